@@ -8,8 +8,7 @@ import (
 	"github.com/radial-project/radial/internal/platform/kube"
 )
 
-// config is what the program is told: by flags how it runs, by the ANKKA_
-// variables what the installation is.
+// config holds the program's flags and the installation's settings from the ANKKA_ variables.
 type config struct {
 	kube.Program
 	namespace string
@@ -17,13 +16,12 @@ type config struct {
 	settings cloud.Settings
 }
 
-// parse reads flags, the variable RADIAL_<FLAG> for one that is not given, and
-// the installation's settings. The error names everything of the settings that
-// is wrong.
+// parse reads the flags, which default to the RADIAL_<FLAG> variables, and the installation's settings. The
+// error lists every invalid setting.
 func parse(args []string, lookup cloud.Lookup) (config, error) {
 	var c config
 	f := flag.NewFlagSet("radial-operator", flag.ContinueOnError)
-	f.StringVar(&c.namespace, "namespace", v1alpha1.PlatformNamespace, "namespace of the operator's own lease")
+	f.StringVar(&c.namespace, "namespace", v1alpha1.PlatformNamespace, "namespace of the leader election lease")
 	err := c.Parse(f, args, lookup, func() (err error) {
 		c.settings, err = cloud.Load(lookup)
 		return err

@@ -1,7 +1,6 @@
-// Command radial-operator makes the services of projects run and asks the
-// installation's cloud provider for what they need. It holds no power over a
-// cloud and reads no Secret. What the installation's cloud is it is told by the
-// ANKKA_ variables, which have no defaults; docs/cloud/services.md tells more.
+// Command radial-operator runs the services of projects and requests their cloud resources from the
+// installation's provider. It has no cloud permissions and never reads a Secret. It is configured by the ANKKA_
+// variables, which have no defaults. See docs/cloud/services.md.
 package main
 
 import "os"

@@ -26,8 +26,8 @@ import (
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
-// runMain makes the test binary be the program, so that the tests see its real
-// process: its streams, signals and exit.
+// runMain is the variable that makes the test binary run main, so that tests can check the output, signal
+// handling and exit code of a real process.
 const runMain = "RADIAL_TEST_RUN_MAIN"
 
 func TestMain(m *testing.M) {
@@ -38,11 +38,12 @@ func TestMain(m *testing.M) {
 	clustertest.Main(m)
 }
 
-func whole() map[string]string {
+func validEnv() map[string]string {
 	return map[string]string{
 		"ANKKA_CLOUD_PROVIDER": "gcp", "ANKKA_CLOUD_ACCOUNT": "acme", "ANKKA_CLOUD_LOCATION": "europe-west2", "ANKKA_CLOUD_KMS_KEY": "",
 		"ANKKA_CLOUD_ACKNOWLEDGEMENT_BOUND": "2m", "ANKKA_CLOUD_ROTATION_GRACE": "1h",
-		"ANKKA_OBJECT_STORAGE": "cloud", "ANKKA_PROJECT_SECRETS": "cluster", "ANKKA_BACKUPS": "none", "ANKKA_KEYRING": "local", "ANKKA_OBJECT_STORAGE_NAME_PREFIX": "acme",
+		"ANKKA_OBJECT_STORAGE": "cloud", "ANKKA_PROJECT_SECRETS": "cluster", "ANKKA_BACKUPS": "none", "ANKKA_KEYRING": "local",
+		"ANKKA_OBJECT_STORAGE_NAME_PREFIX": "acme",
 	}
 }
 
@@ -56,79 +57,80 @@ func command(t *testing.T, vars map[string]string, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// What the installation does not say, or says wrongly, stops the process at
-// once, by its name.
-func TestStopsAtStart(t *testing.T) {
+func TestExitsOnInvalidSettings(t *testing.T) {
 	for name, tc := range map[string]struct {
-		variable, value string // value "-" is not set
-		says            []string
+		variable, value string // The value "-" unsets the variable.
+		wantText        []string
 	}{
-		"UnknownProvider": {"ANKKA_CLOUD_PROVIDER", "gpc", []string{"ANKKA_CLOUD_PROVIDER", `"gpc"`, "none", "gcp", "s3"}},
-		"NoProvider":      {"ANKKA_CLOUD_PROVIDER", "-", []string{"ANKKA_CLOUD_PROVIDER"}},
-		"NoAccount":       {"ANKKA_CLOUD_ACCOUNT", "-", []string{"ANKKA_CLOUD_ACCOUNT"}},
-		"EmptyAccount":    {"ANKKA_CLOUD_ACCOUNT", "", []string{"ANKKA_CLOUD_ACCOUNT"}},
-		"NoLocation":      {"ANKKA_CLOUD_LOCATION", "-", []string{"ANKKA_CLOUD_LOCATION"}},
-		"NoBound":         {"ANKKA_CLOUD_ACKNOWLEDGEMENT_BOUND", "-", []string{"ANKKA_CLOUD_ACKNOWLEDGEMENT_BOUND"}},
-		"BadBound":        {"ANKKA_CLOUD_ACKNOWLEDGEMENT_BOUND", "2 minutes", []string{"ANKKA_CLOUD_ACKNOWLEDGEMENT_BOUND", "duration"}},
-		"NoGrace":         {"ANKKA_CLOUD_ROTATION_GRACE", "-", []string{"ANKKA_CLOUD_ROTATION_GRACE"}},
-		"BadGrace":        {"ANKKA_CLOUD_ROTATION_GRACE", "-1h", []string{"ANKKA_CLOUD_ROTATION_GRACE", "duration"}},
-		"LongPrefix":      {"ANKKA_OBJECT_STORAGE_NAME_PREFIX", strings.Repeat("a", 51), []string{"ANKKA_OBJECT_STORAGE_NAME_PREFIX", "51"}},
-		"HyphenPrefix":    {"ANKKA_OBJECT_STORAGE_NAME_PREFIX", "-acme", []string{"ANKKA_OBJECT_STORAGE_NAME_PREFIX", "hyphen"}},
-		"BadChoice":       {"ANKKA_OBJECT_STORAGE", "clouds", []string{"ANKKA_OBJECT_STORAGE", `"clouds"`}},
-		"KeyringNoKey":    {"ANKKA_KEYRING", "cloud", []string{"ANKKA_KEYRING", "ANKKA_CLOUD_KMS_KEY"}},
-		"CloudNoProvider": {"ANKKA_CLOUD_PROVIDER", "none", []string{"ANKKA_OBJECT_STORAGE", "the installation has none"}},
+		"unknown provider":  {"ANKKA_CLOUD_PROVIDER", "gpc", []string{"ANKKA_CLOUD_PROVIDER", `"gpc"`, "none", "gcp", "s3"}},
+		"no provider":       {"ANKKA_CLOUD_PROVIDER", "-", []string{"ANKKA_CLOUD_PROVIDER"}},
+		"no account":        {"ANKKA_CLOUD_ACCOUNT", "-", []string{"ANKKA_CLOUD_ACCOUNT"}},
+		"empty account":     {"ANKKA_CLOUD_ACCOUNT", "", []string{"ANKKA_CLOUD_ACCOUNT"}},
+		"no location":       {"ANKKA_CLOUD_LOCATION", "-", []string{"ANKKA_CLOUD_LOCATION"}},
+		"no bound":          {"ANKKA_CLOUD_ACKNOWLEDGEMENT_BOUND", "-", []string{"ANKKA_CLOUD_ACKNOWLEDGEMENT_BOUND"}},
+		"bad bound":         {"ANKKA_CLOUD_ACKNOWLEDGEMENT_BOUND", "2 minutes", []string{"ANKKA_CLOUD_ACKNOWLEDGEMENT_BOUND", "duration"}},
+		"no grace":          {"ANKKA_CLOUD_ROTATION_GRACE", "-", []string{"ANKKA_CLOUD_ROTATION_GRACE"}},
+		"bad grace":         {"ANKKA_CLOUD_ROTATION_GRACE", "-1h", []string{"ANKKA_CLOUD_ROTATION_GRACE", "duration"}},
+		"long prefix":       {"ANKKA_OBJECT_STORAGE_NAME_PREFIX", strings.Repeat("a", 51), []string{"ANKKA_OBJECT_STORAGE_NAME_PREFIX", "51"}},
+		"hyphen prefix":     {"ANKKA_OBJECT_STORAGE_NAME_PREFIX", "-acme", []string{"ANKKA_OBJECT_STORAGE_NAME_PREFIX", "hyphen"}},
+		"bad choice":        {"ANKKA_OBJECT_STORAGE", "clouds", []string{"ANKKA_OBJECT_STORAGE", `"clouds"`}},
+		"keyring no key":    {"ANKKA_KEYRING", "cloud", []string{"ANKKA_KEYRING", "ANKKA_CLOUD_KMS_KEY"}},
+		"cloud no provider": {"ANKKA_CLOUD_PROVIDER", "none", []string{"ANKKA_OBJECT_STORAGE", "the installation has none"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			vars := whole()
+			vars := validEnv()
 			vars[tc.variable] = tc.value
 			if tc.value == "-" {
 				delete(vars, tc.variable)
 			}
-			// Were it to go on it would fail differently: there is no cluster.
+			// If the settings were accepted, the missing cluster would cause a different error.
 			cmd := command(t, vars, "--health-listen=0", "--metrics-listen=0")
 			var out, errs bytes.Buffer
 			cmd.Stdout, cmd.Stderr = &out, &errs
 			if err := cmd.Run(); err == nil || cmd.ProcessState.ExitCode() != 2 {
-				t.Fatalf("exit %d (%v)\n%s", cmd.ProcessState.ExitCode(), err, errs.String())
+				t.Fatalf("exit code = %d (%v), want 2\n%s", cmd.ProcessState.ExitCode(), err, errs.String())
 			}
-			for _, want := range tc.says {
+			for _, want := range tc.wantText {
 				if !strings.Contains(errs.String(), want) {
-					t.Errorf("%q does not say %q", errs.String(), want)
+					t.Errorf("stderr = %q, want it to contain %q", errs.String(), want)
 				}
 			}
 		})
 	}
 }
 
-func TestParse(t *testing.T) {
-	vars := whole()
+func TestParseCombinesFlagsAndVariables(t *testing.T) {
+	vars := validEnv()
 	lookup := func(m map[string]string) func(string) (string, bool) {
 		return func(k string) (string, bool) { v, ok := m[k]; return v, ok }
 	}
 	vars["RADIAL_LEADER_ELECT"], vars["RADIAL_LOG_LEVEL"] = "true", "warn"
-	c, err := parse([]string{"--log-level=debug", "--namespace=ankka-platform", "--health-listen=:8081", "--metrics-listen=:9090"}, lookup(vars))
-	if err != nil || !c.LeaderElect || c.LogLevel != "debug" || c.settings.Provider != "gcp" || c.settings.AcknowledgementBound != 2*time.Minute {
-		t.Errorf("parse = %+v, %v; a flag wins over its variable", c, err)
+	c, err := parse([]string{"--log-level=debug", "--namespace=ankka-platform", "--health-listen=:8081", "--metrics-listen=:9090"},
+		lookup(vars))
+	if err != nil || !c.LeaderElect || c.LogLevel != "debug" || c.settings.Provider != "gcp" ||
+		c.settings.AcknowledgementBound != 2*time.Minute {
+		t.Errorf("parse() = %+v, %v; want flags to override variables", c, err)
 	}
-	if c, err = parse([]string{"--leader-elect"}, lookup(map[string]string{"ANKKA_CLOUD_PROVIDER": "none"})); err != nil || !c.LeaderElect || c.settings.HasProvider() {
-		t.Errorf("parse = %+v, %v; without a provider that is all there is to say", c, err)
+	c, err = parse([]string{"--leader-elect"}, lookup(map[string]string{"ANKKA_CLOUD_PROVIDER": "none"}))
+	if err != nil || !c.LeaderElect || c.settings.HasProvider() {
+		t.Errorf("parse() = %+v, %v; want provider none to need no other setting", c, err)
 	}
 	for name, tc := range map[string]struct {
-		args []string
-		vars map[string]string
-		says string
+		args     []string
+		vars     map[string]string
+		wantText string
 	}{
-		"Level":    {[]string{"--log-level", "loud"}, nil, "debug, info, warn, error"},
-		"Format":   {nil, map[string]string{"RADIAL_LOG_FORMAT": "xml"}, "neither json nor text"},
-		"Variable": {nil, map[string]string{"RADIAL_LEADER_ELECT": "perhaps"}, "RADIAL_LEADER_ELECT"},
-		"Argument": {[]string{"gcp"}, nil, "only flags are accepted"},
+		"level":    {[]string{"--log-level", "loud"}, nil, "debug, info, warn, error"},
+		"format":   {nil, map[string]string{"RADIAL_LOG_FORMAT": "xml"}, "neither json nor text"},
+		"variable": {nil, map[string]string{"RADIAL_LEADER_ELECT": "perhaps"}, "RADIAL_LEADER_ELECT"},
+		"argument": {[]string{"gcp"}, nil, "only flags are accepted"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			vars := whole()
+			vars := validEnv()
 			maps.Copy(vars, tc.vars)
-			if _, err := parse(tc.args, lookup(vars)); err == nil || !strings.Contains(err.Error(), tc.says) {
-				t.Errorf("parse = %v, want an error that says %q", err, tc.says)
+			if _, err := parse(tc.args, lookup(vars)); err == nil || !strings.Contains(err.Error(), tc.wantText) {
+				t.Errorf("parse() = %v, want an error containing %q", err, tc.wantText)
 			}
 		})
 	}
@@ -161,24 +163,28 @@ func fetch(url string) (int, string) {
 	return res.StatusCode, string(raw)
 }
 
-// The real process under the shipped grant, with the flags of the shipped
-// Deployment: it elects itself, serves, answers probes and scrapes, and gives
-// its lease back when it is told to end.
-func TestServes(t *testing.T) {
+// The process runs with the shipped RBAC permissions and flags. It must become leader, reconcile, serve probes
+// and metrics, and release its lease on SIGTERM.
+func TestOperatorReconcilesAndReleasesLease(t *testing.T) {
 	w := ankkatest.Start(t)
 	project := w.Project(t, "main")
 	health, metrics := freeAddress(t), freeAddress(t)
-	cmd := command(t, whole(), "--kubeconfig", kubeconfig(t, w.As(t, ankkatest.Operator)), "--namespace=ankka-platform", "--leader-elect", "--health-listen="+health, "--metrics-listen="+metrics)
+	cmd := command(t, validEnv(), "--kubeconfig", kubeconfig(t, w.As(t, ankkatest.Operator)), "--namespace=ankka-platform",
+		"--leader-elect", "--health-listen="+health, "--metrics-listen="+metrics)
 	var out clustertest.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &out
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	ended := make(chan error, 1)
-	go func() { ended <- cmd.Wait() }()
+	exited := make(chan error, 1)
+	go func() { exited <- cmd.Wait() }()
 	t.Cleanup(func() { _ = cmd.Process.Kill() })
 
-	s := &v1alpha1.AnkkaService{Spec: v1alpha1.AnkkaServiceSpec{ProjectID: project, ServiceName: "reports", Image: "registry.example.com/reports:1", ProvisionObjectStorage: true}}
+	s := &v1alpha1.AnkkaService{
+		Spec: v1alpha1.AnkkaServiceSpec{
+			ProjectID: project, ServiceName: "reports", Image: "registry.example.com/reports:1", ProvisionObjectStorage: true,
+		},
+	}
 	s.Name, s.Namespace = "reports", v1alpha1.Namespace(project)
 	if err := w.Admin.Create(t.Context(), s); err != nil {
 		t.Fatal(err)
@@ -198,11 +204,11 @@ func TestServes(t *testing.T) {
 		}
 	}
 	if !served {
-		t.Fatalf("the service is not served\n%s", out.String())
+		t.Fatalf("the service was not reconciled\n%s", out.String())
 	}
 	for _, path := range []string{"/healthz", "/readyz"} {
 		if code, body := fetch("http://" + health + path); code != http.StatusOK {
-			t.Errorf("%s: %d %s", path, code, body)
+			t.Errorf("GET %s = %d %s, want 200", path, code, body)
 		}
 	}
 	for { // The metrics come from the operator's cache, which can be behind this test's watch.
@@ -216,8 +222,9 @@ func TestServes(t *testing.T) {
 		}
 	}
 	lease := &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Name: "radial-operator", Namespace: v1alpha1.PlatformNamespace}}
-	if err := w.Admin.Get(t.Context(), client.ObjectKeyFromObject(lease), lease); err != nil || lease.Spec.HolderIdentity == nil || *lease.Spec.HolderIdentity == "" {
-		t.Errorf("the lease: %v, %v", lease.Spec.HolderIdentity, err)
+	if err := w.Admin.Get(t.Context(), client.ObjectKeyFromObject(lease), lease); err != nil || lease.Spec.HolderIdentity == nil ||
+		*lease.Spec.HolderIdentity == "" {
+		t.Errorf("lease holder = %v, %v; want the operator", lease.Spec.HolderIdentity, err)
 	}
 	if strings.Contains(out.String(), `"level":"ERROR"`) {
 		t.Errorf("errors were logged:\n%s", out.String())
@@ -225,10 +232,10 @@ func TestServes(t *testing.T) {
 	if err := cmd.Process.Signal(syscall.SIGTERM); err != nil {
 		t.Fatal(err)
 	}
-	if err := <-ended; err != nil {
-		t.Errorf("ended: %v\n%s", err, out.String())
+	if err := <-exited; err != nil {
+		t.Errorf("the operator exited with an error: %v\n%s", err, out.String())
 	}
 	if err := w.Admin.Get(t.Context(), client.ObjectKeyFromObject(lease), lease); err != nil || *lease.Spec.HolderIdentity != "" {
-		t.Errorf("the lease is still %q's, %v", *lease.Spec.HolderIdentity, err)
+		t.Errorf("lease holder = %q, %v; want the lease released", *lease.Spec.HolderIdentity, err)
 	}
 }

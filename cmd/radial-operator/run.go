@@ -26,12 +26,12 @@ import (
 	"github.com/radial-project/radial/internal/platform/kube"
 )
 
-// lease is the name that the operator's grant is for.
-const lease = "radial-operator"
+// leaseName must match the lease name in the operator's RBAC role.
+const leaseName = "radial-operator"
 
-// run wires the controllers and runs them until ctx ends.
+// run sets up the controllers and runs them until ctx is done.
 func (c config) run(ctx context.Context, cfg *rest.Config, log *slog.Logger) error {
-	// Bounds count from when the API server wrote something, by its clock.
+	// Timeouts start at API server timestamps, so they must use the API server's clock.
 	clock := apitime.New(nil)
 	cfg.Wrap(clock.Wrap)
 	scheme := runtime.NewScheme()
@@ -54,7 +54,7 @@ func (c config) run(ctx context.Context, cfg *rest.Config, log *slog.Logger) err
 	if err := service.Setup(mgr, service.Options{Settings: c.settings, Log: log, Now: clock.Now}); err != nil {
 		return err
 	}
-	if err := probes(mgr); err != nil {
+	if err := addProbes(mgr); err != nil {
 		return err
 	}
 	log.Info("starting", "version", core.Version, "provider", c.settings.Provider, "account", c.settings.Account,
@@ -65,31 +65,30 @@ func (c config) run(ctx context.Context, cfg *rest.Config, log *slog.Logger) err
 	return nil
 }
 
-// leaseLock is the lease, without the events that client-go would make of it:
-// they are of another API group than the operator may write to, and tell no
-// user of anything.
+// leaseLock returns a leader election lock that records no events. client-go would create them in an API group
+// that the operator cannot write to, and users do not need them.
 func leaseLock(cfg *rest.Config, c config) (resourcelock.Interface, error) {
 	if !c.LeaderElect {
-		return nil, nil //nolint:nilnil // there is none
+		return nil, nil //nolint:nilnil // No lock is needed.
 	}
 	host, err := os.Hostname()
 	if err != nil {
-		return nil, fmt.Errorf("the lease's holder needs a name: %w", err)
+		return nil, fmt.Errorf("get the host name for leader election: %w", err)
 	}
 	coordination, err := coordinationv1.NewForConfig(cfg)
 	if err != nil {
 		return nil, err
 	}
 	return &resourcelock.LeaseLock{
-		LeaseMeta:  metav1.ObjectMeta{Name: lease, Namespace: c.namespace},
+		LeaseMeta:  metav1.ObjectMeta{Name: leaseName, Namespace: c.namespace},
 		Client:     coordination,
 		LockConfig: resourcelock.ResourceLockConfig{Identity: host + "_" + string(uuid.NewUUID())},
 	}, nil
 }
 
-// probes answer healthz while the process runs, and readyz once it has read
-// what it watches: a replica that waits for the lease is ready to take over.
-func probes(mgr manager.Manager) error {
+// addProbes adds the health checks. healthz succeeds while the process runs, and readyz once the cache has
+// synced, so a standby replica is also ready.
+func addProbes(mgr manager.Manager) error {
 	var ready atomic.Bool
 	return errors.Join(
 		mgr.Add(kube.EveryReplica(func(ctx context.Context) error {
@@ -99,7 +98,7 @@ func probes(mgr manager.Manager) error {
 		mgr.AddHealthzCheck("running", func(*http.Request) error { return nil }),
 		mgr.AddReadyzCheck("cluster", func(*http.Request) error {
 			if !ready.Load() {
-				return errors.New("the cluster is not read yet")
+				return errors.New("the cache has not synced yet")
 			}
 			return nil
 		}),

@@ -23,127 +23,123 @@ import (
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 )
 
-// applier writes apply sets, and remembers what it wrote: a set that has not
-// changed onto an object that has not changed is not written again, so that an
-// event costs no call. What it remembers can be lost; writing a set twice is
-// harmless.
+// applier writes objects with server-side apply. It skips the API call if neither the desired nor the live
+// object has changed since the last write. Losing its cache is harmless, because applying is idempotent.
 type applier struct {
 	client client.Client
 	mu     sync.Mutex
-	// wrote is by whom it was written for, then by object.
-	wrote map[types.NamespacedName]map[string]written
+	// applied is keyed by the reconciled object, and then by the applied object's kind and name.
+	applied map[types.NamespacedName]map[string]applyHashes
 }
 
-type written struct{ set, live [sha256.Size]byte }
+type applyHashes struct{ desired, live [sha256.Size]byte }
 
-// apply writes set and returns the object as it is then, which is the cached
-// one where nothing was to be written. current is the object in the cache, nil
-// for none; whose it is has been judged (foreign). force takes over fields that
-// others have set.
+// apply applies desired and returns the resulting object, or current if no write was needed. current is the
+// cached object or nil, and the caller must have checked its ownership. force takes over fields from other
+// field managers.
 //
-// A new object is never forced: if somebody else has made one under its name in
-// the meantime, the conflict says so. One that was there carries its uid, so
-// that a set is never applied to another that has taken its place.
+// A new object is never forced, so that a concurrent creation causes a conflict. An update includes the UID, so
+// that it cannot affect a replacement with the same name.
 func apply[T any, P objectPointer[T]](
-	ctx context.Context, a *applier, by types.NamespacedName, set *unstructured.Unstructured, current P, force bool,
+	ctx context.Context, a *applier, owner types.NamespacedName, desired *unstructured.Unstructured, current P, force bool,
 ) (P, error) {
-	raw, err := json.Marshal(set.Object)
+	raw, err := json.Marshal(desired.Object)
 	if err != nil {
 		return nil, err
 	}
-	key, sum := set.GetKind()+"/"+set.GetName(), sha256.Sum256(raw)
+	key, sum := desired.GetKind()+"/"+desired.GetName(), sha256.Sum256(raw)
 	opts := []client.ApplyOption{client.FieldOwner(v1alpha1.FieldManagerOperator)}
-	set = set.DeepCopy()
+	desired = desired.DeepCopy()
 	if current == nil {
 		current = new(T)
 	} else {
-		if a.knows(by, key, written{sum, fingerprint(current)}) {
+		if a.upToDate(owner, key, applyHashes{sum, fingerprint(current)}) {
 			return current, nil
 		}
-		set.SetUID(current.GetUID())
+		desired.SetUID(current.GetUID())
 		if force {
 			opts = append(opts, client.ForceOwnership)
 		}
 	}
-	if err := a.client.Apply(ctx, client.ApplyConfigurationFromUnstructured(set), opts...); err != nil {
-		return nil, fmt.Errorf("apply %s %s: %w", set.GetKind(), set.GetName(), err)
+	if err := a.client.Apply(ctx, client.ApplyConfigurationFromUnstructured(desired), opts...); err != nil {
+		return nil, fmt.Errorf("apply %s %s: %w", desired.GetKind(), desired.GetName(), err)
 	}
-	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(set.Object, current); err != nil {
-		return nil, fmt.Errorf("apply %s %s: %w", set.GetKind(), set.GetName(), err)
+	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(desired.Object, current); err != nil {
+		return nil, fmt.Errorf("apply %s %s: %w", desired.GetKind(), desired.GetName(), err)
 	}
 	_, _ = trimForCache(current) // It works in place and never fails.
-	a.remember(by, key, written{sum, fingerprint(current)})
+	a.remember(owner, key, applyHashes{sum, fingerprint(current)})
 	return current, nil
 }
 
-func (a *applier) knows(by types.NamespacedName, key string, w written) bool {
+func (a *applier) upToDate(owner types.NamespacedName, key string, w applyHashes) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return a.wrote[by][key] == w
+	return a.applied[owner][key] == w
 }
 
-func (a *applier) remember(by types.NamespacedName, key string, w written) {
+func (a *applier) remember(owner types.NamespacedName, key string, w applyHashes) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.wrote == nil {
-		a.wrote = map[types.NamespacedName]map[string]written{}
+	if a.applied == nil {
+		a.applied = map[types.NamespacedName]map[string]applyHashes{}
 	}
-	if a.wrote[by] == nil {
-		a.wrote[by] = map[string]written{}
+	if a.applied[owner] == nil {
+		a.applied[owner] = map[string]applyHashes{}
 	}
-	a.wrote[by][key] = w
+	a.applied[owner][key] = w
 }
 
-// forget drops what was written for an object that is gone.
-func (a *applier) forget(by types.NamespacedName) {
+// forget drops the cache entries of a deleted owner.
+func (a *applier) forget(owner types.NamespacedName) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	delete(a.wrote, by)
+	delete(a.applied, owner)
 }
 
-// fingerprint covers all of an object that an apply set of ours can change, and
-// nothing that others change all the time.
+// fingerprint hashes the parts of an object that the operator's applies can change. It excludes fields that
+// other controllers update frequently.
 func fingerprint(o client.Object) [sha256.Size]byte {
 	annotations := maps.Clone(o.GetAnnotations())
 	delete(annotations, "deployment.kubernetes.io/revision")
-	facts := []any{o.GetUID(), o.GetLabels(), annotations, o.GetOwnerReferences()}
+	fields := []any{o.GetUID(), o.GetLabels(), annotations, o.GetOwnerReferences()}
 	switch o := o.(type) {
 	case *appsv1.Deployment, *v1alpha1.CloudResource:
-		facts = append(facts, o.GetGeneration())
+		fields = append(fields, o.GetGeneration())
 	case *corev1.Service:
-		facts = append(facts, o.Spec)
+		fields = append(fields, o.Spec)
 	case *autoscalingv2.HorizontalPodAutoscaler:
-		facts = append(facts, o.Spec)
+		fields = append(fields, o.Spec)
 	case *corev1.ServiceAccount:
-		facts = append(facts, o.AutomountServiceAccountToken)
+		fields = append(fields, o.AutomountServiceAccountToken)
 	}
-	raw, err := json.Marshal(facts)
+	raw, err := json.Marshal(fields)
 	if err != nil {
-		panic("service: an object that is no JSON: " + err.Error()) // decoded from JSON
+		panic("service: cannot encode object as JSON: " + err.Error()) // It was decoded from JSON.
 	}
 	return sha256.Sum256(raw)
 }
 
-// ownership says whose an object is that has a name of ours.
+// ownership is the relationship between an existing object and the owner that needs its name.
 type ownership int
 
 const (
-	ours ownership = iota
-	// leaving: of a predecessor of the same name; the garbage collector takes
-	// it, and its end wakes us.
-	leaving
+	owned ownership = iota
+	// awaitingDeletion means that the object is being deleted or belongs to a previous owner with the same
+	// name. Its garbage collection triggers a reconcile.
+	awaitingDeletion
 	foreign
 )
 
-func whose(o client.Object, owner ownerRef) ownership {
+func ownershipOf(o client.Object, owner ownerRef) ownership {
 	c := metav1.GetControllerOf(o)
 	switch {
 	case c == nil || c.Kind != owner.Kind || c.Name != owner.Name || !sameGroup(c.APIVersion, owner.APIVersion):
 		return foreign
 	case string(c.UID) != owner.UID || o.GetDeletionTimestamp() != nil:
-		return leaving
+		return awaitingDeletion
 	}
-	return ours
+	return owned
 }
 
 func sameGroup(a, b string) bool {
@@ -151,11 +147,11 @@ func sameGroup(a, b string) bool {
 	return group(a) == group(b)
 }
 
-// trimForCache keeps of the objects in the cache what decisions look at.
+// trimForCache removes the fields that the controllers do not read, to save memory.
 func trimForCache(o any) (any, error) {
 	switch o := o.(type) {
 	case *v1alpha1.CloudResource:
-		// Its managedFields tell since when it asks.
+		// The managedFields are retained, because they record when the spec was written.
 	case *appsv1.Deployment:
 		o.ManagedFields = nil
 		t := corev1.PodTemplateSpec{Spec: corev1.PodSpec{ServiceAccountName: o.Spec.Template.Spec.ServiceAccountName}}
@@ -170,9 +166,9 @@ func trimForCache(o any) (any, error) {
 	return o, nil
 }
 
-// refused says what the API server holds against an object of ours, without
-// values of it; "" for any other error.
-func refused(err error) string {
+// rejectionMessage describes why the API server rejected an object, omitting the values of invalid fields. It
+// returns "" for any other error.
+func rejectionMessage(err error) string {
 	var status apierrors.APIStatus
 	if !errors.As(err, &status) {
 		return ""
@@ -184,9 +180,9 @@ func refused(err error) string {
 		for _, c := range s.Details.Causes {
 			fields = append(fields, strings.TrimSpace(c.Field+" ("+string(c.Type)+")"))
 		}
-		return v1alpha1.Clean(fmt.Sprintf("the cluster refuses %s %s: %s", s.Details.Kind, s.Details.Name, strings.Join(fields, ", ")))
+		return v1alpha1.Clean(fmt.Sprintf("the cluster rejected %s %s: %s", s.Details.Kind, s.Details.Name, strings.Join(fields, ", ")))
 	case apierrors.IsForbidden(err) || apierrors.IsBadRequest(err):
-		return v1alpha1.Clean("the cluster refuses it: " + s.Message)
+		return v1alpha1.Clean("the cluster rejected the request: " + s.Message)
 	}
 	return ""
 }

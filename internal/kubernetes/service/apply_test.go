@@ -12,14 +12,14 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// noted is an API server that takes what is applied and notes how.
-type noted struct {
+// recordingClient records the last Apply call.
+type recordingClient struct {
 	client.Client
 	body   string
 	forced bool
 }
 
-func (n *noted) Apply(_ context.Context, o runtime.ApplyConfiguration, opts ...client.ApplyOption) error {
+func (n *recordingClient) Apply(_ context.Context, o runtime.ApplyConfiguration, opts ...client.ApplyOption) error {
 	raw, err := json.Marshal(o)
 	var with client.ApplyOptions
 	with.ApplyOptions(opts)
@@ -27,24 +27,24 @@ func (n *noted) Apply(_ context.Context, o runtime.ApplyConfiguration, opts ...c
 	return err
 }
 
-// An object that has taken the place of the one that was judged is not written:
-// the API server is told which one is meant; and one that somebody else makes at
-// the same moment is not taken over.
-func TestApplyMeansOneObject(t *testing.T) {
-	there := &corev1.ServiceAccount{}
-	there.UID = "the-one-judged"
-	for name, exists := range map[string]bool{"new": false, "there": true} {
-		n, current := &noted{}, (*corev1.ServiceAccount)(nil)
+// The UID protects an object that has replaced the cached one. Not forcing protects an object that is created
+// concurrently.
+func TestApplySetsUIDAndForcesOnlyExistingObjects(t *testing.T) {
+	existing := &corev1.ServiceAccount{}
+	existing.UID = "cached-uid"
+	for name, exists := range map[string]bool{"new": false, "exists": true} {
+		n, current := &recordingClient{}, (*corev1.ServiceAccount)(nil)
 		if exists {
-			current = there.DeepCopy()
+			current = existing.DeepCopy()
 		}
-		_, err := apply(t.Context(), &applier{client: n}, types.NamespacedName{Name: name}, renderInput{Service: sample(nil)}.Account(nil),
+		_, err := apply(t.Context(), &applier{client: n}, types.NamespacedName{Name: name},
+			renderInput{Service: sampleService(nil)}.serviceAccount(nil),
 			current, true)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := strings.Contains(n.body, `"uid":"the-one-judged"`); got != exists || n.forced != exists {
-			t.Errorf("%s: names the object %v, forced %v: %s", name, got, n.forced, n.body)
+		if got := strings.Contains(n.body, `"uid":"cached-uid"`); got != exists || n.forced != exists {
+			t.Errorf("%s: has UID = %v, forced = %v; want both only for an existing object: %s", name, got, n.forced, n.body)
 		}
 	}
 }

@@ -28,15 +28,15 @@ import (
 	"github.com/radial-project/radial/internal/testenv/servertest"
 )
 
-// rendering is a control plane that renders containers, under the grants that it
-// is shipped with, into the namespace of a stage.
-type rendering struct {
-	*stage
+// controlPlane is a server that renders containers into a fixture's namespace, using the shipped RBAC
+// permissions.
+type controlPlane struct {
+	*fixture
 	api *radial.Client
 	env string
 }
 
-func (s *stage) renders() *rendering {
+func (s *fixture) startControlPlane() *controlPlane {
 	s.t.Helper()
 	config := s.w.As(s.t, ankkatest.ControlPlane)
 	resolver := scope.NewResolver(map[string]scope.Connect{core.LocalCluster: func(context.Context) (*kubernetes.Cluster, error) {
@@ -49,7 +49,7 @@ func (s *stage) renders() *rendering {
 			Rendered:  renderer.Drivers(renderer.NewRenderer(renderer.RendererOptions{Resolver: resolver})),
 		})
 	})
-	r := &rendering{
+	r := &controlPlane{
 		s, radial.New(p.URL, radial.Options{}), core.GroupID("default").Resource("Applications.Core/environments", "project").String(),
 	}
 	p.Put(r.env, servertest.APIVersion,
@@ -58,17 +58,16 @@ func (s *stage) renders() *rendering {
 	return r
 }
 
-func (r *rendering) application() string {
+func (r *controlPlane) application() string {
 	return core.GroupID("default").Resource("Applications.Core/applications", "shop").String()
 }
 
-func (r *rendering) id(name string) core.ID {
+func (r *controlPlane) id(name string) core.ID {
 	return core.GroupID("default").Resource(renderer.Type, name)
 }
 
-// put writes a container with properties in JSON and answers the warnings of its
-// operation.
-func (r *rendering) put(name, more string) string {
+// put writes a container with extra JSON properties and returns the operation's warnings.
+func (r *controlPlane) put(name, more string) string {
 	r.t.Helper()
 	properties := map[string]any{"application": r.application(), "container": map[string]any{"image": "registry.example.com/web:1"}}
 	var given map[string]any
@@ -83,12 +82,12 @@ func (r *rendering) put(name, more string) string {
 	if err != nil {
 		r.t.Fatal(err)
 	}
-	said, err := r.api.Messages(r.t.Context(), radial.OperationName(a.Token), 0, false)
+	reported, err := r.api.Messages(r.t.Context(), radial.OperationName(a.Token), 0, false)
 	if err != nil {
 		r.t.Fatal(err)
 	}
 	var warnings []string
-	for _, m := range said {
+	for _, m := range reported {
 		if strings.HasPrefix(m.Text, "warning: ") {
 			warnings = append(warnings, m.Text)
 		}
@@ -96,77 +95,76 @@ func (r *rendering) put(name, more string) string {
 	return strings.Join(warnings, "\n")
 }
 
-// A rendered container asks for an identity by its property, exactly as an
-// adopted Deployment does by its annotation: the same operator asks the provider
-// and binds the container's own ServiceAccount.
+// The identity property of a rendered container has the same effect as the annotation of an adopted Deployment:
+// the operator requests an identity and binds the ServiceAccount.
 func TestRenderedContainerGetsAnIdentity(t *testing.T) {
-	s := newStage(t, nil)
-	s.provide()()
-	s.operate()
-	r := s.renders()
+	s := newFixture(t, nil)
+	s.prepareProvider()()
+	s.startOperator()
+	r := s.startControlPlane()
 	r.put("web", `{"identity":{"kind":"systemAssigned"}}`)
 
-	report, d := s.reported("web", reasonReady)
-	request := s.asked("web-identity")
+	report, d := s.waitReport("web", reasonReady)
+	request := s.waitRequest("web-identity")
 	diff := cmp.Diff(map[string]string{"serviceAccount": "web"}, request.Spec.Parameters)
 	if diff != "" || request.Spec.Subject != (v1alpha1.Subject{Project: s.project, Service: "web"}) {
-		t.Errorf("C-66: %+v\n%s", request.Spec.Subject, diff)
+		t.Errorf("subject = %+v, want service web; parameters (-want +got):\n%s", request.Spec.Subject, diff)
 	}
 	if o := metav1.GetControllerOf(request); o == nil || o.Kind != "Deployment" || o.UID != d.UID {
-		t.Errorf("the request is %+v's", o)
+		t.Errorf("request owner = %+v, want the Deployment", o)
 	}
 	if d.Spec.Template.Spec.ServiceAccountName != "web" || d.Annotations["radapp.io/enabled"] != "" ||
 		report.Identity != request.Status.Outputs["identity"] {
-		t.Errorf("it runs as %q, is annotated %v and is told %+v", d.Spec.Template.Spec.ServiceAccountName, d.Annotations, report)
+		t.Errorf("got ServiceAccount %q, annotations %v, report %+v; want web, not adopted, with the provider's identity",
+			d.Spec.Template.Spec.ServiceAccountName, d.Annotations, report)
 	}
 	bound := get(s, "web", &corev1.ServiceAccount{})
 	if got := bound.Annotations["scripted.example/identity"]; got != "web" {
-		t.Errorf("the ServiceAccount has %v", bound.Annotations)
+		t.Errorf("ServiceAccount annotations = %v, want the identity binding", bound.Annotations)
 	}
-	t.Run("another run leaves what the operator has bound", func(t *testing.T) {
+	t.Run("an update preserves the binding", func(t *testing.T) {
 		r.put("web", `{"identity":{"kind":"systemAssigned"},"container":{"image":"registry.example.com/web:2"}}`)
 		if got := get(s, "web", &corev1.ServiceAccount{}); got.UID != bound.UID || got.Annotations["scripted.example/identity"] != "web" {
-			t.Errorf("the ServiceAccount has %v", got.Annotations)
+			t.Errorf("ServiceAccount annotations = %v, want the same object with its binding", got.Annotations)
 		}
 	})
-	t.Run("a container that no longer asks has no account of its own", func(t *testing.T) {
+	t.Run("removing the identity deletes the ServiceAccount", func(t *testing.T) {
 		r.put("web", `{}`)
-		s.gone(&corev1.ServiceAccountList{}, "web")
-		s.deployment("web", "not reported", func(d *appsv1.Deployment) bool {
+		s.waitDeleted(&corev1.ServiceAccountList{}, "web")
+		s.waitDeployment("web", "not reported", func(d *appsv1.Deployment) bool {
 			return d.Annotations[identity.AnnotationStatus] == "" && d.Spec.Template.Spec.ServiceAccountName == identity.DefaultAccount
 		})
 	})
 }
 
-// Where there is no identity to be had the operator says why, on the Deployment
-// and in the container's operation once it was said, and nothing is held.
-func TestRenderedContainerWithoutIdentity(t *testing.T) {
+// The reason appears on the Deployment and in later operations of the container. The rollout is not held.
+func TestRenderedContainerReportsUnavailableIdentity(t *testing.T) {
 	t.Run("no provider", func(t *testing.T) {
-		s := newStage(t, func(c *cloud.Settings) { *c = cloud.Settings{Provider: cloud.None} })
-		s.operate()
-		r := s.renders()
+		s := newFixture(t, func(c *cloud.Settings) { *c = cloud.Settings{Provider: cloud.None} })
+		s.startOperator()
+		r := s.startControlPlane()
 		r.put("web", `{"identity":{"kind":"systemAssigned"}}`)
-		if _, d := s.reported("web", reasonNoProvider); d.Spec.Paused || d.Status.ReadyReplicas != 1 {
-			t.Errorf("it is held: paused %v, ready %d", d.Spec.Paused, d.Status.ReadyReplicas)
+		if _, d := s.waitReport("web", reasonNoProvider); d.Spec.Paused || d.Status.ReadyReplicas != 1 {
+			t.Errorf("paused = %v, ready = %d; want one running replica", d.Spec.Paused, d.Status.ReadyReplicas)
 		}
-		// By now it is said.
-		if said := r.put("web", `{"identity":{"kind":"systemAssigned"}}`); !strings.Contains(said, reasonNoProvider) {
-			t.Errorf("the operation says %q", said)
+		// The report now exists, so the next operation includes it.
+		if reported := r.put("web", `{"identity":{"kind":"systemAssigned"}}`); !strings.Contains(reported, reasonNoProvider) {
+			t.Errorf("warnings = %q, want NoCloudProvider", reported)
 		}
-		s.absent(&v1alpha1.CloudResource{}, "web-identity")
+		s.assertAbsent(&v1alpha1.CloudResource{}, "web-identity")
 	})
 	t.Run("no project", func(t *testing.T) {
-		s := newStage(t, nil)
+		s := newFixture(t, nil)
 		elsewhere := "elsewhere-" + s.project
 		s.create(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: elsewhere}})
-		s.others = []string{elsewhere}
-		s.operate()
-		r := s.renders()
+		s.extraNamespaces = []string{elsewhere}
+		s.startOperator()
+		r := s.startControlPlane()
 		r.put("web", `{"identity":{"kind":"systemAssigned"},"extensions":[{"kind":"kubernetesNamespace","namespace":"`+elsewhere+`"}]}`)
-		far := &stage{t: t, w: s.w, admin: s.admin, ns: elsewhere}
-		if report, d := far.reported("web", reasonNoProject); d.Spec.Paused || report.Identity != "" {
-			t.Errorf("it is told %+v, paused %v", report, d.Spec.Paused)
+		other := &fixture{t: t, w: s.w, admin: s.admin, ns: elsewhere}
+		if report, d := other.waitReport("web", reasonNoProject); d.Spec.Paused || report.Identity != "" {
+			t.Errorf("report = %+v, paused = %v; want no identity and no pause", report, d.Spec.Paused)
 		}
-		far.absent(&v1alpha1.CloudResource{}, "web-identity")
+		other.assertAbsent(&v1alpha1.CloudResource{}, "web-identity")
 	})
 }

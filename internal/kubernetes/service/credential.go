@@ -25,16 +25,16 @@ const (
 	timestampError = 2 * time.Second
 )
 
-// credentials protects the keys of workloads that the operator does not run:
-// backup credentials and those that templates request.
-type credentials struct {
-	*kit
+// credentialReconciler protects the keys of workloads that the operator does not run: backup credentials and
+// those that templates request.
+type credentialReconciler struct {
+	*base
 	// live reads from the API server instead of the cache.
 	live client.Reader
 }
 
 // handles reports whether o is an issued credential that belongs to no service.
-func (r *credentials) handles(o client.Object) bool {
+func (r *credentialReconciler) handles(o client.Object) bool {
 	c, ok := o.(*v1alpha1.CloudResource)
 	owner := metav1.GetControllerOf(o)
 	return ok && c.Spec.Kind == v1alpha1.KindBucketCredential && c.Spec.Provider == r.settings.Provider &&
@@ -44,14 +44,14 @@ func (r *credentials) handles(o client.Object) bool {
 
 // Reconcile records the oldest generation that a pod may use. The annotation
 // stays between rotations, because one can happen while the operator is down.
-func (r *credentials) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
+func (r *credentialReconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
 	var result reconcile.Result
-	request, err := find[v1alpha1.CloudResource](ctx, r.kit, req.Namespace, req.Name)
+	request, err := find[v1alpha1.CloudResource](ctx, r.base, req.Namespace, req.Name)
 	if request == nil || !r.handles(request) {
 		return result, err
 	}
 	var pods corev1.PodList
-	if slices.ContainsFunc(request.Status.Credentials, replaced) {
+	if slices.ContainsFunc(request.Status.Credentials, isRetiring) {
 		if err := r.live.List(ctx, &pods, client.InNamespace(req.Namespace)); err != nil {
 			return result, fmt.Errorf("list the pods that may use credential %s: %w", req.Name, err)
 		}
@@ -59,7 +59,7 @@ func (r *credentials) Reconcile(ctx context.Context, req reconcile.Request) (rec
 	oldest, pod := oldestInPods(request, pods.Items)
 	if pod != "" {
 		r.events.Eventf(request, nil, corev1.EventTypeWarning, "CredentialInUse", "Rotate",
-			"pod %s may still use credential generation %d; replace the pod so that the credential can end", pod, oldest)
+			"pod %s may still use credential generation %d; replace the pod so that the credential can be revoked", pod, oldest)
 		result.RequeueAfter = min(podRecheck, max(r.settings.RotationGrace, time.Second))
 	}
 	if oldest != rotation.InUse(request) {
@@ -70,8 +70,8 @@ func (r *credentials) Reconcile(ctx context.Context, req reconcile.Request) (rec
 	return result, nil
 }
 
-// replaced reports whether e is a retiring credential of a known generation.
-func replaced(e v1alpha1.CredentialEntry) bool {
+// isRetiring reports whether e is a retiring credential of a known generation.
+func isRetiring(e v1alpha1.CredentialEntry) bool {
 	return e.State == v1alpha1.CredentialRetiring && e.Generation > 0
 }
 
@@ -81,7 +81,7 @@ func oldestInPods(request *v1alpha1.CloudResource, pods []corev1.Pod) (oldest in
 	secret := request.Spec.Parameters[v1alpha1.ParamSecretName]
 	next := request.Status.CredentialGeneration
 	for _, e := range request.Status.Credentials {
-		if !replaced(e) {
+		if !isRetiring(e) {
 			continue
 		}
 		next = max(next, e.Generation+1)

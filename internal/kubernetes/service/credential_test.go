@@ -16,50 +16,50 @@ import (
 	"github.com/radial-project/radial/internal/core/rotation"
 )
 
-func (s *stage) must(err error) {
+func (s *fixture) must(err error) {
 	s.t.Helper()
 	if err != nil {
 		s.t.Fatal(err)
 	}
 }
 
-// recipeCredential writes what the template of a Recipe named pictures would, and
-// returns the name of the credential request.
-func (s *stage) recipeCredential() string {
+// recipeCredential creates the requests that the template of a Recipe named pictures would create, and returns
+// the name of the credential request.
+func (s *fixture) recipeCredential() string {
 	recipe := &unstructured.Unstructured{Object: map[string]any{"apiVersion": "radapp.io/v1alpha3", "kind": "Recipe",
 		"metadata": map[string]any{"name": "pictures", "namespace": s.ns}, "spec": map[string]any{"type": "Applications.Core/extenders"}}}
 	s.must(s.admin.Create(s.t.Context(), recipe))
 	s.must(s.admin.Create(s.t.Context(), &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Namespace: s.ns, Name: "pictures"}}))
 	owner := ownerRef{APIVersion: recipe.GetAPIVersion(), Kind: "Recipe", Name: "pictures", UID: string(recipe.GetUID())}
 	subject := v1alpha1.Subject{Project: s.project, Service: "pictures"}
-	answered := func(a requestSpec, err error) *v1alpha1.CloudResource {
+	createAndWait := func(a requestSpec, err error) *v1alpha1.CloudResource {
 		s.must(err)
 		o, err := requestObject(a, s.settings.Provider, owner)
 		s.must(err)
 		s.must(s.admin.Create(s.t.Context(), o))
-		return until(s, &v1alpha1.CloudResourceList{}, o.GetName(), "answered",
+		return waitFor(s, &v1alpha1.CloudResourceList{}, o.GetName(), "answered",
 			func(r *v1alpha1.CloudResource) bool { return r.Status.Phase.Done() })
 	}
-	identity := answered(askIdentity(subject, "pictures")).Status.Outputs["identity"]
-	ask, err := askBackupBucket(s.project, s.settings)
-	ask.Subject, ask.Parameters["purpose"] = subject, "service"
-	bucket := answered(ask, err).Status.Outputs["bucket"]
-	return answered(askCredential(subject, bucket, identity, 1)).Name
+	identity := createAndWait(identityRequest(subject, "pictures")).Status.Outputs["identity"]
+	spec, err := backupBucketRequest(s.project, s.settings)
+	spec.Subject, spec.Parameters["purpose"] = subject, "service"
+	bucket := createAndWait(spec, err).Status.Outputs["bucket"]
+	return createAndWait(credentialRequest(subject, bucket, identity, 1)).Name
 }
 
-func TestCredentialOfNoServiceLivesAsLongAsItsPod(t *testing.T) {
-	for name, backup := range map[string]bool{"a project's backups": true, "a recipe's, raised while the operator is down": false} {
+func TestStandaloneCredentialStaysValidWhilePodUsesIt(t *testing.T) {
+	for name, backup := range map[string]bool{"backup credential": true, "recipe credential rotated while the operator is down": false} {
 		t.Run(name, func(t *testing.T) {
-			s := newStage(t, func(c *cloud.Settings) { c.Backups = true })
+			s := newFixture(t, func(c *cloud.Settings) { c.Backups = true })
 			name, account := s.project+".backup-credential", s.project+".database"
 			await := func(what string, ok func(*v1alpha1.CloudResource) bool) *v1alpha1.CloudResource {
 				t.Helper()
-				return until(s, &v1alpha1.CloudResourceList{}, name, what, ok)
+				return waitFor(s, &v1alpha1.CloudResourceList{}, name, what, ok)
 			}
-			s.provide()()
-			s.operate()
+			s.prepareProvider()()
+			s.startOperator()
 			if backup {
-				s.describeProject(func(p *v1alpha1.AnkkaProjectSpec) { p.Backups = true })
+				s.applyProject(func(p *v1alpha1.AnkkaProjectSpec) { p.Backups = true })
 			} else {
 				name, account = s.recipeCredential(), "pictures"
 			}
@@ -69,7 +69,7 @@ func TestCredentialOfNoServiceLivesAsLongAsItsPod(t *testing.T) {
   envFrom: [{secretRef: {name: `+request.Spec.Parameters[v1alpha1.ParamSecretName]+`}}]}]}`), &pod.Spec))
 			s.must(s.admin.Create(t.Context(), pod))
 			if backup {
-				s.describeProject(func(p *v1alpha1.AnkkaProjectSpec) { p.Backups, p.BackupCredentialGeneration = true, new(int64(2)) })
+				s.applyProject(func(p *v1alpha1.AnkkaProjectSpec) { p.Backups, p.BackupCredentialGeneration = true, new(int64(2)) })
 			} else {
 				s.stop()
 				patch := `{"spec":{"credentialGeneration":2}}`
@@ -83,9 +83,9 @@ func TestCredentialOfNoServiceLivesAsLongAsItsPod(t *testing.T) {
 				t.Fatalf("live credentials are %v, want the old and the new one", live)
 			}
 			if !backup {
-				s.operate()
+				s.startOperator()
 			}
-			s.event("CredentialInUse")
+			s.waitEvent("CredentialInUse")
 			s.must(s.admin.Delete(t.Context(), pod, client.GracePeriodSeconds(0)))
 			await("without the old credential", func(r *v1alpha1.CloudResource) bool { return len(r.Status.Credentials) == 1 })
 		})

@@ -1,19 +1,20 @@
-// Package service is the operator: it makes the services of projects run, asks
-// the installation's cloud provider for what they need, and folds the answers
-// into their status.
+// Package service implements the operator. It runs the services of projects, requests their cloud resources
+// from the installation's provider, and summarizes the responses in their status.
 //
-// Three controllers each answer one question: what runs for an AnkkaService
-// (service.go), what an AnkkaProject has in the cloud (project.go), and which
-// identity an adopted Deployment runs as (workload.go). Decisions are pure
-// functions of what is there and of the time: verdict.go judges one answer,
-// policy.go and project_policy.go fold them, asks.go says what is asked,
-// render.go what runs. apply.go is the one place that writes.
+// There are four controllers:
+//   - service.go reconciles the workload and cloud requests of an AnkkaService.
+//   - project.go reconciles the cloud requests of an AnkkaProject.
+//   - workload.go binds adopted Deployments to cloud identities.
+//   - credential.go tracks the pods that may still use a replaced credential.
 //
-// The operator holds no power over a cloud and knows none: it speaks of six
-// kinds, in the platform's words, and copies what a provider says. It reads no
-// Secret. It stops nothing that runs, whatever a provider says or does not.
+// Decisions are pure functions of the observed objects and the time. requests.go builds cloud requests,
+// request_state.go evaluates one response, service_summary.go and project_summary.go combine the responses, and
+// render.go builds the workload. apply.go applies the resulting objects.
 //
-// Answers wake what asked for them, and what depends on time alone is looked at
-// again at the moment at which it changes. Only a fourth controller polls
-// (credential.go): it lists pods while they may use a replaced credential.
+// The operator has no cloud permissions and no cloud-specific code. It uses six provider-neutral request kinds
+// and copies the provider's outputs. It never reads a Secret, and no failed or missing response makes it stop
+// running instances.
+//
+// Responses trigger reconciles through watches, and a time-dependent status is requeued for the moment at which
+// it changes. Only the credential controller polls.
 package service

@@ -42,8 +42,8 @@ import (
 	"github.com/radial-project/radial/provider/scripted"
 )
 
-// runProvider makes the test binary be the scripted provider, so that the
-// operator meets one in a process of its own, which can be killed.
+// runProvider is the variable that makes the test binary run the scripted provider, so that tests can start and
+// stop it as a separate process.
 const runProvider = "RADIAL_TEST_RUN_PROVIDER"
 
 func TestMain(m *testing.M) {
@@ -59,34 +59,34 @@ func TestMain(m *testing.M) {
 	clustertest.Main(m)
 }
 
-// stage is one project with an operator under its own minted token.
-type stage struct {
+// fixture is a project and an operator that uses its own ServiceAccount token.
+type fixture struct {
 	t       *testing.T
 	w       *ankkatest.World
 	admin   client.WithWatch
 	project string
 	ns      string
-	// others are namespaces that the operator sees too.
-	others   []string
-	settings cloud.Settings
-	audit    *audit
-	stop     func()
+	// extraNamespaces are also watched by the operator.
+	extraNamespaces []string
+	settings        cloud.Settings
+	audit           *callRecorder
+	stop            func()
 
 	account *scripted.Account
 }
 
-var stages atomic.Int64
+var fixtureCount atomic.Int64
 
-// newStage makes a project whose installation has a provider of a name that no
-// other test has; change alters the settings.
-func newStage(t *testing.T, change func(*cloud.Settings)) *stage {
+// newFixture creates a project with a provider name that is unique to the test. change, if not nil, modifies
+// the settings.
+func newFixture(t *testing.T, change func(*cloud.Settings)) *fixture {
 	t.Helper()
 	t.Parallel()
 	w := ankkatest.Start(t)
-	s := &stage{t: t, w: w, admin: w.Admin, project: w.Project(t, "shop"), audit: &audit{}}
+	s := &fixture{t: t, w: w, admin: w.Admin, project: w.Project(t, "shop"), audit: &callRecorder{}}
 	s.ns = v1alpha1.Namespace(s.project)
 	s.settings = cloud.Settings{
-		Provider: fmt.Sprintf("scripted-%d", stages.Add(1)), Account: "acme-test", Location: "Nowhere-1", KMSKey: "keys/wrap",
+		Provider: fmt.Sprintf("scripted-%d", fixtureCount.Add(1)), Account: "acme-test", Location: "Nowhere-1", KMSKey: "keys/wrap",
 		AcknowledgementBound: time.Minute, RotationGrace: 2 * time.Second, ObjectStorage: true, NamePrefix: "acme",
 	}
 	if change != nil {
@@ -95,9 +95,9 @@ func newStage(t *testing.T, change func(*cloud.Settings)) *stage {
 	return s
 }
 
-// operate starts the operator, which sees the project alone so that tests with
-// other settings can run beside; stop ends it gracefully.
-func (s *stage) operate() {
+// startOperator starts the operator and sets s.stop, which stops it gracefully. The operator watches only the
+// fixture's namespaces, so that tests with different settings can run in parallel.
+func (s *fixture) startOperator() {
 	s.t.Helper()
 	config := s.w.As(s.t, ankkatest.Operator)
 	config.Wrap(s.audit.wrap)
@@ -107,7 +107,7 @@ func (s *stage) operate() {
 	}
 	c := CacheOptions()
 	c.DefaultNamespaces = map[string]cache.Config{s.ns: {}}
-	for _, o := range s.others {
+	for _, o := range s.extraNamespaces {
 		c.DefaultNamespaces[o] = cache.Config{}
 	}
 	mgr, err := ctrl.NewManager(config, ctrl.Options{Scheme: scheme, Cache: c, Metrics: metricsserver.Options{BindAddress: "0"}})
@@ -118,14 +118,14 @@ func (s *stage) operate() {
 		s.t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	ended := make(chan error, 1)
-	go func() { ended <- mgr.Start(ctx) }()
+	exited := make(chan error, 1)
+	go func() { exited <- mgr.Start(ctx) }()
 	var once sync.Once
 	s.stop = func() {
 		once.Do(func() {
 			cancel()
-			if err := <-ended; err != nil {
-				s.t.Errorf("the operator ended: %v", err)
+			if err := <-exited; err != nil {
+				s.t.Errorf("the operator exited with an error: %v", err)
 			}
 		})
 	}
@@ -133,15 +133,15 @@ func (s *stage) operate() {
 	s.t.Cleanup(func() {
 		for _, c := range s.audit.all() {
 			if strings.Contains(c, "/secrets") {
-				s.t.Errorf("the operator touched a Secret: %s", c)
+				s.t.Errorf("the operator accessed a Secret: %s", c)
 			}
 		}
 	})
 }
 
-// provide serves a scripted account, and answers how to start and stop a
-// process that works on it, under the provider's own minted token.
-func (s *stage) provide() (start func() (stop func())) {
+// prepareProvider serves a scripted cloud account. It returns a function that starts a provider process for the
+// account, with the provider's own token.
+func (s *fixture) prepareProvider() (start func() (stop func())) {
 	s.t.Helper()
 	var err error
 	if s.account, err = scripted.NewAccount(""); err != nil {
@@ -168,7 +168,7 @@ func (s *stage) provide() (start func() (stop func())) {
 			once.Do(func() {
 				_ = cmd.Process.Signal(syscall.SIGTERM)
 				if err := cmd.Wait(); err != nil {
-					s.t.Errorf("the provider ended: %v\n%s", err, out.String())
+					s.t.Errorf("the provider exited with an error: %v\n%s", err, out.String())
 				}
 			})
 		}
@@ -177,19 +177,19 @@ func (s *stage) provide() (start func() (stop func())) {
 	}
 }
 
-// audit is what the operator sends to the API server.
-type audit struct {
+// callRecorder records the operator's requests to the API server.
+type callRecorder struct {
 	mu    sync.Mutex
 	calls []string
-	// faulty makes every third write fail and every third lose its answer;
-	// faults are how many did. Set before the operator starts.
+	// faulty makes a third of the writes fail and another third lose their response. It must be set before the
+	// operator starts. faults counts the affected writes.
 	faulty bool
 	writes int
 	faults int
 }
 
-// fault says what is to become of a call.
-func (a *audit) fault(method string) (refuse, lose bool) {
+// nextFault returns the fault to inject into a call, if any.
+func (a *callRecorder) nextFault(method string) (refuse, lose bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if !a.faulty || method == http.MethodGet {
@@ -203,12 +203,12 @@ func (a *audit) fault(method string) (refuse, lose bool) {
 	return refuse, lose
 }
 
-func (a *audit) wrap(next http.RoundTripper) http.RoundTripper {
-	return tripper(func(r *http.Request) (*http.Response, error) {
+func (a *callRecorder) wrap(next http.RoundTripper) http.RoundTripper {
+	return roundTripperFunc(func(r *http.Request) (*http.Response, error) {
 		a.mu.Lock()
 		a.calls = append(a.calls, r.Method+" "+r.URL.Path)
 		a.mu.Unlock()
-		refuse, lose := a.fault(r.Method)
+		refuse, lose := a.nextFault(r.Method)
 		if refuse {
 			return nil, errors.New("connection refused")
 		}
@@ -221,18 +221,18 @@ func (a *audit) wrap(next http.RoundTripper) http.RoundTripper {
 	})
 }
 
-func (a *audit) all() []string {
+func (a *callRecorder) all() []string {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return slices.Clone(a.calls)
 }
 
-type tripper func(*http.Request) (*http.Response, error)
+type roundTripperFunc func(*http.Request) (*http.Response, error)
 
-func (f tripper) RoundTrip(r *http.Request) (*http.Response, error) { return f(r) }
+func (f roundTripperFunc) RoundTrip(r *http.Request) (*http.Response, error) { return f(r) }
 
-// describe applies a service as the control plane does.
-func (s *stage) describe(name string, change func(*v1alpha1.AnkkaServiceSpec)) *v1alpha1.AnkkaService {
+// applyService applies a service as the control plane does.
+func (s *fixture) applyService(name string, change func(*v1alpha1.AnkkaServiceSpec)) *v1alpha1.AnkkaService {
 	s.t.Helper()
 	spec := v1alpha1.AnkkaServiceSpec{ProjectID: s.project, ServiceName: name, Generation: 1, Image: "registry.example.com/reports:1"}
 	if change != nil {
@@ -241,7 +241,7 @@ func (s *stage) describe(name string, change func(*v1alpha1.AnkkaServiceSpec)) *
 	return s.apply(v1alpha1.AnkkaServiceKind, name, spec, &v1alpha1.AnkkaService{}).(*v1alpha1.AnkkaService)
 }
 
-func (s *stage) describeProject(change func(*v1alpha1.AnkkaProjectSpec)) *v1alpha1.AnkkaProject {
+func (s *fixture) applyProject(change func(*v1alpha1.AnkkaProjectSpec)) *v1alpha1.AnkkaProject {
 	s.t.Helper()
 	spec := v1alpha1.AnkkaProjectSpec{ProjectID: s.project}
 	if change != nil {
@@ -250,7 +250,7 @@ func (s *stage) describeProject(change func(*v1alpha1.AnkkaProjectSpec)) *v1alph
 	return s.apply(v1alpha1.AnkkaProjectKind, s.project, spec, &v1alpha1.AnkkaProject{}).(*v1alpha1.AnkkaProject)
 }
 
-func (s *stage) apply(kind, name string, spec any, into client.Object) client.Object {
+func (s *fixture) apply(kind, name string, spec any, into client.Object) client.Object {
 	s.t.Helper()
 	raw, err := json.Marshal(spec)
 	if err != nil {
@@ -276,12 +276,12 @@ func (s *stage) apply(kind, name string, spec any, into client.Object) client.Ob
 	return into
 }
 
-func (s *stage) key(name string) client.ObjectKey {
+func (s *fixture) key(name string) client.ObjectKey {
 	return client.ObjectKey{Namespace: s.ns, Name: name}
 }
 
-// event finds the name of an event of a reason, once there is one.
-func (s *stage) event(reason string) string {
+// waitEvent waits for an event with the given reason and returns its name.
+func (s *fixture) waitEvent(reason string) string {
 	s.t.Helper()
 	ctx, cancel := context.WithTimeout(s.t.Context(), ankkatest.Limit)
 	defer cancel()
@@ -295,12 +295,12 @@ func (s *stage) event(reason string) string {
 			return got.Name
 		}
 	}
-	s.t.Fatalf("no event %s", reason)
+	s.t.Fatalf("timed out waiting for a %s event", reason)
 	return ""
 }
 
-// issued is how many credentials there ever were.
-func (s *stage) issued() (n int) {
+// issuedCredentials returns the total number of credentials that the account has issued.
+func (s *fixture) issuedCredentials() (n int) {
 	for _, r := range s.account.Records() {
 		if r.Event == "issued" {
 			n++
@@ -309,15 +309,15 @@ func (s *stage) issued() (n int) {
 	return n
 }
 
-// absent fails if there is such an object.
-func (s *stage) absent(o client.Object, name string) {
+// assertAbsent fails the test if the object exists.
+func (s *fixture) assertAbsent(o client.Object, name string) {
 	s.t.Helper()
 	if err := s.admin.Get(s.t.Context(), s.key(name), o); !apierrors.IsNotFound(err) {
-		s.t.Errorf("%T %s is there (%v)", o, name, err)
+		s.t.Errorf("get %T %s = %v, want NotFound", o, name, err)
 	}
 }
 
-func get[T client.Object](s *stage, name string, into T) T {
+func get[T client.Object](s *fixture, name string, into T) T {
 	s.t.Helper()
 	if err := s.admin.Get(s.t.Context(), s.key(name), into); err != nil {
 		s.t.Fatal(err)
@@ -325,8 +325,8 @@ func get[T client.Object](s *stage, name string, into T) T {
 	return into
 }
 
-// until waits for an object to be as wanted, by a watch.
-func until[T client.Object](s *stage, list client.ObjectList, name, what string, ok func(T) bool) T {
+// waitFor watches the named object until ok returns true.
+func waitFor[T client.Object](s *fixture, list client.ObjectList, name, what string, ok func(T) bool) T {
 	s.t.Helper()
 	ctx, cancel := context.WithTimeout(s.t.Context(), ankkatest.Limit)
 	defer cancel()
@@ -368,24 +368,24 @@ func until[T client.Object](s *stage, list client.ObjectList, name, what string,
 		w.Stop()
 	}
 	raw, _ := json.MarshalIndent(last, "", " ")
-	s.t.Fatalf("%s %s never: %s; it is\n%s", s.ns, name, what, raw)
+	s.t.Fatalf("timed out waiting for %s/%s (%s); last state:\n%s", s.ns, name, what, raw)
 	panic("unreachable")
 }
 
-// gone waits until there is no such object.
-func (s *stage) gone(list client.ObjectList, name string) {
+// waitDeleted waits until the named object does not exist.
+func (s *fixture) waitDeleted(list client.ObjectList, name string) {
 	s.t.Helper()
 	ctx, cancel := context.WithTimeout(s.t.Context(), ankkatest.Limit)
 	defer cancel()
 	if err := s.admin.List(ctx, list, client.InNamespace(s.ns)); err != nil {
 		s.t.Fatal(err)
 	}
-	there := false
+	existing := false
 	_ = meta.EachListItem(list, func(o runtime.Object) error {
-		there = there || o.(client.Object).GetName() == name
+		existing = existing || o.(client.Object).GetName() == name
 		return nil
 	})
-	if !there {
+	if !existing {
 		return
 	}
 	w, err := s.admin.Watch(ctx, list, client.InNamespace(s.ns),
@@ -399,33 +399,33 @@ func (s *stage) gone(list client.ObjectList, name string) {
 			return
 		}
 	}
-	s.t.Errorf("%T: %s stays", list, name)
+	s.t.Errorf("%T: %s was not deleted", list, name)
 }
 
-func (s *stage) service(name, what string, ok func(v1alpha1.AnkkaServiceStatus) bool) *v1alpha1.AnkkaService {
+func (s *fixture) waitService(name, what string, ok func(v1alpha1.AnkkaServiceStatus) bool) *v1alpha1.AnkkaService {
 	s.t.Helper()
-	return until(s, &v1alpha1.AnkkaServiceList{}, name, what, func(a *v1alpha1.AnkkaService) bool {
+	return waitFor(s, &v1alpha1.AnkkaServiceList{}, name, what, func(a *v1alpha1.AnkkaService) bool {
 		return a.Status.ObservedGeneration == a.Generation && ok(a.Status)
 	})
 }
 
-func (s *stage) ready(name string) *v1alpha1.AnkkaService {
+func (s *fixture) waitReady(name string) *v1alpha1.AnkkaService {
 	s.t.Helper()
-	return s.service(name, "Ready", func(st v1alpha1.AnkkaServiceStatus) bool { return st.Lifecycle == v1alpha1.LifecycleReady })
+	return s.waitService(name, "Ready", func(st v1alpha1.AnkkaServiceStatus) bool { return st.Lifecycle == v1alpha1.LifecycleReady })
 }
 
-func (s *stage) asked(name string) *v1alpha1.CloudResource {
+func (s *fixture) waitRequest(name string) *v1alpha1.CloudResource {
 	s.t.Helper()
-	return until(s, &v1alpha1.CloudResourceList{}, name, "asked", func(*v1alpha1.CloudResource) bool { return true })
+	return waitFor(s, &v1alpha1.CloudResourceList{}, name, "created", func(*v1alpha1.CloudResource) bool { return true })
 }
 
-func (s *stage) deployment(name, what string, ok func(*appsv1.Deployment) bool) *appsv1.Deployment {
+func (s *fixture) waitDeployment(name, what string, ok func(*appsv1.Deployment) bool) *appsv1.Deployment {
 	s.t.Helper()
-	return until(s, &appsv1.DeploymentList{}, name, what, ok)
+	return waitFor(s, &appsv1.DeploymentList{}, name, what, ok)
 }
 
-// answer plays the provider by hand, under its token.
-func (s *stage) answer(name string, change func(*v1alpha1.CloudResourceStatus)) *v1alpha1.CloudResource {
+// respond writes the status of a request with the provider's token.
+func (s *fixture) respond(name string, change func(*v1alpha1.CloudResourceStatus)) *v1alpha1.CloudResource {
 	s.t.Helper()
 	c := ankkatest.Connect(s.t, s.w.As(s.t, ankkatest.Provider))
 	for {
@@ -446,25 +446,25 @@ func (s *stage) answer(name string, change func(*v1alpha1.CloudResourceStatus)) 
 	}
 }
 
-// answerAll answers what a service with object storage asks, at once.
-func (s *stage) answerAll(service string, generation int64) {
+// respondAll fulfills all requests of a service with object storage.
+func (s *fixture) respondAll(service string, generation int64) {
 	s.t.Helper()
-	s.asked(service + "-identity")
-	s.answer(service+"-identity", func(st *v1alpha1.CloudResourceStatus) {
+	s.waitRequest(service + "-identity")
+	s.respond(service+"-identity", func(st *v1alpha1.CloudResourceStatus) {
 		st.Outputs = map[string]string{"identity": service + "@cloud", "serviceAccountAnnotations": "bind.example/to=" + service + "=yes"}
 	})
-	s.asked(service + "-bucket")
-	s.answer(service+"-bucket", func(st *v1alpha1.CloudResourceStatus) {
+	s.waitRequest(service + "-bucket")
+	s.respond(service+"-bucket", func(st *v1alpha1.CloudResourceStatus) {
 		st.Outputs = map[string]string{"bucket": "acme-" + service, "endpoint": "https://s3.example", "region": "r1"}
 	})
-	s.asked(service + "-storage-credential")
-	s.answer(service+"-storage-credential", func(st *v1alpha1.CloudResourceStatus) {
+	s.waitRequest(service + "-storage-credential")
+	s.respond(service+"-storage-credential", func(st *v1alpha1.CloudResourceStatus) {
 		st.CredentialGeneration = generation
 		st.Outputs = map[string]string{"secretName": service + "-cloud-storage"}
 	})
 }
 
-func storage(s *v1alpha1.AnkkaServiceSpec) { s.ProvisionObjectStorage = true }
+func withStorage(s *v1alpha1.AnkkaServiceSpec) { s.ProvisionObjectStorage = true }
 
 func envOf(d *appsv1.Deployment) map[string]corev1.EnvVar {
 	m := map[string]corev1.EnvVar{}

@@ -10,21 +10,20 @@ import (
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 )
 
-// collector counts what the cache holds when it is asked, so that a figure can
-// be neither late nor lost.
-type collector struct{ *kit }
+// collector counts the cached objects on each scrape, so that the gauges cannot drift from the cache.
+type collector struct{ *base }
 
 var (
-	descServices = prometheus.NewDesc("radial_operator_services", "Services by where they stand.", []string{"lifecycle"}, nil)
-	descProjects = prometheus.NewDesc("radial_operator_projects", "Projects by where they stand.", []string{"lifecycle"}, nil)
-	descRequests = prometheus.NewDesc("radial_operator_requests", "Requests to the cloud provider by kind and by what the "+
-		"operator makes of their answer: Waiting, Ready, Recovered, Failed, or Unanswered past the acknowledgement bound.",
+	descServices = prometheus.NewDesc("radial_operator_services", "Number of services by lifecycle.", []string{"lifecycle"}, nil)
+	descProjects = prometheus.NewDesc("radial_operator_projects", "Number of projects by lifecycle.", []string{"lifecycle"}, nil)
+	descRequests = prometheus.NewDesc("radial_operator_requests", "Number of cloud requests by kind and state: "+
+		"Waiting, Ready, Recovered, Failed, or Unanswered after the acknowledgement bound.",
 		[]string{"kind", "state"}, nil)
 )
 
-// observe registers the collector; a process that runs several managers, as
-// tests do, measures the last.
-func observe(mgr manager.Manager, k *kit) error {
+// registerMetrics registers the collector. If a process runs several managers, as tests do, the last one is
+// measured.
+func registerMetrics(mgr manager.Manager, k *base) error {
 	return mgr.Add(manager.RunnableFunc(func(ctx context.Context) error {
 		c := collector{k}
 		ctrlmetrics.Registry.Unregister(c)
@@ -77,7 +76,7 @@ func (c collector) Collect(out chan<- prometheus.Metric) {
 	n, now := map[[2]string]int{}, c.now()
 	for i := range requests.Items {
 		r := &requests.Items[i]
-		v := decide(r, c.settings.AcknowledgementBound, now)
+		v := evaluateRequest(r, c.settings.AcknowledgementBound, now)
 		state := string(v.Phase)
 		if v.Detail == v1alpha1.DetailUnanswered(r.Spec.Provider) {
 			state = "Unanswered"

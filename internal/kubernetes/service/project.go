@@ -14,13 +14,13 @@ import (
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 )
 
-// projects answers what an AnkkaProject has in the cloud: its synced secrets,
-// its backups' bucket, its database's identity and its keyring's key.
-type projects struct{ *kit }
+// projectReconciler manages the cloud resources of an AnkkaProject: its synced secrets, backup bucket, database
+// identity and wrapping key.
+type projectReconciler struct{ *base }
 
-// Reconcile asks for what a project needs and says where it stands.
-func (r *projects) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
-	p, err := find[v1alpha1.AnkkaProject](ctx, r.kit, req.Namespace, req.Name)
+// Reconcile applies a project's cloud requests and updates its status.
+func (r *projectReconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
+	p, err := find[v1alpha1.AnkkaProject](ctx, r.base, req.Namespace, req.Name)
 	if err != nil {
 		return reconcile.Result{}, err
 	}
@@ -28,103 +28,107 @@ func (r *projects) Reconcile(ctx context.Context, req reconcile.Request) (reconc
 		r.applier.forget(projectKey(req.NamespacedName))
 		return reconcile.Result{}, nil
 	}
-	f := foldedProject{Lifecycle: v1alpha1.LifecycleFailed}
+	f := projectSummary{Lifecycle: v1alpha1.LifecycleFailed}
 	if p.Namespace != v1alpha1.Namespace(p.Spec.ProjectID) || p.Name != p.Spec.ProjectID {
-		f.Detail = "project " + p.Spec.ProjectID + " stands in namespace " + v1alpha1.Namespace(p.Spec.ProjectID) + " under its own name"
+		f.Detail = "project " + p.Spec.ProjectID + " must be in namespace " + v1alpha1.Namespace(p.Spec.ProjectID) +
+			", and its name must match its id"
 	} else if err := v1alpha1.ValidateProject(p.Spec.ProjectID); err != nil {
 		f.Detail = v1alpha1.Clean(err.Error())
 	} else {
-		answers, err := r.asks(ctx, req.NamespacedName, p)
+		states, err := r.ensureRequests(ctx, req.NamespacedName, p)
 		if err != nil {
 			return reconcile.Result{}, err
 		}
-		f = foldProject(answers)
-		err = r.account(ctx, req.NamespacedName, p, answers.Identity != nil, &f)
-		if text := refused(err); text != "" {
+		f = summarizeProject(states)
+		err = r.applyAccount(ctx, req.NamespacedName, p, states.Identity != nil, &f)
+		if text := rejectionMessage(err); text != "" {
 			f.Lifecycle, f.Detail = v1alpha1.LifecycleFailed, text
 		} else if err != nil {
 			return reconcile.Result{}, err
 		}
 	}
-	if err := r.report(ctx, p, f); err != nil {
+	if err := r.updateStatus(ctx, p, f); err != nil {
 		return reconcile.Result{}, err
 	}
-	return reconcile.Result{RequeueAfter: r.after(f.Next)}, nil
+	return reconcile.Result{RequeueAfter: r.requeueDelay(f.Next)}, nil
 }
 
-// projectKey keeps a project's writes apart from those of a service that has
-// its name.
+// projectKey returns an applier key that differs from that of a service with the same name.
 func projectKey(k types.NamespacedName) types.NamespacedName {
 	k.Name += ".project"
 	return k
 }
 
-// asks writes what the project needs, in the order in which answers allow it.
-func (r *projects) asks(ctx context.Context, key types.NamespacedName, p *v1alpha1.AnkkaProject) (projectAnswers, error) {
-	var a projectAnswers
+// ensureRequests applies the project's cloud requests whose dependencies are ready.
+func (r *projectReconciler) ensureRequests(
+	ctx context.Context, key types.NamespacedName, p *v1alpha1.AnkkaProject,
+) (projectRequests, error) {
+	var a projectRequests
 	s := r.settings
 	if !s.HasProvider() {
 		return a, nil
 	}
 	id, subject := p.Spec.ProjectID, v1alpha1.Subject{Project: p.Spec.ProjectID}
-	q := requester{kit: r.kit, ctx: ctx, key: projectKey(key), owner: ownerOf(v1alpha1.AnkkaProjectKind, p.ObjectMeta)}
+	q := requester{base: r.base, ctx: ctx, key: projectKey(key), owner: ownerOf(v1alpha1.AnkkaProjectKind, p.ObjectMeta)}
 	if s.ProjectSecrets {
 		for _, secret := range p.Spec.Secrets {
-			v := q.ask(askSync(id, secret))
-			a.Secrets = append(a.Secrets, secretAnswer{verdict: *v, Name: secret.Name, EntryGeneration: secret.EntryGeneration})
+			v := q.ensure(secretSyncRequest(id, secret))
+			a.Secrets = append(a.Secrets, secretState{requestState: *v, Name: secret.Name, EntryGeneration: secret.EntryGeneration})
 		}
 	}
 	backups, keyring := p.Spec.Backups && s.Backups, p.Spec.Keyring && s.Keyring
 	if backups || keyring { // The identity is that of the project's database.
-		a.Identity = q.ask(askIdentity(subject, v1alpha1.ServiceAccountName(subject)))
+		a.Identity = q.ensure(identityRequest(subject, v1alpha1.ServiceAccountName(subject)))
 	}
 	if backups {
-		a.Bucket = q.ask(askBackupBucket(id, s))
-		a.Credential = q.credential(subject, a.Identity, a.Bucket, p.Spec.CredentialGeneration())
+		a.Bucket = q.ensure(backupBucketRequest(id, s))
+		a.Credential = q.ensureCredential(subject, a.Identity, a.Bucket, p.Spec.CredentialGeneration())
 	}
 	if keyring {
-		a.Key = q.askFor(a.Identity, func(identity string) (requestSpec, error) { return askWrappingKey(id, identity, s) })
+		a.Key = q.ensureWithIdentity(a.Identity, func(identity string) (requestSpec, error) { return wrappingKeyRequest(id, identity, s) })
 	}
 	return a, q.err
 }
 
-// account applies the ServiceAccount of the project's database, which the
-// identity is for. While the identity is not answered, one that is there stays
-// as it is.
-func (r *projects) account(ctx context.Context, key types.NamespacedName, p *v1alpha1.AnkkaProject, asked bool, f *foldedProject) error {
-	if !asked {
+// applyAccount applies the ServiceAccount of the project's database, to which the identity is bound. An
+// existing ServiceAccount is left unchanged until the identity is ready.
+func (r *projectReconciler) applyAccount(
+	ctx context.Context, key types.NamespacedName, p *v1alpha1.AnkkaProject, requested bool, f *projectSummary,
+) error {
+	if !requested {
 		return nil
 	}
 	subject, owner := v1alpha1.Subject{Project: p.Spec.ProjectID}, ownerOf(v1alpha1.AnkkaProjectKind, p.ObjectMeta)
-	current, err := find[corev1.ServiceAccount](ctx, r.kit, key.Namespace, v1alpha1.ServiceAccountName(subject))
+	current, err := find[corev1.ServiceAccount](ctx, r.base, key.Namespace, v1alpha1.ServiceAccountName(subject))
 	if err != nil {
 		return err
 	}
 	if current != nil {
-		switch whose(current, owner) {
+		switch ownershipOf(current, owner) {
 		case foreign:
-			f.Lifecycle, f.Detail = v1alpha1.LifecycleFailed, "identity: ServiceAccount "+current.Name+" is there already and is not the project's"
+			f.Lifecycle, f.Detail = v1alpha1.LifecycleFailed, "identity: ServiceAccount "+current.Name+
+				" already exists and does not belong to the project"
 			return nil
-		case leaving:
-			f.Lifecycle, f.Detail = v1alpha1.LifecycleUpdateInProgress, "identity: "+textLeaving
+		case awaitingDeletion:
+			f.Lifecycle, f.Detail = v1alpha1.LifecycleUpdateInProgress, "identity: "+detailAwaitingDeletion
 			return nil
-		case ours:
+		case owned:
 		}
 		if f.Annotations == nil {
 			return nil
 		}
 	}
-	set := object("v1", "ServiceAccount", key.Namespace, v1alpha1.ServiceAccountName(subject), labels(subject), owner,
+	desired := newObject("v1", "ServiceAccount", key.Namespace, v1alpha1.ServiceAccountName(subject), subjectLabels(subject), owner,
 		map[string]any{"automountServiceAccountToken": false})
 	if len(f.Annotations) > 0 {
-		set.SetAnnotations(f.Annotations)
+		desired.SetAnnotations(f.Annotations)
 	}
-	_, err = apply(ctx, r.applier, projectKey(key), set, current, true)
+	_, err = apply(ctx, r.applier, projectKey(key), desired, current, true)
 	return err
 }
 
-// report writes the status where it differs.
-func (r *projects) report(ctx context.Context, p *v1alpha1.AnkkaProject, f foldedProject) error {
+// updateStatus patches the status if it has changed.
+func (r *projectReconciler) updateStatus(ctx context.Context, p *v1alpha1.AnkkaProject, f projectSummary) error {
 	next := projectStatusOf(p, f, r.now())
 	if equality.Semantic.DeepEqual(p.Status, next) {
 		return nil
@@ -134,15 +138,14 @@ func (r *projects) report(ctx context.Context, p *v1alpha1.AnkkaProject, f folde
 	err := r.Status().Patch(ctx, after, client.MergeFromWithOptions(p, client.MergeFromWithOptimisticLock{}),
 		client.FieldOwner(v1alpha1.FieldManagerOperator))
 	if err != nil {
-		return overtaken(err)
+		return ignoreStale(err)
 	}
-	r.tell(p, p.Status.Lifecycle, next.Lifecycle, next.Detail)
+	r.recordTransition(p, p.Status.Lifecycle, next.Lifecycle, next.Detail)
 	return nil
 }
 
-// projectStatusOf is a project's status: pure, of what it was and of the
-// answers.
-func projectStatusOf(p *v1alpha1.AnkkaProject, f foldedProject, now time.Time) v1alpha1.AnkkaProjectStatus {
+// projectStatusOf computes a project's status from its previous status and the summary of its requests.
+func projectStatusOf(p *v1alpha1.AnkkaProject, f projectSummary, now time.Time) v1alpha1.AnkkaProjectStatus {
 	now = now.UTC().Truncate(time.Second)
 	next := v1alpha1.AnkkaProjectStatus{
 		ObservedGeneration: p.Generation, Lifecycle: f.Lifecycle, Detail: f.Detail, LastTransitionTime: p.Status.LastTransitionTime,
@@ -152,6 +155,6 @@ func projectStatusOf(p *v1alpha1.AnkkaProject, f foldedProject, now time.Time) v
 		t := metav1.NewTime(now)
 		next.LastTransitionTime = &t
 	}
-	next.Conditions = conditions(p.Status.Conditions, p.Generation, next.Lifecycle, next.Detail, now)
+	next.Conditions = lifecycleConditions(p.Status.Conditions, p.Generation, next.Lifecycle, next.Detail, now)
 	return next
 }

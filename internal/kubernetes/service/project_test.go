@@ -14,30 +14,28 @@ import (
 	"github.com/radial-project/radial/provider/scripted"
 )
 
-// A project's own requests: its secrets in step, its backups' bucket and
-// credential for its database alone, its keyring's key.
-func TestProject(t *testing.T) {
-	s := newStage(t, func(c *cloud.Settings) { c.ProjectSecrets, c.Backups, c.Keyring = true, true, true })
-	start := s.provide()
+func TestProjectGetsSecretsBackupsAndKey(t *testing.T) {
+	s := newFixture(t, func(c *cloud.Settings) { c.ProjectSecrets, c.Backups, c.Keyring = true, true, true })
+	start := s.prepareProvider()
 	s.account.SetSecret(v1alpha1.ProjectSecretID(s.project, "checkout", "STRIPE_KEY"), []byte("of-the-account"))
-	s.operate()
-	s.describeProject(func(p *v1alpha1.AnkkaProjectSpec) {
+	s.startOperator()
+	s.applyProject(func(p *v1alpha1.AnkkaProjectSpec) {
 		p.Secrets = []v1alpha1.ProjectSecret{{Name: "checkout", Entries: []string{"STRIPE_KEY"}, EntryGeneration: 3}}
 		p.Backups, p.Keyring = true, true
 	})
 	status := func(what string, ok func(v1alpha1.AnkkaProjectStatus) bool) v1alpha1.AnkkaProjectStatus {
 		t.Helper()
-		return until(s, &v1alpha1.AnkkaProjectList{}, s.project, what, func(p *v1alpha1.AnkkaProject) bool {
+		return waitFor(s, &v1alpha1.AnkkaProjectList{}, s.project, what, func(p *v1alpha1.AnkkaProject) bool {
 			return p.Status.ObservedGeneration == p.Generation && ok(p.Status)
 		}).Status
 	}
 	st := status("waiting", func(st v1alpha1.AnkkaProjectStatus) bool { return st.Backups != nil })
 	if st.Lifecycle != v1alpha1.LifecycleUpdateInProgress || st.Backups.Phase != v1alpha1.PhaseWaiting ||
 		st.Secrets[0].Phase != v1alpha1.PhaseWaiting || st.Keyring.Phase != v1alpha1.PhaseWaiting {
-		t.Errorf("status is %+v", st)
+		t.Errorf("status = %+v, want every section Waiting", st)
 	}
-	s.absent(&v1alpha1.CloudResource{}, s.project+".backup-credential")
-	s.absent(&v1alpha1.CloudResource{}, s.project+".wrapping-key")
+	s.assertAbsent(&v1alpha1.CloudResource{}, s.project+".backup-credential")
+	s.assertAbsent(&v1alpha1.CloudResource{}, s.project+".wrapping-key")
 	start()
 	st = status("Ready", func(st v1alpha1.AnkkaProjectStatus) bool { return st.Lifecycle == v1alpha1.LifecycleReady })
 	bucket, err := v1alpha1.BackupBucketName("acme", s.project)
@@ -53,7 +51,7 @@ func TestProject(t *testing.T) {
 	}
 	got := v1alpha1.AnkkaProjectStatus{Identity: st.Identity, Secrets: st.Secrets, Backups: st.Backups, Keyring: st.Keyring}
 	if d := cmp.Diff(want, got); d != "" {
-		t.Errorf("C-107: %s", d)
+		t.Errorf("status (-want +got):\n%s", d)
 	}
 	for suffix, parameters := range map[string]map[string]string{
 		"identity": {"serviceAccount": s.project + ".database"},
@@ -64,86 +62,86 @@ func TestProject(t *testing.T) {
 		"backup-credential": {"bucket": bucket, "identity": st.Identity.Identity, "secretName": s.project + ".backup-cloud-storage"},
 		"wrapping-key":      {"identity": st.Identity.Identity, "key": "keys/wrap"},
 	} {
-		r := s.asked(s.project + "." + suffix)
+		r := s.waitRequest(s.project + "." + suffix)
 		if d := cmp.Diff(parameters, r.Spec.Parameters); d != "" {
-			t.Errorf("%s: %s", suffix, d)
+			t.Errorf("parameters of %s (-want +got):\n%s", suffix, d)
 		}
 		if o := metav1.GetControllerOf(r); o == nil || o.Kind != v1alpha1.AnkkaProjectKind || o.Name != s.project {
-			t.Errorf("%s is %+v's", suffix, o)
+			t.Errorf("owner of %s = %+v, want the project", suffix, o)
 		}
 		if d := cmp.Diff(map[string]string{v1alpha1.LabelManagedBy: v1alpha1.ManagedBy, v1alpha1.LabelProject: s.project}, r.Labels); d != "" {
-			t.Errorf("%s: %s", suffix, d)
+			t.Errorf("labels of %s (-want +got):\n%s", suffix, d)
 		}
 	}
-	// The one who is let in is the project's database.
+	// Only the project's database has access to the bucket.
 	if d := cmp.Diff([]string{st.Identity.Identity}, s.account.Granted(bucket)); d != "" {
-		t.Errorf("C-78: %s", d)
+		t.Errorf("granted identities (-want +got):\n%s", d)
 	}
 	database := get(s, s.project+".database", &corev1.ServiceAccount{})
 	if database.Annotations["scripted.example/identity"] != database.Name {
-		t.Errorf("C-89: %v", database.Annotations)
+		t.Errorf("ServiceAccount annotations = %v, want the identity binding", database.Annotations)
 	}
 	if v := string(get(s, "checkout-cloud-secret", &corev1.Secret{}).Data["STRIPE_KEY"]); v != "of-the-account" {
-		t.Errorf("the synced Secret holds %q", v)
+		t.Errorf("synced value = %q, want the value from the cloud account", v)
 	}
 }
 
-// A service that takes a project's secret waits until it has come so far, and
-// until it may reach its own.
-func TestSecretsHoldInstances(t *testing.T) {
-	s := newStage(t, func(c *cloud.Settings) { c.ProjectSecrets = true })
-	start := s.provide()
-	s.operate()
+func TestRolloutWaitsForSecrets(t *testing.T) {
+	s := newFixture(t, func(c *cloud.Settings) { c.ProjectSecrets = true })
+	start := s.prepareProvider()
+	s.startOperator()
 	secrets := func(generation int64) {
-		s.describeProject(func(p *v1alpha1.AnkkaProjectSpec) {
+		s.applyProject(func(p *v1alpha1.AnkkaProjectSpec) {
 			p.Secrets = []v1alpha1.ProjectSecret{{Name: "checkout", Entries: []string{"STRIPE_KEY"}, EntryGeneration: generation}}
 		})
 	}
 	secrets(1)
-	takes := func(image string) func(*v1alpha1.AnkkaServiceSpec) {
+	withSecret := func(image string) func(*v1alpha1.AnkkaServiceSpec) {
 		return func(spec *v1alpha1.AnkkaServiceSpec) {
 			spec.Image = image
 			spec.Env = []v1alpha1.EnvVar{{Name: "STRIPE", SecretName: "checkout", SecretKey: "STRIPE_KEY"}}
 		}
 	}
-	s.describe("reports", takes("registry.example.com/reports:1"))
-	s.asked("reports-identity")
-	st := s.service("reports", "waiting", func(st v1alpha1.AnkkaServiceStatus) bool { return st.SecretAccess != nil }).Status
+	s.applyService("reports", withSecret("registry.example.com/reports:1"))
+	s.waitRequest("reports-identity")
+	st := s.waitService("reports", "waiting", func(st v1alpha1.AnkkaServiceStatus) bool { return st.SecretAccess != nil }).Status
 	if st.Lifecycle != v1alpha1.LifecycleUpdateInProgress || st.ObjectStorage != nil || st.ProjectSecrets.Phase != v1alpha1.PhaseWaiting {
-		t.Errorf("status is %+v", st)
+		t.Errorf("status = %+v, want it to wait for project secrets", st)
 	}
-	s.absent(&appsv1.Deployment{}, "reports")
+	s.assertAbsent(&appsv1.Deployment{}, "reports")
 	start()
-	st = s.ready("reports").Status
+	st = s.waitReady("reports").Status
 	if st.SecretAccess.Phase != v1alpha1.PhaseReady || st.ProjectSecrets.Phase != v1alpha1.PhaseReady {
-		t.Errorf("status is %+v", st)
+		t.Errorf("status = %+v, want secret access and project secrets Ready", st)
 	}
-	access := s.asked("reports-secret-access")
+	access := s.waitRequest("reports-secret-access")
 	if d := cmp.Diff(map[string]string{
 		"identity": st.Identity.Identity, "own": "s_" + s.project + "_reports_", "read": "p_" + s.project + "_",
 	}, access.Spec.Parameters); d != "" {
-		t.Errorf("C-67: %s", d)
+		t.Errorf("secret access parameters (-want +got):\n%s", d)
 	}
 	d := get(s, "reports", &appsv1.Deployment{})
 	if ref := envOf(d)["STRIPE"].ValueFrom.SecretKeyRef; ref.Name != "checkout-cloud-secret" || ref.Key != "STRIPE_KEY" {
-		t.Errorf("the variable is taken from %+v", ref)
+		t.Errorf("secretKeyRef = %+v, want the synced Secret", ref)
 	}
-	// A later generation that the account refuses: said, and what runs stays.
-	const words = "the secret is disabled in the account"
-	s.account.Script(s.project, scripted.Script{Op: scripted.OpSecretValues, Phase: v1alpha1.PhaseFailed, Text: words})
+	// A failure to sync a later generation is reported and leaves the instances unchanged.
+	const message = "the secret is disabled in the account"
+	s.account.Script(s.project, scripted.Script{Op: scripted.OpSecretValues, Phase: v1alpha1.PhaseFailed, Text: message})
 	secrets(2)
-	st = s.service("reports", "Failed", func(st v1alpha1.AnkkaServiceStatus) bool { return st.Lifecycle == v1alpha1.LifecycleFailed }).Status
-	want := "the cloud provider could not sync the project secret 'checkout': " + words
+	st = s.waitService("reports", "Failed", func(st v1alpha1.AnkkaServiceStatus) bool {
+		return st.Lifecycle == v1alpha1.LifecycleFailed
+	}).Status
+	want := "the cloud provider could not sync the project secret 'checkout': " + message
 	if st.ProjectSecrets.Detail != want || st.Detail != "project secrets: "+want {
-		t.Errorf("status is %q, %+v", st.Detail, st.ProjectSecrets)
+		t.Errorf("status = %q, %+v; want the provider's error", st.Detail, st.ProjectSecrets)
 	}
-	s.describe("reports", takes("registry.example.com/reports:2"))
-	s.service("reports", "Failed still", func(st v1alpha1.AnkkaServiceStatus) bool { return st.Lifecycle == v1alpha1.LifecycleFailed })
+	s.applyService("reports", withSecret("registry.example.com/reports:2"))
+	s.waitService("reports", "still Failed", func(st v1alpha1.AnkkaServiceStatus) bool { return st.Lifecycle == v1alpha1.LifecycleFailed })
 	if after := get(s, "reports", &appsv1.Deployment{}); after.Generation != d.Generation {
-		t.Errorf("what runs was changed: %s", cmp.Diff(d.Spec, after.Spec))
+		t.Errorf("the Deployment changed unexpectedly: %s", cmp.Diff(d.Spec, after.Spec))
 	}
 	s.account.Script(s.project)
-	s.deployment("reports", "replaced", func(d *appsv1.Deployment) bool {
+	s.waitDeployment("reports", "replaced", func(d *appsv1.Deployment) bool {
 		return strings.HasSuffix(d.Spec.Template.Spec.Containers[0].Image, ":2")
 	})
 }

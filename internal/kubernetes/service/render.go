@@ -14,38 +14,34 @@ import (
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 )
 
-// annotationRestarts stands on pod templates with the descriptor's count of
-// restarts, so that raising it replaces the instances.
+// annotationRestarts is the pod template annotation with the service's restart count. Increasing the count
+// replaces the instances.
 const annotationRestarts = v1alpha1.Group + "/restarts"
 
 const (
-	container   = "service"
-	defaultPort = 8080
+	containerName = "service"
+	defaultPort   = 8080
 )
 
-// renderInput is what a service's objects are made from. Nothing else goes into
-// them: without Storage, Secrets and Annotations the objects are those of an
-// installation without a cloud.
+// renderInput is the complete input for rendering a service. Without storage, secrets and bindings, the objects
+// are the same as in an installation without a cloud.
 type renderInput struct {
 	Service *v1alpha1.AnkkaService
-	// Storage, once answered.
+	// Storage is nil unless the service has a bucket that is ready.
 	Storage *storageAccess
-	// Secrets are project secrets that are synced: a reference to one is to the
-	// Secret that it is synced into.
+	// Secrets lists the synced project secrets. References to them are rewritten to the synced Secret.
 	Secrets []string
-	// Live is how many instances the autoscaler has set; 0 for none.
-	Live int32
+	// CurrentReplicas is the replica count that the autoscaler has set, or 0.
+	CurrentReplicas int32
 	// FirstBinding is the digest of the identity binding that the Deployment
 	// started with. Binding is the current digest if it differs.
 	FirstBinding, Binding string
 }
 
-// renderedObjects are a service's apply sets apart from its ServiceAccount: the
-// Deployment, and where asked for a Service and an autoscaler.
+// renderedObjects are the desired objects of a service, except its ServiceAccount.
 type renderedObjects struct {
 	Deployment *unstructured.Unstructured
-	// Service and Autoscaler are nil where the descriptor does not ask for
-	// them.
+	// Service and Autoscaler are nil unless the spec requires them.
 	Service, Autoscaler *unstructured.Unstructured
 }
 
@@ -54,20 +50,20 @@ func (r renderInput) owner() ownerRef {
 }
 
 func (r renderInput) object(apiVersion, kind string, content map[string]any) *unstructured.Unstructured {
-	return object(apiVersion, kind, r.Service.Namespace, r.Service.Name, labels(subjectOf(&r.Service.Spec)), r.owner(), content)
+	return newObject(apiVersion, kind, r.Service.Namespace, r.Service.Name, subjectLabels(subjectOf(&r.Service.Spec)), r.owner(), content)
 }
 
-// Account renders the ServiceAccount with what the provider says binds it to
-// its identity, as it is.
-func (r renderInput) Account(annotations map[string]string) *unstructured.Unstructured {
+// serviceAccount renders the ServiceAccount with the provider's identity annotations, which are copied
+// verbatim.
+func (r renderInput) serviceAccount(annotations map[string]string) *unstructured.Unstructured {
 	u := r.object("v1", "ServiceAccount", map[string]any{"automountServiceAccountToken": false})
 	if len(annotations) > 0 {
-		u.Object["metadata"].(map[string]any)["annotations"] = texts(annotations)
+		u.Object["metadata"].(map[string]any)["annotations"] = toAnyMap(annotations)
 	}
 	return u
 }
 
-// render renders the rest.
+// render builds the Deployment, Service and autoscaler.
 func render(r renderInput) renderedObjects {
 	spec := &r.Service.Spec
 	bounds, scaled := autoscaling(spec)
@@ -76,11 +72,11 @@ func render(r renderInput) renderedObjects {
 	case spec.Paused:
 		replicas = 0
 	case scaled:
-		// The autoscaler's to choose. Leaving the field out would give it back
-		// its default once, and stop instances that are needed.
-		replicas = min(max(r.Live, bounds.min), bounds.max)
+		// Preserve the autoscaler's count. Omitting the field would reset it to its default once and stop
+		// instances that are needed.
+		replicas = min(max(r.CurrentReplicas, bounds.min), bounds.max)
 	}
-	selector := texts(map[string]string{v1alpha1.LabelProject: spec.ProjectID, v1alpha1.LabelService: spec.ServiceName})
+	selector := toAnyMap(map[string]string{v1alpha1.LabelProject: spec.ProjectID, v1alpha1.LabelService: spec.ServiceName})
 	o := renderedObjects{Deployment: r.object(appsv1.SchemeGroupVersion.String(), "Deployment", map[string]any{"spec": map[string]any{
 		"replicas":             int64(replicas),
 		"revisionHistoryLimit": int64(5),
@@ -110,12 +106,12 @@ func render(r renderInput) renderedObjects {
 	return o
 }
 
-type bounds struct{ min, max int32 }
+type replicaRange struct{ min, max int32 }
 
-// autoscaling is how many instances there are. An autoscaler compares with the
-// CPU that an instance asks for: without that there are as many as the least.
-func autoscaling(spec *v1alpha1.AnkkaServiceSpec) (b bounds, scaled bool) {
-	b = bounds{1, 1}
+// autoscaling returns the replica range and whether an autoscaler is needed. Autoscaling requires a CPU
+// request; without one, the service runs the minimum number of instances.
+func autoscaling(spec *v1alpha1.AnkkaServiceSpec) (b replicaRange, scaled bool) {
+	b = replicaRange{1, 1}
 	if spec.Resources == nil || spec.Resources.Autoscaling == nil {
 		return b, false
 	}
@@ -130,13 +126,12 @@ func autoscaling(spec *v1alpha1.AnkkaServiceSpec) (b bounds, scaled bool) {
 	return b, b.max > b.min && spec.Resources.CPU != ""
 }
 
-// podMetadata has what the descriptor says, and over it what is ours. Neither
-// the descriptor's generation nor that of a request stands there: a new one
-// alone replaces no instance.
+// podMetadata returns the user's labels and annotations, overridden by the operator's. It omits the generations
+// of the spec and the requests, so that a new generation alone causes no rollout.
 func (r renderInput) podMetadata() map[string]any {
 	spec := &r.Service.Spec
-	l, a := others(spec.Labels), others(spec.Annotations)
-	maps.Copy(l, labels(subjectOf(spec)))
+	l, a := withoutPlatformKeys(spec.Labels), withoutPlatformKeys(spec.Annotations)
+	maps.Copy(l, subjectLabels(subjectOf(spec)))
 	if spec.Restarts > 0 {
 		a[annotationRestarts] = strconv.FormatInt(spec.Restarts, 10)
 	}
@@ -146,15 +141,15 @@ func (r renderInput) podMetadata() map[string]any {
 	if r.Storage != nil {
 		a[v1alpha1.AnnotationCredentialGeneration] = strconv.FormatInt(r.Storage.CredentialGeneration, 10)
 	}
-	m := map[string]any{"labels": texts(l)}
+	m := map[string]any{"labels": toAnyMap(l)}
 	if len(a) > 0 {
-		m["annotations"] = texts(a)
+		m["annotations"] = toAnyMap(a)
 	}
 	return m
 }
 
-// others leaves out what is the platform's to say.
-func others(m map[string]string) map[string]string {
+// withoutPlatformKeys returns a copy of m without the keys that the platform reserves.
+func withoutPlatformKeys(m map[string]string) map[string]string {
 	out := map[string]string{}
 	for k, v := range m {
 		if !strings.HasPrefix(k, v1alpha1.Group+"/") {
@@ -167,7 +162,7 @@ func others(m map[string]string) map[string]string {
 func (r renderInput) podSpec() map[string]any {
 	spec := &r.Service.Spec
 	c := map[string]any{
-		"name": container, "image": spec.Image,
+		"name": containerName, "image": spec.Image,
 		"securityContext": map[string]any{"allowPrivilegeEscalation": false},
 	}
 	if env := r.env(); len(env) > 0 {
@@ -181,7 +176,7 @@ func (r renderInput) podSpec() map[string]any {
 		c["ports"] = []any{map[string]any{"name": "http", "containerPort": port, "protocol": "TCP"}}
 		c["readinessProbe"] = map[string]any{"tcpSocket": map[string]any{"port": "http"}, "periodSeconds": int64(5)}
 	}
-	if requests := requests(spec.Resources); len(requests) > 0 {
+	if requests := resourceRequests(spec.Resources); len(requests) > 0 {
 		c["resources"] = map[string]any{"requests": requests}
 	}
 	return map[string]any{
@@ -191,7 +186,7 @@ func (r renderInput) podSpec() map[string]any {
 	}
 }
 
-func requests(res *v1alpha1.ServiceResources) map[string]any {
+func resourceRequests(res *v1alpha1.ServiceResources) map[string]any {
 	m := map[string]any{}
 	if res != nil && res.CPU != "" {
 		m["cpu"] = res.CPU
@@ -202,9 +197,8 @@ func requests(res *v1alpha1.ServiceResources) map[string]any {
 	return m
 }
 
-// env is the descriptor's variables in order, then the platform's. A credential
-// is taken by name out of its Secret, so that nothing else that may lie there
-// becomes a variable.
+// env returns the user's variables in order, followed by the platform's. Credentials are referenced by key, so
+// that other entries of their Secret do not become variables.
 func (r renderInput) env() []any {
 	var env []any
 	reference := func(name, secret, key string) {
@@ -225,7 +219,7 @@ func (r renderInput) env() []any {
 		for _, v := range [][2]string{
 			{v1alpha1.VariableEndpoint, s.Endpoint}, {v1alpha1.VariableRegion, s.Region}, {v1alpha1.VariableBucket, s.Bucket},
 		} {
-			env = append(env, map[string]any{"name": v[0], "value": verbatim(v[1])})
+			env = append(env, map[string]any{"name": v[0], "value": escapeExpansion(v[1])})
 		}
 		reference(v1alpha1.EntryAccessKey, s.SecretName, v1alpha1.EntryAccessKey)
 		reference(v1alpha1.EntrySecretKey, s.SecretName, v1alpha1.EntrySecretKey)
@@ -233,7 +227,6 @@ func (r renderInput) env() []any {
 	return env
 }
 
-// verbatim is an answer as a variable's value: $(NAME) in it would be replaced
-// by another variable of the instances, such as a password, which would then go
-// to wherever the answer says.
-func verbatim(answer string) string { return strings.ReplaceAll(answer, "$", "$$") }
+// escapeExpansion escapes a provider output for use as a variable value. Otherwise Kubernetes would expand
+// $(NAME) in it, which could send a password to an endpoint that the provider chose.
+func escapeExpansion(result string) string { return strings.ReplaceAll(result, "$", "$$") }

@@ -23,9 +23,9 @@ import (
 	"github.com/radial-project/radial/internal/core/identity"
 )
 
-var update = flag.Bool("update", false, "write testdata anew")
+var update = flag.Bool("update", false, "update the golden files in testdata")
 
-func sample(change func(*v1alpha1.AnkkaServiceSpec)) *v1alpha1.AnkkaService {
+func sampleService(change func(*v1alpha1.AnkkaServiceSpec)) *v1alpha1.AnkkaService {
 	s := &v1alpha1.AnkkaService{
 		Spec: v1alpha1.AnkkaServiceSpec{ProjectID: "shop", ServiceName: "reports", Generation: 7, Image: "registry.example.com/reports:1"},
 	}
@@ -36,12 +36,12 @@ func sample(change func(*v1alpha1.AnkkaServiceSpec)) *v1alpha1.AnkkaService {
 	return s
 }
 
-func full(spec *v1alpha1.AnkkaServiceSpec) {
+func withAllFields(spec *v1alpha1.AnkkaServiceSpec) {
 	two, five, port := int32(2), int32(5), int32(9000)
 	spec.HTTP, spec.Port, spec.Restarts = true, &port, 3
 	spec.Env = []v1alpha1.EnvVar{
 		{Name: "PLAIN", Value: "value"}, {Name: "EMPTY"}, {Name: "STRIPE", SecretName: "checkout", SecretKey: "STRIPE_KEY"},
-		{Name: "OTHER", SecretName: "mine", SecretKey: "KEY"},
+		{Name: "OTHER", SecretName: "custom", SecretKey: "KEY"},
 	}
 	spec.Labels = map[string]string{"team": "payments", v1alpha1.LabelService: "another"}
 	spec.Annotations = map[string]string{"note": "keep", v1alpha1.AnnotationCredentialGeneration: "99"}
@@ -50,14 +50,14 @@ func full(spec *v1alpha1.AnkkaServiceSpec) {
 	}
 }
 
-func given() *storageAccess {
+func sampleStorage() *storageAccess {
 	return &storageAccess{
 		Bucket: "acme-shop-reports-ae7cc739", Endpoint: "https://s3.example", Region: "r1", SecretName: "reports-cloud-storage",
 		CredentialGeneration: 1,
 	}
 }
 
-func text(t *testing.T, objects ...*unstructured.Unstructured) string {
+func toYAML(t *testing.T, objects ...*unstructured.Unstructured) string {
 	t.Helper()
 	var b strings.Builder
 	for _, o := range objects {
@@ -73,27 +73,29 @@ func text(t *testing.T, objects ...*unstructured.Unstructured) string {
 	return b.String()
 }
 
-func rendered(t *testing.T, r renderInput, annotations map[string]string) string {
+func renderYAML(t *testing.T, r renderInput, annotations map[string]string) string {
 	o := render(r)
-	return text(t, r.Account(annotations), o.Deployment, o.Service, o.Autoscaler)
+	return toYAML(t, r.serviceAccount(annotations), o.Deployment, o.Service, o.Autoscaler)
 }
 
-func TestRender_C12_C89_C127(t *testing.T) {
+func TestRenderMatchesGoldenFiles(t *testing.T) {
 	for name, tc := range map[string]struct {
 		rendering   renderInput
 		annotations map[string]string
 	}{
-		"plain": {renderInput{Service: sample(nil)}, nil},
-		"full":  {renderInput{Service: sample(full), Live: 4}, nil},
-		"storage": {renderInput{Service: sample(full), Storage: given(), Secrets: []string{"checkout"}, Live: 9},
+		"plain": {renderInput{Service: sampleService(nil)}, nil},
+		"full":  {renderInput{Service: sampleService(withAllFields), CurrentReplicas: 4}, nil},
+		"storage": {renderInput{
+			Service: sampleService(withAllFields), Storage: sampleStorage(), Secrets: []string{"checkout"}, CurrentReplicas: 9,
+		},
 			map[string]string{"bind.example/to": "reports@cloud=1"}},
-		"paused": {renderInput{Service: sample(func(s *v1alpha1.AnkkaServiceSpec) {
-			full(s)
+		"paused": {renderInput{Service: sampleService(func(s *v1alpha1.AnkkaServiceSpec) {
+			withAllFields(s)
 			s.Paused = true
-		}), Live: 4}, nil},
+		}), CurrentReplicas: 4}, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
-			got := rendered(t, tc.rendering, tc.annotations)
+			got := renderYAML(t, tc.rendering, tc.annotations)
 			path := filepath.Join("testdata", name+".yaml")
 			if *update {
 				if err := os.WriteFile(path, []byte(got), 0o600); err != nil {
@@ -107,55 +109,52 @@ func TestRender_C12_C89_C127(t *testing.T) {
 			if d := cmp.Diff(string(want), got); d != "" {
 				t.Error(d)
 			}
-			// What is rendered twice is the same to the byte.
-			if again := rendered(t, tc.rendering, tc.annotations); again != got {
+			// Rendering must be deterministic.
+			if again := renderYAML(t, tc.rendering, tc.annotations); again != got {
 				t.Error(cmp.Diff(got, again))
 			}
 		})
 	}
 }
 
-// With provider none the objects are those of a platform without the
-// cloud part: no answer goes into them, for any service.
-func TestRenderWithoutProvider(t *testing.T) {
+func TestRenderAddsNoCloudDataWithoutProvider(t *testing.T) {
 	for _, settings := range []cloud.Settings{{}, {Provider: cloud.None}} {
-		for name, change := range map[string]func(*v1alpha1.AnkkaServiceSpec){"plain": nil, "full": full, "storage": storage} {
-			s := sample(change)
-			if w := wants(&s.Spec, settings); w != (cloudNeeds{}) {
-				t.Errorf("%s wants %+v of provider %q", name, w, settings.Provider)
+		for name, change := range map[string]func(*v1alpha1.AnkkaServiceSpec){"plain": nil, "full": withAllFields, "storage": withStorage} {
+			s := sampleService(change)
+			if w := cloudNeedsOf(&s.Spec, settings); w != (cloudNeeds{}) {
+				t.Errorf("%s needs %+v with provider %q, want nothing", name, w, settings.Provider)
 			}
-			f := foldService(serviceAnswers{})
-			withFold := rendered(t, renderInput{Service: s, Storage: f.Storage, Live: 4}, f.Annotations)
-			if without := rendered(t, renderInput{Service: s, Live: 4}, nil); without != withFold {
-				t.Errorf("%s: %s", name, cmp.Diff(without, withFold))
+			f := summarizeService(serviceRequests{})
+			withSummary := renderYAML(t, renderInput{Service: s, Storage: f.Storage, CurrentReplicas: 4}, f.Annotations)
+			if without := renderYAML(t, renderInput{Service: s, CurrentReplicas: 4}, nil); without != withSummary {
+				t.Errorf("%s: objects (-want +got):\n%s", name, cmp.Diff(without, withSummary))
 			}
 		}
 	}
 }
 
-// On a rotation one annotation changes, and nothing else.
 func TestRotationChangesOneAnnotation(t *testing.T) {
-	before := rendered(t, renderInput{Service: sample(full), Storage: given()}, nil)
-	rotated := given()
+	before := renderYAML(t, renderInput{Service: sampleService(withAllFields), Storage: sampleStorage()}, nil)
+	rotated := sampleStorage()
 	rotated.CredentialGeneration = 2
-	// That a new one is asked for changes the descriptor, and nothing here.
-	asked := sample(full)
-	asked.Spec.StorageCredentialGeneration, asked.Spec.Generation = new(int64(2)), 8
-	if got := rendered(t, renderInput{Service: asked, Storage: given()}, nil); got != before {
-		t.Errorf("asking changes %s", cmp.Diff(before, got))
+	// Requesting a rotation does not change the objects until the credential is issued.
+	requested := sampleService(withAllFields)
+	requested.Spec.StorageCredentialGeneration, requested.Spec.Generation = new(int64(2)), 8
+	if got := renderYAML(t, renderInput{Service: requested, Storage: sampleStorage()}, nil); got != before {
+		t.Errorf("requesting a rotation changed the objects: %s", cmp.Diff(before, got))
 	}
-	after := rendered(t, renderInput{Service: asked, Storage: rotated}, nil)
+	after := renderYAML(t, renderInput{Service: requested, Storage: rotated}, nil)
 	const line = v1alpha1.AnnotationCredentialGeneration + `: "1"`
 	if want := strings.Replace(before, line, strings.Replace(line, "1", "2", 1), 1); after != want || strings.Count(before, line) != 1 {
 		t.Error(cmp.Diff(want, after))
 	}
 }
 
-// everyAsk is what every trigger asks for under a provider's name.
-func everyAsk(t *testing.T, s cloud.Settings) []*unstructured.Unstructured {
+// allRequests builds every request that the operator can create.
+func allRequests(t *testing.T, s cloud.Settings) []*unstructured.Unstructured {
 	t.Helper()
-	service := sample(func(spec *v1alpha1.AnkkaServiceSpec) {
-		full(spec)
+	service := sampleService(func(spec *v1alpha1.AnkkaServiceSpec) {
+		withAllFields(spec)
 		spec.ProvisionObjectStorage, spec.ExposeObjectStorage, spec.ObjectStorageOrigins = true, true,
 			[]string{"https://a.example", "https://b.example:8443"}
 		spec.ObjectStorageVersioning, spec.ObjectStorageSoftDeleteDays, spec.ObjectStorageVersionAgeDays = true, 7, new(int64(30))
@@ -168,27 +167,27 @@ func everyAsk(t *testing.T, s cloud.Settings) []*unstructured.Unstructured {
 			t.Fatal(err)
 		}
 		u, err := requestObject(a, s.Provider,
-			ownerRef{APIVersion: v1alpha1.GroupVersion.String(), Kind: v1alpha1.AnkkaServiceKind, Name: "reports", UID: "u", Blocks: true})
+			ownerRef{APIVersion: v1alpha1.GroupVersion.String(), Kind: v1alpha1.AnkkaServiceKind, Name: "reports", UID: "u", BlockDeletion: true})
 		if err != nil {
 			t.Fatal(err)
 		}
 		out = append(out, u)
 	}
-	add(askIdentity(subject, "reports"))
-	add(askBucket(&service.Spec, s))
-	add(askCredential(subject, "b", "i", 2))
-	add(askAccess(subject, "i"))
-	add(askSync("shop", v1alpha1.ProjectSecret{Name: "checkout", Entries: []string{"B", "A"}, EntryGeneration: 3}))
-	add(askBackupBucket("shop", s))
-	add(askWrappingKey("shop", "i", s))
+	add(identityRequest(subject, "reports"))
+	add(bucketRequest(&service.Spec, s))
+	add(credentialRequest(subject, "b", "i", 2))
+	add(secretAccessRequest(subject, "i"))
+	add(secretSyncRequest("shop", v1alpha1.ProjectSecret{Name: "checkout", Entries: []string{"B", "A"}, EntryGeneration: 3}))
+	add(backupBucketRequest("shop", s))
+	add(wrappingKeyRequest("shop", "i", s))
 	return out
 }
 
-func TestRequests(t *testing.T) {
+func TestRequestsAreProviderNeutral(t *testing.T) {
 	settings := cloud.Settings{
 		Provider: "gcp", Account: "acme", Location: "Europe-West2 (London)", KMSKey: "keys/wrap", NamePrefix: "acme", ObjectStorage: true,
 	}
-	first := everyAsk(t, settings)
+	first := allRequests(t, settings)
 	var kinds []string
 	for _, u := range first {
 		spec := u.Object["spec"].(map[string]any)
@@ -199,67 +198,66 @@ func TestRequests(t *testing.T) {
 			parameters[k] = v.(string)
 			for _, word := range []string{"google", "gcs", "gcp", "aws", "s3", "azure", "iam", "hmac", "blob"} {
 				if strings.Contains(strings.ToLower(k), word) {
-					t.Errorf("parameter %s of %s speaks of %s", k, kind, word)
+					t.Errorf("parameter %s of %s contains the cloud-specific word %s", k, kind, word)
 				}
 			}
 		}
 		got, want := slices.Sorted(maps.Keys(parameters)), slices.Sorted(slices.Values(v1alpha1.ParameterNames(kind)))
 		if !slices.Equal(got, want) {
-			t.Errorf("%s has %v", kind, got)
+			t.Errorf("%s has parameters %v, want those of ParameterNames", kind, got)
 		}
 		if kind == v1alpha1.KindBucket {
 			if parameters["location"] != settings.Location {
-				t.Errorf("location is %q", parameters["location"])
+				t.Errorf("location = %q, want the setting verbatim", parameters["location"])
 			}
 		}
 	}
 	slices.Sort(kinds)
 	if got, want := slices.Compact(kinds), slices.Sorted(slices.Values(v1alpha1.Kinds())); !slices.Equal(got, want) {
-		t.Errorf("asked: %v of %v", got, want)
+		t.Errorf("requested kinds = %v, want %v", got, want)
 	}
 	p := first[1].Object["spec"].(map[string]any)["parameters"]
 	if !cmp.Equal(p, map[string]any{"purpose": "service", "location": settings.Location, "versioning": "true",
 		"softDeleteDays": "7", "corsOrigins": "https://a.example,https://b.example:8443", "kmsKey": "keys/wrap",
 		"namePrefix": "acme", "noncurrentVersionDays": "30"}) {
-		t.Errorf("C-62, C-63, C-64: %v", p)
+		t.Errorf("bucket parameters = %v, want those of the spec and settings", p)
 	}
 	settings.KMSKey = ""
 	if p, ok := backupParameters(t, settings)["kmsKey"]; !ok || p != "" {
-		t.Errorf("kmsKey is %q, there: %v", p, ok)
+		t.Errorf("kmsKey = %q, present = %v; want present and empty", p, ok)
 	}
 	settings.KMSKey = "keys/wrap"
-	// Another provider is another name.
+	// Requests for another provider differ only in the provider name.
 	settings.Provider = "another"
-	for i, u := range everyAsk(t, settings) {
+	for i, u := range allRequests(t, settings) {
 		spec := u.Object["spec"].(map[string]any)
 		if spec["provider"] != "another" {
-			t.Errorf("provider is %v", spec["provider"])
+			t.Errorf("provider = %v, want another", spec["provider"])
 		}
 		spec["provider"] = "gcp"
 		if d := cmp.Diff(first[i].Object, u.Object); d != "" {
-			t.Errorf("C-8: %s", d)
+			t.Errorf("the request depends on the provider (-want +got):\n%s", d)
 		}
 	}
 }
 
 func backupParameters(t *testing.T, s cloud.Settings) map[string]string {
 	t.Helper()
-	a, err := askBackupBucket("shop", s)
+	a, err := backupBucketRequest("shop", s)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return a.Parameters
 }
 
-// Nothing that reaches a cloud is built into the operator.
-func TestNoCloudInTheOperator(t *testing.T) {
+func TestOperatorImportsNoCloudSDK(t *testing.T) {
 	out, err := exec.Command("go", "list", "-deps", "-f", "{{.ImportPath}}", "../../../cmd/radial-operator").Output()
 	if err != nil {
 		t.Fatal(err)
 	}
 	packages := strings.Fields(string(out))
 	if !slices.Contains(packages, "github.com/radial-project/radial/internal/kubernetes/service") {
-		t.Fatalf("%d packages without the operator's own", len(packages))
+		t.Fatalf("go list returned %d packages, but not the operator's", len(packages))
 	}
 	for _, p := range packages {
 		for _, sdk := range []string{"cloud.google.com/", "google.golang.org/api", "golang.org/x/oauth2/google",
@@ -273,8 +271,8 @@ func TestNoCloudInTheOperator(t *testing.T) {
 	}
 }
 
-// Nothing of the operator names a cloud, not even a comment.
-func TestNoCloudsWordsInTheOperator(t *testing.T) {
+// The check includes comments.
+func TestOperatorSourceMentionsNoCloudVendor(t *testing.T) {
 	seen := 0
 	for _, dir := range []string{".", "../../../cmd/radial-operator", "../../../api/ankka/v1alpha1"} {
 		err := fs.WalkDir(os.DirFS(dir), ".", func(path string, _ fs.DirEntry, err error) error {
@@ -286,7 +284,7 @@ func TestNoCloudsWordsInTheOperator(t *testing.T) {
 			seen++
 			for _, word := range []string{"google", "gke.io", "gserviceaccount", "amazonaws", "azure"} {
 				if strings.Contains(strings.ToLower(string(raw)), word) {
-					t.Errorf("%s speaks of %s", path, word)
+					t.Errorf("%s mentions %s", path, word)
 				}
 			}
 			return err
@@ -296,13 +294,13 @@ func TestNoCloudsWordsInTheOperator(t *testing.T) {
 		}
 	}
 	if seen < 10 {
-		t.Fatalf("%d files", seen)
+		t.Fatalf("checked %d files, want at least 10", seen)
 	}
 }
 
-// A set is JSON through and through: what is applied is what is compared.
-func TestSetsAreJSON(t *testing.T) {
-	o := render(renderInput{Service: sample(full), Storage: given()})
+// The applier compares JSON hashes, so the objects must contain only JSON values.
+func TestRenderedObjectsRoundTripThroughJSON(t *testing.T) {
+	o := render(renderInput{Service: sampleService(withAllFields), Storage: sampleStorage()})
 	for _, u := range []*unstructured.Unstructured{o.Deployment, o.Service, o.Autoscaler} {
 		raw, err := json.Marshal(u.Object)
 		if err != nil {
@@ -318,9 +316,7 @@ func TestSetsAreJSON(t *testing.T) {
 	}
 }
 
-// The page about services names what there is: every reason of a report, every
-// metric, every variable of instances.
-func TestDocumented(t *testing.T) {
+func TestReasonsMetricsAndVariablesAreDocumented(t *testing.T) {
 	raw, err := os.ReadFile("../../../docs/cloud/services.md")
 	if err != nil {
 		t.Fatal(err)
@@ -344,13 +340,12 @@ func TestDocumented(t *testing.T) {
 	}
 	for _, n := range names {
 		if n == "" || !strings.Contains(page, n) {
-			t.Errorf("docs/cloud/services.md does not speak of %q", n)
+			t.Errorf("docs/cloud/services.md does not mention %q", n)
 		}
 	}
 }
 
-// The pages of the kinds name every field.
-func TestKindsAreDocumented(t *testing.T) {
+func TestEverySpecAndStatusFieldIsDocumented(t *testing.T) {
 	for page, of := range map[string][]reflect.Type{
 		"service": {reflect.TypeFor[v1alpha1.AnkkaServiceSpec](), reflect.TypeFor[v1alpha1.AnkkaServiceStatus]()},
 		"project": {reflect.TypeFor[v1alpha1.AnkkaProjectSpec](), reflect.TypeFor[v1alpha1.AnkkaProjectStatus]()},

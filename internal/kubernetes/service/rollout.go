@@ -28,18 +28,18 @@ const (
 	annotationBinding      = v1alpha1.Group + "/identity-binding"
 )
 
-// bindings returns the values of annotationFirstBinding and annotationBinding for
-// the answered annotations. An empty value is not rendered; d may be nil.
-func bindings(d *appsv1.Deployment, answered map[string]string) (first, changed string) {
+// bindings returns the values of annotationFirstBinding and annotationBinding for the provider's annotations.
+// An empty value is not rendered, and d may be nil.
+func bindings(d *appsv1.Deployment, annotations map[string]string) (first, changed string) {
 	if d != nil {
 		first = d.Annotations[annotationFirstBinding]
 	}
-	if first == "" && len(answered) == 0 {
+	if first == "" && len(annotations) == 0 {
 		return "", ""
 	}
 	var text []byte
-	for _, k := range slices.Sorted(maps.Keys(answered)) {
-		text = fmt.Appendf(text, "%q=%q,", k, answered[k])
+	for _, k := range slices.Sorted(maps.Keys(annotations)) {
+		text = fmt.Appendf(text, "%q=%q,", k, annotations[k])
 	}
 	digest := fmt.Sprintf("%x", sha256.Sum256(text))[:16]
 	if first == "" || first == digest {
@@ -50,11 +50,11 @@ func bindings(d *appsv1.Deployment, answered map[string]string) (first, changed 
 
 // recordRebinding marks a Deployment without a recorded binding whose
 // ServiceAccount is about to get a new one, so that its instances are replaced.
-func (r *services) recordRebinding(ctx context.Context, p *pass) error {
+func (r *serviceReconciler) recordRebinding(ctx context.Context, p *reconcileState) error {
 	if p.deployment == nil || p.account == nil || p.deployment.Annotations[annotationFirstBinding] != "" {
 		return nil
 	}
-	for k, v := range p.folded.Annotations {
+	for k, v := range p.summary.Annotations {
 		if p.account.Annotations[k] != v {
 			return r.setAnnotation(ctx, p.deployment, annotationFirstBinding, "unknown")
 		}
@@ -62,16 +62,16 @@ func (r *services) recordRebinding(ctx context.Context, p *pass) error {
 	return nil
 }
 
-// protectCredential tells the provider which credential generation the instances
-// still use. It runs before the request's generation is raised, and also when
-// the service has failed or no longer asks for storage, so that keys still end.
-func (r *services) protectCredential(ctx context.Context, p *pass) error {
+// protectCredential reports to the provider which credential generation the instances still use. It runs before
+// the request's generation is raised. It also runs if the service has failed or no longer requests storage, so
+// that old keys are still revoked.
+func (r *serviceReconciler) protectCredential(ctx context.Context, p *reconcileState) error {
 	if !r.settings.HasProvider() {
 		return nil
 	}
-	request, err := find[v1alpha1.CloudResource](ctx, r.kit, p.key.Namespace,
+	request, err := find[v1alpha1.CloudResource](ctx, r.base, p.key.Namespace,
 		v1alpha1.ServiceRequestName(p.key.Name, v1alpha1.SuffixStorageCredential))
-	if request == nil || whose(request, p.owner) != ours {
+	if request == nil || ownershipOf(request, p.owner) != owned {
 		return err
 	}
 	recorded := rotation.InUse(request)
@@ -105,7 +105,7 @@ func oldestGeneration(d *appsv1.Deployment, before int64) int64 {
 }
 
 // setAnnotation patches one annotation of o; a nil value removes it.
-func (k *kit) setAnnotation(ctx context.Context, o client.Object, name string, value any) error {
+func (k *base) setAnnotation(ctx context.Context, o client.Object, name string, value any) error {
 	patch, err := json.Marshal(map[string]any{"metadata": map[string]any{"uid": o.GetUID(), "annotations": map[string]any{name: value}}})
 	if err == nil {
 		err = k.Patch(ctx, o, client.RawPatch(types.MergePatchType, patch), client.FieldOwner(v1alpha1.FieldManagerOperator))
@@ -116,8 +116,8 @@ func (k *kit) setAnnotation(ctx context.Context, o client.Object, name string, v
 	return nil
 }
 
-// withCredential adds to run's detail what the storage credential means for the
-// instances. The oldest generation that they use is inUse, or 0 outside a rotation.
+// withCredential adds notes about the storage credential to the detail of run. inUse is the oldest generation
+// that the instances use, or 0 outside a rotation.
 func withCredential(run instanceState, c *v1alpha1.StorageCredentialStatus, inUse int64) instanceState {
 	if c == nil || !c.Phase.Done() {
 		return run
@@ -136,7 +136,7 @@ func withCredential(run instanceState, c *v1alpha1.StorageCredentialStatus, inUs
 	}
 	if inUse > 0 && inUse < c.Generation && run.Lifecycle != v1alpha1.LifecycleReady {
 		notes = append(notes, fmt.Sprintf("instances may still use storage credential generation %d instead of %d; "+
-			"the provider is asked not to end it until they are replaced or the service is paused", inUse, c.Generation))
+			"the provider is asked not to revoke it until they are replaced or the service is paused", inUse, c.Generation))
 	}
 	run.Detail = v1alpha1.Clean(strings.Join(notes, "; "))
 	return run

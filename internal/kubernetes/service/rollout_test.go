@@ -15,42 +15,42 @@ import (
 )
 
 // merge patches the object named reports.
-func (s *stage) merge(o client.Object, patch string) {
+func (s *fixture) merge(o client.Object, patch string) {
 	s.t.Helper()
 	if err := s.admin.Patch(s.t.Context(), get(s, "reports", o), client.RawPatch(types.MergePatchType, []byte(patch))); err != nil {
 		s.t.Fatal(err)
 	}
 }
 
-// detail waits until the service named reports has the text in its detail.
-func (s *stage) detail(text string) v1alpha1.AnkkaServiceStatus {
+// waitDetail waits until the service named reports has the text in its detail.
+func (s *fixture) waitDetail(text string) v1alpha1.AnkkaServiceStatus {
 	s.t.Helper()
-	return s.service("reports", text, func(st v1alpha1.AnkkaServiceStatus) bool { return strings.Contains(st.Detail, text) }).Status
+	return s.waitService("reports", text, func(st v1alpha1.AnkkaServiceStatus) bool { return strings.Contains(st.Detail, text) }).Status
 }
 
 func TestCredentialInUseOutlivesItsGrace(t *testing.T) {
-	for name, release := range map[string]func(*stage){
-		"until the rollout resumes":   func(s *stage) { s.merge(&appsv1.Deployment{}, `{"spec":{"paused":false}}`) },
-		"until the service is paused": func(s *stage) { s.merge(&v1alpha1.AnkkaService{}, `{"spec":{"paused":true}}`) },
+	for name, release := range map[string]func(*fixture){
+		"until the rollout resumes":   func(s *fixture) { s.merge(&appsv1.Deployment{}, `{"spec":{"paused":false}}`) },
+		"until the service is paused": func(s *fixture) { s.merge(&v1alpha1.AnkkaService{}, `{"spec":{"paused":true}}`) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newStage(t, nil)
-			s.provide()()
-			s.operate()
-			s.describe("reports", storage)
-			s.ready("reports")
+			s := newFixture(t, nil)
+			s.prepareProvider()()
+			s.startOperator()
+			s.applyService("reports", withStorage)
+			s.waitReady("reports")
 			s.merge(&appsv1.Deployment{}, `{"spec":{"paused":true}}`)
 			s.merge(&v1alpha1.AnkkaService{}, `{"spec":{"storageCredentialGeneration":2}}`)
-			s.detail("generation 1 instead of 2")
-			s.detail("rollout resume")
-			until(s, &v1alpha1.CloudResourceList{}, "reports-storage-credential", "checked after the grace", func(r *v1alpha1.CloudResource) bool {
+			s.waitDetail("generation 1 instead of 2")
+			s.waitDetail("rollout resume")
+			waitFor(s, &v1alpha1.CloudResourceList{}, "reports-storage-credential", "checked after the grace", func(r *v1alpha1.CloudResource) bool {
 				return r.Status.CheckedAt.After(r.Status.CredentialReportedAt.Add(2 * s.settings.RotationGrace))
 			})
 			if live := s.account.Live(s.project); len(live) != 2 {
 				t.Fatalf("live credentials are %v, want the old and the new one", live)
 			}
 			release(s)
-			until(s, &v1alpha1.CloudResourceList{}, "reports-storage-credential", "without the old credential",
+			waitFor(s, &v1alpha1.CloudResourceList{}, "reports-storage-credential", "without the old credential",
 				func(r *v1alpha1.CloudResource) bool {
 					return len(r.Status.Credentials) == 1
 				})
@@ -59,53 +59,53 @@ func TestCredentialInUseOutlivesItsGrace(t *testing.T) {
 }
 
 func TestStatusNamesForeignOrDeletedSecret(t *testing.T) {
-	s := newStage(t, nil)
+	s := newFixture(t, nil)
 	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: s.ns, Name: "reports-cloud-storage"}}
 	if err := s.admin.Create(t.Context(), secret); err != nil {
 		t.Fatal(err)
 	}
-	s.provide()()
-	s.operate()
-	s.describe("reports", storage)
-	st := s.detail("Secret reports-cloud-storage holds no credential")
+	s.prepareProvider()()
+	s.startOperator()
+	s.applyService("reports", withStorage)
+	st := s.waitDetail("Secret reports-cloud-storage holds no credential")
 	if c := st.StorageCredential; c.Phase != v1alpha1.PhaseReady || c.Detail == "" || st.ObjectStorage.Detail != c.Detail {
-		t.Errorf("the credential is %+v, the storage %+v", c, st.ObjectStorage)
+		t.Errorf("credential = %+v, storage = %+v; want Ready with the same warning in both", c, st.ObjectStorage)
 	}
 	s.merge(&v1alpha1.AnkkaService{}, `{"spec":{"storageCredentialGeneration":2}}`)
-	if got := s.ready("reports").Status.Detail; got != "" {
-		t.Errorf("the detail after a rotation is %q", got)
+	if got := s.waitReady("reports").Status.Detail; got != "" {
+		t.Errorf("detail after a rotation = %q, want none", got)
 	}
 	if err := s.admin.Delete(t.Context(), secret); err != nil {
 		t.Fatal(err)
 	}
-	s.detail("was deleted, so new instances cannot start")
+	s.waitDetail("was deleted, so new instances cannot start")
 }
 
 func TestOnlyAChangedBindingReplacesInstances(t *testing.T) {
 	for name, duringUpgrade := range map[string]bool{"changed after an upgrade": false, "changed during an upgrade": true} {
 		t.Run(name, func(t *testing.T) {
-			s := newStage(t, nil)
-			s.operate()
-			s.describe("reports", storage)
-			s.answerAll("reports", 1)
-			s.ready("reports")
+			s := newFixture(t, nil)
+			s.startOperator()
+			s.applyService("reports", withStorage)
+			s.respondAll("reports", 1)
+			s.waitReady("reports")
 			s.stop()
 			// An earlier release recorded no binding.
 			s.merge(&appsv1.Deployment{}, `{"metadata":{"annotations":{"`+annotationFirstBinding+`":null}}}`)
 			if !duringUpgrade {
-				s.operate()
-				d := s.deployment("reports", "recorded", func(d *appsv1.Deployment) bool { return d.Annotations[annotationFirstBinding] != "" })
+				s.startOperator()
+				d := s.waitDeployment("reports", "recorded", func(d *appsv1.Deployment) bool { return d.Annotations[annotationFirstBinding] != "" })
 				if diff := cmp.Diff(map[string]string{v1alpha1.AnnotationCredentialGeneration: "1"}, d.Spec.Template.Annotations); diff != "" {
 					t.Errorf("the upgrade changed the pod template: %s", diff)
 				}
 			}
-			s.answer("reports-identity", func(st *v1alpha1.CloudResourceStatus) {
+			s.respond("reports-identity", func(st *v1alpha1.CloudResourceStatus) {
 				st.Outputs["serviceAccountAnnotations"] = "bind.example/to=another"
 			})
 			if duringUpgrade {
-				s.operate()
+				s.startOperator()
 			}
-			s.deployment("reports", "replaced", func(d *appsv1.Deployment) bool { return d.Spec.Template.Annotations[annotationBinding] != "" })
+			s.waitDeployment("reports", "replaced", func(d *appsv1.Deployment) bool { return d.Spec.Template.Annotations[annotationBinding] != "" })
 		})
 	}
 }

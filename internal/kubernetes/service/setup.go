@@ -29,12 +29,12 @@ import (
 	"github.com/radial-project/radial/internal/core/identity"
 )
 
-// Options are what the controllers run with.
+// Options configure the controllers.
 type Options struct {
 	Settings cloud.Settings
-	// Now is time.Now unless set.
+	// Now defaults to time.Now.
 	Now func() time.Time
-	// Log is silent unless set.
+	// Log defaults to a logger that discards its output.
 	Log *slog.Logger
 }
 
@@ -43,108 +43,108 @@ func AddToScheme(s *runtime.Scheme) error {
 	return errors.Join(v1alpha1.AddToScheme(s), appsv1.AddToScheme(s), corev1.AddToScheme(s), autoscalingv2.AddToScheme(s))
 }
 
-// CacheOptions are what of the cluster is kept in memory. No Secret is.
+// CacheOptions returns the options for the manager's cache. Secrets are never cached.
 func CacheOptions() cache.Options { return cache.Options{DefaultTransform: trimForCache} }
 
-// Setup registers the controllers with a manager whose scheme has what
-// [AddToScheme] adds and whose cache is of [CacheOptions]. Without a provider
-// no request is read or watched, let alone written.
+// Setup registers the controllers with a manager that uses [AddToScheme] and [CacheOptions]. Without a
+// provider, cloud requests are never read, watched or written.
 func Setup(mgr manager.Manager, o Options) error {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
 	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
-	k := &kit{
+	k := &base{
 		Client: mgr.GetClient(), applier: &applier{client: mgr.GetClient()}, settings: o.Settings, now: o.Now, log: o.Log,
 		events: mgr.GetEventRecorder(v1alpha1.FieldManagerOperator),
 	}
 	options := controller.Options{MaxConcurrentReconciles: 8, SkipNameValidation: new(true)}
-	s, p, w := &services{k}, &projects{k}, &workloads{k}
+	s, p, w := &serviceReconciler{k}, &projectReconciler{k}, &workloadReconciler{k}
 
 	serviceBuilder := builder.ControllerManagedBy(mgr).Named("services").
 		For(&v1alpha1.AnkkaService{}).
-		Watches(&v1alpha1.AnkkaProject{}, handler.EnqueueRequestsFromMapFunc(s.ofProject)).
+		Watches(&v1alpha1.AnkkaProject{}, handler.EnqueueRequestsFromMapFunc(s.mapProject)).
 		WithOptions(options)
-	// What has a service's name wakes it, whoever made it.
+	// Any object with a service's name triggers a reconcile, regardless of its owner.
 	for _, o := range []client.Object{
 		&appsv1.Deployment{}, &corev1.ServiceAccount{}, &corev1.Service{}, &autoscalingv2.HorizontalPodAutoscaler{},
 	} {
-		serviceBuilder = serviceBuilder.Watches(o, handler.EnqueueRequestsFromMapFunc(s.named), builder.WithPredicates(matters()))
+		serviceBuilder = serviceBuilder.Watches(o, handler.EnqueueRequestsFromMapFunc(s.mapByName), builder.WithPredicates(relevantChanges()))
 	}
 	projectBuilder := builder.ControllerManagedBy(mgr).Named("projects").
 		For(&v1alpha1.AnkkaProject{}).
-		Watches(&corev1.ServiceAccount{}, handler.EnqueueRequestsFromMapFunc(ownedByProject), builder.WithPredicates(matters())).
+		Watches(&corev1.ServiceAccount{}, handler.EnqueueRequestsFromMapFunc(mapToOwningProject), builder.WithPredicates(relevantChanges())).
 		WithOptions(options)
 	workloadBuilder := builder.ControllerManagedBy(mgr).Named("workloads").
-		For(&appsv1.Deployment{}, builder.WithPredicates(addressed())).
+		For(&appsv1.Deployment{}, builder.WithPredicates(identityChanges())).
 		WithOptions(options)
 	if o.Settings.HasProvider() {
-		serviceBuilder = serviceBuilder.Watches(&v1alpha1.CloudResource{}, handler.EnqueueRequestsFromMapFunc(s.ofRequest))
-		projectBuilder = projectBuilder.Watches(&v1alpha1.CloudResource{}, handler.EnqueueRequestsFromMapFunc(ownedByProject))
+		serviceBuilder = serviceBuilder.Watches(&v1alpha1.CloudResource{}, handler.EnqueueRequestsFromMapFunc(s.mapCloudRequest))
+		projectBuilder = projectBuilder.Watches(&v1alpha1.CloudResource{}, handler.EnqueueRequestsFromMapFunc(mapToOwningProject))
 		workloadBuilder = workloadBuilder.
-			Watches(&appsv1.Deployment{}, handler.EnqueueRequestsFromMapFunc(w.neighbours), builder.WithPredicates(addressed())).
-			Watches(&v1alpha1.CloudResource{}, handler.EnqueueRequestsFromMapFunc(w.neighbours),
-				builder.WithPredicates(predicate.NewPredicateFuncs(ofWorkload))).
-			Watches(&corev1.ServiceAccount{}, handler.EnqueueRequestsFromMapFunc(w.neighbours), builder.WithPredicates(matters())).
-			Watches(&v1alpha1.AnkkaService{}, handler.EnqueueRequestsFromMapFunc(w.neighbours), builder.WithPredicates(comesOrGoes()))
-		c := &credentials{k, mgr.GetAPIReader()}
+			Watches(&appsv1.Deployment{}, handler.EnqueueRequestsFromMapFunc(w.mapNamespace), builder.WithPredicates(identityChanges())).
+			Watches(&v1alpha1.CloudResource{}, handler.EnqueueRequestsFromMapFunc(w.mapNamespace),
+				builder.WithPredicates(predicate.NewPredicateFuncs(controlledByDeployment))).
+			Watches(&corev1.ServiceAccount{}, handler.EnqueueRequestsFromMapFunc(w.mapNamespace), builder.WithPredicates(relevantChanges())).
+			Watches(&v1alpha1.AnkkaService{}, handler.EnqueueRequestsFromMapFunc(w.mapNamespace), builder.WithPredicates(ignoreUpdates()))
+		c := &credentialReconciler{k, mgr.GetAPIReader()}
 		if err := builder.ControllerManagedBy(mgr).Named("credentials").
 			For(&v1alpha1.CloudResource{}, builder.WithPredicates(predicate.NewPredicateFuncs(c.handles))).
 			WithOptions(options).Complete(c); err != nil {
-			return fmt.Errorf("set up the controller of credentials: %w", err)
+			return fmt.Errorf("set up the credential controller: %w", err)
 		}
 	}
 	if err := errors.Join(serviceBuilder.Complete(s), projectBuilder.Complete(p), workloadBuilder.Complete(w)); err != nil {
 		return fmt.Errorf("set up the controllers: %w", err)
 	}
-	return observe(mgr, k)
+	return registerMetrics(mgr, k)
 }
 
-func one(namespace, name string) []reconcile.Request {
+func reconcileRequestFor(namespace, name string) []reconcile.Request {
 	if projectOf(namespace) == "" || name == "" {
 		return nil
 	}
 	return []reconcile.Request{{NamespacedName: types.NamespacedName{Namespace: namespace, Name: name}}}
 }
 
-// named wakes the service that has an object's name.
-func (r *services) named(_ context.Context, o client.Object) []reconcile.Request {
-	return one(o.GetNamespace(), o.GetName())
+// mapByName maps an object to the service with the same name.
+func (r *serviceReconciler) mapByName(_ context.Context, o client.Object) []reconcile.Request {
+	return reconcileRequestFor(o.GetNamespace(), o.GetName())
 }
 
-// ofRequest wakes whom an answer is for: the service that it serves, or the
-// services that take entries of a synced secret.
-func (r *services) ofRequest(ctx context.Context, o client.Object) []reconcile.Request {
+// mapCloudRequest maps a cloud request to its service, or a sync request to the services that use the secret.
+func (r *serviceReconciler) mapCloudRequest(ctx context.Context, o client.Object) []reconcile.Request {
 	c, ok := o.(*v1alpha1.CloudResource)
 	switch {
 	case !ok:
 		return nil
 	case c.Spec.Subject.Service != "":
-		return one(c.Namespace, c.Spec.Subject.Service)
+		return reconcileRequestFor(c.Namespace, c.Spec.Subject.Service)
 	case c.Spec.Kind == v1alpha1.KindSecretSync:
 		secret, _ := v1alpha1.SyncedSecret(c.Spec.Subject.Project, c.Name)
-		return r.taking(ctx, c.Namespace, func(name string) bool { return name == secret })
+		return r.servicesUsingSecret(ctx, c.Namespace, func(name string) bool { return name == secret })
 	}
 	return nil
 }
 
-// ofProject wakes the services that take entries of the project's secrets.
-func (r *services) ofProject(ctx context.Context, o client.Object) []reconcile.Request {
+// mapProject maps a project to the services that refer to a secret.
+func (r *serviceReconciler) mapProject(ctx context.Context, o client.Object) []reconcile.Request {
 	if !r.settings.ProjectSecrets {
 		return nil
 	}
-	return r.taking(ctx, o.GetNamespace(), func(string) bool { return true })
+	return r.servicesUsingSecret(ctx, o.GetNamespace(), func(string) bool { return true })
 }
 
-func (r *services) taking(ctx context.Context, namespace string, is func(secret string) bool) (out []reconcile.Request) {
+func (r *serviceReconciler) servicesUsingSecret(
+	ctx context.Context, namespace string, matches func(secret string) bool,
+) (out []reconcile.Request) {
 	var list v1alpha1.AnkkaServiceList
 	if err := r.List(ctx, &list, client.InNamespace(namespace)); err != nil {
-		r.log.Error("list the services of a project", "namespace", namespace, "error", err)
+		r.log.Error("cannot list the services of a project", "namespace", namespace, "error", err)
 		return nil
 	}
 	for i := range list.Items {
 		for _, e := range list.Items[i].Spec.Env {
-			if e.SecretName != "" && is(e.SecretName) {
+			if e.SecretName != "" && matches(e.SecretName) {
 				out = append(out, reconcile.Request{NamespacedName: client.ObjectKeyFromObject(&list.Items[i])})
 				break
 			}
@@ -153,41 +153,41 @@ func (r *services) taking(ctx context.Context, namespace string, is func(secret 
 	return out
 }
 
-// ownedByProject wakes the project that controls an object.
-func ownedByProject(_ context.Context, o client.Object) []reconcile.Request {
+// mapToOwningProject maps an object to the project that controls it.
+func mapToOwningProject(_ context.Context, o client.Object) []reconcile.Request {
 	c := metav1.GetControllerOf(o)
 	if c == nil || c.Kind != v1alpha1.AnkkaProjectKind {
 		return nil
 	}
-	return one(o.GetNamespace(), c.Name)
+	return reconcileRequestFor(o.GetNamespace(), c.Name)
 }
 
-// ofWorkload says that a request is controlled by a Deployment.
-func ofWorkload(o client.Object) bool {
+// controlledByDeployment reports whether a Deployment controls o.
+func controlledByDeployment(o client.Object) bool {
 	c := metav1.GetControllerOf(o)
 	return c != nil && c.Kind == "Deployment" && sameGroup(c.APIVersion, appsv1.SchemeGroupVersion.String())
 }
 
-// neighbours wakes the Deployments of a namespace that ask: each decision
-// depends on what the others run as.
-func (r *workloads) neighbours(ctx context.Context, o client.Object) (out []reconcile.Request) {
+// mapNamespace maps an object to all Deployments in its namespace that request an identity, because the result
+// for each depends on the ServiceAccounts of the others.
+func (r *workloadReconciler) mapNamespace(ctx context.Context, o client.Object) (out []reconcile.Request) {
 	if projectOf(o.GetNamespace()) == "" {
 		return nil
 	}
-	asking, err := r.asking(ctx, o.GetNamespace())
+	requesters, err := r.listRequesters(ctx, o.GetNamespace())
 	if err != nil {
-		r.log.Error("list the Deployments that ask for an identity", "namespace", o.GetNamespace(), "error", err)
+		r.log.Error("cannot list the Deployments that request an identity", "namespace", o.GetNamespace(), "error", err)
 		return nil
 	}
-	for i := range asking {
-		out = append(out, reconcile.Request{NamespacedName: client.ObjectKeyFromObject(&asking[i])})
+	for i := range requesters {
+		out = append(out, reconcile.Request{NamespacedName: client.ObjectKeyFromObject(&requesters[i])})
 	}
 	return out
 }
 
-// matters lets through what a decision can depend on: of a Deployment also its
-// status, of the others what an apply set of ours can change.
-func matters() predicate.Predicate {
+// relevantChanges accepts every update of a Deployment, whose status matters. For other kinds it accepts only
+// the updates that [modified] reports.
+func relevantChanges() predicate.Predicate {
 	return predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
 		_, isDeployment := e.ObjectNew.(*appsv1.Deployment)
 		return isDeployment || modified(e)
@@ -200,19 +200,21 @@ func modified(e event.UpdateEvent) bool {
 		(e.ObjectOld.GetDeletionTimestamp() == nil) != (e.ObjectNew.GetDeletionTimestamp() == nil)
 }
 
-// comesOrGoes lets through that an object is made and that it is gone.
-func comesOrGoes() predicate.Predicate {
+// ignoreUpdates accepts creations and deletions, but not updates.
+func ignoreUpdates() predicate.Predicate {
 	return predicate.Funcs{UpdateFunc: func(event.UpdateEvent) bool { return false }}
 }
 
-// addressed lets through Deployments that ask for an identity, have asked or
-// are told about one, without what only their status tells.
-func addressed() predicate.Predicate {
-	speaks := func(o client.Object) bool {
+// identityChanges accepts events of Deployments that have or had an identity annotation, except for status-only
+// updates.
+func identityChanges() predicate.Predicate {
+	annotated := func(o client.Object) bool {
 		a := o.GetAnnotations()
 		return a[identity.Annotation] != "" || a[identity.AnnotationStatus] != ""
 	}
-	filter := predicate.NewPredicateFuncs(speaks)
-	filter.UpdateFunc = func(e event.UpdateEvent) bool { return (speaks(e.ObjectOld) || speaks(e.ObjectNew)) && modified(e) }
+	filter := predicate.NewPredicateFuncs(annotated)
+	filter.UpdateFunc = func(e event.UpdateEvent) bool {
+		return (annotated(e.ObjectOld) || annotated(e.ObjectNew)) && modified(e)
+	}
 	return filter
 }

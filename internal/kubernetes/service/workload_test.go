@@ -29,20 +29,20 @@ func deploymentOf(namespace, name, account string, annotations map[string]string
 	}
 }
 
-var asking = map[string]string{"radapp.io/enabled": "true", "radapp.io/identity": "true"}
+var identityAnnotations = map[string]string{"radapp.io/enabled": "true", "radapp.io/identity": "true"}
 
-// reported waits until a Deployment's report has the reason.
-func (s *stage) reported(name, reason string) (identity.Report, *appsv1.Deployment) {
+// waitReport waits until a Deployment's report has the reason.
+func (s *fixture) waitReport(name, reason string) (identity.Report, *appsv1.Deployment) {
 	s.t.Helper()
 	var r identity.Report
-	d := s.deployment(name, "reported "+reason, func(d *appsv1.Deployment) bool {
+	d := s.waitDeployment(name, "reported "+reason, func(d *appsv1.Deployment) bool {
 		r = identity.ParseReport(d.Annotations)
 		return len(r.Conditions) == 1 && r.Conditions[0].Reason == reason
 	})
 	return r, d
 }
 
-func (s *stage) create(objects ...client.Object) {
+func (s *fixture) create(objects ...client.Object) {
 	s.t.Helper()
 	for _, o := range objects {
 		if err := s.admin.Create(s.t.Context(), o); err != nil {
@@ -51,56 +51,56 @@ func (s *stage) create(objects ...client.Object) {
 	}
 }
 
-func account(namespace, name string) *corev1.ServiceAccount {
+func newServiceAccount(namespace, name string) *corev1.ServiceAccount {
 	return &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: namespace}}
 }
 
 func TestAdoptedDeploymentGetsAnIdentity(t *testing.T) {
-	s := newStage(t, nil)
-	s.provide()()
-	s.operate()
-	web := deploymentOf(s.ns, "web", "runner", asking)
+	s := newFixture(t, nil)
+	s.prepareProvider()()
+	s.startOperator()
+	web := deploymentOf(s.ns, "web", "runner", identityAnnotations)
 	s.create(web)
-	s.reported("web", reasonAccountNotFound)
-	s.create(account(s.ns, "runner"))
-	r, d := s.reported("web", reasonReady)
-	request := s.asked("web-identity")
+	s.waitReport("web", reasonAccountNotFound)
+	s.create(newServiceAccount(s.ns, "runner"))
+	r, d := s.waitReport("web", reasonReady)
+	request := s.waitRequest("web-identity")
 	if d := cmp.Diff(map[string]string{"serviceAccount": "runner"}, request.Spec.Parameters); d != "" ||
 		request.Spec.Subject != (v1alpha1.Subject{Project: s.project, Service: "web"}) {
-		t.Errorf("%+v\n%s", request.Spec.Subject, d)
+		t.Errorf("subject = %+v, want service web; parameters (-want +got):\n%s", request.Spec.Subject, d)
 	}
 	if o := metav1.GetControllerOf(request); o == nil || o.Kind != "Deployment" || o.UID != d.UID {
-		t.Errorf("the owner is %+v", o)
+		t.Errorf("request owner = %+v, want the Deployment", o)
 	}
 	if r.Identity != request.Status.Outputs["identity"] || r.Conditions[0].Status != metav1.ConditionTrue {
-		t.Errorf("report is %+v", r)
+		t.Errorf("report = %+v, want True with the provider's identity", r)
 	}
 	if d := cmp.Diff(map[string]string{"scripted.example/identity": "runner"},
 		get(s, "runner", &corev1.ServiceAccount{}).Annotations); d != "" {
-		t.Errorf("C-89: %s", d)
+		t.Errorf("ServiceAccount annotations (-want +got):\n%s", d)
 	}
-	// Nothing is held, and nothing of what runs is touched.
+	// The Deployment is neither paused nor otherwise changed.
 	if diff := cmp.Diff(web.Spec, d.Spec); diff != "" {
 		t.Error(diff)
 	}
-	// One ServiceAccount, one identity: a second Deployment shares it.
-	s.create(deploymentOf(s.ns, "worker", "runner", asking))
-	if r, _ := s.reported("worker", reasonShared); r.Identity == "" || r.Conditions[0].Status != metav1.ConditionTrue {
-		t.Errorf("report is %+v", r)
+	// A second Deployment with the same ServiceAccount shares the identity.
+	s.create(deploymentOf(s.ns, "worker", "runner", identityAnnotations))
+	if r, _ := s.waitReport("worker", reasonShared); r.Identity == "" || r.Conditions[0].Status != metav1.ConditionTrue {
+		t.Errorf("report = %+v, want True with the shared identity", r)
 	}
-	s.absent(&v1alpha1.CloudResource{}, "worker-identity")
-	// A service under the workload's name is refused.
-	s.describe("web", storage)
-	s.service("web", "refused", func(st v1alpha1.AnkkaServiceStatus) bool { return st.Lifecycle == v1alpha1.LifecycleFailed })
-	if o := metav1.GetControllerOf(s.asked("web-identity")); o.Kind != "Deployment" {
-		t.Errorf("the request is %+v's now", o)
+	s.assertAbsent(&v1alpha1.CloudResource{}, "worker-identity")
+	// A service with the Deployment's name is rejected.
+	s.applyService("web", withStorage)
+	s.waitService("web", "refused", func(st v1alpha1.AnkkaServiceStatus) bool { return st.Lifecycle == v1alpha1.LifecycleFailed })
+	if o := metav1.GetControllerOf(s.waitRequest("web-identity")); o.Kind != "Deployment" {
+		t.Errorf("request owner = %+v, want the Deployment", o)
 	}
-	s.reported("web", reasonServiceHasName)
+	s.waitReport("web", reasonServiceHasName)
 	if err := s.admin.Delete(t.Context(), get(s, "web", &v1alpha1.AnkkaService{})); err != nil {
 		t.Fatal(err)
 	}
-	s.reported("web", reasonReady)
-	// Who no longer asks is no longer bound, and hears no more of it.
+	s.waitReport("web", reasonReady)
+	// Removing the annotation removes the binding and the report.
 	if err := s.admin.Delete(t.Context(), get(s, "worker", &appsv1.Deployment{})); err != nil {
 		t.Fatal(err)
 	}
@@ -108,67 +108,67 @@ func TestAdoptedDeploymentGetsAnIdentity(t *testing.T) {
 	if err := s.admin.Patch(t.Context(), d.DeepCopy(), no); err != nil {
 		t.Fatal(err)
 	}
-	s.deployment("web", "not reported", func(d *appsv1.Deployment) bool { return d.Annotations[identity.AnnotationStatus] == "" })
-	until(s, &corev1.ServiceAccountList{}, "runner", "not bound", func(a *corev1.ServiceAccount) bool { return len(a.Annotations) == 0 })
+	s.waitDeployment("web", "not reported", func(d *appsv1.Deployment) bool { return d.Annotations[identity.AnnotationStatus] == "" })
+	waitFor(s, &corev1.ServiceAccountList{}, "runner", "not bound", func(a *corev1.ServiceAccount) bool { return len(a.Annotations) == 0 })
 }
 
-func TestNoIdentityIsSaidWhy(t *testing.T) {
-	s := newStage(t, nil)
+func TestIneligibleDeploymentsReportReason(t *testing.T) {
+	s := newFixture(t, nil)
 	elsewhere := "elsewhere-" + s.project
 	s.create(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: elsewhere}})
-	s.others = []string{elsewhere}
-	s.operate()
-	bound := account(s.ns, "bound")
+	s.extraNamespaces = []string{elsewhere}
+	s.startOperator()
+	bound := newServiceAccount(s.ns, "bound")
 	bound.Annotations = map[string]string{"bind.example/to": "something else"}
-	s.describe("reports", storage)
-	until(s, &corev1.ServiceAccountList{}, "reports", "made", func(*corev1.ServiceAccount) bool { return true })
-	s.create(bound, deploymentOf(s.ns, "dotted.name", "bound", asking))
-	// It asks first, and cannot be given any: it is in nobody's way.
-	s.reported("dotted.name", reasonBadName)
-	time.Sleep(time.Second) // the order of asking is by whole seconds
+	s.applyService("reports", withStorage)
+	waitFor(s, &corev1.ServiceAccountList{}, "reports", "created", func(*corev1.ServiceAccount) bool { return true })
+	s.create(bound, deploymentOf(s.ns, "dotted.name", "bound", identityAnnotations))
+	// The oldest requester is ineligible, which must not block the others.
+	s.waitReport("dotted.name", reasonBadName)
+	time.Sleep(time.Second) // Requesters are ordered by creation time, in whole seconds.
 	s.create(
-		deploymentOf(s.ns, "plain", "", asking),
-		deploymentOf(s.ns, "thief", "reports", asking),
+		deploymentOf(s.ns, "plain", "", identityAnnotations),
+		deploymentOf(s.ns, "thief", "reports", identityAnnotations),
 		deploymentOf(s.ns, "unsure", "bound", map[string]string{"radapp.io/identity": "perhaps"}),
 		deploymentOf(s.ns, "off", "bound", map[string]string{"radapp.io/identity": "true", "radapp.io/enabled": "false"}),
-		deploymentOf(s.ns, "conflict", "bound", asking),
-		deploymentOf(elsewhere, "far", "bound", asking))
-	s.asked("conflict-identity")
-	s.answer("conflict-identity", func(st *v1alpha1.CloudResourceStatus) {
+		deploymentOf(s.ns, "conflict", "bound", identityAnnotations),
+		deploymentOf(elsewhere, "far", "bound", identityAnnotations))
+	s.waitRequest("conflict-identity")
+	s.respond("conflict-identity", func(st *v1alpha1.CloudResourceStatus) {
 		st.Outputs = map[string]string{"identity": "conflict@cloud", "serviceAccountAnnotations": "bind.example/to=conflict@cloud"}
 	})
 	for name, reason := range map[string]string{
 		"plain": reasonDefaultAccount, "thief": reasonServiceAccountUsed, "unsure": reasonBadValue, "conflict": reasonAccountConflict,
 		"dotted.name": reasonBadName,
 	} {
-		r, d := s.reported(name, reason)
+		r, d := s.waitReport(name, reason)
 		if r.Conditions[0].Status != metav1.ConditionFalse || r.Conditions[0].Message == "" || d.Spec.Paused {
-			t.Errorf("%s: %+v, paused %v", name, r, d.Spec.Paused)
+			t.Errorf("%s: report = %+v, paused = %v; want False with a message and no pause", name, r, d.Spec.Paused)
 		}
 	}
-	if r, _ := s.reported("conflict", reasonAccountConflict); !strings.Contains(r.Conditions[0].Message, "bind.example/to") {
-		t.Errorf("message is %q", r.Conditions[0].Message)
+	if r, _ := s.waitReport("conflict", reasonAccountConflict); !strings.Contains(r.Conditions[0].Message, "bind.example/to") {
+		t.Errorf("message = %q, want it to name the conflicting annotation", r.Conditions[0].Message)
 	}
 	if got := get(s, "bound", &corev1.ServiceAccount{}).Annotations["bind.example/to"]; got != "something else" {
-		t.Errorf("another's annotation became %q", got)
+		t.Errorf("the user's annotation was overwritten with %q", got)
 	}
 	if got := get(s, "off", &appsv1.Deployment{}).Annotations[identity.AnnotationStatus]; got != "" {
-		t.Errorf("one that is not adopted is told %q", got)
+		t.Errorf("an opted-out Deployment has report %q, want none", got)
 	}
-	far := &stage{t: t, w: s.w, admin: s.admin, ns: elsewhere}
-	far.reported("far", reasonNoProject)
+	other := &fixture{t: t, w: s.w, admin: s.admin, ns: elsewhere}
+	other.waitReport("far", reasonNoProject)
 	for _, name := range []string{"plain-identity", "thief-identity", "unsure-identity"} {
-		s.absent(&v1alpha1.CloudResource{}, name)
+		s.assertAbsent(&v1alpha1.CloudResource{}, name)
 	}
 }
 
 func TestNoIdentityWithoutAProvider(t *testing.T) {
-	s := newStage(t, func(c *cloud.Settings) { *c = cloud.Settings{Provider: cloud.None} })
-	s.create(account(s.ns, "runner"), deploymentOf(s.ns, "web", "runner", asking))
-	s.operate()
-	r, d := s.reported("web", reasonNoProvider)
+	s := newFixture(t, func(c *cloud.Settings) { *c = cloud.Settings{Provider: cloud.None} })
+	s.create(newServiceAccount(s.ns, "runner"), deploymentOf(s.ns, "web", "runner", identityAnnotations))
+	s.startOperator()
+	r, d := s.waitReport("web", reasonNoProvider)
 	if r.Conditions[0].Status != metav1.ConditionFalse || d.Spec.Paused {
-		t.Errorf("report is %+v", r)
+		t.Errorf("report = %+v, want False and an unpaused Deployment", r)
 	}
-	s.absent(&v1alpha1.CloudResource{}, "web-identity")
+	s.assertAbsent(&v1alpha1.CloudResource{}, "web-identity")
 }

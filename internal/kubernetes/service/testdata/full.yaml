@@ -75,7 +75,7 @@ spec:
           valueFrom:
             secretKeyRef:
               key: KEY
-              name: mine
+              name: custom
         image: registry.example.com/reports:1
         name: service
         ports:

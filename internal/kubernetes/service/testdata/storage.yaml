@@ -78,7 +78,7 @@ spec:
           valueFrom:
             secretKeyRef:
               key: KEY
-              name: mine
+              name: custom
         - name: ANKKA_S3_ENDPOINT
           value: https://s3.example
         - name: ANKKA_S3_REGION

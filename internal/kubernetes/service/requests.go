@@ -14,40 +14,39 @@ import (
 	"github.com/radial-project/radial/internal/core/cloud"
 )
 
-// requestSpec is a request as the operator writes it.
+// requestSpec is the desired state of a cloud request.
 type requestSpec struct {
 	Kind    string
 	Subject v1alpha1.Subject
-	// Secret is the project secret's name, for secret-sync alone.
+	// Secret is the project secret's name. It is set only for secret-sync requests.
 	Secret     string
 	Parameters map[string]string
-	// CredentialGeneration is for bucket-credential alone.
+	// CredentialGeneration is set only for bucket-credential requests.
 	CredentialGeneration int64
 }
 
-// ownerRef is whom a request serves, and goes with.
+// ownerRef identifies the controlling owner of an object, with which it is garbage collected.
 type ownerRef struct {
 	APIVersion, Kind, Name string
 	UID                    string
-	// Blocks that the owner's deletion in the foreground waits for the request.
-	Blocks bool
+	// BlockDeletion makes foreground deletion of the owner wait for the object.
+	BlockDeletion bool
 }
 
 func (o ownerRef) reference() map[string]any {
 	r := map[string]any{"apiVersion": o.APIVersion, "kind": o.Kind, "name": o.Name, "uid": o.UID, "controller": true}
-	if o.Blocks {
+	if o.BlockDeletion {
 		r["blockOwnerDeletion"] = true
 	}
 	return r
 }
 
-// ownerOf is the owner that a service or project is.
+// ownerOf returns the owner reference to a service or project.
 func ownerOf(kind string, m metav1.ObjectMeta) ownerRef {
-	return ownerRef{APIVersion: v1alpha1.GroupVersion.String(), Kind: kind, Name: m.Name, UID: string(m.UID), Blocks: true}
+	return ownerRef{APIVersion: v1alpha1.GroupVersion.String(), Kind: kind, Name: m.Name, UID: string(m.UID), BlockDeletion: true}
 }
 
-// requestObject is the object of an ask: its spec, its owner and its labels, as one
-// apply set.
+// requestObject builds the CloudResource to apply for a request.
 func requestObject(a requestSpec, provider string, owner ownerRef) (*unstructured.Unstructured, error) {
 	name, err := v1alpha1.RequestName(a.Subject, a.Kind, a.Secret)
 	if err != nil {
@@ -57,28 +56,28 @@ func requestObject(a requestSpec, provider string, owner ownerRef) (*unstructure
 	if a.Subject.Service != "" {
 		subject["service"] = a.Subject.Service
 	}
-	spec := map[string]any{"provider": provider, "kind": a.Kind, "subject": subject, "parameters": texts(a.Parameters)}
+	spec := map[string]any{"provider": provider, "kind": a.Kind, "subject": subject, "parameters": toAnyMap(a.Parameters)}
 	if a.CredentialGeneration > 0 {
 		spec["credentialGeneration"] = a.CredentialGeneration
 	}
-	return object(v1alpha1.GroupVersion.String(), v1alpha1.CloudResourceKind, v1alpha1.Namespace(a.Subject.Project),
-		name, labels(a.Subject), owner, map[string]any{"spec": spec}), nil
+	return newObject(v1alpha1.GroupVersion.String(), v1alpha1.CloudResourceKind, v1alpha1.Namespace(a.Subject.Project),
+		name, subjectLabels(a.Subject), owner, map[string]any{"spec": spec}), nil
 }
 
-// object is an apply set.
-func object(
+// newObject builds an object for server-side apply.
+func newObject(
 	apiVersion, kind, namespace, name string, labels map[string]string, owner ownerRef, content map[string]any,
 ) *unstructured.Unstructured {
 	u := &unstructured.Unstructured{Object: map[string]any{}}
 	maps.Copy(u.Object, content)
 	u.Object["apiVersion"], u.Object["kind"] = apiVersion, kind
 	u.Object["metadata"] = map[string]any{
-		"name": name, "namespace": namespace, "labels": texts(labels), "ownerReferences": []any{owner.reference()},
+		"name": name, "namespace": namespace, "labels": toAnyMap(labels), "ownerReferences": []any{owner.reference()},
 	}
 	return u
 }
 
-func texts(m map[string]string) map[string]any {
+func toAnyMap(m map[string]string) map[string]any {
 	out := make(map[string]any, len(m))
 	for k, v := range m {
 		out[k] = v
@@ -86,8 +85,8 @@ func texts(m map[string]string) map[string]any {
 	return out
 }
 
-// labels tell whose an object is.
-func labels(s v1alpha1.Subject) map[string]string {
+// subjectLabels returns the labels that identify the project and service of an object.
+func subjectLabels(s v1alpha1.Subject) map[string]string {
 	l := map[string]string{v1alpha1.LabelManagedBy: v1alpha1.ManagedBy, v1alpha1.LabelProject: s.Project}
 	if s.Service != "" {
 		l[v1alpha1.LabelName], l[v1alpha1.LabelService] = s.Service, s.Service
@@ -95,12 +94,12 @@ func labels(s v1alpha1.Subject) map[string]string {
 	return l
 }
 
-// cloudNeeds is what a service needs of the cloud.
+// cloudNeeds lists the cloud features that a service needs.
 type cloudNeeds struct{ Identity, Storage, Access bool }
 
-// wants says what a service needs, of its descriptor and the installation.
-// Where there is no provider that is nothing.
-func wants(spec *v1alpha1.AnkkaServiceSpec, s cloud.Settings) cloudNeeds {
+// cloudNeedsOf derives a service's needs from its spec and the installation's settings. Without a provider
+// there are none.
+func cloudNeedsOf(spec *v1alpha1.AnkkaServiceSpec, s cloud.Settings) cloudNeeds {
 	if !s.HasProvider() {
 		return cloudNeeds{}
 	}
@@ -109,7 +108,7 @@ func wants(spec *v1alpha1.AnkkaServiceSpec, s cloud.Settings) cloudNeeds {
 	return w
 }
 
-// suppliesStorage says that the descriptor names a store of its own.
+// suppliesStorage reports whether the service configures its own object store.
 func suppliesStorage(spec *v1alpha1.AnkkaServiceSpec) bool {
 	return slices.ContainsFunc(spec.Env, func(e v1alpha1.EnvVar) bool { return strings.HasPrefix(e.Name, "ANKKA_S3_") })
 }
@@ -118,14 +117,14 @@ func subjectOf(spec *v1alpha1.AnkkaServiceSpec) v1alpha1.Subject {
 	return v1alpha1.Subject{Project: spec.ProjectID, Service: spec.ServiceName}
 }
 
-// askIdentity asks for an identity for a ServiceAccount.
-func askIdentity(s v1alpha1.Subject, serviceAccount string) (requestSpec, error) {
+// identityRequest builds the request for a ServiceAccount's identity.
+func identityRequest(s v1alpha1.Subject, serviceAccount string) (requestSpec, error) {
 	p, err := v1alpha1.IdentityAsk{ServiceAccount: serviceAccount}.Parameters()
 	return requestSpec{Kind: v1alpha1.KindIdentity, Subject: s, Parameters: p}, err
 }
 
-// askBucket asks for a service's bucket.
-func askBucket(spec *v1alpha1.AnkkaServiceSpec, s cloud.Settings) (requestSpec, error) {
+// bucketRequest builds the request for a service's bucket.
+func bucketRequest(spec *v1alpha1.AnkkaServiceSpec, s cloud.Settings) (requestSpec, error) {
 	a := v1alpha1.BucketAsk{
 		Purpose: v1alpha1.PurposeService, Location: s.Location, KMSKey: s.KMSKey, NamePrefix: s.NamePrefix,
 		Versioning: spec.ObjectStorageVersioning, SoftDeleteDays: spec.ObjectStorageSoftDeleteDays,
@@ -138,23 +137,23 @@ func askBucket(spec *v1alpha1.AnkkaServiceSpec, s cloud.Settings) (requestSpec, 
 	return requestSpec{Kind: v1alpha1.KindBucket, Subject: subjectOf(spec), Parameters: p}, err
 }
 
-// askCredential asks for the credential by which identity reaches bucket, both
-// as they were answered.
-func askCredential(s v1alpha1.Subject, bucket, identity string, generation int64) (requestSpec, error) {
+// credentialRequest builds the request for a credential that gives identity access to bucket. Both names are
+// outputs of earlier requests.
+func credentialRequest(s v1alpha1.Subject, bucket, identity string, generation int64) (requestSpec, error) {
 	p, err := v1alpha1.CredentialAsk{Bucket: bucket, Identity: identity, SecretName: v1alpha1.StorageSecretName(s)}.Parameters()
 	return requestSpec{Kind: v1alpha1.KindBucketCredential, Subject: s, Parameters: p, CredentialGeneration: generation}, err
 }
 
-// askAccess asks that a service may keep its own secrets and read its
-// project's.
-func askAccess(s v1alpha1.Subject, identity string) (requestSpec, error) {
+// secretAccessRequest builds the request that lets a service manage its own secrets and read those of its
+// project.
+func secretAccessRequest(s v1alpha1.Subject, identity string) (requestSpec, error) {
 	p, err := v1alpha1.SecretAccessAsk{Identity: identity,
 		Own: []string{v1alpha1.ServiceSecretPrefix(s.Project, s.Service)}, Read: []string{v1alpha1.ProjectSecretPrefix(s.Project)}}.Parameters()
 	return requestSpec{Kind: v1alpha1.KindSecretAccess, Subject: s, Parameters: p}, err
 }
 
-// askSync asks that a project's secret is kept in step.
-func askSync(project string, secret v1alpha1.ProjectSecret) (requestSpec, error) {
+// secretSyncRequest builds the request to sync a project secret into the cluster.
+func secretSyncRequest(project string, secret v1alpha1.ProjectSecret) (requestSpec, error) {
 	entries := make(map[string]string, len(secret.Entries))
 	for _, e := range secret.Entries {
 		entries[e] = v1alpha1.ProjectSecretID(project, secret.Name, e)
@@ -165,31 +164,30 @@ func askSync(project string, secret v1alpha1.ProjectSecret) (requestSpec, error)
 	return requestSpec{Kind: v1alpha1.KindSecretSync, Subject: v1alpha1.Subject{Project: project}, Secret: secret.Name, Parameters: p}, err
 }
 
-// askBackupBucket asks for the bucket that a project's backups go to.
-func askBackupBucket(project string, s cloud.Settings) (requestSpec, error) {
+// backupBucketRequest builds the request for a project's backup bucket.
+func backupBucketRequest(project string, s cloud.Settings) (requestSpec, error) {
 	p, err := v1alpha1.BucketAsk{
 		Purpose: v1alpha1.PurposeBackup, Location: s.Location, KMSKey: s.KMSKey, NamePrefix: s.NamePrefix,
 	}.Parameters()
 	return requestSpec{Kind: v1alpha1.KindBucket, Subject: v1alpha1.Subject{Project: project}, Parameters: p}, err
 }
 
-// askWrappingKey asks that a project's identity may wrap with the
-// installation's key.
-func askWrappingKey(project, identity string, s cloud.Settings) (requestSpec, error) {
+// wrappingKeyRequest builds the request that lets a project's identity use the installation's wrapping key.
+func wrappingKeyRequest(project, identity string, s cloud.Settings) (requestSpec, error) {
 	p, err := v1alpha1.WrappingKeyAsk{Identity: identity, Key: s.KMSKey}.Parameters()
 	return requestSpec{Kind: v1alpha1.KindWrappingKey, Subject: v1alpha1.Subject{Project: project}, Parameters: p}, err
 }
 
-// refusal says why a service cannot be served as it is described, whatever the
-// cloud says. The control plane refuses the same before; an AnkkaService can
-// also be written by hand.
-func refusal(s *v1alpha1.AnkkaService, settings cloud.Settings) error {
+// validateService checks a service against the installation's settings. The control plane does the same, but an
+// AnkkaService can also be created directly.
+func validateService(s *v1alpha1.AnkkaService, settings cloud.Settings) error {
 	spec := &s.Spec
 	if err := subjectOf(spec).Validate(); err != nil {
 		return err
 	}
 	if s.Namespace != v1alpha1.Namespace(spec.ProjectID) || s.Name != spec.ServiceName {
-		return fmt.Errorf("a service of project %s stands in namespace %s under its own name", spec.ProjectID, v1alpha1.Namespace(spec.ProjectID))
+		return fmt.Errorf("a service of project %s must be in namespace %s, and its name must match spec.serviceName",
+			spec.ProjectID, v1alpha1.Namespace(spec.ProjectID))
 	}
 	for _, e := range spec.Env {
 		if err := cloud.CheckVariable(e.Name); err != nil {
@@ -205,12 +203,12 @@ func refusal(s *v1alpha1.AnkkaService, settings cloud.Settings) error {
 	switch {
 	case !spec.ProvisionObjectStorage:
 	case suppliesStorage(spec):
-		return errors.New("object storage: the descriptor sets ANKKA_S3_ variables of a store of its own, " +
-			"and asks for one with provisionObjectStorage; it can have one of them")
+		return errors.New("object storage: the descriptor sets ANKKA_S3_ variables for its own store " +
+			"and also sets provisionObjectStorage; remove one of them")
 	case !settings.HasProvider():
 		return errors.New("object storage: it needs a cloud provider, and the installation has none")
 	case !settings.ObjectStorage:
-		return errors.New("object storage: the installation keeps none in its cloud account")
+		return errors.New("object storage: it is not enabled in this installation")
 	}
 	return nil
 }
