@@ -123,8 +123,8 @@ types:
 			[]string{
 				`kind: unknown key`,
 				`types.a1.apiVersions.2025-01-01.schema.properties.p.type: unknown type "strin"`,
-				`types.a1.apiVersions.2025-01-01.schema.properties.q.minLength: must be a whole number`,
-				`types.a1.apiVersions.2025-01-02.schema.properties: properties need type object`,
+				`types.a1.apiVersions.2025-01-01.schema.properties.q.minLength: must be a non-negative integer`,
+				`types.a1.apiVersions.2025-01-02.schema.properties: properties requires type object`,
 				`types.a1.apiVersions.2025-01-02.schema.type: the root of a schema must be of type object`,
 				`types.a2.apiVersions.x: "x" is not an API version`,
 				`types.a2.apiVersions.x.schema: must be an object`,

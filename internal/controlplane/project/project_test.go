@@ -252,8 +252,8 @@ func TestProjectSecretValuesAreStoredOnlyInCluster(t *testing.T) {
 		t.Errorf("secrets = %+v, want API_KEY and MORE at generation 2", p.Spec.Secrets)
 	}
 	for _, c := range []struct{ path, body, want string }{
-		{"reports-cloud-storage", `{"entries":{"A":"b"}}`, "is the platform's"},
-		{"stripe-cloud-secret", `{"entries":{"A":"b"}}`, "is the platform's"},
+		{"reports-cloud-storage", `{"entries":{"A":"b"}}`, "is reserved for the platform"},
+		{"stripe-cloud-secret", `{"entries":{"A":"b"}}`, "is reserved for the platform"},
 		{"Stripe", `{"entries":{"A":"b"}}`, "at most 63"},
 		{"stripe", `{"entries":{"A B":"` + canary + `","C":7}}`, "entries.C: must be a string"},
 		{"stripe", `{"entries":{}}`, "at least one"},
@@ -349,11 +349,11 @@ func TestServiceIsValidatedAppliedAndDeleted(t *testing.T) {
 		}
 		for _, s := range []string{"reports-cloud-storage", "x-storage"} {
 			env := `[{"name":"N","secretKeyRef":{"name":"` + s + `","key":"k"}}]`
-			h.want(400, "bob", "PUT", route, `{"name":"reports","service":{"image":"x","env":`+env+`}}`, "is the platform's")
-			h.want(400, "root", "PUT", armService(name, "reports"), `{"properties":{"image":"x","env":`+env+`}}`, "is the platform's")
+			h.want(400, "bob", "PUT", route, `{"name":"reports","service":{"image":"x","env":`+env+`}}`, "is reserved for the platform")
+			h.want(400, "root", "PUT", armService(name, "reports"), `{"properties":{"image":"x","env":`+env+`}}`, "is reserved for the platform")
 		}
 		a := h.want(400, "bob", "PUT", route, `{"name":"reports","service":{"prot":1,"env":[{"name":"A"},{"name":"A"}]}}`,
-			"service.prot", "service.image", "stands twice")
+			"service.prot", "service.image", "is declared twice")
 		if list, _ := a.body["problems"].([]any); len(list) != 3 {
 			t.Errorf("response = %s, want 3 problems", a.raw)
 		}
@@ -438,7 +438,7 @@ func TestWritesDoNotOwnOrResetCredentialGeneration(t *testing.T) {
 		t.Error("storageCredentialGeneration has no field manager, want the one that set it")
 	}
 	// Neither a descriptor nor the ARM API can set the field.
-	h.want(400, "bob", "PUT", route, `{"name":"reports","service":{"image":"x","storageCredentialGeneration":3}}`, "is not known")
+	h.want(400, "bob", "PUT", route, `{"name":"reports","service":{"image":"x","storageCredentialGeneration":3}}`, "unknown field")
 	h.want(400, "root", "PUT", armService(name, "reports"), `{"properties":{"image":"x","storageCredentialGeneration":3}}`)
 
 	// The same applies to a project's backupCredentialGeneration.

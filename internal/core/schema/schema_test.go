@@ -333,8 +333,8 @@ func TestValidationErrorsOmitValuesAndNestedKeys(t *testing.T) {
 		"shape":{"kind":"x","canaryDeclared":"canaryH"}}`))
 	want := []string{
 		`: siz: is not a property of this type; did you mean size?`,
-		`data: data: is missing a required property (required) (in a nested value)`,
 		`data: data: has a property that the schema does not declare (in a nested value)`,
+		`data: data: is missing a required property (required) (in a nested value)`,
 		`data: data: must have at most 3 characters (maxLength) (in a nested value)`,
 		`list: list: has a property that the schema does not declare (in a nested value)`,
 		`list: list: must be integer, not string (type) (in a nested value)`,
