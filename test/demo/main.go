@@ -1,9 +1,9 @@
-// Command demo shows Radial: it starts developer mode and plays the adoption of a Helm chart (examples/demo) step
-// by step, with the real Helm, saying what it does and what it saw. It fails when a promise is not kept.
+// Command demo starts Radial in developer mode and adopts a Helm chart (examples/demo) step by step with Helm.
+// It prints each command and each check, and exits with an error if a check fails.
 //
-//	make demo            play it and clean up
-//	make demo KEEP=1     leave it running and say what to try
-//	make demo NODE=real  run real pods (root; docs/development-cluster.md), of programs built here
+//	make demo            run the demo and clean up
+//	make demo KEEP=1     leave Radial running and suggest commands to try
+//	make demo NODE=real  run real pods from locally built programs (needs root; see docs/development-cluster.md)
 package main
 
 import (
@@ -27,7 +27,7 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
 	if err := run(ctx); err != nil {
-		fmt.Fprintf(os.Stderr, "\nThe demo failed: %v\n", err)
+		fmt.Fprintf(os.Stderr, "\nDemo failed: %v\n", err)
 		os.Exit(1)
 	}
 }
@@ -40,7 +40,7 @@ func run(ctx context.Context) (err error) {
 	bin := cmp.Or(os.Getenv("RADIAL_BIN"), filepath.Join(root, "bin"))
 	charts := filepath.Join(root, "examples", "demo")
 	if _, err := os.Stat(charts); err != nil {
-		return fmt.Errorf("run it from the root of the repository: %w", err)
+		return fmt.Errorf("run the demo from the root of the repository: %w", err)
 	}
 	keep := os.Getenv("KEEP") != "" && os.Getenv("KEEP") != "0"
 	node := cmp.Or(os.Getenv("NODE"), "fake")
@@ -48,11 +48,11 @@ func run(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	began := time.Now()
-	say := teller{}
-	say.title("Radial on this machine, with a Kubernetes API server of its own")
+	start := time.Now()
+	out := printer{}
+	out.title("Start Radial and a local Kubernetes cluster")
 	if node == "fake" {
-		say.line("Pods run on a simulated node: scheduled and Ready, no process inside. Everything else is real.")
+		out.line("Pods run on a simulated node: they are scheduled and become Ready, but run no containers. Everything else is real.")
 	}
 	if err := radial(ctx, bin, dir, "dev", "start", "--detach", "--node", node); err != nil {
 		return err
@@ -62,24 +62,24 @@ func run(ctx context.Context) (err error) {
 			err = cleanUp(ctx, bin, dir, err)
 		}
 	}()
-	w := &walkthrough.Walk{Bin: bin, Dir: dir, Charts: charts, Namespace: namespace, Tell: say, Keep: keep}
+	w := &walkthrough.Walk{Bin: bin, Dir: dir, Charts: charts, Namespace: namespace, Reporter: out, Keep: keep}
 	if node == "real" {
-		say.line("\nThe real node pulls nothing: its images are static programs, built here. One stands in for Redis.")
+		out.line("\nThe real node does not pull images, so the demo builds two static programs: the website and a Redis stub.")
 		if err := loadImages(ctx, bin, dir); err != nil {
 			return err
 		}
 		w.Image, w.RealPods = siteImage, true
 	}
 	err = w.Run(ctx, func(number int, s walkthrough.Step) {
-		say.title(fmt.Sprintf("%d. %s", number, s.Title))
-		say.line(s.Why)
+		out.title(fmt.Sprintf("%d. %s", number, s.Title))
+		out.line(s.Why)
 	})
 	if err != nil {
 		return err
 	}
-	fmt.Printf("\nEverything was as promised (%.0f s).\n", time.Since(began).Seconds())
+	fmt.Printf("\nDemo complete: all checks passed in %.0f s.\n", time.Since(start).Seconds())
 	if keep {
-		tryNext(bin, dir)
+		printNextSteps(bin, dir)
 	}
 	return nil
 }
@@ -89,24 +89,25 @@ func cleanUp(ctx context.Context, bin, dir string, failure error) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Minute)
 	defer cancel()
 	if err := cmp.Or(failure, radial(ctx, bin, dir, "dev", "stop")); err != nil {
-		fmt.Fprintf(os.Stderr, "\nState and logs are left in %s.\n", dir)
+		fmt.Fprintf(os.Stderr, "\nState and logs are in %s.\n", dir)
 		return err
 	}
 	if err := os.RemoveAll(dir); err != nil {
 		return err
 	}
-	fmt.Println("And removed: this was a demo.")
+	fmt.Println("Removed the demo's temporary state. To leave Radial running and explore it, run: make demo KEEP=1")
 	return nil
 }
 
-// stateDir is .radial/demo, emptied, when the demo stays; else a folder that goes with it.
+// stateDir returns the demo's state directory: an emptied .radial/demo if keep is set, otherwise a temporary
+// directory.
 func stateDir(root string, keep bool) (string, error) {
 	if !keep {
 		return os.MkdirTemp("", "radial-demo-")
 	}
 	dir := filepath.Join(root, ".radial", "demo")
 	if _, err := os.Stat(filepath.Join(dir, "status.json")); err == nil {
-		return "", fmt.Errorf("a demo was left running in %[1]s: end it with bin/radial dev stop --dir %[1]s and remove the folder", dir)
+		return "", fmt.Errorf("a previous demo is still running in %[1]s: run 'bin/radial dev stop --dir %[1]s' and remove the directory", dir)
 	}
 	if err := os.RemoveAll(dir); err != nil {
 		return "", err
@@ -114,7 +115,7 @@ func stateDir(root string, keep bool) (string, error) {
 	return dir, nil
 }
 
-// radial runs the command line with what it prints shown as it comes.
+// radial runs the radial CLI and streams its output.
 func radial(ctx context.Context, bin, dir string, args ...string) error {
 	fmt.Printf("\n  $ radial %s\n", strings.Join(args, " "))
 	cmd := exec.CommandContext(ctx, filepath.Join(bin, "radial"), append(args, "--dir", dir)...)
@@ -127,27 +128,27 @@ func radial(ctx context.Context, bin, dir string, args ...string) error {
 	return nil
 }
 
-// teller shows a run on standard output.
-type teller struct{}
+// printer writes the walkthrough's progress to standard output.
+type printer struct{}
 
-func (teller) title(s string) { fmt.Printf("\n%s\n%s\n", s, strings.Repeat("-", len([]rune(s)))) }
+func (printer) title(s string) { fmt.Printf("\n%s\n%s\n", s, strings.Repeat("-", len([]rune(s)))) }
 
-func (teller) line(s string) { fmt.Println(s) }
+func (printer) line(s string) { fmt.Println(s) }
 
-// Do implements walkthrough.Teller.
-func (teller) Do(command string) { fmt.Printf("\n  $ %s\n", command) }
+// Do implements walkthrough.Reporter.
+func (printer) Do(command string) { fmt.Printf("\n  $ %s\n", command) }
 
-// Output implements walkthrough.Teller.
-func (teller) Output(text string) {
+// Output implements walkthrough.Reporter.
+func (printer) Output(text string) {
 	fmt.Println("    " + strings.ReplaceAll(strings.TrimRight(text, "\n"), "\n", "\n    "))
 }
 
-// Saw implements walkthrough.Teller.
-func (teller) Saw(fact string) { fmt.Printf("  ✓ %s\n", fact) }
+// Verified implements walkthrough.Reporter.
+func (printer) Verified(fact string) { fmt.Printf("  ✓ %s\n", fact) }
 
-func tryNext(bin, dir string) {
+func printNextSteps(bin, dir string) {
 	fmt.Printf(`
-It is left running. To look around:
+Radial is still running. To explore it:
 
   export PATH=%[1]s:$PATH RADIAL_DIR=%[2]s KUBECONFIG=%[2]s/kubeconfig
   radial app graph demo
@@ -155,8 +156,8 @@ It is left running. To look around:
   devcluster kubectl -n demo get deployments,recipes,secrets
   devcluster kubectl -n demo describe recipe db
   devcluster kubectl -n demo get deployment demo -o jsonpath='{.spec.template.spec.containers[0].env}'
-  helm -n demo uninstall demo       # what Radial made goes with it
+  helm -n demo uninstall demo       # also deletes the resources that Radial created
 
-To end it:  radial dev stop
+To stop Radial:  radial dev stop
 `, bin, dir)
 }

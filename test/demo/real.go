@@ -9,26 +9,26 @@ import (
 	"strings"
 )
 
-// Images of the real node, which runs static programs of this machine and pulls nothing.
+// Images for the real node, which runs locally built static programs and does not pull images.
 const (
 	siteImage  = "example.test/todo:1"
-	redisImage = "example.test/redis-standin:1"
+	redisImage = "example.test/redis-stub:1"
 )
 
-// loadImages builds the demo's programs, gives them to the real node, and lets the local recipe for Redis use the
-// one that stands in for it.
+// loadImages builds the demo's programs, loads them into the real node, and points the local Redis recipe at
+// the stub.
 func loadImages(ctx context.Context, bin, dir string) error {
 	build, err := os.MkdirTemp("", "radial-demo-images-")
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(build)
-	for _, image := range []struct{ name, source string }{{siteImage, "./examples/demo/site"}, {redisImage, "./test/demo/standin"}} {
+	for _, image := range []struct{ name, source string }{{siteImage, "./examples/demo/site"}, {redisImage, "./test/demo/redisstub"}} {
 		program := filepath.Join(build, filepath.Base(image.source))
-		if err := show(ctx, []string{"CGO_ENABLED=0"}, "go", "build", "-trimpath", "-o", program, image.source); err != nil {
+		if err := runQuietly(ctx, []string{"CGO_ENABLED=0"}, "go", "build", "-trimpath", "-o", program, image.source); err != nil {
 			return err
 		}
-		if err := show(ctx, nil, filepath.Join(bin, "devcluster"), "load", image.name, program); err != nil {
+		if err := runQuietly(ctx, nil, filepath.Join(bin, "devcluster"), "load", image.name, program); err != nil {
 			return err
 		}
 	}
@@ -36,8 +36,8 @@ func loadImages(ctx context.Context, bin, dir string) error {
 		"--template-path", "file://"+filepath.Join(dir, "recipes", "redis.json"), "-p", "image="+redisImage)
 }
 
-// show runs a command and shows it; what it prints is shown only when it fails.
-func show(ctx context.Context, env []string, program string, args ...string) error {
+// runQuietly prints a command line and runs it. The command's output is shown only if it fails.
+func runQuietly(ctx context.Context, env []string, program string, args ...string) error {
 	line := strings.Join(append([]string{filepath.Base(program)}, args...), " ")
 	fmt.Printf("\n  $ %s\n", line)
 	cmd := exec.CommandContext(ctx, program, args...)

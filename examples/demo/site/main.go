@@ -14,7 +14,7 @@ import (
 func redis() string {
 	for _, name := range []string{"CONNECTION_REDIS_URL", "DB_CONNECTION"} {
 		if u, err := url.Parse(os.Getenv(name)); err == nil && u.Host != "" {
-			return fmt.Sprintf("Redis by %s at %s", name, u.Host)
+			return fmt.Sprintf("Redis from %s at %s", name, u.Host)
 		}
 	}
 	return "no Redis"

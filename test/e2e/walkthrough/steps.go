@@ -14,55 +14,57 @@ import (
 	"github.com/radial-project/radial/api/arm"
 )
 
-// before: the chart is installed beside a Secret that somebody made by hand. Radial runs and has no part in it.
-func before(ctx context.Context, w *Walk) error {
+// installPlainChart installs the chart with a manually created Secret and verifies that Radial ignores it.
+func installPlainChart(ctx context.Context, w *Walk) error {
 	if _, err := w.command(ctx, "devcluster", "kubectl", "create", "namespace", w.Namespace); err != nil {
 		return err
 	}
-	w.facts.handMadeURL = "redis://redis.example.com:6379"
-	if _, err := w.kubectl(ctx, "create", "secret", "generic", HandMade, "--from-literal=url="+w.facts.handMadeURL, "--from-literal=made-by=hand"); err != nil {
+	w.baseline.manualURL = "redis://redis.example.com:6379"
+	if _, err := w.kubectl(ctx, "create", "secret", "generic", manualSecret, "--from-literal=url="+w.baseline.manualURL,
+		"--from-literal=made-by=hand"); err != nil {
 		return err
 	}
 	if err := w.helm(ctx, "install", Release, w.chart("1-before")); err != nil {
 		return err
 	}
-	d, err := w.rolledOut(ctx, nil)
+	d, err := w.waitForRollout(ctx, nil)
 	if err != nil {
 		return err
 	}
-	if w.facts.template, err = templateJSON(d); err != nil {
+	if w.baseline.template, err = templateJSON(d); err != nil {
 		return err
 	}
-	if w.facts.replicaSets, err = w.replicaSetUIDs(ctx); err != nil {
+	if w.baseline.replicaSets, err = w.replicaSetUIDs(ctx); err != nil {
 		return err
 	}
-	if n := len(w.facts.replicaSets); n != 1 {
-		return violated("the first install made %d ReplicaSets", n)
+	if n := len(w.baseline.replicaSets); n != 1 {
+		return checkFailed("the first install created %d ReplicaSets, want 1", n)
 	}
-	births, err := w.births(ctx)
+	created, err := w.creations(ctx)
 	if err != nil {
 		return err
 	}
-	w.facts.oldName = births[w.facts.replicaSets[0]].name
-	w.saw("Deployment %s: %d of %d pods ready, one ReplicaSet, reads its URL from Secret %s", d.Name, d.Status.AvailableReplicas, *d.Spec.Replicas, HandMade)
-	if err := w.processKnows(ctx, "DB_CONNECTION"); err != nil {
+	w.baseline.oldName = created[w.baseline.replicaSets[0]].name
+	w.reportCheck("Deployment %s has %d/%d pods ready in one ReplicaSet and reads its Redis URL from Secret %s",
+		d.Name, d.Status.AvailableReplicas, *d.Spec.Replicas, manualSecret)
+	if err := w.checkPodLog(ctx, "DB_CONNECTION"); err != nil {
 		return err
 	}
-	if len(d.Finalizers) > 0 || hasOurs(d) {
-		return violated("Radial has touched a Deployment that does not ask for it: annotations %v, finalizers %v", d.Annotations, d.Finalizers)
+	if len(d.Finalizers) > 0 || hasRadialMetadata(d) {
+		return checkFailed("Radial modified a Deployment that has not opted in: annotations %v, finalizers %v", d.Annotations, d.Finalizers)
 	}
 	app, err := w.application(ctx)
 	if err != nil {
 		return err
 	}
 	if app != nil {
-		return violated("application %q is in the catalogue though nothing asked for it", app.Name)
+		return checkFailed("application %q exists although no Deployment has opted in", app.Name)
 	}
-	w.saw("nothing of Radial in it, and nothing of it in Radial's catalogue")
+	w.reportCheck("Radial has not modified the Deployment or created an application for it")
 	return nil
 }
 
-func hasOurs(d *appsv1.Deployment) bool {
+func hasRadialMetadata(d *appsv1.Deployment) bool {
 	for k := range d.Annotations {
 		if strings.HasPrefix(k, "radapp.io/") {
 			return true
@@ -76,97 +78,101 @@ func hasOurs(d *appsv1.Deployment) bool {
 	return false
 }
 
-// enabled: the annotation makes the Deployment part of the catalogue and changes nothing of it.
-func enabled(ctx context.Context, w *Walk) error {
+// enableRadial adds the annotation and verifies that Radial adopts the Deployment without changing its pods.
+func enableRadial(ctx context.Context, w *Walk) error {
 	if err := w.helm(ctx, "upgrade", Release, w.chart("2-enabled")); err != nil {
 		return err
 	}
-	if _, err := w.rolledOut(ctx, adopted); err != nil {
+	if _, err := w.waitForRollout(ctx, adoptionPending); err != nil {
 		return err
 	}
 	g, err := w.showGraph(ctx)
 	if err != nil {
 		return err
 	}
-	site := node(g, Release)
+	site := findNode(g, Release)
 	if site == nil || !strings.EqualFold(site.Type, "Applications.Core/containers") {
-		return violated("the graph has no container %q: %+v", Release, g.Resources)
+		return checkFailed("the graph has no container %q: %+v", Release, g.Resources)
 	}
 	if !slices.ContainsFunc(site.OutputResources, func(o arm.GraphOutput) bool {
 		return o.ID == fmt.Sprintf("/planes/kubernetes/local/namespaces/%s/providers/apps/Deployment/%s", w.Namespace, Release)
 	}) {
-		return violated("the container does not stand for the Deployment: %+v", site.OutputResources)
+		return checkFailed("the container's output resources do not include the Deployment: %+v", site.OutputResources)
 	}
-	w.saw("application %s, named after the namespace, has a container %s that stands for the Deployment", w.Namespace, Release)
-	return w.untouched(ctx)
+	w.reportCheck("Radial created application %s, named after the namespace, with container %s representing the Deployment",
+		w.Namespace, Release)
+	return w.checkWorkloadUnchanged(ctx)
 }
 
-// recipe: Redis is provisioned and answers into the Secret that the chart reads.
-func recipe(ctx context.Context, w *Walk) error {
+// addRecipe adds a Recipe and verifies that it provisions Redis and writes its outputs to the Secret that the
+// chart reads.
+func addRecipe(ctx context.Context, w *Walk) error {
 	if err := w.radialCommand(ctx, "recipe", "list"); err != nil {
 		return err
 	}
-	began := time.Now()
+	start := time.Now()
 	if err := w.helm(ctx, "upgrade", Release, w.chart("3-recipe")); err != nil {
 		return err
 	}
-	if err := w.recipeReady(ctx); err != nil {
+	if err := w.waitForRecipe(ctx); err != nil {
 		return err
 	}
-	w.saw("Recipe %s is Ready, %s after the command", Recipe, since(began))
-	s, err := w.kube.CoreV1().Secrets(w.Namespace).Get(ctx, HandMade, metav1.GetOptions{})
+	w.reportCheck("Recipe %s became Ready in %s", Recipe, since(start))
+	s, err := w.kube.CoreV1().Secrets(w.Namespace).Get(ctx, manualSecret, metav1.GetOptions{})
 	if err != nil {
 		return err
 	}
 	switch url := string(s.Data["url"]); {
-	case url == "" || url == w.facts.handMadeURL:
-		return violated("Secret %s does not hold the Recipe's url; its keys are %v", HandMade, secretKeys(s))
+	case url == "" || url == w.baseline.manualURL:
+		return checkFailed("Secret %s does not contain the Recipe's url; its keys are %v", manualSecret, secretKeys(s))
 	case string(s.Data["made-by"]) != "hand":
-		return violated("the hand-made key of Secret %s is gone; its keys are %v", HandMade, secretKeys(s))
+		return checkFailed("Secret %s lost the manually added key made-by; its keys are %v", manualSecret, secretKeys(s))
 	}
-	w.saw("Secret %s holds the keys %s: url is the Recipe's now, made-by is as it was", HandMade, strings.Join(secretKeys(s), ", "))
+	w.reportCheck("Secret %s has the keys %s; url now comes from the Recipe, and made-by is unchanged", manualSecret,
+		strings.Join(secretKeys(s), ", "))
 	g, err := w.graph(ctx)
 	if err != nil {
 		return err
 	}
-	redis := node(g, Recipe)
+	redis := findNode(g, Recipe)
 	if redis == nil || !strings.EqualFold(redis.Type, "Applications.Datastores/redisCaches") || len(redis.OutputResources) == 0 {
-		return violated("the graph has no provisioned redisCaches %q: %+v", Recipe, g.Resources)
+		return checkFailed("the graph has no provisioned redisCaches %q: %+v", Recipe, g.Resources)
 	}
-	var made []string
+	var created []string
 	for _, o := range redis.OutputResources {
-		made = append(made, o.Type+" "+o.Name)
+		created = append(created, o.Type+" "+o.Name)
 	}
-	w.saw("the recipe made %s", strings.Join(made, ", "))
-	return w.untouched(ctx)
+	w.reportCheck("the recipe created %s", strings.Join(created, ", "))
+	return w.checkWorkloadUnchanged(ctx)
 }
 
-// connect: the variables arrive in the pods by one rollout, and none starts without them.
-func connect(ctx context.Context, w *Walk) error {
-	w.seen.expectHold()
-	began := time.Now()
+// addConnection adds a connection and verifies that one rollout injects its variables and that no new pod
+// starts without them.
+func addConnection(ctx context.Context, w *Walk) error {
+	w.observer.resetHeld()
+	start := time.Now()
 	if err := w.helm(ctx, "upgrade", Release, w.chart("4-connection")); err != nil {
 		return err
 	}
-	d, err := w.rolledOut(ctx, adopted)
+	d, err := w.waitForRollout(ctx, adoptionPending)
 	if err != nil {
 		return err
 	}
-	w.saw("rolled out %s after the command", since(began))
-	if err := w.connected(ctx, d); err != nil {
+	w.reportCheck("the rollout completed in %s", since(start))
+	if err := w.checkConnection(ctx, d); err != nil {
 		return err
 	}
-	if variable(d, "DB_CONNECTION") != nil {
-		return violated("DB_CONNECTION is still there, though the chart has let go of it")
+	if findEnvVar(d, "DB_CONNECTION") != nil {
+		return checkFailed("DB_CONNECTION is still set although the chart no longer defines it")
 	}
-	return w.oneNewReplicaSet(ctx, w.facts.replicaSets)
+	return w.checkSingleRollout(ctx, w.baseline.replicaSets)
 }
 
-// connected demands that the container reads the connection's URL from a Secret that has it.
-func (w *Walk) connected(ctx context.Context, d *appsv1.Deployment) error {
-	v := variable(d, Connection)
+// checkConnection verifies that the container reads the connection's URL from an immutable Secret.
+func (w *Walk) checkConnection(ctx context.Context, d *appsv1.Deployment) error {
+	v := findEnvVar(d, Connection)
 	if v == nil || v.ValueFrom == nil || v.ValueFrom.SecretKeyRef == nil {
-		return violated("%s does not come from a Secret: %+v", Connection, v)
+		return checkFailed("%s does not come from a Secret: %+v", Connection, v)
 	}
 	ref := v.ValueFrom.SecretKeyRef
 	s, err := w.kube.CoreV1().Secrets(w.Namespace).Get(ctx, ref.Name, metav1.GetOptions{})
@@ -174,17 +180,18 @@ func (w *Walk) connected(ctx context.Context, d *appsv1.Deployment) error {
 		return err
 	}
 	if len(s.Data[ref.Key]) == 0 {
-		return violated("Secret %s has no %s; its keys are %v", ref.Name, ref.Key, secretKeys(s))
+		return checkFailed("Secret %s has no %s; its keys are %v", ref.Name, ref.Key, secretKeys(s))
 	}
 	if s.Immutable == nil || !*s.Immutable {
-		return violated("Secret %s can be changed under the pods that read it", ref.Name)
+		return checkFailed("Secret %s is not immutable", ref.Name)
 	}
-	w.saw("%s comes from Secret %s (immutable; keys %s)", Connection, ref.Name, strings.Join(secretKeys(s), ", "))
-	return w.processKnows(ctx, Connection)
+	w.reportCheck("%s comes from Secret %s (immutable; keys %s)", Connection, ref.Name, strings.Join(secretKeys(s), ", "))
+	return w.checkPodLog(ctx, Connection)
 }
 
-// processKnows demands that the process in the web site's pod says that it has its Redis from the variable.
-func (w *Walk) processKnows(ctx context.Context, name string) error {
+// checkPodLog verifies that the website logs that it read its Redis address from the named variable. It does
+// nothing on the simulated node.
+func (w *Walk) checkPodLog(ctx context.Context, name string) error {
 	if !w.RealPods {
 		return nil
 	}
@@ -192,96 +199,97 @@ func (w *Walk) processKnows(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	// A pod of the old template may still be on its way out.
+	// A pod of the previous template may still be terminating.
 	live := slices.DeleteFunc(pods.Items, func(p corev1.Pod) bool { return p.DeletionTimestamp != nil })
 	if len(live) != 1 {
-		return violated("%d pods of the web site live", len(live))
+		return checkFailed("the website has %d running pods, want 1", len(live))
 	}
 	log, err := w.kubectl(ctx, "logs", live[0].Name)
 	if err != nil {
 		return err
 	}
-	w.Tell.Output(log)
-	if !strings.Contains(log, "Redis by "+name+" at ") {
-		return violated("the process in the pod does not know its Redis from %s", name)
+	w.Reporter.Output(log)
+	if !strings.Contains(log, "Redis from "+name+" at ") {
+		return checkFailed("the website did not read its Redis address from %s", name)
 	}
-	w.saw("the process in the pod has it")
+	w.reportCheck("the website's log confirms that it received the variable")
 	return nil
 }
 
-// oneNewReplicaSet demands that beside the old ones exactly one ReplicaSet was ever made, and that it and every
-// pod of it were made with the variable.
-func (w *Walk) oneNewReplicaSet(ctx context.Context, old []string) error {
-	births, err := w.births(ctx)
+// checkSingleRollout verifies that exactly one ReplicaSet was created in addition to the old ones, that it and
+// all its pods had the connection's variable from the start, and that the rollout was held.
+func (w *Walk) checkSingleRollout(ctx context.Context, old []string) error {
+	created, err := w.creations(ctx)
 	if err != nil {
 		return err
 	}
 	var sets, podCount int
-	for uid, b := range births {
+	for uid, b := range created {
 		if slices.Contains(old, uid) {
 			continue
 		}
 		switch {
 		case b.kind == "ReplicaSet":
 			sets++
-		case len(old) > 0 && !b.connected && b.owner == "ReplicaSet/"+w.facts.oldName:
+		case len(old) > 0 && !b.connected && b.owner == "ReplicaSet/"+w.baseline.oldName:
 			continue // a pod of the old template
 		default:
 			podCount++
 		}
 		if !b.connected {
-			return violated("%s %s was made without %s", b.kind, b.name, Connection)
+			return checkFailed("%s %s was created without %s", b.kind, b.name, Connection)
 		}
 	}
 	if sets != 1 || podCount == 0 {
-		return violated("%d new ReplicaSets with %d pods were made, not one with pods", sets, podCount)
+		return checkFailed("got %d new ReplicaSets with %d pods, want one ReplicaSet with at least one pod", sets, podCount)
 	}
-	if !w.seen.wasHeld() {
-		return violated("the rollout was not held")
+	if !w.observer.wasHeld() {
+		return checkFailed("the rollout was not held")
 	}
-	w.saw("the rollout was held at admission until the data was there: exactly one new ReplicaSet was made, and no pod started without %s", Connection)
+	w.reportCheck("Radial held the rollout until the connection was ready: one new ReplicaSet, and no pod started without %s", Connection)
 	return nil
 }
 
-// uninstall: everything goes but what was made by hand.
+// uninstall shows the graph, uninstalls the chart and verifies that only the manually created Secret remains.
 func uninstall(ctx context.Context, w *Walk) error {
 	g, err := w.showGraph(ctx)
 	if err != nil {
 		return err
 	}
-	site, redis := node(g, Release), node(g, Recipe)
+	site, redis := findNode(g, Release), findNode(g, Recipe)
 	if site == nil || redis == nil || !slices.ContainsFunc(site.Connections, func(c arm.GraphConnection) bool {
 		return c.Direction == "Outbound" && strings.EqualFold(c.ID, redis.ID)
 	}) {
-		return violated("the graph does not lead from %s to %s: %+v", Release, Recipe, g.Resources)
+		return checkFailed("the graph has no connection from %s to %s: %+v", Release, Recipe, g.Resources)
 	}
-	w.saw("the graph leads from the web site to its Redis, and from both to what runs in the cluster")
-	if err := w.uninstalled(ctx); err != nil {
+	w.reportCheck("the graph links the website to Redis, and both to their Kubernetes objects")
+	if err := w.uninstallAndWait(ctx); err != nil {
 		return err
 	}
-	s, err := w.kube.CoreV1().Secrets(w.Namespace).Get(ctx, HandMade, metav1.GetOptions{})
+	s, err := w.kube.CoreV1().Secrets(w.Namespace).Get(ctx, manualSecret, metav1.GetOptions{})
 	if err != nil {
 		return err
 	}
 	if keys := secretKeys(s); !slices.Equal(keys, []string{"made-by"}) {
-		return violated("Secret %s holds the keys %v, not only what was made by hand and not taken over", HandMade, keys)
+		return checkFailed("Secret %s has the keys %v, want only made-by", manualSecret, keys)
 	}
-	w.saw("Secret %s is still there, without the Recipe's keys: it holds made-by", HandMade)
+	w.reportCheck("the manually created Secret %s remains with its made-by key; the Recipe's keys were removed", manualSecret)
 	return nil
 }
 
-// uninstalled runs helm uninstall and waits until only the hand-made Secret is left, here and in the catalogue.
-func (w *Walk) uninstalled(ctx context.Context) error {
-	began := time.Now()
+// uninstallAndWait runs helm uninstall and waits until the application, its resource group and every object
+// except the manually created Secret are deleted.
+func (w *Walk) uninstallAndWait(ctx context.Context) error {
+	start := time.Now()
 	if err := w.helm(ctx, "uninstall", Release); err != nil {
 		return err
 	}
-	err := w.until(ctx, "the end of all that the chart and Radial made", func(ctx context.Context) (string, error) {
+	err := w.waitFor(ctx, "the chart's and Radial's resources to be deleted", func(ctx context.Context) (string, error) {
 		left, err := w.leftovers(ctx)
 		if err != nil {
 			return "", err
 		}
-		left = slices.DeleteFunc(left, func(s string) bool { return s == "Secret "+HandMade })
+		left = slices.DeleteFunc(left, func(s string) bool { return s == "Secret "+manualSecret })
 		app, err := w.application(ctx)
 		if err != nil {
 			return "", err
@@ -301,49 +309,50 @@ func (w *Walk) uninstalled(ctx context.Context) error {
 		if len(left) == 0 {
 			return "", nil
 		}
-		return "still there: " + strings.Join(left, ", "), nil
+		return "remaining: " + strings.Join(left, ", "), nil
 	})
 	if err != nil {
 		return err
 	}
-	w.saw("nothing is left of the chart, of the Redis, of the injected Secrets, of application and group, %s after the command", since(began))
+	w.reportCheck("the chart's objects, Redis, the injected Secrets, the application and its resource group were deleted in %s", since(start))
 	return nil
 }
 
-// fromNothing: Recipe and connected Deployment arrive together, and the rollout happens once.
-func fromNothing(ctx context.Context, w *Walk) error {
-	w.seen.forget()
-	began := time.Now()
+// freshInstall installs the Recipe and the connected Deployment together and verifies that there is only one
+// rollout.
+func freshInstall(ctx context.Context, w *Walk) error {
+	w.observer.reset()
+	start := time.Now()
 	if err := w.helm(ctx, "install", Release, w.chart("4-connection")); err != nil {
 		return err
 	}
-	d, err := w.rolledOut(ctx, adopted)
+	d, err := w.waitForRollout(ctx, adoptionPending)
 	if err != nil {
 		return err
 	}
-	w.saw("Redis provisioned, web site connected and ready %s after the command", since(began))
-	if err := w.connected(ctx, d); err != nil {
+	w.reportCheck("Redis was provisioned and the website was connected and ready in %s", since(start))
+	if err := w.checkConnection(ctx, d); err != nil {
 		return err
 	}
-	if err := w.oneNewReplicaSet(ctx, nil); err != nil {
+	if err := w.checkSingleRollout(ctx, nil); err != nil {
 		return err
 	}
 	if w.Keep {
 		return nil
 	}
-	return w.uninstalled(ctx)
+	return w.uninstallAndWait(ctx)
 }
 
-// radialCommand runs radial and shows what it printed.
+// radialCommand runs radial and reports its output.
 func (w *Walk) radialCommand(ctx context.Context, args ...string) error {
 	out, err := w.command(ctx, "radial", args...)
 	if err == nil {
-		w.Tell.Output(out)
+		w.Reporter.Output(out)
 	}
 	return err
 }
 
-// showGraph shows the graph as users see it, and returns it.
+// showGraph reports the output of "radial app graph" and returns the graph.
 func (w *Walk) showGraph(ctx context.Context) (arm.Graph, error) {
 	if err := w.radialCommand(ctx, "app", "graph", w.Namespace); err != nil {
 		return arm.Graph{}, err

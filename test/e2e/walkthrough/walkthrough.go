@@ -1,6 +1,6 @@
-// Package walkthrough plays the adoption of a Helm chart step by step, on a Radial in developer mode: the demo
-// tells it, the end-to-end test demands it. A step does what a user would do (Helm, kubectl, radial), waits for
-// what must come of it, reads the facts back, and fails when one of them is not as Radial promises.
+// Package walkthrough adopts a Helm chart step by step against Radial in developer mode. It is shared by the
+// demo and the end-to-end test. Each step runs the commands that a user would run (helm, kubectl, radial),
+// waits for their effect, and verifies the resulting state.
 package walkthrough
 
 import (
@@ -20,65 +20,65 @@ import (
 	"github.com/radial-project/radial/internal/client"
 )
 
-// The names in the walkthrough.
+// Names used in the walkthrough.
 const (
-	Release    = "demo"         // of Helm, and the Deployment's name in the chart
-	Recipe     = "db"           // the Recipe's name in the chart
-	HandMade   = "redis-secret" // the Secret that exists before Radial
-	Connection = "CONNECTION_REDIS_URL"
+	Release      = "demo"         // the name of the Helm release and of the chart's Deployment
+	Recipe       = "db"           // the Recipe's name in the chart
+	manualSecret = "redis-secret" // the manually created Secret that predates Radial
+	Connection   = "CONNECTION_REDIS_URL"
 )
 
-// settleLimit bounds every wait, on a machine under load.
-const settleLimit = 2 * time.Minute
+// waitTimeout limits each wait. It is long enough for a machine under load.
+const waitTimeout = 2 * time.Minute
 
 // Walk is one run of the walkthrough.
 type Walk struct {
-	// Bin is the folder with radial, devcluster and helm.
+	// Bin is the directory that contains radial, devcluster and helm.
 	Bin string
-	// Dir is the state directory of the Radial that runs.
+	// Dir is the state directory of the running Radial.
 	Dir string
-	// Charts is the folder examples/demo.
+	// Charts is the path of examples/demo.
 	Charts string
-	// Namespace to play in; it must not exist.
+	// Namespace is the namespace to install into. It must not exist yet.
 	Namespace string
-	// Image of the web site, "" for the chart's own.
+	// Image overrides the chart's website image if it is not empty.
 	Image string
-	// RealPods says that processes run in the pods: what they say of their variables is read, too.
+	// RealPods indicates that pods run real processes, so their logs are checked too.
 	RealPods bool
-	// Tell hears what is done and seen.
-	Tell Teller
+	// Reporter receives the walkthrough's progress.
+	Reporter Reporter
 	// Keep leaves the release of the last step installed.
 	Keep bool
 
-	seen    *observer
-	kube    kubernetes.Interface
-	dynamic dynamic.Interface
-	radial  *client.Client
-	facts   facts
+	observer *observer
+	kube     kubernetes.Interface
+	dynamic  dynamic.Interface
+	radial   *client.Client
+	baseline baseline
 }
 
-// Teller hears a run.
-type Teller interface {
-	// Do is a command, or another deed, as a user would write it.
+// Reporter receives the progress of a walkthrough.
+type Reporter interface {
+	// Do reports a command as a user would type it.
 	Do(command string)
-	// Output is what a command printed.
+	// Output reports the output of a command.
 	Output(text string)
-	// Saw is a fact that was read back.
-	Saw(fact string)
+	// Verified reports a check that passed.
+	Verified(fact string)
 }
 
-// facts are what earlier steps read, for later ones to compare with.
-type facts struct {
+// baseline is the state after the first step, which later steps compare against.
+type baseline struct {
 	template    string   // the Deployment's pod template, as JSON
-	replicaSets []string // uids
-	oldName     string   // of that ReplicaSet
-	handMadeURL string
+	replicaSets []string // UIDs
+	oldName     string   // the name of the first ReplicaSet
+	manualURL   string
 }
 
 // Step is one step of the walkthrough.
 type Step struct {
 	Title string
-	// Why says in a sentence what the step is about.
+	// Why explains the step to the user.
 	Why string
 	Do  func(ctx context.Context, w *Walk) error
 }
@@ -86,21 +86,23 @@ type Step struct {
 // Steps returns the walkthrough in order. Every step relies on those before it.
 func Steps() []Step {
 	return []Step{
-		{"A Helm chart, and nothing of Radial in it",
-			"The team's chart as it is today: a web site whose Redis was made by hand, its URL in a Secret.", before},
-		{"radapp.io/enabled: 'true'", "One annotation puts the site into the catalogue. Nothing of the workload changes.", enabled},
-		{"A Recipe takes the place of what was made by hand",
-			"The environment's recipe for the type provisions Redis and answers into the Secret that the chart already reads.", recipe},
-		{"The connection takes the place of the Secret",
-			"The chart names what it connects to; the variables arrive by themselves, in one rollout.", connect},
-		{"The graph, and the end",
-			"What belongs together is one graph; helm uninstall takes away all that the chart and Radial made.", uninstall},
-		{"The finished chart, from nothing",
-			"Recipe and Deployment at once: the rollout is held until the data is there, and happens once.", fromNothing},
+		{"Install a Helm chart that does not use Radial",
+			"The chart deploys a website. Its Redis is managed manually, and the URL is stored in a Secret.", installPlainChart},
+		{"Enable Radial with one annotation",
+			"The annotation radapp.io/enabled adds the website to a Radial application without changing its pods.", enableRadial},
+		{"Provision Redis with a Recipe",
+			"The environment's Redis recipe creates an instance and writes its URL to the Secret that the chart already reads.", addRecipe},
+		{"Replace the Secret with a connection",
+			"The Deployment declares a connection to Redis, and Radial injects the environment variables in a single rollout.", addConnection},
+		{"View the application graph and uninstall",
+			"The graph shows how the resources are connected. helm uninstall deletes everything that the chart and Radial created.", uninstall},
+		{"Install the final chart from scratch",
+			"The Recipe and the Deployment are created together. Radial holds the rollout until Redis is ready, so pods start only once.",
+			freshInstall},
 	}
 }
 
-// Connect opens the ways to the Radial that runs on Dir and watches until ctx ends.
+// Connect creates clients for the Radial that runs in Dir and watches for changes until ctx is canceled.
 func (w *Walk) Connect(ctx context.Context) error {
 	cfg, err := clientcmd.BuildConfigFromFlags("", w.kubeconfig())
 	if err != nil {
@@ -118,19 +120,19 @@ func (w *Walk) Connect(ctx context.Context) error {
 		return err
 	}
 	w.radial = client.New(strings.TrimSpace(string(url)), client.Options{UserAgent: "radial-demo"})
-	w.seen = w.observe(ctx)
+	w.observer = w.observe(ctx)
 	return nil
 }
 
 func (w *Walk) kubeconfig() string { return filepath.Join(w.Dir, "kubeconfig") }
 
-// Run plays all steps; next is told before each.
-func (w *Walk) Run(ctx context.Context, next func(number int, s Step)) error {
+// Run runs all steps in order and calls onStep before each.
+func (w *Walk) Run(ctx context.Context, onStep func(number int, s Step)) error {
 	if err := w.Connect(ctx); err != nil {
 		return err
 	}
 	for i, s := range Steps() {
-		next(i+1, s)
+		onStep(i+1, s)
 		if err := s.Do(ctx, w); err != nil {
 			return fmt.Errorf("step %d (%s): %w", i+1, s.Title, err)
 		}
@@ -138,8 +140,8 @@ func (w *Walk) Run(ctx context.Context, next func(number int, s Step)) error {
 	return nil
 }
 
-// PlayFromNothing plays the last step alone, in a namespace that may exist and holds nothing of the chart.
-func (w *Walk) PlayFromNothing(ctx context.Context) error { return fromNothing(ctx, w) }
+// RunFreshInstall runs only the last step. The namespace must not contain any of the chart's objects.
+func (w *Walk) RunFreshInstall(ctx context.Context) error { return freshInstall(ctx, w) }
 
 // helm runs Helm and shows the command.
 func (w *Walk) helm(ctx context.Context, args ...string) error {
@@ -151,21 +153,21 @@ func (w *Walk) helm(ctx context.Context, args ...string) error {
 	return err
 }
 
-// chart is the folder of a version of the chart.
+// chart returns the directory of a version of the chart.
 func (w *Walk) chart(version string) string { return filepath.Join(w.Charts, version) }
 
-// kubectl runs the kubectl of the cluster.
+// kubectl runs the development cluster's kubectl in the walkthrough's namespace.
 func (w *Walk) kubectl(ctx context.Context, args ...string) (string, error) {
 	return w.command(ctx, "devcluster", append([]string{"kubectl"}, append(args, "--namespace", w.Namespace)...)...)
 }
 
-// command runs one of the programs as a user would, and returns what it printed.
+// command reports and runs a program from Bin and returns its standard output.
 func (w *Walk) command(ctx context.Context, name string, args ...string) (string, error) {
-	shown := append([]string{name}, args...)
+	display := append([]string{name}, args...)
 	if name == "devcluster" {
-		shown = args
+		display = args
 	}
-	w.Tell.Do(w.short(strings.Join(shown, " ")))
+	w.Reporter.Do(w.shortenPaths(strings.Join(display, " ")))
 	cmd := exec.CommandContext(ctx, filepath.Join(w.Bin, name), args...)
 	cmd.Env = append(os.Environ(), "RADIAL_DIR="+w.Dir, "RADIAL_SERVER=", "KUBECONFIG="+w.kubeconfig(),
 		"HELM_CACHE_HOME="+filepath.Join(w.Dir, "helm"), "HELM_CONFIG_HOME="+filepath.Join(w.Dir, "helm"),
@@ -173,23 +175,25 @@ func (w *Walk) command(ctx context.Context, name string, args ...string) (string
 	var out, errs bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &errs
 	if err := cmd.Run(); err != nil {
-		return "", fmt.Errorf("%s: %w: %s", strings.Join(shown, " "), err, strings.TrimSpace(errs.String()+out.String()))
+		return "", fmt.Errorf("%s: %w: %s", strings.Join(display, " "), err, strings.TrimSpace(errs.String()+out.String()))
 	}
 	return out.String(), nil
 }
 
-// short takes out of a shown command what only this run needs.
-func (w *Walk) short(command string) string {
+// shortenPaths makes the paths in a command relative to the repository root.
+func (w *Walk) shortenPaths(command string) string {
 	if root := filepath.Dir(filepath.Dir(w.Charts)); root != "" {
 		command = strings.ReplaceAll(command, root+string(filepath.Separator), "")
 	}
 	return command
 }
 
-// violated is a fact that is not as promised.
-func violated(format string, args ...any) error {
-	return fmt.Errorf("not as promised: "+format, args...)
+// checkFailed returns the error for a failed check.
+func checkFailed(format string, args ...any) error {
+	return fmt.Errorf("check failed: "+format, args...)
 }
 
-// saw tells a fact.
-func (w *Walk) saw(format string, args ...any) { w.Tell.Saw(fmt.Sprintf(format, args...)) }
+// reportCheck reports a check that passed.
+func (w *Walk) reportCheck(format string, args ...any) {
+	w.Reporter.Verified(fmt.Sprintf(format, args...))
+}

@@ -33,44 +33,44 @@ var (
 	allKinds    = []schema.GroupVersionResource{recipes, deployments, replicaSets, pods, secrets, services}
 )
 
-// apiVersion of the built-in types.
+// apiVersion is the API version of the built-in types.
 const apiVersion = "2023-10-01-preview"
 
-// observer wakes waits at every change in the namespace and in the control plane, and remembers every
-// ReplicaSet and pod that ever was there, gone ones included.
+// observer signals every change in the namespace and in the control plane. It also records every ReplicaSet and
+// pod that it sees, including those that are deleted later.
 type observer struct {
 	changed chan struct{}
 
-	mu   sync.Mutex
-	born map[string]birth // by uid
-	held bool             // the Deployment was seen paused with Radial's mark
+	mu      sync.Mutex
+	created map[string]creation // keyed by UID
+	held    bool                // The Deployment was seen paused with Radial's hold annotation.
 }
 
-// birth is what a ReplicaSet or a pod was made with.
-type birth struct {
+// creation describes a ReplicaSet or a pod at the time it was created.
+type creation struct {
 	kind, name, owner string
-	// connected says that it was made with the connection's variable.
+	// connected reports whether the object was created with the connection's environment variable.
 	connected bool
 }
 
-// observe starts to watch, until ctx ends.
+// observe starts an observer that runs until ctx is canceled.
 func (w *Walk) observe(ctx context.Context) *observer {
-	o := &observer{changed: make(chan struct{}, 1), born: map[string]birth{}}
+	o := &observer{changed: make(chan struct{}, 1), created: map[string]creation{}}
 	factory := dynamicinformer.NewFilteredDynamicSharedInformerFactory(w.dynamic, 0, w.Namespace, nil)
 	for _, gvr := range allKinds {
 		_, err := factory.ForResource(gvr).Informer().AddEventHandler(cache.ResourceEventHandlerFuncs{
-			AddFunc:    func(obj any) { o.note(obj); o.wake() },
-			UpdateFunc: func(_, obj any) { o.note(obj); o.wake() },
+			AddFunc:    func(obj any) { o.record(obj); o.wake() },
+			UpdateFunc: func(_, obj any) { o.record(obj); o.wake() },
 			DeleteFunc: func(any) { o.wake() },
 		})
 		if err != nil {
-			panic(err) // the informer has not been stopped
+			panic(err) // AddEventHandler fails only on a stopped informer.
 		}
 	}
 	factory.Start(ctx.Done())
 	factory.WaitForCacheSync(ctx.Done())
 	go func() {
-		_ = w.radial.Watch(ctx, func(arm.Change) { o.wake() }, client.WatchOptions{}) // returns ctx's error
+		_ = w.radial.Watch(ctx, func(arm.Change) { o.wake() }, client.WatchOptions{}) // Watch only returns ctx's error.
 	}()
 	return o
 }
@@ -78,11 +78,11 @@ func (w *Walk) observe(ctx context.Context) *observer {
 func (o *observer) wake() {
 	select {
 	case o.changed <- struct{}{}:
-	default: // a wake is waiting already
+	default: // A signal is already pending.
 	}
 }
 
-func (o *observer) note(obj any) {
+func (o *observer) record(obj any) {
 	u, ok := obj.(*unstructured.Unstructured)
 	if !ok {
 		return
@@ -98,7 +98,7 @@ func (o *observer) note(obj any) {
 	if u.GetKind() != "ReplicaSet" && u.GetKind() != "Pod" {
 		return
 	}
-	b := birth{kind: u.GetKind(), name: u.GetName()}
+	b := creation{kind: u.GetKind(), name: u.GetName()}
 	if ref := metav1.GetControllerOf(u); ref != nil {
 		b.owner = ref.Kind + "/" + ref.Name
 	}
@@ -117,31 +117,32 @@ func (o *observer) note(obj any) {
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if _, known := o.born[string(u.GetUID())]; !known { // what it was made with, not what became of it
-		o.born[string(u.GetUID())] = b
+	if _, known := o.created[string(u.GetUID())]; !known { // Record the initial state and ignore later updates.
+		o.created[string(u.GetUID())] = b
 	}
 }
 
-// births returns what was ever made for the Deployment, once all that lives now has been seen.
-func (w *Walk) births(ctx context.Context) (map[string]birth, error) {
-	out := map[string]birth{}
-	err := w.until(ctx, "sight of all ReplicaSets and pods", func(ctx context.Context) (string, error) {
+// creations returns every ReplicaSet and pod ever created for the Deployment. It first waits until the observer
+// has seen all that currently exist.
+func (w *Walk) creations(ctx context.Context) (map[string]creation, error) {
+	out := map[string]creation{}
+	err := w.waitFor(ctx, "the watch to report all ReplicaSets and pods", func(ctx context.Context) (string, error) {
 		for _, gvr := range []schema.GroupVersionResource{replicaSets, pods} {
 			list, err := w.dynamic.Resource(gvr).Namespace(w.Namespace).List(ctx, metav1.ListOptions{LabelSelector: "app=" + Release})
 			if err != nil {
 				return "", err
 			}
 			for _, u := range list.Items {
-				if !w.seen.has(string(u.GetUID())) {
+				if !w.observer.has(string(u.GetUID())) {
 					return u.GetKind() + " " + u.GetName(), nil
 				}
 			}
 		}
 		return "", nil
 	})
-	w.seen.mu.Lock()
-	defer w.seen.mu.Unlock()
-	for uid, b := range w.seen.born {
+	w.observer.mu.Lock()
+	defer w.observer.mu.Unlock()
+	for uid, b := range w.observer.created {
 		if b.owner == "Deployment/"+Release || strings.HasPrefix(b.owner, "ReplicaSet/"+Release+"-") {
 			out[uid] = b
 		}
@@ -152,41 +153,42 @@ func (w *Walk) births(ctx context.Context) (map[string]birth, error) {
 func (o *observer) has(uid string) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	_, ok := o.born[uid]
+	_, ok := o.created[uid]
 	return ok
 }
 
-// forget starts a new record.
-func (o *observer) forget() {
+// reset discards everything that the observer has recorded.
+func (o *observer) reset() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.born, o.held = map[string]birth{}, false
+	o.created, o.held = map[string]creation{}, false
 }
 
-// expectHold starts a new record of holding alone.
-func (o *observer) expectHold() {
+// resetHeld discards the record of a held rollout.
+func (o *observer) resetHeld() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.held = false
 }
 
-// wasHeld says whether a rollout of the Deployment was held since the record began.
+// wasHeld reports whether a rollout of the Deployment was held since the last reset.
 func (o *observer) wasHeld() bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.held
 }
 
-// until asks again at every change, until nothing is missing. The check says what is missing, for the error.
-func (w *Walk) until(ctx context.Context, what string, missing func(context.Context) (string, error)) error {
-	ctx, cancel := context.WithTimeout(ctx, settleLimit)
+// waitFor calls missing after every change until it returns "". Any other result describes the unmet condition
+// and is included in the timeout error.
+func (w *Walk) waitFor(ctx context.Context, what string, missing func(context.Context) (string, error)) error {
+	ctx, cancel := context.WithTimeout(ctx, waitTimeout)
 	defer cancel()
 	last := ""
 	for {
 		m, err := missing(ctx)
 		switch {
 		case ctx.Err() != nil:
-			return fmt.Errorf("%s did not come within %s: %s", what, settleLimit, last)
+			return fmt.Errorf("timed out waiting for %s after %s: %s", what, waitTimeout, last)
 		case err != nil:
 			return fmt.Errorf("waiting for %s: %w", what, err)
 		case m == "":
@@ -194,21 +196,22 @@ func (w *Walk) until(ctx context.Context, what string, missing func(context.Cont
 		}
 		last = m
 		select {
-		case <-w.seen.changed:
+		case <-w.observer.changed:
 		case <-ctx.Done():
 		}
 	}
 }
 
-// deployment reads the web site's Deployment.
+// deployment returns the website's Deployment.
 func (w *Walk) deployment(ctx context.Context) (*appsv1.Deployment, error) {
 	return w.kube.AppsV1().Deployments(w.Namespace).Get(ctx, Release, metav1.GetOptions{})
 }
 
-// rolledOut waits until the Deployment is not paused and all its pods are of the newest template and ready.
-func (w *Walk) rolledOut(ctx context.Context, also func(*appsv1.Deployment) string) (*appsv1.Deployment, error) {
+// waitForRollout waits until the Deployment is unpaused and all its pods are up to date and available. If
+// extraCheck is not nil, it must also return "".
+func (w *Walk) waitForRollout(ctx context.Context, extraCheck func(*appsv1.Deployment) string) (*appsv1.Deployment, error) {
 	var d *appsv1.Deployment
-	err := w.until(ctx, "the rollout", func(ctx context.Context) (_ string, err error) {
+	err := w.waitFor(ctx, "the rollout", func(ctx context.Context) (_ string, err error) {
 		if d, err = w.deployment(ctx); err != nil {
 			return "", err
 		}
@@ -217,33 +220,33 @@ func (w *Walk) rolledOut(ctx context.Context, also func(*appsv1.Deployment) stri
 		case d.Spec.Paused:
 			return "the Deployment is held: " + d.Annotations["radapp.io/status"], nil
 		case s.ObservedGeneration < d.Generation:
-			return "the Deployment controller has not seen the newest generation", nil
+			return "the Deployment controller has not observed the latest generation", nil
 		case s.UpdatedReplicas < *d.Spec.Replicas || s.AvailableReplicas < s.UpdatedReplicas || s.Replicas > s.UpdatedReplicas:
-			return fmt.Sprintf("%d of %d pods are new, %d available, %d in all", s.UpdatedReplicas, *d.Spec.Replicas,
+			return fmt.Sprintf("%d of %d pods updated, %d available, %d total", s.UpdatedReplicas, *d.Spec.Replicas,
 				s.AvailableReplicas, s.Replicas), nil
-		case also != nil:
-			return also(d), nil
+		case extraCheck != nil:
+			return extraCheck(d), nil
 		}
 		return "", nil
 	})
 	return d, err
 }
 
-// adopted says what is missing until Radial calls the Deployment ready.
-func adopted(d *appsv1.Deployment) string {
+// adoptionPending returns "" if Radial reports the Deployment as ready, and otherwise describes its status.
+func adoptionPending(d *appsv1.Deployment) string {
 	var s struct {
 		Phrase string `json:"phrase"`
 	}
 	raw := d.Annotations["radapp.io/status"]
 	if json.Unmarshal([]byte(raw), &s) != nil || s.Phrase != "Ready" {
-		return "Radial does not call the Deployment ready: " + raw
+		return "Radial does not report the Deployment as ready: " + raw
 	}
 	return ""
 }
 
-// recipeReady waits for the Recipe's Ready.
-func (w *Walk) recipeReady(ctx context.Context) error {
-	return w.until(ctx, "the Recipe", func(ctx context.Context) (string, error) {
+// waitForRecipe waits until the Recipe is Ready at its current generation.
+func (w *Walk) waitForRecipe(ctx context.Context) error {
+	return w.waitFor(ctx, "the Recipe", func(ctx context.Context) (string, error) {
 		u, err := w.dynamic.Resource(recipes).Namespace(w.Namespace).Get(ctx, Recipe, metav1.GetOptions{})
 		if err != nil {
 			return "", err
@@ -279,8 +282,8 @@ func templateJSON(d *appsv1.Deployment) (string, error) {
 	return string(b), err
 }
 
-// untouched demands that neither the pod template nor the ReplicaSets have changed since they were noted.
-func (w *Walk) untouched(ctx context.Context) error {
+// checkWorkloadUnchanged verifies that the pod template and the ReplicaSets still match the baseline.
+func (w *Walk) checkWorkloadUnchanged(ctx context.Context) error {
 	d, err := w.deployment(ctx)
 	if err != nil {
 		return err
@@ -289,27 +292,27 @@ func (w *Walk) untouched(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if template != w.facts.template {
-		return violated("the pod template has changed:\n  before %s\n  now    %s", w.facts.template, template)
+	if template != w.baseline.template {
+		return checkFailed("the pod template has changed:\n  before %s\n  now    %s", w.baseline.template, template)
 	}
 	uids, err := w.replicaSetUIDs(ctx)
 	if err != nil {
 		return err
 	}
-	if !slices.Equal(uids, w.facts.replicaSets) {
-		return violated("the ReplicaSets have changed: before %v, now %v", w.facts.replicaSets, uids)
+	if !slices.Equal(uids, w.baseline.replicaSets) {
+		return checkFailed("the ReplicaSets have changed: before %v, now %v", w.baseline.replicaSets, uids)
 	}
-	w.saw("the pod template is the same to the byte, and so is the ReplicaSet")
+	w.reportCheck("nothing restarted: the pod template and the ReplicaSet are unchanged")
 	return nil
 }
 
-// secretKeys are the names, never the values, of what a Secret holds.
+// secretKeys returns the sorted keys of a Secret, which unlike its values are safe to print.
 func secretKeys(s *corev1.Secret) []string {
 	return slices.Sorted(maps.Keys(s.Data))
 }
 
-// variable finds an environment variable of the web site's container.
-func variable(d *appsv1.Deployment, name string) *corev1.EnvVar {
+// findEnvVar returns the named environment variable of the website's container, or nil.
+func findEnvVar(d *appsv1.Deployment, name string) *corev1.EnvVar {
 	for _, c := range d.Spec.Template.Spec.Containers {
 		for _, e := range c.Env {
 			if e.Name == name {
@@ -320,7 +323,7 @@ func variable(d *appsv1.Deployment, name string) *corev1.EnvVar {
 	return nil
 }
 
-// application finds the application in the catalogue; nil when it is not there.
+// application returns the walkthrough's application, or nil if it does not exist.
 func (w *Walk) application(ctx context.Context) (*arm.Resource, error) {
 	all, err := w.radial.List(ctx, "/planes/radius/local/providers/Applications.Core/applications", apiVersion)
 	if err != nil {
@@ -342,7 +345,7 @@ func (w *Walk) graph(ctx context.Context) (arm.Graph, error) {
 		return g, err
 	}
 	if app == nil {
-		return g, violated("there is no application %q", w.Namespace)
+		return g, checkFailed("application %q not found", w.Namespace)
 	}
 	id, err := core.ParseID(app.ID)
 	if err != nil {
@@ -351,7 +354,7 @@ func (w *Walk) graph(ctx context.Context) (arm.Graph, error) {
 	return g, w.radial.Action(ctx, id, "getGraph", apiVersion, nil, &g)
 }
 
-func node(g arm.Graph, name string) *arm.GraphResource {
+func findNode(g arm.Graph, name string) *arm.GraphResource {
 	for _, r := range g.Resources {
 		if r.Name == name {
 			return &r
@@ -360,7 +363,7 @@ func node(g arm.Graph, name string) *arm.GraphResource {
 	return nil
 }
 
-// leftovers lists what is in the namespace beside what Kubernetes itself puts there.
+// leftovers lists the objects in the namespace, except those that Kubernetes creates itself.
 func (w *Walk) leftovers(ctx context.Context) ([]string, error) {
 	var left []string
 	for _, gvr := range allKinds {
@@ -369,7 +372,7 @@ func (w *Walk) leftovers(ctx context.Context) ([]string, error) {
 			return nil, err
 		}
 		for _, u := range list.Items {
-			if one := u.GetKind() + " " + u.GetName(); one != "Service kubernetes" { // the API server's own
+			if one := u.GetKind() + " " + u.GetName(); one != "Service kubernetes" { // created by the API server
 				left = append(left, one)
 			}
 		}

@@ -1,5 +1,5 @@
-// Command standin takes the place of Redis on the real node, whose images must be static programs of this machine:
-// it is ready on Redis's port, and answers every command alike. It keeps no data.
+// Command redisstub replaces Redis on the real node, whose images must be locally built static programs. It
+// listens on the Redis port, replies OK to every command and stores no data.
 package main
 
 import (
@@ -15,7 +15,7 @@ func main() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	log.Print("standing in for Redis on :6379")
+	log.Print("Redis stub listening on :6379")
 	for {
 		c, err := l.Accept()
 		if err != nil {
@@ -24,7 +24,7 @@ func main() {
 		go func() {
 			defer c.Close()
 			for lines := bufio.NewScanner(c); lines.Scan(); {
-				if strings.HasPrefix(lines.Text(), "*") { // the beginning of a command
+				if strings.HasPrefix(lines.Text(), "*") { // Every command starts with an array header.
 					if _, err := fmt.Fprint(c, "+OK\r\n"); err != nil {
 						return
 					}
