@@ -34,11 +34,9 @@ const (
 	cloudRounds   = 100
 )
 
-// cloud measures requests to a cloud provider that answers at once. One request
-// at a time, from its write until it is seen Ready, beside the three writes that
-// it takes: the request, the provider's claim and its answer. Then services with
-// object storage by the real operator: from the last answer until it stands in
-// the service's status.
+// cloud measures cloud requests against a provider that responds instantly. It times one request at a time from
+// creation to Ready. The baseline is the three writes that a request needs: its creation, the provider's claim
+// and the provider's response. It then measures services with object storage under the real operator.
 func (b *bench) cloud() error {
 	ctrl.SetLogger(logr.Discard())
 	klog.SetLogger(logr.Discard())
@@ -53,14 +51,14 @@ func (b *bench) cloud() error {
 	if err := b.installCloud(c); err != nil {
 		return err
 	}
-	stop, err := b.provide(c, cs.config)
+	stop, err := b.startProvider(c, cs.config)
 	if err != nil {
 		return err
 	}
 	defer stop()
 	var requests, writes []float64
 	for i := range cloudRounds {
-		took, err := b.cloudRequest(c, fmt.Sprintf("asks-%d", i), cloudProvider)
+		took, err := b.cloudRequest(c, fmt.Sprintf("request-%d", i), cloudProvider)
 		if err != nil {
 			return err
 		}
@@ -70,39 +68,38 @@ func (b *bench) cloud() error {
 		}
 		writes = append(writes, took)
 	}
-	b.add(figure{Name: "cloud request to Ready, instant provider, median", Value: quantile(requests, .5), Unit: "ms",
-		Beside: quantile(writes, .5), What: "the three writes"}.ratioAtMost(3))
-	b.add(figure{Name: "cloud request to Ready, instant provider, p95", Value: quantile(requests, .95), Unit: "ms",
-		Beside: quantile(writes, .95), What: "the three writes"})
+	b.add(result{Name: "cloud request to Ready, instant provider, median", Value: quantile(requests, .5), Unit: "ms",
+		Baseline: quantile(writes, .5), BaselineName: "three direct API writes"}.ratioAtMost(3))
+	b.add(result{Name: "cloud request to Ready, instant provider, p95", Value: quantile(requests, .95), Unit: "ms",
+		Baseline: quantile(writes, .95), BaselineName: "three direct API writes"})
 	return b.cloudServices(c, cs.config, quantile(writes, .5))
 }
 
 // cloudServices measures services with object storage. writes is the milliseconds of one request's three writes.
 func (b *bench) cloudServices(c client.WithWatch, config *rest.Config, writes float64) error {
-	operator, err := b.operate(c, config)
+	operator, err := b.startOperator(c, config)
 	if err != nil {
 		return err
 	}
 	defer operator.Terminate()
-	var wakes, services []float64
+	var propagations, services []float64
 	for i := range cloudRounds {
-		wake, whole, err := b.cloudService(c, fmt.Sprintf("reports-%d", i))
+		propagation, total, err := b.cloudService(c, fmt.Sprintf("reports-%d", i))
 		if err != nil {
 			return err
 		}
-		if i > 0 { // the first waits for the operator's start
-			wakes, services = append(wakes, wake), append(services, whole)
+		if i > 0 { // The first round includes the operator's startup.
+			propagations, services = append(propagations, propagation), append(services, total)
 		}
 	}
-	b.add(figure{Name: "last answer to the service's status, worst", Value: slices.Max(wakes), Unit: "ms"}.atMost(1000))
-	b.add(figure{Name: "last answer to the service's status, median", Value: quantile(wakes, .5), Unit: "ms"})
-	b.add(figure{Name: "service to bucket and credential in its status, median", Value: quantile(services, .5), Unit: "ms",
-		Beside: 3 * writes, What: "the nine writes of its three requests"})
+	b.add(result{Name: "last provider response to service status, max", Value: slices.Max(propagations), Unit: "ms"}.atMost(1000))
+	b.add(result{Name: "last provider response to service status, median", Value: quantile(propagations, .5), Unit: "ms"})
+	b.add(result{Name: "service creation to provisioned object storage, median", Value: quantile(services, .5), Unit: "ms",
+		Baseline: 3 * writes, BaselineName: "nine direct API writes, for its three requests"})
 	return nil
 }
 
-// installCloud installs kinds, accounts and grants, and waits until they are
-// served.
+// installCloud installs the CRDs, ServiceAccounts and RBAC rules, and waits until the CRDs are served.
 func (b *bench) installCloud(c client.WithWatch) error {
 	if err := ankkatest.Apply(b.ctx, c, ankka.Files, slices.Concat(ankka.CRDs, ankka.OperatorGrant, ankka.ProviderGrant)...); err != nil {
 		return err
@@ -116,18 +113,18 @@ func (b *bench) installCloud(c client.WithWatch) error {
 	})
 }
 
-// as is a configuration with a token of a shipped account.
-func (b *bench) as(c client.Client, config *rest.Config, namespace, name string) (*rest.Config, error) {
+// serviceAccountConfig returns a client configuration that authenticates as the given ServiceAccount.
+func (b *bench) serviceAccountConfig(c client.Client, config *rest.Config, namespace, name string) (*rest.Config, error) {
 	r := &authenticationv1.TokenRequest{}
 	err := c.SubResource("token").Create(b.ctx, &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: namespace}}, r)
-	as := clustertest.WithToken(config, r.Status.Token)
-	as.QPS = -1
-	return as, err
+	accountConfig := clustertest.WithToken(config, r.Status.Token)
+	accountConfig.QPS = -1
+	return accountConfig, err
 }
 
-// provide runs a provider whose cloud answers at once.
-func (b *bench) provide(c client.Client, config *rest.Config) (func(), error) {
-	as, err := b.as(c, config, v1alpha1.ProviderNamespace, v1alpha1.ProviderAccount)
+// startProvider starts a provider whose cloud responds instantly and returns a function that stops it.
+func (b *bench) startProvider(c client.Client, config *rest.Config) (func(), error) {
+	accountConfig, err := b.serviceAccountConfig(c, config, v1alpha1.ProviderNamespace, v1alpha1.ProviderAccount)
 	if err != nil {
 		return nil, err
 	}
@@ -136,26 +133,26 @@ func (b *bench) provide(c client.Client, config *rest.Config) (func(), error) {
 		return nil, err
 	}
 	ctx, cancel := context.WithCancel(b.ctx)
-	ended := make(chan error, 1)
+	done := make(chan error, 1)
 	go func() {
-		ended <- provider.Run(ctx, provider.Options{Cloud: scripted.Cloud{Account: account}, Config: as,
+		done <- provider.Run(ctx, provider.Options{Cloud: scripted.Cloud{Account: account}, Config: accountConfig,
 			Settings: provider.Settings{
 				Provider: cloudProvider, Account: "acme", Location: "Nowhere-1", RotationGrace: time.Hour, Installation: "bench",
 			}})
 	}()
 	return func() {
 		cancel()
-		<-ended
+		<-done
 	}, nil
 }
 
-// operate runs the operator as it is shipped.
-func (b *bench) operate(c client.Client, config *rest.Config) (*proctest.Process, error) {
-	as, err := b.as(c, config, v1alpha1.PlatformNamespace, v1alpha1.OperatorAccount)
+// startOperator starts the radial-operator binary under its own ServiceAccount.
+func (b *bench) startOperator(c client.Client, config *rest.Config) (*proctest.Process, error) {
+	accountConfig, err := b.serviceAccountConfig(c, config, v1alpha1.PlatformNamespace, v1alpha1.OperatorAccount)
 	if err != nil {
 		return nil, err
 	}
-	raw, err := clustertest.Kubeconfig(as)
+	raw, err := clustertest.Kubeconfig(accountConfig)
 	if err != nil {
 		return nil, err
 	}
@@ -171,9 +168,9 @@ func (b *bench) operate(c client.Client, config *rest.Config) (*proctest.Process
 	return proctest.Start(cmd, filepath.Join(b.dir, "operator.log"))
 }
 
-// owned makes a service that nobody serves yet, and a request for an identity of
-// it; the service is paused so that it costs nothing later.
-func (b *bench) owned(c client.Client, name, provider string) (*v1alpha1.CloudResource, error) {
+// newIdentityRequest creates a service and returns an identity request that it owns. The service is paused so
+// that it adds no load when the operator starts.
+func (b *bench) newIdentityRequest(c client.Client, name, provider string) (*v1alpha1.CloudResource, error) {
 	s := &v1alpha1.AnkkaService{ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: v1alpha1.Namespace(cloudProject)},
 		Spec: v1alpha1.AnkkaServiceSpec{ProjectID: cloudProject, ServiceName: name, Image: "registry.invalid/x:1", Paused: true}}
 	if err := c.Create(b.ctx, s); err != nil {
@@ -188,10 +185,9 @@ func (b *bench) owned(c client.Client, name, provider string) (*v1alpha1.CloudRe
 	}, nil
 }
 
-// cloudRequest is the milliseconds from a request's write until it is seen
-// Ready.
+// cloudRequest returns the milliseconds from creating a request to observing it as Ready.
 func (b *bench) cloudRequest(c client.WithWatch, name, provider string) (float64, error) {
-	r, err := b.owned(c, name, provider)
+	r, err := b.newIdentityRequest(c, name, provider)
 	if err != nil {
 		return 0, err
 	}
@@ -202,25 +198,25 @@ func (b *bench) cloudRequest(c client.WithWatch, name, provider string) (float64
 		return 0, err
 	}
 	defer w.Stop()
-	begun := time.Now()
+	start := time.Now()
 	if err := c.Create(ctx, r); err != nil {
 		return 0, err
 	}
 	for e := range w.ResultChan() {
 		if got, ok := e.Object.(*v1alpha1.CloudResource); ok && got.Status.Phase == v1alpha1.PhaseReady {
-			return milliseconds(time.Since(begun)), nil
+			return milliseconds(time.Since(start)), nil
 		}
 	}
-	return 0, fmt.Errorf("request %s was not answered within a minute", r.Name)
+	return 0, fmt.Errorf("request %s did not become Ready within a minute", r.Name)
 }
 
-// cloudWrites is the milliseconds of the three writes, by a bare client.
+// cloudWrites returns the milliseconds that a plain client needs for the three writes of a request.
 func (b *bench) cloudWrites(c client.Client, name string) (float64, error) {
-	r, err := b.owned(c, name, "nobody")
+	r, err := b.newIdentityRequest(c, name, "unserved")
 	if err != nil {
 		return 0, err
 	}
-	begun := time.Now()
+	start := time.Now()
 	if err := c.Create(b.ctx, r); err != nil {
 		return 0, err
 	}
@@ -234,21 +230,22 @@ func (b *bench) cloudWrites(c client.Client, name string) (float64, error) {
 			return 0, err
 		}
 	}
-	return milliseconds(time.Since(begun)), nil
+	return milliseconds(time.Since(start)), nil
 }
 
-// cloudService makes a service with object storage. wake is from its last answer
-// until that stands in its status, whole from the service's write.
-func (b *bench) cloudService(c client.WithWatch, name string) (wake, whole float64, err error) {
+// cloudService creates a service with object storage and returns the milliseconds until its status reports the
+// storage as provisioned: propagation counts from the provider's last response, total from the service's
+// creation.
+func (b *bench) cloudService(c client.WithWatch, name string) (propagation, total float64, err error) {
 	ctx, cancel := context.WithTimeout(b.ctx, time.Minute)
 	defer cancel()
 	ns := v1alpha1.Namespace(cloudProject)
-	answers, err := c.Watch(ctx, &v1alpha1.CloudResourceList{}, client.InNamespace(ns),
+	responses, err := c.Watch(ctx, &v1alpha1.CloudResourceList{}, client.InNamespace(ns),
 		client.MatchingFields{"metadata.name": v1alpha1.ServiceRequestName(name, v1alpha1.SuffixStorageCredential)})
 	if err != nil {
 		return 0, 0, err
 	}
-	defer answers.Stop()
+	defer responses.Stop()
 	states, err := c.Watch(ctx, &v1alpha1.AnkkaServiceList{}, client.InNamespace(ns), client.MatchingFields{"metadata.name": name})
 	if err != nil {
 		return 0, 0, err
@@ -256,19 +253,19 @@ func (b *bench) cloudService(c client.WithWatch, name string) (wake, whole float
 	defer states.Stop()
 	s := &v1alpha1.AnkkaService{ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: ns},
 		Spec: v1alpha1.AnkkaServiceSpec{ProjectID: cloudProject, ServiceName: name, Image: "registry.invalid/x:1", ProvisionObjectStorage: true}}
-	begun := time.Now()
+	start := time.Now()
 	if err := c.Create(ctx, s); err != nil {
 		return 0, 0, err
 	}
-	var answered time.Time
+	var respondedAt time.Time
 	for {
 		select {
-		case e, ok := <-answers.ResultChan():
+		case e, ok := <-responses.ResultChan():
 			if !ok {
-				return 0, 0, fmt.Errorf("service %s was not answered within a minute", name)
+				return 0, 0, fmt.Errorf("service %s got no provider response within a minute", name)
 			}
-			if r, is := e.Object.(*v1alpha1.CloudResource); is && r.Status.Phase.Done() && answered.IsZero() {
-				answered = time.Now()
+			if r, is := e.Object.(*v1alpha1.CloudResource); is && r.Status.Phase.Done() && respondedAt.IsZero() {
+				respondedAt = time.Now()
 			}
 		case e, ok := <-states.ResultChan():
 			if !ok {
@@ -279,10 +276,10 @@ func (b *bench) cloudService(c client.WithWatch, name string) (wake, whole float
 				continue
 			}
 			now := time.Now()
-			if answered.IsZero() { // the two watches overtook each other
-				answered = now
+			if respondedAt.IsZero() { // The two watches delivered their events out of order.
+				respondedAt = now
 			}
-			return milliseconds(now.Sub(answered)), milliseconds(now.Sub(begun)), nil
+			return milliseconds(now.Sub(respondedAt)), milliseconds(now.Sub(start)), nil
 		}
 	}
 }

@@ -53,9 +53,9 @@ func (c cluster) createNamespace(ctx context.Context, name string) error {
 	return err
 }
 
-// adopt applies a Recipe of an inert type and a connected Deployment together,
-// several times, and measures until the Deployment is available with its
-// variables; beside it the same Deployment without Radial.
+// adopt repeatedly creates a Recipe of an inert type together with a connected Deployment, and measures the
+// time until the Deployment is available with its variables. The baseline is the same Deployment without
+// Radial.
 func (b *bench) adopt() error {
 	cs, err := b.cluster()
 	if err != nil {
@@ -80,18 +80,18 @@ func (b *bench) adopt() error {
 		}
 		with, sets = append(with, took), max(sets, n)
 	}
-	b.add(figure{Name: "Recipe and connected Deployment to Available, right after a start", Value: with[0], Unit: "ms",
-		Beside: plain[0], What: "the same Deployment without Radial"}.atMost(1000))
-	b.add(figure{Name: "Recipe and connected Deployment to Available, worst of those after it", Value: slices.Max(with[1:]), Unit: "ms",
-		Beside: slices.Max(plain[1:]), What: "the same Deployment without Radial"}.atMost(1000))
-	b.add(figure{Name: "ReplicaSets of that Deployment", Value: float64(sets)}.atMost(1))
+	b.add(result{Name: "Recipe and connected Deployment to Available, first after startup", Value: with[0], Unit: "ms",
+		Baseline: plain[0], BaselineName: "the same Deployment without Radial"}.atMost(1000))
+	b.add(result{Name: "Recipe and connected Deployment to Available, max of later rounds", Value: slices.Max(with[1:]), Unit: "ms",
+		Baseline: slices.Max(plain[1:]), BaselineName: "the same Deployment without Radial"}.atMost(1000))
+	b.add(result{Name: "ReplicaSets per connected Deployment", Value: float64(sets)}.atMost(1))
 	return nil
 }
 
 var recipes = schema.GroupVersionResource{Group: "radapp.io", Version: "v1alpha3", Resource: "recipes"}
 
-// rollout creates the Deployment, and with adopted the Recipe it connects to,
-// and returns the milliseconds until it is available and its ReplicaSets.
+// rollout creates a Deployment and, if adopted is set, the Recipe that it connects to. It returns the
+// milliseconds until the Deployment is available and the number of its ReplicaSets.
 func (b *bench) rollout(cs cluster, ns, name string, adopted bool) (float64, int, error) {
 	ctx, cancel := context.WithTimeout(b.ctx, time.Minute)
 	defer cancel()
@@ -146,14 +146,14 @@ func hasVariable(d *appsv1.Deployment, name string) bool {
 	return slices.ContainsFunc(d.Spec.Template.Spec.Containers[0].Env, func(e corev1.EnvVar) bool { return e.Name == name })
 }
 
-// idle measures what an installation costs when nothing changes: anonymous
-// memory of our processes and writes to the API server.
+// idle measures the cost of an idle installation: writes to the API server and the anonymous memory of Radial's
+// processes.
 func (b *bench) idle() error {
 	cs, err := b.cluster()
 	if err != nil {
 		return err
 	}
-	before, err := b.writes(cs)
+	before, err := b.countWrites(cs)
 	if err != nil {
 		return err
 	}
@@ -161,26 +161,26 @@ func (b *bench) idle() error {
 	if err := core.Sleep(b.ctx, idle); err != nil {
 		return err
 	}
-	after, err := b.writes(cs)
+	after, err := b.countWrites(cs)
 	if err != nil {
 		return err
 	}
-	b.add(figure{Name: fmt.Sprintf("API writes in %s of nothing happening", idle), Value: after - before}.atMost(0))
+	b.add(result{Name: fmt.Sprintf("API writes while idle for %s", idle), Value: after - before}.atMost(0))
 	total := 0.0
 	for _, p := range []string{"radial-server", "radial-controller"} {
-		mb, err := b.anonymous(p)
+		mb, err := b.anonymousMemory(p)
 		if err != nil {
 			return err
 		}
 		total += mb
-		b.add(figure{Name: "anonymous memory (PSS) of " + p, Value: mb, Unit: "MB"})
+		b.add(result{Name: "anonymous memory (PSS) of " + p, Value: mb, Unit: "MB"})
 	}
-	b.add(figure{Name: "anonymous memory (PSS) of both", Value: total, Unit: "MB"}.atMost(90))
+	b.add(result{Name: "anonymous memory (PSS), total", Value: total, Unit: "MB"}.atMost(90))
 	return nil
 }
 
-// writes counts the API server's mutating requests on the kinds we touch.
-func (b *bench) writes(cs kubernetes.Interface) (float64, error) {
+// countWrites returns the API server's count of mutating requests for the kinds that Radial writes.
+func (b *bench) countWrites(cs kubernetes.Interface) (float64, error) {
 	raw, err := cs.Discovery().RESTClient().Get().AbsPath("/metrics").DoRaw(b.ctx)
 	if err != nil {
 		return 0, err
@@ -191,14 +191,14 @@ func (b *bench) writes(cs kubernetes.Interface) (float64, error) {
 			continue
 		}
 		labels, value, _ := strings.Cut(strings.TrimSpace(line), "} ")
-		ours, mutating := false, false
+		relevant, mutating := false, false
 		for _, r := range []string{"deployments", "recipes", "secrets", "events", "configmaps", "services"} {
-			ours = ours || strings.Contains(labels, `resource="`+r+`"`)
+			relevant = relevant || strings.Contains(labels, `resource="`+r+`"`)
 		}
 		for _, v := range []string{"POST", "PUT", "PATCH", "APPLY", "DELETE"} {
 			mutating = mutating || strings.Contains(labels, `verb="`+v+`"`)
 		}
-		if ours && mutating {
+		if relevant && mutating {
 			v, err := strconv.ParseFloat(value, 64)
 			if err != nil {
 				return 0, err
@@ -209,8 +209,8 @@ func (b *bench) writes(cs kubernetes.Interface) (float64, error) {
 	return sum, nil
 }
 
-// anonymous returns the megabytes of anonymous memory of our process.
-func (b *bench) anonymous(name string) (float64, error) {
+// anonymousMemory returns the anonymous memory, in megabytes, of the named process of this run.
+func (b *bench) anonymousMemory(name string) (float64, error) {
 	procs, err := filepath.Glob("/proc/[0-9]*/cmdline")
 	if err != nil {
 		return 0, err
@@ -223,5 +223,5 @@ func (b *bench) anonymous(name string) (float64, error) {
 		}
 		return megabytes(filepath.Join(filepath.Dir(p), "smaps_rollup"), "Pss_Anon")
 	}
-	return 0, fmt.Errorf("no process %s of %s found", name, b.stateDir())
+	return 0, fmt.Errorf("no %s process found for state directory %s", name, b.stateDir())
 }

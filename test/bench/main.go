@@ -1,14 +1,16 @@
-// Command bench measures Radial from outside, on the real binaries, and prints
-// each figure beside what it is compared with, both taken in the same run. It
-// asserts nothing: a figure is read, and says whether its goal is met.
+// Command bench benchmarks the Radial binaries and prints each result next to a baseline measured in the same run.
+// It reports whether each goal is met, but does not fail if one is missed.
 //
 //	bench [-only sqlite,postgres,…] [-n 400] [-json] [-keep]
 //
-// Parts: sqlite, postgres, slowdisk, river and statements (writes on the wire), scale and
-// graph (100,000 stored resources), recovery (a killed server), adopt, idle (with
-// what was adopted, before other workloads are left to settle), template, deploy, stack and cloud. The
-// binaries are looked for in $RADIAL_BIN,
-// else in bin/.
+// The parts run in this order:
+//   - sqlite, postgres, slowdisk, river and statements measure writes through the HTTP API.
+//   - scale and graph measure a store of 100,000 resources.
+//   - recovery measures a killed server.
+//   - adopt and idle measure the controller. idle runs before later parts add workloads that need time to settle.
+//   - template, deploy, stack and cloud measure the features of the same names.
+//
+// The binaries are read from $RADIAL_BIN, or from bin/ by default.
 package main
 
 import (
@@ -33,33 +35,32 @@ import (
 	"github.com/radial-project/radial/test/fault/plane"
 )
 
-// figure is one printed line.
-type figure struct {
+// result is one row of the report.
+type result struct {
 	Name string `json:"name"`
-	// Value in Unit; Beside is what it is compared with, in the same unit, zero
-	// where there is nothing to compare with.
-	Value  float64 `json:"value"`
-	Unit   string  `json:"unit"`
-	Beside float64 `json:"beside,omitempty"`
-	What   string  `json:"what,omitempty"`
-	// Goal is the figure the project holds itself to, in words; Met says
-	// whether it is.
+	// Value is the measurement in Unit. Baseline is the value that it is compared with, in the same unit, or
+	// zero if there is none.
+	Value        float64 `json:"value"`
+	Unit         string  `json:"unit"`
+	Baseline     float64 `json:"beside,omitempty"`
+	BaselineName string  `json:"what,omitempty"`
+	// Goal describes the project's performance target, and Met reports whether Value meets it.
 	Goal string `json:"goal,omitempty"`
 	Met  bool   `json:"met,omitempty"`
 }
 
-// bench is one run. parts add figures to it.
+// bench holds the state and the results of one run.
 type bench struct {
 	ctx     context.Context
 	bin     string
 	dir     string
 	n       int
-	figures []figure
+	results []result
 	started bool // developer mode is running
 	pg      *pgtest.Server
 }
 
-// part is something that can be measured alone.
+// part is a benchmark that can be selected with -only.
 type part struct {
 	name    string
 	measure func(*bench) error
@@ -82,9 +83,9 @@ func main() {
 		names = append(names, p.name)
 	}
 	only := flag.String("only", strings.Join(names, ","), "comma-separated parts to run")
-	n := flag.Int("n", 400, "writes a measurement")
+	n := flag.Int("n", 400, "number of writes per measurement")
 	asJSON := flag.Bool("json", false, "print JSON lines")
-	keep := flag.Bool("keep", false, "leave the directory of the run, with the logs")
+	keep := flag.Bool("keep", false, "keep the working directory and its logs")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
@@ -124,28 +125,28 @@ func run(ctx context.Context, only []string, n int, asJSON, keep bool) (err erro
 			fmt.Fprintln(os.Stderr, "logs are in", dir)
 		}
 	}()
-	begun := time.Now()
+	start := time.Now()
 	for _, p := range parts() {
 		if !slices.Contains(only, p.name) {
 			continue
 		}
-		before := len(b.figures)
+		before := len(b.results)
 		fmt.Fprintf(os.Stderr, "measuring %s…\n", p.name)
 		if err := p.measure(b); errors.Is(err, pgtest.ErrMissing) {
-			fmt.Fprintln(os.Stderr, "  left out:", err)
+			fmt.Fprintln(os.Stderr, "  skipped:", err)
 		} else if err != nil {
 			return fmt.Errorf("%s: %w", p.name, err)
 		}
-		print(b.figures[before:], asJSON)
+		printResults(b.results[before:], asJSON)
 	}
-	b.summarize(time.Since(begun))
+	b.summarize(time.Since(start))
 	return nil
 }
 
 // summarize prints how many goals were met and which were missed.
 func (b *bench) summarize(took time.Duration) {
 	met, missed := 0, []string(nil)
-	for _, f := range b.figures {
+	for _, f := range b.results {
 		switch {
 		case f.Goal == "":
 		case f.Met:
@@ -160,15 +161,15 @@ func (b *bench) summarize(took time.Duration) {
 	}
 }
 
-func print(fs []figure, asJSON bool) {
+func printResults(fs []result, asJSON bool) {
 	for _, f := range fs {
 		if asJSON {
 			_ = json.NewEncoder(os.Stdout).Encode(f)
 			continue
 		}
 		line := fmt.Sprintf("%-66s %10.2f %-3s", f.Name, f.Value, f.Unit)
-		if f.Beside != 0 {
-			line += fmt.Sprintf("  %.2f× of %.2f %s (%s)", f.Value/f.Beside, f.Beside, f.Unit, f.What)
+		if f.Baseline != 0 {
+			line += fmt.Sprintf("  %.2f× of %.2f %s (%s)", f.Value/f.Baseline, f.Baseline, f.Unit, f.BaselineName)
 		}
 		if f.Goal != "" {
 			line += "  goal " + f.Goal + ": "
@@ -182,38 +183,38 @@ func print(fs []figure, asJSON bool) {
 	}
 }
 
-func (b *bench) add(f figure) { b.figures = append(b.figures, f) }
+func (b *bench) add(f result) { b.results = append(b.results, f) }
 
-// atMost, atLeast and ratioAtMost give a figure its goal.
-func (f figure) atMost(limit float64) figure {
+// atMost, atLeast and ratioAtMost set the goal of a result and evaluate it.
+func (f result) atMost(limit float64) result {
 	f.Goal, f.Met = strings.TrimSpace(fmt.Sprintf("≤ %.4g %s", limit, f.Unit)), f.Value <= limit
 	return f
 }
 
-func (f figure) atLeast(limit float64) figure {
+func (f result) atLeast(limit float64) result {
 	f.Goal, f.Met = strings.TrimSpace(fmt.Sprintf("≥ %.4g %s", limit, f.Unit)), f.Value >= limit
 	return f
 }
 
-func (f figure) ratioAtMost(limit float64) figure {
-	f.Goal, f.Met = fmt.Sprintf("≤ %.4g×", limit), f.Value <= limit*f.Beside
+func (f result) ratioAtMost(limit float64) result {
+	f.Goal, f.Met = fmt.Sprintf("≤ %.4g×", limit), f.Value <= limit*f.Baseline
 	return f
 }
 
 // stateDir is developer mode's own directory. It must not contain PostgreSQL's files, which may belong to another user.
 func (b *bench) stateDir() string { return filepath.Join(b.dir, "dev") }
 
-// startCluster starts the embedded defaults once.
+// startCluster starts developer mode unless it is already running.
 func (b *bench) startCluster() error {
 	if b.started {
 		return nil
 	}
-	fmt.Fprintln(os.Stderr, "starting the embedded defaults…")
+	fmt.Fprintln(os.Stderr, "starting developer mode…")
 	if err := b.radial("dev", "start", "--dir", b.stateDir(), "--detach"); err != nil {
 		return err
 	}
 	b.started = true
-	manifest, err := b.file("bench-type.json", benchJSON)
+	manifest, err := b.writeFile("bench-type.json", benchJSON)
 	if err != nil {
 		return err
 	}
@@ -227,7 +228,7 @@ func (b *bench) stopCluster() error {
 	return b.radial("dev", "stop", "--dir", b.stateDir())
 }
 
-// radial runs the command line against the bench's own directory.
+// radial runs the radial CLI against this run's state directory.
 func (b *bench) radial(args ...string) error {
 	ctx, cancel := context.WithTimeout(b.ctx, 3*time.Minute)
 	defer cancel()
@@ -240,12 +241,12 @@ func (b *bench) radial(args ...string) error {
 	return nil
 }
 
-func (b *bench) file(name, content string) (string, error) {
+func (b *bench) writeFile(name, content string) (string, error) {
 	p := filepath.Join(b.dir, name)
 	return p, os.WriteFile(p, []byte(content), 0o600)
 }
 
-// quantile of values, which it sorts.
+// quantile sorts values in place and returns their q-quantile.
 func quantile(values []float64, q float64) float64 {
 	if len(values) == 0 {
 		return 0

@@ -16,14 +16,14 @@ import (
 )
 
 const (
-	small = 100
-	large = 100_000
-	drawn = 10_000 // resources in the graph that has a goal
+	small         = 100
+	large         = 100_000
+	graphGoalSize = 10_000 // the graph size that has a latency goal
 )
 
-// fill makes a store with an application of n resources, each connected to the
-// one before and with an output in a cluster.
-func fill(ctx context.Context, location string, n int) error {
+// populateStore creates a store with an application of n resources. Each connects to the previous one and has
+// one output resource in a cluster.
+func populateStore(ctx context.Context, location string, n int) error {
 	s, err := plane.Open(ctx, location, func([]store.Change) {})
 	if err != nil {
 		return err
@@ -33,7 +33,7 @@ func fill(ctx context.Context, location string, n int) error {
 	environment, application := group.Resource("Applications.Core/environments", "env"),
 		group.Resource("Applications.Core/applications", "app")
 	now := time.Now().UTC()
-	member := func(i int) core.ID { return group.Resource(benchType, fmt.Sprintf("stored%d", i)) }
+	resourceID := func(i int) core.ID { return group.Resource(benchType, fmt.Sprintf("stored%d", i)) }
 	i := -5
 	next := func() (store.Record, error) {
 		defer func() { i++ }()
@@ -52,8 +52,8 @@ func fill(ctx context.Context, location string, n int) error {
 		case i == -1:
 			r.ID, r.Environment, r.Properties = application, environment, json.RawMessage(fmt.Sprintf(`{"environment":%q}`, environment))
 		case i < n:
-			r.ID, r.APIVersion, r.Application, r.Environment = member(i), benchVersion, application, environment
-			before := member(max(i-1, 0))
+			r.ID, r.APIVersion, r.Application, r.Environment = resourceID(i), benchVersion, application, environment
+			before := resourceID(max(i-1, 0))
 			r.Properties = json.RawMessage(fmt.Sprintf(`{"text":"hello","environment":%q,"application":%q,"connections":{"before":{"source":%q}}}`,
 				environment, application, before))
 			record.Edges = []core.Edge{{From: r.ID, To: before, Kind: core.EdgeConnection, Name: "before"}}
@@ -70,16 +70,16 @@ func fill(ctx context.Context, location string, n int) error {
 	return s.Import(ctx, next)
 }
 
-// scale measures whether a write costs more beside many stored resources: two
-// servers run at once and are asked in turns.
+// scale measures whether writes slow down as the store grows, by alternating between a server with a small
+// store and one with a large store.
 func (b *bench) scale() error {
 	var servers []*process
 	for _, n := range []int{small, large} {
 		path := filepath.Join(b.dir, fmt.Sprintf("scale-%d.db", n))
-		if err := fill(b.ctx, path, n); err != nil {
+		if err := populateStore(b.ctx, path, n); err != nil {
 			return err
 		}
-		p, err := b.server(path)
+		p, err := b.startServer(path)
 		if err != nil {
 			return err
 		}
@@ -100,20 +100,19 @@ func (b *bench) scale() error {
 			times[j] = append(times[j], t...)
 		}
 	}
-	b.add(figure{Name: fmt.Sprintf("PUT to Succeeded beside %d stored resources, p50", large), Value: quantile(times[1], .5), Unit: "ms",
-		Beside: quantile(times[0], .5), What: fmt.Sprintf("beside %d", small)}.ratioAtMost(1.3))
+	b.add(result{Name: fmt.Sprintf("PUT to Succeeded with %d stored resources, p50", large), Value: quantile(times[1], .5), Unit: "ms",
+		Baseline: quantile(times[0], .5), BaselineName: fmt.Sprintf("with %d", small)}.ratioAtMost(1.3))
 	return nil
 }
 
-// graph measures the drawing of large applications, and what a server then
-// holds in memory.
+// graph measures how long the graph of a large application takes to build, and the server's memory afterwards.
 func (b *bench) graph() error {
-	for _, n := range []int{drawn, large} {
+	for _, n := range []int{graphGoalSize, large} {
 		path := filepath.Join(b.dir, fmt.Sprintf("graph-%d.db", n))
-		if err := fill(b.ctx, path, n); err != nil {
+		if err := populateStore(b.ctx, path, n); err != nil {
 			return err
 		}
-		p, err := b.server(path)
+		p, err := b.startServer(path)
 		if err != nil {
 			return err
 		}
@@ -127,7 +126,7 @@ func (b *bench) graph() error {
 			if got, err := p.listAll(b.ctx); err != nil || got != n {
 				return fmt.Errorf("the list has %d resources: %w", got, err)
 			}
-			b.add(figure{Name: fmt.Sprintf("list of %d resources, all pages", n), Value: milliseconds(time.Since(t)), Unit: "ms"})
+			b.add(result{Name: fmt.Sprintf("list of %d resources, all pages", n), Value: milliseconds(time.Since(t)), Unit: "ms"})
 		}
 		var times []float64
 		var size int64
@@ -138,8 +137,8 @@ func (b *bench) graph() error {
 			}
 			times = append(times, milliseconds(time.Since(t)))
 		}
-		f := figure{Name: fmt.Sprintf("graph of %d resources (%d kB), p50", n, size>>10), Value: quantile(times, .5), Unit: "ms"}
-		if n == drawn {
+		f := result{Name: fmt.Sprintf("graph of %d resources (%d kB), p50", n, size>>10), Value: quantile(times, .5), Unit: "ms"}
+		if n == graphGoalSize {
 			f = f.atMost(100)
 		}
 		b.add(f)
@@ -148,15 +147,15 @@ func (b *bench) graph() error {
 			if err != nil {
 				return err
 			}
-			b.add(figure{
-				Name: fmt.Sprintf("resident memory after list and graph of %d", n), Value: after, Unit: "MB", Beside: idle, What: "before",
+			b.add(result{
+				Name: fmt.Sprintf("resident memory after list and graph of %d", n), Value: after, Unit: "MB", Baseline: idle, BaselineName: "before",
 			}.atMost(200))
 		}
 	}
 	return nil
 }
 
-// listAll walks all pages of the list.
+// listAll reads every page of the resource list and returns the number of resources.
 func (p *process) listAll(ctx context.Context) (int, error) {
 	n := 0
 	for link := plane.Group + "/providers/" + benchType + "?api-version=" + benchVersion; link != ""; {

@@ -21,15 +21,14 @@ import (
 )
 
 const (
-	stackKept    = 1000
-	stackDropped = 1000
-	stackNested  = 3
+	stackRetained = 1000
+	stackDeleted  = 1000
+	stackNested   = 3
 )
 
-// stack updates a stack of three nested templates that keeps 1,000 ConfigMaps and
-// drops 1,000, once as they are and once with each of those that stay changed;
-// beside it a bare client applies and deletes as many, as many at a time. Each has
-// a namespace of its own, and they take turns.
+// stack measures an update of a stack of three nested templates that retains 1,000 ConfigMaps and deletes
+// 1,000, both with the retained ones unchanged and with all of them modified. The baseline is a plain client
+// that applies and deletes as many with the same concurrency. The two alternate and use separate namespaces.
 func (b *bench) stack() error {
 	cs, err := b.cluster()
 	if err != nil {
@@ -37,7 +36,7 @@ func (b *bench) stack() error {
 	}
 	counted := countReadsAndDeletes(cs.config)
 	const rounds = 3
-	var ours, changed, theirs []float64
+	var measured, changed, baseline []float64
 	calls := 0.0
 	for i := range rounds {
 		ns := fmt.Sprintf("stack-%d", i)
@@ -46,43 +45,44 @@ func (b *bench) stack() error {
 				return err
 			}
 		}
-		took, err := bareStack(b.ctx, cs.dynamic, ns+"-bare")
+		took, err := stackBaseline(b.ctx, cs.dynamic, ns+"-bare")
 		if err != nil {
 			return err
 		}
-		theirs = append(theirs, took)
+		baseline = append(baseline, took)
 		stacks := local.New(local.Options{Config: cs.config, Namespace: ns, Records: filerecords.New(filepath.Join(b.dir, ns+".json"))})
 		apply := func(count int, text string) (float64, error) {
-			begun := time.Now()
+			start := time.Now()
 			r, err := stacks.Apply(b.ctx, local.ID("bench", ns), local.Input{Template: stackTemplate(ns, count, text), Unmanage: stack.Delete})
 			if err == nil && len(r.Resources) != count {
-				err = fmt.Errorf("%d resources are managed, not %d", len(r.Resources), count)
+				err = fmt.Errorf("the stack manages %d resources, want %d", len(r.Resources), count)
 			}
-			return milliseconds(time.Since(begun)), err
+			return milliseconds(time.Since(start)), err
 		}
-		for text, list := range map[string]*[]float64{"value": &ours, "another": &changed} {
-			if _, err := apply(stackKept+stackDropped, "value"); err != nil {
+		for text, list := range map[string]*[]float64{"value": &measured, "another": &changed} {
+			if _, err := apply(stackRetained+stackDeleted, "value"); err != nil {
 				return err
 			}
 			counted.Store(0)
-			if took, err = apply(stackKept, text); err != nil {
+			if took, err = apply(stackRetained, text); err != nil {
 				return err
 			}
 			*list = append(*list, took)
-			calls = max(calls, float64(counted.Load())/stackDropped)
+			calls = max(calls, float64(counted.Load())/stackDeleted)
 		}
 	}
-	b.add(figure{Name: fmt.Sprintf("A stack that keeps %d and drops %d ConfigMaps, median", stackKept, stackDropped),
-		Value: quantile(ours, 0.5), Unit: "ms",
-		Beside: quantile(theirs, 0.5), What: "as many applies and deletes by a bare client"}.ratioAtMost(1.3))
-	b.add(figure{Name: "The same, with each of those that stay changed", Value: quantile(changed, 0.5), Unit: "ms",
-		Beside: quantile(theirs, 0.5), What: "the same"})
-	// Watches that wait for ends are calls too, though not one for an object.
-	b.add(figure{Name: "Calls for each deleted object, reads and watches included", Value: calls}.atMost(1.02))
+	b.add(result{Name: fmt.Sprintf("stack update that retains %d and deletes %d ConfigMaps, median", stackRetained, stackDeleted),
+		Value: quantile(measured, 0.5), Unit: "ms",
+		Baseline: quantile(baseline, 0.5), BaselineName: "direct applies and deletes"}.ratioAtMost(1.3))
+	b.add(result{Name: "stack update that also modifies every retained ConfigMap, median", Value: quantile(changed, 0.5), Unit: "ms",
+		Baseline: quantile(baseline, 0.5), BaselineName: "direct applies and deletes"})
+	// The margin allows for the few watches that wait for deletions to complete.
+	b.add(result{Name: "API calls per deleted object, including reads and watches", Value: calls}.atMost(1.02))
 	return nil
 }
 
-// countReadsAndDeletes counts those requests for ConfigMaps in all clients that are made from config afterwards.
+// countReadsAndDeletes counts the GET and DELETE requests for ConfigMaps of all clients created from config
+// afterwards.
 func countReadsAndDeletes(config *rest.Config) *atomic.Int64 {
 	var count atomic.Int64
 	config.Wrap(func(next http.RoundTripper) http.RoundTripper {
@@ -100,7 +100,7 @@ type roundTripper func(*http.Request) (*http.Response, error)
 
 func (f roundTripper) RoundTrip(r *http.Request) (*http.Response, error) { return f(r) }
 
-// stackTemplate is three nested deployments with their part of count ConfigMaps.
+// stackTemplate returns a template that spreads count ConfigMaps over three nested deployments.
 func stackTemplate(ns string, count int, text string) []byte {
 	var nested []string
 	for i := range stackNested {
@@ -110,35 +110,36 @@ func stackTemplate(ns string, count int, text string) []byte {
 		"expressionEvaluationOptions":{"scope":"inner"},"template":{"contentVersion":"1.0.0.0","languageVersion":"2.0",
 		"imports":{"k":{"provider":"Kubernetes","version":"1.0.0","config":{"namespace":%q}}},
 		"resources":{"m":{"copy":{"name":"m","count":%d},"import":"k","type":"core/ConfigMap@v1",
-		"properties":{"metadata":{"name":"[format('m-{0}', add(copyIndex(), %d))]"},"data":{"text":"[format('{1} {0}', add(copyIndex(), %d), '%s')]"}}}}}}}`, i, i, ns, last-first, first, first, text))
+		"properties":{"metadata":{"name":"[format('m-{0}', add(copyIndex(), %d))]"},`+
+				`"data":{"text":"[format('{1} {0}', add(copyIndex(), %d), '%s')]"}}}}}}}`, i, i, ns, last-first, first, first, text))
 	}
 	return []byte(`{"contentVersion":"1.0.0.0","languageVersion":"2.0","resources":{` + strings.Join(nested, ",") + `}}`)
 }
 
-// bareStack makes all objects, and measures applying those that stay and deleting
-// the others, each with its uid.
-func bareStack(ctx context.Context, client dynamic.Interface, ns string) (float64, error) {
+// stackBaseline creates all ConfigMaps. It returns the milliseconds needed to reapply the retained ones and to
+// delete the others with a UID precondition.
+func stackBaseline(ctx context.Context, client dynamic.Interface, ns string) (float64, error) {
 	maps := client.Resource(configMaps).Namespace(ns)
-	uids := make([]types.UID, stackKept+stackDropped)
+	uids := make([]types.UID, stackRetained+stackDeleted)
 	apply := func(i int) error {
 		o := &unstructured.Unstructured{Object: map[string]any{"apiVersion": "v1", "kind": "ConfigMap",
 			"metadata": map[string]any{"name": fmt.Sprintf("m-%d", i), "namespace": ns}, "data": map[string]any{"text": fmt.Sprintf("value %d", i)}}}
-		made, err := maps.Apply(ctx, o.GetName(), o, metav1.ApplyOptions{FieldManager: "bench"})
+		created, err := maps.Apply(ctx, o.GetName(), o, metav1.ApplyOptions{FieldManager: "bench"})
 		if err == nil {
-			uids[i] = made.GetUID()
+			uids[i] = created.GetUID()
 		}
 		return err
 	}
-	if err := parallel(len(uids), deployAtATime, apply); err != nil {
+	if err := parallel(len(uids), deployConcurrency, apply); err != nil {
 		return 0, err
 	}
-	begun := time.Now()
-	if err := parallel(stackKept, deployAtATime, apply); err != nil {
+	start := time.Now()
+	if err := parallel(stackRetained, deployConcurrency, apply); err != nil {
 		return 0, err
 	}
-	err := parallel(stackDropped, deployAtATime, func(i int) error {
-		i += stackKept
+	err := parallel(stackDeleted, deployConcurrency, func(i int) error {
+		i += stackRetained
 		return maps.Delete(ctx, fmt.Sprintf("m-%d", i), metav1.DeleteOptions{Preconditions: &metav1.Preconditions{UID: &uids[i]}})
 	})
-	return milliseconds(time.Since(begun)), err
+	return milliseconds(time.Since(start)), err
 }

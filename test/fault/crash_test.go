@@ -19,81 +19,87 @@ import (
 	"github.com/radial-project/radial/test/fault/plane"
 )
 
-// sampled is how many points of one write a plain run kills at.
-const sampled = 3
+// sampledPoints is the number of crash points per scenario that are tested by default.
+const sampledPoints = 3
 
-// template makes three objects, each after the one before: a ConfigMap, a
-// Secret, and a ConfigMap whose name tells which shape was asked for, so that
-// a change of shape makes one and deletes one.
+// template creates three objects in sequence: a ConfigMap, a Secret, and a ConfigMap named after the shape
+// parameter. Changing the shape therefore creates one object and deletes another.
 const template = `{
   "$schema": "https://schema.management.azure.com/schemas/2019-04-01/deploymentTemplate.json#",
   "languageVersion": "2.0", "contentVersion": "1.0.0.0",
   "parameters": {"context": {"type": "object"}, "shape": {"type": "string", "defaultValue": "round"}},
   "imports": {"kubernetes": {"provider": "Kubernetes", "version": "1.0.0",
     "config": {"namespace": "[parameters('context').runtime.kubernetes.namespace]", "kubeConfig": ""}}},
-  "variables": {"name": "[toLower(parameters('context').resource.name)]", "labels": {"fault-of": "[toLower(parameters('context').resource.name)]"}},
+  "variables": {"name": "[toLower(parameters('context').resource.name)]",
+    "labels": {"fault-of": "[toLower(parameters('context').resource.name)]"}},
   "resources": {
     "one": {"import": "kubernetes", "type": "core/ConfigMap@v1", "properties": {
-      "metadata": {"name": "[concat(variables('name'), '-one')]", "labels": "[variables('labels')]"}, "data": {"shape": "[parameters('shape')]"}}},
+      "metadata": {"name": "[concat(variables('name'), '-one')]", "labels": "[variables('labels')]"},
+        "data": {"shape": "[parameters('shape')]"}}},
     "two": {"import": "kubernetes", "type": "core/Secret@v1", "dependsOn": ["one"], "properties": {
-      "metadata": {"name": "[concat(variables('name'), '-two')]", "labels": "[variables('labels')]"}, "stringData": {"password": "hunter2"}}},
+      "metadata": {"name": "[concat(variables('name'), '-two')]", "labels": "[variables('labels')]"},
+        "stringData": {"password": "hunter2"}}},
     "three": {"import": "kubernetes", "type": "core/ConfigMap@v1", "dependsOn": ["two"], "properties": {
-      "metadata": {"name": "[concat(variables('name'), '-', parameters('shape'))]", "labels": "[variables('labels')]"}, "data": {"shape": "[parameters('shape')]"}}}
+      "metadata": {"name": "[concat(variables('name'), '-', parameters('shape'))]", "labels": "[variables('labels')]"},
+        "data": {"shape": "[parameters('shape')]"}}}
   },
   "outputs": {"result": {"type": "object", "value": {"values": {"host": "made.example"}, "secrets": {"token": "hunter3"}}}}
 }`
 
-// play is what is done to one resource before, during and after the crash.
-type play struct {
+// scenario describes a write to one resource that is interrupted by a crash.
+type scenario struct {
 	name string
-	// path is of the type, without the resource's name.
+	// path is the collection path of the resource's type.
 	path string
-	// before is the body that makes the resource first, "" for none.
+	// before is the body of an initial PUT, or "" if the resource does not exist yet.
 	before string
-	// method and body are the write that is killed.
+	// method and body describe the interrupted request.
 	method, body string
-	// after are the ends of the names of the objects that then exist.
+	// after lists the name suffixes of the objects that must exist afterwards.
 	after []string
 }
 
-func made(n int, shape string) string {
-	return fmt.Sprintf(`{"properties":{"n":%d,"password":"hunter1","environment":%q,"application":%q,"recipe":{"parameters":{"shape":%q}}}}`, n, plane.Env, plane.App, shape)
+func recipeBody(n int, shape string) string {
+	return fmt.Sprintf(`{"properties":{"n":%d,"password":"hunter1","environment":%q,"application":%q,"recipe":{"parameters":{"shape":%q}}}}`,
+		n, plane.Env, plane.App, shape)
 }
 
 var (
-	inertPlays = []play{
+	inertScenarios = []scenario{
 		{name: "PUT of an inert resource", path: plane.Inert, method: http.MethodPut, body: `{"properties":{"n":1}}`},
-		{name: "second PUT of an inert resource", path: plane.Inert, before: `{"properties":{"n":1}}`, method: http.MethodPut, body: `{"properties":{"n":2}}`},
+		{name: "second PUT of an inert resource", path: plane.Inert, before: `{"properties":{"n":1}}`, method: http.MethodPut,
+			body: `{"properties":{"n":2}}`},
 		{name: "DELETE of an inert resource", path: plane.Inert, before: `{"properties":{"n":1}}`, method: http.MethodDelete},
 	}
-	madePlays = []play{
-		{name: "PUT that makes three objects", path: plane.Made, method: http.MethodPut, body: made(1, "round"), after: []string{"one", "round", "two"}},
-		{name: "PUT that makes one object and drops one", path: plane.Made, before: made(1, "round"), method: http.MethodPut, body: made(2, "square"), after: []string{"one", "square", "two"}},
-		{name: "DELETE of three objects", path: plane.Made, before: made(1, "round"), method: http.MethodDelete},
+	recipeScenarios = []scenario{
+		{name: "PUT that creates three objects", path: plane.Provisioned, method: http.MethodPut, body: recipeBody(1, "round"),
+			after: []string{"one", "round", "two"}},
+		{name: "PUT that creates one object and deletes one", path: plane.Provisioned, before: recipeBody(1, "round"),
+			method: http.MethodPut, body: recipeBody(2, "square"), after: []string{"one", "square", "two"}},
+		{name: "DELETE of three objects", path: plane.Provisioned, before: recipeBody(1, "round"), method: http.MethodDelete},
 	}
 )
 
-// point is where the process dies.
-type point struct {
+// crashPoint identifies the store write at which the process is killed.
+type crashPoint struct {
 	at   int
 	mode plane.Mode
 }
 
-// TestCrash kills a whole control plane by SIGKILL before, during and after
-// every write of its store that a PUT or a DELETE makes, starts another on what
-// is left, and wants nothing stuck (every operation ends), nothing lost (what
-// was answered is done; what was not can be asked for again) and nothing leaked
-// (no object in the cluster that the store does not know at the moment of the
-// crash, none after the resource is gone).
-func TestCrash(t *testing.T) {
+// TestRecoversFromCrashAtAnyWrite kills a control plane with SIGKILL before, during and after each store write
+// of a PUT or DELETE, and restarts it on the same store. It checks that:
+//   - every operation completes;
+//   - an acknowledged request takes effect, and an unacknowledged one can be retried;
+//   - every cluster object is recorded in the store at the time of the crash, and none outlives its resource.
+func TestRecoversFromCrashAtAnyWrite(t *testing.T) {
 	t.Parallel()
-	for _, k := range kinds() {
+	for _, k := range storeKinds() {
 		t.Run(k.name, func(t *testing.T) {
 			t.Parallel()
 			t.Run("inert", func(t *testing.T) {
 				t.Parallel()
-				b := &crashBench{rest: prepared(t, k.fresh(t), "", ""), replicas: k.replicas}
-				b.run(t, inertPlays)
+				b := &crashFixture{base: prepareStore(t, k.fresh(t), "", ""), replicas: k.replicas}
+				b.run(t, inertScenarios)
 			})
 			t.Run("recipe on Kubernetes", func(t *testing.T) {
 				t.Parallel()
@@ -106,31 +112,31 @@ func TestCrash(t *testing.T) {
 				if err := os.WriteFile(file, []byte(template), 0o600); err != nil {
 					t.Fatal(err)
 				}
-				b := &crashBench{client: client, namespace: c.Namespace(t, "fault"), replicas: k.replicas}
+				b := &crashFixture{client: client, namespace: c.Namespace(t, "fault"), replicas: k.replicas}
 				h := k.fresh(t)
 				h.config.Kubeconfig = c.Kubeconfig
-				b.rest, b.kubeconfig = prepared(t, h, file, b.namespace), c.Kubeconfig
-				b.run(t, madePlays)
+				b.base, b.kubeconfig = prepareStore(t, h, file, b.namespace), c.Kubeconfig
+				b.run(t, recipeScenarios)
 			})
 		})
 	}
 }
 
-// crashBench holds what all points of one kind of store and type share.
-type crashBench struct {
-	rest                  home // a prepared store that is copied for every point
+// crashFixture holds the state shared by all crash points for one kind of store and one resource type.
+type crashFixture struct {
+	base                  testStore // a prepared store that is copied for every point
 	replicas              bool
 	client                kubernetes.Interface // nil when no cluster is touched
 	namespace, kubeconfig string
 }
 
-func (b *crashBench) run(t *testing.T, plays []play) {
-	rnd := random(t)
-	for i, p := range plays {
-		points := b.points(t, p, fmt.Sprintf("calm%d", i))
-		if !all() {
+func (b *crashFixture) run(t *testing.T, scenarios []scenario) {
+	rnd := newRand(t)
+	for i, p := range scenarios {
+		points := b.findCrashPoints(t, p, fmt.Sprintf("calm%d", i))
+		if !exhaustive() {
 			rnd.Shuffle(len(points), func(i, j int) { points[i], points[j] = points[j], points[i] })
-			points = points[:min(sampled, len(points))]
+			points = points[:min(sampledPoints, len(points))]
 		}
 		for _, at := range points {
 			t.Run(fmt.Sprintf("%s, %s write %d", p.name, at.mode, at.at), func(t *testing.T) {
@@ -140,19 +146,19 @@ func (b *crashBench) run(t *testing.T, plays []play) {
 	}
 }
 
-func (b *crashBench) home(t *testing.T) home {
-	h := b.rest.clone(t)
+func (b *crashFixture) cloneStore(t *testing.T) testStore {
+	h := b.base.clone(t)
 	h.config.Kubeconfig = b.kubeconfig
-	// Where replicas share a store, a killed one's lease has to run out.
+	// On a shared store, recovery waits for the killed replica's lease to expire.
 	h.config.Lease = time.Second
 	return h
 }
 
-// points plays undisturbed and returns where it could have been killed.
-func (b *crashBench) points(t *testing.T, p play, name string) []point {
+// findCrashPoints runs a scenario without a crash and returns its possible crash points.
+func (b *crashFixture) findCrashPoints(t *testing.T, p scenario, name string) []crashPoint {
 	t.Helper()
-	ctx := patient(t)
-	process, client := launch(t, b.home(t).config)
+	ctx := testContext(t)
+	process, client := launch(t, b.cloneStore(t).config)
 	defer process.Kill()
 	path := p.path + name + plane.Version
 	if p.before != "" {
@@ -164,33 +170,33 @@ func (b *crashBench) points(t *testing.T, p play, name string) []point {
 		t.Fatal(err)
 	}
 	if err := client.Do(ctx, p.method, path, p.body); err != nil {
-		t.Fatalf("undisturbed: %v", err)
+		t.Fatalf("run without a crash: %v", err)
 	}
 	writes, err := process.Writes()
 	if err != nil {
 		t.Fatal(err)
 	}
 	if len(writes) < 3 {
-		t.Fatalf("%s writes only %v", p.name, writes)
+		t.Fatalf("%s: writes = %v, want at least 3", p.name, writes)
 	}
 	b.wantObjects(t, name, p.after)
 	if err := client.Do(ctx, http.MethodDelete, path, ""); err != nil {
 		t.Fatal(err)
 	}
 	t.Logf("%s: %s", p.name, strings.Join(writes, ", "))
-	var points []point
+	var points []crashPoint
 	for i, w := range writes {
 		if w != "Lease" {
-			points = append(points, point{i, plane.Before}, point{i, plane.During})
+			points = append(points, crashPoint{i, plane.Before}, crashPoint{i, plane.During})
 		}
-		points = append(points, point{i, plane.After})
+		points = append(points, crashPoint{i, plane.After})
 	}
 	return points
 }
 
-func (b *crashBench) crash(t *testing.T, p play, at point, name string) {
-	ctx := patient(t)
-	h := b.home(t)
+func (b *crashFixture) crash(t *testing.T, p scenario, at crashPoint, name string) {
+	ctx := testContext(t)
+	h := b.cloneStore(t)
 	process, client := launch(t, h.config)
 	path := p.path + name + plane.Version
 	if p.before != "" {
@@ -201,44 +207,44 @@ func (b *crashBench) crash(t *testing.T, p play, at point, name string) {
 	if err := process.Arm(at.at, at.mode); err != nil {
 		t.Fatal(err)
 	}
-	answer, err := client.Send(ctx, p.method, path, p.body)
-	answered := err == nil
-	if answered && answer.Operation() == "" {
-		t.Fatalf("%s answered %d: %s", p.method, answer.Status, answer.Raw)
+	response, err := client.Send(ctx, p.method, path, p.body)
+	acknowledged := err == nil
+	if acknowledged && response.Operation() == "" {
+		t.Fatalf("%s returned %d without an operation: %s", p.method, response.Status, response.Raw)
 	}
-	ended := make(chan struct{})
-	if answered {
+	finished := make(chan struct{})
+	if acknowledged {
 		go func() {
-			if _, err := client.Await(ctx, answer.Operation()); err == nil {
-				close(ended)
+			if _, err := client.Await(ctx, response.Operation()); err == nil {
+				close(finished)
 			}
 		}()
 	}
 	select {
 	case <-process.Done():
-	case <-ended:
-		// How many writes tell of outputs depends on how many are done at a time:
-		// a run may come to its end before the point. Then it dies here.
+	case <-finished:
+		// The number of output writes depends on batching, so the operation may complete before the crash
+		// point. In that case, kill the process now.
 		if writes, err := process.Writes(); err == nil && len(writes) <= at.at {
 			t.Logf("only %d writes this time", len(writes))
 			process.Kill()
 		}
 	case <-ctx.Done():
-		t.Fatal("the process passed the point alive")
+		t.Fatal("the process survived its crash point")
 	}
-	if killed, said := process.Killed(); !killed {
-		t.Fatalf("the process was not killed at its point: %s", said)
+	if killed, stderr := process.Killed(); !killed {
+		t.Fatalf("the process did not exit with SIGKILL: %s", stderr)
 	}
-	b.wantKnown(t, h, p.path, name)
+	b.wantRecorded(t, h, p.path, name)
 
 	_, client = launch(t, h.config)
-	if answered { // a promise was given
-		got, err := client.Await(ctx, answer.Operation())
+	if acknowledged { // An acknowledged request must complete.
+		got, err := client.Await(ctx, response.Operation())
 		if err != nil || got.Body.Status != "Succeeded" {
 			t.Fatalf("an accepted operation is lost: %v %s", err, got.Raw)
 		}
-	} else { // the client does not know, and asks again
-		b.again(t, client, p.method, path, p.body)
+	} else { // The client does not know the outcome, so it retries.
+		b.retry(t, client, p.method, path, p.body)
 	}
 	got, err := client.Send(ctx, http.MethodGet, path, "")
 	if err != nil {
@@ -246,57 +252,56 @@ func (b *crashBench) crash(t *testing.T, p play, at point, name string) {
 	}
 	if p.method == http.MethodDelete {
 		if got.Status != http.StatusNotFound {
-			t.Errorf("the deleted resource is there still: %d %s", got.Status, got.Raw)
+			t.Errorf("GET of the deleted resource: got %d %s, want 404", got.Status, got.Raw)
 		}
 	} else if want := fmt.Sprintf(`"n":%v`, got.Body.Properties["n"]); got.Status != http.StatusOK || !strings.Contains(p.body, want) ||
 		got.Body.Properties["provisioningState"] != "Succeeded" {
-		t.Errorf("after PUT %s: %d %s", p.body, got.Status, got.Raw)
+		t.Errorf("after PUT %s: got %d %s, want those properties and Succeeded", p.body, got.Status, got.Raw)
 	}
 	b.wantObjects(t, name, p.after)
 
 	if err := client.Do(ctx, http.MethodDelete, path, ""); err != nil {
-		t.Errorf("stuck: it cannot be deleted: %v", err)
+		t.Errorf("cannot delete the resource after recovery: %v", err)
 	}
 	b.wantObjects(t, name, nil)
 }
 
-// again repeats a write until it is accepted, after whatever is under way, and
-// waits for its success.
-func (b *crashBench) again(t *testing.T, client *plane.Client, method, path, body string) {
+// retry repeats a write until it no longer conflicts with a running operation, and waits for it to succeed.
+func (b *crashFixture) retry(t *testing.T, client *plane.Client, method, path, body string) {
 	t.Helper()
-	ctx := patient(t)
+	ctx := testContext(t)
 	for {
 		r, err := client.Send(ctx, method, path, body)
 		if err != nil {
 			t.Fatal(err)
 		}
 		if r.Status == http.StatusConflict {
-			b.settled(t, client, path)
+			b.waitForTerminalState(t, client, path)
 			continue
 		}
 		if r.Status >= 300 {
-			t.Fatalf("the repeated %s answered %d: %s", method, r.Status, r.Raw)
+			t.Fatalf("the retried %s returned %d: %s", method, r.Status, r.Raw)
 		}
 		if link := r.Operation(); link != "" {
 			if r, err = client.Await(ctx, link); err != nil || r.Body.Status != "Succeeded" {
-				t.Fatalf("the repeated %s ended as %v %s", method, err, r.Raw)
+				t.Fatalf("the retried %s did not succeed: %v %s", method, err, r.Raw)
 			}
 		}
 		return
 	}
 }
 
-// settled returns once the resource shows a terminal state or is gone. The
-// change stream would tell; a client that lost its answer asks instead.
-func (b *crashBench) settled(t *testing.T, client *plane.Client, path string) {
+// waitForTerminalState waits until the resource is in a terminal state or deleted. It polls, like a client that
+// has lost its response.
+func (b *crashFixture) waitForTerminalState(t *testing.T, client *plane.Client, path string) {
 	t.Helper()
-	ctx := patient(t)
+	ctx := testContext(t)
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
 	for {
 		r, err := client.Send(ctx, http.MethodGet, path, "")
 		if err != nil {
-			t.Fatalf("stuck: %v", err)
+			t.Fatalf("poll the resource: %v", err)
 		}
 		state, _ := r.Body.Properties["provisioningState"].(string)
 		if r.Status == http.StatusNotFound || core.State(state).Terminal() {
@@ -310,22 +315,21 @@ func (b *crashBench) settled(t *testing.T, client *plane.Client, path string) {
 	}
 }
 
-// objects are the names of the objects made for a resource, without the part
-// that is the resource's name.
-func (b *crashBench) objects(t *testing.T, name string) (names []string) {
+// objects returns the names of the objects created for a resource, without the resource name prefix.
+func (b *crashFixture) objects(t *testing.T, name string) (names []string) {
 	t.Helper()
 	if b.client == nil {
 		return nil
 	}
-	of := metav1.ListOptions{LabelSelector: "fault-of=" + name}
-	maps, err := b.client.CoreV1().ConfigMaps(b.namespace).List(t.Context(), of)
+	options := metav1.ListOptions{LabelSelector: "fault-of=" + name}
+	maps, err := b.client.CoreV1().ConfigMaps(b.namespace).List(t.Context(), options)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, m := range maps.Items {
 		names = append(names, strings.TrimPrefix(m.Name, name+"-"))
 	}
-	secrets, err := b.client.CoreV1().Secrets(b.namespace).List(t.Context(), of)
+	secrets, err := b.client.CoreV1().Secrets(b.namespace).List(t.Context(), options)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -336,16 +340,16 @@ func (b *crashBench) objects(t *testing.T, name string) (names []string) {
 	return names
 }
 
-func (b *crashBench) wantObjects(t *testing.T, name string, want []string) {
+func (b *crashFixture) wantObjects(t *testing.T, name string, want []string) {
 	t.Helper()
 	if got := b.objects(t, name); !slices.Equal(got, want) && b.client != nil {
 		t.Errorf("the objects of %s are %v, want %v", name, got, want)
 	}
 }
 
-// wantKnown says that the store knows of every object that exists: nothing is
-// made before it is written down.
-func (b *crashBench) wantKnown(t *testing.T, h home, path, name string) {
+// wantRecorded checks that the store has a record of every existing object. Objects must be recorded before
+// they are created.
+func (b *crashFixture) wantRecorded(t *testing.T, h testStore, path, name string) {
 	t.Helper()
 	objects := b.objects(t, name)
 	if len(objects) == 0 {
@@ -366,7 +370,7 @@ func (b *crashBench) wantKnown(t *testing.T, h home, path, name string) {
 		}
 		for _, o := range objects {
 			if !slices.Contains(known, o) {
-				t.Errorf("leaked: %s exists and the store knows only %v", o, known)
+				t.Errorf("object %s leaked: the store has recorded only %v", o, known)
 			}
 		}
 	})

@@ -1,5 +1,5 @@
-// Package fault kills, races and stalls the real control plane. Each test runs
-// a sample, whose seed it prints; RADIAL_FAULT=all (make fault) runs all of it.
+// Package fault tests the real control plane under crashes and concurrent requests. By default a test runs a
+// random sample of its cases and prints the seed. Set RADIAL_FAULT=all (make fault) to run every case.
 package fault
 
 import (
@@ -32,20 +32,20 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// patience bounds what must end. It asserts no speed: it ends a test that hangs.
-const patience = 2 * time.Minute
+// testTimeout stops a test that hangs. It is not a performance assertion.
+const testTimeout = 2 * time.Minute
 
-func patient(t *testing.T) context.Context {
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+func testContext(t *testing.T) context.Context {
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	t.Cleanup(cancel)
 	return ctx
 }
 
-func all() bool { return os.Getenv("RADIAL_FAULT") == "all" }
+func exhaustive() bool { return os.Getenv("RADIAL_FAULT") == "all" }
 
-// random is seeded by RADIAL_SEED, and otherwise by the time; the log says how
-// to have it again.
-func random(t *testing.T) *rand.Rand {
+// newRand returns a generator seeded from RADIAL_SEED, or else from the time. It logs the seed so that the run
+// can be reproduced.
+func newRand(t *testing.T) *rand.Rand {
 	seed, err := strconv.ParseUint(os.Getenv("RADIAL_SEED"), 10, 64)
 	if err != nil {
 		seed = uint64(time.Now().UnixNano())
@@ -54,31 +54,31 @@ func random(t *testing.T) *rand.Rand {
 	return rand.New(rand.NewPCG(seed, 1))
 }
 
-// home is where one store lives, and what belongs to it.
-type home struct {
+// testStore is a store and its key file.
+type testStore struct {
 	config plane.Config
-	// clone copies a store at rest.
-	clone func(t *testing.T) home
+	// clone copies the store, which must not be in use.
+	clone func(t *testing.T) testStore
 }
 
-// kind is a kind of store.
-type kind struct {
+// storeKind is a store implementation under test.
+type storeKind struct {
 	name string
-	// replicas says that several processes may work on one store.
+	// replicas reports whether several processes can share one store.
 	replicas bool
-	fresh    func(t *testing.T) home
+	fresh    func(t *testing.T) testStore
 }
 
-func kinds() []kind {
-	return []kind{{name: "SQLite", fresh: freshSQLite}, {name: "PostgreSQL", replicas: true, fresh: freshPostgres}}
+func storeKinds() []storeKind {
+	return []storeKind{{name: "SQLite", fresh: freshSQLite}, {name: "PostgreSQL", replicas: true, fresh: freshPostgres}}
 }
 
-func freshSQLite(t *testing.T) home { return sqliteIn(t.TempDir()) }
+func freshSQLite(t *testing.T) testStore { return sqliteIn(t.TempDir()) }
 
-func sqliteIn(dir string) home {
-	return home{
+func sqliteIn(dir string) testStore {
+	return testStore{
 		config: plane.Config{Store: filepath.Join(dir, "radial.db"), KeyFile: filepath.Join(dir, "key")},
-		clone: func(t *testing.T) home {
+		clone: func(t *testing.T) testStore {
 			to := t.TempDir()
 			for _, name := range []string{"radial.db", "key"} {
 				copyFile(t, filepath.Join(dir, name), filepath.Join(to, name))
@@ -88,15 +88,15 @@ func sqliteIn(dir string) home {
 	}
 }
 
-func freshPostgres(t *testing.T) home {
+func freshPostgres(t *testing.T) testStore {
 	return postgresIn(pgtest.Database(t), filepath.Join(t.TempDir(), "key"))
 }
 
-func postgresIn(dsn, key string) home {
-	return home{
+func postgresIn(dsn, key string) testStore {
+	return testStore{
 		config: plane.Config{Store: dsn, KeyFile: key},
-		clone: func(t *testing.T) home {
-			// An empty one is replaced by the copy, so that it has a name of its own.
+		clone: func(t *testing.T) testStore {
+			// Create an empty database to get a unique name, and replace it with the copy.
 			to := pgtest.Database(t)
 			source, target := databaseName(t, dsn), databaseName(t, to)
 			config, err := pgx.ParseConfig(dsn)
@@ -147,7 +147,7 @@ func copyFile(t *testing.T, from, to string) {
 	}
 }
 
-// launch starts a control plane in a process of its own.
+// launch starts a control plane in a child process.
 func launch(t *testing.T, c plane.Config) (*plane.Process, *plane.Client) {
 	t.Helper()
 	p, err := plane.Launch(c)
@@ -159,7 +159,7 @@ func launch(t *testing.T, c plane.Config) (*plane.Process, *plane.Client) {
 }
 
 // inspect opens a store that no process uses.
-func inspect(t *testing.T, h home, look func(store.Store)) {
+func inspect(t *testing.T, h testStore, look func(store.Store)) {
 	t.Helper()
 	s, err := plane.Open(t.Context(), h.config.Store, func([]store.Change) {})
 	if err != nil {
@@ -169,16 +169,15 @@ func inspect(t *testing.T, h home, look func(store.Store)) {
 	look(s)
 }
 
-// prepared is a store with the types, the environment and the application, and
-// nobody on it.
-func prepared(t *testing.T, h home, template, namespace string) home {
+// prepareStore creates the types, the environment and the application in a store, and closes it.
+func prepareStore(t *testing.T, h testStore, template, namespace string) testStore {
 	t.Helper()
 	p, err := plane.Start(t.Context(), h.config, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer p.Stop()
-	if err := plane.NewClient(p.URL).Prepare(patient(t), template, namespace); err != nil {
+	if err := plane.NewClient(p.URL).Prepare(testContext(t), template, namespace); err != nil {
 		t.Fatal(err)
 	}
 	return h

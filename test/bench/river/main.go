@@ -1,12 +1,10 @@
-// Command river is the yardstick that bench measures beside Radial: it works
-// no-op jobs of River (riverqueue.com) on a PostgreSQL database, each inserted
-// in a transaction of its own, which is what a PUT to Succeeded is, less
-// everything that a control plane does. Latency is that of one client that waits
-// for each; throughput is that of clients that wait for none.
+// Command river benchmarks the River job queue (riverqueue.com) on PostgreSQL as a reference for bench. It runs no-op
+// jobs, each inserted in its own transaction, which is the queueing work of a PUT without the rest of a control plane.
+// Latency is measured with one client that waits for each job, and throughput with clients that do not wait.
 //
 //	river -url postgres://… -n 2000 -clients 16
 //
-// It prints one JSON object: {"rate": jobs a second, "p50": milliseconds from
+// It prints one JSON object: {"rate": jobs per second, "p50": milliseconds from
 // insert to completed}.
 package main
 
@@ -40,9 +38,9 @@ type worker struct{ river.WorkerDefaults[noop] }
 func (worker) Work(context.Context, *river.Job[noop]) error { return nil }
 
 func main() {
-	url := flag.String("url", "", "the database")
-	n := flag.Int("n", 2000, "jobs")
-	clients := flag.Int("clients", 16, "clients at once")
+	url := flag.String("url", "", "PostgreSQL connection URL")
+	n := flag.Int("n", 2000, "number of jobs")
+	clients := flag.Int("clients", 16, "number of concurrent clients")
 	flag.Parse()
 	if err := run(context.Background(), *url, *n, *clients); err != nil {
 		fmt.Fprintln(os.Stderr, "river:", err)
@@ -74,7 +72,7 @@ func run(ctx context.Context, url string, n, clients int) error {
 	client, err := river.NewClient(driver, &river.Config{
 		Logger: slog.New(slog.DiscardHandler), Workers: workers,
 		Queues: map[string]river.QueueConfig{river.QueueDefault: {MaxWorkers: 32}},
-		// As eager as it lets itself be configured.
+		// Use the shortest fetch intervals that River allows.
 		FetchCooldown: river.FetchCooldownMin, FetchPollInterval: river.FetchPollIntervalMin,
 	})
 	if err != nil {
@@ -93,7 +91,7 @@ func run(ctx context.Context, url string, n, clients int) error {
 
 // measure prints the latency and the throughput. events reports each completed job.
 func measure(ctx context.Context, client *river.Client[pgx.Tx], events <-chan *river.Event, n, clients int) error {
-	// One client that waits, for the latency.
+	// Measure latency with one client that waits for each job.
 	var times []float64
 	for i := range 120 {
 		t := time.Now()
@@ -101,16 +99,16 @@ func measure(ctx context.Context, client *river.Client[pgx.Tx], events <-chan *r
 			return err
 		}
 		<-events
-		if i >= 20 { // connections and plans
+		if i >= 20 { // The first jobs warm up connections and query plans.
 			times = append(times, float64(time.Since(t).Microseconds())/1000)
 		}
 	}
-	// Clients that do not wait, for the throughput: from the first insert to the
+	// Measure throughput with clients that do not wait, from the first insert to the
 	// last completion.
 	var next atomic.Int64
 	var running sync.WaitGroup
 	failed := make(chan error, clients)
-	begun := time.Now()
+	start := time.Now()
 	for range clients {
 		running.Go(func() {
 			for i := int(next.Add(1)) - 1; i < n; i = int(next.Add(1)) - 1 {
@@ -130,7 +128,7 @@ func measure(ctx context.Context, client *river.Client[pgx.Tx], events <-chan *r
 	for range n {
 		<-events
 	}
-	took := time.Since(begun).Seconds()
+	took := time.Since(start).Seconds()
 	slices.Sort(times)
 	return json.NewEncoder(os.Stdout).Encode(map[string]float64{"rate": float64(n) / took, "p50": times[len(times)/2]})
 }

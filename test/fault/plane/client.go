@@ -9,24 +9,24 @@ import (
 	"strings"
 )
 
-// Client speaks the wire as a client does, without any retry of its own.
+// Client is a minimal HTTP client for the API. It never retries.
 type Client struct {
 	Base string
 	HTTP *http.Client
 }
 
-// NewClient returns a client with connections of its own.
+// NewClient returns a client with its own connection pool.
 func NewClient(base string) *Client {
 	return &Client{Base: base, HTTP: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 128}}}
 }
 
-// Reply is an answer.
+// Reply is a decoded HTTP response.
 type Reply struct {
 	Status int
 	Header http.Header
 	Raw    string
 	Body   struct {
-		Status     string         `json:"status"` // of an operation
+		Status     string         `json:"status"` // set for an operation status
 		Properties map[string]any `json:"properties"`
 		Error      struct {
 			Code    string `json:"code"`
@@ -35,8 +35,8 @@ type Reply struct {
 	}
 }
 
-// Operation is where to follow the operation of a write, as a path: it may be
-// asked of another process. "" when the write was complete in itself.
+// Operation returns the status path of a write's operation, or "" if the write completed synchronously. The
+// host is omitted so that the path can be sent to another process.
 func (r Reply) Operation() string {
 	link := r.Header.Get("Azure-AsyncOperation")
 	if i := strings.Index(link, "/planes/"); i >= 0 {
@@ -45,13 +45,13 @@ func (r Reply) Operation() string {
 	return ""
 }
 
-// Send makes one request on a path; header are names and values in turn.
+// Send sends one request. header holds alternating names and values.
 func (c *Client) Send(ctx context.Context, method, path, body string, header ...string) (Reply, error) {
 	req, err := http.NewRequestWithContext(ctx, method, c.Base+path, strings.NewReader(body))
 	if err != nil {
 		return Reply{}, err
 	}
-	// A request that is sent again by itself would be two in a history.
+	// Prevent transport retries, which would send a request twice but record it once.
 	req.GetBody = nil
 	if body != "" {
 		req.Header.Set("Content-Type", "application/json")
@@ -69,12 +69,11 @@ func (c *Client) Send(ctx context.Context, method, path, body string, header ...
 		return Reply{}, err
 	}
 	r := Reply{Status: resp.StatusCode, Header: resp.Header, Raw: string(raw)}
-	_ = json.Unmarshal(raw, &r.Body) // what is no JSON has no body
+	_ = json.Unmarshal(raw, &r.Body) // Body stays empty if the response is not JSON.
 	return r, nil
 }
 
-// Size makes a request and counts the bytes of its answer, without looking at
-// them.
+// Size sends a request, discards the response body and returns its length.
 func (c *Client) Size(ctx context.Context, method, path, body string) (int64, error) {
 	req, err := http.NewRequestWithContext(ctx, method, c.Base+path, strings.NewReader(body))
 	if err != nil {
@@ -92,7 +91,7 @@ func (c *Client) Size(ctx context.Context, method, path, body string) (int64, er
 	return n, err
 }
 
-// Await holds until an operation has ended, and returns its last answer.
+// Await waits until an operation completes and returns its final status response.
 func (c *Client) Await(ctx context.Context, operation string) (Reply, error) {
 	for {
 		r, err := c.Send(ctx, http.MethodGet, operation, "", "Prefer", "wait=20")
@@ -109,7 +108,7 @@ func (c *Client) Await(ctx context.Context, operation string) (Reply, error) {
 	}
 }
 
-// Do writes and waits for the operation to succeed.
+// Do sends a write request and waits for its operation to succeed.
 func (c *Client) Do(ctx context.Context, method, path, body string, header ...string) error {
 	r, err := c.Send(ctx, method, path, body, header...)
 	if err != nil {
@@ -129,25 +128,26 @@ func (c *Client) Do(ctx context.Context, method, path, body string, header ...st
 	return nil
 }
 
-// The types that the tests write: Inert runs nothing, Made runs its recipe.
+// Paths and API versions used by the tests. Inert is a type without a recipe, and Provisioned is a type with
+// one.
 const (
-	Group     = "/planes/radius/local/resourceGroups/g"
-	Env       = Group + "/providers/Applications.Core/environments/env"
-	App       = Group + "/providers/Applications.Core/applications/app"
-	Inert     = Group + "/providers/Fault.Tests/inert/"
-	Made      = Group + "/providers/Fault.Tests/made/"
-	UCP       = "?api-version=2023-10-01-preview"
-	Version   = "?api-version=2026-01-01"
-	namespace = `{"namespace":"Fault.Tests","types":{` +
+	Group        = "/planes/radius/local/resourceGroups/g"
+	Env          = Group + "/providers/Applications.Core/environments/env"
+	App          = Group + "/providers/Applications.Core/applications/app"
+	Inert        = Group + "/providers/Fault.Tests/inert/"
+	Provisioned  = Group + "/providers/Fault.Tests/made/"
+	UCP          = "?api-version=2023-10-01-preview"
+	Version      = "?api-version=2026-01-01"
+	typeManifest = `{"namespace":"Fault.Tests","types":{` +
 		`"inert":{"capabilities":["ManualResourceProvisioning"],"apiVersions":{"2026-01-01":{"schema":` + schema + `}}},` +
 		`"made":{"apiVersions":{"2026-01-01":{"schema":` + schema + `}}}}}`
 	schema = `{"type":"object","properties":{"n":{"type":"integer"},"text":{"type":"string"},` +
 		`"password":{"type":"string","x-radius-sensitive":true},"host":{"type":"string","readOnly":true}}}`
 )
 
-// Prepare makes group, types and the environment "env". The recipe of Made is
-// the template of that file, run in a namespace of the cluster; both may be ""
-// where a [Gate] stands in.
+// Prepare creates the resource group, the types, the environment and the application. template is the recipe
+// file for Provisioned, and target is the namespace to deploy to. Both may be empty if a [Gate] replaces the
+// recipe engine.
 func (c *Client) Prepare(ctx context.Context, template, target string) error {
 	if target == "" {
 		target = "default"
@@ -158,7 +158,7 @@ func (c *Client) Prepare(ctx context.Context, template, target string) error {
 	}
 	for _, w := range [][2]string{
 		{Group + UCP, `{}`},
-		{"/planes/radius/local/providers/System.Resources/resourceproviders/Fault.Tests/manifest" + UCP, namespace},
+		{"/planes/radius/local/providers/System.Resources/resourceproviders/Fault.Tests/manifest" + UCP, typeManifest},
 		{Env + UCP, `{"location":"global","properties":{"compute":{"kind":"kubernetes","namespace":"` + target + `"}` + recipes + `}}`},
 		{App + UCP, `{"location":"global","properties":{"environment":"` + Env + `"}}`},
 	} {

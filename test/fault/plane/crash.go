@@ -12,20 +12,20 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// Mode is when, at a write of the store, the process dies.
+// Mode specifies when the process is killed, relative to a store write.
 type Mode string
 
-// The modes. During races the kill against the commit: either may win, and the
-// caller never learns which.
+// Crash modes. During races the kill against the commit, so the caller does not know whether the write took
+// effect.
 const (
 	Before Mode = "before"
 	During Mode = "during"
 	After  Mode = "after"
 )
 
-// Crash is a store that kills its process (SIGKILL) at a given write, counted
-// from when it was armed. Only calls that change something count: a lease that
-// found no work is none, and so has no Before and no During.
+// Crash is a store that kills its process with SIGKILL at a given write, counted from the call to Arm. Only
+// calls that modify the store count. Lease counts only if it finds work, so it supports neither Before nor
+// During.
 type Crash struct {
 	store.Store
 
@@ -36,21 +36,21 @@ type Crash struct {
 	writes []string
 }
 
-// Arm begins to count; at -1 never kills.
+// Arm starts counting writes and sets the crash point. If at is -1, the process is never killed.
 func (c *Crash) Arm(at int, m Mode) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.armed, c.at, c.mode, c.writes = true, at, m, nil
 }
 
-// Writes are the names of the writes since Arm.
+// Writes returns the names of the writes since Arm.
 func (c *Crash) Writes() []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return append([]string(nil), c.writes...)
 }
 
-// next counts a write and says whether, and when, it is the last.
+// next records a write. It returns the crash mode if the write is the crash point, and "" otherwise.
 func (c *Crash) next(name string) Mode {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -1,7 +1,6 @@
-// Package plane puts the real control plane together for tests that break it:
-// the rooms that radial-server wires (store, sealing, types, recipes, server,
-// workers) behind a real socket, in this process or in a child process that can
-// be killed, with a seam at the store that the program itself does not have.
+// Package plane assembles the real control plane for fault injection tests. It wires the same packages as
+// radial-server (store, sealing, types, recipes, server, workers) and serves them on a socket, either in
+// process or in a child process that can be killed. Unlike radial-server, it lets tests wrap the store.
 package plane
 
 import (
@@ -32,18 +31,18 @@ import (
 	"github.com/radial-project/radial/internal/testenv/servertest"
 )
 
-// Config says what a plane is made of.
+// Config configures a control plane.
 type Config struct {
 	// Store is the path of a SQLite file, or the URL of a PostgreSQL database.
 	Store string
 	// KeyFile protects the keyset; replicas of one database share it.
 	KeyFile string
-	// Kubeconfig names the cluster that recipes are run against. Without it
-	// the recipes are a [Gate].
+	// Kubeconfig selects the cluster that recipes run against. If it is empty, a [Gate] replaces the recipe
+	// engine.
 	Kubeconfig string
-	// GateTime is how long a run of the gate takes once it is open.
+	// GateTime is how long a simulated recipe takes once the gate is open.
 	GateTime time.Duration
-	// Lease and Workers as in the server's options.
+	// Lease and Workers are passed to [server.Options].
 	Lease   time.Duration
 	Workers int
 	// Verbose logs to standard error.
@@ -54,51 +53,50 @@ type Config struct {
 type Plane struct {
 	URL   string
 	Store store.Store
-	// Gate is where recipes wait, nil when they run against a cluster.
+	// Gate blocks simulated recipes. It is nil if recipes run against a cluster.
 	Gate *Gate
 
 	stop func()
 }
 
-// Stop ends the plane as a shutdown does.
+// Stop shuts the control plane down gracefully.
 func (p *Plane) Stop() { p.stop() }
 
-// Start runs a plane in this process. wrap, if not nil, stands between the
-// server and its store.
+// Start runs a control plane in this process. If wrap is not nil, the server uses the store that it returns.
 func Start(ctx context.Context, c Config, wrap func(store.Store) store.Store) (_ *Plane, err error) {
 	log := slog.New(slog.DiscardHandler)
 	if c.Verbose {
 		log = slog.Default()
 	}
 	broker := changefeed.New()
-	kept, err := open(ctx, c.Store, broker.Publish, broker.Hint)
+	opened, err := open(ctx, c.Store, broker.Publish, broker.Hint)
 	if err != nil {
 		return nil, err
 	}
 	defer func() {
 		if err != nil {
-			err = errors.Join(err, kept.Close())
+			err = errors.Join(err, opened.Close())
 		}
 	}()
 	key, err := seal.LoadOrCreateKey(c.KeyFile)
 	if err != nil {
 		return nil, err
 	}
-	sealer, err := seal.Open(ctx, kept, key)
+	sealer, err := seal.Open(ctx, opened, key)
 	if err != nil {
 		return nil, err
 	}
-	st := kept
+	st := opened
 	if wrap != nil {
-		st = wrap(kept)
+		st = wrap(opened)
 	}
-	p := &Plane{Store: kept}
+	p := &Plane{Store: opened}
 	types := manifest.NewRegistry(manifest.Builtin()...)
 	var recipes resource.Recipes
 	if c.Kubeconfig == "" {
 		p.Gate = NewGate(c.GateTime)
 		recipes = p.Gate
-	} else if recipes, err = engine(c, st, types); err != nil {
+	} else if recipes, err = newRecipeEngine(c, st, types); err != nil {
 		return nil, err
 	}
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
@@ -115,13 +113,13 @@ func Start(ctx context.Context, c Config, wrap func(store.Store) store.Store) (_
 	}
 	p.stop = sync.OnceFunc(func() {
 		stop()
-		_ = kept.Close()
+		_ = opened.Close()
 	})
 	return p, nil
 }
 
-// engine runs templates from files against the cluster of the kubeconfig.
-func engine(c Config, st store.Reader, types *manifest.Registry) (*recipe.Engine, error) {
+// newRecipeEngine returns an engine that runs template files against the configured cluster.
+func newRecipeEngine(c Config, st store.Reader, types *manifest.Registry) (*recipe.Engine, error) {
 	config, err := clientcmd.BuildConfigFromFlags("", c.Kubeconfig)
 	if err != nil {
 		return nil, fmt.Errorf("kubeconfig %s: %w", c.Kubeconfig, err)
@@ -144,8 +142,8 @@ func engine(c Config, st store.Reader, types *manifest.Registry) (*recipe.Engine
 	}), nil
 }
 
-// Gate stands where the recipe engine stands: runs wait until it is opened, and
-// then take their time. So as many operations are in flight as a test wants.
+// Gate is a fake recipe engine. Its recipes block until Open is called and then take a fixed time, so a test
+// can keep any number of operations in flight.
 type Gate struct {
 	open chan struct{}
 	once sync.Once
@@ -155,7 +153,7 @@ type Gate struct {
 // NewGate returns a closed gate.
 func NewGate(d time.Duration) *Gate { return &Gate{open: make(chan struct{}), time: d} }
 
-// Open lets all runs pass, those that wait and those to come.
+// Open unblocks all waiting and future recipes.
 func (g *Gate) Open() { g.once.Do(func() { close(g.open) }) }
 
 // Execute implements [resource.Recipes].

@@ -19,17 +19,17 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// role makes the running program a control plane: its value is a [Config].
-const role = "RADIAL_TEST_PLANE"
+// configEnv is the environment variable that makes the program run as a control plane. Its value is a [Config]
+// in JSON.
+const configEnv = "RADIAL_TEST_PLANE"
 
-// startLimit bounds the start of a child on a machine under load.
-const startLimit = time.Minute
+// startTimeout limits a child's startup. It is long enough for a machine under load.
+const startTimeout = time.Minute
 
-// Main makes this process the control plane that [Launch] asked for, and
-// returns when it was started for anything else. Call it first in main or
-// TestMain.
+// Main runs a control plane and exits if the process was started by [Launch], and otherwise returns
+// immediately. Call it first in main or TestMain.
 func Main() {
-	v, ok := os.LookupEnv(role)
+	v, ok := os.LookupEnv(configEnv)
 	if !ok {
 		return
 	}
@@ -40,8 +40,8 @@ func Main() {
 	os.Exit(0)
 }
 
-// serve answers one line for every line on standard input until that ends,
-// which it does with the parent.
+// serve runs a control plane and prints one line for each command on standard input. It returns when the input
+// closes, which happens when the parent exits.
 func serve(config string) error {
 	var c Config
 	if err := json.Unmarshal([]byte(config), &c); err != nil {
@@ -79,7 +79,7 @@ func serve(config string) error {
 	return nil
 }
 
-// Process is a control plane in a process of its own.
+// Process is a control plane in a child process.
 type Process struct {
 	*process.Child
 	URL string
@@ -90,8 +90,7 @@ type Process struct {
 	mu     sync.Mutex
 }
 
-// Launch starts this very program as a control plane, and returns when it
-// answers.
+// Launch re-executes the current program as a control plane and waits until it is serving.
 func Launch(c Config) (*Process, error) {
 	config, err := json.Marshal(c)
 	if err != nil {
@@ -102,12 +101,12 @@ func Launch(c Config) (*Process, error) {
 		return nil, err
 	}
 	p, cmd := &Process{}, exec.Command(exe)
-	cmd.Env = append(os.Environ(), role+"="+string(config))
+	cmd.Env = append(os.Environ(), configEnv+"="+string(config))
 	cmd.Stderr = &p.stderr
 	if p.in, err = cmd.StdinPipe(); err != nil {
 		return nil, err
 	}
-	// A pipe of our own: Wait would close the command's before all is read.
+	// StdoutPipe is unsuitable, because Wait would close it before all output is read.
 	r, w, err := os.Pipe()
 	if err != nil {
 		return nil, err
@@ -118,7 +117,7 @@ func Launch(c Config) (*Process, error) {
 	}
 	_ = w.Close()
 	p.out = bufio.NewReader(r)
-	watchdog := time.AfterFunc(startLimit, p.Kill)
+	watchdog := time.AfterFunc(startTimeout, p.Kill)
 	defer watchdog.Stop()
 	line, err := p.out.ReadString('\n')
 	url, ok := strings.CutPrefix(strings.TrimSpace(line), "url ")
@@ -130,7 +129,7 @@ func Launch(c Config) (*Process, error) {
 	return p, nil
 }
 
-// Command sends a line and returns the answer.
+// Command sends a command to the child and returns its response.
 func (p *Process) Command(format string, args ...any) (string, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -139,7 +138,7 @@ func (p *Process) Command(format string, args ...any) (string, error) {
 	}
 	line, err := p.out.ReadString('\n')
 	if err != nil {
-		return "", fmt.Errorf("the control plane ended: %w\n%s", err, p.stderr.String())
+		return "", fmt.Errorf("the control plane exited: %w\n%s", err, p.stderr.String())
 	}
 	return strings.TrimSpace(line), nil
 }
@@ -150,19 +149,20 @@ func (p *Process) Arm(at int, m Mode) error {
 	return err
 }
 
-// Writes are the writes since Arm.
+// Writes returns the names of the writes since Arm.
 func (p *Process) Writes() ([]string, error) {
 	line, err := p.Command("writes")
 	return strings.Fields(strings.TrimPrefix(line, "writes")), err
 }
 
-// Open opens the gate of the recipes.
+// Open opens the child's [Gate].
 func (p *Process) Open() error {
 	_, err := p.Command("open")
 	return err
 }
 
-// Killed reports whether an ended process ended by SIGKILL, and what it said.
+// Killed waits for the process to exit. It returns whether SIGKILL was the cause, and the standard error
+// output.
 func (p *Process) Killed() (bool, string) {
 	status, ok := p.Wait().Sys().(syscall.WaitStatus)
 	return ok && status.Signaled() && status.Signal() == syscall.SIGKILL, p.stderr.String()

@@ -9,9 +9,8 @@ import (
 	"github.com/radial-project/radial/internal/store/sqlite"
 )
 
-// Postgres reports whether a location names a PostgreSQL database: a URL, or
-// the words of libpq.
-func Postgres(location string) bool {
+// isPostgres reports whether a location is a PostgreSQL URL or a libpq connection string.
+func isPostgres(location string) bool {
 	return strings.HasPrefix(location, "postgres://") || strings.HasPrefix(location, "host=")
 }
 
@@ -21,7 +20,7 @@ func Open(ctx context.Context, location string, listener store.Listener) (store.
 }
 
 func open(ctx context.Context, location string, listener, hint store.Listener) (store.Store, error) {
-	if Postgres(location) {
+	if isPostgres(location) {
 		return postgres.Open(ctx, location, postgres.Options{Listener: listener, Hint: hint})
 	}
 	return sqlite.Open(ctx, location, sqlite.Options{Listener: listener})

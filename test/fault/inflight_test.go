@@ -13,11 +13,11 @@ import (
 	"github.com/radial-project/radial/test/fault/plane"
 )
 
-// inFlight is how many operations are under way when their server is killed.
+// inFlight is the number of unfinished operations when the server is killed.
 const inFlight = 1000
 
-// fly has n operations accepted and returns where to follow them.
-func fly(ctx context.Context, client *plane.Client, n int) ([]string, error) {
+// startOperations starts n operations and returns their status paths.
+func startOperations(ctx context.Context, client *plane.Client, n int) ([]string, error) {
 	links := make([]string, n)
 	work := make(chan int)
 	failed := make(chan error, 16)
@@ -25,9 +25,9 @@ func fly(ctx context.Context, client *plane.Client, n int) ([]string, error) {
 	for range cap(failed) {
 		running.Go(func() {
 			for i := range work {
-				r, err := client.Send(ctx, http.MethodPut, fmt.Sprintf("%sr%d%s", plane.Made, i, plane.Version), made(i, "round"))
+				r, err := client.Send(ctx, http.MethodPut, fmt.Sprintf("%sr%d%s", plane.Provisioned, i, plane.Version), recipeBody(i, "round"))
 				if err == nil && r.Operation() == "" {
-					err = fmt.Errorf("PUT %d answered %d: %s", i, r.Status, r.Raw)
+					err = fmt.Errorf("PUT %d returned %d: %s", i, r.Status, r.Raw)
 				}
 				if err != nil {
 					failed <- err
@@ -55,20 +55,19 @@ func fly(ctx context.Context, client *plane.Client, n int) ([]string, error) {
 	}
 }
 
-// TestInFlight kills a server with a thousand accepted operations, as many
-// of them begun as there are workers, and wants all of them to end well: after a
-// restart, or where stores are shared by another replica that runs already.
-func TestInFlight(t *testing.T) {
+// TestInFlightOperationsSurviveKill kills a server that has 1,000 accepted operations, with one running on each
+// worker. All must succeed after a restart or, on a shared store, on a replica that is already running.
+func TestInFlightOperationsSurviveKill(t *testing.T) {
 	clustertest.Long(t)
 	t.Parallel()
-	for _, k := range kinds() {
+	for _, k := range storeKinds() {
 		t.Run(k.name, func(t *testing.T) {
 			t.Parallel()
-			ctx := patient(t)
-			h := prepared(t, k.fresh(t), "", "")
+			ctx := testContext(t)
+			h := prepareStore(t, k.fresh(t), "", "")
 			h.config.Lease = 3 * time.Second
-			doomed, client := launch(t, h.config)
-			links, err := fly(ctx, client, inFlight)
+			first, client := launch(t, h.config)
+			links, err := startOperations(ctx, client, inFlight)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -76,7 +75,7 @@ func TestInFlight(t *testing.T) {
 			if k.replicas {
 				next, client = launch(t, h.config)
 			}
-			doomed.Kill()
+			first.Kill()
 			if !k.replicas {
 				next, client = launch(t, h.config)
 			}
@@ -86,18 +85,18 @@ func TestInFlight(t *testing.T) {
 			for i, link := range links {
 				got, err := client.Await(ctx, link)
 				if err != nil || got.Body.Status != "Succeeded" {
-					t.Fatalf("operation %d of %d: %v %s", i, len(links), err, got.Raw)
+					t.Fatalf("operation %d of %d: got %v %s, want Succeeded", i, len(links), err, got.Raw)
 				}
 			}
 			next.Kill()
 			inspect(t, h, func(s store.Store) {
 				n, _, err := s.Pending(t.Context())
 				if err != nil || n != 0 {
-					t.Errorf("%d operations live still (%v)", n, err)
+					t.Errorf("got %d pending operations, want 0 (%v)", n, err)
 				}
 				page, err := s.List(t.Context(), store.Query{Type: "Fault.Tests/made"})
 				if err != nil || len(page.Resources) != inFlight {
-					t.Errorf("%d resources of %d (%v)", len(page.Resources), inFlight, err)
+					t.Errorf("got %d resources, want %d (%v)", len(page.Resources), inFlight, err)
 				}
 			})
 		})

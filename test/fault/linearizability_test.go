@@ -21,29 +21,28 @@ import (
 	"github.com/radial-project/radial/test/fault/plane"
 )
 
-// What a history is made of.
+// The number and size of the generated histories.
 const (
 	histories        = 200
 	historiesSampled = 40
 	historyClients   = 8
-	historyRequests  = 14 // of each client
+	historyRequests  = 14 // per client
 	historyResources = 3
 )
 
-// call is what a client asked for of one resource; or, as verb "end", that an
-// operation ended, which happens by itself between the call of its write and
-// the moment somebody was told.
+// call is a client's request for one resource. The verb "end" instead represents the completion of an
+// operation, which happens between the start of its write and the moment a client observes it.
 type call struct {
 	id      int // the resource
 	verb    string
-	n       int // what a PUT writes
+	n       int // the value that a PUT writes
 	ifMatch string
 	ifNone  bool
-	// key is the operation of an accepted write, and of its end.
+	// key links an accepted write to the completion of its operation.
 	key int64
 }
 
-// reply is what came back.
+// reply is the response to a call.
 type reply struct {
 	status int
 	n      int
@@ -51,29 +50,29 @@ type reply struct {
 	state  string
 }
 
-// row is a resource as the sequential specification has it. It is compared by
-// ==, so all of it is state.
+// row is the state of a resource in the sequential model. Rows are compared with ==, so every field is part of
+// the state.
 type row struct {
 	exists   bool
 	n        int
-	tag      string // "" while no client has seen it
-	not      string // the tag before, which the unseen one differs from
-	written  string // the tag that the last write answered, "" after a DELETE
+	tag      string // the ETag, or "" until a client has seen it
+	previous string // the previous ETag, from which an unseen one must differ
+	written  string // the ETag returned by the last write, or "" after a DELETE
 	live     int64
 	deleting bool
 }
 
-// bind says whether the row's tag may be t, and what is known then.
+// bind reports whether the row's ETag can be t, and returns the row with that ETag.
 func (r row) bind(t string) (row, bool) {
 	if r.tag != "" {
 		return r, r.tag == t
 	}
 	r.tag = t
-	return r, t != "" && t != r.not
+	return r, t != "" && t != r.previous
 }
 
-// step is the specification: D-17 (one live operation), D-19 (resource and
-// operation change together) and D-22 (entity tags), for one resource at a time.
+// step is the sequential model of one resource: at most one operation is active, the resource and its operation
+// change atomically, and ETag preconditions are enforced.
 func step(state, input, output any) (bool, any) {
 	r, in, out := state.(row), input.(call), output.(reply)
 	switch in.verb {
@@ -84,7 +83,7 @@ func step(state, input, output any) (bool, any) {
 		if r.deleting {
 			return true, row{}
 		}
-		return true, row{exists: true, n: r.n, not: r.tag, written: r.written}
+		return true, row{exists: true, n: r.n, previous: r.tag, written: r.written}
 	case http.MethodGet:
 		if !r.exists {
 			return out.status == http.StatusNotFound, r
@@ -98,7 +97,7 @@ func step(state, input, output any) (bool, any) {
 		}
 		return ok && out.status == http.StatusOK && out.n == r.n && out.state == want, bound
 	}
-	// A write. First what its sender demands, then what the resource allows.
+	// For a write, check the request's preconditions first and then conflicts with an active operation.
 	if in.verb == http.MethodDelete && !r.exists {
 		return out.status == http.StatusNoContent, r
 	}
@@ -112,7 +111,7 @@ func step(state, input, output any) (bool, any) {
 	} else if in.ifMatch != "" {
 		bound, may := r.bind(in.ifMatch)
 		if out.status == http.StatusPreconditionFailed {
-			return !r.exists || r.tag != in.ifMatch, r // an unseen tag may be another
+			return !r.exists || r.tag != in.ifMatch, r // An unseen ETag may have any value.
 		}
 		if !r.exists || !may {
 			return false, r
@@ -123,7 +122,7 @@ func step(state, input, output any) (bool, any) {
 	case r.live != 0:
 		return out.status == http.StatusConflict, r
 	case in.verb == http.MethodDelete:
-		return out.status == http.StatusAccepted, row{exists: true, n: r.n, not: r.tag, live: in.key, deleting: true}
+		return out.status == http.StatusAccepted, row{exists: true, n: r.n, previous: r.tag, live: in.key, deleting: true}
 	default:
 		return out.status == http.StatusCreated, row{exists: true, n: in.n, tag: out.tag, written: out.tag, live: in.key}
 	}
@@ -144,7 +143,7 @@ var specification = porcupine.Model{
 	DescribeState:     func(state any) string { return fmt.Sprintf("%+v", state) },
 }
 
-// recording is a history under way.
+// recording collects the operations of a history.
 type recording struct {
 	start time.Time
 	keys  atomic.Int64
@@ -155,23 +154,23 @@ type recording struct {
 
 func (r *recording) now() int64 { return time.Since(r.start).Nanoseconds() }
 
-func (r *recording) add(client int, in call, begun int64, out reply) {
-	ended := r.now()
+func (r *recording) add(client int, in call, start int64, out reply) {
+	finished := r.now()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.all = append(r.all, porcupine.Operation{ClientId: client, Input: in, Call: begun, Output: out, Return: ended})
+	r.all = append(r.all, porcupine.Operation{ClientId: client, Input: in, Call: start, Output: out, Return: finished})
 }
 
-// record lets eight clients loose on three resources, and returns what they saw
-// once every operation has ended. Clients take the endpoints in turn.
+// record runs concurrent clients against a few resources and returns the history once every operation has
+// completed. Clients are assigned to endpoints round-robin.
 func record(ctx context.Context, name string, rnd *rand.Rand, endpoints []*plane.Client) ([]porcupine.Operation, error) {
 	r := &recording{start: time.Now()}
 	var running sync.WaitGroup
 	failures := make(chan error, historyClients*(historyRequests+1))
 	for c := range historyClients {
-		mine := rand.New(rand.NewPCG(rnd.Uint64(), rnd.Uint64()))
+		clientRand := rand.New(rand.NewPCG(rnd.Uint64(), rnd.Uint64()))
 		running.Go(func() {
-			if err := r.client(ctx, c, name, mine, endpoints[c%len(endpoints)], &running, failures); err != nil {
+			if err := r.client(ctx, c, name, clientRand, endpoints[c%len(endpoints)], &running, failures); err != nil {
 				failures <- err
 			}
 		})
@@ -185,7 +184,9 @@ func record(ctx context.Context, name string, rnd *rand.Rand, endpoints []*plane
 	return r.all, err
 }
 
-func (r *recording) client(ctx context.Context, c int, name string, rnd *rand.Rand, api *plane.Client, running *sync.WaitGroup, failures chan<- error) error {
+func (r *recording) client(
+	ctx context.Context, c int, name string, rnd *rand.Rand, api *plane.Client, running *sync.WaitGroup, failures chan<- error,
+) error {
 	seen := make([]string, historyResources)
 	for i := range historyRequests {
 		in := call{id: rnd.IntN(historyResources), n: c*1000 + i}
@@ -211,7 +212,7 @@ func (r *recording) client(ctx context.Context, c int, name string, rnd *rand.Ra
 		}
 		in.key = r.keys.Add(1)
 		path := fmt.Sprintf("%s%s-%d%s", plane.Inert, name, in.id, plane.Version)
-		begun := r.now()
+		start := r.now()
 		got, err := api.Send(ctx, in.verb, path, body, header...)
 		if err != nil {
 			return err
@@ -221,7 +222,7 @@ func (r *recording) client(ctx context.Context, c int, name string, rnd *rand.Ra
 			out.n = int(n)
 		}
 		out.state, _ = got.Body.Properties["provisioningState"].(string)
-		r.add(c, in, begun, out)
+		r.add(c, in, start, out)
 		if out.tag != "" && got.Status < 300 {
 			seen[in.id] = out.tag
 		}
@@ -235,9 +236,9 @@ func (r *recording) client(ctx context.Context, c int, name string, rnd *rand.Ra
 				return err
 			}
 			if got.Body.Status != string(core.StateSucceeded) {
-				return fmt.Errorf("operation %s ended as %s", link, got.Raw)
+				return fmt.Errorf("operation %s did not succeed: %s", link, got.Raw)
 			}
-			r.add(historyClients+int(in.key), call{id: in.id, verb: "end", key: in.key}, begun, reply{})
+			r.add(historyClients+int(in.key), call{id: in.id, verb: "end", key: in.key}, start, reply{})
 			return nil
 		}
 		if rnd.IntN(2) == 0 {
@@ -255,9 +256,9 @@ func (r *recording) client(ctx context.Context, c int, name string, rnd *rand.Ra
 	return nil
 }
 
-// culprit is the part of a history that is not linearizable, a line an
-// operation with the microseconds of its call and return.
-func culprit(history []porcupine.Operation) string {
+// describeViolation formats the partitions of a history that are not linearizable, one operation per line with
+// its call and return times in microseconds.
+func describeViolation(history []porcupine.Operation) string {
 	one := specification
 	one.Partition = nil
 	var b strings.Builder
@@ -273,11 +274,11 @@ func culprit(history []porcupine.Operation) string {
 	return b.String()
 }
 
-// replicasOf starts as many planes on one store as its kind allows, up to two,
-// each behind wrap.
-func replicasOf(t *testing.T, k kind, wrap func(store.Store) store.Store) []*plane.Client {
+// startReplicas starts two control planes on one store, or one if the store cannot be shared. Each accesses the
+// store through wrap.
+func startReplicas(t *testing.T, k storeKind, wrap func(store.Store) store.Store) []*plane.Client {
 	t.Helper()
-	h := prepared(t, k.fresh(t), "", "")
+	h := prepareStore(t, k.fresh(t), "", "")
 	n := 1
 	if k.replicas {
 		n = 2
@@ -294,35 +295,34 @@ func replicasOf(t *testing.T, k kind, wrap func(store.Store) store.Store) []*pla
 	return endpoints
 }
 
-// TestLinearizable checks what eight clients saw of PUT, GET and DELETE,
-// with and without If-Match and If-None-Match, against a specification in which
-// everything happens one after the other.
-func TestLinearizable(t *testing.T) {
+// TestConcurrentRequestsAreLinearizable checks concurrent PUT, GET and DELETE requests, with and without
+// If-Match and If-None-Match, against a sequential model.
+func TestConcurrentRequestsAreLinearizable(t *testing.T) {
 	t.Parallel()
-	for _, k := range kinds() {
-		t.Run("D-17 D-19 D-22 "+k.name, func(t *testing.T) {
+	for _, k := range storeKinds() {
+		t.Run(k.name, func(t *testing.T) {
 			t.Parallel()
-			rnd := random(t)
-			endpoints := replicasOf(t, k, nil)
+			rnd := newRand(t)
+			endpoints := startReplicas(t, k, nil)
 			n := historiesSampled
-			if all() {
+			if exhaustive() {
 				n = histories
 			}
 			counts := map[int]int{}
 			for i := range n {
-				history, err := record(patient(t), fmt.Sprintf("h%d", i), rnd, endpoints)
+				history, err := record(testContext(t), fmt.Sprintf("h%d", i), rnd, endpoints)
 				if err != nil {
 					t.Fatal(err)
 				}
-				if result := porcupine.CheckOperationsTimeout(specification, history, patience); result != porcupine.Ok {
-					t.Fatalf("history %d is not linearizable (%s):\n%s", i, result, culprit(history))
+				if result := porcupine.CheckOperationsTimeout(specification, history, testTimeout); result != porcupine.Ok {
+					t.Fatalf("history %d is not linearizable (%s):\n%s", i, result, describeViolation(history))
 				}
 				for _, o := range history {
 					counts[o.Output.(reply).status]++
 				}
 			}
-			// A history in which nothing was refused would prove little.
-			t.Logf("%d histories, answers by status (0 are ends): %v", n, counts)
+			// The histories are meaningful only if they include conflicts and failed preconditions.
+			t.Logf("%d histories, responses by status (0 counts completions): %v", n, counts)
 			for _, status := range []int{200, 201, 202, 204, 404, 409, 412} {
 				if counts[status] == 0 {
 					t.Errorf("no client ever saw a %d", status)
@@ -332,43 +332,42 @@ func TestLinearizable(t *testing.T) {
 	}
 }
 
-// TestHistoryFindsDefects breaks the store on purpose: the check must see it.
-func TestHistoryFindsDefects(t *testing.T) {
+func TestLinearizabilityCheckDetectsFaultyStores(t *testing.T) {
 	t.Parallel()
 	for name, wrap := range map[string]func(store.Store) store.Store{
-		"reads of what was before":      func(s store.Store) store.Store { return &stale{Store: s, rows: map[string]core.Resource{}} },
-		"writes over what was not read": func(s store.Store) store.Store { return blind{s} },
+		"stale reads":  func(s store.Store) store.Store { return &staleStore{Store: s, rows: map[string]core.Resource{}} },
+		"lost updates": func(s store.Store) store.Store { return overwritingStore{s} },
 	} {
-		for _, k := range kinds() {
+		for _, k := range storeKinds() {
 			t.Run(name+" "+k.name, func(t *testing.T) {
 				t.Parallel()
-				rnd := random(t)
-				endpoints := replicasOf(t, k, wrap)
+				rnd := newRand(t)
+				endpoints := startReplicas(t, k, wrap)
 				for i := range histories {
-					history, err := record(patient(t), fmt.Sprintf("h%d", i), rnd, endpoints)
+					history, err := record(testContext(t), fmt.Sprintf("h%d", i), rnd, endpoints)
 					if err != nil {
 						t.Fatal(err)
 					}
-					if porcupine.CheckOperationsTimeout(specification, history, patience) == porcupine.Illegal {
-						t.Logf("seen in history %d", i)
+					if porcupine.CheckOperationsTimeout(specification, history, testTimeout) == porcupine.Illegal {
+						t.Logf("detected in history %d", i)
 						return
 					}
 				}
-				t.Error("no history showed it")
+				t.Error("no history exposed the injected fault")
 			})
 		}
 	}
 }
 
-// stale answers every third read with the row of the read before.
-type stale struct {
+// staleStore returns the result of the previous read on every third read.
+type staleStore struct {
 	store.Store
 	mu   sync.Mutex
 	n    int
 	rows map[string]core.Resource
 }
 
-func (s *stale) Get(ctx context.Context, id core.ID) (core.Resource, *core.Operation, error) {
+func (s *staleStore) Get(ctx context.Context, id core.ID) (core.Resource, *core.Operation, error) {
 	r, op, err := s.Store.Get(ctx, id)
 	if err != nil {
 		return r, op, err
@@ -383,11 +382,11 @@ func (s *stale) Get(ctx context.Context, id core.ID) (core.Resource, *core.Opera
 	return r, op, nil
 }
 
-// blind commits whatever the row has become since it was read, which takes it a
-// moment, so that the row has the time.
-type blind struct{ store.Store }
+// overwritingStore commits a write even if the row has changed since it was read. It delays each write to make
+// such changes likely.
+type overwritingStore struct{ store.Store }
 
-func (s blind) Accept(ctx context.Context, w store.Write) (core.Resource, error) {
+func (s overwritingStore) Accept(ctx context.Context, w store.Write) (core.Resource, error) {
 	w.Expect = "*"
 	time.Sleep(2 * time.Millisecond)
 	return s.Store.Accept(ctx, w)

@@ -15,46 +15,45 @@ import (
 	"github.com/radial-project/radial/test/fault/plane"
 )
 
-// floor is what any server must pay for a write that is accepted, leased and
-// ended: three commits of the same rows on the same disk, one after the other,
-// and two loopback requests.
-type floor struct {
+// writeBaseline measures the minimum cost of a write that is accepted, leased and completed: three sequential
+// commits of equivalent rows on the same disk, and two loopback requests.
+type writeBaseline struct {
 	db    *sql.DB
 	stmts [3][]*sql.Stmt
 }
 
-// floorTables hold as many columns and bytes as a resource and its operation.
-const floorTables = `CREATE TABLE resources (key TEXT PRIMARY KEY, id TEXT NOT NULL, properties TEXT NOT NULL, state TEXT NOT NULL, etag TEXT NOT NULL);
+// baselineTables defines tables that approximate a resource and its operation.
+const baselineTables = `CREATE TABLE resources (
+	key TEXT PRIMARY KEY, id TEXT NOT NULL, properties TEXT NOT NULL, state TEXT NOT NULL, etag TEXT NOT NULL);
 CREATE TABLE operations (id TEXT PRIMARY KEY, resource TEXT NOT NULL, state TEXT NOT NULL, worker TEXT, fence BIGINT NOT NULL)`
 
-// floorCommits are the statements of the three commits; $1 is the row's key, $2
-// its content.
-var floorCommits = [3][]string{
+// baselineCommits lists the statements of the three commits. $1 is the row's key and $2 its content.
+var baselineCommits = [3][]string{
 	{`INSERT INTO resources VALUES ($1, $1, $2, 'Accepted', '1')`, `INSERT INTO operations VALUES ($1, $1, 'Accepted', NULL, 0)`},
 	{`UPDATE operations SET worker = 'w', fence = fence + 1 WHERE id = $1`},
 	{`UPDATE resources SET state = 'Succeeded', etag = '2' WHERE key = $1`,
 		`UPDATE operations SET state = 'Succeeded', worker = NULL WHERE id = $1`},
 }
 
-var floorContent = strings.Repeat("x", 600)
+var baselineContent = strings.Repeat("x", 600)
 
-func sqliteFloor(ctx context.Context, path string) (*floor, error) {
+func newSQLiteBaseline(ctx context.Context, path string) (*writeBaseline, error) {
 	db, err := sql.Open("sqlite", path+"?_pragma=journal_mode(WAL)&_pragma=synchronous(FULL)")
 	if err != nil {
 		return nil, err
 	}
 	db.SetMaxOpenConns(1)
-	return newSQLFloor(ctx, db)
+	return newSQLBaseline(ctx, db)
 }
 
-func newSQLFloor(ctx context.Context, db *sql.DB) (*floor, error) {
-	f := &floor{db: db}
-	for _, table := range strings.Split(floorTables, ";") {
+func newSQLBaseline(ctx context.Context, db *sql.DB) (*writeBaseline, error) {
+	f := &writeBaseline{db: db}
+	for _, table := range strings.Split(baselineTables, ";") {
 		if _, err := db.ExecContext(ctx, table); err != nil {
 			return nil, err
 		}
 	}
-	for i, commit := range floorCommits {
+	for i, commit := range baselineCommits {
 		for _, text := range commit {
 			s, err := db.PrepareContext(ctx, text)
 			if err != nil {
@@ -66,8 +65,8 @@ func newSQLFloor(ctx context.Context, db *sql.DB) (*floor, error) {
 	return f, nil
 }
 
-// write makes the three commits of one write.
-func (f *floor) write(ctx context.Context, name string) error {
+// write performs the three commits of one write.
+func (f *writeBaseline) write(ctx context.Context, name string) error {
 	for i, commit := range f.stmts {
 		tx, err := f.db.BeginTx(ctx, nil)
 		if err != nil {
@@ -75,8 +74,8 @@ func (f *floor) write(ctx context.Context, name string) error {
 		}
 		for j, s := range commit {
 			args := []any{name}
-			if strings.Contains(floorCommits[i][j], "$2") {
-				args = append(args, floorContent)
+			if strings.Contains(baselineCommits[i][j], "$2") {
+				args = append(args, baselineContent)
 			}
 			if _, err := tx.StmtContext(ctx, s).ExecContext(ctx, args...); err != nil {
 				return err
@@ -89,17 +88,17 @@ func (f *floor) write(ctx context.Context, name string) error {
 	return nil
 }
 
-func (f *floor) close() { _ = f.db.Close() }
+func (f *writeBaseline) close() { _ = f.db.Close() }
 
-// timeFloor measures n writes of the floor, in milliseconds each.
-func timeFloor(ctx context.Context, f *floor, from, n int) ([]float64, error) {
+// timeBaseline performs n baseline writes and returns the milliseconds of each.
+func timeBaseline(ctx context.Context, f *writeBaseline, from, n int) ([]float64, error) {
 	srv := httptest.NewServer(http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(io.Discard, r.Body)
 		_, _ = io.WriteString(rw, `{"status":"Succeeded"}`)
 	}))
 	defer srv.Close()
 	w := plane.NewClient(srv.URL)
-	if _, err := w.Send(ctx, http.MethodPut, "/", body); err != nil { // the connection
+	if _, err := w.Send(ctx, http.MethodPut, "/", body); err != nil { // Open the connection before timing.
 		return nil, err
 	}
 	times := make([]float64, n)

@@ -12,37 +12,35 @@ import (
 	"github.com/radial-project/radial/test/fault/plane"
 )
 
-// counted counts the calls of a store that a request makes.
-type counted struct {
+// countingStore counts calls to a store.
+type countingStore struct {
 	store.Store
 	lists, graphs, writes atomic.Int64
 }
 
-func (c *counted) List(ctx context.Context, q store.Query) (store.Page, error) {
+func (c *countingStore) List(ctx context.Context, q store.Query) (store.Page, error) {
 	c.lists.Add(1)
 	return c.Store.List(ctx, q)
 }
 
-func (c *counted) Graph(ctx context.Context, root core.ID) (store.Graph, error) {
+func (c *countingStore) Graph(ctx context.Context, root core.ID) (store.Graph, error) {
 	c.graphs.Add(1)
 	return c.Store.Graph(ctx, root)
 }
 
-func (c *counted) Accept(ctx context.Context, w store.Write) (core.Resource, error) {
+func (c *countingStore) Accept(ctx context.Context, w store.Write) (core.Resource, error) {
 	c.writes.Add(1)
 	return c.Store.Accept(ctx, w)
 }
 
-// TestCost counts what the store is asked for: a write is one transaction, and
-// a graph is one snapshot without any list.
-func TestCost(t *testing.T) {
+func TestWritesAndGraphsUseOneStoreCall(t *testing.T) {
 	t.Parallel()
-	for _, k := range kinds() {
+	for _, k := range storeKinds() {
 		t.Run(k.name, func(t *testing.T) {
 			t.Parallel()
-			ctx := patient(t)
-			h := prepared(t, k.fresh(t), "", "")
-			c := &counted{}
+			ctx := testContext(t)
+			h := prepareStore(t, k.fresh(t), "", "")
+			c := &countingStore{}
 			p, err := plane.Start(t.Context(), h.config, func(s store.Store) store.Store { c.Store = s; return c })
 			if err != nil {
 				t.Fatal(err)
@@ -57,7 +55,7 @@ func TestCost(t *testing.T) {
 				}
 			}
 			if got := c.writes.Load(); got != n {
-				t.Errorf("%d writes made %d transactions", n, got)
+				t.Errorf("%d writes used %d transactions, want one each", n, got)
 			}
 			c.lists.Store(0)
 			r, err := client.Send(ctx, http.MethodPost, plane.App+"/getGraph"+plane.UCP, `{}`)
@@ -65,7 +63,7 @@ func TestCost(t *testing.T) {
 				t.Fatalf("getGraph: %v, %d %s", err, r.Status, r.Raw)
 			}
 			if lists, graphs := c.lists.Load(), c.graphs.Load(); lists != 0 || graphs != 1 {
-				t.Errorf("the graph of %d resources made %d lists and %d graphs of the store", n, lists, graphs)
+				t.Errorf("the graph of %d resources used %d List and %d Graph calls, want 0 and 1", n, lists, graphs)
 			}
 		})
 	}

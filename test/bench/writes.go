@@ -26,14 +26,14 @@ const (
 	body = `{"location":"global","properties":{"text":"hello"}}`
 )
 
-// process is a running radial-server, the real program.
+// process is a running radial-server binary and a client for it.
 type process struct {
 	*plane.Client
 	*proctest.Process
 }
 
-// server starts a radial-server on a store: the path of a file, or a URL.
-func (b *bench) server(store string, args ...string) (*process, error) {
+// startServer starts radial-server on a store, given as a file path or a URL.
+func (b *bench) startServer(store string, args ...string) (*process, error) {
 	name := filepath.Join(b.dir, fmt.Sprintf("server-%d", time.Now().UnixNano()))
 	cmd := exec.Command(filepath.Join(b.bin, "radial-server"), append([]string{"--developer-mode", "--listen", "127.0.0.1:0",
 		"--store", store, "--key-file", filepath.Join(b.dir, "key"), "--ready-file", name + ".ready"}, args...)...)
@@ -57,7 +57,7 @@ func (p *process) register(ctx context.Context) error {
 		"/planes/radius/local/providers/System.Resources/resourceproviders/Bench.Radial/manifest"+plane.UCP, benchJSON)
 }
 
-// memory is a line of /proc/…/status in megabytes.
+// memory returns the named field of /proc/PID/status in megabytes.
 func (p *process) memory(name string) (float64, error) {
 	return megabytes(fmt.Sprintf("/proc/%d/status", p.PID()), name)
 }
@@ -77,14 +77,14 @@ func megabytes(path, name string) (float64, error) {
 	return 0, fmt.Errorf("no %s in /proc", name)
 }
 
-// processor is the processor time that the process has used, in milliseconds.
-func (p *process) processor() (float64, error) {
+// cpuTime returns the CPU time that the process has used, in milliseconds.
+func (p *process) cpuTime() (float64, error) {
 	raw, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.PID()))
 	if err != nil {
 		return 0, err
 	}
-	// User and system time are the 14th and 15th field, in hundredths of a
-	// second; the second is the name in parentheses.
+	// User and system time are fields 14 and 15, in hundredths of a second. Field 2 is the name in parentheses,
+	// which may contain spaces.
 	fields := strings.Fields(string(raw[bytes.LastIndexByte(raw, ')')+1:]))
 	if len(fields) < 13 {
 		return 0, fmt.Errorf("/proc/%d/stat has %d fields", p.PID(), len(fields))
@@ -98,9 +98,8 @@ func notePath(prefix string, i int) string {
 	return fmt.Sprintf("%s/providers/%s/%s%d?api-version=%s", plane.Group, benchType, prefix, i, benchVersion)
 }
 
-// load writes and deletes n resources from the given number of clients and
-// returns the milliseconds of each PUT to Succeeded, and operations (PUTs and
-// DELETEs) a second.
+// load creates and deletes n resources from the given number of clients. It returns the milliseconds from each
+// PUT to Succeeded, and the operations (PUTs and DELETEs) per second.
 func (p *process) load(ctx context.Context, prefix string, n, clients int) ([]float64, float64, error) {
 	times := make([]float64, n)
 	start := time.Now()
@@ -116,19 +115,19 @@ func (p *process) load(ctx context.Context, prefix string, n, clients int) ([]fl
 	return times, float64(2*n) / time.Since(start).Seconds(), err
 }
 
-// goals of one kind of store.
+// goals holds the performance targets of one kind of store.
 type goals struct {
-	name  string
-	rate  float64 // operations a second at 16 clients
-	eight float64 // operations a second at 8 clients; 0 is not measured
-	floor string
-	bound bool // the ratio to the floor is a goal here
+	name         string
+	rate16       float64 // operations per second with 16 clients
+	rate8        float64 // operations per second with 8 clients; 0 skips the measurement
+	baseline     string
+	hasRatioGoal bool // whether the ratio to the baseline has a goal
 }
 
-// wire measures a store on the wire: one client beside the floor in turns, so
-// that both see the same machine, and then eight and sixteen.
-func (b *bench) wire(store string, f *floor, g goals) error {
-	p, err := b.server(store)
+// measureWrites measures writes through the HTTP API: first the latency of one client, then throughput. The
+// latency rounds alternate with the baseline so that both see the same machine load.
+func (b *bench) measureWrites(store string, f *writeBaseline, g goals) error {
+	p, err := b.startServer(store)
 	if err != nil {
 		return err
 	}
@@ -136,10 +135,10 @@ func (b *bench) wire(store string, f *floor, g goals) error {
 	if _, _, err := p.load(b.ctx, "warm", 50, 2); err != nil {
 		return err
 	}
-	var ours, theirs []float64
+	var measured, baseline []float64
 	const turns = 8
 	for i := range turns {
-		t, err := timeFloor(b.ctx, f, i*b.n, b.n/turns)
+		t, err := timeBaseline(b.ctx, f, i*b.n, b.n/turns)
 		if err != nil {
 			return err
 		}
@@ -147,32 +146,33 @@ func (b *bench) wire(store string, f *floor, g goals) error {
 		if err != nil {
 			return err
 		}
-		ours, theirs = append(ours, o...), append(theirs, t...)
+		measured, baseline = append(measured, o...), append(baseline, t...)
 	}
-	p50 := figure{
-		Name: g.name + ": PUT to Succeeded, one client, p50", Value: quantile(ours, .5), Unit: "ms", Beside: quantile(theirs, .5), What: g.floor,
+	p50 := result{
+		Name: g.name + ": PUT to Succeeded, one client, p50", Value: quantile(measured, .5), Unit: "ms",
+		Baseline: quantile(baseline, .5), BaselineName: g.baseline,
 	}
-	if g.bound {
+	if g.hasRatioGoal {
 		p50 = p50.ratioAtMost(2)
 	}
 	b.add(p50)
-	b.add(figure{
-		Name: g.name + ": PUT to Succeeded, one client, p99", Value: quantile(ours, .99), Unit: "ms", Beside: quantile(theirs, .99),
-		What: "the same",
+	b.add(result{
+		Name: g.name + ": PUT to Succeeded, one client, p99", Value: quantile(measured, .99), Unit: "ms", Baseline: quantile(baseline, .99),
+		BaselineName: "same baseline",
 	})
 	return b.throughput(p, g)
 }
 
 // throughput measures a server under eight and sixteen clients.
 func (b *bench) throughput(p *process, g goals) error {
-	if g.eight > 0 {
+	if g.rate8 > 0 {
 		_, rate, err := p.load(b.ctx, "eight", b.n*6, 8)
 		if err != nil {
 			return err
 		}
-		b.add(figure{Name: g.name + ": operations at eight clients", Value: rate, Unit: "/s"}.atLeast(g.eight))
+		b.add(result{Name: g.name + ": throughput, 8 clients", Value: rate, Unit: "/s"}.atLeast(g.rate8))
 	}
-	before, err := p.processor()
+	before, err := p.cpuTime()
 	if err != nil {
 		return err
 	}
@@ -180,23 +180,23 @@ func (b *bench) throughput(p *process, g goals) error {
 	if err != nil {
 		return err
 	}
-	after, err := p.processor()
+	after, err := p.cpuTime()
 	if err != nil {
 		return err
 	}
-	b.add(figure{Name: g.name + ": operations at sixteen clients", Value: rate, Unit: "/s"}.atLeast(g.rate))
-	b.add(figure{Name: g.name + ": PUT to Succeeded, sixteen clients, p50", Value: quantile(sixteen, .5), Unit: "ms"})
-	// What does not depend on who else uses the machine.
-	b.add(figure{Name: g.name + ": processor time of the server an operation", Value: (after - before) / float64(b.n*12), Unit: "ms"})
+	b.add(result{Name: g.name + ": throughput, 16 clients", Value: rate, Unit: "/s"}.atLeast(g.rate16))
+	b.add(result{Name: g.name + ": PUT to Succeeded, 16 clients, p50", Value: quantile(sixteen, .5), Unit: "ms"})
+	// Unlike elapsed time, CPU time does not depend on other load on the machine.
+	b.add(result{Name: g.name + ": server CPU time per operation", Value: (after - before) / float64(b.n*12), Unit: "ms"})
 	return nil
 }
 
 func (b *bench) sqlite() error {
-	f, err := sqliteFloor(b.ctx, filepath.Join(b.dir, "floor.db"))
+	f, err := newSQLiteBaseline(b.ctx, filepath.Join(b.dir, "floor.db"))
 	if err != nil {
 		return err
 	}
 	defer f.close()
-	return b.wire(filepath.Join(b.dir, "wire.db"), f, goals{name: "SQLite", rate: 1500, eight: 1000, bound: true,
-		floor: "three commits of the same rows, synchronous=FULL, and two loopback requests"})
+	return b.measureWrites(filepath.Join(b.dir, "wire.db"), f, goals{name: "SQLite", rate16: 1500, rate8: 1000, hasRatioGoal: true,
+		baseline: "three commits of the same rows, synchronous=FULL, and two loopback requests"})
 }
