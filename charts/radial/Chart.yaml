@@ -2,7 +2,7 @@ apiVersion: v2
 name: radial
 description: Radial, an application control plane for Kubernetes
 type: application
-# The chart and what it installs are released together.
+# The chart and the images are released together.
 version: 0.1.0
 appVersion: 0.1.0
 kubeVersion: ">=1.36.0-0"

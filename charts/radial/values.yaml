@@ -1,29 +1,29 @@
-# Values of the chart. values.schema.json holds them to their types and refuses what is not named here;
-# docs/operate.md has the sizes and the procedures.
+# Default values for the Radial chart. values.schema.json validates them and rejects unknown keys. See docs/operate.md
+# for sizing and operating procedures.
 
 image:
-  # Where the images radial-server and radial-controller are.
+  # Registry that hosts Radial's images.
   registry: ghcr.io/radial-project
-  # Tag of both; "" is the chart's appVersion.
+  # Tag of the images. Defaults to the chart's appVersion.
   tag: ""
   pullPolicy: IfNotPresent
   pullSecrets: []
 
-# Name of this cluster in ids and environments.
+# Name of this cluster in resource IDs and environments.
 cluster: local
 
-# The kinds that workloads use (Recipe). They stay when the release goes, and what was made of them with them.
+# The Recipe CRD. Uninstalling the release deletes neither the CRD nor existing Recipes.
 crds:
   install: true
 
-# Admission that holds a rollout until its connections are there (docs/holding.md).
+# Admission policy that holds a rollout until its connections are ready (docs/holding.md).
 holding:
   enabled: true
 
-# The control plane. Switch it off where the control plane is elsewhere, and set controller.server.url.
+# The control plane. To use a remote control plane, disable it and set controller.server.url.
 server:
   enabled: true
-  # Replicas that answer the API, or do everything where workers.separate is false. sqlite: 1.
+  # Number of API replicas. They also run the workers unless workers.separate is true. Must be 1 with SQLite.
   replicas: 1
   log:
     level: info
@@ -35,48 +35,49 @@ server:
     port: 443
     annotations: {}
   tls:
-    # Secret of type kubernetes.io/tls with the server's certificate; "" lets the server make its own and renew it.
+    # Secret of type kubernetes.io/tls with the server's certificate. If empty, the server generates and renews its own.
     existingSecret: ""
-    # Further names and addresses that its own certificate is for, such as that of a load balancer.
+    # Additional DNS names and IP addresses for the generated certificate, such as those of a load balancer.
     names: []
-    # ConfigMap with the authority's certificate under ca.crt, for the controller; "" trusts the system's, or the
-    # server's own where it makes its certificates.
+    # ConfigMap with the CA certificate (key ca.crt) that the controller uses to verify the server. If empty, it uses
+    # the server's own CA for a generated certificate, and the system roots otherwise.
     caConfigMap: ""
-  # Kubernetes' aggregation layer in front, for clients that need it. An aggregated API that is down holds up the
-  # deletion of every namespace (docs/operate.md).
+  # Serve the API through the Kubernetes aggregation layer, for clients that need it. While an aggregated API is
+  # unavailable, no namespace can be deleted (docs/operate.md).
   aggregation:
     enabled: false
   resources:
     requests: {cpu: 100m, memory: 128Mi}
     limits: {memory: 512Mi}
   podDisruptionBudget:
-    # Only where there is more than one replica.
+    # Applies only with more than one replica.
     maxUnavailable: 1
-  # Extensions that templates may import, each {name, version, url, caConfigMap, tokenSecret}: the ConfigMap has the
-  # authority of its certificate under ca.crt, the Secret its bearer token under token (docs/extensions.md).
+  # Extensions that templates may import, each {name, version, url, caConfigMap, tokenSecret}. The ConfigMap contains
+  # the extension's CA certificate (key ca.crt) and the Secret its bearer token (key token). See docs/extensions.md.
   extensions: []
-  # Other clusters, each {name, kubeconfigSecret, controller}: the Secret has a kubeconfig under kubeconfig, and the
-  # optional controller is the principal of that cluster's controller (docs/member-clusters.md).
+  # Member clusters, each {name, kubeconfigSecret, controller}. The Secret contains a kubeconfig (key kubeconfig). The
+  # optional controller is the principal of that cluster's controller. See docs/member-clusters.md.
   memberClusters: []
-  # OIDC issuers whose tokens the server accepts, each as in the file of --oidc-file (docs/authentication.md).
+  # OIDC issuers whose tokens the server accepts, in the format of --oidc-file (docs/authentication.md).
   oidcIssuers: []
-  # Private destinations that users' recipes, kubeconfigs and linked templates may lead to, such as a registry in the
-  # cluster: HOST[:PORT], *.DOMAIN, IP[:PORT] or CIDR (docs/outgoing-requests.md).
+  # Private destinations that users' recipes, kubeconfigs and linked templates may refer to, such as an in-cluster
+  # registry: HOST[:PORT], *.DOMAIN, IP[:PORT] or CIDR (docs/outgoing-requests.md).
   allowPrivateAddresses: []
-  # Clusters in Azure: the ids that scopes may be in; none turns the type off. With workloadIdentity the pods get the label
-  # of its webhook, and serviceAccount.annotations name the identity (azure.workload.identity/client-id).
+  # Access to clusters in Azure. scopes lists the Azure IDs under which clusters may be used; an empty list disables the
+  # feature. workloadIdentity labels the pods for the Azure Workload Identity webhook. Set the identity in
+  # serviceAccount.annotations (azure.workload.identity/client-id).
   azure:
     scopes: []
     endpoint: ""
     workloadIdentity: false
-  # What one tenant or caller may take; 0 is no limit (docs/limits.md).
+  # Usage limits for tenants and callers; 0 means unlimited (docs/limits.md).
   limits:
     tenantStorageQuota: 512Mi
     auditMaxSize: 1Gi
     maxRequestsPerCaller: 256
-  # Further keys of the server's configuration file, as radial-server --help names them.
+  # Additional keys for the server's configuration file. See radial-server --help.
   config: {}
-  # Further variables, such as OTEL_EXPORTER_OTLP_ENDPOINT.
+  # Additional environment variables, such as OTEL_EXPORTER_OTLP_ENDPOINT.
   env: []
   podAnnotations: {}
   nodeSelector: {}
@@ -85,13 +86,13 @@ server:
   topologySpreadConstraints: []
   priorityClassName: ""
 
-# What works on operations.
+# Settings of the workers, which run operations.
 workerServer:
-  # Operations at a time in one process, of all kinds together.
+  # Maximum number of concurrent operations per process, across all kinds.
   maxOperationConcurrency: 32
 
 workers:
-  # Workers in a Deployment of their own. Takes PostgreSQL.
+  # Run the workers in a separate Deployment. Requires PostgreSQL.
   separate: false
   replicas: 2
   resources:
@@ -105,25 +106,25 @@ workers:
   topologySpreadConstraints: []
   priorityClassName: ""
 
-# Where the control plane keeps everything.
+# The control plane's database.
 store:
-  # sqlite (one replica, a volume) or postgres.
+  # Either sqlite (one replica with a persistent volume) or postgres.
   kind: sqlite
   sqlite:
-    # A claim that exists; "" makes one, which stays when the release goes.
+    # Existing PersistentVolumeClaim to use. If empty, the chart creates one and retains it on uninstall.
     existingClaim: ""
     size: 8Gi
-    # "" is the cluster's default.
+    # Defaults to the cluster's default StorageClass.
     storageClass: ""
   postgres:
-    # Secret with the URL (postgres://user:password@host/database?sslmode=verify-full).
+    # Secret with the connection URL (postgres://user:password@host/database?sslmode=verify-full).
     existingSecret: ""
     key: url
 
-# The key that wraps the keysets with which secrets are sealed. Whoever loses it loses every stored secret.
+# The key that encrypts the keysets used to seal secrets. If it is lost, no stored secret can be recovered.
 keys:
-  # Secret with the key; make it by `radial server key new` and keep a copy elsewhere. "" lets the server make one
-  # beside the store, which only sqlite allows.
+  # Secret with the key. Generate the key with `radial server key new` and back it up. If empty, the server generates a
+  # key on the database's volume, which is allowed only with SQLite.
   existingSecret: ""
   key: key
 
@@ -137,15 +138,17 @@ controller:
   serviceAccount:
     annotations: {}
   server:
-    # Base URL of a control plane elsewhere; "" is the one of this release.
+    # Base URL of a remote control plane. Defaults to the server of this release.
     url: ""
-    # ConfigMap with the authority of its certificate under ca.crt; "" trusts the system's.
+    # ConfigMap with the remote control plane's CA certificate (key ca.crt). If empty, the system roots are used.
     caConfigMap: ""
     # Audience of the controller's ServiceAccount token, which the control plane must accept.
     audience: radial
-    # Secret with a token under token, where the control plane does not know this cluster's ServiceAccounts.
+    # Secret with a bearer token (key token), for a control plane that cannot verify this cluster's ServiceAccount
+    # tokens.
     tokenSecret: ""
-    # Installs the ServiceAccount radial-server and its grants, with which a control plane elsewhere runs recipes here.
+    # Install the radial-server ServiceAccount and its RBAC rules, so that a remote control plane can run recipes in
+    # this cluster.
     grantAccess: false
   resources:
     requests: {cpu: 50m, memory: 96Mi}
@@ -160,32 +163,34 @@ controller:
   topologySpreadConstraints: []
   priorityClassName: ""
 
-# Services and projects, and what they get of a cloud account (docs/cloud). Off: none of their kinds, grants and processes.
+# Services, projects and their cloud resources (docs/cloud). If disabled, their CRDs, RBAC rules and workloads are not
+# installed.
 services:
   enabled: false
-  # What the installation is. ConfigMap ankka-platform shows it; operator, control plane and cloud provider get their
-  # variables from here, and nothing of it is said elsewhere.
+  # Installation-wide settings, published in the ConfigMap ankka-platform. They are the only source of the corresponding
+  # environment variables of the operator, the control plane and the cloud provider.
   platform:
-    # none, or the name of a provider that the platform knows: gcp, s3. With one, everything that a provider needs
-    # is installed but its workload, which is the provider's own install.
+    # One of none, gcp or s3. The chart installs the prerequisites of the provider; install the provider itself
+    # separately.
     cloudProvider: none
-    # The one account that everything is made in, and where, in the installation's own words. Needed with a provider.
+    # The cloud account and the location in which all cloud resources are created. Required with a provider.
     cloudAccount: ""
     cloudLocation: ""
-    # The one key that the installation wraps with, or empty.
+    # Optional KMS key that the installation uses to wrap keys.
     cloudKmsKey: ""
-    # How long a request may go unanswered before a service says so.
+    # How long a cloud request may remain unacknowledged before the service's status reports it.
     cloudAcknowledgementBound: 2m
-    # How long a replaced credential goes on working.
+    # How long the previous credential remains valid after a rotation.
     cloudRotationGrace: 1h
-    # What is kept in the cloud account: cloud takes a provider.
+    # Where each kind of data is stored. The value cloud requires a provider.
     objectStorage: none # or cloud
     projectSecrets: cluster # or cloud
     backups: none # or cloud
-    keyring: local # or cloud, which takes cloudKmsKey
-    # Starts the names of buckets.
+    keyring: local # or cloud, which requires cloudKmsKey
+    # Prefix for bucket names.
     objectStorageNamePrefix: ankka
-  # Runs services and asks the cloud for them. It is in namespace ankka-platform, which the grants name.
+  # The operator runs services and requests their cloud resources. Its namespace is always ankka-platform, because the
+  # RBAC rules refer to it.
   operator:
     replicas: 2
     log:
@@ -206,13 +211,13 @@ services:
 
 networkPolicy:
   enabled: true
-  # Who may reach the API, as `from` of an ingress rule; empty is everybody.
+  # Peers that may reach the API, in the format of an ingress rule's `from`. An empty list allows all.
   api: []
-  # Who may reach /metrics, as `from` of an ingress rule; empty is everybody in the cluster.
+  # Peers that may reach /metrics, in the format of an ingress rule's `from`. An empty list allows all.
   metrics: []
 
 monitoring:
-  # For the Prometheus operator.
+  # serviceMonitor and rules require the Prometheus Operator.
   serviceMonitor:
     enabled: false
     interval: 30s
@@ -220,7 +225,7 @@ monitoring:
   rules:
     enabled: false
     labels: {}
-  # A ConfigMap that Grafana's sidecar finds by its label.
+  # A ConfigMap with the dashboard, labeled for discovery by Grafana's sidecar.
   dashboard:
     enabled: false
     labels: {grafana_dashboard: "1"}

@@ -1,5 +1,4 @@
-// Package chart tests the Helm chart as people use it: with the real helm, and
-// against a real API server.
+// Package chart tests the Helm chart with the helm binary and a real API server.
 package chart
 
 import (
@@ -27,8 +26,8 @@ const chartDir = "../../charts/radial"
 
 func TestMain(m *testing.M) { clustertest.Main(m) }
 
-// helm runs the real program with a configuration of its own.
-func helm(ctx context.Context, t *testing.T, args ...string) (out, problems string, err error) {
+// helm runs the helm binary with an isolated configuration.
+func helm(ctx context.Context, t *testing.T, args ...string) (out, errOut string, err error) {
 	t.Helper()
 	dir := os.Getenv("RADIAL_BIN")
 	if dir == "" {
@@ -43,15 +42,17 @@ func helm(ctx context.Context, t *testing.T, args ...string) (out, problems stri
 	}
 	home := t.TempDir()
 	cmd := exec.CommandContext(ctx, program, args...)
-	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + home, "HELM_CACHE_HOME=" + home, "HELM_CONFIG_HOME=" + home, "HELM_DATA_HOME=" + home}
+	cmd.Env = []string{
+		"PATH=" + os.Getenv("PATH"), "HOME=" + home, "HELM_CACHE_HOME=" + home, "HELM_CONFIG_HOME=" + home, "HELM_DATA_HOME=" + home,
+	}
 	var stdout, stderr bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
 	err = cmd.Run()
 	return stdout.String(), stderr.String(), err
 }
 
-// values writes a values file.
-func values(t *testing.T, text string) string {
+// writeValues writes a values file and returns its path.
+func writeValues(t *testing.T, text string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "values.yaml")
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
@@ -60,14 +61,15 @@ func values(t *testing.T, text string) string {
 	return path
 }
 
-// render returns the objects that the chart makes of values.
+// render renders the chart with the given values and returns the objects.
 func render(t *testing.T, namespace, text string) []*unstructured.Unstructured {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	out, problems, err := helm(ctx, t, "template", "radial", chartDir, "--namespace", namespace, "--kube-version", "1.37.0", "--values", values(t, text))
+	out, errOut, err := helm(ctx, t, "template", "radial", chartDir, "--namespace", namespace, "--kube-version",
+		"1.37.0", "--values", writeValues(t, text))
 	if err != nil {
-		t.Fatalf("helm template: %v\n%s", err, problems)
+		t.Fatalf("helm template: %v\n%s", err, errOut)
 	}
 	return parse(t, out)
 }
@@ -97,26 +99,26 @@ func find(t *testing.T, objects []*unstructured.Unstructured, kind, name string)
 			return o
 		}
 	}
-	t.Fatalf("there is no %s %s", kind, name)
+	t.Fatalf("%s %s was not rendered", kind, name)
 	return nil
 }
 
-// sets are the ways in which people install the chart.
-var sets = map[string]string{
+// valueSets contains the values of typical installations.
+var valueSets = map[string]string{
 	"defaults": ``,
-	"postgres with workers apart": `
+	"postgres with separate workers": `
 store: {kind: postgres, postgres: {existingSecret: database}}
 keys: {existingSecret: wrapping-key}
 server: {replicas: 3}
 workers: {separate: true, replicas: 2}
 workerServer: {maxOperationConcurrency: 64}
 `,
-	"controller alone": `
+	"controller only": `
 server: {enabled: false}
 controller: {server: {url: "https://radial.example.com", caConfigMap: authority, tokenSecret: token}}
 cluster: east
 `,
-	"server alone": `{controller: {enabled: false}, holding: {enabled: false}, crds: {install: false}}`,
+	"server only": `{controller: {enabled: false}, holding: {enabled: false}, crds: {install: false}}`,
 	"everything": `
 server:
   tls: {names: [radial.example.com]}
@@ -127,8 +129,10 @@ server:
   podAnnotations: {a: b}
   nodeSelector: {kubernetes.io/os: linux}
   tolerations: [{key: a, operator: Exists}]
-  affinity: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [{matchExpressions: [{key: a, operator: Exists}]}]}}}
-  topologySpreadConstraints: [{maxSkew: 1, topologyKey: kubernetes.io/hostname, whenUnsatisfiable: ScheduleAnyway, labelSelector: {matchLabels: {a: b}}}]
+  affinity: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {
+    nodeSelectorTerms: [{matchExpressions: [{key: a, operator: Exists}]}]}}}
+  topologySpreadConstraints: [{maxSkew: 1, topologyKey: kubernetes.io/hostname,
+    whenUnsatisfiable: ScheduleAnyway, labelSelector: {matchLabels: {a: b}}}]
   priorityClassName: system-cluster-critical
   serviceAccount: {annotations: {a: b}}
 image: {pullSecrets: [registry]}
@@ -138,12 +142,11 @@ monitoring: {serviceMonitor: {enabled: true, labels: {release: p}}, rules: {enab
 	"services and a cloud provider": `
 services: {enabled: true, platform: {cloudProvider: gcp, cloudAccount: acme, cloudLocation: here, objectStorage: cloud}}
 `,
-	"a certificate of one's own": `server: {tls: {existingSecret: certificate, caConfigMap: authority}}`,
+	"existing certificate": `server: {tls: {existingSecret: certificate, caConfigMap: authority}}`,
 }
 
-// The grants of the chart are those of installation/, which developer mode and
-// `radial init` use: nothing more is ever asked for.
-func TestGrants(t *testing.T) {
+// The chart must grant exactly the permissions in installation/, which developer mode and `radial init` use.
+func TestRBACMatchesInstallationManifests(t *testing.T) {
 	t.Parallel()
 	kinds := map[string]bool{"ClusterRole": true, "ClusterRoleBinding": true, "Role": true, "RoleBinding": true,
 		"CustomResourceDefinition": true, "MutatingAdmissionPolicy": true, "MutatingAdmissionPolicyBinding": true,
@@ -163,7 +166,7 @@ func TestGrants(t *testing.T) {
 	}
 	files, err := filepath.Glob("../../installation/*.yaml")
 	if err != nil || len(files) < 4 {
-		t.Fatalf("installation: %v, %v", files, err)
+		t.Fatalf("installation files = %v, %v, want at least 4", files, err)
 	}
 	var want []*unstructured.Unstructured
 	for _, f := range files {
@@ -176,36 +179,34 @@ func TestGrants(t *testing.T) {
 		if name == "namespace.yaml" {
 			continue
 		}
-		if mine, err := os.ReadFile(filepath.Join(chartDir, "files", name)); err != nil || !bytes.Equal(raw, mine) {
-			t.Errorf("charts/radial/files/%s is not installation/%s: run `make chart-files` (%v)", name, name, err)
+		if copied, err := os.ReadFile(filepath.Join(chartDir, "files", name)); err != nil || !bytes.Equal(raw, copied) {
+			t.Errorf("charts/radial/files/%s differs from installation/%s: run `make chart-files` (%v)", name, name, err)
 		}
 	}
 	if d := cmp.Diff(index(want), index(render(t, installation.Namespace, ""))); d != "" {
 		t.Errorf("the chart's grants differ from installation/ (-installation +chart):\n%s", d)
 	}
-	// Each half alone asks for its half alone.
-	for _, o := range render(t, installation.Namespace, sets["controller alone"]) {
+	// A controller-only installation gets none of the server's objects.
+	for _, o := range render(t, installation.Namespace, valueSets["controller only"]) {
 		if strings.Contains(o.GetName(), "server") {
-			t.Errorf("the controller alone installs %s %s", o.GetKind(), o.GetName())
+			t.Errorf("a controller-only installation includes %s %s", o.GetKind(), o.GetName())
 		}
 	}
-	// Another namespace is another account: no grant may lead to the default one.
-	for _, o := range render(t, "elsewhere", sets["everything"]) {
+	// A release in another namespace must not grant anything to ServiceAccounts in the default one.
+	for _, o := range render(t, "elsewhere", valueSets["everything"]) {
 		raw, err := o.MarshalJSON()
 		if err != nil {
 			t.Fatal(err)
 		}
 		if strings.Contains(string(raw), installation.Namespace) {
-			t.Errorf("in another namespace %s %s names %s", o.GetKind(), o.GetName(), installation.Namespace)
+			t.Errorf("in another namespace, %s %s still refers to %s", o.GetKind(), o.GetName(), installation.Namespace)
 		}
 	}
 }
 
-// Every pod passes the strictest of the Pod Security Standards, and no more
-// than one process opens an SQLite file.
-func TestPods(t *testing.T) {
+func TestPodsAreUnprivilegedAndHaveProbes(t *testing.T) {
 	t.Parallel()
-	for name, text := range sets {
+	for name, text := range valueSets {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			for _, o := range render(t, "radial-system", text) {
@@ -221,7 +222,7 @@ func TestPods(t *testing.T) {
 					c := c.(map[string]any)
 					security, _ := c["securityContext"].(map[string]any)
 					if security["readOnlyRootFilesystem"] != true || security["allowPrivilegeEscalation"] != false {
-						t.Errorf("%s: %v", o.GetName(), security)
+						t.Errorf("%s: securityContext = %v, want a read-only root and no privilege escalation", o.GetName(), security)
 					}
 					for _, probe := range []string{"startupProbe", "livenessProbe", "readinessProbe", "resources"} {
 						if c[probe] == nil {
@@ -234,78 +235,79 @@ func TestPods(t *testing.T) {
 	}
 }
 
-// The values that are spelled in the specification keep their names.
-func TestConcurrency(t *testing.T) {
+func TestConcurrencyValueReachesServerConfig(t *testing.T) {
 	t.Parallel()
 	config := find(t, render(t, "radial-system", `workerServer: {maxOperationConcurrency: 7}`), "ConfigMap", "radial-server")
 	text, _, _ := unstructured.NestedString(config.Object, "data", "config.yaml")
 	if got := parse(t, text)[0].Object["workerServer"].(map[string]any)["maxOperationConcurrency"]; fmt.Sprint(got) != "7" {
-		t.Errorf("workerServer.maxOperationConcurrency is %v (%T)", got, got)
+		t.Errorf("workerServer.maxOperationConcurrency = %v (%T), want 7", got, got)
 	}
 }
 
-func TestSchema(t *testing.T) {
+func TestSchemaRejectsInvalidValues(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		values string
-		// says is what the refusal names; "" is accepted.
-		says string
+		// wantErr is a substring of the expected error, or "" if the values are valid.
+		wantErr string
 	}{
-		"defaults":                      {``, ""},
-		"an unknown value":              {`{servr: {}}`, "servr"},
-		"an unknown value deeper":       {`{server: {tls: {secret: x}}}`, "secret"},
-		"a number as text":              {`{workerServer: {maxOperationConcurrency: "8"}}`, "maxOperationConcurrency"},
-		"no operation at a time":        {`{workerServer: {maxOperationConcurrency: 0}}`, "maxOperationConcurrency"},
-		"an extension in clear text":    {`{server: {extensions: [{name: A, url: "http://a.example.com"}]}}`, "url"},
-		"sqlite on two replicas":        {`{server: {replicas: 2}}`, "replicas"},
-		"sqlite and workers apart":      {`{workers: {separate: true}}`, "separate"},
-		"postgres without its Secret":   {`{store: {kind: postgres}, keys: {existingSecret: k}}`, "existingSecret"},
-		"postgres without a key":        {`{store: {kind: postgres, postgres: {existingSecret: d}}}`, "existingSecret"},
-		"postgres":                      {`{store: {kind: postgres, postgres: {existingSecret: d}}, keys: {existingSecret: k}, server: {replicas: 5}}`, ""},
-		"another store":                 {`{store: {kind: mysql}}`, "kind"},
+		"defaults":                     {``, ""},
+		"unknown key":                  {`{servr: {}}`, "servr"},
+		"unknown nested key":           {`{server: {tls: {secret: x}}}`, "secret"},
+		"number as a string":           {`{workerServer: {maxOperationConcurrency: "8"}}`, "maxOperationConcurrency"},
+		"zero concurrency":             {`{workerServer: {maxOperationConcurrency: 0}}`, "maxOperationConcurrency"},
+		"extension without TLS":        {`{server: {extensions: [{name: A, url: "http://a.example.com"}]}}`, "url"},
+		"sqlite on two replicas":       {`{server: {replicas: 2}}`, "replicas"},
+		"sqlite with separate workers": {`{workers: {separate: true}}`, "separate"},
+		"postgres without its Secret":  {`{store: {kind: postgres}, keys: {existingSecret: k}}`, "existingSecret"},
+		"postgres without a key":       {`{store: {kind: postgres, postgres: {existingSecret: d}}}`, "existingSecret"},
+		"postgres": {`{store: {kind: postgres, postgres: {existingSecret: d}}, keys: {existingSecret: k}, ` +
+			`server: {replicas: 5}}`, ""},
+		"unknown store kind":            {`{store: {kind: mysql}}`, "kind"},
 		"a controller without a server": {`{server: {enabled: false}}`, "url"},
-		"a controller of another's":     {`{server: {enabled: false}, controller: {server: {url: "https://r.example"}}}`, ""},
+		"remote control plane":          {`{server: {enabled: false}, controller: {server: {url: "https://r.example"}}}`, ""},
 		"a control plane without TLS":   {`{controller: {server: {url: "http://r.example"}}}`, "url"},
-		"a cluster that names none":     {`{cluster: East_1}`, "cluster"},
-		"aggregation of foreign TLS":    {`{server: {aggregation: {enabled: true}, tls: {existingSecret: t}}}`, "existingSecret"},
+		"invalid cluster name":          {`{cluster: East_1}`, "cluster"},
+		"aggregation with custom TLS":   {`{server: {aggregation: {enabled: true}, tls: {existingSecret: t}}}`, "existingSecret"},
 		"a size without a unit":         {`{store: {sqlite: {size: "8"}}}`, "size"},
 		"a budget in percent":           {`{server: {podDisruptionBudget: {maxUnavailable: "30%"}}}`, ""},
 		"a variable without a name":     {`{server: {env: [{value: x}]}}`, "env"},
-		"an odd log level":              {`{controller: {log: {level: loud}}}`, "level"},
+		"invalid log level":             {`{controller: {log: {level: loud}}}`, "level"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()
-			_, problems, err := helm(ctx, t, "template", "radial", chartDir, "--kube-version", "1.37.0", "--values", values(t, c.values))
+			_, errOut, err := helm(ctx, t, "template", "radial", chartDir, "--kube-version", "1.37.0", "--values", writeValues(t, c.values))
 			switch {
-			case c.says == "" && err != nil:
-				t.Errorf("refused: %s", problems)
-			case c.says != "" && err == nil:
-				t.Error("accepted")
-			case c.says != "" && !(strings.Contains(problems, "schema") && strings.Contains(problems, c.says)):
-				t.Errorf("the refusal does not name %q: %s", c.says, problems)
+			case c.wantErr == "" && err != nil:
+				t.Errorf("valid values were rejected: %s", errOut)
+			case c.wantErr != "" && err == nil:
+				t.Error("invalid values were accepted")
+			case c.wantErr != "" && !(strings.Contains(errOut, "schema") && strings.Contains(errOut, c.wantErr)):
+				t.Errorf("want a schema error that mentions %q, got: %s", c.wantErr, errOut)
 			}
 		})
 	}
 }
 
-// TestOperatorListeners: what stands off loopback at the server has TLS, and
-// probes, policies and the ServiceMonitor know it.
-func TestOperatorListeners(t *testing.T) {
+// The server uses TLS on every non-loopback listener. Probes, network policies and the ServiceMonitor must
+// match.
+func TestProbesAndScrapingMatchListeners(t *testing.T) {
 	t.Parallel()
-	const all = "monitoring: {serviceMonitor: {enabled: true}}\nworkers: {separate: true}\nstore: {kind: postgres, postgres: {existingSecret: db}}\nkeys: {existingSecret: key}\n"
-	own := map[string]any{"configMap": map[string]any{"name": "radial-server-tls-ca", "key": "ca.crt"}}
-	theirs := map[string]any{"configMap": map[string]any{"name": "company", "key": "ca.crt"}}
+	const all = "monitoring: {serviceMonitor: {enabled: true}}\nworkers: {separate: true}\nstore: {kind: postgres, postgres: " +
+		"{existingSecret: db}}\nkeys: {existingSecret: key}\n"
+	generatedCA := map[string]any{"configMap": map[string]any{"name": "radial-server-tls-ca", "key": "ca.crt"}}
+	privateCA := map[string]any{"configMap": map[string]any{"name": "company", "key": "ca.crt"}}
 	for name, c := range map[string]struct {
 		values string
 		ca     any
 	}{
-		"its own certificate":                  {all, own},
-		"a certificate of the system's":        {all + "server: {tls: {existingSecret: cert}}\n", nil},
-		"a certificate of another's authority": {all + "server: {tls: {existingSecret: cert, caConfigMap: company}}\n", theirs},
+		"generated certificate":         {all, generatedCA},
+		"publicly trusted certificate":  {all + "server: {tls: {existingSecret: cert}}\n", nil},
+		"certificate from a private CA": {all + "server: {tls: {existingSecret: cert, caConfigMap: company}}\n", privateCA},
 	} {
-		t.Run("D-48 "+name, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			ports := map[string]map[string]bool{} // by workload
 			policies, monitors := 0, 0
@@ -327,12 +329,12 @@ func TestOperatorListeners(t *testing.T) {
 				}
 				for _, probe := range []string{"startupProbe", "livenessProbe", "readinessProbe"} {
 					if got, _, _ := unstructured.NestedString(container, probe, "httpGet", "scheme"); got != want {
-						t.Errorf("the %s of %s is by %s, want %s", probe, o.GetName(), got, want)
+						t.Errorf("the %s of %s uses %s, want %s", probe, o.GetName(), got, want)
 					}
 				}
 			}
 			if len(ports) != 3 {
-				t.Fatalf("the workloads are %v", ports)
+				t.Fatalf("workloads = %v, want 3", ports)
 			}
 			for _, o := range objects {
 				switch o.GetKind() {
@@ -343,7 +345,7 @@ func TestOperatorListeners(t *testing.T) {
 						list, _, _ := unstructured.NestedSlice(r.(map[string]any), "ports")
 						for _, p := range list {
 							if port := p.(map[string]any)["port"].(string); !ports[o.GetName()][port] {
-								t.Errorf("the policy of %s lets through to port %q, which it has not", o.GetName(), port)
+								t.Errorf("the network policy of %s allows port %q, which the pod does not expose", o.GetName(), port)
 							}
 						}
 					}
@@ -352,11 +354,12 @@ func TestOperatorListeners(t *testing.T) {
 					endpoints, _, _ := unstructured.NestedSlice(o.Object, "spec", "endpoints")
 					server := endpoints[0].(map[string]any)
 					tls, _ := server["tlsConfig"].(map[string]any)
-					if server["port"] != "server" || server["scheme"] != "https" || tls["serverName"] != "radial-server.shop.svc" || tls["insecureSkipVerify"] != nil {
-						t.Errorf("the server is scraped by %v", server)
+					if server["port"] != "server" || server["scheme"] != "https" || tls["serverName"] != "radial-server.shop.svc" ||
+						tls["insecureSkipVerify"] != nil {
+						t.Errorf("scrape endpoint = %v, want verified HTTPS on port server", server)
 					}
 					if diff := cmp.Diff(c.ca, tls["ca"]); diff != "" {
-						t.Errorf("its authority: %s", diff)
+						t.Errorf("scrape CA (-want +got):\n%s", diff)
 					}
 				case "Service":
 					if o.GetName() != "radial-metrics" {
@@ -365,13 +368,13 @@ func TestOperatorListeners(t *testing.T) {
 					list, _, _ := unstructured.NestedSlice(o.Object, "spec", "ports")
 					for i, want := range []string{"radial-server", "radial-controller"} {
 						if target := list[i].(map[string]any)["targetPort"].(string); !ports[want][target] {
-							t.Errorf("port %q of radial-metrics is none of %s", target, want)
+							t.Errorf("radial-metrics targets port %q, which %s does not expose", target, want)
 						}
 					}
 				}
 			}
 			if policies != 3 || monitors != 1 {
-				t.Errorf("%d policies and %d ServiceMonitors were looked at", policies, monitors)
+				t.Errorf("got %d network policies and %d ServiceMonitors, want 3 and 1", policies, monitors)
 			}
 		})
 	}

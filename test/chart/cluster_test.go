@@ -31,28 +31,28 @@ import (
 
 var definitions = schema.GroupVersionResource{Group: "apiextensions.k8s.io", Version: "v1", Resource: "customresourcedefinitions"}
 
-// warned keeps what the API server warns of.
-type warned struct {
+// warningRecorder records the API server's warnings.
+type warningRecorder struct {
 	mu   sync.Mutex
 	text []string
 }
 
 // HandleWarningHeader implements [rest.WarningHandler].
-func (w *warned) HandleWarningHeader(_ int, _ string, text string) {
+func (w *warningRecorder) HandleWarningHeader(_ int, _ string, text string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.text = append(w.text, text)
 }
 
-func (w *warned) said() []string {
+func (w *warningRecorder) all() []string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.text
 }
 
-// monitored makes the kinds of the Prometheus operator. The API server only needs
-// to know them; the expressions are checked elsewhere.
-func monitored(t *testing.T, dyn dynamic.Interface, mapper *restmapper.DeferredDiscoveryRESTMapper) {
+// installMonitoringCRDs installs schemaless versions of the Prometheus Operator's CRDs. Other tests check the
+// expressions.
+func installMonitoringCRDs(t *testing.T, dyn dynamic.Interface, mapper *restmapper.DeferredDiscoveryRESTMapper) {
 	t.Helper()
 	for plural, kind := range map[string]string{"servicemonitors": "ServiceMonitor", "prometheusrules": "PrometheusRule"} {
 		crd := &unstructured.Unstructured{Object: map[string]any{
@@ -97,11 +97,9 @@ func monitored(t *testing.T, dyn dynamic.Interface, mapper *restmapper.DeferredD
 	mapper.Reset()
 }
 
-// The API server itself reads every object of every way to install the chart,
-// and warns of nothing.
-func TestServerSideDryRun(t *testing.T) {
+func TestServerSideDryRunHasNoErrorsOrWarnings(t *testing.T) {
 	c := clustertest.Start(t)
-	var warnings warned
+	var warnings warningRecorder
 	config := *c.Config
 	config.WarningHandler = &warnings
 	dyn, err := dynamic.NewForConfig(&config)
@@ -118,7 +116,7 @@ func TestServerSideDryRun(t *testing.T) {
 		t.Fatal(err)
 	}
 	const namespace = "chart-dry-run"
-	// The last two the chart makes itself where it installs services; a dry run makes nothing.
+	// The chart creates these namespaces when services are enabled, but a dry run does not.
 	platform := []string{"ankka-platform", "ankka-cloud-provider"}
 	for _, name := range append([]string{namespace}, platform...) {
 		ns := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{
@@ -128,8 +126,8 @@ func TestServerSideDryRun(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	monitored(t, dyn, mapper)
-	for name, text := range sets {
+	installMonitoringCRDs(t, dyn, mapper)
+	for name, text := range valueSets {
 		t.Run(name, func(t *testing.T) {
 			for _, o := range render(t, namespace, text) {
 				gvk := o.GroupVersionKind()
@@ -140,30 +138,31 @@ func TestServerSideDryRun(t *testing.T) {
 				}
 				var client dynamic.ResourceInterface = dyn.Resource(mapping.Resource)
 				if mapping.Scope.Name() == meta.RESTScopeNameNamespace {
-					// Whom the cluster trusts is to be read in one place only.
-					if o.GetNamespace() != namespace && !(o.GetKind() == "RoleBinding" && o.GetNamespace() == "kube-system") && !slices.Contains(platform, o.GetNamespace()) {
-						t.Errorf("%s %s goes to namespace %q", o.GetKind(), o.GetName(), o.GetNamespace())
+					// The cluster's authentication configuration can be read only in kube-system.
+					if o.GetNamespace() != namespace && !(o.GetKind() == "RoleBinding" && o.GetNamespace() == "kube-system") &&
+						!slices.Contains(platform, o.GetNamespace()) {
+						t.Errorf("%s %s is in unexpected namespace %q", o.GetKind(), o.GetName(), o.GetNamespace())
 					}
 					client = dyn.Resource(mapping.Resource).Namespace(o.GetNamespace())
 				}
 				if o.GetKind() == "Namespace" && slices.Contains(platform, o.GetName()) {
-					o.SetName(o.GetName() + "-dry-run") // this one is there
+					o.SetName(o.GetName() + "-dry-run") // The test has already created this namespace.
 				}
-				_, err = client.Create(t.Context(), o, metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}, FieldValidation: metav1.FieldValidationStrict})
+				_, err = client.Create(t.Context(), o,
+					metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}, FieldValidation: metav1.FieldValidationStrict})
 				if err != nil {
 					t.Errorf("%s %s: %v", o.GetKind(), o.GetName(), err)
 				}
 			}
 		})
 	}
-	for _, w := range warnings.said() {
+	for _, w := range warnings.all() {
 		t.Errorf("the API server warns: %s", w)
 	}
 }
 
-// The chart is installed, upgraded and taken away again on a cluster whose node
-// says that every container runs.
-func TestInstall(t *testing.T) {
+// The cluster's simulated node reports every container as running.
+func TestChartInstallsUpgradesAndUninstalls(t *testing.T) {
 	c := clustertest.Start(t)
 	clients, err := kubernetes.NewForConfig(c.Config)
 	if err != nil {
@@ -175,12 +174,16 @@ func TestInstall(t *testing.T) {
 	run := func(args ...string) {
 		t.Helper()
 		args = append(args, "--kubeconfig", c.Kubeconfig, "--namespace", namespace)
-		if out, problems, err := helm(ctx, t, args...); err != nil {
-			t.Fatalf("helm %s: %v\n%s\n%s", strings.Join(args, " "), err, out, problems)
+		if out, errOut, err := helm(ctx, t, args...); err != nil {
+			t.Fatalf("helm %s: %v\n%s\n%s", strings.Join(args, " "), err, out, errOut)
 		}
 	}
-	database := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "database"}, StringData: map[string]string{"url": "postgres://radial@db/radial", "key": "k"}}
-	ns := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace, Labels: map[string]string{"pod-security.kubernetes.io/enforce": "restricted"}}}
+	database := &corev1.Secret{
+		ObjectMeta: metav1.ObjectMeta{Name: "database"}, StringData: map[string]string{"url": "postgres://radial@db/radial", "key": "k"},
+	}
+	ns := &corev1.Namespace{
+		ObjectMeta: metav1.ObjectMeta{Name: namespace, Labels: map[string]string{"pod-security.kubernetes.io/enforce": "restricted"}},
+	}
 	if _, err := clients.CoreV1().Namespaces().Create(ctx, ns, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}
@@ -190,17 +193,19 @@ func TestInstall(t *testing.T) {
 	available := func(want map[string]int32) {
 		t.Helper()
 		for name, replicas := range want {
-			lw := cache.NewListWatchFromClient(clients.AppsV1().RESTClient(), "deployments", namespace, fields.OneTermEqualSelector("metadata.name", name))
+			lw := cache.NewListWatchFromClient(clients.AppsV1().RESTClient(), "deployments", namespace,
+				fields.OneTermEqualSelector("metadata.name", name))
 			_, err := watchtools.UntilWithSync(ctx, lw, &appsv1.Deployment{}, nil, func(e watch.Event) (bool, error) {
 				d, ok := e.Object.(*appsv1.Deployment)
-				return ok && d.Status.ObservedGeneration >= d.Generation && d.Status.AvailableReplicas == replicas && d.Status.UpdatedReplicas == replicas, nil
+				return ok && d.Status.ObservedGeneration >= d.Generation && d.Status.AvailableReplicas == replicas &&
+					d.Status.UpdatedReplicas == replicas, nil
 			})
 			if err != nil {
-				t.Fatalf("Deployment %s does not become available: %v\n%s", name, err, explain(clients, namespace))
+				t.Fatalf("Deployment %s does not become available: %v\n%s", name, err, describeEvents(clients, namespace))
 			}
 		}
 	}
-	postgres := values(t, `
+	postgres := writeValues(t, `
 store: {kind: postgres, postgres: {existingSecret: database}}
 keys: {existingSecret: database}
 server: {replicas: 2}
@@ -215,18 +220,18 @@ workers: {separate: true, replicas: 3}
 	if err != nil || len(left.Items) > 0 {
 		t.Errorf("uninstalling leaves %d ClusterRoles (%v)", len(left.Items), err)
 	}
-	// What people made of the kind stays with the kind.
+	// The CRD must remain, because deleting it would delete users' Recipes.
 	dyn, err := dynamic.NewForConfig(c.Config)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if _, err := dyn.Resource(definitions).Get(ctx, "recipes.radapp.io", metav1.GetOptions{}); err != nil {
-		t.Errorf("uninstalling took the kind Recipe away: %v", err)
+		t.Errorf("uninstalling deleted the Recipe CRD: %v", err)
 	}
 }
 
-// explain says what a namespace's pods wait for.
-func explain(clients kubernetes.Interface, namespace string) string {
+// describeEvents formats a namespace's events for a failure message.
+func describeEvents(clients kubernetes.Interface, namespace string) string {
 	events, err := clients.CoreV1().Events(namespace).List(context.Background(), metav1.ListOptions{})
 	if err != nil {
 		return err.Error()

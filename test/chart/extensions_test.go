@@ -10,9 +10,7 @@ import (
 	extensions "github.com/radial-project/radial/internal/engine/extension/registry"
 )
 
-// Extensions of the values are the server's: their registrations are taken by
-// the program, and the files that these name are mounted.
-func TestExtensions(t *testing.T) {
+func TestExtensionsAreConfiguredAndMounted(t *testing.T) {
 	t.Parallel()
 	var server, config *unstructured.Unstructured
 	for _, o := range render(t, "radial-system", `
@@ -32,16 +30,16 @@ server:
 	if err != nil {
 		t.Fatal(err)
 	}
-	var said struct {
+	var parsed struct {
 		Extensions []extensions.Registration `json:"extensions"`
 	}
-	if err := yaml.Unmarshal([]byte(text), &said); err != nil {
+	if err := yaml.Unmarshal([]byte(text), &parsed); err != nil {
 		t.Fatal(err)
 	}
-	if len(said.Extensions) != 2 {
-		t.Fatalf("%+v\n%s", said, text)
+	if len(parsed.Extensions) != 2 {
+		t.Fatalf("config = %+v, want 2 extensions\n%s", parsed, text)
 	}
-	for _, r := range said.Extensions {
+	for _, r := range parsed.Extensions {
 		if err := r.Check(); err != nil {
 			t.Error(err)
 		}
@@ -50,8 +48,9 @@ server:
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, file := range []string{said.Extensions[0].CAFile, said.Extensions[0].TokenFile} {
-		if dir := file[:strings.LastIndexByte(file, '/')+1]; dir == "" || !strings.Contains(string(raw), "mountPath: "+strings.TrimSuffix(dir, "/")) {
+	for _, file := range []string{parsed.Extensions[0].CAFile, parsed.Extensions[0].TokenFile} {
+		if dir := file[:strings.LastIndexByte(file, '/')+1]; dir == "" ||
+			!strings.Contains(string(raw), "mountPath: "+strings.TrimSuffix(dir, "/")) {
 			t.Errorf("%q is not mounted", file)
 		}
 	}

@@ -31,7 +31,7 @@ type terminal struct {
 }
 
 func newTerminal(t *testing.T) terminal {
-	s := terminal{T: t, dir: t.TempDir(), central: clustertest.Start(t), east: clustertest.Second(t), listen: address(t)}
+	s := terminal{T: t, dir: t.TempDir(), central: clustertest.Start(t), east: clustertest.Second(t), listen: freeAddress(t)}
 	var cancel context.CancelFunc
 	s.ctx, cancel = context.WithTimeout(t.Context(), 5*time.Minute)
 	t.Cleanup(cancel)
@@ -64,7 +64,7 @@ func (s terminal) must(err error) {
 	}
 }
 
-// run runs a script, which must succeed and print each of the wanted texts.
+// run runs a script, which must succeed and print each of the wanted strings.
 func (s terminal) run(script string, wanted ...string) string {
 	s.Helper()
 	cmd := exec.CommandContext(s.ctx, "sh", "-ec", script)
@@ -84,10 +84,10 @@ func (s terminal) run(script string, wanted ...string) string {
 
 // start runs a program under its ServiceAccount, in place of the pod that the simulated node does not run.
 func (s terminal) start(c *clustertest.Cluster, program, healthFlag string, args ...string) {
-	health := address(s.T)
+	health := freeAddress(s.T)
 	account := kubeconfig(s.ctx, s.T, kubernetes.NewForConfigOrDie(c.Config), c.Config, "radial-system", program)
 	p := launch(s.T, tool(s.T, program), nil, append(args, healthFlag, health, "--kubeconfig", account)...)
-	p.answers(s.ctx, s.T, http.DefaultClient, "http://"+health+"/readyz")
+	p.waitForOK(s.ctx, s.T, http.DefaultClient, "http://"+health+"/readyz")
 }
 
 // TestFirstInstallationAsDocumented runs the commands of the chart's notes and of the page on member clusters.
@@ -103,11 +103,12 @@ func TestFirstInstallationAsDocumented(t *testing.T) {
 	s.must(err)
 	registry := ocitest.Registry(t, "")
 	defer s.run("helm -n radial-system uninstall radial --no-hooks --ignore-not-found; kubectl delete crd recipes.radapp.io")
-	notes := s.run("helm -n radial-system install radial charts/radial --create-namespace --values " + values(t, blocks("yaml")[0][1]))
+	notes := s.run("helm -n radial-system install radial charts/radial --create-namespace --values " + writeValues(t, blocks("yaml")[0][1]))
 	s.run(`cp kubeconfig east.kubeconfig
 		kubectl -n radial-system get configmap radial-server -o 'jsonpath={.data.config\.yaml}' |
 		sed "s,/var/lib/radial,$PWD,; s,/etc/radial/clusters/east/,$PWD/east.," > config.yaml`)
-	s.start(s.central, "radial-server", "--metrics-listen", "--config", s.path("config.yaml"), "--listen", s.listen, "--allow-private-addresses", registry)
+	s.start(s.central, "radial-server", "--metrics-listen", "--config", s.path("config.yaml"), "--listen", s.listen,
+		"--allow-private-addresses", registry)
 
 	s.run("! radial login https://"+s.listen, "--ca-file")
 	commands := regexp.MustCompile(`(?m)^  (unset|kubectl .* get configmap|radial login|radial init).*\n`).FindAllString(notes, -1)
@@ -130,8 +131,8 @@ func TestFirstInstallationAsDocumented(t *testing.T) {
 	s.provisionInEast()
 }
 
-// provisionInEast asks for a PostgreSQL without credentials. Its pod gets a node only after radial wait has shown
-// a line of the operation's log.
+// provisionInEast requests a PostgreSQL database without credentials. Its pod is scheduled only after radial
+// wait has printed a line of the operation's log.
 func (s terminal) provisionInEast() {
 	s.run(`kubectl() { command kubectl --context east "$@"; }
 		kubectl cordon fake-0
@@ -141,20 +142,21 @@ func (s terminal) provisionInEast() {
 			echo "$line"
 			case $line in Waiting:*provisioned:*) kubectl uncordon fake-0; esac
 		done
-		kubectl get secret pg -o 'go-template={{.data.url | base64decode}} {{.data.username | base64decode}} {{.data.password | base64decode | len}}'`,
+		kubectl get secret pg \
+			-o 'go-template={{.data.url | base64decode}} {{.data.username | base64decode}} {{.data.password | base64decode | len}}'`,
 		"Recipe default/db is ready", "postgresql://postgres:", "sslmode=disable postgres 72")
 }
 
 func TestInitLeavesAChartInAnotherNamespaceAlone(t *testing.T) {
 	s := newTerminal(t)
-	s.run("helm -n platform install mine charts/radial --create-namespace --take-ownership --set holding.enabled=false")
-	defer s.run("helm -n platform uninstall mine --no-hooks; kubectl delete crd recipes.radapp.io")
+	s.run("helm -n platform install custom charts/radial --create-namespace --take-ownership --set holding.enabled=false")
+	defer s.run("helm -n platform uninstall custom --no-hooks; kubectl delete crd recipes.radapp.io")
 	const objects = "kubectl get clusterrolebindings,mutatingadmissionpolicies -l app.kubernetes.io/part-of=radial -o yaml"
 	before := s.run(objects, "namespace: platform")
 	chart, _, err := setup.Prepare(s.ctx, s.central.Config)
 	s.must(err)
-	if after := s.run(objects); after != before || chart.Release != "mine" {
-		t.Errorf("init found %+v and left:\n%s", chart, after)
+	if after := s.run(objects); after != before || chart.Release != "custom" {
+		t.Errorf("want init to find release custom and change nothing; it found %+v and left:\n%s", chart, after)
 	}
 }
 
@@ -165,7 +167,7 @@ func TestIssuersReachTheServerAndRestartIt(t *testing.T) {
 	data := find(t, one, "ConfigMap", "radial-server").Object["data"].(map[string]any)
 	if !strings.Contains(fmt.Sprint(data["config.yaml"]), "oidcFile: /etc/radial/config/issuers.yaml") ||
 		data["issuers.yaml"] != "- audience: one\n  issuer: https://east.test" {
-		t.Errorf("the configuration is %q", data)
+		t.Errorf("configuration = %q, want oidcFile and the issuer", data)
 	}
 	if fmt.Sprint(find(t, one, "Deployment", "radial-server")) == fmt.Sprint(find(t, other, "Deployment", "radial-server")) {
 		t.Error("a changed issuer does not change the pods")

@@ -22,7 +22,7 @@ import (
 	"oras.land/oras-go/v2/registry/remote"
 )
 
-// tool is a program of bin/.
+// tool returns the path of a program in bin/.
 func tool(t *testing.T, name string) string {
 	t.Helper()
 	dir := os.Getenv("RADIAL_BIN")
@@ -42,8 +42,8 @@ func tool(t *testing.T, name string) string {
 	return path
 }
 
-// registry runs a real registry and returns its address.
-func registry(t *testing.T) string {
+// startRegistry starts an OCI registry and returns its address.
+func startRegistry(t *testing.T) string {
 	t.Helper()
 	program := tool(t, "registry")
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -54,7 +54,9 @@ func registry(t *testing.T) string {
 	l.Close()
 	dir := t.TempDir()
 	config := filepath.Join(dir, "config.yml")
-	if err := os.WriteFile(config, []byte(fmt.Sprintf("version: 0.1\nlog: {level: error}\nstorage: {filesystem: {rootdirectory: %q}}\nhttp: {addr: %q}\n", dir, address)), 0o600); err != nil {
+	if err := os.WriteFile(config,
+		[]byte(fmt.Sprintf("version: 0.1\nlog: {level: error}\nstorage: {filesystem: {rootdirectory: %q}}\nhttp: {addr: %q}\n", dir, address)),
+		0o600); err != nil {
 		t.Fatal(err)
 	}
 	cmd := exec.Command(program, "serve", config)
@@ -74,18 +76,16 @@ func registry(t *testing.T) string {
 			return address
 		}
 		if time.Now().After(deadline) {
-			t.Fatalf("the registry does not answer: %v", err)
+			t.Fatalf("the registry did not start: %v", err)
 		}
-		time.Sleep(20 * time.Millisecond) // it has no signal
+		time.Sleep(20 * time.Millisecond) // The registry has no readiness signal.
 	}
 }
 
-// Images are one static program for each platform, run by nobody in particular,
-// and the same programs make the same image.
-func TestImages(t *testing.T) {
+func TestImagesAreMinimalNonRootAndReproducible(t *testing.T) {
 	t.Parallel()
 	mkimage := tool(t, "mkimage")
-	address := registry(t)
+	address := startRegistry(t)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	from := t.TempDir()
@@ -99,7 +99,8 @@ func TestImages(t *testing.T) {
 	}
 	pack := func(tag string) string {
 		t.Helper()
-		out, err := exec.CommandContext(ctx, mkimage, "-program", "radial-server", "-from", from, "-version", "v9", "-push", address+"/radial-server:"+tag).CombinedOutput()
+		out, err := exec.CommandContext(ctx, mkimage, "-program", "radial-server", "-from", from, "-version", "v9",
+			"-push", address+"/radial-server:"+tag).CombinedOutput()
 		if err != nil {
 			t.Fatalf("mkimage: %v\n%s", err, out)
 		}
@@ -107,7 +108,7 @@ func TestImages(t *testing.T) {
 		return digest
 	}
 	if first, second := pack("a"), pack("b"); first != second || first == "" {
-		t.Errorf("the same program makes %s and %s", first, second)
+		t.Errorf("two builds have the digests %q and %q, want them equal and not empty", first, second)
 	}
 
 	repository, err := remote.NewRepository(address + "/radial-server")
@@ -129,7 +130,7 @@ func TestImages(t *testing.T) {
 	}
 	var index v1.Index
 	if err := json.Unmarshal(fetch(top), &index); err != nil || len(index.Manifests) != 2 {
-		t.Fatalf("%d platforms, %v", len(index.Manifests), err)
+		t.Fatalf("got %d platforms, %v, want 2", len(index.Manifests), err)
 	}
 	for _, m := range index.Manifests {
 		platform := m.Platform.OS + "-" + m.Platform.Architecture
@@ -141,9 +142,10 @@ func TestImages(t *testing.T) {
 		if err := json.Unmarshal(fetch(manifest.Config), &image); err != nil {
 			t.Fatal(err)
 		}
-		if image.Config.User != "65532:65532" || fmt.Sprint(image.Config.Entrypoint) != "[/radial-server]" || image.Architecture != m.Platform.Architecture ||
+		if image.Config.User != "65532:65532" || fmt.Sprint(image.Config.Entrypoint) != "[/radial-server]" ||
+			image.Architecture != m.Platform.Architecture ||
 			image.Config.Labels["org.opencontainers.image.version"] != "v9" {
-			t.Errorf("%s: %+v", platform, image)
+			t.Errorf("%s: image = %+v, want user 65532, entrypoint /radial-server, version v9 and a matching architecture", platform, image)
 		}
 		files := map[string]string{}
 		for _, l := range manifest.Layers {
@@ -162,12 +164,12 @@ func TestImages(t *testing.T) {
 				raw, _ := io.ReadAll(r)
 				files[h.Name] = string(raw)
 				if h.Name == "radial-server" && h.Mode != 0o755 {
-					t.Errorf("%s: the program has mode %o", platform, h.Mode)
+					t.Errorf("%s: the program has mode %o, want 755", platform, h.Mode)
 				}
 			}
 		}
 		if files["radial-server"] != "program of "+platform || len(files) != 5 {
-			t.Errorf("%s holds %v", platform, files)
+			t.Errorf("%s: files = %v, want 5 including the platform's program", platform, files)
 		}
 	}
 }

@@ -26,12 +26,13 @@ import (
 
 var update = flag.Bool("update", false, "write the table of metrics into docs/operate.md")
 
-// described are all metrics that exist, by name, as their help says.
+// metric describes a registered metric.
 type metric struct{ name, help, labels string }
 
-var descriptor = regexp.MustCompile(`fqName: "([^"]*)", help: "((?:[^"\\]|\\.)*)", (?:unit: "[^"]*", )?constLabels: {[^}]*}, variableLabels: {([^}]*)}`)
+var descriptor = regexp.MustCompile(
+	`fqName: "([^"]*)", help: "((?:[^"\\]|\\.)*)", (?:unit: "[^"]*", )?constLabels: {[^}]*}, variableLabels: {([^}]*)}`)
 
-func described(t *testing.T, of ...prometheus.Collector) map[string]metric {
+func describeMetrics(t *testing.T, of ...prometheus.Collector) map[string]metric {
 	t.Helper()
 	descriptions := make(chan *prometheus.Desc)
 	go func() {
@@ -44,14 +45,14 @@ func described(t *testing.T, of ...prometheus.Collector) map[string]metric {
 	for d := range descriptions {
 		m := descriptor.FindStringSubmatch(d.String())
 		if m == nil {
-			t.Fatalf("not read: %s", d)
+			t.Fatalf("cannot parse the metric descriptor %s", d)
 		}
 		out[m[1]] = metric{m[1], m[2], m[3]}
 	}
 	return out
 }
 
-func server(t *testing.T) map[string]metric {
+func serverMetrics(t *testing.T) map[string]metric {
 	decisions := audit.New(audit.Options{})
 	t.Cleanup(func() { _ = decisions.Close(context.Background()) })
 	m := telemetry.NewMetrics()
@@ -59,20 +60,20 @@ func server(t *testing.T) map[string]metric {
 	if !ok {
 		t.Fatal("the registry does not describe its metrics")
 	}
-	return described(t, all, observe.Collect(nil), decisions)
+	return describeMetrics(t, all, observe.Collect(nil), decisions)
 }
 
-func controller(t *testing.T) map[string]metric {
+func controllerMetrics(t *testing.T) map[string]metric {
 	all, ok := controllermetrics.Registry.(prometheus.Collector)
 	if !ok {
 		t.Fatal("controller-runtime's registry does not describe its metrics")
 	}
-	return described(t, all)
+	return describeMetrics(t, all)
 }
 
-// check parses an expression and looks whether every metric that it names
-// exists, with the labels that it selects and groups by.
-func check(t *testing.T, where, expression string, known map[string]metric) {
+// checkExpression parses a PromQL expression and verifies that its metrics exist and have the labels that it
+// selects by.
+func checkExpression(t *testing.T, where, expression string, known map[string]metric) {
 	t.Helper()
 	expression = strings.NewReplacer("$__rate_interval", "5m", "${datasource}", "x").Replace(expression)
 	e, err := metricsql.Parse(expression)
@@ -96,7 +97,7 @@ func check(t *testing.T, where, expression string, known map[string]metric) {
 							}
 						}
 						if m.name == "" {
-							t.Errorf("%s names the metric %s, which does not exist", where, f.Value)
+							t.Errorf("%s uses the unknown metric %s", where, f.Value)
 						}
 					}
 				}
@@ -107,55 +108,55 @@ func check(t *testing.T, where, expression string, known map[string]metric) {
 				}
 			}
 		case *metricsql.FuncExpr:
-			// The parser knows more functions than Prometheus has.
+			// The parser accepts functions that Prometheus does not have.
 			if !slices.Contains([]string{"rate", "increase", "histogram_quantile", "absent", "time"}, e.Name) {
-				t.Errorf("%s: the function %s", where, e.Name)
+				t.Errorf("%s uses %s, which is not among the known Prometheus functions", where, e.Name)
 			}
 		}
 	})
 	if names == 0 {
-		t.Errorf("%s names no metric: %s", where, expression)
+		t.Errorf("%s uses no metric: %s", where, expression)
 	}
 }
 
-func known(t *testing.T) map[string]metric {
-	all := server(t)
-	for name, m := range controller(t) {
+func allMetrics(t *testing.T) map[string]metric {
+	all := serverMetrics(t)
+	for name, m := range controllerMetrics(t) {
 		all[name] = m
 	}
 	return all
 }
 
-func TestAlerts(t *testing.T) {
+func TestAlertsUseExistingMetricsAndAreDocumented(t *testing.T) {
 	t.Parallel()
 	rule := find(t, render(t, "radial-system", `monitoring: {rules: {enabled: true, labels: {release: p}}}`), "PrometheusRule", "radial")
 	if rule.GetLabels()["release"] != "p" {
-		t.Errorf("its labels are %v", rule.GetLabels())
+		t.Errorf("labels = %v, want release=p", rule.GetLabels())
 	}
 	groups, _, _ := unstructured.NestedSlice(rule.Object, "spec", "groups")
-	metrics := known(t)
+	metrics := allMetrics(t)
 	seen := 0
 	for _, g := range groups {
 		for _, r := range g.(map[string]any)["rules"].([]any) {
 			r := r.(map[string]any)
 			seen++
 			name, _ := r["alert"].(string)
-			check(t, name, fmt.Sprint(r["expr"]), metrics)
+			checkExpression(t, name, fmt.Sprint(r["expr"]), metrics)
 			annotations, _ := r["annotations"].(map[string]any)
 			if fmt.Sprint(annotations["summary"]) == "" || len(fmt.Sprint(annotations["description"])) < 40 {
-				t.Errorf("%s does not say what to do", name)
+				t.Errorf("%s needs a summary and a description of at least 40 characters", name)
 			}
 			if text, err := os.ReadFile("../../docs/operate.md"); err != nil || !strings.Contains(string(text), name) {
-				t.Errorf("docs/operate.md does not speak of the alert %s (%v)", name, err)
+				t.Errorf("docs/operate.md does not mention the alert %s (%v)", name, err)
 			}
 		}
 	}
 	if seen < 5 {
-		t.Errorf("%d alerts were looked at", seen)
+		t.Errorf("got %d alerts, want at least 5", seen)
 	}
 }
 
-func TestDashboard(t *testing.T) {
+func TestDashboardCoversServerMetrics(t *testing.T) {
 	t.Parallel()
 	config := find(t, render(t, "radial-system", `monitoring: {dashboard: {enabled: true}}`), "ConfigMap", "radial-dashboard")
 	text, _, _ := unstructured.NestedString(config.Object, "data", "radial.json")
@@ -172,12 +173,12 @@ func TestDashboard(t *testing.T) {
 	if err := json.Unmarshal([]byte(text), &dashboard); err != nil {
 		t.Fatal(err)
 	}
-	metrics := known(t)
+	metrics := allMetrics(t)
 	ids, rows := map[int]bool{}, map[string]bool{}
 	used := map[string]bool{}
 	for _, p := range dashboard.Panels {
 		if ids[p.ID] || p.GridPos.X+p.GridPos.W > 24 {
-			t.Errorf("panel %q has the id of another, or does not fit", p.Title)
+			t.Errorf("panel %q has a duplicate ID or exceeds the grid", p.Title)
 		}
 		ids[p.ID] = true
 		if p.Type == "row" {
@@ -185,10 +186,10 @@ func TestDashboard(t *testing.T) {
 			continue
 		}
 		if len(p.Targets) == 0 {
-			t.Errorf("panel %q asks nothing", p.Title)
+			t.Errorf("panel %q has no query", p.Title)
 		}
 		for _, target := range p.Targets {
-			check(t, "panel "+p.Title, target.Expr, metrics)
+			checkExpression(t, "panel "+p.Title, target.Expr, metrics)
 			for name := range metrics {
 				if strings.Contains(target.Expr, name) {
 					used[name] = true
@@ -197,9 +198,9 @@ func TestDashboard(t *testing.T) {
 		}
 	}
 	if !rows["Controller"] {
-		t.Error("the dashboard has no panels of the controller")
+		t.Error("the dashboard has no Controller row")
 	}
-	for name := range server(t) {
+	for name := range serverMetrics(t) {
 		if strings.HasPrefix(name, "radial_") && !used[name] && name != "radial_keyset_primary_created_seconds" {
 			t.Errorf("no panel shows %s", name)
 		}
@@ -211,18 +212,18 @@ const (
 	tableEnd   = "<!-- end of metrics -->"
 )
 
-// The page for operators lists exactly the metrics that exist.
+// docs/operate.md must list exactly the registered metrics.
 func TestMetricsAreDocumented(t *testing.T) {
 	t.Parallel()
 	var list []metric
-	for _, m := range server(t) {
+	for _, m := range serverMetrics(t) {
 		if strings.HasPrefix(m.name, "radial_") {
 			list = append(list, m)
 		}
 	}
 	slices.SortFunc(list, func(a, b metric) int { return cmp.Compare(a.name, b.name) })
 	var b strings.Builder
-	b.WriteString("\n| metric | labels | is |\n|---|---|---|\n")
+	b.WriteString("\n| Metric | Labels | Description |\n|---|---|---|\n")
 	for _, m := range list {
 		fmt.Fprintf(&b, "| `%s` | %s | %s |\n", m.name, strings.ReplaceAll(m.labels, ",", ", "), m.help)
 	}
@@ -234,7 +235,7 @@ func TestMetricsAreDocumented(t *testing.T) {
 	before, rest, ok := strings.Cut(string(raw), tableBegin)
 	table, after, ended := strings.Cut(rest, tableEnd)
 	if !ok || !ended {
-		t.Fatalf("%s has no place for the metrics", path)
+		t.Fatalf("%s lacks the markers of the metrics table", path)
 	}
 	if *update {
 		if err := os.WriteFile(path, []byte(before+tableBegin+b.String()+tableEnd+after), 0o644); err != nil {
@@ -243,6 +244,6 @@ func TestMetricsAreDocumented(t *testing.T) {
 		return
 	}
 	if table != b.String() {
-		t.Errorf("%s lists other metrics than exist: run go test ./test/chart -run TestMetricsAreDocumented -update", path)
+		t.Errorf("the metrics table in %s is out of date: run go test ./test/chart -run TestMetricsAreDocumented -update", path)
 	}
 }

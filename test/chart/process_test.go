@@ -29,25 +29,25 @@ import (
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
-// process is a program of bin/ that runs as the chart says, on this machine.
+// process is a program from bin/ that runs locally with the chart's configuration.
 type process struct {
 	clustertest.Buffer // its log
-	ended              chan struct{}
+	exited             chan struct{}
 }
 
 func launch(t *testing.T, program string, environment []string, args ...string) *process {
 	t.Helper()
-	p := &process{ended: make(chan struct{})}
+	p := &process{exited: make(chan struct{})}
 	cmd := exec.Command(program, args...)
 	cmd.Env = append([]string{"HOME=" + t.TempDir()}, environment...)
 	cmd.Stdout, cmd.Stderr = p, p
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	go func() { _ = cmd.Wait(); close(p.ended) }()
+	go func() { _ = cmd.Wait(); close(p.exited) }()
 	t.Cleanup(func() {
 		_ = cmd.Process.Kill()
-		<-p.ended
+		<-p.exited
 		if t.Failed() {
 			t.Logf("%s:\n%s", filepath.Base(program), p)
 		}
@@ -55,8 +55,8 @@ func launch(t *testing.T, program string, environment []string, args ...string) 
 	return p
 }
 
-// answers waits until a URL answers 200.
-func (p *process) answers(ctx context.Context, t *testing.T, c *http.Client, url string) {
+// waitForOK waits until a URL returns 200.
+func (p *process) waitForOK(ctx context.Context, t *testing.T, c *http.Client, url string) {
 	t.Helper()
 	var last string
 	for {
@@ -72,16 +72,16 @@ func (p *process) answers(ctx context.Context, t *testing.T, c *http.Client, url
 			last = err.Error()
 		}
 		select {
-		case <-p.ended:
-			t.Fatalf("it ended before %s answered", url)
+		case <-p.exited:
+			t.Fatalf("the process exited before %s returned 200", url)
 		case <-ctx.Done():
-			t.Fatalf("%s does not answer: %s", url, last)
-		case <-time.After(50 * time.Millisecond): // a probe is all there is to ask
+			t.Fatalf("timed out waiting for %s: %s", url, last)
+		case <-time.After(50 * time.Millisecond): // A probe can only be polled.
 		}
 	}
 }
 
-// kubeconfig is the chart's ServiceAccount on the test's cluster.
+// kubeconfig writes a kubeconfig for one of the chart's ServiceAccounts and returns its path.
 func kubeconfig(ctx context.Context, t *testing.T, clients kubernetes.Interface, cluster *rest.Config, namespace, account string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "kubeconfig")
@@ -99,7 +99,7 @@ func token(ctx context.Context, t *testing.T, clients kubernetes.Interface, name
 	return r.Status.Token
 }
 
-func address(t *testing.T) string {
+func freeAddress(t *testing.T) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -109,11 +109,10 @@ func address(t *testing.T) string {
 	return l.Addr().String()
 }
 
-// The real programs run with the configuration that the chart renders, under
-// the accounts and the grants that it installs: the server with certificates of
-// its own, the controller by its token, as far as following its changes.
-// Only addresses and places of files are this machine's.
-func TestProcesses(t *testing.T) {
+// The real programs run with the chart's configuration, ServiceAccounts and RBAC rules; only addresses and file
+// paths are replaced. The server generates its certificates, and the controller authenticates with its token
+// and watches for changes.
+func TestProgramsRunWithChartConfigAndRBAC(t *testing.T) {
 	server, controller := tool(t, "radial-server"), tool(t, "radial-controller")
 	c := clustertest.Start(t)
 	clients, err := kubernetes.NewForConfig(c.Config)
@@ -125,11 +124,12 @@ func TestProcesses(t *testing.T) {
 	const namespace = "chart-processes"
 	run := func(args ...string) {
 		t.Helper()
-		if out, problems, err := helm(ctx, t, append(args, "--kubeconfig", c.Kubeconfig, "--namespace", namespace)...); err != nil {
-			t.Fatalf("helm: %v\n%s\n%s", err, out, problems)
+		if out, errOut, err := helm(ctx, t, append(args, "--kubeconfig", c.Kubeconfig, "--namespace", namespace)...); err != nil {
+			t.Fatalf("helm: %v\n%s\n%s", err, out, errOut)
 		}
 	}
-	run("install", "radial", chartDir, "--create-namespace", "--take-ownership", "--set", "server.replicas=0,controller.replicas=0,holding.enabled=false")
+	run("install", "radial", chartDir, "--create-namespace", "--take-ownership", "--set",
+		"server.replicas=0,controller.replicas=0,holding.enabled=false")
 	defer run("uninstall", "radial")
 	objects := render(t, namespace, "")
 
@@ -139,7 +139,7 @@ func TestProcesses(t *testing.T) {
 	if err := yaml.Unmarshal([]byte(text), &settings); err != nil {
 		t.Fatal(err)
 	}
-	listen, operator := address(t), address(t)
+	listen, operator := freeAddress(t), freeAddress(t)
 	settings["listen"], settings["metricsListen"] = listen, operator
 	settings["store"], settings["keyFile"] = "sqlite:"+filepath.Join(dir, "radial.db"), filepath.Join(dir, "key")
 	raw, err := yaml.Marshal(settings)
@@ -151,65 +151,70 @@ func TestProcesses(t *testing.T) {
 		t.Fatal(err)
 	}
 	plane := launch(t, server, nil, "--config", file, "--kubeconfig", kubeconfig(ctx, t, clients, c.Config, namespace, "radial-server"))
-	plane.answers(ctx, t, http.DefaultClient, "http://"+operator+"/readyz")
+	plane.waitForOK(ctx, t, http.DefaultClient, "http://"+operator+"/readyz")
 
-	// The certificate is the server's own, and its authority where the
-	// controller's pod mounts it.
+	// The server publishes its CA certificate in the ConfigMap that the controller's pod mounts.
 	var bundle *corev1.ConfigMap
 	for bundle == nil {
 		if bundle, err = clients.CoreV1().ConfigMaps(namespace).Get(ctx, "radial-server-tls-ca", metav1.GetOptions{}); err != nil {
-			t.Fatalf("the authority is not published: %v", err)
+			t.Fatalf("the CA certificate was not published: %v", err)
 		}
 	}
 	pool := x509.NewCertPool()
 	if !pool.AppendCertsFromPEM([]byte(bundle.Data["ca.crt"])) {
-		t.Fatal("the published authority is none")
+		t.Fatal("the published CA certificate is invalid")
 	}
-	trusting := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: pool}}}
-	plane.answers(ctx, t, trusting, "https://"+listen+"/readyz")
-	if resp, err := trusting.Get("https://" + listen + "/planes?api-version=2023-10-01-preview"); err != nil || resp.StatusCode != http.StatusUnauthorized {
-		t.Errorf("a caller who does not say who they are gets %v, %v", resp, err)
+	tlsClient := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: pool}}}
+	plane.waitForOK(ctx, t, tlsClient, "https://"+listen+"/readyz")
+	if resp, err := tlsClient.Get("https://" + listen + "/planes?api-version=2023-10-01-preview"); err != nil ||
+		resp.StatusCode != http.StatusUnauthorized {
+		t.Errorf("unauthenticated request: got %v, %v, want 401", resp, err)
 	}
 
-	authority, identity := filepath.Join(dir, "ca.crt"), filepath.Join(dir, "token")
-	for path, content := range map[string]string{authority: bundle.Data["ca.crt"], identity: token(ctx, t, clients, namespace, "radial-controller", "radial")} {
+	caFile, tokenFile := filepath.Join(dir, "ca.crt"), filepath.Join(dir, "token")
+	for path, content := range map[string]string{
+		caFile: bundle.Data["ca.crt"], tokenFile: token(ctx, t, clients, namespace, "radial-controller", "radial"),
+	} {
 		if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
-	// A cluster administrator is root. The controller's role comes with the
-	// configuration.
-	people, err := contexts.Load(filepath.Join(dir, "contexts.yaml"))
+	// A cluster administrator has full access. The controller's role is assigned by the configuration.
+	cliContexts, err := contexts.Load(filepath.Join(dir, "contexts.yaml"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	me, err := people.Transport(contexts.Context{Name: "x", Server: "https://" + listen, CAFile: authority, Kubeconfig: &contexts.Kubeconfig{Path: c.Kubeconfig}})
+	transport, err := cliContexts.Transport(contexts.Context{
+		Name: "x", Server: "https://" + listen, CAFile: caFile, Kubeconfig: &contexts.Kubeconfig{Path: c.Kubeconfig},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	admin := client.New("https://"+listen, client.Options{Transport: me})
+	admin := client.New("https://"+listen, client.Options{Transport: transport})
 	assignment := core.MustParseID("/planes/radius/local").Resource("System.Authorization/roleAssignments", "ann")
 	body := `{"properties":{"role":"Reader","principal":{"kind":"user","name":"ann"}}}`
 	if _, err := admin.Put(ctx, assignment, "2023-10-01-preview", jsonBody(body)); err != nil {
 		t.Fatalf("the administrator of the cluster cannot assign a role: %v", err)
 	}
 
-	health := address(t)
+	health := freeAddress(t)
 	var args []string
-	containers, _, _ := unstructured.NestedSlice(find(t, objects, "Deployment", "radial-controller").Object, "spec", "template", "spec", "containers")
+	containers, _, _ := unstructured.NestedSlice(find(t, objects, "Deployment", "radial-controller").Object, "spec",
+		"template", "spec", "containers")
 	for _, a := range containers[0].(map[string]any)["args"].([]any) {
 		name, _, _ := strings.Cut(a.(string), "=")
-		here := map[string]string{
-			"--server": "https://" + listen, "--server-ca-file": authority, "--server-token-file": identity,
+		overrides := map[string]string{
+			"--server": "https://" + listen, "--server-ca-file": caFile, "--server-token-file": tokenFile,
 			"--health-listen": health, "--metrics-listen": "0",
 		}
-		if v, ok := here[name]; ok {
+		if v, ok := overrides[name]; ok {
 			a = name + "=" + v
 		}
 		args = append(args, a.(string))
 	}
-	adopter := launch(t, controller, nil, append(args, "--kubeconfig", kubeconfig(ctx, t, clients, c.Config, namespace, "radial-controller"))...)
-	adopter.answers(ctx, t, http.DefaultClient, "http://"+health+"/readyz")
+	controllerProcess := launch(t, controller, nil,
+		append(args, "--kubeconfig", kubeconfig(ctx, t, clients, c.Config, namespace, "radial-controller"))...)
+	controllerProcess.waitForOK(ctx, t, http.DefaultClient, "http://"+health+"/readyz")
 	lease := func() bool {
 		l, err := clients.CoordinationV1().Leases(namespace).Get(ctx, "radial-controller", metav1.GetOptions{})
 		return err == nil && l.Spec.HolderIdentity != nil && *l.Spec.HolderIdentity != ""
@@ -217,16 +222,16 @@ func TestProcesses(t *testing.T) {
 	for !lease() {
 		select {
 		case <-ctx.Done():
-			t.Fatal("no controller leads")
+			t.Fatal("the controller did not become the leader")
 		case <-time.After(50 * time.Millisecond):
 		}
 	}
-	// Being the leader, ready means that the control plane's changes are followed.
-	adopter.answers(ctx, t, http.DefaultClient, "http://"+health+"/readyz")
-	for _, said := range []string{"forbidden", "Forbidden"} {
-		for who, p := range map[string]*process{"server": plane, "controller": adopter} {
-			if strings.Contains(p.String(), said) {
-				t.Errorf("the %s asks for more than it is granted:\n%s", who, p)
+	// The leader is ready only once it watches the control plane's changes.
+	controllerProcess.waitForOK(ctx, t, http.DefaultClient, "http://"+health+"/readyz")
+	for _, word := range []string{"forbidden", "Forbidden"} {
+		for name, p := range map[string]*process{"server": plane, "controller": controllerProcess} {
+			if strings.Contains(p.String(), word) {
+				t.Errorf("the %s lacks a permission:\n%s", name, p)
 			}
 		}
 	}

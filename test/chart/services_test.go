@@ -18,9 +18,9 @@ import (
 	"github.com/radial-project/radial/internal/core/cloud"
 )
 
-// platform is services.platform with a value for each key that no other key
-// has, as far as the chart lets it be; it answers them by variable.
-func platform(t *testing.T, more string) (text string, want map[string]string) {
+// platformValues returns chart values that give each key of services.platform a distinct value, and the
+// environment variables expected from them.
+func platformValues(t *testing.T, more string) (text string, want map[string]string) {
 	t.Helper()
 	data := map[string]string{
 		"cloudProvider": "a-provider", "cloudAccount": "an-account", "cloudLocation": "A-Location", "cloudKmsKey": "a/key",
@@ -36,19 +36,18 @@ func platform(t *testing.T, more string) (text string, want map[string]string) {
 	return text + more, want
 }
 
-// The chart's kinds, grants and policy are those of installation/ankka.
-func TestServices_Files(t *testing.T) {
+func TestServicesMatchInstallationManifests(t *testing.T) {
 	t.Parallel()
 	err := fs.WalkDir(os.DirFS(filepath.Join(chartDir, "files/ankka")), ".", func(p string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
 			return err
 		}
-		mine, err := os.ReadFile(filepath.Join(chartDir, "files/ankka", p))
+		copied, err := os.ReadFile(filepath.Join(chartDir, "files/ankka", p))
 		if err != nil {
 			return err
 		}
-		if raw, err := ankka.Files.ReadFile(p); err != nil || !bytes.Equal(raw, mine) {
-			t.Errorf("charts/radial/files/ankka/%s is not installation/ankka/%s: run `make chart-files` (%v)", p, p, err)
+		if raw, err := ankka.Files.ReadFile(p); err != nil || !bytes.Equal(raw, copied) {
+			t.Errorf("charts/radial/files/ankka/%s differs from installation/ankka/%s: run `make chart-files` (%v)", p, p, err)
 		}
 		return nil
 	})
@@ -74,7 +73,7 @@ func TestServices_Files(t *testing.T) {
 		}
 		maps.Copy(want, keyed(parse(t, string(raw))))
 	}
-	values, _ := platform(t, "")
+	values, _ := platformValues(t, "")
 	got, without := keyed(render(t, "radial-system", values)), keyed(render(t, "radial-system", ""))
 	for id := range without {
 		delete(got, id)
@@ -89,23 +88,25 @@ func TestServices_Files(t *testing.T) {
 	if d := cmp.Diff(want, got); d != "" {
 		t.Errorf("the chart differs from installation/ankka (-installation +chart):\n%s", d)
 	}
-	// Beside them, the settings and the operator: no workload of a provider.
+	// The only other objects are the settings and the operator. The chart does not run a provider.
 	if d := cmp.Diff(map[string]bool{
-		"ConfigMap ankka-platform/ankka-platform": true, "ConfigMap ankka-cloud-provider/ankka-cloud": true, "Deployment ankka-platform/ankka-operator": true,
+		"ConfigMap ankka-platform/ankka-platform": true, "ConfigMap ankka-cloud-provider/ankka-cloud": true,
+		"Deployment ankka-platform/ankka-operator":          true,
 		"PodDisruptionBudget ankka-platform/ankka-operator": true, "NetworkPolicy ankka-platform/ankka-operator": true,
 	}, rest); d != "" {
-		t.Errorf("what else comes with services (-want +got):\n%s", d)
+		t.Errorf("other objects installed with services (-want +got):\n%s", d)
 	}
 }
 
-func TestServices_Settings(t *testing.T) {
+func TestPlatformSettingsReachEveryWorkload(t *testing.T) {
 	t.Parallel()
-	values, want := platform(t, "store: {kind: postgres, postgres: {existingSecret: db}}\nkeys: {existingSecret: key}\nworkers: {separate: true}\n")
+	values, want := platformValues(t,
+		"store: {kind: postgres, postgres: {existingSecret: db}}\nkeys: {existingSecret: key}\nworkers: {separate: true}\n")
 	objects := render(t, "radial-system", values)
 	for _, name := range []string{"ankka-operator", "radial-server", "radial-workers"} {
 		containers, _, _ := unstructured.NestedSlice(find(t, objects, "Deployment", name).Object, "spec", "template", "spec", "containers")
 		if len(containers) != 1 {
-			t.Fatalf("%s has %d containers", name, len(containers))
+			t.Fatalf("%s has %d containers, want 1", name, len(containers))
 		}
 		env, _, _ := unstructured.NestedSlice(containers[0].(map[string]any), "env")
 		got := map[string]string{}
@@ -133,14 +134,14 @@ func TestServices_Settings(t *testing.T) {
 		t.Errorf("ankka-platform (-want +got):\n%s", d)
 	}
 	data, _, _ = unstructured.NestedStringMap(find(t, objects, "ConfigMap", "ankka-cloud").Object, "data")
-	six := map[string]string{}
+	cloudVariables := map[string]string{}
 	for _, k := range cloud.CloudKeys() {
-		six[k.Variable] = want[k.Variable]
+		cloudVariables[k.Variable] = want[k.Variable]
 	}
-	if d := cmp.Diff(six, data); d != "" {
+	if d := cmp.Diff(cloudVariables, data); d != "" {
 		t.Errorf("ankka-cloud (-want +got):\n%s", d)
 	}
-	// The shipped values are good as they are, and are those of the overlay.
+	// The defaults are valid and match the default overlay.
 	objects = render(t, "radial-system", "services: {enabled: true}")
 	data, _, _ = unstructured.NestedStringMap(find(t, objects, "ConfigMap", "ankka-platform").Object, "data")
 	raw, err := ankka.Files.ReadFile("overlays/default/platform-configmap.yaml")
@@ -153,51 +154,53 @@ func TestServices_Settings(t *testing.T) {
 	}
 	for _, o := range objects {
 		if strings.Contains(o.GetName(), "ankka-cloud") {
-			t.Errorf("without a provider there is %s %s", o.GetKind(), o.GetName())
+			t.Errorf("%s %s is rendered without a provider", o.GetKind(), o.GetName())
 		}
 	}
 	for _, o := range render(t, "radial-system", "") {
 		if strings.Contains(o.GetName(), "ankka") {
-			t.Errorf("without services there is %s %s", o.GetKind(), o.GetName())
+			t.Errorf("%s %s is rendered although services are disabled", o.GetKind(), o.GetName())
 		}
 	}
-	// A release elsewhere is another control plane account, and the same operator.
+	// A release in another namespace must refer to the control plane's ServiceAccount in that namespace.
 	for _, o := range render(t, "elsewhere", values) {
 		if raw, err := o.MarshalJSON(); err != nil || strings.Contains(string(raw), "radial-system") {
-			t.Errorf("in another namespace %s %s names radial-system (%v)", o.GetKind(), o.GetName(), err)
+			t.Errorf("in another namespace, %s %s still refers to radial-system (%v)", o.GetKind(), o.GetName(), err)
 		}
 	}
 }
 
-func TestServices_Schema(t *testing.T) {
+func TestSchemaRejectsInvalidPlatformSettings(t *testing.T) {
 	t.Parallel()
-	for name, c := range map[string]struct{ values, says string }{
+	for name, c := range map[string]struct{ values, wantErr string }{
 		"a provider without an account":  {`{cloudProvider: gcp, cloudLocation: l}`, "cloudAccount"},
 		"a provider without a location":  {`{cloudProvider: gcp, cloudAccount: a}`, "cloudLocation"},
-		"a bound that is none":           {`{cloudAcknowledgementBound: soon}`, "cloudAcknowledgementBound"},
-		"a grace without a unit":         {`{cloudRotationGrace: "60"}`, "cloudRotationGrace"},
+		"an invalid duration":            {`{cloudAcknowledgementBound: soon}`, "cloudAcknowledgementBound"},
+		"a duration without a unit":      {`{cloudRotationGrace: "60"}`, "cloudRotationGrace"},
 		"a prefix with a leading hyphen": {`{objectStorageNamePrefix: -a}`, "objectStorageNamePrefix"},
 		"a prefix of 51 characters":      {`{objectStorageNamePrefix: ` + strings.Repeat("n", 51) + `}`, "objectStorageNamePrefix"},
 		"buckets without a provider":     {`{objectStorage: cloud}`, "objectStorage"},
 		"backups without a provider":     {`{backups: cloud}`, "backups"},
 		"a keyring without a key":        {`{cloudProvider: gcp, cloudAccount: a, cloudLocation: l, keyring: cloud}`, "cloudKmsKey"},
-		"a store that is none":           {`{objectStorage: gcs}`, "objectStorage"},
-		"a key more":                     {`{cloudRegion: x}`, "cloudRegion"},
+		"an unknown storage choice":      {`{objectStorage: gcs}`, "objectStorage"},
+		"an unknown key":                 {`{cloudRegion: x}`, "cloudRegion"},
 		"a provider":                     {`{cloudProvider: gcp, cloudAccount: a, cloudLocation: l, objectStorage: cloud}`, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			_, problems, err := helm(t.Context(), t, "template", "radial", chartDir, "--kube-version", "1.37.0", "--values", values(t, "services: {enabled: true, platform: "+c.values+"}"))
-			if (err == nil) != (c.says == "") || !strings.Contains(problems, c.says) {
-				t.Errorf("%v, naming %q: %s", err, c.says, problems)
+			_, errOut, err := helm(t.Context(), t, "template", "radial", chartDir, "--kube-version", "1.37.0", "--values",
+				writeValues(t, "services: {enabled: true, platform: "+c.values+"}"))
+			if (err == nil) != (c.wantErr == "") || !strings.Contains(errOut, c.wantErr) {
+				t.Errorf("got error %v, want one that mentions %q (none if empty): %s", err, c.wantErr, errOut)
 			}
 		})
 	}
-	// A variable of the platform's is said in one place.
+	// Platform variables can be set only through services.platform.
 	for _, at := range []string{"server: {env: [%s]}", "services: {operator: {env: [%s]}}"} {
-		_, problems, err := helm(t.Context(), t, "template", "radial", chartDir, "--kube-version", "1.37.0", "--values", values(t, fmt.Sprintf(at, `{name: ANKKA_CLOUD_ACCOUNT, value: x}`)))
-		if err == nil || !strings.Contains(problems, "env") {
-			t.Errorf("%s is taken: %s", at, problems)
+		_, errOut, err := helm(t.Context(), t, "template", "radial", chartDir, "--kube-version", "1.37.0", "--values",
+			writeValues(t, fmt.Sprintf(at, `{name: ANKKA_CLOUD_ACCOUNT, value: x}`)))
+		if err == nil || !strings.Contains(errOut, "env") {
+			t.Errorf("%s: want an error that mentions env, got: %s", at, errOut)
 		}
 	}
 }

@@ -12,10 +12,10 @@ import (
 )
 
 func TestUninstallHooksRunWhileTheirGrantsExist(t *testing.T) {
-	out, problems, err := helm(t.Context(), t, "template", "radial", chartDir, "--namespace", "elsewhere",
+	out, errOut, err := helm(t.Context(), t, "template", "radial", chartDir, "--namespace", "elsewhere",
 		"--dry-run=server", "--take-ownership", "--kubeconfig", clustertest.Start(t).Kubeconfig)
 	if err != nil {
-		t.Fatalf("helm template: %v\n%s", err, problems)
+		t.Fatalf("helm template: %v\n%s", err, errOut)
 	}
 	for flag, want := range map[string]struct{ account, weight string }{
 		"uninstall":            {installation.ControllerAccount, "0"},
@@ -27,11 +27,12 @@ func TestUninstallHooksRunWhileTheirGrantsExist(t *testing.T) {
 			t.Fatal(err)
 		}
 		pod := job.Spec.Template.Spec
-		if job.Annotations["helm.sh/hook"] != "pre-delete" || pod.ServiceAccountName != want.account || job.Annotations["helm.sh/hook-weight"] != want.weight {
-			t.Errorf("annotations %v, account %q", job.Annotations, pod.ServiceAccountName)
+		if job.Annotations["helm.sh/hook"] != "pre-delete" || pod.ServiceAccountName != want.account ||
+			job.Annotations["helm.sh/hook-weight"] != want.weight {
+			t.Errorf("got annotations %v and account %q, want a pre-delete hook with %+v", job.Annotations, pod.ServiceAccountName, want)
 		}
 		if args := pod.Containers[0].Args; !slices.Contains(args, "--"+flag) || !slices.Contains(args, "--namespace=elsewhere") {
-			t.Errorf("arguments %q", args)
+			t.Errorf("args = %q, want the Job's flag and --namespace=elsewhere", args)
 		}
 	}
 }

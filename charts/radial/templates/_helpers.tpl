@@ -1,4 +1,4 @@
-{{- /* Names are fixed: the grants and the holding policy name the ServiceAccounts, and one cluster has one of each. */ -}}
+{{- /* Object names are fixed: RBAC rules and the hold policy refer to the ServiceAccounts, and a cluster has one of each. */ -}}
 {{- define "radial.labels" -}}
 app.kubernetes.io/part-of: radial
 app.kubernetes.io/name: {{ .name }}
@@ -17,7 +17,7 @@ app.kubernetes.io/instance: {{ .root.Release.Name }}
 {{- printf "%s/%s:%s" .root.Values.image.registry .name (.root.Values.image.tag | default .root.Chart.AppVersion) -}}
 {{- end -}}
 
-{{- /* A file of ours as it stands, in the release's namespace. */ -}}
+{{- /* radial.file renders a manifest from files/ in the release's namespace. */ -}}
 {{- define "radial.file" -}}
 {{- .root.Files.Get .file | replace "radial-system" .root.Release.Namespace -}}
 {{- end -}}
@@ -64,7 +64,7 @@ imagePullSecrets:
 {{- end }}
 {{- end -}}
 
-{{- /* Probes on the operator's listener, which every process has. */ -}}
+{{- /* radial.probes renders the health probes, which every process serves. */ -}}
 {{- define "radial.probes" -}}
 startupProbe:
   httpGet: {path: /healthz, port: {{ .port }}, scheme: {{ .scheme }}}
@@ -90,7 +90,7 @@ https://radial-server.{{ .Release.Namespace }}.svc:{{ .Values.server.service.por
 {{- end -}}
 {{- end -}}
 
-{{- /* The ConfigMap with the authority of this release's server; empty means the system's authorities. */ -}}
+{{- /* radial.caConfigMap names the ConfigMap with the server's CA certificate. Empty means the system roots. */ -}}
 {{- define "radial.caConfigMap" -}}
 {{- .Values.server.tls.caConfigMap | default (ternary "radial-server-tls-ca" "" (empty .Values.server.tls.existingSecret)) -}}
 {{- end -}}

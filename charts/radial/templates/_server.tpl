@@ -1,4 +1,4 @@
-{{- /* The configuration file of the server's processes; only flags tell API and workers apart. */ -}}
+{{- /* radial.config renders the configuration file that API servers and workers share. They differ only in their flags. */ -}}
 {{- define "radial.config" -}}
 {{- $config := dict
     "listen" "0.0.0.0:8443"
@@ -7,16 +7,25 @@
     "log" (dict "level" .Values.server.log.level "format" .Values.server.log.format)
     "workerServer" (dict "maxOperationConcurrency" (int .Values.workerServer.maxOperationConcurrency)) -}}
 {{- if eq .Values.store.kind "sqlite" }}{{ $_ := set $config "store" "sqlite:/var/lib/radial/radial.db" }}{{ end -}}
-{{- if .Values.keys.existingSecret }}{{ $_ := set $config "key" "file:///etc/radial/key/key" }}{{ else }}{{ $_ := set $config "keyFile" "/var/lib/radial/key" }}{{ end -}}
+{{- if .Values.keys.existingSecret -}}
+{{- $_ := set $config "key" "file:///etc/radial/key/key" -}}
+{{- else -}}
+{{- $_ := set $config "keyFile" "/var/lib/radial/key" -}}
+{{- end -}}
 {{- if .Values.server.tls.existingSecret -}}
 {{- $_ := set $config "tlsCertFile" "/etc/radial/tls/tls.crt" }}{{ $_ := set $config "tlsKeyFile" "/etc/radial/tls/tls.key" -}}
 {{- else -}}
-{{- /* The Secret is shared by all replicas; the server publishes its authority as the ConfigMap radial-server-tls-ca. */ -}}
+{{- /* All replicas share the Secret. The server publishes its CA certificate in the ConfigMap radial-server-tls-ca. */ -}}
 {{- $_ := set $config "tlsSelfMade" (printf "secret:%s/radial-server-tls" .Release.Namespace) -}}
-{{- $_ := set $config "tlsNames" (concat (list (printf "radial-server.%s.svc" .Release.Namespace) (printf "radial-server.%s.svc.cluster.local" .Release.Namespace) "localhost" "127.0.0.1") .Values.server.tls.names) -}}
+{{- $_ := set $config "tlsNames" (concat (list (printf "radial-server.%s.svc" .Release.Namespace)
+    (printf "radial-server.%s.svc.cluster.local" .Release.Namespace) "localhost" "127.0.0.1") .Values.server.tls.names) -}}
 {{- end -}}
-{{- if .Values.server.aggregation.enabled }}{{ $_ := set $config "aggregate" (printf "%s/radial-server:%d" .Release.Namespace (int .Values.server.service.port)) }}{{ end -}}
-{{- if .Values.controller.enabled }}{{ $_ := set $config "controllers" (list (printf "%s=serviceAccount:%s/radial-controller" .Values.cluster .Release.Namespace)) }}{{ end -}}
+{{- if .Values.server.aggregation.enabled -}}
+{{- $_ := set $config "aggregate" (printf "%s/radial-server:%d" .Release.Namespace (int .Values.server.service.port)) -}}
+{{- end -}}
+{{- if .Values.controller.enabled -}}
+{{- $_ := set $config "controllers" (list (printf "%s=serviceAccount:%s/radial-controller" .Values.cluster .Release.Namespace)) -}}
+{{- end -}}
 {{- with .Values.server.extensions -}}
 {{- $list := list -}}
 {{- range $i, $x := . -}}
@@ -38,15 +47,21 @@
 {{- with .Values.server.azure.endpoint }}{{ $_ := set $config "azureEndpoint" . }}{{ end -}}
 {{- range $k, $v := .Values.server.limits }}{{ $_ := set $config $k $v }}{{ end -}}
 {{- range $k, $v := .Values.server.config }}
-{{- if and (kindIs "map" $v) (hasKey $config $k) }}{{ $_ := set $config $k (merge (deepCopy $v) (get $config $k)) }}{{ else }}{{ $_ := set $config $k $v }}{{ end -}}
+{{- if and (kindIs "map" $v) (hasKey $config $k) -}}
+{{- $_ := set $config $k (merge (deepCopy $v) (get $config $k)) -}}
+{{- else -}}
+{{- $_ := set $config $k $v -}}
+{{- end -}}
 {{- end -}}
 {{- range .Values.server.memberClusters -}}
-{{- if .controller }}{{ $_ := set $config "controllers" (append ($config.controllers | default list) (printf "%s=%s" .name .controller)) }}{{ end -}}
+{{- if .controller -}}
+{{- $_ := set $config "controllers" (append ($config.controllers | default list) (printf "%s=%s" .name .controller)) -}}
+{{- end -}}
 {{- end -}}
 {{ toYaml $config }}
 {{- end -}}
 
-{{- /* One Deployment of the server: name, replicas, args, and the values that place it. */ -}}
+{{- /* radial.serverDeployment renders a server Deployment from a name, replicas, args and scheduling values. */ -}}
 {{- define "radial.serverDeployment" -}}
 {{- $root := .root -}}
 {{- $sqlite := eq $root.Values.store.kind "sqlite" -}}
@@ -63,7 +78,7 @@ spec:
     matchLabels: {{- include "radial.selector" . | nindent 6 }}
   strategy:
     {{- if $sqlite }}
-    # One process at a time opens the file.
+    # Only one process at a time may open the SQLite file.
     type: Recreate
     {{- else }}
     type: RollingUpdate
@@ -116,7 +131,7 @@ spec:
             - {name: operator, containerPort: 9090}
           {{- include "radial.probes" (dict "port" "operator" "scheme" "HTTPS") | nindent 10 }}
           lifecycle:
-            # Endpoints need a moment to forget the pod.
+            # Allow time for the pod to be removed from the Service's endpoints.
             preStop: {sleep: {seconds: 5}}
           resources: {{- toYaml .resources | nindent 12 }}
           securityContext: {{- include "radial.containerSecurity" $root | nindent 12 }}

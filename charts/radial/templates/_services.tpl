@@ -1,4 +1,4 @@
-{{- /* The key of ConfigMap ankka-platform and the variable of each setting. These six, of the cloud, a provider gets too. */ -}}
+{{- /* radial.cloudKeys maps the cloud settings in ConfigMap ankka-platform to environment variables. Providers get these too. */ -}}
 {{- define "radial.cloudKeys" -}}
 cloudProvider: ANKKA_CLOUD_PROVIDER
 cloudAccount: ANKKA_CLOUD_ACCOUNT
@@ -16,7 +16,7 @@ keyring: ANKKA_KEYRING
 objectStorageNamePrefix: ANKKA_OBJECT_STORAGE_NAME_PREFIX
 {{- end -}}
 
-{{- /* All of them as variables of a container, each once. */ -}}
+{{- /* radial.platformEnv renders every platform setting as an environment variable of a container. */ -}}
 {{- define "radial.platformEnv" -}}
 {{- $platform := .Values.services.platform -}}
 {{- range $part := list "radial.cloudKeys" "radial.choiceKeys" -}}

@@ -1,4 +1,4 @@
-{{- /* What stands in installation/ of the source, word for word: a test holds files/ to it. */ -}}
+{{- /* The manifests in files/ are copies of those in installation/. A test checks that they match. */ -}}
 {{- if .Values.crds.install }}
 {{- $crd := .Files.Get "files/crd.yaml" | fromYaml }}
 {{- $annotations := merge (dict "helm.sh/resource-policy" "keep") ($crd.metadata.annotations | default dict) }}

@@ -1,8 +1,12 @@
 {{- range list
-    (dict "on" .Values.server.enabled "name" "radial-server" "replicas" .Values.server.replicas "pdb" .Values.server.podDisruptionBudget)
-    (dict "on" (and .Values.server.enabled .Values.workers.separate) "name" "radial-workers" "replicas" .Values.workers.replicas "pdb" .Values.workers.podDisruptionBudget)
-    (dict "on" .Values.controller.enabled "name" "radial-controller" "replicas" .Values.controller.replicas "pdb" .Values.controller.podDisruptionBudget "metrics" "metrics")
-    (dict "on" .Values.services.enabled "name" "ankka-operator" "replicas" .Values.services.operator.replicas "pdb" .Values.services.operator.podDisruptionBudget "metrics" "metrics" "namespace" "ankka-platform") }}
+    (dict "on" .Values.server.enabled "name" "radial-server" "replicas" .Values.server.replicas
+      "pdb" .Values.server.podDisruptionBudget)
+    (dict "on" (and .Values.server.enabled .Values.workers.separate) "name" "radial-workers" "replicas" .Values.workers.replicas
+      "pdb" .Values.workers.podDisruptionBudget)
+    (dict "on" .Values.controller.enabled "name" "radial-controller" "replicas" .Values.controller.replicas
+      "pdb" .Values.controller.podDisruptionBudget "metrics" "metrics")
+    (dict "on" .Values.services.enabled "name" "ankka-operator" "replicas" .Values.services.operator.replicas
+      "pdb" .Values.services.operator.podDisruptionBudget "metrics" "metrics" "namespace" "ankka-platform") }}
 {{- $meta := dict "root" $ "name" .name }}
 {{- if and .on (gt (int .replicas) 1) }}
 ---
@@ -20,8 +24,8 @@ spec:
 {{- end }}
 {{- if and .on $.Values.networkPolicy.enabled }}
 ---
-# In: the API for whoever may, metrics and probes. Out: anything, since recipes, registries, databases and issuers
-# may be anywhere.
+# Ingress is limited to the API, metrics and probes. Egress is unrestricted, because recipes, registries, databases and
+# OIDC issuers may be anywhere.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

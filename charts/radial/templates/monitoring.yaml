@@ -12,7 +12,7 @@ spec:
     app.kubernetes.io/part-of: radial
     app.kubernetes.io/instance: {{ .Release.Name }}
   ports:
-    # Of the server's processes, by the certificate of the API.
+    # API servers and workers serve metrics with the API's TLS certificate.
     - {name: server, port: 9090, targetPort: operator}
     - {name: controller, port: 9091, targetPort: metrics}
 ---

@@ -14,7 +14,8 @@ data:
   issuers.yaml: {{ toYaml . | quote }}
   {{- end }}
 ---
-{{ include "radial.serverDeployment" (dict "root" . "name" "radial-server" "replicas" .Values.server.replicas "resources" .Values.server.resources
+{{ include "radial.serverDeployment" (dict "root" . "name" "radial-server" "replicas" .Values.server.replicas
+    "resources" .Values.server.resources
     "place" .Values.server "args" (ternary (list "--workers=false") list .Values.workers.separate)) }}
 ---
 apiVersion: v1
@@ -33,7 +34,8 @@ spec:
     - {name: https, port: {{ .Values.server.service.port }}, targetPort: api, appProtocol: https}
 {{- if .Values.workers.separate }}
 ---
-{{ include "radial.serverDeployment" (dict "root" . "name" "radial-workers" "replicas" .Values.workers.replicas "resources" .Values.workers.resources
+{{ include "radial.serverDeployment" (dict "root" . "name" "radial-workers" "replicas" .Values.workers.replicas
+    "resources" .Values.workers.resources
     "place" .Values.workers "args" (list "--api=false")) }}
 {{- end }}
 {{- if and $sqlite (not .Values.store.sqlite.existingClaim) }}
@@ -45,7 +47,7 @@ metadata:
   namespace: {{ .Release.Namespace }}
   labels: {{- include "radial.labels" $meta | nindent 4 }}
   annotations:
-    # Everything that the control plane knows: it goes by hand only.
+    # The volume contains all of the control plane's data, so it must be deleted manually.
     helm.sh/resource-policy: keep
 spec:
   accessModes: [ReadWriteOnce]
@@ -56,8 +58,8 @@ spec:
 {{- end }}
 {{- if .Values.server.aggregation.enabled }}
 ---
-# The server puts its authority's certificate in (caBundle). It goes with the release: an APIService that leads
-# nowhere holds up the deletion of every namespace.
+# The server sets caBundle to its CA certificate. The APIService is deleted on uninstall, because an unavailable
+# APIService blocks the deletion of every namespace.
 apiVersion: apiregistration.k8s.io/v1
 kind: APIService
 metadata:

@@ -92,7 +92,7 @@ spec:
 ---
 {{ include "radial.file" (dict "root" . "file" "files/ankka/components/cloud-provider/secrets-policy.yaml") }}
 ---
-# What a provider's Deployment reads with envFrom.
+# A provider's Deployment reads these settings with envFrom.
 apiVersion: v1
 kind: ConfigMap
 metadata:

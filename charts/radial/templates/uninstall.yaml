@@ -1,11 +1,12 @@
 {{- /*
 These Jobs remove what would block deletions once Radial is gone: finalizers, then the deny policies of stacks. Each runs
-under the account that made them. The policies come last, so that they stay if the first Job fails.
+under the ServiceAccount that created them. The policies come last, so that they stay if the first Job fails.
 */ -}}
 {{- range $order, $_ := list
     (dict "on" .Values.controller.enabled "flag" "uninstall" "account" "radial-controller")
-    (dict "on" (or .Values.server.enabled .Values.controller.server.grantAccess) "flag" "remove-deny-policies" "account" "radial-server") }}
-{{- /* lookup finds nothing in `helm template`, whose output may be applied as it is: the Job would run at once. */ -}}
+    (dict "on" (or .Values.server.enabled .Values.controller.server.grantAccess)
+      "flag" "remove-deny-policies" "account" "radial-server") }}
+{{- /* lookup omits the Jobs from `helm template`. Applying that output directly would run them immediately. */ -}}
 {{- if and .on (lookup "v1" "Namespace" "" "default") }}
 {{- $meta := dict "root" $ "name" (print "radial-" .flag) }}
 ---
@@ -26,7 +27,7 @@ spec:
   template:
     metadata:
       labels: {{- include "radial.labels" $meta | nindent 8 }}
-      {{- /* The development cluster's simulated node ends a pod only when this annotation says so. */}}
+      {{- /* The development cluster's simulated node completes a pod only if it has this annotation. */}}
       annotations: {{- toYaml (merge (dict "fakenode/fate" "succeed") ($.Values.controller.podAnnotations | default dict)) | nindent 8 }}
     spec:
       restartPolicy: Never

@@ -10,9 +10,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/scope"
 )
 
-// Member clusters of the values are the server's, and their kubeconfigs lie where
-// it looks for them.
-func TestMemberClusters(t *testing.T) {
+func TestMemberClustersAreConfiguredAndMounted(t *testing.T) {
 	t.Parallel()
 	var server, config *unstructured.Unstructured
 	for _, o := range render(t, "radial-system", `
@@ -33,26 +31,28 @@ server:
 	if err != nil {
 		t.Fatal(err)
 	}
-	var said struct {
+	var parsed struct {
 		MemberCluster []string `json:"memberCluster"`
 		AzureScopes   []string `json:"azureScopes"`
 		Allowed       []string `json:"allowPrivateAddresses"`
 	}
-	if err := yaml.Unmarshal([]byte(text), &said); err != nil {
+	if err := yaml.Unmarshal([]byte(text), &parsed); err != nil {
 		t.Fatal(err)
 	}
-	if len(said.MemberCluster) != 1 || len(said.AzureScopes) != 1 || len(said.Allowed) != 1 {
-		t.Fatalf("%+v\n%s", said, text)
+	if len(parsed.MemberCluster) != 1 || len(parsed.AzureScopes) != 1 || len(parsed.Allowed) != 1 {
+		t.Fatalf("config = %+v, want one entry in each list\n%s", parsed, text)
 	}
-	name, path, err := scope.ParseMember(said.MemberCluster[0])
+	name, path, err := scope.ParseMember(parsed.MemberCluster[0])
 	if err != nil || name != "east" {
-		t.Fatalf("%q, %v", name, err)
+		t.Fatalf("member cluster = %q, %v, want east", name, err)
 	}
 	raw, err := yaml.Marshal(server.Object)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"mountPath: " + strings.TrimSuffix(path, "/kubeconfig"), "secretName: east-kubeconfig", `azure.workload.identity/use: "true"`} {
+	for _, want := range []string{
+		"mountPath: " + strings.TrimSuffix(path, "/kubeconfig"), "secretName: east-kubeconfig", `azure.workload.identity/use: "true"`,
+	} {
 		if !strings.Contains(string(raw), want) {
 			t.Errorf("no %q in the pod", want)
 		}
