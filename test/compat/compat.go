@@ -1,17 +1,16 @@
-// Package compat holds the tests that play what clients of the peer, the
-// Radius control plane, send and expect: its recorded pairs of requests and
-// answers, its manifests, its command line, and the pollers of the Azure SDK.
+// Package compat tests Radial against the expectations of Radius clients: recorded requests and responses, type
+// manifests, the rad CLI, and the pollers of the Azure SDK.
 //
-// Nothing of the peer lies in this repository. Its files are read from
-// checkouts that variables name, and a test skips where its variable is unset:
+// This repository contains no Radius files. The tests locate them through these environment variables, and are
+// skipped if the variable that they need is unset:
 //
-//	RADIUS_CHECKOUT   a checkout of the control plane's repository
+//	RADIUS_CHECKOUT   a checkout of the Radius repository
 //	CONTRIB_CHECKOUT  a checkout of the repository of contributed types
 //	RADIUS_CLI        a built rad program
 //	RADIUS_COMPILED   a directory of checkouts (radius, recipes, samples,
 //	                  resource-types-contrib) whose Bicep is compiled
 //
-// What we answer differently, and why, is testdata/differences.yaml, for compiled
-// Bicep testdata/compiled.yaml, and docs/compatibility.md. A difference that is not listed fails the test, and so
-// does a listed one that no longer occurs.
+// Known differences are listed in testdata/differences.yaml and, for compiled Bicep, testdata/compiled.yaml.
+// docs/compatibility.md explains them. An unlisted difference fails the test, and so does a listed one that no
+// longer occurs.
 package compat

@@ -21,49 +21,47 @@ import (
 	"github.com/radial-project/radial/internal/engine/template"
 )
 
-// compiledFiles is testdata/compiled.yaml: how the peer's compiled recipes and
-// templates are run, and which are not.
+// compiledFiles is the content of testdata/compiled.yaml. It specifies how to run Radius' compiled recipes and
+// templates, and which to skip.
 type compiledFiles struct {
-	// Recipes by path. One that is not listed is not run, and fails the test.
+	// Recipes is keyed by path. A recipe that is neither listed nor skipped fails the test.
 	Recipes map[string]compiledRecipe `json:"recipes"`
-	// Scenarios deploy templates one after another into one group. A template
-	// that is in none is a scenario of its own, without parameters but those
-	// that the peer's tests give to all.
+	// Scenarios deploy a sequence of templates into one resource group. A template that is in no scenario is
+	// deployed alone, with only the parameters that Radius' tests pass to every template.
 	Scenarios []struct {
 		Environment string         `json:"environment"`
 		Steps       []compiledStep `json:"steps"`
 	} `json:"scenarios"`
-	// NotRun are patterns of paths, and why what fits them is not run.
+	// NotRun lists patterns of paths to skip, each with its reason.
 	NotRun []struct{ Files, Why string } `json:"notRun"`
 }
 
-// compiledRecipe says for which resource a recipe runs.
+// compiledRecipe describes the resource to run a recipe for, and the expected result.
 type compiledRecipe struct {
 	Type        string         `json:"type"`
 	APIVersion  string         `json:"apiVersion"`
 	Properties  map[string]any `json:"properties"`
 	Parameters  map[string]any `json:"parameters"`
 	Application bool           `json:"application"`
-	// Fails is a part of the error of one that must not run.
+	// Fails is a substring of the expected error, if the recipe must fail.
 	Fails string `json:"fails"`
-	// Answers and Secrets are what the resource has afterwards; without, they
-	// are what the template's output names.
-	Answers []string `json:"answers"`
+	// Values and Secrets name the expected outputs. They default to those that the template declares.
+	Values  []string `json:"values"`
 	Secrets []string `json:"secrets"`
-	// Objects is how many the recipe makes.
+	// Objects is the number of Kubernetes objects that the recipe creates.
 	Objects int `json:"objects"`
 }
 
 type compiledStep struct {
 	File       string         `json:"file"`
 	Parameters map[string]any `json:"parameters"`
-	// Objects are put into the cluster before, as the peer's test does.
+	// Objects are created in the cluster first, as in Radius' test.
 	Objects []map[string]any `json:"objects"`
-	// Remakes says that it makes up a password at every run, so that what carries
-	// it is another object then.
-	Remakes bool `json:"remakes"`
-	// Fails is a part of the error of one that is refused; Why says whether it
-	// is so with the peer, too ("as the peer"), or why not.
+	// Recreates is set if the template generates a new password on every run, which replaces the objects that
+	// contain it.
+	Recreates bool `json:"recreates"`
+	// Fails is a substring of the expected error. Why is "same as Radius" if Radius rejects the template too,
+	// and otherwise explains the difference.
 	Fails string `json:"fails"`
 	Why   string `json:"why"`
 }
@@ -91,10 +89,9 @@ func (c compiledFiles) notRun(file string) string {
 	return ""
 }
 
-// compiledUnder are the compiled templates below a folder: the JSON files that
-// stand beside a Bicep file, and those that the peer keeps without one. Paths
-// have slashes and no ending.
-func compiledUnder(t *testing.T, root, under string) []string {
+// findCompiledFiles returns the compiled templates under a directory: JSON files next to a Bicep file, and JSON
+// templates without a Bicep source. The paths are slash-separated and have no extension.
+func findCompiledFiles(t *testing.T, root, under string) []string {
 	t.Helper()
 	var files []string
 	err := filepath.WalkDir(filepath.Join(root, under), func(p string, d fs.DirEntry, err error) error {
@@ -134,14 +131,16 @@ func compiledUnder(t *testing.T, root, under string) []string {
 	return files
 }
 
-// compiledFilesOf are the peer's recipes, and all else that is compiled beside
-// its tests.
-func compiledFilesOf(t *testing.T, root string) (recipes, templates []string) {
+// listCompiledFiles returns Radius' compiled recipes and its other compiled templates.
+func listCompiledFiles(t *testing.T, root string) (recipes, templates []string) {
 	t.Helper()
-	for _, under := range []string{"recipes", "radius/test/testrecipes", "radius/test/functional-portable", "radius/pkg", "samples", "resource-types-contrib"} {
-		for _, f := range compiledUnder(t, root, under) {
+	for _, under := range []string{
+		"recipes", "radius/test/testrecipes", "radius/test/functional-portable", "radius/pkg", "samples", "resource-types-contrib",
+	} {
+		for _, f := range findCompiledFiles(t, root, under) {
 			contributed := strings.HasPrefix(f, "resource-types-contrib/")
-			if contributed && strings.Contains(f, "/recipes/") || !contributed && strings.Contains(f, "recipes/") && !strings.Contains(f, "/tests/") {
+			if contributed && strings.Contains(f, "/recipes/") || !contributed && strings.Contains(f, "recipes/") &&
+				!strings.Contains(f, "/tests/") {
 				recipes = append(recipes, f)
 			} else {
 				templates = append(templates, f)
@@ -155,26 +154,26 @@ var label = regexp.MustCompile(`^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$`)
 
 var slug = regexp.MustCompile(`[^a-z0-9]+`)
 
-// TestCompiledTemplates deploys the templates of the peer's functional
-// tests, with what these give them.
-func TestCompiledTemplates(t *testing.T) {
-	root := checkout(t, "RADIUS_COMPILED", "the peer's repositories with their Bicep compiled")
+// TestCompiledTemplatesDeploy deploys the templates of Radius' functional tests with the parameters that those
+// tests use.
+func TestCompiledTemplatesDeploy(t *testing.T) {
+	root := checkout(t, "RADIUS_COMPILED", "the Radius repositories with their Bicep compiled")
 	all := readCompiled(t)
-	r := startReal(t, root)
-	recipes, files := compiledFilesOf(t, root)
+	r := startClusterPlane(t, root)
+	recipes, files := listCompiledFiles(t, root)
 	r.publishRecipes(root, recipes)
 	inScenario := map[string]bool{}
 	for _, s := range all.Scenarios {
 		for _, step := range s.Steps {
 			inScenario[step.File] = true
 			if !slices.Contains(files, step.File) {
-				t.Errorf("compiled.yaml names %s, which is not there", step.File)
+				t.Errorf("compiled.yaml lists %s, which does not exist", step.File)
 			}
 		}
 	}
 	outcome := map[string]int{}
 	run := func(name, environment string, steps []compiledStep) {
-		t.Run(name, func(t *testing.T) { r.on(t).scenario(root, name, environment, steps, outcome) })
+		t.Run(name, func(t *testing.T) { r.withT(t).runScenario(root, name, environment, steps, outcome) })
 	}
 	for i, s := range all.Scenarios {
 		run(fmt.Sprintf("%02d %s", i+1, path.Base(s.Steps[0].File)), s.Environment, s.Steps)
@@ -190,57 +189,57 @@ func TestCompiledTemplates(t *testing.T) {
 	t.Logf("of %d templates: %v", len(files), outcome)
 }
 
-// scenario deploys templates one after another into a group of their own.
-func (r *real) scenario(root, name, environment string, steps []compiledStep, outcome map[string]int) {
+// runScenario deploys a sequence of templates into a new resource group.
+func (r *clusterPlane) runScenario(root, name, environment string, steps []compiledStep, outcome map[string]int) {
 	t := r.t
 	group := "/planes/radius/local/resourceGroups/" + strings.Trim(slug.ReplaceAllString(strings.ToLower(name), "-"), "-")
 	if len(group) > 100 {
 		group = group[:40] + group[len(group)-50:]
 	}
-	before := r.owned()
+	before := r.ownedObjects()
 	r.must("PUT", group+"?api-version=2023-10-01-preview", map[string]any{})
 	for _, step := range steps {
 		raw, err := os.ReadFile(filepath.Join(root, filepath.FromSlash(step.File)+".json"))
 		if err != nil {
 			t.Fatal(err)
 		}
-		r.put(step.Objects)
+		r.createObjects(step.Objects)
 		parameters := r.parameters(raw, group, environment, step.Parameters)
-		used := r.spaces(raw, group, parameters)
-		raw = r.amended(raw, group, used)
-		r.surroundings(group, parameters, used)
-		ended, failure := r.deployed(group, raw, parameters)
+		used := r.createNamespaces(raw, group, parameters)
+		raw = r.patchEnvironments(raw, group, used)
+		r.createPrerequisites(group, parameters, used)
+		state, failure := r.deploy(group, raw, parameters)
 		switch {
-		case step.Fails == "" && ended != "Succeeded":
-			t.Errorf("%s ended as %s: %s", step.File, ended, failure)
-		case step.Fails != "" && ended == "Succeeded":
-			t.Errorf("%s runs: take it out of compiled.yaml (%s)", step.File, step.Why)
+		case step.Fails == "" && state != "Succeeded":
+			t.Errorf("%s: state = %s, want Succeeded: %s", step.File, state, failure)
+		case step.Fails != "" && state == "Succeeded":
+			t.Errorf("%s now succeeds: remove its expected failure from compiled.yaml (%s)", step.File, step.Why)
 		case step.Fails != "" && !strings.Contains(failure, step.Fails):
-			t.Errorf("%s is refused, but not by %q: %s", step.File, step.Fails, failure)
+			t.Errorf("%s: want an error that contains %q, got: %s", step.File, step.Fails, failure)
 		case step.Fails != "":
 			outcome["refused ("+step.Why+")"]++
 			t.Logf("refused: %s: %s", step.File, step.Why)
 		default:
 			outcome["ran"]++
-			made := r.owned()
-			if ended, failure := r.deployed(group, raw, parameters); ended != "Succeeded" {
-				t.Errorf("%s ended as %s when it was deployed again: %s", step.File, ended, failure)
-			} else if now := r.owned(); !step.Remakes && !maps.Equal(now, made) {
-				t.Errorf("%s, deployed again, changed the objects from\n%v to\n%v", step.File, made, now)
+			created := r.ownedObjects()
+			if state, failure := r.deploy(group, raw, parameters); state != "Succeeded" {
+				t.Errorf("%s: redeployment state = %s, want Succeeded: %s", step.File, state, failure)
+			} else if now := r.ownedObjects(); !step.Recreates && !maps.Equal(now, created) {
+				t.Errorf("%s, deployed again, changed the objects from\n%v to\n%v", step.File, created, now)
 			}
 		}
 	}
-	r.clear(group)
-	if left := r.owned(); !maps.Equal(left, before) {
-		t.Errorf("left in the cluster: %v, before: %v", slices.Sorted(maps.Keys(left)), slices.Sorted(maps.Keys(before)))
+	r.deleteGroup(group)
+	if left := r.ownedObjects(); !maps.Equal(left, before) {
+		t.Errorf("objects after deletion = %v, want %v", slices.Sorted(maps.Keys(left)), slices.Sorted(maps.Keys(before)))
 	}
 }
 
-// clear deletes all that a group holds, and then the group.
-func (r *real) clear(group string) {
+// deleteGroup deletes every resource in a group, and then the group.
+func (r *clusterPlane) deleteGroup(group string) {
 	r.t.Helper()
 	var left string
-	for range 6 { // what others need is refused until these are gone
+	for range 6 { // A resource cannot be deleted before its dependents, so make several passes.
 		list := r.request("GET", group+"/resources?api-version=2023-10-01-preview", nil)
 		m, _ := list.body.(map[string]any)
 		items, _ := m["value"].([]any)
@@ -255,25 +254,26 @@ func (r *real) clear(group string) {
 		for _, item := range items {
 			o, _ := item.(map[string]any)
 			id, _ := o["id"].(string)
-			a := r.request("DELETE", id+"?api-version="+r.version(id), nil)
+			a := r.request("DELETE", id+"?api-version="+r.apiVersion(id), nil)
 			if a.status >= 300 {
 				left += fmt.Sprintf("%s: %d %s\n", id, a.status, a.raw)
-			} else if end := r.finish(a); end != "" && end != "Succeeded" {
-				left += fmt.Sprintf("%s: %s: %s\n", id, end, r.fetchAbsolute(a.header.Get("Azure-AsyncOperation")))
+			} else if state := r.await(a); state != "" && state != "Succeeded" {
+				left += fmt.Sprintf("%s: %s: %s\n", id, state, r.fetchAbsolute(a.header.Get("Azure-AsyncOperation")))
 			}
 		}
 	}
 	r.t.Errorf("not deleted: %s", left)
 }
 
-// version is an API version of a resource's type.
-func (r *real) version(id string) string {
+// apiVersion returns an API version of a resource's type.
+func (r *clusterPlane) apiVersion(id string) string {
 	parsed, err := core.ParseID(id)
 	if err != nil {
 		r.t.Fatal(err)
 	}
 	namespace, name, _ := strings.Cut(parsed.Type(), "/")
-	a := r.request("GET", "/planes/radius/local/providers/System.Resources/resourceProviders/"+namespace+"/resourceTypes/"+name+"/apiVersions?api-version=2023-10-01-preview", nil)
+	a := r.request("GET", "/planes/radius/local/providers/System.Resources/resourceProviders/"+namespace+"/resourceTypes/"+name+
+		"/apiVersions?api-version=2023-10-01-preview", nil)
 	m, _ := a.body.(map[string]any)
 	items, _ := m["value"].([]any)
 	for _, item := range items {
@@ -285,27 +285,29 @@ func (r *real) version(id string) string {
 	return "2023-10-01-preview"
 }
 
-// put applies objects that a template expects to be there.
-func (r *real) put(objects []map[string]any) {
+// createObjects creates the objects that a template expects to exist.
+func (r *clusterPlane) createObjects(objects []map[string]any) {
 	r.t.Helper()
 	for _, o := range objects {
-		r.apply(o)
+		r.createObject(o)
 	}
 }
 
-// parameters are those that a scenario gives, and those that the peer's tests
-// give to every template that declares them.
-func (r *real) parameters(raw []byte, group, environment string, given map[string]any) map[string]any {
+// parameters merges a scenario's parameters with those that Radius' tests pass to every template that declares
+// them.
+func (r *clusterPlane) parameters(raw []byte, group, environment string, given map[string]any) map[string]any {
 	r.t.Helper()
 	tmpl, err := template.Parse(raw)
 	if err != nil {
-		return given // the deployment says what is wrong with it
+		return given // The deployment reports the parse error.
 	}
-	values := map[string]any{"magpieimage": peerRegistry + "/magpiego:latest", "magpietag": "latest", "registry": peerRegistry, "version": "latest"}
+	values := map[string]any{
+		"magpieimage": radiusRegistry + "/magpiego:latest", "magpietag": "latest", "registry": radiusRegistry, "version": "latest",
+	}
 	if tmpl.Declares("environment") && given["environment"] == nil {
-		values["environment"] = group + newer
-		if environment != "newer" && strings.Contains(string(raw), "@2023-10-01-preview") {
-			values["environment"] = group + older
+		values["environment"] = group + radiusCoreEnv
+		if environment != "Radius.Core" && strings.Contains(string(raw), "@2023-10-01-preview") {
+			values["environment"] = group + applicationsCoreEnv
 		}
 	}
 	if tmpl.Declares("application") && given["application"] == nil {
@@ -321,57 +323,67 @@ func (r *real) parameters(raw []byte, group, environment string, given map[strin
 	return out
 }
 
-// The environments that scenarios deploy into, of either kind, in their group.
+// IDs of the environments that scenarios deploy into, relative to their resource group.
 const (
-	older = "/providers/Applications.Core/environments/env"
-	newer = "/providers/Radius.Core/environments/env"
+	applicationsCoreEnv = "/providers/Applications.Core/environments/env"
+	radiusCoreEnv       = "/providers/Radius.Core/environments/env"
 )
 
-// surroundings makes the environment and the application that a template is
-// given, as the peer's command line does, for objects in the namespaces that the
-// template uses.
-func (r *real) surroundings(group string, parameters map[string]any, used []string) {
+// createPrerequisites creates the environment and the application that are passed to a template, as rad does,
+// and allows the namespaces that the template uses.
+func (r *clusterPlane) createPrerequisites(group string, parameters map[string]any, used []string) {
 	r.t.Helper()
-	space := path.Base(group)
-	space = strings.Trim(space[max(0, len(space)-50):], "-")
-	r.namespace(space)
+	namespace := path.Base(group)
+	namespace = strings.Trim(namespace[max(0, len(namespace)-50):], "-")
+	r.ensureNamespace(namespace)
 	application := parameters["application"] == group+"/providers/Applications.Core/applications/app"
-	if parameters["environment"] == group+newer {
-		r.must("PUT", group+newer+"?api-version=2025-08-01-preview", map[string]any{"properties": map[string]any{
-			"providers": map[string]any{"kubernetes": map[string]any{"namespace": space}}, "recipePacks": []any{r.pack(group)}}})
-	} else if parameters["environment"] == group+older || application {
+	if parameters["environment"] == group+radiusCoreEnv {
+		r.must("PUT", group+radiusCoreEnv+"?api-version=2025-08-01-preview", map[string]any{"properties": map[string]any{
+			"providers": map[string]any{"kubernetes": map[string]any{"namespace": namespace}}, "recipePacks": []any{r.createRecipePack(group)}}})
+	} else if parameters["environment"] == group+applicationsCoreEnv || application {
 		recipes := map[string]any{}
-		for typ, file := range map[string]string{"Applications.Datastores/redisCaches": "rediscaches", "Applications.Datastores/mongoDatabases": "mongodatabases",
-			"Applications.Datastores/sqlDatabases": "sqldatabases", "Applications.Messaging/rabbitMQQueues": "rabbitmqqueues", "Applications.Dapr/stateStores": "statestores",
-			"Applications.Dapr/pubSubBrokers": "pubsubbrokers", "Applications.Dapr/secretStores": "secretstores", "Applications.Dapr/configurationStores": "configurationstores"} {
-			recipes[typ] = map[string]any{"default": map[string]any{"templateKind": "bicep", "templatePath": peerRegistry + "/recipes/local-dev/" + file + ":latest"}}
+		for typ, file := range map[string]string{"Applications.Datastores/redisCaches": "rediscaches",
+			"Applications.Datastores/mongoDatabases": "mongodatabases",
+			"Applications.Datastores/sqlDatabases":   "sqldatabases", "Applications.Messaging/rabbitMQQueues": "rabbitmqqueues",
+			"Applications.Dapr/stateStores":   "statestores",
+			"Applications.Dapr/pubSubBrokers": "pubsubbrokers", "Applications.Dapr/secretStores": "secretstores",
+			"Applications.Dapr/configurationStores": "configurationstores"} {
+			recipes[typ] = map[string]any{
+				"default": map[string]any{"templateKind": "bicep", "templatePath": radiusRegistry + "/recipes/local-dev/" + file + ":latest"},
+			}
 		}
-		r.must("PUT", group+older+"?api-version=2023-10-01-preview", map[string]any{"properties": map[string]any{
-			"compute": map[string]any{"kind": "kubernetes", "resourceId": "self", "namespace": space}, "recipes": recipes, "allowedNamespaces": used}})
+		r.must("PUT", group+applicationsCoreEnv+"?api-version=2023-10-01-preview", map[string]any{"properties": map[string]any{
+			"compute": map[string]any{"kind": "kubernetes", "resourceId": "self", "namespace": namespace}, "recipes": recipes,
+			"allowedNamespaces": used}})
 	}
 	if application {
-		environment := group + older
-		if parameters["environment"] == group+newer {
-			environment = group + newer
+		environment := group + applicationsCoreEnv
+		if parameters["environment"] == group+radiusCoreEnv {
+			environment = group + radiusCoreEnv
 		}
-		r.must("PUT", group+"/providers/Applications.Core/applications/app?api-version=2023-10-01-preview", map[string]any{"properties": map[string]any{"environment": environment}})
+		r.must("PUT", group+"/providers/Applications.Core/applications/app?api-version=2023-10-01-preview",
+			map[string]any{"properties": map[string]any{"environment": environment}})
 	}
 }
 
-// pack makes the recipe pack that the peer gives to environments without one.
-func (r *real) pack(group string) string {
+// createRecipePack creates the default recipe pack that Radius gives to environments without one.
+func (r *clusterPlane) createRecipePack(group string) string {
 	r.t.Helper()
 	recipes := map[string]any{}
-	for _, typ := range []string{"Radius.Compute/containers", "Radius.Compute/persistentVolumes", "Radius.Security/secrets", "Radius.Data/mySqlDatabases",
-		"Radius.Data/postgreSqlDatabases", "Radius.Data/neo4jDatabases", "Radius.Data/redisCaches", "Radius.Messaging/rabbitMQ", "Radius.Compute/routes"} {
+	for _, typ := range []string{"Radius.Compute/containers", "Radius.Compute/persistentVolumes", "Radius.Security/secrets",
+		"Radius.Data/mySqlDatabases",
+		"Radius.Data/postgreSqlDatabases", "Radius.Data/neo4jDatabases", "Radius.Data/redisCaches", "Radius.Messaging/rabbitMQ",
+		"Radius.Compute/routes"} {
 		_, name, _ := strings.Cut(typ, "/")
-		recipes[typ] = map[string]any{"kind": "bicep", "source": peerRegistry + "/kube-recipes/" + strings.ToLower(name) + ":latest"}
+		recipes[typ] = map[string]any{"kind": "bicep", "source": radiusRegistry + "/kube-recipes/" + strings.ToLower(name) + ":latest"}
 		if name == "routes" {
 			recipes[typ].(map[string]any)["parameters"] = map[string]any{"gatewayName": "radius", "gatewayNamespace": "default"}
 		}
 	}
-	for typ, file := range map[string]string{"Test.Resources/postgres": "dynamicrp_postgress_recipe", "Test.Resources/userTypeAlpha": "dynamicrp_recipe"} {
-		recipes[typ] = map[string]any{"kind": "bicep", "source": peerRegistry + "/test/testrecipes/test-bicep-recipes/" + file + ":latest"}
+	for typ, file := range map[string]string{
+		"Test.Resources/postgres": "dynamicrp_postgress_recipe", "Test.Resources/userTypeAlpha": "dynamicrp_recipe",
+	} {
+		recipes[typ] = map[string]any{"kind": "bicep", "source": radiusRegistry + "/test/testrecipes/test-bicep-recipes/" + file + ":latest"}
 	}
 	recipes["Test.Resources/userTypeAlpha"].(map[string]any)["parameters"] = map[string]any{"port": 3000}
 	pack := group + "/providers/Radius.Core/recipePacks/pack"
@@ -379,10 +391,9 @@ func (r *real) pack(group string) string {
 	return pack
 }
 
-// amended gives the environments of a template what the peer gives them: the
-// default recipe pack where they name none, as its command line does, and their
-// use by the namespaces of the template, of which it does not ask.
-func (r *real) amended(raw []byte, group string, used []string) []byte {
+// patchEnvironments adds Radius' implicit behavior to a template's environments. It adds the default recipe
+// pack if they have none, as rad does, and allows the template's namespaces, which Radius does not restrict.
+func (r *clusterPlane) patchEnvironments(raw []byte, group string, used []string) []byte {
 	r.t.Helper()
 	var whole map[string]any
 	if err := json.Unmarshal(raw, &whole); err != nil {
@@ -399,7 +410,7 @@ func (r *real) amended(raw []byte, group string, used []string) []byte {
 		case strings.HasPrefix(typ, "Applications.Core/environments@"):
 			properties["allowedNamespaces"], changed = used, true
 		case strings.HasPrefix(typ, "Radius.Core/environments@") && properties["recipePacks"] == nil:
-			properties["recipePacks"], changed = []any{r.pack(group)}, true
+			properties["recipePacks"], changed = []any{r.createRecipePack(group)}, true
 		}
 		for _, inner := range m {
 			walk(inner)
@@ -416,16 +427,17 @@ func (r *real) amended(raw []byte, group string, used []string) []byte {
 	return out
 }
 
-// spaces makes and answers the namespaces that a template names, as far as they
-// are known before it runs.
-func (r *real) spaces(raw []byte, group string, parameters map[string]any) []string {
+// createNamespaces creates and returns those namespaces of a template that are known before deployment.
+func (r *clusterPlane) createNamespaces(raw []byte, group string, parameters map[string]any) []string {
 	r.t.Helper()
 	used := map[string]bool{}
 	tmpl, err := template.Parse(raw)
 	if err != nil {
 		return []string{}
 	}
-	p, err := tmpl.Plan(template.Options{Parameters: parameters, Deployment: "spaces", At: group, Now: time.Now(), NewGUID: func() string { return "spaces" }})
+	p, err := tmpl.Plan(template.Options{
+		Parameters: parameters, Deployment: "spaces", At: group, Now: time.Now(), NewGUID: func() string { return "spaces" },
+	})
 	if err != nil {
 		return []string{}
 	}
@@ -434,7 +446,7 @@ func (r *real) spaces(raw []byte, group string, parameters map[string]any) []str
 		switch v := v.(type) {
 		case map[string]any:
 			if n, is := v["namespace"].(string); is && label.MatchString(n) {
-				r.namespace(n)
+				r.ensureNamespace(n)
 				used[n] = true
 			}
 			for _, inner := range v {
@@ -461,9 +473,8 @@ func (r *real) spaces(raw []byte, group string, parameters map[string]any) []str
 	return append([]string{}, slices.Sorted(maps.Keys(used))...)
 }
 
-// deployed sends a template as the peer's client does, and returns how it ended
-// and what it failed by.
-func (r *real) deployed(group string, raw []byte, parameters map[string]any) (state, failure string) {
+// deploy submits a template as rad does, and returns the final state and any error details.
+func (r *clusterPlane) deploy(group string, raw []byte, parameters map[string]any) (state, failure string) {
 	r.t.Helper()
 	values := map[string]any{}
 	for n, v := range parameters {
@@ -479,12 +490,10 @@ func (r *real) deployed(group string, raw []byte, parameters map[string]any) (st
 	if a.status >= 300 {
 		return "refused", a.raw
 	}
-	return r.finish(a), r.fetchAbsolute(a.header.Get("Azure-AsyncOperation"))
+	return r.await(a), r.fetchAbsolute(a.header.Get("Azure-AsyncOperation"))
 }
 
-// TestCompiledReasons: what of the peer's compiled files is not run, or refused
-// otherwise than by the peer, is explained to readers, too.
-func TestCompiledReasons(t *testing.T) {
+func TestCompiledExceptionsAreDocumented(t *testing.T) {
 	t.Parallel()
 	page, err := os.ReadFile(filepath.Join("..", "..", "docs", "compatibility.md"))
 	if err != nil {
@@ -498,14 +507,14 @@ func TestCompiledReasons(t *testing.T) {
 	}
 	for _, s := range all.Scenarios {
 		for _, step := range s.Steps {
-			if step.Fails != "" && step.Why != "as the peer" {
+			if step.Fails != "" && step.Why != "same as Radius" {
 				reasons = append(reasons, step.Why)
 			}
 		}
 	}
 	for _, why := range reasons {
 		if !strings.Contains(text, why) {
-			t.Errorf("docs/compatibility.md does not say %q", why)
+			t.Errorf("docs/compatibility.md does not contain %q", why)
 		}
 	}
 }

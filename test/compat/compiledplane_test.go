@@ -34,34 +34,32 @@ import (
 
 func TestMain(m *testing.M) { clustertest.Main(m) }
 
-// peerRegistry is where the peer publishes its recipes, and what its own tests
-// deploy with.
-const peerRegistry = "ghcr.io/radius-project"
+// radiusRegistry is the registry that Radius publishes its recipes to and that its tests use.
+const radiusRegistry = "ghcr.io/radius-project"
 
-// real is a control plane whose recipes come from a registry, and whose
-// templates and recipes make their objects in a cluster.
-type real struct {
+// clusterPlane is a control plane that fetches recipes from a real registry and deploys to a real cluster.
+type clusterPlane struct {
 	*plane
 	objects  dynamic.Interface
 	registry string
 }
 
-// mirrored fetches from the test's registry what the peer's templates name.
-type mirrored struct {
+// mirrorFetcher redirects references to radiusRegistry to the test's registry.
+type mirrorFetcher struct {
 	*oci.Fetcher
 	registry string
 }
 
-func (m mirrored) Fetch(ctx context.Context, r oci.Reference) (oci.Content, error) {
-	if rest, ok := strings.CutPrefix(r.Path, peerRegistry); ok {
+func (m mirrorFetcher) Fetch(ctx context.Context, r oci.Reference) (oci.Content, error) {
+	if rest, ok := strings.CutPrefix(r.Path, radiusRegistry); ok {
 		r.Path, r.PlainHTTP = m.registry+rest, true
 	}
 	return m.Fetcher.Fetch(ctx, r)
 }
 
-// startReal starts the plane, and gives it the types that the checkouts declare
-// and the cluster the kinds of what the peer's environment installs.
-func startReal(t *testing.T, root string) *real {
+// startClusterPlane starts a control plane, registers the types declared in the checkouts, and installs the
+// CRDs and the storage that Radius' tests expect.
+func startClusterPlane(t *testing.T, root string) *clusterPlane {
 	t.Helper()
 	cluster := clustertest.Start(t)
 	config := *cluster.Config
@@ -70,8 +68,8 @@ func startReal(t *testing.T, root string) *real {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := &real{objects: objects, registry: ocitest.Registry(t, "")}
-	fetcher := mirrored{oci.New(oci.Options{}), r.registry}
+	r := &clusterPlane{objects: objects, registry: ocitest.Registry(t, "")}
+	fetcher := mirrorFetcher{oci.New(oci.Options{}), r.registry}
 	resolver := scope.NewResolver(map[string]scope.Connect{core.LocalCluster: func(context.Context) (*kubernetes.Cluster, error) {
 		return kubernetes.New(core.LocalCluster, &config, kubernetes.Options{})
 	}})
@@ -88,16 +86,18 @@ func startReal(t *testing.T, root string) *real {
 		})
 		o.Deployments = server.DeploymentOptions{Resolver: resolver, Base: extension.Scope{Cluster: core.LocalCluster}}
 	})}
-	r.kinds()
-	r.storage()
-	r.types(root)
+	r.installCRDs()
+	r.createStorage()
+	r.registerTypes(root)
 	return r
 }
 
-// kinds has the cluster know what Dapr and the Gateway API bring.
-func (r *real) kinds() {
+// installCRDs installs schemaless CRDs for Dapr and the Gateway API.
+func (r *clusterPlane) installCRDs() {
 	r.t.Helper()
-	crds := r.objects.Resource(schema.GroupVersionResource{Group: apiextensions.GroupName, Version: "v1", Resource: "customresourcedefinitions"})
+	crds := r.objects.Resource(schema.GroupVersionResource{
+		Group: apiextensions.GroupName, Version: "v1", Resource: "customresourcedefinitions",
+	})
 	for _, k := range []struct{ group, version, kind, plural string }{
 		{"dapr.io", "v1alpha1", "Component", "components"},
 		{"gateway.networking.k8s.io", "v1", "HTTPRoute", "httproutes"},
@@ -132,35 +132,41 @@ func (r *real) kinds() {
 	}
 }
 
-// storage makes the default class of claims, bound when a pod uses them, which
-// clusters for development have, and a few volumes for it.
-func (r *real) storage() {
+// createStorage creates a default StorageClass that binds on first use, as in typical development clusters, and
+// a few volumes for it.
+func (r *clusterPlane) createStorage() {
 	r.t.Helper()
 	class := &unstructured.Unstructured{Object: map[string]any{
 		"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "provisioner": "example.com/none", "volumeBindingMode": "WaitForFirstConsumer",
 		"metadata": map[string]any{"name": "standard", "annotations": map[string]any{"storageclass.kubernetes.io/is-default-class": "true"}}}}
-	if _, err := r.objects.Resource(schema.GroupVersionResource{Group: "storage.k8s.io", Version: "v1", Resource: "storageclasses"}).Create(r.t.Context(), class, metav1.CreateOptions{}); err != nil && !apierrors.IsAlreadyExists(err) {
+	_, err := r.objects.Resource(schema.GroupVersionResource{Group: "storage.k8s.io", Version: "v1", Resource: "storageclasses"}).
+		Create(r.t.Context(), class, metav1.CreateOptions{})
+	if err != nil && !apierrors.IsAlreadyExists(err) {
 		r.t.Fatal(err)
 	}
 	for i := range 4 {
 		volume := &unstructured.Unstructured{Object: map[string]any{
 			"apiVersion": "v1", "kind": "PersistentVolume", "metadata": map[string]any{"name": fmt.Sprintf("standard-%d", i)},
-			"spec": map[string]any{"storageClassName": "standard", "capacity": map[string]any{"storage": "20Gi"}, "accessModes": []any{"ReadWriteOnce"},
-				"hostPath": map[string]any{"path": "/var/lib/standard"}}}}
-		if _, err := r.objects.Resource(schema.GroupVersionResource{Version: "v1", Resource: "persistentvolumes"}).Create(r.t.Context(), volume, metav1.CreateOptions{}); err != nil && !apierrors.IsAlreadyExists(err) {
+			"spec": map[string]any{"storageClassName": "standard", "capacity": map[string]any{"storage": "20Gi"},
+				"accessModes": []any{"ReadWriteOnce"},
+				"hostPath":    map[string]any{"path": "/var/lib/standard"}}}}
+		_, err := r.objects.Resource(schema.GroupVersionResource{Version: "v1", Resource: "persistentvolumes"}).
+			Create(r.t.Context(), volume, metav1.CreateOptions{})
+		if err != nil && !apierrors.IsAlreadyExists(err) {
 			r.t.Fatal(err)
 		}
 	}
 }
 
-// types registers every manifest that stands beside the templates.
-func (r *real) types(root string) {
+// registerTypes registers the type manifests that accompany the templates.
+func (r *clusterPlane) registerTypes(root string) {
 	r.t.Helper()
 	files, err := filepath.Glob(filepath.Join(root, "resource-types-contrib", "[A-Z]*", "*", "*.yaml"))
 	if err != nil {
 		r.t.Fatal(err)
 	}
-	more, err := filepath.Glob(filepath.Join(root, "radius", "test", "functional-portable", "dynamicrp", "noncloud", "resources", "testdata", "*.yaml"))
+	more, err := filepath.Glob(filepath.Join(root, "radius", "test", "functional-portable", "dynamicrp", "noncloud",
+		"resources", "testdata", "*.yaml"))
 	if err != nil {
 		r.t.Fatal(err)
 	}
@@ -171,28 +177,31 @@ func (r *real) types(root string) {
 	}
 }
 
-// publish pushes a compiled template as the peer's release would.
-func (r *real) publish(name string, content []byte) {
+// publish pushes a compiled template as a Radius release would.
+func (r *clusterPlane) publish(name string, content []byte) {
 	r.t.Helper()
-	if _, err := oci.NewPublisher(nil).Publish(r.t.Context(), oci.Reference{Path: r.registry + "/" + name + ":latest", PlainHTTP: true}, content, true); err != nil {
+	_, err := oci.NewPublisher(nil).Publish(r.t.Context(), oci.Reference{Path: r.registry + "/" + name + ":latest", PlainHTTP: true},
+		content, true)
+	if err != nil {
 		r.t.Fatalf("publish %s: %v", name, err)
 	}
 }
 
-// namespace makes a namespace that is not there yet, as the peer and its tests
-// do for environments and applications.
-func (r *real) namespace(name string) {
+// ensureNamespace creates a namespace unless it exists, as Radius and its tests do for environments and
+// applications.
+func (r *clusterPlane) ensureNamespace(name string) {
 	r.t.Helper()
 	ns := &unstructured.Unstructured{Object: map[string]any{"apiVersion": "v1", "kind": "Namespace", "metadata": map[string]any{"name": name}}}
-	_, err := r.objects.Resource(schema.GroupVersionResource{Version: "v1", Resource: "namespaces"}).Create(r.t.Context(), ns, metav1.CreateOptions{})
+	_, err := r.objects.Resource(schema.GroupVersionResource{Version: "v1", Resource: "namespaces"}).Create(r.t.Context(),
+		ns, metav1.CreateOptions{})
 	if err != nil && !apierrors.IsAlreadyExists(err) {
 		r.t.Fatal(err)
 	}
 }
 
-// owned are the objects of the cluster that deployments and recipes made, by
-// kind, namespace and name, with their uids.
-func (r *real) owned() map[string]string {
+// ownedObjects returns the UIDs of the objects that deployments and recipes created, keyed by kind, namespace
+// and name.
+func (r *clusterPlane) ownedObjects() map[string]string {
 	r.t.Helper()
 	found := map[string]string{}
 	for _, kind := range []schema.GroupVersionResource{
@@ -214,13 +223,14 @@ func (r *real) owned() map[string]string {
 	return found
 }
 
-// apply puts an object of a kind of the core group, which a template expects.
-func (r *real) apply(object map[string]any) {
+// createObject creates an object of the core API group unless it exists.
+func (r *clusterPlane) createObject(object map[string]any) {
 	r.t.Helper()
 	o := &unstructured.Unstructured{Object: object}
-	r.namespace(o.GetNamespace())
+	r.ensureNamespace(o.GetNamespace())
 	kind := schema.GroupVersionResource{Version: "v1", Resource: strings.ToLower(o.GetKind()) + "s"}
-	if _, err := r.objects.Resource(kind).Namespace(o.GetNamespace()).Create(r.t.Context(), o, metav1.CreateOptions{}); err != nil && !apierrors.IsAlreadyExists(err) {
+	_, err := r.objects.Resource(kind).Namespace(o.GetNamespace()).Create(r.t.Context(), o, metav1.CreateOptions{})
+	if err != nil && !apierrors.IsAlreadyExists(err) {
 		r.t.Fatal(err)
 	}
 }

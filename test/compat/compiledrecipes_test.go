@@ -11,13 +11,13 @@ import (
 	"testing"
 )
 
-// TestCompiledRecipes runs each compiled recipe of the peer for a resource
-// of its type, from a registry, in a cluster: once, again, and its end.
-func TestCompiledRecipes(t *testing.T) {
-	root := checkout(t, "RADIUS_COMPILED", "the peer's repositories with their Bicep compiled")
+// TestCompiledRecipesProvision creates, updates and deletes a resource with each of Radius' compiled recipes,
+// using a real registry and cluster.
+func TestCompiledRecipesProvision(t *testing.T) {
+	root := checkout(t, "RADIUS_COMPILED", "the Radius repositories with their Bicep compiled")
 	all := readCompiled(t)
-	r := startReal(t, root)
-	files, _ := compiledFilesOf(t, root)
+	r := startClusterPlane(t, root)
+	files, _ := listCompiledFiles(t, root)
 	r.publishRecipes(root, files)
 	listed := maps.Clone(all.Recipes)
 	ran := 0
@@ -26,7 +26,7 @@ func TestCompiledRecipes(t *testing.T) {
 		delete(listed, file)
 		if why := all.notRun(file); why != "" {
 			if is {
-				t.Errorf("%s is both run and not run", file)
+				t.Errorf("%s is listed under both recipes and notRun", file)
 			}
 			t.Logf("not run: %s: %s", file, why)
 			continue
@@ -36,18 +36,18 @@ func TestCompiledRecipes(t *testing.T) {
 			continue
 		}
 		t.Run(file, func(t *testing.T) {
-			r.on(t).recipe(root, file, spec)
+			r.withT(t).runRecipe(root, file, spec)
 			ran++
 		})
 	}
 	for file := range listed {
-		t.Errorf("compiled.yaml names %s, which is not there", file)
+		t.Errorf("compiled.yaml lists %s, which does not exist", file)
 	}
 	t.Logf("%d of %d recipes ran", ran, len(files))
 }
 
-// on is the plane as a subtest sees it.
-func (r *real) on(t *testing.T) *real {
+// withT returns a copy of the plane that reports failures to t.
+func (r *clusterPlane) withT(t *testing.T) *clusterPlane {
 	sub := *r
 	p := *r.plane
 	p.t = t
@@ -55,8 +55,8 @@ func (r *real) on(t *testing.T) *real {
 	return &sub
 }
 
-// published is the repository that the peer publishes a recipe under.
-func published(file string) string {
+// repositoryFor returns the repository that Radius publishes a recipe to.
+func repositoryFor(file string) string {
 	switch {
 	case strings.HasPrefix(file, "radius/"):
 		return strings.TrimPrefix(file, "radius/")
@@ -66,31 +66,31 @@ func published(file string) string {
 	return file
 }
 
-func (r *real) publishRecipes(root string, files []string) {
+func (r *clusterPlane) publishRecipes(root string, files []string) {
 	r.t.Helper()
 	for _, f := range files {
 		if strings.HasPrefix(path.Base(f), "_") { // a module of another recipe
 			continue
 		}
 		if strings.HasPrefix(f, "resource-types-contrib/") && !strings.Contains(f, "/recipes/kubernetes/") {
-			continue // of one name with those for Kubernetes
+			continue // It would overwrite the Kubernetes recipe of the same name.
 		}
 		raw, err := os.ReadFile(filepath.Join(root, filepath.FromSlash(f)+".json"))
 		if err != nil {
 			r.t.Fatal(err)
 		}
-		r.publish(strings.ToLower(published(f)), raw)
+		r.publish(strings.ToLower(repositoryFor(f)), raw)
 	}
 }
 
-// recipe runs one recipe.
-func (r *real) recipe(root, file string, spec compiledRecipe) {
+// runRecipe creates, updates and deletes a resource with one recipe.
+func (r *clusterPlane) runRecipe(root, file string, spec compiledRecipe) {
 	t := r.t
 	t.Helper()
 	name := strings.Trim(slug.ReplaceAllString(strings.ToLower(path.Base(file)), "-"), "-")
-	space := "r-" + name
-	group := "/planes/radius/local/resourceGroups/" + space
-	r.namespace(space)
+	namespace := "r-" + name
+	group := "/planes/radius/local/resourceGroups/" + namespace
+	r.ensureNamespace(namespace)
 	version := spec.APIVersion
 	if version == "" {
 		version = "2023-10-01-preview"
@@ -101,9 +101,10 @@ func (r *real) recipe(root, file string, spec compiledRecipe) {
 		spec.Parameters = map[string]any{}
 	}
 	r.must("PUT", env+"?api-version=2023-10-01-preview", map[string]any{"properties": map[string]any{
-		"compute": map[string]any{"kind": "kubernetes", "resourceId": "self", "namespace": space},
+		"compute": map[string]any{"kind": "kubernetes", "resourceId": "self", "namespace": namespace},
 		"recipes": map[string]any{spec.Type: map[string]any{"default": map[string]any{
-			"templateKind": "bicep", "templatePath": peerRegistry + "/" + strings.ToLower(published(file)) + ":latest", "parameters": spec.Parameters}}},
+			"templateKind": "bicep", "templatePath": radiusRegistry + "/" + strings.ToLower(repositoryFor(file)) + ":latest",
+			"parameters": spec.Parameters}}},
 	}})
 	properties := map[string]any{"environment": env}
 	app := group + "/providers/Applications.Core/applications/app"
@@ -112,57 +113,57 @@ func (r *real) recipe(root, file string, spec compiledRecipe) {
 	maps.Copy(properties, spec.Properties)
 	id := group + "/providers/" + spec.Type + "/" + name
 	target := id + "?api-version=" + version
-	before := r.owned()
+	before := r.ownedObjects()
 	put := r.request("PUT", target, map[string]any{"properties": properties})
 	if put.status >= 300 {
 		t.Fatalf("PUT %s: %d %s", id, put.status, put.raw)
 	}
-	end := r.finish(put)
+	state := r.await(put)
 	got := r.request("GET", target, nil)
 	if spec.Fails != "" {
-		ended := r.fetchAbsolute(put.header.Get("Azure-AsyncOperation"))
-		if end != "Failed" || !strings.Contains(ended, spec.Fails) {
-			t.Errorf("it ended as %s, want an error with %q: %s", end, spec.Fails, ended)
+		details := r.fetchAbsolute(put.header.Get("Azure-AsyncOperation"))
+		if state != "Failed" || !strings.Contains(details, spec.Fails) {
+			t.Errorf("state = %s, want Failed with %q: %s", state, spec.Fails, details)
 		}
-	} else if end != "Succeeded" {
-		t.Fatalf("the recipe ended as %s: %s", end, r.fetchAbsolute(put.header.Get("Azure-AsyncOperation")))
+	} else if state != "Succeeded" {
+		t.Fatalf("state = %s, want Succeeded: %s", state, r.fetchAbsolute(put.header.Get("Azure-AsyncOperation")))
 	}
-	made := r.owned()
+	created := r.ownedObjects()
 	if spec.Fails == "" {
-		r.answered(root, file, spec, id, version, got)
-		if n := len(made) - len(before); n != spec.Objects {
-			t.Errorf("it made %d objects, want %d: %v", n, spec.Objects, slices.Sorted(maps.Keys(made)))
+		r.checkOutputs(root, file, spec, id, version, got)
+		if n := len(created) - len(before); n != spec.Objects {
+			t.Errorf("the recipe created %d objects, want %d: %v", n, spec.Objects, slices.Sorted(maps.Keys(created)))
 		}
-		again := r.request("PUT", target, map[string]any{"properties": properties})
-		if end := r.finish(again); end != "Succeeded" {
-			t.Errorf("the second run ended as %s: %s", end, r.fetchAbsolute(again.header.Get("Azure-AsyncOperation")))
+		second := r.request("PUT", target, map[string]any{"properties": properties})
+		if state := r.await(second); state != "Succeeded" {
+			t.Errorf("second run: state = %s, want Succeeded: %s", state, r.fetchAbsolute(second.header.Get("Azure-AsyncOperation")))
 		}
-		if now := r.owned(); !maps.Equal(now, made) {
-			t.Errorf("the second run changed the objects from\n%v to\n%v", made, now)
+		if now := r.ownedObjects(); !maps.Equal(now, created) {
+			t.Errorf("the second run changed the objects from\n%v to\n%v", created, now)
 		}
 	}
-	if end := r.finish(r.must("DELETE", target, nil)); end != "" && end != "Succeeded" {
-		t.Errorf("the deletion ended as %s", end)
+	if state := r.await(r.must("DELETE", target, nil)); state != "" && state != "Succeeded" {
+		t.Errorf("deletion: state = %s, want Succeeded", state)
 	}
 	if gone := r.request("GET", target, nil); gone.status != 404 {
-		t.Errorf("after the deletion: %d %s", gone.status, gone.raw)
+		t.Errorf("GET after deletion: got %d %s, want 404", gone.status, gone.raw)
 	}
-	if left := r.owned(); !maps.Equal(left, before) {
-		t.Errorf("left in the cluster: %v, before: %v", slices.Sorted(maps.Keys(left)), slices.Sorted(maps.Keys(before)))
+	if left := r.ownedObjects(); !maps.Equal(left, before) {
+		t.Errorf("objects after deletion = %v, want %v", slices.Sorted(maps.Keys(left)), slices.Sorted(maps.Keys(before)))
 	}
 }
 
-// fetchAbsolute gets a link that an answer gave.
-func (r *real) fetchAbsolute(link string) string {
+// fetchAbsolute returns the body at an absolute URL from a response header.
+func (r *clusterPlane) fetchAbsolute(link string) string {
 	if link == "" {
 		return "(no operation)"
 	}
 	return strings.ReplaceAll(r.request("GET", link, nil).raw, `\"`, `"`)
 }
 
-// answered holds a resource against the output of its recipe: values are
-// properties, secrets are answered by listSecrets alone, resources are recorded.
-func (r *real) answered(root, file string, spec compiledRecipe, id, version string, got answer) {
+// checkOutputs compares a resource with its recipe's output. Values must become properties, secrets must be
+// returned only by listSecrets, and output resources must be recorded.
+func (r *clusterPlane) checkOutputs(root, file string, spec compiledRecipe, id, version string, got response) {
 	t := r.t
 	t.Helper()
 	var tmpl struct {
@@ -178,18 +179,18 @@ func (r *real) answered(root, file string, spec compiledRecipe, id, version stri
 		t.Fatal(err)
 	}
 	result, _ := tmpl.Outputs["result"].Value.(map[string]any)
-	names := func(listed []string, member string) []string {
+	names := func(listed []string, field string) []string {
 		if listed != nil {
 			return listed
 		}
-		m, _ := result[member].(map[string]any)
+		m, _ := result[field].(map[string]any)
 		return slices.Sorted(maps.Keys(m))
 	}
 	body, _ := got.body.(map[string]any)
 	properties, _ := body["properties"].(map[string]any)
-	for _, n := range names(spec.Answers, "values") {
+	for _, n := range names(spec.Values, "values") {
 		if properties[n] == nil {
-			t.Errorf("the value %q is no property of the resource: %s", n, got.raw)
+			t.Errorf("the resource lacks the property %q: %s", n, got.raw)
 		}
 	}
 	secrets := r.request("POST", id+"/listSecrets?api-version="+version, map[string]any{})
@@ -199,7 +200,7 @@ func (r *real) answered(root, file string, spec compiledRecipe, id, version stri
 			t.Errorf("listSecrets does not have the secret %q: %s", n, secrets.raw)
 		}
 		if properties[n] != nil {
-			t.Errorf("the secret %q shows in a GET", n)
+			t.Errorf("GET returned the secret %q", n)
 		}
 	}
 	status, _ := properties["status"].(map[string]any)

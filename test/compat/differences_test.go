@@ -12,34 +12,34 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// difference is one place where an answer is not the recorded one.
+// difference is one mismatch between a response and its recording.
 type difference struct {
-	pair string // which pair, such as "ucp/resourcegroups/PUT_Create"
+	pair string // the request and response pair, such as "ucp/resourcegroups/PUT_Create"
 	at   string // "status", or the path in the body, such as "$.value[0].tags"
 	what string // missing, extra, or differs, with both values where they are short
 }
 
 func (d difference) String() string { return d.pair + " " + d.at + ": " + d.what }
 
-// expectation is an entry of differences.yaml: differences of one reason.
-// Pairs and At are patterns in which * stands for any text.
+// expectation is an entry of differences.yaml, which groups differences with the same reason. Pairs and At are
+// patterns in which * matches any string.
 type expectation struct {
 	Reason string   `json:"reason"`
 	Pairs  []string `json:"pairs"`
 	At     []string `json:"at"`
-	// What limits the entry to missing, extra or differs; "" is any.
+	// What restricts the entry to missing, extra or differs. If empty, it matches all three.
 	What string `json:"what,omitempty"`
 }
 
-// ledger compares the differences of a suite with those that are expected.
-type ledger struct {
+// allowlist checks the differences of a suite against the expected ones.
+type allowlist struct {
 	expected []expectation
 	mu       sync.Mutex
 	used     map[string]bool // by entry, pair pattern and at pattern
 }
 
-// openLedger reads the expectations of a suite: the first segment of a pair.
-func openLedger(t *testing.T, suite string) *ledger {
+// loadAllowlist reads the expectations of a suite. The suite is the first segment of a pair's name.
+func loadAllowlist(t *testing.T, suite string) *allowlist {
 	t.Helper()
 	var all []expectation
 	raw, err := os.ReadFile(filepath.Join("testdata", "differences.yaml"))
@@ -49,7 +49,7 @@ func openLedger(t *testing.T, suite string) *ledger {
 	if err := yaml.UnmarshalStrict(raw, &all); err != nil {
 		t.Fatalf("differences.yaml: %v", err)
 	}
-	l := &ledger{used: map[string]bool{}}
+	l := &allowlist{used: map[string]bool{}}
 	for _, e := range all {
 		if slices.ContainsFunc(e.Pairs, func(p string) bool { return strings.HasPrefix(p, suite+"/") }) {
 			l.expected = append(l.expected, e)
@@ -58,16 +58,16 @@ func openLedger(t *testing.T, suite string) *ledger {
 	return l
 }
 
-// judge reports the differences of a pair that no entry expects.
-func (l *ledger) judge(t *testing.T, found []difference) {
+// check fails the test for each difference that no entry expects.
+func (l *allowlist) check(t *testing.T, found []difference) {
 	t.Helper()
 	for _, d := range l.unexpected(found) {
 		t.Errorf("not in differences.yaml: %s", d)
 	}
 }
 
-// unexpected are those of the differences of a pair that no entry expects.
-func (l *ledger) unexpected(found []difference) (out []difference) {
+// unexpected returns the differences that no entry expects.
+func (l *allowlist) unexpected(found []difference) (out []difference) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, d := range found {
@@ -92,17 +92,17 @@ func (l *ledger) unexpected(found []difference) (out []difference) {
 	return out
 }
 
-// close reports entries that expect what no longer differs. Only a whole run of
-// the suite can tell: with -run for one pair, the others' entries seem stale.
-func (l *ledger) close(t *testing.T) {
+// checkStale fails the test for entries that matched no difference. It needs a full run of the suite: if -run
+// selects one pair, the other entries appear stale.
+func (l *allowlist) checkStale(t *testing.T) {
 	t.Helper()
 	for _, s := range l.stale() {
-		t.Errorf("stale entry in differences.yaml: %s: take it out", s)
+		t.Errorf("stale entry in differences.yaml: %s; remove it", s)
 	}
 }
 
-// stale are the patterns that no difference fitted.
-func (l *ledger) stale() (out []string) {
+// stale returns the patterns that matched no difference.
+func (l *allowlist) stale() (out []string) {
 	for i, e := range l.expected {
 		pairs, ats := map[string]bool{}, map[string]bool{}
 		for _, pair := range e.Pairs {
@@ -114,12 +114,12 @@ func (l *ledger) stale() (out []string) {
 		}
 		for _, pair := range e.Pairs {
 			if !pairs[pair] {
-				out = append(out, "reason "+e.Reason+" no longer concerns "+pair)
+				out = append(out, "reason "+e.Reason+" no longer matches "+pair)
 			}
 		}
 		for _, at := range e.At {
 			if len(pairs) > 0 && !ats[at] {
-				out = append(out, "reason "+e.Reason+" no longer concerns "+at)
+				out = append(out, "reason "+e.Reason+" no longer matches "+at)
 			}
 		}
 	}
@@ -128,7 +128,7 @@ func (l *ledger) stale() (out []string) {
 
 func key(entry int, pair, at string) string { return fmt.Sprintf("%d\x00%s\x00%s", entry, pair, at) }
 
-// matches reports whether text fits a pattern in which * is any text.
+// matches reports whether text matches a pattern in which * matches any string.
 func matches(pattern, text string) bool {
 	parts := strings.Split(pattern, "*")
 	if len(parts) == 1 {
@@ -148,8 +148,8 @@ func matches(pattern, text string) bool {
 	return strings.HasSuffix(text, parts[len(parts)-1])
 }
 
-// compare walks a recorded body and ours. Ids and the names of types compare
-// without case, as they do everywhere on this wire, and nothing else does.
+// compare reports the differences between a recorded body and an actual one. Only IDs and type names are
+// compared case-insensitively, as everywhere in the API.
 func compare(pair, at string, want, got any, report func(difference)) {
 	switch want := want.(type) {
 	case map[string]any:
@@ -157,17 +157,17 @@ func compare(pair, at string, want, got any, report func(difference)) {
 		if !ok {
 			break
 		}
-		for _, name := range sorted(want) {
+		for _, name := range sortedKeys(want) {
 			v, ok := got[name]
 			if !ok {
-				report(difference{pair, at + "." + name, "missing, recorded is " + short(want[name])})
+				report(difference{pair, at + "." + name, "missing, want " + abbreviate(want[name])})
 				continue
 			}
 			compare(pair, at+"."+name, want[name], v, report)
 		}
-		for _, name := range sorted(got) {
+		for _, name := range sortedKeys(got) {
 			if _, ok := want[name]; !ok {
-				report(difference{pair, at + "." + name, "extra, ours is " + short(got[name])})
+				report(difference{pair, at + "." + name, "extra, got " + abbreviate(got[name])})
 			}
 		}
 		return
@@ -176,19 +176,19 @@ func compare(pair, at string, want, got any, report func(difference)) {
 		if !ok {
 			break
 		}
-		if byName := names(want); byName != nil {
-			ours := names(got)
-			for _, name := range sorted(byName) {
+		if byName := indexByName(want); byName != nil {
+			gotByName := indexByName(got)
+			for _, name := range sortedKeys(byName) {
 				here := at + "[" + name + "]"
-				if v, ok := ours[name]; ok {
+				if v, ok := gotByName[name]; ok {
 					compare(pair, here, byName[name], v, report)
 				} else {
-					report(difference{pair, here, "missing, recorded is " + short(byName[name])})
+					report(difference{pair, here, "missing, want " + abbreviate(byName[name])})
 				}
 			}
-			for _, name := range sorted(ours) {
+			for _, name := range sortedKeys(gotByName) {
 				if _, ok := byName[name]; !ok {
-					report(difference{pair, at + "[" + name + "]", "extra, ours is " + short(ours[name])})
+					report(difference{pair, at + "[" + name + "]", "extra, got " + abbreviate(gotByName[name])})
 				}
 			}
 			return
@@ -196,13 +196,13 @@ func compare(pair, at string, want, got any, report func(difference)) {
 		for i := range want {
 			here := fmt.Sprintf("%s[%d]", at, i)
 			if i >= len(got) {
-				report(difference{pair, here, "missing, recorded is " + short(want[i])})
+				report(difference{pair, here, "missing, want " + abbreviate(want[i])})
 				continue
 			}
 			compare(pair, here, want[i], got[i], report)
 		}
 		for i := len(want); i < len(got); i++ {
-			report(difference{pair, fmt.Sprintf("%s[%d]", at, i), "extra, ours is " + short(got[i])})
+			report(difference{pair, fmt.Sprintf("%s[%d]", at, i), "extra, got " + abbreviate(got[i])})
 		}
 		return
 	case string:
@@ -217,12 +217,12 @@ func compare(pair, at string, want, got any, report func(difference)) {
 			return
 		}
 	}
-	report(difference{pair, at, "differs, recorded is " + short(want) + ", ours is " + short(got)})
+	report(difference{pair, at, "differs, want " + abbreviate(want) + ", got " + abbreviate(got)})
 }
 
-// names are the entries of a list of named objects by their names; nil when it
-// is no such list. The order of those is nobody's promise.
-func names(list []any) map[string]any {
+// indexByName indexes a list of uniquely named objects, whose order is not guaranteed. It returns nil for any
+// other list.
+func indexByName(list []any) map[string]any {
 	out := map[string]any{}
 	for _, e := range list {
 		object, _ := e.(map[string]any)
@@ -238,7 +238,7 @@ func names(list []any) map[string]any {
 	return out
 }
 
-func short(v any) string {
+func abbreviate(v any) string {
 	raw, _ := yaml.Marshal(v)
 	s := strings.Join(strings.Fields(string(raw)), " ")
 	if len(s) > 120 {
@@ -247,7 +247,7 @@ func short(v any) string {
 	return s
 }
 
-func sorted(m map[string]any) []string {
+func sortedKeys(m map[string]any) []string {
 	out := make([]string, 0, len(m))
 	for k := range m {
 		out = append(out, k)
@@ -256,22 +256,22 @@ func sorted(m map[string]any) []string {
 	return out
 }
 
-// TestCompare: the comparison is what every replay stands on.
-func TestCompare(t *testing.T) {
+func TestCompareReportsEachDifference(t *testing.T) {
 	for _, c := range []struct {
 		reason, want, got string
 		found             []string
 	}{
 		{"equal", `{"a":[1,"x"]}`, `{"a":[1,"x"]}`, nil},
-		{"ids compare without case", `{"id":"/planes/Radius/local"}`, `{"id":"/planes/radius/LOCAL"}`, nil},
-		{"types compare without case", `{"type":"System.Resources/resourceproviders"}`, `{"type":"System.Resources/resourceProviders"}`, nil},
-		{"other text does not", `{"name":"A"}`, `{"name":"a"}`, []string{"$.name: differs, recorded is A, ours is a"}},
-		{"missing and extra", `{"a":1}`, `{"b":2}`, []string{"$.a: missing, recorded is 1", "$.b: extra, ours is 2"}},
-		{"lists", `[1,2]`, `[1]`, []string{"$[1]: missing, recorded is 2"}},
-		{"longer lists", `[1]`, `[1,2]`, []string{"$[1]: extra, ours is 2"}},
-		{"lists of named things", `[{"name":"a","x":1},{"name":"b"}]`, `[{"name":"c"},{"name":"a","x":2}]`, []string{"$[a].x: differs, recorded is 1, ours is 2", "$[b]: missing, recorded is name: b", "$[c]: extra, ours is name: c"}},
-		{"kinds", `{"a":{}}`, `{"a":"x"}`, []string{"$.a: differs, recorded is {}, ours is x"}},
-		{"null is a value", `{"a":null}`, `{}`, []string{"$.a: missing, recorded is null"}},
+		{"IDs are case-insensitive", `{"id":"/planes/Radius/local"}`, `{"id":"/planes/radius/LOCAL"}`, nil},
+		{"types are case-insensitive", `{"type":"System.Resources/resourceproviders"}`, `{"type":"System.Resources/resourceProviders"}`, nil},
+		{"other strings are case-sensitive", `{"name":"A"}`, `{"name":"a"}`, []string{"$.name: differs, want A, got a"}},
+		{"missing and extra", `{"a":1}`, `{"b":2}`, []string{"$.a: missing, want 1", "$.b: extra, got 2"}},
+		{"lists", `[1,2]`, `[1]`, []string{"$[1]: missing, want 2"}},
+		{"longer lists", `[1]`, `[1,2]`, []string{"$[1]: extra, got 2"}},
+		{"lists of named objects", `[{"name":"a","x":1},{"name":"b"}]`, `[{"name":"c"},{"name":"a","x":2}]`,
+			[]string{"$[a].x: differs, want 1, got 2", "$[b]: missing, want name: b", "$[c]: extra, got name: c"}},
+		{"kinds", `{"a":{}}`, `{"a":"x"}`, []string{"$.a: differs, want {}, got x"}},
+		{"null is a value", `{"a":null}`, `{}`, []string{"$.a: missing, want null"}},
 	} {
 		var found []string
 		compare("p", "$", mustJSON(t, c.want), mustJSON(t, c.got), func(d difference) { found = append(found, d.at+": "+d.what) })
@@ -291,25 +291,23 @@ func TestCompare(t *testing.T) {
 	}
 }
 
-// TestLedger: what nobody expects is told, and so is what is expected in vain.
-func TestLedger(t *testing.T) {
-	l := &ledger{used: map[string]bool{}, expected: []expectation{
+func TestAllowlistReportsUnexpectedAndStaleEntries(t *testing.T) {
+	l := &allowlist{used: map[string]bool{}, expected: []expectation{
 		{Reason: "tags", Pairs: []string{"s/a*", "s/gone"}, At: []string{"$.tags", "$.never"}, What: "missing"},
-		{Reason: "vain", Pairs: []string{"s/b"}, At: []string{"status"}},
+		{Reason: "unused", Pairs: []string{"s/b"}, At: []string{"status"}},
 	}}
 	got := l.unexpected([]difference{
-		{"s/a1", "$.tags", "missing, recorded is {}"}, {"s/a1", "$.tags", "extra, ours is {}"}, {"s/b", "$.tags", "missing, recorded is {}"},
+		{"s/a1", "$.tags", "missing, want {}"}, {"s/a1", "$.tags", "extra, got {}"}, {"s/b", "$.tags", "missing, want {}"},
 	})
-	if len(got) != 2 || got[0].what != "extra, ours is {}" || got[1].pair != "s/b" {
-		t.Errorf("unexpected are %v", got)
+	if len(got) != 2 || got[0].what != "extra, got {}" || got[1].pair != "s/b" {
+		t.Errorf("unexpected = %v, want the extra tags of s/a1 and the difference of s/b", got)
 	}
-	want := []string{"reason tags no longer concerns s/gone", "reason tags no longer concerns $.never", "reason vain no longer concerns s/b"}
+	want := []string{"reason tags no longer matches s/gone", "reason tags no longer matches $.never", "reason unused no longer matches s/b"}
 	if stale := l.stale(); !slices.Equal(stale, want) {
-		t.Errorf("stale are %q, want %q", stale, want)
+		t.Errorf("stale = %q, want %q", stale, want)
 	}
 }
 
-// TestDifferencesAreDocumented: a reason without its words helps nobody.
 func TestDifferencesAreDocumented(t *testing.T) {
 	var all []expectation
 	raw, err := os.ReadFile(filepath.Join("testdata", "differences.yaml"))
@@ -328,7 +326,7 @@ func TestDifferencesAreDocumented(t *testing.T) {
 		used[e.Reason] = true
 		for _, pair := range e.Pairs {
 			if suite, _, _ := strings.Cut(pair, "/"); !strings.HasPrefix(e.Pairs[0], suite+"/") {
-				t.Errorf("reason %s: the pairs of an entry are of one suite: split it", e.Reason)
+				t.Errorf("reason %s: an entry has pairs of several suites; split it", e.Reason)
 			}
 		}
 		if e.Reason == "" || len(e.Pairs) == 0 || len(e.At) == 0 {
@@ -338,9 +336,9 @@ func TestDifferencesAreDocumented(t *testing.T) {
 			t.Errorf("docs/compatibility.md has no row for reason `%s`", e.Reason)
 		}
 	}
-	_, explained, ok := strings.Cut(string(page), "\n## Where answers differ\n")
+	_, explained, ok := strings.Cut(string(page), "\n## Where responses differ\n")
 	if !ok {
-		t.Fatal("docs/compatibility.md has no part \"Where answers differ\"")
+		t.Fatal("docs/compatibility.md has no section \"Where responses differ\"")
 	}
 	for _, line := range strings.Split(explained, "\n") {
 		if reason, ok := strings.CutPrefix(line, "| `"); ok {

@@ -16,12 +16,12 @@ import (
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
 
-// recordings are the values that a recorded test of the peer sends and expects.
-// They stand in Go source, as literals; literals are all that is read of it.
+// recordings holds the values that a Radius test sends and expects. They are extracted from the literals in its
+// Go source.
 type recordings struct {
 	t      *testing.T
 	consts map[string]string
-	bodies map[string]map[string]any // by function, "." and variable
+	bodies map[string]map[string]any // keyed by "function.variable"
 }
 
 func readRecordings(t *testing.T, path string) *recordings {
@@ -65,7 +65,7 @@ func readRecordings(t *testing.T, path string) *recordings {
 	return r
 }
 
-// body is the map that a recorded test assigns to a variable.
+// body returns the map that a Radius test assigns to a variable.
 func (r *recordings) body(function, variable string) map[string]any {
 	r.t.Helper()
 	b, ok := r.bodies[function+"."+variable]
@@ -75,7 +75,7 @@ func (r *recordings) body(function, variable string) map[string]any {
 	return b
 }
 
-// value evaluates a literal of maps, lists, texts and numbers; nil for others.
+// value evaluates a literal of maps, slices, strings and numbers. It returns nil for other expressions.
 func (r *recordings) value(e ast.Expr) any {
 	switch e := e.(type) {
 	case *ast.BasicLit:
@@ -126,8 +126,8 @@ func (r *recordings) value(e ast.Expr) any {
 	return nil
 }
 
-// here turns a recorded body to the one plane that there is.
-func here(t *testing.T, body map[string]any) map[string]any {
+// toLocalPlane rewrites the IDs in a recorded body to the local plane, the only one that Radial has.
+func toLocalPlane(t *testing.T, body map[string]any) map[string]any {
 	raw, err := json.Marshal(body)
 	if err != nil {
 		t.Fatal(err)
@@ -135,12 +135,11 @@ func here(t *testing.T, body map[string]any) map[string]any {
 	return mustJSON(t, strings.ReplaceAll(string(raw), "/planes/radius/testing/", "/planes/radius/local/")).(map[string]any)
 }
 
-// TestDynamicRecordings plays the recorded lives of resources of
-// registered types: one that is inert, one that a schema refuses, and one that
-// a recipe makes, whose secret is never shown.
-func TestDynamicRecordings(t *testing.T) {
-	rec := readRecordings(t, filepath.Join(radius(t), "pkg", "dynamicrp", "integrationtest", "dynamic", "resource_test.go"))
-	ledger := openLedger(t, "dynamic")
+// TestResourceLifecyclesMatchRadius replays the recorded lifecycles of three resources of registered types: an
+// inert one, one that fails validation, and one whose recipe returns a secret that must stay hidden.
+func TestResourceLifecyclesMatchRadius(t *testing.T) {
+	rec := readRecordings(t, filepath.Join(radiusCheckout(t), "pkg", "dynamicrp", "integrationtest", "dynamic", "resource_test.go"))
+	allowed := loadAllowlist(t, "dynamic")
 	const version, group = "2024-01-01", "/planes/radius/local/resourceGroups/test-group"
 	q := "?api-version=" + version
 	register := func(p *plane, typ string, properties, schema map[string]any) {
@@ -155,30 +154,30 @@ func TestDynamicRecordings(t *testing.T) {
 			"resourceTypes": map[string]any{typ: map[string]any{"apiVersions": map[string]any{version: map[string]any{}}}}}})
 		p.must("PUT", group+ucpVersion, map[string]any{"location": "global", "properties": map[string]any{}})
 	}
-	// live plays PUT, GET, both lists, DELETE and GET, as all recordings do.
-	live := func(t *testing.T, p *plane, function, typ, name, secret string) {
+	// runLifecycle sends PUT, GET, both lists, DELETE and GET, as every recording does.
+	runLifecycle := func(t *testing.T, p *plane, function, typ, name, secret string) {
 		pair := "dynamic/" + function
 		var found []difference
 		report := func(d difference) { found = append(found, d) }
-		want := here(t, rec.body(function, "expectedResource"))
+		want := toLocalPlane(t, rec.body(function, "expectedResource"))
 		if e := rec.body(function, "resource")["properties"].(map[string]any)["environment"]; e != nil {
 			want["properties"].(map[string]any)["environment"] = e
 		}
 		id := group + "/providers/Applications.Test/" + typ + "/" + name
 		a := p.request("PUT", id+q, rec.body(function, "resource"))
 		if a.status != 201 || a.header.Get("Location") == "" || a.header.Get("Azure-AsyncOperation") == "" {
-			t.Fatalf("PUT: %d %s %v", a.status, a.raw, a.header)
+			t.Fatalf("PUT: got %d %s %v, want 201 with Location and Azure-AsyncOperation", a.status, a.raw, a.header)
 		}
-		if end := p.finish(a); end != "Succeeded" {
-			t.Fatalf("the operation ended as %s: %s", end, p.request("GET", a.header.Get("Azure-AsyncOperation"), nil).raw)
+		if state := p.await(a); state != "Succeeded" {
+			t.Fatalf("state = %s, want Succeeded: %s", state, p.request("GET", a.header.Get("Azure-AsyncOperation"), nil).raw)
 		}
 		if r := p.request("GET", a.header.Get("Location"), nil); r.status != 204 {
-			t.Errorf("operationResults of an ended operation: %d", r.status)
+			t.Errorf("operationResults of a completed operation: got %d, want 204", r.status)
 		}
 		for _, target := range []string{id, strings.TrimSuffix(id, "/"+name), "/planes/radius/local/providers/Applications.Test/" + typ} {
 			g := p.request("GET", target+q, nil)
 			if g.status != 200 {
-				t.Fatalf("GET %s: %d %s", target, g.status, g.raw)
+				t.Fatalf("GET %s: got %d %s, want 200", target, g.status, g.raw)
 			}
 			if secret != "" && strings.Contains(g.raw, secret) {
 				t.Errorf("GET %s shows the recipe's secret", target)
@@ -190,24 +189,24 @@ func TestDynamicRecordings(t *testing.T) {
 			}
 		}
 		d := p.request("DELETE", id+q, nil)
-		if d.status != 202 || p.finish(d) != "Succeeded" {
-			t.Fatalf("DELETE: %d %s", d.status, d.raw)
+		if d.status != 202 || p.await(d) != "Succeeded" {
+			t.Fatalf("DELETE: got %d %s, want 202 and a successful operation", d.status, d.raw)
 		}
 		if g := p.request("GET", id+q, nil); g.status != 404 || g.errorCode() != "NotFound" {
-			t.Errorf("GET of a deleted resource: %d %s", g.status, g.raw)
+			t.Errorf("GET of a deleted resource: got %d %s, want 404 NotFound", g.status, g.raw)
 		}
-		ledger.judge(t, found)
+		allowed.check(t, found)
 	}
 
 	t.Run("inert", func(t *testing.T) {
-		p := bare(t)
+		p := startEmpty(t)
 		register(p, "exampleInertResources", map[string]any{"capabilities": []string{"ManualResourceProvisioning"}}, nil)
-		live(t, p, "Test_Dynamic_Resource_Inert_Lifecycle", "exampleInertResources", "my-inert-example", "")
+		runLifecycle(t, p, "Test_Dynamic_Resource_Inert_Lifecycle", "exampleInertResources", "my-inert-example", "")
 	})
 	t.Run("recipe", func(t *testing.T) {
 		const function = "Test_Dynamic_Resource_Recipe_Lifecycle"
 		p := start(t)
-		status := here(t, rec.body(function, "expectedResource"))["properties"].(map[string]any)["status"].(map[string]any)
+		status := toLocalPlane(t, rec.body(function, "expectedResource"))["properties"].(map[string]any)["status"].(map[string]any)
 		values, _ := status["computedValues"].(map[string]any)
 		output := status["outputResources"].([]any)[0].(map[string]any)["id"].(string)
 		p.Recipes.OnExecute(func(context.Context, recipe.Request) (recipe.Result, error) {
@@ -218,38 +217,39 @@ func TestDynamicRecordings(t *testing.T) {
 			}, nil
 		})
 		register(p, "exampleRecipeResources", map[string]any{}, rec.body(function, "schema"))
-		// The recording replaces the peer's reading of environments; ours is real.
+		// Radius' test mocks the environment lookup, whereas this test needs a real environment.
 		withEnvironment := rec.body(function, "resource")
-		withEnvironment["properties"].(map[string]any)["environment"] = "/planes/radius/local/resourceGroups/default/providers/Applications.Core/environments/default"
-		live(t, p, function, "exampleRecipeResources", "my-recipe-example", "v3ryS3cr3t")
+		withEnvironment["properties"].(map[string]any)["environment"] =
+			"/planes/radius/local/resourceGroups/default/providers/Applications.Core/environments/default"
+		runLifecycle(t, p, function, "exampleRecipeResources", "my-recipe-example", "v3ryS3cr3t")
 	})
 	t.Run("refused", func(t *testing.T) {
 		const function = "Test_Dynamic_Resource_Inert_Schema_Validation_Failure"
-		p := bare(t)
+		p := startEmpty(t)
 		register(p, "exampleInertResources", map[string]any{"capabilities": []string{"ManualResourceProvisioning"}}, rec.body(function, "schema"))
 		id := group + "/providers/Applications.Test/exampleInertResources/my-inert-example"
 		a := p.request("PUT", id+q, rec.body(function, "invalidResource"))
-		// Recorded: 201, and an operation that fails with the same code and text.
+		// Radius returns 201 and then fails the operation with the same code and message.
 		var found []difference
 		if a.status != 201 {
-			found = append(found, difference{"dynamic/" + function, "status", "differs: recorded is 201, ours is " + itoa(a.status)})
+			found = append(found, difference{"dynamic/" + function, "status", "differs: want 201, got " + itoa(a.status)})
 		}
 		if a.errorCode() != "InvalidRequestContent" || !strings.Contains(a.raw, "Schema validation failed") {
-			t.Errorf("%d %s", a.status, a.raw)
+			t.Errorf("got %d %s, want InvalidRequestContent from schema validation", a.status, a.raw)
 		}
-		ledger.judge(t, found)
+		allowed.check(t, found)
 		if g := p.request("GET", id+q, nil); g.status != 404 {
-			t.Errorf("the refused resource is there: %d %s", g.status, g.raw)
+			t.Errorf("GET of the rejected resource: got %d %s, want 404", g.status, g.raw)
 		}
 	})
-	ledger.close(t)
+	allowed.checkStale(t)
 }
 
-// TestGraphRecordings plays the recorded inputs and outputs of the application
-// graph: the resources are made, and the graph is asked for.
-func TestGraphRecordings(t *testing.T) {
-	dir := filepath.Join(radius(t), "pkg", "corerp", "frontend", "controller", "applications", "testdata")
-	ledger := openLedger(t, "graph")
+// TestGraphsMatchRadius creates the recorded resources and compares the application graph with the recorded
+// one.
+func TestGraphsMatchRadius(t *testing.T) {
+	dir := filepath.Join(radiusCheckout(t), "pkg", "corerp", "frontend", "controller", "applications", "testdata")
+	allowed := loadAllowlist(t, "graph")
 	for _, name := range []string{"graph-app-directroute", "graph-app-gw"} {
 		t.Run(name, func(t *testing.T) {
 			p := start(t)
@@ -260,8 +260,8 @@ func TestGraphRecordings(t *testing.T) {
 			for _, r := range in {
 				r := r.(map[string]any)
 				props := r["properties"].(map[string]any)
-				// The recordings are of what the store of the peer holds. What its API
-				// would not take is left out, what it requires is put in.
+				// The recordings show Radius' stored form. Remove the fields that its API rejects and add those
+				// that it requires.
 				delete(props, "status")
 				if !strings.Contains(r["id"].(string), "/containers/") {
 					delete(props, "container")
@@ -270,7 +270,7 @@ func TestGraphRecordings(t *testing.T) {
 				}
 				if c, ok := props["container"].(map[string]any); ok {
 					if c["image"] == nil {
-						c["image"] = "x" // the recordings leave out what the API requires
+						c["image"] = "x" // The recordings omit this required field.
 					}
 					for _, port := range entries(c["ports"]) {
 						if port["containerPort"] == nil {
@@ -281,26 +281,26 @@ func TestGraphRecordings(t *testing.T) {
 				if a := p.request("PUT", r["id"].(string)+ucpVersion, map[string]any{"location": "global", "properties": props}); a.status >= 300 {
 					t.Fatalf("PUT %s: %d %s", r["id"], a.status, a.raw)
 				} else {
-					p.finish(a)
+					p.await(a)
 				}
 			}
 			a := p.request("POST", application+"/getGraph"+ucpVersion, map[string]any{})
 			if a.status != 200 {
-				t.Fatalf("getGraph: %d %s", a.status, a.raw)
+				t.Fatalf("getGraph: got %d %s, want 200", a.status, a.raw)
 			}
 			var found []difference
 			got := a.body.(map[string]any)["resources"].([]any)
-			byID(want)
-			byID(got)
+			sortConnections(want)
+			sortConnections(got)
 			compare("graph/"+name, "$", want, got, func(d difference) { found = append(found, d) })
-			ledger.judge(t, found)
+			allowed.check(t, found)
 		})
 	}
-	ledger.close(t)
+	allowed.checkStale(t)
 }
 
-// byID orders the connections of every node, whose order is nobody's promise.
-func byID(nodes []any) {
+// sortConnections sorts each node's connections by ID, because their order is not guaranteed.
+func sortConnections(nodes []any) {
 	for _, n := range nodes {
 		list, _ := n.(map[string]any)["connections"].([]any)
 		slices.SortFunc(list, func(a, b any) int {

@@ -17,8 +17,7 @@ import (
 	"github.com/radial-project/radial/internal/testenv/servertest"
 )
 
-// example is one recorded example of an API description: an operation, what is
-// sent, and what is answered.
+// example is an example from an OpenAPI specification: an operation, its request and its responses.
 type example struct {
 	OperationID string         `json:"operationId"`
 	Parameters  map[string]any `json:"parameters"`
@@ -26,18 +25,18 @@ type example struct {
 		Body any `json:"body"`
 	} `json:"responses"`
 
-	method, path string // of the API description
+	method, path string // from the specification
 	pair         string
-	// made is a resource of the same type, as another example shows it.
-	made map[string]any
+	// sample is a resource of the same type, taken from another example.
+	sample map[string]any
 }
 
-// readExamples reads the examples beside every API description below dir.
+// readExamples reads the examples of every OpenAPI specification under dir.
 func readExamples(t *testing.T, dir string) []example {
 	t.Helper()
 	specs, err := filepath.Glob(filepath.Join(dir, "*", "resource-manager", "*", "*", "*", "openapi.json"))
 	if err != nil || len(specs) == 0 {
-		t.Fatalf("no API descriptions below %s: %v", dir, err)
+		t.Fatalf("no OpenAPI specifications under %s: %v", dir, err)
 	}
 	var all []example
 	for _, spec := range specs {
@@ -83,12 +82,13 @@ func readExamples(t *testing.T, dir string) []example {
 	}
 	for i := range all {
 		e := &all[i]
-		_, of, _ := strings.Cut(e.path, "/providers/")
-		of, _, _ = strings.Cut(of, "/{")
+		_, resourceType, _ := strings.Cut(e.path, "/providers/")
+		resourceType, _, _ = strings.Cut(resourceType, "/{")
 		for _, other := range all {
-			_, body := other.best()
-			if r := resources(body); len(r) > 0 && e.made == nil && of != "" && (other.method == "PUT" || other.method == "GET") && strings.Contains(other.path+"/", "/providers/"+of+"/") {
-				e.made = r[0]
+			_, body := other.successResponse()
+			if r := resources(body); len(r) > 0 && e.sample == nil && resourceType != "" && (other.method == "PUT" || other.method == "GET") &&
+				strings.Contains(other.path+"/", "/providers/"+resourceType+"/") {
+				e.sample = r[0]
 			}
 		}
 	}
@@ -97,7 +97,7 @@ func readExamples(t *testing.T, dir string) []example {
 
 var placeholder = regexp.MustCompile(`\{([^}]+)\}`)
 
-// target is the path and query of the example's request.
+// target returns the path and query of the example's request.
 func (e example) target() string {
 	path := placeholder.ReplaceAllStringFunc(e.path, func(p string) string {
 		for name, v := range e.Parameters {
@@ -118,9 +118,9 @@ func (e example) version() string {
 	return v
 }
 
-// sent is the body: the one parameter that is an object.
-func (e example) sent() map[string]any {
-	for _, name := range sorted(e.Parameters) {
+// requestBody returns the request body, which is the only parameter that is an object.
+func (e example) requestBody() map[string]any {
+	for _, name := range sortedKeys(e.Parameters) {
 		if body, ok := e.Parameters[name].(map[string]any); ok {
 			return body
 		}
@@ -128,8 +128,9 @@ func (e example) sent() map[string]any {
 	return nil
 }
 
-// best is the recorded answer of success: the first that has a body.
-func (e example) best() (int, any) {
+// successResponse returns the first recorded success response that has a body, or else the first success
+// status.
+func (e example) successResponse() (int, any) {
 	status := 0
 	for _, code := range slices.Sorted(maps.Keys(e.Responses)) {
 		n, err := strconv.Atoi(code)
@@ -146,7 +147,7 @@ func (e example) best() (int, any) {
 	return status, nil
 }
 
-// resources are the resources in a recorded body: the body itself, or a list's.
+// resources returns the resources in a recorded body, which is either one resource or a list.
 func resources(body any) []map[string]any {
 	object, _ := body.(map[string]any)
 	if list, ok := object["value"].([]any); ok {
@@ -166,15 +167,16 @@ func resources(body any) []map[string]any {
 
 var (
 	groupID  = regexp.MustCompile(`(?i)^(/planes/radius/local/resourcegroups/[^/]+)`)
-	parentID = regexp.MustCompile(`(?i)^(/planes/radius/local/resourcegroups/[^/]+)/providers/(Applications\.Core|Radius\.Core)/(environments|applications)/([^/]+)$`)
+	parentID = regexp.MustCompile(
+		`(?i)^(/planes/radius/local/resourcegroups/[^/]+)/providers/(Applications\.Core|Radius\.Core)/(environments|applications)/([^/]+)$`)
 )
 
-// prepare makes what an example takes for granted: the groups, environments and
-// applications that it names, but the one that the request itself makes.
+// prepare creates the groups, environments and applications that an example refers to, except for the request's
+// own target.
 func (p *plane) prepare(e example, own string) {
 	p.t.Helper()
 	if strings.Contains(e.pair, "/Test.Resource/") {
-		version := strings.Split(e.pair, "/")[2] // of the API description
+		version := strings.Split(e.pair, "/")[2] // the version of the specification
 		m := `{"namespace":"Test.Resource","types":{` +
 			`"testAsyncResources":{"capabilities":["ManualResourceProvisioning"],"apiVersions":{"` + version + `":{}}},` +
 			`"testSyncResources":{"capabilities":["SynchronousProvisioning"],"apiVersions":{"` + version + `":{}}}}}`
@@ -185,7 +187,8 @@ func (p *plane) prepare(e example, own string) {
 		p.must("PUT", testProvider+ucpVersion, map[string]any{"location": "global", "properties": map[string]any{}})
 		p.must("PUT", testType+ucpVersion, map[string]any{"properties": map[string]any{"defaultApiVersion": "2025-01-01"}})
 		p.must("PUT", testLocation+ucpVersion, map[string]any{"properties": map[string]any{}})
-	case strings.Contains(e.pair, "/UCP/") && e.Parameters["resourceProviderName"] == "Applications.Test" && !strings.HasSuffix(strings.ToLower(own), "/applications.test"):
+	case strings.Contains(e.pair, "/UCP/") && e.Parameters["resourceProviderName"] == "Applications.Test" &&
+		!strings.HasSuffix(strings.ToLower(own), "/applications.test"):
 		p.must("PUT", testProvider+ucpVersion, map[string]any{"location": "global", "properties": map[string]any{}})
 		if !strings.HasSuffix(own, "/testResources") && !strings.Contains(e.pair, "/Locations_") {
 			p.must("PUT", testType+ucpVersion, map[string]any{"properties": map[string]any{"defaultApiVersion": "2025-01-01"}})
@@ -196,7 +199,7 @@ func (p *plane) prepare(e example, own string) {
 	collect = func(v any) {
 		switch v := v.(type) {
 		case map[string]any:
-			for _, k := range sorted(v) {
+			for _, k := range sortedKeys(v) {
 				collect(v[k])
 			}
 		case []any:
@@ -208,10 +211,10 @@ func (p *plane) prepare(e example, own string) {
 		}
 	}
 	collect(e.Parameters)
-	_, body := e.best()
+	_, body := e.successResponse()
 	collect(body)
 	if e.method == http.MethodDelete || e.method == http.MethodPost {
-		collect(e.made)
+		collect(e.sample)
 	}
 	ids[own] = true
 	var environments, applications []string
@@ -251,14 +254,13 @@ func versionOf(id string) string {
 	return ucpVersion
 }
 
-// seed makes a resource as a recorded answer shows it, so that it can be read,
-// changed or deleted. What its type declares read-only is what its recipe
-// returned. It returns the answer of a refused PUT.
-func (p *plane) seed(e example, r map[string]any, version string) (answer, bool) {
+// seed creates a resource from a recorded response so that it can be read, updated or deleted. Its read-only
+// properties come from the fake recipe. If the PUT is rejected, seed returns the response and false.
+func (p *plane) seed(e example, r map[string]any, version string) (response, bool) {
 	p.t.Helper()
 	id, _ := r["id"].(string)
 	if !strings.HasPrefix(strings.ToLower(id), "/planes/radius/local/") {
-		return answer{}, true
+		return response{}, true
 	}
 	body := map[string]any{"location": "global"}
 	for _, name := range []string{"location", "tags", "properties"} {
@@ -270,68 +272,68 @@ func (p *plane) seed(e example, r map[string]any, version string) (answer, bool)
 	if a.status >= 300 {
 		return a, false
 	}
-	p.finish(a)
+	p.await(a)
 	return a, true
 }
 
-// TestRecordedExamples plays every example of the API descriptions.
+// TestOpenAPIExamplesMatchRadius replays every example in Radius' OpenAPI specifications.
 //
-// A PUT or PATCH is sent as recorded; the status must be a recorded one, and
-// the resource that is read once the operation has ended must be the recorded
-// one. For a GET, a list, an action or a DELETE the recorded resource is made
-// first. Recipes return what the recorded answer shows and the request does
-// not give.
-func TestRecordedExamples(t *testing.T) {
-	examples := readExamples(t, filepath.Join(radius(t), "swagger", "specification"))
+// A PUT or PATCH is sent as recorded. It must return a recorded status, and after the operation completes the
+// resource must match the recording. For a GET, list, action or DELETE, the recorded resource is created first.
+// Recipes return the properties that are in the recorded response but not in the request.
+func TestOpenAPIExamplesMatchRadius(t *testing.T) {
+	examples := readExamples(t, filepath.Join(radiusCheckout(t), "swagger", "specification"))
 	t.Logf("%d examples", len(examples))
-	ledger := openLedger(t, "examples")
-	t.Run("D-3 D-10", func(t *testing.T) {
+	allowed := loadAllowlist(t, "examples")
+	t.Run("replay", func(t *testing.T) {
 		for _, e := range examples {
 			t.Run(strings.TrimPrefix(e.pair, "examples/"), func(t *testing.T) {
 				t.Parallel()
 				if e.method == "" {
-					t.Fatalf("operation %s is not in the API description", e.OperationID)
+					t.Fatalf("operation %s is not in the specification", e.OperationID)
 				}
-				ledger.judge(t, e.play(start(t)))
+				allowed.check(t, e.replay(start(t)))
 			})
 		}
 	})
-	ledger.close(t)
+	allowed.checkStale(t)
 }
 
-func (e example) play(p *plane) (found []difference) {
+func (e example) replay(p *plane) (found []difference) {
 	report := func(d difference) { found = append(found, d) }
-	status := func(what string, a answer, recorded string) []difference {
-		return append(found, difference{e.pair, "status", "differs at " + what + ": recorded is " + recorded + ", ours is " + itoa(a.status) + " " + a.errorCode() + " " + brief(a.raw)})
+	status := func(what string, a response, recorded string) []difference {
+		return append(found, difference{
+			e.pair, "status", "differs at " + what + ": want " + recorded + ", got " + itoa(a.status) + " " + a.errorCode() + " " + truncate(a.raw),
+		})
 	}
 	target := e.target()
 	own := strings.TrimSuffix(target, query(target))
 	before := map[string]bool{}
 	if e.method == http.MethodGet && !strings.HasPrefix(target, "/planes/radius?") && !strings.HasPrefix(target, "/planes?") {
-		before = p.present(target)
+		before = p.listNames(target)
 	}
 	p.prepare(e, own)
-	_, want := e.best()
+	_, want := e.successResponse()
 	want = withoutSystemData(want)
-	values := given(want, e.sent())
+	values := recipeValues(want, e.requestBody())
 	p.Recipes.OnExecute(func(_ context.Context, r recipe.Request) (recipe.Result, error) {
 		return recipe.Result{Values: values[r.Resource.ID.Key()]}, nil
 	})
-	sent := e.sent()
+	sent := e.requestBody()
 	if e.method != http.MethodPut {
-		var made []map[string]any
+		var seeds []map[string]any
 		switch {
 		case e.method == http.MethodGet:
-			made = resources(want)
+			seeds = resources(want)
 		case e.method == http.MethodPatch:
-			made = resources(want)
-		default: // DELETE and actions: a resource as another example shows it
+			seeds = resources(want)
+		default: // DELETE and actions use a resource from another example.
 			id := own
 			if e.method == http.MethodPost {
 				id = strings.TrimSuffix(own, "/"+lastSegment(own))
 			}
-			if e.made != nil {
-				r := maps.Clone(e.made)
+			if e.sample != nil {
+				r := maps.Clone(e.sample)
 				r["id"] = id
 				if secrets, ok := want.(map[string]any); ok && e.method == http.MethodPost {
 					props, _ := r["properties"].(map[string]any)
@@ -341,7 +343,7 @@ func (e example) play(p *plane) (found []difference) {
 					}
 					r["properties"] = props
 				}
-				made = []map[string]any{r}
+				seeds = []map[string]any{r}
 			}
 			if secrets, ok := want.(map[string]any); ok && e.method == http.MethodPost {
 				p.Recipes.OnExecute(func(context.Context, recipe.Request) (recipe.Result, error) {
@@ -349,9 +351,9 @@ func (e example) play(p *plane) (found []difference) {
 				})
 			}
 		}
-		for _, r := range made {
+		for _, r := range seeds {
 			if a, ok := p.seed(e, r, e.version()); !ok {
-				return status("PUT that makes it", a, "success")
+				return status("setup PUT", a, "success")
 			}
 		}
 	}
@@ -365,8 +367,8 @@ func (e example) play(p *plane) (found []difference) {
 	if _, ok := e.Responses[itoa(a.status)]; !ok && !(a.status < 300 && len(e.Responses) == 0) {
 		return status(e.method, a, strings.Join(slices.Sorted(maps.Keys(e.Responses)), ", "))
 	}
-	if end := p.finish(a); end != "" && end != "Succeeded" {
-		return append(found, difference{e.pair, "operation", "differs, recorded is Succeeded, ours is " + end})
+	if state := p.await(a); state != "" && state != "Succeeded" {
+		return append(found, difference{e.pair, "operation", "differs, want Succeeded, got " + state})
 	}
 	if want == nil {
 		return found
@@ -375,22 +377,22 @@ func (e example) play(p *plane) (found []difference) {
 	if e.method == http.MethodPut || e.method == http.MethodPatch {
 		got = p.request("GET", target, nil).body
 	}
-	compare(e.pair, "$", want, without(withoutSystemData(got), before), report)
+	compare(e.pair, "$", want, withoutExisting(withoutSystemData(got), before), report)
 	return found
 }
 
 func lastSegment(path string) string { return path[strings.LastIndexByte(path, '/')+1:] }
 
-func brief(s string) string {
+func truncate(s string) string {
 	if len(s) > 300 {
 		return s[:300] + "…"
 	}
 	return s
 }
 
-// given are, by resource, the properties that a recorded answer shows and its
-// request does not give: what the recipe returned.
-func given(want any, sent map[string]any) map[string]map[string]any {
+// recipeValues returns, by resource ID, the properties that are in a recorded response but not in its request,
+// and must therefore come from the recipe.
+func recipeValues(want any, sent map[string]any) map[string]map[string]any {
 	out := map[string]map[string]any{}
 	sentProps, _ := sent["properties"].(map[string]any)
 	for _, r := range resources(want) {
@@ -398,7 +400,9 @@ func given(want any, sent map[string]any) map[string]map[string]any {
 		id, _ := r["id"].(string)
 		values := map[string]any{}
 		for name, v := range props {
-			if _, ok := sentProps[name]; ok || slices.Contains([]string{"status", "provisioningState", "recipe", "environment", "application", "connections", "resourceProvisioning", "resources", "secrets"}, name) {
+			if _, ok := sentProps[name]; ok || slices.Contains([]string{
+				"status", "provisioningState", "recipe", "environment", "application", "connections", "resourceProvisioning", "resources", "secrets",
+			}, name) {
 				continue
 			}
 			values[name] = v

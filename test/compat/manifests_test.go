@@ -15,12 +15,11 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// TestManifestRecordings reads the manifests that the peer's own tests
-// read: those that it takes, we take, and those that it refuses, we refuse,
-// each with the place of the fault.
-func TestManifestRecordings(t *testing.T) {
-	root := radius(t)
-	refused := map[string]string{ // and what the fault must name
+// TestManifestValidationMatchesRadius parses the manifests of Radius' tests. Radial must accept and reject the
+// same ones, and report the location of each error.
+func TestManifestValidationMatchesRadius(t *testing.T) {
+	root := radiusCheckout(t)
+	refused := map[string]string{ // The values are substrings of the expected errors.
 		"pkg/cli/manifest/testdata/duplicate-key.yaml":          "types: line 8, column 1: the key is repeated",
 		"pkg/cli/manifest/testdata/invalid-yaml.yaml":           "line 2",
 		"pkg/cli/manifest/testdata/missing-required-field.json": "namespace: is required",
@@ -57,9 +56,9 @@ func TestManifestRecordings(t *testing.T) {
 			case !refuse && err != nil:
 				t.Errorf("%s is refused: %v", name, err)
 			case refuse && (err == nil || !strings.Contains(err.Error(), want)):
-				t.Errorf("%s: %v, want a fault that names %q", name, err, want)
+				t.Errorf("%s: got %v, want an error that contains %q", name, err, want)
 			case refuse && core.CodeOf(err) != core.CodeInvalidContent:
-				t.Errorf("%s: code %s", name, core.CodeOf(err))
+				t.Errorf("%s: code = %s, want InvalidRequestContent", name, core.CodeOf(err))
 			}
 		}
 	}
@@ -71,34 +70,36 @@ func TestManifestRecordings(t *testing.T) {
 	t.Logf("%d manifests", read)
 }
 
-// createTypes registers a file of types by our command line.
+// createTypes registers a type manifest with the radial CLI.
 func createTypes(t *testing.T, url, path string) (exit int, out string) {
 	t.Helper()
-	var said bytes.Buffer
-	exit = cli.Run(t.Context(), []string{"radial", "resource-type", "create", "-f", path, "--server", url}, func(string) string { return "" }, cli.IOStreams{
-		In:  strings.NewReader(""),
-		Out: &said, Err: &said,
-	})
-	return exit, said.String()
+	var output bytes.Buffer
+	exit = cli.Run(t.Context(), []string{"radial", "resource-type", "create", "-f", path, "--server", url},
+		func(string) string { return "" }, cli.IOStreams{
+			In:  strings.NewReader(""),
+			Out: &output, Err: &output,
+		})
+	return exit, output.String()
 }
 
-// TestSchemaRules: what the schema language of the peer takes or refuses,
-// and ours. Where the two part, ours takes more; the reasons are in
-// docs/compatibility.md.
-func TestSchemaRules(t *testing.T) {
+// TestSchemaLanguageCoversRadius checks that Radial accepts every schema that Radius accepts, except for
+// misspelled keywords. docs/compatibility.md explains the differences.
+func TestSchemaLanguageCoversRadius(t *testing.T) {
 	for _, c := range []struct {
 		rule, property string
-		peer, ours     bool
+		radius, radial bool
 	}{
 		{"a string with pattern and bounds", `{type: string, pattern: "^[a-z]+$", minLength: 1, maxLength: 9}`, true, true},
-		{"a pattern that is none", `{type: string, pattern: "("}`, false, false},
+		{"an invalid pattern", `{type: string, pattern: "("}`, false, false},
 		{"an unknown type", `{type: "null"}`, false, false},
 		{"an enum", `{type: string, enum: [a, b]}`, true, true},
 		{"a list", `{type: array, items: {type: string}, minItems: 1, uniqueItems: true}`, true, true},
 		{"a map", `{type: object, additionalProperties: {type: string}}`, true, true},
 		{"additionalProperties: true", `{type: object, additionalProperties: true}`, false, false},
-		{"properties and additionalProperties", `{type: object, properties: {a: {type: string}}, additionalProperties: {type: string}}`, false, true},
-		{"additionalProperties: false beside properties", `{type: object, properties: {a: {type: string}}, additionalProperties: false}`, true, true},
+		{"properties and additionalProperties",
+			`{type: object, properties: {a: {type: string}}, additionalProperties: {type: string}}`, false, true},
+		{"additionalProperties: false beside properties",
+			`{type: object, properties: {a: {type: string}}, additionalProperties: false}`, true, true},
 		{"allOf", `{allOf: [{type: object, properties: {a: {type: string}}}]}`, false, true},
 		{"anyOf", `{anyOf: [{type: string}, {type: integer}]}`, false, true},
 		{"oneOf", `{oneOf: [{type: string}, {type: integer}]}`, false, true},
@@ -114,16 +115,17 @@ func TestSchemaRules(t *testing.T) {
 		{"type: any outside platformOptions", `{type: object, additionalProperties: {type: any}}`, false, false},
 		{"a misspelt keyword", `{type: string, minlength: 3}`, true, false},
 	} {
-		text := "namespace: Test.Rules\ntypes: {aa: {apiVersions: {2025-01-01: {schema: {type: object, $defs: {word: {type: string}}, properties: {x: " + c.property + "}}}}}}"
+		text := "namespace: Test.Rules\ntypes: {aa: {apiVersions: {2025-01-01: {schema: {type: object, $defs: {word: {type: " +
+			"string}}, properties: {x: " + c.property + "}}}}}}"
 		_, err := manifest.Parse([]byte(text))
-		if (err == nil) != c.ours {
-			t.Errorf("%s: %v, want taken: %v", c.rule, err, c.ours)
+		if (err == nil) != c.radial {
+			t.Errorf("%s: got error %v, want accepted = %v", c.rule, err, c.radial)
 		}
-		if c.peer && !c.ours && c.rule != "a misspelt keyword" {
-			t.Errorf("%s: the peer takes it and ours does not", c.rule)
+		if c.radius && !c.radial && c.rule != "a misspelt keyword" {
+			t.Errorf("%s: Radius accepts it but Radial does not", c.rule)
 		}
 	}
-	for property, ours := range map[string]bool{
+	for property, radial := range map[string]bool{
 		"status: {type: object}": false, "recipe: {type: object}": false, "provisioningState: {type: string}": false,
 		"application: {type: object}": false, "environment: {type: integer}": false, "connections: {type: string}": false,
 		"environment: {type: string}": true, "application: {type: string}": true, "codeReference: {type: string}": true,
@@ -131,16 +133,17 @@ func TestSchemaRules(t *testing.T) {
 		"platformOptions: {type: object, additionalProperties: {type: any}}":                                      true,
 		"secrets: {type: object, properties: {name: {type: string, readOnly: true}, password: {type: string}}}":   true,
 	} {
-		_, err := manifest.Parse([]byte("namespace: Test.Rules\ntypes: {aa: {apiVersions: {2025-01-01: {schema: {type: object, properties: {" + property + "}}}}}}"))
-		if (err == nil) != ours {
-			t.Errorf("%s: %v, want taken: %v", property, err, ours)
+		_, err := manifest.Parse([]byte("namespace: Test.Rules\ntypes: {aa: {apiVersions: {2025-01-01: {schema: {type: object, properties: {" +
+			property + "}}}}}}"))
+		if (err == nil) != radial {
+			t.Errorf("%s: got error %v, want accepted = %v", property, err, radial)
 		}
 	}
 }
 
-// contributed are the manifests of the contributed types: of type t, the file
+// contributedManifests returns the manifests of the contributed types by path. The manifest of type t is
 // t/t.yaml.
-func contributed(t *testing.T) map[string][]byte {
+func contributedManifests(t *testing.T) map[string][]byte {
 	t.Helper()
 	root := checkout(t, "CONTRIB_CHECKOUT", "github.com/radius-project/resource-types-contrib")
 	out := map[string][]byte{}
@@ -156,17 +159,16 @@ func contributed(t *testing.T) map[string][]byte {
 		t.Fatal(err)
 	}
 	if len(out) != 16 {
-		t.Errorf("%d manifests are contributed, 16 were when this was written: %v", len(out), slices.Sorted(maps.Keys(out)))
+		t.Errorf("found %d contributed manifests, want 16: %v", len(out), slices.Sorted(maps.Keys(out)))
 	}
 	return out
 }
 
-// TestContributedTypes registers every contributed type unchanged:
-// through the API, and through our command line, each on a control plane of its
-// own; and through the peer's command line where there is one.
-func TestContributedTypes(t *testing.T) {
-	files := contributed(t)
-	registered := func(t *testing.T, p *plane, raw []byte) {
+// TestContributedTypesRegisterUnchanged registers every contributed type through the API, the radial CLI and,
+// if available, rad. Each method uses a separate control plane.
+func TestContributedTypesRegisterUnchanged(t *testing.T) {
+	files := contributedManifests(t)
+	checkRegistered := func(t *testing.T, p *plane, raw []byte) {
 		t.Helper()
 		m, err := manifest.Parse(raw)
 		if err != nil {
@@ -174,18 +176,19 @@ func TestContributedTypes(t *testing.T) {
 		}
 		for name, typ := range m.Types {
 			for version, v := range typ.APIVersions {
-				target := "/planes/radius/local/providers/System.Resources/resourceProviders/" + m.Namespace + "/resourceTypes/" + name + "/apiVersions/" + version + ucpVersion
+				target := "/planes/radius/local/providers/System.Resources/resourceProviders/" + m.Namespace + "/resourceTypes/" + name +
+					"/apiVersions/" + version + ucpVersion
 				a := p.request("GET", target, nil)
 				got, _ := a.body.(map[string]any)
 				props, _ := got["properties"].(map[string]any)
 				var found []difference
 				compare(m.Namespace+"/"+name, "$", mustJSON(t, string(v.Schema)), props["schema"], func(d difference) {
-					if !strings.HasPrefix(d.at, "$.properties.") || !strings.HasPrefix(d.what, "extra") { // rad merges common ones
+					if !strings.HasPrefix(d.at, "$.properties.") || !strings.HasPrefix(d.what, "extra") { // rad adds common properties.
 						found = append(found, d)
 					}
 				})
 				if a.status != 200 || len(found) > 0 {
-					t.Errorf("%s/%s %s: %d, %v", m.Namespace, name, version, a.status, found)
+					t.Errorf("%s/%s %s: got status %d and differences %v, want 200 and none", m.Namespace, name, version, a.status, found)
 				}
 			}
 		}
@@ -198,17 +201,18 @@ func TestContributedTypes(t *testing.T) {
 				t.Errorf("%s: %v", path, err)
 				continue
 			}
-			// One file of a namespace after the other: a manifest sent whole would
-			// take away the types of the file before.
+			// Register type by type, because sending a whole manifest would remove the types of the namespace's
+			// earlier files.
 			base := "/planes/radius/local/providers/System.Resources/resourceProviders/" + m.Namespace
 			p.must("PUT", base+ucpVersion, map[string]any{"location": "global", "properties": map[string]any{}})
 			for name, typ := range m.Types {
 				p.must("PUT", base+"/resourceTypes/"+name+ucpVersion, map[string]any{"properties": map[string]any{"description": typ.Description}})
 				for version, v := range typ.APIVersions {
-					p.must("PUT", base+"/resourceTypes/"+name+"/apiVersions/"+version+ucpVersion, map[string]any{"properties": map[string]any{"schema": v.Schema}})
+					p.must("PUT", base+"/resourceTypes/"+name+"/apiVersions/"+version+ucpVersion,
+						map[string]any{"properties": map[string]any{"schema": v.Schema}})
 				}
 			}
-			registered(t, p, files[path])
+			checkRegistered(t, p, files[path])
 		}
 	})
 	t.Run("whole", func(t *testing.T) {
@@ -223,7 +227,7 @@ func TestContributedTypes(t *testing.T) {
 				t.Errorf("%s: %d %s", path, status, body)
 				continue
 			}
-			registered(t, p, files[path])
+			checkRegistered(t, p, files[path])
 		}
 	})
 	t.Run("radial", func(t *testing.T) {
@@ -234,8 +238,8 @@ func TestContributedTypes(t *testing.T) {
 				t.Errorf("radial resource-type create -f %s: exit %d:\n%s", path, exit, out)
 			}
 		}
-		for _, path := range paths { // each is still there when all are
-			registered(t, p, files[path])
+		for _, path := range paths { // Later files must not have removed earlier types.
+			checkRegistered(t, p, files[path])
 		}
 	})
 	t.Run("rad", func(t *testing.T) {
@@ -246,7 +250,7 @@ func TestContributedTypes(t *testing.T) {
 				t.Errorf("rad resource-type create -f %s: exit %d:\n%s", path, exit, out)
 				continue
 			}
-			registered(t, p, files[path])
+			checkRegistered(t, p, files[path])
 		}
 	})
 }

@@ -16,12 +16,12 @@ import (
 	"github.com/radial-project/radial/internal/testenv/servertest"
 )
 
-// checkout returns the folder that a variable names, and skips where it names none.
-func checkout(t *testing.T, variable, of string) string {
+// checkout returns the directory in an environment variable, or skips the test if it is unset.
+func checkout(t *testing.T, variable, repository string) string {
 	t.Helper()
 	dir := os.Getenv(variable)
 	if dir == "" {
-		t.Skipf("%s is not set: it names a checkout of %s, whose recorded files this test plays", variable, of)
+		t.Skipf("set %s to a checkout of %s to run this test", variable, repository)
 	}
 	if _, err := os.Stat(dir); err != nil {
 		t.Fatalf("%s: %v", variable, err)
@@ -29,7 +29,7 @@ func checkout(t *testing.T, variable, of string) string {
 	return dir
 }
 
-func radius(t *testing.T) string {
+func radiusCheckout(t *testing.T) string {
 	return checkout(t, "RADIUS_CHECKOUT", "github.com/radius-project/radius")
 }
 
@@ -51,8 +51,7 @@ func mustJSON(t *testing.T, text string) any {
 	return v
 }
 
-// plane is a control plane of the test's own, whose recipes answer what the
-// test says.
+// plane is a test control plane with fake recipes.
 type plane struct {
 	*servertest.Plane
 	t *testing.T
@@ -61,26 +60,26 @@ type plane struct {
 func start(t *testing.T) *plane {
 	t.Helper()
 	p := &plane{Plane: servertest.Start(t), t: t}
-	p.recipeAnswers(nil, nil)
+	p.setRecipeResult(nil, nil)
 	return p
 }
 
-// recipeAnswers makes every recipe return these values and secrets.
-func (p *plane) recipeAnswers(values, secrets map[string]any) {
+// setRecipeResult makes every recipe return these values and secrets.
+func (p *plane) setRecipeResult(values, secrets map[string]any) {
 	p.Recipes.OnExecute(func(context.Context, recipe.Request) (recipe.Result, error) {
 		return recipe.Result{Values: values, Secrets: secrets}, nil
 	})
 }
 
-// answer is what a request got.
-type answer struct {
+// response is a decoded HTTP response.
+type response struct {
 	status int
 	header http.Header
-	body   any // nil where there is none
+	body   any // nil if the body is empty
 	raw    string
 }
 
-func (a answer) errorCode() string {
+func (a response) errorCode() string {
 	e, _ := a.body.(map[string]any)
 	inner, _ := e["error"].(map[string]any)
 	code, _ := inner["code"].(string)
@@ -88,7 +87,7 @@ func (a answer) errorCode() string {
 }
 
 // request sends a body (nil for none, otherwise JSON) to a path with its query.
-func (p *plane) request(method, target string, body any) answer {
+func (p *plane) request(method, target string, body any) response {
 	p.t.Helper()
 	ctx, cancel := context.WithTimeout(p.t.Context(), time.Minute)
 	defer cancel()
@@ -122,16 +121,15 @@ func (p *plane) request(method, target string, body any) answer {
 	if err != nil {
 		p.t.Fatal(err)
 	}
-	a := answer{status: res.StatusCode, header: res.Header, raw: string(raw)}
+	a := response{status: res.StatusCode, header: res.Header, raw: string(raw)}
 	if len(bytes.TrimSpace(raw)) > 0 {
 		a.body = mustJSON(p.t, string(raw))
 	}
 	return a
 }
 
-// finish waits for the operation that an answer names, if it names one, and
-// returns the operation's end ("" where there is none).
-func (p *plane) finish(a answer) string {
+// await waits for a response's operation and returns its final state, or "" if there is no operation.
+func (p *plane) await(a response) string {
 	p.t.Helper()
 	follow := a.header.Get("Azure-AsyncOperation")
 	if follow == "" || a.status >= 300 {
@@ -157,22 +155,22 @@ func (p *plane) finish(a answer) string {
 			return status.Status
 		}
 	}
-	p.t.Fatalf("%s does not end", follow)
+	p.t.Fatalf("timed out waiting for operation %s", follow)
 	return ""
 }
 
-// must sends a request that prepares a pair, and waits for its end.
-func (p *plane) must(method, target string, body any) answer {
+// must sends a setup request, which must be accepted, and waits for its operation.
+func (p *plane) must(method, target string, body any) response {
 	p.t.Helper()
 	a := p.request(method, target, body)
 	if a.status >= 300 {
 		p.t.Fatalf("prepare %s %s: %d %s", method, target, a.status, a.raw)
 	}
-	p.finish(a)
+	p.await(a)
 	return a
 }
 
-// sendYAML puts a manifest as it lies in its file.
+// sendYAML sends a manifest file unmodified in a PUT request.
 func (p *plane) sendYAML(target string, raw []byte) (int, string) {
 	p.t.Helper()
 	req, err := http.NewRequestWithContext(p.t.Context(), "PUT", target, bytes.NewReader(raw))
@@ -192,8 +190,8 @@ func (p *plane) sendYAML(target string, raw []byte) (int, string) {
 	return res.StatusCode, string(body)
 }
 
-// fetch gets what is no JSON.
-func (p *plane) fetch(target string) answer {
+// fetch sends a GET request and does not decode the body.
+func (p *plane) fetch(target string) response {
 	p.t.Helper()
 	req, err := http.NewRequestWithContext(p.t.Context(), "GET", p.URL+target, nil)
 	if err != nil {
@@ -208,5 +206,5 @@ func (p *plane) fetch(target string) answer {
 	if err != nil {
 		p.t.Fatal(err)
 	}
-	return answer{status: res.StatusCode, header: res.Header, raw: string(raw)}
+	return response{status: res.StatusCode, header: res.Header, raw: string(raw)}
 }

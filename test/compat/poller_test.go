@@ -24,8 +24,8 @@ type resource struct {
 	Properties map[string]any `json:"properties"`
 }
 
-// sdk is a client as the SDK generates them: a pipeline with its default
-// policies, and operations begun by a request.
+// sdk mimics a generated Azure SDK client: a pipeline with the default policies, and pollers for long-running
+// operations.
 type sdk struct {
 	t        *testing.T
 	pipeline runtime.Pipeline
@@ -61,9 +61,11 @@ func (c *sdk) polls() []time.Time {
 	return append([]time.Time(nil), c.sent...)
 }
 
-// begin sends a request and makes its poller, as Begin… of a generated client
-// does. without drops a header of the answer.
-func (c *sdk) begin(ctx context.Context, method, target string, body any, options *runtime.NewPollerOptions[resource], without ...string) *runtime.Poller[resource] {
+// begin sends a request and returns its poller, like the Begin methods of a generated client. The headers
+// listed in without are removed from the response.
+func (c *sdk) begin(
+	ctx context.Context, method, target string, body any, options *runtime.NewPollerOptions[resource], without ...string,
+) *runtime.Poller[resource] {
 	c.t.Helper()
 	req, err := runtime.NewRequest(ctx, method, c.base+target)
 	if err != nil {
@@ -97,12 +99,13 @@ func cacheBody() map[string]any {
 	return map[string]any{"location": "global", "properties": map[string]any{"environment": servertest.EnvironmentID("default")}}
 }
 
-// held makes recipes wait until release is called, and tells when one began.
-func held(p *servertest.Plane, result error) (begun chan string, release func()) {
-	begun, gate := make(chan string, 16), make(chan struct{})
+// blockRecipes blocks recipes until unblock is called. The channel receives the resource ID of each recipe that
+// starts.
+func blockRecipes(p *servertest.Plane, result error) (started chan string, unblock func()) {
+	started, gate := make(chan string, 16), make(chan struct{})
 	var once sync.Once
 	wait := func(ctx context.Context, r recipe.Request) error {
-		begun <- r.Resource.ID.String()
+		started <- r.Resource.ID.String()
 		select {
 		case <-gate:
 			return result
@@ -114,12 +117,10 @@ func held(p *servertest.Plane, result error) (begun chan string, release func())
 		return servertest.Result(), wait(ctx, r)
 	})
 	p.Recipes.OnDelete(wait)
-	return begun, func() { once.Do(func() { close(gate) }) }
+	return started, func() { once.Do(func() { close(gate) }) }
 }
 
-// TestSDKPoller: the pollers that the Azure SDK generates wait for our
-// operations, over HTTP and over TLS.
-func TestSDKPoller(t *testing.T) {
+func TestSDKPollerWaitsForOperations(t *testing.T) {
 	for name, start := range map[string]func(testing.TB) *servertest.Plane{"HTTP": servertest.Start, "TLS": servertest.StartTLS} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -128,93 +129,98 @@ func TestSDKPoller(t *testing.T) {
 			p := start(t)
 			c := newSDK(t, p)
 			if name == "TLS" && !strings.HasPrefix(p.URL, "https://") {
-				t.Fatalf("the plane serves %s", p.URL)
+				t.Fatalf("URL = %s, want HTTPS", p.URL)
 			}
 
-			t.Run("create waits for the end and reads the result", func(t *testing.T) {
-				begun, release := held(p, nil)
-				defer release()
+			t.Run("create waits for completion and returns the resource", func(t *testing.T) {
+				started, unblock := blockRecipes(p, nil)
+				defer unblock()
 				poller := c.begin(ctx, "PUT", cacheID+ucpVersion, cacheBody(), nil)
-				<-begun
+				<-started
 				if _, err := poller.Poll(ctx); err != nil || poller.Done() {
-					t.Fatalf("a running operation: done %v, %v", poller.Done(), err)
+					t.Fatalf("polling a running operation: done = %v, %v, want false", poller.Done(), err)
 				}
 				if _, err := poller.Result(ctx); err == nil {
 					t.Error("a running operation has a result")
 				}
-				release()
+				unblock()
 				got, err := poller.PollUntilDone(ctx, &runtime.PollUntilDoneOptions{Frequency: time.Second})
-				if err != nil || !strings.EqualFold(got.ID, cacheID) || got.Properties["host"] != "redis.example" || got.Properties["provisioningState"] != "Succeeded" {
-					t.Fatalf("%v, %v", got, err)
+				if err != nil || !strings.EqualFold(got.ID, cacheID) || got.Properties["host"] != "redis.example" ||
+					got.Properties["provisioningState"] != "Succeeded" {
+					t.Fatalf("got %v, %v, want the provisioned cache", got, err)
 				}
 			})
-			t.Run("update is 201 too", func(t *testing.T) {
+			t.Run("update succeeds", func(t *testing.T) {
 				p.Recipes.OnExecute(nil)
-				got, err := c.begin(ctx, "PUT", cacheID+ucpVersion, cacheBody(), nil).PollUntilDone(ctx, &runtime.PollUntilDoneOptions{Frequency: time.Second})
+				got, err := c.begin(ctx, "PUT", cacheID+ucpVersion, cacheBody(), nil).PollUntilDone(ctx,
+					&runtime.PollUntilDoneOptions{Frequency: time.Second})
 				if err != nil || got.Properties["provisioningState"] != "Succeeded" {
-					t.Fatalf("%v, %v", got, err)
+					t.Fatalf("got %v, %v, want Succeeded", got, err)
 				}
 			})
-			t.Run("PATCH reads the resource at its end", func(t *testing.T) {
+			t.Run("PATCH returns the resource", func(t *testing.T) {
 				got, err := c.begin(ctx, "PATCH", cacheID+ucpVersion, map[string]any{"tags": map[string]string{"a": "b"}}, nil).
 					PollUntilDone(ctx, &runtime.PollUntilDoneOptions{Frequency: time.Second})
 				if err != nil || !strings.EqualFold(got.ID, cacheID) {
-					t.Fatalf("%v, %v", got, err)
+					t.Fatalf("got %v, %v, want the cache", got, err)
 				}
 			})
 			t.Run("a failed operation is an error with the code", func(t *testing.T) {
-				begun, release := held(p, errors.New("the recipe could not"))
-				release()
+				started, unblock := blockRecipes(p, errors.New("recipe failed"))
+				unblock()
 				id := cacheID + "-failing"
 				_, err := c.begin(ctx, "PUT", id+ucpVersion, cacheBody(), nil).PollUntilDone(ctx, &runtime.PollUntilDoneOptions{Frequency: time.Second})
-				<-begun
+				<-started
 				var response *azcore.ResponseError
 				if !errors.As(err, &response) || response.ErrorCode == "" {
-					t.Fatalf("%v", err)
+					t.Fatalf("got %v, want a ResponseError with a code", err)
 				}
 			})
-			t.Run("DELETE by Azure-AsyncOperation, by Location, and of nothing", func(t *testing.T) {
+			t.Run("DELETE completes with either polling header and for a missing resource", func(t *testing.T) {
 				p.Recipes.OnExecute(nil)
 				p.Recipes.OnDelete(nil)
 				for _, without := range [][]string{{"Location"}, {"Azure-AsyncOperation"}} {
-					if _, err := c.begin(ctx, "PUT", cacheID+ucpVersion, cacheBody(), nil).PollUntilDone(ctx, &runtime.PollUntilDoneOptions{Frequency: time.Second}); err != nil {
+					_, err := c.begin(ctx, "PUT", cacheID+ucpVersion, cacheBody(), nil).PollUntilDone(ctx,
+						&runtime.PollUntilDoneOptions{Frequency: time.Second})
+					if err != nil {
 						t.Fatal(err)
 					}
-					if _, err := c.begin(ctx, "DELETE", cacheID+ucpVersion, nil, nil, without...).PollUntilDone(ctx, &runtime.PollUntilDoneOptions{Frequency: time.Second}); err != nil {
+					if _, err := c.begin(ctx, "DELETE", cacheID+ucpVersion, nil, nil, without...).PollUntilDone(ctx,
+						&runtime.PollUntilDoneOptions{Frequency: time.Second}); err != nil {
 						t.Fatalf("without %v: %v", without, err)
 					}
 				}
 				poller := c.begin(ctx, "DELETE", cacheID+ucpVersion, nil, nil)
 				if _, err := poller.PollUntilDone(ctx, &runtime.PollUntilDoneOptions{Frequency: time.Second}); err != nil {
-					t.Fatalf("DELETE of nothing: %v", err)
+					t.Fatalf("DELETE of a missing resource: %v", err)
 				}
 			})
 			t.Run("a synchronous type is done at once", func(t *testing.T) {
 				body := map[string]any{"location": "global", "properties": map[string]any{"environment": servertest.EnvironmentID("default")}}
-				poller := c.begin(ctx, "PUT", "/planes/radius/local/resourceGroups/default/providers/Applications.Core/applications/shop"+ucpVersion, body, nil)
+				poller := c.begin(ctx, "PUT",
+					"/planes/radius/local/resourceGroups/default/providers/Applications.Core/applications/shop"+ucpVersion, body, nil)
 				if !poller.Done() {
-					t.Fatal("it is not done")
+					t.Fatal("the poller is not done after the first response")
 				}
 				if got, err := poller.Result(ctx); err != nil || got.Properties["provisioningState"] != "Succeeded" {
-					t.Fatalf("%v, %v", got, err)
+					t.Fatalf("got %v, %v, want Succeeded", got, err)
 				}
 			})
 		})
 	}
 }
 
-// TestSDKPollerKeepsToRetryAfter: a poller that would wait half a minute
-// asks again after the second that Retry-After names.
-func TestSDKPollerKeepsToRetryAfter(t *testing.T) {
+// A poller with a 30-second interval must poll again after the one second given in Retry-After.
+func TestSDKPollerHonorsRetryAfter(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), 25*time.Second)
 	defer cancel()
 	p := servertest.Start(t)
 	c := newSDK(t, p)
-	begun, release := held(p, nil)
-	defer release()
+	started, unblock := blockRecipes(p, nil)
+	defer unblock()
 	poller := c.begin(ctx, "PUT", cacheID+ucpVersion, cacheBody(), nil)
-	<-begun
+	<-started
 	done := make(chan error, 1)
 	go func() {
 		_, err := poller.PollUntilDone(ctx, &runtime.PollUntilDoneOptions{Frequency: 30 * time.Second})
@@ -223,44 +229,42 @@ func TestSDKPollerKeepsToRetryAfter(t *testing.T) {
 	for len(c.polls()) < 2 { // a first poll, and one after Retry-After
 		select {
 		case err := <-done:
-			t.Fatalf("the poller ended before the operation: %v", err)
+			t.Fatalf("the poller returned before the operation completed: %v", err)
 		case <-ctx.Done():
-			t.Fatalf("%d polls in 25 s: the poller does not keep to Retry-After: 1", len(c.polls()))
+			t.Fatalf("got %d polls in 25 s, want at least 2 with Retry-After: 1", len(c.polls()))
 		case <-time.After(20 * time.Millisecond):
 		}
 	}
 	polls := c.polls()
 	if gap := polls[1].Sub(polls[0]); gap < 900*time.Millisecond || gap > 10*time.Second {
-		t.Errorf("polls are %s apart, Retry-After says 1 s", gap)
+		t.Errorf("polls are %s apart, want about 1 s", gap)
 	}
-	release()
+	unblock()
 	if err := <-done; err != nil {
 		t.Fatal(err)
 	}
 }
 
-// TestSDKPollerResumes: the token of a poller continues it in another
-// process, also when the server was away in between.
-func TestSDKPollerResumes(t *testing.T) {
+func TestSDKPollerResumesAfterServerRestart(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	p := servertest.Start(t)
-	begun, release := held(p, nil)
+	started, unblock := blockRecipes(p, nil)
 	first := newSDK(t, p).begin(ctx, "PUT", cacheID+ucpVersion, cacheBody(), nil)
-	<-begun
+	<-started
 	token, err := first.ResumeToken()
 	if err != nil {
 		t.Fatal(err)
 	}
 	var inToken any
 	if err := json.Unmarshal([]byte(token), &inToken); err != nil || strings.Contains(token, "hunter2") {
-		t.Fatalf("the token %s: %v", token, err)
+		t.Fatalf("token = %s, %v, want JSON without secrets", token, err)
 	}
 	p.Stop()
 	p.Recipes.OnExecute(nil)
 	p.Start()
-	release()
+	unblock()
 	second := newSDK(t, p)
 	poller, err := runtime.NewPollerFromResumeToken[resource](token, second.pipeline, nil)
 	if err != nil {
@@ -268,17 +272,17 @@ func TestSDKPollerResumes(t *testing.T) {
 	}
 	got, err := poller.PollUntilDone(ctx, &runtime.PollUntilDoneOptions{Frequency: time.Second})
 	if err != nil || !strings.EqualFold(got.ID, cacheID) || got.Properties["provisioningState"] != "Succeeded" {
-		t.Fatalf("%v, %v", got, err)
+		t.Fatalf("got %v, %v, want the provisioned cache", got, err)
 	}
 	if _, err := poller.ResumeToken(); err == nil {
-		t.Error("an ended poller still gives a token")
+		t.Error("a completed poller returned a resume token")
 	}
 	gone := strings.Replace(token, "operationStatuses/", "operationStatuses/0", 1)
 	if lost, err := runtime.NewPollerFromResumeToken[resource](gone, second.pipeline, nil); err == nil {
 		_, err = lost.PollUntilDone(ctx, &runtime.PollUntilDoneOptions{Frequency: time.Second})
 		var response *azcore.ResponseError
 		if !errors.As(err, &response) || response.StatusCode != http.StatusNotFound {
-			t.Errorf("an operation that is not there: %v", err)
+			t.Errorf("unknown operation: got %v, want 404", err)
 		}
 	}
 }

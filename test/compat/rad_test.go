@@ -14,12 +14,11 @@ import (
 	"time"
 )
 
-// control is a radial-server of its own process, as its users start it.
-type control struct{ url string }
+// serverProcess is a running radial-server binary.
+type serverProcess struct{ url string }
 
-// startProgram builds the real program and starts it in developer mode, with
-// further flags.
-func startProgram(t *testing.T, flags ...string) control {
+// startProgram builds radial-server and starts it in developer mode with additional flags.
+func startProgram(t *testing.T, flags ...string) serverProcess {
 	t.Helper()
 	dir := t.TempDir()
 	program := filepath.Join(dir, "radial-server")
@@ -35,39 +34,39 @@ func startProgram(t *testing.T, flags ...string) control {
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	ended := make(chan struct{})
-	go func() { _ = cmd.Wait(); close(ended) }()
-	t.Cleanup(func() { _ = cmd.Process.Kill(); <-ended })
+	exited := make(chan struct{})
+	go func() { _ = cmd.Wait(); close(exited) }()
+	t.Cleanup(func() { _ = cmd.Process.Kill(); <-exited })
 	deadline := time.After(30 * time.Second)
 	for tick := time.NewTicker(20 * time.Millisecond); ; {
 		select {
-		case <-ended:
-			t.Fatalf("radial-server ended:\n%s", log.String())
+		case <-exited:
+			t.Fatalf("radial-server exited:\n%s", log.String())
 		case <-deadline:
 			t.Fatal("radial-server was not ready within 30 s")
 		case <-tick.C:
 			if raw, err := os.ReadFile(ready); err == nil {
 				tick.Stop()
-				return control{url: strings.TrimSpace(string(raw))}
+				return serverProcess{url: strings.TrimSpace(string(raw))}
 			}
 		}
 	}
 }
 
-// rad is the peer's command line with a workspace of its own.
+// rad runs the Radius CLI with an isolated configuration.
 type rad struct {
 	t             *testing.T
 	program, home string
 }
 
-// newRad points rad at a control plane: workspace dev by the override that
-// workspaces have for that; workspace cluster as on a cluster, by the aggregated
-// API of a kubeconfig, whose cluster is the control plane itself.
+// newRad configures two workspaces for a control plane. Workspace dev connects directly through the UCP
+// override. Workspace cluster uses the aggregated API path, through a kubeconfig that points at the control
+// plane.
 func newRad(t *testing.T, url string) rad {
 	t.Helper()
 	program := os.Getenv("RADIUS_CLI")
 	if program == "" {
-		t.Skip("RADIUS_CLI is not set: it names a built rad program, which this test drives")
+		t.Skip("set RADIUS_CLI to the path of a rad binary to run this test")
 	}
 	r := rad{t: t, program: program, home: t.TempDir()}
 	write := func(name, text string) {
@@ -91,7 +90,7 @@ func newRad(t *testing.T, url string) rad {
 	return r
 }
 
-// run runs a command and returns what it wrote and how it ended.
+// run runs a rad command and returns its output and exit code.
 func (r rad) run(args ...string) (string, int) {
 	r.t.Helper()
 	ctx, cancel := context.WithTimeout(r.t.Context(), time.Minute)
@@ -112,7 +111,7 @@ func (r rad) command(ctx context.Context, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// file writes a file beside the workspace and returns its path.
+// file writes a file in rad's home directory and returns its path.
 func (r rad) file(name, text string) string {
 	path := filepath.Join(r.home, name)
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
@@ -141,11 +140,11 @@ types:
             host: {type: string}
 `
 
-// TestRadiusCLI runs the peer's own command line, unmodified, against
-// the real program: each command with -o json, and what it says.
-func TestRadiusCLI(t *testing.T) {
+// TestRadiusCLIManagesResources runs the unmodified Radius CLI against radial-server and checks the output of
+// each command.
+func TestRadiusCLIManagesResources(t *testing.T) {
 	if os.Getenv("RADIUS_CLI") == "" {
-		t.Skip("RADIUS_CLI is not set: it names a built rad program, which this test drives")
+		t.Skip("set RADIUS_CLI to the path of a rad binary to run this test")
 	}
 	r := newRad(t, startProgram(t).url)
 	const group = "/planes/radius/local/resourceGroups/default/providers/"
@@ -153,11 +152,13 @@ func TestRadiusCLI(t *testing.T) {
 	types := r.file("types.yaml", radTypes)
 	app := r.file("app.json", `{"properties":{"environment":"`+environment+`"}}`)
 	topic := r.file("topic.json", `{"properties":{"environment":"`+environment+`","application":"`+application+`","key":"s3cret"}}`)
-	reader := r.file("reader.json", `{"properties":{"environment":"`+environment+`","application":"`+application+`","resourceProvisioning":"manual",
+	reader := r.file("reader.json",
+		`{"properties":{"environment":"`+environment+`","application":"`+application+`","resourceProvisioning":"manual",
 		"host":"h","connections":{"events":{"source":"`+group+`Compat.Resources/topics/events"}}}}`)
-	template := r.file("recipe.json", `{"$schema":"https://schema.management.azure.com/schemas/2019-04-01/deploymentTemplate.json#","contentVersion":"1.0.0.0",
+	template := r.file("recipe.json",
+		`{"$schema":"https://schema.management.azure.com/schemas/2019-04-01/deploymentTemplate.json#","contentVersion":"1.0.0.0",
 		"parameters":{"size":{"type":"string","defaultValue":"S"},"context":{"type":"object"}},"resources":[]}`)
-	r.play("D-3 D-10", []radStep{
+	r.runSteps([]radStep{
 		{"group create default -o json", "created", 0},
 		{"group create other -o json", "created", 0},
 		{"group list -o json", `[{"name":"default","type":"System.Resources/resourceGroups"},{"name":"other"}]`, 0},
@@ -179,15 +180,20 @@ func TestRadiusCLI(t *testing.T) {
 
 		{"resource-type create -f " + types + " -o json", "Compat.Resources/topics created", 0},
 		{"resource-type create topics -f " + types + " -o json", "created", 0},
-		{"resource-type show Compat.Resources/topics -o json", `{"Name":"Compat.Resources/topics","APIVersions":{"2023-10-01-preview":{"Schema":{"properties":{"key":{"x-radius-sensitive":true}}}}}}`, 0},
+		{"resource-type show Compat.Resources/topics -o json",
+			`{"Name":"Compat.Resources/topics",
+			"APIVersions":{"2023-10-01-preview":{"Schema":{"properties":{"key":{"x-radius-sensitive":true}}}}}}`, 0},
 		{"resource-type list -o json", `[{"Name":"Compat.Resources/readers"},{"Name":"Compat.Resources/topics"}]`, 0},
 		{"resource-provider list -o json", `[{"name":"Applications.Core"},{"name":"Compat.Resources"}]`, 0},
-		{"resource-provider show Compat.Resources -o json", `{"name":"Compat.Resources","locations":{"global":{}},"resourceTypes":{"topics":{"capabilities":["ManualResourceProvisioning"]}}}`, 0},
+		{"resource-provider show Compat.Resources -o json",
+			`{"name":"Compat.Resources","locations":{"global":{}},"resourceTypes":{"topics":{"capabilities":["ManualResourceProvisioning"]}}}`, 0},
 
 		{"resource create Applications.Core/applications shop -f " + app + " -o json", `{"id":"` + application + `"}`, 0},
-		{"resource create Compat.Resources/topics events -f " + topic + " -o json", `{"name":"events","properties":{"retention":7,"key":null,"provisioningState":"Succeeded"}}`, 0},
+		{"resource create Compat.Resources/topics events -f " + topic + " -o json",
+			`{"name":"events","properties":{"retention":7,"key":null,"provisioningState":"Succeeded"}}`, 0},
 		{"resource create Compat.Resources/readers web -f " + reader + " -o json", `{"properties":{"host":"h"}}`, 0},
-		{"resource create Compat.Resources/topics bad -f " + r.file("bad.json", `{"properties":{"environment":"`+environment+`","retention":"x"}}`) + " -o json", "Schema validation failed", 1},
+		{"resource create Compat.Resources/topics bad -f " + r.file("bad.json",
+			`{"properties":{"environment":"`+environment+`","retention":"x"}}`) + " -o json", "Schema validation failed", 1},
 		{"resource show Compat.Resources/readers web -o json", `{"name":"web"}`, 0},
 		{"resource show Compat.Resources/readers none -o json", "was not found", 1},
 		{"resource list Compat.Resources/readers -o json", `[{"name":"web"}]`, 0},
@@ -195,9 +201,12 @@ func TestRadiusCLI(t *testing.T) {
 		{"resource list -o json", `[{"name":"events"},{"name":"web"},{"name":"shop"}]`, 0},
 		{"resource list -e default -o json", `[{"name":"events"},{"name":"web"}]`, 0},
 
-		{"recipe register small --resource-type Compat.Resources/readers --template-kind bicep --template-path file://" + template + " -p size=L -o json", "Successfully", 0},
-		{"recipe register module --resource-type Compat.Resources/readers --template-kind terraform --template-path a/b/c --template-version 1.0.0 -o json", "Successfully", 0},
-		{"recipe list -o json", `[{"name":"small","resourceType":"Compat.Resources/readers","templateKind":"bicep"},{"name":"module","templateVersion":"1.0.0"}]`, 0},
+		{"recipe register small --resource-type Compat.Resources/readers --template-kind bicep --template-path file://" + template +
+			" -p size=L -o json", "Successfully", 0},
+		{"recipe register module --resource-type Compat.Resources/readers --template-kind terraform --template-path a/b/c " +
+			"--template-version 1.0.0 -o json", "Successfully", 0},
+		{"recipe list -o json",
+			`[{"name":"small","resourceType":"Compat.Resources/readers","templateKind":"bicep"},{"name":"module","templateVersion":"1.0.0"}]`, 0},
 		{"recipe show small --resource-type Compat.Resources/readers -o json", "size", 0},
 		{"recipe unregister module --resource-type Compat.Resources/readers -o json", "Successfully", 0},
 		{"recipe list -o json", `[{"name":"small"}]`, 0},
@@ -205,10 +214,11 @@ func TestRadiusCLI(t *testing.T) {
 		{"application list -o json", `[{"name":"shop","type":"Applications.Core/applications"}]`, 0},
 		{"application show shop -o json", `{"id":"` + application + `"}`, 0},
 		{"application status shop -o json", `{"Name":"shop","ResourceCount":2}`, 0},
-		{"app graph shop -o json", `{"resources":[{"name":"events","connections":[{"direction":"Inbound","id":"` + group + `Compat.Resources/readers/web"}]},
+		{"app graph shop -o json",
+			`{"resources":[{"name":"events","connections":[{"direction":"Inbound","id":"` + group + `Compat.Resources/readers/web"}]},
 			{"name":"web","connections":[{"direction":"Outbound","id":"` + group + `Compat.Resources/topics/events"}]}]}`, 0},
 
-		{"resource-type delete Compat.Resources/readers -y -o json", "Compat.Resources/readers/web", 1}, // used by it
+		{"resource-type delete Compat.Resources/readers -y -o json", "Compat.Resources/readers/web", 1}, // The type is still in use.
 		{"group create full -o json", "created", 0},
 		{"env create inner -g full -o json", "created", 0},
 		{"group delete full -y -o json", "deleted", 0},
@@ -227,22 +237,22 @@ func TestRadiusCLI(t *testing.T) {
 	})
 }
 
-// radStep is one command and what comes of it: JSON that its answer must hold
-// (other members may stand beside), or text.
+// radStep is a command and its expected result. want is either a subset of the JSON output or a substring of
+// the text output.
 type radStep struct {
 	command string
 	want    string
 	exit    int
 }
 
-// play runs commands one after the other, as proofs of rules.
-func (r rad) play(rules string, steps []radStep) {
+// runSteps runs the commands in order and checks their results.
+func (r rad) runSteps(steps []radStep) {
 	r.t.Helper()
 	t := r.t
 	for _, c := range steps {
 		out, exit := r.run(strings.Fields(c.command)...)
 		if exit != c.exit {
-			t.Errorf("%s: rad %s: exit %d, want %d:\n%s", rules, c.command, exit, c.exit, out)
+			t.Errorf("rad %s: exit %d, want %d:\n%s", c.command, exit, c.exit, out)
 			continue
 		}
 		if strings.Contains(out, "s3cret") {
@@ -250,39 +260,39 @@ func (r rad) play(rules string, steps []radStep) {
 		}
 		if !strings.HasPrefix(c.want, "{") && !strings.HasPrefix(c.want, "[") {
 			if !strings.Contains(out, c.want) {
-				t.Errorf("%s: rad %s: want %q in:\n%s", rules, c.command, c.want, out)
+				t.Errorf("rad %s: want %q in:\n%s", c.command, c.want, out)
 			}
 			continue
 		}
 		var got any
 		if err := json.Unmarshal([]byte(out), &got); err != nil {
-			t.Errorf("%s: rad %s answers no JSON (%v):\n%s", rules, c.command, err, out)
+			t.Errorf("rad %s printed invalid JSON (%v):\n%s", c.command, err, out)
 			continue
 		}
 		if c.want == "[]" {
 			if list, ok := got.([]any); !ok || len(list) > 0 {
-				t.Errorf("%s: rad %s: want an empty list:\n%s", rules, c.command, out)
+				t.Errorf("rad %s: want an empty list:\n%s", c.command, out)
 			}
 			continue
 		}
-		if why := within(mustJSON(t, c.want), got); why != "" {
-			t.Errorf("%s: rad %s: %s in:\n%s", rules, c.command, why, out)
+		if why := subsetDiff(mustJSON(t, c.want), got); why != "" {
+			t.Errorf("rad %s: %s in:\n%s", c.command, why, out)
 		}
 	}
 }
 
-// within says what of want is not in got; "" when all is. Of lists, every
-// wanted entry must be somewhere, and none may stand twice.
-func within(want, got any) string {
+// subsetDiff describes the first part of want that is missing from got, or returns "". Each wanted list entry
+// must occur exactly once, in any position.
+func subsetDiff(want, got any) string {
 	switch want := want.(type) {
 	case map[string]any:
 		object, _ := got.(map[string]any)
-		for _, name := range sorted(want) {
+		for _, name := range sortedKeys(want) {
 			v, ok := object[name]
 			if !ok {
 				return "no " + name
 			}
-			if why := within(want[name], v); why != "" {
+			if why := subsetDiff(want[name], v); why != "" {
 				return name + ": " + why
 			}
 		}
@@ -290,17 +300,17 @@ func within(want, got any) string {
 	case []any:
 		list, ok := got.([]any)
 		if !ok {
-			return "no list"
+			return "not a list"
 		}
 		for _, w := range want {
 			n := 0
 			for _, g := range list {
-				if within(w, g) == "" {
+				if subsetDiff(w, g) == "" {
 					n++
 				}
 			}
 			if n != 1 {
-				return fmt.Sprintf("%s stands %d times", short(w), n)
+				return fmt.Sprintf("%s occurs %d times, want once", abbreviate(w), n)
 			}
 		}
 		return ""

@@ -14,7 +14,7 @@ func query(target string) string {
 	return ""
 }
 
-// withoutSystemData takes out who wrote when, which the recordings leave out.
+// withoutSystemData removes systemData, which the recordings omit.
 func withoutSystemData(v any) any {
 	switch v := v.(type) {
 	case map[string]any:
@@ -32,9 +32,9 @@ func withoutSystemData(v any) any {
 	return v
 }
 
-// without takes out of a list what stood there before the pair began: types
-// that are built in, and what every control plane has.
-func without(body any, before map[string]bool) any {
+// withoutExisting removes the entries of a list response that existed before the replay, such as built-in types
+// and default resources.
+func withoutExisting(body any, before map[string]bool) any {
 	object, _ := body.(map[string]any)
 	list, ok := object["value"].([]any)
 	if !ok {
@@ -51,8 +51,8 @@ func without(body any, before map[string]bool) any {
 	return object
 }
 
-// present are the names in the list at a path, none where it is no list.
-func (p *plane) present(target string) map[string]bool {
+// listNames returns the names in the list at a path. The result is empty if the response is not a list.
+func (p *plane) listNames(target string) map[string]bool {
 	p.t.Helper()
 	out := map[string]bool{}
 	body, _ := p.request("GET", target, nil).body.(map[string]any)

@@ -14,21 +14,21 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// screen is all that a program wrote to its terminal.
+// screen records a program's terminal output.
 type screen struct {
-	mu    sync.Mutex
-	grown sync.Cond
-	text  strings.Builder
-	ended bool
+	mu     sync.Mutex
+	grown  sync.Cond
+	text   strings.Builder
+	exited bool
 }
 
-// onTerminal starts a program on a terminal of its own, 40 rows of 160 columns:
-// some write progress to nothing else.
+// onTerminal starts a program on a pseudo-terminal of 40 rows and 160 columns, because some programs show
+// progress only on a terminal.
 func onTerminal(t *testing.T, cmd *exec.Cmd) *screen {
 	t.Helper()
 	master, err := os.OpenFile("/dev/ptmx", os.O_RDWR|syscall.O_NOCTTY, 0)
 	if err != nil {
-		t.Skipf("no terminal is to be had here: %v", err)
+		t.Skipf("cannot open a pseudo-terminal: %v", err)
 	}
 	t.Cleanup(func() { _ = master.Close() })
 	fd := int(master.Fd())
@@ -57,10 +57,10 @@ func onTerminal(t *testing.T, cmd *exec.Cmd) *screen {
 	go func() {
 		buffer := make([]byte, 4096)
 		for {
-			n, err := master.Read(buffer) // fails when the program has ended
+			n, err := master.Read(buffer) // Read fails once the program exits.
 			s.mu.Lock()
 			s.text.Write(buffer[:n])
-			s.ended = err != nil
+			s.exited = err != nil
 			s.grown.Broadcast()
 			s.mu.Unlock()
 			if err != nil {
@@ -71,12 +71,12 @@ func onTerminal(t *testing.T, cmd *exec.Cmd) *screen {
 	return s
 }
 
-// shows waits until a text was written, false when the program ended before.
+// shows waits until text appears. It returns false if the program exits first.
 func (s *screen) shows(text string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for !strings.Contains(plain(s.text.String()), text) {
-		if s.ended {
+	for !strings.Contains(stripEscapes(s.text.String()), text) {
+		if s.exited {
 			return false
 		}
 		s.grown.Wait()
@@ -87,20 +87,19 @@ func (s *screen) shows(text string) bool {
 func (s *screen) String() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return plain(s.text.String())
+	return stripEscapes(s.text.String())
 }
 
-// control sequences: the one that moves over blanks, and any other.
+// These patterns match the cursor-forward sequence and any other escape sequence.
 var (
 	forward  = regexp.MustCompile(`\x1b\[(\d+)C`)
 	sequence = regexp.MustCompile(`\x1b(\[[0-9;?<>=$]*[A-Za-z]|\][^\a]*\a)`)
 )
 
-// plain is what was written without control sequences: blanks that the cursor was
-// moved over are blanks.
-func plain(text string) string {
+// stripEscapes removes escape sequences, replacing forward cursor movements with spaces.
+func stripEscapes(text string) string {
 	text = forward.ReplaceAllStringFunc(text, func(move string) string {
-		n, _ := strconv.Atoi(forward.FindStringSubmatch(move)[1]) // of digits
+		n, _ := strconv.Atoi(forward.FindStringSubmatch(move)[1]) // The pattern matches only digits.
 		return strings.Repeat(" ", min(n, 200))
 	})
 	return sequence.ReplaceAllString(text, "")

@@ -10,7 +10,7 @@ import (
 type screen struct{}
 
 func onTerminal(t *testing.T, _ *exec.Cmd) *screen {
-	t.Skip("terminals are made on Linux only")
+	t.Skip("this test supports pseudo-terminals only on Linux")
 	return nil
 }
 

@@ -8,20 +8,19 @@ import (
 	"github.com/radial-project/radial/internal/testenv/servertest"
 )
 
-// A step sends a recorded request and expects the recorded answer. Files are
-// below the recordings' folder, without their endings.
+// step is a recorded request and its expected response. File names are relative to the recordings' directory
+// and have no extension.
 type step struct {
 	method, target string
 	send           string // request file, "" for no body
-	status         int    // 0: whatever succeeds
-	want           string // answer file, "" for no body to compare
-	code           string // the code of an error
+	status         int    // 0 accepts any success status
+	want           string // response file, "" for no body to compare
+	code           string // the expected error code
 }
 
 const ucpVersion = "?api-version=2023-10-01-preview"
 
-// The routes of the recordings. The words are ours; the bodies are read from
-// the checkout.
+// The routes of the recordings are defined here, and the bodies are read from the checkout.
 const (
 	radiusPlane = "/planes/radius/local" + ucpVersion
 	awsPlane    = "/planes/aws/aws" + ucpVersion
@@ -36,18 +35,20 @@ const (
 	testLocation = testProvider + "/locations/east"
 )
 
-// ucpCases are the recorded conversations with planes, groups and registrations.
+// ucpCases returns the recorded request sequences for planes, resource groups and registrations.
 func ucpCases() map[string][]step {
 	planes, rgs, rps := "planes/testdata/", "resourcegroups/testdata/", "resourceproviders/testdata/"
 	plane := func(kind, url string) map[string][]step {
 		put := step{"PUT", url, planes + kind + "_v20231001preview_requestbody", 200, planes + kind + "_v20231001preview_responsebody", ""}
 		get := step{"GET", url, "", 200, planes + kind + "_v20231001preview_responsebody", ""}
 		return map[string][]step{
-			"PUT_Create":          {put},
-			"PUT_Update":          {put, {"PUT", url, planes + kind + "_updated_v20231001preview_requestbody", 200, planes + kind + "_updated_v20231001preview_responsebody", ""}},
-			"GET_Empty":           {{"GET", url, "", 404, "", "NotFound"}},
-			"GET_Found":           {put, get},
-			"LIST":                {put, {"GET", url[:lastSlash(url)] + ucpVersion, "", 200, planes + kind + "_v20231001preview_list_responsebody", ""}},
+			"PUT_Create": {put},
+			"PUT_Update": {put, {"PUT", url, planes + kind + "_updated_v20231001preview_requestbody", 200,
+				planes + kind + "_updated_v20231001preview_responsebody", ""}},
+			"GET_Empty": {{"GET", url, "", 404, "", "NotFound"}},
+			"GET_Found": {put, get},
+			"LIST": {put,
+				{"GET", url[:lastSlash(url)] + ucpVersion, "", 200, planes + kind + "_v20231001preview_list_responsebody", ""}},
 			"DELETE_DoesNotExist": {{"DELETE", url, "", 204, "", ""}},
 			"DELETE_Found":        {put, {"DELETE", url, "", 200, "", ""}},
 		}
@@ -60,23 +61,37 @@ func ucpCases() map[string][]step {
 	}
 	plan := func(name string, steps ...step) { cases[name] = steps }
 	putPlane := step{"PUT", radiusPlane, planes + "radiusplane_v20231001preview_requestbody", 200, "", ""}
-	plan("planes/all_LIST", putPlane, step{"GET", "/planes" + ucpVersion, "", 200, planes + "genericplane_v20231001preview_list_responsebody", ""})
+	plan("planes/all_LIST", putPlane,
+		step{"GET", "/planes" + ucpVersion, "", 200, planes + "genericplane_v20231001preview_list_responsebody", ""})
 	plan("planes/GET_BadAPIVersion", step{"GET", "/planes?api-version=unsupported-version", "", 400, "", "InvalidApiVersionParameter"})
-	plan("planes/PUT_BadAPIVersion", step{"PUT", "/planes/radius/local?api-version=unsupported-version", planes + "radiusplane_v20231001preview_requestbody", 400, "", "InvalidApiVersionParameter"})
+	plan("planes/PUT_BadAPIVersion", step{
+		"PUT", "/planes/radius/local?api-version=unsupported-version", planes + "radiusplane_v20231001preview_requestbody",
+		400, "", "InvalidApiVersionParameter",
+	})
 
-	putGroup := step{"PUT", group, rgs + "resourcegroup_v20231001preview_requestbody", 200, rgs + "resourcegroup_v20231001preview_responsebody", ""}
+	putGroup := step{
+		"PUT", group, rgs + "resourcegroup_v20231001preview_requestbody", 200, rgs + "resourcegroup_v20231001preview_responsebody", "",
+	}
 	plan("resourcegroups/PUT_Create", putGroup)
-	plan("resourcegroups/PUT_Update", putGroup, step{"PUT", group, rgs + "resourcegroup_updated_v20231001preview_requestbody", 200, rgs + "resourcegroup_updated_v20231001preview_responsebody", ""})
-	plan("resourcegroups/PUT_APIValidation", step{"PUT", group, rgs + "resourcegroup_invalid_v20231001preview_requestbody", 400, rgs + "resourcegroup_invalid_v20231001preview_responsebody", ""})
+	plan("resourcegroups/PUT_Update", putGroup, step{
+		"PUT", group, rgs + "resourcegroup_updated_v20231001preview_requestbody", 200,
+		rgs + "resourcegroup_updated_v20231001preview_responsebody", "",
+	})
+	plan("resourcegroups/PUT_APIValidation", step{
+		"PUT", group, rgs + "resourcegroup_invalid_v20231001preview_requestbody", 400,
+		rgs + "resourcegroup_invalid_v20231001preview_responsebody", "",
+	})
 	plan("resourcegroups/GET_Empty", step{"GET", group, "", 404, "", "NotFound"})
 	plan("resourcegroups/GET_Found", putGroup, step{"GET", group, "", 200, rgs + "resourcegroup_v20231001preview_responsebody", ""})
 	plan("resourcegroups/LIST", putGroup, step{"GET", groups, "", 200, rgs + "resourcegroup_v20231001preview_list_responsebody", ""})
 
-	// made is a registration: PUT, and once it is complete the recorded GET.
-	made := func(url, file string) []step {
-		return []step{{"PUT", url + ucpVersion, rps + file + "_requestbody", 0, "", ""}, {"GET", url + ucpVersion, "", 200, rps + file + "_responsebody", ""}}
+	// create returns the PUT of a registration and the GET that verifies it.
+	create := func(url, file string) []step {
+		return []step{
+			{"PUT", url + ucpVersion, rps + file + "_requestbody", 0, "", ""}, {"GET", url + ucpVersion, "", 200, rps + file + "_responsebody", ""},
+		}
 	}
-	gone := func(url string) []step {
+	remove := func(url string) []step {
 		return []step{{"DELETE", url + ucpVersion, "", 0, "", ""}, {"GET", url + ucpVersion, "", 404, "", "NotFound"}}
 	}
 	list := func(url, file string) step {
@@ -93,17 +108,19 @@ func ucpCases() map[string][]step {
 	}
 	one := func(s ...step) []step { return s }
 	const v = "_v20231001preview"
-	provider, typ, version, location := made(testProvider, "resourceprovider"+v), made(testType, "resourcetype"+v), made(testVersion, "apiversion"+v), made(testLocation, "location"+v)
+	provider, typ, version, location := create(testProvider, "resourceprovider"+v), create(testType, "resourcetype"+v),
+		create(testVersion, "apiversion"+v), create(testLocation, "location"+v)
 	missing := func(url string) step { return step{"GET", url + ucpVersion, "", 404, "", "NotFound"} }
 	plan("resourceproviders/Provider_Lifecycle", join(one(empty(testProvider, "resourceprovider"), missing(testProvider)), provider,
-		one(list(testProvider, "resourceprovider")), gone(testProvider))...)
-	plan("resourceproviders/Provider_CascadingDelete", join(provider, typ, location, gone(testProvider), one(missing(testType), missing(testLocation)))...)
+		one(list(testProvider, "resourceprovider")), remove(testProvider))...)
+	plan("resourceproviders/Provider_CascadingDelete",
+		join(provider, typ, location, remove(testProvider), one(missing(testType), missing(testLocation)))...)
 	plan("resourceproviders/Type_Lifecycle", join(provider, one(empty(testType, "resourcetype"), missing(testType)), typ,
-		one(list(testType, "resourcetype")), gone(testType))...)
+		one(list(testType, "resourcetype")), remove(testType))...)
 	plan("resourceproviders/Version_Lifecycle", join(provider, typ, one(empty(testVersion, "apiversion"), missing(testVersion)), version,
-		one(list(testVersion, "apiversion")), gone(testVersion))...)
+		one(list(testVersion, "apiversion")), remove(testVersion))...)
 	plan("resourceproviders/Location_Lifecycle", join(provider, one(empty(testLocation, "location"), missing(testLocation)), location,
-		one(list(testLocation, "location")), gone(testLocation))...)
+		one(list(testLocation, "location")), remove(testLocation))...)
 	return cases
 }
 
@@ -117,38 +134,38 @@ func lastSlash(url string) int {
 	return i
 }
 
-// bare is a control plane with nothing in it but its plane.
-func bare(t *testing.T) *plane {
+// startEmpty starts a control plane without the default environment and resource group.
+func startEmpty(t *testing.T) *plane {
 	p := start(t)
 	p.must("DELETE", servertest.EnvironmentID("default")+ucpVersion, nil)
 	p.must("DELETE", "/planes/radius/local/resourceGroups/default"+ucpVersion, nil)
 	return p
 }
 
-// TestUCPRecordings plays the recorded conversations with planes, resource
-// groups and registrations.
-func TestUCPRecordings(t *testing.T) {
-	dir := filepath.Join(radius(t), "pkg", "ucp", "integrationtests")
-	ledger := openLedger(t, "ucp")
-	t.Run("D-3", func(t *testing.T) {
+// TestUCPResponsesMatchRadius replays the recorded requests for planes, resource groups and registrations.
+func TestUCPResponsesMatchRadius(t *testing.T) {
+	dir := filepath.Join(radiusCheckout(t), "pkg", "ucp", "integrationtests")
+	allowed := loadAllowlist(t, "ucp")
+	t.Run("replay", func(t *testing.T) {
 		for name, steps := range ucpCases() {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
-				p := bare(t)
-				ledger.judge(t, play(p, dir, "ucp/"+name, steps))
+				p := startEmpty(t)
+				allowed.check(t, replay(p, dir, "ucp/"+name, steps))
 			})
 		}
 	})
-	ledger.close(t)
+	allowed.checkStale(t)
 }
 
-// play runs the steps of a pair and returns where its answers differ. It stops
-// at a status that differs: what follows would only say so again.
-func play(p *plane, dir, pair string, steps []step) (found []difference) {
+// replay runs the steps of a pair and returns the differences from the recording. It stops at the first
+// unexpected status, because later steps depend on it.
+func replay(p *plane, dir, pair string, steps []step) (found []difference) {
 	before := map[string]map[string]bool{}
 	for _, s := range steps {
-		if s.method == "GET" && before[s.target] == nil && !strings.HasPrefix(s.target, "/planes/radius?") && !strings.HasPrefix(s.target, "/planes?") {
-			before[s.target] = p.present(s.target)
+		if s.method == "GET" && before[s.target] == nil && !strings.HasPrefix(s.target, "/planes/radius?") &&
+			!strings.HasPrefix(s.target, "/planes?") {
+			before[s.target] = p.listNames(s.target)
 		}
 	}
 	for _, s := range steps {
@@ -158,16 +175,17 @@ func play(p *plane, dir, pair string, steps []step) (found []difference) {
 			body = readJSON(p.t, dir, s.send+".json")
 		}
 		a := p.request(s.method, s.target, body)
-		p.finish(a)
+		p.await(a)
 		if s.status != 0 && a.status != s.status || s.status == 0 && a.status >= 300 {
-			return append(found, difference{pair, "status", "differs at " + at + ": recorded is " + itoa(s.status) + ", ours is " + itoa(a.status) + " " + a.errorCode()})
+			return append(found,
+				difference{pair, "status", "differs at " + at + ": want " + itoa(s.status) + ", got " + itoa(a.status) + " " + a.errorCode()})
 		}
 		if s.code != "" && a.errorCode() != s.code {
-			found = append(found, difference{pair, "$.error.code", "differs at " + at + ": recorded is " + s.code + ", ours is " + a.errorCode()})
+			found = append(found, difference{pair, "$.error.code", "differs at " + at + ": want " + s.code + ", got " + a.errorCode()})
 		}
 		if s.want != "" {
 			want := readJSON(p.t, dir, s.want+".json")
-			compare(pair, "$", want, without(withoutSystemData(a.body), before[s.target]), func(d difference) { found = append(found, d) })
+			compare(pair, "$", want, withoutExisting(withoutSystemData(a.body), before[s.target]), func(d difference) { found = append(found, d) })
 		}
 	}
 	return found

@@ -1,4 +1,4 @@
-# How the peer's compiled Bicep is run (RADIUS_COMPILED), and what is not. docs/compatibility.md has the table for readers.
+# Specifies how to run Radius' compiled Bicep (RADIUS_COMPILED) and which files to skip. See docs/compatibility.md.
 recipes:
   recipes/local-dev/configurationstores: {type: Applications.Dapr/configurationStores, objects: 3}
   recipes/local-dev/extender-postgresql: {type: Applications.Core/extenders, objects: 2}
@@ -16,80 +16,134 @@ recipes:
   radius/test/testrecipes/test-bicep-recipes/dapr-pubsub-broker: {type: Applications.Dapr/pubSubBrokers, objects: 3}
   radius/test/testrecipes/test-bicep-recipes/dapr-secret-store: {type: Applications.Dapr/secretStores, objects: 1}
   radius/test/testrecipes/test-bicep-recipes/dapr-state-store: {type: Applications.Dapr/stateStores, objects: 3}
-  radius/test/testrecipes/test-bicep-recipes/dynamicrp_postgress_recipe: {type: Test.Resources/postgres, apiVersion: 2025-01-01-preview, objects: 2, properties: {password: p}}
+  radius/test/testrecipes/test-bicep-recipes/dynamicrp_postgress_recipe:
+      {type: Test.Resources/postgres, apiVersion: 2025-01-01-preview, objects: 2, properties: {password: p}}
   radius/test/testrecipes/test-bicep-recipes/dynamicrp_recipe: {type: Test.Resources/userTypeAlpha, parameters: {port: 3000}, objects: 1}
-  radius/test/testrecipes/test-bicep-recipes/dynamicrp_sensitive_recipe: {type: Test.Resources/sensitiveResource, objects: 1, properties: {username: u, password: p, apiKey: k, credentials: {host: h, secret: s}, connectionConfig: {url: u, token: t}}}
+  radius/test/testrecipes/test-bicep-recipes/dynamicrp_sensitive_recipe:
+      {type: Test.Resources/sensitiveResource, objects: 1, properties: {username: u, password: p, apiKey: k,
+      credentials: {host: h, secret: s}, connectionConfig: {url: u, token: t}}}
   radius/test/testrecipes/test-bicep-recipes/empty-recipe: {type: Applications.Core/extenders}
-  radius/test/testrecipes/test-bicep-recipes/extender-recipe: {type: Applications.Core/extenders, parameters: {containerImage: redis}, objects: 2}
+  radius/test/testrecipes/test-bicep-recipes/extender-recipe:
+      {type: Applications.Core/extenders, parameters: {containerImage: redis}, objects: 2}
 
   radius/test/testrecipes/test-bicep-recipes/mongodb-recipe-kubernetes: {type: Applications.Datastores/mongoDatabases, objects: 2}
-  radius/test/testrecipes/test-bicep-recipes/parameters-outputs: {type: Applications.Core/extenders, parameters: {a: from the operator, c: 42}}
-  radius/test/testrecipes/test-bicep-recipes/rabbitmq-recipe: {type: Applications.Messaging/rabbitMQQueues, parameters: {password: guest}, objects: 2}
+  radius/test/testrecipes/test-bicep-recipes/parameters-outputs:
+      {type: Applications.Core/extenders, parameters: {a: from the operator, c: 42}}
+  radius/test/testrecipes/test-bicep-recipes/rabbitmq-recipe:
+      {type: Applications.Messaging/rabbitMQQueues, parameters: {password: guest}, objects: 2}
   radius/test/testrecipes/test-bicep-recipes/redis-recipe-value-backed: {type: Applications.Datastores/redisCaches, objects: 2}
   radius/test/testrecipes/test-bicep-recipes/resource-creation-failure: {type: Applications.Core/extenders, fails: not an id}
   radius/test/testrecipes/test-bicep-recipes/resource-creation: {type: Applications.Core/extenders, objects: 0}
-  radius/test/testrecipes/test-bicep-recipes/sqldb-recipe: {type: Applications.Datastores/sqlDatabases, parameters: {username: sa, password: p}, objects: 2}
-  radius/test/testrecipes/test-bicep-recipes/wrong-output: {type: Applications.Core/extenders, fails: has a member "error"}
-  radius/test/testrecipes/test-bicep-recipes/directmodule-kubernetes: {type: Applications.Core/extenders, parameters: {name: direct, namespace: r-directmodule-kubernetes}, objects: 2, answers: [host, port]}
+  radius/test/testrecipes/test-bicep-recipes/sqldb-recipe: {type: Applications.Datastores/sqlDatabases,
+      parameters: {username: sa, password: p}, objects: 2}
+  radius/test/testrecipes/test-bicep-recipes/wrong-output: {type: Applications.Core/extenders, fails: has an unknown field "error"}
+  radius/test/testrecipes/test-bicep-recipes/directmodule-kubernetes:
+      {type: Applications.Core/extenders, parameters: {name: direct, namespace: r-directmodule-kubernetes}, objects: 2,
+      values: [host, port]}
 
-  resource-types-contrib/Compute/containers/recipes/kubernetes/bicep/kubernetes-containers: {type: Radius.Compute/containers, apiVersion: 2025-08-01-preview, objects: 2, answers: [hosts],
-    properties: {containers: {web: {image: 'nginx:1', env: {A: {value: b}}, ports: {http: {containerPort: 80}}}, first: {image: 'busybox:1', initContainer: true}}}}
-  resource-types-contrib/Compute/persistentVolumes/recipes/kubernetes/bicep/kubernetes-volumes: {type: Radius.Compute/persistentVolumes, apiVersion: 2025-08-01-preview, objects: 1, properties: {sizeInGib: 1}}
-  resource-types-contrib/Compute/routes/recipes/kubernetes/bicep/kubernetes-routes: {type: Radius.Compute/routes, apiVersion: 2025-08-01-preview, objects: 1, parameters: {gatewayName: g, gatewayNamespace: default},
-    properties: {kind: HTTP, rules: [{matches: [{httpPath: /}], destinationContainer: {resourceId: /planes/radius/local/resourceGroups/default/providers/Radius.Compute/containers/web, containerName: web, containerPort: 80}}]}}
-  resource-types-contrib/Data/mySqlDatabases/recipes/kubernetes/bicep/kubernetes-mysql: {type: Radius.Data/mySqlDatabases, apiVersion: 2025-08-01-preview, objects: 3, properties: {username: u, password: p, version: '8.4'}}
-  resource-types-contrib/Data/neo4jDatabases/recipes/kubernetes/bicep/kubernetes-neo4j: {type: Radius.Data/neo4jDatabases, apiVersion: 2025-09-11-preview, objects: 2, properties: {secretName: creds}}
-  resource-types-contrib/Data/postgreSqlDatabases/recipes/kubernetes/bicep/kubernetes-postgresql: {type: Radius.Data/postgreSqlDatabases, apiVersion: 2025-08-01-preview, objects: 3, properties: {username: u, password: p, size: S}}
-  resource-types-contrib/Data/redisCaches/recipes/kubernetes/bicep/kubernetes-redis: {type: Radius.Data/redisCaches, apiVersion: 2025-08-01-preview, objects: 2, properties: {size: S}}
-  resource-types-contrib/Messaging/rabbitMQ/recipes/kubernetes/bicep/kubernetes-rabbitmq: {type: Radius.Messaging/rabbitMQ, apiVersion: 2025-08-01-preview, objects: 4, properties: {queue: jobs}}
-  resource-types-contrib/Security/secrets/recipes/kubernetes/bicep/kubernetes-secrets: {type: Radius.Security/secrets, apiVersion: 2025-08-01-preview, objects: 1, properties: {data: {a: {value: b}, c: {value: Yg==, encoding: base64}}}}
+  resource-types-contrib/Compute/containers/recipes/kubernetes/bicep/kubernetes-containers:
+      {type: Radius.Compute/containers, apiVersion: 2025-08-01-preview, objects: 2, values: [hosts],
+    properties: {containers: {web: {image: 'nginx:1', env: {A: {value: b}}, ports: {http: {containerPort: 80}}},
+        first: {image: 'busybox:1', initContainer: true}}}}
+  resource-types-contrib/Compute/persistentVolumes/recipes/kubernetes/bicep/kubernetes-volumes:
+      {type: Radius.Compute/persistentVolumes, apiVersion: 2025-08-01-preview, objects: 1, properties: {sizeInGib: 1}}
+  resource-types-contrib/Compute/routes/recipes/kubernetes/bicep/kubernetes-routes:
+      {type: Radius.Compute/routes, apiVersion: 2025-08-01-preview, objects: 1, parameters: {gatewayName: g, gatewayNamespace: default},
+    properties: {kind: HTTP, rules: [{matches: [{httpPath: /}],
+        destinationContainer: {resourceId: /planes/radius/local/resourceGroups/default/providers/Radius.Compute/containers/web,
+        containerName: web, containerPort: 80}}]}}
+  resource-types-contrib/Data/mySqlDatabases/recipes/kubernetes/bicep/kubernetes-mysql:
+      {type: Radius.Data/mySqlDatabases, apiVersion: 2025-08-01-preview, objects: 3,
+      properties: {username: u, password: p, version: '8.4'}}
+  resource-types-contrib/Data/neo4jDatabases/recipes/kubernetes/bicep/kubernetes-neo4j:
+      {type: Radius.Data/neo4jDatabases, apiVersion: 2025-09-11-preview, objects: 2, properties: {secretName: creds}}
+  resource-types-contrib/Data/postgreSqlDatabases/recipes/kubernetes/bicep/kubernetes-postgresql:
+      {type: Radius.Data/postgreSqlDatabases, apiVersion: 2025-08-01-preview, objects: 3, properties: {username: u, password: p, size: S}}
+  resource-types-contrib/Data/redisCaches/recipes/kubernetes/bicep/kubernetes-redis:
+      {type: Radius.Data/redisCaches, apiVersion: 2025-08-01-preview, objects: 2, properties: {size: S}}
+  resource-types-contrib/Messaging/rabbitMQ/recipes/kubernetes/bicep/kubernetes-rabbitmq:
+      {type: Radius.Messaging/rabbitMQ, apiVersion: 2025-08-01-preview, objects: 4, properties: {queue: jobs}}
+  resource-types-contrib/Security/secrets/recipes/kubernetes/bicep/kubernetes-secrets:
+      {type: Radius.Security/secrets, apiVersion: 2025-08-01-preview, objects: 1,
+      properties: {data: {a: {value: b}, c: {value: Yg==, encoding: base64}}}}
 
-# T is radius/test/functional-portable. A step's "fails" is part of the error of one that the peer's tests want refused, too.
+# T abbreviates radius/test/functional-portable. A step's "fails" is a substring of the expected error.
 scenarios:
-- steps: [{file: T/corerp/noncloud/resources/testdata/corerp-resources-recipe-bicep, parameters: {basename: parametersandoutputs, recipe: parameters-outputs, environmentParameters: {a: environment, d: environment}, resourceParameters: {c: 42, d: resource}}}]
-- steps: [{file: T/corerp/noncloud/resources/testdata/corerp-resources-recipe-bicep, parameters: {basename: contextparameter, recipe: context-parameter}}]
-- steps: [{file: T/corerp/noncloud/resources/testdata/corerp-resources-recipe-bicep, parameters: {basename: parameternotdefined, recipe: empty-recipe, environmentParameters: {a: environment}, resourceParameters: {b: resource}}, fails: 'the template has no parameter', why: as the peer}]
-- steps: [{file: T/corerp/noncloud/resources/testdata/corerp-resources-recipe-bicep, parameters: {basename: wrongoutput, recipe: wrong-output}, fails: 'has a member "error"', why: as the peer}]
-- steps: [{file: T/corerp/noncloud/resources/testdata/corerp-resources-recipe-bicep, parameters: {basename: resourcecreationfailure, recipe: resource-creation-failure}, fails: 'not an id', why: as the peer}]
+- steps: [{file: T/corerp/noncloud/resources/testdata/corerp-resources-recipe-bicep,
+    parameters: {basename: parametersandoutputs, recipe: parameters-outputs, environmentParameters: {a: environment, d: environment},
+    resourceParameters: {c: 42, d: resource}}}]
+- steps: [{file: T/corerp/noncloud/resources/testdata/corerp-resources-recipe-bicep,
+    parameters: {basename: contextparameter, recipe: context-parameter}}]
+- steps: [{file: T/corerp/noncloud/resources/testdata/corerp-resources-recipe-bicep,
+    parameters: {basename: parameternotdefined, recipe: empty-recipe, environmentParameters: {a: environment},
+    resourceParameters: {b: resource}}, fails: 'the template has no parameter', why: same as Radius}]
+- steps: [{file: T/corerp/noncloud/resources/testdata/corerp-resources-recipe-bicep,
+    parameters: {basename: wrongoutput, recipe: wrong-output}, fails: 'has an unknown field "error"', why: same as Radius}]
+- steps: [{file: T/corerp/noncloud/resources/testdata/corerp-resources-recipe-bicep,
+    parameters: {basename: resourcecreationfailure, recipe: resource-creation-failure}, fails: 'not an id', why: same as Radius}]
 - steps:
-  - {file: T/corerp/noncloud/resources/testdata/corerp-resources-recipe-bicep-resourcecreation.step0, parameters: {basename: resourcecreation, recipe: resource-creation}}
-  - {file: T/corerp/noncloud/resources/testdata/corerp-resources-recipe-bicep-resourcecreation.step1, parameters: {basename: resourcecreation}}
-- steps: [{file: T/corerp/noncloud/resources/testdata/corerp-resources-recipe-notfound, parameters: {basename: notfound}, fails: 'not found!', why: as the peer}]
-- steps: [{file: T/corerp/noncloud/mechanics/testdata/corerp-mechanics-invalid-resourceids, fails: not_an_id, why: as the peer}]
+  - {file: T/corerp/noncloud/resources/testdata/corerp-resources-recipe-bicep-resourcecreation.step0,
+      parameters: {basename: resourcecreation, recipe: resource-creation}}
+  - {file: T/corerp/noncloud/resources/testdata/corerp-resources-recipe-bicep-resourcecreation.step1,
+      parameters: {basename: resourcecreation}}
+- steps: [{file: T/corerp/noncloud/resources/testdata/corerp-resources-recipe-notfound, parameters: {basename: notfound},
+    fails: 'not found!', why: same as Radius}]
+- steps: [{file: T/corerp/noncloud/mechanics/testdata/corerp-mechanics-invalid-resourceids, fails: not_an_id, why: same as Radius}]
 - steps:
   - file: T/corerp/noncloud/mechanics/testdata/k8s-extensibility/connection-string
     objects:
-    - {apiVersion: v1, kind: Service, metadata: {name: redis-master, namespace: corerp-mechanics-k8s-extensibility}, spec: {ports: [{port: 6379}]}}
-    - {apiVersion: v1, kind: Secret, metadata: {name: redis, namespace: corerp-mechanics-k8s-extensibility}, stringData: {redisPassword: p}}
-- steps: [{file: T/corerp/noncloud/mechanics/testdata/corerp-mechanics-redeploy-withanotherresource.step1}, {file: T/corerp/noncloud/mechanics/testdata/corerp-mechanics-redeploy-withanotherresource.step2}]
-- steps: [{file: T/corerp/noncloud/mechanics/testdata/corerp-mechanics-redeploy-withtwoseparateresource.step1}, {file: T/corerp/noncloud/mechanics/testdata/corerp-mechanics-redeploy-withtwoseparateresource.step2}]
-- steps: [{file: T/corerp/noncloud/mechanics/testdata/corerp-mechanics-redeploy-withupdatedresource.step1}, {file: T/corerp/noncloud/mechanics/testdata/corerp-mechanics-redeploy-withupdatedresource.step2}]
-- steps: [{file: T/corerp/noncloud/resources/testdata/containers/corerp-resources-friendly-container-version-1}, {file: T/corerp/noncloud/resources/testdata/containers/corerp-resources-friendly-container-version-2}]
-- steps: [{file: T/corerp/noncloud/resources/testdata/corerp-resources-gateway-sslpassthrough, parameters: {tlscrt: Y2VydA==, tlskey: a2V5}}]
-- steps: [{file: T/corerp/noncloud/resources/testdata/corerp-resources-gateway-tlstermination, parameters: {tlscrt: Y2VydA==, tlskey: a2V5}}]
-- steps: [{file: T/corerp/noncloud/resources/testdata/corerp-resources-gateway-timeout, parameters: {appName: a, gatewayName: g, containerName: c}}]
-- steps: [{file: T/corerp/noncloud/resources/testdata/corerp-resources-gateway-timeout-ber, parameters: {appName: a, gatewayName: g, containerName: c}}]
-- steps: [{file: T/corerp/noncloud/resources/testdata/corerp-resources-gateway-timeout-invalid, parameters: {appName: a, gatewayName: g, containerName: c}}]
+    - {apiVersion: v1, kind: Service, metadata: {name: redis-master, namespace: corerp-mechanics-k8s-extensibility},
+        spec: {ports: [{port: 6379}]}}
+    - {apiVersion: v1, kind: Secret, metadata: {name: redis, namespace: corerp-mechanics-k8s-extensibility},
+        stringData: {redisPassword: p}}
+- steps: [{file: T/corerp/noncloud/mechanics/testdata/corerp-mechanics-redeploy-withanotherresource.step1},
+    {file: T/corerp/noncloud/mechanics/testdata/corerp-mechanics-redeploy-withanotherresource.step2}]
+- steps: [{file: T/corerp/noncloud/mechanics/testdata/corerp-mechanics-redeploy-withtwoseparateresource.step1},
+    {file: T/corerp/noncloud/mechanics/testdata/corerp-mechanics-redeploy-withtwoseparateresource.step2}]
+- steps: [{file: T/corerp/noncloud/mechanics/testdata/corerp-mechanics-redeploy-withupdatedresource.step1},
+    {file: T/corerp/noncloud/mechanics/testdata/corerp-mechanics-redeploy-withupdatedresource.step2}]
+- steps: [{file: T/corerp/noncloud/resources/testdata/containers/corerp-resources-friendly-container-version-1},
+    {file: T/corerp/noncloud/resources/testdata/containers/corerp-resources-friendly-container-version-2}]
+- steps: [{file: T/corerp/noncloud/resources/testdata/corerp-resources-gateway-sslpassthrough,
+    parameters: {tlscrt: Y2VydA==, tlskey: a2V5}}]
+- steps: [{file: T/corerp/noncloud/resources/testdata/corerp-resources-gateway-tlstermination,
+    parameters: {tlscrt: Y2VydA==, tlskey: a2V5}}]
+- steps: [{file: T/corerp/noncloud/resources/testdata/corerp-resources-gateway-timeout,
+    parameters: {appName: a, gatewayName: g, containerName: c}}]
+- steps: [{file: T/corerp/noncloud/resources/testdata/corerp-resources-gateway-timeout-ber,
+    parameters: {appName: a, gatewayName: g, containerName: c}}]
+- steps: [{file: T/corerp/noncloud/resources/testdata/corerp-resources-gateway-timeout-invalid,
+    parameters: {appName: a, gatewayName: g, containerName: c}}]
 - steps: [{file: T/corerp/noncloud/resources/testdata/corerp-resources-mysqldatabase, parameters: {password: not-prod-password}}]
 - steps: [{file: T/dynamicrp/noncloud/resources/testdata/bicepsettings-test, parameters: {appName: a}}]
 - steps: [{file: T/dynamicrp/noncloud/resources/testdata/directmodule-bicep-test, parameters: {appName: a}}]
-- steps: [{file: T/dynamicrp/noncloud/resources/testdata/recipepacks-test-no-provider, fails: namespace, why: as the peer}]
-- steps: [{file: T/dynamicrp/noncloud/resources/testdata/recipepacks-test}, {file: T/dynamicrp/noncloud/resources/testdata/recipepacks-test-by-name}]
-- steps: [{file: T/dynamicrp/noncloud/resources/testdata/postgres-env-scoped-resource}, {file: T/dynamicrp/noncloud/resources/testdata/postgres-existing-and-cntr}]
-- steps: [{file: T/dynamicrp/noncloud/resources/testdata/testResourceSchema-invalid, fails: validationData, why: as the peer}]
+- steps: [{file: T/dynamicrp/noncloud/resources/testdata/recipepacks-test-no-provider, fails: namespace, why: same as Radius}]
+- steps: [{file: T/dynamicrp/noncloud/resources/testdata/recipepacks-test},
+    {file: T/dynamicrp/noncloud/resources/testdata/recipepacks-test-by-name}]
+- steps: [{file: T/dynamicrp/noncloud/resources/testdata/postgres-env-scoped-resource},
+    {file: T/dynamicrp/noncloud/resources/testdata/postgres-existing-and-cntr}]
+- steps: [{file: T/dynamicrp/noncloud/resources/testdata/testResourceSchema-invalid, fails: validationData, why: same as Radius}]
 - steps:
-  - {file: T/dynamicrp/noncloud/resources/testdata/sensitive-resource, parameters: {password: p1, apiKey: k1, credentialSecret: s1, connectionConfigUrl: u1, connectionConfigToken: t1}}
-  - {file: T/dynamicrp/noncloud/resources/testdata/sensitive-resource, parameters: {password: p2, apiKey: k2, credentialSecret: s2, connectionConfigUrl: u2, connectionConfigToken: t2}}
-- steps: [{file: T/datastoresrp/noncloud/resources/testdata/datastoresrp-rs-mongodb-manual, parameters: {password: p}}] # its default is a new one each time
-- steps: [{file: T/datastoresrp/noncloud/resources/testdata/datastoresrp-resources-mongodb-recipe, remakes: true}]
-- environment: newer
+  - {file: T/dynamicrp/noncloud/resources/testdata/sensitive-resource,
+      parameters: {password: p1, apiKey: k1, credentialSecret: s1, connectionConfigUrl: u1, connectionConfigToken: t1}}
+  - {file: T/dynamicrp/noncloud/resources/testdata/sensitive-resource,
+      parameters: {password: p2, apiKey: k2, credentialSecret: s2, connectionConfigUrl: u2, connectionConfigToken: t2}}
+- steps: [{file: T/datastoresrp/noncloud/resources/testdata/datastoresrp-rs-mongodb-manual,
+    parameters: {password: p}}] # The default password is random.
+- steps: [{file: T/datastoresrp/noncloud/resources/testdata/datastoresrp-resources-mongodb-recipe, recreates: true}]
+- environment: Radius.Core
   steps: [{file: T/dynamicrp/noncloud/resources/testdata/usertypealpha-recipe}]
-# What Radial refuses and the peer does not: docs/compatibility.md has the reasons.
-- steps: [{file: T/corerp/noncloud/resources/testdata/corerp-resources-container-multiple-containers-multiple-ports-dns, fails: at most 63, why: 'names a namespace of 65 characters, which no cluster makes; no test of the peer deploys it'}]
-- steps: [{file: T/corerp/noncloud/resources/testdata/corerp-resources-gateway-kubernetesmetadata, fails: no property "url", why: 'reads the URL of a gateway, which something else than Radial makes'}]
-- steps: [{file: T/corerp/noncloud/resources/testdata/corerp-resources-kubemetadata-cascade, fails: Radial's to write, why: 'labels with names of radapp.io/ of its own'}]
-- steps: [{file: T/datastoresrp/noncloud/resources/testdata/datastoresrp-resources-simulatedenv-recipe, fails: the object has no such property, why: 'reads a secret of a recipe that a simulated environment did not run'}]
-- steps: [{file: resource-types-contrib/Data/redisCaches/test/app, fails: no property "secrets", why: 'wants secrets of a recipe as a resource Radius.Security/secrets'}]
+# Templates that Radius accepts and Radial rejects. docs/compatibility.md explains why.
+- steps: [{file: T/corerp/noncloud/resources/testdata/corerp-resources-container-multiple-containers-multiple-ports-dns, fails: at most 63,
+    why: 'uses an invalid namespace name of 65 characters; no Radius test deploys it'}]
+- steps: [{file: T/corerp/noncloud/resources/testdata/corerp-resources-gateway-kubernetesmetadata, fails: no property "url",
+    why: 'reads the URL of a gateway, which Radial does not provision'}]
+- steps: [{file: T/corerp/noncloud/resources/testdata/corerp-resources-kubemetadata-cascade, fails: is reserved for Radial,
+    why: 'sets labels with the reserved prefix radapp.io/'}]
+- steps: [{file: T/datastoresrp/noncloud/resources/testdata/datastoresrp-resources-simulatedenv-recipe,
+    fails: the object has no such property, why: 'reads a secret of a recipe that a simulated environment did not run'}]
+- steps: [{file: resource-types-contrib/Data/redisCaches/test/app, fails: no property "secrets",
+    why: 'expects recipe secrets in a Radius.Security/secrets resource'}]
 - steps: [{file: samples/eshop/eshop, fails: its condition is false, why: 'reads the name of a resource whose condition is false'}]
 - steps: [{file: T/messagingrp/noncloud/resources/testdata/msgrp-resources-rabbitmq, parameters: {password: guest}}]
 - steps: [{file: T/messagingrp/noncloud/resources/testdata/msgrp-resources-rabbitmq-recipe, parameters: {password: guest}}]
@@ -97,8 +151,10 @@ scenarios:
 - steps: [{file: T/kubernetes/noncloud/testdata/recipe/recipe, parameters: {name: r, namespace: recipe-app}}]
 - steps: [{file: T/kubernetes/noncloud/testdata/env/env, parameters: {name: e, namespace: env-e}}]
 - steps: [{file: T/kubernetes/noncloud/testdata/module/module, parameters: {name: m, namespace: module-app}}]
-- steps: [{file: T/kubernetes/noncloud/testdata/gitops/complex/step1/flux-complex, parameters: {replicas: '1', containerImage: nginx}}, {file: T/kubernetes/noncloud/testdata/gitops/complex/step2/flux-complex, parameters: {replicas: '2', containerImage: nginx}}]
-- steps: [{file: radius/pkg/controller/reconciler/testdata/flux-update/step-1/flux-update, parameters: {replicas: '1'}}, {file: radius/pkg/controller/reconciler/testdata/flux-update/step-2/flux-update, parameters: {replicas: '2'}}]
+- steps: [{file: T/kubernetes/noncloud/testdata/gitops/complex/step1/flux-complex, parameters: {replicas: '1', containerImage: nginx}},
+    {file: T/kubernetes/noncloud/testdata/gitops/complex/step2/flux-complex, parameters: {replicas: '2', containerImage: nginx}}]
+- steps: [{file: radius/pkg/controller/reconciler/testdata/flux-update/step-1/flux-update, parameters: {replicas: '1'}},
+    {file: radius/pkg/controller/reconciler/testdata/flux-update/step-2/flux-update, parameters: {replicas: '2'}}]
 - steps: [{file: resource-types-contrib/Security/secrets/test/app, parameters: {password: p}}]
 - steps: [{file: resource-types-contrib/Messaging/rabbitMQ/test/app, parameters: {password: p}}]
 - steps: [{file: resource-types-contrib/Data/neo4jDatabases/test/app, parameters: {password: p}}]
@@ -107,9 +163,11 @@ scenarios:
 
 notRun:
 - {files: '.*/_resource-creation|.*/testrecipes/modules/.*', why: a module of a recipe}
-- {files: '.*/modules/.*|.*/module-dependency|.*/flux-complex-dependency|samples/eshop(-dapr)?/(infra|services)/.*', why: 'a module of another template, which runs with that'}
+- {files: '.*/modules/.*|.*/module-dependency|.*/flux-complex-dependency|samples/eshop(-dapr)?/(infra|services)/.*',
+    why: 'a module that runs as part of another template'}
 - {files: 'recipes/(aws|azure)/.*|.*/testrecipes/.*/(extenders-aws-logs-recipe|corerp-redis-recipe|mongodb-recipe-context)|.*/recipes/azure/.*', why: needs AWS or Azure}
 - {files: 'T/.*/cloud/.*|samples/aws.*|samples/dapr/dapr-azure|samples/eshop/environments/.*|samples/eshop-dapr/main|.*/azure/aks-recipepack', why: needs AWS or Azure}
-- {files: '.*/AI/(models|search)/test/app|.*/(mongoDatabases|sqlServerDatabases|kafka|objectStorage)/test/app', why: its type has recipes for Azure or AWS alone}
-- {files: '.*(terraform|-tf-|-tf|/tfbicep).*', why: registers recipes of Terraform modules}
+- {files: '.*/AI/(models|search)/test/app|.*/(mongoDatabases|sqlServerDatabases|kafka|objectStorage)/test/app',
+    why: its type has recipes only for Azure or AWS}
+- {files: '.*(terraform|-tf-|-tf|/tfbicep).*', why: registers Terraform recipes}
 - {files: '.*/kubernetes-containerimages', why: builds an image}

@@ -1,15 +1,15 @@
-# Where our answers differ from the recorded ones, by reason. The reasons are explained in
-# docs/compatibility.md. Pairs and at are patterns in which * is any text; what limits an entry
-# to missing (recorded, not ours), extra (ours, not recorded) or differs. An entry that fits
-# nothing fails the test.
+# Known differences between Radial's responses and Radius' recordings. docs/compatibility.md explains each reason.
+# "pairs" and "at" are patterns in which * matches any string. "what" restricts an entry to missing (only in the
+# recording), extra (only in Radial's response) or differs. An entry that matches nothing fails the test.
 
-# What is deliberately another way.
+# Intentional differences.
 - reason: cloud-planes
   pairs: [ucp/planes/awsplane_PUT_*, ucp/planes/awsplane_GET_Found, ucp/planes/awsplane_LIST, ucp/planes/awsplane_DELETE_Found,
     ucp/planes/azureplane_PUT_*, ucp/planes/azureplane_GET_Found, ucp/planes/azureplane_LIST, ucp/planes/azureplane_DELETE_Found]
   at: [status]
 - reason: cloud-planes
-  pairs: [examples/UCP/*/AWSCredential_*, examples/UCP/*/AwsCredentials_*, examples/UCP/*/AzureCredential_*, examples/UCP/*/AzureCredentials_*,
+  pairs: [examples/UCP/*/AWSCredential_*, examples/UCP/*/AwsCredentials_*, examples/UCP/*/AzureCredential_*,
+      examples/UCP/*/AzureCredentials_*,
     examples/UCP/*/AwsPlanes_CreateOrUpdate, examples/UCP/*/AwsPlanes_Get, examples/UCP/*/AwsPlanes_Update,
     examples/UCP/*/AzurePlanes_CreateOrUpdate, examples/UCP/*/AzurePlanes_Get, examples/UCP/*/AzurePlanes_Update]
   at: [status]
@@ -90,7 +90,7 @@
   at: ['$.*properties.referencedBy']
   what: missing
 
-# Where a recording shows less than every answer carries.
+# Recordings that omit fields present in every response.
 - reason: abridged
   pairs: [ucp/resourcegroups/*]
   at: ['$.*properties']
@@ -120,12 +120,15 @@
   at: ['$.nextLink']
   what: missing
 
-# Where a recording is none of its own API: the peer's server refuses it too, or answers otherwise.
-- reason: against-its-own-schema
-  pairs: [examples/Applications.Core/*/Applications_List*, examples/Applications.Core/*/Containers_*, examples/Applications.Core/*/Environments_CreateOrUpdate,
-    examples/Applications.Core/*/Environments_GetEnv0, examples/Applications.Core/*/Environments_List*, examples/Applications.Core/*/Environments_PatchEnv0,
+# Invalid recordings, which Radius itself would reject or respond to differently.
+- reason: violates-schema
+  pairs: [examples/Applications.Core/*/Applications_List*, examples/Applications.Core/*/Containers_*,
+      examples/Applications.Core/*/Environments_CreateOrUpdate,
+    examples/Applications.Core/*/Environments_GetEnv0, examples/Applications.Core/*/Environments_List*,
+        examples/Applications.Core/*/Environments_PatchEnv0,
     examples/Applications.Core/*/Gateways_*, examples/Applications.Core/*/Volumes_CreateOrUpdate,
-    examples/Applications.Dapr/*/ConfigurationStores_*, examples/Applications.Dapr/*/PubSubBrokers_*, examples/Applications.Dapr/*/SecretStores_*,
+    examples/Applications.Dapr/*/ConfigurationStores_*, examples/Applications.Dapr/*/PubSubBrokers_*,
+        examples/Applications.Dapr/*/SecretStores_*,
     examples/Applications.Dapr/*/StateStores_*, examples/Applications.Messaging/*/RabbitMQQueues_*, examples/UCP/*/Resources_List]
   at: [status]
 - reason: foreign-path
@@ -136,17 +139,18 @@
   at: ['$.value[*]']
   what: missing
 - reason: wrong-request
-  pairs: [examples/Applications.Core/*/SecretStores_Delete, examples/Applications.Core/*/Volumes_Update, examples/Test.Resource/*/TestAsyncResource_Update,
+  pairs: [examples/Applications.Core/*/SecretStores_Delete, examples/Applications.Core/*/Volumes_Update,
+      examples/Test.Resource/*/TestAsyncResource_Update,
     examples/Test.Resource/*/TestAsyncResource_List*, examples/Test.Resource/*/TestSyncResource_List*]
   at: [status]
-- reason: answer-of-another-request
+- reason: mismatched-response
   pairs: [examples/Applications.Dapr/*/StateStores_CreateOrUpdate]
   at: ['$.*']
-- reason: answer-of-another-request
+- reason: mismatched-response
   pairs: [examples/Applications.Dapr/*_CreateOrUpdateWithRecipe]
   at: ['$.properties.resourceProvisioning', '$.properties.kind']
   what: missing
-- reason: answer-of-another-request
+- reason: mismatched-response
   pairs: [examples/Applications.Datastores/*_CreateOrUpdateValues]
   at: ['$.properties.database', '$.properties.username']
   what: missing
