@@ -29,41 +29,41 @@ import (
 func TestMain(m *testing.M) { clustertest.Main(m) }
 
 const (
-	limit   = 90 * time.Second
-	prefix  = "/apis/api.ucp.dev/v1alpha3"
-	plane   = "/planes/radius/local"
-	group   = plane + "/resourceGroups/canary"
-	ucp     = "2023-10-01-preview"
-	version = "2025-08-01-preview"
+	waitTimeout = 90 * time.Second
+	prefix      = "/apis/api.ucp.dev/v1alpha3"
+	plane       = "/planes/radius/local"
+	group       = plane + "/resourceGroups/canary"
+	ucp         = "2023-10-01-preview"
+	version     = "2025-08-01-preview"
 )
 
-// system is a control plane of real processes: radial-server on SQLite and
-// radial-controller, at log level debug, with everything they say kept.
+// system runs radial-server on SQLite and radial-controller as real processes with debug logging, and records
+// all their output.
 type system struct {
 	t       *testing.T
 	dir     string
 	cluster *clustertest.Cluster
 	ns      string
 	url     string
-	// answers are all HTTP answers but those of listSecrets; logs what both
-	// processes wrote; traces what they exported.
-	mu      sync.Mutex
-	answers bytes.Buffer
-	logs    bytes.Buffer
-	traces  bytes.Buffer
-	server  *exec.Cmd
-	// env is what every process is started with; client asks the server.
+	// mu guards the recordings: all HTTP responses except those of listSecrets, and the logs and traces of both
+	// processes.
+	mu        sync.Mutex
+	responses bytes.Buffer
+	logs      bytes.Buffer
+	traces    bytes.Buffer
+	server    *exec.Cmd
+	// env is the environment of every process.
 	env    []string
 	client *http.Client
 }
 
-// locked writes to a buffer that several goroutines write to.
-type locked struct {
+// lockedWriter serializes concurrent writes to a buffer.
+type lockedWriter struct {
 	mu *sync.Mutex
 	b  *bytes.Buffer
 }
 
-func (l locked) Write(p []byte) (int, error) {
+func (l lockedWriter) Write(p []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.b.Write(p)
@@ -81,7 +81,7 @@ func start(t *testing.T) *system {
 			}
 		}
 		raw, _ := io.ReadAll(body)
-		_, _ = locked{&i.mu, &i.traces}.Write(raw)
+		_, _ = lockedWriter{&i.mu, &i.traces}.Write(raw)
 	}))
 	t.Cleanup(traces.Close)
 	kubeconfig := filepath.Join(i.dir, "kubeconfig")
@@ -92,28 +92,32 @@ func start(t *testing.T) *system {
 		"OTEL_BSP_SCHEDULE_DELAY=200", "OTEL_TRACES_SAMPLER=always_on")
 	i.install()
 	ready := filepath.Join(i.dir, "ready")
-	i.server = i.process(i.env, "radial-server", "--developer-mode", "--listen", "127.0.0.1:0", "--store", filepath.Join(i.dir, "radial.db"),
-		"--key-file", filepath.Join(i.dir, "key"), "--kubeconfig", kubeconfig, "--ready-file", ready, "--log-level", "debug", "--log-format", "json")
-	i.eventually("radial-server answers", func() bool {
+	i.server = i.startProcess(i.env, "radial-server", "--developer-mode", "--listen", "127.0.0.1:0", "--store",
+		filepath.Join(i.dir, "radial.db"),
+		"--key-file", filepath.Join(i.dir, "key"), "--kubeconfig", kubeconfig, "--ready-file", ready, "--log-level",
+		"debug", "--log-format", "json")
+	i.eventually("radial-server is ready", func() bool {
 		raw, err := os.ReadFile(ready)
 		i.url = strings.TrimSpace(string(raw))
 		return err == nil && i.url != ""
 	})
-	i.process(i.env, "radial-controller", "--kubeconfig", kubeconfig, "--server", i.url, "--health-listen", "0", "--metrics-listen", "0", "--log-level", "debug")
+	i.startProcess(i.env, "radial-controller", "--kubeconfig", kubeconfig, "--server", i.url, "--health-listen", "0",
+		"--metrics-listen", "0", "--log-level", "debug")
 	return i
 }
 
-// guard starts the server on the same store once more, as it stands in a
-// cluster: with TLS and an audit log, for the cluster's administrator, whom the
-// client is from now on; nobody has no certificate. It works on nothing, so that
-// operations wait.
-func (i *system) guard() (nobody *http.Client) {
+// startWithAuth starts the server on the same store with TLS, authentication and an audit log. Workers are
+// disabled so that operations stay pending. From then on i.client authenticates as the cluster administrator;
+// the returned client has no certificate.
+func (i *system) startWithAuth() (anonymous *http.Client) {
 	i.t.Helper()
 	ready, tlsDir := filepath.Join(i.dir, "guarded"), filepath.Join(i.dir, "tls")
-	i.server = i.process(i.env, "radial-server", "--workers=false", "--listen", "127.0.0.1:0", "--store", filepath.Join(i.dir, "radial.db"),
-		"--key-file", filepath.Join(i.dir, "key"), "--kubeconfig", filepath.Join(i.dir, "kubeconfig"), "--ready-file", ready, "--log-level", "debug", "--log-format", "json",
+	i.server = i.startProcess(i.env, "radial-server", "--workers=false", "--listen", "127.0.0.1:0", "--store",
+		filepath.Join(i.dir, "radial.db"),
+		"--key-file", filepath.Join(i.dir, "key"), "--kubeconfig", filepath.Join(i.dir, "kubeconfig"), "--ready-file",
+		ready, "--log-level", "debug", "--log-format", "json",
 		"--metrics-listen", "0", "--tls-self-made", tlsDir, "--audit-file", i.auditFile())
-	i.eventually("the guarded radial-server answers", func() bool {
+	i.eventually("the authenticating radial-server is ready", func() bool {
 		raw, err := os.ReadFile(ready)
 		i.url = strings.TrimSpace(string(raw))
 		return err == nil && i.url != ""
@@ -121,9 +125,9 @@ func (i *system) guard() (nobody *http.Client) {
 	pool := x509.NewCertPool()
 	ca, err := os.ReadFile(filepath.Join(tlsDir, "ca.crt"))
 	if err != nil || !pool.AppendCertsFromPEM(ca) {
-		i.t.Fatalf("no authority: %v", err)
+		i.t.Fatalf("load the CA certificate: %v", err)
 	}
-	own, err := rest.TLSConfigFor(i.cluster.Config)
+	adminTLS, err := rest.TLSConfigFor(i.cluster.Config)
 	if err != nil {
 		i.t.Fatal(err)
 	}
@@ -132,7 +136,7 @@ func (i *system) guard() (nobody *http.Client) {
 		i.t.Cleanup(transport.CloseIdleConnections)
 		return &http.Client{Transport: transport}
 	}
-	i.client = client(&tls.Config{RootCAs: pool, Certificates: own.Certificates, GetClientCertificate: own.GetClientCertificate})
+	i.client = client(&tls.Config{RootCAs: pool, Certificates: adminTLS.Certificates, GetClientCertificate: adminTLS.GetClientCertificate})
 	return client(&tls.Config{RootCAs: pool})
 }
 
@@ -147,12 +151,12 @@ func kubeconfigOf(t *testing.T, c *rest.Config) []byte {
 	return raw
 }
 
-// process starts one of the repository's programs until the test ends.
-func (i *system) process(env []string, name string, args ...string) *exec.Cmd {
+// startProcess runs one of Radial's programs until the test finishes.
+func (i *system) startProcess(env []string, name string, args ...string) *exec.Cmd {
 	i.t.Helper()
 	cmd := exec.Command(clustertest.Program(i.t, name), args...)
 	cmd.Env = env
-	cmd.Stdout = locked{&i.mu, &i.logs}
+	cmd.Stdout = lockedWriter{&i.mu, &i.logs}
 	cmd.Stderr = cmd.Stdout
 	if err := cmd.Start(); err != nil {
 		i.t.Fatal(err)
@@ -177,50 +181,50 @@ func (i *system) process(env []string, name string, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// stop ends the server in order, so that its files are as it leaves them.
+// stop shuts the server down gracefully, which leaves its files in their final state.
 func (i *system) stop() {
 	i.t.Helper()
 	_ = i.server.Process.Signal(syscall.SIGTERM)
-	i.eventually("radial-server ends", func() bool { return syscall.Kill(i.server.Process.Pid, 0) != nil })
+	i.eventually("radial-server exits", func() bool { return syscall.Kill(i.server.Process.Pid, 0) != nil })
 }
 
 func (i *system) eventually(what string, f func() bool) {
 	i.t.Helper()
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()
-	for deadline := time.After(limit); !f(); {
+	for deadline := time.After(waitTimeout); !f(); {
 		select {
 		case <-tick.C:
 		case <-deadline:
-			i.t.Fatalf("%s: not within %s", what, limit)
+			i.t.Fatalf("waiting until %s: timed out after %s", what, waitTimeout)
 		}
 	}
 }
 
-type answer struct {
+type response struct {
 	status int
 	header http.Header
 	raw    string
 }
 
-func (a answer) json() map[string]any {
+func (a response) json() map[string]any {
 	var out map[string]any
 	_ = json.Unmarshal([]byte(a.raw), &out)
 	return out
 }
 
-// send sends a request and keeps the answer for the scan.
-func (i *system) send(method, path, apiVersion string, body any, header ...string) answer {
+// send sends a request and records the response for the leak search.
+func (i *system) send(method, path, apiVersion string, body any, header ...string) response {
 	i.t.Helper()
-	a := i.secretly(method, path, apiVersion, body, header...)
+	a := i.sendUnrecorded(method, path, apiVersion, body, header...)
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	fmt.Fprintf(&i.answers, "%s %s %d %v\n%s\n", method, path, a.status, a.header, a.raw)
+	fmt.Fprintf(&i.responses, "%s %s %d %v\n%s\n", method, path, a.status, a.header, a.raw)
 	return a
 }
 
-// secretly is send of what may answer secrets.
-func (i *system) secretly(method, path, apiVersion string, body any, header ...string) answer {
+// sendUnrecorded sends a request whose response is allowed to contain secrets.
+func (i *system) sendUnrecorded(method, path, apiVersion string, body any, header ...string) response {
 	i.t.Helper()
 	url := path
 	if strings.HasPrefix(path, "/") {
@@ -241,7 +245,7 @@ func (i *system) secretly(method, path, apiVersion string, body any, header ...s
 		}
 		reader = bytes.NewReader(raw)
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), limit)
+	ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
 	defer cancel()
 	r, err := http.NewRequestWithContext(ctx, method, url, reader)
 	if err != nil {
@@ -260,11 +264,10 @@ func (i *system) secretly(method, path, apiVersion string, body any, header ...s
 	if err != nil {
 		i.t.Fatal(err)
 	}
-	return answer{resp.StatusCode, resp.Header, string(raw)}
+	return response{resp.StatusCode, resp.Header, string(raw)}
 }
 
-// write sends a write, waits for its operation, and returns its state. What is
-// known of the operation is asked for too, so that it is scanned.
+// write sends a write request, waits for its operation and returns the final state.
 func (i *system) write(method, path, apiVersion string, body any) string {
 	i.t.Helper()
 	a := i.send(method, path, apiVersion, body)
@@ -274,8 +277,9 @@ func (i *system) write(method, path, apiVersion string, body any) string {
 	return i.await(a)
 }
 
-// await waits for the operation that an answer started, and returns its state.
-func (i *system) await(a answer) string {
+// await waits for a response's operation and returns its final state. It also fetches the operation's messages
+// and result so that they are searched.
+func (i *system) await(a response) string {
 	i.t.Helper()
 	at := a.header.Get("Azure-AsyncOperation")
 	if at == "" {
@@ -296,8 +300,8 @@ func (i *system) await(a answer) string {
 	}
 }
 
-// follow keeps the change stream until the test ends.
-func (i *system) follow() {
+// recordChanges records the change stream until the test finishes.
+func (i *system) recordChanges() {
 	ctx, cancel := context.WithCancel(context.Background())
 	i.t.Cleanup(cancel)
 	r, err := http.NewRequestWithContext(ctx, "GET", i.url+"/watch/changes", nil)
@@ -312,7 +316,7 @@ func (i *system) follow() {
 		defer resp.Body.Close()
 		lines := bufio.NewScanner(resp.Body)
 		for lines.Scan() {
-			_, _ = locked{&i.mu, &i.answers}.Write(append([]byte("change "), append(lines.Bytes(), '\n')...))
+			_, _ = lockedWriter{&i.mu, &i.responses}.Write(append([]byte("change "), append(lines.Bytes(), '\n')...))
 		}
 	}()
 }

@@ -97,11 +97,11 @@ func kubeconfig(url string) string {
 }
 
 func connect(ctx context.Context, finder scope.Finder, secrets extension.Secrets) error {
-	place, err := finder.Find(ctx, extension.Scope{ID: armtest.ClusterID("c")}, secrets)
+	target, err := finder.Find(ctx, extension.Scope{ID: armtest.ClusterID("c")}, secrets)
 	if err != nil {
 		return err
 	}
-	cluster, err := place.Connect(ctx)
+	cluster, err := target.Connect(ctx)
 	if err == nil {
 		_, err = cluster.ConfigID(ctx)
 	}
@@ -140,7 +140,7 @@ const recipe = `{"contentVersion":"1.0.0.0","resources":[]}`
 func fetch(t *testing.T, url string, p *httpclient.Policy) error {
 	content, err := oci.New(oci.Options{Addresses: p}).Fetch(t.Context(), oci.Reference{Path: url + "/r:1"})
 	if err == nil && string(content.Data) != recipe {
-		t.Errorf("fetched %q", content.Data)
+		t.Errorf("fetched %q, want the recipe", content.Data)
 	}
 	return err
 }
@@ -150,8 +150,8 @@ func fetchFromRegistry(t *testing.T, realm, storage string, p *httpclient.Policy
 	return fetch(t, registry, allow(p, registry))
 }
 
-// serveRegistry starts a registry that redirects blobs to storage, and that wants
-// a token of realm unless realm is empty.
+// serveRegistry starts a registry that redirects blob requests to storage. Unless realm is empty, it requires a
+// token from realm.
 func serveRegistry(t *testing.T, realm, storage string) string {
 	manifest := fmt.Sprintf(`{"layers":[{"mediaType":%q,"digest":%q,"size":%d}]}`, oci.LayerType, digest.FromString(recipe), len(recipe))
 	return serve(t, func(w http.ResponseWriter, r *http.Request) {

@@ -18,10 +18,10 @@ import (
 	"github.com/radial-project/radial/internal/platform/httpclient"
 )
 
-// marker is content of a response that must show nowhere.
+// marker is response content that must never appear in errors or logs.
 const marker = "7351902468"
 
-// TestMain makes the certificate of httptest the system's only authority.
+// TestMain makes the httptest certificate the only trusted root.
 func TestMain(m *testing.M) {
 	server := httptest.NewTLSServer(nil)
 	roots := x509.NewCertPool()
@@ -99,7 +99,7 @@ func misbehaviours(t *testing.T, otherURL, plainURL string) map[string]http.Hand
 		"text in Retry-After": respond(429, "Retry-After", "x"+marker, ""),
 		"another protocol":    raw("SSH-" + marker + "\r\n\r\n"),
 		"protocol switch":     raw("HTTP/1.1 101 OK\r\nConnection: Upgrade\r\nUpgrade: x\r\n\r\n" + marker),
-		"own status text":     raw("HTTP/1.1 418 " + marker + "\r\nConnection: close\r\n\r\n"),
+		"custom status text":  raw("HTTP/1.1 418 " + marker + "\r\nConnection: close\r\n\r\n"),
 		"invalid header":      raw("HTTP/1.1 200 OK\r\n" + marker + "\r\n\r\n"),
 		"endless body":        endless(t),
 	}
@@ -134,7 +134,7 @@ func TestEveryDestinationWithstandsEveryMisbehaviour(t *testing.T) {
 					t.Error("want a short error that quotes nothing of the response")
 				}
 				if n := requests.Load(); n == 0 || n > 12 {
-					t.Errorf("the server got %d requests", n)
+					t.Errorf("the server got %d requests, want 1 to 12", n)
 				}
 			})
 		}
@@ -157,11 +157,11 @@ func TestUsersCannotNameLoopbackAddresses(t *testing.T) {
 }
 
 func TestSizesCountAfterDecompression(t *testing.T) {
-	var packed bytes.Buffer
-	w := gzip.NewWriter(&packed)
+	var compressed bytes.Buffer
+	w := gzip.NewWriter(&compressed)
 	_, _ = w.Write(make([]byte, 21<<20))
 	_ = w.Close()
-	url := serve(t, respond(200, "Content-Encoding", "gzip", packed.String()))
+	url := serve(t, respond(200, "Content-Encoding", "gzip", compressed.String()))
 	for _, kind := range []string{"user's cluster", "Azure cluster", "Azure Resource Manager", "linked template", "extension"} {
 		err := destinations[kind].visit(t, url, allow(&httpclient.Policy{}, url))
 		if err == nil || !strings.Contains(err.Error(), "more than") {
@@ -174,7 +174,7 @@ func TestRegistryMayUseTokenServiceCDNAndMirror(t *testing.T) {
 	realm := serve(t, respond(200, "Content-Type", "application/json", `{"token":"pull"}`))
 	cdn := serve(t, func(w http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("Authorization") != "" || r.Referer() != "" {
-			t.Errorf("the CDN got %v", r.Header)
+			t.Errorf("the CDN got the headers %v, want no Authorization or Referer", r.Header)
 		}
 		fmt.Fprint(w, recipe)
 	})
@@ -182,10 +182,10 @@ func TestRegistryMayUseTokenServiceCDNAndMirror(t *testing.T) {
 		t.Error(err)
 	}
 	mirror := serveRegistry(t, "", cdn)
-	front := serve(t, func(w http.ResponseWriter, r *http.Request) {
+	registry := serve(t, func(w http.ResponseWriter, r *http.Request) {
 		http.Redirect(w, r, mirror+r.URL.Path, http.StatusTemporaryRedirect)
 	})
-	if err := fetch(t, front, allow(&httpclient.Policy{}, front, mirror, cdn)); err != nil {
+	if err := fetch(t, registry, allow(&httpclient.Policy{}, registry, mirror, cdn)); err != nil {
 		t.Error(err)
 	}
 }

@@ -1,5 +1,5 @@
-// Package released compares this tree with the released commit: whatever that
-// offered must still exist, and whatever it stored must still open.
+// Package released checks backward compatibility with the released commit: its public interfaces must still
+// exist, and its stored data must still be readable.
 package released
 
 import (
@@ -17,7 +17,7 @@ import (
 	"github.com/radial-project/radial/internal/testenv/pgtest"
 )
 
-// commit is the release whose promises are kept.
+// commit is the release that this tree must stay compatible with.
 const commit = "3303ff6"
 
 func TestMain(m *testing.M) { pgtest.Main(m) }
@@ -53,7 +53,7 @@ func TestReleasedDataOpens(t *testing.T) {
 	upgrade(t, old, now)
 }
 
-// checkOutRelease takes the released commit from the repository's history.
+// checkOutRelease extracts the released commit from the repository's history.
 func checkOutRelease(t *testing.T, repository string) version {
 	if exec.Command("git", "-C", repository, "cat-file", "-e", commit).Run() != nil {
 		t.Skipf("the history does not have commit %s: use a full clone, or run git fetch --unshallow", commit)
@@ -73,7 +73,7 @@ func (v version) build(t *testing.T, module string, programs ...string) {
 
 func (v version) program(name string) string { return filepath.Join(v.bin, name) }
 
-// environment is that of the test without Radial's own variables.
+// environment returns the test's environment without RADIAL_ variables, followed by more.
 func environment(more ...string) []string {
 	return append(slices.DeleteFunc(os.Environ(), func(e string) bool { return strings.HasPrefix(e, "RADIAL_") }), more...)
 }
@@ -104,7 +104,7 @@ func check(t *testing.T, err error) {
 func wantAll(t *testing.T, released, present []string) {
 	t.Helper()
 	if len(released) < 20 {
-		t.Fatalf("only %q were found in the release", released)
+		t.Fatalf("found only %q in the release, want at least 20 entries", released)
 	}
 	for _, entry := range released {
 		if !slices.Contains(present, entry) {

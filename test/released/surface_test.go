@@ -75,7 +75,7 @@ func commandsAndFlags(t *testing.T, v version) (all []string) {
 	return all
 }
 
-// schema is the part of a JSON schema that says which values exist.
+// schema is the subset of JSON Schema that defines fields and their allowed values.
 type schema struct {
 	Type       any
 	Enum       []any

@@ -31,10 +31,11 @@ func (d developerMode) radial(args ...string) string {
 
 func (d developerMode) kubectl(args ...string) string {
 	d.t.Helper()
-	return run(d.t, []string{"KUBECONFIG=" + filepath.Join(d.dir, "kubeconfig")}, d.program("devcluster"), append([]string{"kubectl"}, args...)...)
+	return run(d.t, []string{"KUBECONFIG=" + filepath.Join(d.dir, "kubeconfig")}, d.program("devcluster"),
+		append([]string{"kubectl"}, args...)...)
 }
 
-// start returns the URL of the control plane.
+// start starts developer mode and returns the URL of the control plane.
 func (d developerMode) start() string {
 	d.t.Cleanup(func() { _ = exec.Command(d.program("radial"), "dev", "stop", "--dir", d.dir).Run() })
 	d.radial("dev", "start", "--detach")
@@ -43,8 +44,8 @@ func (d developerMode) start() string {
 	return strings.TrimSpace(string(url))
 }
 
-// fill stores one of everything that users store.
-func (d developerMode) fill() {
+// populate stores one example of each kind of user data.
+func (d developerMode) populate() {
 	d.kubectl("apply", "-f", "testdata/workload.yaml")
 	d.radial("wait", "deployment/site", "-n", "team")
 	d.radial("resource-type", "create", "-f", "testdata/type.yaml")
@@ -61,29 +62,29 @@ func (d developerMode) objects() string {
 		`jsonpath={range .items[*]}{.kind} {.metadata.name} {.metadata.uid} {.spec.template} {.data}{"\n"}{end}`)
 }
 
-// upgrade has the release store data in a developer-mode directory, a backup and
-// PostgreSQL, and opens each with the present programs.
+// upgrade uses the release to store data in a developer-mode directory, a backup and PostgreSQL, and opens each
+// with the current programs.
 func upgrade(t *testing.T, old, now version) {
 	d := developerMode{old, t, filepath.Join(t.TempDir(), "state")}
 	url := d.start()
-	d.fill()
-	answers, objects := storedData(t, now, url), d.objects()
+	d.populate()
+	responses, objects := storedData(t, now, url), d.objects()
 	d.radial("dev", "stop")
 	backup := filepath.Join(t.TempDir(), "backup")
 	d.radial("server", "backup", "--store", "sqlite:"+filepath.Join(d.dir, "radial.db"), "--to", backup)
 
 	compare := func(t *testing.T, url string) {
-		if diff := cmp.Diff(answers, storedData(t, now, url)); diff != "" {
-			t.Errorf("the answers differ (-release +now):\n%s", diff)
+		if diff := cmp.Diff(responses, storedData(t, now, url)); diff != "" {
+			t.Errorf("the responses differ (-release +now):\n%s", diff)
 		}
 		run(t, nil, now.program("radial"), "--server", url, "resource", "create", lockers, "first", "-e", "default", "--set", "code=changed")
 	}
-	restored := func(t *testing.T, by version, store string) {
+	restoreAndCompare := func(t *testing.T, by version, store string) {
 		run(t, nil, by.program("radial"), "server", "restore", "--from", backup, "--store", store)
 		compare(t, serve(t, now, store, filepath.Join(d.dir, "key")))
 	}
-	t.Run("PostgreSQL", func(t *testing.T) { restored(t, old, pgtest.URL(pgtest.Database(t))) })
-	t.Run("backup", func(t *testing.T) { restored(t, now, "sqlite:"+filepath.Join(t.TempDir(), "radial.db")) })
+	t.Run("PostgreSQL", func(t *testing.T) { restoreAndCompare(t, old, pgtest.URL(pgtest.Database(t))) })
+	t.Run("backup", func(t *testing.T) { restoreAndCompare(t, now, "sqlite:"+filepath.Join(t.TempDir(), "radial.db")) })
 	t.Run("developer-mode directory with SQLite", func(t *testing.T) {
 		d := developerMode{now, t, d.dir}
 		url := d.start()
@@ -94,41 +95,44 @@ func upgrade(t *testing.T, old, now version) {
 		}
 		d.radial("stack", "delete", "settings", "--yes")
 		d.kubectl("delete", "-n", "team", "deployment/site", "recipe/cache")
-		if left := d.kubectl("get", "-n", "team", "deployments,configmaps", "-o", "name"); strings.Contains(left, "managed") || strings.Contains(left, "redis") {
+		left := d.kubectl("get", "-n", "team", "deployments,configmaps", "-o", "name")
+		if strings.Contains(left, "managed") || strings.Contains(left, "redis") {
 			t.Errorf("objects that the release created were not deleted:\n%s", left)
 		}
 	})
 }
 
-// storedData is what a control plane answers about everything that fill stored.
+// storedData returns the control plane's responses for the data that populate stored.
 func storedData(t *testing.T, client version, url string) map[string]string {
-	answers := map[string]string{}
+	responses := map[string]string{}
 	for _, command := range []string{
 		"app graph team", "resource list " + lockers, "resource-type show " + lockers, "recipe list", "role list",
 		"resource show Microsoft.Resources/deployments once", "stack show settings",
 	} {
-		answers[command] = run(t, nil, client.program("radial"), append(strings.Fields(command), "--server", url, "-o", "json")...)
+		responses[command] = run(t, nil, client.program("radial"), append(strings.Fields(command), "--server", url, "-o", "json")...)
 	}
 	for path, secret := range map[string]string{
 		"default/providers/" + lockers + "/first":                          "sealed-by-the-release",
 		"default-team/providers/Applications.Datastores/redisCaches/cache": "password",
 	} {
-		resp, err := http.Post(url+"/planes/radius/local/resourceGroups/"+path+"/listSecrets?api-version=2023-10-01-preview", "application/json", strings.NewReader("{}"))
+		resp, err := http.Post(url+"/planes/radius/local/resourceGroups/"+path+"/listSecrets?api-version=2023-10-01-preview",
+			"application/json", strings.NewReader("{}"))
 		check(t, err)
 		body, err := io.ReadAll(resp.Body)
 		check(t, err)
 		check(t, resp.Body.Close())
-		if answers[path] = string(body); !strings.Contains(answers[path], secret) {
+		if responses[path] = string(body); !strings.Contains(responses[path], secret) {
 			t.Errorf("the secrets of %s are %s, want %s among them", path, body, secret)
 		}
 	}
-	return answers
+	return responses
 }
 
 // serve starts a control plane on a store and returns its URL.
 func serve(t *testing.T, v version, store, key string) string {
 	ready := filepath.Join(t.TempDir(), "url")
-	cmd := exec.CommandContext(t.Context(), v.program("radial-server"), "--developer-mode", "--listen", "127.0.0.1:0", "--store", store, "--key-file", key, "--ready-file", ready)
+	cmd := exec.CommandContext(t.Context(), v.program("radial-server"), "--developer-mode", "--listen", "127.0.0.1:0",
+		"--store", store, "--key-file", key, "--ready-file", ready)
 	cmd.Env, cmd.Stderr = environment(), t.Output()
 	check(t, cmd.Start())
 	exited := make(chan struct{})
@@ -140,7 +144,7 @@ func serve(t *testing.T, v version, store, key string) string {
 		}
 		select {
 		case <-exited:
-			t.Fatal("the server ended before it was ready")
+			t.Fatal("the server exited before it was ready")
 		case <-limit:
 			t.Fatal("the server did not become ready")
 		case <-time.After(20 * time.Millisecond):
