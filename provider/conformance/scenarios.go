@@ -22,14 +22,14 @@ const (
 
 // The headings of docs/cloud/protocol.md that [Scenario.Rules] refers to.
 const (
-	sectionPermissions = "Who may do what"
-	sectionRequest     = "The request"
-	sectionKinds       = "The six kinds"
-	sectionBucketNames = "Buckets' names"
-	sectionSecretIDs   = "Ids of secrets in the account"
+	sectionPermissions = "Permissions"
+	sectionRequest     = "Request spec"
+	sectionKinds       = "Request kinds"
+	sectionBucketNames = "Bucket names"
+	sectionSecretIDs   = "Secret ids"
 	sectionOwnership   = "Ownership"
-	sectionAnswer      = "The answer"
-	sectionJournal     = "The journal"
+	sectionAnswer      = "Request status"
+	sectionJournal     = "Credential journal"
 	sectionRotation    = "Rotation"
 	sectionSettings    = "Settings"
 )
