@@ -33,7 +33,7 @@ import (
 
 // run sets up the controllers and runs them until ctx is canceled.
 func (c config) run(ctx context.Context, cfg *rest.Config, log *slog.Logger) error {
-	flushTraces, err := telemetry.Exporting(ctx, "radial-controller", log)
+	flushTraces, err := telemetry.SetupTracing(ctx, "radial-controller", log)
 	if err != nil {
 		return err
 	}

@@ -169,7 +169,7 @@ func TestOperatorReconcilesAndReleasesLease(t *testing.T) {
 	w := ankkatest.Start(t)
 	project := w.Project(t, "main")
 	health, metrics := freeAddress(t), freeAddress(t)
-	cmd := command(t, validEnv(), "--kubeconfig", kubeconfig(t, w.As(t, ankkatest.Operator)), "--namespace=ankka-platform",
+	cmd := command(t, validEnv(), "--kubeconfig", kubeconfig(t, w.ConfigFor(t, ankkatest.Operator)), "--namespace=ankka-platform",
 		"--leader-elect", "--health-listen="+health, "--metrics-listen="+metrics)
 	var out clustertest.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &out
@@ -189,7 +189,7 @@ func TestOperatorReconcilesAndReleasesLease(t *testing.T) {
 	if err := w.Admin.Create(t.Context(), s); err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), ankkatest.Limit)
+	ctx, cancel := context.WithTimeout(t.Context(), ankkatest.Timeout)
 	defer cancel()
 	watch, err := w.Admin.Watch(ctx, &v1alpha1.AnkkaServiceList{}, client.InNamespace(s.Namespace))
 	if err != nil {

@@ -126,8 +126,8 @@ func (c *options) addFlags(f *pflag.FlagSet) {
 	f.StringSliceVar(&c.templateHosts, "template-hosts", nil, "`hosts` of registries and web servers that linked templates of "+
 		"deployments may be fetched from; * allows any host (developer mode allows any host and local files)")
 	c.addresses.addFlags(f)
-	f.DurationVar(&c.operationRetention, "keep-operations", store.KeptOperations, "how long to retain finished operations")
-	f.DurationVar(&c.auditRetention, "keep-audit", store.KeptAudit, "how long to retain audit records")
+	f.DurationVar(&c.operationRetention, "keep-operations", store.DefaultOperationRetention, "how long to retain finished operations")
+	f.DurationVar(&c.auditRetention, "keep-audit", store.DefaultAuditRetention, "how long to retain audit records")
 	f.DurationVar(&c.shutdownTimeout, "shutdown-timeout", 10*time.Second, "how long to wait for in-flight requests on shutdown")
 	f.StringVar(&c.logLevel, "log-level", "info", "minimum `level` to log: debug, info, warn or error")
 	f.StringVar(&c.logFormat, "log-format", "text", "`format` of the log on standard error: text or json")
@@ -142,7 +142,7 @@ func (c *options) addFlags(f *pflag.FlagSet) {
 
 // newSettings maps the flags to environment variables and configuration file keys.
 func newSettings(flags *pflag.FlagSet) *config.Settings {
-	return config.New(flags, "RADIAL_").NotInFile("config").Ignore(isUnrelatedVariable).Under(map[string]string{
+	return config.New(flags, "RADIAL_").NotInFile("config").Ignore(isUnrelatedVariable).WithKeys(map[string]string{
 		"max-operation-concurrency": "workerServer.maxOperationConcurrency",
 		"lease":                     "workerServer.lease",
 		"operation-deadline":        "workerServer.operationDeadline",
@@ -176,7 +176,7 @@ func (c *options) validate() error {
 	if err := c.gateway.Check(c.listen, c.developerMode, c.hasCluster()); err != nil {
 		return err
 	}
-	if err := serving.CheckOperator(c.metricsListen, c.developerMode); err != nil {
+	if err := serving.CheckMetricsListen(c.metricsListen, c.developerMode); err != nil {
 		return err
 	}
 	at, err := address.Parse(c.store)

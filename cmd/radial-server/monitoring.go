@@ -49,7 +49,7 @@ func newMonitoring(ctx context.Context, c options, log *slog.Logger) (*monitorin
 				address, err)
 		}
 	}
-	if o.flushTraces, err = telemetry.Exporting(ctx, "radial-server", log); err != nil {
+	if o.flushTraces, err = telemetry.SetupTracing(ctx, "radial-server", log); err != nil {
 		o.close()
 		return nil, err
 	}
@@ -67,7 +67,7 @@ func (o *monitoring) serve(certs serving.Certificates) (stop func()) {
 		listener, scheme = tls.NewListener(listener, serving.Config(certs)), "https"
 	}
 	o.log.Info("metrics and probes are served", "url", scheme+"://"+listener.Addr().String())
-	handler := telemetry.Operator(o.metrics, o.probes)
+	handler := telemetry.MonitoringHandler(o.metrics, o.probes)
 	if certs == nil { // Developer mode has no authentication, so check Host and Origin.
 		handler = loopback.Guard(listener.Addr().String(), handler)
 	}

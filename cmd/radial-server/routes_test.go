@@ -26,7 +26,7 @@ func TestProfilesAreServedOnlyWithTheFlag(t *testing.T) {
 			if served := err == nil && endpoint.Serve(w, r) == nil && w.Code == http.StatusOK; served != enabled {
 				t.Errorf("%s with --pprof=%v: served is %v (status %d, error %v)", path, enabled, served, w.Code, err)
 			}
-			if !reflect.DeepEqual(endpoint.Right, auth.RootOnly) {
+			if !reflect.DeepEqual(endpoint.Permission, auth.RootOnly) {
 				t.Errorf("%s is open to callers other than root", path)
 			}
 		}

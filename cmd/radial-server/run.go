@@ -49,7 +49,7 @@ type components struct {
 	sealer       *seal.Sealer
 	types        *manifest.Registry
 	// gateway and authorizer are nil in developer mode.
-	gateway    *gateway.Front
+	gateway    *gateway.Gateway
 	authorizer *auth.Authorizer
 	server     *server.Server
 
@@ -101,7 +101,8 @@ func (p *components) listen(ctx context.Context) (err error) {
 func (p *components) openStore(ctx context.Context) error {
 	metrics := p.monitoring.metrics
 	opened, err := awaitStore(ctx, p.startup, func() (store.Store, error) {
-		return p.c.storeAddress.Open(ctx, address.Options{Listener: p.feed.Publish, Hint: p.feed.Hint, Committed: metrics.Committed, Log: p.log})
+		return p.c.storeAddress.Open(ctx,
+			address.Options{Listener: p.feed.Publish, Hint: p.feed.Hint, Committed: metrics.ObserveCommit, Log: p.log})
 	})
 	if err != nil {
 		return err
@@ -109,8 +110,8 @@ func (p *components) openStore(ctx context.Context) error {
 	observed := observe.NewStore(opened, metrics, uuid.NewString())
 	p.store, p.now = observed, store.ClockOf(opened)
 	p.onExit(func() { p.closeErrors = errors.Join(p.closeErrors, observed.Close()) })
-	metrics.Register(observe.Collect(observed))
-	p.monitoring.probes.Ready("store", observed.Writable)
+	metrics.Register(observe.NewCollector(observed))
+	p.monitoring.probes.AddReadiness("store", observed.Writable)
 	key, err := p.c.key.open(ctx, p.c.kubeconfig)
 	if err != nil {
 		return err
@@ -118,7 +119,7 @@ func (p *components) openStore(ctx context.Context) error {
 	if p.sealer, err = awaitStore(ctx, p.startup, func() (*seal.Sealer, error) { return seal.Open(ctx, observed, key) }); err != nil {
 		return err
 	}
-	p.sealer.Count(metrics.Sealed)
+	p.sealer.SetObserver(metrics.CountSeal)
 	return nil
 }
 
@@ -162,9 +163,10 @@ func (p *components) openServer(ctx context.Context) error {
 		Auth: p.authorizer, Loopback: c.developerMode, ExtraRoutes: extraRoutes(c), MaxRequestsPerCaller: int(c.limits.requests),
 		Recipes:     newRecipeEngine(c, p.store, p.types, fetcher, resolver, policy, metrics),
 		Deployments: deploymentOptions(c, fetcher, resolver, policy),
-		HealthOnly:  !c.api, Workless: !c.workers, Metrics: metrics, Probes: p.monitoring.probes,
+		HealthOnly:  !c.api, NoWorkers: !c.workers, Metrics: metrics, Probes: p.monitoring.probes,
 		Log: p.log, Workers: c.maxOperations, Lease: c.lease, Deadline: c.deadline, Keys: c.key.rotationOptions(),
-		Installation: p.installation, RecipeDeadline: c.recipeDeadline, KeepOperations: c.operationRetention, KeepAudit: c.auditRetention,
+		Installation: p.installation, RecipeDeadline: c.recipeDeadline, OperationRetention: c.operationRetention,
+		AuditRetention: c.auditRetention,
 	}
 	p.server, err = awaitStore(ctx, p.startup, func() (*server.Server, error) { return server.New(ctx, o) })
 	return err
@@ -181,7 +183,7 @@ func (p *components) serve(ctx context.Context) error {
 
 	p.startup.report(nil)
 	if p.c.api {
-		p.monitoring.metrics.ServingAPI()
+		p.monitoring.metrics.SetServingAPI()
 	}
 	url, served := "http://"+p.listener.Addr().String(), make(chan error, 1)
 	if p.gateway == nil {
@@ -192,7 +194,7 @@ func (p *components) serve(ctx context.Context) error {
 		running.Go(func() { p.gateway.Run(work) })
 	}
 	if p.c.workers {
-		p.monitoring.probes.Alive("workers", func(context.Context) error { return p.server.Working() })
+		p.monitoring.probes.AddLiveness("workers", func(context.Context) error { return p.server.CheckWorkers() })
 		running.Go(func() { p.server.Work(work) })
 	}
 	if p.c.readyFile != "" {

@@ -39,7 +39,7 @@ func newStartup(probes *telemetry.Probes, developerMode bool, log *slog.Logger) 
 
 // report sets the reason why the server is not ready; nil means that it has started.
 func (s startup) report(reason error) {
-	s.probes.Ready("startup", func(context.Context) error { return reason })
+	s.probes.AddReadiness("startup", func(context.Context) error { return reason })
 }
 
 // awaitStore retries a startup step for as long as the store has a transient outage, and for a limited time

@@ -27,7 +27,7 @@ func TestMain(m *testing.M) {
 }
 
 const (
-	limit   = ankkatest.Limit
+	limit   = ankkatest.Timeout
 	project = "shop"
 )
 
@@ -39,7 +39,7 @@ var (
 )
 
 // cluster returns the package's shared cluster, with a project namespace.
-func cluster(t *testing.T) *ankkatest.World {
+func cluster(t *testing.T) *ankkatest.Env {
 	t.Helper()
 	w := ankkatest.Start(t)
 	ns := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: v1alpha1.Namespace(project)}}

@@ -100,7 +100,7 @@ type apiResource struct {
 
 // discoverResources lists all served resources in one version each, plus the virtual subresources that exist
 // only for authorization.
-func discoverResources(t *testing.T, w *ankkatest.World) []apiResource {
+func discoverResources(t *testing.T, w *ankkatest.Env) []apiResource {
 	t.Helper()
 	d, err := discovery.NewDiscoveryClientForConfig(w.Config)
 	if err != nil {
@@ -281,7 +281,7 @@ func TestControlPlaneHasOnlyExpectedGrants(t *testing.T) {
 func TestRulesReviewsMatchGrants(t *testing.T) {
 	w := cluster(t)
 	for _, a := range []ankkatest.Account{providerUser, operatorUser} {
-		k := ankkatest.Connect(t, w.As(t, a))
+		k := ankkatest.Connect(t, w.ConfigFor(t, a))
 		for _, ns := range namespaces()[:4] {
 			review := authorizationv1.SelfSubjectRulesReview{Spec: authorizationv1.SelfSubjectRulesReviewSpec{Namespace: ns}}
 			if err := k.Create(t.Context(), &review); err != nil || review.Status.Incomplete {
@@ -321,7 +321,7 @@ func TestOnlyGrantedRequestsAreAuthorized(t *testing.T) {
 	w := cluster(t)
 	all := discoverResources(t, w)
 	for _, a := range []ankkatest.Account{providerUser, operatorUser} {
-		c := w.As(t, a)
+		c := w.ConfigFor(t, a)
 		for _, ns := range []string{v1alpha1.Namespace(project), a.Namespace} {
 			type attempt struct {
 				apiResource
@@ -419,7 +419,7 @@ func TestProviderAndOperatorCannotReadSecrets(t *testing.T) {
 	const canary = "c2VjcmV0LWNhbmFyeQ"
 	const metadataOnly = "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1"
 	at := "/api/v1/namespaces/" + ns + "/secrets"
-	provider := w.As(t, providerUser)
+	provider := w.ConfigFor(t, providerUser)
 	secret := `{"apiVersion":"v1","kind":"Secret","metadata":{"name":"read-cloud-storage","annotations":{%q:"key-1"}},` +
 		`"stringData":{"ANKKA_S3_ACCESS_KEY":"a","ANKKA_S3_SECRET_KEY":%q}}`
 	secret = fmt.Sprintf(secret, v1alpha1.AnnotationCredentialID, canary)
@@ -446,7 +446,7 @@ func TestProviderAndOperatorCannotReadSecrets(t *testing.T) {
 		t.Errorf("patch returned %d %s, want 200 without data", code, text)
 	}
 	for _, a := range []ankkatest.Account{providerUser, operatorUser} {
-		c := w.As(t, a)
+		c := w.ConfigFor(t, a)
 		for _, p := range []string{
 			at + "/read-cloud-storage", at, "/api/v1/secrets", at + "?watch=1&timeoutSeconds=1",
 			at + "?fieldSelector=metadata.Name%3Dread-cloud-storage",

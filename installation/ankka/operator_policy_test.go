@@ -31,7 +31,7 @@ func deployment(namespace, name, account string) *appsv1.Deployment {
 // ServiceAccount.
 func TestOperatorIsConfinedToProjectNamespaces(t *testing.T) {
 	w := cluster(t)
-	operator := ankkatest.Connect(t, w.As(t, operatorUser))
+	operator := ankkatest.Connect(t, w.ConfigFor(t, operatorUser))
 	at := func(ns string) map[string]client.Object {
 		meta := metav1.ObjectMeta{Name: "placed", Namespace: ns}
 		return map[string]client.Object{

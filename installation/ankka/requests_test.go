@@ -21,7 +21,7 @@ import (
 )
 
 // createService creates a service to own requests, as the control plane would.
-func createService(t *testing.T, w *ankkatest.World, name string) *v1alpha1.AnkkaService {
+func createService(t *testing.T, w *ankkatest.Env, name string) *v1alpha1.AnkkaService {
 	t.Helper()
 	s := &v1alpha1.AnkkaService{
 		ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: v1alpha1.Namespace(project)},
@@ -66,7 +66,7 @@ func apply(ctx context.Context, k client.Client, u *unstructured.Unstructured, o
 // The API server rejects malformed requests, but leaves unknown kinds and parameters to the provider.
 func TestSchemaRejectsMalformedRequests(t *testing.T) {
 	w := cluster(t)
-	operator := ankkatest.Connect(t, w.As(t, operatorUser))
+	operator := ankkatest.Connect(t, w.ConfigFor(t, operatorUser))
 	s := createService(t, w, "schema")
 	set := func(kind string, at string, v any) *unstructured.Unstructured {
 		u := newRequest(s, kind)
@@ -131,7 +131,7 @@ func TestSchemaRejectsMalformedRequests(t *testing.T) {
 // The operator writes only the spec and the provider only the status, which does not raise the generation.
 func TestSpecAndStatusHaveSeparateWriters(t *testing.T) {
 	w := cluster(t)
-	operator, provider := ankkatest.Connect(t, w.As(t, operatorUser)), ankkatest.Connect(t, w.As(t, providerUser))
+	operator, provider := ankkatest.Connect(t, w.ConfigFor(t, operatorUser)), ankkatest.Connect(t, w.ConfigFor(t, providerUser))
 	s := createService(t, w, "halves")
 	u := newRequest(s, v1alpha1.KindBucketCredential)
 	if err := apply(t.Context(), operator, u); err != nil {
@@ -210,7 +210,7 @@ func TestSpecAndStatusHaveSeparateWriters(t *testing.T) {
 // A request is deleted with its owner, but its Secret is not.
 func TestRequestIsDeletedWithOwner(t *testing.T) {
 	w := cluster(t)
-	operator, provider := ankkatest.Connect(t, w.As(t, operatorUser)), ankkatest.Connect(t, w.As(t, providerUser))
+	operator, provider := ankkatest.Connect(t, w.ConfigFor(t, operatorUser)), ankkatest.Connect(t, w.ConfigFor(t, providerUser))
 	s := createService(t, w, "owned")
 	u := newRequest(s, v1alpha1.KindBucketCredential)
 	if err := apply(t.Context(), operator, u); err != nil {
@@ -350,7 +350,7 @@ func TestSchemaRejectsInvalidServicesAndProjects(t *testing.T) {
 func TestPolicyRestrictsProviderSecrets(t *testing.T) {
 	w := cluster(t)
 	ns := v1alpha1.Namespace(project)
-	c := w.As(t, providerUser)
+	c := w.ConfigFor(t, providerUser)
 	provider := ankkatest.Connect(t, c)
 	both := map[string][]byte{v1alpha1.EntryAccessKey: []byte("a"), v1alpha1.EntrySecretKey: []byte("canary-value")}
 	secret := func(namespace, name string, change func(*corev1.Secret)) *corev1.Secret {
@@ -450,7 +450,7 @@ func TestPolicyRestrictsProviderSecrets(t *testing.T) {
 // Readers truncate the detail. The schema has no limit, so that a long message cannot block a status write.
 func TestSchemaAcceptsLongDetail(t *testing.T) {
 	w := cluster(t)
-	operator, provider := ankkatest.Connect(t, w.As(t, operatorUser)), ankkatest.Connect(t, w.As(t, providerUser))
+	operator, provider := ankkatest.Connect(t, w.ConfigFor(t, operatorUser)), ankkatest.Connect(t, w.ConfigFor(t, providerUser))
 	u := newRequest(createService(t, w, "long"), v1alpha1.KindIdentity)
 	if err := apply(t.Context(), operator, u); err != nil {
 		t.Fatal(err)
@@ -473,7 +473,7 @@ func TestSchemaAcceptsLongDetail(t *testing.T) {
 // AskedAt changes with a new generation, but not with a no-op apply, an annotation or a status write.
 func TestAskedAtChangesOnlyWithSpec(t *testing.T) {
 	w := cluster(t)
-	operator, provider := ankkatest.Connect(t, w.As(t, operatorUser)), ankkatest.Connect(t, w.As(t, providerUser))
+	operator, provider := ankkatest.Connect(t, w.ConfigFor(t, operatorUser)), ankkatest.Connect(t, w.ConfigFor(t, providerUser))
 	u := newRequest(createService(t, w, "asked"), v1alpha1.KindBucketCredential)
 	r := &v1alpha1.CloudResource{}
 	get := func() time.Time {

@@ -118,7 +118,7 @@ func TestScripts(t *testing.T) {
 			if name != "registry" {
 				return false, fmt.Errorf("unknown condition %q", name)
 			}
-			return clustertest.Has(name), nil
+			return clustertest.HasProgram(name), nil
 		},
 	})
 }

@@ -110,7 +110,7 @@ func (cp *controlPlane) removeWith(ctx context.Context, r removal) error {
 	if err := cp.term.confirm(r.yes, "Delete "+whole+"?"); err != nil {
 		return err
 	}
-	a, err := cp.api.Remove(ctx, r.id, r.version, client.Removal{Cascade: r.cascade})
+	a, err := cp.api.Remove(ctx, r.id, r.version, client.RemoveOptions{Cascade: r.cascade})
 	if err == nil {
 		err = cp.wait(ctx, "deleting "+whole, a.Token)
 	}

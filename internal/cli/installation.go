@@ -21,7 +21,7 @@ func callProjectAPI(ctx context.Context, f *factory, method, path string, query 
 	if err != nil {
 		return err
 	}
-	err = cp.api.Plain(ctx, method, path, query, body, out)
+	err = cp.api.CallJSON(ctx, method, path, query, body, out)
 	if core.IsCode(err, core.CodeNotFound) {
 		return withSuggestions(ctx, cp.names, method, path, err)
 	}
@@ -46,7 +46,7 @@ func withSuggestions(ctx context.Context, res *resolver, method, path string, mi
 	}
 	for _, p := range lookups {
 		var all arm.Page[struct{ ID, Name string }]
-		if res.api.Plain(ctx, http.MethodGet, p.list, nil, nil, &all) != nil {
+		if res.api.CallJSON(ctx, http.MethodGet, p.list, nil, nil, &all) != nil {
 			continue
 		}
 		var names []string

@@ -226,14 +226,14 @@ The check changes no data, but it migrates a store from an older release.`,
 			if err != nil {
 				return err
 			}
-			if n := len(out.Faults); n > 0 {
+			if n := len(out.Problems); n > 0 {
 				if f.term.output != "table" {
 					if err := f.term.show(view{data: out}); err != nil {
 						return err
 					}
 				}
 				e := core.Errorf(core.CodeInternal, "%s is corrupted; restore the last good backup and report this problem", a)
-				for _, f := range out.Faults {
+				for _, f := range out.Problems {
 					e.Details = append(e.Details, core.Error{Message: f})
 				}
 				return e

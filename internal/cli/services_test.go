@@ -25,14 +25,15 @@ var projects atomic.Int64
 // shipped RBAC rules.
 func TestServiceScripts(t *testing.T) {
 	w := ankkatest.Start(t)
-	operator := ankkatest.Connect(t, w.As(t, ankkatest.Operator))
+	operator := ankkatest.Connect(t, w.ConfigFor(t, ankkatest.Operator))
 	settings := cloud.Settings{Provider: "gcp", Account: "acme-production", Location: "Europe-West2", KMSKey: "ring/key",
 		AcknowledgementBound: time.Minute, RotationGrace: time.Hour,
 		ObjectStorage: true, Backups: true, NamePrefix: "acme"}
 	testscript.Run(t, testscript.Params{
 		Dir: "testdata/services",
 		Setup: func(e *testscript.Env) error {
-			plane := servertest.StartServices(t, project.Installation{Settings: settings, Config: w.As(t, ankkatest.ControlPlane), Cluster: "local"})
+			plane := servertest.StartServices(t,
+				project.Installation{Settings: settings, Config: w.ConfigFor(t, ankkatest.ControlPlane), Cluster: "local"})
 			e.Values["plane"] = plane
 			e.Setenv("HOME", e.WorkDir)
 			e.Setenv("RADIAL_SERVER", plane.URL)
@@ -53,7 +54,7 @@ func TestServiceScripts(t *testing.T) {
 			// member makes /installation return the response for a member who is not an owner. The tests of
 			// package project verify that response.
 			"member": func(ts *testscript.TestScript, _ bool, _ []string) {
-				ts.Value("plane").(*servertest.Plane).Refuse(func(rw http.ResponseWriter, r *http.Request) bool {
+				ts.Value("plane").(*servertest.Plane).Intercept(func(rw http.ResponseWriter, r *http.Request) bool {
 					if !strings.HasSuffix(r.URL.Path, "/installation") {
 						return false
 					}

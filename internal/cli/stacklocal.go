@@ -87,7 +87,7 @@ func (o *localFlags) open(f *factory, group string) (stackBackend, error) {
 		records = clusterrecords.New(clusterrecords.Options{Client: client, Namespace: o.record})
 	}
 	known, err := o.extensions.Open(registry.Options{
-		Alone: true, Log: slog.New(slog.NewTextHandler(f.term.Err, &slog.HandlerOptions{Level: slog.LevelWarn})),
+		SingleUser: true, Log: slog.New(slog.NewTextHandler(f.term.Err, &slog.HandlerOptions{Level: slog.LevelWarn})),
 	})
 	if err != nil {
 		return nil, usagef("%w", err)

@@ -126,10 +126,10 @@ func (c *Client) requestURL(path string, query url.Values) string {
 // namespaceKey is the context key used by [WithNamespace].
 type namespaceKey struct{}
 
-// For returns a context for the requests that a controller sends on behalf of a namespace. The server limits
+// WithNamespace returns a context for the requests that a controller sends on behalf of a namespace. The server limits
 // them to that namespace's permissions. Like a trace, the namespace is carried in the context so that it
 // reaches every request of a reconcile, including those of the SDK's pollers.
-func For(ctx context.Context, n core.Namespace) context.Context {
+func WithNamespace(ctx context.Context, n core.Namespace) context.Context {
 	return context.WithValue(ctx, namespaceKey{}, n)
 }
 

@@ -233,7 +233,7 @@ func TestWatchDeliversChangesAndReconnects(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	result := make(chan error, 1)
 	go func() {
-		result <- c.Watch(ctx, func(ch arm.Change) { changes <- ch }, client.WatchOptions{Down: func(err error) { disconnects <- err }})
+		result <- c.Watch(ctx, func(ch arm.Change) { changes <- ch }, client.WatchOptions{OnDisconnect: func(err error) { disconnects <- err }})
 	}()
 	next := func(what string, matches func(arm.Change) bool) {
 		t.Helper()

@@ -12,8 +12,8 @@ import (
 	"github.com/radial-project/radial/internal/core/document"
 )
 
-// Answer is the result of a PUT or DELETE request.
-type Answer struct {
+// WriteResult is the result of a PUT or DELETE request.
+type WriteResult struct {
 	// Resource is the written resource, or nil after a DELETE. It has the stored ID, which differs from the
 	// requested ID if the type is an alias.
 	Resource *arm.Resource
@@ -52,7 +52,7 @@ func (c *Client) Get(ctx context.Context, id core.ID, apiVersion string) (*arm.R
 
 // Put creates or updates a resource. The body is an arm.Put, an arm.Resource, or a json.RawMessage, which is
 // sent unchanged.
-func (c *Client) Put(ctx context.Context, id core.ID, apiVersion string, body any, p ...Precondition) (*Answer, error) {
+func (c *Client) Put(ctx context.Context, id core.ID, apiVersion string, body any, p ...Precondition) (*WriteResult, error) {
 	h := http.Header{}
 	query := versionQuery(apiVersion)
 	for _, p := range p {
@@ -75,16 +75,16 @@ func (c *Client) Put(ctx context.Context, id core.ID, apiVersion string, body an
 		return nil, err
 	}
 	token, err := c.resumeToken(a.Response)
-	return &Answer{Resource: r, Token: token, ETag: a.Header.Get("ETag")}, err
+	return &WriteResult{Resource: r, Token: token, ETag: a.Header.Get("ETag")}, err
 }
 
 // Delete deletes a resource. If ownerUID is set and does not match the stored owner, it returns NameConflict.
-func (c *Client) Delete(ctx context.Context, id core.ID, apiVersion, ownerUID string) (*Answer, error) {
-	return c.Remove(ctx, id, apiVersion, Removal{OwnerUID: ownerUID})
+func (c *Client) Delete(ctx context.Context, id core.ID, apiVersion, ownerUID string) (*WriteResult, error) {
+	return c.Remove(ctx, id, apiVersion, RemoveOptions{OwnerUID: ownerUID})
 }
 
-// Removal holds the options of [Client.Remove].
-type Removal struct {
+// RemoveOptions holds the options of [Client.Remove].
+type RemoveOptions struct {
 	// OwnerUID, if set, must match the stored owner. Otherwise the request fails with NameConflict.
 	OwnerUID string
 	// Cascade first deletes the resources that use the target. Without it, a target that is in use cannot be
@@ -93,7 +93,7 @@ type Removal struct {
 }
 
 // Remove deletes a resource, a scope or a registration.
-func (c *Client) Remove(ctx context.Context, id core.ID, apiVersion string, r Removal) (*Answer, error) {
+func (c *Client) Remove(ctx context.Context, id core.ID, apiVersion string, r RemoveOptions) (*WriteResult, error) {
 	h := http.Header{}
 	if r.OwnerUID != "" {
 		h.Set(arm.HeaderOwnerUID, r.OwnerUID)
@@ -105,16 +105,16 @@ func (c *Client) Remove(ctx context.Context, id core.ID, apiVersion string, r Re
 	return c.delete(ctx, id, query, h, nil)
 }
 
-func (c *Client) delete(ctx context.Context, id core.ID, query url.Values, header http.Header, body any) (*Answer, error) {
+func (c *Client) delete(ctx context.Context, id core.ID, query url.Values, header http.Header, body any) (*WriteResult, error) {
 	a, err := c.call(ctx, http.MethodDelete, id.String(), query, header, body)
 	if err != nil {
 		return nil, err
 	}
 	if a.StatusCode == http.StatusNoContent {
-		return &Answer{Missing: true}, nil
+		return &WriteResult{Missing: true}, nil
 	}
 	token, err := c.resumeToken(a.Response)
-	return &Answer{Token: token}, err
+	return &WriteResult{Token: token}, err
 }
 
 // List returns the resources on all pages of a collection. The path is the collection's id, which is a resource

@@ -14,9 +14,9 @@ import (
 	"github.com/radial-project/radial/internal/core/document"
 )
 
-// Plain calls one of the non-ARM routes for organizations, projects and services. It decodes the response into
+// CallJSON calls one of the non-ARM routes for organizations, projects and services. It decodes the response into
 // out, unless out is nil or the response is empty.
-func (c *Client) Plain(ctx context.Context, method, path string, query url.Values, body, out any) error {
+func (c *Client) CallJSON(ctx context.Context, method, path string, query url.Values, body, out any) error {
 	_, err := c.callJSON(ctx, method, path, query, nil, body, out)
 	return err
 }

@@ -12,7 +12,7 @@ const APIVersionStacks = "2025-07-01"
 
 // RemoveStack deletes a stack. The action for its resources is "delete", "detach", or empty to use the stack's
 // own setting. The optional body contains credentials.
-func (c *Client) RemoveStack(ctx context.Context, id core.ID, action string, body json.RawMessage) (*Answer, error) {
+func (c *Client) RemoveStack(ctx context.Context, id core.ID, action string, body json.RawMessage) (*WriteResult, error) {
 	query := versionQuery(APIVersionStacks)
 	if action != "" {
 		query.Set("unmanageAction.Resources", action)

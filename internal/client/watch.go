@@ -19,9 +19,9 @@ const watchIdleTimeout = 45 * time.Second
 
 // WatchOptions configure [Client.Watch].
 type WatchOptions struct {
-	// Down, if set, is called with the cause of each disconnect or failed connection attempt, before the retry
+	// OnDisconnect, if set, is called with the cause of each disconnect or failed connection attempt, before the retry
 	// delay.
-	Down func(err error)
+	OnDisconnect func(err error)
 }
 
 // Watch reads the change stream until the context is done, and returns the context's error. It reconnects
@@ -36,8 +36,8 @@ func (c *Client) Watch(ctx context.Context, f func(arm.Change), o WatchOptions) 
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		if o.Down != nil {
-			o.Down(err)
+		if o.OnDisconnect != nil {
+			o.OnDisconnect(err)
 		}
 		if received {
 			attempt = 0

@@ -102,7 +102,7 @@ func ParseID(s string) (ID, error) {
 func hasValidCharacters(s string) bool {
 	for i := range len(s) {
 		if c := s[i]; c < ' ' || c > '~' {
-			return utf8.ValidString(s) && !strings.ContainsFunc(s, func(c rune) bool { return unicode.IsControl(c) || PosesAsASCII(c) })
+			return utf8.ValidString(s) && !strings.ContainsFunc(s, func(c rune) bool { return unicode.IsControl(c) || FoldsToASCII(c) })
 		}
 	}
 	return true
@@ -111,7 +111,7 @@ func hasValidCharacters(s string) bool {
 // FoldsToASCII reports whether c is a non-ASCII letter that some, but not all, case-insensitive comparisons
 // treat as an ASCII letter: the long s, the Kelvin sign and the dotted capital I. Ids cannot contain these
 // letters, because every comparison must agree on which resource a request refers to.
-func PosesAsASCII(c rune) bool { return c == 'ſ' || c == '\u212a' || c == 'İ' }
+func FoldsToASCII(c rune) bool { return c == 'ſ' || c == '\u212a' || c == 'İ' }
 
 // MustParseID is ParseID for ids written in code; it panics on a malformed one.
 func MustParseID(s string) ID {

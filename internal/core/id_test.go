@@ -92,7 +92,7 @@ func FuzzParseID(f *testing.F) {
 	f.Add("/planes/kubernetes/local/namespaces/a/providers/core/Secret/x")
 	f.Add("/planes/a/b/providers/c/d/e/f")
 	f.Fuzz(func(t *testing.T, s string) {
-		fuzztest.Bounded(t, len(s), func() {
+		fuzztest.LimitAllocations(t, len(s), func() {
 			id, err := ParseID(s)
 			if err != nil {
 				return
@@ -169,7 +169,7 @@ func TestFoldsToASCIIMatchesUnicodeTables(t *testing.T) {
 		for f := unicode.SimpleFold(c); f != c; f = unicode.SimpleFold(f) {
 			folds = folds || f < 0x80
 		}
-		if folds != PosesAsASCII(c) {
+		if folds != FoldsToASCII(c) {
 			t.Errorf("FoldsToASCII(%U) = %v, want %v", c, !folds, folds)
 		}
 	}

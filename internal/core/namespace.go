@@ -57,7 +57,7 @@ func SameCluster(a, b string) bool {
 }
 
 // ClusterNamespace returns the cluster and namespace of the owner.
-func (o Owner) In() Namespace { return Namespace{o.Cluster, o.Namespace} }
+func (o Owner) ClusterNamespace() Namespace { return Namespace{o.Cluster, o.Namespace} }
 
 // TagAllowedNamespaces is a tag on resources that a Kubernetes object owns. It is a comma-separated list of the
 // other namespaces in the owner's cluster whose workloads may connect to the resource, or "*" for all of them.
@@ -65,11 +65,11 @@ const TagAllowedNamespaces = "radapp.io/allowed-namespaces"
 
 // AllowsNamespace reports whether objects in n may use the resource, because its owner is in n or
 // [TagAllowedNamespaces] lists n. It returns false for resources created through the API, which have no owner.
-func (r Resource) Admits(n Namespace) bool {
+func (r Resource) AllowsNamespace(n Namespace) bool {
 	if r.Owner.IsZero() {
 		return false
 	}
-	if n.Contains(r.Owner.In()) {
+	if n.Contains(r.Owner.ClusterNamespace()) {
 		return true
 	}
 	if !SameCluster(n.Cluster, r.Owner.Cluster) {

@@ -153,7 +153,7 @@ type OutputState string
 // All outputs are recorded as planned in one commit before the first is created.
 const (
 	OutputPlanned OutputState = "Planned"
-	OutputMade    OutputState = "Made"
+	OutputCreated OutputState = "Made"
 )
 
 // Output is an inventory entry for a resource that a recipe has created or is about to create.

@@ -40,7 +40,7 @@ type Keysets interface {
 	// Reseal replaces the sealed values of a row. Readers see no change: the entity tag stays the same and
 	// listeners are not notified. It fails with [Changed] if the row does not match r.Expect or is already
 	// sealed with r.Keyset or a newer version.
-	Reseal(ctx context.Context, r Resealing) error
+	Reseal(ctx context.Context, r ResealRequest) error
 
 	// Heartbeat records that a replica is alive and which versions it has loaded.
 	Heartbeat(ctx context.Context, r Replica) error
@@ -93,7 +93,7 @@ type Replica struct {
 }
 
 // ResealRequest holds the values that [Keysets.Reseal] writes.
-type Resealing struct {
+type ResealRequest struct {
 	ID core.ID
 	// Expect is the entity tag of the row that was read. "*" skips the check.
 	Expect     string

@@ -63,8 +63,8 @@ type Counts struct {
 
 // These are the default retention periods of finished operations and audit records.
 const (
-	KeptOperations = 7 * 24 * time.Hour
-	KeptAudit      = 90 * 24 * time.Hour
+	DefaultOperationRetention = 7 * 24 * time.Hour
+	DefaultAuditRetention     = 90 * 24 * time.Hour
 )
 
 // Sweep selects the rows that [History.Sweep] deletes. A zero time selects nothing.

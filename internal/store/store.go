@@ -59,11 +59,11 @@ type Reader interface {
 	// reachable from them, with their edges and outputs. It uses a constant number of statements.
 	Graph(ctx context.Context, root core.ID) (Graph, error)
 	// Dependents returns the resources that depend on a resource, scope or type.
-	Dependents(ctx context.Context, u Use) (Dependents, error)
+	Dependents(ctx context.Context, u DependentsQuery) (Dependents, error)
 }
 
 // DependentsQuery selects the dependents of either Of or Type.
-type Use struct {
+type DependentsQuery struct {
 	// Of is a scope or a resource. The dependents of a scope are all resources in it, including the groups of a
 	// plane. Those of an environment or application are its members. Those of any resource include the
 	// resources with an edge to it, such as the environments that use a recipe pack. A resource is never its

@@ -214,7 +214,7 @@ func startProvider(t *testing.T, lie string, change ...func(*provider.Options)) 
 		t.Fatal(err)
 	}
 	r := &testProvider{account: account, audit: &Audit{}}
-	config := in.As(t, ankkatest.Provider)
+	config := in.ConfigFor(t, ankkatest.Provider)
 	config.Wrap(r.audit.Wrap)
 	r.options = provider.Options{
 		Cloud: scripted.Cloud{Account: account}, Config: config,

@@ -31,7 +31,7 @@ const runMain = "RADIAL_TEST_RUN_SCRIPTED_PROVIDER"
 
 // harness runs a provider process and intercepts its calls to the account and the API server.
 type harness struct {
-	*ankkatest.Mortal
+	*ankkatest.CrashInjector
 	t        *testing.T
 	name     string
 	account  *scripted.Account
@@ -53,14 +53,14 @@ func newHarness(t *testing.T, kill int) *harness {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &harness{Mortal: ankkatest.NewMortal(), t: t, account: account, kill: kill, name: fmt.Sprintf("kill-%d", kill+1)}
+	s := &harness{CrashInjector: ankkatest.NewCrashInjector(), t: t, account: account, kill: kill, name: fmt.Sprintf("kill-%d", kill+1)}
 	if kill < 0 {
 		s.name = fmt.Sprintf("kill-none-%d", worlds.Add(1))
 	}
 	cloud := httptest.NewServer(http.HandlerFunc(s.serveCloud))
 	t.Cleanup(cloud.Close)
 	s.cloudURL = cloud.URL
-	s.config = in.Behind(t, ankkatest.Provider, s.serveAPI)
+	s.config = in.StartProxy(t, ankkatest.Provider, s.serveAPI)
 	s.world = &World{Client: in.Admin, NamePrefix: "acme", Limit: 30 * time.Second, Keep: true,
 		Settings: provider.Settings{Provider: s.name, Account: "acme-test", Location: "Nowhere-1", RotationGrace: testGrace}}
 	return s
@@ -91,7 +91,7 @@ func (s *harness) serveCloud(w http.ResponseWriter, r *http.Request) {
 	if c.Op == scripted.OpEnd {
 		s.checkNotInSecret(c)
 	}
-	s.Between("cloud "+c.Op, w, func(w http.ResponseWriter) { s.account.ServeHTTP(w, r) })
+	s.Intercept("cloud "+c.Op, w, func(w http.ResponseWriter) { s.account.ServeHTTP(w, r) })
 }
 
 // checkNotInSecret fails the test if the credential to be revoked is in the Secret.
@@ -112,7 +112,7 @@ func (s *harness) serveAPI(next http.Handler, w http.ResponseWriter, r *http.Req
 		return
 	}
 	parts := strings.Split(r.URL.Path, "/")
-	s.Between(r.Method+" "+parts[len(parts)-1], w, func(w http.ResponseWriter) { next.ServeHTTP(w, r) })
+	s.Intercept(r.Method+" "+parts[len(parts)-1], w, func(w http.ResponseWriter) { next.ServeHTTP(w, r) })
 }
 
 // issueAndRotate requests and rotates a credential, kills the process at the configured point and checks the
@@ -131,7 +131,7 @@ func (s *harness) issueAndRotate(t *testing.T) []string {
 		go func() {
 			select {
 			case <-s.Died():
-				if s.Spared {
+				if s.DropResponseOnly {
 					// The process keeps its memory, so a credential is lost only with the cloud's response.
 					mu.Lock()
 					if s.Points()[s.kill] == "after cloud "+scripted.OpIssue {
@@ -303,7 +303,7 @@ func TestRotationSurvivesLostResponses(t *testing.T) {
 			slots <- struct{}{}
 			defer func() { <-slots }()
 			s := newHarness(t, i)
-			s.Spared, s.name = true, fmt.Sprintf("lose-%d", i)
+			s.DropResponseOnly, s.name = true, fmt.Sprintf("lose-%d", i)
 			s.world.Settings.Provider = s.name
 			s.issueAndRotate(t)
 		})

@@ -31,9 +31,9 @@ import (
 // harness runs the provider process against a real store and a real API server, and intercepts the calls to
 // both.
 type harness struct {
-	*ankkatest.Mortal
+	*ankkatest.CrashInjector
 	t      *testing.T
-	world  *ankkatest.World
+	world  *ankkatest.Env
 	store  *store
 	name   string
 	config string
@@ -56,11 +56,11 @@ type harness struct {
 func newHarness(t *testing.T, name string, kill int) *harness {
 	t.Helper()
 	s := &harness{
-		Mortal: ankkatest.NewMortal(), t: t, store: sharedStore(t), world: ankkatest.Installed(t), name: name, kill: kill,
+		CrashInjector: ankkatest.NewCrashInjector(), t: t, store: sharedStore(t), world: ankkatest.Installed(t), name: name, kill: kill,
 		revokedAt: map[string]time.Time{}, grace: 2 * time.Second,
 	}
 	s.s3, s.iam = s.startProxy(s.store.s3URL), s.startProxy(s.store.iamURL)
-	s.config = s.world.Behind(t, ankkatest.Provider, s.apiHook)
+	s.config = s.world.StartProxy(t, ankkatest.Provider, s.apiHook)
 	return s
 }
 
@@ -90,7 +90,7 @@ func (s *harness) startProxy(target string) string {
 		if action == "DeleteAccessKey" {
 			s.checkNotInUse(form.Get("UserName"))
 		}
-		s.Between("store "+what, w, func(w http.ResponseWriter) {
+		s.Intercept("store "+what, w, func(w http.ResponseWriter) {
 			proxy.ServeHTTP(w, r)
 			rec := w.(*httptest.ResponseRecorder)
 			s.mu.Lock()
@@ -130,7 +130,7 @@ func (s *harness) apiHook(next http.Handler, w http.ResponseWriter, r *http.Requ
 		next.ServeHTTP(w, r)
 		return
 	}
-	s.Between("cluster "+r.Method+" "+path.Base(r.URL.Path), w, func(w http.ResponseWriter) { next.ServeHTTP(w, r) })
+	s.Intercept("cluster "+r.Method+" "+path.Base(r.URL.Path), w, func(w http.ResponseWriter) { next.ServeHTTP(w, r) })
 }
 
 // start starts a provider process.

@@ -59,7 +59,7 @@ func populateStore(ctx context.Context, location string, n int) error {
 			record.Edges = []core.Edge{{From: r.ID, To: before, Kind: core.EdgeConnection, Name: "before"}}
 			record.Outputs = []core.Output{
 				{ID: core.KubernetesID(core.LocalCluster, "default", "core", "ConfigMap", fmt.Sprintf("stored%d", i)),
-					State: core.OutputMade, Managed: true},
+					State: core.OutputCreated, Managed: true},
 			}
 		default:
 			return store.Record{}, io.EOF

@@ -60,7 +60,7 @@ func serverMetrics(t *testing.T) map[string]metric {
 	if !ok {
 		t.Fatal("the registry does not describe its metrics")
 	}
-	return describeMetrics(t, all, observe.Collect(nil), decisions)
+	return describeMetrics(t, all, observe.NewCollector(nil), decisions)
 }
 
 func controllerMetrics(t *testing.T) map[string]metric {

@@ -212,7 +212,7 @@ func TestResourceLifecyclesMatchRadius(t *testing.T) {
 		p.Recipes.OnExecute(func(context.Context, recipe.Request) (recipe.Result, error) {
 			return recipe.Result{
 				Values: values, Secrets: map[string]any{"password": "v3ryS3cr3t"},
-				Outputs:    []core.Output{{ID: core.MustParseID(output), Managed: true, State: core.OutputMade}},
+				Outputs:    []core.Output{{ID: core.MustParseID(output), Managed: true, State: core.OutputCreated}},
 				Definition: recipe.Definition{Name: "default", Kind: "test", Path: "test-path", Version: "test-version"},
 			}, nil
 		})

@@ -46,8 +46,8 @@ func New(s store.Reader, types *manifest.Registry) *Rules { return &Rules{store:
 // Place resolves the application and the environment of a resource. Both must exist, unless the application is
 // created implicitly. A resource owned by a Kubernetes object may only use an environment that allows the
 // object's namespace.
-func (r *Rules) Place(ctx context.Context, s resource.Subject) (resource.Place, error) {
-	var placement resource.Place
+func (r *Rules) Place(ctx context.Context, s resource.Subject) (resource.Placement, error) {
+	var placement resource.Placement
 	environment, err := r.parseReference(s, "environment", IsEnvironment)
 	if err != nil {
 		return placement, err
@@ -92,7 +92,7 @@ func (r *Rules) Place(ctx context.Context, s resource.Subject) (resource.Place, 
 	if s.Owner.IsZero() { // Without an owner, only the caller's roles apply.
 		return placement, nil
 	}
-	return placement, checkNamespace(stored, s.Owner.In(), "do not list it", true)
+	return placement, checkNamespace(stored, s.Owner.ClusterNamespace(), "do not list it", true)
 }
 
 // parseReference parses the ID in the named property and returns it with the canonical type name.

@@ -292,7 +292,7 @@ func FuzzParse(f *testing.F) {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, path string) {
-		fuzztest.Bounded(t, len(path), func() {
+		fuzztest.LimitAllocations(t, len(path), func() {
 			u, err := url.ParseRequestURI("/" + strings.TrimPrefix(path, "/"))
 			if err != nil {
 				return

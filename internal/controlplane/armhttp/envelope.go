@@ -63,7 +63,7 @@ func ReadEnvelope[T any](w http.ResponseWriter, r *Request) (T, error) {
 	if err := Decode(raw, &fields); err != nil {
 		return zero, err
 	}
-	_, invalid := CheckMembers(fields)
+	_, invalid := CheckFields(fields)
 	if err := Decode(raw, &lenient); err != nil {
 		return zero, cmp.Or(invalid, err)
 	}
@@ -72,7 +72,7 @@ func ReadEnvelope[T any](w http.ResponseWriter, r *Request) (T, error) {
 
 // CheckFields rejects unknown top-level fields and returns those that identify the resource. The values may be
 // decoded or raw JSON.
-func CheckMembers[V any](fields map[string]V) (identity Identity, err error) {
+func CheckFields[V any](fields map[string]V) (identity Identity, err error) {
 	identifying := map[string]V{}
 	for _, name := range slices.Sorted(maps.Keys(fields)) {
 		switch strings.ToLower(name) {

@@ -21,7 +21,7 @@ func FuzzEnvelope(f *testing.F) {
 	f.Add("", []byte("{\"tags\":{\"\xff\":[]}}{}"))
 	f.Add("application/json", []byte(strings.Repeat(`{"a":`, 2_000)))
 	f.Fuzz(func(t *testing.T, media string, body []byte) {
-		fuzztest.Bounded(t, len(media)+len(body), func() {
+		fuzztest.LimitAllocations(t, len(media)+len(body), func() {
 			read := func(use func(*httptest.ResponseRecorder, *Request) error) {
 				request := httptest.NewRequest("PUT", "/planes/radius/local", strings.NewReader(string(body)))
 				request.Header["Content-Type"] = []string{media}

@@ -114,7 +114,7 @@ func checkSegment(s string) error {
 		return core.Errorf(core.CodeBadRequest, "%q is not a valid name", s)
 	}
 	for _, c := range s {
-		if unicode.IsControl(c) || unicode.IsSpace(c) || c == unicode.ReplacementChar || core.PosesAsASCII(c) ||
+		if unicode.IsControl(c) || unicode.IsSpace(c) || c == unicode.ReplacementChar || core.FoldsToASCII(c) ||
 			strings.ContainsRune(`/\?#<>"`, c) {
 			return core.Errorf(core.CodeBadRequest, "the path segment %q contains the invalid character %q", s, c)
 		}

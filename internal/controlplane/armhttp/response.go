@@ -176,14 +176,14 @@ func OperationStatus(op core.Operation) wire.OperationStatus {
 const maxPageSize = 1000
 
 // PageRequest is the size and position of the page that a client requested.
-type PageOf struct {
+type PageRequest struct {
 	Limit int
 	After string
 }
 
 // Page parses the `top` and `skipToken` query parameters.
-func (r *Request) Page() (PageOf, error) {
-	p := PageOf{Limit: maxPageSize}
+func (r *Request) Page() (PageRequest, error) {
+	p := PageRequest{Limit: maxPageSize}
 	if top := r.Query("top"); top != "" {
 		n, err := strconv.Atoi(top)
 		if err != nil || n < 1 || n > maxPageSize {

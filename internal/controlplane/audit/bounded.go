@@ -37,7 +37,7 @@ type BoundedStore struct {
 }
 
 // NewBoundedStore limits the records in s to about limit bytes until Close is called.
-func Bound(s store.Audit, limit int64, log *slog.Logger) *BoundedStore {
+func NewBoundedStore(s store.Audit, limit int64, log *slog.Logger) *BoundedStore {
 	ctx, stop := context.WithCancel(context.Background())
 	b := &BoundedStore{Audit: s, limit: limit, trim: make(chan struct{}), stop: stop, stopped: make(chan struct{})}
 	go b.run(ctx, log)

@@ -110,7 +110,7 @@ func TestFloodEvictsOnlyItsOwnRecords(t *testing.T) {
 	}
 	defer db.Close()
 	const limit = 200_000 // more than one page
-	bounded := Bound(db, limit, slog.New(slog.DiscardHandler))
+	bounded := NewBoundedStore(db, limit, slog.New(slog.DiscardHandler))
 	now := time.Now()
 	write := func(n int, principal, action string) {
 		now = now.Add(time.Second)

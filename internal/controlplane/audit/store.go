@@ -33,7 +33,7 @@ func (r Record) action() string {
 
 // MultiSink returns a sink that writes to all given sinks. When a batch is retried, the sinks that have already
 // stored it are skipped.
-func Sinks(sinks ...Sink) Sink { return &multiSink{sinks: sinks, done: make([]bool, len(sinks))} }
+func MultiSink(sinks ...Sink) Sink { return &multiSink{sinks: sinks, done: make([]bool, len(sinks))} }
 
 // multiSink is not safe for concurrent use. It serves one log, which appends one batch at a time.
 type multiSink struct {

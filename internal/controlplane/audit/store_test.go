@@ -39,7 +39,7 @@ func TestStoreSinkStoresRecordFields(t *testing.T) {
 func TestMultiSinkRetriesOnlyFailedSinks(t *testing.T) {
 	t.Parallel()
 	good, bad := &fakeSink{}, &fakeSink{fail: errors.New("down")}
-	all := Sinks(good, bad)
+	all := MultiSink(good, bad)
 	if err := all.Append(t.Context(), []Record{{Verb: "read"}}); err == nil {
 		t.Error("Append succeeded although a sink failed")
 	}

@@ -27,7 +27,7 @@ var crossOrigin = http.NewCrossOriginProtection()
 
 // Admit authenticates a routed request and checks the permission that its endpoint requires. The decision is
 // audited under requestID. An admitted request carries its [Caller] and no longer its credentials.
-func (h *Authorizer) Admit(w http.ResponseWriter, r *armhttp.Request, permission Right, requestID string) error {
+func (h *Authorizer) Admit(w http.ResponseWriter, r *armhttp.Request, permission Permission, requestID string) error {
 	if permission.callers == everybody {
 		return nil
 	}
@@ -71,7 +71,7 @@ func (c *Caller) authenticate(r *http.Request) (err error) {
 }
 
 // authorize checks the path and then the body against the caller's roles, and audits a request that is allowed.
-func (c *Caller) authorize(w http.ResponseWriter, r *armhttp.Request, permission Right) error {
+func (c *Caller) authorize(w http.ResponseWriter, r *armhttp.Request, permission Permission) error {
 	required, err := c.authorizer.requirementFor(r, permission)
 	if err != nil {
 		return err
@@ -83,7 +83,7 @@ func (c *Caller) authorize(w http.ResponseWriter, r *armhttp.Request, permission
 	}
 	switch permission.callers {
 	case authenticated:
-		c.Decided(Discover, r.URL.Path, true, "discovery is open to every authenticated caller")
+		c.AuditDecision(Discover, r.URL.Path, true, "discovery is open to every authenticated caller")
 		return nil
 	case byMembership:
 		return nil
@@ -105,7 +105,7 @@ func (c *Caller) authorize(w http.ResponseWriter, r *armhttp.Request, permission
 	if err := c.authorizer.checkBody(w, r, c.Identity, required, d); err != nil {
 		return err
 	}
-	c.Decided(required.Verb, c.record.ID, true, d.Reason)
+	c.AuditDecision(required.Verb, c.record.ID, true, d.Reason)
 	return nil
 }
 
@@ -120,7 +120,7 @@ func sourceAddress(r *http.Request) string {
 }
 
 // limitProxied rejects streams and shortens long polls that come through the aggregation layer.
-func limitProxied(r *armhttp.Request, permission Right) error {
+func limitProxied(r *armhttp.Request, permission Permission) error {
 	if permission.stream {
 		return core.Errorf(core.CodeBadRequest, "streams are not served through the Kubernetes API server, "+
 			"which closes them after 60 seconds: connect directly to the Service of radial-server")
@@ -132,7 +132,7 @@ func limitProxied(r *armhttp.Request, permission Right) error {
 }
 
 // attach adds the caller to a request and removes the credentials from it.
-func (c *Caller) attach(r *armhttp.Request, permission Right) {
+func (c *Caller) attach(r *armhttp.Request, permission Permission) {
 	ctx := context.WithValue(tenant.WithCaller(r.Context(), c.Name), callerKey{}, c)
 	if permission.stream {
 		limited, cancel := context.WithTimeout(ctx, maxStreamDuration)
@@ -161,8 +161,8 @@ func (c *Caller) May(ctx context.Context, a Access) (Decision, error) {
 	return c.authorizer.decide(ctx, c.Identity, &requirement{Access: a})
 }
 
-// Decided audits a decision that the server has made about the request.
-func (c *Caller) Decided(verb Verb, id string, allowed bool, reason string) {
+// AuditDecision audits a decision that the server has made about the request.
+func (c *Caller) AuditDecision(verb Verb, id string, allowed bool, reason string) {
 	r := c.record
 	r.Verb, r.ID, r.Allowed, r.Reason = string(verb), id, allowed, reason
 	c.authorizer.opts.Audit(r)

@@ -32,7 +32,7 @@ type ClusterTrust struct {
 
 // LoadClusterTrust reads the cluster's client CA and front proxy settings. Either is omitted if the cluster
 // does not have it.
-func TrustOf(ctx context.Context, cluster kubernetes.Interface, log *slog.Logger) (*ClusterTrust, error) {
+func LoadClusterTrust(ctx context.Context, cluster kubernetes.Interface, log *slog.Logger) (*ClusterTrust, error) {
 	configMap, err := cluster.CoreV1().ConfigMaps(trustNamespace).Get(ctx, trustConfigMap, metav1.GetOptions{})
 	if err != nil {
 		return nil, fmt.Errorf("cannot read the cluster's authentication configuration: %w; bind the Role "+
@@ -98,7 +98,7 @@ func (t *ClusterTrust) Run(ctx context.Context) {
 // ProxyFromFile returns a front proxy whose certificate is signed by a CA in the file and has one of the given
 // common names. At least one name is required, because the CA may also sign other certificates. The proxy uses
 // Kubernetes' X-Remote-* headers.
-func ProxyOfFile(path string, names []string) (Proxy, error) {
+func ProxyFromFile(path string, names []string) (Proxy, error) {
 	if len(names) == 0 {
 		return Proxy{}, fmt.Errorf("no front proxy names are configured: list the common names that its certificate may have")
 	}
@@ -113,7 +113,7 @@ func ProxyOfFile(path string, names []string) (Proxy, error) {
 
 // AuthorityFromFile returns the client CAs in a file. A certificate's common name is the user, and its
 // organizations are the groups.
-func AuthorityOfFile(path string) (CertificateAuthority, error) {
+func AuthorityFromFile(path string) (CertificateAuthority, error) {
 	verify, err := readCABundle(path)
 	return CertificateAuthority{Verify: verify}, err
 }

@@ -59,7 +59,7 @@ func (w controllerWrite) forbidden(format string, args ...any) error {
 // actsFor reports whether the request may act for an object.
 func (w controllerWrite) actsFor(o core.Owner) bool {
 	return o.Namespace != "" && slices.ContainsFunc(actingNamespaces(w.caller, w.decision),
-		func(n core.Namespace) bool { return n.Contains(o.In()) })
+		func(n core.Namespace) bool { return n.Contains(o.ClusterNamespace()) })
 }
 
 // ownerConflict returns the error for a resource that has another owner. It does not reveal that owner.
@@ -92,7 +92,7 @@ func (w controllerWrite) checkPut(ctx context.Context, put wire.Put) error {
 	if !w.actsFor(owner) {
 		return w.forbidden("the body's owner is in cluster %s and namespace %q, which does not match the request", owner.Cluster, owner.Namespace)
 	}
-	w.caller.For = owner.In()
+	w.caller.For = owner.ClusterNamespace()
 	if w.stored == nil || !w.actsFor(w.stored.Owner) {
 		if err := w.checkGroup(ctx, put.Properties); err != nil {
 			return err

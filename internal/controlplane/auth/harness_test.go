@@ -50,7 +50,7 @@ type testServer struct {
 	t      *testing.T
 	url    string
 	port   int
-	certs  *serving.Own
+	certs  *serving.SelfSigned
 	log    *clustertest.Buffer
 	audit  *records
 	store  *sqlite.Store
@@ -121,7 +121,7 @@ func startWithNames(
 	reviews := []auth.Review{auth.NamedRoots(roots)}
 	if cluster != nil {
 		o.Cluster = cluster
-		trust, err := auth.TrustOf(ctx, cluster, log)
+		trust, err := auth.LoadClusterTrust(ctx, cluster, log)
 		must(err)
 		watchCtx, stop := context.WithCancel(context.Background())
 		var running sync.WaitGroup
@@ -144,7 +144,8 @@ func startWithNames(
 	})
 	must(err)
 	f.server = s
-	f.certs, err = serving.OpenOwn(ctx, serving.OwnOptions{Keep: serving.DirKeep{Dir: filepath.Join(dir, "tls")}, Names: names})
+	f.certs, err = serving.OpenSelfSigned(ctx,
+		serving.SelfSignedOptions{Store: serving.DirStore{Dir: filepath.Join(dir, "tls")}, Names: names})
 	must(err)
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	must(err)

@@ -29,9 +29,9 @@ func TestSourcesOfIdentityCannotNameEachOthersUsers(t *testing.T) {
 	must(err)
 	// The cluster accepts no users from its front proxy CA, so that CA can serve as the server's own.
 	file := filepath.Join(cluster.Dir, "pki", "front-proxy-ca.crt")
-	authority, err := auth.AuthorityOfFile(file)
+	authority, err := auth.AuthorityFromFile(file)
 	must(err)
-	proxy, err := auth.ProxyOfFile(file, []string{"own-proxy"})
+	proxy, err := auth.ProxyFromFile(file, []string{"own-proxy"})
 	must(err)
 	own, shared := newIssuer(t, ""), newIssuer(t, "")
 	options := auth.AuthenticatorOptions{Authorities: []auth.CertificateAuthority{authority}, Proxies: []auth.Proxy{proxy},

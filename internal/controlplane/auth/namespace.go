@@ -97,7 +97,7 @@ func (h *Authorizer) checkNamespaceRead(ctx context.Context, grants *Grants, n c
 		return err
 	case application.IsEnvironment(r.ID.Type()) && a.Verb == Read:
 		return application.MayUse(r, n)
-	case r.Admits(n):
+	case r.AllowsNamespace(n):
 		return nil
 	case !r.Owner.IsZero() && a.Verb == Secrets:
 		// No role grants a namespace these secrets: only the owning object can share them.

@@ -12,8 +12,8 @@ import (
 
 // Endpoint is the handler of a route and a method, with the permission that it requires.
 type Endpoint struct {
-	Right Right
-	Serve armhttp.Handler
+	Permission Permission
+	Serve      armhttp.Handler
 	// Class selects which of the caller's request limits applies.
 	Class quota.Class
 }
@@ -28,7 +28,7 @@ func (e Endpoint) As(class quota.Class) Endpoint {
 type Methods = map[string]Endpoint
 
 // Permission defines which callers may use an endpoint. The zero value allows only root.
-type Right struct {
+type Permission struct {
 	callers callers
 	// stream is true if the response is a long-lived stream.
 	stream bool
@@ -46,30 +46,30 @@ const (
 )
 
 // To returns an endpoint that serves the callers who have the permission.
-func (permission Right) To(serve armhttp.Handler) Endpoint {
-	return Endpoint{Right: permission, Serve: serve}
+func (permission Permission) To(serve armhttp.Handler) Endpoint {
+	return Endpoint{Permission: permission, Serve: serve}
 }
 
 // These permissions do not depend on an id.
 var (
 	// RootOnly allows only root.
-	RootOnly Right
+	RootOnly Permission
 	// Public needs no authentication.
-	Public = Right{callers: everybody}
+	Public = Permission{callers: everybody}
 	// Authenticated is for every authenticated caller, with or without a role.
-	Authenticated = Right{callers: authenticated}
+	Authenticated = Permission{callers: authenticated}
 	// Membership leaves the decision to the handler, which checks the members of an organization and audits the
 	// result with [Caller.AuditDecision].
-	Membership = Right{callers: byMembership}
+	Membership = Permission{callers: byMembership}
 	// AnyRole is for callers who have at least one role, at any scope.
-	AnyRole = Right{requirement: func(*armhttp.Request) (requirement, error) { return requirement{Access: Access{Verb: Discover}}, nil }}
+	AnyRole = Permission{requirement: func(*armhttp.Request) (requirement, error) { return requirement{Access: Access{Verb: Discover}}, nil }}
 	// Stream is AnyRole for a streaming response.
-	Stream = Right{requirement: AnyRole.requirement, stream: true}
+	Stream = Permission{requirement: AnyRole.requirement, stream: true}
 )
 
 // Refuse returns the permission for an invalid request: it rejects every authenticated caller with err.
-func Refuse(err error) Right {
-	return Right{requirement: func(*armhttp.Request) (requirement, error) { return requirement{}, err }}
+func Refuse(err error) Permission {
+	return Permission{requirement: func(*armhttp.Request) (requirement, error) { return requirement{}, err }}
 }
 
 // routeScope returns the plane or the resource group in the variables of a route.
@@ -82,23 +82,23 @@ func routeScope(r *armhttp.Request) core.ID {
 }
 
 // AtScope requires a verb at the route's {group} or, if it has none, at its {plane}.
-func AtScope(v Verb) Right {
-	return Right{requirement: func(r *armhttp.Request) (requirement, error) {
+func AtScope(v Verb) Permission {
+	return Permission{requirement: func(r *armhttp.Request) (requirement, error) {
 		return requirement{Access: Access{v, routeScope(r)}}, nil
 	}}
 }
 
 // AtOperation requires a verb at the resource of the route's {operation}.
-func AtOperation(v Verb) Right {
-	return Right{requirement: func(r *armhttp.Request) (requirement, error) {
+func AtOperation(v Verb) Permission {
+	return Permission{requirement: func(r *armhttp.Request) (requirement, error) {
 		return requirement{Access: Access{v, routeScope(r)}, operation: r.Vars["operation"]}, nil
 	}}
 }
 
 // AtNamed requires a verb at the resource with the given type and the route's {name}. The ids in the body are
 // not checked: it is for deployments and stacks, which call the [Authorizer] for each resource that they use.
-func AtNamed(resourceType string, v Verb) Right {
-	return Right{requirement: func(r *armhttp.Request) (requirement, error) {
+func AtNamed(resourceType string, v Verb) Permission {
+	return Permission{requirement: func(r *armhttp.Request) (requirement, error) {
 		return requirement{Access: Access{v, routeScope(r).Resource(resourceType, r.Vars["name"])}}, nil
 	}}
 }
@@ -106,8 +106,8 @@ func AtNamed(resourceType string, v Verb) Right {
 // AtResource requires a verb at the resource in the path and, for a write, access to the ids in the body.
 // Reading a collection requires only Discover, because lists are filtered to the resources that the caller may
 // read.
-func AtResource(v Verb) Right {
-	return Right{requirement: func(r *armhttp.Request) (requirement, error) {
+func AtResource(v Verb) Permission {
+	return Permission{requirement: func(r *armhttp.Request) (requirement, error) {
 		id, err := r.ID()
 		if v == Read && id.IsCollection() {
 			return requirement{Access: Access{Discover, id.Scope()}}, err
@@ -118,8 +118,8 @@ func AtResource(v Verb) Right {
 
 // Actions returns the permission for POST {id}/{action}: each action requires its verb at the id. Only root may
 // call an action that is not listed.
-func Actions(verbs map[string]Verb) Right {
-	return Right{requirement: func(r *armhttp.Request) (requirement, error) {
+func Actions(verbs map[string]Verb) Permission {
+	return Permission{requirement: func(r *armhttp.Request) (requirement, error) {
 		for action, v := range verbs {
 			if strings.EqualFold(action, r.Segments[len(r.Segments)-1]) {
 				id, err := r.ParentID()
@@ -133,7 +133,7 @@ func Actions(verbs map[string]Verb) Right {
 var rootOnly = requirement{Access: Access{Verb: Administer}}
 
 // requirementFor returns the access that a request needs on a route with the given permission.
-func (h *Authorizer) requirementFor(r *armhttp.Request, permission Right) (requirement, error) {
+func (h *Authorizer) requirementFor(r *armhttp.Request, permission Permission) (requirement, error) {
 	if permission.requirement == nil {
 		return rootOnly, nil
 	}

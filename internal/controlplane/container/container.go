@@ -61,13 +61,13 @@ func (r *Rules) check(ctx context.Context, s resource.Subject) error {
 		return nil
 	}
 	in := renderInput{ID: s.ID, Properties: s.Properties, ValidateOnly: true}
-	environment, _, err := r.store.Get(ctx, s.Place.Environment)
+	environment, _, err := r.store.Get(ctx, s.Placement.Environment)
 	if err != nil {
 		return err
 	}
 	in.Environment = environment
-	if !s.Place.Application.IsZero() {
-		app, _, err := r.store.Get(ctx, s.Place.Application)
+	if !s.Placement.Application.IsZero() {
+		app, _, err := r.store.Get(ctx, s.Placement.Application)
 		switch {
 		case err == nil:
 			in.Application = &app

@@ -53,7 +53,7 @@ func (d *Renderer) Execute(ctx context.Context, run recipe.Run) (recipe.Result, 
 	}
 	rendered, err := render(renderInput{
 		ID: run.Owner, Properties: req.Properties, Application: req.Application, Environment: req.Environment,
-		Namespace: run.Scope.Namespace, ConnectionData: req.Carried, Stores: req.Uses, HashKey: req.HashKey,
+		Namespace: run.Scope.Namespace, ConnectionData: req.ConnectionValues, Stores: req.Uses, HashKey: req.HashKey,
 	})
 	if err != nil {
 		return res, err
@@ -149,7 +149,7 @@ func (r rendering) template() (*lang.Template, map[string]any, error) {
 
 // hasIdentityRequest reports whether a Deployment's annotations request an identity.
 func hasIdentityRequest(deployment map[string]any) bool {
-	requested, _ := identity.Asks(annotationsOf(deployment))
+	requested, _ := identity.Requested(annotationsOf(deployment))
 	return requested
 }
 
@@ -172,7 +172,7 @@ func stringMap(v any) map[string]string {
 func identityRefusal(outputs []lang.Output) string {
 	for _, o := range outputs {
 		if o.Name == outputIdentity {
-			return identity.ParseReport(stringMap(o.Value)).Refused()
+			return identity.ParseReport(stringMap(o.Value)).Failure()
 		}
 	}
 	return ""

@@ -203,7 +203,7 @@ func (b *builder) buildDeployment() (*appsv1.Deployment, error) {
 		if d.Annotations == nil {
 			d.Annotations = map[string]string{}
 		}
-		identity.Ask(d.Annotations)
+		identity.Request(d.Annotations)
 	}
 	if len(b.data) > 0 {
 		metav1.SetMetaDataAnnotation(&t.ObjectMeta, connection.HashAnnotation, b.hash())
@@ -363,7 +363,7 @@ func (b *builder) connectionVariables(userDefined map[string]bool) []string {
 	maps.Copy(b.data, variables)
 	names, skipped := connection.Usable(variables)
 	b.out.Warnings = append(b.out.Warnings, skipped...)
-	injected, overridden := connection.Share(names, func(name string) bool { return userDefined[name] })
+	injected, overridden := connection.Partition(names, func(name string) bool { return userDefined[name] })
 	for _, name := range overridden {
 		b.out.Warnings = append(b.out.Warnings, fmt.Sprintf("%s is set by container.env, which overrides the connection's value", name))
 	}

@@ -36,7 +36,7 @@ func (s *Service) Resources(actor Actor) extension.ResourceAPI {
 	}
 	c := &claimingAPI{s: s, stack: actor.Stack}
 	c.ResourceAPI = s.o.Provider.API(resource.APIOptions{
-		Operation: actor.Operation, SystemData: actor.SystemData, Ended: s.o.Feed.Operation, Special: s.readDeployment,
+		Operation: actor.Operation, SystemData: actor.SystemData, WatchOperation: s.o.Feed.Operation, Intercept: s.readDeployment,
 		Authorship: s.authorship(actor),
 		Allow: func(ctx context.Context, a resource.Access, id core.ID, properties map[string]any) error {
 			if (IsDeployment(id) || IsStack(id)) && (a == resource.AccessWrite || a == resource.AccessDelete) {

@@ -208,7 +208,7 @@ func checkCalls(t *testing.T, role string, target extension.Target, gvk schema.G
 	ref := extension.Ref{
 		Type: kind, APIVersion: gvk.Version, Identifiers: fmt.Appendf(nil, `{"metadata":{"name":"kube-none","namespace":%q}}`, namespace),
 	}
-	calls := map[string]error{"delete": target.Delete(ctx, ref), "release": target.(extension.Releaser).Release(ctx, ref)}
+	calls := map[string]error{"delete": target.Delete(ctx, ref), "release": target.(extension.Detacher).Detach(ctx, ref)}
 	_, calls["get"] = target.Get(ctx, ref)
 	_, calls["preview"] = target.Preview(ctx, r)
 	if !allowed {

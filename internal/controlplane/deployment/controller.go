@@ -112,7 +112,7 @@ func (s *Service) engine(actor Actor) *deploy.Engine {
 // progress returns a callback that logs events and records the nested deployments of root.
 func (s *Service) progress(ctx context.Context, job *worker.Job, root core.Resource, f spec) func(deploy.Event) {
 	return func(e deploy.Event) {
-		job.Say(eventLine(ctx, e))
+		job.Log(eventLine(ctx, e))
 		s.recordNestedStart(ctx, root, f, e)
 	}
 }

@@ -26,7 +26,7 @@ func (s *Service) graph(w http.ResponseWriter, r *armhttp.Request, stored core.R
 	var created []core.ID
 	for _, o := range outputs {
 		switch {
-		case o.State != core.OutputMade:
+		case o.State != core.OutputCreated:
 		case !isControlPlaneID(o.ID):
 			root.OutputResources = append(root.OutputResources, graphOutput(o.ID))
 		case visible(o.ID):

@@ -170,7 +170,7 @@ func (p *plane) start() {
 		recipes = p.engine
 	}
 	s, err := server.New(ctx, server.Options{
-		Store: db, Feed: broker, Sealer: sealer, Recipes: recipes, Workers: p.workers, Workless: p.workless,
+		Store: db, Feed: broker, Sealer: sealer, Recipes: recipes, Workers: p.workers, NoWorkers: p.workless,
 		Loopback: p.authOptions == nil, Log: slog.New(slog.NewTextHandler(p.log, &slog.HandlerOptions{Level: slog.LevelDebug})),
 		Types: types, Auth: authorizer,
 		Deployments: server.DeploymentOptions{

@@ -22,7 +22,8 @@ func TestLinkTokensAreRedacted(t *testing.T) {
 		"query":         `"templateLink":{"uri":"file://` + path + `","queryString":"` + token + `"}`,
 		"uri":           `"templateLink":{"uri":"file://` + path + `?` + token + `"}`,
 		"wrong-version": `"templateLink":{"uri":"file://` + path + `?` + token + `","contentVersion":"9.0.0.0"}`,
-		"values":        `"templateLink":{"uri":"file://` + path + `"},"parametersLink":{"uri":"file://` + values + `","queryString":"` + token + `"}`,
+		"values": `"templateLink":{"uri":"file://` + path + `"},"parametersLink":{"uri":"file://` + values +
+			`","queryString":"` + token + `"}`,
 	} {
 		a := p.send("PUT", deployments+"/"+name+version, `{"properties":{"mode":"Incremental",`+link+`}}`)
 		if a.status == 201 {

@@ -11,18 +11,18 @@ import (
 
 // DefaultHistoryLimit is how many deployments are retained per resource group. Without a limit, clients that
 // use a new name for each run would fill the store.
-const DefaultKeep = 800
+const DefaultHistoryLimit = 800
 
 // prunePageSize is how many deployments are read at a time.
 const prunePageSize = 100
 
 // RunPruner periodically prunes the deployment history until ctx is done.
-func (s *Service) Keep(ctx context.Context, interval time.Duration) {
+func (s *Service) RunPruner(ctx context.Context, interval time.Duration) {
 	if interval <= 0 {
 		interval = 10 * time.Minute
 	}
 	for core.Sleep(ctx, interval) == nil {
-		if _, err := s.Prune(ctx, DefaultKeep); err != nil && ctx.Err() == nil {
+		if _, err := s.Prune(ctx, DefaultHistoryLimit); err != nil && ctx.Err() == nil {
 			s.o.Log.Warn("cannot prune the deployment history; will retry", "error", err.Error())
 		}
 	}

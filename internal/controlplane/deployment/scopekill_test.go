@@ -29,7 +29,7 @@ func TestKilledStackResumesAfterAzureClusterChanges(t *testing.T) {
 		token := "rotated-" + rand.Text()
 		tokens = append(tokens, token)
 		good.Store(token)
-		aks.HandOut([]byte(kubeconfigOf(farURL, farCA, token)))
+		aks.SetKubeconfig([]byte(kubeconfigOf(farURL, farCA, token)))
 	}
 	server := p.launch(kubeconfig)
 	p.must(200, "PUT", group+ucp, `{}`)

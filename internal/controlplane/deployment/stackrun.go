@@ -128,7 +128,7 @@ func (s *Service) stackManager(actor Actor, f stackSpec, root core.Resource) *st
 
 func (s *Service) phaseLogger(ctx context.Context, job *worker.Job) func(stack.State, string) {
 	return func(state stack.State, text string) {
-		job.Say(eventLine(ctx, deploy.Event{Time: s.o.Now(), Operation: "Stack", Symbol: string(state), State: "Running", Text: text}))
+		job.Log(eventLine(ctx, deploy.Event{Time: s.o.Now(), Operation: "Stack", Symbol: string(state), State: "Running", Text: text}))
 	}
 }
 
@@ -195,7 +195,7 @@ func (s *Service) removeStack(ctx context.Context, job *worker.Job, f stackSpec,
 		Unmanage: cmp.Or(deletion.Unmanage, stack.Delete), Phase: s.phaseLogger(ctx, job),
 		Request: deploy.Request{
 			Scope: f.scope(job.Resource.ID), Location: "global", Base: s.o.Base, Run: job.Operation.ID, Started: job.Operation.Created.UTC(),
-			Secrets: in.Credentials, Park: true, Parallel: s.o.Parallel, Progress: func(e deploy.Event) { job.Say(eventLine(ctx, e)) },
+			Secrets: in.Credentials, Park: true, Parallel: s.o.Parallel, Progress: func(e deploy.Event) { job.Log(eventLine(ctx, e)) },
 		},
 	})
 	if err != nil {

@@ -79,7 +79,7 @@ func (s *Service) newOperation(r *armhttp.Request, verb core.Verb, id core.ID, o
 	now := s.o.Now()
 	return &core.Operation{
 		ID: s.o.NewID(), ResourceID: id, Verb: verb, APIVersion: r.APIVersion, State: core.StateAccepted,
-		Tenant: tenant.Of(r.Context(), owner.In()), Group: id.Scope().Key(), Created: now, Deadline: now.Add(s.o.Deadline),
+		Tenant: tenant.Of(r.Context(), owner.ClusterNamespace()), Group: id.Scope().Key(), Created: now, Deadline: now.Add(s.o.Deadline),
 	}
 }
 

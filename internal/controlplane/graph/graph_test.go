@@ -27,18 +27,18 @@ var (
 
 // storeGraph builds the snapshot that a store would return for the given nodes, edges and outputs.
 func storeGraph(nodes []store.Node, edges []core.Edge, outputs map[string][]core.ID) store.Graph {
-	d := rules.NewDrawing()
+	d := rules.NewGraphBuilder()
 	positions := map[string]int32{}
 	for _, n := range nodes {
 		key := strings.ToLower(n.ID)
-		pos, _ := d.Node(key, n.ID, string(n.State), n.Properties)
+		pos, _ := d.AddNode(key, n.ID, string(n.State), n.Properties)
 		positions[key] = pos
 		for _, o := range outputs[key] {
-			d.Output(pos, o.String())
+			d.AddOutput(pos, o.String())
 		}
 	}
 	for _, e := range edges {
-		d.Edge(positions[e.From.Key()], e.To.String(), string(e.Kind), e.Name)
+		d.AddEdge(positions[e.From.Key()], e.To.String(), string(e.Kind), e.Name)
 	}
 	return d.Graph()
 }

@@ -318,7 +318,7 @@ func FuzzManifest(f *testing.F) {
 	f.Add([]byte("types: {<<: {a: 1}}\nnamespace: !!binary aGk=\n"))
 	f.Add([]byte(`{"namespace":"A1.B1","types":null}`))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		fuzztest.Bounded(t, len(data), func() {
+		fuzztest.LimitAllocations(t, len(data), func() {
 			m, err := Parse(data)
 			if err != nil {
 				details(t, err)

@@ -13,7 +13,7 @@ import (
 func wantScraped(t *testing.T, m *telemetry.Metrics, series string, want bool) {
 	t.Helper()
 	w := httptest.NewRecorder()
-	telemetry.Operator(m, &telemetry.Probes{}).ServeHTTP(w, httptest.NewRequest("GET", "/metrics", nil))
+	telemetry.MonitoringHandler(m, &telemetry.Probes{}).ServeHTTP(w, httptest.NewRequest("GET", "/metrics", nil))
 	if got := strings.Contains(w.Body.String(), "\n"+series); got != want {
 		t.Errorf("the scrape has %s: %t, want %t", series, got, want)
 	}
@@ -23,7 +23,7 @@ func TestReadOnlyStoreIsReportedDown(t *testing.T) {
 	t.Parallel()
 	m := telemetry.NewMetrics()
 	s := observe.NewStore(&readOnly{Store: open(t), full: true}, m, "a")
-	m.Register(observe.Collect(s))
+	m.Register(observe.NewCollector(s))
 	if _, err := s.Lease(t.Context(), store.Lease{Max: 1}); err != nil { // It writes nothing.
 		t.Fatal(err)
 	}
@@ -36,7 +36,7 @@ func TestFailureCountersStartAtZero(t *testing.T) {
 	m := telemetry.NewMetrics()
 	wantScraped(t, m, `radial_operations_ended_total{class="Custom",outcome="Failed",verb="PUT"} 0`, true)
 	wantScraped(t, m, `radial_resealed_rows_total{outcome="Unreadable"} 0`, true)
-	m.Resealed(true, nil)
+	m.CountReseal(true, nil)
 	wantScraped(t, m, `radial_resealed_rows_total{outcome="Unreadable"} 1`, true)
 }
 
@@ -44,6 +44,6 @@ func TestOnlyTheAPIReportsThatItServes(t *testing.T) {
 	t.Parallel()
 	m := telemetry.NewMetrics()
 	wantScraped(t, m, "radial_api_serving", false)
-	m.ServingAPI()
+	m.SetServingAPI()
 	wantScraped(t, m, "radial_api_serving 1", true)
 }

@@ -29,7 +29,7 @@ var (
 
 // NewCollector returns a collector of the store's queue and keyset metrics. It queries the store on scrape, at
 // most once per second. If s is a [Store], it also checks that s is writable.
-func Collect(s store.Store) prometheus.Collector {
+func NewCollector(s store.Store) prometheus.Collector {
 	return &collector{s: s, now: store.ClockOf(s)}
 }
 

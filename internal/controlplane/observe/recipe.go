@@ -28,7 +28,7 @@ func (d *driver) startSpan(ctx context.Context, action string, owner core.ID) (c
 	ctx, span := telemetry.Start(ctx, "recipe "+action, telemetry.Kind(telemetry.RecipeKind(d.kind)), telemetry.Resource(owner))
 	return ctx, func(err error) {
 		span.End(err)
-		d.m.Recipe(d.kind, action, err, time.Since(start))
+		d.m.ObserveRecipe(d.kind, action, err, time.Since(start))
 	}
 }
 
@@ -118,7 +118,7 @@ func (t *target) startSpan(ctx context.Context, call, kind string) (context.Cont
 		} else {
 			span.End(err)
 		}
-		t.m.Target(t.extension, call, err, time.Since(start))
+		t.m.ObserveTargetCall(t.extension, call, err, time.Since(start))
 	}
 }
 
@@ -155,18 +155,18 @@ func (t *target) Delete(ctx context.Context, ref extension.Ref) error {
 }
 
 var (
-	_ extension.Releaser         = (*target)(nil)
+	_ extension.Detacher         = (*target)(nil)
 	_ extension.DefaultNamespace = (*target)(nil)
 )
 
-// Release implements [extension.Releaser]. It does nothing if the wrapped target does not mark ownership.
-func (t *target) Release(ctx context.Context, ref extension.Ref) error {
-	r, ok := t.t.(extension.Releaser)
+// Detach implements [extension.Detacher]. It does nothing if the wrapped target does not mark ownership.
+func (t *target) Detach(ctx context.Context, ref extension.Ref) error {
+	r, ok := t.t.(extension.Detacher)
 	if !ok {
 		return nil
 	}
 	ctx, done := t.startSpan(ctx, "release", ref.Type)
-	err := r.Release(ctx, ref)
+	err := r.Detach(ctx, ref)
 	done(err)
 	return err
 }

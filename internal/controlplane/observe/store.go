@@ -39,10 +39,10 @@ func (s *Store) Now() time.Time { return store.ClockOf(s.Store)() }
 // startRead starts measuring a call. The returned function finishes the measurement and returns its argument.
 func (s *Store) startRead(ctx context.Context, call string) (context.Context, func(error) error) {
 	start := s.now()
-	ctx, span := telemetry.Step(ctx, "store "+call)
+	ctx, span := telemetry.StartIfRecording(ctx, "store "+call)
 	return ctx, func(err error) error {
 		span.End(ignoreExpected(err))
-		s.m.Store(call, err, s.now().Sub(start))
+		s.m.ObserveStoreCall(call, err, s.now().Sub(start))
 		return err
 	}
 }
@@ -118,7 +118,7 @@ func (s *Store) Accept(ctx context.Context, w store.Write) (core.Resource, error
 	ctx, done := s.startWrite(ctx, "Accept")
 	r, err := s.Store.Accept(ctx, w)
 	if done(err) == nil && w.Operation != nil {
-		s.m.Accepted(*w.Operation)
+		s.m.OperationAccepted(*w.Operation)
 	}
 	return r, err
 }
@@ -129,7 +129,7 @@ func (s *Store) AcceptDelete(ctx context.Context, d store.Delete) (core.Resource
 	ctx, done := s.startWrite(ctx, "AcceptDelete")
 	r, err := s.Store.AcceptDelete(ctx, d)
 	if done(err) == nil && d.Operation != nil {
-		s.m.Accepted(*d.Operation)
+		s.m.OperationAccepted(*d.Operation)
 	}
 	return r, err
 }
@@ -173,7 +173,7 @@ func (s *Store) Lease(ctx context.Context, l store.Lease) ([]store.Leased, error
 	start := s.now()
 	leased, err := s.Store.Lease(ctx, l)
 	s.recordRowsWritten(ctx, len(leased), err)
-	s.m.Store("Lease", err, s.now().Sub(start))
+	s.m.ObserveStoreCall("Lease", err, s.now().Sub(start))
 	return leased, err
 }
 
@@ -182,7 +182,7 @@ func (s *Store) Renew(ctx context.Context, op string, fence int64, until time.Ti
 	start := s.now()
 	err := s.Store.Renew(ctx, op, fence, until)
 	s.recordWrite(ctx, err)
-	s.m.Store("Renew", err, s.now().Sub(start))
+	s.m.ObserveStoreCall("Renew", err, s.now().Sub(start))
 	return err
 }
 
@@ -233,7 +233,7 @@ func (s *Store) Cancel(ctx context.Context, c store.Cancel) (core.Operation, err
 	ctx, done := s.startWrite(ctx, "Cancel")
 	op, err := s.Store.Cancel(ctx, c)
 	if done(err) == nil && op.State.Terminal() {
-		s.m.Ended(op, op.State, s.Now())
+		s.m.OperationCompleted(op, op.State, s.Now())
 	}
 	return op, err
 }
@@ -243,9 +243,9 @@ func (s *Store) Expire(ctx context.Context, e store.Expiry) ([]core.Operation, e
 	start := s.now()
 	ops, err := s.Store.Expire(ctx, e)
 	s.recordRowsWritten(ctx, len(ops), err)
-	s.m.Store("Expire", err, s.now().Sub(start))
+	s.m.ObserveStoreCall("Expire", err, s.now().Sub(start))
 	for _, op := range ops {
-		s.m.Ended(op, op.State, s.Now())
+		s.m.OperationCompleted(op, op.State, s.Now())
 	}
 	return ops, err
 }
@@ -255,18 +255,18 @@ func (s *Store) Sweep(ctx context.Context, w store.Sweep) (int, error) {
 	start := s.now()
 	n, err := s.Store.Sweep(ctx, w)
 	s.recordRowsWritten(ctx, n, err)
-	s.m.Store("Sweep", err, s.now().Sub(start))
-	s.m.Swept(n)
+	s.m.ObserveStoreCall("Sweep", err, s.now().Sub(start))
+	s.m.CountSwept(n)
 	return n, err
 }
 
 // Reseal implements [store.Keysets].
-func (s *Store) Reseal(ctx context.Context, r store.Resealing) error {
+func (s *Store) Reseal(ctx context.Context, r store.ResealRequest) error {
 	start := s.now()
 	err := s.Store.Reseal(ctx, r)
 	s.recordWrite(ctx, err)
-	s.m.Store("Reseal", err, s.now().Sub(start))
-	s.m.Resealed(r.Unreadable, err)
+	s.m.ObserveStoreCall("Reseal", err, s.now().Sub(start))
+	s.m.CountReseal(r.Unreadable, err)
 	return err
 }
 
@@ -275,7 +275,7 @@ func (s *Store) Heartbeat(ctx context.Context, r store.Replica) error {
 	start := s.now()
 	err := s.Store.Heartbeat(ctx, r)
 	s.recordWrite(ctx, err)
-	s.m.Store("Heartbeat", err, s.now().Sub(start))
+	s.m.ObserveStoreCall("Heartbeat", err, s.now().Sub(start))
 	return err
 }
 

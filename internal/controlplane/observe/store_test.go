@@ -129,7 +129,7 @@ func TestScrapeSucceedsWhenStoreIsUnavailable(t *testing.T) {
 	t.Parallel()
 	db := open(t)
 	m := telemetry.NewMetrics()
-	m.Register(observe.Collect(db))
+	m.Register(observe.NewCollector(db))
 	if n := metricSum(t, m.Gatherer(), "radial_store_up"); n != 1 {
 		t.Fatalf("radial_store_up = %v, want 1", n)
 	}
@@ -137,7 +137,7 @@ func TestScrapeSucceedsWhenStoreIsUnavailable(t *testing.T) {
 	if err := db.Close(); err != nil {
 		t.Fatal(err)
 	}
-	afterClose.Register(observe.Collect(db))
+	afterClose.Register(observe.NewCollector(db))
 	families, err := afterClose.Gatherer().Gather()
 	if err != nil {
 		t.Fatalf("Gather with a closed store: %v", err)
@@ -165,7 +165,7 @@ func TestInstrumentedStorePassesConformanceSuite(t *testing.T) {
 		}
 		m := telemetry.NewMetrics()
 		s, err := sqlite.Open(t.Context(), filepath.Join(c.Dir, "radial.db"),
-			sqlite.Options{Listener: c.Listener, Clock: c.Clock, Committed: m.Committed})
+			sqlite.Options{Listener: c.Listener, Clock: c.Clock, Committed: m.ObserveCommit})
 		if err != nil {
 			t.Fatal(err)
 		}

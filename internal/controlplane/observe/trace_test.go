@@ -104,12 +104,12 @@ func startControlPlane(t *testing.T, cluster *rest.Config, m *telemetry.Metrics)
 	ctx, cancel := context.WithCancel(t.Context())
 	dir := t.TempDir()
 	broker := changefeed.New()
-	db, err := sqlite.Open(ctx, filepath.Join(dir, "radial.db"), sqlite.Options{Listener: broker.Publish, Committed: m.Committed})
+	db, err := sqlite.Open(ctx, filepath.Join(dir, "radial.db"), sqlite.Options{Listener: broker.Publish, Committed: m.ObserveCommit})
 	if err != nil {
 		t.Fatal(err)
 	}
 	instrumented := observe.NewStore(db, m, "test")
-	m.Register(observe.Collect(db))
+	m.Register(observe.NewCollector(db))
 	kek, err := seal.LoadOrCreateKey(filepath.Join(dir, "key"))
 	if err != nil {
 		t.Fatal(err)
@@ -118,7 +118,7 @@ func startControlPlane(t *testing.T, cluster *rest.Config, m *telemetry.Metrics)
 	if err != nil {
 		t.Fatal(err)
 	}
-	sealer.Count(m.Sealed)
+	sealer.SetObserver(m.CountSeal)
 	traced := rest.CopyConfig(cluster)
 	traced.Wrap(telemetry.Transport)
 	connect := func(context.Context) (*kubernetes.Cluster, error) {

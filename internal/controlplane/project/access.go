@@ -58,7 +58,7 @@ func (c caller) levelIn(o organization) level {
 
 func (c caller) audit(verb auth.Verb, id core.ID, allowed bool, reason string) {
 	if c.Caller != nil {
-		c.Decided(verb, id.String(), allowed, reason)
+		c.AuditDecision(verb, id.String(), allowed, reason)
 	}
 }
 

@@ -145,7 +145,7 @@ func (s *Service) applyObject(ctx context.Context, job *worker.Job, r schema.Gro
 	if err := job.Progress(ctx, core.StateUpdating); err != nil {
 		return err
 	}
-	return retryTransient(ctx, job.Say, func(ctx context.Context) error {
+	return retryTransient(ctx, job.Log, func(ctx context.Context) error {
 		if err := s.cluster.ensureNamespace(ctx, u.GetLabels()[v1alpha1.LabelProject]); err != nil {
 			return err
 		}
@@ -161,7 +161,7 @@ func (s *Service) recordOutputs(ctx context.Context, job *worker.Job, ids ...cor
 	}
 	put := make([]core.Output, len(ids))
 	for i, id := range ids {
-		put[i] = core.Output{ID: id, State: core.OutputMade}
+		put[i] = core.Output{ID: id, State: core.OutputCreated}
 	}
 	return job.SaveOutputs(ctx, put, nil)
 }
@@ -170,7 +170,7 @@ func (s *Service) recordOutputs(ctx context.Context, job *worker.Job, ids ...cor
 // delete namespaces. Cloud resources remain too.
 func (s *Service) removeProject(ctx context.Context, job *worker.Job) (worker.Outcome, error) {
 	name := job.Resource.ID.Name()
-	err := retryTransient(ctx, job.Say, func(ctx context.Context) error {
+	err := retryTransient(ctx, job.Log, func(ctx context.Context) error {
 		return s.cluster.remove(ctx, ankkaProjects, v1alpha1.Namespace(name), name)
 	})
 	if err != nil {
@@ -236,7 +236,7 @@ func specHash(o *v1alpha1.AnkkaService) (string, error) {
 func (s *Service) removeService(ctx context.Context, job *worker.Job) (worker.Outcome, error) {
 	projectName, _ := projectOf(job.Resource.ID)
 	name := job.Resource.ID.Name()
-	err := retryTransient(ctx, job.Say, func(ctx context.Context) error {
+	err := retryTransient(ctx, job.Log, func(ctx context.Context) error {
 		return s.cluster.remove(ctx, ankkaServices, v1alpha1.Namespace(projectName), name)
 	})
 	if err != nil {

@@ -56,7 +56,7 @@ var users = []string{"root", "ann", "bob", "mallory"}
 
 // harness is an authenticating control plane that accesses the cluster with the shipped RBAC permissions.
 type harness struct {
-	*ankkatest.World
+	*ankkatest.Env
 	t      *testing.T
 	url    string
 	tokens map[string]string
@@ -118,11 +118,11 @@ func start(t *testing.T, set cloud.Settings) *harness {
 func startWithProxy(t *testing.T, set cloud.Settings, proxy *outageProxy) *harness {
 	t.Helper()
 	w := ankkatest.Start(t)
-	config := w.As(t, ankkatest.ControlPlane)
+	config := w.ConfigFor(t, ankkatest.ControlPlane)
 	if proxy != nil {
 		config = proxy.start(t, config)
 	}
-	h := &harness{World: w, t: t, tokens: map[string]string{}, audit: &auditLog{}}
+	h := &harness{Env: w, t: t, tokens: map[string]string{}, audit: &auditLog{}}
 	ctx := t.Context()
 	must := func(err error) {
 		t.Helper()
@@ -273,7 +273,7 @@ func (h *harness) service(project, name string) *v1alpha1.AnkkaService {
 // await long-polls a service until ready returns true.
 func (h *harness) await(project, name string, ready func(body map[string]any) bool) map[string]any {
 	h.t.Helper()
-	ctx, cancel := context.WithTimeout(h.t.Context(), ankkatest.Limit)
+	ctx, cancel := context.WithTimeout(h.t.Context(), ankkatest.Timeout)
 	defer cancel()
 	etag, last := "", map[string]any(nil)
 	for {
@@ -308,7 +308,7 @@ func (h *harness) await(project, name string, ready func(body map[string]any) bo
 // report writes a status with the operator's credentials.
 func (h *harness) report(a *v1alpha1.AnkkaService, st v1alpha1.AnkkaServiceStatus) {
 	h.t.Helper()
-	operator := ankkatest.Connect(h.t, h.As(h.t, ankkatest.Operator))
+	operator := ankkatest.Connect(h.t, h.ConfigFor(h.t, ankkatest.Operator))
 	st.Generation, st.ObservedGeneration = a.Spec.Generation, a.Generation
 	a.Status = st
 	if err := operator.Status().Update(h.t.Context(), a); err != nil {
@@ -328,7 +328,7 @@ func (h *harness) remove(project, name string) {
 	if a.status != 202 {
 		h.t.Fatalf("DELETE %s: status = %d, want 202 or 204: %s", route, a.status, a.raw)
 	}
-	for deadline := time.Now().Add(ankkatest.Limit); ; {
+	for deadline := time.Now().Add(ankkatest.Timeout); ; {
 		a := h.send("bob", "GET", route, "")
 		if a.status == 200 {
 			a = h.send("bob", "GET", route, "", "If-None-Match", a.header.Get("ETag"), "Prefer", "wait=20")

@@ -40,7 +40,7 @@ func (h *harness) startOperatorAndProvider() *scripted.Account {
 	if err := service.AddToScheme(scheme); err != nil {
 		h.t.Fatal(err)
 	}
-	mgr, err := ctrl.NewManager(h.As(h.t, ankkatest.Operator),
+	mgr, err := ctrl.NewManager(h.ConfigFor(h.t, ankkatest.Operator),
 		ctrl.Options{Scheme: scheme, Logger: logr.Discard(), Cache: service.CacheOptions(),
 			Metrics: metricsserver.Options{BindAddress: "0"}})
 	if err != nil {
@@ -57,7 +57,7 @@ func (h *harness) startOperatorAndProvider() *scripted.Account {
 		}
 	})
 	running.Go(func() {
-		err := provider.Run(ctx, provider.Options{Cloud: scripted.Cloud{Account: account}, Config: h.As(h.t, ankkatest.Provider),
+		err := provider.Run(ctx, provider.Options{Cloud: scripted.Cloud{Account: account}, Config: h.ConfigFor(h.t, ankkatest.Provider),
 			Settings: provider.Settings{
 				Provider: set.Provider, Account: set.Account, Location: set.Location, KMSKey: set.KMSKey, RotationGrace: time.Hour,
 				Installation: "test",
@@ -178,7 +178,7 @@ func (o *outageProxy) setDown(down bool) { o.down.Store(down) }
 // awaitDroppedRequest waits until the proxy has dropped a request.
 func (o *outageProxy) awaitDroppedRequest(t *testing.T) {
 	t.Helper()
-	for deadline := time.Now().Add(ankkatest.Limit); o.hits.Load() == 0; time.Sleep(time.Millisecond) {
+	for deadline := time.Now().Add(ankkatest.Timeout); o.hits.Load() == 0; time.Sleep(time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatal("timed out waiting for a request to the cluster")
 		}

@@ -25,12 +25,12 @@ func TestProjectDoesNotExposeKeyName(t *testing.T) {
 		ObservedGeneration: p.Generation, Lifecycle: v1alpha1.LifecycleReady,
 		Keyring: &v1alpha1.KeyringStatus{Phase: v1alpha1.PhaseReady, Key: "ring/key"},
 	}
-	if err := ankkatest.Connect(t, h.As(t, ankkatest.Operator)).Status().Update(t.Context(), &p); err != nil {
+	if err := ankkatest.Connect(t, h.ConfigFor(t, ankkatest.Operator)).Status().Update(t.Context(), &p); err != nil {
 		t.Fatal(err)
 	}
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
-	for end := time.Now().Add(ankkatest.Limit); ; <-tick.C {
+	for end := time.Now().Add(ankkatest.Timeout); ; <-tick.C {
 		a := h.want(200, "bob", "GET", "/projects/"+name, "")
 		if strings.Contains(a.raw, "ring/key") {
 			t.Fatalf("a member can see the key name: %s", a.raw)

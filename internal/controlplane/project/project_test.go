@@ -589,7 +589,7 @@ func TestTemplateWritesServiceWithSameValidation(t *testing.T) {
 			t.Fatalf("status = %d, want 2xx: %s", a.status, a.raw)
 		}
 		follow := strings.TrimPrefix(a.header.Get("Azure-AsyncOperation"), h.url)
-		for deadline := time.Now().Add(ankkatest.Limit); ; {
+		for deadline := time.Now().Add(ankkatest.Timeout); ; {
 			a := h.send("root", "GET", follow, "", "Prefer", "wait=20")
 			if s := stringAt(a.body, "status"); s == "Succeeded" || s == "Failed" || time.Now().After(deadline) {
 				return a.raw

@@ -17,10 +17,10 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// Follow copies the status that the operator reports into the stored resources until ctx is done. It watches
+// SyncStatus copies the status that the operator reports into the stored resources until ctx is done. It watches
 // AnkkaProjects and AnkkaServices and uses timers only to retry after a cluster or store failure. It may run in
 // several processes, because a resource is written only when it changes.
-func (s *Service) Follow(ctx context.Context) {
+func (s *Service) SyncStatus(ctx context.Context) {
 	if s.cluster == nil {
 		return
 	}

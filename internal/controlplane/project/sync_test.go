@@ -56,15 +56,15 @@ func TestStatusSyncDetectsDeletionsMissedWhileStopped(t *testing.T) {
 	changes := broker.Subscribe(broker.Seq())
 	s, err := project.New(project.Options{
 		Store: db, Feed: broker,
-		Installation: &project.Installation{Settings: settings(), Config: w.As(t, ankkatest.ControlPlane), Cluster: "local"},
+		Installation: &project.Installation{Settings: settings(), Config: w.ConfigFor(t, ankkatest.ControlPlane), Cluster: "local"},
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), ankkatest.Limit)
+	ctx, cancel := context.WithTimeout(t.Context(), ankkatest.Timeout)
 	defer cancel()
 	ended := make(chan struct{})
-	go func() { s.Follow(ctx); close(ended) }()
+	go func() { s.SyncStatus(ctx); close(ended) }()
 	for {
 		r, _, err := db.Get(t.Context(), gone)
 		if err != nil {

@@ -40,7 +40,7 @@ func (s *Store) Stop() { s.meter.stop() }
 
 // Accept implements [store.Writer]. The resource is then charged to the tenant of the write.
 func (s *Store) Accept(ctx context.Context, w store.Write) (core.Resource, error) {
-	name := tenant.Of(ctx, w.Resource.Owner.In())
+	name := tenant.Of(ctx, w.Resource.Owner.ClusterNamespace())
 	if name == tenant.Anonymous {
 		return s.Store.Accept(ctx, w)
 	}

@@ -55,7 +55,7 @@ func put(ctx context.Context, s *Store, r core.Resource) error {
 func startOperation(ctx context.Context, t *testing.T, s *Store, name string) store.Ending {
 	r, now := resourceOfSize(name, 0), time.Now()
 	_, err := s.Accept(ctx, store.Write{Resource: r, Expect: "*", Operation: &core.Operation{
-		ID: name, ResourceID: r.ID, Verb: core.VerbPut, State: core.StateAccepted, Group: "g", Tenant: tenant.Of(ctx, r.Owner.In()),
+		ID: name, ResourceID: r.ID, Verb: core.VerbPut, State: core.StateAccepted, Group: "g", Tenant: tenant.Of(ctx, r.Owner.ClusterNamespace()),
 	}})
 	wantCode(t, err, "")
 	leased, err := s.Lease(ctx, store.Lease{Worker: "w", Max: 1, Now: now, Until: now.Add(time.Hour)})

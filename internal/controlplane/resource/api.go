@@ -41,11 +41,11 @@ type APIOptions struct {
 	Owner core.ID
 	// Allow authorizes every access. For a write, it also receives the properties.
 	Allow func(ctx context.Context, a Access, id core.ID, properties map[string]any) error
-	// Ended returns a channel that signals when an operation finishes.
-	Ended func(operation string) (ended <-chan struct{}, stop func())
-	// Special handles types that another package implements, and returns done == false for all other types. The
+	// WatchOperation returns a channel that signals when an operation finishes.
+	WatchOperation func(operation string) (ended <-chan struct{}, stop func())
+	// Intercept handles types that another package implements, and returns done == false for all other types. The
 	// action is empty for a read.
-	Special func(ctx context.Context, id core.ID, apiVersion, action string, args map[string]any) (resp any, done bool, err error)
+	Intercept func(ctx context.Context, id core.ID, apiVersion, action string, args map[string]any) (resp any, done bool, err error)
 }
 
 // OwnerTag is the tag that holds the ID of the resource for which the tagged resource was created.
@@ -90,8 +90,8 @@ func (a *API) Get(ctx context.Context, id core.ID, apiVersion string) (map[strin
 			"id": r.ID.String(), "name": r.ID.Name(), "location": r.Location, "tags": r.Tags, "properties": map[string]any{},
 		}, nil
 	}
-	if a.opts.Special != nil {
-		if resp, done, err := a.opts.Special(ctx, id, apiVersion, "", nil); done || err != nil {
+	if a.opts.Intercept != nil {
+		if resp, done, err := a.opts.Intercept(ctx, id, apiVersion, "", nil); done || err != nil {
 			object, _ := resp.(map[string]any)
 			return object, err
 		}
@@ -210,7 +210,7 @@ func (a *API) Put(ctx context.Context, id core.ID, apiVersion string, body map[s
 		put.Tags[OwnerTag] = a.opts.Owner.String()
 	}
 	req := Request{ID: id, APIVersion: apiVersion, SystemData: a.opts.SystemData, Parent: a.opts.Operation, Authorship: a.opts.Authorship}
-	var resp Answer
+	var resp Response
 	if patch {
 		change := map[string]any{"properties": put.Properties}
 		if put.Tags != nil {
@@ -302,7 +302,7 @@ func (a *API) Operation(ctx context.Context, operation string) (core.Operation, 
 func (a *API) Await(ctx context.Context, operation string) (core.Operation, error) {
 	for {
 		// Subscribe before reading so that a completion in between is not missed.
-		ended, stop := a.opts.Ended(operation)
+		ended, stop := a.opts.WatchOperation(operation)
 		op, err := a.provider.opts.Store.Operation(ctx, operation)
 		if err != nil || op.State.Terminal() {
 			stop()
@@ -323,14 +323,14 @@ func (a *API) Await(ctx context.Context, operation string) (core.Operation, erro
 	}
 }
 
-// Ask implements [extension.ResourceAPI].
-func (a *API) Ask(ctx context.Context, id core.ID, apiVersion, action string, args map[string]any) (any, error) {
+// Invoke implements [extension.ResourceAPI].
+func (a *API) Invoke(ctx context.Context, id core.ID, apiVersion, action string, args map[string]any) (any, error) {
 	id = a.provider.canonicalID(id)
 	if err := a.opts.Allow(ctx, AccessSecrets, id, nil); err != nil {
 		return nil, err
 	}
-	if a.opts.Special != nil {
-		if resp, done, err := a.opts.Special(ctx, id, apiVersion, action, args); done || err != nil {
+	if a.opts.Intercept != nil {
+		if resp, done, err := a.opts.Intercept(ctx, id, apiVersion, action, args); done || err != nil {
 			redact.Add(ctx, resp)
 			return resp, err
 		}

@@ -8,13 +8,13 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// Fits returns an error if a resource stored under the current definition of a type version is incompatible
+// CheckCompatible returns an error if a resource stored under the current definition of a type version is incompatible
 // with the next definition. Defaults are applied first, because the next write fills them in. The sensitivity
 // of a stored value must not change: the value would remain in plaintext, or remain sealed with nothing to open
 // it.
 //
 // The error contains schema paths but never values.
-func (p *Provider) Fits(r core.Resource, current, next *manifest.TypeVersion) error {
+func (p *Provider) CheckCompatible(r core.Resource, current, next *manifest.TypeVersion) error {
 	props, err := p.plaintext(r, current)
 	if err != nil {
 		return err

@@ -120,7 +120,7 @@ func (c *Controller) runInert(
 	}
 	var want []core.Output
 	for _, id := range referenced {
-		want = append(want, core.Output{ID: c.provider.canonicalID(id), State: core.OutputMade})
+		want = append(want, core.Output{ID: c.provider.canonicalID(id), State: core.OutputCreated})
 	}
 	if err := worker.NewInventory(job).Replace(ctx, want, nil); err != nil {
 		return worker.Outcome{}, err
@@ -157,7 +157,7 @@ func (c *Controller) runRecipe(
 	result, err := runWithDeadline(ctx, c.provider.opts.RecipeDeadline, core.CodeRecipeDeployment,
 		func(ctx context.Context) (recipe.Result, error) { return c.recipes.Execute(ctx, req) })
 	if errors.Is(err, recipe.ErrUnchanged) {
-		job.Say(err.Error())
+		job.Log(err.Error())
 		return worker.Outcome{}, nil
 	}
 	if errors.Is(err, recipe.ErrWaiting) {
@@ -171,7 +171,7 @@ func (c *Controller) runRecipe(
 	}
 	for _, warning := range result.Warnings {
 		c.log.Warn("provisioning reported a warning", "resource", job.Resource.ID.String(), "warning", redact.Text(ctx, warning))
-		job.Say("warning: " + redact.Text(ctx, warning))
+		job.Log("warning: " + redact.Text(ctx, warning))
 	}
 	if err := c.provider.updateInventory(ctx, inventory, result); err != nil {
 		return worker.Outcome{}, err
@@ -224,10 +224,10 @@ func (c *Controller) buildRequest(
 			return req, core.Errorf(core.CodeConflict, "connection %s: %s is %s, so its connection data is not available: "+
 				"retry when it is Succeeded", name, id, r.State).WithTarget("properties.connections." + name)
 		}
-		if req.Carried == nil {
-			req.Carried = map[string]map[string]any{}
+		if req.ConnectionValues == nil {
+			req.ConnectionValues = map[string]map[string]any{}
 		}
-		req.Carried[name] = r.data
+		req.ConnectionValues[name] = r.data
 	}
 	return req, nil
 }
@@ -239,7 +239,7 @@ func (c *Controller) baseRequest(
 	req := recipe.Request{
 		Resource: job.Resource, Properties: normalizeNumbers(props).(map[string]any), Previous: job.Outputs,
 		Recorded: status.Recipe, Record: job.SaveOutputs,
-		Progress: func(message string) { job.Say(redact.Text(ctx, message)) },
+		Progress: func(message string) { job.Log(redact.Text(ctx, message)) },
 	}
 	var err error
 	if req.Resources, req.Attempt, req.Seed, err = c.recipeAPI(job); err != nil {
@@ -336,7 +336,7 @@ func (c *Controller) loadConnected(ctx context.Context, from core.Resource, id c
 // canReadSecrets reports whether a may read the secrets of b, which requires a shared application or
 // environment. If objects in different namespaces own them, b must also allow the namespace of a.
 func canReadSecrets(a, b core.Resource) bool {
-	if !a.Owner.IsZero() && !b.Owner.IsZero() && !b.Admits(a.Owner.In()) {
+	if !a.Owner.IsZero() && !b.Owner.IsZero() && !b.AllowsNamespace(a.Owner.ClusterNamespace()) {
 		return false
 	}
 	return !a.Application.IsZero() && a.Application.Equal(b.Application) ||
@@ -487,7 +487,7 @@ func (p *Provider) updateInventory(ctx context.Context, inventory *worker.Invent
 		}
 		if id = p.canonicalID(id); !seen[id.Key()] {
 			seen[id.Key()] = true
-			want = append(want, core.Output{ID: id, State: core.OutputMade})
+			want = append(want, core.Output{ID: id, State: core.OutputCreated})
 		}
 	}
 	// A managed output leaves the inventory only when its deletion is recorded. The engine has already recorded

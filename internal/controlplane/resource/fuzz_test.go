@@ -48,7 +48,7 @@ func FuzzPatch(f *testing.F) {
 		f.Fatal(err)
 	}
 	f.Fuzz(func(t *testing.T, stored, patch []byte) {
-		fuzztest.Bounded(t, len(stored)+len(patch), func() {
+		fuzztest.LimitAllocations(t, len(stored)+len(patch), func() {
 			var target, change map[string]any
 			if armhttp.Decode(stored, &target) != nil || target == nil || armhttp.Decode(patch, &change) != nil || change == nil {
 				return

@@ -33,7 +33,7 @@ const (
 // parameterPath is the path that a sealed parameter is bound to. It has the
 // form of a schema's path, so that a key rotation finds it.
 func parameterPath(set recipe.ParameterSet, name string) string {
-	return schema.Member(schema.Path(set.Path...), name)
+	return schema.JoinPath(schema.Path(set.Path...), name)
 }
 
 // parameterValues returns the values of all recipe parameters by their path.
@@ -122,10 +122,10 @@ func (p *Provider) recipeEnvironment(ctx context.Context, s Subject) (core.Resou
 		raw, err := encode(s.Properties)
 		return core.Resource{ID: s.ID, Properties: raw}, err
 	}
-	if s.Place.Environment.IsZero() {
+	if s.Placement.Environment.IsZero() {
 		return core.Resource{}, nil
 	}
-	r, _, err := p.opts.Store.Get(ctx, s.Place.Environment)
+	r, _, err := p.opts.Store.Get(ctx, s.Placement.Environment)
 	if core.IsCode(err, core.CodeNotFound) {
 		return core.Resource{}, nil
 	}

@@ -206,7 +206,7 @@ func (p *Provider) validate(tv *manifest.TypeVersion, props map[string]any, stor
 	if err := tv.Schema.Validate(props); err != nil {
 		return err
 	}
-	return tv.Schema.CheckTwins(props, tv.AllSchemas...)
+	return tv.Schema.CheckCaseVariants(props, tv.AllSchemas...)
 }
 
 // seal seals the sensitive values and secure recipe parameters of a write and encodes the result. A sensitive

@@ -61,7 +61,7 @@ func (p *Provider) openRandom(r core.Resource, name string) ([]byte, error) {
 
 // recipeAPI returns the resource API for the job's recipe, the ID of the run, and its seed.
 func (c *Controller) recipeAPI(job *worker.Job) (extension.ResourceAPI, string, []byte, error) {
-	if c.provider.opts.RecipeMay == nil {
+	if c.provider.opts.AuthorizeRecipe == nil {
 		return nil, "", nil, nil
 	}
 	seed, err := c.provider.openRandom(job.Resource, store.InputsSecret)
@@ -70,7 +70,7 @@ func (c *Controller) recipeAPI(job *worker.Job) (extension.ResourceAPI, string, 
 	}
 	owner := job.Resource
 	api := c.provider.API(APIOptions{
-		Operation: job.Operation.ID, Owner: owner.ID, Ended: c.provider.opts.Ended,
+		Operation: job.Operation.ID, Owner: owner.ID, WatchOperation: c.provider.opts.WatchOperation,
 		SystemData: core.SystemData{
 			CreatedBy: owner.ID.String(), CreatedByType: "Application", LastModifiedBy: owner.ID.String(), LastModifiedByType: "Application",
 		},
@@ -84,7 +84,7 @@ func (c *Controller) recipeAPI(job *worker.Job) (extension.ResourceAPI, string, 
 					return err
 				}
 			}
-			return c.provider.opts.RecipeMay(ctx, owner, a, id, properties)
+			return c.provider.opts.AuthorizeRecipe(ctx, owner, a, id, properties)
 		},
 	})
 	return api, job.Operation.ID, seed, nil

@@ -44,12 +44,12 @@ type Subject struct {
 	// ImplicitParents requests that a missing group and application be created.
 	ImplicitParents bool
 	SystemData      core.SystemData
-	// Place is the result of [Membership]. It is set before [Kind].Check is called.
-	Place Place
+	// Placement is the result of [Membership]. It is set before [Kind].Check is called.
+	Placement Placement
 }
 
-// Place identifies the application and the environment that a resource belongs to.
-type Place struct {
+// Placement identifies the application and the environment that a resource belongs to.
+type Placement struct {
 	Application core.ID
 	Environment core.ID
 	// Parents are created with the resource if they do not exist.
@@ -58,7 +58,7 @@ type Place struct {
 
 // Membership resolves the application and the environment of a resource and checks that it may use them.
 type Membership interface {
-	Place(ctx context.Context, s Subject) (Place, error)
+	Place(ctx context.Context, s Subject) (Placement, error)
 }
 
 // Kind holds the behavior of a type that its manifest cannot express. All fields are optional.
@@ -90,14 +90,14 @@ type Options struct {
 	Deadline time.Duration
 	// RecipeDeadline limits one run of a recipe.
 	RecipeDeadline time.Duration
-	// Ended returns a channel that signals when an operation finishes. Recipes use it to wait for their child
+	// WatchOperation returns a channel that signals when an operation finishes. Recipes use it to wait for their child
 	// operations.
-	Ended func(operation string) (ended <-chan struct{}, stop func())
-	// RecipeMay authorizes access to control plane resources by the recipe of owner. For a write, it also
+	WatchOperation func(operation string) (ended <-chan struct{}, stop func())
+	// AuthorizeRecipe authorizes access to control plane resources by the recipe of owner. For a write, it also
 	// receives the properties. If it is nil, recipes have no access.
-	RecipeMay func(ctx context.Context, owner core.Resource, a Access, id core.ID, properties map[string]any) error
-	Now       func() time.Time
-	NewID     func() string
+	AuthorizeRecipe func(ctx context.Context, owner core.Resource, a Access, id core.ID, properties map[string]any) error
+	Now             func() time.Time
+	NewID           func() string
 }
 
 // Provider serves reads and writes of resources. It is safe for concurrent use.
@@ -120,8 +120,8 @@ func New(o Options) *Provider {
 	return &Provider{opts: o}
 }
 
-// Answer is the result of a request for one resource.
-type Answer struct {
+// Response is the result of a request for one resource.
+type Response struct {
 	Resource arm.Resource
 	ETag     string
 	// Operation is the ID of the operation to wait for. It is empty if the write is already complete.
@@ -164,23 +164,23 @@ func (p *Provider) RefusesDeleteInUse(resourceType string) bool {
 }
 
 // Get returns one resource.
-func (p *Provider) Get(ctx context.Context, req Request) (Answer, error) {
+func (p *Provider) Get(ctx context.Context, req Request) (Response, error) {
 	id, tv, err := p.resolve(req.ID, req.APIVersion)
 	if err != nil {
-		return Answer{}, err
+		return Response{}, err
 	}
 	r, _, err := p.opts.Store.Get(ctx, id)
 	if err != nil {
-		return Answer{}, err
+		return Response{}, err
 	}
 	out, err := p.toWire(ctx, r, tv)
-	return Answer{Resource: out, ETag: r.ETag}, err
+	return Response{Resource: out, ETag: r.ETag}, err
 }
 
 // List returns a page of the resources of a type at and below a scope. If name is not empty, it returns only
 // resources with that name.
 func (p *Provider) List(
-	ctx context.Context, collection core.ID, apiVersion, name string, page armhttp.PageOf,
+	ctx context.Context, collection core.ID, apiVersion, name string, page armhttp.PageRequest,
 ) ([]arm.Resource, string, error) {
 	id, tv, err := p.resolve(collection, apiVersion)
 	if err != nil {

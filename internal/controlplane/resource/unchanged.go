@@ -25,7 +25,7 @@ type LastRun struct {
 // prepareRun generates the seed and the hash key for a resource with a recipe. If rerun is set, the recipe runs
 // even if its inputs are unchanged.
 func (p *Provider) prepareRun(r *core.Resource, rerun bool) error {
-	if p.opts.RecipeMay != nil {
+	if p.opts.AuthorizeRecipe != nil {
 		if err := p.sealSeed(r); err != nil {
 			return err
 		}

@@ -15,7 +15,7 @@ import (
 )
 
 // Put creates or replaces a resource.
-func (p *Provider) Put(ctx context.Context, req Request, body arm.Put) (Answer, error) {
+func (p *Provider) Put(ctx context.Context, req Request, body arm.Put) (Response, error) {
 	return p.write(ctx, req, core.VerbPut, func(core.Resource, bool, *manifest.TypeVersion) (arm.Put, error) {
 		body := body
 		body.Properties = clone(body.Properties)
@@ -26,7 +26,7 @@ func (p *Provider) Put(ctx context.Context, req Request, body arm.Put) (Answer, 
 // Patch changes a resource by a JSON merge patch (RFC 7396) of its tags and
 // properties. A sensitive property that the patch leaves out keeps its value.
 // An empty patch runs the recipe again.
-func (p *Provider) Patch(ctx context.Context, req Request, patch map[string]any) (Answer, error) {
+func (p *Provider) Patch(ctx context.Context, req Request, patch map[string]any) (Response, error) {
 	req.rerun, req.tagsOnly = len(patch) == 0, changesOnlyTags(patch)
 	return p.write(ctx, req, core.VerbPatch, func(stored core.Resource, exists bool, tv *manifest.TypeVersion) (arm.Put, error) {
 		var body arm.Put
@@ -99,12 +99,12 @@ type bodyFunc func(stored core.Resource, exists bool, tv *manifest.TypeVersion) 
 // concurrently, so no update is lost and none fails because of a race that the client cannot see. Concurrent
 // creates are the exception: the second is rejected, because it must not overwrite a resource that it has not
 // seen.
-func (p *Provider) write(ctx context.Context, req Request, verb core.Verb, buildBody bodyFunc) (Answer, error) {
+func (p *Provider) write(ctx context.Context, req Request, verb core.Verb, buildBody bodyFunc) (Response, error) {
 	id, tv, err := p.resolve(req.ID, req.APIVersion)
 	if err != nil {
-		return Answer{}, err
+		return Response{}, err
 	}
-	var resp Answer
+	var resp Response
 	err = store.Retry(ctx, "", id, func() error {
 		resp, err = p.writeOnce(ctx, id, tv, req, verb, buildBody)
 		return err
@@ -115,25 +115,25 @@ func (p *Provider) write(ctx context.Context, req Request, verb core.Verb, build
 // writeOnce is one attempt of [Provider.write].
 func (p *Provider) writeOnce(
 	ctx context.Context, id core.ID, tv *manifest.TypeVersion, req Request, verb core.Verb, buildBody bodyFunc,
-) (Answer, error) {
+) (Response, error) {
 	stored, _, err := p.opts.Store.Get(ctx, id)
 	exists := err == nil
 	if err != nil && !core.IsCode(err, core.CodeNotFound) {
-		return Answer{}, err
+		return Response{}, err
 	}
 	if err := req.Preconditions.Check(id, stored.ETag); err != nil {
-		return Answer{}, err
+		return Response{}, err
 	}
 	body, err := buildBody(stored, exists, tv)
 	if err != nil {
-		return Answer{}, err
+		return Response{}, err
 	}
 	if err := checkOwnerPresent(stored, body.Owner); err != nil {
-		return Answer{}, err
+		return Response{}, err
 	}
 	w, err := p.planWrite(ctx, id, tv, req, verb, stored, body)
 	if err != nil {
-		return Answer{}, err
+		return Response{}, err
 	}
 	r, err := p.opts.Store.Accept(ctx, w)
 	if core.IsCode(err, store.Changed) && p.opts.Sealer.Renew(ctx, &w.Resource) {
@@ -141,15 +141,15 @@ func (p *Provider) writeOnce(
 	}
 	if core.IsCode(err, store.Changed) && !exists && w.Operation != nil {
 		if err := req.Preconditions.Check(id, "created concurrently"); err != nil {
-			return Answer{}, err
+			return Response{}, err
 		}
-		return Answer{}, core.Errorf(core.CodeConflict, "The target resource is in progress state: %s. "+
+		return Response{}, core.Errorf(core.CodeConflict, "The target resource is in progress state: %s. "+
 			"Another request created %s at the same time; retry if this request is still needed.", core.StateAccepted, id).WithTarget(id.String())
 	}
 	if err != nil {
-		return Answer{}, err
+		return Response{}, err
 	}
-	a := Answer{ETag: r.ETag}
+	a := Response{ETag: r.ETag}
 	if w.Operation != nil {
 		a.Operation = w.Operation.ID
 	}
@@ -176,7 +176,7 @@ func (p *Provider) planWrite(
 		w.Resource.Secrets = stored.Secrets // No operation will use or remove a seed.
 		p.opts.Sealer.Stamp(&w.Resource)
 	} else if !tv.Synchronous() {
-		w.Operation = p.newOperation(id, verb, req, tenant.Of(ctx, w.Resource.Owner.In()), w.Now)
+		w.Operation = p.newOperation(id, verb, req, tenant.Of(ctx, w.Resource.Owner.ClusterNamespace()), w.Now)
 		w.Resource.State = core.StateAccepted
 	}
 	return w, nil
@@ -235,7 +235,7 @@ func (p *Provider) prepare(
 	r := core.Resource{
 		ID: id, APIVersion: tv.APIVersion, Location: cmp.Or(body.Location, "global"), Tags: body.Tags, Properties: sealed,
 		Status: stored.Status, Secrets: stored.Secrets, State: core.StateSucceeded,
-		Application: subject.Place.Application, Environment: subject.Place.Environment, Owner: subject.Owner,
+		Application: subject.Placement.Application, Environment: subject.Placement.Environment, Owner: subject.Owner,
 		Implicit: stored.Implicit, SystemData: mergeSystemData(req.SystemData, stored.SystemData),
 	}
 	r.SystemData.LastModifiedAt = now.UTC()
@@ -251,7 +251,9 @@ func (p *Provider) prepare(
 		return store.Write{}, err
 	}
 	p.opts.Sealer.Stamp(&r)
-	return store.Write{Resource: r, Edges: edges, Parents: subject.Place.Parents, Expect: stored.ETag, Replaces: body.Replaces, Now: now}, nil
+	return store.Write{
+		Resource: r, Edges: edges, Parents: subject.Placement.Parents, Expect: stored.ETag, Replaces: body.Replaces, Now: now,
+	}, nil
 }
 
 // admit sets the owner, application and environment of a subject, and runs the checks of its type.
@@ -261,10 +263,10 @@ func (p *Provider) admit(ctx context.Context, s *Subject, owner *arm.Owner) (err
 			return err
 		}
 	}
-	if s.Place, err = p.opts.Members.Place(ctx, *s); err != nil {
+	if s.Placement, err = p.opts.Members.Place(ctx, *s); err != nil {
 		return err
 	}
-	if runsRecipe(s.Type, s.Properties) && s.Place.Environment.IsZero() {
+	if runsRecipe(s.Type, s.Properties) && s.Placement.Environment.IsZero() {
 		return core.Errorf(core.CodeInvalidContent, "%s has no environment, so no recipe can be found for it: "+
 			"set properties.environment or properties.application, or properties.resourceProvisioning to %q", s.ID, provisioningManual).
 			WithTarget("properties.environment")
@@ -319,20 +321,20 @@ func parseOwner(o arm.Owner) (core.Owner, error) {
 func (p *Provider) kind(tv *manifest.TypeVersion) Kind { return p.opts.Kinds[lower(tv.Type)] }
 
 // Delete deletes a resource. If ownerUID is not empty, it must match the UID of the resource's owner.
-func (p *Provider) Delete(ctx context.Context, req Request, ownerUID string) (Answer, error) {
+func (p *Provider) Delete(ctx context.Context, req Request, ownerUID string) (Response, error) {
 	id, tv, err := p.resolve(req.ID, req.APIVersion)
 	if err != nil {
-		return Answer{}, err
+		return Response{}, err
 	}
 	r, _, err := p.opts.Store.Get(ctx, id)
 	if core.IsCode(err, core.CodeNotFound) {
-		return Answer{Missing: true}, nil
+		return Response{Missing: true}, nil
 	}
 	if err != nil {
-		return Answer{}, err
+		return Response{}, err
 	}
 	if err := req.Preconditions.Check(id, r.ETag); err != nil {
-		return Answer{}, err
+		return Response{}, err
 	}
 	d := store.Delete{
 		ID: id, State: core.StateDeleting, Expect: "*", Unused: p.kind(tv).RefusesDeleteInUse, OwnerUID: ownerUID, Now: p.opts.Now(),
@@ -341,18 +343,18 @@ func (p *Provider) Delete(ctx context.Context, req Request, ownerUID string) (An
 		d.Expect = r.ETag
 	}
 	if !tv.Synchronous() {
-		d.Operation = p.newOperation(id, core.VerbDelete, req, tenant.Of(ctx, r.Owner.In()), d.Now)
+		d.Operation = p.newOperation(id, core.VerbDelete, req, tenant.Of(ctx, r.Owner.ClusterNamespace()), d.Now)
 	}
 	r, err = p.opts.Store.AcceptDelete(ctx, d)
 	switch {
 	case core.IsCode(err, core.CodeNotFound):
-		return Answer{Missing: true}, nil
+		return Response{Missing: true}, nil
 	case core.IsCode(err, store.Changed):
 		return p.Delete(ctx, req, ownerUID) // If only the status changed, If-Match still holds.
 	case err != nil:
-		return Answer{}, err
+		return Response{}, err
 	}
-	a := Answer{ETag: r.ETag}
+	a := Response{ETag: r.ETag}
 	if d.Operation != nil {
 		a.Operation = d.Operation.ID
 	}

@@ -14,7 +14,7 @@ import (
 // adminAPI serves the encryption keysets and the audit log.
 type adminAPI struct {
 	store   store.Audit
-	rotator *seal.Keeper
+	rotator *seal.KeyRotator
 }
 
 // listKeysets returns the number, state and timestamps of each version of the data keyset, but no key material.

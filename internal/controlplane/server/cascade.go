@@ -118,7 +118,7 @@ func (s *cascader) Run(ctx context.Context, job *worker.Job) (worker.Outcome, er
 		if len(dependents) == 0 {
 			err := s.deleteUnused(ctx, t)
 			if core.IsCode(err, core.CodeConflict) {
-				job.Say("found new dependents of " + t.String() + "; retrying")
+				job.Log("found new dependents of " + t.String() + "; retrying")
 				continue
 			}
 			if err != nil {
@@ -176,16 +176,16 @@ func (s *cascader) checkChildren(ctx context.Context, parent string) error {
 
 // dependents returns the resources that use the target.
 func (s *cascader) dependents(ctx context.Context, t deleteTarget) ([]core.ID, error) {
-	var uses []store.Use
+	var uses []store.DependentsQuery
 	switch {
 	case t.ID != "":
 		id, err := core.ParseID(t.ID)
 		if err != nil {
 			return nil, err
 		}
-		uses = append(uses, store.Use{Of: id})
+		uses = append(uses, store.DependentsQuery{Of: id})
 	case t.Type != "":
-		uses = append(uses, store.Use{Type: t.Namespace + "/" + t.Type, APIVersion: t.Version})
+		uses = append(uses, store.DependentsQuery{Type: t.Namespace + "/" + t.Type, APIVersion: t.Version})
 	default:
 		m, _ := s.types.Manifest(t.Namespace)
 		if m == nil {
@@ -193,7 +193,7 @@ func (s *cascader) dependents(ctx context.Context, t deleteTarget) ([]core.ID, e
 		}
 		for name := range m.Types {
 			if full := m.Namespace + "/" + name; !s.types.Builtin(full) {
-				uses = append(uses, store.Use{Type: full})
+				uses = append(uses, store.DependentsQuery{Type: full})
 			}
 		}
 	}
@@ -233,7 +233,7 @@ func (s *cascader) deleteDependents(ctx context.Context, job *worker.Job, depend
 			synchronous = append(synchronous, r)
 			continue
 		}
-		job.Say("deleting " + id.String())
+		job.Log("deleting " + id.String())
 		a, err := s.provider.Delete(ctx, resource.Request{ID: id, APIVersion: r.APIVersion, Parent: job.Operation.ID}, "")
 		if err != nil {
 			return started, err
@@ -259,7 +259,7 @@ func (s *cascader) deleteSynchronous(ctx context.Context, job *worker.Job, synch
 			case err != nil:
 				return err
 			default:
-				job.Say("deleted " + r.ID.String())
+				job.Log("deleted " + r.ID.String())
 			}
 		}
 		if len(inUse) == len(synchronous) {

@@ -20,7 +20,7 @@ const maxListedDependents = 10
 const scanPageSize = 500
 
 // checkUnused returns a Conflict that lists the resources matching use, if there are any.
-func (s *catalog) checkUnused(ctx context.Context, use store.Use, what, remedy string) error {
+func (s *catalog) checkUnused(ctx context.Context, use store.DependentsQuery, what, remedy string) error {
 	use.Limit = maxListedDependents
 	d, err := s.store.Dependents(ctx, use)
 	if err != nil || d.Count == 0 {
@@ -61,7 +61,7 @@ func (s *catalog) checkRemoved(ctx context.Context, old, next *manifest.Manifest
 				continue // The built-in definition applies again.
 			}
 			const remedy = "delete them first, or retry with cascade=true"
-			if err := s.checkUnused(ctx, store.Use{Type: full}, "type "+full, remedy); err != nil {
+			if err := s.checkUnused(ctx, store.DependentsQuery{Type: full}, "type "+full, remedy); err != nil {
 				return err
 			}
 			continue
@@ -71,7 +71,7 @@ func (s *catalog) checkRemoved(ctx context.Context, old, next *manifest.Manifest
 				continue
 			}
 			const remedy = "update them to another API version first, delete them, or retry with cascade=true"
-			if err := s.checkUnused(ctx, store.Use{Type: full, APIVersion: v}, "API version "+v+" of type "+full, remedy); err != nil {
+			if err := s.checkUnused(ctx, store.DependentsQuery{Type: full, APIVersion: v}, "API version "+v+" of type "+full, remedy); err != nil {
 				return err
 			}
 		}
@@ -128,7 +128,7 @@ func (s *catalog) validateStoredResources(ctx context.Context, current, next *ma
 			if !strings.EqualFold(r.APIVersion, next.APIVersion) {
 				continue
 			}
-			err := s.provider.Fits(r, current, next)
+			err := s.provider.CheckCompatible(r, current, next)
 			if err == nil {
 				continue
 			}

@@ -24,7 +24,7 @@ const (
 )
 
 // deleteAfterDependents deletes a resource, waiting for any dependents that are also being deleted.
-func (s *resourceAPI) deleteAfterDependents(r *armhttp.Request, req resource.Request) (resource.Answer, error) {
+func (s *resourceAPI) deleteAfterDependents(r *armhttp.Request, req resource.Request) (resource.Response, error) {
 	owner := r.Header.Get(wire.HeaderOwnerUID)
 	if !s.provider.RefusesDeleteInUse(req.ID.Type()) {
 		return s.provider.Delete(withoutCancel(r), req, owner)
@@ -62,7 +62,7 @@ func (s *resourceAPI) deleteAfterDependents(r *armhttp.Request, req resource.Req
 // hasDeletingDependents reports whether a direct or indirect dependent of id is being deleted. It checks only
 // the first few at each level.
 func (s *resourceAPI) hasDeletingDependents(ctx context.Context, id core.ID, depth int) bool {
-	dependents, err := s.store.Dependents(ctx, store.Use{Of: id, Limit: maxListedDependents})
+	dependents, err := s.store.Dependents(ctx, store.DependentsQuery{Of: id, Limit: maxListedDependents})
 	return err == nil && slices.ContainsFunc(dependents.IDs, func(dependent core.ID) bool {
 		_, live, err := s.store.Get(ctx, dependent)
 		return core.IsCode(err, core.CodeNotFound) || live != nil && live.Verb == core.VerbDelete ||

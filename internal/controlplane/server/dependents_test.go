@@ -308,7 +308,7 @@ func TestCascadeFailsWhenDependentsKeepReappearing(t *testing.T) {
 	a.want(a.send("GET", version(envID, ucp), nil), 200)
 }
 
-var cascadeRows = store.Use{Type: "System.Resources/deletions"}
+var cascadeRows = store.DependentsQuery{Type: "System.Resources/deletions"}
 
 func uniqueIDs(ids []core.ID) map[string]bool {
 	out := map[string]bool{}

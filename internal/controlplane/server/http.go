@@ -84,11 +84,11 @@ func (s *Server) serve(w http.ResponseWriter, r *armhttp.Request, endpoint auth.
 		}
 	}
 	if s.o.Auth != nil {
-		if err := s.o.Auth.Admit(w, r, endpoint.Right, id); err != nil {
+		if err := s.o.Auth.Admit(w, r, endpoint.Permission, id); err != nil {
 			return err
 		}
 	}
-	telemetry.Routed(r.Context(), r.Pattern)
+	telemetry.SetRoute(r.Context(), r.Pattern)
 	return s.requests.Serve(endpoint.Class, endpoint.Serve, w, r)
 }
 
@@ -115,7 +115,7 @@ func (s *Server) publicError(err error, r *http.Request, id string) error {
 
 // healthz returns 503 if the process should be restarted.
 func (s *Server) healthz(w http.ResponseWriter, r *armhttp.Request) error {
-	if err := s.o.Probes.Healthy(r.Context()); err != nil {
+	if err := s.o.Probes.CheckLiveness(r.Context()); err != nil {
 		return core.Errorf(core.CodeUnavailable, "the server is unhealthy: %w", err)
 	}
 	return armhttp.WriteJSON(w, http.StatusOK, map[string]string{"status": "ok"})
@@ -123,7 +123,7 @@ func (s *Server) healthz(w http.ResponseWriter, r *armhttp.Request) error {
 
 // readyz returns 503 while requests would fail because the store cannot be read or written.
 func (s *Server) readyz(w http.ResponseWriter, r *armhttp.Request) error {
-	if err := s.o.Probes.IsReady(r.Context()); err != nil {
+	if err := s.o.Probes.CheckReadiness(r.Context()); err != nil {
 		return core.Errorf(core.CodeUnavailable, "the server is not ready: %w", err)
 	}
 	return armhttp.WriteJSON(w, http.StatusOK, map[string]string{"status": "ready"})

@@ -68,7 +68,7 @@ var onPostgres bool
 // storetest to prove that the stores behave the same.
 func TestMain(m *testing.M) {
 	code := m.Run()
-	if clustertest.Whole() {
+	if clustertest.LongTestsEnabled() {
 		onPostgres = true
 		code = max(code, m.Run())
 	}

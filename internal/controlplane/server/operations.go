@@ -261,7 +261,7 @@ func (s *operationAPI) retryOperation(w http.ResponseWriter, r *armhttp.Request)
 		return err
 	}
 	req := resource.Request{ID: stored.ID, APIVersion: stored.APIVersion, Preconditions: armhttp.Preconditions{IfMatch: stored.ETag}}
-	var a resource.Answer
+	var a resource.Response
 	if op.Verb == core.VerbDelete {
 		a, err = s.provider.Delete(withoutCancel(r), req, "")
 	} else {

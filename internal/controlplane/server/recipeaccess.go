@@ -81,9 +81,9 @@ func (s *recipePolicy) checkAccess(ctx context.Context, owner core.Resource, a r
 	switch {
 	case core.IsCode(err, core.CodeNotFound):
 		return nil
-	case err != nil || r.Owner.IsZero() || r.Admits(owner.Owner.In()):
+	case err != nil || r.Owner.IsZero() || r.AllowsNamespace(owner.Owner.ClusterNamespace()):
 		return err
 	}
 	return core.Errorf(core.CodeForbidden, "%s belongs to an object in namespace %s, but the recipe runs for an object in namespace %s",
-		id, r.Owner.In(), owner.Owner.In()).WithTarget(id.String())
+		id, r.Owner.ClusterNamespace(), owner.Owner.ClusterNamespace()).WithTarget(id.String())
 }

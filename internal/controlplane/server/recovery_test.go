@@ -141,7 +141,7 @@ func crashAndRecover(t *testing.T, kind string, at int64, after bool) bool {
 				return recipe.Result{}, err
 			}
 			external["web"] = true
-			o.State = core.OutputMade
+			o.State = core.OutputCreated
 			return recipe.Result{Definition: run.Definition, Outputs: []core.Output{o}, Values: map[string]any{"host": "h"}}, nil
 		},
 		remove: func(_ context.Context, outputs []core.Output) error {

@@ -104,7 +104,7 @@ func (s *resourceAPI) patch(w http.ResponseWriter, r *armhttp.Request) error {
 	if err != nil {
 		return err
 	}
-	identity, err := armhttp.CheckMembers(change)
+	identity, err := armhttp.CheckFields(change)
 	if err != nil {
 		return err
 	}
@@ -120,7 +120,7 @@ func (s *resourceAPI) patch(w http.ResponseWriter, r *armhttp.Request) error {
 
 // writeResult responds to a write. It returns status with polling headers if an operation was started, and 200
 // otherwise.
-func (s *resourceAPI) writeResult(w http.ResponseWriter, r *armhttp.Request, id core.ID, a resource.Answer, status int) error {
+func (s *resourceAPI) writeResult(w http.ResponseWriter, r *armhttp.Request, id core.ID, a resource.Response, status int) error {
 	if a.Operation == "" {
 		return armhttp.WriteResource(w, http.StatusOK, a.Resource, a.ETag)
 	}

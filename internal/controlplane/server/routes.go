@@ -117,7 +117,7 @@ func (s *resourceAPI) routes(add addRoute) {
 }
 
 // ucp returns an endpoint of the control plane's own types, which requires [systemAPIVersion].
-func ucp(right auth.Right, h armhttp.Handler) auth.Endpoint {
+func ucp(right auth.Permission, h armhttp.Handler) auth.Endpoint {
 	return right.To(func(w http.ResponseWriter, r *armhttp.Request) error {
 		if r.APIVersion != systemAPIVersion {
 			return core.Errorf(core.CodeInvalidAPIVersion,

@@ -221,8 +221,8 @@ func (s *scopeAPI) deleteScope(w http.ResponseWriter, r *armhttp.Request) error 
 // deleteDeploymentHistory deletes the deployment records of a group that contains nothing else, so that history
 // alone does not block deleting the group. A running deployment still blocks it.
 func (s *scopeAPI) deleteDeploymentHistory(ctx context.Context, group core.ID) error {
-	const limit = deployment.DefaultKeep + 200
-	used, err := s.store.Dependents(ctx, store.Use{Of: group, Limit: limit})
+	const limit = deployment.DefaultHistoryLimit + 200
+	used, err := s.store.Dependents(ctx, store.DependentsQuery{Of: group, Limit: limit})
 	if err != nil || used.Count != len(used.IDs) {
 		return err
 	}

@@ -59,8 +59,8 @@ type Options struct {
 	HealthOnly bool
 	// NoWorkers indicates that Work will not be called: other processes run the operations that this one
 	// accepts.
-	Workless bool
-	Log      *slog.Logger
+	NoWorkers bool
+	Log       *slog.Logger
 	// Metrics records metrics. It may be nil.
 	Metrics *telemetry.Metrics
 	// Probes holds the health and readiness checks, to which the server adds its own. It may be nil.
@@ -76,7 +76,7 @@ type Options struct {
 	RecipeDeadline time.Duration
 	// OperationRetention and AuditRetention are how long finished operations and audit records are retained.
 	// Zero selects the default.
-	KeepOperations, KeepAudit time.Duration
+	OperationRetention, AuditRetention time.Duration
 	// MaxRequestsPerCaller is the limit passed to [quota.NewRequests]. Zero means no limit.
 	MaxRequestsPerCaller int
 	// Keys configures the rotation of data keysets.
@@ -154,7 +154,7 @@ func New(ctx context.Context, o Options) (*Server, error) {
 	go types.watchTypes(ctx)
 	rotator := s.startKeyRotator(ctx)
 	s.workers = s.newWorkers(cascades)
-	o.Probes.Ready("plane", s.checkStore)
+	o.Probes.AddReadiness("plane", s.checkStore)
 	s.addRoutes(
 		(&changeAPI{d, types, o.Metrics}).routes,
 		scopes.routes,
@@ -188,7 +188,8 @@ func (s *Server) createServices() (err error) {
 	s.provider = resource.New(resource.Options{
 		Store: o.Store, Types: o.Types, Sealer: o.Sealer, Members: rules, Kinds: kinds, Now: o.Now, Deadline: o.Deadline,
 		RecipeDeadline: o.RecipeDeadline,
-		Ended:          o.Feed.Operation, RecipeMay: (&recipePolicy{o.Store, o.Types}).authorize, Templates: templates, Authorship: authorship,
+		WatchOperation: o.Feed.Operation, AuthorizeRecipe: (&recipePolicy{o.Store, o.Types}).authorize, Templates: templates,
+		Authorship: authorship,
 	})
 	s.projects, err = project.New(project.Options{
 		Store: o.Store, Feed: o.Feed, Provider: s.provider, Installation: o.Installation, Log: o.Log, Now: o.Now, Stopping: s.stopping,
@@ -203,7 +204,7 @@ func (s *Server) createServices() (err error) {
 	s.deployments = deployment.New(deployment.Options{
 		Store: o.Store, Feed: o.Feed, Sealer: o.Sealer, Provider: s.provider, Resolver: o.Deployments.Resolver, Base: o.Deployments.Base,
 		Link: o.Deployments.Link, Authorize: authorize, Deadline: o.Deadline, Log: o.Log, Now: o.Now,
-		Workless: o.Workless, Confine: o.Deployments.Confine,
+		Workless: o.NoWorkers, Confine: o.Deployments.Confine,
 	})
 	return nil
 }
@@ -231,18 +232,18 @@ func (s *Server) Types() *manifest.Registry { return s.o.Types }
 func (s *Server) Work(ctx context.Context) {
 	var background sync.WaitGroup
 	background.Go(func() {
-		worker.Keep(ctx, worker.KeepOptions{
-			Store: s.o.Store, Operations: s.o.KeepOperations, Audit: s.o.KeepAudit, Log: s.o.Log, Now: s.o.Now,
+		worker.RunJanitor(ctx, worker.JanitorOptions{
+			Store: s.o.Store, Operations: s.o.OperationRetention, Audit: s.o.AuditRetention, Log: s.o.Log, Now: s.o.Now,
 		})
 	})
-	background.Go(func() { s.deployments.Keep(ctx, 0) })
-	background.Go(func() { s.projects.Follow(ctx) })
+	background.Go(func() { s.deployments.RunPruner(ctx, 0) })
+	background.Go(func() { s.projects.SyncStatus(ctx) })
 	s.workers.Run(ctx)
 	background.Wait()
 }
 
 // CheckWorkers returns an error if the worker pool is unhealthy.
-func (s *Server) Working() error { return s.workers.Working() }
+func (s *Server) CheckWorkers() error { return s.workers.CheckHealth() }
 
 // Stop makes long polls and change streams return immediately. Call it when the HTTP server starts to shut
 // down.
@@ -258,12 +259,12 @@ type KeyOptions struct {
 }
 
 // startKeyRotator runs this process's key rotator until ctx is done.
-func (s *Server) startKeyRotator(ctx context.Context) *seal.Keeper {
+func (s *Server) startKeyRotator(ctx context.Context) *seal.KeyRotator {
 	changed, stop := s.o.Feed.Alert(store.ChangeKeysets, "")
 	k := s.o.Keys
-	rotator := seal.NewKeeper(seal.KeeperOptions{
+	rotator := seal.NewKeyRotator(seal.KeyRotatorOptions{
 		Store: s.o.Store, Sealer: s.o.Sealer, Changed: changed, Name: uuid.NewString(),
-		Beat: k.Beat, MaxAge: k.MaxAge, Grace: k.Grace, Rate: k.Rate, Now: s.o.Now, Log: s.o.Log,
+		HeartbeatInterval: k.Beat, MaxAge: k.MaxAge, Grace: k.Grace, Rate: k.Rate, Now: s.o.Now, Log: s.o.Log,
 	})
 	go func() {
 		defer stop()

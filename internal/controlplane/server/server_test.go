@@ -294,7 +294,7 @@ func engine(d *driver) *recipe.Engine {
 // output returns a created Deployment as a recipe output.
 func output(name string, dependsOn ...core.ID) core.Output {
 	return core.Output{
-		ID: core.KubernetesID("local", "default", "apps", "Deployment", name), LocalID: name, State: core.OutputMade,
+		ID: core.KubernetesID("local", "default", "apps", "Deployment", name), LocalID: name, State: core.OutputCreated,
 		Managed: true, DependsOn: dependsOn, Handle: json.RawMessage(`{"kind":"bicep"}`),
 	}
 }

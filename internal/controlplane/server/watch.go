@@ -57,7 +57,7 @@ func (s *changeAPI) watch(w http.ResponseWriter, r *armhttp.Request) error {
 		}
 	}()
 
-	defer s.metrics.Streaming()()
+	defer s.metrics.TrackStream()()
 	subscription := s.feed.Subscribe(since)
 	w.Header().Set("Content-Type", "application/x-ndjson")
 	if events {

@@ -22,7 +22,7 @@ func TestWriteIsChargedToOperationThenOwnerThenCaller(t *testing.T) {
 		"an operation":                {WithOperation(ann, core.Operation{Tenant: "user:bob"}), owner, "user:bob"},
 		"an operation with no tenant": {WithOperation(t.Context(), core.Operation{}), owner, "namespace:east/shop"},
 	} {
-		if got := Of(c.ctx, c.owner.In()); got != c.want {
+		if got := Of(c.ctx, c.owner.ClusterNamespace()); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}

@@ -12,7 +12,7 @@ const stuckAfter = 2 * time.Minute
 
 // CheckHealth returns an error if the workers are stopped or stuck, so that a restart would help. It returns
 // nil when all workers are busy, and also when the store is unavailable, because the workers retry.
-func (p *Pool) Working() error {
+func (p *Pool) CheckHealth() error {
 	switch since := p.leasingSince.Load(); {
 	case !p.working.Load():
 		return errors.New("the workers are not running")

@@ -11,8 +11,8 @@ func TestInventoryWritesOnlyTheDifference(t *testing.T) {
 		return core.Output{ID: core.KubernetesID("local", "n", "", "Secret", name), State: s, Managed: true}
 	}
 	job := &Job{}
-	job.Outputs = []core.Output{out("same", core.OutputMade), out("made", core.OutputPlanned), out("gone", core.OutputMade)}
-	want := []core.Output{out("same", core.OutputMade), out("made", core.OutputMade), out("new", core.OutputMade)}
+	job.Outputs = []core.Output{out("same", core.OutputCreated), out("made", core.OutputPlanned), out("gone", core.OutputCreated)}
+	want := []core.Output{out("same", core.OutputCreated), out("made", core.OutputCreated), out("new", core.OutputCreated)}
 	put, drop := NewInventory(job).difference(want, nil)
 	if len(put) != 2 || put[0].ID.Name() != "made" || put[1].ID.Name() != "new" {
 		t.Errorf("put = %v, want the changed and the new output", put)

@@ -25,7 +25,7 @@ type JanitorStore interface {
 }
 
 // JanitorOptions configures RunJanitor. Store is required.
-type KeepOptions struct {
+type JanitorOptions struct {
 	Store JanitorStore
 	// Operations and Audit are the retention periods of finished operations and of audit records. Zero selects
 	// the store's default.
@@ -39,12 +39,12 @@ type KeepOptions struct {
 
 // RunJanitor cancels waiting operations that are past their deadline and deletes records that are past their
 // retention period, until ctx is done. Any number of processes may run it concurrently.
-func Keep(ctx context.Context, o KeepOptions) {
+func RunJanitor(ctx context.Context, o JanitorOptions) {
 	if o.Operations <= 0 {
-		o.Operations = store.KeptOperations
+		o.Operations = store.DefaultOperationRetention
 	}
 	if o.Audit <= 0 {
-		o.Audit = store.KeptAudit
+		o.Audit = store.DefaultAuditRetention
 	}
 	if o.Expire <= 0 {
 		o.Expire = defaultExpireInterval
@@ -77,7 +77,7 @@ func Keep(ctx context.Context, o KeepOptions) {
 	}
 }
 
-func (o *KeepOptions) expire(ctx context.Context) error {
+func (o *JanitorOptions) expire(ctx context.Context) error {
 	for {
 		expired, err := o.Store.Expire(ctx, store.Expiry{
 			Error: core.Errorf(core.CodeCanceled, "the operation passed its deadline before a worker could finish it. "+resumeHint),
@@ -95,7 +95,7 @@ func (o *KeepOptions) expire(ctx context.Context) error {
 	}
 }
 
-func (o *KeepOptions) sweep(ctx context.Context) error {
+func (o *JanitorOptions) sweep(ctx context.Context) error {
 	now := o.Now()
 	for {
 		deleted, err := o.Store.Sweep(ctx, store.Sweep{Operations: now.Add(-o.Operations), Audit: now.Add(-o.Audit), Limit: janitorBatchSize})

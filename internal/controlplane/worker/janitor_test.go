@@ -32,7 +32,7 @@ func TestJanitorExpiresAndDeletesOperations(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		done := make(chan struct{})
 		go func() {
-			worker.Keep(ctx, worker.KeepOptions{Store: k, Now: now, Expire: 5 * time.Millisecond, Sweep: 5 * time.Millisecond})
+			worker.RunJanitor(ctx, worker.JanitorOptions{Store: k, Now: now, Expire: 5 * time.Millisecond, Sweep: 5 * time.Millisecond})
 			close(done)
 		}()
 		return func() { cancel(); <-done }
@@ -58,7 +58,8 @@ func TestJanitorExpiresAndDeletesOperations(t *testing.T) {
 	clock := func(days int) func() time.Time {
 		return func() time.Time { return time.Now().Add(time.Duration(days) * 24 * time.Hour) }
 	}
-	if n, err := f.s.Sweep(t.Context(), store.Sweep{Operations: clock(6)().Add(-store.KeptOperations), Limit: 10}); err != nil || n != 0 {
+	n, err := f.s.Sweep(t.Context(), store.Sweep{Operations: clock(6)().Add(-store.DefaultOperationRetention), Limit: 10})
+	if err != nil || n != 0 {
 		t.Errorf("Sweep within the retention period deleted %d rows (%v), want 0", n, err)
 	}
 	live := f.put("Test.Things/t", "live", 1000*time.Hour)

@@ -61,10 +61,10 @@ func (p *Pool) run(ctx context.Context, job *Job) {
 		return p.opts.Log.With("operation", op.ID, "verb", string(op.Verb), "resource", op.ResourceID.String())
 	}
 
-	ctx, span := telemetry.Operation(tenant.WithOperation(ctx, *op), *op)
+	ctx, span := telemetry.StartOperation(tenant.WithOperation(ctx, *op), *op)
 	var failure error
 	defer func() { span.End(failure) }()
-	p.opts.Metrics.Begun(*op, p.opts.Now())
+	p.opts.Metrics.OperationStarted(*op, p.opts.Now())
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	lease := p.keepAlive(op, cancel)
@@ -228,7 +228,7 @@ func (p *Pool) finish(ctx context.Context, e store.Ending, op *core.Operation, l
 		}
 		switch {
 		case err == nil:
-			p.opts.Metrics.Ended(*op, e.State, e.Now)
+			p.opts.Metrics.OperationCompleted(*op, e.State, e.Now)
 			return
 		case core.IsCode(err, core.CodeFenced):
 			p.opts.Metrics.LeaseLost()

@@ -31,7 +31,7 @@ type messageBuffer struct {
 
 // Log adds a human-readable progress message to the operation's log. The text must not contain secrets. Log
 // does not block; the message is stored shortly afterwards, and before the operation finishes.
-func (j *Job) Say(text string) {
+func (j *Job) Log(text string) {
 	l := &j.log
 	text = strings.ToValidUTF8(text, "�")
 	if len(text) > maxMessageBytes {

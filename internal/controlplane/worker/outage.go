@@ -47,7 +47,7 @@ func (p *Pool) runWithOutageRetry(ctx context.Context, job *Job) (Outcome, error
 			return outcome, err
 		}
 		p.opts.Log.Warn("the store is unavailable; the operation continues when it is back", "operation", job.Operation.ID)
-		job.Say("The store was unavailable; continuing from what was recorded.")
+		job.Log("The store was unavailable; continuing from what was recorded.")
 		if err := p.awaitStore(ctx, job, backoff.Delay(rerun)); err != nil {
 			return Outcome{}, err
 		}

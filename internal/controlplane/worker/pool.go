@@ -100,7 +100,7 @@ func New(o Options) *Pool {
 // operations, and returns when all controllers have returned. Call it only once.
 func (p *Pool) Run(ctx context.Context) {
 	p.runCtx = ctx
-	p.opts.Metrics.Workers(p.opts.Concurrency)
+	p.opts.Metrics.SetWorkerLimit(p.opts.Concurrency)
 	p.working.Store(true)
 	defer p.working.Store(false)
 	jobs, cancel := context.WithCancelCause(context.WithoutCancel(ctx))

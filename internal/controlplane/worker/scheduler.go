@@ -168,7 +168,7 @@ func (s *scheduler) dispatch() {
 			s.queue = slices.DeleteFunc(s.queue, s.grant)
 		}
 	}
-	s.metrics.Running(s.size - s.workers.free)
+	s.metrics.SetRunning(s.size - s.workers.free)
 	s.signal()
 }
 

@@ -143,7 +143,7 @@ func Text(v any) string {
 }
 
 // EmptyHash is the [Hash] of empty data, for any key.
-const None = "e3b0c44298fc1c149afbf4c8996fb924"
+const EmptyHash = "e3b0c44298fc1c149afbf4c8996fb924"
 
 // Hash returns a keyed hash of data and scope that does not depend on map order. It has 32 hex digits (128 bits
 // of HMAC-SHA-256) and is used in Secret names and pod template annotations.
@@ -152,7 +152,7 @@ const None = "e3b0c44298fc1c149afbf4c8996fb924"
 // hash, and the scope hides whether two workloads share a password.
 func Hash(key []byte, scope string, data map[string]string) string {
 	if len(data) == 0 {
-		return None
+		return EmptyHash
 	}
 	h := hmac.New(sha256.New, key)
 	put := func(s string) {

@@ -194,7 +194,7 @@ func TestHashDependsOnlyOnKeyScopeAndData(t *testing.T) {
 			t.Errorf("%s: the hash is unchanged, want a different one", name)
 		}
 	}
-	if Hash(key, "a", nil) != None || Hash(nil, "b", map[string]string{}) != None {
+	if Hash(key, "a", nil) != EmptyHash || Hash(nil, "b", map[string]string{}) != EmptyHash {
 		t.Error("empty data does not hash to EmptyHash")
 	}
 	different := []map[string]string{

@@ -33,7 +33,7 @@ func SecretName(workload, hash string) string { return secretPrefix(workload) + 
 // alone is not enough: users name their own Secrets web-connections-prod, too.
 func IsSecretName(workload, name string) bool {
 	hash, ok := strings.CutPrefix(name, secretPrefix(workload))
-	return ok && len(hash) == len(None) && strings.Trim(hash, "0123456789abcdef") == ""
+	return ok && len(hash) == len(EmptyHash) && strings.Trim(hash, "0123456789abcdef") == ""
 }
 
 // maxVariable is Linux's limit for NAME=value with its closing NUL, in bytes.
@@ -60,7 +60,7 @@ func Usable(variables map[string]string) (names, skipped []string) {
 
 // Partition splits the connection variables of a container into those to inject from the Secret and those that
 // the user has overridden. It preserves the order of names.
-func Share(names []string, setByUser func(name string) bool) (injected, overridden []string) {
+func Partition(names []string, setByUser func(name string) bool) (injected, overridden []string) {
 	for _, name := range names {
 		if setByUser(name) {
 			overridden = append(overridden, name)

@@ -44,7 +44,7 @@ func ParseReport(annotations map[string]string) Report {
 
 // Failure returns the reason and message of a failed identity request, or "" if the request succeeded or is
 // pending.
-func (r Report) Refused() string {
+func (r Report) Failure() string {
 	for _, c := range r.Conditions {
 		if c.Type == Condition && c.Status == metav1.ConditionFalse {
 			return c.Reason + ": " + c.Message
@@ -55,7 +55,7 @@ func (r Report) Refused() string {
 
 // Requested reports whether a Deployment's annotations request an identity. If [Annotation] has an invalid
 // value, problem describes it.
-func Asks(annotations map[string]string) (requested bool, problem string) {
+func Requested(annotations map[string]string) (requested bool, problem string) {
 	v, ok := annotations[Annotation]
 	if !ok || strings.EqualFold(annotations[radapp.AnnotationEnabled], "false") {
 		return false, ""
@@ -70,4 +70,4 @@ func Asks(annotations map[string]string) (requested bool, problem string) {
 }
 
 // Request sets the annotation that requests an identity.
-func Ask(annotations map[string]string) { annotations[Annotation] = "true" }
+func Request(annotations map[string]string) { annotations[Annotation] = "true" }

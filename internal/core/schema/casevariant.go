@@ -14,7 +14,7 @@ import (
 // CheckCaseVariants rejects properties in which a case variant would leave a secret unsealed. It also considers
 // the sensitive names in versions, the schemas of the type's other API versions. The error quotes only declared
 // names.
-func (s *Schema) CheckTwins(props map[string]any, versions ...*Schema) error {
+func (s *Schema) CheckCaseVariants(props map[string]any, versions ...*Schema) error {
 	var names []string
 	collect := func(declared string, v any) any {
 		names = append(names, declared)

@@ -36,7 +36,7 @@ func TestCaseVariantsOfSensitiveNamesAreRejectedAndRedacted(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s, props := mustCompile(t, c.schema), object(t, c.props)
-			if err := s.CheckTwins(props); (err != nil) != c.variant || err != nil && strings.Contains(err.Error(), "needle") {
+			if err := s.CheckCaseVariants(props); (err != nil) != c.variant || err != nil && strings.Contains(err.Error(), "needle") {
 				t.Errorf("CheckCaseVariants() = %v, want an error only for a variant, and never its value", err)
 			}
 			if listed := marshal(t, s.Secrets(props)); c.variant && !strings.Contains(listed, "needle") {
@@ -51,7 +51,7 @@ func TestCaseVariantsOfSensitiveNamesAreRejectedAndRedacted(t *testing.T) {
 
 func TestCaseVariantFromAnotherAPIVersionIsRejected(t *testing.T) {
 	open := mustCompile(t, withData(`{"type":"object"}`))
-	if open.CheckTwins(object(t, `{"data":{"ApiKey":"a"}}`), mustCompile(t, withData(openWithKey))) == nil {
+	if open.CheckCaseVariants(object(t, `{"data":{"ApiKey":"a"}}`), mustCompile(t, withData(openWithKey))) == nil {
 		t.Error("CheckCaseVariants() = nil, want an error")
 	}
 }

@@ -19,7 +19,7 @@ func (s *Schema) prepareDefaults(p *parser, c *jsonschema.Compiler) error {
 			return err
 		}
 		if validator != nil && validator.Validate(n.def) != nil {
-			p.errorf(Member(pointerToPath(n.pointer), "default"), "the default does not satisfy its own schema")
+			p.errorf(JoinPath(pointerToPath(n.pointer), "default"), "the default does not satisfy its own schema")
 		}
 	}
 	for changed := true; changed; {

@@ -38,7 +38,8 @@ func enumErrors(nodes []*node) []core.Error {
 			} else if typ == "string" {
 				advice = "put the value in quotes"
 			}
-			p.errorf(fmt.Sprintf("%s[%d]", Member(pointerToPath(n.pointer), "enum"), i), "must be of type %s, not %s: %s", typ, typeName(v), advice)
+			p.errorf(fmt.Sprintf("%s[%d]", JoinPath(pointerToPath(n.pointer), "enum"), i), "must be of type %s, not %s: %s",
+				typ, typeName(v), advice)
 		}
 	}
 	return p.errs

@@ -151,20 +151,20 @@ func (p *parser) parse(at, path string, v any, pos position) *node {
 	p.parseType(path, n, pos)
 	p.parseObject(at, path, n)
 	if items, ok := m["items"]; ok {
-		n.items = p.parse(at+"/items", Member(path, "items"), items, positionValue)
+		n.items = p.parse(at+"/items", JoinPath(path, "items"), items, positionValue)
 	}
 	p.parseComposition(at, path, n)
 	if pos == positionRoot {
 		for _, k := range []string{"$defs", "definitions"} {
-			p.parseDefinitions(at+"/"+k, Member(path, k), m[k])
+			p.parseDefinitions(at+"/"+k, JoinPath(path, k), m[k])
 		}
 		if c, ok := m["components"].(map[string]any); ok {
 			for _, k := range sortedKeys(c) {
 				if k != "schemas" {
-					p.errorf(Member(Member(path, "components"), k), "components may contain only schemas")
+					p.errorf(JoinPath(JoinPath(path, "components"), k), "components may contain only schemas")
 				}
 			}
-			p.parseDefinitions(at+"/components/schemas", Member(Member(path, "components"), "schemas"), c["schemas"])
+			p.parseDefinitions(at+"/components/schemas", JoinPath(JoinPath(path, "components"), "schemas"), c["schemas"])
 		}
 	}
 	return n
@@ -180,7 +180,7 @@ func (p *parser) parseDefinitions(at, path string, v any) {
 		return
 	}
 	for _, name := range sortedKeys(defs) {
-		p.parse(at+"/"+core.EscapePointer(name), Member(path, name), defs[name], positionValue)
+		p.parse(at+"/"+core.EscapePointer(name), JoinPath(path, name), defs[name], positionValue)
 	}
 }
 
@@ -189,7 +189,7 @@ func (p *parser) parseDefinitions(at, path string, v any) {
 func (p *parser) checkKeywords(path string, m map[string]any, pos position) bool {
 	valid := true
 	for _, k := range sortedKeys(m) {
-		at := Member(path, k)
+		at := JoinPath(path, k)
 		check, known := keywords[k]
 		if root := k == "$defs" || k == "definitions" || k == "components"; known && root && pos != positionRoot {
 			p.errorf(at, "%s is allowed only at the root of the schema", k)
@@ -219,7 +219,7 @@ func (p *parser) checkKeywords(path string, m map[string]any, pos position) bool
 }
 
 func (p *parser) parseType(path string, n *node, pos position) {
-	at := Member(path, "type")
+	at := JoinPath(path, "type")
 	_, ref := n.raw["$ref"]
 	composed := n.raw["allOf"] != nil || n.raw["anyOf"] != nil || n.raw["oneOf"] != nil
 	switch {
@@ -241,10 +241,10 @@ func (p *parser) parseType(path string, n *node, pos position) {
 		p.errorf(path, "a schema must specify its type: one of %s", strings.Join(types, ", "))
 	}
 	if pos == positionRoot && n.sensitive {
-		p.errorf(Member(path, sensitiveKeyword), "the root cannot be sensitive: mark its properties")
+		p.errorf(JoinPath(path, sensitiveKeyword), "the root cannot be sensitive: mark its properties")
 	}
 	if pos == positionRoot && n.nullable {
-		p.errorf(Member(path, "nullable"), "the root cannot be nullable")
+		p.errorf(JoinPath(path, "nullable"), "the root cannot be nullable")
 	}
 	if n.typ == "array" && n.raw["items"] == nil && pos != positionBranch {
 		p.errorf(path, "an array must specify the schema of its items")
@@ -254,11 +254,12 @@ func (p *parser) parseType(path string, n *node, pos position) {
 func (p *parser) parseObject(at, path string, n *node) {
 	if props, ok := n.raw["properties"].(map[string]any); ok {
 		if n.typ != "object" {
-			p.errorf(Member(path, "properties"), "properties requires type object, not %s", n.typ)
+			p.errorf(JoinPath(path, "properties"), "properties requires type object, not %s", n.typ)
 		}
 		n.props = make(map[string]*node, len(props))
 		for _, name := range sortedKeys(props) {
-			n.props[name] = p.parse(at+"/properties/"+core.EscapePointer(name), Member(Member(path, "properties"), name), props[name], positionValue)
+			n.props[name] = p.parse(at+"/properties/"+core.EscapePointer(name), JoinPath(JoinPath(path, "properties"), name),
+				props[name], positionValue)
 		}
 	}
 	extra, ok := n.raw["additionalProperties"]
@@ -266,7 +267,7 @@ func (p *parser) parseObject(at, path string, n *node) {
 		return
 	}
 	platform := strings.HasSuffix(at, "/properties/platformOptions")
-	path = Member(path, "additionalProperties")
+	path = JoinPath(path, "additionalProperties")
 	switch v := extra.(type) {
 	case bool:
 		switch {
@@ -295,11 +296,11 @@ func (p *parser) parseComposition(at, path string, n *node) {
 			continue
 		}
 		if len(list) == 0 {
-			p.errorf(Member(path, k), "%s must not be empty", k)
+			p.errorf(JoinPath(path, k), "%s must not be empty", k)
 		}
 		var branches []*node
 		for i, b := range list {
-			branches = append(branches, p.parse(fmt.Sprintf("%s/%s/%d", at, k, i), fmt.Sprintf("%s[%d]", Member(path, k), i), b, positionBranch))
+			branches = append(branches, p.parse(fmt.Sprintf("%s/%s/%d", at, k, i), fmt.Sprintf("%s[%d]", JoinPath(path, k), i), b, positionBranch))
 		}
 		if k == "allOf" {
 			n.all = branches
@@ -308,7 +309,7 @@ func (p *parser) parseComposition(at, path string, n *node) {
 		}
 	}
 	if ref, ok := n.raw["$ref"].(string); ok {
-		p.references = append(p.references, reference{n, Member(path, "$ref"), ref})
+		p.references = append(p.references, reference{n, JoinPath(path, "$ref"), ref})
 	}
 }
 
@@ -360,7 +361,7 @@ func (p *parser) resolve(pointer string) (v any, path string, ok bool) {
 			if v, ok = c[seg]; !ok {
 				return nil, "", false
 			}
-			path = Member(path, seg)
+			path = JoinPath(path, seg)
 		case []any:
 			i, err := strconv.Atoi(seg)
 			if err != nil || i < 0 || i >= len(c) || strconv.Itoa(i) != seg {
@@ -413,7 +414,7 @@ func pointerToPath(at string) string {
 		return path
 	}
 	for seg := range strings.SplitSeq(at[1:], "/") {
-		path = Member(path, core.UnescapePointer(seg))
+		path = JoinPath(path, core.UnescapePointer(seg))
 	}
 	return path
 }

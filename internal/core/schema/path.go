@@ -7,7 +7,7 @@ const Items = "[*]"
 
 // JoinPath appends a property name to a path, as a.b or, if the name has special characters, as a["b.c"].
 // Different names never yield the same path.
-func Member(path, name string) string {
+func JoinPath(path, name string) string {
 	plain := name != ""
 	for i := 0; i < len(name) && plain; i++ {
 		c := name[i]
@@ -26,7 +26,7 @@ func Member(path, name string) string {
 func Path(names ...string) string {
 	p := ""
 	for _, n := range names {
-		p = Member(p, n)
+		p = JoinPath(p, n)
 	}
 	return p
 }

@@ -148,7 +148,7 @@ func (p *parser) checkRequired(s *Schema) {
 			for _, n := range st.nodes {
 				for _, r := range n.required {
 					if st.props[r] == nil {
-						p.errorf(Member(pointerToPath(n.pointer), "required"), "%q is required but not declared", r)
+						p.errorf(JoinPath(pointerToPath(n.pointer), "required"), "%q is required but not declared", r)
 					}
 				}
 			}

@@ -406,7 +406,7 @@ func FuzzSchema(f *testing.F) {
 	f.Add([]byte(`{"type":"object","properties":{"a":{"type":"string","enum":["x",null],"nullable":true,"format":"uri"}}}`),
 		[]byte(`{"a":"://"}`))
 	f.Fuzz(func(t *testing.T, schema, value []byte) {
-		fuzztest.Bounded(t, len(schema)+len(value), func() {
+		fuzztest.LimitAllocations(t, len(schema)+len(value), func() {
 			s, err := Compile(schema)
 			if err != nil {
 				if len(err.Error()) == 0 {

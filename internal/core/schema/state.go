@@ -194,7 +194,7 @@ func (st *state) walk(path string, v any, f func(string, any) (any, error)) (any
 				continue
 			}
 			if at == "" {
-				at = Member(path, name)
+				at = JoinPath(path, name)
 			}
 			r, err := child.walk(at, e, f)
 			if err != nil {

@@ -24,7 +24,7 @@ func (n *node) check(ctx context.Context) error {
 		}
 		fields = []string{"properties"}
 	}
-	if err := n.res.CheckBodyMembers(fields); err != nil {
+	if err := n.res.CheckBodyFields(fields); err != nil {
 		if unknownType := n.checkType(ctx); unknownType != nil {
 			return unknownType // The field may be valid for an Azure type.
 		}

@@ -183,7 +183,7 @@ func TestDeployAndDeleteFollowDependencyOrder(t *testing.T) {
 	for _, o := range b.inventory {
 		var h Handle
 		if err := json.Unmarshal(o.Handle, &h); err != nil || h.Ref.UID == "" || h.Kind != "template" ||
-			o.State != core.OutputMade || !o.Managed {
+			o.State != core.OutputCreated || !o.Managed {
 			t.Errorf("%s: got state %s and handle %s, want a created, managed output with UID and kind", o.ID, o.State, o.Handle)
 		}
 	}

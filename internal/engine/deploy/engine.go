@@ -129,8 +129,8 @@ func (e *Engine) plan(ctx context.Context, q Request) (*template.Plan, error) {
 	o := template.Options{
 		Parameters: q.Parameters, ExtensionConfigs: q.ExtensionConfigs, ExternalInputs: q.ExternalInputs,
 		Deployment: q.deploymentName(), Scope: q.Scope, At: q.At, Location: q.Location, Namespace: q.Base.Namespace,
-		Now: q.Started, URI: q.URI, Secret: q.Secret, CheckQuestion: checkQuery,
-		Conceal: func(v any) { redact.Add(ctx, v) },
+		Now: q.Started, URI: q.URI, Secret: q.Secret, CheckQuery: checkQuery,
+		Redact: func(v any) { redact.Add(ctx, v) },
 	}
 	if q.Kind != "" { // The context of a recipe carries secrets in a plain parameter.
 		o.IsSecret = redact.From(ctx).Has
@@ -148,7 +148,7 @@ func (e *Engine) plan(ctx context.Context, q Request) (*template.Plan, error) {
 		rand.Read(seed)
 	}
 	o.NewGUID = guidGenerator(seed, "")
-	o.Nest = nestedGUIDs(seed, "")
+	o.ConfigureNested = nestedGUIDs(seed, "")
 	return t.Plan(o)
 }
 
@@ -167,7 +167,7 @@ func (q *Request) deploymentName() string {
 func nestedGUIDs(seed []byte, path string) func(*template.Resource, *template.Options) {
 	return func(res *template.Resource, o *template.Options) {
 		path := path + "/" + res.Symbol
-		o.NewGUID, o.Nest = guidGenerator(seed, path), nestedGUIDs(seed, path)
+		o.NewGUID, o.ConfigureNested = guidGenerator(seed, path), nestedGUIDs(seed, path)
 	}
 }
 

@@ -185,14 +185,15 @@ func TestNestedFailureIsReportedOnceWithItsPath(t *testing.T) {
 func TestOnlyRootOutputsCauseOutputsError(t *testing.T) {
 	s := newFixture(t)
 	out := `"outputs":{"o":{"type":"string","value":"[fail('broken')]"}}`
-	if err := s.wantError(templateJSON(`"resources":{`+cm("a", `{}`, "")+`},`+out), "broken"); !IsOutputs(err) {
+	if err := s.wantError(templateJSON(`"resources":{`+cm("a", `{}`, "")+`},`+out), "broken"); !IsOutputsError(err) {
 		t.Errorf("got %v, want an outputs error", err)
 	}
 	s.base.Run = "run-2"
 	err := s.wantError(templateJSON(`"resources":{`+module("m", `{}`, templateJSON(`"resources":{},`+out), "")+`,`+
 		cm("b", `{}`, `"dependsOn":["m"]`)+`}`),
 		"broken; skipped as a result: b")
-	if IsOutputs(err) || !core.IsCode(err, CodeFailed) || !strings.HasPrefix(err.Error(), "deployment m (Microsoft.Resources/deployments): ") {
+	if IsOutputsError(err) || !core.IsCode(err, CodeFailed) ||
+		!strings.HasPrefix(err.Error(), "deployment m (Microsoft.Resources/deployments): ") {
 		t.Errorf("got %v, want a failure of the nested deployment m", err)
 	}
 }
@@ -292,7 +293,7 @@ func TestExistingIsNeverManaged(t *testing.T) {
 	}
 	s.base.Run = "run-2"
 	_, err := s.deploy(strings.Replace(text, "%s", "absent", 1))
-	if !IsOutputs(err) || !strings.Contains(err.Error(), "absent does not exist") {
+	if !IsOutputsError(err) || !strings.Contains(err.Error(), "absent does not exist") {
 		t.Errorf("got %v, want only the output that reads the missing resource to fail", err)
 	}
 	if _, err := s.e.Delete(t.Context(), DeleteRequest{Outputs: s.j.previous(), Record: s.j.record}); err != nil {

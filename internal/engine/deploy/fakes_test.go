@@ -237,7 +237,7 @@ func (t *fakeTarget) Delete(ctx context.Context, ref extension.Ref) error {
 	return done(nil)
 }
 
-func (t *fakeTarget) Release(ctx context.Context, ref extension.Ref) error {
+func (t *fakeTarget) Detach(ctx context.Context, ref extension.Ref) error {
 	t.w.mu.Lock()
 	defer t.w.mu.Unlock()
 	if o := t.w.objects[t.key(ref)]; o != nil && o.owner.Equal(ref.Owner) {
@@ -341,7 +341,7 @@ func (p fakeControlPlane) Await(ctx context.Context, operation string) (core.Ope
 	return p.Operation(ctx, operation)
 }
 
-func (p fakeControlPlane) Ask(ctx context.Context, id core.ID, _, action string, args map[string]any) (any, error) {
+func (p fakeControlPlane) Invoke(ctx context.Context, id core.ID, _, action string, args map[string]any) (any, error) {
 	done, err := p.call("ask %s %s", action, id.Name())
 	if err != nil {
 		return nil, err

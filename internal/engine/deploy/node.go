@@ -35,7 +35,7 @@ type node struct {
 	// preview and previewMeta are the result of the target's dry run, or nil if there was none. unsupported is
 	// the error of a target that cannot preview.
 	preview     map[string]any
-	previewMeta *extension.About
+	previewMeta *extension.PreviewMetadata
 	unsupported error
 	// entry is the resource's journal entry. It is nil for resources that are only read.
 	entry *journalEntry
@@ -147,7 +147,7 @@ func (n *node) deployResource(ctx context.Context) error {
 	n.entry.out.DependsOn = outputIDs(n.dependencies())
 	before := n.entry.handle
 	completed := n.entry.completedIn(r)
-	n.created = n.created || completed && n.entry.out.State == core.OutputMade
+	n.created = n.created || completed && n.entry.out.State == core.OutputCreated
 	r.mu.Unlock()
 	if before.Error != nil && before.Run == r.req.Run && r.req.Run != "" {
 		return before.Error // An earlier attempt failed; report its error without retrying.
@@ -334,7 +334,7 @@ func (n *node) bindTo(
 	case err != nil:
 		return err
 	case len(unknown) == 0:
-		n.preview, n.previewMeta = s.Properties, s.About
+		n.preview, n.previewMeta = s.Properties, s.Metadata
 	}
 	n.dest, n.id, n.ref, n.bound = p, id, s.Ref, true
 	n.ref.ConfigID = cmp.Or(n.ref.ConfigID, p.configID)
@@ -440,7 +440,7 @@ func (r *run) ownsObject(n *node, s extension.State) bool {
 	r.mu.Lock()
 	uid, state := n.entry.handle.Ref.UID, n.entry.out.State
 	r.mu.Unlock()
-	if state == core.OutputMade && uid != "" && uid == s.Ref.UID {
+	if state == core.OutputCreated && uid != "" && uid == s.Ref.UID {
 		return true
 	}
 	if r.req.Owner.IsZero() {
@@ -466,7 +466,7 @@ func (n *node) markCreated(ref extension.Ref) {
 		ref.Owner = r.req.Owner
 	}
 	n.entry.handle.Ref = ref
-	n.entry.out.State = core.OutputMade
+	n.entry.out.State = core.OutputCreated
 }
 
 // registerSecretData registers the values of a Kubernetes Secret for redaction. The template may have generated

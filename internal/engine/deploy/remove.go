@@ -205,7 +205,7 @@ func (m *removal) recordOperation(operation string) {
 	out, ok := r.previous[m.d.Resource.Key()]
 	h, err := readHandle(out)
 	if !ok || err != nil {
-		out = core.Output{ID: m.d.Resource, State: core.OutputMade, Managed: !r.req.Owner.IsZero()}
+		out = core.Output{ID: m.d.Resource, State: core.OutputCreated, Managed: !r.req.Owner.IsZero()}
 		h = Handle{Ref: extension.Ref{ID: m.d.Resource, Type: m.d.Type, APIVersion: m.d.APIVersion}}
 	}
 	h.Run, h.Operation, h.Done, h.Error = r.req.Run, operation, false, nil
@@ -314,11 +314,11 @@ func deleteOrDetach(ctx context.Context, t extension.Target, configID string, re
 			"so nothing was deleted; point the scope at the original target", configID, ref.ConfigID)
 	}
 	if detach {
-		d, ok := t.(extension.Releaser)
+		d, ok := t.(extension.Detacher)
 		if !ok {
 			return nil // The target does not mark ownership.
 		}
-		return d.Release(ctx, ref)
+		return d.Detach(ctx, ref)
 	}
 	return t.Delete(ctx, ref)
 }

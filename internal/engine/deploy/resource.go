@@ -99,7 +99,7 @@ func (n *node) putImported(ctx context.Context, c extension.ControlPlane, res ex
 		if err != nil {
 			return err
 		}
-		if operation, err = n.startWrite(ctx, id, body, c.Made(res, id)); err != nil || operation == "" {
+		if operation, err = n.startWrite(ctx, id, body, c.CreatedRef(res, id)); err != nil || operation == "" {
 			return err
 		}
 	}

@@ -34,7 +34,7 @@ func (e *outputsError) Unwrap() error { return e.error }
 
 // IsOutputsError reports whether a deployment created all its resources but failed in its outputs or
 // assertions.
-func IsOutputs(err error) bool {
+func IsOutputsError(err error) bool {
 	var o *outputsError
 	return errors.As(err, &o)
 }
@@ -118,7 +118,7 @@ func (r *run) result(ctx context.Context, err error) (*Result, error) {
 		res.Waiting, err = true, nil
 	case errors.Is(err, errChildFailed):
 		err = r.root.failure()
-	case IsOutputs(err):
+	case IsOutputsError(err):
 		err = &outputsError{redact.From(ctx).Error(err)}
 	default:
 		err = redact.From(ctx).Error(err)

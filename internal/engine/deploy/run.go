@@ -239,7 +239,7 @@ func (f *frame) assert(ctx context.Context) error {
 func assertionError(all []template.Assertion) error {
 	var failed []string
 	for _, a := range all {
-		if !a.Holds {
+		if !a.Passed {
 			name := a.Name
 			if a.Resource != "" {
 				name = a.Resource + "." + name

@@ -28,7 +28,7 @@ type runtime struct {
 	pendingFetch func(ctx context.Context) error
 }
 
-var _ template.Asker = (*runtime)(nil)
+var _ template.Querier = (*runtime)(nil)
 
 // evaluate calls do until nothing more has to be fetched for it. do must be repeatable.
 func evaluate[T any](ctx context.Context, f *frame, do func(template.Runtime) (T, error)) (T, error) {
@@ -88,7 +88,7 @@ func (rt *runtime) state(res *template.Resource) (map[string]any, error) {
 }
 
 // checkQuery rejects list functions for resources that have no actions.
-func checkQuery(q template.Question) error {
+func checkQuery(q template.Query) error {
 	r := q.Resource
 	if r == nil || r.Extension == nil || q.Function == "target" || extension.ImportsControlPlane(r.Extension.Provider) {
 		return nil
@@ -99,7 +99,7 @@ func checkQuery(q template.Question) error {
 
 // targetState implements target(). It returns the resource as it is before the write, or nil if it does not
 // exist. The resource is read once per evaluation of its body.
-func (rt *runtime) targetState(q template.Question) (any, error) {
+func (rt *runtime) targetState(q template.Query) (any, error) {
 	n, x := rt.f.byResource[q.Resource], q.Resource.Extension
 	if x != nil && !n.bound {
 		n.namedWithoutState = true
@@ -142,8 +142,8 @@ func (n *node) checkSameID(rt template.Runtime) error {
 	return err
 }
 
-// Ask implements [template.Querier].
-func (rt *runtime) Ask(q template.Question) (any, error) {
+// Query implements [template.Querier].
+func (rt *runtime) Query(q template.Query) (any, error) {
 	lower := strings.ToLower(q.Function)
 	switch {
 	case lower == "reference" && q.Resource != nil:
@@ -169,7 +169,7 @@ func (rt *runtime) Ask(q template.Question) (any, error) {
 
 // cachedQuery returns the result of a control plane query if it has been fetched, and otherwise schedules the
 // fetch.
-func (rt *runtime) cachedQuery(lower string, q template.Question) (any, error) {
+func (rt *runtime) cachedQuery(lower string, q template.Query) (any, error) {
 	imported := q.Resource != nil && q.Resource.Extension != nil
 	symbol := ""
 	if imported { // Its ID is only known after binding.
@@ -220,7 +220,7 @@ func (rt *runtime) cachedQuery(lower string, q template.Question) (any, error) {
 }
 
 // queryControlPlane reads a control plane resource or invokes one of its actions.
-func (r *run) queryControlPlane(ctx context.Context, function string, q template.Question) (any, error) {
+func (r *run) queryControlPlane(ctx context.Context, function string, q template.Query) (any, error) {
 	id, err := core.ParseID(q.ID)
 	if err != nil || !id.IsResource() {
 		return nil, core.Errorf(core.CodeInvalidTemplate, "%s(): %q is not the ID of a resource in this control plane", q.Function, q.ID)
@@ -240,7 +240,7 @@ func (r *run) queryControlPlane(ctx context.Context, function string, q template
 	if len(q.Args) > 0 {
 		args, _ = q.Args[0].(map[string]any)
 	}
-	v, err := r.api.Ask(ctx, id, q.APIVersion, q.Function, args)
+	v, err := r.api.Invoke(ctx, id, q.APIVersion, q.Function, args)
 	if err == nil {
 		redact.Add(ctx, v) // List actions return secrets.
 	}

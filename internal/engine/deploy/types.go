@@ -137,7 +137,7 @@ func (a Affected) Key() string {
 	if a.Scope == nil {
 		return strings.ToLower(a.ID)
 	}
-	if id, ok := a.Carried(); ok {
+	if id, ok := a.ExternalKey(); ok {
 		return id
 	}
 	id, ok := template.ExtensionKey(a.ID)
@@ -150,7 +150,7 @@ func (a Affected) Key() string {
 // ExternalKey returns the lower-case graph ID of a resource managed by an out-of-process extension; ok is false
 // for other resources. Only the extension knows what identifies such a resource, so its template ID may contain
 // just the symbol. That is unsuitable as a key, because modules can share a symbol and symbols can be renamed.
-func (a Affected) Carried() (key string, ok bool) {
+func (a Affected) ExternalKey() (key string, ok bool) {
 	key = strings.ToLower(a.Output)
 	return key, strings.HasPrefix(key, "/planes/"+extension.Plane+"/")
 }

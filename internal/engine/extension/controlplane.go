@@ -87,7 +87,7 @@ func (t ControlPlane) Address(r Resource) (core.ID, map[string]any, error) {
 
 // CreatedRef returns the reference to a resource that exists. In the control plane, the ID also serves as the
 // UID.
-func (t ControlPlane) Made(r Resource, id core.ID) Ref {
+func (t ControlPlane) CreatedRef(r Resource, id core.ID) Ref {
 	ref := t.ref(r, id)
 	ref.UID = id.Key()
 	return ref
@@ -100,7 +100,7 @@ func (t ControlPlane) Preview(ctx context.Context, r Resource) (State, error) {
 		return State{Ref: t.ref(r, id)}, err
 	}
 	preview, err := t.API.Preview(ctx, id, r.APIVersion, body)
-	return State{Ref: t.ref(r, id), Properties: preview, About: &About{ReadOnly: []string{
+	return State{Ref: t.ref(r, id), Properties: preview, Metadata: &PreviewMetadata{ReadOnly: []string{
 		"/systemData", "/properties/provisioningState", "/properties/status", "/properties/recipe",
 	}}}, err
 }
@@ -115,7 +115,7 @@ func (t ControlPlane) Apply(ctx context.Context, r Resource) (State, error) {
 	if err != nil {
 		return State{}, err
 	}
-	s := State{Ref: t.Made(r, id)}
+	s := State{Ref: t.CreatedRef(r, id)}
 	if err := t.await(ctx, operation); err != nil {
 		return s, err
 	}

@@ -58,14 +58,14 @@ type State struct {
 	// Properties is the live object.
 	Properties map[string]any
 	// Metadata classifies the properties of a preview. It may be nil.
-	About *About
+	Metadata *PreviewMetadata
 	// Secret lists the JSON pointers of entries in [Scope].Config that the target treats as secret although the
 	// template does not. They must not be stored.
 	Secret []string
 }
 
 // PreviewMetadata classifies the properties of a preview by JSON pointer.
-type About struct {
+type PreviewMetadata struct {
 	// ReadOnly values are set by the target. Immutable values cannot change after creation.
 	ReadOnly  []string
 	Immutable []string
@@ -132,11 +132,11 @@ const CodeNotReady core.Code = "ResourceNotReady"
 // They arrive with a request and are never stored, logged or returned.
 type Secrets map[string]any
 
-// Releaser is implemented by targets that record owners. Release removes the owner from a resource without
+// Detacher is implemented by targets that record owners. Detach removes the owner from a resource without
 // deleting it, so that another owner may take it over. It does nothing if the resource is missing, has a
 // different UID or has another owner.
-type Releaser interface {
-	Release(ctx context.Context, ref Ref) error
+type Detacher interface {
+	Detach(ctx context.Context, ref Ref) error
 }
 
 // DefaultNamespace is implemented by targets that have a default namespace. A Radial scope uses its

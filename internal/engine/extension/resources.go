@@ -25,6 +25,6 @@ type ResourceAPI interface {
 	Operation(ctx context.Context, operation string) (core.Operation, error)
 	// Await blocks until the operation finishes or ctx is done.
 	Await(ctx context.Context, operation string) (core.Operation, error)
-	// Ask invokes an action, such as listSecrets, and returns its result.
-	Ask(ctx context.Context, id core.ID, apiVersion, action string, args map[string]any) (any, error)
+	// Invoke invokes an action, such as listSecrets, and returns its result.
+	Invoke(ctx context.Context, id core.ID, apiVersion, action string, args map[string]any) (any, error)
 }

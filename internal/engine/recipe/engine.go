@@ -57,9 +57,9 @@ type Request struct {
 	// connections that may not provide any are omitted. Uses holds the other referenced resources by
 	// [core.ID.Key], with their secrets opened where permitted. Both are only set for types that Radial renders
 	// itself. HashKey is a secret that is constant for the lifetime of the resource.
-	Carried map[string]map[string]any
-	Uses    map[string]core.Resource
-	HashKey []byte
+	ConnectionValues map[string]map[string]any
+	Uses             map[string]core.Resource
+	HashKey          []byte
 	// Previous is the inventory before the run.
 	Previous []core.Output
 	// Recorded is the definition that the last successful run used, nil if

@@ -253,7 +253,7 @@ func TestScopePrefersOwnerThenApplicationThenEnvironment(t *testing.T) {
 }
 
 func output(name, kind string, managed bool) core.Output {
-	return core.Output{ID: core.KubernetesID("local", "ns", "", "Secret", name), State: core.OutputMade, Managed: managed,
+	return core.Output{ID: core.KubernetesID("local", "ns", "", "Secret", name), State: core.OutputCreated, Managed: managed,
 		Handle: json.RawMessage(`{"kind":"` + kind + `"}`)}
 }
 

@@ -18,7 +18,7 @@ import (
 // A missing resource property evaluates to null, which omits the parameter so that the module's default
 // applies. Any other unknown name is a [core.CodeRecipeInvalid] error. The parameters named in literal are
 // passed through unchanged.
-func Fill(params map[string]any, c Context, literal ...string) (map[string]any, error) {
+func ExpandParameters(params map[string]any, c Context, literal ...string) (map[string]any, error) {
 	root := &expansion{values: map[string]any{"context": c.toMap()}}
 	out := make(map[string]any, len(params))
 	for _, name := range literal {

@@ -45,7 +45,7 @@ func TestExpandEvaluatesContextExpressions(t *testing.T) {
 		if err := json.Unmarshal([]byte(test.value), &v); err != nil {
 			t.Fatal(err)
 		}
-		got, err := Fill(map[string]any{"p": v}, c)
+		got, err := ExpandParameters(map[string]any{"p": v}, c)
 		switch {
 		case test.wantErr != "":
 			if core.CodeOf(err) != core.CodeRecipeInvalid || !strings.Contains(err.Error(), test.wantErr) {
@@ -67,7 +67,8 @@ func TestExpandEvaluatesContextExpressions(t *testing.T) {
 
 func TestExpandLeavesSuppliedParametersUnchanged(t *testing.T) {
 	const text = "{{context.resource.name}}"
-	got, err := Fill(map[string]any{"registered": text, "supplied": text}, Context{Resource: ContextResource{Name: "db"}}, "supplied")
+	got, err := ExpandParameters(map[string]any{"registered": text, "supplied": text},
+		Context{Resource: ContextResource{Name: "db"}}, "supplied")
 	if err != nil || got["registered"] != "db" || got["supplied"] != text {
 		t.Errorf("got %v, %v; want only the registered parameter expanded", got, err)
 	}
@@ -75,7 +76,7 @@ func TestExpandLeavesSuppliedParametersUnchanged(t *testing.T) {
 
 func TestExpandRejectsOversizedResults(t *testing.T) {
 	c := Context{Resource: ContextResource{Name: strings.Repeat("x", 1<<20)}}
-	_, err := Fill(map[string]any{"p": strings.Repeat("{{context.resource.name}}", 10)}, c)
+	_, err := ExpandParameters(map[string]any{"p": strings.Repeat("{{context.resource.name}}", 10)}, c)
 	if !core.IsCode(err, core.CodeRecipeInvalid) {
 		t.Errorf("got %v, want an invalid recipe error", err)
 	}

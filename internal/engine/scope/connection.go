@@ -63,7 +63,7 @@ type target struct {
 
 var (
 	_ extension.Target           = (*target)(nil)
-	_ extension.Releaser         = (*target)(nil)
+	_ extension.Detacher         = (*target)(nil)
 	_ extension.DefaultNamespace = (*target)(nil)
 )
 
@@ -104,9 +104,9 @@ func (t *target) Delete(ctx context.Context, ref extension.Ref) error {
 	return err
 }
 
-// Release implements extension.Releaser.
-func (t *target) Release(ctx context.Context, ref extension.Ref) error {
-	_, err := withRenewal(ctx, t, func(k *kubernetes.Target) (any, error) { return nil, k.Release(ctx, ref) })
+// Detach implements extension.Detacher.
+func (t *target) Detach(ctx context.Context, ref extension.Ref) error {
+	_, err := withRenewal(ctx, t, func(k *kubernetes.Target) (any, error) { return nil, k.Detach(ctx, ref) })
 	return err
 }
 

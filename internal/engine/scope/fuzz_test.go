@@ -23,7 +23,7 @@ func FuzzReadKubeconfig(f *testing.F) {
 	f.Add([]byte("YXBpVmVyc2lvbjogdjEK"), "")
 	f.Add([]byte("apiVersion: v1\nkind: Config\nusers: &a [*a]\n"), "")
 	f.Fuzz(func(t *testing.T, text []byte, context string) {
-		fuzztest.Bounded(t, len(text), func() {
+		fuzztest.LimitAllocations(t, len(text), func() {
 			c, err := scope.ReadKubeconfig(text, context)
 			if err != nil {
 				return

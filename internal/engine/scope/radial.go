@@ -18,31 +18,31 @@ type Radial struct {
 }
 
 // Find implements [Finder].
-func (f Radial) Find(ctx context.Context, s extension.Scope, _ extension.Secrets) (Place, error) {
+func (f Radial) Find(ctx context.Context, s extension.Scope, _ extension.Secrets) (Location, error) {
 	id, err := core.ParseID(s.ID)
 	if err != nil {
-		return Place{}, core.Errorf(core.CodeInvalidTemplate, "invalid ID for a scope of type %s: %w", TypeRadial, err)
+		return Location{}, core.Errorf(core.CodeInvalidTemplate, "invalid ID for a scope of type %s: %w", TypeRadial, err)
 	}
 	if strings.EqualFold(id.Plane.Type, "kubernetes") && len(id.Scopes) == 0 && id.Provider == "" {
-		return Place{Member: id.Plane.Name}, nil
+		return Location{Member: id.Plane.Name}, nil
 	}
 	typ := strings.ToLower(id.Type())
 	if !id.IsResource() || typ != "applications.core/environments" && typ != "radius.core/environments" {
-		return Place{}, core.Errorf(core.CodeInvalidTemplate,
+		return Location{}, core.Errorf(core.CodeInvalidTemplate,
 			"%s is not a valid scope of type %s: expected the ID of an environment "+
 				"(…/providers/Applications.Core/environments/<name>) or a cluster (/planes/kubernetes/<name>)", s.ID, TypeRadial).WithTarget(s.ID)
 	}
 	if f.Load == nil {
-		return Place{}, core.Errorf(core.CodeTarget, "the environment %s cannot be read without a control plane", s.ID).WithTarget(s.ID)
+		return Location{}, core.Errorf(core.CodeTarget, "the environment %s cannot be read without a control plane", s.ID).WithTarget(s.ID)
 	}
 	r, err := f.Load(ctx, id)
 	if core.IsCode(err, core.CodeNotFound) {
-		return Place{}, core.Errorf(core.CodeTarget,
+		return Location{}, core.Errorf(core.CodeTarget,
 			"the environment %s does not exist, so its resources cannot be located: recreate it, "+
 				"or point the scope to their cluster (/planes/kubernetes/<name>); nothing was changed", s.ID).WithTarget(s.ID)
 	}
 	if err != nil {
-		return Place{}, core.Errorf(core.CodeTarget, "the environment %s cannot be read: %w", s.ID, err).WithTarget(s.ID)
+		return Location{}, core.Errorf(core.CodeTarget, "the environment %s cannot be read: %w", s.ID, err).WithTarget(s.ID)
 	}
 	type location struct{ Namespace, Cluster string }
 	var props struct {
@@ -53,12 +53,13 @@ func (f Radial) Find(ctx context.Context, s extension.Scope, _ extension.Secrets
 		} `json:"providers"`
 	}
 	if err := json.Unmarshal(r.Properties, &props); err != nil {
-		return Place{}, core.Errorf(core.CodeTarget, "the environment %s has invalid properties", s.ID).WithTarget(s.ID)
+		return Location{}, core.Errorf(core.CodeTarget, "the environment %s has invalid properties", s.ID).WithTarget(s.ID)
 	}
 	if props.Simulated {
-		return Place{}, core.Errorf(core.CodeTarget, "the environment %s is simulated: resources cannot be created in it", s.ID).WithTarget(s.ID)
+		return Location{}, core.Errorf(core.CodeTarget, "the environment %s is simulated: resources cannot be created in it", s.ID).
+			WithTarget(s.ID)
 	}
-	return Place{
+	return Location{
 		Member:    cmp.Or(props.Providers.Kubernetes.Cluster, props.Compute.Cluster, core.LocalCluster),
 		Namespace: cmp.Or(props.Providers.Kubernetes.Namespace, props.Compute.Namespace),
 	}, nil

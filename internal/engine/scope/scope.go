@@ -33,11 +33,11 @@ const (
 // changing the deployment engine.
 type Finder interface {
 	// Find validates a scope and returns how to reach its cluster, without fetching credentials.
-	Find(ctx context.Context, s extension.Scope, secrets extension.Secrets) (Place, error)
+	Find(ctx context.Context, s extension.Scope, secrets extension.Secrets) (Location, error)
 }
 
 // Location describes how to reach the cluster of a scope.
-type Place struct {
+type Location struct {
 	// Key is a comparable value that identifies the location. A run shares one connection per key.
 	Key any
 	// Connect fetches credentials and connects. It is called again if the API server rejects them, because they
@@ -99,9 +99,9 @@ func (r *Resolver) Resolve(
 	return &target{conn, cmp.Or(s.Namespace, location.Namespace), s.Guard, cache}, nil
 }
 
-func (r *Resolver) find(ctx context.Context, s extension.Scope, secrets extension.Secrets) (Place, error) {
+func (r *Resolver) find(ctx context.Context, s extension.Scope, secrets extension.Secrets) (Location, error) {
 	if s.Type == "" || strings.EqualFold(s.Type, typeCluster) {
-		return Place{Member: cmp.Or(s.Cluster, s.ID, core.LocalCluster)}, nil // Responses have the name in ID.
+		return Location{Member: cmp.Or(s.Cluster, s.ID, core.LocalCluster)}, nil // Responses have the name in ID.
 	}
 	r.mu.Lock()
 	f := r.finders[strings.ToLower(s.Type)]
@@ -117,7 +117,7 @@ func (r *Resolver) find(ctx context.Context, s extension.Scope, secrets extensio
 		if strings.EqualFold(s.Type, TypeAzure) {
 			hint = "; enable it with radial-server --azure-scopes"
 		}
-		return Place{}, core.Errorf(core.CodeTarget, "scope type %q is not available (available: %s)%s", s.Type,
+		return Location{}, core.Errorf(core.CodeTarget, "scope type %q is not available (available: %s)%s", s.Type,
 			cmp.Or(strings.Join(known, ", "), "none"), hint).WithTarget(s.ID)
 	}
 	return f.Find(ctx, s, secrets)
@@ -129,7 +129,7 @@ type connectionKey struct {
 	location  any
 }
 
-func (r *Resolver) connection(ctx context.Context, cache *extension.RunCache, s extension.Scope, p Place) (*connection, error) {
+func (r *Resolver) connection(ctx context.Context, cache *extension.RunCache, s extension.Scope, p Location) (*connection, error) {
 	if p.Member != "" {
 		return r.member(ctx, p.Member)
 	}

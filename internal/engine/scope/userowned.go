@@ -33,14 +33,14 @@ type userKey struct {
 }
 
 // Find implements [Finder].
-func (u UserOwned) Find(_ context.Context, s extension.Scope, secrets extension.Secrets) (Place, error) {
+func (u UserOwned) Find(_ context.Context, s extension.Scope, secrets extension.Secrets) (Location, error) {
 	text, _ := lookupFold(secrets, kubeConfigSecret).(string)
 	description := "your cluster"
 	if s.Fingerprint != "" {
 		description = "your cluster " + s.Fingerprint
 	}
 	if text == "" {
-		return Place{}, core.Errorf(extension.CodeCredentialsNeeded,
+		return Location{}, core.Errorf(extension.CodeCredentialsNeeded,
 			"the scope of %s needs its kubeConfig, which is never stored: supply it with each request in a securestring parameter, "+
 				"from a key store or in the request's secrets; nothing was changed", description).WithTarget(s.Fingerprint)
 	}
@@ -52,12 +52,12 @@ func (u UserOwned) Find(_ context.Context, s extension.Scope, secrets extension.
 	}
 	config, err := ReadKubeconfig([]byte(text), settings.Context)
 	if err != nil {
-		return Place{}, core.Errorf(core.CodeInvalidTemplate, "the kubeConfig of %s cannot be used: %w", description, err)
+		return Location{}, core.Errorf(core.CodeInvalidTemplate, "the kubeConfig of %s cannot be used: %w", description, err)
 	}
 	if u.Tune != nil {
 		u.Tune(config)
 	}
-	return Place{
+	return Location{
 		Key:   userKey{sha256.Sum256([]byte(text)), settings.Context, s.Fingerprint},
 		Fixed: true,
 		Connect: func(ctx context.Context) (*kubernetes.Cluster, error) {
@@ -88,7 +88,7 @@ func (u UserOwned) connect(ctx context.Context, config *rest.Config, fingerprint
 		sum := sha256.Sum256([]byte(config.Host + "\x00" + string(config.CAData)))
 		configID = hex.EncodeToString(sum[:])
 	}
-	return c.Named("user-" + configID[:min(8, len(configID))]), nil
+	return c.WithName("user-" + configID[:min(8, len(configID))]), nil
 }
 
 // lookupFold returns a map entry by its case-insensitive key.

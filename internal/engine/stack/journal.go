@@ -26,7 +26,7 @@ func neverCreated(journal []core.Output) map[int]bool {
 		}
 		if h.Error != nil {
 			blocked = append(blocked, i)
-			absent[i] = o.State != core.OutputMade && strings.EqualFold(h.Scope.Extension, kubernetes) &&
+			absent[i] = o.State != core.OutputCreated && strings.EqualFold(h.Scope.Extension, kubernetes) &&
 				causedBy(h.Error, core.CodeInvalidTemplate, core.CodeForbidden, core.CodeConflict, core.CodeNotFound)
 			continue
 		}
@@ -38,7 +38,7 @@ func neverCreated(journal []core.Output) map[int]bool {
 		cause := blocked[0]
 		for _, i := range dependants[journal[cause].ID.Key()] {
 			if _, seen := absent[i]; !seen && handles[i].Run == handles[cause].Run {
-				absent[i] = journal[i].State != core.OutputMade
+				absent[i] = journal[i].State != core.OutputCreated
 				blocked = append(blocked, i)
 			}
 		}

@@ -103,7 +103,7 @@ const kubernetes = "Kubernetes"
 
 // idKey returns the normalized id of a resource, for comparison.
 func idKey(a deploy.Affected) string {
-	if key, ok := a.Carried(); ok {
+	if key, ok := a.ExternalKey(); ok {
 		return key
 	}
 	if a.Scope != nil {

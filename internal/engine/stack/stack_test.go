@@ -146,7 +146,7 @@ func (t target) Delete(_ context.Context, ref extension.Ref) error {
 	return nil
 }
 
-func (t target) Release(_ context.Context, ref extension.Ref) error {
+func (t target) Detach(_ context.Context, ref extension.Ref) error {
 	t.w.mu.Lock()
 	defer t.w.mu.Unlock()
 	name := t.name(ref.Identifiers)
@@ -159,8 +159,6 @@ func (t target) Release(_ context.Context, ref extension.Ref) error {
 	}
 	return nil
 }
-
-func (t target) Detach(ctx context.Context, ref extension.Ref) error { return t.Release(ctx, ref) }
 
 func (t target) ConfigID(context.Context) (string, error) { return t.fingerprint, nil }
 

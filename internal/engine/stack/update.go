@@ -140,7 +140,7 @@ func knownResources(record Record, journal []core.Output) []Managed {
 // object always counts, because it is deleted only if it has the stack's owner label. A control-plane resource
 // has no such label, so it counts only if a write was recorded.
 func mayExist(o core.Output, a deploy.Affected) bool {
-	if o.State == core.OutputMade || a.Scope != nil {
+	if o.State == core.OutputCreated || a.Scope != nil {
 		return true
 	}
 	var h deploy.Handle
@@ -149,7 +149,7 @@ func mayExist(o core.Output, a deploy.Affected) bool {
 
 // createdEntries returns the journal entries whose resources are known to have been created.
 func createdEntries(journal []core.Output) []core.Output {
-	return slices.DeleteFunc(slices.Clone(journal), func(o core.Output) bool { return o.State != core.OutputMade })
+	return slices.DeleteFunc(slices.Clone(journal), func(o core.Output) bool { return o.State != core.OutputCreated })
 }
 
 // Update creates or updates a stack from a template.

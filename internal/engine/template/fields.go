@@ -36,7 +36,7 @@ func checkAllowedFields(n *node, what string, allowed []string) error {
 
 // CheckBodyFields rejects a field that neither the template language nor the resource's provider reads. allowed
 // lists the provider's fields.
-func (r *Resource) CheckBodyMembers(allowed []string) error {
+func (r *Resource) CheckBodyFields(allowed []string) error {
 	for _, m := range r.n.fields {
 		if !containsFold(allowed, m.key) && !resourceFields[strings.ToLower(m.key)] {
 			return unknownFieldError(m, "this resource", allowed)

@@ -12,7 +12,7 @@ import (
 // listFunction implements every list*() function. These call a provider action that returns data that GET
 // omits.
 var listFunction = &function{name: "list", min: 1, max: 3, lazy: func(e *evaluator, c *call) (any, error) {
-	q := Question{Function: c.name}
+	q := Query{Function: c.name}
 	args, err := e.runtimeArguments(c)
 	if err != nil {
 		return nil, err
@@ -40,7 +40,7 @@ func invokeResourceMethod(e *evaluator, c *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	var q Question
+	var q Query
 	if q.Function, err = arg[string](args, 1); err != nil {
 		return nil, err
 	}
@@ -64,7 +64,7 @@ func invokeResourceMethod(e *evaluator, c *call) (any, error) {
 }
 
 // list calls an action of a resource and treats the result as a secret.
-func (e *evaluator) list(q Question) (any, error) {
+func (e *evaluator) list(q Query) (any, error) {
 	r := q.Resource
 	if r != nil && r.nullIfNotFound() && e.rt != nil {
 		v, err := e.read(r, r.APIVersion, false)
@@ -98,7 +98,7 @@ func currentState(e *evaluator, c *call) (any, error) {
 			return nil, failf("the argument must be 'full' or omitted")
 		}
 	}
-	v, err := e.query(Question{Function: "target", Resource: r, Full: full})
+	v, err := e.query(Query{Function: "target", Resource: r, Full: full})
 	if err != nil || v == nil || !full || r.Extension == nil {
 		return v, err
 	}
@@ -179,7 +179,7 @@ func queryAzure(e *evaluator, c *call) (any, error) {
 	if e.p.options.QueryAzure == nil {
 		return nil, failf("this value is available only in Azure: pass the value as a parameter")
 	}
-	return e.importResponse(e.p.options.QueryAzure(Question{Function: c.fn.name, Args: Export(args).([]any)}))
+	return e.importResponse(e.p.options.QueryAzure(Query{Function: c.fn.name, Args: Export(args).([]any)}))
 }
 
 // reference implements reference(nameOrID, [apiVersion], ['Full']).
@@ -218,7 +218,7 @@ func reference(e *evaluator, c *call) (any, error) {
 		version = cmp.Or(version, r.APIVersion)
 		return e.read(r, version, full)
 	}
-	return e.query(Question{Function: "reference", ID: id, APIVersion: version, Full: full})
+	return e.query(Query{Function: "reference", ID: id, APIVersion: version, Full: full})
 }
 
 // unknownOutputsError is the errRuntime of a reference() to a module whose template is already loaded.
@@ -310,10 +310,10 @@ func (e *evaluator) read(r *Resource, version string, full bool) (any, error) {
 
 func (e *evaluator) readLive(r *Resource, version string, full bool) (any, error) {
 	if r.Skipped {
-		return e.query(Question{Function: "reference", ID: r.ResourceID, APIVersion: version, Full: full})
+		return e.query(Query{Function: "reference", ID: r.ResourceID, APIVersion: version, Full: full})
 	}
-	if a, ok := e.rt.(Asker); ok && full && r.Extension == nil {
-		return e.importResponse(a.Ask(Question{Function: "reference", Resource: r, ID: r.ResourceID, APIVersion: version, Full: true}))
+	if a, ok := e.rt.(Querier); ok && full && r.Extension == nil {
+		return e.importResponse(a.Query(Query{Function: "reference", Resource: r, ID: r.ResourceID, APIVersion: version, Full: true}))
 	}
 	v, err := e.importResponse(e.rt.Reference(r))
 	if err != nil || !full {
@@ -328,14 +328,14 @@ func envelope(r *Resource, properties any) *orderedMap {
 }
 
 // query sends a query to the running deployment.
-func (e *evaluator) query(q Question) (any, error) {
-	if check := e.p.options.CheckQuestion; check != nil {
+func (e *evaluator) query(q Query) (any, error) {
+	if check := e.p.options.CheckQuery; check != nil {
 		if err := check(q); err != nil {
 			return nil, err
 		}
 	}
-	if a, ok := e.rt.(Asker); ok {
-		return e.importResponse(a.Ask(q))
+	if a, ok := e.rt.(Querier); ok {
+		return e.importResponse(a.Query(q))
 	}
 	if e.rt == nil {
 		return nil, &runtimeError{q.Function}

@@ -193,7 +193,7 @@ type Assertion struct {
 	// Name is the name of the assert. Resource is the symbol of its resource, or empty for a template-level
 	// assert.
 	Name, Resource string
-	Holds          bool
+	Passed         bool
 }
 
 // Asserts evaluates the asserts of the template and its resources. If rt is nil, it omits those that need a

@@ -42,10 +42,10 @@ type Options struct {
 	NewGUID func() string
 	// ConfigureNested, if not nil, may change the options of a nested deployment before it is planned. Options
 	// that the deployment does not set are inherited from the parent.
-	Nest func(r *Resource, o *Options)
+	ConfigureNested func(r *Resource, o *Options)
 	// Redact, if not nil, is called with the supplied or default value of every secure parameter before it is
 	// used, and with every value computed from a secret.
-	Conceal func(v any)
+	Redact func(v any)
 	// IsSecret, when not nil, recognizes secrets inside parameters that are not
 	// declared secure, such as the context of a recipe.
 	IsSecret func(text string) bool
@@ -57,10 +57,10 @@ type Options struct {
 	URI string
 	// QueryAzure evaluates the functions that describe Azure: providers(), roleDefinitions() and the zone
 	// functions. If it is nil, they are rejected.
-	QueryAzure func(Question) (any, error)
+	QueryAzure func(Query) (any, error)
 	// CheckQuery, if not nil, rejects a query that the [Querier] does not support. It is also called in
 	// previews.
-	CheckQuestion func(Question) error
+	CheckQuery func(Query) error
 	// Partial is for previews of nested deployments. If it is set, an [Unknown] parameter in a condition, count
 	// or name marks the resource as [Resource.Uncertain] instead of causing an error.
 	Partial bool
@@ -77,7 +77,7 @@ type Runtime interface {
 }
 
 // Query is a request for runtime data other than the properties of the template's own resources.
-type Question struct {
+type Query struct {
 	// Function is "reference" (for an external resource or with Full), "target", a name that starts with
 	// "list", or a function handled by Options.QueryAzure.
 	Function string
@@ -93,9 +93,9 @@ type Question struct {
 
 // Querier is a [Runtime] that supports queries. With any other Runtime, list*() functions and references to
 // external resources fail.
-type Asker interface {
+type Querier interface {
 	Runtime
-	Ask(Question) (any, error)
+	Query(Query) (any, error)
 }
 
 // Plan is a template with its parameters applied: the resources to deploy and their dependencies. Its methods

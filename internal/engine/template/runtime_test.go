@@ -153,7 +153,7 @@ func TestQueriesAreSentToTheRuntime(t *testing.T) {
 	if err != nil || outs[0].Value != "K" || outs[1].Value != "far" {
 		t.Errorf("Outputs = %v, %v; want K and far", outs, err)
 	}
-	want := []Question{{Function: "listKeys", Resource: p.Resources[0], ID: "/subscriptions/s/resourceGroups/g/providers/My.Rp/t/n",
+	want := []Query{{Function: "listKeys", Resource: p.Resources[0], ID: "/subscriptions/s/resourceGroups/g/providers/My.Rp/t/n",
 		APIVersion: "8"},
 		{Function: "reference", ID: "/subscriptions/s/providers/My.Rp/u/v", APIVersion: "9", Full: true}}
 	if len(rt.queries) != 2 || rt.queries[0].ID != want[0].ID || rt.queries[0].Resource != want[0].Resource ||
@@ -169,11 +169,11 @@ func TestQueriesAreSentToTheRuntime(t *testing.T) {
 
 type recordingQuerier struct {
 	fakeRuntime
-	queries []Question
+	queries []Query
 	err     error
 }
 
-func (q *recordingQuerier) Ask(x Question) (any, error) {
+func (q *recordingQuerier) Query(x Query) (any, error) {
 	q.queries = append(q.queries, x)
 	return map[string]any{"key": "K", "kind": "far"}, q.err
 }

@@ -66,8 +66,8 @@ func (e *call) exposesArgument(i int) bool {
 func (p *Plan) registerSecret(v any) {
 	v = Export(v)
 	p.secrets.Add(v)
-	if p.options.Conceal != nil {
-		p.options.Conceal(v)
+	if p.options.Redact != nil {
+		p.options.Redact(v)
 	}
 }
 

@@ -257,7 +257,7 @@ type fakeQuerier struct {
 	responses   map[string]any
 }
 
-func (a fakeQuerier) Ask(q Question) (any, error) {
+func (a fakeQuerier) Query(q Query) (any, error) {
 	if q.Resource != nil {
 		props, err := a.Reference(q.Resource)
 		return map[string]any{"properties": props}, err
@@ -364,7 +364,7 @@ func (c evaluationCase) evaluate(t *testing.T) map[string]any {
 		t.Fatal(err)
 	}
 	for _, a := range list {
-		got["asserts."+a.Name] = a.Holds
+		got["asserts."+a.Name] = a.Passed
 	}
 	return got
 }

@@ -83,7 +83,7 @@ func planVariables(deployment string, in intent, template *corev1.PodTemplateSpe
 				own[e.Name] = true
 			}
 		}
-		injected, overridden := connection.Share(names, func(name string) bool { return own[name] })
+		injected, overridden := connection.Partition(names, func(name string) bool { return own[name] })
 		for _, name := range overridden {
 			inj.Overridden = append(inj.Overridden, c.Name+": "+name)
 		}
@@ -127,7 +127,7 @@ func injectedBefore(deployment string, in intent, template *corev1.PodTemplateSp
 	switch hash {
 	case "":
 		return false
-	case connection.None:
+	case connection.EmptyHash:
 		return true // The connections had no data.
 	}
 	for _, c := range containersOf(template) {

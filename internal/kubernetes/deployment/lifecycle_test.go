@@ -163,7 +163,7 @@ func TestDeletionSucceedsWithLostOrCorruptStatus(t *testing.T) {
 	}
 	t.Run("response to the first PUT lost", func(t *testing.T) {
 		s := start(t)
-		s.server.Lose(func(r *http.Request) bool {
+		s.server.DropResponses(func(r *http.Request) bool {
 			return r.Method == http.MethodPut && strings.HasSuffix(r.URL.Path, "/containers/web")
 		})
 		d := s.deployment(set(radapp.AnnotationEnabled, "true"))
@@ -213,7 +213,7 @@ func TestDeletionIsDeferredWhileServerRejectsIt(t *testing.T) {
 	d := s.deployment(set(radapp.AnnotationEnabled, "true"))
 	s.create(t, d)
 	d = s.awaitReady(t, d)
-	s.server.Refuse(func(w http.ResponseWriter, r *http.Request) bool {
+	s.server.Intercept(func(w http.ResponseWriter, r *http.Request) bool {
 		if r.Method != http.MethodDelete {
 			return false
 		}
@@ -228,7 +228,7 @@ func TestDeletionIsDeferredWhileServerRejectsIt(t *testing.T) {
 	if took := time.Since(started); took < 8*time.Second {
 		t.Errorf("deleted after %s, want it to wait ten seconds for the server", took)
 	}
-	s.server.Refuse(nil)
+	s.server.Intercept(nil)
 	s.awaitNoResource(t, containerID(s.group(), "web"), containerVersion)
 }
 
@@ -267,7 +267,7 @@ func TestRolloutIsHeldWhileServerIsDown(t *testing.T) {
 // The status stores the resume token of an operation that runs for more than a second.
 func TestRestartResumesOperationWithoutSecondPut(t *testing.T) {
 	s := start(t)
-	s.server.Refuse(func(w http.ResponseWriter, r *http.Request) bool {
+	s.server.Intercept(func(w http.ResponseWriter, r *http.Request) bool {
 		if !strings.Contains(r.URL.Path, "/operationStatuses/") {
 			return false
 		}
@@ -283,7 +283,7 @@ func TestRestartResumesOperationWithoutSecondPut(t *testing.T) {
 		t.Fatalf("status = %s, want Updating with a PUT and its resume token", d.Annotations[radapp.AnnotationStatus])
 	}
 	s.stop()
-	s.server.Refuse(nil)
+	s.server.Intercept(nil)
 	s.startControllers(t)
 	d = s.awaitReady(t, d)
 	if parseStatus(d).Operation != nil {

@@ -413,7 +413,7 @@ func TestInjectedBeforeAcceptsOutdatedData(t *testing.T) {
 		t.Error("injectedBefore = true for a hash without variables, want false")
 	}
 	none := deployment()
-	none.Spec.Template.Annotations = map[string]string{connection.HashAnnotation: connection.None}
+	none.Spec.Template.Annotations = map[string]string{connection.HashAnnotation: connection.EmptyHash}
 	if !injectedBefore("web", in, &none.Spec.Template) {
 		t.Error("injectedBefore = false for connections without data, want true")
 	}

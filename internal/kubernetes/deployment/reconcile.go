@@ -84,7 +84,7 @@ var (
 
 // Reconcile advances one workload as far as it can without blocking.
 func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
-	ctx = server.For(ctx, core.Namespace{Cluster: r.Cluster, Name: req.Namespace})
+	ctx = server.WithNamespace(ctx, core.Namespace{Cluster: r.Cluster, Name: req.Namespace})
 	o := newObject()
 	if err := r.Client.Get(ctx, req.NamespacedName, o); apierrors.IsNotFound(err) || radapp.Rendered(o.GetAnnotations()) {
 		r.forget(req.NamespacedName)

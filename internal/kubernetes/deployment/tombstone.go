@@ -115,7 +115,7 @@ func (r *Reconciler) reconcileTombstone(ctx context.Context, req reconcile.Reque
 	if err == nil && id.IsResource() {
 		r.Waker.Track(o, true, id)
 		namespace, _, _ := strings.Cut(tombstone.Data[keyObject], "/")
-		_, err = r.API.Delete(server.For(ctx, core.Namespace{Cluster: r.Cluster, Name: namespace}), id, tombstone.Data[keyVersion],
+		_, err = r.API.Delete(server.WithNamespace(ctx, core.Namespace{Cluster: r.Cluster, Name: namespace}), id, tombstone.Data[keyVersion],
 			tombstone.Data[keyOwner])
 		switch core.CodeOf(err) {
 		case "", core.CodeNotFound, core.CodeNameConflict, core.CodeInvalidResourceType:

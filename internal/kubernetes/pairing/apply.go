@@ -184,7 +184,7 @@ func (r *Runner) put(ctx context.Context, desired Desired, hash string, live *ar
 }
 
 // recordPut records the response to a successful PUT.
-func (r *Runner) recordPut(desired Desired, hash string, a *client.Answer, rec *Record) Outcome {
+func (r *Runner) recordPut(desired Desired, hash string, a *client.WriteResult, rec *Record) Outcome {
 	live := a.Resource
 	if live != nil && live.ID != "" {
 		rec.Resource = live.ID

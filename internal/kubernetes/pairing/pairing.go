@@ -35,8 +35,8 @@ import (
 // API is the part of the control plane's API that a Runner uses; *client.Client implements it.
 type API interface {
 	Get(ctx context.Context, id core.ID, apiVersion string) (*arm.Resource, string, error)
-	Put(ctx context.Context, id core.ID, apiVersion string, body any, p ...client.Precondition) (*client.Answer, error)
-	Delete(ctx context.Context, id core.ID, apiVersion, ownerUID string) (*client.Answer, error)
+	Put(ctx context.Context, id core.ID, apiVersion string, body any, p ...client.Precondition) (*client.WriteResult, error)
+	Delete(ctx context.Context, id core.ID, apiVersion, ownerUID string) (*client.WriteResult, error)
 	Poll(ctx context.Context, token string) (done bool, err error)
 }
 

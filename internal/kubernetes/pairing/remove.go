@@ -81,7 +81,7 @@ func (r *Runner) deleteAll(ctx context.Context, targets []Former, ownerUID strin
 
 // delete requests a deletion. If the type no longer supports the recorded API version, delete retries with the
 // current one, since an id is valid in every version.
-func (r *Runner) delete(ctx context.Context, id core.ID, apiVersion, ownerUID string) (*client.Answer, error) {
+func (r *Runner) delete(ctx context.Context, id core.ID, apiVersion, ownerUID string) (*client.WriteResult, error) {
 	a, err := r.API.Delete(ctx, id, apiVersion, ownerUID)
 	types, ok := r.API.(interface {
 		Type(ctx context.Context, resourceType string) (client.Type, error)

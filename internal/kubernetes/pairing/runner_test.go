@@ -192,7 +192,7 @@ func TestApplyRecoversFromLostOperation(t *testing.T) {
 	if f.record.Operation == nil {
 		t.Fatal("Apply started no operation")
 	}
-	f.plane.Refuse(func(w http.ResponseWriter, r *http.Request) bool {
+	f.plane.Intercept(func(w http.ResponseWriter, r *http.Request) bool {
 		if !strings.Contains(strings.ToLower(r.URL.Path), "operationstatuses") {
 			return false
 		}
@@ -210,7 +210,7 @@ func TestApplyRecoversFromLostOperation(t *testing.T) {
 		t.Errorf("Apply with a corrupt token = %+v with record %+v, want Done and no operation", out, f.record)
 	}
 	f.record.Operation = &pairing.Operation{ResumeToken: "{broken", OperationKind: pairing.DELETE}
-	f.plane.Refuse(nil)
+	f.plane.Intercept(nil)
 	if out := f.removeAndWait(); out.State != pairing.Done {
 		t.Errorf("Remove with a corrupt token = %+v, want Done", out)
 	}
@@ -236,10 +236,10 @@ func TestRemoveIsNotBlockedByStaleRecord(t *testing.T) {
 	f.wantDeleted(f.desired.ID)
 
 	for _, status := range []int{http.StatusForbidden, http.StatusMethodNotAllowed} {
-		f.plane.Refuse(nil)
+		f.plane.Intercept(nil)
 		f.record = pairing.Record{}
 		f.apply()
-		f.plane.Refuse(func(w http.ResponseWriter, r *http.Request) bool {
+		f.plane.Intercept(func(w http.ResponseWriter, r *http.Request) bool {
 			if !strings.Contains(strings.ToLower(r.URL.Path), "operationstatuses") {
 				return false
 			}
@@ -249,7 +249,7 @@ func TestRemoveIsNotBlockedByStaleRecord(t *testing.T) {
 		if _, err := f.runner.Remove(t.Context(), f.desired.ID, f.desired.APIVersion, f.desired.Body.Owner.UID, &f.record); err != nil {
 			t.Errorf("Remove failed because polling returned %d: %v", status, err)
 		}
-		f.plane.Refuse(nil)
+		f.plane.Intercept(nil)
 		f.record.Operation = nil
 		f.removeAndWait()
 	}
@@ -257,11 +257,11 @@ func TestRemoveIsNotBlockedByStaleRecord(t *testing.T) {
 
 func TestRemoveDeletesResourceAfterLostResponse(t *testing.T) {
 	f := setup(t)
-	f.plane.Lose(func(r *http.Request) bool { return r.Method == http.MethodPut && strings.HasSuffix(r.URL.Path, "/db") })
+	f.plane.DropResponses(func(r *http.Request) bool { return r.Method == http.MethodPut && strings.HasSuffix(r.URL.Path, "/db") })
 	if _, err := f.runner.Apply(t.Context(), f.desired, &f.record); !core.IsCode(err, core.CodeUnavailable) {
 		t.Fatalf("Apply with a lost response = %v, want ServiceUnavailable", err)
 	}
-	f.plane.Lose(nil)
+	f.plane.DropResponses(nil)
 	f.record = pairing.Record{} // The process is killed before it stores the record.
 	if out := f.removeAndWait(); out.State != pairing.Done {
 		t.Fatalf("Remove = %+v, want Done", out)

@@ -126,7 +126,7 @@ func (w *Waker) FirstConnected() <-chan struct{} { return w.first }
 
 // Start watches the change stream until ctx is canceled. It implements manager.Runnable.
 func (w *Waker) Start(ctx context.Context) error {
-	_ = w.stream.Watch(ctx, w.onChange, client.WatchOptions{Down: w.onDisconnect})
+	_ = w.stream.Watch(ctx, w.onChange, client.WatchOptions{OnDisconnect: w.onDisconnect})
 	return nil // Watch returns only when ctx is canceled.
 }
 

@@ -22,7 +22,7 @@ func (s script) Watch(_ context.Context, f func(arm.Change), o client.WatchOptio
 		case arm.Change:
 			f(e)
 		case error:
-			o.Down(e)
+			o.OnDisconnect(e)
 		case func():
 			e()
 		}

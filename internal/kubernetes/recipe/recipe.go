@@ -202,7 +202,7 @@ func (r *reconciler) recordWrite(uid types.UID, version string) { r.written.Stor
 
 // Reconcile advances one Recipe as far as it can without blocking.
 func (r *reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
-	ctx = client.For(ctx, core.Namespace{Cluster: r.Cluster, Name: req.Namespace})
+	ctx = client.WithNamespace(ctx, core.Namespace{Cluster: r.Cluster, Name: req.Namespace})
 	object := pairing.Object{Kind: Kind, Namespace: req.Namespace, Name: req.Name}
 	recipe, err := r.fetch(ctx, req.NamespacedName)
 	if apierrors.IsNotFound(err) {

@@ -394,9 +394,9 @@ func TestDeletionLeaksNothingWhenStatusIsDamaged(t *testing.T) {
 			kill(fx, r)
 		}},
 		"lost response": {"the result of the PUT is unknown", func(fx *fixture, r *reconciler) {
-			fx.plane.Lose(func(r *http.Request) bool { return r.Method == http.MethodPut && strings.HasSuffix(r.URL.Path, "/db") })
+			fx.plane.DropResponses(func(r *http.Request) bool { return r.Method == http.MethodPut && strings.HasSuffix(r.URL.Path, "/db") })
 			kill(fx, r)
-			fx.plane.Lose(nil)
+			fx.plane.DropResponses(nil)
 		}},
 		"lost status": {"ids are derived from the spec", func(fx *fixture, r *reconciler) {
 			_, _ = fx.reconcile(r, "db")

@@ -38,9 +38,9 @@ type controlPlane struct {
 
 func (s *fixture) startControlPlane() *controlPlane {
 	s.t.Helper()
-	config := s.w.As(s.t, ankkatest.ControlPlane)
+	config := s.w.ConfigFor(s.t, ankkatest.ControlPlane)
 	resolver := scope.NewResolver(map[string]scope.Connect{core.LocalCluster: func(context.Context) (*kubernetes.Cluster, error) {
-		return kubernetes.New(core.LocalCluster, config, kubernetes.Options{ReadyTimeout: ankkatest.Limit})
+		return kubernetes.New(core.LocalCluster, config, kubernetes.Options{ReadyTimeout: ankkatest.Timeout})
 	}})
 	p := servertest.StartWith(s.t, func(o *server.Options) {
 		o.Types = manifest.NewRegistry(manifest.Builtin()...)

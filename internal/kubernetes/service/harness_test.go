@@ -62,7 +62,7 @@ func TestMain(m *testing.M) {
 // fixture is a project and an operator that uses its own ServiceAccount token.
 type fixture struct {
 	t       *testing.T
-	w       *ankkatest.World
+	w       *ankkatest.Env
 	admin   client.WithWatch
 	project string
 	ns      string
@@ -99,7 +99,7 @@ func newFixture(t *testing.T, change func(*cloud.Settings)) *fixture {
 // fixture's namespaces, so that tests with different settings can run in parallel.
 func (s *fixture) startOperator() {
 	s.t.Helper()
-	config := s.w.As(s.t, ankkatest.Operator)
+	config := s.w.ConfigFor(s.t, ankkatest.Operator)
 	config.Wrap(s.audit.wrap)
 	scheme := runtime.NewScheme()
 	if err := AddToScheme(scheme); err != nil {
@@ -150,7 +150,7 @@ func (s *fixture) prepareProvider() (start func() (stop func())) {
 	srv := httptest.NewServer(s.account)
 	s.t.Cleanup(srv.Close)
 	kubeconfig := filepath.Join(s.t.TempDir(), "provider.kubeconfig")
-	clustertest.WriteKubeconfig(s.t, kubeconfig, s.w.As(s.t, ankkatest.Provider))
+	clustertest.WriteKubeconfig(s.t, kubeconfig, s.w.ConfigFor(s.t, ankkatest.Provider))
 	return func() func() {
 		cmd := exec.Command(os.Args[0], "--kubeconfig", kubeconfig, "--account", srv.URL, "--health-listen", "0", "--metrics-listen", "0",
 			"--recheck", "1s", "--sync-interval", "200ms", "--retry-min", "20ms", "--retry-max", "200ms")
@@ -283,7 +283,7 @@ func (s *fixture) key(name string) client.ObjectKey {
 // waitEvent waits for an event with the given reason and returns its name.
 func (s *fixture) waitEvent(reason string) string {
 	s.t.Helper()
-	ctx, cancel := context.WithTimeout(s.t.Context(), ankkatest.Limit)
+	ctx, cancel := context.WithTimeout(s.t.Context(), ankkatest.Timeout)
 	defer cancel()
 	w, err := s.admin.Watch(ctx, &eventsv1.EventList{}, client.InNamespace(s.ns))
 	if err != nil {
@@ -328,7 +328,7 @@ func get[T client.Object](s *fixture, name string, into T) T {
 // waitFor watches the named object until ok returns true.
 func waitFor[T client.Object](s *fixture, list client.ObjectList, name, what string, ok func(T) bool) T {
 	s.t.Helper()
-	ctx, cancel := context.WithTimeout(s.t.Context(), ankkatest.Limit)
+	ctx, cancel := context.WithTimeout(s.t.Context(), ankkatest.Timeout)
 	defer cancel()
 	var last client.Object
 	for ctx.Err() == nil {
@@ -375,7 +375,7 @@ func waitFor[T client.Object](s *fixture, list client.ObjectList, name, what str
 // waitDeleted waits until the named object does not exist.
 func (s *fixture) waitDeleted(list client.ObjectList, name string) {
 	s.t.Helper()
-	ctx, cancel := context.WithTimeout(s.t.Context(), ankkatest.Limit)
+	ctx, cancel := context.WithTimeout(s.t.Context(), ankkatest.Timeout)
 	defer cancel()
 	if err := s.admin.List(ctx, list, client.InNamespace(s.ns)); err != nil {
 		s.t.Fatal(err)
@@ -427,7 +427,7 @@ func (s *fixture) waitDeployment(name, what string, ok func(*appsv1.Deployment) 
 // respond writes the status of a request with the provider's token.
 func (s *fixture) respond(name string, change func(*v1alpha1.CloudResourceStatus)) *v1alpha1.CloudResource {
 	s.t.Helper()
-	c := ankkatest.Connect(s.t, s.w.As(s.t, ankkatest.Provider))
+	c := ankkatest.Connect(s.t, s.w.ConfigFor(s.t, ankkatest.Provider))
 	for {
 		r := &v1alpha1.CloudResource{}
 		if err := c.Get(s.t.Context(), s.key(name), r); err != nil {

@@ -113,7 +113,7 @@ func TestServiceGetsItsBucket(t *testing.T) {
 		}
 	}
 	// The operator has no permission to read the Secret.
-	operator := ankkatest.Connect(t, s.w.As(t, ankkatest.Operator))
+	operator := ankkatest.Connect(t, s.w.ConfigFor(t, ankkatest.Operator))
 	if err := operator.Get(t.Context(), s.key(secret.Name), &corev1.Secret{}); !apierrors.IsForbidden(err) {
 		t.Errorf("get Secret as the operator = %v, want Forbidden", err)
 	}

@@ -37,7 +37,7 @@ func (r *workloadReconciler) Reconcile(ctx context.Context, req reconcile.Reques
 		r.applier.forget(key)
 		return reconcile.Result{}, nil
 	}
-	requested, problem := identity.Asks(d.Annotations)
+	requested, problem := identity.Requested(d.Annotations)
 	if !requested && problem == "" {
 		if d.Annotations[identity.AnnotationStatus] == "" {
 			return reconcile.Result{}, nil
@@ -160,7 +160,7 @@ func (r *workloadReconciler) listRequesters(ctx context.Context, namespace strin
 		return nil, err
 	}
 	return slices.DeleteFunc(list.Items, func(o appsv1.Deployment) bool {
-		requested, _ := identity.Asks(o.Annotations)
+		requested, _ := identity.Requested(o.Annotations)
 		return !requested
 	}), nil
 }

@@ -48,7 +48,7 @@ func New(flags *pflag.FlagSet, prefix string) *Settings {
 
 // WithKeys overrides the file keys of flags, for example to put them into a section:
 // "max-operation-concurrency" → "workerServer.maxOperationConcurrency". It panics if a flag does not exist.
-func (s *Settings) Under(keys map[string]string) *Settings {
+func (s *Settings) WithKeys(keys map[string]string) *Settings {
 	for flag, key := range keys {
 		if s.flags.Lookup(flag) == nil {
 			panic("config: no flag " + flag)

@@ -36,7 +36,7 @@ func settings() (*values, *Settings) {
 	f.StringSliceVar(&v.Names, "names", nil, "")
 	f.Var(JSON[[]issuer]{&v.Issuers}, "oidc-issuers", "")
 	f.StringVar(&v.file, "config", "", "")
-	s := New(f, "TEST_").NotInFile("config").Under(map[string]string{
+	s := New(f, "TEST_").NotInFile("config").WithKeys(map[string]string{
 		"max-operation-concurrency": "workerServer.maxOperationConcurrency", "lease": "workerServer.lease",
 	}).Ignore(func(name string) bool { return name == "TEST_OTHER" })
 	return v, s

@@ -18,7 +18,7 @@ type routeKey struct{}
 
 // SetRoute records the pattern of the route that a request matched, which [Handler] uses for its metrics and
 // span name.
-func Routed(ctx context.Context, pattern string) {
+func SetRoute(ctx context.Context, pattern string) {
 	if e, ok := ctx.Value(routeKey{}).(*routeHolder); ok {
 		e.route = pattern
 	}

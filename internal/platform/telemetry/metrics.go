@@ -124,7 +124,7 @@ func (m *Metrics) startAtZero() {
 }
 
 // SetServingAPI records that this process serves the API.
-func (m *Metrics) ServingAPI() {
+func (m *Metrics) SetServingAPI() {
 	if m != nil {
 		m.api.WithLabelValues().Set(1)
 	}
@@ -152,7 +152,7 @@ func (m *Metrics) observeRequest(route, method string, code int, elapsed time.Du
 }
 
 // TrackStream counts a client of the change stream until the returned function is called.
-func (m *Metrics) Streaming() func() {
+func (m *Metrics) TrackStream() func() {
 	if m == nil {
 		return func() {}
 	}
@@ -161,28 +161,28 @@ func (m *Metrics) Streaming() func() {
 }
 
 // OperationAccepted counts an operation that was committed to the queue.
-func (m *Metrics) Accepted(op core.Operation) {
+func (m *Metrics) OperationAccepted(op core.Operation) {
 	if m != nil {
 		m.accepted.WithLabelValues(classLabel(op.ResourceID), verbLabel(op.Verb)).Inc()
 	}
 }
 
 // OperationStarted records how long an operation waited for its first lease.
-func (m *Metrics) Begun(op core.Operation, now time.Time) {
+func (m *Metrics) OperationStarted(op core.Operation, now time.Time) {
 	if m != nil && op.Fence <= 1 { // A resumed operation has a higher fence.
 		m.queueWait.WithLabelValues(classLabel(op.ResourceID)).Observe(nonNegativeSeconds(now.Sub(op.Created)))
 	}
 }
 
 // SetRunning records the number of operations that occupy a worker.
-func (m *Metrics) Running(n int) {
+func (m *Metrics) SetRunning(n int) {
 	if m != nil {
 		m.running.Set(float64(n))
 	}
 }
 
 // OperationCompleted counts an operation whose result was committed at now.
-func (m *Metrics) Ended(op core.Operation, s core.State, now time.Time) {
+func (m *Metrics) OperationCompleted(op core.Operation, s core.State, now time.Time) {
 	if m == nil {
 		return
 	}
@@ -199,35 +199,35 @@ func (m *Metrics) LeaseLost() {
 }
 
 // SetWorkerLimit records the maximum number of concurrent operations.
-func (m *Metrics) Workers(n int) {
+func (m *Metrics) SetWorkerLimit(n int) {
 	if m != nil {
 		m.limit.Set(float64(n))
 	}
 }
 
 // ObserveRecipe records a run of a recipe.
-func (m *Metrics) Recipe(kind, action string, err error, elapsed time.Duration) {
+func (m *Metrics) ObserveRecipe(kind, action string, err error, elapsed time.Duration) {
 	if m != nil {
 		m.recipes.WithLabelValues(RecipeKind(kind), action, outcomeLabel(err)).Observe(elapsed.Seconds())
 	}
 }
 
 // ObserveTargetCall records a call to a target. extension and call must come from fixed sets of names.
-func (m *Metrics) Target(extension, call string, err error, elapsed time.Duration) {
+func (m *Metrics) ObserveTargetCall(extension, call string, err error, elapsed time.Duration) {
 	if m != nil {
 		m.targets.WithLabelValues(extension, call, outcomeLabel(err)).Observe(elapsed.Seconds())
 	}
 }
 
 // ObserveStoreCall records a transaction. call is the name of the store's method.
-func (m *Metrics) Store(call string, err error, elapsed time.Duration) {
+func (m *Metrics) ObserveStoreCall(call string, err error, elapsed time.Duration) {
 	if m != nil {
 		m.store.WithLabelValues(call, outcomeLabel(err)).Observe(elapsed.Seconds())
 	}
 }
 
 // ObserveCommit records a commit and the number of writes in it.
-func (m *Metrics) Committed(writes int, elapsed time.Duration) {
+func (m *Metrics) ObserveCommit(writes int, elapsed time.Duration) {
 	if m != nil {
 		m.commits.Observe(elapsed.Seconds())
 		m.coalesced.Observe(float64(writes))
@@ -235,14 +235,14 @@ func (m *Metrics) Committed(writes int, elapsed time.Duration) {
 }
 
 // CountSeal counts a value that was sealed ("seal") or opened ("open").
-func (m *Metrics) Sealed(action string, err error) {
+func (m *Metrics) CountSeal(action string, err error) {
 	if m != nil {
 		m.sealed.WithLabelValues(action, outcomeLabel(err)).Inc()
 	}
 }
 
 // CountReseal counts an attempt to reseal a row. unreadable is true if the row has a value that no key opens.
-func (m *Metrics) Resealed(unreadable bool, err error) {
+func (m *Metrics) CountReseal(unreadable bool, err error) {
 	switch {
 	case m == nil:
 	case unreadable && err == nil:
@@ -253,7 +253,7 @@ func (m *Metrics) Resealed(unreadable bool, err error) {
 }
 
 // CountSwept counts expired rows that were deleted.
-func (m *Metrics) Swept(rows int) {
+func (m *Metrics) CountSwept(rows int) {
 	if m != nil {
 		m.swept.Add(float64(rows))
 	}

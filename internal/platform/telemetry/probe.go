@@ -32,10 +32,10 @@ type Probes struct {
 }
 
 // AddLiveness adds a liveness check.
-func (p *Probes) Alive(name string, c Check) { p.add(&p.alive, name, c) }
+func (p *Probes) AddLiveness(name string, c Check) { p.add(&p.alive, name, c) }
 
 // AddReadiness adds a readiness check.
-func (p *Probes) Ready(name string, c Check) { p.add(&p.ready, name, c) }
+func (p *Probes) AddReadiness(name string, c Check) { p.add(&p.ready, name, c) }
 
 func (p *Probes) add(to *map[string]Check, name string, c Check) {
 	p.mu.Lock()
@@ -47,10 +47,10 @@ func (p *Probes) add(to *map[string]Check, name string, c Check) {
 }
 
 // CheckLiveness runs the liveness checks. The error names those that failed.
-func (p *Probes) Healthy(ctx context.Context) error { return p.run(ctx, &p.alive) }
+func (p *Probes) CheckLiveness(ctx context.Context) error { return p.run(ctx, &p.alive) }
 
 // CheckReadiness runs both the liveness and the readiness checks.
-func (p *Probes) IsReady(ctx context.Context) error { return p.run(ctx, &p.alive, &p.ready) }
+func (p *Probes) CheckReadiness(ctx context.Context) error { return p.run(ctx, &p.alive, &p.ready) }
 
 func (p *Probes) run(ctx context.Context, sets ...*map[string]Check) error {
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
@@ -95,7 +95,7 @@ func (p *Probes) run(ctx context.Context, sets ...*map[string]Check) error {
 }
 
 // MonitoringHandler serves /metrics, /healthz and /readyz, which are meant for operators only.
-func Operator(m *Metrics, p *Probes) http.Handler {
+func MonitoringHandler(m *Metrics, p *Probes) http.Handler {
 	mux := http.NewServeMux()
 	if m != nil {
 		mux.Handle("GET /metrics", promhttp.HandlerFor(m.registry, promhttp.HandlerOpts{
@@ -115,8 +115,8 @@ func Operator(m *Metrics, p *Probes) http.Handler {
 			_ = json.NewEncoder(w).Encode(body) // An error means that the client has disconnected.
 		}
 	}
-	mux.HandleFunc("GET /healthz", probe(p.Healthy))
-	mux.HandleFunc("GET /readyz", probe(p.IsReady))
+	mux.HandleFunc("GET /healthz", probe(p.CheckLiveness))
+	mux.HandleFunc("GET /readyz", probe(p.CheckReadiness))
 	return mux
 }
 

@@ -53,7 +53,7 @@ func startSpan(ctx context.Context, kind trace.SpanKind, name string, attributes
 
 // StartIfRecording is like Start, but only starts a span if its parent is being recorded. It is for frequent
 // calls that are of no interest on their own and must cost nothing when they are not traced.
-func Step(ctx context.Context, name string) (context.Context, Span) {
+func StartIfRecording(ctx context.Context, name string) (context.Context, Span) {
 	if !trace.SpanFromContext(ctx).IsRecording() {
 		return ctx, Span{}
 	}
@@ -106,7 +106,7 @@ func Continue(ctx context.Context, parent string) context.Context {
 
 // StartOperation starts the span of a worker that runs an operation, in the trace of the request that created
 // the operation.
-func Operation(ctx context.Context, op core.Operation) (context.Context, Span) {
+func StartOperation(ctx context.Context, op core.Operation) (context.Context, Span) {
 	return startSpan(Continue(ctx, op.Trace), trace.SpanKindConsumer, "operation "+verbLabel(op.Verb),
 		keyOperation.String(op.ID), keyVerb.String(string(op.Verb)), keyAttempt.Int(op.Attempts),
 		Resource(op.ResourceID), keyType.String(op.ResourceID.Type()))

@@ -68,13 +68,13 @@ func TestSpansReachTheCollectorAsOneTrace(t *testing.T) {
 	defer sink.Close()
 	t.Setenv("OTEL_EXPORTER_OTLP_ENDPOINT", sink.URL)
 	t.Setenv("OTEL_RESOURCE_ATTRIBUTES", "deployment.environment.name=test")
-	shutdown, err := Exporting(t.Context(), "radial-test", slog.New(slog.DiscardHandler))
+	shutdown, err := SetupTracing(t.Context(), "radial-test", slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}
 	m := NewMetrics()
 	web := httptest.NewServer(Handler(m, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		Routed(r.Context(), "things/{thing}")
+		SetRoute(r.Context(), "things/{thing}")
 		_, step := Start(r.Context(), "inner")
 		step.End(core.Errorf(core.CodeRecipeInvalid, "the password is needle"))
 		w.WriteHeader(http.StatusTeapot)
@@ -150,10 +150,10 @@ func TestHandlerCountsRequestsByRoute(t *testing.T) {
 	h := Handler(m, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case "/ok":
-			Routed(r.Context(), "ok")
+			SetRoute(r.Context(), "ok")
 			fmt.Fprint(w, "fine")
 		case "/stream":
-			Routed(r.Context(), "watch/changes")
+			SetRoute(r.Context(), "watch/changes")
 			if err := http.NewResponseController(w).Flush(); err != nil {
 				t.Errorf("a stream cannot be flushed: %v", err)
 			}
@@ -255,14 +255,14 @@ func TestLabelsAreBounded(t *testing.T) {
 		op := core.Operation{ResourceID: core.GroupID(word.Draw(t, "group")).Resource(word.Draw(t, "ns")+".x/"+word.Draw(t, "type"),
 			word.Draw(t, "name")),
 			Verb: core.Verb(word.Draw(t, "verb")), State: core.State(word.Draw(t, "state"))}
-		m.Accepted(op)
-		m.Begun(op, time.Now())
-		m.Ended(op, op.State, time.Now())
+		m.OperationAccepted(op)
+		m.OperationStarted(op, time.Now())
+		m.OperationCompleted(op, op.State, time.Now())
 		err := core.Errorf(core.Code(word.Draw(t, "code")), "x")
-		m.Recipe(word.Draw(t, "kind"), "execute", err, time.Second)
-		m.Store("Accept", err, time.Second)
+		m.ObserveRecipe(word.Draw(t, "kind"), "execute", err, time.Second)
+		m.ObserveStoreCall("Accept", err, time.Second)
 		m.observeRequest("route", methodLabel(word.Draw(t, "method")), 200, time.Second, false)
-		m.Sealed("seal", err)
+		m.CountSeal("seal", err)
 	})
 	families, err := m.registry.Gather()
 	if err != nil {
@@ -284,13 +284,13 @@ func TestLabelsAreBounded(t *testing.T) {
 func TestNilMetricsDoNotPanic(t *testing.T) {
 	t.Parallel()
 	var m *Metrics
-	m.Accepted(core.Operation{})
-	m.Begun(core.Operation{}, time.Now())
-	m.Running(1)
-	m.Ended(core.Operation{}, core.StateFailed, time.Now())
+	m.OperationAccepted(core.Operation{})
+	m.OperationStarted(core.Operation{}, time.Now())
+	m.SetRunning(1)
+	m.OperationCompleted(core.Operation{}, core.StateFailed, time.Now())
 	m.LeaseLost()
-	m.Streaming()()
-	m.Committed(1, 1)
+	m.TrackStream()()
+	m.ObserveCommit(1, 1)
 	m.Register(prometheus.NewGauge(prometheus.GaugeOpts{Name: "x"}))
 }
 
@@ -299,9 +299,9 @@ func TestProbesReportFailedChecks(t *testing.T) {
 	broken := errors.New("the disk is full")
 	var store, workers error
 	p := &Probes{}
-	p.Alive("workers", func(context.Context) error { return workers })
-	p.Ready("store", func(context.Context) error { return store })
-	web := httptest.NewServer(Operator(NewMetrics(), p))
+	p.AddLiveness("workers", func(context.Context) error { return workers })
+	p.AddReadiness("store", func(context.Context) error { return store })
+	web := httptest.NewServer(MonitoringHandler(NewMetrics(), p))
 	defer web.Close()
 	probe := func(path string) (int, string) {
 		t.Helper()
@@ -334,10 +334,10 @@ func TestProbesReportFailedChecks(t *testing.T) {
 func TestHangingCheckFailsTheProbe(t *testing.T) {
 	t.Parallel()
 	p := &Probes{}
-	p.Ready("store", func(ctx context.Context) error { <-ctx.Done(); select {} })
+	p.AddReadiness("store", func(ctx context.Context) error { <-ctx.Done(); select {} })
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if err := p.IsReady(ctx); err == nil {
+	if err := p.CheckReadiness(ctx); err == nil {
 		t.Error("the probe succeeded although its check hangs")
 	}
 }

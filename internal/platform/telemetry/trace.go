@@ -30,7 +30,7 @@ const maxAttribute = 512
 //     "grpc".
 //   - All others (endpoint, headers, certificates, timeout, sampler, batches, OTEL_SERVICE_NAME,
 //     OTEL_RESOURCE_ATTRIBUTES, OTEL_SDK_DISABLED) follow the OpenTelemetry specification.
-func Exporting(ctx context.Context, service string, log *slog.Logger) (shutdown func(context.Context) error, err error) {
+func SetupTracing(ctx context.Context, service string, log *slog.Logger) (shutdown func(context.Context) error, err error) {
 	none := func(context.Context) error { return nil }
 	protocol, err := exporterProtocol(os.Getenv)
 	if err != nil || protocol == "" {

@@ -97,7 +97,7 @@ func findProblems(t *testing.T, s store.Store) []string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return r.Faults
+	return r.Problems
 }
 
 // For any state and pair of backends, the restored store is identical, consistent and usable.
@@ -281,12 +281,12 @@ func TestCheckReportsInconsistentRecords(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r, err := backup.Check(t.Context(), fakeExport(c.records), nil)
-			if err != nil || len(r.Faults) != len(c.want) {
-				t.Fatalf("Check = %v, %q; want %q", err, r.Faults, c.want)
+			if err != nil || len(r.Problems) != len(c.want) {
+				t.Fatalf("Check = %v, %q; want %q", err, r.Problems, c.want)
 			}
 			for i, w := range c.want {
-				if !strings.Contains(r.Faults[i], w) {
-					t.Errorf("problem = %q, want %q", r.Faults[i], w)
+				if !strings.Contains(r.Problems[i], w) {
+					t.Errorf("problem = %q, want %q", r.Problems[i], w)
 				}
 			}
 		})

@@ -14,7 +14,7 @@ import (
 type Report struct {
 	Records map[store.Kind]int `json:"records"`
 	// Problems lists the inconsistencies. It is empty for a healthy store.
-	Faults []string `json:"faults"`
+	Problems []string `json:"faults"`
 }
 
 // maxProblems limits the length of Report.Problems.
@@ -24,7 +24,7 @@ const maxProblems = 100
 // resource has an existing scope, is sealed with an existing and enabled keyset, and is in progress only if it
 // has an active operation.
 func Check(ctx context.Context, s store.Portable, p Progress) (Report, error) {
-	report := Report{Faults: []string{}}
+	report := Report{Problems: []string{}}
 	structure, err := s.Integrity(ctx)
 	if err != nil {
 		return report, err
@@ -33,7 +33,7 @@ func Check(ctx context.Context, s store.Portable, p Progress) (Report, error) {
 		Report: &report, keysets: map[int64]store.KeysetState{}, scopes: map[string]bool{}, inProgress: map[string]core.State{},
 		activeOps: map[string]string{},
 	}
-	c.Faults = append(c.Faults, structure...)
+	c.Problems = append(c.Problems, structure...)
 	done, total := 0, 0
 	err = s.Export(ctx, func(counts map[store.Kind]int) error {
 		c.Records = counts
@@ -65,8 +65,8 @@ type checker struct {
 }
 
 func (c *checker) addProblem(format string, args ...any) {
-	if len(c.Faults) < maxProblems {
-		c.Faults = append(c.Faults, fmt.Sprintf(format, args...))
+	if len(c.Problems) < maxProblems {
+		c.Problems = append(c.Problems, fmt.Sprintf(format, args...))
 	}
 }
 
@@ -149,5 +149,5 @@ func (c *checker) finish() {
 	if len(c.keysets) > 0 && primary != 1 {
 		c.addProblem("%d versions of the data keyset are primary; expected exactly one", primary)
 	}
-	sort.Strings(c.Faults)
+	sort.Strings(c.Problems)
 }

@@ -111,7 +111,7 @@ func (t *tx) readCurrent(all []*acceptCall) error {
 	w := &rows.Where{Dialect: dialect, Args: []any{keys, versions, keysToCheck}}
 	columns, more := currentColumns, []any{&known}
 	if a := all[0]; a.checksDependents() {
-		dependents := rows.SelectDependents(store.Use{Of: a.del.ID, Limit: rules.MaxListedDependents}, w)
+		dependents := rows.SelectDependents(store.DependentsQuery{Of: a.del.ID, Limit: rules.MaxListedDependents}, w)
 		columns += `, (SELECT json_build_object('count', coalesce(max(u.n), 0), 'ids', json_agg(u.id)) FROM (` + dependents + `) u)`
 		more = append(more, &a.dependents)
 	}

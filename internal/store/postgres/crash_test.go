@@ -26,7 +26,7 @@ type crashingConn struct {
 }
 
 func (k crashingConn) Write(p []byte) (int, error) {
-	storetest.Die(k.point, k.writes.Add(1)-1, func() { _, _ = k.Conn.Write(p[:len(p)/2]) })
+	storetest.CrashIfReached(k.point, k.writes.Add(1)-1, func() { _, _ = k.Conn.Write(p[:len(p)/2]) })
 	return k.Conn.Write(p)
 }
 
@@ -48,7 +48,7 @@ func childCrash(dsn string) error {
 	if err != nil {
 		return err
 	}
-	if err := storetest.Play(ctx, s, storetest.CrashSteps()); err != nil {
+	if err := storetest.RunSteps(ctx, s, storetest.CrashSteps()); err != nil {
 		return err
 	}
 	fmt.Println("effects", writes.Load())
@@ -70,11 +70,11 @@ func TestStoreSurvivesClientCrash(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	pgtest.Alone(t, empty)
+	pgtest.WaitForNoConnections(t, empty)
 	storetest.Crash{
 		Prepare: func(t *testing.T) string { return pgtest.Copy(t, empty) },
 		Open: func(t *testing.T, dsn string) store.Store {
-			pgtest.Alone(t, dsn)
+			pgtest.WaitForNoConnections(t, dsn)
 			return openAt(t, dsn)
 		},
 		Now: crashTime, Sample: 40, Effects: 2,

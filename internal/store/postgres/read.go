@@ -47,7 +47,7 @@ func (s *Store) Graph(ctx context.Context, root core.ID) (store.Graph, error) {
 		members, args = `SELECT key FROM resources WHERE key > $1 AND key < $2 AND type NOT IN ($3, $4)`,
 			[]any{from, to, strings.ToLower(store.TypeGroup), strings.ToLower(store.TypePlane)}
 	}
-	gb := rules.NewDrawing()
+	gb := rules.NewGraphBuilder()
 	type edge struct {
 		from             int32
 		toID, kind, name string
@@ -66,12 +66,12 @@ func (s *Store) Graph(ctx context.Context, root core.ID) (store.Graph, error) {
 		if err := sc(&key, &id, &state, &properties, &outgoing, &outputs); err != nil {
 			return err
 		}
-		at, _ := gb.Node(key, id, state, rows.DecodeRaw(properties))
+		at, _ := gb.AddNode(key, id, state, rows.DecodeRaw(properties))
 		for _, e := range outgoing {
 			edges = append(edges, edge{at, e[0], e[1], e[2]})
 		}
 		for _, o := range outputs {
-			gb.Output(at, o)
+			gb.AddOutput(at, o)
 		}
 		return nil
 	})
@@ -79,7 +79,7 @@ func (s *Store) Graph(ctx context.Context, root core.ID) (store.Graph, error) {
 		return store.Graph{}, err
 	}
 	for _, e := range edges {
-		gb.Edge(e.from, e.toID, e.kind, e.name)
+		gb.AddEdge(e.from, e.toID, e.kind, e.name)
 	}
 	return gb.Graph(), nil
 }

@@ -285,7 +285,7 @@ func childHold(dsn string) error {
 	if err != nil {
 		return err
 	}
-	return storetest.Hold(context.Background(), s, crashTime)
+	return storetest.LeaseAndBlock(context.Background(), s, crashTime)
 }
 
 // childWrite writes 20 resources and waits to be killed.
@@ -331,7 +331,7 @@ func TestReplicaTakesOverFromKilledReplica(t *testing.T) {
 			t.Fatalf("the child process exited early: %v", cmd.Wait())
 		}
 		if role == "hold" {
-			fences = storetest.Last(lines.Bytes(), "holding")
+			fences = storetest.LastNumber(lines.Bytes(), "holding")
 		}
 		if err := cmd.Process.Kill(); err != nil {
 			t.Fatal(err)

@@ -150,7 +150,7 @@ func (s *Shared) Rewrap(ctx context.Context, version int64, wrapped []byte) erro
 }
 
 // Reseal implements [store.Keysets].
-func (s *Shared) Reseal(ctx context.Context, r store.Resealing) error {
+func (s *Shared) Reseal(ctx context.Context, r store.ResealRequest) error {
 	secrets, err := ToJSON(r.Secrets, len(r.Secrets) == 0)
 	if err != nil {
 		return core.Errorf(core.CodeInternal, "reseal %s: %w", r.ID, err)

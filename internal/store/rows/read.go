@@ -52,12 +52,12 @@ func (s *Shared) Claimant(ctx context.Context, output core.ID) (core.ID, error) 
 }
 
 // Dependents implements [store.Reader].
-func (s *Shared) Dependents(ctx context.Context, u store.Use) (store.Dependents, error) {
+func (s *Shared) Dependents(ctx context.Context, u store.DependentsQuery) (store.Dependents, error) {
 	return s.sql.Dependents(s.Reader(ctx), u)
 }
 
 // Dependents runs the query of [store.Reader.Dependents] with the given Querier.
-func (d *Dialect) Dependents(from Querier, u store.Use) (dependents store.Dependents, err error) {
+func (d *Dialect) Dependents(from Querier, u store.DependentsQuery) (dependents store.Dependents, err error) {
 	w := &Where{Dialect: d}
 	q := SelectDependents(u, w)
 	dependents.IDs, err = All(from, func(sc Scan) (core.ID, error) { return ScanID(sc.With(&dependents.Count)) }, q, w.Args...)
@@ -65,7 +65,7 @@ func (d *Dialect) Dependents(from Querier, u store.Use) (dependents store.Depend
 }
 
 // SelectDependents builds the query for the first dependents. Each row has an id and the total count n.
-func SelectDependents(u store.Use, w *Where) string {
+func SelectDependents(u store.DependentsQuery, w *Where) string {
 	switch {
 	case u.Type != "":
 		w.Add(`r.type = ?`, strings.ToLower(u.Type))

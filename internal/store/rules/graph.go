@@ -13,7 +13,7 @@ import (
 
 // GraphBuilder builds a [store.Graph] from rows. A node must be added before its edges and outputs. The builder
 // uses little memory per node, because graphs can be very large.
-type Drawing struct {
+type GraphBuilder struct {
 	g          store.Graph
 	keys       []string         // keys holds the key of each node.
 	indexByKey map[string]int32 // indexByKey is filled lazily by indexOf.
@@ -22,10 +22,10 @@ type Drawing struct {
 }
 
 // NewGraphBuilder returns an empty builder.
-func NewDrawing() *Drawing { return &Drawing{interned: map[string]string{}} }
+func NewGraphBuilder() *GraphBuilder { return &GraphBuilder{interned: map[string]string{}} }
 
 // intern returns a shared copy of s.
-func (gb *Drawing) intern(s string) string {
+func (gb *GraphBuilder) intern(s string) string {
 	w, ok := gb.interned[s]
 	if !ok {
 		w = strings.Clone(s)
@@ -35,11 +35,11 @@ func (gb *Drawing) intern(s string) string {
 }
 
 // Len returns the number of nodes.
-func (gb *Drawing) Len() int { return len(gb.keys) }
+func (gb *GraphBuilder) Len() int { return len(gb.keys) }
 
 // AddNode adds a resource unless it is present, and returns its index. It detects only duplicates of nodes that
 // were added before the most recent edge, so nodes that are added consecutively must be distinct.
-func (gb *Drawing) Node(key, id, state string, properties json.RawMessage) (index int32, added bool) {
+func (gb *GraphBuilder) AddNode(key, id, state string, properties json.RawMessage) (index int32, added bool) {
 	if found, ok := gb.indexByKey[key]; ok {
 		return found, false
 	}
@@ -50,7 +50,7 @@ func (gb *Drawing) Node(key, id, state string, properties json.RawMessage) (inde
 }
 
 // AddEdge adds an outgoing edge to the node with the index from.
-func (gb *Drawing) Edge(from int32, toID, kind, name string) {
+func (gb *GraphBuilder) AddEdge(from int32, toID, kind, name string) {
 	e := store.GraphEdge{From: from, To: gb.indexOf(toID), Kind: core.EdgeKind(gb.intern(kind)), Name: gb.intern(name)}
 	if e.To < 0 {
 		e.ToID = toID
@@ -59,13 +59,13 @@ func (gb *Drawing) Edge(from int32, toID, kind, name string) {
 }
 
 // AddOutput appends an output to a node. Outputs must be added in their planned order.
-func (gb *Drawing) Output(node int32, id string) {
+func (gb *GraphBuilder) AddOutput(node int32, id string) {
 	n := &gb.g.Nodes[node]
 	n.Outputs = append(n.Outputs, id)
 }
 
 // indexOf returns the index of the node with the given id, or -1.
-func (gb *Drawing) indexOf(id string) int32 {
+func (gb *GraphBuilder) indexOf(id string) int32 {
 	if gb.indexByKey == nil {
 		gb.indexByKey = make(map[string]int32, len(gb.keys)) // Preallocating halves the time.
 	}
@@ -91,7 +91,7 @@ func (gb *Drawing) indexOf(id string) int32 {
 }
 
 // MissingTargets returns the sorted keys of the edge targets that are not nodes yet.
-func (gb *Drawing) MissingTargets() []string {
+func (gb *GraphBuilder) MissingTargets() []string {
 	var keys []string
 	for _, e := range gb.g.Edges {
 		if e.To < 0 {
@@ -103,7 +103,7 @@ func (gb *Drawing) MissingTargets() []string {
 }
 
 // Graph sorts and returns the graph. The builder must not be used afterwards.
-func (gb *Drawing) Graph() store.Graph {
+func (gb *GraphBuilder) Graph() store.Graph {
 	for i := range gb.g.Edges {
 		if e := &gb.g.Edges[i]; e.To < 0 {
 			if found := gb.indexOf(e.ToID); found >= 0 {
@@ -136,7 +136,7 @@ func (gb *Drawing) Graph() store.Graph {
 }
 
 // sortNodes sorts the nodes by key and updates the indexes in the edges.
-func (gb *Drawing) sortNodes() {
+func (gb *GraphBuilder) sortNodes() {
 	order := make([]int32, len(gb.keys)) // order maps new indexes to old ones.
 	for i := range order {
 		order[i] = int32(i)

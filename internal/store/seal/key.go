@@ -33,7 +33,7 @@ type KEK interface {
 }
 
 // ErrWrongKey means that the data was wrapped with a different key.
-var ErrOtherKey = errors.New("it was wrapped with another key, or the keyset or key is damaged")
+var ErrWrongKey = errors.New("it was wrapped with another key, or the keyset or key is damaged")
 
 const (
 	keyPrefix = "radial-key-1:"
@@ -114,7 +114,7 @@ func (t *textKEK) Unwrap(_ context.Context, wrapped, binding []byte) ([]byte, bo
 			return plain, i == 0, nil
 		}
 	}
-	return nil, false, ErrOtherKey
+	return nil, false, ErrWrongKey
 }
 
 // fallbackKEK is a KEK that also unwraps with the keys that it replaces.

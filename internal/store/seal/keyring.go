@@ -95,9 +95,9 @@ func unwrap(ctx context.Context, k store.Keyset, kek KEK) (handle *keyset.Handle
 	if err == nil {
 		return handle, w.current, nil
 	}
-	if err = w.err; err == nil || errors.Is(err, ErrOtherKey) {
+	if err = w.err; err == nil || errors.Is(err, ErrWrongKey) {
 		return nil, false, core.Errorf(core.CodeInternal, "version %d of the data keyset in the store does not open with the key "+
-			"in %s: %w; restore the key that belongs to this store, or configure it as a former key", k.Version, kek.Source(), ErrOtherKey)
+			"in %s: %w; restore the key that belongs to this store, or configure it as a former key", k.Version, kek.Source(), ErrWrongKey)
 	}
 	return nil, false, core.Errorf(core.CodeUnavailable, "cannot unwrap version %d of the data keyset with the key in %s: %w",
 		k.Version, kek.Source(), err)

@@ -139,7 +139,7 @@ func (w *resealer) walk(paths []string, v any, root bool) (any, error) {
 			}
 			childPaths := make([]string, 0, 2*len(paths))
 			for _, p := range paths {
-				childPaths = append(childPaths, schema.Member(p, name))
+				childPaths = append(childPaths, schema.JoinPath(p, name))
 			}
 			if len(childPaths) <= maxPaths/2 {
 				for _, p := range paths {

@@ -15,10 +15,10 @@ import (
 // resealRecorder remembers the last row that was resealed.
 type resealRecorder struct {
 	store.Store
-	last store.Resealing
+	last store.ResealRequest
 }
 
-func (r *resealRecorder) Reseal(_ context.Context, row store.Resealing) error {
+func (r *resealRecorder) Reseal(_ context.Context, row store.ResealRequest) error {
 	r.last = row
 	return nil
 }

@@ -40,7 +40,7 @@ type RotationStore interface {
 }
 
 // KeyRotatorOptions configures a KeyRotator. Store, Sealer, Changed and Name are required.
-type KeeperOptions struct {
+type KeyRotatorOptions struct {
 	Store  RotationStore
 	Sealer *Sealer
 	// Changed is signalled when the store's keysets change (see changefeed.Broker.Alert and
@@ -51,7 +51,7 @@ type KeeperOptions struct {
 	// HeartbeatInterval is how often the replica records that it is alive. A rotation does not wait for a
 	// replica that missed four heartbeats. When that replica returns, it reloads the keysets before it opens
 	// values that were sealed in the meantime.
-	Beat time.Duration
+	HeartbeatInterval time.Duration
 	// MaxAge is the age at which the primary version is rotated automatically. A negative value disables this.
 	MaxAge time.Duration
 	// Grace is how long a disabled version is retained before it is destroyed, for in-flight requests and
@@ -70,8 +70,8 @@ type KeeperOptions struct {
 // that uses an older version, disables the older versions, and destroys them after a grace period. Each step is
 // one transaction and the next step is derived from the store alone, so any replica can resume after a crash.
 // Two simultaneous leaders are harmless.
-type Keeper struct {
-	opts    KeeperOptions
+type KeyRotator struct {
+	opts    KeyRotatorOptions
 	started time.Time
 	// wake notifies the rotation loop that there may be work.
 	wake chan struct{}
@@ -87,8 +87,8 @@ type Keeper struct {
 }
 
 // NewKeyRotator returns a KeyRotator. Call Run to start it.
-func NewKeeper(o KeeperOptions) *Keeper {
-	o.Beat = cmp.Or(o.Beat, defaultHeartbeatInterval)
+func NewKeyRotator(o KeyRotatorOptions) *KeyRotator {
+	o.HeartbeatInterval = cmp.Or(o.HeartbeatInterval, defaultHeartbeatInterval)
 	o.MaxAge = cmp.Or(o.MaxAge, DefaultMaxAge)
 	o.Grace = cmp.Or(o.Grace, DefaultGrace)
 	o.Rate = cmp.Or(o.Rate, DefaultRate)
@@ -99,11 +99,11 @@ func NewKeeper(o KeeperOptions) *Keeper {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
 	o.Sealer.log = o.Log
-	return &Keeper{opts: o, started: o.Now(), wake: make(chan struct{}, 1)}
+	return &KeyRotator{opts: o, started: o.Now(), wake: make(chan struct{}, 1)}
 }
 
 // Run maintains the keysets until ctx is done.
-func (k *Keeper) Run(ctx context.Context) {
+func (k *KeyRotator) Run(ctx context.Context) {
 	var driver sync.WaitGroup
 	driver.Go(func() { k.runRotationLoop(ctx) })
 	defer func() {
@@ -112,7 +112,7 @@ func (k *Keeper) Run(ctx context.Context) {
 		defer done()
 		_ = k.opts.Store.RemoveReplica(ctx, k.opts.Name) // On failure, the heartbeat expires.
 	}()
-	heartbeat := time.NewTicker(k.opts.Beat)
+	heartbeat := time.NewTicker(k.opts.HeartbeatInterval)
 	defer heartbeat.Stop()
 	for {
 		k.logError(k.Acknowledge(ctx))
@@ -131,14 +131,14 @@ func (k *Keeper) Run(ctx context.Context) {
 
 // Acknowledge loads new versions and reports them in a heartbeat. If loading fails, it reports the versions
 // that were already loaded, so that no version is promoted that this replica cannot open.
-func (k *Keeper) Acknowledge(ctx context.Context) error {
+func (k *KeyRotator) Acknowledge(ctx context.Context) error {
 	upTo, loadErr := k.opts.Sealer.Load(ctx)
 	return errors.Join(loadErr,
 		k.opts.Store.Heartbeat(ctx, store.Replica{Name: k.opts.Name, Started: k.started, Seen: k.opts.Now(), Keyset: upTo}))
 }
 
 // logError logs err unless it repeats the previous error.
-func (k *Keeper) logError(err error) {
+func (k *KeyRotator) logError(err error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	text := ""
@@ -152,7 +152,7 @@ func (k *Keeper) logError(err error) {
 }
 
 // runRotationLoop advances rotations whenever this replica is the leader.
-func (k *Keeper) runRotationLoop(ctx context.Context) {
+func (k *KeyRotator) runRotationLoop(ctx context.Context) {
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
 	for {
@@ -162,7 +162,7 @@ func (k *Keeper) runRotationLoop(ctx context.Context) {
 		case <-k.wake:
 		case <-timer.C:
 		}
-		wait := k.opts.Beat * 6
+		wait := k.opts.HeartbeatInterval * 6
 		if leader, err := k.isLeader(ctx); err != nil {
 			k.logError(err)
 		} else if leader {
@@ -171,7 +171,7 @@ func (k *Keeper) runRotationLoop(ctx context.Context) {
 			case err != nil:
 				k.logError(err)
 			case more:
-				wait = k.opts.Beat / 10
+				wait = k.opts.HeartbeatInterval / 10
 			}
 		}
 		timer.Reset(wait)
@@ -179,7 +179,7 @@ func (k *Keeper) runRotationLoop(ctx context.Context) {
 }
 
 // isLeader reports whether this replica is the oldest live one.
-func (k *Keeper) isLeader(ctx context.Context) (bool, error) {
+func (k *KeyRotator) isLeader(ctx context.Context) (bool, error) {
 	live, err := k.opts.Store.Replicas(ctx, k.liveSince())
 	if err != nil || len(live) == 0 {
 		return false, err
@@ -190,11 +190,13 @@ func (k *Keeper) isLeader(ctx context.Context) (bool, error) {
 	return oldest.Name == k.opts.Name, nil
 }
 
-func (k *Keeper) liveSince() time.Time { return k.opts.Now().Add(-maxMissedHeartbeats * k.opts.Beat) }
+func (k *KeyRotator) liveSince() time.Time {
+	return k.opts.Now().Add(-maxMissedHeartbeats * k.opts.HeartbeatInterval)
+}
 
 // removeDeadReplicas deletes the rows that killed processes left. A replica that was only disconnected adds its
 // row again with its next heartbeat.
-func (k *Keeper) removeDeadReplicas(ctx context.Context) error {
+func (k *KeyRotator) removeDeadReplicas(ctx context.Context) error {
 	all, err := k.opts.Store.Replicas(ctx, time.Time{})
 	for _, r := range all {
 		if err == nil && r.Name != k.opts.Name && k.liveSince().Sub(r.Seen) > deadReplicaRetention {
@@ -206,7 +208,7 @@ func (k *Keeper) removeDeadReplicas(ctx context.Context) error {
 
 // Rotate starts a rotation by adding a version; the leader performs the remaining steps. It returns Conflict
 // while an added version is waiting for promotion.
-func (k *Keeper) Rotate(ctx context.Context) (store.Keyset, error) {
+func (k *KeyRotator) Rotate(ctx context.Context) (store.Keyset, error) {
 	wrapped, err := newKeyset(ctx, k.opts.Sealer.kek, k.opts.Sealer.ring.Load())
 	if err != nil {
 		return store.Keyset{}, err
@@ -220,7 +222,7 @@ func (k *Keeper) Rotate(ctx context.Context) (store.Keyset, error) {
 
 // Advance performs every rotation step that is currently possible, and reports whether further steps are
 // pending.
-func (k *Keeper) Advance(ctx context.Context) (more bool, err error) {
+func (k *KeyRotator) Advance(ctx context.Context) (more bool, err error) {
 	now := k.opts.Now()
 	if now.Sub(k.lastRewrap) >= rewrapInterval {
 		k.lastRewrap = now
@@ -270,7 +272,7 @@ func (k *Keeper) Advance(ctx context.Context) (more bool, err error) {
 
 // retire reseals the rows that use older versions, disables those versions, and destroys the ones whose grace
 // period has passed.
-func (k *Keeper) retire(ctx context.Context, versions []store.Keyset, primary int64) (more bool, err error) {
+func (k *KeyRotator) retire(ctx context.Context, versions []store.Keyset, primary int64) (more bool, err error) {
 	if slices.ContainsFunc(versions, func(v store.Keyset) bool {
 		return v.Version != primary && (v.State == store.KeysetRetired || v.State == store.KeysetPrimary)
 	}) {
@@ -314,7 +316,7 @@ func (k *Keeper) retire(ctx context.Context, versions []store.Keyset, primary in
 // Reseal makes one pass over the rows that are sealed with a version older than primary, and reports whether
 // any remain. It skips rows with an active operation, because their worker relies on the copy that it has read
 // and will finish soon.
-func (k *Keeper) Reseal(ctx context.Context, primary int64) (remaining bool, err error) {
+func (k *KeyRotator) Reseal(ctx context.Context, primary int64) (remaining bool, err error) {
 	q := store.Query{SealedBefore: primary, Limit: pageSize}
 	done := 0
 	for {
@@ -344,7 +346,7 @@ func (k *Keeper) Reseal(ctx context.Context, primary int64) (remaining bool, err
 	return remaining, nil
 }
 
-func (k *Keeper) resealPage(ctx context.Context, rows []core.Resource) (skipped int, err error) {
+func (k *KeyRotator) resealPage(ctx context.Context, rows []core.Resource) (skipped int, err error) {
 	var (
 		mu    sync.Mutex
 		group sync.WaitGroup
@@ -374,7 +376,7 @@ func (k *Keeper) resealPage(ctx context.Context, rows []core.Resource) (skipped 
 // errOperationActive means that a worker may be using the row.
 var errOperationActive = errors.New("the resource has an active operation")
 
-func (k *Keeper) resealRow(ctx context.Context, r core.Resource) error {
+func (k *KeyRotator) resealRow(ctx context.Context, r core.Resource) error {
 	if !r.State.Terminal() {
 		return errOperationActive
 	}
@@ -385,13 +387,13 @@ func (k *Keeper) resealRow(ctx context.Context, r core.Resource) error {
 	if unreadable > 0 {
 		k.opts.Log.Warn("no key opens some sealed values of a resource; leaving them unchanged", "resource", r.ID.String(), "values", unreadable)
 	}
-	return k.opts.Store.Reseal(ctx, store.Resealing{
+	return k.opts.Store.Reseal(ctx, store.ResealRequest{
 		ID: r.ID, Expect: r.ETag, Properties: next.Properties, Secrets: next.Secrets, Keyset: next.Keyset, Unreadable: unreadable > 0,
 	})
 }
 
 // Rewrap wraps every version that still uses a former key encryption key with the current one.
-func (k *Keeper) Rewrap(ctx context.Context) error {
+func (k *KeyRotator) Rewrap(ctx context.Context) error {
 	kek := k.opts.Sealer.kek
 	err := kek.Refresh(ctx)
 	versions, listErr := k.opts.Store.Versions(ctx)
@@ -422,7 +424,7 @@ type Status = arm.Keysets
 type VersionStatus = arm.KeysetVersion
 
 // Status returns the keyset versions and the replicas that a rotation is waiting for.
-func (k *Keeper) Status(ctx context.Context) (Status, error) {
+func (k *KeyRotator) Status(ctx context.Context) (Status, error) {
 	versions, err := k.opts.Store.Versions(ctx)
 	if err != nil {
 		return Status{}, err

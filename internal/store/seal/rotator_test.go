@@ -102,11 +102,11 @@ func (f *fixture) sealer() *Sealer {
 	return openSealer(f.t, f.Store, f.kek)
 }
 
-func (f *fixture) rotator(name string, s *Sealer, backend RotationStore) *Keeper {
+func (f *fixture) rotator(name string, s *Sealer, backend RotationStore) *KeyRotator {
 	if backend == nil {
 		backend = f.Store
 	}
-	k := NewKeeper(KeeperOptions{
+	k := NewKeyRotator(KeyRotatorOptions{
 		Store: backend, Sealer: s, Name: name, MaxAge: -1, Grace: time.Hour, Rate: 1e6, Now: func() time.Time { return f.now },
 	})
 	return k
@@ -271,7 +271,7 @@ func TestRotationResealsRowsAndDestroysOldKeys(t *testing.T) {
 	for i := range rows {
 		etags[i] = f.accept(sealedRow(t, a, i), "").ETag
 	}
-	for _, k := range []*Keeper{ka, kb} {
+	for _, k := range []*KeyRotator{ka, kb} {
 		if err := k.Acknowledge(ctx); err != nil {
 			t.Fatal(err)
 		}
@@ -491,7 +491,7 @@ func (m *crashingStore) Rewrap(ctx context.Context, v int64, w []byte) error {
 	return m.write(func() error { return m.Store.Rewrap(ctx, v, w) })
 }
 
-func (m *crashingStore) Reseal(ctx context.Context, r store.Resealing) error {
+func (m *crashingStore) Reseal(ctx context.Context, r store.ResealRequest) error {
 	return m.write(func() error { return m.Store.Reseal(ctx, r) })
 }
 
@@ -576,14 +576,15 @@ func TestRotationCompletesAcrossReplicasUnderLoad(t *testing.T) {
 	defer cancel()
 	f := newFixture(t)
 	sealers := []*Sealer{f.sealer(), f.sealer()}
-	var rotators []*Keeper
+	var rotators []*KeyRotator
 	var running sync.WaitGroup
 	start := time.Now()
 	for i, s := range sealers {
 		changed, stop := f.feed.Alert(store.ChangeKeysets, "")
 		defer stop()
-		k := NewKeeper(KeeperOptions{
-			Store: f.Store, Sealer: s, Changed: changed, Name: fmt.Sprint("r", i), Beat: 100 * time.Millisecond, Grace: time.Second, MaxAge: -1,
+		k := NewKeyRotator(KeyRotatorOptions{
+			Store: f.Store, Sealer: s, Changed: changed, Name: fmt.Sprint("r", i), HeartbeatInterval: 100 * time.Millisecond,
+			Grace: time.Second, MaxAge: -1,
 			Rate: 1e6, Now: func() time.Time { return f.now.Add(time.Since(start)) },
 		})
 		rotators = append(rotators, k)
@@ -686,7 +687,7 @@ func TestRewrapMigratesToNewWrappingKey(t *testing.T) {
 	if _, err := Open(ctx, f.Store, old); err == nil || !strings.Contains(err.Error(), "does not open with the key in "+path) {
 		t.Errorf("Open with only the old key = %v, want a wrong-key error", err)
 	}
-	if err := k.Rewrap(ctx); !errors.Is(err, ErrOtherKey) {
+	if err := k.Rewrap(ctx); !errors.Is(err, ErrWrongKey) {
 		t.Errorf("Rewrap after the key file was replaced = %v, want ErrWrongKey", err)
 	}
 	f.wantReadable(s, 1, "with the keysets already loaded")

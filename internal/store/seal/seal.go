@@ -55,7 +55,7 @@ type Sealer struct {
 
 // SetObserver registers f to be called with the result of each "seal" and "open" action. Call it before the
 // Sealer is used.
-func (s *Sealer) Count(f func(action string, err error)) { s.observer = f }
+func (s *Sealer) SetObserver(f func(action string, err error)) { s.observer = f }
 
 func (s *Sealer) observe(action string, err error) {
 	if s.observer != nil {

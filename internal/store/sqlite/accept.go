@@ -142,7 +142,7 @@ func (s *Store) acceptDelete(t *tx, d store.Delete) (core.Resource, error) {
 	}
 	if c.ID.IsScope() || d.Unused {
 		// Checking inside the transaction ensures that no dependent is added concurrently.
-		used, err := dialect.Dependents(t, store.Use{Of: c.ID, Limit: rules.MaxListedDependents})
+		used, err := dialect.Dependents(t, store.DependentsQuery{Of: c.ID, Limit: rules.MaxListedDependents})
 		if err != nil {
 			return core.Resource{}, err
 		}

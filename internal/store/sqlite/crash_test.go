@@ -30,7 +30,7 @@ func childCrash(dir string) error {
 	}
 	var effects atomic.Int64
 	watchDisk(nil, dir, func(e diskOp) int32 {
-		storetest.Die(point, effects.Add(1)-1, e.writeHalf)
+		storetest.CrashIfReached(point, effects.Add(1)-1, e.writeHalf)
 		return 0
 	})
 	ctx := context.Background()
@@ -38,7 +38,7 @@ func childCrash(dir string) error {
 	if err != nil {
 		return err
 	}
-	if err := storetest.Play(ctx, s, storetest.CrashSteps()); err != nil {
+	if err := storetest.RunSteps(ctx, s, storetest.CrashSteps()); err != nil {
 		return err
 	}
 	if err := s.Close(); err != nil {
@@ -76,7 +76,7 @@ func childHold(dir string) error {
 			return fmt.Errorf("%s: %w", step.Name, err)
 		}
 	}
-	return storetest.Hold(ctx, s, crashTime)
+	return storetest.LeaseAndBlock(ctx, s, crashTime)
 }
 
 func TestStoreIsLockedUntilItsProcessDies(t *testing.T) {
@@ -116,7 +116,7 @@ func TestStoreIsLockedUntilItsProcessDies(t *testing.T) {
 		s := open(t, storetest.Dir(dir))
 		ls, err := s.Lease(t.Context(), store.Lease{Worker: "next", Max: 2, Now: crashTime, Until: crashTime.Add(time.Second)})
 		if err != nil || len(ls) != 1 || ls[0].Operation.ID != "put-b" ||
-			int(ls[0].Operation.Fence) <= storetest.Last(output.Bytes(), "holding") {
+			int(ls[0].Operation.Fence) <= storetest.LastNumber(output.Bytes(), "holding") {
 			t.Fatalf("leased %+v (%v), want put-b with a newer fence", ls, err)
 		}
 		parent, err := s.Operation(t.Context(), "put-a")

@@ -62,13 +62,13 @@ func TestWriteOnFullDiskFailsCleanly(t *testing.T) {
 	var notified atomic.Int64
 	s := open(t, storetest.Dir(dir), storetest.Listener(func(cs []store.Change) { notified.Add(int64(len(cs))) }))
 	mustAccept(t, s, plane(), group("before"))
-	before, notifiedBefore := storetest.DumpOf(t, s), notified.Load()
+	before, notifiedBefore := storetest.MustDump(t, s), notified.Load()
 	full.Store(true)
 	var reported error
 	_, err := s.Accept(store.OnOutage(t.Context(), func(err error) { reported = err }), group("during"))
 	wantError(t, reported, core.CodeUnavailable)
 	wantError(t, store.Explain(err), core.CodeUnavailable, dir, "disk is full", "free space")
-	if got := storetest.DumpOf(t, s); got != before {
+	if got := storetest.MustDump(t, s); got != before {
 		t.Errorf("after a failed write, the store contains:\n%s\nwant it unchanged:\n%s", got, before)
 	}
 	if notified.Load() != notifiedBefore {

@@ -80,7 +80,7 @@ func (s *Store) Graph(ctx context.Context, root core.ID) (store.Graph, error) {
 		return store.Graph{}, err
 	}
 	defer release()
-	gb := rules.NewDrawing()
+	gb := rules.NewGraphBuilder()
 	if err := s.readSubgraph(ctx, snapshot, gb, first, args); err != nil {
 		return store.Graph{}, err
 	}
@@ -134,7 +134,7 @@ func (s *Store) snapshot(ctx context.Context) (txs [2]*sql.Tx, release func(), e
 
 // readSubgraph adds the resources of a subgraph, with their edges and outputs. It skips resources that are
 // already in the graph.
-func (s *Store) readSubgraph(ctx context.Context, snapshot [2]*sql.Tx, gb *rules.Drawing, p subgraph, args []any) error {
+func (s *Store) readSubgraph(ctx context.Context, snapshot [2]*sql.Tx, gb *rules.GraphBuilder, p subgraph, args []any) error {
 	// Canceling ctx already aborts the transaction and its reads, so avoid the cost of checking it for every
 	// row.
 	queryCtx := context.WithoutCancel(ctx)
@@ -169,7 +169,7 @@ func (s *Store) readSubgraph(ctx context.Context, snapshot [2]*sql.Tx, gb *rules
 type graphQuery func(each func(scan) error) error
 
 // addNodes adds resources and returns the indexes of the new nodes by row number.
-func addNodes(gb *rules.Drawing, read graphQuery) (map[int64]int32, error) {
+func addNodes(gb *rules.GraphBuilder, read graphQuery) (map[int64]int32, error) {
 	var added []int64 // added holds the row numbers of the new nodes.
 	first := gb.Len()
 	var row int64
@@ -184,7 +184,7 @@ func addNodes(gb *rules.Drawing, read graphQuery) (map[int64]int32, error) {
 		if bytes.Contains(properties, []byte("://")) {
 			nodeProperties = bytes.Clone(properties)
 		}
-		if _, ok := gb.Node(strings.ToLower(id), id, state, nodeProperties); ok {
+		if _, ok := gb.AddNode(strings.ToLower(id), id, state, nodeProperties); ok {
 			added = append(added, row)
 		}
 		return nil
@@ -196,7 +196,7 @@ func addNodes(gb *rules.Drawing, read graphQuery) (map[int64]int32, error) {
 	return indexes, err
 }
 
-func addEdges(gb *rules.Drawing, indexes map[int64]int32, read graphQuery) error {
+func addEdges(gb *rules.GraphBuilder, indexes map[int64]int32, read graphQuery) error {
 	var from int64
 	var to, kind, name string
 	edge := []any{&from, &to, &kind, &name}
@@ -205,14 +205,14 @@ func addEdges(gb *rules.Drawing, indexes map[int64]int32, read graphQuery) error
 			return err
 		}
 		if at, ok := indexes[from]; ok {
-			gb.Edge(at, to, kind, name)
+			gb.AddEdge(at, to, kind, name)
 		}
 		return nil
 	})
 }
 
 // addOutputs adds outputs in their planned order. The rows of one resource are consecutive and ordered by key.
-func addOutputs(gb *rules.Drawing, indexes map[int64]int32, read graphQuery) error {
+func addOutputs(gb *rules.GraphBuilder, indexes map[int64]int32, read graphQuery) error {
 	type output struct {
 		ordinal int64
 		id      string
@@ -228,7 +228,7 @@ func addOutputs(gb *rules.Drawing, indexes map[int64]int32, read graphQuery) err
 		}
 		slices.SortFunc(list, func(a, b output) int { return int(a.ordinal - b.ordinal) })
 		for _, o := range list {
-			gb.Output(at, o.id)
+			gb.AddOutput(at, o.id)
 		}
 		list = list[:0]
 	}

@@ -51,7 +51,7 @@ func TestMigrationPreservesOutputs(t *testing.T) {
 	exec(`INSERT INTO resources (`+rows.ResourceFields+`) VALUES `+resourceValues, values...)
 	var want []core.Output
 	for i, name := range []string{"Zebra", "ant", "Mole"} {
-		o := core.Output{ID: core.KubernetesID("local", "default", "core", "ConfigMap", name), LocalID: name, State: core.OutputMade,
+		o := core.Output{ID: core.KubernetesID("local", "default", "core", "ConfigMap", name), LocalID: name, State: core.OutputCreated,
 			Managed: i > 0, Handle: []byte(`{"n":1}`)}
 		if i > 0 {
 			o.DependsOn = []core.ID{want[0].ID}

@@ -214,7 +214,9 @@ func TestCallsUseFewIndexedStatements(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for _, u := range []store.Use{{Of: app}, {Of: core.GroupID("g")}, {Of: planeID}, {Type: "a/b"}, {Type: "a/b", APIVersion: "1"}} {
+	for _, u := range []store.DependentsQuery{
+		{Of: app}, {Of: core.GroupID("g")}, {Of: planeID}, {Type: "a/b"}, {Type: "a/b", APIVersion: "1"},
+	} {
 		if _, err := s.Dependents(ctx, u); err != nil {
 			t.Fatal(err)
 		}

@@ -129,7 +129,7 @@ var batchCases = map[string]func(*fixture){
 			for range 40 {
 				f.accept(a)
 				l := f.leaseOne()
-				err := f.SaveOutputs(f.ctx, l.Operation.ID, l.Operation.Fence, []core.Output{{ID: secret("s"), State: core.OutputMade}}, nil)
+				err := f.SaveOutputs(f.ctx, l.Operation.ID, l.Operation.Fence, []core.Output{{ID: secret("s"), State: core.OutputCreated}}, nil)
 				if err != nil {
 					f.Errorf("save: %v", err)
 					return

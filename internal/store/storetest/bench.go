@@ -46,7 +46,7 @@ func benchRead(b *testing.B, open func(b *testing.B) store.Store) {
 			return err
 		}},
 		{"dependents", func() error {
-			d, err := s.Dependents(ctx, store.Use{Of: core.GroupID("bench"), Limit: 10})
+			d, err := s.Dependents(ctx, store.DependentsQuery{Of: core.GroupID("bench"), Limit: 10})
 			if err == nil && d.Count != 100_000 {
 				err = fmt.Errorf("got %d dependents, want 100000", d.Count)
 			}

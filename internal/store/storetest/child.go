@@ -69,7 +69,7 @@ func Child(t *testing.T, role, location string) *exec.Cmd {
 }
 
 // LastNumber returns the number in the last line that starts with word, or 0 if there is no such line.
-func Last(out []byte, word string) int {
+func LastNumber(out []byte, word string) int {
 	n := 0
 	for line := range strings.Lines(string(out)) {
 		if v, ok := strings.CutPrefix(strings.TrimSpace(line), word+" "); ok {
@@ -80,7 +80,7 @@ func Last(out []byte, word string) int {
 }
 
 // MustDump calls [Dump] and fails the test on an error.
-func DumpOf(t *testing.T, s store.Store) string {
+func MustDump(t *testing.T, s store.Store) string {
 	t.Helper()
 	d, err := Dump(t.Context(), s)
 	if err != nil {
@@ -90,7 +90,7 @@ func DumpOf(t *testing.T, s store.Store) string {
 }
 
 // LeaseAndBlock leases an operation for an hour, prints its fence and waits to be killed.
-func Hold(ctx context.Context, s store.Store, now time.Time) error {
+func LeaseAndBlock(ctx context.Context, s store.Store, now time.Time) error {
 	ls, err := s.Lease(ctx, store.Lease{Worker: "doomed", Max: 1, Now: now, Until: now.Add(time.Hour)})
 	if err != nil || len(ls) != 1 {
 		return fmt.Errorf("leased %d: %w", len(ls), err)
@@ -106,7 +106,7 @@ func CrashPoint() (int64, error) { return strconv.ParseInt(os.Getenv(envPoint), 
 
 // CrashIfReached kills this process if the crash point belongs to effect n, counted from 0. half performs the
 // first half of the effect.
-func Die(point, n int64, half func()) {
+func CrashIfReached(point, n int64, half func()) {
 	if point < 0 || n != point/2 {
 		return
 	}
@@ -118,7 +118,7 @@ func Die(point, n int64, half func()) {
 }
 
 // RunSteps runs the steps in a child process and prints the number of each completed step.
-func Play(ctx context.Context, s store.Store, steps []CrashStep) error {
+func RunSteps(ctx context.Context, s store.Store, steps []CrashStep) error {
 	for i, step := range steps {
 		if err := step.Do(ctx, s); err != nil {
 			return fmt.Errorf("%s: %w", step.Name, err)
@@ -150,12 +150,12 @@ func (c Crash) Run(t *testing.T) {
 	// Record the state after each step of a run without crashes.
 	steps := CrashSteps()
 	reference := c.Open(t, c.Prepare(t))
-	states := []string{DumpOf(t, reference)}
+	states := []string{MustDump(t, reference)}
 	for _, step := range steps {
 		if err := step.Do(t.Context(), reference); err != nil {
 			t.Fatalf("%s: %v", step.Name, err)
 		}
-		states = append(states, DumpOf(t, reference))
+		states = append(states, MustDump(t, reference))
 	}
 	for i := 1; i < len(states); i++ {
 		if states[i] == states[i-1] && !slices.Contains([]string{"keyset", "renew", "heartbeat"}, steps[i-1].Name) {
@@ -166,7 +166,7 @@ func (c Crash) Run(t *testing.T) {
 	if err != nil {
 		t.Fatalf("child without a crash point: %v", err)
 	}
-	effects := Last(out, "effects")
+	effects := LastNumber(out, "effects")
 	if effects < c.Effects*len(steps) {
 		t.Fatalf("saw %d effects, want at least %d", effects, c.Effects*len(steps))
 	}
@@ -204,13 +204,13 @@ func (c Crash) testCrashPoint(t *testing.T, point int, steps []CrashStep, states
 	if !errors.As(err, &exit) || exit.Sys().(syscall.WaitStatus).Signal() != syscall.SIGKILL {
 		t.Fatalf("the child was not killed: %v\n%s", err, out)
 	}
-	done := Last(out, "step")
+	done := LastNumber(out, "step")
 	name := "closing"
 	if done < len(steps) {
 		name = steps[done].Name
 	}
 	s := c.Open(t, location)
-	got := DumpOf(t, s)
+	got := MustDump(t, s)
 	if allowed := states[done:min(done+2, len(states))]; !slices.Contains(allowed, got) {
 		t.Errorf("after a crash during %q, the store has neither the previous nor the next state:\n%s\nbefore:\n%s\nafter:\n%s",
 			name, got, allowed[0], allowed[len(allowed)-1])

@@ -124,7 +124,7 @@ func lifecycleSteps() []CrashStep {
 		{"finish the child", finishStep("put-b", false)},
 		{"lease the resumed parent", leaseStep},
 		{"create one output, drop the other", asWorker("put-a", func(ctx context.Context, s store.Store, o core.Operation) error {
-			return s.SaveOutputs(ctx, o.ID, o.Fence, []core.Output{{ID: secret("one"), State: core.OutputMade, Managed: true}},
+			return s.SaveOutputs(ctx, o.ID, o.Fence, []core.Output{{ID: secret("one"), State: core.OutputCreated, Managed: true}},
 				[]core.ID{secret("two")})
 		})},
 		{"end", finishStep("put-a", false)},
@@ -166,7 +166,7 @@ func maintenanceSteps() []CrashStep {
 		}},
 		{"promote the keyset", func(ctx context.Context, s store.Store) error { return s.PromoteKeyset(ctx, 2, epoch, epoch) }},
 		{"reseal", func(ctx context.Context, s store.Store) error {
-			return s.Reseal(ctx, store.Resealing{
+			return s.Reseal(ctx, store.ResealRequest{
 				ID: core.GroupID("sealed"), Expect: "*", Properties: json.RawMessage(`{"password":{"$sealed":"BB=="}}`), Keyset: 2,
 			})
 		}},

@@ -25,22 +25,22 @@ var dependentCases = map[string]func(*fixture){
 			}
 		})
 		for name, c := range map[string]struct {
-			use  store.Use
+			use  store.DependentsQuery
 			want []core.ID
 		}{
-			"a group":        {store.Use{Of: core.GroupID("G")}, []core.ID{shop, env, ext("g", "b")}},
-			"an empty group": {store.Use{Of: core.GroupID("g-2")}, nil},
-			"the plane": {store.Use{Of: planeID},
+			"a group":        {store.DependentsQuery{Of: core.GroupID("G")}, []core.ID{shop, env, ext("g", "b")}},
+			"an empty group": {store.DependentsQuery{Of: core.GroupID("g-2")}, nil},
+			"the plane": {store.DependentsQuery{Of: planeID},
 				[]core.ID{core.GroupID("g"), core.GroupID("g-2"), shop, env, ext("g", "b"), core.GroupID("h"), ext("h", "A"), pack}},
-			"an environment":              {store.Use{Of: core.MustParseID(env.Key())}, []core.ID{shop, ext("g", "b"), ext("h", "A")}},
-			"an application":              {store.Use{Of: shop}, []core.ID{ext("h", "A")}},
-			"a pack":                      {store.Use{Of: pack}, []core.ID{env}},
-			"itself":                      {store.Use{Of: ext("g", "b")}, nil},
-			"a type":                      {store.Use{Type: "applications.core/EXTENDERS"}, []core.ID{ext("g", "b"), ext("h", "A")}},
-			"a type's version":            {store.Use{Type: typeExt, APIVersion: "2099-01-01"}, []core.ID{ext("g", "b")}},
-			"a type without resources":    {store.Use{Type: "No.Such/type"}, nil},
-			"a missing resource":          {store.Use{Of: ext("g", "none")}, nil},
-			"a version without resources": {store.Use{Type: typeExt, APIVersion: "2000-01-01"}, nil},
+			"an environment":              {store.DependentsQuery{Of: core.MustParseID(env.Key())}, []core.ID{shop, ext("g", "b"), ext("h", "A")}},
+			"an application":              {store.DependentsQuery{Of: shop}, []core.ID{ext("h", "A")}},
+			"a pack":                      {store.DependentsQuery{Of: pack}, []core.ID{env}},
+			"itself":                      {store.DependentsQuery{Of: ext("g", "b")}, nil},
+			"a type":                      {store.DependentsQuery{Type: "applications.core/EXTENDERS"}, []core.ID{ext("g", "b"), ext("h", "A")}},
+			"a type's version":            {store.DependentsQuery{Type: typeExt, APIVersion: "2099-01-01"}, []core.ID{ext("g", "b")}},
+			"a type without resources":    {store.DependentsQuery{Type: "No.Such/type"}, nil},
+			"a missing resource":          {store.DependentsQuery{Of: ext("g", "none")}, nil},
+			"a version without resources": {store.DependentsQuery{Type: typeExt, APIVersion: "2000-01-01"}, nil},
 		} {
 			for _, limit := range []int{0, 1, 2, 50} {
 				c.use.Limit = limit

@@ -132,7 +132,7 @@ var keysetCases = map[string]func(*fixture){
 		before, _ := f.get(ext("g", "says"))
 		f.sync(&r)
 		seen := len(r.ofKind(store.ChangeState))
-		req := store.Resealing{
+		req := store.ResealRequest{
 			ID: ext("G", "says"), Expect: before.ETag, Properties: json.RawMessage(`{"password":{"$sealed":"BB=="}}`), Keyset: two,
 		}
 		stale := req
@@ -147,7 +147,8 @@ var keysetCases = map[string]func(*fixture){
 		if n := len(r.ofKind(store.ChangeState)); n != seen+1 { // sync itself publishes one change.
 			f.Errorf("%d changes were published, want none", n-seen-1)
 		}
-		f.wantCode(f.Reseal(f.ctx, store.Resealing{ID: ext("g", "none"), Expect: "*", Keyset: two}), core.CodeNotFound, "reseal a missing row")
+		f.wantCode(f.Reseal(f.ctx, store.ResealRequest{ID: ext("g", "none"), Expect: "*", Keyset: two}), core.CodeNotFound,
+			"reseal a missing row")
 		for _, name := range want {
 			row, _ := f.get(ext("g", name))
 			if row.Keyset == two {
@@ -157,7 +158,8 @@ var keysetCases = map[string]func(*fixture){
 			if name == "silent" {
 				k = 0 // The row turns out to have no sealed values.
 			}
-			f.wantCode(f.Reseal(f.ctx, store.Resealing{ID: row.ID, Expect: row.ETag, Properties: row.Properties, Secrets: row.Secrets, Keyset: k}),
+			f.wantCode(f.Reseal(f.ctx,
+				store.ResealRequest{ID: row.ID, Expect: row.ETag, Properties: row.Properties, Secrets: row.Secrets, Keyset: k}),
 				"", "seal "+name)
 		}
 		f.wantEqual([]string{}, f.list(store.Query{SealedBefore: two}), "rows left to reseal")
@@ -169,7 +171,7 @@ var keysetCases = map[string]func(*fixture){
 		_, err = f.Accept(f.ctx, late)
 		f.wantMessage(f.wantCode(err, store.Changed, "a write sealed before the version was disabled"), "seal it again")
 		f.mustNotExist(ext("g", "late"))
-		f.wantCode(f.Reseal(f.ctx, store.Resealing{ID: ext("g", "says"), Expect: "*", Properties: sealedValue, Keyset: 1}),
+		f.wantCode(f.Reseal(f.ctx, store.ResealRequest{ID: ext("g", "says"), Expect: "*", Properties: sealedValue, Keyset: 1}),
 			store.Changed, "reseal with a disabled version")
 		f.accept(ext("g", "ended"))
 		l = f.leaseOne()

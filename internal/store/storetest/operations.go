@@ -423,7 +423,7 @@ var historyCases = map[string]func(*fixture){
 		}
 		live := f.accept(ext("g", "live"))
 		f.wantCode(f.AppendAudit(f.ctx, []store.AuditRecord{{Time: f.now, Principal: "old"}}), "", "audit")
-		f.now = f.now.Add(store.KeptOperations)
+		f.now = f.now.Add(store.DefaultOperationRetention)
 		recent := f.accept(ext("g", "recent"))
 		for _, l := range f.lease(9) {
 			if l.Operation.ID == recent {

@@ -35,10 +35,10 @@ var outputCases = map[string]func(*fixture){
 		y := core.Output{ID: core.KubernetesID("local", "demo", "apps", "Deployment", "y"), LocalID: "web",
 			State: core.OutputPlanned, Managed: true,
 			DependsOn: []core.ID{secret("z")}, Handle: json.RawMessage(`{"extension":"kubernetes","uid":"u\"1"}`)}
-		x := core.Output{ID: secret("x"), State: core.OutputMade}
+		x := core.Output{ID: secret("x"), State: core.OutputCreated}
 		save([]core.Output{z, y})
 		want(z, y)
-		z.State, z.Handle = core.OutputMade, json.RawMessage(`{"uid":"u2"}`)
+		z.State, z.Handle = core.OutputCreated, json.RawMessage(`{"uid":"u2"}`)
 		save([]core.Output{z, x})
 		want(z, y, x)
 		save(nil, core.MustParseID("/planes/kubernetes/LOCAL/namespaces/demo/providers/apps/deployment/Y"))
@@ -102,22 +102,22 @@ var outputCases = map[string]func(*fixture){
 		b := f.leaseOne()
 		claim(a, core.OutputPlanned)
 		want(ext("g", "a"))
-		claim(b, core.OutputMade) // The operation of a is active, so its planned claim is valid.
+		claim(b, core.OutputCreated) // The operation of a is active, so its planned claim is valid.
 		want(ext("g", "a"))
 		f.finish(a, core.StateFailed)
 		claim(b, core.OutputPlanned) // The operation of a finished without creating the output.
 		want(ext("g", "b"))
-		claim(b, core.OutputMade)
+		claim(b, core.OutputCreated)
 		f.finish(b, core.StateSucceeded)
 		f.accept(ext("g", "a"))
 		a = f.leaseOne()
-		claim(a, core.OutputMade)
+		claim(a, core.OutputCreated)
 		want(ext("g", "b"))
 		f.accept(ext("g", "b"))
 		b = f.leaseOne()
 		f.wantCode(f.SaveOutputs(f.ctx, b.Operation.ID, b.Operation.Fence, nil, []core.ID{thing}), "", "drop the output")
 		want(core.ID{})
-		claim(a, core.OutputMade)
+		claim(a, core.OutputCreated)
 		want(ext("g", "a"))
 		f.finish(b, core.StateSucceeded)
 		f.wantCode(f.End(f.ctx, store.Ending{
@@ -260,7 +260,7 @@ var graphCases = map[string]func(*fixture){
 			w.Edges = []core.Edge{{From: db, To: disk, Kind: core.EdgeReference}}
 		})
 		l := f.leaseOne()
-		out := core.Output{ID: secret("s"), LocalID: "secret", State: core.OutputMade, Managed: true}
+		out := core.Output{ID: secret("s"), LocalID: "secret", State: core.OutputCreated, Managed: true}
 		f.wantCode(f.SaveOutputs(f.ctx, l.Operation.ID, l.Operation.Fence, []core.Output{out}, nil), "", "save")
 
 		g, err := f.Graph(f.ctx, app("g", "SHOP"))

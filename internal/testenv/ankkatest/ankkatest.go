@@ -37,8 +37,8 @@ import (
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
-// Limit is the longest wait for an event that takes milliseconds on an idle machine.
-const Limit = 60 * time.Second
+// Timeout is the longest wait for an event that takes milliseconds on an idle machine.
+const Timeout = 60 * time.Second
 
 // Account is a ServiceAccount.
 type Account struct{ Namespace, Name string }
@@ -58,8 +58,8 @@ func (a Account) Groups() []string {
 	return []string{"system:serviceaccounts", "system:serviceaccounts:" + a.Namespace, "system:authenticated"}
 }
 
-// World is a test cluster with the manifests installed.
-type World struct {
+// Env is a test cluster with the manifests installed.
+type Env struct {
 	*clustertest.Cluster
 	// Admin is a client with administrator permissions for the test's own requests.
 	Admin client.WithWatch
@@ -71,7 +71,7 @@ var shared struct {
 }
 
 // Start is [Installed] for a long test ([clustertest.Long]).
-func Start(tb testing.TB) *World {
+func Start(tb testing.TB) *Env {
 	tb.Helper()
 	clustertest.Long(tb)
 	return Installed(tb)
@@ -79,10 +79,10 @@ func Start(tb testing.TB) *World {
 
 // Installed returns the package's cluster. The first call applies the manifests and waits until the CRDs, RBAC
 // rules and policies are in effect.
-func Installed(tb testing.TB) *World {
+func Installed(tb testing.TB) *Env {
 	tb.Helper()
 	c := clustertest.Start(tb)
-	w := &World{Cluster: c, Admin: Connect(tb, c.Config)}
+	w := &Env{Cluster: c, Admin: Connect(tb, c.Config)}
 	shared.Do(func() { shared.err = w.install(tb.Context()) })
 	if shared.err != nil {
 		tb.Fatalf("install: %v", shared.err)
@@ -109,13 +109,13 @@ func Connect(tb testing.TB, c *rest.Config) client.WithWatch {
 	return k
 }
 
-// As returns a client configuration with a new token for the account and none of the administrator's
+// ConfigFor returns a client configuration with a new token for the account and none of the administrator's
 // credentials.
-func (w *World) As(tb testing.TB, a Account) *rest.Config {
+func (w *Env) ConfigFor(tb testing.TB, a Account) *rest.Config {
 	tb.Helper()
 	r := &authenticationv1.TokenRequest{}
 	// A namespace's default ServiceAccount is created asynchronously.
-	err := wait.PollUntilContextTimeout(tb.Context(), 20*time.Millisecond, Limit, true, func(ctx context.Context) (bool, error) {
+	err := wait.PollUntilContextTimeout(tb.Context(), 20*time.Millisecond, Timeout, true, func(ctx context.Context) (bool, error) {
 		err := w.Admin.SubResource("token").Create(ctx,
 			&corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: a.Name, Namespace: a.Namespace}}, r)
 		return err == nil, client.IgnoreNotFound(err)
@@ -131,7 +131,7 @@ func (w *World) As(tb testing.TB, a Account) *rest.Config {
 var projects atomic.Int64
 
 // Project creates the namespace for a project with a unique id, and returns the id.
-func (w *World) Project(tb testing.TB, prefix string) string {
+func (w *Env) Project(tb testing.TB, prefix string) string {
 	tb.Helper()
 	id := fmt.Sprintf("%s-%d", prefix, projects.Add(1))
 	if err := w.Admin.Create(tb.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: v1alpha1.Namespace(id)}}); err != nil {
@@ -140,7 +140,7 @@ func (w *World) Project(tb testing.TB, prefix string) string {
 	return id
 }
 
-func (w *World) install(ctx context.Context) error {
+func (w *Env) install(ctx context.Context) error {
 	if err := Apply(ctx, w.Admin, installation.Files, "namespace.yaml", "crd.yaml", "server.yaml"); err != nil {
 		return err
 	}
@@ -167,7 +167,7 @@ func (w *World) install(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return wait.PollUntilContextTimeout(ctx, 20*time.Millisecond, Limit, true, func(ctx context.Context) (bool, error) {
+	return wait.PollUntilContextTimeout(ctx, 20*time.Millisecond, Timeout, true, func(ctx context.Context) (bool, error) {
 		if !KindsServed(ctx, w.Admin) {
 			return false, nil
 		}

@@ -21,9 +21,9 @@ import (
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
-// Behind starts a proxy for the API server and returns the path of a kubeconfig that connects to it as the
+// StartProxy starts a proxy for the API server and returns the path of a kubeconfig that connects to it as the
 // account. Each request is passed to serve, which can forward it by calling next.
-func (w *World) Behind(
+func (w *Env) StartProxy(
 	tb testing.TB, a Account, serve func(next http.Handler, w http.ResponseWriter, r *http.Request),
 ) (kubeconfig string) {
 	tb.Helper()
@@ -39,7 +39,7 @@ func (w *World) Behind(
 	// client-go sends tokens only over TLS.
 	api := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { serve(proxy, w, r) }))
 	tb.Cleanup(api.CloseClientConnections)
-	c := w.As(tb, a)
+	c := w.ConfigFor(tb, a)
 	c.Host, c.CAFile = api.URL, ""
 	c.CAData = pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: api.Certificate().Raw})
 	kubeconfig = filepath.Join(tb.TempDir(), "kubeconfig")
@@ -47,14 +47,14 @@ func (w *World) Behind(
 	return kubeconfig
 }
 
-// Mortal runs a provider process and kills it at a chosen crash point. The test intercepts the provider's cloud
+// CrashInjector runs a provider process and kills it at a chosen crash point. The test intercepts the provider's cloud
 // calls and credential writes, and calls [CrashInjector.Point] before and after each.
-type Mortal struct {
+type CrashInjector struct {
 	// Output is the combined output of all started processes.
 	Output clustertest.Buffer
-	// Spared drops the response at the crash point without killing the process. Set it before calling
+	// DropResponseOnly drops the response at the crash point without killing the process. Set it before calling
 	// [CrashInjector.Arm].
-	Spared bool
+	DropResponseOnly bool
 
 	mu      sync.Mutex
 	process *process.Child
@@ -65,11 +65,11 @@ type Mortal struct {
 	died   chan struct{}
 }
 
-// NewMortal returns an injector that has not started a process yet.
-func NewMortal() *Mortal { return &Mortal{died: make(chan struct{})} }
+// NewCrashInjector returns an injector that has not started a process yet.
+func NewCrashInjector() *CrashInjector { return &CrashInjector{died: make(chan struct{})} }
 
 // Start starts a process, which is killed when the test finishes.
-func (m *Mortal) Start(tb testing.TB, cmd *exec.Cmd) error {
+func (m *CrashInjector) Start(tb testing.TB, cmd *exec.Cmd) error {
 	cmd.Stdout, cmd.Stderr = &m.Output, &m.Output
 	p, err := process.Start(cmd, syscall.SIGKILL)
 	if err != nil {
@@ -83,12 +83,12 @@ func (m *Mortal) Start(tb testing.TB, cmd *exec.Cmd) error {
 }
 
 // Stop terminates the process gracefully and fails the test unless it exits with status 0.
-func (m *Mortal) Stop(tb testing.TB) {
+func (m *CrashInjector) Stop(tb testing.TB) {
 	tb.Helper()
 	m.mu.Lock()
 	p := m.process
 	m.mu.Unlock()
-	p.Stop(syscall.SIGTERM, Limit)
+	p.Stop(syscall.SIGTERM, Timeout)
 	if code := p.Wait().ExitCode(); code != 0 {
 		tb.Fatalf("the provider exited with status %d on SIGTERM, want 0:\n%s", code, m.Output.String())
 	}
@@ -96,24 +96,24 @@ func (m *Mortal) Stop(tb testing.TB) {
 
 // Arm starts recording crash points and selects the zero-based index at which to kill the process. A negative
 // index selects none.
-func (m *Mortal) Arm(killAt int) {
+func (m *CrashInjector) Arm(killAt int) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.armed, m.killAt = true, killAt
 }
 
 // Died returns a channel that is closed when the selected crash point is reached.
-func (m *Mortal) Died() <-chan struct{} { return m.died }
+func (m *CrashInjector) Died() <-chan struct{} { return m.died }
 
 // Points returns the crash points recorded since [CrashInjector.Arm].
-func (m *Mortal) Points() []string {
+func (m *CrashInjector) Points() []string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return slices.Clone(m.points)
 }
 
 // Point records a crash point. If it is the selected one, Point injects the fault and returns true.
-func (m *Mortal) Point(what string) bool {
+func (m *CrashInjector) Point(what string) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if !m.armed {
@@ -123,16 +123,16 @@ func (m *Mortal) Point(what string) bool {
 	if len(m.points)-1 != m.killAt {
 		return false
 	}
-	if !m.Spared {
+	if !m.DropResponseOnly {
 		m.process.Kill()
 	}
 	close(m.died)
 	return true
 }
 
-// Between handles a request with a crash point before and after it. If either is the selected one, the response
+// Intercept handles a request with a crash point before and after it. If either is the selected one, the response
 // is dropped.
-func (m *Mortal) Between(what string, w http.ResponseWriter, do func(http.ResponseWriter)) {
+func (m *CrashInjector) Intercept(what string, w http.ResponseWriter, do func(http.ResponseWriter)) {
 	if m.Point("before " + what) {
 		panic(http.ErrAbortHandler)
 	}

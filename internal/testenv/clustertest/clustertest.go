@@ -158,8 +158,8 @@ func Program(tb testing.TB, name string) string {
 	return ""
 }
 
-// Has reports whether a program is built or required. If it returns false, [Program] would skip the test.
-func Has(name string) bool {
+// HasProgram reports whether a program is built or required. If it returns false, [Program] would skip the test.
+func HasProgram(name string) bool {
 	_, err := findProgram(name)
 	return err == nil || os.Getenv("RADIAL_REQUIRE_TOOLS") == "1"
 }

@@ -11,13 +11,13 @@ import (
 // `make test` (RADIAL_REQUIRE_TOOLS=1) and whenever -run is set.
 func Long(tb testing.TB) {
 	tb.Helper()
-	if !Whole() {
+	if !LongTestsEnabled() {
 		tb.Skip("skipping a long test; run it with make test, -run or RADIAL_REQUIRE_TOOLS=1")
 	}
 }
 
-// Whole reports whether this run includes the tests that call [Long].
-func Whole() bool {
+// LongTestsEnabled reports whether this run includes the tests that call [Long].
+func LongTestsEnabled() bool {
 	if os.Getenv("RADIAL_REQUIRE_TOOLS") == "1" {
 		return true
 	}

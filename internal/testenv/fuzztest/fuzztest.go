@@ -13,9 +13,9 @@ const (
 	allowancePerByte = 16 << 10
 )
 
-// Bounded runs f, which processes an input of the given size, and fails the test if it allocates too much for
+// LimitAllocations runs f, which processes an input of the given size, and fails the test if it allocates too much for
 // that size. A fuzz worker runs one input at a time, so all allocations during the call are attributed to f.
-func Bounded(tb testing.TB, bytes int, f func()) {
+func LimitAllocations(tb testing.TB, bytes int, f func()) {
 	tb.Helper()
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)

@@ -80,9 +80,9 @@ func Copy(tb testing.TB, dsn string) string {
 	return shared.server.DSN(name)
 }
 
-// Alone waits until a database has no other connections. By then, the transactions of a killed process have
+// WaitForNoConnections waits until a database has no other connections. By then, the transactions of a killed process have
 // been committed or rolled back.
-func Alone(tb testing.TB, dsn string) {
+func WaitForNoConnections(tb testing.TB, dsn string) {
 	tb.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()

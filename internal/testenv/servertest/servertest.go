@@ -201,17 +201,17 @@ func (p *Plane) middleware(h http.Handler) http.Handler {
 	})
 }
 
-// Refuse passes each request to f first. If f returns true, it has handled the request and the server is
+// Intercept passes each request to f first. If f returns true, it has handled the request and the server is
 // bypassed. A nil f removes the hook.
-func (p *Plane) Refuse(f func(http.ResponseWriter, *http.Request) bool) {
+func (p *Plane) Intercept(f func(http.ResponseWriter, *http.Request) bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.intercept = f
 }
 
-// Lose makes the server handle the requests for which f returns true and then close the connection without
+// DropResponses makes the server handle the requests for which f returns true and then close the connection without
 // responding. A nil f removes the hook.
-func (p *Plane) Lose(f func(*http.Request) bool) {
+func (p *Plane) DropResponses(f func(*http.Request) bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.dropResponse = f

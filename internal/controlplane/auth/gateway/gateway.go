@@ -37,7 +37,7 @@ type Deps struct {
 }
 
 // Gateway holds the authentication, authorization and audit components of a server.
-type Front struct {
+type Gateway struct {
 	flags    *Flags
 	deps     Deps
 	trust    *auth.ClusterTrust
@@ -50,8 +50,8 @@ type Front struct {
 
 // Open builds the gateway. The caller must call Run, and Close on shutdown. The flags must have passed Check,
 // and must not be for developer mode.
-func (f *Flags) Open(ctx context.Context, d Deps) (_ *Front, err error) {
-	out := &Front{flags: f, deps: d, options: auth.Options{Store: d.Store, Canonical: d.Canonical, Log: d.Log}}
+func (f *Flags) Open(ctx context.Context, d Deps) (_ *Gateway, err error) {
+	out := &Gateway{flags: f, deps: d, options: auth.Options{Store: d.Store, Canonical: d.Canonical, Log: d.Log}}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, out.Close(ctx))
@@ -72,10 +72,10 @@ func (f *Flags) Open(ctx context.Context, d Deps) (_ *Front, err error) {
 }
 
 // openAudit connects the throttle, the log and its sinks.
-func (f *Front) openAudit() (err error) {
+func (f *Gateway) openAudit() (err error) {
 	records := store.Audit(f.deps.Store)
 	if f.flags.AuditMaxSize > 0 {
-		f.bounded = audit.Bound(records, int64(f.flags.AuditMaxSize), f.deps.Log)
+		f.bounded = audit.NewBoundedStore(records, int64(f.flags.AuditMaxSize), f.deps.Log)
 		records = f.bounded
 	}
 	sink := audit.Sink(audit.StoreSink{Store: records})
@@ -83,7 +83,7 @@ func (f *Front) openAudit() (err error) {
 		if f.file, err = audit.OpenFile(f.flags.AuditFile); err != nil {
 			return err
 		}
-		sink = audit.Sinks(sink, f.file)
+		sink = audit.MultiSink(sink, f.file)
 	}
 	f.log = audit.New(audit.Options{Sink: sink, Log: f.deps.Log})
 	f.throttle = audit.NewThrottle(f.log.Record)
@@ -97,7 +97,7 @@ func (f *Flags) OpenCertificates(ctx context.Context, d Deps) (serving.Certifica
 	if f.SelfMade == "" {
 		return serving.Files(f.CertFile, f.KeyFile)
 	}
-	o := serving.OwnOptions{Keep: serving.DirKeep{Dir: f.SelfMade}, Names: f.Names, Log: d.Log}
+	o := serving.SelfSignedOptions{Store: serving.DirStore{Dir: f.SelfMade}, Names: f.Names, Log: d.Log}
 	var publish []func(context.Context, []byte) error
 	if secret, ok := strings.CutPrefix(f.SelfMade, "secret:"); ok {
 		namespace, name, err := parseObjectName(secret)
@@ -108,7 +108,7 @@ func (f *Flags) OpenCertificates(ctx context.Context, d Deps) (serving.Certifica
 		if err != nil {
 			return nil, err
 		}
-		o.Keep = serving.SecretKeep{Client: cluster, Namespace: namespace, Name: name}
+		o.Store = serving.SecretStore{Client: cluster, Namespace: namespace, Name: name}
 		publish = append(publish, func(ctx context.Context, bundle []byte) error {
 			return publishConfigMap(ctx, cluster, namespace, name+"-ca", bundle)
 		})
@@ -132,7 +132,7 @@ func (f *Flags) OpenCertificates(ctx context.Context, d Deps) (serving.Certifica
 		}
 		return errors.Join(errs...)
 	}
-	return serving.OpenOwn(ctx, o)
+	return serving.OpenSelfSigned(ctx, o)
 }
 
 // publishConfigMap writes the CA bundle to a ConfigMap that clients in the cluster can mount.
@@ -153,7 +153,7 @@ func publishConfigMap(ctx context.Context, client kubernetes.Interface, namespac
 	return err
 }
 
-func (f *Front) openAuthentication(ctx context.Context) error {
+func (f *Gateway) openAuthentication(ctx context.Context) error {
 	o := auth.AuthenticatorOptions{Audiences: f.flags.Audiences, TokenTTL: f.flags.TokenTTL, Log: f.deps.Log}
 	reviews := []auth.Review{auth.NamedRoots(f.flags.roots())}
 	if f.deps.Cluster != nil && f.flags.ReviewTokens {
@@ -162,7 +162,7 @@ func (f *Front) openAuthentication(ctx context.Context) error {
 			return err
 		}
 		o.Cluster = cluster
-		trust, err := auth.TrustOf(ctx, cluster, f.deps.Log)
+		trust, err := auth.LoadClusterTrust(ctx, cluster, f.deps.Log)
 		if err != nil {
 			return err
 		}
@@ -187,14 +187,14 @@ func (f *Front) openAuthentication(ctx context.Context) error {
 		o.Issuers = append(o.Issuers, issuer)
 	}
 	if f.flags.ClientCA != "" {
-		a, err := auth.AuthorityOfFile(f.flags.ClientCA)
+		a, err := auth.AuthorityFromFile(f.flags.ClientCA)
 		if err != nil {
 			return fmt.Errorf("--client-ca-file: %w", err)
 		}
 		o.Authorities = append(o.Authorities, a)
 	}
 	if f.flags.ProxyCA != "" {
-		p, err := auth.ProxyOfFile(f.flags.ProxyCA, f.flags.ProxyNames)
+		p, err := auth.ProxyFromFile(f.flags.ProxyCA, f.flags.ProxyNames)
 		if err != nil {
 			return fmt.Errorf("--front-proxy-ca-file: %w", err)
 		}
@@ -206,13 +206,13 @@ func (f *Front) openAuthentication(ctx context.Context) error {
 }
 
 // Authorizer returns the authorizer for requests and the operations that they start.
-func (f *Front) Authorizer() *auth.Authorizer { return auth.NewAuthorizer(f.options) }
+func (f *Gateway) Authorizer() *auth.Authorizer { return auth.NewAuthorizer(f.options) }
 
 // Audit returns the audit log, which is also a Prometheus collector.
-func (f *Front) Audit() *audit.Log { return f.log }
+func (f *Gateway) Audit() *audit.Log { return f.log }
 
 // Run renews the certificates, watches the cluster's CAs and flushes the audit throttle until ctx is done.
-func (f *Front) Run(ctx context.Context) {
+func (f *Gateway) Run(ctx context.Context) {
 	var running sync.WaitGroup
 	running.Go(func() {
 		if err := f.deps.Certificates.Run(ctx); err != nil {
@@ -228,7 +228,7 @@ func (f *Front) Run(ctx context.Context) {
 
 // Close flushes the audit log, giving up when ctx is done. Call it after the last request and before closing
 // the store.
-func (f *Front) Close(ctx context.Context) error {
+func (f *Gateway) Close(ctx context.Context) error {
 	var errs []error
 	if f.bounded != nil {
 		f.bounded.Close()

@@ -59,8 +59,8 @@ type Store interface {
 }
 
 // SelfSignedOptions configures [SelfSigned] certificates. Store and Names are required.
-type OwnOptions struct {
-	Keep Store
+type SelfSignedOptions struct {
+	Store Store
 	// Names are the DNS names and addresses that clients use.
 	Names []string
 	// Publish, if set, distributes the CA bundle to clients at startup and whenever it changes. A failure is
@@ -71,8 +71,8 @@ type OwnOptions struct {
 }
 
 // SelfSigned provides certificates that are signed by a CA that the server generates and rotates.
-type Own struct {
-	opts OwnOptions
+type SelfSigned struct {
+	opts SelfSignedOptions
 
 	mu        sync.Mutex
 	serving   *tls.Certificate
@@ -81,7 +81,7 @@ type Own struct {
 }
 
 // OpenSelfSigned loads the stored certificates, and generates those that are missing or due for renewal.
-func OpenOwn(ctx context.Context, o OwnOptions) (*Own, error) {
+func OpenSelfSigned(ctx context.Context, o SelfSignedOptions) (*SelfSigned, error) {
 	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	if o.Now == nil {
 		o.Now = time.Now
@@ -89,7 +89,7 @@ func OpenOwn(ctx context.Context, o OwnOptions) (*Own, error) {
 	if len(o.Names) == 0 {
 		return nil, errors.New("cannot generate certificates without the names by which clients reach the server: specify --tls-names")
 	}
-	w := &Own{opts: o}
+	w := &SelfSigned{opts: o}
 	if err := w.Refresh(ctx); err != nil && w.serving == nil {
 		return nil, err
 	}
@@ -97,21 +97,21 @@ func OpenOwn(ctx context.Context, o OwnOptions) (*Own, error) {
 }
 
 // GetCertificate implements [Certificates].
-func (w *Own) GetCertificate(*tls.ClientHelloInfo) (*tls.Certificate, error) {
+func (w *SelfSigned) GetCertificate(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.serving, nil
 }
 
 // Bundle returns the PEM-encoded CA certificates that clients must trust.
-func (w *Own) Bundle() []byte {
+func (w *SelfSigned) Bundle() []byte {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.bundle
 }
 
 // Run implements [Certificates]. It starts with a refresh, because the first publication may have failed.
-func (w *Own) Run(ctx context.Context) error {
+func (w *SelfSigned) Run(ctx context.Context) error {
 	retry := core.Backoff{Initial: time.Second, Max: time.Minute}
 	for failures := 0; ; {
 		delay := refreshInterval
@@ -130,10 +130,10 @@ func (w *Own) Run(ctx context.Context) error {
 
 // Refresh loads the stored certificates, renews those that are due, and publishes the CA bundle if it has
 // changed.
-func (w *Own) Refresh(ctx context.Context) error {
+func (w *SelfSigned) Refresh(ctx context.Context) error {
 	var data map[string][]byte
 	for range 5 {
-		stored, version, err := w.opts.Keep.Load(ctx)
+		stored, version, err := w.opts.Store.Load(ctx)
 		if err != nil {
 			return fmt.Errorf("cannot load the stored certificates: %w", err)
 		}
@@ -144,7 +144,7 @@ func (w *Own) Refresh(ctx context.Context) error {
 		if !changed {
 			break
 		}
-		err = w.opts.Keep.Save(ctx, data, version)
+		err = w.opts.Store.Save(ctx, data, version)
 		if errors.Is(err, errConflict) {
 			data = nil
 			continue

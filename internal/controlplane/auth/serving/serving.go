@@ -65,7 +65,7 @@ func CheckPlain(listen string, developerMode bool) error {
 
 // CheckMetricsListen validates the listen address for metrics and probes, where "" or "0" disables the
 // listener. An address other than loopback requires TLS, which developer mode does not have.
-func CheckOperator(listen string, developerMode bool) error {
+func CheckMetricsListen(listen string, developerMode bool) error {
 	if listen == "" || listen == "0" {
 		return nil
 	}

@@ -42,7 +42,7 @@ func (m *memoryStore) Save(_ context.Context, data map[string][]byte, version st
 	return nil
 }
 
-func leaf(t *testing.T, w *Own) *x509.Certificate {
+func leaf(t *testing.T, w *SelfSigned) *x509.Certificate {
 	t.Helper()
 	c, err := w.GetCertificate(nil)
 	if err != nil {
@@ -57,8 +57,8 @@ func TestRotationKeepsTheCertificateTrusted(t *testing.T) {
 	t.Parallel()
 	now := startTime
 	stored := &memoryStore{}
-	w, err := OpenOwn(t.Context(),
-		OwnOptions{Keep: stored, Names: []string{"radial-server.radial-system.svc", "127.0.0.1"}, Now: func() time.Time { return now }})
+	w, err := OpenSelfSigned(t.Context(),
+		SelfSignedOptions{Store: stored, Names: []string{"radial-server.radial-system.svc", "127.0.0.1"}, Now: func() time.Time { return now }})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -102,9 +102,9 @@ func TestRotationKeepsTheCertificateTrusted(t *testing.T) {
 func TestRestartKeepsTheAuthority(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "tls")
-	open := func(names ...string) *Own {
+	open := func(names ...string) *SelfSigned {
 		t.Helper()
-		w, err := OpenOwn(t.Context(), OwnOptions{Keep: DirKeep{dir}, Names: names, Now: func() time.Time { return startTime }})
+		w, err := OpenSelfSigned(t.Context(), SelfSignedOptions{Store: DirStore{dir}, Names: names, Now: func() time.Time { return startTime }})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -131,19 +131,20 @@ func TestRestartKeepsTheAuthority(t *testing.T) {
 func TestReplicasShareOneAuthority(t *testing.T) {
 	t.Parallel()
 	stored := &memoryStore{conflicts: 2}
-	o := OwnOptions{Keep: stored, Names: []string{"localhost"}, Now: func() time.Time { return startTime }}
-	one, err := OpenOwn(t.Context(), o)
+	o := SelfSignedOptions{Store: stored, Names: []string{"localhost"}, Now: func() time.Time { return startTime }}
+	one, err := OpenSelfSigned(t.Context(), o)
 	if err != nil {
 		t.Fatal(err)
 	}
-	two, err := OpenOwn(t.Context(), o)
+	two, err := OpenSelfSigned(t.Context(), o)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if string(one.Bundle()) != string(two.Bundle()) || stored.saves != 1 {
 		t.Errorf("got %d saves, want 1 and the same bundle in both replicas", stored.saves)
 	}
-	if _, err := OpenOwn(t.Context(), OwnOptions{Keep: &memoryStore{conflicts: 100}, Names: []string{"x"}}); !errors.Is(err, errConflict) {
+	if _, err := OpenSelfSigned(t.Context(),
+		SelfSignedOptions{Store: &memoryStore{conflicts: 100}, Names: []string{"x"}}); !errors.Is(err, errConflict) {
 		t.Errorf("got %v after repeated conflicts, want errConflict", err)
 	}
 }
@@ -151,7 +152,7 @@ func TestReplicasShareOneAuthority(t *testing.T) {
 func TestBundleIsPublishedOncePerChange(t *testing.T) {
 	t.Parallel()
 	now, fail, published := startTime, true, 0
-	w, err := OpenOwn(t.Context(), OwnOptions{Keep: &memoryStore{}, Names: []string{"x"}, Now: func() time.Time { return now },
+	w, err := OpenSelfSigned(t.Context(), SelfSignedOptions{Store: &memoryStore{}, Names: []string{"x"}, Now: func() time.Time { return now },
 		Publish: func(context.Context, []byte) error {
 			if fail {
 				return errors.New("no")
@@ -275,12 +276,13 @@ func TestFailedPublicationIsRetriedBeforeTheNextRefresh(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), refreshInterval/2)
 		defer cancel()
 		attempts := 0
-		w, err := OpenOwn(ctx, OwnOptions{Keep: &memoryStore{}, Names: []string{"x"}, Publish: func(context.Context, []byte) error {
-			if attempts++; attempts < 4 {
-				return errors.New("the API server is unavailable")
-			}
-			return nil
-		}})
+		w, err := OpenSelfSigned(ctx,
+			SelfSignedOptions{Store: &memoryStore{}, Names: []string{"x"}, Publish: func(context.Context, []byte) error {
+				if attempts++; attempts < 4 {
+					return errors.New("the API server is unavailable")
+				}
+				return nil
+			}})
 		if err != nil {
 			t.Fatal(err)
 		}

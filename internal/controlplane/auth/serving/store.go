@@ -19,13 +19,13 @@ import (
 )
 
 // SecretStore stores certificates in a Secret that all replicas share.
-type SecretKeep struct {
+type SecretStore struct {
 	Client          kubernetes.Interface
 	Namespace, Name string
 }
 
 // Load implements [Store].
-func (k SecretKeep) Load(ctx context.Context) (map[string][]byte, string, error) {
+func (k SecretStore) Load(ctx context.Context) (map[string][]byte, string, error) {
 	s, err := k.Client.CoreV1().Secrets(k.Namespace).Get(ctx, k.Name, metav1.GetOptions{})
 	if apierrors.IsNotFound(err) {
 		return nil, "", nil
@@ -37,7 +37,7 @@ func (k SecretKeep) Load(ctx context.Context) (map[string][]byte, string, error)
 }
 
 // Save implements [Store].
-func (k SecretKeep) Save(ctx context.Context, data map[string][]byte, version string) error {
+func (k SecretStore) Save(ctx context.Context, data map[string][]byte, version string) error {
 	s := &corev1.Secret{
 		ObjectMeta: metav1.ObjectMeta{Namespace: k.Namespace, Name: k.Name, ResourceVersion: version,
 			Labels: map[string]string{"app.kubernetes.io/part-of": "radial"}},
@@ -57,7 +57,7 @@ func (k SecretKeep) Save(ctx context.Context, data map[string][]byte, version st
 
 // DirStore stores certificates in a directory, for a single process. Certificates and keys share one file, so
 // that they are replaced atomically. The CA bundle is also written to a separate file for clients.
-type DirKeep struct{ Dir string }
+type DirStore struct{ Dir string }
 
 const (
 	dataFile   = "certificates.json"
@@ -65,7 +65,7 @@ const (
 )
 
 // Load implements [Store].
-func (k DirKeep) Load(context.Context) (map[string][]byte, string, error) {
+func (k DirStore) Load(context.Context) (map[string][]byte, string, error) {
 	raw, err := os.ReadFile(filepath.Join(k.Dir, dataFile))
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, "", nil
@@ -86,7 +86,7 @@ func contentVersion(raw []byte) string {
 }
 
 // Save implements [Store].
-func (k DirKeep) Save(ctx context.Context, data map[string][]byte, loaded string) error {
+func (k DirStore) Save(ctx context.Context, data map[string][]byte, loaded string) error {
 	_, current, err := k.Load(ctx)
 	if err != nil {
 		return err

@@ -139,7 +139,7 @@ func (t *Target) Preview(ctx context.Context, r extension.Resource) (extension.S
 		if unknown := slices.Concat(m.Unknown, m.Unevaluated); slices.ContainsFunc(unknown, isIdentifierPointer) {
 			state.Ref.ID, state.Ref.Identifiers = core.ID{}, nil
 		}
-		state.About = &extension.About{
+		state.Metadata = &extension.PreviewMetadata{
 			ReadOnly: propertyPointers(m.ReadOnly), Immutable: propertyPointers(m.Immutable), Unknown: propertyPointers(m.Unknown),
 			Calculated: propertyPointers(m.Calculated), Unevaluated: propertyPointers(m.Unevaluated),
 		}

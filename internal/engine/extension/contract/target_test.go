@@ -193,7 +193,7 @@ func TestPreviewUsesPlaceholdersForUnevaluatedValues(t *testing.T) {
 	if !state.Ref.ID.IsZero() || state.Ref.Identifiers != nil {
 		t.Errorf("got reference %+v, want no ID while an identifier is unknown", state.Ref)
 	}
-	if diff := cmp.Diff([]string{"/size"}, state.About.Unknown); diff != "" {
+	if diff := cmp.Diff([]string{"/size"}, state.Metadata.Unknown); diff != "" {
 		t.Error(diff)
 	}
 }

@@ -253,7 +253,7 @@ func TestOnlyStacksTakeOverUnownedRadialObjects(t *testing.T) {
 	wantError(t, err, core.CodeConflict, stack.String())
 
 	// A detached object has no owner and can be taken over.
-	if err := b.target.Release(t.Context(), extension.Ref{
+	if err := b.target.Detach(t.Context(), extension.Ref{
 		Type: taken.Ref.Type, APIVersion: "v1", Identifiers: taken.Ref.Identifiers, UID: taken.Ref.UID, Owner: ownerB,
 	}); err != nil {
 		t.Fatal(err)
@@ -262,7 +262,7 @@ func TestOnlyStacksTakeOverUnownedRadialObjects(t *testing.T) {
 		metav1.GetOptions{}); m.Annotations[OwnerKey] != stack.String() {
 		t.Error("Release removed another owner's annotation")
 	}
-	if err := b.target.Release(t.Context(), taken.Ref); err != nil {
+	if err := b.target.Detach(t.Context(), taken.Ref); err != nil {
 		t.Fatal(err)
 	}
 	m, err = b.client.CoreV1().ConfigMaps(b.namespace).Get(t.Context(), "plain", metav1.GetOptions{})
@@ -273,7 +273,7 @@ func TestOnlyStacksTakeOverUnownedRadialObjects(t *testing.T) {
 	if err := b.target.Delete(t.Context(), taken.Ref); err != nil {
 		t.Fatal(err)
 	}
-	if err := b.target.Release(t.Context(), taken.Ref); err != nil {
+	if err := b.target.Detach(t.Context(), taken.Ref); err != nil {
 		t.Errorf("detach a missing object: %v", err)
 	}
 }
@@ -298,7 +298,7 @@ func TestDeleteVerifiesClusterAndOwner(t *testing.T) {
 		"another-cluster", configID, "nothing was changed")
 	_, err = b.target.Get(t.Context(), other)
 	wantError(t, err, extension.CodeWrongTarget)
-	wantError(t, b.target.Release(t.Context(), other), extension.CodeWrongTarget)
+	wantError(t, b.target.Detach(t.Context(), other), extension.CodeWrongTarget)
 	gone := other
 	gone.Type = "nowhere.example/Thing"
 	wantError(t, b.target.Delete(t.Context(), gone), extension.CodeWrongTarget)

@@ -98,7 +98,7 @@ func invalidConfigError(name string) error {
 func (c *Cluster) Name() string { return c.name }
 
 // WithName returns a Cluster that shares the connection but uses another name in resource IDs.
-func (c *Cluster) Named(name string) *Cluster {
+func (c *Cluster) WithName(name string) *Cluster {
 	n := &Cluster{name: name, host: c.host, dynamic: c.dynamic, rest: c.rest, o: c.o,
 		kinds: map[schema.GroupVersion]map[string]kind{}}
 	n.id.Store(c.id.Load())

@@ -15,7 +15,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
-var _ extension.Releaser = (*Target)(nil)
+var _ extension.Detacher = (*Target)(nil)
 
 // Delete implements [extension.Target]. With a UID, it sends a single request. Otherwise it reads the object
 // first to check its owner.
@@ -68,8 +68,8 @@ func (t *Target) Delete(ctx context.Context, ref extension.Ref) error {
 	return t.waitDeleted(ctx, a, remaining, uid)
 }
 
-// Release implements [extension.Releaser].
-func (t *Target) Release(ctx context.Context, ref extension.Ref) error {
+// Detach implements [extension.Detacher].
+func (t *Target) Detach(ctx context.Context, ref extension.Ref) error {
 	a, err := t.handleForRef(ctx, ref, extension.Access{Write: true})
 	if isNotServed(err) {
 		return nil

@@ -57,7 +57,7 @@ type Options struct {
 	Log *slog.Logger
 	// SingleUser includes recent output in call errors. It must be false for a shared process, whose output may
 	// concern other users.
-	Alone bool
+	SingleUser bool
 	// defaultStartTimeout and defaultCallTimeout default to 30 seconds and 10 minutes.
 	StartTimeout, CallTimeout time.Duration
 	// Sleep waits between restarts. It defaults to a real timer.

@@ -163,7 +163,7 @@ func (c transport) callError(ctx context.Context, r *instance, name string, err 
 		return &sdk.Error{Code: sdk.CodeNotFound, Message: s.Message()}
 	case codes.Unavailable:
 		output := "; see the server's log for its output"
-		if c.p.o.Alone {
+		if c.p.o.SingleUser {
 			output = c.p.log.tail()
 		}
 		return c.p.errorf("exited during %s (%v), %d times%s", name, r.exitErr, maxAttempts, output)

@@ -154,7 +154,7 @@ func TestCrashedProcessIsRestarted(t *testing.T) {
 	log := &output{}
 	var p sleepRecorder
 	bad := Registration{Name: "Bad", Path: self, Env: map[string]string{faultyEnv: "1"}}
-	x := newRegistry(t, Options{Log: logger(log), Sleep: p.sleep, Alone: true}, bad)
+	x := newRegistry(t, Options{Log: logger(log), Sleep: p.sleep, SingleUser: true}, bad)
 	to := target(t, x, extension.Scope{Extension: "Bad"}, nil)
 	process := x.Process("bad")
 

@@ -95,7 +95,7 @@ type Options struct {
 	// Base resolves Kubernetes scopes.
 	Base extension.Resolver
 	// SingleUser means that the processes are not shared between users. See [local.Options].
-	Alone bool
+	SingleUser bool
 	// Log receives the output of extension processes.
 	Log *slog.Logger
 	// Sleep waits between polls and retries. It defaults to a real timer.
@@ -145,7 +145,7 @@ func New(registrations []Registration, o Options) (*Registry, error) {
 			}
 			slices.Sort(env)
 			e.process, err = local.New(local.Options{
-				Name: r.Name, Path: r.Path, Args: r.Args, Env: env, Log: o.Log, Alone: o.Alone, CallTimeout: o.CallTimeout, Sleep: o.Sleep,
+				Name: r.Name, Path: r.Path, Args: r.Args, Env: env, Log: o.Log, SingleUser: o.SingleUser, CallTimeout: o.CallTimeout, Sleep: o.Sleep,
 			})
 		}
 		if err != nil {
@@ -160,7 +160,7 @@ func New(registrations []Registration, o Options) (*Registry, error) {
 }
 
 // WithBase returns a registry that shares the extensions of x but uses another base resolver.
-func (x *Registry) Over(base extension.Resolver) *Registry {
+func (x *Registry) WithBase(base extension.Resolver) *Registry {
 	o := x.o
 	o.Base = base
 	return &Registry{o: o, entries: x.entries}

@@ -279,9 +279,9 @@ func TestPartialPreviewNeedsNameAndHTTP(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, ok := s.Properties["content"]; ok || s.Properties["path"] != "a.txt" || s.About == nil || len(s.About.Unevaluated) != 1 ||
-		s.About.Unevaluated[0] != "/content" {
-		t.Errorf("got properties %+v and metadata %+v, want only content to be unevaluated", s.Properties, s.About)
+	if _, ok := s.Properties["content"]; ok || s.Properties["path"] != "a.txt" || s.Metadata == nil || len(s.Metadata.Unevaluated) != 1 ||
+		s.Metadata.Unevaluated[0] != "/content" {
+		t.Errorf("got properties %+v and metadata %+v, want only content to be unevaluated", s.Properties, s.Metadata)
 	}
 	r.Properties, r.Unevaluated = map[string]any{"content": "x"}, []string{"/path"}
 	if _, err := target(t, newRegistry(t, Options{}, overHTTP(t, base)), scope, nil).Preview(t.Context(), r); !core.IsCode(err,

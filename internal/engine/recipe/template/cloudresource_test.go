@@ -54,7 +54,7 @@ func TestRecipeWaitsForCloudResource(t *testing.T) {
 		stopped := make(chan error, 1)
 		go func() {
 			stopped <- provider.Run(ctx, provider.Options{
-				Cloud: scripted.Cloud{Account: account}, Settings: settings, Config: w.As(t, ankkatest.Provider),
+				Cloud: scripted.Cloud{Account: account}, Settings: settings, Config: w.ConfigFor(t, ankkatest.Provider),
 				RetryMin: 20 * time.Millisecond, RetryMax: 200 * time.Millisecond,
 			})
 		}()
@@ -66,12 +66,12 @@ func TestRecipeWaitsForCloudResource(t *testing.T) {
 		})
 	}
 
-	controlPlane := w.As(t, ankkatest.ControlPlane)
+	controlPlane := w.ConfigFor(t, ankkatest.ControlPlane)
 	file := filepath.Join(t.TempDir(), "recipe.json")
 	engine := recipe.NewEngine(recipe.Options{Drivers: map[string]recipe.Driver{"template": template.New(template.Options{
 		Fetcher: oci.New(oci.Options{AllowFiles: true}),
 		Resolver: scope.NewResolver(map[string]scope.Connect{"local": func(context.Context) (*kubernetes.Cluster, error) {
-			return kubernetes.New("local", controlPlane, kubernetes.Options{ReadyTimeout: ankkatest.Limit})
+			return kubernetes.New("local", controlPlane, kubernetes.Options{ReadyTimeout: ankkatest.Timeout})
 		}}),
 		Now: time.Now, NewGUID: uuid.NewString,
 	})}})
@@ -127,7 +127,7 @@ func TestRecipeWaitsForCloudResource(t *testing.T) {
 		done <- outcome{result, err}
 	}()
 	// The garbage collector only discovers new kinds every 30 seconds.
-	ctx, cancel := context.WithTimeout(t.Context(), 2*ankkatest.Limit)
+	ctx, cancel := context.WithTimeout(t.Context(), 2*ankkatest.Timeout)
 	defer cancel()
 	watch, err := w.Admin.Watch(ctx, &v1alpha1.CloudResourceList{}, kube.InNamespace(ns))
 	if err != nil {

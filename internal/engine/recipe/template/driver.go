@@ -109,7 +109,7 @@ func (d *Driver) Execute(ctx context.Context, run recipe.Run) (recipe.Result, er
 		},
 	})
 	switch {
-	case deploy.IsOutputs(err):
+	case deploy.IsOutputsError(err):
 		return recipe.Result{}, wrapRecipeError(err, core.CodeRecipeOutputs, def)
 	case err != nil && deployed == nil: // The template could not be planned.
 		return recipe.Result{}, wrapRecipeError(err, core.CodeRecipeInvalid, def)
@@ -144,7 +144,7 @@ func parameters(t *lang.Template, run recipe.Run) (map[string]any, error) {
 		params[contextParameter] = run.Context
 		return params, nil
 	}
-	return recipe.Fill(params, run.Context, run.Supplied...)
+	return recipe.ExpandParameters(params, run.Context, run.Supplied...)
 }
 
 // Delete implements recipe.Driver. Each output records its own scope.

@@ -75,7 +75,7 @@ func TestRotateRevokesOldToken(t *testing.T) {
 
 func TestGatewayRejectsRotatedToken(t *testing.T) {
 	arm := Start(t)
-	aks := arm.AddFront(t, ClusterID("f"), clustertest.Start(t).Config)
+	aks := arm.AddProxiedCluster(t, ClusterID("f"), clustertest.Start(t).Config)
 	use := func(kubeconfig []byte) error {
 		config, err := clientcmd.RESTConfigFromKubeConfig(kubeconfig)
 		if err != nil {

@@ -83,7 +83,7 @@ func (c *Cluster) Rotate(tb testing.TB) {
 }
 
 // SetKubeconfig makes ARM return arbitrary content as the cluster's kubeconfig.
-func (c *Cluster) HandOut(kubeconfig []byte) {
+func (c *Cluster) SetKubeconfig(kubeconfig []byte) {
 	c.s.mu.Lock()
 	defer c.s.mu.Unlock()
 	c.kubeconfig = kubeconfig

@@ -25,7 +25,7 @@ type gateway struct {
 
 // AddProxiedCluster is like [Server.AddCluster], but puts a gateway in front of the API server so that
 // [Cluster.Rotate] is immediate. The cluster does not support [Cluster.Replace].
-func (s *Server) AddFront(tb testing.TB, id string, config *rest.Config) *Cluster {
+func (s *Server) AddProxiedCluster(tb testing.TB, id string, config *rest.Config) *Cluster {
 	tb.Helper()
 	transport, err := rest.TransportFor(config)
 	if err != nil {

@@ -93,10 +93,10 @@ func (f *Finder) RegisterSource(resourceType string, s Source) {
 type credentialKey struct{ id, credentialType, identity string }
 
 // Find implements [scope.Finder].
-func (f *Finder) Find(ctx context.Context, s extension.Scope, _ extension.Secrets) (scope.Place, error) {
+func (f *Finder) Find(ctx context.Context, s extension.Scope, _ extension.Secrets) (scope.Location, error) {
 	id, err := f.parse(s.ID)
 	if err != nil {
-		return scope.Place{}, err
+		return scope.Location{}, err
 	}
 	f.mu.Lock()
 	source, ok := f.sources[strings.ToLower(id.ResourceType.String())]
@@ -107,15 +107,15 @@ func (f *Finder) Find(ctx context.Context, s extension.Scope, _ extension.Secret
 	f.mu.Unlock()
 	if !ok {
 		slices.Sort(known)
-		return scope.Place{}, core.Errorf(core.CodeInvalidTemplate, "the scope %s has type %s, which provides no cluster "+
+		return scope.Location{}, core.Errorf(core.CodeInvalidTemplate, "the scope %s has type %s, which provides no cluster "+
 			"credentials (supported: %s)", s.ID, id.ResourceType, strings.Join(known, ", ")).WithTarget(s.ID)
 	}
 	credentialType := cmp.Or(s.CredentialType, credentialAdmin)
 	principal, err := f.o.Credentials.For(ctx)
 	if err != nil {
-		return scope.Place{}, core.Errorf(core.CodeTarget, "the scope %s cannot be used: %w", s.ID, err).WithTarget(s.ID)
+		return scope.Location{}, core.Errorf(core.CodeTarget, "the scope %s cannot be used: %w", s.ID, err).WithTarget(s.ID)
 	}
-	return scope.Place{
+	return scope.Location{
 		Key: credentialKey{strings.ToLower(s.ID), strings.ToLower(credentialType), principal.Identity},
 		Connect: func(ctx context.Context) (*kubernetes.Cluster, error) {
 			return f.connect(ctx, source, principal, id, s.ID, credentialType)

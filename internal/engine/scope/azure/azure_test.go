@@ -118,8 +118,8 @@ func (b *fixture) checkNoSecrets(what, text string) {
 func TestCredentialsAreFetchedOncePerRun(t *testing.T) {
 	b := newFixture(t)
 	id := armtest.ClusterID("Prod")
-	add := b.arm.AddFront // Rotation takes effect immediately.
-	if clustertest.Whole() {
+	add := b.arm.AddProxiedCluster // Rotation takes effect immediately.
+	if clustertest.LongTestsEnabled() {
 		add = b.arm.AddCluster // The API server caches a valid token for ten seconds.
 	}
 	aks := add(t, id, clustertest.Start(t).Config)
@@ -173,7 +173,7 @@ func TestCredentialsAreFetchedOncePerRun(t *testing.T) {
 
 func TestConcurrentCallsShareOneRenewal(t *testing.T) {
 	b := newFixture(t)
-	aks := b.arm.AddFront(t, armtest.ClusterID("c"), clustertest.Start(t).Config)
+	aks := b.arm.AddProxiedCluster(t, armtest.ClusterID("c"), clustertest.Start(t).Config)
 	run := &extension.RunCache{}
 	target := b.resolve(run, b.newResolver(), b.scope(aks.ID()))
 	if _, err := target.ConfigID(t.Context()); err != nil {
@@ -196,7 +196,7 @@ func TestConcurrentCallsShareOneRenewal(t *testing.T) {
 		t.Errorf("got %d credential requests after one rotation, want 2", n)
 	}
 	// If the cluster also rejects the renewed credentials, the call fails instead of looping.
-	aks.HandOut([]byte(strings.ReplaceAll(string(aks.Kubeconfig()), "token: ", "token: x")))
+	aks.SetKubeconfig([]byte(strings.ReplaceAll(string(aks.Kubeconfig()), "token: ", "token: x")))
 	bad := b.resolve(nil, b.newResolver(), b.scope(aks.ID()))
 	_, err := bad.ConfigID(t.Context())
 	wantError(t, err, core.CodeTarget, "returned 401", "renew")
@@ -214,7 +214,7 @@ func TestClientCertificateIsAccepted(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	aks.HandOut(kubeconfig)
+	aks.SetKubeconfig(kubeconfig)
 	target := b.resolve(nil, b.newResolver(), b.scope(aks.ID()))
 	if _, err := target.Apply(t.Context(), configMap("by-certificate", nil)); err != nil ||
 		!exists(t, clustertest.Start(t).Config, b.namespace, "by-certificate") {
@@ -282,14 +282,14 @@ func TestARMErrorsAreDistinctAndRedacted(t *testing.T) {
 		"no kubeconfig": {[]byte("{{{ not yaml"), []string{"is not a kubeconfig"}},
 		"plain http":    {text("https://", "http://"), []string{"https"}},
 	} {
-		aks.HandOut(c.kubeconfig)
+		aks.SetKubeconfig(c.kubeconfig)
 		_, err := b.newResolver().Resolve(t.Context(), nil, b.scope(id), nil)
 		wantError(t, err, core.CodeTarget, append(c.parts, id)...)
 		if err != nil {
 			b.checkNoSecrets("the error of "+name, err.Error())
 		}
 	}
-	aks.HandOut(good)
+	aks.SetKubeconfig(good)
 
 	t.Run("429 is retried according to Retry-After", func(t *testing.T) {
 		b.arm.Fail(armtest.Fault{Status: 429, RetryAfter: "1", Times: 2, Code: "TooManyRequests"})
@@ -352,7 +352,7 @@ func (d staticSource) Kubeconfig(context.Context, *azure.Client, *arm.ResourceID
 // finder resolves every scope to the same cluster.
 type finder struct{ scope.Finder }
 
-func (f finder) Find(ctx context.Context, s extension.Scope, secrets extension.Secrets) (scope.Place, error) {
+func (f finder) Find(ctx context.Context, s extension.Scope, secrets extension.Secrets) (scope.Location, error) {
 	s.ID = armtest.ClusterID("c")
 	return f.Finder.Find(ctx, s, secrets)
 }
@@ -479,13 +479,13 @@ func TestRecreatedClusterIsDetected(t *testing.T) {
 
 	// A run does not continue in a cluster that was replaced while it was in progress.
 	run := &extension.RunCache{}
-	proxied := b.arm.AddFront(t, armtest.ClusterID("d"), clustertest.Start(t).Config)
+	proxied := b.arm.AddProxiedCluster(t, armtest.ClusterID("d"), clustertest.Start(t).Config)
 	target = b.resolve(run, b.newResolver(), b.scope(proxied.ID()))
 	if _, err := target.ConfigID(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	proxied.Rotate(t)
-	proxied.HandOut(armtest.Kubeconfig(t, second.Config))
+	proxied.SetKubeconfig(armtest.Kubeconfig(t, second.Config))
 	_, err = target.Apply(t.Context(), configMap("late", nil))
 	wantError(t, err, extension.CodeWrongTarget, "replaced by another")
 

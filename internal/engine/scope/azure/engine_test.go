@@ -39,7 +39,8 @@ func TestClusterIDPassesThroughModules(t *testing.T) {
 	b := newFixture(t)
 	second := clustertest.Second(t)
 	clusters := []*armtest.Cluster{
-		b.arm.AddFront(t, armtest.ClusterID("one"), clustertest.Start(t).Config), b.arm.AddFront(t, armtest.ClusterID("two"), second.Config),
+		b.arm.AddProxiedCluster(t, armtest.ClusterID("one"), clustertest.Start(t).Config),
+		b.arm.AddProxiedCluster(t, armtest.ClusterID("two"), second.Config),
 	}
 	namespace := second.Namespace(t, "modules") // Both clusters use this name.
 	var captured bytes.Buffer                   // This collects everything that is stored or reported.

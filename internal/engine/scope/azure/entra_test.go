@@ -66,7 +66,7 @@ func TestKubeloginIsReplacedWithServerToken(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		aks.HandOut(raw)
+		aks.SetKubeconfig(raw)
 	}
 	setExec("kubelogin", "get-token", "--environment", "AzurePublicCloud", "--server-id", server, "--client-id",
 		"80faf920-1908-4b52-b5ef-a8e7bedfc67a", "--login", "devicecode")

@@ -17,7 +17,7 @@ import (
 // created.
 func TestWaitingForNamespaceDoesNotDeadlock(t *testing.T) {
 	b := newFixture(t)
-	aks := b.arm.AddFront(t, armtest.ClusterID("c"), clustertest.Start(t).Config)
+	aks := b.arm.AddProxiedCluster(t, armtest.ClusterID("c"), clustertest.Start(t).Config)
 	ns := fmt.Sprintf(`"ns":{"import":"k8s","type":"core/Namespace@v1","properties":{"metadata":{"name":"%s-late"}}}`, b.namespace)
 	resources := []string{ns} // The reversal below moves it to the middle.
 	for i := range 20 {

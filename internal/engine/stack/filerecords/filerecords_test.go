@@ -51,7 +51,7 @@ func TestOpenReplaysLogOfKilledProcess(t *testing.T) {
 	if err := s.Save(t.Context(), stack.Record{ID: shop, State: stack.StateDeploying}); err != nil {
 		t.Fatal(err)
 	}
-	for _, state := range []core.OutputState{core.OutputPlanned, core.OutputMade} {
+	for _, state := range []core.OutputState{core.OutputPlanned, core.OutputCreated} {
 		if err := s.Note(t.Context(), []core.Output{row("a", state), row("b", core.OutputPlanned)}, nil); err != nil {
 			t.Fatal(err)
 		}
@@ -78,7 +78,7 @@ func TestOpenReplaysLogOfKilledProcess(t *testing.T) {
 			}
 		}
 	}
-	if j := s.Journal(); len(j) != 1 || j[0].LocalID != "a" || j[0].State != core.OutputMade || s.Record().State != stack.StateDeploying {
+	if j := s.Journal(); len(j) != 1 || j[0].LocalID != "a" || j[0].State != core.OutputCreated || s.Record().State != stack.StateDeploying {
 		t.Errorf("got journal %+v and record %+v, want only a as created and state deploying", j, s.Record())
 	}
 	if err := s.Close(); err != nil {

@@ -57,7 +57,7 @@ func New(o Options) *Stacks {
 		o.Resolver = r
 	}
 	if o.Extensions != nil {
-		o.Resolver = o.Extensions.Over(o.Resolver)
+		o.Resolver = o.Extensions.WithBase(o.Resolver)
 	}
 	return &Stacks{
 		records: o.Records,

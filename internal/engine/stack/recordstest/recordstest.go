@@ -32,7 +32,7 @@ var other = core.GroupID("g").Resource(stack.Type, "shop-1")
 
 func row(name, text string) core.Output {
 	return core.Output{
-		ID: core.KubernetesID("local", "ns", "", "ConfigMap", name), LocalID: name, State: core.OutputMade, Handle: json.RawMessage(text),
+		ID: core.KubernetesID("local", "ns", "", "ConfigMap", name), LocalID: name, State: core.OutputCreated, Handle: json.RawMessage(text),
 	}
 }
 

@@ -114,13 +114,13 @@ func servePlugin(t *testing.T, v *vault) string {
 var id = core.MustParseID("/planes/radius/local/resourceGroups/g/providers/Applications.Core/extenders/x")
 
 // newRotator returns a Sealer and a KeyRotator for db and kek.
-func newRotator(t *testing.T, db *sqlite.Store, kek seal.KEK) (*seal.Sealer, *seal.Keeper) {
+func newRotator(t *testing.T, db *sqlite.Store, kek seal.KEK) (*seal.Sealer, *seal.KeyRotator) {
 	t.Helper()
 	s, err := seal.Open(t.Context(), db, kek)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return s, seal.NewKeeper(seal.KeeperOptions{Store: db, Sealer: s, Name: "a"})
+	return s, seal.NewKeyRotator(seal.KeyRotatorOptions{Store: db, Sealer: s, Name: "a"})
 }
 
 func openStore(t *testing.T) *sqlite.Store {
@@ -203,7 +203,7 @@ func TestKMSPluginSupportsRotationOutageAndMigration(t *testing.T) {
 	if _, err := seal.LoadOrCreateKey(path); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := seal.Open(t.Context(), db, mustOpen(t, "file://"+path)); !errors.Is(err, seal.ErrOtherKey) {
+	if _, err := seal.Open(t.Context(), db, mustOpen(t, "file://"+path)); !errors.Is(err, seal.ErrWrongKey) {
 		t.Errorf("Open with a key file = %v, want ErrWrongKey", err)
 	}
 	moved, k := newRotator(t, db, mustOpen(t, "file://"+path, uri))

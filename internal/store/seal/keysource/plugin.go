@@ -99,7 +99,7 @@ func (p *plugin) Unwrap(ctx context.Context, wrapped, binding []byte) ([]byte, b
 	defer cancel()
 	stored := new(kms.EncryptResponse)
 	if err := proto.Unmarshal(wrapped, stored); err != nil || len(stored.GetCiphertext()) == 0 || stored.GetKeyId() == "" {
-		return nil, false, seal.ErrOtherKey // The data is not a plugin response.
+		return nil, false, seal.ErrWrongKey // The data is not a plugin response.
 	}
 	resp, err := p.client.Decrypt(ctx, &kms.DecryptRequest{
 		Ciphertext: stored.GetCiphertext(), KeyId: stored.GetKeyId(), Annotations: stored.GetAnnotations(), Uid: uuid.NewString(),
@@ -107,14 +107,14 @@ func (p *plugin) Unwrap(ctx context.Context, wrapped, binding []byte) ([]byte, b
 	if err != nil {
 		switch status.Code(err) {
 		case codes.InvalidArgument, codes.NotFound, codes.FailedPrecondition:
-			return nil, false, fmt.Errorf("%w (%w)", seal.ErrOtherKey, p.callError("decrypt", err))
+			return nil, false, fmt.Errorf("%w (%w)", seal.ErrWrongKey, p.callError("decrypt", err))
 		}
 		return nil, false, p.callError("decrypt", err)
 	}
 	prefix := append(binary.BigEndian.AppendUint32(nil, uint32(len(binding))), binding...)
 	plain, ok := bytes.CutPrefix(resp.GetPlaintext(), prefix)
 	if !ok {
-		return nil, false, seal.ErrOtherKey
+		return nil, false, seal.ErrWrongKey
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()

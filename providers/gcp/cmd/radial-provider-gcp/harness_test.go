@@ -45,8 +45,8 @@ const (
 // both.
 type harness struct {
 	*testing.T
-	*ankkatest.Mortal
-	world  *ankkatest.World
+	*ankkatest.CrashInjector
+	world  *ankkatest.Env
 	name   string
 	fake   *fakegoogle.Fake
 	google string
@@ -63,13 +63,13 @@ type harness struct {
 func newHarness(t *testing.T, name string, o fakegoogle.Options, args ...string) *harness {
 	t.Helper()
 	world := ankkatest.Installed(t)
-	s := &harness{T: t, Mortal: ankkatest.NewMortal(), world: world, name: name, fake: fakegoogle.New(o), args: args}
+	s := &harness{T: t, CrashInjector: ankkatest.NewCrashInjector(), world: world, name: name, fake: fakegoogle.New(o), args: args}
 	s.fake.AddKey(wrapKey)
 	s.fake.Hook(s.googleHook)
 	google := httptest.NewServer(s.fake)
 	t.Cleanup(google.Close)
 	s.google = google.URL
-	s.config = world.Behind(t, ankkatest.Provider, s.apiHook)
+	s.config = world.StartProxy(t, ankkatest.Provider, s.apiHook)
 	return s
 }
 
@@ -108,7 +108,7 @@ func (s *harness) apiHook(next http.Handler, w http.ResponseWriter, r *http.Requ
 		return
 	}
 	parts := strings.Split(r.URL.Path, "/")
-	s.Between(r.Method+" "+parts[len(parts)-1], w, func(w http.ResponseWriter) { next.ServeHTTP(w, r) })
+	s.Intercept(r.Method+" "+parts[len(parts)-1], w, func(w http.ResponseWriter) { next.ServeHTTP(w, r) })
 }
 
 // project creates a project with a unique name.
