@@ -68,7 +68,10 @@ func (s Spec) layer() ([]byte, error) {
 			return nil, err
 		}
 	}
-	return b.Bytes(), tw.Close()
+	if err := tw.Close(); err != nil {
+		return nil, err
+	}
+	return b.Bytes(), nil
 }
 
 func addFile(tw *tar.Writer, name string, mode int64, content []byte) error {

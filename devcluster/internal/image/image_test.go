@@ -44,6 +44,9 @@ func TestWriteProducesReproducibleArchive(t *testing.T) {
 		t.Fatal(err)
 	}
 	layer := files[manifest[0].Layers[0]]
+	if !bytes.HasSuffix(layer, make([]byte, 1024)) {
+		t.Error("the layer lacks the two empty blocks that end a tar archive")
+	}
 	if config.RootFS.DiffIDs[0] != "sha256:"+digest(layer) || manifest[0].RepoTags[0] != spec.Name {
 		t.Errorf("manifest %v and config %v do not describe the layer", manifest, config)
 	}
