@@ -85,7 +85,9 @@ func serveHTTP(ctx context.Context, h http.Handler, address, cert, key string, l
 	}
 	scheme := "http"
 	s := &http.Server{Handler: h, ReadHeaderTimeout: 10 * time.Second, TLSConfig: &tls.Config{MinVersion: tls.VersionTLS12}}
+	drained := make(chan struct{})
 	stop := context.AfterFunc(ctx, func() {
+		defer close(drained)
 		shutdownCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
 		defer cancel()
 		_ = s.Shutdown(shutdownCtx)
@@ -101,6 +103,7 @@ func serveHTTP(ctx context.Context, h http.Handler, address, cert, key string, l
 		err = s.Serve(l)
 	}
 	if errors.Is(err, http.ErrServerClosed) {
+		<-drained // Serve returns when the shutdown begins, while requests may still be running.
 		return nil
 	}
 	return err
