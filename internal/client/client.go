@@ -69,7 +69,7 @@ type Client struct {
 func New(baseURL string, o Options) *Client {
 	base, err := url.Parse(strings.TrimRight(baseURL, "/"))
 	if err != nil || base.Host == "" {
-		base = &url.URL{Scheme: "http", Host: "invalid.invalid", Path: "/" + baseURL}
+		base = &url.URL{Path: baseURL} // Without a host, no request leaves the process.
 	}
 	if o.Transport == nil {
 		o.Transport = &http.Transport{
