@@ -14,7 +14,8 @@ import (
 
 var (
 	// clientTypes make a client when they are used other than through a pointer.
-	clientTypes = regexp.MustCompile(`^(net/http|net/http/httputil|golang.org/x/net/http2|net|crypto/tls)\.(Client|Transport|ReverseProxy|Dialer)$`)
+	clientTypes = regexp.MustCompile(
+		`^(net/http|net/http/httputil|golang.org/x/net/http2|net|crypto/tls)\.(Client|Transport|ReverseProxy|Dialer)$`)
 	// clientSources are the functions and variables that bring their own client.
 	clientSources = regexp.MustCompile(`^(net/http\.(Get|Head|Post|PostForm|DefaultClient|DefaultTransport)|` +
 		`(net|crypto/tls)\.Dial(Timeout|TCP|WithDialer)?|net/http/httputil\.NewSingleHostReverseProxy|` +

@@ -1,0 +1,115 @@
+package architecture
+
+import (
+	"io/fs"
+	"path"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+var (
+	packageRow  = regexp.MustCompile("(?m)^\\| `([a-z0-9/]+?)(/\\.\\.\\.)?` \\|")
+	sourcePath  = regexp.MustCompile("`((?:internal|cmd|test|installation|charts)/[\\w./-]*\\w)`")
+	testName    = regexp.MustCompile("`(Test[A-Z]\\w+)[`/]")
+	testFunc    = regexp.MustCompile(`(?m)^func (Test\w+)\(`)
+	link        = regexp.MustCompile(`\]\(([\w./-]*)(?:#([\w-]+))?\)`)
+	heading     = regexp.MustCompile(`(?m)^#+ (.*)$`)
+	punctuation = regexp.MustCompile(`[^\w -]`)
+)
+
+// pages returns the text of each documentation page by its path.
+func pages(t *testing.T) map[string]string {
+	all := map[string]string{}
+	for _, pattern := range []string{"*.md", "docs/*.md", "docs/*/*.md"} {
+		names, err := fs.Glob(repository, pattern)
+		if err != nil || len(names) == 0 {
+			t.Fatalf("no page matches %s: %v", pattern, err)
+		}
+		for _, name := range names {
+			all[name] = readFile(t, name)
+		}
+	}
+	return all
+}
+
+func exists(name string) bool {
+	_, err := fs.Stat(repository, name)
+	return err == nil
+}
+
+func TestArchitecturePageListsEveryPackage(t *testing.T) {
+	listed := map[string]bool{}
+	var trees []string
+	for _, row := range packageRow.FindAllStringSubmatch(readFile(t, "docs/architecture.md"), -1) {
+		listed[row[1]] = true
+		if row[2] != "" && !within(row[1], "internal") {
+			trees = append(trees, row[1])
+		}
+	}
+	for pkg := range imports(t) {
+		if !listed[pkg] && !within(pkg, trees...) {
+			t.Errorf("docs/architecture.md has no row for %s", pkg)
+		}
+	}
+}
+
+func TestPathsAndTestsNamedInTheDocsExist(t *testing.T) {
+	tests := map[string]bool{}
+	for _, name := range goFiles(t) {
+		for _, match := range testFunc.FindAllStringSubmatch(readFile(t, name), -1) {
+			tests[match[1]] = true
+		}
+	}
+	for name, text := range pages(t) {
+		for _, match := range sourcePath.FindAllStringSubmatch(text, -1) {
+			if !exists(match[1]) {
+				t.Errorf("%s names the path %s, which does not exist", name, match[1])
+			}
+		}
+		for _, match := range testName.FindAllStringSubmatch(text, -1) {
+			if !tests[match[1]] {
+				t.Errorf("%s names the test %s, which does not exist", name, match[1])
+			}
+		}
+	}
+}
+
+func TestLinksBetweenPagesResolve(t *testing.T) {
+	for name, text := range pages(t) {
+		for _, match := range link.FindAllStringSubmatch(text, -1) {
+			target, anchor := name, match[2]
+			if match[1] != "" {
+				target = path.Join(path.Dir(name), match[1])
+			}
+			if !exists(target) || anchor != "" && !hasAnchor(readFile(t, target), anchor) {
+				t.Errorf("%s has the broken link %s", name, match[0][1:])
+			}
+		}
+	}
+}
+
+func hasAnchor(page, anchor string) bool {
+	for _, match := range heading.FindAllStringSubmatch(page, -1) {
+		if strings.ReplaceAll(punctuation.ReplaceAllString(strings.ToLower(match[1]), ""), " ", "-") == anchor {
+			return true
+		}
+	}
+	return false
+}
+
+func TestEveryMitigationNamesATest(t *testing.T) {
+	lines, rows := strings.Split(readFile(t, "docs/threats.md")+"\n", "\n"), 0
+	for i, line := range lines {
+		if !strings.HasPrefix(line, "| ") || strings.HasPrefix(lines[i+1], "|-") {
+			continue
+		}
+		rows++
+		if !testName.MatchString(line) {
+			t.Errorf("docs/threats.md:%d names no test", i+1)
+		}
+	}
+	if rows < 15 {
+		t.Errorf("docs/threats.md has %d mitigations, want at least 15: has its format changed?", rows)
+	}
+}
