@@ -73,7 +73,7 @@ func run(o options, out io.Writer) error {
 	if o.push != "" {
 		var nameOptions []name.Option
 		if o.plain {
-			nameOptions = append(how, name.Insecure)
+			nameOptions = append(nameOptions, name.Insecure)
 		}
 		ref, err := name.ParseReference(o.push, nameOptions...)
 		if err != nil {
