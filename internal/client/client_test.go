@@ -174,13 +174,13 @@ func TestErrorsHaveCodesAndHints(t *testing.T) {
 	if !core.IsCode(err, core.CodeNotFound) || !strings.Contains(err.Error(), "is it a Radial server") {
 		t.Errorf("Get from another kind of server = %v, want NotFound with a hint", err)
 	}
-	// The injected dialer keeps the placeholder host away from DNS and proxies.
 	offline := &http.Transport{DialContext: func(_ context.Context, _, address string) (net.Conn, error) {
-		return nil, errors.New("dial " + address)
+		t.Errorf("a client with an invalid base URL dialled %s", address)
+		return nil, errors.New("offline")
 	}}
 	_, _, err = client.New("::nonsense", client.Options{Transport: offline}).Get(t.Context(), redis, "v")
-	if err == nil || !strings.Contains(err.Error(), "dial invalid.invalid:80") {
-		t.Errorf("Get with an invalid base URL = %v, want a failure to dial the reserved .invalid domain", err)
+	if err == nil || !strings.Contains(err.Error(), "::nonsense") {
+		t.Errorf("Get with an invalid base URL = %v, want an error that quotes the URL", err)
 	}
 }
 
