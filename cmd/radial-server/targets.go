@@ -48,7 +48,7 @@ func newTargetResolver(c options, resources store.Reader) (extension.Resolver, e
 	}
 	userSupplied := kubernetes.Options{Addresses: &c.addresses.policy}
 	r.Type(scope.TypeUserOwned, scope.UserOwned{Kubernetes: userSupplied, Tune: configureClient})
-	r.Type(scope.TypeRadial, scope.Radial{Load: func(ctx context.Context, id core.ID) (core.Resource, error) {
+	r.Type(scope.TypeRadial, scope.ClusterFinder{Load: func(ctx context.Context, id core.ID) (core.Resource, error) {
 		found, _, err := resources.Get(ctx, id)
 		return found, err
 	}})

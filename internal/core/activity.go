@@ -36,7 +36,7 @@ func Wait(ctx context.Context, wait func(context.Context) error) error {
 	return wait(WithActivity(ctx, nil))
 }
 
-// Go runs work in a goroutine that counts for the operation of ctx, so that the
+// Go runs work in a goroutine that counts as active work of the operation of ctx, so that the
 // operation keeps its worker while its other goroutines wait.
 func Go(ctx context.Context, work func()) {
 	a, ok := ctx.Value(activityKey{}).(Activity)

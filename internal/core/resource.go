@@ -119,8 +119,8 @@ type Operation struct {
 	LeaseUntil time.Time
 	// Attempts counts leases, except those that ended in parking.
 	Attempts int
-	// Crashes counts the workers that were lost while they held the operation,
-	// and Blame weighs the evidence that it was the cause. Parking resets both.
+	// Crashes counts the workers that were lost while they held the operation. Blame is a score that rises with
+	// each crash, most if the operation ran alone; at a limit, the worker pool fails the operation. Parking resets both.
 	Crashes int `json:",omitempty"`
 	Blame   int `json:",omitempty"`
 	// CancelRequested is the time at which cancellation of the leased operation was requested, or zero. The

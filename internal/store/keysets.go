@@ -38,7 +38,7 @@ type Keysets interface {
 	// listeners, because loaded keysets remain valid.
 	Rewrap(ctx context.Context, version int64, wrapped []byte) error
 	// Reseal replaces the sealed values of a row. Readers see no change: the entity tag stays the same and
-	// listeners are not notified. It fails with [Changed] if the row does not match r.Expect or is already
+	// listeners are not notified. It fails with [CodeChanged] if the row does not match r.Expect or is already
 	// sealed with r.Keyset or a newer version.
 	Reseal(ctx context.Context, r ResealRequest) error
 

@@ -13,11 +13,11 @@ const maxAttempts = 100
 
 var retryBackoff = core.Backoff{Initial: 50 * time.Microsecond, Max: 5 * time.Millisecond}
 
-// Retry calls attempt, which reads a row and writes it, until it no longer fails with [Changed]. After too many
+// Retry calls attempt, which reads a row and writes it, until it no longer fails with [CodeChanged]. After too many
 // attempts, or when ctx ends, it returns a Conflict that names the row by its kind (which may be empty) and id.
 func Retry(ctx context.Context, kind string, id core.ID, attempt func() error) error {
 	for n := range maxAttempts {
-		if err := attempt(); !core.IsCode(err, Changed) {
+		if err := attempt(); !core.IsCode(err, CodeChanged) {
 			return err
 		}
 		if ctx.Err() != nil || core.Sleep(ctx, rand.N(retryBackoff.Delay(n))) != nil {

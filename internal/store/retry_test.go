@@ -29,7 +29,7 @@ func TestRetryRepeatsOnlyAfterConcurrentWrites(t *testing.T) {
 			calls := 0
 			err := Retry(ctx, "group", core.GroupID("g"), func() error {
 				if calls++; calls <= c.changes {
-					return core.Errorf(Changed, "changed")
+					return core.Errorf(CodeChanged, "changed")
 				}
 				return c.then
 			})

@@ -11,7 +11,7 @@
 //   - Ids are case-insensitive ([core.ID.Key]) and are returned as they were first written.
 //   - Listeners receive a change only after its commit, in commit order.
 //   - Errors are of type [core.Error], with the code NotFound, Conflict, NameConflict, OperationFenced,
-//     ServiceUnavailable (the store cannot be reached or written) or [Changed]. Apart from rejections of
+//     ServiceUnavailable (the store cannot be reached or written) or [CodeChanged]. Apart from rejections of
 //     invalid input, any other code indicates a bug.
 package store
 
@@ -163,7 +163,7 @@ type Writer interface {
 	// It runs these checks in order:
 	//
 	//   - The scope must exist or be in w.Parents. Otherwise the error is a NotFound that names it.
-	//   - The entity tag must match [Write.Expect]. Otherwise the error is [Changed].
+	//   - The entity tag must match [Write.Expect]. Otherwise the error is [CodeChanged].
 	//   - The resource must have no live operation. Otherwise the error is the Conflict "The target resource is
 	//     in progress state: X."
 	//   - The owner must be unchanged, or w.Replaces must name the stored owner. Otherwise the error is a
@@ -190,9 +190,9 @@ type Write struct {
 	// SystemData, and the stored owner if Owner is zero. Implicit is ignored; only Parents creates implicit
 	// rows.
 	//
-	// Keyset must be no newer than the version of the oldest sealed value in the row. If it is 0 and the row
+	// Resource.Keyset must be no newer than the version of the oldest sealed value in the row. If it is 0 and the row
 	// appears to contain sealed values, the oldest enabled version is assumed. If the version has been
-	// disabled, the write fails with [Changed], and the caller should seal again and retry.
+	// disabled, the write fails with [CodeChanged], and the caller should seal again and retry.
 	Resource core.Resource
 	// Operation is the job to queue. The caller sets ID, ResourceID, Verb, APIVersion, State, Group, Tenant,
 	// Parent, Trace, Created and Deadline.
@@ -202,7 +202,7 @@ type Write struct {
 	// Parents are groups and applications to create, in order, if they do not exist. They are marked Implicit.
 	Parents []core.Resource
 	// Expect is the ETag that the caller read, or "" if the row did not exist. If the row has changed since,
-	// the write fails with [Changed], and the caller should read again and retry. "*" skips the check.
+	// the write fails with [CodeChanged], and the caller should read again and retry. "*" skips the check.
 	Expect string
 	// Replaces is the UID of a stored owner that is known to be deleted.
 	Replaces string
@@ -222,16 +222,16 @@ type Delete struct {
 	State core.State
 	// Expect works like [Write.Expect]. Because "" matches no existing row, it must be an entity tag or "*".
 	Expect string
-	// Unused rejects the deletion if the resource has dependents; see [Reader.Dependents]. The check is part of
+	// RequireUnused rejects the deletion if the resource has dependents; see [Reader.Dependents]. The check is part of
 	// the transaction, so no dependent can be added concurrently.
-	Unused bool
+	RequireUnused bool
 	// OwnerUID, if set, must match the stored owner. Otherwise the deletion fails with NameConflict.
 	OwnerUID string
 	Now      time.Time
 }
 
-// Changed is the error code for a row that was modified after it was read.
-const Changed core.Code = "Changed"
+// CodeChanged is the error code for a row that was modified after it was read.
+const CodeChanged core.Code = "Changed"
 
 // Queue treats the operations table as a work queue. Methods that take a fence return OperationFenced if the
 // worker has lost its lease. Lease and Renew do not notify listeners, because a lease concerns only its worker.
@@ -342,7 +342,7 @@ type Ending struct {
 type Registry interface {
 	// PutManifest stores the complete manifest of a namespace. The caller passes the exact bytes that it read
 	// as expect, or nil if there was no manifest. If the stored manifest differs, PutManifest fails with
-	// [Changed], and the caller should read again and retry.
+	// [CodeChanged], and the caller should read again and retry.
 	PutManifest(ctx context.Context, namespace string, manifest, expect json.RawMessage) error
 	// DeleteManifest deletes a manifest. It checks expect as PutManifest does.
 	DeleteManifest(ctx context.Context, namespace string, expect json.RawMessage) error

@@ -132,7 +132,7 @@ type supervisor struct {
 	report   func(Event)
 	note     func(string)
 	admin    *rest.Config
-	// usable receives the result of setup.AwaitUse.
+	// usable receives the result of setup.WaitUntilUsable.
 	usable chan error
 }
 
@@ -221,7 +221,7 @@ func (s *supervisor) install(ctx, backgroundCtx context.Context) (string, error)
 	}
 	// The new CRDs and policies need two seconds to take effect. The remaining steps run in the meantime.
 	s.usable = make(chan error, 1)
-	go func() { s.usable <- setup.AwaitUse(ctx, s.admin) }()
+	go func() { s.usable <- setup.WaitUntilUsable(ctx, s.admin) }()
 	for _, account := range []string{installation.ServerAccount, installation.ControllerAccount} {
 		if err := s.dir.identityOf(account, s.admin, s.note).start(backgroundCtx); err != nil {
 			return "", err

@@ -181,9 +181,9 @@ func WatchObject(ctx context.Context, client dynamic.ResourceInterface, name str
 	return err
 }
 
-// AwaitUse waits until the API server accepts Recipes without delay and enforces the admission policy. It
+// WaitUntilUsable waits until the API server accepts Recipes without delay and enforces the admission policy. It
 // probes with dry runs, because no status reports either.
-func AwaitUse(ctx context.Context, cfg *rest.Config) error {
+func WaitUntilUsable(ctx context.Context, cfg *rest.Config) error {
 	return awaitUseIn(ctx, cfg, installation.Namespace)
 }
 

@@ -38,7 +38,7 @@ func TestFirstRecipeIsNotDelayedAfterAwaitUse(t *testing.T) {
 		if _, err := Install(t.Context(), cluster.Config, installation.Files); err != nil {
 			t.Fatal(err)
 		}
-		if err := AwaitUse(t.Context(), cluster.Config); err != nil {
+		if err := WaitUntilUsable(t.Context(), cluster.Config); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -48,7 +48,7 @@ func (s *Service) nestedStartCheck(actor Actor) func(ctx context.Context, id cor
 
 // claimingAPI ensures that each control-plane resource has one manager. A deployment cannot write a resource
 // that a recipe created, and a stack cannot adopt or delete a resource of another stack. A stack claims a
-// resource in its journal before creating it ([stackSession.Note]), so only one of two concurrent stacks gets
+// resource in its journal before creating it ([stackSession.SaveOutputs]), so only one of two concurrent stacks gets
 // the claim.
 type claimingAPI struct {
 	extension.ResourceAPI

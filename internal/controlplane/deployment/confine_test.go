@@ -60,7 +60,7 @@ func newTenants(t *testing.T) *tenants {
 			return r, err
 		}
 		clusters := p.resolver.(*scope.Resolver)
-		clusters.Type(scope.TypeRadial, scope.Radial{Load: load})
+		clusters.Type(scope.TypeRadial, scope.ClusterFinder{Load: load})
 		clusters.Member("east", scope.Member{Connect: func(context.Context) (*kubernetes.Cluster, error) {
 			return kubernetes.New("east", cluster.Config, kubernetes.Options{})
 		}})

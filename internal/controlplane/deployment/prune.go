@@ -71,7 +71,7 @@ func (s *Service) Prune(ctx context.Context, keep int) (int, error) {
 			switch code := core.CodeOf(err); {
 			case err == nil:
 				deleted++
-			case code == core.CodeNotFound, code == core.CodeConflict, code == store.Changed:
+			case code == core.CodeNotFound, code == core.CodeConflict, code == store.CodeChanged:
 			default:
 				return deleted, err
 			}

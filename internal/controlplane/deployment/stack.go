@@ -327,7 +327,7 @@ func (s *Service) acceptStackDeletion(ctx context.Context, r core.Resource, f st
 		deletion := store.Delete{ID: r.ID, State: core.StateDeleting, Expect: written.ETag, Now: op.Created, Operation: op}
 		_, err = s.o.Store.AcceptDelete(ctx, deletion)
 	}
-	if core.IsCode(err, store.Changed) {
+	if core.IsCode(err, store.CodeChanged) {
 		return core.Errorf(core.CodeConflict, "deployment stack %s was modified concurrently: retry if you still want to delete it",
 			r.ID).WithTarget(r.ID.String())
 	}

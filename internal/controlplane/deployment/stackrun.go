@@ -31,7 +31,7 @@ type stackSession struct {
 func newStackSession(ctx context.Context, job *worker.Job, record stack.Record) (*stackSession, error) {
 	session := &stackSession{ctx: ctx, inventory: worker.NewInventory(job), record: record, latest: record}
 	unclaimed := slices.DeleteFunc(session.Journal(), func(o core.Output) bool { return o.Claimed || !isControlPlaneID(o.ID) })
-	return session, session.Note(ctx, unclaimed, nil)
+	return session, session.SaveOutputs(ctx, unclaimed, nil)
 }
 
 func (session *stackSession) Context() context.Context { return session.ctx }
@@ -43,8 +43,8 @@ func (session *stackSession) Journal() []core.Output { return session.inventory.
 // isControlPlaneID reports whether id identifies a resource of the control plane.
 func isControlPlaneID(id core.ID) bool { return strings.EqualFold(id.Plane.Type, "radius") }
 
-// Note records outputs. It claims those of the control plane, so that no other stack can manage them.
-func (session *stackSession) Note(ctx context.Context, put []core.Output, drop []core.ID) error {
+// SaveOutputs records outputs. It claims those of the control plane, so that no other stack can manage them.
+func (session *stackSession) SaveOutputs(ctx context.Context, put []core.Output, drop []core.ID) error {
 	put = slices.Clone(put)
 	for i := range put {
 		put[i].Claimed = isControlPlaneID(put[i].ID)

@@ -50,7 +50,7 @@ func (h handler) submit(w http.ResponseWriter, r *armhttp.Request, id core.ID) e
 		accepted, err := h.accept(ctx, a, write)
 		if core.IsCode(err, core.CodeConflict) && conflicts < maxConflicts {
 			conflicts++
-			return core.Errorf(store.Changed, "%w", err)
+			return core.Errorf(store.CodeChanged, "%w", err)
 		}
 		if err != nil {
 			return err
@@ -66,7 +66,7 @@ func (s *Service) accept(ctx context.Context, a *request, w store.Write) (core.R
 		s.cacheInputs(w.Operation.ID, a.in)
 	}
 	r, err := s.o.Store.Accept(ctx, w)
-	if core.IsCode(err, store.Changed) && s.o.Sealer.Renew(ctx, &w.Resource) {
+	if core.IsCode(err, store.CodeChanged) && s.o.Sealer.Renew(ctx, &w.Resource) {
 		r, err = s.o.Store.Accept(ctx, w)
 	}
 	if err != nil {

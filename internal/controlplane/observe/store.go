@@ -77,7 +77,7 @@ func (s *Store) recordRowsWritten(ctx context.Context, rows int, err error) {
 
 // ignoreExpected returns nil for errors that are normal responses rather than store failures.
 func ignoreExpected(err error) error {
-	for _, c := range []core.Code{core.CodeNotFound, core.CodeConflict, core.CodeNameConflict, store.Changed} {
+	for _, c := range []core.Code{core.CodeNotFound, core.CodeConflict, core.CodeNameConflict, store.CodeChanged} {
 		if core.IsCode(err, c) {
 			return nil
 		}

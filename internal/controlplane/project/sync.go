@@ -209,7 +209,7 @@ func (s *Service) syncObject(ctx context.Context, c client.Reader, k objectKey) 
 		edges = s.opts.Installation.projectEdges(id, props)
 	}
 	_, err = s.opts.Store.Accept(ctx, store.Write{Resource: r, Edges: edges, Expect: stored.ETag, StatusOnly: true, Now: s.opts.Now()})
-	if core.IsCode(err, store.Changed) || core.IsCode(err, core.CodeConflict) || core.IsCode(err, core.CodeNotFound) {
+	if core.IsCode(err, store.CodeChanged) || core.IsCode(err, core.CodeConflict) || core.IsCode(err, core.CodeNotFound) {
 		// The resource changed concurrently. Retry now, or after its operation finishes.
 		if ctx.Err() != nil {
 			return "", ctx.Err()

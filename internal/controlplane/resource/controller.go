@@ -242,7 +242,7 @@ func (c *Controller) baseRequest(
 		Progress: func(message string) { job.Log(redact.Text(ctx, message)) },
 	}
 	var err error
-	if req.Resources, req.Attempt, req.Seed, err = c.recipeAPI(job); err != nil {
+	if req.Resources, req.RunID, req.Seed, err = c.recipeAPI(job); err != nil {
 		return req, err
 	}
 	environment, err := c.load(ctx, job.Resource.Environment, deleting)
@@ -450,7 +450,7 @@ func (c *Controller) deleteOutputs(ctx context.Context, job *worker.Job, props m
 	if err != nil {
 		return err
 	}
-	req.Attempt, req.Seed = "", nil
+	req.RunID, req.Seed = "", nil
 	req.Previous = slices.DeleteFunc(slices.Clone(job.Outputs), func(o core.Output) bool { return !o.Managed })
 	_, err = runWithDeadline(ctx, c.provider.opts.RecipeDeadline, core.CodeRecipeDeletion, func(ctx context.Context) (struct{}, error) {
 		return struct{}{}, c.recipes.Delete(ctx, req)

@@ -136,10 +136,10 @@ func (p *Provider) writeOnce(
 		return Response{}, err
 	}
 	r, err := p.opts.Store.Accept(ctx, w)
-	if core.IsCode(err, store.Changed) && p.opts.Sealer.Renew(ctx, &w.Resource) {
+	if core.IsCode(err, store.CodeChanged) && p.opts.Sealer.Renew(ctx, &w.Resource) {
 		r, err = p.opts.Store.Accept(ctx, w)
 	}
-	if core.IsCode(err, store.Changed) && !exists && w.Operation != nil {
+	if core.IsCode(err, store.CodeChanged) && !exists && w.Operation != nil {
 		if err := req.Preconditions.Check(id, "created concurrently"); err != nil {
 			return Response{}, err
 		}
@@ -173,7 +173,7 @@ func (p *Provider) planWrite(
 		return w, err
 	}
 	if p.onlySharingChanges(ctx, stored, w.Resource, tv) {
-		w.Resource.Secrets = stored.Secrets // No operation will use or remove a seed.
+		w.Resource.Secrets = stored.Secrets // No recipe runs, so drop the random seed that was prepared for it.
 		p.opts.Sealer.Stamp(&w.Resource)
 	} else if !tv.Synchronous() {
 		w.Operation = p.newOperation(id, verb, req, tenant.Of(ctx, w.Resource.Owner.ClusterNamespace()), w.Now)
@@ -337,7 +337,7 @@ func (p *Provider) Delete(ctx context.Context, req Request, ownerUID string) (Re
 		return Response{}, err
 	}
 	d := store.Delete{
-		ID: id, State: core.StateDeleting, Expect: "*", Unused: p.kind(tv).RefusesDeleteInUse, OwnerUID: ownerUID, Now: p.opts.Now(),
+		ID: id, State: core.StateDeleting, Expect: "*", RequireUnused: p.kind(tv).RefusesDeleteInUse, OwnerUID: ownerUID, Now: p.opts.Now(),
 	}
 	if req.Preconditions.IfMatch != "" && req.Preconditions.IfMatch != "*" {
 		d.Expect = r.ETag
@@ -349,7 +349,7 @@ func (p *Provider) Delete(ctx context.Context, req Request, ownerUID string) (Re
 	switch {
 	case core.IsCode(err, core.CodeNotFound):
 		return Response{Missing: true}, nil
-	case core.IsCode(err, store.Changed):
+	case core.IsCode(err, store.CodeChanged):
 		return p.Delete(ctx, req, ownerUID) // If only the status changed, If-Match still holds.
 	case err != nil:
 		return Response{}, err

@@ -280,7 +280,7 @@ func (s *cascader) deleteUnused(ctx context.Context, t deleteTarget) error {
 	if err != nil {
 		return err
 	}
-	_, err = s.store.AcceptDelete(ctx, store.Delete{ID: id, Expect: "*", Unused: true, Now: s.now()})
+	_, err = s.store.AcceptDelete(ctx, store.Delete{ID: id, Expect: "*", RequireUnused: true, Now: s.now()})
 	if core.IsCode(err, core.CodeNotFound) {
 		return nil // An implicitly created parent is deleted with its last member.
 	}

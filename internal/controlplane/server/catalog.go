@@ -30,7 +30,7 @@ type catalog struct {
 
 // watchTypes reloads the registered types whenever any process changes them, until ctx is done.
 func (s *catalog) watchTypes(ctx context.Context) {
-	changed, stop := s.feed.Alert(store.ChangeManifests, "")
+	changed, stop := s.feed.Watch(store.ChangeManifests, "")
 	defer stop()
 	var retry <-chan time.Time
 	for {
@@ -127,7 +127,7 @@ func (s *catalog) edit(
 	defer s.mu.Unlock()
 	for n := 1; ; n++ {
 		err := s.editOnce(ctx, namespace, force, change)
-		if !core.IsCode(err, store.Changed) {
+		if !core.IsCode(err, store.CodeChanged) {
 			return err
 		}
 		if n == maxEditAttempts || ctx.Err() != nil {
@@ -183,7 +183,7 @@ func (s *catalog) editOnce(
 	// changed the manifest again, the check is left to that replica.
 	if err := s.checkRemoved(ctx, old, next); err != nil {
 		_, rollbackErr := s.replaceManifest(ctx, namespace, old, written)
-		if core.IsCode(rollbackErr, store.Changed) {
+		if core.IsCode(rollbackErr, store.CodeChanged) {
 			return err
 		}
 		return errors.Join(err, rollbackErr)

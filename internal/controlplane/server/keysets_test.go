@@ -69,7 +69,7 @@ func TestSecretsStayReadableDuringKeyRotation(t *testing.T) {
 			}
 		})
 	}
-	changed, stopChanged := a.Feed.Alert(store.ChangeKeysets, "")
+	changed, stopChanged := a.Feed.Watch(store.ChangeKeysets, "")
 	defer stopChanged()
 	states := func() (out []string) {
 		list, _ := a.want(a.send("GET", version(keysetsPath, ucp), nil), 200).body["versions"].([]any)

@@ -189,7 +189,7 @@ func (s *operationAPI) awaitMessages(r *armhttp.Request, id string, after int64)
 	ctx, cancel := context.WithTimeout(r.Context(), wait)
 	defer cancel()
 	// Subscribe before the first read, so that no event is missed.
-	more, stopMessages := s.feed.Alert(store.ChangeMessages, id)
+	more, stopMessages := s.feed.Watch(store.ChangeMessages, id)
 	defer stopMessages()
 	ended, stopEnd := s.feed.Operation(id)
 	defer stopEnd()

@@ -48,7 +48,9 @@ func TestCancelStopsQueuedAndRunningOperations(t *testing.T) {
 	<-running
 	// The only worker is busy, so this one waits.
 	second := a.want(a.send("PUT", provisioned("b"), withEnv(map[string]any{})), 201)
-	cancel := func(op string) response { return a.send("POST", version(statuses+"/"+op+"/cancel", ucp), `{}`) }
+	cancel := func(op string) response {
+		return a.send("POST", version(statuses+"/"+op+"/cancel", ucp), `{}`)
+	}
 
 	got := a.want(cancel(second.operationID()), 202)
 	if got.body["status"] != "Canceled" {
@@ -144,7 +146,9 @@ func TestFailedOperationIsLoggedListedAndRetryable(t *testing.T) {
 	a.want(a.send("GET", version(statuses+"?live=perhaps", ucp), nil), 400)
 
 	// The operation can be retried only once, and the retry gets the secret.
-	retry := func(op string) response { return a.send("POST", version(statuses+"/"+op+"/retry", ucp), `{}`) }
+	retry := func(op string) response {
+		return a.send("POST", version(statuses+"/"+op+"/retry", ucp), `{}`)
+	}
 	fail.Store(false)
 	again := a.want(retry(started.operationID()), 202)
 	a.succeed(again)

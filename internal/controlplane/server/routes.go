@@ -50,46 +50,49 @@ func (s *changeAPI) routes(add addRoute) {
 }
 
 func (s *scopeAPI) routes(add addRoute) {
-	add("planes", methods{"GET": ucp(auth.AnyRole, s.listPlanes).As(quota.Lists)})
-	add("planes/{planeType}", methods{"GET": ucp(auth.AnyRole, s.listPlanes).As(quota.Lists)})
-	add(planePattern, methods{"GET": ucp(discover, s.getScope), "PUT": ucp(govern, s.putScope), "DELETE": ucp(govern, s.deleteScope)})
-	add(planePattern+"/resourcegroups", methods{"GET": ucp(discover, s.listGroups).As(quota.Lists)})
+	add("planes", methods{"GET": systemEndpoint(auth.AnyRole, s.listPlanes).As(quota.Lists)})
+	add("planes/{planeType}", methods{"GET": systemEndpoint(auth.AnyRole, s.listPlanes).As(quota.Lists)})
+	add(planePattern, methods{
+		"GET": systemEndpoint(discover, s.getScope), "PUT": systemEndpoint(govern, s.putScope), "DELETE": systemEndpoint(govern, s.deleteScope),
+	})
+	add(planePattern+"/resourcegroups", methods{"GET": systemEndpoint(discover, s.listGroups).As(quota.Lists)})
 	add(groupPattern,
 		methods{
-			"GET": ucp(auth.AtScope(auth.Read), s.getScope), "PUT": ucp(auth.AtScope(auth.Write), s.putScope),
-			"DELETE": ucp(auth.AtScope(auth.Delete), s.deleteScope),
+			"GET": systemEndpoint(auth.AtScope(auth.Read), s.getScope), "PUT": systemEndpoint(auth.AtScope(auth.Write), s.putScope),
+			"DELETE": systemEndpoint(auth.AtScope(auth.Delete), s.deleteScope),
 		})
-	add(groupPattern+"/resources", methods{"GET": ucp(discover, s.listResources).As(quota.Lists)})
-	add(planePattern+"/resources", methods{"GET": ucp(discover, s.listResources).As(quota.Lists)})
+	add(groupPattern+"/resources", methods{"GET": systemEndpoint(discover, s.listResources).As(quota.Lists)})
+	add(planePattern+"/resources", methods{"GET": systemEndpoint(discover, s.listResources).As(quota.Lists)})
 }
 
 func (s *registrationAPI) routes(add addRoute) {
 	const registered = systemPattern + "/resourceproviders"
-	register := func(h armhttp.Handler) auth.Endpoint { return ucp(govern, s.withPreconditions(h)) }
+	register := func(h armhttp.Handler) auth.Endpoint { return systemEndpoint(govern, s.withPreconditions(h)) }
 	add("openapi/v3", methods{"GET": auth.AnyRole.To(s.openAPIIndex)})
 	add(strings.TrimPrefix(openAPIPath, "/"), methods{"GET": auth.AnyRole.To(s.openAPIDocument)})
-	add(planePattern+"/providers/{namespace}", methods{"GET": ucp(discover, s.getSummary)})
-	add(planePattern+"/providers", methods{"GET": ucp(discover, s.listSummaries).As(quota.Lists)})
-	add(registered, methods{"GET": ucp(discover, s.listProviders).As(quota.Lists)})
+	add(planePattern+"/providers/{namespace}", methods{"GET": systemEndpoint(discover, s.getSummary)})
+	add(planePattern+"/providers", methods{"GET": systemEndpoint(discover, s.listSummaries).As(quota.Lists)})
+	add(registered, methods{"GET": systemEndpoint(discover, s.listProviders).As(quota.Lists)})
 	add(registered+"/{namespace}",
-		methods{"GET": ucp(discover, s.getProvider), "PUT": register(s.putProvider), "DELETE": register(s.unregister)})
-	add(registered+"/{namespace}/manifest", methods{"GET": ucp(discover, s.getManifest).As(quota.Lists), "PUT": register(s.putManifest)})
-	add(registered+"/{namespace}/locations", methods{"GET": ucp(discover, s.listLocations).As(quota.Lists)})
+		methods{"GET": systemEndpoint(discover, s.getProvider), "PUT": register(s.putProvider), "DELETE": register(s.unregister)})
+	add(registered+"/{namespace}/manifest",
+		methods{"GET": systemEndpoint(discover, s.getManifest).As(quota.Lists), "PUT": register(s.putManifest)})
+	add(registered+"/{namespace}/locations", methods{"GET": systemEndpoint(discover, s.listLocations).As(quota.Lists)})
 	add(registered+"/{namespace}/locations/{location}",
-		methods{"GET": ucp(discover, s.getLocation), "PUT": register(s.putLocation), "DELETE": register(s.deleteLocation)})
-	add(registered+"/{namespace}/resourcetypes", methods{"GET": ucp(discover, s.listTypes).As(quota.Lists)})
+		methods{"GET": systemEndpoint(discover, s.getLocation), "PUT": register(s.putLocation), "DELETE": register(s.deleteLocation)})
+	add(registered+"/{namespace}/resourcetypes", methods{"GET": systemEndpoint(discover, s.listTypes).As(quota.Lists)})
 	add(registered+"/{namespace}/resourcetypes/{type}",
-		methods{"GET": ucp(discover, s.getType), "PUT": register(s.putType), "DELETE": register(s.unregister)})
-	add(registered+"/{namespace}/resourcetypes/{type}/icons/{hash}", methods{"GET": ucp(discover, s.getIcon)})
-	add(registered+"/{namespace}/resourcetypes/{type}/apiversions", methods{"GET": ucp(discover, s.listVersions).As(quota.Lists)})
+		methods{"GET": systemEndpoint(discover, s.getType), "PUT": register(s.putType), "DELETE": register(s.unregister)})
+	add(registered+"/{namespace}/resourcetypes/{type}/icons/{hash}", methods{"GET": systemEndpoint(discover, s.getIcon)})
+	add(registered+"/{namespace}/resourcetypes/{type}/apiversions", methods{"GET": systemEndpoint(discover, s.listVersions).As(quota.Lists)})
 	add(registered+"/{namespace}/resourcetypes/{type}/apiversions/{version}",
-		methods{"GET": ucp(discover, s.getVersion), "PUT": register(s.putVersion), "DELETE": register(s.unregister)})
+		methods{"GET": systemEndpoint(discover, s.getVersion), "PUT": register(s.putVersion), "DELETE": register(s.unregister)})
 }
 
 func (s *adminAPI) routes(add addRoute) {
-	add(systemPattern+"/keysets", methods{"GET": ucp(govern, s.listKeysets).As(quota.Lists)})
-	add(systemPattern+"/keysets/rotate", methods{"POST": ucp(govern, s.rotateKeysets)})
-	add(systemPattern+"/auditrecords", methods{"GET": ucp(govern, s.listAudit).As(quota.Lists)})
+	add(systemPattern+"/keysets", methods{"GET": systemEndpoint(govern, s.listKeysets).As(quota.Lists)})
+	add(systemPattern+"/keysets/rotate", methods{"POST": systemEndpoint(govern, s.rotateKeysets)})
+	add(systemPattern+"/auditrecords", methods{"GET": systemEndpoint(govern, s.listAudit).As(quota.Lists)})
 }
 
 func (s *operationAPI) routes(add addRoute) {
@@ -117,7 +120,7 @@ func (s *resourceAPI) routes(add addRoute) {
 }
 
 // ucp returns an endpoint of the control plane's own types, which requires [systemAPIVersion].
-func ucp(right auth.Permission, h armhttp.Handler) auth.Endpoint {
+func systemEndpoint(right auth.Permission, h armhttp.Handler) auth.Endpoint {
 	return right.To(func(w http.ResponseWriter, r *armhttp.Request) error {
 		if r.APIVersion != systemAPIVersion {
 			return core.Errorf(core.CodeInvalidAPIVersion,

@@ -33,7 +33,7 @@ func (s *scopeAPI) ensurePlane(ctx context.Context) error {
 		return err
 	}
 	_, err = s.store.Accept(ctx, s.scopeWrite(localPlane, core.Resource{}, nil))
-	if core.IsCode(err, store.Changed) { // Another process created it first.
+	if core.IsCode(err, store.CodeChanged) { // Another process created it first.
 		return nil
 	}
 	return err

@@ -220,7 +220,7 @@ func (s *Server) newWorkers(cascades *cascader) *worker.Pool {
 	controllers.Register(stack.Type, core.VerbDelete, s.deployments)
 	return worker.New(worker.Options{
 		Queue: o.Store, Reader: o.Store, Controllers: controllers, Work: o.Feed.Work(), Worker: uuid.NewString(), Operation: o.Store.Operation,
-		Canceled:    func(id string) (<-chan struct{}, func()) { return o.Feed.Alert(store.ChangeCancel, id) },
+		Canceled:    func(id string) (<-chan struct{}, func()) { return o.Feed.Watch(store.ChangeCancel, id) },
 		Concurrency: o.Workers, Lease: o.Lease, Log: o.Log, Metrics: o.Metrics, Now: o.Now, Renew: o.Sealer.Renew,
 	})
 }
@@ -260,7 +260,7 @@ type KeyOptions struct {
 
 // startKeyRotator runs this process's key rotator until ctx is done.
 func (s *Server) startKeyRotator(ctx context.Context) *seal.KeyRotator {
-	changed, stop := s.o.Feed.Alert(store.ChangeKeysets, "")
+	changed, stop := s.o.Feed.Watch(store.ChangeKeysets, "")
 	k := s.o.Keys
 	rotator := seal.NewKeyRotator(seal.KeyRotatorOptions{
 		Store: s.o.Store, Sealer: s.o.Sealer, Changed: changed, Name: uuid.NewString(),

@@ -223,7 +223,8 @@ func (p *Pool) finish(ctx context.Context, e store.Ending, op *core.Operation, l
 		e.Now = p.opts.Now()
 		// Completed work is committed even during a shutdown.
 		err := p.opts.Queue.End(context.WithoutCancel(ctx), e)
-		if core.IsCode(err, store.Changed) && e.Resource != nil && p.opts.Renew != nil && p.opts.Renew(context.WithoutCancel(ctx), e.Resource) {
+		if core.IsCode(err, store.CodeChanged) && e.Resource != nil && p.opts.Renew != nil &&
+			p.opts.Renew(context.WithoutCancel(ctx), e.Resource) {
 			err = p.opts.Queue.End(context.WithoutCancel(ctx), e)
 		}
 		switch {

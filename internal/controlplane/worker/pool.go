@@ -50,7 +50,7 @@ type Options struct {
 	// Isolation limits how long all other operations are delayed so that one whose worker died twice can run
 	// alone.
 	Isolation time.Duration
-	// Renew, if not nil, is called when the store rejects an operation's result with store.Changed. It reports
+	// Renew, if not nil, is called when the store rejects an operation's result with store.CodeChanged. It reports
 	// whether it resealed the resource with the current keyset, in which case the write is retried.
 	Renew func(context.Context, *core.Resource) bool
 	Log   *slog.Logger

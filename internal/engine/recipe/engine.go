@@ -74,7 +74,7 @@ type Request struct {
 	Record    func(ctx context.Context, put []core.Output, drop []core.ID) error
 	Progress  func(message string)
 	Resources extension.ResourceAPI
-	Attempt   string
+	RunID     string
 	Seed      []byte
 	Started   time.Time
 }
@@ -131,7 +131,7 @@ func (e *Engine) Execute(ctx context.Context, r Request) (Result, error) {
 		Previous:   r.Previous,
 		Record:     r.Record,
 		Progress:   r.progress,
-		Resources:  r.Resources, Attempt: r.Attempt, Seed: r.Seed, Started: r.Started,
+		Resources:  r.Resources, RunID: r.RunID, Seed: r.Seed, Started: r.Started,
 		Request: &r,
 	})
 	if res.Definition.Path != "" {

@@ -17,8 +17,8 @@ import (
 type Definition struct {
 	// Name is "default" unless the developer chose another.
 	Name string `json:"name"`
-	// Kind selects the driver: "bicep" and "template" are ARM templates,
-	// "terraform" an OpenTofu module.
+	// Kind selects the driver: "bicep" and "template" are ARM templates. The schemas also accept
+	// "terraform", which has no driver.
 	Kind string `json:"templateKind"`
 	// Path locates the template. It is an OCI reference with a tag or digest or, in developer mode, a file://
 	// URL.
@@ -110,11 +110,11 @@ type Run struct {
 	Record func(ctx context.Context, put []core.Output, drop []core.ID) error
 	// Progress reports a human-readable message, which must not contain secrets.
 	Progress func(message string)
-	// Resources gives the recipe access to control plane resources; if nil, they are rejected. Attempt
+	// Resources gives the recipe access to control plane resources; if nil, they are rejected. RunID
 	// identifies the run and is the same for all its attempts. Seed is the run's secret from which generated
 	// values are derived.
 	Resources extension.ResourceAPI
-	Attempt   string
+	RunID     string
 	Seed      []byte
 	// Started is the start time of the run, the same for all attempts. It defaults to the current time.
 	Started time.Time

@@ -232,7 +232,7 @@ func TestRadialScopeResolvesEnvironmentsAndClusters(t *testing.T) {
 		"moving":    `{"compute":{"namespace":"` + nsFirst + `"}}`,
 		"simulated": `{"simulated":true,"compute":{"namespace":"x"}}`,
 	}
-	r.Type(scope.TypeRadial, scope.Radial{Load: func(_ context.Context, id core.ID) (core.Resource, error) {
+	r.Type(scope.TypeRadial, scope.ClusterFinder{Load: func(_ context.Context, id core.ID) (core.Resource, error) {
 		props, ok := environments[id.Name()]
 		if !ok {
 			return core.Resource{}, core.Errorf(core.CodeNotFound, "no such environment")

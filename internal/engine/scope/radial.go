@@ -10,15 +10,15 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
-// Radial finds a cluster by the ID of an environment or of a member cluster (/planes/kubernetes/<name>). Only
+// ClusterFinder finds a cluster by the ID of an environment or of a member cluster (/planes/kubernetes/<name>). Only
 // the ID is stored, so an environment always resolves to its current cluster and namespace.
-type Radial struct {
+type ClusterFinder struct {
 	// Load reads an environment with the caller's permissions, or returns a NotFound error.
 	Load func(ctx context.Context, id core.ID) (core.Resource, error)
 }
 
 // Find implements [Finder].
-func (f Radial) Find(ctx context.Context, s extension.Scope, _ extension.Secrets) (Location, error) {
+func (f ClusterFinder) Find(ctx context.Context, s extension.Scope, _ extension.Secrets) (Location, error) {
 	id, err := core.ParseID(s.ID)
 	if err != nil {
 		return Location{}, core.Errorf(core.CodeInvalidTemplate, "invalid ID for a scope of type %s: %w", TypeRadial, err)

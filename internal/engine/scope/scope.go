@@ -1,7 +1,7 @@
 // Package scope resolves scopes to Kubernetes targets. Only scopes are stored. Connections and credentials stay
 // in memory, and credentials fetched for a run last only as long as that run.
 //
-// Each scope type has a [Finder] that locates its cluster. This package provides [UserOwned] and [Radial], and
+// Each scope type has a [Finder] that locates its cluster. This package provides [UserOwned] and [ClusterFinder], and
 // package azure provides AzureResourceManager. A scope without a type refers to a member cluster.
 package scope
 

@@ -34,8 +34,8 @@ type Session interface {
 	Record() Record
 	// Journal returns the current entries of the engine's journal.
 	Journal() []core.Output
-	// Note atomically stores and removes journal entries.
-	Note(ctx context.Context, put []core.Output, drop []core.ID) error
+	// SaveOutputs atomically stores and removes journal entries.
+	SaveOutputs(ctx context.Context, put []core.Output, drop []core.ID) error
 	// Save replaces the record.
 	Save(ctx context.Context, r Record) error
 	// Remove deletes the record and the journal.

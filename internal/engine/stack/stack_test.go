@@ -167,7 +167,7 @@ type session struct {
 	record  stack.Record
 	journal []core.Output
 	removed bool
-	// noteFails and saveFails, if set, inject errors into Note and Save to simulate a kill.
+	// noteFails and saveFails, if set, inject errors into SaveOutputs and Save to simulate a kill.
 	noteFails func() error
 	saveFails func(stack.Record) error
 }
@@ -181,7 +181,7 @@ func (s *session) Remove(context.Context) error {
 	return nil
 }
 
-func (s *session) Note(_ context.Context, put []core.Output, drop []core.ID) error {
+func (s *session) SaveOutputs(_ context.Context, put []core.Output, drop []core.ID) error {
 	if s.noteFails != nil {
 		if err := s.noteFails(); err != nil {
 			return err

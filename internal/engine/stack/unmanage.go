@@ -89,7 +89,7 @@ func (r *run) unmanageBatch(
 		return nil, nil, false, err
 	}
 	q.Run = r.passRun(action, n)
-	q.Previous, q.Record = r.session.Journal(), r.session.Note
+	q.Previous, q.Record = r.session.Journal(), r.session.SaveOutputs
 	res, err := engine.Deploy(ctx, q)
 	if interrupted(ctx, err) {
 		return nil, nil, false, err

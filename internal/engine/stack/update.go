@@ -165,7 +165,7 @@ func (m *Manager) Update(ctx context.Context, s Session, u Update) (Outcome, err
 	}
 	r.phase(StateDeploying, "deploying the template")
 	q := r.base
-	q.Previous, q.Record = s.Journal(), s.Note
+	q.Previous, q.Record = s.Journal(), s.SaveOutputs
 	res, err := m.o.Engine.Deploy(ctx, q)
 	if interrupted(ctx, err) {
 		return Outcome{}, err
@@ -271,7 +271,7 @@ func (r *run) finish(ctx context.Context, failure *core.Error) (Outcome, error) 
 		}
 	}
 	if len(drop) > 0 {
-		if err := r.session.Note(ctx, nil, drop); err != nil {
+		if err := r.session.SaveOutputs(ctx, nil, drop); err != nil {
 			return Outcome{}, err
 		}
 	}

@@ -19,10 +19,10 @@ func signalled(ch <-chan struct{}) bool {
 func TestAlertSignalsOnlyMatchingWatchers(t *testing.T) {
 	t.Parallel()
 	b := newBroker(4)
-	cancel, stop := b.Alert(store.ChangeCancel, "one")
-	other, stopOther := b.Alert(store.ChangeCancel, "two")
+	cancel, stop := b.Watch(store.ChangeCancel, "one")
+	other, stopOther := b.Watch(store.ChangeCancel, "two")
 	defer stopOther()
-	keysets, stopKeysets := b.Alert(store.ChangeKeysets, "")
+	keysets, stopKeysets := b.Watch(store.ChangeKeysets, "")
 	defer stopKeysets()
 	s := b.Subscribe(0)
 	nextBatch(t, s) // The first batch is a Reset.
@@ -56,12 +56,12 @@ func TestAlertReplaysRecentCancellation(t *testing.T) {
 	t.Parallel()
 	b := newBroker(4)
 	b.Publish([]store.Change{{Seq: 1, Kind: store.ChangeCancel, Operation: "one"}})
-	cancel, stop := b.Alert(store.ChangeCancel, "one")
+	cancel, stop := b.Watch(store.ChangeCancel, "one")
 	defer stop()
 	if !signalled(cancel) {
 		t.Error("no signal for a cancellation before the registration")
 	}
-	other, stopOther := b.Alert(store.ChangeCancel, "two")
+	other, stopOther := b.Watch(store.ChangeCancel, "two")
 	defer stopOther()
 	if signalled(other) {
 		t.Error("got a signal for an operation that was not canceled")
@@ -91,7 +91,7 @@ func TestResetNotifiesAllReadersAndWaiters(t *testing.T) {
 			nextBatch(t, behind)
 		}
 		done, _ := b.Operation("op")
-		cancel, _ := b.Alert(store.ChangeCancel, "op")
+		cancel, _ := b.Watch(store.ChangeCancel, "op")
 		signalled(b.Work())
 		b.Publish([]store.Change{{Seq: 50, Kind: store.ChangeReset}, change(51)})
 		for name, s := range map[string]*Subscription{"up to date": upToDate, "registered": behind} {

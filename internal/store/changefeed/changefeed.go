@@ -43,7 +43,7 @@ type Broker struct {
 	// changed is closed by the next Publish. It is nil while no reader is waiting.
 	changed chan struct{}
 	waiters map[string]map[chan struct{}]struct{}
-	// alerts contains the watchers that were registered with Alert.
+	// alerts contains the watchers that were registered with Watch.
 	alerts map[alertKey]map[chan struct{}]struct{}
 	// completed maps each operation whose completion is still in the ring to that position.
 	completed map[string]int64
@@ -153,13 +153,13 @@ func (b *Broker) notifyWatchers(a alertKey) {
 	}
 }
 
-// Alert watches a kind of change other than a state change: the cancellation or messages of one operation, or,
+// Watch watches a kind of change other than a state change: the cancellation or messages of one operation, or,
 // with an empty operation, the store's manifests or keysets. Signals are coalesced, and a Reset also signals.
 // Register first, then read the store, then wait. Call stop to unregister.
 //
 // A recent cancellation signals immediately, because a worker can only register after it has leased the
 // operation. Manifest changes are also delivered to subscriptions, in order.
-func (b *Broker) Alert(kind store.ChangeKind, operation string) (more <-chan struct{}, stop func()) {
+func (b *Broker) Watch(kind store.ChangeKind, operation string) (more <-chan struct{}, stop func()) {
 	a, ch := alertKey{kind, operation}, make(chan struct{}, 1)
 	b.mu.Lock()
 	defer b.mu.Unlock()

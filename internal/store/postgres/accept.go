@@ -24,7 +24,7 @@ type acceptCall struct {
 // checksDependents reports whether the write deletes a resource that must be unused. Such a write is a batch of
 // one.
 func (a *acceptCall) checksDependents() bool {
-	return a.del != nil && (a.del.Unused || a.del.ID.IsScope())
+	return a.del != nil && (a.del.RequireUnused || a.del.ID.IsScope())
 }
 
 // Accept implements [store.Writer].

@@ -11,12 +11,12 @@ import (
 
 // ChangedError returns the error for a row that was modified after it was read.
 func ChangedError(id core.ID) *core.Error {
-	return core.Errorf(store.Changed, "%s has changed since it was read: read it again and retry", id).WithTarget(id.String())
+	return core.Errorf(store.CodeChanged, "%s has changed since it was read: read it again and retry", id).WithTarget(id.String())
 }
 
 // ManifestChanged returns the error for a manifest that was modified after it was read.
 func ManifestChanged(namespace string) *core.Error {
-	return core.Errorf(store.Changed, "The resource provider %s has changed since it was read: read it again and retry.", namespace).
+	return core.Errorf(store.CodeChanged, "The resource provider %s has changed since it was read: read it again and retry.", namespace).
 		WithTarget(namespace)
 }
 
@@ -74,7 +74,8 @@ func KeysetVersion(r core.Resource, oldest int64, enabled bool) (int64, error) {
 
 // KeysetDisabled returns the error for a row that was sealed with a version that is not enabled.
 func KeysetDisabled(id core.ID, version int64) *core.Error {
-	return core.Errorf(store.Changed, "%s was sealed with version %d of the data keyset, which is no longer in use: seal it again and retry",
+	return core.Errorf(store.CodeChanged,
+		"%s was sealed with version %d of the data keyset, which is no longer in use: seal it again and retry",
 		id, version).WithTarget(id.String())
 }
 

@@ -43,7 +43,7 @@ type RotationStore interface {
 type KeyRotatorOptions struct {
 	Store  RotationStore
 	Sealer *Sealer
-	// Changed is signalled when the store's keysets change (see changefeed.Broker.Alert and
+	// Changed is signalled when the store's keysets change (see changefeed.Broker.Watch and
 	// [store.ChangeKeysets]).
 	Changed <-chan struct{}
 	// Name is unique to this process.
@@ -361,7 +361,7 @@ func (k *KeyRotator) resealPage(ctx context.Context, rows []core.Resource) (skip
 			defer mu.Unlock()
 			switch {
 			case rowErr == nil:
-			case errors.Is(rowErr, errOperationActive), core.IsCode(rowErr, store.Changed), core.IsCode(rowErr, core.CodeNotFound):
+			case errors.Is(rowErr, errOperationActive), core.IsCode(rowErr, store.CodeChanged), core.IsCode(rowErr, core.CodeNotFound):
 				skipped++
 			default:
 				skipped++
@@ -446,7 +446,7 @@ func (k *KeyRotator) Status(ctx context.Context) (Status, error) {
 				}
 			}
 		}
-		out.Versions = append(out.Versions, VersionStatus{v.Version, state, v.Created, v.Changed})
+		out.Versions = append(out.Versions, VersionStatus{Version: v.Version, State: state, Created: v.Created, Changed: v.Changed})
 	}
 	return out, nil
 }

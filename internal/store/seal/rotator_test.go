@@ -421,8 +421,8 @@ func TestDisconnectedReplicaRecoversFromMissedRotation(t *testing.T) {
 	}
 	f.wantReadable(offline, 1, "after reconnecting")
 	_, err := f.Accept(ctx, store.Write{Resource: late, Now: f.now})
-	if !core.IsCode(err, store.Changed) {
-		t.Fatalf("write sealed with a disabled version = %v, want store.Changed", err)
+	if !core.IsCode(err, store.CodeChanged) {
+		t.Fatalf("write sealed with a disabled version = %v, want Changed", err)
 	}
 	if !offline.Renew(ctx, &late) || late.Keyset != 2 {
 		t.Fatalf("Renew did not reseal the write: version %d, want 2", late.Keyset)
@@ -580,7 +580,7 @@ func TestRotationCompletesAcrossReplicasUnderLoad(t *testing.T) {
 	var running sync.WaitGroup
 	start := time.Now()
 	for i, s := range sealers {
-		changed, stop := f.feed.Alert(store.ChangeKeysets, "")
+		changed, stop := f.feed.Watch(store.ChangeKeysets, "")
 		defer stop()
 		k := NewKeyRotator(KeyRotatorOptions{
 			Store: f.Store, Sealer: s, Changed: changed, Name: fmt.Sprint("r", i), HeartbeatInterval: 100 * time.Millisecond,
@@ -598,7 +598,7 @@ func TestRotationCompletesAcrossReplicasUnderLoad(t *testing.T) {
 				i := w*10 + n%10
 				r := sealedRow(t, sealers[w], i)
 				_, err := f.Accept(ctx, store.Write{Resource: r, Expect: "*", Now: f.now})
-				if core.IsCode(err, store.Changed) && sealers[w].Renew(ctx, &r) {
+				if core.IsCode(err, store.CodeChanged) && sealers[w].Renew(ctx, &r) {
 					_, err = f.Accept(ctx, store.Write{Resource: r, Expect: "*", Now: f.now})
 				}
 				if err != nil {
@@ -616,7 +616,7 @@ func TestRotationCompletesAcrossReplicasUnderLoad(t *testing.T) {
 			}
 		})
 	}
-	keysetsChanged, stopWatching := f.feed.Alert(store.ChangeKeysets, "")
+	keysetsChanged, stopWatching := f.feed.Watch(store.ChangeKeysets, "")
 	defer stopWatching()
 	deadline := time.After(time.Minute)
 	for n := range 2 {

@@ -140,7 +140,7 @@ func (s *Store) acceptDelete(t *tx, d store.Delete) (core.Resource, error) {
 	if err := c.CheckDelete(d); err != nil {
 		return core.Resource{}, err
 	}
-	if c.ID.IsScope() || d.Unused {
+	if c.ID.IsScope() || d.RequireUnused {
 		// Checking inside the transaction ensures that no dependent is added concurrently.
 		used, err := dialect.Dependents(t, store.DependentsQuery{Of: c.ID, Limit: rules.MaxListedDependents})
 		if err != nil {

@@ -87,15 +87,15 @@ var acceptCases = map[string]func(*fixture){
 			_, err := f.Accept(f.ctx, store.Write{Resource: newResource(id, core.StateSucceeded), Expect: etag, Now: f.now})
 			return err
 		}
-		f.wantCode(expect("gone"), store.Changed, "update a missing row")
+		f.wantCode(expect("gone"), store.CodeChanged, "update a missing row")
 		f.wantCode(expect(""), "", "create")
-		f.wantCode(expect(""), store.Changed, "create an existing row")
+		f.wantCode(expect(""), store.CodeChanged, "create an existing row")
 		r, _ := f.get(id)
 		f.wantCode(expect(r.ETag), "", "update with the current ETag")
-		f.wantCode(expect(r.ETag), store.Changed, "update with a stale ETag")
+		f.wantCode(expect(r.ETag), store.CodeChanged, "update with a stale ETag")
 		f.wantCode(expect("*"), "", "unconditional update")
 		_, err := f.AcceptDelete(f.ctx, store.Delete{ID: id, Expect: r.ETag})
-		f.wantCode(err, store.Changed, "delete with a stale ETag")
+		f.wantCode(err, store.CodeChanged, "delete with a stale ETag")
 		r, _ = f.get(id)
 		_, err = f.AcceptDelete(f.ctx, store.Delete{ID: id, Expect: r.ETag})
 		f.wantCode(err, "", "delete with the current ETag")
@@ -170,9 +170,9 @@ var acceptCases = map[string]func(*fixture){
 					f.Fatalf("both %s and %s were accepted", winner, writes[i].Operation.ID)
 				}
 				winner = writes[i].Operation.ID
-			case store.Changed, core.CodeConflict:
+			case store.CodeChanged, core.CodeConflict:
 			default:
-				f.Errorf("a losing write got %v, want store.Changed or Conflict", err)
+				f.Errorf("a losing write got %v, want Changed or Conflict", err)
 			}
 		}
 		r, op := f.get(id)
@@ -194,7 +194,7 @@ var acceptCases = map[string]func(*fixture){
 			if err == nil {
 				won++
 			} else {
-				f.wantCode(err, store.Changed, "a losing update")
+				f.wantCode(err, store.CodeChanged, "a losing update")
 			}
 		}
 		if won != 1 {

@@ -43,7 +43,7 @@ var batchCases = map[string]func(*fixture){
 			write("create", "", f.newPut(at("new", i), func(w *store.Write) {
 				w.Edges = []core.Edge{{From: w.Resource.ID, To: at("kept", i), Kind: core.EdgeConnection, Name: "kept"}}
 			}))
-			write("write with a stale ETag", store.Changed, f.newPut(at("stale", i), func(w *store.Write) { w.Expect = "old" }))
+			write("write with a stale ETag", store.CodeChanged, f.newPut(at("stale", i), func(w *store.Write) { w.Expect = "old" }))
 			write("write to a missing group", core.CodeNotFound, f.newPut(ext("none", fmt.Sprint(i))))
 			write("write that creates its group", "",
 				f.newPut(ext(fmt.Sprint("made", i%3), fmt.Sprint(i)), withImplicitParents(fmt.Sprint("made", i%3), "shop")))
@@ -115,7 +115,7 @@ var batchCases = map[string]func(*fixture){
 				if err == nil {
 					passed++
 				} else {
-					f.wantCode(err, store.Changed, "a losing write")
+					f.wantCode(err, store.CodeChanged, "a losing write")
 				}
 			}
 			f.wantEqual(1, passed, "successful writes")

@@ -385,7 +385,7 @@ func HeavySteps() []CrashStep {
 			return err
 		}},
 		{"delete the last member, which must be unused", func(ctx context.Context, s store.Store) error {
-			_, err := s.AcceptDelete(ctx, store.Delete{ID: a, Expect: "*", Unused: true, Now: epoch})
+			_, err := s.AcceptDelete(ctx, store.Delete{ID: a, Expect: "*", RequireUnused: true, Now: epoch})
 			return err
 		}},
 	}

@@ -61,7 +61,7 @@ var dependentCases = map[string]func(*fixture){
 		for i := range 12 {
 			f.write(ext("g", fmt.Sprintf("r%02d", i)), func(w *store.Write) { w.Resource.Environment = env })
 		}
-		_, err := f.AcceptDelete(f.ctx, store.Delete{ID: env, Expect: "*", Unused: true})
+		_, err := f.AcceptDelete(f.ctx, store.Delete{ID: env, Expect: "*", RequireUnused: true})
 		e := f.wantCode(err, core.CodeConflict, "delete a used environment")
 		f.wantMessage(e, ext("g", "r00").String(), "and 2 more")
 		if d, ok := e.Info[0].Info.(store.Dependents); !ok || d.Count != 12 || len(d.IDs) != 10 {
@@ -75,7 +75,7 @@ var dependentCases = map[string]func(*fixture){
 		for i := range 12 {
 			f.write(ext("g", fmt.Sprintf("r%02d", i)))
 		}
-		_, err = f.AcceptDelete(f.ctx, store.Delete{ID: env, Expect: "*", Unused: true})
+		_, err = f.AcceptDelete(f.ctx, store.Delete{ID: env, Expect: "*", RequireUnused: true})
 		f.wantCode(err, "", "delete the unused environment")
 	},
 	"deleting an environment and adding a dependent are serialized": func(f *fixture) {
@@ -89,7 +89,7 @@ var dependentCases = map[string]func(*fixture){
 				if i == 0 {
 					_, err = f.Accept(f.ctx, user)
 				} else {
-					_, err = f.AcceptDelete(f.ctx, store.Delete{ID: env, Expect: "*", Unused: true})
+					_, err = f.AcceptDelete(f.ctx, store.Delete{ID: env, Expect: "*", RequireUnused: true})
 				}
 				return err
 			})

@@ -137,9 +137,9 @@ var keysetCases = map[string]func(*fixture){
 		}
 		stale := req
 		stale.Expect = "stale"
-		f.wantCode(f.Reseal(f.ctx, stale), store.Changed, "reseal a row that changed")
+		f.wantCode(f.Reseal(f.ctx, stale), store.CodeChanged, "reseal a row that changed")
 		f.wantCode(f.Reseal(f.ctx, req), "", "reseal")
-		f.wantCode(f.Reseal(f.ctx, req), store.Changed, "reseal a row twice")
+		f.wantCode(f.Reseal(f.ctx, req), store.CodeChanged, "reseal a row twice")
 		after, _ := f.get(ext("g", "says"))
 		before.Properties, before.Keyset = req.Properties, two
 		f.wantEqual(before, after, "the row, its entity tag included")
@@ -169,15 +169,15 @@ var keysetCases = map[string]func(*fixture){
 		late := store.Write{Resource: newResource(ext("g", "late"), core.StateSucceeded), Expect: "", Now: f.now}
 		sealedWith(1)(&late)
 		_, err = f.Accept(f.ctx, late)
-		f.wantMessage(f.wantCode(err, store.Changed, "a write sealed before the version was disabled"), "seal it again")
+		f.wantMessage(f.wantCode(err, store.CodeChanged, "a write sealed before the version was disabled"), "seal it again")
 		f.mustNotExist(ext("g", "late"))
 		f.wantCode(f.Reseal(f.ctx, store.ResealRequest{ID: ext("g", "says"), Expect: "*", Properties: sealedValue, Keyset: 1}),
-			store.Changed, "reseal with a disabled version")
+			store.CodeChanged, "reseal with a disabled version")
 		f.accept(ext("g", "ended"))
 		l = f.leaseOne()
 		next.Keyset = 1
 		e := store.Ending{Operation: l.Operation.ID, Fence: l.Operation.Fence, State: core.StateSucceeded, Resource: &next, Now: f.now}
-		f.wantCode(f.End(f.ctx, e), store.Changed, "a result sealed before the version was disabled")
+		f.wantCode(f.End(f.ctx, e), store.CodeChanged, "a result sealed before the version was disabled")
 		next.Keyset = two
 		f.wantCode(f.End(f.ctx, e), "", "the resealed result")
 	},
@@ -199,7 +199,7 @@ var keysetCases = map[string]func(*fixture){
 		disabled := f.states()[1] == store.KeysetDisabled
 		named := len(f.list(store.Query{SealedBefore: two}))
 		for i, err := range errs {
-			if err != nil && !core.IsCode(err, store.Changed) && !(i == 4 && core.IsCode(err, core.CodeConflict)) {
+			if err != nil && !core.IsCode(err, store.CodeChanged) && !(i == 4 && core.IsCode(err, core.CodeConflict)) {
 				f.Errorf("call %d: %v", i, err)
 			}
 		}

@@ -96,7 +96,7 @@ func (m *model) expectation(row *modelRow) string {
 func preconditionCode(row *modelRow, expect string) core.Code {
 	switch {
 	case expect != "*" && (row == nil && expect != "" || row != nil && expect != row.etag):
-		return store.Changed
+		return store.CodeChanged
 	case row != nil && row.live != nil:
 		return core.CodeConflict
 	}

@@ -176,13 +176,13 @@ var registryCases = map[string]func(*fixture){
 			"replace a missing manifest":  f.PutManifest(f.ctx, "Gone", one, one),
 			"delete a stale manifest":     f.DeleteManifest(f.ctx, "Contoso.App", one),
 		} {
-			f.wantCode(err, store.Changed, what)
+			f.wantCode(err, store.CodeChanged, what)
 		}
 		got, err := f.Manifests(f.ctx)
 		f.wantCode(err, "", "manifests")
 		f.wantEqual(map[string]jsonRaw{"Contoso.App": jsonRaw(`{"v":2}`), "Fabrikam": jsonRaw(`{}`)}, got, "manifests")
 		f.wantCode(f.DeleteManifest(f.ctx, "CONTOSO.APP", two), "", "delete")
-		f.wantMessage(f.wantCode(f.DeleteManifest(f.ctx, "Contoso.App", two), store.Changed, "delete again"), "Contoso.App")
+		f.wantMessage(f.wantCode(f.DeleteManifest(f.ctx, "Contoso.App", two), store.CodeChanged, "delete again"), "Contoso.App")
 	},
 	"concurrent edits of a manifest are not lost": func(f *fixture) {
 		f.start(nil)
@@ -195,7 +195,7 @@ var registryCases = map[string]func(*fixture){
 				}
 				old := all["Contoso"]
 				err = f.PutManifest(f.ctx, "Contoso", json.RawMessage(`"`+strings.Trim(string(old), `"`)+`x"`), old)
-				if !core.IsCode(err, store.Changed) {
+				if !core.IsCode(err, store.CodeChanged) {
 					return err
 				}
 			}

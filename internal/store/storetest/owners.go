@@ -200,7 +200,7 @@ var parentCases = map[string]func(*fixture){
 	"a rejected write creates no parents": func(f *fixture) {
 		f.start(nil)
 		_, err := f.Accept(f.ctx, f.newPut(ext("g", "a"), withImplicitParents("g", "shop"), func(w *store.Write) { w.Expect = "stale" }))
-		f.wantCode(err, store.Changed, "write")
+		f.wantCode(err, store.CodeChanged, "write")
 		f.mustNotExist(core.GroupID("g"))
 	},
 	"concurrent creates and deletes leave no parents behind": func(f *fixture) {

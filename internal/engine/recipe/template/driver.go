@@ -101,7 +101,7 @@ func (d *Driver) Execute(ctx context.Context, run recipe.Run) (recipe.Result, er
 		// The name is the same in every run, so that names derived from it are stable.
 		Name: "recipe-" + run.Owner.Name(), Parsed: t, Parameters: params, Scope: run.Owner.Scope(), Base: run.Scope,
 		Owner: run.Owner, Kind: def.Kind, Preview: true, Started: run.Started,
-		Resources: run.Resources, Run: run.Attempt, Seed: run.Seed, Park: run.Resources != nil,
+		Resources: run.Resources, Run: run.RunID, Seed: run.Seed, Park: run.Resources != nil,
 		Previous: run.Previous, Record: deploy.Record(run.Record), Progress: func(e deploy.Event) {
 			if e.Text != "" {
 				run.Progress(e.Text)

@@ -301,10 +301,10 @@ func (s *session) update(ctx context.Context, secret *corev1.Secret) (*corev1.Se
 	}
 }
 
-// Note writes new entries and removals immediately. It batches updates of existing entries, because each write
+// SaveOutputs writes new entries and removals immediately. It batches updates of existing entries, because each write
 // replaces the whole Secret. If the process is killed before a flush, the objects are still recorded as planned
 // and are recognized by the stack's owner label.
-func (s *session) Note(ctx context.Context, put []core.Output, drop []core.ID) error {
+func (s *session) SaveOutputs(ctx context.Context, put []core.Output, drop []core.ID) error {
 	s.Lock()
 	known := map[string]bool{}
 	for _, o := range s.Doc.Journal {

@@ -251,8 +251,8 @@ type session struct {
 
 func (s *session) Context() context.Context { return s.ctx }
 
-// Note appends to the log instead of rewriting the file, because a large update calls it many times.
-func (s *session) Note(_ context.Context, put []core.Output, drop []core.ID) error {
+// SaveOutputs appends to the log instead of rewriting the file, because a large update calls it many times.
+func (s *session) SaveOutputs(_ context.Context, put []core.Output, drop []core.ID) error {
 	s.Lock()
 	defer s.Unlock()
 	n := logEntry{s.Doc.Record.ID.Key(), stack.JournalChange{Put: put, Drop: drop}}

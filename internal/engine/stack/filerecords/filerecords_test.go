@@ -52,11 +52,11 @@ func TestOpenReplaysLogOfKilledProcess(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, state := range []core.OutputState{core.OutputPlanned, core.OutputCreated} {
-		if err := s.Note(t.Context(), []core.Output{row("a", state), row("b", core.OutputPlanned)}, nil); err != nil {
+		if err := s.SaveOutputs(t.Context(), []core.Output{row("a", state), row("b", core.OutputPlanned)}, nil); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if err := s.Note(t.Context(), nil, []core.ID{row("b", "").ID}); err != nil {
+	if err := s.SaveOutputs(t.Context(), nil, []core.ID{row("b", "").ID}); err != nil {
 		t.Fatal(err)
 	}
 	// Simulate a kill: write a partial line, and close the files without closing the session.

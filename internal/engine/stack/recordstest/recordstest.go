@@ -60,8 +60,8 @@ func testPersistence(t *testing.T, first, second stack.Records) {
 	if got := s.Record(); !got.ID.Equal(id) || got.State != "" || len(s.Journal()) != 0 {
 		t.Fatalf("record of a new stack = %+v, want only an id and an empty journal", got)
 	}
-	must(t, s.Note(t.Context(), []core.Output{row("a", `{"run":"1"}`), row("b", `{"run":"1"}`)}, nil))
-	must(t, s.Note(t.Context(), []core.Output{row("b", `{"run":"2"}`), row("c", `{"run":"2"}`)}, []core.ID{row("a", "").ID}))
+	must(t, s.SaveOutputs(t.Context(), []core.Output{row("a", `{"run":"1"}`), row("b", `{"run":"1"}`)}, nil))
+	must(t, s.SaveOutputs(t.Context(), []core.Output{row("b", `{"run":"2"}`), row("c", `{"run":"2"}`)}, []core.ID{row("a", "").ID}))
 	want := stack.Record{ID: id, Unmanage: stack.Detach, State: stack.StateSucceeded, Resources: []stack.Managed{{
 		Affected: deploy.Affected{
 			Scope: &deploy.Scope{Type: "Cluster", ID: "local"}, ID: "/planes/Kubernetes/x/y", Identity: &deploy.Identity{ConfigID: "c", UID: "u"},
