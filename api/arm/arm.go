@@ -137,7 +137,20 @@ type GraphResource struct {
 	ProvisioningState string            `json:"provisioningState"`
 	Connections       []GraphConnection `json:"connections"`
 	OutputResources   []GraphOutput     `json:"outputResources"`
+	// Health is set in the graph of the installation, and in other graphs if the request has format=json.
+	Health string `json:"health,omitempty"`
+	// HealthReason explains any health other than HealthProvisioned.
+	HealthReason string `json:"healthReason,omitempty"`
 }
+
+// These are the values of [GraphResource.Health]. They describe provisioning, not the readiness of pods.
+const (
+	HealthFailed      = "Failed"      // Provisioning failed or was canceled.
+	HealthProgressing = "Progressing" // The resource is being created, updated or deleted.
+	HealthDegraded    = "Degraded"    // The resource uses one that is failed or degraded.
+	HealthUnknown     = "Unknown"     // The resource uses one that does not exist or that the caller may not read.
+	HealthProvisioned = "Provisioned" // Provisioning succeeded, and no other value applies.
+)
 
 // GraphConnection is one end of an edge. Direction is Outbound on the consumer and Inbound on the resource that
 // it uses.
