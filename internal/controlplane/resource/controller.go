@@ -146,10 +146,7 @@ func (c *Controller) runRecipe(
 		return worker.Outcome{}, err
 	}
 	inventory := worker.NewInventory(job)
-	req, err := c.buildRequest(ctx, job, tv, props, status)
-	if err == nil && !c.provider.kind(tv).Renders {
-		err = c.describeInputs(ctx, job, tv, status, &req)
-	}
+	req, err := c.buildRequest(ctx, job, tv, props, &status)
 	if err != nil {
 		return c.failureOutcome(job, tv, status, recipe.Result{}, err)
 	}
@@ -158,7 +155,9 @@ func (c *Controller) runRecipe(
 		func(ctx context.Context) (recipe.Result, error) { return c.recipes.Execute(ctx, req) })
 	if errors.Is(err, recipe.ErrUnchanged) {
 		job.Log(err.Error())
-		return worker.Outcome{}, nil
+		r := job.Resource
+		r.Status, err = status.encode()
+		return worker.Outcome{Resource: &r}, err
 	}
 	if errors.Is(err, recipe.ErrWaiting) {
 		return worker.Outcome{Park: true}, nil
@@ -187,19 +186,33 @@ func (c *Controller) runRecipe(
 	return worker.Outcome{Resource: &r}, nil
 }
 
-// buildRequest returns the recipe engine's request for provisioning the resource.
+// buildRequest returns the recipe engine's request for provisioning the resource, and records its inputs in status.
 func (c *Controller) buildRequest(
-	ctx context.Context, job *worker.Job, tv *manifest.TypeVersion, props map[string]any, status Status,
+	ctx context.Context, job *worker.Job, tv *manifest.TypeVersion, props map[string]any, status *Status,
 ) (recipe.Request, error) {
-	req, err := c.baseRequest(ctx, job, props, status, false)
+	req, err := c.baseRequest(ctx, job, props, *status, false)
 	if err != nil {
 		return req, err
 	}
 	req.Started, req.OpenParameters = job.Operation.Created, c.provider.withOpenParameters
 	kind := c.provider.kind(tv)
-	if kind.Renders {
-		if err := c.addRenderInputs(ctx, job, kind, props, &req); err != nil {
+	if err := c.addDependencies(ctx, kind, props, &req); err != nil {
+		return req, err
+	}
+	if !kind.Renders {
+		if err := c.describeInputs(ctx, job, tv, *status, &req); err != nil {
 			return req, err
+		}
+	}
+	err = c.recordInputs(ctx, job, kind, &req, status)
+	return req, err
+}
+
+// addDependencies adds the connected and referenced resources to a request.
+func (c *Controller) addDependencies(ctx context.Context, kind Kind, props map[string]any, req *recipe.Request) error {
+	if kind.Renders {
+		if err := c.addRenderInputs(ctx, kind, props, req); err != nil {
+			return err
 		}
 	}
 	connections, _ := props[propConnections].(map[string]any)
@@ -209,9 +222,9 @@ func (c *Controller) buildRequest(
 		if err != nil || id.IsZero() {
 			continue // The source is a URL, which the recipe reads from the properties.
 		}
-		r, err := c.loadConnected(ctx, job.Resource, c.provider.canonicalID(id))
+		r, err := c.loadConnected(ctx, req.Resource, c.provider.canonicalID(id))
 		if err != nil {
-			return req, core.Errorf(core.CodeOf(err), "connection %s: %w", name, err)
+			return core.Errorf(core.CodeOf(err), "connection %s: %w", name, err)
 		}
 		if req.Connections == nil {
 			req.Connections = map[string]core.Resource{}
@@ -221,7 +234,7 @@ func (c *Controller) buildRequest(
 			continue
 		}
 		if !r.provisioned {
-			return req, core.Errorf(core.CodeConflict, "connection %s: %s is %s, so its connection data is not available: "+
+			return core.Errorf(core.CodeConflict, "connection %s: %s is %s, so its connection data is not available: "+
 				"retry when it is Succeeded", name, id, r.State).WithTarget("properties.connections." + name)
 		}
 		if req.ConnectionValues == nil {
@@ -229,7 +242,7 @@ func (c *Controller) buildRequest(
 		}
 		req.ConnectionValues[name] = r.data
 	}
-	return req, nil
+	return nil
 }
 
 // baseRequest returns the part of a request that runs and deletions share. A deletion needs no environment or application.
@@ -245,15 +258,21 @@ func (c *Controller) baseRequest(
 	if req.Resources, req.RunID, req.Seed, err = c.recipeAPI(job); err != nil {
 		return req, err
 	}
-	environment, err := c.load(ctx, job.Resource.Environment, deleting)
+	err = c.addParents(ctx, &req, deleting)
+	return req, err
+}
+
+// addParents adds the environment and the application to a request.
+func (c *Controller) addParents(ctx context.Context, req *recipe.Request, optional bool) error {
+	environment, err := c.load(ctx, req.Resource.Environment, optional)
 	if err != nil {
-		return req, err
+		return err
 	}
 	if environment != nil {
 		req.Environment = *environment
 	}
-	req.Application, err = c.load(ctx, job.Resource.Application, deleting)
-	return req, err
+	req.Application, err = c.load(ctx, req.Resource.Application, optional)
+	return err
 }
 
 // load reads an application or an environment. It returns nil for a zero id, and for a missing resource that is optional.
@@ -314,7 +333,7 @@ func (c *Controller) loadConnected(ctx context.Context, from core.Resource, id c
 		maps.Copy(props, status.ComputedValues)
 		maps.Copy(props, secrets)
 		hasRecipe := tv != nil && !c.provider.kind(tv).Renders && runsRecipe(tv, props)
-		out.provisioned = !hasRecipe || r.State == core.StateSucceeded
+		out.provisioned = !hasRecipe || r.State == core.StateSucceeded || Refreshing(r)
 	} else {
 		if props, err = decode(r.Properties); err != nil {
 			return out, err
@@ -407,7 +426,9 @@ func (c *Controller) storeResult(r *core.Resource, tv *manifest.TypeVersion, sta
 		r.Secrets[name] = sealed
 	}
 	c.provider.opts.Sealer.Stamp(r)
-	*status = Status{ComputedValues: values, Authorship: status.Authorship, LastRun: status.LastRun}
+	*status = Status{
+		ComputedValues: values, Authorship: status.Authorship, LastRun: status.LastRun, Inputs: status.Inputs, Refresh: status.Refresh,
+	}
 	if !c.provider.kind(tv).Renders {
 		definition := result.Definition
 		status.RecipeStatus, status.Recipe = recipeSuccess, &definition

@@ -3,7 +3,6 @@ package resource
 import (
 	"context"
 
-	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
@@ -25,18 +24,18 @@ func (p *Provider) sealHashKey(r *core.Resource) error {
 }
 
 // addRenderInputs adds the hash key and the referenced resources to the request of a rendered resource.
-func (c *Controller) addRenderInputs(ctx context.Context, job *worker.Job, kind Kind, props map[string]any, req *recipe.Request) error {
+func (c *Controller) addRenderInputs(ctx context.Context, kind Kind, props map[string]any, req *recipe.Request) error {
 	var err error
-	if req.HashKey, err = c.provider.openRandom(job.Resource, hashKeySecret); err != nil {
+	if req.HashKey, err = c.provider.openRandom(req.Resource, hashKeySecret); err != nil {
 		return err
 	}
 	if kind.Edges == nil {
 		return nil
 	}
-	for _, e := range kind.Edges(job.Resource.ID, props) {
-		used, err := c.loadConnected(ctx, job.Resource, c.provider.canonicalID(e.To))
+	for _, e := range kind.Edges(req.Resource.ID, props) {
+		used, err := c.loadConnected(ctx, req.Resource, c.provider.canonicalID(e.To))
 		if err != nil {
-			return core.Errorf(core.CodeOf(err), "%s is used by %s: %w", e.To, job.Resource.ID, err)
+			return core.Errorf(core.CodeOf(err), "%s is used by %s: %w", e.To, req.Resource.ID, err)
 		}
 		if req.Uses == nil {
 			req.Uses = map[string]core.Resource{}

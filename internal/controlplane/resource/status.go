@@ -22,6 +22,10 @@ type Status struct {
 	Recipe *recipe.Definition `json:"recipe,omitempty"`
 	// LastRun is nil when the next write must run the recipe.
 	LastRun *LastRun `json:"lastRun,omitempty"`
+	// Inputs identifies the data that the newest run took from other resources. It is nil if that is unknown.
+	Inputs *Inputs `json:"inputs,omitempty"`
+	// Refresh describes the newest refresh, if there was one.
+	Refresh *Refresh `json:"refresh,omitempty"`
 }
 
 // The values of [Status].RecipeStatus.

@@ -139,6 +139,9 @@ func (p *Provider) writeOnce(
 	if core.IsCode(err, store.CodeChanged) && p.opts.Sealer.Renew(ctx, &w.Resource) {
 		r, err = p.opts.Store.Accept(ctx, w)
 	}
+	if core.IsCode(err, core.CodeConflict) && p.interruptRefresh(ctx, id, w.Resource.Owner.UID) {
+		return Response{}, core.Errorf(store.CodeChanged, "a refresh changed %s", id)
+	}
 	if core.IsCode(err, store.CodeChanged) && !exists && w.Operation != nil {
 		if err := req.Preconditions.Check(id, "created concurrently"); err != nil {
 			return Response{}, err
@@ -349,7 +352,7 @@ func (p *Provider) Delete(ctx context.Context, req Request, ownerUID string) (Re
 	switch {
 	case core.IsCode(err, core.CodeNotFound):
 		return Response{Missing: true}, nil
-	case core.IsCode(err, store.CodeChanged):
+	case core.IsCode(err, store.CodeChanged), core.IsCode(err, core.CodeConflict) && p.interruptRefresh(ctx, id, ownerUID):
 		return p.Delete(ctx, req, ownerUID) // If only the status changed, If-Match still holds.
 	case err != nil:
 		return Response{}, err

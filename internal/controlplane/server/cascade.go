@@ -221,7 +221,7 @@ func (s *cascader) deleteDependents(ctx context.Context, job *worker.Job, depend
 		if err != nil {
 			return started, err
 		}
-		if live != nil {
+		if live != nil && !resource.Refreshing(r) {
 			if live.Parent == job.Operation.ID {
 				started = true
 				continue

@@ -21,6 +21,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/controlplane/project"
 	"github.com/radial-project/radial/internal/controlplane/quota"
+	"github.com/radial-project/radial/internal/controlplane/refresh"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
@@ -238,6 +239,10 @@ func (s *Server) Work(ctx context.Context) {
 	})
 	background.Go(func() { s.deployments.RunPruner(ctx, 0) })
 	background.Go(func() { s.projects.SyncStatus(ctx) })
+	background.Go(func() {
+		resources := resource.NewController(s.provider, s.o.Recipes, s.o.Log)
+		refresh.Run(ctx, refresh.Options{Store: s.o.Store, Feed: s.o.Feed, Types: s.o.Types, Resources: resources, Log: s.o.Log})
+	})
 	s.workers.Run(ctx)
 	background.Wait()
 }

@@ -1,0 +1,53 @@
+package recipe
+
+import (
+	"context"
+
+	"github.com/radial-project/radial/internal/core"
+)
+
+// Settings is the part of an environment, its recipe packs and an application that affects one resource.
+type Settings struct {
+	// Location is the cluster and namespace of the resource's outputs.
+	Location string
+	// Values changes whenever the settings do. It contains secrets. Hashes of its JSON encoding are stored, so a
+	// change of its layout would run every recipe again.
+	Values []any
+}
+
+// Settings returns the settings that a run would use, without fetching the template. It fails if no recipe would run.
+func (e *Engine) Settings(ctx context.Context, r Request) (Settings, error) {
+	env, err := e.environment(ctx, r)
+	if err != nil {
+		return Settings{}, err
+	}
+	if env.Simulated {
+		return Settings{}, core.Errorf(core.CodeRecipeNotFound, "environment %q is simulated and runs no recipes", env.Name)
+	}
+	resourceType, selected := r.Resource.ID.Type(), readSelection(r.Properties)
+	def, err := e.definition(env, resourceType, selected.Name)
+	if err != nil {
+		return Settings{}, err
+	}
+	scope, err := e.scope(env, r)
+	if err != nil {
+		return Settings{}, err
+	}
+	location := scope.Cluster + "/" + scope.Namespace
+	if e.renderer(resourceType) != nil {
+		return Settings{location, []any{location, extensionsOf(&r.Environment), extensionsOf(r.Application)}}, nil
+	}
+	parameters := mergeParameters(def.Parameters, env.parametersFor(resourceType, e.o.Canonical), selected.Parameters)
+	return Settings{location, []any{def.Kind, def.Path, def.Version, def.PlainHTTP, def.Outputs, parameters, env.Namespace}}, nil
+}
+
+// extensionsOf returns the extensions of an environment or an application, which may be nil.
+func extensionsOf(r *core.Resource) []any {
+	var props struct {
+		Extensions []any `json:"extensions"`
+	}
+	if r == nil || decode(*r, &props) != nil || len(props.Extensions) == 0 {
+		return nil
+	}
+	return props.Extensions
+}
