@@ -6,7 +6,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
 )
 
@@ -45,24 +44,6 @@ func applicationShow(f *factory, group *string) *cobra.Command {
 				return err
 			}
 			return f.term.showResource(r.Resource)
-		}),
-	}
-}
-
-func applicationGraph(f *factory, group *string) *cobra.Command {
-	return &cobra.Command{
-		Use: "graph NAME", Short: "Show an application's resources and their connections", Args: cobra.ExactArgs(1),
-		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
-			r, err := cp.names.findKind(ctx, applicationKind, *group, args[0])
-			if err != nil {
-				return err
-			}
-			var g arm.Graph
-			if err := cp.api.Action(ctx, r.id, "getGraph", r.version, nil, &g); err != nil {
-				return err
-			}
-			g.Resources = orEmpty(g.Resources)
-			return f.term.show(view{data: g, text: graphText(r.Name, g)})
 		}),
 	}
 }

@@ -103,7 +103,7 @@ Commands select a control plane in this order:
 		return usagef("%w (see %s --help)", err, c.CommandPath())
 	})
 	root.AddCommand(devCommand(f), initCommand(f), deployCommand(f), stackCommand(f), environmentCommand(f),
-		groupCommand(f), applicationCommand(f),
+		groupCommand(f), applicationCommand(f), installationGraph(f),
 		resourceCommand(f), resourceTypeCommand(f), recipeCommand(f), resourceProviderCommand(f), recipePackCommand(f), operationCommand(f),
 		waitCommand(f), installationCommand(f), organizationsCommand(f), projectsCommand(f), servicesCommand(f),
 		roleCommand(f), keysetCommand(f), auditCommand(f), serverCommand(f), versionCommand(f))
@@ -147,10 +147,14 @@ func enforceUsage(c *cobra.Command) {
 	}
 }
 
+// extraFormats is the annotation that lists a command's additional values of --output, separated by spaces.
+const extraFormats = "extraFormats"
+
 // apply checks the global flags and starts the timeout.
 func (o *rootOptions) apply(f *factory, c *cobra.Command) error {
-	if !slices.Contains([]string{"table", "json", "yaml"}, f.term.output) {
-		return usagef("--output %q is not one of table, json, yaml", f.term.output)
+	formats := append([]string{"table", "json", "yaml"}, strings.Fields(c.Annotations[extraFormats])...)
+	if !slices.Contains(formats, f.term.output) {
+		return usagef("--output %q is not one of %s", f.term.output, strings.Join(formats, ", "))
 	}
 	if err := checkArguments(o.args[1:]); err != nil {
 		return err

@@ -21,7 +21,7 @@ func environmentCommand(f *factory) *cobra.Command {
 	}
 	group := c.PersistentFlags().StringP("group", "g", "", "resource group (default: search all groups, create in \"default\")")
 	c.AddCommand(environmentList(f, group), environmentShow(f, group), environmentCreate(f, group), environmentUpdate(f, group),
-		environmentDelete(f, group), environmentSwitch(f, group))
+		environmentDelete(f, group), environmentSwitch(f, group), environmentGraph(f, group))
 	return c
 }
 

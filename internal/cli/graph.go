@@ -2,94 +2,82 @@ package cli
 
 import (
 	"cmp"
-	"fmt"
-	"slices"
-	"strings"
+	"context"
+
+	"github.com/spf13/cobra"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/cli/setup"
+	"github.com/radial-project/radial/internal/controlplane/graph"
 	"github.com/radial-project/radial/internal/core"
 )
 
-// graphText formats the graph of an application. Containers come first, and resources are sorted by type and
-// name.
-func graphText(application string, g arm.Graph) string {
-	var b strings.Builder
-	fmt.Fprintf(&b, "Displaying application: %s\n\n", application)
-	if len(g.Resources) == 0 {
-		return b.String() + "(empty)\n"
-	}
-	resources := slices.Clone(g.Resources)
-	slices.SortStableFunc(resources, func(a, b arm.GraphResource) int {
-		return cmp.Or(cmp.Compare(graphRank(a), graphRank(b)), cmp.Compare(a.Type, b.Type), cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID))
+func installationGraph(f *factory) *cobra.Command {
+	return withGraphFormats(&cobra.Command{
+		Use: "graph", Short: "Show all resources that you may read and their connections", Args: cobra.NoArgs,
+		RunE: f.connected(func(ctx context.Context, cp *controlPlane, _ []string) error {
+			return cp.showGraph(ctx, plane, setup.GroupVersion, true)
+		}),
 	})
-	for i, r := range resources {
-		if i > 0 {
-			b.WriteString("\n")
-		}
-		fmt.Fprintf(&b, "Name: %s (%s)%s\n", r.Name, r.Type, stateSuffix(r.ProvisioningState))
-		b.WriteString(section("Connections", connectionLines(r)))
-		var outputs []string
-		for _, o := range r.OutputResources {
-			outputs = append(outputs, fmt.Sprintf("%s (%s)%s", o.Name, o.Type, clusterSuffix(o.ID)))
-		}
-		slices.Sort(outputs)
-		b.WriteString(section("Resources", outputs))
-	}
-	return b.String()
 }
 
-// clusterSuffix names the cluster of a Kubernetes object. It returns "" for the local cluster and for other
-// ids.
-func clusterSuffix(id string) string {
-	p, err := core.ParseID(id)
-	if err != nil || !strings.EqualFold(p.Plane.Type, "kubernetes") || strings.EqualFold(p.Plane.Name, core.LocalCluster) {
-		return ""
-	}
-	return " in cluster " + p.Plane.Name
+func environmentGraph(f *factory, group *string) *cobra.Command {
+	return withGraphFormats(&cobra.Command{
+		Use: "graph [NAME]", Short: "Show an environment's resources and their connections", Args: cobra.MaximumNArgs(1),
+		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
+			name, err := cp.names.environmentOrDefault(cmp.Or(args...))
+			if err != nil {
+				return err
+			}
+			r, err := cp.names.findKind(ctx, environmentKind, *group, name)
+			if err != nil {
+				return err
+			}
+			return cp.showGraph(ctx, r.id, r.version, true)
+		}),
+	})
 }
 
-func graphRank(r arm.GraphResource) int {
-	if _, short, _ := strings.Cut(r.Type, "/"); strings.EqualFold(short, "containers") {
-		return 0
-	}
-	return 1
+func applicationGraph(f *factory, group *string) *cobra.Command {
+	var health bool
+	c := withGraphFormats(&cobra.Command{
+		Use: "graph NAME", Short: "Show an application's resources and their connections", Args: cobra.ExactArgs(1),
+		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
+			r, err := cp.names.findKind(ctx, applicationKind, *group, args[0])
+			if err != nil {
+				return err
+			}
+			return cp.showGraph(ctx, r.id, r.version, health)
+		}),
+	})
+	c.Flags().BoolVar(&health, "health", false, "include health in JSON and YAML output")
+	return c
 }
 
-// stateSuffix formats any provisioning state other than Succeeded.
-func stateSuffix(s string) string {
-	if s == "" || s == string(core.StateSucceeded) {
-		return ""
-	}
-	return " [" + s + "]"
+// withGraphFormats adds the output formats and the help text that the graph commands share.
+func withGraphFormats(c *cobra.Command) *cobra.Command {
+	c.Annotations = map[string]string{extraFormats: "text mermaid dot"}
+	c.Long = c.Short + `.
+
+Select the format with -o text (the default), json, yaml, mermaid or dot. Health is derived from the
+provisioning states of a resource and of the resources that it uses, not from the readiness of pods.`
+	return c
 }
 
-// connectionLines lists a resource's outbound connections, followed by its inbound connections.
-func connectionLines(r arm.GraphResource) []string {
-	var uses, used []string
-	for _, c := range r.Connections {
-		other := nameAndType(c.ID)
-		if c.Direction == "Inbound" {
-			used = append(used, fmt.Sprintf("%s -> %s", other, r.Name))
-		} else {
-			uses = append(uses, fmt.Sprintf("%s -> %s", r.Name, other))
-		}
+// showGraph prints the graph of root. It derives health and formats the graph itself, so that it also works with
+// older servers. JSON and YAML have health only if healthInData is set.
+func (cp *controlPlane) showGraph(ctx context.Context, root core.ID, version string, healthInData bool) error {
+	var g arm.Graph
+	if err := cp.api.Action(ctx, root, "getGraph", version, nil, &g); err != nil {
+		return err
 	}
-	slices.Sort(uses)
-	slices.Sort(used)
-	return append(uses, used...)
-}
-
-func nameAndType(id string) string {
-	p, err := core.ParseID(id)
-	if err != nil {
-		return id
+	g.Resources = orEmpty(g.Resources)
+	asData := cp.term.output == "json" || cp.term.output == "yaml"
+	if !asData || healthInData {
+		graph.SetHealth(root, g.Resources)
 	}
-	return fmt.Sprintf("%s (%s)", p.Name(), p.Type())
-}
-
-func section(name string, lines []string) string {
-	if len(lines) == 0 {
-		return name + ": (none)\n"
+	if asData {
+		return cp.term.show(view{data: g})
 	}
-	return name + ":\n  " + strings.Join(lines, "\n  ") + "\n"
+	return cp.term.show(view{text: graph.Format(cp.term.output, root, g.Resources)})
 }

@@ -23,7 +23,7 @@ type IOStreams struct {
 // terminal prints results, shows progress and prompts the user.
 type terminal struct {
 	IOStreams
-	// output is the format of results: table, json or yaml.
+	// output is the format of results: table, json, yaml, or one of the command's extraFormats.
 	output string
 	// waitingFor and progress describe the current wait. They are reported if the command is interrupted or times out.
 	waitingFor pendingOperation

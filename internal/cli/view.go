@@ -191,6 +191,14 @@ func nameFromID(id string) string {
 	return id
 }
 
+func nameAndType(id string) string {
+	p, err := core.ParseID(id)
+	if err != nil {
+		return id
+	}
+	return fmt.Sprintf("%s (%s)", p.Name(), p.Type())
+}
+
 func groupFromID(id string) string {
 	p, err := core.ParseID(id)
 	if err != nil {

@@ -38,6 +38,12 @@ func appendNode(b []byte, n *wire.GraphResource) []byte {
 		b = appendString(append(b, `,"name":`...), o.Name)
 		return append(b, '}')
 	})
+	if n.Health != "" {
+		b = appendString(append(b, `,"health":`...), n.Health)
+	}
+	if n.HealthReason != "" {
+		b = appendString(append(b, `,"healthReason":`...), n.HealthReason)
+	}
 	return append(b, '}')
 }
 

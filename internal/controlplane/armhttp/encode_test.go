@@ -15,6 +15,7 @@ func TestAppendJSONMatchesMarshal(t *testing.T) {
 		text := rapid.OneOf(rapid.String(), rapid.StringMatching(`[a-z/"\\<>&\x00-\x7f]*`), rapid.Just(""), rapid.Just("\xff\u2028\u2029"))
 		node := wire.GraphResource{
 			ID: text.Draw(t, "id"), Name: text.Draw(t, "name"), Type: text.Draw(t, "type"), ProvisioningState: text.Draw(t, "state"),
+			Health: text.Draw(t, "health"), HealthReason: text.Draw(t, "reason"),
 		}
 		if rapid.Bool().Draw(t, "connections") {
 			node.Connections = []wire.GraphConnection{}

@@ -7,6 +7,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
+	"io"
 	"maps"
 	"net/http"
 	"net/url"
@@ -35,6 +36,15 @@ func WriteJSON(w http.ResponseWriter, status int, v any) error {
 	w.WriteHeader(status)
 	_, _ = w.Write(append(body, '\n')) // A disconnected client is not a server error.
 	return nil
+}
+
+// WriteText writes a successful plain text response that browsers do not interpret.
+func WriteText(w http.ResponseWriter, text string) {
+	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+	w.Header().Set("X-Content-Type-Options", "nosniff")
+	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(writeTimeout))
+	w.WriteHeader(http.StatusOK)
+	_, _ = io.WriteString(w, text) // A disconnected client is not a server error.
 }
 
 // WriteEach streams a JSON object with a single field, the list of values that each yields. Memory use does not

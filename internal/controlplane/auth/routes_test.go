@@ -58,6 +58,7 @@ func routeCases(operation string) []routeCase {
 		add("GET", withAnyRole, path)
 		add("PUT DELETE", planeOwners, path)
 	}
+	add("POST", withAnyRole, plane+"/getGraph")
 	add("PUT", planeOwners, provider+"/manifest")
 	add("GET", planeOwners, system+"/keysets", system+"/auditRecords")
 	add("POST", planeOwners, system+"/keysets/rotate")

@@ -1,5 +1,6 @@
-// Package graph builds the graph of an application or an environment as a pure function of one store snapshot.
-// The graph contains IDs, types and states but no properties, so it cannot expose a secret.
+// Package graph builds the graph of an application, an environment or the installation as a pure function of one
+// store snapshot, derives its health and formats it. The graph contains IDs, types and states but no properties,
+// so it cannot expose a secret.
 package graph
 
 import (
@@ -24,18 +25,19 @@ const (
 // The output is deterministic. Nodes are ordered by ID, connections by direction, kind, name and ID, and
 // outputs in plan order. Every edge appears at both of its ends, or only at its source if the target is not
 // stored.
-func Each(g store.Graph, root core.ID, yield func(arm.GraphResource) error) error {
-	self, rootKey := int32(-1), root.Key()
+//
+// If visible is not nil, the nodes that it rejects are omitted. Edges that name them by ID remain at the source,
+// whose properties show the ID anyway.
+func Each(g store.Graph, root core.ID, visible func(id string) bool, yield func(arm.GraphResource) error) error {
+	omitted, rootKey := make([]bool, len(g.Nodes)), root.Key()
 	for i, n := range g.Nodes {
-		if strings.EqualFold(n.ID, rootKey) {
-			self = int32(i)
-		}
+		omitted[i] = strings.EqualFold(n.ID, rootKey) || visible != nil && !visible(n.ID)
 	}
-	edges := append(hostEdges(g), g.Edges...)
+	edges := append(hostEdges(g, omitted, root.IsScope()), g.Edges...)
 	outbound, inbound := indexEdges(edges, len(g.Nodes), true), indexEdges(edges, len(g.Nodes), false)
 	connections, outputBuf := []arm.GraphConnection{}, []arm.GraphOutput{} // These buffers are reused for every node.
 	for i, n := range g.Nodes {
-		if int32(i) == self {
+		if omitted[i] {
 			continue
 		}
 		name, kind, err := nameAndType(n.ID)
@@ -60,7 +62,7 @@ func Each(g store.Graph, root core.ID, yield func(arm.GraphResource) error) erro
 			node.Connections = append(node.Connections, arm.GraphConnection{ID: target, Direction: Outbound, Kind: string(e.Kind), Name: e.Name})
 		}
 		for _, pos := range inbound.edgesOf(i) {
-			if e := edges[pos]; e.From != self {
+			if e := edges[pos]; !omitted[e.From] {
 				node.Connections = append(node.Connections,
 					arm.GraphConnection{ID: g.Nodes[e.From].ID, Direction: Inbound, Kind: string(e.Kind), Name: e.Name})
 			}
@@ -124,6 +126,15 @@ func appendOutputs(out []arm.GraphOutput, list []string) ([]arm.GraphOutput, err
 		out = append(out, arm.GraphOutput{ID: o, Type: kind, Name: name})
 	}
 	return out, nil
+}
+
+// groupOf returns the resource group in an ID, or "" if it has none.
+func groupOf(id string) string {
+	parsed, err := core.ParseID(id)
+	if err != nil {
+		return ""
+	}
+	return parsed.Group()
 }
 
 // nameAndType returns the same name and type for a stored ID as [core.ID]. It does not allocate in the common

@@ -46,7 +46,7 @@ func storeGraph(nodes []store.Node, edges []core.Edge, outputs map[string][]core
 func build(t *testing.T, g store.Graph, root core.ID) wire.Graph {
 	t.Helper()
 	out := wire.Graph{Resources: []wire.GraphResource{}}
-	err := Each(g, root, func(n wire.GraphResource) error {
+	err := Each(g, root, nil, func(n wire.GraphResource) error {
 		n.Connections, n.OutputResources = slices.Clone(n.Connections), slices.Clone(n.OutputResources)
 		out.Resources = append(out.Resources, n)
 		return nil

@@ -16,24 +16,13 @@ var containerTypes = []string{"applications.core/containers", "radius.compute/co
 
 // hostEdges derives edges from URLs. For example, a connection or a route to "http://backend:8080" points to
 // the container named backend. URLs with other hosts produce no edge. A URL is only used for the lookup and
-// never appears in the graph.
-func hostEdges(g store.Graph) []store.GraphEdge {
+// never appears in the graph. Omitted nodes are never targets, so that a URL cannot reveal their IDs. If perGroup
+// is set, a URL points only to a container in the resource group of its source.
+func hostEdges(g store.Graph, omitted []bool, perGroup bool) []store.GraphEdge {
 	if !slices.ContainsFunc(g.Nodes, hasURL) {
 		return nil
 	}
-	hosts := map[string]int32{}
-	for i, n := range g.Nodes {
-		name, kind, err := nameAndType(n.ID)
-		if err != nil || !slices.Contains(containerTypes, strings.ToLower(kind)) {
-			continue
-		}
-		name = strings.ToLower(name)
-		if _, duplicate := hosts[name]; duplicate {
-			hosts[name] = -1 // The name is ambiguous because it exists in two groups.
-			continue
-		}
-		hosts[name] = int32(i)
-	}
+	hosts := indexHosts(g, omitted, perGroup)
 	if len(hosts) == 0 {
 		return nil
 	}
@@ -59,7 +48,7 @@ func hostEdges(g store.Graph) []store.GraphEdge {
 		}
 		seen := map[link]bool{}
 		add := func(name, target string) {
-			to, known := hosts[host(target)]
+			to, known := hosts[hostKey(n, host(target), perGroup)]
 			if known && to >= 0 && to != int32(i) && !seen[link{name, to}] {
 				seen[link{name, to}] = true
 				edges = append(edges, store.GraphEdge{From: int32(i), To: to, Kind: core.EdgeConnection, Name: name})
@@ -73,6 +62,32 @@ func hostEdges(g store.Graph) []store.GraphEdge {
 		}
 	}
 	return edges
+}
+
+// indexHosts returns the indexes of the containers by [hostKey], or -1 for a key that several containers have.
+func indexHosts(g store.Graph, omitted []bool, perGroup bool) map[string]int32 {
+	hosts := map[string]int32{}
+	for i, n := range g.Nodes {
+		name, kind, err := nameAndType(n.ID)
+		if omitted[i] || err != nil || !slices.Contains(containerTypes, strings.ToLower(kind)) {
+			continue
+		}
+		key := hostKey(n, name, perGroup)
+		if _, duplicate := hosts[key]; duplicate {
+			hosts[key] = -1
+			continue
+		}
+		hosts[key] = int32(i)
+	}
+	return hosts
+}
+
+// hostKey returns a lowercase host name, qualified with the resource group of n if perGroup is set.
+func hostKey(n store.Node, name string, perGroup bool) string {
+	if perGroup {
+		name = groupOf(n.ID) + "/" + name
+	}
+	return strings.ToLower(name)
 }
 
 func hasURL(n store.Node) bool { return bytes.Contains(n.Properties, []byte("://")) }

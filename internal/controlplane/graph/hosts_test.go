@@ -52,3 +52,25 @@ func TestURLBecomesEdgeOnlyIfHostIsContainer(t *testing.T) {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 }
+
+func TestURLsOfInstallationResolveWithinTheirGroup(t *testing.T) {
+	container := func(group, name string) string { return core.GroupID(group).Resource(web.Type(), name).String() }
+	nodes := []store.Node{{ID: container("a", "api")}, {ID: container("B", "api")}, {ID: container("c", "db")}}
+	for _, group := range []string{"a", "b"} {
+		nodes = append(nodes, store.Node{
+			ID: container(group, "web"), Properties: json.RawMessage(`{"routes":[{"destination":"http://api"},{"destination":"tcp://db"}]}`),
+		})
+	}
+	var got [][2]string
+	for _, n := range build(t, storeGraph(nodes, nil, nil), core.ID{Plane: scope.Plane}).Resources {
+		for _, c := range n.Connections {
+			if c.Direction == Outbound {
+				got = append(got, [2]string{n.ID, c.ID})
+			}
+		}
+	}
+	want := [][2]string{{container("a", "web"), container("a", "api")}, {container("b", "web"), container("B", "api")}}
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("edges (-want +got):\n%s", diff)
+	}
+}

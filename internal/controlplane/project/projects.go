@@ -408,16 +408,9 @@ func (s *Service) projectGraph(w http.ResponseWriter, r *armhttp.Request) error 
 		return err
 	}
 	// Resources outside the project appear only as the targets of outbound connections.
-	inside := GroupID(name).Key() + "/"
+	prefix := GroupID(name).Key() + "/"
+	inside := func(id string) bool { return strings.HasPrefix(strings.ToLower(id), prefix) }
 	return armhttp.WriteEach(w, http.StatusOK, "resources", func(yield func(any) error) error {
-		return graph.Each(g, GroupID(name), func(node arm.GraphResource) error {
-			if !strings.HasPrefix(strings.ToLower(node.ID), inside) {
-				return nil
-			}
-			node.Connections = slices.DeleteFunc(node.Connections, func(c arm.GraphConnection) bool {
-				return c.Direction == graph.Inbound && !strings.HasPrefix(strings.ToLower(c.ID), inside)
-			})
-			return yield(node)
-		})
+		return graph.Each(g, GroupID(name), inside, func(node arm.GraphResource) error { return yield(node) })
 	})
 }

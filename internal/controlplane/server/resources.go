@@ -6,12 +6,12 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
 
 	wire "github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/application"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
-	"github.com/radial-project/radial/internal/controlplane/graph"
 	"github.com/radial-project/radial/internal/controlplane/project"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
@@ -23,6 +23,8 @@ type resourceAPI struct {
 	deps
 	cascader *cascader
 	recipes  resource.Recipes
+	// installationGraph limits memory to one snapshot of the whole store, which a caller with any role can request.
+	installationGraph sync.Mutex
 }
 
 // resourceRequest converts an HTTP request for a single resource, including its preconditions.
@@ -234,37 +236,5 @@ func (s *resourceAPI) getRecipeMetadata(w http.ResponseWriter, r *armhttp.Reques
 	return armhttp.WriteJSON(w, http.StatusOK, map[string]any{
 		"name": def.Name, "resourceType": resourceType, "templateKind": def.Kind, "templatePath": def.Path,
 		"templateVersion": def.Version, "plainHttp": def.PlainHTTP, "parameters": parameters,
-	})
-}
-
-func (s *resourceAPI) getGraph(w http.ResponseWriter, r *armhttp.Request, id core.ID) error {
-	root, _, err := s.store.Get(r.Context(), id)
-	if err != nil {
-		return err
-	}
-	g, err := s.store.Graph(r.Context(), root.ID)
-	if err != nil {
-		return err
-	}
-	return armhttp.WriteEach(w, http.StatusOK, "resources", func(yield func(any) error) error {
-		if auth.From(r.Context()) == nil {
-			return graph.Each(g, root.ID, func(node wire.GraphResource) error { return yield(node) })
-		}
-		// As in lists, hide resources in groups that the caller cannot read. Outbound connections to them
-		// remain, because the source's properties show them anyway.
-		visible := auth.Viewer(r.Context())
-		hidden := func(id string) bool {
-			parsed, err := core.ParseID(id)
-			return err != nil || !visible(parsed)
-		}
-		return graph.Each(g, root.ID, func(node wire.GraphResource) error {
-			if hidden(node.ID) {
-				return nil
-			}
-			node.Connections = slices.DeleteFunc(node.Connections, func(c wire.GraphConnection) bool {
-				return c.Direction == graph.Inbound && hidden(c.ID)
-			})
-			return yield(node)
-		})
 	})
 }

@@ -107,13 +107,15 @@ func (s *operationAPI) routes(add addRoute) {
 }
 
 func (s *resourceAPI) routes(add addRoute) {
+	add(planePattern+"/getgraph", methods{"POST": systemEndpoint(discover, s.getInstallationGraph).As(quota.Lists)})
 	// These routes serve every registered type, at plane or resource group scope.
 	generic := methods{
 		"GET":    auth.AtResource(auth.Read).To(s.get).As(quota.Lists.When(isCollection)),
 		"PUT":    auth.AtResource(auth.Write).To(s.put),
 		"PATCH":  auth.AtResource(auth.Write).To(s.patch),
 		"DELETE": auth.AtResource(auth.Delete).To(s.delete),
-		"POST":   auth.Actions(map[string]auth.Verb{"listSecrets": auth.Secrets, "getGraph": auth.Read, "getMetadata": auth.Read}).To(s.action),
+		"POST": auth.Actions(map[string]auth.Verb{"listSecrets": auth.Secrets, "getGraph": auth.Read, "getMetadata": auth.Read}).
+			To(s.action).As(quota.Lists.When(hasFormat)),
 	}
 	add(planePattern+"/providers/{rest...}", generic)
 	add(groupPattern+"/providers/{rest...}", generic)
@@ -129,6 +131,9 @@ func systemEndpoint(right auth.Permission, h armhttp.Handler) auth.Endpoint {
 		return h(w, r)
 	})
 }
+
+// hasFormat reports whether the request is for a formatted graph, which stays in memory like the page of a list.
+func hasFormat(r *armhttp.Request) bool { return r.Query("format") != "" }
 
 // isCollection reports whether the path ends in a type without a resource name.
 func isCollection(r *armhttp.Request) bool { return strings.Count(r.Vars["rest"], "/")%2 == 1 }

@@ -165,7 +165,7 @@ func New(ctx context.Context, o Options) (*Server, error) {
 		s.projects.Routes,
 		s.deployments.Routes,
 		s.deployments.StackRoutes,
-		(&resourceAPI{d, cascades, o.Recipes}).routes, // Its patterns match every type, so it comes last.
+		(&resourceAPI{deps: d, cascader: cascades, recipes: o.Recipes}).routes, // Its patterns match every type, so it comes last.
 	)
 	return s, nil
 }

@@ -1,0 +1,151 @@
+package graph
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/radial-project/radial/api/arm"
+)
+
+// diagram is the content that Mermaid and DOT share. Boxes are identified by number, so that users' text appears
+// only in labels.
+type diagram struct {
+	// groups holds the boxes by resource group. The key "" is for the boxes outside any group.
+	groups map[string][]box
+	arrows []arrow
+}
+
+type box struct {
+	number             int
+	name, kind, health string
+}
+
+type arrow struct {
+	from, to int
+	label    string
+}
+
+var healthColors = map[string]string{
+	arm.HealthProvisioned: "#d3f0d8", arm.HealthProgressing: "#d6e8fb", arm.HealthDegraded: "#fdeab8",
+	arm.HealthFailed: "#f9cfcf", arm.HealthUnknown: "#e8e8e8",
+}
+
+// newDiagram returns a box for each node and for each other target of a connection.
+func newDiagram(nodes []arm.GraphResource) diagram {
+	d := diagram{groups: map[string][]box{}}
+	numbers := make(map[string]int, len(nodes))
+	add := func(id, health string) int {
+		key := strings.ToLower(id)
+		if _, exists := numbers[key]; !exists {
+			name, kind, err := nameAndType(id)
+			if err != nil {
+				name = id
+			}
+			group, number := groupOf(key), len(numbers)
+			d.groups[group], numbers[key] = append(d.groups[group], box{number, name, kind, health}), number
+		}
+		return numbers[key]
+	}
+	for _, n := range nodes {
+		add(n.ID, n.Health)
+	}
+	for i, n := range nodes {
+		for _, c := range n.Connections {
+			if c.Direction == Outbound {
+				d.arrows = append(d.arrows, arrow{i, add(c.ID, arm.HealthUnknown), c.Name})
+			}
+		}
+	}
+	return d
+}
+
+// formatMermaid formats nodes, whose health must be set, as a Mermaid flowchart.
+func formatMermaid(nodes []arm.GraphResource) string {
+	d := newDiagram(nodes)
+	var b strings.Builder
+	b.WriteString("flowchart LR\n")
+	for i, group := range slices.Sorted(maps.Keys(d.groups)) {
+		if group != "" {
+			fmt.Fprintf(&b, "  subgraph g%d[\"%s\"]\n", i, mermaidText(group))
+		}
+		for _, n := range d.groups[group] {
+			fmt.Fprintf(&b, "    n%d[\"%s<br>%s<br>%s\"]:::%[4]s\n", n.number, mermaidText(n.name), mermaidText(n.kind), n.health)
+		}
+		if group != "" {
+			b.WriteString("  end\n")
+		}
+	}
+	for _, a := range d.arrows {
+		label := ""
+		if a.label != "" {
+			label = `|"` + mermaidText(a.label) + `"|`
+		}
+		fmt.Fprintf(&b, "  n%d -->%s n%d\n", a.from, label, a.to)
+	}
+	for _, health := range slices.Sorted(maps.Keys(healthColors)) {
+		fmt.Fprintf(&b, "  classDef %s fill:%s,color:#000\n", health, healthColors[health])
+	}
+	return b.String()
+}
+
+// formatDOT formats nodes, whose health must be set, in the language of Graphviz.
+func formatDOT(nodes []arm.GraphResource) string {
+	d := newDiagram(nodes)
+	var b strings.Builder
+	b.WriteString("digraph {\n  rankdir=LR\n  node [shape=box, style=filled]\n")
+	for i, group := range slices.Sorted(maps.Keys(d.groups)) {
+		if group != "" {
+			fmt.Fprintf(&b, "  subgraph cluster_%d {\n    label=\"%s\"\n", i, dotText(group))
+		}
+		for _, n := range d.groups[group] {
+			fmt.Fprintf(&b, `    n%d [label="%s\n%s\n%s", fillcolor=%q]`+"\n",
+				n.number, dotText(n.name), dotText(n.kind), n.health, healthColors[n.health])
+		}
+		if group != "" {
+			b.WriteString("  }\n")
+		}
+	}
+	for _, a := range d.arrows {
+		fmt.Fprintf(&b, "  n%d -> n%d [label=\"%s\"]\n", a.from, a.to, dotText(a.label))
+	}
+	return b.String() + "}\n"
+}
+
+// maxLabel is the number of characters after which a label is cut, because Graphviz rejects very long strings.
+const maxLabel = 256
+
+// labelText shortens text and replaces the characters that cannot be displayed, such as line breaks.
+func labelText(text string) string {
+	if runes := []rune(text); len(runes) > maxLabel {
+		text = string(runes[:maxLabel]) + "…"
+	}
+	return strings.Map(func(r rune) rune {
+		if unicode.IsGraphic(r) {
+			return r
+		}
+		return unicode.ReplacementChar
+	}, text)
+}
+
+var dotEscaper = strings.NewReplacer(`\`, `\\`, `"`, `\"`, `&`, `&amp;`)
+
+func dotText(text string) string { return dotEscaper.Replace(labelText(text)) }
+
+// mermaidText escapes a label. Mermaid interprets HTML, Markdown and some statements even between quotes, so only
+// letters, digits and the separators that cannot start a list or a link are written literally.
+func mermaidText(text string) string {
+	text = labelText(text)
+	var b strings.Builder
+	for i, r := range text {
+		separator := strings.ContainsRune("./-", r) && i > 0 && i < len(text)-1 && !strings.EqualFold(text[max(0, i-3):i], "www")
+		if separator || unicode.IsLetter(r) || unicode.IsDigit(r) {
+			b.WriteRune(r)
+		} else {
+			fmt.Fprintf(&b, "#%d;", r)
+		}
+	}
+	return b.String()
+}
