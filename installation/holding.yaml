@@ -1,4 +1,4 @@
-# This policy holds the rollouts of Deployments with connections. It runs in the API server and needs no Radial
+# This policy holds the rollouts of workloads with connections. It runs in the API server and needs no Radial
 # process. docs/holding.md explains it. internal/kubernetes/deployment/admission.go models it in Go, and a test runs
 # both over the same cases, so change them together.
 #
@@ -24,7 +24,12 @@ spec:
     resourceRules:
       - apiGroups: [apps]
         apiVersions: [v1]
-        resources: [deployments]
+        resources: [deployments, statefulsets, daemonsets]
+        operations: [CREATE, UPDATE]
+        scope: '*'
+      - apiGroups: [batch]
+        apiVersions: [v1]
+        resources: [jobs, cronjobs]
         operations: [CREATE, UPDATE]
         scope: '*'
   matchConditions:
@@ -54,10 +59,31 @@ spec:
       expression: "has(object.metadata.annotations) ? object.metadata.annotations : {}"
     - name: oldAnnotations
       expression: "oldObject != null && has(oldObject.metadata.annotations) ? oldObject.metadata.annotations : {}"
+    - name: kind
+      expression: request.kind.kind
+    # A StatefulSet is held by a partition above every ordinal.
+    - name: partition
+      expression: "variables.kind == 'StatefulSet' ? int(object.spec.updateStrategy.?rollingUpdate.?partition.orValue(0)) : 0"
+    # Whether the new and the old object are paused, by the means of their kind.
+    - name: pauses
+      expression: >-
+        [object, oldObject].map(o, o != null && (
+          variables.kind == 'Deployment' ? has(o.spec.paused) && o.spec.paused :
+          variables.kind in ['Job', 'CronJob'] ? has(o.spec.suspend) && o.spec.suspend :
+          o.spec.updateStrategy.type == 'OnDelete' ||
+          variables.kind == 'StatefulSet' && o.spec.updateStrategy.?rollingUpdate.?partition.orValue(0) == 2147483647))
     - name: paused
-      expression: has(object.spec.paused) && object.spec.paused
+      expression: variables.pauses[0]
     - name: oldPaused
-      expression: oldObject != null && has(oldObject.spec.paused) && oldObject.spec.paused
+      expression: variables.pauses[1]
+    # A StatefulSet with this strategy has no partition.
+    - name: onDelete
+      expression: variables.kind == 'StatefulSet' && object.spec.updateStrategy.type == 'OnDelete'
+    # An update strategy cannot hold the first pods, and an invalid one is left for Kubernetes to reject.
+    - name: cannotHold
+      expression: >-
+        variables.kind in ['StatefulSet', 'DaemonSet'] && (variables.onDelete || variables.partition < 0 ||
+        !variables.paused && (oldObject == null || variables.kind == 'DaemonSet' && object.spec.updateStrategy.type != 'RollingUpdate'))
     - name: marked
       expression: "'radapp.io/held' in variables.annotations"
     - name: oldMarked
@@ -66,45 +92,62 @@ spec:
       expression: "['radapp.io/enabled', 'radapp.io/application', 'radapp.io/environment', 'radapp.io/containers']"
     - name: changed
       expression: >-
-        oldObject == null || object.spec.template != oldObject.spec.template ||
+        oldObject == null || (variables.kind == 'CronJob' ?
+        object.spec.jobTemplate.spec.template != oldObject.spec.jobTemplate.spec.template :
+        object.spec.template != oldObject.spec.template) ||
         variables.annotations.exists(k, (k.startsWith('radapp.io/connection-') || k in variables.settings) &&
         (!(k in variables.oldAnnotations) || variables.oldAnnotations[k] != variables.annotations[k])) ||
         variables.oldAnnotations.exists(k, (k.startsWith('radapp.io/connection-') || k in variables.settings) &&
         !(k in variables.annotations))
-    # True for a server-side apply that sets spec.paused to true for the first time. On a held object, only
+    # The managers that declare the pause field by server-side apply, in the new and in the old object.
+    - name: appliers
+      expression: >-
+        [object, oldObject].map(o, o.metadata.?managedFields.orValue([]).filter(m,
+          m.operation == 'Apply' && has(m.fieldsV1) && 'f:spec' in m.fieldsV1 && [m.fieldsV1['f:spec']].exists(s,
+            variables.kind == 'StatefulSet' ? s[?'f:updateStrategy'][?'f:rollingUpdate'][?'f:partition'].hasValue() :
+            variables.kind == 'DaemonSet' ? s[?'f:updateStrategy'][?'f:type'].hasValue() :
+            'f:paused' in s || 'f:suspend' in s)).map(m, m.manager))
+    # True for a server-side apply that declares the pause for the first time. On a held object, only
     # managedFields distinguishes this from a write that omits the field.
     - name: declaresPause
-      expression: >-
-        oldObject != null && variables.paused && has(object.metadata.managedFields) &&
-        object.metadata.managedFields.exists(m, m.operation == 'Apply' && has(m.fieldsV1) &&
-        'f:spec' in m.fieldsV1 && 'f:paused' in m.fieldsV1['f:spec'] &&
-        !(has(oldObject.metadata.managedFields) && oldObject.metadata.managedFields.exists(o,
-        o.operation == 'Apply' && o.manager == m.manager && has(o.fieldsV1) &&
-        'f:spec' in o.fieldsV1 && 'f:paused' in o.fieldsV1['f:spec'])))
+      expression: oldObject != null && variables.paused && variables.appliers[0].exists(m, !(m in variables.appliers[1]))
     # This follows the table in docs/holding.md. A pause without the mark belongs to the user and is preserved. A
-    # pause with the mark is a hold, which a user's write cannot resume.
+    # pause with the mark is a hold, which a user's write cannot resume. Suspending a running Job would delete its pods.
     - name: verdict
       expression: >-
+        variables.cannotHold ? (variables.marked ? 'unmark' : 'leave') :
         oldObject == null ? (variables.paused && !variables.marked ? 'leave' : 'hold') :
         variables.oldPaused && variables.oldMarked ? (variables.declaresPause && variables.marked ? 'unmark' : 'hold') :
         variables.oldPaused && variables.paused ? (variables.marked ? 'unmark' : 'leave') :
         variables.oldPaused ? 'hold' :
         variables.paused ? (!variables.marked ? 'leave' : variables.oldMarked ? 'unmark' : 'hold') :
-        variables.changed ? 'hold' :
+        variables.kind != 'Job' && variables.changed ? 'hold' :
         variables.marked ? 'unmark' : 'leave'
+    # The mark of a StatefulSet records the user's partition, which the release restores.
+    - name: mark
+      expression: >-
+        variables.kind != 'StatefulSet' || !has(object.spec.updateStrategy.rollingUpdate) ? 'true' :
+        !variables.paused ? string(variables.partition) :
+        string(variables.oldMarked ? variables.oldAnnotations['radapp.io/held'] : variables.annotations['radapp.io/held'])
   mutations:
-    # Admission patches have no field manager, so a later apply does not conflict on spec.paused.
+    # Admission patches have no field manager, so a later apply does not conflict on the pause field.
     - patchType: JSONPatch
       jsonPatch:
         expression: >-
-          variables.verdict == 'hold' ? (
+          variables.verdict == 'hold' ? [
             has(object.metadata.annotations) ?
-            [JSONPatch{op: 'add', path: '/metadata/annotations/' + jsonpatch.escapeKey('radapp.io/held'), value: 'true'},
-             JSONPatch{op: 'add', path: '/spec/paused', value: true}] :
-            [JSONPatch{op: 'add', path: '/metadata/annotations', value: {'radapp.io/held': 'true'}},
-             JSONPatch{op: 'add', path: '/spec/paused', value: true}]) :
+              JSONPatch{op: 'add', path: '/metadata/annotations/' + jsonpatch.escapeKey('radapp.io/held'), value: variables.mark} :
+              JSONPatch{op: 'add', path: '/metadata/annotations', value: {'radapp.io/held': variables.mark}},
+            variables.kind == 'Deployment' ? JSONPatch{op: 'add', path: '/spec/paused', value: true} :
+            variables.kind == 'DaemonSet' ? JSONPatch{op: 'add', path: '/spec/updateStrategy/type', value: 'OnDelete'} :
+            variables.kind != 'StatefulSet' ? JSONPatch{op: 'add', path: '/spec/suspend', value: true} :
+            has(object.spec.updateStrategy.rollingUpdate) ?
+              JSONPatch{op: 'add', path: '/spec/updateStrategy/rollingUpdate/partition', value: 2147483647} :
+              JSONPatch{op: 'add', path: '/spec/updateStrategy/rollingUpdate', value: {'partition': 2147483647}}] :
           variables.verdict == 'unmark' ?
-            [JSONPatch{op: 'remove', path: '/metadata/annotations/' + jsonpatch.escapeKey('radapp.io/held')}] :
+            [JSONPatch{op: 'remove', path: '/metadata/annotations/' + jsonpatch.escapeKey('radapp.io/held')}] +
+            (variables.onDelete && variables.partition == 2147483647 ?
+              [JSONPatch{op: 'remove', path: '/spec/updateStrategy/rollingUpdate'}] : []) :
           []
 ---
 apiVersion: admissionregistration.k8s.io/v1
@@ -135,61 +178,74 @@ spec:
     resourceRules:
       - apiGroups: [apps]
         apiVersions: [v1]
-        resources: [deployments]
+        resources: [deployments, statefulsets, daemonsets]
+        operations: [UPDATE]
+        scope: '*'
+      - apiGroups: [batch]
+        apiVersions: [v1]
+        resources: [cronjobs]
         operations: [UPDATE]
         scope: '*'
   matchConditions:
     - name: not-by-the-controller
       expression: request.userInfo.username != 'system:serviceaccount:radial-system:radial-controller'
     # A missing list of containers is null here. Skip it, so that Kubernetes reports its usual validation error.
-    - name: has-containers
-      expression: has(object.spec.template.spec.containers) && object.spec.template.spec.containers != null
     - name: refers-to-connection-data
       expression: >-
-        (object.spec.template.spec.containers +
-        (has(object.spec.template.spec.initContainers) ? object.spec.template.spec.initContainers : [])).exists(c,
-        has(c.env) && c.env.exists(e, e.?valueFrom.?secretKeyRef.?name.orValue('').contains('-connections-')))
+        [(request.kind.kind == 'CronJob' ? object.spec.jobTemplate : object).spec.template.spec].exists(pod,
+        has(pod.containers) && pod.containers != null &&
+        (pod.containers + (has(pod.initContainers) ? pod.initContainers : [])).exists(c,
+        has(c.env) && c.env.exists(e, e.?valueFrom.?secretKeyRef.?name.orValue('').contains('-connections-'))))
   variables:
+    - name: cron
+      expression: request.kind.kind == 'CronJob'
+    - name: pod
+      expression: "(variables.cron ? object.spec.jobTemplate : object).spec.template.spec"
+    - name: oldPod
+      expression: "(variables.cron ? oldObject.spec.jobTemplate : oldObject).spec.template.spec"
+    - name: path
+      expression: "variables.cron ? '/spec/jobTemplate/spec/template/spec/' : '/spec/template/spec/'"
     # A variable is injected if its Secret's name matches this pattern and its key is the variable's name.
     - name: secretPattern
       expression: >-
         '^' + (object.metadata.name.size() > 200 ? object.metadata.name.substring(0, 200) : object.metadata.name)
         .replace('.', '[.]') + '-connections-[0-9a-f]{32}$'
     - name: lists
-      expression: "has(object.spec.template.spec.initContainers) ? ['containers', 'initContainers'] : ['containers']"
+      expression: "has(variables.pod.initContainers) ? ['containers', 'initContainers'] : ['containers']"
     # The containers that had an image. Any other container without an image is not a stub, and Kubernetes rejects it.
     - name: had
       expression: >-
-        (oldObject.spec.template.spec.containers +
-        (has(oldObject.spec.template.spec.initContainers) ? oldObject.spec.template.spec.initContainers : []))
+        (variables.oldPod.containers +
+        (has(variables.oldPod.initContainers) ? variables.oldPod.initContainers : []))
         .filter(c, has(c.image)).map(c, c.name)
     # The fields of the pod that users declare by server-side apply. An empty value leaves no other trace.
     - name: applied
       expression: >-
         object.metadata.?managedFields.orValue([])
         .filter(m, m.?operation.orValue('') == 'Apply' && m.?manager.orValue('') != 'radial-controller')
-        .map(m, m.?fieldsV1[?'f:spec'][?'f:template'][?'f:spec'].orValue({}))
+        .map(m, variables.cron ? m.?fieldsV1[?'f:spec'][?'f:jobTemplate'][?'f:spec'][?'f:template'][?'f:spec'].orValue({}) :
+        m.?fieldsV1[?'f:spec'][?'f:template'][?'f:spec'].orValue({}))
     # The paths of injected references beside which a user has set another source or a value.
     - name: overridden
       expression: >-
-        variables.lists.map(l, object.spec.template.spec[l].transformList(i, c, has(c.env), c.env.transformList(j, e,
+        variables.lists.map(l, variables.pod[l].transformList(i, c, has(c.env), c.env.transformList(j, e,
           e.?valueFrom.?secretKeyRef.?key.orValue('') == e.name &&
           (has(e.value) || size(e.valueFrom) > 1 ||
             variables.applied.exists(f, dyn(f)[?('f:' + l)][?('k:{"name":"' + c.name + '"}')]
               [?'f:env'][?('k:{"name":"' + e.name + '"}')][?'f:value'].hasValue())) &&
           e.?valueFrom.?secretKeyRef.?name.orValue('').matches(variables.secretPattern),
-          '/spec/template/spec/' + l + '/' + string(i) + '/env/' + string(j) + '/valueFrom' +
+          variables.path + l + '/' + string(i) + '/env/' + string(j) + '/valueFrom' +
             (size(e.valueFrom) > 1 ? '/secretKeyRef' : '')
         )).flatten()).flatten()
     # The paths of stubs. The same name may be a real container in the other list.
     - name: stubs
       expression: >-
-        variables.lists.map(l, object.spec.template.spec[l].transformList(i, c,
+        variables.lists.map(l, variables.pod[l].transformList(i, c,
           !has(c.image) && c.name in variables.had && has(c.env) &&
           c.env.all(e, e.?valueFrom.?secretKeyRef.?key.orValue('') == e.name &&
             e.?valueFrom.?secretKeyRef.?name.orValue('').matches(variables.secretPattern)) &&
           !has(c.command) && !has(c.args) && !has(c.ports) && !has(c.envFrom) && !has(c.volumeMounts),
-          '/spec/template/spec/' + l + '/' + string(i))).flatten()
+          variables.path + l + '/' + string(i))).flatten()
   mutations:
     # Stubs are removed last and from the end, so that all indexes stay valid.
     - patchType: JSONPatch
@@ -206,3 +262,83 @@ metadata:
     app.kubernetes.io/part-of: radial
 spec:
   policyName: giving-way.radapp.io
+---
+# The containers of a Job are immutable, so this policy connects them when the Job is created: their first envFrom entry
+# refers to a Secret that the controller writes before it releases the Job. It also restores the entry in an update that
+# replaces the list. internal/kubernetes/deployment/job.go does the same in Go.
+apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingAdmissionPolicy
+metadata:
+  name: job-connections.radapp.io
+  labels:
+    app.kubernetes.io/part-of: radial
+spec:
+  failurePolicy: Fail
+  # A webhook may add containers.
+  reinvocationPolicy: IfNeeded
+  matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
+    resourceRules:
+      - apiGroups: [batch]
+        apiVersions: [v1]
+        resources: [jobs]
+        operations: [CREATE, UPDATE]
+        scope: '*'
+  matchConditions:
+    - name: has-containers
+      expression: has(object.spec.template.spec.containers) && object.spec.template.spec.containers != null
+    - name: has-a-connection-or-the-entry
+      expression: >-
+        oldObject == null ?
+          has(object.metadata.annotations) && object.metadata.annotations.exists(k, k.startsWith('radapp.io/connection-')) &&
+          object.metadata.annotations[?'radapp.io/enabled'].orValue('').lowerAscii() != 'false' &&
+          !object.metadata.annotations[?'radapp.io/resource-id'].orValue('').lowerAscii()
+            .contains('/providers/applications.core/containers/') :
+          (oldObject.spec.template.spec.containers + oldObject.spec.template.spec.?initContainers.orValue([])).exists(c,
+            has(c.envFrom) && c.envFrom[0].?secretRef.?name.orValue('').endsWith('-job.connections.radapp.io'))
+  variables:
+    - name: suffix
+      expression: "'-job.connections.radapp.io'"
+    - name: lists
+      expression: "has(object.spec.template.spec.initContainers) ? ['containers', 'initContainers'] : ['containers']"
+    - name: selected
+      expression: object.metadata.annotations[?'radapp.io/containers'].orValue('').split(',').map(n, n.trim()).filter(n, n != '')
+    - name: connected
+      expression: >-
+        (oldObject.spec.template.spec.containers + oldObject.spec.template.spec.?initContainers.orValue([])).filter(c,
+        has(c.envFrom) && c.envFrom[0].?secretRef.?name.orValue('').endsWith(variables.suffix))
+    # Admission runs before a name is generated.
+    - name: secret
+      expression: >-
+        oldObject != null ? string(variables.connected[0].envFrom[0].secretRef.name) :
+        string(object.metadata.?name.orValue(object.metadata.?generateName.orValue(''))) + variables.suffix
+    # For each container: the path of its envFrom, whether it has that list and the entry, and whether it needs the entry.
+    - name: containers
+      expression: >-
+        variables.lists.map(l, object.spec.template.spec[l].transformList(i, c, {
+          'path': dyn('/spec/template/spec/' + l + '/' + string(i) + '/envFrom'),
+          'hasList': dyn(has(c.envFrom)),
+          'hasEntry': dyn(has(c.envFrom) && c.envFrom[0].?secretRef.?name.orValue('').endsWith(variables.suffix)),
+          'needsEntry': dyn(oldObject != null ? variables.connected.exists(o, o.name == c.?name.orValue('')) :
+            size(variables.selected) == 0 || c.?name.orValue('') in variables.selected)
+        })).flatten()
+  mutations:
+    - patchType: JSONPatch
+      jsonPatch:
+        expression: >-
+          variables.containers.filter(c, c.hasEntry && !c.needsEntry).map(c, JSONPatch{op: 'remove', path: string(c.path) + '/0'}) +
+          variables.containers.filter(c, c.needsEntry).map(c,
+            c.hasEntry ? JSONPatch{op: 'replace', path: string(c.path) + '/0/secretRef/name', value: variables.secret} :
+            c.hasList ? JSONPatch{op: 'add', path: string(c.path) + '/0', value: {'secretRef': {'name': variables.secret}}} :
+            JSONPatch{op: 'add', path: string(c.path), value: [{'secretRef': {'name': variables.secret}}]})
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingAdmissionPolicyBinding
+metadata:
+  name: job-connections.radapp.io
+  labels:
+    app.kubernetes.io/part-of: radial
+spec:
+  policyName: job-connections.radapp.io

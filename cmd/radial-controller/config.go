@@ -40,7 +40,7 @@ func parse(args []string, lookup func(string) (string, bool)) (config, error) {
 	f.StringVar(&c.namespace, "namespace", installation.Namespace, "namespace of the controller's own objects")
 	f.StringVar(&c.readyFile, "ready-file", "", "`file` to write when /readyz first succeeds")
 	f.BoolVar(&c.uninstall, "uninstall", false,
-		"stop the controller in --namespace, remove Radial's finalizers from all Deployments and Recipes, and exit")
+		"stop the controller in --namespace, release held workloads, remove Radial's finalizers, and exit")
 	f.BoolVar(&c.removeDeny, "remove-deny-policies", false,
 		"delete the deny policies that the server in --namespace created for its stacks, and exit")
 	err := c.Parse(f, args, lookup, c.check)

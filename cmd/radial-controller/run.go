@@ -9,6 +9,7 @@ import (
 
 	"github.com/go-logr/logr"
 	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/rest"
@@ -84,18 +85,18 @@ func (c config) run(ctx context.Context, cfg *rest.Config, log *slog.Logger) err
 
 func newManager(cfg *rest.Config, c config) (manager.Manager, error) {
 	scheme := runtime.NewScheme()
-	for _, add := range []func(*runtime.Scheme) error{appsv1.AddToScheme, corev1.AddToScheme, radapp.AddToScheme} {
+	for _, add := range []func(*runtime.Scheme) error{appsv1.AddToScheme, batchv1.AddToScheme, corev1.AddToScheme, radapp.AddToScheme} {
 		if err := add(scheme); err != nil {
 			return nil, err
 		}
 	}
 	return ctrl.NewManager(cfg, manager.Options{
 		Scheme: scheme,
-		// Only Recipes and Deployments are meant to be cached. The client reads the other kinds directly from
+		// Only Recipes and workloads are meant to be cached. The client reads the other kinds directly from
 		// the API server.
 		Cache: cache.Options{
 			DefaultTransform: cache.TransformStripManagedFields(),
-			ByObject:         map[kube.Object]cache.ByObject{&radapp.Recipe{}: {}, &appsv1.Deployment{}: {Transform: deployment.Trim}},
+			ByObject:         deployment.CacheOptions(),
 		},
 		Client: kube.Options{Cache: &kube.CacheOptions{DisableFor: []kube.Object{
 			&corev1.Secret{}, &corev1.ConfigMap{}, &corev1.Pod{}, &corev1.Namespace{}, &appsv1.ReplicaSet{},

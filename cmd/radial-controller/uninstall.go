@@ -8,6 +8,7 @@ import (
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -39,8 +40,8 @@ func cleanUp(ctx context.Context, cfg *rest.Config, c config, log *slog.Logger) 
 	return err
 }
 
-// uninstall makes every Deployment and Recipe deletable without a controller. It changes no pod template,
-// deletes nothing and needs only the controller's own permissions.
+// uninstall releases held workloads and makes every workload and Recipe deletable without a controller. It changes
+// no pod template, deletes nothing and needs only the controller's own permissions.
 func uninstall(ctx context.Context, cfg *rest.Config, namespace string, log *slog.Logger) error {
 	c, err := kube.New(cfg, kube.Options{FieldOwner: deployment.FieldManager})
 	if err != nil {
@@ -49,9 +50,10 @@ func uninstall(ctx context.Context, cfg *rest.Config, namespace string, log *slo
 	if err := stopController(ctx, c, namespace, log); err != nil {
 		return fmt.Errorf("cannot stop the controller in namespace %s: %w", namespace, err)
 	}
-	return errors.Join(
-		removeFinalizers(ctx, c, appsv1.SchemeGroupVersion.WithKind(deployment.Kind), deployment.Finalizer, log),
-		removeFinalizers(ctx, c, radapp.GroupVersion.WithKind(recipe.Kind), radapp.RecipeFinalizer, log))
+	for _, kind := range deployment.Kinds() {
+		err = errors.Join(err, detachAll(ctx, c, kind, deployment.Finalizer, log))
+	}
+	return errors.Join(err, detachAll(ctx, c, radapp.GroupVersion.WithKind(recipe.Kind), radapp.RecipeFinalizer, log))
 }
 
 // stopController scales the controller to zero and waits for its pods to terminate, because a running
@@ -74,19 +76,25 @@ func stopController(ctx context.Context, c kube.Client, namespace string, log *s
 	return kube.IgnoreNotFound(err)
 }
 
-// removeFinalizers removes a finalizer from all objects of a kind. An object
+// detachAll removes the hold and a finalizer from all objects of a kind. An object
 // that cannot be patched does not stop it from patching the others.
-func removeFinalizers(ctx context.Context, c kube.Client, kind schema.GroupVersionKind, finalizer string, log *slog.Logger) error {
+func detachAll(ctx context.Context, c kube.Client, kind schema.GroupVersionKind, finalizer string, log *slog.Logger) error {
 	var failures error
 	for next := ""; ; {
 		var page metav1.PartialObjectMetadataList
 		page.SetGroupVersionKind(kind.GroupVersion().WithKind(kind.Kind + "List"))
 		if err := c.List(ctx, &page, kube.Limit(200), kube.Continue(next)); meta.IsNoMatchError(err) {
 			return nil // The kind is not installed.
+		} else if apierrors.IsForbidden(err) && kind.Kind != "Deployment" && kind.Kind != recipe.Kind {
+			log.Warn("skipping a kind of workload that the role does not cover", "kind", kind.Kind) // The role is of an earlier release.
+			return nil
 		} else if err != nil {
 			return errors.Join(failures, fmt.Errorf("cannot list %ss: %w", kind.Kind, err))
 		}
 		for _, o := range page.Items {
+			if _, held := o.Annotations[radapp.AnnotationHeld]; held && kind.Kind != recipe.Kind {
+				failures = errors.Join(failures, release(ctx, c, kind.Kind, kube.ObjectKeyFromObject(&o), log))
+			}
 			if !controllerutil.ContainsFinalizer(&o, finalizer) {
 				continue
 			}
@@ -102,6 +110,16 @@ func removeFinalizers(ctx context.Context, c kube.Client, kind schema.GroupVersi
 			return failures
 		}
 	}
+}
+
+func release(ctx context.Context, c kube.Client, kind string, key kube.ObjectKey, log *slog.Logger) error {
+	switch err := deployment.Release(ctx, c, kind, key); {
+	case errors.Is(err, deployment.ErrStillHeld):
+		log.Warn("cannot release a held workload", "kind", kind, "object", key.String(), "error", err.Error())
+	case kube.IgnoreNotFound(err) != nil:
+		return fmt.Errorf("cannot release %s %s: %w", kind, key, err)
+	}
+	return nil
 }
 
 func removeFinalizer(ctx context.Context, c kube.Client, o *metav1.PartialObjectMetadata, finalizer string) error {

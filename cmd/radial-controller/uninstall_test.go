@@ -1,13 +1,16 @@
 package main
 
 import (
+	"math"
 	"slices"
 	"testing"
 
 	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/radapp"
@@ -45,6 +48,14 @@ func TestUninstallLeavesEverythingDeletable(t *testing.T) {
 		return d
 	}
 	controller, web := newDeployment("radial-controller"), newDeployment("web", deployment.Finalizer, "example.com/other")
+	held := metav1.ObjectMeta{Namespace: ns, Name: "held", Annotations: map[string]string{radapp.AnnotationHeld: "2"}}
+	set := &appsv1.StatefulSet{ObjectMeta: *held.DeepCopy()}
+	set.Spec.Selector, set.Spec.Template = web.Spec.Selector, web.Spec.Template
+	set.Spec.UpdateStrategy.RollingUpdate = &appsv1.RollingUpdateStatefulSetStrategy{Partition: ptr.To[int32](math.MaxInt32)}
+	job := &batchv1.Job{ObjectMeta: held, Spec: batchv1.JobSpec{Suspend: ptr.To(true), Template: *web.Spec.Template.DeepCopy()}}
+	job.Finalizers, job.Spec.Template.Spec.RestartPolicy = []string{deployment.Finalizer}, corev1.RestartPolicyNever
+	must(t, install.admin.Create(t.Context(), set))
+	must(t, install.admin.Create(t.Context(), job))
 	recipe := &radapp.Recipe{
 		ObjectMeta: metav1.ObjectMeta{Namespace: ns, Name: "db", Finalizers: []string{radapp.RecipeFinalizer}},
 		Spec:       radapp.RecipeSpec{Type: "Applications.Datastores/redisCaches"},
@@ -61,6 +72,11 @@ func TestUninstallLeavesEverythingDeletable(t *testing.T) {
 	must(t, read(web))
 	if !slices.Equal(web.Finalizers, []string{"example.com/other"}) || web.Generation != 1 {
 		t.Errorf("finalizers %v, generation %d; want only the foreign finalizer and an unchanged spec", web.Finalizers, web.Generation)
+	}
+	must(t, read(set))
+	must(t, read(job))
+	if partition := *set.Spec.UpdateStrategy.RollingUpdate.Partition; partition != 2 || *job.Spec.Suspend || len(job.Finalizers) > 0 {
+		t.Errorf("partition %d, suspend %t, finalizers %v; want 2, false and none", partition, *job.Spec.Suspend, job.Finalizers)
 	}
 	if err := read(recipe); !apierrors.IsNotFound(err) {
 		t.Errorf("the deleted Recipe is still there: %v", err)

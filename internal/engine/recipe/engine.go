@@ -339,7 +339,10 @@ func NamespaceOf(properties map[string]any) string {
 }
 
 // ownerVersions maps each Kubernetes kind that can own a resource to its API version.
-var ownerVersions = map[string]string{"Recipe": "radapp.io/v1alpha3", "Deployment": "apps/v1"}
+var ownerVersions = map[string]string{
+	"Recipe": "radapp.io/v1alpha3", "Deployment": "apps/v1", "StatefulSet": "apps/v1", "DaemonSet": "apps/v1",
+	"Job": "batch/v1", "CronJob": "batch/v1",
+}
 
 // buildContext builds the recipe's context parameter.
 func buildContext(env Environment, scope extension.Scope, r Request) Context {

@@ -130,7 +130,7 @@ func TestContextIncludesOwnerReference(t *testing.T) {
 	for kind, want := range map[string]string{
 		"Recipe":     `{"apiVersion":"radapp.io/v1alpha3","kind":"Recipe","name":"pictures","uid":"u","controller":true}`,
 		"Deployment": `{"apiVersion":"apps/v1","kind":"Deployment","name":"pictures","uid":"u","controller":true}`,
-		"Job":        `null`,
+		"Pod":        `null`,
 	} {
 		d := &fakeDriver{}
 		r := request()

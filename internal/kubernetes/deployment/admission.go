@@ -1,19 +1,68 @@
 package deployment
 
 import (
+	"encoding/json"
+	"fmt"
 	"maps"
 	"reflect"
 	"slices"
 	"strings"
+	"sync"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
 
 	"github.com/radial-project/radial/api/radapp"
 )
 
-// This file is the Go model of the admission policies in installation/holding.yaml. The controller does not call
-// it. A test runs the model and the policies over the same cases.
+// This file implements the admission policies of installation/holding.yaml in Go, for clusters that use the webhook.
+// Tests run both over the same cases.
+
+// Mutate returns the JSON patch that the admission policies apply to a write by anyone but the controller, or nil if
+// they change nothing. old and object are the JSON of a workload of the given kind. old is empty for a create.
+func Mutate(kind string, old, object []byte) (jsonPatch []byte, err error) {
+	k := kindNamed(kind)
+	if k == nil {
+		return nil, nil
+	}
+	var before *Snapshot
+	w, err := k.decode(object)
+	if err == nil && len(old) > 0 {
+		before, err = k.decode(old)
+	}
+	if err != nil {
+		return nil, err
+	}
+	var ops []op
+	switch Admit(false, before, w) {
+	case Hold:
+		ops = holdOps(before, w)
+	case Unmark:
+		ops = []op{{Op: "remove", Path: markPointer}}
+		if w.cannotHold && hasHeldPartition(w.rollingUpdate) { // Kubernetes rejects a partition beside OnDelete.
+			ops = append(ops, op{Op: "remove", Path: rollingUpdatePath.pointer()})
+		}
+	}
+	if k == jobKind {
+		ops = append(ops, connectJob(before, w)...)
+	} else if before != nil {
+		ops = append(ops, giveWay(before, w)...)
+	}
+	if len(ops) == 0 {
+		return nil, nil
+	}
+	return marshal(ops), nil
+}
+
+func (k *workloadKind) decode(raw []byte) (*Snapshot, error) {
+	o := k.newObject()
+	if err := json.Unmarshal(raw, o); err != nil {
+		return nil, fmt.Errorf("cannot decode the %s: %w", k.Kind, err)
+	}
+	return observe(o), nil
+}
 
 // Verdict is the action that the admission policy takes on a write.
 type Verdict string
@@ -28,12 +77,17 @@ const (
 	Unmark Verdict = "unmark"
 )
 
-// Admit models the policy holding.radapp.io and returns its verdict on a write. old is nil for a create.
+// Admit implements the policy holding.radapp.io and returns its verdict on a write. old is nil for a create.
 func Admit(byController bool, old, object *Snapshot) Verdict {
 	switch {
 	case byController, object.DeletionTimestamp != nil, optedOut(object.Annotations), radapp.Rendered(object.Annotations):
 		return Leave
 	case !hasConnections(object.Annotations) && (old == nil || !hasConnections(old.Annotations)):
+		return Leave
+	case object.cannotHold, invalidStrategy(object), old == nil && object.kind.startsUnheld && object.pause == notPaused:
+		if object.marked {
+			return Unmark
+		}
 		return Leave
 	}
 	paused, marked := object.pause != notPaused, object.marked
@@ -68,7 +122,7 @@ func Admit(byController bool, old, object *Snapshot) Verdict {
 		return Unmark // The user pauses it, and the annotation is stale.
 	case paused:
 		return Hold // It is a copy of a held object.
-	case affectsRollout(old, object):
+	case object.kind != jobKind && affectsRollout(old, object): // Suspending a running Job would delete its pods.
 		return Hold
 	case marked:
 		return Unmark
@@ -76,13 +130,13 @@ func Admit(byController bool, old, object *Snapshot) Verdict {
 	return Leave
 }
 
-// declaresPause reports whether a write is a server-side apply that sets spec.paused for the first time. Only
+// declaresPause reports whether a write is a server-side apply that sets the pause field for the first time. Only
 // an apply shows that a user wants a value that the field already has, and that value must be true because the
 // object is paused. A manager that already set the field, such as a chart with paused: false, cannot be
 // distinguished from one that repeats its last apply.
 func declaresPause(old, object *Snapshot) bool {
-	before := old.appliers(pausePath.managed())
-	return slices.ContainsFunc(object.appliers(pausePath.managed()), func(m string) bool { return !slices.Contains(before, m) })
+	before := old.appliers(old.kind.pause.managed())
+	return slices.ContainsFunc(object.appliers(old.kind.pause.managed()), func(m string) bool { return !slices.Contains(before, m) })
 }
 
 // hasConnections mirrors the policy's match condition: the annotations declare a connection and do not opt out.
@@ -111,40 +165,47 @@ func affectsRollout(old, object *Snapshot) bool {
 	return !maps.Equal(relevant(old.Annotations), relevant(object.Annotations))
 }
 
-// GiveWay models the policy giving-way.radapp.io and returns the admitted template. The policy removes injected
-// fields that would make a user's write invalid: the stubs of renamed or removed containers, and the Secret
-// reference of a variable for which the user has set a value or another source.
-func GiveWay(old, object *Snapshot) corev1.PodTemplateSpec {
-	template := *object.template.DeepCopy()
-	hadImage := make(map[string]bool)
-	for _, c := range old.containers {
-		if c.Image != "" {
-			hadImage[c.Name] = true
-		}
-	}
-	repair := func(list string, cs []corev1.Container) []corev1.Container {
-		cs = slices.DeleteFunc(cs, func(c corev1.Container) bool {
-			return c.Image == "" && hadImage[c.Name] && len(c.Env) > 0 &&
-				!slices.ContainsFunc(c.Env, func(e corev1.EnvVar) bool { return !isInjected(object.Name, e) }) &&
-				c.Command == nil && c.Args == nil && c.Ports == nil && c.EnvFrom == nil && c.VolumeMounts == nil
-		})
-		for i := range cs {
-			for j, e := range cs[i].Env {
-				switch from := e.ValueFrom; {
-				case !isInjected(object.Name, e):
-				case from.ConfigMapKeyRef != nil, from.FieldRef != nil, from.ResourceFieldRef != nil, from.FileKeyRef != nil:
-					from.SecretKeyRef = nil
-				case e.Value != "", len(object.appliers(containerPath(list, cs[i].Name, "env", byName(e.Name), "value"))) > 0:
-					// An empty value shows only in the managed fields.
-					cs[i].Env[j].ValueFrom = nil
-				}
+// giveWay implements the policy giving-way.radapp.io. It removes injected fields that would make a user's write
+// invalid: the stubs of renamed or removed containers, and the Secret reference of a variable for which the user has
+// set a value or another source.
+func giveWay(old, w *Snapshot) (ops []op) {
+	// An empty value shows only in the managed fields, which are decoded only if they are needed.
+	applied := sync.OnceValue(func() *fieldpath.Set {
+		fields := fieldpath.NewSet()
+		for _, m := range w.ManagedFields {
+			if m.Manager != FieldManager {
+				fields = fields.Union(appliedFields(m))
 			}
 		}
-		return cs
+		return fields
+	})
+	for _, c := range slices.Backward(w.containers) { // Going backwards keeps the indexes valid.
+		if c.Image == "" && len(c.Env) > 0 &&
+			slices.ContainsFunc(old.containers, func(o podContainer) bool { return o.Name == c.Name && o.Image != "" }) &&
+			!slices.ContainsFunc(c.Env, func(e corev1.EnvVar) bool { return !isInjected(w.Name, e) }) &&
+			c.Command == nil && c.Args == nil && c.Ports == nil && c.EnvFrom == nil && c.VolumeMounts == nil {
+			ops = append(ops, op{Op: "remove", Path: c.pointer()})
+			continue
+		}
+		for i, e := range c.Env {
+			switch from := e.ValueFrom; {
+			case !isInjected(w.Name, e):
+			case from.ConfigMapKeyRef != nil, from.FieldRef != nil, from.ResourceFieldRef != nil, from.FileKeyRef != nil:
+				ops = append(ops, op{Op: "remove", Path: c.pointer("env", i, "valueFrom", "secretKeyRef")})
+			case e.Value != "", applied().Has(c.managed("env", byName(e.Name), "value")):
+				ops = append(ops, op{Op: "remove", Path: c.pointer("env", i, "valueFrom")})
+			}
+		}
 	}
-	template.Spec.Containers = repair("containers", template.Spec.Containers)
-	template.Spec.InitContainers = repair("initContainers", template.Spec.InitContainers)
-	return template
+	return ops
+}
+
+// invalidStrategy reports whether Kubernetes rejects the value of the pause field. A hold would hide the mistake.
+func invalidStrategy(w *Snapshot) bool {
+	if d, ok := w.object.(*appsv1.DaemonSet); ok {
+		return w.pause == notPaused && d.Spec.UpdateStrategy.Type != appsv1.RollingUpdateDaemonSetStrategyType
+	}
+	return w.rollingUpdate != nil && ptr.Deref(w.rollingUpdate.Partition, 0) < 0
 }
 
 // appliers returns the managers whose server-side apply declares a field.

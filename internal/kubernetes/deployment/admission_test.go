@@ -170,7 +170,7 @@ var giveWayCases = []giveWayCase{
 		object: []corev1.Container{container("web", "app:1", refWithValue("A", "redis-secret", "custom"))}},
 }
 
-// Each case runs against GiveWay and the policy giving-way.radapp.io, with containers and with init containers.
+// Each case runs against Mutate and the policy giving-way.radapp.io, with containers and with init containers.
 func TestGivingWayPolicyMatchesModel(t *testing.T) {
 	w := cluster(t)
 	ns := w.Namespace(t, "giveway")
@@ -192,7 +192,7 @@ func TestGivingWayPolicyMatchesModel(t *testing.T) {
 					return d
 				}
 				old, object := with(c.old), with(c.object)
-				want := GiveWay(observe(old), observe(object))
+				want := mutated(t, old, object).template
 				t.Cleanup(func() { _ = w.user.Delete(t.Context(), old) })
 				if err := w.user.Create(t.Context(), old); err != nil {
 					t.Fatal(err)
@@ -222,10 +222,10 @@ func TestGivingWayPolicyMatchesModel(t *testing.T) {
 					return m
 				}
 				if diff := cmp.Diff(names(want.Spec.Containers), names(object.Spec.Template.Spec.Containers)); diff != "" {
-					t.Errorf("containers (-GiveWay +API server)\n%s", diff)
+					t.Errorf("containers (-Mutate +API server)\n%s", diff)
 				}
 				if diff := cmp.Diff(names(want.Spec.InitContainers), names(object.Spec.Template.Spec.InitContainers)); diff != "" {
-					t.Errorf("init containers (-GiveWay +API server)\n%s", diff)
+					t.Errorf("init containers (-Mutate +API server)\n%s", diff)
 				}
 			})
 		}
@@ -274,7 +274,7 @@ func TestThousandsOfInjectedVariablesStayWithinThePolicysBudget(t *testing.T) {
 	w := cluster(t)
 	ns := w.Namespace(t, "budget")
 	d := inNamespace(ns, deployment(pause))
-	d.APIVersion, d.Kind = "apps/v1", Kind
+	d.APIVersion, d.Kind = deploymentKind.ToAPIVersionAndKind()
 	for i := range 2000 {
 		withEnv(ref(newSecret, "CONNECTION_DATABASE_PROPERTY_"+strconv.Itoa(i)))(d)
 	}

@@ -17,7 +17,7 @@ const (
 	annotationEnvironment = "radapp.io/environment"
 	annotationContainers  = "radapp.io/containers"
 
-	// Finalizer blocks the deletion of a Deployment until the control plane has accepted the deletion of its
+	// Finalizer blocks the deletion of a workload until the control plane has accepted the deletion of its
 	// container resource.
 	Finalizer = "radapp.io/deployment-finalizer"
 	// FieldManager is the field manager of the controller's writes.
@@ -34,12 +34,12 @@ var ignoredAnnotations = []string{
 type connectionRef struct {
 	// Name is the part of the annotation after "radapp.io/connection-".
 	Name string
-	// Recipe is the name of a Recipe in the Deployment's namespace, or
+	// Recipe is the name of a Recipe in the workload's namespace, or
 	// "<namespace>/<name>" of one that allows this namespace.
 	Recipe string
 }
 
-// recipeKey returns the key of the connection's Recipe for a Deployment in namespace from.
+// recipeKey returns the key of the connection's Recipe for a workload in namespace from.
 func (c connectionRef) recipeKey(from string) types.NamespacedName {
 	if namespace, name, ok := strings.Cut(c.Recipe, "/"); ok {
 		return types.NamespacedName{Namespace: namespace, Name: name}
@@ -47,9 +47,9 @@ func (c connectionRef) recipeKey(from string) types.NamespacedName {
 	return types.NamespacedName{Namespace: from, Name: c.Recipe}
 }
 
-// intent is the parsed form of a Deployment's annotations.
+// intent is the parsed form of a workload's annotations.
 type intent struct {
-	// Adopted is true if the Deployment is enabled or has a connection, unless radapp.io/enabled is "false".
+	// Adopted is true if the workload is enabled or has a connection, unless radapp.io/enabled is "false".
 	Adopted bool
 	// Application and Environment are names or full ids. Empty selects the default.
 	Application string
@@ -84,7 +84,7 @@ func optedOut(annotations map[string]string) bool {
 	return strings.ToLower(annotations[radapp.AnnotationEnabled]) == "false"
 }
 
-// parseIntent parses the annotations of a Deployment. It never fails: invalid annotations are listed in
+// parseIntent parses the annotations of a workload. It never fails: invalid annotations are listed in
 // Problems and the others still apply.
 func parseIntent(annotations map[string]string) intent {
 	in := intent{
@@ -115,7 +115,7 @@ func parseIntent(annotations map[string]string) intent {
 			name := strings.TrimPrefix(k, radapp.AnnotationConnection)
 			recipe := strings.TrimSpace(v)
 			if recipe == "" || strings.Count(recipe, "/") > 1 || strings.HasPrefix(recipe, "/") || strings.HasSuffix(recipe, "/") {
-				in.addProblem(k, "%s is %q; it must be the name of a Recipe in the Deployment's namespace, or <namespace>/<recipe>", k, v)
+				in.addProblem(k, "%s is %q; it must be the name of a Recipe in the same namespace, or <namespace>/<recipe>", k, v)
 			}
 			in.Connections = append(in.Connections, connectionRef{Name: name, Recipe: recipe})
 		default:
@@ -127,6 +127,11 @@ func parseIntent(annotations map[string]string) intent {
 		in.Connections = nil
 	}
 	return in
+}
+
+// selects reports whether a container receives connection data.
+func (in *intent) selects(container string) bool {
+	return in.Containers == nil || slices.Contains(in.Containers, container)
 }
 
 func (in *intent) addProblem(annotation, format string, args ...any) {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/go-logr/logr"
 	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	eventsv1 "k8s.io/api/events/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
@@ -45,7 +46,9 @@ const controllerUser = "system:serviceaccount:" + installation.Namespace + ":" +
 
 func testScheme() *runtime.Scheme {
 	s := runtime.NewScheme()
-	for _, add := range []func(*runtime.Scheme) error{appsv1.AddToScheme, corev1.AddToScheme, rbacv1.AddToScheme, radapp.AddToScheme} {
+	for _, add := range []func(*runtime.Scheme) error{
+		appsv1.AddToScheme, batchv1.AddToScheme, corev1.AddToScheme, rbacv1.AddToScheme, radapp.AddToScheme,
+	} {
 		if err := add(s); err != nil {
 			panic(err)
 		}
@@ -90,6 +93,11 @@ func cluster(t *testing.T) *testCluster {
 					t.Fatal(err)
 				}
 				return d.Spec.Paused
+			},
+			func(int) bool { // Probe job-connections.radapp.io.
+				job := jobKind.parse(t, ns, "", plainPod)
+				must(t, w.user.Create(t.Context(), job, client.DryRunAll))
+				return observe(job).containers[0].jobSecret() != ""
 			},
 			func(i int) bool { // Probe giving-way.radapp.io.
 				d := inNamespace(ns, deployment())

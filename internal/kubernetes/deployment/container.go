@@ -35,7 +35,7 @@ func (p *pass) track() {
 	for _, v := range p.recipes {
 		ids = append(ids, v.id, v.reported)
 	}
-	p.r.Waker.Track(wakerKey(p.key), s.record.Operation != nil || !s.unreadySince.IsZero(), ids...)
+	p.r.Waker.Track(p.r.wakerKey(p.key), s.record.Operation != nil || !s.unreadySince.IsZero(), ids...)
 }
 
 // applyContainer creates or updates the container resource. A failure is recorded in the report and the
@@ -150,7 +150,7 @@ func desiredContainer(w *Snapshot, cluster string, p pairing.Parents, recipes []
 		"environment":          p.Environment.String(),
 		"resourceProvisioning": "manual",
 		"container":            map[string]any{"image": image},
-		"resources":            []any{map[string]any{"id": core.KubernetesID(cluster, w.Namespace, groupVersion.Group, Kind, w.Name).String()}},
+		"resources":            []any{map[string]any{"id": core.KubernetesID(cluster, w.Namespace, w.kind.Group, w.kind.Kind, w.Name).String()}},
 	}
 	if len(connections) > 0 {
 		properties["connections"] = connections
@@ -160,7 +160,7 @@ func desiredContainer(w *Snapshot, cluster string, p pairing.Parents, recipes []
 		Body: arm.Put{
 			Resource: arm.Resource{
 				Properties: properties,
-				Owner:      &arm.Owner{Cluster: cluster, Namespace: w.Namespace, Kind: Kind, Name: w.Name, UID: string(w.UID)},
+				Owner:      &arm.Owner{Cluster: cluster, Namespace: w.Namespace, Kind: w.kind.Kind, Name: w.Name, UID: string(w.UID)},
 			},
 			ImplicitParents: true,
 		},

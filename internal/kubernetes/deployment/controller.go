@@ -1,10 +1,10 @@
-// Package deployment implements the controller that adopts annotated Deployments. It pairs each Deployment with
+// Package deployment implements the controller that adopts annotated workloads. It pairs each workload with
 // an Applications.Core/containers resource, injects connection data into the pod template, and releases the
 // rollouts that the admission policy holds.
 //
 // A reconcile takes a snapshot of the workload (snapshot.go), makes a decision without side effects (decide.go)
 // and carries it out in a list of named steps (reconcile.go). release.go releases a held rollout, and stop.go
-// stops managing a workload. Everything that is specific to the Deployment kind is in kind.go.
+// stops managing a workload. kind.go describes the kinds of workloads, and job.go connects Jobs.
 // docs/spec/deployment.md lists the fields that are written.
 package deployment
 
@@ -13,6 +13,7 @@ import (
 	"context"
 	"log/slog"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -33,19 +34,20 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/radial-project/radial/api/radapp"
-	server "github.com/radial-project/radial/internal/client"
+	radial "github.com/radial-project/radial/internal/client"
+	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/kubernetes/pairing"
 )
 
-// Reconciler adopts Deployments. Set its exported fields before calling Setup.
+// Reconciler adopts workloads. Set its exported fields before calling Setup.
 type Reconciler struct {
-	// Client writes to the cluster and reads Deployments and Recipes from the
+	// Client writes to the cluster and reads workloads and Recipes from the
 	// manager's cache.
 	Client client.Client
-	// Reader reads directly from the API server. It is used for Secrets and ReplicaSets, which are never
-	// cached, and for Deployments right before a release.
+	// Reader reads directly from the API server. It is used for Secrets and revisions, which are never
+	// cached, and for workloads right before a release.
 	Reader client.Reader
-	API    *server.Client
+	API    *radial.Client
 	Runner *pairing.Runner
 	Waker  *pairing.Waker
 	// WorkerProbe, if set, detects when the workers have started.
@@ -59,6 +61,10 @@ type Reconciler struct {
 	// Now returns the current time. It defaults to time.Now.
 	Now func() time.Time
 
+	// kind is the kind that this reconciler handles. The one for Deployments is the parent of the others, and has
+	// the queue of tombstones.
+	kind    *workloadKind
+	parent  *Reconciler
 	secrets pairing.SecretMonitor
 
 	mu         sync.Mutex
@@ -67,7 +73,7 @@ type Reconciler struct {
 	tombstones pairing.Queue
 }
 
-// session is the in-memory state of a Deployment between reconciles. After a restart it is rebuilt from the
+// session is the in-memory state of a workload between reconciles. After a restart it is rebuilt from the
 // object and the control plane.
 type session struct {
 	uid    types.UID
@@ -77,6 +83,9 @@ type session struct {
 	liveChecked bool
 	// secretsRetired is true once the old connection Secrets have been cleaned up.
 	secretsRetired bool
+	// unusedSecrets are the Secrets that a CronJob stopped using, the last of them at unusedSince.
+	unusedSecrets []string
+	unusedSince   time.Time
 	// unreadySince is when the workload became unready for cause. It is zero while the workload is Ready.
 	unreadySince time.Time
 	cause        string
@@ -118,7 +127,7 @@ func (r *Reconciler) now() time.Time {
 	return time.Now()
 }
 
-// session returns the session of a Deployment. It creates one if none exists or if the Deployment was replaced
+// session returns the session of a workload. It creates one if none exists or if the workload was replaced
 // by another with the same name.
 func (r *Reconciler) session(o client.Object) *session {
 	r.mu.Lock()
@@ -148,21 +157,63 @@ func (r *Reconciler) forget(key types.NamespacedName) {
 	r.mu.Lock()
 	delete(r.sessions, key)
 	r.mu.Unlock()
-	r.Waker.Forget(wakerKey(key))
+	r.Waker.Forget(r.wakerKey(key))
 	r.secrets.Forget(key)
 }
 
-func wakerKey(key types.NamespacedName) pairing.Object {
-	return pairing.Object{Kind: Kind, Namespace: key.Namespace, Name: key.Name}
+func (r *Reconciler) wakerKey(key types.NamespacedName) pairing.Object {
+	return pairing.Object{Kind: r.kind.Kind, Namespace: key.Namespace, Name: key.Name}
 }
 
-// indexRecipes is the cache index of Deployments by the namespace and name of the Recipes that they connect to.
+// indexRecipes is the cache index of workloads by the namespace and name of the Recipes that they connect to.
 const indexRecipes = "radapp.io/recipes"
 
-// Setup registers the Deployment and tombstone controllers with a manager. The manager's scheme must include
-// apps/v1 and radapp.io.
+// Setup registers a controller for each kind of workload, and one for tombstones. The manager's scheme must include
+// apps/v1, batch/v1 and radapp.io.
 func (r *Reconciler) Setup(ctx context.Context, mgr manager.Manager) error {
-	err := mgr.GetFieldIndexer().IndexField(ctx, newObject(), indexRecipes, func(o client.Object) []string {
+	r.kind = deploymentKind
+	for _, kind := range kinds {
+		if kind == r.kind {
+			continue
+		}
+		other := &Reconciler{
+			Client: r.Client, Reader: r.Reader, API: r.API, Runner: r.Runner, Waker: r.Waker, Events: r.Events, Log: r.Log,
+			Cluster: r.Cluster, Namespace: r.Namespace, Now: r.Now, kind: kind, parent: r,
+		}
+		if err := mgr.Add(manager.RunnableFunc(func(ctx context.Context) error { return other.setupWhenAllowed(ctx, mgr) })); err != nil {
+			return err
+		}
+	}
+	if err := r.setupKind(ctx, mgr); err != nil {
+		return err
+	}
+	return r.setupTombstones(mgr)
+}
+
+// setupWhenAllowed registers the controller once its role allows listing the kind. A watch without that permission
+// would stop the whole process, which must keep working under the role of an earlier release.
+func (r *Reconciler) setupWhenAllowed(ctx context.Context, mgr manager.Manager) error {
+	for retry := 0; ; retry++ {
+		err := r.Reader.List(ctx, r.kind.newList(), client.Limit(1))
+		if err == nil {
+			break
+		}
+		if retry == 0 && ctx.Err() == nil {
+			r.Log.Warn("cannot adopt this kind of workload yet; upgrade the chart or run radial init to update the controller's role",
+				"kind", r.kind.Kind, "error", err)
+		}
+		if core.Sleep(ctx, core.Backoff{Initial: 200 * time.Millisecond, Max: 15 * time.Second}.Delay(retry)) != nil {
+			return nil
+		}
+	}
+	if err := r.setupKind(ctx, mgr); ctx.Err() == nil {
+		return err
+	}
+	return nil
+}
+
+func (r *Reconciler) setupKind(ctx context.Context, mgr manager.Manager) error {
+	err := mgr.GetFieldIndexer().IndexField(ctx, r.kind.newObject(), indexRecipes, func(o client.Object) []string {
 		var names []string
 		for _, c := range parseIntent(o.GetAnnotations()).Connections {
 			names = append(names, c.recipeKey(o.GetNamespace()).String())
@@ -173,28 +224,24 @@ func (r *Reconciler) Setup(ctx context.Context, mgr manager.Manager) error {
 		return err
 	}
 	probe := cmp.Or(r.WorkerProbe, pairing.NewWorkerProbe())
-	err = builder.ControllerManagedBy(mgr).Named("deployment").
-		For(newObject(), builder.WithPredicates(r.workloadPredicate())).
+	return builder.ControllerManagedBy(mgr).Named(strings.ToLower(r.kind.Kind)).
+		For(r.kind.newObject(), builder.WithPredicates(r.workloadPredicate())).
 		Watches(&radapp.Recipe{}, handler.EnqueueRequestsFromMapFunc(r.connectedTo), builder.WithPredicates(recipePredicate())).
-		WatchesRawSource(r.Waker.Source(Kind)).
+		WatchesRawSource(r.Waker.Source(r.kind.Kind)).
 		WatchesRawSource(r.secrets.Source(r.Reader)).
 		WatchesRawSource(probe.Source()).
 		WithOptions(controller.Options{
 			MaxConcurrentReconciles: 4, SkipNameValidation: ptr.To(true),
 			RateLimiter: workqueue.NewTypedItemExponentialFailureRateLimiter[reconcile.Request](firstRetry, pairing.RefusalRetry),
 		}).
-		Complete(probe.Wrap(pairing.Traced(Kind, r)))
-	if err != nil {
-		return err
-	}
-	return r.setupTombstones(mgr)
+		Complete(probe.Wrap(pairing.Traced(r.kind.Kind, r)))
 }
 
 func (r *Reconciler) connectedTo(ctx context.Context, recipe client.Object) []reconcile.Request {
-	list := newList()
+	list := r.kind.newList()
 	err := r.Client.List(ctx, list, client.MatchingFields{indexRecipes: client.ObjectKeyFromObject(recipe).String()})
 	if err != nil {
-		r.Log.Error("cannot list the Deployments that connect to a Recipe", "namespace", recipe.GetNamespace(), "recipe",
+		r.Log.Error("cannot list the workloads that connect to a Recipe", "namespace", recipe.GetNamespace(), "recipe",
 			recipe.GetName(), "error", err)
 		return nil
 	}
@@ -216,7 +263,7 @@ func (r *Reconciler) workloadPredicate() predicate.Predicate {
 			return false
 		}
 		before, now := observe(e.ObjectOld), observe(e.ObjectNew)
-		return before.UID != now.UID || before.pause != now.pause || before.observedHash != now.observedHash ||
+		return before.UID != now.UID || before.pause != now.pause || before.finished != now.finished || before.observedHash != now.observedHash ||
 			(before.DeletionTimestamp == nil) != (now.DeletionTimestamp == nil) || !slices.Equal(before.Finalizers, now.Finalizers) ||
 			before.Annotations[radapp.AnnotationHeld] != now.Annotations[radapp.AnnotationHeld] ||
 			before.Annotations[radapp.AnnotationStatus] != now.Annotations[radapp.AnnotationStatus] && !r.wroteStatus(e.ObjectNew)
@@ -232,7 +279,7 @@ func (r *Reconciler) wroteStatus(o client.Object) bool {
 	return s != nil && s.lastStatus == o.GetAnnotations()[radapp.AnnotationStatus]
 }
 
-// recipePredicate passes the Recipe updates that can affect a connected Deployment.
+// recipePredicate passes the Recipe updates that can affect a connected workload.
 func recipePredicate() predicate.Predicate {
 	return predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
 		before, now := e.ObjectOld.(*radapp.Recipe), e.ObjectNew.(*radapp.Recipe)

@@ -59,11 +59,11 @@ type injection struct {
 }
 
 // planVariables decides which of the given variables each container receives.
-func planVariables(deployment string, in intent, template *corev1.PodTemplateSpec, data map[string]string, hash string) injection {
+func planVariables(workload string, in intent, template *corev1.PodTemplateSpec, data map[string]string, hash string) injection {
 	if len(in.Connections) == 0 {
 		return injection{}
 	}
-	inj := injection{Hash: hash, Secret: connection.SecretName(deployment, hash), Variables: map[string][]string{}}
+	inj := injection{Hash: hash, Secret: connection.SecretName(workload, hash), Variables: map[string][]string{}}
 	names, skipped := connection.Usable(data)
 	inj.Skipped = skipped
 	all := containersOf(template)
@@ -74,12 +74,12 @@ func planVariables(deployment string, in intent, template *corev1.PodTemplateSpe
 	}
 	inj.NoTarget = len(in.Containers) > 0 && len(inj.Unknown) == len(in.Containers)
 	for _, c := range all {
-		if in.Containers != nil && !slices.Contains(in.Containers, c.Name) {
+		if !in.selects(c.Name) {
 			continue
 		}
 		own := make(map[string]bool)
 		for _, e := range c.Env {
-			if !isInjected(deployment, e) && !isCopied(deployment, template, e) {
+			if !isInjected(workload, e) && !isCopied(workload, template, e) {
 				own[e.Name] = true
 			}
 		}
@@ -96,7 +96,7 @@ func planVariables(deployment string, in intent, template *corev1.PodTemplateSpe
 
 // appliedTo reports whether a template has the injection's hash, all of its variables and no other injected
 // ones. A rollout is released only when this is true.
-func (inj injection) appliedTo(deployment string, template *corev1.PodTemplateSpec) bool {
+func (inj injection) appliedTo(workload string, template *corev1.PodTemplateSpec) bool {
 	if template.Annotations[connection.HashAnnotation] != inj.Hash {
 		return false
 	}
@@ -104,7 +104,7 @@ func (inj injection) appliedTo(deployment string, template *corev1.PodTemplateSp
 		want := inj.Variables[c.Name]
 		var have []string
 		for _, e := range c.Env {
-			if !isInjected(deployment, e) {
+			if !isInjected(workload, e) {
 				continue
 			}
 			if secretRef(e).Name != inj.Secret {
@@ -122,7 +122,7 @@ func (inj injection) appliedTo(deployment string, template *corev1.PodTemplateSp
 
 // injectedBefore reports whether a template has connection data from an earlier injection, even if it is
 // outdated. This distinguishes a rollout that admission missed from a workload whose data has changed.
-func injectedBefore(deployment string, in intent, template *corev1.PodTemplateSpec) bool {
+func injectedBefore(workload string, in intent, template *corev1.PodTemplateSpec) bool {
 	hash := template.Annotations[connection.HashAnnotation]
 	switch hash {
 	case "":
@@ -131,11 +131,11 @@ func injectedBefore(deployment string, in intent, template *corev1.PodTemplateSp
 		return true // The connections had no data.
 	}
 	for _, c := range containersOf(template) {
-		if in.Containers != nil && !slices.Contains(in.Containers, c.Name) {
+		if !in.selects(c.Name) {
 			continue
 		}
 		for _, e := range c.Env {
-			if isInjected(deployment, e) && e.ValueFrom.SecretKeyRef.Name == connection.SecretName(deployment, hash) {
+			if isInjected(workload, e) && e.ValueFrom.SecretKeyRef.Name == connection.SecretName(workload, hash) {
 				return true
 			}
 		}

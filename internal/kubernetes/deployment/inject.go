@@ -11,31 +11,43 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core/connection"
 )
 
 var errAltered = errors.New("a mutating admission policy or webhook changes or removes them; " +
 	"configure it to leave the CONNECTION_ variables and the annotation " + connection.HashAnnotation + " unchanged")
 
-const missedHoldMessage = "This Deployment's rollout was not held (is the admission policy holding.radapp.io installed?), so " +
-	"pods may have started without their connection variables."
+// missedHoldMessage explains why a workload was running without its connection data.
+func (k *workloadKind) missedHoldMessage() string {
+	if k.startsUnheld {
+		return "The creation of a " + k.Kind + " is not held, so pods may have started without their connection variables; " +
+			"delete any that fail and are not replaced."
+	}
+	return "This " + k.Kind + "'s rollout was not held (is the admission policy holding.radapp.io installed?), so " +
+		"pods may have started without their connection variables."
+}
 
 // holdMissedRollout pauses a workload that admission should have paused, if its data cannot be injected yet.
 func (p *pass) holdMissedRollout(ctx context.Context) error {
-	if !p.decision.missedHold || p.decision.inject {
+	if !p.decision.missedHold || p.decision.inject || p.r.kind.startsUnheld {
 		return nil
 	}
 	if err := p.hold(ctx); err != nil {
 		return p.reportFailure(ctx, "cannot hold the rollout", err)
 	}
-	p.event(corev1.EventTypeWarning, reasonHeldLate, missedHoldMessage+" It is now held until they are injected")
+	p.event(corev1.EventTypeWarning, reasonHeldLate, p.r.kind.missedHoldMessage()+" It is now held until they are injected")
 	return nil
 }
 
 // hold pauses the workload as admission does.
 func (p *pass) hold(ctx context.Context) error {
-	return p.patch(ctx, types.MergePatchType, pausePatch(p.current, true, map[string]any{radapp.AnnotationHeld: "true"}))
+	if err := p.refresh(ctx); err != nil {
+		return err
+	}
+	if p.current.pause != notPaused {
+		return errStale
+	}
+	return p.patchPause(ctx, holdOps(nil, p.current)...)
 }
 
 // applyTemplate makes the pod template refer to the connection Secret.
@@ -58,7 +70,7 @@ func (p *pass) applyTemplate(ctx context.Context) error {
 		return p.reportFailure(ctx, "cannot set the connection variables", err)
 	}
 	if p.decision.missedHold && p.decision.outdated {
-		p.event(corev1.EventTypeWarning, reasonHeldLate, missedHoldMessage+" They have now been injected")
+		p.event(corev1.EventTypeWarning, reasonHeldLate, p.r.kind.missedHoldMessage()+" The variables have now been injected")
 	}
 	if names := p.injection.misordered(p.current); len(names) > 0 {
 		p.report.warn(conditionOrder, "variables of container "+strings.Join(names, ", ")+

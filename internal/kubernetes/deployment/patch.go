@@ -48,21 +48,27 @@ var metadataPath = fieldPath{"metadata"}
 
 func byName(name string) fieldpath.PathElement { return fieldpath.KeyElementByFields("name", name) }
 
-// containerPath returns the path that a container, or a field below it, has in managedFields.
-func containerPath(list, name string, below ...any) fieldpath.Path {
-	return templatePath.managed(append([]any{"spec", list, byName(name)}, below...)...)
+// managed returns the path that the container, or a field below it, has in managedFields.
+func (c podContainer) managed(below ...any) fieldpath.Path {
+	return c.template.managed(append([]any{"spec", c.list, byName(c.Name)}, below...)...)
 }
 
-// envPointer returns the JSON pointer of the container's i-th variable.
-func (c podContainer) envPointer(i int) string {
-	return templatePath.pointer("spec", c.list, c.index, "env", i)
+// pointer returns the JSON pointer of the container, or of a field below it.
+func (c podContainer) pointer(below ...any) string {
+	return c.template.pointer(append([]any{"spec", c.list, c.index}, below...)...)
 }
 
 // appliedFields returns the fields of a server-side apply. The set is empty for other entries.
 func appliedFields(m metav1.ManagedFieldsEntry) *fieldpath.Set {
+	if m.Operation != metav1.ManagedFieldsOperationApply {
+		return fieldpath.NewSet()
+	}
+	return managedFields(m)
+}
+
+func managedFields(m metav1.ManagedFieldsEntry) *fieldpath.Set {
 	fields := fieldpath.NewSet()
-	if m.Operation != metav1.ManagedFieldsOperationApply || m.FieldsV1 == nil ||
-		fields.FromJSON(bytes.NewReader(m.FieldsV1.GetRawBytes())) != nil {
+	if m.FieldsV1 == nil || fields.FromJSON(bytes.NewReader(m.FieldsV1.GetRawBytes())) != nil {
 		return fieldpath.NewSet()
 	}
 	return fields
@@ -99,21 +105,13 @@ func applySet(w *Snapshot, hash string, env containerEnv) map[string]any {
 		template["metadata"] = map[string]any{"annotations": map[string]any{connection.HashAnnotation: hash}}
 	}
 	if len(template) > 0 {
-		set = templatePath.with(template)
+		set = w.kind.template.with(template)
 	}
-	set["apiVersion"], set["kind"] = groupVersion.String(), Kind
+	set["apiVersion"], set["kind"] = w.kind.ToAPIVersionAndKind()
 	set["metadata"] = map[string]any{
 		"name": w.Name, "namespace": w.Namespace, "uid": w.UID, "resourceVersion": w.ResourceVersion, "finalizers": []string{Finalizer},
 	}
 	return set
-}
-
-// pausePatch returns a merge patch that sets the pause (true) or removes it (nil) and updates annotations. It
-// fails if the snapshot is outdated.
-func pausePatch(w *Snapshot, paused any, annotations map[string]any) map[string]any {
-	patch := pausePath.with(paused)
-	patch["metadata"] = map[string]any{"uid": w.UID, "resourceVersion": w.ResourceVersion, "annotations": annotations}
-	return patch
 }
 
 // withoutUserVariables removes the user's variables from a set of managed fields, and each container that has no
@@ -121,13 +119,13 @@ func pausePatch(w *Snapshot, paused any, annotations map[string]any) map[string]
 func withoutUserVariables(w *Snapshot, fields *fieldpath.Set) *fieldpath.Set {
 	for _, c := range w.containers {
 		for _, name := range w.userVariables[c.Name] {
-			rest := fields.RecursiveDifference(fieldpath.NewSet(containerPath(c.list, c.Name, "env", byName(name))))
+			rest := fields.RecursiveDifference(fieldpath.NewSet(c.managed("env", byName(name))))
 			env := rest
-			for _, element := range containerPath(c.list, c.Name, "env") {
+			for _, element := range c.managed("env") {
 				env = env.WithPrefix(element)
 			}
 			if env.Empty() && !rest.Equals(fields) {
-				rest = rest.RecursiveDifference(fieldpath.NewSet(containerPath(c.list, c.Name)))
+				rest = rest.RecursiveDifference(fieldpath.NewSet(c.managed()))
 			}
 			fields = rest
 		}
@@ -139,11 +137,14 @@ func withoutUserVariables(w *Snapshot, fields *fieldpath.Set) *fieldpath.Set {
 // inj. Unlike an apply, they also remove fields that another tool owns because it copied the template (kubectl
 // rollout undo).
 func removeLeftovers(w *Snapshot, inj injection) []op {
+	if w.kind == jobKind {
+		return nil // Its template is immutable.
+	}
 	ops := removeEnv(w, func(container string, e corev1.EnvVar) bool {
 		return isInjected(w.Name, e) && (secretRef(e).Name != inj.Secret || !slices.Contains(inj.Variables[container], e.Name))
 	})
 	if w.dataHash != "" && inj.Hash == "" {
-		ops = append(ops, op{Op: "remove", Path: templatePath.pointer("metadata", "annotations", connection.HashAnnotation)})
+		ops = append(ops, op{Op: "remove", Path: w.kind.template.pointer("metadata", "annotations", connection.HashAnnotation)})
 	}
 	return ops
 }
@@ -153,7 +154,7 @@ func removeEnv(w *Snapshot, match func(container string, e corev1.EnvVar) bool) 
 	for _, c := range w.containers {
 		for i, e := range slices.Backward(c.Env) { // Going backwards keeps the indexes valid.
 			if match(c.Name, e) {
-				ops = append(ops, op{Op: "remove", Path: c.envPointer(i)})
+				ops = append(ops, op{Op: "remove", Path: c.pointer("env", i)})
 			}
 		}
 	}
@@ -171,7 +172,7 @@ func (inj injection) reorder(w *Snapshot) []op {
 		front := 0
 		for i, e := range c.Env {
 			if isInjected(w.Name, e) {
-				ops = append(ops, op{Op: "move", From: c.envPointer(i), Path: c.envPointer(front)})
+				ops = append(ops, op{Op: "move", From: c.pointer("env", i), Path: c.pointer("env", front)})
 				front++
 			}
 		}
@@ -194,10 +195,10 @@ func removeAllFields(w *Snapshot, status string) []op {
 		ops = append(ops, op{Op: "add", Path: metadataPath.pointer("annotations", radapp.AnnotationStatus), Value: status})
 	}
 	if w.marked {
-		remove(metadataPath.pointer("annotations", radapp.AnnotationHeld))
+		remove(markPointer)
 	}
 	if w.pause == pausedByHold {
-		remove(pausePath.pointer())
+		ops = append(ops, resumeOp(w))
 	}
 	for i, m := range slices.Backward(w.ManagedFields) {
 		if len(ops) > 0 && m.Manager == FieldManager && m.Subresource == "" {

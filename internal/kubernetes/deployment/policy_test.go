@@ -281,7 +281,8 @@ func TestAdmitRecognizesAppliedPause(t *testing.T) {
 func TestTrimRetainsOnlyRelevantDeployments(t *testing.T) {
 	d := deployment(set("example.com/a", "b"))
 	d.ManagedFields = []metav1.ManagedFieldsEntry{{Manager: "kubectl"}}
-	if _, err := Trim(d); err != nil || d.Name != "web" || d.Annotations != nil || len(d.Spec.Template.Spec.Containers) > 0 {
+	cached, err := trim(d)
+	if d := cached.(*appsv1.Deployment); err != nil || d.Name != "web" || d.Annotations != nil || len(d.Spec.Template.Spec.Containers) > 0 {
 		t.Errorf("trimmed Deployment = %s, want only its name", show(d))
 	}
 	for name, d := range map[string]*appsv1.Deployment{
@@ -293,8 +294,8 @@ func TestTrimRetainsOnlyRelevantDeployments(t *testing.T) {
 	} {
 		want := d.DeepCopy()
 		d.ManagedFields = []metav1.ManagedFieldsEntry{{Manager: "kubectl"}}
-		if _, err := Trim(d); err != nil {
-			t.Fatal(err)
+		if cached, err := trim(d); err != nil || cached != any(d) {
+			t.Fatalf("a relevant Deployment was trimmed (error: %v)", err)
 		}
 		if diff := cmp.Diff(want, d); diff != "" {
 			t.Errorf("%s (-want +got)\n%s", name, diff)

@@ -11,7 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/radial-project/radial/api/radapp"
-	server "github.com/radial-project/radial/internal/client"
+	radial "github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/connection"
 	"github.com/radial-project/radial/internal/kubernetes/pairing"
@@ -22,7 +22,7 @@ type recipeView struct {
 	connectionRef
 	found bool
 	// id identifies the Recipe's resource and is zero until the resource has been requested. reported is the id
-	// in the Recipe's status, which has the canonical type name; it is used only to requeue the Deployment.
+	// in the Recipe's status, which has the canonical type name; it is used only to requeue the workload.
 	id, reported core.ID
 	version      string
 	// reason and cause explain why the connection has no data yet. They are empty when the Recipe is Ready.
@@ -69,7 +69,11 @@ func (p *pass) planInjection(ctx context.Context) error {
 		p.report.warn(conditionCollision, c.String())
 	}
 	p.variables = variables
-	p.injection = planVariables(p.key.Name, p.intent, p.current.template, variables, connection.Hash(key, p.key.String(), variables))
+	scope := p.key.String()
+	if p.r.kind != deploymentKind { // Workloads of different kinds may have the same name, but must not share a Secret.
+		scope += "/" + p.r.kind.Kind
+	}
+	p.injection = planVariables(p.key.Name, p.intent, p.current.template, variables, connection.Hash(key, scope, variables))
 	p.report.addInjectionProblems(p.injection)
 	return nil
 }
@@ -80,7 +84,7 @@ func (r *Reconciler) connectionData(ctx context.Context, v recipeView) (map[stri
 	if err != nil {
 		return nil, err
 	}
-	if s := server.State(res); !s.Terminal() {
+	if s := radial.State(res); !s.Terminal() {
 		return nil, core.Errorf(core.CodeConflict, "%s is %s", v.id, s)
 	}
 	return pairing.Values(ctx, r.API, res, v.id, v.version)

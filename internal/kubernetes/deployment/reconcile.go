@@ -12,7 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/radial-project/radial/api/radapp"
-	server "github.com/radial-project/radial/internal/client"
+	radial "github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
 )
 
@@ -67,6 +67,16 @@ var (
 		{"old secrets", (*pass).retireOldSecrets},
 		{"release", (*pass).releaseAndReport},
 	}
+	jobSteps = []step{
+		{"recipes", (*pass).findRecipes},
+		{"finalizer", (*pass).addFinalizer},
+		{"container", (*pass).applyContainer},
+		{"template", (*pass).checkJobContainers},
+		{"connections", (*pass).planInjection},
+		{"decision", (*pass).decide},
+		{"secret", (*pass).applyJobSecret},
+		{"release", (*pass).releaseAndReport},
+	}
 	stopSteps = []step{
 		{"container", (*pass).removeContainer},
 		{"fields", (*pass).removeFields},
@@ -84,8 +94,8 @@ var (
 
 // Reconcile advances one workload as far as it can without blocking.
 func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
-	ctx = server.WithNamespace(ctx, core.Namespace{Cluster: r.Cluster, Name: req.Namespace})
-	o := newObject()
+	ctx = radial.WithNamespace(ctx, core.Namespace{Cluster: r.Cluster, Name: req.Namespace})
+	o := r.kind.newObject()
 	if err := r.Client.Get(ctx, req.NamespacedName, o); apierrors.IsNotFound(err) || radapp.Rendered(o.GetAnnotations()) {
 		r.forget(req.NamespacedName)
 		return reconcile.Result{}, nil
@@ -98,9 +108,11 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	switch {
 	case w.DeletionTimestamp != nil:
 		err = p.stopManaging(ctx, stopDeleted)
+	case p.intent.Adopted && w.kind == jobKind:
+		err = p.run(ctx, jobSteps)
 	case p.intent.Adopted:
 		err = p.run(ctx, manageSteps)
-	case isRelevant(o) || p.session.paired():
+	case isRelevant(o) || p.session.paired() || len(p.session.unusedSecrets) > 0:
 		err = p.stopManaging(ctx, stopOptedOut)
 	default:
 		r.forget(p.key)
@@ -117,7 +129,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 func (p *pass) run(ctx context.Context, steps []step) error {
 	for _, s := range steps {
 		if err := s.do(p, ctx); err != nil {
-			p.r.Log.Debug("step stopped the reconcile", "deployment", p.key.String(), "step", s.name)
+			p.r.Log.Debug("step stopped the reconcile", "kind", p.r.kind.Kind, "workload", p.key.String(), "step", s.name)
 			return err
 		}
 	}
@@ -142,25 +154,32 @@ func (p *pass) decide(context.Context) error {
 	return nil
 }
 
-// refresh reads the workload from the API server, with the managedFields that the cache drops. It returns errStale
-// if the template or the user's annotations have changed.
+// read reads the workload from the API server, with the managedFields that the cache drops.
+func (p *pass) read(ctx context.Context) error {
+	o := p.r.kind.newObject()
+	err := p.r.Reader.Get(ctx, p.key, o)
+	if err == nil {
+		p.current = observe(o)
+	}
+	return err
+}
+
+// refresh is like read, but returns errStale if the template or the user's annotations have changed.
 func (p *pass) refresh(ctx context.Context) error {
-	o := newObject()
-	if err := p.r.Reader.Get(ctx, p.key, o); err != nil {
+	before := p.current
+	if err := p.read(ctx); err != nil {
 		return err
 	}
-	live := observe(o)
-	trimmed := !isRelevant(p.current.object) // The cache has no template to compare with.
-	if live.UID != p.current.UID || live.DeletionTimestamp != nil || !trimmed && live.observedHash != p.current.observedHash {
+	trimmed := !isRelevant(before.object) // The cache has no template to compare with.
+	if live := p.current; live.UID != before.UID || live.DeletionTimestamp != nil || !trimmed && live.observedHash != before.observedHash {
 		return errStale
 	}
-	p.current = live
 	return nil
 }
 
 // patch writes to the workload and observes the result.
 func (p *pass) patch(ctx context.Context, kind types.PatchType, body any, options ...client.PatchOption) error {
-	o := newObject()
+	o := p.r.kind.newObject()
 	o.SetNamespace(p.key.Namespace)
 	o.SetName(p.key.Name)
 	err := p.r.Client.Patch(ctx, o, client.RawPatch(kind, marshal(body)), append(options, client.FieldOwner(FieldManager))...)

@@ -13,7 +13,8 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 )
 
-// releaseAndReport releases a held rollout whose connection data is in place and writes the status, in one patch.
+// releaseAndReport releases a held rollout whose connection data is in place and writes the status. For a
+// Deployment, one patch does both.
 func (p *pass) releaseAndReport(ctx context.Context) error {
 	w := p.current
 	release := p.decision.inject && w.pause == pausedByHold
@@ -22,7 +23,7 @@ func (p *pass) releaseAndReport(ctx context.Context) error {
 		if err := p.refresh(ctx); err != nil {
 			return err
 		}
-		if p.current.pause != pausedByHold || !p.injection.appliedTo(p.key.Name, p.current.template) {
+		if p.current.pause != pausedByHold || w.kind != jobKind && !p.injection.appliedTo(p.key.Name, p.current.template) {
 			return errStale
 		}
 	case p.report.reason == radapp.ReasonServerUnavailable && w.pause != pausedByHold && w.reportedReady():
@@ -32,12 +33,32 @@ func (p *pass) releaseAndReport(ctx context.Context) error {
 		p.report.requeueWithin(p.decision.grace)
 		return nil
 	}
-	status, err := p.writeStatus(ctx, release)
+	if w.kind != deploymentKind {
+		if err := p.resume(ctx, release); err != nil {
+			return p.reportFailure(ctx, "cannot release the "+w.kind.Kind, err)
+		}
+		release = false
+	}
+	status, err := p.writeStatusAndRelease(ctx, release)
 	if err != nil {
-		return p.reportFailure(ctx, "cannot update the Deployment", err)
+		return p.reportFailure(ctx, "cannot update the "+w.kind.Kind, err)
 	}
 	p.sendEvents(status)
 	return nil
+}
+
+// resume restores the pause field if release is set. Otherwise it completes a release that was interrupted.
+func (p *pass) resume(ctx context.Context, release bool) error {
+	if release {
+		return p.patchPause(ctx, resumeOp(p.current))
+	}
+	if !p.current.marked || p.current.pause != notPaused {
+		return nil
+	}
+	if err := p.refresh(ctx); err != nil {
+		return err
+	}
+	return p.patchPause(ctx)
 }
 
 // reportedReady reports whether the status annotation is Ready for this version of the workload.
@@ -54,7 +75,7 @@ func (p *pass) reportFailure(ctx context.Context, what string, err error) error 
 	err = fmt.Errorf("%s: %w", what, err)
 	p.report.writeFailed(err)
 	// The status write may be rejected for the same reason. The event is sent anyway.
-	status, _ := p.writeStatus(ctx, false)
+	status, _ := p.writeStatusAndRelease(ctx, false)
 	p.sendEvents(status)
 	return err
 }
@@ -64,9 +85,9 @@ func isSuperseded(err error) bool {
 	return errors.Is(err, errStale) || apierrors.IsConflict(err) || apierrors.IsNotFound(err)
 }
 
-// writeStatus writes as much of the status as fits, if it changed, and releases the hold if release is set. It
-// returns the complete status even on error.
-func (p *pass) writeStatus(ctx context.Context, release bool) (workloadStatus, error) {
+// writeStatusAndRelease writes as much of the status as fits, if it changed, and releases the hold if release is
+// set. It returns the complete status even on error.
+func (p *pass) writeStatusAndRelease(ctx context.Context, release bool) (workloadStatus, error) {
 	w := p.current
 	status := p.report.status(w, p.session.record, p.r.now())
 	text, complete := status.fit(w.Annotations)
@@ -83,16 +104,19 @@ func (p *pass) writeStatus(ctx context.Context, release bool) (workloadStatus, e
 	default:
 		annotations[radapp.AnnotationStatus] = text
 	}
+	metadata := map[string]any{"uid": w.UID, "annotations": annotations}
 	if release || w.marked && w.pause == notPaused {
 		annotations[radapp.AnnotationHeld] = nil
+		metadata["resourceVersion"] = w.ResourceVersion // A newer hold must keep its annotation.
 	}
 	if len(annotations) == 0 {
 		return status, nil
 	}
-	patch := metadataPath.with(map[string]any{"uid": w.UID, "annotations": annotations})
+	patch := map[string]any{}
 	if release {
-		patch = pausePatch(w, nil, annotations)
+		patch = w.kind.pause.with(nil)
 	}
+	patch["metadata"] = metadata
 	p.rememberStatus(text)
 	return status, p.patch(ctx, types.MergePatchType, patch)
 }

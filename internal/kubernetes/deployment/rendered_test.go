@@ -116,7 +116,7 @@ func (s *system) catalogueAndGraph(t *testing.T, application core.ID, ns string)
 		}
 		slices.Sort(n.Connections)
 		for _, o := range r.OutputResources {
-			n.HasDeployment = n.HasDeployment || o.ID == core.KubernetesID(core.LocalCluster, ns, "apps", Kind, r.Name).String()
+			n.HasDeployment = n.HasDeployment || o.ID == core.KubernetesID(core.LocalCluster, ns, "apps", deploymentKind.Kind, r.Name).String()
 		}
 		graph = append(graph, n)
 	}

@@ -134,8 +134,7 @@ func (rep *report) status(w *Snapshot, record pairing.Record, now time.Time) wor
 		st.Phrase = radapp.PhraseUpdating
 		add(radapp.ConditionReady, metav1.ConditionFalse, reasonUpdating, "the control plane is updating the container resource")
 	case w.pause == pausedByUser:
-		add(radapp.ConditionReady, metav1.ConditionTrue, reasonPaused,
-			"the pod template is up to date, but a user paused the Deployment; run `kubectl rollout resume` to roll it out")
+		add(radapp.ConditionReady, metav1.ConditionTrue, reasonPaused, "the pod template is up to date, but "+w.kind.userPause)
 	default:
 		add(radapp.ConditionReady, metav1.ConditionTrue, radapp.ReasonReady, "the container resource and the connection data are up to date")
 	}

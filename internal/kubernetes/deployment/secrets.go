@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	corev1ac "k8s.io/client-go/applyconfigurations/core/v1"
 	metav1ac "k8s.io/client-go/applyconfigurations/meta/v1"
@@ -19,14 +20,14 @@ import (
 	"github.com/radial-project/radial/internal/core/redact"
 )
 
-// A connection Secret is immutable and named by a hash of its content, so that an old ReplicaSet, or a rollback
-// to it, still finds its data. The Deployment owns the Secret while its template refers to it. After that, the
-// ReplicaSets that still refer to it own it. The garbage collector deletes it with its owners, so the
+// A connection Secret is immutable and named by a hash of its content, so that an old revision, or a rollback
+// to it, still finds its data. The workload owns the Secret while its template refers to it. After that, the
+// revisions that still refer to it own it. The garbage collector deletes it with its owners, so the
 // controller never needs to list or watch Secrets.
 
 // ownerReference does not set blockOwnerDeletion, because nothing needs to wait for a Secret.
-func ownerReference(kind string, o client.Object) *metav1ac.OwnerReferenceApplyConfiguration {
-	return metav1ac.OwnerReference().WithAPIVersion(groupVersion.String()).WithKind(kind).WithName(o.GetName()).WithUID(o.GetUID())
+func ownerReference(kind schema.GroupVersionKind, o client.Object) *metav1ac.OwnerReferenceApplyConfiguration {
+	return metav1ac.OwnerReference().WithAPIVersion(kind.GroupVersion().String()).WithKind(kind.Kind).WithName(o.GetName()).WithUID(o.GetUID())
 }
 
 func (w *Snapshot) owns(s *corev1.Secret) bool {
@@ -44,10 +45,15 @@ func (p *pass) applySecret(ctx context.Context) error {
 	}
 	s := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: p.key.Namespace, Name: p.injection.Secret}}
 	err := p.ensureSecret(ctx, s)
-	switch {
-	case err == nil:
+	if err == nil {
 		p.r.secrets.Track(p.key, s.Name, s.ResourceVersion)
-	case !isSuperseded(err): // A policy may quote the data that it refuses.
+	}
+	return p.reportSecretFailure(ctx, err)
+}
+
+// reportSecretFailure is reportFailure for a write of the connection data.
+func (p *pass) reportSecretFailure(ctx context.Context, err error) error {
+	if err != nil && !isSuperseded(err) { // A policy may quote the data that it refuses.
 		var values redact.Values
 		values.Add(p.variables)
 		err = errors.New(values.Text(err.Error()))
@@ -73,7 +79,7 @@ func (p *pass) ensureSecret(ctx context.Context, s *corev1.Secret) error {
 	case s.DeletionTimestamp == nil && p.current.owns(s):
 		return nil
 	}
-	return p.writeSecret(ctx, s, ownerReference(Kind, p.current.object))
+	return p.writeSecret(ctx, s, ownerReference(p.r.kind.GroupVersionKind, p.current.object))
 }
 
 // writeSecret applies a connection Secret with the given owners and updates the resourceVersion of s.
@@ -92,14 +98,14 @@ func (p *pass) writeSecret(ctx context.Context, s *corev1.Secret, owners ...*met
 
 // retireOldSecrets cleans up after each change of the template. A failure is no reason to hold the rollout.
 func (p *pass) retireOldSecrets(ctx context.Context) (err error) {
-	if !p.decision.inject || p.session.secretsRetired || len(p.initial.secrets) == 0 && p.injection.Hash == "" {
+	if !p.decision.inject || p.session.secretsRetired || len(p.initial.secrets)+len(p.session.unusedSecrets) == 0 && p.injection.Hash == "" {
 		return nil
 	}
 	if p.session.secretsRetired, err = p.retireSecrets(ctx); isSuperseded(err) {
 		return err
 	} else if err != nil { // Only the reason is logged, because a policy's message may quote the old data.
 		p.r.Log.Warn("cannot clean up old connection Secrets",
-			"namespace", p.key.Namespace, "deployment", p.key.Name, "reason", apierrors.ReasonForError(err))
+			"namespace", p.key.Namespace, "kind", p.r.kind.Kind, "workload", p.key.Name, "reason", apierrors.ReasonForError(err))
 	}
 	if !p.session.secretsRetired {
 		p.report.requeueWithin(revisionRetryDelay)
@@ -110,12 +116,15 @@ func (p *pass) retireOldSecrets(ctx context.Context) (err error) {
 // retireSecrets transfers each Secret that the template no longer uses to the revisions that still do, or deletes
 // it if there are none. done is false if a Secret stays because such a revision may yet be created.
 func (p *pass) retireSecrets(ctx context.Context) (done bool, err error) {
+	if p.r.kind == cronJobKind && p.awaitLateJobs() {
+		return false, nil
+	}
 	revisions, err := listRevisions(ctx, p.r.Reader, p.current.object)
 	if err != nil {
 		return false, err
 	}
 	owners := make(map[string][]*metav1ac.OwnerReferenceApplyConfiguration)
-	for _, name := range p.initial.secrets {
+	for _, name := range slices.Concat(p.initial.secrets, p.session.unusedSecrets) {
 		owners[name] = nil
 	}
 	for _, r := range revisions {
@@ -143,5 +152,18 @@ func (p *pass) retireSecrets(ctx context.Context) (done bool, err error) {
 			return false, err
 		}
 	}
+	p.session.unusedSecrets = nil
 	return done, nil
+}
+
+// awaitLateJobs records the Secrets that a CronJob has stopped using, and reports whether Kubernetes may still create
+// a Job from an earlier template. A CronJob has no observedGeneration that would show this.
+func (p *pass) awaitLateJobs() bool {
+	s := p.session
+	for _, name := range p.initial.secrets {
+		if !slices.Contains(p.current.secrets, name) {
+			s.unusedSecrets, s.unusedSince = append(s.unusedSecrets, name), p.r.now()
+		}
+	}
+	return p.r.now().Sub(s.unusedSince) < revisionRetryDelay
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -28,6 +29,7 @@ const (
 // snapshot.
 type Snapshot struct {
 	*metav1.ObjectMeta
+	kind       *workloadKind
 	object     client.Object
 	template   *corev1.PodTemplateSpec
 	containers []podContainer
@@ -35,6 +37,11 @@ type Snapshot struct {
 	pause pauseState
 	// marked means that the held annotation is set. Without a pause it is left over from an earlier hold.
 	marked bool
+	// rollingUpdate is the strategy of a StatefulSet. cannotHold means that it uses OnDelete, which has no partition.
+	rollingUpdate *appsv1.RollingUpdateStatefulSetStrategy
+	cannotHold    bool
+	// finished means that the workload is a Job that starts no more pods.
+	finished bool
 	// revisionsComplete means that Kubernetes will create no more revisions of this template or of earlier
 	// ones.
 	revisionsComplete bool
@@ -50,9 +57,10 @@ type Snapshot struct {
 	userVariables map[string][]string
 }
 
-func newSnapshot(o client.Object, metadata *metav1.ObjectMeta, template *corev1.PodTemplateSpec, paused bool) *Snapshot {
+func newSnapshot(o client.Object, paused bool) *Snapshot {
+	kind, metadata, template := partsOf(o)
 	w := &Snapshot{
-		ObjectMeta: metadata, object: o, template: template, containers: containersOf(template), pause: notPaused,
+		ObjectMeta: metadata, kind: kind, object: o, template: template, containers: containersOf(template), pause: notPaused,
 		observedHash: radapp.ObservedHash(metadata.Annotations, template), dataHash: template.Annotations[connection.HashAnnotation],
 		injected: containerEnv{}, secrets: secretsOf(metadata.Name, template), userVariables: map[string][]string{},
 	}
@@ -61,7 +69,8 @@ func newSnapshot(o client.Object, metadata *metav1.ObjectMeta, template *corev1.
 	} else if paused {
 		w.pause = pausedByUser
 	}
-	for _, c := range w.containers {
+	for i, c := range w.containers {
+		w.containers[i].template = kind.template
 		for _, e := range c.Env {
 			if isInjected(w.Name, e) {
 				w.injected.add(c.Name, e.Name, secretRef(e).Name)
@@ -76,8 +85,10 @@ func newSnapshot(o client.Object, metadata *metav1.ObjectMeta, template *corev1.
 // isRelevant reports whether a workload has an annotation or the finalizer of Radial. The controller never writes
 // to other workloads, nor to those that the control plane renders.
 func isRelevant(o client.Object) bool {
+	kind, _, template := partsOf(o)
+	injected := kind != jobKind && template.Annotations[connection.HashAnnotation] != "" // A Job inherits the hash of its CronJob.
 	return !radapp.Rendered(o.GetAnnotations()) && (hasPrefix(o.GetAnnotations(), radapp.AnnotationPrefix) ||
-		templateOf(o).Annotations[connection.HashAnnotation] != "" || slices.Contains(o.GetFinalizers(), Finalizer))
+		injected || slices.Contains(o.GetFinalizers(), Finalizer))
 }
 
 // podContainer is a container with its position in the pod template.
@@ -85,14 +96,16 @@ type podContainer struct {
 	*corev1.Container
 	list  string // "initContainers" or "containers"
 	index int
+	// template leads to the pod template. It is set in the containers of a Snapshot.
+	template fieldPath
 }
 
 func containersOf(template *corev1.PodTemplateSpec) (all []podContainer) {
 	for i := range template.Spec.InitContainers {
-		all = append(all, podContainer{&template.Spec.InitContainers[i], "initContainers", i})
+		all = append(all, podContainer{Container: &template.Spec.InitContainers[i], list: "initContainers", index: i})
 	}
 	for i := range template.Spec.Containers {
-		all = append(all, podContainer{&template.Spec.Containers[i], "containers", i})
+		all = append(all, podContainer{Container: &template.Spec.Containers[i], list: "containers", index: i})
 	}
 	return all
 }
@@ -107,17 +120,17 @@ func (e containerEnv) add(container, variable, secret string) {
 
 // isInjected reports whether the controller injected a variable. It checks the Secret reference rather than
 // field ownership, which changes when other tools copy the template.
-func isInjected(deployment string, e corev1.EnvVar) bool {
+func isInjected(workload string, e corev1.EnvVar) bool {
 	ref := secretRef(e)
-	return ref.Key == e.Name && connection.IsSecretName(deployment, ref.Name)
+	return ref.Key == e.Name && connection.IsSecretName(workload, ref.Name)
 }
 
-// isCopied reports whether a variable was injected into another Deployment and copied with its pod template,
+// isCopied reports whether a variable was injected into another workload and copied with its pod template,
 // which then still has the hash of that Secret.
-func isCopied(deployment string, template *corev1.PodTemplateSpec, e corev1.EnvVar) bool {
+func isCopied(workload string, template *corev1.PodTemplateSpec, e corev1.EnvVar) bool {
 	ref := secretRef(e)
 	original, ok := strings.CutSuffix(ref.Name, connection.SecretName("", template.Annotations[connection.HashAnnotation]))
-	return ok && strings.HasPrefix(e.Name, "CONNECTION_") && isInjected(original, e) && !isInjected(deployment, e)
+	return ok && strings.HasPrefix(e.Name, "CONNECTION_") && isInjected(original, e) && !isInjected(workload, e)
 }
 
 // secretRef returns the Secret key that an env entry refers to, or the zero value.
@@ -129,12 +142,12 @@ func secretRef(e corev1.EnvVar) corev1.SecretKeySelector {
 }
 
 // secretsOf returns the names of the connection Secrets that a template of the
-// Deployment refers to, sorted.
-func secretsOf(deployment string, template *corev1.PodTemplateSpec) []string {
+// workload refers to, sorted.
+func secretsOf(workload string, template *corev1.PodTemplateSpec) []string {
 	var names []string
 	for _, c := range containersOf(template) {
 		for _, e := range c.Env {
-			if name := secretRef(e).Name; connection.IsSecretName(deployment, name) && !slices.Contains(names, name) {
+			if name := secretRef(e).Name; connection.IsSecretName(workload, name) && !slices.Contains(names, name) {
 				names = append(names, name)
 			}
 		}

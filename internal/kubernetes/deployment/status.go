@@ -39,6 +39,8 @@ const (
 	reasonContainerFailed  = "ContainerFailed"
 	reasonConnectionFailed = "ConnectionFailed"
 	reasonNoContainer      = "NoSuchContainer"
+	// reasonJobImmutable means that a Job was created without the reference to its connection Secret.
+	reasonJobImmutable = "JobImmutable"
 	// reasonWriteFailed means that the cluster rejected or reverted one of the controller's writes.
 	reasonWriteFailed = "WriteFailed"
 	// reasonStatusTruncated is used only in events. The status does not fit into the annotations.

@@ -40,7 +40,7 @@ func (p *pass) stopManaging(ctx context.Context, reason stopReason) error {
 	p.stopReason = reason
 	err := p.run(ctx, stopSteps)
 	if apierrors.IsForbidden(err) || apierrors.IsInvalid(err) || apierrors.IsBadRequest(err) {
-		p.report.writeFailed(fmt.Errorf("cannot remove Radial's fields from the Deployment: %w", err))
+		p.report.writeFailed(fmt.Errorf("cannot remove Radial's fields from the %s: %w", p.r.kind.Kind, err))
 		p.sendEvents(p.report.status(p.current, pairing.Record{}, p.r.now()))
 	}
 	return err
@@ -125,6 +125,9 @@ func (p *pass) removeFields(ctx context.Context) error {
 		return errStale
 	}
 	p.initial = p.current // The cached object may have had no template.
+	if err := p.emptyJobSecret(ctx); err != nil {
+		return err
+	}
 	var status workloadStatus
 	var text string
 	if len(p.intent.Problems) > 0 { // A status stays to explain why a misspelt annotation has no effect.
@@ -136,7 +139,7 @@ func (p *pass) removeFields(ctx context.Context) error {
 		text = status.encode()
 	}
 	p.rememberStatus(text)
-	if err := p.jsonPatch(ctx, removeAllFields(p.current, text)); err != nil {
+	if err := p.patchPause(ctx, removeAllFields(p.current, text)...); err != nil {
 		return err
 	}
 	p.session.unreadySince = time.Time{}
@@ -149,7 +152,7 @@ func (p *pass) removeSecrets(ctx context.Context) error {
 	if p.stopReason == stopDeleted {
 		return nil
 	}
-	if len(p.initial.secrets) > 0 {
+	if len(p.initial.secrets) > 0 || len(p.session.unusedSecrets) > 0 {
 		if done, err := p.retireSecrets(ctx); !done {
 			p.report.requeueWithin(revisionRetryDelay)
 			return err

@@ -207,7 +207,7 @@ func (s *system) startControllers(t *testing.T, others ...string) {
 	}
 	mgr, err := ctrl.NewManager(config, manager.Options{
 		Scheme: testScheme(), Logger: logr.FromSlogHandler(log.Handler()),
-		Cache: cache.Options{DefaultNamespaces: watched, ByObject: map[kube.Object]cache.ByObject{&appsv1.Deployment{}: {Transform: Trim}}},
+		Cache: cache.Options{DefaultNamespaces: watched, ByObject: CacheOptions()},
 		Client: kube.Options{Cache: &kube.CacheOptions{DisableFor: []kube.Object{
 			&corev1.Secret{}, &corev1.ConfigMap{}, &appsv1.ReplicaSet{}}}},
 		Metrics:                 metricsserver.Options{BindAddress: "0"},
@@ -438,7 +438,7 @@ func (s *system) events(t *testing.T, name string) []string {
 	}
 	var out []string
 	for _, e := range list.Items {
-		if e.Regarding.Kind == Kind && e.Regarding.Name == name && e.ReportingController == FieldManager {
+		if e.Regarding.Kind == deploymentKind.Kind && e.Regarding.Name == name && e.ReportingController == FieldManager {
 			out = append(out, fmt.Sprintf("%s: %s", e.Reason, e.Note))
 		}
 	}

@@ -1,6 +1,7 @@
 package deployment
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -20,7 +21,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
-	server "github.com/radial-project/radial/internal/client"
+	radial "github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/kubernetes/pairing"
 )
@@ -36,13 +37,13 @@ const (
 	keyID      = "id"
 	keyVersion = "apiVersion"
 	keyOwner   = "ownerUid"
-	keyObject  = "object" // Its value is the Deployment's <namespace>/<name>.
+	keyObject  = "object" // Its value is the workload's <namespace>/<name>.
 )
 
 // writeTombstones creates and queues a tombstone for each id. It is idempotent, because a tombstone's name is
 // derived from the id and the workload's UID.
 func (p *pass) writeTombstones(ctx context.Context, ids []core.ID) error {
-	r, uid := p.r, string(p.current.UID)
+	r, uid := cmp.Or(p.r.parent, p.r), string(p.current.UID)
 	for _, id := range ids {
 		sum := sha256.Sum256([]byte(id.Key() + "\x00" + uid))
 		tombstone := &corev1.ConfigMap{
@@ -115,7 +116,7 @@ func (r *Reconciler) reconcileTombstone(ctx context.Context, req reconcile.Reque
 	if err == nil && id.IsResource() {
 		r.Waker.Track(o, true, id)
 		namespace, _, _ := strings.Cut(tombstone.Data[keyObject], "/")
-		_, err = r.API.Delete(server.WithNamespace(ctx, core.Namespace{Cluster: r.Cluster, Name: namespace}), id, tombstone.Data[keyVersion],
+		_, err = r.API.Delete(radial.WithNamespace(ctx, core.Namespace{Cluster: r.Cluster, Name: namespace}), id, tombstone.Data[keyVersion],
 			tombstone.Data[keyOwner])
 		switch core.CodeOf(err) {
 		case "", core.CodeNotFound, core.CodeNameConflict, core.CodeInvalidResourceType:

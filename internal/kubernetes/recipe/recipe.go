@@ -249,8 +249,10 @@ func OwnerGone(live kube.Reader, cluster string) func(context.Context, arm.Owner
 		switch o.Kind {
 		case Kind:
 			m.SetGroupVersionKind(radapp.GroupVersion.WithKind(Kind))
-		case "Deployment":
-			m.APIVersion, m.Kind = "apps/v1", "Deployment"
+		case "Job", "CronJob":
+			m.APIVersion, m.Kind = "batch/v1", o.Kind
+		case "Deployment", "StatefulSet", "DaemonSet":
+			m.APIVersion, m.Kind = "apps/v1", o.Kind
 		default:
 			return false, nil
 		}
