@@ -4,11 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 
 	"github.com/spf13/cobra"
-	appsv1 "k8s.io/api/apps/v1"
-	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -53,10 +50,7 @@ func (k *kubernetesFlags) config(purpose string) (*rest.Config, error) {
 	return cfg, nil
 }
 
-var (
-	deploymentsGVR = schema.GroupVersionResource{Group: "apps", Version: "v1", Resource: "deployments"}
-	recipesGVR     = radapp.GroupVersion.WithResource("recipes")
-)
+var recipesGVR = radapp.GroupVersion.WithResource("recipes")
 
 // waitObject watches a Kubernetes object until check finds it ready or fails. In the meantime it reports each
 // reason for waiting.
@@ -138,73 +132,4 @@ func recipeProgress(r *radapp.Recipe) (done bool, reason string, err error) {
 		return false, "", core.Errorf(core.CodeConflict, "%s: %s", c.Reason, c.Message)
 	}
 	return false, ready.Reason + ": " + ready.Message, nil
-}
-
-func waitDeployment(ctx context.Context, f *factory, k *kubernetesFlags, name string) (waitResult, error) {
-	return waitObject(ctx, k, deploymentsGVR, "Deployment", name, deploymentProgress, func(_ *appsv1.Deployment, reason string) {
-		f.term.reportWaiting(reason)
-	})
-}
-
-// deploymentProgress reports whether an adopted Deployment is ready, and why. It first checks the controller's
-// status, which is current only if its hash matches the object, and then the rollout.
-func deploymentProgress(d *appsv1.Deployment) (done bool, reason string, err error) {
-	fail := func(format string, args ...any) (bool, string, error) {
-		return false, "", core.Errorf(core.CodeConflict, format, args...)
-	}
-	status := radapp.ParseDeploymentStatus(d.Annotations)
-	_, held := d.Annotations[radapp.AnnotationHeld]
-	ready := meta.FindStatusCondition(status.Conditions, radapp.ConditionReady)
-	switch {
-	case d.DeletionTimestamp != nil:
-		return fail("it is being deleted")
-	case !requestsAdoption(d.Annotations) && ready != nil && ready.Status == metav1.ConditionFalse: // An annotation is misspelled.
-		return fail("%s: %s", ready.Reason, ready.Message)
-	case !requestsAdoption(d.Annotations):
-		return fail("it is not adopted: annotate it with %s: 'true' or with a connection, or use kubectl rollout status",
-			radapp.AnnotationEnabled)
-	case ready == nil || status.ObservedHash != radapp.ObservedHash(d.Annotations, d.Spec.Template):
-		return false, "the controller has not seen its latest version; is a radial-controller running for this cluster?", nil
-	case ready.Status != metav1.ConditionTrue && status.Phrase == radapp.PhraseFailed:
-		return fail("%s: %s", ready.Reason, ready.Message)
-	case ready.Status != metav1.ConditionTrue:
-		return false, ready.Reason + ": " + ready.Message, nil
-	case d.Spec.Paused && !held:
-		return fail("%s: %s", ready.Reason, ready.Message) // The user paused it, so the rollout will not finish.
-	case d.Spec.Paused:
-		return false, "the rollout is about to be released", nil
-	}
-	for _, c := range d.Status.Conditions {
-		if c.Type == appsv1.DeploymentProgressing && c.Status == corev1.ConditionFalse && c.Reason == "ProgressDeadlineExceeded" {
-			return fail("its connection data is ready, but its rollout is not progressing: %s (see kubectl -n %s describe pods)",
-				c.Message, d.Namespace)
-		}
-	}
-	wanted := int32(1)
-	if d.Spec.Replicas != nil {
-		wanted = *d.Spec.Replicas
-	}
-	at := d.Status
-	if at.ObservedGeneration < d.Generation || at.UpdatedReplicas < wanted || at.Replicas > at.UpdatedReplicas ||
-		at.AvailableReplicas < at.UpdatedReplicas {
-		return false, fmt.Sprintf("rolling out: %d of %d pods updated, %d available", at.UpdatedReplicas, wanted, at.AvailableReplicas), nil
-	}
-	return true, ready.Message, nil
-}
-
-// requestsAdoption reports whether the annotations opt in to adoption. A connection annotation is enough,
-// unless the enabled annotation is 'false'.
-func requestsAdoption(annotations map[string]string) bool {
-	switch strings.ToLower(annotations[radapp.AnnotationEnabled]) {
-	case "true":
-		return true
-	case "false":
-		return false
-	}
-	for k := range annotations {
-		if strings.HasPrefix(k, radapp.AnnotationConnection) && k != radapp.AnnotationConnection {
-			return true
-		}
-	}
-	return false
 }

@@ -32,12 +32,16 @@ func waitCommand(f *factory) *cobra.Command {
 	var k kubernetesFlags
 	c := &cobra.Command{
 		Use: "wait deployment/NAME | recipe/NAME | resource/ID | operation/ID ...", Args: cobra.MinimumNArgs(1),
-		Short: "Wait for Deployments, Recipes, resources or operations",
+		Short: "Wait for workloads, Recipes, resources or operations",
 		Long: `Wait for each target in the order given. If a target fails, the command exits immediately with the
 reason. It watches the cluster and the control plane instead of polling them.
 
   deployment/NAME  the container resource and connection data match the current Deployment,
                    and the rollout is released and complete
+  statefulset/NAME, daemonset/NAME
+                   the same, as far as the update strategy replaces pods
+  job/NAME         the Job has its connection data and has completed
+  cronjob/NAME     the next Job of the CronJob gets current connection data
   recipe/NAME      the Recipe is Ready at its current generation
   resource/ID      the resource is provisioned; ID can also be TYPE/NAME
   operation/ID     the operation has finished
@@ -60,7 +64,7 @@ waiting is printed to standard error. The default --timeout is 15 minutes.`,
 	}
 	k.add(c)
 	c.Flags().StringVarP(&k.namespace, "namespace", "n", "",
-		"namespace of Deployments and Recipes (default: the kubeconfig context's namespace)")
+		"namespace of workloads and Recipes (default: the kubeconfig context's namespace)")
 	c.Flags().StringVarP(&group, "group", "g", "", "resource group of resources given as TYPE/NAME (default: search all groups)")
 	return c
 }
@@ -98,13 +102,22 @@ func runWait(ctx context.Context, f *factory, k *kubernetesFlags, group string, 
 // arguments before it starts waiting.
 func waitTarget(f *factory, k *kubernetesFlags, group, arg string) (func(context.Context) (waitResult, error), error) {
 	kind, name, ok := strings.Cut(arg, "/")
-	bad := usagef("%q is not one of deployment/NAME, recipe/NAME, resource/ID, operation/ID", arg)
+	bad := usagef("%q is not one of deployment/NAME, recipe/NAME, resource/ID, operation/ID, "+
+		"statefulset/NAME, daemonset/NAME, job/NAME, cronjob/NAME", arg)
 	if !ok || name == "" {
 		return nil, bad
 	}
 	switch strings.ToLower(kind) {
 	case "deployment", "deployments", "deploy", "deployments.apps", "deployment.apps":
-		return func(ctx context.Context) (waitResult, error) { return waitDeployment(ctx, f, k, name) }, nil
+		return waitWorkload(f, k, "apps", "Deployment", name, deploymentProgress), nil
+	case "statefulset", "statefulsets", "sts", "statefulsets.apps", "statefulset.apps":
+		return waitWorkload(f, k, "apps", "StatefulSet", name, statefulSetProgress), nil
+	case "daemonset", "daemonsets", "ds", "daemonsets.apps", "daemonset.apps":
+		return waitWorkload(f, k, "apps", "DaemonSet", name, daemonSetProgress), nil
+	case "job", "jobs", "jobs.batch", "job.batch":
+		return waitWorkload(f, k, "batch", "Job", name, jobProgress), nil
+	case "cronjob", "cronjobs", "cj", "cronjobs.batch", "cronjob.batch":
+		return waitWorkload(f, k, "batch", "CronJob", name, cronJobProgress), nil
 	case "recipe", "recipes", "recipes.radapp.io", "recipe.radapp.io":
 		return func(ctx context.Context) (waitResult, error) { return waitRecipe(ctx, f, k, name) }, nil
 	case "operation", "operations", "op":
