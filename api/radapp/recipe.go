@@ -36,6 +36,9 @@ type RecipeSpec struct {
 	Parameters *runtime.RawExtension `json:"parameters,omitempty"`
 	// AllowedNamespaces lists the other namespaces that may connect to this Recipe. "*" allows all.
 	AllowedNamespaces []string `json:"allowedNamespaces,omitempty"`
+	// DeletionPolicy is Delete, the default, or Retain, which preserves the resource when the Recipe is deleted or
+	// requests another one.
+	DeletionPolicy string `json:"deletionPolicy,omitempty"`
 }
 
 // RecipeStatus is the observed state of a Recipe. The controller can rebuild it, because ids are deterministic.

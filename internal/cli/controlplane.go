@@ -65,11 +65,11 @@ type deleteResult struct {
 }
 
 // remove asks for confirmation, deletes a resource, waits for the deletion, and prints the result.
-func (cp *controlPlane) remove(ctx context.Context, id core.ID, version, what string, yes bool) error {
+func (cp *controlPlane) remove(ctx context.Context, id core.ID, version, what string, yes, force bool) error {
 	if err := cp.term.confirm(yes, fmt.Sprintf("Delete %s?", what)); err != nil {
 		return err
 	}
-	a, err := cp.api.Delete(ctx, id, version, "")
+	a, err := cp.api.Remove(ctx, id, version, client.RemoveOptions{Force: force})
 	if err != nil {
 		return err
 	}
@@ -158,4 +158,8 @@ func confirmFlag(c *cobra.Command, yes *bool) {
 // single server-side operation that deletes the dependents first.
 func cascadeFlag(c *cobra.Command, cascade *bool, what string) {
 	c.Flags().BoolVar(cascade, "cascade", false, what)
+}
+
+func deletionPolicyFlag(c *cobra.Command, policy *string) {
+	c.Flags().StringVar(policy, "deletion-policy", "", "Retain to preserve provisioned resources when they are removed or replaced, or Delete")
 }

@@ -60,7 +60,7 @@ func environmentShow(f *factory, group *string) *cobra.Command {
 }
 
 func environmentCreate(f *factory, group *string) *cobra.Command {
-	var namespace string
+	var namespace, policy string
 	var allow []string
 	c := &cobra.Command{
 		Use: "create NAME", Short: "Create an environment", Args: cobra.ExactArgs(1),
@@ -79,6 +79,9 @@ Kubernetes objects may use the environment only if --allow-namespace lists their
 				return err
 			}
 			properties := map[string]any{"compute": map[string]any{"kind": "kubernetes", "namespace": cmp.Or(namespace, args[0])}}
+			if policy != "" {
+				properties["deletionPolicy"] = policy
+			}
 			if len(allow) > 0 {
 				properties["allowedNamespaces"] = allow
 			}
@@ -90,19 +93,20 @@ Kubernetes objects may use the environment only if --allow-namespace lists their
 				args[0], id.Group(), args[0])
 		}),
 	}
+	deletionPolicyFlag(c, &policy)
 	c.Flags().StringVarP(&namespace, "namespace", "n", "", "namespace in which recipes create objects (default: the environment's name)")
 	c.Flags().StringSliceVar(&allow, "allow-namespace", nil, "namespaces whose objects may use the environment (may be repeated)")
 	return c
 }
 
 func environmentUpdate(f *factory, group *string) *cobra.Command {
-	var namespace string
+	var namespace, policy string
 	var allow, disallow []string
 	c := &cobra.Command{
 		Use: "update NAME", Short: "Update an environment", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			if namespace == "" && len(allow) == 0 && len(disallow) == 0 {
-				return usagef("nothing to change: specify --allow-namespace, --disallow-namespace or --namespace")
+			if namespace == "" && policy == "" && len(allow) == 0 && len(disallow) == 0 {
+				return usagef("nothing to change: specify --allow-namespace, --disallow-namespace, --namespace or --deletion-policy")
 			}
 			ctx := c.Context()
 			cp, err := f.connect()
@@ -116,7 +120,11 @@ func environmentUpdate(f *factory, group *string) *cobra.Command {
 			var after *arm.Resource
 			err = setup.UpdateEnvironment(ctx, cp.api, r.id, r.version, func(env *arm.Resource) bool {
 				after = env
-				return changeNamespaces(env, namespace, allow, disallow)
+				changed := policy != "" && policy != env.Properties["deletionPolicy"]
+				if changed {
+					env.Properties["deletionPolicy"] = policy
+				}
+				return changeNamespaces(env, namespace, allow, disallow) || changed
 			})
 			if err != nil {
 				return err
@@ -125,10 +133,14 @@ func environmentUpdate(f *factory, group *string) *cobra.Command {
 			if names := allowedNamespaces(*after); len(names) > 0 {
 				allowedText = strings.Join(names, ", ")
 			}
+			if policy != "" {
+				allowedText += "; deletion policy: " + policy
+			}
 			return f.term.showResult(after, "Environment %q: allowed namespaces: %s; recipes deploy to namespace %s.",
 				args[0], allowedText, computeNamespace(*after))
 		},
 	}
+	deletionPolicyFlag(c, &policy)
 	c.Flags().StringVarP(&namespace, "namespace", "n", "", "namespace in which recipes create objects")
 	c.Flags().StringSliceVar(&allow, "allow-namespace", nil,
 		"namespaces whose objects may use the environment: NAME, CLUSTER/NAME, CLUSTER/* or *")
@@ -146,7 +158,9 @@ func changeNamespaces(env *arm.Resource, namespace string, allow, disallow []str
 		}
 	}
 	write := !slices.Equal(before, now)
-	env.Properties["allowedNamespaces"] = now
+	if write {
+		env.Properties["allowedNamespaces"] = now
+	}
 	if namespace != "" && namespace != computeNamespace(*env) {
 		write = true
 		setComputeNamespace(env, namespace)

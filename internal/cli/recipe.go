@@ -104,6 +104,9 @@ func recipeShow(f *factory, o *recipeOptions) *cobra.Command {
 			pairs := []string{
 				"Name", r.Name, "Type", r.ResourceType, "Environment", env.Name, "Kind", r.Kind, "Template", r.Path, "Version", r.Version,
 			}
+			if r.DeletionPolicy != "" {
+				pairs = append(pairs, "Deletion policy", r.DeletionPolicy)
+			}
 			if r.PlainHTTP {
 				pairs = append(pairs, "Plain HTTP", "yes")
 			}
@@ -198,6 +201,7 @@ developer mode it can also be a file:// URL.`,
 	c.Flags().StringVar(&t.Version, "template-version", "", "version of the template, for kinds that have one")
 	c.Flags().BoolVar(&t.PlainHTTP, "plain-http", false, "connect to the registry without TLS")
 	c.Flags().StringArrayVarP(&parameters, "parameter", "p", nil, "recipe parameter as name=value; the value may be JSON (may be repeated)")
+	deletionPolicyFlag(c, &t.DeletionPolicy)
 	requireFlags(c, "resource-type", "template-path")
 	return c
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/core"
 )
@@ -23,6 +24,7 @@ func resourceCommand(f *factory) *cobra.Command {
 func resourceList(f *factory) *cobra.Command {
 	var group string
 	var application, environment string
+	var retained bool
 	c := &cobra.Command{
 		Use: "list [TYPE]", Aliases: []string{"ls"}, Short: "List resources of one or all types", Args: cobra.MaximumNArgs(1),
 		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
@@ -34,6 +36,9 @@ func resourceList(f *factory) *cobra.Command {
 				return application != "" && !strings.EqualFold(nameFromID(stringAt(r.Properties, "application")), application) ||
 					environment != "" && !strings.EqualFold(nameFromID(stringAt(r.Properties, "environment")), environment)
 			})
+			if retained {
+				return showRetained(f, all)
+			}
 			t := newTable("RESOURCE", "TYPE", "GROUP", "STATE")
 			for _, r := range all {
 				t.add(r.Name, r.Type, groupFromID(r.ID), state(r))
@@ -44,7 +49,31 @@ func resourceList(f *factory) *cobra.Command {
 	c.Flags().StringVarP(&group, "group", "g", "", "resource group (default: all groups)")
 	c.Flags().StringVarP(&application, "application", "a", "", "filter by application")
 	c.Flags().StringVarP(&environment, "environment", "e", "", "filter by environment")
+	c.Flags().BoolVar(&retained, "retained", false, "list only resources that were retained, or that have retained objects")
 	return c
+}
+
+// showRetained prints the resources that outlived their owner, or have objects that their recipe no longer creates.
+func showRetained(f *factory, all []arm.Resource) error {
+	retained := []arm.Resource{}
+	t := newTable("RESOURCE", "TYPE", "GROUP", "OWNER", "RETAINED")
+	for _, r := range all {
+		status, _ := r.Properties["status"].(map[string]any)
+		outputs, _ := status["retainedOutputs"].([]any)
+		what := pluralize(len(outputs), "object")
+		if since := r.Tags[radapp.TagRetained]; since != "" {
+			what = "since " + since
+		} else if len(outputs) == 0 {
+			continue
+		}
+		owner := ""
+		if o := r.Owner; o != nil {
+			owner = fmt.Sprintf("%s %s/%s", o.Kind, o.Namespace, o.Name)
+		}
+		retained = append(retained, r)
+		t.add(r.Name, r.Type, groupFromID(r.ID), owner, what)
+	}
+	return showList(f.term, retained, t, "No retained resources found.")
 }
 
 // listResources lists the resources of the given types, or of all types if none are given.
@@ -194,7 +223,7 @@ func setMembership(ctx context.Context, res *resolver, body *arm.Resource, envir
 
 func resourceDelete(f *factory) *cobra.Command {
 	var group string
-	var yes bool
+	var yes, force bool
 	c := &cobra.Command{
 		Use: "delete TYPE NAME | ID", Aliases: []string{"rm"}, Short: "Delete a resource and everything that its recipe created",
 		Args:    cobra.RangeArgs(1, 2),
@@ -204,10 +233,11 @@ func resourceDelete(f *factory) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return cp.remove(ctx, id, t.version(), fmt.Sprintf("%s %q", t.Name, id.Name()), yes)
+			return cp.remove(ctx, id, t.version(), fmt.Sprintf("%s %q", t.Name, id.Name()), yes, force)
 		}),
 	}
 	c.Flags().StringVarP(&group, "group", "g", "", "resource group (default: search all groups)")
+	c.Flags().BoolVar(&force, "force", false, "delete the resource even if it is retained or its deletion policy is Retain")
 	confirmFlag(c, &yes)
 	return c
 }

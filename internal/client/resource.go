@@ -90,6 +90,8 @@ type RemoveOptions struct {
 	// Cascade first deletes the resources that use the target. Without it, a target that is in use cannot be
 	// deleted.
 	Cascade bool
+	// Force deletes a resource whose deletion policy is Retain. Retain applies that policy to this deletion.
+	Force, Retain bool
 }
 
 // Remove deletes a resource, a scope or a registration.
@@ -99,8 +101,10 @@ func (c *Client) Remove(ctx context.Context, id core.ID, apiVersion string, r Re
 		h.Set(arm.HeaderOwnerUID, r.OwnerUID)
 	}
 	query := versionQuery(apiVersion)
-	if r.Cascade {
-		query.Set("cascade", "true")
+	for name, set := range map[string]bool{"cascade": r.Cascade, "force": r.Force, "retain": r.Retain} {
+		if set {
+			query.Set(name, "true")
+		}
 	}
 	return c.delete(ctx, id, query, h, nil)
 }

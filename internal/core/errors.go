@@ -33,6 +33,8 @@ const (
 	CodeQuotaExceeded Code = "QuotaExceeded"
 	// CodeTooManyRequests refuses a caller who has too many requests in progress.
 	CodeTooManyRequests Code = "TooManyRequests"
+	// CodeDeletionRefused means that a resource is protected or has the deletion policy Retain.
+	CodeDeletionRefused Code = "DeletionRefused"
 
 	CodeRecipeNotFound   Code = "RecipeNotFoundFailure"
 	CodeRecipeDownload   Code = "RecipeDownloadFailed"
@@ -62,7 +64,7 @@ var statuses = map[Code]int{
 	CodeInvalidTemplate:  400, CodeRecipeNotFound: 400,
 	CodeUnauthorized: 401, CodeForbidden: 403, CodeNotFound: 404, CodeMethodNotAllowed: 405,
 	CodeConflict: 409, CodeNameConflict: 409, CodePrecondition: 412, CodeTooLarge: 413, CodeMediaType: 415,
-	CodeUnavailable: 503, CodeCanceled: 409, CodeQuotaExceeded: 409, CodeTooManyRequests: 429,
+	CodeUnavailable: 503, CodeCanceled: 409, CodeQuotaExceeded: 409, CodeTooManyRequests: 429, CodeDeletionRefused: 409,
 	CodeDeploymentActive: 409, CodeInvalidDeployment: 400, CodeInvalidLink: 400,
 	CodeWrongTarget: 409, CodeScopeGone: 404, CodeCredentialsNeeded: 400,
 }

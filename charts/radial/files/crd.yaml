@@ -82,6 +82,12 @@ spec:
                   maxItems: 256
                   x-kubernetes-list-type: set
                   items: {type: string, maxLength: 63}
+                deletionPolicy:
+                  description: >-
+                    Retain preserves the resource when the Recipe is deleted or requests another one. Delete, the
+                    default, applies only if neither the registered recipe nor the environment has the policy Retain.
+                  type: string
+                  enum: [Delete, Retain]
             status:
               description: The observed state of the Recipe. The controller rebuilds it if it is lost.
               type: object

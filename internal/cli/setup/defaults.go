@@ -29,6 +29,8 @@ type Template struct {
 	Version    string         `json:"templateVersion,omitempty"`
 	Parameters map[string]any `json:"parameters,omitempty"`
 	PlainHTTP  bool           `json:"plainHttp,omitempty"`
+	// DeletionPolicy is Delete or Retain. If it is empty, registering again preserves the current policy.
+	DeletionPolicy string `json:"deletionPolicy,omitempty"`
 }
 
 // TemplateOf reads a template from an environment's properties.
@@ -38,6 +40,7 @@ func TemplateOf(entry map[string]any) Template {
 	t.Path, _ = entry["templatePath"].(string)
 	t.Version, _ = entry["templateVersion"].(string)
 	t.Parameters, _ = entry["parameters"].(map[string]any)
+	t.DeletionPolicy, _ = entry["deletionPolicy"].(string)
 	t.PlainHTTP, _ = entry["plainHttp"].(bool)
 	return t
 }
@@ -50,6 +53,9 @@ func (t Template) entry() map[string]any {
 	}
 	if len(t.Parameters) > 0 {
 		e["parameters"] = t.Parameters
+	}
+	if t.DeletionPolicy != "" {
+		e["deletionPolicy"] = t.DeletionPolicy
 	}
 	if t.PlainHTTP {
 		e["plainHttp"] = true
@@ -165,6 +171,9 @@ func Register(env *arm.Resource, r Registration, replace bool) bool {
 	all := Object(env.Properties, "recipes")
 	ofType := Object(all, keyOf(all, r.ResourceType))
 	have, exists := ofType[r.Name].(map[string]any)
+	if r.DeletionPolicy == "" {
+		r.DeletionPolicy = TemplateOf(have).DeletionPolicy
+	}
 	if exists && (!replace || reflect.DeepEqual(TemplateOf(have), TemplateOf(r.entry()))) {
 		return false
 	}

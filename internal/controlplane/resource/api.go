@@ -284,7 +284,9 @@ func (a *API) Delete(ctx context.Context, id core.ID, apiVersion string) (string
 			return "", err // The name now belongs to another resource, so the owned one is already deleted.
 		}
 	}
-	resp, err := a.provider.Delete(ctx, Request{ID: id, APIVersion: apiVersion, SystemData: a.opts.SystemData, Parent: a.opts.Operation}, "")
+	resp, err := a.provider.Delete(ctx, Request{
+		ID: id, APIVersion: apiVersion, SystemData: a.opts.SystemData, Parent: a.opts.Operation, byRecipe: !a.opts.Owner.IsZero(),
+	}, "")
 	if core.IsCode(err, core.CodeConflict) {
 		if operation, found := a.findChildOperation(ctx, id, core.VerbDelete); found {
 			return operation, nil

@@ -72,10 +72,14 @@ func (c *Controller) run(ctx context.Context, job *worker.Job) (worker.Outcome, 
 			return worker.Outcome{}, err
 		}
 	}
-	if !runsRecipe(tv, props) {
-		return c.runInert(ctx, job, tv, props)
+	stale, err := c.stalePolicyOf(ctx, job)
+	if err != nil {
+		return worker.Outcome{}, err
 	}
-	return c.runRecipe(ctx, job, tv, props)
+	if !runsRecipe(tv, props) {
+		return c.runInert(ctx, job, props, stale)
+	}
+	return c.runRecipe(ctx, job, tv, props, stale)
 }
 
 // registerSecrets adds the secrets of a resource to the run's redaction set. Values that cannot be opened are
@@ -94,15 +98,17 @@ func (c *Controller) registerSecrets(ctx context.Context, r core.Resource, tv *m
 }
 
 // runInert handles a resource that needs no provisioning. It deletes any outputs that a recipe created before
-// the resource became manual, and records the referenced resources as unmanaged outputs.
-func (c *Controller) runInert(
-	ctx context.Context, job *worker.Job, tv *manifest.TypeVersion, props map[string]any,
-) (worker.Outcome, error) {
+// the resource became manual, unless they are retained, and records the referenced resources as unmanaged outputs.
+func (c *Controller) runInert(ctx context.Context, job *worker.Job, props map[string]any, stale stalePolicy) (worker.Outcome, error) {
 	status, err := ReadStatus(job.Resource)
 	if err != nil {
 		return worker.Outcome{}, err
 	}
-	if slices.ContainsFunc(job.Outputs, isManaged) || status.Recipe != nil {
+	var next Status
+	if stale.reason != "" {
+		next.Recipe, next.Authorship = status.Recipe, status.Authorship
+		stale.record(&next, job.Outputs, nil)
+	} else if slices.ContainsFunc(job.Outputs, isManaged) || status.Recipe != nil {
 		if err := job.Progress(ctx, core.StateUpdating); err != nil {
 			return worker.Outcome{}, err
 		}
@@ -122,21 +128,22 @@ func (c *Controller) runInert(
 	for _, id := range referenced {
 		want = append(want, core.Output{ID: c.provider.canonicalID(id), State: core.OutputCreated})
 	}
-	if err := worker.NewInventory(job).Replace(ctx, want, nil); err != nil {
+	if err := worker.NewInventory(job).Replace(ctx, want, stale.preserves); err != nil {
 		return worker.Outcome{}, err
 	}
 	if job.Resource.Status == nil && job.Resource.Secrets == nil {
 		return worker.Outcome{}, nil
 	}
 	r := job.Resource
-	r.Status, r.Secrets = nil, nil
+	r.Secrets = nil
 	c.provider.opts.Sealer.Stamp(&r)
-	return worker.Outcome{Resource: &r}, nil
+	r.Status, err = next.encode()
+	return worker.Outcome{Resource: &r}, err
 }
 
 // runRecipe runs the resource's recipe and stores the result.
 func (c *Controller) runRecipe(
-	ctx context.Context, job *worker.Job, tv *manifest.TypeVersion, props map[string]any,
+	ctx context.Context, job *worker.Job, tv *manifest.TypeVersion, props map[string]any, stale stalePolicy,
 ) (worker.Outcome, error) {
 	if err := job.Progress(ctx, core.StateUpdating); err != nil {
 		return worker.Outcome{}, err
@@ -150,7 +157,7 @@ func (c *Controller) runRecipe(
 	if err != nil {
 		return c.failureOutcome(job, tv, status, recipe.Result{}, err)
 	}
-	req.Record = inventory.Record
+	req.Record, req.Preserve = inventory.Record, stale.preserves
 	result, err := runWithDeadline(ctx, c.provider.opts.RecipeDeadline, core.CodeRecipeDeployment,
 		func(ctx context.Context) (recipe.Result, error) { return c.recipes.Execute(ctx, req) })
 	if errors.Is(err, recipe.ErrUnchanged) {
@@ -176,6 +183,7 @@ func (c *Controller) runRecipe(
 		return worker.Outcome{}, err
 	}
 	r := job.Resource
+	stale.record(&status, job.Outputs, result.Outputs)
 	status.LastRun = nil
 	if result.Fingerprint != "" {
 		status.LastRun = &LastRun{Fingerprint: result.Fingerprint, PropertyNames: slices.Sorted(maps.Keys(props))}
@@ -428,6 +436,7 @@ func (c *Controller) storeResult(r *core.Resource, tv *manifest.TypeVersion, sta
 	c.provider.opts.Sealer.Stamp(r)
 	*status = Status{
 		ComputedValues: values, Authorship: status.Authorship, LastRun: status.LastRun, Inputs: status.Inputs, Refresh: status.Refresh,
+		Stale: status.Stale,
 	}
 	if !c.provider.kind(tv).Renders {
 		definition := result.Definition

@@ -26,6 +26,7 @@ type Status struct {
 	Inputs *Inputs `json:"inputs,omitempty"`
 	// Refresh describes the newest refresh, if there was one.
 	Refresh *Refresh `json:"refresh,omitempty"`
+	Stale
 }
 
 // The values of [Status].RecipeStatus.

@@ -8,6 +8,7 @@ import (
 	"reflect"
 	"slices"
 
+	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
@@ -42,13 +43,16 @@ func (p *Provider) prepareRun(r *core.Resource, rerun bool) error {
 	return err
 }
 
-// onlySharingChanges reports whether the owner of a provisioned resource changes
-// nothing but the namespaces that may connect to it. That needs no operation. A
-// controller makes this write after an upgrade, when the resource has no LastRun yet
-// and its recipe would otherwise run again.
-func (p *Provider) onlySharingChanges(ctx context.Context, stored, next core.Resource, tv *manifest.TypeVersion) bool {
+// policyTags control who may use or delete a resource. They are not inputs of its recipe.
+var policyTags = []string{core.TagAllowedNamespaces, radapp.TagDeletionPolicy, radapp.AnnotationProtect}
+
+// onlyPolicyChanges reports whether the owner of a provisioned resource changes
+// nothing but its policyTags. That needs no operation. A controller makes this write
+// after an upgrade, when the resource has no LastRun yet and its recipe would
+// otherwise run again.
+func (p *Provider) onlyPolicyChanges(ctx context.Context, stored, next core.Resource, tv *manifest.TypeVersion) bool {
 	if stored.Owner.IsZero() || stored.State != core.StateSucceeded ||
-		stored.Tags[core.TagAllowedNamespaces] == next.Tags[core.TagAllowedNamespaces] {
+		!slices.ContainsFunc(policyTags, func(tag string) bool { return stored.Tags[tag] != next.Tags[tag] }) {
 		return false
 	}
 	otherFields := func(r core.Resource) []any {
@@ -70,7 +74,9 @@ func (p *Provider) onlySharingChanges(ctx context.Context, stored, next core.Res
 func tagsForRecipe(r core.Resource) map[string]string {
 	tags := map[string]string{}
 	maps.Copy(tags, r.Tags)
-	delete(tags, core.TagAllowedNamespaces)
+	for _, tag := range policyTags {
+		delete(tags, tag)
+	}
 	return tags
 }
 

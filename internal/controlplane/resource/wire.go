@@ -89,6 +89,9 @@ func statusToWire(status Status, computed map[string]any, outputs []core.Output)
 		}
 		wire["recipe"] = recipe
 	}
+	if len(status.RetainedOutputs) > 0 {
+		wire["retainedOutputs"] = status.RetainedOutputs
+	}
 	if len(outputs) > 0 {
 		wire["outputResources"] = outputsToWire(outputs)
 	}

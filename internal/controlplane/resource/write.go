@@ -175,7 +175,10 @@ func (p *Provider) planWrite(
 	if err != nil {
 		return w, err
 	}
-	if p.onlySharingChanges(ctx, stored, w.Resource, tv) {
+	if err := p.checkRetention(ctx, stored, w.Resource); err != nil {
+		return w, err
+	}
+	if p.onlyPolicyChanges(ctx, stored, w.Resource, tv) {
 		w.Resource.Secrets = stored.Secrets // No recipe runs, so drop the random seed that was prepared for it.
 		p.opts.Sealer.Stamp(&w.Resource)
 	} else if !tv.Synchronous() {
@@ -323,8 +326,18 @@ func parseOwner(o arm.Owner) (core.Owner, error) {
 
 func (p *Provider) kind(tv *manifest.TypeVersion) Kind { return p.opts.Kinds[lower(tv.Type)] }
 
-// Delete deletes a resource. If ownerUID is not empty, it must match the UID of the resource's owner.
-func (p *Provider) Delete(ctx context.Context, req Request, ownerUID string) (Response, error) {
+// Delete deletes a resource as far as its deletion policy allows. If ownerUID is not empty, it must match the UID of
+// the resource's owner.
+func (p *Provider) Delete(ctx context.Context, req Request, ownerUID string) (resp Response, err error) {
+	err = store.Retry(ctx, "", req.ID, func() error {
+		resp, err = p.deleteOnce(ctx, req, ownerUID)
+		return err
+	})
+	return resp, err
+}
+
+// deleteOnce is one attempt of [Provider.Delete]. It fails if the resource changes after its policy was read.
+func (p *Provider) deleteOnce(ctx context.Context, req Request, ownerUID string) (Response, error) {
 	id, tv, err := p.resolve(req.ID, req.APIVersion)
 	if err != nil {
 		return Response{}, err
@@ -339,21 +352,26 @@ func (p *Provider) Delete(ctx context.Context, req Request, ownerUID string) (Re
 	if err := req.Preconditions.Check(id, r.ETag); err != nil {
 		return Response{}, err
 	}
+	retain, err := p.admitDeletion(ctx, r, req, ownerUID)
+	if err != nil {
+		return Response{}, err
+	}
 	d := store.Delete{
-		ID: id, State: core.StateDeleting, Expect: "*", RequireUnused: p.kind(tv).RefusesDeleteInUse, OwnerUID: ownerUID, Now: p.opts.Now(),
+		ID: id, State: core.StateDeleting, Expect: r.ETag, RequireUnused: p.kind(tv).RefusesDeleteInUse, OwnerUID: ownerUID, Now: p.opts.Now(),
 	}
-	if req.Preconditions.IfMatch != "" && req.Preconditions.IfMatch != "*" {
-		d.Expect = r.ETag
-	}
-	if !tv.Synchronous() {
+	if !tv.Synchronous() && !retain {
 		d.Operation = p.newOperation(id, core.VerbDelete, req, tenant.Of(ctx, r.Owner.ClusterNamespace()), d.Now)
 	}
-	r, err = p.opts.Store.AcceptDelete(ctx, d)
+	if retain {
+		r, err = p.markRetained(ctx, r, p.storedVersion(r, tv))
+	} else {
+		r, err = p.opts.Store.AcceptDelete(ctx, d)
+	}
 	switch {
 	case core.IsCode(err, core.CodeNotFound):
 		return Response{Missing: true}, nil
-	case core.IsCode(err, store.CodeChanged), core.IsCode(err, core.CodeConflict) && p.interruptRefresh(ctx, id, ownerUID):
-		return p.Delete(ctx, req, ownerUID) // If only the status changed, If-Match still holds.
+	case core.IsCode(err, core.CodeConflict) && p.interruptRefresh(ctx, id, ownerUID):
+		return Response{}, core.Errorf(store.CodeChanged, "a refresh changed %s", id)
 	case err != nil:
 		return Response{}, err
 	}

@@ -112,6 +112,9 @@ func (s *cascader) Run(ctx context.Context, job *worker.Job) (worker.Outcome, er
 	}
 	for range maxRounds {
 		dependents, err := s.dependents(ctx, t)
+		if err == nil {
+			err = s.checkDeletable(ctx, t, dependents)
+		}
 		if err != nil {
 			return fail(err)
 		}
@@ -139,6 +142,20 @@ func (s *cascader) Run(ctx context.Context, job *worker.Job) (worker.Outcome, er
 	}
 	return fail(core.Errorf(core.CodeConflict,
 		"%s was not deleted: its dependents are recreated as fast as they are deleted. Stop the client that creates them and retry", t))
+}
+
+// checkDeletable fails if the target or a dependent is protected or has the deletion policy Retain. It runs before
+// any deletion, so that such a cascade does not stop halfway.
+func (s *cascader) checkDeletable(ctx context.Context, t deleteTarget, ids []core.ID) error {
+	if id, err := core.ParseID(t.ID); err == nil {
+		ids = append([]core.ID{id}, ids...)
+	}
+	for _, id := range ids {
+		if err := s.provider.CheckDeletable(ctx, id); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // checkChildren returns an error that lists the child deletions that failed or were canceled, if any.

@@ -147,6 +147,7 @@ func (s *resourceAPI) delete(w http.ResponseWriter, r *armhttp.Request) error {
 			return err
 		}
 	}
+	req.Force, req.Retain = strings.EqualFold(r.Query("force"), "true"), strings.EqualFold(r.Query("retain"), "true")
 	a, err := s.deleteAfterDependents(r, req)
 	switch {
 	case err != nil:

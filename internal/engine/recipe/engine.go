@@ -62,6 +62,8 @@ type Request struct {
 	HashKey          []byte
 	// Previous is the inventory before the run.
 	Previous []core.Output
+	// Preserve, if set, selects previous outputs that are not deleted when the recipe no longer returns them.
+	Preserve func(core.Output) bool
 	// Recorded is the definition that the last successful run used, nil if
 	// there was none.
 	Recorded *Definition
@@ -252,6 +254,9 @@ func (e *Engine) prune(ctx context.Context, r Request, current []core.Output) er
 		keep[o.ID.Key()] = true
 	}
 	stale := slices.DeleteFunc(slices.Clone(r.Previous), func(o core.Output) bool { return keep[o.ID.Key()] })
+	if r.Preserve != nil {
+		stale = slices.DeleteFunc(stale, r.Preserve)
+	}
 	if len(stale) == 0 {
 		return nil
 	}

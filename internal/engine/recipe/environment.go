@@ -21,6 +21,8 @@ type Environment struct {
 	Namespace string
 	// Simulated environments run no recipe.
 	Simulated bool
+	// DeletionPolicy is Delete, Retain or empty. It is not an input of recipes.
+	DeletionPolicy string `json:"-"`
 	// Recipes holds the definitions by resource type, as the operator spelled it, and then by name.
 	Recipes map[string]map[string]Definition
 	// Parameters holds, by resource type, the parameters for every recipe of that type. They override the
@@ -33,11 +35,12 @@ type location struct{ Namespace, Cluster string }
 
 // environmentRecipe is the wire format of a recipe in an Applications.Core environment.
 type environmentRecipe struct {
-	Kind       string         `json:"templateKind"`
-	Path       string         `json:"templatePath"`
-	Version    string         `json:"templateVersion"`
-	Parameters map[string]any `json:"parameters"`
-	PlainHTTP  bool           `json:"plainHttp"`
+	Kind           string         `json:"templateKind"`
+	Path           string         `json:"templatePath"`
+	Version        string         `json:"templateVersion"`
+	Parameters     map[string]any `json:"parameters"`
+	PlainHTTP      bool           `json:"plainHttp"`
+	DeletionPolicy string         `json:"deletionPolicy"`
 }
 
 // packRecipe is the wire format of a recipe in a recipe pack. Older packs use recipeKind and recipeLocation.
@@ -48,6 +51,7 @@ type packRecipe struct {
 	RecipeLocation string         `json:"recipeLocation"`
 	Parameters     map[string]any `json:"parameters"`
 	PlainHTTP      bool           `json:"plainHttp"`
+	DeletionPolicy string         `json:"deletionPolicy"`
 	Outputs        map[string]any `json:"outputs"`
 }
 
@@ -61,19 +65,21 @@ func ReadEnvironment(
 		return e, e.readRadius(ctx, r, load)
 	}
 	var props struct {
-		Simulated bool                                    `json:"simulated"`
-		Compute   location                                `json:"compute"`
-		Recipes   map[string]map[string]environmentRecipe `json:"recipes"`
+		Simulated      bool                                    `json:"simulated"`
+		DeletionPolicy string                                  `json:"deletionPolicy"`
+		Compute        location                                `json:"compute"`
+		Recipes        map[string]map[string]environmentRecipe `json:"recipes"`
 	}
 	if err := decode(r, &props); err != nil {
 		return e, err
 	}
 	e.Namespace, e.Cluster, e.Simulated = props.Compute.Namespace, props.Compute.Cluster, props.Simulated
+	e.DeletionPolicy = props.DeletionPolicy
 	for typ, byName := range props.Recipes {
 		e.Recipes[typ] = map[string]Definition{}
 		for name, d := range byName {
 			e.Recipes[typ][name] = Definition{Name: name, Kind: d.Kind, Path: d.Path, Version: d.Version,
-				Parameters: d.Parameters, PlainHTTP: d.PlainHTTP}
+				Parameters: d.Parameters, PlainHTTP: d.PlainHTTP, DeletionPolicy: d.DeletionPolicy}
 		}
 	}
 	return e, nil
@@ -85,8 +91,9 @@ func NoPacks(_ context.Context, id core.ID) (core.Resource, error) { return core
 
 func (e *Environment) readRadius(ctx context.Context, r core.Resource, load func(context.Context, core.ID) (core.Resource, error)) error {
 	var props struct {
-		Simulated bool `json:"simulated"`
-		Providers struct {
+		Simulated      bool   `json:"simulated"`
+		DeletionPolicy string `json:"deletionPolicy"`
+		Providers      struct {
 			Kubernetes location `json:"kubernetes"`
 		} `json:"providers"`
 		Compute struct {
@@ -99,6 +106,7 @@ func (e *Environment) readRadius(ctx context.Context, r core.Resource, load func
 		return err
 	}
 	e.Namespace, e.Simulated = props.Providers.Kubernetes.Namespace, props.Simulated
+	e.DeletionPolicy = props.DeletionPolicy
 	e.Cluster = cmp.Or(props.Providers.Kubernetes.Cluster, props.Compute.Cluster)
 	e.Parameters = props.RecipeParameters
 	from := map[string]string{} // pack names by lower-case type, for reporting conflicts
@@ -124,7 +132,7 @@ func (e *Environment) readRadius(ctx context.Context, r core.Resource, load func
 			}
 			from[strings.ToLower(typ)] = id.Name()
 			def := Definition{Name: DefaultName, Kind: cmp.Or(d.Kind, d.RecipeKind), Path: cmp.Or(d.Source, d.RecipeLocation),
-				Parameters: d.Parameters, PlainHTTP: d.PlainHTTP, Outputs: d.Outputs}
+				Parameters: d.Parameters, PlainHTTP: d.PlainHTTP, DeletionPolicy: d.DeletionPolicy, Outputs: d.Outputs}
 			e.Recipes[typ] = map[string]Definition{DefaultName: def}
 		}
 	}

@@ -29,6 +29,8 @@ type Definition struct {
 	// Outputs maps resource properties to template outputs, for templates without a result output. The object
 	// under the key "secrets" maps secrets in the same way. Only recipe packs can set it.
 	Outputs map[string]any `json:"outputs,omitempty"`
+	// DeletionPolicy is Delete, Retain or empty.
+	DeletionPolicy string `json:"deletionPolicy,omitempty"`
 	// Digest is the content's digest, recorded when a run first read it.
 	Digest string `json:"digest,omitempty"`
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
 )
@@ -78,6 +79,8 @@ func decide(s snapshot) (action, string) {
 		return actPut, "the resource does not exist"
 	case s.record.AppliedHash != s.hash:
 		return actPut, "the desired state differs from the last applied state"
+	case s.live.Tags[radapp.TagRetained] != "":
+		return actPut, "the resource is marked as retained"
 	case !succeeded(s.live):
 		return actPut, "the resource did not succeed"
 	case s.record.LiveHash != "" && s.record.LiveHash != liveHash(s.desired.Body.Properties, s.live.Properties):

@@ -36,7 +36,7 @@ import (
 type API interface {
 	Get(ctx context.Context, id core.ID, apiVersion string) (*arm.Resource, string, error)
 	Put(ctx context.Context, id core.ID, apiVersion string, body any, p ...client.Precondition) (*client.WriteResult, error)
-	Delete(ctx context.Context, id core.ID, apiVersion, ownerUID string) (*client.WriteResult, error)
+	Remove(ctx context.Context, id core.ID, apiVersion string, o client.RemoveOptions) (*client.WriteResult, error)
 	Poll(ctx context.Context, token string) (done bool, err error)
 }
 
@@ -161,6 +161,8 @@ const (
 // Runner creates, updates and deletes paired resources. Its fields must not change after first use.
 type Runner struct {
 	API API
+	// Retain makes Remove and Clean retain resources, whatever their stored deletion policy is.
+	Retain bool
 	// OwnerGone reports whether an owner is confirmed to be deleted. If it is nil or returns an error, the
 	// owner's resource is not taken over.
 	OwnerGone func(ctx context.Context, o arm.Owner) (bool, error)

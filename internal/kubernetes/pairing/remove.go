@@ -82,7 +82,8 @@ func (r *Runner) deleteAll(ctx context.Context, targets []Former, ownerUID strin
 // delete requests a deletion. If the type no longer supports the recorded API version, delete retries with the
 // current one, since an id is valid in every version.
 func (r *Runner) delete(ctx context.Context, id core.ID, apiVersion, ownerUID string) (*client.WriteResult, error) {
-	a, err := r.API.Delete(ctx, id, apiVersion, ownerUID)
+	options := client.RemoveOptions{OwnerUID: ownerUID, Retain: r.Retain}
+	a, err := r.API.Remove(ctx, id, apiVersion, options)
 	types, ok := r.API.(interface {
 		Type(ctx context.Context, resourceType string) (client.Type, error)
 	})
@@ -93,7 +94,7 @@ func (r *Runner) delete(ctx context.Context, id core.ID, apiVersion, ownerUID st
 	if terr != nil || now.APIVersion == apiVersion {
 		return a, err
 	}
-	return r.API.Delete(ctx, id, now.APIVersion, ownerUID)
+	return r.API.Remove(ctx, id, now.APIVersion, options)
 }
 
 // forget removes an id that no longer needs to be deleted.

@@ -64,19 +64,39 @@ func desiredState(recipe *radapp.Recipe, cluster string, p pairing.Parents, t cl
 		properties["recipe"] = chosen
 	}
 	owner := ownerOf(recipe, cluster)
-	var tags map[string]string
-	if allowed := recipe.Spec.AllowedNamespaces; len(allowed) > 0 {
-		tags = map[string]string{core.TagAllowedNamespaces: strings.Join(slices.Sorted(slices.Values(allowed)), ",")}
-	}
 	return pairing.Desired{
 		ID:         p.Group.Resource(recipe.Spec.Type, recipe.Name),
 		APIVersion: t.APIVersion,
 		RetryOn:    p.ETag,
 		Body: arm.Put{
-			Resource:        arm.Resource{Location: "global", Tags: tags, Properties: properties, Owner: &owner},
+			Resource:        arm.Resource{Location: "global", Tags: tagsOf(recipe), Properties: properties, Owner: &owner},
 			ImplicitParents: true,
 		},
 	}, nil
+}
+
+// tagsOf returns the tags that control who may use or delete the Recipe's resource, or nil if there are none.
+func tagsOf(recipe *radapp.Recipe) map[string]string {
+	tags := map[string]string{}
+	if allowed := recipe.Spec.AllowedNamespaces; len(allowed) > 0 {
+		tags[core.TagAllowedNamespaces] = strings.Join(slices.Sorted(slices.Values(allowed)), ",")
+	}
+	if recipe.Spec.DeletionPolicy == radapp.DeletionPolicyRetain {
+		tags[radapp.TagDeletionPolicy] = radapp.DeletionPolicyRetain
+	}
+	if isProtected(recipe) {
+		tags[radapp.AnnotationProtect] = "true"
+	}
+	if len(tags) == 0 {
+		return nil
+	}
+	return tags
+}
+
+// isProtected accepts any value of the annotation but "false", so that a misspelling cannot lose data.
+func isProtected(recipe *radapp.Recipe) bool {
+	value, ok := recipe.Annotations[radapp.AnnotationProtect]
+	return ok && !strings.EqualFold(value, "false")
 }
 
 func parameters(recipe *radapp.Recipe) (map[string]any, error) {

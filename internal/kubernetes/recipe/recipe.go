@@ -132,7 +132,7 @@ func (r *reconciler) needsReconcile(e event.UpdateEvent) bool {
 	}
 	last, written := r.written.Load(after.UID)
 	return !written || last != after.ResourceVersion || after.Status.ObservedGeneration != after.Generation ||
-		before.DeletionTimestamp.IsZero() != after.DeletionTimestamp.IsZero()
+		before.DeletionTimestamp.IsZero() != after.DeletionTimestamp.IsZero() || isProtected(before) != isProtected(after)
 }
 
 // nextOutageDelay counts a reconcile that could not reach the control plane and returns the delay before the

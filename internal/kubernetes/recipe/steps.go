@@ -197,7 +197,7 @@ func (p *pass) removePrevious(ctx context.Context) error {
 	if err := p.writeStatus(ctx); err != nil {
 		return err
 	}
-	out, err := p.r.runner.Clean(ctx, string(p.recipe.UID), &p.record)
+	out, err := p.remover().Clean(ctx, string(p.recipe.UID), &p.record)
 	if err != nil {
 		return err
 	}
@@ -205,6 +205,14 @@ func (p *pass) removePrevious(ctx context.Context) error {
 		p.requeueAfter = out.RetryAfter
 	}
 	return nil
+}
+
+// remover returns the runner for deletions. It passes on the Recipe's current policy, which the resource lacks if
+// the policy was set together with a replacement, or just before the deletion.
+func (p *pass) remover() *pairing.Runner {
+	runner := p.r.runner
+	runner.Retain = p.recipe.Spec.DeletionPolicy == radapp.DeletionPolicyRetain || isProtected(p.recipe)
+	return &runner
 }
 
 // removeResource advances the deletion of the Recipe's current and previous resources.
@@ -223,7 +231,7 @@ func (p *pass) removeResource(ctx context.Context) error {
 		}
 		version = t.APIVersion
 	}
-	out, err := p.r.runner.Remove(ctx, id, version, string(p.recipe.UID), &p.record)
+	out, err := p.remover().Remove(ctx, id, version, string(p.recipe.UID), &p.record)
 	if err != nil {
 		return err
 	}

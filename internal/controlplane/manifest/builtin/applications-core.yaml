@@ -41,6 +41,7 @@ types:
                     templatePath: {type: string, minLength: 1}
                     templateVersion: {type: string}
                     plainHttp: {type: boolean}
+                    deletionPolicy: {type: string, enum: [Delete, Retain]}
                     parameters: {type: object}
                   required: [templateKind, templatePath]
             providers:
@@ -51,6 +52,10 @@ types:
             recipeConfig: {type: object, description: Authentication settings and environment variables for recipe engines.}
             extensions: {$ref: '#/$defs/extensions'}
             simulated: {type: boolean}
+            deletionPolicy:
+              type: string
+              enum: [Delete, Retain]
+              description: Retain prevents the deletion of resources that recipes provision in the environment.
           required: [compute]
           $defs: &defs
             identity:

@@ -50,6 +50,10 @@ types:
             terraformSettings: {type: string}
             bicepSettings: {type: string}
             simulated: {type: boolean}
+            deletionPolicy:
+              type: string
+              enum: [Delete, Retain]
+              description: Retain prevents the deletion of resources that recipes provision in the environment.
 
   applications:
     description: A set of resources that are displayed, deployed and deleted as a unit.
@@ -77,6 +81,7 @@ types:
                   kind: {type: string, enum: [bicep, template, terraform]}
                   source: {type: string, minLength: 1}
                   plainHttp: {type: boolean}
+                  deletionPolicy: {type: string, enum: [Delete, Retain]}
                   parameters: {type: object}
                   outputs: {type: object, description: The outputs of the module that become properties and secrets.}
                 required: [kind, source]

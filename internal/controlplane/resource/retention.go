@@ -1,0 +1,192 @@
+package resource
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/controlplane/manifest"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/store"
+)
+
+// retention explains why a resource and its outputs must not be deleted. The zero value allows the deletion.
+type retention struct {
+	// reason is a clause for messages.
+	reason string
+	// recipe names the registered recipe whose policy is Retain, if there is one.
+	recipe string
+}
+
+// isProtected reports whether even a forced deletion is refused. Protection ends when a resource is retained,
+// because the owner that could remove the tag is then gone.
+func isProtected(r core.Resource) bool {
+	return strings.EqualFold(r.Tags[radapp.AnnotationProtect], "true") && r.Tags[radapp.TagRetained] == ""
+}
+
+// retentionOf combines the deletion policies of a resource, its registered recipe and its environment.
+func (p *Provider) retentionOf(ctx context.Context, r core.Resource) (retention, error) {
+	keep, err := p.inheritedRetention(ctx, r)
+	switch {
+	case isProtected(r):
+		keep.reason = "it is protected by " + radapp.AnnotationProtect
+	case r.Tags[radapp.TagRetained] != "":
+		keep.reason = "it was retained when its owner stopped requesting it"
+	case strings.EqualFold(r.Tags[radapp.TagDeletionPolicy], radapp.DeletionPolicyRetain):
+		keep.reason = "its deletion policy is Retain"
+	}
+	return keep, err
+}
+
+// inheritedRetention applies the policies of the registered recipe and the environment. They cover only resources
+// for which a recipe may have created something.
+func (p *Provider) inheritedRetention(ctx context.Context, r core.Resource) (retention, error) {
+	tv := p.storedVersion(r, nil)
+	if r.Environment.IsZero() || tv != nil && (tv.Synchronous() || p.kind(tv).Renders) {
+		return retention{}, nil
+	}
+	status, err := ReadStatus(r)
+	if err != nil {
+		return retention{}, err
+	}
+	if status.Recipe == nil {
+		if r.State == core.StateSucceeded {
+			return retention{}, nil
+		}
+		// A canceled first run records its outputs but not its recipe.
+		if outputs, err := p.opts.Store.Outputs(ctx, r.ID); err != nil || !slices.ContainsFunc(outputs, isManaged) {
+			return retention{}, err
+		}
+		props, err := decode(r.Properties)
+		if err != nil {
+			return retention{}, err
+		}
+		name, _ := stringField(props[propRecipe], "name")
+		status.Recipe = &recipe.Definition{Name: cmp.Or(name, recipe.DefaultName)}
+	}
+	env, err := p.readPolicies(ctx, r.Environment)
+	if err != nil {
+		return retention{}, err
+	}
+	for _, ran := range []recipe.Definition{{Name: status.RetainedBy, DeletionPolicy: radapp.DeletionPolicyRetain}, *status.Recipe} {
+		if ran.Name == "" {
+			continue
+		}
+		if registered, err := env.Lookup(r.ID.Type(), ran.Name, p.opts.Types.Canonical); err == nil {
+			ran = registered // The recorded policy applies only to a recipe that is no longer registered.
+		}
+		if ran.DeletionPolicy == radapp.DeletionPolicyRetain {
+			return retention{fmt.Sprintf("the deletion policy of recipe %q is Retain", ran.Name), ran.Name}, nil
+		}
+	}
+	if env.DeletionPolicy == radapp.DeletionPolicyRetain {
+		return retention{reason: fmt.Sprintf("the deletion policy of environment %q is Retain", env.Name)}, nil
+	}
+	return retention{}, nil
+}
+
+// readPolicies reads an environment for its deletion policies. Only a failure of the store is an error, because
+// resources must remain deletable when their environment or its recipe packs are missing or inconsistent.
+func (p *Provider) readPolicies(ctx context.Context, id core.ID) (env recipe.Environment, failure error) {
+	load := func(ctx context.Context, id core.ID) (core.Resource, error) {
+		r, _, err := p.opts.Store.Get(ctx, id)
+		if err != nil && !core.IsCode(err, core.CodeNotFound) {
+			failure = err
+		}
+		return r, nil
+	}
+	stored, _ := load(ctx, id)
+	env, _ = recipe.ReadEnvironment(ctx, stored, load)
+	return env, failure
+}
+
+// checkRetention rejects a write with a misspelled policy, and one that loses a policy by changing the environment.
+func (p *Provider) checkRetention(ctx context.Context, stored, next core.Resource) error {
+	for _, rule := range [][3]string{
+		{radapp.TagDeletionPolicy, radapp.DeletionPolicyRetain, radapp.DeletionPolicyDelete}, {radapp.AnnotationProtect, "true", "false"},
+	} {
+		if v, ok := next.Tags[rule[0]]; ok && !strings.EqualFold(v, rule[1]) && !strings.EqualFold(v, rule[2]) {
+			return core.Errorf(core.CodeInvalidContent, "the tag %s is %.40q: it must be %q or %q", rule[0], v, rule[1], rule[2]).WithTarget("tags")
+		}
+	}
+	if stored.Environment.IsZero() || stored.Environment.Equal(next.Environment) {
+		return nil
+	}
+	before, err := p.inheritedRetention(ctx, stored)
+	if err != nil || before.reason == "" {
+		return err
+	}
+	if after, err := p.retentionOf(ctx, next); err != nil || after.reason != "" {
+		return err
+	}
+	return core.Errorf(core.CodeDeletionRefused, "cannot move %s to an environment that would not retain it, because %s: "+
+		"set its own deletion policy to Retain (the tag %s)", stored.ID, before.reason, radapp.TagDeletionPolicy).WithTarget(stored.ID.String())
+}
+
+// CheckDeletable returns a DeletionRefused error if the resource exists and is protected or has the policy Retain.
+func (p *Provider) CheckDeletable(ctx context.Context, id core.ID) error {
+	r, _, err := p.opts.Store.Get(ctx, id)
+	if err == nil {
+		_, err = p.admitDeletion(ctx, r, Request{}, "")
+	}
+	if core.IsCode(err, core.CodeNotFound) {
+		return nil
+	}
+	return err
+}
+
+// admitDeletion applies the deletion policies to a request. A deletion by the resource's owner succeeds with retain
+// set, so that no finalizer hangs. Any other deletion of such a resource is refused unless it is forced.
+func (p *Provider) admitDeletion(ctx context.Context, r core.Resource, req Request, ownerUID string) (retain bool, err error) {
+	if ownerUID != "" && ownerUID != r.Owner.UID {
+		return false, nil // The store rejects the request as a name conflict.
+	}
+	keep, err := p.retentionOf(ctx, r)
+	switch {
+	case err != nil:
+		return false, err
+	case ownerUID != "" || req.byRecipe || req.Retain:
+		return keep.reason != "" || req.Retain, nil
+	case keep.reason == "", req.Force && !isProtected(r):
+		return false, nil
+	}
+	advice := "to delete it and its data, run `radial resource delete " + r.ID.String() + " --force`"
+	if o := r.Owner; isProtected(r) && !o.IsZero() {
+		advice = fmt.Sprintf("first remove that annotation from %s %s/%s", o.Kind, o.Namespace, o.Name)
+	} else if isProtected(r) || r.ID.IsScope() {
+		advice = "first remove that tag"
+	}
+	return false, core.Errorf(core.CodeDeletionRefused, "cannot delete %s because %s: %s", r.ID, keep.reason, advice).WithTarget(r.ID.String())
+}
+
+// markRetained tags a resource in place of deleting it. The owner remains recorded, so that only the same namespace
+// can read the resource or take it over.
+func (p *Provider) markRetained(ctx context.Context, r core.Resource, tv *manifest.TypeVersion) (core.Resource, error) {
+	if r.Tags[radapp.TagRetained] != "" {
+		return r, nil
+	}
+	props, err := p.readableProperties(r, tv)
+	if err != nil {
+		return r, err
+	}
+	w := store.Write{Resource: r, Expect: r.ETag, ForDeletion: true, Now: p.opts.Now()}
+	if w.Edges, err = p.edges(r.ID, tv, props); err != nil {
+		return r, err
+	}
+	tags := map[string]string{}
+	maps.Copy(tags, r.Tags)
+	delete(tags, core.TagAllowedNamespaces) // The owner could no longer withdraw its consent.
+	tags[radapp.TagRetained] = w.Now.UTC().Format(time.RFC3339)
+	w.Resource.Tags = tags
+	r, err = p.opts.Store.Accept(ctx, w)
+	if core.IsCode(err, store.CodeChanged) && p.opts.Sealer.Renew(ctx, &w.Resource) {
+		return p.opts.Store.Accept(ctx, w)
+	}
+	return r, err
+}
