@@ -67,7 +67,7 @@ func compare(t *testing.T, path string, typ reflect.Type, schema map[string]any)
 		return
 	case typ.Kind() != reflect.Struct:
 		want := map[reflect.Kind]string{
-			reflect.String: "string", reflect.Int: "integer", reflect.Int64: "integer", reflect.Bool: "boolean",
+			reflect.String: "string", reflect.Int: "integer", reflect.Int64: "integer", reflect.Bool: "boolean", reflect.Map: "object",
 		}[typ.Kind()]
 		if schema["type"] != want {
 			t.Errorf("%s is %v in the schema, %s in Go", path, schema["type"], want)

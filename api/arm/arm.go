@@ -31,6 +31,16 @@ type Put struct {
 	// Replaces is the UID of the stored owner. A controller sets it when it knows that the owner no longer
 	// exists.
 	Replaces string `json:"replaces,omitempty"`
+	// Existing takes the place of a recipe's result. It requires manual provisioning.
+	Existing *Existing `json:"existing,omitempty"`
+}
+
+// Existing is the connection data of something that Radial did not provision. The schema of the resource's type need
+// not declare the names.
+type Existing struct {
+	Values map[string]any `json:"values,omitempty"`
+	// Secrets are sealed, and only listSecrets returns them.
+	Secrets map[string]any `json:"secrets,omitempty"`
 }
 
 // Owner identifies the Kubernetes object that owns a resource.

@@ -39,6 +39,18 @@ type RecipeSpec struct {
 	// DeletionPolicy is Delete, the default, or Retain, which preserves the resource when the Recipe is deleted or
 	// requests another one.
 	DeletionPolicy string `json:"deletionPolicy,omitempty"`
+	// Values is a JSON object with the public connection data of something that already exists. With Values or
+	// ValuesFrom, no recipe runs.
+	Values *runtime.RawExtension `json:"values,omitempty"`
+	// ValuesFrom adds secret values, which take precedence over Values.
+	ValuesFrom *ValuesSource `json:"valuesFrom,omitempty"`
+}
+
+// ValuesSource selects values from a Secret in the Recipe's namespace.
+type ValuesSource struct {
+	SecretName string `json:"secretName"`
+	// Keys maps the names of values to keys of the Secret. By default, each key becomes a value of the same name.
+	Keys map[string]string `json:"keys,omitempty"`
 }
 
 // RecipeStatus is the observed state of a Recipe. The controller can rebuild it, because ids are deterministic.
@@ -129,6 +141,7 @@ const (
 	ReasonNameConflict         = "NameConflict"
 	ReasonSecretConflict       = "SecretConflict"
 	ReasonSecretFailed         = "SecretFailed"
+	ReasonValuesUnavailable    = "ValuesUnavailable"
 	ReasonServerUnavailable    = "ServerUnavailable"
 )
 

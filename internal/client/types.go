@@ -25,6 +25,9 @@ type Type struct {
 	Inert bool
 	// Declared is the set of property names in the schema. It is nil if the server returns no schema.
 	Declared map[string]bool
+	// Required lists the properties that a resource must have, and Sensitive is the set of those that are sealed.
+	Required  []string
+	Sensitive map[string]bool
 }
 
 // capabilityInert is the capability of types that run no recipe.
@@ -81,9 +84,15 @@ func describeType(t arm.ResourceType, name string) (Type, error) {
 	}
 	var s struct {
 		Properties map[string]json.RawMessage `json:"properties"`
+		Required   []string                   `json:"required"`
 	}
 	if raw := t.APIVersions[d.APIVersion].Schema; len(raw) > 0 && json.Unmarshal(raw, &s) == nil {
 		d.Declared = make(map[string]bool, len(s.Properties))
+		d.Required, d.Sensitive = s.Required, map[string]bool{}
+		for _, p := range s.Required {
+			var property map[string]any
+			d.Sensitive[p] = json.Unmarshal(s.Properties[p], &property) == nil && property["x-radius-sensitive"] == true
+		}
 		for p := range s.Properties {
 			d.Declared[p] = true
 		}

@@ -88,6 +88,28 @@ spec:
                     default, applies only if neither the registered recipe nor the environment has the policy Retain.
                   type: string
                   enum: [Delete, Retain]
+                values:
+                  description: Public connection data of something that already exists. With values or valuesFrom, no recipe runs.
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
+                valuesFrom:
+                  description: Secret connection data of something that already exists. It takes precedence over values.
+                  type: object
+                  required: [secretName]
+                  properties:
+                    secretName:
+                      description: A Secret in the Recipe's namespace. It is never changed.
+                      type: string
+                      maxLength: 253
+                      pattern: '^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$'
+                    keys:
+                      description: Maps the names of values to keys of the Secret. By default, all keys are used.
+                      type: object
+                      maxProperties: 256
+                      additionalProperties: {type: string, maxLength: 253}
+              x-kubernetes-validations:
+                - rule: '!has(self.valuesFrom) || !has(self.secretName) || self.secretName != self.valuesFrom.secretName'
+                  message: spec.secretName must differ from spec.valuesFrom.secretName, because its keys are deleted with the Recipe
             status:
               description: The observed state of the Recipe. The controller rebuilds it if it is lost.
               type: object

@@ -117,7 +117,7 @@ func resourceToObject(r arm.Resource) (map[string]any, error) {
 // operation never acts on behalf of a Kubernetes object.
 func decodePut(id core.ID, body map[string]any) (arm.Put, error) {
 	body = maps.Clone(body)
-	for _, name := range []string{"owner", "implicitParents", "replaces", "id", "name", "type", "systemData"} {
+	for _, name := range []string{"owner", "implicitParents", "replaces", "existing", "id", "name", "type", "systemData"} {
 		delete(body, name)
 	}
 	raw, err := json.Marshal(body)
@@ -129,7 +129,8 @@ func decodePut(id core.ID, body map[string]any) (arm.Put, error) {
 		return put, err
 	}
 	// The decoder matches field names case-insensitively, so the deletions above are not enough.
-	put.Owner, put.ImplicitParents, put.Replaces = nil, false, ""
+	put.Owner = nil
+	put = arm.Put{Resource: put.Resource}
 	if put.Properties == nil {
 		put.Properties = map[string]any{}
 	}

@@ -135,7 +135,11 @@ func (c *Controller) runInert(ctx context.Context, job *worker.Job, props map[st
 		return worker.Outcome{}, nil
 	}
 	r := job.Resource
-	r.Secrets = nil
+	if status.Existing {
+		next.Existing, next.ComputedValues = true, status.ComputedValues
+	} else {
+		r.Secrets = nil
+	}
 	c.provider.opts.Sealer.Stamp(&r)
 	r.Status, err = next.encode()
 	return worker.Outcome{Resource: &r}, err
@@ -400,6 +404,22 @@ func (c *Controller) failureOutcome(
 // storeResult copies a recipe's result into r. Values that the recipe or the schema marks as secret are sealed,
 // and all others go into the status.
 func (c *Controller) storeResult(r *core.Resource, tv *manifest.TypeVersion, status *Status, result recipe.Result) error {
+	values, err := c.provider.sealResult(r, tv, result)
+	if err != nil {
+		return err
+	}
+	status.ComputedValues, status.RecipeStatus, status.Recipe, status.Existing = values, "", nil, false
+	if !c.provider.kind(tv).Renders {
+		definition := result.Definition
+		status.RecipeStatus, status.Recipe = recipeSuccess, &definition
+	}
+	raw, err := status.encode()
+	r.Status = raw
+	return err
+}
+
+// sealResult replaces the secrets of r with those of a result, and returns the values that are not secret.
+func (p *Provider) sealResult(r *core.Resource, tv *manifest.TypeVersion, result recipe.Result) (map[string]any, error) {
 	values, secrets := maps.Clone(result.Values), maps.Clone(result.Secrets)
 	secretNames := map[string]bool{}
 	for name := range secrets {
@@ -424,27 +444,17 @@ func (c *Controller) storeResult(r *core.Resource, tv *manifest.TypeVersion, sta
 		if v == nil {
 			continue
 		}
-		sealed, err := c.provider.opts.Sealer.Seal(r.ID, seal.SecretPath(name), v)
+		sealed, err := p.opts.Sealer.Seal(r.ID, seal.SecretPath(name), v)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		if r.Secrets == nil {
 			r.Secrets = map[string]json.RawMessage{}
 		}
 		r.Secrets[name] = sealed
 	}
-	c.provider.opts.Sealer.Stamp(r)
-	*status = Status{
-		ComputedValues: values, Authorship: status.Authorship, LastRun: status.LastRun, Inputs: status.Inputs, Refresh: status.Refresh,
-		Stale: status.Stale,
-	}
-	if !c.provider.kind(tv).Renders {
-		definition := result.Definition
-		status.RecipeStatus, status.Recipe = recipeSuccess, &definition
-	}
-	raw, err := status.encode()
-	r.Status = raw
-	return err
+	p.opts.Sealer.Stamp(r)
+	return values, nil
 }
 
 // runDelete deletes the resource's outputs and then the resource.

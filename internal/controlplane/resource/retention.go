@@ -88,6 +88,9 @@ func (p *Provider) inheritedRetention(ctx context.Context, r core.Resource) (ret
 	if env.DeletionPolicy == radapp.DeletionPolicyRetain {
 		return retention{reason: fmt.Sprintf("the deletion policy of environment %q is Retain", env.Name)}, nil
 	}
+	if status.Existing { // The values may refer to these very objects.
+		return retention{reason: "it still has the objects that a recipe created before it was given existing values"}, nil
+	}
 	return retention{}, nil
 }
 

@@ -26,6 +26,8 @@ type Status struct {
 	Inputs *Inputs `json:"inputs,omitempty"`
 	// Refresh describes the newest refresh, if there was one.
 	Refresh *Refresh `json:"refresh,omitempty"`
+	// Existing means that the computed values and secrets came from a request instead of a recipe.
+	Existing bool `json:"existing,omitempty"`
 	Stale
 }
 

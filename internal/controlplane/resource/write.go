@@ -178,7 +178,10 @@ func (p *Provider) planWrite(
 	if err := p.checkRetention(ctx, stored, w.Resource); err != nil {
 		return w, err
 	}
-	if p.onlyPolicyChanges(ctx, stored, w.Resource, tv) {
+	if err := p.storeExisting(&w.Resource, tv, verb, body); err != nil {
+		return w, err
+	}
+	if body.Existing == nil && p.onlyPolicyChanges(ctx, stored, w.Resource, tv) {
 		w.Resource.Secrets = stored.Secrets // No recipe runs, so drop the random seed that was prepared for it.
 		p.opts.Sealer.Stamp(&w.Resource)
 	} else if !tv.Synchronous() {

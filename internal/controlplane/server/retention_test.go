@@ -91,3 +91,22 @@ func TestProtectionRefusesForcedDeletion(t *testing.T) {
 	a.want(a.send("PATCH", env, `{"tags":null}`), 200)
 	a.want(a.send("DELETE", env, nil), 200)
 }
+
+func TestExistingValuesAreValidatedAndDeleteNothing(t *testing.T) {
+	t.Parallel()
+	a, deleted := startWithOutputPerRecipe(t)
+	put := func(provisioning, existing string) response {
+		return a.send("PUT", provisioned("db"),
+			fmt.Sprintf(`{"properties":{"environment":%q,"resourceProvisioning":%q},"existing":%s}`, envID, provisioning, existing))
+	}
+	a.want(put("recipe", `{}`), 400)
+	a.want(put("manual", `{"secrets":{"$hash-key":"x"}}`), 400)
+	a.want(put("manual", `{"values":{"Connections":{}}}`), 400)
+	a.succeed(put("recipe", "null"))
+	a.succeed(put("manual", `{"values":{"host":"legacy","token":"sensitive"}}`))
+	a.succeed(a.send("PATCH", provisioned("db"), `{}`))
+	if got := a.send("GET", provisioned("db"), nil); got.prop("host") != "legacy" || got.prop("token") != nil || deleted() != 0 {
+		t.Errorf("got %s and %d deletions, want the host, no token and no deletion", got.raw, deleted())
+	}
+	a.want(a.send("DELETE", provisioned("db"), nil), 409)
+}

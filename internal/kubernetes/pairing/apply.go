@@ -158,7 +158,7 @@ func (rec *Record) complete(desired Desired, hash string, live *arm.Resource) Ou
 
 // put sends the desired state. If the resource belongs to an object that no longer exists, put takes it over.
 func (r *Runner) put(ctx context.Context, desired Desired, hash string, live *arm.Resource, rec *Record) (Outcome, error) {
-	a, err := r.API.Put(ctx, desired.ID, desired.APIVersion, desired.Body)
+	a, err := r.API.Put(ctx, desired.ID, desired.APIVersion, desired.request())
 	switch core.CodeOf(err) {
 	case "":
 		return r.recordPut(desired, hash, a, rec), nil

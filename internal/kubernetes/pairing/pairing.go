@@ -45,6 +45,10 @@ type Desired struct {
 	ID         core.ID
 	APIVersion string
 	Body       arm.Put
+	// WithSecrets, if set, is Body plus values from a Secret, and is sent in its place. SecretsVersion is hashed
+	// instead of it, because a hash in a status would let its readers guess passwords.
+	WithSecrets    *arm.Put
+	SecretsVersion string
 	// RetryOn identifies state outside the body that may have caused a failure, such as the environment's ETag.
 	// When it changes, the failure is retried immediately.
 	RetryOn string
@@ -182,7 +186,20 @@ func (r *Runner) now() time.Time {
 func (d Desired) Hash() string {
 	body := d.Body
 	body.Replaces = ""
-	return hashJSON([]any{d.ID.Key(), d.APIVersion, body})
+	parts := []any{d.ID.Key(), d.APIVersion, body}
+	if d.SecretsVersion != "" {
+		parts = append(parts, d.SecretsVersion)
+	}
+	return hashJSON(parts)
+}
+
+// request returns the body to send.
+func (d Desired) request() arm.Put {
+	body := d.Body
+	if d.WithSecrets != nil {
+		body.Properties, body.Existing = d.WithSecrets.Properties, d.WithSecrets.Existing
+	}
+	return body
 }
 
 // hashJSON hashes the JSON encoding of v, which is deterministic because map keys are sorted.

@@ -75,6 +75,8 @@ func TestCRDValidatesSpec(t *testing.T) {
 		{"a type with two slashes", "spec.type", map[string]any{"type": "A.B/c/d"}},
 		{"an invalid Secret name", "spec.secretName", map[string]any{"type": "A.B/c", "secretName": "Invalid!"}},
 		{"parameters that are not an object", "spec.parameters", map[string]any{"type": "A.B/c", "parameters": "x"}},
+		{"one Secret as source and destination", "spec.valuesFrom",
+			map[string]any{"type": "A.B/c", "secretName": "x", "valuesFrom": map[string]any{"secretName": "x"}}},
 		{"a misspelt field", "spec.secretname", map[string]any{"type": "A.B/c", "secretname": "x"}},
 	} {
 		err := create("v1", fmt.Sprintf("bad-%d", i), tc.spec)

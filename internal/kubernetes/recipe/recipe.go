@@ -100,6 +100,7 @@ func Setup(mgr manager.Manager, o Options) error {
 		Watches(&radapp.Recipe{}, r.secretConflictHandler()).
 		WatchesRawSource(o.Waker.Source(Kind)).
 		WatchesRawSource(r.secrets.Source(r.live)).
+		WatchesRawSource(r.sources.Source(r.live)).
 		WatchesRawSource(o.WorkerProbe.Source()).
 		WithOptions(controller.Options{
 			MaxConcurrentReconciles: 4,
@@ -110,11 +111,12 @@ func Setup(mgr manager.Manager, o Options) error {
 
 type reconciler struct {
 	Options
-	cache   kube.Client
-	live    kube.Reader
-	events  events.EventRecorder
-	runner  pairing.Runner
-	secrets pairing.SecretMonitor
+	cache  kube.Client
+	live   kube.Reader
+	events events.EventRecorder
+	runner pairing.Runner
+	// secrets monitors the Secrets that Recipes write, and sources those that they read.
+	secrets, sources pairing.SecretMonitor
 	// written maps a Recipe's UID to the resourceVersion of the controller's last write. An older cached object
 	// is read again from the API server, so that a reconcile never acts on a stale status.
 	written sync.Map
@@ -208,6 +210,7 @@ func (r *reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	if apierrors.IsNotFound(err) {
 		r.Waker.Forget(object)
 		r.secrets.Forget(req.NamespacedName)
+		r.sources.Forget(req.NamespacedName)
 		return reconcile.Result{}, nil
 	}
 	if err != nil {

@@ -139,7 +139,7 @@ func (p *pass) computeDesiredState(ctx context.Context) error {
 	if p.desired, err = desiredState(p.recipe, p.r.Cluster, p.parents, t); err != nil {
 		return &stalledError{radapp.ReasonInvalidSpec, err.Error()}
 	}
-	return nil
+	return p.addExistingValues(ctx, t)
 }
 
 // recordIntent stores the resource's id in the status before its first PUT, so that the resource cannot leak.

@@ -1,0 +1,114 @@
+package recipe
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"unicode/utf8"
+
+	corev1 "k8s.io/api/core/v1"
+	kube "sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/client"
+	"github.com/radial-project/radial/internal/core/document"
+)
+
+// addExistingValues makes the desired resource represent something that already exists, if the spec has values.
+func (p *pass) addExistingValues(ctx context.Context, t client.Type) error {
+	p.r.sources.Forget(kube.ObjectKeyFromObject(p.recipe))
+	spec, body := p.recipe.Spec, &p.desired.Body
+	if spec.Values == nil && spec.ValuesFrom == nil {
+		return nil
+	}
+	if body.Properties["recipe"] != nil {
+		return &stalledError{radapp.ReasonInvalidSpec, "a Recipe with spec.values or spec.valuesFrom runs no recipe; " +
+			"remove spec.recipe, and the parameters that resource type " + t.Name + " does not declare"}
+	}
+	var values map[string]any
+	if spec.Values != nil && document.Unmarshal(spec.Values.Raw, &values) != nil {
+		return &stalledError{radapp.ReasonInvalidSpec, "spec.values is not a JSON object"}
+	}
+	body.Properties["resourceProvisioning"], body.Existing = "manual", &arm.Existing{Values: values}
+	for _, name := range t.Required {
+		if body.Properties[name] == nil && values[name] != nil {
+			body.Properties[name] = values[name]
+		}
+	}
+	if spec.ValuesFrom == nil {
+		return nil
+	}
+	secrets, version, err := p.readSource(ctx)
+	if err != nil {
+		return err
+	}
+	full := *body
+	full.Properties, full.Existing = maps.Clone(body.Properties), &arm.Existing{Values: values, Secrets: secrets}
+	for _, name := range t.Required {
+		if full.Properties[name] != nil || secrets[name] == nil {
+			continue
+		}
+		if !t.Sensitive[name] {
+			return &stalledError{radapp.ReasonInvalidSpec, fmt.Sprintf(
+				"resource type %s requires %s and does not treat it as a secret; add it to spec.values", t.Name, name)}
+		}
+		full.Properties[name] = secrets[name]
+	}
+	p.desired.WithSecrets, p.desired.SecretsVersion = &full, version
+	return nil
+}
+
+// readSource returns the values that spec.valuesFrom selects and a version that changes with them. The Recipe is
+// requeued when the Secret is created, changed or deleted.
+func (p *pass) readSource(ctx context.Context) (values map[string]any, version string, err error) {
+	from := p.recipe.Spec.ValuesFrom
+	if from.SecretName == secretName(p.recipe) {
+		return nil, "", &stalledError{radapp.ReasonInvalidSpec, fmt.Sprintf(
+			"this Recipe wrote Secret %s and would remove its keys; name a copy of it in spec.valuesFrom", from.SecretName)}
+	}
+	var s corev1.Secret
+	if err = p.r.live.Get(ctx, kube.ObjectKey{Namespace: p.recipe.Namespace, Name: from.SecretName}, &s); kube.IgnoreNotFound(err) != nil {
+		return nil, "", fmt.Errorf("cannot read Secret %s: %w", from.SecretName, err)
+	}
+	p.r.sources.Track(kube.ObjectKeyFromObject(p.recipe), from.SecretName, s.ResourceVersion)
+	problem := "does not exist"
+	if err == nil {
+		values, problem = selectValues(&s, from.Keys)
+	}
+	if problem != "" {
+		return nil, "", &waitingError{reason: radapp.ReasonValuesUnavailable, failed: true,
+			message: fmt.Sprintf("Secret %s %s; provide the values in it, or correct spec.valuesFrom", from.SecretName, problem)}
+	}
+	return values, fmt.Sprintln(s.UID, s.ResourceVersion, from.Keys), nil
+}
+
+// selectValues reads the keys of a Secret that names maps to, or all keys if it is empty. The problem, if there is
+// one, completes a sentence about the Secret.
+func selectValues(s *corev1.Secret, names map[string]string) (values map[string]any, problem string) {
+	if s.Type == corev1.SecretTypeServiceAccountToken || s.Type == corev1.SecretTypeBootstrapToken {
+		return nil, "holds a cluster credential, which Recipes may not read"
+	}
+	if len(names) == 0 {
+		names = map[string]string{}
+		for key := range s.Data {
+			names[key] = key
+		}
+	}
+	if len(names) == 0 {
+		return nil, "is empty"
+	}
+	values = map[string]any{}
+	for _, name := range slices.Sorted(maps.Keys(names)) {
+		data, ok := s.Data[names[name]]
+		if !ok {
+			return nil, fmt.Sprintf("has no key %q", names[name])
+		}
+		if !utf8.Valid(data) {
+			return nil, fmt.Sprintf("has binary data in key %q, but values must be UTF-8 text", names[name])
+		}
+		values[name] = string(data)
+	}
+	return values, ""
+}
