@@ -73,6 +73,13 @@ type RecipeStatus struct {
 	Pairing *Pairing `json:"pairing,omitempty"`
 	// Secret is the Secret that was written last.
 	Secret *SecretStatus `json:"secret,omitempty"`
+	// Binding names the same Secret for implementations of servicebinding.io.
+	Binding *Binding `json:"binding,omitempty"`
+}
+
+// Binding makes a Recipe a provisioned service as servicebinding.io defines it.
+type Binding struct {
+	Name string `json:"name"`
 }
 
 // Operation is an asynchronous operation of the control plane.

@@ -6,6 +6,7 @@ metadata:
   name: recipes.radapp.io
   labels:
     app.kubernetes.io/part-of: radial
+    servicebinding.io/provisioned-service: "true"
 spec:
   group: radapp.io
   names:
@@ -174,6 +175,12 @@ spec:
                         message: {type: string}
                         count: {type: integer}
                         retryAt: {type: string, format: date-time}
+                binding:
+                  description: The Secret with the connection data, for implementations of servicebinding.io.
+                  type: object
+                  required: [name]
+                  properties:
+                    name: {type: string}
                 secret:
                   description: The name and keys of the Secret that was written last.
                   type: object

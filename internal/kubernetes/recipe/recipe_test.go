@@ -157,11 +157,14 @@ func TestRecipeMovesDataWhenSecretNameChanges(t *testing.T) {
 	if s := fx.secret("two"); s == nil || string(s.Data["password"]) != "hunter2" {
 		t.Error("the data did not move")
 	}
+	if b := fx.get("db").Status.Binding; b == nil || b.Name != "two" {
+		t.Errorf("binding = %v, want Secret two", b)
+	}
 	if fx.secret("one") != nil {
 		t.Error("the Secret with the old name was not deleted")
 	}
 	fx.edit("db", func(r *radapp.Recipe) { r.Spec.SecretName = "" })
-	fx.await("db", "without a Secret", func(r *radapp.Recipe) bool { return isReady(r) && r.Status.Secret == nil })
+	fx.await("db", "without a Secret", func(r *radapp.Recipe) bool { return isReady(r) && r.Status.Secret == nil && r.Status.Binding == nil })
 	if fx.secret("two") != nil {
 		t.Error("the Secret was not deleted after secretName was removed")
 	}

@@ -129,7 +129,10 @@ func (p *pass) applySecret(ctx context.Context) error {
 		}
 	}
 	// The status must name the old Secret until it has been cleaned up.
-	p.recipe.Status.Secret = wrote
+	p.recipe.Status.Secret, p.recipe.Status.Binding = wrote, nil
+	if wrote != nil {
+		p.recipe.Status.Binding = &radapp.Binding{Name: name}
+	}
 	return nil
 }
 
@@ -285,6 +288,6 @@ func (p *pass) removeSecrets(ctx context.Context) error {
 			return err
 		}
 	}
-	p.recipe.Status.Secret = nil
+	p.recipe.Status.Secret, p.recipe.Status.Binding = nil, nil
 	return nil
 }
