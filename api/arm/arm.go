@@ -31,6 +31,8 @@ type Put struct {
 	// Replaces is the UID of the stored owner. A controller sets it when it knows that the owner no longer
 	// exists.
 	Replaces string `json:"replaces,omitempty"`
+	// Prune lists the ids in status.replacedOutputs that no workload uses anymore, so that they can be deleted.
+	Prune []string `json:"prune,omitempty"`
 	// Existing takes the place of a recipe's result. It requires manual provisioning.
 	Existing *Existing `json:"existing,omitempty"`
 }

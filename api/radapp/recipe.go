@@ -132,6 +132,13 @@ const (
 	ConditionStalled     = "Stalled"
 )
 
+// ConditionReplacing is present while something that a Recipe has replaced cannot be deleted yet. Its reason is
+// ReasonWaitingForRollout or ReasonDeletionFailed.
+const (
+	ConditionReplacing      = "Replacing"
+	ReasonWaitingForRollout = "WaitingForRollout"
+)
+
 // Reasons of the Ready condition.
 const (
 	ReasonReady                = "Ready"

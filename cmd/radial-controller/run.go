@@ -59,14 +59,15 @@ func (c config) run(ctx context.Context, cfg *rest.Config, log *slog.Logger) err
 	if err := mgr.Add(waker); err != nil {
 		return err
 	}
-	if err := recipe.Setup(mgr,
-		recipe.Options{Cluster: c.cluster, Server: server, Waker: waker, WorkerProbe: recipeProbe, Log: log}); err != nil {
-		return fmt.Errorf("cannot set up the Recipe controller: %w", err)
-	}
 	deployments := &deployment.Reconciler{
 		Client: mgr.GetClient(), Reader: mgr.GetAPIReader(), API: server, Waker: waker, WorkerProbe: deploymentProbe,
 		Runner: &pairing.Runner{API: server, OwnerGone: recipe.OwnerGone(mgr.GetAPIReader(), c.cluster)},
 		Events: mgr.GetEventRecorder(deployment.FieldManager), Log: log, Cluster: c.cluster, Namespace: c.namespace,
+	}
+	if err := recipe.Setup(mgr, recipe.Options{
+		Cluster: c.cluster, Server: server, Waker: waker, WorkerProbe: recipeProbe, Log: log, OutdatedWorkload: deployments.OutdatedWorkload,
+	}); err != nil {
+		return fmt.Errorf("cannot set up the Recipe controller: %w", err)
 	}
 	if err := deployments.Setup(ctx, mgr); err != nil {
 		return fmt.Errorf("cannot set up the Deployment controller: %w", err)

@@ -16,7 +16,7 @@ import (
 // envelopeFields are the fields allowed at the top level of a resource body. Those on the second line belong to
 // Azure Resource Manager's envelope and are ignored.
 var envelopeFields = []string{
-	"properties", "tags", "location", "id", "name", "type", "systemData", "owner", "implicitParents", "replaces", "existing",
+	"properties", "tags", "location", "id", "name", "type", "systemData", "owner", "implicitParents", "replaces", "existing", "prune",
 	"apiVersion", "etag", "extendedLocation", "identity", "kind", "managedBy", "plan", "sku", "zones",
 }
 

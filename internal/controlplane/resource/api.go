@@ -117,7 +117,7 @@ func resourceToObject(r arm.Resource) (map[string]any, error) {
 // operation never acts on behalf of a Kubernetes object.
 func decodePut(id core.ID, body map[string]any) (arm.Put, error) {
 	body = maps.Clone(body)
-	for _, name := range []string{"owner", "implicitParents", "replaces", "existing", "id", "name", "type", "systemData"} {
+	for _, name := range []string{"owner", "implicitParents", "replaces", "existing", "prune", "id", "name", "type", "systemData"} {
 		delete(body, name)
 	}
 	raw, err := json.Marshal(body)

@@ -166,9 +166,7 @@ func (c *Controller) runRecipe(
 		func(ctx context.Context) (recipe.Result, error) { return c.recipes.Execute(ctx, req) })
 	if errors.Is(err, recipe.ErrUnchanged) {
 		job.Log(err.Error())
-		r := job.Resource
-		r.Status, err = status.encode()
-		return worker.Outcome{Resource: &r}, err
+		return c.finishUnchanged(ctx, job, req, status, stale)
 	}
 	if errors.Is(err, recipe.ErrWaiting) {
 		return worker.Outcome{Park: true}, nil

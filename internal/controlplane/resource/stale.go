@@ -2,15 +2,21 @@ package resource
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/recipe"
 )
 
 // stalePolicy decides the fate of stale outputs, which an earlier run created and the current recipe does not.
 type stalePolicy struct {
 	retention
+	// staged means that a Recipe owns the resource. Its workloads may still use the stale outputs, so only those that
+	// its controller has confirmed as unused are deleted.
+	staged bool
+	unused []string
 }
 
 // stalePolicyOf returns the policy for one run.
@@ -19,13 +25,18 @@ func (c *Controller) stalePolicyOf(ctx context.Context, job *worker.Job) (policy
 	if !slices.ContainsFunc(job.Outputs, isManaged) || c.provider.opts.Kinds[lower(r.ID.Type())].Renders {
 		return policy, nil
 	}
+	status, err := ReadStatus(r)
+	if err != nil {
+		return policy, err
+	}
+	policy.staged, policy.unused = r.Owner.Kind == "Recipe", status.UnusedOutputs
 	policy.retention, err = c.provider.retentionOf(ctx, r)
 	return policy, err
 }
 
 // preserves reports whether a stale output must not be deleted by this run.
 func (s stalePolicy) preserves(o core.Output) bool {
-	return o.Managed && s.reason != ""
+	return o.Managed && (s.reason != "" || s.staged && !slices.Contains(s.unused, o.ID.String()))
 }
 
 // record lists in the status the preserved outputs of the inventory that are not current.
@@ -38,6 +49,8 @@ func (s stalePolicy) record(status *Status, inventory, current []core.Output) {
 	for _, o := range inventory {
 		switch {
 		case isCurrent[o.ID.Key()] || !s.preserves(o):
+		case s.reason == "":
+			status.ReplacedOutputs = append(status.ReplacedOutputs, o.ID.String())
 		default:
 			status.RetainedOutputs, status.RetainedBy = append(status.RetainedOutputs, o.ID.String()), s.recipe
 		}
@@ -46,8 +59,46 @@ func (s stalePolicy) record(status *Status, inventory, current []core.Output) {
 
 // Stale is the part of a [Status] that lists the stale outputs that are still in the inventory.
 type Stale struct {
+	// ReplacedOutputs wait for the confirmation of a controller, and UnusedOutputs are those of them that have it.
+	ReplacedOutputs []string `json:"replacedOutputs,omitempty"`
+	UnusedOutputs   []string `json:"unusedOutputs,omitempty"`
 	// RetainedOutputs are preserved by a deletion policy.
 	RetainedOutputs []string `json:"retainedOutputs,omitempty"`
 	// RetainedBy names the registered recipe with that policy, which still applies after a change of recipe.
 	RetainedBy string `json:"retainedBy,omitempty"`
+}
+
+// confirmUnused records which replaced outputs the next run may delete.
+func confirmUnused(r *core.Resource, ids []string) error {
+	if len(ids) == 0 {
+		return nil
+	}
+	status, err := ReadStatus(*r)
+	if err != nil {
+		return err
+	}
+	status.UnusedOutputs = slices.DeleteFunc(slices.Clone(status.ReplacedOutputs), func(id string) bool { return !slices.Contains(ids, id) })
+	r.Status, err = status.encode()
+	return err
+}
+
+// finishUnchanged completes an operation whose recipe did not need to run. It deletes the replaced outputs that have
+// been confirmed as unused.
+func (c *Controller) finishUnchanged(
+	ctx context.Context, job *worker.Job, req recipe.Request, status Status, stale stalePolicy,
+) (_ worker.Outcome, err error) {
+	if len(status.UnusedOutputs) > 0 {
+		ids := slices.Concat(status.ReplacedOutputs, status.RetainedOutputs)
+		outputs := slices.DeleteFunc(slices.Clone(job.Outputs), func(o core.Output) bool { return !slices.Contains(ids, o.ID.String()) })
+		req.Previous = slices.DeleteFunc(slices.Clone(outputs), stale.preserves)
+		if err := c.recipes.Delete(ctx, req); errors.Is(err, recipe.ErrWaiting) {
+			return worker.Outcome{Park: true}, nil
+		} else if err != nil {
+			return worker.Outcome{}, err
+		}
+		stale.record(&status, outputs, nil)
+	}
+	r := job.Resource
+	r.Status, err = status.encode()
+	return worker.Outcome{Resource: &r}, err
 }

@@ -92,6 +92,9 @@ func statusToWire(status Status, computed map[string]any, outputs []core.Output)
 	if len(status.RetainedOutputs) > 0 {
 		wire["retainedOutputs"] = status.RetainedOutputs
 	}
+	if len(status.ReplacedOutputs) > 0 {
+		wire["replacedOutputs"] = status.ReplacedOutputs
+	}
 	if len(outputs) > 0 {
 		wire["outputResources"] = outputsToWire(outputs)
 	}

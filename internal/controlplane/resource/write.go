@@ -181,7 +181,10 @@ func (p *Provider) planWrite(
 	if err := p.storeExisting(&w.Resource, tv, verb, body); err != nil {
 		return w, err
 	}
-	if body.Existing == nil && p.onlyPolicyChanges(ctx, stored, w.Resource, tv) {
+	if err := confirmUnused(&w.Resource, body.Prune); err != nil {
+		return w, err
+	}
+	if body.Existing == nil && body.Prune == nil && p.onlyPolicyChanges(ctx, stored, w.Resource, tv) {
 		w.Resource.Secrets = stored.Secrets // No recipe runs, so drop the random seed that was prepared for it.
 		p.opts.Sealer.Stamp(&w.Resource)
 	} else if !tv.Synchronous() {

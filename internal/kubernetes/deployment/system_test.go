@@ -224,15 +224,16 @@ func (s *system) startControllers(t *testing.T, others ...string) {
 	if err := mgr.Add(waker); err != nil {
 		t.Fatal(err)
 	}
-	if err := recipecontroller.Setup(mgr,
-		recipecontroller.Options{Cluster: core.LocalCluster, Server: api, Waker: waker, Log: log}); err != nil {
-		t.Fatal(err)
-	}
 	deployments := &Reconciler{
 		Client: mgr.GetClient(), Reader: mgr.GetAPIReader(), API: api, Waker: waker,
 		Runner: &pairing.Runner{API: api, OwnerGone: recipecontroller.OwnerGone(mgr.GetAPIReader(), core.LocalCluster)},
 		Events: mgr.GetEventRecorder(FieldManager), Log: log, Cluster: core.LocalCluster, Namespace: installation.Namespace,
 		Now: s.now,
+	}
+	if err := recipecontroller.Setup(mgr, recipecontroller.Options{
+		Cluster: core.LocalCluster, Server: api, Waker: waker, Log: log, OutdatedWorkload: deployments.OutdatedWorkload,
+	}); err != nil {
+		t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	if err := deployments.Setup(ctx, mgr); err != nil {

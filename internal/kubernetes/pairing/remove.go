@@ -16,6 +16,14 @@ func (r *Runner) Clean(ctx context.Context, ownerUID string, rec *Record) (Outco
 	return r.deleteAll(ctx, rec.Previous, ownerUID, rec)
 }
 
+// Prune starts the deletion of outputs that the resource's recipe has replaced. Call it after Apply returned Done.
+// Later calls of Apply follow the operation.
+func (r *Runner) Prune(ctx context.Context, desired Desired, outputs []string, rec *Record) (Outcome, error) {
+	hash := desired.Hash()
+	desired.Body.Prune = outputs
+	return r.put(ctx, desired, hash, nil, rec)
+}
+
 // Remove advances the deletion of the paired resource and of all previous ones. The outcome is Done when all
 // are deleted. id is the object's deterministic id, or zero if it has none; it is deleted even when the record
 // is empty. Resources with another owner are skipped.

@@ -67,6 +67,9 @@ type Options struct {
 	Server  Server
 	// Waker requeues Recipes when their resources change.
 	Waker *pairing.Waker
+	// OutdatedWorkload, if set, names a connected workload that may still use a Recipe's earlier data, or returns "".
+	// Nothing that was replaced is deleted while there is one.
+	OutdatedWorkload func(context.Context, *radapp.Recipe) (string, error)
 	// WorkerProbe, if set, detects when the workers have started.
 	WorkerProbe *pairing.WorkerProbe
 	// Log receives the controller's logs. If it is nil, they are discarded.

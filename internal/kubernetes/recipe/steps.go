@@ -187,26 +187,6 @@ func (p *pass) provisioningError(err *core.Error, out pairing.Outcome) error {
 	return &waitingError{reason: reason, message: fmt.Sprintf("%s: %s", err.Code, err.Message), after: out.RetryAfter, failed: true}
 }
 
-// removePrevious reports the new resource as Ready and then deletes the Recipe's previous resources.
-func (p *pass) removePrevious(ctx context.Context) error {
-	if !p.outcome.NeedsCleanup {
-		return nil
-	}
-	p.copyRecordToStatus()
-	p.setConditions(nil)
-	if err := p.writeStatus(ctx); err != nil {
-		return err
-	}
-	out, err := p.remover().Clean(ctx, string(p.recipe.UID), &p.record)
-	if err != nil {
-		return err
-	}
-	if out.State != pairing.Done {
-		p.requeueAfter = out.RetryAfter
-	}
-	return nil
-}
-
 // remover returns the runner for deletions. It passes on the Recipe's current policy, which the resource lacks if
 // the policy was set together with a replacement, or just before the deletion.
 func (p *pass) remover() *pairing.Runner {
