@@ -6,6 +6,7 @@ import (
 	"maps"
 	"time"
 
+	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/controlplane/tenant"
 	"github.com/radial-project/radial/internal/core"
@@ -93,6 +94,9 @@ func (c *Controller) loadCandidate(ctx context.Context, id core.ID) (*candidate,
 		return nil, err
 	}
 	if err != nil || live != nil || stored.State != core.StateSucceeded && lastRefresh(stored) == nil {
+		return nil, nil
+	}
+	if stored.Tags[radapp.TagRetained] != "" { // A retained resource stays as its owner left it.
 		return nil, nil
 	}
 	r := &candidate{Resource: stored}
