@@ -72,7 +72,7 @@ func NewIssuer(o IssuerOptions) (*Issuer, error) {
 	}
 	o.Prefix = cmp.Or(o.Prefix, "oidc:")
 	if strings.HasPrefix(o.Prefix, systemPrefix) || strings.HasPrefix(systemPrefix, o.Prefix) {
-		return nil, fmt.Errorf("OIDC issuer %s has the invalid prefix %q: it overlaps with the reserved prefix system:", o.URL, o.Prefix)
+		return nil, fmt.Errorf("OIDC issuer %s has the invalid prefix %q: it overlaps with the reserved prefix %q", o.URL, o.Prefix, systemPrefix)
 	}
 	o.UsernameClaim = cmp.Or(o.UsernameClaim, "sub")
 	o.GroupsClaim = cmp.Or(o.GroupsClaim, "groups")
