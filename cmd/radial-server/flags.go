@@ -11,12 +11,12 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/radial-project/radial/internal/controlplane/auth/gateway"
-	"github.com/radial-project/radial/internal/controlplane/auth/serving"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
 	extensions "github.com/radial-project/radial/internal/engine/extension/registry"
 	"github.com/radial-project/radial/internal/platform/config"
+	"github.com/radial-project/radial/internal/platform/serving"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/address"
 )

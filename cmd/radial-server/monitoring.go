@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/radial-project/radial/internal/controlplane/auth/serving"
 	"github.com/radial-project/radial/internal/platform/loopback"
+	"github.com/radial-project/radial/internal/platform/serving"
 	"github.com/radial-project/radial/internal/platform/telemetry"
 )
 

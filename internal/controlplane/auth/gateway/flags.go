@@ -16,10 +16,10 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/audit"
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/auth/aggregation"
-	"github.com/radial-project/radial/internal/controlplane/auth/serving"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/platform/config"
+	"github.com/radial-project/radial/internal/platform/serving"
 )
 
 // Flags holds the gateway's command-line settings.

@@ -1,4 +1,4 @@
-// Package serving provides the server's TLS certificates. They come either from files that are reloaded when
+// Package serving provides a server's TLS certificates. They come either from files that are reloaded when
 // they change, or from a self-signed CA that the server rotates while it runs.
 package serving
 

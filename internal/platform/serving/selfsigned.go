@@ -277,7 +277,7 @@ func newTemplate(name string, from, to time.Time) (*x509.Certificate, *ecdsa.Pri
 func newAuthority(now time.Time) (authority, error) {
 	from := now.Add(-clockSkew)
 	// The date distinguishes the CAs when a client displays them.
-	t, key, err := newTemplate("radial-server authority "+now.UTC().Format(time.DateOnly), from, from.Add(caLifetime))
+	t, key, err := newTemplate("radial authority "+now.UTC().Format(time.DateOnly), from, from.Add(caLifetime))
 	if err != nil {
 		return authority{}, err
 	}
@@ -296,7 +296,7 @@ func newLeaf(ca authority, names []string, now time.Time) (cert, key []byte, err
 	if to.After(ca.cert.NotAfter) {
 		to = ca.cert.NotAfter
 	}
-	t, private, err := newTemplate("radial-server", now.Add(-clockSkew), to)
+	t, private, err := newTemplate("radial", now.Add(-clockSkew), to)
 	if err != nil {
 		return nil, nil, err
 	}
