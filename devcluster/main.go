@@ -122,6 +122,11 @@ func up(args []string) error {
 	fs.StringArrayVar(&apiserverArgs, "apiserver-args", nil, "extra space-separated flags for kube-apiserver; may be repeated")
 	fs.StringArrayVar(&controllerArgs, "controller-manager-args", nil,
 		"extra space-separated flags for kube-controller-manager; may be repeated")
+	fs.Func("kubernetes-dir", "`directory` with the kube-apiserver, kube-controller-manager and kube-scheduler of another release",
+		func(dir string) (err error) {
+			opts.KubernetesDir, err = filepath.Abs(dir)
+			return err
+		})
 	fs.StringVar(&opts.ReadyFile, "ready-file", "",
 		"file to write the kubeconfig's path to once the cluster is ready; removed when it stops")
 	if _, err := parse(fs, args,

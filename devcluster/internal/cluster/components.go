@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"syscall"
 	"time"
 
@@ -41,10 +42,14 @@ type components struct {
 }
 
 func (c components) spec(name string, args ...string) process.Spec {
-	return process.Spec{
+	s := process.Spec{
 		Name: name, Path: c.opts.Executable, Args: append([]string{name}, args...),
 		Dir: c.dir.Path(), Inherit: c.dir.LockFile(),
 	}
+	if c.opts.KubernetesDir != "" && strings.HasPrefix(name, "kube-") {
+		s.Path, s.Args = filepath.Join(c.opts.KubernetesDir, name), args
+	}
+	return s
 }
 
 func (c components) etcd() process.Spec {
