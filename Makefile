@@ -21,6 +21,10 @@ TEST_ENV     := RADIAL_BIN=$(BIN) RADIAL_REQUIRE_TOOLS=1
 TEST_TIMEOUT ?= 25m
 FUZZTIME     ?= 30s
 
+# These adoption tests run a second time on a Kubernetes release that needs the webhook.
+OLDER_KUBERNETES ?= 1.34.3
+OLDER_TESTS      ?= MatchesModel|MatchesMutate|EveryKindIsHeld|HoldReleases|RollsOutOnce|ServerSideApply
+
 .DEFAULT_GOAL := help
 .DELETE_ON_ERROR:
 SHELL := /bin/bash
@@ -32,7 +36,7 @@ help: ## List all targets
 	@awk 'BEGIN {FS = ":.*## "} \
 	  /^##@ / {printf "\n%s\n", substr($$0, 5)} \
 	  /^[a-z][a-z-]*:.*## / {printf "  make %-16s %s\n", $$1, $$2}' $(firstword $(MAKEFILE_LIST))
-	@printf '\nVariables: VERSION TEST_TIMEOUT FUZZTIME TESTFLAGS KEEP NODE (docs/development-cluster.md)\n'
+	@printf '\nVariables: VERSION TEST_TIMEOUT FUZZTIME TESTFLAGS OLDER_KUBERNETES KEEP NODE (docs/development-cluster.md)\n'
 
 .PHONY: build
 build: programs $(BIN)/devcluster ## Build Radial's programs and the development cluster into bin/
@@ -57,7 +61,11 @@ realnode: $(BIN)/devcluster ## Build kubelet, kube-proxy and containerd for NODE
 	devcluster/realnode/build.sh $(BIN)/realnode
 
 .PHONY: tools
-tools: $(TOOLS) postgresql ## Build or install the test tools: helm, registry, staticcheck, mkimage, versitygw, PostgreSQL
+tools: $(TOOLS) postgresql older-kubernetes ## Build or install the test tools, such as helm, registry, staticcheck and PostgreSQL
+
+.PHONY: older-kubernetes
+older-kubernetes: ## Install Kubernetes OLDER_KUBERNETES from conda-forge into bin/, if micromamba is available
+	@tools/older-kubernetes.sh $(BIN)/older-kubernetes $(OLDER_KUBERNETES)
 
 .PHONY: postgresql
 postgresql: ## Install Debian's PostgreSQL if it is missing (needs root or sudo); tests start their own servers
@@ -105,6 +113,7 @@ images: $(BIN)/mkimage ## Build container images into dist/images, and push them
 chart-files: ## Copy the manifests from installation/ into the chart (a test checks that they match)
 	cp installation/controller.yaml installation/crd.yaml installation/holding.yaml \
 	  installation/server.yaml installation/server-policy.yaml charts/radial/files/
+	cp -r installation/webhook charts/radial/files/
 	cd installation/ankka && cp --parents crd/*.yaml base/namespace.yaml base/*-grant.yaml base/*-policy.yaml \
 	  components/cloud-provider/*.yaml $(CURDIR)/charts/radial/files/ankka/
 	rm -f charts/radial/files/ankka/*/kustomization.yaml charts/radial/files/ankka/components/cloud-provider/kustomization.yaml \
@@ -165,6 +174,10 @@ test: build tools ## Run all tests with the built programs
 	@failed=; \
 	for m in . devcluster; do \
 	  (cd $$m && set -x && $(TEST_ENV) go test -timeout $(TEST_TIMEOUT) $(TESTFLAGS) ./...) || failed="$$failed $$m"; done; \
+	(set -x && $(TEST_ENV) RADIAL_TEST_CLUSTER=older go test -timeout $(TEST_TIMEOUT) -run '$(OLDER_TESTS)' $(TESTFLAGS) \
+	  ./internal/kubernetes/deployment) || failed="$$failed older-kubernetes"; \
+	[ -d $(BIN)/older-kubernetes ] || echo "NOT TESTED: Kubernetes $(OLDER_KUBERNETES), which needs micromamba and conda-forge." \
+	  "Its tests ran on the development cluster instead, with the webhook."; \
 	[ -z "$$failed" ] || { echo "failed:$$failed" >&2; exit 1; }
 
 .PHONY: test-short

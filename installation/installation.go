@@ -3,7 +3,7 @@
 // contain no workloads, because developer mode runs the processes outside the
 // cluster.
 //
-// The files can also be applied with kubectl:
+// On Kubernetes 1.36 or newer, the files can also be applied with kubectl:
 //
 //	kubectl apply --server-side -f installation/
 package installation
@@ -20,6 +20,11 @@ var Files embed.FS
 //go:embed *.yaml developer/*.yaml
 var DeveloperFiles embed.FS
 
+// WebhookFiles contains the manifests that replace holding.yaml where the API server has no MutatingAdmissionPolicy.
+//
+//go:embed webhook/*.yaml
+var WebhookFiles embed.FS
+
 // Names used in the manifests.
 const (
 	// Namespace is the namespace of Radial's own objects.
@@ -27,4 +32,6 @@ const (
 	// ControllerAccount and ServerAccount are ServiceAccounts in Namespace.
 	ControllerAccount = "radial-controller"
 	ServerAccount     = "radial-server"
+	// Holding is the admission policy or webhook configuration that holds rollouts.
+	Holding = "holding.radapp.io"
 )

@@ -5,6 +5,6 @@ type: application
 # The chart and the images are released together.
 version: 0.1.0
 appVersion: 0.1.0
-kubeVersion: ">=1.36.0-0"
+kubeVersion: ">=1.32.0-0"
 keywords: [platform, recipes, control-plane]
 sources: [https://github.com/radial-project/radial]

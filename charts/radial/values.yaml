@@ -16,9 +16,12 @@ cluster: local
 crds:
   install: true
 
-# Admission policy that holds a rollout until its connections are ready (docs/holding.md).
+# Admission policy or webhook that holds a rollout until its connections are ready (docs/holding.md).
 holding:
   enabled: true
+  # Before Kubernetes 1.36, what happens to a rollout with connections while the webhook is unavailable: Fail rejects it,
+  # and Ignore lets it start without its variables (docs/webhook.md).
+  failurePolicy: Fail
 
 # The control plane. To use a remote control plane, disable it and set controller.server.url.
 server:
@@ -215,6 +218,8 @@ networkPolicy:
   api: []
   # Peers that may reach /metrics, in the format of an ingress rule's `from`. An empty list allows all.
   metrics: []
+  # Peers that may reach the controller's webhook, which must include the API server. Empty allows all.
+  webhook: []
 
 monitoring:
   # serviceMonitor and rules require the Prometheus Operator.

@@ -24,6 +24,8 @@ type config struct {
 	readyFile   string
 	uninstall   bool
 	removeDeny  bool
+
+	webhookListen string
 }
 
 // parse parses the flags. An unset flag falls back to the environment variable RADIAL_<FLAG>, with dashes
@@ -39,6 +41,8 @@ func parse(args []string, lookup func(string) (string, bool)) (config, error) {
 	f.StringVar(&c.cluster, "cluster", core.LocalCluster, "name of this cluster in resource ids and environments")
 	f.StringVar(&c.namespace, "namespace", installation.Namespace, "namespace of the controller's own objects")
 	f.StringVar(&c.readyFile, "ready-file", "", "`file` to write when /readyz first succeeds")
+	f.StringVar(&c.webhookListen, "webhook-listen", "0",
+		"listen address of the webhook that holds rollouts before Kubernetes 1.36; 0 disables it")
 	f.BoolVar(&c.uninstall, "uninstall", false,
 		"stop the controller in --namespace, release held workloads, remove Radial's finalizers, and exit")
 	f.BoolVar(&c.removeDeny, "remove-deny-policies", false,

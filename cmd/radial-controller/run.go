@@ -78,7 +78,7 @@ func (c config) run(ctx context.Context, cfg *rest.Config, log *slog.Logger) err
 		return err
 	}
 	log.Info("starting", "version", core.Version, "cluster", c.cluster, "server", c.server)
-	if err := mgr.Start(ctx); err != nil {
+	if err := c.runManager(ctx, mgr, log); err != nil {
 		return fmt.Errorf("stopped: %w", err)
 	}
 	return nil
@@ -105,7 +105,7 @@ func newManager(cfg *rest.Config, c config) (manager.Manager, error) {
 		Metrics:                       metricsOptions(c),
 		HealthProbeBindAddress:        c.HealthListen,
 		LeaderElection:                c.LeaderElect,
-		LeaderElectionID:              "radial-controller",
+		LeaderElectionID:              leaseName,
 		LeaderElectionNamespace:       c.namespace,
 		LeaderElectionReleaseOnCancel: true,
 		GracefulShutdownTimeout:       ptr.To(10 * time.Second),

@@ -66,6 +66,11 @@ func stopController(ctx context.Context, c kube.Client, namespace string, log *s
 	err := wait.PollUntilContextTimeout(ctx, 100*time.Millisecond, stopTimeout, true, func(ctx context.Context) (bool, error) {
 		var now appsv1.Deployment
 		err := c.Get(ctx, kube.ObjectKeyFromObject(d), &now)
+		if err == nil && now.Status.TerminatingReplicas == nil { // Kubernetes counts terminating pods only since 1.35.
+			if active, err := hasLeader(ctx, c, namespace); active || err != nil {
+				return false, err
+			}
+		}
 		pods := now.Status.Replicas + ptr.Deref(now.Status.TerminatingReplicas, 0)
 		return now.Status.ObservedGeneration >= d.Generation && pods == 0, err
 	})

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
@@ -31,6 +32,7 @@ type initResult struct {
 type initOptions struct {
 	cluster                kubernetesFlags
 	recipesDir, registry   string
+	webhookURL             string
 	skipRecipes, plainHTTP bool
 }
 
@@ -43,6 +45,9 @@ func initCommand(f *factory) *cobra.Command {
 In the cluster, init installs Radial's CRDs, admission policy, ServiceAccounts and RBAC rules with
 server-side apply. Objects installed by the Helm chart are left unchanged. In the control plane, it
 creates the default group and environment and registers the local recipes.
+
+Before Kubernetes 1.36, a webhook in radial-controller replaces the admission policy. Run init again
+after upgrading the cluster to switch to the policy.
 
 Recipe templates are pushed to --recipe-registry with your Docker credentials. In developer mode,
 the control plane can also read them from a directory on its own machine (--recipes-dir).
@@ -60,12 +65,17 @@ registered.`,
 		"HOST/REPOSITORY to push the local recipes' templates to and register them from")
 	c.Flags().BoolVar(&o.plainHTTP, "plain-http", false, "connect to the recipe registry without TLS")
 	c.Flags().BoolVar(&o.skipRecipes, "skip-recipes", false, "do not register recipes")
+	c.Flags().StringVar(&o.webhookURL, "webhook-url", "",
+		"https URL at which an API server older than 1.36 reaches a controller that runs without the chart")
 	return c
 }
 
 func runInit(ctx context.Context, f *factory, o initOptions) error {
 	if o.registry != "" && (o.skipRecipes || o.recipesDir != "") {
 		return usagef("--recipe-registry cannot be used with --recipes-dir or --skip-recipes")
+	}
+	if u, err := url.Parse(o.webhookURL); o.webhookURL != "" && (err != nil || u.Scheme != "https" || u.Hostname() == "") {
+		return usagef("invalid --webhook-url: must be an https URL with a host, such as https://controller.example.com:9443")
 	}
 	cp, err := f.connect()
 	if core.IsCode(err, core.CodeUnavailable) {
@@ -80,7 +90,7 @@ func runInit(ctx context.Context, f *factory, o initOptions) error {
 		return err
 	}
 	done := initResult{Cluster: cfg.Host, Server: cp.api.URL()}
-	if done.Chart, done.Objects, err = setup.Prepare(ctx, cfg); err != nil {
+	if done.Chart, done.Objects, err = setup.Prepare(ctx, cfg, o.webhookURL); err != nil {
 		return err
 	}
 	var local []setup.Registration
@@ -163,6 +173,10 @@ func (d initResult) text() string {
 		d.Chart.Namespace, installation.ControllerAccount, cmp.Or(d.Server, "URL"))
 	fmt.Fprintf(&b, "Or install the Helm chart as release %s in that namespace, and then run radial init again (docs/operate.md).\n",
 		d.Chart.Release)
+	if setup.UsesWebhook(d.Objects) {
+		b.WriteString("\nThis cluster rejects workloads with connections until it can reach the controller's webhook. Without the chart,\n" +
+			"that needs radial init --webhook-url and radial-controller --webhook-listen (docs/webhook.md).\n")
+	}
 	return b.String()
 }
 

@@ -99,7 +99,7 @@ func TestFirstInstallationAsDocumented(t *testing.T) {
 		return regexp.MustCompile("(?s)```"+language+"\n(.*?)```").FindAllStringSubmatch(string(page), -1)
 	}
 	s.run("kubectl delete crd recipes.radapp.io --ignore-not-found") // Other tests' releases leave it.
-	_, _, err = setup.Prepare(s.ctx, s.central.Config)               // This is radial init before the chart.
+	_, _, err = setup.Prepare(s.ctx, s.central.Config, "")           // This is radial init before the chart.
 	s.must(err)
 	registry := ocitest.Registry(t, "")
 	defer s.run("helm -n radial-system uninstall radial --no-hooks --ignore-not-found; kubectl delete crd recipes.radapp.io")
@@ -153,7 +153,7 @@ func TestInitLeavesAChartInAnotherNamespaceAlone(t *testing.T) {
 	defer s.run("helm -n platform uninstall custom --no-hooks; kubectl delete crd recipes.radapp.io")
 	const objects = "kubectl get clusterrolebindings,mutatingadmissionpolicies -l app.kubernetes.io/part-of=radial -o yaml"
 	before := s.run(objects, "namespace: platform")
-	chart, _, err := setup.Prepare(s.ctx, s.central.Config)
+	chart, _, err := setup.Prepare(s.ctx, s.central.Config, "")
 	s.must(err)
 	if after := s.run(objects); after != before || chart.Release != "custom" {
 		t.Errorf("want init to find release custom and change nothing; it found %+v and left:\n%s", chart, after)

@@ -22,6 +22,20 @@ app.kubernetes.io/instance: {{ .root.Release.Name }}
 {{- .root.Files.Get .file | replace "radial-system" .root.Release.Namespace -}}
 {{- end -}}
 
+{{- /*
+radial.holding is "policy", "webhook" or empty. Without a cluster, as in `helm template`, Helm knows no kinds, so the
+Kubernetes version decides.
+*/ -}}
+{{- define "radial.holding" -}}
+{{- $policy := .Capabilities.APIVersions.Has "admissionregistration.k8s.io/v1/MutatingAdmissionPolicy" -}}
+{{- if not (or $policy (.Capabilities.APIVersions.Has "apps/v1/Deployment")) -}}
+{{- $policy = semverCompare ">=1.36.0-0" .Capabilities.KubeVersion.Version -}}
+{{- end -}}
+{{- if .Values.holding.enabled -}}
+{{- if $policy }}policy{{ else if .Values.controller.enabled }}webhook{{ end -}}
+{{- end -}}
+{{- end -}}
+
 {{- define "radial.podSecurity" -}}
 runAsNonRoot: true
 runAsUser: 65532
@@ -76,7 +90,7 @@ livenessProbe:
   timeoutSeconds: 5
   failureThreshold: 3
 readinessProbe:
-  httpGet: {path: /readyz, port: {{ .port }}, scheme: {{ .scheme }}}
+  httpGet: {path: {{ .ready | default "/readyz" }}, port: {{ .port }}, scheme: {{ .scheme }}}
   periodSeconds: 5
   timeoutSeconds: 5
   failureThreshold: 2

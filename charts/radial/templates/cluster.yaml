@@ -5,7 +5,7 @@
 {{- $_ := set $crd.metadata "annotations" $annotations }}
 {{ toYaml $crd }}
 {{- end }}
-{{- if .Values.holding.enabled }}
+{{- if eq (include "radial.holding" .) "policy" }}
 ---
 {{ include "radial.file" (dict "root" . "file" "files/holding.yaml") }}
 {{- end }}

@@ -1,5 +1,6 @@
 {{- if .Values.controller.enabled }}
 {{- $meta := dict "root" . "name" "radial-controller" }}
+{{- $webhook := eq (include "radial.holding" .) "webhook" }}
 {{- $own := not .Values.controller.server.url }}
 {{- $ca := .Values.controller.server.caConfigMap }}
 {{- if and $own (not $ca) }}{{ $ca = include "radial.caConfigMap" . }}{{ end }}
@@ -41,6 +42,9 @@ spec:
             - --leader-elect
             - --health-listen=:8081
             - --metrics-listen=:9090
+            {{- if $webhook }}
+            - --webhook-listen=:9443
+            {{- end }}
             - --log-level={{ .Values.controller.log.level }}
             - --log-format={{ .Values.controller.log.format }}
             - --server-token-file=/var/run/secrets/radial/token
@@ -53,7 +57,11 @@ spec:
           ports:
             - {name: health, containerPort: 8081}
             - {name: metrics, containerPort: 9090}
-          {{- include "radial.probes" (dict "port" "health" "scheme" "HTTP") | nindent 10 }}
+            {{- if $webhook }}
+            - {name: webhook, containerPort: 9443}
+            {{- end }}
+          {{- /* An outage of the control plane must not remove the pod from the webhook's Service. */}}
+          {{- include "radial.probes" (dict "port" "health" "scheme" "HTTP" "ready" (ternary "/readyz/webhook" "" $webhook)) | nindent 10 }}
           resources: {{- toYaml .Values.controller.resources | nindent 12 }}
           securityContext: {{- include "radial.containerSecurity" . | nindent 12 }}
           volumeMounts:

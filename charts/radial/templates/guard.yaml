@@ -24,7 +24,7 @@ spec:
 {{- end }}
 {{- if and .on $.Values.networkPolicy.enabled }}
 ---
-# Ingress is limited to the API, metrics and probes. Egress is unrestricted, because recipes, registries, databases and
+# Ingress is limited to the API, webhook, metrics and probes. Egress is unrestricted, because recipes, registries, databases and
 # OIDC issuers may be anywhere.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -40,6 +40,12 @@ spec:
     {{- if eq .name "radial-server" }}
     - ports: [{port: api, protocol: TCP}]
       {{- with $.Values.networkPolicy.api }}
+      from: {{- toYaml . | nindent 8 }}
+      {{- end }}
+    {{- end }}
+    {{- if and (eq .name "radial-controller") (eq (include "radial.holding" $) "webhook") }}
+    - ports: [{port: webhook, protocol: TCP}]
+      {{- with $.Values.networkPolicy.webhook }}
       from: {{- toYaml . | nindent 8 }}
       {{- end }}
     {{- end }}

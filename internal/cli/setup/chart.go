@@ -27,18 +27,26 @@ type Chart struct {
 	// rules.
 	Controller bool `json:"controller"`
 	Server     bool `json:"server"`
+
+	webhookURL string
 }
 
 // Prepare installs the objects that the cluster's Helm release does not manage, in the release's namespace, and
 // waits until they take effect. It marks them so that a later helm install or upgrade takes them over.
-func Prepare(ctx context.Context, cfg *rest.Config) (Chart, []Applied, error) {
+// If the cluster needs the webhook, a non-empty webhookURL replaces the chart's Service as its address.
+func Prepare(ctx context.Context, cfg *rest.Config, webhookURL string) (Chart, []Applied, error) {
 	chart, err := findChart(ctx, cfg)
 	if err != nil {
 		return chart, nil, fmt.Errorf("cannot look for Radial's chart in cluster %s: %w", cfg.Host, err)
 	}
+	if webhookURL != "" && chart.Controller {
+		return chart, nil, fmt.Errorf("cannot set the webhook's URL, because Helm release %s runs the controller; omit --webhook-url",
+			chart.Release)
+	}
+	chart.webhookURL = webhookURL
 	applied, err := install(ctx, cfg, installation.Files, chart.apply)
 	if err == nil && !chart.Controller {
-		err = awaitUseIn(ctx, cfg, chart.Namespace)
+		err = awaitUseIn(ctx, cfg, chart.Namespace, !UsesWebhook(applied))
 	}
 	return chart, applied, err
 }
@@ -102,6 +110,9 @@ func (c Chart) apply(ctx context.Context, in installer, o *unstructured.Unstruct
 		if err := in.removeFieldManager(ctx, o); !apierrors.IsNotFound(err) || o.GetKind() != "CustomResourceDefinition" {
 			return Applied{Kind: o.GetKind(), Name: o.GetName(), Result: "unchanged"}, ignoreNotFound(err)
 		}
+	}
+	if o.GetKind() == webhookKind && c.webhookURL != "" {
+		setWebhookURL(o, c.webhookURL)
 	}
 	done, err := in.apply(ctx, o)
 	if err != nil || o.GetKind() == "Namespace" {

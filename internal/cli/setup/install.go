@@ -45,12 +45,13 @@ const establishTimeout = 30 * time.Second
 type Applied struct {
 	Kind string `json:"kind"`
 	Name string `json:"name"`
-	// Result is "created", "configured" or "unchanged".
+	// Result is "created", "configured", "unchanged" or "deleted".
 	Result string `json:"result"`
 }
 
 // Install applies every manifest below root with server-side apply, CRDs before the objects that need them, and
-// returns once the CRDs are established. It is idempotent.
+// returns once the CRDs are established. It installs the webhook if the API server has no mutating admission
+// policies. It is idempotent.
 func Install(ctx context.Context, cfg *rest.Config, root fs.FS) ([]Applied, error) {
 	return install(ctx, cfg, root, func(ctx context.Context, in installer, o *unstructured.Unstructured) (Applied, error) {
 		return in.apply(ctx, o)
@@ -73,6 +74,9 @@ func install(ctx context.Context, cfg *rest.Config, root fs.FS, apply applyFunc)
 		return nil, err
 	}
 	in := installer{dynamic: dyn, mapper: restmapper.NewDeferredDiscoveryRESTMapper(memory.NewMemCacheClient(disco))}
+	if objects, err = in.substituteWebhook(objects); err != nil {
+		return nil, fmt.Errorf("cannot discover the APIs of cluster %s: %w", cfg.Host, err)
+	}
 	var all []Applied
 	for _, o := range objects {
 		done, err := apply(ctx, in, o)
@@ -87,7 +91,8 @@ func install(ctx context.Context, cfg *rest.Config, root fs.FS, apply applyFunc)
 			in.mapper.Reset()
 		}
 	}
-	return all, nil
+	removed, err := in.removeWebhook(ctx, objects)
+	return append(all, removed...), err
 }
 
 type installer struct {
@@ -101,7 +106,7 @@ func (in installer) get(ctx context.Context, o *unstructured.Unstructured) (dyna
 	mapping, err := in.mapper.RESTMapping(gvk.GroupKind(), gvk.Version)
 	if err != nil {
 		if meta.IsNoMatchError(err) {
-			return nil, nil, fmt.Errorf("the API server does not serve %s: Radial needs Kubernetes 1.36 or newer: %w", gvk, err)
+			return nil, nil, fmt.Errorf("the API server does not serve %s: Radial needs Kubernetes 1.32 or newer: %w", gvk, err)
 		}
 		return nil, nil, err
 	}
@@ -184,10 +189,10 @@ func WatchObject(ctx context.Context, client dynamic.ResourceInterface, name str
 // WaitUntilUsable waits until the API server accepts Recipes without delay and enforces the admission policy. It
 // probes with dry runs, because no status reports either.
 func WaitUntilUsable(ctx context.Context, cfg *rest.Config) error {
-	return awaitUseIn(ctx, cfg, installation.Namespace)
+	return awaitUseIn(ctx, cfg, installation.Namespace, true)
 }
 
-func awaitUseIn(ctx context.Context, cfg *rest.Config, namespace string) error {
+func awaitUseIn(ctx context.Context, cfg *rest.Config, namespace string, hasPolicy bool) error {
 	// The probes are never stored, so warnings about them, such as those from Pod Security, are irrelevant.
 	cfg = rest.CopyConfig(cfg)
 	cfg.WarningHandlerWithContext = rest.NoWarnings{}
@@ -199,7 +204,9 @@ func awaitUseIn(ctx context.Context, cfg *rest.Config, namespace string) error {
 	defer cancel()
 	both, ctx := errgroup.WithContext(ctx)
 	both.Go(func() error { return awaitRecipesAccepted(ctx, dyn, namespace) })
-	both.Go(func() error { return awaitRolloutsHeld(ctx, dyn, namespace) })
+	if hasPolicy { // A webhook cannot be probed before the controller runs.
+		both.Go(func() error { return awaitRolloutsHeld(ctx, dyn, namespace) })
+	}
 	return both.Wait()
 }
 

@@ -26,7 +26,7 @@ func TestProbesPrintNoPodSecurityWarning(t *testing.T) {
 	var printed clustertest.Buffer
 	cfg := rest.CopyConfig(cluster.Config)
 	cfg.WarningHandler = rest.NewWarningWriter(&printed, rest.WarningWriterOptions{Deduplicate: true})
-	if err := awaitUseIn(t.Context(), cfg, ns); err != nil || printed.String() != "" {
+	if err := awaitUseIn(t.Context(), cfg, ns, true); err != nil || printed.String() != "" {
 		t.Errorf("error %v, warnings %q; want neither", err, printed.String())
 	}
 }

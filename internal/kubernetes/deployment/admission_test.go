@@ -182,7 +182,7 @@ func TestGivingWayPolicyMatchesModel(t *testing.T) {
 			}
 			t.Run(name, func(t *testing.T) {
 				with := func(cs []corev1.Container) *appsv1.Deployment {
-					d := inNamespace(ns, deployment())
+					d := inNamespace(ns, deployment(connect("redis", "db")))
 					if initial {
 						d.Spec.Template.Spec.InitContainers = cs
 						d.Spec.Template.Spec.Containers[0].Name = "main"

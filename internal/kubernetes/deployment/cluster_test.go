@@ -72,6 +72,10 @@ func cluster(t *testing.T) *testCluster {
 	c := clustertest.Start(t)
 	w := &testCluster{Cluster: c, user: connectAs(t, c.Config)}
 	installed.Do(func() {
+		if clustertest.OlderSelected() {
+			w.installWithWebhook(t)
+			return
+		}
 		names, err := fs.Glob(installation.Files, "*.yaml")
 		if err != nil {
 			t.Fatal(err)

@@ -51,6 +51,7 @@ type Cluster struct {
 // sharedCluster is a cluster that all tests of a package use.
 type sharedCluster struct {
 	fromScratch bool // starts without the template, so it has its own CAs
+	older       bool // runs with olderFlags
 	once        sync.Once
 	cluster     *Cluster
 	err         error
@@ -75,7 +76,7 @@ func Main(m *testing.M) {
 // Stop stops all started clusters. Call it from a TestMain that cannot use [Main].
 func Stop() error {
 	var errs []error
-	for _, s := range []*sharedCluster{&shared, &second} {
+	for _, s := range []*sharedCluster{&shared, &second, &older} {
 		if s.cluster != nil {
 			errs = append(errs, s.cluster.remove())
 		}
@@ -87,6 +88,9 @@ func Stop() error {
 // the test when the devcluster is missing.
 func Start(tb testing.TB) *Cluster {
 	tb.Helper()
+	if OlderSelected() {
+		return older.get(tb)
+	}
 	return shared.get(tb)
 }
 
@@ -103,7 +107,11 @@ func (s *sharedCluster) get(tb testing.TB) *Cluster {
 	if testing.Short() {
 		tb.Skip("needs a cluster; -short is set")
 	}
-	s.once.Do(func() { s.cluster, s.err = start(s.fromScratch) })
+	var flags []string
+	if s.older {
+		flags = olderFlags()
+	}
+	s.once.Do(func() { s.cluster, s.err = start(s.fromScratch, flags...) })
 	switch {
 	case errors.Is(s.err, errNotBuilt) && os.Getenv("RADIAL_REQUIRE_TOOLS") != "1":
 		tb.Skip(s.err)
@@ -199,7 +207,7 @@ func repositoryRoot() (string, error) {
 }
 
 // start starts a cluster in a new directory. It copies the template first, unless fromScratch is set.
-func start(fromScratch bool) (*Cluster, error) {
+func start(fromScratch bool, flags ...string) (*Cluster, error) {
 	program, err := findProgram("devcluster")
 	if err != nil {
 		return nil, errNotBuilt
@@ -213,19 +221,19 @@ func start(fromScratch bool) (*Cluster, error) {
 			return nil, errors.Join(err, os.RemoveAll(dir))
 		}
 	}
-	return launch(program, dir)
+	return launch(program, dir, flags...)
 }
 
 // launch runs devcluster on a state directory and waits until the cluster is ready. On failure it removes the
 // directory.
-func launch(program, dir string) (_ *Cluster, err error) {
+func launch(program, dir string, flags ...string) (_ *Cluster, err error) {
 	c := &Cluster{Dir: dir}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, c.remove())
 		}
 	}()
-	cmd := exec.Command(program, "up", "--state", dir)
+	cmd := exec.Command(program, append([]string{"up", "--state", dir}, flags...)...)
 	if _, set := os.LookupEnv("GOGC"); !set { // A short-lived cluster can trade memory for speed.
 		cmd.Env = append(os.Environ(), "GOGC=400")
 	}

@@ -1,0 +1,66 @@
+# This webhook replaces the policies in holding.yaml where the API server has no MutatingAdmissionPolicy. It is served
+# by radial-controller, which also sets caBundle. docs/webhook.md explains it.
+apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingWebhookConfiguration
+metadata:
+  name: holding.radapp.io
+  labels:
+    app.kubernetes.io/part-of: radial
+webhooks:
+  # failurePolicy defaults to Fail. It is omitted so that the chart can set it after radial init without a conflict.
+  - name: holding.radapp.io
+    admissionReviewVersions: [v1]
+    sideEffects: None
+    timeoutSeconds: 5
+    # A second call would mistake the pause set by the first call for part of the user's write.
+    reinvocationPolicy: Never
+    clientConfig:
+      service: {namespace: radial-system, name: radial-controller-webhook, port: 443}
+    # Deletion is not matched, nor are the subresources used for scaling, autoscaling and status.
+    rules:
+      - apiGroups: [apps]
+        apiVersions: [v1]
+        resources: [deployments, statefulsets, daemonsets]
+        operations: [CREATE, UPDATE]
+        scope: '*'
+      - apiGroups: [batch]
+        apiVersions: [v1]
+        resources: [jobs, cronjobs]
+        operations: [CREATE, UPDATE]
+        scope: '*'
+    # A write that fails one of these conditions succeeds even when the webhook is down.
+    matchConditions:
+      - name: not-by-the-controller
+        expression: request.userInfo.username != 'system:serviceaccount:radial-system:radial-controller'
+      - name: not-being-deleted
+        expression: "!has(object.metadata.deletionTimestamp)"
+      - name: not-rendered
+        expression: >-
+          !object.metadata.?annotations[?'radapp.io/resource-id'].orValue('').lowerAscii()
+          .contains('/providers/applications.core/containers/')
+      # A Job's pod template is immutable, so its injected envFrom entry must be restored even after it has opted out.
+      - name: has-or-had-a-connection
+        expression: >-
+          object.metadata.?annotations[?'radapp.io/enabled'].orValue('').lowerAscii() != 'false' &&
+          [object, oldObject].exists(o, o != null && has(o.metadata.annotations) &&
+            o.metadata.annotations.exists(k, k.startsWith('radapp.io/connection-'))) ||
+          request.kind.kind == 'Job' && oldObject != null && object.spec.template != oldObject.spec.template &&
+          (oldObject.spec.template.spec.containers + oldObject.spec.template.spec.?initContainers.orValue([])).exists(c,
+            has(c.envFrom) && c.envFrom[0].?secretRef.?name.orValue('').endsWith('-job.connections.radapp.io'))
+      # Scaling by a patch or an apply is skipped, as are changes to labels and other tools' annotations. The last two
+      # terms match an apply that declares a field without changing its value, and a stale radapp.io/held.
+      - name: may-affect-the-rollout
+        expression: >-
+          oldObject == null || !has(object.metadata.annotations) || !has(oldObject.metadata.annotations) ||
+          [[object, oldObject], [oldObject, object]].exists(p,
+            p[0].spec.exists(k, k != 'replicas' && (!(k in p[1].spec) || p[0].spec[k] != p[1].spec[k])) ||
+            p[0].metadata.annotations.exists(k, k.startsWith('radapp.io/') &&
+              (!(k in p[1].metadata.annotations) || p[0].metadata.annotations[k] != p[1].metadata.annotations[k]))) ||
+          object.metadata.?managedFields.orValue([]).exists(m, m.?operation.orValue('') == 'Apply' &&
+            ['f:paused', 'f:suspend', 'f:updateStrategy', 'f:template', 'f:jobTemplate'].exists(f,
+              m.?fieldsV1[?'f:spec'][?f].hasValue() && !oldObject.metadata.?managedFields.orValue([]).exists(o,
+                o.?operation == m.?operation && o.?manager == m.?manager &&
+                o.?fieldsV1[?'f:spec'][?f] == m.?fieldsV1[?'f:spec'][?f]))) ||
+          'radapp.io/held' in object.metadata.annotations && !(request.kind.kind == 'StatefulSet' ?
+            object.spec.updateStrategy.?rollingUpdate.?partition.orValue(0) > 0 :
+            has(object.spec.paused) || object.spec.?suspend.orValue(false) || object.spec.?updateStrategy.?type.orValue('') == 'OnDelete')

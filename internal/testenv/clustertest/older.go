@@ -1,0 +1,54 @@
+package clustertest
+
+import (
+	"os"
+	"path/filepath"
+	"syscall"
+	"testing"
+)
+
+var older = sharedCluster{fromScratch: true, older: true}
+
+// Older returns a cluster that does not serve MutatingAdmissionPolicy. It runs the Kubernetes release that `make
+// older-kubernetes` installs. If that is missing, it is the development cluster with that API disabled.
+func Older(tb testing.TB) *Cluster {
+	tb.Helper()
+	Long(tb)
+	return older.get(tb)
+}
+
+// OlderSelected reports whether RADIAL_TEST_CLUSTER=older makes [Start] return the cluster of [Older].
+func OlderSelected() bool { return os.Getenv("RADIAL_TEST_CLUSTER") == "older" }
+
+// olderFlags returns the flags of devcluster up for [Older].
+func olderFlags() []string {
+	if server, err := findProgram("older-kubernetes/bin/kube-apiserver"); err == nil {
+		return []string{"--kubernetes-dir", filepath.Dir(server)}
+	}
+	const prefix = "admissionregistration.k8s.io/v1/mutatingadmission"
+	return []string{
+		"--apiserver-args=--disable-admission-plugins=MutatingAdmissionPolicy",
+		"--apiserver-args=--runtime-config=" + prefix + "policies=false," + prefix + "policybindings=false",
+	}
+}
+
+// Upgrade restarts the cluster of [Older] as an ordinary development cluster with the same objects, address and
+// credentials. The cluster is removed when the test finishes, so no parallel test may use it.
+func Upgrade(tb testing.TB) {
+	tb.Helper()
+	before := Older(tb)
+	older = sharedCluster{fromScratch: true, older: true}
+	before.process.Stop(syscall.SIGQUIT, stopTimeout)
+	if err := os.Remove(filepath.Join(before.Dir, upLog)); err != nil {
+		tb.Fatal(err)
+	}
+	after, err := launch(Program(tb, "devcluster"), before.Dir)
+	if err != nil {
+		tb.Fatalf("upgrade the cluster: %v", err)
+	}
+	tb.Cleanup(func() {
+		if err := after.remove(); err != nil {
+			tb.Error(err)
+		}
+	})
+}

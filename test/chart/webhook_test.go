@@ -1,0 +1,129 @@
+package chart
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"net/http"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/wait"
+	"k8s.io/client-go/kubernetes"
+	"sigs.k8s.io/yaml"
+
+	"github.com/radial-project/radial/installation"
+	"github.com/radial-project/radial/internal/cli/setup"
+	"github.com/radial-project/radial/internal/testenv/clustertest"
+)
+
+func TestChartRendersEitherPolicyOrWebhook(t *testing.T) {
+	t.Parallel()
+	const discovery = " --api-versions apps/v1/Deployment"
+	for flags, want := range map[string]string{
+		"1.32.0":             "webhook",
+		"1.35.2-gke.1":       "webhook",
+		"1.36.0-eks-1":       "policy",
+		"1.36.0" + discovery: "webhook",
+		"1.35.0" + discovery + ",admissionregistration.k8s.io/v1/MutatingAdmissionPolicy": "policy",
+		"1.34.0 --set holding.enabled=false":                                              "neither",
+		"1.34.0 --set controller.enabled=false":                                           "neither",
+	} {
+		out, errOut, err := helm(t.Context(), t, strings.Fields("template radial "+chartDir+" --kube-version "+flags)...)
+		if err != nil {
+			t.Fatalf("%s: %v\n%s", flags, err, errOut)
+		}
+		for text, mechanism := range map[string]string{
+			"kind: MutatingAdmissionPolicy": "policy", "kind: MutatingWebhookConfiguration": "webhook",
+			"--webhook-listen=:9443": "webhook", "path: /readyz/webhook": "webhook", "{port: webhook,": "webhook",
+		} {
+			if got := strings.Contains(out, text); got != (mechanism == want) {
+				t.Errorf("%s: contains %q = %v, want %s", flags, text, got, want)
+			}
+		}
+	}
+	for _, name := range []string{"webhook/configuration.yaml", "webhook/permissions.yaml"} {
+		original, _ := installation.WebhookFiles.ReadFile(name)
+		if copied, err := os.ReadFile(chartDir + "/files/" + name); err != nil || string(copied) != string(original) {
+			t.Errorf("the chart's %s differs from installation/: run `make chart-files` (%v)", name, err)
+		}
+	}
+}
+
+func TestWebhookHoldsRolloutsUntilTheClusterIsUpgraded(t *testing.T) {
+	controller, c := tool(t, "radial-controller"), clustertest.Older(t)
+	clients := kubernetes.NewForConfigOrDie(c.Config)
+	configurations := clients.AdmissionregistrationV1().MutatingWebhookConfigurations()
+	ctx, cancel := context.WithTimeout(t.Context(), 4*time.Minute)
+	defer cancel()
+	must := func(_ any, err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	radialInit := func() string {
+		_, applied, err := setup.Prepare(ctx, c.Config, "")
+		must(nil, err)
+		return fmt.Sprint(applied)
+	}
+	helmUpgrade := func() {
+		_, errOut, err := helm(ctx, t, "upgrade", "--install", "radial", chartDir, "--kubeconfig", c.Kubeconfig, "-n", installation.Namespace,
+			"--values", writeValues(t, valueSets["services and a cloud provider"]), "--set", "holding.failurePolicy=Ignore")
+		if err != nil || strings.Contains(errOut, "unknown field") {
+			t.Fatalf("helm: %v\n%s", err, errOut)
+		}
+	}
+	var probe appsv1.Deployment
+	must(nil, yaml.Unmarshal([]byte(`{metadata: {name: web, annotations: {radapp.io/connection-db: db}}, spec: {
+  selector: {matchLabels: {a: b}}, template: {metadata: {labels: {a: b}}, spec: {containers: [{name: web, image: app}]}}}}`), &probe))
+	awaitHeld := func() {
+		t.Helper()
+		must(nil, wait.PollUntilContextTimeout(ctx, 50*time.Millisecond, time.Minute, true, func(ctx context.Context) (bool, error) {
+			d, err := clients.AppsV1().Deployments("default").Create(ctx, &probe, metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
+			return err == nil && d.Spec.Paused, nil
+		}))
+	}
+
+	if got := radialInit(); !strings.Contains(got, "MutatingWebhookConfiguration holding.radapp.io created") {
+		t.Fatalf("init did not install the webhook: %s", got)
+	}
+	helmUpgrade()
+
+	// The simulated node runs no processes, so the Service is redirected to a local controller. Its control plane is down.
+	listen, health := freeAddress(t), freeAddress(t)
+	_, port, _ := net.SplitHostPort(listen)
+	must(clients.CoreV1().Services(installation.Namespace).Patch(ctx, "radial-controller-webhook", types.MergePatchType,
+		[]byte(`{"spec":{"type":"ExternalName","externalName":"127.0.0.1"}}`), metav1.PatchOptions{}))
+	configuration, err := configurations.Patch(ctx, installation.Holding, types.JSONPatchType,
+		[]byte(`[{"op":"add","path":"/webhooks/0/clientConfig/service/port","value":`+port+`}]`), metav1.PatchOptions{})
+	if must(nil, err); *configuration.Webhooks[0].FailurePolicy != "Ignore" {
+		t.Error("the chart did not set failurePolicy")
+	}
+	launch(t, controller, nil, "--server", clustertest.RejectingURL(t), "--webhook-listen", listen, "--health-listen", health,
+		"--metrics-listen", "0", "--kubeconfig", kubeconfig(ctx, t, clients, c.Config, installation.Namespace, "radial-controller"),
+	).waitForOK(ctx, t, http.DefaultClient, "http://"+health+"/readyz/webhook")
+	awaitHeld()
+
+	clustertest.Upgrade(t)
+	radialInit() // It must leave the release's webhook alone.
+	awaitHeld()
+	helmUpgrade()
+	if _, err := configurations.Get(ctx, installation.Holding, metav1.GetOptions{}); !apierrors.IsNotFound(err) {
+		t.Fatalf("reading the webhook after helm upgrade: got %v, want not found", err)
+	}
+	awaitHeld()
+
+	// A webhook that an earlier radial init installed is removed by the next one.
+	configuration.ObjectMeta = metav1.ObjectMeta{Name: installation.Holding}
+	must(configurations.Create(ctx, configuration, metav1.CreateOptions{}))
+	if got := radialInit(); !strings.Contains(got, "MutatingWebhookConfiguration holding.radapp.io deleted") {
+		t.Errorf("init did not remove the webhook: %s", got)
+	}
+}
