@@ -8,7 +8,7 @@
 //   - scale and graph measure a store of 100,000 resources.
 //   - recovery measures a killed server.
 //   - adopt and idle measure the controller. idle runs before later parts add workloads that need time to settle.
-//   - template, deploy, stack and cloud measure the features of the same names.
+//   - template, deploy, stack, cloud and webhook measure the features of the same names.
 //
 // The binaries are read from $RADIAL_BIN, or from bin/ by default.
 package main
@@ -72,7 +72,7 @@ func parts() []part {
 		{"statements", (*bench).statements},
 		{"scale", (*bench).scale}, {"graph", (*bench).graph}, {"recovery", (*bench).recovery},
 		{"adopt", (*bench).adopt}, {"idle", (*bench).idle}, {"template", (*bench).evaluate}, {"deploy", (*bench).deploy},
-		{"stack", (*bench).stack}, {"cloud", (*bench).cloud},
+		{"stack", (*bench).stack}, {"cloud", (*bench).cloud}, {"webhook", (*bench).webhook},
 	}
 }
 
