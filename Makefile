@@ -222,7 +222,7 @@ demo: ## Run the demo on a development cluster; KEEP=1 leaves it running, NODE=r
 
 .PHONY: demo-plan
 demo-plan:
-	@echo "make demo builds Radial, Kubernetes and Helm into bin/: 5 to 10 minutes the first time, with little output."
+	@echo "make demo builds Radial, Kubernetes and Helm into bin/: about 10 minutes the first time, with little output."
 	@echo "Then it starts its own cluster and adopts the Helm chart in examples/demo, step by step."
 	@echo "$(if $(filter real,$(NODE)),NODE=real needs root: it installs missing packages and \
 	  changes the network while it runs.,It installs nothing and does not use your kubeconfig.)"
