@@ -46,11 +46,7 @@ func environmentShow(f *factory, group *string) *cobra.Command {
 	return &cobra.Command{
 		Use: "show [NAME]", Short: "Show an environment, by default the current one", Args: cobra.MaximumNArgs(1),
 		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
-			name, err := cp.names.environmentOrDefault(cmp.Or(args...))
-			if err != nil {
-				return err
-			}
-			r, err := cp.names.findKind(ctx, environmentKind, *group, name)
+			r, err := cp.names.findEnvironment(ctx, *group, cmp.Or(args...))
 			if err != nil {
 				return err
 			}

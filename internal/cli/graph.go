@@ -25,11 +25,7 @@ func environmentGraph(f *factory, group *string) *cobra.Command {
 	return withGraphFormats(&cobra.Command{
 		Use: "graph [NAME]", Short: "Show an environment's resources and their connections", Args: cobra.MaximumNArgs(1),
 		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
-			name, err := cp.names.environmentOrDefault(cmp.Or(args...))
-			if err != nil {
-				return err
-			}
-			r, err := cp.names.findKind(ctx, environmentKind, *group, name)
+			r, err := cp.names.findEnvironment(ctx, *group, cmp.Or(args...))
 			if err != nil {
 				return err
 			}

@@ -57,11 +57,7 @@ func registrations(env *arm.Resource) []registeredRecipe {
 // environmentForRecipes finds the environment selected by -e. It rejects environment types that use recipe
 // packs.
 func environmentForRecipes(ctx context.Context, res *resolver, o *recipeOptions) (resolvedResource, error) {
-	name, err := res.environmentOrDefault(o.environment)
-	if err != nil {
-		return resolvedResource{}, err
-	}
-	env, err := res.findKind(ctx, environmentKind, o.group, name)
+	env, err := res.findEnvironment(ctx, o.group, o.environment)
 	if err == nil && !strings.EqualFold(env.id.Type(), setup.EnvironmentType) {
 		return env, usagef("environment %q has type %s, which gets its recipes from recipe packs (see radial resource show %s)",
 			env.Name, env.id.Type(), env.id)

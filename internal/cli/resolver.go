@@ -319,6 +319,15 @@ func (res *resolver) currentEnvironment() (string, error) {
 	return file.Environments[res.api.URL()], nil
 }
 
+// findEnvironment finds the named environment or, if name is empty, the current one.
+func (res *resolver) findEnvironment(ctx context.Context, group, name string) (resolvedResource, error) {
+	name, err := res.environmentOrDefault(name)
+	if err != nil {
+		return resolvedResource{}, err
+	}
+	return res.findKind(ctx, environmentKind, group, name)
+}
+
 // environmentOrDefault returns the named environment, falling back to the current one and then to "default".
 func (res *resolver) environmentOrDefault(named string) (string, error) {
 	if named != "" {
