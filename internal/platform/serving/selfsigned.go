@@ -110,22 +110,28 @@ func (w *SelfSigned) Bundle() []byte {
 	return w.bundle
 }
 
-// Run implements [Certificates]. It starts with a refresh, because the first publication may have failed.
+// Run implements [Certificates]. If the first publication failed, it retries immediately.
 func (w *SelfSigned) Run(ctx context.Context) error {
-	retry := core.Backoff{Initial: time.Second, Max: time.Minute}
-	for failures := 0; ; {
-		delay := refreshInterval
+	retry, delay := core.Backoff{Initial: time.Second, Max: time.Minute}, refreshInterval
+	if w.publicationDue() {
+		delay = 0
+	}
+	for failures := 0; core.Sleep(ctx, delay) == nil; {
 		if err := w.Refresh(ctx); err == nil {
-			failures = 0
+			delay, failures = refreshInterval, 0
 		} else if ctx.Err() == nil {
 			w.opts.Log.Error("cannot refresh the server's certificates; will retry", "error", err.Error())
 			delay = retry.Delay(failures)
 			failures++
 		}
-		if core.Sleep(ctx, delay) != nil {
-			return nil
-		}
 	}
+	return nil
+}
+
+func (w *SelfSigned) publicationDue() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.opts.Publish != nil && !bytes.Equal(w.bundle, w.published)
 }
 
 // Refresh loads the stored certificates, renews those that are due, and publishes the CA bundle if it has
@@ -164,9 +170,8 @@ func (w *SelfSigned) Refresh(ctx context.Context) error {
 	}
 	w.mu.Lock()
 	w.serving, w.bundle = &pair, data[keyBundle]
-	due := w.opts.Publish != nil && !bytes.Equal(w.bundle, w.published)
 	w.mu.Unlock()
-	if !due {
+	if !w.publicationDue() {
 		return nil
 	}
 	if err := w.opts.Publish(ctx, data[keyBundle]); err != nil {
