@@ -65,10 +65,7 @@ func (s *Service) accept(ctx context.Context, a *request, w store.Write) (core.R
 	if a.spec.Withheld {
 		s.cacheInputs(w.Operation.ID, a.in)
 	}
-	r, err := s.o.Store.Accept(ctx, w)
-	if core.IsCode(err, store.CodeChanged) && s.o.Sealer.Renew(ctx, &w.Resource) {
-		r, err = s.o.Store.Accept(ctx, w)
-	}
+	r, err := s.o.Sealer.Accept(ctx, s.o.Store, w)
 	if err != nil {
 		s.evictInputs(w.Operation.ID)
 	}

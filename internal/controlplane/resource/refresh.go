@@ -173,7 +173,7 @@ func (c *Controller) currentInputs(ctx context.Context, r *candidate) (_ *Inputs
 // settled reports whether the data of all dependencies is final. That of a rendered resource is final once it is written.
 func (p *Provider) settled(dependencies map[string]core.Resource) bool {
 	for _, r := range dependencies {
-		if r.State != core.StateSucceeded && !p.opts.Kinds[lower(r.ID.Type())].Renders {
+		if r.State != core.StateSucceeded && !p.renders(r.ID) {
 			return false
 		}
 	}
@@ -204,7 +204,7 @@ func (p *Provider) nextDepth(ctx context.Context, recorded, current *Inputs, dep
 // returns 0 if a client caused the change.
 func (p *Provider) depthOf(ctx context.Context, r core.Resource) (int, error) {
 	for range maxRecipeDepth + 1 {
-		if last := lastRefresh(r); last != nil && !p.opts.Kinds[lower(r.ID.Type())].Renders {
+		if last := lastRefresh(r); last != nil && !p.renders(r.ID) {
 			return last.Depth, nil
 		}
 		writer, err := core.ParseID(r.SystemData.LastModifiedBy)

@@ -23,6 +23,9 @@ func (p *Provider) sealHashKey(r *core.Resource) error {
 	return p.sealRandom(r, hashKeySecret)
 }
 
+// renders reports whether a resource is rendered instead of provisioned by a recipe.
+func (p *Provider) renders(id core.ID) bool { return p.opts.Kinds[lower(id.Type())].Renders }
+
 // addRenderInputs adds the hash key and the referenced resources to the request of a rendered resource.
 func (c *Controller) addRenderInputs(ctx context.Context, kind Kind, props map[string]any, req *recipe.Request) error {
 	var err error

@@ -187,9 +187,5 @@ func (p *Provider) markRetained(ctx context.Context, r core.Resource, tv *manife
 	delete(tags, core.TagAllowedNamespaces) // The owner could no longer withdraw its consent.
 	tags[radapp.TagRetained] = w.Now.UTC().Format(time.RFC3339)
 	w.Resource.Tags = tags
-	r, err = p.opts.Store.Accept(ctx, w)
-	if core.IsCode(err, store.CodeChanged) && p.opts.Sealer.Renew(ctx, &w.Resource) {
-		return p.opts.Store.Accept(ctx, w)
-	}
-	return r, err
+	return p.opts.Sealer.Accept(ctx, p.opts.Store, w)
 }

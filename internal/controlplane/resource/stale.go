@@ -22,7 +22,7 @@ type stalePolicy struct {
 // stalePolicyOf returns the policy for one run.
 func (c *Controller) stalePolicyOf(ctx context.Context, job *worker.Job) (policy stalePolicy, err error) {
 	r := job.Resource
-	if !slices.ContainsFunc(job.Outputs, isManaged) || c.provider.opts.Kinds[lower(r.ID.Type())].Renders {
+	if !slices.ContainsFunc(job.Outputs, isManaged) || c.provider.renders(r.ID) {
 		return policy, nil
 	}
 	status, err := ReadStatus(r)

@@ -135,10 +135,7 @@ func (p *Provider) writeOnce(
 	if err != nil {
 		return Response{}, err
 	}
-	r, err := p.opts.Store.Accept(ctx, w)
-	if core.IsCode(err, store.CodeChanged) && p.opts.Sealer.Renew(ctx, &w.Resource) {
-		r, err = p.opts.Store.Accept(ctx, w)
-	}
+	r, err := p.opts.Sealer.Accept(ctx, p.opts.Store, w)
 	if core.IsCode(err, core.CodeConflict) && p.interruptRefresh(ctx, id, w.Resource.Owner.UID) {
 		return Response{}, core.Errorf(store.CodeChanged, "a refresh changed %s", id)
 	}

@@ -68,6 +68,15 @@ func (s *Sealer) Renew(ctx context.Context, r *core.Resource) bool {
 	return true
 }
 
+// Accept stores a write. If the keyset version of its values has been disabled, it seals them again and retries once.
+func (s *Sealer) Accept(ctx context.Context, to store.Writer, w store.Write) (core.Resource, error) {
+	r, err := to.Accept(ctx, w)
+	if core.IsCode(err, store.CodeChanged) && s.Renew(ctx, &w.Resource) {
+		return to.Accept(ctx, w)
+	}
+	return r, err
+}
+
 // reseal returns r with all values sealed by the primary version, and the number of values that look sealed but
 // cannot be opened. Those are already unreadable, so destroying a key does not lose them.
 //
