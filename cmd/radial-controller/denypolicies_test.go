@@ -82,6 +82,7 @@ func (s protectedStack) awaitDeletable(t *testing.T, want bool) {
 }
 
 func TestUninstallRemovesOnlyTheServersDenyPolicies(t *testing.T) {
+	clustertest.Long(t)
 	if runToEnd(t, "--remove-deny-policies") == nil {
 		t.Error("the controller's own account has access to admission policies")
 	}

@@ -266,6 +266,7 @@ func TestProgramServesProbesMetricsAndLogs(t *testing.T) {
 }
 
 func TestStandbyTakesOverWhenLeaderStops(t *testing.T) {
+	clustertest.Long(t)
 	t.Parallel()
 	plane := servertest.Start(t)
 	first := start(t, plane.URL, "--leader-elect")

@@ -322,6 +322,7 @@ func TestSIGTERMShutsDownGracefully(t *testing.T) {
 }
 
 func TestStartupErrorsNameTheCause(t *testing.T) {
+	clustertest.Long(t)
 	t.Parallel()
 	dir := t.TempDir()
 	taken, err := net.Listen("tcp", "127.0.0.1:0")

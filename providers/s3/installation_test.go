@@ -14,6 +14,7 @@ import (
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 	"github.com/radial-project/radial/internal/testenv/ankkatest"
+	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/provider"
 	"github.com/radial-project/radial/providers/s3/installation"
 )
@@ -97,6 +98,7 @@ func TestManifestsConfigureUnprivilegedProvider(t *testing.T) {
 }
 
 func TestManifestsPassStrictValidation(t *testing.T) {
+	clustertest.Long(t)
 	k := ankkatest.Installed(t)
 	for file, o := range map[string]client.Object{"deployment.yaml": &appsv1.Deployment{}, "settings.yaml": &corev1.ConfigMap{}} {
 		manifest(t, file, o)

@@ -15,6 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
+	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
 // These tests inspect the real store to check behaviour that the conformance suite can verify only with a
@@ -119,6 +120,7 @@ func TestRecheckRestoresDeletedPolicy(t *testing.T) {
 // Three rotations within one grace period leave four valid credentials, more than the keys that one user can
 // have. Each old credential is revoked when it is due.
 func TestOverlappingRotationsRevokeEachKeyWhenDue(t *testing.T) {
+	clustertest.Long(t)
 	s := newHarness(t, "s3-rotations", -1)
 	s.grace = 6 * time.Second
 	s.start()
@@ -162,6 +164,7 @@ func TestOverlappingRotationsRevokeEachKeyWhenDue(t *testing.T) {
 }
 
 func TestLostResponsesLeaveOneCredential(t *testing.T) {
+	clustertest.Long(t)
 	for _, action := range []string{"CreateUser", "PutUserPolicy", "CreateAccessKey"} {
 		t.Run(action, func(t *testing.T) {
 			s := newHarness(t, "s3-lost-"+map[string]string{"CreateUser": "user", "PutUserPolicy": "policy", "CreateAccessKey": "key"}[action], -1)

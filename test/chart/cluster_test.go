@@ -98,6 +98,7 @@ func installMonitoringCRDs(t *testing.T, dyn dynamic.Interface, mapper *restmapp
 }
 
 func TestServerSideDryRunHasNoErrorsOrWarnings(t *testing.T) {
+	clustertest.Long(t)
 	c := clustertest.Start(t)
 	var warnings warningRecorder
 	config := *c.Config
@@ -163,6 +164,7 @@ func TestServerSideDryRunHasNoErrorsOrWarnings(t *testing.T) {
 
 // The cluster's simulated node reports every container as running.
 func TestChartInstallsUpgradesAndUninstalls(t *testing.T) {
+	clustertest.Long(t)
 	c := clustertest.Start(t)
 	clients, err := kubernetes.NewForConfig(c.Config)
 	if err != nil {

@@ -113,6 +113,7 @@ func freeAddress(t *testing.T) string {
 // paths are replaced. The server generates its certificates, and the controller authenticates with its token
 // and watches for changes.
 func TestProgramsRunWithChartConfigAndRBAC(t *testing.T) {
+	clustertest.Long(t)
 	server, controller := tool(t, "radial-server"), tool(t, "radial-controller")
 	c := clustertest.Start(t)
 	clients, err := kubernetes.NewForConfig(c.Config)

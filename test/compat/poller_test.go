@@ -15,6 +15,7 @@ import (
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/runtime"
 
 	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/servertest"
 )
 
@@ -121,6 +122,7 @@ func blockRecipes(p *servertest.Plane, result error) (started chan string, unblo
 }
 
 func TestSDKPollerWaitsForOperations(t *testing.T) {
+	clustertest.Long(t)
 	for name, start := range map[string]func(testing.TB) *servertest.Plane{"HTTP": servertest.Start, "TLS": servertest.StartTLS} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -212,6 +214,7 @@ func TestSDKPollerWaitsForOperations(t *testing.T) {
 
 // A poller with a 30-second interval must poll again after the one second given in Retry-After.
 func TestSDKPollerHonorsRetryAfter(t *testing.T) {
+	clustertest.Long(t)
 	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), 25*time.Second)
 	defer cancel()

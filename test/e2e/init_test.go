@@ -30,6 +30,7 @@ type initResult struct {
 }
 
 func TestInitPreparesEmptyClusterAndControlPlane(t *testing.T) {
+	clustertest.Long(t)
 	bin := binDir(t)
 	cluster := clustertest.Start(t)
 	i := installation{bin: bin, dir: t.TempDir()}

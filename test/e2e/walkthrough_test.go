@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/test/e2e/walkthrough"
 )
 
@@ -17,6 +18,7 @@ func (l testReporter) Verified(fact string) { l.t.Log("verified: " + fact) }
 
 // TestWalkthrough runs the same steps as the demo and checks the result of each.
 func TestWalkthrough(t *testing.T) {
+	clustertest.Long(t)
 	i := newInstallation(t)
 	charts, err := filepath.Abs("../../examples/demo")
 	if err != nil {

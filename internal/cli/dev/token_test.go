@@ -18,6 +18,7 @@ func TestMain(m *testing.M) { clustertest.Main(m) }
 
 // The token file is replaced before the token expires, so clients that read it stay authenticated.
 func TestIdentityRenewsItsToken(t *testing.T) {
+	clustertest.Long(t)
 	cluster := clustertest.Start(t)
 	if _, err := setup.Install(t.Context(), cluster.Config, installation.Files); err != nil {
 		t.Fatal(err)

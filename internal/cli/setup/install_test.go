@@ -28,6 +28,7 @@ const newCRDDelay = 2 * time.Second
 // The policies remain from an earlier installation, as after an upgrade, so that waiting for them cannot hide
 // the delay of the first Recipe.
 func TestFirstRecipeIsNotDelayedAfterAwaitUse(t *testing.T) {
+	clustertest.Long(t)
 	cluster := clustertest.Start(t)
 	dyn, err := dynamic.NewForConfig(cluster.Config)
 	if err != nil {

@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
 // shop returns a template with a ConfigMap that reads a control-plane resource, a Secret with a secure
@@ -285,6 +286,7 @@ func TestRunningDeploymentIsExclusiveAndCancelable(t *testing.T) {
 
 // A nested deployment is addressed by its name, not by its symbolic name.
 func TestNestedDeploymentReportsProgress(t *testing.T) {
+	clustertest.Long(t)
 	p := newPlane(t)
 	release, began := make(chan struct{}), make(chan struct{}, 1)
 	p.recipes.execute = blockingRecipe(began, release)

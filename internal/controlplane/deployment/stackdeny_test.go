@@ -82,6 +82,7 @@ func (p *plane) policies() int {
 
 // Denials name the stack. Radial, the cluster's controllers and excluded principals are exempt.
 func TestDenySettingsBlockOtherUsers(t *testing.T) {
+	clustertest.Long(t)
 	t.Parallel()
 	p := newPlane(t)
 	name := "guarded-" + p.namespace
@@ -181,6 +182,7 @@ func TestDenySettingsBlockOtherUsers(t *testing.T) {
 
 // If Radial's own user deletes a namespace, the namespace controller must be able to empty it.
 func TestDenySettingsAllowNamespaceCleanup(t *testing.T) {
+	clustertest.Long(t)
 	t.Parallel()
 	p := newPlane(t)
 	name := "guarded-" + p.namespace

@@ -8,10 +8,13 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	clientset "k8s.io/client-go/kubernetes"
+
+	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
 // Status updates and the cluster's autoscaler remain allowed.
 func TestDenySettingsBlockScaleAndEviction(t *testing.T) {
+	clustertest.Long(t)
 	t.Parallel()
 	p := newPlane(t)
 	name := "guarded-" + p.namespace

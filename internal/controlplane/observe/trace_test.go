@@ -159,6 +159,7 @@ func startControlPlane(t *testing.T, cluster *rest.Config, m *telemetry.Metrics)
 // One trace covers the reconcile of a Recipe, the request, the store, the queue, the worker, the recipe and the
 // object that it creates in the cluster. No span or metric contains the secret that takes the same path.
 func TestTraceSpansReconcileToTargetWithoutSecrets(t *testing.T) {
+	clustertest.Long(t)
 	c := clustertest.Start(t)
 	if _, err := setup.Install(t.Context(), c.Config, installation.Files); err != nil {
 		t.Fatal(err)

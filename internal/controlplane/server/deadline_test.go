@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
 // shortDeadline replaces the server's deadlines in these tests.
@@ -62,6 +64,7 @@ func TestUnfinishedBodyIsCutOff(t *testing.T) {
 }
 
 func TestIdleChangeStreamOutlivesDeadlinesOverTLS(t *testing.T) {
+	clustertest.Long(t)
 	t.Parallel()
 	for _, major := range []int{1, 2} {
 		t.Run(fmt.Sprint("HTTP ", major), func(t *testing.T) {

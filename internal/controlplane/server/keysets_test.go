@@ -11,6 +11,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/server"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
 const keysetsPath = "/planes/radius/local/providers/System.Resources/keysets"
@@ -18,6 +19,7 @@ const keysetsPath = "/planes/radius/local/providers/System.Resources/keysets"
 // Keysets are rotated twice while clients write, patch and read secrets and recipes run. Every value must stay
 // readable, and the old keys must be destroyed.
 func TestSecretsStayReadableDuringKeyRotation(t *testing.T) {
+	clustertest.Long(t)
 	t.Parallel()
 	d := &driver{execute: func(_ context.Context, run recipe.Run) (recipe.Result, error) {
 		given, _ := run.Context.Resource.Properties["password"].(string)

@@ -15,6 +15,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
 // crashingStore simulates a process crash at the nth write, either before the commit or between the commit and
@@ -108,6 +109,7 @@ func (d *crashingStore) End(ctx context.Context, e store.Ending) error {
 // The control plane crashes at every store write of a PUT and a DELETE, before and after the commit. After a
 // restart the operation must either finish or not exist, and the resource must be writable.
 func TestServerRecoversFromCrashAtEveryWrite(t *testing.T) {
+	clustertest.Long(t)
 	t.Parallel()
 	kinds := []string{"PUT", "DELETE"}
 	for _, kind := range kinds {

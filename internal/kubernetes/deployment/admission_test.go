@@ -12,11 +12,13 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
 // The policy in installation/holding.yaml runs on a real API server, without any Radial process, and must agree
 // with Admit in every case.
 func TestHoldingPolicyMatchesModel(t *testing.T) {
+	clustertest.Long(t)
 	w := cluster(t)
 	ns := w.Namespace(t, "admission")
 	controller := w.asController(t)
@@ -271,6 +273,7 @@ func TestMissingContainersAreRefusedByKubernetes(t *testing.T) {
 }
 
 func TestThousandsOfInjectedVariablesStayWithinThePolicysBudget(t *testing.T) {
+	clustertest.Long(t)
 	w := cluster(t)
 	ns := w.Namespace(t, "budget")
 	d := inNamespace(ns, deployment(pause))

@@ -18,6 +18,7 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/servertest"
 )
 
@@ -52,6 +53,7 @@ func (d *databaseDriver) Delete(ctx context.Context, q recipe.Deletion) error {
 }
 
 func TestReplacedDatabaseRemainsUntilWorkloadsHaveRolledOut(t *testing.T) {
+	clustertest.Long(t)
 	t.Parallel()
 	for _, field := range []string{"application", "recipe"} {
 		t.Run(field, func(t *testing.T) {

@@ -16,6 +16,7 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/connection"
+	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
 func TestAdoptionCreatesContainerWithoutRollout(t *testing.T) {
@@ -80,6 +81,7 @@ func TestAnnotationsSelectApplicationAndEnvironment(t *testing.T) {
 }
 
 func TestAdoptionWaitsForMissingEnvironment(t *testing.T) {
+	clustertest.Long(t)
 	s := start(t)
 	d := s.deployment(set(radapp.AnnotationEnabled, "true"), set(annotationEnvironment, "staging"))
 	s.create(t, d)
@@ -100,6 +102,7 @@ func TestAdoptionWaitsForMissingEnvironment(t *testing.T) {
 }
 
 func TestAdoptionWaitsUntilEnvironmentAllowsNamespace(t *testing.T) {
+	clustertest.Long(t)
 	s := start(t)
 	s.environment(t, "closed", "somewhere-else")
 	d := s.deployment(set(annotationEnvironment, "closed"), connect("redis", "db"))

@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
 const hostVariable = "CONNECTION_REDIS_HOST"
@@ -165,6 +166,7 @@ func TestValuesThatNoProcessAcceptsAreSkipped(t *testing.T) {
 }
 
 func TestDeletedAndOverwrittenSecretsAreRestored(t *testing.T) {
+	clustertest.Long(t)
 	s := start(t)
 	chart := `{apiVersion: v1, kind: Secret, metadata: {name: shared}, stringData: {host: placeholder}}`
 	s.applyYAML(t, s.ns, chart)

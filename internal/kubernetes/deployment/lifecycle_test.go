@@ -72,6 +72,7 @@ func TestOnlyChangedValuesTriggerRollout(t *testing.T) {
 // When two Deployments map to the same id, the second reports the owner and changes nothing until the first is
 // deleted.
 func TestSecondDeploymentWaitsForConflictingID(t *testing.T) {
+	clustertest.Long(t)
 	s := start(t)
 	other := s.Namespace(t, "second")
 	first := s.deployment(set(radapp.AnnotationEnabled, "true"), set(annotationApplication, "shared-"+s.ns))
@@ -139,6 +140,7 @@ func TestDeletionRemovesContainerAndSecret(t *testing.T) {
 }
 
 func TestDeletionSucceedsWithLostOrCorruptStatus(t *testing.T) {
+	clustertest.Long(t)
 	for name, damage := range map[string]change{
 		"status lost":    unset(radapp.AnnotationStatus),
 		"status corrupt": set(radapp.AnnotationStatus, "{"),
@@ -233,6 +235,7 @@ func TestDeletionIsDeferredWhileServerRejectsIt(t *testing.T) {
 }
 
 func TestRolloutIsHeldWhileServerIsDown(t *testing.T) {
+	clustertest.Long(t)
 	s := start(t)
 	recipe, d := s.recipe("db"), s.deployment(connect("redis", "db"))
 	s.create(t, recipe, d)
@@ -266,6 +269,7 @@ func TestRolloutIsHeldWhileServerIsDown(t *testing.T) {
 
 // The status stores the resume token of an operation that runs for more than a second.
 func TestRestartResumesOperationWithoutSecondPut(t *testing.T) {
+	clustertest.Long(t)
 	s := start(t)
 	s.server.Intercept(func(w http.ResponseWriter, r *http.Request) bool {
 		if !strings.Contains(r.URL.Path, "/operationStatuses/") {
@@ -295,6 +299,7 @@ func TestRestartResumesOperationWithoutSecondPut(t *testing.T) {
 }
 
 func TestRolloutIsHeldWhileControllerIsDown(t *testing.T) {
+	clustertest.Long(t)
 	s := start(t)
 	recipe, d := s.recipe("db"), s.deployment(connect("redis", "db"))
 	s.create(t, recipe, d)

@@ -16,6 +16,7 @@ import (
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
 // eventually polls for a state of the cluster.
@@ -59,6 +60,7 @@ func mutation(patch string) string {
 }
 
 func TestFailedWriteIsReportedAndRetried(t *testing.T) {
+	clustertest.Long(t)
 	for name, c := range map[string]struct {
 		kind, resource, rules, wantErr string
 		inStatus                       bool
@@ -105,6 +107,7 @@ func TestMutatorMayCompleteSecretReferences(t *testing.T) {
 }
 
 func TestRolloutStartsWhenTheStatusDoesNotFit(t *testing.T) {
+	clustertest.Long(t)
 	s := start(t)
 	s.create(t, s.recipe("db"))
 	for free, phrase := range map[int]radapp.Phrase{700: radapp.PhraseReady, 250: ""} {

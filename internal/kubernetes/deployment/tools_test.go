@@ -223,6 +223,7 @@ func TestManifestWithPausedFalseDoesNotReleaseHold(t *testing.T) {
 }
 
 func TestKubectlRolloutCommandsWorkAfterAdoption(t *testing.T) {
+	clustertest.Long(t)
 	s := start(t)
 	recipe := s.recipe("db")
 	d := s.deployment(connect("redis", "db"))

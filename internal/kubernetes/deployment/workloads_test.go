@@ -152,6 +152,7 @@ func asKind(t *testing.T, k *workloadKind, ns, name string, d *appsv1.Deployment
 }
 
 func TestAdmissionMatchesMutateForEveryKind(t *testing.T) {
+	clustertest.Long(t)
 	w := cluster(t)
 	ns, exempt := w.Namespace(t, "kinds"), w.adminNamed(t, controllerUser)
 	state := func(w *Snapshot) string {
@@ -242,6 +243,7 @@ func TestStatefulSetKeepsItsUpdateStrategy(t *testing.T) {
 }
 
 func TestInjectionGivesWayInEveryKind(t *testing.T) {
+	clustertest.Long(t)
 	s := start(t)
 	s.create(t, s.recipe("db"))
 	for _, k := range []*workloadKind{statefulSetKind, daemonSetKind, cronJobKind} {

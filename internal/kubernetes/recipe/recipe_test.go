@@ -22,6 +22,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/kubernetes/pairing"
+	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/servertest"
 )
 
@@ -380,6 +381,7 @@ func TestRecipeResumesOperationAfterRestart(t *testing.T) {
 }
 
 func TestDeletionLeaksNothingWhenStatusIsDamaged(t *testing.T) {
+	clustertest.Long(t)
 	// Each case damages the Recipe's status in a different way.
 	kill := func(fx *fixture, r *reconciler) {
 		fx.dropWrite = func(*http.Request) bool { return fx.plane.Requests("PUT", "/db") > 0 }

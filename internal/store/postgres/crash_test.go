@@ -11,6 +11,7 @@ import (
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/postgres"
 	"github.com/radial-project/radial/internal/store/storetest"
+	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/pgtest"
 )
 
@@ -61,6 +62,7 @@ var crashTime = time.Date(2026, 3, 1, 13, 0, 0, 0, time.UTC)
 // TestStoreSurvivesClientCrash kills a process before and during its writes to the server. The queue must drain
 // once the leases have expired.
 func TestStoreSurvivesClientCrash(t *testing.T) {
+	clustertest.Long(t)
 	t.Parallel()
 	empty := pgtest.Database(t)
 	s, err := postgres.Open(t.Context(), empty, postgres.Options{})

@@ -18,6 +18,7 @@ import (
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/postgres"
 	"github.com/radial-project/radial/internal/store/storetest"
+	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/pgtest"
 )
 
@@ -144,6 +145,7 @@ func TestReplicasReceiveIdenticalFeeds(t *testing.T) {
 // TestFeedWaitsForSlowTransaction checks that a transaction that starts early and commits late is not skipped,
 // and that the listener receives a reset while it blocks the feed.
 func TestFeedWaitsForSlowTransaction(t *testing.T) {
+	clustertest.Long(t)
 	t.Parallel()
 	ctx := t.Context()
 	dsn := pgtest.Database(t)
@@ -184,6 +186,7 @@ func TestFeedWaitsForSlowTransaction(t *testing.T) {
 // TestFeedHandlesReusedTransactionIDs crashes the server so that it reuses transaction ids that the feed's
 // horizon has passed. Commits with those ids must still be delivered.
 func TestFeedHandlesReusedTransactionIDs(t *testing.T) {
+	clustertest.Long(t)
 	t.Parallel()
 	ctx := t.Context()
 	server := pgtest.Start(t)
@@ -417,6 +420,7 @@ func TestReplicasLeaseEachOperationOnce(t *testing.T) {
 }
 
 func TestStoreRecoversFromServerOutage(t *testing.T) {
+	clustertest.Long(t)
 	t.Parallel()
 	server := pgtest.Start(t)
 	dsn := server.Database(t)

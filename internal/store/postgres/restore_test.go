@@ -5,6 +5,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/pgtest"
 )
 
@@ -28,6 +29,7 @@ func mustExec(t *testing.T, s *Store, statements string) {
 var writePlane = store.Write{Resource: core.Resource{ID: core.MustParseID("/planes/radius/local")}, Expect: "*"}
 
 func TestRestoredDumpOfAnotherServerAcceptsWrites(t *testing.T) {
+	clustertest.Long(t)
 	t.Parallel()
 	dsn := pgtest.Start(t).Database(t)
 	const restore = `INSERT INTO changes (xid, payload)

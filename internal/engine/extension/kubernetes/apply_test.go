@@ -352,6 +352,7 @@ func TestDeleteResolvesKindInAnyCaseOrVersion(t *testing.T) {
 }
 
 func TestDeleteTimeoutNamesFinalizers(t *testing.T) {
+	clustertest.Long(t)
 	b := newFixture(t, Options{})
 	c, err := New("local", clustertest.Start(t).Config, Options{DeleteTimeout: 300 * time.Millisecond})
 	if err != nil {

@@ -44,6 +44,7 @@ func seededRand(t *testing.T) *rand.Rand {
 
 // Whenever isNoop returns true, a real apply must leave the resource version unchanged.
 func TestIsNoopAgreesWithAPIServer(t *testing.T) {
+	clustertest.Long(t)
 	b := newFixture(t, Options{})
 	random := seededRand(t)
 	group := b.namespace + ".example.com"

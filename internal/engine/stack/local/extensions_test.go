@@ -8,10 +8,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
 // The extension's secret is not recorded, so it must be supplied again to delete resources.
 func TestLocalStackManagesExtensionResources(t *testing.T) {
+	clustertest.Long(t)
 	l := newLaptop(t)
 	dir := t.TempDir()
 	program := filepath.Join(dir, "files")

@@ -219,6 +219,7 @@ func TestKMSPluginSupportsRotationOutageAndMigration(t *testing.T) {
 }
 
 func TestKeyInSecretCanBeRotated(t *testing.T) {
+	clustertest.Long(t)
 	cluster := clustertest.Start(t)
 	client, err := kubernetes.NewForConfig(cluster.Config)
 	if err != nil {

@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
+	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/providers/gcp/fakegoogle"
 )
 
@@ -112,6 +113,7 @@ func runRotation(t *testing.T, kill int) []string {
 // The provider is killed before and after each Google call and each Kubernetes write while it issues, rotates
 // and revokes a key. By default every fifth crash point is tested; RADIAL_FAULT=all tests all of them.
 func TestKilledProviderCompletesRotation(t *testing.T) {
+	clustertest.Long(t)
 	step := 5
 	if os.Getenv("RADIAL_FAULT") == "all" {
 		step = 1
@@ -140,6 +142,7 @@ func TestKilledProviderCompletesRotation(t *testing.T) {
 // The provider is killed at each call while it creates an identity and a bucket and grants access to secrets
 // and the KMS key. Each resource must be created once and become Ready, not Recovered.
 func TestKilledProviderCreatesEachResourceOnce(t *testing.T) {
+	clustertest.Long(t)
 	runProvisioning := func(t *testing.T, kill int) []string {
 		s := newHarness(t, fmt.Sprintf("gcp-make-%d", kill+1), fakegoogle.Options{})
 		s.start()

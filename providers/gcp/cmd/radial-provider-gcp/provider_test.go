@@ -29,6 +29,7 @@ func shortDelays() fakegoogle.Options {
 // The conformance suite runs against a real provider process, which uses a token with the shipped RBAC
 // permissions as it would in a user's cluster.
 func TestConformance(t *testing.T) {
+	clustertest.Long(t)
 	s := newHarness(t, "gcp", shortDelays())
 	s.start()
 	w := &conformance.World{Client: s.world.Admin, NamePrefix: "acme", Limit: 120 * time.Second, Keep: true,
@@ -100,6 +101,7 @@ func TestForeignAndDeletedRequestsCauseNoCloudCalls(t *testing.T) {
 
 // The keys from the Secrets are tested against the S3 API.
 func TestKeysAccessOnlyTheirOwnBucket(t *testing.T) {
+	clustertest.Long(t)
 	s := newHarness(t, "gcp-keys", shortDelays())
 	s.start()
 	p, q := s.project(), s.project()
@@ -160,6 +162,7 @@ func TestKeysAccessOnlyTheirOwnBucket(t *testing.T) {
 // A manually removed grant is restored without a new key, and a failed request recovers once its cause is
 // fixed.
 func TestRecheckRepairsDriftAndClearsFailures(t *testing.T) {
+	clustertest.Long(t)
 	s := newHarness(t, "gcp-recheck", fakegoogle.Options{}, "--recheck", "1s")
 	s.start()
 	p := s.project()
