@@ -1,0 +1,29 @@
+package architecture
+
+import (
+	"regexp"
+	"testing"
+)
+
+// A module in two versions is compiled twice by make demo, and so is everything that imports it.
+func TestModulesOfTheDemoRequireTheSameVersions(t *testing.T) {
+	requireBlock := regexp.MustCompile(`(?ms)^require \($.*?^\)$`)
+	requirement := regexp.MustCompile(`(?m)^\t(\S+) (v\S+)`)
+	type source struct{ file, version string }
+	first := map[string]source{}
+	for _, file := range []string{"go.mod", "devcluster/go.mod", "tools/helm/go.mod"} {
+		for _, block := range requireBlock.FindAllString(readFile(t, file), -1) {
+			for _, match := range requirement.FindAllStringSubmatch(block, -1) {
+				module, version := match[1], match[2]
+				if want, seen := first[module]; !seen {
+					first[module] = source{file, version}
+				} else if version != want.version {
+					t.Errorf("%s requires %s %s, want %s as in %s", file, module, version, want.version, want.file)
+				}
+			}
+		}
+	}
+	if _, ok := first["k8s.io/client-go"]; !ok {
+		t.Error("k8s.io/client-go was not found, so the go.mod files were not read correctly")
+	}
+}
