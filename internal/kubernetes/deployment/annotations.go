@@ -56,6 +56,8 @@ type intent struct {
 	Environment string
 	// Connections are sorted by name.
 	Connections []connectionRef
+	// Uses are the connections that appear only in the graph.
+	Uses []connectionRef
 	// Containers names the containers that receive connection data. Nil means all.
 	Containers []string
 	// Problems lists the unknown or invalid radapp.io annotations, sorted by name.
@@ -105,6 +107,8 @@ func parseIntent(annotations map[string]string) intent {
 			}
 		case k == annotationApplication, k == annotationEnvironment, k == radapp.AnnotationStatus, k == radapp.AnnotationHeld,
 			slices.Contains(ignoredAnnotations, k):
+		case strings.HasPrefix(k, annotationUses):
+			in.addUse(k, v)
 		case k == annotationContainers:
 			for name := range strings.SplitSeq(v, ",") {
 				if name = strings.TrimSpace(name); name != "" && !slices.Contains(in.Containers, name) {
@@ -155,6 +159,9 @@ func suggestAnnotation(key string) string {
 	if word, name, ok := strings.Cut(suffix, "-"); ok && name != "" {
 		if d := distance(word, "connection"); d < least {
 			best = radapp.AnnotationConnection + name
+		}
+		if distance(word, "uses") <= 1 {
+			best = annotationUses + name
 		}
 	}
 	return best

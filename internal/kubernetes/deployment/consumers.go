@@ -56,7 +56,11 @@ func (r *Reconciler) consumers(ctx context.Context, kind *workloadKind, recipe *
 		return nil, err
 	}
 	err = meta.EachListItem(list, func(o runtime.Object) error {
-		if w := observe(o.(client.Object)); allows(recipe, w.Namespace) && (w.dataHash != "" || kind == jobKind) {
+		w := observe(o.(client.Object))
+		injected := slices.ContainsFunc(parseIntent(w.Annotations).Connections, func(c connectionRef) bool {
+			return c.recipeKey(w.Namespace) == client.ObjectKeyFromObject(recipe)
+		})
+		if injected && allows(recipe, w.Namespace) && (w.dataHash != "" || kind == jobKind) {
 			all = append(all, w)
 		}
 		return nil

@@ -3,6 +3,7 @@ package deployment
 import (
 	"context"
 	"encoding/json"
+	"maps"
 	"reflect"
 	"time"
 
@@ -67,7 +68,7 @@ func (p *pass) pair(ctx context.Context) (pairing.Outcome, error) {
 		return pairing.Outcome{}, err
 	}
 	p.report.parents = parents
-	desired, ok := desiredContainer(p.current, p.r.Cluster, parents, p.recipes, s.record.Resource != "")
+	desired, ok := desiredContainer(p.current, p.r.Cluster, parents, p.recipes, p.uses, s.record.Resource != "")
 	if !ok {
 		return pairing.Outcome{State: pairing.InProgress}, nil
 	}
@@ -131,8 +132,11 @@ func unavailableMessage(err error) string {
 // desiredContainer returns the desired state of the container resource. It returns false while a Recipe's id is
 // unknown. It also does so if the container exists and a Recipe is missing, so that a brief absence does not
 // remove the connection from the graph.
-func desiredContainer(w *Snapshot, cluster string, p pairing.Parents, recipes []recipeView, exists bool) (pairing.Desired, bool) {
+func desiredContainer(
+	w *Snapshot, cluster string, p pairing.Parents, recipes []recipeView, uses map[string]any, exists bool,
+) (pairing.Desired, bool) {
 	connections := map[string]any{}
+	maps.Copy(connections, uses)
 	for _, v := range recipes {
 		switch {
 		case !v.id.IsZero():

@@ -215,7 +215,8 @@ func (r *Reconciler) setupWhenAllowed(ctx context.Context, mgr manager.Manager) 
 func (r *Reconciler) setupKind(ctx context.Context, mgr manager.Manager) error {
 	err := mgr.GetFieldIndexer().IndexField(ctx, r.kind.newObject(), indexRecipes, func(o client.Object) []string {
 		var names []string
-		for _, c := range parseIntent(o.GetAnnotations()).Connections {
+		in := parseIntent(o.GetAnnotations())
+		for _, c := range slices.Concat(in.Connections, in.Uses) {
 			names = append(names, c.recipeKey(o.GetNamespace()).String())
 		}
 		return names

@@ -40,7 +40,7 @@ func (p *pass) findRecipes(ctx context.Context) error {
 		p.recipes = append(p.recipes, v)
 	}
 	p.track()
-	return nil
+	return p.findUses(ctx)
 }
 
 // planInjection reads the data of all connections and plans the variables. Missing data blocks the rollout.

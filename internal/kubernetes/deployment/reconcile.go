@@ -42,6 +42,7 @@ type pass struct {
 	stopReason stopReason
 
 	recipes   []recipeView
+	uses      map[string]any
 	variables map[string]string
 	injection injection
 	decision  decision
