@@ -17,7 +17,7 @@ var commandGroups = []struct {
 	commands []string
 }{
 	{"Getting started:", []string{"dev", "init", "login", "logout", "context"}},
-	{"Applications:", []string{"app", "graph", "resource", "deploy", "stack", "wait", "operation"}},
+	{"Applications:", []string{"adopt", "app", "graph", "resource", "deploy", "stack", "wait", "operation"}},
 	{"Environments and recipes:", []string{"env", "group", "recipe", "recipe-pack", "resource-type", "resource-provider"}},
 	{"Services:", []string{"organizations", "projects", "services", "installation"}},
 	{"Administration:", []string{"role", "audit", "keyset", "server"}},

@@ -1,0 +1,285 @@
+// Package adopt proposes applications, connections and Recipes for the workloads of a namespace, and edits the
+// templates of a Helm chart to match. It does no I/O.
+//
+// A proposal never changes a pod template, so applying it restarts nothing. Secret values are read to recognize
+// addresses, but a proposal only refers to them by the Secret's name and key.
+package adopt
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/core/connection"
+)
+
+const (
+	annotationApplication = "radapp.io/application"
+	annotationEnvironment = "radapp.io/environment"
+	annotationUses        = "radapp.io/uses-"
+	annotationRelease     = "meta.helm.sh/release-name"
+	workloadTarget        = "workload:"
+	defaultEnvironment    = "default"
+)
+
+// Namespace contains the objects that could be read in a namespace.
+type Namespace struct {
+	Name      string
+	Workloads []Workload
+	Services  []corev1.Service
+	Recipes   []radapp.Recipe
+	// Data has the content of Secrets and ConfigMaps. An object that is missing here could not be read, and one
+	// that does not exist has no keys.
+	Data map[Object]map[string]string
+}
+
+// Object names an object in the namespace.
+type Object struct {
+	Kind string `json:"kind"`
+	Name string `json:"name"`
+}
+
+// String returns the kind and the name.
+func (o Object) String() string { return o.Kind + " " + o.Name }
+
+// Workload is a Deployment, StatefulSet, DaemonSet, Job or CronJob.
+type Workload struct {
+	metav1.ObjectMeta
+	Kind     string
+	Template corev1.PodTemplateSpec
+	// Finished is set for a Job that has completed or failed.
+	Finished bool
+}
+
+func (w Workload) object() Object { return Object{w.Kind, w.Name} }
+
+// Release returns the name of the Helm release that installed the workload, if any.
+func (w Workload) Release() string { return w.Annotations[annotationRelease] }
+
+func (w Workload) connected() bool {
+	return slices.ContainsFunc(sortedKeys(w.Annotations), func(k string) bool { return strings.HasPrefix(k, radapp.AnnotationConnection) })
+}
+
+func (w Workload) adopted() bool {
+	return strings.EqualFold(w.Annotations[radapp.AnnotationEnabled], "true") || w.connected()
+}
+
+// skipReason explains why a workload is not adopted. It is empty if the workload can be adopted.
+func (w Workload) skipReason() string {
+	enabled, set := w.Annotations[radapp.AnnotationEnabled]
+	switch owner := metav1.GetControllerOf(&w); {
+	case w.DeletionTimestamp != nil:
+		return "it is being deleted"
+	case set && !strings.EqualFold(enabled, "true"):
+		return fmt.Sprintf("its annotation %s is %q", radapp.AnnotationEnabled, enabled)
+	case w.Annotations[radapp.AnnotationOwner] != "":
+		return "Radial created it"
+	case w.adopted():
+	case owner != nil:
+		return fmt.Sprintf("%s %s controls it", owner.Kind, owner.Name)
+	case w.Annotations["helm.sh/hook"] != "" || w.Annotations["argocd.argoproj.io/hook"] != "":
+		return "it is a hook"
+	case w.Finished:
+		return "it has finished"
+	case w.Template.Annotations[connection.HashAnnotation] != "":
+		return "it has the variables of an earlier connection, and removing them would restart its pods"
+	}
+	return ""
+}
+
+// Options select workloads and override what is proposed for those that are not adopted yet.
+type Options struct {
+	Application, Environment string
+	// Release and Selector limit the proposal to a Helm release and to workloads with matching labels.
+	Release  string
+	Selector labels.Selector
+}
+
+// Selects reports whether the options include a workload.
+func (o Options) Selects(w Workload) bool {
+	return (o.Release == "" || o.Release == w.Release()) && (o.Selector == nil || o.Selector.Matches(labels.Set(w.Labels)))
+}
+
+// Plan is the proposal for a namespace.
+type Plan struct {
+	Namespace string      `json:"namespace"`
+	Workloads []*Adoption `json:"workloads"`
+	Recipes   []*Recipe   `json:"recipes"`
+	// Notes describe what was skipped or needs attention.
+	Notes []string `json:"notes"`
+
+	// all also has the workloads of the release that are skipped or not selected.
+	all []Object
+}
+
+// Disconnect withdraws the missing annotations for a Recipe that could not be created.
+func (p *Plan) Disconnect(r *Recipe) {
+	for _, a := range p.Workloads {
+		maps.DeleteFunc(a.Missing, func(key, value string) bool { return strings.HasPrefix(key, annotationUses) && value == r.Name })
+	}
+}
+
+func (p *Plan) note(format string, args ...any) {
+	if text := fmt.Sprintf(format, args...); !slices.Contains(p.Notes, text) {
+		p.Notes = append(p.Notes, text)
+	}
+}
+
+// Adoption is the proposal for one workload.
+type Adoption struct {
+	Object
+	Application string `json:"application"`
+	// Reason explains the choice of the application.
+	Reason      string       `json:"reason"`
+	Connections []Connection `json:"connections"`
+	// Annotations are the proposed annotations, and Missing those that the workload does not have yet.
+	Annotations map[string]string `json:"annotations"`
+	Missing     map[string]string `json:"missingAnnotations"`
+
+	workload Workload
+}
+
+// Connection is a workload's dependency on a Recipe or on another workload.
+type Connection struct {
+	Object
+	Reason string `json:"reason"`
+}
+
+// Propose returns the plan for a namespace. It only adds: existing annotations and Recipes are never changed.
+func Propose(ns Namespace, o Options) *Plan {
+	p := &Plan{Namespace: ns.Name, Workloads: []*Adoption{}, Recipes: []*Recipe{}, Notes: []string{}}
+	owners := map[[3]string]Object{}
+	for _, w := range ns.Workloads {
+		if o.Release == "" || o.Release == w.Release() {
+			p.all = append(p.all, w.object())
+		}
+		if w.adopted() && w.skipReason() == "" {
+			owners[newAdoption(ns.Name, w, o).resource()] = w.object()
+		}
+	}
+	var dependencies []dependency
+	for _, w := range ns.Workloads {
+		if !o.Selects(w) {
+			continue
+		}
+		a, reason := newAdoption(ns.Name, w, o), w.skipReason()
+		if owner, taken := owners[a.resource()]; taken && reason == "" && !w.adopted() {
+			reason = fmt.Sprintf("%s has the same name; annotate it with another %s", owner, annotationApplication)
+		}
+		if reason != "" {
+			p.note("%s is skipped because %s", a.Object, reason)
+			continue
+		}
+		owners[a.resource()] = a.Object
+		p.Workloads = append(p.Workloads, a)
+		dependencies = append(dependencies, p.discover(ns, a)...)
+	}
+	p.addRecipes(ns, dependencies)
+	return p
+}
+
+func newAdoption(namespace string, w Workload, o Options) *Adoption {
+	a := &Adoption{
+		Object: w.object(), Connections: []Connection{}, Annotations: map[string]string{}, Missing: map[string]string{}, workload: w,
+	}
+	a.Application, a.Reason = chooseApplication(namespace, w, o)
+	enabled, application, environment := "true", a.Application, o.Environment
+	if w.adopted() { // A change would move the workload's resource and hold its rollout.
+		enabled, environment = "", ""
+	}
+	if application == namespace {
+		application = ""
+	}
+	a.annotate(radapp.AnnotationEnabled, enabled)
+	a.annotate(annotationApplication, application)
+	a.annotate(annotationEnvironment, environment)
+	return a
+}
+
+func chooseApplication(namespace string, w Workload, o Options) (name, reason string) {
+	if w.adopted() {
+		return cmp.Or(w.Annotations[annotationApplication], namespace), "it is already adopted"
+	}
+	for _, choice := range [][2]string{
+		{w.Annotations[annotationApplication], "named by its annotation " + annotationApplication},
+		{o.Application, "named by --application"},
+		{toName(w.Labels["app.kubernetes.io/part-of"]), "named by its label app.kubernetes.io/part-of"},
+		{toName(w.Release()), "named after its Helm release"},
+		{toName(w.Labels["app.kubernetes.io/instance"]), "named by its label app.kubernetes.io/instance"},
+	} {
+		if choice[0] != "" {
+			return choice[0], choice[1]
+		}
+	}
+	return namespace, "named after the namespace"
+}
+
+func (a *Adoption) environment() string {
+	return cmp.Or(a.Annotations[annotationEnvironment], defaultEnvironment)
+}
+
+// resource identifies the container resource, which only one workload can own.
+func (a *Adoption) resource() [3]string { return [3]string{a.environment(), a.Application, a.Name} }
+
+// annotate proposes an annotation unless its value is empty. A value that the workload already has takes precedence.
+func (a *Adoption) annotate(key, value string) {
+	if existing, ok := a.workload.Annotations[key]; ok {
+		a.Annotations[key] = existing
+	} else if value != "" {
+		a.Annotations[key], a.Missing[key] = value, value
+	}
+}
+
+// connect proposes a connection, and an annotation for it unless the workload has one under any name.
+func (a *Adoption) connect(to Object, reason string) {
+	if slices.ContainsFunc(a.Connections, func(c Connection) bool { return c.Object == to }) {
+		return
+	}
+	a.Connections = append(a.Connections, Connection{to, reason})
+	target, existing := to.Name, a.workload.Annotations
+	if to.Kind != kindRecipe {
+		target = workloadTarget + target
+	}
+	for _, key := range sortedKeys(existing) {
+		switch {
+		case existing[key] != target:
+		case strings.HasPrefix(key, radapp.AnnotationConnection):
+			return
+		case strings.HasPrefix(key, annotationUses):
+			a.annotate(key, target)
+			return
+		}
+	}
+	a.annotate(annotationUses+freeName(to.Name, func(name string) bool {
+		return cmp.Or(a.Annotations[annotationUses+name], existing[annotationUses+name], existing[radapp.AnnotationConnection+name]) != ""
+	}), target)
+}
+
+// toName turns text into a name of lowercase letters, digits and hyphens.
+func toName(text string) string { return strings.Join(words(text), "-") }
+
+func words(text string) []string {
+	return strings.FieldsFunc(strings.ToLower(text), func(r rune) bool { return (r < 'a' || r > 'z') && (r < '0' || r > '9') })
+}
+
+// maxName leaves space for a number and the prefix "connection-" in the 63 characters of an annotation's name.
+const maxName = 47
+
+// freeName derives a name from base, and appends a number if that name is taken.
+func freeName(base string, taken func(string) bool) string {
+	base = toName(base[:min(len(base), maxName)])
+	name := base
+	for n := 2; taken(name); n++ {
+		name = fmt.Sprintf("%s-%d", base, n)
+	}
+	return name
+}
+
+func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }

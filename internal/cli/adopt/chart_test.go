@@ -1,0 +1,130 @@
+package adopt
+
+import (
+	"maps"
+	"math/rand/v2"
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+	"testing/fstest"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/yaml"
+
+	"github.com/radial-project/radial/internal/testenv/clustertest"
+)
+
+func template(name, metadata string) string {
+	return "---\napiVersion: apps/v1\nkind: Deployment\nmetadata:\n  name: " + name + "\n" + metadata + "spec:\n  template: {}\n"
+}
+
+// planFor puts each workload into an application of its own.
+func planFor(t testing.TB, names ...string) *Plan {
+	var ns Namespace
+	for _, name := range names {
+		w := deployment(t, name, "image: a")
+		w.Annotations[annotationApplication] = "{{" + name
+		ns.Workloads = append(ns.Workloads, w)
+	}
+	return Propose(ns, Options{})
+}
+
+// render returns the annotations that Helm renders for each object.
+func render(t *testing.T, c Chart) map[string]map[string]string {
+	dir, files := t.TempDir(), fstest.MapFS{
+		"Chart.yaml":  {Data: []byte("{apiVersion: v2, name: shop, version: 1.0.0}")},
+		"values.yaml": {Data: []byte("{some: {own: a}, none: {}}")},
+	}
+	for path, text := range c.Files {
+		files[path] = &fstest.MapFile{Data: []byte(text)}
+	}
+	if err := os.CopyFS(dir, files); err != nil {
+		t.Fatal(err)
+	}
+	out, err := exec.CommandContext(t.Context(), clustertest.Program(t, "helm"), "template", "r", dir).CombinedOutput()
+	if err != nil {
+		t.Fatalf("helm: %s\n%v", out, c.Files)
+	}
+	all := map[string]map[string]string{}
+	for _, text := range strings.Split(string(out), "---\n")[1:] {
+		if _, err := yaml.YAMLToJSONStrict([]byte(text)); err != nil {
+			t.Errorf("%v in:\n%s", err, text)
+		}
+		o := parse[metav1.PartialObjectMetadata](t, text)
+		all[o.Name] = map[string]string{}
+		maps.Copy(all[o.Name], o.Annotations)
+	}
+	return all
+}
+
+var templates = template("plain # comment", "") +
+	template(`"{{ .Release.Name }}-block"`, "  annotations: # comment\n      own: a\n") +
+	template("empty", "  annotations: {}\n") +
+	template("with", "  {{- with .Values.some }}\n  annotations:\n    {{- toYaml . | nindent 4 }}\n  {{- end }}\n") +
+	template("without", "{{- with .Values.none }}\n  annotations:\n{{ toYaml . | indent 4 }}\n{{- end }}\n") +
+	template("inline", "  {{- if .Values.some }}\n  {{- $a := .Values.some }}\n  annotations: {{- toYaml $a | nindent 4 }}\n  {{- end }}\n") +
+	"{{- range list 1 2 3 }}\n" + template("loop-{{ . }}", "") + "{{- end }}\n" +
+	template("{{ .Release.Name | quote }}", "") + template(`{{ template "name" . }}`, "") + `{{ define "name" }}helper{{ end }}`
+
+func TestEditedChartRendersOnlyTheAddedAnnotations(t *testing.T) {
+	c := Chart{Files: map[string]string{
+		"templates/all.yaml": templates, "templates/crlf.yaml": strings.ReplaceAll(template("crlf", ""), "\n", "\r\n"),
+	}}
+	p := planFor(t, "plain", "r-block", "empty", "with", "without", "inline", "loop-1", "loop-2", "r", "helper", "crlf")
+	want := render(t, c)
+	for _, a := range p.Workloads {
+		maps.Copy(want[a.Name], a.Annotations)
+	}
+	changed, problems := c.Edit(p)
+	maps.Copy(c.Files, changed)
+	if got := render(t, c); len(problems) > 0 || !maps.EqualFunc(got, want, maps.Equal) {
+		t.Errorf("got %v with the problems %q, want %v", got, problems, want)
+	}
+	if changed, problems = c.Edit(p); len(changed)+len(problems) > 0 {
+		t.Errorf("the second edit has the problems %q and changes:\n%s", problems, c.Diff(changed))
+	}
+}
+
+func TestTemplatesThatCannotBeEditedSafelyAreReported(t *testing.T) {
+	for _, text := range []string{
+		template("other", ""),
+		template("web", "  annotations: {a: b}\n"),
+		template("web", "  annotations:\n    {{- toYaml .Values.none | nindent 4 }}\n"),
+		template("web", "  {{- include \"metadata\" . | nindent 2 }}\n"),
+		template("web", "  {{- if .Values.a }}\n  labels: {}\n  annotations:\n    a: b\n  {{- end }}\n"),
+	} {
+		changed, problems := Chart{Files: map[string]string{"templates/a.yaml": text}}.Edit(planFor(t, "web"))
+		if len(changed) > 0 || len(problems) != 1 || !strings.Contains(problems[0], "radapp.io/enabled") {
+			t.Errorf("got %q and %q, want only the annotations to add by hand to:\n%s", changed, problems, text)
+		}
+	}
+}
+
+func checkEditLosesNoLine(t *testing.T, text string) {
+	changed, _ := Chart{Files: map[string]string{"a": text}}.Edit(planFor(t, "web"))
+	rest, edited := changed["a"]
+	for line := range strings.Lines(text) {
+		if edited && !strings.Contains(line, "annotations") {
+			if _, rest, edited = strings.Cut(rest, line); !edited {
+				t.Fatalf("the edit lost %q from:\n%s", line, text)
+			}
+		}
+	}
+}
+
+func TestEditLosesNoLine(t *testing.T) {
+	random, lines := rand.New(rand.NewPCG(1, 2)), strings.SplitAfter(templates, "\n")
+	for range 1000 {
+		metadata := ""
+		for range random.IntN(6) {
+			metadata += lines[random.IntN(len(lines))]
+		}
+		checkEditLosesNoLine(t, template("web", metadata))
+	}
+}
+
+func FuzzEditChart(f *testing.F) {
+	f.Add(templates)
+	f.Fuzz(checkEditLosesNoLine)
+}

@@ -1,0 +1,147 @@
+package e2e
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"k8s.io/client-go/tools/clientcmd"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/testenv/clustertest"
+)
+
+// release is an installed copy of the chart testdata/store. It has the name of its namespace with the suffix -app.
+type release struct {
+	installation
+	t                      *testing.T
+	namespace, name, chart string
+}
+
+func (i installation) installStore(t *testing.T, namespace string) release {
+	r := release{i, t, namespace, namespace + "-app", t.TempDir()}
+	if err := os.CopyFS(r.chart, os.DirFS("testdata/store")); err != nil {
+		t.Fatal(err)
+	}
+	r.helm("install", "--create-namespace")
+	waitFor(t, func() string {
+		if pods := r.get("pods", "{.status.phase}"); pods != strings.Repeat("Running\n", 4) {
+			return "want four running pods, got " + pods
+		}
+		return ""
+	})
+	return r
+}
+
+func (r release) helm(verb string, flags ...string) {
+	r.t.Helper()
+	env := []string{"KUBECONFIG=" + r.dir + "/kubeconfig", "HOME=" + r.t.TempDir()}
+	args := append([]string{verb, r.name, r.chart, "-n", r.namespace}, flags...)
+	if a := execute(r.t, filepath.Join(r.bin, "helm"), env, args...); a.code != 0 {
+		r.t.Fatalf("helm %s: %s", verb, a.err)
+	}
+}
+
+func (r release) get(kinds, fields string) string {
+	return r.kubectl(r.t, "", "get", kinds, "-n", r.namespace, "-o", `jsonpath={range .items[*]}`+fields+`{"\n"}{end}`)
+}
+
+// running describes everything that a restart, a hold or a provisioned resource would change.
+func (r release) running() string {
+	return r.get("pods,replicasets,controllerrevisions,deployments,statefulsets,daemonsets,jobs,cronjobs", "{.metadata.uid} {.spec}")
+}
+
+// adopt runs radial adopt and checks its exit code and output. It returns the standard output.
+func (r release) adopt(code int, flags []string, want ...string) string {
+	r.t.Helper()
+	a := r.run(r.t, append([]string{"adopt", "-n", r.namespace, "--kubeconfig", r.dir + "/kubeconfig"}, flags...)...)
+	for _, text := range want {
+		if all := a.out + a.err; a.code != code || !strings.Contains(all, text) || strings.Contains(all, "s3cret") {
+			r.t.Fatalf("radial adopt %s exited with %d, want %d, %q and no secret:\n%s", flags, a.code, code, text, all)
+		}
+	}
+	return a.out
+}
+
+// wantAdopted waits for the complete graph, and checks that the same pods are running as before.
+func (r release) wantAdopted(before string) {
+	r.t.Helper()
+	waitFor(r.t, func() string {
+		statuses := r.get("deployments,statefulsets,daemonsets,jobs,cronjobs", `{.metadata.annotations.radapp\.io/status}`)
+		if strings.Count(statuses, `"phrase":"Ready"`) != 5 || strings.Contains(statuses, "Unresolved") {
+			return "want five ready workloads with ready Recipes, got " + statuses
+		}
+		graph := r.mustRun(r.t, "app", "graph", r.name, "-o", "json")
+		if len(decode[arm.Graph](r.t, graph).Resources) != 14 || strings.Count(graph, "Outbound") != 11 {
+			return "want 14 resources with 11 connections, got " + graph
+		}
+		return ""
+	})
+	if after := r.running(); after != before {
+		r.t.Fatalf("the pods or workloads changed from\n%s\nto\n%s", before, after)
+	}
+}
+
+func TestAdoptRestartsNothingAndPrintsNoSecret(t *testing.T) {
+	clustertest.Long(t)
+	i := newInstallation(t)
+
+	t.Run("in the cluster and then in the chart", func(t *testing.T) {
+		t.Parallel()
+		r := i.installStore(t, "live")
+		before := r.running()
+		r.adopt(0, []string{"--dry-run"}, "uses Recipe cache: variable CACHE_HOST points to Service cache", "Nothing was changed")
+		r.adopt(0, []string{"-o", "json"}, `"changed": 14`)
+		r.wantAdopted(before)
+		r.helm("upgrade")
+		r.adopt(0, nil, "Everything is up to date")
+		r.adopt(0, []string{"--chart", r.chart}, "Wrote 10 files")
+		r.helm("upgrade")
+		r.wantAdopted(before)
+
+		r.helm("upgrade", "--set", "webImage=example.com/web:2")
+		r.mustRun(t, "wait", "deployment/live-app-web", "-n", "live", "--kubeconfig", i.dir+"/kubeconfig")
+		if images := r.get("replicasets", "{..image}"); strings.Count(images, "\n") != 2 || !strings.Contains(images, "web:2") {
+			t.Errorf("the ReplicaSets have the images %q, want one rollout of web:2", images)
+		}
+	})
+
+	t.Run("as a patch of the chart", func(t *testing.T) {
+		t.Parallel()
+		r := i.installStore(t, "patched")
+		before, patch := r.running(), filepath.Join(t.TempDir(), "adopt.patch")
+		if err := os.WriteFile(patch, []byte(r.adopt(0, []string{"--chart", r.chart, "-o", "patch"}, "+kind: Recipe")), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if a := execute(t, "git", nil, "-C", r.chart, "apply", "--unidiff-zero", patch); a.code != 0 {
+			t.Fatalf("git apply: %s", a.err)
+		}
+		r.adopt(0, []string{"--chart", r.chart}, "Everything is up to date")
+		r.helm("upgrade")
+		r.wantAdopted(before)
+		r.adopt(0, nil, "Everything is up to date")
+	})
+
+	t.Run("with missing permissions and wrong flags", func(t *testing.T) {
+		t.Parallel()
+		r := i.installStore(t, "limited")
+		r.adopt(4, []string{"-n", "absent"}, "namespace absent does not exist")
+		r.adopt(2, []string{"--chart", t.TempDir()}, "not the directory of a Helm chart")
+		r.adopt(0, []string{"--release", "other"}, "Found no workloads")
+		config, path := clientcmd.GetConfigFromFileOrDie(i.dir+"/kubeconfig"), filepath.Join(t.TempDir(), "kubeconfig")
+		config.AuthInfos[config.Contexts[config.CurrentContext].AuthInfo].Impersonate = "developer"
+		if err := clientcmd.WriteToFile(*config, path); err != nil {
+			t.Fatal(err)
+		}
+		r.adopt(1, []string{"--kubeconfig", path}, "you may not list any workloads")
+		i.kubectl(t, "", "-n", "limited", "create", "role", "developer", "--verb=list,patch", "--resource=deployments,services")
+		i.kubectl(t, "", "-n", "limited", "create", "rolebinding", "developer", "--role=developer", "--user=developer")
+		waitFor(t, func() string { return i.run(t, "adopt", "-n", "limited", "--kubeconfig", path, "--dry-run").err })
+		r.adopt(1, []string{"--kubeconfig", path},
+			"you may not list StatefulSets", "you may not get Secret credentials", "cannot create Recipe cache", "Wrote 1 object")
+		if got := r.get("deployments", "{.metadata.annotations}"); !strings.Contains(got, "radapp.io/enabled") || strings.Contains(got, "uses-") {
+			t.Errorf("got %s, want an adopted Deployment without a connection to the missing Recipe", got)
+		}
+	})
+}

@@ -1,0 +1,1 @@
+webImage: example.com/web:1
