@@ -12,7 +12,6 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -45,7 +44,7 @@ type Reconciler struct {
 	// manager's cache.
 	Client client.Client
 	// Reader reads directly from the API server. It is used for Secrets and revisions, which are never
-	// cached, and for workloads right before a release.
+	// cached, and for workloads that the cache may not have caught up with.
 	Reader client.Reader
 	API    *radial.Client
 	Runner *pairing.Runner
@@ -93,6 +92,10 @@ type session struct {
 	attempts int
 	// lastStatus is the status annotation that the controller wrote last.
 	lastStatus string
+	// writtenVersion is the resourceVersion after the controller's last write.
+	writtenVersion string
+	// ownGenerations are the generations that the controller wrote and the cache has yet to report.
+	ownGenerations []int64
 	// reported contains the causes in the status for which an event was sent. reportedUnready is true if the
 	// last reported Ready condition was false.
 	reported        map[string]bool
@@ -165,6 +168,9 @@ func (r *Reconciler) wakerKey(key types.NamespacedName) pairing.Object {
 	return pairing.Object{Kind: r.kind.Kind, Namespace: key.Namespace, Name: key.Name}
 }
 
+// workers is the number of concurrent reconciles for each kind. A reconcile mostly waits for responses.
+const workers = 16
+
 // indexRecipes is the cache index of workloads by the namespace and name of the Recipes that they connect to.
 const indexRecipes = "radapp.io/recipes"
 
@@ -232,7 +238,7 @@ func (r *Reconciler) setupKind(ctx context.Context, mgr manager.Manager) error {
 		WatchesRawSource(r.secrets.Source(r.Reader)).
 		WatchesRawSource(probe.Source()).
 		WithOptions(controller.Options{
-			MaxConcurrentReconciles: 4, SkipNameValidation: ptr.To(true),
+			MaxConcurrentReconciles: workers, SkipNameValidation: ptr.To(true),
 			RateLimiter: workqueue.NewTypedItemExponentialFailureRateLimiter[reconcile.Request](firstRetry, pairing.RefusalRetry),
 		}).
 		Complete(probe.Wrap(pairing.Traced(r.kind.Kind, r)))
@@ -255,17 +261,17 @@ func (r *Reconciler) connectedTo(ctx context.Context, recipe client.Object) []re
 }
 
 // workloadPredicate passes the events of relevant workloads that can change a decision. It drops status
-// updates, scaling and the controller's own status writes.
+// updates, scaling and the controller's own writes.
 func (r *Reconciler) workloadPredicate() predicate.Predicate {
 	filter := predicate.NewPredicateFuncs(isRelevant)
 	filter.UpdateFunc = func(e event.UpdateEvent) bool {
 		resync := e.ObjectOld.GetResourceVersion() == e.ObjectNew.GetResourceVersion()
-		if resync || !isRelevant(e.ObjectOld) && !isRelevant(e.ObjectNew) {
+		if resync || !isRelevant(e.ObjectOld) && !isRelevant(e.ObjectNew) || r.wroteSpec(e.ObjectOld, e.ObjectNew) {
 			return false
 		}
 		before, now := observe(e.ObjectOld), observe(e.ObjectNew)
 		return before.UID != now.UID || before.pause != now.pause || before.finished != now.finished || before.observedHash != now.observedHash ||
-			(before.DeletionTimestamp == nil) != (now.DeletionTimestamp == nil) || !slices.Equal(before.Finalizers, now.Finalizers) ||
+			(before.DeletionTimestamp == nil) != (now.DeletionTimestamp == nil) || finalizerNeedsRepair(before, now) ||
 			before.Annotations[radapp.AnnotationHeld] != now.Annotations[radapp.AnnotationHeld] ||
 			before.Annotations[radapp.AnnotationStatus] != now.Annotations[radapp.AnnotationStatus] && !r.wroteStatus(e.ObjectNew)
 	}

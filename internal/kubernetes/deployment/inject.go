@@ -103,7 +103,7 @@ func (p *pass) writeVariables(ctx context.Context) error {
 			env.add(container, name, inj.Secret)
 		}
 	}
-	if err := p.apply(ctx, inj.Hash, env); err != nil {
+	if err := p.writeSpec(func() error { return p.apply(ctx, inj.Hash, env) }); err != nil {
 		return err
 	}
 	if err := p.jsonPatch(ctx, removeLeftovers(p.current, inj)); err != nil {
@@ -118,6 +118,7 @@ func (p *pass) writeVariables(ctx context.Context) error {
 // apply writes an [applySet]. It forces ownership, because other tools come to own injected variables by copying a
 // template. The set never contains the user's variables.
 func (p *pass) apply(ctx context.Context, hash string, env containerEnv) error {
+	p.skipStatusUpdates(ctx)
 	if err := p.dropFieldOwnership(ctx); err != nil {
 		return err
 	}

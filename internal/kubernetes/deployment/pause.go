@@ -126,7 +126,7 @@ var ErrStillHeld = errors.New("admission held it again; remove Radial's admissio
 
 // Release ends the hold of a workload without waiting for its connection data, for uninstalling. A user's pause stays.
 func Release(ctx context.Context, c client.Client, kind string, key client.ObjectKey) error {
-	p := &pass{r: &Reconciler{Client: c, Reader: c, kind: kindNamed(kind)}, key: key}
+	p := &pass{r: &Reconciler{Client: c, Reader: c, kind: kindNamed(kind)}, key: key, session: &session{}}
 	if p.r.kind == nil {
 		return fmt.Errorf("%s is not a kind of workload", kind)
 	}

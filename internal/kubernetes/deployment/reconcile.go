@@ -96,8 +96,8 @@ var (
 // Reconcile advances one workload as far as it can without blocking.
 func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
 	ctx = radial.WithNamespace(ctx, core.Namespace{Cluster: r.Cluster, Name: req.Namespace})
-	o := r.kind.newObject()
-	if err := r.Client.Get(ctx, req.NamespacedName, o); apierrors.IsNotFound(err) || radapp.Rendered(o.GetAnnotations()) {
+	o, err := r.latest(ctx, req.NamespacedName)
+	if apierrors.IsNotFound(err) || radapp.Rendered(o.GetAnnotations()) {
 		r.forget(req.NamespacedName)
 		return reconcile.Result{}, nil
 	} else if err != nil {
@@ -105,7 +105,6 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	}
 	w := observe(o)
 	p := &pass{r: r, key: req.NamespacedName, session: r.session(o), intent: parseIntent(w.Annotations), initial: w, current: w}
-	var err error
 	switch {
 	case w.DeletionTimestamp != nil:
 		err = p.stopManaging(ctx, stopDeleted)
@@ -142,6 +141,9 @@ func (p *pass) addFinalizer(ctx context.Context) error {
 	if slices.Contains(p.current.Finalizers, Finalizer) {
 		return nil
 	}
+	if p.current.dataHash == "" && len(p.current.injected) == 0 {
+		return p.reportFailure(ctx, "cannot add the finalizer", p.patchFinalizer(ctx))
+	}
 	return p.reportFailure(ctx, "cannot add the finalizer", p.apply(ctx, p.current.dataHash, p.current.injected))
 }
 
@@ -171,11 +173,16 @@ func (p *pass) refresh(ctx context.Context) error {
 	if err := p.read(ctx); err != nil {
 		return err
 	}
-	trimmed := !isRelevant(before.object) // The cache has no template to compare with.
-	if live := p.current; live.UID != before.UID || live.DeletionTimestamp != nil || !trimmed && live.observedHash != before.observedHash {
+	if p.current.supersedes(before) {
 		return errStale
 	}
 	return nil
+}
+
+// supersedes reports whether the decisions that were made for an earlier snapshot no longer apply.
+func (w *Snapshot) supersedes(before *Snapshot) bool {
+	trimmed := !isRelevant(before.object) // The cache has no template to compare with.
+	return w.UID != before.UID || w.DeletionTimestamp != nil || !trimmed && w.observedHash != before.observedHash
 }
 
 // patch writes to the workload and observes the result.
@@ -185,7 +192,7 @@ func (p *pass) patch(ctx context.Context, kind types.PatchType, body any, option
 	o.SetName(p.key.Name)
 	err := p.r.Client.Patch(ctx, o, client.RawPatch(kind, marshal(body)), append(options, client.FieldOwner(FieldManager))...)
 	if err == nil {
-		p.current = observe(o)
+		p.current, p.session.writtenVersion = observe(o), o.GetResourceVersion()
 	}
 	return err
 }

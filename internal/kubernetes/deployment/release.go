@@ -19,9 +19,11 @@ func (p *pass) releaseAndReport(ctx context.Context) error {
 	w := p.current
 	release := p.decision.inject && w.pause == pausedByHold
 	switch {
-	case release: // Only the live object can justify a release, because the cache may be behind.
-		if err := p.refresh(ctx); err != nil {
-			return err
+	case release:
+		if w.kind != deploymentKind { // The release needs the managedFields and the latest resourceVersion.
+			if err := p.refresh(ctx); err != nil {
+				return err
+			}
 		}
 		if p.current.pause != pausedByHold || w.kind != jobKind && !p.injection.appliedTo(p.key.Name, p.current.template) {
 			return errStale
@@ -112,13 +114,11 @@ func (p *pass) writeStatusAndRelease(ctx context.Context, release bool) (workloa
 	if len(annotations) == 0 {
 		return status, nil
 	}
-	patch := map[string]any{}
-	if release {
-		patch = w.kind.pause.with(nil)
-	}
-	patch["metadata"] = metadata
 	p.rememberStatus(text)
-	return status, p.patch(ctx, types.MergePatchType, patch)
+	if release {
+		return status, p.releaseDeployment(ctx, annotations)
+	}
+	return status, p.patch(ctx, types.MergePatchType, metadataPath.with(metadata))
 }
 
 // rememberStatus records the status that is about to be written, so that the write triggers no reconcile.

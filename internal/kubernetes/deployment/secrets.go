@@ -116,6 +116,9 @@ func (p *pass) retireOldSecrets(ctx context.Context) (err error) {
 // retireSecrets transfers each Secret that the template no longer uses to the revisions that still do, or deletes
 // it if there are none. done is false if a Secret stays because such a revision may yet be created.
 func (p *pass) retireSecrets(ctx context.Context) (done bool, err error) {
+	if p.initial.Generation == 1 && len(p.initial.secrets) == 0 { // A new workload has no earlier templates.
+		return true, nil
+	}
 	if p.r.kind == cronJobKind && p.awaitLateJobs() {
 		return false, nil
 	}
