@@ -1,6 +1,7 @@
 package pairing
 
 import (
+	"cmp"
 	"context"
 	"sync"
 	"time"
@@ -16,7 +17,7 @@ import (
 )
 
 const (
-	// secretInterval is the shortest time between two checks of one Secret.
+	// secretInterval is the default of [SecretMonitor.Interval].
 	secretInterval = 3 * time.Second
 	// secretReadsPerSecond limits the load of one monitor on the API server.
 	secretReadsPerSecond = 10
@@ -31,6 +32,9 @@ const RefusalRetry = 5 * time.Second
 // monitor reads the metadata of each by name, at a bounded rate. The zero value
 // is ready for use.
 type SecretMonitor struct {
+	// Interval is the shortest time between two checks of one Secret.
+	Interval time.Duration
+
 	tracked sync.Map // It maps an object's types.NamespacedName to a secretVersion.
 }
 
@@ -60,7 +64,7 @@ func (m *SecretMonitor) Source(live kube.Reader) source.Source {
 					q.Add(reconcile.Request{NamespacedName: object})
 				}
 			}
-		}, secretInterval)
+		}, cmp.Or(m.Interval, secretInterval))
 		return nil
 	})
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 	"unicode/utf8"
 
 	corev1 "k8s.io/api/core/v1"
@@ -15,6 +16,9 @@ import (
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core/document"
 )
+
+// sourceInterval is how often a Secret in spec.valuesFrom is checked. It is short because a rotation waits for it.
+const sourceInterval = 500 * time.Millisecond
 
 // addExistingValues makes the desired resource represent something that already exists, if the spec has values.
 func (p *pass) addExistingValues(ctx context.Context, t client.Type) error {

@@ -96,6 +96,7 @@ func Setup(mgr manager.Manager, o Options) error {
 		live:    mgr.GetAPIReader(),
 		events:  mgr.GetEventRecorder(fieldManager),
 	}
+	r.sources.Interval = sourceInterval
 	r.runner = pairing.Runner{API: o.Server, OwnerGone: OwnerGone(r.live, o.Cluster), Now: o.Now}
 	return ctrl.NewControllerManagedBy(mgr).
 		Named("recipe").
