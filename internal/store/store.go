@@ -34,6 +34,7 @@ type Store interface {
 	Keysets
 	Audit
 	Usage
+	Calls
 	Portable
 	// Close waits for writes in progress and closes the store.
 	Close() error

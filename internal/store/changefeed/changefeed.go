@@ -204,12 +204,15 @@ func completesOperation(c store.Change) bool {
 	return c.Operation != "" && c.State != "" && c.State.Terminal()
 }
 
-// Hint wakes workers and operation waiters early for changes that are committed but not yet published.
+// Hint wakes workers and the waiters for operations and calls early for changes that are committed but not yet published.
 // Subscriptions see these changes only when they are published.
 func (b *Broker) Hint(changes []store.Change) {
 	work := false
 	b.mu.Lock()
 	for _, c := range changes {
+		if c.Kind == store.ChangeCalls || c.Kind == store.ChangeAnswer {
+			b.notifyWatchers(alertKey{c.Kind, c.Operation})
+		}
 		if c.Kind != store.ChangeState {
 			continue
 		}
