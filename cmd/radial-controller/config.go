@@ -26,6 +26,7 @@ type config struct {
 	removeDeny  bool
 
 	webhookListen string
+	callsAccount  string
 }
 
 // parse parses the flags. An unset flag falls back to the environment variable RADIAL_<FLAG>, with dashes
@@ -43,6 +44,8 @@ func parse(args []string, lookup func(string) (string, bool)) (config, error) {
 	f.StringVar(&c.readyFile, "ready-file", "", "`file` to write when /readyz first succeeds")
 	f.StringVar(&c.webhookListen, "webhook-listen", "0",
 		"listen address of the webhook that holds rollouts before Kubernetes 1.36; 0 disables it")
+	f.StringVar(&c.callsAccount, "calls-account", "",
+		"`name` of the ServiceAccount in --namespace as which a registered cluster runs the server's calls (default: none are run)")
 	f.BoolVar(&c.uninstall, "uninstall", false,
 		"stop the controller in --namespace, release held workloads, remove Radial's finalizers, and exit")
 	f.BoolVar(&c.removeDeny, "remove-deny-policies", false,

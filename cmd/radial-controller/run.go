@@ -72,6 +72,9 @@ func (c config) run(ctx context.Context, cfg *rest.Config, log *slog.Logger) err
 	if err := deployments.Setup(ctx, mgr); err != nil {
 		return fmt.Errorf("cannot set up the Deployment controller: %w", err)
 	}
+	if err := c.addAgent(mgr, server, log); err != nil {
+		return err
+	}
 	ready := readiness{elected: mgr.Elected(), standby: c.LeaderElect, recipes: recipeProbe.Started(), deployments: deploymentProbe.Started(),
 		firstConnected: waker.FirstConnected(), connected: waker.Connected}
 	if err := ready.register(mgr, c.readyFile, log); err != nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/radial-project/radial/internal/controlplane/auth/gateway"
+	"github.com/radial-project/radial/internal/controlplane/relay"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
@@ -32,6 +33,7 @@ type options struct {
 	kubeconfig         string
 	cluster            string
 	members            []string
+	clusterTimeout     time.Duration
 	azureScopes        []string
 	azureEndpoint      string
 	readyFile          string
@@ -112,6 +114,8 @@ func (c *options) addFlags(f *pflag.FlagSet) {
 	f.StringVar(&c.cluster, "cluster", core.LocalCluster, "`name` of that cluster in resource IDs")
 	f.StringSliceVar(&c.members, "member-cluster", nil,
 		"additional cluster that templates may target, as `name=file` with its kubeconfig; may be repeated")
+	f.DurationVar(&c.clusterTimeout, "cluster-timeout", relay.DefaultTimeout,
+		"how long an operation waits for the controller of a registered cluster before it fails")
 	f.StringSliceVar(&c.azureScopes, "azure-scopes", nil, "`ids` of the Azure subscriptions, groups or clusters allowed in scopes of type "+
 		"AzureResourceManager; * allows everything the server's identity can access; if empty, the type is disabled")
 	f.StringVar(&c.azureEndpoint, "azure-endpoint", "",
@@ -202,6 +206,9 @@ func (c *options) validate() error {
 	}
 	if c.deadline <= 0 {
 		return fmt.Errorf("--operation-deadline is %s: it must be positive", c.deadline)
+	}
+	if c.clusterTimeout <= 0 {
+		return fmt.Errorf("--cluster-timeout is %s: it must be positive", c.clusterTimeout)
 	}
 	if c.recipeDeadline <= 0 {
 		return fmt.Errorf("--recipe-deadline is %s: it must be positive", c.recipeDeadline)

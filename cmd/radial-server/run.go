@@ -150,6 +150,7 @@ func (p *components) openServer(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	clusters.Registered = p.connectRegistered
 	registry, err := c.extensions.Open(extensions.Options{Base: clusters, Log: p.log})
 	if err != nil {
 		return err

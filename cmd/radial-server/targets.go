@@ -12,7 +12,6 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/scope"
 	"github.com/radial-project/radial/internal/engine/scope/azure"
@@ -22,7 +21,7 @@ import (
 
 // newTargetResolver returns the resolver that recipes and deployments share. It resolves the configured
 // clusters and those that the scopes of imports identify.
-func newTargetResolver(c options, resources store.Reader) (extension.Resolver, error) {
+func newTargetResolver(c options, resources store.Reader) (*scope.Resolver, error) {
 	if c.kubeconfig != "" {
 		if err := checkKubeconfig("--kubeconfig", c.kubeconfig); err != nil {
 			return nil, err

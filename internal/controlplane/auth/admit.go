@@ -85,6 +85,8 @@ func (c *Caller) authorize(w http.ResponseWriter, r *armhttp.Request, permission
 	case authenticated:
 		c.AuditDecision(Discover, r.URL.Path, true, "discovery is open to every authenticated caller")
 		return nil
+	case byCluster:
+		return c.authorizeAgent(r)
 	case byMembership:
 		return nil
 	}

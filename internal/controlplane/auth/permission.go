@@ -43,6 +43,7 @@ const (
 	everybody
 	authenticated
 	byMembership
+	byCluster
 )
 
 // To returns an endpoint that serves the callers who have the permission.

@@ -58,6 +58,10 @@ func routeCases(operation string) []routeCase {
 		add("GET", withAnyRole, path)
 		add("PUT DELETE", planeOwners, path)
 	}
+	for cluster, callers := range map[string]string{"east": "controller", "west": ""} {
+		add("POST", callers, system+"/clusters/"+cluster+"/calls/lease")
+		add("PUT", callers, system+"/clusters/"+cluster+"/calls/1")
+	}
 	add("POST", withAnyRole, plane+"/getGraph")
 	add("PUT", planeOwners, provider+"/manifest")
 	add("GET", planeOwners, system+"/keysets", system+"/auditRecords")

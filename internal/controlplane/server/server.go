@@ -165,6 +165,7 @@ func New(ctx context.Context, o Options) (*Server, error) {
 		s.projects.Routes,
 		s.deployments.Routes,
 		s.deployments.StackRoutes,
+		s.callRoutes,
 		(&resourceAPI{deps: d, cascader: cascades, recipes: o.Recipes}).routes, // Its patterns match every type, so it comes last.
 	)
 	return s, nil
@@ -238,6 +239,7 @@ func (s *Server) Work(ctx context.Context) {
 		})
 	})
 	background.Go(func() { s.deployments.RunPruner(ctx, 0) })
+	background.Go(func() { s.relay().Sweep(ctx, s.o.Log) })
 	background.Go(func() { s.projects.SyncStatus(ctx) })
 	background.Go(func() {
 		resources := resource.NewController(s.provider, s.o.Recipes, s.o.Log)

@@ -235,7 +235,11 @@ func (t *targets) resolve(ctx context.Context, p *destination) error {
 	if err != nil {
 		return err
 	}
-	configID, err := extension.Once(ctx, &t.local, key, func() (string, error) { return target.ConfigID(ctx) })
+	var configID string
+	err = core.Wait(ctx, func(ctx context.Context) (err error) { // Every resource waits here while the target is disconnected.
+		configID, err = extension.Once(ctx, &t.local, key, func() (string, error) { return target.ConfigID(ctx) })
+		return err
+	})
 	if err != nil {
 		return err
 	}

@@ -15,6 +15,8 @@ type connection struct {
 	cluster *kubernetes.Cluster
 	connect Connect
 	fixed   bool
+	// relayed is true if the cluster is reached through its controller.
+	relayed bool
 }
 
 func (c *connection) current(ctx context.Context) (*kubernetes.Cluster, error) {
@@ -68,51 +70,60 @@ var (
 )
 
 // withRenewal runs call, and retries it once with new credentials if the current ones are rejected.
-func withRenewal[T any](ctx context.Context, t *target, call func(*kubernetes.Target) (T, error)) (result T, err error) {
+func withRenewal[T any](
+	ctx context.Context, t *target, call func(context.Context, *kubernetes.Target) (T, error),
+) (result T, err error) {
 	cluster, err := t.conn.current(ctx)
 	if err != nil {
 		return result, err
 	}
-	result, err = call(cluster.Target(t.namespace).ForRun(t.cache, t.guard))
+	if t.conn.relayed { // A disconnected cluster must not occupy the workers.
+		err = core.Wait(ctx, func(ctx context.Context) (err error) {
+			result, err = call(ctx, cluster.Target(t.namespace).ForRun(t.cache, t.guard))
+			return err
+		})
+		return result, err
+	}
+	result, err = call(ctx, cluster.Target(t.namespace).ForRun(t.cache, t.guard))
 	if t.conn.fixed || !errors.Is(err, extension.ErrCredentials) {
 		return result, err
 	}
 	if cluster, err = t.conn.renew(ctx, cluster); err != nil {
 		return result, err
 	}
-	return call(cluster.Target(t.namespace).ForRun(t.cache, t.guard))
+	return call(ctx, cluster.Target(t.namespace).ForRun(t.cache, t.guard))
 }
 
 // Preview implements extension.Target.
 func (t *target) Preview(ctx context.Context, r extension.Resource) (extension.State, error) {
-	return withRenewal(ctx, t, func(k *kubernetes.Target) (extension.State, error) { return k.Preview(ctx, r) })
+	return withRenewal(ctx, t, func(ctx context.Context, k *kubernetes.Target) (extension.State, error) { return k.Preview(ctx, r) })
 }
 
 // Apply implements extension.Target.
 func (t *target) Apply(ctx context.Context, r extension.Resource) (extension.State, error) {
-	return withRenewal(ctx, t, func(k *kubernetes.Target) (extension.State, error) { return k.Apply(ctx, r) })
+	return withRenewal(ctx, t, func(ctx context.Context, k *kubernetes.Target) (extension.State, error) { return k.Apply(ctx, r) })
 }
 
 // Get implements extension.Target.
 func (t *target) Get(ctx context.Context, ref extension.Ref) (extension.State, error) {
-	return withRenewal(ctx, t, func(k *kubernetes.Target) (extension.State, error) { return k.Get(ctx, ref) })
+	return withRenewal(ctx, t, func(ctx context.Context, k *kubernetes.Target) (extension.State, error) { return k.Get(ctx, ref) })
 }
 
 // Delete implements extension.Target.
 func (t *target) Delete(ctx context.Context, ref extension.Ref) error {
-	_, err := withRenewal(ctx, t, func(k *kubernetes.Target) (any, error) { return nil, k.Delete(ctx, ref) })
+	_, err := withRenewal(ctx, t, func(ctx context.Context, k *kubernetes.Target) (any, error) { return nil, k.Delete(ctx, ref) })
 	return err
 }
 
 // Detach implements extension.Detacher.
 func (t *target) Detach(ctx context.Context, ref extension.Ref) error {
-	_, err := withRenewal(ctx, t, func(k *kubernetes.Target) (any, error) { return nil, k.Detach(ctx, ref) })
+	_, err := withRenewal(ctx, t, func(ctx context.Context, k *kubernetes.Target) (any, error) { return nil, k.Detach(ctx, ref) })
 	return err
 }
 
 // ConfigID implements extension.Target.
 func (t *target) ConfigID(ctx context.Context) (string, error) {
-	return withRenewal(ctx, t, func(k *kubernetes.Target) (string, error) { return k.ConfigID(ctx) })
+	return withRenewal(ctx, t, func(ctx context.Context, k *kubernetes.Target) (string, error) { return k.ConfigID(ctx) })
 }
 
 // DefaultNamespace implements extension.DefaultNamespace.

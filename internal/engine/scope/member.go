@@ -18,7 +18,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 )
 
-// Member is a cluster that is registered with the server.
+// Member is a cluster whose credentials the server has.
 type Member struct {
 	Connect Connect
 	// Changed, if set, reports whether the configuration has changed since the last Connect.
@@ -45,18 +45,14 @@ func (r *Resolver) Members() []string {
 	return slices.Sorted(maps.Keys(r.members))
 }
 
-func (r *Resolver) member(ctx context.Context, name string) (*connection, error) {
+func (r *Resolver) member(ctx context.Context, cache *extension.RunCache, name string) (*connection, error) {
 	name = strings.ToLower(name)
 	r.mu.Lock()
 	m := r.members[name]
 	r.mu.Unlock()
 	if m == nil {
-		known := "this server was started without a kubeconfig, so it has none"
-		if names := r.Members(); len(names) > 0 {
-			known = "known: " + strings.Join(names, ", ")
-		}
-		return nil, core.Errorf(core.CodeTarget, "there is no cluster %q (%s): add it to the chart's server.memberClusters, "+
-			"or with radial-server --member-cluster (docs/member-clusters.md)", name, known).WithTarget(name)
+		// Each run connects again, because the name may have been registered for another cluster since the last one.
+		return extension.Once(ctx, cache, connectionKey{typeCluster, name}, func() (*connection, error) { return r.registered(ctx, name) })
 	}
 	if err := m.mu.Lock(ctx); err != nil {
 		return nil, err
@@ -71,6 +67,24 @@ func (r *Resolver) member(ctx context.Context, name string) (*connection, error)
 	}
 	m.conn = &connection{cluster: c, connect: m.Connect}
 	return m.conn, nil
+}
+
+func (r *Resolver) registered(ctx context.Context, name string) (*connection, error) {
+	if r.Registered != nil {
+		c, err := r.Registered(ctx, name)
+		if err != nil {
+			return nil, core.Errorf(core.CodeTarget, "cluster %q cannot be used: %w", name, err).WithTarget(name)
+		}
+		if c != nil {
+			return &connection{cluster: c, relayed: true}, nil
+		}
+	}
+	known := "this server was started without a kubeconfig"
+	if names := r.Members(); len(names) > 0 {
+		known = "known: " + strings.Join(names, ", ")
+	}
+	return nil, core.Errorf(core.CodeTarget, "there is no cluster %q (%s): see the registered clusters with radial cluster list, "+
+		"or add it with radial cluster register (docs/member-clusters.md)", name, known).WithTarget(name)
 }
 
 // File returns a member that uses a trusted kubeconfig file, or the pod's credentials if path is empty. The

@@ -56,6 +56,10 @@ type Connect func(ctx context.Context) (*kubernetes.Cluster, error)
 
 // Resolver resolves scopes. It is safe for concurrent use.
 type Resolver struct {
+	// Registered, if set before the first use, connects to a cluster that is reached through its controller. It is
+	// asked for names that are not those of a [Member], and returns nil if no such cluster is registered.
+	Registered func(ctx context.Context, name string) (*kubernetes.Cluster, error)
+
 	mu      sync.Mutex
 	members map[string]*member
 	finders map[string]Finder
@@ -131,7 +135,7 @@ type connectionKey struct {
 
 func (r *Resolver) connection(ctx context.Context, cache *extension.RunCache, s extension.Scope, p Location) (*connection, error) {
 	if p.Member != "" {
-		return r.member(ctx, p.Member)
+		return r.member(ctx, cache, p.Member)
 	}
 	return extension.Once(ctx, cache, connectionKey{strings.ToLower(s.Type), p.Key}, func() (*connection, error) {
 		cluster, err := p.Connect(ctx)

@@ -37,7 +37,7 @@ func TestResolveReusesConnectionsAndExplainsFailures(t *testing.T) {
 		want  string
 	}{
 		"unknown cluster": {extension.Scope{Extension: "Kubernetes", Cluster: "east"},
-			`there is no cluster "east" (known: far, local): add it to the chart's server.memberClusters`},
+			`there is no cluster "east" (known: far, local): see the registered clusters with radial cluster list`},
 		"unusable cluster": {extension.Scope{Extension: "Kubernetes", Cluster: "far"}, `cluster "far" cannot be used: its agent is offline`},
 		"disabled type": {extension.Scope{Extension: "Kubernetes", Type: "azureResourceManager", ID: "/subscriptions/s"},
 			`(available: UserOwned); enable it with radial-server --azure-scopes`},

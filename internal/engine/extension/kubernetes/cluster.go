@@ -43,6 +43,8 @@ type Options struct {
 	// Addresses restricts the addresses of a user-supplied cluster. It is nil for a cluster that the operator
 	// configured.
 	Addresses *httpclient.Policy
+	// Relayed is true if requests go through the cluster's controller, so that the cluster has no address.
+	Relayed bool
 }
 
 // Cluster is a connection to one API server. It is safe for concurrent use.

@@ -78,6 +78,13 @@ var beforeSending = regexp.MustCompile(`^(getting credentials: |invalid (resourc
 
 // requestFailed returns the error for a request that got no response from a Kubernetes API.
 func (c *Cluster) requestFailed(err error, verb, what string) error {
+	if c.o.Relayed {
+		cause := httpclient.Explain(err)
+		if own, ok := errors.AsType[*core.Error](err); ok {
+			cause = own
+		}
+		return core.Errorf(core.CodeTarget, "cannot %s %s in cluster %q: %w", verb, what, c.name, cause)
+	}
 	host := c.host
 	if u, err := url.Parse(host); err == nil {
 		host = u.Redacted()
