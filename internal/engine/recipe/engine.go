@@ -11,6 +11,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/document"
+	"github.com/radial-project/radial/internal/core/owner"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
@@ -343,12 +344,6 @@ func NamespaceOf(properties map[string]any) string {
 	return ""
 }
 
-// ownerVersions maps each Kubernetes kind that can own a resource to its API version.
-var ownerVersions = map[string]string{
-	"Recipe": "radapp.io/v1alpha3", "Deployment": "apps/v1", "StatefulSet": "apps/v1", "DaemonSet": "apps/v1",
-	"Job": "batch/v1", "CronJob": "batch/v1",
-}
-
 // buildContext builds the recipe's context parameter.
 func buildContext(env Environment, scope extension.Scope, r Request) Context {
 	c := Context{
@@ -360,7 +355,7 @@ func buildContext(env Environment, scope extension.Scope, r Request) Context {
 			Namespace: scope.Namespace, EnvironmentNamespace: env.Namespace,
 		}},
 	}
-	if version := ownerVersions[r.Resource.Owner.Kind]; version != "" && r.Resource.Owner.UID != "" {
+	if version := owner.APIVersion(r.Resource.Owner.Kind); version != "" && r.Resource.Owner.UID != "" {
 		o := r.Resource.Owner
 		c.Runtime.Kubernetes.Owner = &ContextOwner{APIVersion: version, Kind: o.Kind, Name: o.Name, UID: o.UID, Controller: true}
 	}

@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/core/owner"
 )
 
 // workloadKind describes a kind of workload. docs/architecture.md lists the other places that name the kinds.
@@ -40,33 +41,37 @@ var (
 	rollingUpdatePath = fieldPath{"spec", "updateStrategy", "rollingUpdate"}
 
 	deploymentKind = &workloadKind{
-		GroupVersionKind: appsv1.SchemeGroupVersion.WithKind("Deployment"), object: &appsv1.Deployment{}, list: &appsv1.DeploymentList{},
+		GroupVersionKind: ownerKind("Deployment"), object: &appsv1.Deployment{}, list: &appsv1.DeploymentList{},
 		template: specTemplate, pause: fieldPath{"spec", "paused"}, held: true,
 		userPause: "a user paused the Deployment; run `kubectl rollout resume` to roll it out",
 	}
 	statefulSetKind = &workloadKind{
-		GroupVersionKind: appsv1.SchemeGroupVersion.WithKind("StatefulSet"), object: &appsv1.StatefulSet{}, list: &appsv1.StatefulSetList{},
+		GroupVersionKind: ownerKind("StatefulSet"), object: &appsv1.StatefulSet{}, list: &appsv1.StatefulSetList{},
 		template: specTemplate, pause: fieldPath{"spec", "updateStrategy", "rollingUpdate", "partition"}, held: heldPartition,
 		startsUnheld: true, userPause: onDeleteMessage,
 	}
 	daemonSetKind = &workloadKind{
-		GroupVersionKind: appsv1.SchemeGroupVersion.WithKind("DaemonSet"), object: &appsv1.DaemonSet{}, list: &appsv1.DaemonSetList{},
+		GroupVersionKind: ownerKind("DaemonSet"), object: &appsv1.DaemonSet{}, list: &appsv1.DaemonSetList{},
 		template: specTemplate, pause: fieldPath{"spec", "updateStrategy", "type"}, held: appsv1.OnDeleteDaemonSetStrategyType,
 		startsUnheld: true, userPause: onDeleteMessage,
 	}
 	jobKind = &workloadKind{
-		GroupVersionKind: batchv1.SchemeGroupVersion.WithKind("Job"), object: &batchv1.Job{}, list: &batchv1.JobList{},
+		GroupVersionKind: ownerKind("Job"), object: &batchv1.Job{}, list: &batchv1.JobList{},
 		template: specTemplate, pause: fieldPath{"spec", "suspend"}, held: true,
 		userPause: "a user suspended the Job; set spec.suspend to false to run it",
 	}
 	cronJobKind = &workloadKind{
-		GroupVersionKind: batchv1.SchemeGroupVersion.WithKind("CronJob"), object: &batchv1.CronJob{}, list: &batchv1.CronJobList{},
+		GroupVersionKind: ownerKind("CronJob"), object: &batchv1.CronJob{}, list: &batchv1.CronJobList{},
 		template: fieldPath{"spec", "jobTemplate", "spec", "template"}, pause: fieldPath{"spec", "suspend"}, held: true,
 		userPause: "a user suspended the CronJob; set spec.suspend to false to schedule it",
 	}
 
 	kinds = []*workloadKind{deploymentKind, statefulSetKind, daemonSetKind, jobKind, cronJobKind}
 )
+
+func ownerKind(kind string) schema.GroupVersionKind {
+	return schema.FromAPIVersionAndKind(owner.APIVersion(kind), kind)
+}
 
 func (k *workloadKind) newObject() client.Object { return k.object.DeepCopyObject().(client.Object) }
 func (k *workloadKind) newList() client.ObjectList {

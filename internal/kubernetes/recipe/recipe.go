@@ -44,6 +44,7 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/owner"
 	"github.com/radial-project/radial/internal/kubernetes/pairing"
 )
 
@@ -249,18 +250,8 @@ func (r *reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 // owners in other clusters and for kinds that the controller cannot read.
 func OwnerGone(live kube.Reader, cluster string) func(context.Context, arm.Owner) (bool, error) {
 	return func(ctx context.Context, o arm.Owner) (bool, error) {
-		if o.Cluster != cluster {
-			return false, nil
-		}
-		m := &metav1.PartialObjectMetadata{}
-		switch o.Kind {
-		case Kind:
-			m.SetGroupVersionKind(radapp.GroupVersion.WithKind(Kind))
-		case "Job", "CronJob":
-			m.APIVersion, m.Kind = "batch/v1", o.Kind
-		case "Deployment", "StatefulSet", "DaemonSet":
-			m.APIVersion, m.Kind = "apps/v1", o.Kind
-		default:
+		m := &metav1.PartialObjectMetadata{TypeMeta: metav1.TypeMeta{APIVersion: owner.APIVersion(o.Kind), Kind: o.Kind}}
+		if o.Cluster != cluster || m.APIVersion == "" {
 			return false, nil
 		}
 		err := live.Get(ctx, types.NamespacedName{Namespace: o.Namespace, Name: o.Name}, m)
