@@ -1,6 +1,7 @@
 package deployment
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -12,19 +13,23 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/radial-project/radial/api/radapp"
 	radial "github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/kubernetes/pairing"
 )
 
 // OutdatedWorkload names a workload that connects to a Recipe and may still have pods with earlier connection data.
 // It returns "" if there is none. Namespaces that the Recipe does not allow cannot delay it and are ignored.
+// A delayed Recipe is requeued when one of its workloads changes.
 func (r *Reconciler) OutdatedWorkload(ctx context.Context, recipe *radapp.Recipe) (string, error) {
 	key, err := r.hashKey(ctx)
 	if err != nil {
 		return "", err
 	}
+	r.waitingRecipes.Store(client.ObjectKeyFromObject(recipe), true) // It precedes the check, so that no change is missed.
 	for _, kind := range kinds {
 		workloads, err := r.consumers(ctx, kind, recipe)
 		if err != nil {
@@ -40,16 +45,38 @@ func (r *Reconciler) OutdatedWorkload(ctx context.Context, recipe *radapp.Recipe
 			return kind.Kind + " " + workloads[i].Namespace + "/" + workloads[i].Name, nil
 		}
 	}
+	r.waitingRecipes.Delete(client.ObjectKeyFromObject(recipe))
 	return "", nil
+}
+
+// notifyRecipes requeues the Recipes that wait for the rollout of a changed workload. It requeues no workloads.
+func (r *Reconciler) notifyRecipes(_ context.Context, o client.Object) []reconcile.Request {
+	for _, c := range parseIntent(o.GetAnnotations()).Connections {
+		r.notifyRecipe(c.recipeKey(o.GetNamespace()))
+	}
+	return nil
+}
+
+// notifyRecipe requeues a Recipe if it waits for a rollout.
+func (r *Reconciler) notifyRecipe(key client.ObjectKey) {
+	if _, waiting := cmp.Or(r.parent, r).waitingRecipes.LoadAndDelete(key); waiting {
+		r.requeueRecipe(key)
+	}
+}
+
+func (r *Reconciler) requeueRecipe(key client.ObjectKey) {
+	r.Waker.Wake(pairing.Object{Kind: "Recipe", Namespace: key.Namespace, Name: key.Name})
 }
 
 // consumers returns the workloads of a kind that may have received a Recipe's data, in a stable order.
 func (r *Reconciler) consumers(ctx context.Context, kind *workloadKind, recipe *radapp.Recipe) (all []*Snapshot, err error) {
 	// The cache would block on a kind that the controller may not list, and therefore has not adopted.
-	if err := r.Reader.List(ctx, kind.newList(), client.Limit(1)); apierrors.IsForbidden(err) {
-		return nil, nil
-	} else if err != nil {
-		return nil, err
+	if _, cached := r.cachedKinds.Load(kind); !cached {
+		if err := r.Reader.List(ctx, kind.newList(), client.Limit(1)); apierrors.IsForbidden(err) {
+			return nil, nil
+		} else if err != nil {
+			return nil, err
+		}
 	}
 	list := kind.newList()
 	if err := r.Client.List(ctx, list, client.MatchingFields{indexRecipes: client.ObjectKeyFromObject(recipe).String()}); err != nil {

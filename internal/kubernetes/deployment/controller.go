@@ -66,6 +66,9 @@ type Reconciler struct {
 	kind    *workloadKind
 	parent  *Reconciler
 	secrets pairing.SecretMonitor
+	// In the parent, cachedKinds is the set of kinds that the cache has indexed, and waitingRecipes the set of Recipes
+	// to requeue when a connected workload changes.
+	cachedKinds, waitingRecipes sync.Map
 
 	mu         sync.Mutex
 	sessions   map[types.NamespacedName]*session
@@ -231,9 +234,11 @@ func (r *Reconciler) setupKind(ctx context.Context, mgr manager.Manager) error {
 	if err != nil {
 		return err
 	}
+	cmp.Or(r.parent, r).cachedKinds.Store(r.kind, true)
 	probe := cmp.Or(r.WorkerProbe, pairing.NewWorkerProbe())
 	return builder.ControllerManagedBy(mgr).Named(strings.ToLower(r.kind.Kind)).
 		For(r.kind.newObject(), builder.WithPredicates(r.workloadPredicate())).
+		Watches(r.kind.newObject(), handler.EnqueueRequestsFromMapFunc(r.notifyRecipes)).
 		Watches(&radapp.Recipe{}, handler.EnqueueRequestsFromMapFunc(r.connectedTo), builder.WithPredicates(recipePredicate())).
 		WatchesRawSource(r.Waker.Source(r.kind.Kind)).
 		WatchesRawSource(r.secrets.Source(r.Reader)).
@@ -246,6 +251,7 @@ func (r *Reconciler) setupKind(ctx context.Context, mgr manager.Manager) error {
 }
 
 func (r *Reconciler) connectedTo(ctx context.Context, recipe client.Object) []reconcile.Request {
+	r.notifyRecipe(client.ObjectKeyFromObject(recipe)) // OutdatedWorkload also depends on the cached Recipe.
 	list := r.kind.newList()
 	err := r.Client.List(ctx, list, client.MatchingFields{indexRecipes: client.ObjectKeyFromObject(recipe).String()})
 	if err != nil {

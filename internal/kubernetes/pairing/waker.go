@@ -96,6 +96,16 @@ func (w *Waker) Track(o Object, pending bool, ids ...core.ID) {
 	w.objects[o] = t
 }
 
+// Wake requeues an object for a reason other than a change of its resources.
+func (w *Waker) Wake(o Object) {
+	w.mu.Lock()
+	requeue := w.handlers[o.Kind]
+	w.mu.Unlock()
+	if requeue != nil {
+		requeue(o)
+	}
+}
+
 // Forget stops tracking an object.
 func (w *Waker) Forget(o Object) {
 	w.mu.Lock()

@@ -69,7 +69,7 @@ type Options struct {
 	// Waker requeues Recipes when their resources change.
 	Waker *pairing.Waker
 	// OutdatedWorkload, if set, names a connected workload that may still use a Recipe's earlier data, or returns "".
-	// Nothing that was replaced is deleted while there is one.
+	// Nothing that was replaced is deleted while there is one. It must wake the Recipe when that workload changes.
 	OutdatedWorkload func(context.Context, *radapp.Recipe) (string, error)
 	// WorkerProbe, if set, detects when the workers have started.
 	WorkerProbe *pairing.WorkerProbe

@@ -2,7 +2,6 @@ package recipe
 
 import (
 	"context"
-	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -10,10 +9,6 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/kubernetes/pairing"
 )
-
-// rolloutCheckDelay is the time between checks of the rollouts that a deletion waits for. The Recipe is already
-// Ready, so the delay holds up nothing else.
-const rolloutCheckDelay = 3 * time.Second
 
 // removePrevious reports the new resource as Ready, which gives connected workloads its data. Once they have rolled
 // out, it deletes the Recipe's previous resources, and then the objects that the recipe no longer creates.
@@ -62,7 +57,7 @@ func (p *pass) checkRollouts(ctx context.Context) (pending bool, err error) {
 	}
 	p.setReplacing(radapp.ReasonWaitingForRollout, "the replaced resource remains because "+workload+
 		" may still use it; let it finish rolling out or running, or remove its connection")
-	p.requeueAfter = min(p.r.MaxRetry, rolloutCheckDelay)
+	p.requeueAfter = p.r.MaxRetry // The timer covers a check that could not read the connection data.
 	return true, nil
 }
 
