@@ -89,11 +89,11 @@ func (p *pass) requestDeletion(ctx context.Context, since time.Time) error {
 		p.sendEvents(p.failedStatus(reasonContainerFailed, out.Err.Message))
 		message = "the Radial server refused to delete the container resource; the deletion is retried in the background"
 	default:
-		p.report.requeueWithin(out.RetryAfter)
-		return errWaiting
+		message = "another operation on the container resource has not finished; the deletion is retried in the background"
 	}
 	if left := deletionTimeout - p.r.now().Sub(since); left > 0 {
-		p.report.requeueWithin(min(out.RetryAfter, left))
+		p.report.requeueWithin(out.RetryAfter)
+		p.report.requeueWithin(left)
 		return errWaiting
 	}
 	if err := p.writeTombstones(ctx, s.record.IDs(id)); err != nil {
