@@ -30,6 +30,8 @@ type Precondition struct {
 	IfMatch, IfNoneMatch string
 	// Force registers a schema even if stored resources violate it.
 	Force bool
+	// Rerun runs the recipe even if its inputs are unchanged.
+	Rerun bool
 }
 
 // versionQuery returns a query with the api-version parameter, unless v is empty.
@@ -58,6 +60,9 @@ func (c *Client) Put(ctx context.Context, id core.ID, apiVersion string, body an
 	for _, p := range p {
 		if p.Force {
 			query.Set("force", "true")
+		}
+		if p.Rerun {
+			query.Set("rerun", "true")
 		}
 		if p.IfMatch != "" {
 			h.Set("If-Match", p.IfMatch)

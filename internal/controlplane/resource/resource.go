@@ -142,11 +142,11 @@ type Request struct {
 	Authorship AuthorshipFunc
 	// Force deletes a resource whose deletion policy is Retain. Retain applies that policy to this deletion.
 	Force, Retain bool
+	// Rerun runs the recipe even if its inputs are unchanged.
+	Rerun bool
 
 	// byRecipe marks a deletion by the recipe that created the resource.
 	byRecipe bool
-	// rerun runs the recipe even if its inputs are unchanged.
-	rerun bool
 	// tagsOnly marks a PATCH that changes tags and no property.
 	tagsOnly bool
 }

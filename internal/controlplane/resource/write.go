@@ -27,7 +27,7 @@ func (p *Provider) Put(ctx context.Context, req Request, body arm.Put) (Response
 // properties. A sensitive property that the patch leaves out keeps its value.
 // An empty patch runs the recipe again.
 func (p *Provider) Patch(ctx context.Context, req Request, patch map[string]any) (Response, error) {
-	req.rerun, req.tagsOnly = len(patch) == 0, changesOnlyTags(patch)
+	req.Rerun, req.tagsOnly = len(patch) == 0, changesOnlyTags(patch)
 	return p.write(ctx, req, core.VerbPatch, func(stored core.Resource, exists bool, tv *manifest.TypeVersion) (arm.Put, error) {
 		var body arm.Put
 		if !exists {
@@ -181,7 +181,7 @@ func (p *Provider) planWrite(
 	if err := confirmUnused(&w.Resource, body.Prune); err != nil {
 		return w, err
 	}
-	if body.Existing == nil && body.Prune == nil && p.onlyPolicyChanges(ctx, stored, w.Resource, tv) {
+	if body.Existing == nil && body.Prune == nil && !req.Rerun && p.onlyPolicyChanges(ctx, stored, w.Resource, tv) {
 		w.Resource.Secrets = stored.Secrets // No recipe runs, so drop the random seed that was prepared for it.
 		p.opts.Sealer.Stamp(&w.Resource)
 	} else if !tv.Synchronous() {
@@ -252,7 +252,7 @@ func (p *Provider) prepare(
 		r.SystemData.CreatedAt = now.UTC()
 	}
 	if runsRecipe(tv, props) {
-		if err := p.prepareRun(&r, req.rerun || stored.State != core.StateSucceeded); err != nil {
+		if err := p.prepareRun(&r, req.Rerun || stored.State != core.StateSucceeded); err != nil {
 			return store.Write{}, err
 		}
 	}

@@ -90,6 +90,7 @@ func (s *resourceAPI) put(w http.ResponseWriter, r *armhttp.Request) error {
 	if err != nil {
 		return err
 	}
+	req.Rerun = strings.EqualFold(r.Query("rerun"), "true")
 	a, err := s.provider.Put(withoutCancel(r), req, body)
 	if err != nil {
 		return err

@@ -35,7 +35,7 @@ func (r *Reconciler) OutdatedWorkload(ctx context.Context, recipe *radapp.Recipe
 		if err != nil {
 			return "", err
 		}
-		reader := &Reconciler{Client: r.Client, API: r.API, Cluster: r.Cluster, kind: kind, key: key}
+		reader := &Reconciler{Client: r.Client, API: r.API, Waker: r.Waker, Cluster: r.Cluster, kind: kind, key: key}
 		// Rollouts are checked first, because that needs no request.
 		i := slices.IndexFunc(workloads, func(w *Snapshot) bool { return !w.rolledOut() })
 		if i < 0 && kind != jobKind {

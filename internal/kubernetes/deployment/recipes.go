@@ -9,6 +9,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/radial-project/radial/api/radapp"
 	radial "github.com/radial-project/radial/internal/client"
@@ -25,6 +26,9 @@ type recipeView struct {
 	// in the Recipe's status, which has the canonical type name; it is used only to requeue the workload.
 	id, reported core.ID
 	version      string
+	// key names the Recipe. etag, if not empty, is the version of the resource that its status describes.
+	key  types.NamespacedName
+	etag string
 	// reason and cause explain why the connection has no data yet. They are empty when the Recipe is Ready.
 	reason string
 	cause  string
@@ -80,12 +84,16 @@ func (p *pass) planInjection(ctx context.Context) error {
 
 // connectionData reads the data of a connection from the control plane.
 func (r *Reconciler) connectionData(ctx context.Context, v recipeView) (map[string]any, error) {
-	res, _, err := r.API.Get(ctx, v.id, v.version)
+	res, etag, err := r.API.Get(ctx, v.id, v.version)
 	if err != nil {
 		return nil, err
 	}
-	if s := radial.State(res); !s.Terminal() {
+	if s := radial.State(res); s != "" && s != core.StateSucceeded { // A failed resource may have no values.
 		return nil, core.Errorf(core.CodeConflict, "%s is %s", v.id, s)
+	}
+	if v.etag != "" && v.etag != etag { // After a restore, the values may not match the objects in the cluster.
+		r.requeueRecipe(v.key)
+		return nil, core.Errorf(core.CodeConflict, "%s has changed; waiting for Recipe %s to report it", v.id, v.key)
 	}
 	return pairing.Values(ctx, r.API, res, v.id, v.version)
 }
@@ -117,7 +125,7 @@ func (r *Reconciler) findRecipe(ctx context.Context, from string, c connectionRe
 		}
 		return v, nil
 	}
-	v.found = true
+	v.found, v.key, v.etag = true, key, recipeETag(recipe)
 	v.id, v.reported = r.resourceOf(recipe)
 	if recipe.Status.Pairing != nil {
 		v.version = recipe.Status.Pairing.APIVersion
@@ -165,6 +173,14 @@ func plainName(s string) bool {
 func recipeReady(r *radapp.Recipe) bool {
 	c := meta.FindStatusCondition(r.Status.Conditions, radapp.ConditionReady)
 	return r.DeletionTimestamp == nil && c != nil && c.Status == metav1.ConditionTrue && r.Status.ObservedGeneration == r.Generation
+}
+
+// recipeETag returns the version of the resource that a Recipe's status describes, or "".
+func recipeETag(r *radapp.Recipe) string {
+	if r.Status.Pairing == nil {
+		return ""
+	}
+	return pairing.ETagOf(r.Status.Pairing.LiveHash)
 }
 
 // recipeCause returns the Recipe's own explanation of why it is not Ready.

@@ -81,9 +81,11 @@ func decide(s snapshot) (action, string) {
 		return actPut, "the desired state differs from the last applied state"
 	case s.live.Tags[radapp.TagRetained] != "":
 		return actPut, "the resource is marked as retained"
+	case s.desired.rerun:
+		return actPut, "the record or the resource may come from a backup"
 	case !succeeded(s.live):
 		return actPut, "the resource did not succeed"
-	case s.record.LiveHash != "" && s.record.LiveHash != liveHash(s.desired.Body.Properties, s.live.Properties):
+	case s.record.LiveHash != "" && !strings.HasPrefix(s.record.LiveHash, liveHash(s.desired.Body.Properties, s.live.Properties)):
 		return actPut, "another client changed the resource"
 	}
 	return actDone, "up to date"
@@ -113,7 +115,7 @@ func (r *Runner) Apply(ctx context.Context, desired Desired, rec *Record) (Outco
 	if err != nil || running && rec.Operation.OperationKind == PUT {
 		return Outcome{State: InProgress}, err
 	}
-	live, _, err := r.API.Get(ctx, desired.ID, desired.APIVersion)
+	live, etag, err := r.API.Get(ctx, desired.ID, desired.APIVersion)
 	// The server forbids reading a resource of another namespace. In that case the response to the PUT
 	// determines the outcome.
 	if err != nil && !core.IsCode(err, core.CodeNotFound) && !core.IsCode(err, core.CodeForbidden) {
@@ -122,6 +124,8 @@ func (r *Runner) Apply(ctx context.Context, desired Desired, rec *Record) (Outco
 	if err == nil && live.ID != "" {
 		rec.Resource = live.ID
 	}
+	recorded := ETagOf(rec.LiveHash)
+	desired.rerun = rec.Unverified && live != nil && recorded != "" && recorded != etag
 	act, _ := decide(snapshot{
 		desired: desired, hash: hash, live: live, record: *rec, retryDue: rec.Failure == nil || !r.now().Before(rec.Failure.RetryAt),
 	})
@@ -130,7 +134,7 @@ func (r *Runner) Apply(ctx context.Context, desired Desired, rec *Record) (Outco
 	case actBackOff:
 		return r.failedOutcome(rec, live), nil
 	case actDone:
-		return rec.complete(desired, hash, live), nil
+		return rec.complete(desired, hash, live, etag), nil
 	case actConflict:
 		if desired.Body.Replaces, err = r.replaceableUID(ctx, *live.Owner); err != nil {
 			return Outcome{}, err
@@ -146,19 +150,19 @@ func (r *Runner) Apply(ctx context.Context, desired Desired, rec *Record) (Outco
 }
 
 // complete records that the live resource matches the desired state.
-func (rec *Record) complete(desired Desired, hash string, live *arm.Resource) Outcome {
+func (rec *Record) complete(desired Desired, hash string, live *arm.Resource, etag string) Outcome {
 	rec.APIVersion = desired.APIVersion
 	rec.Previous = without(rec.Previous, rec.Resource)
 	if len(rec.Previous) == 0 || rec.Failure != nil && rec.Failure.Hash == hash {
 		rec.Failure = nil // The failed deletion of a former resource keeps its retry delay.
 	}
-	rec.LiveHash = liveHash(desired.Body.Properties, live.Properties)
+	rec.LiveHash = liveHash(desired.Body.Properties, live.Properties) + "@" + etag
 	return Outcome{State: Done, Resource: live, NeedsCleanup: len(rec.Previous) > 0}
 }
 
 // put sends the desired state. If the resource belongs to an object that no longer exists, put takes it over.
 func (r *Runner) put(ctx context.Context, desired Desired, hash string, live *arm.Resource, rec *Record) (Outcome, error) {
-	a, err := r.API.Put(ctx, desired.ID, desired.APIVersion, desired.request())
+	a, err := r.API.Put(ctx, desired.ID, desired.APIVersion, desired.request(), client.Precondition{Rerun: desired.rerun})
 	switch core.CodeOf(err) {
 	case "":
 		return r.recordPut(desired, hash, a, rec), nil
@@ -192,12 +196,12 @@ func (r *Runner) recordPut(desired Desired, hash string, a *client.WriteResult, 
 	if live != nil && live.ID != "" {
 		rec.Resource = live.ID
 	}
-	rec.APIVersion = desired.APIVersion
+	rec.APIVersion, rec.LiveHash = desired.APIVersion, ""
 	if a.Token != "" {
 		rec.Operation = &Operation{ResumeToken: a.Token, OperationKind: PUT, Hash: hash, Started: r.now()}
-		return Outcome{State: InProgress, Resource: live}
+		return Outcome{State: InProgress, Resource: live, Diverged: desired.rerun}
 	}
-	rec.AppliedHash, rec.LiveHash, rec.Failure = hash, "", nil
+	rec.AppliedHash, rec.Failure = hash, nil
 	live.Owner = cmp.Or(live.Owner, desired.Body.Owner)
 	switch {
 	case !client.State(live).Terminal():
@@ -205,7 +209,7 @@ func (r *Runner) recordPut(desired Desired, hash string, a *client.WriteResult, 
 	case !succeeded(live):
 		return r.fail(rec, hash, desired.RetryOn, core.Errorf(core.CodeInternal, "%s finished in state %s", live.ID, client.State(live)))
 	}
-	return rec.complete(desired, hash, live)
+	return rec.complete(desired, hash, live, a.ETag)
 }
 
 // poll checks the operation in flight and reports whether it is still running. The result of a finished

@@ -25,6 +25,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/radial-project/radial/api/arm"
@@ -52,6 +53,9 @@ type Desired struct {
 	// RetryOn identifies state outside the body that may have caused a failure, such as the environment's ETag.
 	// When it changes, the failure is retried immediately.
 	RetryOn string
+
+	// rerun runs the recipe even if its inputs are unchanged.
+	rerun bool
 }
 
 // Kinds of operations.
@@ -77,12 +81,22 @@ type Record struct {
 	// AppliedHash is the hash of the desired state that was last applied successfully.
 	AppliedHash string `json:"appliedHash,omitempty"`
 	// LiveHash is the hash of the live values of the desired properties right after they were applied. It
-	// detects changes by other clients.
+	// detects changes by other clients. It is followed by "@" and the ETag at which the resource was last up to date.
 	LiveHash string `json:"liveHash,omitempty"`
+	// Unverified means that this process did not produce LiveHash, so the record or the resource may come from a
+	// backup. If their ETags differ, the resource's outputs and values may not match the cluster, and its recipe
+	// runs again.
+	Unverified bool `json:"-"`
 	// Operation is the operation in flight, if any.
 	Operation *Operation `json:"operation,omitempty"`
 	// Failure is the last failed attempt, if any.
 	Failure *Failure `json:"failure,omitempty"`
+}
+
+// ETagOf returns the ETag in a [Record.LiveHash], or "" if it has none.
+func ETagOf(liveHash string) string {
+	_, etag, _ := strings.Cut(liveHash, "@")
+	return etag
 }
 
 // IDs returns id and the resources that the object is or was paired with, without duplicates and invalid ids.
@@ -152,6 +166,8 @@ type Outcome struct {
 	// NeedsCleanup means that the resource is Done but Record.Previous is not empty. The caller should store
 	// the record, publish the new resource to its consumers and then call [Runner.Clean].
 	NeedsCleanup bool
+	// Diverged means that this call started an operation because of [Record.Unverified].
+	Diverged bool
 }
 
 // Retry delays.

@@ -125,6 +125,8 @@ type reconciler struct {
 	// written maps a Recipe's UID to the resourceVersion of the controller's last write. An older cached object
 	// is read again from the API server, so that a reconcile never acts on a stale status.
 	written sync.Map
+	// verified maps a Recipe's UID to the live hash in its status, once this process has compared it with the resource.
+	verified sync.Map
 	// outageRetries counts, by UID, consecutive reconciles that could not reach the control plane.
 	outageRetries sync.Map
 }
@@ -155,6 +157,7 @@ func (r *reconciler) nextOutageDelay(uid types.UID) time.Duration {
 func (r *reconciler) forget(o pairing.Object, uid types.UID) {
 	r.Waker.Forget(o)
 	r.written.Delete(uid)
+	r.verified.Delete(uid)
 	r.outageRetries.Delete(uid)
 }
 
@@ -242,6 +245,9 @@ func (r *reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 		return reconcile.Result{}, err
 	}
 	result, err := p.finish(ctx, err)
+	if stored := p.before.Status.Pairing; stored != nil && p.outcome.State == pairing.Done {
+		r.verified.Store(recipe.UID, stored.LiveHash)
+	}
 	r.Waker.Track(object, !p.settled, p.trackedIDs()...)
 	return result, err
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -154,8 +155,14 @@ func (p *pass) recordIntent(ctx context.Context) error {
 
 // applyResource advances the paired resource towards the desired state.
 func (p *pass) applyResource(ctx context.Context) error {
+	verified, _ := p.r.verified.Load(p.recipe.UID)
+	p.record.Unverified = verified != p.record.LiveHash
 	out, err := p.r.runner.Apply(ctx, p.desired, &p.record)
 	p.outcome = out
+	if out.Diverged {
+		p.r.events.Eventf(p.recipe, nil, corev1.EventTypeWarning, "ResourceDiverged", "Provision",
+			"the resource changed while the controller was stopped, or a backup was restored; the recipe runs again to match the cluster")
+	}
 	if err != nil {
 		return err
 	}
