@@ -25,15 +25,18 @@ import (
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
+// resolver resolves scopes to the test's cluster.
+func (s *system) resolver() *scope.Resolver {
+	return scope.NewResolver(map[string]scope.Connect{core.LocalCluster: func(context.Context) (*kubernetes.Cluster, error) {
+		return kubernetes.New(core.LocalCluster, s.Config, kubernetes.Options{})
+	}})
+}
+
 // enableRendering makes the control plane render containers into the cluster. Other types still use the fake
 // cloud.
 func (s *system) enableRendering() {
 	engine := recipe.NewEngine(recipe.Options{
-		Rendered: renderer.Drivers(renderer.NewRenderer(renderer.RendererOptions{
-			Resolver: scope.NewResolver(map[string]scope.Connect{core.LocalCluster: func(context.Context) (*kubernetes.Cluster, error) {
-				return kubernetes.New(core.LocalCluster, s.Config, kubernetes.Options{})
-			}}),
-		})),
+		Rendered: renderer.Drivers(renderer.NewRenderer(renderer.RendererOptions{Resolver: s.resolver()})),
 	})
 	s.server.Recipes.OnExecute(func(ctx context.Context, r recipe.Request) (recipe.Result, error) {
 		if r.Resource.ID.Type() == renderer.Type {

@@ -183,6 +183,14 @@ func (p *Plane) Stop() {
 	}
 }
 
+// Reset replaces the plane with an empty one at the same address, without groups or environments.
+func (p *Plane) Reset() {
+	p.tb.Helper()
+	p.Stop()
+	p.dir = p.tb.TempDir()
+	p.Start()
+}
+
 // middleware counts requests and injects faults.
 func (p *Plane) middleware(h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
