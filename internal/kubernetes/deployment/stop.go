@@ -111,12 +111,9 @@ func (p *pass) failedStatus(reason, message string) workloadStatus {
 // removeFields removes the finalizer. After an opt-out it also removes the variables, the hold and the status.
 func (p *pass) removeFields(ctx context.Context) error {
 	if p.stopReason == stopDeleted {
-		path := metadataPath.pointer("finalizers", slices.Index(p.current.Finalizers, Finalizer))
-		return p.patch(ctx, types.JSONPatchType, []op{
-			{Op: "test", Path: "/metadata/uid", Value: p.current.UID},
-			{Op: "test", Path: path, Value: Finalizer},
-			{Op: "remove", Path: path},
-		})
+		return p.patch(ctx, types.StrategicMergePatchType, metadataPath.with(map[string]any{
+			"uid": p.current.UID, "$deleteFromPrimitiveList/finalizers": []string{Finalizer},
+		}))
 	}
 	if err := p.refresh(ctx); err != nil {
 		return err
