@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,13 +15,11 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
-	"k8s.io/utils/ptr"
 
 	"github.com/radial-project/radial/internal/core"
 )
@@ -46,6 +45,17 @@ func (b *bench) cluster() (c cluster, err error) {
 	}
 	c.dynamic, err = dynamic.NewForConfig(c.config)
 	return c, err
+}
+
+// freshCluster is like cluster, but first discards the cluster and the store that earlier parts have filled.
+func (b *bench) freshCluster() (cluster, error) {
+	if err := b.stopCluster(); err != nil {
+		return cluster{}, err
+	}
+	if err := os.RemoveAll(b.stateDir()); err != nil {
+		return cluster{}, err
+	}
+	return b.cluster()
 }
 
 func (c cluster) createNamespace(ctx context.Context, name string) error {
@@ -95,15 +105,7 @@ var recipes = schema.GroupVersionResource{Group: "radapp.io", Version: "v1alpha3
 func (b *bench) rollout(cs cluster, ns, name string, adopted bool) (float64, int, error) {
 	ctx, cancel := context.WithTimeout(b.ctx, time.Minute)
 	defer cancel()
-	labels := map[string]string{"app": name}
-	d := &appsv1.Deployment{
-		ObjectMeta: metav1.ObjectMeta{Name: name},
-		Spec: appsv1.DeploymentSpec{
-			Replicas: ptr.To[int32](1), Selector: &metav1.LabelSelector{MatchLabels: labels},
-			Template: corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: labels},
-				Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "web", Image: "registry.invalid/web:1"}}}},
-		},
-	}
+	d := newDeployment(name)
 	w, err := cs.AppsV1().Deployments(ns).Watch(ctx, metav1.ListOptions{FieldSelector: "metadata.name=" + name})
 	if err != nil {
 		return 0, 0, err
@@ -112,10 +114,7 @@ func (b *bench) rollout(cs cluster, ns, name string, adopted bool) (float64, int
 	start := time.Now()
 	if adopted {
 		d.Annotations = map[string]string{"radapp.io/connection-note": "note"}
-		r := &unstructured.Unstructured{Object: map[string]any{
-			"apiVersion": "radapp.io/v1alpha3", "kind": "Recipe", "metadata": map[string]any{"name": "note"},
-			"spec": map[string]any{"type": benchType, "parameters": map[string]any{"text": "hello", "url": "redis://example"}},
-		}}
+		r := newRecipe("note", map[string]any{"type": benchType, "parameters": map[string]any{"text": "hello", "url": "redis://example"}})
 		if _, err := cs.dynamic.Resource(recipes).Namespace(ns).Create(ctx, r, metav1.CreateOptions{}); err != nil {
 			return 0, 0, err
 		}
@@ -153,22 +152,15 @@ func (b *bench) idle() error {
 	if err != nil {
 		return err
 	}
-	before, err := b.countWrites(cs)
-	if err != nil {
-		return err
-	}
 	const idle = 20 * time.Second
-	if err := core.Sleep(b.ctx, idle); err != nil {
-		return err
-	}
-	after, err := b.countWrites(cs)
+	writes, err := b.writesDuring(cs, idle)
 	if err != nil {
 		return err
 	}
-	b.add(result{Name: fmt.Sprintf("API writes while idle for %s", idle), Value: after - before}.atMost(0))
+	b.add(result{Name: fmt.Sprintf("API writes while idle for %s", idle), Value: writes}.atMost(0))
 	total := 0.0
 	for _, p := range []string{"radial-server", "radial-controller"} {
-		mb, err := b.anonymousMemory(p)
+		mb, err := b.memoryOf(p, "smaps_rollup", "Pss_Anon")
 		if err != nil {
 			return err
 		}
@@ -179,26 +171,35 @@ func (b *bench) idle() error {
 	return nil
 }
 
-// countWrites returns the API server's count of mutating requests for the kinds that Radial writes.
-func (b *bench) countWrites(cs kubernetes.Interface) (float64, error) {
+// allWrites matches every client's writes to the kinds that Radial writes.
+const allWrites = `,resource="(deployments|recipes|secrets|events|configmaps|services)".*verb="(POST|PUT|PATCH|APPLY|DELETE)"`
+
+// writesDuring waits for d and returns the number of writes in that time.
+func (b *bench) writesDuring(cs cluster, d time.Duration) (float64, error) {
+	before, err := b.countRequests(cs, allWrites)
+	if err != nil {
+		return 0, err
+	}
+	if err := core.Sleep(b.ctx, d); err != nil {
+		return 0, err
+	}
+	after, err := b.countRequests(cs, allWrites)
+	return after - before, err
+}
+
+// countRequests returns the API server's count of the requests whose metric labels match a regular expression.
+func (b *bench) countRequests(cs cluster, expression string) (float64, error) {
 	raw, err := cs.Discovery().RESTClient().Get().AbsPath("/metrics").DoRaw(b.ctx)
 	if err != nil {
 		return 0, err
 	}
-	sum := 0.0
+	sum, pattern := 0.0, regexp.MustCompile(expression)
 	for line := range strings.Lines(string(raw)) {
 		if !strings.HasPrefix(line, "apiserver_request_total{") {
 			continue
 		}
 		labels, value, _ := strings.Cut(strings.TrimSpace(line), "} ")
-		relevant, mutating := false, false
-		for _, r := range []string{"deployments", "recipes", "secrets", "events", "configmaps", "services"} {
-			relevant = relevant || strings.Contains(labels, `resource="`+r+`"`)
-		}
-		for _, v := range []string{"POST", "PUT", "PATCH", "APPLY", "DELETE"} {
-			mutating = mutating || strings.Contains(labels, `verb="`+v+`"`)
-		}
-		if relevant && mutating {
+		if pattern.MatchString(labels) {
 			v, err := strconv.ParseFloat(value, 64)
 			if err != nil {
 				return 0, err
@@ -209,8 +210,8 @@ func (b *bench) countWrites(cs kubernetes.Interface) (float64, error) {
 	return sum, nil
 }
 
-// anonymousMemory returns the anonymous memory, in megabytes, of the named process of this run.
-func (b *bench) anonymousMemory(name string) (float64, error) {
+// memoryOf returns a field, in megabytes, of a file in /proc that describes the named process of this run.
+func (b *bench) memoryOf(name, file, field string) (float64, error) {
 	procs, err := filepath.Glob("/proc/[0-9]*/cmdline")
 	if err != nil {
 		return 0, err
@@ -221,7 +222,7 @@ func (b *bench) anonymousMemory(name string) (float64, error) {
 		if err != nil || filepath.Base(args[0]) != name || !strings.Contains(string(cmd), b.stateDir()) {
 			continue
 		}
-		return megabytes(filepath.Join(filepath.Dir(p), "smaps_rollup"), "Pss_Anon")
+		return megabytes(filepath.Join(filepath.Dir(p), file), field)
 	}
 	return 0, fmt.Errorf("no %s process found for state directory %s", name, b.stateDir())
 }

@@ -8,7 +8,8 @@
 //   - scale and graph measure a store of 100,000 resources.
 //   - recovery measures a killed server.
 //   - adopt and idle measure the controller. idle runs before later parts add workloads that need time to settle.
-//   - template, deploy, stack, cloud and webhook measure the features of the same names.
+//   - template, deploy, stack and cloud measure the features of the same names.
+//   - release, fleet, rotation and webhook measure adopted Deployments, each on a new cluster.
 //
 // The binaries are read from $RADIAL_BIN, or from bin/ by default.
 package main
@@ -72,7 +73,8 @@ func parts() []part {
 		{"statements", (*bench).statements},
 		{"scale", (*bench).scale}, {"graph", (*bench).graph}, {"recovery", (*bench).recovery},
 		{"adopt", (*bench).adopt}, {"idle", (*bench).idle}, {"template", (*bench).evaluate}, {"deploy", (*bench).deploy},
-		{"stack", (*bench).stack}, {"cloud", (*bench).cloud}, {"webhook", (*bench).webhook},
+		{"stack", (*bench).stack}, {"cloud", (*bench).cloud},
+		{"release", (*bench).release}, {"fleet", (*bench).fleet}, {"rotation", (*bench).rotation}, {"webhook", (*bench).webhook},
 	}
 }
 
@@ -225,6 +227,7 @@ func (b *bench) stopCluster() error {
 	if !b.started {
 		return nil
 	}
+	b.started = false
 	return b.radial("dev", "stop", "--dir", b.stateDir())
 }
 

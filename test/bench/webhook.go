@@ -18,10 +18,10 @@ import (
 	"github.com/radial-project/radial/internal/kubernetes/webhook"
 )
 
-// webhook measures rollouts and single writes with the webhook in place of the admission policies. It does not
+// webhook measures releases and single writes with the webhook in place of the admission policies. It does not
 // restore the policies, so it must be the last part.
 func (b *bench) webhook() error {
-	cs, err := b.cluster()
+	cs, err := b.freshCluster()
 	if err != nil {
 		return err
 	}
@@ -30,26 +30,14 @@ func (b *bench) webhook() error {
 	if err := switchToWebhook(ctx, cs); err != nil {
 		return err
 	}
-	var rollouts []float64
-	for i := range 40 {
-		ns := fmt.Sprintf("webhook-%d", i)
-		if err := cs.createNamespace(ctx, ns); err != nil {
-			return err
-		}
-		took, _, err := b.rollout(cs, ns, "web", true)
-		if err != nil {
-			return err
-		}
-		rollouts = append(rollouts, took)
+	if err := b.measureReleases(cs, "webhook", 350); err != nil {
+		return err
 	}
-	b.add(result{Name: "Recipe and connected Deployment to Available with the webhook, p95", Value: quantile(rollouts, 0.95),
-		Unit: "ms"}.atMost(350))
-
 	writes := map[bool][]float64{}
 	for i := range b.n {
 		called, start := i%2 == 0, time.Now()
 		patch := fmt.Appendf(nil, `{"metadata":{"annotations":{"radapp.io/enabled":"%t"}}}`, called)
-		d, err := cs.AppsV1().Deployments("webhook-0").Patch(ctx, "web", types.MergePatchType, patch,
+		d, err := cs.AppsV1().Deployments("adopted").Patch(ctx, workloadName(0), types.MergePatchType, patch,
 			metav1.PatchOptions{DryRun: []string{metav1.DryRunAll}})
 		if err != nil {
 			return err

@@ -1,0 +1,194 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/radial-project/radial/internal/core"
+)
+
+const (
+	releaseRounds = 40
+	fleetSize     = 500
+	rotationSize  = 100
+	withoutRadial = "without Radial"
+)
+
+// release measures how long the admission policy and the controller hold one Deployment at a time.
+func (b *bench) release() error {
+	cs, err := b.freshCluster()
+	if err != nil {
+		return err
+	}
+	return b.measureReleases(cs, "policy", 300)
+}
+
+// measureReleases alternates between plain Deployments and ones that connect to a Ready Recipe.
+func (b *bench) measureReleases(cs cluster, holder string, goal float64) error {
+	sides := []workloads{{cs, "plain", false}, {cs, "adopted", true}}
+	for _, w := range sides {
+		if _, err := w.createAll(b.ctx, 1); err != nil { // The first connection in a cluster also creates the hash key.
+			return err
+		}
+	}
+	writesBefore, rejectedBefore, err := b.countControllerWrites(cs)
+	if err != nil {
+		return err
+	}
+	times := map[bool][]float64{}
+	for i := 1; i <= releaseRounds; i++ {
+		for _, w := range sides {
+			took, err := w.timeUntil(b.ctx, 1, func(d *appsv1.Deployment) bool { return d.Name == workloadName(i) && released(d) },
+				func() error { return w.create(b.ctx, i) })
+			if err != nil {
+				return err
+			}
+			times[w.adopted] = append(times[w.adopted], milliseconds(took))
+			if err := core.Sleep(b.ctx, 100*time.Millisecond); err != nil { // The pod starts outside the next measurement.
+				return err
+			}
+		}
+	}
+	writes, rejected, err := b.countControllerWrites(cs)
+	b.add(result{Name: holder + ": Deployment to released with its variables, p95", Value: quantile(times[true], .95), Unit: "ms",
+		Baseline: quantile(times[false], .95), BaselineName: withoutRadial}.atMost(goal))
+	b.add(result{Name: holder + ": writes per release, mean", Value: (writes - writesBefore) / releaseRounds}.atMost(4))
+	b.add(result{Name: holder + ": rejected attempts per release, mean", Value: (rejected - rejectedBefore) / releaseRounds})
+	return err
+}
+
+// countControllerWrites returns how many of the controller's writes the API server has accepted and rejected.
+func (b *bench) countControllerWrites(cs cluster) (accepted, rejected float64, err error) {
+	// Kubernetes itself writes Deployments with PUT.
+	const writes = `.*,resource="(deployments".*verb="(PATCH|APPLY)|secrets".*verb="(POST|PUT|PATCH|APPLY|DELETE))"`
+	if accepted, err = b.countRequests(cs, `code="2`+writes); err != nil {
+		return 0, 0, err
+	}
+	rejected, err = b.countRequests(cs, `code="[^2]`+writes)
+	return accepted, rejected, err
+}
+
+// fleet creates 500 Deployments at once, first plain ones and then connected ones, each on a new cluster.
+func (b *bench) fleet() (err error) {
+	var cs cluster
+	rates := map[bool]float64{}
+	for _, adopted := range []bool{false, true} {
+		if cs, err = b.freshCluster(); err != nil {
+			return err
+		}
+		took, err := workloads{cs, "fleet", adopted}.createAll(b.ctx, fleetSize)
+		if err != nil {
+			return err
+		}
+		rates[adopted] = fleetSize / took.Seconds()
+	}
+	name := fmt.Sprintf("%d Deployments at once: ", fleetSize)
+	b.add(result{Name: name + "rate to Available", Value: rates[true], Unit: "/s", Baseline: rates[false], BaselineName: withoutRadial,
+		Goal: "≥ 0.5×", Met: rates[true] >= rates[false]/2})
+	return b.fleetCost(cs, name)
+}
+
+// fleetCost reports the writes and the memory that adopting the Deployments took, and the writes that follow it.
+func (b *bench) fleetCost(cs cluster, name string) error {
+	const settle, steady = 2 * time.Second, 12 * time.Second
+	if err := core.Sleep(b.ctx, settle); err != nil {
+		return err
+	}
+	writes, _, err := b.countControllerWrites(cs)
+	if err != nil {
+		return err
+	}
+	b.add(result{Name: name + "writes for each", Value: writes / fleetSize})
+	if writes, err = b.writesDuring(cs, steady); err != nil {
+		return err
+	}
+	b.add(result{Name: name + "writes in the next " + steady.String(), Value: writes}.atMost(0))
+	controller, err := b.memoryOf("radial-controller", "status", "VmHWM")
+	if err != nil {
+		return err
+	}
+	b.add(result{Name: name + "peak resident memory of the controller", Value: controller, Unit: "MB"}.atMost(120))
+	server, err := b.memoryOf("radial-server", "status", "VmHWM")
+	b.add(result{Name: name + "peak resident memory of the server", Value: server, Unit: "MB"})
+	return err
+}
+
+// rotation measures the time from changing a password until 100 Deployments run only pods that have the new one.
+func (b *bench) rotation() error {
+	cs, err := b.freshCluster()
+	if err != nil {
+		return err
+	}
+	sides := []workloads{{cs, "plain", false}, {cs, "adopted", true}}
+	for _, w := range sides {
+		if _, err := w.createAll(b.ctx, rotationSize); err != nil {
+			return err
+		}
+	}
+	times := map[bool][]float64{}
+	for revision := 2; revision <= 4; revision++ {
+		password := fmt.Sprintf("password-%d", revision)
+		for _, w := range sides {
+			took, err := w.timeUntil(b.ctx, rotationSize, atRevision(revision), func() error { return w.rotate(b.ctx, password) })
+			if err != nil {
+				return err
+			}
+			times[w.adopted] = append(times[w.adopted], took.Seconds())
+			if err := w.checkPassword(b.ctx, password); err != nil {
+				return err
+			}
+		}
+	}
+	with, bare := quantile(times[true], .5), quantile(times[false], .5)
+	b.add(result{Name: fmt.Sprintf("rotated secret to new pods of %d Deployments, median", rotationSize), Value: with, Unit: "s",
+		Baseline: bare, BaselineName: withoutRadial, Goal: "≤ baseline + 2 s", Met: with <= bare+2})
+	return nil
+}
+
+// rotate changes the Secret that the Recipe reads. Without Radial, it points every Deployment to a new Secret.
+func (w workloads) rotate(ctx context.Context, password string) error {
+	if w.adopted {
+		patch := fmt.Appendf(nil, `{"stringData":{"password":%q}}`, password)
+		_, err := w.CoreV1().Secrets(w.namespace).Patch(ctx, database, types.MergePatchType, patch, metav1.PatchOptions{})
+		return err
+	}
+	if err := w.createSecret(ctx, password, password); err != nil {
+		return err
+	}
+	patch := fmt.Appendf(nil,
+		`[{"op":"replace","path":"/spec/template/spec/containers/0/env/0/valueFrom/secretKeyRef/name","value":%q}]`, password)
+	return parallel(rotationSize, workloadClients, func(i int) error {
+		_, err := w.AppsV1().Deployments(w.namespace).Patch(ctx, workloadName(i), types.JSONPatchType, patch, metav1.PatchOptions{})
+		return err
+	})
+}
+
+// checkPassword returns an error unless each Deployment has a pod that reads the given password.
+func (w workloads) checkPassword(ctx context.Context, password string) error {
+	pods, err := w.CoreV1().Pods(w.namespace).List(ctx, metav1.ListOptions{})
+	if err != nil {
+		return err
+	}
+	current := map[string]bool{}
+	for _, pod := range pods.Items {
+		for _, e := range pod.Spec.Containers[0].Env {
+			ref := e.ValueFrom.SecretKeyRef
+			s, err := w.CoreV1().Secrets(w.namespace).Get(ctx, ref.Name, metav1.GetOptions{})
+			if err != nil {
+				return err
+			}
+			if string(s.Data[ref.Key]) == password {
+				current[pod.Labels["app"]] = true
+			}
+		}
+	}
+	if len(current) != rotationSize {
+		return fmt.Errorf("only %d Deployments in namespace %s have a pod with the new password", len(current), w.namespace)
+	}
+	return nil
+}
