@@ -169,6 +169,9 @@ func (p *components) openServer(ctx context.Context) error {
 		Installation: p.installation, RecipeDeadline: c.recipeDeadline, OperationRetention: c.operationRetention,
 		AuditRetention: c.auditRetention,
 	}
+	if generated, ok := p.gatewayDeps.Certificates.(*serving.SelfSigned); ok {
+		o.CABundle = generated.Bundle
+	}
 	p.server, err = awaitStore(ctx, p.startup, func() (*server.Server, error) { return server.New(ctx, o) })
 	return err
 }

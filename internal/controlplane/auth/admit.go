@@ -57,7 +57,7 @@ func (h *Authorizer) Admit(w http.ResponseWriter, r *armhttp.Request, permission
 
 // authenticate sets the caller's identity.
 func (c *Caller) authenticate(r *http.Request) (err error) {
-	if c.Identity, err = c.authorizer.opts.Authenticator.Authenticate(r); err != nil {
+	if c.Identity, err = c.authorizer.identify(r); err != nil {
 		return err
 	}
 	c.record.Principal, c.record.Authentication = c.Principal().String(), string(c.Method)

@@ -3,7 +3,7 @@
 // Radial stores no users. A bearer token is reviewed by the cluster (TokenReview) or verified with the keys of
 // its OIDC issuer. A client certificate is verified against the cluster's client CA or a configured one. The
 // identity headers of a front proxy, such as the Kubernetes aggregation layer, are trusted if its certificate
-// is. Anonymous callers are rejected.
+// is. A registered cluster's token is compared with the hash in its [Member]. Anonymous callers are rejected.
 //
 // An [Assignment], stored as a resource of type System.Authorization/roleAssignments, grants a principal a role
 // at and below a scope. [Grants.Decide] is a pure function of the identity, the assignments and the access. The

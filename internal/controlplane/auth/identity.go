@@ -19,6 +19,7 @@ const (
 	MethodOIDC        Method = "oidc"        // signed by a configured issuer
 	MethodCertificate Method = "certificate" // a client certificate
 	MethodFrontProxy  Method = "front-proxy" // headers of a verified front proxy
+	MethodCluster     Method = "cluster"     // the credential of a registered cluster
 )
 
 // Identity is an authenticated caller.
@@ -37,6 +38,8 @@ type Identity struct {
 	// external is true if the caller is not a user of the cluster, even if the cluster has a user of the same
 	// name.
 	external bool
+	// member is the token of a registered cluster.
+	member memberToken
 }
 
 const serviceAccountPrefix = "system:serviceaccount:"
@@ -65,7 +68,7 @@ func (i Identity) Is(p Principal) bool { return slices.Contains(i.keys(), p.key(
 
 // CreatedByType returns the caller's type for ARM's systemData.
 func (i Identity) CreatedByType() string {
-	if _, _, ok := i.ServiceAccount(); ok {
+	if _, _, ok := i.ServiceAccount(); ok || i.Method == MethodCluster {
 		return "Application"
 	}
 	return "User"

@@ -211,7 +211,7 @@ func (g *Grants) Decide(identity Identity, a Access) Decision {
 	var restricted Decision
 	id := a.ID.Key()
 	for _, key := range identity.keys() {
-		for _, as := range g.byKey[key] {
+		for _, as := range g.grantsOf(identity, key) {
 			if !as.Role.Allows(a.Verb) || !appliesTo(as.scope, id, a.Verb) {
 				continue
 			}

@@ -66,6 +66,11 @@ func routeCases(operation string) []routeCase {
 	add("PUT", planeOwners, provider+"/manifest")
 	add("GET", planeOwners, system+"/keysets", system+"/auditRecords")
 	add("POST", planeOwners, system+"/keysets/rotate")
+	add("GET", planeOwners, system+"/clusters")
+	add("GET PUT DELETE", planeOwners, system+"/clusters/c")
+	// The handlers of these two routes admit only the cluster itself; package membership tests that.
+	add("POST", authenticated, system+"/clusters/c/heartbeat")
+	add("GET", withAnyRole, system+"/clusters/c/namespaces")
 
 	add("GET", shopReaders, statuses+"/"+operation, statuses+"/"+operation+"/messages", system+"/locations/global/operationResults/"+operation)
 	add("POST", shopWriters, statuses+"/"+operation+"/cancel", statuses+"/"+operation+"/retry")

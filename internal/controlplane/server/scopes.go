@@ -92,7 +92,8 @@ func (s *scopeAPI) listGroups(w http.ResponseWriter, r *armhttp.Request) error {
 	return listRows(w, r, s.store, store.Query{Scope: plane, Type: store.TypeGroup}, scopeResource)
 }
 
-// listRows writes one page of the rows that the caller may see. A query without a type leaves out scopes and cascades.
+// listRows writes one page of the rows that the caller may see. A query without a type leaves out scopes, cascades
+// and clusters.
 func listRows[T any](w http.ResponseWriter, r *armhttp.Request, rows store.Reader, q store.Query, convert func(core.Resource) T) error {
 	page, err := r.Page()
 	if err != nil {
@@ -106,7 +107,7 @@ func listRows[T any](w http.ResponseWriter, r *armhttp.Request, rows store.Reade
 	visible := auth.Viewer(r.Context())
 	var items []T
 	for _, res := range found.Resources {
-		if q.Type == "" && (res.ID.IsScope() || strings.EqualFold(res.ID.Type(), typeCascade)) {
+		if q.Type == "" && (res.ID.IsScope() || strings.EqualFold(res.ID.Type(), typeCascade) || res.ID.Type() == auth.TypeCluster) {
 			continue
 		}
 		if q.Type == store.TypePlane || visible(res.ID) { // Any role is enough to see the planes.

@@ -51,6 +51,8 @@ type Options struct {
 	// Auth authorizes requests and the actions of deployments. If it is nil, as in developer mode, everything
 	// is allowed.
 	Auth *auth.Authorizer
+	// CABundle returns the CAs of the server's generated certificates, for member clusters. It may be nil.
+	CABundle func() []byte
 	// ExtraRoutes are additional routes, keyed by pattern. The patterns must not overlap.
 	ExtraRoutes map[string]auth.Methods
 	// Loopback enables developer mode. The Host and Origin headers of every request are checked, so that
@@ -159,6 +161,7 @@ func New(ctx context.Context, o Options) (*Server, error) {
 	s.addRoutes(
 		(&changeAPI{d, types, o.Metrics}).routes,
 		scopes.routes,
+		s.clusterRoutes,
 		(&registrationAPI{o.Types, types, cascades}).routes,
 		(&adminAPI{o.Store, rotator}).routes,
 		(&operationAPI{d}).routes,

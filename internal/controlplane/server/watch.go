@@ -70,6 +70,9 @@ func (s *changeAPI) watch(w http.ResponseWriter, r *armhttp.Request) error {
 	}
 	for {
 		changes, err := s.next(ctx, subscription)
+		if len(changes) > 0 {
+			err = auth.CheckRevoked(ctx)
+		}
 		if err != nil || sendChanges(w, events, changes...) != nil {
 			return nil // The status has been sent, so the stream just ends and the client reconnects.
 		}
