@@ -113,7 +113,7 @@ images: $(BIN)/mkimage ## Build container images into dist/images, and push them
 chart-files: ## Copy the manifests from installation/ into the chart (a test checks that they match)
 	cp installation/controller.yaml installation/crd.yaml installation/holding.yaml \
 	  installation/server.yaml installation/server-policy.yaml charts/radial/files/
-	cp -r installation/webhook charts/radial/files/
+	cp -r installation/member installation/webhook charts/radial/files/
 	cd installation/ankka && cp --parents crd/*.yaml base/namespace.yaml base/*-grant.yaml base/*-policy.yaml \
 	  components/cloud-provider/*.yaml $(CURDIR)/charts/radial/files/ankka/
 	rm -f charts/radial/files/ankka/*/kustomization.yaml charts/radial/files/ankka/components/cloud-provider/kustomization.yaml \

@@ -59,7 +59,7 @@ server:
   # the extension's CA certificate (key ca.crt) and the Secret its bearer token (key token). See docs/extensions.md.
   extensions: []
   # Member clusters, each {name, kubeconfigSecret, controller}. The Secret contains a kubeconfig (key kubeconfig). The
-  # optional controller is the principal of that cluster's controller. See docs/member-clusters.md.
+  # optional controller is the principal of that cluster's controller. See docs/member-kubeconfig.md.
   memberClusters: []
   # OIDC issuers whose tokens the server accepts, in the format of --oidc-file (docs/authentication.md).
   oidcIssuers: []
@@ -143,6 +143,11 @@ controller:
   server:
     # Base URL of a remote control plane. Defaults to the server of this release.
     url: ""
+    # Join token and base64-encoded CA certificates, as `radial cluster register` prints them (docs/member-clusters.md).
+    joinToken: ""
+    caBundle: ""
+    # Existing Secret to use instead of those two values (keys token and, optionally, ca.crt).
+    joinSecret: ""
     # ConfigMap with the remote control plane's CA certificate (key ca.crt). If empty, the system roots are used.
     caConfigMap: ""
     # Audience of the controller's ServiceAccount token, which the control plane must accept.

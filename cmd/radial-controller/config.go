@@ -19,6 +19,7 @@ type config struct {
 	server      string
 	serverCA    string
 	serverToken string
+	joinSecret  string
 	cluster     string
 	namespace   string
 	readyFile   string
@@ -39,6 +40,8 @@ func parse(args []string, lookup func(string) (string, bool)) (config, error) {
 		"file with CA certificates for verifying the server, reloaded when it changes (default: the system's CAs)")
 	f.StringVar(&c.serverToken, "server-token-file", "",
 		"file with the bearer token for the server, reloaded when it changes (default: no token, as in developer mode)")
+	f.StringVar(&c.joinSecret, "join-secret", "",
+		"`name` of the Secret in --namespace with the join token from radial cluster register (keys token and ca.crt)")
 	f.StringVar(&c.cluster, "cluster", core.LocalCluster, "name of this cluster in resource ids and environments")
 	f.StringVar(&c.namespace, "namespace", installation.Namespace, "namespace of the controller's own objects")
 	f.StringVar(&c.readyFile, "ready-file", "", "`file` to write when /readyz first succeeds")
@@ -61,6 +64,8 @@ func (c *config) check() error {
 		return fmt.Errorf("--server is required; set it to the base URL of the Radial server, such as https://radial.example.com")
 	case err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https":
 		return fmt.Errorf("invalid --server %q: must be an http or https URL with a host", c.server)
+	case c.joinSecret != "" && (u.Scheme != "https" || c.serverToken != ""):
+		return fmt.Errorf("--join-secret needs an https URL in --server, and cannot be combined with --server-token-file")
 	case c.serverToken != "" && u.Scheme != "https":
 		return fmt.Errorf("cannot send the token from --server-token-file over plain HTTP to --server %q; use https", c.server)
 	}

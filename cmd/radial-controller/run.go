@@ -22,8 +22,6 @@ import (
 	metricsserver "sigs.k8s.io/controller-runtime/pkg/metrics/server"
 
 	"github.com/radial-project/radial/api/radapp"
-	"github.com/radial-project/radial/internal/client"
-	"github.com/radial-project/radial/internal/client/contexts"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/kubernetes/deployment"
 	"github.com/radial-project/radial/internal/kubernetes/pairing"
@@ -52,9 +50,10 @@ func (c config) run(ctx context.Context, cfg *rest.Config, log *slog.Logger) err
 	if err != nil {
 		return fmt.Errorf("cannot start: %w", err)
 	}
-	server := client.New(c.server, client.Options{
-		UserAgent: "radial-controller/" + core.Version, Transport: contexts.FileTransport(c.serverCA, c.serverToken),
-	})
+	server, err := c.connect(mgr, log)
+	if err != nil {
+		return err
+	}
 	waker, recipeProbe, deploymentProbe := pairing.NewWaker(server, log), pairing.NewWorkerProbe(), pairing.NewWorkerProbe()
 	if err := mgr.Add(waker); err != nil {
 		return err
@@ -121,7 +120,7 @@ func newManager(cfg *rest.Config, c config) (manager.Manager, error) {
 // runs in developer mode, where web pages must not read its metrics.
 func metricsOptions(c config) metricsserver.Options {
 	o := metricsserver.Options{BindAddress: c.MetricsListen}
-	if c.serverToken == "" {
+	if c.serverToken == "" && c.joinSecret == "" {
 		o.FilterProvider = func(*rest.Config, *http.Client) (metricsserver.Filter, error) {
 			return func(_ logr.Logger, h http.Handler) (http.Handler, error) {
 				return loopback.Guard(c.MetricsListen, h), nil

@@ -1,6 +1,8 @@
 package chart
 
 import (
+	"os"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -55,6 +57,21 @@ server:
 	} {
 		if !strings.Contains(string(raw), want) {
 			t.Errorf("no %q in the pod", want)
+		}
+	}
+}
+
+func TestMemberManifestMatchesInstallation(t *testing.T) {
+	t.Parallel()
+	want, err := os.ReadFile("../../installation/member/calls.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	objects := render(t, "radial-system", `{cluster: east, server: {enabled: false},
+  controller: {server: {url: "https://a", joinSecret: j}}}`)
+	for _, o := range parse(t, string(want)) {
+		if !reflect.DeepEqual(o, find(t, objects, o.GetKind(), o.GetName())) {
+			t.Errorf("the chart's %s %s differs from installation/member: run `make chart-files`", o.GetKind(), o.GetName())
 		}
 	}
 }

@@ -108,3 +108,8 @@ https://radial-server.{{ .Release.Namespace }}.svc:{{ .Values.server.service.por
 {{- define "radial.caConfigMap" -}}
 {{- .Values.server.tls.caConfigMap | default (ternary "radial-server-tls-ca" "" (empty .Values.server.tls.existingSecret)) -}}
 {{- end -}}
+
+{{- /* radial.joinSecret names the Secret with the join token. It is empty unless the cluster is a registered member. */ -}}
+{{- define "radial.joinSecret" -}}
+{{- .Values.controller.server.joinSecret | default (ternary "" "radial-cluster-join" (empty .Values.controller.server.joinToken)) -}}
+{{- end -}}

@@ -47,7 +47,12 @@ spec:
             {{- end }}
             - --log-level={{ .Values.controller.log.level }}
             - --log-format={{ .Values.controller.log.format }}
+            {{- with include "radial.joinSecret" . }}
+            - --join-secret={{ . }}
+            - --calls-account=radial-calls
+            {{- else }}
             - --server-token-file=/var/run/secrets/radial/token
+            {{- end }}
             {{- if $ca }}
             - --server-ca-file=/etc/radial/ca/ca.crt
             {{- end }}

@@ -1,0 +1,126 @@
+# The controller of a member cluster sends the control plane's calls to the API server as this account.
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: radial-calls
+  namespace: radial-system
+  labels:
+    app.kubernetes.io/part-of: radial
+automountServiceAccountToken: false
+---
+# The controller binds this role in the namespaces that environments name.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: radial-calls
+  labels:
+    app.kubernetes.io/part-of: radial
+rules:
+  - apiGroups: [apps]
+    resources: [deployments, statefulsets]
+    verbs: [get, list, watch, create, patch, delete]
+  - apiGroups: [batch]
+    resources: [jobs]
+    verbs: [get, list, watch, create, patch, delete]
+  - apiGroups: [""]
+    resources: [services, configmaps, persistentvolumeclaims, serviceaccounts]
+    verbs: [get, list, watch, create, patch, delete]
+  - apiGroups: [""]
+    resources: [secrets]
+    verbs: [get, create, patch, delete]
+  # Required to explain why a workload is not ready.
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [get, list, watch]
+  - apiGroups: [apps]
+    resources: [replicasets]
+    verbs: [get, list, watch]
+  - apiGroups: ["", events.k8s.io]
+    resources: [events]
+    verbs: [list]
+---
+# The server reads these objects to identify the cluster and to decide who may use a namespace.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: radial-calls-discovery
+  labels:
+    app.kubernetes.io/part-of: radial
+rules:
+  - apiGroups: [""]
+    resources: [namespaces]
+    verbs: [get]
+  - apiGroups: [""]
+    resources: [serviceaccounts]
+    resourceNames: [radial-server, radial-controller]
+    verbs: [get]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: radial-calls-discovery
+  labels:
+    app.kubernetes.io/part-of: radial
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: radial-calls-discovery}
+subjects:
+  - {kind: ServiceAccount, name: radial-calls, namespace: radial-system}
+---
+# The controller needs these permissions to manage the account's RoleBindings.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: radial-controller-member
+  labels:
+    app.kubernetes.io/part-of: radial
+rules:
+  - apiGroups: [""]
+    resources: [namespaces]
+    verbs: [get]
+  - apiGroups: [rbac.authorization.k8s.io]
+    resources: [clusterroles]
+    resourceNames: [radial-calls]
+    verbs: [get, bind]
+  - apiGroups: [rbac.authorization.k8s.io]
+    resources: [rolebindings]
+    verbs: [create]
+  - apiGroups: [rbac.authorization.k8s.io]
+    resources: [rolebindings]
+    resourceNames: [radial-calls]
+    verbs: [list, delete]
+  - apiGroups: [authorization.k8s.io]
+    resources: [subjectaccessreviews]
+    verbs: [create]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: radial-controller-member
+  labels:
+    app.kubernetes.io/part-of: radial
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: radial-controller-member}
+subjects:
+  - {kind: ServiceAccount, name: radial-controller, namespace: radial-system}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: radial-controller-member
+  namespace: radial-system
+  labels:
+    app.kubernetes.io/part-of: radial
+rules:
+  - apiGroups: [""]
+    resources: [serviceaccounts]
+    resourceNames: [radial-calls]
+    verbs: [impersonate]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: radial-controller-member
+  namespace: radial-system
+  labels:
+    app.kubernetes.io/part-of: radial
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: radial-controller-member}
+subjects:
+  - {kind: ServiceAccount, name: radial-controller, namespace: radial-system}
