@@ -106,7 +106,7 @@ Commands select a control plane in this order:
 		groupCommand(f), applicationCommand(f), installationGraph(f), adoptCommand(f),
 		resourceCommand(f), resourceTypeCommand(f), recipeCommand(f), resourceProviderCommand(f), recipePackCommand(f), operationCommand(f),
 		waitCommand(f), installationCommand(f), organizationsCommand(f), projectsCommand(f), servicesCommand(f),
-		roleCommand(f), keysetCommand(f), auditCommand(f), serverCommand(f), versionCommand(f))
+		clusterCommand(f), roleCommand(f), keysetCommand(f), auditCommand(f), serverCommand(f), versionCommand(f))
 	root.AddCommand(login.Commands(f.getenv, func(data any, text string, columns []string, rows [][]string) error {
 		return f.term.show(view{data: data, text: text, table: table{columns: columns, rows: rows}})
 	})...)

@@ -20,7 +20,7 @@ var commandGroups = []struct {
 	{"Applications:", []string{"adopt", "app", "graph", "resource", "deploy", "stack", "wait", "operation"}},
 	{"Environments and recipes:", []string{"env", "group", "recipe", "recipe-pack", "resource-type", "resource-provider"}},
 	{"Services:", []string{"organizations", "projects", "services", "installation"}},
-	{"Administration:", []string{"role", "audit", "keyset", "server"}},
+	{"Administration:", []string{"cluster", "role", "audit", "keyset", "server"}},
 }
 
 func groupCommands(root *cobra.Command) {

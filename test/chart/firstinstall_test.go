@@ -31,10 +31,9 @@ type terminal struct {
 }
 
 func newTerminal(t *testing.T) terminal {
-	s := terminal{T: t, dir: t.TempDir(), central: clustertest.Start(t), east: clustertest.Second(t), listen: freeAddress(t)}
-	var cancel context.CancelFunc
-	s.ctx, cancel = context.WithTimeout(t.Context(), 5*time.Minute)
-	t.Cleanup(cancel)
+	central, east := clustertest.Start(t), clustertest.Second(t)
+	s := newShell(t)
+	s.central, s.east = central, east
 	config := clientcmdapi.NewConfig()
 	config.CurrentContext = "central"
 	for name, c := range map[string]*clustertest.Cluster{"central": s.central, "east": s.east} {
@@ -45,6 +44,15 @@ func newTerminal(t *testing.T) terminal {
 		config.Contexts[name] = &clientcmdapi.Context{Cluster: name, AuthInfo: name}
 	}
 	s.must(clientcmd.WriteToFile(*config, s.path("kubeconfig")))
+	return s
+}
+
+// newShell returns a terminal without clusters.
+func newShell(t *testing.T) terminal {
+	s := terminal{T: t, dir: t.TempDir(), listen: freeAddress(t)}
+	var cancel context.CancelFunc
+	s.ctx, cancel = context.WithTimeout(t.Context(), 5*time.Minute)
+	t.Cleanup(cancel)
 	for name, target := range map[string]string{
 		"charts": filepath.Dir(chartDir), "kubectl": tool(t, "devcluster"), "helm": tool(t, "helm"), "radial": tool(t, "radial"),
 	} {
@@ -93,7 +101,7 @@ func (s terminal) start(c *clustertest.Cluster, program, healthFlag string, args
 // TestFirstInstallationAsDocumented runs the commands of the chart's notes and of the page on member clusters.
 func TestFirstInstallationAsDocumented(t *testing.T) {
 	s := newTerminal(t)
-	page, err := os.ReadFile("../../docs/member-clusters.md")
+	page, err := os.ReadFile("../../docs/member-kubeconfig.md")
 	s.must(err)
 	blocks := func(language string) [][]string {
 		return regexp.MustCompile("(?s)```"+language+"\n(.*?)```").FindAllStringSubmatch(string(page), -1)
