@@ -33,6 +33,7 @@ import (
 type process struct {
 	clustertest.Buffer // its log
 	exited             chan struct{}
+	stop               func()
 }
 
 func launch(t *testing.T, program string, environment []string, args ...string) *process {
@@ -45,9 +46,9 @@ func launch(t *testing.T, program string, environment []string, args ...string) 
 		t.Fatal(err)
 	}
 	go func() { _ = cmd.Wait(); close(p.exited) }()
+	p.stop = func() { _ = cmd.Process.Kill(); <-p.exited }
 	t.Cleanup(func() {
-		_ = cmd.Process.Kill()
-		<-p.exited
+		p.stop()
 		if t.Failed() {
 			t.Logf("%s:\n%s", filepath.Base(program), p)
 		}

@@ -1,0 +1,29 @@
+package clustertest
+
+import (
+	"errors"
+	"sync"
+	"testing"
+)
+
+// Dedicated starts n unrelated clusters for one test, and removes them when it finishes.
+func Dedicated(tb testing.TB, n int) []*Cluster {
+	tb.Helper()
+	Long(tb)
+	Program(tb, "devcluster")
+	clusters, errs := make([]*Cluster, n), make([]error, n)
+	var starting sync.WaitGroup
+	for i := range n {
+		starting.Go(func() {
+			// Copies of the template have the same UIDs, so only one cluster may use it.
+			if clusters[i], errs[i] = start(i > 0); errs[i] == nil {
+				tb.Cleanup(func() { _ = clusters[i].remove() })
+			}
+		})
+	}
+	starting.Wait()
+	if err := errors.Join(errs...); err != nil {
+		tb.Fatalf("start devcluster: %v", err)
+	}
+	return clusters
+}
