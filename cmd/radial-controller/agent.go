@@ -9,6 +9,7 @@ import (
 
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/kubernetes/agent"
+	"github.com/radial-project/radial/internal/kubernetes/membership"
 )
 
 // addAgent runs the server's calls as the ServiceAccount of --calls-account, if that is set.
@@ -18,6 +19,17 @@ func (c config) addAgent(mgr manager.Manager, server *client.Client, log *slog.L
 	}
 	cfg := rest.CopyConfig(mgr.GetConfig())
 	cfg.Impersonate = rest.ImpersonationConfig{UserName: "system:serviceaccount:" + c.namespace + ":" + c.callsAccount}
+	if c.joinSecret != "" && c.callsAccount == membership.CallsAccount { // The operator binds any other account.
+		member, err := c.memberOptions(mgr, log)
+		if err != nil {
+			return err
+		}
+		binder := &membership.Binder{Options: member, API: server, Recipes: mgr.GetClient()}
+		if err := mgr.Add(binder); err != nil {
+			return err
+		}
+		cfg.Wrap(binder.Wrap)
+	}
 	a, err := agent.New(c.cluster, server, cfg, log)
 	if err != nil {
 		return fmt.Errorf("cannot set up the agent for the server's calls: %w", err)

@@ -139,7 +139,7 @@ func (h *Authorizer) verifyMember(ctx context.Context, identity Identity) (Membe
 }
 
 // CheckRevoked returns an error if the request comes from a member cluster whose credential is no longer valid.
-// Streams and long polls call it before they send data.
+// Streams call it before they send data.
 func CheckRevoked(ctx context.Context) (err error) {
 	if c := From(ctx); c != nil && c.Method == MethodCluster {
 		_, err = c.authorizer.verifyMember(ctx, c.Identity)
