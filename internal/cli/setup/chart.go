@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"io/fs"
 	"slices"
 	"strings"
 
@@ -96,13 +97,38 @@ func (c Chart) manages(o *unstructured.Unstructured) bool {
 	return c.Controller
 }
 
-// apply installs one object unless the release manages it.
-func (c Chart) apply(ctx context.Context, in installer, o *unstructured.Unstructured) (Applied, error) {
+// relocate replaces Radial's default namespace everywhere in a manifest, as the chart does.
+func relocate(o *unstructured.Unstructured, namespace string) error {
 	raw, err := o.MarshalJSON()
 	if err != nil {
-		return Applied{}, err
+		return err
 	}
-	if err := o.UnmarshalJSON(bytes.ReplaceAll(raw, []byte(installation.Namespace), []byte(c.Namespace))); err != nil {
+	return o.UnmarshalJSON(bytes.ReplaceAll(raw, []byte(installation.Namespace), []byte(namespace)))
+}
+
+// Manifests returns the objects of the given kinds for an installation in a namespace, including those of the webhook.
+func Manifests(namespace string, kinds ...string) (selected []*unstructured.Unstructured, _ error) {
+	for _, root := range []fs.FS{installation.Files, installation.WebhookFiles} {
+		objects, err := readManifests(root)
+		if err != nil {
+			return nil, err
+		}
+		for _, o := range objects {
+			if !slices.Contains(kinds, o.GetKind()) {
+				continue
+			}
+			if err := relocate(o, namespace); err != nil {
+				return nil, err
+			}
+			selected = append(selected, o)
+		}
+	}
+	return selected, nil
+}
+
+// apply installs one object unless the release manages it.
+func (c Chart) apply(ctx context.Context, in installer, o *unstructured.Unstructured) (Applied, error) {
+	if err := relocate(o, c.Namespace); err != nil {
 		return Applied{}, err
 	}
 	if c.manages(o) {

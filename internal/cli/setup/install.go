@@ -232,6 +232,12 @@ func awaitRecipesAccepted(ctx context.Context, dyn dynamic.Interface, namespace 
 // awaitRolloutsHeld waits until the API server holds rollouts. A new policy does not take effect immediately,
 // and a workload applied before then would start without its environment variables.
 func awaitRolloutsHeld(ctx context.Context, dyn dynamic.Interface, namespace string) error {
+	return pollUntil(ctx, func() (bool, error) { return HoldsRollouts(ctx, dyn, namespace) },
+		"hold rollouts", "the policy was applied: is MutatingAdmissionPolicy disabled?")
+}
+
+// HoldsRollouts reports whether the API server pauses a new Deployment that has a connection. It sends a dry run.
+func HoldsRollouts(ctx context.Context, dyn dynamic.Interface, namespace string) (bool, error) {
 	probe := &unstructured.Unstructured{Object: map[string]any{
 		"apiVersion": "apps/v1", "kind": "Deployment",
 		"metadata": map[string]any{
@@ -247,14 +253,12 @@ func awaitRolloutsHeld(ctx context.Context, dyn dynamic.Interface, namespace str
 		},
 	}}
 	client := dyn.Resource(schema.GroupVersionResource{Group: "apps", Version: "v1", Resource: "deployments"}).Namespace(namespace)
-	return pollUntil(ctx, func() (bool, error) {
-		seen, err := client.Create(ctx, probe.DeepCopy(), metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
-		if err != nil {
-			return false, err
-		}
-		held, _, _ := unstructured.NestedBool(seen.Object, "spec", "paused")
-		return held, nil
-	}, "hold rollouts", "the policy was applied: is MutatingAdmissionPolicy disabled?")
+	seen, err := client.Create(ctx, probe, metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
+	if err != nil {
+		return false, err
+	}
+	held, _, _ := unstructured.NestedBool(seen.Object, "spec", "paused")
+	return held, nil
 }
 
 // pollUntil calls check until it returns true or an error, or ctx is done. what and since complete the error
