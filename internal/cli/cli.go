@@ -103,7 +103,7 @@ Commands select a control plane in this order:
 		return usagef("%w (see %s --help)", err, c.CommandPath())
 	})
 	root.AddCommand(devCommand(f), initCommand(f), deployCommand(f), stackCommand(f), environmentCommand(f),
-		groupCommand(f), applicationCommand(f), installationGraph(f), adoptCommand(f),
+		groupCommand(f), applicationCommand(f), installationGraph(f), adoptCommand(f), doctorCommand(f),
 		resourceCommand(f), resourceTypeCommand(f), recipeCommand(f), resourceProviderCommand(f), recipePackCommand(f), operationCommand(f),
 		waitCommand(f), installationCommand(f), organizationsCommand(f), projectsCommand(f), servicesCommand(f),
 		clusterCommand(f), roleCommand(f), keysetCommand(f), auditCommand(f), serverCommand(f), versionCommand(f))

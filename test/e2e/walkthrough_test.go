@@ -49,4 +49,5 @@ func TestWalkthrough(t *testing.T) {
 			t.Fatalf("walkthrough failed: %v%s", err, i.logs())
 		}
 	})
+	t.Run("radial doctor finds only the faults that are added", i.testDoctor)
 }

@@ -1,0 +1,143 @@
+package doctor
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// Severity is the importance of a finding.
+type Severity string
+
+// An Error means that something does not work. A Warning means that it may not work as intended.
+const (
+	Error   Severity = "error"
+	Warning Severity = "warning"
+)
+
+// Object names the subject of a finding: a Kubernetes object, a resource or a part of Radial.
+type Object struct {
+	Kind      string `json:"kind"`
+	Namespace string `json:"namespace,omitempty"`
+	Name      string `json:"name,omitempty"`
+}
+
+// String formats the object like "Deployment shop/web".
+func (o Object) String() string {
+	if o.Namespace != "" {
+		return o.Kind + " " + o.Namespace + "/" + o.Name
+	}
+	return strings.TrimSpace(o.Kind + " " + o.Name)
+}
+
+// kubectl returns the command that applies a verb to a namespaced object.
+func (o Object) kubectl(verb string) string {
+	return "kubectl -n " + o.Namespace + " " + verb + " " + strings.ToLower(o.Kind) + "/" + o.Name
+}
+
+// Finding is one problem.
+type Finding struct {
+	// Severity is the highest severity of the problem and its consequences.
+	Severity Severity `json:"severity"`
+	// Reason identifies the kind of problem for scripts. docs/troubleshooting.md lists the values.
+	Reason   string `json:"reason"`
+	Object   Object `json:"object"`
+	Cause    string `json:"cause"`
+	NextStep string `json:"nextStep"`
+	// Consequences are the problems that this one causes.
+	Consequences []*Finding `json:"consequences,omitempty"`
+
+	// A finding is a consequence of one that breaks a dependency it needs. The earliest such need decides.
+	breaks dependency
+	needs  []dependency
+	// inferred is the cause to report if no check has found one. Findings with the same inferred cause share it.
+	inferred *Finding
+	// recent marks work that may just be in progress. It is reported only as a consequence of an error.
+	recent bool
+	parent *Finding
+}
+
+// dependency names something that other things need: one of the constants, an [Object] or a resource id.
+type dependency string
+
+const (
+	needsCRD         dependency = "CRD"
+	needsVersion     dependency = "matching versions"
+	needsPermissions dependency = "controller permissions"
+	needsController  dependency = "controller"
+	needsServerPods  dependency = "server pods"
+	needsServer      dependency = "server"
+	needsEnvironment dependency = "any environment"
+	needsRecipes     dependency = "any recipe"
+)
+
+// fold arranges findings as trees whose roots are the root causes.
+func fold(findings []*Finding) []*Finding {
+	slices.SortFunc(findings, compareFindings) // The result must not depend on which check finished first.
+	broken := map[dependency]*Finding{}
+	for _, f := range slices.Backward(findings) {
+		if !f.recent {
+			broken[f.breaks] = f
+		}
+	}
+	for _, f := range findings {
+		if cause := f.inferred; cause != nil && !f.recent && f.findCause(broken) == nil && broken[cause.breaks] == nil {
+			broken[cause.breaks] = cause
+			findings = append(findings, cause)
+		}
+	}
+	roots := []*Finding{}
+	for _, f := range findings {
+		if f.parent = f.findCause(broken); f.parent == nil && f.inferred != nil {
+			f.parent = broken[f.inferred.breaks]
+		}
+		if f.parent != nil && (!f.recent || f.parent.Severity == Error) {
+			f.parent.Consequences = append(f.parent.Consequences, f)
+		} else if !f.recent {
+			roots = append(roots, f)
+		}
+	}
+	finish(roots)
+	return roots
+}
+
+// findCause returns the finding that explains f, or nil. It never returns f or one of its consequences.
+func (f *Finding) findCause(broken map[dependency]*Finding) *Finding {
+	for _, need := range f.needs {
+		ancestor := broken[need]
+		for ancestor != nil && ancestor != f {
+			ancestor = ancestor.parent
+		}
+		if broken[need] != nil && ancestor == nil {
+			return broken[need]
+		}
+	}
+	return nil
+}
+
+// finish cleans the texts, raises each severity to that of the worst consequence, and sorts every level.
+func finish(findings []*Finding) {
+	for _, f := range findings {
+		f.Object.Namespace, f.Object.Name = clean(f.Object.Namespace), clean(f.Object.Name)
+		f.Reason, f.Cause = clean(f.Reason), clean(f.Cause)
+		if finish(f.Consequences); len(f.Consequences) > 0 && f.Consequences[0].Severity == Error {
+			f.Severity = Error
+		}
+	}
+	slices.SortFunc(findings, compareFindings)
+}
+
+// compareFindings puts errors before warnings, and the installation before namespaced objects.
+func compareFindings(a, b *Finding) int {
+	return cmp.Or(cmp.Compare(a.Severity, b.Severity), cmp.Compare(a.Object.Namespace, b.Object.Namespace),
+		cmp.Compare(len(b.Consequences), len(a.Consequences)), cmp.Compare(a.Object.String(), b.Object.String()),
+		cmp.Compare(a.Reason, b.Reason), cmp.Compare(a.Cause, b.Cause))
+}
+
+var urlCredentials = regexp.MustCompile(`://[^/\s]*@`)
+
+// clean removes credentials from URLs and joins lines, so that text from an object cannot pose as another finding.
+func clean(text string) string {
+	return urlCredentials.ReplaceAllString(strings.Join(strings.Fields(text), " "), "://")
+}

@@ -1,0 +1,187 @@
+package doctor
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/client-go/tools/pager"
+
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/cli/setup"
+)
+
+const (
+	readOperationLog  = "find its operation with radial operation list, and read radial operation logs OPERATION"
+	correctAnnotation = "correct the annotation in the workload's manifest (docs/spec/deployment.md)"
+)
+
+// nextSteps maps the reasons of conditions, which docs/spec describes, to what the user should do.
+var nextSteps = map[string]string{
+	radapp.ReasonProvisioning:         readOperationLog,
+	radapp.ReasonProvisioningFailed:   "remove the cause, and Radial retries; for details, " + readOperationLog,
+	radapp.ReasonDeletionFailed:       "remove the cause, and Radial retries; for details, " + readOperationLog,
+	radapp.ReasonDeleting:             readOperationLog,
+	radapp.ReasonInvalidSpec:          "correct the Recipe's spec (docs/spec/recipe.md)",
+	radapp.ReasonTypeNotFound:         "set spec.type to one of radial resource-type list, or register it with radial resource-type create",
+	radapp.ReasonEnvironmentNotFound:  "create the environment with radial env create, or use one of radial env list",
+	radapp.ReasonEnvironmentAmbiguous: "name the environment by its full id",
+	radapp.ReasonEnvironmentRefused:   "ask an administrator of Radial to grant the access that the message names",
+	radapp.ReasonRecipeNotFound:       "register the recipe with radial recipe register, or set spec.recipe to one of radial recipe list",
+	radapp.ReasonNameConflict:         "rename one of the two objects, or move it to another application",
+	radapp.ReasonSecretConflict:       "give each Recipe its own spec.secretName",
+	radapp.ReasonSecretFailed:         "remove what prevents the write, or choose another spec.secretName",
+	radapp.ReasonValuesUnavailable:    "create or correct the Secret that spec.valuesFrom names",
+	radapp.ReasonWaitingForRollout:    "complete the rollouts of the connected workloads (docs/retention.md)",
+	"Updating":                        readOperationLog,
+	"ContainerFailed":                 readOperationLog,
+	"RecipeNotReady":                  "run radial doctor in the Recipe's namespace",
+	"WriteFailed":                     "change the quota, policy or webhook that rejects the controller's write",
+	"JobImmutable":                    "delete the Job and create it again",
+	"UnresolvedConnection":            "create or repair the Recipe, or " + correctAnnotation,
+	"InvalidAnnotation":               correctAnnotation,
+	"UnknownAnnotation":               correctAnnotation,
+	"NoSuchContainer":                 correctAnnotation,
+	"UnknownContainer":                correctAnnotation,
+	"VariablesOverridden":             "remove the variables from the pod template, unless you mean to override them",
+	"VariableCollision":               "rename one of the connections (docs/connections.md)",
+	"VariablesSkipped":                "mount the value from the Secret in the Recipe's spec.secretName instead",
+	"VariablesNotExpanded":            "start a new rollout, which corrects the order of the variables",
+}
+
+// eachItem calls visit with every object of a list, which it reads in pages.
+func eachItem[L runtime.Object](ctx context.Context, list func(context.Context, metav1.ListOptions) (L, error),
+	visit func(runtime.Object) error,
+) error {
+	pages := pager.New(func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) { return list(ctx, o) })
+	return pages.EachListItemWithAlloc(ctx, metav1.ListOptions{}, visit)
+}
+
+// checkNamespace keeps a misspelled namespace from looking healthy.
+func (e *examination) checkNamespace(ctx context.Context) error {
+	if e.Namespace == "" {
+		return nil
+	}
+	_, err := e.kube.CoreV1().Namespaces().Get(ctx, e.Namespace, metav1.GetOptions{})
+	if apierrors.IsNotFound(err) {
+		e.add(Finding{Reason: "NamespaceNotFound", Object: Object{Kind: "Namespace", Name: e.Namespace},
+			Cause: "it does not exist", NextStep: "select another namespace with -n, or all of them with -A"})
+	}
+	return ignoreNotFound(err)
+}
+
+func (e *examination) checkRecipes(ctx context.Context) error {
+	resource := radapp.GroupVersion.WithResource("recipes")
+	err := eachItem(ctx, e.dynamic.Resource(resource).Namespace(e.Namespace).List, func(o runtime.Object) error {
+		var r radapp.Recipe
+		if err := runtime.DefaultUnstructuredConverter.FromUnstructured(o.(*unstructured.Unstructured).Object, &r); err != nil {
+			return err
+		}
+		e.checkRecipe(&r)
+		return nil
+	})
+	if apierrors.IsNotFound(err) {
+		e.add(Finding{Reason: "CRDMissing", Object: Object{Kind: crdKind, Name: resource.GroupResource().String()}, breaks: needsCRD,
+			Cause: "the cluster does not serve Recipes, so Radial is not installed or incomplete", NextStep: e.layout.reinstall()})
+	}
+	return ignoreNotFound(err)
+}
+
+func (e *examination) checkRecipe(r *radapp.Recipe) {
+	object := Object{Kind: "Recipe", Namespace: r.Namespace, Name: r.Name}
+	ready := meta.FindStatusCondition(r.Status.Conditions, radapp.ConditionReady)
+	current := ready != nil && r.Status.ObservedGeneration == r.Generation
+	failing := current && ready.Status != metav1.ConditionTrue
+	var f Finding
+	switch {
+	case r.DeletionTimestamp != nil && !(failing && slices.Contains(r.Finalizers, radapp.RecipeFinalizer)):
+		f = e.stuckDeletion(object, &r.ObjectMeta)
+	case !current:
+		f = e.notReconciled(object, &r.ObjectMeta)
+	case failing:
+		f = e.conditionProblem(object, *ready, r.Spec.Environment)
+		switch f.Reason {
+		case radapp.ReasonRecipeNotFound:
+			f.needs = append(f.needs, needsRecipes)
+		case radapp.ReasonProvisioning, radapp.ReasonProvisioningFailed:
+			f.needs = append(f.needs, resourceDependency(r.Status.Resource))
+			f.recent = f.recent && (r.Status.Pairing == nil || r.Status.Pairing.Failure == nil) // A retry does not hide the failure.
+		}
+	default:
+		if c := meta.FindStatusCondition(r.Status.Conditions, radapp.ConditionReplacing); c != nil {
+			f = e.conditionProblem(object, *c, r.Spec.Environment)
+			f.Severity = Warning
+			e.add(f)
+		}
+		return
+	}
+	f.breaks = dependency(object.String())
+	e.add(f)
+}
+
+func resourceDependency(id string) dependency { return dependency("resource " + strings.ToLower(id)) }
+
+// conditionProblem turns a condition of a Recipe or a workload into a finding.
+func (e *examination) conditionProblem(object Object, c metav1.Condition, environment string) Finding {
+	f := Finding{Reason: c.Reason, Object: object, Cause: c.Message,
+		NextStep: cmp.Or(nextSteps[c.Reason], "read its events: "+object.kubectl("describe"))}
+	switch c.Reason {
+	case radapp.ReasonProvisioning, radapp.ReasonDeleting, radapp.ReasonWaitingForRollout, "Updating":
+		f.Cause = fmt.Sprintf("unfinished after %s: %s", e.age(c.LastTransitionTime.Time), c.Message)
+		f.recent, f.needs = e.isRecent(c.LastTransitionTime.Time), []dependency{needsServerPods, needsController}
+	case "RecipeNotReady":
+		f.recent = e.isRecent(c.LastTransitionTime.Time)
+	case radapp.ReasonServerUnavailable:
+		f.needs = []dependency{needsServerPods, needsServer}
+		f.inferred = &Finding{Severity: Error, Reason: "ControllerDisconnected", Object: controllerObject, breaks: needsServer,
+			Cause:    "it cannot reach the server, or the server rejects it",
+			NextStep: "check its server address, CA certificate and credential, and " + e.layout.readControllerLog()}
+	case radapp.ReasonEnvironmentNotFound:
+		missing := Object{Kind: "Environment", Name: cmp.Or(strings.TrimSpace(environment), setup.DefaultName)}
+		f.needs = []dependency{needsEnvironment}
+		f.inferred = &Finding{Severity: Error, Reason: c.Reason, Object: missing, Cause: "it does not exist", NextStep: f.NextStep,
+			breaks: dependency(missing.String())}
+	}
+	return f
+}
+
+// notReconciled describes an object that waits for the controller.
+func (e *examination) notReconciled(object Object, m *metav1.ObjectMeta) Finding {
+	return Finding{Reason: "NotReconciled", Object: object, Cause: "the controller has not processed its latest change",
+		NextStep: "read its events: " + object.kubectl("describe"),
+		recent:   e.isRecent(lastChange(m)), needs: []dependency{needsController, needsPermissions, needsCRD},
+		inferred: &Finding{Severity: Error, Reason: "ControllerInactive", Object: controllerObject, breaks: "reconciling",
+			Cause:    "it leaves objects unprocessed, so it is stopped, overloaded or unable to write to them",
+			NextStep: e.layout.readControllerLog()}}
+}
+
+// stuckDeletion describes an object whose finalizers remain.
+func (e *examination) stuckDeletion(object Object, m *metav1.ObjectMeta) Finding {
+	f := Finding{Object: object, NextStep: "check the controllers that own these finalizers; none of them is Radial's"}
+	if slices.ContainsFunc(m.Finalizers, func(name string) bool { return strings.HasPrefix(name, radapp.AnnotationPrefix) }) {
+		f = e.notReconciled(object, m)
+		f.NextStep = "restore the controller, or run radial-controller --uninstall if you have removed Radial"
+	}
+	f.Reason, f.recent = "FinalizerStuck", e.isRecent(m.DeletionTimestamp.Time)
+	f.Cause = fmt.Sprintf("its deletion has waited %s for %s", e.age(m.DeletionTimestamp.Time), strings.Join(m.Finalizers, ", "))
+	return f
+}
+
+// lastChange returns when anything but the status of an object was last written.
+func lastChange(m *metav1.ObjectMeta) time.Time {
+	last := m.CreationTimestamp.Time
+	for _, entry := range m.ManagedFields {
+		if entry.Subresource != "status" && entry.Time != nil && entry.Time.After(last) {
+			last = entry.Time.Time
+		}
+	}
+	return last
+}
