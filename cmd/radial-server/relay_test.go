@@ -50,7 +50,7 @@ func startRegisteredCluster(t *testing.T) registeredCluster {
 	}
 	defer db.Close()
 	id := core.MustParseID("/planes/radius/local/providers/System.Resources/clusters/east")
-	if _, err := db.Accept(t.Context(), store.Write{Resource: core.Resource{ID: id, State: core.StateSucceeded}}); err != nil {
+	if _, err := db.Accept(t.Context(), store.Write{Resource: core.Resource{ID: id, Properties: []byte(`{}`)}}); err != nil {
 		t.Fatal(err)
 	}
 	c.must(200, "PUT", group+ucp, `{}`)

@@ -15,7 +15,7 @@ var ClusterAgent = Permission{callers: byCluster}
 // authorizeAgent requires the role Controller for the route's cluster at the whole plane.
 func (c *Caller) authorizeAgent(r *armhttp.Request) error {
 	cluster := r.Vars["cluster"]
-	id := core.MustParseID("/planes/radius/local").Resource("System.Resources/clusters", cluster)
+	id := ClusterID(cluster)
 	c.record.Verb, c.record.ID = string(Secrets), id.String()
 	grants, err := c.authorizer.opts.Assignments.Grants(r.Context())
 	if err != nil {

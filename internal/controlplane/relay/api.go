@@ -11,6 +11,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
+	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
 )
@@ -137,7 +138,7 @@ func (a API) Answer(w http.ResponseWriter, r *armhttp.Request) error {
 		return core.Errorf(core.CodeTooLarge, "the answer is too large: its body may have %d bytes and its other fields %d",
 			arm.MaxCallBytes, maxAnswerText)
 	}
-	sealed, err := a.Sealer.Seal(clusterID(cluster), answerPath+id, answer)
+	sealed, err := a.Sealer.Seal(auth.ClusterID(cluster), answerPath+id, answer)
 	if err != nil {
 		return err
 	}

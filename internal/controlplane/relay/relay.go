@@ -15,6 +15,7 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/changefeed"
@@ -32,13 +33,9 @@ type Relay struct {
 	Now func() time.Time
 }
 
-func clusterID(name string) core.ID {
-	return core.MustParseID("/planes/radius/local").Resource("System.Resources/clusters", name)
-}
-
 // Registered reports whether a cluster is registered.
 func (r Relay) Registered(ctx context.Context, cluster string) (bool, error) {
-	_, _, err := r.Store.Get(ctx, clusterID(cluster))
+	_, err := auth.ReadMember(ctx, r.Store, cluster)
 	if core.IsCode(err, core.CodeNotFound) {
 		return false, nil
 	}
@@ -62,7 +59,7 @@ const (
 
 // open decrypts a request or an answer.
 func (r Relay) open(cluster, path, sealed string, into any) error {
-	value, err := r.Sealer.Open(clusterID(cluster), path, json.RawMessage(sealed))
+	value, err := r.Sealer.Open(auth.ClusterID(cluster), path, json.RawMessage(sealed))
 	if err != nil {
 		return err
 	}

@@ -25,6 +25,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
+	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/kubernetes/agent"
 	"github.com/radial-project/radial/internal/store"
@@ -56,8 +57,8 @@ func start(t *testing.T) *fixture {
 	ctx, dir, feed := t.Context(), t.TempDir(), changefeed.New()
 	db := must(sqlite.Open(ctx, filepath.Join(dir, "db"), sqlite.Options{Listener: feed.Publish}))
 	t.Cleanup(func() { _ = db.Close() })
-	for _, id := range []core.ID{clusterID("east").Scope(), clusterID("east")} {
-		must(db.Accept(ctx, store.Write{Resource: core.Resource{ID: id, State: core.StateSucceeded}}))
+	for _, id := range []core.ID{auth.ClusterID("east").Scope(), auth.ClusterID("east")} {
+		must(db.Accept(ctx, store.Write{Resource: core.Resource{ID: id, Properties: []byte(`{"fingerprint":"first"}`)}}))
 	}
 	r := Relay{Store: db, Feed: feed, Now: time.Now, Sealer: must(seal.Open(ctx, db, must(seal.LoadOrCreateKey(filepath.Join(dir, "key")))))}
 	f := &fixture{t: t, transport: r.Config("East", time.Minute).Transport.(*transport)}
@@ -229,8 +230,19 @@ func TestAbsentOrRemovedClusterIsReported(t *testing.T) {
 	}
 	f.timedOut.Store(false)
 	done := f.write(t.Context(), "x")
-	must(f.Store.AcceptDelete(t.Context(), store.Delete{ID: clusterID("east"), Expect: "*"}))
+	must(f.Store.AcceptDelete(t.Context(), store.Delete{ID: auth.ClusterID("east"), Expect: "*"}))
 	f.wantError(<-done, "the cluster was removed")
+}
+
+func TestRunStopsWhenItsClusterIsReplaced(t *testing.T) {
+	f := start(t)
+	f.startAgent(func(http.ResponseWriter, *http.Request) {})
+	if err := <-f.write(t.Context(), "x"); err != nil {
+		t.Fatal(err)
+	}
+	replacement := core.Resource{ID: auth.ClusterID("east"), Properties: []byte(`{"fingerprint":"second"}`)}
+	must(f.Store.Accept(t.Context(), store.Write{Resource: replacement, Expect: "*"}))
+	f.wantError(<-f.write(t.Context(), "x"), "was replaced")
 }
 
 func TestWatchResumesAfterItsLastCompleteEvent(t *testing.T) {

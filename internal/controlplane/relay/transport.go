@@ -15,6 +15,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
 )
@@ -46,6 +47,8 @@ type transport struct {
 	timeout  time.Duration
 	lifetime core.Backoff
 	timedOut atomic.Bool
+	// fingerprint identifies the cluster that gave the first answer.
+	fingerprint atomic.Pointer[string]
 }
 
 // RoundTrip implements [http.RoundTripper].
@@ -101,6 +104,9 @@ func (t *transport) send(ctx context.Context, call arm.Call) (arm.CallAnswer, er
 func (t *transport) repeat(ctx context.Context, call arm.Call) (answer arm.CallAnswer, err error) {
 	for lost := 0; ; {
 		stored, err := t.post(ctx, call, t.lifetime.Delay(lost))
+		if err == nil {
+			err = t.checkRegistration(ctx, stored.Answer != "")
+		}
 		switch {
 		case err != nil:
 			return answer, err
@@ -112,18 +118,29 @@ func (t *transport) repeat(ctx context.Context, call arm.Call) (answer arm.CallA
 		case stored.Lease != "":
 			lost++
 		}
-		if registered, err := t.Registered(ctx, t.cluster); err != nil {
-			return answer, err
-		} else if !registered {
-			return answer, core.Errorf(core.CodeTarget, "the cluster was removed: add it again with radial cluster register %s", t.cluster)
-		}
 	}
+}
+
+// checkRegistration returns an error if the cluster was removed, or if another one has taken its name since the first
+// answer. A run must not record the objects of one cluster with the identity of another.
+func (t *transport) checkRegistration(ctx context.Context, answered bool) error {
+	member, err := auth.ReadMember(ctx, t.Store, t.cluster)
+	if core.IsCode(err, core.CodeNotFound) {
+		return core.Errorf(core.CodeTarget, "the cluster was removed: add it again with radial cluster register %s", t.cluster)
+	}
+	if err != nil || !answered || member.Fingerprint == "" {
+		return err
+	}
+	if t.fingerprint.CompareAndSwap(nil, &member.Fingerprint); *t.fingerprint.Load() != member.Fingerprint {
+		return core.Errorf(core.CodeTarget, "the cluster was replaced by another one during the operation: try again")
+	}
+	return nil
 }
 
 // post stores one call and returns its state when it has been answered or has expired.
 func (t *transport) post(ctx context.Context, call arm.Call, lifetime time.Duration) (store.Call, error) {
 	id := uuid.NewString()
-	sealed, err := t.Sealer.Seal(clusterID(t.cluster), requestPath+id, call)
+	sealed, err := t.Sealer.Seal(auth.ClusterID(t.cluster), requestPath+id, call)
 	if err != nil {
 		return store.Call{}, err
 	}
