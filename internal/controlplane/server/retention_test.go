@@ -17,7 +17,14 @@ func startWithOutputPerRecipe(t *testing.T) (a *api, deleted func() int) {
 		outputs := []core.Output{output(run.Definition.Name)}
 		return recipe.Result{Definition: run.Definition, Outputs: outputs}, run.Record(ctx, outputs, nil)
 	}}
-	return start(t, Options{Recipes: engine(d)}), func() int {
+	recipes := recipe.NewEngine(recipe.Options{
+		Drivers: map[string]recipe.Driver{"bicep": d},
+		Load: func(ctx context.Context, id core.ID) (core.Resource, error) {
+			r, _, err := a.Store.Get(ctx, id)
+			return r, err
+		},
+	})
+	return start(t, Options{Recipes: recipes}), func() int {
 		d.mu.Lock()
 		defer d.mu.Unlock()
 		return len(d.deleted)
@@ -109,4 +116,36 @@ func TestExistingValuesAreValidatedAndDeleteNothing(t *testing.T) {
 		t.Errorf("got %s and %d deletions, want the host, no token and no deletion", got.raw, deleted())
 	}
 	a.want(a.send("DELETE", provisioned("db"), nil), 409)
+}
+
+func TestRetainInARecipePackAppliesEvenIfPacksConflict(t *testing.T) {
+	t.Parallel()
+	a, deleted := startWithOutputPerRecipe(t)
+	const prefix = group + "/providers/Radius.Core/"
+	put := func(name, properties string) {
+		a.want(a.send("PUT", version(prefix+name, "2025-08-01-preview"), `{"properties":{`+properties+`}}`), 200)
+	}
+	putPack := func(name, policy string) {
+		put("recipePacks/"+name, fmt.Sprintf(`"recipes":{%q:{"kind":"bicep","source":"test/made:1","deletionPolicy":%q}}`,
+			provisionedType, policy))
+	}
+	putEnvironment := func(policy, packs string) {
+		put("environments/packed", fmt.Sprintf(`"deletionPolicy":%q,"recipePacks":[%s],"providers":{"kubernetes":{"namespace":"packed"}}`,
+			policy, packs))
+	}
+	putPack("data", "Delete")
+	putPack("other", "Delete")
+	putEnvironment("Delete", `"data"`)
+	a.succeed(a.send("PUT", provisioned("db"), props(map[string]any{"environment": prefix + "environments/packed"})))
+	putPack("data", "Retain")
+	for _, c := range [][2]string{{"Delete", `"data"`}, {"Delete", `"data","other"`}, {"Delete", `"other","data"`}, {"Retain", `"other"`}} {
+		putEnvironment(c[0], c[1])
+		if got := a.send("DELETE", provisioned("db"), nil); got.code() != "DeletionRefused" {
+			t.Fatalf("with the policy %s and the packs %s: got %s, want DeletionRefused", c[0], c[1], got.raw)
+		}
+	}
+	putEnvironment("Delete", `"other"`)
+	if a.succeed(a.send("DELETE", provisioned("db"), nil)); deleted() != 1 {
+		t.Errorf("deleted %d outputs under the policy Delete, want 1", deleted())
+	}
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/document"
 )
@@ -109,11 +110,20 @@ func (e *Environment) readRadius(ctx context.Context, r core.Resource, load func
 	e.DeletionPolicy = props.DeletionPolicy
 	e.Cluster = cmp.Or(props.Providers.Kubernetes.Cluster, props.Compute.Cluster)
 	e.Parameters = props.RecipeParameters
-	from := map[string]string{} // pack names by lower-case type, for reporting conflicts
-	for _, ref := range props.RecipePacks {
+	return e.readPacks(ctx, props.RecipePacks, load)
+}
+
+// readPacks adds the recipes of the packs. After a conflict it reads on and prefers the recipe with the policy Retain,
+// because deletions use the result despite the error.
+func (e *Environment) readPacks(
+	ctx context.Context, packs []string, load func(context.Context, core.ID) (core.Resource, error),
+) (conflict error) {
+	type origin struct{ pack, typ string }
+	from := map[string]origin{} // by lower-case type
+	for _, ref := range packs {
 		id, err := core.ParseID(ref)
 		if err != nil { // A bare name refers to a pack in the environment's resource group.
-			id = r.ID.Resource("Radius.Core/recipePacks", ref)
+			id = e.ID.Resource("Radius.Core/recipePacks", ref)
 		}
 		pack, err := load(ctx, id)
 		if err != nil {
@@ -126,17 +136,21 @@ func (e *Environment) readRadius(ctx context.Context, r core.Resource, load func
 			return err
 		}
 		for typ, d := range body.Recipes {
-			if other := from[strings.ToLower(typ)]; other != "" {
-				return core.Errorf(core.CodeConflict, "environment %q has two recipes for %s, from the packs %s and %s: remove one of them",
-					e.Name, typ, other, id.Name()).WithTarget(r.ID.String())
+			if other, ok := from[strings.ToLower(typ)]; ok {
+				conflict = core.Errorf(core.CodeConflict, "environment %q has two recipes for %s, from the packs %s and %s: remove one of them",
+					e.Name, typ, other.pack, id.Name()).WithTarget(e.ID.String())
+				if d.DeletionPolicy != radapp.DeletionPolicyRetain {
+					continue
+				}
+				delete(e.Recipes, other.typ)
 			}
-			from[strings.ToLower(typ)] = id.Name()
+			from[strings.ToLower(typ)] = origin{id.Name(), typ}
 			def := Definition{Name: DefaultName, Kind: cmp.Or(d.Kind, d.RecipeKind), Path: cmp.Or(d.Source, d.RecipeLocation),
 				Parameters: d.Parameters, PlainHTTP: d.PlainHTTP, DeletionPolicy: d.DeletionPolicy, Outputs: d.Outputs}
 			e.Recipes[typ] = map[string]Definition{DefaultName: def}
 		}
 	}
-	return nil
+	return conflict
 }
 
 func decode(r core.Resource, into any) error {
