@@ -1,0 +1,98 @@
+package main
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	coordinationv1 "k8s.io/api/coordination/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/wait"
+	kube "sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/installation"
+	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/servertest"
+)
+
+// The tests in this file are not parallel, because a controller serves the whole cluster.
+
+func createRecipe(t *testing.T, namespace string) *radapp.Recipe {
+	r := &radapp.Recipe{
+		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "db"},
+		Spec:       radapp.RecipeSpec{Type: "Applications.Datastores/redisCaches", SecretName: "db"},
+	}
+	must(t, install.admin.Create(t.Context(), r))
+	t.Cleanup(func() { // The controllers of later tests would reconcile it.
+		ctx, patch := context.Background(), kube.RawPatch(types.MergePatchType, []byte(`{"metadata":{"finalizers":null}}`))
+		must(t, kube.IgnoreNotFound(install.admin.Delete(ctx, r)))
+		must(t, kube.IgnoreNotFound(install.admin.Patch(ctx, r, patch)))
+	})
+	return r
+}
+
+// awaitRecipe reads a Recipe into r until it satisfies want.
+func awaitRecipe(t *testing.T, r *radapp.Recipe, want func(*radapp.Recipe) bool) {
+	t.Helper()
+	if err := wait.PollUntilContextTimeout(t.Context(), 20*time.Millisecond, time.Minute, true, func(ctx context.Context) (bool, error) {
+		err := install.admin.Get(ctx, kube.ObjectKeyFromObject(r), r)
+		return want(r), err
+	}); err != nil {
+		t.Fatalf("waiting for the Recipe: %v; its status is %+v", err, r.Status)
+	}
+}
+
+func isReady(r *radapp.Recipe) bool {
+	return meta.IsStatusConditionTrue(r.Status.Conditions, radapp.ConditionReady)
+}
+
+func TestStandbyFinishesTheWorkOfAKilledLeader(t *testing.T) {
+	clustertest.Long(t)
+	plane := servertest.Start(t)
+	blocked, unblock := context.WithCancel(t.Context())
+	defer unblock()
+	plane.Recipes.OnExecute(func(context.Context, recipe.Request) (recipe.Result, error) {
+		<-blocked.Done()
+		return servertest.Result(), nil
+	})
+	leader := start(t, plane.URL, "--leader-elect")
+	r := createRecipe(t, clustertest.Start(t).Namespace(t, "failover"))
+	awaitRecipe(t, r, func(r *radapp.Recipe) bool { return plane.Recipes.Runs(r.Status.Resource) > 0 })
+	standby := start(t, plane.URL, "--leader-elect")
+	standby.get("http://"+standby.health+"/readyz", 200)
+
+	must(t, leader.cmd.Process.Kill())
+	_ = leader.stop() // It waits for the exit and reports the kill.
+	unblock()
+	// The lease would otherwise take 15 seconds to expire.
+	lease := &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Namespace: installation.Namespace, Name: leaseName}}
+	must(t, install.admin.Patch(t.Context(), lease, kube.RawPatch(types.MergePatchType, []byte(`{"spec":{"leaseDurationSeconds":1}}`))))
+	awaitRecipe(t, r, isReady)
+	if n := plane.Recipes.Runs(r.Status.Resource); n != 1 || r.Status.Secret == nil {
+		t.Errorf("got %d runs and the Secret %v, want one run and a Secret", n, r.Status.Secret)
+	}
+}
+
+func TestReinstalledControllerFindsWhatWasProvisioned(t *testing.T) {
+	plane := servertest.Start(t)
+	first := start(t, plane.URL)
+	old := createRecipe(t, clustertest.Start(t).Namespace(t, "reinstall"))
+	awaitRecipe(t, old, isReady)
+	must(t, first.stop())
+	must(t, runToEnd(t, "--uninstall"))
+	must(t, install.admin.Get(t.Context(), kube.ObjectKeyFromObject(old), &corev1.Secret{}))
+
+	// The new Recipe has another UID and no status, so only the id leads to the resource.
+	must(t, install.admin.Delete(t.Context(), old))
+	r := createRecipe(t, old.Namespace)
+	start(t, plane.URL)
+	awaitRecipe(t, r, isReady)
+	if n := plane.Recipes.Deletes(old.Status.Resource); n != 0 || r.Status.Resource != old.Status.Resource {
+		t.Errorf("got %d deletions and the resource %s, want none and %s", n, r.Status.Resource, old.Status.Resource)
+	}
+}
