@@ -110,6 +110,8 @@ func TestWebhookHoldsRolloutsUntilTheClusterIsUpgraded(t *testing.T) {
 		"--metrics-listen", "0", "--kubeconfig", kubeconfig(ctx, t, clients, c.Config, installation.Namespace, "radial-controller"),
 	).waitForOK(ctx, t, http.DefaultClient, "http://"+health+"/readyz/webhook")
 	awaitHeld()
+	deployments := clients.AppsV1().Deployments(c.Namespace(t, "held"))
+	must(deployments.Create(ctx, &probe, metav1.CreateOptions{}))
 
 	clustertest.Upgrade(t)
 	radialInit() // It must leave the release's webhook alone.
@@ -119,6 +121,10 @@ func TestWebhookHoldsRolloutsUntilTheClusterIsUpgraded(t *testing.T) {
 		t.Fatalf("reading the webhook after helm upgrade: got %v, want not found", err)
 	}
 	awaitHeld()
+	resumed, err := deployments.Patch(ctx, probe.Name, types.MergePatchType, []byte(`{"spec":{"paused":false}}`), metav1.PatchOptions{})
+	if must(nil, err); !resumed.Spec.Paused || resumed.Status.Replicas > 0 {
+		t.Error("the policy did not continue the webhook's hold")
+	}
 
 	// A webhook that an earlier radial init installed is removed by the next one.
 	configuration.ObjectMeta = metav1.ObjectMeta{Name: installation.Holding}
