@@ -23,7 +23,10 @@ FUZZTIME     ?= 30s
 
 # These adoption tests run a second time on a Kubernetes release that needs the webhook.
 OLDER_KUBERNETES ?= 1.34.3
-OLDER_TESTS      ?= MatchesModel|MatchesMutate|EveryKindIsHeld|HoldReleases|RollsOutOnce|ServerSideApply
+OLDER_TESTS      ?= MatchesModel|MatchesMutate|EveryKindIsHeld|HoldReleases|RollsOutOnce|ServerSideApply|GitOps|EveryKindSurvives|RecoveryFrom
+
+# The GitOps tests run this release beside the Helm 4 of tools/helm.
+HELM3 ?= 3.19.0
 
 .DEFAULT_GOAL := help
 .DELETE_ON_ERROR:
@@ -61,11 +64,15 @@ realnode: $(BIN)/devcluster ## Build kubelet, kube-proxy and containerd for NODE
 	devcluster/realnode/build.sh $(BIN)/realnode
 
 .PHONY: tools
-tools: $(TOOLS) postgresql older-kubernetes ## Build or install the test tools, such as helm, registry, staticcheck and PostgreSQL
+tools: $(TOOLS) postgresql older-kubernetes helm3 ## Build or install the test tools, such as helm, registry, staticcheck and PostgreSQL
 
 .PHONY: older-kubernetes
 older-kubernetes: ## Install Kubernetes OLDER_KUBERNETES from conda-forge into bin/, if micromamba is available
-	@tools/older-kubernetes.sh $(BIN)/older-kubernetes $(OLDER_KUBERNETES)
+	@tools/conda-package.sh $(BIN)/older-kubernetes kubernetes-server $(OLDER_KUBERNETES)
+
+.PHONY: helm3
+helm3: ## Install Helm 3 from conda-forge into bin/, if micromamba is available
+	@tools/conda-package.sh $(BIN)/helm3 kubernetes-helm $(HELM3)
 
 .PHONY: postgresql
 postgresql: ## Install Debian's PostgreSQL if it is missing (needs root or sudo); tests start their own servers
@@ -178,6 +185,7 @@ test: build tools ## Run all tests with the built programs
 	  ./internal/kubernetes/deployment) || failed="$$failed older-kubernetes"; \
 	[ -d $(BIN)/older-kubernetes ] || echo "NOT TESTED: Kubernetes $(OLDER_KUBERNETES), which needs micromamba and conda-forge." \
 	  "Its tests ran on the development cluster instead, with the webhook."; \
+	[ -d $(BIN)/helm3 ] || echo "NOT TESTED: Helm $(HELM3), which needs micromamba and conda-forge."; \
 	[ -z "$$failed" ] || { echo "failed:$$failed" >&2; exit 1; }
 
 .PHONY: test-short

@@ -3,9 +3,6 @@ package deployment
 import (
 	"encoding/json"
 	"fmt"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -350,53 +347,6 @@ func TestJobThatCannotBeConnectedSaysWhy(t *testing.T) {
 	if w := s.awaitWorkload(t, job, reasonJobImmutable); w.pause != notPaused {
 		t.Errorf("the running Job is %s", w.pause)
 	}
-}
-
-func TestHelmAndKubectlManageEveryKind(t *testing.T) {
-	clustertest.Long(t)
-	s, dir := start(t), t.TempDir()
-	s.create(t, s.recipe("db"))
-	render := func(tag string) (all string) {
-		for k, spec := range runningSpec {
-			image := "app:" + tag
-			if k == jobKind {
-				image = "app:1"
-			}
-			all += "---\n" + k.manifest(spec, `containers: [{name: web, image: "`+image+`", envFrom: [{secretRef: {name: own, optional: true}}]}]`)
-		}
-		return all
-	}
-	must(t, os.Mkdir(filepath.Join(dir, "templates"), 0o700))
-	must(t, os.WriteFile(filepath.Join(dir, "Chart.yaml"), []byte("{apiVersion: v2, name: app, version: 1.0.0}"), 0o600))
-	must(t, os.WriteFile(filepath.Join(dir, "templates", "all.yaml"), []byte(render("{{ .Release.Revision }}")), 0o600))
-	helm := func(args ...string) {
-		cmd := exec.CommandContext(t.Context(), clustertest.Program(t, "helm"), append(args, "-n", s.ns, "--kubeconfig", s.Kubeconfig)...)
-		cmd.Env = append(os.Environ(), "HOME="+filepath.Join(s.Dir, "home"))
-		if out, err := cmd.CombinedOutput(); err != nil {
-			t.Fatalf("helm %v: %v\n%s", args, err, out)
-		}
-	}
-	check := func() {
-		for k := range runningSpec {
-			s.wantConnected(t, s.awaitWorkload(t, k.parse(t, s.ns, "", plainPod), radapp.ReasonReady))
-		}
-	}
-	for _, mode := range []string{"--server-side=true", "--server-side=false"} {
-		for _, args := range [][]string{{"install", "app", dir}, {"upgrade", "app", dir}, {"rollback", "app", "1"}} {
-			helm(append(args, mode)...)
-			check()
-		}
-		helm("uninstall", "app")
-		for k := range runningSpec {
-			s.awaitGone(t, k.parse(t, s.ns, "", plainPod), k.newList(), waitTimeout)
-			s.awaitNoResource(t, containerID(s.group(), strings.ToLower(k.Kind)), containerVersion)
-		}
-	}
-	for _, tag := range []string{"1", "2"} {
-		s.mustKubectl(t, render(tag), "-n", s.ns, "apply", "-f", "-")
-		check()
-	}
-	s.mustKubectl(t, render("2"), "-n", s.ns, "diff", "-f", "-")
 }
 
 // The test is not parallel, because it changes the controller's role.

@@ -52,3 +52,14 @@ func Upgrade(tb testing.TB) {
 		}
 	})
 }
+
+// Helm3 returns the path of the Helm 3 that `make helm3` installs. It skips the test if that is missing, even under
+// `make test`, because conda-forge is not available everywhere.
+func Helm3(tb testing.TB) string {
+	tb.Helper()
+	path, err := findProgram("helm3/bin/helm")
+	if err != nil {
+		tb.Skip("Helm 3 is not installed: run `make helm3`, which needs micromamba")
+	}
+	return path
+}
