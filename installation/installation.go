@@ -25,6 +25,11 @@ var DeveloperFiles embed.FS
 //go:embed webhook/*.yaml
 var WebhookFiles embed.FS
 
+// MemberFiles contains the manifests that the chart adds in a registered member cluster.
+//
+//go:embed member/*.yaml
+var MemberFiles embed.FS
+
 // Names used in the manifests.
 const (
 	// Namespace is the namespace of Radial's own objects.

@@ -185,6 +185,10 @@ func testControlPlane(f fixture) {
 	}
 	f.expect("NoRecipes")
 	plane.Delete(servertest.EnvironmentID("default"), servertest.APIVersion)
+	plane.Intercept(func(_ http.ResponseWriter, r *http.Request) bool { // An older server has no route for clusters.
+		r.URL.Path = strings.Replace(r.URL.Path, "/clusters", "/unknown", 1)
+		return false
+	})
 	f.expect("NoEnvironment")
 	for status, want := range map[int][]string{http.StatusUnauthorized: {"ServerRefused"}, http.StatusForbidden: nil} {
 		plane.Intercept(func(w http.ResponseWriter, _ *http.Request) bool { w.WriteHeader(status); return true })
@@ -192,7 +196,7 @@ func testControlPlane(f fixture) {
 	}
 }
 
-func TestFindsEachFaultOfTheWebhook(t *testing.T) {
+func TestFindsEachFaultOfTheWebhookAndOfMembers(t *testing.T) {
 	clustertest.Long(t)
 	t.Parallel()
 	f := newFixture(t, clustertest.Older(t))
@@ -233,4 +237,5 @@ func TestFindsEachFaultOfTheWebhook(t *testing.T) {
 	f.contains(f.expect("WebhookCertificate"), "has expired")
 	f.kubectl("delete" + configuration)
 	f.contains(f.expect("HoldingMissing"), "radial init")
+	f.step("member clusters", testMembers)
 }

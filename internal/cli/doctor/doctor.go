@@ -67,8 +67,9 @@ type examination struct {
 	clock   *apitime.Clock
 	api     *client.Client
 	layout  layout
-	// The versions are empty if they are unknown. Read them only after all checks have finished.
-	serverVersion, controllerVersion string
+	// The parallel checks set these fields if they can. member is the name of the cluster if it joins a control plane.
+	serverVersion, controllerVersion, member string
+	serverUsable                             bool
 
 	checks sync.WaitGroup
 	mu     sync.Mutex // guards the lists in report
@@ -92,6 +93,9 @@ func Run(ctx context.Context, o Options) (Report, error) {
 	}
 	e.checks.Wait()
 	e.checkVersions()
+	if e.serverUsable {
+		e.recordError("member clusters", e.checkMembers(ctx))
+	}
 	e.report.Findings = fold(e.report.Findings)
 	slices.SortFunc(e.report.Skipped, func(a, b Skipped) int { return cmp.Or(cmp.Compare(a.Cause, b.Cause), cmp.Compare(a.Check, b.Check)) })
 	e.report.Skipped = slices.Compact(e.report.Skipped)

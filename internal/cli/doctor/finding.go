@@ -62,14 +62,15 @@ type Finding struct {
 type dependency string
 
 const (
-	needsCRD         dependency = "CRD"
-	needsVersion     dependency = "matching versions"
-	needsPermissions dependency = "controller permissions"
-	needsController  dependency = "controller"
-	needsServerPods  dependency = "server pods"
-	needsServer      dependency = "server"
-	needsEnvironment dependency = "any environment"
-	needsRecipes     dependency = "any recipe"
+	needsCRD          dependency = "CRD"
+	needsVersion      dependency = "matching versions"
+	needsPermissions  dependency = "controller permissions"
+	needsController   dependency = "controller"
+	needsServerPods   dependency = "server pods"
+	needsServer       dependency = "server"
+	needsRegistration dependency = "registration"
+	needsEnvironment  dependency = "any environment"
+	needsRecipes      dependency = "any recipe"
 )
 
 // fold arranges findings as trees whose roots are the root causes.

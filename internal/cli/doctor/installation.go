@@ -76,13 +76,14 @@ func (l layout) readControllerLog() string {
 // without leader election has neither, so only objects that it fails to reconcile show that it is down.
 func (e *examination) checkController(ctx context.Context) error {
 	f := Finding{Reason: "ControllerDown", Object: controllerObject, breaks: needsController,
-		needs: []dependency{needsCRD, needsPermissions, needsServerPods}}
+		needs: []dependency{needsCRD, needsPermissions, needsServerPods, needsRegistration}}
 	d, err := e.kube.AppsV1().Deployments(e.layout.namespace).Get(ctx, installation.ControllerAccount, metav1.GetOptions{})
 	if ignoreNotFound(err) != nil {
 		return err
 	}
 	deployed := err == nil
 	if deployed {
+		e.member = memberName(d.Spec.Template.Spec.Containers[0].Args)
 		image, _, _ := strings.Cut(d.Spec.Template.Spec.Containers[0].Image, "@")
 		_, e.controllerVersion, _ = strings.Cut(image[strings.LastIndex(image, "/")+1:], ":")
 		if !e.checkComponent(ctx, workloadOf(d), f) {

@@ -140,7 +140,7 @@ func (e *examination) conditionProblem(object Object, c metav1.Condition, enviro
 	case "RecipeNotReady":
 		f.recent = e.isRecent(c.LastTransitionTime.Time)
 	case radapp.ReasonServerUnavailable:
-		f.needs = []dependency{needsServerPods, needsServer}
+		f.needs = []dependency{needsServerPods, needsRegistration, needsServer}
 		f.inferred = &Finding{Severity: Error, Reason: "ControllerDisconnected", Object: controllerObject, breaks: needsServer,
 			Cause:    "it cannot reach the server, or the server rejects it",
 			NextStep: "check its server address, CA certificate and credential, and " + e.layout.readControllerLog()}

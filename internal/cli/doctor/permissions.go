@@ -29,6 +29,10 @@ func (e *examination) checkPermissions(ctx context.Context) error {
 	if _, err := webhooks.Get(ctx, installation.Holding, metav1.GetOptions{}); err == nil {
 		roles = append(roles, "radial-controller-webhook")
 	}
+	if _, err := e.kube.CoreV1().ServiceAccounts(e.layout.namespace).Get(ctx, "radial-calls", metav1.GetOptions{}); err == nil {
+		roles = append(roles, "radial-controller-member")
+		e.recordError("permissions", e.checkAccount(ctx, "radial-calls", "", "radial-calls-discovery"))
+	}
 	if err := e.checkAccount(ctx, installation.ControllerAccount, needsPermissions, roles...); err != nil {
 		return err
 	}

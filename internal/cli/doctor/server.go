@@ -16,6 +16,8 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
+const upgradeOlder = "upgrade the older programs, the server first (docs/upgrade-notes.md)"
+
 func (e *examination) serverObject() Object { return Object{Kind: "Server", Name: e.report.Server} }
 
 // checkServer examines the control plane through its API.
@@ -29,6 +31,7 @@ func (e *examination) checkServer(ctx context.Context) (err error) {
 	if err == nil {
 		e.report.Server = clean(e.api.URL())
 		err = e.queryServer(ctx)
+		e.serverUsable = err == nil
 	}
 	if errors.Is(err, context.DeadlineExceeded) {
 		err = fmt.Errorf("it did not respond within %s", requestTimeout)
@@ -102,7 +105,7 @@ func (e *examination) checkVersions() {
 		e.add(Finding{Severity: Warning, Reason: "VersionSkew", Object: Object{Kind: "Installation"}, breaks: needsVersion,
 			Cause: fmt.Sprintf("the versions differ: command line %s, server %s, controller %s",
 				core.Version, cmp.Or(e.serverVersion, "unknown"), cmp.Or(e.controllerVersion, "unknown")),
-			NextStep: "upgrade the older programs, the server first (docs/upgrade-notes.md)"})
+			NextStep: upgradeOlder})
 	}
 }
 

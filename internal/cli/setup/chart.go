@@ -106,9 +106,9 @@ func relocate(o *unstructured.Unstructured, namespace string) error {
 	return o.UnmarshalJSON(bytes.ReplaceAll(raw, []byte(installation.Namespace), []byte(namespace)))
 }
 
-// Manifests returns the objects of the given kinds for an installation in a namespace, including those of the webhook.
+// Manifests returns the objects of the given kinds for an installation in a namespace, including the optional ones.
 func Manifests(namespace string, kinds ...string) (selected []*unstructured.Unstructured, _ error) {
-	for _, root := range []fs.FS{installation.Files, installation.WebhookFiles} {
+	for _, root := range []fs.FS{installation.Files, installation.WebhookFiles, installation.MemberFiles} {
 		objects, err := readManifests(root)
 		if err != nil {
 			return nil, err
