@@ -48,7 +48,7 @@ func (b *bench) measureReleases(cs cluster, holder string, goal float64) error {
 			if err != nil {
 				return err
 			}
-			times[w.adopted] = append(times[w.adopted], milliseconds(took))
+			times[w.connected] = append(times[w.connected], milliseconds(took))
 			if err := core.Sleep(b.ctx, 100*time.Millisecond); err != nil { // The pod starts outside the next measurement.
 				return err
 			}
@@ -73,23 +73,34 @@ func (b *bench) countControllerWrites(cs cluster) (accepted, rejected float64, e
 	return accepted, rejected, err
 }
 
-// fleet creates 500 Deployments at once, first plain ones and then connected ones, each on a new cluster.
-func (b *bench) fleet() (err error) {
-	var cs cluster
+// fleet creates 500 Deployments at once: adopted ones, plain ones and connected ones, each on a new cluster.
+func (b *bench) fleet() error {
+	cs, err := b.freshCluster()
+	if err != nil {
+		return err
+	}
+	adoption, err := workloads{cs, "fleet", false}.adoptAll(b.ctx, fleetSize)
+	if err != nil {
+		return err
+	}
 	rates := map[bool]float64{}
-	for _, adopted := range []bool{false, true} {
+	for _, connected := range []bool{false, true} {
 		if cs, err = b.freshCluster(); err != nil {
 			return err
 		}
-		took, err := workloads{cs, "fleet", adopted}.createAll(b.ctx, fleetSize)
+		took, err := workloads{cs, "fleet", connected}.createAll(b.ctx, fleetSize)
 		if err != nil {
 			return err
 		}
-		rates[adopted] = fleetSize / took.Seconds()
+		rates[connected] = fleetSize / took.Seconds()
 	}
-	name := fmt.Sprintf("%d Deployments at once: ", fleetSize)
-	b.add(result{Name: name + "rate to Available", Value: rates[true], Unit: "/s", Baseline: rates[false], BaselineName: withoutRadial,
-		Goal: "≥ 0.5×", Met: rates[true] >= rates[false]/2})
+	addRate := func(name string, rate float64) {
+		b.add(result{Name: name + "rate to Available", Value: rate, Unit: "/s", Baseline: rates[false], BaselineName: withoutRadial,
+			Goal: "≥ 0.5×", Met: rate >= rates[false]/2})
+	}
+	addRate(fmt.Sprintf("%d adopted Deployments: ", fleetSize), fleetSize/adoption.Seconds())
+	name := fmt.Sprintf("%d connected Deployments: ", fleetSize)
+	addRate(name, rates[true])
 	return b.fleetCost(cs, name)
 }
 
@@ -138,7 +149,7 @@ func (b *bench) rotation() error {
 			if err != nil {
 				return err
 			}
-			times[w.adopted] = append(times[w.adopted], took.Seconds())
+			times[w.connected] = append(times[w.connected], took.Seconds())
 			if err := w.checkPassword(b.ctx, password); err != nil {
 				return err
 			}
@@ -152,7 +163,7 @@ func (b *bench) rotation() error {
 
 // rotate changes the Secret that the Recipe reads. Without Radial, it points every Deployment to a new Secret.
 func (w workloads) rotate(ctx context.Context, password string) error {
-	if w.adopted {
+	if w.connected {
 		patch := fmt.Appendf(nil, `{"stringData":{"password":%q}}`, password)
 		_, err := w.CoreV1().Secrets(w.namespace).Patch(ctx, database, types.MergePatchType, patch, metav1.PatchOptions{})
 		return err

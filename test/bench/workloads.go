@@ -30,20 +30,20 @@ const (
 	database = "db"
 )
 
-// workloads is a namespace whose Deployments all use one database. Adopted Deployments connect to its Recipe, and the
+// workloads is a namespace whose Deployments all use one database. Connected Deployments use its Recipe, and the
 // others refer to its Secret themselves.
 type workloads struct {
 	cluster
 	namespace string
-	adopted   bool
+	connected bool
 }
 
-// prepare creates the namespace, the Secret and, for adopted workloads, the Recipe, and waits until that is Ready.
+// prepare creates the namespace, the Secret and, for connected workloads, the Recipe, and waits until that is Ready.
 func (w workloads) prepare(ctx context.Context) error {
 	if err := w.createNamespace(ctx, w.namespace); err != nil {
 		return err
 	}
-	if err := w.createSecret(ctx, database, "initial"); err != nil || !w.adopted {
+	if err := w.createSecret(ctx, database, "initial"); err != nil || !w.connected {
 		return err
 	}
 	client := w.dynamic.Resource(recipes).Namespace(w.namespace)
@@ -72,15 +72,19 @@ func workloadName(i int) string { return fmt.Sprintf("web-%d", i) }
 
 // create creates the Deployment with the given number.
 func (w workloads) create(ctx context.Context, i int) error {
+	_, err := w.AppsV1().Deployments(w.namespace).Create(ctx, w.deployment(i), metav1.CreateOptions{})
+	return err
+}
+
+func (w workloads) deployment(i int) *appsv1.Deployment {
 	d := newDeployment(workloadName(i))
-	if w.adopted {
+	if w.connected {
 		d.Annotations = map[string]string{radapp.AnnotationConnection + database: database}
 	} else {
 		ref := &corev1.SecretKeySelector{LocalObjectReference: corev1.LocalObjectReference{Name: database}, Key: "password"}
 		d.Spec.Template.Spec.Containers[0].Env = []corev1.EnvVar{{Name: passwordVariable, ValueFrom: &corev1.EnvVarSource{SecretKeyRef: ref}}}
 	}
-	_, err := w.AppsV1().Deployments(w.namespace).Create(ctx, d, metav1.CreateOptions{})
-	return err
+	return d
 }
 
 // createAll prepares the namespace, creates n Deployments at once and returns the time until all have rolled out.
@@ -90,6 +94,24 @@ func (w workloads) createAll(ctx context.Context, n int) (time.Duration, error) 
 	}
 	return w.timeUntil(ctx, n, atRevision(1), func() error {
 		return parallel(n, workloadClients, func(i int) error { return w.create(ctx, i) })
+	})
+}
+
+// adoptAll is like createAll, but annotates each Deployment for adoption and also waits until it is in the catalogue.
+func (w workloads) adoptAll(ctx context.Context, n int) (time.Duration, error) {
+	if err := w.prepare(ctx); err != nil {
+		return 0, err
+	}
+	adopted := func(d *appsv1.Deployment) bool {
+		return atRevision(1)(d) && meta.IsStatusConditionTrue(radapp.ParseDeploymentStatus(d.Annotations).Conditions, radapp.ConditionReady)
+	}
+	return w.timeUntil(ctx, n, adopted, func() error {
+		return parallel(n, workloadClients, func(i int) error {
+			d := w.deployment(i)
+			metav1.SetMetaDataAnnotation(&d.ObjectMeta, radapp.AnnotationEnabled, "true")
+			_, err := w.AppsV1().Deployments(w.namespace).Create(ctx, d, metav1.CreateOptions{})
+			return err
+		})
 	})
 }
 
