@@ -41,6 +41,11 @@ func (s terminal) in(c *clustertest.Cluster, script string, wanted ...string) st
 // startController runs the controller with the arguments and the account of the installed Deployment.
 func (s terminal) startController(c *clustertest.Cluster) *process {
 	args := s.in(c, "kubectl -n radial-system get deployment radial-controller -o 'jsonpath={..containers[0].args[*]}'")
+	if strings.Contains(args, "--webhook-listen") {
+		listen := freeAddress(s.T)
+		redirectWebhook(s.T, c, listen)
+		args += " --webhook-listen=" + listen
+	}
 	account := kubeconfig(s.ctx, s.T, kubernetes.NewForConfigOrDie(c.Config), c.Config, "radial-system", "radial-controller")
 	return launch(s.T, tool(s.T, "radial-controller"), nil, append(strings.Fields(args),
 		"--kubeconfig", account, "--health-listen=0", "--metrics-listen=0", "--leader-elect=false", "--log-level=debug")...)
@@ -109,6 +114,7 @@ func TestThreeClustersShareAServerBehindAFailingProxy(t *testing.T) {
 		s.in(c, createWeb)
 	}
 	s.in(east, "kubectl -n shop get deployment web -o yaml", "paused: true")
+	s.in(west, "kubectl -n shop get deployment web -o yaml", "paused: true") // Its Kubernetes release needs the webhook.
 	s.run("radial cluster show north", "Pending")
 	proxy.set(false, 4<<10)
 	for _, c := range clusters {

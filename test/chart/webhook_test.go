@@ -96,13 +96,10 @@ func TestWebhookHoldsRolloutsUntilTheClusterIsUpgraded(t *testing.T) {
 	}
 	helmUpgrade()
 
-	// The simulated node runs no processes, so the Service is redirected to a local controller. Its control plane is down.
+	// The controller serves the webhook although its control plane is down.
 	listen, health := freeAddress(t), freeAddress(t)
-	_, port, _ := net.SplitHostPort(listen)
-	must(clients.CoreV1().Services(installation.Namespace).Patch(ctx, "radial-controller-webhook", types.MergePatchType,
-		[]byte(`{"spec":{"type":"ExternalName","externalName":"127.0.0.1"}}`), metav1.PatchOptions{}))
-	configuration, err := configurations.Patch(ctx, installation.Holding, types.JSONPatchType,
-		[]byte(`[{"op":"add","path":"/webhooks/0/clientConfig/service/port","value":`+port+`}]`), metav1.PatchOptions{})
+	redirectWebhook(t, c, listen)
+	configuration, err := configurations.Get(ctx, installation.Holding, metav1.GetOptions{})
 	if must(nil, err); *configuration.Webhooks[0].FailurePolicy != "Ignore" {
 		t.Error("the chart did not set failurePolicy")
 	}
@@ -131,5 +128,21 @@ func TestWebhookHoldsRolloutsUntilTheClusterIsUpgraded(t *testing.T) {
 	must(configurations.Create(ctx, configuration, metav1.CreateOptions{}))
 	if got := radialInit(); !strings.Contains(got, "MutatingWebhookConfiguration holding.radapp.io deleted") {
 		t.Errorf("init did not remove the webhook: %s", got)
+	}
+}
+
+// redirectWebhook points the chart's webhook to a local controller, because the simulated node runs no processes.
+func redirectWebhook(t *testing.T, c *clustertest.Cluster, listen string) {
+	t.Helper()
+	clients := kubernetes.NewForConfigOrDie(c.Config)
+	_, port, _ := net.SplitHostPort(listen)
+	_, err := clients.CoreV1().Services(installation.Namespace).Patch(t.Context(), "radial-controller-webhook", types.MergePatchType,
+		[]byte(`{"spec":{"type":"ExternalName","externalName":"127.0.0.1"}}`), metav1.PatchOptions{})
+	if err == nil {
+		_, err = clients.AdmissionregistrationV1().MutatingWebhookConfigurations().Patch(t.Context(), installation.Holding, types.JSONPatchType,
+			[]byte(`[{"op":"add","path":"/webhooks/0/clientConfig/service/port","value":`+port+`}]`), metav1.PatchOptions{})
+	}
+	if err != nil {
+		t.Fatal(err)
 	}
 }

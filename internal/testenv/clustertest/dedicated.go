@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// Dedicated starts n unrelated clusters for one test, and removes them when it finishes.
+// Dedicated starts n unrelated clusters for one test, and removes them when it finishes. The second runs the same
+// Kubernetes release as [Older].
 func Dedicated(tb testing.TB, n int) []*Cluster {
 	tb.Helper()
 	Long(tb)
@@ -15,8 +16,12 @@ func Dedicated(tb testing.TB, n int) []*Cluster {
 	var starting sync.WaitGroup
 	for i := range n {
 		starting.Go(func() {
+			var flags []string
+			if i == 1 {
+				flags = olderFlags()
+			}
 			// Copies of the template have the same UIDs, so only one cluster may use it.
-			if clusters[i], errs[i] = start(i > 0); errs[i] == nil {
+			if clusters[i], errs[i] = start(i > 0, flags...); errs[i] == nil {
 				tb.Cleanup(func() { _ = clusters[i].remove() })
 			}
 		})
