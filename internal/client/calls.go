@@ -8,7 +8,7 @@ import (
 )
 
 func callsPath(cluster string) string {
-	return "/planes/radius/local/providers/System.Resources/clusters/" + cluster + "/calls/"
+	return arm.ClustersPath + "/" + cluster + "/calls/"
 }
 
 // LeaseCalls leases the calls that wait for a cluster. If there are none, it waits for up to 20 seconds and returns an
