@@ -72,6 +72,14 @@ func (d *driver) Digest(ctx context.Context, def recipe.Definition) (string, err
 	return "", nil
 }
 
+// Preview implements [recipe.Previewer]. Previews do not count as runs.
+func (d *driver) Preview(ctx context.Context, run recipe.Run) (recipe.Preview, error) {
+	if previewer, ok := d.d.(recipe.Previewer); ok {
+		return previewer.Preview(ctx, run)
+	}
+	return recipe.Preview{}, recipe.ErrNoPreview
+}
+
 // Resolver wraps r so that the targets it returns have metrics and tracing.
 func Resolver(r extension.Resolver, m *telemetry.Metrics) extension.Resolver {
 	return &resolver{r, m}
