@@ -22,9 +22,6 @@ import (
 // contextParameter is the parameter through which a template receives the recipe context.
 const contextParameter = "context"
 
-// resultOutput is the output that contains a recipe's values, secrets and resources.
-const resultOutput = "result"
-
 // Fetcher fetches templates. It is implemented by [oci.Fetcher].
 type Fetcher interface {
 	Fetch(ctx context.Context, r oci.Reference) (oci.Content, error)
@@ -119,7 +116,11 @@ func (d *Driver) Execute(ctx context.Context, run recipe.Run) (recipe.Result, er
 	if deployed.Waiting {
 		return recipe.Result{Definition: def}, recipe.ErrWaiting
 	}
-	res, err := resultFromOutputs(deployed.Outputs, def)
+	outputs := make([]recipe.OutputValue, len(deployed.Outputs))
+	for i, o := range deployed.Outputs {
+		outputs[i] = recipe.OutputValue{Name: o.Name, Value: o.Value, Secure: o.Secure}
+	}
+	res, err := recipe.ResultFromOutputs(outputs, def)
 	if err != nil {
 		return recipe.Result{}, err
 	}

@@ -1,4 +1,4 @@
-package template
+package recipe
 
 import (
 	"fmt"
@@ -7,15 +7,23 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/recipe"
-	lang "github.com/radial-project/radial/internal/engine/template"
 )
 
-// resultFromOutputs converts a template's outputs to a recipe result. It uses the definition's output mapping
+// resultOutput is the output that contains a recipe's values, secrets and resources.
+const resultOutput = "result"
+
+// OutputValue is an evaluated output of a template, in any language.
+type OutputValue struct {
+	Name   string
+	Value  any
+	Secure bool
+}
+
+// ResultFromOutputs converts a template's outputs to a recipe result. It uses the definition's output mapping
 // if there is one, and otherwise the "result" output. Without either, secure outputs become secrets and the
 // others become values.
-func resultFromOutputs(outputs []lang.Output, def recipe.Definition) (recipe.Result, error) {
-	res := recipe.Result{Values: map[string]any{}, Secrets: map[string]any{}}
+func ResultFromOutputs(outputs []OutputValue, def Definition) (Result, error) {
+	res := Result{Values: map[string]any{}, Secrets: map[string]any{}}
 	if len(def.Outputs) > 0 {
 		err := mapOutputs(&res, outputs, def)
 		return res, err
@@ -36,7 +44,7 @@ func resultFromOutputs(outputs []lang.Output, def recipe.Definition) (recipe.Res
 	return res, nil
 }
 
-func readResult(res *recipe.Result, o lang.Output, def recipe.Definition) error {
+func readResult(res *Result, o OutputValue, def Definition) error {
 	invalid := func(format string, args ...any) error {
 		return core.Errorf(core.CodeRecipeOutputs, "recipe %q (%s): the output %q %s", def.Name, def.Path, o.Name, fmt.Sprintf(format, args...)).
 			WithTarget("outputs." + o.Name)
@@ -90,7 +98,7 @@ func readResult(res *recipe.Result, o lang.Output, def recipe.Definition) error 
 
 // mapOutputs copies outputs to res according to the definition's mapping. A secure output always becomes a
 // secret, even if it is mapped to a value.
-func mapOutputs(res *recipe.Result, outputs []lang.Output, def recipe.Definition) error {
+func mapOutputs(res *Result, outputs []OutputValue, def Definition) error {
 	copyOutput := func(name string, from any, secret bool) error {
 		text, ok := from.(string)
 		for _, o := range outputs {
