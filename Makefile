@@ -28,6 +28,10 @@ OLDER_TESTS      ?= MatchesModel|MatchesMutate|EveryKindIsHeld|HoldReleases|Roll
 # The GitOps tests run this release beside the Helm 4 of tools/helm.
 HELM3 ?= 3.19.0
 
+# Terraform recipes are tested with these programs and providers.
+OPENTOFU_PACKAGES ?= opentofu 1.11.5 terraform 1.15.5 \
+	terraform-provider-kubernetes 3.1.0 terraform-provider-random 3.9.0 terraform-provider-external 2.4.0
+
 .DEFAULT_GOAL := help
 .DELETE_ON_ERROR:
 SHELL := /bin/bash
@@ -64,7 +68,7 @@ realnode: $(BIN)/devcluster ## Build kubelet, kube-proxy and containerd for NODE
 	devcluster/realnode/build.sh $(BIN)/realnode
 
 .PHONY: tools
-tools: $(TOOLS) postgresql older-kubernetes helm3 ## Build or install the test tools, such as helm, registry, staticcheck and PostgreSQL
+tools: $(TOOLS) postgresql older-kubernetes helm3 opentofu ## Build or install the test tools, such as helm, registry and PostgreSQL
 
 .PHONY: older-kubernetes
 older-kubernetes: ## Install Kubernetes OLDER_KUBERNETES from conda-forge into bin/, if micromamba is available
@@ -73,6 +77,12 @@ older-kubernetes: ## Install Kubernetes OLDER_KUBERNETES from conda-forge into b
 .PHONY: helm3
 helm3: ## Install Helm 3 from conda-forge into bin/, if micromamba is available
 	@tools/conda-package.sh $(BIN)/helm3 kubernetes-helm $(HELM3)
+
+# The two programs look for the same provider under different host names.
+.PHONY: opentofu
+opentofu: ## Install OpenTofu, Terraform and providers from conda-forge into bin/, if micromamba is available
+	@tools/conda-package.sh $(BIN)/opentofu $(OPENTOFU_PACKAGES)
+	@cd $(BIN)/opentofu/plugins 2>/dev/null || exit 0; [ -d registry.opentofu.org ] || cp -al registry.terraform.io registry.opentofu.org
 
 .PHONY: postgresql
 postgresql: ## Install Debian's PostgreSQL if it is missing (needs root or sudo); tests start their own servers
@@ -185,6 +195,7 @@ test: build tools ## Run all tests with the built programs
 	  ./internal/kubernetes/deployment) || failed="$$failed older-kubernetes"; \
 	[ -d $(BIN)/older-kubernetes ] || echo "NOT TESTED: Kubernetes $(OLDER_KUBERNETES), which needs micromamba and conda-forge." \
 	  "Its tests ran on the development cluster instead, with the webhook."; \
+	[ -d $(BIN)/opentofu ] || echo "NOT TESTED: Terraform recipes, which need micromamba and conda-forge."; \
 	[ -d $(BIN)/helm3 ] || echo "NOT TESTED: Helm $(HELM3), which needs micromamba and conda-forge."; \
 	[ -z "$$failed" ] || { echo "failed:$$failed" >&2; exit 1; }
 

@@ -1,0 +1,44 @@
+// Package tofutest finds the programs and providers that `make opentofu` installs. A test is skipped if they are
+// missing, even under `make test`, because conda-forge is not available everywhere.
+package tofutest
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/radial-project/radial/internal/testenv/clustertest"
+)
+
+// Program returns the path of OpenTofu.
+func Program(tb testing.TB) string { return installed(tb, "bin/tofu") }
+
+// Terraform returns the path of Terraform.
+func Terraform(tb testing.TB) string { return installed(tb, "bin/terraform") }
+
+// Mirror returns a filesystem mirror with the providers kubernetes, random and external, for both programs.
+func Mirror(tb testing.TB) string { return installed(tb, "plugins") }
+
+// ServerFlags returns the flags with which radial-server runs OpenTofu without contacting a provider registry.
+func ServerFlags(tb testing.TB) []string {
+	return []string{"--terraform", "--terraform-program", Program(tb), "--terraform-mirror", Mirror(tb)}
+}
+
+// Module writes a module with one file and returns its template path.
+func Module(tb testing.TB, source string) string {
+	tb.Helper()
+	dir := tb.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "main.tf"), []byte(source), 0o644); err != nil {
+		tb.Fatal(err)
+	}
+	return "file://" + dir
+}
+
+func installed(tb testing.TB, name string) string {
+	tb.Helper()
+	const tofu = "opentofu/bin/tofu"
+	if !clustertest.HasProgram(tofu) {
+		tb.Skip("OpenTofu is not installed: run `make opentofu`, which needs micromamba")
+	}
+	return filepath.Join(clustertest.Program(tb, tofu), "..", "..", name)
+}
