@@ -29,6 +29,8 @@ type Resource struct {
 	UID string
 	// Hooks are called while Apply waits.
 	Hooks WaitHooks
+	// Batch, if set, is shared by the previews of many owners, so that a target can combine their requests.
+	Batch *RunCache
 }
 
 // Ref identifies a resource for Get and Delete. It is stored as the handle of an output and contains no
@@ -57,6 +59,8 @@ type State struct {
 	Ref Ref
 	// Properties is the live object.
 	Properties map[string]any
+	// Before is the current object, if a preview has read it.
+	Before map[string]any
 	// Metadata classifies the properties of a preview. It may be nil.
 	Metadata *PreviewMetadata
 	// Secret lists the JSON pointers of entries in [Scope].Config that the target treats as secret although the

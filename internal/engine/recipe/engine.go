@@ -73,6 +73,10 @@ type Request struct {
 	// unchanged, Execute returns [ErrUnchanged].
 	Inputs, Compared any
 	LastFingerprint  string
+	// Batch is shared by the previews of one forecast. Confined means that a caller other than root has proposed
+	// the recipe that is previewed.
+	Batch    *extension.RunCache
+	Confined bool
 	// The remaining fields are as in [Run].
 	Record    func(ctx context.Context, put []core.Output, drop []core.ID) error
 	Progress  func(message string)

@@ -17,7 +17,7 @@ type Previewer interface {
 // ErrNoPreview is returned for a recipe whose driver cannot predict a run.
 var ErrNoPreview = errors.New("this kind of recipe cannot be previewed")
 
-// Preview is the predicted effect of a run. It contains no values, and therefore no secrets.
+// Preview is the predicted effect of a run.
 type Preview struct {
 	// Changes has an entry for every object of the run, including those that do not change. The engine adds a
 	// deletion for each managed output of [Run].Previous that is neither here nor in Internal.
@@ -26,9 +26,11 @@ type Preview struct {
 	Internal []core.ID
 	// Digest is the digest that the run would record.
 	Digest string
+	// Result holds the values and secrets that the run would return. It is nil if they are not known.
+	Result *Result
 }
 
-// Change is the predicted effect of a run on one object.
+// Change is the predicted effect of a run on one object. It contains no values, and therefore no secrets.
 type Change struct {
 	// ID is the object's ID in the inventory. It is zero if the object has no entry or its name is not known yet.
 	ID core.ID

@@ -1,0 +1,126 @@
+package arm
+
+// RecipeRef names a recipe of an environment or a recipe pack.
+type RecipeRef struct {
+	ResourceType string `json:"resourceType"`
+	// Name defaults to "default", which is the name of every recipe in a pack.
+	Name string `json:"name,omitempty"`
+}
+
+// RecipeChange is a proposed change of a registered recipe. Omitted fields keep their registered values.
+type RecipeChange struct {
+	RecipeRef
+	TemplateKind    string  `json:"templateKind,omitempty"`
+	TemplatePath    string  `json:"templatePath,omitempty"`
+	TemplateVersion *string `json:"templateVersion,omitempty"`
+	PlainHTTP       *bool   `json:"plainHttp,omitempty"`
+	// Parameters replace the registered parameters of the same names. A null removes one.
+	Parameters map[string]any `json:"parameters,omitempty"`
+}
+
+// RecipeWhatIf is the body of the action whatIfRecipe.
+type RecipeWhatIf struct {
+	RecipeChange
+	// Offset is the NextOffset of the previous page.
+	Offset int `json:"offset,omitempty"`
+}
+
+// RecipeForecast is a page of the predicted effects of a [RecipeChange]. It names properties but contains no values.
+type RecipeForecast struct {
+	Resources []ResourceForecast `json:"resources"`
+	// NextOffset is zero on the last page.
+	NextOffset int `json:"nextOffset,omitempty"`
+}
+
+// ResourceForecast is the predicted effect on one resource. If the caller may not read the resource, it has only
+// Effect and DataLoss.
+type ResourceForecast struct {
+	ID     string `json:"id,omitempty"`
+	Effect string `json:"effect"`
+	// DataLoss reports that an object is deleted or created anew.
+	DataLoss bool `json:"dataLoss,omitempty"`
+	// Reason explains why the resource fails, is skipped, or cannot be predicted.
+	Reason string `json:"reason,omitempty"`
+	// Digest identifies the template that was previewed.
+	Digest  string           `json:"digest,omitempty"`
+	Objects []ObjectForecast `json:"objects,omitempty"`
+	// Outputs names the values and secrets that change.
+	Outputs []string `json:"outputs,omitempty"`
+}
+
+// The values of [ResourceForecast].Effect.
+const (
+	EffectNone    = "NoChange"
+	EffectUpdate  = "Update"
+	EffectReplace = "Replace"
+	EffectFail    = "Fail"
+	EffectUnknown = "Unknown"
+	// EffectSkip marks a resource whose recipe does not run when its registration changes.
+	EffectSkip = "Skip"
+)
+
+// ObjectForecast is the predicted effect on one object of a recipe.
+type ObjectForecast struct {
+	ID string `json:"id,omitempty"`
+	// Address is the object's symbolic name or Terraform address.
+	Address string `json:"address,omitempty"`
+	// Action is NoChange, Create, Update, Replace, Delete, Retain or Unknown.
+	Action string   `json:"action"`
+	Paths  []string `json:"paths,omitempty"`
+	Reason string   `json:"reason,omitempty"`
+}
+
+// RolloutStart is the body of the action startRollout.
+type RolloutStart struct {
+	RecipeChange
+	// Stages holds the number of resources in each stage. The last number repeats. The default is 1, 5, 25.
+	Stages []int `json:"stages,omitempty"`
+	// Pause pauses the rollout between stages.
+	Pause bool `json:"pause,omitempty"`
+}
+
+// RolloutRequest is the body of the actions getRollout, pauseRollout, resumeRollout and undoRollout.
+type RolloutRequest struct {
+	RecipeRef
+	// Revision makes getRollout with the header "Prefer: wait" wait for another revision.
+	Revision int `json:"revision,omitempty"`
+	// SkipFailed makes resumeRollout continue without retrying the failed resources.
+	SkipFailed bool `json:"skipFailed,omitempty"`
+}
+
+// Rollout is the progress of a [RecipeChange] that is applied in stages.
+type Rollout struct {
+	RecipeRef
+	State string `json:"state"`
+	// Revision increases with every change of the rollout.
+	Revision int `json:"revision"`
+	// From and To describe the old and the new template.
+	From string `json:"from"`
+	To   string `json:"to"`
+	// Stage counts the stages that have started.
+	Stage int `json:"stage"`
+	// Updated and Skipped count the resources of finished stages, out of Total.
+	Updated  int              `json:"updated"`
+	Skipped  int              `json:"skipped"`
+	Total    int              `json:"total"`
+	Failures []RolloutFailure `json:"failures,omitempty"`
+}
+
+// RolloutFailure is a resource that failed in a rollout. ID is empty if the caller may not read it.
+type RolloutFailure struct {
+	ID      string `json:"id,omitempty"`
+	Message string `json:"message"`
+}
+
+// The values of [Rollout].State.
+const (
+	RolloutRunning = "Running"
+	RolloutPaused  = "Paused"
+	// RolloutStopped means that a resource failed. The rollout can be resumed or undone.
+	RolloutStopped   = "Stopped"
+	RolloutSucceeded = "Succeeded"
+	RolloutUndoing   = "Undoing"
+	RolloutUndone    = "Undone"
+	// RolloutSuperseded means that the recipe was unregistered, or registered with another template.
+	RolloutSuperseded = "Superseded"
+)
