@@ -1,0 +1,26 @@
+package main
+
+import (
+	"runtime"
+	"strings"
+
+	"github.com/radial-project/radial/internal/platform/sandbox"
+)
+
+// serviceAccountDir is where Kubernetes mounts the pod's token.
+const serviceAccountDir = "/var/run/secrets/kubernetes.io/serviceaccount"
+
+// sandbox returns the sandbox for the programs that recipes run. Developer mode works without one outside Linux.
+func (c *options) sandbox() sandbox.Sandbox {
+	private := []string{serviceAccountDir, c.configFile, c.storeAddress.File, c.key.file, c.kubeconfig, c.gateway.KeyFile}
+	for _, uri := range append([]string{c.key.uri}, c.key.former...) {
+		if path, ok := strings.CutPrefix(uri, "file://"); ok {
+			private = append(private, path)
+		}
+	}
+	for _, member := range c.members {
+		_, path, _ := strings.Cut(member, "=")
+		private = append(private, path)
+	}
+	return sandbox.Sandbox{BestEffort: !c.requireSandbox || c.developerMode && runtime.GOOS != "linux", Private: private}
+}
