@@ -1,10 +1,19 @@
-// Package recipes embeds Radial's built-in recipes. Each is a small template that runs a server inside the
-// cluster, for development and evaluation. docs/recipes.md describes their parameters and outputs.
+// Package recipes embeds the recipes that come with Radial. Each has a folder with an ARM template, template.json,
+// and a Terraform module. docs/bundled-recipes.md describes their parameters and outputs.
 package recipes
 
 import (
 	"embed"
 	"fmt"
+	"io/fs"
+)
+
+const (
+	// TemplateFile is the name of the ARM template in a recipe's folder.
+	TemplateFile = "template.json"
+	// LegacyDir holds the templates that earlier releases registered. They must not change, because a changed
+	// pod template would restart servers that have no volume.
+	LegacyDir = "legacy"
 )
 
 // Recipe is an embedded recipe for one resource type.
@@ -13,32 +22,36 @@ type Recipe struct {
 	Type string
 	// Name is the name to register it under.
 	Name string
-	// File is the template's file name; recipes for several types share one.
-	File string
-	// Content is the template.
-	Content []byte
+	// Dir is its folder in [Files]; recipes for several types share one.
+	Dir string
+	// Storage reports whether it claims a persistent volume unless its parameter "storage" is empty.
+	Storage bool
 }
 
-//go:embed *.json
+//go:embed */*
 var files embed.FS
 
-// Local returns the built-in recipes in a stable order.
+// Files returns the folders of all recipes.
+func Files() fs.FS { return files }
+
+// Template returns the recipe's ARM template.
+func (r Recipe) Template() []byte {
+	content, err := files.ReadFile(r.Dir + "/" + TemplateFile)
+	if err != nil {
+		panic(fmt.Sprintf("recipes: %v", err)) // The files are embedded, so this is a programming error.
+	}
+	return content
+}
+
+// Local returns the recipes that radial init and developer mode register, in a stable order.
 func Local() []Recipe {
-	list := []Recipe{
-		{Type: "Applications.Datastores/redisCaches", Name: "default", File: "redis.json"},
-		{Type: "Applications.Datastores/mongoDatabases", Name: "default", File: "mongodb.json"},
-		{Type: "Applications.Messaging/rabbitMQQueues", Name: "default", File: "rabbitmq.json"},
-		{Type: "Applications.Core/extenders", Name: "postgresql", File: "postgresql.json"},
-		{Type: "Radius.Data/postgreSqlDatabases", Name: "default", File: "postgresql.json"},
-		{Type: "Radius.Data/redisCaches", Name: "default", File: "redis.json"},
-		{Type: "Radius.Data/mongoDatabases", Name: "default", File: "mongodb.json"},
+	return []Recipe{
+		{Type: "Applications.Datastores/redisCaches", Name: "default", Dir: "redis"},
+		{Type: "Applications.Datastores/mongoDatabases", Name: "default", Dir: "mongodb", Storage: true},
+		{Type: "Applications.Messaging/rabbitMQQueues", Name: "default", Dir: "rabbitmq", Storage: true},
+		{Type: "Applications.Core/extenders", Name: "postgresql", Dir: "postgresql", Storage: true},
+		{Type: "Radius.Data/redisCaches", Name: "default", Dir: "redis"},
+		{Type: "Radius.Data/postgreSqlDatabases", Name: "default", Dir: "postgresql", Storage: true},
+		{Type: "Radius.Data/mongoDatabases", Name: "default", Dir: "mongodb", Storage: true},
 	}
-	for i, r := range list {
-		content, err := files.ReadFile(r.File)
-		if err != nil {
-			panic(fmt.Sprintf("recipes: %v", err)) // The files are embedded, so this is a programming error.
-		}
-		list[i].Content = content
-	}
-	return list
 }

@@ -13,14 +13,17 @@ import (
 func TestLocalRecipesPlanWithDefaults(t *testing.T) {
 	seen := map[string]bool{}
 	for _, r := range Local() {
+		if !r.Storage {
+			continue
+		}
 		key := r.Type + "/" + r.Name
 		if seen[key] {
 			t.Errorf("%s is listed twice", key)
 		}
 		seen[key] = true
-		tpl, err := template.Parse(r.Content)
+		tpl, err := template.Parse(r.Template())
 		if err != nil {
-			t.Errorf("cannot parse %s: %v", r.File, err)
+			t.Errorf("cannot parse %s: %v", r.Dir, err)
 			continue
 		}
 		context := map[string]any{
@@ -31,25 +34,25 @@ func TestLocalRecipesPlanWithDefaults(t *testing.T) {
 		}
 		for _, p := range tpl.Parameters() {
 			if p.Name != "context" && p.Required {
-				t.Errorf("%s: the parameter %q has no default", r.File, p.Name)
+				t.Errorf("%s: the parameter %q has no default", r.Dir, p.Name)
 			}
 			if !strings.Contains(string(p.Definition), `"description"`) {
-				t.Errorf("%s: the parameter %q has no description", r.File, p.Name)
+				t.Errorf("%s: the parameter %q has no description", r.Dir, p.Name)
 			}
 		}
 		plan, err := tpl.Plan(template.Options{Parameters: map[string]any{"context": context}, NewGUID: func() string { return "guid" }})
 		if err != nil {
-			t.Errorf("cannot plan %s: %v", r.File, err)
+			t.Errorf("cannot plan %s: %v", r.Dir, err)
 			continue
 		}
 		for _, res := range plan.Resources {
 			props, unknown, err := plan.Known(res)
 			if err != nil || len(unknown) > 0 {
-				t.Errorf("%s: %s is not known before the deployment: %v, %v", r.File, res.Symbol, unknown, err)
+				t.Errorf("%s: %s is not known before the deployment: %v, %v", r.Dir, res.Symbol, unknown, err)
 				continue
 			}
 			if name := props["metadata"].(map[string]any)["name"]; name != plan.Resources[0].Symbol && !strings.Contains(name.(string), "-") {
-				t.Errorf("%s: %s has the name %v, want a generated name", r.File, res.Symbol, name)
+				t.Errorf("%s: %s has the name %v, want a generated name", r.Dir, res.Symbol, name)
 			}
 		}
 	}
@@ -62,10 +65,13 @@ func TestPersistentVolumesKeepTheirFileModes(t *testing.T) {
 		"resource": map[string]any{"id": "/db"}, "runtime": map[string]any{"kubernetes": map[string]any{"namespace": "ns"}},
 	}
 	for _, r := range Local() {
-		if r.File == "redis.json" {
+		if !r.Storage {
 			continue
 		}
-		tpl, err := template.Parse(r.Content)
+		if r.Dir == "redis" {
+			continue
+		}
+		tpl, err := template.Parse(r.Template())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -79,7 +85,7 @@ func TestPersistentVolumesKeepTheirFileModes(t *testing.T) {
 				objects += fmt.Sprint(plan.Known(res))
 			}
 			if strings.Contains(objects, "fsGroupChangePolicy:OnRootMismatch") != want {
-				t.Errorf("%s with storage %q: got %s, want fsGroupChangePolicy set exactly if there is storage", r.File, storage, objects)
+				t.Errorf("%s with storage %q: got %s, want fsGroupChangePolicy set exactly if there is storage", r.Dir, storage, objects)
 			}
 		}
 	}

@@ -23,16 +23,19 @@ func TestURLsEncodeUserPasswordAndDatabase(t *testing.T) {
 		"runtime":  map[string]any{"kubernetes": map[string]any{"namespace": "ns"}},
 	}
 	wants := map[string]struct{ secrets, user, path string }{
-		"redis.json":      {"url", "default", "/0"},
-		"postgresql.json": {"url connectionString", user, "/" + database},
-		"mongodb.json":    {"connectionString", user, "/" + database},
-		"rabbitmq.json":   {"uri", user, "//"},
+		"redis":      {"url", "default", "/0"},
+		"postgresql": {"url connectionString", user, "/" + database},
+		"mongodb":    {"connectionString", user, "/" + database},
+		"rabbitmq":   {"uri", user, "//"},
 	}
 	for _, r := range Local() {
-		want, ok := wants[r.File]
-		tpl, err := template.Parse(r.Content)
+		if !r.Storage {
+			continue
+		}
+		want, ok := wants[r.Dir]
+		tpl, err := template.Parse(r.Template())
 		if err != nil || !ok {
-			t.Fatalf("%s is invalid or has no expectation: %v", r.File, err)
+			t.Fatalf("%s is invalid or has no expectation: %v", r.Dir, err)
 		}
 		parameters := map[string]any{"context": context, "generated": "unused"}
 		for _, p := range tpl.Parameters() {
@@ -57,7 +60,7 @@ func TestURLsEncodeUserPasswordAndDatabase(t *testing.T) {
 			// Some clients split at the first @ or read + as a space, unlike net/url.
 			ambiguous := strings.Count(text, "@") != 1 || strings.Contains(text, "+")
 			if got, _ := u.User.Password(); ambiguous || got != password || u.User.Username() != want.user || u.Path != want.path {
-				t.Errorf("%s: want %s to encode the user, password and database, got %s", r.File, name, text)
+				t.Errorf("%s: want %s to encode the user, password and database, got %s", r.Dir, name, text)
 			}
 		}
 	}

@@ -113,6 +113,9 @@ func runInit(ctx context.Context, f *factory, o initOptions) error {
 			return err
 		}
 	}
+	if err := setup.FitStorage(ctx, cfg, local); err != nil {
+		return err
+	}
 	if done.Created, err = setup.EnsureDefaults(ctx, cp.api, local); err != nil {
 		return err
 	}
@@ -155,6 +158,10 @@ func (d initResult) text() string {
 		setup.DefaultName, createdOrUnchanged(d.Environment))
 	for _, r := range d.Recipes {
 		fmt.Fprintf(&b, "  recipe %s for %s registered\n", r.Name, r.ResourceType)
+	}
+	if d.WithoutVolumes() {
+		b.WriteString("  warning: the cluster has no default StorageClass, so these recipes use no volumes and lose their data " +
+			"with the pod: set storage and storageClass (docs/bundled-recipes.md)\n")
 	}
 	if d.needsRegistry {
 		b.WriteString("  no recipes added, because this control plane cannot read local files: " +

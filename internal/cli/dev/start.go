@@ -271,6 +271,9 @@ func (s *supervisor) ensureDefaults(ctx, _ context.Context) (string, error) {
 			fresh = append(fresh, r)
 		}
 	}
+	if err := setup.FitStorage(ctx, s.admin, fresh); err != nil {
+		return "", err
+	}
 	created, err := setup.EnsureDefaults(ctx, client.New(s.url(), client.Options{}), fresh)
 	if err != nil {
 		return "", err

@@ -68,6 +68,8 @@ type Registration struct {
 	ResourceType string `json:"resourceType"`
 	Name         string `json:"name"`
 	Template
+
+	storage bool // whether this is a local recipe that claims a volume by default
 }
 
 // Created lists the objects that EnsureDefaults created.

@@ -3,30 +3,89 @@ package setup
 import (
 	"context"
 	"fmt"
+	"io/fs"
 	"net/url"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/client-go/dynamic"
+	"k8s.io/client-go/rest"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/recipes"
 )
 
-// WriteRecipes writes the templates of the local recipes to dir, overwriting existing files, and returns their
-// registrations.
+// WriteRecipes writes the folders of the local recipes to dir, overwriting existing files, and returns the
+// registrations of their ARM templates.
 func WriteRecipes(dir string) ([]Registration, error) {
+	err := fs.WalkDir(recipes.Files(), ".", func(name string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() {
+			return err
+		}
+		content, err := fs.ReadFile(recipes.Files(), name)
+		if err != nil {
+			return err
+		}
+		// Existing environments refer to the legacy templates directly in dir.
+		path := filepath.Join(dir, strings.TrimPrefix(name, recipes.LegacyDir+"/"))
+		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+			return err
+		}
+		return os.WriteFile(path, content, 0o644)
+	})
+	if err != nil {
+		return nil, fmt.Errorf("cannot write the local recipes: %w", err)
+	}
 	var all []Registration
 	for _, r := range recipes.Local() {
-		path := filepath.Join(dir, r.File)
-		if err := os.WriteFile(path, r.Content, 0o644); err != nil {
-			return nil, fmt.Errorf("cannot write the local recipes: %w", err)
-		}
-		file := url.URL{Scheme: "file", Path: filepath.ToSlash(path)}
-		all = append(all, Registration{ResourceType: r.Type, Name: r.Name, Template: Template{Kind: "template", Path: file.String()}})
+		file := url.URL{Scheme: "file", Path: filepath.ToSlash(filepath.Join(dir, r.Dir, recipes.TemplateFile))}
+		all = append(all, registration(r, Template{Kind: "template", Path: file.String()}))
 	}
 	return all, nil
+}
+
+func registration(r recipes.Recipe, t Template) Registration {
+	return Registration{ResourceType: r.Type, Name: r.Name, Template: t, storage: r.Storage}
+}
+
+// FitStorage turns off the persistent volumes of local recipes if the cluster has no default StorageClass, because
+// their claims would never be bound.
+func FitStorage(ctx context.Context, cfg *rest.Config, local []Registration) error {
+	if len(local) == 0 {
+		return nil
+	}
+	dyn, err := dynamic.NewForConfig(cfg)
+	if err != nil {
+		return err
+	}
+	classes, err := dyn.Resource(schema.GroupVersionResource{Group: "storage.k8s.io", Version: "v1", Resource: "storageclasses"}).
+		List(ctx, metav1.ListOptions{})
+	if err != nil {
+		return fmt.Errorf("cannot look for the cluster's default StorageClass: %w", err)
+	}
+	for _, class := range classes.Items {
+		if a := class.GetAnnotations(); a["storageclass.kubernetes.io/is-default-class"] == "true" ||
+			a["storageclass.beta.kubernetes.io/is-default-class"] == "true" {
+			return nil
+		}
+	}
+	for i, r := range local {
+		if r.storage {
+			local[i].Parameters = map[string]any{"storage": ""}
+		}
+	}
+	return nil
+}
+
+// WithoutVolumes reports whether [FitStorage] turned off the volumes of a recipe that was then registered.
+func (c Created) WithoutVolumes() bool {
+	return slices.ContainsFunc(c.Recipes, func(r Registration) bool { return r.Parameters["storage"] == "" })
 }
 
 // PublishRecipes pushes each local recipe's template to repository/NAME, tagged with this release. The returned
@@ -36,19 +95,17 @@ func PublishRecipes(ctx context.Context, p *oci.Publisher, repository string, pl
 	published := map[string]string{}
 	var all []Registration
 	for _, r := range recipes.Local() {
-		path, ok := published[r.File]
+		path, ok := published[r.Dir]
 		if !ok {
-			path = repository + "/" + strings.TrimSuffix(r.File, ".json") + ":" + versionTag(core.Version)
-			digest, err := p.Publish(ctx, oci.Reference{Path: path, PlainHTTP: plainHTTP}, r.Content, true)
+			path = repository + "/" + r.Dir + ":" + versionTag(core.Version)
+			digest, err := p.Publish(ctx, oci.Reference{Path: path, PlainHTTP: plainHTTP}, r.Template(), true)
 			if err != nil {
 				return nil, fmt.Errorf("cannot publish the local recipes: %w", err)
 			}
 			path += "@" + digest
-			published[r.File] = path
+			published[r.Dir] = path
 		}
-		all = append(all, Registration{
-			ResourceType: r.Type, Name: r.Name, Template: Template{Kind: "template", Path: path, PlainHTTP: plainHTTP},
-		})
+		all = append(all, registration(r, Template{Kind: "template", Path: path, PlainHTTP: plainHTTP}))
 	}
 	return all, nil
 }

@@ -49,7 +49,7 @@ func startWithDatabase(t *testing.T) (s *system, password string) {
 type bundledRedis struct{}
 
 func (bundledRedis) Fetch(context.Context, oci.Reference) (oci.Content, error) {
-	data, err := os.ReadFile("../../../recipes/redis.json")
+	data, err := os.ReadFile("../../../recipes/legacy/redis.json")
 	return oci.Content{Data: data, Digest: "redis"}, err
 }
 

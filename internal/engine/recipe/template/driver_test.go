@@ -143,9 +143,12 @@ func (b *fixture) countObjects() int {
 // behind when deleted.
 func TestLocalRecipesDeployIdempotentlyAndDelete(t *testing.T) {
 	for _, r := range recipes.Local() {
-		t.Run(r.File+" for "+r.Type, func(t *testing.T) {
+		if !r.Storage {
+			continue
+		}
+		t.Run(r.Dir+" for "+r.Type, func(t *testing.T) {
 			b := newFixture(t)
-			b.writeTemplate(r.Content)
+			b.writeTemplate(r.Template())
 			first, err := b.engine.Execute(t.Context(), b.request(r.Type, map[string]any{"database": "shop"}))
 			if err != nil {
 				t.Fatal(err)
@@ -241,8 +244,11 @@ func keys(m map[string]any) []string {
 func TestSuppliedPasswordIsUsed(t *testing.T) {
 	b := newFixture(t)
 	for _, r := range recipes.Local() {
+		if !r.Storage {
+			continue
+		}
 		if r.Type == "Radius.Data/postgreSqlDatabases" {
-			b.writeTemplate(r.Content)
+			b.writeTemplate(r.Template())
 		}
 	}
 	for _, password := range []string{"p@ss/1", "p@ss/2"} {
