@@ -1,0 +1,275 @@
+package kubernetes
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"net/http"
+	"net/url"
+	"path"
+	"regexp"
+	"strings"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/client-go/rest"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extension"
+)
+
+// Inventory tracks the objects that a program creates through a [Proxy]. Its methods are called concurrently.
+type Inventory interface {
+	// Add records an object. It is called before the object is created, and again with its UID afterwards.
+	Add(ctx context.Context, ref extension.Ref) error
+	// Remove records that an object does not exist.
+	Remove(id core.ID)
+	// Hidden reports whether one of the owner's objects is presented as missing. If the program then creates it,
+	// the existing object is updated. This lets a program resume after it crashed without recording the object.
+	Hidden(id core.ID) bool
+	// Retain reports whether an object must survive its deletion by the program. It is hidden from then on.
+	Retain(id core.ID) bool
+}
+
+// Proxy serves a cluster's API to a program that must not see the credentials, such as a Terraform provider. It
+// checks every object with the target's guard and marks new objects with their owner. The program does not see the
+// marks, because it would treat them as drift. A Proxy does not authenticate requests.
+type Proxy struct {
+	// Target connects to the cluster. It is called for every request.
+	Target    func(context.Context) (*Target, error)
+	Owner     core.ID
+	Inventory Inventory
+	// ReadOnly refuses all writes except dry runs.
+	ReadOnly bool
+}
+
+// proxyCall is one request to a [Proxy].
+type proxyCall struct {
+	*Proxy
+	target *Target
+	// handle addresses the object. Its name is empty for a collection.
+	handle                    objectHandle
+	method, path, contentType string
+	query                     url.Values
+	body                      []byte
+}
+
+var (
+	// schemaPath matches the documents that describe the API. They include the definitions of custom resources,
+	// whose schemas the OpenAPI documents publish as well.
+	schemaPath = regexp.MustCompile(`^/(version|openapi/v[23](/[\w./-]+)?|api(/v1)?|apis(/[\w.-]+){0,2}|` +
+		`apis/apiextensions\.k8s\.io/v1/customresourcedefinitions)$`)
+	// objectPath captures the group, version, namespace, resource and name. It does not match subresources.
+	objectPath = regexp.MustCompile(`^/(?:api|apis/([a-z0-9.-]+))/(\w+)(?:/namespaces/([a-z0-9-]+))?/([a-z0-9-]+)(?:/([^/%]+))?$`)
+)
+
+// ServeHTTP implements [http.Handler].
+func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	w.Header().Set("Content-Type", "application/json")
+	err := p.serve(w, r)
+	if err == nil {
+		return
+	}
+	status := metav1.Status{Status: metav1.StatusFailure, Code: http.StatusBadGateway, Message: err.Error()}
+	if upstream := new(apierrors.StatusError); errors.As(err, &upstream) {
+		status = upstream.ErrStatus
+	} else if core.IsCode(err, core.CodeForbidden) || core.IsCode(err, core.CodeConflict) {
+		status.Code, status.Reason = http.StatusForbidden, metav1.StatusReasonForbidden
+	}
+	status.APIVersion, status.Kind = "v1", "Status"
+	w.WriteHeader(int(cmp.Or(status.Code, http.StatusBadGateway)))
+	_ = json.NewEncoder(w).Encode(status)
+}
+
+func (p *Proxy) serve(w http.ResponseWriter, r *http.Request) error {
+	ctx := r.Context()
+	target, err := p.Target(ctx)
+	if err != nil {
+		return err
+	}
+	c := &proxyCall{Proxy: p, target: target, method: r.Method, path: path.Clean(r.URL.Path), query: r.URL.Query()}
+	c.contentType, _, _ = strings.Cut(r.Header.Get("Content-Type"), ";")
+	if c.method == http.MethodGet && schemaPath.MatchString(c.path) {
+		var contentType string
+		raw, err := c.request().SetHeader("Accept", cmp.Or(r.Header.Get("Accept"), "*/*")).Do(ctx).ContentType(&contentType).Raw()
+		if err == nil {
+			w.Header().Set("Content-Type", contentType)
+			_, _ = w.Write(raw)
+		}
+		return err
+	}
+	if err := c.resolve(ctx); err != nil {
+		return err
+	}
+	var result *unstructured.Unstructured
+	switch {
+	case c.method != http.MethodGet:
+		if c.body, err = io.ReadAll(http.MaxBytesReader(w, r.Body, maxProxyBody)); err != nil {
+			return apierrors.NewRequestEntityTooLargeError(err.Error())
+		}
+		result, err = c.write(ctx)
+	case c.query.Get("watch") == "true":
+		return c.watch(ctx, w)
+	default:
+		result, err = c.read(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	_ = json.NewEncoder(w).Encode(c.unmarked(result.Object))
+	return nil
+}
+
+// resolve finds the kind that the path addresses, and checks the address with the guard.
+func (c *proxyCall) resolve(ctx context.Context) error {
+	m := objectPath.FindStringSubmatch(c.path)
+	if m == nil {
+		return core.Errorf(core.CodeForbidden, "recipes cannot use %s: only objects are available, without their subresources", c.path)
+	}
+	resource := schema.GroupVersionResource{Group: m[1], Version: m[2], Resource: m[4]}
+	gvk, k, err := c.target.c.lookupResource(ctx, resource)
+	if err != nil {
+		return err
+	}
+	if !k.namespaced && m[3] != "" {
+		return apierrors.NewNotFound(resource.GroupResource(), m[5])
+	}
+	o := &unstructured.Unstructured{}
+	o.SetGroupVersionKind(gvk)
+	o.SetNamespace(m[3])
+	o.SetName(m[5])
+	c.handle = c.target.newHandle(gvk, k, o)
+	return c.target.authorize(ctx, c.handle, extension.Access{Write: c.method != http.MethodGet})
+}
+
+// lookupResource is like lookup, for the plural name that a path contains.
+func (c *Cluster) lookupResource(ctx context.Context, r schema.GroupVersionResource) (schema.GroupVersionKind, kind, error) {
+	c.mu.Lock()
+	known := c.kinds[r.GroupVersion()]
+	c.mu.Unlock()
+	for fresh := false; ; fresh = true {
+		for name, k := range known {
+			if k.resource == r.Resource {
+				return c.lookup(ctx, r.GroupVersion().WithKind(name))
+			}
+		}
+		if fresh {
+			return schema.GroupVersionKind{}, kind{}, apierrors.NewNotFound(r.GroupResource(), "")
+		}
+		var err error
+		if known, err = c.discover(ctx, r.GroupVersion()); err != nil {
+			return schema.GroupVersionKind{}, kind{}, err
+		}
+	}
+}
+
+// request builds the request to the cluster. None of the program's headers is forwarded, so it cannot impersonate.
+func (c *proxyCall) request() *rest.Request {
+	r := c.target.c.rest.Verb(c.method).AbsPath(c.path).SetHeader("Accept", "application/json")
+	for name, values := range c.query {
+		r.Param(name, values[0])
+	}
+	if len(c.body) > 0 {
+		r.SetHeader("Content-Type", c.contentType).Body(c.body)
+	}
+	return r
+}
+
+// send returns the object, list or status with which the cluster responds.
+func send(ctx context.Context, r *rest.Request) (*unstructured.Unstructured, error) {
+	result := r.Do(ctx)
+	if err := result.Error(); err != nil {
+		return nil, err
+	}
+	raw, _ := result.Raw()
+	o := &unstructured.Unstructured{}
+	return o, o.UnmarshalJSON(raw)
+}
+
+func (c *proxyCall) id() core.ID { return c.target.c.ref(c.handle.object, c.Owner).ID }
+
+func (c *proxyCall) hidden(live *unstructured.Unstructured) bool {
+	return live != nil && isOwner(live, c.Owner) && c.Inventory.Hidden(c.id())
+}
+
+func (c *proxyCall) resource() schema.GroupResource {
+	return schema.GroupResource{Group: c.handle.gvk.Group, Resource: c.handle.kind.resource}
+}
+
+func (c *proxyCall) notFound() error {
+	return apierrors.NewNotFound(c.resource(), c.handle.object.GetName())
+}
+
+// read returns an object, or a list without the objects that the guard refuses.
+func (c *proxyCall) read(ctx context.Context) (*unstructured.Unstructured, error) {
+	c.query.Del("watch")
+	live, err := send(ctx, c.request())
+	switch {
+	case isNotFound(err):
+		c.Inventory.Remove(c.id())
+		return nil, err
+	case err != nil:
+		return nil, err
+	case c.hidden(live):
+		return nil, c.notFound()
+	case c.handle.object.GetName() != "":
+		return live, c.authorizeLive(ctx, live.Object)
+	}
+	items := []any{}
+	for _, item := range objectsAt(live.Object, "items") {
+		if c.authorizeLive(ctx, item) == nil {
+			items = append(items, c.unmarked(item))
+		}
+	}
+	live.Object["items"] = items
+	return live, nil
+}
+
+// watch streams the events of the objects that the guard allows.
+func (c *proxyCall) watch(ctx context.Context, w http.ResponseWriter) error {
+	stream, err := c.request().Stream(ctx)
+	if err != nil {
+		return err
+	}
+	defer stream.Close()
+	events := json.NewDecoder(stream)
+	events.UseNumber()
+	for {
+		var event struct {
+			Type   string         `json:"type"`
+			Object map[string]any `json:"object"`
+		}
+		if http.NewResponseController(w).Flush() != nil || events.Decode(&event) != nil {
+			return nil
+		}
+		if c.authorizeLive(ctx, event.Object) == nil {
+			event.Object = c.unmarked(event.Object)
+			_ = json.NewEncoder(w).Encode(event)
+		}
+	}
+}
+
+func (c *proxyCall) authorizeLive(ctx context.Context, object map[string]any) error {
+	live := &unstructured.Unstructured{Object: object}
+	return c.target.authorize(ctx, c.handle,
+		extension.Access{Object: object, Foreign: !isOwner(live, c.Owner) && !createdByRadial(live)})
+}
+
+// unmarked removes the owner's annotation and label from an object.
+func (c *proxyCall) unmarked(object map[string]any) map[string]any {
+	if !isOwner(&unstructured.Unstructured{Object: object}, c.Owner) {
+		return object
+	}
+	metadata, _ := object["metadata"].(map[string]any)
+	for _, field := range []string{"annotations", "labels"} {
+		entries, _ := metadata[field].(map[string]any)
+		if delete(entries, OwnerKey); len(entries) == 0 {
+			delete(metadata, field)
+		}
+	}
+	return object
+}
