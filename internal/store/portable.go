@@ -28,25 +28,27 @@ type Kind string
 
 // These are the kinds of records.
 const (
-	KindKeyset    Kind = "keyset"
-	KindManifest  Kind = "manifest"
-	KindResource  Kind = "resource"
-	KindOperation Kind = "operation"
-	KindMessage   Kind = "message"
-	KindAudit     Kind = "audit"
+	KindKeyset     Kind = "keyset"
+	KindManifest   Kind = "manifest"
+	KindResource   Kind = "resource"
+	KindOperation  Kind = "operation"
+	KindMessage    Kind = "message"
+	KindAudit      Kind = "audit"
+	KindAttachment Kind = "attachment"
 )
 
 // Kinds lists the kinds in export order.
-var Kinds = []Kind{KindKeyset, KindManifest, KindResource, KindOperation, KindMessage, KindAudit}
+var Kinds = []Kind{KindKeyset, KindManifest, KindResource, KindOperation, KindMessage, KindAudit, KindAttachment}
 
 // Record is one exported item. Exactly one field is set.
 type Record struct {
-	Keyset    *Keyset
-	Manifest  *ManifestRecord
-	Resource  *ResourceRecord
-	Operation *core.Operation
-	Message   *MessageRecord
-	Audit     *AuditRecord
+	Keyset     *Keyset
+	Manifest   *ManifestRecord
+	Resource   *ResourceRecord
+	Operation  *core.Operation
+	Message    *MessageRecord
+	Audit      *AuditRecord
+	Attachment *Attachment
 }
 
 // Kind returns the kind of the record, or "" if it is empty.
@@ -64,6 +66,8 @@ func (r Record) Kind() Kind {
 		return KindMessage
 	case r.Audit != nil:
 		return KindAudit
+	case r.Attachment != nil:
+		return KindAttachment
 	}
 	return ""
 }

@@ -35,6 +35,7 @@ type Store interface {
 	Audit
 	Usage
 	Calls
+	Attachments
 	Portable
 	// Close waits for writes in progress and closes the store.
 	Close() error

@@ -161,6 +161,16 @@ func (s *Store) SaveOutputs(ctx context.Context, op string, fence int64, put []c
 	return s.Store.SaveOutputs(ctx, op, fence, put, drop)
 }
 
+// SaveAttachments implements [store.Attachments]. Like outputs, they are counted but never rejected.
+func (s *Store) SaveAttachments(ctx context.Context, op string, fence int64, put []store.Attachment, drop []string) error {
+	var size int64
+	for _, a := range put {
+		size += int64(store.DetailOverhead + len(a.Sealed))
+	}
+	defer s.meter.add(tenant.Of(ctx, core.Namespace{}), size)
+	return s.Store.SaveAttachments(ctx, op, fence, put, drop)
+}
+
 // Append implements [store.Queue]. Messages that are written outside their operation's context are charged to
 // its tenant by the next measurement.
 func (s *Store) Append(ctx context.Context, op string, fence int64, messages []store.Message) error {

@@ -59,12 +59,13 @@ func (h Header) Total() int {
 
 // record is one line after the header. Exactly one field is set.
 type record struct {
-	Keyset    *store.Keyset         `json:"keyset,omitempty"`
-	Manifest  *store.ManifestRecord `json:"manifest,omitempty"`
-	Resource  *store.ResourceRecord `json:"resource,omitempty"`
-	Operation *core.Operation       `json:"operation,omitempty"`
-	Message   *store.MessageRecord  `json:"message,omitempty"`
-	Audit     *store.AuditRecord    `json:"audit,omitempty"`
+	Keyset     *store.Keyset         `json:"keyset,omitempty"`
+	Manifest   *store.ManifestRecord `json:"manifest,omitempty"`
+	Resource   *store.ResourceRecord `json:"resource,omitempty"`
+	Operation  *core.Operation       `json:"operation,omitempty"`
+	Message    *store.MessageRecord  `json:"message,omitempty"`
+	Audit      *store.AuditRecord    `json:"audit,omitempty"`
+	Attachment *store.Attachment     `json:"attachment,omitempty"`
 	// End is the trailer.
 	End *trailer `json:"end,omitempty"`
 }
@@ -106,6 +107,7 @@ func Write(ctx context.Context, from store.Portable, to io.Writer, now time.Time
 		p.report(done, total)
 		return w.writeLine(record{
 			Keyset: r.Keyset, Manifest: r.Manifest, Resource: r.Resource, Operation: r.Operation, Message: r.Message, Audit: r.Audit,
+			Attachment: r.Attachment,
 		})
 	})
 	if err != nil {
@@ -253,6 +255,7 @@ func (r *reader) next() (store.Record, error) {
 	r.done++
 	out := store.Record{
 		Keyset: rec.Keyset, Manifest: rec.Manifest, Resource: rec.Resource, Operation: rec.Operation, Message: rec.Message, Audit: rec.Audit,
+		Attachment: rec.Attachment,
 	}
 	if out.Kind() == "" {
 		return store.Record{}, damagedError("record %d is of an unknown kind", r.done)

@@ -65,11 +65,11 @@ func limitPageBytes(from string) string {
 		WHERE coalesce(earlier, 0) < ` + strconv.Itoa(rows.PageBytes) + ` ORDER BY r.key`
 }
 
-// isKeysetRace reports whether err violates the foreign key from resources to the enabled keyset versions. That
+// isKeysetRace reports whether err violates a foreign key to the enabled keyset versions. That
 // happens if a version is disabled concurrently with a write that uses it.
 func isKeysetRace(err error) bool {
 	var e *pgconn.PgError
-	return errors.As(err, &e) && e.ConstraintName == "resources_keyset_fkey"
+	return errors.As(err, &e) && (e.ConstraintName == "resources_keyset_fkey" || e.ConstraintName == "attachments_keyset_fkey")
 }
 
 // database implements [rows.DB].

@@ -121,7 +121,8 @@ func (s *Shared) DisableKeyset(ctx context.Context, version int64, now time.Time
 		if k.State == store.KeysetPrimary {
 			return rules.KeysetStateError(version, &k, store.KeysetRetired)
 		}
-		sealed, _, err := One(t, ScanValue[int64], `SELECT count(*) FROM resources WHERE keyset = $1`, version)
+		sealed, _, err := One(t, ScanValue[int64],
+			`SELECT (SELECT count(*) FROM resources WHERE keyset = $1) + (SELECT count(*) FROM attachments WHERE keyset = $1)`, version)
 		if err != nil {
 			return err
 		}

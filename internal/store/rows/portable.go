@@ -16,9 +16,10 @@ import (
 // countRecords counts the records of each kind.
 func countRecords(from Querier) (map[store.Kind]int, error) {
 	const q = `SELECT (SELECT count(*) FROM versions), (SELECT count(*) FROM manifests), (SELECT count(*) FROM resources),
-		(SELECT count(*) FROM operations), (SELECT count(*) FROM messages), (SELECT count(*) FROM audit)`
+		(SELECT count(*) FROM operations), (SELECT count(*) FROM messages), (SELECT count(*) FROM audit),
+		(SELECT count(*) FROM attachments)`
 	n := make([]int, len(store.Kinds))
-	_, err := Row(from, q, nil, &n[0], &n[1], &n[2], &n[3], &n[4], &n[5])
+	_, err := Row(from, q, nil, &n[0], &n[1], &n[2], &n[3], &n[4], &n[5], &n[6])
 	counts := map[store.Kind]int{}
 	for i, kind := range store.Kinds {
 		counts[kind] = n[i]
@@ -85,6 +86,10 @@ func (s *Shared) exports() []export {
 		{`SELECT ` + auditColumns + ` FROM audit a ORDER BY a.seq`, func(sc Scan) (store.Record, error) {
 			r, err := scanAudit(sc)
 			return store.Record{Audit: &r}, err
+		}},
+		{selectAttachments + ` ORDER BY a.resource_key, a.name`, func(sc Scan) (store.Record, error) {
+			a, err := scanAttachment(sc)
+			return store.Record{Attachment: &a}, err
 		}},
 	}
 }
@@ -163,6 +168,9 @@ func (d *Dialect) importRecord(t Tx, r store.Record) error {
 			return err
 		}
 		t.Exec(d.InsertAudit, list)
+	case store.KindAttachment:
+		putAttachment(t, r.Attachment.Resource, *r.Attachment)
+		return t.Flush() // Attachments are too large to be sent in batches.
 	default:
 		return core.Errorf(core.CodeInvalidContent, "cannot import a record: its kind is unknown to this release")
 	}

@@ -31,6 +31,7 @@ var selectResourceSizes = `SELECT r.key, r.system_data, ` +
 		r.application r.environment r.owner_cluster r.owner_namespace r.owner_kind r.owner_name r.owner_uid`) +
 	detailBytes(`e.from_key e.from_key e.to_key e.to_key e.to_id e.name`, `edges e WHERE e.from_key = r.key`) +
 	detailBytes(`u.resource_key u.key u.id u.local_id u.depends_on u.handle`, `outputs u WHERE u.resource_key = r.key`) +
+	detailBytes(`a.resource_key a.name a.sealed`, `attachments a WHERE a.resource_key = r.key`) +
 	` FROM resources r WHERE r.key > $1 ORDER BY r.key LIMIT $2`
 
 // ResourceSizes implements [store.Usage].

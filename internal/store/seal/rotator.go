@@ -36,6 +36,7 @@ const (
 // RotationStore is the part of the store that a KeyRotator uses.
 type RotationStore interface {
 	store.Keysets
+	store.Attachments
 	List(ctx context.Context, q store.Query) (store.Page, error)
 }
 
@@ -343,7 +344,7 @@ func (k *KeyRotator) Reseal(ctx context.Context, primary int64) (remaining bool,
 	if done > 0 {
 		k.opts.Log.Info("resealed resources", "version", primary, "resources", done, "left", remaining)
 	}
-	return remaining, nil
+	return remaining, k.resealAttachments(ctx, primary)
 }
 
 func (k *KeyRotator) resealPage(ctx context.Context, rows []core.Resource) (skipped int, err error) {

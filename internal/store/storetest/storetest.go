@@ -79,6 +79,7 @@ func Run(t *testing.T, open Opener) {
 		{"Keysets", keysetCases},
 		{"Audit", auditCases},
 		{"Usage", usageCases},
+		{"Attachments", attachmentCases},
 		{"Calls", callCases},
 		{"Portable", portableCases},
 		{"Registry", registryCases},
