@@ -161,7 +161,7 @@ func (c *Controller) runRecipe(
 	if err != nil {
 		return c.failureOutcome(job, tv, status, recipe.Result{}, err)
 	}
-	req.Record, req.Preserve = inventory.Record, stale.preserves
+	req.Record, req.Preserve, req.Retention = inventory.Record, stale.preserves, stale.reason
 	result, err := runWithDeadline(ctx, c.provider.opts.RecipeDeadline, core.CodeRecipeDeployment,
 		func(ctx context.Context) (recipe.Result, error) { return c.recipes.Execute(ctx, req) })
 	if errors.Is(err, recipe.ErrUnchanged) {
@@ -261,7 +261,7 @@ func (c *Controller) baseRequest(
 ) (recipe.Request, error) {
 	req := recipe.Request{
 		Resource: job.Resource, Properties: normalizeNumbers(props).(map[string]any), Previous: job.Outputs,
-		Recorded: status.Recipe, Record: job.SaveOutputs,
+		Recorded: status.Recipe, Record: job.SaveOutputs, State: c.provider.stateOf(job.Resource.ID, &job.Operation),
 		Progress: func(message string) { job.Log(redact.Text(ctx, message)) },
 	}
 	var err error

@@ -28,8 +28,7 @@ type Options struct {
 	Canonical func(resourceType string) (string, bool)
 	// Cluster is used for environments that specify none. The default is the local cluster.
 	Cluster string
-	// Guard returns the guard for a run. If nil, runs are unrestricted. Deletions need no guard, because they
-	// only remove resources that an earlier run created.
+	// Guard returns the guard for a run. If nil, runs are unrestricted.
 	Guard func(context.Context, Request) (extension.Guard, error)
 }
 
@@ -65,6 +64,8 @@ type Request struct {
 	Previous []core.Output
 	// Preserve, if set, selects previous outputs that are not deleted when the recipe no longer returns them.
 	Preserve func(core.Output) bool
+	// Retention explains why the resource's data must not be deleted. It is empty if the data may be deleted.
+	Retention string
 	// Recorded is the definition that the last successful run used, nil if
 	// there was none.
 	Recorded *Definition
@@ -80,6 +81,7 @@ type Request struct {
 	// The remaining fields are as in [Run].
 	Record    func(ctx context.Context, put []core.Output, drop []core.ID) error
 	Progress  func(message string)
+	State     StateStore
 	Resources extension.ResourceAPI
 	RunID     string
 	Seed      []byte
@@ -138,6 +140,7 @@ func (e *Engine) Execute(ctx context.Context, r Request) (Result, error) {
 		Previous:   r.Previous,
 		Record:     r.Record,
 		Progress:   r.progress,
+		State:      r.State,
 		Resources:  r.Resources, RunID: r.RunID, Seed: r.Seed, Started: r.Started,
 		Request: &r,
 	})
@@ -242,7 +245,7 @@ func (e *Engine) delete(ctx context.Context, outputs []core.Output, r Request) e
 		if err != nil {
 			return err.WithTarget(r.Resource.ID.String())
 		}
-		if err := driver.Delete(ctx, Deletion{Outputs: groups[kind], Record: r.Record, Resources: r.Resources}); err != nil {
+		if err := driver.Delete(ctx, e.deletion(ctx, groups[kind], r)); err != nil {
 			return err
 		}
 	}

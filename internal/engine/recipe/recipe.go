@@ -110,6 +110,8 @@ type Run struct {
 	// Record updates the inventory. Drivers call it with all planned outputs before creating the first one, and
 	// then with outcomes in batches.
 	Record func(ctx context.Context, put []core.Output, drop []core.ID) error
+	// State holds what the driver stored in earlier runs for this resource.
+	State StateStore
 	// Progress reports a human-readable message, which must not contain secrets.
 	Progress func(message string)
 	// Resources gives the recipe access to control plane resources; if nil, they are rejected. RunID
@@ -133,7 +135,13 @@ type Deletion struct {
 	// Outputs are deleted dependents first, and Record drops them from the inventory.
 	Outputs []core.Output
 	Record  func(ctx context.Context, put []core.Output, drop []core.ID) error
-	// Resources is as in [Run].
+	// Guard is for drivers that run the recipe's code. It allows what a run may do, and access to Outputs.
+	Guard extension.Guard
+	// The remaining fields are as in [Run]. The environment in Request is zero if it no longer exists.
+	Owner     core.ID
+	Progress  func(message string)
+	State     StateStore
+	Request   *Request
 	Resources extension.ResourceAPI
 }
 

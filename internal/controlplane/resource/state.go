@@ -1,0 +1,16 @@
+package resource
+
+import (
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/store/seal"
+)
+
+// stateOf returns the state of a resource's recipe. Without a leased operation, it is read-only.
+func (p *Provider) stateOf(id core.ID, leased *core.Operation) recipe.StateStore {
+	state := seal.Attachments{Sealer: p.opts.Sealer, Store: p.opts.Store, Resource: id}
+	if leased != nil {
+		state.Operation, state.Fence = leased.ID, leased.Fence
+	}
+	return state
+}
