@@ -23,6 +23,9 @@ func scanKeyset(sc Scan) (k store.Keyset, err error) {
 }
 
 func insertKeyset(t Tx, k store.Keyset) {
+	if k.Wrapped == nil { // SQLite returns the empty bytes of a destroyed version as nil.
+		k.Wrapped = []byte{}
+	}
 	t.Exec(`INSERT INTO versions (version, state, wrapped, created, changed) VALUES ($1, $2, $3, $4, $5)`,
 		k.Version, string(k.State), k.Wrapped, EncodeTime(k.Created), EncodeTime(k.Changed))
 	if k.State != store.KeysetDisabled {
