@@ -1,40 +1,56 @@
 package oci
 
-import "sync"
+import (
+	"slices"
+	"sync"
+)
 
-// cache is a least-recently-used cache of templates, keyed by digest and limited by size in bytes.
+// maxReaders limits the readers that are remembered for one cache entry.
+const maxReaders = 256
+
+// cache is a least-recently-used cache of content, keyed by digest and limited by size in bytes. It stores equal
+// content once, but returns it only to readers that have downloaded it themselves. Knowing a digest is no proof of
+// access, and neither is a manifest from a registry that the reader may control.
 type cache struct {
 	mu    sync.Mutex
 	limit int
 	size  int
 	// order lists the entries, most recently used last. There are few, so a slice is fast enough.
-	order []Content
+	order []*cacheEntry
 }
 
-func (c *cache) get(digest string) (Content, bool) {
+type cacheEntry struct {
+	Content
+	readers []string
+}
+
+func (c *cache) get(reader, digest string) (Content, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for i, e := range c.order {
-		if e.Digest == digest {
-			c.order = append(append(c.order[:i:i], c.order[i+1:]...), e)
-			return e, true
+		if e.Digest == digest && slices.Contains(e.readers, reader) {
+			c.order = append(slices.Delete(c.order, i, i+1), e)
+			return e.Content, true
 		}
 	}
 	return Content{}, false
 }
 
-func (c *cache) put(e Content) {
+func (c *cache) put(reader string, content Content) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for _, old := range c.order {
-		if old.Digest == e.Digest {
+	for _, e := range c.order {
+		if e.Digest == content.Digest {
+			if !slices.Contains(e.readers, reader) {
+				e.readers = append(e.readers[max(0, len(e.readers)+1-maxReaders):], reader)
+			}
 			return
 		}
 	}
-	c.order = append(c.order, e)
-	c.size += len(e.Data)
+	c.order = append(c.order, &cacheEntry{content, []string{reader}})
+	c.size += len(content.Data)
 	for c.size > c.limit && len(c.order) > 0 {
 		c.size -= len(c.order[0].Data)
-		c.order = c.order[1:]
+		c.order = slices.Delete(c.order, 0, 1)
 	}
 }

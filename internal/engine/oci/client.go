@@ -1,13 +1,16 @@
 package oci
 
 import (
+	"context"
 	"net/http"
 	"net/url"
 	"path"
 	"strings"
 	"sync"
 
+	"oras.land/oras-go/v2/registry"
 	"oras.land/oras-go/v2/registry/remote/auth"
+	"oras.land/oras-go/v2/registry/remote/credentials"
 
 	"github.com/radial-project/radial/internal/platform/httpclient"
 )
@@ -16,29 +19,51 @@ import (
 // would otherwise grow with every repository that a user names.
 const fetchesPerTokenCache = 128
 
-// clients creates registry clients that share connections and anonymous tokens.
+// clients creates registry clients. All share connections, and those of one scope share tokens.
 type clients struct {
 	http *http.Client
+	// defaultLogin, unless it is nil, provides the login where none is configured.
+	defaultLogin auth.CredentialFunc
 
 	mu      sync.Mutex
 	fetches int
-	tokens  auth.Cache
+	tokens  map[string]auth.Cache
 }
 
-func newClients(addresses *httpclient.Policy) *clients {
-	return &clients{http: httpclient.New(httpclient.Options{
-		Addresses: addresses, Timeout: timeout, MaxBytes: maxTemplate, Redirects: registryRedirects,
+func newClients(o Options) *clients {
+	c := &clients{http: httpclient.New(httpclient.Options{
+		Addresses: o.Addresses, Timeout: timeout, MaxBytes: maxTemplate, Redirects: registryRedirects,
 	})}
+	if o.DockerLogin {
+		c.defaultLogin = dockerLogin
+	}
+	return c
 }
 
-func (c *clients) forFetch() *auth.Client {
+func (c *clients) forFetch(scope string, ref registry.Reference, access Access) *auth.Client {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.fetches%fetchesPerTokenCache == 0 {
-		c.tokens = auth.NewCache()
+		c.tokens = map[string]auth.Cache{}
 	}
 	c.fetches++
-	return &auth.Client{Client: c.http, Cache: c.tokens}
+	if c.tokens[scope] == nil {
+		c.tokens[scope] = auth.NewCache()
+	}
+	login := c.defaultLogin
+	if access.Password != "" {
+		login = auth.StaticCredential(ref.Registry, auth.Credential{Username: access.Username, Password: access.Password})
+	}
+	return &auth.Client{Client: c.http, Cache: c.tokens[scope], Credential: login}
+}
+
+// dockerLogin returns the user's login from Docker's config.json or the credential helper that it names.
+func dockerLogin(ctx context.Context, host string) (auth.Credential, error) {
+	store, err := credentials.NewStoreFromDocker(credentials.StoreOptions{})
+	if err != nil {
+		return auth.EmptyCredential, nil // The registry reports it if it needs a login.
+	}
+	return credentials.Credential(store)(ctx, host)
 }
 
 // registryRedirects lets a blob come from another server, such as a CDN, because

@@ -1,9 +1,8 @@
-// Package oci fetches recipe templates from OCI registries and publishes them. In developer mode it also reads
-// templates from files.
+// Package oci fetches recipe templates and Terraform modules from OCI registries, checks their signatures, and
+// publishes them. In developer mode it also reads templates from files.
 package oci
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -36,28 +35,20 @@ const LayerType = "application/vnd.ms.bicep.module.layer.v1+json"
 const (
 	maxTemplate = 8 << 20 // includes whitespace, unlike the limit in package template
 	maxManifest = 1 << 20
-	// cacheBytes limits the total size of cached templates.
+	// cacheBytes limits the total size of cached templates, and that of cached modules.
 	cacheBytes = 8 << 20
 	// timeout applies to each registry request.
 	timeout = 30 * time.Second
 )
 
-// Reference locates a template.
-type Reference struct {
-	// Path is <registry>/<repository>[:<tag>|@<digest>] or a file:// URL.
-	Path string
-	// Version is the tag to use if Path has none. The default is "latest".
-	Version string
-	// PlainHTTP connects to the registry without TLS.
-	PlainHTTP bool
-}
-
-// Content is a fetched template.
+// Content is a fetched template, or the zip archive of a module.
 type Content struct {
 	Data []byte
 	// Digest identifies this exact content. It is the digest of the artifact's manifest or, for a file, of its
 	// data.
 	Digest string
+	// Subdir is the folder of the archive that the reference selects, if any.
+	Subdir string
 }
 
 // Options configures a Fetcher.
@@ -68,87 +59,114 @@ type Options struct {
 	// Addresses restricts the registries, their token services and the targets of
 	// their redirects; nil allows every address.
 	Addresses *httpclient.Policy
+	// DockerLogin uses the user's Docker credentials where a reference has no login. It is for the command line.
+	DockerLogin bool
 }
 
-// Fetcher fetches templates and caches them by digest. It is safe for concurrent use.
+// Fetcher fetches templates and modules, and caches them by digest. It is safe for concurrent use.
 type Fetcher struct {
-	o       Options
-	clients *clients
-	cache   cache
+	o                  Options
+	clients            *clients
+	templates, modules cache
 }
 
 // New returns a Fetcher.
 func New(o Options) *Fetcher {
-	return &Fetcher{o: o, clients: newClients(o.Addresses), cache: cache{limit: cacheBytes}}
+	return &Fetcher{o: o, clients: newClients(o), templates: cache{limit: cacheBytes}, modules: cache{limit: cacheBytes}}
 }
 
-// Fetch returns the referenced template. Unless ctx is done, errors have the code [core.CodeRecipeDownload],
+// Fetch returns the referenced template. Errors of the download have the code [core.CodeRecipeDownload],
 // name the reference and the registry, and suggest a fix.
 func (f *Fetcher) Fetch(ctx context.Context, r Reference) (Content, error) {
 	if strings.HasPrefix(strings.ToLower(r.Path), "file:") {
 		return f.readFile(r.Path)
 	}
+	return f.fetch(ctx, r, &f.templates, templateLayer)
+}
+
+// FetchModule returns the zip archive of a Terraform module in OpenTofu's package format, for [Unpack]. Its errors
+// are those of Fetch.
+func (f *Fetcher) FetchModule(ctx context.Context, r Reference) (Content, error) {
+	c, err := f.fetch(ctx, r, &f.modules, moduleLayer)
+	_, _, c.Subdir, _ = splitPath(r.Path)
+	return c, err
+}
+
+// layerSelector returns the layer of a manifest that holds the wanted content.
+type layerSelector func(ocispec.Manifest, registry.Reference) (ocispec.Descriptor, error)
+
+func (f *Fetcher) fetch(ctx context.Context, r Reference, cached *cache, selectLayer layerSelector) (Content, error) {
 	ref, err := parseReference(r)
 	if err != nil {
 		return Content{}, err
 	}
-	if d, err := ref.Digest(); err == nil {
-		if c, ok := f.cache.get(d.String()); ok {
-			return c, nil
+	var access Access
+	if r.Settings != nil {
+		if access, err = r.Settings.Access(ctx, ref.Registry+"/"+ref.Repository); err != nil {
+			return Content{}, err
 		}
 	}
-	repo := &remote.Repository{Client: f.clients.forFetch(), Reference: ref, PlainHTTP: r.PlainHTTP}
-	desc, err := repo.Resolve(ctx, ref.Reference)
-	if err != nil {
-		return Content{}, explainError(ctx, err, ref, r.PlainHTTP)
-	}
-	if c, ok := f.cache.get(desc.Digest.String()); ok {
+	scope := access.scope(ref, r.PlainHTTP)
+	// With a login, the registry is asked even for a digest, so that revoking the login takes effect.
+	if c, ok := cached.get(scope, ref.Reference); ok && access.Password == "" {
 		return c, nil
 	}
-	if desc.Size > maxManifest {
-		return Content{}, notTemplateError(ref, "its manifest has %d bytes, more than %d", desc.Size, maxManifest)
-	}
-	raw, err := content.FetchAll(ctx, repo.Manifests(), desc)
+	repo := &remote.Repository{Client: f.clients.forFetch(scope, ref, access), Reference: ref, PlainHTTP: r.PlainHTTP}
+	desc, err := repo.Resolve(ctx, ref.Reference)
 	if err != nil {
-		return Content{}, explainError(ctx, err, ref, r.PlainHTTP)
+		return Content{}, f.explainError(ctx, err, repo, access)
 	}
-	layer, err := templateLayer(raw, ref)
-	if err != nil {
-		return Content{}, err
+	if c, ok := cached.get(scope, desc.Digest.String()); ok {
+		return c, nil
 	}
-	data, err := content.FetchAll(ctx, repo.Blobs(), layer)
+	data, err := download(ctx, repo, desc, selectLayer)
+	if err == nil && len(access.Keys) > 0 {
+		err = verifySignature(ctx, repo, desc, access.Keys)
+	}
 	if err != nil {
-		return Content{}, explainError(ctx, err, ref, r.PlainHTTP)
+		return Content{}, f.explainError(ctx, err, repo, access)
 	}
 	c := Content{Data: data, Digest: desc.Digest.String()}
-	f.cache.put(c)
+	cached.put(scope, c)
 	return c, nil
 }
 
-func parseReference(r Reference) (registry.Reference, error) {
-	path := r.Path
-	for _, scheme := range []string{"oci://", "br:", "https://", "http://"} {
-		path = strings.TrimPrefix(path, scheme)
+// download returns the selected layer of an artifact. It verifies the digests of the manifest and the layer.
+func download(ctx context.Context, repo *remote.Repository, desc ocispec.Descriptor, selectLayer layerSelector) ([]byte, error) {
+	if desc.Size > maxManifest {
+		return nil, notTemplateError(repo.Reference, "its manifest has %d bytes, more than %d", desc.Size, maxManifest)
 	}
-	ref, err := registry.ParseReference(path)
+	raw, err := content.FetchAll(ctx, repo.Manifests(), desc)
 	if err != nil {
-		return ref, core.Errorf(core.CodeRecipeDownload,
-			"template path %q is not a valid reference: use <registry>/<repository>:<tag> or …@<digest>", r.Path).WithTarget(r.Path)
+		return nil, err
 	}
-	ref.Reference = cmp.Or(ref.Reference, r.Version)
-	ref.Reference = cmp.Or(ref.Reference, "latest")
-	if err := ref.ValidateReference(); err != nil {
-		return ref, core.Errorf(core.CodeRecipeDownload, "%q in template path %q is neither a tag nor a digest", ref.Reference, r.Path).
-			WithTarget(r.Path)
+	var m ocispec.Manifest
+	if err := json.Unmarshal(raw, &m); err != nil {
+		return nil, notTemplateError(repo.Reference, "its manifest is not JSON")
 	}
-	return ref, nil
+	layer, err := selectLayer(m, repo.Reference)
+	if err != nil {
+		return nil, err
+	}
+	return content.FetchAll(ctx, repo.Blobs(), layer)
+}
+
+// moduleLayer returns the layer that holds a module's archive.
+func moduleLayer(m ocispec.Manifest, ref registry.Reference) (ocispec.Descriptor, error) {
+	for _, l := range m.Layers {
+		if l.MediaType == moduleFormat.layer && l.Size <= maxTemplate {
+			return l, nil
+		}
+	}
+	return ocispec.Descriptor{}, core.Errorf(core.CodeRecipeDownload,
+		"%s is not a Terraform module: it has no layer of type %s with at most %d bytes; publish the module's folder with radial recipe publish",
+		ref, moduleFormat.layer, maxTemplate).WithTarget(ref.String())
 }
 
 // templateLayer returns the manifest's first layer of LayerType or, failing that, its only JSON layer.
-func templateLayer(raw []byte, ref registry.Reference) (ocispec.Descriptor, error) {
-	var m ocispec.Manifest
-	if err := json.Unmarshal(raw, &m); err != nil {
-		return ocispec.Descriptor{}, notTemplateError(ref, "its manifest is not JSON")
+func templateLayer(m ocispec.Manifest, ref registry.Reference) (ocispec.Descriptor, error) {
+	if m.ArtifactType == moduleFormat.artifact {
+		return ocispec.Descriptor{}, notTemplateError(ref, "it is a Terraform module; register it with the kind terraform as oci://%s", ref)
 	}
 	var jsonLayers []ocispec.Descriptor
 	for _, l := range m.Layers {
@@ -175,6 +193,33 @@ func notTemplateError(ref registry.Reference, format string, args ...any) error 
 	return core.Errorf(core.CodeRecipeDownload, "%s is not a template: %s", ref, fmt.Sprintf(format, args...)).WithTarget(ref.String())
 }
 
+// isDenied reports whether a registry asked for a login or refused one.
+func isDenied(err error) bool {
+	var response *errcode.ErrorResponse
+	return errors.Is(err, auth.ErrBasicCredentialNotFound) ||
+		errors.As(err, &response) && (response.StatusCode == http.StatusUnauthorized || response.StatusCode == http.StatusForbidden)
+}
+
+// explainError describes why a fetch failed.
+func (f *Fetcher) explainError(ctx context.Context, err error, repo *remote.Repository, access Access) error {
+	ref := repo.Reference
+	fix := "give the environment a login with `radial env update <environment> --registry-secret " + ref.Registry + "=<secret>`"
+	switch {
+	case core.IsCode(err, core.CodeRecipeDownload):
+		return err
+	case !isDenied(err):
+		return explainError(ctx, err, ref, repo.PlainHTTP)
+	case access.LoginError != nil:
+		return access.LoginError
+	case access.Password != "":
+		fix = "check that the environment's login is valid and may read the repository " + ref.Repository
+	case f.o.DockerLogin:
+		fix = "log in with docker login " + ref.Registry
+	}
+	return core.Errorf(core.CodeRecipeDownload, "the registry %s denied read access to %s: %s", ref.Registry, ref, fix).
+		WithTarget(ref.String())
+}
+
 // explainError converts a registry error to one that describes the problem and suggests a fix.
 func explainError(ctx context.Context, err error, ref registry.Reference, plain bool) error {
 	if ctx.Err() != nil {
@@ -194,9 +239,6 @@ func explainError(ctx context.Context, err error, ref registry.Reference, plain 
 	case errors.Is(err, errdef.ErrNotFound) || status == http.StatusNotFound:
 		return downloadError("the registry %s has no tag or digest %s in repository %s: publish it, or correct the recipe's template path",
 			ref.Registry, ref.Reference, ref.Repository)
-	case status == http.StatusUnauthorized || status == http.StatusForbidden || errors.Is(err, auth.ErrBasicCredentialNotFound):
-		return downloadError("the registry %s denied read access to %s: allow anonymous reads of the repository %s",
-			ref.Registry, ref, ref.Repository)
 	case status != 0:
 		return downloadError("the registry %s returned %s for %s%s", ref.Registry, httpclient.Status(status), ref, registryError(response))
 	case strings.Contains(err.Error(), "bearer realm"):

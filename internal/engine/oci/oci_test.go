@@ -183,12 +183,12 @@ func TestFetchReadsFilesWhenAllowed(t *testing.T) {
 
 func TestCacheEvictsLeastRecentlyUsed(t *testing.T) {
 	c := cache{limit: 10}
-	c.put(Content{Data: make([]byte, 6), Digest: "a"})
-	c.put(Content{Data: make([]byte, 4), Digest: "b"})
-	c.get("a")
-	c.put(Content{Data: make([]byte, 4), Digest: "c"})
+	c.put("reader", Content{Data: make([]byte, 6), Digest: "a"})
+	c.put("reader", Content{Data: make([]byte, 4), Digest: "b"})
+	c.get("reader", "a")
+	c.put("reader", Content{Data: make([]byte, 4), Digest: "c"})
 	for digest, want := range map[string]bool{"a": true, "b": false, "c": true} {
-		if _, ok := c.get(digest); ok != want {
+		if _, ok := c.get("reader", digest); ok != want {
 			t.Errorf("%s: cached = %t, want %t", digest, ok, want)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
 	"net/http"
 	"strings"
 
@@ -16,19 +17,24 @@ import (
 	"oras.land/oras-go/v2/registry"
 	"oras.land/oras-go/v2/registry/remote"
 	"oras.land/oras-go/v2/registry/remote/auth"
-	"oras.land/oras-go/v2/registry/remote/credentials"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/document"
 )
 
-// Templates are published with the media types of a Bicep module, so that other recipe tools can read them.
-const (
-	artifactType = "application/vnd.ms.bicep.module.artifact"
-	configType   = "application/vnd.ms.bicep.module.config.v1+json"
+// artifactFormat holds the name and the media types of a kind of artifact.
+type artifactFormat struct{ name, artifact, config, layer string }
+
+// Templates are published as Bicep modules, and Terraform modules as OpenTofu packages, so that those tools can
+// read them.
+var (
+	templateFormat = artifactFormat{
+		"template", "application/vnd.ms.bicep.module.artifact", "application/vnd.ms.bicep.module.config.v1+json", LayerType,
+	}
+	moduleFormat = artifactFormat{"module", "application/vnd.opentofu.modulepkg", ocispec.MediaTypeEmptyJSON, "archive/zip"}
 )
 
-// Publisher pushes templates to registries.
+// Publisher pushes templates and modules to registries.
 type Publisher struct{ auth *auth.Client }
 
 // NewPublisher returns a Publisher that authenticates with the user's Docker credentials, if any. If c is nil,
@@ -37,21 +43,13 @@ func NewPublisher(c *http.Client) *Publisher {
 	if c == nil {
 		c = &http.Client{Timeout: timeout}
 	}
-	p := &Publisher{auth: &auth.Client{Client: c, Cache: auth.NewCache()}}
-	// An unreadable configuration is ignored; the registry reports if it needs credentials.
-	if store, err := credentials.NewStoreFromDocker(credentials.StoreOptions{}); err == nil {
-		p.auth.Credential = credentials.Credential(store)
-	}
-	return p
+	return &Publisher{auth: &auth.Client{Client: c, Cache: auth.NewCache(), Credential: dockerLogin}}
 }
 
 // Publish pushes a template and returns the digest of its manifest. It is idempotent: the same template always
 // has the same digest. If the tag already points to another template, Publish returns a Conflict error unless
 // force is set.
 func (p *Publisher) Publish(ctx context.Context, r Reference, template []byte, force bool) (string, error) {
-	if strings.HasPrefix(strings.ToLower(r.Path), "file:") {
-		return "", core.Errorf(core.CodeBadRequest, "%s is a file: publish to <registry>/<repository>:<tag>", r.Path).WithTarget(r.Path)
-	}
 	if len(template) > maxTemplate {
 		return "", core.Errorf(core.CodeTooLarge, "the template has %d bytes, more than %d", len(template), maxTemplate)
 	}
@@ -59,6 +57,26 @@ func (p *Publisher) Publish(ctx context.Context, r Reference, template []byte, f
 	if err := document.DecodeJSON(template, &object); err != nil {
 		return "", core.Errorf(core.CodeRecipeInvalid,
 			"the template is not a JSON object: compile it first (bicep build) and publish the output: %w", err)
+	}
+	return p.push(ctx, r, templateFormat, template, force)
+}
+
+// PublishModule is like Publish for the folder of a Terraform module. It leaves out state, variable values and
+// working folders.
+func (p *Publisher) PublishModule(ctx context.Context, r Reference, module fs.FS, force bool) (string, error) {
+	archive, err := pack(module)
+	if err != nil {
+		return "", core.Errorf(core.CodeRecipeInvalid, "cannot publish the folder as a Terraform module: %w", err)
+	}
+	if len(archive) > maxTemplate {
+		return "", core.Errorf(core.CodeTooLarge, "the module's archive has %d bytes, more than %d", len(archive), maxTemplate)
+	}
+	return p.push(ctx, r, moduleFormat, archive, force)
+}
+
+func (p *Publisher) push(ctx context.Context, r Reference, format artifactFormat, data []byte, force bool) (string, error) {
+	if strings.HasPrefix(strings.ToLower(r.Path), "file:") {
+		return "", core.Errorf(core.CodeBadRequest, "%s is a file: publish to <registry>/<repository>:<tag>", r.Path).WithTarget(r.Path)
 	}
 	ref, err := parseReference(r)
 	if err != nil {
@@ -69,11 +87,11 @@ func (p *Publisher) Publish(ctx context.Context, r Reference, template []byte, f
 			WithTarget(r.Path)
 	}
 	repo := &remote.Repository{Client: p.auth, Reference: ref, PlainHTTP: r.PlainHTTP}
-	config := content.NewDescriptorFromBytes(configType, emptyConfig)
-	layer := content.NewDescriptorFromBytes(LayerType, template)
+	config := content.NewDescriptorFromBytes(format.config, emptyConfig)
+	layer := content.NewDescriptorFromBytes(format.layer, data)
 	raw, err := json.Marshal(ocispec.Manifest{
 		Versioned: specs.Versioned{SchemaVersion: 2}, MediaType: ocispec.MediaTypeImageManifest,
-		ArtifactType: artifactType, Config: config, Layers: []ocispec.Descriptor{layer},
+		ArtifactType: format.artifact, Config: config, Layers: []ocispec.Descriptor{layer},
 	})
 	if err != nil {
 		return "", err
@@ -84,14 +102,14 @@ func (p *Publisher) Publish(ctx context.Context, r Reference, template []byte, f
 	case err == nil && existing.Digest == desc.Digest:
 		return desc.Digest.String(), nil
 	case err == nil && !force:
-		return "", core.Errorf(core.CodeConflict, "%s already points to another template (%s): use another tag, "+
-			"or overwrite this one with --force", ref, existing.Digest).WithTarget(ref.String())
+		return "", core.Errorf(core.CodeConflict, "%s already points to another %s (%s): use another tag, "+
+			"or overwrite this one with --force", ref, format.name, existing.Digest).WithTarget(ref.String())
 	case err != nil && !errors.Is(err, errdef.ErrNotFound):
 		return "", p.explainError(ctx, err, ref, r.PlainHTTP)
 	}
 	err = pushBlob(ctx, repo, config, emptyConfig)
 	if err == nil {
-		err = pushBlob(ctx, repo, layer, template)
+		err = pushBlob(ctx, repo, layer, data)
 	}
 	if err == nil {
 		err = repo.PushReference(ctx, desc, bytes.NewReader(raw), ref.Reference)
@@ -114,10 +132,9 @@ func pushBlob(ctx context.Context, repo *remote.Repository, d ocispec.Descriptor
 
 // explainError describes why a template could not be published.
 func (p *Publisher) explainError(ctx context.Context, err error, ref registry.Reference, plain bool) error {
-	explained := explainError(ctx, err, ref, plain)
-	if e := (*core.Error)(nil); errors.As(explained, &e) && strings.Contains(e.Message, "denied read access") {
+	if isDenied(err) {
 		return core.Errorf(core.CodeForbidden, "the registry %s denied write access to %s: log in with docker login %s, "+
 			"or provide credentials through DOCKER_CONFIG", ref.Registry, ref, ref.Registry).WithTarget(ref.String())
 	}
-	return fmt.Errorf("cannot publish: %w", explained)
+	return fmt.Errorf("cannot publish: %w", explainError(ctx, err, ref, plain))
 }

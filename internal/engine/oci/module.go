@@ -1,0 +1,157 @@
+package oci
+
+import (
+	"archive/zip"
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/radial-project/radial/internal/core"
+)
+
+// These limit the files of a module after unpacking.
+const (
+	maxModuleBytes = 64 << 20
+	maxModuleFiles = 10000
+)
+
+var errModuleSize = fmt.Errorf("it has more than %d files or %d bytes", maxModuleFiles, maxModuleBytes)
+
+// unpublished matches the names that are left out of a published module. They are working files, or commonly
+// hold secrets.
+var unpublished = []string{
+	".git", ".terraform", ".terraformrc", ".tofurc", ".env", ".env.*", ".envrc", ".DS_Store", "cosign.key", "crash.log",
+	"*.tfstate", "*.tfstate.*", "*.tfvars", "*.tfvars.json", "*tfplan",
+}
+
+func matchesAny(name string, patterns ...string) bool {
+	return slices.ContainsFunc(patterns, func(pattern string) bool {
+		matched, _ := path.Match(pattern, name)
+		return matched
+	})
+}
+
+// fileMode returns the mode with which a file is packed and unpacked. It preserves only whether it is executable.
+func fileMode(m fs.FileMode) fs.FileMode {
+	if m&0o111 != 0 {
+		return 0o755
+	}
+	return 0o644
+}
+
+// pack returns a module as a zip archive. It records no times, so the same files give the same archive.
+func pack(module fs.FS) ([]byte, error) {
+	var archive bytes.Buffer
+	w := zip.NewWriter(&archive)
+	files, size, isModule := 0, int64(0), false
+	err := fs.WalkDir(module, ".", func(name string, entry fs.DirEntry, err error) error {
+		skip := matchesAny(path.Base(name), unpublished...)
+		switch {
+		case err != nil:
+			return err
+		case skip && entry.IsDir():
+			return fs.SkipDir
+		case skip || entry.IsDir():
+			return nil
+		case !entry.Type().IsRegular():
+			return fmt.Errorf("%s is a link or a special file: replace it with a copy", name)
+		}
+		info, err := entry.Info()
+		if err != nil {
+			return err
+		}
+		if files, size = files+1, size+info.Size(); files > maxModuleFiles || size > maxModuleBytes {
+			return errModuleSize
+		}
+		isModule = isModule || matchesAny(entry.Name(), "*.tf", "*.tf.json", "*.tofu", "*.tofu.json")
+		return packFile(w, module, name, info.Mode())
+	})
+	if err == nil && !isModule {
+		err = errors.New("it has no .tf or .tofu file")
+	}
+	if err == nil {
+		err = w.Close()
+	}
+	return archive.Bytes(), err
+}
+
+func packFile(w *zip.Writer, module fs.FS, name string, mode fs.FileMode) error {
+	data, err := fs.ReadFile(module, name)
+	if err != nil {
+		return err
+	}
+	header := &zip.FileHeader{Name: name, Method: zip.Deflate}
+	header.SetMode(fileMode(mode))
+	file, err := w.CreateHeader(header)
+	if err == nil {
+		_, err = file.Write(data)
+	}
+	return err
+}
+
+// Unpack writes the files of a module that [Fetcher.FetchModule] returned into dir, which it creates if needed.
+// It refuses links and paths that leave dir.
+func Unpack(archive []byte, dir string) error {
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return err
+	}
+	root, err := os.OpenRoot(dir)
+	if err != nil {
+		return err
+	}
+	defer root.Close()
+	if err := unpack(archive, root); err != nil {
+		return core.Errorf(core.CodeRecipeDownload, "cannot unpack the module: %w", err)
+	}
+	return nil
+}
+
+func unpack(archive []byte, root *os.Root) error {
+	r, err := zip.NewReader(bytes.NewReader(archive), int64(len(archive)))
+	if err != nil {
+		return err
+	}
+	remaining := uint64(maxModuleBytes)
+	for i, f := range r.File {
+		// The reader fails if a file is larger than its header says.
+		if i >= maxModuleFiles || f.UncompressedSize64 > remaining {
+			return errModuleSize
+		}
+		remaining -= f.UncompressedSize64
+		if !fs.ValidPath(path.Clean(f.Name)) || strings.Count(f.Name, "/") > 32 || !f.Mode().IsRegular() && !f.Mode().IsDir() {
+			return fmt.Errorf("%.200q is a link, is outside the module or is nested too deeply", f.Name)
+		}
+	}
+	for _, f := range r.File {
+		if f.Mode().IsDir() {
+			continue
+		}
+		if err := unpackFile(f, root); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func unpackFile(f *zip.File, root *os.Root) error {
+	if err := root.MkdirAll(path.Dir(f.Name), 0o755); err != nil {
+		return err
+	}
+	from, err := f.Open()
+	if err != nil {
+		return err
+	}
+	defer from.Close()
+	to, err := root.OpenFile(f.Name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, fileMode(f.Mode()))
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(to, from)
+	return errors.Join(err, to.Close())
+}
