@@ -13,6 +13,7 @@ import (
 	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/core/owner"
 	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/recipeconfig"
 )
 
 // Options configures an Engine.
@@ -24,6 +25,8 @@ type Options struct {
 	Rendered map[string]Driver
 	// Load reads a recipe pack.
 	Load func(context.Context, core.ID) (core.Resource, error)
+	// Config reads the settings and credentials of environments. If it is nil, they have none.
+	Config *recipeconfig.Reader
 	// Canonical resolves the alias of a resource type.
 	Canonical func(resourceType string) (string, bool)
 	// Cluster is used for environments that specify none. The default is the local cluster.
@@ -177,6 +180,7 @@ func (e *Engine) Parameters(
 	if driverErr != nil {
 		return def, nil, driverErr.WithTarget(env.ID.String())
 	}
+	def.Config = e.Config(environment)
 	params, err := driver.Parameters(ctx, def)
 	return def, params, err
 }
@@ -195,7 +199,9 @@ func (e *Engine) definition(env Environment, resourceType, name string) (Definit
 	if e.renderer(resourceType) != nil {
 		return Definition{Name: DefaultName, Kind: KindRendered}, nil
 	}
-	return env.Lookup(resourceType, name, e.o.Canonical)
+	def, err := env.Lookup(resourceType, name, e.o.Canonical)
+	def.Config = e.config(env)
+	return def, err
 }
 
 func (e *Engine) driver(kind, resourceType string) (Driver, *core.Error) {

@@ -29,6 +29,9 @@ type Environment struct {
 	// Parameters holds, by resource type, the parameters for every recipe of that type. They override the
 	// definition's and are overridden by the developer's.
 	Parameters map[string]map[string]any
+
+	// resource is the environment as it was read.
+	resource core.Resource
 }
 
 // location is the wire format of an environment's cluster and namespace.
@@ -61,7 +64,7 @@ type packRecipe struct {
 func ReadEnvironment(
 	ctx context.Context, r core.Resource, load func(context.Context, core.ID) (core.Resource, error),
 ) (Environment, error) {
-	e := Environment{ID: r.ID, Name: r.ID.Name(), Recipes: map[string]map[string]Definition{}}
+	e := Environment{ID: r.ID, Name: r.ID.Name(), Recipes: map[string]map[string]Definition{}, resource: r}
 	if strings.EqualFold(r.ID.Provider, "Radius.Core") {
 		return e, e.readRadius(ctx, r, load)
 	}

@@ -104,7 +104,7 @@ func (e *Engine) declarations(ctx context.Context, environment core.Resource, se
 	}
 	def := Definition{
 		Kind: text("templateKind", "kind", "recipeKind"), Path: text("templatePath", "source", "recipeLocation"),
-		Version: text("templateVersion"), PlainHTTP: set.registration["plainHttp"] == true,
+		Version: text("templateVersion"), PlainHTTP: set.registration["plainHttp"] == true, Config: e.Config(environment),
 	}
 	driver, err := e.driver(def.Kind, "")
 	if err != nil {

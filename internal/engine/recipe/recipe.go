@@ -11,6 +11,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/recipeconfig"
 )
 
 // Definition is a recipe as an operator registered it.
@@ -33,6 +34,8 @@ type Definition struct {
 	DeletionPolicy string `json:"deletionPolicy,omitempty"`
 	// Digest is the content's digest, recorded when a run first read it.
 	Digest string `json:"digest,omitempty"`
+	// Config holds the settings and credentials of the environment. The engine sets it before it calls a driver.
+	Config *recipeconfig.Config `json:"-"`
 }
 
 // Context is the value of a recipe's "context" parameter.

@@ -58,7 +58,7 @@ func (d *Driver) engine(resources extension.ResourceAPI, group core.ID, guard ex
 }
 
 func (d *Driver) load(ctx context.Context, def recipe.Definition) (*lang.Template, string, error) {
-	c, err := d.o.Fetcher.Fetch(ctx, oci.Reference{Path: def.Path, Version: def.Version, PlainHTTP: def.PlainHTTP})
+	c, err := d.o.Fetcher.Fetch(ctx, def.Reference())
 	if err != nil {
 		return nil, "", err
 	}

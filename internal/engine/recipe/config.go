@@ -1,0 +1,29 @@
+package recipe
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/oci"
+	"github.com/radial-project/radial/internal/engine/recipeconfig"
+)
+
+// Config returns the settings and credentials of an environment for one run.
+func (e *Engine) Config(environment core.Resource) *recipeconfig.Config {
+	// Only the location is needed. Without it, a Secret that lacks a namespace is reported when it is read.
+	env, _ := ReadEnvironment(context.Background(), environment, NoPacks)
+	return e.config(env)
+}
+
+func (e *Engine) config(env Environment) *recipeconfig.Config {
+	return e.o.Config.For(env.resource, extension.Scope{
+		Extension: "Kubernetes", Cluster: cmp.Or(env.Cluster, e.o.Cluster, core.LocalCluster), Namespace: env.Namespace,
+	})
+}
+
+// Reference returns the recipe's location in an OCI registry, with the environment's logins and keys.
+func (d Definition) Reference() oci.Reference {
+	return oci.Reference{Path: d.Path, Version: d.Version, PlainHTTP: d.PlainHTTP, Settings: d.Config}
+}

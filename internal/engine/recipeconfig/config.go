@@ -1,0 +1,133 @@
+// Package recipeconfig reads an environment's settings for recipe drivers, and the secrets that they refer to.
+// An Applications.Core environment has the settings in its property recipeConfig. A Radius.Core environment refers
+// to a bicepSettings and a terraformSettings resource.
+package recipeconfig
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/document"
+	"github.com/radial-project/radial/internal/engine/extension"
+)
+
+// These error codes report invalid settings and unreadable secrets.
+const (
+	CodeSettings core.Code = "RecipeConfigurationFailure"
+	CodeSecret   core.Code = "LoadSecretsFailed"
+)
+
+// These are the types of the resources that hold settings and secrets.
+const (
+	TypeBicepSettings     = "Radius.Core/bicepSettings"
+	TypeTerraformSettings = "Radius.Core/terraformSettings"
+	TypeSecretStore       = "Applications.Core/secretStores"
+	typeSecret            = "Radius.Security/secrets"
+)
+
+// Reader creates the Config of an environment.
+type Reader struct {
+	// Load reads a stored resource.
+	Load func(context.Context, core.ID) (core.Resource, error)
+	// Open opens a sealed value of a resource.
+	Open func(id core.ID, path string, sealed any) (any, error)
+	// Resolver gives access to Kubernetes Secrets.
+	Resolver extension.Resolver
+	// Guard returns the guard for a Kubernetes Secret that the resource holder names for an environment. If Guard
+	// is nil, every Secret may be read.
+	Guard func(ctx context.Context, environment, holder core.Resource) (extension.Guard, error)
+}
+
+// Config gives access to the settings of one environment. It reads them on demand, so that a mistake in a setting
+// fails only the recipes that need it. A nil Config has no settings. It is safe for concurrent use.
+type Config struct {
+	reader      *Reader
+	environment core.Resource
+	scope       extension.Scope
+	cache       extension.RunCache
+}
+
+// For returns the Config of an environment whose own cluster and namespace are given by scope. The Config caches
+// what it reads, so it must not outlive a run. A nil Reader returns nil.
+func (r *Reader) For(environment core.Resource, scope extension.Scope) *Config {
+	if r == nil {
+		return nil
+	}
+	return &Config{reader: r, environment: environment, scope: scope}
+}
+
+// section is the settings of one driver.
+type section struct {
+	// holder is the resource that contains the settings.
+	holder core.Resource
+	// settings is specific to the driver. common is the object that has env and envSecrets. Both may be empty.
+	settings, common json.RawMessage
+}
+
+// section returns the settings of the driver "bicep" or "terraform".
+func (c *Config) section(ctx context.Context, driver string) (section, error) {
+	if c == nil {
+		return section{}, nil
+	}
+	return extension.Once(ctx, &c.cache, driver, func() (section, error) {
+		s := section{holder: c.environment}
+		var props, drivers map[string]json.RawMessage
+		if err := s.decode(c.environment.Properties, &props); err != nil {
+			return s, err
+		}
+		property, ref := driver+"Settings", ""
+		if err := s.decode(props[property], &ref); err != nil {
+			return s, err
+		}
+		if ref != "" {
+			return c.loadSection(ctx, property, ref)
+		}
+		s.common = props["recipeConfig"]
+		err := s.decode(s.common, &drivers)
+		s.settings = drivers[driver]
+		return s, err
+	})
+}
+
+func (c *Config) loadSection(ctx context.Context, property, ref string) (section, error) {
+	s := section{holder: c.environment}
+	id, ok := parseLink(ref)
+	if !ok || !strings.EqualFold(id.Type(), "Radius.Core/"+property) {
+		return s, s.invalid("%[1]s must be the ID of a Radius.Core/%[1]s resource", property)
+	}
+	r, err := c.reader.Load(ctx, id)
+	if core.IsCode(err, core.CodeNotFound) {
+		return s, s.invalid("%s was not found: create it, or remove %s", id, property)
+	}
+	return section{holder: r, settings: r.Properties, common: r.Properties}, err
+}
+
+// parseLink parses the ID of a control plane resource. It accepts only the form for which a write checks the
+// caller's access to that resource.
+func parseLink(ref string) (core.ID, bool) {
+	id, err := core.ParseID(ref)
+	return id, err == nil && id.IsResource() && strings.HasPrefix(strings.ToLower(ref), "/planes/radius/")
+}
+
+func (s section) decode(raw json.RawMessage, into any) error {
+	if len(raw) == 0 {
+		return nil
+	}
+	err := document.Unmarshal(raw, into)
+	if mismatch := (*json.UnmarshalTypeError)(nil); errors.As(err, &mismatch) && mismatch.Field != "" {
+		return s.invalid("%s has a value of the wrong type", mismatch.Field)
+	}
+	if err != nil {
+		return s.invalid("a value has the wrong type")
+	}
+	return nil
+}
+
+func (s section) invalid(format string, args ...any) error {
+	return core.Errorf(CodeSettings, "invalid recipe settings in %s: %w", s.holder.ID, fmt.Errorf(format, args...)).
+		WithTarget(s.holder.ID.String())
+}
