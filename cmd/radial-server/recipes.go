@@ -16,16 +16,18 @@ import (
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/recipe/template"
+	"github.com/radial-project/radial/internal/engine/recipeconfig"
 	"github.com/radial-project/radial/internal/engine/templatelink"
 	"github.com/radial-project/radial/internal/platform/telemetry"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/store/seal"
 )
 
 // newRecipeEngine creates the recipe engine with the driver for ARM templates, which includes compiled Bicep,
 // and the container renderer.
 func newRecipeEngine(
 	c options, resources store.Reader, types *manifest.Registry, fetcher *oci.Fetcher, resolver extension.Resolver,
-	policy *confine.Policy, m *telemetry.Metrics,
+	policy *confine.Policy, sealer *seal.Sealer, m *telemetry.Metrics,
 ) *recipe.Engine {
 	driver := template.New(template.Options{
 		Fetcher:  fetcher,
@@ -44,8 +46,9 @@ func newRecipeEngine(
 			return r, err
 		},
 	}
+	o.Config = &recipeconfig.Reader{Load: o.Load, Open: sealer.Open, Resolver: resolver}
 	if policy != nil {
-		o.Guard = policy.ForRecipe
+		o.Guard, o.Config.Guard = policy.ForRecipe, policy.ForSecret
 	}
 	return recipe.NewEngine(o)
 }

@@ -162,7 +162,7 @@ func (p *components) openServer(ctx context.Context) error {
 	o := server.Options{
 		Store: limited, Feed: p.feed, Sealer: p.sealer, Types: p.types, Now: p.now,
 		Auth: p.authorizer, Loopback: c.developerMode, ExtraRoutes: extraRoutes(c), MaxRequestsPerCaller: int(c.limits.requests),
-		Recipes:     newRecipeEngine(c, p.store, p.types, fetcher, resolver, policy, metrics),
+		Recipes:     newRecipeEngine(c, p.store, p.types, fetcher, resolver, policy, p.sealer, metrics),
 		Deployments: deploymentOptions(c, fetcher, resolver, policy),
 		HealthOnly:  !c.api, NoWorkers: !c.workers, Metrics: metrics, Probes: p.monitoring.probes,
 		Log: p.log, Workers: c.maxOperations, Lease: c.lease, Deadline: c.deadline, Keys: c.key.rotationOptions(),

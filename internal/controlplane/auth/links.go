@@ -15,7 +15,7 @@ type Link struct {
 
 // readOnlyLinks are the properties whose ids only have to be readable, because they name a resource's parents
 // or components. Any other reference may expose the secrets of its target, as a connection does.
-var readOnlyLinks = []string{"environment", "application", "recipepacks", "terraformsettings", "bicepsettings", "resources", "scope"}
+var readOnlyLinks = []string{"environment", "application", "recipepacks", "resources", "scope"}
 
 // Links returns the references in properties to resources of a Radius plane, sorted by property and id.
 func Links(properties map[string]any) (out []Link) {

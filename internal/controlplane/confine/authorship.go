@@ -10,6 +10,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/engine/recipeconfig"
 )
 
 // Record implements [resource.Options].Authorship for writes by the caller of an HTTP request. A write without
@@ -24,7 +25,8 @@ func (p *Policy) Record(ctx context.Context, c resource.Change) (resource.Author
 // RecordAs returns the authorship of a resource after a write by the given identity, which may be nil.
 func (p *Policy) RecordAs(ctx context.Context, identity *auth.Identity, c resource.Change) (resource.Authorship, error) {
 	typ := c.Next.ID.Type()
-	if !c.RunsRecipe && !application.IsEnvironment(typ) && !application.IsApplication(typ) && !application.IsRecipePack(typ) {
+	if !c.RunsRecipe && !application.IsEnvironment(typ) && !application.IsApplication(typ) && !application.IsRecipePack(typ) &&
+		!recipeconfig.NamesSecrets(typ) {
 		return resource.Authorship{}, nil
 	}
 	status, err := resource.ReadStatus(c.Stored)

@@ -2,11 +2,13 @@ package confine
 
 import (
 	"context"
+	"encoding/json"
 
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/engine/recipeconfig"
 )
 
 // maxAncestors limits the length of the chain that ancestry returns.
@@ -37,6 +39,16 @@ func (p *Policy) ForRecipe(ctx context.Context, r recipe.Request) (extension.Gua
 	return g, nil
 }
 
+// ForSecret returns the guard for a Kubernetes Secret that holder names in the recipe settings of an environment.
+// It returns nil if only root has written both.
+func (p *Policy) ForSecret(ctx context.Context, environment, holder core.Resource) (extension.Guard, error) {
+	if writers(environment) == resource.WritersRoot && writers(holder) == resource.WritersRoot {
+		return nil, nil
+	}
+	g := &guard{policy: p, group: environment.ID.Scope()}
+	return g, g.limitTo(ctx, environment)
+}
+
 // ancestry returns r, the resource whose recipe wrote r, and so on.
 func (p *Policy) ancestry(ctx context.Context, r core.Resource) ([]core.Resource, error) {
 	chain := []core.Resource{r}
@@ -56,7 +68,7 @@ func (p *Policy) ancestry(ctx context.Context, r core.Resource) ([]core.Resource
 }
 
 // configuredByOthers reports whether somebody other than root has written the
-// application, the environment or a recipe pack of one of the resources.
+// application, the environment, its settings or a recipe pack of one of the resources.
 func (p *Policy) configuredByOthers(ctx context.Context, resources []core.Resource) (bool, error) {
 	others := false
 	load := func(ctx context.Context, id core.ID) (core.Resource, error) {
@@ -77,6 +89,13 @@ func (p *Policy) configuredByOthers(ctx context.Context, resources []core.Resour
 		}
 		if _, err := recipe.ReadEnvironment(ctx, environment, load); err != nil {
 			return true, err
+		}
+		var properties map[string]any
+		_ = json.Unmarshal(environment.Properties, &properties) // ReadEnvironment has decoded them.
+		for _, id := range recipeconfig.SettingsOf(properties) {
+			if _, err := load(ctx, id); err != nil && !core.IsCode(err, core.CodeNotFound) {
+				return true, err
+			}
 		}
 	}
 	return others, nil

@@ -106,6 +106,23 @@ func (c *Config) loadSection(ctx context.Context, property, ref string) (section
 	return section{holder: r, settings: r.Properties, common: r.Properties}, err
 }
 
+// SettingsOf returns the IDs of the settings resources that the properties of an environment refer to.
+func SettingsOf(properties map[string]any) (ids []core.ID) {
+	for _, property := range []string{"bicepSettings", "terraformSettings"} {
+		ref, _ := properties[property].(string)
+		if id, ok := parseLink(ref); ok && strings.EqualFold(id.Type(), "Radius.Core/"+property) {
+			ids = append(ids, id)
+		}
+	}
+	return ids
+}
+
+// NamesSecrets reports whether resources of a type can name a Kubernetes Secret on behalf of an environment.
+func NamesSecrets(resourceType string) bool {
+	return strings.EqualFold(resourceType, TypeBicepSettings) || strings.EqualFold(resourceType, TypeTerraformSettings) ||
+		strings.EqualFold(resourceType, TypeSecretStore)
+}
+
 // parseLink parses the ID of a control plane resource. It accepts only the form for which a write checks the
 // caller's access to that resource.
 func parseLink(ref string) (core.ID, bool) {

@@ -109,13 +109,28 @@ types:
                     direct:
                       type: object
                       properties: {include: *names, exclude: *names}
-                credentials:
+                credentials: &secretsByHost
                   type: object
                   additionalProperties:
                     type: object
                     properties: {secret: {type: string}}
                     required: [secret]
             env: {type: object, additionalProperties: {type: string}}
+            envSecrets:
+              type: object
+              description: Environment variables whose values come from secrets.
+              additionalProperties:
+                type: object
+                properties: {source: {type: string}, key: {type: string}}
+                required: [source, key]
+            providers:
+              type: object
+              description: The configurations of each provider. Arguments under secrets have a source and a key.
+              additionalProperties: {type: array, items: {type: object}}
+            authentication:
+              type: object
+              properties:
+                git: {type: object, properties: {pat: *secretsByHost}}
             referencedBy: {type: array, readOnly: true, items: {type: string}}
 
   bicepSettings:
@@ -137,4 +152,8 @@ types:
                   azureWiTenantId: {type: string}
                   awsIamRoleArn: {type: string}
                 required: [authenticationMethod]
+            signatureKeys:
+              type: object
+              description: Public keys in PEM format by registry or repository. One of them must have signed a recipe from there.
+              additionalProperties: {type: array, minItems: 1, items: {type: string}}
             referencedBy: {type: array, readOnly: true, items: {type: string}}
