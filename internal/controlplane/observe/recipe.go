@@ -117,6 +117,9 @@ type target struct {
 	m         *telemetry.Metrics
 }
 
+// Unwrap returns the target that is observed.
+func (t *target) Unwrap() extension.Target { return t.t }
+
 func (t *target) startSpan(ctx context.Context, call, kind string) (context.Context, func(error)) {
 	start := time.Now()
 	ctx, span := telemetry.Start(ctx, "target "+call, telemetry.Kind(kind))

@@ -12,7 +12,7 @@ import (
 // deletion returns the request to a driver to delete some of a resource's outputs.
 func (e *Engine) deletion(ctx context.Context, outputs []core.Output, r Request) Deletion {
 	d := Deletion{
-		Outputs: outputs, Record: r.Record, Resources: r.Resources,
+		Outputs: outputs, Record: r.Record, Resources: r.Resources, Config: e.Config(r.Environment),
 		Owner: r.Resource.ID, Progress: r.progress, State: r.State, Request: &r,
 	}
 	if e.o.Guard != nil {

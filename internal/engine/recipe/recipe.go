@@ -140,6 +140,8 @@ type Deletion struct {
 	Record  func(ctx context.Context, put []core.Output, drop []core.ID) error
 	// Guard is for drivers that run the recipe's code. It allows what a run may do, and access to Outputs.
 	Guard extension.Guard
+	// Config holds the environment's current settings.
+	Config *recipeconfig.Config
 	// The remaining fields are as in [Run]. The environment in Request is zero if it no longer exists.
 	Owner     core.ID
 	Progress  func(message string)

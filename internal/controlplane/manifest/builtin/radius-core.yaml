@@ -131,6 +131,21 @@ types:
               type: object
               properties:
                 git: {type: object, properties: {pat: *secretsByHost}}
+            backend:
+              type: object
+              description: Where state is stored, if not in the control plane.
+              properties:
+                type: {type: string, enum: [s3, azurerm, gcs, kubernetes]}
+                secret: {type: string}
+                endpoint: {type: string, pattern: '^https?://[^@?#]+$'}
+                bucket: {type: string}
+                region: {type: string}
+                storageAccountName: {type: string}
+                containerName: {type: string}
+                keyPrefix: {type: string}
+                cluster: {type: string}
+                namespace: {type: string}
+              required: [type]
             referencedBy: {type: array, readOnly: true, items: {type: string}}
 
   bicepSettings:

@@ -1,0 +1,45 @@
+package kubernetes
+
+import (
+	"context"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/client-go/dynamic"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extension"
+)
+
+// Resolve returns the Target of a Kubernetes scope, without the wrappers that the resolver adds.
+func Resolve(ctx context.Context, resolver extension.Resolver, scope extension.Scope) (*Target, error) {
+	target, err := resolver.Resolve(ctx, nil, scope, nil)
+	for err == nil {
+		switch t := target.(type) {
+		case *Target:
+			return t, nil
+		case interface{ Unwrap() extension.Target }:
+			target = t.Unwrap()
+		default:
+			err = core.Errorf(core.CodeTarget, "cluster %q does not provide the Kubernetes API", scope.Cluster)
+		}
+	}
+	return nil, err
+}
+
+// ClientForSecret returns the cluster's client, provided that the guard allows writing the named Secret in the
+// target's namespace. The client itself is not guarded.
+func (t *Target) ClientForSecret(ctx context.Context, name string) (dynamic.Interface, error) {
+	gvk, k, err := t.c.lookup(ctx, schema.GroupVersionKind{Version: "v1", Kind: "Secret"})
+	if err != nil {
+		return nil, err
+	}
+	o := &unstructured.Unstructured{}
+	o.SetGroupVersionKind(gvk)
+	o.SetNamespace(t.namespace)
+	o.SetName(name)
+	if err := t.authorize(ctx, t.newHandle(gvk, k, o), extension.Access{Write: true}); err != nil {
+		return nil, err
+	}
+	return t.c.dynamic, nil
+}

@@ -1,0 +1,155 @@
+// Package tfstate manages the state of Terraform recipes. A [Session] serves the state to OpenTofu as an HTTP backend,
+// stores it in the control plane or in the environment's backend, and keeps the inventory of Kubernetes objects.
+//
+// A workspace is the state of one resource under one recipe name in one environment. It is an output of the resource,
+// and deleting that output destroys what the module created.
+//
+// There is no lock to release. A resource has at most one operation, and every write is fenced by its lease.
+package tfstate
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"maps"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/deploy"
+	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/platform/httpclient"
+)
+
+// These error codes report a state that is lost, and a backend that cannot be used.
+const (
+	CodeMissing core.Code = "RecipeStateMissing"
+	CodeBackend core.Code = "RecipeStateBackendFailed"
+)
+
+const (
+	maxState         = 32 << 20
+	maxConfiguration = 32 << 20
+	// writeTimeout limits a write that continues after its run was canceled.
+	writeTimeout = time.Minute
+)
+
+// Options configures a Manager.
+type Options struct {
+	// Resolver gives access to clusters.
+	Resolver extension.Resolver
+	// Addresses restricts the endpoints of backends; nil allows all.
+	Addresses *httpclient.Policy
+}
+
+// Manager opens and deletes workspaces. It is safe for concurrent use.
+type Manager struct {
+	resolver extension.Resolver
+	client   *http.Client
+}
+
+// New returns a Manager.
+func New(o Options) *Manager {
+	return &Manager{o.Resolver, httpclient.New(httpclient.Options{Addresses: o.Addresses, MaxBytes: maxState})}
+}
+
+// workspaceName includes the environment, so that the modules and backends of one environment never get the secrets in
+// the state of another.
+func workspaceName(run recipe.Run) string {
+	environment, _ := core.ParseID(run.Context.Environment.ID) // A run without a control plane may have none.
+	sum := sha256.Sum256([]byte(run.Owner.Key() + "\x00" + environment.Key() + "\x00" + run.Definition.Name))
+	return hex.EncodeToString(sum[:16])
+}
+
+// OpenReadOnly returns a session for a plan. It changes nothing, and need not be finished.
+func (m *Manager) OpenReadOnly(ctx context.Context, run recipe.Run) (*Session, error) {
+	run.Record = nil
+	return m.open(ctx, run)
+}
+
+func (m *Manager) open(ctx context.Context, run recipe.Run) (_ *Session, err error) {
+	s := m.newSession(workspaceName(run), run)
+	if s.configured, err = run.Definition.Config.Backend(ctx); err != nil {
+		return nil, err
+	}
+	if err := s.resetOnRequest(ctx, s.load(ctx)); err != nil {
+		return nil, err
+	}
+	s.classifyObjects()
+	return s, nil
+}
+
+// Open returns a session for an apply, which must end with [Session.Finish]. It moves the state if the environment's
+// backend has changed.
+func (m *Manager) Open(ctx context.Context, run recipe.Run) (*Session, error) {
+	s, err := m.open(ctx, run)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.moveToConfigured(ctx); err != nil {
+		return nil, err
+	}
+	if err := s.recordWorkspace(ctx); err != nil {
+		return nil, err
+	}
+	return s, s.rollBackFirstRun(ctx)
+}
+
+// Delete destroys the workspaces among the outputs, and then deletes the objects that remain. It calls destroy for each
+// workspace whose state has resources.
+func (m *Manager) Delete(ctx context.Context, d recipe.Deletion, destroy func(context.Context, *Session) error) error {
+	run := recipe.Run{Owner: d.Owner, Previous: d.Outputs, Record: d.Record, State: d.State, Progress: d.Progress, Request: d.Request}
+	objects := map[string]core.Output{}
+	var workspaces []*Session
+	for _, o := range d.Outputs {
+		if o.ID.Type() == workspaceType {
+			workspaces = append(workspaces, m.newSession(o.ID.Name(), run))
+		} else {
+			objects[o.ID.Key()] = o
+		}
+	}
+	for _, s := range workspaces {
+		if current, err := d.Config.Backend(ctx); err == nil { // Otherwise the stored credentials are used.
+			s.configured = current
+		}
+		if err := s.destroy(ctx, destroy); err != nil {
+			return err
+		}
+		for key, o := range s.objects { // The module may have created objects while it was destroyed.
+			objects[key] = o.output()
+		}
+	}
+	return m.deleteObjects(ctx, slices.Collect(maps.Values(objects)), run)
+}
+
+// destroy destroys the resources in the state and removes the workspace. It can be repeated after any step.
+func (s *Session) destroy(ctx context.Context, destroy func(context.Context, *Session) error) error {
+	err := s.load(ctx)
+	if err == nil {
+		err = s.loadConfiguration(ctx)
+	}
+	if err := s.resetOnRequest(ctx, err); err != nil {
+		return err
+	}
+	s.run.Scope, s.retain = s.record.Scope, false
+	s.classifyObjects()
+	if len(s.summary.Resources) > 0 {
+		if _, err := s.Finish(ctx, destroy(ctx, s)); err != nil {
+			return err
+		}
+	}
+	return s.remove(ctx)
+}
+
+func (m *Manager) deleteObjects(ctx context.Context, outputs []core.Output, run recipe.Run) error {
+	if len(outputs) == 0 {
+		return nil
+	}
+	_, err := deploy.New(deploy.EngineOptions{Resolver: m.resolver}).Delete(ctx, deploy.DeleteRequest{Outputs: outputs, Record: run.Record})
+	if core.IsCode(err, deploy.CodeDeleteFailed) {
+		return core.Errorf(core.CodeRecipeDeletion, "%w", err).WithDetails(core.AsError(err).Details...)
+	}
+	return err
+}

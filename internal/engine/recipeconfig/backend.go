@@ -1,0 +1,69 @@
+package recipeconfig
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/radial-project/radial/internal/engine/extension"
+)
+
+// Backend says where Terraform state is stored. The zero value selects the control plane's store.
+type Backend struct {
+	// Type is s3, azurerm, gcs or kubernetes.
+	Type           string `json:"type,omitempty"`
+	Endpoint       string `json:"endpoint,omitempty"`
+	Bucket         string `json:"bucket,omitempty"`
+	Region         string `json:"region,omitempty"`
+	StorageAccount string `json:"storageAccountName,omitempty"`
+	Container      string `json:"containerName,omitempty"`
+	KeyPrefix      string `json:"keyPrefix,omitempty"`
+	Cluster        string `json:"cluster,omitempty"`
+	Namespace      string `json:"namespace,omitempty"`
+}
+
+// BackendAccess is a backend with the means to use it. It must not be logged, or stored unsealed.
+type BackendAccess struct {
+	Backend
+	Credentials map[string]string `json:"credentials,omitempty"`
+	// Guard limits the Kubernetes Secrets that the authors of the settings may use. It is nil if they may use all.
+	Guard extension.Guard `json:"-"`
+}
+
+// Backend returns the environment's backend for Terraform state.
+func (c *Config) Backend(ctx context.Context) (b BackendAccess, err error) {
+	s, err := c.section(ctx, "terraform")
+	if err != nil {
+		return b, err
+	}
+	var settings struct {
+		Backend struct {
+			Backend
+			Secret string `json:"secret"`
+		} `json:"backend"`
+	}
+	if err := s.decode(s.settings, &settings); err != nil || settings.Backend.Backend == (Backend{}) {
+		return b, err
+	}
+	b.Backend = settings.Backend.Backend
+	secret := settings.Backend.Secret
+	required, known := map[string][][2]string{
+		"s3":         {{"bucket", b.Bucket}, {"region", b.Region}, {"secret", secret}},
+		"azurerm":    {{"storageAccountName", b.StorageAccount}, {"containerName", b.Container}, {"secret", secret}},
+		"gcs":        {{"bucket", b.Bucket}, {"secret", secret}},
+		"kubernetes": {{"namespace", b.Namespace}},
+	}[b.Type]
+	if !known {
+		return b, s.invalid("backend.type must be s3, azurerm, gcs or kubernetes")
+	}
+	for _, field := range required {
+		if field[1] == "" {
+			return b, s.invalid("a backend of type %s needs backend.%s", b.Type, field[0])
+		}
+	}
+	if b.Type != "kubernetes" {
+		b.Credentials, err = c.Secret(ctx, secret)
+	} else if b.Cluster = cmp.Or(b.Cluster, c.scope.Cluster); c.reader.Guard != nil {
+		b.Guard, err = c.reader.Guard(ctx, c.environment, s.holder)
+	}
+	return b, err
+}
