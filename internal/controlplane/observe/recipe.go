@@ -118,7 +118,7 @@ type target struct {
 }
 
 // Unwrap returns the target that is observed.
-func (t *target) Unwrap() extension.Target { return t.t }
+func (t *target) Unwrap(context.Context) (extension.Target, error) { return t.t, nil }
 
 func (t *target) startSpan(ctx context.Context, call, kind string) (context.Context, func(error)) {
 	start := time.Now()

@@ -94,6 +94,11 @@ func withRenewal[T any](
 	return call(ctx, cluster.Target(t.namespace).ForRun(t.cache, t.guard))
 }
 
+// Unwrap returns the target of the current connection, for [kubernetes.Resolve].
+func (t *target) Unwrap(ctx context.Context) (extension.Target, error) {
+	return withRenewal(ctx, t, func(_ context.Context, k *kubernetes.Target) (extension.Target, error) { return k, nil })
+}
+
 // Preview implements extension.Target.
 func (t *target) Preview(ctx context.Context, r extension.Resource) (extension.State, error) {
 	return withRenewal(ctx, t, func(ctx context.Context, k *kubernetes.Target) (extension.State, error) { return k.Preview(ctx, r) })

@@ -11,6 +11,11 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
+// wrapper is a target that delegates to another.
+type wrapper interface {
+	Unwrap(context.Context) (extension.Target, error)
+}
+
 // Resolve returns the Target of a Kubernetes scope, without the wrappers that the resolver adds.
 func Resolve(ctx context.Context, resolver extension.Resolver, scope extension.Scope) (*Target, error) {
 	target, err := resolver.Resolve(ctx, nil, scope, nil)
@@ -18,8 +23,8 @@ func Resolve(ctx context.Context, resolver extension.Resolver, scope extension.S
 		switch t := target.(type) {
 		case *Target:
 			return t, nil
-		case interface{ Unwrap() extension.Target }:
-			target = t.Unwrap()
+		case wrapper:
+			target, err = t.Unwrap(ctx)
 		default:
 			err = core.Errorf(core.CodeTarget, "cluster %q does not provide the Kubernetes API", scope.Cluster)
 		}
