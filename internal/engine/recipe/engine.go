@@ -368,6 +368,7 @@ func buildContext(env Environment, scope extension.Scope, r Request) Context {
 			Namespace: scope.Namespace, EnvironmentNamespace: env.Namespace,
 		}},
 	}
+	c.Azure, c.AWS = cloudContext(r.Environment, r.Resource.ID)
 	if version := owner.APIVersion(r.Resource.Owner.Kind); version != "" && r.Resource.Owner.UID != "" {
 		o := r.Resource.Owner
 		c.Runtime.Kubernetes.Owner = &ContextOwner{APIVersion: version, Kind: o.Kind, Name: o.Name, UID: o.UID, Controller: true}

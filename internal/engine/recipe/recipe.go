@@ -44,6 +44,8 @@ type Context struct {
 	Application ContextRef      `json:"application"`
 	Environment ContextRef      `json:"environment"`
 	Runtime     ContextRuntime  `json:"runtime"`
+	Azure       *ContextAzure   `json:"azure,omitempty"`
+	AWS         *ContextAWS     `json:"aws,omitempty"`
 }
 
 // ContextRef names an application or an environment.

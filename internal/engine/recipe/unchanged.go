@@ -28,8 +28,12 @@ func (r *Request) fingerprint(inputs any, env Environment, scope extension.Scope
 	if inputs == nil || len(r.HashKey) == 0 {
 		return ""
 	}
+	values := []any{inputs, env, scope.Cluster, scope.Namespace}
+	if azure, aws := cloudContext(r.Environment, r.Resource.ID); azure != nil || aws != nil {
+		values = append(values, azure, aws)
+	}
 	h := hmac.New(sha256.New, r.HashKey)
-	if json.NewEncoder(h).Encode([]any{inputs, env, scope.Cluster, scope.Namespace}) != nil {
+	if json.NewEncoder(h).Encode(values) != nil {
 		return ""
 	}
 	return hex.EncodeToString(h.Sum(nil))
