@@ -100,7 +100,7 @@ func (t *Target) Detach(ctx context.Context, ref extension.Ref) error {
 // deleted first. Other kinds need not wait for the garbage collector.
 func propagation(gvk schema.GroupVersionKind) metav1.DeletionPropagation {
 	switch gvk.Group {
-	case "", "rbac.authorization.k8s.io", "networking.k8s.io", "policy", "storage.k8s.io":
+	case "", "rbac.authorization.k8s.io", "networking.k8s.io", "policy", "storage.k8s.io", "autoscaling", "gateway.networking.k8s.io":
 		if gvk.Kind != "ReplicationController" {
 			return metav1.DeletePropagationBackground
 		}
