@@ -24,6 +24,20 @@ rules:
   - apiGroups: [""]
     resources: [secrets, configmaps]
     verbs: [update]
+  - apiGroups: [autoscaling]
+    resources: [horizontalpodautoscalers]
+    verbs: [get, list, watch, create, patch, delete]
+  - apiGroups: [gateway.networking.k8s.io]
+    resources: [httproutes, tlsroutes, tcproutes, udproutes]
+    verbs: [get, list, watch, create, patch, delete]
+  # Required to recognize a claim that is bound only when a pod uses it.
+  - apiGroups: [storage.k8s.io]
+    resources: [storageclasses]
+    verbs: [get]
+  # Terraform's kubernetes_manifest reads the schemas of custom resources.
+  - apiGroups: [apiextensions.k8s.io]
+    resources: [customresourcedefinitions]
+    verbs: [list]
   # Required to explain why a workload is not ready.
   - apiGroups: [""]
     resources: [pods]

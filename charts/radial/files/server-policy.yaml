@@ -15,7 +15,7 @@ spec:
     namespaceSelector: {}
     objectSelector: {}
     resourceRules:
-      - apiGroups: ["", apps, batch]
+      - apiGroups: ["", apps, batch, autoscaling, gateway.networking.k8s.io]
         apiVersions: ["*"]
         resources: ["*"]
         operations: [CREATE, UPDATE, DELETE]

@@ -28,6 +28,12 @@ rules:
   - apiGroups: [""]
     resources: [secrets]
     verbs: [get, create, patch, delete]
+  - apiGroups: [autoscaling]
+    resources: [horizontalpodautoscalers]
+    verbs: [get, list, watch, create, patch, delete]
+  - apiGroups: [gateway.networking.k8s.io]
+    resources: [httproutes, tlsroutes, tcproutes, udproutes]
+    verbs: [get, list, watch, create, patch, delete]
   # Required to explain why a workload is not ready.
   - apiGroups: [""]
     resources: [pods]
@@ -54,6 +60,14 @@ rules:
     resources: [serviceaccounts]
     resourceNames: [radial-server, radial-controller]
     verbs: [get]
+  # Required to recognize a claim that is bound only when a pod uses it.
+  - apiGroups: [storage.k8s.io]
+    resources: [storageclasses]
+    verbs: [get]
+  # Terraform's kubernetes_manifest reads the schemas of custom resources.
+  - apiGroups: [apiextensions.k8s.io]
+    resources: [customresourcedefinitions]
+    verbs: [list]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
