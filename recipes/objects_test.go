@@ -28,7 +28,8 @@ import (
 var kinds = []string{
 	"secrets.v1.", "configmaps.v1.", "services.v1.", "persistentvolumeclaims.v1.",
 	"deployments.v1.apps", "statefulsets.v1.apps", "cronjobs.v1.batch", "horizontalpodautoscalers.v2.autoscaling",
-	"httproutes.v1.gateway.networking.k8s.io",
+	"httproutes.v1.gateway.networking.k8s.io", "tlsroutes.v1alpha2.gateway.networking.k8s.io",
+	"tcproutes.v1alpha2.gateway.networking.k8s.io", "udproutes.v1alpha2.gateway.networking.k8s.io",
 }
 
 // snapshot holds the objects and outputs after a run.
@@ -121,6 +122,7 @@ var (
 	explicitDefaults = map[string]any{
 		"immutable": false, "optional": false, "privileged": false, "readOnlyRootFilesystem": false, "manualSelector": false,
 		"shareProcessNamespace": false, "mountPropagation": "None", "completions": 1.0, "parallelism": 1.0,
+		"automountServiceAccountToken": true,
 	}
 )
 

@@ -53,5 +53,9 @@ func Local() []Recipe {
 		{Type: "Radius.Data/redisCaches", Name: "default", Dir: "redis"},
 		{Type: "Radius.Data/postgreSqlDatabases", Name: "default", Dir: "postgresql", Storage: true},
 		{Type: "Radius.Data/mongoDatabases", Name: "default", Dir: "mongodb", Storage: true},
+		{Type: "Radius.Compute/containers", Name: "default", Dir: "containers"},
+		{Type: "Radius.Compute/routes", Name: "default", Dir: "routes"},
+		{Type: "Radius.Compute/persistentVolumes", Name: "default", Dir: "persistentvolumes"},
+		{Type: "Radius.Security/secrets", Name: "default", Dir: "secrets"},
 	}
 }

@@ -1,0 +1,80 @@
+// Package crdtest installs the custom resource definitions of other projects in a test cluster.
+package crdtest
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/client-go/dynamic"
+	"k8s.io/client-go/rest"
+	"sigs.k8s.io/yaml"
+)
+
+// GatewayAPI installs the four kinds of routes. They have their real schemas if GATEWAY_API_CHECKOUT names a
+// checkout of the Gateway API, and accept any field otherwise.
+func GatewayAPI(tb testing.TB, config *rest.Config) {
+	tb.Helper()
+	const group = "gateway.networking.k8s.io"
+	checkout := os.Getenv("GATEWAY_API_CHECKOUT")
+	for kind, version := range map[string]string{"HTTPRoute": "v1", "TLSRoute": "v1alpha2", "TCPRoute": "v1alpha2", "UDPRoute": "v1alpha2"} {
+		if checkout == "" {
+			Schemaless(tb, config, group, version, kind)
+			continue
+		}
+		manifest, err := os.ReadFile(filepath.Join(checkout, "config", "crd", "experimental", group+"_"+strings.ToLower(kind)+"s.yaml"))
+		if err != nil {
+			tb.Fatal(err)
+		}
+		install(tb, config, manifest)
+	}
+}
+
+// Schemaless installs a namespaced kind that accepts any field.
+func Schemaless(tb testing.TB, config *rest.Config, group, version, kind string) {
+	tb.Helper()
+	install(tb, config, fmt.Appendf(nil, `
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: {name: %[4]s.%[1]s, annotations: {api-approved.kubernetes.io: "unapproved, a test"}}
+spec:
+  group: %[1]s
+  scope: Namespaced
+  names: {kind: %[3]s, plural: %[4]s}
+  versions:
+    - {name: %[2]s, served: true, storage: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}
+`, group, version, kind, strings.ToLower(kind)+"s"))
+}
+
+// install creates a definition unless it exists, and waits until the cluster serves it.
+func install(tb testing.TB, config *rest.Config, manifest []byte) {
+	tb.Helper()
+	var crd unstructured.Unstructured
+	if err := yaml.Unmarshal(manifest, &crd); err != nil {
+		tb.Fatal(err)
+	}
+	client := dynamic.NewForConfigOrDie(config).Resource(schema.GroupVersionResource{
+		Group: "apiextensions.k8s.io", Version: "v1", Resource: "customresourcedefinitions",
+	})
+	if _, err := client.Create(tb.Context(), &crd, metav1.CreateOptions{}); err != nil && !apierrors.IsAlreadyExists(err) {
+		tb.Fatal(err)
+	}
+	w, err := client.Watch(tb.Context(), metav1.ListOptions{FieldSelector: "metadata.name=" + crd.GetName(), ResourceVersion: "0"})
+	if err != nil {
+		tb.Fatal(err)
+	}
+	defer w.Stop()
+	for event := range w.ResultChan() {
+		o, ok := event.Object.(*unstructured.Unstructured)
+		if ok && strings.Contains(fmt.Sprint(o.Object["status"]), "status:True type:Established") {
+			return
+		}
+	}
+	tb.Fatalf("the watch ended before %s was established", crd.GetName())
+}

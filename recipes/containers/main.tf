@@ -1,0 +1,394 @@
+# A Deployment, a Service for each container with ports, and an optional autoscaler.
+
+terraform {
+  required_version = ">= 1.5"
+  required_providers {
+    kubernetes = { source = "hashicorp/kubernetes", version = ">= 2.37.1" }
+  }
+}
+
+variable "context" {
+  description = "The recipe context, supplied by Radial."
+  type        = any
+}
+
+locals {
+  name       = lower(var.context.resource.name)
+  namespace  = var.context.runtime.kubernetes.namespace
+  properties = var.context.resource.properties
+  labels = {
+    "radapp.io/resource"    = var.context.resource.name
+    "radapp.io/application" = var.context.application.name
+    "radapp.io/environment" = var.context.environment.name
+  }
+  selector   = { "radapp.io/resource" = var.context.resource.name }
+  replicas   = try(local.properties.replicas, 1)
+  autoscaled = can(local.properties.autoScaling) && local.replicas > 0
+
+  # The enabled connections, by the prefix of their environment variables.
+  connections = {
+    for name, target in try(var.context.resource.connections, {}) : upper("CONNECTION_${name}_") => target
+    if !try(local.properties.connections[name].disableDefaultEnvVars, false)
+  }
+  is_secret = { for prefix, target in local.connections : prefix => lower(target.type) == "radius.security/secrets" }
+  connection_secrets = {
+    for prefix, target in local.connections : prefix => local.is_secret[prefix] ? target.name : target.properties.secretName
+    if local.is_secret[prefix] || try(length(target.properties.secretName) > 0, false)
+  }
+
+  # Dollar signs are doubled so that Kubernetes does not expand them.
+  connection_env = merge([for prefix, target in local.connections : {
+    for key, value in merge(target, try(target.properties, {})) :
+    "${prefix}${upper(key)}" => replace(try(tostring(value), jsonencode(value)), "$", "$$")
+    if value != null && !contains(["properties", "provisioningState", "recipe", "secretName", "status"], key)
+  } if !local.is_secret[prefix]]...)
+
+  # Plain values come last, because $(NAME) can only refer to an earlier variable.
+  env = { for key, c in local.properties.containers : key => concat(
+    [for name, value in local.connection_env : { name = name, value = value } if !can(c.env[name])],
+    [for name, e in try(c.env, {}) : { name = name, secret = e.valueFrom.secretKeyRef } if can(e.valueFrom.secretKeyRef)],
+    [for name, e in try(c.env, {}) : { name = name, value = try(e.value, "") } if !can(e.valueFrom.secretKeyRef)],
+  ) }
+
+  resources = { for key, c in local.properties.containers : key => {
+    for bound, a in try(c.resources, {}) : bound => merge(try({ cpu = a.cpu }, {}), try({ memory = "${a.memoryInMib}Mi" }, {}))
+  } }
+
+  sidecar = try(local.properties.extensions.daprSidecar, null)
+  dapr = {
+    "dapr.io/enabled"  = "true"
+    "dapr.io/app-id"   = coalesce(try(local.sidecar.appId, ""), local.name)
+    "dapr.io/app-port" = try(tostring(local.sidecar.appPort), "")
+    "dapr.io/config"   = try(local.sidecar.config, "")
+  }
+
+  metrics = [for m in try(local.properties.autoScaling.metrics, []) : merge(m, {
+    target_type = can(m.target.averageUtilization) ? "Utilization" : can(m.target.averageValue) ? "AverageValue" : "Value"
+  })]
+}
+
+resource "kubernetes_deployment_v1" "deployment" {
+  metadata {
+    name      = local.name
+    namespace = local.namespace
+    labels    = local.labels
+  }
+  spec {
+    replicas = local.autoscaled ? null : local.replicas
+    selector {
+      match_labels = local.selector
+    }
+    template {
+      metadata {
+        labels      = local.labels
+        annotations = { for key, value in local.dapr : key => value if local.sidecar != null && value != "" }
+      }
+      spec {
+        enable_service_links = false
+
+        dynamic "init_container" {
+          for_each = { for key, c in local.properties.containers : key => c if try(c.initContainer, false) }
+          iterator = container
+          content {
+            name        = lower(container.key)
+            image       = container.value.image
+            command     = try(container.value.command, null)
+            args        = try(container.value.args, null)
+            working_dir = try(container.value.workingDir, null)
+            resources {
+              requests = try(local.resources[container.key].requests, {})
+              limits   = try(local.resources[container.key].limits, {})
+            }
+            dynamic "env" {
+              for_each = local.env[container.key]
+              content {
+                name  = env.value.name
+                value = try(env.value.value, null)
+                dynamic "value_from" {
+                  for_each = try([env.value.secret], [])
+                  content {
+                    secret_key_ref {
+                      name = lower(value_from.value.secretName)
+                      key  = value_from.value.key
+                    }
+                  }
+                }
+              }
+            }
+            dynamic "env_from" {
+              for_each = local.connection_secrets
+              content {
+                prefix = env_from.key
+                secret_ref {
+                  name = lower(env_from.value)
+                }
+              }
+            }
+            dynamic "port" {
+              for_each = try(container.value.ports, {})
+              content {
+                name           = lower(port.key)
+                container_port = port.value.containerPort
+                protocol       = try(port.value.protocol, "TCP")
+              }
+            }
+            dynamic "volume_mount" {
+              for_each = try(container.value.volumeMounts, [])
+              content {
+                name       = lower(volume_mount.value.volumeName)
+                mount_path = volume_mount.value.mountPath
+              }
+            }
+          }
+        }
+
+        dynamic "container" {
+          for_each = { for key, c in local.properties.containers : key => c if !try(c.initContainer, false) }
+          content {
+            name        = lower(container.key)
+            image       = container.value.image
+            command     = try(container.value.command, null)
+            args        = try(container.value.args, null)
+            working_dir = try(container.value.workingDir, null)
+            resources {
+              requests = try(local.resources[container.key].requests, {})
+              limits   = try(local.resources[container.key].limits, {})
+            }
+            dynamic "env" {
+              for_each = local.env[container.key]
+              content {
+                name  = env.value.name
+                value = try(env.value.value, null)
+                dynamic "value_from" {
+                  for_each = try([env.value.secret], [])
+                  content {
+                    secret_key_ref {
+                      name = lower(value_from.value.secretName)
+                      key  = value_from.value.key
+                    }
+                  }
+                }
+              }
+            }
+            dynamic "env_from" {
+              for_each = local.connection_secrets
+              content {
+                prefix = env_from.key
+                secret_ref {
+                  name = lower(env_from.value)
+                }
+              }
+            }
+            dynamic "port" {
+              for_each = try(container.value.ports, {})
+              content {
+                name           = lower(port.key)
+                container_port = port.value.containerPort
+                protocol       = try(port.value.protocol, "TCP")
+              }
+            }
+            dynamic "volume_mount" {
+              for_each = try(container.value.volumeMounts, [])
+              content {
+                name       = lower(volume_mount.value.volumeName)
+                mount_path = volume_mount.value.mountPath
+              }
+            }
+            dynamic "liveness_probe" {
+              for_each = try([container.value.livenessProbe], [])
+              iterator = probe
+              content {
+                initial_delay_seconds = try(probe.value.initialDelaySeconds, null)
+                period_seconds        = try(probe.value.periodSeconds, null)
+                timeout_seconds       = try(probe.value.timeoutSeconds, null)
+                success_threshold     = try(probe.value.successThreshold, null)
+                failure_threshold     = try(probe.value.failureThreshold, null)
+                dynamic "exec" {
+                  for_each = try([probe.value.exec], [])
+                  content {
+                    command = exec.value.command
+                  }
+                }
+                dynamic "tcp_socket" {
+                  for_each = try([probe.value.tcpSocket], [])
+                  content {
+                    port = tcp_socket.value.port
+                  }
+                }
+                dynamic "http_get" {
+                  for_each = try([probe.value.httpGet], [])
+                  content {
+                    path   = http_get.value.path
+                    port   = http_get.value.port
+                    scheme = upper(try(http_get.value.scheme, "http"))
+                    dynamic "http_header" {
+                      for_each = try(http_get.value.httpHeaders, [])
+                      content {
+                        name  = http_header.value.name
+                        value = http_header.value.value
+                      }
+                    }
+                  }
+                }
+              }
+            }
+            dynamic "readiness_probe" {
+              for_each = try([container.value.readinessProbe], [])
+              iterator = probe
+              content {
+                initial_delay_seconds = try(probe.value.initialDelaySeconds, null)
+                period_seconds        = try(probe.value.periodSeconds, null)
+                timeout_seconds       = try(probe.value.timeoutSeconds, null)
+                success_threshold     = try(probe.value.successThreshold, null)
+                failure_threshold     = try(probe.value.failureThreshold, null)
+                dynamic "exec" {
+                  for_each = try([probe.value.exec], [])
+                  content {
+                    command = exec.value.command
+                  }
+                }
+                dynamic "tcp_socket" {
+                  for_each = try([probe.value.tcpSocket], [])
+                  content {
+                    port = tcp_socket.value.port
+                  }
+                }
+                dynamic "http_get" {
+                  for_each = try([probe.value.httpGet], [])
+                  content {
+                    path   = http_get.value.path
+                    port   = http_get.value.port
+                    scheme = upper(try(http_get.value.scheme, "http"))
+                    dynamic "http_header" {
+                      for_each = try(http_get.value.httpHeaders, [])
+                      content {
+                        name  = http_header.value.name
+                        value = http_header.value.value
+                      }
+                    }
+                  }
+                }
+              }
+            }
+          }
+        }
+
+        dynamic "volume" {
+          for_each = try(local.properties.volumes, {})
+          content {
+            name = lower(volume.key)
+            dynamic "persistent_volume_claim" {
+              for_each = try([volume.value.persistentVolume], [])
+              iterator = claim
+              content {
+                claim_name = lower(basename(claim.value.resourceId))
+                read_only  = try(claim.value.accessMode, "") == "ReadOnlyMany"
+              }
+            }
+            dynamic "secret" {
+              for_each = try([volume.value.secretName], [])
+              content {
+                secret_name = lower(secret.value)
+              }
+            }
+            dynamic "empty_dir" {
+              for_each = try([volume.value.emptyDir], [])
+              content {
+                medium = try(empty_dir.value.medium, "") == "memory" ? "Memory" : ""
+              }
+            }
+          }
+        }
+      }
+    }
+  }
+
+  lifecycle {
+    precondition {
+      condition     = try(local.properties.restartPolicy, "Always") == "Always"
+      error_message = "A Deployment always restarts its containers: remove properties.restartPolicy."
+    }
+  }
+}
+
+resource "kubernetes_service_v1" "services" {
+  for_each = { for key, c in local.properties.containers : key => c.ports if length(try(c.ports, {})) > 0 }
+
+  metadata {
+    name      = "${local.name}-${lower(each.key)}"
+    namespace = local.namespace
+    labels    = local.labels
+  }
+  spec {
+    selector = local.selector
+    dynamic "port" {
+      for_each = each.value
+      content {
+        name        = lower(port.key)
+        port        = port.value.containerPort
+        target_port = port.value.containerPort
+        protocol    = try(port.value.protocol, "TCP")
+      }
+    }
+  }
+}
+
+resource "kubernetes_horizontal_pod_autoscaler_v2" "autoscaler" {
+  count = local.autoscaled ? 1 : 0
+
+  metadata {
+    name      = local.name
+    namespace = local.namespace
+    labels    = local.labels
+  }
+  spec {
+    min_replicas = local.replicas
+    max_replicas = try(local.properties.autoScaling.maxReplicas, max(10, local.replicas))
+    scale_target_ref {
+      api_version = "apps/v1"
+      kind        = "Deployment"
+      name        = kubernetes_deployment_v1.deployment.metadata[0].name
+    }
+    dynamic "metric" {
+      for_each = local.metrics
+      content {
+        type = metric.value.kind == "custom" ? "External" : "Resource"
+        dynamic "resource" {
+          for_each = metric.value.kind == "custom" ? [] : [metric.value.kind]
+          iterator = kind
+          content {
+            name = kind.value
+            target {
+              type                = metric.value.target_type
+              average_utilization = try(metric.value.target.averageUtilization, null)
+              average_value       = try(metric.value.target.averageValue, null)
+              value               = try(metric.value.target.value, null)
+            }
+          }
+        }
+        dynamic "external" {
+          for_each = metric.value.kind == "custom" ? [metric.value.customMetric] : []
+          content {
+            metric {
+              name = external.value
+            }
+            target {
+              type                = metric.value.target_type
+              average_utilization = try(metric.value.target.averageUtilization, null)
+              average_value       = try(metric.value.target.averageValue, null)
+              value               = try(metric.value.target.value, null)
+            }
+          }
+        }
+      }
+    }
+  }
+}
+
+output "result" {
+  value = {
+    values = {
+      hosts = { for key, service in kubernetes_service_v1.services : key => "${service.metadata[0].name}.${local.namespace}" }
+    }
+  }
+}
