@@ -1,0 +1,203 @@
+package module
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"regexp"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/platform/httpclient"
+	"github.com/radial-project/radial/internal/platform/sandbox"
+)
+
+const (
+	fetchTimeout = 2 * time.Minute
+	cacheBytes   = maxBytes
+)
+
+// Options configures a Fetcher.
+type Options struct {
+	// Registry is the host for registry addresses that name none.
+	Registry string
+	// AllowFiles permits file:// addresses, which read the server's file system.
+	AllowFiles bool
+	// Addresses restricts the hosts of registries and archives; nil allows all.
+	Addresses *httpclient.Policy
+	// Sandbox runs git with the environment Env, in a directory that TempDir creates.
+	Sandbox sandbox.Sandbox
+	Env     []string
+	TempDir func() (dir string, remove func(), err error)
+}
+
+// Credentials holds logins by lower-case host.
+type Credentials struct {
+	// Tokens are sent to registries and to the servers of archives.
+	Tokens map[string]string
+	// Git holds USER:PASSWORD.
+	Git map[string]string
+}
+
+// Request names a module.
+type Request struct {
+	Address, Version string
+	// PlainHTTP connects to a registry without TLS.
+	PlainHTTP   bool
+	Credentials Credentials
+	// Artifact returns the archive and the manifest's digest of an OCI artifact. The tag applies if the reference has none.
+	Artifact func(ctx context.Context, reference, tag string) (data []byte, digest string, err error)
+}
+
+// Fetcher fetches modules. It is safe for concurrent use.
+type Fetcher struct {
+	o      Options
+	client *http.Client
+
+	mu sync.Mutex
+	// cache holds the modules whose address always means the same content. The key covers the credentials.
+	cache map[[sha256.Size]byte]*Module
+	size  int64
+}
+
+// NewFetcher returns a Fetcher.
+func NewFetcher(o Options) *Fetcher {
+	return &Fetcher{o: o, cache: map[[sha256.Size]byte]*Module{}, client: httpclient.New(httpclient.Options{
+		Addresses: o.Addresses, Timeout: fetchTimeout, MaxBytes: maxBytes, Redirects: func(_, _ *url.URL) error { return nil },
+	})}
+}
+
+// Fetch returns a module. Its errors have the code RecipeDownloadFailed, or RecipeValidationFailed for invalid content.
+func (f *Fetcher) Fetch(ctx context.Context, r Request) (*Module, error) {
+	s, err := parseSource(r.Address, r.Version)
+	if err != nil {
+		return nil, core.Errorf(core.CodeRecipeDownload, "cannot fetch the module: %w", err)
+	}
+	key := sha256.Sum256(fmt.Appendf(nil, "%q %q %t %q", r.Address, r.Version, r.PlainHTTP, r.Credentials))
+	f.mu.Lock()
+	m := f.cache[key]
+	f.mu.Unlock()
+	if m != nil {
+		return m, nil
+	}
+	p, err := f.download(ctx, s, r)
+	if err == nil && s.digest != "" && s.digest != p.digest {
+		err = fmt.Errorf("its digest is %s: restore the pinned content, or register the recipe with the new digest", p.digest)
+	}
+	if ctx.Err() != nil {
+		return nil, context.Cause(ctx)
+	} else if err != nil {
+		return nil, core.Errorf(core.CodeRecipeDownload, "cannot fetch the module %s: %w", r.Address, err).WithTarget(r.Address)
+	}
+	if m, err = inspect(p.tree, p.dir); err != nil {
+		return nil, core.Errorf(core.CodeRecipeInvalid, "the module %s is invalid: %w", r.Address, err).WithTarget(r.Address)
+	}
+	if m.Digest = p.digest; s.cacheable() {
+		f.remember(key, m)
+	}
+	return m, nil
+}
+
+var (
+	commitID     = regexp.MustCompile(`^[0-9a-f]{40}$`)
+	exactVersion = regexp.MustCompile(`^\d+\.\d+\.\d+$`)
+)
+
+// cacheable reports whether the address is pinned. OCI artifacts have their own cache, which checks signatures.
+func (s source) cacheable() bool {
+	return s.kind != oci && s.kind != local && (s.digest != "" || s.checksum != "" ||
+		s.kind == git && commitID.MatchString(s.version) || s.kind == registry && exactVersion.MatchString(s.version))
+}
+
+func (f *Fetcher) remember(key [sha256.Size]byte, m *Module) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	size := m.tree.size + 1024*int64(len(m.tree.files))
+	if f.size += size; f.size > cacheBytes {
+		clear(f.cache)
+		f.size = size
+	}
+	f.cache[key] = m
+}
+
+// downloaded is a package with the directory of the module.
+type downloaded struct {
+	tree        *tree
+	dir, digest string
+}
+
+func (f *Fetcher) download(ctx context.Context, s source, r Request) (p downloaded, err error) {
+	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
+	defer cancel()
+	if s.kind == registry {
+		if s, err = f.locate(ctx, s, r); err != nil {
+			return p, err
+		}
+	}
+	switch p.dir = s.dir; {
+	case s.kind == git:
+		p.tree, err = f.clone(ctx, s, r.Credentials)
+	case s.kind == archive:
+		p.tree, err = f.downloadArchive(ctx, s, r)
+	case s.kind == oci:
+		var data []byte
+		reference := strings.TrimSuffix(s.url.Host+s.url.Path+"@"+s.digest, "@")
+		if data, p.digest, err = r.Artifact(ctx, reference, s.version); err == nil {
+			p.tree, err = readArchive(data)
+		}
+	case f.o.AllowFiles:
+		p.tree, err = readDir(s.url.Path)
+	default:
+		err = errors.New("directories are read only in developer mode: publish the module to a registry")
+	}
+	if err == nil {
+		p.digest = cmp.Or(p.digest, p.tree.digest())
+	}
+	return p, err
+}
+
+func (f *Fetcher) downloadArchive(ctx context.Context, s source, r Request) (*tree, error) {
+	data, _, err := f.get(ctx, &s.url, r, s.url.Host)
+	if err != nil {
+		return nil, err
+	}
+	if sum := digest.FromBytes(data).String(); s.checksum != "" && !strings.EqualFold(s.checksum, sum) {
+		return nil, fmt.Errorf("its checksum is %s: restore the archive, or correct the address", sum)
+	}
+	return readArchive(data)
+}
+
+// get reads a URL with the token of a host. A token is sent without TLS only if the recipe asks for plain HTTP.
+func (f *Fetcher) get(ctx context.Context, u *url.URL, r Request, tokenHost string) ([]byte, http.Header, error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, u.String(), nil)
+	if err != nil {
+		return nil, nil, errAddress
+	}
+	if token := r.Credentials.Tokens[strings.ToLower(tokenHost)]; token != "" && (u.Scheme == "https" || r.PlainHTTP) {
+		request.Header.Set("Authorization", "Bearer "+token)
+	}
+	response, err := f.client.Do(request)
+	if err != nil {
+		return nil, nil, fmt.Errorf("cannot reach %s: %w", u.Host, httpclient.Explain(err))
+	}
+	defer response.Body.Close()
+	switch response.StatusCode {
+	case http.StatusOK, http.StatusNoContent:
+		data, err := io.ReadAll(response.Body)
+		return data, response.Header, err
+	case http.StatusUnauthorized, http.StatusForbidden:
+		return nil, nil, fmt.Errorf("%s asks for a login: add a valid token for %s to the environment's credentials", u.Host, tokenHost)
+	case http.StatusNotFound:
+		return nil, nil, fmt.Errorf("it was not found at %s: publish it, or correct the recipe's template path", u.Host)
+	}
+	return nil, nil, fmt.Errorf("%s returned %s", u.Host, httpclient.Status(response.StatusCode))
+}

@@ -1,0 +1,265 @@
+// Package module fetches Terraform modules and reads their declarations. OpenTofu could fetch them itself, but the
+// root configuration depends on the declarations, so that would take a third process for every run.
+package module
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/hcl/v2"
+	"github.com/hashicorp/hcl/v2/hclsyntax"
+	hcljson "github.com/hashicorp/hcl/v2/json"
+	"github.com/zclconf/go-cty/cty"
+	ctyjson "github.com/zclconf/go-cty/cty/json"
+)
+
+// LockFile is the name of the file that pins a configuration's providers.
+const LockFile = ".terraform.lock.hcl"
+
+// Module is a fetched module. It is shared and must not be changed.
+type Module struct {
+	// Dir is the module's directory in its package, whose other directories it may refer to.
+	Dir string
+	// Digest is the digest of the manifest for an OCI artifact, and of the package's files otherwise.
+	Digest    string
+	Variables map[string]Variable
+	// Outputs reports for each output whether it is declared sensitive.
+	Outputs map[string]bool
+	// Providers holds the providers that the module requires or uses, by local name.
+	Providers map[string]Provider
+	// Lock is the content of the module's LockFile, if it has one.
+	Lock []byte
+	tree *tree
+}
+
+// Variable is an input variable. Its JSON form is the declaration of a recipe parameter.
+type Variable struct {
+	Type        string `json:"type"`
+	Description string `json:"description,omitempty"`
+	// Default is nil if the variable is required, and null if it is sensitive.
+	Default   json.RawMessage `json:"defaultValue,omitempty"`
+	Sensitive bool            `json:"secure,omitempty"`
+}
+
+// Provider is an entry of required_providers.
+type Provider struct {
+	Source  string `json:"source,omitempty"`
+	Version string `json:"version,omitempty"`
+	// Aliases names the additional configurations that the module expects, without the provider's name.
+	Aliases []string `json:"-"`
+}
+
+var fileSchema = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{
+	{Type: "terraform"}, {Type: "variable", LabelNames: []string{"name"}}, {Type: "output", LabelNames: []string{"name"}},
+	{Type: "resource", LabelNames: []string{"type", "name"}}, {Type: "data", LabelNames: []string{"type", "name"}},
+}}
+
+// inspect reads the declarations of the module in dir. Registries use * in dir for an archive's top directory.
+func inspect(t *tree, dir string) (*Module, error) {
+	m := &Module{tree: t, Variables: map[string]Variable{}, Outputs: map[string]bool{}, Providers: map[string]Provider{}}
+	for _, name := range slices.Sorted(maps.Keys(t.files)) {
+		if ok, _ := path.Match(dir, path.Dir(name)); !ok || m.Dir != "" && m.Dir != path.Dir(name) || !isConfiguration(t, name) {
+			continue
+		}
+		m.Dir = path.Dir(name)
+		if err := m.readFile(name, t.files[name].data); err != nil {
+			return nil, err
+		}
+	}
+	if m.Dir == "" {
+		return nil, fmt.Errorf("it has no .tf files in the directory %q: name the module's directory after // in the address", dir)
+	}
+	m.Lock = t.files[path.Join(m.Dir, LockFile)].data
+	return m, nil
+}
+
+// isConfiguration reports whether OpenTofu reads a file. NAME.tofu replaces NAME.tf.
+func isConfiguration(t *tree, name string) bool {
+	plain := strings.TrimSuffix(name, ".json")
+	stem, isTF := strings.CutSuffix(plain, ".tf")
+	_, replaced := t.files[stem+".tofu"+name[len(plain):]]
+	return !strings.HasPrefix(path.Base(name), ".") && (isTF && !replaced || path.Ext(plain) == ".tofu")
+}
+
+func (m *Module) readFile(name string, data []byte) error {
+	f, err := parse(name, data)
+	if err != nil {
+		return err
+	}
+	content, _, problems := f.Body.PartialContent(fileSchema)
+	if problems.HasErrors() {
+		return problems
+	}
+	for _, block := range content.Blocks {
+		switch block.Type {
+		case "terraform":
+			m.readProviders(block.Body)
+		case "variable":
+			m.readVariable(block.Labels[0], block.Body, data)
+		case "output":
+			m.Outputs[block.Labels[0]] = m.Outputs[block.Labels[0]] || isTrue(attribute(block.Body, "sensitive"))
+		default:
+			provider, _, _ := strings.Cut(block.Labels[0], "_")
+			if _, known := m.Providers[provider]; !known && provider != "terraform" && attribute(block.Body, "provider") == nil {
+				m.Providers[provider] = Provider{}
+			}
+		}
+	}
+	return nil
+}
+
+// These limits keep the recursive parser within the server's memory and stack.
+const (
+	maxFileBytes = 512 << 10
+	maxNesting   = 200
+)
+
+func parse(name string, data []byte) (f *hcl.File, err error) {
+	var problems hcl.Diagnostics
+	switch isJSON := path.Ext(name) == ".json"; {
+	case len(data) > maxFileBytes:
+		return nil, fmt.Errorf("%s has more than %d KiB: split the file", name, maxFileBytes>>10)
+	case isJSON && !json.Valid(data):
+		return nil, errors.New(name + " is not valid JSON")
+	case isJSON:
+		f, problems = hcljson.Parse(data, name)
+	case nestsTooDeeply(data):
+		return nil, fmt.Errorf("%s nests more than %d levels deep", name, maxNesting)
+	default:
+		f, problems = hclsyntax.ParseConfig(data, name, hcl.InitialPos)
+	}
+	if problems.HasErrors() {
+		return nil, problems
+	}
+	return f, nil
+}
+
+// nestsTooDeeply counts open brackets, and the operators for which the parser recurses without any.
+func nestsTooDeeply(data []byte) bool {
+	tokens, _ := hclsyntax.LexConfig(data, "", hcl.InitialPos)
+	depth, operators := 0, 0
+	for _, token := range tokens {
+		switch token.Type {
+		case hclsyntax.TokenOBrace, hclsyntax.TokenOBrack, hclsyntax.TokenOParen, hclsyntax.TokenTemplateInterp, hclsyntax.TokenTemplateControl:
+			depth++
+		case hclsyntax.TokenCBrace, hclsyntax.TokenCBrack, hclsyntax.TokenCParen, hclsyntax.TokenTemplateSeqEnd:
+			depth = max(0, depth-1)
+		case hclsyntax.TokenBang, hclsyntax.TokenMinus, hclsyntax.TokenQuestion, hclsyntax.TokenStar:
+			operators++
+		}
+		if depth > maxNesting || operators > 50*maxNesting {
+			return true
+		}
+	}
+	return false
+}
+
+// readVariable adds to an earlier declaration, because an override file repeats only some attributes.
+func (m *Module) readVariable(name string, body hcl.Body, source []byte) {
+	v, known := m.Variables[name]
+	if !known {
+		v.Type, v.Description = "any", text(attribute(body, "description"))
+	}
+	if e := attribute(body, "type"); e != nil {
+		v.Type = strings.Join(strings.Fields(strings.Trim(string(e.Range().SliceBytes(source)), `"`)), " ")
+	}
+	v.Sensitive = v.Sensitive || isTrue(attribute(body, "sensitive")) || isTrue(attribute(body, "ephemeral"))
+	if e := attribute(body, "default"); e != nil {
+		v.Default, _ = ctyjson.SimpleJSONValue{Value: literal(e)}.MarshalJSON()
+	}
+	if v.Sensitive && v.Default != nil {
+		v.Default = json.RawMessage("null")
+	}
+	m.Variables[name] = v
+}
+
+func (m *Module) readProviders(body hcl.Body) {
+	content, _, _ := body.PartialContent(&hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "required_providers"}}})
+	for _, block := range content.Blocks {
+		entries, _ := block.Body.JustAttributes()
+		for name, entry := range entries {
+			p := Provider{Version: text(entry.Expr)}
+			fields, _ := hcl.ExprMap(entry.Expr)
+			for _, field := range fields {
+				switch text(field.Key) {
+				case "source":
+					p.Source = text(field.Value)
+				case "version":
+					p.Version = text(field.Value)
+				case "configuration_aliases":
+					p.Aliases = aliases(field.Value)
+				}
+			}
+			m.Providers[name] = p
+		}
+	}
+}
+
+func aliases(list hcl.Expression) (names []string) {
+	items, _ := hcl.ExprList(list)
+	for _, item := range items {
+		if steps, _ := hcl.AbsTraversalForExpr(item); len(steps) == 2 {
+			if step, ok := steps[1].(hcl.TraverseAttr); ok {
+				names = append(names, step.Name)
+			}
+		}
+	}
+	return names
+}
+
+func attribute(body hcl.Body, name string) hcl.Expression {
+	content, _, _ := body.PartialContent(&hcl.BodySchema{Attributes: []hcl.AttributeSchema{{Name: name}}})
+	if a := content.Attributes[name]; a != nil {
+		return a.Expr
+	}
+	return nil
+}
+
+// literal returns the value of an expression, or null if it is missing or computed. A computation could take
+// unlimited time, and so could printing a huge number.
+func literal(e hcl.Expression) cty.Value {
+	plain := e != nil
+	if node, ok := e.(hclsyntax.Node); ok {
+		_ = hclsyntax.VisitAll(node, func(n hclsyntax.Node) hcl.Diagnostics {
+			switch n := n.(type) {
+			case *hclsyntax.ForExpr, *hclsyntax.BinaryOpExpr, *hclsyntax.SplatExpr:
+				plain = false
+			case *hclsyntax.LiteralValueExpr:
+				plain = plain && printable(n.Val)
+			}
+			return nil
+		})
+	}
+	if plain {
+		if v, problems := e.Value(nil); !problems.HasErrors() && v.IsWhollyKnown() && printable(v) {
+			return v
+		}
+	}
+	return cty.NullVal(cty.Bool)
+}
+
+func printable(value cty.Value) bool {
+	for _, v := range cty.DeepValues(value) {
+		if v.Type() == cty.Number && v.IsKnown() && !v.IsNull() {
+			if exponent := v.AsBigFloat().MantExp(nil); exponent > 1024 || exponent < -1024 {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+func text(e hcl.Expression) string {
+	if v := literal(e); v.Type() == cty.String && !v.IsNull() {
+		return v.AsString()
+	}
+	return ""
+}
+
+// isTrue treats every value but false as true, so that a computed "sensitive" protects the value.
+func isTrue(e hcl.Expression) bool { return e != nil && !literal(e).RawEquals(cty.False) }

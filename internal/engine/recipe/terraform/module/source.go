@@ -1,0 +1,107 @@
+package module
+
+import (
+	"cmp"
+	"errors"
+	"io/fs"
+	"net/url"
+	"path"
+	"regexp"
+	"strings"
+)
+
+type sourceKind int
+
+const (
+	local sourceKind = iota
+	registry
+	git
+	archive
+	oci
+)
+
+// source is a parsed module address.
+type source struct {
+	kind sourceKind
+	// url locates the package. For a registry, its path is /NAMESPACE/NAME/SYSTEM and its host may be empty.
+	url url.URL
+	// dir is the module's directory in the package.
+	dir string
+	// version is a registry's version constraint, a git ref or an OCI tag.
+	version string
+	// digest is the expected [Module].Digest, and checksum that of an archive's bytes.
+	digest, checksum string
+}
+
+var (
+	pinnedAddress   = regexp.MustCompile(`^(.*)@(sha256:[0-9a-f]{64})$`)
+	registryAddress = regexp.MustCompile(`^(?:([\w.:-]+)/)?([\w-]+/[\w-]+/[a-z0-9]+)(?://([^:]*))?(?::(.+))?$`)
+	gitRef          = regexp.MustCompile(`^(\w[\w./+@-]*)?$`)
+
+	errAddress = errors.New("the address is invalid: use [HOST/]NAMESPACE/NAME/SYSTEM, git::https://HOST/REPOSITORY?ref=REF, " +
+		"https://HOST/ARCHIVE, oci://HOST/REPOSITORY:TAG or file:///DIRECTORY")
+)
+
+// parseSource parses an address in Terraform's syntax, which may end in @sha256:DIGEST.
+func parseSource(address, version string) (source, error) {
+	s := source{version: version}
+	if m := pinnedAddress.FindStringSubmatch(address); m != nil {
+		address, s.digest = m[1], m[2]
+	}
+	if strings.HasPrefix(address, "github.com/") || strings.HasPrefix(address, "bitbucket.org/") {
+		address = "git::https://" + address
+	}
+	if m := registryAddress.FindStringSubmatch(address); m != nil {
+		s.kind, s.url, s.dir, s.version = registry, url.URL{Host: m[1], Path: "/" + m[2]}, m[3], cmp.Or(m[4], version)
+	} else if err := s.parseURL(address); err != nil {
+		return s, err
+	}
+	if s.dir = path.Clean(s.dir); !fs.ValidPath(s.dir) {
+		return s, errors.New("the directory after // must be inside the package")
+	}
+	return s, nil
+}
+
+func (s *source) parseURL(address string) error {
+	address, isGit := strings.CutPrefix(address, "git::")
+	u, err := url.Parse(address)
+	if err != nil || (u.Host == "") != (u.Scheme == "file") || u.Opaque != "" {
+		return errAddress
+	}
+	if _, has := u.User.Password(); has {
+		return errors.New("the address contains a password: store it as a credential of the environment")
+	}
+	u.Path, s.dir, _ = strings.Cut(u.Path, "//")
+	u.RawPath, _, _ = strings.Cut(u.RawPath, "//")
+	query, web := u.Query(), u.Scheme == "https" || u.Scheme == "http"
+	switch {
+	case isGit && web:
+		s.kind, s.version, u.RawQuery = git, cmp.Or(query.Get("ref"), s.version), ""
+		if !gitRef.MatchString(s.version) {
+			return errors.New("the ref is not the name of a branch, a tag or a commit")
+		}
+	case isGit:
+		return errAddress
+	case web:
+		s.kind, s.checksum = archive, query.Get("checksum")
+		if query.Has("checksum") || query.Has("archive") { // Other queries may be signed and must not be reordered.
+			query.Del("checksum")
+			query.Del("archive")
+			u.RawQuery = query.Encode()
+		}
+	case u.Scheme == "oci":
+		s.kind, s.version, s.digest, u.RawQuery = oci, cmp.Or(query.Get("tag"), s.version), cmp.Or(s.digest, query.Get("digest")), ""
+	case u.Scheme == "file" && len(u.Path) > 1:
+		s.kind = local
+	default:
+		return errAddress
+	}
+	s.url = *u
+	return nil
+}
+
+// CheckAddress returns an error if a module address is invalid. The error does not quote the address.
+func CheckAddress(address string) error {
+	_, err := parseSource(address, "")
+	return err
+}
