@@ -9,6 +9,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"path"
 	"regexp"
 	"strings"
 	"sync"
@@ -17,6 +18,8 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/oci"
+	"github.com/radial-project/radial/internal/engine/recipeconfig"
 	"github.com/radial-project/radial/internal/platform/httpclient"
 	"github.com/radial-project/radial/internal/platform/sandbox"
 )
@@ -34,28 +37,20 @@ type Options struct {
 	AllowFiles bool
 	// Addresses restricts the hosts of registries and archives; nil allows all.
 	Addresses *httpclient.Policy
-	// Sandbox runs git with the environment Env, in a directory that TempDir creates.
+	OCI       *oci.Fetcher
+	// Sandbox runs git in a directory that TempDir creates.
 	Sandbox sandbox.Sandbox
-	Env     []string
 	TempDir func() (dir string, remove func(), err error)
-}
-
-// Credentials holds logins by lower-case host.
-type Credentials struct {
-	// Tokens are sent to registries and to the servers of archives.
-	Tokens map[string]string
-	// Git holds USER:PASSWORD.
-	Git map[string]string
 }
 
 // Request names a module.
 type Request struct {
 	Address, Version string
 	// PlainHTTP connects to a registry without TLS.
-	PlainHTTP   bool
-	Credentials Credentials
-	// Artifact returns the archive and the manifest's digest of an OCI artifact. The tag applies if the reference has none.
-	Artifact func(ctx context.Context, reference, tag string) (data []byte, digest string, err error)
+	PlainHTTP bool
+	// Settings holds the logins for registries, archives and git, and Access those for OCI registries.
+	Settings recipeconfig.Terraform
+	Access   oci.Settings
 }
 
 // Fetcher fetches modules. It is safe for concurrent use.
@@ -82,7 +77,8 @@ func (f *Fetcher) Fetch(ctx context.Context, r Request) (*Module, error) {
 	if err != nil {
 		return nil, core.Errorf(core.CodeRecipeDownload, "cannot fetch the module: %w", err)
 	}
-	key := sha256.Sum256(fmt.Appendf(nil, "%q %q %t %q", r.Address, r.Version, r.PlainHTTP, r.Credentials))
+	key := sha256.Sum256(fmt.Appendf(nil, "%q %q %t %q %q %q",
+		r.Address, r.Version, r.PlainHTTP, r.Settings.Tokens, r.Settings.Git, r.Settings.Env))
 	f.mu.Lock()
 	m := f.cache[key]
 	f.mu.Unlock()
@@ -101,7 +97,7 @@ func (f *Fetcher) Fetch(ctx context.Context, r Request) (*Module, error) {
 	if m, err = inspect(p.tree, p.dir); err != nil {
 		return nil, core.Errorf(core.CodeRecipeInvalid, "the module %s is invalid: %w", r.Address, err).WithTarget(r.Address)
 	}
-	if m.Digest = p.digest; s.cacheable() {
+	if m.Digest = p.digest; s.cacheable() && !p.artifact {
 		f.remember(key, m)
 	}
 	return m, nil
@@ -112,9 +108,9 @@ var (
 	exactVersion = regexp.MustCompile(`^\d+\.\d+\.\d+$`)
 )
 
-// cacheable reports whether the address is pinned. OCI artifacts have their own cache, which checks signatures.
+// cacheable reports whether the address is pinned.
 func (s source) cacheable() bool {
-	return s.kind != oci && s.kind != local && (s.digest != "" || s.checksum != "" ||
+	return s.kind != local && (s.digest != "" || s.checksum != "" ||
 		s.kind == git && commitID.MatchString(s.version) || s.kind == registry && exactVersion.MatchString(s.version))
 }
 
@@ -133,6 +129,8 @@ func (f *Fetcher) remember(key [sha256.Size]byte, m *Module) {
 type downloaded struct {
 	tree        *tree
 	dir, digest string
+	// artifact is true for an OCI artifact. These have their own cache, which checks signatures.
+	artifact bool
 }
 
 func (f *Fetcher) download(ctx context.Context, s source, r Request) (p downloaded, err error) {
@@ -145,14 +143,15 @@ func (f *Fetcher) download(ctx context.Context, s source, r Request) (p download
 	}
 	switch p.dir = s.dir; {
 	case s.kind == git:
-		p.tree, err = f.clone(ctx, s, r.Credentials)
+		p.tree, err = f.clone(ctx, s, r.Settings)
 	case s.kind == archive:
 		p.tree, err = f.downloadArchive(ctx, s, r)
-	case s.kind == oci:
-		var data []byte
-		reference := strings.TrimSuffix(s.url.Host+s.url.Path+"@"+s.digest, "@")
-		if data, p.digest, err = r.Artifact(ctx, reference, s.version); err == nil {
-			p.tree, err = readArchive(data)
+	case s.kind == artifact:
+		var c oci.Content
+		c, err = f.o.OCI.FetchModule(ctx, oci.Reference{Path: s.reference, Version: s.version, PlainHTTP: r.PlainHTTP, Settings: r.Access})
+		if p.artifact = true; err == nil {
+			p.dir, p.digest = path.Join(c.Subdir, s.dir), c.Digest
+			p.tree, err = readArchive(c.Data)
 		}
 	case f.o.AllowFiles:
 		p.tree, err = readDir(s.url.Path)
@@ -176,13 +175,22 @@ func (f *Fetcher) downloadArchive(ctx context.Context, s source, r Request) (*tr
 	return readArchive(data)
 }
 
+func (r Request) token(host string) string {
+	for name, token := range r.Settings.Tokens {
+		if strings.EqualFold(name, host) {
+			return token
+		}
+	}
+	return ""
+}
+
 // get reads a URL with the token of a host. A token is sent without TLS only if the recipe asks for plain HTTP.
 func (f *Fetcher) get(ctx context.Context, u *url.URL, r Request, tokenHost string) ([]byte, http.Header, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, u.String(), nil)
 	if err != nil {
 		return nil, nil, errAddress
 	}
-	if token := r.Credentials.Tokens[strings.ToLower(tokenHost)]; token != "" && (u.Scheme == "https" || r.PlainHTTP) {
+	if token := r.token(tokenHost); token != "" && (u.Scheme == "https" || r.PlainHTTP) {
 		request.Header.Set("Authorization", "Bearer "+token)
 	}
 	response, err := f.client.Do(request)

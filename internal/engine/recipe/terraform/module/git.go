@@ -3,46 +3,36 @@ package module
 import (
 	"cmp"
 	"context"
-	"encoding/base64"
 	"fmt"
 	"path/filepath"
-	"slices"
 	"strings"
 
+	"github.com/radial-project/radial/internal/engine/recipeconfig"
 	"github.com/radial-project/radial/internal/platform/sandbox"
 )
 
-// GitEnv returns the variables with which git uses the logins and never prompts for one. Without TLS, git sends a
-// login only to plainHost.
-func (c Credentials) GitEnv(plainHost string) []string {
-	env, n := []string{"GIT_TERMINAL_PROMPT=0", "GIT_CONFIG_NOSYSTEM=1", "GIT_ALLOW_PROTOCOL=https:http"}, 0
-	set := func(key, value string) {
-		env = append(env, fmt.Sprintf("GIT_CONFIG_KEY_%d=%s", n, key), fmt.Sprintf("GIT_CONFIG_VALUE_%d=%s", n, value))
-		n++
+// Env returns the environment of a program that fetches modules in dir. It has the variables and git logins of the
+// settings, and the defaults that these do not override.
+func Env(settings recipeconfig.Terraform, dir string, defaults ...string) (env []string) {
+	for name, value := range settings.Env {
+		env = append(env, name+"="+value)
 	}
-	for host, login := range c.Git {
-		origin := "https://" + host
-		if strings.EqualFold(host, plainHost) {
-			origin = "http://" + host
+	for _, entry := range append(defaults, "PATH="+sandbox.SystemPath, "HOME="+dir, "TMPDIR="+dir, "GIT_CONFIG_NOSYSTEM=1") {
+		if name, _, _ := strings.Cut(entry, "="); settings.Env[name] == "" {
+			env = append(env, entry)
 		}
-		set("http."+origin+"/.extraHeader", "Authorization: Basic "+base64.StdEncoding.EncodeToString([]byte(login)))
-		set("http."+origin+"/.followRedirects", "false") // git would send the header to the new host.
 	}
-	return append(env, fmt.Sprintf("GIT_CONFIG_COUNT=%d", n))
+	return append(env, settings.GitEnv()...)
 }
 
 // clone fetches one commit of a repository.
-func (f *Fetcher) clone(ctx context.Context, s source, credentials Credentials) (*tree, error) {
+func (f *Fetcher) clone(ctx context.Context, s source, settings recipeconfig.Terraform) (*tree, error) {
 	dir, remove, err := f.o.TempDir()
 	if err != nil {
 		return nil, err
 	}
 	defer remove()
-	plainHost := ""
-	if s.url.Scheme == "http" {
-		plainHost = s.url.Host
-	}
-	env := slices.Concat(f.o.Env, credentials.GitEnv(plainHost), []string{"HOME=" + dir, "TMPDIR=" + dir})
+	env := Env(settings, dir)
 	for _, args := range [][]string{
 		{"init", "--quiet", "--template=", "checkout"},
 		{"-C", "checkout", "fetch", "--quiet", "--depth=1", "--no-auto-gc", "--", s.url.String(), cmp.Or(s.version, "HEAD")},

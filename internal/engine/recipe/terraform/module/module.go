@@ -32,6 +32,8 @@ type Module struct {
 	Outputs map[string]bool
 	// Providers holds the providers that the module requires or uses, by local name.
 	Providers map[string]Provider
+	// CallsModules is true if the module has a module block.
+	CallsModules bool
 	// Lock is the content of the module's LockFile, if it has one.
 	Lock []byte
 	tree *tree
@@ -57,6 +59,7 @@ type Provider struct {
 var fileSchema = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{
 	{Type: "terraform"}, {Type: "variable", LabelNames: []string{"name"}}, {Type: "output", LabelNames: []string{"name"}},
 	{Type: "resource", LabelNames: []string{"type", "name"}}, {Type: "data", LabelNames: []string{"type", "name"}},
+	{Type: "module", LabelNames: []string{"name"}},
 }}
 
 // inspect reads the declarations of the module in dir. Registries use * in dir for an archive's top directory.
@@ -99,6 +102,8 @@ func (m *Module) readFile(name string, data []byte) error {
 		switch block.Type {
 		case "terraform":
 			m.readProviders(block.Body)
+		case "module":
+			m.CallsModules = true
 		case "variable":
 			m.readVariable(block.Labels[0], block.Body, data)
 		case "output":

@@ -17,7 +17,7 @@ const (
 	registry
 	git
 	archive
-	oci
+	artifact
 )
 
 // source is a parsed module address.
@@ -25,6 +25,8 @@ type source struct {
 	kind sourceKind
 	// url locates the package. For a registry, its path is /NAMESPACE/NAME/SYSTEM and its host may be empty.
 	url url.URL
+	// reference replaces url for an OCI artifact.
+	reference string
 	// dir is the module's directory in the package.
 	dir string
 	// version is a registry's version constraint, a git ref or an OCI tag.
@@ -44,6 +46,9 @@ var (
 
 // parseSource parses an address in Terraform's syntax, which may end in @sha256:DIGEST.
 func parseSource(address, version string) (source, error) {
+	if strings.HasPrefix(address, "oci://") {
+		return source{kind: artifact, reference: address, version: version, dir: "."}, nil
+	}
 	s := source{version: version}
 	if m := pinnedAddress.FindStringSubmatch(address); m != nil {
 		address, s.digest = m[1], m[2]
@@ -89,8 +94,6 @@ func (s *source) parseURL(address string) error {
 			query.Del("archive")
 			u.RawQuery = query.Encode()
 		}
-	case u.Scheme == "oci":
-		s.kind, s.version, s.digest, u.RawQuery = oci, cmp.Or(query.Get("tag"), s.version), cmp.Or(s.digest, query.Get("digest")), ""
 	case u.Scheme == "file" && len(u.Path) > 1:
 		s.kind = local
 	default:

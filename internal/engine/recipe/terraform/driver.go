@@ -1,0 +1,224 @@
+// Package terraform is the recipe driver for Terraform modules. It wraps a module in a root configuration and runs
+// OpenTofu or Terraform on it in a sandbox: init, and then apply. The program reaches its state and the cluster through
+// a loopback server that exists only for the run.
+package terraform
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"golang.org/x/sync/semaphore"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
+	"github.com/radial-project/radial/internal/engine/oci"
+	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/engine/recipe/terraform/module"
+	"github.com/radial-project/radial/internal/engine/recipe/terraform/tfstate"
+	"github.com/radial-project/radial/internal/engine/recipeconfig"
+	"github.com/radial-project/radial/internal/platform/httpclient"
+	"github.com/radial-project/radial/internal/platform/sandbox"
+)
+
+const (
+	// Kind is the template kind of Terraform recipes.
+	Kind = "terraform"
+	// DefaultProgram is OpenTofu.
+	DefaultProgram = "tofu"
+	// DefaultConcurrency is the default of [Options].Concurrency.
+	DefaultConcurrency = 10
+)
+
+// Options configures a Driver. Only State is required.
+type Options struct {
+	// Disabled, if set, is the reason with which every call fails.
+	Disabled string
+	// Program is the file of OpenTofu or Terraform, or a name to look up in PATH.
+	Program string
+	// Dir holds the working directories and the plugin cache. The default is in the system's temporary directory.
+	Dir string
+	// Mirror is a filesystem mirror of providers. If it is set, other sources are used only if an environment names them.
+	Mirror string
+	// Concurrency limits the runs at one time. Plans take at most half of them.
+	Concurrency int
+	Sandbox     sandbox.Sandbox
+	State       *tfstate.Manager
+	// Cluster connects to a cluster by name. If it is nil, modules cannot reach one.
+	Cluster func(ctx context.Context, name string) (*kubernetes.Cluster, error)
+	// The remaining fields are as in [module.Options].
+	AllowFiles bool
+	Addresses  *httpclient.Policy
+	OCI        *oci.Fetcher
+}
+
+// Driver runs Terraform modules.
+type Driver struct {
+	o           Options
+	modules     *module.Fetcher
+	runs, plans *semaphore.Weighted
+	// cacheLocks holds an [extension.Mutex] for each plugin cache.
+	cacheLocks extension.RunCache
+}
+
+// New returns a Driver. It does not check that the program exists.
+func New(o Options) *Driver {
+	o.Program, o.Concurrency = cmp.Or(o.Program, DefaultProgram), cmp.Or(o.Concurrency, DefaultConcurrency)
+	o.Dir, _ = filepath.Abs(cmp.Or(o.Dir, filepath.Join(os.TempDir(), fmt.Sprint("radial-terraform-", os.Geteuid()))))
+	if o.Mirror != "" {
+		o.Mirror, _ = filepath.Abs(o.Mirror)
+		if resolved, err := filepath.EvalSymlinks(o.Mirror); err == nil { // The program does not follow the link.
+			o.Mirror = resolved
+		}
+	}
+	if o.OCI == nil {
+		o.OCI = oci.New(oci.Options{Addresses: o.Addresses})
+	}
+	registry := "registry.opentofu.org"
+	if strings.HasPrefix(filepath.Base(o.Program), "terraform") {
+		registry = "registry.terraform.io"
+	}
+	d := &Driver{o: o, runs: semaphore.NewWeighted(int64(o.Concurrency)), plans: semaphore.NewWeighted(int64(o.Concurrency+1) / 2)}
+	d.modules = module.NewFetcher(module.Options{
+		Registry: registry, AllowFiles: o.AllowFiles, Addresses: o.Addresses, OCI: o.OCI, Sandbox: o.Sandbox, TempDir: d.tempDir,
+	})
+	return d
+}
+
+// load reads the environment's settings and fetches the module with them.
+func (d *Driver) load(ctx context.Context, def recipe.Definition) (m *module.Module, settings recipeconfig.Terraform, err error) {
+	if d.o.Disabled != "" {
+		return nil, settings, core.Errorf(core.CodeRecipeInvalid, "%s", d.o.Disabled)
+	}
+	if settings, err = def.Config.Terraform(ctx); err != nil {
+		return nil, settings, err
+	}
+	m, err = d.modules.Fetch(ctx,
+		module.Request{Address: def.Path, Version: def.Version, PlainHTTP: def.PlainHTTP, Settings: settings, Access: def.Config})
+	return m, settings, err
+}
+
+// prepare returns the job for a run, without its state.
+func (d *Driver) prepare(ctx context.Context, run recipe.Run) (*job, error) {
+	m, settings, err := d.load(ctx, run.Definition)
+	if err != nil {
+		return nil, err
+	}
+	j := &job{
+		module: m, owner: run.Owner, scope: run.Scope, guard: run.Guard, progress: run.Progress,
+		configuration: configuration{Recipe: fmt.Sprintf("recipe %q (%s)", run.Definition.Name, run.Definition.Path), Settings: settings},
+	}
+	j.Environment = strings.ToLower(run.Context.Environment.ID)
+	values, err := inputs(m, run)
+	if err == nil {
+		err = checkEnv(settings.Env)
+	}
+	if err == nil {
+		j.root, err = rootConfiguration(m, values, providerConfigurations(m, settings.Providers, run.Context))
+	}
+	if err != nil {
+		return nil, core.Errorf(core.CodeRecipeInvalid, "%s: %w", j.Recipe, err).WithTarget(core.AsError(err).Target)
+	}
+	j.findSecrets(ctx, values)
+	return j, nil
+}
+
+// Execute implements [recipe.Driver].
+func (d *Driver) Execute(ctx context.Context, run recipe.Run) (recipe.Result, error) {
+	j, err := d.prepare(ctx, run)
+	if err != nil {
+		return recipe.Result{}, err
+	}
+	if j.state, err = d.o.State.Open(ctx, run); err != nil {
+		return recipe.Result{}, err
+	}
+	var warnings []string
+	err = d.inWorkspace(ctx, j, func(w *workspace) error {
+		err := w.apply(ctx, retention(run))
+		warnings = w.warnings
+		return err
+	})
+	inventory, err := j.state.Finish(ctx, err)
+	if err != nil {
+		return recipe.Result{}, err
+	}
+	result, err := readResult(j.state.State(), j.module, run.Definition)
+	if err != nil {
+		return recipe.Result{}, err
+	}
+	result.Outputs, result.Warnings = inventory, append(result.Warnings, warnings...)
+	result.Definition = run.Definition
+	result.Definition.Digest = j.module.Digest
+	return result, nil
+}
+
+// apply stores the configuration for a later destroy, and applies it. If the resource's data is retained, it first
+// checks the plan, and then applies exactly that plan.
+func (w *workspace) apply(ctx context.Context, retention string) (err error) {
+	args := []string{"apply", "-auto-approve"}
+	if retention != "" && len(w.state.State()) > 0 {
+		plan, err := w.plan(ctx)
+		if err != nil {
+			return err
+		}
+		if _, err := readPlan(plan, w.scope.Cluster, retention); err != nil {
+			return err
+		}
+		args = append(args, planFile)
+	}
+	if w.Files, err = tfstate.Pack(w.dir, rootFile, packageDir, module.LockFile, ".terraform/modules"); err != nil {
+		return err
+	}
+	stored, err := json.Marshal(w.configuration)
+	if err != nil {
+		return err
+	}
+	w.state.SetConfiguration(stored)
+	return w.run(ctx, core.CodeRecipeDeployment, args...)
+}
+
+// Delete implements [recipe.Driver]. It destroys with the module, inputs, providers and settings of the last apply.
+func (d *Driver) Delete(ctx context.Context, q recipe.Deletion) error {
+	return d.o.State.Delete(ctx, q, func(ctx context.Context, s *tfstate.Session) error {
+		if d.o.Disabled != "" {
+			return core.Errorf(core.CodeRecipeDeletion, "%s", d.o.Disabled)
+		}
+		j := &job{owner: q.Owner, scope: s.Scope(), guard: q.Guard, progress: q.Progress, state: s}
+		if json.Unmarshal(s.Configuration(), &j.configuration) != nil {
+			return core.Errorf(core.CodeRecipeDeletion, "the configuration of the last apply is unreadable: deploy the resource again")
+		}
+		redact.Add(ctx, j.Secrets)
+		return d.inWorkspace(ctx, j, func(w *workspace) error { return w.run(ctx, core.CodeRecipeDeletion, "destroy", "-auto-approve") })
+	})
+}
+
+// Parameters implements [recipe.Driver]. It omits the context variable.
+func (d *Driver) Parameters(ctx context.Context, def recipe.Definition) (map[string]json.RawMessage, error) {
+	m, _, err := d.load(ctx, def)
+	if err != nil {
+		return nil, err
+	}
+	declared := map[string]json.RawMessage{}
+	for name, v := range m.Variables {
+		if declared[name], err = json.Marshal(v); err != nil {
+			return nil, err
+		}
+	}
+	delete(declared, contextVariable)
+	return declared, nil
+}
+
+// Digest implements [recipe.Digester].
+func (d *Driver) Digest(ctx context.Context, def recipe.Definition) (string, error) {
+	m, _, err := d.load(ctx, def)
+	if err != nil {
+		return "", err
+	}
+	return m.Digest, nil
+}

@@ -1,0 +1,182 @@
+package terraform
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/client-go/kubernetes/scheme"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/recipe"
+)
+
+// Plan returns the plan of a run in the format of `tofu show -json`, which contains secrets. It changes nothing.
+func (d *Driver) Plan(ctx context.Context, run recipe.Run) ([]byte, error) {
+	_, plan, err := d.plan(ctx, run)
+	return plan, err
+}
+
+// Preview implements [recipe.Previewer].
+func (d *Driver) Preview(ctx context.Context, run recipe.Run) (recipe.Preview, error) {
+	j, plan, err := d.plan(ctx, run)
+	if err != nil {
+		return recipe.Preview{}, err
+	}
+	preview := recipe.Preview{Internal: []core.ID{j.state.ID()}, Digest: j.module.Digest}
+	for _, o := range run.Previous { // The plan covers these, even if it does not name them, like the objects of a Helm release.
+		var handle struct{ Kind string }
+		if json.Unmarshal(o.Handle, &handle) == nil && handle.Kind == Kind && !j.state.Hidden(o.ID) {
+			preview.Internal = append(preview.Internal, o.ID)
+		}
+	}
+	preview.Changes, err = readPlan(plan, run.Scope.Cluster, retention(run))
+	return preview, err
+}
+
+func (d *Driver) plan(ctx context.Context, run recipe.Run) (j *job, plan []byte, err error) {
+	if d.plans.Acquire(ctx, 1) != nil {
+		return nil, nil, context.Cause(ctx)
+	}
+	defer d.plans.Release(1)
+	if j, err = d.prepare(ctx, run); err != nil {
+		return nil, nil, err
+	}
+	j.readOnly = true
+	if j.state, err = d.o.State.OpenReadOnly(ctx, run); err != nil {
+		return nil, nil, err
+	}
+	err = d.inWorkspace(ctx, j, func(w *workspace) (err error) {
+		plan, err = w.plan(ctx)
+		return err
+	})
+	return j, plan, err
+}
+
+func (w *workspace) plan(ctx context.Context) ([]byte, error) {
+	if err := w.run(ctx, core.CodeRecipeDeployment, "plan", "-out="+planFile); err != nil {
+		return nil, err
+	}
+	var plan bytes.Buffer
+	if stderr, err := w.exec(ctx, &plan, "show", planFile); ctx.Err() != nil {
+		return nil, context.Cause(ctx)
+	} else if err != nil {
+		return nil, core.Errorf(core.CodeRecipeDeployment, "%s: cannot read the plan: %w %s", w.Recipe, err, w.clean(ctx, stderr))
+	}
+	return plan.Bytes(), nil
+}
+
+func retention(run recipe.Run) string {
+	if run.Request == nil {
+		return ""
+	}
+	return run.Request.Retention
+}
+
+// resourceChange is an entry of a plan.
+type resourceChange struct {
+	Address, Mode, Type string
+	Reason              string `json:"action_reason"`
+	Change              struct {
+		Actions       []string
+		Before, After object
+		ReplacePaths  [][]any `json:"replace_paths"`
+	}
+}
+
+var actions = map[string]recipe.Action{
+	"no-op": recipe.ActionNone, "create": recipe.ActionCreate, "update": recipe.ActionUpdate, "delete": recipe.ActionDelete,
+	"delete,create": recipe.ActionReplace, "create,delete": recipe.ActionReplace, "forget": recipe.ActionRetain,
+}
+
+// readPlan returns the changes in a plan. If there is a reason for retention, a plan that loses data is an error.
+func readPlan(raw []byte, cluster, retention string) (changes []recipe.Change, err error) {
+	var plan struct {
+		Changes []resourceChange `json:"resource_changes"`
+	}
+	if json.Unmarshal(raw, &plan) != nil {
+		return nil, core.Errorf(core.CodeRecipeDeployment, "the program printed a plan in an unknown format")
+	}
+	for _, r := range plan.Changes {
+		if r.Mode != "managed" {
+			continue
+		}
+		action, known := actions[strings.Join(r.Change.Actions, ",")]
+		if !known {
+			action = recipe.ActionUnknown
+		}
+		c := recipe.Change{ID: r.id(cluster), Address: strings.TrimPrefix(r.Address, modulePrefix), Action: action, Paths: r.paths(action)}
+		if r.Reason == "replace_because_tainted" {
+			c.Reason = "its creation failed in an earlier run"
+		}
+		loses := (action == recipe.ActionReplace || action == recipe.ActionDelete) && c.Reason == ""
+		if retention != "" && loses && r.Type != "terraform_data" && r.Type != "null_resource" {
+			return nil, core.Errorf(core.CodeRecipeDeployment, "the recipe would %s %s, but %s: keep it in the module, "+
+				"or change the deletion policy", strings.ToLower(string(action)), c.Address, retention).WithTarget(c.Address)
+		}
+		changes = append(changes, c)
+	}
+	return changes, nil
+}
+
+// paths names the attributes that force a replacement, or the top-level attributes that an update changes.
+func (r resourceChange) paths(action recipe.Action) (paths []string) {
+	for _, steps := range r.Change.ReplacePaths {
+		path := ""
+		for _, step := range steps {
+			switch step.(type) { // Other steps are the elements of a set, and therefore values.
+			case string:
+				path += fmt.Sprint(".", step)
+			case float64:
+				path += fmt.Sprintf("[%v]", step)
+			}
+		}
+		paths = append(paths, strings.TrimPrefix(path, "."))
+	}
+	for _, name := range slices.Sorted(maps.Keys(r.Change.Before)) {
+		if action == recipe.ActionUpdate && !reflect.DeepEqual(r.Change.Before[name], r.Change.After[name]) {
+			paths = append(paths, name)
+		}
+	}
+	return paths
+}
+
+// typedResource matches a resource type of the kubernetes provider, and captures its kind in snake case.
+var typedResource = regexp.MustCompile(`^kubernetes_(\w+?)(_v\d\w*)?$`)
+
+// id returns the ID of a Kubernetes object, and zero for other resources and unknown names.
+func (r resourceChange) id(cluster string) core.ID {
+	m, attributes := typedResource.FindStringSubmatch(r.Type), r.Change.Before
+	if m == nil {
+		return core.ID{}
+	}
+	if attributes == nil {
+		attributes = r.Change.After
+	}
+	var kind schema.GroupKind
+	if manifest, ok := attributes["manifest"].(object); ok {
+		attributes, kind = manifest, schema.FromAPIVersionAndKind(fmt.Sprint(manifest["apiVersion"]), fmt.Sprint(manifest["kind"])).GroupKind()
+	}
+	for known := range scheme.Scheme.AllKnownTypes() {
+		if known.Group != "extensions" && strings.EqualFold(known.Kind, strings.ReplaceAll(m[1], "_", "")) {
+			kind = known.GroupKind()
+		}
+	}
+	metadata, _ := attributes["metadata"].(object)
+	if blocks, _ := attributes["metadata"].([]any); len(blocks) == 1 {
+		metadata, _ = blocks[0].(object)
+	}
+	name, _ := metadata["name"].(string)
+	namespace, _ := metadata["namespace"].(string)
+	if name == "" || kind.Kind == "" {
+		return core.ID{}
+	}
+	return core.KubernetesID(cluster, namespace, kind.Group, kind.Kind, name)
+}

@@ -1,0 +1,156 @@
+package terraform
+
+import (
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/document"
+	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/engine/recipe/terraform/module"
+)
+
+const (
+	contextVariable = "context"
+	// moduleName does not depend on the recipe's name, because renaming a module replaces all its resources.
+	moduleName   = "recipe"
+	modulePrefix = "module." + moduleName + "."
+)
+
+type object = map[string]any
+
+// inputs returns the module's arguments as plain JSON values. It adds the context if the module declares that
+// variable, and otherwise expands the context expressions in the parameters.
+func inputs(m *module.Module, run recipe.Run) (values object, err error) {
+	invalid := func(name, problem string) error {
+		return core.Errorf(core.CodeRecipeInvalid, "the parameter %q %s", name, problem).WithTarget("parameters." + name)
+	}
+	parameters, arguments := run.Parameters, object{}
+	if _, declared := m.Variables[contextVariable]; declared {
+		arguments[contextVariable] = run.Context
+	} else if parameters, err = recipe.ExpandParameters(parameters, run.Context, run.Supplied...); err != nil {
+		return nil, err
+	}
+	variables := slices.DeleteFunc(slices.Sorted(maps.Keys(m.Variables)), func(name string) bool { return name == contextVariable })
+	for _, name := range slices.Sorted(maps.Keys(parameters)) {
+		i := slices.Index(variables, name)
+		if i < 0 { // The layers of parameters override each other in any case.
+			i = slices.IndexFunc(variables, func(v string) bool { return strings.EqualFold(v, name) })
+		}
+		switch {
+		case strings.EqualFold(name, contextVariable):
+			return nil, invalid(name, "is set by Radial: remove it from the recipe's parameters")
+		case i < 0:
+			return nil, invalid(name, fmt.Sprintf("is not a variable of the module, which has %q", variables))
+		}
+		arguments[variables[i]] = parameters[name]
+	}
+	for _, name := range variables {
+		if _, set := arguments[name]; !set && m.Variables[name].Default == nil {
+			return nil, invalid(name, "is required: set it in the recipe's registration or in the resource")
+		}
+	}
+	raw, err := json.Marshal(arguments)
+	if err != nil {
+		return nil, err
+	}
+	err = document.Unmarshal(raw, &values)
+	return values, err
+}
+
+// providerConfigurations returns the environment's provider blocks, and defaults for the cloud providers that it does
+// not configure. The kubernetes provider needs no block, because the process's environment configures it.
+func providerConfigurations(m *module.Module, configured map[string][]object, c recipe.Context) map[string][]object {
+	defaults := map[string]object{"azurerm": {"features": object{}}}
+	if c.Azure != nil {
+		defaults["azurerm"]["subscription_id"] = c.Azure.Subscription.SubscriptionID
+	}
+	if c.AWS != nil {
+		defaults["aws"] = object{"region": c.AWS.Region}
+	}
+	blocks := map[string][]object{}
+	for name := range m.Providers {
+		if len(configured[name]) > 0 {
+			blocks[name] = configured[name]
+		} else if defaults[name] != nil {
+			blocks[name] = []object{defaults[name]}
+		}
+	}
+	// A module that calls others may use providers that it does not name.
+	for name, list := range configured {
+		if m.CallsModules && len(list) > 0 {
+			blocks[name] = list
+		}
+	}
+	return blocks
+}
+
+// rootConfiguration returns the main.tf.json that calls the module.
+func rootConfiguration(m *module.Module, inputs object, providers map[string][]object) ([]byte, error) {
+	call := literal(inputs).(object)
+	call["source"] = "./" + path.Join(packageDir, m.Dir)
+	if passed := passedProviders(m, providers); len(passed) > 0 {
+		call["providers"] = passed
+	}
+	root := object{
+		"terraform": object{"backend": object{"http": object{}}, "required_providers": m.Providers},
+		"module":    object{moduleName: call},
+		"output":    rootOutputs(m),
+	}
+	blocks := map[string][]any{}
+	for name, list := range providers {
+		for _, arguments := range list {
+			blocks[name] = append(blocks[name], literal(arguments))
+		}
+		root["provider"] = blocks
+	}
+	return json.Marshal(root)
+}
+
+// passedProviders returns the "providers" argument for a module that expects aliases. Since that argument may disable
+// the inheritance of default configurations, it lists those too.
+func passedProviders(m *module.Module, providers map[string][]object) map[string]string {
+	passed, defaults := map[string]string{}, map[string]string{}
+	for name, required := range m.Providers {
+		for _, arguments := range providers[name] {
+			if alias, _ := arguments["alias"].(string); alias == "" {
+				defaults[name] = name
+			} else if slices.Contains(required.Aliases, alias) {
+				passed[name+"."+alias] = name + "." + alias
+			}
+		}
+	}
+	if len(passed) > 0 {
+		maps.Copy(passed, defaults)
+	}
+	return passed
+}
+
+// literal returns a JSON value that evaluates to v. In a configuration every string and key is a template, in which
+// a user could otherwise call file().
+func literal(v any) any {
+	switch v := v.(type) {
+	case string:
+		if strings.Contains(v, "${") || strings.Contains(v, "%{") {
+			return `${base64decode("` + base64.StdEncoding.EncodeToString([]byte(v)) + `")}`
+		}
+	case []any:
+		items := make([]any, len(v))
+		for i, item := range v {
+			items[i] = literal(item)
+		}
+		return items
+	case object:
+		fields := make(object, len(v))
+		for key, field := range v {
+			fields[literal(key).(string)] = literal(field)
+		}
+		return fields
+	}
+	return v
+}

@@ -1,0 +1,237 @@
+package terraform
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/subtle"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
+	"github.com/radial-project/radial/internal/engine/recipe/terraform/module"
+	"github.com/radial-project/radial/internal/engine/recipe/terraform/tfstate"
+	"github.com/radial-project/radial/internal/engine/recipeconfig"
+)
+
+// These are the names in a working directory.
+const (
+	rootFile       = "main.tf.json"
+	packageDir     = "module"
+	planFile       = "plan"
+	cliConfigFile  = "cli.tfrc"
+	kubeconfigFile = "kubeconfig"
+)
+
+// configuration is what an apply stores, sealed, so that a destroy needs neither the module's source nor the environment.
+type configuration struct {
+	// Recipe names the recipe in messages, and Environment selects the plugin cache.
+	Recipe      string                 `json:"recipe"`
+	Environment string                 `json:"environment"`
+	Settings    recipeconfig.Terraform `json:"settings"`
+	// Secrets are redacted from messages.
+	Secrets []any `json:"secrets,omitempty"`
+	// Files is the working directory after init, without the providers.
+	Files []byte `json:"files"`
+}
+
+// job holds the inputs of an apply, a plan or a destroy.
+type job struct {
+	configuration
+	// module and root are nil for a destroy, which has Files instead.
+	module   *module.Module
+	root     []byte
+	owner    core.ID
+	scope    extension.Scope
+	guard    extension.Guard
+	progress func(string)
+	state    *tfstate.Session
+	readOnly bool
+}
+
+// workspace is the working directory and the loopback server of a job.
+type workspace struct {
+	*job
+	driver *Driver
+	// cache is empty if all providers come from the filesystem mirror.
+	dir, cache string
+	// url ends in token. Kubernetes clients send no credentials without TLS, so the path authenticates requests.
+	url, token string
+	warnings   []string
+}
+
+// inWorkspace calls use with an initialized working directory.
+func (d *Driver) inWorkspace(ctx context.Context, j *job, use func(*workspace) error) error {
+	if _, err := exec.LookPath(d.o.Program); err != nil {
+		return core.Errorf(core.CodeRecipeInvalid, "%s needs the program %s, which was not found: install OpenTofu where recipes run, "+
+			"or set --terraform-program", j.Recipe, d.o.Program)
+	}
+	w := &workspace{job: j, driver: d, token: rand.Text()}
+	if !d.runs.TryAcquire(1) {
+		w.log(ctx, "waiting for other Terraform recipes to finish")
+		if d.runs.Acquire(ctx, 1) != nil {
+			return context.Cause(ctx)
+		}
+	}
+	defer d.runs.Release(1)
+	dir, remove, err := d.tempDir()
+	if err != nil {
+		return dirError(err)
+	}
+	defer remove()
+	w.dir = dir
+	stop, err := w.serve(ctx)
+	if err != nil {
+		return err
+	}
+	defer stop()
+	if err := w.writeFiles(); err != nil {
+		return dirError(err)
+	}
+	if err := w.init(ctx); err != nil {
+		return err
+	}
+	return use(w)
+}
+
+// serve starts the server for the state and the cluster. It outlives ctx, because an interrupted program saves its state.
+func (w *workspace) serve(ctx context.Context) (stop func(), err error) {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		return nil, err
+	}
+	w.url = "http://" + listener.Addr().String() + "/" + w.token
+	cache := &extension.RunCache{}
+	cluster := http.StripPrefix("/"+w.token, &kubernetes.Proxy{
+		Owner: w.owner, Inventory: w.state, ReadOnly: w.readOnly,
+		Target: func(context.Context) (*kubernetes.Target, error) {
+			return extension.Once(ctx, cache, w.scope.Cluster, func() (*kubernetes.Target, error) { return w.connect(ctx, cache) })
+		},
+	})
+	server := &http.Server{
+		ReadHeaderTimeout: time.Minute,
+		BaseContext:       func(net.Listener) context.Context { return context.WithoutCancel(ctx) },
+		Handler: http.HandlerFunc(func(response http.ResponseWriter, r *http.Request) {
+			switch token, rest, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, "/"), "/"); {
+			case subtle.ConstantTimeCompare([]byte(token), []byte(w.token)) != 1:
+				response.WriteHeader(http.StatusUnauthorized)
+			case rest == "state":
+				w.state.ServeHTTP(response, r)
+			case ctx.Err() != nil: // The run may have lost its lease to another.
+				response.WriteHeader(http.StatusGone)
+			default:
+				cluster.ServeHTTP(response, r)
+			}
+		}),
+	}
+	go func() { _ = server.Serve(listener) }()
+	return func() { _ = server.Close() }, nil
+}
+
+func (w *workspace) connect(ctx context.Context, cache *extension.RunCache) (*kubernetes.Target, error) {
+	if w.driver.o.Cluster == nil {
+		return nil, errors.New("this run has no cluster")
+	}
+	cluster, err := w.driver.o.Cluster(ctx, w.scope.Cluster)
+	if err != nil {
+		return nil, err
+	}
+	return cluster.Target(w.scope.Namespace).ForRun(cache, w.guard), nil
+}
+
+const kubeconfigFormat = `{"apiVersion": "v1", "kind": "Config", "current-context": "radial",
+"clusters": [{"name": "radial", "cluster": {"server": %q}}],
+"contexts": [{"name": "radial", "context": {"cluster": "radial", "namespace": %q}}]}`
+
+func (w *workspace) writeFiles() (err error) {
+	installation, downloads := providerInstallation(w.driver.o.Mirror, w.Settings.Installation)
+	cli := installation + w.Settings.CredentialBlocks()
+	if downloads {
+		if w.cache, err = w.driver.pluginCache(w.Environment, installation); err != nil {
+			return err
+		}
+		// Without the second setting, the cache is ignored for every provider that no lock file names.
+		cli += fmt.Sprintf("plugin_cache_dir = %q\nplugin_cache_may_break_dependency_lock_file = %t\n",
+			w.cache, w.module != nil && w.module.Lock == nil)
+	}
+	files := map[string][]byte{cliConfigFile: []byte(cli), kubeconfigFile: fmt.Appendf(nil, kubeconfigFormat, w.url, w.scope.Namespace)}
+	if w.module == nil {
+		err = tfstate.Unpack(w.dir, w.Files)
+	} else {
+		files[rootFile], files[module.LockFile] = w.root, w.module.Lock
+		err = w.module.Write(filepath.Join(w.dir, packageDir))
+	}
+	for name, data := range files {
+		err = errors.Join(err, os.WriteFile(filepath.Join(w.dir, name), data, 0o600))
+	}
+	return err
+}
+
+// providerInstallation returns that block of the CLI configuration, and whether providers may be downloaded.
+func providerInstallation(mirror string, i recipeconfig.Installation) (block string, downloads bool) {
+	if mirror != "" {
+		block = fmt.Sprintf("filesystem_mirror {\npath = %q\n}\n", mirror)
+	}
+	patterns := func(s *recipeconfig.ProviderSource) string {
+		include, _ := json.Marshal(append([]string{}, s.Include...))
+		exclude, _ := json.Marshal(append([]string{}, s.Exclude...))
+		return fmt.Sprintf("include = %s\nexclude = %s\n", include, exclude)
+	}
+	if s := i.NetworkMirror; s != nil {
+		block += fmt.Sprintf("network_mirror {\nurl = %q\n%s}\n", strings.TrimSuffix(s.URL, "/")+"/", patterns(s))
+	}
+	if i.Direct != nil {
+		block += "direct {\n" + patterns(i.Direct) + "}\n"
+	}
+	if block == "" {
+		block = "direct {}\n"
+	}
+	return "provider_installation {\n" + block + "}\n", mirror == "" || i != recipeconfig.Installation{}
+}
+
+// init installs the providers and the modules that the recipe calls. A plugin cache supports one writer at a time.
+func (w *workspace) init(ctx context.Context) error {
+	if w.cache != "" {
+		lock := extension.Shared[extension.Mutex](&w.driver.cacheLocks, w.cache)
+		if err := lock.Lock(ctx); err != nil {
+			return err
+		}
+		defer lock.Unlock()
+	}
+	w.log(ctx, "initializing "+w.Recipe)
+	redactState(ctx, w.state.State())
+	return w.run(ctx, core.CodeRecipeDownload, "init")
+}
+
+// reservedVariable matches the variables that would change where the state is or how the program is called.
+var reservedVariable = regexp.MustCompile(
+	`^TF_(CLI_ARGS.*|CLI_CONFIG_FILE|DATA_DIR|ENCRYPTION|HTTP_.*|LOG_PATH|PLUGIN_CACHE_DIR|WORKSPACE)$`)
+
+func checkEnv(env map[string]string) error {
+	for name := range env {
+		if reservedVariable.MatchString(name) {
+			return fmt.Errorf("the environment variable %s is reserved for Radial: remove it from the environment's settings", name)
+		}
+	}
+	return nil
+}
+
+func (w *workspace) env() []string {
+	kubeconfig := filepath.Join(w.dir, kubeconfigFile)
+	return module.Env(w.Settings, w.dir,
+		"CHECKPOINT_DISABLE=1", "TF_IN_AUTOMATION=1", "TF_INPUT=0", "TF_CLI_CONFIG_FILE="+filepath.Join(w.dir, cliConfigFile),
+		"TF_HTTP_ADDRESS="+w.url+"/state", "KUBE_CONFIG_PATH="+kubeconfig, "KUBECONFIG="+kubeconfig,
+		"TF_LOG_PATH="+os.DevNull,  // Debug logs contain secrets.
+		"PLUGIN_UNIX_SOCKET_DIR=.", // A socket's absolute path may be too long.
+	)
+}
