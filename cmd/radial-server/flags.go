@@ -47,6 +47,7 @@ type options struct {
 	recipeDeadline     time.Duration
 	requireSandbox     bool
 	templateHosts      []string
+	terraform          terraformOptions
 	addresses          addressOptions
 	operationRetention time.Duration
 	auditRetention     time.Duration
@@ -133,6 +134,7 @@ func (c *options) addFlags(f *pflag.FlagSet) {
 	f.StringSliceVar(&c.templateHosts, "template-hosts", nil, "`hosts` of registries and web servers that linked templates of "+
 		"deployments may be fetched from; * allows any host (developer mode allows any host and local files)")
 	c.addresses.addFlags(f)
+	c.terraform.addFlags(f)
 	f.DurationVar(&c.operationRetention, "keep-operations", store.DefaultOperationRetention, "how long to retain finished operations")
 	f.DurationVar(&c.auditRetention, "keep-audit", store.DefaultAuditRetention, "how long to retain audit records")
 	f.DurationVar(&c.shutdownTimeout, "shutdown-timeout", 10*time.Second, "how long to wait for in-flight requests on shutdown")
@@ -220,6 +222,9 @@ func (c *options) validate() error {
 		return fmt.Errorf("--keep-operations is %s: it must be positive so that clients can read an operation's result", c.operationRetention)
 	}
 	if err := c.addresses.parse(c.developerMode); err != nil {
+		return err
+	}
+	if err := c.terraform.check(); err != nil {
 		return err
 	}
 	if err := c.extensions.Check(); err != nil {

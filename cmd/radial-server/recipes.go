@@ -16,6 +16,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/recipe/template"
+	"github.com/radial-project/radial/internal/engine/recipe/terraform"
 	"github.com/radial-project/radial/internal/engine/recipeconfig"
 	"github.com/radial-project/radial/internal/engine/templatelink"
 	"github.com/radial-project/radial/internal/platform/telemetry"
@@ -24,7 +25,7 @@ import (
 )
 
 // newRecipeEngine creates the recipe engine with the driver for ARM templates, which includes compiled Bicep,
-// and the container renderer.
+// the driver for Terraform modules, and the container renderer.
 func newRecipeEngine(
 	c options, resources store.Reader, types *manifest.Registry, fetcher *oci.Fetcher, resolver extension.Resolver,
 	policy *confine.Policy, sealer *seal.Sealer, m *telemetry.Metrics,
@@ -46,6 +47,7 @@ func newRecipeEngine(
 			return r, err
 		},
 	}
+	o.Drivers[terraform.Kind] = observe.Driver(terraform.Kind, newTerraformDriver(c, fetcher, resolver), m)
 	o.Config = &recipeconfig.Reader{Load: o.Load, Open: sealer.Open, Resolver: resolver}
 	if policy != nil {
 		o.Guard, o.Config.Guard = policy.ForRecipe, policy.ForSecret

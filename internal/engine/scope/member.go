@@ -153,12 +153,3 @@ func LoadKubeconfig(path string) (*rest.Config, error) {
 	}
 	return clientcmd.BuildConfigFromFlags("", path)
 }
-
-// Cluster returns the connection to a member cluster or a registered cluster.
-func (r *Resolver) Cluster(ctx context.Context, name string) (*kubernetes.Cluster, error) {
-	conn, err := r.member(ctx, &extension.RunCache{}, name)
-	if err != nil {
-		return nil, err
-	}
-	return conn.current(ctx)
-}

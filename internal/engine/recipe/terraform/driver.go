@@ -17,7 +17,6 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/extension"
-	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/recipe/terraform/module"
@@ -50,8 +49,8 @@ type Options struct {
 	Concurrency int
 	Sandbox     sandbox.Sandbox
 	State       *tfstate.Manager
-	// Cluster connects to a cluster by name. If it is nil, modules cannot reach one.
-	Cluster func(ctx context.Context, name string) (*kubernetes.Cluster, error)
+	// Resolver gives access to clusters. If it is nil, modules cannot reach one.
+	Resolver extension.Resolver
 	// The remaining fields are as in [module.Options].
 	AllowFiles bool
 	Addresses  *httpclient.Policy
@@ -115,6 +114,7 @@ func (d *Driver) prepare(ctx context.Context, run recipe.Run) (*job, error) {
 		configuration: configuration{Recipe: fmt.Sprintf("recipe %q (%s)", run.Definition.Name, run.Definition.Path), Settings: settings},
 	}
 	j.Environment = strings.ToLower(run.Context.Environment.ID)
+	j.SettingsVersion = settingsVersion(ctx, run.Definition.Config)
 	values, err := inputs(m, run)
 	if err == nil {
 		err = checkEnv(settings.Env)
@@ -194,8 +194,20 @@ func (d *Driver) Delete(ctx context.Context, q recipe.Deletion) error {
 			return core.Errorf(core.CodeRecipeDeletion, "the configuration of the last apply is unreadable: deploy the resource again")
 		}
 		redact.Add(ctx, j.Secrets)
+		if j.SettingsVersion == settingsVersion(ctx, q.Config) { // The same settings may refer to rotated secrets.
+			if current, err := q.Config.Terraform(ctx); err == nil {
+				j.Settings = current
+			}
+		}
 		return d.inWorkspace(ctx, j, func(w *workspace) error { return w.run(ctx, core.CodeRecipeDeletion, "destroy", "-auto-approve") })
 	})
+}
+
+// settingsVersion identifies an environment's settings without the values of their secrets.
+func settingsVersion(ctx context.Context, c *recipeconfig.Config) string {
+	settings, _ := c.TerraformInputs(ctx)
+	raw, _ := json.Marshal(settings)
+	return string(raw)
 }
 
 // Parameters implements [recipe.Driver]. It omits the context variable.

@@ -96,6 +96,9 @@ var actions = map[string]recipe.Action{
 	"delete,create": recipe.ActionReplace, "create,delete": recipe.ActionReplace, "forget": recipe.ActionRetain,
 }
 
+// disposable matches the resource types that hold no data and can only be changed by replacement.
+var disposable = regexp.MustCompile(`^(terraform_data|null_resource|kubernetes_(job|pod)(_v1)?)$`)
+
 // readPlan returns the changes in a plan. If there is a reason for retention, a plan that loses data is an error.
 func readPlan(raw []byte, cluster, retention string) (changes []recipe.Change, err error) {
 	var plan struct {
@@ -116,8 +119,11 @@ func readPlan(raw []byte, cluster, retention string) (changes []recipe.Change, e
 		if r.Reason == "replace_because_tainted" {
 			c.Reason = "its creation failed in an earlier run"
 		}
-		loses := (action == recipe.ActionReplace || action == recipe.ActionDelete) && c.Reason == ""
-		if retention != "" && loses && r.Type != "terraform_data" && r.Type != "null_resource" {
+		switch {
+		case retention == "" || disposable.MatchString(r.Type):
+		case action == recipe.ActionDelete && !c.ID.IsZero(): // The proxy does not pass on the deletion.
+			c.Action = recipe.ActionRetain
+		case action == recipe.ActionDelete, action == recipe.ActionReplace && c.Reason == "":
 			return nil, core.Errorf(core.CodeRecipeDeployment, "the recipe would %s %s, but %s: keep it in the module, "+
 				"or change the deletion policy", strings.ToLower(string(action)), c.Address, retention).WithTarget(c.Address)
 		}

@@ -39,6 +39,8 @@ type configuration struct {
 	Recipe      string                 `json:"recipe"`
 	Environment string                 `json:"environment"`
 	Settings    recipeconfig.Terraform `json:"settings"`
+	// SettingsVersion is the result of settingsVersion.
+	SettingsVersion string `json:"settingsVersion"`
 	// Secrets are redacted from messages.
 	Secrets []any `json:"secrets,omitempty"`
 	// Files is the working directory after init, without the providers.
@@ -115,7 +117,7 @@ func (w *workspace) serve(ctx context.Context) (stop func(), err error) {
 	cluster := http.StripPrefix("/"+w.token, &kubernetes.Proxy{
 		Owner: w.owner, Inventory: w.state, ReadOnly: w.readOnly,
 		Target: func(context.Context) (*kubernetes.Target, error) {
-			return extension.Once(ctx, cache, w.scope.Cluster, func() (*kubernetes.Target, error) { return w.connect(ctx, cache) })
+			return extension.Once(ctx, cache, w.scope.Cluster, func() (*kubernetes.Target, error) { return w.connect(ctx) })
 		},
 	})
 	server := &http.Server{
@@ -138,15 +140,11 @@ func (w *workspace) serve(ctx context.Context) (stop func(), err error) {
 	return func() { _ = server.Close() }, nil
 }
 
-func (w *workspace) connect(ctx context.Context, cache *extension.RunCache) (*kubernetes.Target, error) {
-	if w.driver.o.Cluster == nil {
+func (w *workspace) connect(ctx context.Context) (*kubernetes.Target, error) {
+	if w.driver.o.Resolver == nil {
 		return nil, errors.New("this run has no cluster")
 	}
-	cluster, err := w.driver.o.Cluster(ctx, w.scope.Cluster)
-	if err != nil {
-		return nil, err
-	}
-	return cluster.Target(w.scope.Namespace).ForRun(cache, w.guard), nil
+	return kubernetes.Resolve(ctx, extension.WithGuard(w.driver.o.Resolver, w.guard), w.scope)
 }
 
 const kubeconfigFormat = `{"apiVersion": "v1", "kind": "Config", "current-context": "radial",
