@@ -203,7 +203,8 @@ func isDenied(err error) bool {
 // explainError describes why a fetch failed.
 func (f *Fetcher) explainError(ctx context.Context, err error, repo *remote.Repository, access Access) error {
 	ref := repo.Reference
-	fix := "give the environment a login with `radial env update <environment> --registry-secret " + ref.Registry + "=<secret>`"
+	fix := "for a recipe, add a login with `radial env update <environment> --registry-secret " + ref.Registry +
+		"=<secret>`, or in the environment's bicepSettings"
 	switch {
 	case core.IsCode(err, core.CodeRecipeDownload):
 		return err
@@ -245,7 +246,7 @@ func explainError(ctx context.Context, err error, ref registry.Reference, plain 
 		return downloadError("the registry %s names a token service that is invalid, lacks TLS, "+
 			"or is on another host with a loopback or link-local address, "+
 			"which --%s cannot allow: correct the registry's realm", ref.Registry, httpclient.AllowFlag)
-	case errors.Is(err, content.ErrMismatchedDigest):
+	case errors.Is(err, content.ErrMismatchedDigest) || strings.Contains(err.Error(), "digest mismatch"):
 		return downloadError("the registry %s sent content for %s that does not match its digest: publish it again", ref.Registry, ref)
 	case strings.Contains(err.Error(), "server gave HTTP response to HTTPS client"):
 		return downloadError("the registry %s uses plain HTTP: register the recipe with plainHttp (--plain-http) to read %s", ref.Registry, ref)

@@ -3,7 +3,6 @@ package oci
 import (
 	"bytes"
 	"context"
-	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -121,13 +120,7 @@ func TestFetchErrorsExplainTheCause(t *testing.T) {
 	address := ocitest.Registry(t, "")
 	push(t, address, "r/text", "1", map[string][]byte{"text/plain": []byte("x")})
 	push(t, address, "r/big", "1", map[string][]byte{LayerType: bytes.Repeat([]byte(" "), maxTemplate+1)})
-	// This registry requires the credentials user:password.
-	htpasswd := filepath.Join(t.TempDir(), "htpasswd")
-	if err := os.WriteFile(htpasswd, []byte("user:$2y$05$iyR3fEbkXDvC8rDmJOT.x.A6BvlJV3VMOBdOPYZDmBDTXgdqo5FHm\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	down := unreachableRegistry(t)
-	private := ocitest.Registry(t, fmt.Sprintf("auth: {htpasswd: {realm: r, path: %s}}\n", htpasswd))
+	down, private := unreachableRegistry(t), ocitest.Private(t)
 	for name, c := range map[string]struct {
 		ref   Reference
 		parts []string
@@ -143,7 +136,7 @@ func TestFetchErrorsExplainTheCause(t *testing.T) {
 			[]string{"the registry " + down + " cannot be reached over plain HTTP for " + down + "/r/text:1"}},
 		"invalid reference": {Reference{Path: "redis"}, []string{`"redis" is not a valid reference`, "<registry>/<repository>:<tag>"}},
 		"bad tag":           {Reference{Path: address + "/r/text", Version: "a b"}, []string{`"a b"`, "neither a tag nor a digest"}},
-		"a file":            {Reference{Path: "file://" + htpasswd}, []string{"only in developer mode"}},
+		"a file":            {Reference{Path: "file://" + t.TempDir()}, []string{"only in developer mode"}},
 	} {
 		_, err := New(Options{}).Fetch(t.Context(), c.ref)
 		if core.CodeOf(err) != core.CodeRecipeDownload {

@@ -2,6 +2,7 @@
 package ocitest
 
 import (
+	"encoding/base64"
 	"fmt"
 	"os"
 	"os/exec"
@@ -42,4 +43,31 @@ func Registry(t testing.TB, extra string) string {
 	}
 	t.Cleanup(stop)
 	return address
+}
+
+// These are the login of a [Private] registry.
+const (
+	Username = "reader"
+	Password = "open-sesame-42"
+)
+
+// Private is like [Registry] for a registry that requires a login.
+func Private(t testing.TB) string {
+	t.Helper()
+	users := filepath.Join(t.TempDir(), "htpasswd")
+	if err := os.WriteFile(users, []byte(Username+":$2b$04$abcdefghijklmnopqrstuumIRtBhXKsoBwYnzhbMFXoVR/o0XJQ46\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return Registry(t, fmt.Sprintf("auth: {htpasswd: {realm: test, path: %s}}\n", users))
+}
+
+// DockerConfig returns a folder for DOCKER_CONFIG that has the login of a [Private] registry.
+func DockerConfig(t testing.TB, address string) string {
+	t.Helper()
+	dir := t.TempDir()
+	config := fmt.Appendf(nil, `{"auths":{%q:{"auth":%q}}}`, address, base64.StdEncoding.EncodeToString([]byte(Username+":"+Password)))
+	if err := os.WriteFile(filepath.Join(dir, "config.json"), config, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return dir
 }
