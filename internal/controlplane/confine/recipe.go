@@ -45,8 +45,13 @@ func (p *Policy) ForSecret(ctx context.Context, environment, holder core.Resourc
 	if writers(environment) == resource.WritersRoot && writers(holder) == resource.WritersRoot {
 		return nil, nil
 	}
+	// An environment that is being written may name namespaces that nobody has approved, so the stored one decides.
+	stored, _, err := p.Store.Get(ctx, environment.ID)
+	if err != nil {
+		return nil, err
+	}
 	g := &guard{policy: p, group: environment.ID.Scope()}
-	return g, g.limitTo(ctx, environment)
+	return g, g.limitTo(ctx, stored)
 }
 
 // ancestry returns r, the resource whose recipe wrote r, and so on.
