@@ -9,6 +9,7 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/recipeconfig"
 )
 
 // environmentProperties holds the environment properties that this package reads.
@@ -55,18 +56,21 @@ const typePack = "Radius.Core/recipePacks"
 func (r *Rules) Kinds() map[string]resource.Kind {
 	return map[string]resource.Kind{
 		strings.ToLower(TypeEnvironment):     {Check: checkEnvironment, RefusesDeleteInUse: true},
-		strings.ToLower(TypeEnvironmentNext): {Check: checkEnvironment, RefusesDeleteInUse: true, Edges: recipePackEdges},
+		strings.ToLower(TypeEnvironmentNext): {Check: checkEnvironment, RefusesDeleteInUse: true, Edges: environmentEdges},
 		strings.ToLower(TypeApplication):     {RefusesDeleteInUse: true},
 		strings.ToLower(TypeApplicationNext): {RefusesDeleteInUse: true},
 		strings.ToLower(typePack):            {RefusesDeleteInUse: true},
 	}
 }
 
-// recipePackEdges returns the edges from an environment to its recipe packs, which it references by ID, or by
-// name within its own group.
-func recipePackEdges(id core.ID, props map[string]any) []core.Edge {
+// environmentEdges returns the edges from an environment to its settings and its recipe packs. It references a
+// pack by ID, or by name within its own group.
+func environmentEdges(id core.ID, props map[string]any) []core.Edge {
 	list, _ := props["recipePacks"].([]any)
 	var edges []core.Edge
+	for _, settings := range recipeconfig.SettingsOf(props) {
+		edges = append(edges, core.Edge{From: id, To: settings, Kind: core.EdgeDependency})
+	}
 	for _, v := range list {
 		ref, _ := v.(string)
 		pack, err := core.ParseID(ref)

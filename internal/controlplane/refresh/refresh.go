@@ -8,12 +8,14 @@ package refresh
 import (
 	"context"
 	"log/slog"
+	"strings"
 	"time"
 
 	"github.com/radial-project/radial/internal/controlplane/application"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/recipeconfig"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/changefeed"
 )
@@ -114,10 +116,15 @@ func (w *watcher) observe(batch changefeed.Batch) {
 		if !c.Deleted && w.provisioned(resourceType) {
 			w.add(task{resource: c.ID}) // Its inputs may have changed during the operation.
 		}
-		if w.used[c.ID.Key()] || application.IsRecipePack(resourceType) {
+		if w.used[c.ID.Key()] || affectsEnvironments(resourceType) {
 			w.add(task{query: store.DependentsQuery{Of: c.ID}})
 		}
 	}
+}
+
+// affectsEnvironments reports whether resources of a type are inputs of the recipes of the environments that use them.
+func affectsEnvironments(resourceType string) bool {
+	return application.IsRecipePack(resourceType) || strings.EqualFold(resourceType, recipeconfig.TypeTerraformSettings)
 }
 
 // provisioned reports whether resources of a type can have a recipe or be rendered.
@@ -171,7 +178,7 @@ func (w *watcher) expand(ctx context.Context, query store.DependentsQuery) error
 	for _, id := range dependents.IDs {
 		if w.provisioned(id.Type()) {
 			w.add(task{resource: id})
-		} else if application.IsRecipePack(query.Of.Type()) && application.IsEnvironment(id.Type()) {
+		} else if affectsEnvironments(query.Of.Type()) && application.IsEnvironment(id.Type()) {
 			w.add(task{query: store.DependentsQuery{Of: id}})
 		}
 	}

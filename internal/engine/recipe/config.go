@@ -3,6 +3,7 @@ package recipe
 import (
 	"cmp"
 	"context"
+	"strings"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -26,4 +27,20 @@ func (e *Engine) config(env Environment) *recipeconfig.Config {
 // Reference returns the recipe's location in an OCI registry, with the environment's logins and keys.
 func (d Definition) Reference() oci.Reference {
 	return oci.Reference{Path: d.Path, Version: d.Version, PlainHTTP: d.PlainHTTP, Settings: d.Config}
+}
+
+// Digest returns the current digest of a recipe that [Engine.Parameters] returned, or "" if its driver has none.
+func (e *Engine) Digest(ctx context.Context, d Definition) (string, error) {
+	if digester, ok := e.o.Drivers[strings.ToLower(d.Kind)].(Digester); ok {
+		return digester.Digest(ctx, d)
+	}
+	return "", nil
+}
+
+// driverSettings returns the environment's settings that affect what the recipe creates, or nil if there are none.
+func (d Definition) driverSettings(ctx context.Context) (any, error) {
+	if !strings.EqualFold(d.Kind, "terraform") {
+		return nil, nil
+	}
+	return d.Config.TerraformInputs(ctx)
 }

@@ -29,6 +29,8 @@ type Environment struct {
 	// Parameters holds, by resource type, the parameters for every recipe of that type. They override the
 	// definition's and are overridden by the developer's.
 	Parameters map[string]map[string]any
+	// DriverSettings is set for the fingerprint of one run.
+	DriverSettings any `json:",omitempty"`
 
 	// resource is the environment as it was read.
 	resource core.Resource

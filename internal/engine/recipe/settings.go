@@ -38,7 +38,12 @@ func (e *Engine) Settings(ctx context.Context, r Request) (Settings, error) {
 		return Settings{location, []any{location, extensionsOf(&r.Environment), extensionsOf(r.Application)}}, nil
 	}
 	parameters := mergeParameters(def.Parameters, env.parametersFor(resourceType, e.o.Canonical), selected.Parameters)
-	return Settings{location, []any{def.Kind, def.Path, def.Version, def.PlainHTTP, def.Outputs, parameters, env.Namespace}}, nil
+	values := []any{def.Kind, def.Path, def.Version, def.PlainHTTP, def.Outputs, parameters, env.Namespace}
+	driverSettings, err := def.driverSettings(ctx)
+	if driverSettings != nil {
+		values = append(values, driverSettings)
+	}
+	return Settings{location, values}, err
 }
 
 // extensionsOf returns the extensions of an environment or an application, which may be nil.

@@ -23,9 +23,9 @@ const (
 
 // These are the types of the resources that hold settings and secrets.
 const (
-	TypeBicepSettings     = "Radius.Core/bicepSettings"
+	typeBicepSettings     = "Radius.Core/bicepSettings"
 	TypeTerraformSettings = "Radius.Core/terraformSettings"
-	TypeSecretStore       = "Applications.Core/secretStores"
+	typeSecretStore       = "Applications.Core/secretStores"
 	typeSecret            = "Radius.Security/secrets"
 )
 
@@ -119,8 +119,8 @@ func SettingsOf(properties map[string]any) (ids []core.ID) {
 
 // NamesSecrets reports whether resources of a type can name a Kubernetes Secret on behalf of an environment.
 func NamesSecrets(resourceType string) bool {
-	return strings.EqualFold(resourceType, TypeBicepSettings) || strings.EqualFold(resourceType, TypeTerraformSettings) ||
-		strings.EqualFold(resourceType, TypeSecretStore)
+	return strings.EqualFold(resourceType, typeBicepSettings) || strings.EqualFold(resourceType, TypeTerraformSettings) ||
+		strings.EqualFold(resourceType, typeSecretStore)
 }
 
 // parseLink parses the ID of a control plane resource. It accepts only the form for which a write checks the

@@ -19,6 +19,12 @@ import (
 // secretName matches [<namespace>/]<name>.
 var secretName = regexp.MustCompile(`^(?:([a-z0-9][-a-z0-9]{0,62})/)?([a-z0-9][-a-z0-9.]{0,252})$`)
 
+// IsSecretReference reports whether ref has one of the forms that [Config.Secret] accepts.
+func IsSecretReference(ref string) bool {
+	id, ok := parseLink(ref)
+	return ok && (strings.EqualFold(id.Type(), typeSecretStore) || strings.EqualFold(id.Type(), typeSecret)) || secretName.MatchString(ref)
+}
+
 // Secret returns the values of a secret that [Terraform].Settings refers to, and registers them for redaction.
 // ref is the ID of a secret store or a Radius.Security/secrets resource, or [<namespace>/]<name> of a Kubernetes
 // Secret. It must come from those settings, because only their author was authorized to use it.
@@ -40,14 +46,14 @@ func (c *Config) Secret(ctx context.Context, ref string) (map[string]string, err
 // secret returns the values of a secret that s refers to. Callers register the values they use for redaction.
 func (c *Config) secret(ctx context.Context, s section, ref string) (map[string]string, error) {
 	return extension.Once(ctx, &c.cache, [2]string{s.holder.ID.Key(), ref}, func() (values map[string]string, err error) {
-		switch id, ok := parseLink(ref); {
-		case ok && (strings.EqualFold(id.Type(), TypeSecretStore) || strings.EqualFold(id.Type(), typeSecret)):
-			values, err = c.storedSecret(ctx, id)
-		case secretName.MatchString(ref):
-			values, err = c.clusterSecret(ctx, s.holder, ref)
-		default: // The reference is not quoted, because it may be a password that was entered in its place.
+		if !IsSecretReference(ref) { // The error does not quote it, because it may be a password that was entered in its place.
 			return nil, s.invalid("a secret must be the ID of a resource of type %s or %s, or [<namespace>/]<name> of a Kubernetes Secret",
-				TypeSecretStore, typeSecret)
+				typeSecretStore, typeSecret)
+		}
+		if id, ok := parseLink(ref); ok {
+			values, err = c.storedSecret(ctx, id)
+		} else {
+			values, err = c.clusterSecret(ctx, s.holder, ref)
 		}
 		if err == nil || ctx.Err() != nil || core.IsCode(err, core.CodeUnavailable) {
 			return values, err

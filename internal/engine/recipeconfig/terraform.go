@@ -103,18 +103,20 @@ func (c *Config) Terraform(ctx context.Context) (Terraform, error) {
 	return t, c.resolveProviders(ctx, s, t.Providers)
 }
 
-// TerraformInputs returns a value that changes with the settings of OpenTofu and Terraform, or nil if there are
-// none. It reads no secrets.
+// TerraformInputs returns a value that changes with the providers' configurations and the environment variables,
+// or nil if there are none. It reads no secrets.
 func (c *Config) TerraformInputs(ctx context.Context) (any, error) {
 	s, err := c.section(ctx, "terraform")
 	if err != nil {
 		return nil, err
 	}
 	var v variables
-	if err := s.decode(s.common, &v); err != nil || len(s.settings)+len(v.Env)+len(v.Secrets) == 0 {
+	var settings terraformSettings
+	err = cmp.Or(s.decode(s.common, &v), s.decode(s.settings, &settings))
+	if err != nil || len(settings.Providers)+len(v.Env)+len(v.Secrets) == 0 {
 		return nil, err
 	}
-	return []any{s.settings, v}, nil
+	return []any{settings.Providers, v}, nil
 }
 
 func (c *Config) variables(ctx context.Context, s section) (_ map[string]string, err error) {
