@@ -5,19 +5,14 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
-	"os"
 	"path"
 	"slices"
-	"strings"
-
-	"github.com/radial-project/radial/internal/core"
 )
 
-// These limit the files of a module after unpacking.
+// These limit the files of a module to what the Terraform driver unpacks.
 const (
-	maxModuleBytes = 64 << 20
+	maxModuleBytes = 32 << 20
 	maxModuleFiles = 10000
 )
 
@@ -37,7 +32,7 @@ func matchesAny(name string, patterns ...string) bool {
 	})
 }
 
-// fileMode returns the mode with which a file is packed and unpacked. It preserves only whether it is executable.
+// fileMode returns the mode with which a file is packed. It preserves only whether it is executable.
 func fileMode(m fs.FileMode) fs.FileMode {
 	if m&0o111 != 0 {
 		return 0o755
@@ -93,65 +88,4 @@ func packFile(w *zip.Writer, module fs.FS, name string, mode fs.FileMode) error 
 		_, err = file.Write(data)
 	}
 	return err
-}
-
-// Unpack writes the files of a module that [Fetcher.FetchModule] returned into dir, which it creates if needed.
-// It refuses links and paths that leave dir.
-func Unpack(archive []byte, dir string) error {
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return err
-	}
-	root, err := os.OpenRoot(dir)
-	if err != nil {
-		return err
-	}
-	defer root.Close()
-	if err := unpack(archive, root); err != nil {
-		return core.Errorf(core.CodeRecipeDownload, "cannot unpack the module: %w", err)
-	}
-	return nil
-}
-
-func unpack(archive []byte, root *os.Root) error {
-	r, err := zip.NewReader(bytes.NewReader(archive), int64(len(archive)))
-	if err != nil {
-		return err
-	}
-	remaining := uint64(maxModuleBytes)
-	for i, f := range r.File {
-		// The reader fails if a file is larger than its header says.
-		if i >= maxModuleFiles || f.UncompressedSize64 > remaining {
-			return errModuleSize
-		}
-		remaining -= f.UncompressedSize64
-		if !fs.ValidPath(path.Clean(f.Name)) || strings.Count(f.Name, "/") > 32 || !f.Mode().IsRegular() && !f.Mode().IsDir() {
-			return fmt.Errorf("%.200q is a link, is outside the module or is nested too deeply", f.Name)
-		}
-	}
-	for _, f := range r.File {
-		if f.Mode().IsDir() {
-			continue
-		}
-		if err := unpackFile(f, root); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func unpackFile(f *zip.File, root *os.Root) error {
-	if err := root.MkdirAll(path.Dir(f.Name), 0o755); err != nil {
-		return err
-	}
-	from, err := f.Open()
-	if err != nil {
-		return err
-	}
-	defer from.Close()
-	to, err := root.OpenFile(f.Name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, fileMode(f.Mode()))
-	if err != nil {
-		return err
-	}
-	_, err = io.Copy(to, from)
-	return errors.Join(err, to.Close())
 }

@@ -4,8 +4,6 @@ import (
 	"archive/zip"
 	"bytes"
 	"io/fs"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -35,17 +33,17 @@ func TestPublishedModuleHasItsFilesButNoState(t *testing.T) {
 	if err != nil || c.Digest != published || c.Subdir != "sub" {
 		t.Fatalf("got digest %s, folder %q, %v; want %s and sub", c.Digest, c.Subdir, err, published)
 	}
-	dir := t.TempDir()
-	must(t, Unpack(c.Data, dir))
+	files, err := zip.NewReader(bytes.NewReader(c.Data), int64(len(c.Data)))
+	must(t, err)
 	var names []string
-	must(t, fs.WalkDir(os.DirFS(dir), ".", func(name string, _ fs.DirEntry, err error) error {
+	must(t, fs.WalkDir(files, ".", func(name string, _ fs.DirEntry, err error) error {
 		names = append(names, name)
 		return err
 	}))
 	if want := []string{".", "main.tf", "sub", "sub/run.sh"}; !slices.Equal(names, want) {
 		t.Errorf("files = %v, want %v", names, want)
 	}
-	if info, err := os.Stat(filepath.Join(dir, "sub/run.sh")); err != nil || info.Mode()&0o100 == 0 {
+	if info, err := fs.Stat(files, "sub/run.sh"); err != nil || info.Mode()&0o100 == 0 {
 		t.Errorf("the script is not executable: %v", err)
 	}
 
@@ -60,26 +58,6 @@ func TestPackRefusesLinksAndOtherFolders(t *testing.T) {
 	for want, module := range map[string]fstest.MapFS{"no .tf": {"README.md": {}}, "is a link": {"main.tf": {Mode: fs.ModeSymlink}}} {
 		if _, err := pack(module); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
-		}
-	}
-}
-
-func TestUnpackRefusesLinksOutsidePathsAndLargeFiles(t *testing.T) {
-	parent := t.TempDir()
-	link := zip.FileHeader{Name: "link"}
-	link.SetMode(fs.ModeSymlink)
-	for _, header := range []zip.FileHeader{
-		link, {Name: "../outside"}, {Name: filepath.Join(parent, "absolute")}, {Name: "large", UncompressedSize64: maxModuleBytes + 1},
-	} {
-		var archive bytes.Buffer
-		w := zip.NewWriter(&archive)
-		_, err := w.CreateRaw(&header)
-		must(t, err)
-		must(t, w.Close())
-		err = Unpack(archive.Bytes(), filepath.Join(parent, "module"))
-		inside, _ := os.ReadDir(filepath.Join(parent, "module"))
-		if outside, _ := os.ReadDir(parent); err == nil || len(inside) > 0 || len(outside) > 1 {
-			t.Errorf("%s: got %v and the files %v %v, want an error and no files", header.Name, err, inside, outside)
 		}
 	}
 }

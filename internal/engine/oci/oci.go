@@ -84,7 +84,7 @@ func (f *Fetcher) Fetch(ctx context.Context, r Reference) (Content, error) {
 	return f.fetch(ctx, r, &f.templates, templateLayer)
 }
 
-// FetchModule returns the zip archive of a Terraform module in OpenTofu's package format, for [Unpack]. Its errors
+// FetchModule returns the zip archive of a Terraform module in OpenTofu's package format. Its errors
 // are those of Fetch.
 func (f *Fetcher) FetchModule(ctx context.Context, r Reference) (Content, error) {
 	c, err := f.fetch(ctx, r, &f.modules, moduleLayer)
