@@ -22,10 +22,16 @@ type user struct {
 // launchForUsers starts a server with authentication for which ann and bob are root.
 func launchForUsers(t *testing.T, args ...string) (ann, bob user) {
 	t.Helper()
+	return launchWithRoots(t, "user:ann,user:bob", args...)
+}
+
+// launchWithRoots starts a server with authentication for which the given principals are root.
+func launchWithRoots(t *testing.T, principals string, args ...string) (ann, bob user) {
+	t.Helper()
 	dir := t.TempDir()
 	ca := newClientCA(t, filepath.Join(dir, "client-ca.crt"))
 	p := launch(t, dir, append(args, "--developer-mode=false", "--metrics-listen", "0", "--tls-self-made", dir,
-		"--client-ca-file", filepath.Join(dir, "client-ca.crt"), "--roots", "user:ann,user:bob")...)
+		"--client-ca-file", filepath.Join(dir, "client-ca.crt"), "--roots", principals)...)
 	roots, err := os.ReadFile(filepath.Join(dir, "ca.crt"))
 	if err != nil {
 		t.Fatal(err)

@@ -95,14 +95,25 @@ Kubernetes objects may use the environment only if --allow-namespace lists their
 	return c
 }
 
+const environmentUpdateHelp = `Update an environment's namespaces, its deletion policy, or its logins and keys for registries.
+
+A SECRET is [NAMESPACE/]NAME of a Kubernetes Secret, or the ID of a secret store. The flags for
+registries may be repeated. Each replaces the entry of its HOST, and HOST= removes it.`
+
 func environmentUpdate(f *factory, group *string) *cobra.Command {
 	var namespace, policy string
 	var allow, disallow []string
+	var registries registryFlags
 	c := &cobra.Command{
-		Use: "update NAME", Short: "Update an environment", Args: cobra.ExactArgs(1),
+		Use: "update NAME", Short: "Update an environment", Long: environmentUpdateHelp, Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			if namespace == "" && policy == "" && len(allow) == 0 && len(disallow) == 0 {
-				return usagef("nothing to change: specify --allow-namespace, --disallow-namespace, --namespace or --deletion-policy")
+			settings, err := registries.changes(f.term.In)
+			if err != nil {
+				return err
+			}
+			if namespace == "" && policy == "" && len(allow)+len(disallow)+len(settings) == 0 {
+				return usagef("nothing to change: specify --allow-namespace, --disallow-namespace, --namespace, --deletion-policy " +
+					"or a flag for registries")
 			}
 			ctx := c.Context()
 			cp, err := f.connect()
@@ -113,6 +124,9 @@ func environmentUpdate(f *factory, group *string) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			if len(settings) > 0 && !strings.EqualFold(r.id.Type(), setup.EnvironmentType) {
+				return usagef("environment %q has type %s: set logins and keys in its bicepSettings or terraformSettings", r.Name, r.id.Type())
+			}
 			var after *arm.Resource
 			err = setup.UpdateEnvironment(ctx, cp.api, r.id, r.version, func(env *arm.Resource) bool {
 				after = env
@@ -120,20 +134,13 @@ func environmentUpdate(f *factory, group *string) *cobra.Command {
 				if changed {
 					env.Properties["deletionPolicy"] = policy
 				}
-				return changeNamespaces(env, namespace, allow, disallow) || changed
+				settings.apply(env.Properties)
+				return changeNamespaces(env, namespace, allow, disallow) || changed || len(settings) > 0
 			})
 			if err != nil {
 				return err
 			}
-			allowedText := "none"
-			if names := allowedNamespaces(*after); len(names) > 0 {
-				allowedText = strings.Join(names, ", ")
-			}
-			if policy != "" {
-				allowedText += "; deletion policy: " + policy
-			}
-			return f.term.showResult(after, "Environment %q: allowed namespaces: %s; recipes deploy to namespace %s.",
-				args[0], allowedText, computeNamespace(*after))
+			return f.term.showResult(after, "Environment %q: %s.", args[0], describeUpdate(*after, policy, settings))
 		},
 	}
 	deletionPolicyFlag(c, &policy)
@@ -141,7 +148,20 @@ func environmentUpdate(f *factory, group *string) *cobra.Command {
 	c.Flags().StringSliceVar(&allow, "allow-namespace", nil,
 		"namespaces whose objects may use the environment: NAME, CLUSTER/NAME, CLUSTER/* or *")
 	c.Flags().StringSliceVar(&disallow, "disallow-namespace", nil, "entries to remove from the allowed namespaces, exactly as they are listed")
+	registries.addTo(c)
 	return c
+}
+
+// describeUpdate summarizes an environment after radial env update.
+func describeUpdate(env arm.Resource, policy string, settings registryChanges) string {
+	text := "allowed namespaces: " + cmp.Or(strings.Join(allowedNamespaces(env), ", "), "none")
+	if policy != "" {
+		text += "; deletion policy: " + policy
+	}
+	if len(settings) > 0 {
+		text = "registry settings updated; " + text
+	}
+	return text + "; recipes deploy to namespace " + computeNamespace(env)
 }
 
 // changeNamespaces applies the flags of radial env update, and reports whether the environment has changed.

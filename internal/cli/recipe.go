@@ -12,7 +12,6 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/oci"
 )
 
 // recipeOptions select the environment of the recipe commands.
@@ -35,6 +34,8 @@ type registeredRecipe struct {
 	Name         string `json:"name"`
 	ResourceType string `json:"resourceType"`
 	setup.Template
+	// Digest is set only by recipe show --digest.
+	Digest string `json:"digest,omitempty"`
 }
 
 // registrations returns the recipes of an environment, sorted by type and name.
@@ -86,6 +87,7 @@ func recipeList(f *factory, o *recipeOptions) *cobra.Command {
 
 func recipeShow(f *factory, o *recipeOptions) *cobra.Command {
 	var typeName string
+	var withDigest bool
 	c := &cobra.Command{
 		Use: "show NAME --resource-type TYPE", Short: "Show a recipe", Args: cobra.ExactArgs(1),
 		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
@@ -94,11 +96,15 @@ func recipeShow(f *factory, o *recipeOptions) *cobra.Command {
 				return err
 			}
 			r, err := findRecipe(ctx, cp.names, env.Resource, typeName, args[0])
+			if err == nil && withDigest {
+				r.Digest, err = currentDigest(ctx, cp, env, r)
+			}
 			if err != nil {
 				return err
 			}
 			pairs := []string{
 				"Name", r.Name, "Type", r.ResourceType, "Environment", env.Name, "Kind", r.Kind, "Template", r.Path, "Version", r.Version,
+				"Digest", r.Digest,
 			}
 			if r.DeletionPolicy != "" {
 				pairs = append(pairs, "Deletion policy", r.DeletionPolicy)
@@ -117,6 +123,7 @@ func recipeShow(f *factory, o *recipeOptions) *cobra.Command {
 		}),
 	}
 	typeFlag(c, &typeName)
+	c.Flags().BoolVar(&withDigest, "digest", false, "have the server fetch the recipe, and show its current digest")
 	return c
 }
 
@@ -158,6 +165,7 @@ func recipeRegister(f *factory, o *recipeOptions) *cobra.Command {
 	var typeName string
 	var t setup.Template
 	var parameters []string
+	var pin bool
 	c := &cobra.Command{
 		Use:   "register NAME --resource-type TYPE --template-path PATH",
 		Short: "Register or update a recipe",
@@ -179,6 +187,11 @@ developer mode it can also be a file:// URL.`,
 				return err
 			}
 			env, err := environmentForRecipes(ctx, cp.names, o)
+			pinned := ""
+			if err == nil && pin {
+				t.Path, err = pinnedPath(ctx, cp, env, t)
+				pinned = " as " + t.Path
+			}
 			if err != nil {
 				return err
 			}
@@ -188,7 +201,7 @@ developer mode it can also be a file:// URL.`,
 			if err != nil {
 				return err
 			}
-			return f.term.showResult(r, "Recipe %q registered for %s in environment %q.", args[0], known.Name, env.id.Name())
+			return f.term.showResult(r, "Recipe %q registered for %s in environment %q%s.", args[0], known.Name, env.id.Name(), pinned)
 		}),
 	}
 	typeFlag(c, &typeName)
@@ -197,6 +210,7 @@ developer mode it can also be a file:// URL.`,
 	c.Flags().StringVar(&t.Version, "template-version", "", "version of the template, for kinds that have one")
 	c.Flags().BoolVar(&t.PlainHTTP, "plain-http", false, "connect to the registry without TLS")
 	c.Flags().StringArrayVarP(&parameters, "parameter", "p", nil, "recipe parameter as name=value; the value may be JSON (may be repeated)")
+	c.Flags().BoolVar(&pin, "pin", false, "add the current digest to the path, so that no other content can run")
 	deletionPolicyFlag(c, &t.DeletionPolicy)
 	requireFlags(c, "resource-type", "template-path")
 	return c
@@ -232,40 +246,4 @@ that owns it is deleted.`,
 
 func typeFlag(c *cobra.Command, typeName *string) {
 	c.Flags().StringVar(typeName, "resource-type", "", "type of the resources that the recipe provisions")
-}
-
-// publishResult is the output of recipe publish.
-type publishResult struct {
-	Target string `json:"target"`
-	Digest string `json:"digest"`
-}
-
-func recipePublish(f *factory) *cobra.Command {
-	var file string
-	var ref oci.Reference
-	var force bool
-	c := &cobra.Command{
-		Use: "publish --file FILE --target HOST/REPOSITORY:TAG", Short: "Push a recipe template to a registry", Args: cobra.NoArgs,
-		Long: `Push an ARM JSON template, such as the output of bicep build, to an OCI registry as a Bicep module.
-The command uses your Docker credentials (see docker login and DOCKER_CONFIG). It does not contact
-the control plane, which pulls the template when a recipe runs.`,
-		Example: "  radial recipe publish --file redis.json --target registry.example.com/recipes/redis:1.0",
-		RunE: func(c *cobra.Command, _ []string) error {
-			template, err := readFile(file, f.term.In)
-			if err != nil {
-				return err
-			}
-			digest, err := oci.NewPublisher(nil).Publish(c.Context(), ref, template, force)
-			if err != nil {
-				return err
-			}
-			return f.term.showResult(publishResult{ref.Path, digest}, "Published to %s, digest %s.", ref.Path, digest)
-		},
-	}
-	c.Flags().StringVarP(&file, "file", "f", "", "template file, or - for standard input")
-	c.Flags().StringVar(&ref.Path, "target", "", "destination, as HOST/REPOSITORY:TAG")
-	c.Flags().BoolVar(&ref.PlainHTTP, "plain-http", false, "connect to the registry without TLS")
-	c.Flags().BoolVar(&force, "force", false, "overwrite a tag that points to a different template")
-	requireFlags(c, "file", "target")
-	return c
 }

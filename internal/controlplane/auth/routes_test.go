@@ -89,6 +89,7 @@ func routeCases(operation string) []routeCase {
 		stack+"/exportTemplate")
 	add("POST", shopWriters, resource+"/listSecrets", deployment+"/listOutputsWithSecureValues", deployment+"/validate", deployment+"/whatIf",
 		deployment+"/cancel", stack+"/validate", stack+"/whatIf")
+	add("POST", shopOwners, shop+env+"e/pinRecipe")
 	add("POST", onlyRoot, resource+"/unknown", deployment+"/unknown", stack+"/unknown")
 	add("GET", planeReaders, plane+extenders+"x", plane+"/resourceGroups/providers", plane+"/resourceGroups/resources")
 	add("PUT PATCH DELETE", planeWriters, plane+extenders+"x")

@@ -15,7 +15,9 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/project"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/engine/recipeconfig"
 )
 
 // resourceAPI serves the resources of every registered type.
@@ -187,8 +189,8 @@ func (s *resourceAPI) action(w http.ResponseWriter, r *armhttp.Request) error {
 		w.Header().Set("Cache-Control", "no-store")
 		return armhttp.WriteJSON(w, http.StatusOK, secrets)
 	}
-	getGraph := strings.EqualFold(name, "getGraph")
-	if !getGraph && !strings.EqualFold(name, "getMetadata") {
+	getGraph, pin := strings.EqualFold(name, "getGraph"), strings.EqualFold(name, "pinRecipe")
+	if !getGraph && !pin && !strings.EqualFold(name, "getMetadata") {
 		return unknown
 	}
 	switch tv, err := s.types.Lookup(id.Type(), r.APIVersion); {
@@ -198,10 +200,42 @@ func (s *resourceAPI) action(w http.ResponseWriter, r *armhttp.Request) error {
 		return s.getGraph(w, r, id.Scope())
 	case getGraph && (application.IsApplication(tv.Type) || application.IsEnvironment(tv.Type)):
 		return s.getGraph(w, r, id.WithType(tv.Type))
+	case pin && application.IsEnvironment(tv.Type):
+		return s.pinRecipe(w, r, id.WithType(tv.Type), body)
 	case application.IsEnvironment(tv.Type):
 		return s.getRecipeMetadata(w, r, id.WithType(tv.Type), body)
 	}
 	return unknown
+}
+
+// pinRecipe serves the pinRecipe action of an environment. It returns a template path with its current digest, and
+// changes nothing.
+func (s *resourceAPI) pinRecipe(w http.ResponseWriter, r *armhttp.Request, id core.ID, body map[string]any) error {
+	engine, ok := s.recipes.(*recipe.Engine)
+	if !ok {
+		return core.Errorf(core.CodeNotFound, "this server does not run recipes and cannot pin them: use a server that runs workers")
+	}
+	def := recipe.Definition{PlainHTTP: body["plainHttp"] == true}
+	def.Kind, _ = body["templateKind"].(string)
+	def.Path, _ = body["templatePath"].(string)
+	def.Version, _ = body["templateVersion"].(string)
+	if def.Kind == "" || def.Path == "" {
+		return core.Errorf(core.CodeInvalidContent, "templateKind and templatePath are required: give them as in a recipe's registration")
+	}
+	environment, _, err := s.store.Get(r.Context(), id)
+	if err != nil {
+		return err
+	}
+	ctx, secrets := redact.With(r.Context())
+	path, err := engine.Pin(ctx, environment, def)
+	switch code := core.CodeOf(err); code {
+	case core.CodeRecipeDownload, core.CodeRecipeInvalid, recipeconfig.CodeSettings, recipeconfig.CodeSecret:
+		err = core.Errorf(core.CodeBadRequest, "cannot pin the recipe (%s): %w", code, err)
+	}
+	if err != nil {
+		return secrets.Error(err)
+	}
+	return armhttp.WriteJSON(w, http.StatusOK, map[string]any{"templatePath": path})
 }
 
 // recipeDescriber returns the parameters of a registered recipe. [recipe.Engine] implements it.
@@ -228,15 +262,22 @@ func (s *resourceAPI) getRecipeMetadata(w http.ResponseWriter, r *armhttp.Reques
 	if err != nil {
 		return err
 	}
-	def, parameters, err := engine.Parameters(r.Context(), environment, resourceType, name)
+	ctx, secrets := redact.With(r.Context())
+	def, parameters, err := engine.Parameters(ctx, environment, resourceType, name)
 	if err != nil {
-		return err
+		return secrets.Error(err)
 	}
 	if parameters == nil {
 		parameters = map[string]json.RawMessage{}
 	}
-	return armhttp.WriteJSON(w, http.StatusOK, map[string]any{
+	metadata := map[string]any{
 		"name": def.Name, "resourceType": resourceType, "templateKind": def.Kind, "templatePath": def.Path,
 		"templateVersion": def.Version, "plainHttp": def.PlainHTTP, "parameters": parameters,
-	})
+	}
+	if digester, ok := engine.(recipe.Digester); ok && body["digest"] == true {
+		if metadata["digest"], err = digester.Digest(ctx, def); err != nil {
+			return secrets.Error(err)
+		}
+	}
+	return armhttp.WriteJSON(w, http.StatusOK, metadata)
 }

@@ -114,8 +114,9 @@ func (s *resourceAPI) routes(add addRoute) {
 		"PUT":    auth.AtResource(auth.Write).To(s.put),
 		"PATCH":  auth.AtResource(auth.Write).To(s.patch),
 		"DELETE": auth.AtResource(auth.Delete).To(s.delete),
-		"POST": auth.Actions(map[string]auth.Verb{"listSecrets": auth.Secrets, "getGraph": auth.Read, "getMetadata": auth.Read}).
-			To(s.action).As(quota.Lists.When(hasFormat)),
+		"POST": auth.Actions(map[string]auth.Verb{
+			"listSecrets": auth.Secrets, "getGraph": auth.Read, "getMetadata": auth.Read, "pinRecipe": auth.Govern,
+		}).To(s.action).As(quota.Lists.When(hasFormat)),
 	}
 	add(planePattern+"/providers/{rest...}", generic)
 	add(groupPattern+"/providers/{rest...}", generic)

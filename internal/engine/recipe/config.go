@@ -37,6 +37,28 @@ func (e *Engine) Digest(ctx context.Context, d Definition) (string, error) {
 	return "", nil
 }
 
+// Pin fetches a recipe with the logins and keys of an environment, and returns a path that refers to its current
+// content and no other.
+func (e *Engine) Pin(ctx context.Context, environment core.Resource, d Definition) (string, error) {
+	if _, err := e.driver(d.Kind, ""); err != nil {
+		return "", err
+	}
+	if strings.HasPrefix(strings.ToLower(d.Path), "file:") {
+		return "", core.Errorf(core.CodeBadRequest, "a local file or folder cannot be pinned: publish it to a registry")
+	}
+	d.Config = e.Config(environment)
+	digest, err := e.Digest(ctx, d)
+	switch {
+	case err != nil:
+		return "", err
+	case digest == "":
+		return "", core.Errorf(core.CodeBadRequest, "recipes of kind %q have no digest and cannot be pinned", d.Kind)
+	case strings.EqualFold(d.Kind, "terraform") && !strings.HasPrefix(d.Path, "oci://"):
+		return strings.TrimSuffix(d.Path, "@"+digest) + "@" + digest, nil
+	}
+	return oci.Pin(d.Path, digest), nil
+}
+
 // driverSettings returns the environment's settings that affect what the recipe creates, or nil if there are none.
 func (d Definition) driverSettings(ctx context.Context) (any, error) {
 	if !strings.EqualFold(d.Kind, "terraform") {
