@@ -120,7 +120,7 @@ func (c *Config) storedSecret(ctx context.Context, id core.ID) (map[string]strin
 
 func (c *Config) openValue(id core.ID, key string, value any, encoding string) (_ string, err error) {
 	if _, plain := value.(string); !plain {
-		if value, err = c.reader.Open(id, schema.Path("data", key, "value"), value); err != nil {
+		if value, err = c.reader.Open(id, schema.JoinPath("data"+schema.Items, "value"), value); err != nil {
 			return "", err
 		}
 	}
