@@ -45,7 +45,7 @@ func (p *Policy) ForSecret(ctx context.Context, environment, holder core.Resourc
 	if writers(environment) == resource.WritersRoot && writers(holder) == resource.WritersRoot {
 		return nil, nil
 	}
-	// An environment that is being written may name namespaces that nobody has approved, so the stored one decides.
+	// An environment that is being written may name unapproved namespaces, so the stored one decides.
 	stored, _, err := p.Store.Get(ctx, environment.ID)
 	if err != nil {
 		return nil, err

@@ -66,3 +66,12 @@ func (d Definition) driverSettings(ctx context.Context) (any, error) {
 	}
 	return d.Config.TerraformInputs(ctx)
 }
+
+// settingsFingerprint is like driverSettings, but unreadable settings count as changed, so that the run reports them.
+func (d Definition) settingsFingerprint(ctx context.Context) any {
+	settings, err := d.driverSettings(ctx)
+	if err != nil {
+		return err.Error()
+	}
+	return settings
+}

@@ -128,9 +128,7 @@ func (e *Engine) Execute(ctx context.Context, r Request) (Result, error) {
 			return partial, err
 		}
 	}
-	if env.DriverSettings, err = def.driverSettings(ctx); err != nil {
-		return partial, err
-	}
+	env.DriverSettings = def.settingsFingerprint(ctx)
 	fingerprint := r.fingerprint(r.Inputs, env, scope)
 	if r.unchanged(ctx, r.fingerprint(r.Compared, env, scope), driver, def) {
 		return partial, ErrUnchanged
