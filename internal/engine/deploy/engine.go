@@ -45,6 +45,8 @@ type Engine struct {
 	maxStateBytes, maxResources int
 	// bodyFields are the fields allowed in the body of a control plane resource.
 	bodyFields []string
+	// simulated is set for a [Simulation], whose resources never become ready.
+	simulated bool
 }
 
 // New returns an Engine.
@@ -56,7 +58,7 @@ func New(o EngineOptions) *Engine {
 	if o.Sleep == nil {
 		o.Sleep = core.Pause
 	}
-	return &Engine{o, maxCachedStateBytes, maxRunResources, controlPlaneFields}
+	return &Engine{o, maxCachedStateBytes, maxRunResources, controlPlaneFields, false}
 }
 
 // Deploy runs a deployment to completion or, with [Request].Park, until only control plane operations are

@@ -160,7 +160,7 @@ func (n *node) deployResource(ctx context.Context) error {
 		return err
 	}
 	err = n.writeWithRetries(ctx, options, releaseSlot)
-	if err == nil && options.WaitUntil {
+	if err == nil && options.WaitUntil && !r.e.simulated {
 		n.record()
 		err = n.waitUntil(ctx, options)
 	}

@@ -315,7 +315,7 @@ func (w *whatIf) compareExtension(ctx context.Context, n *node, c *Change) error
 	case options.OnlyIfNotExists:
 		c.Kind, c.Reason = changeIgnore, "it already exists and onlyIfNotExists is set"
 	case n.preview != nil:
-		c.compare(n.predictableFields(s.Properties), n.predictableFields(n.preview))
+		c.compare(predictableFields(s.Properties, n.previewMeta), predictableFields(n.preview, n.previewMeta))
 	default:
 		c.comparePartial(omitServerFields(s.Properties), omitServerFields(props), unknown)
 	}
@@ -325,10 +325,10 @@ func (w *whatIf) compareExtension(ctx context.Context, n *node, c *Change) error
 	return nil
 }
 
-// predictableFields returns an object without the values that the node's preview cannot predict.
-func (n *node) predictableFields(object map[string]any) map[string]any {
+// predictableFields returns an object without the values that a preview cannot predict.
+func predictableFields(object map[string]any, a *extension.PreviewMetadata) map[string]any {
 	object = omitServerFields(object)
-	if a := n.previewMeta; a != nil {
+	if a != nil {
 		object = omitPaths(object, slices.Concat(a.ReadOnly, a.Unknown, a.Calculated, a.Unevaluated)...)
 	}
 	return object

@@ -167,6 +167,9 @@ func diffObjects(path string, before, after map[string]any) []PropertyChange {
 }
 
 func diffValues(path string, before, after any) []PropertyChange {
+	if text, ok := before.(string); ok && after == text { // Most values are equal strings.
+		return nil
+	}
 	if b, ok := before.(map[string]any); ok {
 		if a, ok := after.(map[string]any); ok {
 			return diffObjects(path, b, a)

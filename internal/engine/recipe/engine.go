@@ -105,35 +105,58 @@ func (e *Engine) Execute(ctx context.Context, r Request) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	selected := readSelection(r.Properties)
-	def, err := e.definition(env, r.Resource.ID.Type(), selected.Name)
-	if env.Simulated { // Nothing runs, so no recipe has to be registered.
-		return Result{Definition: def}, nil
-	}
-	if err != nil {
-		return Result{}, err
-	}
+	driver, run, err := e.prepare(ctx, env, r)
+	def, scope := run.Definition, run.Scope
 	partial := Result{Definition: def}
-	driver, driverErr := e.driver(def.Kind, r.Resource.ID.Type())
-	if driverErr != nil {
-		return partial, driverErr.WithTarget(env.ID.String())
-	}
-	scope, err := e.scope(env, r)
-	if err != nil {
+	if err != nil || env.Simulated {
 		return partial, err
-	}
-	var guard extension.Guard
-	if e.o.Guard != nil {
-		if guard, err = e.o.Guard(ctx, r); err != nil {
-			return partial, err
-		}
 	}
 	env.DriverSettings = def.settingsFingerprint(ctx)
 	fingerprint := r.fingerprint(r.Inputs, env, scope)
 	if r.unchanged(ctx, r.fingerprint(r.Compared, env, scope), driver, def) {
 		return partial, ErrUnchanged
 	}
-	res, err := driver.Execute(ctx, Run{
+	res, err := driver.Execute(ctx, run)
+	if res.Definition.Path != "" {
+		partial.Definition = res.Definition
+	}
+	if err != nil {
+		return partial, err
+	}
+	if err := e.prune(ctx, r, res.Outputs); err != nil {
+		return partial, err
+	}
+	res.Fingerprint = fingerprint
+	return res, nil
+}
+
+// prepare returns the driver and the run of a request. In a simulated environment and with an error, there is no
+// driver and the run has at most its definition.
+func (e *Engine) prepare(ctx context.Context, env Environment, r Request) (Driver, Run, error) {
+	selected := readSelection(r.Properties)
+	def, err := e.definition(env, r.Resource.ID.Type(), selected.Name)
+	partial := Run{Definition: def}
+	if env.Simulated { // Nothing runs, so no recipe has to be registered.
+		return nil, partial, nil
+	}
+	if err != nil {
+		return nil, Run{}, err
+	}
+	driver, driverErr := e.driver(def.Kind, r.Resource.ID.Type())
+	if driverErr != nil {
+		return nil, partial, driverErr.WithTarget(env.ID.String())
+	}
+	scope, err := e.scope(env, r)
+	if err != nil {
+		return nil, partial, err
+	}
+	var guard extension.Guard
+	if e.o.Guard != nil {
+		if guard, err = e.o.Guard(ctx, r); err != nil {
+			return nil, partial, err
+		}
+	}
+	return driver, Run{
 		Definition: def,
 		Context:    buildContext(env, scope, r),
 		Parameters: mergeParameters(def.Parameters, env.parametersFor(r.Resource.ID.Type(), e.o.Canonical), selected.Parameters),
@@ -147,18 +170,7 @@ func (e *Engine) Execute(ctx context.Context, r Request) (Result, error) {
 		State:      r.State,
 		Resources:  r.Resources, RunID: r.RunID, Seed: r.Seed, Started: r.Started,
 		Request: &r,
-	})
-	if res.Definition.Path != "" {
-		partial.Definition = res.Definition
-	}
-	if err != nil {
-		return partial, err
-	}
-	if err := e.prune(ctx, r, res.Outputs); err != nil {
-		return partial, err
-	}
-	res.Fingerprint = fingerprint
-	return res, nil
+	}, nil
 }
 
 // Delete deletes all resources that the recipe created, dependents first. It needs neither the environment nor

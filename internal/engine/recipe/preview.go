@@ -59,3 +59,41 @@ const (
 	// ActionUnknown marks an object whose change is known only during the run.
 	ActionUnknown Action = "Unknown"
 )
+
+// Preview predicts what [Engine.Execute] would do, including the deletion of previous outputs.
+func (e *Engine) Preview(ctx context.Context, r Request) (Preview, error) {
+	env, err := e.environment(ctx, r)
+	if err != nil || env.Simulated {
+		return Preview{}, err
+	}
+	r.Record = nil
+	driver, run, err := e.prepare(ctx, env, r)
+	if err != nil {
+		return Preview{}, err
+	}
+	previewer, ok := driver.(Previewer)
+	if !ok {
+		return Preview{}, ErrNoPreview
+	}
+	preview, err := previewer.Preview(ctx, run)
+	if err != nil {
+		return Preview{}, err
+	}
+	covered := map[string]bool{}
+	for _, id := range preview.Internal {
+		covered[id.Key()] = true
+	}
+	for _, c := range preview.Changes {
+		covered[c.ID.Key()] = true
+	}
+	action := ActionDelete
+	if r.Retention != "" {
+		action = ActionRetain
+	}
+	for _, o := range r.Previous {
+		if o.Managed && !covered[o.ID.Key()] {
+			preview.Changes = append(preview.Changes, Change{ID: o.ID, Address: o.LocalID, Action: action, Reason: r.Retention})
+		}
+	}
+	return preview, nil
+}

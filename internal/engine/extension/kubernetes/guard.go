@@ -24,7 +24,7 @@ func (t *Target) authorize(ctx context.Context, a objectHandle, access extension
 		return nil
 	}
 	access.Cluster, access.Group, access.Kind = t.c.name, a.gvk.Group, a.gvk.Kind
-	access.Namespace, access.Name, access.Lookup = a.object.GetNamespace(), a.object.GetName(), t.c.metadata
+	access.Namespace, access.Name, access.Lookup = a.object.GetNamespace(), a.object.GetName(), t.lookupMetadata
 	if err := t.guard.Check(ctx, access); err != nil {
 		return core.Errorf(core.CodeOf(err), "cannot use %s in cluster %q: %w", a.description, t.c.name, err)
 	}
@@ -42,7 +42,7 @@ func (t *Target) authorizeChange(ctx context.Context, a objectHandle, live *unst
 	return t.authorize(ctx, a, extension.Access{Write: true, Object: live.Object, Foreign: !createdByRadial(live)})
 }
 
-// metadata implements [extension.Access].Lookup.
+// metadata reads the metadata of an object. It returns nil if the object is missing or reading it is forbidden.
 func (c *Cluster) metadata(ctx context.Context, resource, namespace, name string) (*extension.Metadata, error) {
 	client := c.dynamic.Resource(schema.GroupVersionResource{Version: "v1", Resource: resource})
 	o, err := client.Namespace(namespace).Get(ctx, name, metav1.GetOptions{})

@@ -15,7 +15,12 @@ import (
 // and they have the desired values. It returns false when it cannot be sure, for example if the server
 // defaulted or normalized a value.
 func isNoop(desired, live *unstructured.Unstructured, manager string) bool {
-	if desired.GroupVersionKind() != live.GroupVersionKind() || isSecret(desired) {
+	return !isSecret(desired) && isApplied(desired, live, manager)
+}
+
+// isApplied is like isNoop, but also accepts a Secret that has passed through [prepareSecret].
+func isApplied(desired, live *unstructured.Unstructured, manager string) bool {
+	if desired.GroupVersionKind() != live.GroupVersionKind() {
 		return false
 	}
 	var managed []byte

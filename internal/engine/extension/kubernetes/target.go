@@ -22,6 +22,8 @@ type Target struct {
 	namespace string
 	guard     extension.Guard
 	cache     *extension.RunCache
+	// batch is set during a preview that is part of one; see [extension.Resource].
+	batch *extension.RunCache
 }
 
 // DefaultNamespace implements [extension.DefaultNamespace].
@@ -167,6 +169,7 @@ func (t *Target) checkOwnership(ctx context.Context, a objectHandle, live *unstr
 // Preview implements [extension.Target]. It performs a server-side dry run if all properties are known, and
 // otherwise only identifies the object.
 func (t *Target) Preview(ctx context.Context, r extension.Resource) (extension.State, error) {
+	t = &Target{t.c, t.namespace, t.guard, t.cache, r.Batch}
 	a, err := t.handleForResource(ctx, r, false)
 	if err != nil {
 		return extension.State{}, err
@@ -179,7 +182,7 @@ func (t *Target) Preview(ctx context.Context, r extension.Resource) (extension.S
 	if r.Existing || len(r.Unevaluated) > 0 || a.kind.resource == "" { // A pending kind has no resource name yet.
 		return nameOnly, nil
 	}
-	live, err := t.getLive(ctx, a)
+	live, err := t.readForPreview(ctx, a)
 	if err != nil {
 		return extension.State{}, err
 	}
@@ -194,21 +197,24 @@ func (t *Target) Preview(ctx context.Context, r extension.Resource) (extension.S
 	if err := prepareSecret(o, live); err != nil {
 		return extension.State{}, core.Errorf(core.CodeInvalidTemplate, "%s: %w", a.description, err)
 	}
-	var preview *unstructured.Unstructured
-	err = retryOnPolicyLag(ctx, r.Owner, func() (err error) {
-		preview, _, err = t.c.apply(ctx, a, o, true)
-		return err
-	})
-	if isNotFound(err) { // The namespace is missing, but the same template may create it.
+	preview, err := t.dryRun(ctx, a, o, live)
+	// The namespace is missing, but the same template may create it. A batch has already seen the template's namespaces.
+	if isNotFound(err) && (t.batch == nil || t.pendingNamespace(o.GetNamespace()) != nil) {
+		if t.batch != nil {
+			nameOnly.Properties = o.Object // Expressions read a Secret's values from its data.
+		}
 		return nameOnly, nil
 	}
 	if err != nil {
 		return extension.State{}, t.applyError(ctx, err, "preview", a)
 	}
+	var before map[string]any
 	if live == nil {
 		preview.SetUID("") // The server generates a UID even for a dry run.
+	} else {
+		before = content(live)
 	}
-	return extension.State{Ref: t.c.ref(preview, r.Owner), Properties: content(preview)}, nil
+	return extension.State{Ref: t.c.ref(preview, r.Owner), Properties: content(preview), Before: before}, nil
 }
 
 // Get implements extension.Target.

@@ -87,14 +87,38 @@ func (d *Driver) Execute(ctx context.Context, run recipe.Run) (recipe.Result, er
 	if err != nil {
 		return recipe.Result{}, err
 	}
+	request, err := d.request(t, run)
+	if err != nil {
+		return recipe.Result{}, err
+	}
+	deployed, err := d.engine(run.Resources, run.Owner.Scope(), run.Guard).Deploy(ctx, request)
+	if err != nil {
+		return recipe.Result{}, deploymentError(deployed, err, def)
+	}
+	if deployed.Waiting {
+		return recipe.Result{Definition: def}, recipe.ErrWaiting
+	}
+	res, err := recipe.ResultFromOutputs(outputValues(deployed), def)
+	if err != nil {
+		return recipe.Result{}, err
+	}
+	res.Outputs, res.Warnings = deployed.Journal, deployed.Warnings
+	res.Definition = def
+	res.Definition.Digest = digest
+	return res, nil
+}
+
+// request returns the deployment that runs a recipe.
+func (d *Driver) request(t *lang.Template, run recipe.Run) (deploy.Request, error) {
+	def := run.Definition
 	params, err := parameters(t, run)
 	if err != nil {
-		return recipe.Result{}, wrapRecipeError(err, core.CodeRecipeInvalid, def)
+		return deploy.Request{}, wrapRecipeError(err, core.CodeRecipeInvalid, def)
 	}
 	if run.Started.IsZero() {
 		run.Started = d.o.Now()
 	}
-	deployed, err := d.engine(run.Resources, run.Owner.Scope(), run.Guard).Deploy(ctx, deploy.Request{
+	return deploy.Request{
 		// The name is the same in every run, so that names derived from it are stable.
 		Name: "recipe-" + run.Owner.Name(), Parsed: t, Parameters: params, Scope: run.Owner.Scope(), Base: run.Scope,
 		Owner: run.Owner, Kind: def.Kind, Preview: true, Started: run.Started,
@@ -104,30 +128,26 @@ func (d *Driver) Execute(ctx context.Context, run recipe.Run) (recipe.Result, er
 				run.Progress(e.Text)
 			}
 		},
-	})
+	}, nil
+}
+
+// deploymentError returns the recipe error for a failed deployment.
+func deploymentError(deployed *deploy.Result, err error, def recipe.Definition) error {
 	switch {
 	case deploy.IsOutputsError(err):
-		return recipe.Result{}, wrapRecipeError(err, core.CodeRecipeOutputs, def)
-	case err != nil && deployed == nil: // The template could not be planned.
-		return recipe.Result{}, wrapRecipeError(err, core.CodeRecipeInvalid, def)
-	case err != nil:
-		return recipe.Result{}, wrapRecipeError(err, core.CodeRecipeDeployment, def)
+		return wrapRecipeError(err, core.CodeRecipeOutputs, def)
+	case deployed == nil: // The template could not be planned.
+		return wrapRecipeError(err, core.CodeRecipeInvalid, def)
 	}
-	if deployed.Waiting {
-		return recipe.Result{Definition: def}, recipe.ErrWaiting
-	}
+	return wrapRecipeError(err, core.CodeRecipeDeployment, def)
+}
+
+func outputValues(deployed *deploy.Result) []recipe.OutputValue {
 	outputs := make([]recipe.OutputValue, len(deployed.Outputs))
 	for i, o := range deployed.Outputs {
 		outputs[i] = recipe.OutputValue{Name: o.Name, Value: o.Value, Secure: o.Secure}
 	}
-	res, err := recipe.ResultFromOutputs(outputs, def)
-	if err != nil {
-		return recipe.Result{}, err
-	}
-	res.Outputs, res.Warnings = deployed.Journal, deployed.Warnings
-	res.Definition = def
-	res.Definition.Digest = digest
-	return res, nil
+	return outputs
 }
 
 // parameters returns the template's parameter values. It adds the context if the template declares that
