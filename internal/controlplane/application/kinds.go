@@ -48,6 +48,11 @@ func ListedNamespaces(environment core.Resource) ([]string, error) {
 // IsRecipePack reports whether resourceType is the recipe pack type.
 func IsRecipePack(resourceType string) bool { return strings.EqualFold(resourceType, typePack) }
 
+// RegistersRecipes reports whether recipes are registered in resources of a type.
+func RegistersRecipes(resourceType string) bool {
+	return IsRecipePack(resourceType) || strings.EqualFold(resourceType, TypeEnvironment)
+}
+
 // typePack is the type of recipe packs, which environments refer to.
 const typePack = "Radius.Core/recipePacks"
 

@@ -90,6 +90,12 @@ func routeCases(operation string) []routeCase {
 	add("POST", shopWriters, resource+"/listSecrets", deployment+"/listOutputsWithSecureValues", deployment+"/validate", deployment+"/whatIf",
 		deployment+"/cancel", stack+"/validate", stack+"/whatIf")
 	add("POST", shopOwners, shop+env+"e/pinRecipe")
+	for _, action := range []string{"/whatIfRecipe", "/startRollout", "/pauseRollout", "/resumeRollout", "/undoRollout"} {
+		add("POST", shopOwners, shop+env+"e"+action)
+		add("POST", planeOwners, plane+"/providers/Radius.Core/recipePacks/p"+action)
+	}
+	add("POST", shopReaders, shop+env+"e/getRollout")
+	add("POST", planeReaders, plane+env+"e/getRollout")
 	add("POST", onlyRoot, resource+"/unknown", deployment+"/unknown", stack+"/unknown")
 	add("GET", planeReaders, plane+extenders+"x", plane+"/resourceGroups/providers", plane+"/resourceGroups/resources")
 	add("PUT PATCH DELETE", planeWriters, plane+extenders+"x")

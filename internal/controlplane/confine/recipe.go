@@ -22,7 +22,7 @@ func (p *Policy) ForRecipe(ctx context.Context, r recipe.Request) (extension.Gua
 		return nil, err
 	}
 	origin := chain[len(chain)-1]
-	if writers(origin) == resource.WritersRoot {
+	if writers(origin) == resource.WritersRoot && !r.Confined {
 		if others, err := p.configuredByOthers(ctx, chain); !others || err != nil {
 			return nil, err
 		}

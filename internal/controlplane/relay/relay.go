@@ -17,6 +17,7 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/changefeed"
 	"github.com/radial-project/radial/internal/store/seal"
@@ -67,5 +68,5 @@ func (r Relay) open(cluster, path, sealed string, into any) error {
 	if err != nil {
 		return err
 	}
-	return json.Unmarshal(raw, into)
+	return document.Unmarshal(raw, into)
 }

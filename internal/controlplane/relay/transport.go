@@ -146,11 +146,7 @@ func (t *transport) post(ctx context.Context, call arm.Call, lifetime time.Durat
 	}
 	answered, stop := t.Feed.Watch(store.ChangeAnswer, id)
 	defer stop()
-	defer func() {
-		ctx, cancel := context.WithTimeout(context.Background(), withdrawTimeout)
-		defer cancel()
-		_ = t.Store.WithdrawCall(ctx, id) // If this fails, the call expires and is swept.
-	}()
+	defer t.withdraw(id)
 	path, _, _ := strings.Cut(call.URI, "?")
 	object := sha256.Sum256([]byte(path))
 	stored := store.Call{
@@ -169,4 +165,11 @@ func (t *transport) post(ctx context.Context, call arm.Call, lifetime time.Durat
 		}
 	}
 	return stored, err
+}
+
+// withdraw deletes a call whose answer is no longer awaited.
+func (r Relay) withdraw(id string) {
+	ctx, cancel := context.WithTimeout(context.Background(), withdrawTimeout)
+	defer cancel()
+	_ = r.Store.WithdrawCall(ctx, id) // If this fails, the call expires and is swept.
 }

@@ -99,8 +99,13 @@ func (c *Controller) loadCandidate(ctx context.Context, id core.ID) (*candidate,
 	if stored.Tags[radapp.TagRetained] != "" { // A retained resource stays as its owner left it.
 		return nil, nil
 	}
-	r := &candidate{Resource: stored}
-	if r.tv, err = p.opts.Types.Lookup(id.Type(), r.APIVersion); err != nil {
+	return c.openCandidate(ctx, stored)
+}
+
+// openCandidate opens the properties of a resource. It returns nil if the resource has no recipe.
+func (c *Controller) openCandidate(ctx context.Context, stored core.Resource) (_ *candidate, err error) {
+	p, r := c.provider, &candidate{Resource: stored}
+	if r.tv, err = p.opts.Types.Lookup(r.ID.Type(), r.APIVersion); err != nil {
 		return nil, err
 	}
 	if r.props, err = p.plaintext(stored, r.tv); err != nil || !runsRecipe(r.tv, r.props) {
@@ -149,25 +154,33 @@ func (c *Controller) refresh(ctx context.Context, r *candidate) (retryAfter time
 }
 
 // currentInputs returns the inputs and the dependencies that a run of r would have now.
-func (c *Controller) currentInputs(ctx context.Context, r *candidate) (_ *Inputs, _ map[string]core.Resource, err error) {
+func (c *Controller) currentInputs(ctx context.Context, r *candidate) (*Inputs, map[string]core.Resource, error) {
+	inputs, req, err := c.inputsWith(ctx, r, c.provider.catalogsFor(r.ID))
+	return inputs, dependenciesOf(req), err
+}
+
+// inputsWith returns the inputs and the request of a run that reads its environment and recipe packs through open.
+func (c *Controller) inputsWith(
+	ctx context.Context, r *candidate, open func(context.Context, core.Resource) (core.Resource, error),
+) (_ *Inputs, req recipe.Request, err error) {
 	p, kind := c.provider, c.provider.kind(r.tv)
 	if r.status.Inputs == nil {
 		if err := p.sealHashKey(&r.Resource); err != nil {
-			return nil, nil, err
+			return nil, req, err
 		}
 	}
-	req := recipe.Request{Resource: r.Resource, Properties: normalizeNumbers(r.props).(map[string]any), OpenParameters: p.withOpenParameters}
+	req = recipe.Request{Resource: r.Resource, Properties: normalizeNumbers(r.props).(map[string]any), OpenParameters: open}
 	if req.HashKey, err = p.openRandom(r.Resource, hashKeySecret); err != nil {
-		return nil, nil, err
+		return nil, req, err
 	}
 	if err := c.addParents(ctx, &req, false); err != nil {
-		return nil, nil, err
+		return nil, req, err
 	}
 	if err := c.addDependencies(ctx, kind, r.props, &req); err != nil {
-		return nil, nil, err
+		return nil, req, err
 	}
 	inputs, err := c.hashInputs(ctx, kind, req)
-	return inputs, dependenciesOf(req), err
+	return inputs, req, err
 }
 
 // settled reports whether the data of all dependencies is final. That of a rendered resource is final once it is written.
@@ -241,10 +254,15 @@ func (p *Provider) commitStatus(ctx context.Context, r *candidate, op *core.Oper
 		return err
 	}
 	p.opts.Sealer.Stamp(&r.Resource)
-	_, err = p.opts.Store.Accept(tenant.WithOperation(ctx, core.Operation{Tenant: tenant.Anonymous}), store.Write{
+	_, err = p.opts.Store.Accept(withoutQuota(ctx), store.Write{
 		Resource: r.Resource, Operation: op, Edges: r.edges, Expect: r.ETag, StatusOnly: true, Now: p.opts.Now(),
 	})
 	return err
+}
+
+// withoutQuota returns the context for a write that the server makes by itself.
+func withoutQuota(ctx context.Context) context.Context {
+	return tenant.WithOperation(ctx, core.Operation{Tenant: tenant.Anonymous})
 }
 
 // interruptRefresh cancels the refresh that a write or a deletion conflicted with, and reports whether the request

@@ -9,7 +9,6 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/seal"
 )
 
@@ -202,8 +201,8 @@ func (p *Provider) secrets(r core.Resource, tv *manifest.TypeVersion) (map[strin
 	_, sensitive := splitSensitive(status.ComputedValues, tv)
 	maps.Copy(out, sensitive)
 	for name, sealed := range r.Secrets {
-		if name == store.InputsSecret || name == hashKeySecret {
-			continue // These secrets are internal.
+		if isInternalSecret(name) {
+			continue
 		}
 		v, err := p.openSecret(r.ID, name, sealed)
 		if err != nil {

@@ -169,6 +169,7 @@ func New(ctx context.Context, o Options) (*Server, error) {
 		s.deployments.Routes,
 		s.deployments.StackRoutes,
 		s.callRoutes,
+		s.recipeChanges().routes,
 		(&resourceAPI{deps: d, cascader: cascades, recipes: o.Recipes}).routes, // Its patterns match every type, so it comes last.
 	)
 	return s, nil
@@ -244,10 +245,11 @@ func (s *Server) Work(ctx context.Context) {
 	background.Go(func() { s.deployments.RunPruner(ctx, 0) })
 	background.Go(func() { s.relay().Sweep(ctx, s.o.Log) })
 	background.Go(func() { s.projects.SyncStatus(ctx) })
-	background.Go(func() {
-		resources := resource.NewController(s.provider, s.o.Recipes, s.o.Log)
-		refresh.Run(ctx, refresh.Options{Store: s.o.Store, Feed: s.o.Feed, Types: s.o.Types, Resources: resources, Log: s.o.Log})
-	})
+	recipes := s.recipeChanges()
+	refreshes := refresh.Options{Store: s.o.Store, Feed: s.o.Feed, Types: s.o.Types, Resources: recipes.resources, Log: s.o.Log}
+	background.Go(func() { refresh.Run(ctx, refreshes) })
+	background.Go(func() { refresh.RunRollouts(ctx, refreshes) })
+	background.Go(func() { recipes.serveForecasts(ctx) })
 	s.workers.Run(ctx)
 	background.Wait()
 }

@@ -1,0 +1,210 @@
+package resource
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/store"
+)
+
+// The catalog of a recipe is the environment or the recipe pack in which it is registered.
+
+// Proposal is a validated change of a registered recipe. It contains secrets.
+type Proposal struct {
+	Catalog core.ID          `json:"catalog"`
+	Change  arm.RecipeChange `json:"change"`
+	// Secrets holds the parameter values that the catalog would seal.
+	Secrets []any `json:"secrets,omitempty"`
+	// Authorship is what the catalog would record if the caller registered the change.
+	Authorship Authorship `json:"authorship"`
+	// Empty means that the change equals the registration.
+	Empty bool `json:"empty,omitempty"`
+}
+
+// registration is the entry of a recipe in the properties of its catalog.
+type registration struct {
+	fields map[string]any
+	// kind and path are the names of two fields, which differ between environments and packs.
+	kind, path string
+}
+
+func isPack(id core.ID) bool { return strings.EqualFold(id.Type(), "Radius.Core/recipePacks") }
+
+// canonicalRecipe returns ref with its default name and canonical type.
+func (p *Provider) canonicalRecipe(ref arm.RecipeRef) arm.RecipeRef {
+	if name, ok := p.opts.Types.Canonical(ref.ResourceType); ok {
+		ref.ResourceType = name
+	}
+	ref.Name = cmp.Or(ref.Name, recipe.DefaultName)
+	return ref
+}
+
+// findRegistration returns the entry of a recipe. Changing it changes props.
+func (p *Provider) findRegistration(catalog core.ID, props map[string]any, ref arm.RecipeRef) (registration, error) {
+	recipes, _ := props["recipes"].(map[string]any)
+	for resourceType, v := range recipes {
+		if p.canonicalRecipe(arm.RecipeRef{ResourceType: resourceType, Name: ref.Name}) != ref {
+			continue
+		}
+		entry, _ := v.(map[string]any)
+		if named, _ := entry[ref.Name].(map[string]any); named != nil && !isPack(catalog) {
+			return registration{named, "templateKind", "templatePath"}, nil
+		}
+		if entry != nil && isPack(catalog) && ref.Name == recipe.DefaultName {
+			return registration{entry, "kind", "source"}, nil
+		}
+	}
+	return registration{}, core.Errorf(core.CodeNotFound, "%s has no recipe %.80q for %.200q: register it first",
+		catalog, ref.Name, ref.ResourceType).WithTarget(catalog.String())
+}
+
+// template describes the registered template.
+func (r registration) template() string {
+	text := func(name string) string { s, _ := r.fields[name].(string); return s }
+	return strings.TrimSpace(cmp.Or(text(r.path), text("recipeLocation")) + " " + text("templateVersion"))
+}
+
+// apply changes the registration.
+func (r registration) apply(change arm.RecipeChange) {
+	if change.TemplateKind != "" {
+		r.fields[r.kind] = change.TemplateKind
+	}
+	if change.TemplatePath != "" {
+		r.fields[r.path] = change.TemplatePath
+	}
+	if v := change.TemplateVersion; v != nil && *v == "" {
+		delete(r.fields, "templateVersion")
+	} else if v != nil {
+		r.fields["templateVersion"] = *v
+	}
+	if change.PlainHTTP != nil {
+		r.fields["plainHttp"] = *change.PlainHTTP
+	}
+	for _, name := range slices.Sorted(maps.Keys(change.Parameters)) {
+		parameters, _ := r.fields["parameters"].(map[string]any)
+		maps.DeleteFunc(parameters, func(old string, _ any) bool { return strings.EqualFold(old, name) })
+		if v := clone(change.Parameters[name]); v != nil && parameters == nil {
+			r.fields["parameters"] = map[string]any{name: v}
+		} else if v != nil {
+			parameters[name] = v
+		}
+	}
+}
+
+// Propose validates a change as if the caller wrote it to the catalog. It stores nothing.
+func (p *Provider) Propose(ctx context.Context, catalog core.ID, change arm.RecipeChange) (Proposal, error) {
+	if isPack(catalog) && change.TemplateVersion != nil {
+		return Proposal{}, core.Errorf(core.CodeInvalidContent, "a recipe pack has no template version: put the version in the template path").
+			WithTarget("templateVersion")
+	}
+	stored, _, err := p.opts.Store.Get(ctx, catalog)
+	if err != nil {
+		return Proposal{}, err
+	}
+	change.RecipeRef = p.canonicalRecipe(change.RecipeRef)
+	w, empty, err := p.prepareRegistration(ctx, stored, change, Request{})
+	if err != nil {
+		return Proposal{}, err
+	}
+	props, err := decode(w.Resource.Properties)
+	if err != nil {
+		return Proposal{}, err
+	}
+	secrets, err := openParameters(ctx, stored.ID, props, p.opts.Sealer.Open)
+	if err != nil {
+		return Proposal{}, err
+	}
+	status, err := ReadStatus(w.Resource)
+	return Proposal{stored.ID, change, slices.Collect(maps.Values(secrets)), status.Authorship, empty}, err
+}
+
+// prepareRegistration returns the write that registers a change, and whether the registration stays the same.
+func (p *Provider) prepareRegistration(
+	ctx context.Context, catalog core.Resource, change arm.RecipeChange, req Request,
+) (w store.Write, empty bool, err error) {
+	tv, err := p.opts.Types.Lookup(catalog.ID.Type(), catalog.APIVersion)
+	if err != nil {
+		return w, false, err
+	}
+	props, err := p.plaintext(catalog, tv)
+	if err != nil {
+		return w, false, err
+	}
+	opened, err := openParameters(ctx, catalog.ID, props, p.opts.Sealer.Open)
+	if err != nil {
+		return w, false, err
+	}
+	entry, err := p.findRegistration(catalog.ID, props, change.RecipeRef)
+	if err != nil {
+		return w, false, err
+	}
+	before := clone(entry.fields)
+	entry.apply(change)
+	empty = reflect.DeepEqual(normalizeNumbers(before), normalizeNumbers(entry.fields))
+	clearUnchangedParameters(catalog.ID, props, opened)
+	body := arm.Resource{Location: catalog.Location, Tags: catalog.Tags, Properties: props, Owner: (*arm.Owner)(&catalog.Owner)}
+	w, err = p.prepare(ctx, catalog.ID, tv, req, catalog, arm.Put{Resource: body})
+	return w, empty, err
+}
+
+// withProposal returns an opened catalog with a proposal applied.
+func (p *Provider) withProposal(ctx context.Context, catalog core.Resource, proposal Proposal) (core.Resource, error) {
+	redact.Add(ctx, proposal.Secrets)
+	props, err := decode(catalog.Properties)
+	if err != nil {
+		return catalog, err
+	}
+	entry, err := p.findRegistration(catalog.ID, props, proposal.Change.RecipeRef)
+	if err != nil {
+		return catalog, err
+	}
+	entry.apply(proposal.Change)
+	catalog.Properties, err = encode(props)
+	return catalog, err
+}
+
+// usersOf returns the resources that use a recipe, ordered by key.
+func (p *Provider) usersOf(ctx context.Context, catalog core.ID, ref arm.RecipeRef) (users []core.ID, err error) {
+	environments := []core.ID{catalog}
+	if isPack(catalog) {
+		dependents, err := p.opts.Store.Dependents(ctx, store.DependentsQuery{Of: catalog})
+		if err != nil {
+			return nil, err
+		}
+		environments = slices.DeleteFunc(dependents.IDs, func(id core.ID) bool { return !recipe.UsesPacks(id.Type()) })
+	}
+	for _, environment := range environments {
+		for query := (store.Query{Environment: environment, Type: ref.ResourceType, Limit: 500}); ; {
+			page, err := p.opts.Store.List(ctx, query)
+			if err != nil {
+				return nil, err
+			}
+			for _, r := range page.Resources {
+				if p.usesRecipe(r, ref.Name) {
+					users = append(users, r.ID)
+				}
+			}
+			if query.After = page.Next; page.Next == "" {
+				break
+			}
+		}
+	}
+	slices.SortFunc(users, func(a, b core.ID) int { return strings.Compare(a.Key(), b.Key()) })
+	return users, nil
+}
+
+// usesRecipe reports whether r is provisioned by the recipe of its type that has the given name.
+func (p *Provider) usesRecipe(r core.Resource, name string) bool {
+	props, err := decode(r.Properties)
+	selected, _ := stringField(props[propRecipe], "name")
+	tv := p.storedVersion(r, nil)
+	return err == nil && tv != nil && runsRecipe(tv, props) && !p.renders(r.ID) && cmp.Or(selected, recipe.DefaultName) == name
+}
