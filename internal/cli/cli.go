@@ -116,10 +116,18 @@ Commands select a control plane in this order:
 	return root
 }
 
+// isGroup reports whether c only has subcommands, and takes no arguments of its own.
+func isGroup(c *cobra.Command) bool {
+	return c.HasSubCommands() && (c.Use == c.Name() || !c.HasParent())
+}
+
 // enforceUsage turns invalid arguments and unknown subcommands of c and its descendants into usage errors. For
 // an unknown subcommand it suggests similar ones.
 func enforceUsage(c *cobra.Command) {
-	if !c.HasSubCommands() {
+	for _, sub := range c.Commands() {
+		enforceUsage(sub)
+	}
+	if !isGroup(c) {
 		if args := c.Args; args != nil {
 			c.Args = func(c *cobra.Command, words []string) error {
 				if err := args(c, words); err != nil {
@@ -141,9 +149,6 @@ func enforceUsage(c *cobra.Command) {
 			hint = "; did you mean " + strings.Join(similar, " or ") + "?"
 		}
 		return usagef("%s: unknown command %q%s (see %s --help)", c.CommandPath(), words[0], hint, c.CommandPath())
-	}
-	for _, sub := range c.Commands() {
-		enforceUsage(sub)
 	}
 }
 

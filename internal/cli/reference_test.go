@@ -61,14 +61,17 @@ func reference(root *cobra.Command) string {
 }
 
 func describe(b *strings.Builder, c *cobra.Command) {
-	if c.HasSubCommands() {
-		for _, sub := range c.Commands() {
-			if sub.IsAvailableCommand() {
-				describe(b, sub)
-			}
-		}
-		return
+	if !isGroup(c) {
+		describeCommand(b, c)
 	}
+	for _, sub := range c.Commands() {
+		if sub.IsAvailableCommand() {
+			describe(b, sub)
+		}
+	}
+}
+
+func describeCommand(b *strings.Builder, c *cobra.Command) {
 	own := pflag.NewFlagSet("", pflag.ContinueOnError)
 	root := c.Root().PersistentFlags()
 	add := func(f *pflag.Flag) {
