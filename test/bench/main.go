@@ -10,6 +10,7 @@
 //   - adopt and idle measure the controller. idle runs before later parts add workloads that need time to settle.
 //   - template, deploy, stack and cloud measure the features of the same names.
 //   - release, fleet, rotation and webhook measure adopted Deployments, each on a new cluster.
+//   - forecast measures the forecast of a recipe change, on a new cluster.
 //
 // The binaries are read from $RADIAL_BIN, or from bin/ by default.
 package main
@@ -75,6 +76,7 @@ func parts() []part {
 		{"adopt", (*bench).adopt}, {"idle", (*bench).idle}, {"template", (*bench).evaluate}, {"deploy", (*bench).deploy},
 		{"stack", (*bench).stack}, {"cloud", (*bench).cloud},
 		{"release", (*bench).release}, {"fleet", (*bench).fleet}, {"rotation", (*bench).rotation}, {"webhook", (*bench).webhook},
+		{"forecast", (*bench).forecast},
 	}
 }
 
@@ -232,8 +234,10 @@ func (b *bench) stopCluster() error {
 }
 
 // radial runs the radial CLI against this run's state directory.
-func (b *bench) radial(args ...string) error {
-	ctx, cancel := context.WithTimeout(b.ctx, 3*time.Minute)
+func (b *bench) radial(args ...string) error { return b.radialWithin(3*time.Minute, args...) }
+
+func (b *bench) radialWithin(limit time.Duration, args ...string) error {
+	ctx, cancel := context.WithTimeout(b.ctx, limit)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, filepath.Join(b.bin, "radial"), args...)
 	cmd.Env = append(os.Environ(), "RADIAL_DIR="+b.stateDir())

@@ -1,0 +1,111 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/cli/dev"
+	"github.com/radial-project/radial/internal/cli/setup"
+	"github.com/radial-project/radial/internal/client"
+	"github.com/radial-project/radial/internal/core"
+)
+
+const forecastType = "Applications.Datastores/redisCaches"
+
+// forecast provisions caches with the bundled recipe, 1,000 by default, and measures the forecast of a new image. It
+// then rolls the image out and counts the objects that did not change as forecast.
+func (b *bench) forecast() error {
+	cs, err := b.freshCluster()
+	if err != nil {
+		return err
+	}
+	url, err := dev.Dir(b.stateDir()).URL()
+	if err != nil {
+		return err
+	}
+	api, count := client.New(url, client.Options{}), b.n*5/2
+	environment := core.GroupID(setup.DefaultName).Resource(setup.EnvironmentType, setup.DefaultName)
+	err = parallel(count, 32, func(i int) error {
+		id := environment.Scope().Resource(forecastType, fmt.Sprintf("cache-%d", i))
+		put, err := api.Put(b.ctx, id, setup.CoreVersion, arm.Resource{Properties: map[string]any{"environment": environment.String()}})
+		if err != nil {
+			return err
+		}
+		return api.Wait(b.ctx, put.Token)
+	})
+	if err != nil {
+		return err
+	}
+	before, err := b.objectVersions(cs)
+	if err != nil {
+		return err
+	}
+	const image = "registry.example.com/redis:next"
+	start := time.Now()
+	resources, err := api.ForecastRecipe(b.ctx, environment, setup.CoreVersion,
+		arm.RecipeChange{RecipeRef: arm.RecipeRef{ResourceType: forecastType}, Parameters: map[string]any{"image": image}})
+	if err != nil {
+		return err
+	}
+	b.add(result{
+		Name: fmt.Sprintf("forecast of a new image for %d Redis caches", count), Value: time.Since(start).Seconds(), Unit: "s",
+	}.atMost(5))
+	if len(resources) != count || slices.ContainsFunc(resources, func(r arm.ResourceForecast) bool { return r.Effect != arm.EffectUpdate }) {
+		return fmt.Errorf("the forecast does not update all %d caches: %.500s", count, fmt.Sprint(resources))
+	}
+	err = b.radialWithin(20*time.Minute, "recipe", "rollout", "default", "--resource-type", forecastType, "-p",
+		"image="+image, "--stages=1,200")
+	if err != nil {
+		return err
+	}
+	after, err := b.objectVersions(cs)
+	b.add(result{Name: "objects that the rollout changed otherwise than forecast", Value: mispredicted(resources, before, after)}.atMost(0))
+	return err
+}
+
+// mispredicted counts the objects that changed although the forecast did not say so, or the reverse.
+func mispredicted(resources []arm.ResourceForecast, before, after map[string]string) (count float64) {
+	changes := map[string]bool{}
+	for _, versions := range []map[string]string{before, after} {
+		for id := range versions {
+			changes[id] = false
+		}
+	}
+	for _, r := range resources {
+		for _, o := range r.Objects {
+			changes[o.ID] = o.Action != arm.EffectNone
+		}
+	}
+	for id, predicted := range changes {
+		if predicted != (before[id] != after[id]) {
+			count++
+		}
+	}
+	return count
+}
+
+// objectVersions returns, by ID, a value that changes when a recipe changes the object.
+func (b *bench) objectVersions(cs cluster) (map[string]string, error) {
+	versions, v1, apps := map[string]string{}, corev1.SchemeGroupVersion.WithResource, appsv1.SchemeGroupVersion.WithResource
+	for _, resource := range []schema.GroupVersionResource{v1("secrets"), v1("services"), apps("deployments"), apps("statefulsets")} {
+		list, err := cs.dynamic.Resource(resource).List(b.ctx, metav1.ListOptions{})
+		if err != nil {
+			return nil, err
+		}
+		for _, o := range list.Items {
+			id := core.KubernetesID(core.LocalCluster, o.GetNamespace(), resource.Group, o.GetKind(), o.GetName()).String()
+			if versions[id] = o.GetResourceVersion(); o.GetGeneration() > 0 { // A status also changes the resource version.
+				versions[id] = strconv.FormatInt(o.GetGeneration(), 10)
+			}
+		}
+	}
+	return versions, nil
+}
