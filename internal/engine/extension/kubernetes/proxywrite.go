@@ -40,6 +40,9 @@ func (c *proxyCall) write(ctx context.Context) (*unstructured.Unstructured, erro
 	if name := c.handle.object.GetName(); name == "" || len(rest.IsValidPathSegmentName(name)) > 0 {
 		return nil, apierrors.NewBadRequest("a recipe can only write one object at a time, which needs a valid name")
 	}
+	if c.method != http.MethodDelete {
+		c.query.Set("fieldManager", proxyManager)
+	}
 	for attempt := 1; ; attempt++ {
 		live, err := c.target.getLive(ctx, c.handle)
 		if err != nil {
@@ -142,6 +145,8 @@ func (c *proxyCall) change(ctx context.Context, desired, live *unstructured.Unst
 		return nil, apierrors.NewAlreadyExists(c.resource(), live.GetName())
 	case c.method == http.MethodPost:
 		c.method, c.path, c.contentType = http.MethodPatch, c.path+"/"+live.GetName(), string(types.MergePatchType)
+	case hidden && c.contentType == string(types.ApplyYAMLPatchType):
+		c.query.Set("force", "true") // The owner's earlier recipe may have been a template.
 	}
 	if err := c.prepareUpdate(ctx, desired, live); err != nil {
 		return nil, err
