@@ -13,11 +13,12 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/recipe"
 )
 
 func resourceCommand(f *factory) *cobra.Command {
 	c := &cobra.Command{Use: "resource", Aliases: []string{"resources"}, Short: "Manage resources of any type"}
-	c.AddCommand(resourceList(f), resourceShow(f), resourceCreate(f), resourceDelete(f))
+	c.AddCommand(resourceList(f), resourceShow(f), resourceCreate(f), resourceDelete(f), resourceResetState(f))
 	return c
 }
 
@@ -239,5 +240,40 @@ func resourceDelete(f *factory) *cobra.Command {
 	c.Flags().StringVarP(&group, "group", "g", "", "resource group (default: search all groups)")
 	c.Flags().BoolVar(&force, "force", false, "delete the resource even if it is retained or its deletion policy is Retain")
 	confirmFlag(c, &yes)
+	return c
+}
+
+func resourceResetState(f *factory) *cobra.Command {
+	var group, token string
+	c := &cobra.Command{
+		Use: "reset-state TYPE NAME | ID", Short: "Continue after the Terraform state of a resource was lost",
+		Long: `Accept the loss of a resource's Terraform state, and run its recipe again.
+
+The recipe takes over its Kubernetes objects, but generates new passwords. Resources outside
+Kubernetes are no longer managed. A state that can be read is never reset.`,
+		Args:    cobra.RangeArgs(1, 2),
+		PreRunE: checkTarget,
+		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
+			id, t, err := cp.names.target(ctx, group, args)
+			if err != nil {
+				return err
+			}
+			operation, err := cp.api.SetTag(ctx, id, t.version(), recipe.TagResetState, token)
+			if err != nil {
+				return err
+			}
+			if err := cp.wait(ctx, fmt.Sprintf("provisioning %s (%s)", id.Name(), t.Name), operation); err != nil {
+				return err
+			}
+			r, _, err := cp.api.Get(ctx, id, t.version())
+			if err != nil {
+				return err
+			}
+			return f.term.showResource(r)
+		}),
+	}
+	c.Flags().StringVarP(&group, "group", "g", "", "resource group (default: search all groups)")
+	c.Flags().StringVar(&token, "token", "", "token from the error that reported the lost state (required)")
+	_ = c.MarkFlagRequired("token")
 	return c
 }

@@ -83,6 +83,15 @@ func (c *Client) Put(ctx context.Context, id core.ID, apiVersion string, body an
 	return &WriteResult{Resource: r, Token: token, ETag: a.Header.Get("ETag")}, err
 }
 
+// SetTag sets one tag of a resource, and returns the token of the operation that this starts, if any.
+func (c *Client) SetTag(ctx context.Context, id core.ID, apiVersion, name, value string) (string, error) {
+	a, err := c.call(ctx, http.MethodPatch, id.String(), versionQuery(apiVersion), nil, map[string]any{"tags": map[string]string{name: value}})
+	if err != nil {
+		return "", err
+	}
+	return c.resumeToken(a.Response)
+}
+
 // Delete deletes a resource. If ownerUID is set and does not match the stored owner, it returns NameConflict.
 func (c *Client) Delete(ctx context.Context, id core.ID, apiVersion, ownerUID string) (*WriteResult, error) {
 	return c.Remove(ctx, id, apiVersion, RemoveOptions{OwnerUID: ownerUID})

@@ -14,3 +14,9 @@ func (p *Provider) stateOf(id core.ID, leased *core.Operation) recipe.StateStore
 	}
 	return state
 }
+
+// onlyResetsState reports whether a patch does nothing but set [recipe.TagResetState].
+func onlyResetsState(patch map[string]any) bool {
+	tags, _ := patch["tags"].(map[string]any)
+	return len(patch) == 1 && len(tags) == 1 && tags[recipe.TagResetState] != nil
+}

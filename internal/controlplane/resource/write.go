@@ -55,7 +55,7 @@ func (p *Provider) Patch(ctx context.Context, req Request, patch map[string]any)
 			return body, err
 		}
 		body.Properties, body.Location, body.Tags = props, stored.Location, maps.Clone(stored.Tags)
-		if len(patch) == 0 { // A retry changes nothing, so it may act for the owner.
+		if len(patch) == 0 || onlyResetsState(patch) { // Neither changes what the owner has requested.
 			body.Owner = (*arm.Owner)(&stored.Owner)
 		}
 		if change, ok := patch["tags"]; ok {

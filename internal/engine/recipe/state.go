@@ -6,6 +6,10 @@ import (
 	"sync"
 )
 
+// TagResetState is the tag with which a user accepts the loss of a resource's state. Its value is the token that the
+// driver's error names.
+const TagResetState = "radapp.io/reset-state"
+
 // StateStore holds the values that a driver needs between the runs for one resource. They may contain secrets, and are
 // deleted with the resource.
 type StateStore interface {

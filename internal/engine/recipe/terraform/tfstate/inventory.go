@@ -26,11 +26,11 @@ var _ kubernetes.Inventory = (*Session)(nil)
 type handle struct {
 	deploy.Handle
 	Workspace string `json:"workspace"`
-	// Token is set in the entry of the workspace itself; see [TagReset].
+	// Token is set in the entry of the workspace itself; see [recipe.TagResetState].
 	Token string `json:"token,omitempty"`
 	// Tracked means that the object was in the state when a run succeeded.
 	Tracked bool `json:"tracked,omitempty"`
-	// Provisional means that the object was created before the workspace had a state.
+	// Provisional means that the object was created while the state had no resources.
 	Provisional bool `json:"provisional,omitempty"`
 }
 
@@ -79,7 +79,7 @@ func (s *Session) classifyObjects() {
 // rollBackFirstRun deletes the objects of a first run that was killed before it wrote a state. Nobody has used them,
 // and they may depend on generated values that are lost, as a database depends on its initial password.
 func (s *Session) rollBackFirstRun(ctx context.Context) error {
-	if s.record.Version > 0 || s.state != nil || s.retain {
+	if !s.isEmpty() || s.retain {
 		return nil
 	}
 	var outputs []core.Output
@@ -102,7 +102,7 @@ func (s *Session) Add(ctx context.Context, ref extension.Ref) error {
 	}
 	h := handle{Handle: deploy.Handle{Kind: recipeKind, Scope: s.run.Scope, Ref: ref}, Workspace: s.name}
 	planned := s.objects[ref.ID.Key()]
-	h.Provisional = s.state == nil && (ref.UID == "" || planned != nil && planned.Provisional)
+	h.Provisional = s.isEmpty() && (ref.UID == "" || planned != nil && planned.Provisional)
 	if err := s.run.Record(ctx, []core.Output{h.output()}, nil); err != nil {
 		return err
 	}
@@ -154,7 +154,7 @@ func (s *Session) recordObjects(ctx context.Context, succeeded bool) ([]core.Out
 			delete(s.objects, key)
 			continue
 		}
-		tracked, provisional := o.visible && (succeeded || o.Tracked), o.Provisional && s.state == nil
+		tracked, provisional := o.visible && (succeeded || o.Tracked), o.Provisional && s.isEmpty()
 		if tracked != o.Tracked || provisional != o.Provisional {
 			o.Tracked, o.Provisional = tracked, provisional
 			put = append(put, o.output())

@@ -60,7 +60,7 @@ func (m *Manager) newSession(name string, run recipe.Run) *Session {
 	}
 	if r := run.Request; r != nil {
 		s.retain = r.Retention != ""
-		s.resetRequested = s.token != "" && r.Resource.Tags[TagReset] == s.token
+		s.resetRequested = s.token != "" && r.Resource.Tags[recipe.TagResetState] == s.token
 	}
 	return s
 }
@@ -74,6 +74,8 @@ func (s *Session) State() []byte {
 	defer s.mu.Unlock()
 	return s.state
 }
+
+func (s *Session) isEmpty() bool { return len(s.summary.Resources) == 0 }
 
 // SetConfiguration sets everything that a later destroy needs. It is stored when the run first changes the state or
 // succeeds, so that an invalid configuration never replaces the one that created the resources.

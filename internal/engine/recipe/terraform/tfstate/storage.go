@@ -14,9 +14,6 @@ import (
 	"github.com/radial-project/radial/internal/engine/recipeconfig"
 )
 
-// TagReset is the tag with which a user accepts the loss of a state. Its value is the token that the error names.
-const TagReset = "radapp.io/reset-state"
-
 // storedVersions is how many versions of a state the control plane's store has.
 const storedVersions = 5
 
@@ -134,7 +131,7 @@ func (s *Session) checkUnlocked(ctx context.Context, location string) error {
 
 func (s *Session) loadConfiguration(ctx context.Context) (err error) {
 	s.configuration, err = s.read(ctx, s.configurationKey())
-	if err == nil && s.configuration == nil && len(s.summary.Resources) > 0 {
+	if err == nil && s.configuration == nil && !s.isEmpty() {
 		return s.missingError("has lost the configuration with which it was applied")
 	}
 	return err

@@ -135,7 +135,7 @@ func (s *Session) destroy(ctx context.Context, destroy func(context.Context, *Se
 	}
 	s.run.Scope, s.retain = s.record.Scope, false
 	s.classifyObjects()
-	if len(s.summary.Resources) > 0 {
+	if !s.isEmpty() {
 		if _, err := s.Finish(ctx, destroy(ctx, s)); err != nil {
 			return err
 		}
