@@ -110,7 +110,7 @@ func (d *Driver) prepare(ctx context.Context, run recipe.Run) (*job, error) {
 		return nil, err
 	}
 	j := &job{
-		module: m, owner: run.Owner, scope: run.Scope, guard: run.Guard, progress: run.Progress,
+		module: m, owner: run.Owner, scope: run.Scope, guard: run.GuardWithOutputs(), progress: run.Progress,
 		configuration: configuration{Recipe: fmt.Sprintf("recipe %q (%s)", run.Definition.Name, run.Definition.Path), Settings: settings},
 	}
 	j.Environment = strings.ToLower(run.Context.Environment.ID)
