@@ -84,7 +84,8 @@ func newStateFixture(t *testing.T, inSecret bool) *stateFixture {
 	f.must(200, "PUT", settings+stateVersion, `{"properties":{`+backend+`}}`)
 	f.register("terraform", f.module)
 	f.must(200, "PUT", stateEnvironment+stateVersion, fmt.Sprintf(
-		`{"properties":{"recipePacks":["p"],"terraformSettings":%q,"providers":{"kubernetes":{"namespace":%q}}}}`, settings, f.namespace))
+		`{"properties":{"recipePacks":["p"],"allowedNamespaces":["*"],
+			"terraformSettings":%q,"providers":{"kubernetes":{"namespace":%q}}}}`, settings, f.namespace))
 	return f
 }
 
@@ -230,7 +231,9 @@ func TestLostTerraformStateFailsDeletionUntilItIsReset(t *testing.T) {
 func TestChangeOfRecipeKindTakesObjectsOver(t *testing.T) {
 	f := newStateFixture(t, false)
 	template := filepath.Join(t.TempDir(), "template.json")
-	if err := os.WriteFile(template, []byte(`{"languageVersion":"2.1-experimental","parameters":{"names":{"type":"array"}},
+	if err := os.WriteFile(template, []byte(`{"languageVersion":"2.1-experimental","contentVersion":"1.0.0.0",
+		"$schema":"https://schema.management.azure.com/schemas/2019-04-01/deploymentTemplate.json#",
+		"parameters":{"names":{"type":"array"}},
 		"imports":{"k":{"provider":"Kubernetes","version":"1.0.0","config":{"kubeConfig":"","namespace":"`+f.namespace+`"}}},
 		"resources":{"a":{"import":"k","type":"core/ConfigMap@v1",
 			"properties":{"metadata":{"name":"a","labels":{"test":"state"}},"data":{"value":"template"}}}}}`), 0o600); err != nil {
