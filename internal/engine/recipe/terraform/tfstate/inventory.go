@@ -76,7 +76,7 @@ func (s *Session) classifyObjects() {
 	}
 }
 
-// rollBackFirstRun deletes the objects of a first run that was killed before it wrote a state. Nobody has used them,
+// rollBackFirstRun deletes the objects of a first run that was killed before it wrote a state. No workload has used them,
 // and they may depend on generated values that are lost, as a database depends on its initial password.
 func (s *Session) rollBackFirstRun(ctx context.Context) error {
 	if !s.isEmpty() || s.retain {

@@ -17,7 +17,7 @@ import (
 type remote interface {
 	// get returns the state, or nil if there is none.
 	get(ctx context.Context) ([]byte, error)
-	// put writes the state, unless somebody else has written it since the last get or put.
+	// put writes the state, unless another program has written it since the last get or put.
 	put(ctx context.Context, state []byte) error
 	delete(ctx context.Context) error
 	// locked reports whether another program holds the backend's lock. It follows a get.

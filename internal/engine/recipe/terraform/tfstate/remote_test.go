@@ -46,7 +46,7 @@ func (f *fixture) configure(backend string, secret credentials) *recipeconfig.Re
 		data[key] = map[string]string{"value": value}
 	}
 	reader := &recipeconfig.Reader{Load: func(_ context.Context, id core.ID) (r core.Resource, err error) {
-		r.Properties = fmt.Appendf(nil, `{"backend":{%s,"secret":%q}}`, backend, providers+recipeconfig.TypeSecretStore+"/key")
+		r.Properties = fmt.Appendf(nil, `{"backend":{%s,"secret":%q}}`, backend, providers+"Applications.Core/secretStores/key")
 		if id.Name() == "key" {
 			r.Properties, err = json.Marshal(map[string]any{"data": data})
 		}
