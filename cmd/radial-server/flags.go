@@ -45,6 +45,7 @@ type options struct {
 	lease              time.Duration
 	deadline           time.Duration
 	recipeDeadline     time.Duration
+	images             imageOptions
 	requireSandbox     bool
 	templateHosts      []string
 	terraform          terraformOptions
@@ -133,6 +134,7 @@ func (c *options) addFlags(f *pflag.FlagSet) {
 		"refuse to run build scripts and OpenTofu if the kernel cannot hide the server's files from them")
 	f.StringSliceVar(&c.templateHosts, "template-hosts", nil, "`hosts` of registries and web servers that linked templates of "+
 		"deployments may be fetched from; * allows any host (developer mode allows any host and local files)")
+	c.images.addFlags(f)
 	c.addresses.addFlags(f)
 	c.terraform.addFlags(f)
 	f.DurationVar(&c.operationRetention, "keep-operations", store.DefaultOperationRetention, "how long to retain finished operations")
@@ -225,6 +227,9 @@ func (c *options) validate() error {
 		return err
 	}
 	if err := c.terraform.check(); err != nil {
+		return err
+	}
+	if err := c.images.validate(); err != nil {
 		return err
 	}
 	if err := c.extensions.Check(); err != nil {

@@ -35,6 +35,7 @@ func newRecipeEngine(
 		Resolver: resolver,
 		Now:      time.Now,
 		NewGUID:  uuid.NewString,
+		Images:   newImageBuilder(c, resolver),
 	})
 	o := recipe.Options{
 		Drivers: map[string]recipe.Driver{"bicep": observe.Driver("bicep", driver, m), "template": observe.Driver("template", driver, m)},

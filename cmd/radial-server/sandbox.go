@@ -1,6 +1,7 @@
 package main
 
 import (
+	"os"
 	"runtime"
 	"strings"
 
@@ -12,7 +13,9 @@ const serviceAccountDir = "/var/run/secrets/kubernetes.io/serviceaccount"
 
 // sandbox returns the sandbox for the programs that recipes run. Developer mode works without one outside Linux.
 func (c *options) sandbox() sandbox.Sandbox {
-	private := []string{serviceAccountDir, c.configFile, c.storeAddress.File, c.key.file, c.kubeconfig, c.gateway.KeyFile}
+	private := []string{
+		serviceAccountDir, c.configFile, c.storeAddress.File, c.key.file, c.kubeconfig, c.gateway.KeyFile, os.Getenv(targetKubeconfigVariable),
+	}
 	for _, uri := range append([]string{c.key.uri}, c.key.former...) {
 		if path, ok := strings.CutPrefix(uri, "file://"); ok {
 			private = append(private, path)

@@ -133,7 +133,7 @@ func (e *Engine) Execute(ctx context.Context, r Request) (Result, error) {
 // prepare returns the driver and the run of a request. In a simulated environment and with an error, there is no
 // driver and the run has at most its definition.
 func (e *Engine) prepare(ctx context.Context, env Environment, r Request) (Driver, Run, error) {
-	selected := readSelection(r.Properties)
+	selected := r.selection()
 	def, err := e.definition(env, r.Resource.ID.Type(), selected.Name)
 	partial := Run{Definition: def}
 	if env.Simulated { // Nothing runs, so no recipe has to be registered.

@@ -24,7 +24,7 @@ func (e *Engine) Settings(ctx context.Context, r Request) (Settings, error) {
 	if env.Simulated {
 		return Settings{}, core.Errorf(core.CodeRecipeNotFound, "environment %q is simulated and runs no recipes", env.Name)
 	}
-	resourceType, selected := r.Resource.ID.Type(), readSelection(r.Properties)
+	resourceType, selected := r.Resource.ID.Type(), r.selection()
 	def, err := e.definition(env, resourceType, selected.Name)
 	if err != nil {
 		return Settings{}, err

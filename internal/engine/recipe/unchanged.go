@@ -25,7 +25,7 @@ type Digester interface {
 // fingerprint hashes the inputs of a run, or returns "" if they cannot be compared.
 // The hash is keyed because the inputs hold secrets.
 func (r *Request) fingerprint(inputs any, env Environment, scope extension.Scope) string {
-	if inputs == nil || len(r.HashKey) == 0 {
+	if inputs == nil || len(r.HashKey) == 0 || BuildsImage(r.Resource.ID.Type()) {
 		return ""
 	}
 	values := []any{inputs, env, scope.Cluster, scope.Namespace}

@@ -14,6 +14,7 @@ import (
 	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/imagebuild"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	lang "github.com/radial-project/radial/internal/engine/template"
@@ -37,6 +38,8 @@ type Options struct {
 	NewGUID func() string
 	// Parallel limits the number of resources in flight per recipe. The default is 16.
 	Parallel int
+	// Images builds the images that recipes ask for. If it is nil, such recipes fail.
+	Images *imagebuild.Builder
 }
 
 // Driver runs templates.
@@ -98,7 +101,7 @@ func (d *Driver) Execute(ctx context.Context, run recipe.Run) (recipe.Result, er
 	if deployed.Waiting {
 		return recipe.Result{Definition: def}, recipe.ErrWaiting
 	}
-	res, err := recipe.ResultFromOutputs(outputValues(deployed), def)
+	res, err := d.result(ctx, request.Parsed, run, outputValues(deployed))
 	if err != nil {
 		return recipe.Result{}, err
 	}
@@ -156,6 +159,9 @@ func parameters(t *lang.Template, run recipe.Run) (map[string]any, error) {
 	params := make(map[string]any, len(run.Parameters)+1)
 	maps.Copy(params, run.Parameters)
 	for name := range run.Parameters {
+		if recipe.IsRegistryParameter(run.Owner.Type(), name) && !t.Declares(name) {
+			delete(params, name) // The image build uses it even if the template does not.
+		}
 		if strings.EqualFold(name, contextParameter) {
 			return nil, core.Errorf(core.CodeRecipeInvalid, "the parameter %q is set by Radial: remove it from the recipe's parameters", name).
 				WithTarget("parameters." + name)

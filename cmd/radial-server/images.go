@@ -1,0 +1,54 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
+	"github.com/radial-project/radial/internal/engine/imagebuild"
+	"github.com/radial-project/radial/internal/engine/scope"
+)
+
+// targetKubeconfigVariable names the kubeconfig of the cluster that holds the Secrets of image registries.
+const targetKubeconfigVariable = "RADIUS_TARGET_KUBECONFIG"
+
+// imageOptions configures the builds of container images.
+type imageOptions struct{ host, contexts string }
+
+func (o *imageOptions) addFlags(f *pflag.FlagSet) {
+	f.StringVar(&o.host, "buildkit-host", "", "`address` of the BuildKit daemon that builds images, unix://PATH or tcp://HOST:PORT "+
+		"(default $BUILDKIT_HOST); without one, build scripts run only in developer mode")
+	f.StringVar(&o.contexts, "build-contexts", imagebuild.DefaultContexts, "`directory` with the local sources of image builds")
+}
+
+func (o *imageOptions) validate() error {
+	if o.host != "" && !strings.HasPrefix(o.host, "unix://") && !strings.HasPrefix(o.host, "tcp://") {
+		return errors.New("--buildkit-host is invalid: use unix://PATH or tcp://HOST:PORT")
+	}
+	if !filepath.IsAbs(o.contexts) {
+		return fmt.Errorf("--build-contexts is %q: it must be an absolute path", o.contexts)
+	}
+	return nil
+}
+
+// newImageBuilder returns the builder of container images, or nil if builds are disabled.
+func newImageBuilder(c options, resolver extension.Resolver) *imagebuild.Builder {
+	host := cmp.Or(c.images.host, os.Getenv("BUILDKIT_HOST"))
+	if host == "" && !c.developerMode {
+		return nil
+	}
+	b := &imagebuild.Builder{Sandbox: c.sandbox(), Host: host, Contexts: c.images.contexts, Resolver: resolver, Cluster: c.cluster}
+	if path := os.Getenv(targetKubeconfigVariable); path != "" {
+		target := scope.NewResolver(nil)
+		target.Member(c.cluster, scope.File(c.cluster, path, kubernetes.Options{}, configureClient))
+		b.Target = target
+	}
+	return b
+}

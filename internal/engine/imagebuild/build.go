@@ -1,0 +1,131 @@
+// Package imagebuild runs the build script of a Radius.Compute/containerImages recipe in a sandbox, with access to
+// BuildKit and to the registry that the operator chose. docs/images.md describes the contract with the script.
+package imagebuild
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/platform/sandbox"
+)
+
+const (
+	// Output is the template output that holds the script's arguments.
+	Output = "imageBuild"
+	// ReferenceField names the pushed image in the script's result and in the resource's properties.
+	ReferenceField = "imageReference"
+
+	resultFile    = "result.json"
+	maxResultSize = 4096
+	errorTailSize = 4096
+)
+
+var referencePattern = regexp.MustCompile(`^[\w\[][\w\]./:@-]*$`)
+
+// Builder builds images. A nil Builder refuses every build.
+type Builder struct {
+	Sandbox sandbox.Sandbox
+	// Host is the address of BuildKit. If it is empty, buildctl uses its default.
+	Host string
+	// Contexts is the directory of local build sources.
+	Contexts string
+	// Resolver reaches the cluster that holds the registry's Secret.
+	Resolver extension.Resolver
+	// Target, if set, replaces Resolver for runs in Cluster, the server's own, whose environment names no cluster.
+	Target  extension.Resolver
+	Cluster string
+}
+
+// Build runs a script with the fields of a recipe's imageBuild output, and returns the reference of the pushed image.
+func (b *Builder) Build(ctx context.Context, run recipe.Run, script string, fields any) (string, error) {
+	if b == nil {
+		return "", core.Errorf(core.CodeRecipeInvalid,
+			"image builds are disabled: set the chart value dynamicrp.buildkit.enabled, or start the server with --buildkit-host")
+	}
+	registry, err := readRegistry(run.Parameters)
+	if err != nil {
+		return "", err
+	}
+	args, err := arguments(fields, registry.prefix, run.Progress)
+	if err != nil {
+		return "", err
+	}
+	config, err := b.dockerConfig(ctx, run, registry)
+	if err != nil {
+		return "", err
+	}
+	dir, err := os.MkdirTemp("", "radial-build-")
+	if err != nil {
+		return "", err
+	}
+	defer os.RemoveAll(dir)
+	command, err := prepare(dir, script, args, config)
+	if err != nil {
+		return "", err
+	}
+	if err := b.execute(ctx, run, command); err != nil {
+		return "", err
+	}
+	return readReference(dir)
+}
+
+// prepare writes the files of a build to dir and returns its command. dockerConfig may be nil.
+func prepare(dir, script string, args []string, dockerConfig []byte) (sandbox.Command, error) {
+	path, configDir := filepath.Join(dir, "build.sh"), ""
+	err := os.WriteFile(path, []byte(script), 0o600)
+	if dockerConfig != nil {
+		configDir = filepath.Join(dir, ".docker")
+		err = errors.Join(err, os.Mkdir(configDir, 0o700), os.WriteFile(filepath.Join(configDir, "config.json"), dockerConfig, 0o600))
+	}
+	return sandbox.Command{
+		Path: "/bin/sh", Args: append([]string{path}, args...), Dir: dir,
+		Env: []string{"HOME=" + dir, "TMPDIR=" + dir, "DOCKER_CONFIG=" + configDir, "RADIUS_EXEC_OUTPUT=" + filepath.Join(dir, resultFile)},
+	}, err
+}
+
+func (b *Builder) execute(ctx context.Context, run recipe.Run, command sandbox.Command) error {
+	revoke, err := b.Grant(&command)
+	if err != nil {
+		return err
+	}
+	defer revoke()
+	report := func(line string) { run.Progress(redact.Text(ctx, line)) }
+	stdout, stderr, tail := &lineLog{report: report}, &lineLog{report: report}, sandbox.NewTail(errorTailSize)
+	command.Stdout, command.Stderr = stdout, io.MultiWriter(stderr, tail)
+	run.Progress("building the image")
+	err = b.Sandbox.Run(ctx, command)
+	stdout.flush()
+	stderr.flush()
+	if err == nil {
+		return nil
+	}
+	message := err.Error()
+	if errors.As(err, new(*sandbox.ExitError)) {
+		message = strings.TrimSpace(message + "\n" + tail.String())
+	}
+	return core.Errorf(core.CodeRecipeDeployment, "the build script failed: %s", redact.Text(ctx, message))
+}
+
+func readReference(dir string) (string, error) {
+	const advice = `it must write exactly {"imageReference":"IMAGE"} to the file $RADIUS_EXEC_OUTPUT`
+	content, err := sandbox.ReadFile(dir, resultFile, maxResultSize)
+	if errors.Is(err, fs.ErrNotExist) {
+		return "", core.Errorf(core.CodeRecipeOutputs, "the build script wrote no result: %s", advice)
+	}
+	var result map[string]string
+	if err != nil || json.Unmarshal(content, &result) != nil || len(result) != 1 || !referencePattern.MatchString(result[ReferenceField]) {
+		return "", core.Errorf(core.CodeRecipeOutputs, "the build script wrote an invalid result: %s", advice)
+	}
+	return result[ReferenceField], nil
+}
