@@ -97,6 +97,13 @@ workerServer:
 workers:
   # Run the workers in a separate Deployment. Requires PostgreSQL.
   separate: false
+  # Image of the pods that run OpenTofu or build scripts, with or without a separate Deployment. Defaults to
+  # radial-worker in image.registry (docs/images.md#the-worker-image).
+  image: ""
+  sandbox:
+    # Run those programs as another user. The server then runs as root with few capabilities, which the baseline Pod
+    # Security Standard allows and the restricted one does not.
+    separateUser: true
   replicas: 2
   resources:
     requests: {cpu: 100m, memory: 128Mi}
@@ -108,6 +115,40 @@ workers:
   affinity: {}
   topologySpreadConstraints: []
   priorityClassName: ""
+
+# Recipes that are Terraform modules.
+terraform:
+  enabled: false
+  # Name or path of the program. To use Terraform instead of OpenTofu, add it to workers.image.
+  program: tofu
+  # Maximum number of concurrent runs per pod. Providers use the server container's memory, so raise its limit with this.
+  concurrency: 2
+  # Size limit of the volume for downloaded providers and working directories.
+  cacheSize: 10Gi
+  mirror:
+    # Existing PersistentVolumeClaim with a filesystem mirror of providers, as `tofu providers mirror` writes it.
+    existingClaim: ""
+
+dynamicrp:
+  # A BuildKit sidecar in each worker pod, for Radius.Compute/containerImages (docs/images.md). The namespace must allow
+  # the privileged Pod Security Standard.
+  buildkit:
+    enabled: false
+    image: moby/buildkit:v0.34.2-rootless
+    # Maximum number of concurrent build steps across all builds of a pod. It is independent of
+    # workerServer.maxOperationConcurrency. Measure the memory of your builds before you raise it.
+    maxParallelism: 1
+    # All builds of a pod share this memory, and one build can exhaust it.
+    resources:
+      requests: {cpu: 100m, memory: 512Mi}
+      limits: {memory: 4Gi}
+    localContexts:
+      # Existing PersistentVolumeClaim with local build sources, mounted read-only at /var/radius/build-contexts.
+      existingClaim: ""
+    # Registries that have no TLS, each HOST[:PORT].
+    plainHTTPRegistries: []
+    # Additional environment variables, such as HTTPS_PROXY.
+    env: []
 
 # The control plane's database.
 store:

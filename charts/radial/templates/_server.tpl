@@ -65,6 +65,10 @@
 {{- define "radial.serverDeployment" -}}
 {{- $root := .root -}}
 {{- $sqlite := eq $root.Values.store.kind "sqlite" -}}
+{{- $worker := include "radial.workerValues" $root | fromYaml -}}
+{{- /* An API server builds no images, but needs OpenTofu to read the variables of modules and to preview them. */ -}}
+{{- if has "--workers=false" .args }}{{ $_ := unset $worker "buildkit" }}{{ end -}}
+{{- $image := include "radial.image" (dict "root" $root "name" (ternary "radial-server" "radial-worker" (empty $worker))) -}}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -96,6 +100,12 @@ spec:
         {{- with $root.Values.server.oidcIssuers }}
         radapp.io/issuers-hash: {{ toYaml . | sha256sum | trunc 16 | quote }}
         {{- end }}
+        {{- with $worker.buildkit }}
+        checksum/buildkit-config: {{ include "radial.buildkitConfig" . | sha256sum | quote }}
+        # Builds must not get the server's cloud identity.
+        azure.workload.identity/skip-containers: buildkit
+        eks.amazonaws.com/skip-containers: buildkit
+        {{- end }}
         {{- with $root.Values.server.podAnnotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -105,13 +115,17 @@ spec:
       enableServiceLinks: false
       terminationGracePeriodSeconds: 60
       securityContext: {{- include "radial.podSecurity" $root | nindent 8 }}
+        {{- if $worker.buildkit }}
+        supplementalGroups: [1000] # This group owns BuildKit's socket.
+        {{- end }}
       {{- include "radial.pullSecrets" $root | nindent 6 }}
       {{- include "radial.placement" .place | nindent 6 }}
       containers:
         - name: server
-          image: {{ include "radial.image" (dict "root" $root "name" "radial-server") }}
+          image: {{ and $worker $root.Values.workers.image | default $image }}
           imagePullPolicy: {{ $root.Values.image.pullPolicy }}
-          args: [--config, /etc/radial/config/config.yaml{{ range .args }}, {{ . | quote }}{{ end }}]
+          {{- $args := concat .args (include "radial.workerArgs" $worker | fromYamlArray) }}
+          args: [--config, /etc/radial/config/config.yaml{{ range $args }}, {{ . | quote }}{{ end }}]
           env:
             - name: POD_NAMESPACE
               valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
@@ -134,7 +148,11 @@ spec:
             # Allow time for the pod to be removed from the Service's endpoints.
             preStop: {sleep: {seconds: 5}}
           resources: {{- toYaml .resources | nindent 12 }}
+          {{- if and $worker $root.Values.workers.sandbox.separateUser }}
+          securityContext: {{- include "radial.workerSecurity" $root | nindent 12 }}
+          {{- else }}
           securityContext: {{- include "radial.containerSecurity" $root | nindent 12 }}
+          {{- end }}
           volumeMounts:
             - {name: config, mountPath: /etc/radial/config, readOnly: true}
             - {name: tmp, mountPath: /tmp}
@@ -158,7 +176,10 @@ spec:
             {{- range $root.Values.server.memberClusters }}
             - {name: cluster-{{ .name }}, mountPath: /etc/radial/clusters/{{ .name }}, readOnly: true}
             {{- end }}
+            {{- with $worker }}{{ include "radial.workerMounts" . | trim | nindent 12 }}{{ end }}
+        {{- with $worker.buildkit }}{{ include "radial.buildkitContainer" . | nindent 8 }}{{ end }}
       volumes:
+        {{- with $worker }}{{ include "radial.workerVolumes" . | trim | nindent 8 }}{{ end }}
         - name: config
           configMap: {name: radial-server}
         {{- range $root.Values.server.memberClusters }}

@@ -1,0 +1,120 @@
+{{- /*
+radial.workerValues returns, as YAML, the values of the programs that recipes run. They are absent after an upgrade with
+--reuse-values from a chart that did not have them.
+*/ -}}
+{{- define "radial.workerValues" -}}
+{{- $values := dict -}}
+{{- if ((.Values.dynamicrp).buildkit).enabled }}{{ $_ := set $values "buildkit" .Values.dynamicrp.buildkit }}{{ end -}}
+{{- if (.Values.terraform).enabled }}{{ $_ := set $values "terraform" .Values.terraform }}{{ end -}}
+{{- if and $values (not .Values.workers.sandbox) -}}
+{{- fail "the defaults for terraform and dynamicrp are missing: upgrade with --reset-then-reuse-values instead of --reuse-values" -}}
+{{- end -}}
+{{- toYaml $values -}}
+{{- end -}}
+
+{{- /* radial.workerSecurity lets the server run the programs of recipes as another user, and manage their files. */ -}}
+{{- define "radial.workerSecurity" -}}
+runAsNonRoot: false
+runAsUser: 0
+allowPrivilegeEscalation: false
+readOnlyRootFilesystem: true
+capabilities: {drop: [ALL], add: [CHOWN, DAC_OVERRIDE, FOWNER, KILL, SETGID, SETUID]}
+{{- end -}}
+
+{{- /* The following templates take the result of radial.workerValues. */ -}}
+{{- define "radial.workerArgs" -}}
+{{- if .buildkit }}
+- --buildkit-host=unix:///run/radial-buildkit/socket
+{{- end }}
+{{- with .terraform }}
+- --terraform
+- --terraform-dir=/var/cache/radial/terraform
+- {{ printf "--terraform-program=%s" .program | quote }}
+- --terraform-concurrency={{ int .concurrency }}
+{{- if .mirror.existingClaim }}
+- --terraform-mirror=/var/radial/terraform-mirror
+{{- end }}
+{{- end }}
+{{- end -}}
+
+{{- define "radial.workerMounts" -}}
+{{- with .buildkit }}
+- {name: buildkit-socket, mountPath: /run/radial-buildkit, readOnly: true}
+{{- if .localContexts.existingClaim }}
+- {name: build-contexts, mountPath: /var/radius/build-contexts, readOnly: true}
+{{- end }}
+{{- end }}
+{{- with .terraform }}
+- {name: terraform, mountPath: /var/cache/radial}
+{{- if .mirror.existingClaim }}
+- {name: terraform-mirror, mountPath: /var/radial/terraform-mirror, readOnly: true}
+{{- end }}
+{{- end }}
+{{- end -}}
+
+{{- define "radial.workerVolumes" -}}
+{{- with .buildkit }}
+- {name: buildkit-config, configMap: {name: radial-buildkit}}
+- {name: buildkit-socket, emptyDir: {}}
+- {name: buildkit-cache, emptyDir: {}}
+- {name: no-token, emptyDir: {}}
+{{- with .localContexts.existingClaim }}
+- {name: build-contexts, persistentVolumeClaim: {claimName: {{ quote . }}, readOnly: true}}
+{{- end }}
+{{- end }}
+{{- with .terraform }}
+- {name: terraform, emptyDir: {sizeLimit: {{ .cacheSize }}}}
+{{- with .mirror.existingClaim }}
+- {name: terraform-mirror, persistentVolumeClaim: {claimName: {{ quote . }}, readOnly: true}}
+{{- end }}
+{{- end }}
+{{- end -}}
+
+{{- /* The following templates take dynamicrp.buildkit. */ -}}
+{{- define "radial.buildkitConfig" -}}
+[worker.oci]
+  enabled = true
+  max-parallelism = {{ int .maxParallelism }}
+
+[worker.containerd]
+  enabled = false
+{{- range uniq .plainHTTPRegistries }}
+
+[registry.{{ quote . }}]
+  http = true
+{{- end }}
+{{- end -}}
+
+{{- define "radial.buildkitContainer" -}}
+- name: buildkit
+  image: {{ quote .image }}
+  args:
+    - --addr=unix:///run/radial-buildkit/socket
+    - --config=/etc/buildkit/buildkitd.toml
+    # An unprivileged container cannot mount a separate /proc for each build step.
+    - --oci-worker-no-process-sandbox
+  {{- with .env }}
+  env: {{- toYaml . | nindent 4 }}
+  {{- end }}
+  startupProbe:
+    exec: {command: [buildctl, "--addr=unix:///run/radial-buildkit/socket", debug, workers]}
+    periodSeconds: 2
+    timeoutSeconds: 10
+    failureThreshold: 60
+  lifecycle:
+    # The server must stop first, so that another worker repeats its builds instead of reporting them as failed.
+    preStop: {sleep: {seconds: 10}}
+  resources: {{- toYaml .resources | nindent 4 }}
+  # Rootless BuildKit creates user and mount namespaces, which the default profiles forbid.
+  securityContext:
+    runAsUser: 1000
+    runAsGroup: 1000
+    seccompProfile: {type: Unconfined}
+    appArmorProfile: {type: Unconfined}
+  volumeMounts:
+    - {name: buildkit-config, mountPath: /etc/buildkit, readOnly: true}
+    - {name: buildkit-socket, mountPath: /run/radial-buildkit}
+    - {name: buildkit-cache, mountPath: /home/user/.local/share/buildkit}
+    # Kubernetes gives no ServiceAccount token to a container that already uses this path.
+    - {name: no-token, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true}
+{{- end -}}
