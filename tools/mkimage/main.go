@@ -32,9 +32,14 @@ import (
 // user is the image's default UID and GID.
 const user = "65532:65532"
 
+// accounts also lists the user of sandboxed programs, because ssh refuses to run as an unknown user.
+const accounts = `radial:x:65532:65532::/nonexistent:/sbin/nologin
+sandbox:x:65533:65533::/nonexistent:/sbin/nologin
+`
+
 type options struct {
-	program, from, version, push, layout string
-	plain                                bool
+	program, from, version, push, layout, root string
+	plain                                      bool
 }
 
 func main() {
@@ -44,6 +49,7 @@ func main() {
 	flag.StringVar(&o.version, "version", "dev", "`version` for the image labels")
 	flag.StringVar(&o.push, "push", "", "`reference` to push to")
 	flag.StringVar(&o.layout, "layout", "", "`directory` to write an OCI layout to")
+	flag.StringVar(&o.root, "root", "", "`name` of a tar archive beside the program, which becomes the lowest layer")
 	flag.BoolVar(&o.plain, "plain-http", false, "allow plain HTTP for remote registries")
 	flag.Parse()
 	if err := run(o, os.Stdout); err != nil {
@@ -110,7 +116,11 @@ func build(o options) (v1.ImageIndex, error) {
 		if !ok {
 			return nil, fmt.Errorf("%s is not named OS-ARCH", filepath.Dir(path))
 		}
-		image, err := pack(path, system, arch, o.program, labels)
+		base, err := baseImage(filepath.Dir(path), o.root)
+		if err != nil {
+			return nil, err
+		}
+		image, err := pack(base, path, system, arch, o.program, labels)
 		if err != nil {
 			return nil, err
 		}
@@ -122,7 +132,20 @@ func build(o options) (v1.ImageIndex, error) {
 	return mutate.Annotations(index, labels).(v1.ImageIndex), nil
 }
 
-func pack(path, system, arch, program string, labels map[string]string) (v1.Image, error) {
+// baseImage returns an image with the files of the archive root in dir. It is empty if root is.
+func baseImage(dir, root string) (v1.Image, error) {
+	image := mutate.ConfigMediaType(mutate.MediaType(empty.Image, types.OCIManifestSchema1), types.OCIConfigJSON)
+	if root == "" {
+		return image, nil
+	}
+	layer, err := tarball.LayerFromFile(filepath.Join(dir, root), tarball.WithMediaType(types.OCILayer), tarball.WithCompressedCaching)
+	if err != nil {
+		return nil, err
+	}
+	return mutate.AppendLayers(image, layer)
+}
+
+func pack(image v1.Image, path, system, arch, program string, labels map[string]string) (v1.Image, error) {
 	content, err := os.ReadFile(path)
 	if err != nil {
 		return nil, err
@@ -130,11 +153,10 @@ func pack(path, system, arch, program string, labels map[string]string) (v1.Imag
 	// Files that rarely change go into a separate layer.
 	base := []entry{
 		{name: "etc/", mode: 0o755},
-		{name: "etc/passwd", mode: 0o644, content: []byte("radial:x:65532:65532::/nonexistent:/sbin/nologin\n")},
+		{name: "etc/passwd", mode: 0o644, content: []byte(accounts)},
 		{name: "etc/group", mode: 0o644, content: []byte("radial:x:65532:\n")},
 		{name: "tmp/", mode: 0o1777},
 	}
-	image := mutate.ConfigMediaType(mutate.MediaType(empty.Image, types.OCIManifestSchema1), types.OCIConfigJSON)
 	for _, entries := range [][]entry{base, {{name: program, mode: 0o755, content: content}}} {
 		raw, err := archive(entries)
 		if err != nil {
