@@ -29,8 +29,15 @@ OLDER_TESTS      ?= MatchesModel|MatchesMutate|EveryKindIsHeld|HoldReleases|Roll
 HELM3 ?= 3.19.0
 
 # Terraform recipes are tested with these programs and providers.
-OPENTOFU_PACKAGES ?= opentofu 1.11.5 terraform 1.15.5 \
+OPENTOFU          ?= 1.11.5
+OPENTOFU_PACKAGES ?= opentofu $(OPENTOFU) terraform 1.15.5 \
 	terraform-provider-kubernetes 3.1.0 terraform-provider-random 3.9.0 terraform-provider-external 2.4.0
+
+# `make test` runs BuildKit and a real node where that is possible. CONTAINERS=0 leaves them out.
+ifndef CONTAINERS
+CONTAINERS := $(shell tools/can-run-containers.sh >/dev/null && echo 1)
+endif
+export CONTAINERS
 
 .DEFAULT_GOAL := help
 .DELETE_ON_ERROR:
@@ -43,7 +50,7 @@ help: ## List all targets
 	@awk 'BEGIN {FS = ":.*## "} \
 	  /^##@ / {printf "\n%s\n", substr($$0, 5)} \
 	  /^[a-z][a-z-]*:.*## / {printf "  make %-16s %s\n", $$1, $$2}' $(firstword $(MAKEFILE_LIST))
-	@printf '\nVariables: VERSION TEST_TIMEOUT FUZZTIME TESTFLAGS OLDER_KUBERNETES KEEP NODE (docs/development-cluster.md)\n'
+	@printf '\nVariables: VERSION TEST_TIMEOUT FUZZTIME TESTFLAGS OLDER_KUBERNETES CONTAINERS KEEP NODE (docs/development-cluster.md)\n'
 
 .PHONY: build
 build: programs $(BIN)/devcluster ## Build Radial's programs and the development cluster into bin/
@@ -67,7 +74,16 @@ $(BIN)/devcluster: $(DEVCLUSTER_SOURCES)
 realnode: $(BIN)/devcluster ## Build kubelet, kube-proxy and containerd for NODE=real into bin/realnode/
 	devcluster/realnode/build.sh $(BIN)/realnode
 
+.PHONY: buildkit
+buildkit: $(BIN)/buildkit/buildkitd ## Build buildkitd and buildctl into bin/buildkit/, and install runc if it is missing
+	@command -v runc >/dev/null || tools/install.sh runc
+
+$(BIN)/buildkit/buildkitd: tools/buildkit/go.mod tools/buildkit/go.sum
+	cd tools/buildkit && $(BUILD) -ldflags "-s -w" -o $(@D)/ tool
+	@touch $@
+
 .PHONY: tools
+tools: $(if $(filter 1,$(CONTAINERS)),buildkit)
 tools: $(TOOLS) postgresql older-kubernetes helm3 opentofu ## Build or install the test tools, such as helm, registry and PostgreSQL
 
 .PHONY: older-kubernetes
@@ -125,6 +141,12 @@ images: $(BIN)/mkimage ## Build container images into dist/images, and push them
 	  $(if $(REGISTRY),-push $(REGISTRY)/$$i:$(VERSION)) || exit 1; done
 	@echo "$(if $(REGISTRY),To use them add to helm install: --set-string image.registry=$(REGISTRY) \
 	  --set-string image.tag=$(VERSION),Nothing was pushed: set REGISTRY=HOST/REPOSITORY to use them with the chart.)"
+
+.PHONY: worker-image
+worker-image: images ## Also build the image with OpenTofu, buildctl, git and a shell (needs Debian and micromamba)
+	for p in dist/programs/linux-*; do tools/worker-root.sh $$p/worker.tar $${p##*-} $(OPENTOFU) || exit 1; done
+	$(BIN)/mkimage -program radial-server -root worker.tar -from dist/programs -version $(VERSION) -layout dist/images/radial-worker \
+	  $(if $(REGISTRY),-push $(REGISTRY)/radial-worker:$(VERSION))
 
 .PHONY: chart-files
 chart-files: ## Copy the manifests from installation/ into the chart (a test checks that they match)
@@ -186,13 +208,17 @@ check-size: ## Check that no Go file exceeds 800 lines (warns above 700)
 
 ##@ Test
 
+REAL_NODE_TEST = $(TEST_ENV) RADIAL_REAL_NODE=1 go test -count=1 -timeout $(TEST_TIMEOUT) -run RealNode $(TESTFLAGS)
+
 .PHONY: test
-test: build tools ## Run all tests with the built programs
+test: build tools $(if $(filter 1,$(CONTAINERS)),realnode) ## Run all tests with the built programs
 	@failed=; \
 	for m in . devcluster; do \
 	  (cd $$m && set -x && $(TEST_ENV) go test -timeout $(TEST_TIMEOUT) $(TESTFLAGS) ./...) || failed="$$failed $$m"; done; \
 	(set -x && $(TEST_ENV) RADIAL_TEST_CLUSTER=older go test -timeout $(TEST_TIMEOUT) -run '$(OLDER_TESTS)' $(TESTFLAGS) \
 	  ./internal/kubernetes/deployment) || failed="$$failed older-kubernetes"; \
+	if reason=$$(tools/can-run-containers.sh); then (set -x && $(REAL_NODE_TEST) ./test/images) || failed="$$failed real-node"; \
+	else echo "NOT TESTED: image builds with BuildKit, and TestRealNodeRunsTheBuiltImage: $$reason."; fi; \
 	[ -d $(BIN)/older-kubernetes ] || echo "NOT TESTED: Kubernetes $(OLDER_KUBERNETES), which needs micromamba and conda-forge." \
 	  "Its tests ran on the development cluster instead, with the webhook."; \
 	[ -d $(BIN)/opentofu ] || echo "NOT TESTED: Terraform recipes, which need micromamba and conda-forge."; \
@@ -212,8 +238,10 @@ compat: ## Replay Radius client requests (RADIUS_CHECKOUT, CONTRIB_CHECKOUT, RAD
 	go test -count=1 -v ./test/compat
 
 .PHONY: test-realnode
+test-realnode: programs $(BIN)/registry buildkit
 test-realnode: realnode ## Test real pods on this machine (needs root; modifies the host and restores it afterwards)
-	cd devcluster && $(TEST_ENV) RADIAL_REAL_NODE=1 go test -count=1 -timeout $(TEST_TIMEOUT) -run RealNode $(TESTFLAGS) ./e2e
+	cd devcluster && $(REAL_NODE_TEST) ./e2e
+	$(REAL_NODE_TEST) ./test/images
 
 # Packages with crash or race tests read RADIAL_FAULT. A normal run samples their fault injection points, and `make
 # fault` runs all of them.

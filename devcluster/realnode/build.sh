@@ -9,6 +9,7 @@ mkdir -p "$output"
 missing=
 command -v runc >/dev/null || missing="$missing runc"
 command -v iptables >/dev/null || missing="$missing iptables"
+command -v ip >/dev/null || missing="$missing iproute2"
 [ -x /usr/lib/cni/bridge ] || missing="$missing containernetworking-plugins"
 if [ -n "$missing" ]; then
   [ "$(id -u)" = 0 ] || { echo "missing:$missing; install them, or run this as root" >&2; exit 1; }

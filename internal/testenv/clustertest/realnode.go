@@ -1,0 +1,27 @@
+package clustertest
+
+import (
+	"os"
+	"testing"
+)
+
+// RealNode starts a cluster that runs containers, and removes it when the test finishes. A machine can run only one.
+// The test is skipped unless RADIAL_REAL_NODE=1, because the node needs root and changes the machine while it runs.
+func RealNode(tb testing.TB, flags ...string) *Cluster {
+	tb.Helper()
+	if os.Getenv("RADIAL_REAL_NODE") != "1" {
+		tb.Skip("RADIAL_REAL_NODE is not 1: run `make test-realnode` as root")
+	}
+	Program(tb, "realnode")
+	c, err := start(true, append([]string{"--node", "real"}, flags...)...)
+	if err != nil {
+		tb.Fatalf("start devcluster with a real node: %v", err)
+	}
+	tb.Cleanup(func() {
+		c.process.Terminate() // An orderly shutdown restores the machine.
+		if err := c.remove(); err != nil {
+			tb.Error(err)
+		}
+	})
+	return c
+}
