@@ -45,7 +45,7 @@ func newTerraformDriver(c options, fetcher *oci.Fetcher, resolver extension.Reso
 		o.Disabled = "Terraform recipes are disabled on this server: an operator can enable them with --terraform " +
 			"(the chart's terraform.enabled)"
 	}
-	o.Sandbox, o.Resolver = c.sandbox(), resolver
+	o.Sandbox, o.Resolver, o.Images = c.sandbox(), resolver, newImageBuilder(c, resolver)
 	o.AllowFiles, o.Addresses, o.OCI = c.developerMode, templateAddresses(c), fetcher
 	o.State = tfstate.New(tfstate.Options{Resolver: resolver, Addresses: &c.addresses.policy})
 	return terraform.New(o)

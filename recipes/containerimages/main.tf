@@ -60,6 +60,16 @@ resource "terraform_data" "build" {
     environment = { CONFIG = jsonencode({ auths = local.auths }) }
   }
 
+  # A precondition would also prevent deleting the resource after its Secret.
+  provisioner "local-exec" {
+    command = "[ -z \"$SECRET\" ] || grep -qw auth ${self.id}/config.json || { echo \"$MESSAGE\"; exit 1; }"
+    quiet   = true
+    environment = {
+      SECRET  = var.registrySecretName
+      MESSAGE = "the registry's Secret ${var.registrySecretName} is missing or incomplete: create it with the keys username and password"
+    }
+  }
+
   # The command becomes the interpreter's last argument. No shell parses the flags.
   provisioner "local-exec" {
     interpreter = concat(["/bin/sh", "${path.module}/build.sh"], local.flags, ["--name"])

@@ -119,8 +119,13 @@ func TestBundledRecipePushesToARegistryWithALogin(t *testing.T) {
 			prefix := registry + "/" + kind
 			i := s.register(t, imageType, "", bundledRecipe(t, kind, object{"registry": prefix, "registrySecretName": "login"}))
 
-			_, err := i.put(overriding())
-			wantError(t, err, `"/hello": not found`)
+			if kind == "bicep" || os.Getenv("RADIAL_FAULT") == "all" { // Each run of OpenTofu takes seconds.
+				noLogin := bundledRecipe(t, kind, object{"registry": prefix, "registrySecretName": "gone"})
+				_, err := s.register(t, imageType, "", noLogin).put(overriding())
+				wantError(t, err, "gone is missing or incomplete")
+				_, err = i.put(overriding())
+				wantError(t, err, `"/hello": not found`)
+			}
 			writeFile(t, contexts, "app/hello", "one")
 			first := i.push(overriding())
 			writeFile(t, contexts, "app/hello", "two")

@@ -14,6 +14,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/platform/sandbox"
 )
 
@@ -70,6 +71,13 @@ func (w *workspace) exec(ctx context.Context, stdout io.Writer, args ...string) 
 		c.Write = []string{w.cache}
 	} else if w.cache != "" {
 		c.Read = append(c.Read, w.cache)
+	}
+	if images := w.driver.o.Images; images != nil && recipe.BuildsImage(w.owner.Type()) {
+		revoke, err := images.Grant(&c)
+		if err != nil {
+			return "", err
+		}
+		defer revoke()
 	}
 	err := w.driver.o.Sandbox.Run(ctx, c)
 	return stderr.String(), err

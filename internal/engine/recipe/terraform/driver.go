@@ -17,6 +17,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/imagebuild"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/recipe/terraform/module"
@@ -51,6 +52,8 @@ type Options struct {
 	State       *tfstate.Manager
 	// Resolver gives access to clusters. If it is nil, modules cannot reach one.
 	Resolver extension.Resolver
+	// Images, if set, gives the modules of container images access to BuildKit.
+	Images *imagebuild.Builder
 	// The remaining fields are as in [module.Options].
 	AllowFiles bool
 	Addresses  *httpclient.Policy
