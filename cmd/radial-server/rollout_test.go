@@ -215,6 +215,20 @@ func TestForecastReportsBadInput(t *testing.T) {
 	f.radial(1, "from 1 to 200", "rollout", "default", "--template-path", f.v2, "--stages", "0")
 }
 
+func TestChangeWithUnreadableSettingsFailsInsteadOfBeingSkipped(t *testing.T) {
+	f := newFleet(t, tofutest.ServerFlags(t)...)
+	const next = "?api-version=2025-08-01-preview"
+	f.must(200, "PUT", group+"/providers/Radius.Core/recipePacks/base"+next,
+		fmt.Sprintf(`{"properties":{"recipes":{"Applications.Core/extenders":{"kind":"template","source":%q}}}}`, f.v1))
+	f.environment = group + "/providers/Radius.Core/environments/packed"
+	f.must(200, "PUT", f.environment+next, fmt.Sprintf(`{"properties":{"recipePacks":["base"],"providers":{"kubernetes":{"namespace":%q}},
+		"terraformSettings":"%s/providers/Radius.Core/terraformSettings/missing"}}`, f.namespace, group))
+	f.add("r1-none")
+	start := []string{"rollout", "default", "--pack=base", "--template-kind=terraform", "--template-path", tofutest.Module(t, "")}
+	f.radial(1, "1 would fail", start...)
+	f.radial(1, "r1-none failed: the changed recipe cannot run", append(start, "--force")...)
+}
+
 func TestForecastIncludesControlPlaneResourcesWithoutWritingThem(t *testing.T) {
 	f := newFleet(t)
 	f.prepare()

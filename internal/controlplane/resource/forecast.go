@@ -105,7 +105,7 @@ func (f *forecaster) predict(ctx context.Context, id core.ID) (out arm.ResourceF
 	}
 	r, req, runs, err := f.loadRefresh(ctx, id)
 	switch {
-	case core.IsCode(err, core.CodeUnavailable), err != nil && ctx.Err() != nil:
+	case core.IsCode(err, core.CodeUnavailable), errors.Is(err, errBrokenByChange), err != nil && ctx.Err() != nil:
 		return out, err
 	case err != nil:
 		return arm.ResourceForecast{Effect: arm.EffectSkip, Reason: err.Error()}, nil
@@ -148,7 +148,7 @@ func (f *forecaster) loadRefresh(ctx context.Context, id core.ID) (r *candidate,
 	}
 	inputs, req, err := f.inputsWith(ctx, r, f.openCatalog)
 	if err != nil {
-		return nil, req, false, err
+		return nil, req, false, f.blameChange(ctx, r, err)
 	}
 	for _, dependency := range dependenciesOf(req) {
 		if dependency.State.Terminal() && !p.settled(map[string]core.Resource{"": dependency}) {

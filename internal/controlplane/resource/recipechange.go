@@ -3,6 +3,8 @@ package resource
 import (
 	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"maps"
 	"reflect"
 	"slices"
@@ -169,6 +171,17 @@ func (p *Provider) withProposal(ctx context.Context, catalog core.Resource, prop
 	entry.apply(proposal.Change)
 	catalog.Properties, err = encode(props)
 	return catalog, err
+}
+
+// errBrokenByChange marks an error that a resource has only with a changed recipe.
+var errBrokenByChange = errors.New("the changed recipe cannot run")
+
+// blameChange wraps an error from reading the inputs of r in [errBrokenByChange] if the registered recipe has none.
+func (c *Controller) blameChange(ctx context.Context, r *candidate, err error) error {
+	if _, _, before := c.inputsWith(ctx, r, c.provider.withOpenParameters); before != nil || core.IsCode(err, core.CodeUnavailable) {
+		return err
+	}
+	return fmt.Errorf("%w: %w", errBrokenByChange, err)
 }
 
 // usersOf returns the resources that use a recipe, ordered by key.

@@ -3,6 +3,7 @@ package resource
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -151,6 +152,9 @@ func (c *Controller) observe(ctx context.Context, id core.ID, recipeName string,
 	if ctx.Err() != nil || core.IsCode(err, core.CodeUnavailable) || core.IsCode(err, store.CodeChanged) {
 		return cmp.Or(err, ctx.Err())
 	}
+	if errors.Is(err, errBrokenByChange) {
+		stage.failures = append(stage.failures, arm.RolloutFailure{ID: id.String(), Message: redact.Text(ctx, err.Error())})
+	}
 	return nil // Any other error means that the resource cannot be refreshed.
 }
 
@@ -161,7 +165,7 @@ func (c *Controller) observeIdle(ctx context.Context, stored core.Resource, stag
 	}
 	inputs, dependencies, err := c.currentInputs(ctx, r)
 	if err != nil {
-		return err
+		return c.blameChange(ctx, r, err)
 	}
 	ran := r.status.Inputs != nil && r.status.Inputs.Hashes[inputSettings] == inputs.Hashes[inputSettings]
 	switch {
