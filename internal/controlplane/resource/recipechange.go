@@ -192,7 +192,7 @@ func (p *Provider) usersOf(ctx context.Context, catalog core.ID, ref arm.RecipeR
 		if err != nil {
 			return nil, err
 		}
-		environments = slices.DeleteFunc(dependents.IDs, func(id core.ID) bool { return !recipe.UsesPacks(id.Type()) })
+		environments = slices.DeleteFunc(dependents.IDs, func(id core.ID) bool { return lower(id.Type()) != "radius.core/environments" })
 	}
 	for _, environment := range environments {
 		for query := (store.Query{Environment: environment, Type: ref.ResourceType, Limit: 500}); ; {
