@@ -12,12 +12,14 @@ import (
 	"regexp"
 	"strings"
 
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/rest"
 
+	"github.com/radial-project/radial/installation"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
@@ -180,14 +182,16 @@ func (c *proxyCall) request() *rest.Request {
 }
 
 // send returns the object, list or status with which the cluster responds.
-func send(ctx context.Context, r *rest.Request) (*unstructured.Unstructured, error) {
-	result := r.Do(ctx)
-	if err := result.Error(); err != nil {
-		return nil, err
-	}
-	raw, _ := result.Raw()
+func (c *proxyCall) send(ctx context.Context, r *rest.Request) (*unstructured.Unstructured, error) {
 	o := &unstructured.Unstructured{}
-	return o, o.UnmarshalJSON(raw)
+	return o, retryOnPolicyLag(ctx, c.Owner, func() error {
+		result := r.Do(ctx)
+		if err := result.Error(); err != nil {
+			return err
+		}
+		raw, _ := result.Raw()
+		return o.UnmarshalJSON(raw)
+	})
 }
 
 func (c *proxyCall) id() core.ID { return c.target.c.ref(c.handle.object, c.Owner).ID }
@@ -207,7 +211,7 @@ func (c *proxyCall) notFound() error {
 // read returns an object, or a list without the objects that the guard refuses.
 func (c *proxyCall) read(ctx context.Context) (*unstructured.Unstructured, error) {
 	c.query.Del("watch")
-	live, err := send(ctx, c.request())
+	live, err := c.send(ctx, c.request())
 	switch {
 	case isNotFound(err):
 		c.Inventory.Remove(c.id())
@@ -253,8 +257,14 @@ func (c *proxyCall) watch(ctx context.Context, w http.ResponseWriter) error {
 	}
 }
 
+// authorizeLive checks an object before the program sees it. The server's keys and all tokens are refused even to a
+// run without a guard, because its providers are other people's programs.
 func (c *proxyCall) authorizeLive(ctx context.Context, object map[string]any) error {
 	live := &unstructured.Unstructured{Object: object}
+	if isSecret(c.handle.object) && (object["type"] == string(corev1.SecretTypeServiceAccountToken) ||
+		live.GetNamespace() == installation.Namespace && !isOwner(live, c.Owner)) {
+		return core.Errorf(core.CodeForbidden, "providers cannot use token Secrets or the Secrets in %s", installation.Namespace)
+	}
 	return c.target.authorize(ctx, c.handle,
 		extension.Access{Object: object, Foreign: !isOwner(live, c.Owner) && !createdByRadial(live)})
 }

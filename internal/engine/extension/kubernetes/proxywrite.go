@@ -98,6 +98,9 @@ func (c *proxyCall) create(ctx context.Context, desired *unstructured.Unstructur
 		return nil, err
 	}
 	setOwner(desired, c.Owner)
+	if err := c.authorizeLive(ctx, desired.Object); err != nil {
+		return nil, err
+	}
 	if c.method == http.MethodPatch {
 		desired.SetResourceVersion(onlyIfAbsent)
 	}
@@ -105,11 +108,12 @@ func (c *proxyCall) create(ctx context.Context, desired *unstructured.Unstructur
 	if err := c.record(ctx, c.handle.object); err != nil {
 		return nil, err
 	}
-	var created *unstructured.Unstructured
-	err := retryOnPolicyLag(ctx, c.Owner, func() (err error) {
-		created, err = send(ctx, c.request())
-		return err
-	})
+	created, err := c.send(ctx, c.request())
+	if c.target.c.o.Relayed && apierrors.IsAlreadyExists(err) { // The relay repeats a request whose response was lost.
+		if live, _ := c.target.getLive(ctx, c.handle); live != nil && isOwner(live, c.Owner) {
+			created, err = live, nil
+		}
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -131,12 +135,15 @@ func (c *proxyCall) change(ctx context.Context, desired, live *unstructured.Unst
 	if !isOwner(live, c.Owner) {
 		return nil, c.target.checkOwnership(ctx, c.handle, live, c.Owner)
 	}
+	if err := c.authorizeLive(ctx, live.Object); err != nil {
+		return nil, err
+	}
 	hidden := c.hidden(live)
 	switch {
 	case c.method == http.MethodDelete && (hidden || c.Inventory.Retain(c.id())):
-		return live, c.authorizeLive(ctx, live.Object)
+		return live, nil
 	case c.method == http.MethodDelete:
-		result, err := send(ctx, c.request())
+		result, err := c.send(ctx, c.request())
 		if err == nil && !c.dryRun() {
 			c.Inventory.Remove(c.id())
 		}
@@ -151,7 +158,7 @@ func (c *proxyCall) change(ctx context.Context, desired, live *unstructured.Unst
 	if err := c.prepareUpdate(ctx, desired, live); err != nil {
 		return nil, err
 	}
-	result, err := send(ctx, c.request())
+	result, err := c.send(ctx, c.request())
 	if err == nil && hidden {
 		err = c.record(ctx, result)
 	}
@@ -188,7 +195,7 @@ func (c *proxyCall) prepareUpdate(ctx context.Context, desired, live *unstructur
 	if c.target.guard == nil {
 		return nil
 	}
-	effect, err := send(ctx, c.request().Param("dryRun", metav1.DryRunAll))
+	effect, err := c.send(ctx, c.request().Param("dryRun", metav1.DryRunAll))
 	if err != nil {
 		return err
 	}

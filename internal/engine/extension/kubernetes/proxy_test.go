@@ -1,0 +1,92 @@
+package kubernetes
+
+import (
+	"context"
+	"fmt"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/testenv/clustertest"
+)
+
+// visibleObjects is an Inventory that hides every object that it has not recorded.
+type visibleObjects map[string]bool
+
+func (v visibleObjects) Add(_ context.Context, ref extension.Ref) error {
+	v[ref.ID.Name()] = true
+	return nil
+}
+func (v visibleObjects) Remove(id core.ID)      { delete(v, id.Name()) }
+func (v visibleObjects) Hidden(id core.ID) bool { return !v[id.Name()] }
+func (v visibleObjects) Retain(core.ID) bool    { return false }
+
+// contentGuard refuses other namespaces, and objects whose data contains "refused".
+type contentGuard struct{ namespace string }
+
+func (g *contentGuard) Check(_ context.Context, a extension.Access) error {
+	if a.Namespace != g.namespace || strings.Contains(fmt.Sprint(a.Object["data"]), "refused") {
+		return core.Errorf(core.CodeForbidden, "the guard objects")
+	}
+	return nil
+}
+
+func TestProxyConfinesAProgramToItsOwnersObjects(t *testing.T) {
+	c := clustertest.Start(t)
+	t.Parallel()
+	namespace := c.Namespace(t, "proxy")
+	cluster, err := New(core.LocalCluster, c.Config, Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	proxy := func(owner string, g extension.Guard) *Proxy {
+		return &Proxy{
+			Target: func(context.Context) (*Target, error) { return cluster.Target(namespace).ForRun(nil, g), nil },
+			Owner:  core.GroupID("team").Resource("Test.Resources/things", owner), Inventory: visibleObjects{},
+		}
+	}
+	guarded, other, resumed, plan := proxy("a", &contentGuard{namespace}), proxy("b", nil), proxy("a", nil), proxy("a", nil)
+	plan.ReadOnly = true
+	for _, step := range []struct {
+		proxy         *Proxy
+		request, body string
+		want, not     string
+	}{
+		{guarded, "POST configmaps", `{"metadata":{"name":"a"},"data":{"k":"1"}}`, `"uid"`, "things/a"},
+		{guarded, "POST configmaps", `{"metadata":{"name":"a"}}`, "already exists", ""},
+		{guarded, "POST configmaps", `{"metadata":{"generateName":"g-"}}`, `"name":"g-`, ""},
+		{guarded, "POST configmaps", `{"metadata":{"name":"../x"}}`, "valid name", ""},
+		{guarded, "POST configmaps", `[`, "valid object", ""},
+		{guarded, "POST configmaps", `{"metadata":{"name":"b"},"data":{"k":"refused"}}`, "the guard objects", ""},
+		{guarded, "PATCH configmaps/a", `[{"op":"replace","path":"/data/k","value":"refused"}]`, "the guard objects", ""},
+		{guarded, "PATCH configmaps/a", `[{"op":"replace","path":"/data/new","value":"2"}]`, `{"k":"1","new":"2"}`, ""},
+		{guarded, "PUT configmaps/a", `{"metadata":{"name":"a"},"data":{"k":"3"}}`, `{"k":"3"}`, ""},
+		{guarded, "GET ../default/configmaps", "", "the guard objects", ""},
+		{guarded, "DELETE configmaps", "", "one object at a time", ""},
+		{other, "DELETE configmaps/a", "", "belongs to", ""},
+		{other, "POST serviceaccounts/default/token", "{}", "subresources", ""},
+		{other, "POST secrets", `{"metadata":{"name":"t"},"type":"kubernetes.io/service-account-token"}`, "token Secrets", ""},
+		{other, "POST configmaps", `{"metadata":{"name":"b"},"data":{"k":"refused"}}`, `"uid"`, ""},
+		{guarded, "GET configmaps/b", "", "the guard objects", "refused"},
+		{guarded, "GET configmaps", "", `{"k":"3"}`, "refused"},
+		{guarded, "GET configmaps?watch=true&timeoutSeconds=1", "", `{"k":"3"}`, "refused"},
+		{plan, "DELETE configmaps/a?dryRun=All", "{}", "a plan cannot", ""},
+		{resumed, "GET configmaps/a", "", "not found", ""},
+		{resumed, "POST configmaps", `{"metadata":{"name":"a"},"data":{"k":"4"}}`, `{"k":"4"}`, ""},
+		{resumed, "DELETE configmaps/a", "", "Success", ""},
+	} {
+		method, path, _ := strings.Cut(step.request, " ")
+		r := httptest.NewRequestWithContext(t.Context(), method, "/api/v1/namespaces/"+namespace+"/"+path, strings.NewReader(step.body))
+		r.Header.Set("Impersonate-User", "nobody")
+		if r.Header.Set("Content-Type", "application/json"); method == "PATCH" {
+			r.Header.Set("Content-Type", "application/json-patch+json")
+		}
+		w := httptest.NewRecorder()
+		step.proxy.ServeHTTP(w, r)
+		if got := w.Body.String(); !strings.Contains(got, step.want) || step.not != "" && strings.Contains(got, step.not) {
+			t.Errorf("%s %s: want %q and not %q in %s", step.request, step.body, step.want, step.not, got)
+		}
+	}
+}
