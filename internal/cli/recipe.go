@@ -174,12 +174,21 @@ func recipeRegister(f *factory, o *recipeOptions) *cobra.Command {
 they specify another.
 
 The template path is an OCI reference (host/repository:tag or host/repository@sha256:...). In
-developer mode it can also be a file:// URL.`,
+developer mode it can also be a file:// URL.
+
+With --template-kind terraform, the path is a module address: [HOST/]NAMESPACE/NAME/SYSTEM with
+--template-version, git::https://HOST/REPOSITORY//DIRECTORY?ref=REF, https://HOST/ARCHIVE,
+oci://HOST/REPOSITORY:TAG or, in developer mode, a directory such as ./redis.`,
 		Example: `  radial recipe register default --resource-type Applications.Datastores/redisCaches \
-    --template-path registry.example.com/recipes/redis:1.0 -p memory=256Mi`,
+    --template-path registry.example.com/recipes/redis:1.0 -p memory=256Mi
+  radial recipe register default --resource-type Applications.Datastores/redisCaches \
+    --template-kind terraform --template-path terraform.example.com/acme/redis/kubernetes --template-version 1.2.0`,
 		Args: cobra.ExactArgs(1),
 		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
 			known, err := cp.names.findType(ctx, typeName)
+			if err == nil {
+				t.Path, err = registeredPath(t.Kind, t.Path)
+			}
 			if err != nil {
 				return err
 			}
@@ -206,8 +215,8 @@ developer mode it can also be a file:// URL.`,
 		}),
 	}
 	typeFlag(c, &typeName)
-	c.Flags().StringVar(&t.Kind, "template-kind", "template", "kind of template: template (ARM JSON) or bicep (compiled to ARM JSON)")
-	c.Flags().StringVar(&t.Path, "template-path", "", "location of the template: an OCI reference, or a file:// URL in developer mode")
+	c.Flags().StringVar(&t.Kind, "template-kind", "template", "kind of template: template (ARM JSON), bicep (compiled to ARM JSON) or terraform")
+	c.Flags().StringVar(&t.Path, "template-path", "", "location of the template: an OCI reference, a module address or a file:// URL")
 	c.Flags().StringVar(&t.Version, "template-version", "", "version of the template, for kinds that have one")
 	c.Flags().BoolVar(&t.PlainHTTP, "plain-http", false, "connect to the registry without TLS")
 	c.Flags().StringArrayVarP(&parameters, "parameter", "p", nil, "recipe parameter as name=value; the value may be JSON (may be repeated)")

@@ -79,7 +79,7 @@ func findPack(ctx context.Context, res *resolver, group, name string) (resolvedR
 }
 
 func packCreate(f *factory, group *string) *cobra.Command {
-	var file string
+	var file, kind string
 	var recipes []string
 	var plain bool
 	c := &cobra.Command{
@@ -108,7 +108,7 @@ To use the pack, add it to the recipePacks property of a Radius.Core environment
 				return err
 			}
 			all := setup.Object(body.Properties, "recipes")
-			if err := addPackRecipes(ctx, cp.names, all, recipes, plain); err != nil {
+			if err := addPackRecipes(ctx, cp.names, all, recipes, kind, plain); err != nil {
 				return err
 			}
 			id := groupOrDefault(*group).Resource(packType, args[0])
@@ -122,12 +122,13 @@ To use the pack, add it to the recipePacks property of a Radius.Core environment
 	}
 	c.Flags().StringVarP(&file, "file", "f", "", "file with the properties, or - for standard input")
 	c.Flags().StringArrayVar(&recipes, "recipe", nil, "recipe as TYPE=TEMPLATE (may be repeated)")
+	c.Flags().StringVar(&kind, "template-kind", "template", "kind of the templates in --recipe: template, bicep or terraform")
 	c.Flags().BoolVar(&plain, "plain-http", false, "connect to the registries in --recipe without TLS")
 	return c
 }
 
 // addPackRecipes adds the TYPE=TEMPLATE values of --recipe to the recipes of a pack.
-func addPackRecipes(ctx context.Context, res *resolver, all map[string]any, recipes []string, plain bool) error {
+func addPackRecipes(ctx context.Context, res *resolver, all map[string]any, recipes []string, kind string, plain bool) error {
 	for _, one := range recipes {
 		typeName, template, ok := strings.Cut(one, "=")
 		if !ok || typeName == "" || template == "" {
@@ -137,7 +138,10 @@ func addPackRecipes(ctx context.Context, res *resolver, all map[string]any, reci
 		if err != nil {
 			return err
 		}
-		entry := map[string]any{"kind": "template", "source": template}
+		if template, err = registeredPath(kind, template); err != nil {
+			return err
+		}
+		entry := map[string]any{"kind": kind, "source": template}
 		if plain {
 			entry["plainHttp"] = true
 		}

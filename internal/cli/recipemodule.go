@@ -1,0 +1,30 @@
+package cli
+
+import (
+	"net/url"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/radial-project/radial/internal/engine/recipe/terraform"
+	"github.com/radial-project/radial/internal/engine/recipe/terraform/module"
+)
+
+// registeredPath returns the template path to register. It checks the address of a Terraform module, and converts a
+// directory to a file:// URL.
+func registeredPath(kind, path string) (string, error) {
+	if !strings.EqualFold(kind, terraform.Kind) {
+		return path, nil
+	}
+	if !strings.HasPrefix(path, ".") && !filepath.IsAbs(path) {
+		if err := module.CheckAddress(path); err != nil {
+			return "", usagef("cannot use the Terraform module: %v", err)
+		}
+		return path, nil
+	}
+	if info, err := os.Stat(path); err != nil || !info.IsDir() {
+		return "", usagef("%s is not a directory: name the directory that contains the module's .tf files", path)
+	}
+	dir, err := filepath.Abs(path)
+	return (&url.URL{Scheme: "file", Path: dir}).String(), err
+}
