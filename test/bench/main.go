@@ -8,7 +8,7 @@
 //   - scale and graph measure a store of 100,000 resources.
 //   - recovery measures a killed server.
 //   - adopt and idle measure the controller. idle runs before later parts add workloads that need time to settle.
-//   - template, deploy, stack and cloud measure the features of the same names.
+//   - template, deploy, stack, cloud and terraform measure the features of the same names.
 //   - release, fleet, rotation and webhook measure adopted Deployments, each on a new cluster.
 //   - forecast measures the forecast of a recipe change, on a new cluster.
 //
@@ -74,7 +74,7 @@ func parts() []part {
 		{"statements", (*bench).statements},
 		{"scale", (*bench).scale}, {"graph", (*bench).graph}, {"recovery", (*bench).recovery},
 		{"adopt", (*bench).adopt}, {"idle", (*bench).idle}, {"template", (*bench).evaluate}, {"deploy", (*bench).deploy},
-		{"stack", (*bench).stack}, {"cloud", (*bench).cloud},
+		{"stack", (*bench).stack}, {"cloud", (*bench).cloud}, {"terraform", (*bench).terraform},
 		{"release", (*bench).release}, {"fleet", (*bench).fleet}, {"rotation", (*bench).rotation}, {"webhook", (*bench).webhook},
 		{"forecast", (*bench).forecast},
 	}
