@@ -18,11 +18,10 @@ import (
 type Definition struct {
 	// Name is "default" unless the developer chose another.
 	Name string `json:"name"`
-	// Kind selects the driver: "bicep" and "template" are ARM templates. The schemas also accept
-	// "terraform", which has no driver.
+	// Kind selects the driver: "bicep" and "template" are ARM templates, and "terraform" is a Terraform module.
 	Kind string `json:"templateKind"`
 	// Path locates the template. It is an OCI reference with a tag or digest or, in developer mode, a file://
-	// URL.
+	// URL. For a module, it is the module's address.
 	Path       string         `json:"templatePath"`
 	Version    string         `json:"templateVersion,omitempty"`
 	Parameters map[string]any `json:"parameters,omitempty"`

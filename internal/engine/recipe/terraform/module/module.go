@@ -66,7 +66,7 @@ var fileSchema = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{
 func inspect(t *tree, dir string) (*Module, error) {
 	m := &Module{tree: t, Variables: map[string]Variable{}, Outputs: map[string]bool{}, Providers: map[string]Provider{}}
 	for _, name := range slices.Sorted(maps.Keys(t.files)) {
-		if ok, _ := path.Match(dir, path.Dir(name)); !ok || m.Dir != "" && m.Dir != path.Dir(name) || !isConfiguration(t, name) {
+		if ok, _ := path.Match(path.Join(dir, "*"), name); !ok || m.Dir != "" && m.Dir != path.Dir(name) || !isConfiguration(t, name) {
 			continue
 		}
 		m.Dir = path.Dir(name)
