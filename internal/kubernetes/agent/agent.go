@@ -140,11 +140,11 @@ func unreachable(err error) error {
 // isAPIPath reports whether uri names a resource or a discovery document, and no other host.
 func isAPIPath(uri string) bool {
 	u, err := url.ParseRequestURI(uri)
-	if err != nil || !strings.HasPrefix(uri, "/api") || path.Clean(u.Path) != u.Path {
+	if err != nil || !strings.HasPrefix(uri, "/") || path.Clean(u.Path) != u.Path {
 		return false
 	}
 	root, _, _ := strings.Cut(u.Path[1:], "/")
-	return root == "api" || root == "apis"
+	return root == "api" || root == "apis" || root == "openapi" || root == "version"
 }
 
 // firstEvents reads a watch until shortly after its first event, and returns the complete events, one on each line. A
