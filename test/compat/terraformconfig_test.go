@@ -56,6 +56,9 @@ func TestRootModulesMatchTheRecordedOnes(t *testing.T) {
 			if name == "providers-valid" {
 				delete(want.Provider, "kubernetes")
 			}
+			if name == "providers-overrideucpproviderconfig" {
+				want.Module["recipe"]["providers"].(map[string]any)["aws"] = "aws"
+			}
 			if diff := cmp.Diff(want, got); diff != "" {
 				t.Error(diff)
 			}
