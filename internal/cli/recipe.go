@@ -162,6 +162,16 @@ func findRecipe(ctx context.Context, res *resolver, env *arm.Resource, typeName,
 		name, strings.Join(types, ", "))
 }
 
+const registerHelp = `Register a recipe in an environment. Resources of the type use the recipe named "default" unless
+they specify another.
+
+The template path is an OCI reference (host/repository:tag or host/repository@sha256:...). In
+developer mode it can also be a file:// URL.
+
+With --template-kind terraform, the path is a module address: [HOST/]NAMESPACE/NAME/SYSTEM with
+--template-version, git::https://HOST/REPOSITORY//DIRECTORY?ref=REF, https://HOST/ARCHIVE,
+oci://HOST/REPOSITORY:TAG or, in developer mode, a directory such as ./redis.`
+
 func recipeRegister(f *factory, o *recipeOptions) *cobra.Command {
 	var typeName string
 	var t setup.Template
@@ -170,15 +180,7 @@ func recipeRegister(f *factory, o *recipeOptions) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "register NAME --resource-type TYPE --template-path PATH",
 		Short: "Register or update a recipe",
-		Long: `Register a recipe in an environment. Resources of the type use the recipe named "default" unless
-they specify another.
-
-The template path is an OCI reference (host/repository:tag or host/repository@sha256:...). In
-developer mode it can also be a file:// URL.
-
-With --template-kind terraform, the path is a module address: [HOST/]NAMESPACE/NAME/SYSTEM with
---template-version, git::https://HOST/REPOSITORY//DIRECTORY?ref=REF, https://HOST/ARCHIVE,
-oci://HOST/REPOSITORY:TAG or, in developer mode, a directory such as ./redis.`,
+		Long:  registerHelp,
 		Example: `  radial recipe register default --resource-type Applications.Datastores/redisCaches \
     --template-path registry.example.com/recipes/redis:1.0 -p memory=256Mi
   radial recipe register default --resource-type Applications.Datastores/redisCaches \
@@ -215,7 +217,8 @@ oci://HOST/REPOSITORY:TAG or, in developer mode, a directory such as ./redis.`,
 		}),
 	}
 	typeFlag(c, &typeName)
-	c.Flags().StringVar(&t.Kind, "template-kind", "template", "kind of template: template (ARM JSON), bicep (compiled to ARM JSON) or terraform")
+	c.Flags().StringVar(&t.Kind, "template-kind", "template",
+		"kind of template: template (ARM JSON), bicep (compiled to ARM JSON) or terraform")
 	c.Flags().StringVar(&t.Path, "template-path", "", "location of the template: an OCI reference, a module address or a file:// URL")
 	c.Flags().StringVar(&t.Version, "template-version", "", "version of the template, for kinds that have one")
 	c.Flags().BoolVar(&t.PlainHTTP, "plain-http", false, "connect to the registry without TLS")

@@ -79,7 +79,7 @@ func TestProxyConfinesAProgramToItsOwnersObjects(t *testing.T) {
 	} {
 		method, path, _ := strings.Cut(step.request, " ")
 		r := httptest.NewRequestWithContext(t.Context(), method, "/api/v1/namespaces/"+namespace+"/"+path, strings.NewReader(step.body))
-		r.Header.Set("Impersonate-User", "nobody")
+		r.Header.Set("Impersonate-User", "stranger")
 		if r.Header.Set("Content-Type", "application/json"); method == "PATCH" {
 			r.Header.Set("Content-Type", "application/json-patch+json")
 		}
