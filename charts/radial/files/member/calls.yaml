@@ -22,6 +22,10 @@ rules:
   - apiGroups: [batch]
     resources: [jobs]
     verbs: [get, list, watch, create, patch, delete]
+  # Required for the backups of the bundled recipes. Terraform's provider changes a CronJob with update.
+  - apiGroups: [batch]
+    resources: [cronjobs]
+    verbs: [get, list, watch, create, update, patch, delete]
   - apiGroups: [""]
     resources: [services, configmaps, persistentvolumeclaims, serviceaccounts]
     verbs: [get, list, watch, create, patch, delete]
