@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"testing"
@@ -20,13 +19,18 @@ import (
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/recipe/template"
+	tfdriver "github.com/radial-project/radial/internal/engine/recipe/terraform"
+	"github.com/radial-project/radial/internal/engine/recipe/terraform/tfstate"
 	"github.com/radial-project/radial/internal/engine/scope"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/tofutest"
 	"github.com/radial-project/radial/recipes"
 )
 
-func TestMain(m *testing.M) { clustertest.Main(m) }
+func TestMain(m *testing.M) {
+	clustertest.Parallel(6) // The tests mostly wait for the cluster.
+	clustertest.Main(m)
+}
 
 // The languages of a recipe, by their template kinds.
 const (
@@ -51,6 +55,7 @@ type fixture struct {
 	client    clientset.Interface
 	engine    *recipe.Engine
 
+	state     recipe.StateStore
 	last      input
 	recorded  *recipe.Definition
 	inventory []core.Output
@@ -62,7 +67,7 @@ func newFixture(t *testing.T, language, dir, resourceType string) *fixture {
 	t.Helper()
 	c := clustertest.Start(t)
 	f := &fixture{
-		T: t, language: language, resourceType: resourceType,
+		T: t, language: language, resourceType: resourceType, state: recipe.NewMemoryState(),
 		cluster: c, client: clientset.NewForConfigOrDie(c.Config), namespace: c.Namespace(t, "recipe"),
 	}
 	var err error
@@ -81,7 +86,12 @@ func (f *fixture) driver() recipe.Driver {
 		return kubernetes.New(core.LocalCluster, f.cluster.Config, kubernetes.Options{})
 	}})
 	if f.language == terraform {
-		return plainTofu{f: f, dir: f.TempDir()}
+		dir := f.TempDir()
+		f.must(os.Chmod(filepath.Dir(dir), 0o755)) // The sandbox may run OpenTofu as another user.
+		return tfdriver.New(tfdriver.Options{
+			Program: tofutest.Program(f.T), Mirror: tofutest.Mirror(f.T), AllowFiles: true, Dir: dir,
+			Resolver: resolver, State: tfstate.New(tfstate.Options{Resolver: resolver}),
+		})
 	}
 	return template.New(template.Options{
 		Fetcher: oci.New(oci.Options{AllowFiles: true}), Resolver: resolver, Now: time.Now, NewGUID: uuid.NewString,
@@ -117,7 +127,7 @@ func (f *fixture) request(in input) recipe.Request {
 		Environment: core.Resource{ID: group.Resource("Applications.Core/environments", "dev"), Properties: env},
 		Application: &core.Resource{ID: group.Resource("Applications.Core/applications", "shop"), Properties: []byte("{}")},
 		Properties:  in.Properties, Connections: in.Connections,
-		Previous: slices.Clone(f.inventory), Record: f.record, Recorded: f.recorded,
+		Previous: slices.Clone(f.inventory), Record: f.record, Recorded: f.recorded, State: f.state,
 	}
 }
 
@@ -125,7 +135,7 @@ func (f *fixture) request(in input) recipe.Request {
 func (f *fixture) try(in input) (recipe.Result, error) {
 	f.last = in
 	result, err := f.engine.Execute(f.Context(), f.request(in))
-	if err == nil {
+	if err == nil || f.recorded == nil {
 		f.recorded = &result.Definition
 	}
 	return result, err
@@ -158,58 +168,4 @@ func (f *fixture) delete() {
 	if len(f.inventory) > 0 {
 		f.Errorf("got the inventory %v after the deletion, want none", f.inventory)
 	}
-}
-
-// plainTofu runs a module with OpenTofu and a local state file.
-type plainTofu struct {
-	recipe.Driver
-	f   *fixture
-	dir string
-}
-
-func (p plainTofu) run(args ...string) ([]byte, error) {
-	cmd := exec.Command(tofutest.Program(p.f.T), append(args, "-no-color")...)
-	cmd.Dir, cmd.Env = p.dir, []string{"CHECKPOINT_DISABLE=1", "KUBE_CONFIG_PATH=" + p.dir + "/kubeconfig", "HOME=" + p.dir}
-	out, err := cmd.CombinedOutput()
-	if err != nil {
-		return nil, fmt.Errorf("%w: %s", err, out[max(0, len(out)-3000):])
-	}
-	return out, nil
-}
-
-func (p plainTofu) Execute(ctx context.Context, run recipe.Run) (recipe.Result, error) {
-	if len(run.Previous) == 0 {
-		p.f.must(os.CopyFS(p.dir, os.DirFS(p.f.path)))
-		clustertest.WriteKubeconfig(p.f.T, p.dir+"/kubeconfig", p.f.cluster.Config)
-		_, err := p.run("init", "-plugin-dir="+tofutest.Mirror(p.f.T))
-		p.f.must(err)
-	}
-	state := []core.Output{{ID: run.Owner, Managed: true}}
-	p.f.must(run.Record(ctx, state, nil))
-	variables := map[string]any{"context": run.Context}
-	for name, value := range run.Parameters {
-		variables[name] = value
-	}
-	encoded, err := json.Marshal(variables)
-	p.f.must(err)
-	p.f.must(os.WriteFile(p.dir+"/next.json", encoded, 0o600))
-	if _, err := p.run("apply", "-auto-approve", "-var-file=next.json"); err != nil {
-		return recipe.Result{}, err
-	}
-	p.f.must(os.Rename(p.dir+"/next.json", p.dir+"/applied.json"))
-	out, err := os.ReadFile(p.dir + "/terraform.tfstate")
-	p.f.must(err)
-	var file struct {
-		Outputs map[string]struct{ Value recipe.Result }
-	}
-	p.f.must(json.Unmarshal(out, &file))
-	result := file.Outputs["result"].Value
-	result.Outputs, result.Definition = state, run.Definition
-	return result, nil
-}
-
-func (p plainTofu) Delete(context.Context, recipe.Deletion) error {
-	p.f.inventory = nil
-	_, err := p.run("destroy", "-auto-approve", "-var-file=applied.json")
-	return err
 }

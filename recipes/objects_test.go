@@ -63,9 +63,6 @@ func inBothLanguages(t *testing.T, dir, resourceType string, scenario func(f *fi
 func (f *fixture) objects() map[string]map[string]any {
 	f.Helper()
 	client := dynamic.NewForConfigOrDie(f.cluster.Config)
-	byRecipe := func(m metav1.ManagedFieldsEntry) bool {
-		return slices.Contains([]string{"radial", "HashiCorp", "Terraform"}, m.Manager)
-	}
 	all := map[string]map[string]any{}
 	for _, kind := range kinds {
 		resource, _ := schema.ParseResourceArg(kind)
@@ -75,7 +72,7 @@ func (f *fixture) objects() map[string]map[string]any {
 		}
 		f.must(err)
 		for _, o := range list.Items {
-			if o.GetDeletionTimestamp() == nil && slices.ContainsFunc(o.GetManagedFields(), byRecipe) {
+			if o.GetDeletionTimestamp() == nil && o.GetAnnotations()[kubernetes.OwnerKey] != "" {
 				all[o.GetKind()+"/"+o.GetName()] = o.Object
 			}
 		}

@@ -28,6 +28,8 @@ type Recipe struct {
 	Storage bool
 }
 
+//go:generate go run ../tools/recipegen
+
 //go:embed */*
 var files embed.FS
 
@@ -46,11 +48,15 @@ func (r Recipe) Template() []byte {
 // Local returns the recipes that radial init and developer mode register, in a stable order.
 func Local() []Recipe {
 	return []Recipe{
-		{Type: "Applications.Datastores/redisCaches", Name: "default", Dir: "redis"},
+		{Type: "Applications.Datastores/redisCaches", Name: "default", Dir: "redis", Storage: true},
 		{Type: "Applications.Datastores/mongoDatabases", Name: "default", Dir: "mongodb", Storage: true},
 		{Type: "Applications.Messaging/rabbitMQQueues", Name: "default", Dir: "rabbitmq", Storage: true},
 		{Type: "Applications.Core/extenders", Name: "postgresql", Dir: "postgresql", Storage: true},
-		{Type: "Radius.Data/redisCaches", Name: "default", Dir: "redis"},
+		{Type: "Radius.Messaging/rabbitMQ", Name: "default", Dir: "rabbitmq", Storage: true},
+		{Type: "Radius.Storage/objectStorage", Name: "default", Dir: "objectstorage", Storage: true},
+		{Type: "Radius.Data/mySqlDatabases", Name: "default", Dir: "mysql", Storage: true},
+		{Type: "Radius.Data/neo4jDatabases", Name: "default", Dir: "neo4j", Storage: true},
+		{Type: "Radius.Data/redisCaches", Name: "default", Dir: "redis", Storage: true},
 		{Type: "Radius.Data/postgreSqlDatabases", Name: "default", Dir: "postgresql", Storage: true},
 		{Type: "Radius.Data/mongoDatabases", Name: "default", Dir: "mongodb", Storage: true},
 		{Type: "Radius.Compute/containers", Name: "default", Dir: "containers"},

@@ -1,36 +1,31 @@
 package recipes
 
 import (
+	"crypto/sha256"
 	"fmt"
+	"io/fs"
+	"os/exec"
+	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/radial-project/radial/internal/engine/template"
 )
 
-// Each recipe must parse, plan with only the context parameter, and have object names that are known before
-// deployment.
-func TestLocalRecipesPlanWithDefaults(t *testing.T) {
+func TestRecipesHaveBothLanguagesAndNeedNoParameters(t *testing.T) {
 	seen := map[string]bool{}
 	for _, r := range Local() {
-		if !r.Storage {
-			continue
-		}
 		key := r.Type + "/" + r.Name
 		if seen[key] {
 			t.Errorf("%s is listed twice", key)
 		}
 		seen[key] = true
+		if _, err := fs.Stat(files, r.Dir+"/main.tf"); err != nil {
+			t.Error(err)
+		}
 		tpl, err := template.Parse(r.Template())
 		if err != nil {
-			t.Errorf("cannot parse %s: %v", r.Dir, err)
-			continue
-		}
-		context := map[string]any{
-			"resource":    map[string]any{"id": "/planes/radius/local/resourceGroups/g/providers/" + r.Type + "/Db", "name": "Db", "type": r.Type},
-			"application": map[string]any{"id": "", "name": ""},
-			"environment": map[string]any{"id": "/e", "name": "e"},
-			"runtime":     map[string]any{"kubernetes": map[string]any{"namespace": "ns", "environmentNamespace": "env"}},
+			t.Fatalf("cannot parse %s: %v", r.Dir, err)
 		}
 		for _, p := range tpl.Parameters() {
 			if p.Name != "context" && p.Required {
@@ -40,52 +35,35 @@ func TestLocalRecipesPlanWithDefaults(t *testing.T) {
 				t.Errorf("%s: the parameter %q has no description", r.Dir, p.Name)
 			}
 		}
-		plan, err := tpl.Plan(template.Options{Parameters: map[string]any{"context": context}, NewGUID: func() string { return "guid" }})
-		if err != nil {
-			t.Errorf("cannot plan %s: %v", r.Dir, err)
-			continue
-		}
-		for _, res := range plan.Resources {
-			props, unknown, err := plan.Known(res)
-			if err != nil || len(unknown) > 0 {
-				t.Errorf("%s: %s is not known before the deployment: %v, %v", r.Dir, res.Symbol, unknown, err)
-				continue
-			}
-			if name := props["metadata"].(map[string]any)["name"]; name != plan.Resources[0].Symbol && !strings.Contains(name.(string), "-") {
-				t.Errorf("%s: %s has the name %v, want a generated name", r.Dir, res.Symbol, name)
-			}
+	}
+}
+
+func TestLegacyTemplatesNeverChange(t *testing.T) {
+	for name, want := range map[string]string{
+		"mongodb.json":    "714acc9a78618357374919cc1657bd462a2b6388674d35152c0a3fb8841f7bbe",
+		"postgresql.json": "c5b0536f994424f3c2a5306f192a623138cd0eab0750ab4c0345a5c0350de3e2",
+		"rabbitmq.json":   "92aa7a798a65952e698a65377b483183b6dfd123d0a462834febaee1db5971da",
+		"redis.json":      "f8bc8e21bf7900be71bb5bdde1043bf133312733471735aa0395a364d2727d56",
+	} {
+		content, err := files.ReadFile(LegacyDir + "/" + name)
+		if got := fmt.Sprintf("%x", sha256.Sum256(content)); err != nil || got != want {
+			t.Errorf("%s has the digest %s (%v), want %s: an upgrade would change running servers", name, got, err, want)
 		}
 	}
 }
 
-// By default the kubelet makes a volume's files group-writable at every mount, and RabbitMQ refuses such a cookie.
-// Without a volume the field stays unset, because a changed pod template would cost a running server its data.
-func TestPersistentVolumesKeepTheirFileModes(t *testing.T) {
-	context := map[string]any{
-		"resource": map[string]any{"id": "/db"}, "runtime": map[string]any{"kubernetes": map[string]any{"namespace": "ns"}},
-	}
+func TestServerScriptsAreValidAsContainerCommands(t *testing.T) {
+	expanded := regexp.MustCompile(`\$\$|\$\([A-Z_]+\)`)
 	for _, r := range Local() {
 		if !r.Storage {
 			continue
 		}
-		if r.Dir == "redis" {
-			continue
-		}
-		tpl, err := template.Parse(r.Template())
-		if err != nil {
-			t.Fatal(err)
-		}
-		for storage, want := range map[string]bool{"": false, "1Gi": true} {
-			plan, err := tpl.Plan(template.Options{Parameters: map[string]any{"context": context, "storage": storage, "generated": "p"}})
-			if err != nil {
-				t.Fatal(err)
+		for _, name := range []string{r.Dir + "/start.sh", r.Dir + "/backup.sh"} {
+			if out, err := exec.Command("bash", "-n", name).CombinedOutput(); err != nil {
+				t.Errorf("%s: %v: %s", name, err, out)
 			}
-			objects := ""
-			for _, res := range plan.Resources {
-				objects += fmt.Sprint(plan.Known(res))
-			}
-			if strings.Contains(objects, "fsGroupChangePolicy:OnRootMismatch") != want {
-				t.Errorf("%s with storage %q: got %s, want fsGroupChangePolicy set exactly if there is storage", r.Dir, storage, objects)
+			if script, _ := files.ReadFile(name); expanded.Match(script) {
+				t.Errorf("%s contains %s, which Kubernetes would replace", name, expanded.Find(script))
 			}
 		}
 	}

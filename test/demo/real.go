@@ -15,8 +15,8 @@ const (
 	redisImage = "example.test/redis-stub:1"
 )
 
-// loadImages builds the demo's programs, loads them into the real node, and points the local Redis recipe at
-// the stub.
+// loadImages builds the demo's programs, loads them into the real node, and registers the legacy Redis
+// template with the stub, whose image has no shell for the start script of the current template.
 func loadImages(ctx context.Context, bin, dir string) error {
 	build, err := os.MkdirTemp("", "radial-demo-images-")
 	if err != nil {

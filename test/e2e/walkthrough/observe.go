@@ -24,13 +24,14 @@ import (
 )
 
 var (
-	recipes     = schema.GroupVersionResource{Group: "radapp.io", Version: "v1alpha3", Resource: "recipes"}
-	deployments = schema.GroupVersionResource{Group: "apps", Version: "v1", Resource: "deployments"}
-	replicaSets = schema.GroupVersionResource{Group: "apps", Version: "v1", Resource: "replicasets"}
-	pods        = schema.GroupVersionResource{Version: "v1", Resource: "pods"}
-	secrets     = schema.GroupVersionResource{Version: "v1", Resource: "secrets"}
-	services    = schema.GroupVersionResource{Version: "v1", Resource: "services"}
-	allKinds    = []schema.GroupVersionResource{recipes, deployments, replicaSets, pods, secrets, services}
+	recipes      = schema.GroupVersionResource{Group: "radapp.io", Version: "v1alpha3", Resource: "recipes"}
+	deployments  = schema.GroupVersionResource{Group: "apps", Version: "v1", Resource: "deployments"}
+	replicaSets  = schema.GroupVersionResource{Group: "apps", Version: "v1", Resource: "replicasets"}
+	pods         = schema.GroupVersionResource{Version: "v1", Resource: "pods"}
+	secrets      = schema.GroupVersionResource{Version: "v1", Resource: "secrets"}
+	services     = schema.GroupVersionResource{Version: "v1", Resource: "services"}
+	statefulSets = schema.GroupVersionResource{Group: "apps", Version: "v1", Resource: "statefulsets"}
+	allKinds     = []schema.GroupVersionResource{recipes, deployments, statefulSets, replicaSets, pods, secrets, services}
 )
 
 // apiVersion is the API version of the built-in types.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/base64"
 	"encoding/json"
-	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
@@ -24,7 +23,6 @@ import (
 	"github.com/radial-project/radial/internal/engine/recipe/template"
 	"github.com/radial-project/radial/internal/engine/scope"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
-	"github.com/radial-project/radial/recipes"
 )
 
 func TestMain(m *testing.M) { clustertest.Main(m) }
@@ -102,166 +100,6 @@ func (b *fixture) writeTemplate(content []byte) {
 	b.Helper()
 	if err := os.WriteFile(b.file, content, 0o600); err != nil {
 		b.Fatal(err)
-	}
-}
-
-func (b *fixture) countObjects() int {
-	b.Helper()
-	n := 0
-	for _, count := range []func() (int, error){
-		func() (int, error) {
-			l, err := b.client.AppsV1().Deployments(b.namespace).List(b.Context(), metav1.ListOptions{})
-			return len(l.Items), err
-		},
-		func() (int, error) {
-			l, err := b.client.AppsV1().StatefulSets(b.namespace).List(b.Context(), metav1.ListOptions{})
-			return len(l.Items), err
-		},
-		func() (int, error) {
-			l, err := b.client.CoreV1().Services(b.namespace).List(b.Context(), metav1.ListOptions{})
-			return len(l.Items), err
-		},
-		func() (int, error) {
-			l, err := b.client.CoreV1().Secrets(b.namespace).List(b.Context(), metav1.ListOptions{})
-			return len(l.Items), err
-		},
-		func() (int, error) {
-			l, err := b.client.CoreV1().Pods(b.namespace).List(b.Context(), metav1.ListOptions{})
-			return len(l.Items), err
-		},
-	} {
-		c, err := count()
-		if err != nil {
-			b.Fatal(err)
-		}
-		n += c
-	}
-	return n
-}
-
-// Each built-in recipe must return connection data, retain its password on a second run, and leave nothing
-// behind when deleted.
-func TestLocalRecipesDeployIdempotentlyAndDelete(t *testing.T) {
-	for _, r := range recipes.Local() {
-		if !r.Storage {
-			continue
-		}
-		t.Run(r.Dir+" for "+r.Type, func(t *testing.T) {
-			b := newFixture(t)
-			b.writeTemplate(r.Template())
-			first, err := b.engine.Execute(t.Context(), b.request(r.Type, map[string]any{"database": "shop"}))
-			if err != nil {
-				t.Fatal(err)
-			}
-			for _, name := range []string{"host", "port"} {
-				if first.Values[name] == nil {
-					t.Errorf("want value %q, got %v", name, keys(first.Values))
-				}
-			}
-			password, _ := first.Secrets["password"].(string)
-			if len(password) < 32 {
-				t.Errorf("got a password of %d characters, want at least 32", len(password))
-			}
-			b.checkURL(first)
-			if !strings.HasPrefix(first.Definition.Digest, "sha256:") {
-				t.Errorf("got digest %q, want a SHA-256 digest", first.Definition.Digest)
-			}
-			if len(first.Outputs) != 3 || b.countObjects() != 4 { // The fourth object is the pod.
-				t.Errorf("got %d outputs and %d objects, want 3 and 4", len(first.Outputs), b.countObjects())
-			}
-			secret := b.secret()
-			if string(secret.Data["password"]) != password {
-				t.Error("the password in the Secret differs from the one in the result")
-			}
-
-			second, err := b.engine.Execute(t.Context(), b.request(r.Type, map[string]any{"database": "shop"}))
-			if err != nil {
-				t.Fatal(err)
-			}
-			if second.Secrets["password"] != password {
-				t.Error("a second run changed the password")
-			}
-			if after := b.secret(); after.ResourceVersion != secret.ResourceVersion {
-				t.Error("a second run wrote the Secret")
-			}
-			if err := b.engine.Delete(t.Context(), b.request(r.Type, nil)); err != nil {
-				t.Fatal(err)
-			}
-			if len(b.inventory) != 0 || b.countObjects() != 0 {
-				t.Errorf("got %d inventory entries and %d objects after Delete, want none", len(b.inventory), b.countObjects())
-			}
-		})
-	}
-}
-
-// checkURL verifies that the result's URL matches its host, user name and password.
-func (b *fixture) checkURL(res recipe.Result) {
-	b.Helper()
-	for _, name := range []string{"url", "uri", "connectionString"} {
-		text, ok := res.Secrets[name].(string)
-		if !ok || !strings.Contains(text, "://") {
-			continue
-		}
-		u, err := url.Parse(text)
-		if err != nil {
-			b.Errorf("%s is not a URL", name) // The URL is not printed because it contains the password.
-			continue
-		}
-		// redis-cli sends an empty user name as it is, AMQP reads the path "/" as the empty virtual host, and some
-		// PostgreSQL drivers demand TLS by default.
-		if u.User.Username() != res.Values["username"] || u.Scheme == "amqp" && u.EscapedPath() != "/%2F" ||
-			u.Scheme == "postgresql" && u.Query().Get("sslmode") != "disable" {
-			b.Errorf("clients cannot connect with %s", u.Redacted())
-		}
-		password, _ := u.User.Password()
-		if u.Hostname() != res.Values["host"] || password != res.Secrets["password"] {
-			b.Errorf("%s: got host %s and password match %t, want the result's host and password", name, u.Hostname(),
-				password == res.Secrets["password"])
-		}
-		return
-	}
-	b.Errorf("got secrets %v, want one with a URL", keys(res.Secrets))
-}
-
-func (b *fixture) secret() *corev1.Secret {
-	b.Helper()
-	list, err := b.client.CoreV1().Secrets(b.namespace).List(b.Context(), metav1.ListOptions{LabelSelector: kubernetes.OwnerKey})
-	if err != nil || len(list.Items) != 1 {
-		b.Fatalf("got %d Secrets, %v; want 1", len(list.Items), err)
-	}
-	return &list.Items[0]
-}
-
-func keys(m map[string]any) []string {
-	var names []string
-	for k := range m {
-		names = append(names, k)
-	}
-	slices.Sort(names)
-	return names
-}
-
-func TestSuppliedPasswordIsUsed(t *testing.T) {
-	b := newFixture(t)
-	for _, r := range recipes.Local() {
-		if !r.Storage {
-			continue
-		}
-		if r.Type == "Radius.Data/postgreSqlDatabases" {
-			b.writeTemplate(r.Template())
-		}
-	}
-	for _, password := range []string{"p@ss/1", "p@ss/2"} {
-		res, err := b.engine.Execute(t.Context(),
-			b.request("Radius.Data/postgreSqlDatabases", map[string]any{"username": "joe", "password": password}))
-		if err != nil {
-			t.Fatal(err)
-		}
-		if res.Secrets["password"] != password || res.Values["username"] != "joe" {
-			t.Errorf("got user %v and password match %t, want joe with the supplied password", res.Values["username"],
-				res.Secrets["password"] == password)
-		}
-		b.checkURL(res)
 	}
 }
 

@@ -1,0 +1,3 @@
+# Writes a dump of all databases, with the operations during the dump that make it consistent.
+exec mongodump --host="$NAME/$HOST" --username="$USERNAME" --authenticationDatabase=admin \
+  --oplog --gzip --archive=databases.archive.gz <<<"$PASSWORD"

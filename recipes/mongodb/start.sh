@@ -1,0 +1,37 @@
+# Starts a member of a MongoDB replica set. The first pod creates the set, and the others add themselves.
+set -euo pipefail
+mkdir -p mongodb
+(umask 077 && printf %s "$INTERNAL_KEY" >/tmp/keyfile)
+listens() { timeout 5 bash -c ': <"/dev/tcp/$0/27017"' "$1" 2>/dev/null; }
+
+cat >/tmp/join.js <<'JS'
+const { NAME, DOMAIN, HOSTNAME, INTERNAL_KEY, USERNAME, PASSWORD, SET_EXISTS } = process.env;
+const address = `${HOSTNAME}.${DOMAIN}:27017`;
+const open = (host, option) => new Mongo(`mongodb://__system:${INTERNAL_KEY}@${host}/?authSource=local&${option}`).getDB("admin");
+
+const member = open("127.0.0.1", "directConnection=true");
+if (HOSTNAME === `${NAME}-0` && !SET_EXISTS && !member.hello().setName) {
+  member.runCommand({ replSetInitiate: { _id: NAME, members: [{ _id: 0, host: address }] } });
+}
+const primary = open(member.hello().setName ? address : process.env.HOST, `replicaSet=${NAME}`);
+const { config } = primary.runCommand({ replSetGetConfig: 1 });
+if (!config.members.some((m) => m.host === address)) {
+  config.members.push({ _id: Number(HOSTNAME.split("-").pop()), host: address });
+  config.version++;
+  primary.runCommand({ replSetReconfig: config });
+}
+if (!primary.getUser(USERNAME)) {
+  primary.createUser({ user: USERNAME, pwd: PASSWORD, roles: ["root"] });
+}
+while (!member.hello().isWritablePrimary && !member.hello().secondary) {
+  sleep(500);
+}
+JS
+
+{
+  # A first pod that lost its volume must not create a second set.
+  if listens "$HOST"; then export SET_EXISTS=1; fi
+  until listens 127.0.0.1 && mongosh --quiet --nodb --eval 'disableTelemetry()' --file /tmp/join.js; do sleep 1; done
+  touch /tmp/started
+} &
+exec mongod --dbpath mongodb --bind_ip_all --replSet "$NAME" --keyFile /tmp/keyfile --quiet

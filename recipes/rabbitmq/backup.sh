@@ -1,0 +1,4 @@
+# Writes the users, queues, exchanges and policies. RabbitMQ cannot back up messages while it runs.
+set -euo pipefail
+(umask 077 && printf %s "$INTERNAL_KEY" >"$HOME/.erlang.cookie")
+rabbitmqctl --longnames --node "rabbit@$NAME-0.$DOMAIN" export_definitions "$PWD/definitions.json"

@@ -1,0 +1,37 @@
+# A RabbitMQ broker or cluster with one user. server.tf has the objects and the other variables.
+
+variable "image" {
+  description = "Container image of the server."
+  type        = string
+  default     = "docker.io/library/rabbitmq:4.2"
+}
+
+variable "username" {
+  description = "Name of the user if the resource has none."
+  type        = string
+  default     = "radial"
+}
+
+locals {
+  server = {
+    product          = "rabbitmq"
+    port             = 5672
+    memory           = { S = "256Mi" }
+    supplied_secrets = local.password_secret == "" ? {} : { PASSWORD = { name = local.password_secret, key = "password" } }
+    settings = {
+      USERNAME = try(coalesce(local.properties.username), var.username)
+      # Clients of the other types declare the queue, possibly with other options.
+      QUEUE                  = lower(var.context.resource.type) == "radius.messaging/rabbitmq" ? local.queue : ""
+      QUEUE_TYPE             = var.replicas > 1 ? "quorum" : "classic"
+      RABBITMQ_CONF_ENV_FILE = "/tmp/rabbitmq-env.conf"
+    }
+    problems = [var.replicas % 2 == 0 ? "The servers need a majority to elect a leader: set replicas to an odd number." : ""]
+  }
+  queue           = try(coalesce(local.properties.queue), var.context.resource.name)
+  password_secret = try(regex("[^/]*$", local.properties.password), "")
+  values          = { vHost = "/", username = local.server.settings.USERNAME, queue = local.queue, tls = false }
+  secrets = local.password_secret != "" ? {} : {
+    password = local.password
+    uri      = "amqp://${local.url.USERNAME}:${local.url.PASSWORD}@${local.host}:5672/%2F"
+  }
+}

@@ -1,0 +1,23 @@
+# A Redis server with optional read replicas. server.tf has the objects and the other variables.
+
+variable "image" {
+  description = "Container image of the server."
+  type        = string
+  default     = "docker.io/library/redis:7.4"
+}
+
+locals {
+  server = {
+    product       = "redis"
+    port          = 6379
+    memory        = { S = "64Mi", M = "512Mi", L = "1Gi" }
+    fixed_primary = true
+    settings      = {}
+  }
+  values = { username = "default", tls = false }
+  secrets = {
+    password         = local.password
+    url              = "redis://default:${local.url.PASSWORD}@${local.host}:6379/0"
+    connectionString = "${local.host}:6379,password=${local.password},ssl=False,abortConnect=False"
+  }
+}

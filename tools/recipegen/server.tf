@@ -1,0 +1,404 @@
+# The part of the module that all servers share. main.tf sets the local values that describe the product.
+
+terraform {
+  required_version = ">= 1.5"
+  required_providers {
+    kubernetes = { source = "hashicorp/kubernetes", version = "~> 3.1" }
+    random     = { source = "hashicorp/random", version = "~> 3.6" }
+  }
+}
+
+variable "context" {
+  description = "The recipe context, supplied by Radial."
+  type        = any
+}
+
+variable "replicas" {
+  description = "Number of servers."
+  type        = number
+  default     = 1
+  validation {
+    condition     = contains(range(1, 8), var.replicas)
+    error_message = "The parameter replicas must be a whole number from 1 to 7."
+  }
+}
+
+variable "resources" {
+  description = "Requests and limits of the server's container. If empty, the resource's size decides."
+  type        = map(map(string))
+  default     = {}
+}
+
+variable "storage" {
+  description = "Size of each server's persistent volume. If empty, the data is lost with the pod."
+  type        = string
+  default     = "8Gi"
+}
+
+variable "storageClass" {
+  description = "Storage class of the volumes. If empty, the cluster's default is used."
+  type        = string
+  default     = ""
+}
+
+variable "backupSchedule" {
+  description = "Cron schedule of backups, in UTC. If empty, there are none."
+  type        = string
+  default     = ""
+}
+
+variable "backupKeep" {
+  description = "Number of backups to keep."
+  type        = number
+  default     = 7
+  validation {
+    condition     = var.backupKeep >= 1 && var.backupKeep % 1 == 0
+    error_message = "The parameter backupKeep must be a whole number of at least 1."
+  }
+}
+
+variable "backupClaim" {
+  description = "Existing PersistentVolumeClaim for the backups. If empty, the recipe creates one."
+  type        = string
+  default     = ""
+}
+
+variable "backupStorage" {
+  description = "Size of the backup volume that the recipe creates."
+  type        = string
+  default     = "16Gi"
+}
+
+locals {
+  user              = try(local.server.user, 999)
+  shell             = try(local.server.shell, "bash")
+  image             = try(local.server.image, var.image)
+  fixed_primary     = try(local.server.fixed_primary, false)
+  supplied_password = try(coalesce(local.server.supplied_password), "")
+
+  properties = try(var.context.resource.properties, {})
+  namespace  = var.context.runtime.kubernetes.namespace
+  name       = "${local.server.product}-${substr(sha256(lower(var.context.resource.id)), 0, 13)}"
+  host       = "${local.name}.${local.namespace}.svc"
+  password   = sensitive(coalesce(local.supplied_password, random_password.password.result))
+  selector   = { "app.kubernetes.io/instance" = local.name }
+  labels     = merge(local.selector, { "app.kubernetes.io/name" = local.server.product, "app.kubernetes.io/managed-by" = "radial" })
+
+  has_read_service = local.fixed_primary && var.replicas > 1
+  storage_class    = var.storageClass == "" ? null : var.storageClass
+  memory           = try(local.server.memory[local.properties.size], local.server.memory.S)
+  resources        = length(var.resources) > 0 ? var.resources : { requests = { cpu = "50m", memory = local.memory } }
+  shared_settings  = { NAME = local.name, HOST = local.host, DOMAIN = "${local.name}-pods.${local.namespace}.svc", HOME = "/tmp" }
+
+  # Doubling $ keeps Kubernetes from expanding $(NAME) in the user's text.
+  env = { for name, value in merge(local.shared_settings, local.server.settings) : name => replace(value, "$", "$$") }
+  secret_env = merge({
+    PASSWORD     = { name = local.name, key = "password" }
+    INTERNAL_KEY = { name = local.name, key = "internalKey" }
+  }, try(local.server.supplied_secrets, {}))
+
+  # url holds the settings and the password, percent-encoded.
+  url = { for name, value in merge(local.server.settings, { PASSWORD = local.password }) : name => replace(urlencode(value), "+", "%20") }
+
+  problems = compact(concat(try(local.server.problems, []), [
+    var.storage == "" && (var.replicas > 1 || var.storageClass != "") ?
+    "Several replicas and storageClass need a persistent volume: set storage to a size such as 8Gi." : ""
+  ]))
+}
+
+# The provider would apply a change of the volumes by replacing the StatefulSet, which deletes the data.
+resource "terraform_data" "checks" {
+  triggers_replace = [var.storage, var.storageClass]
+  lifecycle {
+    ignore_changes = [triggers_replace]
+    precondition {
+      condition     = length(local.problems) == 0
+      error_message = join(" ", local.problems)
+    }
+    postcondition {
+      condition     = self.triggers_replace == [var.storage, var.storageClass]
+      error_message = "The storage and storageClass of an existing StatefulSet cannot change: restore them, and resize its claims instead."
+    }
+  }
+}
+
+resource "random_password" "password" {
+  length  = 48
+  special = false
+}
+
+resource "random_password" "internal_key" {
+  length  = 32
+  special = false
+}
+
+resource "kubernetes_secret_v1" "secret" {
+  metadata {
+    name      = local.name
+    namespace = local.namespace
+    labels    = local.labels
+  }
+  data = { password = local.password, internalKey = random_password.internal_key.result }
+}
+
+# Containers read the secrets of Radius.* types from the Secret that properties.secrets.name names.
+resource "kubernetes_secret_v1" "connection" {
+  count = startswith(lower(var.context.resource.type), "radius.") && length(try(local.server.supplied_secrets, {})) == 0 ? 1 : 0
+  metadata {
+    name      = "${local.name}-connection"
+    namespace = local.namespace
+    labels    = local.labels
+  }
+  data = local.secrets
+}
+
+resource "kubernetes_service_v1" "service" {
+  for_each = merge({ main = local.name, pods = "${local.name}-pods" }, local.has_read_service ? { read = "${local.name}-read" } : {})
+  metadata {
+    name      = each.value
+    namespace = local.namespace
+    labels    = local.labels
+  }
+  spec {
+    cluster_ip                  = each.key == "pods" ? "None" : null
+    publish_not_ready_addresses = each.key == "pods"
+
+    selector = merge(local.selector, each.key == "main" && local.fixed_primary ? { "apps.kubernetes.io/pod-index" = "0" } : {})
+    port {
+      name        = local.server.product
+      port        = local.server.port
+      target_port = local.server.port
+    }
+  }
+}
+
+resource "kubernetes_stateful_set_v1" "server" {
+  depends_on = [terraform_data.checks, kubernetes_secret_v1.secret, kubernetes_service_v1.service]
+  metadata {
+    name      = local.name
+    namespace = local.namespace
+    labels    = local.labels
+  }
+  spec {
+    replicas               = var.replicas
+    service_name           = "${local.name}-pods"
+    pod_management_policy  = "Parallel" # After a full stop, members of a cluster wait for each other.
+    revision_history_limit = 10
+    selector { match_labels = local.selector }
+    persistent_volume_claim_retention_policy {
+      when_deleted = "Delete"
+      when_scaled  = local.fixed_primary ? "Delete" : "Retain"
+    }
+    dynamic "volume_claim_template" {
+      for_each = compact([var.storage])
+      content {
+        metadata {
+          name      = "data"
+          namespace = local.namespace
+        }
+        spec {
+          access_modes       = ["ReadWriteOnce"]
+          storage_class_name = local.storage_class
+          resources { requests = { storage = var.storage } }
+        }
+      }
+    }
+    template {
+      metadata {
+        labels = local.labels
+        # A new password restarts the servers, which then apply it. The secret key prevents guessing from the hash.
+        annotations = local.supplied_password == "" ? {} : {
+          "radapp.io/password-version" = "v-${substr(sha256("${random_password.internal_key.result}${local.password}"), 0, 13)}"
+        }
+      }
+      spec {
+        automount_service_account_token = false
+        enable_service_links            = false
+        security_context {
+          run_as_non_root        = true
+          run_as_user            = local.user
+          run_as_group           = local.user
+          fs_group               = local.user
+          fs_group_change_policy = "OnRootMismatch"
+          seccomp_profile { type = "RuntimeDefault" }
+        }
+        topology_spread_constraint {
+          max_skew           = 1
+          topology_key       = "kubernetes.io/hostname"
+          when_unsatisfiable = "ScheduleAnyway"
+          label_selector { match_labels = local.selector }
+        }
+        container {
+          name        = local.server.product
+          image       = local.image
+          command     = [local.shell, "-c", file("${path.module}/start.sh")]
+          working_dir = "/data"
+          dynamic "env" {
+            for_each = local.env
+            content {
+              name  = env.key
+              value = env.value
+            }
+          }
+          dynamic "env" {
+            for_each = local.secret_env
+            content {
+              name = env.key
+              value_from {
+                secret_key_ref {
+                  name = env.value.name
+                  key  = env.value.key
+                }
+              }
+            }
+          }
+          security_context {
+            allow_privilege_escalation = false
+            run_as_non_root            = true
+            capabilities { drop = ["ALL"] }
+          }
+          port {
+            name           = local.server.product
+            container_port = local.server.port
+          }
+          resources {
+            requests = lookup(local.resources, "requests", {})
+            limits   = lookup(local.resources, "limits", {})
+          }
+          startup_probe {
+            exec { command = ["sh", "-c", try(local.server.started_command, "test -e /tmp/started")] }
+            period_seconds    = 1
+            failure_threshold = 86400 # Copying the data to a new replica may take up to a day.
+          }
+          readiness_probe {
+            tcp_socket { port = local.server.port }
+            period_seconds = 2
+          }
+          volume_mount {
+            name       = "data"
+            mount_path = "/data"
+          }
+        }
+        dynamic "volume" {
+          for_each = var.storage == "" ? ["data"] : []
+          content {
+            name = volume.value
+            empty_dir {}
+          }
+        }
+      }
+    }
+  }
+  lifecycle { ignore_changes = [spec[0].volume_claim_template] }
+}
+
+resource "kubernetes_persistent_volume_claim_v1" "backup" {
+  count            = var.backupSchedule != "" && var.backupClaim == "" ? 1 : 0
+  wait_until_bound = false
+  metadata {
+    name      = "${local.name}-backup"
+    namespace = local.namespace
+    labels    = local.labels
+  }
+  spec {
+    access_modes       = ["ReadWriteOnce"]
+    storage_class_name = local.storage_class
+    resources { requests = { storage = var.backupStorage } }
+  }
+}
+
+resource "kubernetes_cron_job_v1" "backup" {
+  count      = var.backupSchedule == "" ? 0 : 1
+  depends_on = [kubernetes_stateful_set_v1.server, kubernetes_persistent_volume_claim_v1.backup]
+  metadata {
+    name      = "${local.name}-backup"
+    namespace = local.namespace
+    labels    = local.labels
+  }
+  spec {
+    schedule           = var.backupSchedule
+    timezone           = "Etc/UTC"
+    concurrency_policy = "Forbid"
+    job_template {
+      metadata {}
+      spec {
+        backoff_limit           = 2
+        active_deadline_seconds = 21600 # A backup that hangs must not block all later ones.
+        template {
+          metadata { labels = { "app.kubernetes.io/instance" = "${local.name}-backup" } }
+          spec {
+            restart_policy                  = "Never"
+            automount_service_account_token = false
+            enable_service_links            = false
+            security_context {
+              run_as_non_root        = true
+              run_as_user            = local.user
+              run_as_group           = local.user
+              fs_group               = local.user
+              fs_group_change_policy = "OnRootMismatch"
+              seccomp_profile { type = "RuntimeDefault" }
+            }
+            container {
+              name        = "backup"
+              image       = try(local.server.backup_image, local.image)
+              command     = [local.shell, "-c", local.rotate_script]
+              args        = [local.shell, file("${path.module}/backup.sh")]
+              working_dir = "/backup"
+              env {
+                name  = "BACKUP_KEEP"
+                value = var.backupKeep
+              }
+              dynamic "env" {
+                for_each = local.env
+                content {
+                  name  = env.key
+                  value = env.value
+                }
+              }
+              dynamic "env" {
+                for_each = local.secret_env
+                content {
+                  name = env.key
+                  value_from {
+                    secret_key_ref {
+                      name = env.value.name
+                      key  = env.value.key
+                    }
+                  }
+                }
+              }
+              security_context {
+                allow_privilege_escalation = false
+                run_as_non_root            = true
+                capabilities { drop = ["ALL"] }
+              }
+              resources { requests = { cpu = "50m", memory = "64Mi" } }
+              volume_mount {
+                name       = "backup"
+                mount_path = "/backup"
+                sub_path   = local.name # It hides all other data in the claim.
+              }
+            }
+            volume {
+              name = "backup"
+              persistent_volume_claim { claim_name = coalesce(var.backupClaim, "${local.name}-backup") }
+            }
+          }
+        }
+      }
+    }
+  }
+}
+
+output "result" {
+  sensitive = true
+  value = {
+    values = merge(
+      { host = local.host, port = local.server.port },
+      local.values,
+      { for secret in kubernetes_secret_v1.connection : "secrets" => { name = secret.metadata[0].name } },
+      local.has_read_service ? { readHost = "${local.name}-read.${local.namespace}.svc" } : {},
+    )
+    secrets = local.secrets
+  }
+}

@@ -1,0 +1,258 @@
+# The part of the ARM template that all servers share. servers/NAME.yaml is merged into it, and server.tf is its
+# equivalent in Terraform.
+$schema: https://schema.management.azure.com/schemas/2019-04-01/deploymentTemplate.json#
+languageVersion: "2.0"
+contentVersion: 2.0.0.0
+parameters:
+  context: {type: object, metadata: {description: "The recipe context, supplied by Radial."}}
+  image: {type: string, metadata: {description: Container image of the server.}}
+  replicas: {type: int, defaultValue: 1, minValue: 1, maxValue: 7, metadata: {description: Number of servers.}}
+  resources:
+    type: object
+    defaultValue: {}
+    metadata: {description: "Requests and limits of the server's container. If empty, the resource's size decides."}
+  storage:
+    type: string
+    defaultValue: 8Gi
+    metadata: {description: "Size of each server's persistent volume. If empty, the data is lost with the pod."}
+  storageClass:
+    type: string
+    defaultValue: ""
+    metadata: {description: "Storage class of the volumes. If empty, the cluster's default is used."}
+  backupSchedule:
+    type: string
+    defaultValue: ""
+    metadata: {description: "Cron schedule of backups, in UTC. If empty, there are none."}
+  backupKeep: {type: int, defaultValue: 7, minValue: 1, metadata: {description: Number of backups to keep.}}
+  backupClaim:
+    type: string
+    defaultValue: ""
+    metadata: {description: "Existing PersistentVolumeClaim for the backups. If empty, the recipe creates one."}
+  backupStorage: {type: string, defaultValue: 16Gi, metadata: {description: Size of the backup volume that the recipe creates.}}
+  generated:
+    type: securestring
+    defaultValue: "[concat(newGuid(), newGuid())]"
+    metadata: {description: Generated password of a new server. Leave it unset.}
+  generatedKey:
+    type: securestring
+    defaultValue: "[replace(newGuid(), '-', '')]"
+    metadata: {description: Generated key with which replicas authenticate. Leave it unset.}
+imports:
+  kubernetes:
+    provider: Kubernetes
+    version: 1.0.0
+    config: {namespace: "[parameters('context').runtime.kubernetes.namespace]", kubeConfig: ""}
+variables:
+  # Each server sets product, port, memory (the request for each size) and settings (environment variables), and may
+  # replace the following.
+  user: 999
+  shell: bash
+  backupImage: "[parameters('image')]"
+  fixedPrimary: false # whether only the first pod accepts writes
+  startedCommand: test -e /tmp/started
+  suppliedPassword: ""
+  suppliedSecrets: {} # environment variables from the user's Secrets
+  serverProblems: [] # reasons to refuse the run; empty strings are ignored
+
+  properties: "[coalesce(tryGet(parameters('context').resource, 'properties'), createObject())]"
+  replicated: "[greater(parameters('replicas'), 1)]"
+  storageProblems:
+    - >-
+      [if(and(empty(parameters('storage')), or(variables('replicated'), not(empty(parameters('storageClass'))))),
+      'Several replicas and storageClass need a persistent volume: set storage to a size such as 8Gi.', '')]
+  problem: "[trim(join(concat(variables('serverProblems'), variables('storageProblems')), ' '))]"
+  name: >-
+    [if(empty(variables('problem')),
+    format('{0}-{1}', variables('product'), uniqueString(toLower(parameters('context').resource.id))),
+    fail(variables('problem')))]
+  suffix: "[format('.{0}.svc', parameters('context').runtime.kubernetes.namespace)]"
+  host: "[concat(variables('name'), variables('suffix'))]"
+  hasReadService: "[and(variables('fixedPrimary'), variables('replicated'))]"
+  # Containers read the secrets of Radius.* types from the Secret that properties.secrets.name names.
+  hasConnection: "[and(startsWith(parameters('context').resource.type, 'Radius.'), empty(variables('suppliedSecrets')))]"
+  connection: {secrets: {name: "[concat(variables('name'), '-connection')]"}}
+  selector: {app.kubernetes.io/instance: "[variables('name')]"}
+  labels:
+    app.kubernetes.io/name: "[variables('product')]"
+    app.kubernetes.io/instance: "[variables('name')]"
+    app.kubernetes.io/managed-by: radial
+  ports: [{name: "[variables('product')]", port: "[variables('port')]", targetPort: "[variables('port')]"}]
+  sharedSettings:
+    NAME: "[variables('name')]"
+    HOST: "[variables('host')]"
+    DOMAIN: "[concat(variables('name'), '-pods', variables('suffix'))]"
+    HOME: /tmp
+  ownSecrets:
+    PASSWORD: {name: "[variables('name')]", key: password}
+    INTERNAL_KEY: {name: "[variables('name')]", key: internalKey}
+  # Doubling $ keeps Kubernetes from expanding $(NAME) in the user's text.
+  env: >-
+    [concat(
+    map(items(union(variables('sharedSettings'), variables('settings'))),
+    lambda('e', createObject('name', lambdaVariables('e').key, 'value', replace(lambdaVariables('e').value, '$', '$$')))),
+    map(items(union(variables('ownSecrets'), variables('suppliedSecrets'))),
+    lambda('e', createObject('name', lambdaVariables('e').key, 'valueFrom', createObject('secretKeyRef', lambdaVariables('e').value)))))]
+  size: "[string(coalesce(tryGet(variables('properties'), 'size'), 'S'))]"
+  defaultResources:
+    requests: {cpu: 50m, memory: "[coalesce(tryGet(variables('memory'), variables('size')), variables('memory').S)]"}
+  podSecurity:
+    runAsNonRoot: true
+    runAsUser: "[variables('user')]"
+    runAsGroup: "[variables('user')]"
+    fsGroup: "[variables('user')]"
+    fsGroupChangePolicy: OnRootMismatch
+    seccompProfile: {type: RuntimeDefault}
+  containerSecurity: {allowPrivilegeEscalation: false, runAsNonRoot: true, capabilities: {drop: [ALL]}}
+  claimSpec: >-
+    [union(createObject('accessModes', createArray('ReadWriteOnce')),
+    if(empty(parameters('storageClass')), createObject(), createObject('storageClassName', parameters('storageClass'))))]
+  dataSize: {resources: {requests: {storage: "[parameters('storage')]"}}}
+  backupSize: {resources: {requests: {storage: "[parameters('backupStorage')]"}}}
+  dataClaims:
+    - metadata: {name: data, namespace: "[parameters('context').runtime.kubernetes.namespace]"}
+      spec: "[union(variables('claimSpec'), variables('dataSize'))]"
+  ephemeralVolumes: [{name: data, emptyDir: {}}]
+  backupName: "[concat(variables('name'), '-backup')]"
+resources:
+  secret:
+    import: kubernetes
+    type: core/Secret@v1
+    properties:
+      metadata:
+        name: "[variables('name')]"
+        labels: "[variables('labels')]"
+        annotations: {radapp.io/keep: "[if(empty(variables('suppliedPassword')), 'password,internalKey', 'internalKey')]"}
+      stringData:
+        password: "[if(empty(variables('suppliedPassword')), parameters('generated'), variables('suppliedPassword'))]"
+        internalKey: "[parameters('generatedKey')]"
+  connection:
+    condition: "[variables('hasConnection')]"
+    import: kubernetes
+    type: core/Secret@v1
+    dependsOn: [secret]
+    properties:
+      metadata: {name: "[variables('connection').secrets.name]", labels: "[variables('labels')]"}
+  service:
+    import: kubernetes
+    type: core/Service@v1
+    properties:
+      metadata: {name: "[variables('name')]", labels: "[variables('labels')]"}
+      spec:
+        selector: >-
+          [union(variables('selector'),
+          if(variables('fixedPrimary'), createObject('apps.kubernetes.io/pod-index', '0'), createObject()))]
+        ports: "[variables('ports')]"
+  readService:
+    condition: "[variables('hasReadService')]"
+    import: kubernetes
+    type: core/Service@v1
+    properties:
+      metadata: {name: "[concat(variables('name'), '-read')]", labels: "[variables('labels')]"}
+      spec: {selector: "[variables('selector')]", ports: "[variables('ports')]"}
+  podsService:
+    import: kubernetes
+    type: core/Service@v1
+    properties:
+      metadata: {name: "[concat(variables('name'), '-pods')]", labels: "[variables('labels')]"}
+      spec: {clusterIP: None, publishNotReadyAddresses: true, selector: "[variables('selector')]", ports: "[variables('ports')]"}
+  server:
+    import: kubernetes
+    type: apps/StatefulSet@v1
+    dependsOn: [secret]
+    properties:
+      metadata: {name: "[variables('name')]", labels: "[variables('labels')]"}
+      spec:
+        replicas: "[parameters('replicas')]"
+        serviceName: "[concat(variables('name'), '-pods')]"
+        podManagementPolicy: Parallel # After a full stop, members of a cluster wait for each other.
+        selector: {matchLabels: "[variables('selector')]"}
+        persistentVolumeClaimRetentionPolicy:
+          whenDeleted: Delete
+          whenScaled: "[if(variables('fixedPrimary'), 'Delete', 'Retain')]"
+        volumeClaimTemplates: "[if(empty(parameters('storage')), createArray(), variables('dataClaims'))]"
+        template:
+          metadata:
+            labels: "[variables('labels')]"
+            # A new password restarts the servers, which then apply it. The secret key prevents guessing from the hash.
+            annotations: >-
+              [if(empty(variables('suppliedPassword')), createObject(), createObject('radapp.io/password-version',
+              concat('v-', take(replace(guid(reference('secret').data.internalKey, variables('suppliedPassword')), '-', ''), 13))))]
+          spec:
+            automountServiceAccountToken: false
+            enableServiceLinks: false
+            securityContext: "[variables('podSecurity')]"
+            topologySpreadConstraints:
+              - maxSkew: 1
+                topologyKey: kubernetes.io/hostname
+                whenUnsatisfiable: ScheduleAnyway
+                labelSelector: {matchLabels: "[variables('selector')]"}
+            containers:
+              - name: "[variables('product')]"
+                image: "[parameters('image')]"
+                command: ["[variables('shell')]", -c, "[variables('scripts').start]"]
+                workingDir: /data
+                env: "[variables('env')]"
+                ports: [{name: "[variables('product')]", containerPort: "[variables('port')]"}]
+                resources: "[if(empty(parameters('resources')), variables('defaultResources'), parameters('resources'))]"
+                startupProbe: # Copying the data to a new replica may take up to a day.
+                  exec: {command: [sh, -c, "[variables('startedCommand')]"]}
+                  periodSeconds: 1
+                  failureThreshold: 86400
+                readinessProbe: {tcpSocket: {port: "[variables('port')]"}, periodSeconds: 2}
+                securityContext: "[variables('containerSecurity')]"
+                volumeMounts: [{name: data, mountPath: /data}]
+            volumes: "[if(empty(parameters('storage')), variables('ephemeralVolumes'), createArray())]"
+  backupClaim:
+    condition: "[and(not(empty(parameters('backupSchedule'))), empty(parameters('backupClaim')))]"
+    import: kubernetes
+    type: core/PersistentVolumeClaim@v1
+    properties:
+      metadata: {name: "[variables('backupName')]", labels: "[variables('labels')]"}
+      spec: "[union(variables('claimSpec'), variables('backupSize'))]"
+  backup:
+    condition: "[not(empty(parameters('backupSchedule')))]"
+    import: kubernetes
+    type: batch/CronJob@v1
+    dependsOn: [server, backupClaim]
+    properties:
+      metadata: {name: "[variables('backupName')]", labels: "[variables('labels')]"}
+      spec:
+        schedule: "[parameters('backupSchedule')]"
+        timeZone: Etc/UTC
+        concurrencyPolicy: Forbid
+        jobTemplate:
+          spec:
+            backoffLimit: 2
+            activeDeadlineSeconds: 21600 # A backup that hangs must not block all later ones.
+            template:
+              metadata: {labels: {app.kubernetes.io/instance: "[variables('backupName')]"}}
+              spec:
+                restartPolicy: Never
+                automountServiceAccountToken: false
+                enableServiceLinks: false
+                securityContext: "[variables('podSecurity')]"
+                containers:
+                  - name: backup
+                    image: "[variables('backupImage')]"
+                    command: ["[variables('shell')]", -c, "[variables('scripts').rotate]"]
+                    args: ["[variables('shell')]", "[variables('scripts').backup]"]
+                    workingDir: /backup
+                    env: >-
+                      [concat(createArray(createObject('name', 'BACKUP_KEEP', 'value', string(parameters('backupKeep')))),
+                      variables('env'))]
+                    resources: {requests: {cpu: 50m, memory: 64Mi}}
+                    securityContext: "[variables('containerSecurity')]"
+                    # The subPath hides all other data in the claim.
+                    volumeMounts: [{name: backup, mountPath: /backup, subPath: "[variables('name')]"}]
+                volumes:
+                  - name: backup
+                    persistentVolumeClaim:
+                      claimName: "[if(empty(parameters('backupClaim')), variables('backupName'), parameters('backupClaim'))]"
+outputs:
+  result:
+    type: secureObject
+    value:
+      values: >-
+        [union(createObject('host', variables('host'), 'port', variables('port')), variables('values'),
+        if(variables('hasConnection'), variables('connection'), createObject()),
+        if(variables('hasReadService'), createObject('readHost', concat(variables('name'), '-read', variables('suffix'))), createObject()))]

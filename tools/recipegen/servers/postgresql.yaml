@@ -1,0 +1,31 @@
+metadata: {description: "A PostgreSQL server with one database and optional read replicas."}
+parameters:
+  image: {defaultValue: "docker.io/library/postgres:17"}
+variables:
+  product: postgresql
+  port: 5432
+  memory: {S: 256Mi, M: 1Gi, L: 2Gi}
+  fixedPrimary: true
+  startedCommand: pg_isready -q -h 127.0.0.1 -U postgres
+  suppliedPassword: "[coalesce(tryGet(variables('properties'), 'password'), '')]"
+  settings:
+    DATABASE: "[coalesce(tryGet(variables('properties'), 'database'), 'postgres_db')]"
+    USERNAME: "[coalesce(tryGet(variables('properties'), 'username'), 'postgres')]"
+    INIT_SQL: "[coalesce(tryGet(variables('properties'), 'initSql'), '')]"
+    PGDATA: /data/postgresql
+    PGHOST: /tmp
+  serverProblems:
+    - >-
+      [if(greater(length(base64(variables('settings').INIT_SQL)), 160000),
+      'The property initSql is larger than 120 kB: load the data with a Job instead.', '')]
+  values: {port: "5432", database: "[variables('settings').DATABASE]", username: "[variables('settings').USERNAME]"}
+outputs:
+  result:
+    value:
+      secrets: &secrets
+        password: "[base64ToString(reference('secret').data.password)]"
+        url: &url >-
+          [format('postgresql://{0}:{1}@{2}:5432/{3}?sslmode=disable', uriComponent(variables('settings').USERNAME),
+          uriComponent(base64ToString(reference('secret').data.password)), variables('host'), uriComponent(variables('settings').DATABASE))]
+        connectionString: *url
+resources: {connection: {properties: {stringData: *secrets}}}

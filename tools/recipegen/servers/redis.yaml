@@ -1,0 +1,21 @@
+metadata: {description: "A Redis server with optional read replicas."}
+parameters:
+  image: {defaultValue: "docker.io/library/redis:7.4"}
+variables:
+  product: redis
+  port: 6379
+  memory: {S: 64Mi, M: 512Mi, L: 1Gi}
+  fixedPrimary: true
+  settings: {}
+  values: {username: default, tls: false}
+outputs:
+  result:
+    value:
+      secrets: &secrets
+        password: "[base64ToString(reference('secret').data.password)]"
+        url: >-
+          [format('redis://default:{0}@{1}:6379/0', uriComponent(base64ToString(reference('secret').data.password)), variables('host'))]
+        connectionString: >-
+          [format('{0}:6379,password={1},ssl=False,abortConnect=False',
+          variables('host'), base64ToString(reference('secret').data.password))]
+resources: {connection: {properties: {stringData: *secrets}}}
