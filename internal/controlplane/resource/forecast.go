@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -243,7 +242,7 @@ func summarize(ctx context.Context, preview recipe.Preview, outputs []string) ar
 			Address: redact.Text(ctx, c.Address), Action: string(c.Action), Paths: redactAll(c.Paths), Reason: redact.Text(ctx, c.Reason),
 		}
 		if !c.ID.IsZero() {
-			o.ID = redact.Text(ctx, c.ID.String())
+			o.ID = c.ID.String() // IDs are public in a resource's status, even though secret URLs contain their names.
 		}
 		out.Objects = append(out.Objects, o)
 	}
@@ -263,7 +262,7 @@ func failCollisions(resources []arm.ResourceForecast) {
 	created := map[string]bool{}
 	for i, r := range resources {
 		for _, o := range r.Objects {
-			if o.ID == "" || o.Action != string(recipe.ActionCreate) || strings.Contains(o.ID, redact.Mark) {
+			if o.ID == "" || o.Action != string(recipe.ActionCreate) {
 				continue
 			}
 			if created[o.ID] {

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 	"sync/atomic"
 
@@ -156,6 +157,13 @@ func withoutInstanceFields(o *unstructured.Unstructured) map[string]any {
 // nameReplacers exchange the names and the address of an object for placeholders that cannot occur in JSON, and back.
 func nameReplacers(a objectHandle, live *unstructured.Unstructured) (anonymize, restore *strings.Replacer) {
 	names := []string{a.owner.String(), ownerHash(a.owner), live.GetName()}
+	// The name is often a label's value with a suffix.
+	for _, value := range slices.Backward(slices.Sorted(maps.Values(live.GetLabels()))) {
+		if value != "" && strings.HasPrefix(live.GetName(), value) {
+			names = append(names, value)
+			break
+		}
+	}
 	if address, _, _ := unstructured.NestedString(live.Object, "spec", "clusterIP"); address != "" && address != "None" {
 		names = append(names, address)
 	}
