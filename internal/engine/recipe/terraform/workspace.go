@@ -230,6 +230,7 @@ func (w *workspace) env() []string {
 		"CHECKPOINT_DISABLE=1", "TF_IN_AUTOMATION=1", "TF_INPUT=0", "TF_CLI_CONFIG_FILE="+filepath.Join(w.dir, cliConfigFile),
 		"TF_HTTP_ADDRESS="+w.url+"/state", "KUBE_CONFIG_PATH="+kubeconfig, "KUBECONFIG="+kubeconfig,
 		"TF_LOG_PATH="+os.DevNull,  // Debug logs contain secrets.
+		"GOGC=200",                 // Providers start several times in a run, and spend much of each start collecting garbage.
 		"PLUGIN_UNIX_SOCKET_DIR=.", // A socket's absolute path may be too long.
 	)
 }
