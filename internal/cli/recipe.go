@@ -26,7 +26,7 @@ func recipeCommand(f *factory) *cobra.Command {
 		"environment name or id (default: the one set by radial env switch, or \"default\")")
 	c.PersistentFlags().StringVarP(&o.group, "group", "g", "", "resource group of the environment (default: search all groups)")
 	c.AddCommand(recipeList(f, o), recipeShow(f, o), recipeRegister(f, o), recipeUnregister(f, o), recipePublish(f))
-	c.AddCommand(recipeWhatIf(f, o), recipeRollout(f, o))
+	c.AddCommand(recipeTest(f), recipeWhatIf(f, o), recipeRollout(f, o))
 	return c
 }
 

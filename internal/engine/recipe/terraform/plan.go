@@ -18,10 +18,31 @@ import (
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
 
-// Plan returns the plan of a run in the format of `tofu show -json`, which contains secrets. It changes nothing.
-func (d *Driver) Plan(ctx context.Context, run recipe.Run) ([]byte, error) {
-	_, plan, err := d.plan(ctx, run)
-	return plan, err
+// Plan is the plan of a run.
+type Plan struct {
+	// JSON has the format of `tofu show -json`, and contains secrets.
+	JSON []byte
+	// Result converts the values of the plan's outputs to a result, with the checks of an apply.
+	Result func(outputs map[string]any) (recipe.Result, error)
+}
+
+// Plan returns the plan of a run. It changes nothing.
+func (d *Driver) Plan(ctx context.Context, run recipe.Run) (Plan, error) {
+	j, plan, err := d.plan(ctx, run)
+	if err != nil {
+		return Plan{}, err
+	}
+	return Plan{JSON: plan, Result: func(values map[string]any) (recipe.Result, error) {
+		outputs := object{}
+		for name, v := range values {
+			outputs[name] = object{"value": v}
+		}
+		state, err := json.Marshal(object{"outputs": outputs})
+		if err != nil {
+			return recipe.Result{}, err
+		}
+		return readResult(state, j.module, run.Definition)
+	}}, nil
 }
 
 // Preview implements [recipe.Previewer].

@@ -1,0 +1,104 @@
+package kubernetes
+
+import (
+	"context"
+	"strings"
+	"sync"
+
+	"github.com/google/uuid"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/sets"
+	"sigs.k8s.io/cli-utils/pkg/kstatus/status"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extension"
+)
+
+// clusterScoped lists the common kinds that have no namespace, since there is no discovery without a cluster.
+var clusterScoped = sets.New("Namespace", "PersistentVolume", "StorageClass", "ClusterRole", "ClusterRoleBinding",
+	"CustomResourceDefinition", "PriorityClass", "RuntimeClass", "IngressClass", "GatewayClass", "APIService", "CSIDriver",
+	"MutatingWebhookConfiguration", "ValidatingWebhookConfiguration", "ValidatingAdmissionPolicy", "ValidatingAdmissionPolicyBinding")
+
+// Offline is a resolver that collects objects in memory, for tests of recipes. It prepares them as a [Target] does,
+// but nothing defaults, admits or runs them. The zero value is ready to use.
+type Offline struct {
+	objects sync.Map // from the text of an ID to an object that is never modified
+}
+
+// Resolve implements [extension.Resolver].
+func (m *Offline) Resolve(_ context.Context, _ *extension.RunCache, s extension.Scope, _ extension.Secrets) (extension.Target, error) {
+	if !strings.EqualFold(s.Extension, "Kubernetes") {
+		return nil, core.Errorf(core.CodeTarget, "the extension %q is not available in recipe tests", s.Extension)
+	}
+	return offlineTarget{m, (&Cluster{name: core.LocalCluster}).Target(s.Namespace)}, nil
+}
+
+// Object returns a copy of the object with an ID, or nil if there is none.
+func (m *Offline) Object(id core.ID) *unstructured.Unstructured {
+	if o, ok := m.objects.Load(id.String()); ok {
+		return o.(*unstructured.Unstructured).DeepCopy()
+	}
+	return nil
+}
+
+type offlineTarget struct {
+	*Offline
+	target *Target
+}
+
+// Preview implements [extension.Target].
+func (t offlineTarget) Preview(_ context.Context, r extension.Resource) (extension.State, error) {
+	gvk, err := groupVersionKind(r.Type, r.APIVersion)
+	if err != nil {
+		return extension.State{}, err
+	}
+	o, err := t.target.object(gvk, kind{namespaced: !clusterScoped.Has(gvk.Kind)}, r.Properties)
+	if err != nil {
+		return extension.State{}, err
+	}
+	return extension.State{Ref: t.target.c.ref(o, r.Owner), Properties: o.Object}, nil
+}
+
+// Apply implements [extension.Target].
+func (t offlineTarget) Apply(ctx context.Context, r extension.Resource) (extension.State, error) {
+	s, err := t.Preview(ctx, r)
+	if err != nil {
+		return s, err
+	}
+	o := &unstructured.Unstructured{Object: s.Properties}
+	if err := prepareSecret(o, t.Object(s.Ref.ID)); err != nil {
+		return extension.State{}, core.Errorf(core.CodeInvalidTemplate, "Secret %s: %w", o.GetName(), err)
+	}
+	s.Ref.UID = uuid.NewSHA1(uuid.NameSpaceURL, []byte(s.Ref.ID.String())).String()
+	o.SetUID(types.UID(s.Ref.UID))
+	t.objects.Store(s.Ref.ID.String(), o.DeepCopy())
+	return s, nil
+}
+
+// Get implements [extension.Target].
+func (t offlineTarget) Get(_ context.Context, ref extension.Ref) (extension.State, error) {
+	o := t.Object(ref.ID)
+	if o == nil {
+		return extension.State{}, core.Errorf(core.CodeNotFound, "%s %s does not exist", ref.Type, ref.ID.Name())
+	}
+	return extension.State{Ref: t.target.c.ref(o, ref.Owner), Properties: o.Object}, nil
+}
+
+// Delete implements [extension.Target].
+func (t offlineTarget) Delete(_ context.Context, ref extension.Ref) error {
+	t.objects.Delete(ref.ID.String())
+	return nil
+}
+
+// ConfigID implements [extension.Target].
+func (offlineTarget) ConfigID(context.Context) (string, error) { return "", nil }
+
+// Ready reports whether an object is ready by the rules of [Target.Apply], and otherwise why it is not.
+func Ready(o *unstructured.Unstructured) (ready bool, reason string) {
+	result, err := computeStatus(o)
+	if err != nil {
+		return false, err.Error()
+	}
+	return result.Status == status.CurrentStatus, result.Message
+}
