@@ -242,6 +242,7 @@ test-realnode: programs $(BIN)/registry buildkit
 test-realnode: realnode ## Test real pods on this machine (needs root; modifies the host and restores it afterwards)
 	cd devcluster && $(REAL_NODE_TEST) ./e2e
 	$(REAL_NODE_TEST) ./test/images
+	$(REAL_NODE_TEST) ./internal/cli
 
 # Packages with crash or race tests read RADIAL_FAULT. A normal run samples their fault injection points, and `make
 # fault` runs all of them.

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -257,4 +258,27 @@ func TestRecipeTestFindsAReplacedSecretAndSavesTheStateOfAFailedDestroy(t *testi
 			t.Errorf("%s does not contain the remaining resource: %v", file, err)
 		}
 	}
+}
+
+func TestRecipeTestChecksTheDataOnARealNode(t *testing.T) {
+	const image = "localhost/filestore:1"
+	cluster, e := clustertest.RealNode(t), newRecipeExample(t)
+	kubeconfig, program := filepath.Join(e.dir, "kubeconfig"), filepath.Join(e.dir, "filestore")
+	clustertest.WriteKubeconfig(t, kubeconfig, cluster.Config)
+	t.Setenv("CGO_ENABLED", "0")
+	for _, c := range []*exec.Cmd{
+		exec.Command("go", "build", "-o", program, "./testdata/filestore"),
+		exec.Command(clustertest.Program(t, "devcluster"), "load", image, program),
+	} {
+		if out, err := c.CombinedOutput(); err != nil {
+			t.Fatalf("%s: %v\n%s", c, err, out)
+		}
+	}
+	e.write(e.file, `{recipe: cache.json, cases: [{name: data, parameters: {image: &image "`+image+`"},
+    upgrade: {from: cache-1.0.json, seed: {image: *image, args: [PUT]}, verify: {image: *image, args: [GET]}}}]}`)
+	flags := []string{"--cluster", "--kubeconfig", kubeconfig, "--strict"}
+	e.edit("cache.json", `"--appendonly"`, `"--restarts-the-server"`)
+	e.run(0, "passed: 1,", flags...)
+	e.edit("cache.json", `"/data"`, `"/elsewhere"`)
+	e.run(1, "[secret]: 404 Not Found", flags...)
 }

@@ -78,6 +78,7 @@ type upgrade struct {
 type podStep struct {
 	Image   string   `json:"image"`
 	Command []string `json:"command"`
+	Args    []string `json:"args"`
 }
 
 const (

@@ -117,7 +117,7 @@ func (in *instance) runPod(ctx context.Context, name string, s *podStep, o outco
 	pod, err := api.Pods(in.namespace).Create(ctx, &corev1.Pod{ObjectMeta: generatedMeta(name), Spec: corev1.PodSpec{
 		RestartPolicy: corev1.RestartPolicyNever, AutomountServiceAccountToken: new(bool),
 		Containers: []corev1.Container{{
-			Name: name, Image: s.Image, Command: s.Command, EnvFrom: []corev1.EnvFromSource{{SecretRef: from}},
+			Name: name, Image: s.Image, Command: s.Command, Args: s.Args, EnvFrom: []corev1.EnvFromSource{{SecretRef: from}},
 			TerminationMessagePolicy: corev1.TerminationMessageFallbackToLogsOnError,
 		}},
 	}}, metav1.CreateOptions{})
