@@ -123,7 +123,7 @@ func generateRootModule(t *testing.T, name string, recorded rootModule) (generat
 		Program: filepath.Join(dir, "print"), Dir: t.TempDir(), AllowFiles: true, State: tfstate.New(tfstate.Options{}),
 	}).Plan(t.Context(), run)
 	if err == nil {
-		err = json.Unmarshal(raw, &generated)
+		err = json.Unmarshal(raw.JSON, &generated)
 	}
 	if err != nil {
 		t.Fatal(err)
