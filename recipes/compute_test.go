@@ -219,6 +219,9 @@ func TestContainersRunWithConnectionsVolumesAndAutoscaler(t *testing.T) {
 		if n := len(f.objects()); n != 1 {
 			f.Errorf("got %d objects, want only the Deployment", n)
 		}
+		f.must(f.tryProperties(`{replicas: 0, containers: {web: {image: "web:2"}}}`))
+		f.must(f.tryProperties(`{autoScaling: {metrics: []}, containers: {web: {image: "web:2"}}}`))
+		f.wantFields("Deployment", "shop", `spec: {replicas: 1}`)
 		f.wantMessage(f.tryProperties(`{restartPolicy: Never, containers: {web: {image: "web:2"}}}`), "remove properties.restartPolicy")
 	})
 }

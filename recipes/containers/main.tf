@@ -23,7 +23,7 @@ locals {
   }
   selector   = { "radapp.io/resource" = var.context.resource.name }
   replicas   = try(local.properties.replicas, 1)
-  autoscaled = can(local.properties.autoScaling) && local.replicas > 0
+  autoscaled = can(local.properties.autoScaling)
 
   # The enabled connections, by the prefix of their environment variables.
   connections = {
@@ -65,6 +65,11 @@ locals {
   metrics = [for m in try(local.properties.autoScaling.metrics, []) : merge(m, {
     target_type = can(m.target.averageUtilization) ? "Utilization" : can(m.target.averageValue) ? "AverageValue" : "Value"
   })]
+}
+
+# An autoscaler ignores a Deployment without replicas, so stopping and starting replace the Deployment.
+resource "terraform_data" "stopped" {
+  input = local.replicas == 0
 }
 
 resource "kubernetes_deployment_v1" "deployment" {
@@ -304,6 +309,7 @@ resource "kubernetes_deployment_v1" "deployment" {
   }
 
   lifecycle {
+    replace_triggered_by = [terraform_data.stopped]
     precondition {
       condition     = try(local.properties.restartPolicy, "Always") == "Always"
       error_message = "A Deployment always restarts its containers: remove properties.restartPolicy."
