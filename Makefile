@@ -31,7 +31,7 @@ HELM3 ?= 3.19.0
 # Terraform recipes are tested with these programs and providers.
 OPENTOFU          ?= 1.11.5
 OPENTOFU_PACKAGES ?= opentofu $(OPENTOFU) terraform 1.15.5 \
-	terraform-provider-kubernetes 3.1.0 terraform-provider-random 3.9.0 terraform-provider-external 2.4.0
+	terraform-provider-kubernetes 3.1.0 terraform-provider-random 3.9.0 terraform-provider-external 2.4.0 terraform-provider-local 2.9.0
 
 # `make test` runs BuildKit and a real node where that is possible. CONTAINERS=0 leaves them out.
 ifndef CONTAINERS

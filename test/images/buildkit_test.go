@@ -149,12 +149,19 @@ func TestContributedRecipeRunsUnchanged(t *testing.T) {
 	if compiled == "" {
 		t.Skip("RADIUS_COMPILED is not set")
 	}
-	path := compiled + "/resource-types-contrib/Compute/containerImages/recipes/kubernetes/bicep/kubernetes-containerimages.json"
-	s, contexts := startBuilder(t, clustertest.Start(t))
+	dir := "file://" + compiled + "/resource-types-contrib/Compute/containerImages/recipes/kubernetes/"
+	s, contexts := startBuilder(t, clustertest.Start(t), tofutest.ServerFlags(t)...)
 	writeFile(t, contexts, "app/hello", "one")
-	parameters := object{"registry": ocitest.Registry(t, ""), "registrySecretName": "login"}
-	i := s.register(t, imageType, "", object{"templateKind": "bicep", "templatePath": "file://" + path, "parameters": parameters})
-	i.push(object{"build": object{"source": contexts + "/app", "args": object{"GREETING": "hello"}}})
+	for kind, path := range map[string]string{"bicep": "bicep/kubernetes-containerimages.json", "terraform": "terraform"} {
+		t.Run(kind, func(t *testing.T) {
+			parameters := object{"registry": ocitest.Registry(t, ""), "registrySecretName": "login"}
+			i := s.register(t, imageType, "", object{"templateKind": kind, "templatePath": dir + path, "parameters": parameters})
+			i.push(object{"build": object{"source": contexts + "/app", "args": object{"GREETING": "hello"}}})
+			deleted, err := s.Delete(t.Context(), i.id, imageVersion, "")
+			must(t, err)
+			must(t, s.Wait(t.Context(), deleted.Token))
+		})
+	}
 }
 
 func TestBundledRecipeRefusesInvalidProperties(t *testing.T) {
