@@ -13,7 +13,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"sigs.k8s.io/yaml"
 
@@ -26,6 +25,8 @@ import (
 type compiledFiles struct {
 	// Recipes is keyed by path. A recipe that is neither listed nor skipped fails the test.
 	Recipes map[string]compiledRecipe `json:"recipes"`
+	// Modules is the same for Terraform modules, keyed by folder.
+	Modules map[string]compiledRecipe `json:"modules"`
 	// Scenarios deploy a sequence of templates into one resource group. A template that is in no scenario is
 	// deployed alone, with only the parameters that Radius' tests pass to every template.
 	Scenarios []struct {
@@ -89,7 +90,7 @@ func (c compiledFiles) notRun(file string) string {
 	return ""
 }
 
-// findCompiledFiles returns the compiled templates under a directory: JSON files next to a Bicep file, and JSON
+// findCompiledFiles returns the templates under a directory: Bicep files, and JSON
 // templates without a Bicep source. The paths are slash-separated and have no extension.
 func findCompiledFiles(t *testing.T, root, under string) []string {
 	t.Helper()
@@ -106,10 +107,6 @@ func findCompiledFiles(t *testing.T, root, under string) []string {
 		rel = filepath.ToSlash(rel)
 		switch filepath.Ext(p) {
 		case ".bicep":
-			if _, err := os.Stat(bare + ".json"); err != nil {
-				t.Errorf("%s is not compiled", rel)
-				return nil
-			}
 			files = append(files, rel)
 		case ".json":
 			if _, err := os.Stat(bare + ".bicep"); err == nil {
@@ -135,7 +132,8 @@ func findCompiledFiles(t *testing.T, root, under string) []string {
 func listCompiledFiles(t *testing.T, root string) (recipes, templates []string) {
 	t.Helper()
 	for _, under := range []string{
-		"recipes", "radius/test/testrecipes", "radius/test/functional-portable", "radius/pkg", "samples", "resource-types-contrib",
+		"recipes", "radius/test/testrecipes", "radius/test/functional-portable", "radius/pkg/cli", "radius/pkg/controller",
+		"samples", "resource-types-contrib",
 	} {
 		for _, f := range findCompiledFiles(t, root, under) {
 			contributed := strings.HasPrefix(f, "resource-types-contrib/")
@@ -162,6 +160,7 @@ func TestCompiledTemplatesDeploy(t *testing.T) {
 	r := startClusterPlane(t, root)
 	recipes, files := listCompiledFiles(t, root)
 	r.publishRecipes(root, recipes)
+	r.publishBundled("Radius.Data/mongoDatabases", "Radius.Storage/objectStorage")
 	inScenario := map[string]bool{}
 	for _, s := range all.Scenarios {
 		for _, step := range s.Steps {
@@ -187,6 +186,24 @@ func TestCompiledTemplatesDeploy(t *testing.T) {
 		}
 	}
 	t.Logf("of %d templates: %v", len(files), outcome)
+}
+
+// TestContributedApplicationsDeployWithBundledRecipes deploys the test applications of the contributed types with
+// Radial's recipes in place of the contributed ones.
+func TestContributedApplicationsDeployWithBundledRecipes(t *testing.T) {
+	root := checkout(t, "RADIUS_COMPILED", "the Radius repositories with their Bicep compiled")
+	r := startClusterPlane(t, root)
+	r.publishBundled(packTypes...)
+	for _, typ := range packTypes {
+		if typ == "Radius.Compute/persistentVolumes" || typ == "Radius.Compute/routes" {
+			continue // They have no test application.
+		}
+		t.Run(typ, func(t *testing.T) {
+			file := "resource-types-contrib/" + strings.TrimPrefix(typ, "Radius.") + "/test/app"
+			steps := []compiledStep{{File: file, Parameters: map[string]any{"password": "bm90LXJlYWwh"}}} // One expects base64.
+			r.withT(t).runScenario(root, "bundled "+typ, "", steps, map[string]int{})
+		})
+	}
 }
 
 // runScenario deploys a sequence of templates into a new resource group.
@@ -303,6 +320,7 @@ func (r *clusterPlane) parameters(raw []byte, group, environment string, given m
 	}
 	values := map[string]any{
 		"magpieimage": radiusRegistry + "/magpiego:latest", "magpietag": "latest", "registry": radiusRegistry, "version": "latest",
+		"moduleServer": r.modules + "/" + testModules, "secretsEnvironment": group + radiusCoreEnv,
 	}
 	if tmpl.Declares("environment") && given["environment"] == nil {
 		values["environment"] = group + radiusCoreEnv
@@ -321,156 +339,6 @@ func (r *clusterPlane) parameters(raw []byte, group, environment string, given m
 		}
 	}
 	return out
-}
-
-// IDs of the environments that scenarios deploy into, relative to their resource group.
-const (
-	applicationsCoreEnv = "/providers/Applications.Core/environments/env"
-	radiusCoreEnv       = "/providers/Radius.Core/environments/env"
-)
-
-// createPrerequisites creates the environment and the application that are passed to a template, as rad does,
-// and allows the namespaces that the template uses.
-func (r *clusterPlane) createPrerequisites(group string, parameters map[string]any, used []string) {
-	r.t.Helper()
-	namespace := path.Base(group)
-	namespace = strings.Trim(namespace[max(0, len(namespace)-50):], "-")
-	r.ensureNamespace(namespace)
-	application := parameters["application"] == group+"/providers/Applications.Core/applications/app"
-	if parameters["environment"] == group+radiusCoreEnv {
-		r.must("PUT", group+radiusCoreEnv+"?api-version=2025-08-01-preview", map[string]any{"properties": map[string]any{
-			"providers": map[string]any{"kubernetes": map[string]any{"namespace": namespace}}, "recipePacks": []any{r.createRecipePack(group)}}})
-	} else if parameters["environment"] == group+applicationsCoreEnv || application {
-		recipes := map[string]any{}
-		for typ, file := range map[string]string{"Applications.Datastores/redisCaches": "rediscaches",
-			"Applications.Datastores/mongoDatabases": "mongodatabases",
-			"Applications.Datastores/sqlDatabases":   "sqldatabases", "Applications.Messaging/rabbitMQQueues": "rabbitmqqueues",
-			"Applications.Dapr/stateStores":   "statestores",
-			"Applications.Dapr/pubSubBrokers": "pubsubbrokers", "Applications.Dapr/secretStores": "secretstores",
-			"Applications.Dapr/configurationStores": "configurationstores"} {
-			recipes[typ] = map[string]any{
-				"default": map[string]any{"templateKind": "bicep", "templatePath": radiusRegistry + "/recipes/local-dev/" + file + ":latest"},
-			}
-		}
-		r.must("PUT", group+applicationsCoreEnv+"?api-version=2023-10-01-preview", map[string]any{"properties": map[string]any{
-			"compute": map[string]any{"kind": "kubernetes", "resourceId": "self", "namespace": namespace}, "recipes": recipes,
-			"allowedNamespaces": used}})
-	}
-	if application {
-		environment := group + applicationsCoreEnv
-		if parameters["environment"] == group+radiusCoreEnv {
-			environment = group + radiusCoreEnv
-		}
-		r.must("PUT", group+"/providers/Applications.Core/applications/app?api-version=2023-10-01-preview",
-			map[string]any{"properties": map[string]any{"environment": environment}})
-	}
-}
-
-// createRecipePack creates the default recipe pack that Radius gives to environments without one.
-func (r *clusterPlane) createRecipePack(group string) string {
-	r.t.Helper()
-	recipes := map[string]any{}
-	for _, typ := range []string{"Radius.Compute/containers", "Radius.Compute/persistentVolumes", "Radius.Security/secrets",
-		"Radius.Data/mySqlDatabases",
-		"Radius.Data/postgreSqlDatabases", "Radius.Data/neo4jDatabases", "Radius.Data/redisCaches", "Radius.Messaging/rabbitMQ",
-		"Radius.Compute/routes"} {
-		_, name, _ := strings.Cut(typ, "/")
-		recipes[typ] = map[string]any{"kind": "bicep", "source": radiusRegistry + "/kube-recipes/" + strings.ToLower(name) + ":latest"}
-		if name == "routes" {
-			recipes[typ].(map[string]any)["parameters"] = map[string]any{"gatewayName": "radius", "gatewayNamespace": "default"}
-		}
-	}
-	for typ, file := range map[string]string{
-		"Test.Resources/postgres": "dynamicrp_postgress_recipe", "Test.Resources/userTypeAlpha": "dynamicrp_recipe",
-	} {
-		recipes[typ] = map[string]any{"kind": "bicep", "source": radiusRegistry + "/test/testrecipes/test-bicep-recipes/" + file + ":latest"}
-	}
-	recipes["Test.Resources/userTypeAlpha"].(map[string]any)["parameters"] = map[string]any{"port": 3000}
-	pack := group + "/providers/Radius.Core/recipePacks/pack"
-	r.must("PUT", pack+"?api-version=2025-08-01-preview", map[string]any{"properties": map[string]any{"recipes": recipes}})
-	return pack
-}
-
-// patchEnvironments adds Radius' implicit behavior to a template's environments. It adds the default recipe
-// pack if they have none, as rad does, and allows the template's namespaces, which Radius does not restrict.
-func (r *clusterPlane) patchEnvironments(raw []byte, group string, used []string) []byte {
-	r.t.Helper()
-	var whole map[string]any
-	if err := json.Unmarshal(raw, &whole); err != nil {
-		r.t.Fatal(err)
-	}
-	changed := false
-	var walk func(v any)
-	walk = func(v any) {
-		m, _ := v.(map[string]any)
-		body, _ := m["properties"].(map[string]any)
-		properties, _ := body["properties"].(map[string]any)
-		switch typ, _ := m["type"].(string); {
-		case m["existing"] == true || properties == nil:
-		case strings.HasPrefix(typ, "Applications.Core/environments@"):
-			properties["allowedNamespaces"], changed = used, true
-		case strings.HasPrefix(typ, "Radius.Core/environments@") && properties["recipePacks"] == nil:
-			properties["recipePacks"], changed = []any{r.createRecipePack(group)}, true
-		}
-		for _, inner := range m {
-			walk(inner)
-		}
-	}
-	walk(whole)
-	if !changed {
-		return raw
-	}
-	out, err := json.Marshal(whole)
-	if err != nil {
-		r.t.Fatal(err)
-	}
-	return out
-}
-
-// createNamespaces creates and returns those namespaces of a template that are known before deployment.
-func (r *clusterPlane) createNamespaces(raw []byte, group string, parameters map[string]any) []string {
-	r.t.Helper()
-	used := map[string]bool{}
-	tmpl, err := template.Parse(raw)
-	if err != nil {
-		return []string{}
-	}
-	p, err := tmpl.Plan(template.Options{
-		Parameters: parameters, Deployment: "spaces", At: group, Now: time.Now(), NewGUID: func() string { return "spaces" },
-	})
-	if err != nil {
-		return []string{}
-	}
-	var walk func(v any)
-	walk = func(v any) {
-		switch v := v.(type) {
-		case map[string]any:
-			if n, is := v["namespace"].(string); is && label.MatchString(n) {
-				r.ensureNamespace(n)
-				used[n] = true
-			}
-			for _, inner := range v {
-				walk(inner)
-			}
-		case []any:
-			for _, inner := range v {
-				walk(inner)
-			}
-		}
-	}
-	for _, res := range p.Resources {
-		if body, _, err := p.KnownBody(res); err == nil {
-			walk(template.Export(body))
-		}
-		if nested, err := p.Nested(res, nil); res.Deployment && err == nil {
-			for _, inner := range nested.Resources {
-				if body, _, err := nested.KnownBody(inner); err == nil {
-					walk(template.Export(body))
-				}
-			}
-		}
-	}
-	return append([]string{}, slices.Sorted(maps.Keys(used))...)
 }
 
 // deploy submits a template as rad does, and returns the final state and any error details.

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/google/uuid"
-	apiextensions "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -26,10 +25,15 @@ import (
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/recipe/template"
+	"github.com/radial-project/radial/internal/engine/recipe/terraform"
+	"github.com/radial-project/radial/internal/engine/recipe/terraform/tfstate"
+	"github.com/radial-project/radial/internal/engine/recipeconfig"
 	"github.com/radial-project/radial/internal/engine/scope"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/crdtest"
 	"github.com/radial-project/radial/internal/testenv/ocitest"
 	"github.com/radial-project/radial/internal/testenv/servertest"
+	"github.com/radial-project/radial/internal/testenv/tofutest"
 )
 
 func TestMain(m *testing.M) { clustertest.Main(m) }
@@ -42,6 +46,7 @@ type clusterPlane struct {
 	*plane
 	objects  dynamic.Interface
 	registry string
+	modules  string // the URL of the module server
 }
 
 // mirrorFetcher redirects references to radiusRegistry to the test's registry.
@@ -68,68 +73,33 @@ func startClusterPlane(t *testing.T, root string) *clusterPlane {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := &clusterPlane{objects: objects, registry: ocitest.Registry(t, "")}
+	r := &clusterPlane{objects: objects, registry: ocitest.Registry(t, ""), modules: serveModules(t, root)}
 	fetcher := mirrorFetcher{oci.New(oci.Options{}), r.registry}
 	resolver := scope.NewResolver(map[string]scope.Connect{core.LocalCluster: func(context.Context) (*kubernetes.Cluster, error) {
 		return kubernetes.New(core.LocalCluster, &config, kubernetes.Options{})
 	}})
+	modules := terraform.New(terraform.Options{
+		Program: tofutest.Program(t), Mirror: tofutest.Mirror(t), Resolver: resolver, State: tfstate.New(tfstate.Options{Resolver: resolver}),
+	})
 	r.plane = &plane{t: t, Plane: servertest.StartWith(t, func(o *server.Options) {
 		o.Types = manifest.NewRegistry(manifest.Builtin()...)
 		driver := template.New(template.Options{Fetcher: fetcher, Resolver: resolver, Now: time.Now, NewGUID: uuid.NewString})
+		load := func(ctx context.Context, id core.ID) (core.Resource, error) {
+			res, _, err := o.Store.Get(ctx, id)
+			return res, err
+		}
 		o.Recipes = recipe.NewEngine(recipe.Options{
-			Drivers:  map[string]recipe.Driver{"bicep": driver, "template": driver},
+			Drivers:  map[string]recipe.Driver{"bicep": driver, "template": driver, terraform.Kind: modules},
 			Rendered: container.Drivers(container.NewRenderer(container.RendererOptions{Resolver: resolver})), Canonical: o.Types.Canonical,
-			Load: func(ctx context.Context, id core.ID) (core.Resource, error) {
-				res, _, err := o.Store.Get(ctx, id)
-				return res, err
-			},
+			Load: load, Config: &recipeconfig.Reader{Load: load, Open: o.Sealer.Open, Resolver: resolver},
 		})
 		o.Deployments = server.DeploymentOptions{Resolver: resolver, Base: extension.Scope{Cluster: core.LocalCluster}}
 	})}
-	r.installCRDs()
+	crdtest.Schemaless(t, &config, "dapr.io", "v1alpha1", "Component")
+	crdtest.GatewayAPI(t, &config)
 	r.createStorage()
 	r.registerTypes(root)
 	return r
-}
-
-// installCRDs installs schemaless CRDs for Dapr and the Gateway API.
-func (r *clusterPlane) installCRDs() {
-	r.t.Helper()
-	crds := r.objects.Resource(schema.GroupVersionResource{
-		Group: apiextensions.GroupName, Version: "v1", Resource: "customresourcedefinitions",
-	})
-	for _, k := range []struct{ group, version, kind, plural string }{
-		{"dapr.io", "v1alpha1", "Component", "components"},
-		{"gateway.networking.k8s.io", "v1", "HTTPRoute", "httproutes"},
-		{"gateway.networking.k8s.io", "v1alpha2", "TLSRoute", "tlsroutes"},
-		{"gateway.networking.k8s.io", "v1alpha2", "TCPRoute", "tcproutes"},
-		{"gateway.networking.k8s.io", "v1alpha2", "UDPRoute", "udproutes"},
-	} {
-		name := k.plural + "." + k.group
-		crd := &unstructured.Unstructured{Object: map[string]any{
-			"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition",
-			"metadata": map[string]any{"name": name, "annotations": map[string]any{"api-approved.kubernetes.io": "unapproved, a test"}},
-			"spec": map[string]any{
-				"group": k.group, "scope": "Namespaced", "names": map[string]any{"kind": k.kind, "plural": k.plural},
-				"versions": []any{map[string]any{"name": k.version, "served": true, "storage": true,
-					"schema": map[string]any{"openAPIV3Schema": map[string]any{"type": "object", "x-kubernetes-preserve-unknown-fields": true}}}},
-			},
-		}}
-		if _, err := crds.Create(r.t.Context(), crd, metav1.CreateOptions{}); err != nil && !apierrors.IsAlreadyExists(err) {
-			r.t.Fatal(err)
-		}
-		w, err := crds.Watch(r.t.Context(), metav1.ListOptions{FieldSelector: "metadata.name=" + name})
-		if err != nil {
-			r.t.Fatal(err)
-		}
-		for event := range w.ResultChan() {
-			o, _ := event.Object.(*unstructured.Unstructured)
-			if strings.Contains(fmt.Sprint(o.Object["status"]), "type:Established") {
-				break
-			}
-		}
-		w.Stop()
-	}
 }
 
 // createStorage creates a default StorageClass that binds on first use, as in typical development clusters, and
@@ -144,7 +114,7 @@ func (r *clusterPlane) createStorage() {
 	if err != nil && !apierrors.IsAlreadyExists(err) {
 		r.t.Fatal(err)
 	}
-	for i := range 4 {
+	for i := range 20 {
 		volume := &unstructured.Unstructured{Object: map[string]any{
 			"apiVersion": "v1", "kind": "PersistentVolume", "metadata": map[string]any{"name": fmt.Sprintf("standard-%d", i)},
 			"spec": map[string]any{"storageClassName": "standard", "capacity": map[string]any{"storage": "20Gi"},

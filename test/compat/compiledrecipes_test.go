@@ -1,6 +1,7 @@
 package compat
 
 import (
+	"cmp"
 	"encoding/json"
 	"maps"
 	"os"
@@ -19,12 +20,18 @@ func TestCompiledRecipesProvision(t *testing.T) {
 	r := startClusterPlane(t, root)
 	files, _ := listCompiledFiles(t, root)
 	r.publishRecipes(root, files)
-	listed := maps.Clone(all.Recipes)
+	r.runRecipes(root, "bicep", files, all.Recipes, all.notRun)
+}
+
+// runRecipes runs the recipes of one kind. Each must either be listed or have a reason not to run.
+func (r *clusterPlane) runRecipes(root, kind string, files []string, listed map[string]compiledRecipe, notRun func(string) string) {
+	t := r.t
+	listed = maps.Clone(listed)
 	ran := 0
 	for _, file := range files {
 		spec, is := listed[file]
 		delete(listed, file)
-		if why := all.notRun(file); why != "" {
+		if why := notRun(file); why != "" {
 			if is {
 				t.Errorf("%s is listed under both recipes and notRun", file)
 			}
@@ -36,7 +43,7 @@ func TestCompiledRecipesProvision(t *testing.T) {
 			continue
 		}
 		t.Run(file, func(t *testing.T) {
-			r.withT(t).runRecipe(root, file, spec)
+			r.withT(t).runRecipe(root, kind, file, spec)
 			ran++
 		})
 	}
@@ -76,42 +83,51 @@ func (r *clusterPlane) publishRecipes(root string, files []string) {
 			continue // It would overwrite the Kubernetes recipe of the same name.
 		}
 		raw, err := os.ReadFile(filepath.Join(root, filepath.FromSlash(f)+".json"))
-		if err != nil {
+		if os.IsNotExist(err) { // Recipes that are not run need not be compiled.
+			continue
+		} else if err != nil {
 			r.t.Fatal(err)
 		}
 		r.publish(strings.ToLower(repositoryFor(f)), raw)
 	}
 }
 
-// runRecipe creates, updates and deletes a resource with one recipe.
-func (r *clusterPlane) runRecipe(root, file string, spec compiledRecipe) {
-	t := r.t
-	t.Helper()
-	name := strings.Trim(slug.ReplaceAllString(strings.ToLower(path.Base(file)), "-"), "-")
+// registerRecipe creates a group with an environment that has the recipe, and an application. It returns the ID and
+// the properties of a resource that uses the recipe.
+func (r *clusterPlane) registerRecipe(kind, file string, spec compiledRecipe) (id string, properties map[string]any) {
+	r.t.Helper()
+	name, source := path.Base(file), radiusRegistry+"/"+strings.ToLower(repositoryFor(file))+":latest"
+	if kind == "terraform" {
+		name, source = "tf-"+path.Base(strings.TrimSuffix(repositoryFor(file), "/modules")), r.modules+"/"+file+".zip"
+	}
+	name = strings.Trim(slug.ReplaceAllString(strings.ToLower(name), "-"), "-")
 	namespace := "r-" + name
 	group := "/planes/radius/local/resourceGroups/" + namespace
 	r.ensureNamespace(namespace)
-	version := spec.APIVersion
-	if version == "" {
-		version = "2023-10-01-preview"
-	}
 	r.must("PUT", group+"?api-version=2023-10-01-preview", map[string]any{})
-	env := group + "/providers/Applications.Core/environments/env"
+	env := group + applicationsCoreEnv
 	if spec.Parameters == nil {
 		spec.Parameters = map[string]any{}
 	}
 	r.must("PUT", env+"?api-version=2023-10-01-preview", map[string]any{"properties": map[string]any{
-		"compute": map[string]any{"kind": "kubernetes", "resourceId": "self", "namespace": namespace},
+		"compute":   map[string]any{"kind": "kubernetes", "resourceId": "self", "namespace": namespace},
+		"providers": map[string]any{"azure": map[string]any{"scope": "/subscriptions/s/resourceGroups/g"}}, // only for the context
 		"recipes": map[string]any{spec.Type: map[string]any{"default": map[string]any{
-			"templateKind": "bicep", "templatePath": radiusRegistry + "/" + strings.ToLower(repositoryFor(file)) + ":latest",
-			"parameters": spec.Parameters}}},
+			"templateKind": kind, "templatePath": source, "parameters": spec.Parameters}}},
 	}})
-	properties := map[string]any{"environment": env}
 	app := group + "/providers/Applications.Core/applications/app"
 	r.must("PUT", app+"?api-version=2023-10-01-preview", map[string]any{"properties": map[string]any{"environment": env}})
-	properties["application"] = app
+	properties = map[string]any{"environment": env, "application": app}
 	maps.Copy(properties, spec.Properties)
-	id := group + "/providers/" + spec.Type + "/" + name
+	return group + "/providers/" + spec.Type + "/" + name, properties
+}
+
+// runRecipe creates, updates and deletes a resource with one recipe.
+func (r *clusterPlane) runRecipe(root, kind, file string, spec compiledRecipe) {
+	t := r.t
+	t.Helper()
+	id, properties := r.registerRecipe(kind, file, spec)
+	version := cmp.Or(spec.APIVersion, "2023-10-01-preview")
 	target := id + "?api-version=" + version
 	before := r.ownedObjects()
 	put := r.request("PUT", target, map[string]any{"properties": properties})
@@ -130,11 +146,16 @@ func (r *clusterPlane) runRecipe(root, file string, spec compiledRecipe) {
 	}
 	created := r.ownedObjects()
 	if spec.Fails == "" {
-		r.checkOutputs(root, file, spec, id, version, got)
+		var declared map[string]any
+		if kind == "bicep" {
+			declared = declaredResult(t, root, file)
+		}
+		r.checkOutputs(declared, spec, id, version, got)
 		if n := len(created) - len(before); n != spec.Objects {
 			t.Errorf("the recipe created %d objects, want %d: %v", n, spec.Objects, slices.Sorted(maps.Keys(created)))
 		}
-		second := r.request("PUT", target, map[string]any{"properties": properties})
+		// The new tag makes the recipe run again.
+		second := r.request("PUT", target, map[string]any{"properties": properties, "tags": map[string]any{"run": "2"}})
 		if state := r.await(second); state != "Succeeded" {
 			t.Errorf("second run: state = %s, want Succeeded: %s", state, r.fetchAbsolute(second.header.Get("Azure-AsyncOperation")))
 		}
@@ -163,22 +184,9 @@ func (r *clusterPlane) fetchAbsolute(link string) string {
 
 // checkOutputs compares a resource with its recipe's output. Values must become properties, secrets must be
 // returned only by listSecrets, and output resources must be recorded.
-func (r *clusterPlane) checkOutputs(root, file string, spec compiledRecipe, id, version string, got response) {
+func (r *clusterPlane) checkOutputs(result map[string]any, spec compiledRecipe, id, version string, got response) {
 	t := r.t
 	t.Helper()
-	var tmpl struct {
-		Outputs map[string]struct {
-			Value any `json:"value"`
-		} `json:"outputs"`
-	}
-	raw, err := os.ReadFile(filepath.Join(root, filepath.FromSlash(file)+".json"))
-	if err == nil {
-		err = json.Unmarshal(raw, &tmpl)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	result, _ := tmpl.Outputs["result"].Value.(map[string]any)
 	names := func(listed []string, field string) []string {
 		if listed != nil {
 			return listed
@@ -206,7 +214,26 @@ func (r *clusterPlane) checkOutputs(root, file string, spec compiledRecipe, id, 
 	status, _ := properties["status"].(map[string]any)
 	outputs, _ := status["outputResources"].([]any)
 	resources, _ := result["resources"].([]any)
-	if len(resources) > len(outputs) {
-		t.Errorf("the template names %d resources, %d are recorded: %s", len(resources), len(outputs), got.raw)
+	if max(len(resources), spec.Objects) > len(outputs) {
+		t.Errorf("the recipe has %d resources, %d are recorded: %s", max(len(resources), spec.Objects), len(outputs), got.raw)
 	}
+}
+
+// declaredResult returns the result output of a compiled template, with its expressions unevaluated.
+func declaredResult(t *testing.T, root, file string) map[string]any {
+	t.Helper()
+	var tmpl struct {
+		Outputs map[string]struct {
+			Value any `json:"value"`
+		} `json:"outputs"`
+	}
+	raw, err := os.ReadFile(filepath.Join(root, filepath.FromSlash(file)+".json"))
+	if err == nil {
+		err = json.Unmarshal(raw, &tmpl)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	result, _ := tmpl.Outputs["result"].Value.(map[string]any)
+	return result
 }

@@ -67,6 +67,42 @@ recipes:
       {type: Radius.Security/secrets, apiVersion: 2025-08-01-preview, objects: 1,
       properties: {data: {a: {value: b}, c: {value: Yg==, encoding: base64}}}}
 
+modules:
+  radius/test/testrecipes/test-terraform-recipes/direct-kubernetes/modules:
+      {type: Applications.Core/extenders, objects: 2, values: [host, port],
+      parameters: {name: direct, namespace: '{{context.runtime.kubernetes.namespace}}'}}
+  radius/test/testrecipes/test-terraform-recipes/k8ssecret-context:
+      {type: Applications.Core/extenders, objects: 1}
+  radius/test/testrecipes/test-terraform-recipes/kubernetes-redis/modules:
+      {type: Applications.Core/extenders, objects: 2, parameters: {redis_cache_name: redis}}
+  radius/test/testrecipes/test-terraform-recipes/parameter-outputs:
+      {type: Applications.Core/extenders, parameters: {a: text, c: 42}, values: [a, b, c, d], secrets: [e]}
+  radius/test/testrecipes/test-terraform-recipes/parent-udt:
+      {type: Test.Resources/userTypeAlpha, objects: 1, parameters: {port: 3000}, values: [port]}
+  radius/test/testrecipes/test-terraform-recipes/secrets-kubernetes:
+      {type: Radius.Security/secrets, apiVersion: 2025-08-01-preview, objects: 1,
+      properties: {data: {a: {value: b}, c: {value: Yg==, encoding: base64}}}}
+  radius/test/testrecipes/test-terraform-recipes/wrong-output:
+      {type: Applications.Core/extenders, fails: has an unknown field "error"}
+  resource-types-contrib/Compute/containers/recipes/kubernetes/terraform:
+      {type: Radius.Compute/containers, apiVersion: 2025-08-01-preview, objects: 2, values: [hosts],
+      properties: {containers: {web: {image: 'nginx:1', env: {A: {value: b}}, ports: {http: {containerPort: 80}}},
+        first: {image: 'busybox:1', initContainer: true}}}}
+  resource-types-contrib/Compute/persistentVolumes/recipes/kubernetes/terraform:
+      {type: Radius.Compute/persistentVolumes, apiVersion: 2025-08-01-preview, objects: 1, properties: {sizeInGib: 1}}
+  resource-types-contrib/Compute/routes/recipes/kubernetes/terraform:
+      {type: Radius.Compute/routes, apiVersion: 2025-08-01-preview, objects: 1, parameters: {gateway_name: g, gateway_namespace: default},
+      properties: {rules: [{matches: [{httpPath: /}], destinationContainer: {containerName: web, containerPort: 80,
+        resourceId: /planes/radius/local/resourceGroups/default/providers/Radius.Compute/containers/web}}]}}
+  resource-types-contrib/Data/postgreSqlDatabases/recipes/kubernetes/terraform:
+      {type: Radius.Data/postgreSqlDatabases, apiVersion: 2025-08-01-preview, objects: 3, properties: {username: u, password: not-a-real-one},
+      values: [host, port, database], secrets: [password, connectionString]}
+  resource-types-contrib/Data/redisCaches/recipes/kubernetes/terraform:
+      {type: Radius.Data/redisCaches, apiVersion: 2025-08-01-preview, objects: 2, values: [host, port], secrets: [url]}
+  resource-types-contrib/Security/secrets/recipes/kubernetes/terraform:
+      {type: Radius.Security/secrets, apiVersion: 2025-08-01-preview, objects: 1,
+      properties: {data: {a: {value: b}, c: {value: Yg==, encoding: base64}}}}
+
 # T abbreviates radius/test/functional-portable. A step's "fails" is a substring of the expected error.
 scenarios:
 - steps: [{file: T/corerp/noncloud/resources/testdata/corerp-resources-recipe-bicep,
@@ -133,6 +169,24 @@ scenarios:
 - steps: [{file: T/datastoresrp/noncloud/resources/testdata/datastoresrp-resources-mongodb-recipe, recreates: true}]
 - environment: Radius.Core
   steps: [{file: T/dynamicrp/noncloud/resources/testdata/usertypealpha-recipe}]
+# Templates with Terraform recipes.
+- steps: [{file: T/dynamicrp/noncloud/resources/testdata/terraformsettings-redis-test,
+    parameters: {appName: a}}]
+- steps: [{file: T/dynamicrp/noncloud/resources/testdata/terraformsettings-securitysecret-test,
+    parameters: {appName: a}}]
+- steps: [{file: T/dynamicrp/noncloud/resources/testdata/tfbicep-combined-test,
+    parameters: {appName: a}}]
+- steps: [{file: T/dynamicrp/noncloud/resources/testdata/directmodule-tf-test,
+    parameters: {appName: a}}]
+- steps: [{file: T/corerp/noncloud/resources/testdata/corerp-resources-terraform-redis,
+    parameters: {appName: tf-redis, redisCacheName: redis}}]
+- steps: [{file: T/multicluster/noncloud/resources/testdata/mcluster-resources-terraform-redis,
+    parameters: {appName: mc-redis, redisCacheName: redis}}]
+- steps: [{file: T/corerp/noncloud/resources/testdata/corerp-resources-terraform-recipe-terraform,
+    parameters: {basename: tf-outputs, moduleName: parameter-outputs, environmentParameters: {a: environment, d: environment},
+    resourceParameters: {c: 42, d: resource}}}]
+- steps: [{file: T/corerp/noncloud/resources/testdata/corerp-resources-terraform-recipe-terraform,
+    parameters: {basename: tf-wrong, moduleName: wrong-output}, fails: 'has an unknown field "error"', why: same as Radius}]
 # Templates that Radius accepts and Radial rejects. docs/compatibility.md explains why.
 - steps: [{file: T/corerp/noncloud/resources/testdata/corerp-resources-container-multiple-containers-multiple-ports-dns, fails: at most 63,
     why: 'uses an invalid namespace name of 65 characters; no Radius test deploys it'}]
@@ -166,8 +220,10 @@ notRun:
 - {files: '.*/modules/.*|.*/module-dependency|.*/flux-complex-dependency|samples/eshop(-dapr)?/(infra|services)/.*',
     why: 'a module that runs as part of another template'}
 - {files: 'recipes/(aws|azure)/.*|.*/testrecipes/.*/(extenders-aws-logs-recipe|corerp-redis-recipe|mongodb-recipe-context)|.*/recipes/azure/.*', why: needs AWS or Azure}
+- {files: '.*-terraform-private-git-repo-redis', why: needs a private repository on GitHub}
 - {files: 'T/.*/cloud/.*|samples/aws.*|samples/dapr/dapr-azure|samples/eshop/environments/.*|samples/eshop-dapr/main|.*/azure/aks-recipepack', why: needs AWS or Azure}
-- {files: '.*/AI/(models|search)/test/app|.*/(mongoDatabases|sqlServerDatabases|kafka|objectStorage)/test/app',
+- {files: '.*/AI/(models|search)/test/app|.*/(sqlServerDatabases|kafka)/test/app',
     why: its type has recipes only for Azure or AWS}
-- {files: '.*(terraform|-tf-|-tf|/tfbicep).*', why: registers Terraform recipes}
-- {files: '.*/kubernetes-containerimages', why: builds an image}
+- {files: '.*/test-terraform-recipes/(azure-rg|mysql-azure)|.*/recipes/aws/terraform', why: needs AWS or Azure}
+- {files: '.*/test-terraform-recipes/postgres|.*-terraform-postgres', why: connects to a database by its name inside the cluster}
+- {files: '.*/containerImages/recipes/.*', why: builds an image} # test/images runs these.
