@@ -92,6 +92,7 @@ func TestSecretHoldsExactlyTheDataOfItsResource(t *testing.T) {
 		}
 		f.must(f.tryProperties(`{kind: basicAuthentication, data: {` + login + `}}`))
 		f.wantFields("Secret", "login", `data: {username: W21lXQ==, raw: null}`)
+		f.wantMessage(f.tryProperties(`{kind: basicAuthentication, data: {`+login+`, raw: {value: a-b, encoding: base64}}}`), "base64")
 		f.wantMessage(f.tryProperties(`{kind: certificate-pem, data: {tls.crt: {value: certificate}}}`), "add tls.key to properties.data")
 	})
 }

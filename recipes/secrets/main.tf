@@ -31,6 +31,10 @@ locals {
     awsIRSA               = ["roleARN"]
   }
   missing = [for key in try(local.required_keys[local.kind], []) : key if !contains(keys(local.properties.data), key)]
+  not_base64 = [
+    for key, entry in local.properties.data : key if try(entry.encoding, "") == "base64" &&
+    !can(regex("^([A-Za-z0-9+/]{4})*([A-Za-z0-9+/]{3}=|[A-Za-z0-9+/]{2}==)?$", replace(entry.value, "/[\r\n]/", "")))
+  ]
 }
 
 resource "kubernetes_secret_v1" "secret" {
@@ -45,6 +49,10 @@ resource "kubernetes_secret_v1" "secret" {
   }
 
   lifecycle {
+    precondition {
+      condition     = length(local.not_base64) == 0
+      error_message = "The value of ${join(" and ", local.not_base64)} is not valid base64: encode it, or remove its encoding."
+    }
     precondition {
       condition     = length(local.missing) == 0
       error_message = "A secret of the kind ${local.kind} needs more keys: add ${join(" and ", local.missing)} to properties.data."
