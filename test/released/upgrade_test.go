@@ -1,7 +1,10 @@
 package released
 
 import (
+	"encoding/json"
+	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"os"
 	"os/exec"
@@ -74,7 +77,10 @@ func upgrade(t *testing.T, old, now version) {
 	d.radial("server", "backup", "--store", "sqlite:"+filepath.Join(d.dir, "radial.db"), "--to", backup)
 
 	compare := func(t *testing.T, url string) {
-		if diff := cmp.Diff(responses, storedData(t, now, url)); diff != "" {
+		got := storedData(t, now, url)
+		// Developer mode adds recipes for further types, but must leave the registered ones alone.
+		maps.DeleteFunc(got, func(key, _ string) bool { return strings.HasPrefix(key, "recipe ") && responses[key] == "" })
+		if diff := cmp.Diff(responses, got); diff != "" {
 			t.Errorf("the responses differ (-release +now):\n%s", diff)
 		}
 		run(t, nil, now.program("radial"), "--server", url, "resource", "create", lockers, "first", "-e", "default", "--set", "code=changed")
@@ -106,10 +112,15 @@ func upgrade(t *testing.T, old, now version) {
 func storedData(t *testing.T, client version, url string) map[string]string {
 	responses := map[string]string{}
 	for _, command := range []string{
-		"app graph team", "resource list " + lockers, "resource-type show " + lockers, "recipe list", "role list",
+		"app graph team", "resource list " + lockers, "resource-type show " + lockers, "role list",
 		"resource show Microsoft.Resources/deployments once", "stack show settings",
 	} {
 		responses[command] = run(t, nil, client.program("radial"), append(strings.Fields(command), "--server", url, "-o", "json")...)
+	}
+	var recipes []map[string]any
+	check(t, json.Unmarshal([]byte(run(t, nil, client.program("radial"), "recipe", "list", "--server", url, "-o", "json")), &recipes))
+	for _, r := range recipes {
+		responses[fmt.Sprintf("recipe %s for %s", r["name"], r["resourceType"])] = fmt.Sprint(r)
 	}
 	for path, secret := range map[string]string{
 		"default/providers/" + lockers + "/first":                          "sealed-by-the-release",
