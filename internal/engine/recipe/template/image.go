@@ -17,8 +17,8 @@ const scriptVariable = "radiusContainerImagesBuildScript"
 // result converts a template's outputs to a result, and builds the image that they ask for, if any.
 func (d *Driver) result(ctx context.Context, t *lang.Template, run recipe.Run, outputs []recipe.OutputValue) (recipe.Result, error) {
 	def := run.Definition
-	at := slices.IndexFunc(outputs, func(o recipe.OutputValue) bool { return strings.EqualFold(o.Name, imagebuild.Output) })
-	if at < 0 || outputs[at].Value == nil || !recipe.BuildsImage(run.Owner.Type()) {
+	at := imageOutput(run, outputs)
+	if at < 0 {
 		return recipe.ResultFromOutputs(outputs, def)
 	}
 	res, err := recipe.ResultFromOutputs(slices.Concat(outputs[:at], outputs[at+1:]), def)
@@ -40,4 +40,13 @@ func (d *Driver) result(ctx context.Context, t *lang.Template, run recipe.Run, o
 	}
 	res.Values[imagebuild.ReferenceField] = reference
 	return res, nil
+}
+
+// imageOutput returns the index of the output that asks for an image, or -1.
+func imageOutput(run recipe.Run, outputs []recipe.OutputValue) int {
+	at := slices.IndexFunc(outputs, func(o recipe.OutputValue) bool { return strings.EqualFold(o.Name, imagebuild.Output) })
+	if at < 0 || outputs[at].Value == nil || !recipe.BuildsImage(run.Owner.Type()) {
+		return -1
+	}
+	return at
 }

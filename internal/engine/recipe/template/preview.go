@@ -56,8 +56,15 @@ func (d *Driver) Preview(ctx context.Context, run recipe.Run) (recipe.Preview, e
 			recipe.Change{Action: recipe.ActionUnknown, Reason: "only the run can evaluate the whole template: " + err.Error()})
 		return preview, nil
 	}
-	result, err := recipe.ResultFromOutputs(outputValues(deployed), def)
-	preview.Changes, preview.Result = changes(deployed.Journal, simulation.Writes(), recipe.ActionNone), &result
+	preview.Changes = changes(deployed.Journal, simulation.Writes(), recipe.ActionNone)
+	outputs := outputValues(deployed)
+	if at := imageOutput(run, outputs); at >= 0 {
+		preview.Changes = append(preview.Changes,
+			recipe.Change{Address: outputs[at].Name, Action: recipe.ActionUnknown, Reason: "only the run builds the image"})
+		return preview, nil
+	}
+	result, err := recipe.ResultFromOutputs(outputs, def)
+	preview.Result = &result
 	return preview, err
 }
 

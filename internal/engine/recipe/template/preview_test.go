@@ -1,0 +1,30 @@
+package template_test
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/oci"
+	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/engine/recipe/template"
+)
+
+func TestPreviewReportsImageAsUnknownWithoutBuildingIt(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "template.json")
+	const source = `{"languageVersion":"2.0","contentVersion":"1.0.0.0","resources":{},"outputs":{"imageBuild":{"type":"object","value":{}}}}`
+	if err := os.WriteFile(file, []byte(source), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	driver := template.New(template.Options{Fetcher: oci.New(oci.Options{AllowFiles: true}), Now: time.Now})
+	preview, err := driver.Preview(t.Context(), recipe.Run{
+		Definition: recipe.Definition{Kind: "template", Path: "file://" + file}, Progress: func(string) {},
+		Owner: core.GroupID("shop").Resource("Radius.Compute/containerImages", "web"),
+	})
+	if err != nil || preview.Result != nil || len(preview.Changes) != 1 || preview.Changes[0].Action != recipe.ActionUnknown {
+		t.Errorf("preview = %+v, %v; want one unknown change and no result", preview, err)
+	}
+}
