@@ -94,8 +94,8 @@ func routeCases(operation string) []routeCase {
 		add("POST", shopOwners, shop+env+"e"+action)
 		add("POST", planeOwners, plane+"/providers/Radius.Core/recipePacks/p"+action)
 	}
-	add("POST", shopReaders, shop+env+"e/getRollout")
-	add("POST", planeReaders, plane+env+"e/getRollout")
+	add("POST", shopListers, shop+env+"e/getRollout") // Controllers may read the environments that they use.
+	add("POST", planeReaders+" controller", plane+env+"e/getRollout")
 	add("POST", onlyRoot, resource+"/unknown", deployment+"/unknown", stack+"/unknown")
 	add("GET", planeReaders, plane+extenders+"x", plane+"/resourceGroups/providers", plane+"/resourceGroups/resources")
 	add("PUT PATCH DELETE", planeWriters, plane+extenders+"x")
