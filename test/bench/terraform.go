@@ -121,6 +121,7 @@ func (t tofuBench) plain(name string, pause int) error {
 		cmd := exec.CommandContext(t.ctx, t.program, args...)
 		cmd.Dir = dir
 		cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + dir, "CHECKPOINT_DISABLE=1", "TF_CLI_CONFIG_FILE=" + t.work + "/cli.tfrc"}
+		cmd.Env = append(cmd.Env, "GOGC=200") // The driver sets this too.
 		if out, err := cmd.CombinedOutput(); err != nil {
 			return fmt.Errorf("tofu %s: %w\n%s", args[0], err, out)
 		}
