@@ -24,7 +24,11 @@ import (
 // checkForecast forecasts version 2, rolls it out, and compares the two for every resource and object.
 func (f *fleet) checkForecast(effects map[string]string) map[string]arm.ResourceForecast {
 	t, before := f.t, f.objects()
-	forecast := f.whatIf("--template-path", f.v2)
+	path := f.v2
+	if !strings.HasSuffix(path, ".json") { // The command line takes a module as a plain directory.
+		path = strings.TrimPrefix(path, "file://")
+	}
+	forecast := f.whatIf("--template-path", path)
 	if !maps.Equal(before, f.objects()) {
 		t.Fatal("the forecast changed objects")
 	}

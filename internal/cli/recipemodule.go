@@ -16,7 +16,7 @@ func registeredPath(kind, path string) (string, error) {
 	if !strings.EqualFold(kind, terraform.Kind) {
 		return path, nil
 	}
-	if !strings.HasPrefix(path, ".") && !filepath.IsAbs(path) {
+	if !isLocalPath(path) {
 		if err := module.CheckAddress(path); err != nil {
 			return "", usagef("cannot use the Terraform module: %v", err)
 		}
@@ -28,3 +28,5 @@ func registeredPath(kind, path string) (string, error) {
 	dir, err := filepath.Abs(path)
 	return (&url.URL{Scheme: "file", Path: dir}).String(), err
 }
+
+func isLocalPath(path string) bool { return strings.HasPrefix(path, ".") || filepath.IsAbs(path) }

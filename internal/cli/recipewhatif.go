@@ -11,6 +11,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/recipe/terraform"
 )
 
 // recipeSelector finds a recipe in an environment or a recipe pack.
@@ -131,6 +132,11 @@ func (o *changeOptions) forecast(ctx context.Context, term *terminal, cp *contro
 		return f, err
 	}
 	t := &o.template
+	if isLocalPath(t.Path) { // Only a module can be a local path, whether or not the kind changes.
+		if t.Path, err = registeredPath(cmp.Or(t.Kind, terraform.Kind), t.Path); err != nil {
+			return f, err
+		}
+	}
 	f.change = arm.RecipeChange{RecipeRef: f.recipe.RecipeRef, TemplateKind: t.Kind, TemplatePath: t.Path, Parameters: map[string]any{}}
 	if o.changed("template-version") {
 		f.change.TemplateVersion = &t.Version
