@@ -21,6 +21,10 @@ TEST_ENV     := RADIAL_BIN=$(BIN) RADIAL_REQUIRE_TOOLS=1
 TEST_TIMEOUT ?= 25m
 FUZZTIME     ?= 30s
 
+# Many tests wait for servers, so more packages run at once than there are cores. `make check` runs go vet.
+TEST_JOBS ?= $(shell expr $$(getconf _NPROCESSORS_ONLN) + 1)
+GO_TEST    = go test -vet=off -p $(TEST_JOBS) -timeout $(TEST_TIMEOUT)
+
 # These adoption tests run a second time on a Kubernetes release that needs the webhook.
 OLDER_KUBERNETES ?= 1.34.3
 OLDER_TESTS      ?= MatchesModel|MatchesMutate|EveryKindIsHeld|HoldReleases|RollsOutOnce|ServerSideApply|GitOps|EveryKindSurvives|RecoveryFrom
@@ -50,7 +54,7 @@ help: ## List all targets
 	@awk 'BEGIN {FS = ":.*## "} \
 	  /^##@ / {printf "\n%s\n", substr($$0, 5)} \
 	  /^[a-z][a-z-]*:.*## / {printf "  make %-16s %s\n", $$1, $$2}' $(firstword $(MAKEFILE_LIST))
-	@printf '\nVariables: VERSION TEST_TIMEOUT FUZZTIME TESTFLAGS OLDER_KUBERNETES CONTAINERS KEEP NODE (docs/development-cluster.md)\n'
+	@printf '\nVariables: VERSION TEST_JOBS TEST_TIMEOUT FUZZTIME TESTFLAGS OLDER_KUBERNETES CONTAINERS KEEP NODE (docs/development-cluster.md)\n'
 
 .PHONY: build
 build: programs $(BIN)/devcluster ## Build Radial's programs and the development cluster into bin/
@@ -208,14 +212,14 @@ check-size: ## Check that no Go file exceeds 800 lines (warns above 700)
 
 ##@ Test
 
-REAL_NODE_TEST = $(TEST_ENV) RADIAL_REAL_NODE=1 go test -count=1 -timeout $(TEST_TIMEOUT) -run RealNode $(TESTFLAGS)
+REAL_NODE_TEST = $(TEST_ENV) RADIAL_REAL_NODE=1 $(GO_TEST) -count=1 -run RealNode $(TESTFLAGS)
 
 .PHONY: test
 test: build tools $(if $(filter 1,$(CONTAINERS)),realnode) ## Run all tests with the built programs
 	@failed=; \
 	for m in . devcluster; do \
-	  (cd $$m && set -x && $(TEST_ENV) go test -timeout $(TEST_TIMEOUT) $(TESTFLAGS) ./...) || failed="$$failed $$m"; done; \
-	(set -x && $(TEST_ENV) RADIAL_TEST_CLUSTER=older go test -timeout $(TEST_TIMEOUT) -run '$(OLDER_TESTS)' $(TESTFLAGS) \
+	  (cd $$m && set -x && $(TEST_ENV) $(GO_TEST) $(TESTFLAGS) ./...) || failed="$$failed $$m"; done; \
+	(set -x && $(TEST_ENV) RADIAL_TEST_CLUSTER=older $(GO_TEST) -run '$(OLDER_TESTS)' $(TESTFLAGS) \
 	  ./internal/kubernetes/deployment) || failed="$$failed older-kubernetes"; \
 	if reason=$$(tools/can-run-containers.sh); then (set -x && $(REAL_NODE_TEST) ./test/images) || failed="$$failed real-node"; \
 	else echo "NOT TESTED: image builds with BuildKit, and TestRealNodeRunsTheBuiltImage: $$reason."; fi; \
