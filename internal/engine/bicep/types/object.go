@@ -1,0 +1,145 @@
+package types
+
+import "sync/atomic"
+
+// PropertyFlags say how a property may be used.
+type PropertyFlags uint16
+
+// The flags of properties.
+const (
+	// Required properties must be given unless their type is nullable.
+	Required PropertyFlags = 1 << iota
+	ReadOnly
+	WriteOnly
+	// Constant properties take only literals.
+	Constant
+	// DeployTimeConstant properties take only values that are known when the deployment starts.
+	DeployTimeConstant
+	// ReadableAtDeployTime properties can be read when the deployment starts.
+	ReadableAtDeployTime
+	// Identifier properties are part of the identity of a resource.
+	Identifier
+	// LoopVariant properties are expected to differ between the iterations of a loop.
+	LoopVariant
+	// System properties belong to the language and not to a type index, so their faults are always errors.
+	System
+	// Fallback properties are not declared by the type. They are accepted with a warning.
+	Fallback
+	// AllowNull properties accept null although their type does not.
+	AllowNull
+	// DisallowAny properties refuse values of type any.
+	DisallowAny
+)
+
+// Property is a named member of an object type.
+type Property struct {
+	Name  string
+	Type  Ref
+	Flags PropertyFlags
+}
+
+// Method is a function of a resource, such as listSecrets. Input is nil if it takes none.
+type Method struct {
+	Name          string
+	Input, Output Ref
+}
+
+// ObjectType is an object with named properties. Copy it with Clone.
+type ObjectType struct {
+	// Name is shown in diagnostics. Without one, the properties are shown.
+	Name       string
+	Properties []Property
+	// Additional is the type of all other properties. If it is nil, there are none.
+	Additional      Ref
+	AdditionalFlags PropertyFlags
+	Flags           Flags
+	// Scope is set on the results of functions such as resourceGroup().
+	Scope Scope
+	// Origin is the syntax node of the call that made a scope.
+	Origin  any
+	Methods []Method
+
+	index atomic.Pointer[map[string]int]
+}
+
+// maxScannedProperties is the number of properties above which a lookup uses a map.
+const maxScannedProperties = 24
+
+// Property returns the property with exactly this name, or nil.
+func (t *ObjectType) Property(name string) *Property {
+	if len(t.Properties) <= maxScannedProperties {
+		for i := range t.Properties {
+			if t.Properties[i].Name == name {
+				return &t.Properties[i]
+			}
+		}
+		return nil
+	}
+	index := t.index.Load()
+	if index == nil {
+		positions := make(map[string]int, len(t.Properties))
+		for i := range t.Properties {
+			positions[t.Properties[i].Name] = i
+		}
+		index = &positions
+		t.index.Store(index)
+	}
+	if i, ok := (*index)[name]; ok {
+		return &t.Properties[i]
+	}
+	return nil
+}
+
+// Names returns the names of the properties that have none of the excluded flags.
+func (t *ObjectType) Names(excluded PropertyFlags) []string {
+	var names []string
+	for _, p := range t.Properties {
+		if p.Flags&excluded == 0 {
+			names = append(names, p.Name)
+		}
+	}
+	return names
+}
+
+// Clone returns a copy that shares the slice of properties.
+func (t *ObjectType) Clone() *ObjectType {
+	return &ObjectType{
+		Name: t.Name, Properties: t.Properties, Additional: t.Additional, AdditionalFlags: t.AdditionalFlags,
+		Flags: t.Flags, Scope: t.Scope, Origin: t.Origin, Methods: t.Methods,
+	}
+}
+
+// Variant is one member of a discriminated type. Type is an *ObjectType that has all its properties, including the
+// common ones and the discriminator.
+type Variant struct {
+	Value string
+	Type  Ref
+}
+
+// DiscriminatedType is a union of objects in which the string property Key selects the member.
+type DiscriminatedType struct {
+	Name     string
+	Key      string
+	Variants []Variant
+	Flags    Flags
+}
+
+// Variant returns the member that the value of the discriminator selects, or nil.
+func (t *DiscriminatedType) Variant(value string) *ObjectType {
+	for _, v := range t.Variants {
+		if v.Value == value {
+			object, _ := v.Type.Resolve().(*ObjectType)
+			return object
+		}
+	}
+	return nil
+}
+
+// KeyType returns the union of the values of the discriminator.
+func (t *DiscriminatedType) KeyType() Type {
+	values := make([]Type, len(t.Variants))
+	for i, v := range t.Variants {
+		values[i] = StringLiteral(v.Value)
+	}
+	return Union(values...)
+}
