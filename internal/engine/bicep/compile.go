@@ -1,0 +1,35 @@
+// Package bicep compiles Bicep files to ARM templates, and .bicepparam files to parameters files. It does no I/O of
+// its own: files, configuration and resource types come from a Host.
+package bicep
+
+import (
+	"github.com/radial-project/radial/internal/engine/bicep/diag"
+	"github.com/radial-project/radial/internal/engine/bicep/semantic"
+	"github.com/radial-project/radial/internal/engine/bicep/syntax"
+)
+
+type (
+	// Host gives the compiler everything that lies outside the text of a file.
+	Host = semantic.Host
+	// HostError is an error of a Host with the code of the diagnostic that reports it.
+	HostError = semantic.HostError
+	// Config is the part of bicepconfig.json that changes how a file is compiled.
+	Config = semantic.Config
+)
+
+// Result is the outcome of a compilation. Template and Parameters are nil if Diagnostics has an error.
+type Result struct {
+	// Template is the ARM template of a .bicep file, or of the file that a .bicepparam file uses.
+	Template []byte
+	// Parameters is the parameters file that a .bicepparam file yields.
+	Parameters []byte
+	// Diagnostics holds the findings in all files, ordered by file and position.
+	Diagnostics diag.List
+	// Files holds the Bicep files that were read, by path.
+	Files map[string]*syntax.File
+}
+
+// Compile compiles the .bicep or .bicepparam file at path.
+func Compile(host Host, path string) *Result {
+	return &Result{}
+}
