@@ -170,7 +170,7 @@ func isLiteral(t Type, budget *int) bool {
 		}
 		return true
 	case *ObjectType:
-		if t.Additional != nil && t.AdditionalFlags&Fallback == 0 {
+		if t.IsOpen() {
 			return false
 		}
 		for _, p := range t.Properties {

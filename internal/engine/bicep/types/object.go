@@ -62,12 +62,12 @@ type ObjectType struct {
 	index atomic.Pointer[map[string]int]
 }
 
-// maxScannedProperties is the number of properties above which a lookup uses a map.
-const maxScannedProperties = 24
+// maxScanned is the number of properties or members above which a lookup uses a map.
+const maxScanned = 24
 
 // Property returns the property with exactly this name, or nil.
 func (t *ObjectType) Property(name string) *Property {
-	if len(t.Properties) <= maxScannedProperties {
+	if len(t.Properties) <= maxScanned {
 		for i := range t.Properties {
 			if t.Properties[i].Name == name {
 				return &t.Properties[i]
@@ -100,6 +100,9 @@ func (t *ObjectType) Names(excluded PropertyFlags) []string {
 	}
 	return names
 }
+
+// IsOpen reports whether the type declares that it has properties beyond the named ones.
+func (t *ObjectType) IsOpen() bool { return t.Additional != nil && t.AdditionalFlags&Fallback == 0 }
 
 // Clone returns a copy that shares the slice of properties.
 func (t *ObjectType) Clone() *ObjectType {

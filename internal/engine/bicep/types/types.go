@@ -133,6 +133,9 @@ type TupleType struct {
 // UnionType has the values of any of its members. Union builds it.
 type UnionType struct {
 	Members []Type
+
+	index     func() map[any]bool
+	collapsed atomic.Pointer[Type]
 }
 
 // LambdaType is the type of a lambda. The last Optional parameters may be left out.
@@ -162,6 +165,8 @@ const (
 // ScopeType accepts a reference to a scope of the given kinds: a resource, a module or an object with a Scope.
 type ScopeType struct {
 	Scope Scope
+	// Collections also accepts the array that a loop of resources or modules yields.
+	Collections bool
 }
 
 // ResourceType is the type of a resource, or of a parameter or output that refers to one.

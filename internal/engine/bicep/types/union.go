@@ -1,9 +1,12 @@
 package types
 
-import "slices"
+import (
+	"slices"
+	"sync"
+)
 
 // Union returns the type with the values of all members. It flattens nested unions and drops repeated members, and
-// literals whose primitive is a member too.
+// other arrays if the untyped array is a member.
 func Union(members ...Type) Type {
 	if len(members) == 1 {
 		return members[0]
@@ -24,11 +27,9 @@ func Union(members ...Type) Type {
 	case seen[Any]:
 		return Any
 	}
-	hasString, hasArray := seen[StringType{}], seen[Array]
-	flat = slices.DeleteFunc(flat, func(t Type) bool {
-		_, literal := StringValue(t)
-		return hasString && literal || hasArray && t != Array && IsArray(t)
-	})
+	if seen[Array] {
+		flat = slices.DeleteFunc(flat, func(t Type) bool { return t != Array && IsArray(t) })
+	}
 	return unionOf(flat)
 }
 
@@ -39,7 +40,26 @@ func unionOf(distinct []Type) Type {
 	case 1:
 		return distinct[0]
 	}
-	return &UnionType{Members: distinct}
+	union := &UnionType{Members: distinct}
+	if len(distinct) > maxScanned {
+		union.index = sync.OnceValue(func() map[any]bool {
+			index := make(map[any]bool, len(distinct))
+			for _, member := range distinct {
+				index[identity(member)] = true
+			}
+			return index
+		})
+	}
+	return union
+}
+
+// Has reports whether a type is one of the members.
+func (t *UnionType) Has(member Type) bool {
+	key := identity(member)
+	if t.index != nil {
+		return t.index()[key]
+	}
+	return slices.ContainsFunc(t.Members, func(m Type) bool { return identity(m) == key })
 }
 
 // identity returns a map key that is equal for equal primitives, and for other types only if they are the same.
@@ -77,7 +97,7 @@ func Nullable(t Type) Type {
 // IsNullable reports whether t is a union of null and something else.
 func IsNullable(t Type) bool {
 	union, ok := t.(*UnionType)
-	return ok && slices.Contains(union.Members, Null)
+	return ok && union.Has(Null)
 }
 
 // NonNull returns a nullable type without null, and any other type unchanged.
@@ -91,6 +111,3 @@ func NonNull(t Type) Type {
 	}
 	return unionOf(slices.DeleteFunc(slices.Clone(members), func(t Type) bool { return t == Null }))
 }
-
-// Collapse returns one type that has the values of all the given types, or nil if they are of different kinds.
-func Collapse(members ...Type) Type { return Union(members...) }
