@@ -6,6 +6,8 @@ import "github.com/radial-project/radial/internal/engine/bicep/diag"
 type Token struct {
 	Start, End int32
 	Kind       TokenKind
+	// malformed marks a piece of a string that has an error and therefore no value.
+	malformed bool
 }
 
 // Span returns the token's range.
@@ -50,7 +52,6 @@ const (
 	Arrow
 	Pipe
 	Caret
-	Dollar
 	Not
 	Plus
 	Minus
@@ -79,7 +80,7 @@ var tokenNames = [...]string{
 	LeftBracket: "[", RightBracket: "]", Comma: ",", Dot: ".",
 	Ellipsis: "...", Question: "?", Colon: ":", DoubleColon: "::",
 	Semicolon: ";", Assign: "=", Arrow: "=>", Pipe: "|",
-	Caret: "^", Dollar: "$", Not: "!", Plus: "+",
+	Caret: "^", Not: "!", Plus: "+",
 	Minus: "-", Star: "*", Slash: "/", Percent: "%",
 	Less: "<", LessEqual: "<=", Greater: ">", GreaterEqual: ">=",
 	Equal: "==", NotEqual: "!=", EqualFold: "=~", NotEqualFold: "!~",

@@ -1,0 +1,114 @@
+package syntax
+
+import "github.com/radial-project/radial/internal/engine/bicep/diag"
+
+// items parses the rest of a list in braces or brackets, whose items are separated by either a comma or a line break.
+// It fails if the list is never closed.
+func (p *parser) items(closer TokenKind, item func()) bool {
+	end := tokenSet(1<<closer | 1<<EOF)
+	for p.skipNewlines(); !p.at(end); {
+		item()
+		switch {
+		case p.at(end | lineEnd):
+			p.skipNewlines()
+		case !p.accept(Comma):
+			p.missing("BCP236", "a comma or a line break")
+		case p.tok.Kind == Newline:
+			p.errorf(p.gap().Span(), "BCP238", "items on separate lines take no comma; remove it")
+			p.next()
+		}
+	}
+	return p.sign(closer) != nil
+}
+
+// arguments parses the arguments of a call or generic type, from the opening bracket on.
+func (p *parser) arguments(closer TokenKind, argument func() Node) (args []Node, brackets diag.Span) {
+	brackets = p.next().Span()
+	end := tokenSet(1<<closer | 1<<EOF)
+	p.skipNewlines()
+	for more := !p.at(end); more; {
+		args = append(args, p.orSkip(p.here(), argument(), end|1<<Comma))
+		switch next := p.pastNewlines().Kind; {
+		case next == EOF:
+			more = false
+		case next == closer:
+			p.skipNewlines()
+			more = false
+		case p.accept(Comma):
+			p.skipNewlines()
+			more = p.tok.Kind != EOF
+		case p.tok.Kind == Newline:
+			p.missing("BCP237", `a comma or "`+closer.String()+`"`)
+			p.skipNewlines()
+		default:
+			p.missing("BCP236", `a comma or "`+closer.String()+`"`)
+		}
+	}
+	if !p.accept(closer) {
+		p.missing("BCP018", `"`+closer.String()+`"`)
+	}
+	brackets.End = int(p.end)
+	return args, brackets
+}
+
+// group is a list in parentheses. Only what follows it tells a lambda's parameters from an expression.
+type group struct {
+	items []Node
+	// outer includes the parentheses, and inner covers what is between them.
+	outer, inner node
+	// separated is set if the group has a comma or a line break.
+	separated bool
+	closed    bool
+}
+
+// group parses a list from its opening parenthesis on.
+func (p *parser) group(multiline bool, item func() Node) group {
+	var g group
+	var last Node
+	separator := func(kind TokenKind) bool {
+		if kind == Newline && !multiline || !p.accept(kind) {
+			return false
+		}
+		if g.separated, last = true, nil; multiline {
+			p.skipNewlines()
+		}
+		return true
+	}
+	g.outer.start = p.next().Start
+	g.inner.start = p.tok.Start
+	separator(Newline)
+	for more := true; more && p.tok.Kind != RightParen; more = separator(Comma) {
+		last = p.orSkip(p.here(), item(), closers|1<<Comma)
+		g.items = append(g.items, last)
+		separator(Newline)
+	}
+	g.inner.start, g.inner.end = min(g.inner.start, p.end), p.end
+	g.closed = p.orSkip(p.after(last), p.sign(RightParen), closers&^(1<<RightParen)) == present
+	g.outer.end = p.end
+	return g
+}
+
+// paren interprets a group as one expression or type in parentheses.
+func (p *parser) paren(g group) *Paren {
+	if len(g.items) == 1 && !g.separated {
+		return &Paren{g.outer, g.items[0]}
+	}
+	p.errorf(g.inner.Span(), "BCP243", "parentheses hold exactly one expression, with no comma or line break around it")
+	return &Paren{g.outer, &Bad{g.inner}}
+}
+
+// locals interprets the names in a group as declarations of variables.
+func (g group) locals() []*Local {
+	var locals []*Local
+	for _, item := range g.items {
+		switch item := item.(type) {
+		case *Local:
+			locals = append(locals, item)
+		case *Ref:
+			locals = append(locals, newLocal(&Ident{item.node, item.Name}))
+		}
+	}
+	return locals
+}
+
+func newLocal(name *Ident) *Local { return &Local{node: name.node, Name: name} }
