@@ -31,5 +31,19 @@ type Result struct {
 
 // Compile compiles the .bicep or .bicepparam file at path.
 func Compile(host Host, path string) *Result {
-	return &Result{}
+	models := semantic.Load(host, path, check)
+	result := &Result{Files: make(map[string]*syntax.File, len(models))}
+	for _, model := range models {
+		if model.File != nil {
+			result.Files[model.Path] = model.File
+		}
+		result.Diagnostics = append(result.Diagnostics, model.Diagnostics...)
+	}
+	result.Diagnostics.Sort()
+	return result
+}
+
+// check runs the checks that need the types of a whole file.
+func check(model *semantic.Model) diag.List {
+	return nil
 }

@@ -9,7 +9,10 @@ import (
 // checker fills in the model of one file.
 type checker struct {
 	*Model
-	host Host
+	host   Host
+	loader *loader
+	// reserved holds the names of the implicit namespaces.
+	reserved []string
 }
 
 func (c *checker) errorf(span diag.Span, code, format string, args ...any) {
@@ -23,6 +26,11 @@ func (c *checker) warnf(span diag.Span, code, format string, args ...any) {
 // checkTypes checks every declaration after those that it depends on, so that a long chain needs no deep recursion.
 func (c *checker) checkTypes() {
 	for _, s := range c.Ordered {
+		if s.Cyclic && !s.tooDeep && s.Kind != KindType {
+			// The cycle must not hide the other errors in the declaration.
+			c.checkSymbol(s)
+			s.Type = types.Error
+		}
 		c.symbolType(s)
 	}
 	c.checkFile()

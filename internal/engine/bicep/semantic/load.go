@@ -1,9 +1,258 @@
 package semantic
 
-import "github.com/radial-project/radial/internal/engine/bicep/diag"
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"unicode"
 
-// Load is a placeholder.
-func Load(host Host, path string, check func(*Model) diag.List) []*Model      { return nil }
-func (c *checker) resolvePath(span diag.Span, relative string) (string, bool) { return "", false }
-func (c *checker) hostError(span diag.Span, code string, err error)           {}
-func (c *checker) undefined(span diag.Span, name string, builtin []string)    {}
+	"github.com/radial-project/radial/internal/engine/bicep/diag"
+	"github.com/radial-project/radial/internal/engine/bicep/syntax"
+	"github.com/radial-project/radial/internal/engine/bicep/types"
+)
+
+// The bounds on the files of one compilation.
+const (
+	maxFileDepth  = 100
+	maxFiles      = 10_000
+	maxTotalBytes = 256 << 20
+)
+
+// loader follows the references between files, and checks each file once.
+type loader struct {
+	host   Host
+	check  func(*Model) diag.List
+	byPath map[string]*Model
+	// active holds the files that are being loaded, the entry file first, and finished those that are checked.
+	active, finished []*Model
+	// cycles holds, for each file that lies on a cycle, the files of that cycle.
+	cycles     map[*Model][]*Model
+	totalBytes int
+}
+
+// Load checks the file at path and every file that it refers to. It returns their models, each after those that it
+// refers to. check runs on each Bicep file once its types are known, and its findings count as the file's own.
+func Load(host Host, path string, check func(*Model) diag.List) []*Model {
+	l := &loader{host: host, check: check, byPath: map[string]*Model{}, cycles: map[*Model][]*Model{}}
+	source, err := host.ReadFile(path)
+	if err != nil {
+		c := &checker{Model: &Model{Path: path, failed: true}}
+		c.hostError(diag.Span{}, "BCP091", err)
+		c.Diagnostics[0].File = path
+		return []*Model{c.Model}
+	}
+	l.loadBicep(path, source)
+	return l.finished
+}
+
+func (l *loader) load(path, reference string) (*Model, error) {
+	if m := l.byPath[path]; m != nil {
+		if i := slices.Index(l.active, m); i >= 0 {
+			cycle := slices.Clone(l.active[i:])
+			for _, member := range cycle {
+				if known := l.cycles[member]; known == nil || len(cycle) < len(known) {
+					l.cycles[member] = cycle
+				}
+			}
+		}
+		return m, nil
+	}
+	if len(l.active) >= maxFileDepth {
+		return nil, limitError("modules and imports are nested more than %d files deep", maxFileDepth)
+	}
+	if len(l.byPath) >= maxFiles || l.totalBytes > maxTotalBytes {
+		return nil, limitError("the compilation reads more than %d files or %d MB", maxFiles, maxTotalBytes>>20)
+	}
+	source, err := l.host.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	l.totalBytes += len(source)
+	extension := strings.ToLower(filepath.Ext(path))
+	isJSON := extension == ".json" || extension == ".jsonc" || extension == ".arm"
+	if !isJSON && (extension == ".bicep" || !hasScheme(reference)) {
+		return l.loadBicep(path, source), nil
+	}
+	m := loadTemplate(path, reference, source)
+	l.byPath[path] = m
+	return m, nil
+}
+
+func limitError(format string, args ...any) error {
+	return &HostError{Code: diag.CodeLimit, Message: fmt.Sprintf(format, args...)}
+}
+
+func (l *loader) loadBicep(path string, source []byte) *Model {
+	file := syntax.Parse(path, source)
+	m := &Model{
+		Path: path, File: file, TargetScope: types.ScopeResourceGroup, Diagnostics: slices.Clip(file.Diagnostics),
+		globals:  make(map[string]*Symbol, len(file.Decls)+2),
+		bindings: make([]*Symbol, file.NodeCount), nodeTypes: make([]types.Type, file.NodeCount),
+	}
+	c := &checker{Model: m, host: l.host, loader: l}
+	config, err := l.host.Config(path)
+	if err != nil {
+		c.hostError(diag.Span{}, "BCP272", err)
+	}
+	m.Config = cmp.Or(config, &Config{})
+
+	l.byPath[path], l.active = m, append(l.active, m)
+	c.declareFile()
+	l.active, l.finished = l.active[:len(l.active)-1], append(l.finished, m)
+
+	c.bindFile()
+	c.orderSymbols()
+	c.linkResources()
+	c.findExports()
+	c.checkTypes()
+	m.failed = m.Diagnostics.HasErrors()
+	if l.check != nil {
+		m.Diagnostics = append(m.Diagnostics, l.check(m)...)
+	}
+	m.finishDiagnostics()
+	return m
+}
+
+// finishDiagnostics drops repeated and suppressed diagnostics. Directives cannot suppress the compiler's errors.
+func (m *Model) finishDiagnostics() {
+	seen := make(map[diag.Diagnostic]bool, len(m.Diagnostics))
+	var remaining diag.List
+	for _, d := range m.Diagnostics {
+		d.File = cmp.Or(d.File, m.Path)
+		mandatory := d.Severity == diag.Error && (strings.HasPrefix(d.Code, "BCP") || strings.HasPrefix(d.Code, "RAD"))
+		if !seen[d] && (mandatory || d.File != m.Path || !m.File.Suppressed(d.Code, d.Span)) {
+			remaining = append(remaining, d)
+		}
+		seen[d] = true
+	}
+	remaining.Sort()
+	m.Diagnostics, m.failed = remaining, remaining.HasErrors()
+}
+
+// loadReference loads the file that a declaration names. If it cannot, it reports why and returns nil; missingCode is
+// the code for a declaration without a path.
+func (c *checker) loadReference(pathNode syntax.Expr, missingCode string) *Model {
+	span := pathNode.Span()
+	if _, ok := pathNode.(*syntax.String); !ok {
+		c.errorf(span, missingCode, "the declaration names no file; give a path such as 'main.bicep'")
+		return nil
+	}
+	reference, ok := syntax.StringValue(pathNode)
+	if !ok {
+		c.errorf(span, "BCP092", "a file path cannot contain interpolation")
+		return nil
+	}
+	if !hasScheme(reference) && !c.checkPath(span, reference) {
+		return nil
+	}
+	var target *Model
+	path, err := c.host.Resolve(c.Path, reference)
+	if err == nil {
+		target, err = c.loader.load(path, reference)
+	}
+	if err != nil {
+		c.hostError(span, "BCP091", err)
+		return nil
+	}
+	if cycle := c.loader.cycles[target]; cycle != nil {
+		c.reportFileCycle(span, cycle)
+		return nil
+	}
+	return target
+}
+
+func (c *checker) reportFileCycle(span diag.Span, cycle []*Model) {
+	names := make([]string, len(cycle))
+	for i, m := range cycle {
+		names[i] = filepath.Base(m.Path)
+	}
+	switch {
+	case len(cycle) > 1:
+		c.errorf(span, "BCP095", "these files refer to each other in a cycle: %s -> %s", strings.Join(names, " -> "), names[0])
+	case cycle[0].isParams():
+		c.errorf(span, "BCP278", "the parameters file %s refers to itself", names[0])
+	default:
+		c.errorf(span, "BCP094", "the file %s refers to itself", names[0])
+	}
+}
+
+// loadDeployable is loadReference for a module, a test or `using`, which cannot name a parameters file.
+func (c *checker) loadDeployable(pathNode syntax.Expr, missingCode, wrongKindCode string) *Model {
+	target := c.loadReference(pathNode, missingCode)
+	if target == nil {
+		return nil
+	}
+	if target.isParams() {
+		c.errorf(pathNode.Span(), wrongKindCode, "expected a Bicep file or an ARM template, but this is a parameters file")
+		return nil
+	}
+	c.reportErrorsIn(pathNode.Span(), target)
+	return target
+}
+
+func (m *Model) isParams() bool { return m.File != nil && m.File.IsParams }
+
+// reportErrorsIn reports, at a reference, that the file it names has errors.
+func (c *checker) reportErrorsIn(span diag.Span, target *Model) {
+	switch {
+	case !target.failed:
+	case target.File == nil:
+		c.errorf(span, "BCP188", "the ARM template is not valid: %s", target.Diagnostics[0].Message)
+	default:
+		c.errorf(span, "BCP104", "the file %s has errors; fix those first", filepath.Base(target.Path))
+	}
+}
+
+// hasScheme reports whether a reference names something in a registry. A drive letter is not a scheme.
+func hasScheme(reference string) bool {
+	return strings.Contains(reference, ":") && !hasDrive(reference)
+}
+
+func hasDrive(path string) bool {
+	return len(path) > 1 && path[1] == ':' && unicode.IsLetter(rune(path[0]))
+}
+
+// checkPath reports a path that is not relative or would not work on every operating system.
+func (c *checker) checkPath(span diag.Span, path string) bool {
+	bad := strings.IndexFunc(path, func(r rune) bool { return r < ' ' || strings.ContainsRune(`\<>:"|?*`, r) })
+	switch {
+	case path == "":
+		c.errorf(span, "BCP050", "the path is empty")
+	case path[0] == '/' || hasDrive(path):
+		c.errorf(span, "BCP051", "the path is absolute; give it relative to this file")
+	case bad >= 0 && path[bad] == '\\':
+		c.errorf(span, "BCP098", `the path contains "\"; separate directories with "/"`)
+	case bad >= 0 && path[bad] < ' ':
+		c.errorf(span, "BCP111", "a path cannot contain control characters")
+	case bad >= 0:
+		c.errorf(span, "BCP085", "a path cannot contain the character %q", path[bad])
+	case strings.HasSuffix(path, " ") || strings.HasSuffix(path, "."):
+		c.errorf(span, "BCP086", "a path cannot end with a space or a dot")
+	default:
+		return true
+	}
+	return false
+}
+
+// resolvePath returns the host's path for one that is relative to this file, or reports why there is none.
+func (c *checker) resolvePath(span diag.Span, relative string) (string, bool) {
+	if !c.checkPath(span, relative) {
+		return "", false
+	}
+	path, err := c.host.Resolve(c.Path, relative)
+	if err != nil {
+		c.hostError(span, "BCP091", err)
+	}
+	return path, err == nil
+}
+
+// hostError reports an error of the host with the given code, unless the error has a code of its own.
+func (c *checker) hostError(span diag.Span, code string, err error) {
+	if coded, ok := errors.AsType[*HostError](err); ok {
+		code = coded.Code
+	}
+	c.errorf(span, code, "%s", err)
+}

@@ -102,7 +102,7 @@ func (m *Model) ResourceOf(x syntax.Expr) (resource *Symbol, index syntax.Expr) 
 			x, index = n.X, n.Index
 		case *syntax.Ref, *syntax.ResourceAccess:
 			s := m.SymbolOf(n)
-			if s == nil || s.Cyclic {
+			if s == nil || s.Cyclic || s.Model != m {
 				return nil, nil
 			}
 			if s.Kind == KindVariable {

@@ -94,8 +94,9 @@ type Symbol struct {
 	// children holds the nested resources of a resource.
 	children map[string]*Symbol
 	// aliased is the value of a variable or, if that only names another variable, the value at the end of the chain.
-	aliased  syntax.Expr
-	checking bool
+	aliased           syntax.Expr
+	uses              []use
+	checking, tooDeep bool
 }
 
 // Definition returns the symbol that an imported name stands for, and any other symbol unchanged.
