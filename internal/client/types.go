@@ -38,6 +38,12 @@ func (c *Client) Providers(ctx context.Context) ([]arm.Provider, error) {
 	return collect[arm.Provider](ctx, c, "/planes/radius/local/providers", versionQuery(apiVersionUCP), 0)
 }
 
+// Provider returns one namespace of resource types.
+func (c *Client) Provider(ctx context.Context, namespace string) (arm.Provider, error) {
+	path := "/planes/radius/local/providers/" + namespace
+	return fetch[arm.Provider](ctx, c, "the summary of namespace "+namespace, http.MethodGet, path, apiVersionUCP, nil)
+}
+
 // Type looks up a resource type by name, ignoring case. If the namespace or the type is unknown, it returns an
 // InvalidResourceType error that points to the registered types.
 func (c *Client) Type(ctx context.Context, resourceType string) (Type, error) {
@@ -46,17 +52,13 @@ func (c *Client) Type(ctx context.Context, resourceType string) (Type, error) {
 		return Type{}, core.Errorf(core.CodeInvalidResourceType,
 			"%q is not a resource type; write it as Namespace/type, such as Applications.Datastores/redisCaches", resourceType)
 	}
-	a, err := c.call(ctx, http.MethodGet, "/planes/radius/local/providers/"+ns, versionQuery(apiVersionUCP), nil, nil)
+	p, err := c.Provider(ctx, ns)
 	if err != nil && core.IsCode(err, core.CodeNotFound) {
 		return Type{}, core.Errorf(core.CodeInvalidResourceType, "resource type %q is not registered: there is no namespace %s; "+
 			"`radial resource-type list` shows the registered types: %w", resourceType, ns, err)
 	}
 	if err != nil {
 		return Type{}, err
-	}
-	var p arm.Provider
-	if err := json.Unmarshal(a.body, &p); err != nil {
-		return Type{}, core.Errorf(core.CodeInternal, "cannot decode the summary of namespace %s: %w", ns, err)
 	}
 	known := make([]string, 0, len(p.ResourceTypes))
 	for n, t := range p.ResourceTypes {

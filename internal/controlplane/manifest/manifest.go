@@ -91,6 +91,8 @@ func parse(data []byte, builtin bool) (*Manifest, error) {
 type parser struct {
 	errorList
 	builtin bool
+	// uncompiled skips the compilation of schemas, for callers that only read them.
+	uncompiled bool
 }
 
 func (p *parser) err(namespace string) error {
@@ -260,6 +262,9 @@ func (p *parser) version(path string, v any) *APIVersion {
 			return a
 		}
 		a.Schema = raw
+	}
+	if p.uncompiled {
+		return a
 	}
 	merged, errs := withCommon(own, p.builtin)
 	for _, name := range sortedKeys(errs) {

@@ -24,6 +24,9 @@ type Extension struct {
 	Name, Version string
 	// Singleton extensions may be declared only once in a file.
 	Singleton bool
+	// Registered is set if the types are those of a control plane. Another extension that has the same type is then a
+	// copy of it, and takes precedence.
+	Registered bool
 
 	source   Source
 	config   types.Type
@@ -34,6 +37,11 @@ type Extension struct {
 type lookup struct {
 	resource *types.ResourceType
 	err      error
+}
+
+// New returns an extension that takes no configuration.
+func New(name, version string, source Source) *Extension {
+	return &Extension{Name: name, Version: version, source: source}
 }
 
 // Config returns the type of the extension's configuration, or nil if it takes none.
