@@ -1,0 +1,146 @@
+package builtins
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"unicode/utf16"
+	"unicode/utf8"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/radial-project/radial/internal/engine/template"
+)
+
+// DecodeText converts the content of a file to a string. A byte order mark overrides the given encoding, and the
+// encoding that was used is returned too.
+func DecodeText(content []byte, encoding string) (text, used string) {
+	for name, mark := range map[string]string{"utf-8": "\xef\xbb\xbf", "utf-16": "\xff\xfe", "utf-16BE": "\xfe\xff"} {
+		if rest, ok := bytes.CutPrefix(content, []byte(mark)); ok {
+			content, encoding = rest, name
+			break
+		}
+	}
+	var characters []rune
+	switch encoding {
+	case "utf-16":
+		characters = decodeUTF16(content, binary.LittleEndian)
+	case "utf-16BE":
+		characters = decodeUTF16(content, binary.BigEndian)
+	case "iso-8859-1", "us-ascii":
+		for _, b := range content {
+			if b >= utf8.RuneSelf && encoding == "us-ascii" {
+				b = '?'
+			}
+			characters = append(characters, rune(b))
+		}
+	default:
+		characters = bytes.Runes(content)
+	}
+	return string(characters), encoding
+}
+
+func decodeUTF16(content []byte, order binary.ByteOrder) []rune {
+	units := make([]uint16, len(content)/2)
+	for i := range units {
+		units[i] = order.Uint16(content[2*i:])
+	}
+	if len(content)%2 == 1 {
+		units = append(units, utf8.RuneError)
+	}
+	return utf16.Decode(units)
+}
+
+// ParseYAML returns the first document of a YAML text as a template value.
+func ParseYAML(text string) (any, error) {
+	var document yaml.Node
+	if err := yaml.Unmarshal([]byte(text), &document); err != nil {
+		return nil, err
+	}
+	if len(document.Content) == 0 {
+		return nil, errors.New("it is empty")
+	}
+	r := yamlReader{limits: template.DefaultLimits()}
+	v := r.value(document.Content[0], 0)
+	return v, r.err
+}
+
+// yamlReader expands the aliases and merge keys of a document, within the limits of a template.
+type yamlReader struct {
+	limits template.Limits
+	nodes  int
+	err    error
+}
+
+func (r *yamlReader) value(n *yaml.Node, depth int) any {
+	if r.nodes++; r.err == nil && (r.nodes > r.limits.Nodes || depth > r.limits.Depth) {
+		r.err = fmt.Errorf("it expands to more than %d values or %d levels", r.limits.Nodes, r.limits.Depth)
+	}
+	if r.err != nil {
+		return nil
+	}
+	switch n.Kind {
+	case yaml.AliasNode:
+		return r.value(n.Alias, depth+1)
+	case yaml.MappingNode:
+		return r.mapping(n, depth)
+	case yaml.SequenceNode:
+		items := make([]any, len(n.Content))
+		for i, item := range n.Content {
+			items[i] = r.value(item, depth+1)
+		}
+		return items
+	}
+	var scalar any
+	if n.ShortTag() == "!!str" || n.Decode(&scalar) != nil {
+		return n.Value
+	}
+	switch v := scalar.(type) {
+	case nil, bool, int64:
+		return v
+	case int:
+		return int64(v)
+	case float64:
+		if !math.IsInf(v, 0) && !math.IsNaN(v) {
+			return v
+		}
+	}
+	return n.Value
+}
+
+func (r *yamlReader) mapping(n *yaml.Node, depth int) any {
+	object, seen := template.NewObject(), map[string]bool{}
+	for pair := range slices.Chunk(n.Content, 2) {
+		key, v := cmp.Or(pair[0].Alias, pair[0]), r.value(pair[1], depth+1)
+		if key.Kind != yaml.ScalarNode {
+			r.err = fmt.Errorf("the key on line %d is not a string", key.Line)
+		}
+		if key.ShortTag() != "!!merge" {
+			object.Set(key.Value, v)
+			seen[key.Value] = true
+			continue
+		}
+		sources, isList := v.([]any)
+		if !isList {
+			sources = []any{v}
+		}
+		for _, source := range sources {
+			merged, ok := source.(*template.Object)
+			if !ok {
+				r.err = cmp.Or(r.err, fmt.Errorf("the merge on line %d needs a mapping", key.Line))
+				return nil
+			}
+			for _, name := range merged.Keys() {
+				if inherited, _ := merged.Get(name); !seen[name] {
+					object.Set(name, inherited)
+					seen[name] = true
+				}
+			}
+		}
+	}
+	return object
+}
