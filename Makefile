@@ -37,6 +37,9 @@ OPENTOFU          ?= 1.11.5
 OPENTOFU_PACKAGES ?= opentofu $(OPENTOFU) terraform 1.15.5 \
 	terraform-provider-kubernetes 3.1.0 terraform-provider-random 3.9.0 terraform-provider-external 2.4.0 terraform-provider-local 2.9.0
 
+# Radial's Bicep compiler is compared with this release of Microsoft's.
+BICEP_PACKAGES ?= bicep 0.29.47 dotnet 8.0.408
+
 # `make test` runs BuildKit and a real node where that is possible. CONTAINERS=0 leaves them out.
 ifndef CONTAINERS
 CONTAINERS := $(shell tools/can-run-containers.sh >/dev/null && echo 1)
@@ -103,6 +106,11 @@ helm3: ## Install Helm 3 from conda-forge into bin/, if micromamba is available
 opentofu: ## Install OpenTofu, Terraform and providers from conda-forge into bin/, if micromamba is available
 	@tools/conda-package.sh $(BIN)/opentofu $(OPENTOFU_PACKAGES)
 	@cd $(BIN)/opentofu/plugins 2>/dev/null || exit 0; [ -d registry.opentofu.org ] || cp -al registry.terraform.io registry.opentofu.org
+
+.PHONY: real-bicep
+real-bicep: ## Install Microsoft's Bicep compiler from conda-forge into bin/ (700 MB), if micromamba is available
+	@tools/conda-package.sh $(BIN)/real-bicep $(BICEP_PACKAGES)
+	@tools/bicep-host/build.sh $(BIN)/real-bicep
 
 .PHONY: postgresql
 postgresql: ## Install Debian's PostgreSQL if it is missing (needs root or sudo); tests start their own servers
@@ -240,6 +248,10 @@ race: build tools ## Run the main module's tests with the race detector
 .PHONY: compat
 compat: ## Replay Radius client requests (RADIUS_CHECKOUT, CONTRIB_CHECKOUT, RADIUS_CLI, RADIUS_COMPILED; see docs/compatibility.md)
 	go test -count=1 -v ./test/compat
+
+.PHONY: conformance
+conformance: real-bicep ## Compare the Bicep compiler with Microsoft's (BICEP_CHECKOUT and others; see docs/compatibility.md)
+	$(TEST_ENV) go run ./test/conformance $(CONFORMANCEFLAGS)
 
 .PHONY: test-realnode
 test-realnode: programs $(BIN)/registry buildkit
