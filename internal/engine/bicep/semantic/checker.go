@@ -25,6 +25,7 @@ func (c *checker) warnf(span diag.Span, code, format string, args ...any) {
 
 // checkTypes checks every declaration after those that it depends on, so that a long chain needs no deep recursion.
 func (c *checker) checkTypes() {
+	c.prepareDeclarations()
 	for _, s := range c.Ordered {
 		if s.Cyclic && !s.tooDeep && s.Kind != KindType {
 			// The cycle must not hide the other errors in the declaration.

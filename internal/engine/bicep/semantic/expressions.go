@@ -31,7 +31,7 @@ const (
 	maxLoopIndex = 800
 )
 
-var builtinTypeNames = []string{"array", "bool", "int", "object", "string"}
+var builtinTypeNames = []string{"any", "array", "bool", "int", "object", "resourceInput", "resourceOutput", "string"}
 
 // store sets an entry of a map that may be nil.
 func store[K comparable, V any](m *map[K]V, key K, value V) {
@@ -206,6 +206,8 @@ func (c *checker) inferObject(x *syntax.Object) types.Type {
 	failed := false
 	for _, item := range x.Items {
 		switch item := item.(type) {
+		case *syntax.MissingDecl:
+			c.checkDanglingDecorators(item)
 		case *syntax.Property:
 			t := c.typeOf(item.Value)
 			if name, ok := syntax.KeyName(item.Key); ok {

@@ -19,6 +19,8 @@ const maxExpandedDepth = 10_000
 type sorter struct {
 	*checker
 	states  []sortState
+	uses    func(*Symbol) []use
+	ordered []*Symbol
 	pending []*Symbol
 	visited int
 }
@@ -34,13 +36,18 @@ type sortState struct {
 
 // orderSymbols fills Model.Ordered. Types come first, since other declarations reach them lazily.
 func (c *checker) orderSymbols() {
-	o := &sorter{checker: c, states: make([]sortState, len(c.Symbols))}
-	c.Ordered = make([]*Symbol, 0, len(c.Symbols))
-	for _, s := range slices.Concat(c.Types, c.Symbols) {
+	c.Ordered = c.sortSymbols(slices.Concat(c.Types, c.Symbols), func(s *Symbol) []use { return s.uses })
+}
+
+// sortSymbols returns the declarations among the symbols, each after those that it uses, and reports cycles.
+func (c *checker) sortSymbols(symbols []*Symbol, uses func(*Symbol) []use) []*Symbol {
+	o := &sorter{checker: c, uses: uses, states: make([]sortState, len(c.Symbols)), ordered: make([]*Symbol, 0, len(symbols))}
+	for _, s := range symbols {
 		if s.Decl != nil && s.Kind != KindLocal && !o.states[s.Index].done {
 			o.search(s)
 		}
 	}
+	return o.ordered
 }
 
 func (o *sorter) search(root *Symbol) {
@@ -52,14 +59,14 @@ func (o *sorter) search(root *Symbol) {
 			state.order, state.low, state.position = o.visited, o.visited, len(o.pending)
 			o.pending = append(o.pending, s)
 		}
-		if state.next == len(s.uses) {
+		if state.next == len(o.uses(s)) {
 			if stack = stack[:len(stack)-1]; state.low == state.order {
 				o.finish(o.pending[state.position:])
 				o.pending = o.pending[:state.position]
 			}
 			continue
 		}
-		target := s.uses[state.next].target
+		target := o.uses(s)[state.next].target
 		other := &o.states[target.Index]
 		if other.order == 0 {
 			stack = append(stack, target)
@@ -75,7 +82,7 @@ func (o *sorter) search(root *Symbol) {
 func (o *sorter) finish(component []*Symbol) {
 	for _, s := range component {
 		depth, inherited := 0, false
-		for _, u := range s.uses {
+		for _, u := range o.uses(s) {
 			other := o.states[u.target.Index]
 			depth, inherited = max(depth, other.depth+u.depth), inherited || u.target.tooDeep
 			if !other.done {
@@ -94,7 +101,7 @@ func (o *sorter) finish(component []*Symbol) {
 	for _, s := range component {
 		o.states[s.Index].done = true
 	}
-	o.Ordered = append(o.Ordered, component...)
+	o.ordered = append(o.ordered, component...)
 }
 
 // reportCycle reports a reference in the declaration of s that leads back to s.

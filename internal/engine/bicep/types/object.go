@@ -1,6 +1,9 @@
 package types
 
-import "sync/atomic"
+import (
+	"sync"
+	"sync/atomic"
+)
 
 // PropertyFlags say how a property may be used.
 type PropertyFlags uint16
@@ -67,13 +70,21 @@ const maxScanned = 24
 
 // Property returns the property with exactly this name, or nil.
 func (t *ObjectType) Property(name string) *Property {
+	if i := t.Position(name); i >= 0 {
+		return &t.Properties[i]
+	}
+	return nil
+}
+
+// Position returns the index in Properties of the property with exactly this name, or -1.
+func (t *ObjectType) Position(name string) int {
 	if len(t.Properties) <= maxScanned {
 		for i := range t.Properties {
 			if t.Properties[i].Name == name {
-				return &t.Properties[i]
+				return i
 			}
 		}
-		return nil
+		return -1
 	}
 	index := t.index.Load()
 	if index == nil {
@@ -85,9 +96,9 @@ func (t *ObjectType) Property(name string) *Property {
 		t.index.Store(index)
 	}
 	if i, ok := (*index)[name]; ok {
-		return &t.Properties[i]
+		return i
 	}
-	return nil
+	return -1
 }
 
 // Names returns the names of the properties that have none of the excluded flags.
@@ -145,4 +156,51 @@ func (t *DiscriminatedType) KeyType() Type {
 		values[i] = StringLiteral(v.Value)
 	}
 	return Union(values...)
+}
+
+// WithoutPropertyFlags returns a view of t in which no property, at any depth, has the given flags.
+func WithoutPropertyFlags(t Type, flags PropertyFlags) Type {
+	return (&flagFilter{flags: flags}).apply(t)
+}
+
+// flagFilter copies each type once and on first use, so the copy of a recursive type is recursive too.
+type flagFilter struct {
+	flags  PropertyFlags
+	copies sync.Map
+}
+
+func (f *flagFilter) deferred(ref Ref) Ref {
+	if ref == nil || ref == Any {
+		return ref
+	}
+	return RefFunc(func() Type { return f.apply(ref.Resolve()) })
+}
+
+func (f *flagFilter) apply(t Type) Type {
+	result, ok := f.copies.Load(t)
+	if !ok {
+		result, _ = f.copies.LoadOrStore(t, f.copy(t))
+	}
+	return result.(Type)
+}
+
+func (f *flagFilter) copy(t Type) Type {
+	switch t := t.(type) {
+	case *ArrayType:
+		return &ArrayType{Item: f.deferred(t.Item), Length: t.Length, Flags: t.Flags}
+	case *ObjectType:
+		object := t.Clone()
+		object.Properties, object.Additional = nil, f.deferred(t.Additional)
+		for _, p := range t.Properties {
+			object.Properties = append(object.Properties, Property{p.Name, f.deferred(p.Type), p.Flags &^ f.flags})
+		}
+		return object
+	case *DiscriminatedType:
+		union := &DiscriminatedType{Name: t.Name, Key: t.Key, Flags: t.Flags}
+		for _, variant := range t.Variants {
+			union.Variants = append(union.Variants, Variant{variant.Value, f.deferred(variant.Type)})
+		}
+		return union
+	}
+	return t
 }

@@ -1,0 +1,205 @@
+package semantic
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/radial-project/radial/internal/engine/bicep/diag"
+	"github.com/radial-project/radial/internal/engine/bicep/syntax"
+	"github.com/radial-project/radial/internal/engine/bicep/types"
+)
+
+// selectionBase returns the X of `X.name`, `X[0]`, `X[*]` or `X.*`, and nil for other syntax.
+func selectionBase(n syntax.Type) syntax.Type {
+	switch n := n.(type) {
+	case *syntax.Member:
+		return n.X
+	case *syntax.Index:
+		return n.X
+	case *syntax.ItemsAccess:
+		return n.X
+	case *syntax.AdditionalAccess:
+		return n.X
+	}
+	return nil
+}
+
+// selectionRoot returns the type at the start of a chain of selections.
+func selectionRoot(n syntax.Type) syntax.Type {
+	for base := selectionBase(n); base != nil; base = selectionBase(n) {
+		n = base
+	}
+	return n
+}
+
+// selectedName returns the name in `X.name` or `X['name']` and its node, which is nil for other selections.
+func selectedName(n syntax.Type) (string, syntax.Node) {
+	switch n := n.(type) {
+	case *syntax.Member:
+		return n.Name.Name, n.Name
+	case *syntax.Index:
+		if name, ok := syntax.StringValue(n.Index); ok {
+			return name, n.Index
+		}
+	}
+	return "", nil
+}
+
+// selectedType returns a part of another type, or a type of a namespace.
+func (c *checker) selectedType(n syntax.Type) types.Type {
+	name, nameNode := selectedName(n)
+	if c.File.HasErrors(n) {
+		return types.Error
+	}
+	if s := c.SymbolOf(selectionBase(n)); s != nil && nameNode != nil && (s.Kind == KindNamespace || s.Kind == KindWildcard) {
+		return c.namespaceType(s, name, nameNode.Span())
+	}
+	base := types.NonNull(c.declaredType(selectionBase(n)))
+	if base == types.Error {
+		return base
+	}
+	switch root := selectionRoot(n).(type) {
+	case *syntax.Ref:
+	case *syntax.GenericType:
+		object, _ := base.(*types.ObjectType)
+		if c.derived[root].Untyped && (object == nil || object.Property(name) == nil) {
+			return types.Any
+		}
+	default:
+		return c.fail(n.Span(), "BCP391", "parts can be selected only from a named type; declare this one with \"type\"")
+	}
+	if nameNode == nil {
+		return c.selectedElement(n, base)
+	}
+	object, ok := base.(*types.ObjectType)
+	if !ok {
+		return c.fail(nameNode.Span(), "BCP055", "%s is not an object type, so it has no property %q", base, name)
+	}
+	if p := object.Property(name); p != nil {
+		return p.Type.Resolve()
+	}
+	return c.unknownSelection(nameNode.Span(), base.String(), name, object.Names(0))
+}
+
+func (c *checker) namespaceType(s *Symbol, name string, span diag.Span) types.Type {
+	var names []string
+	switch {
+	case s.Builtin == "sys":
+		if t := c.builtinType(name, span); t != nil {
+			return t
+		}
+		names = builtinTypeNames
+	case s.Target != nil:
+		if export := s.Target.Exports[name]; export != nil {
+			return c.aliasType(export, span)
+		}
+		names = slices.Sorted(maps.Keys(s.Target.Exports))
+	case s.Kind == KindWildcard:
+		return types.Error
+	}
+	return c.unknownSelection(span, s.Name, name, names)
+}
+
+func (c *checker) unknownSelection(span diag.Span, owner, name string, names []string) types.Type {
+	if near := diag.Suggest(name, names); near != "" {
+		return c.fail(span, "BCP083", "%s has no member %q; did you mean %q?", owner, name, near)
+	}
+	if len(names) == 0 {
+		return c.fail(span, "BCP052", "%s has no member %q", owner, name)
+	}
+	return c.fail(span, "BCP053", "%s has no member %q; it has %s", owner, name, listNames(names))
+}
+
+// selectedElement returns the type of `X[0]`, `X[*]` or `X.*`.
+func (c *checker) selectedElement(n syntax.Type, base types.Type) types.Type {
+	end := n.Span().End
+	switch n := n.(type) {
+	case *syntax.Index:
+		return c.selectedTupleItem(n.Index, base)
+	case *syntax.ItemsAccess:
+		if array, ok := base.(*types.ArrayType); ok && array.Item != types.Any {
+			return array.Item.Resolve()
+		}
+		return c.fail(diag.Span{Start: n.X.Span().End, End: end}, "BCP390", "[*] needs an array with a type of item, not %s", base)
+	}
+	if object, ok := base.(*types.ObjectType); ok && object.Additional != nil && object.Additional != types.Any {
+		return object.Additional.Resolve()
+	}
+	return c.fail(diag.Span{Start: end - 1, End: end}, "BCP389", ".* needs an object type with a * property, not %s", base)
+}
+
+func (c *checker) selectedTupleItem(index syntax.Expr, base types.Type) types.Type {
+	if negated, ok := index.(*syntax.Unary); ok && negated.Op == syntax.Minus {
+		return c.fail(index.Span(), "BCP387", "the index of a tuple type cannot be negative")
+	}
+	position, ok := index.(*syntax.Int)
+	if !ok {
+		return c.fail(index.Span(), "BCP032", "the index of a type must be a literal")
+	}
+	tuple, ok := base.(*types.TupleType)
+	if !ok {
+		return c.fail(index.Span(), "BCP388", "%s is not a tuple; select the items of an array with [*]", base)
+	}
+	if position.Value >= uint64(len(tuple.Items)) {
+		return c.fail(index.Span(), "BCP311", "the index must be less than %d, the length of the tuple", len(tuple.Items))
+	}
+	return tuple.Items[position.Value].Resolve()
+}
+
+// derivedType returns the type of resourceInput<'T'> or resourceOutput<'T'>.
+func (c *checker) derivedType(n *syntax.GenericType) types.Type {
+	name, namespace := n.Name.Name, c.SymbolOf(n.X)
+	shadowed := n.X == nil && c.Lookup(name) != nil
+	switch {
+	case n.X != nil && (namespace == nil || namespace.Builtin != "sys"), !shadowed && !slices.Contains(builtinTypeNames, name):
+		return c.unknownType(name, n.Span())
+	case shadowed || !strings.HasPrefix(name, "resource"):
+		return c.fail(n.Span(), "BCP383", "%q takes no type arguments; remove them", name)
+	case len(n.Args) != 1:
+		return c.fail(n.Brackets, "BCP071", "%s takes one argument, not %d", name, len(n.Args))
+	}
+	argument := n.Args[0]
+	if t := c.declaredType(argument); !types.Assignable(t, types.String) {
+		return c.fail(argument.Span(), "BCP070", "the argument must be a string, not %s", t)
+	}
+	text, ok := syntax.StringValue(argument)
+	if !ok {
+		return c.fail(argument.Span(), "BCP032", "the resource type must be a literal string")
+	}
+	resource := c.findResourceType(resourceUse{text: text}, argument.Span())
+	if resource == nil {
+		return types.Error
+	}
+	c.derived[n] = resource
+	lifted := types.ReadOnly
+	if name == "resourceInput" {
+		lifted = types.WriteOnly
+	}
+	return types.WithoutPropertyFlags(mapObjects(resource.Body.Resolve(), func(body *types.ObjectType) {
+		body.Properties = slices.DeleteFunc(body.Properties, func(p types.Property) bool {
+			return p.Flags&(types.DisallowAny|types.Fallback) != 0
+		})
+	}), lifted)
+}
+
+// resourceReferenceType returns the type of a parameter or output that refers to a resource by its id.
+func (c *checker) resourceReferenceType(n *syntax.ResourceType) types.Type {
+	var resource *types.ResourceType
+	if output, ok := n.Parent().(*syntax.OutputDecl); ok && n.Type == nil {
+		t := c.typeOf(output.Value)
+		if resource, ok = t.(*types.ResourceType); !ok && t != types.Error {
+			c.errorf(output.Value.Span(), "BCP033", "the value must be a resource, not %s", t)
+		}
+	} else {
+		resource = c.namedResourceType(cmp.Or[syntax.Node](n.Type, n), resourceUse{existing: true})
+	}
+	if resource == nil {
+		return types.Error
+	}
+	if resource.Extension != "" {
+		return c.fail(n.Span(), "BCP227", "%s belongs to an extension and cannot be passed as a resource; pass its id or name", resource)
+	}
+	return resource
+}
