@@ -4,6 +4,7 @@ package bicep
 
 import (
 	"github.com/radial-project/radial/internal/engine/bicep/diag"
+	"github.com/radial-project/radial/internal/engine/bicep/emit"
 	"github.com/radial-project/radial/internal/engine/bicep/semantic"
 	"github.com/radial-project/radial/internal/engine/bicep/syntax"
 )
@@ -39,11 +40,41 @@ func Compile(host Host, path string) *Result {
 		}
 		result.Diagnostics = append(result.Diagnostics, model.Diagnostics...)
 	}
+	if entry := models[len(models)-1]; !result.Diagnostics.HasErrors() {
+		if entry.File.IsParams {
+			entry = entry.Using
+		}
+		result.Template = result.template(entry)
+	}
 	result.Diagnostics.Sort()
 	return result
 }
 
+// template returns the ARM template of a file without errors. The model is nil for `using none`.
+func (r *Result) template(model *semantic.Model) []byte {
+	if model == nil {
+		return nil
+	}
+	if model.File == nil {
+		return model.JSON
+	}
+	document, diagnostics := emit.Template(model)
+	return r.marshal(model, document, diagnostics)
+}
+
+// marshal records the emitter's diagnostics and, unless there is an error, returns its document as JSON.
+func (r *Result) marshal(model *semantic.Model, document emit.Value, diagnostics diag.List) []byte {
+	if r.Diagnostics = append(r.Diagnostics, diagnostics...); diagnostics.HasErrors() {
+		return nil
+	}
+	text, err := emit.Marshal(document)
+	if err != nil {
+		r.Diagnostics = append(r.Diagnostics, diag.Diagnostic{File: model.Path, Code: diag.CodeLimit, Message: err.Error()})
+	}
+	return text
+}
+
 // check runs the checks that need the types of a whole file.
 func check(model *semantic.Model) diag.List {
-	return nil
+	return emit.Check(model)
 }

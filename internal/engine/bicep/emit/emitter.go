@@ -40,6 +40,8 @@ type emitter struct {
 	valueLoop *syntax.For
 	// hoisted names the variables that hold the content of loaded files.
 	hoisted map[*syntax.Call]string
+	// imported caches the result of imports.
+	imported *importSet
 }
 
 // symbolFacts caches what has been worked out about a variable, resource or module.

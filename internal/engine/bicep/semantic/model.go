@@ -36,7 +36,8 @@ type Model struct {
 	UsingDecl      *syntax.UsingDecl
 	Using, Extends *Model
 
-	globals map[string]*Symbol
+	globals         map[string]*Symbol
+	templateSymbols map[templateKey]*Symbol
 	// bindings and nodeTypes are indexed by node id.
 	bindings  []*Symbol
 	nodeTypes []types.Type

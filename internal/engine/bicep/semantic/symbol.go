@@ -5,6 +5,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/bicep/syntax"
 	"github.com/radial-project/radial/internal/engine/bicep/typeindex"
 	"github.com/radial-project/radial/internal/engine/bicep/types"
+	"github.com/radial-project/radial/internal/engine/template"
 )
 
 // Kind says what a symbol names.
@@ -57,6 +58,8 @@ type Symbol struct {
 	// Decl is a syntax.Decl, *syntax.Local, *syntax.ImportItem or *syntax.ImportWildcard. It is nil for implicit
 	// namespaces, this, base and the symbols of an ARM template.
 	Decl syntax.Node
+	// JSON is the declaration of a symbol of an ARM template.
+	JSON any
 	// Value is what follows the equals sign, the body of a function or the configuration of an extension, or nil.
 	Value syntax.Expr
 	// Type is the type of the value, the type that an alias names, or the *types.LambdaType of a function.
@@ -108,7 +111,14 @@ func (s *Symbol) Definition() *Symbol {
 }
 
 // Required reports whether a parameter must be given a value.
-func (s *Symbol) Required() bool { return !s.HasDefault && !types.IsNullable(s.Type) }
+func (s *Symbol) Required() bool {
+	if param, ok := s.Decl.(*syntax.ParamDecl); ok {
+		if _, optional := param.Type.(*syntax.NullableType); optional {
+			return false
+		}
+	}
+	return !s.HasDefault && !types.IsNullable(s.Type) && !template.Field[bool](s.JSON, "nullable")
+}
 
 // QualifiedName returns the name with those of the enclosing resources, such as "account::container".
 func (s *Symbol) QualifiedName() string {
