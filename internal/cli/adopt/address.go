@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 )
 
 // technology is a kind of server that a Recipe can represent.
@@ -68,8 +69,10 @@ var (
 	urlForm     = regexp.MustCompile(`^(?:jdbc:)?([a-zA-Z][a-zA-Z0-9]*)(?:\+\w+)?:///?([^/?#;]*)(?:/([\w.-]*)(?:$|[?;]))?(.*)$`)
 	driverForm  = regexp.MustCompile(`^.*@tcp\(([^()]+)\)/([\w.-]*)[^@]*$`)
 	keywordForm = regexp.MustCompile(`(?i)(\w[\w ]*?)\s*=\s*('(?:\\.|[^'])*'|"[^"]*"|\{[^}]*\}|[^;\s]*)`)
-	hostAndPort = regexp.MustCompile(`^([a-z0-9][a-z0-9.-]{0,252}|\[[0-9a-f:]+\])(?:[:,](\d{1,5}))?(?:,.*)?$`)
-	plainValue  = regexp.MustCompile(`^[\w.@-]{1,128}$`)
+	hostAndPort = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^([a-z0-9][a-z0-9.-]{0,252}|\[[0-9a-f:]+\])(?:[:,](\d{1,5}))?(?:,.*)?$`)
+	})
+	plainValue  = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[\w.@-]{1,128}$`) })
 	passwordKey = regexp.MustCompile(`(?i)(password|pwd)\s*=|:[^/]*@`)
 )
 
@@ -96,11 +99,11 @@ func parseAddress(text string) (a address) {
 			case "port":
 				a.port = parsePort(m[2])
 			case "database", "dbname", "initial catalog":
-				a.database = plainValue.FindString(m[2])
+				a.database = plainValue().FindString(m[2])
 			}
 		}
 	}
-	if m := hostAndPort.FindStringSubmatch(strings.ToLower(server)); m != nil && !strings.Contains(server, "@") {
+	if m := hostAndPort().FindStringSubmatch(strings.ToLower(server)); m != nil && !strings.Contains(server, "@") {
 		a.host, a.bare = strings.Trim(m[1], "[]."), strings.EqualFold(m[1], text)
 		if m[2] != "" {
 			a.port = parsePort(m[2])

@@ -210,7 +210,7 @@ func (d dependency) values() (public map[string]any, from *radapp.ValuesSource, 
 		case s.secret():
 			refer(property, s)
 		case s.value == "" || public[property] != nil:
-		case property == "password" || !plainValue.MatchString(s.value):
+		case property == "password" || !plainValue().MatchString(s.value):
 			omitted = append(omitted, s)
 		case property == "port":
 			public[property] = cmp.Or(parsePort(s.value), d.technology.port)

@@ -151,7 +151,7 @@ func (f *Finder) connect(
 }
 
 // segment matches a valid segment of an ARM ID. It is strict because the ID becomes a request path.
-var segment = regexp.MustCompile(`^[\p{L}\p{Nd}_.()-]{1,260}$`)
+var segment = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[\p{L}\p{Nd}_.()-]{1,260}$`) })
 
 // parse parses a resource ID and checks it against the allowed prefixes.
 func (f *Finder) parse(text string) (*arm.ResourceID, error) {
@@ -161,7 +161,7 @@ func (f *Finder) parse(text string) (*arm.ResourceID, error) {
 	}
 	parts := strings.Split(strings.TrimPrefix(text, "/"), "/")
 	for _, p := range parts {
-		if !segment.MatchString(p) || strings.Trim(p, ".") == "" {
+		if !segment().MatchString(p) || strings.Trim(p, ".") == "" {
 			return nil, invalid("is not an Azure resource ID")
 		}
 	}
