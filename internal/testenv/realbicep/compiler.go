@@ -80,7 +80,8 @@ func (c *Compiler) Command(args ...string) *exec.Cmd {
 func (c *Compiler) dotnet(program string, args ...string) *exec.Cmd {
 	root := filepath.Join(c.dir, "lib", "dotnet")
 	cmd := exec.Command(filepath.Join(root, "dotnet"), append([]string{filepath.Join(c.dir, program)}, args...)...)
-	cmd.Env = append(os.Environ(), "DOTNET_ROOT="+root, "DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=1")
+	// The compiler sorts names with the ICU library of its package.
+	cmd.Env = append(os.Environ(), "DOTNET_ROOT="+root, "LD_LIBRARY_PATH="+filepath.Join(c.dir, "lib"))
 	return cmd
 }
 
