@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+	"sync"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/redact"
@@ -17,12 +18,14 @@ import (
 )
 
 // secretName matches [<namespace>/]<name>.
-var secretName = regexp.MustCompile(`^(?:([a-z0-9][-a-z0-9]{0,62})/)?([a-z0-9][-a-z0-9.]{0,252})$`)
+var secretName = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^(?:([a-z0-9][-a-z0-9]{0,62})/)?([a-z0-9][-a-z0-9.]{0,252})$`)
+})
 
 // IsSecretReference reports whether ref has one of the forms that [Config.Secret] accepts.
 func IsSecretReference(ref string) bool {
 	id, ok := parseLink(ref)
-	return ok && (strings.EqualFold(id.Type(), typeSecretStore) || strings.EqualFold(id.Type(), typeSecret)) || secretName.MatchString(ref)
+	return ok && (strings.EqualFold(id.Type(), typeSecretStore) || strings.EqualFold(id.Type(), typeSecret)) || secretName().MatchString(ref)
 }
 
 // Secret returns the values of a secret that [Terraform].Settings refers to, and registers them for redaction.
@@ -141,7 +144,7 @@ func decodeBase64(key, text string) (string, error) {
 
 // clusterSecret reads a Kubernetes Secret that holder names, by default in the environment's namespace.
 func (c *Config) clusterSecret(ctx context.Context, holder core.Resource, ref string) (map[string]string, error) {
-	parts := secretName.FindStringSubmatch(ref)
+	parts := secretName().FindStringSubmatch(ref)
 	if parts == nil {
 		return nil, errors.New("its property resource must be [<namespace>/]<name> of a Kubernetes Secret")
 	}
