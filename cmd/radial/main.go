@@ -10,6 +10,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/radial-project/radial/internal/cli"
+	_ "github.com/radial-project/radial/internal/cli/delaygc"
 )
 
 func main() {
