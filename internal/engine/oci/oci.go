@@ -41,7 +41,10 @@ const (
 	timeout = 30 * time.Second
 )
 
-// Content is a fetched template, or the zip archive of a module.
+// ErrPlainHTTP is the cause of an error when a registry without TLS was contacted with TLS.
+var ErrPlainHTTP = errors.New("uses plain HTTP")
+
+// Content is a fetched template, or the archive of a module or an extension.
 type Content struct {
 	Data []byte
 	// Digest identifies this exact content. It is the digest of the artifact's manifest or, for a file, of its
@@ -61,6 +64,8 @@ type Options struct {
 	Addresses *httpclient.Policy
 	// DockerLogin uses the user's Docker credentials where a reference has no login. It is for the command line.
 	DockerLogin bool
+	// CompileBicep returns the template of a file:// URL that names a .bicep file. It may be nil.
+	CompileBicep func(ctx context.Context, path string) ([]byte, error)
 }
 
 // Fetcher fetches templates and modules, and caches them by digest. It is safe for concurrent use.
@@ -79,7 +84,7 @@ func New(o Options) *Fetcher {
 // name the reference and the registry, and suggest a fix.
 func (f *Fetcher) Fetch(ctx context.Context, r Reference) (Content, error) {
 	if strings.HasPrefix(strings.ToLower(r.Path), "file:") {
-		return f.readFile(r.Path)
+		return f.readFile(ctx, r.Path)
 	}
 	return f.fetch(ctx, r, &f.templates, templateLayer)
 }
@@ -238,7 +243,7 @@ func explainError(ctx context.Context, err error, ref registry.Reference, plain 
 	case errors.Is(err, httpclient.ErrRefused):
 		return downloadError("cannot fetch %s: %w", ref, httpclient.Explain(err))
 	case errors.Is(err, errdef.ErrNotFound) || status == http.StatusNotFound:
-		return downloadError("the registry %s has no tag or digest %s in repository %s: publish it, or correct the recipe's template path",
+		return downloadError("the registry %s has no tag or digest %s in repository %s: publish it, or correct the reference",
 			ref.Registry, ref.Reference, ref.Repository)
 	case status != 0:
 		return downloadError("the registry %s returned %s for %s%s", ref.Registry, httpclient.Status(status), ref, registryError(response))
@@ -249,7 +254,7 @@ func explainError(ctx context.Context, err error, ref registry.Reference, plain 
 	case errors.Is(err, content.ErrMismatchedDigest) || strings.Contains(err.Error(), "digest mismatch"):
 		return downloadError("the registry %s sent content for %s that does not match its digest: publish it again", ref.Registry, ref)
 	case strings.Contains(err.Error(), "server gave HTTP response to HTTPS client"):
-		return downloadError("the registry %s uses plain HTTP: register the recipe with plainHttp (--plain-http) to read %s", ref.Registry, ref)
+		return downloadError("the registry %s %w: register the recipe with plainHttp (--plain-http) to read %s", ref.Registry, ErrPlainHTTP, ref)
 	case isUnreachable(err):
 		hint := ""
 		if plain {
@@ -280,7 +285,7 @@ func isUnreachable(err error) bool {
 }
 
 // readFile reads a template from a file:// URL.
-func (f *Fetcher) readFile(path string) (Content, error) {
+func (f *Fetcher) readFile(ctx context.Context, path string) (Content, error) {
 	downloadError := func(format string, args ...any) error {
 		return core.Errorf(core.CodeRecipeDownload, format, args...).WithTarget(path)
 	}
@@ -291,6 +296,13 @@ func (f *Fetcher) readFile(path string) (Content, error) {
 	u, err := url.Parse(path)
 	if err != nil || u.Host != "" && u.Host != "localhost" || u.Path == "" {
 		return Content{}, downloadError("%q is not a file:// URL with an absolute path", path)
+	}
+	if f.o.CompileBicep != nil && strings.HasSuffix(strings.ToLower(u.Path), ".bicep") {
+		data, err := f.o.CompileBicep(ctx, u.Path)
+		if err != nil {
+			return Content{}, core.Errorf(core.CodeRecipeInvalid, "%w", err).WithTarget(path)
+		}
+		return Content{Data: data, Digest: digest.FromBytes(data).String()}, nil
 	}
 	file, err := os.Open(u.Path)
 	if err != nil {

@@ -23,15 +23,18 @@ import (
 )
 
 // artifactFormat holds the name and the media types of a kind of artifact.
-type artifactFormat struct{ name, artifact, config, layer string }
+type artifactFormat struct {
+	name, artifact, config, layer string
+	annotations                   map[string]string
+}
 
 // Templates are published as Bicep modules, and Terraform modules as OpenTofu packages, so that those tools can
 // read them.
 var (
 	templateFormat = artifactFormat{
-		"template", "application/vnd.ms.bicep.module.artifact", "application/vnd.ms.bicep.module.config.v1+json", LayerType,
+		"template", "application/vnd.ms.bicep.module.artifact", "application/vnd.ms.bicep.module.config.v1+json", LayerType, nil,
 	}
-	moduleFormat = artifactFormat{"module", "application/vnd.opentofu.modulepkg", ocispec.MediaTypeEmptyJSON, "archive/zip"}
+	moduleFormat = artifactFormat{"module", "application/vnd.opentofu.modulepkg", ocispec.MediaTypeEmptyJSON, "archive/zip", nil}
 )
 
 // Publisher pushes templates and modules to registries.
@@ -56,7 +59,7 @@ func (p *Publisher) Publish(ctx context.Context, r Reference, template []byte, f
 	var object map[string]any
 	if err := document.DecodeJSON(template, &object); err != nil {
 		return "", core.Errorf(core.CodeRecipeInvalid,
-			"the template is not a JSON object: compile it first (bicep build) and publish the output: %w", err)
+			"the template is not a JSON object: publish ARM JSON, or a file whose name ends in .bicep: %w", err)
 	}
 	return p.push(ctx, r, templateFormat, template, force)
 }
@@ -91,7 +94,7 @@ func (p *Publisher) push(ctx context.Context, r Reference, format artifactFormat
 	layer := content.NewDescriptorFromBytes(format.layer, data)
 	raw, err := json.Marshal(ocispec.Manifest{
 		Versioned: specs.Versioned{SchemaVersion: 2}, MediaType: ocispec.MediaTypeImageManifest,
-		ArtifactType: format.artifact, Config: config, Layers: []ocispec.Descriptor{layer},
+		ArtifactType: format.artifact, Config: config, Layers: []ocispec.Descriptor{layer}, Annotations: format.annotations,
 	})
 	if err != nil {
 		return "", err
