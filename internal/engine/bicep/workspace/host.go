@@ -1,0 +1,321 @@
+package workspace
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/bicep"
+	"github.com/radial-project/radial/internal/engine/bicep/diag"
+	"github.com/radial-project/radial/internal/engine/bicep/typeindex"
+)
+
+// maxFileBytes limits every file that is read. The compiler has lower limits for source text.
+const maxFileBytes = 128 << 20
+
+// host is the [bicep.Host] of one compilation. It identifies a file by its absolute path, with the links among its
+// directories resolved, and a module in a registry by its br: reference without an alias.
+type host struct {
+	// ctx is a field because the compiler, which is pure, passes none.
+	ctx         context.Context
+	o           Options
+	entry, root string
+	inputs      map[string]bool
+	configs     memo[*config]
+	extensions  memo[*typeindex.Extension]
+	artifacts   *artifacts
+	failed      bool
+}
+
+// noteFailure is deferred by the methods whose errors make a result incomplete.
+func (h *host) noteFailure(err *error) { h.failed = h.failed || *err != nil }
+
+// memo remembers results, including errors, by key.
+type memo[T any] map[string]outcome[T]
+
+type outcome[T any] struct {
+	value T
+	err   error
+}
+
+func (m memo[T]) get(key string, compute func() (T, error)) (T, error) {
+	o, ok := m[key]
+	if !ok {
+		o.value, o.err = compute()
+		m[key] = o
+	}
+	return o.value, o.err
+}
+
+func newHost(ctx context.Context, path string, o Options) (*host, error) {
+	entry, err := filepath.Abs(path)
+	if err != nil {
+		return nil, err
+	}
+	if o.WorkDir != "" {
+		o.WorkDir = realPath(o.WorkDir)
+	}
+	h := &host{
+		ctx: ctx, o: o, entry: canonical(entry),
+		inputs: map[string]bool{}, configs: memo[*config]{}, extensions: memo[*typeindex.Extension]{},
+	}
+	h.artifacts = &artifacts{o: o, findLock: h.lockPath, loaded: memo[[]byte]{}, used: map[string]pin{}}
+	if o.Root == "" {
+		h.root = findRoot(filepath.Dir(h.entry), o.WorkDir)
+		return h, nil
+	}
+	root, err := filepath.Abs(o.Root)
+	if h.root = realPath(root); err != nil || !within(h.root, filepath.Dir(h.entry)) {
+		return nil, fmt.Errorf("%s is not in the project's root %s: choose a root that contains it", path, o.Root)
+	}
+	return h, nil
+}
+
+// findRoot returns the default of [Options.Root] for the files in start.
+func findRoot(start, workDir string) string {
+	root := start
+	for dir := start; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		if exists(filepath.Join(dir, ".git")) {
+			return dir
+		}
+		if dir == workDir || exists(filepath.Join(dir, configName)) {
+			root = dir
+		}
+	}
+	return root
+}
+
+func exists(path string) bool {
+	_, err := os.Lstat(path)
+	return err == nil
+}
+
+func within(dir, path string) bool {
+	relative, err := filepath.Rel(dir, path)
+	return err == nil && filepath.IsLocal(relative)
+}
+
+// realPath resolves the links in a path, if the file exists.
+func realPath(path string) string {
+	if resolved, err := filepath.EvalSymlinks(path); err == nil {
+		return resolved
+	}
+	return path
+}
+
+// canonical resolves the links in a path except for its last element, whose extension says what kind of file it is.
+func canonical(path string) string {
+	return filepath.Join(realPath(filepath.Dir(path)), filepath.Base(path))
+}
+
+// displayName returns the name of a file in messages.
+func (h *host) displayName(path string) string {
+	if relative, err := filepath.Rel(h.o.WorkDir, path); err == nil && (filepath.IsLocal(relative) || within(h.root, h.o.WorkDir)) {
+		return relative
+	}
+	return path
+}
+
+// Resolve implements [bicep.Host]. It downloads a module, so that a failure is reported at its reference.
+func (h *host) Resolve(from, reference string) (_ string, err error) {
+	defer h.noteFailure(&err)
+	if !hasScheme(reference) {
+		return h.localPath(from, reference)
+	}
+	c, err := h.config(filepath.Dir(from))
+	if err != nil {
+		return "", err
+	}
+	if file, ok := c.mockedModule(reference); ok {
+		return h.localPath(file.from, file.value)
+	}
+	if reference, err = c.expand(reference); err != nil {
+		return "", err
+	}
+	_, err = h.artifacts.load(h.ctx, moduleKind, reference)
+	return reference, err
+}
+
+// localPath resolves a path that the file from contains. Only a configuration file above the root, which is the
+// user's and not the project's, may refer to files outside the root.
+func (h *host) localPath(from, name string) (string, error) {
+	path := filepath.Clean(name)
+	if !filepath.IsAbs(name) {
+		path = filepath.Join(filepath.Dir(from), name)
+	}
+	path = canonical(path)
+	if !within(h.root, realPath(path)) && (within(h.root, from) || IsSource(from)) {
+		return "", errorf("BCP091", "%q leads outside the project's root %s: move the file into the project, "+
+			"or set RADIAL_BICEP_ROOT to a directory that contains both", name, h.root)
+	}
+	return path, nil
+}
+
+// ReadFile implements [bicep.Host].
+func (h *host) ReadFile(path string) (_ []byte, err error) {
+	defer h.noteFailure(&err)
+	if !filepath.IsAbs(path) {
+		return h.artifacts.load(h.ctx, moduleKind, path)
+	}
+	h.inputs[path], h.inputs[realPath(path)] = true, true
+	return readRegular(path, h.displayName(path))
+}
+
+// readRegular reads a file that errors call name. It refuses pipes and devices, on which a read may never end.
+func readRegular(path, name string) ([]byte, error) {
+	info, err := os.Stat(path)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		siblings, _ := fileNames(filepath.Dir(path)) // Without them, there is only no suggestion.
+		return nil, errorf("BCP091", "the file %s does not exist%s", name, suggestion(filepath.Base(path), siblings))
+	case err != nil:
+		return nil, errorf("BCP091", "cannot read %s: %v", name, errors.Unwrap(err))
+	case info.IsDir():
+		return nil, errorf("BCP275", "%s is a directory: name a file in it", name)
+	case !info.Mode().IsRegular():
+		return nil, errorf("BCP091", "%s is not a regular file", name)
+	case info.Size() > maxFileBytes:
+		return nil, errorf(diag.CodeLimit, "%s is larger than %d MiB", name, maxFileBytes>>20)
+	}
+	return os.ReadFile(path)
+}
+
+// suggestion returns the end of a message that proposes the candidate nearest to name, if one is near.
+func suggestion(name string, candidates []string) string {
+	const maxLength = 256 // Comparing takes quadratic time.
+	for _, near := range core.Nearest(name[:min(len(name), maxLength)], candidates) {
+		if near != name {
+			return fmt.Sprintf("; did you mean %q?", near)
+		}
+	}
+	return ""
+}
+
+// ReadDir implements [bicep.Host].
+func (h *host) ReadDir(path string) ([]string, error) {
+	h.inputs[path] = true
+	return fileNames(path)
+}
+
+func fileNames(dir string) (names []string, _ error) {
+	entries, err := os.ReadDir(dir)
+	for _, e := range entries {
+		if !e.IsDir() {
+			names = append(names, e.Name())
+		}
+	}
+	return names, err
+}
+
+// Config implements [bicep.Host].
+func (h *host) Config(from string) (*bicep.Config, error) {
+	if !filepath.IsAbs(from) {
+		return nil, nil
+	}
+	c, err := h.config(filepath.Dir(from))
+	if err != nil {
+		return nil, err
+	}
+	return &c.compiler, nil
+}
+
+// LookupEnv implements [bicep.Host].
+func (h *host) LookupEnv(name string) (string, bool) {
+	if h.o.LookupEnv == nil {
+		return "", false
+	}
+	return h.o.LookupEnv(name)
+}
+
+// publishedRadiusTypes starts the reference that Radius writes into the bicepconfig.json of its projects. The built-in
+// extension replaces it, because that one also has the types that were registered later.
+const publishedRadiusTypes = "br:biceptypes.azurecr.io/radius:"
+
+// Extension implements [bicep.Host].
+func (h *host) Extension(from, spec string) (_ *typeindex.Extension, err error) {
+	defer h.noteFailure(&err)
+	c, err := h.config(filepath.Dir(from))
+	if err != nil {
+		c = defaultConfig() // Config reports the error.
+	}
+	source, configured := c.extensions[spec]
+	if !configured {
+		source = setting{from, spec}
+	}
+	switch {
+	case source.value == "builtin:", !configured && !strings.ContainsAny(spec, "./:"):
+		return h.builtinExtension(spec)
+	case strings.HasPrefix(source.value, publishedRadiusTypes) && h.o.Extension != nil:
+		return h.builtinExtension("radius")
+	}
+	var path string
+	if hasScheme(source.value) {
+		path, err = c.expand(source.value)
+	} else {
+		path, err = h.localPath(source.from, source.value)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return h.extensions.get(path, func() (*typeindex.Extension, error) { return h.openExtension(path) })
+}
+
+func (h *host) builtinExtension(name string) (*typeindex.Extension, error) {
+	if h.o.Extension == nil {
+		return nil, nil
+	}
+	return h.extensions.get(name, func() (*typeindex.Extension, error) { return h.o.Extension(name) })
+}
+
+// openExtension reads the types in a registry, in an archive, or in an index.json and the files beside it.
+func (h *host) openExtension(path string) (x *typeindex.Extension, err error) {
+	var content []byte
+	if filepath.IsAbs(path) {
+		content, err = h.ReadFile(path)
+	} else {
+		content, err = h.artifacts.load(h.ctx, extensionKind, path)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if filepath.IsAbs(path) && strings.EqualFold(filepath.Ext(path), ".json") {
+		x, err = typeindex.Open(filesBeside{h, path}, filepath.Base(path))
+	} else {
+		x, err = typeindex.OpenArchive(content)
+	}
+	if err != nil {
+		return nil, errorf("BCP396", "%s is not a valid extension: %v", h.displayName(path), err)
+	}
+	return x, nil
+}
+
+// filesBeside is the directory of the file from, confined to the project's root.
+type filesBeside struct {
+	h    *host
+	from string
+}
+
+// Open implements [fs.FS].
+func (f filesBeside) Open(name string) (fs.File, error) {
+	path, err := f.h.localPath(f.from, name)
+	if err != nil {
+		return nil, err
+	}
+	f.h.inputs[path] = true
+	return os.Open(path)
+}
+
+// lockPath returns the lock file. It is beside the entry file's bicepconfig.json if the project has one, and
+// otherwise beside the entry file.
+func (h *host) lockPath() string {
+	dir := filepath.Dir(h.entry)
+	if c, err := h.config(dir); err == nil && within(h.root, c.path) {
+		dir = filepath.Dir(c.path)
+	}
+	return filepath.Join(dir, lockName)
+}

@@ -1,0 +1,112 @@
+// Package workspace compiles Bicep files on disk. It gives the compiler the files of one project, their
+// bicepconfig.json, and the modules and extensions of OCI registries, which it pins in a lock file and caches.
+package workspace
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/radial-project/radial/internal/engine/bicep"
+	"github.com/radial-project/radial/internal/engine/bicep/typeindex"
+)
+
+// Options configures a compilation. The zero value compiles local files and contacts nothing.
+type Options struct {
+	// Root is the directory outside of which a file may refer to nothing. If it is empty, it is the Git repository of
+	// the entry file, or else the outermost of its parents that has a bicepconfig.json or is WorkDir.
+	Root string
+	// WorkDir is the user's working directory, if any. Findings name the files below it by relative paths.
+	WorkDir string
+	// Registry downloads modules and extensions. If it is nil, only those in the cache are available.
+	Registry Registry
+	// PlainHTTP lists the registries, as HOST[:PORT], that are contacted without TLS.
+	PlainHTTP []string
+	// CacheDir holds downloads. If it is empty, nothing is cached.
+	CacheDir string
+	Lock     LockMode
+	// PartialParameters lets a .bicepparam file omit required parameters, which the caller supplies.
+	PartialParameters bool
+	// LookupEnv gives a .bicepparam file its environment variables. It may be nil.
+	LookupEnv func(name string) (string, bool)
+	// Extension returns a built-in extension, or nil for an unknown name. It may be nil.
+	Extension func(name string) (*typeindex.Extension, error)
+}
+
+// Result is the outcome of a compilation.
+type Result struct {
+	// Template and Parameters are those of [bicep.Result]. They are nil if a finding is an error.
+	Template, Parameters []byte
+	// TemplatePath is the entry file, or the file or the br: reference that a .bicepparam file uses.
+	TemplatePath string
+	Findings     Findings
+	// Artifacts are the modules and extensions from registries, ordered by reference.
+	Artifacts []Artifact
+	// Incomplete is set if a file, a module or an extension could not be read, so that Artifacts may lack entries.
+	Incomplete bool
+	// Inputs are the files and directories on which the result depends, including those that do not exist.
+	Inputs []string
+}
+
+// IsSource reports whether a path names a .bicep or a .bicepparam file.
+func IsSource(path string) bool {
+	return strings.EqualFold(filepath.Ext(path), ".bicep") || IsParameters(path)
+}
+
+// IsParameters reports whether a path names a .bicepparam file.
+func IsParameters(path string) bool { return strings.EqualFold(filepath.Ext(path), ".bicepparam") }
+
+// Compile compiles a .bicep or .bicepparam file. Faults in files, and files or registries that cannot be read, are
+// findings. It returns an error only if the root is invalid, the lock file cannot be written or ctx has ended.
+func Compile(ctx context.Context, path string, o Options) (*Result, error) {
+	h, err := newHost(ctx, path, o)
+	if err != nil {
+		return nil, err
+	}
+	compiled := bicep.Compile(h, h.entry)
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	if err := h.artifacts.saveLock(); err != nil {
+		return nil, err
+	}
+	if h.artifacts.lockPath != "" {
+		h.inputs[h.artifacts.lockPath] = true
+	}
+	return &Result{
+		Template: compiled.Template, Parameters: compiled.Parameters,
+		Findings:  locate(compiled, h.displayName),
+		Artifacts: h.artifacts.list(), Incomplete: h.failed, Inputs: slices.Sorted(maps.Keys(h.inputs)),
+	}, nil
+}
+
+// Template compiles a .bicep file for a caller that has no terminal. Its error lists the first errors in the file,
+// without their source lines.
+func (o Options) Template(ctx context.Context, path string) ([]byte, error) {
+	const maxListed = 10
+	result, err := Compile(ctx, path, o)
+	if err != nil {
+		return nil, err
+	}
+	failures := result.Findings.Errors()
+	if len(failures) == 0 {
+		return result.Template, nil
+	}
+	message := "cannot compile " + filepath.Base(path) + ":"
+	for _, f := range failures[:min(len(failures), maxListed)] {
+		message += "\n" + f.String()
+	}
+	if len(failures) > maxListed {
+		message += fmt.Sprintf("\nTo see all %d errors, run radial bicep lint.", len(failures))
+	}
+	return nil, errors.New(message)
+}
+
+// errorf returns an error that the compiler reports with the given code.
+func errorf(code, format string, args ...any) error {
+	return &bicep.HostError{Code: code, Message: fmt.Sprintf(format, args...)}
+}
