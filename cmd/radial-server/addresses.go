@@ -2,10 +2,12 @@ package main
 
 import (
 	"fmt"
+	"os"
 	"slices"
 
 	"github.com/spf13/pflag"
 
+	"github.com/radial-project/radial/internal/engine/bicep/workspace"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/platform/httpclient"
 )
@@ -42,7 +44,9 @@ func templateAddresses(c options) *httpclient.Policy {
 	return c.addresses.policy.WithHosts(c.templateHosts)
 }
 
-// templateFetcher returns the registry client of recipes and linked templates.
+// templateFetcher returns the registry client of recipes and linked templates. In developer mode it also reads files,
+// and compiles those in Bicep.
 func templateFetcher(c options) *oci.Fetcher {
-	return oci.New(oci.Options{AllowFiles: c.developerMode, Addresses: templateAddresses(c)})
+	compiler := workspace.Options{Root: os.Getenv("RADIAL_BICEP_ROOT"), Registry: oci.New(oci.Options{Addresses: templateAddresses(c)})}
+	return oci.New(oci.Options{AllowFiles: c.developerMode, Addresses: templateAddresses(c), CompileBicep: compiler.Template})
 }

@@ -102,8 +102,8 @@ Commands select a control plane in this order:
 	root.SetFlagErrorFunc(func(c *cobra.Command, err error) error {
 		return usagef("%w (see %s --help)", err, c.CommandPath())
 	})
-	root.AddCommand(devCommand(f), initCommand(f), deployCommand(f), stackCommand(f), environmentCommand(f),
-		groupCommand(f), applicationCommand(f), installationGraph(f), adoptCommand(f), doctorCommand(f),
+	root.AddCommand(devCommand(f), initCommand(f), deployCommand(f), validateCommand(f), bicepCommand(f), stackCommand(f),
+		environmentCommand(f), groupCommand(f), applicationCommand(f), installationGraph(f), adoptCommand(f), doctorCommand(f),
 		resourceCommand(f), resourceTypeCommand(f), recipeCommand(f), resourceProviderCommand(f), recipePackCommand(f), operationCommand(f),
 		waitCommand(f), installationCommand(f), organizationsCommand(f), projectsCommand(f), servicesCommand(f),
 		clusterCommand(f), roleCommand(f), keysetCommand(f), auditCommand(f), serverCommand(f), versionCommand(f))

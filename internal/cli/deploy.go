@@ -25,9 +25,9 @@ func deployCommand(f *factory) *cobra.Command {
 	var o deployOptions
 	c := &cobra.Command{
 		Use: "deploy FILE", Short: "Deploy a template", Args: cobra.ExactArgs(1),
-		Long: `Deploy an ARM JSON template (the output of the Bicep compiler) to a resource group. Radial
+		Long: `Deploy a .bicep file, a .bicepparam file or an ARM JSON template to a resource group. Radial
 resources, Kubernetes objects and resources of other extensions are deployed in dependency order.
-Use - as FILE to read from standard input.
+Use - as FILE to read JSON from standard input.
 
 Each step is printed when it finishes. On success, the template's outputs are written to standard
 output. On failure, the error names the resource and the cause. Resources that are not in the
@@ -36,21 +36,41 @@ template, or are already up to date, are left unchanged, so it is safe to deploy
 Set parameters with -p. Later values override earlier ones.
   -p name=value   a string, or JSON if the parameter has another type
   -p name=@file   the contents of a file
-  -p @file        all values in a parameters file`,
-		Example: `  radial deploy app.json -g default -p replicas=3 -p password=@secret.txt
+  -p @file        all values in a parameters file (JSON or .bicepparam)`,
+		Example: `  radial deploy app.bicep -g default -p replicas=3 -p password=@secret.txt
   radial deploy app.json -p @app.parameters.json --what-if
-  bicep build app.bicep --stdout | radial deploy - --name app`,
+  radial deploy production.bicepparam --name app`,
 		RunE: func(c *cobra.Command, args []string) error { return runDeploy(c.Context(), f, args[0], o) },
 	}
+	flags := c.Flags()
+	o.addTargetFlags(c)
+	flags.BoolVar(&o.whatIf, "what-if", false, "preview the changes without applying them")
+	flags.BoolVar(&o.validate, "validate-only", false, "validate the deployment without running it")
+	flags.BoolVar(&o.noWait, "no-wait", false, "start the deployment without waiting for it to finish")
+	return c
+}
+
+// addTargetFlags adds the flags that deploy and validate share.
+func (o *deployOptions) addTargetFlags(c *cobra.Command) {
 	flags := c.Flags()
 	o.addFlags(c)
 	flags.StringVarP(&o.group, "group", "g", "", "resource group (default \"default\")")
 	flags.StringVar(&o.name, "name", "", "name of the deployment (default: the file name without its extension)")
 	flags.StringVarP(&o.environment, "environment", "e", "", "environment to pass as the template's \"environment\" parameter")
 	flags.StringVarP(&o.application, "application", "a", "", "application to pass as the template's \"application\" parameter")
-	flags.BoolVar(&o.whatIf, "what-if", false, "preview the changes without applying them")
-	flags.BoolVar(&o.validate, "validate-only", false, "validate the deployment without running it")
-	flags.BoolVar(&o.noWait, "no-wait", false, "start the deployment without waiting for it to finish")
+}
+
+func validateCommand(f *factory) *cobra.Command {
+	o := deployOptions{validate: true}
+	c := &cobra.Command{
+		Use: "validate FILE", Short: "Check a template without deploying it", Args: cobra.ExactArgs(1),
+		Long: `Have the control plane check a .bicep file, a .bicepparam file or an ARM JSON template, and list the
+resources that it would deploy. This is the same as radial deploy --validate-only. To check Bicep
+without a server, use radial bicep lint.`,
+		Example: "  radial validate app.bicep -p replicas=3",
+		RunE:    func(c *cobra.Command, args []string) error { return runDeploy(c.Context(), f, args[0], o) },
+	}
+	o.addTargetFlags(c)
 	return c
 }
 

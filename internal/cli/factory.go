@@ -24,12 +24,13 @@ type factory struct {
 	// server, context and dir are the values of the global flags with these names.
 	server, context, dir string
 
-	connection *controlPlane // cached by connect
-	cleanups   []func()
+	connection    *controlPlane // cached by connect
+	cleanups      []func()
+	shownFindings findingSet // printed by compileBicep
 }
 
 func newFactory(streams IOStreams, getenv func(string) string) *factory {
-	return &factory{term: &terminal{IOStreams: streams}, getenv: getenv}
+	return &factory{term: &terminal{IOStreams: streams}, getenv: getenv, shownFindings: findingSet{}}
 }
 
 // onClose registers a function to call when the command has finished.

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,6 +16,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/document"
+	"github.com/radial-project/radial/internal/engine/bicep/workspace"
 	"github.com/radial-project/radial/internal/engine/template"
 )
 
@@ -40,6 +40,10 @@ type templateInputs struct {
 	extensions map[string]map[string]any
 }
 
+func newTemplateInputs() templateInputs {
+	return templateInputs{parameters: map[string]any{}, extensions: map[string]map[string]any{}}
+}
+
 // set sets a parameter, replacing any earlier value. Names are case-insensitive.
 func (g *templateInputs) set(name string, v any) {
 	maps.DeleteFunc(g.parameters, func(k string, _ any) bool { return strings.EqualFold(k, name) })
@@ -50,24 +54,44 @@ func (g *templateInputs) has(name string) bool {
 	return slices.ContainsFunc(slices.Collect(maps.Keys(g.parameters)), func(k string) bool { return strings.EqualFold(k, name) })
 }
 
-// readTemplate reads a template from a file or from standard input, and gathers its inputs.
+// readTemplate reads a template from a file or from standard input, and gathers its inputs. It compiles Bicep.
 func readTemplate(ctx context.Context, f *factory, file string, o parameterOptions) ([]byte, templateInputs, error) {
-	if strings.EqualFold(filepath.Ext(file), ".bicep") {
-		return nil, templateInputs{}, usagef("%s is a Bicep source file: compile it first (bicep build %s) and deploy the JSON", file, file)
-	}
-	text, err := readLimited(file, f.term.In)
+	g := newTemplateInputs()
+	text, err := templateText(ctx, f, file, &g)
 	if err != nil {
-		return nil, templateInputs{}, fmt.Errorf("cannot read the template: %w", err)
-	}
-	if file == "-" && len(bytes.TrimSpace(text)) == 0 {
-		return nil, templateInputs{}, usagef("standard input is empty: expected a template")
+		return nil, g, err
 	}
 	t, err := template.Parse(text)
 	if err != nil {
-		return nil, templateInputs{}, fmt.Errorf("%s: %w", file, err)
+		return nil, g, fmt.Errorf("%s: %w", file, err)
 	}
-	g, err := deployParameters(ctx, f, t, o)
+	g, err = deployParameters(ctx, f, t, o, g)
 	return text, g, err
+}
+
+// templateText returns the ARM JSON of a file. For a .bicepparam file, it returns the template that the file uses and
+// adds the file's values to g.
+func templateText(ctx context.Context, f *factory, file string, g *templateInputs) ([]byte, error) {
+	if workspace.IsSource(file) {
+		compiled, err := f.compileBicep(ctx, file)
+		switch {
+		case err != nil:
+			return nil, err
+		case compiled.Template == nil:
+			return nil, noTemplateError(file)
+		case compiled.Parameters != nil:
+			err = g.addParametersFile(f, file, compiled.Parameters)
+		}
+		return compiled.Template, err
+	}
+	text, err := readLimited(file, f.term.In)
+	if err != nil {
+		return nil, fmt.Errorf("cannot read the template: %w", err)
+	}
+	if file == "-" && len(bytes.TrimSpace(text)) == 0 {
+		return nil, usagef("standard input is empty: expected a template")
+	}
+	return text, nil
 }
 
 // templateProperties returns the properties that the requests for deployments and for stacks share.
@@ -87,9 +111,8 @@ func templateProperties(text []byte, g templateInputs) map[string]any {
 	return properties
 }
 
-// deployParameters collects the parameter values. Later values override earlier ones.
-func deployParameters(ctx context.Context, f *factory, t *template.Template, o parameterOptions) (templateInputs, error) {
-	g := templateInputs{parameters: map[string]any{}, extensions: map[string]map[string]any{}}
+// deployParameters adds the values of the flags to g. Later values override earlier ones.
+func deployParameters(ctx context.Context, f *factory, t *template.Template, o parameterOptions, g templateInputs) (templateInputs, error) {
 	declared := map[string]template.Parameter{}
 	var names []string
 	for _, p := range t.Parameters() {
@@ -97,13 +120,13 @@ func deployParameters(ctx context.Context, f *factory, t *template.Template, o p
 		names = append(names, p.Name)
 	}
 	for _, file := range o.files {
-		if err := readParametersFile(f, file, &g); err != nil {
+		if err := readParametersFile(ctx, f, file, &g); err != nil {
 			return g, err
 		}
 	}
 	for _, arg := range o.parameters {
-		if file, ok := strings.CutPrefix(arg, "@"); ok {
-			if err := readParametersFile(f, file, &g); err != nil {
+		if file, ok := strings.CutPrefix(arg, "@"); ok || workspace.IsParameters(arg) && !strings.Contains(arg, "=") {
+			if err := readParametersFile(ctx, f, file, &g); err != nil {
 				return g, err
 			}
 			continue
@@ -193,13 +216,25 @@ func parameterValue(p template.Parameter, value string) (any, error) {
 	return v, nil
 }
 
-// readParametersFile reads a parameters file. Its references are resolved locally, because the server has no
-// key vault.
-func readParametersFile(f *factory, file string, g *templateInputs) error {
+// readParametersFile adds the values in a JSON or .bicepparam file to g.
+func readParametersFile(ctx context.Context, f *factory, file string, g *templateInputs) error {
+	if workspace.IsParameters(file) {
+		compiled, err := f.compileBicep(ctx, file)
+		if err != nil {
+			return err
+		}
+		return g.addParametersFile(f, file, compiled.Parameters)
+	}
 	raw, err := os.ReadFile(file)
 	if err != nil {
 		return fmt.Errorf("cannot read the parameters file: %w", err)
 	}
+	return g.addParametersFile(f, file, raw)
+}
+
+// addParametersFile adds the values in the JSON of a parameters file. Its references are resolved locally, because the
+// server has no key vault.
+func (g *templateInputs) addParametersFile(f *factory, file string, raw []byte) error {
 	parsed, err := template.ParseParameters(raw)
 	if err != nil {
 		return fmt.Errorf("%s: %w", file, err)

@@ -166,7 +166,8 @@ const registerHelp = `Register a recipe in an environment. Resources of the type
 they specify another.
 
 The template path is an OCI reference (host/repository:tag or host/repository@sha256:...). In
-developer mode it can also be a file:// URL.
+developer mode it can also be a file:// URL, or the path of a .bicep file, which the server compiles
+each time it runs the recipe. A .bicepparam file registers the template that it uses, with its values.
 
 With --template-kind terraform, the path is a module address: [HOST/]NAMESPACE/NAME/SYSTEM with
 --template-version, git::https://HOST/REPOSITORY//DIRECTORY?ref=REF, https://HOST/ARCHIVE,
@@ -174,7 +175,7 @@ oci://HOST/REPOSITORY:TAG or, in developer mode, a directory such as ./redis.`
 
 func recipeRegister(f *factory, o *recipeOptions) *cobra.Command {
 	var typeName string
-	var t setup.Template
+	t := setup.Template{Parameters: map[string]any{}}
 	var parameters []string
 	var pin bool
 	c := &cobra.Command{
@@ -189,12 +190,14 @@ func recipeRegister(f *factory, o *recipeOptions) *cobra.Command {
 		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
 			known, err := cp.names.findType(ctx, typeName)
 			if err == nil {
+				err = resolveBicepRecipe(ctx, f, &t)
+			}
+			if err == nil {
 				t.Path, err = registeredPath(t.Kind, t.Path)
 			}
 			if err != nil {
 				return err
 			}
-			t.Parameters = map[string]any{}
 			if err := assign("parameter", t.Parameters, parameters); err != nil {
 				return err
 			}
@@ -218,8 +221,8 @@ func recipeRegister(f *factory, o *recipeOptions) *cobra.Command {
 	}
 	typeFlag(c, &typeName)
 	c.Flags().StringVar(&t.Kind, "template-kind", "template",
-		"kind of template: template (ARM JSON), bicep (compiled to ARM JSON) or terraform")
-	c.Flags().StringVar(&t.Path, "template-path", "", "location of the template: an OCI reference, a module address or a file:// URL")
+		"kind of template: template or its synonym bicep (Bicep and ARM JSON), or terraform")
+	c.Flags().StringVar(&t.Path, "template-path", "", "an OCI reference, a module address, a Bicep file or a file:// URL")
 	c.Flags().StringVar(&t.Version, "template-version", "", "version of the template, for kinds that have one")
 	c.Flags().BoolVar(&t.PlainHTTP, "plain-http", false, "connect to the registry without TLS")
 	c.Flags().StringArrayVarP(&parameters, "parameter", "p", nil, "recipe parameter as name=value; the value may be JSON (may be repeated)")

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"io"
 	"os"
 	"strings"
 
@@ -25,16 +24,16 @@ func recipePublish(f *factory) *cobra.Command {
 	c := &cobra.Command{
 		Use: "publish --file FILE --target HOST/REPOSITORY:TAG", Short: "Push a template or a Terraform module to a registry",
 		Args: cobra.NoArgs,
-		Long: `Push a recipe to an OCI registry. An ARM JSON template, such as the output of bicep build, becomes a
-Bicep module. The folder of a Terraform module becomes an OpenTofu module package, without its state,
+		Long: `Push a recipe to an OCI registry. A .bicep file or an ARM JSON template becomes a Bicep module.
+The folder of a Terraform module becomes an OpenTofu module package, without its state,
 its .tfvars files and its working folders.
 
 The command uses your Docker credentials (see docker login and DOCKER_CONFIG). It does not contact
 the control plane, which pulls the recipe when it runs.`,
-		Example: `  radial recipe publish --file redis.json --target registry.example.com/recipes/redis:1.0
+		Example: `  radial recipe publish --file redis.bicep --target registry.example.com/recipes/redis:1.0
   radial recipe publish --file ./redis --target registry.example.com/modules/redis:1.0`,
 		RunE: func(c *cobra.Command, _ []string) error {
-			digest, err := publishRecipe(c.Context(), file, f.term.In, ref, force)
+			digest, err := publishRecipe(c.Context(), f, file, ref, force)
 			if err != nil {
 				return err
 			}
@@ -50,7 +49,7 @@ the control plane, which pulls the recipe when it runs.`,
 }
 
 // publishRecipe pushes a template or a module's folder, and returns its digest.
-func publishRecipe(ctx context.Context, file string, stdin io.Reader, ref oci.Reference, force bool) (string, error) {
+func publishRecipe(ctx context.Context, f *factory, file string, ref oci.Reference, force bool) (string, error) {
 	publisher := oci.NewPublisher(nil)
 	if info, err := os.Stat(file); err == nil && info.IsDir() {
 		return publisher.PublishModule(ctx, ref, os.DirFS(file), force)
@@ -58,7 +57,7 @@ func publishRecipe(ctx context.Context, file string, stdin io.Reader, ref oci.Re
 	if name := strings.TrimSuffix(file, ".json"); strings.HasSuffix(name, ".tf") || strings.HasSuffix(name, ".tofu") {
 		return "", usagef("%s is one file of a Terraform module: set --file to the module's folder", file)
 	}
-	template, err := readFile(file, stdin)
+	template, err := templateToPublish(ctx, f, file)
 	if err != nil {
 		return "", err
 	}

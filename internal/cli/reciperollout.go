@@ -25,7 +25,7 @@ replaced, or cannot be predicted.
 The server carries out the rollout, also if this command is interrupted.`,
 		Example: "  radial recipe rollout redis --template-path registry.example.com/recipes/redis:2.0",
 		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
-			forecast, err := o.forecast(ctx, f.term, cp, args[0])
+			forecast, err := o.forecast(ctx, f, cp, args[0])
 			if err != nil {
 				return err
 			}

@@ -109,8 +109,8 @@ func (o recipeTestOptions) runOptions(ctx context.Context, f *factory) (recipete
 	o.terraform.Program = cmp.Or(o.terraform.Program, f.getenv("RADIAL_TERRAFORM_PROGRAM"))
 	o.terraform.Mirror = cmp.Or(o.terraform.Mirror, f.getenv("RADIAL_TERRAFORM_MIRROR"))
 	options := recipetest.Options{
-		Fetcher: oci.New(oci.Options{AllowFiles: true, DockerLogin: true}), Terraform: o.terraform, Env: map[string]string{},
-		Update: o.update, Progress: func(string) {},
+		Fetcher:   oci.New(oci.Options{AllowFiles: true, DockerLogin: true, CompileBicep: f.bicepOptions(ctx).Template}),
+		Terraform: o.terraform, Env: map[string]string{}, Update: o.update, Progress: func(string) {},
 	}
 	if _, err := os.Stat(o.terraform.Mirror); err != nil && o.terraform.Mirror != "" {
 		return options, usagef("--terraform-mirror cannot be read: %w", err)

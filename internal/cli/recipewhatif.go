@@ -127,17 +127,21 @@ type recipeForecast struct {
 	resources []arm.ResourceForecast
 }
 
-func (o *changeOptions) forecast(ctx context.Context, term *terminal, cp *controlPlane, name string) (f recipeForecast, err error) {
+func (o *changeOptions) forecast(ctx context.Context, cli *factory, cp *controlPlane, name string) (f recipeForecast, err error) {
 	if f.recipe, err = o.find(ctx, cp.names, name); err != nil {
 		return f, err
 	}
 	t := &o.template
-	if isLocalPath(t.Path) { // Only a module can be a local path, whether or not the kind changes.
+	t.Parameters = map[string]any{}
+	if err := resolveBicepRecipe(ctx, cli, t); err != nil {
+		return f, err
+	}
+	if isLocalPath(t.Path) { // Any other local path is a module, whether or not the kind changes.
 		if t.Path, err = registeredPath(cmp.Or(t.Kind, terraform.Kind), t.Path); err != nil {
 			return f, err
 		}
 	}
-	f.change = arm.RecipeChange{RecipeRef: f.recipe.RecipeRef, TemplateKind: t.Kind, TemplatePath: t.Path, Parameters: map[string]any{}}
+	f.change = arm.RecipeChange{RecipeRef: f.recipe.RecipeRef, TemplateKind: t.Kind, TemplatePath: t.Path, Parameters: t.Parameters}
 	if o.changed("template-version") {
 		f.change.TemplateVersion = &t.Version
 	}
@@ -147,7 +151,7 @@ func (o *changeOptions) forecast(ctx context.Context, term *terminal, cp *contro
 	if err := assign("parameter", f.change.Parameters, o.parameters); err != nil {
 		return f, err
 	}
-	defer term.startSpinner("previewing the resources")()
+	defer cli.term.startSpinner("previewing the resources")()
 	f.resources, err = cp.api.ForecastRecipe(ctx, f.recipe.in.id, f.recipe.in.version, f.change)
 	return f, err
 }
@@ -164,7 +168,7 @@ NAME is the name of the recipe, or the start of its type's name. Settings withou
 they are registered.`,
 		Example: "  radial recipe what-if redis --template-path registry.example.com/recipes/redis:2.0",
 		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
-			forecast, err := o.forecast(ctx, f.term, cp, args[0])
+			forecast, err := o.forecast(ctx, f, cp, args[0])
 			if err != nil {
 				return err
 			}

@@ -76,7 +76,7 @@ func (o *stackOptions) addBackendFlags(c *cobra.Command) {
 
 func (o *stackOptions) addInputFlags(c *cobra.Command) {
 	flags := c.Flags()
-	flags.StringVarP(&o.file, "file", "f", "", "template file, or - for standard input")
+	flags.StringVarP(&o.file, "file", "f", "", ".bicep, .bicepparam or ARM JSON file, or - for JSON on standard input")
 	o.deploy.addFlags(c)
 	o.unmanageFlag(c, "delete")
 	flags.StringVar(&o.deny, "deny-settings-mode", "none",
@@ -201,7 +201,7 @@ Dependents are deleted first, and objects are matched by the identity recorded a
 
 If the deployment fails, nothing is deleted. A resource that cannot be deleted stays managed, and
 the next run tries again.`,
-		Example: `  radial stack apply shop -f shop.json -p replicas=3
+		Example: `  radial stack apply shop -f shop.bicep -p replicas=3
   radial stack apply shop -f shop.json --deny-settings-mode denyDelete --action-on-unmanage detach
   radial stack apply shop -f shop.json --local --kube-context kind-dev`,
 		RunE: func(c *cobra.Command, args []string) error {

@@ -182,8 +182,8 @@ func (f *File) locate(source string) (string, error) {
 		kind = kindTerraform
 	case moduleFile.MatchString(path):
 		kind, path = kindTerraform, filepath.Dir(path)
-	case filepath.Ext(path) == ".bicep":
-		return "", fmt.Errorf("%s is Bicep source: compile it with bicep build and name the JSON file", source)
+	case filepath.Ext(path) == ".bicepparam":
+		return "", fmt.Errorf("%s is a parameters file: name the .bicep file, and set the parameters in the cases", source)
 	}
 	if f.Kind = cmp.Or(f.Kind, kind); f.Kind != kind {
 		return "", fmt.Errorf("%s has the kind %s, but this file tests the kind %s", source, kind, f.Kind)

@@ -1,0 +1,53 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"net/url"
+	"path/filepath"
+	"strings"
+
+	"github.com/radial-project/radial/internal/cli/setup"
+	"github.com/radial-project/radial/internal/engine/bicep/workspace"
+	"github.com/radial-project/radial/internal/engine/recipe/terraform"
+)
+
+// localBicepFile returns the .bicep or .bicepparam file that a template path names directly or by a file:// URL.
+func localBicepFile(templatePath string) (string, bool) {
+	if u, err := url.Parse(templatePath); err == nil && u.Scheme == "file" && u.Host == "" {
+		return u.Path, workspace.IsSource(u.Path)
+	}
+	return templatePath, workspace.IsSource(templatePath) && !strings.Contains(templatePath, ":")
+}
+
+// resolveBicepRecipe checks a recipe whose path names a local Bicep file, and sets the path from which the server reads
+// it. A .bicepparam file is replaced by the template that it uses, and adds its values to t.Parameters.
+func resolveBicepRecipe(ctx context.Context, f *factory, t *setup.Template) error {
+	file, ok := localBicepFile(t.Path)
+	if !ok {
+		return nil
+	}
+	if strings.EqualFold(t.Kind, terraform.Kind) {
+		return usagef("%s is not a Terraform module: use --template-kind bicep", file)
+	}
+	compiled, err := f.compileBicep(ctx, file)
+	if err != nil {
+		return err
+	}
+	if compiled.Template == nil {
+		return noTemplateError(file)
+	}
+	t.Path = strings.TrimPrefix(compiled.TemplatePath, "br:")
+	if filepath.IsAbs(t.Path) {
+		t.Path = (&url.URL{Scheme: "file", Path: t.Path}).String()
+		fmt.Fprintln(f.term.Err, "Note: only developer mode reads recipes from files. For another server, use radial recipe publish.")
+	}
+	if compiled.Parameters == nil {
+		return nil
+	}
+	inputs := newTemplateInputs()
+	err = inputs.addParametersFile(f, file, compiled.Parameters)
+	maps.Copy(t.Parameters, inputs.parameters)
+	return err
+}
