@@ -47,6 +47,7 @@ func templateAddresses(c options) *httpclient.Policy {
 // templateFetcher returns the registry client of recipes and linked templates. In developer mode it also reads files,
 // and compiles those in Bicep.
 func templateFetcher(c options) *oci.Fetcher {
-	compiler := workspace.Options{Root: os.Getenv("RADIAL_BICEP_ROOT"), Registry: oci.New(oci.Options{Addresses: templateAddresses(c)})}
+	compiler := workspace.FromEnvironment(os.Getenv)
+	compiler.Registry = oci.New(oci.Options{Addresses: templateAddresses(c)})
 	return oci.New(oci.Options{AllowFiles: c.developerMode, Addresses: templateAddresses(c), CompileBicep: compiler.Template})
 }

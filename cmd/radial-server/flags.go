@@ -173,7 +173,7 @@ func isUnrelatedVariable(name string) bool {
 			return true
 		}
 	}
-	if strings.HasSuffix(name, "_PORT") {
+	if strings.HasSuffix(name, "_PORT") || strings.HasPrefix(name, "RADIAL_BICEP_") {
 		return true
 	}
 	return strings.HasPrefix(name, "RADIAL_SERVER") || strings.HasPrefix(name, "RADIAL_PROVIDER_") || slices.Contains([]string{

@@ -1,13 +1,10 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/radial-project/radial/internal/engine/bicep/workspace"
 	"github.com/radial-project/radial/internal/engine/oci"
@@ -15,34 +12,24 @@ import (
 
 // bicepOptions returns the options with which every command compiles Bicep.
 func (f *factory) bicepOptions(ctx context.Context) workspace.Options {
-	workDir, _ := os.Getwd() // Without it, files are named by absolute paths.
-	return workspace.Options{
-		Root:      f.getenv("RADIAL_BICEP_ROOT"),
-		WorkDir:   workDir,
-		Registry:  oci.New(oci.Options{DockerLogin: true}),
-		PlainHTTP: strings.Fields(strings.ReplaceAll(f.getenv("RADIAL_BICEP_PLAIN_HTTP"), ",", " ")),
-		CacheDir:  cmp.Or(f.getenv("RADIAL_BICEP_CACHE"), defaultBicepCache()),
-		LookupEnv: func(name string) (string, bool) {
-			value := f.getenv(name)
-			_, set := os.LookupEnv(name) // getenv cannot tell an empty variable from a missing one.
-			return value, set || value != ""
-		},
+	o := workspace.FromEnvironment(f.getenv)
+	o.WorkDir, _ = os.Getwd() // Without it, files are named by absolute paths.
+	o.Registry = oci.New(oci.Options{DockerLogin: true})
+	o.LookupEnv = func(name string) (string, bool) {
+		value := f.getenv(name)
+		_, set := os.LookupEnv(name) // getenv cannot tell an empty variable from a missing one.
+		return value, set || value != ""
 	}
-}
-
-// defaultBicepCache returns the directory for downloads, or "" for a user without a home directory.
-func defaultBicepCache() string {
-	dir, err := os.UserCacheDir()
-	if err != nil {
-		return ""
-	}
-	return filepath.Join(dir, "radial", "bicep")
+	return o
 }
 
 // compileBicep compiles a .bicep or .bicepparam file for a command that goes on to use the result. It prints the
 // findings to standard error, and fails if one is an error. A .bicepparam file may omit required parameters.
 func (f *factory) compileBicep(ctx context.Context, path string) (*workspace.Result, error) {
-	o := f.bicepOptions(ctx)
+	return f.compileBicepWith(ctx, path, f.bicepOptions(ctx))
+}
+
+func (f *factory) compileBicepWith(ctx context.Context, path string, o workspace.Options) (*workspace.Result, error) {
 	o.PartialParameters = true
 	result, err := workspace.Compile(ctx, path, o)
 	if err != nil {

@@ -31,7 +31,9 @@ func resolveBicepRecipe(ctx context.Context, f *factory, t *setup.Template) erro
 	if strings.EqualFold(t.Kind, terraform.Kind) {
 		return usagef("%s is not a Terraform module: use --template-kind bicep", file)
 	}
-	compiled, err := f.compileBicep(ctx, file)
+	o := f.bicepOptions(ctx)
+	o.WorkDir = "" // The server finds the project's root without it.
+	compiled, err := f.compileBicepWith(ctx, file, o)
 	if err != nil {
 		return err
 	}

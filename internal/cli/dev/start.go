@@ -171,9 +171,10 @@ func (s *supervisor) start(ctx, backgroundCtx context.Context) error {
 func (s *supervisor) startProgram(ctx context.Context, spec process.Spec, timeout time.Duration) error {
 	spec.Name, spec.Inherit = filepath.Base(spec.Path), s.lock
 	spec.Args = append(spec.Args, "--ready-file", spec.ReadyFile)
-	// The programs are configured by flags, except for Terraform. The other variables in the user's shell are meant for clients.
+	// The programs are configured by flags, except for Terraform and Bicep.
+	// The other variables in the user's shell are meant for clients.
 	spec.Env = slices.DeleteFunc(os.Environ(), func(v string) bool {
-		if spec.Path == s.programs.server && strings.HasPrefix(v, "RADIAL_TERRAFORM_") {
+		if spec.Path == s.programs.server && (strings.HasPrefix(v, "RADIAL_TERRAFORM_") || strings.HasPrefix(v, "RADIAL_BICEP_")) {
 			return false
 		}
 		return strings.HasPrefix(v, "RADIAL_") || strings.HasPrefix(v, "KUBECONFIG=")

@@ -262,7 +262,11 @@ func (h *host) Extension(from, spec string) (_ *typeindex.Extension, err error) 
 	if err != nil {
 		return nil, err
 	}
-	return h.extensions.get(path, func() (*typeindex.Extension, error) { return h.openExtension(path) })
+	x, err := h.extensions.get(path, func() (*typeindex.Extension, error) { return h.openExtension(path) })
+	if err == nil && spec == "kubernetes" {
+		x = typeindex.Kubernetes(x) // A published index knows no scopes.
+	}
+	return x, err
 }
 
 func (h *host) builtinExtension(name string) (*typeindex.Extension, error) {

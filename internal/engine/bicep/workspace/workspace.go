@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -35,6 +36,19 @@ type Options struct {
 	LookupEnv func(name string) (string, bool)
 	// Extension returns a built-in extension, or nil for an unknown name. It may be nil.
 	Extension func(name string) (*typeindex.Extension, error)
+}
+
+// FromEnvironment returns the options that the RADIAL_BICEP_ variables set, with the user's cache as a default.
+func FromEnvironment(getenv func(string) string) Options {
+	o := Options{
+		Root:      getenv("RADIAL_BICEP_ROOT"),
+		CacheDir:  getenv("RADIAL_BICEP_CACHE"),
+		PlainHTTP: strings.Fields(strings.ReplaceAll(getenv("RADIAL_BICEP_PLAIN_HTTP"), ",", " ")),
+	}
+	if dir, err := os.UserCacheDir(); err == nil && o.CacheDir == "" {
+		o.CacheDir = filepath.Join(dir, "radial", "bicep")
+	}
+	return o
 }
 
 // Result is the outcome of a compilation.
