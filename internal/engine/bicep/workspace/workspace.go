@@ -98,6 +98,15 @@ func Compile(ctx context.Context, path string, o Options) (*Result, error) {
 	}, nil
 }
 
+// NewHost returns the Host with which Compile reads the project of an entry file. It never writes the lock file.
+func NewHost(ctx context.Context, path string, o Options) (bicep.Host, error) {
+	h, err := newHost(ctx, path, o)
+	if err != nil {
+		return nil, err
+	}
+	return h, nil
+}
+
 // Template compiles a .bicep file for a caller that has no terminal. Its error lists the first errors in the file,
 // without their source lines.
 func (o Options) Template(ctx context.Context, path string) ([]byte, error) {

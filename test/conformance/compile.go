@@ -1,0 +1,117 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"regexp"
+	"runtime/debug"
+
+	"github.com/radial-project/radial/internal/engine/bicep"
+	"github.com/radial-project/radial/internal/engine/bicep/diag"
+	"github.com/radial-project/radial/internal/engine/bicep/typeindex"
+	"github.com/radial-project/radial/internal/engine/bicep/workspace"
+)
+
+// project is a directory of sources for Radial's compiler, which reads them as the command line does but contacts
+// no registry.
+type project struct {
+	root string
+	// symbolic turns on symbolic names in every file.
+	symbolic bool
+	// azure holds the Azure resource types. Without it, they are unknown, as they are for users by default.
+	azure *typeindex.Extension
+}
+
+// outcome is the result of Radial's compiler.
+type outcome struct {
+	// output is the template, or the parameters of a .bicepparam file.
+	output []byte
+	// findings are those of the entry file.
+	findings []finding
+	// failure describes the first error in any file, or the panic.
+	failure                 string
+	panicked, needsRegistry bool
+}
+
+// sampleEnvironment holds the variables with which Bicep's samples were recorded.
+var sampleEnvironment = map[string]string{
+	"stringEnvVariableName": "test", "intEnvVariableName": "100", "boolEnvironmentVariable": "true",
+}
+
+func (p project) compile(name string) outcome {
+	path := filepath.Join(p.root, name)
+	host, err := workspace.NewHost(context.Background(), path, workspace.Options{
+		Root:      p.root,
+		LookupEnv: (&bicep.MemoryHost{Env: sampleEnvironment}).LookupEnv,
+		Extension: func(name string) (*typeindex.Extension, error) {
+			if name == "az" {
+				return p.azure, nil
+			}
+			return nil, nil
+		},
+	})
+	if err != nil {
+		return outcome{failure: err.Error()}
+	}
+	if p.symbolic {
+		host = symbolicHost{host}
+	}
+	return compile(host, path)
+}
+
+type symbolicHost struct{ bicep.Host }
+
+func (h symbolicHost) Config(from string) (*bicep.Config, error) {
+	var config bicep.Config
+	found, err := h.Host.Config(from)
+	if found != nil {
+		config = *found
+	}
+	config.Features = maps.Collect(maps.All(config.Features))
+	config.Features["symbolicNameCodegen"] = true
+	return &config, err
+}
+
+var compilerFrame = regexp.MustCompile(`bicep/[\w/]+\.go:\d+`)
+
+func compile(host bicep.Host, path string) (o outcome) {
+	defer func() {
+		if cause := recover(); cause != nil {
+			o = outcome{panicked: true, failure: fmt.Sprintf("PANIC %v at %s", cause, compilerFrame.FindAll(debug.Stack(), 4))}
+		}
+	}()
+	result := bicep.Compile(host, path)
+	if o.output = result.Parameters; o.output == nil {
+		o.output = result.Template
+	}
+	for _, d := range result.Diagnostics {
+		at := diag.Position{Line: 1, Column: 1}
+		if file := result.Files[d.File]; file != nil {
+			at = file.Lines().Position(d.Span.Start)
+		}
+		if d.File == path {
+			o.findings = append(o.findings,
+				finding{Line: at.Line, Column: at.Column, Severity: d.Severity.String(), Code: d.Code, Message: d.Message})
+		}
+		// BCP104 only says that a module has errors of its own.
+		if d.Severity == diag.Error && o.failure == "" && d.Code != "BCP104" {
+			o.failure = fmt.Sprintf("fails at %s:%d:%d %s %.160s", filepath.Base(d.File), at.Line, at.Column, d.Code, d.Message)
+		}
+		o.needsRegistry = o.needsRegistry || d.Code == "BCP190"
+	}
+	if o.output == nil && o.failure == "" {
+		o.failure = "yields no JSON"
+	}
+	return o
+}
+
+// azureTypes returns the Azure types of the real compiler, or errSkipped.
+func (s *session) azureTypes() (*typeindex.Extension, error) {
+	compiler, err := s.compiler()
+	if err == nil && s.azure == nil {
+		s.azure, err = typeindex.Open(compiler.AzureTypes(), "index.json")
+	}
+	return s.azure, err
+}

@@ -1,0 +1,105 @@
+package main
+
+import (
+	"cmp"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/radial-project/radial/internal/testenv/realbicep"
+)
+
+// recorded compares with the JSON that Bicep's repository stores beside its samples.
+type recorded struct {
+	// pattern selects the sources. Without it, they are the examples that users have submitted.
+	pattern  string
+	symbolic bool
+}
+
+func (r recorded) run(s *session, t *tally) error {
+	root, err := bicepSamples()
+	if err != nil {
+		return err
+	}
+	names, err := fs.Glob(os.DirFS(root), r.pattern)
+	if r.pattern == "" {
+		names, err = findFiles(root, "user_submitted", ".bicep")
+	}
+	if err != nil {
+		return err
+	}
+	suffix := ".json"
+	if r.symbolic {
+		suffix = ".symbolicnames.json"
+	}
+	for _, name := range names {
+		if !s.name.MatchString(name) || isInvalidSample(name) {
+			continue
+		}
+		want, err := os.ReadFile(filepath.Join(root, strings.TrimSuffix(name, filepath.Ext(name))+suffix))
+		if err != nil {
+			return err
+		}
+		if got := (project{root: root, symbolic: r.symbolic}).compile(name); got.needsRegistry {
+			t.notes["left out, needs a registry: "+name]++
+		} else {
+			t.record(name, cmp.Or(got.failure, realbicep.Difference(got.output, want)))
+		}
+	}
+	return nil
+}
+
+func isInvalidSample(name string) bool { return strings.Contains(name, "/Invalid") }
+
+// publicModules compares with the JSON that various releases of Bicep wrote for the public module registry.
+func publicModules(s *session, t *tally) error {
+	root, err := checkout("BICEP_MODULES_CHECKOUT", "avm")
+	if err != nil {
+		return err
+	}
+	names, err := findFiles(root, ".", "/main.json")
+	if err != nil {
+		return err
+	}
+	for _, name := range names {
+		source := strings.TrimSuffix(name, ".json") + ".bicep"
+		if !s.name.MatchString(source) {
+			continue
+		}
+		text, err := os.ReadFile(filepath.Join(root, source))
+		if err != nil {
+			return err
+		}
+		got := outcome{needsRegistry: strings.Contains(string(text), "'br/public:")}
+		if !got.needsRegistry {
+			got = project{root: root}.compile(source)
+		}
+		if got.needsRegistry {
+			t.notes["left out, need a registry"]++
+			continue
+		}
+		want, err := os.ReadFile(filepath.Join(root, name))
+		if err != nil {
+			return err
+		}
+		t.recordOlder(source, got, want)
+	}
+	return nil
+}
+
+// findFiles returns the files below a directory of root whose path ends in suffix, relative to root.
+func findFiles(root, dir, suffix string) (names []string, err error) {
+	err = fs.WalkDir(os.DirFS(root), dir, func(name string, entry fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case entry.IsDir() && (entry.Name() == ".git" || entry.Name() == "node_modules"):
+			return fs.SkipDir
+		case entry.Type().IsRegular() && strings.HasSuffix(name, suffix):
+			names = append(names, name)
+		}
+		return nil
+	})
+	return names, err
+}
