@@ -37,12 +37,14 @@ var suites = []suite{
 	{"diagnostics-untyped", 0, annotated{invalid: true}.run},
 	{"warnings", 0, annotated{azureTypes: true}.run},
 	{"edits", 95, singleEdits},
+	{"generated", 95, generatedPrograms},
 }
 
 // session holds the options of a run and what its suites share.
 type session struct {
 	name, code  regexp.Regexp
 	show, edits int
+	programs    int
 	seed        uint64
 	real        *realbicep.Compiler
 	azure       *typeindex.Extension
@@ -58,6 +60,7 @@ func main() {
 	flag.TextVar(&s.code, "code", regexp.MustCompile(""), "compare only the diagnostics whose code matches this `regexp`")
 	flag.IntVar(&s.show, "show", 25, "print at most this many differences per suite")
 	flag.IntVar(&s.edits, "edits", 2000, "make this many single edits")
+	flag.IntVar(&s.programs, "programs", 10_000, "generate this many programs")
 	flag.Uint64Var(&s.seed, "seed", 1, "seed of the random inputs")
 	flag.Parse()
 	if err := s.run(*only); err != nil {
