@@ -3,8 +3,12 @@
 package bicep
 
 import (
+	"slices"
+
 	"github.com/radial-project/radial/internal/engine/bicep/diag"
 	"github.com/radial-project/radial/internal/engine/bicep/emit"
+	"github.com/radial-project/radial/internal/engine/bicep/lint"
+	"github.com/radial-project/radial/internal/engine/bicep/rules"
 	"github.com/radial-project/radial/internal/engine/bicep/semantic"
 	"github.com/radial-project/radial/internal/engine/bicep/syntax"
 )
@@ -31,7 +35,12 @@ type Result struct {
 }
 
 // Compile compiles the .bicep or .bicepparam file at path.
-func Compile(host Host, path string) *Result {
+func Compile(host Host, path string) *Result { return compile(host, path, false) }
+
+// CompilePartial is like Compile, but lets a .bicepparam file leave out required parameters that the caller supplies.
+func CompilePartial(host Host, path string) *Result { return compile(host, path, true) }
+
+func compile(host Host, path string, partial bool) *Result {
 	models := semantic.Load(host, path, check)
 	result := &Result{Files: make(map[string]*syntax.File, len(models))}
 	for _, model := range models {
@@ -40,11 +49,17 @@ func Compile(host Host, path string) *Result {
 		}
 		result.Diagnostics = append(result.Diagnostics, model.Diagnostics...)
 	}
-	if entry := models[len(models)-1]; !result.Diagnostics.HasErrors() {
-		if entry.File.IsParams {
-			entry = entry.Using
-		}
+	entry := models[len(models)-1]
+	if entry.File != nil && entry.File.IsParams {
+		result.Diagnostics = slices.DeleteFunc(result.Diagnostics, func(d diag.Diagnostic) bool { return partial && d.Code == "BCP258" })
+		document, diagnostics := emit.Parameters(entry)
+		result.Parameters, entry = result.marshal(entry, document, diagnostics), entry.Using
+	}
+	if !result.Diagnostics.HasErrors() {
 		result.Template = result.template(entry)
+	}
+	if result.Diagnostics.HasErrors() {
+		result.Parameters = nil
 	}
 	result.Diagnostics.Sort()
 	return result
@@ -76,5 +91,5 @@ func (r *Result) marshal(model *semantic.Model, document emit.Value, diagnostics
 
 // check runs the checks that need the types of a whole file.
 func check(model *semantic.Model) diag.List {
-	return emit.Check(model)
+	return slices.Concat(rules.Check(model), emit.Check(model), lint.Check(model))
 }

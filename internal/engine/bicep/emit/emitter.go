@@ -38,6 +38,8 @@ type emitter struct {
 	current instance
 	// valueLoop is the loop being lowered as the value of a module's parameter.
 	valueLoop *syntax.For
+	// override lowers the expressions of a parameters file that differ from those of a template, or returns nil.
+	override func(syntax.Expr) Value
 	// hoisted names the variables that hold the content of loaded files.
 	hoisted map[*syntax.Call]string
 	// imported caches the result of imports.

@@ -27,6 +27,11 @@ func (e *emitter) operand(x syntax.Expr) Value {
 	if !e.spend(1, x) {
 		return Null{}
 	}
+	if e.override != nil {
+		if v := e.override(x); v != nil {
+			return v
+		}
+	}
 	e.depth++
 	v := e.lower(x)
 	e.depth--

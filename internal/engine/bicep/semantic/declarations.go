@@ -227,6 +227,9 @@ func (c *checker) checkFile() {
 			c.checkDecorators(decl, types.Any)
 		}
 	}
+	if c.isParams() {
+		c.checkParamsFile()
+	}
 	if c.tooComplex != nil {
 		c.errorf(c.tooComplex.Span(), diag.CodeLimit, "the types of this file are too deep or too large to check; simplify them")
 	}

@@ -35,6 +35,8 @@ type Model struct {
 	// UsingDecl is the first `using` of a parameters file. Using and Extends are nil if absent or not loaded.
 	UsingDecl      *syntax.UsingDecl
 	Using, Extends *Model
+	// usedParams holds the parameters of Using by name.
+	usedParams map[string]*Symbol
 
 	globals         map[string]*Symbol
 	templateSymbols map[templateKey]*Symbol
