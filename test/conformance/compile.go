@@ -20,6 +20,8 @@ type project struct {
 	root string
 	// symbolic turns on symbolic names in every file.
 	symbolic bool
+	// older is set if the expected JSON comes from an older release of Bicep.
+	older bool
 	// azure holds the Azure resource types. Without it, they are unknown, as they are for users by default.
 	azure *typeindex.Extension
 }

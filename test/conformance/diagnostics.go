@@ -51,7 +51,7 @@ func (a annotated) run(s *session, t *tally) error {
 		lines, want := readAnnotations(string(text))
 		got := p.compile(strings.Replace(name, ".diagnostics", "", 1))
 		if got.panicked || got.failure == "" && slices.ContainsFunc(want, isError) {
-			return fmt.Errorf("%s: %s", name, cmp.Or(got.failure, "compiles although it has errors"))
+			t.faults = append(t.faults, fmt.Errorf("%s: %s", name, cmp.Or(got.failure, "compiles although it has errors")))
 		}
 		for _, m := range s.match(got.findings, want) {
 			switch {

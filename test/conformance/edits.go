@@ -48,7 +48,7 @@ func singleEdits(s *session, t *tally) error {
 		host.Settings.Analyzers.Core.Enabled = new(false)
 		got := compile(host, "main.bicep")
 		if got.panicked {
-			return fmt.Errorf("%s %s: %s", name, change, got.failure)
+			t.faults = append(t.faults, fmt.Errorf("%s %s: %s", name, change, got.failure))
 		}
 		all := s.match(got.findings, want.Diagnostics)
 		if i := slices.IndexFunc(all, func(m matched) bool { return m.verdict != "" && isError(m.finding) }); i >= 0 {

@@ -44,6 +44,7 @@ var suites = []suite{
 type session struct {
 	name, code  regexp.Regexp
 	show, edits int
+	verbose     bool
 	programs    int
 	seed        uint64
 	real        *realbicep.Compiler
@@ -62,6 +63,7 @@ func main() {
 	flag.IntVar(&s.edits, "edits", 2000, "make this many single edits")
 	flag.IntVar(&s.programs, "programs", 10_000, "generate this many programs")
 	flag.Uint64Var(&s.seed, "seed", 1, "seed of the random inputs")
+	flag.BoolVar(&s.verbose, "v", false, "also print the differences that Azure's types remove")
 	flag.Parse()
 	if err := s.run(*only); err != nil {
 		fmt.Fprintln(os.Stderr, err)
@@ -78,7 +80,9 @@ func (s *session) run(only string) error {
 	var summary strings.Builder
 	for _, suite := range selected {
 		t := &tally{suite: suite.name, show: s.show, notes: map[string]int{}}
-		switch err := suite.run(s, t); {
+		err := suite.run(s, t)
+		failures = append(failures, t.faults...)
+		switch {
 		case errors.Is(err, errSkipped):
 			fmt.Fprintf(&summary, "%-20s %v\n", suite.name, err)
 		case err != nil:

@@ -50,7 +50,7 @@ func radiusFiles(s *session, t *tally) error {
 		}
 		switch got := (project{root: root}).compile(name); {
 		case want.Template != nil || got.panicked:
-			t.recordOlder(name, got, want.Template)
+			s.compare(t, project{root: root, older: true}, name, got, want.Template)
 		case got.failure == "":
 			t.notes["left out, only Radial compiles "+name]++
 		default:
@@ -146,7 +146,8 @@ func stage(compiler *realbicep.Compiler, files, archives map[string]string) (roo
 	if err := realbicep.WriteFiles(root, files); err != nil {
 		return "", err
 	}
-	if log, err := compiler.Command("restore", filepath.Join(root, "extensions.bicep")).CombinedOutput(); err != nil {
+	// The first build unpacks the archives into the cache. The command "restore" of Bicep 0.29 crashes on them.
+	if log, err := compiler.Command("build", filepath.Join(root, "extensions.bicep")).CombinedOutput(); err != nil {
 		return "", fmt.Errorf("the real compiler cannot unpack the extensions: %w\n%s", err, log)
 	}
 	return root, os.WriteFile(done, nil, 0o644)

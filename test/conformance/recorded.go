@@ -1,13 +1,10 @@
 package main
 
 import (
-	"cmp"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
-
-	"github.com/radial-project/radial/internal/testenv/realbicep"
 )
 
 // recorded compares with the JSON that Bicep's repository stores beside its samples.
@@ -41,10 +38,11 @@ func (r recorded) run(s *session, t *tally) error {
 		if err != nil {
 			return err
 		}
-		if got := (project{root: root, symbolic: r.symbolic}).compile(name); got.needsRegistry {
+		p := project{root: root, symbolic: r.symbolic}
+		if got := p.compile(name); got.needsRegistry {
 			t.notes["left out, needs a registry: "+name]++
 		} else {
-			t.record(name, cmp.Or(got.failure, realbicep.Difference(got.output, want)))
+			s.compare(t, p, name, got, want)
 		}
 	}
 	return nil
@@ -83,7 +81,7 @@ func publicModules(s *session, t *tally) error {
 		if err != nil {
 			return err
 		}
-		t.recordOlder(source, got, want)
+		s.compare(t, project{root: root, older: true}, source, got, want)
 	}
 	return nil
 }

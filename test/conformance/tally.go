@@ -15,6 +15,8 @@ type tally struct {
 	agreed, total int
 	// notes counts everything that qualifies the share, such as the inputs that were left out, by description.
 	notes map[string]int
+	// faults fail the run whatever the share is.
+	faults []error
 }
 
 // record counts a comparison, and prints its difference if there is one.
@@ -27,22 +29,42 @@ func (t *tally) record(name, difference string) {
 	}
 }
 
-// recordOlder compares a template with that of an older release of Bicep.
-func (t *tally) recordOlder(name string, got outcome, want []byte) {
-	if got.failure != "" {
-		t.record(name, got.failure)
-		return
+// compare records whether a file gave the expected JSON. Microsoft's compiler has the Azure types built in, and some of
+// its output comes from them, so a file that differs is compiled again with those types and counted separately.
+func (s *session) compare(t *tally, p project, name string, got outcome, want []byte) {
+	difference, notes := p.difference(got, want)
+	if untyped := difference; untyped != "" && !got.panicked {
+		if p.azure, _ = s.azureTypes(); p.azure != nil {
+			difference, notes = p.difference(p.compile(name), want)
+			notes = append(notes, "equal only with Azure's types")
+		}
+		if difference == "" && s.verbose {
+			fmt.Printf("%s: without Azure's types, %s %s\n", t.suite, name, untyped)
+		}
 	}
-	difference, changes := realbicep.DifferenceFromOlder(got.output, want)
 	if t.record(name, difference); difference != "" {
 		return
 	}
-	if len(changes) == 0 {
+	if len(notes) == 0 {
 		t.notes["equal as they are"]++
 	}
-	for _, change := range changes {
-		t.notes["equal but for a later change in Bicep: "+change]++
+	for _, note := range notes {
+		t.notes[note]++
 	}
+}
+
+func (p project) difference(got outcome, want []byte) (difference string, notes []string) {
+	if got.failure != "" {
+		return got.failure, nil
+	}
+	if !p.older {
+		return realbicep.Difference(got.output, want), nil
+	}
+	difference, changes := realbicep.DifferenceFromOlder(got.output, want)
+	for _, change := range changes {
+		notes = append(notes, "equal but for a later change in Bicep: "+change)
+	}
+	return difference, notes
 }
 
 func (t *tally) share() float64 { return 100 * float64(t.agreed) / float64(t.total) }
