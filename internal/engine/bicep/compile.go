@@ -26,6 +26,8 @@ type (
 type Result struct {
 	// Template is the ARM template of a .bicep file, or of the file that a .bicepparam file uses.
 	Template []byte
+	// TemplatePath is the path of the source of Template.
+	TemplatePath string
 	// Parameters is the parameters file that a .bicepparam file yields.
 	Parameters []byte
 	// Diagnostics holds the findings in all files, ordered by file and position.
@@ -70,6 +72,7 @@ func (r *Result) template(model *semantic.Model) []byte {
 	if model == nil {
 		return nil
 	}
+	r.TemplatePath = model.Path
 	if model.File == nil {
 		return model.JSON
 	}

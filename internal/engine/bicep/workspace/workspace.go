@@ -81,7 +81,11 @@ func Compile(ctx context.Context, path string, o Options) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	compiled := bicep.Compile(h, h.entry)
+	run := bicep.Compile
+	if o.PartialParameters {
+		run = bicep.CompilePartial
+	}
+	compiled := run(h, h.entry)
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
@@ -92,7 +96,7 @@ func Compile(ctx context.Context, path string, o Options) (*Result, error) {
 		h.inputs[h.artifacts.lockPath] = true
 	}
 	return &Result{
-		Template: compiled.Template, Parameters: compiled.Parameters,
+		Template: compiled.Template, Parameters: compiled.Parameters, TemplatePath: compiled.TemplatePath,
 		Findings:  locate(compiled, h.displayName),
 		Artifacts: h.artifacts.list(), Incomplete: h.failed, Inputs: slices.Sorted(maps.Keys(h.inputs)),
 	}, nil
