@@ -11,7 +11,7 @@ import (
 // resources returns the resources and modules: by symbolic name, or as a list in a classic template.
 func (e *emitter) resources() Value {
 	named := sizedObject(len(e.model.Resources) + len(e.model.Modules))
-	for _, s := range e.model.Resources {
+	for _, s := range nestedFirst(e.model.Resources) {
 		if !s.Existing || e.hasSymbolicName(instance{Symbol: s}) {
 			named.Add(s.QualifiedName(), e.declaration(s, e.addResource))
 		}
@@ -27,6 +27,28 @@ func (e *emitter) resources() Value {
 		list[i] = m.Value
 	}
 	return list
+}
+
+// nestedFirst orders resources as templates list them: each group of siblings follows all that is nested in them.
+func nestedFirst(resources []*semantic.Symbol) []*semantic.Symbol {
+	children := map[*semantic.Symbol][]*semantic.Symbol{}
+	for _, s := range resources {
+		if s.Nested {
+			children[s.Parent] = append(children[s.Parent], s)
+		} else {
+			children[nil] = append(children[nil], s)
+		}
+	}
+	ordered := make([]*semantic.Symbol, 0, len(resources))
+	var add func(siblings []*semantic.Symbol)
+	add = func(siblings []*semantic.Symbol) {
+		for _, s := range siblings {
+			add(children[s])
+		}
+		ordered = append(ordered, siblings...)
+	}
+	add(children[nil])
+	return ordered
 }
 
 // declaration writes what resources and modules have in common around the members that addBody adds.
