@@ -13,6 +13,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/bicep"
 	"github.com/radial-project/radial/internal/engine/bicep/syntax"
 	"github.com/radial-project/radial/internal/engine/bicep/typeindex"
+	"github.com/radial-project/radial/internal/testenv/realbicep"
 )
 
 // singleEdits changes one token or line of a valid file. An edit agrees if both compilers report exactly the same errors.
@@ -72,7 +73,7 @@ func (s *session) editableFiles() ([]*syntax.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	names, err := findFiles(root, ".", "/main.bicep")
+	names, err := realbicep.FindFiles(root, ".", "/main.bicep")
 	if err != nil {
 		return nil, err
 	}

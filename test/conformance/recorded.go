@@ -5,6 +5,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/radial-project/radial/internal/testenv/realbicep"
 )
 
 // recorded compares with the JSON that Bicep's repository stores beside its samples.
@@ -21,7 +23,7 @@ func (r recorded) run(s *session, t *tally) error {
 	}
 	names, err := fs.Glob(os.DirFS(root), r.pattern)
 	if r.pattern == "" {
-		names, err = findFiles(root, "user_submitted", ".bicep")
+		names, err = realbicep.FindFiles(root, "user_submitted", ".bicep")
 	}
 	if err != nil {
 		return err
@@ -56,7 +58,7 @@ func publicModules(s *session, t *tally) error {
 	if err != nil {
 		return err
 	}
-	names, err := findFiles(root, ".", "/main.json")
+	names, err := realbicep.FindFiles(root, ".", "/main.json")
 	if err != nil {
 		return err
 	}
@@ -84,20 +86,4 @@ func publicModules(s *session, t *tally) error {
 		s.compare(t, project{root: root, older: true}, source, got, want)
 	}
 	return nil
-}
-
-// findFiles returns the files below a directory of root whose path ends in suffix, relative to root.
-func findFiles(root, dir, suffix string) (names []string, err error) {
-	err = fs.WalkDir(os.DirFS(root), dir, func(name string, entry fs.DirEntry, err error) error {
-		switch {
-		case err != nil:
-			return err
-		case entry.IsDir() && (entry.Name() == ".git" || entry.Name() == "node_modules"):
-			return fs.SkipDir
-		case entry.Type().IsRegular() && strings.HasSuffix(name, suffix):
-			names = append(names, name)
-		}
-		return nil
-	})
-	return names, err
 }
