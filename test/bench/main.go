@@ -4,6 +4,7 @@
 //	bench [-only sqlite,postgres,…] [-n 400] [-json] [-keep]
 //
 // The parts run in this order:
+//   - bicep measures the Bicep compiler, before other parts start servers.
 //   - sqlite, postgres, slowdisk, river and statements measure writes through the HTTP API.
 //   - scale and graph measure a store of 100,000 resources.
 //   - recovery measures a killed server.
@@ -70,6 +71,7 @@ type part struct {
 
 func parts() []part {
 	return []part{
+		{"bicep", (*bench).bicep},
 		{"sqlite", (*bench).sqlite}, {"postgres", (*bench).postgres}, {"slowdisk", (*bench).slowDisk}, {"river", (*bench).river},
 		{"statements", (*bench).statements},
 		{"scale", (*bench).scale}, {"graph", (*bench).graph}, {"recovery", (*bench).recovery},
@@ -93,7 +95,13 @@ func main() {
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
-	if err := run(ctx, strings.Split(*only, ","), *n, *asJSON, *keep); err != nil {
+	var err error
+	if samples := os.Getenv(samplesVariable); samples != "" {
+		err = compileSamples(ctx, samples)
+	} else {
+		err = run(ctx, strings.Split(*only, ","), *n, *asJSON, *keep)
+	}
+	if err != nil {
 		fmt.Fprintln(os.Stderr, "bench:", err)
 		os.Exit(1)
 	}
