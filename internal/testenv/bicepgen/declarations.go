@@ -135,8 +135,9 @@ func (g *generator) deployable(head, name string, properties func(looped bool) s
 	looped := g.oneIn(3)
 	body := func() string {
 		g.visible = atStart
-		return g.sometimes(4, "if (#b) ") + "{\n" + g.expand(pick(g, "name: '"+name+"'\n", "name: '"+name+"-${#s}'\n",
-			"name: '"+name+"${#i}'\n", "name: toLower('"+name+"${#s}')\n"), 1) + properties(looped) + "}"
+		// The name of a module may have only some characters, so strings in names are not constants.
+		pattern := pick(g, "'@'", "'@-${string(#s)}'", "'@${#i}'", "concat('@', #s)")
+		return g.sometimes(4, "if (#b) ") + g.expand("{\nname: "+strings.Replace(pattern, "@", name, 1)+"\n", 1) + properties(looped) + "}"
 	}
 	if looped {
 		declaration, instance = g.sometimes(4, "@batchSize(2)\n")+head+" = "+g.loop(body), name+pick(g, "[0]", "[#i]")
@@ -193,7 +194,7 @@ func (g *generator) resource() string {
 
 func (g *generator) provideResource(r string) {
 	g.provide(text, atStart, r+".id", r+pick(g, ".name", ".name", ".type", ".apiVersion"))
-	g.provide(text, atRuntime, r+pick(g, ".properties.host", ".location", ".listKeys().keys[0]", ".listSas('2020-01-01', #o).token"))
+	g.provide(text, atRuntime, r+pick(g, ".properties.host", ".location", ".listKeys().keys[0]", ".listSas('2020-01-01', {days: 1}).token"))
 	g.provide(pick(g, kinds...), atRuntime, r+pick(g, ".properties.state", ".properties.?state", ".properties['a.b']"))
 	g.provide(object, atRuntime, r+".properties")
 }
