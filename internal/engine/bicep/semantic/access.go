@@ -126,6 +126,9 @@ func (c *checker) member(x *syntax.Member, base types.Type) types.Type {
 		if s := c.SymbolOf(x); s != nil && s.Kind == KindType {
 			return c.fail(read.span, "BCP288", "%q is a type, but a value is needed here", read.name)
 		}
+		if s := c.SymbolOf(x.X); s != nil && s.Builtin == "sys" {
+			return c.fail(read.span, "BCP053", "%s has no value %q; it has only functions and types", s.Name, read.name)
+		}
 		return c.readProperty(read, base, base)
 	case *types.UnionType:
 		if read.name != "" {
@@ -253,10 +256,10 @@ func (c *checker) indexed(x *syntax.Index, base, index types.Type) types.Type {
 	}
 	var items []types.Type
 	for _, member := range types.Members(base) {
-		reported, faults := len(c.Diagnostics), c.faults
+		reported, faults := len(c.Diagnostics), len(c.faults)
 		items = append(items, c.indexed(x, types.Body(member), index))
-		if c.faults > faults {
-			c.Diagnostics = c.Diagnostics[:reported] // One error below covers all members.
+		if len(c.faults) > faults {
+			c.Diagnostics, c.faults = c.Diagnostics[:reported], c.faults[:faults] // One error below covers all members.
 		}
 	}
 	if slices.Contains(items, types.Error) {

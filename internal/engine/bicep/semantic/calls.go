@@ -38,14 +38,14 @@ func (c *checker) globalFunction(name string) *builtins.Function {
 }
 
 func (c *checker) inferCall(x *syntax.Call) types.Type {
-	faults := c.faults
+	faults := len(c.faults)
 	f := c.callee(x)
 	args := c.argumentTypes(x.Args)
 	if f == nil {
 		return types.Error
 	}
 	o, ambiguous := c.resolveOverload(x, f, args)
-	if c.faults > faults {
+	if len(c.faults) > faults {
 		return types.Error
 	}
 	if ambiguous {

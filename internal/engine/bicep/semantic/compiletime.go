@@ -43,6 +43,7 @@ func (c *checker) constantResult(x *syntax.Call, value any, flags types.Flags) t
 func (c *checker) compileTimeCall(x *syntax.Call, name string, args []types.Type) types.Type {
 	switch name {
 	case "loadTextContent", "loadFileAsBase64", "loadJsonContent", "loadYamlContent", "loadDirectoryFileInfo":
+		defer c.markFaults(len(c.Diagnostics))
 		return c.loadCall(x, name, args)
 	case "readEnvironmentVariable":
 		return c.environmentVariable(x, args)

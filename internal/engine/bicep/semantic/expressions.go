@@ -18,8 +18,8 @@ type expressionResults struct {
 	// chains holds, for an access that `.?` may cut short, the type that it has if that does not happen.
 	chains map[syntax.Node]types.Type
 	folder builtins.Folder
-	// faults counts the calls of fail.
-	faults int
+	// faults holds the positions in Diagnostics of the errors that make an enclosing call fail.
+	faults []int
 	// spreadProperties and loadedBytes count the work of spreads and load functions, which is bounded for each file.
 	spreadProperties, loadedBytes int
 }
@@ -43,9 +43,16 @@ func store[K comparable, V any](m *map[K]V, key K, value V) {
 
 // fail reports an error in an expression and returns the type of such an expression.
 func (c *checker) fail(span diag.Span, code, format string, args ...any) types.Type {
-	c.faults++
+	defer c.markFaults(len(c.Diagnostics))
 	c.errorf(span, code, format, args...)
 	return types.Error
+}
+
+// markFaults adds the diagnostics from a position on to the faults.
+func (c *checker) markFaults(from int) {
+	for i := from; i < len(c.Diagnostics); i++ {
+		c.faults = append(c.faults, i)
+	}
 }
 
 // inferType checks an expression and returns its type. An expression with a faulty part has the type types.Error.
@@ -155,7 +162,7 @@ func (c *checker) unknownName(span diag.Span, name string, builtin []string) typ
 	if code, instead := builtins.Replacement(name); code != "" {
 		return c.fail(span, code, "the ARM function %q is not available in Bicep; use %s", name, instead)
 	}
-	c.faults++
+	defer c.markFaults(len(c.Diagnostics))
 	c.undefined(span, name, builtin)
 	return types.Error
 }
@@ -360,81 +367,4 @@ func (c *checker) inferTernary(x *syntax.Ternary) types.Type {
 	}
 	either := builtins.Either(then, otherwise)
 	return cmp.Or(types.Collapse(either), either)
-}
-
-func (c *checker) inferFor(x *syntax.For) types.Type {
-	if x.Item == nil {
-		return types.Error
-	}
-	source, body := c.typeOf(x.Source), c.typeOf(x.Body)
-	if source == types.Error || body == types.Error {
-		return types.Error
-	}
-	if !types.Assignable(types.NonNull(source), types.Array) {
-		return c.fail(x.Source.Span(), "BCP137", "a loop needs an array, but the value has type %s", source)
-	}
-	c.warnNullable(x.Source.Span(), source)
-	return types.ArrayOf(body)
-}
-
-func (c *checker) inferLambda(x *syntax.Lambda) types.Type {
-	lambda := &types.LambdaType{Params: make([]types.Type, len(x.Params))}
-	expected := c.expectedLambdaParams(x)
-	for i, param := range x.Params {
-		lambda.Params[i] = types.Any
-		if i < len(expected) {
-			lambda.Params[i] = expected[i]
-		}
-		if s := c.SymbolOf(param); s != nil {
-			s.Type = lambda.Params[i]
-		}
-	}
-	lambda.Result = c.typeOf(x.Body)
-	return lambda
-}
-
-// expectedLambdaParams returns the types of the values that a built-in function passes to a lambda.
-func (c *checker) expectedLambdaParams(argument syntax.Expr) []types.Type {
-	if paren, ok := argument.Parent().(*syntax.Paren); ok {
-		return c.expectedLambdaParams(paren)
-	}
-	call, _ := argument.Parent().(*syntax.Call)
-	f := c.calls[call]
-	if f == nil {
-		return nil
-	}
-	o := &f.Overloads[0]
-	if i := slices.Index(call.Args[:min(len(call.Args), len(o.Params))], argument); i >= 0 {
-		if lambda, ok := o.Expected(c.argumentTypes(call.Args[:i])).(*types.LambdaType); ok {
-			return lambda.Params
-		}
-	}
-	return nil
-}
-
-// localType returns the type of `this`, of a loop variable or of a parameter of a function.
-func (c *checker) localType(s *Symbol) types.Type {
-	local, ok := s.Decl.(*syntax.Local)
-	if !ok {
-		return &types.ObjectType{Name: "this"}
-	}
-	if local.Type != nil {
-		return c.declaredType(local.Type)
-	}
-	loop, ok := local.Parent().(*syntax.For)
-	if !ok {
-		return types.Any
-	}
-	source := c.typeOf(loop.Source)
-	if local == loop.Item {
-		return cmp.Or(types.Item(source), types.Any)
-	}
-	switch length := types.Bounds(source); {
-	case !types.IsArray(source) || length.Max <= 0:
-		return &types.IntType{Range: types.Between(0, maxLoopIndex)}
-	case length.Max == 1:
-		return types.IntLiteral(0)
-	default:
-		return &types.IntType{Range: types.Between(0, length.Max-1)}
-	}
 }
