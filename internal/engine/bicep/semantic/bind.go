@@ -10,8 +10,8 @@ import (
 	"github.com/radial-project/radial/internal/engine/bicep/syntax"
 )
 
-// maxHinted is the number of diagnostics in a file after which declared names are no longer searched for hints.
-const maxHinted = 100
+// maxHintWork bounds how many declared names are compared with misspelled ones in a file.
+const maxHintWork = 200_000
 
 // binder resolves the names of one file in a single walk.
 type binder struct {
@@ -245,11 +245,25 @@ func (c *checker) undefined(span diag.Span, name string, builtin []string) {
 		c.errorf(span, code, "a function cannot use the %s %q; pass the value as an argument", s.Kind, name)
 		return
 	}
-	c.errorf(span, code, "the name %q is not declared%s", name, cmp.Or(c.nearSymbolHint(name, c.globals), hint))
+	c.errorf(span, code, "the name %q is not declared%s", name, cmp.Or(c.nearVisibleHint(span, name), hint))
+}
+
+// nearVisibleHint suggests a local variable that is visible at span, or else a top-level name.
+func (c *checker) nearVisibleHint(span diag.Span, name string) string {
+	if c.hintWork += len(c.Symbols); c.hintWork > maxHintWork {
+		return ""
+	}
+	var locals []string
+	for _, s := range c.Symbols {
+		if s.Kind == KindLocal && s.Name != name && s.Decl.Parent().Span().Contains(span) {
+			locals = append(locals, s.Name)
+		}
+	}
+	return cmp.Or(nearNameHint(name, locals), c.nearSymbolHint(name, c.globals))
 }
 
 func (c *checker) nearSymbolHint(name string, symbols map[string]*Symbol) string {
-	if len(c.Diagnostics) > maxHinted {
+	if c.hintWork += len(symbols); c.hintWork > maxHintWork {
 		return ""
 	}
 	return nearNameHint(name, slices.Sorted(maps.Keys(symbols)))

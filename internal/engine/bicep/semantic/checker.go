@@ -13,6 +13,7 @@ type checker struct {
 	loader *loader
 	// reserved holds the names of the implicit namespaces.
 	reserved []string
+	hintWork int
 }
 
 func (c *checker) errorf(span diag.Span, code, format string, args ...any) {
