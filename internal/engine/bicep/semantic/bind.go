@@ -13,6 +13,9 @@ import (
 // maxHintWork bounds how many declared names are compared with misspelled ones in a file.
 const maxHintWork = 200_000
 
+// maxHinted is the number of diagnostics in a file after which names of types are no longer searched for hints.
+const maxHinted = 100
+
 // binder resolves the names of one file in a single walk.
 type binder struct {
 	*checker
