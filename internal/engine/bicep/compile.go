@@ -42,9 +42,10 @@ func Compile(host Host, path string) *Result { return compile(host, path, false)
 // CompilePartial is like Compile, but lets a .bicepparam file leave out required parameters that the caller supplies.
 func CompilePartial(host Host, path string) *Result { return compile(host, path, true) }
 
-func compile(host Host, path string, partial bool) *Result {
+func compile(host Host, path string, partial bool) (result *Result) {
+	defer reportPanic(path, &result)
 	models := semantic.Load(host, path, check)
-	result := &Result{Files: make(map[string]*syntax.File, len(models))}
+	result = &Result{Files: make(map[string]*syntax.File, len(models))}
 	for _, model := range models {
 		if model.File != nil {
 			result.Files[model.Path] = model.File
