@@ -19,11 +19,11 @@ func (e *emitter) accessSchema(n syntax.Type) *Object {
 	case *syntax.Member:
 		return e.partSchema(n.X, t, "properties", n.Name.Name)
 	case *syntax.Index:
-		key := e.model.DeclaredType(n.Index)
-		if name, ok := types.StringValue(key); ok {
-			return e.partSchema(n.X, t, "properties", name)
+		if position, ok := n.Index.(*syntax.Int); ok {
+			return e.partSchema(n.X, t, "prefixItems", strconv.FormatUint(position.Value, 10))
 		}
-		return e.partSchema(n.X, t, "prefixItems", key.String())
+		name, _ := syntax.StringValue(n.Index)
+		return e.partSchema(n.X, t, "properties", name)
 	case *syntax.ItemsAccess:
 		return e.partSchema(n.X, t, "items")
 	case *syntax.AdditionalAccess:
