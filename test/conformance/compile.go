@@ -2,8 +2,10 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
+	"os"
 	"path/filepath"
 	"regexp"
 	"runtime/debug"
@@ -116,4 +118,17 @@ func (s *session) azureTypes() (*typeindex.Extension, error) {
 		s.azure, err = typeindex.Open(compiler.AzureTypes(), "index.json")
 	}
 	return s.azure, err
+}
+
+// currentAzureTypes returns the types of a checkout of Azure/bicep-types-az, which has the API versions that recent
+// samples use. Without a checkout, it returns those of the real compiler.
+func (s *session) currentAzureTypes() (*typeindex.Extension, error) {
+	dir, err := checkout("BICEP_TYPES_AZ_CHECKOUT", "generated")
+	if errors.Is(err, errSkipped) {
+		return s.azureTypes()
+	}
+	if err == nil && s.currentAzure == nil {
+		s.currentAzure, err = typeindex.Open(os.DirFS(dir), "index.json")
+	}
+	return s.currentAzure, err
 }

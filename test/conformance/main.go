@@ -42,13 +42,14 @@ var suites = []suite{
 
 // session holds the options of a run and what its suites share.
 type session struct {
-	name, code  regexp.Regexp
-	show, edits int
-	verbose     bool
-	programs    int
-	seed        uint64
-	real        *realbicep.Compiler
-	azure       *typeindex.Extension
+	name, code   regexp.Regexp
+	show, edits  int
+	verbose      bool
+	programs     int
+	seed         uint64
+	real         *realbicep.Compiler
+	azure        *typeindex.Extension
+	currentAzure *typeindex.Extension
 }
 
 // errSkipped marks a suite whose inputs are not available.

@@ -34,7 +34,7 @@ func (t *tally) record(name, difference string) {
 func (s *session) compare(t *tally, p project, name string, got outcome, want []byte) {
 	difference, notes := p.difference(got, want)
 	if untyped := difference; untyped != "" && !got.panicked {
-		if p.azure, _ = s.azureTypes(); p.azure != nil {
+		if p.azure, _ = s.currentAzureTypes(); p.azure != nil {
 			difference, notes = p.difference(p.compile(name), want)
 			notes = append(notes, "equal only with Azure's types")
 		}
