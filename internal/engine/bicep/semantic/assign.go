@@ -13,8 +13,8 @@ import (
 // These bounds end the comparison of types that are nested or shared without measure.
 const (
 	maxTypeDepth       = 10_000
-	maxAssignSteps     = 1_000_000
-	assignStepsPerNode = 50
+	maxAssignSteps     = 2_000_000
+	assignStepsPerNode = 10
 	// maxIndirectFindings is the number of diagnostics after which an assignment follows no more variables and types.
 	maxIndirectFindings = 100
 )
@@ -87,6 +87,9 @@ func (a assignment) check(x syntax.Expr, source, target types.Type) types.Type {
 		a.reportf(false, a.at(x), "BCP176", "a value of type any is not allowed here; name a %s directly", target)
 		return target
 	case target == types.Error || a.exhausted(x):
+		return target
+	case types.IsObject(source) && a.c.namesNamespace(x):
+		a.mismatch(x, source, target)
 		return target
 	case source != types.Error && (target == types.Any || source == target):
 		return source
@@ -196,6 +199,7 @@ func (a assignment) checkSoundParts(x syntax.Expr, target types.Type) {
 }
 
 func (a assignment) mismatch(x syntax.Expr, source, target types.Type) {
+	a.c.assignSteps += len(types.Members(target))
 	near, hint := nearLiteral(source, target), ""
 	if near != "" {
 		hint = "; did you mean " + near + "?"
@@ -246,6 +250,9 @@ func (a assignment) checkUnion(x syntax.Expr, source types.Type, target *types.U
 	before := len(a.c.Diagnostics)
 	var best diag.List
 	for _, member := range target.Members {
+		if a.exhausted(x) {
+			return target
+		}
 		if !types.Assignable(source, member) {
 			continue
 		}

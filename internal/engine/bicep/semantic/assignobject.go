@@ -79,6 +79,7 @@ func (a assignment) checkObject(x syntax.Expr, source, target types.Type) types.
 			return types.Any
 		}
 	}
+	a.c.assignSteps += len(want.Properties)
 	a.checkRequired(v, want)
 	a.checkComputedKeys(v, want)
 	narrowed := want.Clone()

@@ -60,6 +60,8 @@ func resourceOfNamespace(untyped *types.ResourceType, namespace *Symbol, use res
 		resource.Body = untypedAzureBody(&resource, namespace.Extension == nil && isMicrosoftType(resource.Name))
 	} else if resource.Untyped {
 		resource.Body = namespace.Extension.Fallback().Body
+	} else if azure && hidesDiscriminator(&resource, use) {
+		resource.Body = untypedAzureBody(&resource, true)
 	}
 	resource.Body = mapObjects(resource.Body.Resolve(), func(body *types.ObjectType) {
 		if azure {
@@ -74,7 +76,20 @@ func resourceOfNamespace(untyped *types.ResourceType, namespace *Symbol, use res
 			setProperty(body, dependsOnProperty)
 		}
 	})
+	if union, ok := resource.Body.(*types.DiscriminatedType); ok && azure {
+		union.Flags = 0
+	}
 	return &resource
+}
+
+// hidesDiscriminator reports whether a declaration cannot select a variant of its type: an existing resource gives only
+// its name, and the name of a child without a parent includes those of its ancestors.
+func hidesDiscriminator(resource *types.ResourceType, use resourceUse) bool {
+	union, ok := resource.Body.Resolve().(*types.DiscriminatedType)
+	if ok && union.Key == "name" {
+		return strings.Count(resource.Name, "/") > 1 && !use.hasParent
+	}
+	return ok && use.existing
 }
 
 func completeExtensionBody(body *types.ObjectType) {
@@ -125,6 +140,9 @@ func completeAzureBody(body *types.ObjectType, resource *types.ResourceType, use
 			}
 		}
 	}
+	if !resource.Untyped {
+		addUndeclaredEnvelope(body)
+	}
 	scopes := resource.Scopes
 	if !use.existing {
 		scopes &= types.ScopeResource | types.ScopeTenant
@@ -139,6 +157,17 @@ func completeAzureBody(body *types.ObjectType, resource *types.ResourceType, use
 	if strings.EqualFold(resource.Name, "Microsoft.Resources/deployments") {
 		setProperty(body, field("resourceGroup", types.String, types.DeployTimeConstant|types.System))
 		setProperty(body, field("subscriptionId", types.String, types.DeployTimeConstant|types.System))
+	}
+}
+
+// addUndeclaredEnvelope lets a published type take the common properties that it lacks with a warning, and no others.
+func addUndeclaredEnvelope(body *types.ObjectType) {
+	body.Flags = 0
+	declared := body.Names(0)
+	for _, p := range strictEnvelope() {
+		if !slices.Contains(declared, p.Name) {
+			body.Properties = append(body.Properties, field(p.Name, p.Type, types.Fallback))
+		}
 	}
 }
 
@@ -161,7 +190,10 @@ func untypedAzureBody(resource *types.ResourceType, lenient bool) types.Type {
 
 var (
 	strictEnvelope  = sync.OnceValue(func() []types.Property { return azureEnvelope(0, 0) })
-	lenientEnvelope = sync.OnceValue(func() []types.Property { return azureEnvelope(types.WarnOnMismatch, types.AllowNull) })
+	lenientEnvelope = sync.OnceValue(func() []types.Property {
+		return append(azureEnvelope(types.WarnOnMismatch, types.AllowNull),
+			field("etag", types.String, types.AllowNull), field("systemData", types.Object, types.ReadOnly))
+	})
 )
 
 // azureEnvelope returns the optional top-level properties of Azure's resource contract.
@@ -275,7 +307,9 @@ func (m *Model) extensionInputs() []types.Property {
 		}
 		if union, ok := config.(*types.DiscriminatedType); ok {
 			if tag, ok := defaults.Tag(union.Key); ok && union.Variant(tag) != nil {
-				config = union.Variant(tag)
+				config = mapObjects(union.Variant(tag), func(variant *types.ObjectType) {
+					variant.Properties = slices.DeleteFunc(variant.Properties, func(p types.Property) bool { return p.Name == union.Key })
+				})
 			}
 		}
 		flags := types.WriteOnly

@@ -28,7 +28,7 @@ func (c *checker) warnf(span diag.Span, code, format string, args ...any) {
 func (c *checker) checkTypes() {
 	c.prepareDeclarations()
 	for _, s := range c.Ordered {
-		if s.Cyclic && !s.tooDeep && s.Kind != KindType {
+		if s.Cyclic && !s.tooDeep {
 			// The cycle must not hide the other errors in the declaration.
 			c.checkSymbol(s)
 			s.Type = types.Error

@@ -143,6 +143,9 @@ func (c *checker) checkDeclarationValue(s *Symbol) types.Type {
 		}
 		return types.Bool
 	case *syntax.MetadataDecl:
+		if strings.HasPrefix(s.Name, "_") {
+			c.errorf(s.NameSpan, "BCP268", "names of metadata that start with an underscore are reserved; choose another name")
+		}
 		if c.typeOf(decl.Value) != types.Error {
 			c.checkConstant(decl.Value)
 		}
@@ -151,11 +154,15 @@ func (c *checker) checkDeclarationValue(s *Symbol) types.Type {
 		return types.Error
 	}
 	t := c.typeOf(s.Value)
-	if used := c.SymbolOf(syntax.Unparen(s.Value)); used != nil && t != types.Error &&
-		(used.Kind == KindNamespace || used.Kind == KindWildcard) {
-		return c.fail(s.Value.Span(), "BCP041", "namespace %q is not a value; use one of its members", used.Name)
+	if t != types.Error && c.namesNamespace(s.Value) {
+		return c.fail(s.Value.Span(), "BCP041", "a namespace is not a value; use one of its members")
 	}
 	return t
+}
+
+func (c *checker) namesNamespace(x syntax.Expr) bool {
+	s := c.SymbolOf(syntax.Unparen(x))
+	return s != nil && (s.Kind == KindNamespace || s.Kind == KindWildcard)
 }
 
 // checkBody returns the type of a resource, module or test, narrowed by its body.

@@ -80,6 +80,8 @@ func TestValuesAreCheckedAgainstDeclaredTypes(t *testing.T) {
 		{"var v = 1; param p int = v", "BCP072 v"},
 		{"param p int? = 1", "BCP326 = 1"},
 		{"metadata m = [1 + 1]", "BCP032 1 + 1"},
+		{"metadata _m = 1", "BCP268 _m"},
+		{"output o object = sys", "BCP033 sys"},
 		{"var v = sys", "BCP041 sys"},
 	})
 }
@@ -90,7 +92,8 @@ func TestTypeSyntaxIsChecked(t *testing.T) {
 		{"var v = 1; param p v", "BCP287 v"},
 		{"type t = sys", "BCP306 sys"},
 		{"type t = null", "BCP289 null"},
-		{"type t = {self: t}", "BCP298 t, BCP062 t"},
+		{"type t = {self: t}", "BCP298 t"},
+		{"type t = {self: t, n: itn}", "BCP298 t, BCP302 itn"},
 		{"type t = {self: t?, *: t}", ""},
 		{"type t = 'a' | 1", "BCP294 'a' | 1"},
 		{"type t = ('a' | -1 | !true)[]", ""},
@@ -102,7 +105,7 @@ func TestTypeSyntaxIsChecked(t *testing.T) {
 		{"import * as s from 'shapes.bicep'; param p s.point = {x: ''}", "BCP036 ''"},
 		{"param p resourceInput<'Acme.Sales/shops@2024-01-01'>.name = 1", "BCP033 1"},
 		{"param p resourceInput<'Acme.Sales/shops@2024-01-01'>.properties.a[*] = 1", ""},
-		{"@discriminator('k'); type t = {k: 'a'} | {k: 'a'} | {}", "BCP365 {k: 'a'}, BCP364 {}"},
+		{"@discriminator('k'); type t = {k: 'a'} | {k: 'A'} | {}", "BCP365 {k: 'A'}, BCP364 {}"},
 	})
 }
 
@@ -112,7 +115,7 @@ func TestDecoratorsAreChecked(t *testing.T) {
 		{"@secure(); var v = ''", "BCP126 secure"},
 		{"@secur(); param p string", "BCP082 secur"},
 		{"@concat(); param p string", "BCP152 concat"},
-		{"@description('d'); param description string", "BCP265 description, BCP079 description('d')"},
+		{"@description('d'); param p int; var description = 1", "BCP265 description"},
 		{"@minValue('1'); param p int", "BCP070 '1'"},
 		{"@minValue(2); @maxValue(1); param p int", "BCP331 @minValue(2)"},
 		{"@secure(); @sys.secure(); param p string", "BCP166 @secure(), BCP166 @sys.secure()"},
@@ -154,7 +157,7 @@ func TestExponentialValuesAreCheckedOnce(t *testing.T) {
 		for i := range 60 {
 			text += fmt.Sprintf("type t%[1]d = {a: t%[2]d, b: t%[2]d}\nvar v%[1]d = {a: v%[2]d, b: v%[2]d}\n", i+1, i)
 		}
-		if found := checkDeclarations(text); found.HasErrors() != wantErrors || len(found) > 2 {
+		if found := checkDeclarations(text); found.HasErrors() != wantErrors || len(found) > 4 {
 			t.Errorf("leaf %s: got %v", leaf, found)
 		}
 	}

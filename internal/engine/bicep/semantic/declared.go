@@ -3,6 +3,7 @@ package semantic
 import (
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/radial-project/radial/internal/engine/bicep/diag"
 	"github.com/radial-project/radial/internal/engine/bicep/syntax"
@@ -167,6 +168,9 @@ func (c *checker) builtinType(name string, span diag.Span) types.Type {
 }
 
 func (c *checker) namedType(n *syntax.Ref) types.Type {
+	if c.nodeTypes[n.ID()] == types.Error {
+		return types.Error // The reference closes a cycle, which has been reported.
+	}
 	if s := c.SymbolOf(n); s != nil {
 		return c.aliasType(s, n.Span())
 	}
@@ -275,13 +279,14 @@ func (c *checker) declaredUnion(n *syntax.UnionType) types.Type {
 			c.errorf(span, "BCP286", "a member of a discriminated union must be an object, not %s", member)
 		}
 		for _, object := range types.Objects(member) {
-			switch tag, ok := object.Tag(key); {
+			tag, ok := object.Tag(key)
+			switch folded := strings.ToLower(tag); {
 			case !ok:
 				c.errorf(span, "BCP364", "this member needs a required property %q whose type is a string literal", key)
-			case seen[tag] == nil:
-				seen[tag] = object
+			case seen[folded] == nil:
+				seen[folded] = object
 				union.Variants = append(union.Variants, types.Variant{Value: tag, Type: object})
-			case seen[tag] != object:
+			case seen[folded] != object:
 				c.errorf(span, "BCP365", "another member already has %s: '%s'; give each its own value", key, tag)
 			}
 		}

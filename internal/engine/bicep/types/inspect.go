@@ -133,11 +133,7 @@ func FlagsOf(t Type) Flags {
 	case *DiscriminatedType:
 		return t.Flags
 	case *UnionType:
-		var flags Flags
-		for _, member := range t.Members {
-			flags |= FlagsOf(member)
-		}
-		return flags
+		return t.flags
 	}
 	return 0
 }

@@ -134,6 +134,7 @@ type TupleType struct {
 type UnionType struct {
 	Members []Type
 
+	flags     Flags
 	index     func() map[any]bool
 	collapsed atomic.Pointer[Type]
 }

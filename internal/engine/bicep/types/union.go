@@ -41,6 +41,9 @@ func unionOf(distinct []Type) Type {
 		return distinct[0]
 	}
 	union := &UnionType{Members: distinct}
+	for _, member := range distinct {
+		union.flags |= FlagsOf(member)
+	}
 	if len(distinct) > maxScanned {
 		union.index = sync.OnceValue(func() map[any]bool {
 			index := make(map[any]bool, len(distinct))
