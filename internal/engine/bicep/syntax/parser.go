@@ -74,7 +74,7 @@ func parse(f *File) {
 	for p.skipNewlines(); p.tok.Kind != EOF; p.skipNewlines() {
 		if d, ok := p.orSkip(p.here(), p.declaration(), lineEnd).(Decl); ok {
 			f.Decls = append(f.Decls, d)
-			if !p.at(lineEnd) {
+			if _, missing := d.(*MissingDecl); !missing && !p.at(lineEnd) {
 				p.orSkip(p.here(), p.fail("BCP019", "a line break after the declaration"), lineEnd)
 			}
 		}

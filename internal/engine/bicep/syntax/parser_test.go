@@ -101,6 +101,7 @@ func TestStringsAreDecoded(t *testing.T) {
 
 var invalidSources = [][2]string{
 	{"nonsense here\nparam\nvar v =", "BCP007@1:1 BCP013@2:6 BCP009@3:8"},
+	{"@secure()\npram p string", "BCP007@2:1"},
 	{"var v = 1 2", "BCP019@1:11"},
 	{"var v = '😀' ~", "BCP001@1:14 BCP019@1:14"},
 	{`var v = "a"`, "BCP103@1:9 BCP009@1:9 BCP103@1:11"},
