@@ -62,7 +62,7 @@ func (p project) compile(name string) outcome {
 	if p.symbolic {
 		host = symbolicHost{host}
 	}
-	return compile(host, path)
+	return compile(sampleHost{host}, path)
 }
 
 type symbolicHost struct{ bicep.Host }

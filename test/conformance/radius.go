@@ -22,18 +22,19 @@ func radiusFiles(s *session, t *tally) error {
 	for _, variable := range staged.Unset {
 		t.notes["checkout left out: "+variable+" is not set"]++
 	}
-	root := staged.Root
+	// In Bicep 0.29, the setting that allows extensions also turns on symbolic names in every file.
+	p := project{root: staged.Root, older: true, symbolic: true}
 	for _, name := range staged.Sources {
 		if !s.name.MatchString(name) {
 			continue
 		}
-		want, err := compiler.BuildStaged(filepath.Join(root, name))
+		want, err := compiler.BuildStaged(filepath.Join(p.root, name))
 		if err != nil {
 			return err
 		}
-		switch got := (project{root: root}).compile(name); {
+		switch got := p.compile(name); {
 		case want.Template != nil || got.panicked:
-			s.compare(t, project{root: root, older: true}, name, got, want.Template)
+			s.compare(t, p, name, got, want.Template)
 		case got.failure == "":
 			t.notes["left out, only Radial compiles "+name]++
 		default:

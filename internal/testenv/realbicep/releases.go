@@ -1,5 +1,7 @@
 package realbicep
 
+import "reflect"
+
 // releaseChange is a way in which current Bicep, and therefore Radial, writes other JSON than an older release.
 type releaseChange struct {
 	description string
@@ -10,6 +12,7 @@ type releaseChange struct {
 var releaseChanges = []releaseChange{
 	{"modules use a newer API version", moduleAPIVersion},
 	{"extensions are no longer experimental", stableExtensions},
+	{"an extension's default alias is the name in its declaration", declaredAlias},
 }
 
 func moduleAPIVersion(got, older object) bool {
@@ -28,4 +31,26 @@ func stableExtensions(got, older object) bool {
 	older["languageVersion"] = "2.0"
 	delete(metadata, "_EXPERIMENTAL_FEATURES_ENABLED")
 	return true
+}
+
+// declaredAlias renames each import that has its provider's name to the name that the same import has in got.
+func declaredAlias(got, older object) (changed bool) {
+	gotImports, _ := got["imports"].(object)
+	imports, _ := older["imports"].(object)
+	resources, _ := older["resources"].(object)
+	for alias, value := range gotImports {
+		extension, _ := value.(object)
+		provider, _ := extension["provider"].(string)
+		if imports[alias] != nil || !reflect.DeepEqual(imports[provider], value) {
+			continue
+		}
+		imports[alias], changed = imports[provider], true
+		delete(imports, provider)
+		for _, value := range resources {
+			if resource, _ := value.(object); resource["import"] == provider {
+				resource["import"] = alias
+			}
+		}
+	}
+	return changed
 }
