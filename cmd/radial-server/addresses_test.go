@@ -47,7 +47,7 @@ func TestFlagsDecideWhichAddressesUsersReach(t *testing.T) {
 			scope := extension.Scope{Extension: "Kubernetes", Type: "UserOwned"}
 			_, err = resolver.Resolve(t.Context(), nil, scope, extension.Secrets{"kubeConfig": kubeconfig})
 			want(c.clusters, err)
-			fetcher := templateFetcher(c.o)
+			fetcher := templateFetcher(c.o, nil)
 			_, err = fetcher.Fetch(t.Context(), oci.Reference{Path: host + "/r:1"})
 			want(c.templates, err)
 			_, err = deploymentOptions(c.o, fetcher, resolver, nil).Link(t.Context(), template.Link{URI: server.URL})

@@ -158,7 +158,8 @@ func (p *components) openServer(ctx context.Context) error {
 	p.onExit(func() { registry.Close() })
 	limited := c.limits.wrapStore(ctx, p.store, c.developerMode, p.log)
 	p.onExit(limited.Stop)
-	resolver, fetcher, policy := observe.Resolver(registry, metrics), templateFetcher(c), newConfinePolicy(c, p.store, p.authorizer)
+	resolver, fetcher := observe.Resolver(registry, metrics), templateFetcher(c, p.types)
+	policy := newConfinePolicy(c, p.store, p.authorizer)
 	o := server.Options{
 		Store: limited, Feed: p.feed, Sealer: p.sealer, Types: p.types, Now: p.now,
 		Auth: p.authorizer, Loopback: c.developerMode, ExtraRoutes: extraRoutes(c), MaxRequestsPerCaller: int(c.limits.requests),

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -122,11 +121,12 @@ func bicepPublishExtension(f *factory) *cobra.Command {
 	c := &cobra.Command{
 		Use: "publish-extension FILE --target TARGET", Short: "Publish the resource types of an extension", Args: cobra.ExactArgs(1),
 		Long: `Pack an index.json of Bicep types with the files that it refers to, and push it to an OCI registry
-or write it to an archive. Name the result under "extensions" in bicepconfig.json.`,
+or write it to an archive. Name the result under "extensions" in bicepconfig.json. FILE may also be
+a YAML manifest of resource types, from which the Bicep types are generated.`,
 		Example: `  radial bicep publish-extension types/index.json --target br:registry.example.com/extensions/files:1.0
   radial bicep publish-extension types/index.json --target files.tgz`,
 		RunE: func(c *cobra.Command, args []string) error {
-			archive, err := typeindex.Archive(os.DirFS(filepath.Dir(args[0])), filepath.Base(args[0]))
+			archive, err := typesToPublish(args[0])
 			if err != nil {
 				return invalidFile(args[0], err)
 			}

@@ -18,49 +18,39 @@ import (
 	"github.com/radial-project/radial/internal/engine/bicep/typeindex"
 )
 
-// Catalog says where the types of extensions come from. The zero value has the built-in types of Radial and of
-// Kubernetes, and none for Azure.
-type Catalog struct {
-	// Registered reads the types of a control plane.
-	Registered Lookup
-	// Files maps the name of an extension to a file that replaces its types: an index, the folder of one, or an
-	// archive. The file of "radius" may also be a manifest, which adds to the built-in types.
-	Files map[string]string
-}
-
-// Extension returns the extension with a name, or nil if there is none. The result does not see types that are
-// registered after its first use, so each compilation asks again.
-func (c Catalog) Extension(name string) (*typeindex.Extension, error) {
-	switch file := c.Files[name]; {
-	case file != "":
-		e, err := openFile(name, file)
-		if err != nil {
-			return nil, fmt.Errorf("cannot read the types of the extension %s from %s: %w", name, file, err)
-		}
-		return e, nil
-	case name == "kubernetes":
+// Builtin returns the extension "radius" or "kubernetes" with the types in this program, and nil for other names.
+func Builtin(name string) (*typeindex.Extension, error) {
+	switch name {
+	case "kubernetes":
 		return builtinKubernetes(), nil
-	case name == "radius" && c.Registered != nil:
-		return radius(c.Registered), nil
-	case name == "radius":
+	case "radius":
 		return builtinRadius(), nil
 	}
 	return nil, nil
 }
 
-func openFile(name, file string) (*typeindex.Extension, error) {
-	if name == "radius" && IsManifest(file) {
-		m, err := ReadManifest(file)
-		if err != nil {
-			return nil, err
+// WithRegistry returns a function like [Builtin] for which "radius" has the current types of a registry.
+func WithRegistry(registry *manifest.Registry) func(name string) (*typeindex.Extension, error) {
+	return func(name string) (*typeindex.Extension, error) {
+		if name != "radius" {
+			return Builtin(name)
 		}
-		return radius(withBuiltin(m)), nil
+		return Radius(func(string) (manifest.Schemas, error) { return manifest.SchemasOf(registry.Manifests()...), nil }), nil
 	}
-	e, err := openIndex(file)
-	if err == nil && name == "kubernetes" {
+}
+
+// Open reads the types of an extension from an index, the folder of one, an archive or a manifest. For "radius", a
+// manifest adds to the built-in types.
+func Open(name, file string) (e *typeindex.Extension, err error) {
+	if IsManifest(file) {
+		e, err = openManifest(name, file)
+	} else if e, err = openIndex(file); name == "kubernetes" {
 		e = typeindex.Kubernetes(e)
 	}
-	return e, err
+	if err != nil {
+		return nil, fmt.Errorf("cannot read the types in %s: %w", file, err)
+	}
+	return e, nil
 }
 
 func openIndex(file string) (*typeindex.Extension, error) {
@@ -85,16 +75,22 @@ func IsManifest(file string) bool {
 	return extension == ".yaml" || extension == ".yml"
 }
 
-// ReadManifest reads and validates a manifest of resource types.
-func ReadManifest(file string) (*manifest.Manifest, error) {
+func openManifest(name, file string) (*typeindex.Extension, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
 		return nil, err
 	}
-	return manifest.Parse(text)
+	m, err := manifest.Parse(text)
+	if err != nil {
+		return nil, err
+	}
+	if name == "radius" {
+		return Radius(withBuiltin(m)), nil
+	}
+	return fromManifest(m), nil
 }
 
-var builtinRadius = sync.OnceValue(func() *typeindex.Extension { return radius(manifest.BuiltinSchemas) })
+var builtinRadius = sync.OnceValue(func() *typeindex.Extension { return Radius(manifest.BuiltinSchemas) })
 
 // builtinKubernetes has the kinds of the Kubernetes client that the programs contain anyway.
 var builtinKubernetes = sync.OnceValue(func() *typeindex.Extension {

@@ -19,24 +19,17 @@ import (
 // Lookup returns at least the schemas of a namespace, whose case does not matter, and all for the empty namespace.
 type Lookup func(namespace string) (manifest.Schemas, error)
 
-// FromRegistry reads the types of the control plane in this process.
-func FromRegistry(registry *manifest.Registry) Lookup {
-	return func(string) (manifest.Schemas, error) { return manifest.SchemasOf(registry.Manifests()...), nil }
-}
-
-// FromServer reads types with one request for each namespace.
-func FromServer(ctx context.Context, api *client.Client) Lookup {
-	return func(namespace string) (manifest.Schemas, error) {
-		if namespace == "" {
-			providers, err := api.Providers(ctx)
-			return schemasOf(providers...), err
-		}
-		provider, err := api.Provider(ctx, namespace)
-		if core.IsCode(err, core.CodeNotFound) {
-			return nil, nil
-		}
-		return schemasOf(provider), err
+// Fetch is a [Lookup] that asks a server.
+func Fetch(ctx context.Context, api *client.Client, namespace string) (manifest.Schemas, error) {
+	if namespace == "" {
+		providers, err := api.Providers(ctx)
+		return schemasOf(providers...), err
 	}
+	provider, err := api.Provider(ctx, namespace)
+	if core.IsCode(err, core.CodeNotFound) {
+		return nil, nil
+	}
+	return schemasOf(provider), err
 }
 
 func schemasOf(providers ...arm.Provider) manifest.Schemas {
@@ -61,13 +54,14 @@ func withBuiltin(m *manifest.Manifest) Lookup {
 	}
 }
 
-// FromManifest returns an extension with only the types of a manifest, under the name that Radius' tools give it.
-func FromManifest(m *manifest.Manifest) *typeindex.Extension {
+// fromManifest returns an extension with only the types of a manifest, under the name that Radius' tools give it.
+func fromManifest(m *manifest.Manifest) *typeindex.Extension {
 	name := "radius" + strings.ToLower(strings.ReplaceAll(m.Namespace, ".", ""))
 	return typeindex.New(name, "0.0.1", &source{lookup: func(string) (manifest.Schemas, error) { return manifest.SchemasOf(m), nil }})
 }
 
-func radius(lookup Lookup) *typeindex.Extension {
+// Radius returns the extension "radius". It caches what it looks up, so each compilation needs its own.
+func Radius(lookup Lookup) *typeindex.Extension {
 	e := typeindex.New("Radius", "latest", &source{lookup: lookup})
 	e.Registered = true
 	return e

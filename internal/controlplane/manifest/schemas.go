@@ -28,8 +28,8 @@ func SchemasOf(manifests ...*Manifest) Schemas {
 	return all
 }
 
-// aliasNamespace is the namespace of the aliases of built-in types.
-const aliasNamespace = "Applications.Link"
+// AliasNamespace is the namespace of the aliases of built-in types.
+const AliasNamespace = "Applications.Link"
 
 // BuiltinSchemas returns at least the built-in schemas of a namespace, and all for the empty namespace. Unlike
 // [Builtin], it reads only the files that it needs and compiles no schema.
@@ -40,7 +40,7 @@ func BuiltinSchemas(namespace string) (Schemas, error) {
 	}
 	all, file := Schemas{}, strings.ReplaceAll(namespace, ".", "-")+".yaml"
 	for _, e := range entries {
-		if namespace == "" || strings.EqualFold(namespace, aliasNamespace) || strings.EqualFold(e.Name(), file) {
+		if namespace == "" || strings.EqualFold(namespace, AliasNamespace) || strings.EqualFold(e.Name(), file) {
 			data, err := builtinFiles.ReadFile("builtin/" + e.Name())
 			if err != nil {
 				return nil, err

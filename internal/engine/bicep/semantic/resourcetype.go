@@ -180,6 +180,9 @@ func ownersOf(wanted *types.ResourceType, namespaces []*Symbol) []*Symbol {
 			accepting = append(accepting, s)
 		}
 	}
+	if slices.ContainsFunc(known, func(s *Symbol) bool { return !s.Extension.Registered }) {
+		return slices.DeleteFunc(known, func(s *Symbol) bool { return s.Extension.Registered })
+	}
 	if known != nil {
 		return known
 	}

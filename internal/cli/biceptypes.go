@@ -1,0 +1,76 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/radial-project/radial/internal/controlplane/biceptypes"
+	"github.com/radial-project/radial/internal/controlplane/manifest"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/bicep/typeindex"
+)
+
+const (
+	// typesTimeout limits how long a compilation waits for a server that does not answer.
+	typesTimeout = 5 * time.Second
+	// typesRetryDelay keeps a build of many files from waiting, and warning, for each.
+	typesRetryDelay = 30 * time.Second
+)
+
+// bicepTypes gives the compilations of one command the extensions radius, kubernetes and az.
+type bicepTypes struct {
+	f   *factory
+	ctx context.Context
+
+	mu       sync.Mutex
+	failedAt time.Time
+}
+
+func (b *bicepTypes) extension(name string) (*typeindex.Extension, error) {
+	switch file := b.f.getenv("RADIAL_BICEP_TYPES_" + strings.ToUpper(name)); {
+	case file == "" && name == "radius":
+		return biceptypes.Radius(b.registered), nil
+	case file == "" || file == "builtin":
+		return biceptypes.Builtin(name)
+	default:
+		return biceptypes.Open(name, file)
+	}
+}
+
+// registered returns the server's types, or the built-in ones if there is no server or it fails.
+func (b *bicepTypes) registered(namespace string) (schemas manifest.Schemas, err error) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	cp, err := b.f.connect()
+	if core.IsCode(err, core.CodeUnavailable) || time.Since(b.failedAt) < typesRetryDelay {
+		return manifest.BuiltinSchemas(namespace)
+	}
+	if err == nil {
+		ctx, cancel := context.WithTimeout(b.ctx, typesTimeout)
+		defer cancel()
+		schemas, err = biceptypes.Fetch(ctx, cp.api, namespace)
+	}
+	if err != nil {
+		b.failedAt = time.Now()
+		fmt.Fprintf(b.f.term.Err, "Warning: only the built-in resource types are known: %s\n", printable(err.Error()))
+		return manifest.BuiltinSchemas(namespace)
+	}
+	return schemas, nil
+}
+
+// typesToPublish returns the archive of types for an index or for a manifest of resource types.
+func typesToPublish(file string) ([]byte, error) {
+	if !biceptypes.IsManifest(file) {
+		return typeindex.Archive(os.DirFS(filepath.Dir(file)), filepath.Base(file))
+	}
+	extension, err := biceptypes.Open("", file)
+	if err != nil {
+		return nil, err
+	}
+	return typeindex.Write(extension)
+}
