@@ -44,6 +44,7 @@ func (t table) addConversions() {
 	t.add("bool", 0, takes(types.Any).returns(types.Bool))
 	t.add("fail", 0, takes(str).returns(types.Never))
 	t.add("int", 0, takes(types.Union(str, integer)).returns(integer))
+	t.add("toDeploymentScope", 0, takes(types.Any).returns(types.Object))
 	t.add("string", 0, takes(types.Any).returns(str))
 
 	t.add("dateTimeAdd", 0, takes(str, str).optional(str).returns(str))

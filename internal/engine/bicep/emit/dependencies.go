@@ -150,7 +150,7 @@ func (e *emitter) classify(user, used *semantic.Symbol, n syntax.Node) use {
 		name, _ := types.StringValue(e.model.TypeOf(consumer.Index))
 		u.identityOnly = isIdentity(name)
 	case *syntax.Call:
-		u.identityOnly = consumer.X != nil && consumer.X.Span().Contains(n.Span())
+		u.identityOnly = e.model.IsScopeCall(consumer) || consumer.X != nil && consumer.X.Span().Contains(n.Span())
 	}
 	section := sectionOf(n)
 	u.identityOnly = u.identityOnly || section == "parent" || section == "scope"

@@ -355,6 +355,8 @@ func (e *emitter) functionCall(x *syntax.Call) Value {
 		return e.methodCall(x)
 	case f.Namespace == "this":
 		return e.thisCall(x)
+	case e.model.IsScopeCall(x):
+		return NewObject().Add("type", String(e.model.ScopeKind(x.Args[0]))).Add("id", e.idOf(x.Args[0]))
 	case f.Name == "any":
 		return e.operand(x.Args[0])
 	case len(x.Args) > 0 && (f.Name == "resourceGroup" || f.Name == "subscription" || f.Name == "managementGroup"):

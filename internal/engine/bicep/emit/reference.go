@@ -291,6 +291,9 @@ func (e *emitter) readsAtRuntime(s *semantic.Symbol, n syntax.Node) bool {
 	if s.Kind == semantic.KindLocal || s.Kind != semantic.KindModule && s.ResourceType() == nil {
 		return false
 	}
+	if e.model.IsScopeCall(consumerOf(s, n)) {
+		return s.Kind == semantic.KindResource && !isAzure(s) || e.isInlined(s)
+	}
 	member, ok := consumerOf(s, n).(*syntax.Member)
 	if !ok || !isIdentity(member.Name.Name) || s.Kind == semantic.KindResource && !isAzure(s) {
 		return true

@@ -147,6 +147,9 @@ func (c *checker) property(n *syntax.Property, at position) {
 	if topLevel {
 		at.section = name
 	}
+	if name == "scope" && is[*syntax.ExtensionDecl](n.Parent().Parent()) {
+		at.needs &^= needExtension // The deployment resolves a scope after the resources that it refers to.
+	}
 	if _, ok := n.Value.(*syntax.For); ok {
 		c.propertyLoops++
 		if !literal {

@@ -188,7 +188,7 @@ func (c *checker) checkWholeInstance(name syntax.Expr, s *semantic.Symbol, at po
 		return
 	}
 	if !c.factsOf(s).lateID {
-		if call, ok := outermost[*syntax.Paren](whole).Parent().(*syntax.Call); ok && c.takesOnlyID(call) {
+		if c.model.IsScopeCall(outermost[*syntax.Paren](whole).Parent()) && !c.isRuntimeProperty(s, "id") {
 			return
 		}
 		if at.section == "parent" || at.section == "scope" {
@@ -196,12 +196,6 @@ func (c *checker) checkWholeInstance(name syntax.Expr, s *semantic.Symbol, at po
 		}
 	}
 	c.foundRuntime(name, runtimeValue{source: s}, at)
-}
-
-// takesOnlyID reports whether a call needs nothing but the id of the resource that it is given.
-func (c *checker) takesOnlyID(call *syntax.Call) bool {
-	function := c.model.Builtin(call)
-	return function != nil && function.Name == "toDeploymentScope"
 }
 
 // access checks n, which selects key from base.

@@ -51,6 +51,8 @@ func (c *checker) compileTimeCall(x *syntax.Call, name string, args []types.Type
 		for _, arg := range x.Args {
 			c.checkConstant(arg)
 		}
+	case "toDeploymentScope":
+		return c.deploymentScope(x.Args[0])
 	case "nameof":
 		if name, ok := nameOf(x.Args[0]); ok {
 			return c.constantResult(x, name, 0)
