@@ -8,7 +8,7 @@
 //	CONTRIB_CHECKOUT  a checkout of the repository of contributed types
 //	RADIUS_CLI        a built rad program
 //	RADIUS_COMPILED   a directory of checkouts (radius, recipes, samples,
-//	                  resource-types-contrib) whose Bicep is compiled
+//	                  resource-types-contrib) whose Bicep the tests compile
 //
 // Known differences are listed in testdata/differences.yaml and, for compiled Bicep, testdata/compiled.yaml.
 // docs/compatibility.md explains them. An unlisted difference fails the test, and so does a listed one that no

@@ -155,7 +155,7 @@ var slug = regexp.MustCompile(`[^a-z0-9]+`)
 // TestCompiledTemplatesDeploy deploys the templates of Radius' functional tests with the parameters that those
 // tests use.
 func TestCompiledTemplatesDeploy(t *testing.T) {
-	root := checkout(t, "RADIUS_COMPILED", "the Radius repositories with their Bicep compiled")
+	root := checkout(t, "RADIUS_COMPILED", "the Radius repositories")
 	all := readCompiled(t)
 	r := startClusterPlane(t, root)
 	recipes, files := listCompiledFiles(t, root)
@@ -191,7 +191,7 @@ func TestCompiledTemplatesDeploy(t *testing.T) {
 // TestContributedApplicationsDeployWithBundledRecipes deploys the test applications of the contributed types with
 // Radial's recipes in place of the contributed ones.
 func TestContributedApplicationsDeployWithBundledRecipes(t *testing.T) {
-	root := checkout(t, "RADIUS_COMPILED", "the Radius repositories with their Bicep compiled")
+	root := checkout(t, "RADIUS_COMPILED", "the Radius repositories")
 	r := startClusterPlane(t, root)
 	r.publishBundled(packTypes...)
 	for _, typ := range packTypes {
@@ -216,10 +216,7 @@ func (r *clusterPlane) runScenario(root, name, environment string, steps []compi
 	before := r.ownedObjects()
 	r.must("PUT", group+"?api-version=2023-10-01-preview", map[string]any{})
 	for _, step := range steps {
-		raw, err := os.ReadFile(filepath.Join(root, filepath.FromSlash(step.File)+".json"))
-		if err != nil {
-			t.Fatal(err)
-		}
+		raw := r.compile(root, step.File)
 		r.createObjects(step.Objects)
 		parameters := r.parameters(raw, group, environment, step.Parameters)
 		used := r.createNamespaces(raw, group, parameters)
@@ -321,6 +318,7 @@ func (r *clusterPlane) parameters(raw []byte, group, environment string, given m
 	values := map[string]any{
 		"magpieimage": radiusRegistry + "/magpiego:latest", "magpietag": "latest", "registry": radiusRegistry, "version": "latest",
 		"moduleServer": r.modules + "/" + testModules, "secretsEnvironment": group + radiusCoreEnv,
+		"appId": group + applicationsCoreApp, "envId": group + applicationsCoreEnv,
 	}
 	if tmpl.Declares("environment") && given["environment"] == nil {
 		values["environment"] = group + radiusCoreEnv
@@ -329,7 +327,7 @@ func (r *clusterPlane) parameters(raw []byte, group, environment string, given m
 		}
 	}
 	if tmpl.Declares("application") && given["application"] == nil {
-		values["application"] = group + "/providers/Applications.Core/applications/app"
+		values["application"] = group + applicationsCoreApp
 	}
 	maps.Copy(values, given)
 	out := map[string]any{}

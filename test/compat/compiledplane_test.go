@@ -45,20 +45,23 @@ const radiusRegistry = "ghcr.io/radius-project"
 type clusterPlane struct {
 	*plane
 	objects  dynamic.Interface
+	types    *manifest.Registry
 	registry string
 	modules  string // the URL of the module server
 }
 
-// mirrorFetcher redirects references to radiusRegistry to the test's registry.
+// mirrorFetcher redirects all references to the test's registry.
 type mirrorFetcher struct {
 	*oci.Fetcher
 	registry string
 }
 
 func (m mirrorFetcher) Fetch(ctx context.Context, r oci.Reference) (oci.Content, error) {
-	if rest, ok := strings.CutPrefix(r.Path, radiusRegistry); ok {
-		r.Path, r.PlainHTTP = m.registry+rest, true
+	rest, ok := strings.CutPrefix(r.Path, radiusRegistry+"/")
+	if !ok {
+		_, rest, _ = strings.Cut(r.Path, "/")
 	}
+	r.Path, r.PlainHTTP = m.registry+"/"+rest, true
 	return m.Fetcher.Fetch(ctx, r)
 }
 
@@ -83,6 +86,7 @@ func startClusterPlane(t *testing.T, root string) *clusterPlane {
 	})
 	r.plane = &plane{t: t, Plane: servertest.StartWith(t, func(o *server.Options) {
 		o.Types = manifest.NewRegistry(manifest.Builtin()...)
+		r.types = o.Types
 		driver := template.New(template.Options{Fetcher: fetcher, Resolver: resolver, Now: time.Now, NewGUID: uuid.NewString})
 		load := func(ctx context.Context, id core.ID) (core.Resource, error) {
 			res, _, err := o.Store.Get(ctx, id)

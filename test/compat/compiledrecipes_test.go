@@ -4,9 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"maps"
-	"os"
 	"path"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -15,7 +13,7 @@ import (
 // TestCompiledRecipesProvision creates, updates and deletes a resource with each of Radius' compiled recipes,
 // using a real registry and cluster.
 func TestCompiledRecipesProvision(t *testing.T) {
-	root := checkout(t, "RADIUS_COMPILED", "the Radius repositories with their Bicep compiled")
+	root := checkout(t, "RADIUS_COMPILED", "the Radius repositories")
 	all := readCompiled(t)
 	r := startClusterPlane(t, root)
 	files, _ := listCompiledFiles(t, root)
@@ -75,20 +73,11 @@ func repositoryFor(file string) string {
 
 func (r *clusterPlane) publishRecipes(root string, files []string) {
 	r.t.Helper()
+	listed := readCompiled(r.t).Recipes
 	for _, f := range files {
-		if strings.HasPrefix(path.Base(f), "_") { // a module of another recipe
-			continue
+		if _, runs := listed[f]; runs {
+			r.publish(strings.ToLower(repositoryFor(f)), r.compile(root, f))
 		}
-		if strings.HasPrefix(f, "resource-types-contrib/") && !strings.Contains(f, "/recipes/kubernetes/") {
-			continue // It would overwrite the Kubernetes recipe of the same name.
-		}
-		raw, err := os.ReadFile(filepath.Join(root, filepath.FromSlash(f)+".json"))
-		if os.IsNotExist(err) { // Recipes that are not run need not be compiled.
-			continue
-		} else if err != nil {
-			r.t.Fatal(err)
-		}
-		r.publish(strings.ToLower(repositoryFor(f)), raw)
 	}
 }
 
@@ -148,7 +137,7 @@ func (r *clusterPlane) runRecipe(root, kind, file string, spec compiledRecipe) {
 	if spec.Fails == "" {
 		var declared map[string]any
 		if kind == "bicep" {
-			declared = declaredResult(t, root, file)
+			declared = declaredResult(t, r.compile(root, file))
 		}
 		r.checkOutputs(declared, spec, id, version, got)
 		if n := len(created) - len(before); n != spec.Objects {
@@ -220,18 +209,14 @@ func (r *clusterPlane) checkOutputs(result map[string]any, spec compiledRecipe, 
 }
 
 // declaredResult returns the result output of a compiled template, with its expressions unevaluated.
-func declaredResult(t *testing.T, root, file string) map[string]any {
+func declaredResult(t *testing.T, raw []byte) map[string]any {
 	t.Helper()
 	var tmpl struct {
 		Outputs map[string]struct {
 			Value any `json:"value"`
 		} `json:"outputs"`
 	}
-	raw, err := os.ReadFile(filepath.Join(root, filepath.FromSlash(file)+".json"))
-	if err == nil {
-		err = json.Unmarshal(raw, &tmpl)
-	}
-	if err != nil {
+	if err := json.Unmarshal(raw, &tmpl); err != nil {
 		t.Fatal(err)
 	}
 	result, _ := tmpl.Outputs["result"].Value.(map[string]any)

@@ -12,8 +12,9 @@ import (
 	"github.com/radial-project/radial/recipes"
 )
 
-// IDs of the environments that scenarios deploy into, relative to their resource group.
+// IDs of the application and the environments that scenarios deploy into, relative to their resource group.
 const (
+	applicationsCoreApp = "/providers/Applications.Core/applications/app"
 	applicationsCoreEnv = "/providers/Applications.Core/environments/env"
 	radiusCoreEnv       = "/providers/Radius.Core/environments/env"
 )
@@ -25,11 +26,11 @@ func (r *clusterPlane) createPrerequisites(group string, parameters map[string]a
 	namespace := path.Base(group)
 	namespace = strings.Trim(namespace[max(0, len(namespace)-50):], "-")
 	r.ensureNamespace(namespace)
-	application := parameters["application"] == group+"/providers/Applications.Core/applications/app"
+	application := parameters["application"] == group+applicationsCoreApp || parameters["appId"] != nil
 	if parameters["environment"] == group+radiusCoreEnv || parameters["secretsEnvironment"] != nil {
 		r.must("PUT", group+radiusCoreEnv+"?api-version=2025-08-01-preview", map[string]any{"properties": map[string]any{
 			"providers": map[string]any{"kubernetes": map[string]any{"namespace": namespace}}, "recipePacks": []any{r.createRecipePack(group)}}})
-	} else if parameters["environment"] == group+applicationsCoreEnv || application {
+	} else if parameters["environment"] == group+applicationsCoreEnv || parameters["envId"] != nil || application {
 		byType := map[string]any{}
 		for typ, file := range map[string]string{"Applications.Datastores/redisCaches": "rediscaches",
 			"Applications.Datastores/mongoDatabases": "mongodatabases",

@@ -152,7 +152,7 @@ func TestContributedRecipeRunsUnchanged(t *testing.T) {
 	dir := "file://" + compiled + "/resource-types-contrib/Compute/containerImages/recipes/kubernetes/"
 	s, contexts := startBuilder(t, clustertest.Start(t), tofutest.ServerFlags(t)...)
 	writeFile(t, contexts, "app/hello", "one")
-	for kind, path := range map[string]string{"bicep": "bicep/kubernetes-containerimages.json", "terraform": "terraform"} {
+	for kind, path := range map[string]string{"bicep": "bicep/kubernetes-containerimages.bicep", "terraform": "terraform"} {
 		t.Run(kind, func(t *testing.T) {
 			parameters := object{"registry": ocitest.Registry(t, ""), "registrySecretName": "login"}
 			i := s.register(t, imageType, "", object{"templateKind": kind, "templatePath": dir + path, "parameters": parameters})
