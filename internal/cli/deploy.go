@@ -56,8 +56,7 @@ func (o *deployOptions) addTargetFlags(c *cobra.Command) {
 	o.addFlags(c)
 	flags.StringVarP(&o.group, "group", "g", "", "resource group (default \"default\")")
 	flags.StringVar(&o.name, "name", "", "name of the deployment (default: the file name without its extension)")
-	flags.StringVarP(&o.environment, "environment", "e", "", "environment to pass as the template's \"environment\" parameter")
-	flags.StringVarP(&o.application, "application", "a", "", "application to pass as the template's \"application\" parameter")
+	o.addMembershipFlags(c)
 }
 
 func validateCommand(f *factory) *cobra.Command {

@@ -35,17 +35,38 @@ func environmentGraph(f *factory, group *string) *cobra.Command {
 }
 
 func applicationGraph(f *factory, group *string) *cobra.Command {
-	var health bool
+	var health, diff bool
+	var o parameterOptions
 	c := withGraphFormats(&cobra.Command{
-		Use: "graph NAME", Short: "Show an application's resources and their connections", Args: cobra.ExactArgs(1),
-		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
-			r, err := cp.names.findKind(ctx, applicationKind, *group, args[0])
+		Use: "graph NAME|FILE", Short: "Show an application's resources and their connections", Args: cobra.ExactArgs(1),
+		Example: "  radial app graph shop\n  radial app graph app.bicep -o mermaid\n  radial app graph app.bicep --diff",
+		RunE: func(c *cobra.Command, args []string) error {
+			if isTemplateFile(args[0]) {
+				return showFileGraph(c.Context(), f, args[0], *group, o, diff)
+			}
+			for _, flag := range []string{"diff", "parameters", "parameters-file", "environment", "application"} {
+				if c.Flags().Changed(flag) {
+					return usagef("--%s needs a .bicep, .bicepparam or .json file instead of the name %q", flag, args[0])
+				}
+			}
+			cp, err := f.connect()
 			if err != nil {
 				return err
 			}
-			return cp.showGraph(ctx, r.id, r.version, health)
-		}),
+			r, err := cp.names.findKind(c.Context(), applicationKind, *group, args[0])
+			if err != nil {
+				return err
+			}
+			return cp.showGraph(c.Context(), r.id, r.version, health)
+		},
 	})
+	c.Long += `
+
+With a .bicep, .bicepparam or .json file, show the graph that deploying it to the group (by default,
+"default") would produce. This needs no server. With --diff, compare it with the deployed graph.`
+	o.addFlags(c)
+	o.addMembershipFlags(c)
+	c.Flags().BoolVar(&diff, "diff", false, "show how the graph of FILE differs from the deployed one")
 	c.Flags().BoolVar(&health, "health", false, "include health in JSON and YAML output")
 	return c
 }

@@ -26,12 +26,19 @@ type parameterOptions struct {
 	environment, application string
 	// local is set if there is no control plane to look up the default environment in.
 	local bool
+	// partial allows required parameters to have no value.
+	partial bool
 }
 
 func (o *parameterOptions) addFlags(c *cobra.Command) {
 	c.Flags().StringArrayVarP(&o.parameters, "parameters", "p", nil,
 		"template parameter as name=value or name=@file, or a parameters file as @file (may be repeated)")
 	c.Flags().StringArrayVar(&o.files, "parameters-file", nil, "parameters file, equivalent to -p @file (may be repeated)")
+}
+
+func (o *parameterOptions) addMembershipFlags(c *cobra.Command) {
+	c.Flags().StringVarP(&o.environment, "environment", "e", "", "environment to pass as the template's \"environment\" parameter")
+	c.Flags().StringVarP(&o.application, "application", "a", "", "application to pass as the template's \"application\" parameter")
 }
 
 // templateInputs are the parameter values and extension configurations of a deployment.
@@ -154,7 +161,7 @@ func deployParameters(ctx context.Context, f *factory, t *template.Template, o p
 			missing = append(missing, fmt.Sprintf("%s (%s)", p.Name, cmp.Or(p.Type, "user-defined type")))
 		}
 	}
-	if len(missing) > 0 {
+	if len(missing) > 0 && !o.partial {
 		return g, usagef("the template has no default for %s: set values with -p NAME=VALUE, -p NAME=@FILE or -p @FILE",
 			strings.Join(missing, ", "))
 	}

@@ -46,7 +46,7 @@ func New(s store.Reader, cluster string) *Rules { return &Rules{s, cluster} }
 
 // Kinds returns the behavior of the container type, keyed by lowercase type name.
 func (r *Rules) Kinds() map[string]resource.Kind {
-	return map[string]resource.Kind{strings.ToLower(Type): {Check: r.check, Edges: secretStoreEdges, Renders: true}}
+	return map[string]resource.Kind{strings.ToLower(Type): {Check: r.check, Edges: SecretStoreEdges, Renders: true}}
 }
 
 // isManual reports whether a container represents a workload that is managed elsewhere.
@@ -110,8 +110,8 @@ func checkNamespace(id core.ID, environment core.Resource, env recipe.Environmen
 		WithTarget("properties.extensions")
 }
 
-// secretStoreEdges returns the edges to the secret stores that the container's variables reference.
-func secretStoreEdges(id core.ID, props map[string]any) []core.Edge {
+// SecretStoreEdges returns the edges to the secret stores that the container's variables reference.
+func SecretStoreEdges(id core.ID, props map[string]any) []core.Edge {
 	if isManual(props) {
 		return nil
 	}

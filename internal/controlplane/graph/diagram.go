@@ -16,6 +16,7 @@ type diagram struct {
 	// groups holds the boxes by resource group. The key "" is for the boxes outside any group.
 	groups map[string][]box
 	arrows []arrow
+	colors map[string]string
 }
 
 type box struct {
@@ -33,9 +34,23 @@ var healthColors = map[string]string{
 	arm.HealthFailed: "#f9cfcf", arm.HealthUnknown: "#e8e8e8",
 }
 
+// These labels take the place of health in the graph of a template, and in its comparison with the deployed graph.
+const (
+	Planned   = "Planned"
+	Existing  = "Existing"
+	Added     = "Added"
+	Removed   = "Removed"
+	Modified  = "Modified"
+	Unchanged = "Unchanged"
+)
+
+var planColors = map[string]string{
+	Planned: "#d6e8fb", Existing: "#e8e8e8", Added: "#d3f0d8", Removed: "#f9cfcf", Modified: "#fdeab8", Unchanged: "#e8e8e8",
+}
+
 // newDiagram returns a box for each node and for each other target of a connection.
 func newDiagram(nodes []arm.GraphResource) diagram {
-	d := diagram{groups: map[string][]box{}}
+	d := diagram{groups: map[string][]box{}, colors: maps.Clone(healthColors)}
 	numbers := make(map[string]int, len(nodes))
 	add := func(id, health string) int {
 		key := strings.ToLower(id)
@@ -51,6 +66,9 @@ func newDiagram(nodes []arm.GraphResource) diagram {
 	}
 	for _, n := range nodes {
 		add(n.ID, n.Health)
+		if color, ok := planColors[n.Health]; ok {
+			d.colors[n.Health] = color
+		}
 	}
 	for i, n := range nodes {
 		for _, c := range n.Connections {
@@ -85,8 +103,8 @@ func formatMermaid(nodes []arm.GraphResource) string {
 		}
 		fmt.Fprintf(&b, "  n%d -->%s n%d\n", a.from, label, a.to)
 	}
-	for _, health := range slices.Sorted(maps.Keys(healthColors)) {
-		fmt.Fprintf(&b, "  classDef %s fill:%s,color:#000\n", health, healthColors[health])
+	for _, health := range slices.Sorted(maps.Keys(d.colors)) {
+		fmt.Fprintf(&b, "  classDef %s fill:%s,color:#000\n", health, d.colors[health])
 	}
 	return b.String()
 }
@@ -102,7 +120,7 @@ func formatDOT(nodes []arm.GraphResource) string {
 		}
 		for _, n := range d.groups[group] {
 			fmt.Fprintf(&b, `    n%d [label="%s\n%s\n%s", fillcolor=%q]`+"\n",
-				n.number, dotText(n.name), dotText(n.kind), n.health, healthColors[n.health])
+				n.number, dotText(n.name), dotText(n.kind), n.health, d.colors[n.health])
 		}
 		if group != "" {
 			b.WriteString("  }\n")

@@ -31,7 +31,7 @@ func SetHealth(root core.ID, nodes []arm.GraphResource) {
 		used := queue[0]
 		for _, c := range used.Connections {
 			if n := byID[c.ID]; c.Direction == Inbound && n != nil && (n.Health == arm.HealthProvisioned || n.Health == arm.HealthUnknown) {
-				n.Health, n.HealthReason = arm.HealthDegraded, "it uses "+describe(used.ID)+", which is "+used.Health
+				n.Health, n.HealthReason = arm.HealthDegraded, "it uses "+Describe(used.ID)+", which is "+used.Health
 				queue = append(queue, n)
 			}
 		}
@@ -49,7 +49,7 @@ func ownHealth(n *arm.GraphResource, absent func(id string) bool) (health, reaso
 	}
 	for _, c := range n.Connections {
 		if c.Direction == Outbound && absent(c.ID) {
-			return arm.HealthUnknown, "it uses " + describe(c.ID) + ", which does not exist or which you may not read"
+			return arm.HealthUnknown, "it uses " + Describe(c.ID) + ", which does not exist or which you may not read"
 		}
 	}
 	return arm.HealthProvisioned, ""

@@ -94,7 +94,7 @@ func stateSuffix(s string) string {
 func connectionLines(r arm.GraphResource, withGroups bool) []string {
 	var uses, used []string
 	for _, c := range r.Connections {
-		other := describe(c.ID)
+		other := Describe(c.ID)
 		if withGroups {
 			other += groupSuffix(c.ID, r.ID)
 		}
@@ -117,8 +117,8 @@ func groupSuffix(id, from string) string {
 	return ""
 }
 
-// describe returns "name (type)", or an invalid id unchanged.
-func describe(id string) string {
+// Describe returns "name (type)", or an invalid id unchanged.
+func Describe(id string) string {
 	name, kind, err := nameAndType(id)
 	if err != nil {
 		return id

@@ -62,13 +62,22 @@ func runsRecipe(tv *manifest.TypeVersion, props map[string]any) bool {
 	return !tv.Inert() && !tv.Synchronous() && props[propProvisioning] != provisioningManual
 }
 
-// edges returns the dependencies declared in a resource's properties: connections, routes to other resources,
-// and the references in properties.resources.
+// edges returns the declared dependencies of a resource and those that its kind adds.
 func (p *Provider) edges(id core.ID, tv *manifest.TypeVersion, props map[string]any) ([]core.Edge, error) {
+	edges, err := DeclaredEdges(id, props, p.canonicalID)
+	if kindEdges := p.kind(tv).Edges; err == nil && kindEdges != nil {
+		edges = append(edges, kindEdges(id, props)...)
+	}
+	return edges, err
+}
+
+// DeclaredEdges returns the dependencies declared in a resource's properties: connections, routes to other
+// resources, and the references in properties.resources. canonical replaces the aliases of types in their targets.
+func DeclaredEdges(id core.ID, props map[string]any, canonical func(core.ID) core.ID) ([]core.Edge, error) {
 	var edges []core.Edge
 	seen := map[string]bool{}
 	add := func(to core.ID, kind core.EdgeKind, name string) {
-		to = p.canonicalID(to)
+		to = canonical(to)
 		key := string(kind) + "\x00" + name + "\x00" + to.Key()
 		if !seen[key] {
 			seen[key] = true
@@ -111,9 +120,6 @@ func (p *Provider) edges(id core.ID, tv *manifest.TypeVersion, props map[string]
 	slices.SortFunc(edges, func(a, b core.Edge) int {
 		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Name, b.Name), cmp.Compare(a.To.Key(), b.To.Key()))
 	})
-	if kindEdges := p.kind(tv).Edges; kindEdges != nil {
-		edges = append(edges, kindEdges(id, props)...)
-	}
 	return edges, nil
 }
 

@@ -405,6 +405,9 @@ func (e *evaluator) property(base any, name string, off int) (any, error) {
 	}
 	e.p.noteSecret(o.isSecret(name))
 	v, ok := o.Get(name)
+	if !ok && o.partial {
+		return nil, &runtimeError{"reference"}
+	}
 	if !ok {
 		var names []string
 		for _, key := range o.keys[:min(o.Len(), maxNamesShown)] {

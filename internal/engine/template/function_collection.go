@@ -148,6 +148,9 @@ func tryGet(e *evaluator, args []any) (any, error) {
 			return nil, nil
 		}
 		next, err := e.index(v, key, 0)
+		if NeedsRuntime(err) {
+			return nil, err
+		}
 		if err != nil {
 			return nil, e.step(maxNamesShown) // Charge for building the discarded error.
 		}

@@ -348,6 +348,9 @@ func (e *evaluator) importResponse(v any, err error) (any, error) {
 		return nil, err
 	}
 	v, err = importValue(v)
+	if _, predicts := e.rt.(*predictor); predicts {
+		markPartial(v)
+	}
 	e.p.noteSecret(markKnownSecrets(v, e.p.secrets.Has))
 	return v, err
 }

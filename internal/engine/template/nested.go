@@ -90,7 +90,7 @@ func (p *Plan) nestedOptions(e *evaluator, r *Resource) Options {
 	if p.options.At != "" || !p.options.Scope.IsZero() { // A plan without a scope has nested plans without one.
 		o.At = cmp.Or(o.At, "/")
 	}
-	o.Partial = e.rt == nil
+	o.Partial = e.previews()
 	if s := p.options.ContextOverrides; s != nil && scopeID(r.At).group() != p.scope.group() {
 		o.ContextOverrides = maps.Clone(s)
 		maps.DeleteFunc(o.ContextOverrides, func(k string, _ map[string]any) bool { return strings.EqualFold(k, "resourceGroup") })
@@ -278,7 +278,7 @@ func (p *Plan) nestedParameters(e *evaluator, t *Template, r *Resource, props *n
 		p.noteSecret(m.secret)
 		v, err := p.nestedParameter(e, m)
 		switch {
-		case err != nil && e.rt == nil && errors.Is(err, errRuntime):
+		case err != nil && e.previews() && errors.Is(err, errRuntime):
 			v = Unknown
 		case err != nil:
 			return nil, err
@@ -307,7 +307,7 @@ func (p *Plan) nestedParameter(e *evaluator, m *node) (any, error) {
 			return inner, nil
 		}
 		if ref, has := o.Get("reference"); has {
-			if e.rt == nil && p.options.Secret == nil {
+			if e.previews() && p.options.Secret == nil {
 				return Unknown, nil
 			}
 			return p.resolveSecret(ref, m.path())
@@ -321,7 +321,7 @@ func (p *Plan) parametersFromExpression(
 ) (map[string]any, error) {
 	reads := p.secretReads
 	v, err := e.result(ps, "")
-	if err != nil && e.rt == nil && errors.Is(err, errRuntime) {
+	if err != nil && e.previews() && errors.Is(err, errRuntime) {
 		for _, q := range t.parameters {
 			values[q.name] = Unknown
 		}
@@ -368,7 +368,7 @@ func (p *Plan) nestedConfigs(e *evaluator, n *node) (map[string]map[string]any, 
 	out := map[string]map[string]any{}
 	for _, m := range n.fields {
 		v, err := e.result(m, "")
-		if e.rt == nil && errors.Is(err, errRuntime) {
+		if e.previews() && errors.Is(err, errRuntime) {
 			continue // The configuration is not known yet.
 		}
 		if err != nil {

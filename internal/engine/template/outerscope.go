@@ -37,7 +37,7 @@ func (e *evaluator) instantiate(n *node) (*node, error) {
 func (e *evaluator) compute(n *node, evaluate func() (any, error)) error {
 	start, reads := e.p.charged, e.p.secretReads
 	v, err := evaluate()
-	if e.rt == nil && errors.Is(err, errRuntime) {
+	if e.previews() && errors.Is(err, errRuntime) {
 		n.kind, n.data, n.unknown = kindString, true, true
 		return nil
 	}

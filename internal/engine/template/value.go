@@ -25,6 +25,8 @@ type orderedMap struct {
 	values map[string]any
 	// secret holds the case-folded names of the fields that are secrets.
 	secret map[string]bool
+	// partial is set in a prediction if the deployed object may have more fields.
+	partial bool
 }
 
 // newOrderedMap returns an empty object.

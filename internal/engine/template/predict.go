@@ -1,0 +1,137 @@
+package template
+
+import (
+	"slices"
+	"strings"
+)
+
+// Prediction is what a template alone says about one resource.
+type Prediction struct {
+	Resource *Resource
+	// Body is the known part of the resource as its extension or the control plane would receive it. It is nil if the
+	// resource is uncertain, or is a nested deployment whose template is not known.
+	Body map[string]any
+	// Unknown lists the JSON pointers of the values that Body lacks.
+	Unknown []string
+	// At is the scope of the deployment that contains the resource.
+	At string
+}
+
+// Predict evaluates the resources of a plan and of its nested deployments without deploying anything. It calls visit
+// for each, after its dependencies. The result of visit is what other resources can read of it; any other value of a
+// running deployment is unknown.
+func (p *Plan) Predict(visit func(Prediction) map[string]any) error {
+	_, err := p.predict(visit)
+	return p.publicError(err)
+}
+
+// predictor is the [Runtime] of a prediction.
+type predictor struct {
+	plan   *Plan
+	visit  func(Prediction) map[string]any
+	states map[*Resource]map[string]any
+}
+
+// predict returns the known outputs.
+func (p *Plan) predict(visit func(Prediction) map[string]any) ([]Output, error) {
+	d := &predictor{p, visit, map[*Resource]map[string]any{}}
+	if err := d.evaluateAll(p.Resources); err != nil {
+		return nil, err
+	}
+	outputs, _, err := p.outputs(&evaluator{p: p, rt: d, unknown: &[]string{}})
+	return outputs, err
+}
+
+func (d *predictor) evaluateAll(resources []*Resource) (err error) {
+	for _, r := range resources {
+		if _, visited := d.states[r]; visited || r.Skipped {
+			continue
+		}
+		d.states[r] = nil
+		if err := d.evaluateAll(r.DependsOn); err != nil {
+			return err
+		}
+		if d.states[r], err = d.evaluate(r); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (d *predictor) evaluate(r *Resource) (state map[string]any, err error) {
+	result := Prediction{Resource: r, At: string(d.plan.scope)}
+	e := &evaluator{p: d.plan, loops: r.loops, rt: d, unknown: &result.Unknown}
+	switch {
+	case r.Uncertain:
+	case r.Deployment && !r.Existing:
+		if state, err = d.evaluateNested(r); !NeedsRuntime(err) {
+			return state, err
+		}
+	case r.Extension != nil:
+		result.Body, err = d.plan.properties(e, r)
+	default:
+		result.Body, err = d.plan.body(e, r)
+	}
+	if err != nil && !NeedsRuntime(err) {
+		return nil, err
+	}
+	return d.visit(result), nil
+}
+
+func (d *predictor) evaluateNested(r *Resource) (map[string]any, error) {
+	nested, err := d.plan.nested(r, d)
+	if err != nil {
+		return nil, err
+	}
+	outputs, err := nested.predict(d.visit)
+	public, _ := OutputsValue(outputs)
+	return map[string]any{"outputs": public}, err
+}
+
+// Reference implements [Runtime].
+func (d *predictor) Reference(r *Resource) (map[string]any, error) {
+	if state := d.states[r]; state != nil {
+		return state, nil
+	}
+	return nil, &runtimeError{"reference"}
+}
+
+// Query implements [Querier]. Bicep reads all outputs of a module in this way if one of them is secure.
+func (d *predictor) Query(q Query) (any, error) {
+	outputs, ok := d.states[q.Resource]["outputs"].(map[string]any)
+	if !ok || !strings.EqualFold(q.Function, "listOutputsWithSecureValues") {
+		return nil, &runtimeError{q.Function}
+	}
+	values := map[string]any{}
+	for name, output := range outputs {
+		if value, public := asMap(output)["value"]; public {
+			values[name] = value
+		}
+	}
+	return values, nil
+}
+
+// previews reports whether values of the running deployment may be unknown.
+func (e *evaluator) previews() bool {
+	_, predicts := e.rt.(*predictor)
+	return predicts || e.rt == nil
+}
+
+// markPartial marks the objects in a predicted state as incomplete. It reports false for an array with a null, which
+// may stand for an unknown item, and removes the fields that hold such arrays.
+func markPartial(v any) (usable bool) {
+	switch v := v.(type) {
+	case *orderedMap:
+		v.partial = true
+		v.keys = slices.DeleteFunc(v.keys, func(key string) bool {
+			if markPartial(v.values[key]) {
+				return false
+			}
+			delete(v.values, key)
+			return true
+		})
+	case []any:
+		return !slices.ContainsFunc(v, func(item any) bool { return item == nil || !markPartial(item) })
+	}
+	return true
+}
