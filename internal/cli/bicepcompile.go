@@ -16,6 +16,7 @@ func (f *factory) bicepOptions(ctx context.Context) workspace.Options {
 	o.WorkDir, _ = os.Getwd() // Without it, files are named by absolute paths.
 	o.Registry = oci.New(oci.Options{DockerLogin: true})
 	o.Extension = (&bicepTypes{f: f, ctx: ctx}).extension
+	o.Overridden = func(name string) bool { return f.typesFile(name) != "" }
 	o.LookupEnv = func(name string) (string, bool) {
 		value := f.getenv(name)
 		_, set := os.LookupEnv(name) // getenv cannot tell an empty variable from a missing one.

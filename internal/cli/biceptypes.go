@@ -31,8 +31,13 @@ type bicepTypes struct {
 	failedAt time.Time
 }
 
+// typesFile returns the file that the user has chosen for the types of an extension, "builtin" or "".
+func (f *factory) typesFile(extension string) string {
+	return f.getenv("RADIAL_BICEP_TYPES_" + strings.ToUpper(extension))
+}
+
 func (b *bicepTypes) extension(name string) (*typeindex.Extension, error) {
-	switch file := b.f.getenv("RADIAL_BICEP_TYPES_" + strings.ToUpper(name)); {
+	switch file := b.f.typesFile(name); {
 	case file == "" && name == "radius":
 		return biceptypes.Radius(b.registered), nil
 	case file == "" || file == "builtin":

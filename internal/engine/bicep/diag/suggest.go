@@ -1,6 +1,9 @@
 package diag
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // maxSuggestedLength bounds the names that are compared, because the cost grows with its square.
 const maxSuggestedLength = 255
@@ -25,6 +28,17 @@ func Suggest(name string, candidates []string) (best string) {
 		}
 	}
 	return best
+}
+
+// SuggestSwapped returns the candidate from which a name differs by two swapped neighbours, or "". [Suggest] misses
+// this slip in short names.
+func SuggestSwapped(name string, candidates []string) string {
+	for i := 1; i < len(name) && len(name) <= maxSuggestedLength; i++ {
+		if swapped := name[:i-1] + name[i:i+1] + name[i-1:i] + name[i+1:]; slices.Contains(candidates, swapped) {
+			return swapped
+		}
+	}
+	return ""
 }
 
 // editDistance counts the bytes that must be inserted, deleted or replaced to turn a into b.

@@ -236,6 +236,8 @@ func (a assignment) checkAdditional(v *objectValue, position int, target *types.
 			if hint = fmt.Sprintf("did you mean %q?", near); a.origin == nil {
 				code = "BCP089"
 			}
+		} else if near := diag.SuggestSwapped(have.Name, unset); near != "" {
+			hint = fmt.Sprintf("did you mean %q?", near)
 		} else if len(unset) > 0 {
 			hint = "it accepts " + listNames(unset)
 		}

@@ -58,7 +58,7 @@ func withIdentity(metadata *types.ObjectType) types.Type {
 	for i := range metadata.Properties {
 		switch p := &metadata.Properties[i]; p.Name {
 		case "name":
-			p.Flags = types.Required | types.Identifier
+			p.Flags = types.Required | types.DeployTimeConstant | types.Identifier
 		case "namespace":
 			p.Flags |= types.Identifier
 		}

@@ -248,7 +248,7 @@ func (h *host) Extension(from, spec string) (_ *typeindex.Extension, err error) 
 		source = setting{from, spec}
 	}
 	switch {
-	case source.value == "builtin:", !configured && !strings.ContainsAny(spec, "./:"):
+	case source.value == "builtin:", !configured && !strings.ContainsAny(spec, "./:"), h.o.Overridden != nil && h.o.Overridden(spec):
 		return h.builtinExtension(spec)
 	case strings.HasPrefix(source.value, publishedRadiusTypes) && h.o.Extension != nil:
 		return h.builtinExtension("radius")

@@ -36,6 +36,8 @@ type Options struct {
 	LookupEnv func(name string) (string, bool)
 	// Extension returns a built-in extension, or nil for an unknown name. It may be nil.
 	Extension func(name string) (*typeindex.Extension, error)
+	// Overridden reports whether Extension supplies a name even if bicepconfig.json maps it. It may be nil.
+	Overridden func(name string) bool
 }
 
 // FromEnvironment returns the options that the RADIAL_BICEP_ variables set, with the user's cache as a default.
