@@ -25,6 +25,7 @@ func (r *clusterPlane) compile(root, file string) []byte {
 		}
 		return biceptypes.WithRegistry(r.types)(name)
 	}}
+	options.Overridden = func(string) bool { return true } // The checkouts map their extensions to registries.
 	path := filepath.Join(root, filepath.FromSlash(file))
 	var template []byte
 	_, err := os.Stat(path + ".bicep")

@@ -214,14 +214,32 @@ scenarios:
 - steps: [{file: resource-types-contrib/Data/neo4jDatabases/test/app, parameters: {password: p}}]
 - steps: [{file: resource-types-contrib/Data/mySqlDatabases/test/app, parameters: {password: p}}]
 - steps: [{file: resource-types-contrib/Data/postgreSqlDatabases/test/app, parameters: {password: p}}]
+# Modules also run on their own.
+- steps: [{file: T/corerp/noncloud/mechanics/testdata/modules/corerp-mechanics-nestedmodules-innerapp, parameters: {location: global}},
+    {file: T/corerp/noncloud/mechanics/testdata/modules/corerp-mechanics-nestedmodules-outerapp, parameters: {location: global}}]
+- steps:
+  - {file: T/kubernetes/noncloud/testdata/gitops/complex/step1/flux-complex-dependency, parameters: {replicas: '1', containerImage: nginx}}
+  - {file: T/kubernetes/noncloud/testdata/gitops/complex/step2/flux-complex-dependency, parameters: {replicas: '2', containerImage: nginx}}
+- steps: [{file: T/kubernetes/noncloud/testdata/module/module-dependency, parameters: {name: d, namespace: module-dependency}}]
+- steps: [{file: samples/eshop/services/webstatus, parameters: {imageRegistry: registry.test, imageTag: latest}}]
+- steps: [{file: samples/eshop/services/payment,
+    parameters: {imageRegistry: registry.test, imageTag: latest, eventBusConnectionString: rabbitmq, AZURESERVICEBUSENABLED: 'False'}}]
+- steps: [{file: samples/eshop/infra/infra, parameters: {AZURESERVICEBUSENABLED: 'False'},
+    fails: its condition is false, why: 'reads the name of a resource whose condition is false'}]
+# These register recipes for a cloud without running them.
+- steps: [{file: samples/eshop/environments/aws, parameters: {awsAccountId: '123456789012', awsRegion: eu-west-1, eksClusterName: shop}}]
+- steps: [{file: samples/eshop/environments/azure, parameters: {azureResourceGroup: shop, azureSubscriptionId: s}}]
+- steps: [{file: resource-types-contrib/recipe-packs/azure/aks-recipepack,
+    parameters: {azureResourceGroup: shop, azureSubscriptionId: s, routesGatewayName: radius, containerImagesRegistry: registry.test}}]
 
 notRun:
 - {files: '.*/_resource-creation|.*/testrecipes/modules/.*', why: a module of a recipe}
-- {files: '.*/modules/.*|.*/module-dependency|.*/flux-complex-dependency|samples/eshop(-dapr)?/(infra|services)/.*',
-    why: 'a module that runs as part of another template'}
+- {files: 'samples/eshop-dapr/(infra/(dapr-.*|sql-server)|services/(basket|catalog|identity|ordering|payment)-api)', why: needs AWS or Azure}
+- {files: 'samples/eshop/services/(basket|catalog|identity|ordering|web|webhooks|webshopping)|.*/services/(blazor-client|webshopping-agg)',
+    why: needs the URL of a gateway}
 - {files: 'recipes/(aws|azure)/.*|.*/testrecipes/.*/(extenders-aws-logs-recipe|corerp-redis-recipe|mongodb-recipe-context)|.*/recipes/azure/.*', why: needs AWS or Azure}
 - {files: '.*-terraform-private-git-repo-redis', why: needs a private repository on GitHub}
-- {files: 'T/.*/cloud/.*|samples/aws.*|samples/dapr/dapr-azure|samples/eshop/environments/.*|samples/eshop-dapr/main|.*/azure/aks-recipepack', why: needs AWS or Azure}
+- {files: 'T/.*/cloud/.*|samples/aws.*|samples/dapr/dapr-azure|samples/eshop-dapr/main', why: needs AWS or Azure}
 - {files: '.*/AI/(models|search)/test/app|.*/(sqlServerDatabases|kafka)/test/app',
     why: its type has recipes only for Azure or AWS}
 - {files: '.*/test-terraform-recipes/(azure-rg|mysql-azure)|.*/recipes/aws/terraform', why: needs AWS or Azure}
