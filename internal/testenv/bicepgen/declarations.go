@@ -136,7 +136,7 @@ func (g *generator) deployable(head, name string, properties func(looped bool) s
 	body := func() string {
 		g.visible = atStart
 		// The name of a module may have only some characters, so strings in names are not constants.
-		pattern := pick(g, "'@'", "'@-${string(#s)}'", "'@${#i}'", "concat('@', #s)")
+		pattern := pick(g, "'@'", "'@-${#s}${deployment().name}'", "'@${#i}'", "concat('@', #s)")
 		return g.sometimes(4, "if (#b) ") + g.expand("{\nname: "+strings.Replace(pattern, "@", name, 1)+"\n", 1) + properties(looped) + "}"
 	}
 	if looped {

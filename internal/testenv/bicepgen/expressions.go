@@ -1,6 +1,9 @@
 package bicepgen
 
-import "strings"
+import (
+	"regexp"
+	"strings"
+)
 
 // kind is the type of an expression. In a pattern, # and the letter of a kind stand for an expression of that kind,
 // #v for one of any kind, and #+ and a letter declare a variable of a lambda for the rest of the pattern.
@@ -105,6 +108,9 @@ func (g *generator) expression(k kind, depth int) string {
 		}
 		return g.expand(pick(g, faults...), 0)
 	}
+	if k == 'v' {
+		k = pick(g, kinds...)
+	}
 	if depth > 0 && !g.oneIn(3) {
 		if hole := "#" + string(k); g.oneIn(8) {
 			return g.expand(pick(g, "(#b ? "+hole+" : "+hole+")", "("+hole+")", "any("+hole+")"), depth-1)
@@ -124,19 +130,24 @@ func (g *generator) expression(k kind, depth int) string {
 	return pick(g, literals[k]...)
 }
 
+// notInterpolable matches line breaks and the literals of arrays and objects, which a string cannot hold.
+var notInterpolable = regexp.MustCompile(`(^|[( !])[\[{]|\n`)
+
 // expand fills the holes of a pattern.
 func (g *generator) expand(pattern string, depth int) string {
 	defer g.endScope(len(g.values))
 	parts := strings.Split(pattern, "#")
 	for i, part := range parts[1:] {
-		switch part[0] {
-		case '+':
+		k := kind(part[0])
+		if k == '+' {
 			parts[i+1] = g.local(kind(part[1])) + part[2:]
-		case 'v':
-			parts[i+1] = g.expression(pick(g, kinds...), depth) + part[1:]
-		default:
-			parts[i+1] = g.expression(kind(part[0]), depth) + part[1:]
+			continue
 		}
+		x := g.expression(k, depth)
+		for strings.HasSuffix(parts[i], "${") && notInterpolable.MatchString(x) {
+			x = g.expression(k, depth)
+		}
+		parts[i+1] = x + part[1:]
 	}
 	return strings.Join(parts, "")
 }
