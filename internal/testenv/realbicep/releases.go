@@ -11,6 +11,11 @@ type releaseChange struct {
 
 var releaseChanges = []releaseChange{
 	{"modules use a newer API version", moduleAPIVersion},
+	{"modules use a newer API version", moduleOutputVersion},
+	{"the scope of an extension resource is a whole id", absoluteScope},
+	{"a resource does not wait for an existing one that it only names", existingDependencies},
+	{"list functions take a symbolic name, of which only the type is compared", listBySymbolicName},
+	{"dependsOn has the same entries in another order or number", dependencyOrder},
 	{"extensions are no longer experimental", stableExtensions},
 	{"an extension's default alias is the name in its declaration", declaredAlias},
 }
