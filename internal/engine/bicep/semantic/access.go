@@ -142,13 +142,31 @@ func (c *checker) member(x *syntax.Member, base types.Type) types.Type {
 }
 
 func (c *checker) unionMember(read propertyRead, union *types.UnionType) types.Type {
-	members := slices.Clone(union.Members)
-	for i, member := range members {
-		if module, ok := member.(*types.ModuleType); ok {
-			members[i] = module.Body
+	if _, ok := union.Members[0].(*types.ModuleType); ok {
+		bodies := make([]types.Type, len(union.Members))
+		for i, member := range union.Members {
+			bodies[i] = types.Body(member)
+		}
+		return c.collapsedMember(read, union, types.Collapse(bodies...))
+	}
+	key := unionRead{union, read.name}
+	t, known := c.unionReads[key]
+	if reported := len(c.Diagnostics); !known {
+		if t = c.collapsedMember(read, union, types.Collapse(union)); len(c.Diagnostics) == reported {
+			store(&c.unionReads, key, t)
 		}
 	}
-	switch t := types.Collapse(members...).(type) {
+	return t
+}
+
+// unionRead identifies the reading of a property from a union, which takes time in proportion to its members.
+type unionRead struct {
+	union *types.UnionType
+	name  string
+}
+
+func (c *checker) collapsedMember(read propertyRead, union, collapsed types.Type) types.Type {
+	switch t := collapsed.(type) {
 	case *types.ObjectType:
 		return c.readProperty(read, union, t)
 	case *types.DiscriminatedType:

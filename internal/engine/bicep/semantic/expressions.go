@@ -17,7 +17,9 @@ type expressionResults struct {
 	constants map[*syntax.Call]any
 	// chains holds, for an access that `.?` may cut short, the type that it has if that does not happen.
 	chains map[syntax.Node]types.Type
-	folder builtins.Folder
+	// unionReads holds the types of properties that were read from unions without a diagnostic.
+	unionReads map[unionRead]types.Type
+	folder     builtins.Folder
 	// faults holds the positions in Diagnostics of the errors that make an enclosing call fail.
 	faults []int
 	// spreadProperties and loadedBytes count the work of spreads and load functions, which is bounded for each file.

@@ -94,6 +94,8 @@ type Symbol struct {
 	// Extension has the types of a namespace. It is nil for sys, for az without types, and if loading failed.
 	Extension *typeindex.Extension
 
+	// properties caches the results of Property for a long body.
+	properties map[string]syntax.Expr
 	// children holds the nested resources of a resource.
 	children map[string]*Symbol
 	// aliased is the value of a variable or, if that only names another variable, the value at the end of the chain.
@@ -130,10 +132,18 @@ func (s *Symbol) QualifiedName() string {
 
 // Property returns the value of a property in the body of a resource or module, or nil.
 func (s *Symbol) Property(name string) syntax.Expr {
-	if property := s.Body.Property(name); property != nil {
-		return property.Value
+	value, known := s.properties[name]
+	if known || s.Body == nil {
+		return value
 	}
-	return nil
+	if property := s.Body.Property(name); property != nil {
+		value = property.Value
+	}
+	const maxScannedItems = 32
+	if len(s.Body.Items) > maxScannedItems {
+		store(&s.properties, name, value)
+	}
+	return value
 }
 
 // ResourceType returns the type of a resource, of each resource of a loop, or of a resource parameter, or nil.
