@@ -290,7 +290,7 @@ func (h *host) openExtension(path string) (x *typeindex.Extension, err error) {
 	if filepath.IsAbs(path) && strings.EqualFold(filepath.Ext(path), ".json") {
 		x, err = typeindex.Open(filesBeside{h, path}, filepath.Base(path))
 	} else {
-		x, err = typeindex.OpenArchive(content)
+		x, err = openedArchives.open(content)
 	}
 	if err != nil {
 		return nil, errorf("BCP396", "%s is not a valid extension: %v", h.displayName(path), err)
