@@ -61,47 +61,43 @@ func (f result) timesFaster(factor float64) result {
 }
 
 // bicepInProcess compiles the files of Radius with both compilers loaded, and returns those that the real one accepts.
-// Each compilation reads its sources, its configuration and its resource types from disk.
+// The goal applies to a loaded compiler that builds each file as its command does. In a second round, it also keeps
+// the resource types that it has read, as Radial's always does.
 func (b *bench) bicepInProcess(compiler *realbicep.Compiler, staged *realbicep.Staged) (files []string, _ error) {
-	var measured, baseline []float64
-	for _, name := range staged.Sources {
-		path := filepath.Join(staged.Root, name)
-		answer, err := compiler.Build(path)
-		if err != nil {
-			return nil, err
+	for _, compiler.KeepCaches = range []bool{false, true} {
+		var measured, baseline []float64
+		files = nil
+		for _, name := range staged.Sources {
+			path := filepath.Join(staged.Root, name)
+			answer, err := compiler.Build(path)
+			if err != nil {
+				return nil, err
+			}
+			if answer.Template != nil {
+				files, baseline = append(files, path), append(baseline, milliseconds(answer.Elapsed))
+			}
 		}
-		if answer.Template != nil {
-			files, baseline = append(files, path), append(baseline, milliseconds(answer.Elapsed))
+		if len(files) == 0 {
+			return nil, errors.New("the real compiler accepts none of the files of Radius")
 		}
-	}
-	if len(files) == 0 {
-		return nil, errors.New("the real compiler accepts none of the files of Radius")
-	}
-	for _, path := range files {
-		start := time.Now()
-		if _, err := (workspace.Options{Root: staged.Root}).Template(b.ctx, path); err != nil {
-			return nil, err
+		for _, path := range files {
+			start := time.Now()
+			if _, err := (workspace.Options{Root: staged.Root}).Template(b.ctx, path); err != nil {
+				return nil, err
+			}
+			measured = append(measured, milliseconds(time.Since(start)))
 		}
-		measured = append(measured, milliseconds(time.Since(start)))
-	}
-	b.add(result{
-		Name: fmt.Sprintf("compile a Bicep file in process, p50 of %d files", len(files)), Value: quantile(measured, .5), Unit: "ms",
-		Baseline: quantile(baseline, .5), BaselineName: "Bicep " + compiler.Version + " kept loaded",
-	}.timesFaster(20))
-
-	// A language server is faster than that, because it also keeps the types and the configuration that it has read.
-	compiler.KeepCaches = true
-	for i, path := range files {
-		answer, err := compiler.Build(path)
-		if err != nil {
-			return nil, err
+		f := result{
+			Name: fmt.Sprintf("compile a Bicep file in process, p50 of %d files", len(files)), Value: quantile(measured, .5), Unit: "ms",
+			Baseline: quantile(baseline, .5), BaselineName: "Bicep " + compiler.Version + " kept loaded",
 		}
-		baseline[i] = milliseconds(answer.Elapsed)
+		if compiler.KeepCaches {
+			f.Name, f.BaselineName = f.Name+", again", f.BaselineName+" with its caches"
+		} else {
+			f = f.timesFaster(20)
+		}
+		b.add(f)
 	}
-	b.add(result{
-		Name: "the same, beside a compiler that reads types only once", Value: quantile(measured, .5), Unit: "ms",
-		Baseline: quantile(baseline, .5), BaselineName: "Bicep " + compiler.Version + " kept loaded with its caches",
-	})
 	return files, nil
 }
 
