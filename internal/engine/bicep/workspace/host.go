@@ -26,6 +26,7 @@ type host struct {
 	o           Options
 	entry, root string
 	inputs      map[string]bool
+	realDirs    map[string]string
 	configs     memo[*config]
 	extensions  memo[*typeindex.Extension]
 	artifacts   *artifacts
@@ -61,9 +62,10 @@ func newHost(ctx context.Context, path string, o Options) (*host, error) {
 		o.WorkDir = realPath(o.WorkDir)
 	}
 	h := &host{
-		ctx: ctx, o: o, entry: canonical(entry),
+		ctx: ctx, o: o, realDirs: map[string]string{},
 		inputs: map[string]bool{}, configs: memo[*config]{}, extensions: memo[*typeindex.Extension]{},
 	}
+	h.entry = h.canonical(entry)
 	h.artifacts = &artifacts{o: o, findLock: h.lockPath, loaded: memo[[]byte]{}, used: map[string]pin{}}
 	if o.Root == "" {
 		h.root = findRoot(filepath.Dir(h.entry), o.WorkDir)
@@ -109,8 +111,20 @@ func realPath(path string) string {
 }
 
 // canonical resolves the links in a path except for its last element, whose extension says what kind of file it is.
-func canonical(path string) string {
-	return filepath.Join(realPath(filepath.Dir(path)), filepath.Base(path))
+func (h *host) canonical(path string) string {
+	dir := filepath.Dir(path)
+	if h.realDirs[dir] == "" {
+		h.realDirs[dir] = realPath(dir)
+	}
+	return filepath.Join(h.realDirs[dir], filepath.Base(path))
+}
+
+// realFile is realPath with one system call for a regular file in a known directory.
+func (h *host) realFile(path string) string {
+	if info, err := os.Lstat(path); err == nil && info.Mode().IsRegular() {
+		return h.canonical(path)
+	}
+	return realPath(path)
 }
 
 // displayName returns the name of a file in messages.
@@ -148,8 +162,8 @@ func (h *host) localPath(from, name string) (string, error) {
 	if !filepath.IsAbs(name) {
 		path = filepath.Join(filepath.Dir(from), name)
 	}
-	path = canonical(path)
-	if !within(h.root, realPath(path)) && (within(h.root, from) || IsSource(from)) {
+	path = h.canonical(path)
+	if !within(h.root, h.realFile(path)) && (within(h.root, from) || IsSource(from)) {
 		return "", errorf("BCP091", "%q leads outside the project's root %s: move the file into the project, "+
 			"or set RADIAL_BICEP_ROOT to a directory that contains both", name, h.root)
 	}
@@ -162,7 +176,7 @@ func (h *host) ReadFile(path string) (_ []byte, err error) {
 	if !filepath.IsAbs(path) {
 		return h.artifacts.load(h.ctx, moduleKind, path)
 	}
-	h.inputs[path], h.inputs[realPath(path)] = true, true
+	h.inputs[path], h.inputs[h.realFile(path)] = true, true
 	return readRegular(path, h.displayName(path))
 }
 
