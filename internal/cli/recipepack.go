@@ -108,7 +108,7 @@ To use the pack, add it to the recipePacks property of a Radius.Core environment
 				return err
 			}
 			all := setup.Object(body.Properties, "recipes")
-			if err := addPackRecipes(ctx, cp.names, all, recipes, kind, plain); err != nil {
+			if err := addPackRecipes(ctx, f, cp.names, all, recipes, kind, plain); err != nil {
 				return err
 			}
 			id := groupOrDefault(*group).Resource(packType, args[0])
@@ -128,7 +128,7 @@ To use the pack, add it to the recipePacks property of a Radius.Core environment
 }
 
 // addPackRecipes adds the TYPE=TEMPLATE values of --recipe to the recipes of a pack.
-func addPackRecipes(ctx context.Context, res *resolver, all map[string]any, recipes []string, kind string, plain bool) error {
+func addPackRecipes(ctx context.Context, f *factory, res *resolver, all map[string]any, recipes []string, kind string, plain bool) error {
 	for _, one := range recipes {
 		typeName, template, ok := strings.Cut(one, "=")
 		if !ok || typeName == "" || template == "" {
@@ -138,10 +138,17 @@ func addPackRecipes(ctx context.Context, res *resolver, all map[string]any, reci
 		if err != nil {
 			return err
 		}
-		if template, err = registeredPath(kind, template); err != nil {
+		t := setup.Template{Kind: kind, Path: template, Parameters: map[string]any{}}
+		if err := resolveBicepRecipe(ctx, f, &t); err != nil {
+			return err
+		}
+		if template, err = registeredPath(kind, t.Path); err != nil {
 			return err
 		}
 		entry := map[string]any{"kind": kind, "source": template}
+		if len(t.Parameters) > 0 {
+			entry["parameters"] = t.Parameters
+		}
 		if plain {
 			entry["plainHttp"] = true
 		}
