@@ -166,7 +166,7 @@ func newSettings(flags *pflag.FlagSet) *config.Settings {
 
 // isUnrelatedVariable reports whether a RADIAL_ environment variable is not meant for the server. Kubernetes
 // injects such variables for every Service in the namespace, and Radial's other programs and tests have their
-// own.
+// own. The Bicep compiler reads its variables itself.
 func isUnrelatedVariable(name string) bool {
 	for _, mark := range []string{"_SERVICE_HOST", "_SERVICE_PORT", "_PORT_", "RADIAL_TEST_"} {
 		if strings.Contains(name, mark) {

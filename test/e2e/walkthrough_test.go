@@ -49,5 +49,6 @@ func TestWalkthrough(t *testing.T) {
 			t.Fatalf("walkthrough failed: %v%s", err, i.logs())
 		}
 	})
+	t.Run("one command deploys the Bicep example", i.testBicepExample)
 	t.Run("radial doctor finds only the faults that are added", i.testDoctor)
 }

@@ -1,0 +1,28 @@
+package e2e
+
+import (
+	"os"
+	"strings"
+	"testing"
+)
+
+// testBicepExample deploys the Bicep file of the README with the command that the README shows.
+func (i installation) testBicepExample(t *testing.T) {
+	const example = "../../examples/bicep/shop.bicep"
+	source, err := os.ReadFile(example)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if readme, err := os.ReadFile("../../README.md"); err != nil || !strings.Contains(string(readme), string(source)) {
+		t.Errorf("the README does not show %s as it is (%v)", example, err)
+	}
+	i.mustRun(t, "bicep", "lint", "--strict", example)
+	i.mustRun(t, "deploy", example)
+	graph := i.mustRun(t, "app", "graph", "shop")
+	for _, want := range []string{"web -> cache", "web (apps/Deployment)", "(apps/StatefulSet)"} {
+		if !strings.Contains(graph, want) {
+			t.Errorf("the graph lacks %q:\n%s", want, graph)
+		}
+	}
+	i.mustRun(t, "app", "delete", "shop", "--yes")
+}
