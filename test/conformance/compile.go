@@ -7,8 +7,6 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"regexp"
-	"runtime/debug"
 
 	"github.com/radial-project/radial/internal/engine/bicep"
 	"github.com/radial-project/radial/internal/engine/bicep/diag"
@@ -78,19 +76,15 @@ func (h symbolicHost) Config(from string) (*bicep.Config, error) {
 	return &config, err
 }
 
-var compilerFrame = regexp.MustCompile(`bicep/[\w/]+\.go:\d+`)
-
 func compile(host bicep.Host, path string) (o outcome) {
-	defer func() {
-		if cause := recover(); cause != nil {
-			o = outcome{panicked: true, failure: fmt.Sprintf("PANIC %v at %s", cause, compilerFrame.FindAll(debug.Stack(), 4))}
-		}
-	}()
 	result := bicep.Compile(host, path)
 	if o.output = result.Parameters; o.output == nil {
 		o.output = result.Template
 	}
 	for _, d := range result.Diagnostics {
+		if d.Code == bicep.CodeInternal {
+			return outcome{panicked: true, failure: d.Message}
+		}
 		at := diag.Position{Line: 1, Column: 1}
 		if file := result.Files[d.File]; file != nil {
 			at = file.Lines().Position(d.Span.Start)
