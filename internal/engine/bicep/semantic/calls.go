@@ -41,7 +41,8 @@ func (c *checker) inferCall(x *syntax.Call) types.Type {
 	faults := len(c.faults)
 	f := c.callee(x)
 	args := c.argumentTypes(x.Args)
-	if f == nil {
+	// A call that is never closed takes the following lines for arguments, so their number and types mean nothing.
+	if f == nil || x.Unclosed && strings.ContainsAny(c.File.TextOf(x), "\r\n") {
 		return types.Error
 	}
 	o, ambiguous := c.resolveOverload(x, f, args)

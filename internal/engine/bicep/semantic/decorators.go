@@ -128,7 +128,7 @@ func (c *checker) resolveDecorator(decorator *syntax.Decorator) (*syntax.Call, *
 	if !ok {
 		if ref, ok := decorator.X.(*syntax.Ref); ok && c.SymbolOf(ref) == nil && decoratorRules()[ref.Name] != nil {
 			c.errorf(ref.Span(), "BCP063", "a decorator needs parentheses; write @%s()", ref.Name)
-		} else if c.typeOf(decorator.X) != types.Error {
+		} else if !c.File.HasErrors(decorator) && c.typeOf(decorator.X) != types.Error {
 			c.errorf(decorator.X.Span(), "BCP141", "a decorator must be a call, as in @description('text')")
 		}
 		return nil, nil

@@ -13,7 +13,7 @@ import (
 // This file types loops and lambdas, and the variables that they declare.
 
 func (c *checker) inferFor(x *syntax.For) types.Type {
-	if x.Item == nil {
+	if x.Item.Name.Name == "" {
 		return types.Error
 	}
 	source, body := c.typeOf(x.Source), c.typeOf(x.Body)

@@ -117,8 +117,8 @@ func (p *parser) index(x Expr, allow allowed) Expr {
 }
 
 func (p *parser) call(start int32, x Expr, name *Ident, allow allowed) Expr {
-	args, parens := p.arguments(RightParen, func() Node { return p.expr(allow) })
-	return finish(p, start, &Call{X: x, Name: name, Args: args, Parens: parens})
+	args, parens, closed := p.arguments(RightParen, func() Node { return p.expr(allow) })
+	return finish(p, start, &Call{X: x, Name: name, Args: args, Parens: parens, Unclosed: !closed})
 }
 
 func (p *parser) primary(allow allowed) Expr {

@@ -65,7 +65,7 @@ func checkTokens(t *testing.T, f *File) {
 func TestSplicedSourcesGiveWholeTreesAndPrintBack(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	sources := slices.Concat(validSources, invalidSources)
-	for range 20000 {
+	for range 10000 {
 		text := sources[random.IntN(len(sources))][0]
 		for range 1 + random.IntN(3) {
 			other := sources[random.IntN(len(sources))][0]

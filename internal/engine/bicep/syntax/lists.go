@@ -1,11 +1,15 @@
 package syntax
 
-import "github.com/radial-project/radial/internal/engine/bicep/diag"
+import (
+	"fmt"
+
+	"github.com/radial-project/radial/internal/engine/bicep/diag"
+)
 
 // items parses the rest of a list in braces or brackets, whose items are separated by either a comma or a line break.
 // It fails if the list is never closed.
 func (p *parser) items(closer TokenKind, item func()) bool {
-	end := tokenSet(1<<closer | 1<<EOF)
+	opened, end := int(p.end)-1, tokenSet(1<<closer|1<<EOF)
 	for p.skipNewlines(); !p.at(end); {
 		item()
 		switch {
@@ -18,11 +22,20 @@ func (p *parser) items(closer TokenKind, item func()) bool {
 			p.next()
 		}
 	}
-	return p.sign(closer) != nil
+	if !p.accept(closer) {
+		p.fail("BCP018", p.closing(closer, opened))
+		return false
+	}
+	return true
+}
+
+// closing describes the token that would close the bracket at an offset.
+func (p *parser) closing(closer TokenKind, opened int) string {
+	return fmt.Sprintf("%q to close the %q of line %d", closer, p.file.Text[opened:opened+1], p.file.Lines().Position(opened).Line)
 }
 
 // arguments parses the arguments of a call or generic type, from the opening bracket on.
-func (p *parser) arguments(closer TokenKind, argument func() Node) (args []Node, brackets diag.Span) {
+func (p *parser) arguments(closer TokenKind, argument func() Node) (args []Node, brackets diag.Span, closed bool) {
 	brackets = p.next().Span()
 	end := tokenSet(1<<closer | 1<<EOF)
 	p.skipNewlines()
@@ -38,17 +51,17 @@ func (p *parser) arguments(closer TokenKind, argument func() Node) (args []Node,
 			p.skipNewlines()
 			more = p.tok.Kind != EOF
 		case p.tok.Kind == Newline:
-			p.missing("BCP237", `a comma or "`+closer.String()+`"`)
+			p.missing("BCP237", "a comma or "+p.closing(closer, brackets.Start))
 			p.skipNewlines()
 		default:
-			p.missing("BCP236", `a comma or "`+closer.String()+`"`)
+			p.missing("BCP236", "a comma or "+p.closing(closer, brackets.Start))
 		}
 	}
-	if !p.accept(closer) {
-		p.missing("BCP018", `"`+closer.String()+`"`)
+	if closed = p.accept(closer); !closed {
+		p.missing("BCP018", p.closing(closer, brackets.Start))
 	}
 	brackets.End = int(p.end)
-	return args, brackets
+	return args, brackets, closed
 }
 
 // group is a list in parentheses. Only what follows it tells a lambda's parameters from an expression.

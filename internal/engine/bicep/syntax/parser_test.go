@@ -191,3 +191,10 @@ func TestInputBeyondALimitIsRefused(t *testing.T) {
 		}
 	}
 }
+
+func TestAnUnclosedBracketIsNamedWithItsLine(t *testing.T) {
+	const want = `expected "}" to close the "{" of line 2, but found the end of the file`
+	if got := parseText(t, "\nvar v = {\n a: {\n}\n").Diagnostics[0].Message; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}

@@ -324,6 +324,8 @@ type (
 		Name   *Ident
 		Args   []Expr
 		Parens diag.Span
+		// Unclosed is set if the parser has reported that the closing parenthesis is missing.
+		Unclosed bool
 	}
 	// Lambda is `(Params) => Body`. ParamsSpan covers what precedes the arrow.
 	Lambda struct {

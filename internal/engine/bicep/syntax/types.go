@@ -103,7 +103,7 @@ func (p *parser) indexType(x Type) Type {
 }
 
 func (p *parser) genericType(x Type, name *Ident) Type {
-	args, brackets := p.arguments(Greater, p.unionType)
+	args, brackets, _ := p.arguments(Greater, p.unionType)
 	return &GenericType{X: x, Name: name, Args: args, Brackets: brackets}
 }
 
