@@ -90,10 +90,11 @@ func TestBicepScopeCrossesModulesAsAnID(t *testing.T) {
 func TestBicepScopeWaitsForADeclaredEnvironment(t *testing.T) {
 	t.Parallel()
 	p := newPlane(t, withRemoteScopes(armtest.Start(t), clustertest.Start(t).Config))
-	p.resolver.(*scope.Resolver).Type(scope.TypeRadial, scope.ClusterFinder{Load: func(ctx context.Context, id core.ID) (core.Resource, error) {
+	load := func(ctx context.Context, id core.ID) (core.Resource, error) {
 		r, _, err := p.db.Get(ctx, id)
 		return r, err
-	}})
+	}
+	p.resolver.(*scope.Resolver).Type(scope.TypeRadial, scope.ClusterFinder{Load: load})
 	p.apply("shop", bicepStack(t, map[string]string{"main.bicep": `extension radius
 extension kubernetes with { scope: toDeploymentScope(staging) }
 param namespace string` + bicepConfigMap + `resource staging 'Applications.Core/environments@2023-10-01-preview' = {

@@ -118,7 +118,7 @@ func (e *evaluator) previews() bool {
 }
 
 // markPartial marks the objects in a predicted state as incomplete. It reports false for an array with a null, which
-// may stand for an unknown item, and removes the fields that hold such arrays.
+// may replace an unknown item, and removes the fields that hold such arrays.
 func markPartial(v any) (usable bool) {
 	switch v := v.(type) {
 	case *orderedMap:

@@ -8,7 +8,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/bicep/types"
 )
 
-// This file checks toDeploymentScope(r), which stands for the object {type: …, id: r.id}.
+// This file checks toDeploymentScope(r), which is equivalent to the object {type: …, id: r.id}.
 
 // IsScopeCall reports whether a node calls toDeploymentScope, which uses only the id of its argument.
 func (m *Model) IsScopeCall(n syntax.Node) bool {
@@ -16,7 +16,7 @@ func (m *Model) IsScopeCall(n syntax.Node) bool {
 	return f != nil && f.Namespace == "sys" && f.Name == "toDeploymentScope"
 }
 
-// ScopeKind returns the property "type" of the scope that a resource stands for, or "" if it cannot be a scope. A
+// ScopeKind returns the property "type" of a resource's scope, or "" if it cannot be a scope. A
 // conditional expression may choose between resources of the same kind.
 func (m *Model) ScopeKind(x syntax.Expr) string {
 	if choice, ok := syntax.Unparen(x).(*syntax.Ternary); ok {
