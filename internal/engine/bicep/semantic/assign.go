@@ -330,15 +330,19 @@ func (a assignment) checkArray(x syntax.Expr, source, target types.Type) types.T
 	if literal, ok := x.(*syntax.Array); ok && source == a.c.TypeOf(x) {
 		return a.checkItems(literal, target)
 	}
-	if !types.IsArray(source) || !a.checkBounds(x, source, target) {
-		return source
-	}
 	have, fromTuple := source.(*types.TupleType)
 	if want, ok := target.(*types.TupleType); ok && fromTuple {
+		if len(have.Items) != len(want.Items) {
+			a.reportf(a.inResource || warnsOnMismatch(want), x, "BCP332", "the length must be %d, not %d", len(want.Items), len(have.Items))
+			return target
+		}
 		for i, item := range have.Items {
 			a.check(x, item.Resolve(), want.Items[i].Resolve())
 		}
 		return target
+	}
+	if !types.IsArray(source) || !a.checkBounds(x, source, target) {
+		return source
 	}
 	return &types.ArrayType{Item: a.check(x, types.Item(source), types.Item(target)), Length: types.Bounds(source)}
 }

@@ -11,7 +11,7 @@ import (
 // refine returns a declared type with the constraints of the decorators of n.
 func (c *checker) refine(n syntax.Decorable, t types.Type) types.Type {
 	_, isParam := n.(*syntax.ParamDecl)
-	if !isParam && len(n.DecoratorList()) == 0 {
+	if len(n.DecoratorList()) == 0 && (!isParam || types.IsNullable(t)) {
 		return t
 	}
 	if types.IsNullable(t) {

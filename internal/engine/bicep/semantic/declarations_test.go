@@ -82,6 +82,8 @@ func TestValuesAreCheckedAgainstDeclaredTypes(t *testing.T) {
 		{"metadata m = [1 + 1]", "BCP032 1 + 1"},
 		{"metadata _m = 1", "BCP268 _m"},
 		{"output o object = sys", "BCP033 sys"},
+		{"var v [int, int] = ([1])", "BCP332 ([1])"},
+		{"param p string?; output o 'a' | 'b' = p!", "BCP033 p!"},
 		{"var v = sys", "BCP041 sys"},
 	})
 }
