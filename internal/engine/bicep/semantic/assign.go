@@ -215,7 +215,7 @@ func (a assignment) mismatch(x syntax.Expr, source, target types.Type) {
 		a.reportf(a.warn, x, "BCP034", "an item of this array must be %s, not %s%s", target, source, hint)
 	case slotSpread:
 		a.reportf(a.warn, x, "BCP403", "the items spread into this array must be %s, not %s", target, source)
-	default:
+	case slotValue:
 		a.reportf(warnsOnMismatch(target), a.at(x), "BCP033", "the value must be %s, not %s%s", target, source, hint)
 	}
 }

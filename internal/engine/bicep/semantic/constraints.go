@@ -56,7 +56,7 @@ func (c *checker) refine(n syntax.Decorable, t types.Type) types.Type {
 	return t
 }
 
-// applyBounds sets the bounds that two decorators give, and reports whether any value lies between them.
+// applyBounds sets the bounds that two decorators give, and reports whether any value is between them.
 func (c *checker) applyBounds(n syntax.Node, bounds *types.Range, minName, maxName string) bool {
 	low, high := c.Decorator(n, minName), c.Decorator(n, maxName)
 	if value, ok := types.IntValue(c.decoratorArgument(low)); ok {
@@ -112,7 +112,7 @@ func (c *checker) checkConstraintDecorator(call *syntax.Call, n syntax.Node, t t
 		if kind := types.Kind(t); kind == types.String || kind == types.Object {
 			c.rejectOnAlias(call, written)
 		} else if t == types.Any && !c.File.HasErrors(n) {
-			c.errorf(span, "BCP440", "@secure needs to know whether the value is a string or an object; declare one of them")
+			c.errorf(span, "BCP440", "@secure needs a string or an object, but this type is not known; declare one of the two")
 		}
 	case "allowed":
 		if !c.rejectOnAlias(call, written) && selectionBase(written) == nil {

@@ -3,6 +3,7 @@ package semantic
 import (
 	"cmp"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/radial-project/radial/internal/engine/bicep/diag"
@@ -186,15 +187,30 @@ func (c *checker) checkBody(s *Symbol) types.Type {
 	case s.Kind == KindTest:
 		return narrow(&types.ObjectType{Name: "test", Properties: []types.Property{paramsProperty(s.Target)}})
 	}
+	c.warnUntypedReferences(s)
 	module := *c.moduleType(s.Target)
 	module.Body = narrow(module.Body).(*types.ObjectType)
 	return &module
+}
+
+// warnUntypedReferences reports the first parameter or output of a module that refers to a resource of an unknown type.
+func (c *checker) warnUntypedReferences(module *Symbol) {
+	for _, s := range slices.Concat(module.Target.Params, module.Target.Outputs) {
+		if resource := s.ResourceType(); resource != nil && resource.Untyped && !isMicrosoftType(resource.Name) {
+			c.warnf(module.Decl.(*syntax.ModuleDecl).Path.Span(), "BCP230",
+				"the properties of the %s %q are not checked, because the type %s is not known", s.Kind, s.Name, resource)
+			return
+		}
+	}
 }
 
 // checkExtension checks the configuration of an extension and returns the type of its namespace.
 func (c *checker) checkExtension(s *Symbol, decl *syntax.ExtensionDecl) types.Type {
 	namespace, config := &types.ObjectType{Name: s.Name}, s.Extension.Config()
 	configurable := c.Config.Features[featureExtensionConfigs]
+	if _, inline := decl.Spec.(*syntax.String); configurable && inline && decl.Alias == nil && decl.Keyword == "extension" {
+		c.errorf(decl.Span(), "BCP423", "modules configure this extension by its alias; add one after \"as\"")
+	}
 	if configurable && config != nil {
 		namespace.Properties = []types.Property{field("config", config, types.ReadOnly)}
 		config = mapObjects(config, func(object *types.ObjectType) {

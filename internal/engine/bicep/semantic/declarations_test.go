@@ -147,8 +147,8 @@ func TestBodiesOfResourcesAndModulesAreChecked(t *testing.T) {
 		{"module m 'web.bicep' = {params: {imoge: 'i', port: null}}", "BCP035 params, BCP089 imoge"},
 		{"module m 'web.bicep' = {params: {image: 'i'}}; output o int = m.outputs.url", "BCP033 m.outputs.url"},
 		{"module m 'tenant.bicep' = {name: 'a b'}", "BCP035 m, BCP416 'a b'"},
-		{shop + "= {name: 's'}; module m 'link.bicep' = {params: {shop: s}}", ""},
-		{till + "= {name: 's/t'}; module m 'link.bicep' = {params: {shop: t}}", "BCP036 t"},
+		{shop + "= {name: 's'}; module m 'link.bicep' = {params: {shop: s}}", "BCP230? 'link.bicep'"},
+		{till + "= {name: 's/t'}; module m 'link.bicep' = {params: {shop: t}}", "BCP230? 'link.bicep', BCP036 t"},
 		{"extension kubernetes with {scope: {type: 'Radial'}}", "BCP035 scope"},
 	})
 }

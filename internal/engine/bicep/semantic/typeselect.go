@@ -179,7 +179,7 @@ func (c *checker) derivedType(n *syntax.GenericType) types.Type {
 	}
 	return types.WithoutPropertyFlags(mapObjects(resource.Body.Resolve(), func(body *types.ObjectType) {
 		body.Properties = slices.DeleteFunc(body.Properties, func(p types.Property) bool {
-			return p.Flags&(types.DisallowAny|types.Fallback) != 0
+			return p.Flags&types.DisallowAny != 0
 		})
 	}), lifted)
 }

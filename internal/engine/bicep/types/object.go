@@ -14,8 +14,6 @@ const (
 	Required PropertyFlags = 1 << iota
 	ReadOnly
 	WriteOnly
-	// Constant properties take only literals.
-	Constant
 	// DeployTimeConstant properties take only values that are known when the deployment starts.
 	DeployTimeConstant
 	// ReadableAtDeployTime properties can be read when the deployment starts.

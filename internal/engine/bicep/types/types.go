@@ -58,11 +58,8 @@ var (
 	Array  Type = &ArrayType{Item: Any}
 	Object Type = &ObjectType{Name: "object", Additional: Any}
 
-	LooseString  Type = &StringType{Flags: Loose}
-	LooseInt     Type = &IntType{Flags: Loose}
 	LooseBool    Type = &BoolType{Flags: Loose}
 	SecureString Type = &StringType{Flags: Loose | Secure}
-	SecureObject Type = &ObjectType{Name: "object", Additional: Any, Flags: Secure}
 )
 
 // Range holds the inclusive bounds of an integer or a length. The zero value has none.

@@ -12,7 +12,7 @@ func TestAssignableComparesKindsAndLiterals(t *testing.T) {
 		source, target Type
 		want           bool
 	}{
-		{a, String, true}, {a, b, false}, {String, a, false}, {LooseString, a, true},
+		{a, String, true}, {a, b, false}, {String, a, false}, {&StringType{Flags: Loose}, a, true},
 		{a, Union(a, b), true}, {Union(a, b), a, false}, {Nullable(Int), Int, false}, {Any, Int, true},
 		{&TupleType{}, Array, true}, {shop, Object, true}, {Object, shop, false},
 		{shop, &ResourceType{Name: "acme/SHOPS", Version: "2"}, true},
