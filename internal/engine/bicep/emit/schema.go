@@ -233,7 +233,9 @@ func (e *emitter) decorateSchema(schema *Object, n syntax.Node) *Object {
 	if len(n.(syntax.Decorable).DecoratorList()) == 0 {
 		return schema
 	}
-	schema.Set("allowedValues", e.decoratorValue(n, "allowed"))
+	if _, ok := n.(*syntax.ParamDecl); ok {
+		schema.Set("allowedValues", e.decoratorValue(n, "allowed"))
+	}
 	if e.model.Decorator(n, "secure") != nil {
 		kind := schema.Get("type")
 		if kind == nil {

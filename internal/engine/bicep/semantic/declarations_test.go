@@ -122,6 +122,7 @@ func TestDecoratorsAreChecked(t *testing.T) {
 		{"@minValue(2); @maxValue(1); param p int", "BCP331 @minValue(2)"},
 		{"@secure(); @sys.secure(); param p string", "BCP166 @secure(), BCP166 @sys.secure()"},
 		{"type t = string; @minLength(1); param p t", "BCP308 @minLength(1)"},
+		{"type t = {; @sys.allowed([1]); n: int; }", "BCP297? allowed"},
 		{"@allowed([]); param p int", "BCP099 []"},
 		{"@allowed(['a']); param p int", "BCP034 'a'"},
 		{"@sealed(); type t = {*: int}", "BCP316 @sealed()"},

@@ -199,6 +199,8 @@ func (c *checker) aliasType(s *Symbol, span diag.Span) types.Type {
 	switch s.Kind {
 	case KindNamespace, KindWildcard:
 		return c.fail(span, "BCP306", "%q is a namespace; name one of its types", s.Name)
+	case KindInvalid:
+		return c.fail(span, "BCP287", "%q could not be imported; correct the import first", s.Name)
 	case KindType:
 		t := s.Type
 		if t == nil {

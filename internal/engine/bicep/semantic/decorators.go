@@ -146,6 +146,9 @@ func (c *checker) resolveDecorator(decorator *syntax.Decorator) (*syntax.Call, *
 		}
 	case rule == nil || namespace != nil && namespace.Builtin != "sys" || rule.feature != "" && !c.Config.Features[rule.feature]:
 		c.unknownDecorator(call, namespace)
+	case rule.sites&site == 0 && call.X != nil && site == onType && decorator.Parent().Parent() != nil:
+		// Bicep ignores a misplaced decorator inside a type if it is qualified, and published modules have such.
+		c.warnf(span, code, "@%s has no effect on %s; remove it", name, siteName)
 	case rule.sites&site == 0:
 		c.errorf(span, code, "@%s cannot be used on %s; remove it", name, siteName)
 	default:
