@@ -38,8 +38,6 @@ type registration struct {
 	kind, path string
 }
 
-func isPack(id core.ID) bool { return strings.EqualFold(id.Type(), "Radius.Core/recipePacks") }
-
 // canonicalRecipe returns ref with its default name and canonical type.
 func (p *Provider) canonicalRecipe(ref arm.RecipeRef) arm.RecipeRef {
 	if name, ok := p.opts.Types.Canonical(ref.ResourceType); ok {
@@ -57,10 +55,10 @@ func (p *Provider) findRegistration(catalog core.ID, props map[string]any, ref a
 			continue
 		}
 		entry, _ := v.(map[string]any)
-		if named, _ := entry[ref.Name].(map[string]any); named != nil && !isPack(catalog) {
+		if named, _ := entry[ref.Name].(map[string]any); named != nil && !recipe.IsPack(catalog.Type()) {
 			return registration{named, "templateKind", "templatePath"}, nil
 		}
-		if entry != nil && isPack(catalog) && ref.Name == recipe.DefaultName {
+		if entry != nil && recipe.IsPack(catalog.Type()) && ref.Name == recipe.DefaultName {
 			return registration{entry, "kind", "source"}, nil
 		}
 	}
@@ -103,7 +101,7 @@ func (r registration) apply(change arm.RecipeChange) {
 
 // Propose validates a change as if the caller wrote it to the catalog. It stores nothing.
 func (p *Provider) Propose(ctx context.Context, catalog core.ID, change arm.RecipeChange) (Proposal, error) {
-	if isPack(catalog) && change.TemplateVersion != nil {
+	if recipe.IsPack(catalog.Type()) && change.TemplateVersion != nil {
 		return Proposal{}, core.Errorf(core.CodeInvalidContent, "a recipe pack has no template version: put the version in the template path").
 			WithTarget("templateVersion")
 	}
@@ -187,12 +185,12 @@ func (c *Controller) blameChange(ctx context.Context, r *candidate, err error) e
 // usersOf returns the resources that use a recipe, ordered by key.
 func (p *Provider) usersOf(ctx context.Context, catalog core.ID, ref arm.RecipeRef) (users []core.ID, err error) {
 	environments := []core.ID{catalog}
-	if isPack(catalog) {
+	if recipe.IsPack(catalog.Type()) {
 		dependents, err := p.opts.Store.Dependents(ctx, store.DependentsQuery{Of: catalog})
 		if err != nil {
 			return nil, err
 		}
-		environments = slices.DeleteFunc(dependents.IDs, func(id core.ID) bool { return lower(id.Type()) != "radius.core/environments" })
+		environments = slices.DeleteFunc(dependents.IDs, func(id core.ID) bool { return !recipe.UsesPacks(id.Type()) })
 	}
 	for _, environment := range environments {
 		for query := (store.Query{Environment: environment, Type: ref.ResourceType, Limit: 500}); ; {

@@ -11,9 +11,17 @@ import (
 
 const packEnvironmentType = "radius.core/environments"
 
+// IsPack reports whether resourceType is the type of recipe packs.
+func IsPack(resourceType string) bool {
+	return strings.EqualFold(resourceType, "radius.core/recipepacks")
+}
+
+// UsesPacks reports whether resourceType is the environment type that uses recipe packs and recipeParameters.
+func UsesPacks(resourceType string) bool { return strings.EqualFold(resourceType, packEnvironmentType) }
+
 // IsEnvironment reports whether resourceType is one of the types that [ReadEnvironment] reads.
 func IsEnvironment(resourceType string) bool {
-	return strings.EqualFold(resourceType, packEnvironmentType) || strings.EqualFold(resourceType, "applications.core/environments")
+	return UsesPacks(resourceType) || strings.EqualFold(resourceType, "applications.core/environments")
 }
 
 // ParameterSet is an object in a resource's properties that holds parameter values for one recipe.
