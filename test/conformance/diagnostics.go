@@ -23,6 +23,8 @@ type annotated struct {
 	invalid bool
 	// azureTypes gives Radial's compiler the Azure types of the installed compiler.
 	azureTypes bool
+	// linter selects the findings of the linter in all samples, in place of those of the compiler.
+	linter bool
 }
 
 func (a annotated) run(s *session, t *tally) error {
@@ -41,7 +43,7 @@ func (a annotated) run(s *session, t *tally) error {
 		return err
 	}
 	for _, name := range copies {
-		if !s.name.MatchString(name) || isInvalidSample(name) != a.invalid {
+		if !s.name.MatchString(name) || !a.linter && isInvalidSample(name) != a.invalid {
 			continue
 		}
 		text, err := os.ReadFile(filepath.Join(root, name))
@@ -55,7 +57,10 @@ func (a annotated) run(s *session, t *tally) error {
 		}
 		for _, m := range s.match(got.findings, want) {
 			switch {
-			case isLinterRule(m.finding):
+			case a.linter && !isLinterRule(m.finding):
+			case a.linter && m.Code == "use-user-defined-types" && m.verdict == "missing":
+				t.notes["not counted, findings of use-user-defined-types, which is off by default"]++
+			case !a.linter && isLinterRule(m.finding):
 				t.notes["not counted, linter findings "+cmp.Or(m.verdict, "that agree")]++
 			case m.Code == "BCP081" && m.verdict == "extra" && !a.azureTypes:
 				t.notes["not counted, warnings that an Azure type is unknown"]++

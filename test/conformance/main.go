@@ -36,6 +36,7 @@ var suites = []suite{
 	{"diagnostics", 95, annotated{invalid: true, azureTypes: true}.run},
 	{"diagnostics-untyped", 0, annotated{invalid: true}.run},
 	{"warnings", 0, annotated{azureTypes: true}.run},
+	{"lint", 0, annotated{azureTypes: true, linter: true}.run},
 	{"edits", 95, singleEdits},
 	{"generated", 95, generatedPrograms},
 }

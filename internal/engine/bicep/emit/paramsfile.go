@@ -190,6 +190,9 @@ func (v *evaluation) externalInput(x *syntax.Call) Value {
 		args = Array{String("sys.envVar")}
 	}
 	for _, argument := range x.Args {
+		if uses := v.usesIn(argument); v.model.HasErrors() && (uses.external || uses.references != nil) {
+			return Null{} // The type check has asked for a literal.
+		}
 		args = append(args, constant(v.compute(v.expr(argument))))
 	}
 	text, err := ExpressionText(args)
@@ -225,6 +228,9 @@ func (v *evaluation) secretReference(x *syntax.Call) Value {
 	}
 	args := v.exprs(x.Args)
 	id := call("format", String("/subscriptions/{0}/resourceGroups/{1}/providers/Microsoft.KeyVault/vaults/{2}"), args[0], args[1], args[2])
+	if v.deferred {
+		id = call("resourceId", args[0], args[1], String("Microsoft.KeyVault"), String("vaults"), args[2])
+	}
 	reference := NewObject().Add("keyVault", NewObject().Add("id", finish(id))).Add("secretName", finish(args[3]))
 	if len(args) > 4 {
 		reference.Add("secretVersion", finish(args[4]))

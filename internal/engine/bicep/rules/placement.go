@@ -103,7 +103,7 @@ func (c *checker) checkSecretCall(n *syntax.Call, flags builtins.Flags, at posit
 		expected = c.model.ExpectedProperty(property)
 	}
 	if flags&builtins.DirectAssignment != 0 {
-		if target != c.owner.Decl && expected == nil {
+		if target != c.owner.Decl && expected == nil && c.owner.Kind != semantic.KindExtensionConfig {
 			c.Errorf(n.Span(), "BCP351", "%s() cannot be part of an expression: make it the whole value of a parameter", n.Name.Name)
 		}
 		return

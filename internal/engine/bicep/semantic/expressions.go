@@ -147,9 +147,11 @@ func (c *checker) inferRef(x *syntax.Ref) types.Type {
 		return c.fail(x.Span(), "BCP288", "%q is a type, but a value is needed here", x.Name)
 	case s == nil && c.globalFunction(x.Name) != nil, s != nil && s.Kind == KindFunction:
 		return c.fail(x.Span(), "BCP063", "%q is a function; call it as %[1]s(...)", x.Name)
+	case s == nil && x.Name == "base" && c.isParams():
+		return c.fail(x.Span(), "BCP437", `"base" holds the parameters of an extended file; add an "extends" declaration`)
 	case s == nil:
 		return c.unknownName(x.Span(), x.Name, builtinTypeNames)
-	case s.Kind == KindOutput, s.Kind == KindMetadata, s.Kind == KindAssert, s.Kind == KindInvalid:
+	case s.Kind == KindOutput, s.Kind == KindMetadata, s.Kind == KindAssert, s.Kind == KindExtensionConfig, s.Kind == KindInvalid:
 		return c.fail(x.Span(), "BCP063", "the %s %q cannot be used as a value", s.Kind, x.Name)
 	}
 	t := c.symbolType(s)

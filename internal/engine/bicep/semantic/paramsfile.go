@@ -37,6 +37,12 @@ func (c *checker) checkParamsFile() {
 	c.checkUsingConfig()
 	if c.Using != nil {
 		c.checkParamAssignments()
+	}
+	if !c.Config.Features["moduleExtensionConfigs"] {
+		for _, s := range c.ExtensionConfigs {
+			c.errorf(s.Decl.Span(), "BCP337", `extensionConfig needs the experimental feature "moduleExtensionConfigs" in bicepconfig.json`)
+		}
+	} else if c.Using != nil {
 		c.checkExtensionAssignments()
 	}
 }
@@ -89,19 +95,13 @@ func (c *checker) checkAssignedValue(s *Symbol, declared types.Type) {
 }
 
 func (c *checker) checkExtensionAssignments() {
-	if !c.Config.Features["moduleExtensionConfigs"] {
-		for _, s := range c.ExtensionConfigs {
-			c.errorf(s.Decl.Span(), "BCP337", `extensionConfig needs the experimental feature "moduleExtensionConfigs" in bicepconfig.json`)
-		}
-		return
-	}
 	inputs := &types.ObjectType{Properties: c.Using.extensionInputs()}
 	assigned := map[string]bool{}
 	for _, s := range c.Assignments(KindExtensionConfig) {
 		assigned[s.Name] = true
 		if input := inputs.Property(s.Name); input != nil {
 			c.checkAssignedValue(s, input.Type.Resolve())
-		} else if s.Model == c.Model && c.Using.File != nil {
+		} else if s.Model == c.Model && c.Using.File != nil && !c.Using.failed {
 			c.errorf(s.NameSpan, "BCP205", "no extension named %q takes a configuration: remove this one", s.Name)
 			if extension := c.Using.Lookup(s.Name); extension == nil || extension.Kind != KindNamespace {
 				c.errorf(s.Decl.Span(), "BCP425", "the template has no extension %q%s", s.Name, nearNameHint(s.Name, inputs.Names(0)))
