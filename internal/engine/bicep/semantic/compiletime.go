@@ -44,6 +44,9 @@ func (c *checker) compileTimeCall(x *syntax.Call, name string, args []types.Type
 	switch name {
 	case "loadTextContent", "loadFileAsBase64", "loadJsonContent", "loadYamlContent", "loadDirectoryFileInfo":
 		defer c.markFaults(len(c.Diagnostics))
+		if slices.ContainsFunc(args, isSecret) {
+			defer c.hideArguments(name, len(c.Diagnostics))
+		}
 		return c.loadCall(x, name, args)
 	case "readEnvironmentVariable":
 		return c.environmentVariable(x, args)
@@ -65,7 +68,10 @@ func (c *checker) compileTimeCall(x *syntax.Call, name string, args []types.Type
 			if err != nil {
 				return c.fail(x.Args[0].Span(), "BCP186", "the string is not valid JSON")
 			}
-			return builtins.DataType(value, types.FlagsOf(args[0]))
+			if isSecret(args[0]) {
+				return types.Any // Diagnostics would show the numbers and property names in a precise type.
+			}
+			return builtins.DataType(value, 0)
 		}
 	case "providers":
 		c.warnf(x.Name.Span(), "BCP241", "providers is deprecated because its result changes over time; write the values that you need")
@@ -233,4 +239,13 @@ func (c *checker) loadDirectory(x *syntax.Call, resolved string, args []string) 
 		}
 	}
 	return c.constantResult(x, files, 0)
+}
+
+func isSecret(t types.Type) bool { return types.FlagsOf(t)&types.Secure != 0 }
+
+// hideArguments replaces the messages about a call, from the diagnostic with the given index on.
+func (c *checker) hideArguments(function string, first int) {
+	for i := first; i < len(c.Diagnostics); i++ {
+		c.Diagnostics[i].Message = function + " cannot load this file; its arguments are not shown, because they may be secret"
+	}
 }
