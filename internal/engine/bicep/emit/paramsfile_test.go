@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"github.com/radial-project/radial/internal/engine/bicep"
-	"github.com/radial-project/radial/internal/engine/bicep/diag"
 	"github.com/radial-project/radial/internal/engine/template"
 )
 
@@ -25,6 +24,8 @@ func paramsHost(source string) *bicep.MemoryHost {
 		"lib.bicep": "var step = 10\n@export()\nvar list = [for i in range(0, 2): i * step]\n" +
 			"@export()\nfunc next(n int) int => n + step\n@export()\nfunc parse(s string) int => int(s)\n" +
 			"@export()\nfunc pick(s 'a' | 'b') string => s",
+		"group.bicep": "var group = resourceGroup()\n@export()\nvar name = group.name\n" +
+			"@export()\nvar id = resourceId('s', 'g', 'A.B/c', 'n')",
 		"long.txt": strings.Repeat("x", 50_000),
 	}}
 	host.Settings.Analyzers.Core.Enabled = new(false)
@@ -35,17 +36,18 @@ func paramsHost(source string) *bicep.MemoryHost {
 func TestParametersFileYieldsValuesThatADeploymentReads(t *testing.T) {
 	const none = "using none\n"
 	for source, want := range map[string]string{
-		none + "param b = '${a}!'\nparam a = toUpper('x')":                                                                  `{"a":"X","b":"X!"}`,
-		none + "param a = { copy: ['[x]'], '[k]': json('1.5') }":                                                            `{"a":{"[k]":1.5,"copy":["[x]"]}}`,
-		none + "var v = [for (x, i) in [5, 6]: x + i]\nparam a = [for x in v: -x]":                                          `{"a":[-5,-7]}`,
-		none + "var v = int(any('x'))\nparam a = true ? 1 : v":                                                              `{"a":1}`,
-		none + "param a = length(loadTextContent('long.txt'))":                                                              `{"a":50000}`,
-		none + "param a = [readEnvironmentVariable('PIN'), readEnvironmentVariable('NO', 'x')]":                             `{"a":["4711","x"]}`,
-		none + "import * as lib from 'lib.bicep'\nparam a = map(lib.list, n => lib.next(n))":                                `{"a":[10,20]}`,
-		none + "import { next } from 'lib.bicep'\nvar in = externalInput('k', 'c')\nvar n = 1\nparam a = '${in}${next(n)}'": `{"a":"k=c11"}`,
-		none + "extends 'base.bicepparam'\nparam tags = { ...base.tags, b: size }":                                          `{"size":2,"tags":{"a":1,"b":2}}`,
-		none + "extends 'base.bicepparam'\nparam tags = objectKeys(base)":                                                   `{"size":2,"tags":["size","tags"]}`,
-		"using 'main.bicep'\nextends 'base.bicepparam'\nparam tier = null":                                                  `{"size":2,"tier":null}`,
+		none + "param b = '${a}!'\nparam a = toUpper('x')":                                      `{"a":"X","b":"X!"}`,
+		none + "param a = { copy: ['[x]'], '[k]': json('1.5') }":                                `{"a":{"[k]":1.5,"copy":["[x]"]}}`,
+		none + "var v = [for (x, i) in [5, 6]: x + i]\nparam a = [for x in v: -x]":              `{"a":[-5,-7]}`,
+		none + "var v = int(any('x'))\nparam a = true ? 1 : v":                                  `{"a":1}`,
+		none + "param a = length(loadTextContent('long.txt'))":                                  `{"a":50000}`,
+		none + "param a = [readEnvironmentVariable('PIN'), readEnvironmentVariable('NO', 'x')]": `{"a":["4711","x"]}`,
+		none + "import * as lib from 'lib.bicep'\nparam a = map(lib.list, n => lib.next(n))":    `{"a":[10,20]}`,
+		none + "import { next } from 'lib.bicep'\nvar in = externalInput('k', 'c')\n" +
+			"var n = 1\nparam a = '${in}${next(n)}'": `{"a":"k=c11"}`,
+		none + "extends 'base.bicepparam'\nparam tags = { ...base.tags, b: size }": `{"size":2,"tags":{"a":1,"b":2}}`,
+		none + "extends 'base.bicepparam'\nparam tags = objectKeys(base)":          `{"size":2,"tags":["size","tags"]}`,
+		"using 'main.bicep'\nextends 'base.bicepparam'\nparam tier = null":         `{"size":2,"tier":null}`,
 	} {
 		result := bicep.Compile(paramsHost(source), "main.bicepparam")
 		file, err := template.ParseParameters(result.Parameters)
@@ -74,7 +76,7 @@ func TestParametersFileConfiguresExtensions(t *testing.T) {
 
 func TestParametersFileFaultsAreAllReported(t *testing.T) {
 	const vault = "getSecret('s', 'g', 'v', 'k')"
-	doubling := "using none\nparam a = v60\nvar v0 = [1]\n"
+	doubling := "using none\nparam a = v60\nvar v0 = loadTextContent('long.txt')\n"
 	for i := range 60 {
 		doubling += fmt.Sprintf("var v%d = [v%d, v%[2]d]\n", i+1, i)
 	}
@@ -93,7 +95,7 @@ func TestParametersFileFaultsAreAllReported(t *testing.T) {
 		"using 'cluster.bicep'\nextensionConfig k9s with {}":              "BCP425 BCP205",
 		"using 'cluster.bicep'\nextensionConfig k8s with {}\nvar a = k8s": "BCP063",
 		doubling: "BCP338",
-		strings.Replace(doubling, "[1]", "externalInput('k')", 1): diag.CodeLimit,
+		"using none\nimport { name, id } from 'group.bicep'\nparam a = id": "BCP452",
 	} {
 		result := bicep.Compile(paramsHost(source), "main.bicepparam")
 		var codes []string
@@ -114,14 +116,16 @@ func TestParametersFileShowsTheLiteralMessageOfFail(t *testing.T) {
 }
 
 func TestParametersFileDiagnosticsHoldNoSecret(t *testing.T) {
-	const head = "import * as lib from 'lib.bicep'\nvar s = readEnvironmentVariable('SECRET')\nvar pin = int(readEnvironmentVariable('PIN'))\n"
+	const head = "import * as lib from 'lib.bicep'\nvar s = readEnvironmentVariable('SECRET')\n" +
+		"var pin = int(readEnvironmentVariable('PIN'))\n"
 	sources := []string{"using 'secure.bicep'\nparam login = '" + paramsSecret + "'"}
 	for _, assignment := range []string{
 		"size = s", "size = '${s}!'", "size = toUpper(s)", "size = [s]", "size = split(s, ',')", "size = { '${s}': 1 }", "size = s + 1",
 		"size = int(s)", "size = json(s)", "size = fail(s)", "size = { a: 1 }[s]", "size = any({ '${s}': 1 }).b", "size = [1][pin]",
 		"size = lib.parse(s)", "size = lib.pick(any(s))", "size = json('{\"${s}\": 1}').b", "size = loadTextContent(s)",
 		"size = parseCidr(s)", "size = dateTimeAdd(s, s)", "size = toObject([s, s], x => x)", "size = readEnvironmentVariable(s)",
-		"tier = s", "tier = pin", "tier = pin + 0", "tier = true ? s : 'c'", "small = pin", "shape = json('{\"a\": \"${s}\"}')",
+		"tier = s", "tier = pin", "tier = pin + 0", "tier = true ? s : 'c'", "small = json(readEnvironmentVariable('PIN')).a",
+		"shape = { a: s }",
 	} {
 		sources = append(sources, "using 'main.bicep'\n"+head+"param "+assignment)
 	}

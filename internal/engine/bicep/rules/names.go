@@ -142,6 +142,8 @@ func (c *checker) scopeKey(s *semantic.Symbol) (key [2]any) {
 	case call == nil || len(call.Args) > len(key):
 		key[0] = scope
 	case len(call.Args) == 0 && types.ScopeOf(c.model.TypeOf(scope)) == c.model.TargetScope:
+	case len(call.Args) > 0 && s.Kind == semantic.KindResource:
+		key[0] = call // Bicep compares the names of scopes only for modules.
 	default:
 		key[1] = call.Name.Name
 		for i, argument := range call.Args {

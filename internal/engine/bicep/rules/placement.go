@@ -11,7 +11,7 @@ import (
 )
 
 // loop checks the position of a loop. A template can only repeat a whole declaration, or a property of a resource or
-// module that lies in no other repeated property.
+// module that is in no other repeated property.
 func (c *checker) loop(n *syntax.For, at position) {
 	kind := c.owner.Kind
 	deployed := kind == semantic.KindResource || kind == semantic.KindModule

@@ -23,6 +23,9 @@ func Check(model *semantic.Model) diag.List {
 	if model.UsingDecl != nil {
 		c.declaration(&semantic.Symbol{Decl: model.UsingDecl})
 	}
+	if model.File.IsParams {
+		c.checkParamsImports()
+	}
 	c.checkNames()
 	return c.List
 }

@@ -4,8 +4,10 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"testing/fstest"
 
 	"github.com/radial-project/radial/internal/engine/bicep"
+	"github.com/radial-project/radial/internal/engine/bicep/typeindex"
 )
 
 const prelude = `
@@ -81,24 +83,28 @@ func TestConstructsAreRefusedWhereATemplateCannotExpressThem(t *testing.T) {
 	cases{
 		"loop in a variable's object": {"var v = { a: [for x in []: 1] }", "BCP138 for"},
 		"loop in an expression":       {"resource r TYPE = { name: 'r', properties: any({ a: [for x in []: 1] }) }", "BCP138 for"},
-		"nested property loops":       {"resource r TYPE = { name: 'r', properties: { a: [for x in []: { b: [for y in []: 1] }] } }", "BCP142 for"},
-		"computed loop name":          {"resource r TYPE = { name: 'r', properties: { '${flag}': [for x in []: 1] } }", "BCP143 '${flag}'"},
-		"collection in params":        {"module m 'mod.bicep' = { params: { list: many }, dependsOn: [many] }", ""},
-		"collection in a loop":        {"var all = many\noutput o array = [for x in [1]: all]", "BCP144 all"},
-		"safe index":                  {"var v = many[?0]", "BCP323 ?"},
-		"free lambda":                 {"var v = [x => 1]", "BCP242 x => 1"},
-		"lambda index":                {"var v = map([0], i => many[i].id)", "BCP247 i"},
-		"lambda in reference":         {"var v = map(['a'], i => reference(i))", "BCP248 reference(i)"},
-		"spread in params":            {"module m 'mod.bicep' = { params: { ...{} } }", "BCP401 ...{}"},
-		"spread beside a loop":        {"resource r TYPE = { name: 'r', properties: { ...{}, a: [for x in []: 1] } }", "BCP417 ...{}"},
-		"computed params":             {"module m 'mod.bicep' = { params: json('{}') }", "BCP183 json('{}')"},
-		"computed parent":             {"resource r 'A.B/dbs/c@2020-01-01' = { parent: flag ? db : db, name: 'r' }", "BCP240 flag ? db : db"},
-		"secret to secure":            {"module m 'mod.bicep' = { params: { key: flag ? vault.getSecret('a') : '' } }", ""},
-		"secret to plain":             {"module m 'mod.bicep' = { params: { plain: vault.getSecret('a') } }", "BCP180 vault.getSecret('a')"},
-		"direct secure output":        {"var v = mod.outputs.key", ""},
-		"indirect secure output":      {"var m = mod\nvar v = m.outputs.key", "BCP426 key"},
-		"returned resource":           {"var v = [mod.outputs.db.id, mod.outputs.db.properties]", "BCP320 mod.outputs.db.properties"},
-		"experimental assertion":      {"assert a = true", "BCP349 assert a = true"},
+		"nested property loops": {
+			"resource r TYPE = { name: 'r', properties: { a: [for x in []: { b: [for y in []: 1] }] } }", "BCP142 for",
+		},
+		"computed loop name":     {"resource r TYPE = { name: 'r', properties: { '${flag}': [for x in []: 1] } }", "BCP143 '${flag}'"},
+		"collection in params":   {"module m 'mod.bicep' = { params: { list: many }, dependsOn: [many] }", ""},
+		"collection in a loop":   {"var all = many\noutput o array = [for x in [1]: all]", "BCP144 all"},
+		"safe index":             {"var v = many[?0]", "BCP323 ?"},
+		"free lambda":            {"var v = [x => 1]", "BCP242 x => 1"},
+		"lambda index":           {"var v = map([0], i => many[i].id)", "BCP247 i"},
+		"lambda in reference":    {"var v = map(['a'], i => reference(i))", "BCP248 reference(i)"},
+		"spread in params":       {"module m 'mod.bicep' = { params: { ...{} } }", "BCP401 ...{}"},
+		"spread beside a loop":   {"resource r TYPE = { name: 'r', properties: { ...{}, a: [for x in []: 1] } }", "BCP417 ...{}"},
+		"computed params":        {"module m 'mod.bicep' = { params: json('{}') }", "BCP183 json('{}')"},
+		"computed parent":        {"resource r 'A.B/dbs/c@2020-01-01' = { parent: flag ? db : db, name: 'r' }", "BCP240 flag ? db : db"},
+		"secret to secure":       {"module m 'mod.bicep' = { params: { key: flag ? vault.getSecret('a') : '' } }", ""},
+		"secret to plain":        {"module m 'mod.bicep' = { params: { plain: vault.getSecret('a') } }", "BCP180 vault.getSecret('a')"},
+		"direct secure output":   {"var v = mod.outputs.key", ""},
+		"indirect secure output": {"var m = mod\nvar v = m.outputs.key", "BCP426 key"},
+		"returned resource":      {"var v = [mod.outputs.db.id, mod.outputs.db.properties]", "BCP320 mod.outputs.db.properties"},
+		"whole body as a type":   {"type t = resourceInput<TYPE>?", "BCP394 resourceInput<'A.B/dbs@2020-01-01'>"},
+		"older derived type":     {"type t = resource<TYPE>.name", "BCP409 resource"},
+		"experimental assertion": {"assert a = true", "BCP349 assert a = true"},
 	}.run(t)
 }
 
@@ -124,4 +130,21 @@ func TestVariablesThatDoubleAreFollowedOnce(t *testing.T) {
 		source += fmt.Sprintf("var v%d = '${v%d}${v%[2]d}'\n", i+1, i)
 	}
 	cases{"chain": {source + "resource r TYPE = { name: v80 }", "BCP120 v80"}}.run(t)
+}
+
+func TestWriteOnlyTypeCannotBeExisting(t *testing.T) {
+	extension, err := typeindex.Open(fstest.MapFS{
+		"index.json": {Data: []byte(`{"resources": {"job@v1": {"$ref": "types.json#/1"}}, "settings": {"name": "jobs", "version": "1"}}`)},
+		"types.json": {Data: []byte(`[{"$type": "ObjectType", "name": "job", "properties": {}},
+			{"$type": "ResourceType", "name": "job@v1", "body": {"$ref": "#/0"}, "readableScopes": 0, "writableScopes": 8}]`)},
+	}, "index.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	host := &bicep.MemoryHost{Extensions: map[string]*typeindex.Extension{"jobs": extension}, Files: map[string]string{
+		"main.bicep": "extension jobs\nresource a 'job@v1' existing = {}\nresource b 'job@v1' = { dependsOn: [a] }",
+	}}
+	if got := bicep.Compile(host, "main.bicep").Diagnostics; len(got) != 1 || got[0].Code != "BCP441" {
+		t.Errorf("got %v, want BCP441", got)
+	}
 }

@@ -31,6 +31,8 @@ func (c *checker) namedResourceType(x syntax.Expr, use resourceUse) *types.Resou
 	case resource == nil:
 	case resource.Untyped:
 		c.warnUntyped(resource, x.Span())
+	case resource.WriteOnly && use.existing:
+		c.errorf(x.Span(), "BCP441", "%s cannot be read; remove \"existing\"", resource)
 	case resource.ReadOnly && !use.existing:
 		c.warnf(x.Span(), "BCP245", "%s is read-only; declare the resource with \"existing\"", resource)
 	}

@@ -153,7 +153,8 @@ func (c *checker) derivedType(n *syntax.GenericType) types.Type {
 	name, namespace := n.Name.Name, c.SymbolOf(n.X)
 	shadowed := n.X == nil && c.Lookup(name) != nil
 	switch {
-	case n.X != nil && (namespace == nil || namespace.Builtin != "sys"), !shadowed && !slices.Contains(builtinTypeNames, name):
+	case n.X != nil && (namespace == nil || namespace.Builtin != "sys"),
+		!shadowed && name != "resource" && !slices.Contains(builtinTypeNames, name):
 		return c.unknownType(name, n.Span())
 	case shadowed || !strings.HasPrefix(name, "resource"):
 		return c.fail(n.Span(), "BCP383", "%q takes no type arguments; remove them", name)
@@ -173,6 +174,9 @@ func (c *checker) derivedType(n *syntax.GenericType) types.Type {
 		return types.Error
 	}
 	c.derived[n] = resource
+	if name == "resource" {
+		c.warnf(n.Name.Span(), "BCP409", "resource<> is deprecated; write resourceInput<> or resourceOutput<>")
+	}
 	lifted := types.ReadOnly
 	if name == "resourceInput" {
 		lifted = types.WriteOnly

@@ -111,6 +111,7 @@ func (x *index) resource(name string, p pointer) (*types.ResourceType, error) {
 	}
 	r.ReadOnlyScopes = decodeBits(n.ReadOnlyScopes|n.ReadableScopes&^n.WritableScopes, scopeBits[:])
 	r.ReadOnly = n.Flags&1 != 0 || n.ReadableScopes != 0 && n.WritableScopes == 0
+	r.WriteOnly = n.ReadableScopes == 0 && n.WritableScopes != 0
 	return r, nil
 }
 

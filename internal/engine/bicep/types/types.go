@@ -180,6 +180,8 @@ type ResourceType struct {
 	Scopes, ReadOnlyScopes Scope
 	// ReadOnly types can only be declared with "existing".
 	ReadOnly bool
+	// WriteOnly types cannot be declared with "existing".
+	WriteOnly bool
 	// Untyped is set when no type information was found and Body accepts anything.
 	Untyped bool
 }
