@@ -48,7 +48,7 @@ func (l operationLog) follow(ctx context.Context, show func([]arm.OperationMessa
 // followSteps shows the steps of the named deployment or stack, and returns its operation once it has finished.
 func (cp *controlPlane) followSteps(ctx context.Context, operation, what, name string) (arm.Operation, error) {
 	cp.term.waitingFor = pendingOperation{operation, what}
-	steps := &stepPrinter{term: cp.term, name: name}
+	steps := &stepPrinter{term: cp.term, name: name, succeeded: map[stepID]bool{}}
 	defer cp.term.spin(steps.label)()
 	log := operationLog{api: cp.api, operation: operation, waitOutOutages: true}
 	op, err := log.follow(ctx, func(messages []arm.OperationMessage) error {
@@ -70,7 +70,12 @@ type stepPrinter struct {
 	name    string
 	mu      sync.Mutex
 	running []string
+	// succeeded holds the finished steps, which a deployment logs again each time it resumes after waiting.
+	succeeded map[stepID]bool
 }
+
+// stepID identifies a step in the events of a deployment.
+type stepID struct{ Deployment, Symbol, ID, Operation string }
 
 func (l *stepPrinter) label() string {
 	l.mu.Lock()
@@ -89,7 +94,10 @@ func (l *stepPrinter) label() string {
 func (l *stepPrinter) printMessage(m arm.OperationMessage) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	var e struct{ Deployment, Symbol, Operation, State, Text string }
+	var e struct {
+		stepID
+		State, Text string
+	}
 	if len(m.Event) > 0 && json.Unmarshal(m.Event, &e) == nil {
 		name := strings.TrimPrefix(e.Deployment+"/"+e.Symbol, "/")
 		if e.State == "Running" {
@@ -102,8 +110,11 @@ func (l *stepPrinter) printMessage(m arm.OperationMessage) {
 		} else {
 			l.running = slices.DeleteFunc(l.running, func(r string) bool { return r == name })
 		}
-		if e.Operation == "EvaluateDeploymentOutput" && e.State == "Succeeded" {
-			return
+		if e.State == "Succeeded" {
+			if e.Operation == "EvaluateDeploymentOutput" || l.succeeded[e.stepID] {
+				return
+			}
+			l.succeeded[e.stepID] = true
 		}
 	}
 	l.term.printLine(m.Text)

@@ -17,3 +17,14 @@ func TestTerminalShowsWarningsAndReasonsForWaiting(t *testing.T) {
 		t.Errorf("got %q, want %q", out.String(), want)
 	}
 }
+
+func TestResumedDeploymentShowsEachSuccessOnce(t *testing.T) {
+	var out strings.Builder
+	l := stepPrinter{term: &terminal{IOStreams: IOStreams{Err: &out}}, succeeded: map[stepID]bool{}}
+	for _, symbol := range []string{"app", "app", "web"} {
+		l.printMessage(arm.OperationMessage{Text: symbol, Event: []byte(`{"state":"Succeeded","symbol":"` + symbol + `"}`)})
+	}
+	if want := "app\nweb\n"; out.String() != want {
+		t.Errorf("got %q, want %q", out.String(), want)
+	}
+}
