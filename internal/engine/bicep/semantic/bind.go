@@ -241,7 +241,7 @@ func (b *binder) bind(n syntax.Node, s *Symbol) {
 // undefined reports a name that is neither declared nor one of the given built-in names.
 func (c *checker) undefined(span diag.Span, name string, builtin []string) {
 	code, hint := "BCP057", nearNameHint(name, builtin)
-	if hint != "" {
+	if diag.Suggest(name, builtin) != "" {
 		code = "BCP082"
 	}
 	if s := c.globals[name]; s != nil {
@@ -274,7 +274,7 @@ func (c *checker) nearSymbolHint(name string, symbols map[string]*Symbol) string
 
 // nearNameHint returns the end of a message that suggests one of the candidates, or "".
 func nearNameHint(name string, candidates []string) string {
-	if near := diag.Suggest(name, candidates); near != "" {
+	if near := cmp.Or(diag.Suggest(name, candidates), diag.SuggestSwapped(name, candidates)); near != "" {
 		return fmt.Sprintf("; did you mean %q?", near)
 	}
 	return ""
