@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -33,6 +34,14 @@ func rewriteStrings(got, older object, rewrite func(got, older string) string) (
 			}
 		}
 		return older
+	}
+	for key := range got {
+		for olderKey, value := range older {
+			if strings.HasPrefix(key, "[") && key != olderKey && rewrite(key, olderKey) == key {
+				delete(older, olderKey)
+				older[key], changed = value, true
+			}
+		}
 	}
 	for key := range older {
 		older[key] = walk(got[key], older[key])
@@ -185,4 +194,34 @@ func awaited(resources object, name string) map[string]bool {
 		}
 	}
 	return found
+}
+
+// ancestorDependencies accepts further entries in dependsOn if they have the type of a grandparent or its ancestors.
+func ancestorDependencies(got, older object) (changed bool) {
+	byName, _ := got["resources"].(object)
+	compare := func(got, older any) {
+		resource, _ := older.(object)
+		parentType, known := path.Dir(fmt.Sprint(resource["type"])), dependencies(older)
+		for _, entry := range dependencies(got) {
+			resourceType, _ := splitResourceID(entry)
+			if named, ok := byName[symbolOf(entry)].(object); ok {
+				resourceType = fmt.Sprint(named["type"])
+			}
+			if list, ok := resource["dependsOn"].([]any); ok && strings.HasPrefix(parentType, resourceType+"/") && !slices.Contains(known, entry) {
+				resource["dependsOn"], changed = append(list, entry), true
+			}
+		}
+	}
+	switch resources := older["resources"].(type) {
+	case object:
+		for name, resource := range resources {
+			compare(byName[name], resource)
+		}
+	case []any:
+		list, _ := got["resources"].([]any)
+		for i := range min(len(list), len(resources)) {
+			compare(list[i], resources[i])
+		}
+	}
+	return changed
 }

@@ -13,6 +13,8 @@ var releaseChanges = []releaseChange{
 	{"modules use a newer API version", moduleAPIVersion},
 	{"modules use a newer API version", moduleOutputVersion},
 	{"the scope of an extension resource is a whole id", absoluteScope},
+	{"a resource waits for a grandparent that it uses", ancestorDependencies},
+	{"the types of a function's parameters keep their descriptions", parameterDescriptions},
 	{"a resource does not wait for an existing one that it only names", existingDependencies},
 	{"list functions take a symbolic name, of which only the type is compared", listBySymbolicName},
 	{"dependsOn has the same entries in another order or number", dependencyOrder},
@@ -54,6 +56,24 @@ func declaredAlias(got, older object) (changed bool) {
 		for _, value := range resources {
 			if resource, _ := value.(object); resource["import"] == provider {
 				resource["import"] = alias
+			}
+		}
+	}
+	return changed
+}
+
+func parameterDescriptions(got, older object) (changed bool) {
+	gotParams, _ := got["parameters"].([]any)
+	params, _ := older["parameters"].([]any)
+	for i := range min(len(gotParams), len(params)) {
+		gotParam, _ := gotParams[i].(object)
+		param, _ := params[i].(object)
+		gotProperties, _ := gotParam["properties"].(object)
+		properties, _ := param["properties"].(object)
+		for name, value := range properties {
+			described, _ := gotProperties[name].(object)
+			if property, ok := value.(object); ok && older["output"] != nil && property["metadata"] == nil && described["metadata"] != nil {
+				property["metadata"], changed = described["metadata"], true
 			}
 		}
 	}
