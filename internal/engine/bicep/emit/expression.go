@@ -1,6 +1,7 @@
 package emit
 
 import (
+	"encoding/json"
 	"slices"
 	"strconv"
 
@@ -167,11 +168,20 @@ func (e *emitter) copyLoop(name Value, loop *syntax.For) *Object {
 	input := e.expr(loop.Body)
 	_, isObject := input.(*Object)
 	_, isString := input.(String)
-	_, isProperty := syntax.Unparen(loop.Body).(*syntax.Member)
+	_, isProperty := e.withoutAny(loop.Body).(*syntax.Member)
 	if plain := isObject && loop != e.valueLoop || isString && !isProperty; !plain {
 		input = computed{input}
 	}
 	return sizedObject(3).Add("name", name).Add("count", call("length", e.expr(loop.Source))).Add("input", input)
+}
+
+// withoutAny returns x without the parentheses and calls of any around it.
+func (e *emitter) withoutAny(x syntax.Expr) syntax.Expr {
+	x = syntax.Unparen(x)
+	if f := e.model.Builtin(x); f != nil && f.Name == "any" {
+		return e.withoutAny(x.(*syntax.Call).Args[0])
+	}
+	return x
 }
 
 func (e *emitter) unary(x *syntax.Unary) Value {
@@ -385,6 +395,8 @@ func constant(v any) Value {
 		return String(v)
 	case int64:
 		return Int(v)
+	case json.Number:
+		return computed{Number(v)}
 	case float64:
 		return computed{Number(strconv.FormatFloat(v, 'f', -1, 64))}
 	case bool:
