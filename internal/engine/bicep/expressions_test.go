@@ -135,6 +135,8 @@ func TestFaultyExpressionsAreMarked(t *testing.T) {
 		{`[toLowr(s), sys.toLowr(s), az.trim(s), s.trim(), n()]`, "BCP082 toLowr; BCP108 toLowr; BCP107 trim; BCP067 trim; BCP059 n"},
 		{`[for trim in names: trim(s)]`, "BCP265 trim"},
 		{`map(names, x => -x)`, "BCP070 x => -x"},
+		{`[string(az), {a: sys}, '${az}', az == 1]`, "BCP070 az; BCP036 sys; BCP041 az; BCP045 az"},
+		{`shallowMerge([{}, s])`, "BCP033 [{}, s]"},
 		{`sys.other`, "BCP053 other"},
 		{`filter(names, x => x)`, "BCP070 x => x"},
 		{`[add(1, 2), utcNow(), nameof(1), json('{')]`, "BCP069 add; BCP065 utcNow; BCP408 1; BCP186 '{'"},

@@ -54,7 +54,7 @@ func (c *checker) inferCall(x *syntax.Call) types.Type {
 	}
 	for i, arg := range x.Args {
 		if expected := o.Expected(args[:i]); expected != types.Any {
-			c.checkAssign(arg, expected)
+			c.checkArgument(arg, expected)
 		}
 	}
 	if f.Namespace != "" {
@@ -75,6 +75,23 @@ func (c *checker) inferCall(x *syntax.Call) types.Type {
 		return scope
 	}
 	return t
+}
+
+// checkArgument compares the bounds and parts of an argument with its parameter. Bicep reports a mismatch inside an
+// argument at the whole argument, which a copy of the type achieves because it belongs to no syntax.
+func (c *checker) checkArgument(x syntax.Expr, expected types.Type) {
+	source := c.typeOf(x)
+	switch t := source.(type) {
+	case *types.TupleType:
+		if _, ok := x.(*syntax.Array); ok {
+			source = &types.TupleType{Items: t.Items}
+		}
+	case *types.ObjectType:
+		if _, ok := x.(*syntax.Object); ok {
+			source = t.Clone()
+		}
+	}
+	assignment{c: c, firstFinding: len(c.Diagnostics)}.check(x, source, expected)
 }
 
 // argumentTypes returns the types of arguments, with any in place of an error so that the others are still checked.

@@ -158,7 +158,38 @@ func (c *checker) inferRef(x *syntax.Ref) types.Type {
 	if t == types.Error && s.Origin == nil && s.Kind != KindWildcard {
 		return c.fail(x.Span(), "BCP062", "the %s %q cannot be used until its errors are fixed", s.Kind, x.Name)
 	}
+	if s.Kind == KindNamespace || s.Kind == KindWildcard || s.Kind == KindThis {
+		if code := namespaceMisuse(x); code != "" {
+			return c.fail(x.Span(), code, "the namespace %q is not a value; use one of its members", x.Name)
+		}
+	}
 	return t
+}
+
+// namespaceMisuse returns the code for a namespace at x if the enclosing expression would take it for an object.
+// The whole value of a declaration is checked with that declaration.
+func namespaceMisuse(x syntax.Expr) string {
+	switch parent := x.Parent().(type) {
+	case *syntax.Paren:
+		return namespaceMisuse(parent)
+	case *syntax.Call:
+		if parent.X != x {
+			return "BCP070"
+		}
+	case *syntax.Property:
+		return "BCP036"
+	case *syntax.Binary:
+		if parent.Op == syntax.Equal || parent.Op == syntax.NotEqual || parent.Op == syntax.Coalesce {
+			return "BCP045"
+		}
+	case *syntax.Ternary:
+		if parent.Cond != x {
+			return "BCP041"
+		}
+	case *syntax.Array, *syntax.String, *syntax.Spread, *syntax.For, *syntax.Lambda, *syntax.NonNull:
+		return "BCP041"
+	}
+	return ""
 }
 
 // unknownName reports a name that nothing declares.
