@@ -177,3 +177,18 @@ func TestDiagnosticsDoNotShowEnvironmentVariables(t *testing.T) {
 		}
 	}
 }
+
+func TestExpressionsCompileToTheirARMForm(t *testing.T) {
+	for expression, want := range map[string]string{
+		`[loadJsonContent('large.json')]`:     `[json('18446744073709551616')]`,
+		`[for n in [1]: any(box.apiVersion)]`: `[string('2024-01-01')]`,
+	} {
+		result := bicep.Compile(&bicep.MemoryHost{Files: map[string]string{
+			"large.json": "18446744073709551616",
+			"main.bicep": "param p object\nresource box 'Demo.Store/boxes@2024-01-01' = {name: 'b'}\noutput o array = " + expression,
+		}}, "main.bicep")
+		if !strings.Contains(string(result.Template), want) {
+			t.Errorf("%s compiles to %s with %v, want %s in it", expression, result.Template, result.Diagnostics, want)
+		}
+	}
+}

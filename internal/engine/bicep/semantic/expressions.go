@@ -159,7 +159,7 @@ func (c *checker) inferRef(x *syntax.Ref) types.Type {
 		return c.fail(x.Span(), "BCP062", "the %s %q cannot be used until its errors are fixed", s.Kind, x.Name)
 	}
 	if s.Kind == KindNamespace || s.Kind == KindWildcard || s.Kind == KindThis {
-		if code := namespaceMisuse(x); code != "" {
+		if code := namespaceMisuse(x); code != "" && !c.File.IsParams {
 			return c.fail(x.Span(), code, "the namespace %q is not a value; use one of its members", x.Name)
 		}
 	}
@@ -327,7 +327,7 @@ func (c *checker) warnNullable(span diag.Span, t types.Type) {
 	}
 }
 
-// inBranch reports whether x lies in a branch of a conditional expression, whose condition may have excluded null.
+// inBranch reports whether x is in a branch of a conditional expression, whose condition may have excluded null.
 func inBranch(x syntax.Node) bool {
 	for ; x != nil; x = x.Parent() {
 		if ternary, ok := x.Parent().(*syntax.Ternary); ok && ternary.Cond != x {
