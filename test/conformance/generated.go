@@ -1,7 +1,10 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
+	"os"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -16,6 +19,7 @@ func generatedPrograms(s *session, t *tally) error {
 	if _, err := s.compiler(); err != nil {
 		return err
 	}
+	var sample []byte
 	for i := range uint64(s.programs) {
 		name := fmt.Sprintf("#%d", s.seed+i)
 		if !s.name.MatchString(name) {
@@ -29,6 +33,11 @@ func generatedPrograms(s *session, t *tally) error {
 		for _, note := range v.notes {
 			t.notes[note]++
 		}
+		if v.difference != "" {
+			t.notes["differ: "+causeOf(v.difference)]++
+		} else if !v.leftOut {
+			sample = fmt.Appendf(sample, "%d %s\n", s.seed+i, cmp.Or(v.codes[1], v.digest))
+		}
 		if v.difference != "" && s.name.String() != "" {
 			v.difference += "\n" + program.Reduce(func(smaller bicepgen.Program) bool {
 				w, err := s.compareProgram(smaller)
@@ -39,7 +48,33 @@ func generatedPrograms(s *session, t *tally) error {
 			t.record(name, v.difference)
 		}
 	}
-	return nil
+	if s.record == "" {
+		return nil
+	}
+	return os.WriteFile(s.record, sample, 0o644)
+}
+
+// knownCauses sorts the differences by their description. The programs still count as different.
+var knownCauses = [][2]string{
+	{"BCP(124|129|290) `@secure", "later Bicep has secure outputs"},
+	{"BCP(009|018|279|287|302|391|412) `(/\\*.*\\*/ )?var ", "later Bicep reads a type after the name of a variable"},
+	{"BCP12[12] ", "later Bicep uses constant names and conditions to find duplicates"},
+	{"missing error BCP(029|326) ", "0.29 reports a further error after a missing type"},
+	{"extra error BCP0[58]3 .* object \\| object", "later Bicep checks the properties of a union of objects"},
+	{"missing error BCP(033|070|076|137) .*type \"[^\"]* \\| ", "0.29 has a union where later Bicep has one type"},
+	{"extra error BCP332 `name:|missing error BCP035 `module .*\"name\"", "later Bicep has other rules for the names of modules"},
+	{"extra error BCP\\d+ `@", "Radial refuses a wrong or repeated decorator that 0.29 ignores"},
+	{", want .{0,45}copyIndex\\(\\)", "0.29 writes copyIndex() for the index in the scope of another loop"},
+	{", want .{0,45}any\\(", "0.29 writes a call of any(), which ARM does not have"},
+}
+
+func causeOf(difference string) string {
+	for _, cause := range knownCauses {
+		if regexp.MustCompile(cause[0]).MatchString(difference) {
+			return cause[1]
+		}
+	}
+	return "other causes"
 }
 
 // verdict is the outcome of comparing one program.
@@ -47,6 +82,7 @@ type verdict struct {
 	difference string
 	// codes holds the error codes of both compilers.
 	codes   [2]string
+	digest  string
 	notes   []string
 	leftOut bool
 }
@@ -76,6 +112,7 @@ func (s *session) compareProgram(program bicepgen.Program) (v verdict, err error
 	case want.Template == nil:
 		v.notes = []string{"refused with the same error codes"}
 	default:
+		v.digest = bicepgen.Digest(got.output)
 		var changes []string
 		if v.difference, changes = realbicep.DifferenceFromOlder(got.output, want.Template); v.difference != "" {
 			break

@@ -46,6 +46,7 @@ type session struct {
 	name, code   regexp.Regexp
 	show, edits  int
 	verbose      bool
+	record       string
 	programs     int
 	seed         uint64
 	real         *realbicep.Compiler
@@ -64,6 +65,7 @@ func main() {
 	flag.IntVar(&s.show, "show", 25, "print at most this many differences per suite")
 	flag.IntVar(&s.edits, "edits", 2000, "make this many single edits")
 	flag.IntVar(&s.programs, "programs", 10_000, "generate this many programs")
+	flag.StringVar(&s.record, "record", "", "write the outcomes of the generated programs that agree to this `file`")
 	flag.Uint64Var(&s.seed, "seed", 1, "seed of the random inputs")
 	flag.BoolVar(&s.verbose, "v", false, "also print the differences that Azure's types remove")
 	flag.Parse()

@@ -3,6 +3,9 @@
 package bicepgen
 
 import (
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
 	"math/rand/v2"
 	"regexp"
 	"slices"
@@ -39,6 +42,18 @@ func (p Program) Reduce(interesting func(Program) bool) Program {
 		return parts
 	}
 	return drop(strings.Split(strings.Join(drop(p), "\n"), "\n"))
+}
+
+var generatorMetadata = regexp.MustCompile(`"_generator":\{[^}]*\}`)
+
+// Digest returns a short hash of a template that ignores layout, the order of members and the generator's metadata.
+func Digest(template []byte) string {
+	var decoded any
+	if err := json.Unmarshal(template, &decoded); err != nil {
+		return err.Error()
+	}
+	canonical, _ := json.Marshal(decoded) // What was decoded from JSON can be encoded.
+	return fmt.Sprintf("%.6x", sha256.Sum256(generatorMetadata.ReplaceAll(canonical, nil)))
 }
 
 var supportFiles = map[string]string{

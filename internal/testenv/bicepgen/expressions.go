@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// kind is the type of an expression. In a pattern, # and the letter of a kind stand for an expression of that kind,
+// kind is the type of an expression. In a pattern, # and the letter of a kind mean an expression of that kind,
 // #v for one of any kind, and #+ and a letter declare a variable of a lambda for the rest of the pattern.
 type kind byte
 

@@ -158,17 +158,17 @@ func dependencyOrder(got, older object) bool {
 	return true
 }
 
-// existingDependencies accepts a dependsOn that has what an existing resource depends on in place of that resource.
+// existingDependencies accepts a dependsOn that has what an existing resource depends on beside it or in its place.
 func existingDependencies(got, older object) (changed bool) {
 	gotResources, _ := got["resources"].(object)
 	resources, _ := older["resources"].(object)
 	for name := range resources {
 		gotResource, _ := gotResources[name].(object)
 		resource, _ := resources[name].(object)
-		dropsExisting := slices.ContainsFunc(dependencies(resource), func(entry string) bool {
-			return isExisting(resources[symbolOf(entry)]) && !slices.Contains(dependencies(gotResource), entry)
-		})
-		if !dropsExisting || !maps.Equal(awaited(gotResources, name), awaited(resources, name)) {
+		entries := dependencies(resource)
+		usesExisting := slices.ContainsFunc(entries, func(entry string) bool { return isExisting(resources[symbolOf(entry)]) })
+		if !usesExisting || slices.Equal(entries, dependencies(gotResource)) ||
+			!maps.Equal(awaited(gotResources, name), awaited(resources, name)) {
 			continue
 		}
 		if resource["dependsOn"], changed = gotResource["dependsOn"], true; resource["dependsOn"] == nil {

@@ -14,7 +14,7 @@ var releaseChanges = []releaseChange{
 	{"modules use a newer API version", moduleOutputVersion},
 	{"the scope of an extension resource is a whole id", absoluteScope},
 	{"a resource waits for a grandparent that it uses", ancestorDependencies},
-	{"the types of a function's parameters keep their descriptions", parameterDescriptions},
+	{"the types in a function's signature keep their descriptions", parameterDescriptions},
 	{"a resource does not wait for an existing one that it only names", existingDependencies},
 	{"list functions take a symbolic name, of which only the type is compared", listBySymbolicName},
 	{"dependsOn has the same entries in another order or number", dependencyOrder},
@@ -63,8 +63,12 @@ func declaredAlias(got, older object) (changed bool) {
 }
 
 func parameterDescriptions(got, older object) (changed bool) {
+	if older["output"] == nil {
+		return false
+	}
 	gotParams, _ := got["parameters"].([]any)
 	params, _ := older["parameters"].([]any)
+	gotParams, params = append([]any{got["output"]}, gotParams...), append([]any{older["output"]}, params...)
 	for i := range min(len(gotParams), len(params)) {
 		gotParam, _ := gotParams[i].(object)
 		param, _ := params[i].(object)
@@ -72,7 +76,7 @@ func parameterDescriptions(got, older object) (changed bool) {
 		properties, _ := param["properties"].(object)
 		for name, value := range properties {
 			described, _ := gotProperties[name].(object)
-			if property, ok := value.(object); ok && older["output"] != nil && property["metadata"] == nil && described["metadata"] != nil {
+			if property, ok := value.(object); ok && property["metadata"] == nil && described["metadata"] != nil {
 				property["metadata"], changed = described["metadata"], true
 			}
 		}
