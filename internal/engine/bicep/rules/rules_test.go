@@ -40,7 +40,7 @@ func findings(source string) string {
 	var found []string
 	result := bicep.Compile(host, "main.bicep")
 	for _, d := range result.Diagnostics {
-		if d.Code != "BCP081" {
+		if d.Code != "BCP081" && d.Code != "BCP230" { // The resource types of the tests are made up.
 			found = append(found, d.Code+" "+result.Files[d.File].Text[d.Span.Start:d.Span.End])
 		}
 	}
