@@ -14,11 +14,13 @@ const importedFromShapes = `"metadata":{"__bicep_imported_from!":{"sourceTemplat
 var declarationCases = map[string]struct{ source, path, want string }{
 	"decorators": {"@description('d')\n@metadata({a: 1})\n@minLength(2)\n@secure()\nparam p string", "parameters/p",
 		`{"type":"securestring","metadata":{"a":1,"description":"d"},"minLength":2}`},
-	"sorted union":      {"param p 'b' | 'a' | null", "parameters/p", `{"type":"string","allowedValues":["a","b"],"nullable":true}`},
-	"array of literals": {"param p (2 | -1 | 10)[]", "parameters/p", `{"type":"array","allowedValues":[-1,10,2]}`},
-	"tuple":             {"param p [sys.int]", "parameters/p", `{"type":"array","prefixItems":[{"type":"int"}],"items":false}`},
-	"sealed":            {"@sealed()\nparam p {}", "parameters/p", `{"type":"object","properties":{},"additionalProperties":false}`},
-	"any":               {"param p any", "parameters/p", `{}`},
+	"indented description": {"@description('''a\r\n    b\n\n  c''')\nparam p int", "parameters/p/metadata/description", `"a\n  b\n\nc"`},
+	"ignored decorator":    {"type t = {\n@sys.allowed([1])\na: int\n}", "definitions/t/properties/a", `{"type":"int"}`},
+	"sorted union":         {"param p 'b' | 'a' | null", "parameters/p", `{"type":"string","allowedValues":["a","b"],"nullable":true}`},
+	"array of literals":    {"param p (2 | -1 | 10)[]", "parameters/p", `{"type":"array","allowedValues":[-1,10,2]}`},
+	"tuple":                {"param p [sys.int]", "parameters/p", `{"type":"array","prefixItems":[{"type":"int"}],"items":false}`},
+	"sealed":               {"@sealed()\nparam p {}", "parameters/p", `{"type":"object","properties":{},"additionalProperties":false}`},
+	"any":                  {"param p any", "parameters/p", `{}`},
 	"access through an alias": {"type a = {'x/y': {*: [int][]}}\ntype b = a\nparam p b['x/y'].*[*][0]", "parameters/p/$ref",
 		`"#/definitions/a/properties/x~1y/additionalProperties/items/prefixItems/0"`},
 	"nested discriminated union": {

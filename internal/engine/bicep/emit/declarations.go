@@ -73,7 +73,7 @@ func (e *emitter) userFunction(s *semantic.Symbol) *Object {
 		params[i] = e.schema(param.Type).Add("name", Text(param.Name.Name))
 	}
 	function := NewObject().Add("parameters", params).Add("output", e.schema(d.Result).Add("value", e.expr(d.Body)))
-	withMetadata(function, "description", e.decoratorValue(d, "description"))
+	withMetadata(function, "description", e.description(d))
 	if s.Exported && e.imports().isOwn(s) {
 		withMetadata(function, semantic.ExportKey, Bool(true))
 	}
@@ -104,7 +104,7 @@ func (e *emitter) exportMetadata(metadata *Object) {
 	var exported Array
 	for _, name := range slices.Sorted(maps.Keys(e.model.Exports)) {
 		if d, ok := e.model.Exports[name].Decl.(*syntax.VarDecl); ok {
-			entry := NewObject().Add("name", Text(name)).Add("description", e.decoratorValue(d, "description"))
+			entry := NewObject().Add("name", Text(name)).Add("description", e.description(d))
 			if d.Type != nil {
 				entry.Add("type", e.schema(d.Type))
 			}

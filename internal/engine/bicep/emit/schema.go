@@ -266,7 +266,27 @@ func (e *emitter) decorateSchema(schema *Object, n syntax.Node) *Object {
 		}
 		schema.Add("validate", args)
 	}
-	return withMetadata(schema, "description", e.decoratorValue(n, "description"))
+	return withMetadata(schema, "description", e.description(n))
+}
+
+// description returns the description of a node, or nil. Its lines after the first lose their common indentation.
+func (e *emitter) description(n syntax.Node) Value {
+	value := e.decoratorValue(n, "description")
+	text, _ := value.(String)
+	if !strings.ContainsAny(string(text), "\r\n") {
+		return value
+	}
+	lines := strings.Split(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(text)), "\n")
+	indent := len(text)
+	for _, line := range lines[1:] {
+		if line != "" {
+			indent = min(indent, len(line)-len(strings.TrimLeft(line, " \t")))
+		}
+	}
+	for i, line := range lines[1:] {
+		lines[i+1] = line[min(indent, len(line)):]
+	}
+	return String(strings.Join(lines, "\n"))
 }
 
 // decoratorValue returns the first argument of a decorator of a node, or nil.
