@@ -97,6 +97,7 @@ func compile(host bicep.Host, path string) (o outcome) {
 		if d.Severity == diag.Error && o.failure == "" && d.Code != "BCP104" {
 			o.failure = fmt.Sprintf("fails at %s:%d:%d %s %.160s", filepath.Base(d.File), at.Line, at.Column, d.Code, d.Message)
 		}
+		o.panicked = o.panicked || d.Code == bicep.CodeInternal
 		o.needsRegistry = o.needsRegistry || d.Code == "BCP190"
 	}
 	if o.output == nil && o.failure == "" {

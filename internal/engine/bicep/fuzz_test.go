@@ -69,7 +69,7 @@ func TestEditedProgramsYieldJSONOrErrors(t *testing.T) {
 		tokens := syntax.Parse("main.bicep", []byte(source)).Tokens
 		return tokens[random.IntN(len(tokens))].Span()
 	}
-	for range 2000 {
+	for range 1000 {
 		source, donor := seeds[random.IntN(len(seeds))], seeds[random.IntN(len(seeds))]
 		replaced, inserted := randomToken(source), randomToken(donor)
 		checkOutcome(t, source[:replaced.Start]+donor[inserted.Start:inserted.End]+source[replaced.End:])

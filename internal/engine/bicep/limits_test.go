@@ -40,18 +40,20 @@ func TestInputBeyondALimitIsRefusedWithAReason(t *testing.T) {
 		source string
 		others files
 	}{
-		"nested arrays":      {source: "var a = " + nested(deep, "[", "1", "]")},
-		"nested objects":     {source: "var a = " + nested(deep, "{a: ", "1", "}")},
-		"nested strings":     {source: "var a = " + nested(deep, "'${", "1", "}'")},
-		"nested types":       {source: "type a = " + nested(deep, "", "int", "[]")},
-		"nested resources":   {source: nested(deep, "resource r 'a.b/c@2024-01-01' = {\n", "", "}\n")},
-		"chain of operators": {source: "var a = " + nested(deep, "1 + ", "1", "")},
-		"chain of variables": {source: lines(deep, "var v% = v#") + "var v10000 = 1"},
-		"chain of types":     {source: lines(deep, "type t% = t#") + "type t10000 = int"},
-		"large file":         {source: strings.Repeat("var a = 1\n", 1_100_000)},
-		"chain of modules":   {module, fileChain(200, "module m 'm#.bicep' = {}")},
-		"doubling modules":   {module, fileChain(60, "module a 'm#.bicep' = {}\nmodule b 'm#.bicep' = {}")},
-		"doubling variables": {source: "var v0 = reference('a')\n" + lines(80, "var v# = [v%, v%]") + "output o array = v80"},
+		"nested arrays":          {source: "var a = " + nested(deep, "[", "1", "]")},
+		"nested objects":         {source: "var a = " + nested(deep, "{a: ", "1", "}")},
+		"nested strings":         {source: "var a = " + nested(deep, "'${", "1", "}'")},
+		"nested types":           {source: "type a = " + nested(deep, "", "int", "[]")},
+		"nested resources":       {source: nested(deep, "resource r 'a.b/c@2024-01-01' = {\n", "", "}\n")},
+		"chain of operators":     {source: "var a = " + nested(deep, "1 + ", "1", "")},
+		"chain of variables":     {source: lines(deep, "var v% = v#") + "var v10000 = 1"},
+		"chain of types":         {source: lines(deep, "type t% = t#") + "type t10000 = int"},
+		"many errors":            {source: lines(2100, "var v# = x")},
+		"long string used often": {source: "var s = '" + strings.Repeat("a", 1<<20) + "'\n" + lines(200, "var v# = s")},
+		"large file":             {source: strings.Repeat("var a = 1\n", 1_100_000)},
+		"chain of modules":       {module, fileChain(200, "module m 'm#.bicep' = {}")},
+		"doubling modules":       {module, fileChain(60, "module a 'm#.bicep' = {}\nmodule b 'm#.bicep' = {}")},
+		"doubling variables":     {source: "var v0 = reference('a')\n" + lines(80, "var v# = [v%, v%]") + "output o array = v80"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			result := compile(tc.source, tc.others)

@@ -115,12 +115,10 @@ func (a assignment) check(x syntax.Expr, source, target types.Type) types.Type {
 
 // exhausted counts a step and reports whether a bound has been passed. checkFile reports the position.
 func (a assignment) exhausted(x syntax.Expr) bool {
-	c := a.c
-	c.assignSteps++
-	if c.tooComplex == nil && (a.depth > maxTypeDepth || c.assignSteps > maxAssignSteps+assignStepsPerNode*c.File.NodeCount) {
-		c.tooComplex = x
+	if a.c.tooComplex == nil && a.depth > maxTypeDepth {
+		a.c.tooComplex = x
 	}
-	return c.tooComplex != nil
+	return !a.c.spend(1, x)
 }
 
 // checkParts compares the bounds, items or properties of a value that is of the right kind.

@@ -62,7 +62,6 @@ func (c *checker) prepareDeclarations() {
 		compared:      map[comparison]types.Type{},
 		patterns:      map[string]*regexp.Regexp{},
 	}
-	c.rejectInfiniteTypes()
 }
 
 // checkSymbol checks a declaration and returns the type of its symbol.

@@ -37,6 +37,7 @@ func (c *checker) declaredType(n syntax.Node) types.Type {
 	t := c.buildType(n)
 	c.typeDepth--
 	c.declared[n.ID()] = t
+	c.spend(scanCost(t), n)
 	return t
 }
 
@@ -182,7 +183,7 @@ func (c *checker) namedType(n *syntax.Ref) types.Type {
 
 func (c *checker) unknownType(name string, span diag.Span) types.Type {
 	names := slices.Clone(builtinTypeNames)
-	if len(c.Diagnostics) < maxHinted {
+	if c.hintWork += len(c.Symbols); c.hintWork <= maxHintWork {
 		for _, s := range c.Symbols {
 			if s.Kind == KindType {
 				names = append(names, s.Name)
@@ -267,6 +268,11 @@ func (c *checker) declaredUnion(n *syntax.UnionType) types.Type {
 	}
 	decorator := c.discriminatorOf(n)
 	if decorator == nil {
+		for _, member := range members {
+			if !c.spend(len(types.Members(member)), n) {
+				return types.Error
+			}
+		}
 		return types.Union(members...)
 	}
 	key, ok := types.StringValue(c.decoratorArgument(decorator))
@@ -335,7 +341,11 @@ func (c *checker) checkUnionMembers(n *syntax.UnionType) {
 		return
 	}
 	for _, member := range n.Members {
-		if !allLiteral(types.Members(c.declaredType(member))) {
+		values := types.Members(c.declaredType(member))
+		if slices.ContainsFunc(values, func(t types.Type) bool { return !c.spend(types.LiteralParts(t), member) }) {
+			return
+		}
+		if !allLiteral(values) {
 			c.errorf(member.Span(), "BCP293", "a member of a union must be a literal; for a union of objects, add @discriminator")
 		}
 	}

@@ -60,6 +60,9 @@ func (c *checker) importOne(s *Symbol, source *Model, name string, span diag.Spa
 
 // importAll makes s a wildcard import, whose type is an object of the exported variables.
 func (c *checker) importAll(s *Symbol, source *Model) {
+	if !c.spend(4*len(source.Exports), s.Decl) {
+		return
+	}
 	members := &types.ObjectType{Name: s.Name}
 	for _, name := range slices.Sorted(maps.Keys(source.Exports)) {
 		switch export := source.Exports[name]; export.Kind {

@@ -100,6 +100,7 @@ func (l *loader) loadBicep(path string, source []byte) *Model {
 	m.Config = cmp.Or(config, &Config{})
 
 	l.byPath[path], l.active = m, append(l.active, m)
+	c.prepareDeclarations()
 	c.declareFile()
 	l.active, l.finished = l.active[:len(l.active)-1], append(l.finished, m)
 
@@ -109,7 +110,7 @@ func (l *loader) loadBicep(path string, source []byte) *Model {
 	c.findExports()
 	c.checkTypes()
 	m.failed = m.Diagnostics.HasErrors()
-	if l.check != nil {
+	if l.check != nil && !c.halted() {
 		m.Diagnostics = append(m.Diagnostics, l.check(m)...)
 	}
 	m.finishDiagnostics()

@@ -147,6 +147,13 @@ func IsLiteral(t Type) bool {
 	return isLiteral(t, &budget)
 }
 
+// LiteralParts returns the number of parts of t that IsLiteral visits.
+func LiteralParts(t Type) int {
+	budget := maxVisits
+	isLiteral(t, &budget)
+	return maxVisits - budget
+}
+
 func isLiteral(t Type, budget *int) bool {
 	if *budget--; *budget < 0 {
 		return false
