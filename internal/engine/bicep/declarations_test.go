@@ -28,6 +28,8 @@ var declarationCases = map[string]struct{ source, path, want string }{
 		"parameters/p/discriminator/mapping", `{"a":{"$ref":"#/definitions/a"},"b":{"$ref":"#/definitions/b"},"c":{"$ref":"#/definitions/c"}}`},
 	"part of a resource type": {"param p resourceOutput<'Test.Rp/things@2024-01-01'>.properties.size", "parameters/p/metadata",
 		`{"__bicep_resource_derived_type!":{"source":"Test.Rp/things@2024-01-01#properties/properties/properties/size","output":true}}`},
+	"secure part of an unknown resource type": {"@secure()\nparam p resourceInput<'Test.Rp/things@2024-01-01'>.properties.login?",
+		"parameters/p/type", `"secureObject"`},
 	"exported function": {"@export()\nfunc f(n int) int => n", "functions",
 		`[{"namespace":"__bicep","members":{"f":{"parameters":[{"type":"int","name":"n"}],` +
 			`"output":{"type":"int","value":"[parameters('n')]"},"metadata":{"__bicep_export!":true}}}}]`},

@@ -20,6 +20,11 @@ func (c *checker) refine(n syntax.Decorable, t types.Type) types.Type {
 	var secure, loose types.Flags
 	if c.Decorator(n, "secure") != nil {
 		secure = types.Secure
+		if t == types.Any && c.isPartOfResource(typeSyntaxOf(n)) {
+			c.warnf(c.Decorator(n, "secure").Parent().Span(), "BCP440",
+				"this part of the resource has no known type, so it is taken as a secure object; if it is a string, declare it as one")
+			t = types.Object
+		}
 	}
 	if isParam {
 		loose = types.Loose
@@ -152,4 +157,13 @@ func (c *checker) rejectOnLiteral(call *syntax.Call, t types.Type) {
 	if _, union := t.(*types.UnionType); union || types.IsLiteral(t) {
 		c.errorf(call.Parent().Span(), "BCP295", "the type already lists its values; remove @%s", call.Name.Name)
 	}
+}
+
+// isPartOfResource reports whether a type is selected from resourceInput or resourceOutput.
+func (c *checker) isPartOfResource(n syntax.Type) bool {
+	if nullable, ok := n.(*syntax.NullableType); ok {
+		n = nullable.X
+	}
+	generic, _ := selectionRoot(n).(*syntax.GenericType)
+	return c.derived[generic] != nil
 }
