@@ -35,8 +35,6 @@ func (e *emitter) addModule(out *Object, m instance) {
 	properties.Add("mode", Text("Incremental")).Add("parameters", e.moduleParameters(m.Symbol))
 	properties.Add("extensionConfigs", e.moduleExtensionConfigs(m.Symbol))
 	switch file := m.Target; {
-	case file.TemplateSpecID != "":
-		properties.Add("templateLink", NewObject().Add("id", String(file.TemplateSpecID)))
 	case file.File == nil:
 		properties.Add("template", Raw(file.JSON))
 	default:

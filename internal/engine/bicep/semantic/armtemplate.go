@@ -29,13 +29,10 @@ type templateReader struct {
 	schemaTypes map[*template.Object]types.Type
 }
 
-func loadTemplate(path, reference string, source []byte) *Model {
+func loadTemplate(path string, source []byte) *Model {
 	m := &Model{Path: path, Config: &Config{}, TargetScope: types.ScopeResourceGroup, templateSymbols: map[templateKey]*Symbol{}}
 	r := &templateReader{Model: m, schemaTypes: map[*template.Object]types.Type{}}
 	root, err := template.ReadFile(source)
-	if strings.HasPrefix(reference, "ts:") || strings.HasPrefix(reference, "ts/") {
-		m.TemplateSpecID, root = template.Field[string](root, "id"), template.Field[any](root, "properties", "mainTemplate")
-	}
 	if object, ok := root.(*template.Object); ok {
 		m.JSON, err = object.MarshalJSON()
 	}

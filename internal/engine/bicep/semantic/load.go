@@ -76,7 +76,7 @@ func (l *loader) load(path, reference string) (*Model, error) {
 	if !isJSON && (extension == ".bicep" || !hasScheme(reference)) {
 		return l.loadBicep(path, source), nil
 	}
-	m := loadTemplate(path, reference, source)
+	m := loadTemplate(path, source)
 	l.byPath[path] = m
 	return m, nil
 }

@@ -12,13 +12,11 @@ import (
 type Model struct {
 	Path string
 	// File is nil for an ARM template, and JSON is nil for other files.
-	File *syntax.File
-	JSON []byte
-	// TemplateSpecID is the resource id of a template spec, which modules link to and do not embed.
-	TemplateSpecID string
-	Config         *Config
-	TargetScope    types.Scope
-	Diagnostics    diag.List
+	File        *syntax.File
+	JSON        []byte
+	Config      *Config
+	TargetScope types.Scope
+	Diagnostics diag.List
 
 	// Symbols holds every symbol of the file. Ordered holds the declarations, each after those that it depends on.
 	Symbols, Ordered []*Symbol
