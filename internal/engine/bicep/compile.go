@@ -14,7 +14,7 @@ import (
 )
 
 type (
-	// Host gives the compiler everything that lies outside the text of a file.
+	// Host gives the compiler everything outside the text of a file.
 	Host = semantic.Host
 	// HostError is an error of a Host with the code of the diagnostic that reports it.
 	HostError = semantic.HostError

@@ -42,7 +42,7 @@ func (h *MemoryHost) ReadFile(name string) ([]byte, error) {
 	return []byte(content), nil
 }
 
-// ReadDir returns the names of the entries of Files that lie directly in a directory.
+// ReadDir returns the names of the entries of Files that are directly in a directory.
 func (h *MemoryHost) ReadDir(dir string) ([]string, error) {
 	var names []string
 	for name := range h.Files {

@@ -109,8 +109,8 @@ func (set *importSet) emitterOf(s *semantic.Symbol) *emitter {
 	return e
 }
 
-// assignNames gives the declarations that are not imported by name one such as "_1.name", where the number stands
-// for the file. No Bicep name has a dot, so these cannot collide with the template's own.
+// assignNames gives the declarations that are not imported by name one such as "_1.name", where the number identifies
+// the file. No Bicep name has a dot, so these cannot collide with the template's own.
 func (set *importSet) assignNames() {
 	set.sortBy(func(s *semantic.Symbol) string { return set.source(s) + "_" + s.Name })
 	count := 0

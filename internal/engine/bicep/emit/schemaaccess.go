@@ -9,7 +9,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/bicep/types"
 )
 
-// derivedTypeKey is the member of a schema's metadata that names the part of a resource type that it stands for.
+// derivedTypeKey is the member of a schema's metadata that names the part of a resource type that it denotes.
 const derivedTypeKey = "__bicep_resource_derived_type!"
 
 // accessSchema returns the schema of a type that is taken from a namespace, a resource type or another type.

@@ -156,7 +156,7 @@ func (b *binder) lookup(name string) *Symbol {
 	return s
 }
 
-// this returns the symbol that `this` stands for at a node, or nil outside the body of a deployed resource.
+// this returns the symbol that `this` denotes at a node, or nil outside the body of a deployed resource.
 func (b *binder) this(n syntax.Node) *Symbol {
 	for s := b.owner; s != nil && s.Kind == KindResource; s = s.Parent {
 		if !s.Existing && s.Body != nil && s.Body.Span().Contains(n.Span()) {

@@ -4,7 +4,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/bicep/typeindex"
 )
 
-// Host gives the compiler everything that lies outside the text of a file. In each method, from is the path of the
+// Host gives the compiler everything outside the text of a file. In each method, from is the path of the
 // file that asks. An error that wraps a *HostError is reported with that code.
 type Host interface {
 	// Resolve returns the path of the file that a relative path or a reference with a scheme, such as "br:", names.

@@ -28,7 +28,7 @@ type loader struct {
 	byPath map[string]*Model
 	// active holds the files that are being loaded, the entry file first, and finished those that are checked.
 	active, finished []*Model
-	// cycles holds, for each file that lies on a cycle, the files of that cycle.
+	// cycles holds, for each file that is on a cycle, the files of that cycle.
 	cycles     map[*Model][]*Model
 	totalBytes int
 }

@@ -73,7 +73,7 @@ type Symbol struct {
 	// HasDefault marks a parameter with a default value, and Exported a declaration with @export().
 	HasDefault, Exported bool
 
-	// Origin is the declaration in another file that an imported name stands for.
+	// Origin is the declaration in another file that an imported name denotes.
 	Origin *Symbol
 	// Target is the file of a module, test, wildcard import or base. It is nil if the file could not be loaded.
 	Target *Model
@@ -104,7 +104,7 @@ type Symbol struct {
 	checking, tooDeep bool
 }
 
-// Definition returns the symbol that an imported name stands for, and any other symbol unchanged.
+// Definition returns the symbol that an imported name denotes, and any other symbol unchanged.
 func (s *Symbol) Definition() *Symbol {
 	if s.Origin != nil {
 		return s.Origin
