@@ -44,6 +44,9 @@ func readScope(s *semantic.Symbol) armScope {
 	if object, ok := s.Model.TypeOf(x).(*types.ObjectType); ok {
 		found := armScope{kind: object.Scope}
 		if origin, ok := object.Origin.(*syntax.Call); ok && len(origin.Args) > 0 {
+			if isRepeatedOutside(origin, s) {
+				return armScope{}
+			}
 			if found.kind != types.ScopeSubscription {
 				found.name = origin.Args[len(origin.Args)-1]
 			}
@@ -69,6 +72,18 @@ func readScope(s *semantic.Symbol) armScope {
 		found.kind = types.ScopeManagementGroup
 	}
 	return found
+}
+
+// isRepeatedOutside reports whether a node is part of a lambda, or of a loop other than that of s. The variables of
+// those have no value in s.
+func isRepeatedOutside(n syntax.Node, s *semantic.Symbol) bool {
+	for ; n != nil; n = n.Parent() {
+		switch n.(type) {
+		case *syntax.For, *syntax.Lambda:
+			return n != s.Value
+		}
+	}
+	return false
 }
 
 // isNamed reports whether the scope is given by name, and so may differ from that of the deployment.

@@ -180,7 +180,7 @@ func consumerOf(resource *semantic.Symbol, n syntax.Node) syntax.Node {
 	return outermost(n).Parent()
 }
 
-// sectionOf returns the name of the top-level property of a resource or module in which a node lies, or "".
+// sectionOf returns the name of the top-level property of a resource or module that contains a node, or "".
 func sectionOf(n syntax.Node) (name string) {
 	for ; n != nil; n = n.Parent() {
 		switch n := n.(type) {
