@@ -56,7 +56,7 @@ func (b *bench) bicep() error {
 
 // timesFaster sets the goal of a result as a factor by which it must beat its baseline, and evaluates it.
 func (f result) timesFaster(factor float64) result {
-	f.Goal, f.Met = fmt.Sprintf("≥ %.0f times faster (is %.0f)", factor, f.Baseline/f.Value), f.Value*factor <= f.Baseline
+	f.Goal, f.Met = fmt.Sprintf("≥ %.0f times faster (is %.1f)", factor, f.Baseline/f.Value), f.Value*factor <= f.Baseline
 	return f
 }
 
