@@ -137,6 +137,7 @@ func TestFaultyExpressionsAreMarked(t *testing.T) {
 		{`map(names, x => -x)`, "BCP070 x => -x"},
 		{`[string(az), {a: sys}, '${az}', az == 1]`, "BCP070 az; BCP036 sys; BCP041 az; BCP045 az"},
 		{`shallowMerge([{}, s])`, "BCP033 [{}, s]"},
+		{"1\nparam p bool = !string", "BCP072 string; BCP288 string"},
 		{`sys.other`, "BCP053 other"},
 		{`filter(names, x => x)`, "BCP070 x => x"},
 		{`[add(1, 2), utcNow(), nameof(1), json('{')]`, "BCP069 add; BCP065 utcNow; BCP408 1; BCP186 '{'"},
@@ -185,7 +186,7 @@ func TestExpressionsCompileToTheirARMForm(t *testing.T) {
 	} {
 		result := bicep.Compile(&bicep.MemoryHost{Files: map[string]string{
 			"large.json": "18446744073709551616",
-			"main.bicep": "param p object\nresource box 'Demo.Store/boxes@2024-01-01' = {name: 'b'}\noutput o array = " + expression,
+			"main.bicep": "resource box 'Demo.Store/boxes@2024-01-01' = {name: 'b'}\noutput o array = " + expression,
 		}}, "main.bicep")
 		if !strings.Contains(string(result.Template), want) {
 			t.Errorf("%s compiles to %s with %v, want %s in it", expression, result.Template, result.Diagnostics, want)

@@ -107,7 +107,9 @@ func (c *checker) checkDefault(decl *syntax.ParamDecl, t types.Type) {
 		c.errorf(span, "BCP326", "a nullable parameter defaults to null; remove the default value or the question mark")
 	}
 	syntax.Walk(decl.Default, func(n syntax.Node) bool {
-		if _, ok := n.(*syntax.Ref); ok && c.SymbolOf(n) != nil {
+		if ref, ok := n.(*syntax.Ref); ok && c.SymbolOf(n) == nil && slices.Contains(builtinTypeNames, ref.Name) {
+			c.errorf(n.Span(), "BCP072", "a default value can use only other parameters, not the type %q", ref.Name)
+		} else if ok && c.SymbolOf(n) != nil {
 			switch s := c.SymbolOf(n); s.Kind {
 			case KindVariable, KindResource, KindModule, KindType, KindTest, KindLocal:
 				c.errorf(n.Span(), "BCP072", "a default value can use only other parameters, not the %s %q", s.Kind, s.Name)

@@ -328,7 +328,7 @@ func (c *checker) checkTypeSyntax(root syntax.Type) types.Type {
 // several kinds as the items of an array.
 func (c *checker) checkUnionMembers(n *syntax.UnionType) {
 	t := c.declaredType(n)
-	if t == types.Error || c.discriminatorOf(n) != nil {
+	if t == types.Error || c.discriminatorOf(n) != nil || c.File.HasErrors(n) {
 		return
 	}
 	parent := n.Parent()
