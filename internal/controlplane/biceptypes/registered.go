@@ -1,48 +1,19 @@
 package biceptypes
 
 import (
-	"context"
 	"encoding/json"
 	"maps"
 	"slices"
 	"strings"
 	"sync"
 
-	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
-	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/bicep/typeindex"
 	"github.com/radial-project/radial/internal/engine/bicep/types"
 )
 
 // Lookup returns at least the schemas of a namespace, whose case does not matter, and all for the empty namespace.
 type Lookup func(namespace string) (manifest.Schemas, error)
-
-// Fetch is a [Lookup] that asks a server.
-func Fetch(ctx context.Context, api *client.Client, namespace string) (manifest.Schemas, error) {
-	if namespace == "" {
-		providers, err := api.Providers(ctx)
-		return schemasOf(providers...), err
-	}
-	provider, err := api.Provider(ctx, namespace)
-	if core.IsCode(err, core.CodeNotFound) {
-		return nil, nil
-	}
-	return schemasOf(provider), err
-}
-
-func schemasOf(providers ...arm.Provider) manifest.Schemas {
-	all := manifest.Schemas{}
-	for _, p := range providers {
-		for name, t := range p.ResourceTypes {
-			for version, a := range t.APIVersions {
-				all[p.Name+"/"+name+"@"+version] = a.Schema
-			}
-		}
-	}
-	return all
-}
 
 func withBuiltin(m *manifest.Manifest) Lookup {
 	return func(namespace string) (manifest.Schemas, error) {
