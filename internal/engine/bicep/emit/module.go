@@ -183,11 +183,10 @@ func (b *build) interfaceOf(file *semantic.Model) moduleInterface {
 	for _, s := range file.Params {
 		found.parameters[s.Name] = s.Type
 	}
-	seen := map[types.Type]bool{}
+	var secrets types.SecretFinder
 	for _, s := range file.Outputs {
-		if holdsSecret(s.Type, seen) {
+		if secrets.Contains(s.Type) {
 			found.secureOutputs[s.Name] = true
-			clear(seen)
 		}
 	}
 	b.interfaces[file] = found
@@ -196,30 +195,4 @@ func (b *build) interfaceOf(file *semantic.Model) moduleInterface {
 
 func (b *build) hasSecureOutput(file *semantic.Model) bool {
 	return len(b.interfaceOf(file).secureOutputs) > 0
-}
-
-// holdsSecret reports whether a type or any part of it is secure. It skips the types in seen, and adds to them.
-func holdsSecret(ref types.Ref, seen map[types.Type]bool) bool {
-	if ref == nil || seen[ref.Resolve()] {
-		return false
-	}
-	t := ref.Resolve()
-	seen[t] = true
-	if types.FlagsOf(t)&types.Secure != 0 {
-		return true
-	}
-	switch t := t.(type) {
-	case *types.ArrayType:
-		return holdsSecret(t.Item, seen)
-	case *types.TupleType:
-		return slices.ContainsFunc(t.Items, func(item types.Ref) bool { return holdsSecret(item, seen) })
-	case *types.UnionType:
-		return slices.ContainsFunc(t.Members, func(member types.Type) bool { return holdsSecret(member, seen) })
-	case *types.DiscriminatedType:
-		return slices.ContainsFunc(t.Variants, func(v types.Variant) bool { return holdsSecret(v.Type, seen) })
-	case *types.ObjectType:
-		return holdsSecret(t.Additional, seen) ||
-			slices.ContainsFunc(t.Properties, func(p types.Property) bool { return holdsSecret(p.Type, seen) })
-	}
-	return false
 }
