@@ -28,7 +28,7 @@ func recipePublish(f *factory) *cobra.Command {
 The folder of a Terraform module becomes an OpenTofu module package, without its state,
 its .tfvars files and its working folders.
 
-The command uses your Docker credentials (see docker login and DOCKER_CONFIG). It does not contact
+The command uses your Docker credentials (see docker login and DOCKER_CONFIG). It changes nothing in
 the control plane, which pulls the recipe when it runs.`,
 		Example: `  radial recipe publish --file redis.bicep --target registry.example.com/recipes/redis:1.0
   radial recipe publish --file ./redis --target registry.example.com/modules/redis:1.0`,
