@@ -171,7 +171,8 @@ func FuzzEmit(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, source string) {
 		result := compileMain(source)
-		if result.Diagnostics.HasErrors() == json.Valid(result.Template) {
+		panicked := slices.ContainsFunc(result.Diagnostics, func(d diag.Diagnostic) bool { return d.Code == bicep.CodeInternal })
+		if panicked || result.Diagnostics.HasErrors() == json.Valid(result.Template) {
 			t.Errorf("got %v with the template %s", result.Diagnostics, result.Template)
 		}
 	})
