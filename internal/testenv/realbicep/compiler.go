@@ -152,7 +152,7 @@ func (c *Compiler) BuildFiles(files map[string]string) (Answer, error) {
 			return Answer{}, err
 		}
 		defer os.RemoveAll(dir)
-		if err := WriteFiles(dir, files); err != nil {
+		if err := writeFiles(dir, files); err != nil {
 			return Answer{}, err
 		}
 		return c.build(filepath.Join(dir, "main.bicep"), true)
@@ -182,8 +182,8 @@ func (c *Compiler) cached(key string, build func() (Answer, error)) (Answer, err
 	return answer, os.WriteFile(path, data, 0o644)
 }
 
-// WriteFiles writes files, given by relative path, below dir.
-func WriteFiles(dir string, files map[string]string) error {
+// writeFiles writes files, given by relative path, below dir.
+func writeFiles(dir string, files map[string]string) error {
 	for name, text := range files {
 		path := filepath.Join(dir, name)
 		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte(text), 0o644)); err != nil {

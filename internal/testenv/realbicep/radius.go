@@ -122,7 +122,7 @@ func (c *Compiler) stage(files, archives map[string]string) (root string, err er
 			files[path.Join(path.Dir(source), name)] = content
 		}
 	}
-	if err := WriteFiles(root, files); err != nil {
+	if err := writeFiles(root, files); err != nil {
 		return "", err
 	}
 	// The first build unpacks the archives into the cache. The command "restore" of Bicep 0.29 crashes on them.

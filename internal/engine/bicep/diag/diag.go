@@ -13,7 +13,7 @@ type Span struct{ Start, End int }
 // To returns the span from the start of s to the end of last.
 func (s Span) To(last Span) Span { return Span{s.Start, last.End} }
 
-// Contains reports whether inner lies within s.
+// Contains reports whether inner is within s.
 func (s Span) Contains(inner Span) bool { return s.Start <= inner.Start && inner.End <= s.End }
 
 // Severity says whether a diagnostic stops the compilation.

@@ -28,7 +28,7 @@ func (p *parser) childResource() Node {
 	return p.declare(start, decorators, (*parser).resource)
 }
 
-// declare parses a declaration from its keyword on. Without a rule, the decorators stand alone.
+// declare parses a declaration from its keyword on. Without a rule, only the decorators remain.
 func (p *parser) declare(start int32, decorators Decorated, rule production) Node {
 	if rule == nil {
 		return finish(p, start, &MissingDecl{decl{Decorated: decorators, keyword: decorators.Decorators[0].Span()}})

@@ -81,7 +81,7 @@ func (f *File) TokensOf(n Node) []Token {
 	return f.Tokens[from(n.header().start):from(n.header().end)]
 }
 
-// HasErrors reports whether a syntax error lies within a node.
+// HasErrors reports whether a syntax error is within a node.
 func (f *File) HasErrors(n Node) bool {
 	if len(f.Diagnostics) == 0 {
 		return false

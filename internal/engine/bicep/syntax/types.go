@@ -3,7 +3,7 @@ package syntax
 const resourceTypeExample = "a resource type such as 'Radius.Core/applications@2025-08-01-preview'"
 
 // declaredType parses the type of a declaration, which unlike a nested type can be a resource type.
-// If inferred is set, the keyword `resource` may stand alone.
+// If inferred is set, the keyword `resource` needs no type after it.
 func (p *parser) declaredType(inferred bool) Type {
 	if p.text(p.tok) != "resource" || p.peek(1).Kind == Less {
 		return p.unionType()
