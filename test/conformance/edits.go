@@ -16,7 +16,7 @@ import (
 	"github.com/radial-project/radial/internal/testenv/realbicep"
 )
 
-// singleEdits changes one token or line of a valid file. An edit agrees if both compilers report exactly the same errors.
+// singleEdits changes one token or line of a valid file. An edit agrees if all errors have the same codes and positions.
 func singleEdits(s *session, t *tally) error {
 	azure, err := s.azureTypes()
 	if err != nil {
@@ -69,7 +69,8 @@ func withoutLowered(differing []matched, t *tally) (rest []matched) {
 		lowered := func(other matched) bool {
 			return other.verdict == "extra" && !isError(other.finding) && other.Code == m.Code && other.Line == m.Line && other.Column == m.Column
 		}
-		if isError(m.finding) && slices.Contains([]string{"BCP037", "BCP053", "BCP083", "BCP089"}, m.Code) && slices.ContainsFunc(differing, lowered) {
+		if isError(m.finding) && slices.Contains([]string{"BCP037", "BCP053", "BCP083", "BCP089"}, m.Code) &&
+			slices.ContainsFunc(differing, lowered) {
 			t.notes["errors about unknown properties agree in code and position, but are now warnings"]++
 		} else {
 			rest = append(rest, m)
@@ -114,7 +115,8 @@ func (s *session) editableFiles() ([]*syntax.File, error) {
 	return files, nil
 }
 
-var insertions = append(strings.Fields(`{ } [ ] ( ) , . : :: ? ! = => == + - * && ?? | @ ... ' " ${ \ 1 'x' true null [] {} x if for`), "\n")
+var insertions = append(strings.Fields(`{ } [ ] ( ) , . : :: ? ! = => == + - * && ?? | @ ... ' " ${ \ 1 'x' true null [] {} x if for`),
+	"\n")
 
 // edit returns the text of f with one random change, and a description of the change.
 func edit(f *syntax.File, random *rand.Rand) (text, change string) {

@@ -93,7 +93,7 @@ func (s *session) run(only string) error {
 			failures = append(failures, fmt.Errorf("%s: %w", suite.name, err))
 		case t.total > 0:
 			summary.WriteString(t.String())
-			if t.share() < suite.minimum {
+			if t.share() < suite.minimum && !t.incomplete {
 				failures = append(failures, fmt.Errorf("%s: less than %g %% agree", suite.name, suite.minimum))
 			}
 		case s.name.String() == "" && s.code.String() == "":

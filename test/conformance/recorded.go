@@ -62,6 +62,9 @@ func publicModules(s *session, t *tally) error {
 	if err != nil {
 		return err
 	}
+	if t.incomplete = os.Getenv("BICEP_TYPES_AZ_CHECKOUT") == ""; t.incomplete {
+		t.notes["checkout left out, so the minimum does not apply: BICEP_TYPES_AZ_CHECKOUT is not set"]++
+	}
 	for _, name := range names {
 		source := strings.TrimSuffix(name, ".json") + ".bicep"
 		if !s.name.MatchString(source) {

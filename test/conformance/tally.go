@@ -17,6 +17,8 @@ type tally struct {
 	notes map[string]int
 	// faults fail the run whatever the share is.
 	faults []error
+	// incomplete is set if an input is missing without which the minimum cannot be reached.
+	incomplete bool
 }
 
 // record counts a comparison, and prints its difference if there is one.
