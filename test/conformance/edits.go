@@ -52,7 +52,6 @@ func singleEdits(s *session, t *tally) error {
 			t.faults = append(t.faults, fmt.Errorf("%s %s: %s", name, change, got.failure))
 		}
 		differing := slices.DeleteFunc(s.match(got.findings, want.Diagnostics), func(m matched) bool { return m.verdict == "" })
-		differing = withoutLowered(differing, t)
 		if i := slices.IndexFunc(differing, func(m matched) bool { return isError(m.finding) }); i >= 0 {
 			t.record(name, change+" "+differing[i].describe(strings.Split(text, "\n")))
 		} else {
@@ -60,23 +59,6 @@ func singleEdits(s *session, t *tally) error {
 		}
 	}
 	return nil
-}
-
-// withoutLowered drops the errors about unknown properties for which Radial has a warning with the same code and
-// position. Later releases of Bicep lowered them for resources, because the types of resources can be incomplete.
-func withoutLowered(differing []matched, t *tally) (rest []matched) {
-	for _, m := range differing {
-		lowered := func(other matched) bool {
-			return other.verdict == "extra" && !isError(other.finding) && other.Code == m.Code && other.Line == m.Line && other.Column == m.Column
-		}
-		if isError(m.finding) && slices.Contains([]string{"BCP037", "BCP053", "BCP083", "BCP089"}, m.Code) &&
-			slices.ContainsFunc(differing, lowered) {
-			t.notes["errors about unknown properties agree in code and position, but are now warnings"]++
-		} else {
-			rest = append(rest, m)
-		}
-	}
-	return rest
 }
 
 func withoutLinter(text string) map[string]string {
