@@ -1,5 +1,27 @@
 package main
 
-// A scratch image has no root certificates, so the program embeds a fallback set. The system's roots
-// (SSL_CERT_FILE, SSL_CERT_DIR) take precedence if there are any.
-import _ "golang.org/x/crypto/x509roots/fallback"
+import (
+	"crypto/x509"
+	"os"
+
+	"golang.org/x/crypto/x509roots/fallback/bundle"
+)
+
+// systemBundle is where most Linux distributions keep their root certificates.
+const systemBundle = "/etc/ssl/certs/ca-certificates.crt"
+
+// init provides root certificates for systems that have none, such as an image built from scratch. The system's own
+// take precedence. Parsing the embedded ones is a noticeable part of a short command, so it is skipped where they
+// would not be used.
+func init() {
+	if info, err := os.Stat(systemBundle); err == nil && info.Size() > 0 && os.Getenv("SSL_CERT_FILE") == "" {
+		return
+	}
+	pool := x509.NewCertPool()
+	for root := range bundle.Roots() {
+		if certificate, err := x509.ParseCertificate(root.Certificate); err == nil {
+			pool.AddCertWithConstraint(certificate, root.Constraint)
+		}
+	}
+	x509.SetFallbackRoots(pool)
+}
