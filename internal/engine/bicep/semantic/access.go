@@ -273,7 +273,14 @@ func (c *checker) indexed(x *syntax.Index, base, index types.Type) types.Type {
 		return c.badIndex(x, x.X.Span(), "BCP076", "a value of type %s cannot be indexed; only arrays and objects can", base)
 	}
 	var items []types.Type
+	untyped := slices.ContainsFunc(types.Members(base), func(t types.Type) bool {
+		array, ok := t.(*types.ArrayType)
+		return ok && array.Item.Resolve() == types.Any
+	})
 	for _, member := range types.Members(base) {
+		if _, tuple := member.(*types.TupleType); tuple && untyped {
+			continue // The untyped array includes the tuple, as in `list ?? []`.
+		}
 		reported, faults := len(c.Diagnostics), len(c.faults)
 		items = append(items, c.indexed(x, types.Body(member), index))
 		if len(c.faults) > faults {
