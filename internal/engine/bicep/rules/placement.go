@@ -82,6 +82,9 @@ func (c *checker) call(n *syntax.Call, at position) {
 		c.checkResourceOutput(n, n.X)
 		inner = at.needing(needArgument)
 	}
+	if n.Name.Name == "validate" && is[*syntax.Decorator](n.Parent()) {
+		inner = at.needing(needPredicate)
+	}
 	c.visit(n.X, at)
 	before := c.lambdaVariables
 	for _, argument := range n.Args {

@@ -22,6 +22,7 @@ const (
 	needArgument
 	needFunction
 	needExtension
+	needPredicate
 )
 
 // reasons has the code and the subject of the diagnostic for each bit of need.
@@ -33,6 +34,7 @@ var reasons = [...]struct{ code, subject string }{
 	{"BCP181", "an argument of a function that reads a resource"},
 	{"BCP341", "the body of a function"},
 	{"BCP444", "the configuration of an extension"},
+	{"BCP432", "the condition of @validate"},
 }
 
 func (at position) needing(n need) position {
