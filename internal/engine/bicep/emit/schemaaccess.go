@@ -9,9 +9,6 @@ import (
 	"github.com/radial-project/radial/internal/engine/bicep/types"
 )
 
-// derivedTypeKey is the member of a schema's metadata that names the part of a resource type that it denotes.
-const derivedTypeKey = "__bicep_resource_derived_type!"
-
 // accessSchema returns the schema of a type that is taken from a namespace, a resource type or another type.
 func (e *emitter) accessSchema(n syntax.Type) *Object {
 	t := e.model.DeclaredType(n)
@@ -37,7 +34,7 @@ func (e *emitter) accessSchema(n syntax.Type) *Object {
 	case "resourceOutput":
 		origin = NewObject().Add("source", origin).Add("output", Bool(true))
 	}
-	return withMetadata(schemaOfKind("object"), derivedTypeKey, origin)
+	return withMetadata(schemaOfKind("object"), semantic.DerivedTypeKey, origin)
 }
 
 // partSchema returns a schema that points to the part of whole at the given path. The part is of type t.
@@ -50,13 +47,13 @@ func (e *emitter) partSchema(whole syntax.Type, t types.Type, path ...string) *O
 		suffix += "/" + strings.ReplaceAll(strings.ReplaceAll(segment, "~", "~0"), "/", "~1")
 	}
 	pointer, target := e.followReferences(e.schema(whole))
-	if origin := schemaAt(target, "metadata").Get(derivedTypeKey); origin != nil {
-		return withMetadata(schemaOfKind(kindName(t)), derivedTypeKey, extendOrigin(origin, suffix))
+	if origin := schemaAt(target, "metadata").Get(semantic.DerivedTypeKey); origin != nil {
+		return withMetadata(schemaOfKind(kindName(t)), semantic.DerivedTypeKey, extendOrigin(origin, suffix))
 	}
 	return schemaReference(pointer + suffix)
 }
 
-// extendOrigin appends steps to the pointer in the value of derivedTypeKey.
+// extendOrigin appends steps to the pointer in the value of semantic.DerivedTypeKey.
 func extendOrigin(origin Value, suffix string) Value {
 	if object, ok := origin.(*Object); ok {
 		return NewObject().Add("source", extendOrigin(object.Get("source"), suffix)).Add("output", object.Get("output"))

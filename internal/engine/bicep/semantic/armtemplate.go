@@ -41,6 +41,7 @@ func loadTemplate(path string, source []byte) *Model {
 		return m
 	}
 	r.readScope(template.Field[string](root, "$schema"))
+	m.hasDerivedFault = findDerivedFault(root, func(any) {}).code != ""
 	r.readTypes(root)
 	r.readFunctions(root)
 	r.readVariables(root)

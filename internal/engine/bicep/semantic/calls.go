@@ -132,6 +132,8 @@ func (c *checker) declaredFunction(x *syntax.Call, s *Symbol) *builtins.Function
 	if s.Kind != KindFunction {
 		if hidden := c.globalFunction(s.Name); hidden != nil && x.X == nil {
 			c.fail(x.Name.Span(), "BCP265", "the %s %q hides a function; call it as %s.%[2]s(...)", s.Kind, s.Name, hidden.Namespace)
+		} else if item, ok := s.Decl.(*syntax.ImportItem); ok && s.Kind == KindInvalid && item.Alias != nil {
+			c.fail(x.Name.Span(), "BCP057", "%q could not be imported; correct the import first", s.Name)
 		} else {
 			c.fail(x.Name.Span(), "BCP059", "the %s %q is not a function", s.Kind, s.Name)
 		}

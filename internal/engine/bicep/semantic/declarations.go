@@ -196,9 +196,11 @@ func (c *checker) checkBody(s *Symbol) types.Type {
 
 // warnUntypedReferences reports the first parameter or output of a module that refers to a resource of an unknown type.
 func (c *checker) warnUntypedReferences(module *Symbol) {
-	for _, s := range slices.Concat(module.Target.Params, module.Target.Outputs) {
+	path, values := module.Decl.(*syntax.ModuleDecl).Path.Span(), slices.Concat(module.Target.Params, module.Target.Outputs)
+	c.warnDerivedTypes(path, module.Target, values...)
+	for _, s := range values {
 		if resource := s.ResourceType(); resource != nil && resource.Untyped && !isMicrosoftType(resource.Name) {
-			c.warnf(module.Decl.(*syntax.ModuleDecl).Path.Span(), "BCP230",
+			c.warnf(path, "BCP230",
 				"the properties of the %s %q are not checked, because the type %s is not known", s.Kind, s.Name, resource)
 			return
 		}
@@ -247,7 +249,9 @@ func (c *checker) checkFile() {
 			c.checkAssign(decl.Value, oneOfStrings(scopes...))
 		case *syntax.MissingDecl:
 			c.checkDanglingDecorators(decl)
-		case *syntax.UsingDecl, *syntax.ExtendsDecl, *syntax.ImportDecl:
+		case *syntax.ImportDecl:
+			c.checkImportDecorators(decl)
+		case *syntax.UsingDecl, *syntax.ExtendsDecl:
 			c.checkDecorators(decl, types.Any)
 		}
 	}

@@ -328,7 +328,7 @@ func (c *checker) checkTypeSyntax(root syntax.Type) types.Type {
 // several kinds as the items of an array.
 func (c *checker) checkUnionMembers(n *syntax.UnionType) {
 	t := c.declaredType(n)
-	if t == types.Error || c.discriminatorOf(n) != nil || c.File.HasErrors(n) {
+	if t == types.Error || c.discriminatorOf(n) != nil {
 		return
 	}
 	parent := n.Parent()
@@ -336,7 +336,11 @@ func (c *checker) checkUnionMembers(n *syntax.UnionType) {
 		parent = paren.Parent()
 	}
 	_, inArray := parent.(*syntax.ArrayType)
-	if types.Kind(t) == nil && (!inArray || slices.ContainsFunc(types.Members(t), types.IsArray)) {
+	unparsed := slices.ContainsFunc(n.Members, func(member syntax.Type) bool {
+		_, bad := member.(*syntax.Bad)
+		return bad
+	})
+	if !unparsed && types.Kind(t) == nil && (!inArray || slices.ContainsFunc(types.Members(t), types.IsArray)) {
 		c.errorf(n.Span(), "BCP294", "the members of a union must be all strings, all integers, all booleans, all arrays or all objects")
 		return
 	}

@@ -99,7 +99,7 @@ func (c *checker) checkDecorators(n syntax.Decorable, t types.Type) {
 		c.errorf(diag.Span{Start: start, End: start + 1}, "BCP130", "this declaration takes no decorators; remove them")
 		return
 	}
-	valid, counts := make([]*syntax.Call, 0, 8), map[string]int{}
+	valid, counts, unqualified := make([]*syntax.Call, 0, 8), map[string]int{}, map[string]int{}
 	for _, decorator := range decorators {
 		call, rule := c.resolveDecorator(decorator)
 		if rule == nil || !c.checkDecoratorArguments(call, rule) {
@@ -107,6 +107,9 @@ func (c *checker) checkDecorators(n syntax.Decorable, t types.Type) {
 		}
 		valid = append(valid, call)
 		counts[call.Name.Name]++
+		if call.X == nil {
+			unqualified[call.Name.Name]++
+		}
 		if t := types.NonNull(t); t != types.Error {
 			if rule.target != nil && !types.Assignable(t, rule.target) {
 				c.errorf(decorator.Span(), "BCP124", "@%s applies to %s, not to %s", call.Name.Name, rule.target, t)
@@ -116,8 +119,24 @@ func (c *checker) checkDecorators(n syntax.Decorable, t types.Type) {
 		}
 	}
 	for _, call := range valid {
+		// Bicep accepts a repetition that is written with its namespace.
+		severity := diag.Warning
+		if call.X == nil && unqualified[call.Name.Name] > 1 {
+			severity = diag.Error
+		}
 		if counts[call.Name.Name] > 1 {
-			c.errorf(call.Parent().Span(), "BCP166", "@%s is given more than once; keep one", call.Name.Name)
+			c.Diagnostics.Addf(severity, call.Parent().Span(), "BCP166", "@%s is given more than once; keep one", call.Name.Name)
+		}
+	}
+}
+
+// checkImportDecorators only warns of faults, because Bicep ignores the decorators of an import.
+func (c *checker) checkImportDecorators(decl *syntax.ImportDecl) {
+	first := len(c.Diagnostics)
+	c.checkDecorators(decl, types.Any)
+	for i := first; i < len(c.Diagnostics); i++ {
+		if d := &c.Diagnostics[i]; d.Severity == diag.Error && decl.Span().Contains(d.Span) {
+			d.Severity = diag.Warning
 		}
 	}
 }

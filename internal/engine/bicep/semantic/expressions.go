@@ -159,7 +159,7 @@ func (c *checker) inferRef(x *syntax.Ref) types.Type {
 		return c.fail(x.Span(), "BCP062", "the %s %q cannot be used until its errors are fixed", s.Kind, x.Name)
 	}
 	if s.Kind == KindNamespace || s.Kind == KindWildcard || s.Kind == KindThis {
-		if code := namespaceMisuse(x); code != "" && !c.File.IsParams {
+		if code := c.namespaceMisuse(x); code != "" && !c.File.IsParams {
 			return c.fail(x.Span(), code, "the namespace %q is not a value; use one of its members", x.Name)
 		}
 	}
@@ -168,11 +168,14 @@ func (c *checker) inferRef(x *syntax.Ref) types.Type {
 
 // namespaceMisuse returns the code for a namespace at x if the enclosing expression would take it for an object.
 // The whole value of a declaration is checked with that declaration.
-func namespaceMisuse(x syntax.Expr) string {
+func (c *checker) namespaceMisuse(x syntax.Expr) string {
 	switch parent := x.Parent().(type) {
 	case *syntax.Paren:
-		return namespaceMisuse(parent)
+		return c.namespaceMisuse(parent)
 	case *syntax.Call:
+		if f := c.calls[parent]; f != nil && len(f.Overloads) > 1 && len(parent.Args) > 0 && parent.Args[0] == x {
+			return "BCP048"
+		}
 		if parent.X != x {
 			return "BCP070"
 		}
@@ -186,7 +189,11 @@ func namespaceMisuse(x syntax.Expr) string {
 		if parent.Cond != x {
 			return "BCP041"
 		}
-	case *syntax.Array, *syntax.String, *syntax.Spread, *syntax.For, *syntax.Lambda, *syntax.NonNull:
+	case *syntax.For:
+		if parent.Source != x {
+			return "BCP041"
+		}
+	case *syntax.Array, *syntax.String, *syntax.Spread, *syntax.Lambda, *syntax.NonNull:
 		return "BCP041"
 	}
 	return ""

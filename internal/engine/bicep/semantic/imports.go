@@ -55,6 +55,7 @@ func (c *checker) importOne(s *Symbol, source *Model, name string, span diag.Spa
 		c.errorf(span, "BCP373", "cannot import %q, because the template has several exports with that name", name)
 	default:
 		s.Kind, s.Origin, s.Type = origin.Kind, origin, origin.Type
+		c.warnDerivedTypes(span, source, origin)
 	}
 }
 
@@ -65,6 +66,7 @@ func (c *checker) importAll(s *Symbol, source *Model) {
 	}
 	members := &types.ObjectType{Name: s.Name}
 	for _, name := range slices.Sorted(maps.Keys(source.Exports)) {
+		c.warnDerivedTypes(s.Decl.Span(), source, source.Exports[name])
 		switch export := source.Exports[name]; export.Kind {
 		case KindVariable:
 			members.Properties = append(members.Properties, types.Property{Name: name, Type: export.Type, Flags: types.ReadOnly | types.Required})

@@ -38,6 +38,8 @@ type Model struct {
 
 	globals         map[string]*Symbol
 	templateSymbols map[templateKey]*Symbol
+	// hasDerivedFault is set if an ARM template has a derivedFault anywhere.
+	hasDerivedFault bool
 	// bindings and nodeTypes are indexed by node id.
 	bindings  []*Symbol
 	nodeTypes []types.Type

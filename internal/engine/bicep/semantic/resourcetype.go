@@ -50,11 +50,21 @@ func (c *checker) resourceTypeText(x syntax.Expr) (string, bool) {
 			return "", false
 		}
 	}
-	if _, name, version := splitResourceType(text); !validTypeName(name) || strings.Contains(text, "@") && !validVersion(version) {
-		c.errorf(x.Span(), "BCP029", "invalid resource type; write it as 'namespace/type@version'")
-		return "", false
+	if validResourceType(text) {
+		return text, true
 	}
-	return text, true
+	code := "BCP029"
+	prefix, _, _ := splitResourceType(text)
+	if s := c.Lookup(prefix); prefix != "" && (s == nil || s.Kind != KindNamespace) {
+		code = "BCP208"
+	}
+	c.errorf(x.Span(), code, "invalid resource type; write it as 'namespace/type@version'")
+	return "", false
+}
+
+func validResourceType(text string) bool {
+	_, name, version := splitResourceType(text)
+	return validTypeName(name) && (!strings.Contains(text, "@") || validVersion(version))
 }
 
 // splitResourceType takes "extension:name@version" apart. Only the name is required.
