@@ -63,7 +63,7 @@ var knownCauses = [][2]string{
 	{"extra error BCP0[58]3 .* object \\| object", "later Bicep checks the properties of a union of objects"},
 	{"missing error BCP(033|070|076|137) .*type \"[^\"]* \\| ", "0.29 has a union where later Bicep has one type"},
 	{"extra error BCP332 `name:|missing error BCP035 `module .*\"name\"", "later Bicep has other rules for the names of modules"},
-	{"extra error BCP\\d+ `@", "Radial refuses a wrong or repeated decorator that 0.29 ignores"},
+	{"extra error BCP\\d+ `@", "Radial reports further errors in a decorator"},
 	{", want .{0,45}copyIndex\\(\\)", "0.29 writes copyIndex() for the index in the scope of another loop"},
 	{", want .{0,45}any\\(", "0.29 writes a call of any(), which ARM does not have"},
 }
