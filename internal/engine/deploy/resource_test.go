@@ -116,7 +116,7 @@ func TestDeployHonorsResourceOptions(t *testing.T) {
 	t.Run("waitUntil", func(t *testing.T) {
 		s := newFixture(t)
 		s.backend.after = func(call string) error {
-			if len(s.backend.calls("get")) == 3 { // The object becomes ready after the third poll.
+			if strings.HasPrefix(call, "get") && len(s.backend.calls("get")) == 3 { // The object becomes ready after the third poll.
 				s.backend.mu.Lock()
 				s.backend.objects["main/ns/a"].body["data"] = map[string]any{"ready": "yes"}
 				s.backend.mu.Unlock()
