@@ -2,7 +2,6 @@ package cli
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -158,7 +157,7 @@ func deployParameters(ctx context.Context, f *factory, t *template.Template, o p
 	var missing []string
 	for _, p := range t.Parameters() {
 		if p.Required && !g.has(p.Name) {
-			missing = append(missing, fmt.Sprintf("%s (%s)", p.Name, cmp.Or(p.Type, "user-defined type")))
+			missing = append(missing, fmt.Sprintf("%s (%s)", p.Name, p.Type))
 		}
 	}
 	if len(missing) > 0 && !o.partial {
@@ -209,7 +208,7 @@ func parameterValue(p template.Parameter, value string) (any, error) {
 		}
 		return nil, usagef("%s: parameter %s must be true or false", from, p.Name)
 	}
-	if p.Type == "" { // A user-defined type may be a string.
+	if p.Type == "any" {
 		v, err := jsonOrText(value)
 		if err != nil {
 			return nil, usagef("%s: %w", from, err)

@@ -268,7 +268,9 @@ func (n *node) loadState(ctx context.Context) error {
 	if n.res.Existing && ctx.Err() == nil {
 		e := n.event("Read", "Succeeded", "")
 		e.Duration = r.e.opts.Now().Sub(start)
-		if err != nil {
+		if n.res.NullIfNotFound() && core.IsCode(err, core.CodeNotFound) {
+			e.Text = n.name() + " does not exist and reads as null"
+		} else if err != nil {
 			e.State, e.Error = "Failed", core.AsError(redact.From(ctx).Error(err))
 		}
 		r.emit(e)

@@ -46,6 +46,9 @@ func (r *Resource) CheckBodyFields(allowed []string) error {
 }
 
 func unknownFieldError(m *node, what string, allowed []string) error {
+	if m.key == "validate" {
+		return m.errorf(`the constraint "validate" (@validate in Bicep) is not supported: check the value with fail() instead`)
+	}
 	hint := didYouMean(m.key, allowed)
 	if hint == "" {
 		hint = " (allowed: " + strings.Join(allowed, ", ") + ")"
@@ -55,4 +58,13 @@ func unknownFieldError(m *node, what string, allowed []string) error {
 
 func containsFold(names []string, name string) bool {
 	return slices.ContainsFunc(names, func(n string) bool { return strings.EqualFold(n, name) })
+}
+
+// declaredName returns the name of a property or of a nested deployment's parameter. Bicep writes the name "copy" as
+// an expression, so that it does not declare a loop.
+func (n *node) declaredName() string {
+	if strings.EqualFold(n.key, "[string('copy')]") {
+		return strings.Split(n.key, "'")[1]
+	}
+	return n.key
 }

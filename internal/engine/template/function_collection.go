@@ -30,8 +30,8 @@ func collectionFunctions() []function {
 		{name: "skip", min: 2, max: 2, eval: slice(func(n, k int) (int, int) { return k, n })},
 		{name: "indexOf", min: 2, max: 2, eval: search(true)},
 		{name: "lastIndexOf", min: 2, max: 2, eval: search(false)},
-		{name: "indexFromEnd", min: 2, max: 2, eval: fromEnd(failf("the index is out of range"))},
-		{name: "tryIndexFromEnd", min: 2, max: 2, eval: fromEnd(nil)},
+		{name: "indexFromEnd", min: 2, max: 2, eval: twoArgs(indexFromEnd)},
+		{name: "tryIndexFromEnd", min: 2, max: -1, eval: tryIndexFromEnd},
 		{name: "range", min: 2, max: 2, eval: twoArgs(intRange)},
 		{name: "flatten", min: 1, max: 1, eval: oneArg(flatten)},
 		{name: "distinct", min: 1, max: 1, eval: oneArg(func(e *evaluator, a []any) (any, error) {
@@ -141,13 +141,14 @@ func shallowMerge(_ *evaluator, list []any) (any, error) {
 	return merged, nil
 }
 
+// tryGet follows a path of keys, and returns null if a step is missing.
 func tryGet(e *evaluator, args []any) (any, error) {
 	v := args[0]
 	for _, key := range args[1:] {
 		if v == nil {
 			return nil, nil
 		}
-		next, err := e.index(v, key, 0)
+		next, err := e.index(v, e.resolveKey(v, key), 0)
 		if NeedsRuntime(err) {
 			return nil, err
 		}
@@ -275,14 +276,36 @@ func search(fromStart bool) evalFunc {
 	}
 }
 
-// fromEnd indexes an array from the end, where 1 is the last item.
-func fromEnd(outOfRange error) evalFunc {
-	return twoArgs(func(a []any, i int64) (any, error) {
-		if i < 1 || i > int64(len(a)) {
-			return nil, outOfRange
-		}
-		return a[int64(len(a))-i], nil
-	})
+// indexFromEnd indexes an array from the end, where 1 is the last item.
+func indexFromEnd(a []any, i int64) (any, error) {
+	if i < 1 || i > int64(len(a)) {
+		return nil, failf("the index is out of range")
+	}
+	return a[int64(len(a))-i], nil
+}
+
+// tryIndexFromEnd is tryGet with a first key that counts from the end.
+func tryIndexFromEnd(e *evaluator, args []any) (any, error) {
+	i, err := arg[int64](args, 1)
+	if err != nil {
+		return nil, err
+	}
+	a, _ := args[0].([]any)
+	return tryGet(e, append([]any{a, int64(len(a)) - i}, args[2:]...))
+}
+
+// resolveKey converts a key of the form {value, fromEnd} to an index of base. It returns other keys unchanged.
+func (e *evaluator) resolveKey(base, key any) any {
+	o, ok := key.(*orderedMap)
+	if !ok {
+		return key
+	}
+	e.p.noteSecret(o.secret != nil)
+	if i, ok := o.values["value"].(int64); ok && o.values["fromEnd"] == true {
+		a, _ := base.([]any)
+		return int64(len(a)) - i
+	}
+	return o.values["value"]
 }
 
 func distinct(e *evaluator, a []any) ([]any, error) {

@@ -12,7 +12,7 @@ func contextFunctions() []function {
 	return []function{
 		{name: "parameters", min: 1, max: 1, lazy: byName(parameterValue)},
 		{name: "variables", min: 1, max: 1, lazy: byName(func(e *evaluator, name string) (any, error) {
-			if e.in == inDefault {
+			if e.in == inDefault && !isGeneratedVariable(name) {
 				return nil, failf("the default of a parameter may not use variables")
 			}
 			return e.variable(name)
@@ -48,6 +48,12 @@ func contextFunctions() []function {
 			return buildResourceID(strings.TrimRight(base, "/"), args[1:])
 		}},
 	}
+}
+
+// isGeneratedVariable reports whether Bicep made up a variable's name: "$fxv#0" for the content of a loaded file, or
+// "_1.name" for a member of a wildcard import. Both are constants.
+func isGeneratedVariable(name string) bool {
+	return strings.HasPrefix(name, "$fxv#") || strings.HasPrefix(name, "_") && strings.Contains(name, ".")
 }
 
 func parameterValue(e *evaluator, name string) (any, error) {

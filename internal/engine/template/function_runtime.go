@@ -66,7 +66,7 @@ func invokeResourceMethod(e *evaluator, c *call) (any, error) {
 // list calls an action of a resource and treats the result as a secret.
 func (e *evaluator) list(q Query) (any, error) {
 	r := q.Resource
-	if r != nil && r.nullIfNotFound() && e.rt != nil {
+	if r != nil && r.NullIfNotFound() && e.rt != nil {
 		v, err := e.read(r, r.APIVersion, false)
 		if v == nil || err != nil {
 			return nil, err
@@ -160,6 +160,9 @@ func references(e *evaluator, c *call) (any, error) {
 		v, err := e.read(r, r.APIVersion, strings.EqualFold(mode, "full"))
 		if err != nil {
 			return nil, err
+		}
+		if o, ok := v.(*orderedMap); ok && r.Deployment {
+			o.Set("name", r.Name) // Bicep reads the name of a module from here, as in map(modules, m => m.name).
 		}
 		bytes += measure(v, e.p.t.limits.Bytes).bytes
 		if err := e.checkBudget(bytes, 0); err != nil {
@@ -302,7 +305,7 @@ func (e *evaluator) findResource(name string) (*Resource, error) {
 // read returns the live properties of a resource of the plan, or the whole resource if full is set.
 func (e *evaluator) read(r *Resource, version string, full bool) (any, error) {
 	v, err := e.readLive(r, version, full)
-	if err != nil && r.nullIfNotFound() && core.IsCode(err, core.CodeNotFound) {
+	if err != nil && r.NullIfNotFound() && core.IsCode(err, core.CodeNotFound) {
 		return nil, nil
 	}
 	return v, err

@@ -268,11 +268,12 @@ func (p *Plan) nestedParameters(e *evaluator, t *Template, r *Resource, props *n
 		if isCopyList(m) {
 			return nil, m.errorf("copy is not allowed in the parameters of a deployment")
 		}
-		q := t.paramIndex[strings.ToLower(m.key)]
+		name := m.declaredName()
+		q := t.paramIndex[strings.ToLower(name)]
 		if q == nil {
 			names := t.parameterNames()
-			return nil, m.errorf("the template of %s has no parameter %q%s (it declares: %s)", r.Symbol, m.key,
-				didYouMean(m.key, names), listOr(names, "none"))
+			return nil, m.errorf("the template of %s has no parameter %q%s (it declares: %s)", r.Symbol, name,
+				didYouMean(name, names), listOr(names, "none"))
 		}
 		reads := p.secretReads
 		p.noteSecret(m.secret)
@@ -283,8 +284,8 @@ func (p *Plan) nestedParameters(e *evaluator, t *Template, r *Resource, props *n
 		case err != nil:
 			return nil, err
 		}
-		values[m.key] = v
-		secure[strings.ToLower(m.key)] = p.secrecyOf(m, reads)
+		values[name] = v
+		secure[strings.ToLower(name)] = p.secrecyOf(m, reads)
 	}
 	return values, nil
 }

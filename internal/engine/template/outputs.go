@@ -71,6 +71,8 @@ type Output struct {
 	// Derived outputs have a plain type and were computed from a secret. The
 	// parent deployment reads them like any other plain output.
 	Derived bool `json:"-"`
+	// IsNull distinguishes a plain output that is null from one whose value was removed before it was stored.
+	IsNull bool `json:",omitempty"`
 }
 
 // OutputsValue converts outputs to the form that reference() returns for a nested deployment. public is {name:
@@ -129,7 +131,6 @@ func (p *Plan) outputs(e *evaluator) (outs []Output, unknown []string, err error
 		if err != nil {
 			return nil, nil, err
 		}
-		q := &parameter{name: n.key, def: n}
 		s, err := e.chargeExpanded(start, v)
 		if err != nil {
 			return nil, nil, err
@@ -148,7 +149,9 @@ func (p *Plan) outputs(e *evaluator) (outs []Output, unknown []string, err error
 		if typeErr := p.checkValue(n, v, "output "+strconv.Quote(n.key), secure); typeErr != nil {
 			return nil, nil, n.errorf("%s", typeErr.Message)
 		}
-		outs = append(outs, Output{Name: n.key, Type: q.typeName(), Value: Export(v), Secure: secure, Derived: secure && !declared})
+		outs = append(outs, Output{
+			Name: n.key, Type: p.t.declaredType(n), Value: Export(v), Secure: secure, Derived: secure && !declared, IsNull: v == nil && !secure,
+		})
 	}
 	return outs, unknown, nil
 }
@@ -293,8 +296,8 @@ func (r *Resource) optionNames() []string {
 	return []string{"onlyIfNotExists", "retryOn", "waitUntil"}
 }
 
-// nullIfNotFound reports whether the resource reads as null when it is missing.
-func (r *Resource) nullIfNotFound() bool {
+// NullIfNotFound reports whether the resource reads as null when it is missing.
+func (r *Resource) NullIfNotFound() bool {
 	return r.Existing && isEnabled(r.n.get("@options").get("nullIfNotFound"))
 }
 

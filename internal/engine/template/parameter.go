@@ -3,6 +3,7 @@ package template
 import (
 	"cmp"
 	"encoding/json"
+	"iter"
 	"slices"
 	"strconv"
 	"strings"
@@ -30,12 +31,12 @@ type parameter struct {
 	secure bool
 }
 
-func (p *parameter) typeName() string {
-	if t := p.def.get("type"); t != nil {
-		return t.text
-	}
-	if r := p.def.get("$ref"); r != nil {
-		return r.text
+// declaredType returns the name of the built-in type of a declaration.
+func (t *Template) declaredType(def *node) string {
+	for d := range t.typeChain(def) {
+		if typ := d.get("type"); typ != nil {
+			return typ.text
+		}
 	}
 	return "any"
 }
@@ -60,7 +61,7 @@ func (t *Template) readParameters(root *node) error {
 		if err := t.checkType(m, 0); err != nil {
 			return err
 		}
-		p.nullable = isTrue(m.get("nullable")) || isTrue(t.resolveType(m).get("nullable"))
+		p.nullable = t.isNullable(m)
 		t.parameters = append(t.parameters, p)
 		if other := t.paramIndex[strings.ToLower(m.key)]; other != nil {
 			return m.errorf("the parameters %q and %q differ only in case: rename one", other.name, m.key)
@@ -70,42 +71,66 @@ func (t *Template) readParameters(root *node) error {
 	return nil
 }
 
+// maxTypeChain limits how many declarations a chain of $ref has.
+const maxTypeChain = 16
+
+// typeChain yields a declaration and those that its $ref leads through. Each can add constraints.
+func (t *Template) typeChain(def *node) iter.Seq[*node] {
+	return func(yield func(*node) bool) {
+		for i, d := 0, def; i < maxTypeChain && d != nil && yield(d); i++ {
+			d = t.referencedType(d)
+		}
+	}
+}
+
 // resolveType follows $ref. It returns nil if the definition is missing or circular.
 func (t *Template) resolveType(def *node) *node {
-	for range 16 {
-		ref := def.get("$ref")
-		if ref == nil {
-			return def
-		}
-		name, ok := strings.CutPrefix(ref.text, "#/definitions/")
-		if !ok {
-			return nil
-		}
-		def = t.definitions.get(name)
-		if def == nil { // a pointer into a definition: #/definitions/x/properties/y
-			def = t.definitions
-			for part := range strings.SplitSeq(name, "/") {
-				part, ok := unescapeURI(part)
-				part = core.UnescapePointer(part)
-				if !ok || def == nil {
-					return nil
-				}
-				if def.kind == kindArray {
-					i, err := strconv.Atoi(part)
-					if err != nil || i < 0 || i >= len(def.items) {
-						return nil
-					}
-					def = def.items[i]
-				} else {
-					def = def.get(part)
-				}
-			}
-		}
-		if def == nil {
-			return nil
+	for d := range t.typeChain(def) {
+		if d.get("$ref") == nil {
+			return d
 		}
 	}
 	return nil
+}
+
+// referencedType returns the declaration that the $ref of def names, or nil.
+func (t *Template) referencedType(def *node) *node {
+	ref := def.get("$ref")
+	if ref == nil {
+		return nil
+	}
+	name, ok := strings.CutPrefix(ref.text, "#/definitions/")
+	if !ok {
+		return nil
+	}
+	if def = t.definitions.get(name); def != nil {
+		return def
+	}
+	def = t.definitions // The name points into a definition, as in #/definitions/x/properties/y.
+	for part := range strings.SplitSeq(name, "/") {
+		if def == nil {
+			return nil
+		}
+		if decoded, ok := unescapeURI(part); ok && def.get(core.UnescapePointer(part)) == nil {
+			part = decoded
+		}
+		if i, err := strconv.Atoi(part); err == nil && i >= 0 && i < len(def.items) {
+			def = def.items[i]
+		} else {
+			def = def.get(core.UnescapePointer(part))
+		}
+	}
+	return def
+}
+
+// isNullable reports whether a value of a type may be omitted. The nearest declaration that sets nullable decides.
+func (t *Template) isNullable(def *node) bool {
+	for d := range t.typeChain(def) {
+		if nullable := d.get("nullable"); nullable != nil {
+			return isTrue(nullable)
+		}
+	}
+	return false
 }
 
 // checkType checks the declaration of a type, not a value.
@@ -135,6 +160,11 @@ func (t *Template) checkType(def *node, depth int) error {
 	default:
 		return typ.errorf("%q is not a type (string, securestring, int, bool, object, secureObject, array)", typ.text)
 	}
+	return t.checkInnerTypes(def, depth)
+}
+
+// checkInnerTypes checks the declarations of a type's items, properties and variants.
+func (t *Template) checkInnerTypes(def *node, depth int) error {
 	for _, name := range []string{"items", "additionalProperties"} {
 		if d := def.get(name); d != nil && d.kind == kindObject {
 			if err := t.checkType(d, depth+1); err != nil {
@@ -203,21 +233,22 @@ func (c typeCheck) check(def *node, v any, where string, depth int) *core.Error 
 	if err := c.p.budget.step(2 + (len(where)+len(text))/bytesPerStep); err != nil {
 		return core.AsError(err)
 	}
-	nullable := isTrue(def.get("nullable"))
-	full := c.p.t.resolveType(def)
-	if full == nil {
+	t := c.p.t
+	if t.resolveType(def) == nil {
 		return mismatch(where, "has a type that the template does not define")
 	}
-	if v == nil {
-		if nullable || isTrue(full.get("nullable")) {
-			return nil
-		}
+	if v == nil && t.isNullable(def) {
+		return nil
+	}
+	if v == nil && t.declaredType(def) != "any" {
 		return mismatch(where, "is null")
 	}
-	if err := c.checkConstraints(full, v, where, depth); err != nil || full == def {
-		return err
+	for d := range t.typeChain(def) {
+		if err := c.checkConstraints(d, v, where, depth); err != nil {
+			return err
+		}
 	}
-	return c.checkConstraints(def, v, where, depth)
+	return nil
 }
 
 func (c typeCheck) checkConstraints(def *node, v any, where string, depth int) *core.Error {
@@ -282,8 +313,7 @@ func (c typeCheck) isAllowed(allowed *node, v any) bool {
 			if c.p.budget.step(1+a.size/elementBytes) != nil {
 				return false
 			}
-			plain := a.raw()
-			if equal(plain, v) {
+			if equal(a.raw(), v) || equal(unescaped(a), v) {
 				return true
 			}
 		}
@@ -299,8 +329,39 @@ func (c typeCheck) isAllowed(allowed *node, v any) bool {
 	return !slices.ContainsFunc(list, func(item any) bool { return !matches(item) })
 }
 
+// unescaped returns a constant without the escapes that keep its strings and keys from being evaluated.
+func unescaped(n *node) any {
+	switch n.kind {
+	case kindString:
+		return unescapeText(n.text)
+	case kindArray:
+		items := make([]any, len(n.items))
+		for i, item := range n.items {
+			items[i] = unescaped(item)
+		}
+		return items
+	case kindObject:
+		o := newOrderedMap()
+		for _, m := range n.fields {
+			o.Set(unescapeText(m.declaredName()), unescaped(m))
+		}
+		return o
+	}
+	return n.value
+}
+
+func unescapeText(text string) string {
+	if literal, is := isExpression(text); !is {
+		return literal
+	}
+	return text
+}
+
 func (c typeCheck) checkArray(def *node, v []any, where string, depth int) *core.Error {
 	prefix, items := def.get("prefixItems"), def.get("items")
+	if want := len(prefix.children()); len(v) < want {
+		return mismatch(where, "must have at least %d items, got %d", want, len(v))
+	}
 	for i, e := range v {
 		d := items
 		if prefix != nil && i < len(prefix.items) {
@@ -332,8 +393,7 @@ func (c typeCheck) checkObject(def *node, v *orderedMap, where string, depth int
 			}
 			value, ok := v.Get(p.key)
 			if !ok {
-				full := c.p.t.resolveType(p)
-				if isTrue(p.get("nullable")) || full != nil && isTrue(full.get("nullable")) {
+				if c.p.t.isNullable(p) {
 					continue
 				}
 				return mismatch(where, "lacks the property %q", p.key)

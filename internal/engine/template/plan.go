@@ -313,7 +313,7 @@ func (p *Plan) readParameters(values map[string]any) error {
 			cell.state = cellDone
 		default:
 			return core.Errorf(core.CodeRecipeInvalid, "parameter %q (%s) has no value and the template has no default for it",
-				q.name, q.typeName()).
+				q.name, p.t.declaredType(q.def)).
 				WithTarget("parameters." + q.name)
 		}
 	}

@@ -43,7 +43,7 @@ func (t *Template) secureType(def *node) bool {
 		if typ := d.get("type"); typ != nil && hasPrefixFold(typ.text, "secure") {
 			return true
 		}
-		queue = append(queue, t.resolveType(d), d.get("items"), d.get("additionalProperties"))
+		queue = append(queue, t.referencedType(d), d.get("items"), d.get("additionalProperties"))
 		for _, list := range []*node{d.get("properties"), d.get("prefixItems"), d.get("discriminator").get("mapping")} {
 			queue = append(queue, list.children()...)
 		}

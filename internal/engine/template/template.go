@@ -1,6 +1,7 @@
 package template
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"strings"
@@ -306,14 +307,14 @@ func (t *Template) readOutputs(root *node) error {
 		if err := o.expectKind("an output", kindObject); err != nil {
 			return err
 		}
-		if err := checkAllowedFields(o, "an output", outputFieldNames); err != nil {
+		if err := cmp.Or(checkAllowedFields(o, "an output", outputFieldNames), t.checkInnerTypes(o, 0)); err != nil {
 			return err
 		}
 		if o.get("value") == nil && o.get("copy") == nil {
 			return o.errorf("the output has neither value nor copy")
 		}
-		if typ := o.get("type"); o.get("$ref") == nil && (typ == nil || typ.kind != kindString) {
-			return o.errorf("the output has no type")
+		if err := o.get("type").expectKind("a type", kindString); err != nil {
+			return err
 		}
 	}
 	t.outputs, t.secureOutputs = outs, map[*node]bool{}
@@ -366,7 +367,7 @@ func (t *Template) bind(n *node) error {
 			}
 			m.keyExpr = e
 		}
-		if strings.EqualFold(m.key, "metadata") && m.parent.parent != nil && (m.parent.parent.key == "outputs" || m.parent.resource) {
+		if strings.EqualFold(m.key, "metadata") && (n.resource || n.isOutput()) {
 			continue // Metadata is documentation and is never evaluated.
 		}
 		if err := t.bind(m); err != nil {
@@ -387,6 +388,11 @@ func (t *Template) bind(n *node) error {
 	}
 	n.expr = e
 	return nil
+}
+
+// isOutput reports whether n declares an output of a template, and is not merely inside a value named "outputs".
+func (n *node) isOutput() bool {
+	return n.parent != nil && n.parent.key == "outputs" && n.parent.parent.get("contentVersion") != nil
 }
 
 // compile parses an expression, binds its functions and checks its variable names.
@@ -470,7 +476,7 @@ func (t *Template) Parameters() []Parameter {
 	ps := make([]Parameter, len(t.parameters))
 	for i, p := range t.parameters {
 		raw, _ := json.Marshal(p.def.raw()) // Parsed JSON can always be marshaled.
-		ps[i] = Parameter{Name: p.name, Type: p.typeName(), Required: !p.optional(), Secure: p.secure, Definition: raw}
+		ps[i] = Parameter{Name: p.name, Type: t.declaredType(p.def), Required: !p.optional(), Secure: p.secure, Definition: raw}
 	}
 	return ps
 }
