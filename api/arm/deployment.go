@@ -54,6 +54,8 @@ type ContentLink struct {
 type TypedValue struct {
 	Type  string `json:"type"`
 	Value any    `json:"value,omitempty"`
+	// IsNull is set for an output that has no Value because it is null, and not because it is secure.
+	IsNull bool `json:"isNull,omitempty"`
 }
 
 // DeploymentProvider lists the resource types of one namespace that a template deploys.

@@ -166,7 +166,7 @@ func showDeployment(term *terminal, d *arm.Deployment) error {
 	for _, name := range sortedKeys(p.Outputs) {
 		o := p.Outputs[name]
 		value, isText := o.Value.(string)
-		if o.Value == nil {
+		if o.Value == nil && !o.IsNull {
 			value = "(secure)"
 		} else if !isText {
 			value = jsonText(o.Value)

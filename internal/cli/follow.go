@@ -48,7 +48,7 @@ func (l operationLog) follow(ctx context.Context, show func([]arm.OperationMessa
 // followSteps shows the steps of the named deployment or stack, and returns its operation once it has finished.
 func (cp *controlPlane) followSteps(ctx context.Context, operation, what, name string) (arm.Operation, error) {
 	cp.term.waitingFor = pendingOperation{operation, what}
-	steps := &stepPrinter{term: cp.term, name: name, succeeded: map[stepID]bool{}}
+	steps := &stepPrinter{term: cp.term, name: name}
 	defer cp.term.spin(steps.label)()
 	log := operationLog{api: cp.api, operation: operation, waitOutOutages: true}
 	op, err := log.follow(ctx, func(messages []arm.OperationMessage) error {
@@ -70,12 +70,22 @@ type stepPrinter struct {
 	name    string
 	mu      sync.Mutex
 	running []string
-	// succeeded holds the finished steps, which a deployment logs again each time it resumes after waiting.
-	succeeded map[stepID]bool
+	// seen holds the events that a deployment logs again each time it resumes after waiting.
+	seen map[stepEvent]bool
 }
 
-// stepID identifies a step in the events of a deployment.
-type stepID struct{ Deployment, Symbol, ID, Operation string }
+// stepEvent holds the fields that identify an event of a deployment.
+type stepEvent struct{ Deployment, Symbol, ID, Operation, State, Text string }
+
+// isRepeat records an event, and reports whether it was recorded before.
+func (l *stepPrinter) isRepeat(e stepEvent) bool {
+	if l.seen == nil {
+		l.seen = map[stepEvent]bool{}
+	}
+	repeat := l.seen[e]
+	l.seen[e] = true
+	return repeat
+}
 
 func (l *stepPrinter) label() string {
 	l.mu.Lock()
@@ -94,10 +104,7 @@ func (l *stepPrinter) label() string {
 func (l *stepPrinter) printMessage(m arm.OperationMessage) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	var e struct {
-		stepID
-		State, Text string
-	}
+	var e stepEvent
 	if len(m.Event) > 0 && json.Unmarshal(m.Event, &e) == nil {
 		name := strings.TrimPrefix(e.Deployment+"/"+e.Symbol, "/")
 		if e.State == "Running" {
@@ -110,11 +117,10 @@ func (l *stepPrinter) printMessage(m arm.OperationMessage) {
 		} else {
 			l.running = slices.DeleteFunc(l.running, func(r string) bool { return r == name })
 		}
-		if e.State == "Succeeded" {
-			if e.Operation == "EvaluateDeploymentOutput" || l.succeeded[e.stepID] {
-				return
-			}
-			l.succeeded[e.stepID] = true
+		// A retry or a reason for waiting is news even if it has occurred before.
+		recurs := strings.HasPrefix(e.Text, "not ready: ") || strings.Contains(e.Text, "retrying ")
+		if e.State == "Succeeded" && e.Operation == "EvaluateDeploymentOutput" || !recurs && l.isRepeat(e) {
+			return
 		}
 	}
 	l.term.printLine(m.Text)

@@ -20,11 +20,35 @@ func TestTerminalShowsWarningsAndReasonsForWaiting(t *testing.T) {
 
 func TestResumedDeploymentShowsEachSuccessOnce(t *testing.T) {
 	var out strings.Builder
-	l := stepPrinter{term: &terminal{IOStreams: IOStreams{Err: &out}}, succeeded: map[stepID]bool{}}
+	l := stepPrinter{term: &terminal{IOStreams: IOStreams{Err: &out}}}
 	for _, symbol := range []string{"app", "app", "web"} {
 		l.printMessage(arm.OperationMessage{Text: symbol, Event: []byte(`{"state":"Succeeded","symbol":"` + symbol + `"}`)})
 	}
 	if want := "app\nweb\n"; out.String() != want {
 		t.Errorf("got %q, want %q", out.String(), want)
+	}
+}
+
+func TestResumedDeploymentShowsEachStartOnceAndEveryRetry(t *testing.T) {
+	var out strings.Builder
+	l := stepPrinter{term: &terminal{IOStreams: IOStreams{Err: &out}}}
+	for range 2 {
+		for _, text := range []string{"deploying the template", "creating web", "retrying web"} {
+			l.printMessage(arm.OperationMessage{Text: text, Event: []byte(`{"state":"Running","text":"` + text + `"}`)})
+		}
+	}
+	if want := "deploying the template\ncreating web\nretrying web\nretrying web\n"; out.String() != want {
+		t.Errorf("got %q, want %q", out.String(), want)
+	}
+}
+
+func TestNullOutputIsNotShownAsSecure(t *testing.T) {
+	var out, messages strings.Builder
+	var d arm.Deployment
+	d.Properties.ProvisioningState = "Succeeded"
+	d.Properties.Outputs = map[string]arm.TypedValue{"a": {Type: "string", IsNull: true}, "b": {Type: "string"}}
+	err := showDeployment(&terminal{IOStreams: IOStreams{Out: &out, Err: &messages}, output: "table"}, &d)
+	if got := strings.Join(strings.Fields(out.String()), " "); err != nil || !strings.HasSuffix(got, "a string null b string (secure)") {
+		t.Errorf("got %q and error %v, want a as null and b as secure", got, err)
 	}
 }

@@ -104,7 +104,7 @@ func (l localStacks) id(name string) core.ID {
 
 // watch shows the steps of a run in this process.
 func (l localStacks) watch(name string, in *local.Input) (stop func()) {
-	steps := &stepPrinter{term: l.term, name: name, succeeded: map[stepID]bool{}}
+	steps := &stepPrinter{term: l.term, name: name}
 	// No server continues the run if this process is interrupted.
 	l.term.progress = fmt.Sprintf("resources created so far belong to stack %[1]s: resume with radial stack apply %[1]s --local, "+
 		"or delete them with radial stack delete %[1]s --local", name)

@@ -46,7 +46,7 @@ func appliedText(w arm.Stack) string {
 	for _, name := range sortedKeys(p.Outputs) {
 		o := p.Outputs[name]
 		value := "(secure)"
-		if o.Value != nil {
+		if o.Value != nil || o.IsNull {
 			value = compact(o.Value)
 		}
 		fmt.Fprintf(&b, "\n%s = %s", name, value)

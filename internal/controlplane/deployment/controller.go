@@ -177,7 +177,7 @@ func (o *outcome) setOutputs(ctx context.Context, outputs []template.Output) map
 	o.Outputs = []storedOutput{}
 	secure := map[string]any{}
 	for _, out := range outputs {
-		v := storedOutput{Name: out.Name, Type: out.Type}
+		v := storedOutput{Name: out.Name, Type: out.Type, IsNull: out.IsNull}
 		switch value := template.Export(out.Value); {
 		case findKubeConfig("value", value) != "":
 		case out.Secure || containsSecureInput(ctx, value):

@@ -16,9 +16,10 @@ import (
 
 // storedOutput is the stored form of an output. A secure output has no value.
 type storedOutput struct {
-	Name  string `json:"name"`
-	Type  string `json:"type"`
-	Value any    `json:"value,omitempty"`
+	Name   string `json:"name"`
+	Type   string `json:"type"`
+	Value  any    `json:"value,omitempty"`
+	IsNull bool   `json:"isNull,omitempty"`
 }
 
 func wireParameters(t *template.Template, given map[string]any) map[string]arm.TypedValue {
@@ -188,7 +189,7 @@ func (f spec) properties(state core.State) arm.DeploymentProperties {
 func (o outcome) addTo(p *arm.DeploymentProperties, graph bool) {
 	p.Outputs = map[string]arm.TypedValue{}
 	for _, v := range o.Outputs {
-		p.Outputs[v.Name] = arm.TypedValue{Type: v.Type, Value: v.Value}
+		p.Outputs[v.Name] = arm.TypedValue{Type: v.Type, Value: v.Value, IsNull: v.IsNull}
 	}
 	p.OutputResources = wireResources(o.Resources, graph)
 	p.DeletedResources = wireResources(o.Deleted, graph)

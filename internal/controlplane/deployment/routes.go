@@ -186,7 +186,7 @@ func (s *Service) secureOutputs(r core.Resource) (map[string]any, error) {
 	}
 	outputs := map[string]any{}
 	for _, v := range o.Outputs {
-		outputs[v.Name] = arm.TypedValue{Type: v.Type, Value: v.Value}
+		outputs[v.Name] = arm.TypedValue{Type: v.Type, Value: v.Value, IsNull: v.IsNull}
 		if secret, ok := secure[v.Name]; ok {
 			outputs[v.Name] = secret
 		}

@@ -34,7 +34,7 @@ func (r Record) Wire() arm.Stack {
 	if len(r.Outputs) > 0 {
 		p.Outputs = map[string]arm.TypedValue{}
 		for _, o := range r.Outputs {
-			p.Outputs[o.Name] = arm.TypedValue{Type: o.Type, Value: o.Value}
+			p.Outputs[o.Name] = arm.TypedValue{Type: o.Type, Value: o.Value, IsNull: o.IsNull}
 		}
 	}
 	return w
