@@ -23,6 +23,26 @@ func TestSecretFromFileIsTheSameInEveryEncoding(t *testing.T) {
 	}
 }
 
+func TestParameterOfNamedTypeAcceptsJSONAndText(t *testing.T) {
+	parsed, err := template.Parse([]byte(`{
+		"$schema": "https://schema.management.azure.com/schemas/2019-04-01/deploymentTemplate.json#",
+		"languageVersion": "2.0", "contentVersion": "1.0.0.0", "resources": {},
+		"definitions": {"size": {"type": "string", "nullable": true}},
+		"parameters": {"named": {"$ref": "#/definitions/size"}, "plain": {"type": "string"}}}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	named, plain := parsed.Parameters()[0], parsed.Parameters()[1]
+	for given, want := range map[string]any{`"small"`: "small", "small": "small", "null": nil, "12": "12", "": ""} {
+		if got, err := parameterValue(named, given); got != want || err != nil {
+			t.Errorf("-p named=%s: got %#v, %v; want %#v", given, got, err, want)
+		}
+		if got, err := parameterValue(plain, given); got != given || err != nil {
+			t.Errorf("-p plain=%s: got %#v, %v; want the text unchanged", given, got, err)
+		}
+	}
+}
+
 func TestArgumentsMustBeUTF8(t *testing.T) {
 	if checkArguments([]string{"--set", "a=caf\xe9"}) == nil {
 		t.Error("checkArguments accepted a Latin-1 value, want an error")

@@ -190,6 +190,9 @@ func parameterValue(p template.Parameter, value string) (any, error) {
 			return nil, usagef("%s is empty: write the value into it, or use -p %s= for an empty string", file, p.Name)
 		}
 	}
+	if v, ok := namedTypeValue(p, value); ok {
+		return v, nil
+	}
 	switch strings.ToLower(p.Type) {
 	case "string", "securestring":
 		return value, nil
@@ -220,6 +223,19 @@ func parameterValue(p template.Parameter, value string) (any, error) {
 		return nil, usagef("%s: parameter %s is of type %s and must be JSON: %w", from, p.Name, p.Type, err)
 	}
 	return v, nil
+}
+
+// namedTypeValue decodes a JSON string or null that is given for a parameter declared with $ref. The first release
+// accepted only JSON for such parameters, and scripts that were written for it keep their meaning.
+func namedTypeValue(p template.Parameter, value string) (v any, ok bool) {
+	var declaration struct {
+		Ref string `json:"$ref"`
+	}
+	if json.Unmarshal(p.Definition, &declaration) != nil || declaration.Ref == "" || document.DecodeJSON([]byte(value), &v) != nil {
+		return nil, false
+	}
+	_, isString := v.(string)
+	return v, isString || v == nil
 }
 
 // readParametersFile adds the values in a JSON or .bicepparam file to g.

@@ -1,7 +1,6 @@
 package template
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"strings"
@@ -307,7 +306,7 @@ func (t *Template) readOutputs(root *node) error {
 		if err := o.expectKind("an output", kindObject); err != nil {
 			return err
 		}
-		if err := cmp.Or(checkAllowedFields(o, "an output", outputFieldNames), t.checkInnerTypes(o, 0)); err != nil {
+		if err := checkAllowedFields(o, "an output", outputFieldNames); err != nil {
 			return err
 		}
 		if o.get("value") == nil && o.get("copy") == nil {
