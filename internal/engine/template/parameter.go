@@ -93,6 +93,26 @@ func (t *Template) resolveType(def *node) *node {
 	return nil
 }
 
+// findType returns the first matching declaration among def and the types that it contains or names, or nil.
+func (t *Template) findType(def *node, matches func(*node) bool) *node {
+	seen := map[*node]bool{}
+	for queue := []*node{def}; len(queue) > 0; queue = queue[1:] {
+		d := queue[0]
+		if d == nil || d.kind != kindObject || seen[d] {
+			continue
+		}
+		seen[d] = true
+		if matches(d) {
+			return d
+		}
+		queue = append(queue, t.referencedType(d), d.get("items"), d.get("additionalProperties"))
+		for _, list := range []*node{d.get("properties"), d.get("prefixItems"), d.get("discriminator").get("mapping")} {
+			queue = append(queue, list.children()...)
+		}
+	}
+	return nil
+}
+
 // referencedType returns the declaration that the $ref of def names, or nil.
 func (t *Template) referencedType(def *node) *node {
 	ref := def.get("$ref")

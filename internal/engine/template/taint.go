@@ -33,22 +33,10 @@ func (p *Plan) isSecure(q *parameter) bool {
 
 // secureType reports whether a declaration is or contains a secure type.
 func (t *Template) secureType(def *node) bool {
-	seen := map[*node]bool{}
-	for queue := []*node{def}; len(queue) > 0; queue = queue[1:] {
-		d := queue[0]
-		if d == nil || d.kind != kindObject || seen[d] {
-			continue
-		}
-		seen[d] = true
-		if typ := d.get("type"); typ != nil && hasPrefixFold(typ.text, "secure") {
-			return true
-		}
-		queue = append(queue, t.referencedType(d), d.get("items"), d.get("additionalProperties"))
-		for _, list := range []*node{d.get("properties"), d.get("prefixItems"), d.get("discriminator").get("mapping")} {
-			queue = append(queue, list.children()...)
-		}
-	}
-	return false
+	return t.findType(def, func(d *node) bool {
+		typ := d.get("type")
+		return typ != nil && hasPrefixFold(typ.text, "secure")
+	}) != nil
 }
 
 // tainted reports whether a node's expressions use secure parameters or list*() results, directly or through

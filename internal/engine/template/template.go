@@ -309,6 +309,10 @@ func (t *Template) readOutputs(root *node) error {
 		if err := checkAllowedFields(o, "an output", outputFieldNames); err != nil {
 			return err
 		}
+		// Other unknown keywords inside the type are ignored, but a constraint must not be dropped silently.
+		if d := t.findType(o, func(d *node) bool { return d.get("validate") != nil }); d != nil {
+			return unknownFieldError(d.get("validate"), "a type", typeFieldNames)
+		}
 		if o.get("value") == nil && o.get("copy") == nil {
 			return o.errorf("the output has neither value nor copy")
 		}
