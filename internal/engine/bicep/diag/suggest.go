@@ -41,7 +41,8 @@ func SuggestSwapped(name string, candidates []string) string {
 	return ""
 }
 
-// editDistance counts the bytes that must be inserted, deleted or replaced to turn a into b.
+// editDistance counts the bytes that must be inserted, deleted or replaced to turn a into b. Unlike core.Distance,
+// it counts swapped neighbours as two edits, because the distance decides which of Bicep's codes is reported.
 func editDistance(a, b string) int {
 	row := make([]int, 0, 64)
 	for j := range len(b) + 1 {

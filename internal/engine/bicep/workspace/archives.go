@@ -15,7 +15,7 @@ const (
 )
 
 // archiveCache holds the most recently used archives of types. Unpacking one takes longer than compiling a typical
-// file, and the files of a project share theirs. Entries are found by content, so none is ever out of date.
+// file, and the files of a project use the same archives. Entries are found by content, so none is ever out of date.
 type archiveCache struct {
 	mu     sync.Mutex
 	recent []cachedArchive
