@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"crypto/x509"
 	"os"
 
@@ -14,7 +15,7 @@ const systemBundle = "/etc/ssl/certs/ca-certificates.crt"
 // take precedence. Parsing the embedded ones is a noticeable part of a short command, so it is skipped where they
 // would not be used.
 func init() {
-	if info, err := os.Stat(systemBundle); err == nil && info.Size() > 0 && os.Getenv("SSL_CERT_FILE") == "" {
+	if info, err := os.Stat(cmp.Or(os.Getenv("SSL_CERT_FILE"), systemBundle)); err == nil && info.Size() > 0 {
 		return
 	}
 	pool := x509.NewCertPool()
