@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"regexp"
 	"strings"
+	"sync"
 )
 
 // This file defines a typed request (Ask) and result (Answer) for each kind. The Parameters and Outputs methods
@@ -309,8 +310,8 @@ func validOutputs(kind string, o map[string]string) (map[string]string, error) {
 }
 
 var (
-	secretID  = regexp.MustCompile(`^[A-Za-z0-9_-]{1,255}$`)
-	entryName = regexp.MustCompile(`^[A-Za-z0-9._-]{1,253}$`)
+	secretID  = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Za-z0-9_-]{1,255}$`) })
+	entryName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Za-z0-9._-]{1,253}$`) })
 )
 
 // parseIDs reads a list of secret ids, or prefixes of them.
@@ -320,7 +321,7 @@ func parseIDs(text string) ([]string, error) {
 		return nil, err
 	}
 	for _, id := range ids {
-		if !secretID.MatchString(id) {
+		if !secretID().MatchString(id) {
 			return nil, errors.New("must be a list of ids, each 1 to 255 characters of A-Z, a-z, 0-9, _ and -")
 		}
 	}
@@ -333,7 +334,7 @@ func parseEntries(text string) (map[string]string, error) {
 		return nil, err
 	}
 	for name, id := range entries {
-		if !entryName.MatchString(name) || !secretID.MatchString(id) {
+		if !entryName().MatchString(name) || !secretID().MatchString(id) {
 			return nil, errors.New("must be a list of NAME=id, names of A-Z, a-z, 0-9, ., _ and -, ids of A-Z, a-z, 0-9, _ and -")
 		}
 	}

@@ -2,11 +2,11 @@ package adopt
 
 import (
 	"net/netip"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
+
+	"github.com/radial-project/radial/internal/core/lazyregexp"
 )
 
 // technology is a kind of server that a Recipe can represent.
@@ -66,14 +66,12 @@ type address struct {
 }
 
 var (
-	urlForm     = regexp.MustCompile(`^(?:jdbc:)?([a-zA-Z][a-zA-Z0-9]*)(?:\+\w+)?:///?([^/?#;]*)(?:/([\w.-]*)(?:$|[?;]))?(.*)$`)
-	driverForm  = regexp.MustCompile(`^.*@tcp\(([^()]+)\)/([\w.-]*)[^@]*$`)
-	keywordForm = regexp.MustCompile(`(?i)(\w[\w ]*?)\s*=\s*('(?:\\.|[^'])*'|"[^"]*"|\{[^}]*\}|[^;\s]*)`)
-	hostAndPort = sync.OnceValue(func() *regexp.Regexp {
-		return regexp.MustCompile(`^([a-z0-9][a-z0-9.-]{0,252}|\[[0-9a-f:]+\])(?:[:,](\d{1,5}))?(?:,.*)?$`)
-	})
-	plainValue  = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[\w.@-]{1,128}$`) })
-	passwordKey = regexp.MustCompile(`(?i)(password|pwd)\s*=|:[^/]*@`)
+	urlForm     = lazyregexp.New(`^(?:jdbc:)?([a-zA-Z][a-zA-Z0-9]*)(?:\+\w+)?:///?([^/?#;]*)(?:/([\w.-]*)(?:$|[?;]))?(.*)$`)
+	driverForm  = lazyregexp.New(`^.*@tcp\(([^()]+)\)/([\w.-]*)[^@]*$`)
+	keywordForm = lazyregexp.New(`(?i)(\w[\w ]*?)\s*=\s*('(?:\\.|[^'])*'|"[^"]*"|\{[^}]*\}|[^;\s]*)`)
+	hostAndPort = lazyregexp.New(`^([a-z0-9][a-z0-9.-]{0,252}|\[[0-9a-f:]+\])(?:[:,](\d{1,5}))?(?:,.*)?$`)
+	plainValue  = lazyregexp.New(`^[\w.@-]{1,128}$`)
+	passwordKey = lazyregexp.New(`(?i)(password|pwd)\s*=|:[^/]*@`)
 )
 
 // parseAddress parses a URL, a host with an optional port, a list of those, or a connection string with keywords.
@@ -82,17 +80,17 @@ func parseAddress(text string) (a address) {
 	if text = strings.TrimSpace(text); len(text) > maxValue || strings.Contains(text, "\n") {
 		return a
 	}
-	a.credentials = passwordKey.MatchString(text)
+	a.credentials = passwordKey().MatchString(text)
 	server := text
-	if m := urlForm.FindStringSubmatch(text); m != nil {
+	if m := urlForm().FindStringSubmatch(text); m != nil {
 		if a.scheme = strings.ToLower(m[1]); strings.Contains(m[4], "@") {
 			return a // A password with an unescaped delimiter may have been split.
 		}
 		server, a.database = m[2][strings.LastIndex(m[2], "@")+1:], m[3]
-	} else if m := driverForm.FindStringSubmatch(text); m != nil {
+	} else if m := driverForm().FindStringSubmatch(text); m != nil {
 		a.scheme, server, a.database = "mysql", m[1], m[2]
 	} else {
-		for _, m := range keywordForm.FindAllStringSubmatch(text, -1) {
+		for _, m := range keywordForm().FindAllStringSubmatch(text, -1) {
 			switch strings.ToLower(m[1]) {
 			case "host", "server", "data source":
 				server = strings.TrimPrefix(m[2], "tcp:")

@@ -14,6 +14,8 @@ import (
 	"github.com/pmezard/go-difflib/difflib"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/yaml"
+
+	"github.com/radial-project/radial/internal/core/lazyregexp"
 )
 
 // Chart is the source of a Helm chart.
@@ -28,7 +30,7 @@ type Chart struct {
 // maxRelease is the size in bytes up to which a release record is decompressed.
 const maxRelease = 64 << 20
 
-var sourceComment = regexp.MustCompile(`(?m)^# Source: (.+)$`)
+var sourceComment = lazyregexp.New(`(?m)^# Source: (.+)$`)
 
 // ReleaseSources reads the record that Helm stores for a release, and returns the template of each object as
 // CHART/PATH. It returns nil if the record is invalid.
@@ -41,7 +43,7 @@ func ReleaseSources(record string) map[Object]string {
 	sources := map[Object]string{}
 	for text := range strings.SplitSeq(release.Manifest, "\n---") {
 		var o metav1.PartialObjectMetadata
-		if m := sourceComment.FindStringSubmatch(text); m != nil && yaml.Unmarshal([]byte(text), &o) == nil {
+		if m := sourceComment().FindStringSubmatch(text); m != nil && yaml.Unmarshal([]byte(text), &o) == nil {
 			sources[Object{o.Kind, o.Name}] = m[1]
 		}
 	}
@@ -118,7 +120,7 @@ func (c Chart) match(all []*manifest, o Object) (best []*manifest) {
 		if c.Sources != nil && c.Sources[o] != c.Name+"/"+m.path || !mayRender(m.kind, o.Kind) || !mayRender(m.name, o.Name) {
 			continue
 		}
-		if fixed := len(action.ReplaceAllString(m.name, "")); fixed > most {
+		if fixed := len(action().ReplaceAllString(m.name, "")); fixed > most {
 			best, most = []*manifest{m}, fixed
 		} else if fixed == most {
 			best = append(best, m)

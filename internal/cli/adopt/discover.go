@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -12,14 +11,15 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/core/lazyregexp"
 )
 
 var (
 	// addressName matches the name of a setting that has an address. Related settings start with the same prefix.
-	addressName = regexp.MustCompile(
+	addressName = lazyregexp.New(
 		`(?i)^(.*?)(host(?:name)?|server|service|addr(?:ess)?|ur[li]|endpoint|dsn|broker|connection(?:_?string)?)s?$`)
 	// inboundName matches the names of settings whose addresses the workload does not connect to.
-	inboundName = regexp.MustCompile(`(?i)(^|[_.-])(no_proxy|allowed|origins?|listen|bind|advertised?|image)($|[_.-])`)
+	inboundName = lazyregexp.New(`(?i)(^|[_.-])(no_proxy|allowed|origins?|listen|bind|advertised?|image)($|[_.-])`)
 	// relatedProperties maps the end of a related setting's name to the property that it provides.
 	relatedProperties = map[string]string{
 		"port": "port", "port-number": "port", "user": "username", "username": "username", "password": "password", "pass": "password",
@@ -86,9 +86,9 @@ func (p *Plan) discover(ns Namespace, a *Adoption) (found []dependency) {
 // examine reports whether a setting may be the address of something other than the workload itself.
 func (ns Namespace) examine(a *Adoption, s setting, group []setting) (dependency, bool) {
 	d := dependency{address: parseAddress(s.value), user: a, setting: s, related: map[string]setting{}}
-	named := addressName.FindStringSubmatch(s.name)
+	named := addressName().FindStringSubmatch(s.name)
 	switch {
-	case sensitiveName.MatchString(s.name), inboundName.MatchString(s.name), d.local(),
+	case sensitiveName().MatchString(s.name), inboundName().MatchString(s.name), d.local(),
 		d.host == "" && d.scheme == "" && !s.unread,
 		named == nil && d.scheme == "" && d.port == 0 && d.database == "":
 		return d, false
@@ -156,7 +156,7 @@ func (d dependency) recognize() (*technology, string) {
 	if t := technologyOnPort(d.effectivePort()); t != nil {
 		return t, "its port"
 	}
-	if len(d.backends) > 0 || !addressName.MatchString(d.setting.name) {
+	if len(d.backends) > 0 || !addressName().MatchString(d.setting.name) {
 		return nil, ""
 	}
 	names := d.setting.name + " " + d.setting.key + " " + d.host

@@ -6,16 +6,18 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/radial-project/radial/internal/core/lazyregexp"
 )
 
 var (
-	action      = regexp.MustCompile(`\{\{-?\s*(.*?)\s*-?\}\}`)
-	blockAction = regexp.MustCompile(`\{\{-?\s*(if|with|range|define|block|end)\b`)
+	action      = lazyregexp.New(`\{\{-?\s*(.*?)\s*-?\}\}`)
+	blockAction = lazyregexp.New(`\{\{-?\s*(if|with|range|define|block|end)\b`)
 	// silentLine matches a line that renders nothing: the start of a condition, an assignment or a comment.
-	silentLine  = regexp.MustCompile(`^\s*(\{\{-?\s*(if\b|with\b|\$\w+\s*:?=|/\*)[^}]*\}\}|#.*)?\s*$`)
-	keyLine     = regexp.MustCompile(`^( *)["']?([\w./-]+)["']?:(?:\s+#.*|\s+(.*?)(?:\s+#[^}]*)?)??\s*$`)
-	indentCall  = regexp.MustCompile(`indent (\d+)`)
-	quoteFilter = regexp.MustCompile(`\s*\|\s*s?quote$|^s?quote\s+`)
+	silentLine  = lazyregexp.New(`^\s*(\{\{-?\s*(if\b|with\b|\$\w+\s*:?=|/\*)[^}]*\}\}|#.*)?\s*$`)
+	keyLine     = lazyregexp.New(`^( *)["']?([\w./-]+)["']?:(?:\s+#.*|\s+(.*?)(?:\s+#[^}]*)?)??\s*$`)
+	indentCall  = lazyregexp.New(`indent (\d+)`)
+	quoteFilter = lazyregexp.New(`\s*\|\s*s?quote$|^s?quote\s+`)
 )
 
 // manifest is one YAML document of a template. It is edited by lines, because a template is not valid YAML until
@@ -47,20 +49,20 @@ func splitManifests(path, text string) []*manifest {
 
 // find returns the line of a top-level key, or -1.
 func (m *manifest) find(key string) int {
-	return slices.IndexFunc(m.lines, func(line string) bool { return strings.HasPrefix(line, key+":") && keyLine.MatchString(line) })
+	return slices.IndexFunc(m.lines, func(line string) bool { return strings.HasPrefix(line, key+":") && keyLine().MatchString(line) })
 }
 
 // value returns the unquoted text after the key in a line.
 func (m *manifest) value(line int) string {
-	return strings.Trim(keyLine.FindStringSubmatch(m.lines[line])[3], `"'`)
+	return strings.Trim(keyLine().FindStringSubmatch(m.lines[line])[3], `"'`)
 }
 
 // mayRender reports whether text with actions may render to want.
 func mayRender(text, want string) bool {
-	if blockAction.MatchString(text) {
+	if blockAction().MatchString(text) {
 		return true
 	}
-	parts := action.Split(text, -1)
+	parts := action().Split(text, -1)
 	for i := range parts {
 		parts[i] = regexp.QuoteMeta(parts[i])
 	}
@@ -83,7 +85,7 @@ func (m *manifest) metadata() layout {
 	l := layout{name: -1, annotations: -1, condition: -1, end: -1}
 	start, depth, block := m.find("metadata"), 0, -1
 	for i := start + 1; start >= 0 && i < len(m.lines); i++ {
-		key, column := keyLine.FindStringSubmatch(m.lines[i]), -1
+		key, column := keyLine().FindStringSubmatch(m.lines[i]), -1
 		if key != nil {
 			if column = len(key[1]); l.indent == 0 {
 				l.indent = column
@@ -104,7 +106,7 @@ func (m *manifest) metadata() layout {
 				l.condition = block
 			}
 		}
-		if call := indentCall.FindStringSubmatch(m.lines[i]); call != nil && column <= l.indent {
+		if call := indentCall().FindStringSubmatch(m.lines[i]); call != nil && column <= l.indent {
 			column, _ = strconv.Atoi(call[1])
 			l.generated = l.generated || column <= max(l.indent, 2) || column > 64
 		}
@@ -121,7 +123,7 @@ func (m *manifest) metadata() layout {
 
 // depthChange returns the number of blocks that a line opens, minus those that it closes.
 func depthChange(line string) (n int) {
-	for _, m := range blockAction.FindAllStringSubmatch(line, -1) {
+	for _, m := range blockAction().FindAllStringSubmatch(line, -1) {
 		if m[1] == "end" {
 			n--
 		} else {
@@ -135,7 +137,7 @@ func depthChange(line string) (n int) {
 // they are conditional on the name. The problem, if there is one, completes a sentence about the file.
 func (m *manifest) annotate(a *Adoption, shared bool) (problem string) {
 	l := m.metadata()
-	if l.generated || shared && blockAction.MatchString(m.name) {
+	if l.generated || shared && blockAction().MatchString(m.name) {
 		return "computes its metadata"
 	}
 	if l.entryIndent == 0 {
@@ -158,7 +160,7 @@ func (m *manifest) annotate(a *Adoption, shared bool) (problem string) {
 	start := l.annotations
 	if l.condition >= 0 { // The key moves in front of the condition, and the chart's own entries stay inside it.
 		start = l.condition
-		if slices.ContainsFunc(m.lines[start:l.annotations], func(line string) bool { return !silentLine.MatchString(line) }) {
+		if slices.ContainsFunc(m.lines[start:l.annotations], func(line string) bool { return !silentLine().MatchString(line) }) {
 			return "has its annotations in a condition together with other fields"
 		}
 		added = append(added, m.lines[start:l.annotations]...)
@@ -182,7 +184,7 @@ func (m *manifest) annotate(a *Adoption, shared bool) (problem string) {
 func mayRenderEmptyMap(lines []string) bool {
 	depth := 0
 	for _, line := range lines {
-		if depth += depthChange(line); depth == 0 && strings.Contains(line, "toYaml") && !blockAction.MatchString(line) {
+		if depth += depthChange(line); depth == 0 && strings.Contains(line, "toYaml") && !blockAction().MatchString(line) {
 			return true
 		}
 	}
@@ -198,7 +200,7 @@ func (m *manifest) missingEntries(l layout, a *Adoption, shared bool) (entries [
 	for i := l.annotations + 1; i < l.end; i++ {
 		if line := strings.TrimSpace(m.lines[i]); strings.HasPrefix(line, anyGuard) || line == end {
 			foreign = line != guard && line != end
-		} else if key := keyLine.FindStringSubmatch(line); key != nil && !foreign {
+		} else if key := keyLine().FindStringSubmatch(line); key != nil && !foreign {
 			present[key[2]] = true
 		}
 	}
@@ -217,13 +219,13 @@ func (m *manifest) missingEntries(l layout, a *Adoption, shared bool) (entries [
 func asExpression(text string) string {
 	var operands []string
 	for text != "" {
-		switch at := action.FindStringSubmatchIndex(text); {
+		switch at := action().FindStringSubmatchIndex(text); {
 		case at == nil:
 			operands, text = append(operands, strconv.Quote(text)), ""
 		case at[0] > 0:
 			operands, text = append(operands, strconv.Quote(text[:at[0]])), text[at[0]:]
 		default:
-			pipeline := quoteFilter.ReplaceAllString(text[at[2]:at[3]], "")
+			pipeline := quoteFilter().ReplaceAllString(text[at[2]:at[3]], "")
 			if call, ok := strings.CutPrefix(pipeline, "template "); ok {
 				pipeline = "include " + call
 			}

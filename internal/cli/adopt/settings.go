@@ -1,13 +1,13 @@
 package adopt
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/radial-project/radial/internal/core/connection"
+	"github.com/radial-project/radial/internal/core/lazyregexp"
 )
 
 const (
@@ -19,10 +19,10 @@ const (
 )
 
 var (
-	sensitiveName = regexp.MustCompile(`(?i)(pass(word|wd|phrase)?|pwd?|secret|token|key|auth|credentials?)[_\d]*$`)
-	variableUse   = regexp.MustCompile(`\$\([\w.-]+\)`)
-	flagArgument  = regexp.MustCompile(`^(--?[a-zA-Z][\w.-]*)(?:=(.*))?$`)
-	urlInText     = regexp.MustCompile(`\b[a-z][a-z0-9+]*://\S+`)
+	sensitiveName = lazyregexp.New(`(?i)(pass(word|wd|phrase)?|pwd?|secret|token|key|auth|credentials?)[_\d]*$`)
+	variableUse   = lazyregexp.New(`\$\([\w.-]+\)`)
+	flagArgument  = lazyregexp.New(`^(--?[a-zA-Z][\w.-]*)(?:=(.*))?$`)
+	urlInText     = lazyregexp.New(`\b[a-z][a-z0-9+]*://\S+`)
 )
 
 // setting is a value that a container is configured with.
@@ -124,9 +124,9 @@ func expand(text string, variables map[string]setting) string {
 	if len(text) > maxValue {
 		return text
 	}
-	return variableUse.ReplaceAllStringFunc(text, func(use string) string {
+	return variableUse().ReplaceAllStringFunc(text, func(use string) string {
 		s, ok := variables[use[2:len(use)-1]]
-		if !ok || s.unread || s.secret() || sensitiveName.MatchString(s.name) || len(s.value) > maxValue {
+		if !ok || s.unread || s.secret() || sensitiveName().MatchString(s.name) || len(s.value) > maxValue {
 			return use
 		}
 		return s.value
@@ -139,7 +139,7 @@ func arguments(c corev1.Container, variables map[string]setting) (all []setting)
 	for i := 0; i < len(args); i++ {
 		// A flag's name is not shown, because it may contain a value, as in -pPASSWORD.
 		place := "an argument of container " + c.Name
-		m := flagArgument.FindStringSubmatch(args[i])
+		m := flagArgument().FindStringSubmatch(args[i])
 		if m == nil {
 			all = append(all, urlsIn(expand(args[i], variables), place)...)
 			continue
@@ -159,7 +159,7 @@ func urlsIn(text, place string) (all []setting) {
 		if line = strings.TrimSpace(line); strings.HasPrefix(line, "#") || strings.HasPrefix(line, "//") {
 			continue
 		}
-		for _, url := range urlInText.FindAllString(line, -1) {
+		for _, url := range urlInText().FindAllString(line, -1) {
 			all = append(all, setting{value: strings.TrimRight(url, `"',;)]}`), place: place})
 		}
 	}

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -17,6 +16,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/template"
 	"github.com/radial-project/radial/internal/store"
@@ -123,9 +123,8 @@ func (d *declared) isUnknown(pointer string) bool {
 }
 
 // edgeSource matches the JSON pointers of the values that determine edges, and of the objects that contain them.
-var edgeSource = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`^(/properties(/(connections|routes|resources)(/[^/]*(/source|/destination|/id)?)?|.*/secretRef/source)?)?$`)
-})
+var edgeSource = lazyregexp.New(
+	`^(/properties(/(connections|routes|resources)(/[^/]*(/source|/destination|/id)?)?|.*/secretRef/source)?)?$`)
 
 // hasUnknownEdges reports whether the deployed resource may have more edges than the template shows.
 func (d *declared) hasUnknownEdges() bool {

@@ -2,9 +2,10 @@ package doctor
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/radial-project/radial/internal/core/lazyregexp"
 )
 
 // Severity is the importance of a finding.
@@ -136,9 +137,9 @@ func compareFindings(a, b *Finding) int {
 		cmp.Compare(a.Reason, b.Reason), cmp.Compare(a.Cause, b.Cause))
 }
 
-var urlCredentials = regexp.MustCompile(`://[^/\s]*@`)
+var urlCredentials = lazyregexp.New(`://[^/\s]*@`)
 
 // clean removes credentials from URLs and joins lines, so that text from an object cannot pose as another finding.
 func clean(text string) string {
-	return urlCredentials.ReplaceAllString(strings.Join(strings.Fields(text), " "), "://")
+	return urlCredentials().ReplaceAllString(strings.Join(strings.Fields(text), " "), "://")
 }

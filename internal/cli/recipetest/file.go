@@ -10,11 +10,11 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/radial-project/radial/internal/core/document"
+	"github.com/radial-project/radial/internal/core/lazyregexp"
 )
 
 // File is a test file. docs/recipe-tests.md describes its fields.
@@ -88,9 +88,9 @@ const (
 )
 
 var (
-	testFileSuffix = regexp.MustCompile(`(?i)\.test\.(ya?ml|json)$`)
-	moduleFile     = regexp.MustCompile(`\.(tf|tofu)(\.json)?$`)
-	resourceType   = regexp.MustCompile(`^[\w.-]+/[\w-]+$`)
+	testFileSuffix = lazyregexp.New(`(?i)\.test\.(ya?ml|json)$`)
+	moduleFile     = lazyregexp.New(`\.(tf|tofu)(\.json)?$`)
+	resourceType   = lazyregexp.New(`^[\w.-]+/[\w-]+$`)
 )
 
 // Find returns path if it is a file, and otherwise the test files below it. It ignores hidden files and directories.
@@ -106,7 +106,7 @@ func Find(path string) (files []string, err error) {
 		if hidden && entry.IsDir() {
 			return fs.SkipDir
 		}
-		if !hidden && !entry.IsDir() && testFileSuffix.MatchString(name) {
+		if !hidden && !entry.IsDir() && testFileSuffix().MatchString(name) {
 			files = append(files, filepath.Join(path, name))
 		}
 		return nil
@@ -124,7 +124,7 @@ func Parse(path string, raw []byte) (*File, error) {
 	if err != nil {
 		return nil, err
 	}
-	if f.Type = cmp.Or(f.Type, defaultType); !resourceType.MatchString(f.Type) {
+	if f.Type = cmp.Or(f.Type, defaultType); !resourceType().MatchString(f.Type) {
 		return nil, fmt.Errorf("type: %q is not a resource type, such as %s", f.Type, defaultType)
 	}
 	switch f.Kind = strings.ToLower(f.Kind); f.Kind {
@@ -180,7 +180,7 @@ func (f *File) locate(source string) (string, error) {
 	switch {
 	case info.IsDir():
 		kind = kindTerraform
-	case moduleFile.MatchString(path):
+	case moduleFile().MatchString(path):
 		kind, path = kindTerraform, filepath.Dir(path)
 	case filepath.Ext(path) == ".bicepparam":
 		return "", fmt.Errorf("%s is a parameters file: name the .bicep file, and set the parameters in the cases", source)
@@ -217,7 +217,7 @@ func (c testCase) validate() error {
 		return errors.New("snapshot: snapshots are taken offline, so the case cannot be clusterOnly")
 	}
 	for name, connection := range c.Context.Connections {
-		if !resourceType.MatchString(cmp.Or(connection.Type, defaultType)) {
+		if !resourceType().MatchString(cmp.Or(connection.Type, defaultType)) {
 			return fmt.Errorf("context.connections.%s.type: %q is not a resource type", name, connection.Type)
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"reflect"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,6 +12,7 @@ import (
 	"k8s.io/client-go/kubernetes/scheme"
 
 	"github.com/radial-project/radial/internal/core/document"
+	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
@@ -108,12 +108,12 @@ func (o *outcome) readPlannedOutputs(changes map[string]plannedChange, read resu
 	return err
 }
 
-var kubernetesType = regexp.MustCompile(`^kubernetes_(\w+?)(?:_(v\d\w*))?$`)
+var kubernetesType = lazyregexp.New(`^kubernetes_(\w+?)(?:_(v\d\w*))?$`)
 
 // plannedObject converts a resource of the Kubernetes provider to the object that it creates, so that the same
 // assertions hold offline and on a cluster. Any other resource has its type as the kind.
 func plannedObject(resourceType, name string, attributes map[string]any) *object {
-	if m := kubernetesType.FindStringSubmatch(resourceType); m != nil {
+	if m := kubernetesType().FindStringSubmatch(resourceType); m != nil {
 		for _, version := range scheme.Scheme.PrioritizedVersionsAllGroups() {
 			if version.Version != m[2] && (m[2] != "" || version.Version != "v1") {
 				continue

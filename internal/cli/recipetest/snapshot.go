@@ -35,7 +35,7 @@ func (o outcome) snapshot() any {
 // compareSnapshot compares the snapshot of a case with the stored one, or stores it if update is set. Storing also
 // drops the snapshots of cases that no longer exist.
 func (f *File) compareSnapshot(name string, got any, update bool) (written bool, err error) {
-	path := testFileSuffix.ReplaceAllString(f.path, "") + ".snap.yaml"
+	path := testFileSuffix().ReplaceAllString(f.path, "") + ".snap.yaml"
 	var content any
 	raw, err := os.ReadFile(path)
 	if err == nil {

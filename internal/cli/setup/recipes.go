@@ -7,7 +7,6 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -17,6 +16,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/recipes"
 )
@@ -110,11 +110,11 @@ func PublishRecipes(ctx context.Context, p *oci.Publisher, repository string, pl
 	return all, nil
 }
 
-var invalidTagChars = regexp.MustCompile(`[^A-Za-z0-9_.-]`)
+var invalidTagChars = lazyregexp.New(`[^A-Za-z0-9_.-]`)
 
 // versionTag converts a version to a valid OCI tag.
 func versionTag(version string) string {
-	t := strings.TrimLeft(invalidTagChars.ReplaceAllString(version, "-"), ".-")
+	t := strings.TrimLeft(invalidTagChars().ReplaceAllString(version, "-"), ".-")
 	if t == "" {
 		return "latest"
 	}

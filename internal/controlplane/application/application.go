@@ -6,13 +6,13 @@ package application
 import (
 	"context"
 	"encoding/json"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/store"
 )
 
@@ -163,7 +163,7 @@ var implicitAPIVersions = map[string]string{
 }
 
 // allowedEntry matches a valid entry of allowedNamespaces.
-var allowedEntry = regexp.MustCompile(`^(\*|([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?([a-z0-9]([-a-z0-9]*[a-z0-9])?|\*))$`)
+var allowedEntry = lazyregexp.New(`^(\*|([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?([a-z0-9]([-a-z0-9]*[a-z0-9])?|\*))$`)
 
 // namespaceAllowed reports whether the entries of allowedNamespaces match a namespace. "*" matches every
 // namespace, "name" matches one in the local cluster, and "cluster/name" and "cluster/*" match namespaces in

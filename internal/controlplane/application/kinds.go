@@ -100,7 +100,7 @@ func checkEnvironment(_ context.Context, s resource.Subject) error {
 		return core.Errorf(core.CodeInvalidContent, "%s must be a list of namespaces", target).WithTarget(target)
 	}
 	for i, e := range list {
-		if entry, ok := e.(string); !ok || !allowedEntry.MatchString(entry) {
+		if entry, ok := e.(string); !ok || !allowedEntry().MatchString(entry) {
 			target := fmt.Sprintf("%s[%d]", target, i)
 			return core.Errorf(core.CodeInvalidContent,
 				`%s is %v: it must be "*", "<namespace>", "<cluster>/<namespace>" or "<cluster>/*"`, target, e).WithTarget(target)

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -17,6 +16,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/connection"
 	"github.com/radial-project/radial/internal/core/identity"
+	"github.com/radial-project/radial/internal/core/lazyregexp"
 )
 
 // renderInput holds the data needed to render a container.
@@ -70,7 +70,7 @@ const (
 )
 
 // objectName matches the names that are valid for both a Deployment and a Service.
-var objectName = regexp.MustCompile(`^[a-z]([-a-z0-9]{0,61}[a-z0-9])?$`)
+var objectName = lazyregexp.New(`^[a-z]([-a-z0-9]{0,61}[a-z0-9])?$`)
 
 // builder holds the state of one call to render.
 type builder struct {
@@ -119,7 +119,7 @@ func render(in renderInput) (rendering, error) {
 // validate rejects invalid or unsupported properties that no later step checks.
 func (b *builder) validate() error {
 	switch {
-	case !objectName.MatchString(b.name):
+	case !objectName().MatchString(b.name):
 		return core.Errorf(core.CodeInvalidContent, "the name of container %s is not valid for a Deployment and a Service: "+
 			"it must start with a letter and consist of at most 63 letters, digits and hyphens. Choose another name", b.in.ID).WithTarget("name")
 	case b.props.Container == nil:

@@ -10,11 +10,11 @@ import (
 	"cmp"
 	"encoding/json"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/core/schema"
 )
 
@@ -63,9 +63,9 @@ func (t *Type) Default() string {
 const maxErrors = 100
 
 var (
-	namespacePattern  = regexp.MustCompile(`^[A-Z][A-Za-z0-9]+\.[A-Z][A-Za-z0-9]+$`)
-	typePattern       = regexp.MustCompile(`^[a-z][A-Za-z0-9]+$`)
-	apiVersionPattern = regexp.MustCompile(`^\d{4}-\d{2}-\d{2}(-preview)?$`)
+	namespacePattern  = lazyregexp.New(`^[A-Z][A-Za-z0-9]+\.[A-Z][A-Za-z0-9]+$`)
+	typePattern       = lazyregexp.New(`^[a-z][A-Za-z0-9]+$`)
+	apiVersionPattern = lazyregexp.New(`^\d{4}-\d{2}-\d{2}(-preview)?$`)
 )
 
 // maxName is the maximum length of a namespace or type name in bytes.
@@ -159,7 +159,7 @@ func (p *parser) manifest(doc any) *Manifest {
 	switch {
 	case o["namespace"] == nil:
 		p.errorf("namespace", "is required, such as MyCompany.Data")
-	case m.Namespace != "" && (!namespacePattern.MatchString(m.Namespace) || len(m.Namespace) > maxName):
+	case m.Namespace != "" && (!namespacePattern().MatchString(m.Namespace) || len(m.Namespace) > maxName):
 		p.errorf("namespace",
 			"%q is not a namespace: it must be two words in upper camel case separated by a dot, such as MyCompany.Data", m.Namespace)
 		m.Namespace = ""
@@ -186,7 +186,7 @@ func (p *parser) manifest(doc any) *Manifest {
 	seen := map[string]string{}
 	for _, name := range sortedKeys(p.object("types", types, objectKeys(types)...)) {
 		path := join("types", name)
-		if !typePattern.MatchString(name) || len(name) > maxName {
+		if !typePattern().MatchString(name) || len(name) > maxName {
 			p.errorf(path, "%q is not a valid type name: it must be a word in lower camel case, such as redisCaches", name)
 		}
 		if other, duplicate := seen[strings.ToLower(name)]; duplicate {
@@ -227,7 +227,7 @@ func (p *parser) resourceType(path string, v any) *Type {
 	}
 	path = join(path, "apiVersions")
 	for _, name := range sortedKeys(p.object(path, versions, objectKeys(versions)...)) {
-		if !apiVersionPattern.MatchString(name) {
+		if !apiVersionPattern().MatchString(name) {
 			p.errorf(join(path, name), "%q is not an API version: it must be a date, as in 2025-01-01 or 2025-01-01-preview", name)
 		}
 		t.APIVersions[name] = p.version(join(path, name), versions.(map[string]any)[name])

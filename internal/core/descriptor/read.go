@@ -12,19 +12,20 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/cloud"
+	"github.com/radial-project/radial/internal/core/lazyregexp"
 )
 
 // storageVariablePrefix is the prefix of the variables with which a service configures its own object store.
 const storageVariablePrefix = "ANKKA_S3_"
 
 var (
-	variablePattern   = regexp.MustCompile(`^[-._a-zA-Z][-._a-zA-Z0-9]*$`)
-	entryPattern      = regexp.MustCompile(`^[-._a-zA-Z0-9]+$`)
-	cpuPattern        = regexp.MustCompile(`^[0-9]+(\.[0-9]+)?m?$`)
-	memoryPattern     = regexp.MustCompile(`^[0-9]+(\.[0-9]+)?([kMGT]|[KMGT]i)?$`)
-	databasePattern   = regexp.MustCompile(`^[a-z0-9]([-a-z0-9]*[a-z0-9])?$`)
-	labelKeyPattern   = regexp.MustCompile(`^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$`)
-	labelValuePattern = regexp.MustCompile(`^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$`)
+	variablePattern   = lazyregexp.New(`^[-._a-zA-Z][-._a-zA-Z0-9]*$`)
+	entryPattern      = lazyregexp.New(`^[-._a-zA-Z0-9]+$`)
+	cpuPattern        = lazyregexp.New(`^[0-9]+(\.[0-9]+)?m?$`)
+	memoryPattern     = lazyregexp.New(`^[0-9]+(\.[0-9]+)?([kMGT]|[KMGT]i)?$`)
+	databasePattern   = lazyregexp.New(`^[a-z0-9]([-a-z0-9]*[a-z0-9])?$`)
+	labelKeyPattern   = lazyregexp.New(`^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$`)
+	labelValuePattern = lazyregexp.New(`^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$`)
 )
 
 // reader collects validation problems. Its messages do not quote values, which may be misplaced secrets.
@@ -220,7 +221,7 @@ func (r *reader) service(path string, v any) arm.ServiceSpec {
 		"labels": func(path string, v any) {
 			s.Labels = r.stringMap(path, v, func(path, key, value string) {
 				r.checkMetadataKey(path, key)
-				if !labelValuePattern.MatchString(value) {
+				if !labelValuePattern().MatchString(value) {
 					r.errorf(path, "is not a valid label value: use at most 63 letters, digits, hyphens, underscores and dots, "+
 						"with a letter or digit at each end")
 				}
@@ -240,7 +241,7 @@ func (r *reader) service(path string, v any) arm.ServiceSpec {
 		"exposeObjectStorage":     func(path string, v any) { s.ExposeObjectStorage = r.bool(path, v) },
 		"objectStorageVersioning": func(path string, v any) { s.ObjectStorageVersioning = r.bool(path, v) },
 		"database": func(path string, v any) {
-			s.Database = r.matching(path, v, 63, databasePattern, "must be lower-case letters, digits and hyphens")
+			s.Database = r.matching(path, v, 63, databasePattern(), "must be lower-case letters, digits and hyphens")
 		},
 		"objectStorageOrigins": func(path string, v any) {
 			r.list(path, v, 64, func(path string, v any) {
@@ -267,7 +268,7 @@ func (r *reader) service(path string, v any) arm.ServiceSpec {
 // objects.
 func (r *reader) checkMetadataKey(path, key string) {
 	switch prefix, _, _ := strings.Cut(key, "/"); {
-	case !labelKeyPattern.MatchString(key):
+	case !labelKeyPattern().MatchString(key):
 		r.errorf(path, "is not a valid label or annotation key")
 	case prefix == v1alpha1.Group || key == v1alpha1.LabelManagedBy || key == v1alpha1.LabelName:
 		r.errorf(path, "is set by the platform and cannot be declared")
@@ -282,7 +283,7 @@ func (r *reader) variable(path string, v any) arm.EnvVar {
 			e.Name = r.string(path, v, 256)
 			switch {
 			case e.Name == "":
-			case !variablePattern.MatchString(e.Name):
+			case !variablePattern().MatchString(e.Name):
 				r.errorf(path, "is not a valid variable name: use letters, digits, hyphens, underscores and dots, and do not start with a digit")
 			default:
 				r.check(path, cloud.CheckVariable(e.Name))
@@ -312,7 +313,7 @@ func (r *reader) variable(path string, v any) arm.EnvVar {
 					r.check(path, v1alpha1.ValidateName("secret", ref.Name))
 				},
 				"key": func(path string, v any) {
-					ref.Key = r.matching(path, v, 253, entryPattern, "is not a valid entry name: use letters, digits, hyphens, underscores and dots")
+					ref.Key = r.matching(path, v, 253, entryPattern(), "is not a valid entry name: use letters, digits, hyphens, underscores and dots")
 				},
 			}, "name", "key")
 			e.SecretKeyRef = ref
@@ -328,10 +329,10 @@ func (r *reader) resources(path string, v any) *arm.ServiceResources {
 	out := &arm.ServiceResources{}
 	r.object(path, v, map[string]func(string, any){
 		"cpu": func(path string, v any) {
-			out.CPU = r.matching(path, v, 32, cpuPattern, "must be a CPU quantity, such as \"500m\" or \"2\"")
+			out.CPU = r.matching(path, v, 32, cpuPattern(), "must be a CPU quantity, such as \"500m\" or \"2\"")
 		},
 		"memory": func(path string, v any) {
-			out.Memory = r.matching(path, v, 32, memoryPattern, "must be a memory quantity, such as \"256Mi\"")
+			out.Memory = r.matching(path, v, 32, memoryPattern(), "must be a memory quantity, such as \"256Mi\"")
 		},
 		"autoscaling": func(path string, v any) {
 			a := &arm.Autoscaling{}

@@ -6,9 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
-	"regexp"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/radial-project/radial/internal/core/lazyregexp"
 )
 
 // ErrEmpty is returned for input that holds nothing but white space, comments
@@ -57,12 +58,12 @@ func errorAt(text []byte, offset int, reason string) *Error {
 	return &Error{Line: bytes.Count(before, []byte("\n")) + 1, Column: utf8.RuneCount(line) + 1, Reason: reason}
 }
 
-var simpleKey = regexp.MustCompile(`^[\w$-]{1,80}$`)
+var simpleKey = lazyregexp.New(`^[\w$-]{1,80}$`)
 
 // inKey puts a key in front of the path. Paths are built while an error is
 // returned, so valid documents do not pay for them.
 func (e *Error) inKey(key string) *Error {
-	if !simpleKey.MatchString(key) {
+	if !simpleKey().MatchString(key) {
 		key = fmt.Sprintf("[%.80q]", key)
 	}
 	return e.prepend(key)

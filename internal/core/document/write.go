@@ -5,10 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/radial-project/radial/internal/core/lazyregexp"
 )
 
 // MarshalYAML writes the JSON form of v as YAML with sorted keys. [Read] returns
@@ -28,7 +29,7 @@ func MarshalYAML(v any) ([]byte, error) {
 
 // needsQuotes matches strings that the encoder would not protect: the booleans,
 // merge key and base 60 numbers of YAML 1.1, and white space that a block loses.
-var needsQuotes = regexp.MustCompile(`^(?i:y|n|yes|no|on|off|<<|=|[-+]?[0-9_]+(:[0-9]+)+(\.[0-9_]*)?)$|^\s|[\x{85}\x{2028}\x{2029}]`)
+var needsQuotes = lazyregexp.New(`^(?i:y|n|yes|no|on|off|<<|=|[-+]?[0-9_]+(:[0-9]+)+(\.[0-9_]*)?)$|^\s|[\x{85}\x{2028}\x{2029}]`)
 
 func toNode(v any) *yaml.Node {
 	n := &yaml.Node{Kind: yaml.ScalarNode}
@@ -45,7 +46,7 @@ func toNode(v any) *yaml.Node {
 		}
 	case string:
 		n.Tag, n.Value = "!!str", v
-		if needsQuotes.MatchString(v) {
+		if needsQuotes().MatchString(v) {
 			n.Style = yaml.DoubleQuotedStyle
 		}
 	case nil:

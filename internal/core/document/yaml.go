@@ -8,10 +8,11 @@ import (
 	"fmt"
 	"io"
 	"reflect"
-	"regexp"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/radial-project/radial/internal/core/lazyregexp"
 )
 
 // maxExpanded limits the bytes of keys and scalars after aliases are expanded.
@@ -200,12 +201,12 @@ func (c *converter) scalar(n *yaml.Node, want reflect.Kind) (any, *Error) {
 	return nil, nodeError(n, "the value has no counterpart in JSON; put it in quotes if it is text")
 }
 
-var decimal = regexp.MustCompile(`^(?:\+|(-))?(0|[1-9][0-9]*)?(?:(\.[0-9]+)|\.)?([eE][-+]?[0-9]+)?$`)
+var decimal = lazyregexp.New(`^(?:\+|(-))?(0|[1-9][0-9]*)?(?:(\.[0-9]+)|\.)?([eE][-+]?[0-9]+)?$`)
 
 // numberOrString reads a scalar that looks like a number. Forms on which YAML
 // versions disagree, such as 0042 and 1_000, stay text.
 func numberOrString(n *yaml.Node) any {
-	if m := decimal.FindStringSubmatch(n.Value); m != nil {
+	if m := decimal().FindStringSubmatch(n.Value); m != nil {
 		return json.Number(m[1] + cmp.Or(m[2], "0") + m[3] + m[4])
 	}
 	var integer uint64

@@ -4,10 +4,10 @@ import (
 	"context"
 	"encoding/json"
 	"maps"
-	"regexp"
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/lazyregexp"
 )
 
 // ControlPlane is the [Target] of the import Radius. It creates control plane resources in Group from
@@ -24,11 +24,11 @@ var _ Target = ControlPlane{}
 
 // controlPlaneImport matches Radius and the names that its tools generate for the types of one namespace, such
 // as radiusmycompanydata for MyCompany.Data.
-var controlPlaneImport = regexp.MustCompile(`^(?i:radius[a-z0-9]*)$`)
+var controlPlaneImport = lazyregexp.New(`^(?i:radius[a-z0-9]*)$`)
 
 // ImportsControlPlane reports whether an import's provider is Radius, or a provider that the Radius tools
 // generate for the types of a namespace.
-func ImportsControlPlane(provider string) bool { return controlPlaneImport.MatchString(provider) }
+func ImportsControlPlane(provider string) bool { return controlPlaneImport().MatchString(provider) }
 
 // IsControlPlane reports whether a scope refers to the control plane.
 func IsControlPlane(s Scope) bool { return s.Type == "" && ImportsControlPlane(s.Extension) }

@@ -2,18 +2,18 @@ package imagebuild
 
 import (
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
 
 // maxArgumentsSize is below the operating system's limit for a command line.
 const maxArgumentsSize = 64 << 10
 
-var fieldPattern = regexp.MustCompile(`^\w[\w.-]*$`)
+var fieldPattern = lazyregexp.New(`^\w[\w.-]*$`)
 
 // arguments converts the imageBuild output to flags, sorted by name. The operator's registry replaces the output's.
 func arguments(output any, registry string, progress func(string)) ([]string, error) {
@@ -34,7 +34,7 @@ func arguments(output any, registry string, progress func(string)) ([]string, er
 	}
 	var args []string
 	for _, name := range slices.Sorted(maps.Keys(fields)) {
-		if !fieldPattern.MatchString(name) {
+		if !fieldPattern().MatchString(name) {
 			return nil, invalid("has the field %.64q, which cannot be a flag: use letters, digits and hyphens", name)
 		}
 		for _, word := range expand("--"+name, fields[name]) {

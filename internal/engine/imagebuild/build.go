@@ -10,10 +10,10 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
@@ -31,7 +31,7 @@ const (
 	errorTailSize = 4096
 )
 
-var referencePattern = regexp.MustCompile(`^[\w\[][\w\]./:@-]*$`)
+var referencePattern = lazyregexp.New(`^[\w\[][\w\]./:@-]*$`)
 
 // Builder builds images. A nil Builder refuses every build.
 type Builder struct {
@@ -124,7 +124,7 @@ func readReference(dir string) (string, error) {
 		return "", core.Errorf(core.CodeRecipeOutputs, "the build script wrote no result: %s", advice)
 	}
 	var result map[string]string
-	if err != nil || json.Unmarshal(content, &result) != nil || len(result) != 1 || !referencePattern.MatchString(result[ReferenceField]) {
+	if err != nil || json.Unmarshal(content, &result) != nil || len(result) != 1 || !referencePattern().MatchString(result[ReferenceField]) {
 		return "", core.Errorf(core.CodeRecipeOutputs, "the build script wrote an invalid result: %s", advice)
 	}
 	return result[ReferenceField], nil

@@ -4,17 +4,17 @@ import (
 	"context"
 	"encoding/base64"
 	"encoding/json"
-	"regexp"
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/recipeconfig"
 )
 
-var prefixPattern = regexp.MustCompile(`^(\w[\w.-]*|\[[0-9a-f:]+\])(:\d+)?(/[a-z0-9][a-z0-9._-]*)*$`)
+var prefixPattern = lazyregexp.New(`^(\w[\w.-]*|\[[0-9a-f:]+\])(:\d+)?(/[a-z0-9][a-z0-9._-]*)*$`)
 
 // registry is the prefix of pushed images, and the name of the Secret with its credentials, if it needs any.
 type registry struct{ prefix, secret string }
@@ -34,7 +34,7 @@ func readRegistry(parameters map[string]any) (registry, error) {
 			return r, core.Errorf(core.CodeRecipeInvalid, "the parameter %s must be a string: register the recipe again", name)
 		}
 	}
-	if !prefixPattern.MatchString(r.prefix) {
+	if !prefixPattern().MatchString(r.prefix) {
 		return r, core.Errorf(core.CodeRecipeInvalid,
 			"the registry is missing or invalid: register the recipe with the parameter registry=HOST[:PORT][/PATH]; a resource cannot set it")
 	}

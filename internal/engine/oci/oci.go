@@ -12,7 +12,6 @@ import (
 	"net/http"
 	"net/url"
 	"os"
-	"regexp"
 	"strings"
 	"time"
 
@@ -26,6 +25,7 @@ import (
 	"oras.land/oras-go/v2/registry/remote/errcode"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/platform/httpclient"
 )
 
@@ -267,13 +267,13 @@ func explainError(ctx context.Context, err error, ref registry.Reference, plain 
 }
 
 // registryCodes matches the error codes of the OCI distribution specification.
-var registryCodes = regexp.MustCompile(
+var registryCodes = lazyregexp.New(
 	`^((BLOB|BLOB_UPLOAD|DIGEST|MANIFEST|MANIFEST_BLOB|NAME|SIZE)_(UNKNOWN|INVALID)|DENIED|UNSUPPORTED|TOOMANYREQUESTS)$`)
 
 // registryError formats the first error in a response that has a standard registry error code.
 func registryError(response *errcode.ErrorResponse) string {
 	for _, e := range response.Errors {
-		if registryCodes.MatchString(e.Code) {
+		if registryCodes().MatchString(e.Code) {
 			return fmt.Sprintf(": %s %.200q", e.Code, e.Message)
 		}
 	}

@@ -59,7 +59,7 @@ func (c *Config) Access(ctx context.Context, repository string) (oci.Access, err
 func (s section) signatureKeys(all map[string][]string, repository string) ([]oci.PublicKey, error) {
 	for prefix := range all {
 		// A pattern or a tag would match no repository, and so switch the check off unnoticed.
-		if host, path, _ := strings.Cut(normalize(prefix), "/"); !hostName.MatchString(host) || strings.ContainsAny(path, "*:@? ") {
+		if host, path, _ := strings.Cut(normalize(prefix), "/"); !hostName().MatchString(host) || strings.ContainsAny(path, "*:@? ") {
 			return nil, s.invalid("%q in signatureKeys must have the form <host>[/<path>], without a tag or a wildcard", prefix)
 		}
 	}

@@ -6,11 +6,11 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/lazyregexp"
 )
 
 // Terraform holds the settings of OpenTofu and Terraform with their secrets resolved. It must not be logged, or
@@ -74,10 +74,10 @@ type variables struct {
 }
 
 var (
-	hostName     = regexp.MustCompile(`^([\w.-]+|\[[0-9a-fA-F:]+\])(:\d+)?$`)
-	variableName = regexp.MustCompile(`^[^=\x00]+$`)
+	hostName     = lazyregexp.New(`^([\w.-]+|\[[0-9a-fA-F:]+\])(:\d+)?$`)
+	variableName = lazyregexp.New(`^[^=\x00]+$`)
 	// tokenText matches the tokens that need no escapes in the CLI configuration.
-	tokenText = regexp.MustCompile(`^[^"\\{\x00-\x20\x7f]+$`)
+	tokenText = lazyregexp.New(`^[^"\\{\x00-\x20\x7f]+$`)
 )
 
 // Terraform returns the settings of OpenTofu and Terraform, and registers their secrets for redaction.
@@ -132,7 +132,7 @@ func (c *Config) variables(ctx context.Context, s section) (_ map[string]string,
 		}
 	}
 	for name, value := range env {
-		if !variableName.MatchString(name) || strings.ContainsRune(value, 0) {
+		if !variableName().MatchString(name) || strings.ContainsRune(value, 0) {
 			return nil, s.invalid("the environment variable %q has an invalid name or contains a NUL character", name)
 		}
 	}
@@ -173,14 +173,14 @@ func (c *Config) keyReference(ctx context.Context, s section, path string, ref a
 func (c *Config) tokens(ctx context.Context, s section, secrets hostSecrets) (map[string]string, error) {
 	tokens := map[string]string{}
 	for host, entry := range secrets {
-		if !hostName.MatchString(host) {
+		if !hostName().MatchString(host) {
 			return nil, s.invalid("the keys of terraformrc.credentials must have the form <host>[:<port>]")
 		}
 		token, err := c.value(ctx, s, entry.Secret, "token")
 		if err != nil {
 			return nil, err
 		}
-		if tokens[host] = trimLine(token); !tokenText.MatchString(tokens[host]) {
+		if tokens[host] = trimLine(token); !tokenText().MatchString(tokens[host]) {
 			return nil, core.Errorf(CodeSecret, "the token in the secret %s is empty or has a character that is invalid in a bearer token",
 				entry.Secret).WithTarget(entry.Secret)
 		}
@@ -195,7 +195,7 @@ func (c *Config) gitLogins(ctx context.Context, s section, secrets hostSecrets) 
 		if !found {
 			scheme, host = "https", server
 		}
-		if !hostName.MatchString(host) || scheme != "https" && scheme != "http" {
+		if !hostName().MatchString(host) || scheme != "https" && scheme != "http" {
 			return nil, s.invalid("the keys of authentication.git.pat must have the form [http://]<host>[:<port>]")
 		}
 		login, err := c.login(ctx, s, entry.Secret, "pat", "password", "token")

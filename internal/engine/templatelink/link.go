@@ -10,13 +10,13 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/document"
+	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/template"
 	"github.com/radial-project/radial/internal/platform/httpclient"
@@ -165,11 +165,11 @@ func isTemplateOrParameters(text []byte) bool {
 	var fields map[string]json.RawMessage
 	if json.Unmarshal(text, &fields) != nil {
 		// Templates may have comments, and their authors need to see syntax errors.
-		return templateField.Match(text) || bareParameter.Match(text)
+		return templateField().Match(text) || bareParameter().Match(text)
 	}
 	bareParameters := true
 	for name, raw := range fields {
-		if templateField.MatchString(strconv.Quote(name) + ":") {
+		if templateField().MatchString(strconv.Quote(name) + ":") {
 			return true
 		}
 		var parameter struct{ Value, Reference json.RawMessage }
@@ -181,6 +181,6 @@ func isTemplateOrParameters(text []byte) bool {
 }
 
 var (
-	templateField = regexp.MustCompile(`(?i)"(contentVersion|resources|parameters)"\s*:`)
-	bareParameter = regexp.MustCompile(`(?i):\s*\{\s*"(value|reference)"\s*:`)
+	templateField = lazyregexp.New(`(?i)"(contentVersion|resources|parameters)"\s*:`)
+	bareParameter = lazyregexp.New(`(?i):\s*\{\s*"(value|reference)"\s*:`)
 )

@@ -4,10 +4,11 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/radial-project/radial/internal/core/lazyregexp"
 )
 
 // AllowFlag is the name of the server flag that configures its [Policy].
@@ -55,7 +56,7 @@ func (p *Policy) WithHosts(hosts []string) *Policy {
 	return wider
 }
 
-var hostPattern = regexp.MustCompile(`^(\*|[a-z0-9_-]+)(\.[a-z0-9_-]+)*$`)
+var hostPattern = lazyregexp.New(`^(\*|[a-z0-9_-]+)(\.[a-z0-9_-]+)*$`)
 
 func parseRule(entry string) (rule, bool) {
 	entry = strings.TrimSpace(entry)
@@ -76,7 +77,7 @@ func parseRule(entry string) (rule, bool) {
 		return r, true
 	}
 	r.host = canonicalHost(entry)
-	return r, hostPattern.MatchString(r.host)
+	return r, hostPattern().MatchString(r.host)
 }
 
 func (r rule) allowsPort(port string) bool { return r.port == "" || r.port == port }
@@ -85,7 +86,7 @@ func (r rule) allowsPort(port string) bool { return r.port == "" || r.port == po
 func (p *Policy) allowsName(host, port string) bool {
 	host = canonicalHost(host)
 	// The zone of an IPv6 address is free text, which could end like a domain.
-	isName := hostPattern.MatchString(host)
+	isName := hostPattern().MatchString(host)
 	return slices.ContainsFunc(p.rules, func(r rule) bool {
 		suffix, wildcard := strings.CutPrefix(r.host, "*")
 		matches := r.host == host || wildcard && strings.HasSuffix(host, suffix)

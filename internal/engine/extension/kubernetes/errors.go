@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -14,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/platform/httpclient"
 )
@@ -73,7 +73,7 @@ const maxStatusBytes = 64 << 10
 
 // beforeSending matches the errors that client-go returns before it sends a
 // request, which therefore quote no response.
-var beforeSending = regexp.MustCompile(`^(getting credentials: |invalid (resource name|namespace) |name is required|` +
+var beforeSending = lazyregexp.New(`^(getting credentials: |invalid (resource name|namespace) |name is required|` +
 	`resource name may not|an empty namespace may not)`)
 
 // requestFailed returns the error for a request that got no response from a Kubernetes API.
@@ -93,7 +93,7 @@ func (c *Cluster) requestFailed(err error, verb, what string) error {
 	if u, ok := errors.AsType[*url.Error](err); ok {
 		err = u.Err
 	}
-	if _, own := errors.AsType[*core.Error](err); !own && !beforeSending.MatchString(err.Error()) {
+	if _, own := errors.AsType[*core.Error](err); !own && !beforeSending().MatchString(err.Error()) {
 		err = httpclient.Explain(err)
 	}
 	switch {
@@ -198,12 +198,12 @@ const typeMismatchPrefix = "failed to create typed patch object"
 //
 // A value is a quoted string, or an object in Go or JSON syntax. It ends at the first ": " outside quotes.
 var (
-	quotedValue = regexp.MustCompile(`((?:Invalid|Unsupported|Duplicate) value|Too long): (?:` + quoted + `|[^":]|:[^ "]|:` + quoted + `)*`)
-	gotValue    = regexp.MustCompile(`(?s), got .*`)
+	quotedValue = lazyregexp.New(`((?:Invalid|Unsupported|Duplicate) value|Too long): (?:` + quoted + `|[^":]|:[^ "]|:` + quoted + `)*`)
+	gotValue    = lazyregexp.New(`(?s), got .*`)
 )
 
 const quoted = `"(?:[^"\\]|\\.)*"`
 
 func redactValues(message string) string {
-	return gotValue.ReplaceAllString(quotedValue.ReplaceAllString(message, "$1"), ", got another type")
+	return gotValue().ReplaceAllString(quotedValue().ReplaceAllString(message, "$1"), ", got another type")
 }

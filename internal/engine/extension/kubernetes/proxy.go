@@ -9,7 +9,6 @@ import (
 	"net/http"
 	"net/url"
 	"path"
-	"regexp"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -21,6 +20,7 @@ import (
 
 	"github.com/radial-project/radial/installation"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
@@ -63,10 +63,10 @@ type proxyCall struct {
 var (
 	// schemaPath matches the documents that describe the API. They include the definitions of custom resources,
 	// whose schemas the OpenAPI documents publish as well.
-	schemaPath = regexp.MustCompile(`^/(version|openapi/v[23](/[\w./-]+)?|api(/v1)?|apis(/[\w.-]+){0,2}|` +
+	schemaPath = lazyregexp.New(`^/(version|openapi/v[23](/[\w./-]+)?|api(/v1)?|apis(/[\w.-]+){0,2}|` +
 		`apis/apiextensions\.k8s\.io/v1/customresourcedefinitions)$`)
 	// objectPath captures the group, version, namespace, resource and name. It does not match subresources.
-	objectPath = regexp.MustCompile(`^/(?:api|apis/([a-z0-9.-]+))/(\w+)(?:/namespaces/([a-z0-9-]+))?/([a-z0-9-]+)(?:/([^/%]+))?$`)
+	objectPath = lazyregexp.New(`^/(?:api|apis/([a-z0-9.-]+))/(\w+)(?:/namespaces/([a-z0-9-]+))?/([a-z0-9-]+)(?:/([^/%]+))?$`)
 )
 
 // ServeHTTP implements [http.Handler].
@@ -95,7 +95,7 @@ func (p *Proxy) serve(w http.ResponseWriter, r *http.Request) error {
 	}
 	c := &proxyCall{Proxy: p, target: target, method: r.Method, path: path.Clean(r.URL.Path), query: r.URL.Query()}
 	c.contentType, _, _ = strings.Cut(r.Header.Get("Content-Type"), ";")
-	if c.method == http.MethodGet && schemaPath.MatchString(c.path) {
+	if c.method == http.MethodGet && schemaPath().MatchString(c.path) {
 		var contentType string
 		raw, err := c.request().SetHeader("Accept", cmp.Or(r.Header.Get("Accept"), "*/*")).Do(ctx).ContentType(&contentType).Raw()
 		if err == nil {
@@ -128,7 +128,7 @@ func (p *Proxy) serve(w http.ResponseWriter, r *http.Request) error {
 
 // resolve finds the kind that the path addresses, and checks the address with the guard.
 func (c *proxyCall) resolve(ctx context.Context) error {
-	m := objectPath.FindStringSubmatch(c.path)
+	m := objectPath().FindStringSubmatch(c.path)
 	if m == nil {
 		return core.Errorf(core.CodeForbidden, "recipes cannot use %s: only objects are available, without their subresources", c.path)
 	}

@@ -8,7 +8,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"log/slog"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,6 +15,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/document"
+	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/contract"
 	"github.com/radial-project/radial/internal/engine/extension/local"
@@ -60,8 +60,8 @@ func parseRegistration(text string) (Registration, error) {
 }
 
 var (
-	namePattern    = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9._-]{0,63}$`)
-	versionPattern = regexp.MustCompile(`^[0-9]+(\.[0-9]+){0,2}([-+][0-9A-Za-z.-]+)?$`)
+	namePattern    = lazyregexp.New(`^[A-Za-z][A-Za-z0-9._-]{0,63}$`)
+	versionPattern = lazyregexp.New(`^[0-9]+(\.[0-9]+){0,2}([-+][0-9A-Za-z.-]+)?$`)
 )
 
 // Check validates a registration. The error names the extension.
@@ -70,11 +70,11 @@ func (r Registration) Check() error {
 		return fmt.Errorf("extension %q: %w", r.Name, fmt.Errorf(format, args...))
 	}
 	switch {
-	case !namePattern.MatchString(r.Name):
+	case !namePattern().MatchString(r.Name):
 		return invalid("its name must begin with a letter and contain at most 64 letters, digits, dots, dashes and underscores")
 	case strings.EqualFold(r.Name, builtinExtension):
 		return invalid("it is built in and cannot be registered")
-	case r.Version != "" && !versionPattern.MatchString(r.Version):
+	case r.Version != "" && !versionPattern().MatchString(r.Version):
 		return invalid("invalid version %q: expected a version such as 1.2.0", r.Version)
 	case (r.URL == "") == (r.Path == ""):
 		return invalid("it needs either a url or a path")

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"maps"
 	"reflect"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -15,6 +14,7 @@ import (
 	"k8s.io/client-go/kubernetes/scheme"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
 
@@ -118,7 +118,7 @@ var actions = map[string]recipe.Action{
 }
 
 // disposable matches the resource types that hold no data and can only be changed by replacement.
-var disposable = regexp.MustCompile(`^(terraform_data|null_resource|kubernetes_(job|pod)(_v1)?)$`)
+var disposable = lazyregexp.New(`^(terraform_data|null_resource|kubernetes_(job|pod)(_v1)?)$`)
 
 // readPlan returns the changes in a plan. If there is a reason for retention, a plan that loses data is an error.
 func readPlan(raw []byte, cluster, retention string) (changes []recipe.Change, err error) {
@@ -141,7 +141,7 @@ func readPlan(raw []byte, cluster, retention string) (changes []recipe.Change, e
 			c.Reason = "its creation failed in an earlier run"
 		}
 		switch {
-		case retention == "" || disposable.MatchString(r.Type):
+		case retention == "" || disposable().MatchString(r.Type):
 		case action == recipe.ActionDelete && !c.ID.IsZero(): // The proxy does not pass on the deletion.
 			c.Action = recipe.ActionRetain
 		case action == recipe.ActionDelete, action == recipe.ActionReplace && c.Reason == "":
@@ -176,11 +176,11 @@ func (r resourceChange) paths(action recipe.Action) (paths []string) {
 }
 
 // typedResource matches a resource type of the kubernetes provider, and captures its kind in snake case.
-var typedResource = regexp.MustCompile(`^kubernetes_(\w+?)(_v\d\w*)?$`)
+var typedResource = lazyregexp.New(`^kubernetes_(\w+?)(_v\d\w*)?$`)
 
 // id returns the ID of a Kubernetes object, and zero for other resources and unknown names.
 func (r resourceChange) id(cluster string) core.ID {
-	m, attributes := typedResource.FindStringSubmatch(r.Type), r.Change.Before
+	m, attributes := typedResource().FindStringSubmatch(r.Type), r.Change.Before
 	if m == nil {
 		return core.ID{}
 	}

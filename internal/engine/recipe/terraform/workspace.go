@@ -12,11 +12,11 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/recipe/terraform/module"
@@ -212,12 +212,12 @@ func (w *workspace) init(ctx context.Context) error {
 }
 
 // reservedVariable matches the variables that would change where the state is or how the program is called.
-var reservedVariable = regexp.MustCompile(
+var reservedVariable = lazyregexp.New(
 	`^TF_(CLI_ARGS.*|CLI_CONFIG_FILE|DATA_DIR|ENCRYPTION|HTTP_.*|LOG_PATH|PLUGIN_CACHE_DIR|WORKSPACE)$`)
 
 func checkEnv(env map[string]string) error {
 	for name := range env {
-		if reservedVariable.MatchString(name) {
+		if reservedVariable().MatchString(name) {
 			return fmt.Errorf("the environment variable %s is reserved for Radial: remove it from the environment's settings", name)
 		}
 	}

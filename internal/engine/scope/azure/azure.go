@@ -8,7 +8,6 @@ package azure
 import (
 	"cmp"
 	"context"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -21,6 +20,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
@@ -151,7 +151,7 @@ func (f *Finder) connect(
 }
 
 // segment matches a valid segment of an ARM ID. It is strict because the ID becomes a request path.
-var segment = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[\p{L}\p{Nd}_.()-]{1,260}$`) })
+var segment = lazyregexp.New(`^[\p{L}\p{Nd}_.()-]{1,260}$`)
 
 // parse parses a resource ID and checks it against the allowed prefixes.
 func (f *Finder) parse(text string) (*arm.ResourceID, error) {

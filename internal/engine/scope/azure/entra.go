@@ -2,7 +2,6 @@ package azure
 
 import (
 	"context"
-	"regexp"
 	"strings"
 
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/policy"
@@ -10,6 +9,7 @@ import (
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/core/redact"
 )
 
@@ -17,7 +17,7 @@ import (
 // API server's application, which --server-id identifies.
 const kubelogin = "kubelogin"
 
-var applicationID = regexp.MustCompile(`^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$`)
+var applicationID = lazyregexp.New(`^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$`)
 
 // serverID returns the application ID that a user passes to kubelogin, or "" if there is none.
 func serverID(u *clientcmdapi.AuthInfo) string {
@@ -29,7 +29,7 @@ func serverID(u *clientcmdapi.AuthInfo) string {
 		if arg == "--server-id" && i+1 < len(u.Exec.Args) {
 			id, ok = u.Exec.Args[i+1], true
 		}
-		if ok && applicationID.MatchString(id) {
+		if ok && applicationID().MatchString(id) {
 			return id
 		}
 	}

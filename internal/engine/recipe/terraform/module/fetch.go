@@ -10,7 +10,6 @@ import (
 	"net/http"
 	"net/url"
 	"path"
-	"regexp"
 	"strings"
 	"sync"
 	"time"
@@ -18,6 +17,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipeconfig"
 	"github.com/radial-project/radial/internal/platform/httpclient"
@@ -104,14 +104,14 @@ func (f *Fetcher) Fetch(ctx context.Context, r Request) (*Module, error) {
 }
 
 var (
-	commitID     = regexp.MustCompile(`^[0-9a-f]{40}$`)
-	exactVersion = regexp.MustCompile(`^\d+\.\d+\.\d+$`)
+	commitID     = lazyregexp.New(`^[0-9a-f]{40}$`)
+	exactVersion = lazyregexp.New(`^\d+\.\d+\.\d+$`)
 )
 
 // cacheable reports whether the address is pinned.
 func (s source) cacheable() bool {
 	return s.kind != local && (s.digest != "" || s.checksum != "" ||
-		s.kind == git && commitID.MatchString(s.version) || s.kind == registry && exactVersion.MatchString(s.version))
+		s.kind == git && commitID().MatchString(s.version) || s.kind == registry && exactVersion().MatchString(s.version))
 }
 
 func (f *Fetcher) remember(key [sha256.Size]byte, m *Module) {

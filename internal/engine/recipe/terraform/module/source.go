@@ -6,8 +6,9 @@ import (
 	"io/fs"
 	"net/url"
 	"path"
-	"regexp"
 	"strings"
+
+	"github.com/radial-project/radial/internal/core/lazyregexp"
 )
 
 type sourceKind int
@@ -36,9 +37,9 @@ type source struct {
 }
 
 var (
-	pinnedAddress   = regexp.MustCompile(`^(.*)@(sha256:[0-9a-f]{64})$`)
-	registryAddress = regexp.MustCompile(`^(?:([\w.:-]+)/)?([\w-]+/[\w-]+/[a-z0-9]+)(?://([^:]*))?(?::(.+))?$`)
-	gitRef          = regexp.MustCompile(`^(\w[\w./+@-]*)?$`)
+	pinnedAddress   = lazyregexp.New(`^(.*)@(sha256:[0-9a-f]{64})$`)
+	registryAddress = lazyregexp.New(`^(?:([\w.:-]+)/)?([\w-]+/[\w-]+/[a-z0-9]+)(?://([^:]*))?(?::(.+))?$`)
+	gitRef          = lazyregexp.New(`^(\w[\w./+@-]*)?$`)
 
 	errAddress = errors.New("the address is invalid: use [HOST/]NAMESPACE/NAME/SYSTEM, git::https://HOST/REPOSITORY?ref=REF, " +
 		"https://HOST/ARCHIVE, oci://HOST/REPOSITORY:TAG or file:///DIRECTORY")
@@ -50,13 +51,13 @@ func parseSource(address, version string) (source, error) {
 		return source{kind: artifact, reference: address, version: version, dir: "."}, nil
 	}
 	s := source{version: version}
-	if m := pinnedAddress.FindStringSubmatch(address); m != nil {
+	if m := pinnedAddress().FindStringSubmatch(address); m != nil {
 		address, s.digest = m[1], m[2]
 	}
 	if strings.HasPrefix(address, "github.com/") || strings.HasPrefix(address, "bitbucket.org/") {
 		address = "git::https://" + address
 	}
-	if m := registryAddress.FindStringSubmatch(address); m != nil {
+	if m := registryAddress().FindStringSubmatch(address); m != nil {
 		s.kind, s.url, s.dir, s.version = registry, url.URL{Host: m[1], Path: "/" + m[2]}, m[3], cmp.Or(m[4], version)
 	} else if err := s.parseURL(address); err != nil {
 		return s, err
@@ -82,7 +83,7 @@ func (s *source) parseURL(address string) error {
 	switch {
 	case isGit && web:
 		s.kind, s.version, u.RawQuery = git, cmp.Or(query.Get("ref"), s.version), ""
-		if !gitRef.MatchString(s.version) {
+		if !gitRef().MatchString(s.version) {
 			return errors.New("the ref is not the name of a branch, a tag or a commit")
 		}
 	case isGit:
