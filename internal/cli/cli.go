@@ -23,7 +23,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/radial-project/radial/internal/cli/login"
 	"github.com/radial-project/radial/internal/core"
 )
 
@@ -102,14 +101,7 @@ Commands select a control plane in this order:
 	root.SetFlagErrorFunc(func(c *cobra.Command, err error) error {
 		return usagef("%w (see %s --help)", err, c.CommandPath())
 	})
-	root.AddCommand(devCommand(f), initCommand(f), deployCommand(f), validateCommand(f), bicepCommand(f), stackCommand(f),
-		environmentCommand(f), groupCommand(f), applicationCommand(f), installationGraph(f), adoptCommand(f), doctorCommand(f),
-		resourceCommand(f), resourceTypeCommand(f), recipeCommand(f), resourceProviderCommand(f), recipePackCommand(f), operationCommand(f),
-		waitCommand(f), installationCommand(f), organizationsCommand(f), projectsCommand(f), servicesCommand(f),
-		clusterCommand(f), roleCommand(f), keysetCommand(f), auditCommand(f), serverCommand(f), versionCommand(f))
-	root.AddCommand(login.Commands(f.getenv, func(data any, text string, columns []string, rows [][]string) error {
-		return f.term.show(view{data: data, text: text, table: table{columns: columns, rows: rows}})
-	})...)
+	addCommands(root, f, o.args[1:])
 	root.SetVersionTemplate("radial {{.Version}}\n")
 	groupCommands(root)
 	enforceUsage(root)
