@@ -193,7 +193,8 @@ func (c *checker) readProperty(read propertyRead, base types.Type, variants ...*
 		}
 	}
 	severity, substitute := diag.Error, types.Error
-	if read.safe || types.FlagsOf(base)&types.WarnOnPropertyMismatch != 0 {
+	// The language defines the system properties, so they are certain even if the rest of the type is not.
+	if read.safe || types.FlagsOf(base)&types.WarnOnPropertyMismatch != 0 && flags&types.System == 0 {
 		severity, substitute = diag.Warning, types.Any
 	}
 	switch {

@@ -199,7 +199,17 @@ func (a assignment) checkProperty(v *objectValue, position int, target *types.Ob
 	if want.Flags&types.Fallback != 0 {
 		a.reportf(true, a.at(key), "BCP187", "%s does not declare the property %q, so it may be refused", target, want.Name)
 	}
+	if properties, ok := value.(*syntax.Object); ok && want.Flags&types.KeepsValue != 0 && want.Name == "properties" {
+		if misplaced := properties.Property("dependsOn"); misplaced != nil {
+			a.reportf(true, a.at(misplaced.Key), "BCP037", `"dependsOn" inside "properties" does not order resources; move it up one level`)
+		}
+	}
 	a.warn = a.inResource && !system
+	if declared, ok := want.Type.(*deferredType); ok && declared.c == a.c && declared.Resolve() == types.Error {
+		if t := have.Type.Resolve(); t != types.Any && t != types.Error {
+			a.reportf(false, a.at(value), "BCP036", "property %q accepts no value until the error in its type is fixed", want.Name)
+		}
+	}
 	return a.checkPropertyValue(value, have, want.Type.Resolve(), want.Flags)
 }
 
@@ -214,7 +224,7 @@ func (a assignment) checkPropertyValue(x syntax.Expr, have types.Property, want 
 		return want
 	}
 	narrowed := a.check(x, types.NonNull(source), want)
-	if a.inResource && !types.IsObject(want) {
+	if a.inResource && !types.IsObject(want) && flags&types.KeepsValue == 0 {
 		return want
 	}
 	return narrowed
@@ -227,6 +237,9 @@ func (a assignment) checkAdditional(v *objectValue, position int, target *types.
 	if target.IsOpen() || target.Additional != nil && v.literal == nil {
 		a.warn = false
 		a.checkPropertyValue(value, have, target.Additional.Resolve(), target.AdditionalFlags)
+		return
+	}
+	if have.Type == types.Error {
 		return
 	}
 	code, hint := "BCP037", "remove it"
@@ -246,12 +259,12 @@ func (a assignment) checkAdditional(v *objectValue, position int, target *types.
 }
 
 func (a assignment) checkComputedKeys(v *objectValue, target *types.ObjectType) {
-	if v.literal == nil || target.IsOpen() {
+	if v.literal == nil || target.IsOpen() || a.c.TypeOf(v.literal) == types.Error {
 		return
 	}
 	for _, item := range v.literal.Items {
 		if property, ok := item.(*syntax.Property); ok {
-			if key, ok := property.Key.(*syntax.String); ok && len(key.Exprs) > 0 && a.c.TypeOf(key) != types.Error {
+			if key, ok := property.Key.(*syntax.String); ok && len(key.Exprs) > 0 {
 				a.reportf(target.Additional != nil || warnsOnProperties(target), key, "BCP040",
 					"%s has fixed properties; write the name without interpolation", target)
 			}

@@ -49,6 +49,13 @@ func setProperty(object *types.ObjectType, p types.Property) {
 	object.Properties = append(slices.DeleteFunc(object.Properties, func(old types.Property) bool { return old.Name == p.Name }), p)
 }
 
+// scopeParents holds the scope in which each resource type that is itself a scope is created. The language fixes these,
+// so they need no type index.
+var scopeParents = map[string]types.Scope{
+	"microsoft.management/managementgroups": types.ScopeTenant,
+	"microsoft.resources/resourcegroups":    types.ScopeSubscription,
+}
+
 // resourceOfNamespace returns a type as a namespace defines it, with the properties that the language adds.
 func resourceOfNamespace(untyped *types.ResourceType, namespace *Symbol, use resourceUse) *types.ResourceType {
 	resource := *cmp.Or(namespace.Extension.Resource(untyped.String()), untyped)
@@ -57,6 +64,9 @@ func resourceOfNamespace(untyped *types.ResourceType, namespace *Symbol, use res
 		resource.Extension = namespace.Name
 	}
 	if resource.Untyped && azure {
+		if scope := scopeParents[strings.ToLower(resource.Name)]; scope != 0 && !use.existing {
+			resource.Scopes = scope
+		}
 		resource.Body = untypedAzureBody(&resource, namespace.Extension == nil && isMicrosoftType(resource.Name))
 	} else if resource.Untyped {
 		resource.Body = namespace.Extension.Fallback().Body
@@ -191,7 +201,14 @@ func untypedAzureBody(resource *types.ResourceType, lenient bool) types.Type {
 var (
 	strictEnvelope  = sync.OnceValue(func() []types.Property { return azureEnvelope(0, 0) })
 	lenientEnvelope = sync.OnceValue(func() []types.Property {
-		return append(azureEnvelope(types.WarnOnMismatch, types.AllowNull),
+		properties := azureEnvelope(types.WarnOnMismatch, types.AllowNull|types.KeepsValue)
+		for i, p := range properties {
+			// The contract has these two, but hardly any published type declares them.
+			if p.Name == "scale" || p.Name == "managedByExtended" {
+				properties[i].Flags |= types.Fallback
+			}
+		}
+		return append(properties,
 			field("etag", types.String, types.AllowNull), field("systemData", types.Object, types.ReadOnly))
 	})
 )

@@ -30,6 +30,8 @@ const (
 	AllowNull
 	// DisallowAny properties refuse values of type any.
 	DisallowAny
+	// KeepsValue properties have the type of the value that a declaration gives them, although they are optional.
+	KeepsValue
 )
 
 // Property is a named member of an object type.
