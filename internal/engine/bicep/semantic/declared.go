@@ -173,6 +173,12 @@ func (c *checker) namedType(n *syntax.Ref) types.Type {
 		return types.Error // The reference closes a cycle, which has been reported.
 	}
 	if s := c.SymbolOf(n); s != nil {
+		switch n.Parent().(type) {
+		case *syntax.ArrayType, *syntax.PropertyType, *syntax.TupleItem:
+			if s.Kind == KindType && s.Cyclic {
+				return types.Error // The cycle has been reported, and a type that contains the cyclic one adds no error.
+			}
+		}
 		return c.aliasType(s, n.Span())
 	}
 	if t := c.builtinType(n.Name, n.Span()); t != nil {
@@ -262,18 +268,13 @@ func (c *checker) discriminatorOf(n syntax.Node) *syntax.Call {
 }
 
 func (c *checker) declaredUnion(n *syntax.UnionType) types.Type {
+	decorator := c.discriminatorOf(n)
+	if decorator == nil {
+		return c.literalUnion(n)
+	}
 	members := make([]types.Type, len(n.Members))
 	for i, member := range n.Members {
 		members[i] = c.declaredType(member)
-	}
-	decorator := c.discriminatorOf(n)
-	if decorator == nil {
-		for _, member := range members {
-			if !c.spend(len(types.Members(member)), n) {
-				return types.Error
-			}
-		}
-		return types.Union(members...)
 	}
 	key, ok := types.StringValue(c.decoratorArgument(decorator))
 	if !ok {
@@ -283,6 +284,9 @@ func (c *checker) declaredUnion(n *syntax.UnionType) types.Type {
 	before, seen := len(c.Diagnostics), map[string]*types.ObjectType{}
 	for i, member := range members {
 		span := n.Members[i].Span()
+		if member == types.Error && c.namesObjectType(n.Members[i]) {
+			return member
+		}
 		if !types.IsObject(member) {
 			c.errorf(span, "BCP286", "a member of a discriminated union must be an object, not %s", member)
 		}
@@ -303,6 +307,46 @@ func (c *checker) declaredUnion(n *syntax.UnionType) types.Type {
 		return types.Error
 	}
 	return union
+}
+
+// namesObjectType reports whether n is the name of a type that is written as an object, even one with errors.
+func (c *checker) namesObjectType(n syntax.Type) bool {
+	s := c.SymbolOf(n)
+	if s == nil {
+		return false
+	}
+	_, ok := typeSyntaxOf(s.Decl).(*syntax.ObjectType)
+	return ok
+}
+
+// literalUnion returns the union of the members that have no errors. An error in a member gets the code for a member
+// that is not a literal, as in Bicep, and keeps its message.
+func (c *checker) literalUnion(n *syntax.UnionType) types.Type {
+	members := make([]types.Type, 0, len(n.Members))
+	for _, member := range n.Members {
+		before := len(c.Diagnostics)
+		t := c.declaredType(member)
+		if !c.spend(len(types.Members(t)), n) {
+			return types.Error
+		}
+		if t != types.Error {
+			members = append(members, t)
+			continue
+		}
+		reported := false
+		for i := before; i < len(c.Diagnostics); i++ {
+			if d := &c.Diagnostics[i]; d.Severity == diag.Error && member.Span().Contains(d.Span) {
+				d.Code, reported = "BCP293", true
+			}
+		}
+		if !reported {
+			c.errorf(member.Span(), "BCP293", "a member of a union must be a literal, but this one has errors")
+		}
+	}
+	if len(members) == 0 {
+		return types.Error
+	}
+	return types.Union(members...)
 }
 
 // checkTypeSyntax resolves the deferred parts of a type, and checks its decorators and unions.
@@ -331,11 +375,7 @@ func (c *checker) checkUnionMembers(n *syntax.UnionType) {
 	if t == types.Error || c.discriminatorOf(n) != nil {
 		return
 	}
-	parent := n.Parent()
-	for paren, ok := parent.(*syntax.Paren); ok; paren, ok = parent.(*syntax.Paren) {
-		parent = paren.Parent()
-	}
-	_, inArray := parent.(*syntax.ArrayType)
+	_, inArray := outsideParens(n).Parent().(*syntax.ArrayType)
 	unparsed := slices.ContainsFunc(n.Members, func(member syntax.Type) bool {
 		_, bad := member.(*syntax.Bad)
 		return bad
@@ -349,7 +389,7 @@ func (c *checker) checkUnionMembers(n *syntax.UnionType) {
 		if slices.ContainsFunc(values, func(t types.Type) bool { return !c.spend(types.LiteralParts(t), member) }) {
 			return
 		}
-		if !allLiteral(values) {
+		if !allLiteral(values) && c.declaredType(member) != types.Error {
 			c.errorf(member.Span(), "BCP293", "a member of a union must be a literal; for a union of objects, add @discriminator")
 		}
 	}

@@ -186,6 +186,9 @@ func (c *checker) namespaceMisuse(x syntax.Expr) string {
 			return "BCP045"
 		}
 	case *syntax.Ternary:
+		if loop, ok := outsideParens(parent).Parent().(*syntax.For); ok && parent.Cond != x && syntax.Unparen(loop.Source) == parent {
+			return "BCP137"
+		}
 		if parent.Cond != x {
 			return "BCP041"
 		}
@@ -197,6 +200,14 @@ func (c *checker) namespaceMisuse(x syntax.Expr) string {
 		return "BCP041"
 	}
 	return ""
+}
+
+// outsideParens returns n with the parentheses that directly enclose it.
+func outsideParens(n syntax.Node) syntax.Node {
+	if paren, ok := n.Parent().(*syntax.Paren); ok {
+		return outsideParens(paren)
+	}
+	return n
 }
 
 // unknownName reports a name that nothing declares.

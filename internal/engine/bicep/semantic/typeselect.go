@@ -50,7 +50,8 @@ func selectedName(n syntax.Type) (string, syntax.Node) {
 // selectedType returns a part of another type, or a type of a namespace.
 func (c *checker) selectedType(n syntax.Type) types.Type {
 	name, nameNode := selectedName(n)
-	if c.File.HasErrors(n) {
+	// A name that is missing after a dot is looked up too, so that the diagnostic lists the choices.
+	if _, dotted := n.(*syntax.Member); c.File.HasErrors(n) && (!dotted || c.File.HasErrors(selectionBase(n))) {
 		return types.Error
 	}
 	if s := c.SymbolOf(selectionBase(n)); s != nil && nameNode != nil && (s.Kind == KindNamespace || s.Kind == KindWildcard) {
