@@ -70,6 +70,9 @@ func (c *checker) declaration(s *semantic.Symbol) {
 	var at position
 	switch s.Kind {
 	case semantic.KindFunction:
+		if decl, ok := s.Decl.(*syntax.FuncDecl); ok && decl.LacksBody() && !s.Used {
+			return
+		}
 		at.needs = needFunction
 	case semantic.KindNamespace:
 		at.needs = needExtension
@@ -147,7 +150,7 @@ func (c *checker) expression(n syntax.Node, at position) {
 func (c *checker) property(n *syntax.Property, at position) {
 	name, literal := syntax.KeyName(n.Key)
 	topLevel := n.Parent() == syntax.Node(c.owner.Body)
-	if topLevel {
+	if topLevel && (name != "dependsOn" || c.owner.Property(name) != nil) {
 		at.section = name
 	}
 	if name == "scope" && is[*syntax.ExtensionDecl](n.Parent().Parent()) {

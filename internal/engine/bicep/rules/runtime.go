@@ -108,7 +108,7 @@ func bodyType(s *semantic.Symbol) *types.ObjectType {
 	if s == nil || s.Kind != semantic.KindResource && s.Kind != semantic.KindModule && s.Kind != semantic.KindParam {
 		return nil
 	}
-	t := s.Type
+	t := cmp.Or(s.CyclicType, s.Type)
 	if s.Loop != nil {
 		t = types.Item(t)
 	}

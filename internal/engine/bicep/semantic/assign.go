@@ -184,12 +184,15 @@ func (a assignment) checkSoundParts(x syntax.Expr, target types.Type) {
 			a.checkItems(x, target)
 		}
 	case *syntax.Object:
-		source := &types.ObjectType{Additional: types.Any}
+		source, counts := &types.ObjectType{Additional: types.Any}, map[string]int{}
 		for _, item := range x.Items {
 			if name, property := namedProperty(item); property != nil {
+				counts[name]++
 				source.Properties = append(source.Properties, types.Property{Name: name, Type: a.c.TypeOf(property.Value)})
 			}
 		}
+		// A repeated property has no single value to check.
+		source.Properties = slices.DeleteFunc(source.Properties, func(p types.Property) bool { return counts[p.Name] > 1 })
 		if types.IsObject(target) && a.c.TypeOf(x) == types.Error {
 			a.checkObject(x, source, target)
 		}
@@ -341,6 +344,9 @@ func (a assignment) checkArray(x syntax.Expr, source, target types.Type) types.T
 	}
 	if !types.IsArray(source) || !a.checkBounds(x, source, target) {
 		return source
+	}
+	if _, named := x.(*syntax.Ref); !named && types.Item(target) == types.Never && types.Item(source) == types.Any {
+		a.reportf(a.warn, x, "BCP070", "the array must be empty, but a value of type %s may have items", source)
 	}
 	return &types.ArrayType{Item: a.check(x, types.Item(source), types.Item(target)), Length: types.Bounds(source)}
 }

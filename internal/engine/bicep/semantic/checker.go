@@ -28,6 +28,15 @@ func (c *checker) warnf(span diag.Span, code, format string, args ...any) {
 	c.Diagnostics.Warnf(span, code, format, args...)
 }
 
+// discardDiagnostics removes the diagnostics from a position on. It is for code that Bicep does not check after an
+// earlier error, but whose types the later passes still read.
+func (c *checker) discardDiagnostics(from int) {
+	c.Diagnostics = c.Diagnostics[:from]
+	for len(c.faults) > 0 && c.faults[len(c.faults)-1] >= from {
+		c.faults = c.faults[:len(c.faults)-1]
+	}
+}
+
 // checkTypes checks every declaration after those that it depends on, so that a long chain needs no deep recursion.
 func (c *checker) checkTypes() {
 	c.rejectInfiniteTypes()
@@ -36,8 +45,7 @@ func (c *checker) checkTypes() {
 			s.Type = cmp.Or(s.Type, types.Error)
 		} else if s.Cyclic && !s.tooDeep {
 			// The cycle must not hide the other errors in the declaration.
-			c.checkSymbol(s)
-			s.Type = types.Error
+			s.CyclicType, s.Type = c.checkSymbol(s), types.Error
 		}
 		c.symbolType(s)
 	}

@@ -2,6 +2,7 @@ package semantic
 
 import (
 	"cmp"
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -74,6 +75,9 @@ func (c *checker) checkSymbol(s *Symbol) types.Type {
 		return c.checkTypedDeclaration(s, decl, written)
 	}
 	t := c.checkDeclarationValue(s)
+	if s.Kind == KindVariable && t == types.Error {
+		defer c.discardDiagnostics(len(c.Diagnostics)) // The decorators have no type to apply to.
+	}
 	c.checkDecorators(decl, t)
 	return t
 }
@@ -123,6 +127,10 @@ func (c *checker) checkDefault(decl *syntax.ParamDecl, t types.Type) {
 func (c *checker) checkDeclarationValue(s *Symbol) types.Type {
 	switch decl := s.Decl.(type) {
 	case *syntax.ResourceDecl, *syntax.ModuleDecl, *syntax.TestDecl:
+		if s.Kind == KindResource && c.declaredResource(s) == nil || s.Kind != KindResource && s.Target == nil {
+			c.discardCycles(s)
+			defer c.discardDiagnostics(len(c.Diagnostics))
+		}
 		c.typeOf(s.Value)
 		t := c.checkBody(s)
 		if s.Loop != nil && t != types.Error {
@@ -130,13 +138,7 @@ func (c *checker) checkDeclarationValue(s *Symbol) types.Type {
 		}
 		return t
 	case *syntax.FuncDecl:
-		function := &types.LambdaType{}
-		for _, param := range decl.Params {
-			function.Params = append(function.Params, c.checkTypeSyntax(param.Type))
-		}
-		function.Result = c.checkTypeSyntax(decl.Result)
-		c.checkAssign(decl.Body, function.Result)
-		return function
+		return c.checkFunction(s, decl)
 	case *syntax.ExtensionDecl:
 		return c.checkExtension(s, decl)
 	case *syntax.AssertDecl:
@@ -162,6 +164,58 @@ func (c *checker) checkDeclarationValue(s *Symbol) types.Type {
 	return t
 }
 
+// discardCycles removes the reports of cycles from the value of a declaration whose type or file has an error.
+func (c *checker) discardCycles(s *Symbol) {
+	if s.Cyclic {
+		c.Diagnostics = slices.DeleteFunc(c.Diagnostics, func(d diag.Diagnostic) bool {
+			return isCycle(d) && s.Value.Span().Contains(d.Span)
+		})
+	}
+}
+
+func (c *checker) checkFunction(s *Symbol, decl *syntax.FuncDecl) types.Type {
+	function, first := &types.LambdaType{}, len(c.Diagnostics)
+	for _, param := range decl.Params {
+		function.Params = append(function.Params, c.checkTypeSyntax(param.Type))
+	}
+	if decl.LacksBody() && !s.Used {
+		defer c.discardDiagnostics(len(c.Diagnostics))
+	}
+	function.Result = c.checkTypeSyntax(decl.Result)
+	c.checkAssign(decl.Body, function.Result)
+	c.moveUnknownTypesToUses(decl, first)
+	return function
+}
+
+// moveUnknownTypesToUses merges the error for the unknown type of a function's parameter into the errors for the uses
+// of that parameter, which is where Bicep reports it. The diagnostics of the function start at first.
+func (c *checker) moveUnknownTypesToUses(decl *syntax.FuncDecl, first int) {
+	found := c.Diagnostics[first:]
+	if len(found) == 0 {
+		return
+	}
+	unknown, merged := map[diag.Span]string{}, map[diag.Span]bool{}
+	for _, d := range found {
+		if d.Code == "BCP302" {
+			unknown[d.Span] = d.Message
+		}
+	}
+	typeAt := map[diag.Span]diag.Span{}
+	syntax.Walk(decl.Body, func(n syntax.Node) bool {
+		if s := c.SymbolOf(n); s != nil && s.Kind == KindLocal && s.Decl.Parent() == syntax.Node(decl) {
+			typeAt[n.Span()] = s.Decl.(*syntax.Local).Type.Span()
+		}
+		return true
+	})
+	for i, d := range found {
+		if written, ok := typeAt[d.Span]; ok && d.Code == "BCP062" && unknown[written] != "" {
+			found[i].Message = fmt.Sprintf("the parameter %q has an %s", c.File.Text[d.Span.Start:d.Span.End], unknown[written])
+			merged[written] = true
+		}
+	}
+	c.Diagnostics = c.Diagnostics[:first+len(slices.DeleteFunc(found, func(d diag.Diagnostic) bool { return merged[d.Span] }))]
+}
+
 func (c *checker) namesNamespace(x syntax.Expr) bool {
 	s := c.SymbolOf(syntax.Unparen(x))
 	return s != nil && (s.Kind == KindNamespace || s.Kind == KindWildcard)
@@ -172,6 +226,9 @@ func (c *checker) checkBody(s *Symbol) types.Type {
 	body, _, _ := syntax.Body(s.Value)
 	narrow := func(declared types.Type) types.Type {
 		if body != nil {
+			if s.Loop != nil && c.hasFaultyHead(s.Loop) {
+				defer c.discardDiagnostics(len(c.Diagnostics))
+			}
 			if narrowed := (assignment{c: c, inResource: s.Kind == KindResource}).run(body, declared); types.IsObject(narrowed) {
 				return narrowed
 			}
@@ -182,6 +239,10 @@ func (c *checker) checkBody(s *Symbol) types.Type {
 	case s.Kind == KindResource && c.declaredResource(s) != nil:
 		resource := *c.declaredResource(s)
 		resource.Body = narrow(resource.Body.Resolve())
+		if resource.Untyped && body != nil && c.File.HasErrors(body) && warnsOnProperties(resource.Body.Resolve()) {
+			// Neither a type nor the declaration says which properties this resource has.
+			resource.Body = mapObjects(resource.Body.Resolve(), func(object *types.ObjectType) { object.Additional = types.Any })
+		}
 		return &resource
 	case s.Target == nil:
 		return types.Error
@@ -192,6 +253,11 @@ func (c *checker) checkBody(s *Symbol) types.Type {
 	module := *c.moduleType(s.Target)
 	module.Body = narrow(module.Body).(*types.ObjectType)
 	return &module
+}
+
+// hasFaultyHead reports whether the variables or the array of a checked loop have an error.
+func (c *checker) hasFaultyHead(loop *syntax.For) bool {
+	return c.TypeOf(loop.Source) == types.Error || c.TypeOf(loop) == types.Error && c.TypeOf(loop.Body) != types.Error
 }
 
 // warnUntypedReferences reports the first parameter or output of a module that refers to a resource of an unknown type.

@@ -197,6 +197,9 @@ func (c *checker) unknownDecorator(call *syntax.Call, namespace *Symbol) {
 		c.errorf(span, plain, "@%s needs the experimental feature %q; enable it in bicepconfig.json", name, decoratorRules()[name].feature)
 	case near != "":
 		c.errorf(span, suggesting, "unknown decorator %q; did you mean %q?", name, near)
+	case slices.ContainsFunc(searched, func(space string) bool { return diag.Suggest(name, builtins.Names(space, context)) != "" }):
+		// Bicep suggests the function with the near name, which is no decorator either.
+		c.errorf(span, suggesting, "unknown decorator %q", name)
 	default:
 		c.errorf(span, plain, "unknown decorator %q", name)
 	}

@@ -39,11 +39,24 @@ func (c *checker) inferLambda(x *syntax.Lambda) types.Type {
 			s.Type = lambda.Params[i]
 		}
 	}
+	if call, ok := x.Parent().(*syntax.Call); ok && expected != nil && !c.calls[call].Overloads[0].Accepts(len(call.Args)) {
+		defer c.discardDiagnostics(len(c.Diagnostics)) // The call is refused for the number of its arguments.
+	}
 	faults := len(c.faults)
 	if lambda.Result = c.typeOf(x.Body); lambda.Result == types.Error && expected != nil {
-		c.reportFaultyLambda(x, c.faults[faults:])
+		c.reportFaultyLambda(x, append(c.cyclesIn(x), c.faults[faults:]...))
 	}
 	return lambda
+}
+
+// cyclesIn returns the positions in Diagnostics of the cycles that references within n close.
+func (c *checker) cyclesIn(n syntax.Node) (positions []int) {
+	for i, d := range c.Diagnostics {
+		if isCycle(d) && n.Span().Contains(d.Span) {
+			positions = append(positions, i)
+		}
+	}
+	return positions
 }
 
 // reportFaultyLambda gives the faults in the body of a lambda the code and position that Bicep uses, which are those of

@@ -104,6 +104,9 @@ func (o *sorter) finish(component []*Symbol) {
 	o.ordered = append(o.ordered, component...)
 }
 
+// isCycle reports whether a diagnostic is about a cycle among values.
+func isCycle(d diag.Diagnostic) bool { return d.Code == "BCP079" || d.Code == "BCP080" }
+
 // reportCycle reports a reference in the declaration of s that leads back to s.
 func (o *sorter) reportCycle(s *Symbol, reference syntax.Node, component []*Symbol) {
 	if reference == nil {

@@ -121,6 +121,8 @@ func (c *checker) inheritType(use *resourceUse, s *Symbol, span diag.Span) bool 
 	switch {
 	case parent == nil:
 		c.errorf(span, "BCP157", "the type of this resource depends on that of %q, which has errors", s.Parent.Name)
+	case s.Parent.Loop != nil:
+		c.errorf(span, "BCP157", "the type of this resource cannot be derived from that of %q, which is a loop", s.Parent.Name)
 	case strings.Contains(name, "/"):
 		c.errorf(span, "BCP156", "a nested resource names only the last segment of its type, as in 'child' or 'child@version'")
 	case extension != "" && extension != cmp.Or(parent.Extension, "az"):

@@ -70,6 +70,8 @@ type Symbol struct {
 	Used       bool
 	// Cyclic marks a declaration that depends on itself, or on too long a chain. Its type is types.Error.
 	Cyclic bool
+	// CyclicType is the type that a cyclic declaration would have without the cycle, or nil.
+	CyclicType types.Type
 	// HasDefault marks a parameter with a default value, and Exported a declaration with @export().
 	HasDefault, Exported bool
 

@@ -198,20 +198,27 @@ func KeyName(key Node) (string, bool) {
 	return StringValue(key)
 }
 
-// Property returns the first property with the given name, or nil. The object may be nil.
+// Property returns the property with the given name, or nil if there is none or several. The object may be nil.
 func (o *Object) Property(name string) *Property {
 	if o == nil {
 		return nil
 	}
+	var found *Property
 	for _, item := range o.Items {
 		if property, ok := item.(*Property); ok {
 			if key, ok := KeyName(property.Key); ok && key == name {
-				return property
+				if found != nil {
+					return nil
+				}
+				found = property
 			}
 		}
 	}
-	return nil
+	return found
 }
+
+// LacksBody reports whether the parser found no body. The result type is then likely to be the misread body.
+func (d *FuncDecl) LacksBody() bool { return isBad(d.Body) }
 
 // Body splits the value of a resource or module into its object, loop and condition. Each is nil if it is absent.
 func Body(value Expr) (body *Object, loop *For, condition *If) {
