@@ -34,7 +34,9 @@ func generatedPrograms(s *session, t *tally) error {
 			t.notes[note]++
 		}
 		if v.difference != "" {
-			t.notes["differ: "+causeOf(v.difference)]++
+			cause := causeOf(v, program.Text())
+			t.notes["differ: "+cause]++
+			v.difference = "(" + cause + ") " + v.difference
 		} else if !v.leftOut {
 			sample = fmt.Appendf(sample, "%d %s\n", s.seed+i, cmp.Or(v.codes[1], v.digest))
 		}
@@ -54,37 +56,52 @@ func generatedPrograms(s *session, t *tally) error {
 	return os.WriteFile(s.record, sample, 0o644)
 }
 
-// knownCauses sorts the differences by their description. The programs still count as different.
-var knownCauses = [][2]string{
-	{"BCP(124|129|290) `@secure", "later Bicep has secure outputs"},
-	{"BCP(009|018|279|287|302|391|412) `(/\\*.*\\*/ )?var ", "later Bicep reads a type after the name of a variable"},
-	{"BCP12[12] ", "later Bicep uses constant names and conditions to find duplicates"},
-	{"missing error BCP(029|326) ", "0.29 reports a further error after a missing type"},
-	{"extra error BCP0[58]3 .* object \\| object", "later Bicep checks the properties of a union of objects"},
-	{"missing error BCP(033|070|076|137) .*type \"[^\"]* \\| ", "0.29 has a union where later Bicep has one type"},
-	{"extra error BCP332 `name:|missing error BCP035 `module .*\"name\"", "later Bicep has other rules for the names of modules"},
-	{"extra error BCP\\d+ `@", "Radial reports further errors in a decorator"},
-	{", want .{0,45}copyIndex\\(\\)", "0.29 writes copyIndex() for the index in the scope of another loop"},
-	{", want .{0,45}any\\(", "0.29 writes a call of any(), which ARM does not have"},
+// knownCauses sorts the differences. The programs still count as different. The patterns of a cause must match the
+// description of the difference and the text of the program.
+var knownCauses = []struct{ difference, program, cause string }{
+	{"BCP(124|129|290) `@secure", "", "later Bicep has secure outputs"},
+	{"BCP(009|018|279|287|302|391|412) `(/\\*.*\\*/ )?var ", "", "later Bicep reads a type after the name of a variable"},
+	{"BCP12[12] ", "", "later Bicep uses constant names and conditions to find duplicates"},
+	{"missing error BCP(029|326) ", "", "0.29 reports a further error after a missing type"},
+	{`extra error BCP0[58]3 .* object \| object`, "", "later Bicep checks the properties of a union of objects"},
+	{"extra error BCP070 .* no type", `x\d+ => x\d+\.colour`, "later Bicep checks the properties of a union of objects"},
+	{`missing error BCP(070|339) .*reduce\(`, "", "later Bicep types the accumulator of reduce by its initial value"},
+	{`missing error BCP(033|070|076) .*type "[^"]* \| `, ` \? `, "later Bicep gives a constant condition the type of its branch"},
+	{`extra error BCP339 .*=> x\d+ \+`, `for \(x\d+, x\d+\) in \[-1\]`, "later Bicep knows the range of a loop's index"},
+	{"extra error BCP(046|339) ", `\((true|false) \? `, "later Bicep gives a constant condition the type of its branch"},
+	{"extra error BCP332 `name:|missing error BCP035 `module .*\"name\"", "", "later Bicep has other rules for the names of modules"},
+	{"missing error BCP057 `func .*\"var\\d+\"", "", "later Bicep lets a function use variables"},
+	{`missing error BCP144 .* in res\d+\.`, "", "later Bicep reports one error for a property of a loop of resources"},
+	{`, want .{0,45}copyIndex\(\)`, "", "0.29 writes copyIndex() for the index in the scope of another loop"},
+	{`, want .{0,45}any\(`, "", "0.29 writes a call of any(), which ARM does not have"},
+	{`, want .*'\)\.\w+\]`, `any\([^()]*\.\?\w+\)\.`, "later Bicep continues a safe access through any()"},
 }
 
-func causeOf(difference string) string {
-	for _, cause := range knownCauses {
-		if regexp.MustCompile(cause[0]).MatchString(difference) {
-			return cause[1]
+func causeOf(v verdict, program string) string {
+	for _, known := range knownCauses {
+		if regexp.MustCompile(known.difference).MatchString(v.difference) && regexp.MustCompile(known.program).MatchString(program) {
+			return known.cause
 		}
 	}
+	if v.unclosedCall {
+		return "later Bicep checks a call that is never closed"
+	}
 	return "other causes"
+}
+
+// isUnclosedCall reports whether Radial's compiler has found a call that lacks its closing parenthesis.
+func isUnclosedCall(f finding) bool {
+	return f.Code == "BCP018" && strings.HasPrefix(f.Message, `expected ")" to close`)
 }
 
 // verdict is the outcome of comparing one program.
 type verdict struct {
 	difference string
 	// codes holds the error codes of both compilers.
-	codes   [2]string
-	digest  string
-	notes   []string
-	leftOut bool
+	codes                 [2]string
+	digest                string
+	notes                 []string
+	leftOut, unclosedCall bool
 }
 
 func (s *session) compareProgram(program bicepgen.Program) (v verdict, err error) {
@@ -96,6 +113,7 @@ func (s *session) compareProgram(program bicepgen.Program) (v verdict, err error
 	host.Settings.Analyzers.Core.Enabled = new(false)
 	got := compile(host, "main.bicep")
 	v.codes = [2]string{errorCodes(got.findings), errorCodes(want.Diagnostics)}
+	v.unclosedCall = slices.ContainsFunc(got.findings, isUnclosedCall)
 	switch {
 	case got.panicked:
 		return v, fmt.Errorf("the compiler panicked: %s", got.failure)
