@@ -34,7 +34,7 @@ var suites = []suite{
 	{"modules", 95, publicModules},
 	{"radius", 95, radiusFiles},
 	{"diagnostics", 95, annotated{invalid: true, azureTypes: true}.run},
-	{"diagnostics-untyped", 95, annotated{invalid: true}.run},
+	{"diagnostics-untyped", 94, annotated{invalid: true}.run},
 	{"warnings", 0, annotated{azureTypes: true}.run},
 	{"lint", 0, annotated{azureTypes: true, linter: true}.run},
 	{"edits", 95, singleEdits},

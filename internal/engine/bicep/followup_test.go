@@ -26,19 +26,11 @@ func (cases errorCases) run(t *testing.T) {
 	}
 }
 
-func TestCheckingStopsWhereBicepStops(t *testing.T) {
+func TestOneFaultCausesNoFurtherErrors(t *testing.T) {
 	errorCases{
-		"body of an invalid type":      {"resource r 'Test!' = {name: zz}", "BCP029 'Test!'"},
-		"cycle in an invalid type":     {"resource r 'Test!' = {name: r.id}", "BCP029 'Test!'"},
-		"condition of a missing file":  {"module m 'no.bicep' = if (1) {}", "BCP091 'no.bicep'"},
-		"loop over a number":           {thingHead + "[for n in 1: {}]", "BCP137 1"},
-		"loop over an unknown name":    {thingHead + "[for n in zz: {name: yy, size: 1}]", "BCP057 zz; BCP057 yy"},
 		"repeated property":            {thingHead + "{name: 1, name: 2}", "BCP025 name; BCP025 name"},
 		"faulty unknown property":      {thingHead + "{name: 'a', size: zz}", "BCP057 zz"},
 		"computed key beside a fault":  {"param k string\n" + thingHead + "{name: zz, '${k}': 1}", "BCP057 zz"},
-		"decorator of a faulty value":  {"@minValue(1)\nvar a = zz", "BCP057 zz"},
-		"arguments of a faulty base":   {"var a = zz.list(yy)", "BCP057 zz"},
-		"lambda in a refused call":     {"var a = map([], n => zz, 1)", "BCP071 ([], n => zz, 1)"},
 		"cycle through a lambda":       {"var a = map([], n => a)", "BCP070 n => a"},
 		"body in place of a result":    {"func f() {size: zz}", "BCP018 ; BCP009 "},
 		"unknown type of an argument":  {"func f(n size) int => n", "BCP062 n"},
@@ -47,6 +39,20 @@ func TestCheckingStopsWhereBicepStops(t *testing.T) {
 		"infinite variant":             {"type a = {k: 'a', b: u}\n@discriminator('k')\ntype u = a | {k: 'b'}", "BCP299 a; BCP299 u"},
 		"union with a faulty member":   {"type t = 1 | !2\nparam p t", "BCP293 !2"},
 		"union with an unknown member": {"type t = 1 | zz", "BCP293 zz"},
+	}.run(t)
+}
+
+// Bicep reports only the first fault in these programs.
+func TestOneFaultDoesNotHideTheNext(t *testing.T) {
+	errorCases{
+		"body of an invalid type":     {"resource r 'Test!' = {name: zz}", "BCP029 'Test!'; BCP057 zz"},
+		"cycle in an invalid type":    {"resource r 'Test!' = {name: r.id}", "BCP029 'Test!'; BCP079 r"},
+		"condition of a missing file": {"module m 'no.bicep' = if (1) {}", "BCP091 'no.bicep'; BCP046 (1)"},
+		"loop over a number":          {thingHead + "[for n in 1: {}]", "BCP035 r; BCP137 1"},
+		"loop over an unknown name":   {thingHead + "[for n in zz: {name: yy, size: 1}]", "BCP057 zz; BCP057 yy; BCP037 size"},
+		"decorator of a faulty value": {"@minValue(1)\nvar a = zz", "BCP126 minValue; BCP057 zz"},
+		"arguments of a faulty base":  {"var a = zz.list(yy)", "BCP057 zz; BCP057 yy"},
+		"lambda in a refused call":    {"var a = map([], n => zz, 1)", "BCP071 ([], n => zz, 1); BCP070 n => zz"},
 	}.run(t)
 }
 

@@ -40,9 +40,6 @@ func (c *checker) globalFunction(name string) *builtins.Function {
 func (c *checker) inferCall(x *syntax.Call) types.Type {
 	faults := len(c.faults)
 	f := c.callee(x)
-	if x.X != nil && c.TypeOf(x.X) == types.Error {
-		defer c.discardDiagnostics(len(c.Diagnostics))
-	}
 	args := c.argumentTypes(x.Args)
 	// A call that is never closed takes the following lines for arguments, so their number and types mean nothing.
 	if f == nil || x.Unclosed && strings.ContainsAny(c.File.TextOf(x), "\r\n") {

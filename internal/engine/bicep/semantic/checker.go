@@ -28,8 +28,8 @@ func (c *checker) warnf(span diag.Span, code, format string, args ...any) {
 	c.Diagnostics.Warnf(span, code, format, args...)
 }
 
-// discardDiagnostics removes the diagnostics from a position on. It is for code that Bicep does not check after an
-// earlier error, but whose types the later passes still read.
+// discardDiagnostics removes the diagnostics from a position on. It is for code that the parser has probably misread,
+// but whose types the later passes still read.
 func (c *checker) discardDiagnostics(from int) {
 	c.Diagnostics = c.Diagnostics[:from]
 	for len(c.faults) > 0 && c.faults[len(c.faults)-1] >= from {

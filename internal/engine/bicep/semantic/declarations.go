@@ -75,9 +75,6 @@ func (c *checker) checkSymbol(s *Symbol) types.Type {
 		return c.checkTypedDeclaration(s, decl, written)
 	}
 	t := c.checkDeclarationValue(s)
-	if s.Kind == KindVariable && t == types.Error {
-		defer c.discardDiagnostics(len(c.Diagnostics)) // The decorators have no type to apply to.
-	}
 	c.checkDecorators(decl, t)
 	return t
 }
@@ -127,10 +124,6 @@ func (c *checker) checkDefault(decl *syntax.ParamDecl, t types.Type) {
 func (c *checker) checkDeclarationValue(s *Symbol) types.Type {
 	switch decl := s.Decl.(type) {
 	case *syntax.ResourceDecl, *syntax.ModuleDecl, *syntax.TestDecl:
-		if s.Kind == KindResource && c.declaredResource(s) == nil || s.Kind != KindResource && s.Target == nil {
-			c.discardCycles(s)
-			defer c.discardDiagnostics(len(c.Diagnostics))
-		}
 		c.typeOf(s.Value)
 		t := c.checkBody(s)
 		if s.Loop != nil && t != types.Error {
@@ -162,15 +155,6 @@ func (c *checker) checkDeclarationValue(s *Symbol) types.Type {
 		return c.fail(s.Value.Span(), "BCP041", "a namespace is not a value; use one of its members")
 	}
 	return t
-}
-
-// discardCycles removes the reports of cycles from the value of a declaration whose type or file has an error.
-func (c *checker) discardCycles(s *Symbol) {
-	if s.Cyclic {
-		c.Diagnostics = slices.DeleteFunc(c.Diagnostics, func(d diag.Diagnostic) bool {
-			return isCycle(d) && s.Value.Span().Contains(d.Span)
-		})
-	}
 }
 
 func (c *checker) checkFunction(s *Symbol, decl *syntax.FuncDecl) types.Type {
@@ -226,9 +210,6 @@ func (c *checker) checkBody(s *Symbol) types.Type {
 	body, _, _ := syntax.Body(s.Value)
 	narrow := func(declared types.Type) types.Type {
 		if body != nil {
-			if s.Loop != nil && c.hasFaultyHead(s.Loop) {
-				defer c.discardDiagnostics(len(c.Diagnostics))
-			}
 			if narrowed := (assignment{c: c, inResource: s.Kind == KindResource}).run(body, declared); types.IsObject(narrowed) {
 				return narrowed
 			}
@@ -253,11 +234,6 @@ func (c *checker) checkBody(s *Symbol) types.Type {
 	module := *c.moduleType(s.Target)
 	module.Body = narrow(module.Body).(*types.ObjectType)
 	return &module
-}
-
-// hasFaultyHead reports whether the variables or the array of a checked loop have an error.
-func (c *checker) hasFaultyHead(loop *syntax.For) bool {
-	return c.TypeOf(loop.Source) == types.Error || c.TypeOf(loop) == types.Error && c.TypeOf(loop.Body) != types.Error
 }
 
 // warnUntypedReferences reports the first parameter or output of a module that refers to a resource of an unknown type.

@@ -39,9 +39,6 @@ func (c *checker) inferLambda(x *syntax.Lambda) types.Type {
 			s.Type = lambda.Params[i]
 		}
 	}
-	if call, ok := x.Parent().(*syntax.Call); ok && expected != nil && !c.calls[call].Overloads[0].Accepts(len(call.Args)) {
-		defer c.discardDiagnostics(len(c.Diagnostics)) // The call is refused for the number of its arguments.
-	}
 	faults := len(c.faults)
 	if lambda.Result = c.typeOf(x.Body); lambda.Result == types.Error && expected != nil {
 		c.reportFaultyLambda(x, append(c.cyclesIn(x), c.faults[faults:]...))
