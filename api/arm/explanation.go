@@ -1,0 +1,46 @@
+package arm
+
+import "time"
+
+// ExplanationPath is the path of the [Explanation] of the [TopologyNode] in the query parameter id.
+const ExplanationPath = "/planes/radius/local/providers/System.Resources/explanation"
+
+// Explanation says why a workload, a resource or an object is not ready. It never contains a secret.
+type Explanation struct {
+	Ready bool `json:"ready"`
+	// Chain begins with the subject of the question and ends with the root cause. If the subject is ready, it is the
+	// only entry.
+	Chain []Cause `json:"chain"`
+	// NextStep is the one thing to do about the root cause.
+	NextStep string `json:"nextStep,omitempty"`
+	// Operation is the latest operation that matters to the chain, if there is one.
+	Operation *Operation `json:"operation,omitempty"`
+	// Events are the latest Kubernetes events of the objects in the chain, newest first.
+	Events []Event `json:"events,omitempty"`
+	// Skipped says what could not be examined, and why.
+	Skipped []string `json:"skipped,omitempty"`
+}
+
+// Cause is one link in the chain of an [Explanation].
+type Cause struct {
+	// ID is the resource id of the object, if it has one.
+	ID        string `json:"id,omitempty"`
+	Kind      string `json:"kind"`
+	Namespace string `json:"namespace,omitempty"`
+	Name      string `json:"name,omitempty"`
+	// Reason identifies the kind of problem for scripts, and Message describes it.
+	Reason  string `json:"reason"`
+	Message string `json:"message"`
+}
+
+// Event is a Kubernetes event.
+type Event struct {
+	Time time.Time `json:"time"`
+	// Type is Normal or Warning.
+	Type   string `json:"type"`
+	Reason string `json:"reason"`
+	// Object is the subject of the event, as in "Pod/web-0".
+	Object  string `json:"object"`
+	Message string `json:"message,omitempty"`
+	Count   int    `json:"count,omitempty"`
+}

@@ -1,0 +1,80 @@
+package arm
+
+// TopologyPath is the path of the topology stream, which sends newline-delimited [TopologyEvent] values. With
+// ?application=ID or ?environment=ID, it has only the nodes of that application or environment and those that they use.
+const TopologyPath = "/watch/topology"
+
+// TopologyEvent is one line of the topology stream. A stream begins with a snapshot, which may take several events,
+// and continues with the changes. An event without fields is a heartbeat, which is sent every 15 seconds.
+type TopologyEvent struct {
+	// Reset marks the first event of a snapshot, and Synced its last. A snapshot replaces all earlier nodes.
+	Reset  bool `json:"reset,omitempty"`
+	Synced bool `json:"synced,omitempty"`
+	// Nodes are new or replace the nodes with the same ids. Removed lists the ids of deleted nodes.
+	Nodes   []TopologyNode `json:"nodes,omitempty"`
+	Removed []string       `json:"removed,omitempty"`
+	// Warnings, if present, replace the earlier ones. Each says what the topology lacks, such as the state of a cluster.
+	Warnings []string `json:"warnings,omitzero"`
+}
+
+// TopologyNode is a resource, a recipe or a Kubernetes object. It contains no properties, so it cannot expose a secret.
+type TopologyNode struct {
+	// ID is a resource id. Like every id, it is case-insensitive.
+	ID    string `json:"id"`
+	Name  string `json:"name"`
+	Type  string `json:"type"`
+	Layer string `json:"layer"`
+	// Resource is the id of the resource that the node is or belongs to, and APIVersion is the version to read it with.
+	// Both are empty for a workload or a Recipe that is not registered in the control plane yet.
+	Resource   string `json:"resource,omitempty"`
+	APIVersion string `json:"apiVersion,omitempty"`
+	// Application and Environment are ids, and Group is the name of the resource group.
+	Application string `json:"application,omitempty"`
+	Environment string `json:"environment,omitempty"`
+	Group       string `json:"group,omitempty"`
+	// Cluster and Namespace locate an object, or the owner of a resource.
+	Cluster   string `json:"cluster,omitempty"`
+	Namespace string `json:"namespace,omitempty"`
+	// Owner is the Kubernetes object that a resource stands for, as in "Deployment/web".
+	Owner string `json:"owner,omitempty"`
+	// Health is HealthReady, HealthProgressing, HealthFailed or HealthUnknown. It disregards the nodes that this one
+	// uses; clients derive HealthDegraded from the edges. Reason explains any health other than HealthReady.
+	Health string `json:"health"`
+	Reason string `json:"reason,omitempty"`
+	// Detail is a short fact, such as "2/3 pods", a recipe's path or a credential's generation.
+	Detail string `json:"detail,omitempty"`
+	// Edges lead to the nodes that this one uses or has created. A target may be absent from the topology.
+	Edges []TopologyEdge `json:"edges,omitempty"`
+	// Revision changes whenever the node's resource, object or events do, so that clients can read its details again.
+	Revision string `json:"revision,omitempty"`
+}
+
+// HealthReady is the health of a [TopologyNode] that is provisioned and, if it has a state in a cluster, ready there.
+const HealthReady = "Ready"
+
+// These are the values of [TopologyNode.Layer]. Applications and environments contain other nodes and have no edges.
+const (
+	LayerApplication  = "application"
+	LayerEnvironment  = "environment"
+	LayerWorkload     = "workload"
+	LayerResource     = "resource"
+	LayerRecipe       = "recipe"
+	LayerObject       = "object"
+	LayerCloudRequest = "cloudRequest"
+	LayerCredential   = "credential"
+)
+
+// TopologyEdge is an edge from a [TopologyNode] to the node with the id To.
+type TopologyEdge struct {
+	To string `json:"to"`
+	// Kind is Connection, Dependency or Reference, as in a [GraphConnection], or EdgeRecipe or EdgeOutput.
+	Kind string `json:"kind"`
+	// Name is the name of a connection.
+	Name string `json:"name,omitempty"`
+}
+
+// EdgeRecipe leads from a resource to the recipe that provisioned it, and EdgeOutput to an object that it consists of.
+const (
+	EdgeRecipe = "Recipe"
+	EdgeOutput = "Output"
+)
