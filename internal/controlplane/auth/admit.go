@@ -163,6 +163,11 @@ func (c *Caller) May(ctx context.Context, a Access) (Decision, error) {
 	return c.authorizer.decide(ctx, c.Identity, &requirement{Access: a})
 }
 
+// MayRequest is like [Caller.May] for a request to a resource's route, where changing some types needs Govern.
+func (c *Caller) MayRequest(ctx context.Context, a Access) (Decision, error) {
+	return c.May(ctx, c.authorizer.effectiveAccess(a))
+}
+
 // AuditDecision audits a decision that the server has made about the request.
 func (c *Caller) AuditDecision(verb Verb, id string, allowed bool, reason string) {
 	r := c.record

@@ -45,8 +45,8 @@ func routeCases(operation string) []routeCase {
 			cases = append(cases, routeCase{methods, path, callers})
 		}
 	}
-	add("GET", anybody, "/healthz", "/livez", "/readyz", "/version")
-	add("GET", authenticated, "/", "/apis", "/apis/api.ucp.dev", "/openapi/v2")
+	add("GET", anybody, "/healthz", "/livez", "/readyz", "/version", "/dashboard/index.html", "/dashboard")
+	add("GET", authenticated, "/", "/apis", "/apis/api.ucp.dev", "/openapi/v2", system+"/permissions")
 	add("GET", onlyRoot, "/debug/pprof", "/metrics", shop+"/what/ever", plane+"/accounts/a")
 	add("GET", withAnyRole, "/openapi/v3", "/openapi/v3/apis/api.ucp.dev/v1alpha3", "/watch/changes?since=never", "/planes", "/planes/radius",
 		plane+"/resourceGroups", plane+"/resources", plane+"/providers", plane+"/providers/My.Types", system+"/resourceProviders",

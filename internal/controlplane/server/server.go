@@ -160,6 +160,7 @@ func New(ctx context.Context, o Options) (*Server, error) {
 	o.Probes.AddReadiness("plane", s.checkStore)
 	s.addRoutes(
 		(&changeAPI{d, types, o.Metrics}).routes,
+		dashboardRoutes,
 		scopes.routes,
 		s.clusterRoutes,
 		(&registrationAPI{o.Types, types, cascades}).routes,

@@ -1,0 +1,73 @@
+import { ApiError, keyOf, type Client } from './client.ts';
+import type { TopologyEvent, TopologyNode } from './types.gen.ts';
+
+/** The server sends a heartbeat every 15 seconds, so a longer silence means that the connection is dead. */
+const SILENCE_MS = 35_000;
+const MAX_RETRY_MS = 3_000;
+
+/** The nodes that the user may see. It follows the server's topology stream and reconnects by itself. */
+export class Topology {
+  /** The nodes by keyOf(id). Each change replaces the map, and leaves the unchanged nodes identical. */
+  nodes: ReadonlyMap<string, TopologyNode> = $state.raw(new Map());
+  warnings: string[] = $state.raw([]);
+  status: 'connecting' | 'live' | 'lost' | 'refused' = $state('connecting');
+  /** The reason for the status `refused`. */
+  refusal = $state('');
+  /** Counts the snapshots. Data that was read before the latest one may be stale. */
+  snapshots = $state(0);
+
+  /** Follows the stream until the returned function is called. */
+  follow(client: Client, query?: Record<string, string | undefined>): () => void {
+    const stopped = new AbortController();
+    void this.run(client, query, stopped.signal);
+    return () => stopped.abort();
+  }
+
+  private async run(client: Client, query: Record<string, string | undefined> | undefined, stopped: AbortSignal) {
+    for (let failures = 0; !stopped.aborted; failures++) {
+      const before = this.snapshots;
+      const error = await this.read(client, query, stopped).catch((error: unknown) => error);
+      if (stopped.aborted) return;
+      if (this.snapshots > before) failures = 0;
+      if (error instanceof ApiError && error.status >= 400 && error.status < 500 && error.status !== 429) {
+        [this.status, this.refusal, this.nodes] = ['refused', error.message, new Map()];
+      } else if (failures > 0 || error) {
+        // The server ends a healthy stream now and then, to have the user authenticated again.
+        this.status = 'lost';
+      }
+      const delay = this.status === 'refused' ? 10_000 : Math.min(100 * 2 ** failures, MAX_RETRY_MS);
+      await new Promise((resolve) => setTimeout(resolve, delay * (0.5 + Math.random() / 2)));
+    }
+  }
+
+  private async read(client: Client, query: Record<string, string | undefined> | undefined, stopped: AbortSignal) {
+    const silent = new AbortController();
+    let timer = setTimeout(() => silent.abort(), SILENCE_MS);
+    // A snapshot is shown only once it is complete, so the earlier picture remains until then.
+    let snapshot: Map<string, TopologyNode> | undefined;
+    try {
+      const signal = AbortSignal.any([stopped, silent.signal]);
+      for await (const event of client.stream<TopologyEvent>('/watch/topology', { query, signal })) {
+        clearTimeout(timer);
+        timer = setTimeout(() => silent.abort(), SILENCE_MS);
+        if (event.reset) [snapshot, this.warnings] = [new Map(), []];
+        if (event.warnings) this.warnings = event.warnings;
+        if (snapshot) apply(snapshot, event);
+        else if (event.nodes || event.removed) this.nodes = apply(new Map(this.nodes), event);
+        if (snapshot && event.synced) {
+          [this.nodes, this.status, snapshot] = [snapshot, 'live', undefined];
+          this.snapshots++;
+        }
+      }
+    } finally {
+      clearTimeout(timer);
+      silent.abort();
+    }
+  }
+}
+
+function apply(nodes: Map<string, TopologyNode>, event: TopologyEvent): Map<string, TopologyNode> {
+  for (const id of event.removed ?? []) nodes.delete(keyOf(id));
+  for (const node of event.nodes ?? []) nodes.set(keyOf(node.id), node);
+  return nodes;
+}

@@ -1,0 +1,76 @@
+<!-- @component A button that changes something. It asks first, and is disabled unless the user's roles allow it. -->
+<script lang="ts">
+  import type { Snippet } from 'svelte';
+  import { SYSTEM } from '../api/client.ts';
+  import { query } from '../api/query.svelte.ts';
+  import type { Permissions } from '../api/types.gen.ts';
+  import { api, topology } from '../shell/session.svelte.ts';
+  import Failure from './Failure.svelte';
+
+  interface Props {
+    label: string;
+    question: string;
+    /** The id for which the user needs the verb. */
+    id: string;
+    verb: 'write' | 'delete' | 'govern';
+    /** If set, the button is disabled, and this text says why. */
+    unavailable?: string;
+    /** Decides whether to ask, for example by validating a form. */
+    ready?: () => boolean;
+    run: () => Promise<unknown>;
+    /** The consequences, which are shown below the question. */
+    children?: Snippet;
+  }
+  let { label, question, id, verb, unavailable, ready, run, children }: Props = $props();
+
+  const uid = $props.id();
+  const target = $derived(id);
+  const permissions = query(
+    (signal) => api.json<Permissions>(`${SYSTEM}/permissions`, { query: { id: target }, signal }),
+    () => topology.snapshots,
+  );
+  const reason = $derived(permissions.value?.denied[verb] ?? permissions.error?.message ?? unavailable);
+  let dialog: HTMLDialogElement;
+  let error: Error | undefined = $state.raw();
+  let running = $state(false);
+
+  function ask() {
+    error = undefined;
+    if (ready?.() ?? true) dialog.showModal();
+  }
+
+  async function confirm() {
+    running = true;
+    try {
+      await run();
+      dialog?.close();
+    } catch (failure) {
+      error = failure as Error;
+    }
+    running = false;
+  }
+</script>
+
+<span class="action">
+  <button
+    type="button"
+    class={{ danger: verb === 'delete' }}
+    disabled={!permissions.value || Boolean(reason)}
+    aria-describedby={reason ? `${uid}-reason` : undefined}
+    onclick={ask}
+  >
+    {label}
+  </button>
+  {#if reason}<small class="muted" id="{uid}-reason">{reason}</small>{/if}
+</span>
+<dialog bind:this={dialog} aria-labelledby="{uid}-question">
+  <h2 id="{uid}-question">{question}</h2>
+  {@render children?.()}
+  {#if error}<Failure {error} />{/if}
+  <div class="row end">
+    <button type="button" onclick={() => dialog.close()}>Go back</button>
+    <button type="button" class={verb === 'delete' ? 'danger' : 'primary'} disabled={running} onclick={confirm}>
+      {label}
+    </button>
+  </div>
+</dialog>

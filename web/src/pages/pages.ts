@@ -1,0 +1,13 @@
+import type { Component } from 'svelte';
+import GraphPage from './GraphPage.svelte';
+
+export interface Page {
+  /** The value of the parameter `page` in the address. */
+  name: string;
+  title: string;
+  /** The key that opens the page after `g`. */
+  key: string;
+  component: Component;
+}
+
+export const pages: Page[] = [{ name: '', title: 'Graph', key: 'g', component: GraphPage }];

@@ -1,0 +1,143 @@
+<!-- @component The frame of every page: navigation, the state of the connection, and the keyboard shortcuts. -->
+<script lang="ts">
+  import { untrack } from 'svelte';
+  import { SYSTEM } from '../api/client.ts';
+  import { query } from '../api/query.svelte.ts';
+  import type { Permissions } from '../api/types.gen.ts';
+  import { pages } from '../pages/pages.ts';
+  import { address, href } from './address.svelte.ts';
+  import { api, session, setToken, topology } from './session.svelte.ts';
+  import Shortcuts from './Shortcuts.svelte';
+  import SignIn from './SignIn.svelte';
+  import ThemeSwitch from './ThemeSwitch.svelte';
+
+  const page = $derived(pages.find(({ name }) => name === address.get('page')));
+  const caller = query((signal) => api.json<Permissions>(`${SYSTEM}/permissions`, { signal }));
+  let main: HTMLElement;
+
+  $effect(() => (session.rejection ? undefined : untrack(() => topology.follow(api))));
+
+  /** Follows a link to another view without loading the page again. */
+  function followLink(event: MouseEvent) {
+    const link = (event.target as Element).closest('a')?.getAttribute('href');
+    if (link?.startsWith('?') && !event.defaultPrevented && !(event.ctrlKey || event.metaKey || event.shiftKey)) {
+      event.preventDefault();
+      address.go(link);
+    }
+  }
+</script>
+
+<svelte:head><title>{page?.title ?? 'Not found'} · Radial</title></svelte:head>
+<svelte:document onclick={followLink} />
+
+<div class="app">
+  <header>
+    <button type="button" class="skip" onclick={() => main.focus()}>Skip to the content</button>
+    <a class="brand" href={href({})}><img src="./icon.svg" alt="" width="22" height="22" /> Radial</a>
+    <nav aria-label="Pages">
+      {#each pages as { name, title } (name)}
+        <a href={href({ page: name })} aria-current={name === page?.name ? 'page' : undefined}>{title}</a>
+      {/each}
+    </nav>
+    <div class="row">
+      <Shortcuts />
+      <ThemeSwitch />
+      {#if caller.value?.principal}<span class="muted">{caller.value.principal}</span>{/if}
+      {#if session.hasToken}<button type="button" onclick={() => setToken(undefined)}>Sign out</button>{/if}
+    </div>
+  </header>
+  <main bind:this={main} tabindex="-1">
+    {#if session.rejection}
+      <SignIn />
+    {:else}
+      <div class="notices" role="status">
+        {#if topology.status === 'lost'}
+          <p class="notice error">
+            <strong>The connection to the server is lost.</strong> What you see may be out of date. Reconnecting…
+          </p>
+        {:else if topology.status === 'refused'}
+          <p class="notice"><strong>You do not have permission.</strong> {topology.refusal}</p>
+        {/if}
+        {#each topology.warnings as warning, i (i)}<p class="notice">{warning}</p>{/each}
+      </div>
+      {#if page}
+        <page.component />
+      {:else}
+        <div class="page">
+          <h1>Page not found</h1>
+          <a href={href({})}>Show the graph</a>
+        </div>
+      {/if}
+    {/if}
+  </main>
+</div>
+
+<style>
+  .app {
+    display: flex;
+    flex-direction: column;
+    height: 100dvh;
+  }
+  header {
+    display: flex;
+    flex-wrap: wrap;
+    gap: 4px 20px;
+    align-items: center;
+    padding: 6px 20px;
+    background: var(--surface);
+    border-bottom: 1px solid var(--border);
+  }
+  .skip:not(:focus) {
+    position: absolute;
+    clip-path: inset(50%);
+  }
+  .brand {
+    display: flex;
+    gap: 6px;
+    align-items: center;
+    font-size: 16px;
+    font-weight: 700;
+    color: inherit;
+    text-decoration: none;
+  }
+  nav {
+    display: flex;
+    flex: 1;
+    gap: 2px;
+    overflow-x: auto;
+  }
+  nav a {
+    padding: 6px 10px;
+    color: var(--muted);
+    text-decoration: none;
+    border-radius: 6px;
+    white-space: nowrap;
+    outline-offset: -2px;
+  }
+  nav a:hover,
+  nav a[aria-current] {
+    color: var(--text);
+    background: var(--raised);
+  }
+  main {
+    display: flex;
+    flex: 1;
+    flex-direction: column;
+    min-height: 0;
+    overflow: auto;
+    outline: none;
+  }
+  .notices {
+    padding: 0 20px;
+  }
+  @media (width < 900px) {
+    header {
+      justify-content: space-between;
+      padding: 6px 12px;
+    }
+    nav {
+      flex-basis: 100%;
+      order: 1;
+    }
+  }
+</style>

@@ -1,0 +1,22 @@
+import { svelte } from '@sveltejs/vite-plugin-svelte';
+import { defineConfig } from 'vitest/config';
+import { brotli } from './build/brotli.ts';
+
+// `npm run dev` and `vite preview` forward API requests to the developer-mode server in RADIAL_SERVER.
+const target = process.env.RADIAL_SERVER;
+
+export default defineConfig(({ command, isPreview }) => ({
+  // The built page uses relative addresses, so that it works behind a proxy that adds a prefix.
+  base: command === 'build' && !isPreview ? './' : '/dashboard/',
+  plugins: [svelte(), brotli()],
+  build: {
+    outDir: '../internal/controlplane/dashboard/dist',
+    emptyOutDir: true,
+    assetsInlineLimit: 0,
+    modulePreload: { polyfill: false },
+    reportCompressedSize: false,
+    license: { fileName: 'licenses.txt' },
+  },
+  server: { host: '127.0.0.1', proxy: target ? { '^/(?!dashboard)': { target } } : undefined },
+  test: { include: ['src/**/*.test.ts', 'build/**/*.test.ts'] },
+}));
