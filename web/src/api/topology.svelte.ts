@@ -1,5 +1,6 @@
 import { ApiError, keyOf, type Client } from './client.ts';
 import type { TopologyEvent, TopologyNode } from './types.gen.ts';
+import { whileVisible } from './visible.ts';
 
 /** The server sends a heartbeat every 15 seconds, so a longer silence means that the connection is dead. */
 const SILENCE_MS = 35_000;
@@ -16,11 +17,9 @@ export class Topology {
   /** Counts the snapshots. Data that was read before the latest one may be stale. */
   snapshots = $state(0);
 
-  /** Follows the stream until the returned function is called. */
+  /** Follows the stream while the tab is visible, until the returned function is called. */
   follow(client: Client, query?: Record<string, string | undefined>): () => void {
-    const stopped = new AbortController();
-    void this.run(client, query, stopped.signal);
-    return () => stopped.abort();
+    return whileVisible((stopped) => this.run(client, query, stopped));
   }
 
   private async run(client: Client, query: Record<string, string | undefined> | undefined, stopped: AbortSignal) {
