@@ -1,0 +1,40 @@
+import { ApiError, SYSTEM, type Client } from './client.ts';
+import type { Operation, OperationMessage } from './types.gen.ts';
+
+export const OPERATIONS = `${SYSTEM}/locations/global/operationStatuses`;
+
+const WAIT_SECONDS = 25;
+const RETRY_MS = 1_000;
+
+export function hasEnded(operation: Operation): boolean {
+  return ['Succeeded', 'Failed', 'Canceled'].includes(operation.status);
+}
+
+/**
+ * Yields the messages of an operation's log that follow the sequence number `after`, as they are written, until the
+ * operation has ended. It outlasts a lost connection, and throws if the server refuses the request.
+ */
+export async function* readLog(client: Client, path: string, after: number, signal: AbortSignal) {
+  // The first request does not wait, so that an empty log is shown at once.
+  for (let wait = false, ended = false; ;) {
+    try {
+      const { value } = await client.json<{ value: OperationMessage[] }>(`${path}/messages`, {
+        query: { after: String(after) },
+        headers: wait ? { Prefer: `wait=${WAIT_SECONDS}` } : {},
+        signal,
+      });
+      after = value.at(-1)?.seq ?? after;
+      yield value;
+      if (ended) return;
+      // Messages may have been written between the two requests, so the log is read once more after the end.
+      if (!value.length) ended = hasEnded(await client.json<Operation>(path, { signal }));
+      wait = true;
+    } catch (error) {
+      const temporary =
+        error instanceof ApiError && (error.status === 0 || error.status === 429 || error.status >= 500);
+      // A TypeError means that the connection broke in the middle of a response.
+      if (signal.aborted || !(temporary || error instanceof TypeError)) throw error;
+      await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
+    }
+  }
+}
