@@ -13,6 +13,7 @@ var commands = map[string]func(*factory) *cobra.Command{
 	"audit":             auditCommand,
 	"bicep":             bicepCommand,
 	"cluster":           clusterCommand,
+	"dashboard":         dashboardCommand,
 	"deploy":            deployCommand,
 	"dev":               devCommand,
 	"doctor":            doctorCommand,

@@ -16,7 +16,7 @@ var commandGroups = []struct {
 	title    string
 	commands []string
 }{
-	{"Getting started:", []string{"dev", "init", "doctor", "login", "logout", "context"}},
+	{"Getting started:", []string{"dev", "dashboard", "init", "doctor", "login", "logout", "context"}},
 	{"Applications:", []string{"adopt", "app", "graph", "resource", "deploy", "validate", "bicep", "stack", "wait", "operation"}},
 	{"Environments and recipes:", []string{"env", "group", "recipe", "recipe-pack", "resource-type", "resource-provider"}},
 	{"Services:", []string{"organizations", "projects", "services", "installation"}},
