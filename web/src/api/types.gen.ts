@@ -193,6 +193,25 @@ export interface ResourceType {
   iconHash?: string;
 }
 
+export interface Rollout {
+  resourceType: string;
+  name?: string;
+  state: string;
+  revision: number;
+  from: string;
+  to: string;
+  stage: number;
+  updated: number;
+  skipped: number;
+  total: number;
+  failures?: RolloutFailure[];
+}
+
+export interface RolloutFailure {
+  id?: string;
+  message: string;
+}
+
 export interface Scope {
   type: string;
   id?: string;
