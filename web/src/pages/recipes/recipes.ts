@@ -1,0 +1,106 @@
+import { keyOf, PLANE, SYSTEM_VERSION, type Client } from '../../api/client.ts';
+import type { TopologyNode } from '../../api/types.gen.ts';
+import { exactJson, type JsonObject } from '../../forms/json.ts';
+import { sameId, sortedBy } from '../catalog/ids.ts';
+
+const CORE_VERSION = '2025-08-01-preview';
+
+/** Matches the ids of the resources that register recipes. */
+export const REGISTRATIONS = /\/(environments|recipePacks)\/[^/]+$/i;
+
+/** An environment or a recipe pack. */
+export interface Source {
+  id: string;
+  name: string;
+  apiVersion: string;
+  properties: {
+    recipes?: Record<string, JsonObject>;
+    recipePacks?: string[];
+    recipeParameters?: Record<string, JsonObject>;
+  };
+}
+
+interface Registration {
+  templateKind: string;
+  templatePath: string;
+  templateVersion?: string;
+  deletionPolicy?: string;
+  /** The server replaces secure values with null. */
+  parameters?: JsonObject;
+}
+
+export interface Recipe extends Registration {
+  /** Identifies the recipe in the page's address. It is not a resource id. */
+  id: string;
+  name: string;
+  type: string;
+  source: Source;
+  inPack: boolean;
+  /** The environments in which the recipe is available. */
+  environments: Source[];
+}
+
+export interface Pack extends Source {
+  recipes: Recipe[];
+  environments: Source[];
+}
+
+export interface Recipes {
+  recipes: Recipe[];
+  packs: Pack[];
+  environments: Source[];
+}
+
+/** Reads the environments and the packs that the user may see, with their recipes. */
+export async function readRecipes(api: Client, signal: AbortSignal): Promise<Recipes> {
+  const list = async (type: string, apiVersion: string) => {
+    const all = await api.list<Source>(`${PLANE}/providers/${type}`, { apiVersion, signal });
+    return sortedBy(all, ({ name }) => name).map((source) => ({ ...source, apiVersion }));
+  };
+  const [withRecipes, withPacks, sources] = await Promise.all([
+    list('Applications.Core/environments', SYSTEM_VERSION),
+    list('Radius.Core/environments', CORE_VERSION),
+    list('Radius.Core/recipePacks', CORE_VERSION),
+  ]);
+  const packs = sources.map((source) => {
+    const environments = withPacks.filter((e) => e.properties.recipePacks?.some((id) => sameId(id, source.id)));
+    const recipes = Object.entries(source.properties.recipes ?? {}).map(([type, entry]) => {
+      const registration = { ...entry, templateKind: entry.kind, templatePath: entry.source };
+      return { ...recipeOf(source, type, 'default', registration), inPack: true, environments };
+    });
+    return { ...source, recipes, environments };
+  });
+  const own = withRecipes.flatMap((source) =>
+    Object.entries(source.properties.recipes ?? {}).flatMap(([type, named]) =>
+      Object.entries(named).map(([name, registration]) => recipeOf(source, type, name, registration)),
+    ),
+  );
+  const recipes = sortedBy([...own, ...packs.flatMap((pack) => pack.recipes)], (r) => `${r.type} ${r.name}`);
+  return { recipes, packs, environments: [...withRecipes, ...withPacks] };
+}
+
+function recipeOf(source: Source, type: string, name: string, registration: unknown): Recipe {
+  const id = `${source.id}/recipes/${type}/${name}`;
+  return { ...(registration as Registration), id, name, type, source, inPack: false, environments: [source] };
+}
+
+/** Returns the parameters that a recipe's template declares. The server omits the defaults of secure ones. */
+export async function readParameters(api: Client, recipe: Recipe, environment: Source, signal: AbortSignal) {
+  const body = { resourceType: recipe.type, name: recipe.name };
+  const options = { method: 'POST', apiVersion: environment.apiVersion, body, signal };
+  const response = await api.send(`${environment.id}/getMetadata`, options);
+  return (await exactJson<{ parameters: JsonObject }>(response)).parameters;
+}
+
+/** Returns a function that lists the resources that a recipe has provisioned. */
+export function usage(nodes: ReadonlyMap<string, TopologyNode>): (recipe: Recipe) => TopologyNode[] {
+  const users = new Map<string, TopologyNode[]>();
+  for (const node of nodes.values()) {
+    const recipe = nodes.get(keyOf(node.edges?.find(({ kind }) => kind === 'Recipe')?.to));
+    if (!recipe) continue;
+    const key = keyOf(`${node.environment} ${node.type} ${recipe.name}`);
+    if (!users.get(key)?.push(node)) users.set(key, [node]);
+  }
+  return ({ environments, type, name }) =>
+    environments.flatMap(({ id }) => users.get(keyOf(`${id} ${type} ${name}`)) ?? []);
+}

@@ -1,0 +1,47 @@
+import { PLANE, type Client } from '../../api/client.ts';
+import type { Stack, StackResource } from '../../api/types.gen.ts';
+import { entryOf, exactJson, type JsonObject } from '../../forms/json.ts';
+import { sortedBy } from '../catalog/ids.ts';
+
+export const STACK_VERSION = '2025-07-01';
+export const STACK_ID = /\/providers\/Microsoft\.Resources\/deploymentStacks\/[^/]+$/i;
+
+export async function readStacks(api: Client, signal: AbortSignal): Promise<Stack[]> {
+  const path = `${PLANE}/providers/Microsoft.Resources/deploymentStacks`;
+  return sortedBy(await api.list<Stack>(path, { apiVersion: STACK_VERSION, signal }), ({ name }) => name);
+}
+
+export interface StoredStack extends Stack {
+  etag: string;
+}
+
+export async function readStack(api: Client, id: string, signal: AbortSignal): Promise<StoredStack> {
+  if (!STACK_ID.test(id)) throw new Error('The address does not contain the id of a stack.');
+  const response = await api.send(id, { apiVersion: STACK_VERSION, signal });
+  return { ...(await exactJson<Stack>(response)), etag: response.headers.get('ETag') ?? '' };
+}
+
+export function isBusy(stack: Stack): boolean {
+  return !/^(succeeded|failed|canceled)$/i.test(stack.properties.provisioningState);
+}
+
+/** Returns the body that updates a stack. A PUT replaces the stack's settings, so the body repeats them. */
+export function updateBody({ location, tags, properties }: Stack, template: string, values: JsonObject) {
+  const { description, actionOnUnmanage, denySettings } = properties;
+  const parameters = Object.fromEntries(Object.entries(values).map(([name, value]) => [name, { value }]));
+  return { location, tags, properties: { description, actionOnUnmanage, denySettings, template, parameters } };
+}
+
+/** Returns a short name and the type of a resource of a stack, whose id is hard to read. */
+export function describeResource(resource: StackResource): { name: string; type: string; cluster?: string } {
+  const [, type, name] = /\/providers\/([^/]+\/[^/]+)\/(.+)$/.exec(resource.id) ?? [];
+  if (!resource.extension && type && name) return { name, type };
+  const objectName = /\/properties\.metadata\.name\/([^/]+)/.exec(resource.id)?.[1];
+  const namespace = /\.namespace\/([^/]+)/.exec(resource.id)?.[1];
+  const own = objectName ?? entryOf(resource.identifiers, 'name');
+  return {
+    name: typeof own === 'string' ? [namespace, own].filter(Boolean).join('/') : resource.id,
+    type: resource.type ?? '',
+    cluster: resource.scope?.id ?? resource.scope?.fingerprint,
+  };
+}
