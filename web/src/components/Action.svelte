@@ -33,9 +33,20 @@
   let dialog: HTMLDialogElement;
   let error: Error | undefined = $state.raw();
   let running = $state(false);
+  let asked = false;
+
+  // An action often removes its own button. The focus then moves to the surrounding region instead of getting lost.
+  $effect(() => {
+    const regions = [dialog.closest<HTMLElement>('[tabindex]'), dialog.closest<HTMLElement>('aside, main')];
+    return () => {
+      for (const region of regions) {
+        if (asked && document.activeElement === document.body) region?.focus({ preventScroll: true });
+      }
+    };
+  });
 
   function ask() {
-    error = undefined;
+    [error, asked] = [undefined, true];
     if (ready?.() ?? true) dialog.showModal();
   }
 

@@ -6,6 +6,7 @@
   import { whileVisible } from '../api/visible.ts';
   import { api } from '../shell/session.svelte.ts';
   import Failure from './Failure.svelte';
+  import Time from './Time.svelte';
 
   const LINES = 500;
 
@@ -53,7 +54,7 @@
     {/if}
     {#each messages.slice(-limit) as { seq, time, text } (seq)}
       <code class="value">
-        <time class="muted" datetime={time}>{new Date(time).toLocaleTimeString('en-GB')}</time>
+        <Time value={time} />
         <span>{text}</span>
       </code>
     {/each}
@@ -74,7 +75,7 @@
     display: flex;
     gap: 10px;
   }
-  time {
+  code :global(time) {
     flex: none;
   }
 </style>

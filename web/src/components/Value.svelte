@@ -1,7 +1,12 @@
 <!-- @component Shows a JSON value as text. A long one is cut, and the user can ask for more. -->
 <script lang="ts">
   let { value }: { value: unknown } = $props();
-  const text = $derived(typeof value === 'string' ? value : (JSON.stringify(value, null, 2) ?? ''));
+  const text = $derived.by(() => {
+    if (typeof value === 'string') return value;
+    const compact = JSON.stringify(value) ?? '';
+    // Indentation can make a large, deeply nested value a thousand times as long.
+    return compact && compact.length < 20_000 ? JSON.stringify(value, null, 2) : compact;
+  });
   let limit = $state(2_000);
 </script>
 
