@@ -1,0 +1,95 @@
+<!-- @component The details of an environment: where it runs workloads, who may use it, and its recipes. -->
+<script lang="ts">
+  import { nameOf } from '../api/client.ts';
+  import { query } from '../api/query.svelte.ts';
+  import type { TopologyNode } from '../api/types.gen.ts';
+  import Health from '../components/Health.svelte';
+  import Loaded from '../components/Loaded.svelte';
+  import { href } from '../shell/address.svelte.ts';
+  import { api, topology } from '../shell/session.svelte.ts';
+
+  interface Target {
+    cluster?: string;
+    namespace?: string;
+  }
+
+  /** The properties of both types of environments. */
+  interface Properties {
+    compute?: Target;
+    providers?: { kubernetes?: Target };
+    allowedNamespaces?: string[];
+    deletionPolicy?: string;
+    recipePacks?: string[];
+    recipes?: Record<string, Record<string, { templateKind: string; templatePath: string }>>;
+  }
+
+  let { node }: { node: TopologyNode } = $props();
+  const id = $derived(node.id);
+  const apiVersion = $derived(node.apiVersion);
+  const environment = query(
+    async (signal) => (await api.json<{ properties: Properties }>(id, { apiVersion, signal })).properties,
+    () => `${topology.snapshots} ${node.revision}`,
+  );
+</script>
+
+<h1>{node.name}</h1>
+<div class="row">
+  <Health value={node.health} />
+  {node.reason}
+  <a href={href({ environment: id })}>Show in the graph</a>
+</div>
+<Loaded query={environment}>
+  {#snippet children({ compute, providers, allowedNamespaces, deletionPolicy, recipePacks, recipes })}
+    {const target = $derived({ ...compute, ...providers?.kubernetes })}
+    <dl class="card">
+      <dt>Resource group</dt>
+      <dd>{node.group}</dd>
+      <dt>Cluster</dt>
+      <dd>{target.cluster ?? 'local'}</dd>
+      <dt>Namespace</dt>
+      <dd>{target.namespace ?? 'None'}</dd>
+      <dt>Allowed namespaces</dt>
+      <dd>{allowedNamespaces?.includes('*') ? 'All' : allowedNamespaces?.join(', ') || 'None'}</dd>
+      <dt>Deletion policy</dt>
+      <dd>{deletionPolicy ?? 'Delete'}</dd>
+      <dt>Recipe packs</dt>
+      <dd class="row">
+        {#each recipePacks ?? [] as pack, i (i)}
+          <a href={href({ page: 'packs', id: pack })}>{nameOf(pack)}</a>
+        {:else}
+          None
+        {/each}
+      </dd>
+    </dl>
+    <h2>Recipes</h2>
+    {#if Object.keys(recipes ?? {}).length}
+      <table class="stacked" aria-label="Recipes">
+        <thead>
+          <tr>
+            {#each ['Type', 'Recipe', 'Kind', 'Template'] as title (title)}<th scope="col">{title}</th>{/each}
+          </tr>
+        </thead>
+        <tbody>
+          {#each Object.entries(recipes ?? {}) as [type, named] (type)}
+            {#each Object.entries(named) as [name, { templateKind, templatePath }] (name)}
+              <tr>
+                <th scope="row"><a href={href({ page: 'types', id: type })}>{type}</a></th>
+                <td data-label="Recipe">
+                  <a href={href({ page: 'recipes', id: `${id}/recipes/${type}/${name}` })}>{name}</a>
+                </td>
+                <td data-label="Kind">{templateKind}</td>
+                <td><code>{templatePath}</code></td>
+              </tr>
+            {/each}
+          {/each}
+        </tbody>
+      </table>
+    {:else}
+      <p class="muted">
+        {recipePacks?.length
+          ? 'Its recipes come from its packs.'
+          : 'It has no recipes, so it cannot provision anything.'}
+      </p>
+    {/if}
+  {/snippet}
+</Loaded>

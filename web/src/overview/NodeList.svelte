@@ -1,0 +1,93 @@
+<!-- @component The content of the picture as a table. -->
+<script lang="ts">
+  import { nameOf } from '../api/client.ts';
+  import Health from '../components/Health.svelte';
+  import Paged from '../components/Paged.svelte';
+  import { address } from '../shell/address.svelte.ts';
+  import { usesOf, type Nodes } from './filter.ts';
+  import { graph } from './graph.svelte.ts';
+  import NodeLink from './NodeLink.svelte';
+  import { groupedRows } from './rows.ts';
+
+  const LINKS = 6;
+
+  let { nodes, selected }: { nodes: Nodes; selected?: string } = $props();
+  const by = $derived(address.get('group'));
+  const rows = $derived(groupedRows(nodes, by, graph.nodes));
+</script>
+
+{#snippet links(label: string, keys: string[])}
+  <td data-label={keys.length ? label : undefined}>
+    {#each keys.slice(0, LINKS) as key (key)}
+      <div class="link"><NodeLink id={key} /> <small class="muted">{nameOf(graph.nodes.get(key)?.type)}</small></div>
+    {/each}
+    {#if keys.length > LINKS}<small class="muted">and {keys.length - LINKS} more</small>{/if}
+  </td>
+{/snippet}
+
+<div class="page">
+  <label class="row">
+    Group by
+    <select value={by} onchange={(event) => address.update({ group: event.currentTarget.value, p: undefined })}>
+      <option value="">Layer</option>
+      <option value="type">Type</option>
+      <option value="recipe">Recipe</option>
+    </select>
+  </label>
+  <Paged items={rows}>
+    {#snippet children(page)}
+      <table class="stacked" aria-label="Nodes">
+        <thead>
+          <tr>
+            {#each ['Name', 'Health', 'Location', 'Uses', 'Used by'] as title (title)}<th scope="col">
+                {title}
+              </th>{/each}
+          </tr>
+        </thead>
+        {#each Map.groupBy(page, (row) => row.group) as [group, members] (group.key)}
+          <tbody>
+            <tr class="group">
+              <th scope="rowgroup" colspan="5">{group.title} · {group.size.toLocaleString('en')}</th>
+            </tr>
+            {#each members as { key, node } (key)}
+              <tr class={{ selected: key === selected }}>
+                <th scope="row">
+                  <a href={address.with({ node: node.id, operation: undefined })} data-node-id={key}>{node.name}</a>
+                  <small class="muted">{node.type}</small>
+                </th>
+                <td><Health value={node.health} /> <small>{node.reason ?? node.detail}</small></td>
+                <td>
+                  {nameOf(node.application)}
+                  <small class="muted">{[node.cluster, node.namespace].filter(Boolean).join(' / ')}</small>
+                </td>
+                {@render links('Uses', usesOf(node))}
+                {@render links('Used by', [...new Set(graph.users.get(key))])}
+              </tr>
+            {/each}
+          </tbody>
+        {/each}
+      </table>
+    {/snippet}
+  </Paged>
+</div>
+
+<style>
+  table {
+    margin-top: 8px;
+    table-layout: fixed;
+  }
+  th > small,
+  td > small {
+    display: block;
+    font-weight: 400;
+  }
+  .link {
+    min-height: 24px;
+  }
+  .group {
+    background: var(--raised);
+  }
+  .selected {
+    box-shadow: inset 3px 0 var(--accent);
+  }
+</style>

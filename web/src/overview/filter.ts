@@ -1,0 +1,94 @@
+import { keyOf } from '../api/client.ts';
+import type { TopologyNode } from '../api/types.gen.ts';
+import { usersOf } from '../graph/health.ts';
+
+export type Nodes = ReadonlyMap<string, TopologyNode>;
+
+/** The titles of the filters, by their parameter in the address. */
+export const filterTitles = {
+  application: 'Application',
+  environment: 'Environment',
+  cluster: 'Cluster',
+  health: 'Health',
+  layer: 'Layer',
+  type: 'Type',
+  text: 'Text',
+};
+export type FilterName = keyof typeof filterTitles;
+export type Filters = Partial<Record<FilterName, string>>;
+export const filterNames = Object.keys(filterTitles) as FilterName[];
+
+/** This value of the health filter selects every health but Ready. */
+export const NOT_READY = 'NotReady';
+
+export interface Filtered {
+  /** The nodes that satisfy every filter. */
+  matches: Nodes;
+  /** The matches, and the nodes that are needed to understand them. */
+  picture: Nodes;
+}
+
+/**
+ * Applies filters. An application or an environment selects its members and all that they use, and the other filters
+ * narrow that selection. The picture adds the frames around the matches and the nodes that use them, which shows whom a
+ * failure affects. A text also adds what its matches use directly. A layer is chosen to hide the others, so it adds only
+ * the frames.
+ */
+export function filterNodes(nodes: Nodes, filters: Filters): Filtered {
+  if (!filterNames.some((name) => filters[name])) return { matches: nodes, picture: nodes };
+  let scope = nodes;
+  for (const name of ['environment', 'application'] as const) {
+    const container = keyOf(filters[name]);
+    if (!container) continue;
+    const members = keysWhere(scope, (node, key) => key === container || keyOf(node[name]) === container);
+    scope = pick(scope, reachable(nodes, members));
+  }
+  const matching = keysWhere(scope, predicate(filters));
+  const shown = new Set(matching);
+  if (!filters.layer) {
+    const users = usersOf(scope);
+    for (const key of shown) for (const user of users.get(key) ?? []) shown.add(user);
+    if (filters.text) for (const key of matching) for (const used of usesOf(nodes.get(key))) shown.add(used);
+  }
+  for (const key of shown) shown.add(keyOf(nodes.get(key)?.application)).add(keyOf(nodes.get(key)?.environment));
+  return { matches: pick(nodes, matching), picture: pick(nodes, shown) };
+}
+
+function predicate({ cluster, health, layer, type, text = '' }: Filters): (node: TopologyNode) => boolean {
+  const words = text.toLowerCase().split(/\s+/).filter(Boolean);
+  const hasWords = (node: TopologyNode) => {
+    const all = [node.name, node.type, node.namespace, node.owner, node.detail, node.reason].join(' ').toLowerCase();
+    return words.every((word) => all.includes(word));
+  };
+  return (node) =>
+    (!cluster || node.cluster === cluster) &&
+    (!health || (health === NOT_READY ? node.health !== 'Ready' : node.health === health)) &&
+    (!layer || node.layer === layer) &&
+    (!type || keyOf(node.type) === keyOf(type)) &&
+    (!words.length || hasWords(node));
+}
+
+/** Returns the keys that a node's edges lead to, each once. */
+export function usesOf(node: TopologyNode | undefined): string[] {
+  return [...new Set(node?.edges?.map((edge) => keyOf(edge.to)))];
+}
+
+/** Returns the given keys and those of all nodes that they use, directly or not. */
+export function reachable(nodes: Nodes, keys: Iterable<string>): Set<string> {
+  const found = new Set(keys);
+  // The iteration also visits the keys that it adds.
+  for (const key of found) for (const edge of nodes.get(key)?.edges ?? []) found.add(keyOf(edge.to));
+  return found;
+}
+
+export function keysWhere(nodes: Nodes, accept: (node: TopologyNode, key: string) => boolean): string[] {
+  const keys = [];
+  for (const [key, node] of nodes) if (accept(node, key)) keys.push(key);
+  return keys;
+}
+
+function pick(nodes: Nodes, keys: Iterable<string>): Nodes {
+  const picked = new Map<string, TopologyNode>();
+  for (const key of keys) if (nodes.has(key)) picked.set(key, nodes.get(key)!);
+  return picked;
+}

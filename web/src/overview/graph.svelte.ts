@@ -1,0 +1,10 @@
+import { usersOf, withDerivedHealth } from '../graph/health.ts';
+import { topology } from '../shell/session.svelte.ts';
+
+/** What follows from the topology. It is computed once per change, however many components read it. */
+class DerivedTopology {
+  readonly nodes = $derived(withDerivedHealth(topology.nodes));
+  readonly users = $derived(usersOf(topology.nodes));
+}
+
+export const graph = new DerivedTopology();

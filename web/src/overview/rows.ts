@@ -1,0 +1,74 @@
+import { keyOf, nameOf } from '../api/client.ts';
+import type { TopologyNode } from '../api/types.gen.ts';
+import { isContainer, layerOf, rankOf } from '../graph/layers.ts';
+import type { Nodes } from './filter.ts';
+
+export interface Group {
+  key: string;
+  title: string;
+  size: number;
+}
+
+export interface Row {
+  key: string;
+  node: TopologyNode;
+  group: Group;
+}
+
+/** Compares by code point, which is several times faster than a collator for ten thousand names. */
+export function compare(a: string, b: string): number {
+  return a < b ? -1 : a > b ? 1 : 0;
+}
+
+/**
+ * Groups nodes by `type`, by `recipe` or else by layer. The order disregards health, so that rows do not move while
+ * somebody reads them. `all` supplies the recipes that a filter has hidden.
+ */
+export function groupedRows(nodes: Nodes, by: string, all: Nodes): Row[] {
+  const groups = new Map<string, Group>();
+  const rows = [...nodes].map(([key, node]) => {
+    const [groupKey, title] = groupOf(node, by, all);
+    const group = groups.get(groupKey) ?? { key: groupKey, title, size: 0 };
+    groups.set(groupKey, group);
+    group.size++;
+    return { key, node, group };
+  });
+  return rows.sort(
+    (a, b) => compare(a.group.key, b.group.key) || compare(a.node.name, b.node.name) || compare(a.key, b.key),
+  );
+}
+
+/** Returns the key of a node's group, by which groups are also sorted, and its title. */
+function groupOf(node: TopologyNode, by: string, all: Nodes): [string, string] {
+  if (by === 'type') return [keyOf(node.type), node.type];
+  if (by !== 'recipe') return [rankOf(node.layer) + node.layer, layerOf(node.layer).title];
+  const id = node.edges?.find((edge) => edge.kind === 'Recipe')?.to;
+  if (!id) return ['\uffff', 'No recipe'];
+  const recipe = all.get(keyOf(id));
+  const title = (recipe?.name ?? nameOf(id)) + (recipe?.detail ? ` (${recipe.detail})` : '');
+  return [`${title} ${keyOf(id)}`, title];
+}
+
+/** An application or an environment, with figures about its members. */
+export interface Summary {
+  key: string;
+  node: TopologyNode;
+  /** The number of members in each layer. */
+  counts: Map<string, number>;
+  clusters: Set<string>;
+}
+
+export function summarize(nodes: Nodes, layer: 'application' | 'environment'): Summary[] {
+  const summaries = new Map<string, Summary>();
+  for (const [key, node] of nodes) {
+    if (node.layer !== layer) continue;
+    summaries.set(key, { key, node, counts: new Map(), clusters: new Set(node.cluster ? [node.cluster] : []) });
+  }
+  for (const member of nodes.values()) {
+    const summary = summaries.get(keyOf(member[layer]));
+    if (!summary || summary.node === member) continue;
+    summary.counts.set(member.layer, (summary.counts.get(member.layer) ?? 0) + 1);
+    if (member.cluster && !isContainer(member.layer)) summary.clusters.add(member.cluster);
+  }
+  return [...summaries.values()].sort((a, b) => compare(a.node.name, b.node.name) || compare(a.key, b.key));
+}

@@ -1,0 +1,69 @@
+<!-- @component Shows why a node is not ready, from the node to the root cause, and the one thing to do. -->
+<script lang="ts">
+  import type { Explanation } from '../api/types.gen.ts';
+  import NodeLink from '../overview/NodeLink.svelte';
+
+  let { explanation }: { explanation: Explanation } = $props();
+</script>
+
+{#if explanation.ready}
+  <p>{explanation.chain[0]?.message}</p>
+{:else}
+  <ol aria-label="Chain of causes">
+    {#each explanation.chain as { id, kind, name, reason, message }, i (i)}
+      {const label = $derived(name ? `${kind} ${name}` : kind)}
+      <li>
+        <strong>
+          {#if id}<NodeLink {id} {label} />{:else}{label}{/if}
+        </strong>
+        <small class="muted">{reason}</small>
+        <div>{message}</div>
+      </li>
+    {/each}
+  </ol>
+{/if}
+{#if explanation.nextStep}
+  <div class="notice" role="note" aria-label="Next step">
+    <strong>Next step</strong>
+    <div>{explanation.nextStep}</div>
+  </div>
+{/if}
+{#each explanation.skipped ?? [] as skipped, i (i)}<p class="muted">Not examined: {skipped}</p>{/each}
+
+<style>
+  ol {
+    margin: 0;
+    padding: 0 0 0 5px;
+    list-style: none;
+  }
+  li {
+    position: relative;
+    padding: 0 0 10px 16px;
+    border-left: 2px solid var(--border);
+  }
+  li::before {
+    content: '';
+    position: absolute;
+    top: 5px;
+    left: -7px;
+    padding: 4px;
+    background: var(--surface);
+    border: 2px solid var(--control);
+    border-radius: 50%;
+  }
+  li:last-child {
+    border-color: transparent;
+  }
+  li:last-child::before {
+    background: var(--bad);
+    border-color: var(--bad);
+  }
+  div {
+    white-space: pre-line;
+  }
+  .notice {
+    white-space: normal;
+    background: var(--background);
+    border-left-color: var(--accent);
+  }
+</style>

@@ -1,0 +1,40 @@
+<!-- @component Deletes a resource, or says which Kubernetes object to delete instead. -->
+<script lang="ts">
+  import { keyOf } from '../api/client.ts';
+  import type { Resource, TopologyNode } from '../api/types.gen.ts';
+  import Action from '../components/Action.svelte';
+  import { graph } from '../overview/graph.svelte.ts';
+  import { api } from '../shell/session.svelte.ts';
+
+  let { node, resource, onchange }: { node: TopologyNode; resource: Resource; onchange: () => void } = $props();
+
+  // A retained resource has outlived its owner, and only a forced deletion removes it.
+  const retained = $derived(resource.tags?.['radapp.io/retained'] !== undefined);
+  const owner = $derived(retained ? undefined : resource.owner);
+  const users = $derived([...new Set(graph.users.get(keyOf(node.id)))].map((key) => graph.nodes.get(key)?.name));
+
+  async function run() {
+    const query = { force: retained ? 'true' : undefined };
+    await api.send(node.id, { method: 'DELETE', apiVersion: node.apiVersion, query });
+    onchange();
+  }
+</script>
+
+{#if owner}
+  <p>
+    {owner.kind}
+    <strong>{owner.name}</strong> in the cluster {owner.cluster} owns this resource. To delete the resource, remove the
+    {owner.kind} from its chart or manifest, or run:
+  </p>
+  <code class="command">kubectl delete {owner.kind.toLowerCase()} {owner.name} --namespace {owner.namespace}</code>
+{:else}
+  <Action label="Delete" question="Delete {node.name}?" id={node.id} verb="delete" {run}>
+    <p>This deletes the resource and everything that was created for it, including its data. It cannot be undone.</p>
+    {#if retained}<p class="notice">Its deletion policy has retained it to protect that data.</p>{/if}
+    {#if users.length}
+      <p class="notice">
+        It is used by {users.slice(0, 5).join(', ')}{users.length > 5 ? ` and ${users.length - 5} more` : ''}.
+      </p>
+    {/if}
+  </Action>
+{/if}

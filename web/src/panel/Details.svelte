@@ -1,0 +1,129 @@
+<!-- @component Everything that is known about one node. It reads again whenever a node changes that matters to it. -->
+<script lang="ts">
+  import { keyOf, SYSTEM } from '../api/client.ts';
+  import { OPERATIONS } from '../api/operations.ts';
+  import { query, type Query } from '../api/query.svelte.ts';
+  import type { Explanation, Operation, Resource, TopologyNode } from '../api/types.gen.ts';
+  import Failure from '../components/Failure.svelte';
+  import Loaded from '../components/Loaded.svelte';
+  import Time from '../components/Time.svelte';
+  import { isContainer } from '../graph/layers.ts';
+  import { keysWhere, reachable } from '../overview/filter.ts';
+  import { graph } from '../overview/graph.svelte.ts';
+  import { api, topology } from '../shell/session.svelte.ts';
+  import Causes from './Causes.svelte';
+  import Deletion from './Deletion.svelte';
+  import Facts from './Facts.svelte';
+  import Neighbours from './Neighbours.svelte';
+  import Operations from './Operations.svelte';
+  import Properties from './Properties.svelte';
+
+  let { node }: { node: TopologyNode } = $props();
+
+  // The queries read these values and not the node, which every change replaces.
+  const id = $derived(node.id);
+  const key = $derived(keyOf(id));
+  const apiVersion = $derived(node.apiVersion);
+  const isResource = $derived(keyOf(node.resource) === key);
+  const container = $derived(isContainer(node.layer));
+  const explained = $derived(!container && node.layer !== 'recipe');
+  const provisioned = $derived(explained ? node.resource : undefined);
+
+  function revisionOf(keys: Iterable<string>): string {
+    const states = [...keys].map((key) => graph.nodes.get(key)).map((n) => n && [n.revision, n.health, n.reason]);
+    return `${topology.snapshots} ${states}`;
+  }
+
+  const explanation: Query<Explanation | undefined> = query(
+    async (signal) =>
+      explained ? api.json<Explanation>(`${SYSTEM}/explanation`, { query: { id }, signal }) : undefined,
+    () => {
+      const chain = explanation.value?.chain.map((cause) => keyOf(cause.id)) ?? [];
+      const keys = reachable(graph.nodes, [key, ...chain]);
+      return revisionOf([...keys].filter((key) => graph.nodes.has(key)).sort());
+    },
+  );
+  const resource = query(
+    async (signal) => (isResource ? api.json<Resource>(id, { apiVersion, signal }) : undefined),
+    () => revisionOf([key]),
+  );
+  const history = query(
+    async (signal) => {
+      if (!provisioned) return [];
+      const options = { query: { resource: provisioned, top: '5' }, signal };
+      return (await api.json<{ value: Operation[] }>(OPERATIONS, options)).value;
+    },
+    () => revisionOf([keyOf(provisioned)]),
+  );
+
+  // The operation that matters most may belong to another resource of the chain.
+  const operations = $derived.by(() => {
+    const [related, own] = [explanation.value?.operation, history.value ?? []];
+    return related && keyOf(related.resourceId) !== keyOf(provisioned) ? [related, ...own] : own;
+  });
+  const troubled = $derived(
+    container
+      ? keysWhere(
+          graph.nodes,
+          (n, other) =>
+            n.health !== 'Ready' && other !== key && [n.application, n.environment].map(keyOf).includes(key),
+        )
+      : [],
+  );
+  const entriesOf = (keys: Iterable<string>) => [...keys].map((to) => ({ to }));
+
+  function reload() {
+    for (const each of [explanation, resource, history]) each.reload();
+  }
+</script>
+
+{#if explained}
+  <section aria-label="Cause">
+    <h3>{explanation.value?.ready === false ? 'Why it is not ready' : 'State'}</h3>
+    {#if node.reason && explanation.value?.ready !== false}<p>{node.reason}</p>{/if}
+    <Loaded query={explanation}>
+      {#snippet children(value)}{#if value}<Causes explanation={value} />{/if}{/snippet}
+    </Loaded>
+  </section>
+{:else if node.reason}
+  <p class="notice">{node.reason}</p>
+{/if}
+<Neighbours title="Not ready" entries={entriesOf(troubled)} />
+{#if operations.length || history.error}
+  <section aria-label="Operations" tabindex="-1">
+    <h3>Operations</h3>
+    {#if history.error}<Failure error={history.error} retry={history.reload} />{/if}
+    <Operations {operations} onchange={reload} />
+  </section>
+{/if}
+{#if explanation.value?.events?.length}
+  <section aria-label="Events">
+    <h3>Events</h3>
+    <ul class="entries">
+      {#each explanation.value.events as { time, type, reason, object, message, count = 1 }, i (i)}
+        <li>
+          <strong class={{ warn: type === 'Warning' }}>{type === 'Warning' ? 'Warning: ' : ''}{reason}</strong>
+          <small class="muted">{object}{count > 1 ? `, ${count} times` : ''}, <Time value={time} /></small>
+          <div>{message}</div>
+        </li>
+      {/each}
+    </ul>
+  </section>
+{/if}
+<Facts {node} />
+<Neighbours title="Uses" entries={node.edges ?? []} />
+<Neighbours title="Used by" entries={entriesOf(new Set(graph.users.get(key)))} />
+{#if isResource}
+  <section aria-label="Properties">
+    <h3>Properties</h3>
+    <Loaded query={resource}>
+      {#snippet children(value)}{#if value}<Properties resource={value} />{/if}{/snippet}
+    </Loaded>
+  </section>
+  {#if resource.value}
+    <section aria-label="Deletion">
+      <h3>Deletion</h3>
+      <Deletion {node} resource={resource.value} onchange={reload} />
+    </section>
+  {/if}
+{/if}

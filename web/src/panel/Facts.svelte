@@ -1,0 +1,47 @@
+<!-- @component Says where a node is and what it belongs to, with links to the other pages. -->
+<script lang="ts">
+  import { keyOf, nameOf } from '../api/client.ts';
+  import type { TopologyNode } from '../api/types.gen.ts';
+  import { isContainer } from '../graph/layers.ts';
+  import NodeLink from '../overview/NodeLink.svelte';
+  import { address, href } from '../shell/address.svelte.ts';
+
+  let { node }: { node: TopologyNode } = $props();
+  const texts = $derived({
+    Owner: node.owner,
+    Cluster: node.cluster,
+    Namespace: node.namespace,
+    'Resource group': node.group,
+  });
+</script>
+
+<section aria-label="About">
+  <h3>About</h3>
+  <dl>
+    {#if node.application}
+      <dt>Application</dt>
+      <dd><a href={address.with({ application: node.application })}>{nameOf(node.application)}</a></dd>
+    {/if}
+    {#if node.environment}
+      <dt>Environment</dt>
+      <dd><a href={href({ page: 'environments', id: node.environment })}>{nameOf(node.environment)}</a></dd>
+    {/if}
+    {#if node.resource && keyOf(node.resource) !== keyOf(node.id)}
+      <dt>Belongs to</dt>
+      <dd><NodeLink id={node.resource} /></dd>
+    {/if}
+    {#each Object.entries(texts).filter(([, text]) => text) as [title, text] (title)}
+      <dt>{title}</dt>
+      <dd>{text}</dd>
+    {/each}
+    <dt>Id</dt>
+    <dd><code>{node.id}</code></dd>
+  </dl>
+  {#if isContainer(node.layer)}<a href={href({ [node.layer]: node.id })}>Show only this {node.layer}</a>{/if}
+</section>
+
+<style>
+  dd {
+    min-height: 24px;
+  }
+</style>

@@ -1,0 +1,42 @@
+<!-- @component A titled list of nodes with their health. It is left out if it is empty. -->
+<script lang="ts">
+  import { keyOf, nameOf } from '../api/client.ts';
+  import Health from '../components/Health.svelte';
+  import { graph } from '../overview/graph.svelte.ts';
+  import NodeLink from '../overview/NodeLink.svelte';
+
+  let { title, entries }: { title: string; entries: { to: string; name?: string }[] } = $props();
+  let limit = $state(10);
+</script>
+
+{#if entries.length}
+  <section aria-label={title}>
+    <h3>{title}</h3>
+    <ul class="entries">
+      {#each entries.slice(0, limit) as { to, name }, i (i)}
+        {const node = $derived(graph.nodes.get(keyOf(to)))}
+        <li>
+          <span>
+            <NodeLink id={to} />
+            <small class="muted">
+              {node ? nameOf(node.type) : 'missing or not readable'}{name ? `, connection ${name}` : ''}
+            </small>
+          </span>
+          {#if node}<Health value={node.health} />{/if}
+        </li>
+      {/each}
+    </ul>
+    {#if entries.length > limit}
+      <button type="button" onclick={() => (limit *= 8)}>Show more ({entries.length - limit} left)</button>
+    {/if}
+  </section>
+{/if}
+
+<style>
+  li {
+    display: flex;
+    gap: 8px;
+    align-items: baseline;
+    justify-content: space-between;
+  }
+</style>
