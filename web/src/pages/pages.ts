@@ -1,4 +1,6 @@
 import type { Component } from 'svelte';
+import ApplicationsPage from './ApplicationsPage.svelte';
+import EnvironmentsPage from './EnvironmentsPage.svelte';
 import GraphPage from './GraphPage.svelte';
 
 export interface Page {
@@ -10,4 +12,8 @@ export interface Page {
   component: Component;
 }
 
-export const pages: Page[] = [{ name: '', title: 'Graph', key: 'g', component: GraphPage }];
+export const pages: Page[] = [
+  { name: '', title: 'Graph', key: 'g', component: GraphPage },
+  { name: 'applications', title: 'Applications', key: 'a', component: ApplicationsPage },
+  { name: 'environments', title: 'Environments', key: 'e', component: EnvironmentsPage },
+];
