@@ -5,6 +5,7 @@
   import { query } from '../api/query.svelte.ts';
   import type { Permissions } from '../api/types.gen.ts';
   import { pages } from '../pages/pages.ts';
+  import Search from '../search/Search.svelte';
   import { address, href } from './address.svelte.ts';
   import { api, session, setToken, topology } from './session.svelte.ts';
   import Shortcuts from './Shortcuts.svelte';
@@ -40,6 +41,7 @@
       {/each}
     </nav>
     <div class="row">
+      <Search />
       <Shortcuts />
       <ThemeSwitch />
       {#if caller.value?.principal}<span class="muted">{caller.value.principal}</span>{/if}
