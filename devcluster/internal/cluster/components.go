@@ -5,7 +5,6 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/radial-project/radial/devcluster/internal/realnode"
@@ -144,7 +143,7 @@ func (c components) realNode(hostLock *os.File) process.Spec {
 	s := c.spec(realNodeName, "--first-process",
 		"--data="+node.Data, "--programs="+node.Programs, "--ca="+node.CAFile,
 		"--kubelet-kubeconfig="+node.KubeletKubeconfig, "--proxy-kubeconfig="+node.ProxyKubeconfig)
-	s.Inherit, s.Attr.Cloneflags, s.Grace = hostLock, syscall.CLONE_NEWPID|syscall.CLONE_NEWNS, realNodeGrace
+	s.Inherit, s.Attr, s.Grace = hostLock, realnode.Namespaces(), realNodeGrace
 	s.Notify = true // The node reports restarts of its programs.
 	return s
 }

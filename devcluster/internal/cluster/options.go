@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"runtime"
 	"slices"
 
 	"github.com/radial-project/radial/devcluster/internal/realnode"
@@ -53,6 +54,8 @@ func (o *Options) Validate() error {
 		return fmt.Errorf("invalid --fake-nodes %d: must be between 0 and 1000", o.FakeNodes)
 	case !slices.Contains([]string{NodeFake, NodeReal}, o.Node):
 		return fmt.Errorf("invalid --node %q: must be %s or %s", o.Node, NodeFake, NodeReal)
+	case o.Node == NodeReal && runtime.GOOS != "linux":
+		return errors.New("--node real needs Linux: use the fake node on this system")
 	case o.Node == NodeReal && (o.NoScheduler || o.NoController):
 		return errors.New("--node real needs the scheduler and the controller manager")
 	case o.Node == NodeReal && o.KubernetesDir != "":

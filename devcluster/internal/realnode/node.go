@@ -23,12 +23,8 @@ const containerdTimeout = time.Minute
 // orphaned processes. When it exits, the kernel kills all other processes in the namespace.
 func Init(self string, args []string) (int, error) {
 	syscall.CloseOnExec(3) // Children must not inherit the host lock.
-	// Receive the host's mounts without propagating the node's mounts back.
-	if err := syscall.Mount("", "/", "", syscall.MS_REC|syscall.MS_SLAVE, ""); err != nil {
-		return 1, fmt.Errorf("mount namespace: %w", err)
-	}
-	if err := syscall.Mount("proc", "/proc", "proc", syscall.MS_NOSUID|syscall.MS_NOEXEC|syscall.MS_NODEV, ""); err != nil {
-		return 1, fmt.Errorf("mount /proc: %w", err)
+	if err := mountPrivately(); err != nil {
+		return 1, err
 	}
 	signals := make(chan os.Signal, 4)
 	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT)

@@ -12,8 +12,6 @@ import (
 	"syscall"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/radial-project/radial/internal/platform/process"
 )
 
@@ -53,6 +51,8 @@ func (d Dir) foreignLockError() error {
 		holder += fmt.Sprintf(" (pid %d, %s)", pid, bytes.TrimSpace(name))
 	} else if pid > 0 {
 		holder += fmt.Sprintf(" (pid %d)", pid)
+	} else {
+		holder += fmt.Sprintf(" (lsof %s names it)", d.lockPath())
 	}
 	return fmt.Errorf("%s is locked by %s: stop that process or choose another --dir", d, holder)
 }
@@ -88,28 +88,6 @@ func Stop(d Dir, timeout time.Duration) (ran bool, err error) {
 	}
 	<-exited // A process closes its files shortly before it exits.
 	return true, nil
-}
-
-// watchExit returns a channel that is closed when the process exits, or immediately if the process cannot be
-// watched.
-func watchExit(pid int) <-chan struct{} {
-	exited := make(chan struct{})
-	fd, err := unix.PidfdOpen(pid, 0)
-	if err != nil {
-		close(exited)
-		return exited
-	}
-	go func() {
-		defer close(exited)
-		defer unix.Close(fd)
-		for {
-			n, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, -1)
-			if n > 0 || err != nil && !errors.Is(err, unix.EINTR) {
-				return
-			}
-		}
-	}()
-	return exited
 }
 
 // lockHolder returns the pid that holds a flock on the file according to /proc/locks, or 0 if it is unknown.

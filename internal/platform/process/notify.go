@@ -5,6 +5,8 @@ import (
 	"io"
 	"net"
 	"os"
+	"path/filepath"
+	"runtime"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -30,12 +32,29 @@ func ReportToParent(log io.Writer) func(format string, args ...any) {
 	}
 }
 
-// listenNotify opens the socket on which the program reports readiness. It uses an abstract name, because a
-// file path could be too long for a socket.
+// abstractSockets reports whether a Unix socket can have a name outside the file system, which only Linux offers.
+var abstractSockets = runtime.GOOS == "linux"
+
+// notifyAddress returns a new address for a socket, and the directory that was created for it, if any. The socket is
+// not in the state directory, whose path could be too long for a socket.
+func notifyAddress() (name, dir string, err error) {
+	if abstractSockets {
+		return fmt.Sprintf("@radial/%d/%d", os.Getpid(), socketCount.Add(1)), "", nil
+	}
+	dir, err = os.MkdirTemp("", "radial-")
+	return filepath.Join(dir, "notify"), dir, err
+}
+
+// listenNotify opens the socket on which the program reports readiness.
 func (p *Program) listenNotify() error {
-	name := fmt.Sprintf("@radial/%d/%d", os.Getpid(), socketCount.Add(1))
+	name, dir, err := notifyAddress()
+	if err != nil {
+		return fmt.Errorf("notify socket: %w", err)
+	}
+	p.notifyDir = dir
 	conn, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: name, Net: "unixgram"})
 	if err != nil {
+		p.closeNotify()
 		return fmt.Errorf("notify socket: %w", err)
 	}
 	p.notify, p.notified = conn, make(chan struct{})
@@ -63,5 +82,8 @@ func (p *Program) listenNotify() error {
 func (p *Program) closeNotify() {
 	if p.notify != nil {
 		_ = p.notify.Close()
+	}
+	if p.notifyDir != "" {
+		_ = os.RemoveAll(p.notifyDir)
 	}
 }

@@ -119,8 +119,9 @@ type Program struct {
 	cancel context.CancelFunc
 	done   chan struct{} // closed after the last run
 
-	notify   *net.UnixConn
-	notified chan struct{} // closed at the first READY=1
+	notify    *net.UnixConn
+	notifyDir string        // contains the socket's file, unless the socket is abstract
+	notified  chan struct{} // closed at the first READY=1
 }
 
 // launch starts one run of the program.
