@@ -40,13 +40,15 @@ They listen on loopback and store all state in one directory: --dir, RADIAL_DIR 
 
 func devStart(f *factory) *cobra.Command {
 	var o dev.Options
-	var detach, detached bool
+	var detach, detached, open bool
 	c := &cobra.Command{
 		Use: "start", Short: "Start or resume developer mode", Args: cobra.NoArgs,
 		Long: `Start developer mode and run until Ctrl-C is pressed. With --detach, the command returns when
 everything is ready; use radial dev stop to stop it.
 
 If the state directory was used before, Radial resumes with the same data and ports.`,
+		Example: `  radial dev start --example --open
+  radial dev start --detach --dir ./state`,
 		RunE: func(c *cobra.Command, _ []string) (err error) {
 			if len(o.RegistryMirrors) > 0 && o.Node != dev.NodeReal {
 				return usagef("--registry-mirror requires --node real: the simulated node does not pull images")
@@ -64,9 +66,9 @@ If the state directory was used before, Radial resumes with the same data and po
 			case detached:
 				return runDetached(c.Context(), f, o)
 			case detach:
-				return startDetached(c.Context(), f, o)
+				return startDetached(c.Context(), o, eventPrinter(f, true, open))
 			default:
-				err := dev.Run(c.Context(), o, eventPrinter(f, false))
+				err := dev.Run(c.Context(), o, eventPrinter(f, false, open))
 				if err == nil {
 					fmt.Fprintf(f.term.Out, "\nStopped. The state is saved in %[1]s. To resume, run: radial dev start --dir %[1]s\n", o.Dir)
 				}
@@ -75,6 +77,8 @@ If the state directory was used before, Radial resumes with the same data and po
 		},
 	}
 	c.Flags().BoolVarP(&detach, "detach", "d", false, "run in the background and return when everything is ready")
+	c.Flags().BoolVar(&o.Example, "example", false, "deploy an example application into the namespace example")
+	c.Flags().BoolVar(&open, "open", false, "open the dashboard in a browser when everything is ready")
 	c.Flags().IntVar(&o.Port, "port", 0, "port of the control plane (default: the previous port, or a free one)")
 	c.Flags().StringVar(&o.Node, "node", dev.NodeFake,
 		"node that runs the pods: fake (pods become Ready without running) or real (requires root)")
@@ -87,12 +91,18 @@ If the state directory was used before, Radial resumes with the same data and po
 	return c
 }
 
-// eventPrinter returns a function that prints startup events.
-func eventPrinter(f *factory, detach bool) func(dev.Event) {
+// eventPrinter returns a function that prints startup events. With open, it opens the dashboard after the last one.
+func eventPrinter(f *factory, detach, open bool) func(dev.Event) {
 	return func(e dev.Event) {
 		switch {
 		case e.Ready != nil:
 			printReady(f.term, *e.Ready, detach)
+			if !open {
+				return
+			}
+			if err := openBrowser(devDashboard(*e.Ready)); err != nil { // Radial is running, so this is not a failure.
+				fmt.Fprintf(f.term.Err, "radial: %v\n", err)
+			}
 		case e.Note != "":
 			fmt.Fprintf(f.term.Err, "radial: %s\n", e.Note)
 		case e.Done != "":
@@ -111,19 +121,36 @@ func printReady(term *terminal, st dev.Status, detach bool) {
 		stop = "stop it with radial dev stop"
 	}
 	bin, _ := dev.Bin()
+	variables := "RADIAL_DIR=" + shellPath(dir) + " KUBECONFIG=" + shellPath(st.Kubeconfig)
+	if _, err := exec.LookPath("radial"); err != nil {
+		// The directory comes last, so that the helm of a release archive does not hide the user's own.
+		variables += ` PATH="$PATH":` + shellPath(bin)
+	}
 	fmt.Fprintf(term.Out, `
-Radial is ready. Its state is in %[1]s; %[2]s.
+Radial is ready. Its state is in %s; %s.
 
-  export RADIAL_DIR=%[1]s KUBECONFIG=%[3]s
+  Dashboard: %s
+
+  export %s
   radial app list                  # list applications
   radial recipe list               # list available recipes
-  %[4]s kubectl get nodes     # run the bundled kubectl
-`, dir, stop, st.Kubeconfig, filepath.Join(bin, "devcluster"))
+  %s kubectl get nodes     # run the bundled kubectl
+`, dir, stop, devDashboard(st), variables, shellPath(filepath.Join(bin, "devcluster")))
+}
+
+func devDashboard(st dev.Status) string { return st.ServerURL + "/dashboard/" }
+
+// shellPath quotes a path for a POSIX shell, if it needs quotes.
+func shellPath(path string) string {
+	if !strings.ContainsAny(path, " \t\n'\"\\$`&|;<>()*?[]{}!#") {
+		return path
+	}
+	return "'" + strings.ReplaceAll(path, "'", `'\''`) + "'"
 }
 
 // startDetached runs the supervisor as a separate process in a new session. It returns when the supervisor is
 // ready or has failed.
-func startDetached(ctx context.Context, f *factory, o dev.Options) error {
+func startDetached(ctx context.Context, o dev.Options, printEvent func(dev.Event)) error {
 	dir, err := dev.Open(o.Dir) // Report an unusable directory before starting anything.
 	if err != nil {
 		return err
@@ -150,6 +177,9 @@ func startDetached(ctx context.Context, f *factory, o dev.Options) error {
 	for _, mirror := range o.RegistryMirrors {
 		cmd.Args = append(cmd.Args, "--registry-mirror", mirror)
 	}
+	if o.Example {
+		cmd.Args = append(cmd.Args, "--example")
+	}
 	cmd.Stdout, cmd.Stderr, cmd.ExtraFiles = log, log, []*os.File{w}
 	cmd.Dir = string(dir)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
@@ -160,7 +190,6 @@ func startDetached(ctx context.Context, f *factory, o dev.Options) error {
 	// An interrupt during startup stops the supervisor.
 	stop := context.AfterFunc(ctx, func() { _ = cmd.Process.Signal(syscall.SIGTERM) })
 	defer stop()
-	printEvent := eventPrinter(f, true)
 	for lines := bufio.NewScanner(r); lines.Scan(); {
 		var e dev.Event
 		if err := json.Unmarshal(lines.Bytes(), &e); err != nil {
@@ -288,7 +317,8 @@ func devStatus(f *factory) *cobra.Command {
 			}
 			return f.term.show(view{data: st, text: strings.Join([]string{
 				fmt.Sprintf("Radial is running on %s (pid %d), ready since %s.", path, st.PID, status.Ready.Local().Format(time.DateTime)),
-				fields("Control plane", status.ServerURL+" ("+health+")", "Kubeconfig", status.Kubeconfig, "Node", status.Node, "Logs", dir.Logs()),
+				fields("Control plane", status.ServerURL+" ("+health+")", "Dashboard", devDashboard(status),
+					"Kubeconfig", status.Kubeconfig, "Node", status.Node, "Logs", dir.Logs()),
 			}, "\n")})
 		},
 	}

@@ -46,6 +46,8 @@ type Options struct {
 	Node string
 	// RegistryMirrors are the registry mirrors of the real node, each as REGISTRY=URL.
 	RegistryMirrors []string
+	// Example applies the example application once everything else is ready.
+	Example bool
 }
 
 // Event reports startup progress to the user.
@@ -140,22 +142,29 @@ func (s *supervisor) url() string { return "http://" + s.address() }
 
 func (s *supervisor) address() string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(s.port)) }
 
+// step is one step of the startup. It returns a description of its result.
+type step struct {
+	name string
+	do   func(ctx, backgroundCtx context.Context) (string, error)
+}
+
 // start runs the startup steps in order. ctx interrupts them, and backgroundCtx governs work that continues
 // after startup.
 func (s *supervisor) start(ctx, backgroundCtx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel() // Stop pending waits if a step fails.
-	for _, step := range []struct {
-		name string
-		do   func(ctx, backgroundCtx context.Context) (string, error)
-	}{
+	steps := []step{
 		{"Kubernetes", s.startCluster},
 		{"installation", s.install},
 		{"control plane", s.startServer},
 		{"defaults", s.ensureDefaults},
 		{"controller", s.startController},
 		{"admission", s.awaitUse},
-	} {
+	}
+	if s.Example {
+		steps = append(steps, step{"example", s.applyExample})
+	}
+	for _, step := range steps {
 		began := time.Now()
 		s.report(Event{Step: step.name})
 		done, err := step.do(ctx, backgroundCtx)
