@@ -1,7 +1,7 @@
 // Mkimage packs a static program into a reproducible multi-platform container image, FROM scratch and without a
 // container engine.
 //
-// # EXAMPLE
+//	mkimage -program radial-server -from dist/programs -version 1.2.3 -layout dist/images/radial-server
 //
 // It expects one directory per platform, as in dist/programs/linux-amd64/radial-server.
 package main
@@ -38,8 +38,8 @@ sandbox:x:65533:65533::/nonexistent:/sbin/nologin
 `
 
 type options struct {
-	program, from, version, push, layout, root string
-	plain                                      bool
+	program, from, version, push, layout, name, root string
+	plain                                            bool
 }
 
 func main() {
@@ -49,6 +49,7 @@ func main() {
 	flag.StringVar(&o.version, "version", "dev", "`version` for the image labels")
 	flag.StringVar(&o.push, "push", "", "`reference` to push to")
 	flag.StringVar(&o.layout, "layout", "", "`directory` to write an OCI layout to")
+	flag.StringVar(&o.name, "name", "", "`reference` under which the layout lists the image, for tools that import or copy it")
 	flag.StringVar(&o.root, "root", "", "`name` of a tar archive beside the program, which becomes the lowest layer")
 	flag.BoolVar(&o.plain, "plain-http", false, "allow plain HTTP for remote registries")
 	flag.Parse()
@@ -71,7 +72,7 @@ func run(o options, out io.Writer) error {
 		return err
 	}
 	if o.layout != "" {
-		if _, err := layout.Write(o.layout, index); err != nil {
+		if err := writeLayout(o, index); err != nil {
 			return err
 		}
 		fmt.Fprintln(out, o.layout+"@"+digest.String())
@@ -91,6 +92,25 @@ func run(o options, out io.Writer) error {
 		fmt.Fprintln(out, ref.Context().Name()+"@"+digest.String())
 	}
 	return nil
+}
+
+// writeLayout writes an OCI layout. With a name, the layout has one entry for all platforms, which skopeo and oras
+// find by its tag and containerd imports under its full name.
+func writeLayout(o options, index v1.ImageIndex) error {
+	if o.name != "" {
+		tag, err := name.NewTag(o.name)
+		if err != nil {
+			return err
+		}
+		index = mutate.AppendManifests(mutate.IndexMediaType(empty.Index, types.OCIImageIndex), mutate.IndexAddendum{
+			Add: index,
+			Descriptor: v1.Descriptor{Annotations: map[string]string{
+				"org.opencontainers.image.ref.name": tag.TagStr(), "io.containerd.image.name": o.name,
+			}},
+		})
+	}
+	_, err := layout.Write(o.layout, index)
+	return err
 }
 
 // build returns an index with an image for each platform that the program was built for.
@@ -164,7 +184,7 @@ func pack(image v1.Image, path, system, arch, program string, labels map[string]
 		}
 		layer, err := tarball.LayerFromOpener(func() (io.ReadCloser, error) {
 			return io.NopCloser(bytes.NewReader(raw)), nil
-		}, tarball.WithMediaType(types.OCILayer))
+		}, tarball.WithMediaType(types.OCILayer), tarball.WithCompressedCaching)
 		if err != nil {
 			return nil, err
 		}
