@@ -1,0 +1,18 @@
+# The Makefile includes this file. docs/releasing.md describes the result.
+
+##@ Release
+
+# The Makefile's defaults for VERSION and PLATFORMS suit a local build, so a release uses only values that the user set.
+set-by-user = $(if $(filter file undefined,$(origin $(1))),,$($(1)))
+
+.PHONY: release
+release: $(BIN)/mkrelease $(BIN)/mkimage $(BIN)/helm ## Write archives, chart and images into dist/release (VERSION PLATFORMS BASE_URL)
+	rm -rf dist/release
+	$(BIN)/mkrelease -version '$(call set-by-user,VERSION)' -platforms '$(call set-by-user,PLATFORMS)' \
+	  -base-url '$(call set-by-user,BASE_URL)' -out dist/release
+
+.PHONY: mkrelease
+mkrelease tools: $(BIN)/mkrelease
+
+$(BIN)/mkrelease: $(wildcard tools/release/*.go tools/release/go.* tools/release/files/*)
+	$(call build-tool,release,.)
