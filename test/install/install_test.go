@@ -3,6 +3,7 @@ package install
 
 import (
 	"bytes"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -20,12 +21,12 @@ func TestModuleIsUsableFromABareRepository(t *testing.T) {
 	check(t, err)
 	revision := publish(t, root)
 	isolateModuleCache(t)
+	bin := t.TempDir()
 
 	t.Run("installed programs report their revision", func(t *testing.T) {
-		bin := t.TempDir()
 		t.Setenv("GOBIN", bin)
 		programs := []string{
-			"cmd/radial", "cmd/radial-server", "cmd/radial-controller", "cmd/radial-operator",
+			"cmd/radial", "cmd/radial-server", "cmd/radial-controller", "cmd/radial-operator", "cmd/radial-provider-scripted",
 			"providers/gcp/cmd/radial-provider-gcp", "providers/s3/cmd/radial-provider-s3",
 		}
 		args := []string{"install", "-ldflags=-s -w"}
@@ -36,6 +37,34 @@ func TestModuleIsUsableFromABareRepository(t *testing.T) {
 		for _, program := range programs {
 			if got := run(t, bin, filepath.Join(bin, filepath.Base(program)), "--version"); !strings.HasSuffix(got, revision) {
 				t.Errorf("%s --version prints %q, want revision %s", program, got, revision)
+			}
+		}
+		if got := run(t, bin, filepath.Join(bin, "radial"), "version"); !strings.HasPrefix(got, "radial v0.0.0-20260101000000-") {
+			t.Errorf("radial version prints %q, want the module's version", got)
+		}
+	})
+
+	t.Run("the installed server contains every file of the dashboard", func(t *testing.T) {
+		server, err := os.ReadFile(filepath.Join(bin, "radial-server"))
+		check(t, err)
+		dist := os.DirFS(filepath.Join(root, "internal/controlplane/dashboard/dist"))
+		check(t, fs.WalkDir(dist, ".", func(name string, e fs.DirEntry, err error) error {
+			if err != nil || e.IsDir() {
+				return err
+			}
+			content, err := fs.ReadFile(dist, name)
+			if !bytes.Contains(server, content) {
+				t.Errorf("the server does not contain %s: does git ignore it?", name)
+			}
+			return err
+		}))
+	})
+
+	t.Run("developer mode says where to get the development cluster", func(t *testing.T) {
+		out, err := exec.CommandContext(t.Context(), filepath.Join(bin, "radial"), "dev", "start", "--dir", t.TempDir()).CombinedOutput()
+		for _, want := range []string{"cannot find devcluster next to radial", "unpack an archive from https://"} {
+			if err == nil || !strings.Contains(string(out), want) {
+				t.Errorf("got the error %v and the output %q, want a failure with %q", err, out, want)
 			}
 		}
 	})
