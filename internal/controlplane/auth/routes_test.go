@@ -62,6 +62,7 @@ func routeCases(operation string) []routeCase {
 		add("POST", callers, system+"/clusters/"+cluster+"/calls/lease")
 		add("PUT", callers, system+"/clusters/"+cluster+"/calls/1")
 	}
+	add("GET", withAnyRole, "/watch/topology?application=none")
 	add("POST", withAnyRole, plane+"/getGraph")
 	add("PUT", planeOwners, provider+"/manifest")
 	add("GET", planeOwners, system+"/keysets", system+"/auditRecords")

@@ -151,3 +151,10 @@ func nameAndType(id string) (name, kind string, err error) {
 	parsed, err := core.ParseID(id)
 	return parsed.Name(), parsed.Type(), err
 }
+
+// IsAdministrative reports whether a type holds the control plane's own records, such as role assignments and
+// deployments, which the graph of the installation omits.
+func IsAdministrative(resourceType string) bool {
+	t := strings.ToLower(resourceType)
+	return strings.HasPrefix(t, "system.") || strings.HasPrefix(t, "microsoft.resources/") || t == "radial.services/retirednames"
+}

@@ -31,37 +31,51 @@ func hostEdges(g store.Graph, omitted []bool, perGroup bool) []store.GraphEdge {
 		if !hasURL(n) {
 			continue // Most nodes connect by ID, and those edges already exist.
 		}
-		var p struct {
-			Connections map[string]struct {
-				Source string `json:"source"`
-			} `json:"connections"`
-			Routes []struct {
-				Destination string `json:"destination"`
-			} `json:"routes"`
-		}
-		if json.Unmarshal(n.Properties, &p) != nil {
-			continue // The type uses these property names for something else.
-		}
 		type link struct {
 			name string
 			to   int32
 		}
 		seen := map[link]bool{}
-		add := func(name, target string) {
-			to, known := hosts[hostKey(n, host(target), perGroup)]
-			if known && to >= 0 && to != int32(i) && !seen[link{name, to}] {
-				seen[link{name, to}] = true
-				edges = append(edges, store.GraphEdge{From: int32(i), To: to, Kind: core.EdgeConnection, Name: name})
+		for _, c := range URLConnections(n.Properties) {
+			to, known := hosts[hostKey(n, c.Host, perGroup)]
+			if known && to >= 0 && to != int32(i) && !seen[link{c.Name, to}] {
+				seen[link{c.Name, to}] = true
+				edges = append(edges, store.GraphEdge{From: int32(i), To: to, Kind: core.EdgeConnection, Name: c.Name})
 			}
-		}
-		for name, c := range p.Connections {
-			add(name, c.Source)
-		}
-		for _, route := range p.Routes {
-			add("", route.Destination)
 		}
 	}
 	return edges
+}
+
+// URLConnection is a connection or a route whose target is a URL. Host is in lower case, and a route has no Name.
+type URLConnection struct{ Name, Host string }
+
+// URLConnections returns the connections and routes in a resource's properties whose targets are URLs, in no
+// particular order.
+func URLConnections(properties json.RawMessage) (found []URLConnection) {
+	var p struct {
+		Connections map[string]struct {
+			Source string `json:"source"`
+		} `json:"connections"`
+		Routes []struct {
+			Destination string `json:"destination"`
+		} `json:"routes"`
+	}
+	if !bytes.Contains(properties, []byte("://")) || json.Unmarshal(properties, &p) != nil {
+		return nil // A type may use these property names for something else.
+	}
+	for name, c := range p.Connections {
+		found = append(found, URLConnection{name, host(c.Source)})
+	}
+	for _, route := range p.Routes {
+		found = append(found, URLConnection{"", host(route.Destination)})
+	}
+	return slices.DeleteFunc(found, func(c URLConnection) bool { return c.Host == "" })
+}
+
+// IsContainer reports whether resources of a type are containers, whose names are the hosts of URLs.
+func IsContainer(resourceType string) bool {
+	return slices.Contains(containerTypes, strings.ToLower(resourceType))
 }
 
 // indexHosts returns the indexes of the containers by [hostKey], or -1 for a key that several containers have.
@@ -69,7 +83,7 @@ func indexHosts(g store.Graph, omitted []bool, perGroup bool) map[string]int32 {
 	hosts := map[string]int32{}
 	for i, n := range g.Nodes {
 		name, kind, err := nameAndType(n.ID)
-		if omitted[i] || err != nil || !slices.Contains(containerTypes, strings.ToLower(kind)) {
+		if omitted[i] || err != nil || !IsContainer(kind) {
 			continue
 		}
 		key := hostKey(n, name, perGroup)

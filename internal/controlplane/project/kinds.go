@@ -79,8 +79,8 @@ func Kinds(reader store.Reader, installation *Installation) map[string]resource.
 		typeOrganization: {Check: r.ifEnabled(r.checkOrganization), RefusesDeleteInUse: true},
 		TypeProject:      {Check: r.ifEnabled(r.checkProject), RefusesDeleteInUse: true, Edges: installation.projectEdges},
 		typeService:      {Check: r.ifEnabled(r.checkService), Edges: serviceEdges},
-		typeBucket:       {Check: readOnly, RefusesDeleteInUse: true},
-		typeCredential:   {Check: readOnly, RefusesDeleteInUse: true},
+		typeBucket:       {Check: readOnly, RefusesDeleteInUse: true, Edges: installation.storageEdges},
+		typeCredential:   {Check: readOnly, RefusesDeleteInUse: true, Edges: installation.storageEdges},
 		typeRetired:      {Check: readOnly},
 	}
 	out := map[string]resource.Kind{}

@@ -179,6 +179,26 @@ func (p storageResources) edges(cluster string, subject v1alpha1.Subject) (bucke
 	return bucket, credential
 }
 
+// storageEdges returns the edges with which a bucket or a credential is stored.
+func (in *Installation) storageEdges(id core.ID, props map[string]any) []core.Edge {
+	if in == nil {
+		return nil
+	}
+	var subject v1alpha1.Subject
+	if subject.Project, _ = projectOf(id); id.Name() != storageName(subject) {
+		subject.Service = id.Name()
+	}
+	p := storageResources{bucket: &core.Resource{ID: bucketID(subject)}}
+	if id.Type() == typeCredential || props["credential"] != nil {
+		p.credential = &core.Resource{ID: credentialID(subject)}
+	}
+	bucket, credential := p.edges(in.Cluster, subject)
+	if id.Type() == typeCredential {
+		return credential
+	}
+	return bucket
+}
+
 // withObserved returns r with the given observed status and reports whether the status changed.
 func withObserved(r core.Resource, observed map[string]any) (core.Resource, bool, error) {
 	st, err := readStatus(r)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/store/seal"
 )
 
@@ -69,6 +70,22 @@ func (p *Provider) edges(id core.ID, tv *manifest.TypeVersion, props map[string]
 		edges = append(edges, kindEdges(id, props)...)
 	}
 	return edges, err
+}
+
+// Outline returns the edges of a stored resource, and whether a recipe provisions it.
+func (p *Provider) Outline(r core.Resource) (edges []core.Edge, usesRecipe bool) {
+	var props map[string]any
+	if document.Unmarshal(r.Properties, &props) != nil {
+		return nil, false
+	}
+	// The write has validated the properties, so the errors below can be ignored.
+	tv, err := p.opts.Types.Lookup(r.ID.Type(), r.APIVersion)
+	if err != nil { // Another process has just registered the type.
+		edges, _ = DeclaredEdges(r.ID, props, p.canonicalID)
+		return edges, false
+	}
+	edges, _ = p.edges(r.ID, tv, props)
+	return edges, runsRecipe(tv, props) && !p.kind(tv).Renders
 }
 
 // DeclaredEdges returns the dependencies declared in a resource's properties: connections, routes to other

@@ -5,7 +5,6 @@ import (
 	"context"
 	"net/http"
 	"slices"
-	"strings"
 
 	wire "github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
@@ -95,13 +94,6 @@ func (s *resourceAPI) eachNode(ctx context.Context, root core.ID, yield func(wir
 	}
 	return graph.Each(g, root, func(id string) bool {
 		parsed, err := core.ParseID(id)
-		return err == nil && !(installation && isAdministrative(parsed.Type())) && mayRead(parsed)
+		return err == nil && !(installation && graph.IsAdministrative(parsed.Type())) && mayRead(parsed)
 	}, yield)
-}
-
-// isAdministrative reports whether a type holds the control plane's own records, such as role assignments and
-// deployments, which the graph of the installation omits.
-func isAdministrative(resourceType string) bool {
-	t := strings.ToLower(resourceType)
-	return strings.HasPrefix(t, "system.") || strings.HasPrefix(t, "microsoft.resources/") || t == "radial.services/retirednames"
 }

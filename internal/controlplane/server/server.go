@@ -23,6 +23,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/quota"
 	"github.com/radial-project/radial/internal/controlplane/refresh"
 	"github.com/radial-project/radial/internal/controlplane/resource"
+	"github.com/radial-project/radial/internal/controlplane/topology"
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -111,6 +112,8 @@ type Server struct {
 	deployments *deployment.Service
 	// projects serves organizations, projects and services.
 	projects *project.Service
+	// topology serves the topology stream and decides who may inspect its nodes.
+	topology *topology.Hub
 	workers  *worker.Pool
 	routes   armhttp.Routes[auth.Endpoint]
 	requests *quota.Requests
@@ -161,6 +164,7 @@ func New(ctx context.Context, o Options) (*Server, error) {
 	s.addRoutes(
 		(&changeAPI{d, types, o.Metrics}).routes,
 		dashboardRoutes,
+		s.topologyRoutes,
 		scopes.routes,
 		s.clusterRoutes,
 		(&registrationAPI{o.Types, types, cascades}).routes,
@@ -212,6 +216,10 @@ func (s *Server) createServices() (err error) {
 		Store: o.Store, Feed: o.Feed, Sealer: o.Sealer, Provider: s.provider, Resolver: o.Deployments.Resolver, Base: o.Deployments.Base,
 		Link: o.Deployments.Link, Authorize: authorize, Deadline: o.Deadline, Log: o.Log, Now: o.Now,
 		Workless: o.NoWorkers, Confine: o.Deployments.Confine,
+	})
+	s.topology = topology.New(topology.Options{
+		Store: o.Store, Feed: o.Feed, Outline: s.provider.Outline, Resolver: o.Deployments.Resolver, Cluster: o.Deployments.Base.Cluster,
+		Log: o.Log, Stopping: s.stopping,
 	})
 	return nil
 }

@@ -1,0 +1,148 @@
+// Package topology serves the live picture of an installation: its resources, their recipes and their Kubernetes
+// objects, each with its health. docs/decisions/0031-topology.md gives the reasons for the design.
+//
+// All viewers share one model in memory, which exists only while it is in use. It follows the change feed and watches
+// the clusters, and it encodes each changed node once.
+//
+// # Guarantees
+//
+//   - A snapshot and the changes after it add up to the snapshot that a new viewer would get.
+//   - A viewer gets only the nodes of resources that it may read. It gets the state of a Kubernetes object only if it
+//     may read the whole plane, or a resource that the object verifiably belongs to.
+//   - Secrets are never read, and nodes contain no properties.
+//   - A slow viewer delays nobody. It gets a new snapshot instead of the changes that it has missed.
+package topology
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/store/changefeed"
+)
+
+const (
+	defaultMaxNodes = 50_000
+	// defaultLinger lets the model survive the reload of a page.
+	defaultLinger = 15 * time.Second
+)
+
+// Options configures a [Hub]. Store, Feed and Outline are required.
+type Options struct {
+	Store store.Reader
+	Feed  *changefeed.Broker
+	// Outline returns the edges of a resource, and whether a recipe provisions it.
+	Outline func(core.Resource) (edges []core.Edge, usesRecipe bool)
+	// Resolver connects to clusters. If it is nil, none can be reached.
+	Resolver extension.Resolver
+	// Cluster is the name of the server's own cluster.
+	Cluster string
+	Log     *slog.Logger
+	// Stopping is closed to end all streams.
+	Stopping <-chan struct{}
+	// MaxNodes limits the size of the topology, and Linger is how long the model outlives its last user. Zero selects
+	// the default.
+	MaxNodes int
+	Linger   time.Duration
+}
+
+// Hub shares the model among its users. It is safe for concurrent use.
+type Hub struct {
+	o Options
+
+	mu      sync.Mutex
+	current *session
+}
+
+// session is the lifetime of one model.
+type session struct {
+	model *model
+	stop  context.CancelFunc
+	// loaded is closed when the model has been read from the store, or err has been set.
+	loaded chan struct{}
+	err    error
+	// users and expiry are guarded by the mutex of the hub.
+	users  int
+	expiry *time.Timer
+}
+
+// New returns a hub, which does nothing until it is used.
+func New(o Options) *Hub {
+	o.Log, o.Cluster = cmp.Or(o.Log, slog.New(slog.DiscardHandler)), strings.ToLower(cmp.Or(o.Cluster, core.LocalCluster))
+	o.MaxNodes, o.Linger = cmp.Or(o.MaxNodes, defaultMaxNodes), cmp.Or(o.Linger, defaultLinger)
+	return &Hub{o: o}
+}
+
+// acquire returns the model once it has the content of the store. It does not wait for clusters.
+func (h *Hub) acquire(ctx context.Context) (m *model, release func(), err error) {
+	h.mu.Lock()
+	if h.current == nil {
+		h.current = h.start()
+	}
+	s := h.current
+	if s.users++; s.expiry != nil {
+		s.expiry.Stop()
+	}
+	h.mu.Unlock()
+	select {
+	case <-s.loaded:
+		err = s.err
+	case <-ctx.Done():
+		err = ctx.Err()
+	}
+	if err != nil {
+		h.release(s)
+		return nil, nil, err
+	}
+	return s.model, func() { h.release(s) }, nil
+}
+
+func (h *Hub) start() *session {
+	ctx, stop := context.WithCancel(context.Background())
+	s := &session{model: newModel(h.o), stop: stop, loaded: make(chan struct{})}
+	go func() {
+		select {
+		case <-h.o.Stopping:
+			stop()
+		case <-ctx.Done():
+		}
+	}()
+	go func() {
+		defer close(s.loaded)
+		if s.err = s.model.start(ctx); s.err != nil {
+			h.mu.Lock()
+			defer h.mu.Unlock()
+			h.end(s)
+		}
+	}()
+	return s
+}
+
+func (h *Hub) release(s *session) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if s.users--; s.users > 0 {
+		return
+	}
+	s.expiry = time.AfterFunc(h.o.Linger, func() {
+		h.mu.Lock()
+		defer h.mu.Unlock()
+		if s.users == 0 {
+			h.end(s)
+		}
+	})
+}
+
+// end stops a session, so that the next user starts another. The caller holds the mutex.
+func (h *Hub) end(s *session) {
+	s.stop()
+	if h.current == s {
+		h.current = nil
+	}
+}

@@ -1,0 +1,305 @@
+package topology
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/radial-project/radial/internal/controlplane/graph"
+	"github.com/radial-project/radial/internal/core"
+)
+
+// After a publication, further changes accumulate for pausePerViewer times the number of viewers, within these
+// bounds. The number of writes to all connections together is therefore about the same for any number of viewers.
+const (
+	pausePerViewer = time.Millisecond
+	minPause       = 20 * time.Millisecond
+	maxPause       = 250 * time.Millisecond
+)
+
+// model derives nodes from the records of the store and the objects of the clusters. A change of either marks the
+// keys of the nodes that depend on it as dirty, and the next publication builds only those. A key is an id in lower case.
+type model struct {
+	o Options
+	// wake signals that there is something to publish.
+	wake chan struct{}
+
+	mu      sync.Mutex
+	records map[string]*record
+	// owned, linked and hosts index the keys of records by their owner, their links and their host name.
+	owned, linked, hosts index
+	storeFailed          bool
+	rolesChanged         bool
+
+	watches map[scope]*watch
+	// watchesChanged is true if a watch may have to be started or stopped.
+	watchesChanged bool
+	// events holds the version of the newest event of the objects that nodes show.
+	events map[string]string
+
+	nodes map[string]*node
+	// readers indexes the keys of nodes by the other keys that they were built from.
+	readers index
+	dirty   keySet
+	// omitted holds the keys of the nodes that exceed the limit.
+	omitted    keySet
+	notices    notices
+	selections map[filter]*selection
+}
+
+type keySet map[string]struct{}
+
+// index maps a key to a sorted list of keys.
+type index map[string][]string
+
+// set adds value to the list of key, or removes it.
+func (x index) set(key, value string, present bool) {
+	list := x[key]
+	switch i, found := slices.BinarySearch(list, value); {
+	case present && !found:
+		x[key] = slices.Insert(list, i, value)
+	case !present && found && len(list) == 1:
+		delete(x, key)
+	case !present && found:
+		x[key] = slices.Delete(list, i, i+1)
+	}
+}
+
+// node is a published node. It is immutable, so viewers read it without a lock.
+type node struct {
+	key, id string
+	// application, environment and targets are keys.
+	application, environment string
+	targets                  []string
+	// full is for the readers of the plane. Any other viewer gets the first of views that it may read.
+	full  view
+	views []view
+	// inputs and watches are what the node was built from, apart from its own key.
+	inputs  []string
+	watches []*watch
+}
+
+// view is a node in the form in which some viewers see it.
+type view struct {
+	// requires is the id that a viewer must be allowed to read.
+	requires *core.ID
+	encoded  []byte
+	// warning says what the node lacks.
+	warning string
+}
+
+func (v view) equal(other view) bool {
+	return bytes.Equal(v.encoded, other.encoded) && v.warning == other.warning &&
+		(v.requires == other.requires || v.requires.Equal(*other.requires))
+}
+
+// change replaces a node. One of its fields is nil if the node was added or removed.
+type change struct{ before, after *node }
+
+// notices are the warnings that concern no particular node.
+type notices struct{ forAll, forPlaneReaders []string }
+
+func newModel(o Options) *model {
+	m := &model{
+		o: o, wake: make(chan struct{}, 1), records: map[string]*record{}, owned: index{}, linked: index{}, hosts: index{},
+		watches: map[scope]*watch{}, events: map[string]string{},
+		nodes: map[string]*node{}, readers: index{}, dirty: keySet{}, omitted: keySet{}, selections: map[filter]*selection{},
+	}
+	for _, s := range ownerScopes(o.Cluster, "") {
+		m.watchOf(s, true).permanent = true
+	}
+	return m
+}
+
+// update changes the model under its lock and schedules a publication.
+func (m *model) update(change func()) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	change()
+	m.signal()
+}
+
+func (m *model) signal() {
+	select {
+	case m.wake <- struct{}{}:
+	default:
+	}
+}
+
+// touch marks the node with a key, and all nodes that were built from that key, as dirty.
+func (m *model) touch(key string) {
+	m.dirty[key] = struct{}{}
+	for _, reader := range m.readers[key] {
+		m.dirty[reader] = struct{}{}
+	}
+}
+
+// setRecord replaces a record, or removes it if r is nil.
+func (m *model) setRecord(key string, r *record) {
+	if old := m.records[key]; old != nil {
+		m.indexRecord(old, false)
+		delete(m.records, key)
+	}
+	if r != nil {
+		m.records[key] = r
+		m.indexRecord(r, true)
+	}
+}
+
+func (m *model) indexRecord(r *record, present bool) {
+	set := func(x index, key string) {
+		x.set(key, r.key, present)
+		m.touch(key)
+	}
+	m.touch(r.key)
+	if r.recipe != nil {
+		m.touch(r.key + recipeSuffix)
+	}
+	if r.ownerKey != "" {
+		set(m.owned, r.ownerKey)
+	}
+	if graph.IsContainer(r.id.Type()) {
+		set(m.hosts, r.hostKey(r.id.Name()))
+	}
+	for _, l := range r.links {
+		set(m.linked, l.key)
+	}
+}
+
+// claim is a link from the point of view of its object.
+type claim struct {
+	by       *record
+	link     *link
+	relation relation
+}
+
+// claimsOn returns the claims on an object, the strongest first.
+func (m *model) claimsOn(key string) (claims []claim) {
+	for _, by := range m.linked[key] {
+		r := m.records[by]
+		l := &r.links[slices.IndexFunc(r.links, func(l link) bool { return l.key == key })]
+		claims = append(claims, claim{r, l, l.relation})
+	}
+	slices.SortStableFunc(claims, func(a, b claim) int { return cmp.Compare(a.relation, b.relation) })
+	return claims
+}
+
+// publishChanges publishes a lone change at once, and a series of changes in batches.
+func (m *model) publishChanges(ctx context.Context) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-m.wake:
+		}
+		if viewers := m.publish(ctx); viewers > 0 {
+			_ = core.Sleep(ctx, min(max(time.Duration(viewers)*pausePerViewer, minPause), maxPause)) // The loop checks the context.
+		}
+	}
+}
+
+// publish builds the dirty nodes and hands the changes to the viewers. It returns how many viewers got something.
+func (m *model) publish(ctx context.Context) (viewers int) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	// Resources sort after Kubernetes objects, and the reverse order gives them precedence at the limit.
+	keys := slices.SortedFunc(maps.Keys(m.dirty), func(a, b string) int { return strings.Compare(b, a) })
+	m.dirty = keySet{}
+	var changes []change
+	for _, key := range keys {
+		if c, changed := m.rebuild(key); changed {
+			changes = append(changes, c)
+		}
+	}
+	for _, key := range keys {
+		if !m.shows(key) {
+			delete(m.events, key)
+		}
+	}
+	if len(m.omitted) > 0 && len(m.nodes) < m.o.MaxNodes {
+		m.readmit()
+	}
+	if m.watchesChanged {
+		m.syncWatches(ctx)
+	}
+	before := m.notices
+	m.notices = m.currentNotices()
+	urgent := m.rolesChanged || !slices.Equal(before.forAll, m.notices.forAll) ||
+		!slices.Equal(before.forPlaneReaders, m.notices.forPlaneReaders)
+	for _, s := range m.selections {
+		if selected := s.apply(m.nodes, changes); len(selected) > 0 || urgent {
+			viewers += s.send(&batch{changes: selected, notices: m.notices, rolesChanged: m.rolesChanged})
+		}
+	}
+	m.rolesChanged = false
+	return viewers
+}
+
+// shows reports whether a node has a key or was built from it.
+func (m *model) shows(key string) bool { return m.nodes[key] != nil || m.readers[key] != nil }
+
+// readmit schedules as many omitted nodes as the limit allows.
+func (m *model) readmit() {
+	free := m.o.MaxNodes - len(m.nodes)
+	for key := range m.omitted {
+		if free--; free < 0 {
+			break
+		}
+		m.dirty[key] = struct{}{}
+	}
+	m.signal()
+}
+
+// rebuild replaces the node with a key, and reports whether any viewer would see a difference.
+func (m *model) rebuild(key string) (c change, changed bool) {
+	c = change{m.nodes[key], m.build(key)}
+	delete(m.omitted, key)
+	if c.before == nil && c.after != nil && len(m.nodes) >= m.o.MaxNodes {
+		m.omitted[key], c.after = struct{}{}, nil
+	}
+	m.indexNode(c.before, false)
+	m.indexNode(c.after, true)
+	if c.after == nil {
+		delete(m.nodes, key)
+		return c, c.before != nil
+	}
+	m.nodes[key] = c.after
+	return c, c.before == nil || !c.before.full.equal(c.after.full) || !slices.EqualFunc(c.before.views, c.after.views, view.equal)
+}
+
+func (m *model) indexNode(n *node, present bool) {
+	if n == nil {
+		return
+	}
+	for _, input := range n.inputs {
+		m.readers.set(input, n.key, present)
+	}
+	for _, w := range n.watches {
+		if present {
+			w.users[n.key] = struct{}{}
+		} else if delete(w.users, n.key); len(w.users) == 0 {
+			m.watchesChanged = true
+		}
+	}
+}
+
+func (m *model) currentNotices() (n notices) {
+	if m.storeFailed {
+		n.forAll = append(n.forAll, "The server cannot read its store, so the topology may be out of date. It keeps trying.")
+	}
+	if len(m.omitted) > 0 {
+		n.forAll = append(n.forAll, fmt.Sprintf("The installation has more than %d nodes, and the topology omits the rest.", m.o.MaxNodes))
+	}
+	for _, s := range ownerScopes(m.o.Cluster, "") {
+		if m.watches[s].state == forbidden {
+			n.forPlaneReaders = append(n.forPlaneReaders, m.watches[s].warning())
+		}
+	}
+	return n
+}

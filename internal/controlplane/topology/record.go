@@ -1,0 +1,259 @@
+package topology
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/radial-project/radial/api/ankka/v1alpha1"
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/controlplane/application"
+	"github.com/radial-project/radial/internal/controlplane/graph"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/owner"
+)
+
+// maxEdges limits the connections, and separately the objects, of one resource.
+const maxEdges = 1000
+
+// recipeSuffix turns the id of a resource into that of its recipe's node.
+const recipeSuffix = "/recipes/current"
+
+// These are the types that package project maintains, in lower case.
+const (
+	typeService    = "radial.services/services"
+	typeBucket     = "radial.services/buckets"
+	typeCredential = "radial.services/credentials"
+)
+
+// record is the part of a stored resource that its nodes need. It is immutable.
+type record struct {
+	id                       core.ID
+	key, apiVersion, etag    string
+	application, environment string
+	layer                    string
+	state                    core.State
+	status                   health
+	owner                    core.Owner
+	// ownerKey is the key of the owner's id, or "" if there is no owner.
+	ownerKey string
+	edges    []arm.TopologyEdge
+	urls     []graph.URLConnection
+	recipe   *recipeRun
+	// links lead to the outputs, and to the other targets of edges that are not resources.
+	links []link
+	// truncated is true if some edges or links exceeded maxEdges.
+	truncated bool
+}
+
+// recipeRun describes the recipe of a resource. Its fields are empty until the recipe has been selected.
+type recipeRun struct {
+	name, kind, path string
+	failed           bool
+}
+
+// relation says what is known about the relationship between a resource and an object.
+type relation int
+
+// The relations are ordered from the strongest to the weakest.
+const (
+	// verified means that Radial created the object for the resource, or recorded the relationship itself.
+	verified relation = iota
+	// planned means that Radial is about to create the object. An object of that name may belong to somebody else.
+	planned
+	// listed means that the author of the resource or of its recipe wrote the id.
+	listed
+)
+
+// link leads from a resource to an object.
+type link struct {
+	id, key  string
+	relation relation
+	// output is true if the object is in the resource's inventory.
+	output bool
+	// requests are the ids of the cloud requests that the object depends on.
+	requests []string
+}
+
+// storedStatus has the fields of a resource's status that the topology shows.
+type storedStatus struct {
+	RecipeStatus string
+	Existing     bool
+	Recipe       *struct{ Name, TemplateKind, TemplatePath string }
+}
+
+func isResource(id core.ID) bool { return strings.EqualFold(id.Plane.Type, localPlane.Plane.Type) }
+
+// isShown reports whether a stored id gets a node.
+func isShown(id core.ID) bool { return id.IsResource() && !graph.IsAdministrative(id.Type()) }
+
+func newRecord(r core.Resource, outputs []core.Output, edges []core.Edge, usesRecipe bool) *record {
+	rec := &record{
+		id: r.ID, key: r.ID.Key(), apiVersion: r.APIVersion, etag: r.ETag, application: r.Application.String(),
+		environment: r.Environment.String(), layer: layerOf(r), state: r.State, status: storedHealth(r), owner: r.Owner,
+	}
+	if rec.layer == arm.LayerApplication || rec.layer == arm.LayerEnvironment {
+		return rec
+	}
+	if !r.Owner.IsZero() {
+		rec.ownerKey = ownerID(r.Owner).Key()
+	}
+	var status storedStatus
+	_ = json.Unmarshal(r.Status, &status) // A resource without a readable status has not run a recipe.
+	if usesRecipe && !status.Existing || status.Recipe != nil {
+		rec.recipe = &recipeRun{failed: strings.HasSuffix(status.RecipeStatus, "Error")}
+		if d := status.Recipe; d != nil {
+			rec.recipe.name, rec.recipe.kind, rec.recipe.path = d.Name, d.TemplateKind, publicPath(d.TemplatePath)
+		}
+	}
+	rec.urls = graph.URLConnections(r.Properties)
+	slices.SortFunc(rec.urls, func(a, b graph.URLConnection) int {
+		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Host, b.Host))
+	})
+	rec.urls = limit(slices.Compact(rec.urls), &rec.truncated)
+	rec.addLinks(limit(outputs, &rec.truncated), limit(edges, &rec.truncated))
+	return rec
+}
+
+func limit[T any](list []T, truncated *bool) []T {
+	if len(list) <= maxEdges {
+		return list
+	}
+	*truncated = true
+	return slices.Clone(list[:maxEdges])
+}
+
+// addLinks sets the edges and links. The owner gets neither, because the resource's own node represents it.
+func (r *record) addLinks(outputs []core.Output, edges []core.Edge) {
+	linked := map[string]bool{r.ownerKey: true}
+	for _, o := range outputs {
+		l := link{id: o.ID.String(), key: o.ID.Key(), relation: listed, output: true}
+		if o.Managed && o.State == core.OutputCreated {
+			l.relation = verified
+		} else if o.Managed {
+			l.relation = planned
+		}
+		for _, id := range o.DependsOn {
+			if isCloudRequest(id) {
+				l.requests = append(l.requests, id.String())
+			}
+		}
+		// The references of a resource without a recipe are also in its inventory, but their edges follow below.
+		if !linked[l.key] && (o.Managed || r.recipe != nil) {
+			linked[l.key], r.links = true, append(r.links, l)
+		}
+	}
+	relation := listed
+	if t := strings.ToLower(r.id.Type()); t == typeBucket || t == typeCredential {
+		relation = verified // Only the control plane writes these types.
+	}
+	for _, e := range edges {
+		id, key := e.To.String(), e.To.Key()
+		if key != r.ownerKey {
+			r.edges = append(r.edges, arm.TopologyEdge{To: id, Kind: string(e.Kind), Name: e.Name})
+		}
+		if !linked[key] && !isResource(e.To) {
+			linked[key], r.links = true, append(r.links, link{id: id, key: key, relation: relation})
+		}
+	}
+}
+
+func layerOf(r core.Resource) string {
+	switch t := strings.ToLower(r.ID.Type()); {
+	case application.IsApplication(t):
+		return arm.LayerApplication
+	case application.IsEnvironment(t):
+		return arm.LayerEnvironment
+	case graph.IsContainer(t), t == typeService:
+		return arm.LayerWorkload
+	case t == typeCredential:
+		return arm.LayerCredential
+	}
+	return arm.LayerResource
+}
+
+func ownerID(o core.Owner) core.ID {
+	group, _, _ := strings.Cut(owner.APIVersion(o.Kind), "/")
+	return core.KubernetesID(o.Cluster, o.Namespace, group, o.Kind, o.Name)
+}
+
+func isCloudRequest(id core.ID) bool {
+	return strings.EqualFold(id.Type(), v1alpha1.Group+"/"+v1alpha1.CloudResourceKind)
+}
+
+// hostKey returns the key under which the containers with a name are indexed. A URL leads only to a container in the
+// resource group of its source.
+func (r *record) hostKey(name string) string {
+	return strings.ToLower("host:" + r.id.Group() + "/" + name)
+}
+
+// publicPath returns the path of a template without the parts of a URL that can hold a credential.
+func publicPath(path string) string {
+	if scheme, rest, ok := strings.Cut(path, "://"); ok {
+		if i := strings.LastIndexByte(rest, '@'); i >= 0 && !strings.HasPrefix(rest[i:], "@sha256:") {
+			path = scheme + "://" + rest[i+1:]
+		}
+	}
+	path, _, _ = strings.Cut(path, "?")
+	return v1alpha1.Clean(path)
+}
+
+// storedHealth returns the health of a resource as far as the store knows it.
+func storedHealth(r core.Resource) health {
+	h := stateHealth(r.State)
+	switch strings.ToLower(r.ID.Type()) {
+	case typeService:
+		return worse(h, serviceHealth(r.Status))
+	case typeBucket, typeCredential:
+		var p struct {
+			Detail     string
+			Generation int64
+		}
+		_ = json.Unmarshal(r.Properties, &p) // The control plane has encoded them.
+		if h.value != arm.HealthReady {
+			h.reason = cmp.Or(p.Detail, h.reason)
+		}
+		if p.Generation > 0 {
+			h.detail = fmt.Sprintf("generation %d", p.Generation)
+		}
+	}
+	return h
+}
+
+func stateHealth(state core.State) health {
+	switch state {
+	case core.StateSucceeded, "":
+		return ready
+	case core.StateFailed:
+		return failed("Its last operation failed.")
+	case core.StateCanceled:
+		return failed("Its last operation was canceled.")
+	case core.StateDeleting:
+		return deleting
+	}
+	return progressing("It is being provisioned.")
+}
+
+// serviceHealth returns the health that the operator has reported for a service.
+func serviceHealth(status json.RawMessage) health {
+	var s struct {
+		ComputedValues struct{ Observed v1alpha1.AnkkaServiceStatus }
+	}
+	_ = json.Unmarshal(status, &s) // A service without a status has not been observed yet.
+	observed := s.ComputedValues.Observed
+	h := progressing(cmp.Or(observed.Detail, "Its instances are not ready yet."))
+	switch observed.Lifecycle {
+	case v1alpha1.LifecycleReady:
+		h = ready
+	case v1alpha1.LifecyclePaused:
+		return health{value: arm.HealthReady, detail: "paused"}
+	case v1alpha1.LifecycleFailed, v1alpha1.LifecycleUnavailable:
+		h.value = arm.HealthFailed
+	}
+	if observed.DesiredInstances > 0 {
+		h.detail = fmt.Sprintf("%d/%d instances", observed.ReadyInstances, observed.DesiredInstances)
+	}
+	return h
+}

@@ -1,0 +1,202 @@
+package topology
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	kubewatch "k8s.io/apimachinery/pkg/watch"
+	"k8s.io/client-go/dynamic"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
+)
+
+const requestTimeout = 15 * time.Second
+
+var (
+	watchBackoff = core.Backoff{Initial: 100 * time.Millisecond, Max: 5 * time.Second}
+	// slowBackoff is for a cluster that works but does not allow or serve a kind, which rarely changes.
+	slowBackoff = core.Backoff{Initial: 500 * time.Millisecond, Max: 30 * time.Second}
+)
+
+// watcher lists and watches the objects of one scope, and reports them to the model.
+type watcher struct {
+	model *model
+	watch *watch
+	scope scope
+	slots chan struct{}
+	// failures counts the attempts since the watch last worked. mayOnlyList is true if the last one could list the
+	// objects but not watch them.
+	failures    int
+	mayOnlyList bool
+}
+
+func (w *watcher) run(ctx context.Context) {
+	for reported := false; ; w.failures++ {
+		err := w.listAndWatch(ctx)
+		backoff := watchBackoff
+		switch {
+		case ctx.Err() != nil:
+			return
+		case err == nil:
+		case errors.Is(err, extension.ErrNotServed):
+			backoff = slowBackoff
+			w.replace(nil, synced)
+		case apierrors.IsForbidden(err):
+			backoff = slowBackoff
+			w.replace(nil, forbidden)
+		default:
+			// The objects remain, so that unregistered ones do not disappear during an outage.
+			w.model.update(func() { w.model.setState(w.watch, unreachable) })
+			if !reported && !w.scope.isEvents() {
+				reported = true
+				w.model.o.Log.Warn("cannot watch a cluster for the topology; will retry", "cluster", w.scope.cluster, "kind", w.scope.kind,
+					"error", err.Error())
+			}
+		}
+		if core.Sleep(ctx, backoff.Delay(w.failures)) != nil {
+			return
+		}
+	}
+}
+
+// listAndWatch returns nil if the watch has ended in a way that only requires another list.
+func (w *watcher) listAndWatch(ctx context.Context) error {
+	client, objects, version, err := w.list(ctx)
+	if err != nil {
+		return err
+	}
+	// Opening a watch through the relay can take seconds, so the list does not wait for that without a reason.
+	if !w.mayOnlyList {
+		w.replace(objects, synced)
+	}
+	for {
+		opened := time.Now()
+		events, err := client.Watch(ctx, metav1.ListOptions{ResourceVersion: version, AllowWatchBookmarks: true})
+		if apierrors.IsResourceExpired(err) || apierrors.IsGone(err) {
+			return nil
+		}
+		if err != nil {
+			w.mayOnlyList = apierrors.IsForbidden(err)
+			return err
+		}
+		if w.mayOnlyList {
+			w.mayOnlyList = false
+			w.replace(objects, synced)
+		}
+		objects = nil
+		if version = w.consume(events, version); time.Since(opened) < time.Second {
+			return nil
+		}
+		if w.failures = 0; version == "" {
+			return nil
+		}
+	}
+}
+
+// list reads the objects page by page, so that only their summaries accumulate. It returns the version to watch from.
+func (w *watcher) list(ctx context.Context) (client dynamic.ResourceInterface, objects map[string]*object, version string, err error) {
+	select {
+	case w.slots <- struct{}{}:
+		defer func() { <-w.slots }()
+	case <-ctx.Done():
+		return nil, nil, "", ctx.Err()
+	}
+	limited, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	if client, err = connect(limited, w.model.o.Resolver, w.scope); err != nil {
+		return nil, nil, "", err
+	}
+	objects, options := map[string]*object{}, metav1.ListOptions{Limit: 100}
+	if w.scope.isEvents() {
+		options.Limit = 1 // Only later events matter.
+	}
+	for {
+		limited, cancel := context.WithTimeout(ctx, requestTimeout)
+		page, err := client.List(limited, options)
+		cancel()
+		if err != nil {
+			return nil, nil, "", err
+		}
+		if w.scope.isEvents() {
+			return client, nil, page.GetResourceVersion(), nil
+		}
+		for i := range page.Items {
+			u := &page.Items[i]
+			objects[w.scope.keyOf(u.GetNamespace(), u.GetName())] = summarize(w.scope, u)
+		}
+		if options.Continue = page.GetContinue(); options.Continue == "" {
+			return client, objects, page.GetResourceVersion(), nil
+		}
+	}
+}
+
+func (w *watcher) replace(objects map[string]*object, state watchState) {
+	m := w.model
+	m.update(func() {
+		for key := range w.watch.objects {
+			if objects[key] == nil {
+				m.setObject(w.watch, key, nil)
+			}
+		}
+		for key, o := range objects {
+			m.setObject(w.watch, key, o)
+		}
+		m.setState(w.watch, state)
+	})
+}
+
+// consume reports events until the watch ends. It returns the version to resume from, or "" if there is none.
+func (w *watcher) consume(events kubewatch.Interface, version string) string {
+	defer events.Stop()
+	m := w.model
+	for event := range events.ResultChan() {
+		u, ok := event.Object.(*unstructured.Unstructured)
+		if !ok || event.Type == kubewatch.Error {
+			return ""
+		}
+		version = u.GetResourceVersion()
+		deleted := event.Type == kubewatch.Deleted
+		switch {
+		case event.Type == kubewatch.Bookmark, w.scope.isEvents() && deleted:
+		case w.scope.isEvents():
+			m.update(func() { m.addEvent(w.scope, u) })
+		default:
+			var o *object
+			if !deleted {
+				o = summarize(w.scope, u)
+			}
+			m.update(func() { m.setObject(w.watch, w.scope.keyOf(u.GetNamespace(), u.GetName()), o) })
+		}
+	}
+	return version
+}
+
+// connect returns a client for the objects of a scope.
+func connect(ctx context.Context, resolver extension.Resolver, s scope) (dynamic.ResourceInterface, error) {
+	if resolver == nil {
+		return nil, core.Errorf(core.CodeTarget, "cannot reach cluster %q: the server has no clusters", s.cluster)
+	}
+	target, err := kubernetes.Resolve(ctx, resolver, extension.Scope{Extension: "Kubernetes", Cluster: s.cluster})
+	if err != nil {
+		return nil, err
+	}
+	client, namespaced, err := target.ClientForKind(ctx, schema.GroupKind{Group: s.group, Kind: s.kind})
+	switch {
+	case err != nil:
+		return nil, err
+	case !namespaced:
+		return client, nil
+	case s.namespace == "" && !s.isOwners():
+		// No object has an id without its namespace, and such an id must not start a watch across the cluster.
+		return nil, fmt.Errorf("a %s needs a namespace: %w", s.kind, extension.ErrNotServed)
+	}
+	return client.Namespace(s.namespace), nil
+}
