@@ -51,7 +51,14 @@ rules:
     verbs: [get, list, watch]
   - apiGroups: ["", events.k8s.io]
     resources: [events]
-    verbs: [list]
+    verbs: [list, watch]
+  # Required to show the state of Recipes and adopted DaemonSets.
+  - apiGroups: [apps]
+    resources: [daemonsets]
+    verbs: [get, list, watch]
+  - apiGroups: [radapp.io]
+    resources: [recipes]
+    verbs: [get, list, watch]
   # The server reads a namespace to check access to it. Templates deployed by root may create namespaces, but the
   # server never deletes one.
   - apiGroups: [""]

@@ -47,7 +47,14 @@ rules:
     verbs: [get, list, watch]
   - apiGroups: ["", events.k8s.io]
     resources: [events]
-    verbs: [list]
+    verbs: [list, watch]
+  # Required to show the state of Recipes and adopted DaemonSets.
+  - apiGroups: [apps]
+    resources: [daemonsets]
+    verbs: [get, list, watch]
+  - apiGroups: [radapp.io]
+    resources: [recipes]
+    verbs: [get, list, watch]
 ---
 # The server reads these objects to identify the cluster and to decide who may use a namespace.
 apiVersion: rbac.authorization.k8s.io/v1
