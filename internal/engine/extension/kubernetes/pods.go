@@ -78,7 +78,7 @@ func (t *Target) watchPods(ctx context.Context, workload *unstructured.Unstructu
 
 func (p *podProblems) observe(event watch.Event, report func(string)) {
 	pod, ok := event.Object.(*unstructured.Unstructured)
-	if !ok || !belongsTo(pod, p.workload) {
+	if !ok || !BelongsTo(pod, p.workload) {
 		return
 	}
 	delete(p.byPod, pod.GetName())
@@ -112,9 +112,9 @@ func podSelector(o *unstructured.Unstructured) (metav1.ListOptions, bool) {
 	return metav1.ListOptions{}, false
 }
 
-// belongsTo reports whether the workload owns a pod. A selector can also match other workloads' pods, whose
+// BelongsTo reports whether the workload owns a pod. A selector can also match other workloads' pods, whose
 // messages must not be shown.
-func belongsTo(pod, workload *unstructured.Unstructured) bool {
+func BelongsTo(pod, workload *unstructured.Unstructured) bool {
 	owner := metav1.GetControllerOf(pod)
 	switch {
 	case pod.GetUID() == workload.GetUID():
