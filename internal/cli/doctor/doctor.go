@@ -19,6 +19,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/radial-project/radial/internal/client"
+	"github.com/radial-project/radial/internal/controlplane/cause"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/platform/apitime"
 )
@@ -125,10 +126,10 @@ func (e *examination) add(f Finding) {
 	e.report.Findings = append(e.report.Findings, &f)
 }
 
-func (e *examination) skip(check, cause string) {
+func (e *examination) skip(check, reason string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.report.Skipped = append(e.report.Skipped, Skipped{Check: check, Cause: clean(cause)})
+	e.report.Skipped = append(e.report.Skipped, Skipped{Check: check, Cause: cause.Clean(reason)})
 }
 
 // age returns the time since t by the API server's clock.
@@ -168,7 +169,7 @@ func (e *examination) connect(ctx context.Context) (info version.Info, err error
 	cfg = rest.CopyConfig(cfg)
 	cfg.QPS, cfg.Timeout, cfg.WarningHandlerWithContext = -1, requestTimeout, rest.NoWarnings{}
 	cfg.Wrap(e.clock.Wrap)
-	e.report.Cluster = clean(cfg.Host)
+	e.report.Cluster = cause.Clean(cfg.Host)
 	if e.kube, err = kubernetes.NewForConfig(cfg); err != nil {
 		return info, err
 	}

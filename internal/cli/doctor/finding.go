@@ -3,9 +3,8 @@ package doctor
 import (
 	"cmp"
 	"slices"
-	"strings"
 
-	"github.com/radial-project/radial/internal/core/lazyregexp"
+	"github.com/radial-project/radial/internal/controlplane/cause"
 )
 
 // Severity is the importance of a finding.
@@ -18,24 +17,7 @@ const (
 )
 
 // Object names the subject of a finding: a Kubernetes object, a resource or a part of Radial.
-type Object struct {
-	Kind      string `json:"kind"`
-	Namespace string `json:"namespace,omitempty"`
-	Name      string `json:"name,omitempty"`
-}
-
-// String formats the object like "Deployment shop/web".
-func (o Object) String() string {
-	if o.Namespace != "" {
-		return o.Kind + " " + o.Namespace + "/" + o.Name
-	}
-	return strings.TrimSpace(o.Kind + " " + o.Name)
-}
-
-// kubectl returns the command that applies a verb to a namespaced object.
-func (o Object) kubectl(verb string) string {
-	return "kubectl -n " + o.Namespace + " " + verb + " " + strings.ToLower(o.Kind) + "/" + o.Name
-}
+type Object = cause.Object
 
 // Finding is one problem.
 type Finding struct {
@@ -84,9 +66,9 @@ func fold(findings []*Finding) []*Finding {
 		}
 	}
 	for _, f := range findings {
-		if cause := f.inferred; cause != nil && !f.recent && f.findCause(broken) == nil && broken[cause.breaks] == nil {
-			broken[cause.breaks] = cause
-			findings = append(findings, cause)
+		if inferred := f.inferred; inferred != nil && !f.recent && f.findCause(broken) == nil && broken[inferred.breaks] == nil {
+			broken[inferred.breaks] = inferred
+			findings = append(findings, inferred)
 		}
 	}
 	roots := []*Finding{}
@@ -121,8 +103,8 @@ func (f *Finding) findCause(broken map[dependency]*Finding) *Finding {
 // finish cleans the texts, raises each severity to that of the worst consequence, and sorts every level.
 func finish(findings []*Finding) {
 	for _, f := range findings {
-		f.Object.Namespace, f.Object.Name = clean(f.Object.Namespace), clean(f.Object.Name)
-		f.Reason, f.Cause = clean(f.Reason), clean(f.Cause)
+		f.Object.Namespace, f.Object.Name = cause.Clean(f.Object.Namespace), cause.Clean(f.Object.Name)
+		f.Reason, f.Cause = cause.Clean(f.Reason), cause.Clean(f.Cause)
 		if finish(f.Consequences); len(f.Consequences) > 0 && f.Consequences[0].Severity == Error {
 			f.Severity = Error
 		}
@@ -135,11 +117,4 @@ func compareFindings(a, b *Finding) int {
 	return cmp.Or(cmp.Compare(a.Severity, b.Severity), cmp.Compare(a.Object.Namespace, b.Object.Namespace),
 		cmp.Compare(len(b.Consequences), len(a.Consequences)), cmp.Compare(a.Object.String(), b.Object.String()),
 		cmp.Compare(a.Reason, b.Reason), cmp.Compare(a.Cause, b.Cause))
-}
-
-var urlCredentials = lazyregexp.New(`://[^/\s]*@`)
-
-// clean removes credentials from URLs and joins lines, so that text from an object cannot pose as another finding.
-func clean(text string) string {
-	return urlCredentials().ReplaceAllString(strings.Join(strings.Fields(text), " "), "://")
 }

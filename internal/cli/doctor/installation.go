@@ -13,6 +13,7 @@ import (
 
 	"github.com/radial-project/radial/installation"
 	"github.com/radial-project/radial/internal/cli/setup"
+	"github.com/radial-project/radial/internal/controlplane/cause"
 )
 
 var controllerObject = Object{Kind: "Controller", Name: installation.ControllerAccount}
@@ -86,7 +87,7 @@ func (e *examination) checkController(ctx context.Context) error {
 		e.member = memberName(d.Spec.Template.Spec.Containers[0].Args)
 		image, _, _ := strings.Cut(d.Spec.Template.Spec.Containers[0].Image, "@")
 		_, e.controllerVersion, _ = strings.Cut(image[strings.LastIndex(image, "/")+1:], ":")
-		if !e.checkComponent(ctx, workloadOf(d), f) {
+		if !e.checkComponent(ctx, cause.WorkloadOf(d), f) {
 			return nil
 		}
 	}
@@ -126,7 +127,7 @@ func (e *examination) checkServerPods(ctx context.Context) error {
 	}
 	for _, d := range list.Items {
 		if d.Spec.Template.Spec.ServiceAccountName == installation.ServerAccount {
-			e.checkComponent(ctx, workloadOf(&d),
+			e.checkComponent(ctx, cause.WorkloadOf(&d),
 				Finding{Reason: "ServerDown", Object: Object{Kind: "Server", Name: d.Name}, breaks: needsServerPods})
 		}
 	}
@@ -134,11 +135,11 @@ func (e *examination) checkServerPods(ctx context.Context) error {
 }
 
 // checkComponent reports whether one of Radial's Deployments has an available pod. If not, it completes and adds down.
-func (e *examination) checkComponent(ctx context.Context, w *workload, down Finding) bool {
+func (e *examination) checkComponent(ctx context.Context, w *cause.Workload, down Finding) bool {
 	switch {
-	case w.wanted == 0:
-		down.Cause, down.NextStep, down.needs = "it is scaled to zero", "run "+w.object.kubectl("scale")+" --replicas=1", nil
-	case w.available > 0:
+	case w.Wanted == 0:
+		down.Cause, down.NextStep, down.needs = "it is scaled to zero", "run "+w.Object.Kubectl("scale")+" --replicas=1", nil
+	case w.Available > 0:
 		if f := e.rolloutProblem(ctx, w); f != nil {
 			f.Severity = Warning
 			e.add(*f)

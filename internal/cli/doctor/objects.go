@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -17,45 +16,8 @@ import (
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/cli/setup"
+	"github.com/radial-project/radial/internal/controlplane/cause"
 )
-
-const (
-	readOperationLog  = "find its operation with radial operation list, and read radial operation logs OPERATION"
-	correctAnnotation = "correct the annotation in the workload's manifest (docs/spec/deployment.md)"
-)
-
-// nextSteps maps the reasons of conditions, which docs/spec describes, to what the user should do.
-var nextSteps = map[string]string{
-	radapp.ReasonProvisioning:         readOperationLog,
-	radapp.ReasonProvisioningFailed:   "remove the cause, and Radial retries; for details, " + readOperationLog,
-	radapp.ReasonDeletionFailed:       "remove the cause, and Radial retries; for details, " + readOperationLog,
-	radapp.ReasonDeleting:             readOperationLog,
-	radapp.ReasonInvalidSpec:          "correct the Recipe's spec (docs/spec/recipe.md)",
-	radapp.ReasonTypeNotFound:         "set spec.type to one of radial resource-type list, or register it with radial resource-type create",
-	radapp.ReasonEnvironmentNotFound:  "create the environment with radial env create, or use one of radial env list",
-	radapp.ReasonEnvironmentAmbiguous: "name the environment by its full id",
-	radapp.ReasonEnvironmentRefused:   "ask an administrator of Radial to grant the access that the message names",
-	radapp.ReasonRecipeNotFound:       "register the recipe with radial recipe register, or set spec.recipe to one of radial recipe list",
-	radapp.ReasonNameConflict:         "rename one of the two objects, or move it to another application",
-	radapp.ReasonSecretConflict:       "give each Recipe its own spec.secretName",
-	radapp.ReasonSecretFailed:         "remove what prevents the write, or choose another spec.secretName",
-	radapp.ReasonValuesUnavailable:    "create or correct the Secret that spec.valuesFrom names",
-	radapp.ReasonWaitingForRollout:    "complete the rollouts of the connected workloads (docs/retention.md)",
-	"Updating":                        readOperationLog,
-	"ContainerFailed":                 readOperationLog,
-	"RecipeNotReady":                  "run radial doctor in the Recipe's namespace",
-	"WriteFailed":                     "change the quota, policy or webhook that rejects the controller's write",
-	"JobImmutable":                    "delete the Job and create it again",
-	"UnresolvedConnection":            "create or repair the Recipe, or " + correctAnnotation,
-	"InvalidAnnotation":               correctAnnotation,
-	"UnknownAnnotation":               correctAnnotation,
-	"NoSuchContainer":                 correctAnnotation,
-	"UnknownContainer":                correctAnnotation,
-	"VariablesOverridden":             "remove the variables from the pod template, unless you mean to override them",
-	"VariableCollision":               "rename one of the connections (docs/connections.md)",
-	"VariablesSkipped":                "mount the value from the Secret in the Recipe's spec.secretName instead",
-	"VariablesNotExpanded":            "start a new rollout, which corrects the order of the variables",
-}
 
 // eachItem calls visit with every object of a list, which it reads in pages.
 func eachItem[L runtime.Object](ctx context.Context, list func(context.Context, metav1.ListOptions) (L, error),
@@ -132,7 +94,7 @@ func resourceDependency(id string) dependency { return dependency("resource " + 
 // conditionProblem turns a condition of a Recipe or a workload into a finding.
 func (e *examination) conditionProblem(object Object, c metav1.Condition, environment string) Finding {
 	f := Finding{Reason: c.Reason, Object: object, Cause: c.Message,
-		NextStep: cmp.Or(nextSteps[c.Reason], "read its events: "+object.kubectl("describe"))}
+		NextStep: cause.NextStep(c.Reason, object)}
 	switch c.Reason {
 	case radapp.ReasonProvisioning, radapp.ReasonDeleting, radapp.ReasonWaitingForRollout, "Updating":
 		f.Cause = fmt.Sprintf("unfinished after %s: %s", e.age(c.LastTransitionTime.Time), c.Message)
@@ -156,8 +118,8 @@ func (e *examination) conditionProblem(object Object, c metav1.Condition, enviro
 // notReconciled describes an object that waits for the controller.
 func (e *examination) notReconciled(object Object, m *metav1.ObjectMeta) Finding {
 	return Finding{Reason: "NotReconciled", Object: object, Cause: "the controller has not processed its latest change",
-		NextStep: "read its events: " + object.kubectl("describe"),
-		recent:   e.isRecent(lastChange(m)), needs: []dependency{needsController, needsPermissions, needsCRD},
+		NextStep: "read its events: " + object.Kubectl("describe"),
+		recent:   e.isRecent(cause.LastChange(m)), needs: []dependency{needsController, needsPermissions, needsCRD},
 		inferred: &Finding{Severity: Error, Reason: "ControllerInactive", Object: controllerObject, breaks: "reconciling",
 			Cause:    "it leaves objects unprocessed, so it is stopped, overloaded or unable to write to them",
 			NextStep: e.layout.readControllerLog()}}
@@ -165,23 +127,12 @@ func (e *examination) notReconciled(object Object, m *metav1.ObjectMeta) Finding
 
 // stuckDeletion describes an object whose finalizers remain.
 func (e *examination) stuckDeletion(object Object, m *metav1.ObjectMeta) Finding {
-	f := Finding{Object: object, NextStep: "check the controllers that own these finalizers; none of them is Radial's"}
-	if slices.ContainsFunc(m.Finalizers, func(name string) bool { return strings.HasPrefix(name, radapp.AnnotationPrefix) }) {
+	f := Finding{Object: object, NextStep: cause.CheckFinalizers}
+	if cause.HasOwnFinalizer(m.Finalizers) {
 		f = e.notReconciled(object, m)
 		f.NextStep = "restore the controller, or run radial-controller --uninstall if you have removed Radial"
 	}
 	f.Reason, f.recent = "FinalizerStuck", e.isRecent(m.DeletionTimestamp.Time)
 	f.Cause = fmt.Sprintf("its deletion has waited %s for %s", e.age(m.DeletionTimestamp.Time), strings.Join(m.Finalizers, ", "))
 	return f
-}
-
-// lastChange returns when anything but the status of an object was last written.
-func lastChange(m *metav1.ObjectMeta) time.Time {
-	last := m.CreationTimestamp.Time
-	for _, entry := range m.ManagedFields {
-		if entry.Subresource != "status" && entry.Time != nil && entry.Time.After(last) {
-			last = entry.Time.Time
-		}
-	}
-	return last
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/setup"
+	"github.com/radial-project/radial/internal/controlplane/cause"
 	"github.com/radial-project/radial/internal/core"
 )
 
@@ -29,7 +30,7 @@ func (e *examination) checkServer(ctx context.Context) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	if err == nil {
-		e.report.Server = clean(e.api.URL())
+		e.report.Server = cause.Clean(e.api.URL())
 		err = e.queryServer(ctx)
 		e.serverUsable = err == nil
 	}

@@ -1,0 +1,281 @@
+// Package cause explains why a workload, a resource or a Kubernetes object is not ready. It follows connections,
+// operations, outputs, pods and events to one root cause, for radial why and for the dashboard. radial doctor uses its
+// descriptions of workloads, pods and conditions.
+//
+// The package changes nothing and reads no Secrets or logs. It never quotes text that a container can write, such as
+// termination messages and the output of probes.
+package cause
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
+)
+
+const (
+	// readTimeout limits each request, so that a server that does not respond costs only its part of the answer.
+	readTimeout = 5 * time.Second
+	// parallelReads limits the concurrent requests of one explanation.
+	parallelReads = 16
+	// maxVisits limits the resources and objects that one explanation examines.
+	maxVisits = 500
+	// maxSkipped limits the entries of [arm.Explanation.Skipped].
+	maxSkipped = 10
+)
+
+// Plane reads the control plane.
+type Plane interface {
+	Resource(ctx context.Context, id core.ID) (*arm.Resource, error)
+	// Operations returns the latest operations of a resource, newest first.
+	Operations(ctx context.Context, id core.ID, limit int) ([]arm.Operation, error)
+	// LastMessage returns the last line of an operation's log, or "" if the log is empty.
+	LastMessage(ctx context.Context, operation string) (string, error)
+}
+
+// Sources are what an explanation reads. Plane is required. A source that fails is listed in [arm.Explanation.Skipped].
+type Sources struct {
+	Plane Plane
+	// Cluster connects to a cluster by its name in resource ids.
+	Cluster func(ctx context.Context, name string) (*kubernetes.Target, error)
+	// Kubeconfig connects to the cluster that the user has selected, whose name in ids is unknown. It stands in for
+	// Cluster once it is found to contain the owner of a resource, because equal names in two clusters are common.
+	Kubeconfig func() (*kubernetes.Target, error)
+	// Delegate explains the objects that neither Cluster nor Kubeconfig can read.
+	Delegate func(ctx context.Context, id core.ID) (arm.Explanation, error)
+	// MayRead reports whether the caller may see a resource or an object. It is asked for the subject and for everything
+	// that is reached by a reference, but not for the pods, claims and events of an allowed object. Nil allows everything.
+	MayRead func(id core.ID) bool
+	// ServiceCluster is the name of the cluster that runs services. It defaults to [core.LocalCluster].
+	ServiceCluster string
+}
+
+// link is the state of one resource or object, and leads to the cause of that state.
+type link struct {
+	arm.Cause
+	ready bool
+	// err is set if the state is unknown. The link then says why.
+	err error
+	// hidden means that the caller may not see the subject of the link.
+	hidden bool
+	// nextStep matters only in the last link of a chain.
+	nextStep  string
+	operation *arm.Operation
+	// object is the source of the link's events. events are those that the delegate has returned.
+	object *object
+	events []arm.Event
+	cause  *link
+}
+
+// failing reports whether the link is known not to be ready.
+func (l *link) failing() bool { return l != nil && !l.ready && l.err == nil }
+
+// root returns the last link of the chain.
+func (l *link) root() *link {
+	for l.cause != nil {
+		l = l.cause
+	}
+	return l
+}
+
+// isReady returns a copy of l that is ready.
+func (l link) isReady(message string) *link {
+	l.ready, l.Reason, l.Message = true, arm.HealthReady, message
+	return &l
+}
+
+// fails returns a copy of l that is a root cause.
+func (l link) fails(reason, message, nextStep string) *link {
+	l.Reason, l.Message, l.nextStep = reason, message, nextStep
+	return &l
+}
+
+// because returns a copy of l whose problem follows from cause.
+func (l link) because(reason, message string, cause *link) *link {
+	l.Reason, l.Message, l.cause = reason, message, cause
+	return &l
+}
+
+// firstFailing returns the first link that is known not to be ready, or nil.
+func firstFailing(links ...*link) *link {
+	if i := slices.IndexFunc(links, (*link).failing); i >= 0 {
+		return links[i]
+	}
+	return nil
+}
+
+// inquiry is the state of one explanation.
+type inquiry struct {
+	Sources
+	slots  chan struct{}
+	visits atomic.Int32
+	// mayReadMu serializes the calls of MayRead, which need not be safe for concurrent use.
+	mayReadMu sync.Mutex
+
+	mu sync.Mutex // guards the fields below
+	// reads holds a function that returns the result of each request, so that no request is sent twice.
+	reads   map[string]func() (any, error)
+	skipped []string
+	// kubeconfigCluster is the name of the cluster of Kubeconfig, once it is known.
+	kubeconfigCluster string
+}
+
+// Explain explains a resource, the recipe of a resource or a Kubernetes object. The id of an object in the cluster of
+// [Sources.Kubeconfig] has an empty cluster name. Explain fails only if the subject cannot be read. The error has
+// [core.CodeNotFound] if it does not exist.
+func Explain(ctx context.Context, s Sources, subject core.ID) (arm.Explanation, error) {
+	q := &inquiry{Sources: s, slots: make(chan struct{}, parallelReads), reads: map[string]func() (any, error){}}
+	if n := len(subject.Types); n > 1 && strings.EqualFold(subject.Types[n-1].Type, "recipes") {
+		subject.Types = subject.Types[:n-1] // A recipe has the state of its resource.
+	}
+	first := q.follow(ctx, nil, subject)
+	switch {
+	case ctx.Err() != nil:
+		return arm.Explanation{}, ctx.Err()
+	case first.err != nil:
+		return arm.Explanation{}, first.err
+	case first.Reason == reasonNotFound && first.cause == nil:
+		return arm.Explanation{}, core.Errorf(core.CodeNotFound, "%s does not exist", Describe(first.Cause))
+	}
+	out := arm.Explanation{Ready: first.ready, Events: q.chainEvents(ctx, first)}
+	for l := first; l != nil; l = l.cause {
+		c := l.Cause
+		c.Kind, c.Namespace, c.Name, c.Reason = bound(c.Kind), bound(c.Namespace), bound(c.Name), bound(c.Reason)
+		c.Message = bound(c.Message)
+		out.Chain, out.NextStep, out.Operation = append(out.Chain, c), bound(l.nextStep), cmp.Or(l.operation, out.Operation)
+	}
+	slices.Sort(q.skipped)
+	out.Skipped = slices.Compact(q.skipped)
+	if more := len(out.Skipped) - maxSkipped; more > 0 {
+		out.Skipped = append(out.Skipped[:maxSkipped], fmt.Sprintf("and %d more", more))
+	}
+	return out, nil
+}
+
+// path lists the keys of the resources and objects between the subject and the one being examined.
+type path []string
+
+// follow examines what a reference leads to, if the caller may see it.
+func (q *inquiry) follow(ctx context.Context, p path, id core.ID) *link {
+	if !q.allowed(id) {
+		l := q.linkTo(id)
+		l.ID, l.hidden = "", true
+		return q.unknown(l, core.Errorf(core.CodeForbidden, "you do not have permission to read %s", Describe(l.Cause)))
+	}
+	return q.examine(ctx, p, id)
+}
+
+// examine returns the state of a resource or an object. A reference back into the path counts as ready, because the
+// examination in progress reports its problems.
+func (q *inquiry) examine(ctx context.Context, p path, id core.ID) *link {
+	l, key := q.linkTo(id), q.key(id)
+	if slices.Contains(p, key) {
+		return l.isReady("")
+	}
+	if q.visits.Add(1) > maxVisits {
+		q.skip(fmt.Sprintf("everything after the first %d resources and objects", maxVisits))
+		return l.isReady("")
+	}
+	p = append(slices.Clip(p), key)
+	switch {
+	case isObject(id):
+		return q.examineObject(ctx, p, l, id)
+	case strings.EqualFold(id.Plane.Type, "radius"):
+		return q.examineResource(ctx, p, l, id)
+	}
+	return q.unknown(l, core.Errorf(core.CodeBadRequest, "Radial does not know the state of objects in the plane %s", id.Plane.Type))
+}
+
+func (q *inquiry) allowed(id core.ID) bool {
+	q.mayReadMu.Lock()
+	defer q.mayReadMu.Unlock()
+	return q.MayRead == nil || q.MayRead(id)
+}
+
+// linkTo returns a link that names a resource or an object.
+func (q *inquiry) linkTo(id core.ID) link {
+	if !isObject(id) {
+		return link{Cause: arm.Cause{ID: id.String(), Kind: id.Type(), Name: id.Name()}}
+	}
+	l := link{Cause: arm.Cause{Kind: id.Types[0].Type, Namespace: namespaceOf(id), Name: id.Name()}}
+	if id.Plane.Name = q.clusterName(id); id.Plane.Name != "" {
+		l.ID = id.String()
+	}
+	return l
+}
+
+// unknown records that the subject of a link could not be examined, and returns the link that says so.
+func (q *inquiry) unknown(l link, err error) *link {
+	l.err = err
+	if isForbidden(err) {
+		q.skip(Describe(l.Cause) + ": permission to read it is missing")
+		return l.fails("Forbidden", "permission to read it is missing", "ask someone who may read it to run radial why")
+	}
+	if core.IsCode(err, core.CodeUnavailable) {
+		q.skip("the control plane: " + err.Error())
+	} else {
+		q.skip(Describe(l.Cause) + ": " + err.Error())
+	}
+	return l.fails("NotExamined", err.Error(), runDoctor)
+}
+
+func (q *inquiry) skip(what string) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.skipped = append(q.skipped, bound(what))
+}
+
+// errNoResponse is the error of a request that exceeds readTimeout.
+var errNoResponse = errors.New("there was no response within " + readTimeout.String())
+
+// read sends a request unless one with the same key has been sent, and returns its result. Callers must not change it.
+func read[T any](ctx context.Context, q *inquiry, key string, request func(context.Context) (T, error)) (T, error) {
+	q.mu.Lock()
+	result := q.reads[key]
+	if result == nil {
+		result = sync.OnceValues(func() (any, error) {
+			q.slots <- struct{}{}
+			defer func() { <-q.slots }()
+			ctx, cancel := context.WithTimeoutCause(ctx, readTimeout, errNoResponse)
+			defer cancel()
+			value, err := request(ctx)
+			if err != nil && context.Cause(ctx) == errNoResponse {
+				err = errNoResponse
+			}
+			return value, err
+		})
+		q.reads[key] = result
+	}
+	q.mu.Unlock()
+	value, err := result()
+	return value.(T), err
+}
+
+// each calls do with every item in parallel, and returns the results in the order of the items.
+func each[T, R any](items []T, do func(T) R) []R {
+	results := make([]R, len(items))
+	var wg sync.WaitGroup
+	for i, item := range items {
+		wg.Go(func() { results[i] = do(item) })
+	}
+	wg.Wait()
+	return results
+}
+
+// parallel runs functions at the same time and waits for them.
+func parallel(functions ...func()) {
+	var wg sync.WaitGroup
+	for _, f := range functions {
+		wg.Go(f)
+	}
+	wg.Wait()
+}

@@ -1,0 +1,161 @@
+package cause
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/cli-utils/pkg/kstatus/status"
+
+	"github.com/radial-project/radial/api/ankka/v1alpha1"
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/core"
+)
+
+// reasonNotFound is the reason of a resource or an object that does not exist.
+const reasonNotFound = "NotFound"
+
+func missing(l link) *link {
+	return l.fails(reasonNotFound, "it does not exist", "create it, or remove the reference to it")
+}
+
+func isKind(id core.ID, group, kind string) bool {
+	return isObject(id) && groupKind(id).Group == group && strings.EqualFold(groupKind(id).Kind, kind)
+}
+
+func (q *inquiry) examineObject(ctx context.Context, p path, l link, id core.ID) *link {
+	if isKind(id, "", "Secret") {
+		return l.isReady("a Secret has no state, and Radial does not read it")
+	}
+	o, err := q.get(ctx, id)
+	switch {
+	case isNotFound(err):
+		return missing(l)
+	case err != nil:
+		return q.delegate(ctx, l, id, err)
+	}
+	l.Kind, l.object = o.GetKind(), o
+	kind := o.GroupVersionKind().GroupKind().String()
+	if kind == "Recipe."+radapp.GroupVersion.Group {
+		return q.examineRecipe(ctx, p, l)
+	}
+	if w, err := decodeWorkload(o); err != nil {
+		return q.unknown(l, err)
+	} else if w != nil {
+		return q.examineWorkload(ctx, p, l, w)
+	}
+	switch {
+	case o.GetDeletionTimestamp() != nil:
+		return deleting(l, o)
+	case kind == "Pod":
+		return q.examinePod(ctx, o)
+	case kind == "PersistentVolumeClaim":
+		return q.examineClaim(ctx, l)
+	case kind == "Service":
+		return examineService(l)
+	case kind == v1alpha1.CloudResourceKind+"."+v1alpha1.Group:
+		return q.examineCloudRequest(l)
+	case kind == v1alpha1.AnkkaServiceKind+"."+v1alpha1.Group, kind == v1alpha1.AnkkaProjectKind+"."+v1alpha1.Group:
+		return q.examineOperated(ctx, p, l)
+	}
+	return examineConditions(l)
+}
+
+func (q *inquiry) examineRecipe(ctx context.Context, p path, l link) *link {
+	r, err := decode[radapp.Recipe](l.object)
+	if err != nil {
+		return q.unknown(l, err)
+	}
+	ready := meta.FindStatusCondition(r.Status.Conditions, radapp.ConditionReady)
+	current := ready != nil && r.Status.ObservedGeneration == r.Generation
+	failing := current && ready.Status != metav1.ConditionTrue
+	switch {
+	case r.DeletionTimestamp != nil && !(failing && HasOwnFinalizer(r.Finalizers)):
+		return deleting(l, r)
+	case !current:
+		return notReconciled(l, &r.ObjectMeta)
+	case failing && !provisioningReasons[ready.Reason]:
+		return conditionProblem(l, *ready, r.Spec.Environment)
+	}
+	resource := q.followPaired(ctx, p, &l, r.Status.Resource)
+	switch {
+	case failing && resource.failing() && resource.Reason != reasonNotFound:
+		return l.because(ready.Reason, "its resource is not ready", resource)
+	case failing:
+		return conditionProblem(l, *ready, r.Spec.Environment)
+	case resource.failing():
+		return l.because("ResourceNotReady", "it was provisioned, but its resource is not ready now", resource)
+	}
+	return l.isReady(ready.Message)
+}
+
+// provisioningReasons are the reasons of a Ready condition that the state of the paired resource explains.
+var provisioningReasons = map[string]bool{
+	radapp.ReasonProvisioning: true, radapp.ReasonProvisioningFailed: true, radapp.ReasonDeleting: true, radapp.ReasonDeletionFailed: true,
+	"Updating": true, "ContainerFailed": true,
+}
+
+// followPaired examines the resource that the status of a Recipe or a workload names, or returns nil if it names none.
+// It gives l the id and the operation of the resource, which represents the object in the topology.
+func (q *inquiry) followPaired(ctx context.Context, p path, l *link, resource string) *link {
+	id, err := core.ParseID(resource)
+	if err != nil || !id.IsResource() {
+		return nil
+	}
+	paired := q.follow(ctx, p, id)
+	if paired.err == nil && paired.Reason != reasonNotFound {
+		l.ID, l.operation = paired.ID, paired.operation
+	}
+	return paired
+}
+
+func (q *inquiry) examineClaim(ctx context.Context, l link) *link {
+	switch phase := corev1.PersistentVolumeClaimPhase(stringAt(l.object.Object, "status", "phase")); phase {
+	case corev1.ClaimBound:
+		return l.isReady("it is bound to a volume")
+	case corev1.ClaimLost:
+		return l.fails("ClaimLost", "its volume no longer exists", "restore the volume, or delete the claim and create it again")
+	}
+	message := "it is not bound to a volume"
+	if e := q.latestEvent(ctx, l.object, "ProvisioningFailed", "FailedBinding", "ExternalProvisioning", "WaitForFirstConsumer"); e != nil {
+		if e.Reason == "WaitForFirstConsumer" {
+			return l.isReady("it is bound once a pod uses it")
+		}
+		message += ": " + cmp.Or(e.Message, e.Reason)
+	}
+	return l.fails("ClaimPending", message, "request a class that kubectl get storageclasses lists, and check that its provisioner runs")
+}
+
+func examineService(l link) *link {
+	addresses, _, _ := unstructured.NestedSlice(l.object.Object, "status", "loadBalancer", "ingress")
+	if stringAt(l.object.Object, "spec", "type") == string(corev1.ServiceTypeLoadBalancer) && len(addresses) == 0 {
+		return l.fails("LoadBalancerPending", "the cluster has not given the load balancer an address",
+			"check the cluster's load balancer controller, or use another type of Service")
+	}
+	return l.isReady("it exists")
+}
+
+// examineConditions judges an object of any kind by its conditions. It quotes their reasons but not their messages,
+// because other controllers may put anything there.
+func examineConditions(l link) *link {
+	result, err := status.Compute(l.object.Unstructured)
+	if err != nil || result.Status == status.CurrentStatus {
+		return l.isReady("it exists and reports no problem")
+	}
+	message := "its controller has not reported it as ready"
+	if len(result.Conditions) > 0 && result.Conditions[0].Reason != "" {
+		message = fmt.Sprintf("it is %s with the reason %s", strings.ToLower(string(result.Conditions[0].Type)), result.Conditions[0].Reason)
+	}
+	return l.fails("ObjectNotReady", message, "read its status: "+objectOf(l.Cause).Kubectl("describe"))
+}
+
+// stringAt returns the string at a path, or "" if there is none.
+func stringAt(o map[string]any, path ...string) string {
+	text, _, _ := unstructured.NestedString(o, path...)
+	return text
+}

@@ -1,0 +1,268 @@
+package cause
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/controlplane/resource"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/owner"
+	"github.com/radial-project/radial/internal/engine/extension"
+)
+
+// TypeService is the resource type of services.
+const TypeService = "Radial.Services/services"
+
+const (
+	typeProject    = "Radial.Services/projects"
+	typeBucket     = "Radial.Services/buckets"
+	typeCredential = "Radial.Services/credentials"
+)
+
+func hasType(id core.ID, types ...string) bool {
+	return slices.ContainsFunc(types, func(t string) bool { return strings.EqualFold(id.Type(), t) })
+}
+
+func ownerID(o arm.Owner) core.ID {
+	gv, _ := schema.ParseGroupVersion(owner.APIVersion(o.Kind)) // An unknown kind is looked up in the core group, and not found.
+	return core.KubernetesID(o.Cluster, o.Namespace, gv.Group, o.Kind, o.Name)
+}
+
+// parts are the states of what a resource consists of and uses.
+type parts struct {
+	// outputs are in the order of the inventory. byName has them by their symbolic names in the template.
+	outputs []*link
+	byName  map[string]*link
+	// dependencies begin with the link of the connection, if it has a name.
+	dependencies []*link
+	owner        *link
+}
+
+func (q *inquiry) examineResource(ctx context.Context, p path, l link, id core.ID) *link {
+	var r *arm.Resource
+	var operations []arm.Operation
+	var err, operationsErr error
+	parallel(func() {
+		r, err = read(ctx, q, "get "+id.Key(), func(ctx context.Context) (*arm.Resource, error) { return q.Plane.Resource(ctx, id) })
+	}, func() {
+		operations, operationsErr = read(ctx, q, "operations "+id.Key(), func(ctx context.Context) ([]arm.Operation, error) {
+			return q.Plane.Operations(ctx, id, 2)
+		})
+	})
+	switch {
+	case isNotFound(err) || core.IsCode(err, core.CodeInvalidResourceType):
+		return missing(l)
+	case err != nil:
+		return q.unknown(l, err)
+	case operationsErr != nil:
+		q.skip("the operations of " + Describe(l.Cause) + ": " + operationsErr.Error())
+	case len(operations) > 0:
+		l.operation = &operations[0]
+	}
+	l.ID, l.Kind, l.Name = r.ID, r.Type, r.Name
+	state := core.State(stringAt(r.Properties, "provisioningState"))
+	if state != core.StateSucceeded && hasType(id, typeBucket, typeCredential) {
+		return q.examineStorage(ctx, p, l, id, r)
+	}
+	all := q.examineParts(ctx, p, id, r)
+	if state != core.StateSucceeded && state != "" {
+		return q.explainState(ctx, l, state, operations, all)
+	}
+	return explainProvisioned(l, id, r, all)
+}
+
+func (q *inquiry) examineParts(ctx context.Context, p path, id core.ID, r *arm.Resource) (all parts) {
+	if r.Owner != nil {
+		q.identifyKubeconfig(ctx, *r.Owner)
+	}
+	parallel(func() { all.outputs, all.byName = q.examineOutputs(ctx, p, r) }, func() {
+		// The properties were validated when they were written.
+		edges, _ := resource.DeclaredEdges(id, r.Properties, func(id core.ID) core.ID { return id })
+		edges = slices.DeleteFunc(edges, func(e core.Edge) bool { return !isObject(e.To) && !strings.EqualFold(e.To.Plane.Type, "radius") })
+		all.dependencies = each(edges, func(e core.Edge) *link { return connection(e.Name, q.follow(ctx, p, e.To)) })
+	}, func() {
+		if r.Owner != nil {
+			all.owner = q.follow(ctx, p, ownerID(*r.Owner))
+		}
+	})
+	return all
+}
+
+func (q *inquiry) examineOutputs(ctx context.Context, p path, r *arm.Resource) ([]*link, map[string]*link) {
+	field, _, _ := unstructured.NestedFieldNoCopy(r.Properties, "status", "outputResources")
+	outputs, _ := field.([]any)
+	links := each(outputs, func(output any) *link {
+		fields, _ := output.(map[string]any)
+		id, err := core.ParseID(stringAt(fields, "id"))
+		if err != nil || !id.IsResource() || !isObject(id) && !strings.EqualFold(id.Plane.Type, "radius") || isKind(id, "", "Secret") {
+			return nil
+		}
+		l := q.follow(ctx, p, id)
+		if l.Reason == reasonNotFound && (isKind(id, "batch", "Job") || isKind(id, "", "Pod")) {
+			return nil // The cluster may delete these when they have finished.
+		}
+		return l
+	})
+	byName := map[string]*link{}
+	for i, output := range outputs {
+		fields, _ := output.(map[string]any)
+		byName[stringAt(fields, "localID")] = links[i]
+	}
+	return links, byName
+}
+
+// connection puts the link of a named connection before the link of its target, unless the target is ready.
+func connection(name string, target *link) *link {
+	if name == "" || target.ready {
+		return target
+	}
+	l := link{Cause: arm.Cause{Kind: "Connection", Name: name}, err: target.err}
+	return l.because("ConnectionNotReady", "it needs "+Describe(target.Cause), target)
+}
+
+// explainProvisioned explains a resource whose latest operation has succeeded.
+func explainProvisioned(l link, id core.ID, r *arm.Resource, all parts) *link {
+	output, dependency := firstFailing(all.outputs...), firstFailing(all.dependencies...)
+	switch {
+	case output != nil && (dependency == nil || !symptoms[output.root().Reason]):
+		if output.Reason == reasonNotFound {
+			output.nextStep = "create it again by running the recipe again, for example by changing a tag of the resource (docs/recipes.md)"
+		}
+		return l.because("OutputNotReady", "it is provisioned, but one of its objects is not ready", output)
+	case all.owner.failing() && r.Owner.Kind != "Recipe":
+		return l.because("OwnerNotReady", "its "+r.Owner.Kind+" is not ready", all.owner)
+	case dependency != nil:
+		return l.because("DependencyNotReady", "something that it uses is not ready", dependency)
+	case all.owner.failing():
+		return l.because("OwnerNotReady", "its Recipe is not ready", all.owner)
+	}
+	if hasType(id, TypeService, typeProject) && !slices.ContainsFunc(all.outputs, isOperated) {
+		// The resource has a copy of the status that could not be read from the cluster.
+		field, _, _ := unstructured.NestedFieldNoCopy(r.Properties, "status", "computedValues", "observed")
+		observed, _ := field.(map[string]any)
+		return lifecycle(l, observed)
+	}
+	if all.owner != nil {
+		l.object = all.owner.object
+	}
+	return l.isReady("it is provisioned")
+}
+
+func isOperated(l *link) bool { return l != nil && l.ready && strings.HasPrefix(l.Kind, "Ankka") }
+
+// explainState explains a resource that is being changed or has failed, by its two latest operations.
+func (q *inquiry) explainState(ctx context.Context, l link, state core.State, operations []arm.Operation, all parts) *link {
+	message := "its state is " + string(state)
+	if len(operations) == 0 {
+		return l.fails(string(state), message+", and its operation is not available", "update or delete the resource")
+	}
+	op := operations[0]
+	if op.Error != nil {
+		return l.because(string(state), message, failedOperation(op, all))
+	}
+	running := operationLink(op)
+	progress := q.describeProgress(ctx, op)
+	outputs := existing(all.outputs)
+	if op.Verb == string(core.VerbDelete) { // A deletion does not wait for objects to become ready.
+		outputs = slices.DeleteFunc(outputs, func(l *link) bool { return l.Reason != "FinalizerStuck" })
+	}
+	if output := firstFailing(outputs...); output != nil {
+		return l.because(string(state), message, running.because("OperationRunning", progress, output))
+	}
+	if len(operations) > 1 && core.State(operations[1].Status) == core.StateFailed && operations[1].Error != nil {
+		return l.because(string(state), "it is being tried again after a failure", failedOperation(operations[1], all))
+	}
+	if op.Attempts == 0 && !op.Parked && op.EndTime == nil {
+		return l.because(string(state), message, running.fails("OperationQueued", progress,
+			"if this lasts, check that the server's workers run and are not overloaded (docs/operations.md)"))
+	}
+	return l.because(string(state), message, running.fails("OperationRunning", progress,
+		"wait for it with radial wait operation/"+op.Name+", or stop it with radial operation cancel "+op.Name))
+}
+
+// existing omits the outputs that are planned but not yet created.
+func existing(outputs []*link) []*link {
+	return slices.DeleteFunc(slices.Clone(outputs), func(l *link) bool { return l == nil || l.Reason == reasonNotFound })
+}
+
+func operationLink(op arm.Operation) link {
+	return link{Cause: arm.Cause{Kind: "Operation", Name: op.Name}, operation: &op}
+}
+
+func (q *inquiry) describeProgress(ctx context.Context, op arm.Operation) string {
+	switch {
+	case op.Parked:
+		return fmt.Sprintf("after %s, it is waiting for %d other operations", age(op.StartTime), op.Children)
+	case op.Attempts == 0 && op.EndTime == nil:
+		return fmt.Sprintf("it has waited %s for a worker", age(op.StartTime))
+	}
+	progress := fmt.Sprintf("it has run for %s", age(op.StartTime))
+	last, err := read(ctx, q, "log "+op.Name, func(ctx context.Context) (string, error) { return q.Plane.LastMessage(ctx, op.Name) })
+	if err != nil {
+		q.skip("the log of operation " + op.Name + ": " + err.Error())
+	} else if last != "" {
+		progress += ", and last reported: " + last
+	}
+	return progress
+}
+
+// failedOperation leads from an operation to its innermost error, and on to the object or dependency that caused it.
+func failedOperation(op arm.Operation, all parts) *link {
+	inner, step := op.Error, ""
+	for len(inner.Details) > 0 {
+		if inner = &inner.Details[0]; strings.HasPrefix(inner.Message, "resource "+inner.Target+" (") {
+			step = inner.Target
+		}
+	}
+	l := operationLink(op)
+	root := l.fails(inner.Code, inner.Message, errorStep(core.Code(inner.Code), op, all.owner != nil))
+	first := root
+	if step != "" {
+		root.Kind, root.Name, root.Message = "Template resource", step, strings.TrimPrefix(inner.Message, "resource "+step+" ")
+		if _, text, ok := strings.Cut(root.Message, "): "); ok && strings.HasPrefix(root.Message, "(") {
+			root.Message = text
+		}
+		first = l.because(op.Error.Code, "the "+op.Verb+" has failed", root)
+	}
+	if core.Code(inner.Code) == extension.CodeNotReady {
+		if root.cause = firstFailing(existing(append([]*link{all.byName[step]}, all.outputs...))...); root.cause != nil {
+			root.Message = "its object did not become ready" // The error repeats what the following links say.
+		}
+	} else if name, ok := strings.CutPrefix(inner.Message, "connection "); ok {
+		for _, d := range all.dependencies {
+			if d.Kind == "Connection" && strings.HasPrefix(name, d.Name+": ") {
+				root.cause = d
+			}
+		}
+	}
+	return first
+}
+
+// errorSteps maps the codes of operations' errors to what the user should do.
+var errorSteps = map[core.Code]string{
+	core.CodeRecipeNotFound:   "register a recipe for the type with radial recipe register",
+	core.CodeRecipeDownload:   "correct the recipe's path or the credentials for its registry with radial recipe register",
+	core.CodeRecipeInvalid:    "correct the recipe or its parameters (radial recipe test checks them)",
+	core.CodeRecipeDeployment: "correct the recipe or its parameters (radial recipe test checks them)",
+	core.CodeInvalidTemplate:  "correct the template or its parameters",
+	core.CodeRecipeOutputs:    "correct the outputs of the recipe (docs/recipes.md)",
+	core.CodeForbidden:        "grant the permission or change the policy that the message names",
+	core.CodeTarget:           "restore the connection to the cluster or service that the message names",
+	core.CodeCanceled:         "check why it was canceled",
+}
+
+// errorStep returns what to do about an error of an operation. The controller retries for the objects that it manages.
+func errorStep(code core.Code, op arm.Operation, managed bool) string {
+	step := cmp.Or(errorSteps[code], "remove the cause that the message names")
+	if managed {
+		return step + "; Radial then retries"
+	}
+	return step + ", and run radial operation retry " + op.Name
+}

@@ -1,0 +1,73 @@
+package cause
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/radial-project/radial/api/ankka/v1alpha1"
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/core/lazyregexp"
+)
+
+// Object names a Kubernetes object, a resource or a part of Radial.
+type Object struct {
+	Kind      string `json:"kind"`
+	Namespace string `json:"namespace,omitempty"`
+	Name      string `json:"name,omitempty"`
+}
+
+// String formats the object like "Deployment shop/web".
+func (o Object) String() string {
+	if o.Namespace != "" {
+		return o.Kind + " " + o.Namespace + "/" + o.Name
+	}
+	return strings.TrimSpace(o.Kind + " " + o.Name)
+}
+
+// Kubectl returns the command that applies a verb to the object.
+func (o Object) Kubectl(verb string) string {
+	if o.Namespace != "" {
+		verb = "-n " + o.Namespace + " " + verb
+	}
+	return "kubectl " + verb + " " + strings.ToLower(o.Kind) + "/" + o.Name
+}
+
+// readEvents is the next step for a problem that has no better one.
+func (o Object) readEvents() string { return "read its events: " + o.Kubectl("describe") }
+
+func objectOf(c arm.Cause) Object { return Object{Kind: c.Kind, Namespace: c.Namespace, Name: c.Name} }
+
+// Describe names the subject of a link, as in "Deployment shop/web".
+func Describe(c arm.Cause) string { return objectOf(c).String() }
+
+// Text formats an explanation for a terminal: one line for each link, and then the next step.
+func Text(e arm.Explanation) string {
+	var b strings.Builder
+	for i, c := range e.Chain {
+		switch {
+		case e.Ready:
+			fmt.Fprintf(&b, "%s is ready: %s\n", Describe(c), c.Message)
+		case i == 0:
+			fmt.Fprintf(&b, "%s is not ready: %s (%s)\n", Describe(c), c.Message, c.Reason)
+		default:
+			fmt.Fprintf(&b, "  <- %s: %s (%s)\n", Describe(c), c.Message, c.Reason)
+		}
+	}
+	if len(e.Skipped) > 0 {
+		fmt.Fprintf(&b, "\nNot checked:\n  - %s\n", strings.Join(e.Skipped, "\n  - "))
+	}
+	if e.NextStep != "" {
+		fmt.Fprintf(&b, "\nNext: %s\n", e.NextStep)
+	}
+	return b.String()
+}
+
+var urlCredentials = lazyregexp.New(`://[^/\s]*@`)
+
+// Clean removes credentials from URLs and joins lines, so that text from an object cannot pose as another problem.
+func Clean(text string) string {
+	return urlCredentials().ReplaceAllString(strings.Join(strings.Fields(text), " "), "://")
+}
+
+// bound is like [Clean], but also removes control characters and truncates the text to [v1alpha1.MaxDetail] bytes.
+func bound(text string) string { return v1alpha1.Clean(Clean(text)) }
