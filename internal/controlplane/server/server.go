@@ -167,6 +167,7 @@ func New(ctx context.Context, o Options) (*Server, error) {
 		s.topologyRoutes,
 		scopes.routes,
 		s.clusterRoutes,
+		s.explanationRoutes,
 		(&registrationAPI{o.Types, types, cascades}).routes,
 		(&adminAPI{o.Store, rotator}).routes,
 		(&operationAPI{d}).routes,

@@ -1,0 +1,105 @@
+package server
+
+import (
+	"context"
+	"net/http"
+	"strings"
+
+	wire "github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/controlplane/armhttp"
+	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/cause"
+	"github.com/radial-project/radial/internal/controlplane/deployment"
+	"github.com/radial-project/radial/internal/controlplane/quota"
+	"github.com/radial-project/radial/internal/controlplane/resource"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
+	"github.com/radial-project/radial/internal/engine/scope"
+	"github.com/radial-project/radial/internal/store"
+)
+
+func (s *Server) explanationRoutes(add addRoute) {
+	add(systemPattern+"/explanation", methods{"GET": auth.AnyRole.To(s.explain).As(quota.Lists)})
+}
+
+// explain serves [wire.ExplanationPath]. The server reads clusters with its own credentials, so the caller must be
+// allowed to see the subject and everything that the chain reaches by a reference.
+func (s *Server) explain(w http.ResponseWriter, r *armhttp.Request) error {
+	ctx, text := r.Context(), r.Query("id")
+	if err := core.CheckIDLength(text); err != nil {
+		return err
+	}
+	id, err := core.ParseID(text)
+	if err != nil || !id.IsResource() {
+		return core.Errorf(core.CodeBadRequest, "invalid value %.200q for id: must be the id of a resource or a Kubernetes object", text).
+			WithTarget("id")
+	}
+	plane, mayRead := explainedPlane{s}, auth.Viewer(ctx)
+	sources := cause.Sources{Plane: plane, Cluster: s.inspectCluster, MayRead: func(id core.ID) bool {
+		if strings.EqualFold(id.Plane.Type, "kubernetes") {
+			return mayRead(localPlane)
+		}
+		return mayRead(plane.canonical(id))
+	}}
+	if s.o.Installation != nil {
+		sources.ServiceCluster = s.o.Installation.Cluster
+	}
+	explanation, err := cause.Explain(ctx, sources, id)
+	if err != nil {
+		return err
+	}
+	w.Header().Set("Cache-Control", "no-store")
+	return armhttp.WriteJSON(w, http.StatusOK, explanation)
+}
+
+func (s *Server) inspectCluster(ctx context.Context, name string) (*kubernetes.Target, error) {
+	if s.o.Deployments.Resolver == nil {
+		return nil, core.Errorf(core.CodeTarget, "the server has no access to clusters")
+	}
+	return kubernetes.Resolve(ctx, s.o.Deployments.Resolver, extension.Scope{Extension: scope.Kubernetes, Cluster: name})
+}
+
+// explainedPlane implements [cause.Plane] with the server's store.
+type explainedPlane struct{ *Server }
+
+func (p explainedPlane) canonical(id core.ID) core.ID {
+	if t, ok := p.o.Types.Canonical(id.Type()); ok {
+		return id.WithType(t)
+	}
+	return id
+}
+
+// Resource implements [cause.Plane].
+func (p explainedPlane) Resource(ctx context.Context, id core.ID) (*wire.Resource, error) {
+	version, err := p.o.Types.Default(id.Type())
+	if err != nil {
+		return nil, err
+	}
+	response, err := p.provider.Get(ctx, resource.Request{ID: id, APIVersion: version.APIVersion})
+	return &response.Resource, err
+}
+
+// Operations implements [cause.Plane].
+func (p explainedPlane) Operations(ctx context.Context, id core.ID, limit int) (all []wire.Operation, _ error) {
+	page, err := p.o.Store.Operations(ctx, store.OperationQuery{Resource: p.canonical(id), Limit: limit})
+	for _, op := range page.Operations {
+		all = append(all, toWireOperation(op))
+	}
+	return all, err
+}
+
+// LastMessage implements [cause.Plane].
+func (p explainedPlane) LastMessage(ctx context.Context, operation string) (last string, _ error) {
+	first, err := p.o.Store.Messages(ctx, operation, 0, deployment.LogBatch)
+	if err != nil {
+		return "", err
+	}
+	for m, err := range deployment.ReadLog(ctx, p.o.Store, operation, first) {
+		if err != nil {
+			return "", err
+		}
+		last, _ = deployment.SplitLine(m.Text)
+	}
+	return last, nil
+}
