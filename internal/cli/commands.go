@@ -38,6 +38,7 @@ var commands = map[string]func(*factory) *cobra.Command{
 	"validate":          validateCommand,
 	"version":           versionCommand,
 	"wait":              waitCommand,
+	"why":               whyCommand,
 }
 
 // addCommands adds the command that the first argument names, or all commands if it names none. Defining the flags of

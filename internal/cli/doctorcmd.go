@@ -84,15 +84,11 @@ func (o doctorOptions) resolve(f *factory) (options doctor.Options, _ error) {
 		return options, err
 	}
 	var api *client.Client
-	dir, developerMode, _ := f.stateDir()
+	developerMode := k.preferDevelopmentCluster(f)
 	if err == nil {
-		url, _ := dev.Dir(dir).URL()
-		api, developerMode = cp.api, url == cp.api.URL()
+		api = cp.api
 	} else if !developerMode {
 		err = nil // The cluster can be examined without signing in to the control plane.
-	}
-	if developerMode && k.kubeconfig == "" && k.context == "" && f.getenv("KUBECONFIG") == "" {
-		k.kubeconfig = dev.Dir(dir).Kubeconfig()
 	}
 	if k.namespace == "" && !o.allNamespaces {
 		k.namespace, _, _ = k.clientConfig().Namespace() // An unusable kubeconfig becomes a finding.
@@ -102,4 +98,18 @@ func (o doctorOptions) resolve(f *factory) (options doctor.Options, _ error) {
 		Server:    func() (*client.Client, error) { return api, err },
 		Namespace: k.namespace, StuckAfter: o.stuckAfter,
 	}, nil
+}
+
+// preferDevelopmentCluster reports whether the control plane is that of developer mode. If so, it selects the
+// development cluster unless the user has selected another.
+func (k *kubernetesFlags) preferDevelopmentCluster(f *factory) bool {
+	dir, developerMode, _ := f.stateDir()
+	if cp, err := f.connect(); err == nil {
+		url, _ := dev.Dir(dir).URL()
+		developerMode = url == cp.api.URL()
+	}
+	if developerMode && k.kubeconfig == "" && k.context == "" && f.getenv("KUBECONFIG") == "" {
+		k.kubeconfig = dev.Dir(dir).Kubeconfig()
+	}
+	return developerMode
 }

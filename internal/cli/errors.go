@@ -16,6 +16,8 @@ import (
 // printError writes an error, its details and any hints to standard error.
 func printError(f *factory, timeout time.Duration, err error) {
 	switch {
+	case errors.Is(err, errNotReady):
+		return
 	case errors.Is(err, context.Canceled):
 		fmt.Fprintf(f.term.Err, "Interrupted. %s\n", f.term.interruptionHint())
 		return

@@ -17,7 +17,7 @@ var commandGroups = []struct {
 	commands []string
 }{
 	{"Getting started:", []string{"dev", "dashboard", "init", "doctor", "login", "logout", "context"}},
-	{"Applications:", []string{"adopt", "app", "graph", "resource", "deploy", "validate", "bicep", "stack", "wait", "operation"}},
+	{"Applications:", []string{"adopt", "app", "graph", "resource", "deploy", "validate", "bicep", "stack", "wait", "why", "operation"}},
 	{"Environments and recipes:", []string{"env", "group", "recipe", "recipe-pack", "resource-type", "resource-provider"}},
 	{"Services:", []string{"organizations", "projects", "services", "installation"}},
 	{"Administration:", []string{"cluster", "role", "audit", "keyset", "server"}},
