@@ -1,0 +1,196 @@
+package topology_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/client"
+	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/relay"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
+	"github.com/radial-project/radial/internal/kubernetes/agent"
+	"github.com/radial-project/radial/internal/store"
+)
+
+type roundTripper func(*http.Request) (*http.Response, error)
+
+func (f roundTripper) RoundTrip(r *http.Request) (*http.Response, error) { return f(r) }
+
+func TestObjectsShowTheirLiveStateAndSecretsAreNotRead(t *testing.T) {
+	f, c := startWithCluster(t)
+	config := c.as("radial-system", "radial-server")
+	config.Wrap(func(next http.RoundTripper) http.RoundTripper {
+		return roundTripper(func(r *http.Request) (*http.Response, error) {
+			if strings.Contains(r.URL.Path, "secrets") || r.Method != http.MethodGet {
+				t.Errorf("the server sent %s %s", r.Method, r.URL)
+			}
+			return next.RoundTrip(r)
+		})
+	})
+	f.connect("local", config)
+	redis, secret := c.id("local", "apps", "Deployment", "redis"), c.id("local", "", "Secret", "redis")
+	c.deploy("redis", "", nil)
+	f.provision(shop+extenders+"cache", created(redis, secret))
+	v := f.watch("?application=" + shopApp)
+	v.awaitHealth(secret, arm.HealthReady, "")
+	if n := v.awaitHealth(redis, arm.HealthReady, ""); n.Detail != "1/1 pods" || n.Cluster != "local" || n.Namespace != c.namespace {
+		t.Errorf("got %+v, want its pods, cluster and namespace", n)
+	}
+
+	c.kubectl("", "annotate", "pods", "--all", "--overwrite", "fakenode/fate=crash")
+	v.awaitHealth(redis, arm.HealthFailed, "CrashLoopBackOff")
+	c.kubectl("", "delete", "pods", "--all")
+	v.awaitHealth(redis, arm.HealthReady, "")
+	c.kubectl("", "delete", "deployment", "redis")
+	v.awaitHealth(redis, arm.HealthFailed, "does not exist")
+	if len(v.warnings) > 0 {
+		t.Errorf("the installed role caused the warnings %q", v.warnings)
+	}
+}
+
+func TestEventChangesRevision(t *testing.T) {
+	f, c := startWithCluster(t)
+	settings := c.id("local", "", "ConfigMap", "settings")
+	c.kubectl("", "create", "configmap", "settings")
+	f.provision(shop+extenders+"cache", created(settings))
+	v := f.watch("")
+	before := v.awaitHealth(settings, arm.HealthReady, "").Revision
+	changed := make(chan error)
+	go func() {
+		var err error
+		for err == nil && v.node(settings).Revision == before {
+			err = v.read()
+		}
+		changed <- err
+	}()
+	// Nothing signals that the watch of events has started, so the event is repeated.
+	for {
+		c.kubectl(`{"apiVersion":"v1","kind":"Event","metadata":{"generateName":"e"},"involvedObject":{"apiVersion":"v1",
+			"kind":"ConfigMap","name":"settings","namespace":"`+c.namespace+`"}}`, "create", "-f", "-")
+		select {
+		case err := <-changed:
+			f.must(err)
+			return
+		case <-time.After(time.Second):
+		}
+	}
+}
+
+func TestWorkloadsAndRecipesAppearBeforeAndAfterRegistration(t *testing.T) {
+	f, c := startWithCluster(t)
+	const web, cache = shop + containers + "web", shop + extenders + "cache"
+	deployment, recipe := c.id("local", "apps", "Deployment", "web"), c.id("local", "radapp.io", "Recipe", "cache")
+	v := f.watch("?application=" + shopApp)
+	annotations := map[string]string{
+		radapp.AnnotationConnection + "redis": "cache", "radapp.io/uses-db": "postgres://user:hunter2@db", radapp.AnnotationHeld: "true",
+		radapp.AnnotationStatus: `{"application":"` + shopApp + `","phrase":"Waiting",
+			"conditions":[{"type":"Ready","status":"False","message":"Recipe cache does not exist"}]}`,
+	}
+	owner := c.deploy("web", "", annotations)
+	if n := v.awaitHealth(deployment, arm.HealthProgressing, "held: Recipe cache does not"); n.Layer != arm.LayerWorkload || n.Resource != "" {
+		t.Errorf("got %+v, want a workload without a resource", n)
+	}
+	v.awaitEdges(deployment, connection("redis", recipe))
+
+	f.put(web, manual(), owner)
+	v.await("the resource to replace the Deployment", func() bool { return v.node(web).Owner == "Deployment/web" && !v.has(deployment) })
+	v.awaitEdges(web, connection("redis", recipe))
+	uid := c.kubectl(`{"apiVersion":"radapp.io/v1alpha3","kind":"Recipe","metadata":{"name":"cache"},
+		"spec":{"type":"Applications.Core/extenders"}}`, "apply", "-f", "-", "-o", "jsonpath={.metadata.uid}")
+	v.awaitHealth(recipe, arm.HealthProgressing, "not processed")
+	report := func(status, reason string) {
+		c.kubectl("", "patch", "recipe", "cache", "--subresource=status", "--type=merge", "-p", fmt.Sprintf(`{"status":{"observedGeneration":1,
+			"conditions":[{"type":"Ready","status":%q,"reason":%q,"message":"the disk is full","lastTransitionTime":"2026-01-01T00:00:00Z"}]}}`,
+			status, reason))
+	}
+	report("False", radapp.ReasonProvisioningFailed)
+	v.awaitHealth(recipe, arm.HealthFailed, "the disk is full")
+
+	f.put(cache, manual(), arm.Owner{Cluster: "local", Namespace: c.namespace, Kind: "Recipe", Name: "cache", UID: uid})
+	v.awaitEdges(web, connection("redis", cache))
+	v.awaitHealth(cache, arm.HealthFailed, "the disk is full")
+	report("True", radapp.ReasonReady)
+	v.awaitHealth(cache, arm.HealthReady, "")
+	c.deploy("web", "", map[string]string{radapp.AnnotationEnabled: "true"})
+	v.awaitHealth(web, arm.HealthReady, "")
+
+	c.kubectl("", "delete", "deployment", "web")
+	c.deploy("web", "crash", nil) // An object with the same name is not the owner.
+	v.awaitHealth(web, arm.HealthFailed, "no longer exists")
+	if v.has(recipe) || strings.Contains(v.received.String(), "hunter2") {
+		t.Errorf("the stream has the registered Recipe or an invalid annotation: %s", &v.received)
+	}
+}
+
+func TestUnreachableClusterAndMissingPermissionWarnAndHeal(t *testing.T) {
+	f, c := startWithCluster(t)
+	var reachable atomic.Bool
+	config := c.as(c.namespace, "default")
+	config.Wrap(func(next http.RoundTripper) http.RoundTripper {
+		return roundTripper(func(r *http.Request) (*http.Response, error) {
+			if !reachable.Load() {
+				return nil, errors.New("no route to host")
+			}
+			return next.RoundTrip(r)
+		})
+	})
+	f.connect("west", config)
+	settings := c.id("west", "", "ConfigMap", "settings")
+	c.kubectl("", "create", "configmap", "settings")
+	f.provision(shop+extenders+"cache", created(settings))
+	v := f.watch("?application=" + shopApp)
+	v.awaitWarning("cannot read from cluster west")
+	v.awaitHealth(settings, arm.HealthUnknown, "cluster west")
+	if other := f.watch("?application=" + bankApp); len(other.warnings) > 0 {
+		t.Errorf("a viewer without nodes in the cluster got the warnings %q", other.warnings)
+	}
+	reachable.Store(true)
+	v.awaitWarning("may not watch configmap objects in namespace " + c.namespace)
+	c.kubectl("", "create", "rolebinding", "calls", "--clusterrole=radial-calls", "--serviceaccount="+c.namespace+":default")
+	v.awaitHealth(settings, arm.HealthReady, "")
+	if len(v.warnings) > 0 {
+		t.Errorf("got the warnings %q after the permission was granted", v.warnings)
+	}
+}
+
+func TestRegisteredClusterIsWatchedThroughTheRelay(t *testing.T) {
+	f, c := startWithCluster(t)
+	_, err := f.options.Store.Accept(t.Context(), store.Write{Resource: core.Resource{ID: auth.ClusterID("east"), Properties: []byte(`{}`)}})
+	f.must(err)
+	calls := relay.Relay{Store: f.options.Store, Feed: f.options.Feed, Sealer: f.options.Sealer, Now: time.Now}
+	f.resolver.Registered = func(_ context.Context, name string) (*kubernetes.Cluster, error) {
+		return kubernetes.New(name, calls.Config(name, timeout), kubernetes.Options{Relayed: true})
+	}
+	c.kubectl("", "create", "rolebinding", "calls", "--clusterrole=radial-calls", "--serviceaccount=radial-system:radial-calls")
+	owner := c.deploy("web", "", map[string]string{radapp.AnnotationEnabled: "true"})
+	owner.Cluster = "east"
+	const web = shop + containers + "web"
+	f.put(web, manual(), owner)
+	v := f.watch("") // The snapshot does not wait for the cluster, whose agent is not running yet.
+	v.awaitHealth(web, arm.HealthUnknown, "")
+
+	a, err := agent.New("east", client.New(f.URL, client.Options{}), c.as("radial-system", "radial-calls"), slog.New(slog.DiscardHandler))
+	f.must(err)
+	var running sync.WaitGroup
+	running.Go(func() { _ = a.Start(t.Context()) })
+	t.Cleanup(running.Wait)
+	v.awaitHealth(web, arm.HealthReady, "")
+	c.kubectl("", "annotate", "pods", "--all", "--overwrite", "fakenode/fate=crash")
+	v.awaitHealth(web, arm.HealthFailed, "CrashLoopBackOff")
+	c.deploy("new", "", map[string]string{radapp.AnnotationEnabled: "true"})
+	v.awaitHealth(c.id("east", "apps", "Deployment", "new"), arm.HealthProgressing, "not registered")
+	if len(v.warnings) > 0 {
+		t.Errorf("the installed role caused the warnings %q", v.warnings)
+	}
+}
