@@ -1,7 +1,13 @@
 import type { Component } from 'svelte';
 import ApplicationsPage from './ApplicationsPage.svelte';
+import ClustersPage from './clusters/ClustersPage.svelte';
 import EnvironmentsPage from './EnvironmentsPage.svelte';
 import GraphPage from './GraphPage.svelte';
+import PacksPage from './packs/PacksPage.svelte';
+import RecipesPage from './recipes/RecipesPage.svelte';
+import ServicesPage from './services/ServicesPage.svelte';
+import StacksPage from './stacks/StacksPage.svelte';
+import TypesPage from './types/TypesPage.svelte';
 
 export interface Page {
   /** The value of the parameter `page` in the address. */
@@ -16,4 +22,10 @@ export const pages: Page[] = [
   { name: '', title: 'Graph', key: 'g', component: GraphPage },
   { name: 'applications', title: 'Applications', key: 'a', component: ApplicationsPage },
   { name: 'environments', title: 'Environments', key: 'e', component: EnvironmentsPage },
+  { name: 'recipes', title: 'Recipes', key: 'r', component: RecipesPage },
+  { name: 'packs', title: 'Packs', key: 'p', component: PacksPage },
+  { name: 'types', title: 'Types', key: 't', component: TypesPage },
+  { name: 'stacks', title: 'Stacks', key: 's', component: StacksPage },
+  { name: 'services', title: 'Services', key: 'v', component: ServicesPage },
+  { name: 'clusters', title: 'Clusters', key: 'c', component: ClustersPage },
 ];

@@ -1,4 +1,4 @@
-import { keyOf, PLANE, SYSTEM_VERSION, type Client } from '../../api/client.ts';
+import { keyOf, nameOf, PLANE, SYSTEM_VERSION, type Client } from '../../api/client.ts';
 import type { TopologyNode } from '../../api/types.gen.ts';
 import { exactJson, type JsonObject } from '../../forms/json.ts';
 import { sameId, sortedBy } from '../catalog/ids.ts';
@@ -79,9 +79,26 @@ export async function readRecipes(api: Client, signal: AbortSignal): Promise<Rec
   return { recipes, packs, environments: [...withRecipes, ...withPacks] };
 }
 
+/** Removes the parts of a template's address that can hold a credential: its user and its query, except for `ref`. */
+export function publicPath(path: string): string {
+  const [location = '', query] = path.split('?', 2);
+  const ref = /(?:^|&)(ref=[^&]*)/.exec(query ?? '')?.[1];
+  return location.replace(/:\/\/.*@(?!sha256:)/, '://') + (ref ? `?${ref}` : '');
+}
+
 function recipeOf(source: Source, type: string, name: string, registration: unknown): Recipe {
   const id = `${source.id}/recipes/${type}/${name}`;
-  return { ...(registration as Registration), id, name, type, source, inPack: false, environments: [source] };
+  const { templatePath, ...rest } = registration as Registration;
+  return {
+    ...rest,
+    templatePath: publicPath(templatePath),
+    id,
+    name,
+    type,
+    source,
+    inPack: false,
+    environments: [source],
+  };
 }
 
 /** Returns the parameters that a recipe's template declares. The server omits the defaults of secure ones. */
@@ -94,13 +111,20 @@ export async function readParameters(api: Client, recipe: Recipe, environment: S
 
 /** Returns a function that lists the resources that a recipe has provisioned. */
 export function usage(nodes: ReadonlyMap<string, TopologyNode>): (recipe: Recipe) => TopologyNode[] {
-  const users = new Map<string, TopologyNode[]>();
+  const key = (environment = '', type: string, name: string) => keyOf(`${environment} ${nameOf(type)} ${name}`);
+  const users = new Map<string, { node: TopologyNode; path?: string }[]>();
   for (const node of nodes.values()) {
     const recipe = nodes.get(keyOf(node.edges?.find(({ kind }) => kind === 'Recipe')?.to));
     if (!recipe) continue;
-    const key = keyOf(`${node.environment} ${node.type} ${recipe.name}`);
-    if (!users.get(key)?.push(node)) users.set(key, [node]);
+    const [at, user] = [key(node.environment, node.type, recipe.name), { node, path: recipe.detail }];
+    if (!users.get(at)?.push(user)) users.set(at, [user]);
   }
-  return ({ environments, type, name }) =>
-    environments.flatMap(({ id }) => users.get(keyOf(`${id} ${type} ${name}`)) ?? []);
+  return ({ environments, type, name, templatePath }) =>
+    environments
+      .flatMap(({ id }) => users.get(key(id, type, name)) ?? [])
+      // A recipe that is registered for an alias, in the namespace Applications.Link, serves the current type too.
+      .filter(
+        ({ node, path }) => sameId(node.type, type) || (/^Applications\.Link\//i.test(type) && path === templatePath),
+      )
+      .map(({ node }) => node);
 }

@@ -32,16 +32,14 @@ export function updateBody({ location, tags, properties }: Stack, template: stri
   return { location, tags, properties: { description, actionOnUnmanage, denySettings, template, parameters } };
 }
 
-/** Returns a short name and the type of a resource of a stack, whose id is hard to read. */
-export function describeResource(resource: StackResource): { name: string; type: string; cluster?: string } {
-  const [, type, name] = /\/providers\/([^/]+\/[^/]+)\/(.+)$/.exec(resource.id) ?? [];
-  if (!resource.extension && type && name) return { name, type };
-  const objectName = /\/properties\.metadata\.name\/([^/]+)/.exec(resource.id)?.[1];
-  const namespace = /\.namespace\/([^/]+)/.exec(resource.id)?.[1];
-  const own = objectName ?? entryOf(resource.identifiers, 'name');
+/** Returns a short name, the type and the scope of a resource of a stack, whose id is hard to read. */
+export function describeResource({ id, type, identifiers, extension, scope }: StackResource) {
+  const own = extension ? null : /\/providers\/([^/]+\/[^/]+)\/(.+)$/.exec(id);
+  const metadata = entryOf(identifiers, 'metadata') ?? identifiers;
+  const [namespace, name] = [entryOf(metadata, 'namespace'), entryOf(metadata, 'name')];
   return {
-    name: typeof own === 'string' ? [namespace, own].filter(Boolean).join('/') : resource.id,
-    type: resource.type ?? '',
-    cluster: resource.scope?.id ?? resource.scope?.fingerprint,
+    name: own?.[2] ?? (name ? [namespace, name].filter(Boolean).join('/') : id),
+    type: own?.[1] ?? type ?? '',
+    scope: scope ? `${scope.type} ${scope.id ?? scope.fingerprint ?? ''}`.trim() : '',
   };
 }

@@ -1,0 +1,32 @@
+<!-- @component Lists recipes with their templates and the number of their resources. -->
+<script lang="ts">
+  import { clip } from '../../forms/text.ts';
+  import { href } from '../../shell/address.svelte.ts';
+  import { topology } from '../../shell/session.svelte.ts';
+  import Table from '../catalog/Table.svelte';
+  import EnvironmentLinks from './EnvironmentLinks.svelte';
+  import { usage, type Recipe } from './recipes.ts';
+
+  let { recipes }: { recipes: Recipe[] } = $props();
+  const usersOf = $derived(usage(topology.nodes));
+</script>
+
+<Table
+  label="Recipes"
+  columns={['Recipe', 'Environments', 'Template', 'Resources']}
+  rows={recipes}
+  empty="There are no recipes. Add one with radial recipe register."
+  text={(r) => [r.name, r.type, r.source.name, r.templateKind, r.templatePath, ...r.environments.map((e) => e.name)]}
+>
+  {#snippet children(recipe)}
+    <td>
+      <a href={href({ page: 'recipes', id: recipe.id })}>{clip(recipe.type)}</a><small>{clip(recipe.name)}</small>
+    </td>
+    <td>
+      <EnvironmentLinks environments={recipe.environments} />
+      {#if recipe.inPack}<small>from pack {recipe.source.name}</small>{/if}
+    </td>
+    <td><code>{clip(recipe.templatePath)}</code><small>{recipe.templateKind} {clip(recipe.templateVersion)}</small></td>
+    <td>{topology.snapshots ? usersOf(recipe).length : ''}</td>
+  {/snippet}
+</Table>
