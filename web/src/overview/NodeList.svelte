@@ -7,7 +7,7 @@
   import { usesOf, type Nodes } from './filter.ts';
   import { graph } from './graph.svelte.ts';
   import NodeLink from './NodeLink.svelte';
-  import { groupedRows } from './rows.ts';
+  import { groupedRows, kindOf } from './rows.ts';
 
   const LINKS = 6;
 
@@ -19,7 +19,8 @@
 {#snippet links(label: string, keys: string[])}
   <td data-label={keys.length ? label : undefined}>
     {#each keys.slice(0, LINKS) as key (key)}
-      <div class="link"><NodeLink id={key} /> <small class="muted">{nameOf(graph.nodes.get(key)?.type)}</small></div>
+      {const used = $derived(graph.nodes.get(key))}
+      <div class="link"><NodeLink id={key} /> <small class="muted">{used && nameOf(kindOf(used))}</small></div>
     {/each}
     {#if keys.length > LINKS}<small class="muted">and {keys.length - LINKS} more</small>{/if}
   </td>
@@ -53,7 +54,7 @@
               <tr class={{ selected: key === selected }}>
                 <th scope="row">
                   <a href={address.with({ node: node.id, operation: undefined })} data-node-id={key}>{node.name}</a>
-                  <small class="muted">{node.type}</small>
+                  <small class="muted">{kindOf(node)}</small>
                 </th>
                 <td><Health value={node.health} /> <small>{node.reason ?? node.detail}</small></td>
                 <td>

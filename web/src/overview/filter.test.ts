@@ -77,10 +77,16 @@ describe('groupedRows', () => {
     expect([...titles]).toEqual(['Environments', 'Applications', 'Workloads', 'Resources', 'Recipes', 'Objects']);
   });
 
+  test('puts resources whose recipe nodes describe the same recipe into one group', () => {
+    const edges = [{ to: '/copy', kind: 'Recipe' }];
+    const both = new Map([...nodes, node('other', 'resource', { edges }), ['/copy', nodes.get('/redis')!]]);
+    expect(groupedRows(both, 'recipe', both)[0]!.group.size).toBe(2);
+  });
+
   test('names a recipe that the filter hides, and puts nodes without a recipe last', () => {
     const rows = groupedRows(filterNodes(nodes, { layer: 'resource' }).matches, 'recipe', nodes);
     expect(rows.map(({ node, group }) => [node.name, group.title, group.size])).toEqual([
-      ['cache', 'redis (recipes/redis:1)', 1],
+      ['cache', 'Test/resource: redis (recipes/redis:1)', 1],
       ['queue', 'No recipe', 1],
     ]);
   });

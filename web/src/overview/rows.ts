@@ -44,9 +44,15 @@ function groupOf(node: TopologyNode, by: string, all: Nodes): [string, string] {
   if (by !== 'recipe') return [rankOf(node.layer) + node.layer, layerOf(node.layer).title];
   const id = node.edges?.find((edge) => edge.kind === 'Recipe')?.to;
   if (!id) return ['\uffff', 'No recipe'];
+  // Each resource has its own recipe node, so the same recipe is recognized by its type, its name and its template.
   const recipe = all.get(keyOf(id));
-  const title = (recipe?.name ?? nameOf(id)) + (recipe?.detail ? ` (${recipe.detail})` : '');
-  return [`${title} ${keyOf(id)}`, title];
+  const title = `${node.type}: ${recipe?.name ?? nameOf(id)}${recipe?.detail ? ` (${recipe.detail})` : ''}`;
+  return [keyOf(title), title];
+}
+
+/** Describes what a node is. Most recipes are named "default", so a recipe is identified by its resource. */
+export function kindOf(node: TopologyNode): string {
+  return node.layer === 'recipe' ? `recipe of ${nameOf(node.resource)}` : node.type;
 }
 
 /** An application or an environment, with figures about its members. */

@@ -26,7 +26,7 @@
   const filtered = $derived(filterNodes(graph.nodes, filters));
   const unfiltered = $derived(!Object.values(filters).some(Boolean));
   const unused = $derived(
-    [...graph.nodes.values()].every(({ layer }) => layer === 'environment' || layer === 'recipe'),
+    [...graph.nodes.values()].every(({ layer }) => layer === 'environment'),
   );
   const selected = $derived(keyOf(address.get('node')) || undefined);
   const list = $derived(address.get('view') === 'list');

@@ -26,8 +26,9 @@
   const apiVersion = $derived(node.apiVersion);
   const isResource = $derived(keyOf(node.resource) === key);
   const container = $derived(isContainer(node.layer));
-  const explained = $derived(!container && node.layer !== 'recipe');
-  const provisioned = $derived(explained ? node.resource : undefined);
+  const provisioned = $derived(container ? undefined : node.resource);
+  // A recipe's run has the state of its resource.
+  const explained = $derived(node.layer === 'recipe' || container ? provisioned : id);
 
   function revisionOf(keys: Iterable<string>): string {
     const states = [...keys].map((key) => graph.nodes.get(key)).map((n) => n && [n.revision, n.health, n.reason]);
@@ -36,10 +37,10 @@
 
   const explanation: Query<Explanation | undefined> = query(
     async (signal) =>
-      explained ? api.json<Explanation>(`${SYSTEM}/explanation`, { query: { id }, signal }) : undefined,
+      explained ? api.json<Explanation>(`${SYSTEM}/explanation`, { query: { id: explained }, signal }) : undefined,
     () => {
       const chain = explanation.value?.chain.map((cause) => keyOf(cause.id)) ?? [];
-      const keys = reachable(graph.nodes, [key, ...chain]);
+      const keys = reachable(graph.nodes, [keyOf(explained), ...chain]);
       return revisionOf([...keys].filter((key) => graph.nodes.has(key)).sort());
     },
   );
@@ -70,6 +71,8 @@
         )
       : [],
   );
+  const recipe = $derived(graph.nodes.get(keyOf(node.edges?.find(({ kind }) => kind === 'Recipe')?.to)));
+  const outputs = $derived([...(node.edges ?? []), ...(recipe?.edges ?? [])].filter(({ kind }) => kind === 'Output'));
   const entriesOf = (keys: Iterable<string>) => [...keys].map((to) => ({ to }));
 
   function reload() {
@@ -111,7 +114,8 @@
   </section>
 {/if}
 <Facts {node} />
-<Neighbours title="Uses" entries={node.edges ?? []} />
+<Neighbours title="Uses" entries={node.edges?.filter(({ kind }) => kind !== 'Output') ?? []} />
+<Neighbours title="Objects" entries={outputs} />
 <Neighbours title="Used by" entries={entriesOf(new Set(graph.users.get(key)))} />
 {#if isResource}
   <section aria-label="Properties">

@@ -4,6 +4,7 @@
   import Health from '../components/Health.svelte';
   import { graph } from '../overview/graph.svelte.ts';
   import NodeLink from '../overview/NodeLink.svelte';
+  import { kindOf } from '../overview/rows.ts';
 
   let { title, entries }: { title: string; entries: { to: string; name?: string }[] } = $props();
   let limit = $state(10);
@@ -19,7 +20,7 @@
           <span>
             <NodeLink id={to} />
             <small class="muted">
-              {node ? nameOf(node.type) : 'missing or not readable'}{name ? `, connection ${name}` : ''}
+              {node ? nameOf(kindOf(node)) : 'missing or not readable'}{name ? `, connection ${name}` : ''}
             </small>
           </span>
           {#if node}<Health value={node.health} />{/if}

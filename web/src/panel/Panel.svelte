@@ -4,6 +4,7 @@
   import type { TopologyNode } from '../api/types.gen.ts';
   import Health from '../components/Health.svelte';
   import { graph } from '../overview/graph.svelte.ts';
+  import { kindOf } from '../overview/rows.ts';
   import { address } from '../shell/address.svelte.ts';
   import Details from './Details.svelte';
 
@@ -14,14 +15,14 @@
   const shown = $derived(node ?? last);
 
   $effect(() => {
-    if (node) last = node;
-    else if (last?.owner) {
-      // A workload or a Recipe gets another id when the control plane registers it.
+    // A workload or a Recipe gets another id when the control plane registers it. Its old id then names an object.
+    if (last?.owner && node?.layer !== last.layer) {
       const identity = (n: TopologyNode) => [n.layer, n.cluster, n.namespace, n.owner].join();
       const wanted = identity(last);
       const successor = [...graph.nodes.values()].find((n) => identity(n) === wanted);
       if (successor) address.update({ node: successor.id }, true);
     }
+    if (node) last = node;
   });
 </script>
 
@@ -29,7 +30,7 @@
   <header>
     <div>
       <h2>{shown?.name ?? nameOf(key)}</h2>
-      <div class="muted">{shown?.type}</div>
+      <div class="muted">{shown && kindOf(shown)}</div>
       <div role="status">
         {#if node}
           <Health value={node.health} />

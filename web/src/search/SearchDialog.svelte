@@ -6,6 +6,7 @@
   import Health from '../components/Health.svelte';
   import { layerOf, rankOf } from '../graph/layers.ts';
   import { graph } from '../overview/graph.svelte.ts';
+  import { kindOf } from '../overview/rows.ts';
   import { searchCatalog } from '../pages/catalog.ts';
   import { pages } from '../pages/pages.ts';
   import { address, href } from '../shell/address.svelte.ts';
@@ -35,14 +36,15 @@
   $effect(() => dialog.showModal());
   $effect(() => document.getElementById(`result-${active}`)?.scrollIntoView({ block: 'nearest' }));
 
-  function entryOf({ id, name, type, layer, application, namespace, group, health }: TopologyNode): Entry {
+  function entryOf(node: TopologyNode): Entry {
+    const { id, name, layer, application, namespace, group, health } = node;
     const target =
       layer === 'environment'
         ? { page: 'environments', id }
         : layer === 'application'
           ? { application: id }
           : { application, node: id };
-    const detail = [type, namespace ?? group].filter(Boolean).join(' · ');
+    const detail = [kindOf(node), namespace ?? group].filter(Boolean).join(' · ');
     return { title: name, kind: layerOf(layer).singular, detail, href: href(target), health };
   }
 
