@@ -26,9 +26,9 @@ func applicationList(f *factory, group *string) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			t := newTable("APPLICATION", "ENVIRONMENT", "GROUP", "STATE")
+			t := newTable("APPLICATION", "ENVIRONMENT", "GROUP", "STATE").withWide("TYPE", "ID")
 			for _, r := range all {
-				t.add(r.Name, nameFromID(stringAt(r.Properties, "environment")), groupFromID(r.ID), state(r))
+				t.add(r.Name, nameFromID(stringAt(r.Properties, "environment")), groupFromID(r.ID), state(r), r.Type, r.ID)
 			}
 			return showList(f.term, all, t, "There are no applications yet.")
 		}),

@@ -189,7 +189,8 @@ func (o *buildOptions) report(term *terminal, files []string, all compilation) e
 	if !o.stdout {
 		err = showFindings(term, all.findings)
 	} else if len(all.findings) > 0 {
-		err = showFindings(&terminal{IOStreams: IOStreams{Out: term.Err, Err: term.Err}, output: term.output}, all.findings)
+		toErr := &terminal{IOStreams: IOStreams{Out: term.Err, Err: term.Err}, output: term.output, template: term.template}
+		err = showFindings(toErr, all.findings)
 	}
 	for i, result := range all.results {
 		if len(result.Findings.Errors()) == 0 {

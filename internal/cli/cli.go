@@ -9,6 +9,7 @@
 //	2  invalid usage
 //	3  the server cannot be reached
 //	4  the named object does not exist
+//	5  a preview with --exit-code found changes
 //	130  interrupted
 package cli
 
@@ -17,7 +18,6 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
@@ -33,14 +33,24 @@ const (
 	exitUsage       = 2
 	exitUnreachable = 3
 	exitNotFound    = 4
+	exitChanges     = 5
 	exitInterrupted = 130
 )
 
 // Run runs one command line and returns its exit code. args[0] is the program name; if it is kubectl-radial,
 // help texts use `kubectl radial`.
 func Run(ctx context.Context, args []string, getenv func(string) string, streams IOStreams) int {
-	streams.Err = printableWriter{streams.Err}
+	colored := allowsColor(getenv)
+	streams.Err = printableWriter{to: streams.Err, colored: colored && streams.Terminal}
+	streams.Terminal = streams.Terminal && getenv("TERM") != "dumb" // A dumb terminal cannot erase a line.
+	if filepath.Base(args[0]) == "kubectl_complete-radial" {        // kubectl runs this program to complete kubectl radial.
+		args = append([]string{"kubectl-radial", cobra.ShellCompRequestCmd}, args[1:]...)
+	}
 	f := newFactory(streams, getenv)
+	f.term.colored, f.term.interrupted = colored && streams.OutTerminal, ctx.Done()
+	if streams.Interactive {
+		f.term.In = interruptibleReader{from: streams.In, term: f.term}
+	}
 	defer f.close()
 	o := &rootOptions{args: args}
 	root := rootCommand(f, o)
@@ -49,8 +59,13 @@ func Run(ctx context.Context, args []string, getenv func(string) string, streams
 	root.SetOut(streams.Out)
 	root.SetErr(streams.Err)
 	command, err := root.ExecuteContextC(ctx)
-	if err == nil {
+	switch {
+	case err == nil:
 		return exitOK
+	case errors.Is(err, errChanges):
+		return exitChanges
+	case errors.Is(err, context.Canceled) && offerCancel(ctx, f):
+		return exitInterrupted
 	}
 	printError(f, o.timeout, withLoginHint(command, err))
 	return exitCode(err)
@@ -92,7 +107,8 @@ Commands select a control plane in this order:
 		Version:           core.Version,
 	}
 	flags := root.PersistentFlags()
-	flags.StringVarP(&f.term.output, "output", "o", "table", "output format: table, json or yaml")
+	flags.StringVarP(&f.term.output, "output", "o", "table",
+		"output format: table, json, yaml, jsonpath=TEMPLATE and, where they apply, wide or name")
 	flags.StringVar(&f.context, "context", "", "context to use, as saved by radial login (default: $RADIAL_CONTEXT or the current context)")
 	flags.StringVar(&f.server, "server", "", "base URL of the control plane (default: $RADIAL_SERVER)")
 	flags.StringVar(&f.dir, "dir", "", "state directory for developer mode (default: $RADIAL_DIR or ~/.radial)")
@@ -105,6 +121,14 @@ Commands select a control plane in this order:
 	root.SetVersionTemplate("radial {{.Version}}\n")
 	groupCommands(root)
 	enforceUsage(root)
+	visitCommands(root, func(c *cobra.Command) {
+		if hasTrait(c, watchable) {
+			addWatchFlag(f, c)
+		}
+	})
+	if isCompletionRequest(o.args[1:]) {
+		addCompletions(root, f)
+	}
 	return root
 }
 
@@ -144,14 +168,10 @@ func enforceUsage(c *cobra.Command) {
 	}
 }
 
-// extraFormats is the annotation that lists a command's additional values of --output, separated by spaces.
-const extraFormats = "extraFormats"
-
 // apply checks the global flags and starts the timeout.
 func (o *rootOptions) apply(f *factory, c *cobra.Command) error {
-	formats := append([]string{"table", "json", "yaml"}, strings.Fields(c.Annotations[extraFormats])...)
-	if !slices.Contains(formats, f.term.output) {
-		return usagef("--output %q is not one of %s", f.term.output, strings.Join(formats, ", "))
+	if err := f.term.selectFormat(c); err != nil {
+		return err
 	}
 	if err := checkArguments(o.args[1:]); err != nil {
 		return err

@@ -25,18 +25,16 @@ import (
 
 // TestMain lets the scripts run the test binary as the CLI.
 func TestMain(m *testing.M) {
-	run := func() {
-		os.Exit(cli.Run(context.Background(), os.Args, os.Getenv, cli.IOStreams{
-			In: os.Stdin, Out: os.Stdout, Err: os.Stderr,
-		}))
-	}
+	run := func() { os.Exit(cli.Main()) }
 	// interactive behaves as if attached to a terminal: it prompts and shows progress.
 	interactive := func() {
 		os.Exit(cli.Run(context.Background(), append([]string{"radial"}, os.Args[1:]...), os.Getenv, cli.IOStreams{
 			In: os.Stdin, Out: os.Stdout, Err: os.Stderr, Interactive: true, Terminal: true,
 		}))
 	}
-	testscript.Main(clusterCleanup{m}, map[string]func(){"radial": run, "kubectl-radial": run, "radial-interactive": interactive})
+	testscript.Main(clusterCleanup{m}, map[string]func(){
+		"radial": run, "kubectl-radial": run, "kubectl_complete-radial": run, "radial-interactive": interactive,
+	})
 }
 
 // clusterCleanup runs the tests and then stops the cluster that they started.
@@ -145,7 +143,7 @@ func exits(ts *testscript.TestScript, neg bool, args []string) {
 }
 
 // startServer starts a control plane without a cluster and returns its URL once it is ready.
-func startServer(program, dir string) (url string, stop func(), err error) {
+func startServer(program, dir string, configure ...func(*exec.Cmd)) (url string, stop func(), err error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return "", nil, err
 	}
@@ -158,6 +156,9 @@ func startServer(program, dir string) (url string, stop func(), err error) {
 	defer log.Close()
 	cmd := exec.Command(program, "--developer-mode", "--listen", "127.0.0.1:0", "--store", filepath.Join(dir, "radial.db"),
 		"--key-file", filepath.Join(dir, "key"), "--ready-file", ready)
+	for _, change := range configure {
+		change(cmd)
+	}
 	cmd.Stdout, cmd.Stderr = log, log
 	if err := cmd.Start(); err != nil {
 		return "", nil, err

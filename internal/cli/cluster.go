@@ -26,11 +26,12 @@ func clusterCommand(f *factory) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			t := newTable("CLUSTER", "STATE", "LAST SEEN", "VERSION")
+			t := newTable("CLUSTER", "STATE", "LAST SEEN", "VERSION").withWide("FINGERPRINT", "CREDENTIAL ISSUED")
 			for _, m := range all {
-				t.add(m.Name, m.State, formatOptionalTime(m.LastSeen), m.Version)
+				t.add(m.Name, m.State, formatOptionalTime(m.LastSeen), m.Version, m.Fingerprint, formatTime(m.CredentialIssued))
 			}
-			return showList(f.term, all, t, "There are no registered clusters. Add one with radial cluster register NAME.")
+			t.empty = "There are no registered clusters. Add one with radial cluster register NAME."
+			return f.term.show(view{data: orEmpty(all), table: t, watch: clusterHints(all...)})
 		}),
 	}
 	show := &cobra.Command{
@@ -41,7 +42,7 @@ func clusterCommand(f *factory) *cobra.Command {
 				return err
 			}
 			return f.term.show(view{data: m, text: fields("Name", m.Name, "State", m.State, "Last seen", formatOptionalTime(m.LastSeen),
-				"Version", m.Version, "Fingerprint", m.Fingerprint, "Credential issued", formatTime(m.CredentialIssued))})
+				"Version", m.Version, "Fingerprint", m.Fingerprint, "Credential issued", formatTime(m.CredentialIssued)), watch: clusterHints(m)})
 		}),
 	}
 	var yes, force bool
@@ -56,7 +57,7 @@ still have objects there, the command fails and lists them.`,
 			if err := cp.api.RemoveCluster(ctx, args[0], force); err != nil {
 				return err
 			}
-			return f.term.showResult(deleteResult{ID: arm.ClustersPath + "/" + args[0], Deleted: true},
+			return f.term.showNamed(args[0], deleteResult{ID: arm.ClustersPath + "/" + args[0], Deleted: true},
 				"Cluster %q is removed. Uninstall its controller with: helm uninstall radial --namespace %s", args[0], installation.Namespace)
 		}),
 	}

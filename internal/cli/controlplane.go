@@ -45,16 +45,28 @@ func (cp *controlPlane) wait(ctx context.Context, what, token string) error {
 	if token == "" {
 		return nil
 	}
-	cp.term.waitingFor = pendingOperation{client.OperationName(token), what}
+	defer cp.term.waitFor(ctx, client.OperationName(token), what)()
 	defer cp.term.startSpinner(what)()
 	return cp.api.Wait(ctx, token)
 }
 
 // awaitOperation waits for an operation to finish and returns its final state.
 func (cp *controlPlane) awaitOperation(ctx context.Context, what, name string) (arm.Operation, error) {
-	cp.term.waitingFor = pendingOperation{name, what}
+	defer cp.term.waitFor(ctx, name, what)()
 	defer cp.term.startSpinner(what)()
 	return cp.api.AwaitOperation(ctx, name)
+}
+
+// cancelOperation cancels an operation and waits for it to stop. It fails if the operation finishes in another way.
+func (cp *controlPlane) cancelOperation(ctx context.Context, name string) (op arm.Operation, err error) {
+	cp.term.waitingFor = pendingOperation{name, canceling}
+	if err := cp.api.Cancel(ctx, name); err != nil {
+		return op, err
+	}
+	if op, err = cp.awaitOperation(ctx, canceling, name); err == nil && core.State(op.Status) != core.StateCanceled {
+		err = core.Errorf(core.CodeConflict, "operation %s finished as %s before it could be canceled", op.Name, op.Status)
+	}
+	return op, err
 }
 
 type deleteResult struct {

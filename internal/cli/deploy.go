@@ -19,6 +19,7 @@ type deployOptions struct {
 	parameterOptions
 	group, name              string
 	whatIf, validate, noWait bool
+	exitCode                 bool
 }
 
 func deployCommand(f *factory) *cobra.Command {
@@ -45,6 +46,7 @@ Set parameters with -p. Later values override earlier ones.
 	flags := c.Flags()
 	o.addTargetFlags(c)
 	flags.BoolVar(&o.whatIf, "what-if", false, "preview the changes without applying them")
+	exitCodeFlag(c, &o.exitCode)
 	flags.BoolVar(&o.validate, "validate-only", false, "validate the deployment without running it")
 	flags.BoolVar(&o.noWait, "no-wait", false, "start the deployment without waiting for it to finish")
 	return c
@@ -77,6 +79,9 @@ func runDeploy(ctx context.Context, f *factory, file string, o deployOptions) er
 	if o.whatIf && o.validate {
 		return usagef("--what-if and --validate-only cannot be used together")
 	}
+	if o.exitCode && !o.whatIf {
+		return usagef("--exit-code requires --what-if")
+	}
 	text, p, err := readTemplate(ctx, f, file, o.parameterOptions)
 	if err != nil {
 		return err
@@ -97,7 +102,7 @@ func runDeploy(ctx context.Context, f *factory, file string, o deployOptions) er
 	case o.validate:
 		return validateDeployment(ctx, cp, id, body)
 	case o.whatIf:
-		return whatIfDeployment(ctx, cp, id, body)
+		return whatIfDeployment(ctx, cp, id, body, o.exitCode)
 	}
 	started, err := cp.api.Deploy(ctx, id, body)
 	if core.IsCode(err, core.CodeNotFound) {
@@ -210,14 +215,15 @@ var changeSigns = map[string]string{
 	"Create": "+", "Delete": "-", "Modify": "~", "NoChange": "=", "Ignore": "*", "Deploy": "!", "Unsupported": "?",
 }
 
-func whatIfDeployment(ctx context.Context, cp *controlPlane, id core.ID, body json.RawMessage) error {
+func whatIfDeployment(ctx context.Context, cp *controlPlane, id core.ID, body json.RawMessage, exitCode bool) error {
 	stop := cp.term.startSpinner("comparing")
 	changes, err := cp.api.WhatIf(ctx, id, body)
 	stop()
 	if err != nil {
 		return err
 	}
-	return cp.term.show(view{data: orEmpty(changes), text: changesText(changes)})
+	v := view{data: orEmpty(changes), text: changesText(changes), lineColor: differenceColor}
+	return showPreview(cp.term, v, changes, deploymentChanges, exitCode)
 }
 
 // changesText formats a what-if result for display.

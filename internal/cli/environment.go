@@ -33,9 +33,11 @@ func environmentList(f *factory, group *string) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			t := newTable("ENVIRONMENT", "GROUP", "NAMESPACE", "ALLOWED NAMESPACES", "STATE")
+			t := newTable("ENVIRONMENT", "GROUP", "NAMESPACE", "ALLOWED NAMESPACES", "STATE").withWide("TYPE", "RECIPES", "PACKS", "DELETION POLICY")
 			for _, r := range all {
-				t.add(r.Name, groupFromID(r.ID), computeNamespace(r), strings.Join(allowedNamespaces(r), ","), state(r))
+				packs, _ := r.Properties["recipePacks"].([]any)
+				t.add(r.Name, groupFromID(r.ID), computeNamespace(r), strings.Join(allowedNamespaces(r), ","), state(r),
+					r.Type, fmt.Sprint(len(registrations(&r))), fmt.Sprint(len(packs)), stringAt(r.Properties, "deletionPolicy"))
 			}
 			return showList(f.term, all, t, "There are no environments. Create one with radial env create NAME.")
 		}),

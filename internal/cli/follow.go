@@ -47,20 +47,16 @@ func (l operationLog) follow(ctx context.Context, show func([]arm.OperationMessa
 
 // followSteps shows the steps of the named deployment or stack, and returns its operation once it has finished.
 func (cp *controlPlane) followSteps(ctx context.Context, operation, what, name string) (arm.Operation, error) {
-	cp.term.waitingFor = pendingOperation{operation, what}
+	defer cp.term.waitFor(ctx, operation, what)()
 	steps := &stepPrinter{term: cp.term, name: name}
 	defer cp.term.spin(steps.label)()
 	log := operationLog{api: cp.api, operation: operation, waitOutOutages: true}
-	op, err := log.follow(ctx, func(messages []arm.OperationMessage) error {
+	return log.follow(ctx, func(messages []arm.OperationMessage) error {
 		for _, m := range messages {
 			steps.printMessage(m)
 		}
 		return nil
 	})
-	if err == nil {
-		cp.term.waitingFor = pendingOperation{}
-	}
-	return op, err
 }
 
 // stepPrinter prints a line for each finished deployment step, and lists the running steps in a spinner's

@@ -35,14 +35,17 @@ func environmentGraph(f *factory, group *string) *cobra.Command {
 }
 
 func applicationGraph(f *factory, group *string) *cobra.Command {
-	var health, diff bool
+	var health, diff, exitCode bool
 	var o parameterOptions
 	c := withGraphFormats(&cobra.Command{
 		Use: "graph NAME|FILE", Short: "Show an application's resources and their connections", Args: cobra.ExactArgs(1),
 		Example: "  radial app graph shop\n  radial app graph app.bicep -o mermaid\n  radial app graph app.bicep --diff",
 		RunE: func(c *cobra.Command, args []string) error {
+			if exitCode && !diff {
+				return usagef("--exit-code requires --diff")
+			}
 			if isTemplateFile(args[0]) {
-				return showFileGraph(c.Context(), f, args[0], *group, o, diff)
+				return showFileGraph(c.Context(), f, args[0], *group, o, diff, exitCode)
 			}
 			for _, flag := range []string{"diff", "parameters", "parameters-file", "environment", "application"} {
 				if c.Flags().Changed(flag) {
@@ -67,6 +70,7 @@ With a .bicep, .bicepparam or .json file, show the graph that deploying it to th
 	o.addFlags(c)
 	o.addMembershipFlags(c)
 	c.Flags().BoolVar(&diff, "diff", false, "show how the graph of FILE differs from the deployed one")
+	exitCodeFlag(c, &exitCode)
 	c.Flags().BoolVar(&health, "health", false, "include health in JSON and YAML output")
 	return c
 }
@@ -76,8 +80,9 @@ func withGraphFormats(c *cobra.Command) *cobra.Command {
 	c.Annotations = map[string]string{extraFormats: "text mermaid dot"}
 	c.Long = c.Short + `.
 
-Select the format with -o text (the default), json, yaml, mermaid or dot. Health is derived from the
-provisioning states of a resource and of the resources that it uses, not from the readiness of pods.`
+Select the format with -o text (the default), json, yaml, jsonpath, name, mermaid or dot. Health is
+derived from the provisioning states of a resource and of the resources that it uses, not from the
+readiness of pods.`
 	return c
 }
 
@@ -89,7 +94,7 @@ func (cp *controlPlane) showGraph(ctx context.Context, root core.ID, version str
 		return err
 	}
 	g.Resources = orEmpty(g.Resources)
-	asData := cp.term.output == "json" || cp.term.output == "yaml"
+	asData := cp.term.printsData()
 	if !asData || healthInData {
 		graph.SetHealth(root, g.Resources)
 	}

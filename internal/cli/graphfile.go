@@ -52,7 +52,7 @@ func planGraph(ctx context.Context, f *factory, file, group string, o parameterO
 }
 
 // showFileGraph prints the graph of a template, or how it differs from the deployed one.
-func showFileGraph(ctx context.Context, f *factory, file, group string, o parameterOptions, diff bool) error {
+func showFileGraph(ctx context.Context, f *factory, file, group string, o parameterOptions, diff, exitCode bool) error {
 	o.local = !diff
 	plan, err := planGraph(ctx, f, file, group, o)
 	if err != nil {
@@ -73,5 +73,6 @@ func showFileGraph(ctx context.Context, f *factory, file, group string, o parame
 	if err != nil {
 		return err
 	}
-	return f.term.show(view{data: map[string]any{"resources": changes}, text: plan.FormatDiff(f.term.output, changes)})
+	v := view{data: map[string]any{"resources": changes}, text: plan.FormatDiff(f.term.output, changes), lineColor: differenceColor}
+	return showPreview(f.term, v, changes, graphChanges, exitCode)
 }

@@ -20,9 +20,9 @@ func groupCommand(f *factory) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			t := newTable("GROUP")
+			t := newTable("GROUP").withWide("ID")
 			for _, r := range all {
-				t.add(r.Name)
+				t.add(r.Name, r.ID)
 			}
 			return showList(f.term, all, t, "There are no resource groups.")
 		}),

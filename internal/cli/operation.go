@@ -30,7 +30,7 @@ func operationList(f *factory) *cobra.Command {
 finished operations for seven days.`,
 		PreRunE: checkTarget,
 		RunE: func(c *cobra.Command, args []string) error {
-			ctx := c.Context()
+			ctx, q := c.Context(), q // With --watch, the command runs again with the same flags.
 			if q.Limit < 0 {
 				return usagef("--limit %d is negative", q.Limit)
 			}
@@ -49,21 +49,35 @@ finished operations for seven days.`,
 			if err != nil {
 				return err
 			}
-			t := newTable("OPERATION", "VERB", "RESOURCE", "GROUP", "STATUS", "STARTED", "TOOK")
-			for _, op := range all {
-				t.add(op.Name, op.Verb, nameAndType(op.ResourceID), groupFromID(op.ResourceID), operationStatus(op),
-					formatTime(op.StartTime), durationText(op))
-			}
+			v := operationsView(all...)
 			if q.Limit > 0 && len(all) == q.Limit {
-				t.footer = fmt.Sprintf("Showing the latest %d. Use --limit 0 to list all.", q.Limit)
+				v.table.footer = fmt.Sprintf("Showing the latest %d. Use --limit 0 to list all.", q.Limit)
 			}
-			return showList(f.term, all, t, "No operations found.")
+			v.watch.lookUp = func(ctx context.Context, name string) (view, error) { // --live and --limit drop operations that exist.
+				op, err := cp.api.Operation(ctx, name)
+				return operationsView(op), err
+			}
+			return f.term.show(v)
 		},
 	}
 	c.Flags().StringVarP(&q.Group, "group", "g", "", "resource group (default: all groups)")
 	c.Flags().BoolVar(&q.Live, "live", false, "show only unfinished operations")
 	c.Flags().IntVar(&q.Limit, "limit", 50, "maximum number of operations to list (0 for all)")
 	return c
+}
+
+func operationsView(all ...arm.Operation) view {
+	t := newTable("OPERATION", "VERB", "RESOURCE", "GROUP", "STATUS", "STARTED", "TOOK").withWide("ATTEMPTS", "PARENT", "ERROR")
+	t.empty = "No operations found."
+	for _, op := range all {
+		cause := ""
+		if op.Error != nil {
+			cause = oneLine(op.Error.Message)
+		}
+		t.add(op.Name, op.Verb, nameAndType(op.ResourceID), groupFromID(op.ResourceID), operationStatus(op),
+			formatTime(op.StartTime), durationText(op), strconv.Itoa(op.Attempts), op.Parent, cause)
+	}
+	return view{data: orEmpty(all), table: t}
 }
 
 // resolveOperationTarget resolves TYPE NAME or an id to a resource id. With a group or an id it does not look
@@ -163,12 +177,12 @@ func operationLogs(f *factory) *cobra.Command {
 	c := &cobra.Command{
 		Use: "logs OPERATION", Aliases: []string{"log"}, Short: "Show the log of an operation", Args: cobra.ExactArgs(1),
 		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
+			if follow && f.term.output != "table" {
+				return usagef("--follow cannot be used with --output")
+			}
 			op, err := cp.names.findOperation(ctx, args[0])
 			if err != nil {
 				return err
-			}
-			if follow && f.term.output != "table" {
-				return usagef("--follow cannot be used with --output")
 			}
 			return showLogs(ctx, cp, op, follow)
 		}),
@@ -227,15 +241,8 @@ update of the resource, or deleted with the resource.`,
 			if err != nil {
 				return err
 			}
-			if err := cp.api.Cancel(ctx, op.Name); err != nil {
+			if op, err = cp.cancelOperation(ctx, op.Name); err != nil {
 				return err
-			}
-			op, err = cp.awaitOperation(ctx, "canceling", op.Name)
-			if err != nil {
-				return err
-			}
-			if core.State(op.Status) != core.StateCanceled {
-				return core.Errorf(core.CodeConflict, "operation %s finished as %s before it could be canceled", op.Name, op.Status)
 			}
 			return f.term.showResult(op, "Operation %s on %s canceled.", op.Name, nameAndType(op.ResourceID))
 		}),

@@ -112,7 +112,7 @@ func organizationsDelete(f *factory) *cobra.Command {
 			if err := callProjectAPI(c.Context(), f, http.MethodDelete, "/organizations/"+args[0], nil, nil, nil); err != nil {
 				return err
 			}
-			return f.term.showResult(map[string]string{"deleted": args[0]}, "Organization %q deleted. Its id cannot be reused.", args[0])
+			return f.term.showNamed(args[0], map[string]string{"deleted": args[0]}, "Organization %q deleted. Its id cannot be reused.", args[0])
 		},
 	}
 	confirmFlag(c, &yes)

@@ -23,12 +23,20 @@ func printable(text string) string {
 
 // printableWriter applies printable to each write. A write may start by erasing
 // the current line, which is how progress is shown.
-type printableWriter struct{ to io.Writer }
+type printableWriter struct {
+	to io.Writer
+	// colored makes it color errors, warnings and states at the start of a write.
+	colored bool
+}
 
 // Write implements [io.Writer].
 func (w printableWriter) Write(p []byte) (int, error) {
 	text := strings.TrimPrefix(string(p), eraseLine)
-	if _, err := io.WriteString(w.to, string(p[:len(p)-len(text)])+printable(text)); err != nil {
+	erase := string(p[:len(p)-len(text)])
+	if text = printable(text); w.colored {
+		text = paintMessage(text)
+	}
+	if _, err := io.WriteString(w.to, erase+text); err != nil {
 		return 0, err
 	}
 	return len(p), nil

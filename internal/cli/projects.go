@@ -102,9 +102,9 @@ func projectsList(f *factory) *cobra.Command {
 			if err := callProjectAPI(c.Context(), f, http.MethodGet, "/projects", query, nil, &list); err != nil {
 				return err
 			}
-			t := newTable("PROJECT", "NAME", "ORGANIZATION", "STATUS")
+			t := newTable("PROJECT", "NAME", "ORGANIZATION", "STATUS").withWide("NAMESPACE", "SECRETS", "ERROR")
 			for _, p := range list.Value {
-				t.add(p.ID, p.DisplayName, p.Organization, p.status())
+				t.add(p.ID, p.DisplayName, p.Organization, p.status(), p.Namespace, strings.Join(namesOf(p.Secrets), ","), oneLine(p.Error))
 			}
 			return showList(f.term, list.Value, t, "There are no projects. Create one with radial projects create.")
 		},
@@ -155,9 +155,9 @@ it and its cloud resources are retained: the platform is not permitted to delete
 				return err
 			}
 			if deletion.Operation != "" {
-				return f.term.showResult(deletion, "Project %q is being deleted.", args[0])
+				return f.term.showNamed(args[0], deletion, "Project %q is being deleted.", args[0])
 			}
-			return f.term.showResult(map[string]string{"deleted": args[0]}, "Project %q deleted. Its id cannot be reused.", args[0])
+			return f.term.showNamed(args[0], map[string]string{"deleted": args[0]}, "Project %q deleted. Its id cannot be reused.", args[0])
 		},
 	}
 	confirmFlag(c, &yes)

@@ -76,9 +76,9 @@ func recipeList(f *factory, o *recipeOptions) *cobra.Command {
 				return err
 			}
 			all := registrations(env.Resource)
-			t := newTable("RECIPE", "TYPE", "KIND", "TEMPLATE")
+			t := newTable("RECIPE", "TYPE", "KIND", "TEMPLATE").withWide("VERSION", "DELETION POLICY", "PARAMETERS")
 			for _, r := range all {
-				t.add(r.Name, r.ResourceType, r.Kind, r.Path)
+				t.add(r.Name, r.ResourceType, r.Kind, r.Path, r.Version, r.DeletionPolicy, strings.Join(sortedKeys(r.Parameters), ","))
 			}
 			return showList(f.term, all, t,
 				fmt.Sprintf("No recipes are registered in environment %q. Add one with radial recipe register.", env.Name))
@@ -128,6 +128,11 @@ func recipeShow(f *factory, o *recipeOptions) *cobra.Command {
 	return c
 }
 
+// isRecipeName reports whether arg is NAME or TYPE/NAME of a recipe.
+func isRecipeName(arg, typeName, name string) bool {
+	return strings.EqualFold(arg, name) || strings.EqualFold(arg, typeName+"/"+name)
+}
+
 // findRecipe finds a recipe by name. typeName may be empty if the name is unique.
 func findRecipe(ctx context.Context, res *resolver, env *arm.Resource, typeName, name string) (registeredRecipe, error) {
 	if typeName != "" {
@@ -141,7 +146,7 @@ func findRecipe(ctx context.Context, res *resolver, env *arm.Resource, typeName,
 	var names []string
 	for _, r := range registrations(env) {
 		names = append(names, r.Name)
-		if strings.EqualFold(r.Name, name) && (typeName == "" || strings.EqualFold(r.ResourceType, typeName)) {
+		if isRecipeName(name, r.ResourceType, r.Name) && (typeName == "" || strings.EqualFold(r.ResourceType, typeName)) {
 			found = append(found, r)
 		}
 	}

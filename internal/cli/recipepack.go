@@ -41,10 +41,10 @@ func packList(f *factory, group *string) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			t := newTable("RECIPE PACK", "GROUP", "TYPES", "STATE")
+			t := newTable("RECIPE PACK", "GROUP", "TYPES", "STATE").withWide("ID")
 			for _, r := range all {
 				recipes, _ := r.Properties["recipes"].(map[string]any)
-				t.add(r.Name, groupFromID(r.ID), strings.Join(sortedKeys(recipes), ","), state(r))
+				t.add(r.Name, groupFromID(r.ID), strings.Join(sortedKeys(recipes), ","), state(r), r.ID)
 			}
 			return showList(f.term, all, t, "There are no recipe packs. Create one with radial recipe-pack create NAME.")
 		}),

@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -47,7 +48,7 @@ func (s *recipeSelector) find(ctx context.Context, res *resolver, name string) (
 	for _, r := range all {
 		switch _, short, _ := strings.Cut(strings.ToLower(r.ResourceType), "/"); {
 		case wanted.Name != "" && !strings.EqualFold(wanted.Name, r.ResourceType):
-		case strings.EqualFold(r.Name, name):
+		case isRecipeName(name, r.ResourceType, r.Name):
 			found = append(found, r)
 		case name != "" && strings.HasPrefix(short, strings.ToLower(name)):
 			byType = append(byType, r)
@@ -158,7 +159,7 @@ func (o *changeOptions) forecast(ctx context.Context, cli *factory, cp *controlP
 
 func recipeWhatIf(f *factory, environment *recipeOptions) *cobra.Command {
 	o := &changeOptions{recipeSelector: recipeSelector{recipeOptions: environment}}
-	var check bool
+	var check, exitCode bool
 	c := &cobra.Command{
 		Use: "what-if NAME", Short: "Predict what a change of a recipe does to the resources that use it", Args: cobra.ExactArgs(1),
 		Long: `Predict what a change of a recipe does to each resource that uses it: nothing, a change in place, a
@@ -172,13 +173,16 @@ they are registered.`,
 			if err != nil {
 				return err
 			}
-			if err := f.term.show(view{data: orEmpty(forecast.resources), text: forecast.String()}); err != nil || !check {
-				return err
+			v := view{data: orEmpty(forecast.resources), text: forecast.String(), lineColor: forecastColor}
+			err = showPreview(f.term, v, forecast.resources, forecastChanges, exitCode)
+			if check && (err == nil || errors.Is(err, errChanges)) {
+				return cmp.Or(forecast.risk(), err)
 			}
-			return forecast.risk()
+			return err
 		}),
 	}
 	o.addFlags(c)
+	exitCodeFlag(c, &exitCode)
 	c.Flags().BoolVar(&check, "check", false, "fail if a resource would fail, be replaced, or cannot be predicted")
 	return c
 }

@@ -40,9 +40,10 @@ func resourceList(f *factory) *cobra.Command {
 			if retained {
 				return showRetained(f, all)
 			}
-			t := newTable("RESOURCE", "TYPE", "GROUP", "STATE")
+			t := newTable("RESOURCE", "TYPE", "GROUP", "STATE").withWide("APPLICATION", "ENVIRONMENT", "OWNER")
 			for _, r := range all {
-				t.add(r.Name, r.Type, groupFromID(r.ID), state(r))
+				t.add(r.Name, r.Type, groupFromID(r.ID), state(r),
+					nameFromID(stringAt(r.Properties, "application")), nameFromID(stringAt(r.Properties, "environment")), ownerText(r.Owner))
 			}
 			return showList(f.term, all, t, "No resources found.")
 		}),

@@ -39,9 +39,11 @@ func typeList(f *factory) *cobra.Command {
 }
 
 func typeTable(all []resourceType, empty string) table {
-	t := table{columns: []string{"TYPE", "API VERSIONS", "CAPABILITIES"}, empty: empty}
+	t := newTable("TYPE", "API VERSIONS", "CAPABILITIES").withWide("DEFAULT VERSION", "DESCRIPTION")
+	t.empty = empty
 	for _, one := range all {
-		t.add(one.Name, strings.Join(one.versions(), ","), strings.Join(one.Capabilities, ","))
+		t.add(one.Name, strings.Join(one.versions(), ","), strings.Join(one.Capabilities, ","), one.DefaultAPIVersion,
+			firstLine(one.Description))
 	}
 	return t
 }

@@ -80,6 +80,8 @@ func listAssignments(ctx context.Context, res *resolver, group string) ([]assign
 	return all, t, err
 }
 
+var roleNames = []string{"Reader", "Contributor", "Owner", "Controller"}
+
 func roleList(f *factory) *cobra.Command {
 	var group string
 	c := &cobra.Command{
@@ -89,9 +91,9 @@ func roleList(f *factory) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			t := newTable("PRINCIPAL", "ROLE", "SCOPE", "CLUSTER", "NAME")
+			t := newTable("PRINCIPAL", "ROLE", "SCOPE", "CLUSTER", "NAME").withWide("ID")
 			for _, a := range all {
-				t.add(a.Principal, a.Role, a.Scope, a.Cluster, a.Name)
+				t.add(a.Principal, a.Role, a.Scope, a.Cluster, a.Name, a.ID)
 			}
 			return showList(f.term, all, t, "There are no role assignments. Create one with radial role assign.")
 		}),
@@ -202,7 +204,7 @@ func (g grant) resource(name string) (core.ID, arm.Resource) {
 
 // canonicalRole corrects the case of a built-in role's name.
 func canonicalRole(role string) string {
-	for _, known := range []string{"Reader", "Contributor", "Owner", "Controller"} {
+	for _, known := range roleNames {
 		if strings.EqualFold(known, role) {
 			return known
 		}

@@ -76,6 +76,13 @@ func (v serviceView) instances() string {
 	return fmt.Sprintf("%d/%d", v.Status.ReadyInstances, v.Status.DesiredInstances)
 }
 
+func (v serviceView) storage() string {
+	if v.Status == nil {
+		return ""
+	}
+	return storageText(v.Status.ObjectStorage, "object storage")
+}
+
 func servicesCommand(f *factory) *cobra.Command {
 	c := &cobra.Command{
 		Use: "services", Aliases: []string{"service", "svc"}, Short: "Manage the services of a project",
@@ -220,12 +227,9 @@ provider's message.`,
 			if err != nil {
 				return err
 			}
-			storage := ""
-			if v.Status != nil {
-				storage = storageText(v.Status.ObjectStorage, "object storage")
-			}
-			return f.term.show(view{data: v, text: fields("Service", v.Name, "Project", v.Project, "Image", v.Spec.Image, "Status", v.status(),
-				"Detail", v.detail(), "Instances", v.instances(), "Object storage", storage, "Generation", strconv.FormatInt(v.Generation, 10))})
+			text := fields("Service", v.Name, "Project", v.Project, "Image", v.Spec.Image, "Status", v.status(), "Detail", v.detail(),
+				"Instances", v.instances(), "Object storage", v.storage(), "Generation", strconv.FormatInt(v.Generation, 10))
+			return f.term.show(view{data: v, text: text, watch: serviceHints(f, project, args[0])})
 		},
 	}
 	projectFlag(f, c, &project, "service")
@@ -242,9 +246,10 @@ func servicesList(f *factory) *cobra.Command {
 			if err := callProjectAPI(c.Context(), f, http.MethodGet, "/services/"+project, nil, nil, &list); err != nil {
 				return err
 			}
-			t := newTable("SERVICE", "STATUS", "READY", "GENERATION", "IMAGE", "DETAIL")
+			t := newTable("SERVICE", "STATUS", "READY", "GENERATION", "IMAGE", "DETAIL").withWide("RESTARTS", "OBJECT STORAGE")
 			for _, v := range list.Value {
-				t.add(v.Name, v.status(), v.instances(), strconv.FormatInt(v.Generation, 10), v.Spec.Image, v.detail())
+				t.add(v.Name, v.status(), v.instances(), strconv.FormatInt(v.Generation, 10), v.Spec.Image, v.detail(),
+					strconv.FormatInt(v.Restarts, 10), v.storage())
 			}
 			return showList(f.term, list.Value, t, "The project has no services. Create one with radial services apply.")
 		},
@@ -269,7 +274,7 @@ credential are retained, and a new service with the same name reuses them.`,
 				return err
 			}
 			if deletion.Operation != "" && !wait {
-				return f.term.showResult(deletion, "Service %q of project %q is being deleted.", args[0], project)
+				return f.term.showNamed(args[0], deletion, "Service %q of project %q is being deleted.", args[0], project)
 			}
 			if deletion.Operation != "" {
 				cp, err := f.connect()
@@ -290,7 +295,7 @@ credential are retained, and a new service with the same name reuses them.`,
 					return err
 				}
 			}
-			return f.term.showResult(map[string]string{"deleted": args[0]}, "Service %q of project %q deleted.", args[0], project)
+			return f.term.showNamed(args[0], map[string]string{"deleted": args[0]}, "Service %q of project %q deleted.", args[0], project)
 		},
 	}
 	projectFlag(f, c, &project, "service")

@@ -28,6 +28,7 @@ type stackOptions struct {
 	description string
 	credentials []string
 	yes         bool
+	exitCode    bool
 	local       localFlags
 }
 
@@ -72,6 +73,9 @@ kubeconfig, and stores stack records in that cluster (namespace radial-stacks) o
 func (o *stackOptions) addBackendFlags(c *cobra.Command) {
 	c.Flags().StringVarP(&o.group, "group", "g", "", "resource group (default \"default\")")
 	o.local.add(c)
+	if strings.Contains(c.Use, "NAME") {
+		o.acceptID(c)
+	}
 }
 
 func (o *stackOptions) addInputFlags(c *cobra.Command) {
@@ -155,6 +159,22 @@ func readStack(ctx context.Context, f *factory, o stackOptions) (in stackInput, 
 	return in, err
 }
 
+// acceptID lets the first argument of a command be the id of a stack, as -o name prints it.
+func (o *stackOptions) acceptID(c *cobra.Command) {
+	run := c.RunE
+	c.RunE = func(c *cobra.Command, args []string) error {
+		id, err := core.ParseID(args[0])
+		switch {
+		case err != nil || !strings.EqualFold(id.Type(), stack.Type):
+			return run(c, args)
+		case o.group != "" && !strings.EqualFold(o.group, id.Group()):
+			return usagef("stack %s is not in group %q: omit --group", id, o.group)
+		}
+		o.group = id.Group()
+		return run(c, []string{id.Name()})
+	}
+}
+
 // openStacks returns the backend that the flags select.
 func openStacks(f *factory, o stackOptions) (stackBackend, error) {
 	if o.local.local {
@@ -214,7 +234,7 @@ the next run tries again.`,
 			if err != nil && w.ID == "" {
 				return err
 			}
-			if err := f.term.show(view{data: w, text: appliedText(w)}); err != nil {
+			if err := f.term.show(view{data: w, text: appliedText(w), lineColor: differenceColor}); err != nil {
 				return err
 			}
 			return stackError(w, err)
@@ -289,10 +309,11 @@ func stackList(f *factory) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			t := newTable("STACK", "GROUP", "STATE", "RESOURCES", "ON UNMANAGE", "DENIED")
+			t := newTable("STACK", "GROUP", "STATE", "RESOURCES", "ON UNMANAGE", "DENIED").withWide("DURATION", "DESCRIPTION", "ERROR")
 			for _, w := range all {
 				p := w.Properties
-				t.add(w.Name, groupFromID(w.ID), p.ProvisioningState, fmt.Sprint(len(p.Resources)), string(p.Unmanage.Resources), string(p.Deny.Mode))
+				t.add(w.Name, groupFromID(w.ID), p.ProvisioningState, fmt.Sprint(len(p.Resources)), string(p.Unmanage.Resources), string(p.Deny.Mode),
+					p.Duration, oneLine(p.Description), oneLine(stackFailure(w)))
 			}
 			return showList(f.term, all, t, "There are no stacks. Create one with radial stack apply.")
 		},
@@ -387,9 +408,11 @@ func stackWhatIf(f *factory) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return f.term.show(view{data: orEmpty(changes), text: stackChangesText(changes)})
+			v := view{data: orEmpty(changes), text: stackChangesText(changes), lineColor: differenceColor}
+			return showPreview(f.term, v, changes, stackChanges, o.exitCode)
 		},
 	}
+	exitCodeFlag(c, &o.exitCode)
 	o.addInputFlags(c)
 	o.addBackendFlags(c)
 	return c

@@ -77,17 +77,21 @@ func scopeSuffix(r arm.StackResource) string {
 	return "  (in " + at + ")"
 }
 
+// stackFailure returns why the last update of a stack failed, or "".
+func stackFailure(w arm.Stack) string {
+	if w.Properties.Error == nil {
+		return ""
+	}
+	return w.Properties.Error.Message
+}
+
 func stackText(w arm.Stack) string {
 	p := w.Properties
 	deny := string(p.Deny.Mode)
 	if len(p.Deny.Principals) > 0 {
 		deny += ", except for " + strings.Join(p.Deny.Principals, ", ")
 	}
-	reason := ""
-	if p.Error != nil {
-		reason = p.Error.Message
-	}
-	out := fields("Name", w.Name, "Group", groupFromID(w.ID), "State", p.ProvisioningState, "Error", reason,
+	out := fields("Name", w.Name, "Group", groupFromID(w.ID), "State", p.ProvisioningState, "Error", stackFailure(w),
 		"Description", p.Description, "Action on unmanage", string(p.Unmanage.Resources), "Deny settings", deny,
 		"Deployment", nameFromID(p.DeploymentID), "Duration", p.Duration)
 	t := table{columns: []string{"MANAGED RESOURCE", "SCOPE", "STATUS", "DENIED"}, empty: "The stack manages no resources."}
@@ -146,6 +150,12 @@ func stackChangesText(changes []arm.StackChange) string {
 			b.WriteString("  (potential: known only during deployment)")
 		}
 		b.WriteByte('\n')
+		if c.ChangeType == stack.ChangeNone && c.Management != "" {
+			fmt.Fprintf(&b, "    ~ it becomes %s\n", c.Management)
+		}
+		if c.ChangeType == stack.ChangeNone && c.Deny != "" {
+			fmt.Fprintf(&b, "    ~ its deny status becomes %s\n", c.Deny)
+		}
 		if c.Reason != "" {
 			fmt.Fprintf(&b, "    %s\n", c.Reason)
 		}

@@ -3,6 +3,7 @@ package cli
 import (
 	"bufio"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -18,13 +19,26 @@ type IOStreams struct {
 	Out, Err io.Writer
 	// Interactive is set if the user can respond to prompts. Terminal is set if Err can show progress.
 	Interactive, Terminal bool
+	// OutTerminal is set if Out is a terminal.
+	OutTerminal bool
+	// Width, if set, returns the number of columns of Err's terminal, or zero if it is unknown.
+	Width func() int
 }
 
 // terminal prints results, shows progress and prompts the user.
 type terminal struct {
 	IOStreams
-	// output is the format of results: table, json, yaml, or one of the command's extraFormats.
+	// output is the format of results: table, json, yaml, name, jsonpath, or one of the command's extraFormats.
 	output string
+	// wide adds columns to the format table, and template is the template of the format jsonpath.
+	wide     bool
+	template string
+	// colored is set if results may have colors.
+	colored bool
+	// capture, if set, receives the view of a command instead of standard output.
+	capture *view
+	// interrupted ends a read of the user's input when it is closed.
+	interrupted <-chan struct{}
 	// waitingFor and progress describe the current wait. They are reported if the command is interrupted or times out.
 	waitingFor pendingOperation
 	progress   string
@@ -40,8 +54,19 @@ func (term *terminal) status(text string) {
 	if term.Terminal {
 		term.mu.Lock()
 		defer term.mu.Unlock()
-		fmt.Fprint(term.Err, eraseLine+text)
+		fmt.Fprint(term.Err, eraseLine+term.fit(text))
 	}
+}
+
+// fit shortens text to one line of the terminal, because eraseLine cannot remove a line that has wrapped.
+func (term *terminal) fit(text string) string {
+	line := []rune(printable(oneLine(text)))
+	if term.Width != nil {
+		if width := term.Width(); width > 1 && len(line) >= width {
+			return string(line[:width-2]) + "…"
+		}
+	}
+	return string(line)
 }
 
 // printLine writes a line to standard error, above the spinner if there is one.
@@ -96,6 +121,19 @@ func (term *terminal) reportWaiting(reason string) {
 // pendingOperation is an operation that the command is waiting for.
 type pendingOperation struct{ name, what string }
 
+// waitFor records the operation that the command waits for. The returned function forgets it, unless the wait was cut short.
+func (term *terminal) waitFor(ctx context.Context, name, what string) (done func()) {
+	term.waitingFor = pendingOperation{name, what}
+	return func() {
+		if ctx.Err() == nil {
+			term.waitingFor = pendingOperation{}
+		}
+	}
+}
+
+// canceling describes the wait for an operation that was asked to stop.
+const canceling = "canceling"
+
 // interruptionHint describes the state of the work that an interrupted command was waiting for.
 func (term *terminal) interruptionHint() string {
 	if term.progress != "" {
@@ -104,7 +142,9 @@ func (term *terminal) interruptionHint() string {
 		}
 		return capitalize(term.progress) + "."
 	}
-	if p := term.waitingFor; p.name != "" {
+	if p := term.waitingFor; p.what == canceling {
+		return fmt.Sprintf("The operation may not have stopped yet. Check it with radial operation show %s.", p.name)
+	} else if p.name != "" {
 		return fmt.Sprintf("The server is still %[1]s. Check it with radial operation show %[2]s, or stop it with radial operation cancel %[2]s.",
 			p.what, p.name)
 	}
@@ -119,13 +159,26 @@ func (term *terminal) confirm(yes bool, question string) error {
 	if !term.Interactive {
 		return usagef("%s: --yes is required when not running interactively", strings.TrimSuffix(question, "?"))
 	}
+	yes, err := term.ask(question)
+	if err != nil {
+		term.progress = "nothing was changed"
+	}
+	if yes || err != nil {
+		return err
+	}
+	return errors.New("nothing was changed")
+}
+
+// ask prompts for yes or no. The end of the input means no, and an interrupt returns [context.Canceled].
+func (term *terminal) ask(question string) (yes bool, err error) {
 	fmt.Fprintf(term.Err, "%s [y/N] ", question)
 	line, err := bufio.NewReader(term.In).ReadString('\n')
-	if response := strings.ToLower(strings.TrimSpace(line)); response == "y" || response == "yes" {
-		return nil
-	}
 	if err != nil {
 		fmt.Fprintln(term.Err)
 	}
-	return fmt.Errorf("nothing was changed")
+	if errors.Is(err, context.Canceled) {
+		return false, err
+	}
+	line = strings.ToLower(strings.TrimSpace(line))
+	return line == "y" || line == "yes", nil
 }

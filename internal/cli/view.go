@@ -7,7 +7,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/client"
@@ -17,25 +16,17 @@ import (
 
 // view is the output of a command, in both machine-readable and human-readable form.
 type view struct {
-	// data is printed for -o json and -o yaml.
+	// data is printed for -o json and -o yaml, and read by -o jsonpath.
 	data any
-	// table is the default output, unless text is set.
+	// table is the default output, unless text is set. If data is a slice, the table has a row for each of its items.
 	table table
 	text  string
+	// names, if not nil, are printed for -o name instead of the names in data.
+	names []string
+	// lineColor, if set, chooses the colors of text.
+	lineColor func(line string) color
+	watch     watchHints
 }
-
-// table is a header with rows. If there are no rows, the message in empty is printed instead.
-type table struct {
-	columns []string
-	rows    [][]string
-	empty   string
-	// footer is printed below the rows.
-	footer string
-}
-
-func newTable(columns ...string) table { return table{columns: columns} }
-
-func (t *table) add(cells ...string) { t.rows = append(t.rows, cells) }
 
 // showList prints items, or their table in the default format. empty is the message for a table without rows.
 func showList[T any](term *terminal, items []T, t table, empty string) error {
@@ -45,62 +36,71 @@ func showList[T any](term *terminal, items []T, t table, empty string) error {
 
 // show writes a view to standard output in the selected format.
 func (term *terminal) show(v view) error {
-	switch term.output {
-	case "json":
-		return term.showJSON(v.data)
-	case "yaml":
-		b, err := document.MarshalYAML(v.data)
-		if err != nil {
-			return err
-		}
-		_, err = term.Out.Write(b)
-		return err
+	if term.capture != nil {
+		*term.capture = v
+		return nil
 	}
-	text := strings.TrimRight(v.text, "\n") + "\n"
-	if v.text == "" {
-		text = v.table.String()
+	text, err := term.render(v)
+	if err == nil {
+		_, err = io.WriteString(term.Out, text)
 	}
-	_, err := io.WriteString(term.Out, printable(text))
 	return err
 }
 
-// showJSON writes indented JSON without escaping HTML characters.
-func (term *terminal) showJSON(data any) error {
-	e := json.NewEncoder(term.Out)
+// render formats a view. JSON and YAML escape control characters themselves, and the other formats use [printable].
+func (term *terminal) render(v view) (string, error) {
+	var b strings.Builder
+	switch term.output {
+	case "json":
+		err := writeJSON(&b, v.data)
+		return b.String(), err
+	case "yaml":
+		text, err := document.MarshalYAML(v.data)
+		return string(text), err
+	case "jsonpath":
+		text, err := evalJSONPath(term.template, v.data)
+		return printable(text), err
+	case "name":
+		if v.names == nil {
+			v.names = namesOf(v.data)
+		}
+		for _, name := range v.names {
+			b.WriteString(strings.ReplaceAll(printable(name), "\n", `\u000a`) + "\n")
+		}
+		return b.String(), nil
+	}
+	colored := term.colored && (term.output == "table" || term.output == "text")
+	if v.text == "" {
+		return v.table.format(term.wide, colored), nil
+	}
+	switch text := printable(strings.TrimRight(v.text, "\n") + "\n"); {
+	case !colored:
+		return text, nil
+	case v.lineColor != nil:
+		return paintLines(text, v.lineColor), nil
+	default:
+		return paintFields(text), nil
+	}
+}
+
+func (term *terminal) showJSON(data any) error { return writeJSON(term.Out, data) }
+
+// writeJSON writes indented JSON without escaping HTML characters.
+func writeJSON(w io.Writer, data any) error {
+	e := json.NewEncoder(w)
 	e.SetEscapeHTML(false)
 	e.SetIndent("", "  ")
 	return e.Encode(data)
 }
 
-// String formats the table with aligned columns, two spaces apart, and without trailing spaces.
-func (t table) String() string {
-	if len(t.rows) == 0 {
-		return t.empty + "\n"
-	}
-	widths := make([]int, len(t.columns))
-	lines := append([][]string{t.columns}, t.rows...)
-	for _, line := range lines {
-		for i, cell := range line {
-			widths[i] = max(widths[i], utf8.RuneCountInString(cell))
-		}
-	}
-	var b strings.Builder
-	for _, line := range lines {
-		var row strings.Builder
-		for i, cell := range line {
-			fmt.Fprintf(&row, "%-*s  ", widths[i], cell)
-		}
-		b.WriteString(strings.TrimRight(row.String(), " ") + "\n")
-	}
-	if t.footer != "" {
-		b.WriteString(t.footer + "\n")
-	}
-	return b.String()
-}
-
-// showResult prints a formatted message, or data if the output format is JSON or YAML.
+// showResult prints a formatted message, or data if the output format is made from data.
 func (term *terminal) showResult(data any, format string, args ...any) error {
 	return term.show(view{data: data, text: fmt.Sprintf(format, args...)})
+}
+
+// showNamed is like showResult, for data that does not have the name that -o name prints.
+func (term *terminal) showNamed(name string, data any, format string, args ...any) error {
+	return term.show(view{data: data, names: []string{name}, text: fmt.Sprintf(format, args...)})
 }
 
 // fields turns alternating names and values into aligned "name: value" lines. Empty values are left out.
@@ -126,10 +126,6 @@ func (term *terminal) showResource(r *arm.Resource) error {
 	for _, k := range []string{"application", "environment", "provisioningState"} {
 		delete(rest, k)
 	}
-	owner := ""
-	if o := r.Owner; o != nil {
-		owner = fmt.Sprintf("%s %s/%s in cluster %s", o.Kind, o.Namespace, o.Name, o.Cluster)
-	}
 	out := fields(
 		"Name", r.Name,
 		"Type", r.Type,
@@ -137,7 +133,7 @@ func (term *terminal) showResource(r *arm.Resource) error {
 		"State", state(*r),
 		"Application", nameFromID(stringAt(r.Properties, "application")),
 		"Environment", nameFromID(stringAt(r.Properties, "environment")),
-		"Owner", owner,
+		"Owner", ownerText(r.Owner),
 	)
 	if len(rest) > 0 {
 		b, err := document.MarshalYAML(rest)
@@ -147,6 +143,13 @@ func (term *terminal) showResource(r *arm.Resource) error {
 		out += "Properties:\n  " + strings.ReplaceAll(strings.TrimRight(string(b), "\n"), "\n", "\n  ")
 	}
 	return term.show(view{data: r, text: out})
+}
+
+func ownerText(o *arm.Owner) string {
+	if o == nil {
+		return ""
+	}
+	return fmt.Sprintf("%s %s/%s in cluster %s", o.Kind, o.Namespace, o.Name, o.Cluster)
 }
 
 func pluralize(n int, what string) string {

@@ -37,17 +37,17 @@ func Commands(getenv func(string) string, show Show) []*cobra.Command {
 
 type opener func() (*contexts.File, error)
 
-// contextView is a context as the CLI prints it. It names the authentication method but contains no
+// ContextView is a context as the CLI prints it. It names the authentication method but contains no
 // credentials.
-type contextView struct {
+type ContextView struct {
 	Name    string `json:"name"`
 	Server  string `json:"server"`
 	By      string `json:"by"`
 	Current bool   `json:"current"`
 }
 
-func newContextView(f *contexts.File, c contexts.Context) contextView {
-	return contextView{c.Name, c.Server, authMethod(c), c.Name == f.CurrentContext}
+func newContextView(f *contexts.File, c contexts.Context) ContextView {
+	return ContextView{c.Name, c.Server, authMethod(c), c.Name == f.CurrentContext}
 }
 
 // options are the flags of radial login.
@@ -244,7 +244,7 @@ func contextCommand(open opener, show Show) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			all := []contextView{}
+			all := []ContextView{}
 			var rows [][]string
 			for _, c := range f.Contexts {
 				l := newContextView(f, c)

@@ -1,0 +1,70 @@
+package cli_test
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/radial-project/radial/internal/testenv/ankkatest"
+	"github.com/radial-project/radial/internal/testenv/clustertest"
+)
+
+func TestServicesAndWorkloadsAreNamedWatchedAndCompleted(t *testing.T) {
+	cluster := ankkatest.Start(t)
+	kubeconfig := filepath.Join(t.TempDir(), "kubeconfig")
+	clustertest.WriteKubeconfig(t, kubeconfig, cluster.Config)
+	s := newSession(t, func(server *exec.Cmd) {
+		server.Args = append(server.Args, "--kubeconfig", kubeconfig)
+		server.Env = append(os.Environ(), "ANKKA_CLOUD_PROVIDER=gcp", "ANKKA_CLOUD_ACCOUNT=acme", "ANKKA_CLOUD_LOCATION=eu",
+			"ANKKA_CLOUD_KMS_KEY=", "ANKKA_CLOUD_ACKNOWLEDGEMENT_BOUND=2m", "ANKKA_CLOUD_ROTATION_GRACE=1h", "ANKKA_OBJECT_STORAGE=cloud",
+			"ANKKA_PROJECT_SECRETS=cluster", "ANKKA_BACKUPS=cluster", "ANKKA_KEYRING=cluster", "ANKKA_OBJECT_STORAGE_NAME_PREFIX=acme")
+	})
+	s.write("web.yaml", "name: web\nservice:\n  image: registry.example.com/web:1\n")
+	s.run("organizations create acme")
+	projects := s.start("projects list -w")
+	projects.err.await("no projects")
+	s.run("projects create store -O acme")
+	projects.out.await(`^store `)
+
+	list := s.start("services list -p store -w -o wide")
+	list.err.await("no services")
+	s.run("services apply -f web.yaml -p store")
+	list.out.await(`RESTARTS.*\nweb `)
+	get := s.start(`services get web -p store -w -o jsonpath={.paused}{"\n"}`)
+	get.out.await("^false")
+	s.run("services pause web -p store")
+	get.out.await("^true")
+
+	namespace := cluster.Namespace(t, "completion")
+	job := &batchv1.CronJob{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "report"}}
+	job.Spec.Schedule = "@yearly"
+	job.Spec.JobTemplate.Spec.Template.Spec = corev1.PodSpec{
+		RestartPolicy: corev1.RestartPolicyNever, Containers: []corev1.Container{{Name: "main", Image: "registry.example.com/report:1"}},
+	}
+	if err := cluster.Admin.Create(t.Context(), job); err != nil {
+		t.Fatal(err)
+	}
+	for line, want := range map[string]string{
+		"organizations list -o name":                                                    "acme",
+		"projects list -o name":                                                         "store",
+		"services list -p store -o name":                                                "web",
+		"__complete projects list -O a":                                                 "acme",
+		"__complete services list -p s":                                                 "store",
+		"__complete services get -p store w":                                            "web",
+		"__complete wait --kubeconfig " + kubeconfig + " -n completion":                 namespace,
+		"__complete wait --kubeconfig " + kubeconfig + " -n " + namespace + " cronjob/": "cronjob/report",
+	} {
+		if got, _, _ := strings.Cut(s.run(line), "\n"); got != want {
+			t.Errorf("radial %s printed %q, want %q", line, got, want)
+		}
+	}
+
+	s.run("services delete web -p store --yes")
+	list.out.await(`^web +Deleted `)
+}

@@ -1,0 +1,99 @@
+package cli
+
+import "strings"
+
+// color is the parameter of the escape sequence that selects it. The zero value is the terminal's default.
+//
+// Colors are added last, to text that has been through [printable] and has been aligned. The only escape sequences
+// that reach a terminal are therefore those of this file and [eraseLine].
+type color string
+
+const (
+	red    color = "31"
+	green  color = "32"
+	yellow color = "33"
+)
+
+func (c color) paint(text string) string {
+	if c == "" || text == "" {
+		return text
+	}
+	return "\033[" + string(c) + "m" + text + "\033[0m"
+}
+
+// allowsColor reports whether the environment permits colors on a terminal. See https://no-color.org.
+func allowsColor(getenv func(string) string) bool {
+	return getenv("NO_COLOR") == "" && getenv("TERM") != "dumb"
+}
+
+// paintState colors the state that text starts with, such as Failed.
+func paintState(text string) string {
+	end := strings.IndexAny(text, " :\n")
+	if end < 0 {
+		end = len(text)
+	}
+	var c color
+	switch strings.ToLower(text[:end]) {
+	case "succeeded", "ready", "connected", "provisioned", "healthy":
+		c = green
+	case "failed", "canceled", "disconnected", "expired", "deleted", "error":
+		c = red
+	case "accepted", "updating", "provisioning", "deploying", "deleting", "running", "pending", "waiting", "updateinprogress",
+		"paused", "degraded", "warning":
+		c = yellow
+	}
+	return c.paint(text[:end]) + text[end:]
+}
+
+// isStateLabel reports whether the values of a column or a field are states.
+func isStateLabel(label string) bool {
+	return strings.EqualFold(label, "state") || strings.EqualFold(label, "status") || strings.EqualFold(label, "health")
+}
+
+// paintMessage colors the first word of an error, a warning or a line that reports a step of a deployment.
+func paintMessage(line string) string {
+	word, rest, _ := strings.Cut(line, " ")
+	if strings.HasSuffix(word, ":") || strings.HasPrefix(rest, " ") {
+		return paintState(line)
+	}
+	return line
+}
+
+// paintFields colors the states in lines of the form "State: Failed", and the labels of errors and warnings.
+func paintFields(text string) string {
+	var b strings.Builder
+	for line := range strings.Lines(text) {
+		label, rest, found := strings.Cut(line, ":")
+		switch value := strings.TrimLeft(rest, " "); {
+		case found && isStateLabel(label):
+			line = line[:len(line)-len(value)] + paintState(value)
+		case found && (strings.EqualFold(label, "error") || strings.EqualFold(label, "warning")):
+			line = paintState(line)
+		}
+		b.WriteString(line)
+	}
+	return b.String()
+}
+
+// paintLines colors each line of text as colorOf says, without the indentation.
+func paintLines(text string, colorOf func(line string) color) string {
+	var b strings.Builder
+	for line := range strings.Lines(text) {
+		content := strings.TrimSpace(line)
+		b.WriteString(strings.Replace(line, content, colorOf(content).paint(content), 1))
+	}
+	return b.String()
+}
+
+// differenceColor returns the color of a line that starts with the sign of a change.
+func differenceColor(line string) color {
+	switch sign, _, _ := strings.Cut(line, " "); sign {
+	case "+":
+		return green
+	case "-":
+		return red
+	case "~", "!", ">", "?":
+		return yellow
+	}
+	return ""
+}

@@ -1,0 +1,162 @@
+package cli
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/radial-project/radial/internal/core"
+)
+
+// watchPrinter prints what differs between the successive views of a command. It prints the items of a list one by
+// one, and any other view as a whole.
+type watchPrinter struct {
+	term *terminal
+	// shown holds the items of the last view, in order.
+	shown []watchItem
+	// layout is set if the views are lists in the format table.
+	layout *layout
+	// started is set after the first view, and printed after the first output.
+	started, printed bool
+}
+
+// watchItem is an item of a list, or a view that is not a list.
+type watchItem struct {
+	name string
+	data any
+	row  []string
+	// text is the item in the selected format. An item is printed again only if its text has changed.
+	text string
+}
+
+// print prints the items of v that are new or have changed, and then those that have gone.
+func (p *watchPrinter) print(ctx context.Context, v view) error {
+	items, err := p.items(v)
+	if err != nil {
+		return err
+	}
+	if !p.started && len(items) == 0 && p.layout != nil {
+		p.term.printLine(v.table.empty)
+	}
+	p.started = true
+	previous := map[string]string{}
+	for _, item := range p.shown {
+		previous[item.name] = item.text
+	}
+	var changed []watchItem
+	for _, item := range items {
+		if text, known := previous[item.name]; !known || text != item.text {
+			changed = append(changed, item)
+		}
+		delete(previous, item.name)
+	}
+	for _, item := range p.shown {
+		if _, gone := previous[item.name]; gone {
+			last, err := p.lastState(ctx, item, v.watch)
+			if err != nil {
+				return err
+			}
+			changed = append(changed, last...)
+		}
+	}
+	p.shown = items
+	return p.write(changed)
+}
+
+// printGone prints the deletion of everything that was shown.
+func (p *watchPrinter) printGone() (err error) {
+	gone := p.shown
+	p.shown = nil
+	for i, item := range gone {
+		if gone[i], err = p.deleted(item); err != nil {
+			return err
+		}
+	}
+	return p.write(gone)
+}
+
+func (p *watchPrinter) items(v view) (items []watchItem, err error) {
+	list, isList := itemsOf(v.data)
+	if !isList {
+		text, err := p.term.render(v)
+		return []watchItem{{name: nameOf(v.data), data: v.data, text: text}}, err
+	}
+	if p.layout == nil && !p.term.printsData() {
+		p.layout = v.table.layout(p.term.wide, p.term.colored)
+	}
+	for i, data := range list {
+		item := watchItem{name: nameOf(data), data: data}
+		if p.layout != nil {
+			item.row = p.layout.visible(v.table.rows[i])
+			item.text = strings.Join(item.row, "\x00")
+		} else if item.text, err = p.term.render(view{data: data}); err != nil {
+			return nil, err
+		}
+		items = append(items, item)
+	}
+	return items, nil
+}
+
+// lastState returns what to print for an item that has left the view: its deletion, its last change, or nothing.
+func (p *watchPrinter) lastState(ctx context.Context, item watchItem, hints watchHints) ([]watchItem, error) {
+	if hints.lookUp != nil {
+		switch v, err := hints.lookUp(ctx, item.name); {
+		case err == nil:
+			items, err := p.items(v)
+			return slices.DeleteFunc(items, func(now watchItem) bool { return now.text == item.text }), err
+		case !core.IsCode(err, core.CodeNotFound):
+			return nil, err
+		}
+	}
+	item, err := p.deleted(item)
+	return []watchItem{item}, err
+}
+
+// deleted marks the last state of an item as deleted.
+func (p *watchPrinter) deleted(item watchItem) (_ watchItem, err error) {
+	switch {
+	case p.layout != nil:
+		item.row = slices.Clone(item.row)
+		if i := slices.IndexFunc(p.layout.columns, isStateLabel); i >= 0 {
+			item.row[i] = "Deleted"
+		} else {
+			item.row[0] += " (deleted)"
+		}
+	case !p.term.printsData():
+		item.text, err = p.term.render(view{text: fields("Name", nameFromID(item.name), "State", "Deleted")})
+	case p.term.output != "name":
+		var raw []byte
+		if raw, err = json.Marshal(item.data); err == nil { // Every item is an object with at least one field.
+			item.text, err = p.term.render(view{data: json.RawMessage(fmt.Appendf(nil, `{"deleted":true,%s`, raw[1:]))})
+		}
+	}
+	return item, err
+}
+
+func (p *watchPrinter) write(items []watchItem) error {
+	var b strings.Builder
+	var rows [][]string
+	for _, item := range items {
+		switch {
+		case p.layout != nil && !p.printed:
+			rows = append(rows, p.layout.columns, item.row)
+		case p.layout != nil:
+			rows = append(rows, item.row)
+		case p.printed && p.term.output == "yaml":
+			b.WriteString("---\n" + item.text)
+		case p.printed && !p.term.printsData():
+			b.WriteString("\n" + item.text)
+		default:
+			b.WriteString(item.text)
+		}
+		p.printed = true
+	}
+	if p.layout != nil {
+		b.WriteString(p.layout.format(rows))
+	}
+	_, err := io.WriteString(p.term.Out, b.String())
+	return err
+}
