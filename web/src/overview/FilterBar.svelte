@@ -37,13 +37,23 @@
     };
   });
 
+  const ambiguous = $derived.by(() => {
+    const [seen, repeated] = [new Set<string>(), new Set<string>()];
+    for (const layer of ['application', 'environment'] as const) {
+      for (const name of choices[layer].map((id) => keyOf(`${layer} ${nameOf(id)}`))) {
+        (seen.has(name) ? repeated : seen).add(name);
+      }
+    }
+    return repeated;
+  });
+
   function labelOf(name: FilterName, value = ''): string {
     if (name === 'layer') return layerOf(value).title;
     if (name === 'health') return value === NOT_READY ? 'Not ready' : value;
     if (!isContainer(name)) return value;
     // Names are unique only within a resource group.
     const { name: own = nameOf(value), group } = graph.nodes.get(keyOf(value)) ?? {};
-    return group && group !== own ? `${own} (${group})` : own;
+    return group && ambiguous.has(keyOf(`${name} ${own}`)) ? `${own} (${group})` : own;
   }
 
   function set(changes: Filters, replace = false) {
@@ -71,12 +81,12 @@
       choices[name].find((value) => keyOf(value) === keyOf(filters[name])) ?? filters[name] ?? '',
     )}
     <select
-      class={{ expanded }}
+      class={{ expanded, chosen }}
       aria-label="Filter by {name}"
       value={chosen}
       onchange={(event) => set({ [name]: event.currentTarget.value })}
     >
-      <option value="">{name === 'health' ? 'Any health' : `All ${name}s`}</option>
+      <option value="">{chosen ? `Any ${name}` : filterTitles[name]}</option>
       {#each new Set([...choices[name], chosen].filter(Boolean)) as value (value)}
         <option {value}>{labelOf(name, value)}</option>
       {/each}
@@ -105,13 +115,24 @@
 
 <style>
   input {
-    flex: 1 1 140px;
+    flex: 1 1 110px;
     min-width: 0;
     max-width: 280px;
   }
   select {
-    width: 148px;
+    max-width: 130px;
+    field-sizing: content;
     text-overflow: ellipsis;
+  }
+  .chosen {
+    border-color: var(--accent);
+  }
+  input,
+  select,
+  .more {
+    height: 30px;
+    padding-inline: 6px;
+    font-size: 13px;
   }
   .more {
     display: none;
@@ -141,6 +162,7 @@
   }
   [role='search'] {
     flex: 1 1 100%;
+    gap: 6px;
   }
   @media (width < 700px) {
     .more {
@@ -152,6 +174,7 @@
     }
     select {
       flex: 1 1 40%;
+      max-width: 100%;
     }
     select:not(.expanded) {
       display: none;

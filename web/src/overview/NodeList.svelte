@@ -82,6 +82,9 @@
     display: block;
     font-weight: 400;
   }
+  thead th:nth-child(-n + 2) {
+    width: 26%;
+  }
   .link {
     min-height: 24px;
   }

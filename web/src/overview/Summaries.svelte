@@ -46,7 +46,10 @@
               <th scope="row"><a href={ofApplications ? href(filter) : environmentPage(node.id)}>{node.name}</a></th>
               <td class="state">
                 <Health value={node.health} />
-                {#if node.reason}<div><a href={href({ ...filter, health: NOT_READY })}>{node.reason}</a></div>{/if}
+                {#if node.reason}
+                  <div>{node.reason}</div>
+                  <div class="row"><a href={href({ ...filter, health: NOT_READY })}>Show what is not ready</a></div>
+                {/if}
               </td>
               {#if ofApplications}
                 <td data-label="Environment">

@@ -25,9 +25,7 @@
 
   const filtered = $derived(filterNodes(graph.nodes, filters));
   const unfiltered = $derived(!Object.values(filters).some(Boolean));
-  const unused = $derived(
-    [...graph.nodes.values()].every(({ layer }) => layer === 'environment'),
-  );
+  const unused = $derived([...graph.nodes.values()].every(({ layer }) => layer === 'environment'));
   const selected = $derived(keyOf(address.get('node')) || undefined);
   const list = $derived(address.get('view') === 'list');
   const narrow = new MediaQuery('(width < 900px)');
@@ -119,6 +117,8 @@
   }
   .views {
     display: flex;
+    height: 30px;
+    font-size: 13px;
   }
   .views :first-child {
     border-radius: 6px 0 0 6px;

@@ -1,5 +1,6 @@
 <!-- @component Shows why a node is not ready, from the node to the root cause, and the one thing to do. -->
 <script lang="ts">
+  import { nameOf } from '../api/client.ts';
   import type { Explanation } from '../api/types.gen.ts';
   import NodeLink from '../overview/NodeLink.svelte';
 
@@ -11,7 +12,7 @@
 {:else}
   <ol aria-label="Chain of causes">
     {#each explanation.chain as { id, kind, name, reason, message }, i (i)}
-      {const label = $derived(name ? `${kind} ${name}` : kind)}
+      {const label = $derived(`${nameOf(kind)} ${name ?? ''}`.trim())}
       <li>
         <strong>
           {#if id}<NodeLink {id} {label} />{:else}{label}{/if}

@@ -52,8 +52,6 @@
         <small><Time value={operation.startTime} /></small>
       </button>
       {#if operation === open}
-        {#if operation.error}<div class="notice error">{@render failure(operation.error)}</div>{/if}
-        <OperationLog operation={id} />
         {#if canRetry(operation)}
           <Action
             label="Retry"
@@ -76,6 +74,8 @@
             <p>The operation stops, and what it has done so far is not undone. You can retry it later.</p>
           </Action>
         {/if}
+        {#if operation.error}<div class="notice error">{@render failure(operation.error)}</div>{/if}
+        <OperationLog operation={id} />
       {/if}
     </li>
   {/each}
@@ -87,6 +87,7 @@
     gap: 8px;
     align-items: baseline;
     width: 100%;
+    margin-bottom: 2px;
     padding: 2px 4px;
     text-align: left;
     border: 0;
