@@ -40,24 +40,18 @@ const (
 // Run runs one command line and returns its exit code. args[0] is the program name; if it is kubectl-radial,
 // help texts use `kubectl radial`.
 func Run(ctx context.Context, args []string, getenv func(string) string, streams IOStreams) int {
-	colored := allowsColor(getenv)
-	streams.Err = printableWriter{to: streams.Err, colored: colored && streams.Terminal}
-	streams.Terminal = streams.Terminal && getenv("TERM") != "dumb" // A dumb terminal cannot erase a line.
-	if filepath.Base(args[0]) == "kubectl_complete-radial" {        // kubectl runs this program to complete kubectl radial.
+	if filepath.Base(args[0]) == "kubectl_complete-radial" { // kubectl runs this program to complete kubectl radial.
 		args = append([]string{"kubectl-radial", cobra.ShellCompRequestCmd}, args[1:]...)
 	}
 	f := newFactory(streams, getenv)
-	f.term.colored, f.term.interrupted = colored && streams.OutTerminal, ctx.Done()
-	if streams.Interactive {
-		f.term.In = interruptibleReader{from: streams.In, term: f.term}
-	}
+	f.term.adapt(ctx, getenv)
 	defer f.close()
 	o := &rootOptions{args: args}
 	root := rootCommand(f, o)
 	root.SetArgs(args[1:])
-	root.SetIn(streams.In)
-	root.SetOut(streams.Out)
-	root.SetErr(streams.Err)
+	root.SetIn(f.term.In)
+	root.SetOut(f.term.Out)
+	root.SetErr(f.term.Err)
 	command, err := root.ExecuteContextC(ctx)
 	switch {
 	case err == nil:

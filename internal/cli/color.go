@@ -21,11 +21,6 @@ func (c color) paint(text string) string {
 	return "\033[" + string(c) + "m" + text + "\033[0m"
 }
 
-// allowsColor reports whether the environment permits colors on a terminal. See https://no-color.org.
-func allowsColor(getenv func(string) string) bool {
-	return getenv("NO_COLOR") == "" && getenv("TERM") != "dumb"
-}
-
 // paintState colors the state that text starts with, such as Failed.
 func paintState(text string) string {
 	end := strings.IndexAny(text, " :\n")
@@ -59,7 +54,8 @@ func paintMessage(line string) string {
 	return line
 }
 
-// paintFields colors the states in lines of the form "State: Failed", and the labels of errors and warnings.
+// paintFields colors the states in lines of the form "State: Failed", the labels of errors and warnings, and verdicts
+// such as "web is not ready:".
 func paintFields(text string) string {
 	var b strings.Builder
 	for line := range strings.Lines(text) {
@@ -69,6 +65,10 @@ func paintFields(text string) string {
 			line = line[:len(line)-len(value)] + paintState(value)
 		case found && (strings.EqualFold(label, "error") || strings.EqualFold(label, "warning")):
 			line = paintState(line)
+		case found && strings.HasSuffix(label, " is ready"):
+			line = green.paint(label) + ":" + rest
+		case found && strings.HasSuffix(label, " is not ready"):
+			line = red.paint(label) + ":" + rest
 		}
 		b.WriteString(line)
 	}

@@ -225,7 +225,11 @@ func completeSecrets(ctx context.Context, r completionRequest) ([]string, error)
 }
 
 func (r completionRequest) cluster() *kubernetesFlags {
-	return &kubernetesFlags{kubeconfig: r.flag("kubeconfig"), context: r.flag("kube-context"), namespace: r.flag("namespace")}
+	cluster := &kubernetesFlags{kubeconfig: r.flag("kubeconfig"), context: r.flag("kube-context")}
+	if name := r.command.Name(); name == "why" || name == "doctor" {
+		cluster.preferDevelopmentCluster(r.factory)
+	}
+	return cluster
 }
 
 func completeKubeContexts(_ context.Context, r completionRequest) ([]string, error) {

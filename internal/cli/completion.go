@@ -147,6 +147,7 @@ func argumentCompleters() map[string]completer {
 		{"services get, services delete, services pause, services resume, services restart", positions(completeServices)},
 		{"stack show, stack apply, stack what-if, stack export, stack delete", positions(completeStacks)},
 		{"wait", completeTargets("operation")},
+		{"why", positions(completeTargets("pod", "service"))},
 	} {
 		for path := range strings.SplitSeq(entry.paths, ", ") {
 			byPath[path] = entry.complete

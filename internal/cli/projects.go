@@ -134,7 +134,8 @@ func projectsGet(f *factory) *cobra.Command {
 				}
 			}
 			return f.term.show(view{data: p, text: fields("Project", p.ID, "Name", p.DisplayName, "Organization", p.Organization,
-				"Namespace", p.Namespace, "Status", p.status(), "Detail", detail, "Secrets", strings.Join(names, ", "), "Backups", backups)})
+				"Namespace", p.Namespace, "Status", p.status(), "Detail", detail, "Secrets", strings.Join(names, ", "), "Backups", backups),
+				watch: watchHints{project: p.ID}})
 		},
 	}
 }

@@ -251,7 +251,8 @@ func servicesList(f *factory) *cobra.Command {
 				t.add(v.Name, v.status(), v.instances(), strconv.FormatInt(v.Generation, 10), v.Spec.Image, v.detail(),
 					strconv.FormatInt(v.Restarts, 10), v.storage())
 			}
-			return showList(f.term, list.Value, t, "The project has no services. Create one with radial services apply.")
+			t.empty = "The project has no services. Create one with radial services apply."
+			return f.term.show(view{data: orEmpty(list.Value), table: t, watch: watchHints{project: project}})
 		},
 	}
 	projectFlag(f, c, &project, "service")

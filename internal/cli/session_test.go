@@ -26,9 +26,9 @@ type session struct {
 	configure []func(*exec.Cmd)
 }
 
-func newSession(t *testing.T, configure ...func(*exec.Cmd)) *session {
+func newSession(t *testing.T) *session {
 	t.Parallel()
-	s := &session{t: t, dir: t.TempDir(), configure: configure}
+	s := &session{t: t, dir: t.TempDir()}
 	s.startServer()
 	t.Cleanup(func() { s.stopServer() })
 	s.run("group create default")

@@ -46,6 +46,18 @@ type terminal struct {
 	mu sync.Mutex
 }
 
+// adapt applies the user's settings for colors and progress, makes standard error printable, and lets ctx end a prompt.
+func (term *terminal) adapt(ctx context.Context, getenv func(string) string) {
+	dumb := getenv("TERM") == "dumb"
+	colored := !dumb && getenv("NO_COLOR") == ""
+	term.Terminal = term.Terminal && !dumb // A dumb terminal cannot erase a line.
+	term.colored = colored && term.OutTerminal
+	term.Err = printableWriter{to: term.Err, colored: colored && term.Terminal}
+	if term.Interactive {
+		term.In, term.interrupted = interruptibleReader{from: term.In, term: term}, ctx.Done()
+	}
+}
+
 // eraseLine moves the cursor to the start of the line and clears the line.
 const eraseLine = "\r\033[K"
 

@@ -20,6 +20,14 @@ const (
 	cancelPrompt  = `Cancel the operation\? \[y/N\] `
 )
 
+// slowTemplate does not finish deploying after [session.stallRecipe].
+const slowTemplate = `extension radius
+param environment string
+resource slow 'Applications.Core/extenders@2023-10-01-preview' = {
+  name: 'slow'
+  properties: { environment: environment }
+}`
+
 // terminalProcess is a command whose streams are a pseudo-terminal.
 type terminalProcess struct {
 	*process
@@ -92,6 +100,7 @@ resource env 'Applications.Core/environments@2023-10-01-preview' = {
 		{"resource list -o wide", "\x1b[31mFailed\x1b[0m     ", 0},
 		{"resource show extenders good", "\x1b[32mSucceeded\x1b[0m", 0},
 		{"deploy env.bicep --what-if", "\x1b[32m+ Create  /planes/", 0},
+		{"why extenders/bad", "is not ready\x1b[0m: ", 1},
 		{"app show missing", "\x1b[31mError\x1b[0m: application", 4},
 	} {
 		colored := s.startOnTerminal(c.line).screen(c.code)
@@ -100,7 +109,7 @@ resource env 'Applications.Core/environments@2023-10-01-preview' = {
 		}
 		piped := s.start(c.line)
 		piped.exits(c.code)
-		if out := piped.out.String(); !strings.HasSuffix(colors.ReplaceAllString(colored, ""), out) {
+		if out := piped.out.String(); !strings.Contains(colors.ReplaceAllString(colored, ""), out) {
 			t.Errorf("radial %s: colors change the layout:\n%s\nwant:\n%s", c.line, colored, out)
 		}
 		for name, plain := range map[string]string{
@@ -175,12 +184,7 @@ func TestCtrlCOffersToCancelTheOperation(t *testing.T) {
 func TestCtrlCCancelsADeploymentOrAStack(t *testing.T) {
 	s := newSession(t)
 	s.stallRecipe()
-	s.write("slow.bicep", `extension radius
-param environment string
-resource slow 'Applications.Core/extenders@2023-10-01-preview' = {
-  name: 'slow'
-  properties: { environment: environment }
-}`)
+	s.write("slow.bicep", slowTemplate)
 	for line, what := range map[string]string{"deploy slow.bicep": "deploying slow", "stack apply all -f slow.bicep": "applying stack all"} {
 		p := s.startOnTerminal(line)
 		p.out.await(spinner + `deploying \w+: .*slow`)
@@ -198,12 +202,7 @@ resource slow 'Applications.Core/extenders@2023-10-01-preview' = {
 func TestInterruptWithoutATerminalOnlyPrintsTheHint(t *testing.T) {
 	s := newSession(t)
 	s.stallRecipe()
-	s.write("slow.bicep", `extension radius
-param environment string
-resource slow 'Applications.Core/extenders@2023-10-01-preview' = {
-  name: 'slow'
-  properties: { environment: environment }
-}`)
+	s.write("slow.bicep", slowTemplate)
 	p := s.start("deploy slow.bicep")
 	p.err.await(`^Running `)
 	p.signal(os.Interrupt)

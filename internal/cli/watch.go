@@ -13,7 +13,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/radial-project/radial/api/ankka/v1alpha1"
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
 )
@@ -26,6 +28,8 @@ type watchHints struct {
 	lookUp func(ctx context.Context, name string) (view, error)
 	// follow calls changed after each change until it fails. It serves users whom the change stream leaves out.
 	follow func(ctx context.Context, changed func()) error
+	// project, if set, owns what the view shows. Its members can read it, but need a role to see it in the change stream.
+	project string
 }
 
 // addWatchFlag adds --watch, which runs the command again after changes and prints what differs.
@@ -91,6 +95,9 @@ var watchBackoff = core.Backoff{Initial: 200 * time.Millisecond, Max: 10 * time.
 // watch returns nil when it is interrupted, and when the timeout expires while the output is current.
 func (w *watcher) watch(ctx context.Context) error {
 	first, err := w.read() // A missing object or an unreachable server is reported at once.
+	if err == nil && first.watch.project != "" {
+		err = w.checkRole(ctx, v1alpha1.Namespace(first.watch.project))
+	}
 	if err == nil {
 		err = w.printer.print(ctx, first)
 	}
@@ -109,6 +116,15 @@ func (w *watcher) watch(ctx context.Context) error {
 		return context.Cause(watching)
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
 		return w.outage
+	}
+	return nil
+}
+
+// checkRole fails if the change stream would leave out a resource group, so that the watch would stay silent.
+func (w *watcher) checkRole(ctx context.Context, group string) error {
+	if _, _, err := w.cp.api.Get(ctx, core.GroupID(group), setup.GroupVersion); core.IsCode(err, core.CodeForbidden) {
+		return fmt.Errorf("--watch needs the role Reader in group %s: ask an administrator for it, "+
+			"or watch one service with radial services get NAME --watch", group)
 	}
 	return nil
 }

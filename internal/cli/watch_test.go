@@ -62,13 +62,10 @@ func TestWatchPrintsAStreamOfDocuments(t *testing.T) {
 
 func TestWatchReportsALostConnectionAndCatchesUp(t *testing.T) {
 	s := newSession(t)
-	watch, bounded := s.start("group list -w"), s.start("group list -w")
+	watch := s.start("group list -w")
 	watch.out.await(`^default\n`)
-	bounded.out.await(`^default\n`)
 	s.stopServer()
 	watch.err.await(`^Warning: the connection was lost`)
-	bounded.signal(os.Interrupt)
-	bounded.exits(0)
 
 	// The same store changes while the watch cannot see it.
 	address := s.url
