@@ -521,6 +521,7 @@ func TestOperatorStatusAppearsInServiceAndGraph(t *testing.T) {
 			t.Errorf("the graph has no edge from %s to %s: %s", e[0], e[1], a.raw)
 		}
 	}
+	h.checkTopology(name, hasEdge)
 	// The ARM API returns the same graph and lists the bucket like any other resource.
 	project := "/planes/radius/local/resourceGroups/ankka-" + name + "/providers/Radial.Services/projects/" + name
 	h.want(200, "root", "POST", project+"/getGraph"+version, `{}`, "credentials/reports")
