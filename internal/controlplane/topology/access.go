@@ -69,7 +69,10 @@ func (h *Hub) MayInspect(ctx context.Context, id core.ID) (bool, error) {
 	case err != nil || r.plane:
 		return r.plane, err
 	case isResource(id):
-		return r.mayRead(id), nil // A role that covers a resource also covers the id of its recipe.
+		if len(id.Types) > 1 && strings.HasSuffix(id.Key(), recipeSuffix) {
+			id.Types = id.Types[:len(id.Types)-1]
+		}
+		return r.mayRead(id), nil
 	}
 	m, release, err := h.acquire(ctx)
 	if err != nil {

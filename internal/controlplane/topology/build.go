@@ -184,7 +184,7 @@ func (b builder) recipe(r *record) *node {
 		h = progressing("It is running.")
 	case r.recipe.failed:
 		h = failed("Its last run failed.")
-	case r.recipe.path == "" && r.status.value != arm.HealthReady:
+	case r.recipe.name == "" && r.status.value != arm.HealthReady:
 		h = unknown("It has not completed a run.")
 	}
 	h.detail = r.recipe.path

@@ -191,12 +191,15 @@ func (r *record) hostKey(name string) string {
 
 // publicPath returns the path of a template without the parts of a URL that can hold a credential.
 func publicPath(path string) string {
+	path, query, _ := strings.Cut(path, "?")
+	if strings.Contains(query, "@") {
+		return "" // The question mark may be part of a password.
+	}
 	if scheme, rest, ok := strings.Cut(path, "://"); ok {
 		if i := strings.LastIndexByte(rest, '@'); i >= 0 && !strings.HasPrefix(rest[i:], "@sha256:") {
 			path = scheme + "://" + rest[i+1:]
 		}
 	}
-	path, _, _ = strings.Cut(path, "?")
 	return v1alpha1.Clean(path)
 }
 
