@@ -1,0 +1,244 @@
+package main
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/test/fault/plane"
+)
+
+const (
+	openDashboards  = 200
+	writesPerSecond = 100
+	// dashboardResources is the size of the store under load. Each resource has one object.
+	dashboardResources = 1000
+	loadSeconds        = 10
+)
+
+// dashboards measures the topology stream: what many viewers cost the server, and how soon a change reaches one.
+func (b *bench) dashboards() error {
+	cs, err := b.freshCluster()
+	if err != nil {
+		return err
+	}
+	if err := b.clusterToStream(cs); err != nil {
+		return err
+	}
+	without, err := b.costOfLoad(0)
+	if err != nil {
+		return err
+	}
+	with, err := b.costOfLoad(openDashboards)
+	if err != nil {
+		return err
+	}
+	name := fmt.Sprintf("%d topology streams at %d writes a second", openDashboards, writesPerSecond)
+	b.add(result{Name: name + ", additional memory", Value: with.memory - without.memory, Unit: "MB"}.atMost(20))
+	b.add(result{Name: name + ", additional CPU", Value: with.cpu - without.cpu, Unit: "%"}.atMost(25))
+	b.add(result{Name: name + ", achieved rate", Value: with.rate, Unit: "/s", Baseline: without.rate, BaselineName: "without streams"}.
+		atLeast(writesPerSecond * .95))
+	return b.writeToStream()
+}
+
+// startViewedServer starts a server that has n resources and watches the developer-mode cluster.
+func (b *bench) startViewedServer(name string, n int) (*process, error) {
+	path := filepath.Join(b.dir, "dashboards-"+name+".db")
+	if err := populateStore(b.ctx, path, n); err != nil {
+		return nil, err
+	}
+	return b.startServer(path, "--kubeconfig", filepath.Join(b.stateDir(), "kubeconfig"))
+}
+
+// loadCost holds the peak of resident megabytes, the percentage of a core and the writes per second.
+type loadCost struct{ memory, cpu, rate float64 }
+
+// costOfLoad measures a new server under steady writes. It fails unless every stream delivers the last write.
+func (b *bench) costOfLoad(streams int) (cost loadCost, err error) {
+	p, err := b.startViewedServer(fmt.Sprint("load-", streams), dashboardResources)
+	if err != nil {
+		return cost, err
+	}
+	defer p.Terminate()
+	ctx, cancel := context.WithTimeout(b.ctx, 5*time.Minute)
+	defer cancel()
+	var readers errgroup.Group
+	for range streams {
+		s, err := openTopology(ctx, p.Base)
+		if err != nil {
+			return cost, err
+		}
+		readers.Go(func() error { return s.skipTo(`"name":"last0"`) })
+	}
+	if err := p.writeSteadily(ctx, 2); err != nil {
+		return cost, err
+	}
+	before, err := p.cpuTime()
+	if err != nil {
+		return cost, err
+	}
+	start := time.Now()
+	if err := p.writeSteadily(ctx, loadSeconds); err != nil {
+		return cost, err
+	}
+	took := time.Since(start)
+	after, err := p.cpuTime()
+	if err != nil {
+		return cost, err
+	}
+	cost.cpu, cost.rate = 100*(after-before)/milliseconds(took), loadSeconds*writesPerSecond/took.Seconds()
+	if cost.memory, err = p.memory("VmHWM"); err != nil {
+		return cost, err
+	}
+	if err := p.Do(ctx, http.MethodPut, notePath("last", 0), body); err != nil {
+		return cost, err
+	}
+	return cost, readers.Wait()
+}
+
+// writeSteadily updates a different resource with each write of a second, so that no change replaces another.
+func (p *process) writeSteadily(ctx context.Context, seconds int) error {
+	start := time.Now()
+	return parallel(seconds*writesPerSecond, 16, func(i int) error {
+		if err := core.Sleep(ctx, time.Until(start.Add(time.Duration(i)*time.Second/writesPerSecond))); err != nil {
+			return err
+		}
+		return p.Do(ctx, http.MethodPut, notePath("live", i%writesPerSecond),
+			fmt.Sprintf(`{"properties":{"text":"%d","application":%q}}`, time.Now().UnixNano(), plane.App))
+	})
+}
+
+// writeToStream measures the first snapshot of a large graph, and the time from a write to its node in the stream.
+func (b *bench) writeToStream() error {
+	p, err := b.startViewedServer("large", graphGoalSize)
+	if err != nil {
+		return err
+	}
+	defer p.Terminate()
+	ctx, cancel := context.WithTimeout(b.ctx, 5*time.Minute)
+	defer cancel()
+	start := time.Now()
+	s, err := openTopology(ctx, p.Base)
+	if err != nil {
+		return err
+	}
+	b.add(result{Name: fmt.Sprintf("first topology snapshot of %d resources", graphGoalSize), Value: milliseconds(time.Since(start)), Unit: "ms"})
+	var times []float64
+	for i := range 20 {
+		time.Sleep(50 * time.Millisecond) // The pause makes each write a lone change.
+		start := time.Now()
+		if _, err := p.Send(ctx, http.MethodPut, notePath("lone", i), body); err != nil {
+			return err
+		}
+		if err := s.skipTo(fmt.Sprintf(`"name":"lone%d"`, i)); err != nil {
+			return err
+		}
+		times = append(times, milliseconds(time.Since(start)))
+	}
+	b.add(result{
+		Name: fmt.Sprintf("write to topology stream with %d resources, p50", graphGoalSize), Value: quantile(times, .5), Unit: "ms",
+	}.atMost(100))
+	return nil
+}
+
+// clusterToStream lets the pod of an adopted Deployment crash and recover, and measures how soon the stream shows each.
+func (b *bench) clusterToStream(cs cluster) error {
+	ctx, cancel := context.WithTimeout(b.ctx, 5*time.Minute)
+	defer cancel()
+	url, err := os.ReadFile(filepath.Join(b.stateDir(), "server.ready"))
+	if err != nil {
+		return err
+	}
+	s, err := openTopology(ctx, strings.TrimSpace(string(url)))
+	if err != nil {
+		return err
+	}
+	w := workloads{cluster: cs, namespace: "dashboards", connected: true}
+	if _, err := w.createAll(ctx, 1); err != nil {
+		return err
+	}
+	if err := s.awaitWorkload(arm.HealthReady); err != nil {
+		return err
+	}
+	pods, err := cs.CoreV1().Pods(w.namespace).List(ctx, metav1.ListOptions{})
+	if err != nil || len(pods.Items) != 1 {
+		return fmt.Errorf("cannot find the pod of the Deployment: %w", err)
+	}
+	var times []float64
+	for i := range 10 {
+		fate, health := `"crash"`, arm.HealthFailed
+		if i%2 == 1 {
+			fate, health = `null`, arm.HealthReady
+		}
+		start, patch := time.Now(), []byte(`{"metadata":{"annotations":{"fakenode/fate":`+fate+`}}}`)
+		if _, err := cs.CoreV1().Pods(w.namespace).Patch(ctx, pods.Items[0].Name, types.MergePatchType, patch, metav1.PatchOptions{}); err != nil {
+			return err
+		}
+		if err := s.awaitWorkload(health); err != nil {
+			return err
+		}
+		times = append(times, milliseconds(time.Since(start)))
+	}
+	b.add(result{Name: "crash or recovery of a pod to topology stream, max", Value: slices.Max(times), Unit: "ms"}.atMost(1000))
+	return nil
+}
+
+// topologyStream is an open stream, which ends with the context that opened it.
+type topologyStream struct{ *bufio.Scanner }
+
+// openTopology returns a stream whose snapshot has been read.
+func openTopology(ctx context.Context, server string) (topologyStream, error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, server+arm.TopologyPath, nil)
+	if err != nil {
+		return topologyStream{}, err
+	}
+	response, err := http.DefaultClient.Do(request)
+	if err != nil {
+		return topologyStream{}, err
+	}
+	s := topologyStream{bufio.NewScanner(response.Body)}
+	s.Buffer(nil, 16<<20)
+	return s, s.skipTo(`"synced":true`)
+}
+
+// skipTo reads up to a line that contains text. It decodes nothing, which leaves the CPU to the server.
+func (s topologyStream) skipTo(text string) error {
+	for s.Scan() {
+		if bytes.Contains(s.Bytes(), []byte(text)) {
+			return nil
+		}
+	}
+	return fmt.Errorf("the topology stream ended before %s: %w", text, s.Err())
+}
+
+// awaitWorkload reads until a registered workload has a health.
+func (s topologyStream) awaitWorkload(health string) error {
+	for {
+		if err := s.skipTo(arm.LayerWorkload); err != nil {
+			return err
+		}
+		var e arm.TopologyEvent
+		if err := json.Unmarshal(s.Bytes(), &e); err != nil {
+			return err
+		}
+		if slices.ContainsFunc(e.Nodes, func(n arm.TopologyNode) bool {
+			return n.Layer == arm.LayerWorkload && n.Resource != "" && n.Health == health
+		}) {
+			return nil
+		}
+	}
+}
