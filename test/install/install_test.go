@@ -35,7 +35,9 @@ func TestModuleIsUsableFromABareRepository(t *testing.T) {
 		}
 		run(t, bin, "go", args...)
 		for _, program := range programs {
-			if got := run(t, bin, filepath.Join(bin, filepath.Base(program)), "--version"); !strings.HasSuffix(got, revision) {
+			got := run(t, bin, filepath.Join(bin, filepath.Base(program)), "--version")
+			// The scripted provider reports a fixed version, which is part of the statuses that tests compare.
+			if !strings.HasSuffix(got, revision) && !strings.HasSuffix(program, "-scripted") {
 				t.Errorf("%s --version prints %q, want revision %s", program, got, revision)
 			}
 		}
