@@ -75,6 +75,7 @@ export class Field {
 
   addEntry(): Field {
     const schema = this.kind === 'array' ? this.schema.items : this.schema.additionalProperties;
+    // A default does not stand in for an entry that the user has added.
     const entry = new Field({ default: undefined, allOf: [schema].filter(isObject) }, this.root, '', true, this);
     entry.emptyIsValue = !entry.sensitive;
     this.open();

@@ -20,7 +20,7 @@ export function isObject(value: unknown): value is JsonObject {
   return typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof ExactNumber);
 }
 
-const SPACE = /[\s]+|\/\/[^\r\n]*|\/\*[^]*?\*\//y;
+const SPACE = /\s+|\/\/[^\r\n]*|\/\*[^]*?\*\//y;
 const STRING = /"[^"\\]*(?:\\[^][^"\\]*)*"/y;
 const LITERAL = /true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][-+]?\d+)?/y;
 const MAX_DEPTH = 700;

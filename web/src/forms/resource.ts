@@ -5,6 +5,9 @@ import { formatYaml } from './yaml.ts';
 /** The form has pickers for these properties, or the server sets them. */
 const NOT_FIELDS = ['environment', 'application', 'recipe', 'status', 'provisioningState'];
 
+/** A Recipe can refer to these environments by name. */
+const DEFAULT_ENVIRONMENTS = /^.*\/resourceGroups\/default\/providers\/Applications\.Core\/environments\//i;
+
 /** Returns the schema of the form for a type. The properties of a top-level oneOf or anyOf become optional fields. */
 export function formSchema(root: Schema): Schema {
   const resolved = resolve(root, root);
@@ -25,7 +28,8 @@ export function formSchema(root: Schema): Schema {
   }
   for (const name of NOT_FIELDS) properties.delete(name);
   const { required, additionalProperties = !resolved.properties && !branches.size } = resolved;
-  return { type: 'object', properties: Object.fromEntries(properties), required, additionalProperties };
+  const fields = Object.fromEntries(properties);
+  return { type: 'object', properties: fields, required, additionalProperties, [SENSITIVE]: resolved[SENSITIVE] };
 }
 
 /** What the user has chosen in the form of a type. */
@@ -52,7 +56,7 @@ export function recipeManifest(r: ResourceRequest): string {
   const parameters = { ...r.recipeParameters, ...r.properties };
   const spec = {
     type: r.type,
-    environment: r.environment || undefined,
+    environment: r.environment.replace(DEFAULT_ENVIRONMENTS, '') || undefined,
     application: r.application || undefined,
     recipe: r.recipe || undefined,
     parameters: Object.keys(parameters).length ? parameters : undefined,

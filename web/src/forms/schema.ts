@@ -66,6 +66,7 @@ function combine(keyword: string, a: unknown, b: unknown): unknown {
     return (a as unknown[]).filter((x) => (b as unknown[]).some((y) => formatJson(x) === formatJson(y)));
   if (keyword.startsWith('min')) return compare(a as Limit, b as Limit) > 0 ? a : b;
   if (keyword.startsWith('max')) return compare(a as Limit, b as Limit) < 0 ? a : b;
+  if (keyword === 'additionalProperties' && !(a && b)) return false;
   if (keyword === 'items' || keyword === 'additionalProperties') return { allOf: [a, b].filter(isObject) };
   if (keyword !== 'properties') return a;
   const merged = new Map(Object.entries(a as object));

@@ -31,7 +31,6 @@
   .frame {
     width: 100%;
     max-width: 1280px;
-    margin: 0 auto;
     overflow-wrap: anywhere;
   }
   h1 {

@@ -18,7 +18,7 @@
 
   const PAGE_SIZE = 50;
   let ownPage = $state(1);
-  const filter = $derived(text ? address.get('filter') : '');
+  const filter = $derived(text ? address.get('text') : '');
   const matching = $derived.by(() => {
     const words = filter.toLowerCase().split(/\s+/).filter(Boolean);
     if (!words.length) return rows;
@@ -44,7 +44,7 @@
       aria-label="Filter {label.toLowerCase()}"
       placeholder="Filter {label.toLowerCase()}"
       value={filter}
-      oninput={(event) => address.update({ filter: event.currentTarget.value, p: undefined }, true)}
+      oninput={(event) => address.update({ text: event.currentTarget.value, p: undefined }, true)}
     />
     <span class="muted" role="status">
       {filter ? `${matching.length} of ${rows.length}` : `${rows.length} in total`}
@@ -101,6 +101,14 @@
   }
   table :global(td) {
     min-width: 110px;
+  }
+  @media (width >= 900px) {
+    table :global(td) {
+      min-width: 140px;
+    }
+    table :global(td:first-child) {
+      min-width: 280px;
+    }
   }
   table :global(small) {
     display: block;

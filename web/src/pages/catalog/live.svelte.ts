@@ -76,7 +76,7 @@ export function live<T>(read: (signal: AbortSignal) => Promise<T>, ids: RegExp |
       listeners.delete(listener);
       if (listeners.size) return;
       stop?.();
-      stop = undefined;
+      [stop, changes.refusal] = [undefined, ''];
     };
   });
 

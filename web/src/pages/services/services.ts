@@ -26,7 +26,6 @@ export interface Service extends WireService {
     storageCredential?: Part & {
       secretName?: string;
       generation?: number;
-      requestedGeneration?: number;
       reportedAt?: string;
     };
   };

@@ -22,7 +22,7 @@
   <nav class="row" aria-label="Views of the type">
     {#each Object.entries(tabs) as [name, title] (name)}
       <a
-        href={address.with({ tab: name, filter: undefined, p: undefined })}
+        href={address.with({ tab: name, text: undefined, p: undefined })}
         aria-current={name === tab ? 'page' : undefined}
       >
         {title}
