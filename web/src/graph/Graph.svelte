@@ -1,23 +1,212 @@
-<!-- @component The picture of a topology. It fills its parent. -->
+<!-- @component The picture of a topology. It fills its parent. The page and the web component share it. -->
 <script lang="ts">
-  import type { TopologyNode } from '../api/types.gen.ts';
-  import Health from '../components/Health.svelte';
+  import { tick, untrack } from 'svelte';
+  import { Camera } from './camera.svelte.ts';
+  import { engine } from './engine.ts';
+  import { neighbor, type Point } from './geometry.ts';
+  import './graph.css';
+  import { HEADER, layOut, type Layout, type PlacedBox } from './layout.ts';
+  import { pathOf } from './path.ts';
+  import { ALL, FOLD_ABOVE, isFolded, pictureOf, sameStructure, type Box, type Nodes } from './picture.ts';
+  import { Refiner } from './refine.ts';
+  import { placesOf, setScene } from './scene.ts';
+  import Surface from './Surface.svelte';
 
   interface Props {
-    nodes: ReadonlyMap<string, TopologyNode>;
+    /** The nodes by keyOf(id), with their derived health. */
+    nodes: Nodes;
     selected?: string;
     onselect: (key: string | undefined) => void;
+    /** The keys of the open folds. Without `onunfold`, the graph remembers them itself. */
     unfolded?: string[];
     onunfold?: (keys: string[]) => void;
   }
-  let { nodes, selected, onselect }: Props = $props();
+  let { nodes, selected, onselect, unfolded = [], onunfold = (keys) => (unfolded = keys) }: Props = $props();
+
+  /** The most nodes of the selected path that are taken out of their folds. */
+  const MAX_REVEALED = 24;
+  /** A draft is shown if the engine takes longer than this. Otherwise the boxes would move twice. */
+  const PATIENCE_MS = 150;
+  const directions: Record<string, Point> = {
+    ArrowLeft: { x: -1, y: 0 },
+    ArrowRight: { x: 1, y: 0 },
+    ArrowUp: { x: 0, y: -1 },
+    ArrowDown: { x: 0, y: 1 },
+  };
+  const camera = new Camera();
+  const refiner = new Refiner(engine);
+  let root: HTMLElement;
+
+  // Each of these values stays the same while only health changes, so the layout and the viewport do too.
+  let latest: Nodes | undefined;
+  const structure = $derived((latest = latest && sameStructure(latest, nodes) ? latest : nodes));
+  const selection = $derived(selected);
+  const path = $derived(pathOf(structure, selection));
+  const open = $derived(JSON.stringify(unfolded));
+  const folded = $derived(isFolded(structure, unfolded));
+  const revealed = $derived(folded ? [...path].slice(0, MAX_REVEALED) : undefined);
+  const picture = $derived(pictureOf(structure, JSON.parse(open), revealed));
+
+  let layout: Layout = $state.raw(layOut(pictureOf(new Map())));
+  /** `fallback` means that the layout is final, but that the engine has failed or could not be loaded. */
+  let stage: 'draft' | 'final' | 'fallback' = $state('draft');
+  $effect.pre(() => {
+    const draft = refiner.draft(picture);
+    const outdated = new AbortController();
+    const finish = (result: Layout) => {
+      if (outdated.signal.aborted) return;
+      clearTimeout(timer);
+      [layout, stage] = [result, refiner.failures ? 'fallback' : 'final'];
+    };
+    const timer = setTimeout(() => (layout = draft), PATIENCE_MS);
+    if (refiner.isFinal(draft)) return finish(draft);
+    // A stream of changes must not postpone the picture for ever, so only a final layout is worth waiting on.
+    if (!engine.ready || untrack(() => stage) === 'draft') layout = draft;
+    stage = 'draft';
+    void refiner.refine(picture, draft, outdated.signal).then(finish);
+    return () => {
+      outdated.abort();
+      clearTimeout(timer);
+    };
+  });
+
+  const highlighted = $derived.by(() => {
+    const folds = picture.boxes.filter(({ fold }) => path.size && fold?.members.some((key) => path.has(key)));
+    return new Set([...path, ...folds.map(({ key }) => key)]);
+  });
+  const places = $derived(placesOf(nodes));
+  let focused: string | undefined = $state();
+  $effect.pre(() => {
+    if (selection) focused = selection;
+  });
+  const active = $derived(focused && layout.boxes.has(focused) ? focused : layout.boxes.keys().next().value);
+
+  setScene({
+    get nodes() {
+      return nodes;
+    },
+    get selected() {
+      return selection;
+    },
+    get path() {
+      return highlighted;
+    },
+    get active() {
+      return active;
+    },
+    get places() {
+      return places;
+    },
+    activate,
+    focused(box) {
+      focused = box.key;
+      const target = layout.boxes.get(box.key);
+      if (target && root.querySelector(':focus-visible')) camera.reveal(titleOf(target));
+    },
+  });
+
+  /** The members of the fold that was opened last, which the camera shows until something else is chosen. */
+  let opened: { key: string; members: Set<string>; focus: boolean } | undefined;
+  let shown: { layout: Layout; selection?: string } | undefined;
+  $effect.pre(() => {
+    if (!camera.width || !camera.height) return;
+    const before = shown;
+    shown = { layout, selection };
+    untrack(() => {
+      if (selection && selection !== before?.selection) [camera.manual, opened] = [false, undefined];
+      if (before && camera.manual && (before.layout === layout || camera.anchor(before.layout, layout))) return;
+      camera.manual = false;
+      aim(before?.layout !== layout && !before?.layout.boxes.size);
+    });
+  });
+
+  function aim(first: boolean) {
+    const boxes = [...layout.boxes.values()];
+    const contents = boxes.filter((box) => opened?.members.has(box.fold?.members[0] ?? box.key));
+    const target = layout.boxes.get(selection ?? '');
+    if (first || !(target || contents.length)) camera.fit(layout.bounds);
+    if (opened && contents.length && !layout.boxes.has(opened.key)) {
+      camera.fit(layout.bounds);
+      camera.reveal(contents[contents.length >> 1]!, contents);
+      if (opened.focus) void focus(contents[0]!.key);
+      opened.focus = false;
+    } else if (target) {
+      camera.reveal(titleOf(target), [target, ...boxes.filter(({ key }) => path.has(key))]);
+    }
+  }
+
+  function titleOf(box: PlacedBox) {
+    return box.isFrame ? { ...box, width: 280, height: HEADER } : box;
+  }
+
+  function activate({ key, fold }: Box) {
+    if (!fold) return nodes.has(key) ? onselect(key) : undefined;
+    opened = { key, members: new Set(fold.members), focus: Boolean(root.querySelector(':focus-visible')) };
+    camera.manual = false;
+    onunfold([...unfolded, key]);
+  }
+
+  async function focus(key: string) {
+    focused = key;
+    await tick();
+    root.querySelector<HTMLElement>(`[data-box="${CSS.escape(key)}"]`)?.focus({ preventScroll: true });
+  }
+
+  function fit() {
+    camera.manual = Boolean(selection);
+    opened = undefined;
+    camera.fit(layout.bounds);
+  }
+
+  function refold(keys: string[]) {
+    [camera.manual, opened] = [false, undefined];
+    onunfold(keys);
+  }
+
+  /** Moves the focus. Left and right follow a link if there is one in that direction. */
+  function step(from: PlacedBox, direction: Point) {
+    const linked = layout.links
+      .filter((link) => direction.x && (link.from === from.key || link.to === from.key))
+      .map((link) => layout.boxes.get(link.from === from.key ? link.to : link.from)!);
+    const next = neighbor(from, linked, direction) ?? neighbor(from, layout.boxes.values(), direction);
+    if (!next) return;
+    camera.manual = true;
+    camera.reveal(titleOf(next));
+    void focus(next.key);
+  }
+
+  function onkeydown(event: KeyboardEvent) {
+    if (event.ctrlKey || event.metaKey || event.altKey) return;
+    const from = layout.boxes.get((event.target as HTMLElement).dataset.box ?? '');
+    if (from && directions[event.key]) step(from, directions[event.key]!);
+    else if (event.key === '+' || event.key === '=') camera.zoomBy(1.5);
+    else if (event.key === '-') camera.zoomBy(1 / 1.5);
+    else if (event.key === '0') fit();
+    else if (event.key === 'Escape' && selection) onselect(undefined);
+    else return;
+    event.preventDefault();
+    event.stopPropagation();
+  }
 </script>
 
-<div role="group" aria-label="Graph">
-  {#each nodes as [key, node] (key)}
-    <button type="button" data-node-id={key} aria-pressed={key === selected} onclick={() => onselect(key)}>
-      {node.name}
-      <Health value={node.health} />
-    </button>
-  {/each}
+<!-- svelte-ignore a11y_no_static_element_interactions (The keys come from the buttons inside.) -->
+<div
+  class="graph-view"
+  data-layout={stage}
+  data-boxes={layout.boxes.size}
+  bind:this={root}
+  bind:clientWidth={camera.width}
+  bind:clientHeight={camera.height}
+  {onkeydown}
+>
+  <Surface {layout} {camera} onblank={() => selection && onselect(undefined)} />
+  <div class="graph-controls">
+    <button type="button" aria-label="Zoom in" title="Zoom in (+)" onclick={() => camera.zoomBy(1.5)}>+</button>
+    <button type="button" aria-label="Zoom out" title="Zoom out (-)" onclick={() => camera.zoomBy(1 / 1.5)}>−</button>
+    <button type="button" title="Show the whole graph (0)" onclick={fit}>Fit</button>
+    {#if nodes.size > FOLD_ABOVE}
+      <button type="button" disabled={!unfolded.length} onclick={() => refold([])}>Fold all</button>
+      <button type="button" disabled={!folded} onclick={() => refold([ALL])}>Unfold all</button>
+    {/if}
+  </div>
 </div>

@@ -1,0 +1,39 @@
+<!-- @component A box of the picture: a node, a fold, or the frame of an application or an environment. -->
+<script lang="ts">
+  import type { Node, NodeProps } from '@xyflow/svelte';
+  import Health from '../components/Health.svelte';
+  import type { PlacedBox } from './layout.ts';
+  import { captionOf, getScene } from './scene.ts';
+
+  let { data }: NodeProps<Node<{ box: PlacedBox }>> = $props();
+  const scene = getScene();
+  const box = $derived(data.box);
+  const { name, kind, health, detail, place, reason } = $derived(captionOf(box, scene.nodes, scene.places));
+  const label = $derived([name, kind, health, detail, place].filter(Boolean).join(', '));
+</script>
+
+<div
+  class={[box.isFrame ? 'graph-frame' : 'graph-card', { folded: box.fold, 'on-path': scene.path.has(box.key) }]}
+  data-layer={box.layer}
+  data-health={health}
+>
+  <button
+    type="button"
+    data-box={box.key}
+    data-node-id={box.fold || !health ? undefined : box.key}
+    data-fold={box.fold && box.key}
+    tabindex={scene.active === box.key ? 0 : -1}
+    aria-label={label}
+    aria-pressed={box.fold ? undefined : scene.selected === box.key}
+    aria-expanded={box.fold && false}
+    title={reason ? `${label}\n${reason}` : label}
+    onclick={() => scene.activate(box)}
+    onfocus={() => scene.focused(box)}
+  >
+    <span class="graph-line"><span class="graph-kind">{kind}</span> <span>{place}</span></span>
+    <strong>{name}</strong>
+    <span class="graph-line">
+      {#if health}<Health value={health} />{/if} <span>{detail}</span>
+    </span>
+  </button>
+</div>

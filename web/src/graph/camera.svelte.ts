@@ -1,0 +1,70 @@
+import type { Viewport } from '@xyflow/svelte';
+import { boundsOf, centerOf, cheapest, contains, grow, overlaps, type Point, type Rect } from './geometry.ts';
+import type { Layout } from './layout.ts';
+
+export const MIN_ZOOM = 0.005;
+export const MAX_ZOOM = 2;
+/** Names can be read at this zoom. */
+const READABLE = 0.6;
+/** The space around a picture that fits, in pixels. It leaves room for the controls. */
+const MARGIN = { x: 20, y: 52 };
+
+/** Decides which part of a layout is on the screen. */
+export class Camera {
+  viewport: Viewport = $state.raw({ x: 0, y: 0, zoom: 1 });
+  width = $state(0);
+  height = $state(0);
+  /** The visible part of the layout. */
+  readonly visible: Rect = $derived.by(() => {
+    const { x, y, zoom } = this.viewport;
+    return { x: -x / zoom, y: -y / zoom, width: this.width / zoom, height: this.height / zoom };
+  });
+  /** Whether the user has chosen the viewport. Until then, the camera follows the layout. */
+  manual = false;
+
+  fit(rect: Rect) {
+    this.center(centerOf(rect), this.zoomFor(rect));
+  }
+
+  /** Brings a rectangle into view at a readable size, and as much of its context as fits. It moves only if it must. */
+  reveal(main: Rect, context: Rect[] = []) {
+    const all = boundsOf([main, ...context]);
+    const fits = this.zoomFor(all) >= READABLE;
+    if (this.viewport.zoom >= READABLE && contains(this.visible, fits ? all : main)) return;
+    if (fits) this.fit(all);
+    else this.center(centerOf(main), Math.max(this.viewport.zoom, READABLE));
+  }
+
+  zoomBy(factor: number) {
+    this.manual = true;
+    this.center(centerOf(this.visible), Math.min(Math.max(this.viewport.zoom * factor, MIN_ZOOM), MAX_ZOOM));
+  }
+
+  /** Keeps the box in the middle of the screen where it is. It returns false if the layouts have too little in common. */
+  anchor(before: Layout, after: Layout): boolean {
+    const middle = centerOf(this.visible);
+    const anchor = cheapest(before.boxes.values(), (box) =>
+      after.boxes.has(box.key) && overlaps(box, this.visible)
+        ? Math.hypot(box.x - middle.x, box.y - middle.y)
+        : Infinity,
+    );
+    if (!anchor || after.boxes.size < before.boxes.size / 2 || after.boxes.size > before.boxes.size * 2) return false;
+    const { x, y } = after.boxes.get(anchor.key)!;
+    this.center({ x: middle.x + x - anchor.x, y: middle.y + y - anchor.y }, this.viewport.zoom);
+    return true;
+  }
+
+  /** Returns the visible part of the layout with a margin of some pixels. */
+  around(pixels: number): Rect {
+    return grow(this.visible, pixels / this.viewport.zoom);
+  }
+
+  private zoomFor({ width, height }: Rect): number {
+    const zoom = Math.min((this.width - 2 * MARGIN.x) / (width || 1), (this.height - 2 * MARGIN.y) / (height || 1), 1);
+    return Math.max(zoom, MIN_ZOOM);
+  }
+
+  private center({ x, y }: Point, zoom: number) {
+    this.viewport = { x: Math.round(this.width / 2 - x * zoom), y: Math.round(this.height / 2 - y * zoom), zoom };
+  }
+}

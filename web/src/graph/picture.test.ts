@@ -1,0 +1,93 @@
+import { expect, test } from 'vitest';
+import { ALL, FOLD_ABOVE, pictureOf, sameStructure, type Picture } from './picture.ts';
+import { byKey, installation, sample, seeded } from './samples.ts';
+import { captionOf } from './scene.ts';
+
+const large = byKey(installation(10_000));
+const membersOf = ({ boxes }: Picture) => boxes.flatMap((box) => box.fold?.members ?? [box.key]).sort();
+
+test('a small topology is not folded, and its applications are frames', () => {
+  const { boxes, frames } = pictureOf(byKey(installation(FOLD_ABOVE)));
+  expect(boxes.length + frames.length).toBe(FOLD_ABOVE);
+  expect(boxes.find(({ key }) => key === '/app-0000/web')!.frame).toBe('/app-0000');
+  expect(boxes.find(({ key }) => key === '/shared')!.frame).toBe('/production');
+});
+
+test('links to absent nodes are left out, and the connections between two nodes share a link', () => {
+  const edges = ['read', 'write'].map((name) => ({ to: '/DB', kind: 'Connection', name }));
+  const { links } = pictureOf(byKey([sample('web', [], { edges }), sample('db', ['absent'])]));
+  expect(links).toEqual([{ from: '/web', to: '/db', label: 'read, write' }]);
+});
+
+test('ten thousand nodes are folded into one box for each layer', () => {
+  const { boxes, links } = pictureOf(large);
+  expect(boxes.map(({ key }) => key)).toEqual([
+    '/production',
+    'application',
+    'workload',
+    'resource',
+    'recipe',
+    'object',
+  ]);
+  expect(links.map(({ from, to }) => `${from} ${to}`)).toEqual([
+    'workload resource',
+    'resource recipe',
+    'recipe object',
+  ]);
+});
+
+test('each step of unfolding adds few boxes, and every node remains in exactly one box', () => {
+  const random = seeded(7);
+  const keys = [...large.keys()].sort().join();
+  const unfolded: string[] = [];
+  let picture = pictureOf(large);
+  for (let step = 0; step < 20; step++) {
+    const folds = picture.boxes.filter(({ fold }) => fold);
+    unfolded.push(folds[random(folds.length)]!.key);
+    const next = pictureOf(large, unfolded);
+    expect(next.boxes.map(({ key }) => key)).not.toContain(unfolded.at(-1));
+    expect(next.boxes.length - picture.boxes.length).toBeLessThan(24);
+    expect(membersOf(next).join() === keys).toBe(true);
+    picture = next;
+  }
+}, 60_000);
+
+test('four steps lead to a node, even if ten thousand differ only in their names', () => {
+  const nodes = byKey(Array.from({ length: 10_000 }, (_, i) => sample(`n${i}`)));
+  const steps = ['resource', 'resource.0', 'resource.0.0', 'resource.0.0.0'];
+  expect(pictureOf(nodes, steps.slice(0, 3)).boxes[0]!.fold!.title).toMatch(/^n0 – n\d+$/);
+  expect(pictureOf(nodes, steps).boxes[0]).toEqual({ key: '/n0', layer: 'resource' });
+});
+
+test('a revealed node is taken out of its fold', () => {
+  const picture = pictureOf(large, [], ['/app-0100/web']);
+  expect(picture.boxes).toContainEqual({ key: '/app-0100/web', layer: 'workload' });
+  expect(membersOf(picture)).toHaveLength(large.size);
+});
+
+test('unfolding everything leaves no fold', () => {
+  const { boxes, frames } = pictureOf(large, [ALL]);
+  expect(boxes.length + frames.length).toBe(large.size);
+});
+
+test('a fold shows its size and its worst health', () => {
+  const nodes = byKey(
+    Array.from({ length: 1200 }, (_, i) =>
+      sample(`n${i}`, [], { health: ['Failed', 'Degraded', 'Failed'][i] ?? 'Ready' }),
+    ),
+  );
+  const caption = captionOf(pictureOf(nodes).boxes[0]!, nodes, { cluster: false, namespace: false });
+  expect(caption).toMatchObject({ kind: '1,200 resources', health: 'Failed', detail: '2 of 1,200' });
+});
+
+test('the picture does not depend on the order of the nodes', () => {
+  expect(pictureOf(byKey(installation(200).reverse()))).toEqual(pictureOf(byKey(installation(200))));
+});
+
+test('health is not part of the structure, but edges and membership are', () => {
+  const same = (node: ReturnType<typeof sample>) => sameStructure(byKey([sample('a', ['b'])]), byKey([node]));
+  expect(same(sample('a', ['b'], { health: 'Failed', detail: '0/1 pods', revision: '2' }))).toBe(true);
+  expect(same(sample('a', ['c']))).toBe(false);
+  expect(same(sample('a', ['b'], { application: '/shop' }))).toBe(false);
+  expect(same(sample('other', ['b']))).toBe(false);
+});

@@ -1,0 +1,70 @@
+// This file generates topologies for the tests and the benchmarks. The same seed gives the same topology.
+import type { TopologyNode } from '../api/types.gen.ts';
+
+/** Returns a function that returns pseudo-random integers from 0 to below its argument. */
+export function seeded(seed: number): (below: number) => number {
+  return (below) => {
+    seed = (Math.imul(seed, 1664525) + 1013904223) >>> 0;
+    return Math.floor((seed / 2 ** 32) * below);
+  };
+}
+
+/** Returns a Ready resource with the id /NAME and dependencies on the named nodes. */
+export function sample(name: string, uses: string[] = [], fields: Partial<TopologyNode> = {}): TopologyNode {
+  const edges = uses.map((to) => ({ to: `/${to}`, kind: 'Dependency' }));
+  return { id: `/${name}`, name, type: 'Test/things', layer: 'resource', health: 'Ready', edges, ...fields };
+}
+
+export function byKey(nodes: TopologyNode[]): Map<string, TopologyNode> {
+  return new Map(nodes.map((node) => [node.id.toLowerCase(), node]));
+}
+
+/** Returns nodes with random edges, which include cycles, loops and missing targets. */
+export function tangle(seed: number, count: number, applications = 0): TopologyNode[] {
+  const random = seeded(seed);
+  return Array.from({ length: count }, (_, i) =>
+    sample(`n${i}`, [], {
+      layer: ['workload', 'resource', 'recipe', 'object'][random(4)],
+      application: applications && random(4) ? `/app${random(applications)}` : undefined,
+      health: random(8) ? 'Ready' : 'Failed',
+      edges: Array.from({ length: random(4) }, () => ({
+        to: `/n${random(count + 1)}`,
+        kind: 'Connection',
+        name: random(3) ? undefined : 'x'.repeat(1 + random(20)),
+      })),
+    }),
+  );
+}
+
+/** Returns an installation of applications in different shapes. A fifth of them also use one shared database. */
+export function installation(count: number, seed = 1): TopologyNode[] {
+  const random = seeded(seed);
+  const environment = '/production';
+  const nodes = [sample('production', [], { layer: 'environment' }), sample('shared', [], { environment })];
+  for (let a = 0; nodes.length < count; a++) {
+    const app = `app-${String(a).padStart(4, '0')}`;
+    const where = { application: `/${app}`, environment, cluster: `cluster-${a % 3}`, namespace: app };
+    const add = (name: string, layer: string, type: string, uses: string[] = []) => {
+      const health = random(200) ? 'Ready' : 'Failed';
+      nodes.push(sample(`${app}/${name}`, [], { name, layer, type, health, ...where }));
+      const kind = layer === 'workload' ? 'Connection' : 'Output';
+      const named = kind === 'Connection';
+      nodes.at(-1)!.edges = uses.map((to) => ({ to: `/${app}/${to}`, kind, name: named ? to : undefined }));
+    };
+    nodes.push(sample(app, [], { layer: 'application', environment }));
+    const resources = ['cache', 'db', 'queue'].slice(0, 1 + random(3));
+    for (const name of ['web', 'api', 'worker'].slice(0, 1 + random(3))) {
+      const uses = resources.filter((_, i) => !i || random(2));
+      add(name, 'workload', 'apps/Deployment', uses);
+    }
+    if (!random(5)) nodes.at(-1)!.edges!.push({ to: '/shared', kind: 'Connection', name: 'shared' });
+    for (const name of resources) {
+      const objects = ['Deployment', 'Service', 'Secret'].slice(0, 1 + random(3));
+      const ids = objects.map((kind) => `${name}-${kind.toLowerCase()}`);
+      add(name, 'resource', 'Radius.Data/databases', [`${name}-recipe`]);
+      add(`${name}-recipe`, 'recipe', 'recipe', ids);
+      objects.forEach((kind, i) => add(ids[i]!, 'object', `core/${kind}`));
+    }
+  }
+  return nodes.slice(0, count);
+}
