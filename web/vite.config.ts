@@ -1,6 +1,7 @@
 import { svelte } from '@sveltejs/vite-plugin-svelte';
 import { defineConfig } from 'vitest/config';
 import { brotli } from './build/brotli.ts';
+import { elkNotice, prunedElk } from './build/elk.ts';
 
 // `npm run dev` and `vite preview` forward API requests to the developer-mode server in RADIAL_SERVER.
 const target = process.env.RADIAL_SERVER;
@@ -8,7 +9,8 @@ const target = process.env.RADIAL_SERVER;
 export default defineConfig(({ command, isPreview }) => ({
   // The built page uses relative addresses, so that it works behind a proxy that adds a prefix.
   base: command === 'build' && !isPreview ? './' : '/dashboard/',
-  plugins: [svelte(), brotli()],
+  plugins: [svelte(), elkNotice('licenses.txt'), brotli()],
+  worker: { plugins: () => [prunedElk()], rolldownOptions: { checks: { pluginTimings: false } } },
   build: {
     outDir: '../internal/controlplane/dashboard/dist',
     emptyOutDir: true,
@@ -16,6 +18,12 @@ export default defineConfig(({ command, isPreview }) => ({
     modulePreload: { polyfill: false },
     reportCompressedSize: false,
     license: { fileName: 'licenses.txt' },
+    rolldownOptions: {
+      checks: { pluginTimings: false },
+      input: { index: 'index.html', 'radial-graph': 'src/graph/element/radial-graph.ts' },
+      // Other sites refer to the web component, so its name has no hash.
+      output: { entryFileNames: ({ name }) => (name === 'radial-graph' ? '[name].js' : 'assets/[name]-[hash].js') },
+    },
   },
   server: { host: '127.0.0.1', proxy: target ? { '^/(?!dashboard)': { target } } : undefined },
   test: { include: ['src/**/*.test.ts', 'build/**/*.test.ts'] },

@@ -1,19 +1,38 @@
-import { writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { brotliCompressSync, constants } from 'node:zlib';
 import type { Plugin } from 'vite';
 
-/** Writes a compressed copy beside each script and style sheet, which the server sends to browsers that accept it. */
+/** The limit for the dashboard's files as the server sends them, in bytes. */
+export const BUDGET = 400_000;
+
+function filesIn(dir: string): string[] {
+  return readdirSync(dir, { recursive: true, encoding: 'utf8' }).map((name) => join(dir, name));
+}
+
+/** Returns the bytes that a browser receives if it loads every file of a build, except for the licences. */
+export function compressedSize(dir: string): number {
+  const sent = filesIn(dir).filter((file) => /\.(br|html|svg)$/.test(file));
+  return sent.reduce((sum, file) => sum + readFileSync(file).length, 0);
+}
+
+/**
+ * Writes a compressed copy beside each script and style sheet, which the server sends to browsers that accept it. The
+ * build fails if the total exceeds the budget.
+ */
 export function brotli(): Plugin {
   return {
     name: 'brotli',
     apply: 'build',
-    writeBundle({ dir = '' }, bundle) {
-      for (const file of Object.values(bundle).filter(({ fileName }) => /\.(js|css)$/.test(fileName))) {
-        const content = file.type === 'chunk' ? file.code : file.source;
+    writeBundle({ dir = '' }) {
+      for (const file of filesIn(dir).filter((file) => /\.(js|css)$/.test(file))) {
         const params = { [constants.BROTLI_PARAM_MODE]: constants.BROTLI_MODE_TEXT };
-        writeFileSync(join(dir, file.fileName + '.br'), brotliCompressSync(content, { params }));
+        writeFileSync(file + '.br', brotliCompressSync(readFileSync(file), { params }));
       }
+      const size = compressedSize(dir);
+      const total = `The dashboard takes ${(size / 1000).toFixed(1)} kB after compression, of ${BUDGET / 1000} kB allowed.`;
+      if (size > BUDGET) this.error(total);
+      this.environment.logger.info(total);
     },
   };
 }
