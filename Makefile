@@ -40,6 +40,11 @@ OPENTOFU_PACKAGES ?= opentofu $(OPENTOFU) terraform 1.15.5 \
 # Radial's Bicep compiler is compared with this release of Microsoft's.
 BICEP_PACKAGES ?= bicep 0.29.47 dotnet 8.0.408
 
+# The dashboard's tools run on the Node.js in PATH if it is recent enough, and otherwise on this release.
+NODEJS  ?= 22.22.3
+HAS_NODE = tools/node.sh $(BIN)/node $(NODEJS)
+export PATH := $(BIN)/node/bin:$(PATH)
+
 # `make test` runs BuildKit and a real node where that is possible. CONTAINERS=0 leaves them out.
 ifndef CONTAINERS
 CONTAINERS := $(shell tools/can-run-containers.sh >/dev/null && echo 1)
@@ -66,6 +71,14 @@ build: programs $(BIN)/devcluster ## Build Radial's programs and the development
 programs: ## Build only Radial's programs into bin/ (seconds with a warm cache)
 	@mkdir -p $(BIN)
 	$(BUILD) -ldflags "$(STAMP)" -o $(BIN)/ $(PROGRAMS)
+
+.PHONY: dashboard
+dashboard: web/node_modules/.package-lock.json ## Build the dashboard from web/ into the files that radial-server embeds (needs Node.js)
+	cd web && npm run --silent build
+
+web/node_modules/.package-lock.json: web/package-lock.json
+	@$(HAS_NODE)
+	cd web && npm ci --loglevel=error
 
 .PHONY: devcluster
 devcluster: $(BIN)/devcluster ## Build the development cluster into bin/ (about 5 minutes the first time)
@@ -177,7 +190,8 @@ chart: $(BIN)/helm ## Package the chart into dist/
 ##@ Check
 
 .PHONY: check
-check: check-format check-vet check-lint check-modules check-generated check-scripts check-size check-released ## Run all CI checks
+check: check-format check-vet check-lint check-modules check-generated check-scripts check-size check-released
+check: check-dashboard ## Run all CI checks
 
 GO_FILES = $(shell git ls-files -co --exclude-standard -- '*.go' | while read -r f; do [ -f "$$f" ] && echo "$$f"; done)
 
@@ -210,6 +224,11 @@ check-released: programs ## Check that the released Go packages, commands, flags
 check-generated: ## Check that generated files are up to date
 	@tools/check-generated.sh
 
+.PHONY: check-dashboard
+check-dashboard: web/node_modules/.package-lock.json ## Check the dashboard's types, lint and format, and that its built files are current
+	cd web && npm run --silent check
+	tools/check-dashboard.sh
+
 .PHONY: check-scripts
 check-scripts: ## Check the syntax of shell scripts
 	@git ls-files -co --exclude-standard -- '*.sh' .ci/run | while read -r f; do [ ! -f "$$f" ] || bash -n "$$f" || exit 1; done
@@ -229,6 +248,8 @@ test: build tools $(if $(filter 1,$(CONTAINERS)),realnode) ## Run all tests with
 	  (cd $$m && set -x && $(TEST_ENV) $(GO_TEST) $(TESTFLAGS) ./...) || failed="$$failed $$m"; done; \
 	(set -x && $(TEST_ENV) RADIAL_TEST_CLUSTER=older $(GO_TEST) -run '$(OLDER_TESTS)' $(TESTFLAGS) \
 	  ./internal/kubernetes/deployment) || failed="$$failed older-kubernetes"; \
+	if $(HAS_NODE); then $(MAKE) --no-print-directory -o build test-dashboard || failed="$$failed dashboard"; \
+	else echo "NOT TESTED: the dashboard in a browser, which needs a newer Node.js or micromamba."; fi; \
 	if reason=$$(tools/can-run-containers.sh); then (set -x && $(REAL_NODE_TEST) ./test/images) || failed="$$failed real-node"; \
 	else echo "NOT TESTED: image builds with BuildKit, and TestRealNodeRunsTheBuiltImage: $$reason."; fi; \
 	[ -d $(BIN)/older-kubernetes ] || echo "NOT TESTED: Kubernetes $(OLDER_KUBERNETES), which needs micromamba and conda-forge." \
@@ -236,6 +257,12 @@ test: build tools $(if $(filter 1,$(CONTAINERS)),realnode) ## Run all tests with
 	[ -d $(BIN)/opentofu ] || echo "NOT TESTED: Terraform recipes, which need micromamba and conda-forge."; \
 	[ -d $(BIN)/helm3 ] || echo "NOT TESTED: Helm $(HELM3), which needs micromamba and conda-forge."; \
 	[ -z "$$failed" ] || { echo "failed:$$failed" >&2; exit 1; }
+
+.PHONY: test-dashboard
+test-dashboard: build $(BIN)/helm web/node_modules/.package-lock.json
+test-dashboard: ## Test the dashboard in Chromium, and install Debian's if it is missing (needs root or sudo)
+	@[ -n "$$CHROMIUM" ] || command -v chromium >/dev/null || tools/install.sh chromium fonts-dejavu-core
+	cd web && npm test && $(TEST_ENV) npx playwright test
 
 .PHONY: test-short
 test-short: ## Run go test ./... without building programs; tests skip if one is missing
@@ -287,7 +314,7 @@ demo: ## Run the demo on a development cluster; KEEP=1 leaves it running, NODE=r
 .PHONY: demo-plan
 demo-plan:
 	@echo "make demo builds Radial, Kubernetes and Helm into bin/: about 10 minutes the first time, with little output."
-	@echo "Then it starts its own cluster and adopts the Helm chart in examples/demo, step by step."
+	@echo "Then it starts its own cluster and adopts the Helm chart in examples/demo, step by step, while the dashboard shows it."
 	@echo "$(if $(filter real,$(NODE)),NODE=real needs root: it installs missing packages and \
 	  changes the network while it runs.,It installs nothing and does not use your kubeconfig.)"
 	@echo "$(if $(filter-out 0,$(KEEP)),The cluster keeps running in .radial/demo.,The cluster is removed at the end; \
