@@ -1,7 +1,7 @@
 // Command demo starts Radial in developer mode and adopts a Helm chart (examples/demo) step by step with Helm.
 // It prints each command and each check, and exits with an error if a check fails.
 //
-//	make demo            run the demo and clean up
+//	make demo            run the demo and clean up; in a terminal, open the dashboard and wait for Enter first
 //	make demo KEEP=1     leave Radial running and suggest commands to try
 //	make demo NODE=real  run real pods from locally built programs (needs root; see docs/development-cluster.md)
 package main
@@ -17,6 +17,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"golang.org/x/term"
 
 	"github.com/radial-project/radial/test/e2e/walkthrough"
 )
@@ -48,13 +50,8 @@ func run(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	start := time.Now()
-	out := printer{}
-	out.title("Start Radial and a local Kubernetes cluster")
-	if node == "fake" {
-		out.line("Pods run on a simulated node: they are scheduled and become Ready, but run no containers. Everything else is real.")
-	}
-	if err := radial(ctx, bin, dir, "dev", "start", "--detach", "--node", node); err != nil {
+	start, out := time.Now(), printer{}
+	if err := startRadial(ctx, bin, dir, node); err != nil {
 		return err
 	}
 	defer func() {
@@ -62,7 +59,14 @@ func run(ctx context.Context) (err error) {
 			err = cleanUp(ctx, bin, dir, err)
 		}
 	}()
-	w := &walkthrough.Walk{Bin: bin, Dir: dir, Charts: charts, Namespace: namespace, Reporter: out, Keep: keep}
+	attended := term.IsTerminal(int(os.Stdin.Fd())) && term.IsTerminal(int(os.Stdout.Fd()))
+	if attended {
+		out.line("\nThe dashboard shows each step as it happens.")
+		if err := radial(ctx, bin, dir, "dashboard"); err != nil {
+			return err
+		}
+	}
+	w := &walkthrough.Walk{Bin: bin, Dir: dir, Charts: charts, Namespace: namespace, Reporter: out, Keep: keep || attended}
 	if node == "real" {
 		out.line("\nThe real node does not pull images, so the demo builds two static programs: the website and a Redis stub.")
 		if err := loadImages(ctx, bin, dir); err != nil {
@@ -80,8 +84,30 @@ func run(ctx context.Context) (err error) {
 	fmt.Printf("\nDemo complete: all checks passed in %.0f s.\n", time.Since(start).Seconds())
 	if keep {
 		printNextSteps(bin, dir)
+	} else if attended {
+		awaitEnter(ctx)
 	}
 	return nil
+}
+
+func startRadial(ctx context.Context, bin, dir, node string) error {
+	out := printer{}
+	out.title("Start Radial and a local Kubernetes cluster")
+	if node == "fake" {
+		out.line("Pods run on a simulated node: they are scheduled and become Ready, but run no containers. Everything else is real.")
+	}
+	return radial(ctx, bin, dir, "dev", "start", "--detach", "--node", node)
+}
+
+// awaitEnter leaves time to explore the dashboard.
+func awaitEnter(ctx context.Context) {
+	fmt.Print("The dashboard stays at the address above. Press Enter to stop Radial. ")
+	ctx, pressed := context.WithCancel(ctx)
+	go func() {
+		_, _ = fmt.Scanln()
+		pressed()
+	}()
+	<-ctx.Done()
 }
 
 // cleanUp stops Radial, even after an interruption, and removes its state unless something failed.
@@ -151,7 +177,9 @@ func printNextSteps(bin, dir string) {
 Radial is still running. To explore it:
 
   export PATH=%[1]s:$PATH RADIAL_DIR=%[2]s KUBECONFIG=%[2]s/kubeconfig
+  radial dashboard
   radial app graph demo
+  radial why deployment/demo -n demo
   radial resource list
   devcluster kubectl -n demo get deployments,recipes,secrets
   devcluster kubectl -n demo describe recipe db

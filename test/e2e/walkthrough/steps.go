@@ -263,6 +263,9 @@ func uninstall(ctx context.Context, w *Walk) error {
 		return checkFailed("the graph has no connection from %s to %s: %+v", Release, Recipe, g.Resources)
 	}
 	w.reportCheck("the graph links the website to Redis, and both to their Kubernetes objects")
+	if err := w.checkDashboard(ctx); err != nil {
+		return err
+	}
 	if err := w.uninstallAndWait(ctx); err != nil {
 		return err
 	}
