@@ -61,7 +61,7 @@ SHELL := /bin/bash
 help: ## List all targets
 	@awk 'BEGIN {FS = ":.*## "} \
 	  /^##@ / {printf "\n%s\n", substr($$0, 5)} \
-	  /^[a-z][a-z-]*:.*## / {printf "  make %-16s %s\n", $$1, $$2}' $(firstword $(MAKEFILE_LIST))
+	  /^[a-z][a-z-]*:.*## / {printf "  make %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 	@printf '\nVariables: VERSION TEST_JOBS TEST_TIMEOUT FUZZTIME TESTFLAGS OLDER_KUBERNETES CONTAINERS KEEP NODE (docs/development-cluster.md)\n'
 
 .PHONY: build
@@ -303,6 +303,8 @@ fuzz: ## Run every fuzz target for FUZZTIME (30s)
 bench: build tools ## Run the benchmarks for docs/performance.md (BENCHFLAGS='-only sqlite,postgres')
 	cd test/bench/river && $(BUILD) -o $(BIN)/bench-river .
 	$(TEST_ENV) go run ./test/bench $(BENCHFLAGS)
+
+include tools/release/release.mk
 
 ##@ Demo
 
