@@ -18,6 +18,7 @@ func (i installation) testBicepExample(t *testing.T) {
 	}
 	i.mustRun(t, "bicep", "lint", "--strict", example)
 	i.mustRun(t, "deploy", example)
+	i.mustRun(t, "deploy", example, "--what-if", "--exit-code") // Nothing changes, although the resources read each other's ids.
 	graph := i.mustRun(t, "app", "graph", "shop")
 	for _, want := range []string{"web -> cache", "web (apps/Deployment)", "(apps/StatefulSet)"} {
 		if !strings.Contains(graph, want) {

@@ -317,7 +317,7 @@ func (w *whatIf) compareExtension(ctx context.Context, n *node, c *Change) error
 	case n.preview != nil:
 		c.compare(predictableFields(s.Properties, n.previewMeta), predictableFields(n.preview, n.previewMeta))
 	default:
-		c.comparePartial(omitServerFields(s.Properties), omitServerFields(props), unknown)
+		n.compareWithIdentities(ctx, c, dest.target, s.Properties, props, unknown)
 	}
 	if c.Identity == nil && s.Ref.UID != "" {
 		c.Identity = &Identity{ConfigID: dest.configID, UID: s.Ref.UID}

@@ -25,6 +25,8 @@ type evaluator struct {
 	// unknown, if not nil, collects the JSON pointers of values that cannot be known before the deployment.
 	// Evaluation continues without those values.
 	unknown *[]string
+	// assumed holds the properties of other resources that count as known before the deployment.
+	assumed map[*Resource]map[string]string
 	depth   int
 	// caller is the call of the user-defined function, and outer is the evaluator of that call. They are needed
 	// to find out whether the arguments are secret.
@@ -370,6 +372,9 @@ func (e *evaluator) operation(x expression) (any, error) {
 	case *property:
 		base, err := e.expr(x.base)
 		if err != nil {
+			if value, ok := e.assumedProperty(x, err); ok {
+				return value, nil
+			}
 			return nil, e.checkOutputName(x, err)
 		}
 		return e.property(base, x.name, x.off)

@@ -211,8 +211,8 @@ func reference(e *evaluator, c *call) (any, error) {
 		return nil, failWithRedacted("the resource is not in the template: pass its API version as the second argument",
 			"the resource %q is not in the template: pass its API version as the second argument", id)
 	}
-	if e.rt == nil && r != nil && !r.Skipped && e.p.t.nested[r.n] != nil {
-		return nil, &unknownOutputsError{runtimeError{"reference"}, c, r}
+	if e.rt == nil && r != nil && !r.Skipped {
+		return nil, &unknownStateError{runtimeError{"reference"}, c, r, full}
 	}
 	if e.rt == nil {
 		return nil, &runtimeError{"reference"}
@@ -224,25 +224,37 @@ func reference(e *evaluator, c *call) (any, error) {
 	return e.query(Query{Function: "reference", ID: id, APIVersion: version, Full: full})
 }
 
-// unknownOutputsError is the errRuntime of a reference() to a module whose template is already loaded.
-type unknownOutputsError struct {
+// unknownStateError is the errRuntime of a reference() to a resource of the plan.
+type unknownStateError struct {
 	runtimeError
-	call   *call
-	module *Resource
+	call     *call
+	resource *Resource
+	full     bool
+}
+
+// assumedProperty returns the value of reference('resource').name if [Plan.KnownAssuming] was given one. err is the
+// error of x's base.
+func (e *evaluator) assumedProperty(x *property, err error) (string, bool) {
+	var unknown *unknownStateError
+	if !errors.As(err, &unknown) || x.base != unknown.call || unknown.full {
+		return "", false
+	}
+	value, ok := e.assumed[unknown.resource][x.name]
+	return value, ok
 }
 
 // checkOutputName rejects reference('module').outputs.name before the deployment if
 // the module declares no such output. Otherwise it returns err, the error of x's base.
 func (e *evaluator) checkOutputName(x *property, err error) error {
-	var unknown *unknownOutputsError
+	var unknown *unknownStateError
 	outputs, ok := x.base.(*property)
 	if !ok || !errors.As(err, &unknown) || outputs.base != unknown.call || !strings.EqualFold(outputs.name, "outputs") {
 		return err
 	}
-	if e.p.t.nested[unknown.module.n].root.get("outputs").get(x.name) != nil {
+	if module := e.p.t.nested[unknown.resource.n]; module == nil || module.root.get("outputs").get(x.name) != nil {
 		return err
 	}
-	return exprErrorf(x.off, "the outputs of %s have no property %q", unknown.module.Symbol, x.name)
+	return exprErrorf(x.off, "the outputs of %s have no property %q", unknown.resource.Symbol, x.name)
 }
 
 // runtimeArguments evaluates the arguments of a function that reads resources, or rejects the call where that is not allowed.
