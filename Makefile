@@ -104,7 +104,7 @@ $(BIN)/buildkit/buildkitd: tools/buildkit/go.mod tools/buildkit/go.sum
 
 .PHONY: tools
 tools: $(if $(filter 1,$(CONTAINERS)),buildkit)
-tools: $(TOOLS) postgresql older-kubernetes helm3 opentofu ## Build or install the test tools, such as helm, registry and PostgreSQL
+tools: $(TOOLS) bash-completion postgresql older-kubernetes helm3 opentofu ## Build or install the test tools, such as helm, registry and PostgreSQL
 
 .PHONY: older-kubernetes
 older-kubernetes: ## Install Kubernetes OLDER_KUBERNETES from conda-forge into bin/, if micromamba is available
@@ -128,6 +128,10 @@ real-bicep: ## Install Microsoft's Bicep compiler from conda-forge into bin/ (70
 .PHONY: postgresql
 postgresql: ## Install Debian's PostgreSQL if it is missing (needs root or sudo); tests start their own servers
 	@tools/install.sh postgresql
+
+.PHONY: bash-completion
+bash-completion: ## Install Debian's bash-completion if it is missing, for the test of the completion script
+	@tools/install.sh bash-completion
 
 # These shortcuts match the hint that a test prints when a program is missing, such as `make helm`.
 .PHONY: helm registry staticcheck mkimage versitygw
