@@ -30,6 +30,11 @@
   const pages = $derived(Math.max(1, Math.ceil(matching.length / PAGE_SIZE)));
   const page = $derived(Math.max(1, Math.min(pages, text ? parseInt(address.get('p')) || 1 : ownPage)));
 
+  /** On a narrow screen, the first cell names the row and each other cell shows its column's name. */
+  function labelCells(row: HTMLTableRowElement) {
+    for (const [i, cell] of [...row.cells].entries()) if (i) cell.dataset.label = columns[i];
+  }
+
   function turn(to: number) {
     if (to < 1 || to > pages) return;
     if (text) address.update({ p: to > 1 ? String(to) : undefined });
@@ -52,9 +57,8 @@
   </div>
 {/if}
 {#if matching.length}
-  <!-- svelte-ignore a11y_no_noninteractive_tabindex (The keyboard scrolls only an element that has the focus.) -->
-  <div class="scroll" role="group" aria-label={label} tabindex="0">
-    <table aria-label={label} style:min-width="{columns.length * 130}px">
+  <div class="box">
+    <table class="stacked" aria-label={label}>
       <thead>
         <tr>
           {#each columns as column (column)}<th scope="col">{column}</th>{/each}
@@ -62,7 +66,7 @@
       </thead>
       <tbody>
         {#each matching.slice((page - 1) * PAGE_SIZE, page * PAGE_SIZE) as row, i (i)}
-          <tr>{@render children(row)}</tr>
+          <tr {@attach labelCells}>{@render children(row)}</tr>
         {/each}
       </tbody>
     </table>
@@ -90,9 +94,9 @@
     cursor: not-allowed;
     opacity: 0.55;
   }
-  .scroll {
+  .box {
     position: relative;
-    overflow-x: auto;
+    overflow: hidden;
     border: 1px solid var(--border);
     border-radius: var(--radius);
   }
@@ -100,9 +104,9 @@
     border-style: hidden;
   }
   table :global(td) {
-    min-width: 110px;
+    min-width: 90px;
   }
-  @media (width >= 900px) {
+  @media (width >= 1100px) {
     table :global(td) {
       min-width: 140px;
     }
