@@ -55,9 +55,15 @@ export async function readServices(api: Client, signal: AbortSignal) {
 }
 
 /** Returns the status of a service or a project. A write that has not reached the cluster takes precedence. */
-export function statusOf({ state, error, status }: Service | Project): { value: string; detail?: string } {
+export function statusOf(subject: Service | Project): { value: string; detail?: string } {
+  const { state, error, status } = subject;
   if (state !== 'Succeeded') return { value: state, detail: error };
-  return { value: status?.lifecycle ?? 'Pending', detail: status?.detail };
+  if (!status?.lifecycle) return { value: 'Pending', detail: 'The operator has not reported yet.' };
+  const outdated = 'generation' in subject && (subject.status?.generation ?? 0) < subject.generation;
+  return {
+    value: outdated && status.lifecycle !== 'NotDeployed' ? 'UpdateInProgress' : status.lifecycle,
+    detail: status.detail,
+  };
 }
 
 export function instancesOf({ status }: Service): string {
