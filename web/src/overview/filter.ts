@@ -50,7 +50,11 @@ export function filterNodes(nodes: Nodes, filters: Filters): Filtered {
     for (const key of shown) for (const user of users.get(key) ?? []) shown.add(user);
     if (filters.text) for (const key of matching) for (const used of usesOf(nodes.get(key))) shown.add(used);
   }
-  for (const key of shown) shown.add(keyOf(nodes.get(key)?.application)).add(keyOf(nodes.get(key)?.environment));
+  for (const key of shown) {
+    const node = nodes.get(key);
+    // The frame of an application names its environment.
+    if (node && node.layer !== 'application') shown.add(keyOf(node.application ?? node.environment));
+  }
   return { matches: pick(nodes, matching), picture: pick(nodes, shown) };
 }
 
