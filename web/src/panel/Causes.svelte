@@ -8,7 +8,7 @@
 </script>
 
 {#if explanation.ready}
-  <p>{explanation.chain[0]?.message}</p>
+  <p class="sentence">{explanation.chain[0]?.message}</p>
 {:else}
   <ol aria-label="Chain of causes">
     {#each explanation.chain as { id, kind, name, reason, message }, i (i)}
@@ -26,7 +26,7 @@
 {#if explanation.nextStep}
   <div class="notice" role="note" aria-label="Next step">
     <strong>Next step</strong>
-    <div>{explanation.nextStep}</div>
+    <div class="sentence">{explanation.nextStep}</div>
   </div>
 {/if}
 {#each explanation.skipped ?? [] as skipped, i (i)}<p class="muted">Not examined: {skipped}</p>{/each}
@@ -61,6 +61,9 @@
   }
   div {
     white-space: pre-line;
+  }
+  .sentence::first-letter {
+    text-transform: uppercase;
   }
   .notice {
     white-space: normal;

@@ -113,10 +113,10 @@
     </ul>
   </section>
 {/if}
-<Facts {node} />
 <Neighbours title="Uses" entries={node.edges?.filter(({ kind }) => kind !== 'Output') ?? []} />
 <Neighbours title="Objects" entries={outputs} />
 <Neighbours title="Used by" entries={entriesOf(new Set(graph.users.get(key)))} />
+<Facts {node} />
 {#if isResource}
   <section aria-label="Properties">
     <h3>Properties</h3>
