@@ -64,16 +64,28 @@ test('the list has the health, the reason and the neighbours of each node', asyn
   await expectAccessible(page);
 });
 
-test('a long list is paged', async ({ page, stack }) => {
+test('a long list is paged, and unfolded groups live in the address', async ({ page, stack }) => {
   const many = idOf('applications', 'many');
   await stack.request('PUT', many, { location: 'global', properties: { environment } });
   const body = { location: 'global', properties: { application: many, resourceProvisioning: 'manual' } };
-  for (let i = 100; i < 205; i++) await stack.request('PUT', idOf('extenders', `n${i}`), body);
+  for (let first = 100; first < 405; first += 5) {
+    await Promise.all([0, 1, 2, 3, 4].map((i) => stack.request('PUT', idOf('extenders', `n${first + i}`), body)));
+  }
   await page.goto(`?application=${many}&layer=resource&view=list`);
-  await expect(page.getByText('Page 1 of 2')).toBeVisible();
+  await expect(page.getByText('Page 1 of 4')).toBeVisible();
   await expect(page.locator('[data-node-id]')).toHaveCount(100);
   await page.getByRole('button', { name: 'Next' }).click();
-  await expect(page.locator('[data-node-id]')).toHaveText(['n200', 'n201', 'n202', 'n203', 'n204']);
+  await expect(page.locator('[data-node-id]').first()).toHaveText('n200');
+
+  const fold = page.locator('[data-fold=resource]');
+  const part = page.locator('[data-fold="resource.0"]');
+  await page.getByRole('button', { name: 'Picture' }).click();
+  await fold.click();
+  await expect(page).toHaveURL(/unfolded=resource/);
+  await page.reload();
+  await expect(part).toBeVisible();
+  await page.goBack();
+  await expect(fold).toBeVisible();
 });
 
 test('an installation without workloads says how to adopt one, until there is something to show', async ({
