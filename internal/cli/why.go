@@ -73,6 +73,9 @@ func runWhy(ctx context.Context, f *factory, o *whyOptions, arg string) error {
 	stop := f.term.startSpinner("examining " + arg)
 	explanation, err := cause.Explain(ctx, sources, subject)
 	stop()
+	if err == nil && explanation.Chain[0].Reason == cause.ReasonNotFound {
+		err = core.Errorf(core.CodeNotFound, "%s does not exist", cause.Describe(explanation.Chain[0]))
+	}
 	if core.IsCode(err, core.CodeNotFound) {
 		return suggestSubject(ctx, f, sources, subject, err)
 	} else if err != nil {

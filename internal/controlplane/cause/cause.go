@@ -54,7 +54,7 @@ type Sources struct {
 	Delegate func(ctx context.Context, id core.ID) (arm.Explanation, error)
 	// MayRead reports whether the caller may see a resource or an object. It is asked for the subject and for everything
 	// that is reached by a reference, but not for the pods, claims and events of an allowed object. Nil allows everything.
-	MayRead func(id core.ID) bool
+	MayRead func(ctx context.Context, id core.ID) (bool, error)
 	// ServiceCluster is the name of the cluster that runs services. It defaults to [core.LocalCluster].
 	ServiceCluster string
 }
@@ -118,8 +118,6 @@ type inquiry struct {
 	Sources
 	slots  chan struct{}
 	visits atomic.Int32
-	// mayReadMu serializes the calls of MayRead, which need not be safe for concurrent use.
-	mayReadMu sync.Mutex
 
 	mu sync.Mutex // guards the fields below
 	// reads holds a function that returns the result of each request, so that no request is sent twice.
@@ -130,8 +128,8 @@ type inquiry struct {
 }
 
 // Explain explains a resource, the recipe of a resource or a Kubernetes object. The id of an object in the cluster of
-// [Sources.Kubeconfig] has an empty cluster name. Explain fails only if the subject cannot be read. The error has
-// [core.CodeNotFound] if it does not exist.
+// [Sources.Kubeconfig] has an empty cluster name. Explain fails only if the subject cannot be read, or is a resource
+// that does not exist. A missing object has [ReasonNotFound], because a resource may still list it.
 func Explain(ctx context.Context, s Sources, subject core.ID) (arm.Explanation, error) {
 	q := &inquiry{Sources: s, slots: make(chan struct{}, parallelReads), reads: map[string]func() (any, error){}}
 	if n := len(subject.Types); n > 1 && strings.EqualFold(subject.Types[n-1].Type, "recipes") {
@@ -143,7 +141,7 @@ func Explain(ctx context.Context, s Sources, subject core.ID) (arm.Explanation, 
 		return arm.Explanation{}, ctx.Err()
 	case first.err != nil:
 		return arm.Explanation{}, first.err
-	case first.Reason == reasonNotFound && first.cause == nil:
+	case first.Reason == ReasonNotFound && !isObject(subject):
 		return arm.Explanation{}, core.Errorf(core.CodeNotFound, "%s does not exist", Describe(first.Cause))
 	}
 	out := arm.Explanation{Ready: first.ready, Events: q.chainEvents(ctx, first)}
@@ -166,12 +164,19 @@ type path []string
 
 // follow examines what a reference leads to, if the caller may see it.
 func (q *inquiry) follow(ctx context.Context, p path, id core.ID) *link {
-	if !q.allowed(id) {
-		l := q.linkTo(id)
-		l.ID, l.hidden = "", true
-		return q.unknown(l, core.Errorf(core.CodeForbidden, "you do not have permission to read %s", Describe(l.Cause)))
+	if q.MayRead == nil {
+		return q.examine(ctx, p, id)
 	}
-	return q.examine(ctx, p, id)
+	allowed, err := read(ctx, q, "authorize "+id.Key(), func(ctx context.Context) (bool, error) { return q.MayRead(ctx, id) })
+	if allowed && err == nil {
+		return q.examine(ctx, p, id)
+	}
+	l := q.linkTo(id)
+	l.ID, l.hidden = "", true
+	if err == nil {
+		err = core.Errorf(core.CodeForbidden, "you do not have permission to read %s", Describe(l.Cause))
+	}
+	return q.unknown(l, err)
 }
 
 // examine returns the state of a resource or an object. A reference back into the path counts as ready, because the
@@ -195,12 +200,6 @@ func (q *inquiry) examine(ctx context.Context, p path, id core.ID) *link {
 	return q.unknown(l, core.Errorf(core.CodeBadRequest, "Radial does not know the state of objects in the plane %s", id.Plane.Type))
 }
 
-func (q *inquiry) allowed(id core.ID) bool {
-	q.mayReadMu.Lock()
-	defer q.mayReadMu.Unlock()
-	return q.MayRead == nil || q.MayRead(id)
-}
-
 // linkTo returns a link that names a resource or an object.
 func (q *inquiry) linkTo(id core.ID) link {
 	if !isObject(id) {
@@ -220,7 +219,7 @@ func (q *inquiry) unknown(l link, err error) *link {
 		q.skip(Describe(l.Cause) + ": permission to read it is missing")
 		return l.fails("Forbidden", "permission to read it is missing", "ask someone who may read it to run radial why")
 	}
-	if core.IsCode(err, core.CodeUnavailable) {
+	if core.IsCode(err, core.CodeUnavailable) && !l.hidden { // One entry covers all resources of an unreachable server.
 		q.skip("the control plane: " + err.Error())
 	} else {
 		q.skip(Describe(l.Cause) + ": " + err.Error())

@@ -102,7 +102,7 @@ func (q *inquiry) examineStorage(ctx context.Context, p path, l link, id core.ID
 		cmp.Or(stringAt(r.Properties, "detail"), "its cloud request is not fulfilled"), "run radial why for its service or project")
 	cluster := cmp.Or(q.ServiceCluster, core.LocalCluster)
 	request := q.follow(ctx, p, core.KubernetesID(cluster, id.Group(), v1alpha1.Group, v1alpha1.CloudResourceKind, name))
-	if request.failing() && request.Reason != reasonNotFound { // A request is created only after those that it needs.
+	if request.failing() && request.Reason != ReasonNotFound { // A request is created only after those that it needs.
 		own.cause = request
 	}
 	return own

@@ -159,8 +159,6 @@ func (q *inquiry) delegate(ctx context.Context, l link, id core.ID, err error) *
 	}
 	e, err := read(ctx, q, "delegate "+id.Key(), func(ctx context.Context) (arm.Explanation, error) { return q.Delegate(ctx, id) })
 	switch {
-	case isNotFound(err):
-		return missing(l)
 	case err != nil:
 		return q.unknown(l, err)
 	case len(e.Chain) == 0:

@@ -17,11 +17,11 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// reasonNotFound is the reason of a resource or an object that does not exist.
-const reasonNotFound = "NotFound"
+// ReasonNotFound is the reason of a resource or an object that does not exist.
+const ReasonNotFound = "NotFound"
 
 func missing(l link) *link {
-	return l.fails(reasonNotFound, "it does not exist", "create it, or remove the reference to it")
+	return l.fails(ReasonNotFound, "it does not exist", "create it, or remove the reference to it")
 }
 
 func isKind(id core.ID, group, kind string) bool {
@@ -84,7 +84,7 @@ func (q *inquiry) examineRecipe(ctx context.Context, p path, l link) *link {
 	}
 	resource := q.followPaired(ctx, p, &l, r.Status.Resource)
 	switch {
-	case failing && resource.failing() && resource.Reason != reasonNotFound:
+	case failing && resource.failing() && resource.Reason != ReasonNotFound:
 		return l.because(ready.Reason, "its resource is not ready", resource)
 	case failing:
 		return conditionProblem(l, *ready, r.Spec.Environment)
@@ -108,7 +108,7 @@ func (q *inquiry) followPaired(ctx context.Context, p path, l *link, resource st
 		return nil
 	}
 	paired := q.follow(ctx, p, id)
-	if paired.err == nil && paired.Reason != reasonNotFound {
+	if paired.err == nil && paired.Reason != ReasonNotFound {
 		l.ID, l.operation = paired.ID, paired.operation
 	}
 	return paired

@@ -105,7 +105,7 @@ func (q *inquiry) examineOutputs(ctx context.Context, p path, r *arm.Resource) (
 			return nil
 		}
 		l := q.follow(ctx, p, id)
-		if l.Reason == reasonNotFound && (isKind(id, "batch", "Job") || isKind(id, "", "Pod")) {
+		if l.Reason == ReasonNotFound && (isKind(id, "batch", "Job") || isKind(id, "", "Pod")) {
 			return nil // The cluster may delete these when they have finished.
 		}
 		return l
@@ -132,7 +132,7 @@ func explainProvisioned(l link, id core.ID, r *arm.Resource, all parts) *link {
 	output, dependency := firstFailing(all.outputs...), firstFailing(all.dependencies...)
 	switch {
 	case output != nil && (dependency == nil || !symptoms[output.root().Reason]):
-		if output.Reason == reasonNotFound {
+		if output.Reason == ReasonNotFound {
 			output.nextStep = "create it again by running the recipe again, for example by changing a tag of the resource (docs/recipes.md)"
 		}
 		return l.because("OutputNotReady", "it is provisioned, but one of its objects is not ready", output)
@@ -189,7 +189,7 @@ func (q *inquiry) explainState(ctx context.Context, l link, state core.State, op
 
 // existing omits the outputs that are planned but not yet created.
 func existing(outputs []*link) []*link {
-	return slices.DeleteFunc(slices.Clone(outputs), func(l *link) bool { return l == nil || l.Reason == reasonNotFound })
+	return slices.DeleteFunc(slices.Clone(outputs), func(l *link) bool { return l == nil || l.Reason == ReasonNotFound })
 }
 
 func operationLink(op arm.Operation) link {

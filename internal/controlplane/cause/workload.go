@@ -5,8 +5,10 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
@@ -50,7 +52,7 @@ func (q *inquiry) examineWorkload(ctx context.Context, p path, l link, w *Worklo
 		return adoptionProblem(l, w, *ready, connections, paired)
 	case rollout.failing() && !symptoms[rollout.root().Reason]:
 		return rollout
-	case dependency == nil && paired.failing() && paired.Reason != reasonNotFound:
+	case dependency == nil && paired.failing() && paired.Reason != ReasonNotFound:
 		dependency = paired
 	}
 	if dependency != nil {
@@ -64,6 +66,9 @@ func (q *inquiry) examineWorkload(ctx context.Context, p path, l link, w *Worklo
 
 // examineConnection trusts the controller's report of a missing Recipe, which reveals nothing about other namespaces.
 func (q *inquiry) examineConnection(ctx context.Context, p path, o *object, w *Workload, c Connection, ready *metav1.Condition) *link {
+	if len(validation.IsDNS1123Subdomain(c.Recipe.Name))+len(validation.IsDNS1123Label(c.Recipe.Namespace)) > 0 {
+		return link{}.isReady("") // The workload's condition reports the invalid annotation.
+	}
 	id := core.KubernetesID(o.id.Plane.Name, c.Recipe.Namespace, radapp.GroupVersion.Group, c.Recipe.Kind, c.Recipe.Name)
 	if ready == nil || !ReportsMissing(ready.Message, c.Recipe) {
 		return connection(c.Name, q.follow(ctx, p, id))
@@ -79,7 +84,7 @@ func (q *inquiry) examineConnection(ctx context.Context, p path, o *object, w *W
 }
 
 // adoptionProblem explains a false Ready condition. The message of a condition about Recipes quotes their own
-// messages, so it is shown only if no Recipe is hidden from the caller.
+// messages, so those are shown only if no Recipe is hidden from the caller.
 func adoptionProblem(l link, w *Workload, c metav1.Condition, connections []*link, paired *link) *link {
 	prefix := ""
 	if w.Held() {
@@ -95,8 +100,11 @@ func adoptionProblem(l link, w *Workload, c metav1.Condition, connections []*lin
 		return l.because(c.Reason, prefix+"it waits for a connection", cause)
 	case c.Reason == "ConnectionFailed" && cause.failing():
 		return l.because(c.Reason, prefix+"the data of a connection cannot be read", cause)
-	case provisioningReasons[c.Reason] && paired.failing() && paired.Reason != reasonNotFound:
+	case provisioningReasons[c.Reason] && paired.failing() && paired.Reason != ReasonNotFound:
 		return l.because(c.Reason, prefix+"its resource is not ready", paired)
+	}
+	if before, _, quotes := strings.Cut(c.Message, " is not Ready: "); quotes && hidden >= 0 {
+		c.Message = before + " is not Ready"
 	}
 	problem := conditionProblem(l, c, w.Annotations["radapp.io/environment"])
 	problem.Message = prefix + problem.Message

@@ -3,7 +3,6 @@ package server
 import (
 	"context"
 	"net/http"
-	"strings"
 
 	wire "github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
@@ -35,12 +34,9 @@ func (s *Server) explain(w http.ResponseWriter, r *armhttp.Request) error {
 		return core.Errorf(core.CodeBadRequest, "invalid value %.200q for id: must be the id of a resource or a Kubernetes object", text).
 			WithTarget("id")
 	}
-	plane, mayRead := explainedPlane{s}, auth.Viewer(ctx)
-	sources := cause.Sources{Plane: plane, Cluster: s.inspectCluster, MayRead: func(id core.ID) bool {
-		if strings.EqualFold(id.Plane.Type, "kubernetes") {
-			return mayRead(localPlane)
-		}
-		return mayRead(plane.canonical(id))
+	plane := explainedPlane{s}
+	sources := cause.Sources{Plane: plane, Cluster: s.inspectCluster, MayRead: func(ctx context.Context, id core.ID) (bool, error) {
+		return s.topology.MayInspect(ctx, plane.canonical(id))
 	}}
 	if s.o.Installation != nil {
 		sources.ServiceCluster = s.o.Installation.Cluster
