@@ -44,7 +44,8 @@ func (h *harness) checkTopology(project string, isStored func(from, to string) b
 			continue
 		}
 		delete(want, name)
-		if n.Layer != w.layer || n.Detail != w.detail || len(n.Edges) != w.edges || w.layer != arm.LayerCloudRequest && n.Health != arm.HealthReady {
+		if n.Layer != w.layer || n.Detail != w.detail || len(n.Edges) != w.edges ||
+			w.layer != arm.LayerCloudRequest && n.Health != arm.HealthReady {
 			h.t.Errorf("the topology has %+v, want it ready with %+v", n, w)
 		}
 		for _, e := range n.Edges {

@@ -2,7 +2,6 @@ package topology
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"hash/fnv"
 	"slices"
@@ -38,33 +37,11 @@ func (m *model) build(key string) *node {
 	return b.unregistered(id)
 }
 
-// finish sets the form of the node that the readers of the plane see.
-func (b builder) finish(full arm.TopologyNode, warning string) *node {
-	n := b.node
-	n.id, n.application, n.environment = full.ID, strings.ToLower(full.Application), strings.ToLower(full.Environment)
-	for _, e := range full.Edges {
-		n.targets = append(n.targets, strings.ToLower(e.To))
-	}
-	n.full = newView(full, warning)
-	return n
-}
-
-func newView(n arm.TopologyNode, warning string) view {
-	encoded, _ := json.Marshal(n) // A node consists of strings.
-	return view{encoded: encoded, warning: warning}
-}
-
-// offer adds a view for the viewers who may read an id.
-func (n *node) offer(v view, requires *core.ID) {
-	v.requires = requires
-	n.views = append(n.views, v)
-}
-
 // partOf returns a node that belongs to a resource.
 func partOf(r *record, id, name, resourceType, layer string) arm.TopologyNode {
 	return arm.TopologyNode{
 		ID: id, Name: name, Type: resourceType, Layer: layer, Resource: r.id.String(), APIVersion: r.apiVersion,
-		Application: r.application, Environment: r.environment, Group: r.id.Group(),
+		Application: r.application.Value(), Environment: r.environment.Value(), Group: r.id.Group(),
 	}
 }
 
@@ -96,7 +73,7 @@ func (b builder) resource(r *record) *node {
 	setState(&n, worse(r.status, state.health), r.etag, state.version)
 	declared := len(n.Edges)
 	n.Edges = append(n.Edges, b.urlEdges(r)...)
-	node := b.finish(n, state.warning)
+	node := b.node.finish(n, state.warning)
 	if len(n.Edges) == declared {
 		node.offer(node.full, &r.id)
 		return node
@@ -189,7 +166,7 @@ func (b builder) recipe(r *record) *node {
 	}
 	h.detail = r.recipe.path
 	setState(&n, h, r.etag)
-	node := b.finish(n, "")
+	node := b.node.finish(n, "")
 	node.offer(node.full, &r.id)
 	return node
 }
@@ -221,7 +198,7 @@ func (b builder) object(claims []claim) *node {
 		setState(&n, state.health, string(c.by.state), state.version)
 		return n
 	}
-	node := b.finish(describe(claims[0], state), state.warning)
+	node := b.node.finish(describe(claims[0], state), state.warning)
 	for i, c := range claims {
 		switch {
 		case c.relation == verified && i == 0:
@@ -312,5 +289,5 @@ func (b builder) unregistered(id core.ID) *node {
 		state.health = worse(state.health, progressing("It is not registered in the control plane yet."))
 	}
 	setState(&n, state.health, state.version)
-	return b.finish(n, state.warning)
+	return b.node.finish(n, state.warning)
 }

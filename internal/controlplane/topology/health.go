@@ -11,8 +11,9 @@ import (
 type health struct{ value, reason, detail string }
 
 var (
-	ready    = health{value: arm.HealthReady}
-	deleting = progressing("It is being deleted.")
+	ready        = health{value: arm.HealthReady}
+	provisioning = progressing("It is being provisioned.")
+	deleting     = progressing("It is being deleted.")
 )
 
 func unknown(reason string) health     { return health{value: arm.HealthUnknown, reason: reason} }

@@ -1,7 +1,6 @@
 package topology
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"fmt"
@@ -69,34 +68,6 @@ func (x index) set(key, value string, present bool) {
 	case !present && found:
 		x[key] = slices.Delete(list, i, i+1)
 	}
-}
-
-// node is a published node. It is immutable, so viewers read it without a lock.
-type node struct {
-	key, id string
-	// application, environment and targets are keys.
-	application, environment string
-	targets                  []string
-	// full is for the readers of the plane. Any other viewer gets the first of views that it may read.
-	full  view
-	views []view
-	// inputs and watches are what the node was built from, apart from its own key.
-	inputs  []string
-	watches []*watch
-}
-
-// view is a node in the form in which some viewers see it.
-type view struct {
-	// requires is the id that a viewer must be allowed to read.
-	requires *core.ID
-	encoded  []byte
-	// warning says what the node lacks.
-	warning string
-}
-
-func (v view) equal(other view) bool {
-	return bytes.Equal(v.encoded, other.encoded) && v.warning == other.warning &&
-		(v.requires == other.requires || v.requires.Equal(*other.requires))
 }
 
 // change replaces a node. One of its fields is nil if the node was added or removed.

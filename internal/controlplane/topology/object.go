@@ -53,7 +53,7 @@ type connection struct {
 func summarize(s scope, u *unstructured.Unstructured) *object {
 	annotations := u.GetAnnotations()
 	o := &object{
-		uid: string(u.GetUID()), version: u.GetResourceVersion(), health: readiness(u),
+		uid: string(u.GetUID()), version: u.GetResourceVersion(), health: readiness(s, u),
 		createdFor: strings.ToLower(annotations[radapp.AnnotationOwner]),
 	}
 	id := core.KubernetesID(s.cluster, u.GetNamespace(), s.group, u.GetKind(), u.GetName())
@@ -72,7 +72,7 @@ func summarize(s scope, u *unstructured.Unstructured) *object {
 	return o
 }
 
-func readiness(u *unstructured.Unstructured) health {
+func readiness(s scope, u *unstructured.Unstructured) health {
 	switch result, err := kubernetes.ObjectStatus(u); {
 	case u.GetDeletionTimestamp() != nil:
 		return deleting
@@ -82,6 +82,8 @@ func readiness(u *unstructured.Unstructured) health {
 		return ready
 	case result.Status == status.FailedStatus:
 		return failed("It has failed: " + result.Message)
+	case s.hasPods() && s.group == "apps": // The detail has the numbers.
+		return progressing("Its pods are not all ready and up to date yet.")
 	default:
 		return progressing("It is not ready: " + result.Message)
 	}
@@ -144,9 +146,6 @@ func workloadKey(s scope, apiVersion, kind, name string) string {
 	return core.KubernetesID(s.cluster, s.namespace, group, kind, name).Key()
 }
 
-// waitingReasons are the reasons for which a Recipe is not ready although nothing has gone wrong with it.
-var waitingReasons = []string{radapp.ReasonProvisioning, radapp.ReasonDeleting, radapp.ReasonServerUnavailable}
-
 func (o *object) summarizeRecipe(id core.ID, u *unstructured.Unstructured) {
 	var s radapp.RecipeStatus
 	fields, _ := u.Object["status"].(map[string]any)
@@ -158,7 +157,9 @@ func (o *object) summarizeRecipe(id core.ID, u *unstructured.Unstructured) {
 		o.health = progressing("The controller has not processed the Recipe yet.")
 	case c.Status == metav1.ConditionTrue:
 		o.health = ready
-	case slices.Contains(waitingReasons, c.Reason):
+	case c.Reason == radapp.ReasonProvisioning:
+		o.health = provisioning
+	case c.Reason == radapp.ReasonDeleting, c.Reason == radapp.ReasonServerUnavailable:
 		o.health = progressing(cmp.Or(c.Message, c.Reason))
 	default:
 		o.health = failed(cmp.Or(c.Message, c.Reason))

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"unique"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 	"github.com/radial-project/radial/api/arm"
@@ -32,7 +33,7 @@ const (
 type record struct {
 	id                       core.ID
 	key, apiVersion, etag    string
-	application, environment string
+	application, environment unique.Handle[string]
 	layer                    string
 	state                    core.State
 	status                   health
@@ -91,8 +92,9 @@ func isShown(id core.ID) bool { return id.IsResource() && !graph.IsAdministrativ
 
 func newRecord(r core.Resource, outputs []core.Output, edges []core.Edge, usesRecipe bool) *record {
 	rec := &record{
-		id: r.ID, key: r.ID.Key(), apiVersion: r.APIVersion, etag: r.ETag, application: r.Application.String(),
-		environment: r.Environment.String(), layer: layerOf(r), state: r.State, status: storedHealth(r), owner: r.Owner,
+		id: r.ID, key: r.ID.Key(), apiVersion: r.APIVersion, etag: r.ETag, owner: r.Owner,
+		application: unique.Make(r.Application.String()), environment: unique.Make(r.Environment.String()),
+		layer: layerOf(r), state: r.State, status: storedHealth(r),
 	}
 	if rec.layer == arm.LayerApplication || rec.layer == arm.LayerEnvironment {
 		return rec
@@ -236,7 +238,7 @@ func stateHealth(state core.State) health {
 	case core.StateDeleting:
 		return deleting
 	}
-	return progressing("It is being provisioned.")
+	return provisioning
 }
 
 // serviceHealth returns the health that the operator has reported for a service.

@@ -13,8 +13,12 @@ const maxBacklog = 32
 type filter struct{ application, environment string }
 
 func (f filter) matches(n *node) bool {
-	return n != nil && (f.application == "" || f.application == n.application || f.application == n.key) &&
-		(f.environment == "" || f.environment == n.environment || f.environment == n.key)
+	if n == nil {
+		return false
+	}
+	memberOf := n.memberOf.Value()
+	return (f.application == "" || f.application == memberOf.application || f.application == n.key) &&
+		(f.environment == "" || f.environment == memberOf.environment || f.environment == n.key)
 }
 
 // selection is the part of the topology that the viewers with one filter share.

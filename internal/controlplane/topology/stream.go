@@ -2,7 +2,6 @@ package topology
 
 import (
 	"bufio"
-	"bytes"
 	"context"
 	"encoding/json"
 	"maps"
@@ -25,7 +24,7 @@ const (
 )
 
 // buffers are held only while a stream is writing.
-var buffers = sync.Pool{New: func() any { return bufio.NewWriterSize(nil, 16<<10) }}
+var buffers = sync.Pool{New: func() any { return bufio.NewWriterSize(nil, 4<<10) }}
 
 // Serve streams the topology until the client disconnects, loses its last role or the server stops.
 func (h *Hub) Serve(w http.ResponseWriter, r *armhttp.Request) error {
@@ -118,10 +117,10 @@ func (s *stream) filter(b *batch) (e event) {
 		s.count(before, -1)
 		s.count(after, 1)
 		switch {
-		case after != nil && (before == nil || !bytes.Equal(before.encoded, after.encoded)):
+		case after != nil && (before == nil || !before.sameText(*after)):
 			e.nodes = append(e.nodes, after)
 		case after == nil && before != nil:
-			e.removed = append(e.removed, c.before.id)
+			e.removed = append(e.removed, before.id())
 		}
 	}
 	e.warnings = s.changedWarnings(b.notices)
@@ -236,7 +235,8 @@ func writeEvent(out *bufio.Writer, e event) {
 		} else {
 			out.WriteByte(',')
 		}
-		out.Write(v.encoded)
+		out.Write(v.head)
+		out.WriteString(v.tail.Value())
 	}
 	if len(e.nodes) > 0 {
 		out.WriteByte(']')

@@ -51,7 +51,8 @@ func TestPictureLeadsFromWorkloadToObjectsWithoutProperties(t *testing.T) {
 	v.awaitEdges(web, connection("cache", cache), connection("api", api))
 	v.awaitEdges(api, connection("web", web))
 	v.awaitEdges(cache, arm.TopologyEdge{To: cache + "/recipes/current", Kind: arm.EdgeRecipe})
-	v.awaitEdges(cache+"/recipes/current", arm.TopologyEdge{To: secret, Kind: arm.EdgeOutput}, arm.TopologyEdge{To: request, Kind: arm.EdgeOutput})
+	v.awaitEdges(cache+"/recipes/current",
+		arm.TopologyEdge{To: secret, Kind: arm.EdgeOutput}, arm.TopologyEdge{To: request, Kind: arm.EdgeOutput})
 	v.awaitEdges(secret, arm.TopologyEdge{To: request, Kind: string(core.EdgeDependency)})
 	if n := v.awaitHealth(cache+"/recipes/current", arm.HealthReady, ""); n.Detail != "git::https://git.example/cache" || n.Resource != cache {
 		t.Errorf("recipe = %+v, want its path without credentials, and its resource", n)
@@ -81,7 +82,8 @@ func TestPictureLeadsFromWorkloadToObjectsWithoutProperties(t *testing.T) {
 	v.awaitHealth(cache, arm.HealthFailed, "operation failed")
 	v.awaitHealth(cache+"/recipes/current", arm.HealthFailed, "run failed")
 	f.remove(cache)
-	v.await("the recipe and its objects to be removed", func() bool { return !v.has(cache) && !v.has(cache+"/recipes/current") && !v.has(secret) })
+	v.await("the recipe and its objects to be removed",
+		func() bool { return !v.has(cache) && !v.has(cache+"/recipes/current") && !v.has(secret) })
 }
 
 func TestInvalidFilterIsRefused(t *testing.T) {
@@ -136,7 +138,8 @@ func TestSnapshotAndChangesEqualFreshSnapshot(t *testing.T) {
 				for i, v := range viewers {
 					fresh := watch(t, url, queries[i], "")
 					fresh.close()
-					v.await(fmt.Sprintf("the stream %q to equal %v", queries[i], fresh.nodes), func() bool { return reflect.DeepEqual(v.nodes, fresh.nodes) })
+					v.await(fmt.Sprintf("the stream %q to equal %v", queries[i], fresh.nodes),
+						func() bool { return reflect.DeepEqual(v.nodes, fresh.nodes) })
 				}
 			}
 		})
@@ -182,7 +185,8 @@ func TestSlowViewerGetsNewSnapshotAndDelaysNobody(t *testing.T) {
 	}
 	slow.await("a second snapshot", func() bool { return slow.snapshots == 2 })
 	if !reflect.DeepEqual(slow.nodes, fast.nodes) || fast.snapshots != 1 {
-		t.Errorf("the slow viewer has %d nodes, want the %d of the fast one, which got %d snapshots", len(slow.nodes), len(fast.nodes), fast.snapshots)
+		t.Errorf("the slow viewer has %d nodes, want the %d of the fast one, which got %d snapshots",
+			len(slow.nodes), len(fast.nodes), fast.snapshots)
 	}
 }
 

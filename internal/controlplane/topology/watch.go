@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"sync/atomic"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
@@ -40,10 +41,17 @@ type watch struct {
 	permanent bool
 	// trusted is true if more than a listed id asked for the watch.
 	trusted bool
-	// stop is nil until the watch has been started.
-	stop context.CancelFunc
-	// slots limits the concurrent lists of all watches in the cluster.
+	// stop and cluster are nil until the watch has been started.
+	stop    context.CancelFunc
+	cluster *clusterState
+}
+
+// clusterState is shared by the running watches of one cluster.
+type clusterState struct {
+	// slots limits the concurrent lists.
 	slots chan struct{}
+	// logged is true once a failure has been logged, so that the many watches and their retries do not fill the log.
+	logged atomic.Bool
 }
 
 // warning says what a node lacks because of the watch, or returns "" if nothing is wrong.
@@ -110,16 +118,16 @@ func (m *model) syncWatches(ctx context.Context) {
 }
 
 func (m *model) startWatch(ctx context.Context, w *watch) {
-	w.slots = make(chan struct{}, maxLists)
+	w.cluster = &clusterState{slots: make(chan struct{}, maxLists)}
 	for s, other := range m.watches {
 		if s.cluster == w.scope.cluster && other.stop != nil {
-			w.slots = other.slots
+			w.cluster = other.cluster
 			break
 		}
 	}
 	ctx, w.stop = context.WithCancel(ctx)
 	m.setState(w, starting)
-	go (&watcher{model: m, watch: w, scope: w.scope, slots: w.slots}).run(ctx)
+	go (&watcher{model: m, watch: w, scope: w.scope, cluster: w.cluster}).run(ctx)
 }
 
 func (m *model) setState(w *watch, state watchState) {

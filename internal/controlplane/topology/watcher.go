@@ -28,10 +28,10 @@ var (
 
 // watcher lists and watches the objects of one scope, and reports them to the model.
 type watcher struct {
-	model *model
-	watch *watch
-	scope scope
-	slots chan struct{}
+	model   *model
+	watch   *watch
+	scope   scope
+	cluster *clusterState
 	// failures counts the attempts since the watch last worked. mayOnlyList is true if the last one could list the
 	// objects but not watch them.
 	failures    int
@@ -39,7 +39,7 @@ type watcher struct {
 }
 
 func (w *watcher) run(ctx context.Context) {
-	for reported := false; ; w.failures++ {
+	for ; ; w.failures++ {
 		err := w.listAndWatch(ctx)
 		backoff := watchBackoff
 		switch {
@@ -55,8 +55,7 @@ func (w *watcher) run(ctx context.Context) {
 		default:
 			// The objects remain, so that unregistered ones do not disappear during an outage.
 			w.model.update(func() { w.model.setState(w.watch, unreachable) })
-			if !reported && !w.scope.isEvents() {
-				reported = true
+			if !w.cluster.logged.Swap(true) {
 				w.model.o.Log.Warn("cannot watch a cluster for the topology; will retry", "cluster", w.scope.cluster, "kind", w.scope.kind,
 					"error", err.Error())
 			}
@@ -104,8 +103,8 @@ func (w *watcher) listAndWatch(ctx context.Context) error {
 // list reads the objects page by page, so that only their summaries accumulate. It returns the version to watch from.
 func (w *watcher) list(ctx context.Context) (client dynamic.ResourceInterface, objects map[string]*object, version string, err error) {
 	select {
-	case w.slots <- struct{}{}:
-		defer func() { <-w.slots }()
+	case w.cluster.slots <- struct{}{}:
+		defer func() { <-w.cluster.slots }()
 	case <-ctx.Done():
 		return nil, nil, "", ctx.Err()
 	}
