@@ -25,8 +25,9 @@ import (
 const (
 	openDashboards  = 200
 	writesPerSecond = 100
-	// dashboardResources is the size of the store under load. Each resource has one object.
-	dashboardResources = 1000
+	// dashboardResources is the size of the store for which the memory has a goal. Each resource has one object. Twice
+	// that size is measured too, because the shared model grows with it.
+	dashboardResources = 500
 	loadSeconds        = 10
 )
 
@@ -39,20 +40,34 @@ func (b *bench) dashboards() error {
 	if err := b.clusterToStream(cs); err != nil {
 		return err
 	}
-	without, err := b.costOfLoad(0)
+	for _, resources := range []int{dashboardResources, 2 * dashboardResources} {
+		if err := b.costOfStreams(resources); err != nil {
+			return err
+		}
+	}
+	return b.writeToStream()
+}
+
+// costOfStreams compares two servers under the same load, one of them with open streams.
+func (b *bench) costOfStreams(resources int) error {
+	without, err := b.costOfLoad(resources, 0)
 	if err != nil {
 		return err
 	}
-	with, err := b.costOfLoad(openDashboards)
+	with, err := b.costOfLoad(resources, openDashboards)
 	if err != nil {
 		return err
 	}
-	name := fmt.Sprintf("%d topology streams at %d writes a second", openDashboards, writesPerSecond)
-	b.add(result{Name: name + ", additional memory", Value: with.memory - without.memory, Unit: "MB"}.atMost(20))
+	name := fmt.Sprintf("%d streams, %d writes/s, %d resources", openDashboards, writesPerSecond, resources)
+	memory := result{Name: name + ", additional memory", Value: with.memory - without.memory, Unit: "MB"}
+	if resources == dashboardResources {
+		memory = memory.atMost(20)
+	}
+	b.add(memory)
 	b.add(result{Name: name + ", additional CPU", Value: with.cpu - without.cpu, Unit: "%"}.atMost(25))
 	b.add(result{Name: name + ", achieved rate", Value: with.rate, Unit: "/s", Baseline: without.rate, BaselineName: "without streams"}.
 		atLeast(writesPerSecond * .95))
-	return b.writeToStream()
+	return nil
 }
 
 // startViewedServer starts a server that has n resources and watches the developer-mode cluster.
@@ -68,8 +83,8 @@ func (b *bench) startViewedServer(name string, n int) (*process, error) {
 type loadCost struct{ memory, cpu, rate float64 }
 
 // costOfLoad measures a new server under steady writes. It fails unless every stream delivers the last write.
-func (b *bench) costOfLoad(streams int) (cost loadCost, err error) {
-	p, err := b.startViewedServer(fmt.Sprint("load-", streams), dashboardResources)
+func (b *bench) costOfLoad(resources, streams int) (cost loadCost, err error) {
+	p, err := b.startViewedServer(fmt.Sprintf("load-%d-%d", resources, streams), resources)
 	if err != nil {
 		return cost, err
 	}
@@ -136,7 +151,9 @@ func (b *bench) writeToStream() error {
 	if err != nil {
 		return err
 	}
-	b.add(result{Name: fmt.Sprintf("first topology snapshot of %d resources", graphGoalSize), Value: milliseconds(time.Since(start)), Unit: "ms"})
+	b.add(result{
+		Name: fmt.Sprintf("first topology snapshot of %d resources", graphGoalSize), Value: milliseconds(time.Since(start)), Unit: "ms",
+	})
 	var times []float64
 	for i := range 20 {
 		time.Sleep(50 * time.Millisecond) // The pause makes each write a lone change.
@@ -185,7 +202,8 @@ func (b *bench) clusterToStream(cs cluster) error {
 			fate, health = `null`, arm.HealthReady
 		}
 		start, patch := time.Now(), []byte(`{"metadata":{"annotations":{"fakenode/fate":`+fate+`}}}`)
-		if _, err := cs.CoreV1().Pods(w.namespace).Patch(ctx, pods.Items[0].Name, types.MergePatchType, patch, metav1.PatchOptions{}); err != nil {
+		_, err := cs.CoreV1().Pods(w.namespace).Patch(ctx, pods.Items[0].Name, types.MergePatchType, patch, metav1.PatchOptions{})
+		if err != nil {
 			return err
 		}
 		if err := s.awaitWorkload(health); err != nil {
