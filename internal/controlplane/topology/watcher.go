@@ -46,7 +46,7 @@ func (w *watcher) run(ctx context.Context) {
 		case ctx.Err() != nil:
 			return
 		case err == nil:
-		case errors.Is(err, extension.ErrNotServed):
+		case errors.Is(err, extension.ErrNotServed), apierrors.IsNotFound(err), apierrors.IsMethodNotSupported(err):
 			backoff = slowBackoff
 			w.replace(nil, synced)
 		case apierrors.IsForbidden(err):
