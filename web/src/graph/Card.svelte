@@ -23,17 +23,17 @@
     data-node-id={box.fold || !health ? undefined : box.key}
     data-fold={box.fold && box.key}
     tabindex={scene.active === box.key ? 0 : -1}
-    aria-label={label}
     aria-pressed={box.fold ? undefined : scene.selected === box.key}
     aria-expanded={box.fold && false}
     title={reason ? `${label}\n${reason}` : label}
     onclick={() => scene.activate(box)}
     onfocus={() => scene.focused(box)}
   >
-    <span class="graph-line"><span class="graph-kind">{kind}</span> <span>{place}</span></span>
+    <!-- This is the order in which a screen reader says them. The styles put the kind and the place first. -->
     <strong>{name}</strong>
-    <span class="graph-line">
-      {#if health}<Health value={health} />{/if} <span>{detail}</span>
-    </span>
+    <span class="graph-kind">{kind}</span>
+    {#if health}<Health value={health} />{/if}
+    <span class="graph-detail">{detail}</span>
+    <span class="graph-place">{place}</span>
   </button>
 </div>

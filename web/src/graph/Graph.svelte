@@ -5,7 +5,7 @@
   import { engine } from './engine.ts';
   import { neighbor, type Point } from './geometry.ts';
   import './graph.css';
-  import { HEADER, layOut, type Layout, type PlacedBox } from './layout.ts';
+  import { FRAME_WIDTH, HEADER, layOut, type Layout, type PlacedBox } from './layout.ts';
   import { pathOf } from './path.ts';
   import { ALL, FOLD_ABOVE, isFolded, pictureOf, sameStructure, type Box, type Nodes } from './picture.ts';
   import { Refiner } from './refine.ts';
@@ -107,16 +107,21 @@
 
   /** The members of the fold that was opened last, which the camera shows until something else is chosen. */
   let opened: { key: string; members: Set<string>; focus: boolean } | undefined;
+  let manualBefore = false;
   let shown: { layout: Layout; selection?: string } | undefined;
   $effect.pre(() => {
     if (!camera.width || !camera.height) return;
     const before = shown;
     shown = { layout, selection };
     untrack(() => {
-      if (selection && selection !== before?.selection) [camera.manual, opened] = [false, undefined];
+      // A selection moves the camera. Once it is cleared, a user who had zoomed in does not lose their place.
+      if (selection !== before?.selection) {
+        if (!before?.selection) manualBefore = camera.manual;
+        [camera.manual, opened] = [!selection && (manualBefore || camera.manual), undefined];
+      }
       if (before && camera.manual && (before.layout === layout || camera.anchor(before.layout, layout))) return;
       camera.manual = false;
-      aim(before?.layout !== layout && !before?.layout.boxes.size);
+      aim(!before?.layout.boxes.size);
     });
   });
 
@@ -136,7 +141,7 @@
   }
 
   function titleOf(box: PlacedBox) {
-    return box.isFrame ? { ...box, width: 280, height: HEADER } : box;
+    return box.isFrame ? { ...box, width: FRAME_WIDTH, height: HEADER } : box;
   }
 
   function activate({ key, fold }: Box) {

@@ -6,7 +6,7 @@ import type { Box, Link, Picture } from './picture.ts';
 export const CARD: Size = { width: 204, height: 68 };
 /** The height of a frame's title, the least width of a frame, and the space around its members. */
 export const HEADER = 48;
-const FRAME_WIDTH = 280;
+export const FRAME_WIDTH = 280;
 const PADDING = 16;
 const FRAME_GAP = 28;
 
@@ -62,7 +62,7 @@ export function layOut(picture: Picture, known: ReadonlyMap<string, Arrangement>
     key: picture.frames[i]!.key,
     width: Math.max(width + 2 * PADDING, FRAME_WIDTH),
     height: HEADER + (height && height + PADDING),
-    rank: 0,
+    rank: rankOf(members.get(picture.frames[i]!.key)?.[0]?.layer ?? 'environment'),
   }));
   // A link that leaves a frame counts as a link of that frame. The route of such a copy is not used.
   const outerLinks = (linksIn.get(undefined) ?? []).map((link) => {
