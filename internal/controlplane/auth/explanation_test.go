@@ -20,17 +20,27 @@ func TestExplanationsRevealOnlyWhatTheCallerMayRead(t *testing.T) {
 		root.awaitOperation(root.want(201, "PUT", id, `{"properties":{"environment":"`+shop+env+`e",`+manual+`,`+properties+`}}`))
 	}
 	explain := func(id string) string { return arm.ExplanationPath + "?id=" + url.QueryEscape(id) }
+	answer := func(c *caller, id string, parts ...string) string {
+		t.Helper()
+		body := c.want(200, "GET", explain(id), "").raw
+		for _, part := range parts {
+			if !strings.Contains(body, part) {
+				t.Errorf("the explanation of %s is %s, want %s in it", id, body, part)
+			}
+		}
+		return body
+	}
 	const object = "/planes/kubernetes/local/namespaces/kube-system/providers/apps/Deployment/dns"
 	web, db := shop+extenders+"web", bank+extenders+"db"
 
 	put(web, `"connections":{"db":{"source":"`+db+`"}},"resources":[{"id":"`+object+`"}]`)
-	before := reader.want(200, "GET", explain(web), "", `"ready":true`,
-		"extenders db: permission to read it is missing", "Deployment kube-system/dns: permission to read it is missing").raw
+	before := answer(reader, web, `"ready":true`,
+		"extenders db: permission to read it is missing", "Deployment kube-system/dns: permission to read it is missing")
 	put(db, `"connections":{"vault":{"source":"`+bank+extenders+`vault"}}`)
-	if after := reader.want(200, "GET", explain(web), "").raw; after != before {
+	if after := answer(reader, web); after != before {
 		t.Errorf("the Reader got:\n%s\nwant the same as before the hidden resource existed:\n%s", after, before)
 	}
-	all := root.want(200, "GET", explain(web), "", `"ready":false`, `"name":"vault","reason":"NotFound"`).raw
+	all := answer(root, web, `"ready":false`, `"name":"vault","reason":"NotFound"`)
 	if strings.Contains(all+before, "hunter2") {
 		t.Errorf("an explanation contains a secret:\n%s\n%s", all, before)
 	}
