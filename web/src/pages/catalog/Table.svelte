@@ -106,6 +106,11 @@
   table :global(td) {
     min-width: 90px;
   }
+  @media (width < 700px) {
+    table :global(td:empty) {
+      display: none;
+    }
+  }
   @media (width >= 1100px) {
     table :global(td) {
       min-width: 140px;
