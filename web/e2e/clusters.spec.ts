@@ -51,8 +51,9 @@ test('a Reader of one group sees its recipes and stacks, and is told what needs 
   for (const name of ['visible', 'private']) {
     const group = `${PLANE}/resourceGroups/${name}`;
     await plane.send('PUT', group, {});
+    // No page of this test shows the recipe's parameters, so the server never fetches its template.
     const recipes = {
-      'Applications.Core/extenders': { [name]: { templateKind: 'template', templatePath: '127.0.0.1:1/unused:1' } },
+      'Radius.Data/redisCaches': { [name]: { templateKind: 'template', templatePath: '127.0.0.1:1/unused:1' } },
     };
     await plane.send('PUT', `${group}/providers/Applications.Core/environments/${name}`, {
       properties: { compute: { kind: 'kubernetes', namespace: name }, recipes },
