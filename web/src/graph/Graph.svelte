@@ -39,7 +39,10 @@
 
   // Each of these values stays the same while only health changes, so the layout and the viewport do too.
   let latest: Nodes | undefined;
-  const structure = $derived((latest = latest && sameStructure(latest, nodes) ? latest : nodes));
+  const structure = $derived.by(() => {
+    if (!latest || !sameStructure(latest, nodes)) latest = nodes;
+    return latest;
+  });
   const selection = $derived(selected);
   const path = $derived(pathOf(structure, selection));
   const open = $derived(JSON.stringify(unfolded));
