@@ -15,6 +15,7 @@
 //   - why measures radial why for each fault of test/why, on a new cluster.
 //   - dashboards measures the topology stream, on a new cluster.
 //   - firstuse measures the time from a release archive to the first adopted Deployment.
+//   - dashboard measures the web dashboard in Chromium, on a new cluster.
 //
 // The binaries are read from $RADIAL_BIN, or from bin/ by default.
 package main
@@ -82,6 +83,7 @@ func parts() []part {
 		{"stack", (*bench).stack}, {"cloud", (*bench).cloud}, {"terraform", (*bench).terraform},
 		{"release", (*bench).release}, {"fleet", (*bench).fleet}, {"rotation", (*bench).rotation}, {"webhook", (*bench).webhook},
 		{"forecast", (*bench).forecast}, {"why", (*bench).explain}, {"dashboards", (*bench).dashboards}, {"firstuse", (*bench).firstUse},
+		{"dashboard", (*bench).dashboard},
 	}
 }
 
