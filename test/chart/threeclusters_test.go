@@ -127,6 +127,16 @@ func TestThreeClustersShareAServerBehindAFailingProxy(t *testing.T) {
 	s.in(east, `for n in shop default radial-system; do
 		kubectl auth can-i get secrets -n $n --as system:serviceaccount:radial-system:radial-calls || true; done`, "yes\nno\nno")
 
+	t.Log("radial why does not mistake the objects of one cluster for their namesakes in another.")
+	proxy.set(false, 0)
+	s.in(west, `kubectl -n shop annotate pods -l '!app' fakenode/fate=crash
+		kubectl -n shop wait statefulset --all --for 'jsonpath={.status.availableReplicas}=0' --timeout 2m`)
+	s.in(west, "! radial why deployment/web -n shop", "Connection db", "CrashLoopBackOff")
+	s.in(east, "radial why deployment/web -n shop", "is ready")
+	s.in(east, `for attempt in $(seq 60); do # The server reaches west only after its controller has reconnected.
+		answer=$(radial why postgreSqlDatabases/db -g west-default-shop) || break; sleep 1; done; echo "$answer"`, "CrashLoopBackOff")
+	proxy.set(false, 4<<10)
+
 	t.Log("A cluster can be removed once its namespace is deleted.")
 	s.run("! radial cluster remove north --yes", "would be orphaned", "north-default-shop")
 	s.in(third, "kubectl delete namespace shop --timeout 2m")
