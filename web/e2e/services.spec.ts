@@ -73,10 +73,10 @@ test.describe('with an operator and a provider', () => {
   test('a member without a role sees the rotation of the credential', async ({ page, stack }) => {
     await plane.signIn(page, 'member', `?page=services&id=${project}/reports`);
     const credential = page.getByRole('region', { name: 'Credential' });
-    await expect(credential).toContainText(/In use\s*Generation 1/);
+    await expect(credential).toContainText(/Requested\s*Generation 1\s*In use\s*Generation 1/);
     const patch = JSON.stringify({ spec: { storageCredentialGeneration: 2 } });
     await stack.kubectl('-n', `ankka-${project}`, 'patch', 'ankkaservice', 'reports', '--type=merge', '-p', patch);
-    await expect(credential).toContainText(/In use\s*Generation 2/);
+    await expect(credential).toContainText(/Requested\s*Generation 2\s*In use\s*Generation 2/);
 
     await page.getByRole('link', { name: project }).click();
     await expect(page.getByRole('table', { name: 'Services' })).toContainText('credential generation 2');

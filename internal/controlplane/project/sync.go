@@ -168,6 +168,10 @@ func readReport(ctx context.Context, c client.Reader, k objectKey) (*operatorRep
 		if report.status, err = observedStatus(o.Status); err == nil && o.Spec.ProjectID == project {
 			report.storage, err = serviceStorage(o)
 		}
+		// A rotation is requested on the object itself, so clients have no other way to see one that is pending.
+		if credential, ok := report.status["storageCredential"].(map[string]any); ok {
+			credential["requestedGeneration"] = o.Spec.CredentialGeneration()
+		}
 	case *v1alpha1.AnkkaProject:
 		if report.status, err = observedStatus(withoutKeyName(o.Status)); err == nil {
 			report.storage, err = projectStorage(o)

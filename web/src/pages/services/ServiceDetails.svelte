@@ -76,6 +76,10 @@
       <dl class="card">
         <dt>Status</dt>
         <dd><Status value={credential.phase} detail={credential.detail} /></dd>
+        {#if credential.requestedGeneration}
+          <dt>Requested</dt>
+          <dd>Generation {credential.requestedGeneration}</dd>
+        {/if}
         {#if credential.generation}
           <dt>In use</dt>
           <dd>Generation {credential.generation}, in the Secret {credential.secretName}</dd>

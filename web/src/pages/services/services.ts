@@ -26,6 +26,7 @@ export interface Service extends WireService {
     storageCredential?: Part & {
       secretName?: string;
       generation?: number;
+      requestedGeneration?: number;
       reportedAt?: string;
     };
   };
