@@ -214,6 +214,17 @@ func TestDeploymentRoutesFollowARM(t *testing.T) {
 	})
 }
 
+func TestTemplateWithCommentsIsExportedAsJSON(t *testing.T) {
+	t.Parallel()
+	p := newPlane(t)
+	text, _ := json.Marshal("\ufeff{ // A comment.\r\n" + head + `,"variables":{"big":9007199254740993},"resources":{}}`)
+	p.deploy("commented", body(string(text)), core.StateSucceeded)
+	got := p.must(200, "POST", deployments+"/commented/exportTemplate"+version, `{}`).raw
+	if !strings.Contains(got, `"big":9007199254740993`) {
+		t.Errorf("exported %s, want the template's variable unchanged", got)
+	}
+}
+
 func TestRunningDeploymentIsExclusiveAndCancelable(t *testing.T) {
 	t.Parallel()
 	p := newPlane(t)

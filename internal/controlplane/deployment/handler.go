@@ -2,6 +2,7 @@ package deployment
 
 import (
 	"context"
+	"encoding/json"
 	"net/http"
 	"regexp"
 	"strconv"
@@ -12,6 +13,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/quota"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/template"
 	"github.com/radial-project/radial/internal/store"
 )
 
@@ -206,6 +208,15 @@ func (h handler) exportTemplate(w http.ResponseWriter, _ *armhttp.Request, store
 	text, err := h.openTemplate(stored)
 	if err != nil {
 		return err
+	}
+	if !json.Valid(text) { // A template that came as a string or from a link may have comments.
+		value, err := template.ReadFile(text)
+		if err != nil {
+			return err
+		}
+		if text, err = json.Marshal(template.Export(value)); err != nil {
+			return err
+		}
 	}
 	out := arm.ExportedTemplate{Template: text}
 	if IsStack(stored.ID) {
