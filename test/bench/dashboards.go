@@ -25,7 +25,7 @@ import (
 const (
 	openDashboards  = 200
 	writesPerSecond = 100
-	// dashboardResources is the size of the store for which the memory has a goal. Each resource has one object. Twice
+	// dashboardResources is the size of the store. Each resource has one object. Twice
 	// that size is measured too, because the shared model grows with it.
 	dashboardResources = 500
 	loadSeconds        = 10
@@ -59,11 +59,7 @@ func (b *bench) costOfStreams(resources int) error {
 		return err
 	}
 	name := fmt.Sprintf("%d streams, %d writes/s, %d resources", openDashboards, writesPerSecond, resources)
-	memory := result{Name: name + ", additional memory", Value: with.memory - without.memory, Unit: "MB"}
-	if resources == dashboardResources {
-		memory = memory.atMost(20)
-	}
-	b.add(memory)
+	b.add(result{Name: name + ", additional memory", Value: with.memory - without.memory, Unit: "MB"}.atMost(20))
 	b.add(result{Name: name + ", additional CPU", Value: with.cpu - without.cpu, Unit: "%"}.atMost(25))
 	b.add(result{Name: name + ", achieved rate", Value: with.rate, Unit: "/s", Baseline: without.rate, BaselineName: "without streams"}.
 		atLeast(writesPerSecond * .95))
