@@ -12,7 +12,7 @@ export class ControlPlane {
   url = '';
   /** Sends requests as root. */
   api!: APIRequestContext;
-  private readonly dir = mkdtempSync(join(tmpdir(), 'radial-plane-'));
+  readonly dir = mkdtempSync(join(tmpdir(), 'radial-plane-'));
   private readonly programs: ChildProcess[] = [];
   private output = '';
 
@@ -22,11 +22,14 @@ export class ControlPlane {
     private readonly env: Record<string, string> = {},
   ) {}
 
+  /** Starts the server. After kill, it gets the same address and data. */
   async start() {
     await this.stack.apply(JSON.stringify({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: this.namespace } }));
     const ready = join(this.dir, 'url');
+    rmSync(ready, { force: true });
+    const listen = `--listen=${this.url ? new URL(this.url).host : '127.0.0.1:0'}`;
     const files = ['--store', join(this.dir, 'radial.db'), '--tls-self-made', this.dir, '--ready-file', ready];
-    const server = this.run('radial-server', '--listen=127.0.0.1:0', `--roots=${this.principal('root')}`, ...files);
+    const server = this.run('radial-server', listen, `--roots=${this.principal('root')}`, ...files);
     const extraHTTPHeaders = { Authorization: `Bearer ${await this.token('root')}` };
     await expect.poll(() => existsSync(ready) || server.exitCode !== null).toBe(true);
     expect(server.exitCode, this.output).toBeNull();
@@ -43,10 +46,14 @@ export class ControlPlane {
     return child;
   }
 
-  async stop() {
+  async kill() {
     await this.api?.dispose();
-    const running = this.programs.filter((child) => child.exitCode === null);
+    const running = this.programs.splice(0).filter((child) => child.exitCode === null);
     await Promise.all(running.map((child) => child.kill('SIGKILL') && once(child, 'exit')));
+  }
+
+  async stop() {
+    await this.kill();
     rmSync(this.dir, { recursive: true });
   }
 
@@ -61,14 +68,14 @@ export class ControlPlane {
     return response.json();
   }
 
-  async signIn(page: Page, account: string, query: string) {
+  async signIn(page: Page, account: string, query = '') {
     await page.goto(`${this.url}/dashboard/${query}`);
     await page.getByLabel('Token').fill(await this.token(account));
     await page.getByRole('button', { name: 'Sign in' }).click();
     await expect(page.getByText(this.principal(account), { exact: true })).toBeVisible();
   }
 
-  private async token(name: string): Promise<string> {
+  async token(name: string): Promise<string> {
     const metadata = { name, namespace: this.namespace };
     await this.stack.apply(JSON.stringify({ apiVersion: 'v1', kind: 'ServiceAccount', metadata }));
     return (await this.stack.kubectl('-n', this.namespace, 'create', 'token', name, '--audience', 'radial')).trim();
