@@ -104,7 +104,7 @@
   }
   nav {
     display: flex;
-    flex: 1;
+    flex: 1 1 auto;
     gap: 2px;
     overflow-x: auto;
   }

@@ -22,7 +22,7 @@
 <dialog bind:this={dialog} aria-labelledby="shortcuts-title">
   <h2 id="shortcuts-title">Keyboard shortcuts</h2>
   <dl>
-    <dt><kbd>/</kbd></dt>
+    <dt><kbd>/</kbd> or <kbd>Ctrl</kbd> <kbd>K</kbd></dt>
     <dd>Search everything</dd>
     {#each pages as { key, title } (key)}
       <dt><kbd>g</kbd> <kbd>{key}</kbd></dt>
