@@ -46,6 +46,9 @@ func (c *Cluster) apiError(ctx context.Context, err error, verb, what string) er
 			verb, what, c.name, extension.ErrCredentials)
 	case apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause):
 		return errorf(core.CodeConflict, "is deleting its namespace: wait for the deletion to finish, or use another namespace")
+	case apierrors.IsForbidden(err) && admissionRefusal().MatchString(status.Message):
+		return errorf(core.CodeForbidden, "forbids it: %s: change the object, or the quota or policy that rejects it",
+			redactValues(status.Message))
 	case apierrors.IsForbidden(err):
 		return errorf(core.CodeForbidden, "forbids it: %s: grant that permission to Radial's identity in the cluster",
 			redactValues(status.Message))
@@ -70,6 +73,9 @@ func (c *Cluster) apiError(ctx context.Context, err error, verb, what string) er
 // maxStatusBytes is the size of the largest Status that an error quotes. A larger
 // one is left out, not cut, because a part of a secret would escape redaction.
 const maxStatusBytes = 64 << 10
+
+// admissionRefusal matches the messages with status 403 that no permission would prevent.
+var admissionRefusal = lazyregexp.New(`(exceeded|failed) quota: |violates PodSecurity|denied (the )?request`)
 
 // beforeSending matches the errors that client-go returns before it sends a
 // request, which therefore quote no response.

@@ -1,9 +1,27 @@
 package kubernetes
 
 import (
+	"errors"
 	"strings"
 	"testing"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 )
+
+func TestOnlyAMissingPermissionAsksForOne(t *testing.T) {
+	for message, want := range map[string]string{
+		`User "a" cannot create resource "services"`:         "grant that permission",
+		`exceeded quota: small, requested: services=1`:       "the quota or policy",
+		`violates PodSecurity "baseline:latest": privileged`: "the quota or policy",
+		`admission webhook "a.example" denied the request`:   "the quota or policy",
+	} {
+		refusal := apierrors.NewForbidden(schema.GroupResource{Resource: "services"}, "web", errors.New(message))
+		if err := (&Cluster{name: "east"}).apiError(t.Context(), refusal, "apply", "Service web"); !strings.Contains(err.Error(), want) {
+			t.Errorf("got %q, want the advice %q", err, want)
+		}
+	}
+}
 
 func TestRejectedValuesAreRedacted(t *testing.T) {
 	for _, c := range []struct{ text, want string }{
