@@ -8,8 +8,6 @@
   const scene = getScene();
   const tones = ['surface', 'border', 'control', 'text', 'accent', 'busy', 'warn', 'bad'];
   const signs: Record<string, string[]> = { Failed: ['bad', '✕'], Degraded: ['warn', '!'], Progressing: ['busy', '◔'] };
-  /** Painting takes time in proportion to the length of the lines, so long links are left out beyond this total. */
-  const MAX_PIXELS = 150_000;
   let canvas: HTMLCanvasElement;
   let palette: HTMLElement;
   let themes = $state(0);
@@ -36,10 +34,8 @@
   function paintLinks(pen: CanvasRenderingContext2D, scale: number) {
     pen.lineWidth = 1 / scale;
     pen.strokeStyle = colors.control!;
-    let pixels = 0;
     for (const { points, bounds } of links) {
-      const length = (bounds.width + bounds.height) * area.zoom;
-      if (length < 3 || (length > 100 && (pixels += length) > MAX_PIXELS)) continue;
+      if ((bounds.width + bounds.height) * area.zoom < 3) continue;
       pen.beginPath();
       for (const { x, y } of points) pen.lineTo(x, y);
       pen.stroke();

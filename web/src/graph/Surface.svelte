@@ -3,8 +3,8 @@
   import { SvelteFlow, ViewportPortal, type Node } from '@xyflow/svelte';
   import { MAX_ZOOM, MIN_ZOOM, type Camera } from './camera.svelte.ts';
   import Card from './Card.svelte';
-  import { contains, grow, overlaps, type Rect } from './geometry.ts';
-  import type { Layout, PlacedBox } from './layout.ts';
+  import { contains, overlaps, type Rect } from './geometry.ts';
+  import type { Layout, PlacedBox, PlacedLink } from './layout.ts';
   import Links from './Links.svelte';
   import Overview from './Overview.svelte';
   import { getScene } from './scene.ts';
@@ -19,9 +19,12 @@
   const scene = getScene();
   const id = $props.id();
   const nodeTypes = { card: Card };
-  /** With more boxes than this near the screen, one canvas replaces their elements. */
-  const MAX_BOXES = 200;
-  const MAX_LINKS = 600;
+  /** A picture with at most this many boxes is rendered whole. */
+  const SMALL = 200;
+  /** In a larger one that is zoomed out, one canvas replaces the boxes if more than this many are near the screen. */
+  const MAX_NEAR = 70;
+  /** Painting takes time in proportion to the length of the lines, so a large picture has at most this many pixels. */
+  const MAX_PIXELS = 40_000;
   /** The screen can move by this many pixels before anything has to be rendered. */
   const OVERSCAN = 160;
   let moving = $state(false);
@@ -34,10 +37,12 @@
     return latest;
   });
   const all = $derived([...layout.boxes.values()]);
-  const small = $derived(all.length <= MAX_BOXES);
+  const small = $derived(all.length <= SMALL);
   const boxes = $derived(small ? all : all.filter((box) => overlaps(box, area)));
-  const links = $derived(small ? layout.links : layout.links.filter(({ bounds }) => overlaps(grow(bounds, 1), area)));
-  const overview = $derived(boxes.length > MAX_BOXES);
+  const lengthOf = ({ bounds }: PlacedLink) => bounds.width + bounds.height;
+  const shortestFirst = $derived(layout.links.toSorted((a, b) => lengthOf(a) - lengthOf(b)));
+  const links = $derived(small && layout.links.length <= 2 * SMALL ? layout.links : linksNear(area));
+  const overview = $derived(!small && boxes.length > MAX_NEAR && area.zoom < 0.9);
 
   // Svelte Flow skips the nodes that are the same objects as before.
   const cache = new WeakMap<PlacedBox, Node>();
@@ -65,12 +70,15 @@
     return all.filter((box) => near.has(box) || pinned(box)).map(nodeOf);
   });
 
-  /** Returns the links to render. Beyond the limit, those on the selected path and then the shortest ones remain. */
-  function limited() {
-    if (links.length <= MAX_LINKS) return links;
-    const cost = ({ from, to, bounds }: (typeof links)[0]) =>
-      scene.path.has(from) && scene.path.has(to) ? 0 : bounds.width + bounds.height;
-    return links.toSorted((a, b) => cost(a) - cost(b)).slice(0, MAX_LINKS);
+  /** Returns the links that begin or end in an area. Those on the selected path, and then short ones, have priority. */
+  function linksNear(area: Rect & { zoom: number }): PlacedLink[] {
+    const near = ({ points }: PlacedLink) => contains(area, points[0]!) || contains(area, points.at(-1)!);
+    const onPath = ({ from, to }: PlacedLink) => scene.path.has(from) && scene.path.has(to);
+    const candidates = shortestFirst.filter(near);
+    let pixels = 0;
+    return [...candidates.filter(onPath), ...candidates.filter((link) => !onPath(link))].filter(
+      (link) => (pixels += Math.min(lengthOf(link) * area.zoom, 2000)) <= MAX_PIXELS,
+    );
   }
 
   // Svelte Flow also reports the moves of the camera, with a placeholder instead of an event.
@@ -116,7 +124,7 @@
     {#if overview}
       <Overview {area} {boxes} {links} />
     {:else}
-      <Links links={limited()} />
+      <Links {links} />
     {/if}
   </ViewportPortal>
 </SvelteFlow>

@@ -1,4 +1,4 @@
-import { boundsOf, type Point, type Size } from './geometry.ts';
+import { boundsOf, type Point, type Rect, type Size } from './geometry.ts';
 
 /** A connected graph without names, so that graphs of the same shape can share their arrangement. */
 export interface Shape {
@@ -55,7 +55,14 @@ export function arrange({ items, edges }: Shape): Arrangement {
 
   const positions = items.map((item, i) => ({ ...item, x: lefts[columns[i]!]!, y: tops[i]! }));
   const { width, height } = boundsOf(positions);
-  if (height > MAX_LENGTH && height > width) wrap(positions, 'y', 'x', Math.sqrt((width * height) / ASPECT), width);
+  const area = items.reduce((sum, item) => sum + (item.width + 2 * COLUMN_GAP) * (item.height + 2 * ROW_GAP), 0);
+  if (Math.min(width, height) > MAX_LENGTH && width * height > 10 * area)
+    compact(
+      order.map((i) => positions[i]!),
+      area,
+    );
+  else if (height > MAX_LENGTH && height > width)
+    wrap(positions, 'y', 'x', Math.sqrt((width * height) / ASPECT), width);
   else if (width > MAX_LENGTH) wrap(positions, 'x', 'y', Math.sqrt(width * height * ASPECT), height);
   const bounds = boundsOf([{ x: 0, y: 0 }, ...positions]);
   return { width: bounds.width, height: bounds.height, positions, routes: [] };
@@ -88,6 +95,17 @@ function stack(items: Size[], targets: number[][]) {
     }
   }
   return { order, tops };
+}
+
+/** Fills columns of equal height, rank by rank. It suits a tangle, whose long paths would leave the plane almost empty. */
+function compact(items: (Rect & { rank: number })[], area: number) {
+  const limit = Math.sqrt(area / ASPECT);
+  let [x, y, right, rank] = [0, 0, 0, 0];
+  for (const item of items.sort((a, b) => a.rank - b.rank)) {
+    if (y > limit || item.rank > rank) [x, y, rank] = [right + 2 * COLUMN_GAP, 0, item.rank];
+    [item.x, item.y] = [x, y];
+    [y, right] = [y + item.height + 2 * ROW_GAP, Math.max(right, x + item.width)];
+  }
 }
 
 /** Cuts a long arrangement into strips of the given length, and lays them side by side. */

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { TopologyNode } from '../api/types.gen.ts';
 import { arrange, type Shape } from './arrange.ts';
 import { contains, overlaps } from './geometry.ts';
-import { layOut, type Layout } from './layout.ts';
+import { CARD, layOut, type Layout } from './layout.ts';
 import { ALL, pictureOf } from './picture.ts';
 import { Refiner } from './refine.ts';
 import { byKey, installation, sample, tangle } from './samples.ts';
@@ -47,10 +47,11 @@ test.each([
   ['a ring', numbered((i) => [`n${(i + 1) % 5000}`])],
   ['a star', numbered(() => ['n0'])],
   ['no edges', numbered(() => [])],
-])('5,000 nodes in %s get a layout in the proportions of a screen', { timeout: 60_000 }, (_, nodes) => {
+])('5,000 nodes in %s get a dense layout in the proportions of a screen', { timeout: 60_000 }, (_, nodes) => {
   const layout = layOut(unfolded(nodes));
   expect(layout.boxes.size).toBe(5000);
   expect(faultsOf(layout)).toEqual([]);
+  expect((layout.bounds.width * layout.bounds.height) / (5000 * CARD.width * CARD.height)).toBeLessThan(15);
   expect(layout.bounds.width / layout.bounds.height).toBeGreaterThan(0.5);
   expect(layout.bounds.width / layout.bounds.height).toBeLessThan(5);
 });
@@ -75,6 +76,7 @@ test('the engine arranges each shape once', async () => {
 test('the work of the engine is limited, however large the graph', async () => {
   const { asked, run } = recording();
   await run(installation(5000));
+  await run(installation(900));
   const work = asked.reduce((sum, { items, edges }) => sum + items.length + edges.length, 0);
   expect(work).toBeGreaterThan(0);
   expect(work).toBeLessThanOrEqual(600);

@@ -7,6 +7,8 @@ const MAX_SHAPE = 250;
 const MAX_TOTAL = 600;
 /** A stack of more boxes than this is better wrapped, which only the linear arrangement does. */
 const MAX_ITEMS = 80;
+/** In a picture with more boxes than this, the engine could improve only a small part, so it is not asked. */
+const MAX_BOXES = 1000;
 const MAX_REMEMBERED = 2000;
 
 /** Lays out pictures with the layout engine, and remembers its arrangements by shape. */
@@ -41,7 +43,8 @@ export class Refiner {
     return layout;
   }
 
-  private missing({ shapes }: Layout): [string, Shape][] {
+  private missing({ boxes, shapes }: Layout): [string, Shape][] {
+    if (boxes.size > MAX_BOXES) return [];
     let total = 0;
     return [...shapes].filter(([signature, { items, edges }]) => {
       const size = items.length + edges.length;
