@@ -13,7 +13,7 @@
 //   - release, fleet, rotation and webhook measure adopted Deployments, each on a new cluster.
 //   - forecast measures the forecast of a recipe change, on a new cluster.
 //   - why measures radial why for each fault of test/why, on a new cluster.
-//   - dashboards measures the topology stream, on a new cluster.
+//   - topology measures the topology stream, on a new cluster.
 //   - firstuse measures the time from a release archive to the first adopted Deployment.
 //   - dashboard measures the web dashboard in Chromium, on a new cluster.
 //
@@ -82,7 +82,7 @@ func parts() []part {
 		{"adopt", (*bench).adopt}, {"idle", (*bench).idle}, {"template", (*bench).evaluate}, {"deploy", (*bench).deploy},
 		{"stack", (*bench).stack}, {"cloud", (*bench).cloud}, {"terraform", (*bench).terraform},
 		{"release", (*bench).release}, {"fleet", (*bench).fleet}, {"rotation", (*bench).rotation}, {"webhook", (*bench).webhook},
-		{"forecast", (*bench).forecast}, {"why", (*bench).explain}, {"dashboards", (*bench).dashboards}, {"firstuse", (*bench).firstUse},
+		{"forecast", (*bench).forecast}, {"why", (*bench).explain}, {"topology", (*bench).topology}, {"firstuse", (*bench).firstUse},
 		{"dashboard", (*bench).dashboard},
 	}
 }

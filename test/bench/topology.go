@@ -31,8 +31,8 @@ const (
 	loadSeconds        = 10
 )
 
-// dashboards measures the topology stream: what many viewers cost the server, and how soon a change reaches one.
-func (b *bench) dashboards() error {
+// topology measures the topology stream: what many viewers cost the server, and how soon a change reaches one.
+func (b *bench) topology() error {
 	cs, err := b.freshCluster()
 	if err != nil {
 		return err
