@@ -4,6 +4,9 @@ export const PLANE = '/planes/radius/local';
 export const SYSTEM = `${PLANE}/providers/System.Resources`;
 export const SYSTEM_VERSION = '2023-10-01-preview';
 
+/** The server sends a heartbeat every 15 seconds, so a longer silence means that the connection is dead. */
+const SILENCE_MS = 35_000;
+
 /** A failed request. The status is 0 if the server could not be reached. */
 export class ApiError extends Error {
   constructor(
@@ -79,15 +82,25 @@ export class Client {
     }
   }
 
-  /** Yields the values of a stream of newline-delimited JSON. */
-  async *stream<T>(path: string, o?: RequestOptions): AsyncGenerator<T> {
-    const reader = (await this.send(path, o)).body!.pipeThrough(new TextDecoderStream()).getReader();
-    let rest = '';
-    for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
-      const lines = chunk.value.split('\n');
-      lines[0] = rest + lines[0];
-      rest = lines.pop()!;
-      for (const line of lines) yield JSON.parse(line);
+  /** Yields the values of a stream of newline-delimited JSON. It throws if the stream falls silent. */
+  async *stream<T>(path: string, o: RequestOptions = {}): AsyncGenerator<T> {
+    const silent = new AbortController();
+    let timer = setTimeout(() => silent.abort(), SILENCE_MS);
+    try {
+      const signal = o.signal ? AbortSignal.any([o.signal, silent.signal]) : silent.signal;
+      const reader = (await this.send(path, { ...o, signal })).body!.pipeThrough(new TextDecoderStream()).getReader();
+      let rest = '';
+      for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
+        clearTimeout(timer);
+        timer = setTimeout(() => silent.abort(), SILENCE_MS);
+        const lines = chunk.value.split('\n');
+        lines[0] = rest + lines[0];
+        rest = lines.pop()!;
+        for (const line of lines) yield JSON.parse(line);
+      }
+    } finally {
+      clearTimeout(timer);
+      silent.abort();
     }
   }
 }

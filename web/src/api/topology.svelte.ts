@@ -2,8 +2,6 @@ import { ApiError, keyOf, type Client } from './client.ts';
 import type { TopologyEvent, TopologyNode } from './types.gen.ts';
 import { whileVisible } from './visible.ts';
 
-/** The server sends a heartbeat every 15 seconds, so a longer silence means that the connection is dead. */
-const SILENCE_MS = 35_000;
 const MAX_RETRY_MS = 3_000;
 
 /** The nodes that the user may see. It follows the server's topology stream and reconnects by itself. */
@@ -39,28 +37,18 @@ export class Topology {
     }
   }
 
-  private async read(client: Client, query: Record<string, string | undefined> | undefined, stopped: AbortSignal) {
-    const silent = new AbortController();
-    let timer = setTimeout(() => silent.abort(), SILENCE_MS);
+  private async read(client: Client, query: Record<string, string | undefined> | undefined, signal: AbortSignal) {
     // A snapshot is shown only once it is complete, so the earlier picture remains until then.
     let snapshot: Map<string, TopologyNode> | undefined;
-    try {
-      const signal = AbortSignal.any([stopped, silent.signal]);
-      for await (const event of client.stream<TopologyEvent>('/watch/topology', { query, signal })) {
-        clearTimeout(timer);
-        timer = setTimeout(() => silent.abort(), SILENCE_MS);
-        if (event.reset) [snapshot, this.warnings] = [new Map(), []];
-        if (event.warnings) this.warnings = event.warnings;
-        if (snapshot) apply(snapshot, event);
-        else if (event.nodes || event.removed) this.nodes = apply(new Map(this.nodes), event);
-        if (snapshot && event.synced) {
-          [this.nodes, this.status, snapshot] = [snapshot, 'live', undefined];
-          this.snapshots++;
-        }
+    for await (const event of client.stream<TopologyEvent>('/watch/topology', { query, signal })) {
+      if (event.reset) [snapshot, this.warnings] = [new Map(), []];
+      if (event.warnings) this.warnings = event.warnings;
+      if (snapshot) apply(snapshot, event);
+      else if (event.nodes || event.removed) this.nodes = apply(new Map(this.nodes), event);
+      if (snapshot && event.synced) {
+        [this.nodes, this.status, snapshot] = [snapshot, 'live', undefined];
+        this.snapshots++;
       }
-    } finally {
-      clearTimeout(timer);
-      silent.abort();
     }
   }
 }

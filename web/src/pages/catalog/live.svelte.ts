@@ -5,8 +5,6 @@ import type { Change } from '../../api/types.gen.ts';
 import { whileVisible } from '../../api/visible.ts';
 import { api } from '../../shell/session.svelte.ts';
 
-/** The server sends a heartbeat every 15 seconds, so a longer silence means that the connection is dead. */
-const SILENCE_MS = 35_000;
 const RETRY_MS = 1_000;
 /** The changes within this time cause one reload. */
 const COALESCE_MS = 150;
@@ -33,20 +31,13 @@ export function retryDelay(): Promise<void> {
 /** Follows the change stream. Each connection begins with a reset, which makes up for the changes that were missed. */
 async function follow(stopped: AbortSignal) {
   while (!stopped.aborted) {
-    const silent = new AbortController();
-    let timer = setTimeout(() => silent.abort(), SILENCE_MS);
     try {
-      const signal = AbortSignal.any([stopped, silent.signal]);
-      for await (const change of api.stream<Change>('/watch/changes', { signal })) {
-        clearTimeout(timer);
-        timer = setTimeout(() => silent.abort(), SILENCE_MS);
+      for await (const change of api.stream<Change>('/watch/changes', { signal: stopped })) {
         changes.refusal = '';
         for (const listener of listeners) listener(change);
       }
     } catch (error) {
       if (!isTemporary(error)) return void (changes.refusal = (error as Error).message);
-    } finally {
-      clearTimeout(timer);
     }
     await retryDelay();
   }

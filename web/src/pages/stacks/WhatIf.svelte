@@ -20,7 +20,6 @@
   let form: HTMLFormElement | undefined = $state();
   let pasting = $state(false);
   let pasted = $state('');
-  /** The text is the template without comments, which the server could not export again. */
   let template: { origin: string; text: string; fields: Field } | undefined = $state.raw();
   let result: { inputs: string; etag: string; body: unknown; changes: StackChange[] } | undefined = $state.raw();
   let error: Error | undefined = $state.raw();
