@@ -19,6 +19,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/rest"
 
@@ -375,17 +376,21 @@ func TestDeleteTimeoutNamesFinalizers(t *testing.T) {
 	inner.Properties["metadata"].(map[string]any)["namespace"] = b.namespace + "-x"
 	inner.Properties["metadata"].(map[string]any)["finalizers"] = []any{"example.com/hold"}
 	held := b.apply(inner)
-	// A terminating namespace reports its remaining content after five seconds.
-	slow, err := New("local", clustertest.Start(t).Config, Options{DeleteTimeout: 8 * time.Second})
+	wantError(t, c.Target("").Delete(t.Context(), ns.Ref), extension.CodeNotReady, "Namespace "+b.namespace+"-x")
+	// A terminating namespace reports its remaining content after five seconds, or later on a busy machine.
+	err = wait.PollUntilContextTimeout(t.Context(), 100*time.Millisecond, 2*time.Minute, true, func(ctx context.Context) (bool, error) {
+		live, err := b.client.CoreV1().Namespaces().Get(ctx, b.namespace+"-x", metav1.GetOptions{})
+		return err == nil && strings.Contains(fmt.Sprint(live.Status.Conditions), "example.com/hold"), err
+	})
 	if err != nil {
-		t.Fatal(err)
+		t.Fatalf("the namespace does not report the finalizer of its content: %v", err)
 	}
-	wantError(t, slow.Target("").Delete(t.Context(), ns.Ref), extension.CodeNotReady, "Namespace "+b.namespace+"-x",
+	wantError(t, c.Target("").Delete(t.Context(), ns.Ref), extension.CodeNotReady, "Namespace "+b.namespace+"-x",
 		"finalizers remaining", "example.com/hold")
 	// New objects in a terminating namespace are rejected with the reason.
 	late := configMap("late", nil)
 	late.Properties["metadata"].(map[string]any)["namespace"] = b.namespace + "-x"
-	_, err = slow.Target("").Apply(t.Context(), late)
+	_, err = c.Target("").Apply(t.Context(), late)
 	wantError(t, err, core.CodeConflict, "deleting its namespace")
 	for _, name := range []struct{ ns, name string }{{b.namespace, "held"}, {b.namespace + "-x", "inner"}} {
 		_, err := b.client.CoreV1().ConfigMaps(name.ns).Patch(t.Context(), name.name, types.JSONPatchType,
