@@ -24,7 +24,7 @@ func (b *bench) dashboard() error {
 	}
 	file := filepath.Join(b.dir, "dashboard.jsonl")
 	cmd := exec.CommandContext(b.ctx, playwright, "test", "-c", "bench")
-	cmd.Dir, cmd.Env = "web", append(os.Environ(), "RADIAL_BIN="+b.bin, "RADIAL_BENCH_FIGURES="+file)
+	cmd.Dir, cmd.Env = "web", append(os.Environ(), "RADIAL_BIN="+b.bin, "BENCH_FIGURES="+file)
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) } // Playwright then stops its cluster.
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("playwright: %w\n%s", err, out)

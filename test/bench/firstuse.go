@@ -13,7 +13,7 @@ import (
 )
 
 // firstUse measures a newcomer's first minute: from an archive on disk to an adopted Deployment that is connected and
-// rolled out. It unpacks the archive that RADIAL_ARCHIVE names, or a larger one with the unstripped programs of this run.
+// rolled out. It unpacks the archive that RELEASE_ARCHIVE names, or a larger one with the unstripped programs of this run.
 func (b *bench) firstUse() (err error) {
 	if err := b.stopCluster(); err != nil {
 		return err
@@ -23,7 +23,7 @@ func (b *bench) firstUse() (err error) {
 	if err := errors.Join(os.MkdirAll(folder, 0o700), os.MkdirAll(home, 0o700)); err != nil {
 		return err
 	}
-	archive := os.Getenv("RADIAL_ARCHIVE")
+	archive := os.Getenv("RELEASE_ARCHIVE")
 	if archive == "" {
 		source, err := os.Getwd()
 		if err != nil {

@@ -23,9 +23,9 @@ func (r testReporter) Do(command string)    { r.t.Log("$ " + command) }
 func (r testReporter) Output(text string)   { r.t.Log(text) }
 func (r testReporter) Verified(fact string) { r.t.Log("verified: " + fact) }
 
-// unpack unpacks the archive that RADIAL_ARCHIVE names, or one with the built programs, into an empty folder.
+// unpack unpacks the archive that RELEASE_ARCHIVE names, or one with the built programs, into an empty folder.
 func unpack(t *testing.T) string {
-	archive := os.Getenv("RADIAL_ARCHIVE")
+	archive := os.Getenv("RELEASE_ARCHIVE")
 	if archive == "" {
 		for _, name := range programs {
 			clustertest.Program(t, name)

@@ -1,4 +1,4 @@
-// These benchmarks print each figure beside its goal, and do not fail if one is missed. If RADIAL_BENCH_FIGURES names a
+// These benchmarks print each figure beside its goal, and do not fail if one is missed. If BENCH_FIGURES names a
 // file, they also append the figures to it as lines of JSON, which test/bench reads.
 import type { Page } from '@playwright/test';
 import { appendFileSync } from 'node:fs';
@@ -14,7 +14,7 @@ function report(name: string, value: number, unit: string, goal: { atMost?: numb
   const limit = goal.atMost ? `≤ ${atMost}` : goal.atLeast && `≥ ${atLeast}`;
   const verdict = limit ? `goal ${limit} ${unit}: ${value <= atMost && value >= atLeast ? 'met' : 'MISSED'}` : '';
   console.log(`${name.padEnd(66)} ${value.toFixed(1).padStart(8)} ${unit.padEnd(3)}  ${verdict}`);
-  const file = process.env.RADIAL_BENCH_FIGURES;
+  const file = process.env.BENCH_FIGURES;
   if (file) appendFileSync(file, JSON.stringify({ name, value, unit, ...goal }) + '\n');
 }
 
