@@ -27,14 +27,14 @@ var layers = [][]string{
 	{"cmd", "devcluster", "examples", "test", "tools"},
 }
 
-// goFiles returns the path of every Go file outside testdata and hidden folders.
+// goFiles returns the path of every Go file outside testdata, node_modules and hidden folders.
 func goFiles(t *testing.T) (files []string) {
 	t.Helper()
 	err := fs.WalkDir(repository, ".", func(name string, d fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
 			return err
-		case d.IsDir() && name != "." && (d.Name() == "testdata" || strings.HasPrefix(d.Name(), ".")):
+		case d.IsDir() && name != "." && (d.Name() == "testdata" || d.Name() == "node_modules" || strings.HasPrefix(d.Name(), ".")):
 			return fs.SkipDir
 		case strings.HasSuffix(name, ".go"):
 			files = append(files, name)
