@@ -35,7 +35,7 @@ type TopologyNode struct {
 	// Cluster and Namespace locate an object, or the owner of a resource.
 	Cluster   string `json:"cluster,omitempty"`
 	Namespace string `json:"namespace,omitempty"`
-	// Owner is the Kubernetes object that a resource stands for, as in "Deployment/web".
+	// Owner is the Kubernetes object that a resource represents, as in "Deployment/web".
 	Owner string `json:"owner,omitempty"`
 	// Health is HealthReady, HealthProgressing, HealthFailed or HealthUnknown. It disregards the nodes that this one
 	// uses; clients derive HealthDegraded from the edges. Reason explains any health other than HealthReady.

@@ -17,7 +17,7 @@ import (
 // extraFormats is the annotation that lists a command's additional values of --output, separated by spaces.
 const extraFormats = "extraFormats"
 
-// jsonPathFormat stands for all templates in a list of formats.
+// jsonPathFormat represents all templates in a list of formats.
 const jsonPathFormat = "jsonpath=TEMPLATE"
 
 // formatsOf returns the values of --output that a command accepts.

@@ -47,7 +47,7 @@ type Sources struct {
 	Plane Plane
 	// Cluster connects to a cluster by its name in resource ids.
 	Cluster func(ctx context.Context, name string) (*kubernetes.Target, error)
-	// Kubeconfig connects to the cluster that the user has selected, whose name in ids is unknown. It stands in for
+	// Kubeconfig connects to the cluster that the user has selected, whose name in ids is unknown. It replaces
 	// Cluster once it is found to contain the owner of a resource, because equal names in two clusters are common.
 	Kubeconfig func() (*kubernetes.Target, error)
 	// Delegate explains the objects that neither Cluster nor Kubeconfig can read.
