@@ -15,6 +15,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/owner"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 )
@@ -91,15 +92,15 @@ func (q *inquiry) inKubeconfig(id core.ID) bool {
 }
 
 // identifyKubeconfig learns the name of the cluster of Kubeconfig, if that cluster contains the owner of a resource.
-func (q *inquiry) identifyKubeconfig(ctx context.Context, owner arm.Owner) {
-	id := ownerID(owner)
+func (q *inquiry) identifyKubeconfig(ctx context.Context, wanted arm.Owner) {
+	id := owner.ID(core.Owner(wanted))
 	if id.Plane.Name = ""; q.Kubeconfig == nil || q.clusterName(id) != "" {
 		return
 	}
-	if o, err := q.get(ctx, id); err == nil && string(o.GetUID()) == owner.UID {
+	if o, err := q.get(ctx, id); err == nil && string(o.GetUID()) == wanted.UID {
 		q.mu.Lock()
 		defer q.mu.Unlock()
-		q.kubeconfigCluster = owner.Cluster
+		q.kubeconfigCluster = wanted.Cluster
 	}
 }
 

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/resource"
@@ -28,11 +27,6 @@ const (
 
 func hasType(id core.ID, types ...string) bool {
 	return slices.ContainsFunc(types, func(t string) bool { return strings.EqualFold(id.Type(), t) })
-}
-
-func ownerID(o arm.Owner) core.ID {
-	gv, _ := schema.ParseGroupVersion(owner.APIVersion(o.Kind)) // An unknown kind is looked up in the core group, and not found.
-	return core.KubernetesID(o.Cluster, o.Namespace, gv.Group, o.Kind, o.Name)
 }
 
 // parts are the states of what a resource consists of and uses.
@@ -89,7 +83,7 @@ func (q *inquiry) examineParts(ctx context.Context, p path, id core.ID, r *arm.R
 		all.dependencies = each(edges, func(e core.Edge) *link { return connection(e.Name, q.follow(ctx, p, e.To)) })
 	}, func() {
 		if r.Owner != nil {
-			all.owner = q.follow(ctx, p, ownerID(*r.Owner))
+			all.owner = q.follow(ctx, p, owner.ID(core.Owner(*r.Owner)))
 		}
 	})
 	return all

@@ -16,6 +16,7 @@ import (
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/owner"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 )
 
@@ -225,7 +226,7 @@ func connectionsOf(workload core.ID, annotations map[string]string) (connections
 			namespace, recipe = workload.Scope().Name(), namespace
 		}
 		if ok && len(validation.IsDNS1123Label(namespace))+len(validation.IsDNS1123Subdomain(recipe)) == 0 {
-			id := ownerID(core.Owner{Cluster: workload.Plane.Name, Namespace: namespace, Kind: "Recipe", Name: recipe})
+			id := owner.ID(core.Owner{Cluster: workload.Plane.Name, Namespace: namespace, Kind: "Recipe", Name: recipe})
 			connections = append(connections, connection{name, id})
 		}
 	}

@@ -100,7 +100,7 @@ func newRecord(r core.Resource, outputs []core.Output, edges []core.Edge, usesRe
 		return rec
 	}
 	if !r.Owner.IsZero() {
-		rec.ownerKey = ownerID(r.Owner).Key()
+		rec.ownerKey = owner.ID(r.Owner).Key()
 	}
 	var status storedStatus
 	_ = json.Unmarshal(r.Status, &status) // A resource without a readable status has not run a recipe.
@@ -174,11 +174,6 @@ func layerOf(r core.Resource) string {
 		return arm.LayerCredential
 	}
 	return arm.LayerResource
-}
-
-func ownerID(o core.Owner) core.ID {
-	group, _, _ := strings.Cut(owner.APIVersion(o.Kind), "/")
-	return core.KubernetesID(o.Cluster, o.Namespace, group, o.Kind, o.Name)
 }
 
 func isCloudRequest(id core.ID) bool {
