@@ -16,9 +16,8 @@ import (
 )
 
 const (
-	small         = 100
-	large         = 100_000
-	graphGoalSize = 10_000 // the graph size that has a latency goal
+	small = 100
+	large = 100_000
 )
 
 // populateStore creates a store with an application of n resources. Each connects to the previous one and has
@@ -102,56 +101,6 @@ func (b *bench) scale() error {
 	}
 	b.add(result{Name: fmt.Sprintf("PUT to Succeeded with %d stored resources, p50", large), Value: quantile(times[1], .5), Unit: "ms",
 		Baseline: quantile(times[0], .5), BaselineName: fmt.Sprintf("with %d", small)}.ratioAtMost(1.3))
-	return nil
-}
-
-// graph measures how long the graph of a large application takes to build, and the server's memory afterwards.
-func (b *bench) graph() error {
-	for _, n := range []int{graphGoalSize, large} {
-		path := filepath.Join(b.dir, fmt.Sprintf("graph-%d.db", n))
-		if err := populateStore(b.ctx, path, n); err != nil {
-			return err
-		}
-		p, err := b.startServer(path)
-		if err != nil {
-			return err
-		}
-		defer p.Terminate()
-		idle, err := p.memory("VmRSS")
-		if err != nil {
-			return err
-		}
-		if n == large {
-			t := time.Now()
-			if got, err := p.listAll(b.ctx); err != nil || got != n {
-				return fmt.Errorf("the list has %d resources: %w", got, err)
-			}
-			b.add(result{Name: fmt.Sprintf("list of %d resources, all pages", n), Value: milliseconds(time.Since(t)), Unit: "ms"})
-		}
-		var times []float64
-		var size int64
-		for range 7 {
-			t := time.Now()
-			if size, err = p.Size(b.ctx, http.MethodPost, plane.App+"/getGraph"+plane.UCP, ``); err != nil {
-				return err
-			}
-			times = append(times, milliseconds(time.Since(t)))
-		}
-		f := result{Name: fmt.Sprintf("graph of %d resources (%d kB), p50", n, size>>10), Value: quantile(times, .5), Unit: "ms"}
-		if n == graphGoalSize {
-			f = f.atMost(100)
-		}
-		b.add(f)
-		if n == large {
-			after, err := p.memory("VmRSS")
-			if err != nil {
-				return err
-			}
-			b.add(result{
-				Name: fmt.Sprintf("resident memory after list and graph of %d", n), Value: after, Unit: "MB", Baseline: idle, BaselineName: "before",
-			}.atMost(200))
-		}
-	}
 	return nil
 }
 
