@@ -199,6 +199,8 @@ type Write struct {
 	// Operation is the job to queue. The caller sets ID, ResourceID, Verb, APIVersion, State, Group, Tenant,
 	// Parent, Trace, Created and Deadline.
 	Operation *core.Operation
+	// Lease, if not nil, leases Operation in the same transaction.
+	Lease *FirstLease
 	// Edges replace the outgoing edges of the resource.
 	Edges []core.Edge
 	// Parents are groups and applications to create, in order, if they do not exist. They are marked Implicit.
@@ -220,6 +222,8 @@ type Write struct {
 type Delete struct {
 	ID        core.ID
 	Operation *core.Operation
+	// Lease works like [Write.Lease].
+	Lease *FirstLease
 	// State is the resource's state while the operation runs.
 	State core.State
 	// Expect works like [Write.Expect]. Because "" matches no existing row, it must be an entity tag or "*".
@@ -230,6 +234,15 @@ type Delete struct {
 	// OwnerUID, if set, must match the stored owner. Otherwise the deletion fails with NameConflict.
 	OwnerUID string
 	Now      time.Time
+}
+
+// FirstLease leases an operation in the transaction that accepts it, which saves the commit of [Queue.Lease].
+// The change of such a write signals no work.
+type FirstLease struct {
+	Worker     string
+	Now, Until time.Time
+	// Leased is what [Queue.Lease] would have returned. The store sets it, and it is valid if the write succeeds.
+	Leased Leased
 }
 
 // CodeChanged is the error code for a row that was modified after it was read.

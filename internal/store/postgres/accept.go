@@ -2,6 +2,8 @@ package postgres
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
@@ -15,6 +17,8 @@ type acceptCall struct {
 	call
 	put *store.Write
 	del *store.Delete
+	// lease is the first lease of the write's operation, or nil.
+	lease *store.FirstLease
 	// current and dependents are read before the write; stored is its result.
 	current    rules.RowState
 	dependents store.Dependents
@@ -29,19 +33,27 @@ func (a *acceptCall) checksDependents() bool {
 
 // Accept implements [store.Writer].
 func (s *Store) Accept(ctx context.Context, w store.Write) (core.Resource, error) {
-	a := &acceptCall{call: call{key: w.Resource.ID.Key()}, put: &w}
+	a := &acceptCall{call: call{key: w.Resource.ID.Key()}, put: &w, lease: w.Lease}
 	err := s.accepts.do(ctx, a, true)
 	if isKeysetRace(err) {
 		err = rules.KeysetDisabled(w.Resource.ID, w.Resource.Keyset)
 	}
-	return a.stored, err
+	return a.result(), err
 }
 
 // AcceptDelete implements [store.Writer].
 func (s *Store) AcceptDelete(ctx context.Context, d store.Delete) (core.Resource, error) {
-	a := &acceptCall{call: call{key: d.ID.Key()}, del: &d}
+	a := &acceptCall{call: call{key: d.ID.Key()}, del: &d, lease: d.Lease}
 	err := s.accepts.do(ctx, a, d.Operation != nil && !a.checksDependents())
-	return a.stored, err
+	return a.result(), err
+}
+
+// result returns the stored resource, and adds it to the lease.
+func (a *acceptCall) result() core.Resource {
+	if a.lease != nil {
+		a.lease.Leased.Resource = rows.AsRead(a.stored)
+	}
+	return a.stored
 }
 
 // acceptAll takes the locks and reads the rows of a batch in one round trip. It queues the writes that pass
@@ -56,7 +68,7 @@ func (t *tx) acceptAll(all []*acceptCall) error {
 	if err := t.readCurrent(all); err != nil {
 		return err
 	}
-	b := acceptBatch{t: t, all: all, edges: make(table, 5)}
+	b := acceptBatch{t: t, all: all, edges: make(table, 5), inventories: map[string]*store.FirstLease{}}
 	for _, a := range all {
 		add := b.put
 		if a.del != nil {
@@ -68,6 +80,7 @@ func (t *tx) acceptAll(all []*acceptCall) error {
 	}
 	b.queueResources()
 	b.queueDeletions()
+	b.queueInventories()
 	return b.queueOperations()
 }
 
@@ -131,6 +144,8 @@ type acceptBatch struct {
 	all []*acceptCall
 	// edgeSources are the keys of the resources whose edges are replaced.
 	edgeSources []string
+	// inventories are the leases whose resources have outputs, by the key of the resource.
+	inventories map[string]*store.FirstLease
 
 	resources, parents, edges, deletions, operations table
 }
@@ -147,9 +162,10 @@ func (b *acceptBatch) put(a *acceptCall) error {
 	}
 	for _, p := range parents {
 		p.ETag, p.Implicit = b.t.s.NewETag(), true
-		if err := b.addResource(&b.parents, p, nil); err != nil {
+		if err := b.parents.addResource(p); err != nil {
 			return err
 		}
+		b.t.Changed(store.Change{ID: p.ID, State: p.State})
 	}
 	r.ETag = a.put.NextETag(c.ETag, b.t.s.NewETag())
 	a.stored = r
@@ -159,7 +175,8 @@ func (b *acceptBatch) put(a *acceptCall) error {
 	for _, e := range a.put.Edges {
 		b.edges.add(a.key, e.To.Key(), string(e.Kind), e.Name, e.To.String())
 	}
-	if err := b.addResource(&b.resources, r, a.put.Operation); err != nil || !c.LeavesApplication(r) {
+	b.addChange(a, r.ID, r.State, a.put.Operation)
+	if err := b.resources.addResource(r); err != nil || !c.LeavesApplication(r) {
 		return err
 	}
 	checkGroupOf := c.Application
@@ -169,23 +186,30 @@ func (b *acceptBatch) put(a *acceptCall) error {
 	return b.t.removeEmptyParents(r.ID, checkGroupOf, parentKeys(r.ID, c.Application), "")
 }
 
-func (b *acceptBatch) addResource(to *table, r core.Resource, o *core.Operation) error {
+func (t *table) addResource(r core.Resource) error {
 	values, err := rows.ResourceValues(r)
 	if err == nil {
-		to.add(values...)
-		b.addChange(r.ID, r.State, o)
+		t.add(values...)
 	}
 	return err
 }
 
-// addChange records the new state of a resource and adds its operation, if it has one.
-func (b *acceptBatch) addChange(id core.ID, state core.State, o *core.Operation) {
-	change := store.Change{ID: id, State: state}
-	if o != nil {
-		change.Operation, change.Work = o.ID, true
-		b.operations.add(rows.OperationValues(id, o, b.t.s.Nanos(o.Created))...)
+// addChange records the new state of a write's resource and adds its operation, if it has one.
+func (b *acceptBatch) addChange(a *acceptCall, id core.ID, state core.State, o *core.Operation) {
+	if o == nil {
+		b.t.Changed(store.Change{ID: id, State: state})
+		return
 	}
-	b.t.Changed(change)
+	row := b.t.s.NewOperation(id, o, a.lease)
+	b.operations.add(rows.OperationValues(row)...)
+	b.t.Changed(store.Change{ID: id, State: state, Operation: o.ID, Work: a.lease == nil})
+	if a.lease == nil {
+		return
+	}
+	a.lease.Leased = store.Leased{Operation: row}
+	if a.current.HasOutputs {
+		b.inventories[a.key] = a.lease
+	}
 }
 
 // deleteResource also returns which of the resource's application and its group $2 were created implicitly.
@@ -204,7 +228,7 @@ func (b *acceptBatch) delete(a *acceptCall) (err error) {
 	}
 	if a.del.Operation != nil {
 		b.deletions.add(a.key, string(a.del.State), t.s.NewETag())
-		b.addChange(c.ID, a.del.State, a.del.Operation)
+		b.addChange(a, c.ID, a.del.State, a.del.Operation)
 		return nil
 	}
 	t.Changed(store.Change{ID: c.ID, Deleted: true})
@@ -267,6 +291,17 @@ func (b *acceptBatch) queueDeletions() {
 		}
 		return err
 	})
+}
+
+// queueInventories reads the outputs for the leases. It follows the writes of the resources, because their row
+// locks prevent other transactions from freeing claims; see freeClaims.
+func (b *acceptBatch) queueInventories() {
+	if len(b.inventories) == 0 {
+		return
+	}
+	b.t.queueQuery(selectInventories, []any{slices.Collect(maps.Keys(b.inventories))}, eachInventory(func(key string, outputs []core.Output) {
+		b.inventories[key].Leased.Outputs = outputs
+	}))
 }
 
 // insertOperations also adds the transaction's changes to the feed, which saves a statement.

@@ -32,6 +32,7 @@ func (t table) appendTo(args []any) []any {
 var columnTypes = map[string]string{
 	"implicit": "boolean", "removed": "boolean", "replaced": "boolean",
 	"keyset": "bigint", "new_keyset": "bigint", "fence": "bigint", "created": "bigint", "deadline": "bigint", "ended": "bigint",
+	"lease_until": "bigint", "attempts": "bigint", "started": "bigint",
 }
 
 // unnest returns the FROM item n that reads a table whose first column is the given parameter.

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"io"
 	"strings"
+	"time"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
@@ -137,10 +138,8 @@ func (d *Dialect) Import(t Tx, name string, next func() (store.Record, error)) e
 	}
 }
 
-// importOperation preserves the fence but drops the lease, whose worker no longer exists.
-const importOperation = `INSERT INTO operations (` + OperationFields + `,
-	error, parked, children, fence, attempts, started, ended, cancel_requested, crashes, blame, worker, lease_until)
-	VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18, $19, $20, $21, $22, '', 0)`
+const importOperation = `INSERT INTO operations (` + OperationFields + `, error, parked, children, ended, cancel_requested, crashes, blame)
+	VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18, $19, $20, $21, $22, $23, $24)`
 
 func (d *Dialect) importRecord(t Tx, r store.Record) error {
 	switch r.Kind() {
@@ -151,13 +150,14 @@ func (d *Dialect) importRecord(t Tx, r store.Record) error {
 	case store.KindResource:
 		return d.importResource(t, r.Resource)
 	case store.KindOperation:
-		o := r.Operation
+		o := *r.Operation
+		o.Worker, o.LeaseUntil = "", time.Time{} // The worker does not exist here. Its fence is preserved.
 		failure, err := ToJSON(o.Error, o.Error == nil)
 		if err != nil {
 			return err
 		}
-		t.Exec(importOperation, append(OperationValues(o.ResourceID, o, EncodeTime(o.Created)), failure, o.Parked, o.Children, o.Fence,
-			o.Attempts, EncodeTime(o.Started), EncodeTime(o.Ended), EncodeTime(o.CancelRequested), o.Crashes, o.Blame)...)
+		t.Exec(importOperation, append(OperationValues(o), failure, o.Parked, o.Children, EncodeTime(o.Ended), EncodeTime(o.CancelRequested),
+			o.Crashes, o.Blame)...)
 	case store.KindMessage:
 		m := r.Message.Message
 		t.Exec(`INSERT INTO messages (operation, seq, time, text) VALUES ($1, $2, $3, $4)`, r.Message.Operation, m.Seq,

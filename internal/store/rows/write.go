@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"database/sql"
 	"encoding/json"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
@@ -16,7 +18,8 @@ const (
 	ResourceFields = `key, id, type, api_version, location, tags, properties, status, secrets, state, etag,
 		application, application_key, environment, environment_key,
 		owner_cluster, owner_namespace, owner_kind, owner_name, owner_uid, implicit, system_data, keyset`
-	OperationFields = `id, resource_key, resource_id, verb, api_version, state, grp, parent, created, deadline, trace, tenant`
+	OperationFields = `id, resource_key, resource_id, verb, api_version, state, grp, parent, created, deadline, trace, tenant,
+		worker, fence, lease_until, attempts, started`
 	// ReplaceResource is the conflict clause that replaces all columns of an existing resource except its key,
 	// id and type.
 	ReplaceResource = ` ON CONFLICT (key) DO UPDATE SET api_version = excluded.api_version, location = excluded.location,
@@ -46,10 +49,39 @@ func ResourceValues(r core.Resource) ([]any, error) {
 	}, nil
 }
 
-// OperationValues returns the values for [OperationFields] of an operation on a resource.
-func OperationValues(resource core.ID, o *core.Operation, created int64) []any {
-	return []any{o.ID, resource.Key(), resource.String(), string(o.Verb), o.APIVersion, string(o.State), o.Group, nullIfEmpty(o.Parent),
-		created, EncodeTime(o.Deadline), o.Trace, o.Tenant}
+// NewOperation returns the row of an operation that is accepted for a resource. The lease may be nil.
+func (s *Shared) NewOperation(resource core.ID, o *core.Operation, lease *store.FirstLease) core.Operation {
+	row := core.Operation{
+		ID: o.ID, ResourceID: resource, Verb: o.Verb, APIVersion: o.APIVersion, State: o.State, Group: o.Group, Parent: o.Parent,
+		Created: DecodeTime(s.Nanos(o.Created)), Deadline: o.Deadline.UTC(), Trace: o.Trace, Tenant: o.Tenant,
+	}
+	if lease != nil {
+		row.Worker, row.Fence, row.Attempts = lease.Worker, 1, 1
+		row.Started, row.LeaseUntil = DecodeTime(s.Nanos(lease.Now)), lease.Until.UTC()
+	}
+	return row
+}
+
+// OperationValues returns the values for [OperationFields].
+func OperationValues(o core.Operation) []any {
+	return []any{o.ID, o.ResourceID.Key(), o.ResourceID.String(), string(o.Verb), o.APIVersion, string(o.State), o.Group,
+		nullIfEmpty(o.Parent), EncodeTime(o.Created), EncodeTime(o.Deadline), o.Trace, o.Tenant,
+		o.Worker, o.Fence, EncodeTime(o.LeaseUntil), int64(o.Attempts), EncodeTime(o.Started)}
+}
+
+// AsRead returns a resource that was just written as a read would return it. The copy shares no memory with r
+// that could be modified.
+func AsRead(r core.Resource) core.Resource {
+	r.Properties, r.Status = slices.Clone(r.Properties), slices.Clone(r.Status)
+	r.Tags, r.Secrets = cloneUnlessEmpty(r.Tags), cloneUnlessEmpty(r.Secrets)
+	return r
+}
+
+func cloneUnlessEmpty[V any](m map[string]V) map[string]V {
+	if len(m) == 0 {
+		return nil
+	}
+	return maps.Clone(m)
 }
 
 // StateColumns returns the columns of a [rules.RowState] for a version of the data keyset and the resource r,
@@ -57,6 +89,7 @@ func OperationValues(resource core.ID, o *core.Operation, created int64) []any {
 func StateColumns(version string) string {
 	return `r.id, r.etag, r.state, r.owner_cluster, r.owner_namespace, r.owner_kind, r.owner_name, r.owner_uid,
 		r.application_key, r.system_data, EXISTS (SELECT 1 FROM operations o WHERE o.resource_key = r.key AND o.ended = 0),
+		EXISTS (SELECT 1 FROM outputs u WHERE u.resource_key = r.key),
 		(SELECT min(version) FROM open_versions), EXISTS (SELECT 1 FROM open_versions WHERE version = ` + version + `)`
 }
 
@@ -64,8 +97,8 @@ func StateColumns(version string) string {
 func ScanState(sc Scan) (c rules.RowState, err error) {
 	var id, etag, state, cluster, namespace, kind, name, uid, application, system sql.NullString
 	var oldest sql.NullInt64
-	if err := sc(&id, &etag, &state, &cluster, &namespace, &kind, &name, &uid, &application, &system, &c.Live, &oldest,
-		&c.KeysetEnabled); err != nil {
+	if err := sc(&id, &etag, &state, &cluster, &namespace, &kind, &name, &uid, &application, &system, &c.Live, &c.HasOutputs,
+		&oldest, &c.KeysetEnabled); err != nil {
 		return c, err
 	}
 	c.Exists, c.ETag, c.State = id.Valid, etag.String, core.State(state.String)

@@ -28,6 +28,8 @@ type RowState struct {
 	System      core.SystemData
 	// Live is true if the resource has an unfinished operation.
 	Live bool
+	// HasOutputs is true if the resource's inventory is not empty.
+	HasOutputs bool
 	// OldestKeyset is the oldest enabled version of the data keyset, or 0. KeysetEnabled is true if the version
 	// that sealed the new row is enabled.
 	OldestKeyset  int64

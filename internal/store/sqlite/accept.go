@@ -13,9 +13,8 @@ import (
 
 const (
 	resourceValues  = `(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)`
-	insertOperation = `INSERT INTO operations (` + rows.OperationFields + `,
-		parked, children, worker, fence, lease_until, attempts, started, ended)
-		VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, 0, 0, '', 0, 0, 0, 0, 0)`
+	insertOperation = `INSERT INTO operations (` + rows.OperationFields + `, parked, children, ended)
+		VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, 0, 0, 0)`
 )
 
 // selectCurrent always returns one row. It takes a version of the data keyset, a JSON array of keys, and the resource's key.
@@ -64,11 +63,10 @@ func (s *Store) accept(t *tx, w store.Write) (core.Resource, error) {
 		return r, err
 	}
 	t.putEdges(r.ID, w.Edges, c.Exists)
-	s.putOperation(t, r, w.Operation)
-	if c.LeavesApplication(r) {
-		return r, t.removeEmptyParents(r.ID, c.Application, true)
+	if err := s.putOperation(t, r, w.Operation, w.Lease, c.HasOutputs); err != nil || !c.LeavesApplication(r) {
+		return r, err
 	}
-	return r, nil
+	return r, t.removeEmptyParents(r.ID, c.Application, true)
 }
 
 // putResources inserts or replaces resources in one statement.
@@ -113,13 +111,22 @@ func (t *tx) putEdges(from core.ID, edges []core.Edge, exists bool) {
 }
 
 // putOperation adds the operation of a write, if it has one, and records the change.
-func (s *Store) putOperation(t *tx, r core.Resource, o *core.Operation) {
-	change := store.Change{ID: r.ID, State: r.State}
-	if o != nil {
-		change.Operation, change.Work = o.ID, true
-		t.Exec(insertOperation, rows.OperationValues(r.ID, o, s.Nanos(o.Created))...)
+func (s *Store) putOperation(t *tx, r core.Resource, o *core.Operation, lease *store.FirstLease, hasOutputs bool) (err error) {
+	if o == nil {
+		t.Changed(store.Change{ID: r.ID, State: r.State})
+		return nil
 	}
-	t.Changed(change)
+	row := s.NewOperation(r.ID, o, lease)
+	t.Exec(insertOperation, rows.OperationValues(row)...)
+	t.Changed(store.Change{ID: r.ID, State: r.State, Operation: o.ID, Work: lease == nil})
+	if lease == nil {
+		return nil
+	}
+	lease.Leased = store.Leased{Operation: row, Resource: rows.AsRead(r)}
+	if hasOutputs {
+		lease.Leased.Outputs, err = rows.All(t, scanOutput, selectOutputs, r.ID.Key())
+	}
+	return err
 }
 
 // AcceptDelete implements [store.Writer].
@@ -161,7 +168,7 @@ func (s *Store) acceptDelete(t *tx, d store.Delete) (core.Resource, error) {
 	r, _, err := rows.One(t, rows.ScanResource, `UPDATE resources SET state = ?, etag = ? WHERE key = ?`+rows.ReturningResource,
 		string(d.State), s.NewETag(), d.ID.Key())
 	if err == nil {
-		s.putOperation(t, r, d.Operation)
+		err = s.putOperation(t, r, d.Operation, d.Lease, c.HasOutputs)
 	}
 	return r, err
 }

@@ -320,8 +320,7 @@ func TestSchemaRejectsSecondLiveOperation(t *testing.T) {
 		t.Fatal(err)
 	}
 	err := s.writer.do(t.Context(), func(x *tx) error {
-		s.putOperation(x, core.Resource{ID: core.GroupID("G")}, &second)
-		return nil
+		return s.putOperation(x, core.Resource{ID: core.GroupID("G")}, &second, nil, false)
 	})
 	if !core.IsCode(err, core.CodeInternal) || !strings.Contains(err.Error(), "violates a constraint") {
 		t.Errorf("inserting a second live operation returned %v, want a constraint violation", err)

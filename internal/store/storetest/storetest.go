@@ -63,6 +63,7 @@ func Run(t *testing.T, open Opener) {
 		{"Owner", ownerCases},
 		{"Parents", parentCases},
 		{"Queue", queueCases},
+		{"FirstLease", firstLeaseCases},
 		{"Park", parkCases},
 		{"Fair", fairCases},
 		{"Tenants", tenantCases},
