@@ -106,7 +106,9 @@ type DeploymentOptions struct {
 // Server is a control plane. It implements [http.Handler]; Work runs its
 // workers.
 type Server struct {
-	o        Options
+	o Options
+	// store is the store of the options, with writes that pass their operations to free workers.
+	store    *worker.Handover
 	provider *resource.Provider
 	// deployments serves Microsoft.Resources/deployments.
 	deployments *deployment.Service
@@ -143,11 +145,11 @@ func New(ctx context.Context, o Options) (*Server, error) {
 	if o.Types == nil {
 		o.Types = manifest.NewRegistry(manifest.Builtin()...)
 	}
-	s := &Server{o: o, stopping: make(chan struct{}), requests: quota.NewRequests(o.MaxRequestsPerCaller)}
+	s := &Server{o: o, store: worker.NewHandover(o.Store), stopping: make(chan struct{}), requests: quota.NewRequests(o.MaxRequestsPerCaller)}
 	if err := s.createServices(); err != nil {
 		return nil, err
 	}
-	d := deps{store: o.Store, feed: o.Feed, types: o.Types, provider: s.provider, log: o.Log, now: o.Now, stopping: s.stopping}
+	d := deps{store: s.store, feed: o.Feed, types: o.Types, provider: s.provider, log: o.Log, now: o.Now, stopping: s.stopping}
 	types := &catalog{deps: d, stored: map[string]string{}}
 	cascades := &cascader{d, types, cmp.Or(o.Deadline, resource.DefaultDeadline)}
 	scopes := &scopeAPI{d, cascades, s.deployments}
@@ -198,7 +200,7 @@ func (s *Server) createServices() (err error) {
 		authorship = o.Deployments.Confine.Record
 	}
 	s.provider = resource.New(resource.Options{
-		Store: o.Store, Types: o.Types, Sealer: o.Sealer, Members: rules, Kinds: kinds, Now: o.Now, Deadline: o.Deadline,
+		Store: s.store, Types: o.Types, Sealer: o.Sealer, Members: rules, Kinds: kinds, Now: o.Now, Deadline: o.Deadline,
 		RecipeDeadline: o.RecipeDeadline,
 		WatchOperation: o.Feed.Operation, AuthorizeRecipe: (&recipePolicy{o.Store, o.Types}).authorize, Templates: templates,
 		Authorship: authorship,
@@ -214,7 +216,7 @@ func (s *Server) createServices() (err error) {
 		authorize = o.Auth.Allow
 	}
 	s.deployments = deployment.New(deployment.Options{
-		Store: o.Store, Feed: o.Feed, Sealer: o.Sealer, Provider: s.provider, Resolver: o.Deployments.Resolver, Base: o.Deployments.Base,
+		Store: s.store, Feed: o.Feed, Sealer: o.Sealer, Provider: s.provider, Resolver: o.Deployments.Resolver, Base: o.Deployments.Base,
 		Link: o.Deployments.Link, Authorize: authorize, Deadline: o.Deadline, Log: o.Log, Now: o.Now,
 		Workless: o.NoWorkers, Confine: o.Deployments.Confine,
 	})
@@ -237,7 +239,7 @@ func (s *Server) newWorkers(cascades *cascader) *worker.Pool {
 	return worker.New(worker.Options{
 		Queue: o.Store, Reader: o.Store, Controllers: controllers, Work: o.Feed.Work(), Worker: uuid.NewString(), Operation: o.Store.Operation,
 		Canceled:    func(id string) (<-chan struct{}, func()) { return o.Feed.Watch(store.ChangeCancel, id) },
-		Concurrency: o.Workers, Lease: o.Lease, Log: o.Log, Metrics: o.Metrics, Now: o.Now, Renew: o.Sealer.Renew,
+		Concurrency: o.Workers, Lease: o.Lease, Log: o.Log, Metrics: o.Metrics, Now: o.Now, Renew: o.Sealer.Renew, Handover: s.store,
 	})
 }
 

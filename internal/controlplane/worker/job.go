@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"log/slog"
 	"runtime/debug"
-	"sync"
 	"time"
 
 	"github.com/radial-project/radial/internal/controlplane/tenant"
@@ -33,9 +32,11 @@ func Canceled(ctx context.Context) bool { return errors.Is(context.Cause(ctx), e
 // OperationFenced once another worker holds the operation.
 type Job struct {
 	store.Leased
-	pool     *Pool
-	activity *activity
-	log      messageBuffer
+	pool *Pool
+	// requested is when the lease was requested. The lease lasts from then on, however long the store took.
+	requested time.Time
+	activity  *activity
+	log       messageBuffer
 }
 
 // Progress sets the state of the operation and its resource, to show that external work has started.
@@ -67,7 +68,7 @@ func (p *Pool) run(ctx context.Context, job *Job) {
 	p.opts.Metrics.OperationStarted(*op, p.opts.Now())
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	lease := p.keepAlive(op, cancel)
+	lease := p.keepAlive(job, cancel)
 	defer lease.stop()
 
 	stopWatch := p.watchCancel(ctx, op, cancel)
@@ -256,52 +257,4 @@ func (p *Pool) requeue(op *core.Operation, log func() *slog.Logger) {
 	if err := p.opts.Queue.Release(context.Background(), op.ID, op.Fence); err != nil && !core.IsCode(err, core.CodeFenced) {
 		log().Warn("cannot requeue the operation; it will resume when its lease expires", "error", err.Error())
 	}
-}
-
-// lease keeps an operation leased while its controller runs.
-type lease struct {
-	mu      sync.Mutex
-	stopped bool
-	renew   *time.Timer
-	expire  *time.Timer
-}
-
-// keepAlive renews the lease after each third of its duration, and cancels the context when four fifths have
-// passed without a renewal.
-func (p *Pool) keepAlive(op *core.Operation, cancel context.CancelCauseFunc) *lease {
-	l := &lease{}
-	id, fence := op.ID, op.Fence
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.expire = time.AfterFunc(p.opts.Lease*4/5, func() { cancel(errLeaseLost) })
-	l.renew = time.AfterFunc(p.opts.Lease/3, func() {
-		started := time.Now()
-		ctx, done := context.WithTimeout(context.Background(), p.opts.Lease/3)
-		err := p.opts.Queue.Renew(ctx, id, fence, p.opts.Now().Add(p.opts.Lease))
-		done()
-		if core.IsCode(err, core.CodeFenced) || core.IsCode(err, core.CodeNotFound) {
-			cancel(errLeaseLost)
-			return
-		}
-		l.mu.Lock()
-		defer l.mu.Unlock()
-		if l.stopped {
-			return
-		}
-		if err != nil {
-			l.renew.Reset(p.opts.Lease / 15)
-			return
-		}
-		l.expire.Reset(p.opts.Lease*4/5 - time.Since(started))
-		l.renew.Reset(p.opts.Lease / 3)
-	})
-	return l
-}
-
-func (l *lease) stop() {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.stopped = true
-	l.renew.Stop()
-	l.expire.Stop()
 }

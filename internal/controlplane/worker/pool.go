@@ -20,8 +20,12 @@ const (
 	defaultIsolation   = 10 * time.Second
 )
 
-// initialRetryDelay is the first delay after a store error.
-const initialRetryDelay = 10 * time.Millisecond
+const (
+	// initialRetryDelay is the first delay after a store error.
+	initialRetryDelay = 10 * time.Millisecond
+	// maxExpiryDelay limits how long the takeover of an expired lease is put off so that it covers others too.
+	maxExpiryDelay = 250 * time.Millisecond
+)
 
 // Options configures a Pool. Queue, Controllers and Work are required.
 type Options struct {
@@ -30,6 +34,8 @@ type Options struct {
 	// Reader reloads a job that an outage of the store interrupted. Without it such
 	// a job fails.
 	Reader store.Reader
+	// Handover, if not nil, passes the operations that this process accepts to the pool.
+	Handover *Handover
 	// Work is signalled when an operation may be available to lease. Signals may be coalesced.
 	Work <-chan struct{}
 	// Canceled signals a cancellation request, and Operation reads the operation to confirm it. Without them,
@@ -64,10 +70,10 @@ type Pool struct {
 	opts      Options
 	scheduler *scheduler
 	jobs      sync.WaitGroup
-	// runCtx is the context of Run.
-	runCtx context.Context
-	// lastLeaseCheck is when the store was last queried for expiring leases.
-	lastLeaseCheck time.Time
+	// runCtx is the context of Run, and jobsCtx that of its jobs.
+	runCtx, jobsCtx context.Context
+	// leaseCheck is when the store is next queried for expiring leases.
+	leaseCheck time.Time
 	// working is true during Run. leasingSince is the start of the current call of Lease, or nil.
 	working      atomic.Bool
 	leasingSince atomic.Pointer[time.Time]
@@ -104,7 +110,9 @@ func (p *Pool) Run(ctx context.Context) {
 	p.working.Store(true)
 	defer p.working.Store(false)
 	jobs, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
+	p.jobsCtx = jobs
 	defer func() {
+		p.opts.Handover.detach()
 		cancel(errShutdown)
 		p.jobs.Wait()
 	}()
@@ -120,7 +128,7 @@ func (p *Pool) Run(ctx context.Context) {
 		case <-wake.C:
 		case <-changed:
 		}
-		limited, err := p.drain(ctx, jobs)
+		limited, err := p.drain(ctx)
 		if changed = nil; limited {
 			changed = p.scheduler.changed
 		}
@@ -136,40 +144,39 @@ func (p *Pool) Run(ctx context.Context) {
 			p.opts.Log.Warn("cannot lease operations from the store", "error", store.Explain(err).Error(), "again", delay)
 			wake.Reset(delay)
 			failures++
-		case nextCheck > 0:
-			failures = 0
-			wake.Reset(nextCheck)
 		default:
 			failures = 0
-			wake.Stop()
+			wake.Reset(nextCheck)
 		}
 	}
 }
 
-// nextLeaseCheck returns the delay until the next check for expired leases, or 0 if none is needed. It queries
-// the store at most twice per lease duration, because a lease acquired in between cannot expire sooner.
+// nextLeaseCheck returns the delay until the next check for expired leases. Leases cause no signal, so it queries
+// the store twice per lease duration. A lease acquired in between cannot expire before the next query.
 func (p *Pool) nextLeaseCheck(ctx context.Context) (time.Duration, error) {
 	now := p.opts.Now()
-	if due := p.lastLeaseCheck.Add(p.opts.Lease / 2); now.Before(due) {
-		return due.Sub(now), nil
+	if now.Before(p.leaseCheck) {
+		return p.leaseCheck.Sub(now), nil
 	}
-	n, next, err := p.opts.Queue.Pending(ctx)
-	if err != nil || n == 0 {
+	_, expiry, err := p.opts.Queue.Pending(ctx)
+	if err != nil {
 		return 0, err
 	}
-	p.lastLeaseCheck = now
-	if next.IsZero() {
-		return 0, nil // The operations are parked or about to be leased, so a signal will follow.
+	delay := p.opts.Lease / 2
+	if !expiry.IsZero() {
+		delay = min(delay, max(expiry.Sub(now), min(p.opts.Lease/20, maxExpiryDelay)))
 	}
-	return max(next.Sub(now), p.opts.Lease/20), nil
+	p.leaseCheck = now.Add(delay)
+	return delay, nil
 }
 
-// drain leases and starts operations until it gets no more. It reports whether a
-// tenant's quota may have been the reason.
-func (p *Pool) drain(ctx, jobs context.Context) (limited bool, err error) {
+// drain leases and starts operations until it gets no more. It reports whether a tenant's quota may have been the
+// reason. The handover is suspended whenever operations may be waiting in the store.
+func (p *Pool) drain(ctx context.Context) (limited bool, err error) {
 	for {
 		req := p.scheduler.demand()
 		if req.Max == 0 {
+			p.opts.Handover.detach()
 			select {
 			case <-p.scheduler.changed:
 				continue
@@ -177,24 +184,37 @@ func (p *Pool) drain(ctx, jobs context.Context) (limited bool, err error) {
 				return false, ctx.Err()
 			}
 		}
-		now := p.opts.Now()
-		req.Worker, req.Now, req.Until = p.opts.Worker, now, now.Add(p.opts.Lease)
-		p.leasingSince.Store(&now)
-		leased, err := p.opts.Queue.Lease(ctx, req)
-		p.leasingSince.Store(nil)
-		if err != nil {
-			return false, err
+		n, limited, err := p.lease(ctx, req)
+		if err == nil && n < req.Max && !limited {
+			p.opts.Handover.attach(p)
+			return false, nil
 		}
-		for _, l := range leased {
-			job := &Job{Leased: l, pool: p}
-			job.activity = p.admit(&job.Operation)
-			p.jobs.Go(func() { p.run(jobs, job) })
-		}
-		if len(leased) < req.Max {
-			return reachedQuota(req, leased), nil
+		p.opts.Handover.detach()
+		if err != nil || n < req.Max {
+			return limited, err
 		}
 	}
 }
+
+// lease calls Lease once and starts the operations. It returns their number, and whether a tenant reached its quota.
+func (p *Pool) lease(ctx context.Context, req store.Lease) (n int, limited bool, err error) {
+	now, requested := p.opts.Now(), time.Now()
+	req.Worker, req.Now, req.Until = p.opts.Worker, now, now.Add(p.opts.Lease)
+	p.leasingSince.Store(&now)
+	leased, err := p.opts.Queue.Lease(ctx, req)
+	p.leasingSince.Store(nil)
+	if err != nil {
+		return 0, false, err
+	}
+	for _, l := range leased {
+		job := &Job{Leased: l, pool: p, requested: requested}
+		job.activity = p.admit(&job.Operation)
+		p.start(job)
+	}
+	return len(leased), reachedQuota(req, leased), nil
+}
+
+func (p *Pool) start(job *Job) { p.jobs.Go(func() { p.run(p.jobsCtx, job) }) }
 
 // reachedQuota reports whether any tenant got all that a lease allowed it.
 func reachedQuota(req store.Lease, leased []store.Leased) bool {

@@ -123,12 +123,30 @@ func (s *scheduler) workersFor(tenant string) int {
 func (s *scheduler) countLease(op *core.Operation, n int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if op.Parent == "" {
-		s.roots.add(op.Tenant, n)
-	} else {
-		s.children.add(op.Tenant, n)
-	}
+	s.leasesOf(op).add(op.Tenant, n)
 	s.signal()
+}
+
+func (s *scheduler) leasesOf(op *core.Operation) *usage {
+	if op.Parent == "" {
+		return &s.roots
+	}
+	return &s.children
+}
+
+// reserve counts the lease of a new operation and grants it a worker, if its tenant may have both at once.
+// Otherwise it returns nil.
+func (s *scheduler) reserve(op *core.Operation) *ticket {
+	t := &ticket{tenant: op.Tenant, ready: make(chan struct{})}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	leases := s.leasesOf(op)
+	if leases.share(leases.byTenant[op.Tenant], 1) == 0 || !s.grant(t) {
+		return nil
+	}
+	leases.add(op.Tenant, 1)
+	s.metrics.SetRunning(s.size - s.workers.free)
+	return t
 }
 
 // request queues an operation for a worker.

@@ -4,8 +4,8 @@
 //
 // # Guarantees
 //
-//   - An accepted write wakes a worker through the commit's signal, without polling. Timers only find
-//     operations whose worker died.
+//   - An accepted write goes directly to a free worker ([Handover]), or wakes one through the commit's signal.
+//     Timers only find operations whose worker died.
 //   - A controller's context is canceled before its lease expires, so that its external effects do not overlap
 //     with another worker's.
 //   - Only the worker with the newest fence can finish an operation. A worker that lost its lease changes
