@@ -283,6 +283,9 @@ type Queue interface {
 	// also cancels the live children, as Cancel does. End returns OperationFenced if another worker has a newer
 	// lease or the operation has already finished.
 	End(ctx context.Context, e Ending) error
+	// HoldSession keeps a worker's session open. It returns an error when ctx is done or the session is lost. While
+	// it runs, it shortens the leases of workers whose sessions have ended to [SessionGrace].
+	HoldSession(ctx context.Context, s Session) error
 	// Pending returns the number of live operations and the earliest expiry of a lease, or the zero time if
 	// there is none. Workers should poll at that time, because an expiry causes no notification.
 	Pending(ctx context.Context) (n int, next time.Time, err error)

@@ -163,6 +163,13 @@ func (t *tx) keysetVersion(r core.Resource) (int64, error) {
 	return rules.KeysetVersion(r, oldest.Int64, open)
 }
 
+// HoldSession implements [store.Queue]. It has nothing to do, because no other process can use the file.
+func (s *Store) HoldSession(ctx context.Context, session store.Session) error {
+	session.Opened()
+	<-ctx.Done()
+	return s.translateError("read", ctx.Err())
+}
+
 // Pending implements [store.Queue].
 func (s *Store) Pending(ctx context.Context) (int, time.Time, error) {
 	var n int
