@@ -43,6 +43,7 @@ type options struct {
 	workers            bool
 	maxOperations      int
 	lease              time.Duration
+	fastTakeover       bool
 	deadline           time.Duration
 	recipeDeadline     time.Duration
 	images             imageOptions
@@ -128,6 +129,8 @@ func (c *options) addFlags(f *pflag.FlagSet) {
 	f.BoolVar(&c.workers, "workers", true, "run the workers that execute operations")
 	f.IntVar(&c.maxOperations, "max-operation-concurrency", worker.DefaultConcurrency, "maximum number of concurrent operations")
 	f.DurationVar(&c.lease, "lease", worker.DefaultLease, "how long a worker's lease on an operation lasts without renewal")
+	f.BoolVar(&c.fastTakeover, "fast-takeover", true,
+		"let other replicas take over this process's operations 2s after its connection to PostgreSQL closes, before --lease has passed")
 	f.DurationVar(&c.deadline, "operation-deadline", 24*time.Hour, "maximum duration of an operation")
 	f.DurationVar(&c.recipeDeadline, "recipe-deadline", resource.DefaultRecipeDeadline, "maximum duration of a recipe run")
 	f.BoolVar(&c.requireSandbox, "require-sandbox", true,
@@ -156,6 +159,7 @@ func newSettings(flags *pflag.FlagSet) *config.Settings {
 	return config.New(flags, "RADIAL_").NotInFile("config").Ignore(isUnrelatedVariable).WithKeys(map[string]string{
 		"max-operation-concurrency": "workerServer.maxOperationConcurrency",
 		"lease":                     "workerServer.lease",
+		"fast-takeover":             "workerServer.fastTakeover",
 		"operation-deadline":        "workerServer.operationDeadline",
 		"recipe-deadline":           "workerServer.recipeDeadline",
 		"keep-operations":           "workerServer.keepOperations",

@@ -168,7 +168,7 @@ func (p *components) openServer(ctx context.Context) error {
 		HealthOnly:  !c.api, NoWorkers: !c.workers, Metrics: metrics, Probes: p.monitoring.probes,
 		Log: p.log, Workers: c.maxOperations, Lease: c.lease, Deadline: c.deadline, Keys: c.key.rotationOptions(),
 		Installation: p.installation, RecipeDeadline: c.recipeDeadline, OperationRetention: c.operationRetention,
-		AuditRetention: c.auditRetention,
+		AuditRetention: c.auditRetention, NoFastTakeover: !c.fastTakeover,
 	}
 	if generated, ok := p.gatewayDeps.Certificates.(*serving.SelfSigned); ok {
 		o.CABundle = generated.Bundle

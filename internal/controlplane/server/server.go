@@ -74,6 +74,8 @@ type Options struct {
 	// waits before another worker takes it over. Zero selects the default.
 	Workers int
 	Lease   time.Duration
+	// NoFastTakeover lets the leases of this process last their full time after its session in the store has ended.
+	NoFastTakeover bool
 	// Deadline is the time limit of an operation. It defaults to 24 hours.
 	Deadline time.Duration
 	// RecipeDeadline is the time limit of one recipe run. It defaults to 12 hours.
@@ -239,7 +241,8 @@ func (s *Server) newWorkers(cascades *cascader) *worker.Pool {
 	return worker.New(worker.Options{
 		Queue: o.Store, Reader: o.Store, Controllers: controllers, Work: o.Feed.Work(), Worker: uuid.NewString(), Operation: o.Store.Operation,
 		Canceled:    func(id string) (<-chan struct{}, func()) { return o.Feed.Watch(store.ChangeCancel, id) },
-		Concurrency: o.Workers, Lease: o.Lease, Log: o.Log, Metrics: o.Metrics, Now: o.Now, Renew: o.Sealer.Renew, Handover: s.store,
+		Concurrency: o.Workers, Lease: o.Lease, Log: o.Log, Metrics: o.Metrics, Now: o.Now, Renew: o.Sealer.Renew,
+		Handover: s.store, FastTakeover: !o.NoFastTakeover,
 	})
 }
 

@@ -72,12 +72,16 @@ func (h *Handover) reserve(op *core.Operation) *Job {
 	if op == nil || p == nil {
 		return nil
 	}
+	period, _ := p.session.current()
+	if period.Err() != nil {
+		return nil
+	}
 	t := p.scheduler.reserve(op)
 	if t == nil {
 		return nil
 	}
 	p.jobs.Add(1)
-	job := &Job{Leased: store.Leased{Operation: *op}, pool: p, requested: time.Now()}
+	job := &Job{Leased: store.Leased{Operation: *op}, pool: p, requested: time.Now(), period: period}
 	job.activity = &activity{pool: p, op: &job.Operation, ticket: t}
 	return job
 }

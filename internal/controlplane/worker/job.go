@@ -35,8 +35,10 @@ type Job struct {
 	pool *Pool
 	// requested is when the lease was requested. The lease lasts from then on, however long the store took.
 	requested time.Time
-	activity  *activity
-	log       messageBuffer
+	// period is the period of the pool's session in which the lease was taken or last confirmed.
+	period   context.Context
+	activity *activity
+	log      messageBuffer
 }
 
 // Progress sets the state of the operation and its resource, to show that external work has started.

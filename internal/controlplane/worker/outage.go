@@ -37,13 +37,11 @@ func (p *Pool) runWithOutageRetry(ctx context.Context, job *Job) (Outcome, error
 	}
 	backoff := core.Backoff{Initial: initialRetryDelay, Max: maxRerunDelay}
 	for rerun := 0; ; rerun++ {
-		run, cancel := context.WithCancelCause(ctx)
-		outcome, err := p.runController(store.OnOutage(run, func(error) { cancel(errOutage) }), job)
-		cancel(nil)
+		outcome, interrupted, err := p.runUntilOutage(ctx, job)
 		if outcome.Failure != nil && errors.Is(context.Cause(ctx), errLeaseLost) {
 			return Outcome{}, errLeaseLost // A hanging store call may have caused the failure.
 		}
-		if err == nil && outcome.Failure == nil || !errors.Is(context.Cause(run), errOutage) {
+		if err == nil && outcome.Failure == nil || !interrupted {
 			return outcome, err
 		}
 		p.opts.Log.Warn("the store is unavailable; the operation continues when it is back", "operation", job.Operation.ID)
@@ -52,6 +50,20 @@ func (p *Pool) runWithOutageRetry(ctx context.Context, job *Job) (Outcome, error
 			return Outcome{}, err
 		}
 	}
+}
+
+// runUntilOutage runs the controller once, and reports whether it was stopped because one of its store calls failed
+// or the pool lost its session.
+func (p *Pool) runUntilOutage(ctx context.Context, job *Job) (outcome Outcome, interrupted bool, err error) {
+	if job.period.Err() != nil {
+		return Outcome{}, true, errOutage
+	}
+	run, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	stop := context.AfterFunc(job.period, func() { cancel(errOutage) })
+	defer stop()
+	outcome, err = p.runController(store.OnOutage(run, func(error) { cancel(errOutage) }), job)
+	return outcome, errors.Is(context.Cause(run), errOutage), err
 }
 
 // awaitStore waits for delay, and then reloads the job as soon as the store responds.
@@ -71,6 +83,9 @@ func (p *Pool) awaitStore(ctx context.Context, job *Job, delay time.Duration) er
 // reload checks that the job is still leased and reads what its last run recorded.
 func (p *Pool) reload(ctx context.Context, job *Job) (err error) {
 	op := &job.Operation
+	if job.period, err = p.session.await(ctx); err != nil {
+		return err
+	}
 	if err := p.opts.Queue.Renew(ctx, op.ID, op.Fence, p.opts.Now().Add(p.opts.Lease)); err != nil {
 		return err
 	}

@@ -13,21 +13,28 @@ import (
 	"github.com/radial-project/radial/internal/testenv/pgtest"
 )
 
-func TestOperationContinuesAfterDatabaseRestart(t *testing.T) {
-	t.Parallel()
-	database := pgtest.Start(t)
+func newPostgresFixture(t *testing.T, dsn string) *fixture {
+	t.Helper()
 	f := &fixture{t: t, feed: changefeed.New(), log: &syncBuffer{}}
-	s, err := postgres.Open(t.Context(), database.Database(t), postgres.Options{Listener: f.feed.Publish})
+	s, err := postgres.Open(t.Context(), dsn, postgres.Options{Listener: f.feed.Publish})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = s.Close() })
 	f.s = s
 	for _, scope := range []core.ID{{Plane: testGroup.Plane}, testGroup} {
-		if _, err := s.Accept(t.Context(), store.Write{Resource: core.Resource{ID: scope}}); err != nil {
+		if _, err := s.Accept(t.Context(), store.Write{Resource: core.Resource{ID: scope}, Expect: "*"}); err != nil {
 			t.Fatal(err)
 		}
 	}
+	return f
+}
+
+func TestOperationContinuesAfterDatabaseRestart(t *testing.T) {
+	t.Parallel()
+	database := pgtest.Start(t)
+	f := newPostgresFixture(t, database.Database(t))
+	s := f.s
 	step := make(chan error)
 	f.startPool(worker.Options{Reader: s, Lease: time.Hour},
 		worker.ControllerFunc(func(ctx context.Context, job *worker.Job) (worker.Outcome, error) {

@@ -50,6 +50,9 @@ type Options struct {
 	// Lease is how long a lease lasts without renewal. The operations of a killed worker are taken over after
 	// this time.
 	Lease time.Duration
+	// FastTakeover makes the pool hold a session in the store ([store.Queue.HoldSession]), so that the operations of a
+	// killed process are taken over sooner. It requires Reader.
+	FastTakeover bool
 	// Attempts limits how often an operation is started. It is the last resort against an operation that kills
 	// its process in a way that isolation does not detect.
 	Attempts int
@@ -69,7 +72,10 @@ type Options struct {
 type Pool struct {
 	opts      Options
 	scheduler *scheduler
-	jobs      sync.WaitGroup
+	session   *session
+	// departed signals that the leases of other workers may expire sooner than was known.
+	departed chan struct{}
+	jobs     sync.WaitGroup
 	// runCtx is the context of Run, and jobsCtx that of its jobs.
 	runCtx, jobsCtx context.Context
 	// leaseCheck is when the store is next queried for expiring leases.
@@ -99,7 +105,10 @@ func New(o Options) *Pool {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
-	return &Pool{opts: o, scheduler: newScheduler(o)}
+	if o.FastTakeover {
+		o.Worker = store.SessionPrefix + o.Worker
+	}
+	return &Pool{opts: o, scheduler: newScheduler(o), session: newSession(o.FastTakeover), departed: make(chan struct{}, 1)}
 }
 
 // Run leases and processes operations until ctx is done. It then cancels the controllers, requeues unfinished
@@ -109,13 +118,25 @@ func (p *Pool) Run(ctx context.Context) {
 	p.opts.Metrics.SetWorkerLimit(p.opts.Concurrency)
 	p.working.Store(true)
 	defer p.working.Store(false)
+	var holder sync.WaitGroup
+	held, closeSession := context.WithCancel(context.WithoutCancel(ctx))
+	if p.opts.FastTakeover {
+		holder.Go(func() { p.holdSession(held) })
+	}
 	jobs, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
 	p.jobsCtx = jobs
-	defer func() {
-		p.opts.Handover.detach()
-		cancel(errShutdown)
-		p.jobs.Wait()
-	}()
+
+	p.leaseUntilDone(ctx)
+
+	p.opts.Handover.detach()
+	cancel(errShutdown)
+	p.jobs.Wait()
+	closeSession() // The session outlasts the controllers, which may take a while to stop.
+	holder.Wait()
+}
+
+// leaseUntilDone leases operations whenever there may be new ones, until ctx is done.
+func (p *Pool) leaseUntilDone(ctx context.Context) {
 	wake := time.NewTimer(0) // Start with the operations that an earlier process left.
 	defer wake.Stop()
 	backoff, failures := core.Backoff{Initial: initialRetryDelay, Max: 5 * time.Second}, 0
@@ -127,6 +148,8 @@ func (p *Pool) Run(ctx context.Context) {
 		case <-p.opts.Work:
 		case <-wake.C:
 		case <-changed:
+		case <-p.departed:
+			p.leaseCheck = time.Time{}
 		}
 		limited, err := p.drain(ctx)
 		if changed = nil; limited {
@@ -198,6 +221,10 @@ func (p *Pool) drain(ctx context.Context) (limited bool, err error) {
 
 // lease calls Lease once and starts the operations. It returns their number, and whether a tenant reached its quota.
 func (p *Pool) lease(ctx context.Context, req store.Lease) (n int, limited bool, err error) {
+	period, err := p.session.await(ctx)
+	if err != nil {
+		return 0, false, err
+	}
 	now, requested := p.opts.Now(), time.Now()
 	req.Worker, req.Now, req.Until = p.opts.Worker, now, now.Add(p.opts.Lease)
 	p.leasingSince.Store(&now)
@@ -207,7 +234,7 @@ func (p *Pool) lease(ctx context.Context, req store.Lease) (n int, limited bool,
 		return 0, false, err
 	}
 	for _, l := range leased {
-		job := &Job{Leased: l, pool: p, requested: requested}
+		job := &Job{Leased: l, pool: p, requested: requested, period: period}
 		job.activity = p.admit(&job.Operation)
 		p.start(job)
 	}

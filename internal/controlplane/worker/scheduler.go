@@ -124,7 +124,7 @@ func (s *scheduler) countLease(op *core.Operation, n int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.leasesOf(op).add(op.Tenant, n)
-	s.signal()
+	signal(s.changed)
 }
 
 func (s *scheduler) leasesOf(op *core.Operation) *usage {
@@ -187,7 +187,7 @@ func (s *scheduler) dispatch() {
 		}
 	}
 	s.metrics.SetRunning(s.size - s.workers.free)
-	s.signal()
+	signal(s.changed)
 }
 
 // grant gives a ticket its worker if it may have one now.
@@ -220,9 +220,10 @@ func (s *scheduler) isolate(t *ticket) {
 	})
 }
 
-func (s *scheduler) signal() {
+// signal sends to a channel with a buffer of one, unless a signal is already pending.
+func signal(ch chan<- struct{}) {
 	select {
-	case s.changed <- struct{}{}:
+	case ch <- struct{}{}:
 	default:
 	}
 }

@@ -7,7 +7,7 @@
 //   - An accepted write goes directly to a free worker ([Handover]), or wakes one through the commit's signal.
 //     Timers only find operations whose worker died.
 //   - A controller's context is canceled before its lease expires, so that its external effects do not overlap
-//     with another worker's.
+//     with another worker's. The same holds for a lease that is shortened because the pool lost its session.
 //   - Only the worker with the newest fence can finish an operation. A worker that lost its lease changes
 //     nothing.
 //   - An operation finishes even if its controller fails, panics or misses the deadline. Only a shutdown or a
