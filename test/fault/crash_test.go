@@ -102,6 +102,11 @@ func TestRecoversFromCrashAtAnyWrite(t *testing.T) {
 				b := &crashFixture{base: prepareStore(t, k.fresh(t), "", ""), replicas: k.replicas}
 				b.run(t, inertScenarios)
 			})
+			t.Run("inert and queued", func(t *testing.T) {
+				t.Parallel()
+				b := &crashFixture{base: prepareStore(t, k.fresh(t), "", ""), replicas: k.replicas, queued: true}
+				b.run(t, inertScenarios)
+			})
 			t.Run("recipe on Kubernetes", func(t *testing.T) {
 				t.Parallel()
 				c := clustertest.Start(t)
@@ -127,6 +132,7 @@ func TestRecoversFromCrashAtAnyWrite(t *testing.T) {
 type crashFixture struct {
 	base                  testStore // a prepared store that is copied for every point
 	replicas              bool
+	queued                bool                 // the operations need a separate lease
 	client                kubernetes.Interface // nil when no cluster is touched
 	namespace, kubeconfig string
 }
@@ -149,7 +155,7 @@ func (b *crashFixture) run(t *testing.T, scenarios []scenario) {
 
 func (b *crashFixture) cloneStore(t *testing.T) testStore {
 	h := b.base.clone(t)
-	h.config.Kubeconfig = b.kubeconfig
+	h.config.Kubeconfig, h.config.Queued = b.kubeconfig, b.queued
 	// On a shared store, recovery waits for the killed replica's lease to expire.
 	h.config.Lease = time.Second
 	return h
@@ -177,8 +183,8 @@ func (b *crashFixture) findCrashPoints(t *testing.T, p scenario, name string) []
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(writes) < 3 {
-		t.Fatalf("%s: writes = %v, want at least 3", p.name, writes)
+	if len(writes) < 2 || slices.Contains(writes, "Lease") != b.queued {
+		t.Fatalf("%s: writes = %v, want at least two, with a separate lease only if the operation is queued", p.name, writes)
 	}
 	b.wantObjects(t, name, p.after)
 	if err := client.Do(ctx, http.MethodDelete, path, ""); err != nil {

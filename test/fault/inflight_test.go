@@ -65,7 +65,7 @@ func TestInFlightOperationsSurviveKill(t *testing.T) {
 			t.Parallel()
 			ctx := testContext(t)
 			h := prepareStore(t, k.fresh(t), "", "")
-			h.config.Lease = 3 * time.Second
+			h.config.Lease = time.Hour // Recovery must not wait for the leases to expire.
 			first, client := launch(t, h.config)
 			links, err := startOperations(ctx, client, inFlight)
 			if err != nil {

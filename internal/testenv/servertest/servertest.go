@@ -163,7 +163,9 @@ func Serve(o server.Options, l net.Listener, middleware func(http.Handler) http.
 		h.Handler = middleware(s)
 	}
 	var done sync.WaitGroup
-	done.Go(func() { s.Work(ctx) })
+	if !o.NoWorkers {
+		done.Go(func() { s.Work(ctx) })
+	}
 	done.Go(func() { _ = h.Serve(l) })
 	return func() {
 		s.Stop()

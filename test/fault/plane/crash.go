@@ -28,6 +28,9 @@ const (
 // During.
 type Crash struct {
 	store.Store
+	// idle is closed when the workers have looked for operations once. From then on, writes lease their own.
+	idle     chan struct{}
+	idleOnce sync.Once
 
 	mu     sync.Mutex
 	armed  bool
@@ -38,6 +41,7 @@ type Crash struct {
 
 // Arm starts counting writes and sets the crash point. If at is -1, the process is never killed.
 func (c *Crash) Arm(at int, m Mode) {
+	<-c.idle
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.armed, c.at, c.mode, c.writes = true, at, m, nil
@@ -102,6 +106,11 @@ func (c *Crash) Lease(ctx context.Context, l store.Lease) ([]store.Leased, error
 		die()
 	}
 	return leased, err
+}
+
+func (c *Crash) Pending(ctx context.Context) (int, time.Time, error) {
+	c.idleOnce.Do(func() { close(c.idle) })
+	return c.Store.Pending(ctx)
 }
 
 func (c *Crash) Renew(ctx context.Context, op string, fence int64, until time.Time) error {

@@ -45,6 +45,8 @@ type Config struct {
 	// Lease and Workers are passed to [server.Options].
 	Lease   time.Duration
 	Workers int
+	// Queued serves the API apart from the workers, so that every operation waits in the store for its lease.
+	Queued bool
 	// Verbose logs to standard error.
 	Verbose bool
 }
@@ -99,15 +101,11 @@ func Start(ctx context.Context, c Config, wrap func(store.Store) store.Store) (_
 	} else if recipes, err = newRecipeEngine(c, st, types); err != nil {
 		return nil, err
 	}
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		return nil, err
-	}
-	p.URL = "http://" + listener.Addr().String()
-	stop, err := servertest.Serve(server.Options{
+	var stop func()
+	p.URL, stop, err = listen(server.Options{
 		Store: st, Feed: broker, Sealer: sealer, Recipes: recipes, Types: types,
-		Log: log, Workers: c.Workers, Lease: c.Lease, Loopback: true,
-	}, listener, nil)
+		Log: log, Workers: c.Workers, Lease: c.Lease, Loopback: true, NoWorkers: c.Queued,
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -116,6 +114,26 @@ func Start(ctx context.Context, c Config, wrap func(store.Store) store.Store) (_
 		_ = opened.Close()
 	})
 	return p, nil
+}
+
+// listen runs a server on a free port. If it has no workers, a second server runs them.
+func listen(o server.Options) (url string, stop func(), err error) {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		return "", nil, err
+	}
+	url = "http://" + listener.Addr().String()
+	stopAPI, err := servertest.Serve(o, listener, nil)
+	if err != nil || !o.NoWorkers {
+		return url, stopAPI, err
+	}
+	o.NoWorkers = false
+	_, stopWorkers, err := listen(o)
+	if err != nil {
+		stopAPI()
+		return "", nil, err
+	}
+	return url, func() { stopAPI(); stopWorkers() }, nil
 }
 
 // newRecipeEngine returns an engine that runs template files against the configured cluster.

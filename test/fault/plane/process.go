@@ -47,7 +47,7 @@ func serve(config string) error {
 	if err := json.Unmarshal([]byte(config), &c); err != nil {
 		return err
 	}
-	crash := &Crash{}
+	crash := &Crash{idle: make(chan struct{})}
 	p, err := Start(context.Background(), c, func(s store.Store) store.Store {
 		crash.Store = s
 		return crash
