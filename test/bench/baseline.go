@@ -15,11 +15,11 @@ import (
 	"github.com/radial-project/radial/test/fault/plane"
 )
 
-// writeBaseline measures the minimum cost of a write that is accepted, leased and completed: three sequential
+// writeBaseline measures the minimum cost of a write that is accepted and completed: two sequential
 // commits of equivalent rows on the same disk, and two loopback requests.
 type writeBaseline struct {
 	db    *sql.DB
-	stmts [3][]*sql.Stmt
+	stmts [2][]*sql.Stmt
 }
 
 // baselineTables defines tables that approximate a resource and its operation.
@@ -27,10 +27,9 @@ const baselineTables = `CREATE TABLE resources (
 	key TEXT PRIMARY KEY, id TEXT NOT NULL, properties TEXT NOT NULL, state TEXT NOT NULL, etag TEXT NOT NULL);
 CREATE TABLE operations (id TEXT PRIMARY KEY, resource TEXT NOT NULL, state TEXT NOT NULL, worker TEXT, fence BIGINT NOT NULL)`
 
-// baselineCommits lists the statements of the three commits. $1 is the row's key and $2 its content.
-var baselineCommits = [3][]string{
-	{`INSERT INTO resources VALUES ($1, $1, $2, 'Accepted', '1')`, `INSERT INTO operations VALUES ($1, $1, 'Accepted', NULL, 0)`},
-	{`UPDATE operations SET worker = 'w', fence = fence + 1 WHERE id = $1`},
+// baselineCommits lists the statements of the two commits. $1 is the row's key and $2 its content.
+var baselineCommits = [2][]string{
+	{`INSERT INTO resources VALUES ($1, $1, $2, 'Accepted', '1')`, `INSERT INTO operations VALUES ($1, $1, 'Accepted', 'w', 1)`},
 	{`UPDATE resources SET state = 'Succeeded', etag = '2' WHERE key = $1`,
 		`UPDATE operations SET state = 'Succeeded', worker = NULL WHERE id = $1`},
 }
@@ -65,7 +64,7 @@ func newSQLBaseline(ctx context.Context, db *sql.DB) (*writeBaseline, error) {
 	return f, nil
 }
 
-// write performs the three commits of one write.
+// write performs the two commits of one write.
 func (f *writeBaseline) write(ctx context.Context, name string) error {
 	for i, commit := range f.stmts {
 		tx, err := f.db.BeginTx(ctx, nil)

@@ -25,8 +25,8 @@ func (b *bench) postgres() error {
 	if err != nil {
 		return err
 	}
-	return b.measurePostgresWrites(b.pg, url, goals{name: "PostgreSQL", rate16: 800, hasRatioGoal: true,
-		baseline: "three commits of the same rows, synchronous_commit=on, and two loopback requests"})
+	return b.measurePostgresWrites(b.pg, url, goals{name: "PostgreSQL", rate16: 1600, hasRatioGoal: true,
+		baseline: "two commits of the same rows, synchronous_commit=on, and two loopback requests"})
 }
 
 func (b *bench) measurePostgresWrites(pg *pgtest.Server, url string, g goals) error {
@@ -62,7 +62,7 @@ func (b *bench) slowDisk() error {
 		return err
 	}
 	return b.measurePostgresWrites(pg, url, goals{name: "PostgreSQL, " + slowDelay.String() + " fsync delay", rate16: 600,
-		baseline: "three commits on the same disk and two loopback requests"})
+		baseline: "two commits on the same disk and two loopback requests"})
 }
 
 // river measures no-op jobs of the River job queue on the same PostgreSQL server, for comparison.

@@ -71,7 +71,7 @@ func (b *bench) recovery() error {
 	b.add(result{
 		Name:  fmt.Sprintf("PostgreSQL: complete %d in-flight operations after a kill and failover", inFlight),
 		Value: killed, Unit: "ms",
-	}.atMost(20_000))
+	}.atMost(3000))
 	return nil
 }
 

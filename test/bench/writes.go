@@ -153,7 +153,7 @@ func (b *bench) measureWrites(store string, f *writeBaseline, g goals) error {
 		Baseline: quantile(baseline, .5), BaselineName: g.baseline,
 	}
 	if g.hasRatioGoal {
-		p50 = p50.ratioAtMost(2)
+		p50 = p50.ratioAtMost(1.3)
 	}
 	b.add(p50)
 	b.add(result{
@@ -197,6 +197,6 @@ func (b *bench) sqlite() error {
 		return err
 	}
 	defer f.close()
-	return b.measureWrites(filepath.Join(b.dir, "wire.db"), f, goals{name: "SQLite", rate16: 1500, rate8: 1000, hasRatioGoal: true,
-		baseline: "three commits of the same rows, synchronous=FULL, and two loopback requests"})
+	return b.measureWrites(filepath.Join(b.dir, "wire.db"), f, goals{name: "SQLite", rate16: 3000, rate8: 1000, hasRatioGoal: true,
+		baseline: "two commits of the same rows, synchronous=FULL, and two loopback requests"})
 }
