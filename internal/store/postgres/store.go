@@ -78,8 +78,6 @@ type Store struct {
 	accepts *batcher[*acceptCall]
 	ends    *batcher[*endCall]
 
-	finished finishedCache
-
 	feed   *feed
 	hint   store.Listener
 	closed atomic.Bool
@@ -186,6 +184,7 @@ func (s *Store) Close() error {
 		return nil
 	}
 	s.calls.Wait()
+	s.Finished.Clear()
 	s.feed.stop()
 	s.pool.Close()
 	return nil

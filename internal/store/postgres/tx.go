@@ -108,9 +108,7 @@ func (t *tx) finish(err error) {
 			_, _ = t.conn.Exec(t.ctx, "ROLLBACK") // If the connection is broken, the server rolls back.
 		}
 	case len(t.changes) > 0:
-		for _, o := range t.finished { // Fill the cache before waking any reader.
-			t.s.finished.add(o)
-		}
+		t.s.Finished.Add(t.finished)
 		t.s.feed.notifyCommit()
 		if t.s.hint != nil {
 			t.s.hint(t.changes)

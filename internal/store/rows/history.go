@@ -110,6 +110,7 @@ func (s *Shared) Counts(ctx context.Context, now time.Time) (store.Counts, error
 
 // Sweep implements [store.History].
 func (s *Shared) Sweep(ctx context.Context, w store.Sweep) (int, error) {
+	defer s.Finished.Clear()
 	var operations, audit int
 	err := s.db.Write(ctx, func(t Tx) (err error) {
 		if !w.Operations.IsZero() {

@@ -31,8 +31,11 @@ func (s *Shared) Get(ctx context.Context, id core.ID) (core.Resource, *core.Oper
 	return r, live, err
 }
 
-// Operation implements [store.Reader].
+// Operation implements [store.Reader]. It uses the cache if this process has just finished the operation.
 func (s *Shared) Operation(ctx context.Context, id string) (core.Operation, error) {
+	if o, ok := s.Finished.get(id); ok {
+		return o, nil
+	}
 	return readOperation(s.Reader(ctx), id)
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/store/recent"
 )
 
 // DB is the database access that [Shared] needs. Its methods return the errors that package store documents.
@@ -49,6 +50,9 @@ var ErrStop = errors.New("no more rows are needed")
 
 // Shared implements the methods of [store.Store] that are the same in every SQL database. A store embeds it.
 type Shared struct {
+	// Finished is filled by the store.
+	Finished FinishedCache
+
 	db    DB
 	sql   *Dialect
 	clock func() time.Time
@@ -61,7 +65,8 @@ type Shared struct {
 func NewShared(db DB, dialect *Dialect, clock func() time.Time) *Shared {
 	var prefix [6]byte
 	_, _ = rand.Read(prefix[:]) // It never fails.
-	return &Shared{db: db, sql: dialect, clock: clock, etagPrefix: hex.EncodeToString(prefix[:])}
+	return &Shared{db: db, sql: dialect, clock: clock, etagPrefix: hex.EncodeToString(prefix[:]),
+		Finished: FinishedCache{entries: recent.NewMap[*cacheEntry](finishedCacheSize)}}
 }
 
 // NewETag returns an entity tag that no process has used before.

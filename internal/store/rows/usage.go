@@ -65,6 +65,7 @@ func (s *Shared) OperationSizes(ctx context.Context, before int64, limit int) ([
 
 // DeleteOperations implements [store.Usage].
 func (s *Shared) DeleteOperations(ctx context.Context, ids []string) error {
+	defer s.Finished.Clear()
 	if len(ids) == 0 {
 		return nil
 	}

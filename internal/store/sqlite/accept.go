@@ -2,7 +2,6 @@ package sqlite
 
 import (
 	"context"
-	"encoding/json"
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
@@ -13,23 +12,28 @@ import (
 
 const (
 	resourceValues  = `(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)`
+	deleteResource  = `DELETE FROM resources WHERE key = ?`
 	insertOperation = `INSERT INTO operations (` + rows.OperationFields + `, parked, children, ended)
 		VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, 0, 0, 0)`
 )
 
-// selectCurrent always returns one row. It takes a version of the data keyset, a JSON array of keys, and the resource's key.
-var selectCurrent = `SELECT ` + rows.StateColumns("?") + `,
-	(SELECT json_group_array(key) FROM resources WHERE key IN (SELECT value FROM json_each(?)))
-	FROM (SELECT 1) LEFT JOIN resources r ON r.key = ?`
+// selectCurrent starts a query that always returns one row; see readState.
+var selectCurrent = `SELECT ` + rows.StateColumns("?")
 
 // readState reads the state of the row for id, which of the keys exist, and whether the keyset version is
 // enabled.
 func (t *tx) readState(id core.ID, keys []string, keyset int64) (rules.RowState, error) {
-	var known []byte
-	decode := func(sc scan) (rules.RowState, error) { return rows.ScanState(sc.With(&known)) }
-	c, _, err := rows.One(t, decode, selectCurrent, keyset, jsonList(keys), id.Key())
-	if err == nil {
-		err = json.Unmarshal(known, &c.ExistingKeys)
+	exists, args, more := make([]bool, len(keys)), []any{keyset}, make([]any, len(keys))
+	for i, key := range keys {
+		args, more[i] = append(args, key), &exists[i]
+	}
+	q := selectCurrent + strings.Repeat(`, EXISTS (SELECT 1 FROM resources WHERE key = ?)`, len(keys)) +
+		` FROM (SELECT 1) LEFT JOIN resources r ON r.key = ?`
+	c, _, err := rows.One(t, func(sc scan) (rules.RowState, error) { return rows.ScanState(sc.With(more...)) }, q, append(args, id.Key())...)
+	for i, key := range keys {
+		if exists[i] {
+			c.ExistingKeys = append(c.ExistingKeys, key)
+		}
 	}
 	return c, err
 }
@@ -140,7 +144,7 @@ func (s *Store) AcceptDelete(ctx context.Context, d store.Delete) (core.Resource
 }
 
 func (s *Store) acceptDelete(t *tx, d store.Delete) (core.Resource, error) {
-	c, err := t.readState(d.ID, []string{}, 0)
+	c, err := t.readState(d.ID, nil, 0)
 	if err != nil {
 		return core.Resource{}, err
 	}
@@ -157,20 +161,18 @@ func (s *Store) acceptDelete(t *tx, d store.Delete) (core.Resource, error) {
 			return core.Resource{}, rules.InUse(c.ID, used)
 		}
 	}
+	r, _, err := rows.One(t, rows.ScanResource, selectResource, d.ID.Key())
+	if err != nil {
+		return r, err
+	}
 	if d.Operation == nil {
-		r, _, err := rows.One(t, rows.ScanResource, `DELETE FROM resources WHERE key = ?`+rows.ReturningResource, d.ID.Key())
-		if err != nil {
-			return r, err
-		}
+		t.Exec(deleteResource, d.ID.Key())
 		t.Changed(store.Change{ID: c.ID, Deleted: true})
 		return r, t.removeEmptyParents(c.ID, c.Application, false)
 	}
-	r, _, err := rows.One(t, rows.ScanResource, `UPDATE resources SET state = ?, etag = ? WHERE key = ?`+rows.ReturningResource,
-		string(d.State), s.NewETag(), d.ID.Key())
-	if err == nil {
-		err = s.putOperation(t, r, d.Operation, d.Lease, c.HasOutputs)
-	}
-	return r, err
+	r.State, r.ETag = d.State, s.NewETag()
+	t.Exec(`UPDATE resources SET state = ?, etag = ? WHERE key = ?`, string(r.State), r.ETag, d.ID.Key())
+	return r, s.putOperation(t, r, d.Operation, d.Lease, c.HasOutputs)
 }
 
 const (
@@ -182,11 +184,11 @@ const (
 		AND NOT EXISTS (SELECT 1 FROM resources m WHERE m.key > ?2 AND m.key < ?3) RETURNING id`
 )
 
-// removeEmptyParents deletes the implicit application and groups that became empty when id was deleted. If
-// moved is true, id only left the application and is still in its group.
-func (t *tx) removeEmptyParents(id core.ID, applicationKey string, moved bool) error {
+// removeEmptyParents deletes the implicit application and groups that became empty when id was deleted or left
+// its application. If keepGroup is true, the group of id is known to be in use or explicit.
+func (t *tx) removeEmptyParents(id core.ID, applicationKey string, keepGroup bool) error {
 	var scopes []core.ID
-	if !moved {
+	if !keepGroup {
 		scopes = append(scopes, id.Scope())
 	}
 	if applicationKey != "" && applicationKey != id.Key() {

@@ -9,7 +9,6 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/rows"
-	"github.com/radial-project/radial/internal/store/rules"
 )
 
 // Renew implements [store.Queue].
@@ -91,78 +90,6 @@ func (s *Store) SaveOutputs(ctx context.Context, op string, fence int64, put []c
 	})
 }
 
-// End implements [store.Queue].
-func (s *Store) End(ctx context.Context, e store.Ending) error {
-	return s.writer.do(ctx, func(t *tx) error { return s.end(t, e) })
-}
-
-func (s *Store) end(t *tx, e store.Ending) error {
-	failure, err := rows.ToJSON(e.Error, e.Error == nil)
-	if err != nil {
-		return core.Errorf(core.CodeInternal, "finish operation %s: %w", e.Operation, err)
-	}
-	var parent sql.NullString
-	id, found, err := rows.One(t, func(sc scan) (core.ID, error) { return rows.ScanID(sc.With(&parent)) },
-		`UPDATE operations SET state = $3, error = $4, ended = $5, lease_until = 0`+rows.WhereLeased+` RETURNING resource_id, parent`,
-		e.Operation, e.Fence, string(e.State), failure, s.Nanos(e.Now))
-	if err != nil {
-		return err
-	}
-	if !found {
-		return rows.Fenced(t, e.Operation, e.Fence)
-	}
-	t.Changed(store.Change{ID: id, Operation: e.Operation, State: e.State, Deleted: e.Removed})
-	if err := s.endResource(t, id, e); err != nil {
-		return err
-	}
-	if err := dialect.Wake(t, parent.String); err != nil || e.State != core.StateCanceled {
-		return err
-	}
-	return s.CancelChildren(t, store.Cancel{Operation: e.Operation, Error: e.Error, Now: e.Now})
-}
-
-// endResource updates or deletes the resource of a finished operation.
-func (s *Store) endResource(t *tx, id core.ID, e store.Ending) error {
-	switch key := id.Key(); {
-	case e.Removed:
-		var application sql.NullString
-		if _, err := rows.Row(t, `DELETE FROM resources WHERE key = ? RETURNING application_key`, []any{key}, &application); err != nil {
-			return err
-		}
-		return t.removeEmptyParents(id, application.String, false)
-	case e.Resource != nil:
-		remaining := rules.WithoutInputs(e.Resource.Secrets)
-		secrets, err := rows.ToJSON(remaining, len(remaining) == 0)
-		if err != nil {
-			return core.Errorf(core.CodeInternal, "finish operation %s: %w", e.Operation, err)
-		}
-		keyset, err := t.keysetVersion(*e.Resource)
-		if err != nil {
-			return err
-		}
-		t.Exec(setState+`, properties = ?, status = ?, secrets = ?, keyset = ? WHERE key = ?`,
-			string(e.State), s.NewETag(), rows.EncodeRaw(e.Resource.Properties), rows.EncodeRaw(e.Resource.Status), secrets,
-			rows.EncodeVersion(keyset), key)
-	default:
-		t.Exec(setState+`, secrets = `+withoutInputs+` WHERE key = ?`, string(e.State), s.NewETag(), key)
-	}
-	return nil
-}
-
-// keysetVersion returns the version of the data keyset to record for r.
-func (t *tx) keysetVersion(r core.Resource) (int64, error) {
-	var oldest sql.NullInt64
-	var open bool
-	if r.Keyset == 0 && !rules.LooksSealed(r) {
-		return 0, nil
-	}
-	if _, err := rows.Row(t, `SELECT (SELECT min(version) FROM open_versions), EXISTS (SELECT 1 FROM open_versions WHERE version = ?)`,
-		[]any{r.Keyset}, &oldest, &open); err != nil {
-		return 0, err
-	}
-	return rules.KeysetVersion(r, oldest.Int64, open)
-}
-
 // HoldSession implements [store.Queue]. It has nothing to do, because no other process can use the file.
 func (s *Store) HoldSession(ctx context.Context, session store.Session) error {
 	session.Opened()
@@ -174,7 +101,6 @@ func (s *Store) HoldSession(ctx context.Context, session store.Session) error {
 func (s *Store) Pending(ctx context.Context) (int, time.Time, error) {
 	var n int
 	var next sql.NullInt64
-	_, err := rows.Row(s.Reader(ctx), `SELECT (SELECT count(*) FROM operations WHERE ended = 0),
-		(SELECT min(lease_until) FROM operations WHERE ended = 0 AND lease_until > 0)`, nil, &n, &next)
+	_, err := rows.Row(s.Reader(ctx), `SELECT count(*), min(nullif(lease_until, 0)) FROM operations WHERE ended = 0`, nil, &n, &next)
 	return n, rows.DecodeTime(next.Int64), err
 }

@@ -1,8 +1,8 @@
 // Package sqlite implements [store.Store] with a single SQLite file. It is the default store for a single
 // machine and passes the conformance suite in package storetest.
 //
-// One goroutine performs all writes. It batches the waiting writes into one transaction, each in its own
-// savepoint, so concurrent clients share the cost of a disk sync and a single client is not delayed. Reads run
+// One goroutine performs all writes. It batches the waiting writes into one transaction, in which each
+// succeeds or fails alone, so concurrent clients share the cost of a disk sync and a single client is not delayed. Reads run
 // concurrently on a separate connection pool (in WAL mode) and see only committed data. Every commit is durable
 // (synchronous=FULL).
 //
@@ -146,6 +146,7 @@ func (s *Store) Close() error {
 	if !s.writer.stop() {
 		return nil
 	}
+	s.Finished.Clear()
 	s.stmts.Range(func(_, v any) bool {
 		_ = v.(*sql.Stmt).Close()
 		return true

@@ -6,6 +6,7 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -40,10 +41,17 @@ type writer struct {
 	closed atomic.Bool  // closed is set while mu is held.
 }
 
+// effects are what a write makes known after its commit.
+type effects struct {
+	changes []store.Change
+	// finished holds operations that the write finishes, in their final state.
+	finished []core.Operation
+}
+
 // request is a queued write. Its fn must be safe to run again after a rollback; see commit.
 type request struct {
-	fn      func(*tx) error
-	changes []store.Change
+	fn func(*tx) error
+	effects
 	err     error
 	claimed atomic.Bool // claimed is set by the writer or by a canceled caller, whichever is first.
 	done    chan struct{}
@@ -148,9 +156,25 @@ func (w *writer) commit(batch []*request) {
 	}
 }
 
+// errPartialWrite means that a write failed after it may have changed rows.
+var errPartialWrite = errors.New("a write failed halfway")
+
 // attempt runs a batch in one transaction. A returned error means that the whole transaction was rolled back.
 // Errors of individual writes are stored in their requests.
-func (w *writer) attempt(batch []*request) (err error) {
+//
+// A savepoint copies every page that its write changes, and nearly all rejected writes fail before they change
+// anything. The batch therefore runs with savepoints only after it has failed without them.
+func (w *writer) attempt(batch []*request) error {
+	switch err := w.transact(batch, w.runBare); {
+	case !errors.Is(err, errPartialWrite):
+		return err
+	case len(batch) == 1:
+		return nil
+	}
+	return w.transact(batch, w.runInSavepoint)
+}
+
+func (w *writer) transact(batch []*request, run func(*request) error) (err error) {
 	if err := w.exec("BEGIN IMMEDIATE"); err != nil {
 		return err
 	}
@@ -160,7 +184,7 @@ func (w *writer) attempt(batch []*request) (err error) {
 		}
 	}()
 	for _, r := range batch {
-		if err := w.runOne(r); err != nil {
+		if err := run(r); err != nil {
 			return err
 		}
 	}
@@ -169,25 +193,33 @@ func (w *writer) attempt(batch []*request) (err error) {
 	return w.exec("COMMIT")
 }
 
-func (w *writer) runOne(r *request) error {
+// runBare runs a write and stores its result in the request. It returns an error if the transaction cannot go on.
+func (w *writer) runBare(r *request) error {
+	t := &tx{w: w}
+	err := r.fn(t)
+	if r.err, r.effects = cmp.Or(t.err, err), t.effects; r.err == nil {
+		return nil
+	}
+	r.effects = effects{}
+	if _, ok := errors.AsType[*core.Error](r.err); !ok && abortsTransaction(r.err) {
+		return r.err
+	}
+	if r.err = w.s.translateError("written", r.err); t.wrote {
+		return errPartialWrite
+	}
+	return nil
+}
+
+func (w *writer) runInSavepoint(r *request) error {
 	if err := w.exec("SAVEPOINT one"); err != nil {
 		return err
 	}
-	t := &tx{w: w}
-	err := r.fn(t)
-	r.err, r.changes = cmp.Or(t.err, err), t.changes
-	if r.err != nil {
-		r.changes = nil
-		var coreErr *core.Error
-		if !errors.As(r.err, &coreErr) {
-			if abortsTransaction(r.err) {
-				return r.err
-			}
-			r.err = w.s.translateError("written", r.err)
-		}
-		if err := w.exec("ROLLBACK TO one"); err != nil {
-			return err
-		}
+	err := w.runBare(r)
+	if errors.Is(err, errPartialWrite) {
+		err = w.exec("ROLLBACK TO one")
+	}
+	if err != nil {
+		return err
 	}
 	return w.exec("RELEASE one")
 }
@@ -196,6 +228,7 @@ func (w *writer) runOne(r *request) error {
 func (w *writer) publish(batch []*request) {
 	var all []store.Change
 	for _, r := range batch {
+		w.s.Finished.Add(r.finished)
 		for _, c := range r.changes {
 			w.seq++
 			c.Seq = w.seq
@@ -256,8 +289,10 @@ func (w *writer) exec(q string, args ...any) error {
 
 // tx implements [rows.Tx] for one run of a request's fn. Its statements run immediately.
 type tx struct {
-	w       *writer
-	changes []store.Change
+	w *writer
+	effects
+	// wrote is true once a statement other than a SELECT has run.
+	wrote bool
 	// err is the first error of Exec. No statement runs after it, and the request fails.
 	err error
 }
@@ -266,7 +301,7 @@ func (t *tx) Changed(c store.Change) { t.changes = append(t.changes, c) }
 
 func (t *tx) Exec(q string, args ...any) {
 	if t.err == nil {
-		t.err = t.w.exec(q, args...)
+		t.wrote, t.err = true, t.w.exec(q, args...)
 	}
 }
 
@@ -276,6 +311,7 @@ func (t *tx) Query(q string, args []any, each func(scan) error) error {
 	if t.err != nil {
 		return t.err
 	}
+	t.wrote = t.wrote || !strings.HasPrefix(q, "SELECT ")
 	st, err := t.w.prepare(q)
 	if err != nil {
 		return err

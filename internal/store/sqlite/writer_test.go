@@ -4,6 +4,7 @@ import (
 	"database/sql"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -98,12 +99,47 @@ func TestWriterBatchesQueuedWrites(t *testing.T) {
 	for _, q := range take() {
 		count[q]++
 	}
-	if count["BEGIN IMMEDIATE"] != 1 || count["COMMIT"] != 1 || count["ROLLBACK TO one"] != 1 {
-		t.Errorf("got statements %v, want one transaction with one write rolled back", count)
+	if count["BEGIN IMMEDIATE"] != 1 || count["COMMIT"] != 1 || count["SAVEPOINT one"] != 0 {
+		t.Errorf("got statements %v, want one transaction without savepoints", count)
 	}
 	page, err := s.List(t.Context(), store.Query{Type: store.TypeGroup})
 	if err != nil || len(page.Resources) != 9 {
 		t.Errorf("got %d groups (%v), want the 9 that were accepted", len(page.Resources), err)
+	}
+}
+
+// TestWriteThatFailsHalfwayIsRolledBack runs such a write alone and in the middle of a batch.
+func TestWriteThatFailsHalfwayIsRolledBack(t *testing.T) {
+	t.Parallel()
+	for _, names := range [][]string{{"bad"}, {"before", "bad", "after"}} {
+		var published []string
+		s := openStore(t, Options{Listener: func(cs []store.Change) {
+			for _, c := range cs {
+				published = append(published, c.Operation)
+			}
+		}})
+		var batch []*request
+		for _, name := range names {
+			batch = append(batch, &request{done: make(chan struct{}), fn: func(x *tx) error {
+				x.Changed(store.Change{Operation: name})
+				_, _, err := rows.One(x, rows.ScanValue[int], `INSERT INTO manifests VALUES (?, '{}') RETURNING 1`, name)
+				if name == "bad" {
+					return core.Errorf(core.CodeConflict, "rejected")
+				}
+				return err
+			}})
+		}
+		s.writer.commit(batch) // The writer's own goroutine is idle.
+		stored, err := s.Manifests(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		for i, name := range names {
+			good := name != "bad"
+			if (batch[i].err == nil) != good || (stored[name] != nil) != good || slices.Contains(published, name) != good {
+				t.Errorf("%s of %v returned %v; stored %v and published %v", name, names, batch[i].err, stored, published)
+			}
+		}
 	}
 }
 

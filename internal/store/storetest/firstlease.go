@@ -76,6 +76,15 @@ var firstLeaseCases = map[string]func(*fixture){
 		err := f.End(f.ctx, store.Ending{Operation: first.ID, Fence: first.Fence, State: core.StateSucceeded, Now: f.now})
 		f.wantCode(err, core.CodeFenced, "finish with the first lease")
 	},
+	"a finished operation reads the same by its id as in the history": func(f *fixture) {
+		f.start([]string{"g"})
+		l := f.acceptLeased(ext("g", "a"))
+		f.now = f.now.Add(time.Second)
+		f.finish(l, core.StateSucceeded)
+		page, err := f.Operations(f.ctx, store.OperationQuery{})
+		f.wantCode(err, "", "list operations")
+		f.wantEqual(page.Operations, []core.Operation{f.status(l.Operation.ID)}, "the finished operation")
+	},
 	"its change signals no work": func(f *fixture) {
 		work := make(chan bool, 1)
 		f.start([]string{"g"}, Listener(func(changes []store.Change) {
