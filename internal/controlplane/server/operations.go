@@ -73,16 +73,17 @@ func (s *operationAPI) await(r *armhttp.Request) (core.Operation, error) {
 	// Subscribe before the first read, so that the completion cannot be missed.
 	ended, stop := s.feed.Operation(id)
 	defer stop()
-	op, err := s.store.Operation(withoutCancel(r), id)
-	if err != nil || op.State.Terminal() {
-		return op, err
+	if !s.feed.Seen(id) {
+		if op, err := s.store.Operation(withoutCancel(r), id); err != nil || op.State.Terminal() {
+			return op, err
+		}
 	}
 	select {
 	case <-ended:
 	case <-s.stopping:
 	case <-ctx.Done():
 		if err := r.Context().Err(); err != nil {
-			return op, err
+			return core.Operation{}, err
 		}
 	}
 	return s.store.Operation(withoutCancel(r), id)

@@ -17,15 +17,18 @@ package changefeed
 
 import (
 	"context"
-	"slices"
 	"sort"
 	"sync"
 
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/store/recent"
 )
 
 // ringSize is how many changes a reader may fall behind: a few seconds at SQLite's maximum write rate.
 const ringSize = 8192
+
+// recentOperations is the number of operations whose state or cancellation is remembered apart from the ring.
+const recentOperations = 256
 
 // Broker distributes changes within one process. Create one with [New]. All methods are safe for concurrent
 // use.
@@ -47,22 +50,11 @@ type Broker struct {
 	alerts map[alertKey]map[chan struct{}]struct{}
 	// completed maps each operation whose completion is still in the ring to that position.
 	completed map[string]int64
+	// finished says whether each of the operations that changed last has finished. Unlike the ring, it includes hints.
+	finished *recent.Map[bool]
 	// canceled contains the operations with the most recent cancellation requests.
-	canceled recentNames
+	canceled *recent.Map[struct{}]
 }
-
-// recentNames is a ring buffer of the most recently added names.
-type recentNames struct {
-	names [256]string
-	next  int
-}
-
-func (r *recentNames) add(name string) {
-	r.names[r.next%len(r.names)] = name
-	r.next++
-}
-
-func (r *recentNames) has(name string) bool { return slices.Contains(r.names[:], name) }
 
 // New returns an empty Broker.
 func New() *Broker { return newBroker(ringSize) }
@@ -71,7 +63,8 @@ func newBroker(size int) *Broker {
 	return &Broker{
 		work: make(chan struct{}, 1), size: size,
 		waiters: map[string]map[chan struct{}]struct{}{}, completed: map[string]int64{},
-		alerts: map[alertKey]map[chan struct{}]struct{}{},
+		alerts:   map[alertKey]map[chan struct{}]struct{}{},
+		finished: recent.NewMap[bool](recentOperations), canceled: recent.NewMap[struct{}](recentOperations),
 	}
 }
 
@@ -93,7 +86,7 @@ func (b *Broker) Publish(changes []store.Change) {
 			b.notifyWatchers(alertKey{kind: c.Kind})
 			c.Operation = ""
 		case store.ChangeCancel:
-			b.canceled.add(c.Operation)
+			b.canceled.Put(c.Operation, struct{}{})
 			fallthrough
 		default:
 			b.notifyWatchers(alertKey{c.Kind, c.Operation})
@@ -101,14 +94,10 @@ func (b *Broker) Publish(changes []store.Change) {
 		}
 		b.append(c)
 		work = work || c.Work
-		if !completesOperation(c) {
-			continue
+		if completesOperation(c) {
+			b.completed[c.Operation] = b.next - 1
 		}
-		b.completed[c.Operation] = b.next - 1
-		for ch := range b.waiters[c.Operation] {
-			close(ch)
-		}
-		delete(b.waiters, c.Operation)
+		b.track(c)
 	}
 	if b.changed != nil {
 		close(b.changed)
@@ -120,6 +109,23 @@ func (b *Broker) Publish(changes []store.Change) {
 	}
 }
 
+// track records the state of a change's operation, and wakes its waiters if it has finished.
+func (b *Broker) track(c store.Change) {
+	if c.Operation == "" {
+		return
+	}
+	if !completesOperation(c) {
+		finished, _ := b.finished.Get(c.Operation) // A hint may have overtaken this change.
+		b.finished.Put(c.Operation, finished)
+		return
+	}
+	b.finished.Put(c.Operation, true)
+	for ch := range b.waiters[c.Operation] {
+		close(ch)
+	}
+	delete(b.waiters, c.Operation)
+}
+
 // reset invalidates the ring up to and including c, and wakes all waiters and watchers so that they read the
 // store again.
 func (b *Broker) reset(c store.Change) {
@@ -127,6 +133,7 @@ func (b *Broker) reset(c store.Change) {
 	b.append(c)
 	b.floor = b.next
 	clear(b.completed)
+	b.finished.Clear()
 	for _, set := range b.waiters {
 		for ch := range set {
 			close(ch)
@@ -163,7 +170,7 @@ func (b *Broker) Watch(kind store.ChangeKind, operation string) (more <-chan str
 	a, ch := alertKey{kind, operation}, make(chan struct{}, 1)
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if kind == store.ChangeCancel && b.canceled.has(operation) {
+	if _, canceled := b.canceled.Get(operation); canceled && kind == store.ChangeCancel {
 		ch <- struct{}{}
 	}
 	if b.alerts[a] == nil {
@@ -217,12 +224,7 @@ func (b *Broker) Hint(changes []store.Change) {
 			continue
 		}
 		work = work || c.Work
-		if completesOperation(c) {
-			for ch := range b.waiters[c.Operation] {
-				close(ch)
-			}
-			delete(b.waiters, c.Operation)
-		}
+		b.track(c)
 	}
 	b.mu.Unlock()
 	if work {
@@ -250,7 +252,8 @@ func (b *Broker) Operation(id string) (done <-chan struct{}, stop func()) {
 	ch := make(chan struct{})
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if _, ok := b.completed[id]; ok {
+	finished, _ := b.finished.Get(id)
+	if _, inRing := b.completed[id]; finished || inRing {
 		close(ch)
 		return ch, func() {}
 	}
@@ -268,6 +271,15 @@ func (b *Broker) Operation(id string) (done <-chan struct{}, stop func()) {
 			delete(b.waiters, id)
 		}
 	}
+}
+
+// Seen reports whether an operation changed recently. A waiter then need not read the store first: the operation
+// exists, and the channel of [Broker.Operation] is closed already or will be.
+func (b *Broker) Seen(operation string) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	_, ok := b.finished.Get(operation)
+	return ok
 }
 
 // WaitOperation waits until the operation completes or ctx is done; the caller reads the outcome from the
