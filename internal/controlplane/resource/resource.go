@@ -115,7 +115,8 @@ func New(o Options) *Provider {
 		o.Now = time.Now
 	}
 	if o.NewID == nil {
-		o.NewID = uuid.NewString
+		// Ids in time order are neighbors in the store's index, so a commit writes fewer pages.
+		o.NewID = func() string { return uuid.Must(uuid.NewV7()).String() }
 	}
 	return &Provider{opts: o}
 }
