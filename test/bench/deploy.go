@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"time"
 
@@ -10,82 +11,175 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/dynamic"
 
+	"github.com/radial-project/radial/internal/cli/dev"
+	"github.com/radial-project/radial/internal/cli/setup"
+	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/deploy"
-	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/scope"
 )
 
 const (
-	deployCount       = 200
+	deployCount       = 800
+	deployChanged     = 10
 	deployConcurrency = 16
+	deployRounds      = 5
 )
 
 var configMaps = schema.GroupVersionResource{Version: "v1", Resource: "configmaps"}
 
-var deployTemplate = fmt.Appendf(nil,
-	`{"contentVersion":"1.0.0.0","languageVersion":"2.0","imports":{"k":{"provider":"Kubernetes","version":"1.0.0"}},
+// deployTemplate returns a template that creates ConfigMaps in a copy loop. The first of them, as many as changed, get
+// another value.
+func deployTemplate(ns string, changed int) []byte {
+	return fmt.Appendf(nil, `{"contentVersion":"1.0.0.0","languageVersion":"2.0",
+		"imports":{"k":{"provider":"Kubernetes","version":"1.0.0","config":{"namespace":%q}}},
 		"resources":{"m":{"copy":{"name":"m","count":%d},"import":"k","type":"core/ConfigMap@v1",
-		"properties":{"metadata":{"name":"[format('m-{0}', copyIndex())]","labels":{"n":"[string(copyIndex())]"}},`+
-		`"data":{"text":"[format('value {0}', copyIndex())]"}}}}}`, deployCount)
+		"properties":{"metadata":{"name":"[format('m-{0}', copyIndex())]","labels":{"n":"[string(copyIndex())]"}},
+		"data":{"text":"[format(if(less(copyIndex(), %d), 'other {0}', 'value {0}'), copyIndex())]"}}}}}`, ns, deployCount, changed)
+}
 
-// deploy measures a template that creates 200 ConfigMaps in a copy loop, and then an unchanged redeployment.
-// The baseline is a plain client that applies them with the same concurrency. The two alternate and use
+// deployStep is one timed step of a round, with its results from all rounds.
+type deployStep struct {
+	run func(ns string) error
+	// times are in milliseconds. requests is the most requests for ConfigMaps that the API server received in a round.
+	times    []float64
+	requests float64
+}
+
+// beside returns the median time of the step, compared with that of a baseline.
+func (s *deployStep) beside(name string, baseline *deployStep, baselineName string) result {
+	return result{Name: name + ", median", Value: quantile(s.times, 0.5), Unit: "ms",
+		Baseline: quantile(baseline.times, 0.5), BaselineName: baselineName}
+}
+
+// deploy measures a template of 800 ConfigMaps: its deployment and an unchanged redeployment, by the engine alone and
+// through the server, and its what-if. The baseline of a deployment is a plain client that applies the objects with the
+// same concurrency. The baseline of a what-if is the deployment that creates them. The three sides alternate and use
 // separate namespaces.
 func (b *bench) deploy() error {
 	cs, err := b.cluster()
 	if err != nil {
 		return err
 	}
+	url, err := dev.Dir(b.stateDir()).URL()
+	if err != nil {
+		return err
+	}
+	api := client.New(url, client.Options{})
+	bare, engine := func(ns string) error { return applyAll(b.ctx, cs.dynamic, ns) }, b.deployInProcess(cs)
+	server := func(ns string) error { return b.deployThroughServer(api, ns) }
+	whatIf := func(changed int, kind string, count int) *deployStep {
+		return &deployStep{run: func(ns string) error { return b.whatIf(api, ns, changed, kind, count) }}
+	}
+	applied, reapplied := &deployStep{run: bare}, &deployStep{run: bare}
+	created, kept := &deployStep{run: engine}, &deployStep{run: engine}
+	served, servedAgain := &deployStep{run: server}, &deployStep{run: server}
+	allNew, same, some := whatIf(0, "Create", deployCount), whatIf(0, "NoChange", deployCount), whatIf(deployChanged, "Modify", deployChanged)
+	for round := range deployRounds {
+		for side, steps := range [][]*deployStep{{applied, reapplied}, {created, kept}, {allNew, served, same, some, servedAgain}} {
+			if err := b.timeSteps(cs, fmt.Sprintf("deploy-%d-%d", round, side), steps); err != nil {
+				return err
+			}
+		}
+	}
+	const direct, repeated, deployment = "direct server-side applies", "repeated direct server-side applies", "their deployment"
+	b.add(created.beside(fmt.Sprintf("deploy a template of %d ConfigMaps", deployCount), applied, direct).ratioAtMost(1.5))
+	b.add(served.beside("deploy it through the server", applied, direct))
+	b.add(kept.beside("redeploy the unchanged template", reapplied, repeated).ratioAtMost(0.1))
+	b.add(servedAgain.beside("redeploy it through the server", reapplied, repeated).ratioAtMost(0.1))
+	b.add(same.beside(fmt.Sprintf("what-if of %d unchanged ConfigMaps", deployCount), served, deployment).ratioAtMost(0.3))
+	b.add(some.beside(fmt.Sprintf("what-if with %d of them changed", deployChanged), served, deployment).ratioAtMost(0.3))
+	b.add(allNew.beside("what-if before any of them exists", served, deployment).ratioAtMost(0.3))
+	b.add(result{Name: "API requests of the unchanged redeployment", Value: servedAgain.requests})
+	b.add(result{Name: "API requests of the what-if of unchanged ConfigMaps", Value: same.requests})
+	b.add(result{Name: fmt.Sprintf("API requests of the what-if with %d changed", deployChanged), Value: some.requests})
+	b.add(result{Name: "API requests of the what-if before any exists", Value: allNew.requests})
+	return nil
+}
+
+// timeSteps runs steps in a new namespace, and records their times and requests.
+func (b *bench) timeSteps(cs cluster, ns string, steps []*deployStep) error {
+	if err := cs.createNamespace(b.ctx, ns); err != nil {
+		return err
+	}
+	const requests = `,resource="configmaps".*verb="(GET|LIST|APPLY)"`
+	before, err := b.countRequests(cs, requests)
+	if err != nil {
+		return err
+	}
+	for i, s := range steps {
+		start := time.Now()
+		if err := s.run(ns); err != nil {
+			return fmt.Errorf("step %d in namespace %s: %w", i+1, ns, err)
+		}
+		s.times = append(s.times, milliseconds(time.Since(start)))
+		after, err := b.countRequests(cs, requests)
+		if err != nil {
+			return err
+		}
+		s.requests, before = max(s.requests, after-before), after
+	}
+	return nil
+}
+
+// deployInProcess returns a function that deploys the template with an engine whose journal stays in memory.
+func (b *bench) deployInProcess(cs cluster) func(ns string) error {
 	engine := deploy.New(deploy.EngineOptions{Parallel: deployConcurrency, Resolver: scope.NewResolver(map[string]scope.Connect{
 		core.LocalCluster: func(context.Context) (*kubernetes.Cluster, error) {
 			return kubernetes.New(core.LocalCluster, cs.config, kubernetes.Options{})
 		},
 	})})
-	const rounds = 5
-	var journal []core.Output
-	var created, reapplied, createdBaseline, reappliedBaseline []float64
-	for i := range rounds {
-		for j, measure := range []struct {
-			what        string
-			run         func(ns string, n int) error
-			first, next *[]float64
-		}{
-			{"bare", func(ns string, _ int) error { return applyAll(b.ctx, cs.dynamic, ns) }, &createdBaseline, &reappliedBaseline},
-			{"template", func(ns string, n int) error {
-				if n == 0 {
-					journal = nil
-				}
-				res, err := engine.Deploy(b.ctx, deploy.Request{Name: "bench", Template: deployTemplate, Base: extension.Scope{Namespace: ns},
-					Run: fmt.Sprint(n), Seed: []byte(ns), Previous: journal,
-					Record: func(context.Context, []core.Output, []core.ID) error { return nil }})
-				if err == nil {
-					journal = res.Journal
-				}
-				if err == nil && len(res.Resources) != deployCount {
-					err = fmt.Errorf("the template deployed an unexpected number of resources: %d", len(res.Resources))
-				}
-				return err
-			}, &created, &reapplied},
-		} {
-			ns := fmt.Sprintf("deploy-%s-%d", measure.what, i)
-			if err := cs.createNamespace(b.ctx, ns); err != nil {
-				return err
-			}
-			for n, times := range []*[]float64{measure.first, measure.next} {
-				start := time.Now()
-				if err := measure.run(ns, n); err != nil {
-					return fmt.Errorf("%s, round %d.%d: %w", measure.what, i, j, err)
-				}
-				*times = append(*times, milliseconds(time.Since(start)))
-			}
+	journals, runs := map[string][]core.Output{}, 0
+	return func(ns string) error {
+		runs++
+		res, err := engine.Deploy(b.ctx, deploy.Request{Name: "bench", Template: deployTemplate(ns, 0),
+			Run: fmt.Sprint("run-", runs), Seed: []byte(ns), Previous: journals[ns],
+			Record: func(context.Context, []core.Output, []core.ID) error { return nil }})
+		if err != nil {
+			return err
 		}
+		if journals[ns] = res.Journal; len(res.Resources) != deployCount {
+			return fmt.Errorf("the template deployed an unexpected number of resources: %d", len(res.Resources))
+		}
+		return nil
 	}
-	b.add(result{Name: fmt.Sprintf("deploy a template of %d ConfigMaps, median", deployCount), Value: quantile(created, 0.5), Unit: "ms",
-		Baseline: quantile(createdBaseline, 0.5), BaselineName: "direct server-side applies"}.ratioAtMost(1.5))
-	b.add(result{Name: "redeploy the unchanged template, median", Value: quantile(reapplied, 0.5), Unit: "ms",
-		Baseline: quantile(reappliedBaseline, 0.5), BaselineName: "repeated direct server-side applies"})
+}
+
+// deploymentRequest returns the id and the body of a deployment of the template.
+func deploymentRequest(ns string, changed int) (core.ID, json.RawMessage) {
+	return core.GroupID(setup.DefaultName).Resource("Microsoft.Resources/deployments", ns),
+		fmt.Appendf(nil, `{"properties":{"mode":"Incremental","template":%s}}`, deployTemplate(ns, changed))
+}
+
+// deployThroughServer sends the template to the server, and waits until it is deployed.
+func (b *bench) deployThroughServer(api *client.Client, ns string) error {
+	id, body := deploymentRequest(ns, 0)
+	started, err := api.Deploy(b.ctx, id, body)
+	if err != nil {
+		return err
+	}
+	op, err := api.AwaitOperation(b.ctx, started.Properties.Operation)
+	if err == nil && op.Status != string(core.StateSucceeded) {
+		err = fmt.Errorf("the deployment is %s: %v", op.Status, op.Error)
+	}
+	return err
+}
+
+// whatIf asks the server for a what-if of the template, and checks that count of its changes are of one kind.
+func (b *bench) whatIf(api *client.Client, ns string, changed int, kind string, count int) error {
+	id, body := deploymentRequest(ns, changed)
+	changes, err := api.WhatIf(b.ctx, id, body)
+	if err != nil {
+		return err
+	}
+	kinds := map[string]int{}
+	for _, c := range changes {
+		kinds[c.ChangeType]++
+	}
+	if len(changes) != deployCount || kinds[kind] != count {
+		return fmt.Errorf("the what-if reports %v, want %d changes of which %d are %s", kinds, deployCount, count, kind)
+	}
 	return nil
 }
 
