@@ -30,6 +30,8 @@ const (
 	minUnquotedLength = 4
 	// minFragmentLength is the length from which a prefix or suffix of a value is redacted.
 	minFragmentLength = 12
+	// minIndexedForms is the number of forms from which an index is faster than searching a text for each.
+	minIndexedForms = 128
 )
 
 // Values is the set of secrets of one run. The zero value is ready to use, and it is safe for concurrent use.
@@ -39,6 +41,9 @@ type Values struct {
 	forms  []string
 	sorted bool
 	known  map[string]bool
+	// byEnd holds the forms by their first and by their last minFragmentLength bytes, or all their bytes if they have
+	// fewer.
+	byEnd map[string][]string
 }
 
 type contextKey struct{}
@@ -156,21 +161,56 @@ func (s *Values) addForm(text string) {
 		return
 	}
 	if s.known == nil {
-		s.known = map[string]bool{}
+		s.known, s.byEnd = map[string]bool{}, map[string][]string{}
 	}
 	s.known[text] = true
 	s.forms, s.sorted = append(s.forms, text), false
+	n := min(len(text), minFragmentLength)
+	for _, end := range slices.Compact([]string{text[:n], text[len(text)-n:]}) {
+		s.byEnd[end] = append(s.byEnd[end], text)
+	}
+}
+
+// candidates returns at least the forms that occur in text, whole or truncated, with the longest first.
+func (s *Values) candidates(text string) []string {
+	if len(s.forms) < minIndexedForms {
+		if !s.sorted {
+			slices.SortFunc(s.forms, longestFirst)
+			s.sorted = true
+		}
+		return s.forms
+	}
+	var found []string
+	seen := map[string]bool{}
+	for i := range len(text) {
+		for n := 1; n <= minFragmentLength && i+n <= len(text); n++ {
+			end := text[i : i+n]
+			if forms := s.byEnd[end]; forms != nil && !seen[end] {
+				seen[end], found = true, append(found, forms...)
+			}
+		}
+	}
+	slices.SortFunc(found, longestFirst)
+	return slices.Compact(found)
+}
+
+func longestFirst(a, b string) int {
+	if len(a) != len(b) {
+		return len(b) - len(a)
+	}
+	return strings.Compare(a, b)
 }
 
 // Text returns text with every registered value replaced by [Mark].
 func (s *Values) Text(text string) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !s.sorted {
-		slices.SortFunc(s.forms, func(a, b string) int { return len(b) - len(a) })
-		s.sorted = true
-	}
-	for _, f := range s.forms {
+	return replaceForms(text, s.candidates(text))
+}
+
+// replaceForms redacts the occurrences of forms, in their order.
+func replaceForms(text string, forms []string) string {
+	for _, f := range forms {
 		if len(f) < minUnquotedLength {
 			for _, quote := range []string{`"`, "'", "`"} {
 				text = strings.ReplaceAll(text, quote+f+quote, quote+Mark+quote)
@@ -179,7 +219,7 @@ func (s *Values) Text(text string) string {
 		}
 		text = strings.ReplaceAll(text, f, Mark)
 	}
-	for _, f := range s.forms {
+	for _, f := range forms {
 		if len(f) > minFragmentLength {
 			text = redactFragments(text, f)
 		}

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"slices"
 	"strings"
 	"testing"
 
@@ -91,6 +92,30 @@ func TestTextRedactsEveryEncoding(t *testing.T) {
 			if rest := strings.ReplaceAll(got, Mark, ""); strings.Contains(rest, text) {
 				t.Fatalf("%q was not redacted in %q", text, got)
 			}
+		}
+	})
+}
+
+func TestManyValuesAreRedactedAsIfEachWereSearchedFor(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		var s Values
+		for i := range minIndexedForms {
+			s.Add(fmt.Sprint("filler-", i))
+		}
+		values := rapid.SliceOfN(rapid.StringMatching(`[abé"/ ]{1,30}`), 1, 5).Draw(t, "values")
+		for _, v := range values {
+			s.Add(v)
+		}
+		var text string
+		for _, v := range values {
+			from := rapid.IntRange(0, len(v)).Draw(t, "from")
+			text += rapid.SampledFrom([]string{v, v[from:], v[:from], "'" + v + "'", url.QueryEscape(v), "-"}).Draw(t, "part")
+		}
+		if got, want := s.Text(text), replaceForms(text, slices.SortedFunc(slices.Values(s.forms), longestFirst)); got != want {
+			t.Errorf("Text(%q) = %q, want %q", text, got, want)
+		}
+		if found := s.candidates("nothing hidden"); len(found) > len(values) {
+			t.Errorf("a text without secrets is searched for %q, want at most the short values", found)
 		}
 	})
 }
