@@ -1,11 +1,10 @@
 package kubernetes
 
 import (
-	"bytes"
 	"maps"
 	"slices"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
 	"sigs.k8s.io/structured-merge-diff/v6/value"
@@ -23,18 +22,18 @@ func isApplied(desired, live *unstructured.Unstructured, manager string) bool {
 	if desired.GroupVersionKind() != live.GroupVersionKind() {
 		return false
 	}
-	var managed []byte
-	for _, f := range live.GetManagedFields() {
-		if f.Manager != manager || f.Operation != metav1.ManagedFieldsOperationApply || f.Subresource != "" {
+	var fields map[string]any
+	for _, entry := range appliesOf(live, manager) {
+		if stringAt(entry, "subresource") != "" {
 			continue
 		}
-		if managed != nil || f.FieldsV1 == nil || f.APIVersion != desired.GetAPIVersion() {
+		managed, ok := entry["fieldsV1"].(map[string]any)
+		if fields != nil || !ok || stringAt(entry, "apiVersion") != desired.GetAPIVersion() {
 			return false
 		}
-		managed = f.FieldsV1.GetRawBytes()
+		fields = managed
 	}
-	fields := &fieldpath.Set{}
-	if len(managed) == 0 || fields.FromJSON(bytes.NewReader(managed)) != nil {
+	if fields == nil {
 		return false
 	}
 	body := maps.Clone(desired.Object)
@@ -52,44 +51,60 @@ func isApplied(desired, live *unstructured.Unstructured, manager string) bool {
 	return fieldsMatch(fields, body, live.Object)
 }
 
-// fieldsMatch reports whether fields are exactly the fields of desired, and live has the same values for them.
-func fieldsMatch(fields *fieldpath.Set, desired, live any) bool {
-	if fields == nil || fields.Empty() { // The whole value is one field.
+// In the FieldsV1 format, an object has a key for each owned field or list item, whose value lists the owned parts of
+// that field or item in the same way.
+const (
+	// fieldPrefix precedes the name of a field.
+	fieldPrefix = "f:"
+	// selfKey says that the object or list is owned as well as its parts.
+	selfKey = "."
+)
+
+// fieldsMatch reports whether fields, in the FieldsV1 format, are exactly the fields of desired, and live has the same
+// values for them.
+func fieldsMatch(fields map[string]any, desired, live any) bool {
+	parts := len(fields)
+	if _, ok := fields[selfKey]; ok {
+		parts--
+	}
+	if parts == 0 { // The whole value is one field.
 		return equal(value.NewValueInterface(desired), live)
 	}
-	elements := slices.Collect(fields.Members.All())
-	fields.Children.Iterate(func(e fieldpath.PathElement) {
-		if !fields.Members.Has(e) {
-			elements = append(elements, e)
-		}
-	})
 	switch desired := desired.(type) {
 	case map[string]any:
 		live, _ := live.(map[string]any)
 		for name, want := range desired {
-			e := fieldpath.PathElement{FieldName: &name}
-			children, owned := fields.Children.Get(e)
-			if got, ok := live[name]; !ok || !owned && !fields.Members.Has(e) || !fieldsMatch(children, want, got) {
+			children, owned := fields[fieldPrefix+name].(map[string]any)
+			if got, ok := live[name]; !ok || !owned || !fieldsMatch(children, want, got) {
 				return false
 			}
 		}
-		return len(elements) == len(desired)
+		return parts == len(desired)
 	case []any:
 		live, _ := live.([]any)
-		if len(live) != len(desired) || len(elements) != len(desired) {
-			return false
-		}
-		seen := make([]bool, len(desired))
-		for _, e := range elements {
-			i := slices.IndexFunc(desired, func(item any) bool { return selects(e, item) })
-			if children, _ := fields.Children.Get(e); i < 0 || seen[i] || !fieldsMatch(children, desired[i], live[i]) {
-				return false
-			}
-			seen[i] = true
-		}
-		return true
+		return len(live) == len(desired) && parts == len(desired) && itemsMatch(fields, desired, live)
 	}
 	return false
+}
+
+// itemsMatch is [fieldsMatch] for two lists that have as many items as fields names.
+func itemsMatch(fields map[string]any, desired, live []any) bool {
+	seen := make([]bool, len(desired))
+	for key, children := range fields {
+		if key == selfKey {
+			continue
+		}
+		e, err := fieldpath.DeserializePathElement(key)
+		if err != nil {
+			return false
+		}
+		i := slices.IndexFunc(desired, func(item any) bool { return selects(e, item) })
+		if children, ok := children.(map[string]any); !ok || i < 0 || seen[i] || !fieldsMatch(children, desired[i], live[i]) {
+			return false
+		}
+		seen[i] = true
+	}
+	return true
 }
 
 // selects reports whether a path element names an item of a list, by its keys or by its value.
@@ -98,7 +113,13 @@ func selects(e fieldpath.PathElement, item any) bool {
 		return e.Value != nil && equal(*e.Value, item)
 	}
 	object, ok := item.(map[string]any)
-	return ok && !slices.ContainsFunc(*e.Key, func(key value.Field) bool { return !equal(key.Value, object[key.Name]) })
+	return ok && !slices.ContainsFunc(*e.Key, func(key value.Field) bool {
+		v, given := object[key.Name]
+		if !given && key.Name == "protocol" { // Most templates leave this key of a port to its default.
+			v = string(corev1.ProtocolTCP)
+		}
+		return !equal(key.Value, v)
+	})
 }
 
 func equal(a value.Value, b any) bool { return value.Equals(a, value.NewValueInterface(b)) }

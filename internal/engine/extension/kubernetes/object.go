@@ -7,6 +7,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"errors"
+	"slices"
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -49,13 +50,14 @@ func isGuest(live *unstructured.Unstructured, owner core.ID) bool {
 
 // createdByRadial reports whether Radial created the object. Objects that it only modified have [guestManager]
 // instead.
-func createdByRadial(o *unstructured.Unstructured) bool {
-	for _, f := range o.GetManagedFields() {
-		if f.Manager == fieldManager && f.Operation == metav1.ManagedFieldsOperationApply {
-			return true
-		}
-	}
-	return false
+func createdByRadial(o *unstructured.Unstructured) bool { return len(appliesOf(o, fieldManager)) > 0 }
+
+// appliesOf returns the entries of an object's managed fields that record server-side applies by a manager. Unlike
+// GetManagedFields, it neither copies nor converts them.
+func appliesOf(o *unstructured.Unstructured, manager string) []map[string]any {
+	return slices.DeleteFunc(objectsAt(o.Object, "metadata", "managedFields"), func(entry map[string]any) bool {
+		return entry["manager"] != manager || entry["operation"] != string(metav1.ManagedFieldsOperationApply)
+	})
 }
 
 // ownerOf returns the owner annotation, or "" if there is none.

@@ -5,9 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -22,31 +20,14 @@ import (
 
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/fuzztest"
 )
-
-// seededRand returns a generator seeded from RADIAL_SEED or the clock. It logs the seed if the test fails.
-func seededRand(t *testing.T) *rand.Rand {
-	t.Helper()
-	n := uint64(time.Now().UnixNano())
-	if text := os.Getenv("RADIAL_SEED"); text != "" {
-		var err error
-		if n, err = strconv.ParseUint(text, 10, 64); err != nil {
-			t.Fatalf("RADIAL_SEED: %v", err)
-		}
-	}
-	t.Cleanup(func() {
-		if t.Failed() {
-			t.Logf("RADIAL_SEED=%d", n)
-		}
-	})
-	return rand.New(rand.NewPCG(n, 0))
-}
 
 // Whenever isNoop returns true, a real apply must leave the resource version unchanged.
 func TestIsNoopAgreesWithAPIServer(t *testing.T) {
 	clustertest.Long(t)
 	b := newFixture(t, Options{})
-	random := seededRand(t)
+	random := fuzztest.Rand(t)
 	group := b.namespace + ".example.com"
 	b.apply(extension.Resource{Type: "apiextensions.k8s.io/CustomResourceDefinition", APIVersion: "v1", Owner: ownerA, Properties: object(t, `{
 		"metadata": {"name": "widgets.`+group+`"}, "spec": {"group": "`+group+`", "scope": "Namespaced",
@@ -78,8 +59,9 @@ func TestIsNoopAgreesWithAPIServer(t *testing.T) {
 			body: `{"metadata": {"name": "s"}, "spec": {"selector": {"app": "a"},
 				"ports": [{"name": "x", "port": 80, "protocol": "TCP", "targetPort": "web"},
 				{"name": "y", "port": 81, "protocol": "TCP", "targetPort": 8081}]}}`},
-		{kind: "core/Service", body: `{"metadata": {"name": "t"}, "spec": {"selector": {"app": "a"}, "ports": [{"port": 80}]}}`,
-			normalized: true},
+		{kind: "core/Service", body: `{"metadata": {"name": "t"}, "spec": {"selector": {"app": "a"}, "ports": [{"port": 80}]}}`},
+		{kind: "core/Service", body: `{"metadata": {"name": "u"}, "spec": {"selector": {"app": "a"},
+			"ports": [{"name": "t", "port": 53}, {"name": "u", "port": 53, "protocol": "UDP"}]}}`},
 		{kind: "core/ServiceAccount", body: `{"metadata": {"name": "sa"}, "automountServiceAccountToken": false}`},
 		{kind: "rbac.authorization.k8s.io/Role",
 			body: `{"metadata": {"name": "r"}, "rules": [{"apiGroups": [""], "resources": ["pods"], "verbs": ["get", "list"]}]}`},
@@ -100,6 +82,10 @@ func TestIsNoopAgreesWithAPIServer(t *testing.T) {
 				"template": {"metadata": {"labels": {"a": "e"}}, "spec": {
 			"containers": [{"name": "one", "image": "example.invalid/x:1", "ports": [{"containerPort": 80}],
 				"resources": {"limits": {"cpu": "1000m"}}}]}}}}`, normalized: true},
+		{kind: "apps/Deployment",
+			body: `{"metadata": {"name": "f"}, "spec": {"replicas": 0, "selector": {"matchLabels": {"a": "f"}},
+				"template": {"metadata": {"labels": {"a": "f"}}, "spec": {
+			"containers": [{"name": "one", "image": "example.invalid/x:1", "ports": [{"containerPort": 80}]}]}}}}`},
 		{kind: group + "/Widget",
 			body: `{"metadata": {"name": "w"}, "spec": {"set": ["a", "b"], "atomic": ["z", "y"],
 				"map": [{"a": "1", "b": "x", "c": 3}, {"a": "2", "b": "y"}],
