@@ -145,3 +145,24 @@ func TestStackInRegisteredClusterHasDenySettings(t *testing.T) {
 		t.Errorf("after the stack's deletion: got %v, want NotFound", err)
 	}
 }
+
+func TestWhatIfOfManyObjectsInRegisteredCluster(t *testing.T) {
+	c := startRegisteredCluster(t)
+	c.startWorkers()
+	c.startAgent()
+	const deployment, version = group + "/providers/Microsoft.Resources/deployments/d", "?api-version=2025-04-01"
+	body := func(count, changed int) string {
+		return fmt.Sprintf(`{"properties":{"template":{"languageVersion":"2.0","contentVersion":"1.0.0.0",
+			"imports":{"k":{"provider":"Kubernetes","version":"1.0.0","config":{"scope":{"type":"Radial","id":%q}}}},
+			"resources":{"m":{"copy":{"name":"m","count":%d},"import":"k","type":"core/ConfigMap@v1","properties":{
+			"metadata":{"name":"[format('m{0}', copyIndex())]"},"data":{"changed":"[string(less(copyIndex(), %d))]"}}}}}}}`,
+			eastEnvironment, count, changed)
+	}
+	c.await(c.must(201, "PUT", deployment+version, body(10, 0)), "Succeeded")
+	got := c.must(200, "POST", deployment+"/whatIf"+version, body(12, 1)).raw
+	for kind, want := range map[string]int{"Modify": 1, "NoChange": 9, "Create": 2} {
+		if n := strings.Count(got, `"changeType":"`+kind+`"`); n != want {
+			t.Errorf("got %d changes of type %s, want %d: %s", n, kind, want, got)
+		}
+	}
+}

@@ -37,6 +37,9 @@ type node struct {
 	preview     map[string]any
 	previewMeta *extension.PreviewMetadata
 	unsupported error
+	// desired holds the properties of a Kubernetes object until a what-if previews it. before is the live object that
+	// the preview has read, if any.
+	desired, before map[string]any
 	// entry is the resource's journal entry. It is nil for resources that are only read.
 	entry *journalEntry
 	// child is the frame of a nested deployment.
@@ -317,16 +320,21 @@ func (n *node) bindTo(
 			return err
 		}
 	}
-	if !preview && len(unknown) == 0 && strings.EqualFold(p.scope.Extension, providerKubernetes) {
+	r := n.f.r
+	if (!preview || r.whatIf) && len(unknown) == 0 && strings.EqualFold(p.scope.Extension, providerKubernetes) {
 		unknown = []string{"/"} // This skips the dry run; only the name is needed.
+		if preview {
+			n.desired = props
+		}
 	}
 	s, err := p.target.Preview(ctx, extension.Resource{
-		Type: n.res.Type, APIVersion: n.res.APIVersion, Properties: props, Unevaluated: unknown, Owner: n.f.r.req.Owner, Existing: n.res.Existing,
+		Type: n.res.Type, APIVersion: n.res.APIVersion, Properties: props, Unevaluated: unknown, Owner: r.req.Owner, Existing: n.res.Existing,
+		WhatIf: r.whatIf,
 	})
 	p.dropSecretConfig(s.Secret)
 	switch {
 	case core.IsCode(err, extension.CodePreviewNotSupported):
-		s = extension.State{Ref: extension.Ref{Type: n.res.Type, APIVersion: n.res.APIVersion, Owner: n.f.r.req.Owner}}
+		s = extension.State{Ref: extension.Ref{Type: n.res.Type, APIVersion: n.res.APIVersion, Owner: r.req.Owner}}
 		n.unsupported = err
 		if len(unknown) > 0 {
 			return nil // It is bound later, when all properties are known.

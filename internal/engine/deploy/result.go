@@ -130,10 +130,13 @@ func (r *run) result(ctx context.Context, err error) (*Result, error) {
 }
 
 // sortAffected sorts list by ID and then by scope.
-func sortAffected(list []Affected) {
-	slices.SortFunc(list, func(a, b Affected) int {
-		return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(a.scopeKey(), b.scopeKey()))
-	})
+func sortAffected(list []Affected) { slices.SortFunc(list, compareIDs) }
+
+func compareIDs(a, b Affected) int {
+	if a.ID != b.ID {
+		return strings.Compare(a.ID, b.ID)
+	}
+	return strings.Compare(a.scopeKey(), b.scopeKey())
 }
 
 func (a Affected) scopeKey() string {

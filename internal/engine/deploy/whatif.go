@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/template"
 )
@@ -43,8 +44,12 @@ func (e *Engine) WhatIf(ctx context.Context, q Request) ([]Change, error) {
 	if err != nil {
 		return nil, err
 	}
+	r.whatIf = true
 	w := &whatIf{r: r, unsupported: map[*node]string{}}
 	if err := w.dryRun(ctx, r.root); err != nil {
+		return nil, err
+	}
+	if err := w.previewObjects(ctx); err != nil {
 		return nil, err
 	}
 	if err := r.root.failure(); err != nil {
@@ -73,7 +78,7 @@ func (e *Engine) WhatIf(ctx context.Context, q Request) ([]Change, error) {
 		}
 	}
 	slices.SortStableFunc(changes, func(a, b Change) int {
-		return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(a.scopeKey(), b.scopeKey()), cmp.Compare(a.Symbol, b.Symbol))
+		return cmp.Or(compareIDs(a.Affected, b.Affected), cmp.Compare(a.Symbol, b.Symbol))
 	})
 	for i := range changes {
 		changes[i].redactSecrets(ctx)
@@ -90,7 +95,8 @@ type whatIf struct {
 	missingNamespaces map[*node]string
 }
 
-// dryRun previews a deployment as Validate does, but assumes that missing scopes will be created.
+// dryRun previews a deployment as Validate does, but assumes that missing scopes will be created, and only identifies
+// Kubernetes objects.
 func (w *whatIf) dryRun(ctx context.Context, f *frame) error {
 	for _, n := range f.nodes {
 		switch {
@@ -163,6 +169,26 @@ func (w *whatIf) dryRunNested(ctx context.Context, n *node) error {
 	}
 	n.err = n.child.checkOutputs()
 	return w.dryRun(ctx, n.child)
+}
+
+// previewObjects previews the Kubernetes objects of all deployments of the run in parallel. Their targets know by then
+// how many there are, and so whether to read them together.
+func (w *whatIf) previewObjects(ctx context.Context) error {
+	var objects []*node
+	w.r.root.walk(func(n *node) {
+		if n.desired != nil && n.bound && n.unsupported == nil {
+			objects = append(objects, n)
+		}
+	})
+	return w.r.forEach(ctx, len(objects), func(i int) error {
+		n := objects[i]
+		s, err := n.dest.target.Preview(ctx, extension.Resource{
+			Type: n.res.Type, APIVersion: n.res.APIVersion, Properties: n.desired, Owner: w.r.req.Owner, WhatIf: true,
+		})
+		n.desired, n.preview, n.previewMeta, n.before, n.ref.UID = nil, s.Properties, s.Metadata, s.Before, s.Ref.UID
+		n.err = cmp.Or(redact.From(ctx).Error(err), n.err)
+		return nil
+	})
 }
 
 // changes compares the previews with the live state.
@@ -278,7 +304,7 @@ func (w *whatIf) compareExtension(ctx context.Context, n *node, c *Change) error
 		c.Kind, c.Reason = changeUnsupported, n.unsupported.Error()
 		return nil
 	}
-	props, unknown, err := n.f.plan.Known(n.res)
+	props, unknown, err := n.knownWithoutPreview()
 	if err != nil {
 		return err
 	}
@@ -303,7 +329,10 @@ func (w *whatIf) compareExtension(ctx context.Context, n *node, c *Change) error
 		c.Kind, c.After = changeCreate, omitServerFields(n.preview)
 		return nil
 	}
-	s, err := dest.target.Get(ctx, ref)
+	s := extension.State{Ref: ref, Properties: n.before}
+	if n.before == nil {
+		s, err = dest.target.Get(ctx, ref)
+	}
 	switch {
 	case core.IsCode(err, core.CodeNotFound), core.IsCode(err, core.CodeInvalidTemplate): // Its kind may not be installed yet.
 		c.Kind, c.After = changeCreate, props
@@ -323,6 +352,14 @@ func (w *whatIf) compareExtension(ctx context.Context, n *node, c *Change) error
 		c.Identity = &Identity{ConfigID: dest.configID, UID: s.Ref.UID}
 	}
 	return nil
+}
+
+// knownWithoutPreview evaluates the known properties of an extension resource, unless it has a preview.
+func (n *node) knownWithoutPreview() (props map[string]any, unknown []string, err error) {
+	if n.preview != nil {
+		return nil, nil, nil
+	}
+	return n.f.plan.Known(n.res)
 }
 
 // predictableFields returns an object without the values that a preview cannot predict.

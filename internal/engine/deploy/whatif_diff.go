@@ -70,12 +70,19 @@ func redactValues(ctx context.Context, path string, before, after any, secret fu
 	bm, bok := before.(map[string]any)
 	am, aok := after.(map[string]any)
 	if bok || aok {
-		b, a := map[string]any{}, map[string]any{}
+		b, a := make(map[string]any, len(bm)), make(map[string]any, len(am))
 		for k := range bm {
-			b[redactPath(ctx, k)], _ = redactValues(ctx, joinPath(path, k), bm[k], am[k], secret)
+			x, y := redactValues(ctx, joinPath(path, k), bm[k], am[k], secret)
+			key := redactPath(ctx, k)
+			b[key] = x
+			if _, both := am[k]; both {
+				a[key] = y
+			}
 		}
 		for k := range am {
-			_, a[redactPath(ctx, k)] = redactValues(ctx, joinPath(path, k), bm[k], am[k], secret)
+			if _, both := bm[k]; !both {
+				_, a[redactPath(ctx, k)] = redactValues(ctx, joinPath(path, k), nil, am[k], secret)
+			}
 		}
 		return ifElse(bok, b, before), ifElse(aok, a, after)
 	}
@@ -115,10 +122,13 @@ func isCollection(v any) bool {
 // redactScalars redacts both values if either is a secret.
 func redactScalars(ctx context.Context, before, after any, secret bool) (any, any) {
 	redactOne := func(v any) (string, bool) {
+		if v == nil {
+			return "", false
+		}
 		text, ok := v.(string)
 		if !ok {
 			number, _ := json.Marshal(v)
-			return "", v != nil && redact.From(ctx).Has(string(number))
+			return "", redact.From(ctx).Has(string(number))
 		}
 		redacted := redact.Text(ctx, text)
 		return redacted, redacted != text || redact.From(ctx).Has(text)

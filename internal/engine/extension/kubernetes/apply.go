@@ -67,7 +67,10 @@ var errStale = errors.New("the object was modified concurrently")
 // put creates the object, or updates it if the owner may do so.
 func (t *Target) put(ctx context.Context, a objectHandle, r extension.Resource) (*unstructured.Unstructured, error) {
 	uid := types.UID(r.UID)
-	live := t.prefetched(ctx, a, uid)
+	live, _ := t.prefetched(ctx, a, uid == "")
+	if live != nil && live.GetUID() != uid {
+		live = nil
+	}
 	for range maxAttempts {
 		var result *unstructured.Unstructured
 		var err error

@@ -5,15 +5,16 @@ import (
 	"strconv"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/apimachinery/pkg/types"
+	utiljson "k8s.io/apimachinery/pkg/util/json"
 
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
 // Reapplying a template usually changes nothing. When a run applies many objects of one kind in one namespace,
-// it lists them once and skips those that are up to date.
+// it lists them once and skips those that are up to date. A what-if skips their dry runs in the same way.
 const (
 	// prefetchThreshold is the number of remaining objects at which a list pays off.
 	prefetchThreshold = 8
@@ -27,7 +28,7 @@ const (
 )
 
 type prefetchKey struct {
-	cluster   string
+	cluster   *Cluster
 	gvk       schema.GroupVersionKind
 	namespace string
 	owner     string
@@ -42,13 +43,15 @@ type prefetchGroup struct {
 	disabled bool
 	listedAt time.Time
 	objects  map[string]*unstructured.Unstructured
+	// complete is false if the list stopped at a limit.
+	complete bool
 }
 
 func (t *Target) prefetchGroup(a objectHandle) *prefetchGroup {
 	if isSecret(a.object) || isCloudResource(a.gvk.GroupKind()) {
 		return nil // Secrets and cloud requests are never listed.
 	}
-	return extension.Shared[prefetchGroup](t.cache, prefetchKey{t.c.name, a.gvk, a.object.GetNamespace(), a.owner.Key()})
+	return extension.Shared[prefetchGroup](t.cache, prefetchKey{t.c, a.gvk, a.object.GetNamespace(), a.owner.Key()})
 }
 
 // countForPrefetch records that the run is going to apply an object.
@@ -59,42 +62,41 @@ func (t *Target) countForPrefetch(ctx context.Context, a objectHandle) {
 	}
 }
 
-// prefetched returns a recently listed copy of the object with the given UID. A nil result does not imply that
-// the object is missing.
-func (t *Target) prefetched(ctx context.Context, a objectHandle, uid types.UID) *unstructured.Unstructured {
+// prefetched returns a recently listed copy of the object, or nil. It lists nothing if the caller knows the object to
+// be new. unlisted reports that a complete list lacks the object, which may still exist with another owner.
+func (t *Target) prefetched(ctx context.Context, a objectHandle, isNew bool) (live *unstructured.Unstructured, unlisted bool) {
 	s := t.prefetchGroup(a)
 	if s == nil || s.mu.Lock(ctx) != nil {
-		return nil
+		return nil, false
 	}
 	defer s.mu.Unlock()
 	remaining := s.remaining
 	s.remaining = max(0, remaining-1)
-	if uid == "" || s.disabled {
-		return nil
+	if isNew || s.disabled {
+		return nil, false
 	}
 	if s.objects == nil || time.Since(s.listedAt) > prefetchTTL {
 		if s.objects = nil; remaining < prefetchThreshold {
-			return nil
+			return nil, false
 		}
 		s.listedAt = time.Now()
 		// If listing fails, the run continues without prefetching.
-		if s.objects = t.c.listForPrefetch(ctx, a, remaining); s.objects == nil {
+		if s.objects, s.complete = t.c.listForPrefetch(ctx, a, remaining); s.objects == nil {
 			s.disabled = ctx.Err() == nil
-			return nil
+			return nil, false
 		}
 	}
-	live := s.objects[a.object.GetName()]
+	live = s.objects[a.object.GetName()]
 	delete(s.objects, a.object.GetName())
-	if live == nil || live.GetUID() != uid {
-		return nil
-	}
-	return live
+	return live, live == nil && s.complete
 }
 
 // listForPrefetch returns the owner's objects of one kind and namespace, keyed by name. Without an owner it
 // lists all objects, but stops once it has far more than wanted. It returns nil on failure.
-func (c *Cluster) listForPrefetch(ctx context.Context, a objectHandle, wanted int) map[string]*unstructured.Unstructured {
-	objects := map[string]*unstructured.Unstructured{}
+func (c *Cluster) listForPrefetch(
+	ctx context.Context, a objectHandle, wanted int,
+) (objects map[string]*unstructured.Unstructured, complete bool) {
+	objects = map[string]*unstructured.Unstructured{}
 	size, page, next := 0, 100, ""
 	for {
 		r := c.collection(c.rest.Get(), a).Param("limit", strconv.Itoa(page))
@@ -104,22 +106,24 @@ func (c *Cluster) listForPrefetch(ctx context.Context, a objectHandle, wanted in
 		if next != "" {
 			r = r.Param("continue", next)
 		}
+		var list struct {
+			Metadata metav1.ListMeta  `json:"metadata"`
+			Items    []map[string]any `json:"items"`
+		}
 		raw, err := r.Do(ctx).Raw()
-		if err != nil {
-			return nil
+		if err != nil || utiljson.Unmarshal(raw, &list) != nil {
+			return nil, false
 		}
-		list := &unstructured.UnstructuredList{}
-		if _, _, err := unstructured.UnstructuredJSONScheme.Decode(raw, nil, list); err != nil {
-			return nil
+		for _, item := range list.Items {
+			o := &unstructured.Unstructured{Object: item}
+			o.SetGroupVersionKind(a.gvk) // The items of built-in kinds do not repeat it.
+			objects[o.GetName()] = o
 		}
-		for i := range list.Items {
-			objects[list.Items[i].GetName()] = &list.Items[i]
-		}
-		next = list.GetContinue()
+		next = list.Metadata.Continue
 		size += len(raw)
 		switch {
 		case next == "", size >= maxPrefetchBytes, a.owner.IsZero() && len(objects) >= max(maxPrefetchObjects, 4*wanted):
-			return objects
+			return objects, next == ""
 		case size < len(objects)<<14: // The objects average less than 16 KiB.
 			page = 500
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"sync/atomic"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -60,7 +61,7 @@ func (t *Target) handleForResource(ctx context.Context, r extension.Resource, wa
 	if err != nil {
 		return objectHandle{}, err
 	}
-	gvk, k, err := t.c.lookup(ctx, gvk)
+	gvk, k, err := t.lookupKind(ctx, gvk, r.WhatIf)
 	if isNotServed(err) {
 		if pending, ok := t.pendingKind(gvk); ok && wait {
 			gvk, k, err = t.awaitKind(ctx, gvk, r.Hooks)
@@ -88,6 +89,20 @@ func (t *Target) handleForResource(ctx context.Context, r extension.Resource, wa
 		return objectHandle{}, fmt.Errorf("%s: %w", a.description, err)
 	}
 	return a, nil
+}
+
+// lookupKind resolves a kind. A what-if installs no kinds, so it remembers those that the cluster does not serve.
+func (t *Target) lookupKind(ctx context.Context, gvk schema.GroupVersionKind, whatIf bool) (schema.GroupVersionKind, kind, error) {
+	if !whatIf {
+		return t.c.lookup(ctx, gvk)
+	}
+	notServed := extension.Shared[atomic.Bool](t.cache, [...]any{t.c, gvk})
+	if notServed.Load() {
+		return gvk, kind{}, t.c.notServed(gvk)
+	}
+	found, k, err := t.c.lookup(ctx, gvk)
+	notServed.Store(isNotServed(err))
+	return found, k, err
 }
 
 // object builds an object from a resource's properties, and checks its name and namespace.
@@ -164,57 +179,6 @@ func (t *Target) checkOwnership(ctx context.Context, a objectHandle, live *unstr
 	return core.Errorf(core.CodeConflict,
 		"%s in cluster %q exists and was not created by Radial, so it is not taken over: rename or delete it", a.description, t.c.name).
 		WithTarget(t.c.ref(live, core.ID{}).ID.String())
-}
-
-// Preview implements [extension.Target]. It performs a server-side dry run if all properties are known, and
-// otherwise only identifies the object.
-func (t *Target) Preview(ctx context.Context, r extension.Resource) (extension.State, error) {
-	t = &Target{t.c, t.namespace, t.guard, t.cache, r.Batch}
-	a, err := t.handleForResource(ctx, r, false)
-	if err != nil {
-		return extension.State{}, err
-	}
-	if !r.Existing {
-		t.markPending(a.object)
-		t.countForPrefetch(ctx, a)
-	}
-	nameOnly := extension.State{Ref: t.c.ref(a.object, r.Owner), Properties: a.object.Object}
-	if r.Existing || len(r.Unevaluated) > 0 || a.kind.resource == "" { // A pending kind has no resource name yet.
-		return nameOnly, nil
-	}
-	live, err := t.readForPreview(ctx, a)
-	if err != nil {
-		return extension.State{}, err
-	}
-	o := a.object.DeepCopy()
-	if live != nil {
-		if err := t.checkOwnership(ctx, a, live, r.Owner); err != nil {
-			return extension.State{}, err
-		}
-		a.guest = isGuest(live, r.Owner)
-	}
-	setOwner(o, r.Owner)
-	if err := prepareSecret(o, live); err != nil {
-		return extension.State{}, core.Errorf(core.CodeInvalidTemplate, "%s: %w", a.description, err)
-	}
-	preview, err := t.dryRun(ctx, a, o, live)
-	// The namespace is missing, but the same template may create it. A batch has already seen the template's namespaces.
-	if isNotFound(err) && (t.batch == nil || t.pendingNamespace(o.GetNamespace()) != nil) {
-		if t.batch != nil {
-			nameOnly.Properties = o.Object // Expressions read a Secret's values from its data.
-		}
-		return nameOnly, nil
-	}
-	if err != nil {
-		return extension.State{}, t.applyError(ctx, err, "preview", a)
-	}
-	var before map[string]any
-	if live == nil {
-		preview.SetUID("") // The server generates a UID even for a dry run.
-	} else {
-		before = content(live)
-	}
-	return extension.State{Ref: t.c.ref(preview, r.Owner), Properties: content(preview), Before: before}, nil
 }
 
 // Get implements extension.Target.

@@ -1,0 +1,140 @@
+package kubernetes
+
+import (
+	"context"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extension"
+)
+
+// Preview implements [extension.Target]. It performs a server-side dry run if all properties are known, and
+// otherwise only identifies the object.
+func (t *Target) Preview(ctx context.Context, r extension.Resource) (extension.State, error) {
+	t = &Target{t.c, t.namespace, t.guard, t.cache, r.Batch}
+	a, err := t.handleForResource(ctx, r, false)
+	if err != nil {
+		return extension.State{}, err
+	}
+	partial := len(r.Unevaluated) > 0
+	if !r.Existing && (partial || !r.WhatIf) { // A what-if has identified the object before.
+		t.markPending(a.object)
+		t.countForPrefetch(ctx, a)
+	}
+	switch {
+	case r.Existing || partial || a.kind.resource == "": // A pending kind has no resource name yet.
+		return t.state(a, a.object, nil), nil
+	case r.WhatIf:
+		return t.whatIf(ctx, a)
+	}
+	live, err := t.readForPreview(ctx, a)
+	if err != nil {
+		return extension.State{}, err
+	}
+	return t.previewApply(ctx, a, live, false)
+}
+
+// whatIf previews an object with the requests that [Target.Apply] would send for it, as dry runs. An object that Apply
+// would leave alone gets no dry run, which would run admission webhooks that the deployment does not run.
+func (t *Target) whatIf(ctx context.Context, a objectHandle) (extension.State, error) {
+	listed, unlisted := t.prefetched(ctx, a, false)
+	if unlisted {
+		if s, ok := t.previewCreation(ctx, a); ok {
+			return s, nil
+		}
+	}
+	if listed != nil {
+		if s, err := t.compare(ctx, a, listed, true); err != nil || !changedMeanwhile(s) {
+			return s, err
+		}
+	}
+	for attempt := 1; ; attempt++ {
+		live, err := t.getLive(ctx, a)
+		if err != nil {
+			return extension.State{}, err
+		}
+		s, err := t.compare(ctx, a, live, a.owner.IsZero()) // Without a list, Apply writes the object of an owner unread.
+		if err != nil || !changedMeanwhile(s) || attempt == maxAttempts {
+			return s, err
+		}
+	}
+}
+
+// changedMeanwhile reports whether another client changed an object between its read and its dry run, which keeps the
+// resource version. That change would look like one of the template.
+func changedMeanwhile(s extension.State) bool {
+	return s.Before != nil && stringAt(s.Before, "metadata", "resourceVersion") != stringAt(s.Properties, "metadata", "resourceVersion")
+}
+
+// compare is [Target.previewApply] for a caller that shows the live object, and so must be allowed to read it.
+func (t *Target) compare(ctx context.Context, a objectHandle, live *unstructured.Unstructured, skipNoop bool) (extension.State, error) {
+	foreign := live != nil && !createdByRadial(live) // The preview removes the managed fields.
+	s, err := t.previewApply(ctx, a, live, skipNoop)
+	if err == nil && live != nil {
+		err = t.authorize(ctx, a, extension.Access{Object: live.Object, Foreign: foreign})
+	}
+	if err != nil {
+		return extension.State{}, err
+	}
+	return s, nil
+}
+
+// previewCreation previews an object that is probably new, without reading it. It returns false if the object exists
+// or is refused, because the right error then depends on the live object.
+func (t *Target) previewCreation(ctx context.Context, a objectHandle) (extension.State, bool) {
+	o := a.object.DeepCopy()
+	setOwner(o, a.owner)
+	o.SetResourceVersion(onlyIfAbsent)
+	preview, created, err := t.c.apply(ctx, a, o, true)
+	switch {
+	case missingNamespace(err) != "":
+		return t.state(a, a.object, nil), true
+	case err != nil || !created:
+		return extension.State{}, false
+	}
+	return t.state(a, preview, nil), true
+}
+
+// previewApply returns the state that applying an object would produce. The live object is nil if there is none. With
+// skipNoop, an object that is up to date needs no dry run.
+func (t *Target) previewApply(
+	ctx context.Context, a objectHandle, live *unstructured.Unstructured, skipNoop bool,
+) (extension.State, error) {
+	o := a.object.DeepCopy()
+	if live != nil {
+		if err := t.checkOwnership(ctx, a, live, a.owner); err != nil {
+			return extension.State{}, err
+		}
+		a.guest = isGuest(live, a.owner)
+	}
+	setOwner(o, a.owner)
+	if err := prepareSecret(o, live); err != nil {
+		return extension.State{}, core.Errorf(core.CodeInvalidTemplate, "%s: %w", a.description, err)
+	}
+	if skipNoop && live != nil && isNoop(o, live, a.manager()) {
+		return t.state(a, live, live), nil
+	}
+	preview, err := t.dryRun(ctx, a, o, live)
+	// The namespace is missing, but the same template may create it. A batch has already seen the template's namespaces.
+	switch {
+	case isNotFound(err) && t.batch == nil:
+		return t.state(a, a.object, nil), nil
+	case isNotFound(err) && t.pendingNamespace(o.GetNamespace()) != nil:
+		return t.state(a, o, nil), nil // Expressions read a Secret's values from its data.
+	case err != nil:
+		return extension.State{}, t.applyError(ctx, err, "preview", a)
+	}
+	return t.state(a, preview, live), nil
+}
+
+// state returns the result of a preview. The live object is nil if there is none or it was not read.
+func (t *Target) state(a objectHandle, preview, live *unstructured.Unstructured) extension.State {
+	var before map[string]any
+	if live == nil {
+		preview.SetUID("") // The server generates a UID even for a dry run.
+	} else {
+		before = content(live)
+	}
+	return extension.State{Ref: t.c.ref(preview, a.owner), Properties: content(preview), Before: before}
+}
