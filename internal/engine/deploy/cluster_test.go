@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	clientset "k8s.io/client-go/kubernetes"
@@ -287,5 +288,53 @@ func TestValidateReportsNestedDryRunErrors(t *testing.T) {
 	_, err = r.e.Deploy(t.Context(), r.request(text))
 	if err == nil || !strings.Contains(err.Error(), "resource m/svc (core/Service): ") || r.configMap("fine") == nil {
 		t.Errorf("got %v, want m/svc to fail and fine to be created", err)
+	}
+}
+
+func TestRedeploymentStoresOnlyWhatItChanges(t *testing.T) {
+	r := newClusterFixture(t)
+	// deploy returns the symbols of the entries that a deployment of twelve ConfigMaps stores.
+	deploy := func(q Request) (symbols []string, err error) {
+		q.Record = func(ctx context.Context, put []core.Output, drop []core.ID) error {
+			for _, o := range put {
+				symbols = append(symbols, o.LocalID)
+			}
+			return r.j.record(ctx, put, drop)
+		}
+		res, err := r.e.Deploy(t.Context(), q)
+		byID := cmpopts.SortSlices(func(a, b core.Output) bool { return a.ID.Key() < b.ID.Key() })
+		if diff := cmp.Diff(r.j.previous(), res.Journal, byID); diff != "" {
+			t.Errorf("the result differs from the journal (-stored +result):\n%s", diff)
+		}
+		slices.Sort(symbols)
+		return slices.Compact(symbols), err
+	}
+	resources := make([]string, 12)
+	for i := range resources {
+		resources[i] = cm(fmt.Sprint("c", i), `{"v":"1"}`, "")
+	}
+	request := func() Request { return r.request(templateJSON(`"resources":{` + strings.Join(resources, ",") + `}`)) }
+	r.mustDeploy(request())
+	if got, err := deploy(request()); err != nil || !slices.Equal(got, []string{"c0"}) {
+		t.Errorf("an unchanged deployment stored %v and returned %v, want only the first entry", got, err)
+	}
+
+	resources[1], resources[2] = cm("c1", `{"v":"2"}`, ""), cm("c2", `{"v":"1"}`, `"dependsOn":["c3"]`)
+	if err := r.client.CoreV1().ConfigMaps(r.namespace).Delete(t.Context(), "c4", metav1.DeleteOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	if got, err := deploy(request()); err != nil || !slices.Equal(got, []string{"c0", "c1", "c2", "c4"}) {
+		t.Errorf("stored %v and returned %v, want the first entry and those with a new value, dependency or UID", got, err)
+	}
+
+	resources[3] = cm("c3", `{"invalid key":"1"}`, "")
+	q := request()
+	if got, err := deploy(q); err == nil || len(got) != len(resources) {
+		t.Errorf("a failing deployment stored %v and returned %v, want all entries and an error", got, err)
+	}
+	for _, o := range r.j.previous() {
+		if h, _ := readHandle(o); h.Run != q.Run || h.Done == (o.LocalID == "c2" || o.LocalID == "c3") {
+			t.Errorf("%s has the handle %s, want run %s, done unless it failed or was skipped", o.LocalID, o.Handle, q.Run)
+		}
 	}
 }

@@ -196,8 +196,8 @@ func TestDeployAndDeleteFollowDependencyOrder(t *testing.T) {
 	if _, err := b.run(chain); err != nil {
 		t.Fatal(err)
 	}
-	if log := b.drainLog(); log[0] != "record c=Made b=Made a=Made d=Made" {
-		t.Errorf("second run: got first call %q, want all entries recorded as created", log[0])
+	if log := b.drainLog(); log[0] != "record c=Made" || strings.Contains(strings.Join(log, " "), "=Planned") {
+		t.Errorf("second run: got calls %q, want the first entry recorded first, and none as planned", log)
 	}
 
 	if err := b.delete(); err != nil {

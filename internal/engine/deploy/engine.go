@@ -81,6 +81,8 @@ func (e *Engine) Deploy(ctx context.Context, q Request) (*Result, error) {
 	}
 	if err == nil {
 		r.dropStaleEntries()
+	} else {
+		r.recordProgress()
 	}
 	recordErr := r.rec.close()
 	res, err := r.result(runCtx, err)

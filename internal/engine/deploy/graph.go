@@ -3,6 +3,7 @@ package deploy
 import (
 	"cmp"
 	"context"
+	"sync/atomic"
 
 	"github.com/radial-project/radial/internal/core"
 )
@@ -71,6 +72,14 @@ func runGraph(ctx context.Context, needs [][]int, parallel int, do func(ctx cont
 
 // forEach calls do for 0 … n-1 in parallel. It returns the first error, or the cause of ctx.
 func (r *run) forEach(ctx context.Context, n int, do func(i int) error) error {
-	errs, _ := runGraph(ctx, make([][]int, n), r.parallel(), func(_ context.Context, i int) error { return do(i) })
+	errs := make([]error, n)
+	var next atomic.Int64
+	// Each goroutine takes many indexes, because growing a new stack costs as much as a short call.
+	runGraph(ctx, make([][]int, min(n, r.parallel())), r.parallel(), func(ctx context.Context, _ int) error {
+		for i := int(next.Add(1)) - 1; i < n && ctx.Err() == nil; i = int(next.Add(1)) - 1 {
+			errs[i] = do(i)
+		}
+		return nil
+	})
 	return cmp.Or(cmp.Or(errs...), context.Cause(ctx))
 }

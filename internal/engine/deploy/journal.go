@@ -3,6 +3,7 @@ package deploy
 import (
 	"cmp"
 	"encoding/json"
+	"slices"
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
@@ -47,12 +48,34 @@ func readHandle(o core.Output) (Handle, error) {
 type journalEntry struct {
 	out    core.Output
 	handle Handle
+	// stored is the entry of an earlier deployment of the resource, as long as this run has neither written the resource
+	// nor replaced the entry. A run that succeeds leaves it in place, so that it stores only what it changes.
+	stored *journalEntry
 }
 
-// output returns the entry in its stored form.
+// isStored reports whether the stored entry says everything that w does, apart from the progress of the run.
+func (w *journalEntry) isStored() bool {
+	if w.stored == nil {
+		return false
+	}
+	a, b := w, w.stored
+	return a.out.LocalID == b.out.LocalID && a.out.Managed == b.out.Managed &&
+		slices.EqualFunc(a.out.DependsOn, b.out.DependsOn, core.ID.Equal) &&
+		a.handle.Kind == b.handle.Kind && a.handle.Scope == b.handle.Scope && a.handle.ID == b.handle.ID && a.handle.Ref.Equal(b.handle.Ref)
+}
+
+// output returns the entry in its stored form, for a caller that writes it.
 func (w *journalEntry) output() core.Output {
-	w.out.Handle = mustJSON(w.handle)
+	w.out.Handle, w.stored = mustJSON(w.handle), nil
 	return w.out
+}
+
+// current returns the entry as the journal has it or should have it.
+func (w *journalEntry) current() core.Output {
+	if w.isStored() {
+		return w.stored.out
+	}
+	return w.output()
 }
 
 // mustJSON marshals a value that consists of strings and valid JSON. It panics on error.
@@ -90,6 +113,9 @@ func (r *run) planEntry(id core.ID, localID string, h Handle, needs []core.ID) *
 		return w // The entry is about an object of the same name in another cluster.
 	}
 	w.out.State = before.State
+	if before.State == core.OutputCreated && old.Done && !h.isControlPlane() {
+		w.stored = &journalEntry{out: before, handle: old}
+	}
 	w.handle.Ref.UID = cmp.Or(w.handle.Ref.UID, old.Ref.UID)
 	if r.req.Run != "" && old.Run == r.req.Run {
 		w.handle.Done, w.handle.Error, w.handle.Operation = old.Done, old.Error, old.Operation
@@ -98,6 +124,38 @@ func (r *run) planEntry(id core.ID, localID string, h Handle, needs []core.ID) *
 		}
 	}
 	return w
+}
+
+// recordPlanned stores the entries of nodes that are about to be deployed, in one commit. It omits those that are stored
+// already, except for the first of the run, by which a later attempt knows that it resumes.
+func (r *run) recordPlanned(nodes []*node) error {
+	var outs []core.Output
+	r.mu.Lock()
+	for _, n := range nodes {
+		// The dependencies are complete only when all entries exist.
+		if n.entry.out.DependsOn = outputIDs(n.dependencies()); !r.planRecorded || !n.entry.isStored() {
+			outs, r.planRecorded = append(outs, n.entry.output()), true
+		}
+	}
+	r.mu.Unlock()
+	if len(outs) == 0 {
+		return nil
+	}
+	return r.rec.commit(outs)
+}
+
+// recordProgress stores the progress of the resources whose earlier entries a run has left in place. It is for a run that
+// waits or fails, because its next attempt and its stack need to know how far it got.
+func (r *run) recordProgress() {
+	var outs []core.Output
+	r.root.walk(func(n *node) {
+		if n.entry != nil && n.entry.stored != nil {
+			outs = append(outs, n.entry.output())
+		}
+	})
+	if len(outs) > 0 {
+		r.rec.put(outs...)
+	}
 }
 
 // findPrevious looks up the previous entry of an extension resource by key. The caller must hold r.mu.

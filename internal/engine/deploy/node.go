@@ -42,6 +42,8 @@ type node struct {
 	desired, before map[string]any
 	// entry is the resource's journal entry. It is nil for resources that are only read.
 	entry *journalEntry
+	// unchanged reports that the target found the resource up to date.
+	unchanged bool
 	// child is the frame of a nested deployment.
 	child *frame
 
@@ -176,7 +178,9 @@ func (n *node) deployResource(ctx context.Context) error {
 		}
 		r.mu.Unlock()
 	}
-	n.record()
+	if err != nil || !n.unchanged || !n.entry.isStored() {
+		n.record()
+	}
 	return err
 }
 
@@ -225,7 +229,7 @@ func (n *node) planLate() error {
 	if err := n.plan(); err != nil {
 		return err
 	}
-	return n.f.r.rec.commit([]core.Output{n.entry.output()})
+	return n.f.r.recordPlanned([]*node{n})
 }
 
 // plan builds the node's journal entry and claims its ID.
@@ -425,6 +429,7 @@ func (n *node) apply(ctx context.Context, o template.ResourceOptions, releaseSlo
 	if err != nil {
 		return err
 	}
+	n.unchanged = s.Unchanged
 	n.cacheState(s.Properties, false)
 	return nil
 }

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/template"
@@ -39,18 +38,7 @@ func (f *frame) prepare(ctx context.Context) error {
 		}
 		planned = append(planned, n)
 	}
-	if len(planned) == 0 {
-		return nil
-	}
-	outs := make([]core.Output, len(planned))
-	f.r.mu.Lock()
-	for i, n := range planned {
-		// Recompute the dependencies now that all entries exist.
-		n.entry.out.DependsOn = outputIDs(n.dependencies())
-		outs[i] = n.entry.output()
-	}
-	f.r.mu.Unlock()
-	return f.r.rec.commit(outs)
+	return f.r.recordPlanned(planned)
 }
 
 // bindAll checks the nodes and binds those whose IDs are known in advance. A node whose type the target does

@@ -80,8 +80,8 @@ func writeBatch(ctx context.Context, record Record, c journalChange) error {
 	return err
 }
 
-func (r *recorder) put(o core.Output) { r.in <- journalChange{put: []core.Output{o}} }
-func (r *recorder) drop(id core.ID)   { r.in <- journalChange{drop: []core.ID{id}} }
+func (r *recorder) put(outs ...core.Output) { r.in <- journalChange{put: outs} }
+func (r *recorder) drop(id core.ID)         { r.in <- journalChange{drop: []core.ID{id}} }
 
 // commit writes outs and waits for the result.
 func (r *recorder) commit(outs []core.Output) error {

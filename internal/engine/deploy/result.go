@@ -103,7 +103,7 @@ func (r *run) result(ctx context.Context, err error) (*Result, error) {
 	slices.SortFunc(res.Deployments, func(a, b Nested) int { return cmp.Compare(a.Path, b.Path) })
 	r.root.walk(func(n *node) {
 		if n.entry != nil {
-			res.Journal = append(res.Journal, n.entry.output())
+			res.Journal = append(res.Journal, n.entry.current())
 		}
 		if n.created {
 			res.Resources = append(res.Resources, n.affected())

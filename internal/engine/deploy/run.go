@@ -51,6 +51,8 @@ type run struct {
 	previousByKey map[string]core.Output
 	// resumed reports that an earlier attempt of this run has recorded its plan.
 	resumed bool
+	// planRecorded reports that this attempt has recorded a planned resource.
+	planRecorded bool
 	// whatIf reports that the run only predicts changes.
 	whatIf bool
 

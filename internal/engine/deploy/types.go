@@ -62,7 +62,8 @@ type Request struct {
 	// Previous holds the journal entries from before this attempt.
 	Previous []core.Output
 	// Record stores journal entries: the planned ones in a single commit before the first resource is created,
-	// and outcomes in batches. If nil, nothing is stored.
+	// and outcomes in batches. A run that succeeds omits the entries of resources that were up to date. If nil,
+	// nothing is stored.
 	Record Record
 	// Secret resolves references to key stores. If nil, they are rejected.
 	Secret func(template.SecretReference) (string, error)

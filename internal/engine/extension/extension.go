@@ -3,6 +3,7 @@
 package extension
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -58,6 +59,12 @@ type Ref struct {
 	Owner core.ID `json:"owner,omitzero"`
 }
 
+// Equal reports whether two references have the same fields.
+func (r Ref) Equal(other Ref) bool {
+	return r.ID.Equal(other.ID) && r.Type == other.Type && r.APIVersion == other.APIVersion && bytes.Equal(r.Identifiers, other.Identifiers) &&
+		r.UID == other.UID && r.ConfigID == other.ConfigID && r.Unverified == other.Unverified && r.Owner.Equal(other.Owner)
+}
+
 // State is the state of a resource as reported by its target.
 type State struct {
 	Ref Ref
@@ -65,6 +72,8 @@ type State struct {
 	Properties map[string]any
 	// Before is the current object, if a preview has read it.
 	Before map[string]any
+	// Unchanged reports that Apply found the resource up to date and wrote nothing.
+	Unchanged bool
 	// Metadata classifies the properties of a preview. It may be nil.
 	Metadata *PreviewMetadata
 	// Secret lists the JSON pointers of entries in [Scope].Config that the target treats as secret although the

@@ -46,7 +46,7 @@ func (t *Target) write(ctx context.Context, a objectHandle, r extension.Resource
 		return extension.State{}, err
 	}
 	setOwner(a.object, r.Owner)
-	result, err := t.put(ctx, a, r)
+	result, unchanged, err := t.put(ctx, a, r)
 	if err != nil {
 		return extension.State{}, err
 	}
@@ -58,22 +58,22 @@ func (t *Target) write(ctx context.Context, a objectHandle, r extension.Resource
 		// The object exists but is not ready. The caller still has to record its UID.
 		return extension.State{Ref: t.c.ref(result, r.Owner)}, err
 	}
-	return extension.State{Ref: t.c.ref(ready, r.Owner), Properties: content(ready)}, nil
+	return extension.State{Ref: t.c.ref(ready, r.Owner), Properties: content(ready), Unchanged: unchanged}, nil
 }
 
 // errStale means that another client created, deleted or replaced the object between two requests.
 var errStale = errors.New("the object was modified concurrently")
 
-// put creates the object, or updates it if the owner may do so.
-func (t *Target) put(ctx context.Context, a objectHandle, r extension.Resource) (*unstructured.Unstructured, error) {
+// put creates the object, or updates it if the owner may do so. It reports whether the object was up to date.
+func (t *Target) put(
+	ctx context.Context, a objectHandle, r extension.Resource,
+) (result *unstructured.Unstructured, unchanged bool, err error) {
 	uid := types.UID(r.UID)
 	live, _ := t.prefetched(ctx, a, uid == "")
 	if live != nil && live.GetUID() != uid {
 		live = nil
 	}
 	for range maxAttempts {
-		var result *unstructured.Unstructured
-		var err error
 		switch {
 		case live != nil:
 			result, err = t.updateIfChanged(ctx, a, live)
@@ -89,12 +89,12 @@ func (t *Target) put(ctx context.Context, a objectHandle, r extension.Resource) 
 				result, err = t.updateIfChanged(ctx, a, live)
 			}
 		}
-		if uid, live = "", nil; errors.Is(err, errStale) {
-			continue
+		if !errors.Is(err, errStale) {
+			return result, err == nil && result == live, err
 		}
-		return result, err
+		uid, live = "", nil
 	}
-	return nil, core.Errorf(core.CodeConflict, "cannot apply %s in cluster %q: another client keeps creating and deleting it: "+
+	return nil, false, core.Errorf(core.CodeConflict, "cannot apply %s in cluster %q: another client keeps creating and deleting it: "+
 		"find that client, then deploy again", a.description, t.c.name)
 }
 
@@ -135,8 +135,8 @@ func (t *Target) undoMerge(ctx context.Context, a objectHandle, result *unstruct
 		"taken over: rename or delete it", a.description, t.c.name)
 }
 
-// updateIfChanged checks the ownership of the live object and updates it unless it is up to date. It returns
-// errStale if the object no longer exists.
+// updateIfChanged checks the ownership of the live object and updates it. It returns live itself if that is up to
+// date, and errStale if the object no longer exists.
 func (t *Target) updateIfChanged(ctx context.Context, a objectHandle, live *unstructured.Unstructured) (*unstructured.Unstructured, error) {
 	switch {
 	case live == nil:

@@ -113,20 +113,27 @@ func prepareSecret(o, live *unstructured.Unstructured) error {
 	return nil
 }
 
+// objectAddress is the form of [extension.Ref].Identifiers.
+type objectAddress struct {
+	Metadata struct {
+		Name      string `json:"name"`
+		Namespace string `json:"namespace,omitempty"`
+	} `json:"metadata"`
+}
+
 // ref returns the reference to an object.
 func (c *Cluster) ref(o *unstructured.Unstructured, owner core.ID) extension.Ref {
 	gvk := o.GroupVersionKind()
 	group := cmp.Or(gvk.Group, "core")
-	meta := map[string]string{"name": o.GetName()}
-	if ns := o.GetNamespace(); ns != "" {
-		meta["namespace"] = ns
-	}
-	ids, err := json.Marshal(map[string]any{"metadata": meta})
+	namespace, name := o.GetNamespace(), o.GetName()
+	var address objectAddress
+	address.Metadata.Name, address.Metadata.Namespace = name, namespace
+	ids, err := json.Marshal(address)
 	if err != nil {
 		panic(err) // Strings always marshal.
 	}
 	return extension.Ref{
-		ID:          core.KubernetesID(c.name, o.GetNamespace(), gvk.Group, gvk.Kind, o.GetName()),
+		ID:          core.KubernetesID(c.name, namespace, gvk.Group, gvk.Kind, name),
 		Type:        group + "/" + gvk.Kind,
 		APIVersion:  gvk.Version,
 		Identifiers: ids,
@@ -138,12 +145,7 @@ func (c *Cluster) ref(o *unstructured.Unstructured, owner core.ID) extension.Ref
 
 // identifiers returns the namespace and name stored in a reference.
 func identifiers(ref extension.Ref) (namespace, name string, err error) {
-	var ids struct {
-		Metadata struct {
-			Name      string `json:"name"`
-			Namespace string `json:"namespace"`
-		} `json:"metadata"`
-	}
+	var ids objectAddress
 	if err := json.Unmarshal(ref.Identifiers, &ids); err != nil || ids.Metadata.Name == "" {
 		return "", "", core.Errorf(core.CodeInternal, "the record of %s has no object name", ref.ID).WithTarget(ref.ID.String())
 	}
