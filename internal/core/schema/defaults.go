@@ -1,37 +1,37 @@
 package schema
 
 import (
-	"cmp"
+	"encoding/json"
+	"maps"
 	"slices"
-
-	"github.com/radial-project/radial/internal/core"
-	"github.com/santhosh-tekuri/jsonschema/v6"
 )
 
 // prepareDefaults checks that every default satisfies its own schema, and computes the value of each missing property.
-func (s *Schema) prepareDefaults(p *parser, c *jsonschema.Compiler) error {
+func (s *Schema) prepareDefaults(p *parser) {
 	for _, n := range p.order {
 		if !n.hasDefault {
 			continue
 		}
-		validator, err := n.validator(c)
-		if err != nil {
-			return err
-		}
-		if validator != nil && validator.Validate(n.def) != nil {
+		validator := n.validator()
+		if validator != nil && hasExtremeNumber(n.def) {
+			p.errorf(JoinPath(pointerToPath(n.pointer), "default"), "the default has a number with too large an exponent")
+		} else if validator != nil && validator.Validate(n.def) != nil {
 			p.errorf(JoinPath(pointerToPath(n.pointer), "default"), "the default does not satisfy its own schema")
 		}
 	}
+	if len(p.errs) > 0 {
+		return
+	}
 	for changed := true; changed; {
 		changed = false
-		for _, n := range p.order {
+		for _, n := range slices.Backward(p.order) { // Most nodes come after their parent.
 			if !n.defaultsBelow && (n.hasDefault || anyDefaults(n.subschemas())) {
 				n.defaultsBelow, changed = true, true
 			}
 		}
 	}
 	if !s.root.defaultsBelow {
-		return nil
+		return
 	}
 	for _, n := range p.order {
 		for _, ch := range n.choices {
@@ -39,43 +39,38 @@ func (s *Schema) prepareDefaults(p *parser, c *jsonschema.Compiler) error {
 				continue
 			}
 			for _, b := range ch.branches {
-				var err error
-				if s.branches[b], err = b.validator(c); err != nil {
-					return err
-				}
+				s.branches[b] = b.validator()
 			}
 		}
 	}
-	return s.prepareMissing(p.order, c, map[*node]bool{})
+	s.prepareMissing(p.order, map[*node]bool{})
+}
+
+// hasExtremeNumber reports whether v contains a number that the validator cannot compare, such as 1e999999999.
+func hasExtremeNumber(v any) bool {
+	switch v := v.(type) {
+	case map[string]any:
+		return slices.ContainsFunc(slices.Collect(maps.Values(v)), hasExtremeNumber)
+	case []any:
+		return slices.ContainsFunc(v, hasExtremeNumber)
+	case json.Number:
+		return !withinNumberLimits(string(v)) && exact(v) == nil
+	}
+	return false
 }
 
 func anyDefaults(nodes []*node) bool {
 	return slices.ContainsFunc(nodes, func(n *node) bool { return n.defaultsBelow })
 }
 
-// validator compiles n on its own. It returns nil for a definition that nothing refers to.
-func (n *node) validator(c *jsonschema.Compiler) (*jsonschema.Schema, error) {
-	location := cmp.Or(n.loc[closed], n.loc[open])
-	if location == "" {
-		return nil, nil
-	}
-	validator, err := c.Compile(documentURL + location)
-	if err != nil {
-		return nil, core.Errorf(core.CodeInternal, "compile %s: %v", location, err)
-	}
-	return validator, nil
-}
-
 // prepareMissing computes the value that each node gets when its property is missing, children before parents.
-func (s *Schema) prepareMissing(nodes []*node, c *jsonschema.Compiler, done map[*node]bool) error {
+func (s *Schema) prepareMissing(nodes []*node, done map[*node]bool) {
 	for _, n := range nodes {
 		if done[n] || !n.defaultsBelow {
 			continue
 		}
 		done[n] = true
-		if err := s.prepareMissing(n.subschemas(), c, done); err != nil {
-			return err
-		}
+		s.prepareMissing(n.subschemas(), done)
 		if v, ok := n.ownDefault(); ok {
 			n.absent, n.hasAbsent = s.fill(n, copyValue(v)), true
 			continue
@@ -87,16 +82,11 @@ func (s *Schema) prepareMissing(nodes []*node, c *jsonschema.Compiler, done map[
 		if len(object) == 0 {
 			continue
 		}
-		validator, err := n.validator(c)
-		if err != nil {
-			return err
-		}
 		// An incomplete object is not created, because omitting it is valid and the object would not be.
-		if validator != nil && validator.Validate(object) == nil {
+		if validator := n.validator(); validator != nil && validator.Validate(object) == nil {
 			n.absent, n.hasAbsent = object, true
 		}
 	}
-	return nil
 }
 
 // recursive reports whether n is its own descendant. A recursive object is never created from defaults, because
@@ -119,10 +109,7 @@ func (n *node) recursive() bool {
 
 // subschemas returns the nodes that can contribute defaults to a value of n.
 func (n *node) subschemas() []*node {
-	out := n.composed()
-	for _, name := range sortedKeys(n.props) {
-		out = append(out, n.props[name])
-	}
+	out := append(n.composed(), n.declared...)
 	if n.additional != nil {
 		out = append(out, n.additional)
 	}
@@ -256,4 +243,24 @@ func (ch choice) covers(b *node, v any) bool {
 		}
 	}
 	return true
+}
+
+// copyValue returns a deep copy of a JSON value.
+func copyValue(v any) any {
+	switch v := v.(type) {
+	case map[string]any:
+		m := maps.Clone(v)
+		for k, e := range m {
+			m[k] = copyValue(e)
+		}
+		return m
+	case []any:
+		l := slices.Clone(v)
+		for i, e := range l {
+			l[i] = copyValue(e)
+		}
+		return l
+	default:
+		return v
+	}
 }

@@ -20,7 +20,7 @@ func (s *Schema) CheckEnums() error {
 // enumErrors checks the enums of nodes, which must be in document order.
 func enumErrors(nodes []*node) []core.Error {
 	var p parser
-	known := map[*node]string{}
+	known := make(map[*node]string, len(nodes))
 	for _, n := range nodes {
 		typ := n.valueType(known)
 		for _, branch := range n.composed() {

@@ -6,21 +6,24 @@ import (
 	"maps"
 	"math"
 	"net/url"
-	"regexp"
+	"regexp/syntax"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/santhosh-tekuri/jsonschema/v6"
 )
 
 // node is a subschema with its references resolved. The nodes of a recursive document form a cyclic graph.
 type node struct {
 	pointer string // JSON pointer in the document
+	index   int    // position in the parser's order
 	raw     map[string]any
 	typ     string // empty if unspecified
 
 	props    map[string]*node
+	declared []*node // the values of props, sorted by name
 	required []string
 	// additional is the schema of undeclared properties, or nil. If open is true, they may have any value.
 	additional *node
@@ -41,7 +44,7 @@ type node struct {
 	defaultsBelow bool // this node or a descendant has a default
 	absent        any  // the value that a missing property gets
 	hasAbsent     bool
-	loc           [2]string
+	validators    [2]*jsonschema.Schema // by form; nil for a form that is not used
 }
 
 // choice is one anyOf or oneOf.
@@ -128,7 +131,7 @@ func (p *parser) parse(at, path string, v any, pos position) *node {
 	if n, ok := p.nodes[at]; ok {
 		return n
 	}
-	n := &node{pointer: at}
+	n := &node{pointer: at, index: len(p.order)}
 	p.nodes[at] = n
 	p.order = append(p.order, n)
 	m, ok := v.(map[string]any)
@@ -188,51 +191,65 @@ func (p *parser) parseDefinitions(at, path string, v any) {
 // parsed further.
 func (p *parser) checkKeywords(path string, m map[string]any, pos position) bool {
 	valid := true
-	for _, k := range sortedKeys(m) {
-		at := JoinPath(path, k)
+	for _, k := range suspectKeywords(m, pos) {
+		refuse := func(format string, args ...any) { p.errorf(JoinPath(path, k), format, args...) }
 		check, known := keywords[k]
-		if root := k == "$defs" || k == "definitions" || k == "components"; known && root && pos != positionRoot {
-			p.errorf(at, "%s is allowed only at the root of the schema", k)
+		if rootOnly(k) && pos != positionRoot {
+			refuse("%s is allowed only at the root of the schema", k)
 			continue
 		}
 		if known {
 			if msg := check(m[k]); msg != "" {
-				p.errorf(at, "%s", msg)
+				refuse("%s", msg)
 				valid = false
 			}
 			continue
 		}
 		if instead, ok := unsupportedKeywords[k]; ok {
-			p.errorf(at, "keyword %q is not part of the schema language: %s", k, instead)
+			refuse("keyword %q is not part of the schema language: %s", k, instead)
 			continue
 		}
 		if strings.HasPrefix(k, "x-") && !strings.HasPrefix(k, "x-radius-") {
 			continue // Extensions of other tools are ignored.
 		}
 		if near := core.Nearest(k, sortedKeys(keywords)); len(near) > 0 {
-			p.errorf(at, "unknown keyword %q: did you mean %q?", k, near[0])
+			refuse("unknown keyword %q: did you mean %q?", k, near[0])
 		} else {
-			p.errorf(at, "unknown keyword %q", k)
+			refuse("unknown keyword %q", k)
 		}
 	}
 	return valid
 }
 
+// suspectKeywords returns the sorted keywords of m, except for those that are supported, in place and valid.
+func suspectKeywords(m map[string]any, pos position) (suspect []string) {
+	for k, v := range m {
+		if check := keywords[k]; check == nil || rootOnly(k) && pos != positionRoot || check(v) != "" {
+			suspect = append(suspect, k)
+		}
+	}
+	slices.Sort(suspect)
+	return suspect
+}
+
+func rootOnly(keyword string) bool {
+	return keyword == "$defs" || keyword == "definitions" || keyword == "components"
+}
+
 func (p *parser) parseType(path string, n *node, pos position) {
-	at := JoinPath(path, "type")
 	_, ref := n.raw["$ref"]
 	composed := n.raw["allOf"] != nil || n.raw["anyOf"] != nil || n.raw["oneOf"] != nil
 	switch {
 	case pos == positionRoot && n.typ == "" && n.raw["items"] == nil:
 		n.typ = "object"
 	case pos == positionRoot && n.typ != "object":
-		p.errorf(at, "the root of a schema must be of type object")
+		p.errorf(JoinPath(path, "type"), "the root of a schema must be of type object")
 	case n.typ == "any" && pos == positionPlatformOptions:
 		n.typ, n.open = "", true
 	case n.typ == "any":
-		p.errorf(at, "type any is allowed only in additionalProperties of a platformOptions property")
+		p.errorf(JoinPath(path, "type"), "type any is allowed only in additionalProperties of a platformOptions property")
 	case n.typ != "" && !slices.Contains(types, n.typ):
-		p.errorf(at, "unknown type %q: use one of %s", n.typ, strings.Join(types, ", "))
+		p.errorf(JoinPath(path, "type"), "unknown type %q: use one of %s", n.typ, strings.Join(types, ", "))
 	case n.typ == "" && n.raw["properties"] != nil:
 		n.typ = "object"
 	case n.typ == "" && n.raw["items"] != nil:
@@ -260,6 +277,7 @@ func (p *parser) parseObject(at, path string, n *node) {
 		for _, name := range sortedKeys(props) {
 			n.props[name] = p.parse(at+"/properties/"+core.EscapePointer(name), JoinPath(JoinPath(path, "properties"), name),
 				props[name], positionValue)
+			n.declared = append(n.declared, n.props[name])
 		}
 	}
 	extra, ok := n.raw["additionalProperties"]
@@ -383,21 +401,21 @@ func (p *parser) checkCycles() {
 		onPath = 1
 		done   = 2
 	)
-	seen := map[*node]int{}
+	seen := make([]int8, len(p.order))
 	var visit func(n *node) bool
 	visit = func(n *node) bool {
-		switch seen[n] {
+		switch seen[n.index] {
 		case onPath:
 			return false
 		case done:
 			return true
 		}
-		seen[n] = onPath
+		seen[n.index] = onPath
 		valid := true
 		for _, s := range n.composed() {
 			valid = visit(s) && valid
 		}
-		seen[n] = done
+		seen[n.index] = done
 		return valid
 	}
 	for _, n := range p.order {
@@ -433,7 +451,7 @@ func checkPattern(v any) string {
 	if !ok {
 		return checkString(v)
 	}
-	if _, err := regexp.Compile(s); err != nil {
+	if _, err := syntax.Parse(s, syntax.Perl); err != nil { // This is the only step of regexp.Compile that can fail.
 		return "is not a regular expression (RE2): " + err.Error()
 	}
 	return ""
@@ -512,10 +530,15 @@ func checkCount(v any) string {
 	if msg := checkNumber(v); msg != "" {
 		return msg
 	}
-	if f, _ := v.(json.Number).Float64(); f < 0 || f != math.Trunc(f) || f > math.MaxInt32 {
+	if f, _ := v.(json.Number).Float64(); f < 0 || f > math.MaxInt32 || !isInteger(v) {
 		return "must be a non-negative integer"
 	}
 	return ""
+}
+
+func isInteger(v any) bool {
+	number := exact(v)
+	return number != nil && number.IsInt()
 }
 
 // typeName returns the name of a value's JSON type for error messages.
@@ -543,4 +566,8 @@ func asList(v any) []any {
 	return l
 }
 
-func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
+func sortedKeys[V any](m map[string]V) []string {
+	keys := slices.AppendSeq(make([]string, 0, len(m)), maps.Keys(m))
+	slices.Sort(keys)
+	return keys
+}

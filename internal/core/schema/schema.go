@@ -34,6 +34,9 @@ type Schema struct {
 // maxDepth limits the nesting depth of a schema document.
 const maxDepth = 64
 
+// typicalNodes is enough room for the subschemas of most documents.
+const typicalNodes = 48
+
 // Compile checks and compiles a schema. It returns a core.Error with one detail per problem, whose Target is
 // the path in the document.
 func Compile(raw json.RawMessage) (*Schema, error) {
@@ -46,10 +49,12 @@ func Compile(raw json.RawMessage) (*Schema, error) {
 	if _, err := dec.Token(); !errors.Is(err, io.EOF) {
 		return nil, core.Errorf(core.CodeInvalidContent, "the schema is not JSON: unexpected data after the top-level value")
 	}
-	return compile(v)
+	return CompileValue(v)
 }
 
-func compile(v any) (*Schema, error) {
+// CompileValue is [Compile] for a decoded document, whose numbers must be of type [json.Number]. It does not modify
+// the document, and the caller must not modify it afterwards.
+func CompileValue(v any) (*Schema, error) {
 	doc, ok := v.(map[string]any)
 	if !ok {
 		return nil, invalidSchemaError([]core.Error{*core.Errorf(core.CodeInvalidContent, "a schema must be an object, not %s", typeName(v))})
@@ -59,7 +64,7 @@ func compile(v any) (*Schema, error) {
 			*core.Errorf(core.CodeInvalidContent, "the schema nests deeper than %d levels: use $ref", maxDepth),
 		})
 	}
-	p := &parser{doc: doc, nodes: map[string]*node{}}
+	p := &parser{doc: doc, nodes: make(map[string]*node, typicalNodes), order: make([]*node, 0, typicalNodes)}
 	root := p.parse("", "", doc, positionRoot)
 	p.resolveReferences()
 	if len(p.errs) == 0 {
@@ -68,22 +73,13 @@ func compile(v any) (*Schema, error) {
 	if len(p.errs) > 0 {
 		return nil, invalidSchemaError(p.errs)
 	}
-	translated := translate(root)
-	c, err := newCompiler(translated)
-	if err != nil {
-		return nil, invalidSchemaError([]core.Error{*core.Errorf(core.CodeInvalidContent, "%v", err)})
-	}
-	s := &Schema{root: root, branches: map[*node]*jsonschema.Schema{}}
-	if s.validator, err = c.Compile(documentURL); err != nil {
-		return nil, invalidSchemaError([]core.Error{*core.Errorf(core.CodeInvalidContent, "the schema cannot be compiled: %v", err)})
-	}
-	if s.state, err = buildStates(root); err != nil {
+	s := &Schema{root: root, validator: root.build(closed), branches: map[*node]*jsonschema.Schema{}}
+	var err error
+	if s.state, err = buildStates(root, len(p.order)); err != nil {
 		return nil, invalidSchemaError([]core.Error{*core.AsError(err)})
 	}
 	p.checkRequired(s)
-	if err := s.prepareDefaults(p, c); err != nil {
-		return nil, err
-	}
+	s.prepareDefaults(p)
 	if len(p.errs) > 0 {
 		return nil, invalidSchemaError(p.errs)
 	}
@@ -137,7 +133,7 @@ func depth(v any) int {
 // checkRequired rejects required properties that are not declared. No value could satisfy them, because unknown
 // properties are rejected.
 func (p *parser) checkRequired(s *Schema) {
-	seen := map[*state]bool{}
+	seen := make(map[*state]bool, len(p.order))
 	var visit func(st *state)
 	visit = func(st *state) {
 		if st == nil || seen[st] {
@@ -153,8 +149,10 @@ func (p *parser) checkRequired(s *Schema) {
 				}
 			}
 		}
-		for _, name := range sortedKeys(st.props) {
-			visit(st.props[name])
+		if st.props != nil {
+			for _, name := range sortedKeys(st.props) {
+				visit(st.props[name])
+			}
 		}
 		visit(st.additional)
 		visit(st.items)

@@ -3,7 +3,6 @@ package schema
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/radial-project/radial/internal/core"
 )
@@ -25,30 +24,34 @@ type state struct {
 // maxStates limits the states of one schema. Only a deliberately exponential composition comes close.
 const maxStates = 20000
 
-// buildStates builds the states reachable from root. Their number is finite, because each state is a set of
-// nodes.
-func buildStates(root *node) (*state, error) {
-	number := map[*node]int{}
-	known := map[string]*state{}
-	var queue []*state
+// buildStates builds the states reachable from root, in a document of count nodes. Their number is finite, because
+// each state is a set of nodes.
+func buildStates(root *node, count int) (*state, error) {
+	// Most states consist of one node, and are found by its index.
+	single, combined := make([]*state, count), map[string]*state{}
+	queue := make([]*state, 0, count)
+	create := func(nodes []*node) *state {
+		queue = append(queue, &state{nodes: nodes})
+		return queue[len(queue)-1]
+	}
 	stateOf := func(seeds ...*node) *state {
 		nodes := closure(seeds)
+		if len(nodes) == 1 {
+			if single[nodes[0].index] == nil {
+				single[nodes[0].index] = create(nodes)
+			}
+			return single[nodes[0].index]
+		}
 		ids := make([]int, len(nodes))
 		for i, n := range nodes {
-			if _, ok := number[n]; !ok {
-				number[n] = len(number)
-			}
-			ids[i] = number[n]
+			ids[i] = n.index
 		}
 		slices.Sort(ids)
-		key := strings.Trim(fmt.Sprint(ids), "[]")
-		if st := known[key]; st != nil {
-			return st
+		key := fmt.Sprint(ids)
+		if combined[key] == nil {
+			combined[key] = create(nodes)
 		}
-		st := &state{nodes: nodes}
-		known[key] = st
-		queue = append(queue, st)
-		return st
+		return combined[key]
 	}
 	first := stateOf(root)
 	for i := 0; i < len(queue); i++ {
@@ -63,7 +66,7 @@ func buildStates(root *node) (*state, error) {
 	}
 	for changed := true; changed; { // States can form cycles, so propagate the flags to a fixed point.
 		changed = false
-		for _, st := range queue {
+		for _, st := range slices.Backward(queue) {
 			for c := range st.children() {
 				if c.sensitiveBelow && !st.sensitiveBelow || c.readOnlyBelow && !st.readOnlyBelow {
 					st.sensitiveBelow = st.sensitiveBelow || c.sensitiveBelow
@@ -104,7 +107,7 @@ func (st *state) expand(stateOf func(...*node) *state) {
 				}
 			}
 			if st.props == nil {
-				st.props = map[string]*state{}
+				st.props = make(map[string]*state, len(n.props))
 			}
 			st.props[name] = stateOf(child...)
 		}
@@ -119,6 +122,9 @@ func (st *state) expand(stateOf func(...*node) *state) {
 
 // closure returns the given nodes and, transitively, all nodes that describe the same value.
 func closure(seeds []*node) []*node {
+	if len(seeds) == 1 && len(seeds[0].composed()) == 0 {
+		return seeds
+	}
 	var out []*node
 	seen := map[*node]bool{}
 	var add func(n *node)
