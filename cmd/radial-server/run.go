@@ -26,6 +26,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	extensions "github.com/radial-project/radial/internal/engine/extension/registry"
 	"github.com/radial-project/radial/internal/platform/atomicfile"
+	"github.com/radial-project/radial/internal/platform/memory"
 	"github.com/radial-project/radial/internal/platform/serving"
 	"github.com/radial-project/radial/internal/platform/telemetry"
 	"github.com/radial-project/radial/internal/store"
@@ -202,6 +203,7 @@ func (p *components) serve(ctx context.Context) error {
 		p.monitoring.probes.AddLiveness("workers", func(context.Context) error { return p.server.CheckWorkers() })
 		running.Go(func() { p.server.Work(work) })
 	}
+	running.Go(func() { memory.ReleaseWhenIdle(work) })
 	if p.c.readyFile != "" {
 		if err := atomicfile.Write(p.c.readyFile, []byte(url+"\n"), 0o644); err != nil {
 			return fmt.Errorf("cannot write --ready-file: %w", err)

@@ -20,6 +20,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/platform/config"
+	"github.com/radial-project/radial/internal/platform/memory"
 )
 
 // Program has the flags that radial-controller and radial-operator share. Each embeds it in its configuration.
@@ -82,6 +83,7 @@ func (p *Program) Main(parseErr error, run func(context.Context, *rest.Config, *
 	}
 	cfg.QPS = -1 // The API server's priority and fairness limits the requests.
 	cfg.UserAgent = p.name + "/" + core.Version
+	go memory.ReleaseWhenIdle(ctx)
 	if err := run(ctx, cfg, p.log); err != nil {
 		p.exit(1, err)
 	}

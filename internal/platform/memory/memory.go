@@ -1,0 +1,66 @@
+// Package memory returns the unused memory of an idle process to the system.
+//
+// The Go runtime retains room for twice the live heap, and collects garbage only every two minutes when nothing is
+// allocated. A busy process needs that room, so it is left alone.
+package memory
+
+import (
+	"context"
+	"runtime/debug"
+	"runtime/metrics"
+	"time"
+)
+
+const (
+	// interval is the period over which a process must be idle.
+	interval = 5 * time.Second
+	// idleBytes is the most that an idle process allocates in one interval, for probes, leases and heartbeats.
+	idleBytes = 512 << 10
+	// garbageBytes is the least that must have been allocated since the last release to justify another.
+	garbageBytes = 1 << 20
+)
+
+// ReleaseWhenIdle releases the memory that the start of the process has left, and then the memory of each period of
+// work once it has ended. It returns when ctx is done.
+func ReleaseWhenIdle(ctx context.Context) {
+	ticker := time.NewTicker(interval)
+	defer ticker.Stop()
+	release()
+	var t tracker
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-ticker.C:
+		}
+		if t.due(allocated()) {
+			release()
+		}
+	}
+}
+
+func release() {
+	debug.FreeOSMemory()
+	debug.FreeOSMemory() // A sync.Pool keeps its buffers through one collection.
+}
+
+// allocated returns the bytes that the process has allocated since it started.
+func allocated() uint64 {
+	sample := []metrics.Sample{{Name: "/gc/heap/allocs:bytes"}}
+	metrics.Read(sample)
+	return sample[0].Value.Uint64()
+}
+
+// tracker holds the allocated bytes at the end of the previous interval and at the last release.
+type tracker struct{ previous, released uint64 }
+
+// due takes the allocated bytes at the end of an interval and reports whether to release memory.
+func (t *tracker) due(total uint64) bool {
+	idle := total-t.previous <= idleBytes
+	t.previous = total
+	if !idle || total-t.released < garbageBytes {
+		return false
+	}
+	t.released = total
+	return true
+}
