@@ -364,8 +364,9 @@ type Registry interface {
 	PutManifest(ctx context.Context, namespace string, manifest, expect json.RawMessage) error
 	// DeleteManifest deletes a manifest. It checks expect as PutManifest does.
 	DeleteManifest(ctx context.Context, namespace string, expect json.RawMessage) error
-	// Manifests returns all stored manifests by namespace.
-	Manifests(ctx context.Context) (map[string]json.RawMessage, error)
+	// Manifests returns the stored manifests of the given namespaces, or all if none is given, keyed by namespace.
+	// It ignores the case of the given namespaces.
+	Manifests(ctx context.Context, namespaces ...string) (map[string]json.RawMessage, error)
 	// Keyset returns the wrapped primary version of the data keyset. If there is none, it stores initial as
 	// version 1 and returns that.
 	Keyset(ctx context.Context, initial []byte) ([]byte, error)

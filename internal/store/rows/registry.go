@@ -38,16 +38,22 @@ func (s *Shared) changeManifest(ctx context.Context, namespace, q string, args .
 }
 
 // Manifests implements [store.Registry].
-func (s *Shared) Manifests(ctx context.Context) (map[string]json.RawMessage, error) {
+func (s *Shared) Manifests(ctx context.Context, namespaces ...string) (map[string]json.RawMessage, error) {
+	const all = `SELECT namespace, manifest FROM manifests`
 	out := map[string]json.RawMessage{}
-	err := s.db.Read(ctx, `SELECT namespace, manifest FROM manifests`, nil, func(sc Scan) error {
+	collect := func(sc Scan) error {
 		var namespace, manifest string
 		err := sc(&namespace, &manifest)
 		out[namespace] = json.RawMessage(manifest)
 		return err
-	})
-	if err != nil {
-		return nil, err
+	}
+	if len(namespaces) == 0 {
+		return out, s.db.Read(ctx, all, nil, collect)
+	}
+	for _, namespace := range namespaces {
+		if err := s.db.Read(ctx, all+` WHERE `+s.sql.ManifestKey+` = $1`, []any{strings.ToLower(namespace)}, collect); err != nil {
+			return nil, err
+		}
 	}
 	return out, nil
 }

@@ -181,6 +181,9 @@ var registryCases = map[string]func(*fixture){
 		got, err := f.Manifests(f.ctx)
 		f.wantCode(err, "", "manifests")
 		f.wantEqual(map[string]jsonRaw{"Contoso.App": jsonRaw(`{"v":2}`), "Fabrikam": jsonRaw(`{}`)}, got, "manifests")
+		got, err = f.Manifests(f.ctx, "contoso.APP", "Gone")
+		f.wantCode(err, "", "selected manifests")
+		f.wantEqual(map[string]jsonRaw{"Contoso.App": jsonRaw(`{"v":2}`)}, got, "selected manifests")
 		f.wantCode(f.DeleteManifest(f.ctx, "CONTOSO.APP", two), "", "delete")
 		f.wantMessage(f.wantCode(f.DeleteManifest(f.ctx, "Contoso.App", two), store.CodeChanged, "delete again"), "Contoso.App")
 	},
