@@ -21,7 +21,7 @@ import (
 // limits of common clients, which read a value again inside a list.
 const maxDepth = 128
 
-// maxValues limits the values of a file, after YAML aliases are expanded.
+// maxValues is the default of [Options.MaxValues].
 const maxValues = 200_000
 
 // Options describe what a document is expected to hold.
@@ -36,6 +36,8 @@ type Options struct {
 	// ExactTypes stops Shape from deciding between strings and numbers, for
 	// callers that report such mismatches themselves.
 	ExactTypes bool
+	// MaxValues limits the values of a file, after YAML aliases are expanded. Zero selects 200,000.
+	MaxValues int
 }
 
 // Read returns the only document of a JSON or YAML file as JSON values.
@@ -55,7 +57,7 @@ func read(raw []byte, o Options, single bool) ([]any, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := scanner{text: text, knownFields: o.KnownFields, file: true}
+	s := scanner{text: text, knownFields: o.KnownFields, file: true, maxValues: o.MaxValues}
 	err = s.document(o.Shape)
 	switch {
 	case err == nil:

@@ -2,6 +2,7 @@ package document
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -22,10 +23,12 @@ const (
 	trailingText = "it holds more than one JSON value, or text after the first"
 )
 
-var (
-	tooDeep = fmt.Sprintf("it is nested more than %d levels deep", maxDepth)
-	tooMany = fmt.Sprintf("it has more than %d values", maxValues)
-)
+var tooDeep = fmt.Sprintf("it is nested more than %d levels deep", maxDepth)
+
+// tooMany returns the reason for a file that exceeds [Options.MaxValues].
+func tooMany(limit int) string {
+	return fmt.Sprintf("it has more than %d values", cmp.Or(limit, maxValues))
+}
 
 // Error says where and why a document was refused.
 type Error struct {

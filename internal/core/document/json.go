@@ -2,6 +2,7 @@ package document
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"reflect"
 	"strconv"
@@ -18,6 +19,8 @@ type scanner struct {
 	knownFields bool
 	// file limits the count of values instead of the range of numbers.
 	file bool
+	// maxValues is [Options.MaxValues].
+	maxValues int
 
 	pos, values int
 	hasNumbers  bool
@@ -116,8 +119,8 @@ func (s *scanner) literal(word string) bool {
 func (s *scanner) value(shape reflect.Type, depth int) *Error {
 	s.values++
 	switch c := s.next(); {
-	case s.file && s.values > maxValues:
-		return errorAt(s.text, s.pos, tooMany)
+	case s.file && s.values > cmp.Or(s.maxValues, maxValues):
+		return errorAt(s.text, s.pos, tooMany(s.maxValues))
 	case c == '"':
 		return s.quoted()
 	case (c == '{' || c == '[') && depth == maxDepth:

@@ -105,8 +105,8 @@ func (c *converter) value(n *yaml.Node, shape reflect.Type, depth int) (any, *Er
 	c.values++
 	c.size += len(n.Value)
 	switch {
-	case c.values > maxValues:
-		return nil, nodeError(n, tooMany)
+	case c.values > cmp.Or(c.MaxValues, maxValues):
+		return nil, nodeError(n, tooMany(c.MaxValues))
 	case c.size > maxExpanded:
 		return nil, nodeError(n, fmt.Sprintf("it expands to more than %d bytes", maxExpanded))
 	case n.Kind == yaml.ScalarNode:
