@@ -65,7 +65,7 @@ func routeCases(operation string) []routeCase {
 	add("GET", withAnyRole, "/watch/topology?application=none")
 	add("POST", withAnyRole, plane+"/getGraph")
 	add("GET", withAnyRole, system+"/explanation") // Its handler authorizes the subject.
-	add("PUT", planeOwners, provider+"/manifest")
+	add("PUT PATCH", planeOwners, provider+"/manifest")
 	add("GET", planeOwners, system+"/keysets", system+"/auditRecords")
 	add("POST", planeOwners, system+"/keysets/rotate")
 	add("GET", planeOwners, system+"/clusters")

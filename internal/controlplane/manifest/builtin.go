@@ -9,7 +9,7 @@ import (
 //go:embed builtin/*.yaml
 var builtinFiles embed.FS
 
-// Builtin returns the manifests of the built-in types. They are parsed only once.
+// Builtin returns the manifests of the built-in types. They are parsed only once, and only the tests check their schemas.
 func Builtin() []*Manifest { return append([]*Manifest(nil), loadBuiltin()...) }
 
 var loadBuiltin = sync.OnceValue(func() []*Manifest {
@@ -23,7 +23,7 @@ var loadBuiltin = sync.OnceValue(func() []*Manifest {
 		if err != nil {
 			panic(err)
 		}
-		m, err := parse(data, true)
+		m, err := (&parser{builtin: true, uncompiled: true}).parse(data)
 		if err != nil {
 			panic(fmt.Sprintf("built-in manifest %s: %v", e.Name(), err)) // The tests parse every built-in manifest.
 		}

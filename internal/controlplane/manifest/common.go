@@ -1,6 +1,9 @@
 package manifest
 
-import "encoding/json"
+import (
+	"encoding/json"
+	"sync"
+)
 
 // Capabilities of a type.
 const (
@@ -80,9 +83,12 @@ func mustDecode(text string) map[string]any {
 	return m
 }
 
+// sharedCommon returns the decoded commonProperties. They must not be modified.
+var sharedCommon = sync.OnceValue(func() map[string]any { return mustDecode(commonProperties) })
+
 // withCommon returns schema with the common properties merged in, and the errors in its own declarations, keyed
 // by property name. If the schema declares a common property itself, its declaration takes precedence.
-func withCommon(schema map[string]any, builtin bool) (map[string]any, map[string]string) {
+func withCommon(schema, common map[string]any, builtin bool) (map[string]any, map[string]string) {
 	if len(schema) == 0 {
 		schema = mustDecode(defaultSchema)
 	}
@@ -95,7 +101,7 @@ func withCommon(schema map[string]any, builtin bool) (map[string]any, map[string
 	if !ok && schema["properties"] != nil {
 		return out, errs // The schema compiler reports this error.
 	}
-	props := make(map[string]any, len(own)+7)
+	props := make(map[string]any, len(own)+len(common))
 	for name, s := range own {
 		props[name] = s
 		if builtin {
@@ -122,7 +128,7 @@ func withCommon(schema map[string]any, builtin bool) (map[string]any, map[string
 			errs[name] = "may be neither sensitive nor read-only, because Radial needs its value"
 		}
 	}
-	for name, s := range mustDecode(commonProperties) {
+	for name, s := range common {
 		if _, declared := props[name]; !declared {
 			props[name] = s
 		}

@@ -10,15 +10,26 @@ import (
 	"github.com/radial-project/radial/internal/core/schema"
 )
 
-// maxSize is the maximum size of a manifest in bytes.
-const maxSize = 4 << 20
+// MaxSize is the maximum size of a manifest in bytes.
+const MaxSize = 16 << 20
+
+// maxValues limits the JSON values of a manifest. A type with ten properties has about sixty.
+const maxValues = 1_000_000
+
+// checkSize refuses a manifest that exceeds MaxSize.
+func checkSize(data []byte) []core.Error {
+	if len(data) > MaxSize {
+		return []core.Error{*core.Errorf(core.CodeTooLarge, "the manifest has %d bytes; at most %d are allowed", len(data), MaxSize)}
+	}
+	return nil
+}
 
 // decode reads one YAML or JSON document into JSON values.
 func decode(data []byte) (any, []core.Error) {
-	if len(data) > maxSize {
-		return nil, []core.Error{*core.Errorf(core.CodeTooLarge, "the manifest has %d bytes; at most %d are allowed", len(data), maxSize)}
+	if errs := checkSize(data); errs != nil {
+		return nil, errs
 	}
-	v, err := document.Read(data, document.Options{})
+	v, err := document.Read(data, document.Options{MaxValues: maxValues})
 	d := &errorList{}
 	if e, ok := errors.AsType[*document.Error](err); ok {
 		d.errorf(e.Path, "%s", e.Detail())

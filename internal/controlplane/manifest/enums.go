@@ -7,7 +7,7 @@ import (
 )
 
 // CheckEnums refuses enum values of the wrong type in the schemas that m adds to
-// old or changes. old may be nil.
+// old or changes. m must be the result of [Parse], or of [Revise] with old, which may be nil.
 func (m *Manifest) CheckEnums(old *Manifest) error {
 	for _, name := range sortedKeys(m.Types) {
 		var before map[string]*APIVersion
@@ -19,7 +19,7 @@ func (m *Manifest) CheckEnums(old *Manifest) error {
 			if before[v] != nil && bytes.Equal(before[v].Schema, versions[v].Schema) {
 				continue
 			}
-			if err := versions[v].compiled.CheckEnums(); err != nil {
+			if err := versions[v].enumError; err != nil {
 				return core.Errorf(core.CodeInvalidContent, "the schema of %s/%s@%s is not valid and nothing was changed: %w",
 					m.Namespace, name, v, err).WithDetails(core.AsError(err).Details...)
 			}

@@ -3,15 +3,19 @@
 // so generic code does not need to know any type by name.
 //
 // [Parse] validates the entire manifest and returns either a fully usable result or every error with its path.
-// A [Registry] holds all manifests of a process and serves lookups.
+// A [Registry] holds all manifests of a process and serves lookups. A manifest holds only the text of its schemas;
+// the registry compiles a type when it is looked up.
 package manifest
 
 import (
 	"cmp"
 	"encoding/json"
 	"maps"
+	"runtime"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/lazyregexp"
@@ -25,6 +29,9 @@ type Manifest struct {
 	Description string            `json:"description,omitempty"`
 	Location    map[string]string `json:"location,omitempty"`
 	Types       map[string]*Type  `json:"types"`
+
+	// parsed is set by Parse, and spares Revise a second validation.
+	parsed bool
 }
 
 // Type is one type of a manifest.
@@ -46,7 +53,8 @@ type APIVersion struct {
 	// Capabilities overrides the type's capabilities unless it is nil. An empty list means none.
 	Capabilities []string `json:"capabilities,omitzero"`
 
-	compiled *schema.Schema
+	// enumError is the result of [schema.Schema.CheckEnums], if Parse has compiled the schema.
+	enumError error
 }
 
 // Default returns the API version for requests that specify none: the manifest's default, or else the newest
@@ -62,6 +70,9 @@ func (t *Type) Default() string {
 
 const maxErrors = 100
 
+// typesPerGoroutine is the number of types that justifies another goroutine.
+const typesPerGoroutine = 32
+
 var (
 	namespacePattern  = lazyregexp.New(`^[A-Z][A-Za-z0-9]+\.[A-Z][A-Za-z0-9]+$`)
 	typePattern       = lazyregexp.New(`^[a-z][A-Za-z0-9]+$`)
@@ -73,25 +84,25 @@ const maxName = 63
 
 // Parse reads a manifest from YAML or JSON. The error is a [core.Error] with one detail per problem, whose
 // Target is the problem's path in the manifest.
-func Parse(data []byte) (*Manifest, error) { return parse(data, false) }
+func Parse(data []byte) (*Manifest, error) { return (&parser{}).parse(data) }
 
-func parse(data []byte, builtin bool) (*Manifest, error) {
-	doc, errs := decode(data)
-	p := &parser{builtin: builtin, errorList: errorList{errs: errs}}
-	if len(errs) > 0 && doc == nil {
+func (p *parser) parse(data []byte) (*Manifest, error) {
+	var doc any
+	if doc, p.errs = decode(data); len(p.errs) > 0 && doc == nil {
 		return nil, p.err("")
 	}
 	m := p.manifest(doc)
 	if len(p.errs) > 0 {
 		return nil, p.err(m.Namespace)
 	}
+	m.parsed = true
 	return m, nil
 }
 
 type parser struct {
 	errorList
 	builtin bool
-	// uncompiled skips the compilation of schemas, for callers that only read them.
+	// uncompiled skips the compilation of schemas, for manifests that are known to be valid.
 	uncompiled bool
 }
 
@@ -111,17 +122,20 @@ func (p *parser) err(namespace string) error {
 		WithDetails(p.errs...)
 }
 
+// anyObject returns v as an object with any keys, or nil if it is not one.
+func (p *parser) anyObject(path string, v any) map[string]any {
+	m, ok := v.(map[string]any)
+	if v == nil {
+		p.errorf(path, "must be an object, but is empty")
+	} else if !ok {
+		p.errorf(path, "must be an object")
+	}
+	return m
+}
+
 // object returns v as an object and refuses keys that are not among known.
 func (p *parser) object(path string, v any, known ...string) map[string]any {
-	m, ok := v.(map[string]any)
-	if !ok {
-		if v == nil {
-			p.errorf(path, "must be an object, but is empty")
-		} else {
-			p.errorf(path, "must be an object")
-		}
-		return nil
-	}
+	m := p.anyObject(path, v)
 	for _, k := range sortedKeys(m) {
 		if slices.Contains(known, k) {
 			continue
@@ -167,7 +181,7 @@ func (p *parser) manifest(doc any) *Manifest {
 		p.errorf("namespace", "%s is reserved", m.Namespace)
 	}
 	if l, ok := o["location"]; ok && l != nil {
-		loc := p.object("location", l, objectKeys(l)...)
+		loc := p.anyObject("location", l)
 		if len(loc) > 1 {
 			p.errorf("location", "at most one location is allowed")
 		}
@@ -183,8 +197,11 @@ func (p *parser) manifest(doc any) *Manifest {
 		p.errorf("types", "is required")
 		return m
 	}
+	all := p.anyObject("types", types)
+	names := sortedKeys(all)
+	parsed, errs := p.resourceTypes(names, all)
 	seen := map[string]string{}
-	for _, name := range sortedKeys(p.object("types", types, objectKeys(types)...)) {
+	for i, name := range names {
 		path := join("types", name)
 		if !typePattern().MatchString(name) || len(name) > maxName {
 			p.errorf(path, "%q is not a valid type name: it must be a word in lower camel case, such as redisCaches", name)
@@ -193,9 +210,47 @@ func (p *parser) manifest(doc any) *Manifest {
 			p.errorf(path, "differs from %q in case only, but type names are case-insensitive", other)
 		}
 		seen[strings.ToLower(name)] = name
-		m.Types[name] = p.resourceType(path, types.(map[string]any)[name])
+		m.Types[name] = parsed[i]
+		p.errs = append(p.errs, errs[i][:min(len(errs[i]), maxErrors-len(p.errs))]...)
 	}
 	return m
+}
+
+// resourceTypes parses the named types on all cores. It returns them and their errors in the order of the names. It
+// stops once the errors exceed what is reported.
+func (p *parser) resourceTypes(names []string, all map[string]any) ([]*Type, [][]core.Error) {
+	types, errs := make([]*Type, len(names)), make([][]core.Error, len(names))
+	var next, failures atomic.Int64
+	work := func() {
+		for failures.Load() < maxErrors {
+			i := int(next.Add(1)) - 1
+			if i >= len(names) {
+				return
+			}
+			own := &parser{builtin: p.builtin, uncompiled: p.uncompiled}
+			types[i] = own.resourceType(join("types", names[i]), all[names[i]])
+			errs[i] = own.errs
+			failures.Add(int64(len(own.errs)))
+		}
+	}
+	var others sync.WaitGroup
+	var panicked atomic.Pointer[any]
+	for range min(runtime.GOMAXPROCS(0)-1, len(names)/typesPerGoroutine) {
+		others.Go(func() {
+			defer func() {
+				if v := recover(); v != nil {
+					panicked.Store(&v)
+				}
+			}()
+			work()
+		})
+	}
+	work()
+	others.Wait()
+	if v := panicked.Load(); v != nil {
+		panic(*v) // Only on the caller's goroutine does it fail a request instead of the process.
+	}
+	return types, errs
 }
 
 func (p *parser) resourceType(path string, v any) *Type {
@@ -226,7 +281,7 @@ func (p *parser) resourceType(path string, v any) *Type {
 		return t
 	}
 	path = join(path, "apiVersions")
-	for _, name := range sortedKeys(p.object(path, versions, objectKeys(versions)...)) {
+	for _, name := range sortedKeys(p.anyObject(path, versions)) {
 		if !apiVersionPattern().MatchString(name) {
 			p.errorf(join(path, name), "%q is not an API version: it must be a date, as in 2025-01-01 or 2025-01-01-preview", name)
 		}
@@ -263,27 +318,28 @@ func (p *parser) version(path string, v any) *APIVersion {
 		}
 		a.Schema = raw
 	}
-	if p.uncompiled {
-		return a
+	if !p.uncompiled {
+		p.checkSchema(path, own, a)
 	}
-	merged, errs := withCommon(own, p.builtin)
+	return a
+}
+
+// checkSchema compiles the schema of a version to find its errors, and discards the result.
+func (p *parser) checkSchema(path string, own map[string]any, a *APIVersion) {
+	merged, errs := withCommon(own, sharedCommon(), p.builtin)
 	for _, name := range sortedKeys(errs) {
 		p.errorf(join(join(path, "properties"), name), "%s", errs[name])
 	}
-	raw, err := json.Marshal(merged)
-	if err != nil {
-		p.errorf(path, "cannot be encoded as JSON")
-		return a
-	}
-	a.compiled, err = schema.Compile(raw)
+	compiled, err := schema.CompileValue(merged)
 	if err == nil {
-		for _, name := range sortedKeys(mustDecode(commonProperties)) {
-			if a.compiled.Sensitive(name) && errs[name] == "" {
+		for _, name := range sortedKeys(sharedCommon()) {
+			if compiled.Sensitive(name) && errs[name] == "" {
 				p.errorf(path, "property %s would be sensitive through its own declaration or a branch's additionalProperties, "+
 					"but it is common to all types and Radial needs its value", name)
 			}
 		}
-		return a
+		a.enumError = compiled.CheckEnums()
+		return
 	}
 	e := core.AsError(err)
 	if len(e.Details) == 0 {
@@ -296,7 +352,6 @@ func (p *parser) version(path string, v any) *APIVersion {
 		}
 		p.errorf(target, "%s", d.Message)
 	}
-	return a
 }
 
 func (p *parser) capabilities(path string, v any) []string {
@@ -328,8 +383,3 @@ func (p *parser) capabilities(path string, v any) []string {
 }
 
 func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
-
-func objectKeys(v any) []string {
-	m, _ := v.(map[string]any)
-	return sortedKeys(m)
-}

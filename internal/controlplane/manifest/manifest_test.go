@@ -185,7 +185,7 @@ func TestParseRejectsOversizedAndRecursiveInput(t *testing.T) {
 		"anchors": b.String(),
 		"depth":   strings.Repeat(`{"a":`, 5000) + "1" + strings.Repeat("}", 5000),
 		"yaml":    strings.Repeat("[", 5000) + strings.Repeat("]", 5000),
-		"size":    strings.Repeat(" ", maxSize) + "{}",
+		"size":    strings.Repeat(" ", MaxSize) + "{}",
 		"cycle":   "namespace: My.Types\ntypes: &t {a1: *t}\n",
 	} {
 		if _, err := Parse([]byte(in)); err == nil {

@@ -17,7 +17,7 @@ func (a *APIVersion) OpenAPI(path string) map[string]any {
 	if d.Decode(&own) != nil {
 		own = nil // The version has no schema.
 	}
-	root, _ := withCommon(own, true)
+	root, _ := withCommon(own, mustDecode(commonProperties), true) // They are rewritten in place.
 	root["type"] = "object"
 	toOpenAPI(root, path)
 	return root

@@ -2,7 +2,6 @@ package manifest
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -34,133 +33,144 @@ func (v *TypeVersion) Inert() bool { return v.Has(capabilityManual) || v.Synchro
 // Synchronous reports whether writes of the type complete without an operation.
 func (v *TypeVersion) Synchronous() bool { return v.Has(capabilitySynchronous) }
 
-// Registry holds the resource types of a process. Readers never block: each call uses the latest immutable
+// Registry holds the resource types of a process. Readers never wait for writers: each call uses the latest immutable
 // snapshot.
 //
 // A registered type shadows the built-in type with the same name until it is removed.
 type Registry struct {
-	mu       sync.Mutex // serializes writers
-	builtin  []*Manifest
-	added    map[string]*Manifest // keyed by lowercase namespace
+	mu       sync.Mutex            // serializes writers
+	builtin  map[string]*namespace // keyed by lowercase name
 	snapshot atomic.Pointer[snapshot]
+	compiled compiledTypes
 }
 
 type snapshot struct {
-	manifests []*Manifest                // merged and sorted by namespace
-	types     map[string]*registeredType // keyed by lowercase name
-	aliases   map[string]string          // lowercase alias to canonical name
-	names     []string                   // canonical names, sorted
-	all       []string                   // names and aliases, sorted
+	namespaces map[string]*namespace      // keyed by lowercase name
+	aliases    map[string]*registeredType // keyed by lowercase alias
+	names      func() []string            // canonical names, sorted
 }
 
-type registeredType struct {
-	name           string
-	versions       map[string]*TypeVersion // keyed by lowercase version
-	versionNames   []string
-	defaultVersion string
+// namespace holds the built-in and registered types of one namespace.
+type namespace struct {
+	manifest *Manifest
+	types    map[string]*registeredType // keyed by lowercase "Namespace/type"
 }
 
-// NewRegistry returns a registry of the built-in manifests.
+// newNamespace indexes the types of m. Those that are unchanged since previous, which may be nil, stay compiled.
+func newNamespace(m *Manifest, previous *namespace) *namespace {
+	n := &namespace{manifest: m, types: make(map[string]*registeredType, len(m.Types))}
+	for short, t := range m.Types {
+		name := m.Namespace + "/" + short
+		key := strings.ToLower(name)
+		if old := previous.find(key); old != nil && old.Type == t && old.name == name {
+			n.types[key] = old
+		} else {
+			n.types[key] = &registeredType{Type: t, name: name}
+		}
+	}
+	return n
+}
+
+// find returns the type with a lowercase name. n may be nil.
+func (n *namespace) find(key string) *registeredType {
+	if n == nil {
+		return nil
+	}
+	return n.types[key]
+}
+
+// NewRegistry returns a registry of the built-in manifests, which must have different namespaces.
 func NewRegistry(builtin ...*Manifest) *Registry {
-	r := &Registry{builtin: builtin, added: map[string]*Manifest{}}
-	r.publish()
+	r := &Registry{builtin: map[string]*namespace{}}
+	for _, m := range builtin {
+		r.builtin[strings.ToLower(m.Namespace)] = newNamespace(m, nil)
+	}
+	r.publish(r.builtin)
 	return r
 }
 
-// Set registers a manifest from [Parse], replacing any earlier one with the same namespace.
-func (r *Registry) Set(m *Manifest) {
+// Set registers manifests, replacing any earlier ones with the same namespaces.
+func (r *Registry) Set(manifests ...*Manifest) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.added[strings.ToLower(m.Namespace)] = m
-	r.publish()
+	namespaces := maps.Clone(r.snapshot.Load().namespaces)
+	for _, m := range manifests {
+		key := strings.ToLower(m.Namespace)
+		if builtin := r.builtin[key]; builtin != nil {
+			m = shadow(builtin.manifest, m)
+		}
+		namespaces[key] = newNamespace(m, namespaces[key])
+	}
+	r.publish(namespaces)
 }
 
 // Remove unregisters a manifest, which restores any built-in types that it shadowed.
 func (r *Registry) Remove(namespace string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	delete(r.added, strings.ToLower(namespace))
-	r.publish()
+	namespaces := maps.Clone(r.snapshot.Load().namespaces)
+	delete(namespaces, strings.ToLower(namespace))
+	if builtin := r.builtin[strings.ToLower(namespace)]; builtin != nil {
+		namespaces[strings.ToLower(namespace)] = builtin
+	}
+	r.publish(namespaces)
 }
 
-// publish rebuilds the snapshot from the built-in and registered manifests.
-func (r *Registry) publish() {
-	merged := map[string]*Manifest{}
-	layer := func(m *Manifest) {
-		key := strings.ToLower(m.Namespace)
-		base := merged[key]
-		if base == nil {
-			merged[key] = m
-			return
+// shadow returns m with the types of builtin that it does not replace. A replacement inherits the aliases.
+func shadow(builtin, m *Manifest) *Manifest {
+	merged := *m
+	merged.Types = maps.Clone(builtin.Types)
+	spelling := lowerNames(builtin.Types)
+	for name, t := range m.Types {
+		delete(merged.Types, spelling[strings.ToLower(name)])
+		if old := builtin.Types[name]; old != nil && len(old.Aliases) > 0 {
+			aliased := *t
+			aliased.Aliases = old.Aliases
+			t = &aliased
 		}
-		c := *m
-		c.Types = maps.Clone(base.Types)
-		for name, t := range m.Types {
-			maps.DeleteFunc(c.Types, func(n string, _ *Type) bool { return strings.EqualFold(n, name) })
-			if old := base.Types[name]; old != nil && len(t.Aliases) == 0 && len(old.Aliases) > 0 {
-				t2 := *t
-				t2.Aliases = old.Aliases
-				t = &t2
+		merged.Types[name] = t
+	}
+	return &merged
+}
+
+// publish replaces the snapshot.
+func (r *Registry) publish(namespaces map[string]*namespace) {
+	s := &snapshot{namespaces: namespaces, aliases: map[string]*registeredType{}}
+	for key, builtin := range r.builtin {
+		for name := range builtin.types { // Only these names can have aliases.
+			t := namespaces[key].types[name]
+			for _, alias := range t.Aliases {
+				s.aliases[strings.ToLower(alias)] = t
 			}
-			c.Types[name] = t
-		}
-		merged[key] = &c
-	}
-	for _, m := range r.builtin {
-		layer(m)
-	}
-	for _, k := range sortedKeys(r.added) {
-		layer(r.added[k])
-	}
-	s := &snapshot{types: map[string]*registeredType{}, aliases: map[string]string{}}
-	for _, k := range sortedKeys(merged) {
-		m := merged[k]
-		s.manifests = append(s.manifests, m)
-		for _, name := range sortedKeys(m.Types) {
-			s.add(m.Namespace+"/"+name, m.Types[name])
 		}
 	}
-	for alias := range s.aliases {
-		if s.types[alias] != nil { // A registered type takes precedence over an alias with the same name.
-			delete(s.aliases, alias)
+	s.names = sync.OnceValue(func() (names []string) {
+		for _, n := range namespaces {
+			for _, t := range n.types {
+				names = append(names, t.name)
+			}
 		}
-	}
-	slices.Sort(s.names)
-	slices.Sort(s.all)
+		slices.Sort(names)
+		return names
+	})
 	r.snapshot.Store(s)
 }
 
-func (s *snapshot) add(name string, t *Type) {
-	reg := &registeredType{
-		name: name, versions: map[string]*TypeVersion{}, versionNames: sortedKeys(t.APIVersions), defaultVersion: t.Default(),
-	}
-	var all []*schema.Schema
-	for _, a := range t.APIVersions {
-		all = append(all, a.compiled)
-	}
-	for v, a := range t.APIVersions {
-		c := a.Capabilities
-		if c == nil {
-			c = t.Capabilities
-		}
-		reg.versions[strings.ToLower(v)] = &TypeVersion{Type: name, APIVersion: v, Schema: a.compiled, Capabilities: c, AllSchemas: all}
-	}
-	s.types[strings.ToLower(name)] = reg
-	s.names = append(s.names, name)
-	s.all = append(s.all, name)
-	for _, a := range t.Aliases {
-		s.aliases[strings.ToLower(a)] = name
-		s.all = append(s.all, a)
-	}
-}
-
-// find looks up a type by name or alias, ignoring case.
+// find looks up a type by name or alias, ignoring case. A registered type takes precedence over an alias.
 func (s *snapshot) find(resourceType string) *registeredType {
 	key := strings.ToLower(resourceType)
-	if canonical, ok := s.aliases[key]; ok {
-		key = strings.ToLower(canonical)
+	namespace, _, _ := strings.Cut(key, "/")
+	return cmp.Or(s.namespaces[namespace].find(key), s.aliases[key])
+}
+
+// namesAndAliases returns every name that a type has, sorted.
+func (s *snapshot) namesAndAliases() []string {
+	all := slices.Clone(s.names())
+	for _, t := range s.aliases {
+		all = append(all, t.Aliases...)
 	}
-	return s.types[key]
+	slices.Sort(all)
+	return slices.Compact(all)
 }
 
 // Canonical returns the registered name for a type name or alias, ignoring case. It reports whether the type
@@ -173,23 +183,27 @@ func (r *Registry) Canonical(resourceType string) (string, bool) {
 	return t.name, true
 }
 
-// Lookup returns one version of a type. An InvalidResourceType error suggests similar types, and an
-// InvalidApiVersionParameter error lists the supported versions.
+// Lookup returns one version of a type, with its compiled schemas. An InvalidResourceType error suggests similar types,
+// and an InvalidApiVersionParameter error lists the supported versions.
 func (r *Registry) Lookup(resourceType, apiVersion string) (*TypeVersion, error) {
 	s := r.snapshot.Load()
 	t := s.find(resourceType)
 	if t == nil {
 		hint := "register it with radial resource-type create, or see radial resource-type list"
-		if similar := NearestTypes(resourceType, s.all); len(similar) > 0 {
+		if similar := NearestTypes(resourceType, s.namesAndAliases()); len(similar) > 0 {
 			hint = "did you mean " + strings.Join(similar, " or ") + "?"
 		}
 		return nil, core.Errorf(core.CodeInvalidResourceType, "resource type %q is not registered: %s", resourceType, hint).
 			WithTarget(resourceType)
 	}
-	v := t.versions[strings.ToLower(apiVersion)]
+	versions, err := r.compiled.versions(t)
+	if err != nil {
+		return nil, err
+	}
+	v := versions[strings.ToLower(apiVersion)]
 	if v == nil {
 		return nil, core.Errorf(core.CodeInvalidAPIVersion, "API version '%s' for type '%s' is not supported. "+
-			"The supported api-versions are '%s'.", apiVersion, t.name, strings.Join(t.versionNames, ", ")).WithTarget(t.name)
+			"The supported api-versions are '%s'.", apiVersion, t.name, strings.Join(sortedKeys(t.APIVersions), ", ")).WithTarget(t.name)
 	}
 	return v, nil
 }
@@ -197,22 +211,26 @@ func (r *Registry) Lookup(resourceType, apiVersion string) (*TypeVersion, error)
 // Default returns the default version of a type.
 func (r *Registry) Default(resourceType string) (*TypeVersion, error) {
 	if t := r.snapshot.Load().find(resourceType); t != nil {
-		return r.Lookup(t.name, t.defaultVersion)
+		return r.Lookup(t.name, t.Default())
 	}
 	return r.Lookup(resourceType, "")
 }
 
+// Provisioned reports whether a type exists and its default version is not inert. It compiles no schema.
+func (r *Registry) Provisioned(resourceType string) bool {
+	t := r.snapshot.Load().find(resourceType)
+	return t != nil && t.APIVersions[t.Default()] != nil && !t.version(t.Default()).Inert()
+}
+
 // Types returns the sorted names of all registered types, excluding aliases.
-func (r *Registry) Types() []string { return slices.Clone(r.snapshot.Load().names) }
+func (r *Registry) Types() []string { return slices.Clone(r.snapshot.Load().names()) }
 
 // Aliases maps each alias, with its original casing, to the canonical type name.
 func (r *Registry) Aliases() map[string]string {
 	out := map[string]string{}
-	for _, m := range r.snapshot.Load().manifests {
-		for name, t := range m.Types {
-			for _, a := range t.Aliases {
-				out[a] = m.Namespace + "/" + name
-			}
+	for _, t := range r.snapshot.Load().aliases {
+		for _, alias := range t.Aliases {
+			out[alias] = t.name
 		}
 	}
 	return out
@@ -220,28 +238,25 @@ func (r *Registry) Aliases() map[string]string {
 
 // Manifests returns all manifests sorted by namespace, with registered types shadowing built-in ones. The
 // caller must not modify them.
-func (r *Registry) Manifests() []*Manifest { return slices.Clone(r.snapshot.Load().manifests) }
+func (r *Registry) Manifests() (sorted []*Manifest) {
+	namespaces := r.snapshot.Load().namespaces
+	for _, key := range sortedKeys(namespaces) {
+		sorted = append(sorted, namespaces[key].manifest)
+	}
+	return sorted
+}
 
 // Manifest returns the manifest of a namespace, ignoring case.
 func (r *Registry) Manifest(namespace string) (*Manifest, bool) {
-	s := r.snapshot.Load()
-	i, ok := slices.BinarySearchFunc(s.manifests, strings.ToLower(namespace), func(m *Manifest, n string) int {
-		return cmp.Compare(strings.ToLower(m.Namespace), n)
-	})
-	if !ok {
-		return nil, false
+	if n := r.snapshot.Load().namespaces[strings.ToLower(namespace)]; n != nil {
+		return n.manifest, true
 	}
-	return s.manifests[i], true
+	return nil, false
 }
 
 // Builtin reports whether a type is built in.
 func (r *Registry) Builtin(resourceType string) bool {
-	for _, m := range r.builtin {
-		for name := range m.Types {
-			if strings.EqualFold(fmt.Sprintf("%s/%s", m.Namespace, name), resourceType) {
-				return true
-			}
-		}
-	}
-	return false
+	key := strings.ToLower(resourceType)
+	namespace, _, _ := strings.Cut(key, "/")
+	return r.builtin[namespace].find(key) != nil
 }

@@ -56,7 +56,8 @@ func TestLookupErrorSuggestsAlternatives(t *testing.T) {
 	if !core.IsCode(err, core.CodeInvalidAPIVersion) || err.Error() != want {
 		t.Errorf("unknown version: error = %v, want the list of supported versions", err)
 	}
-	if got := NearestTypes("applications.link/rediscache", r.snapshot.Load().all); len(got) == 0 || got[0] != "Applications.Link/redisCaches" {
+	all := r.snapshot.Load().namesAndAliases()
+	if got := NearestTypes("applications.link/rediscache", all); len(got) == 0 || got[0] != "Applications.Link/redisCaches" {
 		t.Errorf("NearestTypes() = %q, want Applications.Link/redisCaches first", got)
 	}
 }

@@ -32,7 +32,7 @@ func SchemasOf(manifests ...*Manifest) Schemas {
 const AliasNamespace = "Applications.Link"
 
 // BuiltinSchemas returns at least the built-in schemas of a namespace, and all for the empty namespace. Unlike
-// [Builtin], it reads only the files that it needs and compiles no schema.
+// [Builtin], it reads only the files that it needs.
 func BuiltinSchemas(namespace string) (Schemas, error) {
 	entries, err := builtinFiles.ReadDir("builtin")
 	if err != nil {
@@ -60,10 +60,6 @@ func Compile(registered json.RawMessage) (*schema.Schema, error) {
 			return nil, err
 		}
 	}
-	merged, _ := withCommon(own, true)
-	raw, err := json.Marshal(merged)
-	if err != nil {
-		return nil, err
-	}
-	return schema.Compile(raw)
+	merged, _ := withCommon(own, sharedCommon(), true)
+	return schema.CompileValue(merged)
 }

@@ -104,7 +104,7 @@ func (w *watcher) add(t task) {
 func (w *watcher) observe(batch changefeed.Batch) {
 	if batch.Reset {
 		for _, name := range w.Types.Types() {
-			if w.provisioned(name) {
+			if w.Types.Provisioned(name) {
 				w.add(task{query: store.DependentsQuery{Type: name}})
 			}
 		}
@@ -114,7 +114,7 @@ func (w *watcher) observe(batch changefeed.Batch) {
 			continue
 		}
 		resourceType := c.ID.Type()
-		if !c.Deleted && w.provisioned(resourceType) {
+		if !c.Deleted && w.Types.Provisioned(resourceType) {
 			w.add(task{resource: c.ID}) // Its inputs may have changed during the operation.
 		}
 		if w.used[c.ID.Key()] || affectsEnvironments(resourceType) {
@@ -126,15 +126,6 @@ func (w *watcher) observe(batch changefeed.Batch) {
 // affectsEnvironments reports whether resources of a type are inputs of the recipes of the environments that use them.
 func affectsEnvironments(resourceType string) bool {
 	return application.IsRecipePack(resourceType) || strings.EqualFold(resourceType, recipeconfig.TypeTerraformSettings)
-}
-
-// provisioned reports whether resources of a type can have a recipe or be rendered.
-func (w *watcher) provisioned(resourceType string) bool {
-	if _, known := w.Types.Canonical(resourceType); !known {
-		return false // Default would spend time on suggestions for its error.
-	}
-	tv, err := w.Types.Default(resourceType)
-	return err == nil && !tv.Inert()
 }
 
 // runNext runs the oldest task, and queues it again if the store is unavailable.
@@ -177,7 +168,7 @@ func (w *watcher) expand(ctx context.Context, query store.DependentsQuery) error
 	}
 	delete(w.used, query.Of.Key()) // The checks add it again if it is still in use.
 	for _, id := range dependents.IDs {
-		if w.provisioned(id.Type()) {
+		if w.Types.Provisioned(id.Type()) {
 			w.add(task{resource: id})
 		} else if affectsEnvironments(query.Of.Type()) && application.IsEnvironment(id.Type()) {
 			w.add(task{query: store.DependentsQuery{Of: id}})

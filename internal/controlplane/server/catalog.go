@@ -1,9 +1,11 @@
 package server
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
+	"hash/maphash"
 	"maps"
 	"slices"
 	"strings"
@@ -22,11 +24,21 @@ import (
 type catalog struct {
 	deps
 	mu sync.Mutex
-	// stored holds the raw JSON of each loaded manifest, keyed by lower-case namespace.
-	stored map[string]string
+	// loaded holds the stored manifests, keyed by lower-case namespace.
+	loaded map[string]loadedManifest
 	// seq is the sequence number of the last loaded change.
 	seq int64
 }
+
+// loadedManifest is the result of reading a stored manifest.
+type loadedManifest struct {
+	// hash identifies the stored JSON, which is too large to retain.
+	hash     uint64
+	manifest *manifest.Manifest
+	err      error
+}
+
+var manifestSeed = maphash.MakeSeed()
 
 // watchTypes reloads the registered types whenever any process changes them, until ctx is done.
 func (s *catalog) watchTypes(ctx context.Context) {
@@ -55,66 +67,100 @@ func (s *catalog) syncTypes(ctx context.Context, seq int64) error {
 	if s.seq >= seq {
 		return nil
 	}
-	latest := s.feed.Seq()
-	if err := s.loadTypes(ctx); err != nil {
-		return err
+	namespaces, latest, complete := s.changedNamespaces()
+	if !complete || len(namespaces) > 0 { // A reset has no namespaces, so all are loaded.
+		if _, err := s.loadTypes(ctx, namespaces...); err != nil {
+			return err
+		}
 	}
 	s.seq = max(latest, seq)
 	return nil
 }
 
-// loadTypes makes the registry match the stored manifests. A manifest that cannot be parsed is logged and
-// skipped, which leaves its types unchanged. The caller must hold mu.
-func (s *catalog) loadTypes(ctx context.Context) error {
-	stored, err := s.store.Manifests(ctx)
-	if err != nil {
-		return err
+// changedNamespaces returns the namespaces whose manifests have changed since the last load, and the sequence number of
+// the latest change. complete is false if the feed has lost some of these changes.
+func (s *catalog) changedNamespaces() (namespaces []string, latest int64, complete bool) {
+	changes := s.feed.Subscribe(s.seq)
+	done, cancel := context.WithCancel(context.Background())
+	cancel()
+	batch, _ := changes.Next(done) // The batch is empty if nothing has changed.
+	for _, c := range batch.Changes {
+		if c.Kind == store.ChangeManifests && !slices.Contains(namespaces, c.ID.Name()) {
+			namespaces = append(namespaces, c.ID.Name())
+		}
 	}
-	removed := maps.Clone(s.stored)
-	for _, namespace := range slices.Sorted(maps.Keys(stored)) {
-		key, raw := strings.ToLower(namespace), string(stored[namespace])
-		delete(removed, key)
-		if have, ok := s.stored[key]; ok && have == raw {
+	return namespaces, changes.Seq(), !batch.Reset
+}
+
+// loadTypes makes the registry match the stored manifests of some namespaces, or of all if none is given, and returns
+// them. A manifest that cannot be parsed is logged and skipped, which leaves its types unchanged. The caller must hold mu.
+func (s *catalog) loadTypes(ctx context.Context, namespaces ...string) (map[string]json.RawMessage, error) {
+	stored, err := s.store.Manifests(ctx, namespaces...)
+	if err != nil {
+		return nil, err
+	}
+	if len(namespaces) == 0 {
+		namespaces = slices.Collect(maps.Keys(s.loaded))
+	}
+	found := map[string]bool{}
+	var changed []*manifest.Manifest
+	for namespace, raw := range stored {
+		key, hash := strings.ToLower(namespace), maphash.Bytes(manifestSeed, raw)
+		found[key] = true
+		if have, ok := s.loaded[key]; ok && have.hash == hash {
 			continue
 		}
-		s.stored[key] = raw
-		m, err := manifest.Parse(stored[namespace])
+		m, err := manifest.Load(raw)
+		s.loaded[key] = loadedManifest{hash, m, err}
 		if err != nil {
 			s.log.Error("cannot parse a stored manifest; its types are unknown until it is registered again", "namespace",
 				namespace, "error", err.Error())
 			continue
 		}
-		s.types.Set(m)
+		changed = append(changed, m)
 	}
-	for key := range removed {
-		delete(s.stored, key)
-		s.types.Remove(key)
-	}
-	return nil
-}
-
-// storedManifest returns an editable copy and the raw JSON of a namespace's stored manifest, or nil if there is
-// none. The namespace is case-insensitive.
-func (s *catalog) storedManifest(ctx context.Context, namespace string) (*manifest.Manifest, json.RawMessage, error) {
-	stored, err := s.store.Manifests(ctx)
-	if err != nil {
-		return nil, nil, err
-	}
-	for name, raw := range stored {
-		if strings.EqualFold(name, namespace) {
-			m, err := manifest.Parse(raw)
-			return m, raw, err
+	s.types.Set(changed...)
+	for _, namespace := range namespaces {
+		if !found[strings.ToLower(namespace)] {
+			s.unload(namespace)
 		}
 	}
-	return nil, nil, nil
+	return stored, nil
+}
+
+// unload removes the types of a namespace whose manifest has been deleted.
+func (s *catalog) unload(namespace string) {
+	if _, ok := s.loaded[strings.ToLower(namespace)]; ok {
+		delete(s.loaded, strings.ToLower(namespace))
+		s.types.Remove(namespace)
+	}
+}
+
+// storedManifest returns the stored manifest of a namespace, or nil if there is none. The namespace is
+// case-insensitive.
+func (s *catalog) storedManifest(ctx context.Context, namespace string) (*manifest.Manifest, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	m, _, err := s.reload(ctx, namespace)
+	return m, err
+}
+
+// reload is storedManifest for callers that hold mu. It also returns the stored JSON.
+func (s *catalog) reload(ctx context.Context, namespace string) (*manifest.Manifest, json.RawMessage, error) {
+	stored, err := s.loadTypes(ctx, namespace)
+	for _, raw := range stored { // There is at most one.
+		loaded := s.loaded[strings.ToLower(namespace)]
+		return loaded.manifest, raw, loaded.err
+	}
+	return nil, nil, err
 }
 
 // maxEditAttempts limits the attempts of an edit that conflicts with other replicas. One of several concurrent
 // edits always succeeds.
 const maxEditAttempts = 100
 
-// edit atomically changes the manifest of a namespace. The whole result is validated, and a rejected edit
-// changes nothing. change receives a copy of the manifest, or nil if there is none, and returns the new
+// edit atomically changes the manifest of a namespace. What it changes is validated, and a rejected edit
+// changes nothing. change receives a draft of the manifest, or nil if there is none, and returns the new
 // manifest, or nil to delete it. It is called again if another replica changed the manifest concurrently, so
 // that neither edit is lost.
 //
@@ -140,16 +186,13 @@ func (s *catalog) edit(
 func (s *catalog) editOnce(
 	ctx context.Context, namespace string, force bool, change func(*manifest.Manifest) (*manifest.Manifest, error),
 ) error {
-	old, stored, err := s.storedManifest(ctx, namespace)
+	old, stored, err := s.reload(ctx, namespace)
 	if err != nil {
 		return err
 	}
 	var base *manifest.Manifest
 	if stored != nil {
-		namespace = old.Namespace
-		if base, err = copyManifest(old); err != nil {
-			return err
-		}
+		namespace, base = old.Namespace, old.Draft()
 	}
 	wanted, err := change(base)
 	if err != nil {
@@ -157,7 +200,7 @@ func (s *catalog) editOnce(
 	}
 	var next *manifest.Manifest
 	if wanted != nil {
-		if next, err = copyManifest(wanted); err != nil {
+		if next, err = manifest.Revise(old, wanted); err != nil {
 			return err
 		}
 		if err := next.CheckEnums(old); err != nil {
@@ -220,33 +263,23 @@ func (s *catalog) replaceManifest(
 ) (json.RawMessage, error) {
 	switch {
 	case next != nil:
-		raw, err := json.Marshal(next)
-		if err != nil {
-			return nil, err
+		raw, err := manifest.Encode(next)
+		if err != nil || bytes.Equal(raw, stored) {
+			return raw, err
 		}
 		if err := s.store.PutManifest(ctx, namespace, raw, stored); err != nil {
 			return nil, err
 		}
-		s.stored[strings.ToLower(namespace)] = string(raw)
+		s.loaded[strings.ToLower(namespace)] = loadedManifest{hash: maphash.Bytes(manifestSeed, raw), manifest: next}
 		s.types.Set(next)
 		return raw, nil
 	case stored != nil:
 		if err := s.store.DeleteManifest(ctx, namespace, stored); err != nil {
 			return nil, err
 		}
-		delete(s.stored, strings.ToLower(namespace))
-		s.types.Remove(namespace)
+		s.unload(namespace)
 	}
 	return nil, nil
-}
-
-// copyManifest validates a manifest and returns a deep copy.
-func copyManifest(m *manifest.Manifest) (*manifest.Manifest, error) {
-	raw, err := json.Marshal(m)
-	if err != nil {
-		return nil, err
-	}
-	return manifest.Parse(raw)
 }
 
 // reservedTypes are the types that the control plane itself depends on. Manifests must not replace them.

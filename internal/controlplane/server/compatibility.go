@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/core"
@@ -44,13 +45,24 @@ func formatDependents(d store.Dependents) string {
 	return text
 }
 
+// changedTypes returns the sorted names of the types that m does not share with other, which may be nil.
+func changedTypes(m, other *manifest.Manifest) (names []string) {
+	for name, t := range m.Types {
+		if other == nil || other.Types[name] != t {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
 // checkRemoved rejects the removal of types and API versions that stored resources use. old is nil for a new
 // manifest, and next is nil for a deleted one.
 func (s *catalog) checkRemoved(ctx context.Context, old, next *manifest.Manifest) error {
 	if old == nil {
 		return nil
 	}
-	for _, name := range slices.Sorted(maps.Keys(old.Types)) {
+	for _, name := range changedTypes(old, next) {
 		full := old.Namespace + "/" + name
 		var nextType *manifest.Type
 		if next != nil {
@@ -85,18 +97,21 @@ func (s *catalog) checkSchemaChanges(ctx context.Context, old, next *manifest.Ma
 	if next == nil {
 		return nil
 	}
-	var wanted *manifest.Registry
-	for _, name := range slices.Sorted(maps.Keys(next.Types)) {
-		full := next.Namespace + "/" + name
+	wanted := sync.OnceValue(func() *manifest.Registry { return manifest.NewRegistry(next) })
+	for _, name := range changedTypes(next, old) {
+		full, known := s.types.Canonical(next.Namespace + "/" + name)
+		if !known {
+			continue
+		}
 		for _, v := range slices.Sorted(maps.Keys(next.Types[name].APIVersions)) {
+			if sameSchema(old, next, name, v) {
+				continue
+			}
 			current, err := s.types.Lookup(full, v)
-			if err != nil || sameSchema(old, next, name, v) {
-				continue // The version is new or unchanged.
+			if err != nil {
+				continue // The version is new, or its stored schema cannot be used.
 			}
-			if wanted == nil {
-				wanted = manifest.NewRegistry(next)
-			}
-			tv, err := wanted.Lookup(full, v)
+			tv, err := wanted().Lookup(next.Namespace+"/"+name, v)
 			if err != nil {
 				return err
 			}

@@ -60,23 +60,29 @@ func (s *registrationAPI) putProvider(w http.ResponseWriter, r *armhttp.Request)
 	if err != nil {
 		return err
 	}
-	namespace := r.Vars["namespace"]
-	if m, ok := s.types.Manifest(namespace); ok {
-		namespace = m.Namespace
-	}
-	err = s.catalog.edit(r.Context(), namespace, false, func(m *manifest.Manifest) (*manifest.Manifest, error) {
-		if m == nil {
-			m = emptyManifest(namespace)
-		}
+	err = s.editProvider(r, r.Vars["namespace"], false, func(m *manifest.Manifest) {
 		if d, ok := body.Properties["description"].(string); ok {
 			m.Description = d
 		}
-		return m, nil
 	})
 	if err != nil {
 		return err
 	}
 	return s.getProvider(w, r)
+}
+
+// editProvider changes the manifest of a namespace, which it creates if necessary.
+func (s *registrationAPI) editProvider(r *armhttp.Request, namespace string, force bool, change func(*manifest.Manifest)) error {
+	if m, ok := s.types.Manifest(namespace); ok {
+		namespace = m.Namespace
+	}
+	return s.catalog.edit(r.Context(), namespace, force, func(m *manifest.Manifest) (*manifest.Manifest, error) {
+		if m == nil {
+			m = emptyManifest(namespace)
+		}
+		change(m)
+		return m, nil
+	})
 }
 
 func emptyManifest(namespace string) *manifest.Manifest {
@@ -109,19 +115,38 @@ func (s *registrationAPI) getManifest(w http.ResponseWriter, r *armhttp.Request)
 	return armhttp.WriteJSON(w, http.StatusOK, m)
 }
 
-func (s *registrationAPI) putManifest(w http.ResponseWriter, r *armhttp.Request) error {
-	body, err := armhttp.ReadBody(w, r, armhttp.MediaJSON, armhttp.MediaYAML)
+// readManifest returns the manifest in the body of a request.
+func readManifest(w http.ResponseWriter, r *armhttp.Request) (*manifest.Manifest, error) {
+	body, err := armhttp.ReadLarge(w, r, manifest.MaxSize, armhttp.MediaJSON, armhttp.MediaYAML)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	next, err := manifest.Parse(body)
-	if err != nil {
-		return err
-	}
-	if !strings.EqualFold(next.Namespace, r.Vars["namespace"]) {
-		return core.Errorf(core.CodeInvalidContent, "the manifest declares namespace %s, but was sent to %s", next.Namespace,
+	m, err := manifest.Parse(body)
+	if err == nil && !strings.EqualFold(m.Namespace, r.Vars["namespace"]) {
+		return nil, core.Errorf(core.CodeInvalidContent, "the manifest declares namespace %s, but was sent to %s", m.Namespace,
 			r.Vars["namespace"]).
 			WithTarget("namespace")
+	}
+	return m, err
+}
+
+// patchManifest registers the types of a manifest and preserves the namespace's other types and API versions.
+func (s *registrationAPI) patchManifest(w http.ResponseWriter, r *armhttp.Request) error {
+	added, err := readManifest(w, r)
+	if err != nil {
+		return err
+	}
+	err = s.editProvider(r, added.Namespace, wantsForce(r), func(m *manifest.Manifest) { m.Merge(added) })
+	if err != nil {
+		return err
+	}
+	return s.getProvider(w, r)
+}
+
+func (s *registrationAPI) putManifest(w http.ResponseWriter, r *armhttp.Request) error {
+	next, err := readManifest(w, r)
+	if err != nil {
+		return err
 	}
 	err = s.catalog.edit(r.Context(), next.Namespace, wantsForce(r), func(*manifest.Manifest) (*manifest.Manifest, error) { return next, nil })
 	if err != nil {
@@ -301,6 +326,9 @@ func (s *registrationAPI) find(namespace string) (*manifest.Manifest, error) {
 }
 
 func findType(m *manifest.Manifest, name string) (string, *manifest.Type, error) {
+	if t := m.Types[name]; t != nil {
+		return name, t, nil
+	}
 	for n, t := range m.Types {
 		if strings.EqualFold(n, name) {
 			return n, t, nil

@@ -61,7 +61,7 @@ func (t deleteTarget) findIn(m *manifest.Manifest) (deleteTarget, bool) {
 func (s *registrationAPI) unregister(w http.ResponseWriter, r *armhttp.Request) error {
 	t := targetOf(r)
 	if wantsCascade(r) {
-		m, _, err := s.catalog.storedManifest(r.Context(), t.Namespace)
+		m, err := s.catalog.storedManifest(r.Context(), t.Namespace)
 		if err != nil {
 			return err
 		}

@@ -75,8 +75,9 @@ func (s *registrationAPI) routes(add addRoute) {
 	add(registered, methods{"GET": systemEndpoint(discover, s.listProviders).As(quota.Lists)})
 	add(registered+"/{namespace}",
 		methods{"GET": systemEndpoint(discover, s.getProvider), "PUT": register(s.putProvider), "DELETE": register(s.unregister)})
-	add(registered+"/{namespace}/manifest",
-		methods{"GET": systemEndpoint(discover, s.getManifest).As(quota.Lists), "PUT": register(s.putManifest)})
+	add(registered+"/{namespace}/manifest", methods{
+		"GET": systemEndpoint(discover, s.getManifest).As(quota.Lists), "PUT": register(s.putManifest), "PATCH": register(s.patchManifest),
+	})
 	add(registered+"/{namespace}/locations", methods{"GET": systemEndpoint(discover, s.listLocations).As(quota.Lists)})
 	add(registered+"/{namespace}/locations/{location}",
 		methods{"GET": systemEndpoint(discover, s.getLocation), "PUT": register(s.putLocation), "DELETE": register(s.deleteLocation)})

@@ -76,3 +76,30 @@ func TestOpenAPIDocumentUsesOnlyVersion30(t *testing.T) {
 		}
 	}
 }
+
+func TestPatchAddsTypesToAManifest(t *testing.T) {
+	t.Parallel()
+	a := start(t, Options{})
+	path := version(registrations+"Test.Case/manifest", ucp)
+	a.want(a.send("PATCH", path, manifestWithSchema(`{"properties":{"first":{"type":"string"}}}`), "Content-Type", "application/json"), 200)
+	before := a.send("GET", path, nil).raw
+	patch := func(schema string) response {
+		return a.send("PATCH", path, `{"namespace":"Test.Case","types":{"tHings":{"apiVersions":{"2026-01-01":{}}},
+			"others":{"apiVersions":{"2026-01-01":{"schema":`+schema+`}}}}}`, "Content-Type", "application/json")
+	}
+	for _, wrong := range []string{`{"typ":1}`, `{"properties":{"v":{"type":"string","enum":[1]}}}`} {
+		if a.want(patch(wrong), 400); a.send("GET", path, nil).raw != before {
+			t.Errorf("the schema %s changed the manifest", wrong)
+		}
+	}
+	a.want(patch(`{}`), 200)
+	for _, kept := range []string{"things/apiVersions/2025-01-01", "things/apiVersions/2026-01-01", "others/apiVersions/2026-01-01"} {
+		a.want(a.send("GET", version(registrations+"Test.Case/resourceTypes/"+kept, ucp), nil), 200)
+	}
+}
+
+func TestManifestMayExceedTheLimitsOfOtherDocuments(t *testing.T) {
+	t.Parallel()
+	a := start(t, Options{})
+	a.want(a.registerSchema(`{"example":[`+strings.Repeat(`"abc",`, 250_000)+`0]}`), 200)
+}

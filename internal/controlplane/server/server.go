@@ -152,10 +152,10 @@ func New(ctx context.Context, o Options) (*Server, error) {
 		return nil, err
 	}
 	d := deps{store: s.store, feed: o.Feed, types: o.Types, provider: s.provider, log: o.Log, now: o.Now, stopping: s.stopping}
-	types := &catalog{deps: d, stored: map[string]string{}}
+	types := &catalog{deps: d, loaded: map[string]loadedManifest{}}
 	cascades := &cascader{d, types, cmp.Or(o.Deadline, resource.DefaultDeadline)}
 	scopes := &scopeAPI{d, cascades, s.deployments}
-	if err := types.loadTypes(ctx); err != nil {
+	if _, err := types.loadTypes(ctx); err != nil {
 		return nil, err
 	}
 	if err := scopes.ensurePlane(ctx); err != nil {
