@@ -3,7 +3,6 @@ package cli
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -188,8 +187,8 @@ func typeDelete(f *factory) *cobra.Command {
 	return c
 }
 
-// register sends the types of a manifest to the control plane. If they cover the whole namespace, it sends one
-// atomic request. Otherwise it registers them one by one, which preserves the other types.
+// register sends the types of a manifest to the control plane. If they cover the whole namespace, they replace it.
+// Otherwise they are added to its other types.
 func register(ctx context.Context, cp *controlPlane, m *manifest.Manifest, only []string, force bool) error {
 	types := sortedKeys(m.Types)
 	if len(only) == 1 {
@@ -202,24 +201,24 @@ func register(ctx context.Context, cp *controlPlane, m *manifest.Manifest, only 
 		}
 		types = []string{short}
 	}
-	known, err := cp.names.types(ctx)
+	known, err := cp.api.TypeNames(ctx, m.Namespace)
 	if err != nil {
 		return err
 	}
-	whole := len(types) == len(m.Types)
-	for _, t := range known {
-		ns, short, _ := strings.Cut(t.Name, "/")
-		whole = whole && (!strings.EqualFold(ns, m.Namespace) || m.Types[short] != nil)
+	send := cp.api.MergeManifest
+	if len(types) < len(m.Types) {
+		m = &manifest.Manifest{Namespace: m.Namespace, Description: m.Description, Types: map[string]*manifest.Type{types[0]: m.Types[types[0]]}}
+	} else if !slices.ContainsFunc(known, func(name string) bool { return m.Types[name] == nil }) {
+		send = cp.api.PutManifest
 	}
-	if whole {
-		raw, err := json.Marshal(m)
-		if err == nil {
-			err = cp.api.PutManifest(ctx, m.Namespace, raw, force)
-		}
-		if err != nil {
-			return withForceHint(err)
-		}
-	} else if err := registerEach(ctx, cp, m, types, force); err != nil {
+	raw, err := manifest.Encode(m)
+	if err == nil {
+		err = send(ctx, m.Namespace, raw, force)
+	}
+	if core.IsCode(err, core.CodeMethodNotAllowed) {
+		err = registerEach(ctx, cp, m, types, force)
+	}
+	if err != nil {
 		return withForceHint(err)
 	}
 	var names []string
@@ -237,8 +236,8 @@ func withForceHint(err error) error {
 	return err
 }
 
-// registerEach registers types in dependency order: the namespace, the types, their versions, and finally the
-// location, which lists the others.
+// registerEach registers types with a server that cannot merge a manifest. It sends the namespace, the types, their
+// versions, and finally the location, which lists the others.
 func registerEach(ctx context.Context, cp *controlPlane, m *manifest.Manifest, types []string, force bool) error {
 	send := func(id core.ID, properties map[string]any) error {
 		a, err := cp.api.Put(ctx, id, setup.GroupVersion, arm.Resource{Location: "global", Properties: properties},

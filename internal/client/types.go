@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"encoding/json"
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -114,11 +115,37 @@ func isPreferredVersion(a, b string) bool {
 // PutManifest atomically replaces the types of a namespace with those in the manifest. If force is set, schemas
 // are replaced even if stored resources violate them.
 func (c *Client) PutManifest(ctx context.Context, namespace string, manifest json.RawMessage, force bool) error {
+	return c.sendManifest(ctx, http.MethodPut, namespace, manifest, force)
+}
+
+// MergeManifest is like [Client.PutManifest], but preserves the types and API versions that the manifest does not have.
+// An older server fails with MethodNotAllowed.
+func (c *Client) MergeManifest(ctx context.Context, namespace string, manifest json.RawMessage, force bool) error {
+	return c.sendManifest(ctx, http.MethodPatch, namespace, manifest, force)
+}
+
+func (c *Client) sendManifest(ctx context.Context, method, namespace string, manifest json.RawMessage, force bool) error {
 	query := versionQuery(apiVersionUCP)
 	if force {
 		query.Set("force", "true")
 	}
-	_, err := c.call(ctx, http.MethodPut, "/planes/radius/local/providers/System.Resources/resourceProviders/"+namespace+"/manifest",
-		query, nil, manifest)
+	_, err := c.call(ctx, method, registrationsPath+namespace+"/manifest", query, nil, manifest)
 	return err
+}
+
+const registrationsPath = "/planes/radius/local/providers/System.Resources/resourceProviders/"
+
+// TypeNames returns the names of a namespace's types, without the namespace. It returns none for an unknown namespace.
+func (c *Client) TypeNames(ctx context.Context, namespace string) ([]string, error) {
+	type location struct {
+		Properties struct {
+			Types map[string]struct{} `json:"resourceTypes"`
+		} `json:"properties"`
+	}
+	path := registrationsPath + namespace + "/locations/global" // It lists the types without their schemas.
+	l, err := fetch[location](ctx, c, "the types of namespace "+namespace, http.MethodGet, path, apiVersionUCP, nil)
+	if core.IsCode(err, core.CodeNotFound) {
+		return nil, nil
+	}
+	return slices.Collect(maps.Keys(l.Properties.Types)), err
 }
