@@ -8,6 +8,7 @@
 //   - sqlite, postgres, slowdisk, river and statements measure writes through the HTTP API.
 //   - scale and graph measure a store of 100,000 resources.
 //   - recovery measures a killed server.
+//   - types measures a manifest of 4,000 resource types.
 //   - adopt and idle measure the controller. idle runs before later parts add workloads that need time to settle.
 //   - template, deploy, stack, cloud and terraform measure the features of the same names.
 //   - release, fleet, rotation and webhook measure adopted Deployments, each on a new cluster.
@@ -79,6 +80,7 @@ func parts() []part {
 		{"sqlite", (*bench).sqlite}, {"postgres", (*bench).postgres}, {"slowdisk", (*bench).slowDisk}, {"river", (*bench).river},
 		{"statements", (*bench).statements},
 		{"scale", (*bench).scale}, {"graph", (*bench).graph}, {"recovery", (*bench).recovery},
+		{"types", (*bench).types},
 		{"adopt", (*bench).adopt}, {"idle", (*bench).idle}, {"template", (*bench).evaluate}, {"deploy", (*bench).deploy},
 		{"stack", (*bench).stack}, {"cloud", (*bench).cloud}, {"terraform", (*bench).terraform},
 		{"release", (*bench).release}, {"fleet", (*bench).fleet}, {"rotation", (*bench).rotation}, {"webhook", (*bench).webhook},
