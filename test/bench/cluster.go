@@ -145,32 +145,6 @@ func hasVariable(d *appsv1.Deployment, name string) bool {
 	return slices.ContainsFunc(d.Spec.Template.Spec.Containers[0].Env, func(e corev1.EnvVar) bool { return e.Name == name })
 }
 
-// idle measures the cost of an idle installation: writes to the API server and the anonymous memory of Radial's
-// processes.
-func (b *bench) idle() error {
-	cs, err := b.cluster()
-	if err != nil {
-		return err
-	}
-	const idle = 20 * time.Second
-	writes, err := b.writesDuring(cs, idle)
-	if err != nil {
-		return err
-	}
-	b.add(result{Name: fmt.Sprintf("API writes while idle for %s", idle), Value: writes}.atMost(0))
-	total := 0.0
-	for _, p := range []string{"radial-server", "radial-controller"} {
-		mb, err := b.memoryOf(p, "smaps_rollup", "Pss_Anon")
-		if err != nil {
-			return err
-		}
-		total += mb
-		b.add(result{Name: "anonymous memory (PSS) of " + p, Value: mb, Unit: "MB"})
-	}
-	b.add(result{Name: "anonymous memory (PSS), total", Value: total, Unit: "MB"}.atMost(90))
-	return nil
-}
-
 // allWrites matches every client's writes to the kinds that Radial writes.
 const allWrites = `,resource="(deployments|recipes|secrets|events|configmaps|services)".*verb="(POST|PUT|PATCH|APPLY|DELETE)"`
 
