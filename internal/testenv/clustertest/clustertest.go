@@ -34,6 +34,9 @@ const (
 	stopTimeout = 30 * time.Second
 )
 
+// FewerCollections is an environment variable with which a short-lived Go program trades memory for speed.
+const FewerCollections = "GOGC=400"
+
 // Cluster is a running Kubernetes control plane with one simulated node. Pods are scheduled and become Ready,
 // but run no processes.
 type Cluster struct {
@@ -50,14 +53,14 @@ type Cluster struct {
 
 // sharedCluster is a cluster that all tests of a package use.
 type sharedCluster struct {
-	fromScratch bool // starts without the template, so it has its own CAs
-	older       bool // runs with olderFlags
-	once        sync.Once
-	cluster     *Cluster
-	err         error
+	template templateID
+	older    bool // runs with olderFlags
+	once     sync.Once
+	cluster  *Cluster
+	err      error
 }
 
-var shared, second = sharedCluster{}, sharedCluster{fromScratch: true}
+var shared, second = sharedCluster{template: firstTemplate}, sharedCluster{template: secondTemplate}
 
 // errNotBuilt reports that the devcluster binary is missing.
 var errNotBuilt = errors.New("devcluster is not built: run `make devcluster`, or set RADIAL_BIN to a directory that contains it")
@@ -111,7 +114,7 @@ func (s *sharedCluster) get(tb testing.TB) *Cluster {
 	if s.older {
 		flags = olderFlags()
 	}
-	s.once.Do(func() { s.cluster, s.err = start(s.fromScratch, flags...) })
+	s.once.Do(func() { s.cluster, s.err = start(s.template, flags...) })
 	switch {
 	case errors.Is(s.err, errNotBuilt) && os.Getenv("RADIAL_REQUIRE_TOOLS") != "1":
 		tb.Skip(s.err)
@@ -206,8 +209,8 @@ func repositoryRoot() (string, error) {
 	}
 }
 
-// start starts a cluster in a new directory. It copies the template first, unless fromScratch is set.
-func start(fromScratch bool, flags ...string) (*Cluster, error) {
+// start starts a cluster in a new directory. It copies the template first, if there is one.
+func start(template templateID, flags ...string) (*Cluster, error) {
 	program, err := findProgram("devcluster")
 	if err != nil {
 		return nil, errNotBuilt
@@ -216,8 +219,8 @@ func start(fromScratch bool, flags ...string) (*Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !fromScratch {
-		if err := copyTemplate(program, dir); err != nil {
+	if template != noTemplate {
+		if err := copyTemplate(program, template, dir); err != nil {
 			return nil, errors.Join(err, os.RemoveAll(dir))
 		}
 	}
@@ -234,8 +237,8 @@ func launch(program, dir string, flags ...string) (_ *Cluster, err error) {
 		}
 	}()
 	cmd := exec.Command(program, append([]string{"up", "--state", dir}, flags...)...)
-	if _, set := os.LookupEnv("GOGC"); !set { // A short-lived cluster can trade memory for speed.
-		cmd.Env = append(os.Environ(), "GOGC=400")
+	if _, set := os.LookupEnv("GOGC"); !set {
+		cmd.Env = append(os.Environ(), FewerCollections)
 	}
 	log := filepath.Join(dir, upLog)
 	if c.process, err = proctest.Start(cmd, log); err != nil {

@@ -17,11 +17,16 @@ func Dedicated(tb testing.TB, n int) []*Cluster {
 	for i := range n {
 		starting.Go(func() {
 			var flags []string
-			if i == 1 {
+			template := noTemplate // Copies of a template have the same UIDs, so only one cluster may use each.
+			switch i {
+			case 0:
+				template = firstTemplate
+			case 1:
 				flags = olderFlags()
+			case 2:
+				template = secondTemplate
 			}
-			// Copies of the template have the same UIDs, so only one cluster may use it.
-			if clusters[i], errs[i] = start(i > 0, flags...); errs[i] == nil {
+			if clusters[i], errs[i] = start(template, flags...); errs[i] == nil {
 				tb.Cleanup(func() { _ = clusters[i].remove() })
 			}
 		})

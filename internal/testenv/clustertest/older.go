@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-var older = sharedCluster{fromScratch: true, older: true}
+var older = sharedCluster{older: true}
 
 // Older returns a cluster that does not serve MutatingAdmissionPolicy. It runs the Kubernetes release that `make
 // older-kubernetes` installs. If that is missing, it is the development cluster with that API disabled.
@@ -37,7 +37,7 @@ func olderFlags() []string {
 func Upgrade(tb testing.TB) {
 	tb.Helper()
 	before := Older(tb)
-	older = sharedCluster{fromScratch: true, older: true}
+	older = sharedCluster{older: true}
 	before.process.Stop(syscall.SIGQUIT, stopTimeout)
 	if err := os.Remove(filepath.Join(before.Dir, upLog)); err != nil {
 		tb.Fatal(err)

@@ -13,7 +13,7 @@ func RealNode(tb testing.TB, flags ...string) *Cluster {
 		tb.Skip("RADIAL_REAL_NODE is not 1: run `make test-realnode` as root")
 	}
 	Program(tb, "realnode")
-	c, err := start(true, append([]string{"--node", "real"}, flags...)...)
+	c, err := start(noTemplate, append([]string{"--node", "real"}, flags...)...)
 	if err != nil {
 		tb.Fatalf("start devcluster with a real node: %v", err)
 	}

@@ -19,11 +19,20 @@ import (
 // To avoid that, the first use of a devcluster binary saves a template: the state directory of a cluster that
 // was shut down cleanly as soon as it was ready. Each package's cluster starts from a copy. Ports and
 // certificates are new on every start, but the CAs and token signing keys come from the template, which is why
-// [Second] does not use it.
+// [Second] has a template of its own.
 
-// copyTemplate copies the program's template to dir, creating the template if necessary. If there is no usable
+// templateID names one of a program's templates, which share no keys or objects.
+type templateID string
+
+const (
+	noTemplate     templateID = ""
+	firstTemplate  templateID = "first"
+	secondTemplate templateID = "second"
+)
+
+// copyTemplate copies a template of the program to dir, creating the template if necessary. If there is no usable
 // cache directory, it leaves dir empty and the cluster starts from scratch.
-func copyTemplate(program, dir string) error {
+func copyTemplate(program string, id templateID, dir string) error {
 	caches, err := os.UserCacheDir()
 	if err != nil {
 		return nil
@@ -32,8 +41,8 @@ func copyTemplate(program, dir string) error {
 	if err != nil {
 		return err
 	}
-	// Each program path has its own directory, in which a new build's template replaces the old one.
-	home := filepath.Join(caches, "radial-clustertest", name.program)
+	// Each program path has a directory for each template, in which a new build's template replaces the old one.
+	home := filepath.Join(caches, "radial-clustertest", name.program+"-"+string(id))
 	if err := os.MkdirAll(home, 0o700); err != nil {
 		return nil
 	}

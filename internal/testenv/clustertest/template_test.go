@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestOnlyFirstClusterStartsFromTemplate(t *testing.T) {
+func TestEachClusterStartsFromItsOwnTemplate(t *testing.T) {
 	c, other := Start(t), Second(t)
 	if c.Config.Host == other.Config.Host {
 		t.Errorf("both clusters listen at %s, want different addresses", c.Config.Host)
@@ -20,15 +20,17 @@ func TestOnlyFirstClusterStartsFromTemplate(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	copied := t.TempDir()
-	if err := copyTemplate(program, copied); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := os.Stat(filepath.Join(copied, "port")); !os.IsNotExist(err) {
-		t.Errorf("stat of the template's port file = %v, want it missing so that copies use different ports", err)
-	}
-	if authority := read(t, filepath.Join(copied, "pki", "ca.crt")); !bytes.Equal(authority, first) {
-		t.Error("the package's cluster did not start from the template")
+	for id, want := range map[templateID][]byte{firstTemplate: first, secondTemplate: second} {
+		copied := t.TempDir()
+		if err := copyTemplate(program, id, copied); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := os.Stat(filepath.Join(copied, "port")); !os.IsNotExist(err) {
+			t.Errorf("stat of the template's port file = %v, want it missing so that copies use different ports", err)
+		}
+		if authority := read(t, filepath.Join(copied, "pki", "ca.crt")); !bytes.Equal(authority, want) {
+			t.Errorf("the %s cluster did not start from its template", id)
+		}
 	}
 }
 
