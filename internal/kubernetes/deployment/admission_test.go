@@ -19,6 +19,7 @@ import (
 // with Admit in every case.
 func TestHoldingPolicyMatchesModel(t *testing.T) {
 	clustertest.Long(t)
+	t.Parallel()
 	w := cluster(t)
 	ns := w.Namespace(t, "admission")
 	controller := w.asController(t)
@@ -80,6 +81,7 @@ func (w *testCluster) adminNamed(t *testing.T, user string) client.WithWatch {
 }
 
 func TestDryRunCreatesNoDeployment(t *testing.T) {
+	t.Parallel()
 	w := cluster(t)
 	ns := w.Namespace(t, "dryrun")
 	d := inNamespace(ns, deployment(unpaused()...))
@@ -94,6 +96,7 @@ func TestDryRunCreatesNoDeployment(t *testing.T) {
 // Scaling, status updates and deletion bypass the policy, so they succeed on a held Deployment and do not
 // release it.
 func TestHeldDeploymentCanBeScaledAndDeleted(t *testing.T) {
+	t.Parallel()
 	w := cluster(t)
 	ns := w.Namespace(t, "scale")
 	d := inNamespace(ns, deployment(unpaused()...))
@@ -174,6 +177,7 @@ var giveWayCases = []giveWayCase{
 
 // Each case runs against Mutate and the policy giving-way.radapp.io, with containers and with init containers.
 func TestGivingWayPolicyMatchesModel(t *testing.T) {
+	t.Parallel()
 	w := cluster(t)
 	ns := w.Namespace(t, "giveway")
 	for _, initial := range []bool{false, true} {
@@ -236,6 +240,7 @@ func TestGivingWayPolicyMatchesModel(t *testing.T) {
 
 // Radial's controller is not running here, but the Kubernetes Deployment controller is.
 func TestHeldDeploymentGetsNoReplicaSet(t *testing.T) {
+	t.Parallel()
 	w := cluster(t)
 	ns := w.Namespace(t, "held")
 	d := inNamespace(ns, deployment(unpaused()...))
@@ -261,6 +266,7 @@ func TestHeldDeploymentGetsNoReplicaSet(t *testing.T) {
 }
 
 func TestMissingContainersAreRefusedByKubernetes(t *testing.T) {
+	t.Parallel()
 	w := cluster(t)
 	d := inNamespace(w.Namespace(t, "mistake"), deployment())
 	if err := w.user.Create(t.Context(), d); err != nil {
@@ -274,6 +280,7 @@ func TestMissingContainersAreRefusedByKubernetes(t *testing.T) {
 
 func TestThousandsOfInjectedVariablesStayWithinThePolicysBudget(t *testing.T) {
 	clustertest.Long(t)
+	t.Parallel()
 	w := cluster(t)
 	ns := w.Namespace(t, "budget")
 	d := inNamespace(ns, deployment(pause))

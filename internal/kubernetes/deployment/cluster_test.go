@@ -35,6 +35,7 @@ import (
 
 func TestMain(m *testing.M) {
 	ctrl.SetLogger(logr.Discard()) // Each test sets up its own logger.
+	clustertest.Parallel(4)
 	clustertest.Main(m)
 }
 
@@ -47,7 +48,7 @@ const controllerUser = "system:serviceaccount:" + installation.Namespace + ":" +
 func testScheme() *runtime.Scheme {
 	s := runtime.NewScheme()
 	for _, add := range []func(*runtime.Scheme) error{
-		appsv1.AddToScheme, batchv1.AddToScheme, corev1.AddToScheme, rbacv1.AddToScheme, radapp.AddToScheme,
+		appsv1.AddToScheme, batchv1.AddToScheme, corev1.AddToScheme, eventsv1.AddToScheme, rbacv1.AddToScheme, radapp.AddToScheme,
 	} {
 		if err := add(s); err != nil {
 			panic(err)
@@ -276,12 +277,4 @@ func (w *testCluster) mustKubectl(t *testing.T, stdin string, args ...string) st
 		t.Fatalf("kubectl %v: %v\n%s", args, err, out)
 	}
 	return out
-}
-
-func eventScheme() *runtime.Scheme {
-	s := runtime.NewScheme()
-	if err := eventsv1.AddToScheme(s); err != nil {
-		panic(err)
-	}
-	return s
 }

@@ -20,6 +20,7 @@ import (
 )
 
 func TestAdoptionCreatesContainerWithoutRollout(t *testing.T) {
+	t.Parallel()
 	s := start(t)
 	d := s.deployment()
 	s.create(t, d)
@@ -65,6 +66,7 @@ func TestAdoptionCreatesContainerWithoutRollout(t *testing.T) {
 }
 
 func TestAnnotationsSelectApplicationAndEnvironment(t *testing.T) {
+	t.Parallel()
 	s := start(t)
 	s.environment(t, "prod", s.ns)
 	d := s.deployment(set(radapp.AnnotationEnabled, "true"), set(annotationApplication, "shop"), set(annotationEnvironment, "prod"))
@@ -82,6 +84,7 @@ func TestAnnotationsSelectApplicationAndEnvironment(t *testing.T) {
 
 func TestAdoptionWaitsForMissingEnvironment(t *testing.T) {
 	clustertest.Long(t)
+	t.Parallel()
 	s := start(t)
 	d := s.deployment(set(radapp.AnnotationEnabled, "true"), set(annotationEnvironment, "staging"))
 	s.create(t, d)
@@ -103,6 +106,7 @@ func TestAdoptionWaitsForMissingEnvironment(t *testing.T) {
 
 func TestAdoptionWaitsUntilEnvironmentAllowsNamespace(t *testing.T) {
 	clustertest.Long(t)
+	t.Parallel()
 	s := start(t)
 	s.environment(t, "closed", "somewhere-else")
 	d := s.deployment(set(annotationEnvironment, "closed"), connect("redis", "db"))
@@ -221,6 +225,7 @@ func TestConnectedDeploymentRollsOutOnce(t *testing.T) {
 }
 
 func TestHoldReleasesWhenRecipeIsReady(t *testing.T) {
+	t.Parallel()
 	s := start(t)
 	unblock := s.recipes.block("db")
 	count := s.countReplicaSets(t)
@@ -257,6 +262,7 @@ func TestHoldReleasesWhenRecipeIsReady(t *testing.T) {
 
 // After the user resumes the Deployment, a single ReplicaSet has all changes.
 func TestUserPauseSurvivesInjection(t *testing.T) {
+	t.Parallel()
 	s := start(t)
 	count := s.countReplicaSets(t)
 	d := s.deployment(connect("redis", "db"), pause)
@@ -283,6 +289,7 @@ func TestUserPauseSurvivesInjection(t *testing.T) {
 
 // The apply sets paused: true, which the held object already has.
 func TestServerSideApplyTurnsHoldIntoUserPause(t *testing.T) {
+	t.Parallel()
 	s := start(t)
 	unblock := s.recipes.block("db")
 	defer unblock()
@@ -300,6 +307,7 @@ func TestServerSideApplyTurnsHoldIntoUserPause(t *testing.T) {
 }
 
 func TestOptOutRemovesInjectedFields(t *testing.T) {
+	t.Parallel()
 	for name, off := range map[string][]change{
 		"annotations removed": {unset(radapp.AnnotationConnection + "redis")},
 		"opted out":           {set(radapp.AnnotationEnabled, "false")},
@@ -359,6 +367,7 @@ func TestOptOutRemovesInjectedFields(t *testing.T) {
 
 // Replacing a Deployment with a plain manifest also removes the finalizer and the status.
 func TestReplaceWithPlainManifestDeletesContainer(t *testing.T) {
+	t.Parallel()
 	for name, how := range map[string]change{"enabled": set(radapp.AnnotationEnabled, "true"), "connected": connect("redis", "db")} {
 		t.Run(name, func(t *testing.T) {
 			s := start(t)
@@ -381,6 +390,7 @@ func TestReplaceWithPlainManifestDeletesContainer(t *testing.T) {
 }
 
 func TestRemovingLastConnectionReleasesHold(t *testing.T) {
+	t.Parallel()
 	s := start(t)
 	d := s.deployment(connect("redis", "missing"))
 	s.create(t, d)
@@ -394,6 +404,7 @@ func TestRemovingLastConnectionReleasesHold(t *testing.T) {
 
 // By default all containers and init containers receive the data. An unknown name is reported as a condition.
 func TestContainersAnnotationLimitsInjection(t *testing.T) {
+	t.Parallel()
 	s := start(t)
 	more := func(d *appsv1.Deployment) {
 		d.Spec.Template.Spec.InitContainers = []corev1.Container{{Name: "migrate", Image: "app:1"}}

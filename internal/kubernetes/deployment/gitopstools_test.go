@@ -20,6 +20,8 @@ import (
 	"k8s.io/client-go/util/retry"
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
+
+	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
 // gitOpsTool keeps a namespace equal to a list of manifests.
@@ -44,7 +46,7 @@ type helmRelease struct {
 func (h helmRelease) run(t *testing.T, args ...string) {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), h.program, append(args, "-n", h.ns, "--kubeconfig", h.Kubeconfig, "--timeout=1m")...)
-	cmd.Env = []string{"HOME=" + filepath.Join(h.Dir, "home")}
+	cmd.Env = []string{"HOME=" + filepath.Join(h.Dir, "home"), clustertest.FewerCollections}
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("helm %v: %v\n%s", args, err, out)
 	}

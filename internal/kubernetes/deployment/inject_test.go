@@ -46,6 +46,7 @@ func (w *testCluster) applyYAML(t *testing.T, ns, text string) *unstructured.Uns
 }
 
 func TestOwnSecretReferencesSurviveAdoption(t *testing.T) {
+	t.Parallel()
 	s := start(t)
 	alias := ref(newSecret, hostVariable)
 	alias.Name = "ALIAS"
@@ -58,6 +59,7 @@ func TestOwnSecretReferencesSurviveAdoption(t *testing.T) {
 }
 
 func TestServerSideApplyOverridesAndRestoresAVariable(t *testing.T) {
+	t.Parallel()
 	s := start(t)
 	s.create(t, s.recipe("db"))
 	host := func(t *testing.T, entry string) corev1.EnvVar {
@@ -86,6 +88,7 @@ func TestServerSideApplyOverridesAndRestoresAVariable(t *testing.T) {
 }
 
 func TestContainerMovesToInitContainersAndBack(t *testing.T) {
+	t.Parallel()
 	s := start(t)
 	s.create(t, s.recipe("db"))
 	const regular, sidecar = "        - {name: proxy, image: proxy}", "      initContainers: [{name: proxy, image: proxy, " +
@@ -101,6 +104,7 @@ func TestContainerMovesToInitContainersAndBack(t *testing.T) {
 }
 
 func TestCopyOfADeploymentGetsItsOwnSecret(t *testing.T) {
+	t.Parallel()
 	s := start(t)
 	d := s.deployment(connect("redis", "db"), connect("other", "db"))
 	s.create(t, s.recipe("db"), d)
@@ -115,6 +119,7 @@ func TestCopyOfADeploymentGetsItsOwnSecret(t *testing.T) {
 }
 
 func TestReferencedVariablesComeFirst(t *testing.T) {
+	t.Parallel()
 	s := start(t)
 	recipe, d := s.recipe("db"), s.deployment()
 	s.create(t, recipe)
@@ -167,6 +172,7 @@ func TestValuesThatNoProcessAcceptsAreSkipped(t *testing.T) {
 
 func TestDeletedAndOverwrittenSecretsAreRestored(t *testing.T) {
 	clustertest.Long(t)
+	t.Parallel()
 	s := start(t)
 	chart := `{apiVersion: v1, kind: Secret, metadata: {name: shared}, stringData: {host: placeholder}}`
 	s.applyYAML(t, s.ns, chart)
@@ -190,6 +196,7 @@ func TestDeletedAndOverwrittenSecretsAreRestored(t *testing.T) {
 }
 
 func TestChartConflictsWithARecipesKeysUntilItDropsThem(t *testing.T) {
+	t.Parallel()
 	s := start(t)
 	apply := func(data map[string][]byte) (map[string][]byte, error) {
 		secret := corev1ac.Secret("shared", s.ns).WithData(data)

@@ -21,6 +21,7 @@ import (
 )
 
 func TestOnlyChangedValuesTriggerRollout(t *testing.T) {
+	t.Parallel()
 	s := start(t)
 	recipe, d := s.recipe("db"), s.deployment(connect("redis", "db"))
 	s.create(t, recipe, d)
@@ -73,6 +74,7 @@ func TestOnlyChangedValuesTriggerRollout(t *testing.T) {
 // deleted.
 func TestSecondDeploymentWaitsForConflictingID(t *testing.T) {
 	clustertest.Long(t)
+	t.Parallel()
 	s := start(t)
 	other := s.Namespace(t, "second")
 	first := s.deployment(set(radapp.AnnotationEnabled, "true"), set(annotationApplication, "shared-"+s.ns))
@@ -121,6 +123,7 @@ func startInNamespace(t *testing.T, s *system, ns string) *system {
 }
 
 func TestDeletionRemovesContainerAndSecret(t *testing.T) {
+	t.Parallel()
 	s := start(t)
 	d := s.deployment(connect("redis", "db"))
 	recipe := s.recipe("db")
@@ -180,7 +183,8 @@ func TestDeletionSucceedsWithLostOrCorruptStatus(t *testing.T) {
 }
 
 // The deletion waits ten seconds for the server. The container resource is deleted when the server is back,
-// even if the controller has restarted.
+// even if the controller has restarted. The test is not parallel, because the controllers of other tests would
+// process its tombstone.
 func TestDeletionIsDeferredWhileServerIsDown(t *testing.T) {
 	clustertest.Long(t)
 	s := start(t)
@@ -209,6 +213,7 @@ func TestDeletionIsDeferredWhileServerIsDown(t *testing.T) {
 	s.awaitGone(t, &tombstones.Items[0], &corev1.ConfigMapList{}, waitTimeout)
 }
 
+// The test is not parallel, because the controllers of other tests would process its tombstone.
 func TestDeletionIsDeferredWhileServerRejectsIt(t *testing.T) {
 	clustertest.Long(t)
 	s := start(t)
@@ -236,6 +241,7 @@ func TestDeletionIsDeferredWhileServerRejectsIt(t *testing.T) {
 
 func TestRolloutIsHeldWhileServerIsDown(t *testing.T) {
 	clustertest.Long(t)
+	t.Parallel()
 	s := start(t)
 	recipe, d := s.recipe("db"), s.deployment(connect("redis", "db"))
 	s.create(t, recipe, d)
@@ -270,6 +276,7 @@ func TestRolloutIsHeldWhileServerIsDown(t *testing.T) {
 // The status stores the resume token of an operation that runs for more than a second.
 func TestRestartResumesOperationWithoutSecondPut(t *testing.T) {
 	clustertest.Long(t)
+	t.Parallel()
 	s := start(t)
 	s.server.Intercept(func(w http.ResponseWriter, r *http.Request) bool {
 		if !strings.Contains(r.URL.Path, "/operationStatuses/") {
@@ -300,6 +307,7 @@ func TestRestartResumesOperationWithoutSecondPut(t *testing.T) {
 
 func TestRolloutIsHeldWhileControllerIsDown(t *testing.T) {
 	clustertest.Long(t)
+	t.Parallel()
 	s := start(t)
 	recipe, d := s.recipe("db"), s.deployment(connect("redis", "db"))
 	s.create(t, recipe, d)
@@ -320,6 +328,7 @@ func TestRolloutIsHeldWhileControllerIsDown(t *testing.T) {
 }
 
 func TestControllerHoldsRolloutThatAdmissionMissed(t *testing.T) {
+	t.Parallel()
 	s := start(t)
 	unblock := s.recipes.block("db")
 	d := s.deployment(connect("redis", "db"))
@@ -343,6 +352,7 @@ func TestControllerHoldsRolloutThatAdmissionMissed(t *testing.T) {
 // The controller reports a misspelt annotation with a suggestion, and ignores Deployments without radapp.io
 // annotations.
 func TestMisspeltAnnotationIsReportedOnce(t *testing.T) {
+	t.Parallel()
 	s := start(t)
 	unrelated := s.deployment()
 	unrelated.Name = "stranger"
@@ -373,6 +383,7 @@ func TestMisspeltAnnotationIsReportedOnce(t *testing.T) {
 }
 
 func TestCollidingVariablesAreReportedAndOmitted(t *testing.T) {
+	t.Parallel()
 	s := start(t)
 	d := s.deployment(connect("db.a", "db"), connect("db-a", "db"))
 	s.create(t, s.recipe("db"), d)

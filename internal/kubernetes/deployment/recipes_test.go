@@ -13,6 +13,7 @@ import (
 )
 
 func TestConnectionToAnotherNamespaceNeedsTheRecipesConsent(t *testing.T) {
+	t.Parallel()
 	s := prepare(t)
 	db := s.recipe("db")
 	db.Namespace = s.Namespace(t, "shared")

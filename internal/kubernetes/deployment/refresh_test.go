@@ -18,6 +18,7 @@ import (
 )
 
 func TestChangedRegistrationReachesAnAdoptedWorkload(t *testing.T) {
+	t.Parallel()
 	path := filepath.Join(t.TempDir(), "recipe.json")
 	err := os.WriteFile(path, []byte(`{"contentVersion":"1.0.0.0","languageVersion":"2.0","resources":{},
 		"parameters":{"password":{"type":"securestring"}},

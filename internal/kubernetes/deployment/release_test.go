@@ -61,6 +61,7 @@ func mutation(patch string) string {
 
 func TestFailedWriteIsReportedAndRetried(t *testing.T) {
 	clustertest.Long(t)
+	t.Parallel()
 	for name, c := range map[string]struct {
 		kind, resource, rules, wantErr string
 		inStatus                       bool
@@ -96,6 +97,7 @@ func TestFailedWriteIsReportedAndRetried(t *testing.T) {
 }
 
 func TestMutatorMayCompleteSecretReferences(t *testing.T) {
+	t.Parallel()
 	s := start(t)
 	defer s.installPolicy(t, "Mutating", "deployments",
 		mutation(`op: 'add', path: '/spec/template/spec/containers/0/env/0/valueFrom/secretKeyRef/optional', value: false`))()
@@ -108,6 +110,7 @@ func TestMutatorMayCompleteSecretReferences(t *testing.T) {
 
 func TestRolloutStartsWhenTheStatusDoesNotFit(t *testing.T) {
 	clustertest.Long(t)
+	t.Parallel()
 	s := start(t)
 	s.create(t, s.recipe("db"))
 	for free, phrase := range map[int]radapp.Phrase{700: radapp.PhraseReady, 250: ""} {

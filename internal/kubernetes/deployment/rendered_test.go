@@ -129,6 +129,7 @@ func (s *system) catalogueAndGraph(t *testing.T, application core.ID, ns string)
 
 // Both must produce the same catalogue, the same graph and the same variables.
 func TestTemplateAndChartProduceSameApplication(t *testing.T) {
+	t.Parallel()
 	s := start(t)
 	s.enableRendering()
 	deployed := s.Namespace(t, "deployed")
@@ -186,6 +187,7 @@ func TestTemplateAndChartProduceSameApplication(t *testing.T) {
 
 // The controller and the policy ignore a rendered Deployment regardless of its annotations.
 func TestRenderedIsNotAdopted(t *testing.T) {
+	t.Parallel()
 	s := start(t)
 	s.enableRendering()
 	s.environment(t, "default", "*", s.ns)

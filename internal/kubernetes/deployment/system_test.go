@@ -430,11 +430,7 @@ func wantEnv(password string) map[string]string {
 func (s *system) events(t *testing.T, name string) []string {
 	t.Helper()
 	var list eventsv1.EventList
-	c, err := kube.New(s.Config, kube.Options{Scheme: eventScheme()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := c.List(t.Context(), &list, kube.InNamespace(s.ns)); err != nil {
+	if err := s.user.List(t.Context(), &list, kube.InNamespace(s.ns)); err != nil {
 		t.Fatal(err)
 	}
 	var out []string

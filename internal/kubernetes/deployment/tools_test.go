@@ -116,6 +116,7 @@ func threeWay(t *testing.T, s *system, before, now string) {
 // No tool hits a conflict, each upgrade creates one ReplicaSet, and the variables follow a renamed container.
 func TestInjectionSurvivesReapplyByEveryTool(t *testing.T) {
 	clustertest.Long(t)
+	t.Parallel()
 	s := start(t)
 	s.create(t, s.recipe("db"))
 	for _, tool := range tools {
@@ -189,6 +190,7 @@ func TestInjectionSurvivesReapplyByEveryTool(t *testing.T) {
 
 func TestManifestWithPausedFalseDoesNotReleaseHold(t *testing.T) {
 	clustertest.Long(t)
+	t.Parallel()
 	s := start(t)
 	for _, tool := range tools[:5] {
 		t.Run(tool.name, func(t *testing.T) {
@@ -224,6 +226,7 @@ func TestManifestWithPausedFalseDoesNotReleaseHold(t *testing.T) {
 
 func TestKubectlRolloutCommandsWorkAfterAdoption(t *testing.T) {
 	clustertest.Long(t)
+	t.Parallel()
 	s := start(t)
 	recipe := s.recipe("db")
 	d := s.deployment(connect("redis", "db"))

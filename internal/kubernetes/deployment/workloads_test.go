@@ -150,6 +150,7 @@ func asKind(t *testing.T, k *workloadKind, ns, name string, d *appsv1.Deployment
 
 func TestAdmissionMatchesMutateForEveryKind(t *testing.T) {
 	clustertest.Long(t)
+	t.Parallel()
 	w := cluster(t)
 	ns, exempt := w.Namespace(t, "kinds"), w.adminNamed(t, controllerUser)
 	state := func(w *Snapshot) string {
@@ -179,6 +180,7 @@ func TestAdmissionMatchesMutateForEveryKind(t *testing.T) {
 }
 
 func TestEveryKindIsHeldConnectedAndRestored(t *testing.T) {
+	t.Parallel()
 	s := start(t)
 	for k, spec := range runningSpec {
 		if marked := s.applyYAML(t, s.ns, k.manifest(spec, plainPod)).GetAnnotations()[radapp.AnnotationHeld] != ""; marked == k.startsUnheld {
@@ -221,6 +223,7 @@ func TestEveryKindIsHeldConnectedAndRestored(t *testing.T) {
 }
 
 func TestStatefulSetKeepsItsUpdateStrategy(t *testing.T) {
+	t.Parallel()
 	s := start(t)
 	s.create(t, s.recipe("db"))
 	for i, c := range []struct{ strategy, reason, want string }{
@@ -241,6 +244,7 @@ func TestStatefulSetKeepsItsUpdateStrategy(t *testing.T) {
 
 func TestInjectionGivesWayInEveryKind(t *testing.T) {
 	clustertest.Long(t)
+	t.Parallel()
 	s := start(t)
 	s.create(t, s.recipe("db"))
 	for _, k := range []*workloadKind{statefulSetKind, daemonSetKind, cronJobKind} {
@@ -268,6 +272,7 @@ func TestInjectionGivesWayInEveryKind(t *testing.T) {
 }
 
 func TestMistakesInEveryKindAreRefusedByKubernetes(t *testing.T) {
+	t.Parallel()
 	w := cluster(t)
 	ns := w.Namespace(t, "mistakes")
 	for k := range runningSpec {
@@ -288,6 +293,7 @@ func TestMistakesInEveryKindAreRefusedByKubernetes(t *testing.T) {
 }
 
 func TestOldSecretsPassToRevisionsAndJobs(t *testing.T) {
+	t.Parallel()
 	s := prepare(t)
 	var ahead atomic.Int64
 	s.now = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
@@ -316,6 +322,7 @@ func TestOldSecretsPassToRevisionsAndJobs(t *testing.T) {
 }
 
 func TestJobsShareASecretOnlyWithEqualConnections(t *testing.T) {
+	t.Parallel()
 	s := start(t)
 	s.create(t, s.recipe("db"))
 	generate := func(connection, reason string) *Snapshot {
@@ -335,6 +342,7 @@ func TestJobsShareASecretOnlyWithEqualConnections(t *testing.T) {
 }
 
 func TestJobThatCannotBeConnectedSaysWhy(t *testing.T) {
+	t.Parallel()
 	s := start(t)
 	job := jobKind.parse(t, s.ns, "", plainPod)
 	job.SetName("running")

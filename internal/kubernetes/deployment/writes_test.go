@@ -15,6 +15,7 @@ import (
 )
 
 func TestWritesTolerateStatusUpdatesButNotEdits(t *testing.T) {
+	t.Parallel()
 	s := prepare(t)
 	d := s.deployment(set(radapp.AnnotationHeld, "true")) // Without a connection, admission lets any client release it.
 	d.Spec.Paused = true
