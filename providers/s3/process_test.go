@@ -28,6 +28,7 @@ var unimplemented = []string{v1alpha1.KindSecretAccess, v1alpha1.KindSecretSync,
 // RBAC permissions.
 func TestConformance(t *testing.T) {
 	clustertest.Long(t)
+	t.Parallel()
 	s := newHarness(t, Name, -1)
 	// Bypass the proxy and connect to the store over TLS.
 	s.start("--recheck", "2s", "--endpoint", s.store.s3URL, "--iam-endpoint", s.store.iamURL, "--ca-file", s.store.ca)
@@ -126,6 +127,7 @@ func (s *harness) credentialUsers(sub v1alpha1.Subject, identity string) map[str
 
 // A request is applied a hundred times while the provider restarts repeatedly.
 func TestGracefulRestartsIssueOneCredential(t *testing.T) {
+	t.Parallel()
 	s := newHarness(t, "s3-reapplied", -1)
 	s.start()
 	sub, ownerRef := s.service()
@@ -247,6 +249,7 @@ func (s *harness) isInJournal(sub v1alpha1.Subject, user string) bool {
 // revokes a credential. By default a sample of the crash points is tested; RADIAL_FAULT=all tests all of them.
 func TestKilledProviderCompletesRotation(t *testing.T) {
 	clustertest.Long(t)
+	t.Parallel()
 	var points []string
 	t.Run("baseline", func(t *testing.T) { points = newHarness(t, "s3-undisturbed", -1).runRotation() })
 	if t.Failed() {

@@ -44,6 +44,7 @@ func (s *harness) eventually(what string, condition func() bool) {
 }
 
 func TestOnlyRequestedResourcesAreCreated(t *testing.T) {
+	t.Parallel()
 	s := newHarness(t, "s3-unasked", -1)
 	s.start()
 	sub, ownerRef := s.service()
@@ -77,6 +78,7 @@ func TestOnlyRequestedResourcesAreCreated(t *testing.T) {
 }
 
 func TestExistingSecretIsNotOverwritten(t *testing.T) {
+	t.Parallel()
 	s := newHarness(t, "s3-there", -1)
 	s.start()
 	sub, ownerRef := s.service()
@@ -100,6 +102,7 @@ func TestExistingSecretIsNotOverwritten(t *testing.T) {
 }
 
 func TestRecheckRestoresDeletedPolicy(t *testing.T) {
+	t.Parallel()
 	s := newHarness(t, "s3-recheck", -1)
 	s.start("--recheck", "1s")
 	sub, ownerRef := s.service()
@@ -121,6 +124,7 @@ func TestRecheckRestoresDeletedPolicy(t *testing.T) {
 // have. Each old credential is revoked when it is due.
 func TestOverlappingRotationsRevokeEachKeyWhenDue(t *testing.T) {
 	clustertest.Long(t)
+	t.Parallel()
 	s := newHarness(t, "s3-rotations", -1)
 	s.grace = 6 * time.Second
 	s.start()
@@ -165,6 +169,7 @@ func TestOverlappingRotationsRevokeEachKeyWhenDue(t *testing.T) {
 
 func TestLostResponsesLeaveOneCredential(t *testing.T) {
 	clustertest.Long(t)
+	t.Parallel()
 	for _, action := range []string{"CreateUser", "PutUserPolicy", "CreateAccessKey"} {
 		t.Run(action, func(t *testing.T) {
 			s := newHarness(t, "s3-lost-"+map[string]string{"CreateUser": "user", "PutUserPolicy": "policy", "CreateAccessKey": "key"}[action], -1)
@@ -197,6 +202,7 @@ func TestLostResponsesLeaveOneCredential(t *testing.T) {
 }
 
 func TestRequestWaitsForUnreachableStore(t *testing.T) {
+	t.Parallel()
 	s := newHarness(t, "s3-away", -1)
 	address := freePort()
 	s.s3 = "http://" + address

@@ -46,6 +46,7 @@ func TestMain(m *testing.M) {
 		stop()
 		os.Exit(code)
 	}
+	clustertest.Parallel(4)
 	ctrl.SetLogger(logr.Discard())
 	klog.SetLogger(logr.Discard())
 	code := m.Run()

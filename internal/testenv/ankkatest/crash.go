@@ -1,6 +1,7 @@
 package ankkatest
 
 import (
+	"context"
 	"encoding/pem"
 	"maps"
 	"net/http"
@@ -14,7 +15,9 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+	"time"
 
+	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/rest"
 
 	"github.com/radial-project/radial/internal/platform/process"
@@ -58,6 +61,8 @@ type CrashInjector struct {
 
 	mu      sync.Mutex
 	process *process.Child
+	// earlierOutput is the length of Output when the process started.
+	earlierOutput int
 	// Crash points are recorded once armed is set. The process is killed at index killAt.
 	armed  bool
 	killAt int
@@ -71,12 +76,13 @@ func NewCrashInjector() *CrashInjector { return &CrashInjector{died: make(chan s
 // Start starts a process, which is killed when the test finishes.
 func (m *CrashInjector) Start(tb testing.TB, cmd *exec.Cmd) error {
 	cmd.Stdout, cmd.Stderr = &m.Output, &m.Output
+	earlierOutput := len(m.Output.String())
 	p, err := process.Start(cmd, syscall.SIGKILL)
 	if err != nil {
 		return err
 	}
 	m.mu.Lock()
-	m.process = p
+	m.process, m.earlierOutput = p, earlierOutput
 	m.mu.Unlock()
 	tb.Cleanup(p.Kill)
 	return nil
@@ -86,8 +92,14 @@ func (m *CrashInjector) Start(tb testing.TB, cmd *exec.Cmd) error {
 func (m *CrashInjector) Stop(tb testing.TB) {
 	tb.Helper()
 	m.mu.Lock()
-	p := m.process
+	p, earlierOutput := m.process, m.earlierOutput
 	m.mu.Unlock()
+	// A process that has not logged yet may not handle SIGTERM yet.
+	if err := wait.PollUntilContextTimeout(tb.Context(), 10*time.Millisecond, Timeout, true, func(context.Context) (bool, error) {
+		return len(m.Output.String()) > earlierOutput, nil
+	}); err != nil {
+		tb.Fatalf("the provider has logged nothing: %v", err)
+	}
 	p.Stop(syscall.SIGTERM, Timeout)
 	if code := p.Wait().ExitCode(); code != 0 {
 		tb.Fatalf("the provider exited with status %d on SIGTERM, want 0:\n%s", code, m.Output.String())

@@ -114,6 +114,7 @@ func runRotation(t *testing.T, kill int) []string {
 // and revokes a key. By default every fifth crash point is tested; RADIAL_FAULT=all tests all of them.
 func TestKilledProviderCompletesRotation(t *testing.T) {
 	clustertest.Long(t)
+	t.Parallel()
 	step := 5
 	if os.Getenv("RADIAL_FAULT") == "all" {
 		step = 1
@@ -143,6 +144,7 @@ func TestKilledProviderCompletesRotation(t *testing.T) {
 // and the KMS key. Each resource must be created once and become Ready, not Recovered.
 func TestKilledProviderCreatesEachResourceOnce(t *testing.T) {
 	clustertest.Long(t)
+	t.Parallel()
 	runProvisioning := func(t *testing.T, kill int) []string {
 		s := newHarness(t, fmt.Sprintf("gcp-make-%d", kill+1), fakegoogle.Options{})
 		s.start()
@@ -245,6 +247,7 @@ func newSemaphore() func() func() {
 
 // A request is updated a hundred times while the provider restarts repeatedly.
 func TestGracefulRestartsIssueOneKey(t *testing.T) {
+	t.Parallel()
 	s := newHarness(t, "gcp-restarts", fakegoogle.Options{}, "--key-settles", "100ms")
 	s.start()
 	sub := s.service(s.project(), "reports")
@@ -255,10 +258,7 @@ func TestGracefulRestartsIssueOneKey(t *testing.T) {
 			client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"metadata":{"annotations":{"test.radapp.io/applied":"%d"}}}`, i))))
 		if i%10 == 5 {
 			s.Stop(s.T)
-			logged := len(s.Output.String())
 			s.start()
-			// A process that has not logged yet may not handle SIGTERM yet.
-			s.eventually("the provider logs", func() bool { return len(s.Output.String()) > logged })
 		}
 	}
 	s.awaitDone(key)
@@ -274,6 +274,7 @@ func TestGracefulRestartsIssueOneKey(t *testing.T) {
 }
 
 func TestGoogleErrorsAreTruncatedAndSanitized(t *testing.T) {
+	t.Parallel()
 	s := newHarness(t, "gcp-hostile", fakegoogle.Options{})
 	s.fake.AddHMACKey("GOOG1EHOSTILEHOSTILEHOSTILEHOSTILE", "unused", "nobody@example.com")
 	canary := "Canary" + strings.Repeat("x7Q", 20)

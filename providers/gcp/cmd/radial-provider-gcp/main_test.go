@@ -18,6 +18,7 @@ func TestMain(m *testing.M) {
 	if name := os.Getenv(envRunProvider); name != "" {
 		runAsProvider(name)
 	}
+	clustertest.Parallel(4)
 	ctrl.SetLogger(logr.Discard())
 	clustertest.Main(m)
 }

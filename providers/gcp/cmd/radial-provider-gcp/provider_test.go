@@ -30,6 +30,7 @@ func shortDelays() fakegoogle.Options {
 // permissions as it would in a user's cluster.
 func TestConformance(t *testing.T) {
 	clustertest.Long(t)
+	t.Parallel()
 	s := newHarness(t, "gcp", shortDelays())
 	s.start()
 	w := &conformance.World{Client: s.world.Admin, NamePrefix: "acme", Limit: 120 * time.Second, Keep: true,
@@ -61,6 +62,7 @@ func TestConformance(t *testing.T) {
 }
 
 func TestForeignAndDeletedRequestsCauseNoCloudCalls(t *testing.T) {
+	t.Parallel()
 	s := newHarness(t, "gcp-idle", fakegoogle.Options{})
 	s.start()
 	p := s.project()
@@ -102,6 +104,7 @@ func TestForeignAndDeletedRequestsCauseNoCloudCalls(t *testing.T) {
 // The keys from the Secrets are tested against the S3 API.
 func TestKeysAccessOnlyTheirOwnBucket(t *testing.T) {
 	clustertest.Long(t)
+	t.Parallel()
 	s := newHarness(t, "gcp-keys", shortDelays())
 	s.start()
 	p, q := s.project(), s.project()
@@ -163,6 +166,7 @@ func TestKeysAccessOnlyTheirOwnBucket(t *testing.T) {
 // fixed.
 func TestRecheckRepairsDriftAndClearsFailures(t *testing.T) {
 	clustertest.Long(t)
+	t.Parallel()
 	s := newHarness(t, "gcp-recheck", fakegoogle.Options{}, "--recheck", "1s")
 	s.start()
 	p := s.project()
@@ -205,6 +209,7 @@ func TestRecheckRepairsDriftAndClearsFailures(t *testing.T) {
 }
 
 func TestSyncedSecretFollowsSecretManager(t *testing.T) {
+	t.Parallel()
 	s := newHarness(t, "gcp-sync", fakegoogle.Options{}, "--sync-interval", "300ms")
 	s.start()
 	p := s.project()
