@@ -29,6 +29,8 @@ func TestRequestsStayWithinCallLimit(t *testing.T) {
 	x.do(func(x *T) {
 		p := x.project()
 		ns := v1alpha1.Namespace(p)
+		// Every provider that a later test starts would list these requests.
+		defer func() { x.must(w.Client.DeleteAllOf(t.Context(), &v1alpha1.CloudResource{}, client.InNamespace(ns))) }()
 		all := make([]subject, services)
 		each := func(f func(x *T, s *subject, i int)) {
 			var wg sync.WaitGroup
