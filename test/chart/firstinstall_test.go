@@ -77,7 +77,9 @@ func (s terminal) run(script string, wanted ...string) string {
 	s.Helper()
 	cmd := exec.CommandContext(s.ctx, "sh", "-ec", script)
 	cmd.Dir, cmd.WaitDelay = s.dir, time.Second
-	cmd.Env = []string{"HOME=" + s.dir, "KUBECONFIG=" + s.path("kubeconfig"), "PATH=" + s.dir + ":" + os.Getenv("PATH")}
+	cmd.Env = []string{
+		"HOME=" + s.dir, "KUBECONFIG=" + s.path("kubeconfig"), "PATH=" + s.dir + ":" + os.Getenv("PATH"), clustertest.FewerCollections,
+	}
 	out, err := cmd.CombinedOutput()
 	if err != nil {
 		s.Fatalf("%s: %v\n%s", script, err, out)
