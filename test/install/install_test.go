@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/proctest"
 )
 
 const module = "github.com/radial-project/radial"
@@ -118,7 +119,7 @@ func isolateModuleCache(t *testing.T) {
 	}
 	t.Setenv("GOMODCACHE", own)
 	t.Setenv("GONOSUMDB", module)
-	t.Setenv("GOFLAGS", "-trimpath -modcacherw")
+	t.Setenv("GOFLAGS", "-trimpath -modcacherw '"+proctest.QuickCompile+"'")
 }
 
 // run returns the standard output of a program that must succeed.

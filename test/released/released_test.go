@@ -15,6 +15,7 @@ import (
 
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/pgtest"
+	"github.com/radial-project/radial/internal/testenv/proctest"
 )
 
 // commit is the release that this tree must stay compatible with.
@@ -29,7 +30,10 @@ type version struct{ source, bin string }
 func versions(t *testing.T, programs ...string) (old, now version) {
 	clustertest.Long(t)
 	now = version{source: filepath.Join("..", ".."), bin: filepath.Dir(clustertest.Program(t, "radial"))}
-	old = checkOutRelease(t, now.source)
+	// The release's programs remain in bin/, so that the next test or run does not link them again.
+	bin, err := filepath.Abs(filepath.Join(now.bin, "released", commit))
+	check(t, err)
+	old = version{source: checkOutRelease(t, now.source), bin: bin}
 	old.build(t, ".", programs...)
 	return old, now
 }
@@ -49,25 +53,25 @@ func TestReleasedInterfacesStillExist(t *testing.T) {
 
 func TestReleasedDataOpens(t *testing.T) {
 	old, now := versions(t, "./cmd/radial", "./cmd/radial-server", "./cmd/radial-controller")
+	check(t, os.RemoveAll(old.program("devcluster")))
 	check(t, os.Symlink(clustertest.Program(t, "devcluster"), old.program("devcluster")))
 	upgrade(t, old, now)
 }
 
-// checkOutRelease extracts the released commit from the repository's history.
-func checkOutRelease(t *testing.T, repository string) version {
+// checkOutRelease extracts the released commit from the repository's history and returns its directory.
+func checkOutRelease(t *testing.T, repository string) string {
 	if exec.Command("git", "-C", repository, "cat-file", "-e", commit).Run() != nil {
 		t.Skipf("the history does not have commit %s: use a full clone, or run git fetch --unshallow", commit)
 	}
-	v := version{source: t.TempDir(), bin: t.TempDir()}
-	archive := filepath.Join(t.TempDir(), "release.tar")
+	source, archive := t.TempDir(), filepath.Join(t.TempDir(), "release.tar")
 	run(t, nil, "git", "-C", repository, "archive", "-o", archive, commit)
-	run(t, nil, "tar", "-C", v.source, "-xf", archive)
-	return v
+	run(t, nil, "tar", "-C", source, "-xf", archive)
+	return source
 }
 
 // build builds programs of one module. In the release each provider is a module outside the workspace.
 func (v version) build(t *testing.T, module string, programs ...string) {
-	args := []string{"build", "-C", filepath.Join(v.source, module), "-trimpath", "-ldflags=-s -w", "-o", v.bin + "/"}
+	args := []string{"build", "-C", filepath.Join(v.source, module), "-trimpath", proctest.QuickCompile, "-ldflags=-s -w", "-o", v.bin + "/"}
 	run(t, []string{"GOWORK=off"}, "go", append(args, programs...)...)
 }
 

@@ -18,6 +18,10 @@ import (
 // startTimeout is generous because tests share their machine with builds.
 const startTimeout = 3 * time.Minute
 
+// QuickCompile is a flag of the go command for tests that build another copy of Radial. It leaves out optimization and
+// debug information for Radial's packages only, so that the dependencies still come from the build cache.
+const QuickCompile = "-gcflags=github.com/radial-project/radial/...=-N -l -dwarf=false"
+
 // Process is a child process whose output goes to a file.
 type Process struct {
 	*process.Child
