@@ -22,8 +22,13 @@ TEST_TIMEOUT ?= 25m
 FUZZTIME     ?= 30s
 
 # Many tests wait for servers, so more packages run at once than there are cores. `make check` runs go vet.
+# The linker, the tests and the programs that they start are short-lived, so they trade memory for speed.
 TEST_JOBS ?= $(shell expr $$(getconf _NPROCESSORS_ONLN) + 1)
-GO_TEST    = go test -vet=off -p $(TEST_JOBS) -timeout $(TEST_TIMEOUT)
+GO_TEST    = GOGC=400 go test -vet=off -p $(TEST_JOBS) -timeout $(TEST_TIMEOUT)
+
+# go test starts packages in the order of its arguments. The longest start first, so that none runs alone at the end.
+LONGEST_TESTS := ./test/chart ./internal/kubernetes/deployment ./test/e2e ./test/released ./test/release ./test/install \
+	./provider/conformance ./providers/s3 ./test/why ./test/fault
 
 # These adoption tests run a second time on a Kubernetes release that needs the webhook.
 OLDER_KUBERNETES ?= 1.34.3
@@ -245,22 +250,34 @@ check-size: ## Check that no Go file exceeds 800 lines (warns above 700)
 
 REAL_NODE_TEST = $(TEST_ENV) RADIAL_REAL_NODE=1 $(GO_TEST) -count=1 -run RealNode $(TESTFLAGS)
 
+# The main module takes longest, and the other parts run beside it, one after another. The real node runs alone,
+# because it changes the machine's network.
 .PHONY: test
-test: build tools $(if $(filter 1,$(CONTAINERS)),realnode) ## Run all tests with the built programs
+test: build tools $(if $(filter 1,$(CONTAINERS)),realnode) ## Run all tests with the built programs, and print how long they took
 	@failed=; \
-	for m in . devcluster; do \
-	  (cd $$m && set -x && $(TEST_ENV) $(GO_TEST) $(TESTFLAGS) ./...) || failed="$$failed $$m"; done; \
-	(set -x && $(TEST_ENV) RADIAL_TEST_CLUSTER=older $(GO_TEST) -run '$(OLDER_TESTS)' $(TESTFLAGS) \
-	  ./internal/kubernetes/deployment) || failed="$$failed older-kubernetes"; \
-	if $(HAS_NODE); then $(MAKE) --no-print-directory -o build test-dashboard || failed="$$failed dashboard"; \
-	else echo "NOT TESTED: the dashboard in a browser, which needs a newer Node.js or micromamba."; fi; \
-	if reason=$$(tools/can-run-containers.sh); then (set -x && $(REAL_NODE_TEST) ./test/images) || failed="$$failed real-node"; \
-	else echo "NOT TESTED: image builds with BuildKit, and TestRealNodeRunsTheBuiltImage: $$reason."; fi; \
+	$(MAKE) --no-print-directory -k -j2 tests-of-main tests-of-dashboard tests-of-older-kubernetes tests-of-devcluster || failed=1; \
+	$(MAKE) --no-print-directory tests-of-real-node || failed=1; \
 	[ -d $(BIN)/older-kubernetes ] || echo "NOT TESTED: Kubernetes $(OLDER_KUBERNETES), which needs micromamba and conda-forge." \
 	  "Its tests ran on the development cluster instead, with the webhook."; \
 	[ -d $(BIN)/opentofu ] || echo "NOT TESTED: Terraform recipes, which need micromamba and conda-forge."; \
 	[ -d $(BIN)/helm3 ] || echo "NOT TESTED: Helm $(HELM3), which needs micromamba and conda-forge."; \
-	[ -z "$$failed" ] || { echo "failed:$$failed" >&2; exit 1; }
+	echo "The tests took $$SECONDS seconds."; \
+	[ -z "$$failed" ] || { echo "Tests failed: see the lines with FAIL and *** above." >&2; exit 1; }
+
+# These are the parts of `make test`, which builds their programs.
+.PHONY: tests-of-main tests-of-dashboard tests-of-older-kubernetes tests-of-devcluster tests-of-real-node
+tests-of-main:
+	$(TEST_ENV) $(GO_TEST) $(TESTFLAGS) $(LONGEST_TESTS) ./...
+tests-of-dashboard:
+	@if $(HAS_NODE); then GOGC=400 $(MAKE) --no-print-directory -o build test-dashboard; \
+	else echo "NOT TESTED: the dashboard in a browser, which needs a newer Node.js or micromamba."; fi
+tests-of-older-kubernetes:
+	$(TEST_ENV) RADIAL_TEST_CLUSTER=older $(GO_TEST) -run '$(OLDER_TESTS)' $(TESTFLAGS) ./internal/kubernetes/deployment
+tests-of-devcluster:
+	cd devcluster && $(TEST_ENV) $(GO_TEST) $(TESTFLAGS) ./...
+tests-of-real-node:
+	@if reason=$$(tools/can-run-containers.sh); then set -x && $(REAL_NODE_TEST) ./test/images; \
+	else echo "NOT TESTED: image builds with BuildKit, and TestRealNodeRunsTheBuiltImage: $$reason."; fi
 
 .PHONY: test-dashboard
 test-dashboard: build $(BIN)/helm web/node_modules/.package-lock.json
@@ -270,7 +287,7 @@ test-dashboard: ## Test the dashboard in Chromium, and install Debian's if it is
 
 .PHONY: test-short
 test-short: ## Run go test ./... without building programs; tests skip if one is missing
-	go test $(TESTFLAGS) ./...
+	go test $(TESTFLAGS) ./... && echo "The tests took $$SECONDS seconds."
 
 .PHONY: race
 race: build tools ## Run the main module's tests with the race detector
