@@ -1,0 +1,157 @@
+package document
+
+import (
+	"encoding/json"
+	"iter"
+	"strings"
+	"unicode/utf8"
+)
+
+// UnmarshalObject is [Unmarshal] into a new map, and several times faster. The strings of the result share one copy
+// of raw, which stays in memory as long as any of them does.
+func UnmarshalObject(raw []byte) (map[string]any, error) {
+	r := NewReader(raw)
+	if object := r.Object(); r.Done() {
+		return object, nil
+	}
+	var object map[string]any
+	if err := Unmarshal(raw, &object); err != nil {
+		return nil, err
+	}
+	return object, nil
+}
+
+// Reader decodes JSON that programs wrote, in one pass and without reflection. Each method consumes one value and
+// returns what [Unmarshal] would. Its strings share one copy of the text.
+//
+// A Reader gives up on anything unexpected, such as invalid JSON, null in place of a string or very deep nesting.
+// The caller must then discard the results and use Unmarshal, which decodes the text or says what is wrong.
+type Reader struct {
+	s scanner
+	// source is s.text as a string.
+	source string
+	depth  int
+	gaveUp bool
+}
+
+// NewReader returns a Reader at the start of raw.
+func NewReader(raw []byte) *Reader {
+	return &Reader{s: scanner{text: raw, file: true}, source: string(raw)}
+}
+
+// Done reports whether the whole text was read without giving up. Only then are the results valid.
+func (r *Reader) Done() bool {
+	r.s.next()
+	return !r.gaveUp && !r.s.edited && r.s.pos == len(r.s.text)
+}
+
+// GiveUp ends reading, for a text that the caller does not expect.
+func (r *Reader) GiveUp() { r.gaveUp, r.s.pos = true, len(r.s.text) }
+
+func (r *Reader) expect(token byte) {
+	if !r.s.token(token) {
+		r.GiveUp()
+	}
+}
+
+// open consumes the first token of an object or array.
+func (r *Reader) open(token byte) {
+	if r.depth++; r.depth > maxDepth {
+		r.GiveUp()
+	}
+	r.expect(token)
+}
+
+// more advances to the next member of an object or array. If there is none, it consumes the token end.
+func (r *Reader) more(first bool, end byte) bool {
+	if r.s.token(end) {
+		r.depth--
+		return false
+	}
+	if !first {
+		r.expect(',')
+	}
+	return !r.gaveUp
+}
+
+// Keys iterates over the keys of an object. The caller must consume the value of each.
+func (r *Reader) Keys() iter.Seq[string] {
+	return func(yield func(string) bool) {
+		r.open('{')
+		for first := true; r.more(first, '}'); first = false {
+			key := r.Text()
+			if r.expect(':'); !yield(key) {
+				return
+			}
+		}
+	}
+}
+
+// Items calls read for each item of an array. read must consume the item.
+func (r *Reader) Items(read func()) {
+	r.open('[')
+	for first := true; r.more(first, ']'); first = false {
+		read()
+	}
+}
+
+// Text consumes a string.
+func (r *Reader) Text() string {
+	first := r.s.next()
+	start := r.s.pos
+	if first != '"' || r.s.quoted() != nil {
+		r.GiveUp()
+		return ""
+	}
+	if text := r.source[start+1 : r.s.pos-1]; strings.IndexByte(text, '\\') < 0 && utf8.ValidString(text) {
+		return text
+	}
+	var text string
+	_ = json.Unmarshal(r.s.text[start:r.s.pos], &text) // The string is valid.
+	return text
+}
+
+// Object consumes an object.
+func (r *Reader) Object() map[string]any {
+	object := map[string]any{}
+	for key := range r.Keys() {
+		object[key] = r.value()
+	}
+	return object
+}
+
+func (r *Reader) value() any {
+	switch r.s.next() {
+	case '"':
+		return r.Text()
+	case '{':
+		return r.Object()
+	case '[':
+		items := []any{}
+		r.Items(func() { items = append(items, r.value()) })
+		return items
+	}
+	switch text := r.skip(); text {
+	case "null":
+		return nil
+	case "true", "false":
+		return text == "true"
+	default:
+		return json.Number(text)
+	}
+}
+
+// Raw consumes any value and returns a copy of its text.
+func (r *Reader) Raw() json.RawMessage { return json.RawMessage(r.skip()) }
+
+// skip consumes any value and returns its text.
+func (r *Reader) skip() string {
+	r.s.next()
+	start := r.s.pos
+	r.s.values = 0 // The scanner's limit on the values of a file does not apply.
+	if r.s.value(nil, r.depth) != nil {
+		r.GiveUp()
+		return ""
+	}
+	return r.source[start:r.s.pos]
+}

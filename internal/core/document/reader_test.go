@@ -1,0 +1,32 @@
+package document
+
+import (
+	"reflect"
+	"strings"
+	"testing"
+)
+
+func FuzzUnmarshalObjectMatchesUnmarshal(f *testing.F) {
+	for _, seed := range []string{
+		` { "a" : [ -1.50e3 , "\ud83d\ude00\n" , null , true , false , { } , [ ] ] , "ü" : 1e999 } `, `{"a":1,"a":{"b":2}}`,
+		`null`, ``, `[]`, `{"a":"\ud83d"}`, "{\"\xff\":\"\xff\"}", `{"a":1,}`, `{"a":[1,]}`, `{,"a":1}`, `{"a":[1 2]}`, `{"a" 1}`, `{"a":01}`,
+		`{"a":tru}`, `{"a":1}}`, `{"a":1} // c`, `{/**/}`, "{}\x00", `{"a":"`, `{"a":` + strings.Repeat("[", 200) + strings.Repeat("]", 200) + `}`,
+	} {
+		f.Add([]byte(seed))
+	}
+	f.Fuzz(func(t *testing.T, raw []byte) {
+		var want map[string]any
+		wantErr := Unmarshal(raw, &want)
+		if got, err := UnmarshalObject(raw); (err == nil) != (wantErr == nil) || err == nil && !reflect.DeepEqual(got, want) {
+			t.Fatalf("%q: got %#v, %v; want %#v, %v", raw, got, err, want, wantErr)
+		}
+	})
+}
+
+func TestReaderDoesNotGiveUpOnOrdinaryJSON(t *testing.T) {
+	t.Parallel()
+	r := NewReader([]byte(`{"a":[` + strings.Repeat(`{"b":[1,"\u003cü",null]},`, maxValues/2) + `true]}` + "\n"))
+	if r.Object(); !r.Done() {
+		t.Error("the reader gave up")
+	}
+}
