@@ -59,11 +59,12 @@ func ParseID(s string) (ID, error) {
 	if !ok {
 		return ID{}, Errorf(CodeBadRequest, "%q is not a resource id: it must start with /planes/", s)
 	}
-	parts := strings.Split(strings.TrimSuffix(rest, "/"), "/")
-	for _, p := range parts {
+	parts := make([]string, 0, 12) // This stays on the stack.
+	for p := range strings.SplitSeq(strings.TrimSuffix(rest, "/"), "/") {
 		if p == "" {
 			return ID{}, Errorf(CodeBadRequest, "%q is not a resource id: it has an empty segment", s)
 		}
+		parts = append(parts, p)
 	}
 	if len(parts) < 3 || !strings.EqualFold(parts[0], "planes") {
 		return ID{}, Errorf(CodeBadRequest, "%q is not a resource id: it must start with /planes/<type>/<name>", s)

@@ -42,10 +42,10 @@ const (
 
 // ReadStatus reads the status of a resource.
 func ReadStatus(r core.Resource) (Status, error) {
-	var s Status
 	if len(r.Status) == 0 {
-		return s, nil
+		return Status{}, nil
 	}
+	var s Status
 	if err := document.Unmarshal(r.Status, &s); err != nil {
 		return s, core.Errorf(core.CodeInternal, "cannot read the stored status of %s: %w", r.ID, err)
 	}
