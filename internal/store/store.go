@@ -92,16 +92,32 @@ type Query struct {
 	Type        string
 	Application core.ID
 	Environment core.ID
-	// Name selects the resources with this name, ignoring case.
+	// Name selects the resources with this name, ignoring case. Together with Type, it is one index lookup.
 	Name string
 	// SealedBefore selects the rows that contain a value sealed with an older version of the data keyset than
 	// this one.
 	SealedBefore int64
 	// Limit is the maximum page size; 0 means no limit. A page of large rows may be shorter.
 	Limit int
+	// MaxBytes replaces [PageBytes] if it is not 0.
+	MaxBytes int
 	// After is the Next token of the previous page.
-	After string
+	After  string
+	Fields Fields
 }
+
+// Fields says which fields of each resource a [Query] reads. The others are zero.
+type Fields int
+
+const (
+	// AllFields reads whole resources, without their outputs.
+	AllFields Fields = iota
+	// ShownFields reads what the API shows. It omits ETag, Application, Environment, Implicit and Keyset, and adds
+	// [Page.Outputs].
+	ShownFields
+	// OnlyID reads the id.
+	OnlyID
+)
 
 // TypeGroup and TypePlane are the types under which scopes are stored.
 const (
@@ -124,7 +140,12 @@ func TypeOf(id core.ID) string {
 // Page is one page of resources. Next is empty on the last page.
 type Page struct {
 	Resources []core.Resource
-	Next      string
+	// Outputs is set for [ShownFields]. It holds the inventory of the resource at the same index, in the order it
+	// was planned. Each output has only its ID, LocalID and Managed.
+	Outputs [][]core.Output
+	// Bytes is the approximate size of what was read.
+	Bytes int
+	Next  string
 }
 
 // Graph is a snapshot of resources and their edges. It contains only the fields needed to display a graph,

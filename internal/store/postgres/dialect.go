@@ -25,6 +25,7 @@ var dialect = &rows.Dialect{
 	InList:           ` = ANY ($1)`,
 	List:             func(slice any) any { return slice },
 	LimitPageBytes:   limitPageBytes,
+	Name:             `reverse(split_part(reverse(r.key), '/', 1))`,
 	StatusETagPrefix: statusETagPrefix,
 	WithoutInputs:    withoutInputs,
 	ExpireBatch:      1, // No operation waits for the locks of another.
@@ -58,11 +59,11 @@ var dialect = &rows.Dialect{
 
 // limitPageBytes cuts a list off one row after a full page, because the driver receives every selected row. It
 // never counts more bytes than the code that reads the page.
-func limitPageBytes(from string) string {
+func limitPageBytes(from string, maxBytes int) string {
 	return ` FROM (SELECT r.*, sum(coalesce(octet_length(r.properties), 0) + coalesce(octet_length(r.status), 0) +
 		coalesce(octet_length(r.secrets), 0) + coalesce(octet_length(r.tags), 0))
 		OVER (ORDER BY r.key ROWS BETWEEN UNBOUNDED PRECEDING AND 2 PRECEDING) AS earlier` + from + `) r
-		WHERE coalesce(earlier, 0) < ` + strconv.Itoa(rows.PageBytes) + ` ORDER BY r.key`
+		WHERE coalesce(earlier, 0) < ` + strconv.Itoa(maxBytes) + ` ORDER BY r.key`
 }
 
 // isKeysetRace reports whether err violates a foreign key to the enabled keyset versions. That

@@ -14,8 +14,11 @@ type Dialect struct {
 	InList string
 	List   func(slice any) any
 	// LimitPageBytes, if set, wraps a list query from its FROM clause onward so that it returns little more
-	// than [PageBytes].
-	LimitPageBytes func(from string) string
+	// than maxBytes.
+	LimitPageBytes func(from string, maxBytes int) string
+	// Name is the expression of the index resources_name: the last segment of r.key. UseNameIndex follows the table
+	// if the planner needs a hint to use that index.
+	Name, UseNameIndex string
 
 	// EdgesOf and OutputsOf aggregate the edges and outputs of the resource r for [rules.ParseEdgesAndOutputs].
 	EdgesOf, OutputsOf string

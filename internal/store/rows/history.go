@@ -51,7 +51,7 @@ func addOperation(page *store.OperationPage, limit int) func(Scan) error {
 	var last int64
 	size := 0
 	return func(sc Scan) error {
-		if limit > 0 && (len(page.Operations) == limit || size >= PageBytes) {
+		if limit > 0 && (len(page.Operations) == limit || size >= store.PageBytes) {
 			page.Next = strconv.FormatInt(last, 10)
 			return nil
 		}

@@ -2,10 +2,8 @@ package rows
 
 import (
 	"context"
-	"database/sql"
 	"strconv"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
@@ -97,91 +95,4 @@ func SelectDependents(u store.DependentsQuery, w *Where) string {
 // excludeScopes adds a condition that excludes groups and planes.
 func (w *Where) excludeScopes() {
 	w.Add(w.Dialect.NoIndex+`r.type NOT IN (?, ?)`, strings.ToLower(store.TypeGroup), strings.ToLower(store.TypePlane))
-}
-
-// List implements [store.Reader]. Each page is one index scan that starts at the last key of the previous page,
-// so concurrent writes cannot cause rows to be repeated or skipped.
-func (s *Shared) List(ctx context.Context, q store.Query) (page store.Page, err error) {
-	w := &Where{Dialect: s.sql}
-	addListConditions(q, w)
-	from := ` FROM resources r` + w.String() + ` ORDER BY r.key` + w.Limit(q.Limit)
-	if q.Limit > 0 && s.sql.LimitPageBytes != nil {
-		from = s.sql.LimitPageBytes(from)
-	}
-	if err := s.db.Read(ctx, `SELECT `+ResourceColumns+from, w.Args, addResource(&page, q.Limit)); err != nil {
-		return store.Page{}, err
-	}
-	return page, nil
-}
-
-// addListConditions adds the filters of q to w.
-func addListConditions(q store.Query, w *Where) {
-	rowType := strings.ToLower(q.Type)
-	scopes := rowType == strings.ToLower(store.TypeGroup) || rowType == strings.ToLower(store.TypePlane)
-	column := w.indexFirstColumn()
-	if !q.Application.IsZero() {
-		w.Add(column("r.application_key")+` = ?`, q.Application.Key())
-	}
-	if !q.Environment.IsZero() {
-		w.Add(column("r.environment_key")+` = ?`, q.Environment.Key())
-	}
-	if q.Name != "" {
-		suffix := "/" + strings.ToLower(q.Name)
-		w.Add(`substr(r.key, length(r.key) + 1 - ?) = ?`, utf8.RuneCountInString(suffix), suffix)
-	}
-	if q.SealedBefore != 0 {
-		w.Add(`r.keyset < ?`, q.SealedBefore)
-	}
-	if q.Type != "" {
-		w.Add(column("r.type")+` = ?`, rowType)
-	} else {
-		w.excludeScopes()
-	}
-	// Use only one lower bound. SQLite starts its index scan at the first bound in the query, and would
-	// otherwise rescan all previous pages.
-	low := q.After
-	if !q.Scope.IsZero() {
-		from, to := rules.KeyRange(q.Scope.Key())
-		w.Add(`r.key < ?`, to)
-		switch {
-		case low > from:
-		case scopes && low == "": // Match the scope itself, but not siblings such as "name-2", which sort before "name/".
-			w.Add(`r.key >= ? AND (r.key > ? OR r.key = ?)`, q.Scope.Key(), from, q.Scope.Key())
-		default:
-			low = from
-		}
-	}
-	if low != "" {
-		w.Add(`r.key > ?`, low)
-	}
-}
-
-// PageBytes is the size at which a page with a limit ends, even with fewer rows.
-const PageBytes = 2 << 20
-
-// addResource returns a callback that adds rows of ResourceColumns to a page.
-func addResource(page *store.Page, limit int) func(Scan) error {
-	size := 0
-	return func(sc Scan) error {
-		if limit > 0 && (len(page.Resources) == limit || size >= PageBytes) {
-			page.Next = page.Resources[len(page.Resources)-1].ID.Key()
-			return ErrStop
-		}
-		var row Resource
-		columns := row.Columns()
-		if err := sc(columns...); err != nil {
-			return err
-		}
-		for _, column := range columns {
-			switch text := column.(type) {
-			case *string:
-				size += len(*text)
-			case *sql.NullString:
-				size += len(text.String)
-			}
-		}
-		r, err := row.Resource()
-		page.Resources = append(page.Resources, r)
-		return err
-	}
 }

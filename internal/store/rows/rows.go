@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/document"
 )
 
 // ResourceColumns and OperationColumns list the columns of the tables resources and operations, aliased as r
@@ -38,6 +39,47 @@ type systemColumn struct {
 	Tenant string `json:"tenant,omitempty"`
 }
 
+// parseSystemColumn decodes the system_data column. It avoids reflection, because every row of a list has one.
+func parseSystemColumn(text string) (systemColumn, error) {
+	var c systemColumn
+	if text == "" {
+		return c, nil
+	}
+	r := document.NewReader([]byte(text))
+	readTime := func() (t time.Time) {
+		if t.UnmarshalText([]byte(r.Text())) != nil {
+			r.GiveUp()
+		}
+		return t
+	}
+	for key := range r.Keys() {
+		switch key {
+		case "createdBy":
+			c.CreatedBy = r.Text()
+		case "createdByType":
+			c.CreatedByType = r.Text()
+		case "createdAt":
+			c.CreatedAt = readTime()
+		case "lastModifiedBy":
+			c.LastModifiedBy = r.Text()
+		case "lastModifiedByType":
+			c.LastModifiedByType = r.Text()
+		case "lastModifiedAt":
+			c.LastModifiedAt = readTime()
+		case "tenant":
+			c.Tenant = r.Text()
+		default:
+			r.GiveUp()
+		}
+	}
+	if r.Done() {
+		return c, nil
+	}
+	var decoded systemColumn
+	err := json.Unmarshal([]byte(text), &decoded)
+	return decoded, err
+}
+
 // Resource is the scan destination for [ResourceColumns].
 type Resource struct {
 	r                         core.Resource
@@ -56,11 +98,10 @@ func (w *Resource) Columns() []any {
 // Resource decodes the scanned row.
 func (w *Resource) Resource() (core.Resource, error) {
 	w.r.Properties, w.r.Status, w.r.Keyset = DecodeRaw(w.props), DecodeRaw(w.stat), w.keyset.Int64
-	var system systemColumn
-	err := cmp.Or(
-		ParseID(w.id, &w.r.ID), ParseID(w.application, &w.r.Application), ParseID(w.env, &w.r.Environment),
+	system, err := parseSystemColumn(w.sys)
+	err = cmp.Or(
+		err, ParseID(w.id, &w.r.ID), ParseID(w.application, &w.r.Application), ParseID(w.env, &w.r.Environment),
 		FromJSON(w.tags, &w.r.Tags), FromJSON(w.secret, &w.r.Secrets),
-		FromJSON(sql.NullString{String: w.sys, Valid: true}, &system),
 	)
 	if err != nil {
 		return core.Resource{}, fmt.Errorf("decode resource %s: %w", w.id, err)

@@ -22,6 +22,8 @@ var dialect = &rows.Dialect{
 	NoIndex:          "+", // The planner has no table statistics, so it needs this hint.
 	InList:           ` IN (SELECT value FROM json_each($1))`,
 	List:             jsonList,
+	Name:             `substr(r.key, length(rtrim(r.key, replace(r.key, '/', ''))) + 1)`,
+	UseNameIndex:     ` INDEXED BY resources_name`,
 	StatusETagPrefix: statusETagPrefix,
 	WithoutInputs:    withoutInputs,
 	ExpireBatch:      math.MaxInt32,

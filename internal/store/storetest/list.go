@@ -3,6 +3,7 @@ package storetest
 import (
 	"context"
 	"fmt"
+	"strings"
 	"sync"
 	"time"
 
@@ -68,6 +69,86 @@ var listCases = map[string]func(*fixture){
 			}
 		}
 	},
+	"a name matches the whole last segment in any case": func(f *fixture) {
+		f.start([]string{"g", "h", "db"})
+		for _, id := range []core.ID{ext("g", "db"), ext("h", "DB"), ext("g", "my-db"), ext("g", "db2"), ext("db", "Büro"), app("g", "db")} {
+			f.write(id)
+		}
+		for _, c := range []struct {
+			q    store.Query
+			want []string
+		}{
+			{store.Query{Name: "Db", Type: typeExt, Scope: planeID}, []string{"db", "DB"}},
+			{store.Query{Name: "db", Type: typeExt, Scope: core.GroupID("H")}, []string{"DB"}},
+			{store.Query{Name: "db"}, []string{"db", "db", "DB"}},
+			{store.Query{Name: "db", Type: store.TypeGroup, Scope: planeID}, []string{"db"}},
+			{store.Query{Name: "BÜRO", Type: typeExt}, []string{"Büro"}},
+			{store.Query{Name: "d_", Type: typeExt}, []string{}},
+			{store.Query{Name: "extenders/db", Type: typeExt}, []string{}},
+		} {
+			for _, c.q.Limit = range []int{0, 1} {
+				f.wantEqual(c.want, f.list(c.q), fmt.Sprintf("%+v", c.q))
+			}
+		}
+	},
+	"a query reads the requested fields": func(f *fixture) {
+		f.start([]string{"g"})
+		f.write(ext("g", "a"))
+		f.accept(ext("g", "B"), func(w *store.Write) {
+			w.Resource.Tags, w.Resource.Status = map[string]string{"team": "shop"}, jsonRaw(`{"recipeStatus":"success"}`)
+			w.Resource.Owner = core.Owner{Cluster: "local", Namespace: "demo", Kind: "Recipe", Name: "b", UID: "u"}
+		})
+		f.write(ext("g", "c"))
+		var outputs []core.Output
+		for i := range 11 { // The planned order differs from that of the ids, and from that of the ordinals as text.
+			localID := []string{"", "a\tb\n%0A +ü", "\n"}[i%3]
+			outputs = append(outputs, core.Output{ID: secret(fmt.Sprint("Ü%", 20-i)), LocalID: localID, Managed: i%2 == 0})
+		}
+		l := f.leaseOne()
+		f.wantCode(f.SaveOutputs(f.ctx, l.Operation.ID, l.Operation.Fence, outputs, nil), "", "save")
+		read := func(fields store.Fields) store.Page {
+			page, err := f.List(f.ctx, store.Query{Type: typeExt, Limit: 5, Fields: fields})
+			f.wantCode(err, "", "list")
+			return page
+		}
+		var shown, ids []core.Resource
+		for _, r := range read(store.AllFields).Resources {
+			r.ETag, r.Application, r.Environment, r.Implicit, r.Keyset = "", core.ID{}, core.ID{}, false, 0
+			shown, ids = append(shown, r), append(ids, core.Resource{ID: r.ID})
+		}
+		f.wantEqual(shown, read(store.ShownFields).Resources, "shown fields")
+		f.wantEqual([][]core.Output{nil, outputs, nil}, read(store.ShownFields).Outputs, "shown outputs")
+		f.wantEqual(ids, read(store.OnlyID).Resources, "ids")
+	},
+	"a page is visited in small batches and ends at its limit or size": func(f *fixture) {
+		f.start([]string{"g"})
+		var want []string
+		for i := range 70 {
+			want = append(want, fmt.Sprintf("r%02d", i))
+			f.write(ext("g", want[i]), func(w *store.Write) {
+				w.Resource.Properties = jsonRaw(`{"text":"` + strings.Repeat("x", i/55*200_000) + `"}`)
+			})
+		}
+		for limit, wantPages := range map[int][]int{1000: {66, 4}, 52: {52, 14, 4}} {
+			var got []string
+			var pages []int
+			lister := &measuredLister{Lister: f.Store}
+			for q := (store.Query{Type: typeExt, Limit: limit, Fields: store.ShownFields}); len(pages) == 0 || q.After != ""; {
+				before := len(got)
+				next, err := store.VisitPage(f.ctx, lister, q, func(r core.Resource, _ []core.Output) error {
+					got = append(got, r.ID.Name())
+					return nil
+				})
+				f.wantCode(err, "", "visit")
+				q.After, pages = next, append(pages, len(got)-before)
+			}
+			f.wantEqual(want, got, "visited resources")
+			f.wantEqual(wantPages, pages, "sizes of the pages")
+			if lister.largest > 250_000 {
+				f.Errorf("a batch has %d bytes, want little more than one large resource", lister.largest)
+			}
+		}
+	},
 	"pages are complete and without duplicates under concurrent writes": func(f *fixture) {
 		f.start([]string{"g"})
 		const stable = 200
@@ -109,6 +190,18 @@ var listCases = map[string]func(*fixture){
 		stop()
 		wg.Wait()
 	},
+}
+
+// measuredLister records the size of the largest page that it has read.
+type measuredLister struct {
+	store.Lister
+	largest int
+}
+
+func (l *measuredLister) List(ctx context.Context, q store.Query) (store.Page, error) {
+	page, err := l.Lister.List(ctx, q)
+	l.largest = max(l.largest, page.Bytes)
+	return page, err
 }
 
 var listenerCases = map[string]func(*fixture){
