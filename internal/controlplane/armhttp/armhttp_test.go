@@ -2,6 +2,7 @@ package armhttp
 
 import (
 	"encoding/json"
+	"errors"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -275,16 +276,16 @@ func TestWriteEachStreamsItemsAndAbortsOnLateError(t *testing.T) {
 			t.Errorf("got %d %q, want %q", w.Code, w.Body, want)
 		}
 	}
-	if w := write(func() {}); w.Code != 500 || !strings.Contains(w.Body.String(), "error") {
-		t.Errorf("error before the first item: got %d %q, want 500", w.Code, w.Body)
+	if w := write(1, func() {}); w.Code != 500 || !strings.Contains(w.Body.String(), "error") {
+		t.Errorf("error before the first byte: got %d %q, want 500", w.Code, w.Body)
 	}
 	defer func() {
-		if r := recover(); r != http.ErrAbortHandler {
-			t.Errorf("error after the first item: recovered %v, want ErrAbortHandler", r)
+		if r, _ := recover().(error); !errors.Is(r, http.ErrAbortHandler) {
+			t.Errorf("error after the first byte: recovered %v, want ErrAbortHandler", r)
 		}
 	}()
-	w := write(1, func() {})
-	t.Errorf("error after the first item: got %d %q, want an aborted response", w.Code, w.Body)
+	w := write(strings.Repeat("x", flushBytes), func() {})
+	t.Errorf("error after the first byte: got status %d, want an aborted response", w.Code)
 }
 
 func FuzzParse(f *testing.F) {

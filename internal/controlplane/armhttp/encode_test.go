@@ -2,6 +2,7 @@ package armhttp
 
 import (
 	"encoding/json"
+	"reflect"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -40,4 +41,33 @@ func TestAppendJSONMatchesMarshal(t *testing.T) {
 			t.Errorf("appendJSON = %s, %v; want x%s", got, err, want)
 		}
 	})
+}
+
+func TestAppendResourceMatchesMarshal(t *testing.T) {
+	t.Parallel()
+	if n := reflect.TypeFor[wire.Resource]().NumField(); n != 8 {
+		t.Fatalf("a resource has %d fields: add the new ones to appendResource and to this test", n)
+	}
+	text := rapid.OneOf(rapid.String(), rapid.SampledFrom([]string{"", "a", "B", `<"&\>`, "\xff\u2028"}))
+	var value *rapid.Generator[any]
+	nested := rapid.Deferred(func() *rapid.Generator[any] { return value })
+	value = rapid.OneOf(text.AsAny(), rapid.MapOfN(text, nested, 0, 2).AsAny(), rapid.SliceOfN(nested, 0, 2).AsAny(),
+		rapid.SampledFrom([]any{nil, true, false, json.Number("1.50"), 7, []any(nil), map[string]any(nil), []string{"a"}}))
+	rapid.Check(t, func(t *rapid.T) {
+		r := wire.Resource{ID: text.Draw(t, "id"), Name: text.Draw(t, "name"), Type: text.Draw(t, "type"), Location: text.Draw(t, "location")}
+		if rapid.Bool().Draw(t, "filled") {
+			r.Tags, r.Properties = rapid.MapOf(text, text).Draw(t, "tags"), rapid.MapOf(text, value).Draw(t, "properties")
+			r.SystemData, r.Owner = json.RawMessage(`{"createdBy":"a"}`), &wire.Owner{Name: text.Draw(t, "owner")}
+		}
+		want, err := json.Marshal(r)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, err := appendJSON([]byte("x"), &r); err != nil || string(got) != "x"+string(want) {
+			t.Errorf("appendJSON = %s, %v; want x%s", got, err, want)
+		}
+	})
+	if _, err := appendJSON(nil, &wire.Resource{Properties: map[string]any{"a": []any{func() {}, 1}}}); err == nil {
+		t.Error("got no error for a value that JSON cannot express")
+	}
 }

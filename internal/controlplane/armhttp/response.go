@@ -1,7 +1,6 @@
 package armhttp
 
 import (
-	"bufio"
 	"bytes"
 	"crypto/sha256"
 	"encoding/base64"
@@ -45,69 +44,6 @@ func WriteText(w http.ResponseWriter, text string) {
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(writeTimeout))
 	w.WriteHeader(http.StatusOK)
 	_, _ = io.WriteString(w, text) // A disconnected client is not a server error.
-}
-
-// WriteEach streams a JSON object with a single field, the list of values that each yields. Memory use does not
-// grow with the size of the response. An error before the first value is returned. A later error aborts the
-// response, so that the client cannot mistake it for a complete one.
-func WriteEach(w http.ResponseWriter, status int, field string, each func(yield func(any) error) error) error {
-	return writeEach(w, status, field, "", each)
-}
-
-// WritePage streams one page of a list like [WriteEach]. nextLink is empty on the last page.
-func WritePage(w http.ResponseWriter, nextLink string, each func(yield func(any) error) error) error {
-	return writeEach(w, http.StatusOK, "value", nextLink, each)
-}
-
-func writeEach(w http.ResponseWriter, status int, field, nextLink string, each func(yield func(any) error) error) error {
-	name, err := json.Marshal(field)
-	if err != nil {
-		return err
-	}
-	control := http.NewResponseController(w)
-	out := bufio.NewWriterSize(w, 64<<10)
-	started := false
-	begin := func() {
-		started = true
-		w.Header().Set("Content-Type", "application/json; charset=utf-8")
-		_ = control.SetWriteDeadline(time.Now().Add(writeTimeout))
-		w.WriteHeader(status)
-		fmt.Fprintf(out, "{%s:[", name)
-	}
-	n := 0
-	var raw []byte
-	err = each(func(v any) error {
-		var err error
-		if raw, err = appendJSON(raw[:0], v); err != nil {
-			return err
-		}
-		switch {
-		case !started:
-			begin()
-		default:
-			_ = out.WriteByte(',') // The next Write returns any error.
-		}
-		if n++; n%1024 == 0 { // Extend the deadline while the client keeps reading.
-			_ = control.SetWriteDeadline(time.Now().Add(writeTimeout))
-		}
-		_, err = out.Write(limitDepth(raw))
-		return err
-	})
-	switch {
-	case err != nil && !started:
-		return err
-	case err != nil:
-		panic(http.ErrAbortHandler)
-	case !started:
-		begin()
-	}
-	end := []byte("]")
-	if nextLink != "" {
-		end = appendString(append(end, `,"nextLink":`...), nextLink)
-	}
-	_, _ = out.Write(append(end, "}\n"...))
-	_ = out.Flush() // A disconnected client is not a server error.
-	return nil
 }
 
 // WriteResource writes a resource and its ETag.

@@ -182,25 +182,19 @@ func (h handler) list(w http.ResponseWriter, r *armhttp.Request) error {
 	if _, _, err := h.o.Store.Get(r.Context(), id.Scope()); err != nil {
 		return err
 	}
-	found, err := h.o.Store.List(r.Context(), store.Query{Scope: id.Scope(), Type: h.resourceType, Limit: page.Limit, After: page.After})
-	if err != nil {
-		return err
-	}
+	q := store.Query{Scope: id.Scope(), Type: h.resourceType, Limit: page.Limit, After: page.After}
 	visible := auth.Viewer(r.Context())
-	return armhttp.WritePage(w, r.NextLink(found.Next), func(yield func(any) error) error {
-		for _, stored := range found.Resources {
+	return armhttp.StreamPage(w, r, func(yield func(any) error) (string, error) {
+		return store.VisitPage(r.Context(), h.o.Store, q, func(stored core.Resource, _ []core.Output) error {
 			if !visible(stored.ID) || state != "" && !strings.EqualFold(deploymentState(stored.State), state) {
-				continue
+				return nil
 			}
 			out, err := h.response(r.Context(), stored)
 			if err != nil {
 				return err
 			}
-			if err := yield(out); err != nil {
-				return err
-			}
-		}
-		return nil
+			return yield(out)
+		})
 	})
 }
 

@@ -12,7 +12,6 @@ package resource
 import (
 	"context"
 	"encoding/json"
-	"slices"
 	"time"
 
 	"github.com/google/uuid"
@@ -182,71 +181,49 @@ func (p *Provider) Get(ctx context.Context, req Request) (Response, error) {
 	return Response{Resource: out, ETag: r.ETag}, err
 }
 
-// List returns a page of the resources of a type at and below a scope. If name is not empty, it returns only
-// resources with that name.
-func (p *Provider) List(
-	ctx context.Context, collection core.ID, apiVersion, name string, page armhttp.PageRequest,
-) ([]arm.Resource, string, error) {
-	id, tv, err := p.resolve(collection, apiVersion)
-	if err != nil {
-		return nil, "", err
-	}
-	if _, _, err := p.opts.Store.Get(ctx, id.Scope()); err != nil {
-		return nil, "", err
-	}
-	found, err := p.opts.Store.List(ctx, store.Query{Scope: id.Scope(), Type: tv.Type, Name: name, Limit: page.Limit, After: page.After})
-	if err != nil {
-		return nil, "", err
-	}
-	return p.pageToWire(ctx, found, tv)
+// ListRequest is a request for a page of the resources of a type at and below a scope.
+type ListRequest struct {
+	Collection core.ID
+	APIVersion string
+	// Name, if not empty, selects the resources with that name.
+	Name string
+	Page armhttp.PageRequest
+	// Visible reports whether the caller may read a resource. The others are left out.
+	Visible func(core.ID) bool
 }
 
-// Outputs are separate rows that do not count toward the store's page size. They are read for outputBatch
-// resources at a time, and a page ends once it has pageOutputs outputs.
-const (
-	outputBatch = 200
-	pageOutputs = 10_000
-)
-
-// pageToWire converts a page of resources to their wire form and returns the cursor of the next page.
-func (p *Provider) pageToWire(ctx context.Context, page store.Page, tv *manifest.TypeVersion) ([]arm.Resource, string, error) {
-	out := make([]arm.Resource, 0, len(page.Resources))
-	count := 0
-	for batch := range slices.Chunk(page.Resources, outputBatch) {
-		ids := make([]core.ID, len(batch))
-		for i, r := range batch {
-			ids[i] = r.ID
-		}
-		outputs, err := p.opts.Store.OutputsOf(ctx, ids)
-		if err != nil {
-			return nil, "", err
-		}
-		for _, r := range batch {
-			key := r.ID.Key()
-			wire, err := p.toWireWithOutputs(r, p.storedVersion(r, tv), outputs[key])
-			if err != nil {
-				return nil, "", err
-			}
-			out = append(out, wire)
-			if count += len(outputs[key]); count >= pageOutputs && len(out) < len(page.Resources) {
-				return out, key, nil
-			}
-		}
+// List calls visit for each resource of a page, as [store.VisitPage] does, and returns the position of the next page.
+func (p *Provider) List(ctx context.Context, req ListRequest, visit func(*arm.Resource) error) (next string, err error) {
+	id, tv, err := p.resolve(req.Collection, req.APIVersion)
+	if err != nil {
+		return "", err
 	}
-	return out, page.Next, nil
+	q := store.Query{Scope: id.Scope(), Type: tv.Type, Name: req.Name, Limit: req.Page.Limit, After: req.Page.After, Fields: store.ShownFields}
+	empty := true
+	next, err = store.VisitPage(ctx, p.opts.Store, q, func(r core.Resource, outputs []core.Output) error {
+		if empty = false; !req.Visible(r.ID) {
+			return nil
+		}
+		wire, err := p.toWireWithOutputs(r, p.storedVersion(r, tv), outputs)
+		if err != nil {
+			return err
+		}
+		return visit(&wire)
+	})
+	if err == nil && empty { // A scope that contains a resource exists.
+		_, _, err = p.opts.Store.Get(ctx, id.Scope())
+	}
+	return next, err
 }
 
 // decode decodes a JSON object without losing numeric precision. Empty input and null yield an empty object.
 func decode(raw json.RawMessage) (map[string]any, error) {
-	object := map[string]any{}
 	if len(raw) == 0 {
-		return object, nil
+		return map[string]any{}, nil
 	}
-	if err := document.Unmarshal(raw, &object); err != nil {
-		return nil, err
-	}
-	if object == nil {
+	object, err := document.UnmarshalObject(raw)
+	if err == nil && object == nil {
 		object = map[string]any{}
 	}
-	return object, nil
+	return object, err
 }

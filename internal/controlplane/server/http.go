@@ -33,8 +33,9 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	defer func() {
 		// Turn a panic into an error response. The panic value is not logged, because it may contain secrets.
 		if v := recover(); v != nil {
-			if v == http.ErrAbortHandler {
-				panic(v)
+			if err, ok := v.(error); ok && errors.Is(err, http.ErrAbortHandler) {
+				_ = s.publicError(err, r, id) // The response has begun, so the cause can only be logged.
+				panic(http.ErrAbortHandler)
 			}
 			s.o.Log.Error("request panicked", "request", id, "method", r.Method, "path", r.URL.Path, "stack", string(debug.Stack()))
 			armhttp.WriteError(w, core.Errorf(core.CodeInternal, "internal error; see request %s in the server's log", id))

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
-	"slices"
 	"strings"
 	"sync"
 
@@ -71,16 +70,10 @@ func (s *resourceAPI) list(w http.ResponseWriter, r *armhttp.Request, collection
 	if err := armhttp.CheckPrintable("name", name); err != nil {
 		return err
 	}
-	found, next, err := s.provider.List(r.Context(), collection, r.APIVersion, name, page)
-	if err != nil {
-		return err
-	}
-	visible := auth.Viewer(r.Context())
-	found = slices.DeleteFunc(found, func(res wire.Resource) bool {
-		id, err := core.ParseID(res.ID)
-		return err != nil || !visible(id)
+	req := resource.ListRequest{Collection: collection, APIVersion: r.APIVersion, Name: name, Page: page, Visible: auth.Viewer(r.Context())}
+	return armhttp.StreamPage(w, r, func(yield func(any) error) (string, error) {
+		return s.provider.List(r.Context(), req, func(res *wire.Resource) error { return yield(res) })
 	})
-	return writePage(w, found, r.NextLink(next))
 }
 
 func (s *resourceAPI) put(w http.ResponseWriter, r *armhttp.Request) error {

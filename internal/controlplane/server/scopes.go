@@ -100,21 +100,18 @@ func listRows[T any](w http.ResponseWriter, r *armhttp.Request, rows store.Reade
 		return err
 	}
 	q.Limit, q.After = page.Limit, page.After
-	found, err := rows.List(r.Context(), q)
-	if err != nil {
-		return err
-	}
 	visible := auth.Viewer(r.Context())
-	var items []T
-	for _, res := range found.Resources {
-		if q.Type == "" && (res.ID.IsScope() || strings.EqualFold(res.ID.Type(), typeCascade) || res.ID.Type() == auth.TypeCluster) {
-			continue
-		}
-		if q.Type == store.TypePlane || visible(res.ID) { // Any role is enough to see the planes.
-			items = append(items, convert(res))
-		}
-	}
-	return writePage(w, items, r.NextLink(found.Next))
+	return armhttp.StreamPage(w, r, func(yield func(any) error) (string, error) {
+		return store.VisitPage(r.Context(), rows, q, func(res core.Resource, _ []core.Output) error {
+			if q.Type == "" && (res.ID.IsScope() || strings.EqualFold(res.ID.Type(), typeCascade) || res.ID.Type() == auth.TypeCluster) {
+				return nil
+			}
+			if q.Type != store.TypePlane && !visible(res.ID) { // Any role is enough to see the planes.
+				return nil
+			}
+			return yield(convert(res))
+		})
+	})
 }
 
 func scopeResource(r core.Resource) wire.Resource {
@@ -250,7 +247,7 @@ func (s *scopeAPI) listResources(w http.ResponseWriter, r *armhttp.Request) erro
 	if _, _, err := s.store.Get(r.Context(), scope); err != nil {
 		return err
 	}
-	q := store.Query{Scope: scope}
+	q := store.Query{Scope: scope, Fields: store.OnlyID}
 	for name, into := range map[string]*core.ID{"application": &q.Application, "environment": &q.Environment} {
 		if v := r.Query(name); v != "" {
 			if *into, err = core.ParseID(v); err != nil {
