@@ -71,7 +71,11 @@ func packShow(f *factory, group *string) *cobra.Command {
 }
 
 func findPack(ctx context.Context, res *resolver, group, name string) (resolvedResource, error) {
-	all, err := listPacks(ctx, res, group)
+	t, err := res.findType(ctx, packType)
+	if err != nil {
+		return resolvedResource{}, err
+	}
+	all, err := res.candidates(ctx, group, name, t)
 	if err != nil {
 		return resolvedResource{}, err
 	}

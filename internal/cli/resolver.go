@@ -110,11 +110,14 @@ func (res *resolver) findProvider(ctx context.Context, name string) (arm.Provide
 	return arm.Provider{}, notFound("resource provider", name, known, "radial resource-provider list")
 }
 
-// list lists the resources of some types in a group, sorted by name.
-func (res *resolver) list(ctx context.Context, group string, types ...resourceType) ([]arm.Resource, error) {
+// lister reads resources from the collection at path.
+type lister func(ctx context.Context, path, apiVersion string) ([]arm.Resource, error)
+
+// gather reads the collections of some types in a group, and sorts the resources by name.
+func gather(ctx context.Context, read lister, group string, types []resourceType) ([]arm.Resource, error) {
 	var all []arm.Resource
 	for _, t := range types {
-		list, err := res.api.List(ctx, groupScope(group).Resource(t.Name, "").String(), t.version())
+		list, err := read(ctx, groupScope(group).Resource(t.Name, "").String(), t.version())
 		if err != nil {
 			return nil, err
 		}
@@ -124,22 +127,48 @@ func (res *resolver) list(ctx context.Context, group string, types ...resourceTy
 	return all, nil
 }
 
+// list lists the resources of some types in a group, sorted by name.
+func (res *resolver) list(ctx context.Context, group string, types ...resourceType) ([]arm.Resource, error) {
+	return gather(ctx, res.api.List, group, types)
+}
+
+// candidates returns the resources of some types in a group from which [resolver.pick] selects by name or id. If none
+// matches, it returns a sample for suggestions.
+func (res *resolver) candidates(ctx context.Context, group, nameOrID string, types ...resourceType) ([]arm.Resource, error) {
+	named, err := gather(ctx, func(ctx context.Context, path, apiVersion string) ([]arm.Resource, error) {
+		return res.api.Named(ctx, path, apiVersion, nameFromID(nameOrID))
+	}, group, types)
+	if err != nil || len(named) > 0 {
+		return named, err
+	}
+	return gather(ctx, res.api.Sample, group, types)
+}
+
+// typesOfKind returns the types of applications or of environments.
+func (res *resolver) typesOfKind(ctx context.Context, kind coreKind) ([]resourceType, error) {
+	types, err := res.types(ctx)
+	return slices.DeleteFunc(slices.Clone(types), func(t resourceType) bool {
+		return t.Name != "Applications.Core/"+kind.noun+"s" && t.Name != "Radius.Core/"+kind.noun+"s"
+	}), err
+}
+
 // listKind lists the applications or the environments of a group.
 func (res *resolver) listKind(ctx context.Context, kind coreKind, group string) ([]arm.Resource, error) {
-	types, err := res.types(ctx)
+	types, err := res.typesOfKind(ctx, kind)
 	if err != nil {
 		return nil, err
 	}
-	types = slices.DeleteFunc(slices.Clone(types), func(t resourceType) bool {
-		return t.Name != "Applications.Core/"+kind.noun+"s" && t.Name != "Radius.Core/"+kind.noun+"s"
-	})
 	return res.list(ctx, group, types...)
 }
 
 // findKind finds one application or environment by name or id. It returns a usage error if the name is
 // ambiguous.
 func (res *resolver) findKind(ctx context.Context, kind coreKind, group, name string) (resolvedResource, error) {
-	all, err := res.listKind(ctx, kind, group)
+	types, err := res.typesOfKind(ctx, kind)
+	if err != nil {
+		return resolvedResource{}, err
+	}
+	all, err := res.candidates(ctx, group, name, types...)
 	if err != nil {
 		return resolvedResource{}, err
 	}
@@ -176,7 +205,7 @@ func (res *resolver) target(ctx context.Context, group string, args []string) (c
 		return core.GroupID(group).Resource(t.Name, args[1]), t, nil
 	}
 	// Without a group, the name must be unique across all groups.
-	all, err := res.api.Candidates(ctx, plane.Resource(t.Name, "").String(), t.version(), args[1])
+	all, err := res.candidates(ctx, anyGroup, args[1], t)
 	if err != nil {
 		return core.ID{}, t, err
 	}

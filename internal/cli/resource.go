@@ -11,7 +11,6 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
-	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
@@ -106,25 +105,14 @@ func listResources(ctx context.Context, res *resolver, group string, types []str
 
 // typesInUse returns the types of the resources in a group, or in all groups if group is empty.
 func typesInUse(ctx context.Context, res *resolver, group string) ([]string, error) {
-	groups := []string{group}
-	if group == "" {
-		all, err := res.groups(ctx)
-		if err != nil {
-			return nil, err
-		}
-		groups = names(all)
-	}
+	all, err := res.api.Members(ctx, groupScope(group), core.ID{}, core.ID{})
 	used := map[string]bool{}
-	for _, g := range groups {
-		list, err := res.api.List(ctx, core.GroupID(g).String()+"/resources", setup.GroupVersion)
-		if err != nil {
-			return nil, err
-		}
-		for _, r := range list {
+	for _, r := range all {
+		if groupFromID(r.ID) != "" {
 			used[r.Type] = true
 		}
 	}
-	return sortedKeys(used), nil
+	return sortedKeys(used), err
 }
 
 func resourceShow(f *factory) *cobra.Command {

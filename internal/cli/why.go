@@ -161,7 +161,7 @@ func suggestSubject(ctx context.Context, f *factory, sources cause.Sources, id c
 	}
 	var all []arm.Resource
 	if t, err := cp.names.findType(ctx, id.Type()); err == nil {
-		all, _ = cp.names.list(ctx, id.Group(), t)
+		all, _ = gather(ctx, cp.api.Sample, id.Group(), []resourceType{t})
 	}
 	return notFound(id.Type(), id.Name(), names(all), "radial resource list "+id.Type())
 }

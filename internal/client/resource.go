@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"net/http"
 	"net/url"
-	"strings"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
@@ -133,62 +132,6 @@ func (c *Client) delete(ctx context.Context, id core.ID, query url.Values, heade
 	}
 	token, err := c.resumeToken(a.Response)
 	return &WriteResult{Token: token}, err
-}
-
-// List returns the resources on all pages of a collection. The path is the collection's id, which is a resource
-// id without the name.
-func (c *Client) List(ctx context.Context, path, apiVersion string) ([]arm.Resource, error) {
-	return collect[arm.Resource](ctx, c, path, versionQuery(apiVersion), 0)
-}
-
-// Candidates returns the resources of a collection that have the given name or, if there are none, up to a
-// thousand others for suggestions. An older server returns them all.
-func (c *Client) Candidates(ctx context.Context, path, apiVersion, name string) ([]arm.Resource, error) {
-	query := versionQuery(apiVersion)
-	query.Set("name", name)
-	if named, err := collect[arm.Resource](ctx, c, path, query, 0); err != nil || len(named) > 0 {
-		return named, err
-	}
-	return collect[arm.Resource](ctx, c, path, versionQuery(apiVersion), 1000)
-}
-
-// Members lists the id, name and type of the resources in a scope. A non-zero application or environment
-// filters the list.
-func (c *Client) Members(ctx context.Context, scope, application, environment core.ID) ([]arm.Resource, error) {
-	query := versionQuery(apiVersionUCP)
-	for name, id := range map[string]core.ID{"application": application, "environment": environment} {
-		if !id.IsZero() {
-			query.Set(name, id.String())
-		}
-	}
-	return collect[arm.Resource](ctx, c, scope.String()+"/resources", query, 0)
-}
-
-// collect reads the pages of a list until it has limit items. A limit of zero reads all pages.
-func collect[T any](ctx context.Context, c *Client, path string, query url.Values, limit int) ([]T, error) {
-	var all []T
-	for {
-		a, err := c.call(ctx, http.MethodGet, path, query, nil, nil)
-		if err != nil {
-			return nil, err
-		}
-		var page arm.Page[T]
-		if err := document.Unmarshal(a.body, &page); err != nil {
-			return nil, core.Errorf(core.CodeInternal, "cannot decode the list at %s: %w; is it a Radial server?", path, err)
-		}
-		all = append(all, page.Value...)
-		if limit > 0 && len(all) >= limit {
-			return all[:limit], nil
-		}
-		if page.NextLink == "" {
-			return all, nil
-		}
-		next, err := url.Parse(page.NextLink)
-		if err != nil {
-			return nil, core.Errorf(core.CodeInternal, "the list at %s has an invalid link to its next page: %w", path, err)
-		}
-		path, query = strings.TrimPrefix(next.Path, c.base.Path), next.Query()
-	}
 }
 
 // Action calls POST {id}/{action} and decodes the response into out, which may be nil.
