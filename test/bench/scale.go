@@ -70,7 +70,7 @@ func populateStore(ctx context.Context, location string, n int) error {
 }
 
 // scale measures whether writes slow down as the store grows, by alternating between a server with a small
-// store and one with a large store.
+// store and one with a large store. It then measures reads of a large store.
 func (b *bench) scale() error {
 	var servers []*process
 	for _, n := range []int{small, large} {
@@ -101,7 +101,10 @@ func (b *bench) scale() error {
 	}
 	b.add(result{Name: fmt.Sprintf("PUT to Succeeded with %d stored resources, p50", large), Value: quantile(times[1], .5), Unit: "ms",
 		Baseline: quantile(times[0], .5), BaselineName: fmt.Sprintf("with %d", small)}.ratioAtMost(1.3))
-	return nil
+	if err := b.measureReads("SQLite", servers[1]); err != nil {
+		return err
+	}
+	return b.readsOnPostgres()
 }
 
 // listAll reads every page of the resource list and returns the number of resources.
