@@ -37,8 +37,8 @@ type node struct {
 	preview     map[string]any
 	previewMeta *extension.PreviewMetadata
 	unsupported error
-	// desired holds the properties of a Kubernetes object until a what-if previews it. before is the live object that
-	// the preview has read, if any.
+	// desired holds the properties of a Kubernetes object that are all known in advance, until it is applied or a what-if
+	// previews it. before is the live object that such a preview has read, if any.
 	desired, before map[string]any
 	// entry is the resource's journal entry. It is nil for resources that are only read.
 	entry *journalEntry
@@ -327,9 +327,6 @@ func (n *node) bindTo(
 	r := n.f.r
 	if (!preview || r.whatIf) && len(unknown) == 0 && strings.EqualFold(p.scope.Extension, providerKubernetes) {
 		unknown = []string{"/"} // This skips the dry run; only the name is needed.
-		if preview {
-			n.desired = props
-		}
 	}
 	s, err := p.target.Preview(ctx, extension.Resource{
 		Type: n.res.Type, APIVersion: n.res.APIVersion, Properties: props, Unevaluated: unknown, Owner: r.req.Owner, Existing: n.res.Existing,
@@ -406,12 +403,7 @@ func (n *node) apply(ctx context.Context, o template.ResourceOptions, releaseSlo
 			return err
 		}
 	}
-	props, err := evaluate(ctx, n.f, func(rt template.Runtime) (map[string]any, error) {
-		if err := n.checkSameID(rt); err != nil {
-			return nil, err
-		}
-		return n.f.plan.Properties(n.res, rt)
-	})
+	props, err := n.takeProperties(ctx)
 	if err != nil {
 		return err
 	}
@@ -432,6 +424,20 @@ func (n *node) apply(ctx context.Context, o template.ResourceOptions, releaseSlo
 	n.unchanged = s.Unchanged
 	n.cacheState(s.Properties, false)
 	return nil
+}
+
+// takeProperties returns the properties to apply, and evaluates them unless they were known in advance.
+func (n *node) takeProperties(ctx context.Context) (map[string]any, error) {
+	if props := n.desired; props != nil {
+		n.desired = nil
+		return props, nil
+	}
+	return evaluate(ctx, n.f, func(rt template.Runtime) (map[string]any, error) {
+		if err := n.checkSameID(rt); err != nil {
+			return nil, err
+		}
+		return n.f.plan.Properties(n.res, rt)
+	})
 }
 
 // waitHooks let a waiting target free the node's slot and report its reasons as events.

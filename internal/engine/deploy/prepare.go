@@ -226,6 +226,9 @@ func (n *node) bindEarly(ctx context.Context) error {
 	}
 	if len(unknown) == 0 {
 		registerSecretData(ctx, n.res.Type, props)
+		if strings.EqualFold(p.scope.Extension, providerKubernetes) {
+			n.desired = props
+		}
 	}
 	return n.bindTo(ctx, p, id, props, unknown, n.f.r.needsPreview())
 }
