@@ -259,7 +259,8 @@ func TestWhatIfAgreesWithFullDryRuns(t *testing.T) {
 				drifts = append(drifts, func() { f.send(api.Patch(kind), k, name, body) })
 			}
 			group, kind, _ := strings.Cut(k.typ, "/")
-			whole := fmt.Sprintf(`{"apiVersion":%q,"kind":%q,"metadata":{"name":%q},%s}`, strings.TrimPrefix(group+"/v1", "core/"), kind, name, k.body)
+			whole := fmt.Sprintf(`{"apiVersion":%q,"kind":%q,"metadata":{"name":%q},%s}`,
+				strings.TrimPrefix(group+"/v1", "core/"), kind, name, k.body)
 			deployed[name] = k.declare(name, k.body, "")
 			wanted[name] = deployed[name]
 			if n < len(objectKinds) {
@@ -289,7 +290,8 @@ func TestWhatIfAgreesWithFullDryRuns(t *testing.T) {
 			case 1:
 				delete(wanted, name)
 				deletions = append(deletions, fmt.Sprintf(
-					`{"import":"k","id":"/planes/Kubernetes/import.namespace/%s/type/%s%%2F%s/properties.metadata.name/%s"}`, f.namespace, group, kind, name))
+					`{"import":"k","id":"/planes/Kubernetes/import.namespace/%s/type/%s%%2F%s/properties.metadata.name/%s"}`,
+					f.namespace, group, kind, name))
 			case 2:
 				wanted[name] = k.declare(name, strings.Replace(k.body, edit[0], edit[1], 1), `"@options":{"onlyIfNotExists":[]},`)
 			case 3, 4, 5, 6:
