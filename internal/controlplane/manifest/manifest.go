@@ -18,6 +18,7 @@ import (
 	"sync/atomic"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/core/schema"
 )
@@ -311,7 +312,7 @@ func (p *parser) version(path string, v any) *APIVersion {
 		return a
 	}
 	if own != nil {
-		raw, err := json.Marshal(own)
+		raw, err := document.Marshal(own)
 		if err != nil {
 			p.errorf(path, "cannot be encoded as JSON")
 			return a
