@@ -321,13 +321,11 @@ func TestUnsupportedBucketSettingsAreRefused(t *testing.T) {
 		})
 	}
 	t.Run("store without versioning", func(t *testing.T) {
-		plain, err := startStore(t.TempDir(), false)
-		requireStore(t, err)
-		t.Cleanup(plain.stop)
+		plain := dedicatedStore(t, false)
 		r := newRequest("limits")
 		ask := bucketParams(t, r)
 		ask.Versioning = true
-		_, _, err = plain.cloud(t, nil).EnsureBucket(t.Context(), r, ask)
+		_, _, err := plain.cloud(t, nil).EnsureBucket(t.Context(), r, ask)
 		wantPhase(t, err, v1alpha1.PhaseFailed, "versioning", "does not support versioning")
 		ask.Versioning = false
 		must[v1alpha1.BucketAnswer, provider.Thing](t)(plain.cloud(t, nil).EnsureBucket(t.Context(), r, ask))

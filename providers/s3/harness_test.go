@@ -56,8 +56,8 @@ type harness struct {
 func newHarness(t *testing.T, name string, kill int) *harness {
 	t.Helper()
 	s := &harness{
-		CrashInjector: ankkatest.NewCrashInjector(), t: t, store: sharedStore(t), world: ankkatest.Installed(t), name: name, kill: kill,
-		revokedAt: map[string]time.Time{}, grace: 2 * time.Second,
+		CrashInjector: ankkatest.NewCrashInjector(), t: t, world: ankkatest.Installed(t), store: dedicatedStore(t, true), name: name,
+		kill: kill, revokedAt: map[string]time.Time{}, grace: 2 * time.Second,
 	}
 	s.s3, s.iam = s.startProxy(s.store.s3URL), s.startProxy(s.store.iamURL)
 	s.config = s.world.StartProxy(t, ankkatest.Provider, s.apiHook)

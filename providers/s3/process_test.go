@@ -25,10 +25,9 @@ import (
 var unimplemented = []string{v1alpha1.KindSecretAccess, v1alpha1.KindSecretSync, v1alpha1.KindWrappingKey}
 
 // The conformance suite runs against a real provider process, object store and API server, with the shipped
-// RBAC permissions.
+// RBAC permissions. The test is not parallel, because its scenarios already run concurrently.
 func TestConformance(t *testing.T) {
 	clustertest.Long(t)
-	t.Parallel()
 	s := newHarness(t, Name, -1)
 	// Bypass the proxy and connect to the store over TLS.
 	s.start("--recheck", "2s", "--endpoint", s.store.s3URL, "--iam-endpoint", s.store.iamURL, "--ca-file", s.store.ca)

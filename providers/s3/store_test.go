@@ -31,6 +31,7 @@ import (
 	"k8s.io/klog/v2"
 	ctrl "sigs.k8s.io/controller-runtime"
 
+	"github.com/radial-project/radial/internal/platform/process"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/providers/s3/installation"
 )
@@ -70,7 +71,7 @@ type store struct {
 	s3URL, iamURL  string
 	ca             string
 	root           aws.Credentials
-	processes      []*exec.Cmd
+	processes      []*process.Child
 	transport      http.RoundTripper
 	key            string // key is the path of the provider's credentials file.
 	providerSecret string
@@ -119,16 +120,16 @@ func startStore(dir string, versioning bool) (*store, error) {
 	for i, args := range [][]string{iamArgs, s3Args} {
 		cmd := exec.Command(program, args...)
 		cmd.Env = append(os.Environ(), "ROOT_ACCESS_KEY="+s.root.AccessKeyID, "ROOT_SECRET_KEY="+s.root.SecretAccessKey)
-		cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 		log, err := os.Create(filepath.Join(dir, fmt.Sprintf("log%d", i)))
 		if err != nil {
 			return nil, err
 		}
 		cmd.Stdout, cmd.Stderr = log, log
-		if err := cmd.Start(); err != nil {
+		child, err := process.Start(cmd, syscall.SIGKILL)
+		if err != nil {
 			return nil, err
 		}
-		s.processes = append(s.processes, cmd)
+		s.processes = append(s.processes, child)
 		if err := s.waitHealthy([]string{s.iamURL, s.s3URL}[i], log.Name()); err != nil {
 			s.stop()
 			return nil, err
@@ -152,12 +153,11 @@ func binDir() string {
 }
 
 func freePort() string {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	port, err := process.FreePort()
 	if err != nil {
 		panic(err)
 	}
-	defer l.Close()
-	return l.Addr().String()
+	return fmt.Sprint("127.0.0.1:", port)
 }
 
 // waitHealthy polls the health endpoint, because the server has no other readiness signal.
@@ -185,8 +185,7 @@ func (s *store) stop() {
 		return
 	}
 	for _, p := range s.processes {
-		_ = p.Process.Kill()
-		_ = p.Wait()
+		p.Kill()
 	}
 	_ = os.RemoveAll(s.sockets)
 	_ = os.RemoveAll(s.dir)
@@ -285,6 +284,16 @@ func sharedStore(t *testing.T) *store {
 	})
 	s := storeInstance
 	requireStore(t, storeErr)
+	return s
+}
+
+// dedicatedStore starts a store for one test. The store reads all of its users for every request, so tests that
+// create many users slow each other down if they share one.
+func dedicatedStore(t *testing.T, versioning bool) *store {
+	t.Helper()
+	s, err := startStore(t.TempDir(), versioning)
+	requireStore(t, err)
+	t.Cleanup(s.stop)
 	return s
 }
 

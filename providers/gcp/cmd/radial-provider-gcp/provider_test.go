@@ -27,10 +27,9 @@ func shortDelays() fakegoogle.Options {
 }
 
 // The conformance suite runs against a real provider process, which uses a token with the shipped RBAC
-// permissions as it would in a user's cluster.
+// permissions as it would in a user's cluster. The test is not parallel, because its scenarios already run concurrently.
 func TestConformance(t *testing.T) {
 	clustertest.Long(t)
-	t.Parallel()
 	s := newHarness(t, "gcp", shortDelays())
 	s.start()
 	w := &conformance.World{Client: s.world.Admin, NamePrefix: "acme", Limit: 120 * time.Second, Keep: true,
