@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"maps"
 	"net/http"
 	"slices"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/core"
 )
 
@@ -23,7 +25,7 @@ func (s *registrationAPI) openAPIIndex(w http.ResponseWriter, r *armhttp.Request
 	if !isAggregator(r) {
 		return s.openAPIDocument(w, r)
 	}
-	_, sum, err := s.openAPI()
+	sum, err := s.openAPIHash()
 	if err != nil {
 		return err
 	}
@@ -54,9 +56,25 @@ func (s *registrationAPI) openAPIDocument(w http.ResponseWriter, r *armhttp.Requ
 	return armhttp.WriteJSON(w, http.StatusOK, doc)
 }
 
+// describedTypes is the hash of the OpenAPI document of some manifests.
+type describedTypes struct {
+	manifests []*manifest.Manifest
+	hash      string
+}
+
+// openAPIHash returns the hash of the OpenAPI document. The Kubernetes API server asks for it every minute, so the
+// document is built again only if the types have changed.
+func (s *registrationAPI) openAPIHash() (string, error) {
+	if last := s.described.Load(); last != nil && slices.Equal(last.manifests, s.types.Manifests()) {
+		return last.hash, nil
+	}
+	_, sum, err := s.openAPI()
+	return sum, err
+}
+
 // openAPI returns the OpenAPI 3 document for all registered types and its hash.
 func (s *registrationAPI) openAPI() (json.RawMessage, string, error) {
-	schemas := map[string]any{
+	paths, schemas := map[string]any{}, map[string]any{
 		"Error": objectSchema(map[string]any{"error": objectSchema(map[string]any{
 			"code": stringSchema(), "message": stringSchema(), "target": stringSchema(),
 			"details": map[string]any{"type": "array", "items": map[string]any{"type": "object"}},
@@ -65,33 +83,13 @@ func (s *registrationAPI) openAPI() (json.RawMessage, string, error) {
 			},
 		})}),
 	}
-	paths := map[string]any{}
-	for _, m := range s.types.Manifests() {
-		for _, name := range slices.Sorted(maps.Keys(m.Types)) {
-			t := m.Types[name]
-			var bodies []any
-			versions := slices.Sorted(maps.Keys(t.APIVersions))
-			for _, v := range versions {
-				component := m.Namespace + "." + name + "." + v
-				at := "#/components/schemas/" + component
-				properties := component + ".properties"
-				schemas[properties] = t.APIVersions[v].OpenAPI(at + ".properties")
-				schemas[component] = map[string]any{
-					"type": "object", "description": t.Description, "required": []string{"properties"},
-					"x-radial-type": m.Namespace + "/" + name, "x-radial-api-version": v,
-					"properties": map[string]any{
-						"id": readOnlyString(), "name": readOnlyString(), "type": readOnlyString(), "location": stringSchema(),
-						"tags":       map[string]any{"type": "object", "additionalProperties": stringSchema()},
-						"systemData": map[string]any{"type": "object", "readOnly": true},
-						"properties": map[string]any{"$ref": at + ".properties"},
-					},
-				}
-				bodies = append(bodies, map[string]any{"$ref": at})
+	manifests := s.types.Manifests()
+	for _, m := range manifests {
+		for name := range m.Types {
+			ownPaths, ownSchemas := describeType(m, name)
+			if err := errors.Join(addEncoded(paths, ownPaths), addEncoded(schemas, ownSchemas)); err != nil {
+				return nil, "", err
 			}
-			if len(bodies) == 0 {
-				continue
-			}
-			addPaths(paths, m.Namespace+"/"+name, versions, oneOf(bodies), t.Description)
 		}
 	}
 	doc, err := json.Marshal(map[string]any{
@@ -104,7 +102,49 @@ func (s *registrationAPI) openAPI() (json.RawMessage, string, error) {
 		return nil, "", err
 	}
 	sum := sha256.Sum256(doc)
-	return doc, strings.ToUpper(hex.EncodeToString(sum[:16])), nil
+	hash := strings.ToUpper(hex.EncodeToString(sum[:16]))
+	s.described.Store(&describedTypes{manifests, hash})
+	return doc, hash, nil
+}
+
+// addEncoded adds entries to a map as JSON, which takes a fraction of their memory.
+func addEncoded(to, entries map[string]any) error {
+	for key, v := range entries {
+		raw, err := json.Marshal(v)
+		if err != nil {
+			return err
+		}
+		to[key] = json.RawMessage(raw)
+	}
+	return nil
+}
+
+// describeType returns the paths and the schemas that a type adds to the OpenAPI document.
+func describeType(m *manifest.Manifest, name string) (paths, schemas map[string]any) {
+	paths, schemas = map[string]any{}, map[string]any{}
+	t := m.Types[name]
+	var bodies []any
+	versions := slices.Sorted(maps.Keys(t.APIVersions))
+	for _, v := range versions {
+		component := m.Namespace + "." + name + "." + v
+		at := "#/components/schemas/" + component
+		schemas[component+".properties"] = t.APIVersions[v].OpenAPI(at + ".properties")
+		schemas[component] = map[string]any{
+			"type": "object", "description": t.Description, "required": []string{"properties"},
+			"x-radial-type": m.Namespace + "/" + name, "x-radial-api-version": v,
+			"properties": map[string]any{
+				"id": readOnlyString(), "name": readOnlyString(), "type": readOnlyString(), "location": stringSchema(),
+				"tags":       map[string]any{"type": "object", "additionalProperties": stringSchema()},
+				"systemData": map[string]any{"type": "object", "readOnly": true},
+				"properties": map[string]any{"$ref": at + ".properties"},
+			},
+		}
+		bodies = append(bodies, map[string]any{"$ref": at})
+	}
+	if len(bodies) > 0 {
+		addPaths(paths, m.Namespace+"/"+name, versions, oneOf(bodies), t.Description)
+	}
+	return paths, schemas
 }
 
 func oneOf(schemas []any) any {

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	wire "github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
@@ -20,6 +21,8 @@ type registrationAPI struct {
 	types    *manifest.Registry
 	catalog  *catalog
 	cascader *cascader
+	// described belongs to the OpenAPI document that was built last.
+	described atomic.Pointer[describedTypes]
 }
 
 func registeredResource(kind, id, name string, properties map[string]any) wire.Resource {

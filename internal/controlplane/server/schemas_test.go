@@ -103,3 +103,17 @@ func TestManifestMayExceedTheLimitsOfOtherDocuments(t *testing.T) {
 	a := start(t, Options{})
 	a.want(a.registerSchema(`{"example":[`+strings.Repeat(`"abc",`, 250_000)+`0]}`), 200)
 }
+
+func TestOpenAPIIndexFollowsTheTypes(t *testing.T) {
+	t.Parallel()
+	a := start(t, Options{})
+	index := func() string {
+		return a.want(a.send("GET", "/openapi/v3", nil, "X-Remote-User", "system:aggregator"), 200).raw
+	}
+	a.want(a.registerSchema(`{}`), 200)
+	first, second := index(), index()
+	a.want(a.registerSchema(`{"properties":{"added":{"type":"string"}}}`), 200)
+	if third := index(); second != first || third == first {
+		t.Errorf("got %s, %s and %s; want a new hash only after the change", first, second, third)
+	}
+}

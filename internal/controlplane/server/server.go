@@ -172,7 +172,7 @@ func New(ctx context.Context, o Options) (*Server, error) {
 		scopes.routes,
 		s.clusterRoutes,
 		s.explanationRoutes,
-		(&registrationAPI{o.Types, types, cascades}).routes,
+		(&registrationAPI{types: o.Types, catalog: types, cascader: cascades}).routes,
 		(&adminAPI{o.Store, rotator}).routes,
 		(&operationAPI{d}).routes,
 		s.projects.Routes,
