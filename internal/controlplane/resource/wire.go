@@ -60,10 +60,8 @@ func (p *Provider) toWireWithOutputs(r core.Resource, tv *manifest.TypeVersion, 
 	props[propProvisioningState] = string(cmp.Or(r.State, core.StateSucceeded))
 
 	out := arm.Resource{ID: r.ID.String(), Name: r.ID.Name(), Type: r.ID.Type(), Location: r.Location, Tags: r.Tags, Properties: props}
-	if r.SystemData != (core.SystemData{}) {
-		if out.SystemData, err = json.Marshal(r.SystemData); err != nil {
-			return out, err
-		}
+	if out.SystemData, err = encodeSystemData(r.SystemData); err != nil {
+		return out, err
 	}
 	if !r.Owner.IsZero() {
 		owner := arm.Owner(r.Owner)

@@ -1,9 +1,10 @@
 package document
 
 import (
+	"encoding/binary"
 	"encoding/json"
 	"iter"
-	"strings"
+	"math/bits"
 	"unicode/utf8"
 )
 
@@ -99,16 +100,37 @@ func (r *Reader) Items(read func()) {
 func (r *Reader) Text() string {
 	first := r.s.next()
 	start := r.s.pos
+	if first == '"' {
+		end := start + 1 + plainPrefix(r.s.text[start+1:])
+		if end < len(r.source) && r.source[end] == '"' {
+			r.s.pos = end + 1
+			return r.source[start+1 : end]
+		}
+	}
 	if first != '"' || r.s.quoted() != nil {
 		r.GiveUp()
 		return ""
 	}
-	if text := r.source[start+1 : r.s.pos-1]; strings.IndexByte(text, '\\') < 0 && utf8.ValidString(text) {
-		return text
-	}
 	var text string
 	_ = json.Unmarshal(r.s.text[start:r.s.pos], &text) // The string is valid.
 	return text
+}
+
+// plainPrefix returns the number of bytes before the first quote, backslash, control character or byte outside ASCII.
+func plainPrefix(text []byte) int {
+	const ones = 0x0101010101010101
+	n := 0
+	for ; n+8 <= len(text); n += 8 {
+		// Each term sets the highest bit of the first byte of its kind, and of no earlier byte that is plain.
+		x := binary.LittleEndian.Uint64(text[n:])
+		if found := (x | (x - ones*' ') | ((x ^ ones*'"') - ones) | ((x ^ ones*'\\') - ones)) & (ones * 0x80); found != 0 {
+			return n + bits.TrailingZeros64(found)/8
+		}
+	}
+	for n < len(text) && text[n] >= ' ' && text[n] < utf8.RuneSelf && text[n] != '"' && text[n] != '\\' {
+		n++
+	}
+	return n
 }
 
 // Object consumes an object.

@@ -30,3 +30,20 @@ func TestReaderDoesNotGiveUpOnOrdinaryJSON(t *testing.T) {
 		t.Error("the reader gave up")
 	}
 }
+
+func TestPlainPrefixEndsAtEveryOtherByte(t *testing.T) {
+	t.Parallel()
+	for c := range 256 {
+		for at := range 19 {
+			text := []byte(" !#[]~\x7f !#[]~\x7f !#[]")
+			text[at] = byte(c)
+			want := len(text)
+			if c < ' ' || c > 0x7f || c == '"' || c == '\\' {
+				want = at
+			}
+			if got := plainPrefix(text); got != want {
+				t.Fatalf("plainPrefix(%q) = %d, want %d", text, got, want)
+			}
+		}
+	}
+}
