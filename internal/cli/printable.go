@@ -5,11 +5,15 @@ import (
 	"io"
 	"strings"
 	"unicode"
+	"unicode/utf8"
 )
 
 // printable escapes the control characters that a terminal would act on, except
 // for tabs and line ends. Names and messages come from other people's templates.
 func printable(text string) string {
+	if utf8.ValidString(text) && !strings.ContainsFunc(text, unicode.IsControl) {
+		return text
+	}
 	var b strings.Builder
 	for i, r := range text {
 		if unicode.IsControl(r) && r != '\n' && r != '\t' && !strings.HasPrefix(text[i:], "\r\n") {
