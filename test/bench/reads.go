@@ -145,7 +145,7 @@ func (b *bench) measureMemoryUnderLoad(store string, p *process) error {
 	g.Go(func() error {
 		defer listed.Store(true)
 		return parallel(listers, listers, func(int) error {
-			n, err := p.countNotes(ctx)
+			n, err := p.listAll(ctx)
 			if err == nil && n < large {
 				err = fmt.Errorf("the list has %d resources, want at least %d", n, large)
 			}
@@ -167,8 +167,8 @@ func (b *bench) measureMemoryUnderLoad(store string, p *process) error {
 	return err
 }
 
-// countNotes reads every page of the list and keeps none of the resources.
-func (p *process) countNotes(ctx context.Context) (int, error) {
+// listAll reads every page of the resource list and returns the number of resources.
+func (p *process) listAll(ctx context.Context) (int, error) {
 	all, err := client.Collect[struct{}](ctx, client.New(p.Base, client.Options{}), plane.Group+"/providers/"+benchType, benchVersion)
 	return len(all), err
 }

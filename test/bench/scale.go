@@ -5,9 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"net/http"
 	"path/filepath"
-	"strings"
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
@@ -105,25 +103,4 @@ func (b *bench) scale() error {
 		return err
 	}
 	return b.readsOnPostgres()
-}
-
-// listAll reads every page of the resource list and returns the number of resources.
-func (p *process) listAll(ctx context.Context) (int, error) {
-	n := 0
-	for link := plane.Group + "/providers/" + benchType + "?api-version=" + benchVersion; link != ""; {
-		r, err := p.Send(ctx, http.MethodGet, link, "")
-		if err != nil {
-			return n, err
-		}
-		var page struct {
-			Value    []struct{} `json:"value"`
-			NextLink string     `json:"nextLink"`
-		}
-		if err := json.Unmarshal([]byte(r.Raw), &page); err != nil {
-			return n, err
-		}
-		n += len(page.Value)
-		link = strings.TrimPrefix(page.NextLink, p.Base)
-	}
-	return n, nil
 }
