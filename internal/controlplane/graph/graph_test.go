@@ -31,7 +31,7 @@ func storeGraph(nodes []store.Node, edges []core.Edge, outputs map[string][]core
 	positions := map[string]int32{}
 	for _, n := range nodes {
 		key := strings.ToLower(n.ID)
-		pos, _ := d.AddNode(key, n.ID, string(n.State), n.Properties)
+		pos, _ := d.AddNode(n)
 		positions[key] = pos
 		for _, o := range outputs[key] {
 			d.AddOutput(pos, o.String())

@@ -2,7 +2,7 @@ package rules
 
 import (
 	"cmp"
-	"encoding/json"
+	"hash/maphash"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -12,14 +12,17 @@ import (
 )
 
 // GraphBuilder builds a [store.Graph] from rows. A node must be added before its edges and outputs. The builder
-// uses little memory per node, because graphs can be very large.
+// uses little memory per node, because graphs can be very large. In particular, it stores no keys.
 type GraphBuilder struct {
-	g          store.Graph
-	keys       []string         // keys holds the key of each node.
-	indexByKey map[string]int32 // indexByKey is filled lazily by indexOf.
-	interned   map[string]string
-	keyBuffer  []byte // keyBuffer is reused so that lookups do not allocate.
+	g store.Graph
+	// index maps the hash of a key to its node. If a hash is taken, the next free number replaces it. indexOf fills
+	// the map lazily.
+	index     map[uint64]int32
+	interned  map[string]string
+	keyBuffer []byte // keyBuffer is reused so that lookups do not allocate.
 }
+
+var keySeed = maphash.MakeSeed()
 
 // NewGraphBuilder returns an empty builder.
 func NewGraphBuilder() *GraphBuilder { return &GraphBuilder{interned: map[string]string{}} }
@@ -35,27 +38,36 @@ func (gb *GraphBuilder) intern(s string) string {
 }
 
 // Len returns the number of nodes.
-func (gb *GraphBuilder) Len() int { return len(gb.keys) }
+func (gb *GraphBuilder) Len() int { return len(gb.g.Nodes) }
 
 // AddNode adds a resource unless it is present, and returns its index. It detects only duplicates of nodes that
 // were added before the most recent edge, so nodes that are added consecutively must be distinct.
-func (gb *GraphBuilder) AddNode(key, id, state string, properties json.RawMessage) (index int32, added bool) {
-	if found, ok := gb.indexByKey[key]; ok {
-		return found, false
+func (gb *GraphBuilder) AddNode(n store.Node) (index int32, added bool) {
+	if len(gb.index) > 0 {
+		if found, _ := gb.find(n.ID); found >= 0 {
+			return found, false
+		}
 	}
-	index = int32(len(gb.keys))
-	gb.keys = append(gb.keys, key)
-	gb.g.Nodes = append(gb.g.Nodes, store.Node{ID: id, State: core.State(gb.intern(state)), Properties: properties})
-	return index, true
+	n.State = core.State(gb.intern(string(n.State)))
+	gb.g.Nodes = append(gb.g.Nodes, n)
+	return int32(gb.Len() - 1), true
 }
 
 // AddEdge adds an outgoing edge to the node with the index from.
 func (gb *GraphBuilder) AddEdge(from int32, toID, kind, name string) {
-	e := store.GraphEdge{From: from, To: gb.indexOf(toID), Kind: core.EdgeKind(gb.intern(kind)), Name: gb.intern(name)}
-	if e.To < 0 {
-		e.ToID = toID
+	if gb.g.Edges == nil {
+		gb.g.Edges = make([]store.GraphEdge, 0, gb.Len())
 	}
+	e := store.GraphEdge{From: from, ToID: toID, Kind: core.EdgeKind(gb.intern(kind)), Name: gb.intern(name)}
+	gb.resolve(&e)
 	gb.g.Edges = append(gb.g.Edges, e)
+}
+
+// resolve sets the target of an edge from its ToID, and drops that if the target has the same text.
+func (gb *GraphBuilder) resolve(e *store.GraphEdge) {
+	if e.To = gb.indexOf(e.ToID); e.To >= 0 && gb.g.Nodes[e.To].ID == e.ToID {
+		e.ToID = ""
+	}
 }
 
 // AddOutput appends an output to a node. Outputs must be added in their planned order.
@@ -66,28 +78,67 @@ func (gb *GraphBuilder) AddOutput(node int32, id string) {
 
 // indexOf returns the index of the node with the given id, or -1.
 func (gb *GraphBuilder) indexOf(id string) int32 {
-	if gb.indexByKey == nil {
-		gb.indexByKey = make(map[string]int32, len(gb.keys)) // Preallocating halves the time.
+	if gb.index == nil {
+		gb.index = make(map[uint64]int32, gb.Len()) // Preallocating halves the time.
 	}
-	for i := len(gb.indexByKey); i < len(gb.keys); i++ {
-		gb.indexByKey[gb.keys[i]] = int32(i)
+	for i := len(gb.index); i < gb.Len(); i++ {
+		_, free := gb.find(gb.g.Nodes[i].ID)
+		gb.index[free] = int32(i)
 	}
-	gb.keyBuffer = gb.keyBuffer[:0]
-	for i := range len(id) {
-		c := id[i]
+	found, _ := gb.find(id)
+	return found
+}
+
+// find returns the node that the index has for an id, or -1, and the number under which it belongs.
+func (gb *GraphBuilder) find(id string) (node int32, number uint64) {
+	for number = gb.hash(id); ; number++ {
+		node, taken := gb.index[number]
+		if !taken {
+			return -1, number
+		}
+		if compareKeys(gb.g.Nodes[node].ID, id) == 0 {
+			return node, number
+		}
+	}
+}
+
+// hash returns the hash of an id's key.
+func (gb *GraphBuilder) hash(id string) uint64 {
+	key := append(gb.keyBuffer[:0], id...)
+	gb.keyBuffer = key
+	for i, c := range key {
 		if c >= utf8.RuneSelf {
-			gb.keyBuffer = append(gb.keyBuffer[:0], strings.ToLower(id)...)
-			break
+			return maphash.String(keySeed, strings.ToLower(id))
 		}
-		if 'A' <= c && c <= 'Z' {
-			c += 'a' - 'A'
+		key[i] = lower(c)
+	}
+	return maphash.Bytes(keySeed, key)
+}
+
+func lower(c byte) byte {
+	if 'A' <= c && c <= 'Z' {
+		return c + 'a' - 'A'
+	}
+	return c
+}
+
+// compareKeys compares the keys of two ids. It allocates only if they differ in characters that are not ASCII.
+func compareKeys(a, b string) int {
+	const chunk = 8 // Ids have long common prefixes.
+	i, n := 0, min(len(a), len(b))
+	for i+chunk <= n && a[i:i+chunk] == b[i:i+chunk] {
+		i += chunk
+	}
+	for ; i < n; i++ {
+		switch x, y := lower(a[i]), lower(b[i]); {
+		case x == y:
+		case x >= utf8.RuneSelf || y >= utf8.RuneSelf:
+			return strings.Compare(strings.ToLower(a), strings.ToLower(b))
+		default:
+			return cmp.Compare(x, y)
 		}
-		gb.keyBuffer = append(gb.keyBuffer, c)
 	}
-	if found, ok := gb.indexByKey[string(gb.keyBuffer)]; ok {
-		return found
-	}
-	return -1
+	return cmp.Compare(len(a), len(b))
 }
 
 // MissingTargets returns the sorted keys of the edge targets that are not nodes yet.
@@ -106,25 +157,24 @@ func (gb *GraphBuilder) MissingTargets() []string {
 func (gb *GraphBuilder) Graph() store.Graph {
 	for i := range gb.g.Edges {
 		if e := &gb.g.Edges[i]; e.To < 0 {
-			if found := gb.indexOf(e.ToID); found >= 0 {
-				e.To, e.ToID = found, ""
-			}
+			gb.resolve(e)
 		}
 	}
-	if !slices.IsSorted(gb.keys) {
+	gb.index = nil
+	if !slices.IsSortedFunc(gb.g.Nodes, func(a, b store.Node) int { return compareKeys(a.ID, b.ID) }) {
 		gb.sortNodes()
 	}
-	targetKey := func(e store.GraphEdge) string {
+	target := func(e store.GraphEdge) string {
 		if e.To >= 0 {
-			return gb.keys[e.To]
+			return gb.g.Nodes[e.To].ID
 		}
-		return strings.ToLower(e.ToID)
+		return e.ToID
 	}
 	compareEdges := func(a, b store.GraphEdge) int {
 		if a.From != b.From {
 			return cmp.Compare(a.From, b.From)
 		}
-		return cmp.Or(cmp.Compare(targetKey(a), targetKey(b)), cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Name, b.Name))
+		return cmp.Or(compareKeys(target(a), target(b)), cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Name, b.Name))
 	}
 	if !slices.IsSortedFunc(gb.g.Edges, compareEdges) {
 		slices.SortFunc(gb.g.Edges, compareEdges)
@@ -135,23 +185,29 @@ func (gb *GraphBuilder) Graph() store.Graph {
 	return gb.g
 }
 
-// sortNodes sorts the nodes by key and updates the indexes in the edges.
+// sortNodes sorts the nodes by key, in place, and updates the indexes in the edges.
 func (gb *GraphBuilder) sortNodes() {
-	order := make([]int32, len(gb.keys)) // order maps new indexes to old ones.
+	nodes := gb.g.Nodes
+	order := make([]int32, len(nodes)) // order maps new indexes to old ones, and index old ones to new ones.
 	for i := range order {
 		order[i] = int32(i)
 	}
-	slices.SortFunc(order, func(a, b int32) int { return cmp.Compare(gb.keys[a], gb.keys[b]) })
-	nodes, keys, index := make([]store.Node, len(order)), make([]string, len(order)), make([]int32, len(order))
+	slices.SortFunc(order, func(a, b int32) int { return compareKeys(nodes[a].ID, nodes[b].ID) })
+	index := make([]int32, len(order))
 	for i, old := range order {
-		nodes[i], keys[i], index[old] = gb.g.Nodes[old], gb.keys[old], int32(i)
+		index[old] = int32(i)
 	}
-	gb.g.Nodes, gb.keys = nodes, keys
 	for i := range gb.g.Edges {
 		e := &gb.g.Edges[i]
 		e.From = index[e.From]
 		if e.To >= 0 {
 			e.To = index[e.To]
+		}
+	}
+	for i := range int32(len(nodes)) {
+		for to := index[i]; to != i; to = index[i] { // Each swap moves one node to its place.
+			nodes[i], nodes[to] = nodes[to], nodes[i]
+			index[i], index[to] = index[to], to
 		}
 	}
 }

@@ -1,14 +1,12 @@
 package sqlite
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"database/sql"
 	"encoding/json"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
@@ -26,8 +24,11 @@ const (
 	joinOutputs   = ` CROSS JOIN outputs u ON u.resource_key = r.key`
 )
 
-// subgraph holds the queries for a set of resources. The nodes query reads the resources, and details builds a
-// query that joins them to their edges or outputs.
+// notScope is the condition that excludes groups and planes, which are not members of a graph.
+var notScope = `+r.type NOT IN ('` + strings.ToLower(store.TypeGroup) + `', '` + strings.ToLower(store.TypePlane) + `')`
+
+// subgraph holds the queries for a set of resources. The nodes query reads the resources and whether each is outside
+// the root, and details builds a query that joins them to their edges or outputs.
 type subgraph struct {
 	nodes   string
 	details func(columns, join string) string
@@ -36,7 +37,7 @@ type subgraph struct {
 var (
 	// memberSubgraph selects the members of an application or an environment.
 	memberSubgraph = subgraph{
-		nodes: `SELECT ` + graphResource + ` FROM resources r WHERE r.row IN (
+		nodes: `SELECT ` + graphResource + `, 0 FROM resources r WHERE r.row IN (
 			SELECT row FROM resources WHERE application_key = ?1 UNION ALL SELECT row FROM resources WHERE environment_key = ?1)`,
 		details: func(columns, join string) string {
 			return `SELECT ` + columns + ` FROM resources r` + join + ` WHERE r.application_key = ?1
@@ -46,16 +47,26 @@ var (
 	// scopeSubgraph selects the resources in a scope. Scopes are not nodes and have no edges or outputs.
 	scopeSubgraph = subgraph{
 		nodes: `SELECT ` + graphResource +
-			` FROM resources r WHERE r.row IN (SELECT row FROM resources WHERE key > ?1 AND key < ?2) AND +r.type NOT IN ('` +
-			strings.ToLower(store.TypeGroup) + `', '` + strings.ToLower(store.TypePlane) + `')`,
+			`, 0 FROM resources r WHERE r.row IN (SELECT row FROM resources WHERE key > ?1 AND key < ?2) AND ` + notScope,
 		details: func(columns, join string) string {
 			return `SELECT ` + columns + ` FROM resources r` + join + ` WHERE r.key > ?1 AND r.key < ?2`
 		},
 	}
 	// reachableSubgraph selects the resources reachable from a JSON array of keys. Each key is visited once, so
 	// cycles terminate.
-	reachableSubgraph = subgraph{nodes: selectReachable(graphResource, ``), details: selectReachable}
+	reachableSubgraph = subgraph{nodes: selectReachable(graphResource+`, 1`, ``), details: selectReachable}
+	// listedSubgraph selects the resources in a JSON array of distinct keys. The further arguments are the key of the
+	// root and its [rules.MemberRange].
+	listedSubgraph = subgraph{
+		nodes: selectListed(graphResource+
+			`, (r.application_key = ?2 OR r.environment_key = ?2 OR r.key > ?3 AND r.key < ?4 AND `+notScope+`) IS NOT TRUE`, ``),
+		details: selectListed,
+	}
 )
+
+func selectListed(columns, join string) string {
+	return `SELECT ` + columns + ` FROM json_each(?1) listed CROSS JOIN resources r ON r.key = listed.value` + join
+}
 
 func selectReachable(columns, join string) string {
 	return `WITH RECURSIVE reached (key) AS (SELECT value FROM json_each(?1)
@@ -63,9 +74,9 @@ func selectReachable(columns, join string) string {
 		SELECT ` + columns + ` FROM reached CROSS JOIN resources r ON r.key = reached.key` + join
 }
 
-// maxParallelNodes is the size of the largest graph that is read on two connections in parallel. For larger
-// graphs, parallel reads would use most of a small server's memory.
-const maxParallelNodes = 20_000
+// The edges and outputs of a graph are read in chunks of detailsPerChunk rows. While the nodes are being read, at most
+// maxWaitingChunks wait for them, which limits the memory that a very large graph takes.
+const detailsPerChunk, maxWaitingChunks = 256, 80
 
 // Graph implements [store.Reader]. Regardless of the graph's size, it runs three statements on one snapshot for
 // the members of root, and three more if edges lead to other resources.
@@ -88,6 +99,21 @@ func (s *Store) Graph(ctx context.Context, root core.ID) (store.Graph, error) {
 		if err := s.readSubgraph(ctx, snapshot, gb, reachableSubgraph, []any{jsonList(keys)}); err != nil {
 			return store.Graph{}, err
 		}
+	}
+	return gb.Graph(), nil
+}
+
+// GraphOf implements [store.Reader]. It runs three statements on one snapshot.
+func (s *Store) GraphOf(ctx context.Context, root core.ID, keys []string) (store.Graph, error) {
+	tx, err := s.reads.BeginTx(ctx, nil)
+	if err != nil {
+		return store.Graph{}, s.translateError("read", err)
+	}
+	defer func() { _ = tx.Rollback() }() // The transaction is read-only and may already be closed.
+	from, to := rules.MemberRange(root)
+	gb, list := rules.NewGraphBuilder(), jsonList(slices.Compact(slices.Sorted(slices.Values(keys))))
+	if err := s.readSubgraph(ctx, [2]*sql.Tx{tx, tx}, gb, listedSubgraph, []any{list, root.Key(), from, to}); err != nil {
+		return store.Graph{}, err
 	}
 	return gb.Graph(), nil
 }
@@ -147,22 +173,26 @@ func (s *Store) readSubgraph(ctx context.Context, snapshot [2]*sql.Tx, gb *rules
 			return s.translateError("read", eachRow(queryCtx, tx.StmtContext(ctx, st), args, each))
 		}
 	}
-	indexes, err := addNodes(gb, query(snapshot[0], p.nodes))
-	if err != nil {
-		return err
+	nodes := query(snapshot[0], p.nodes)
+	edges, outputs := query(snapshot[1], p.details(graphEdge, joinEdges)), query(snapshot[1], p.details(graphOutput, joinOutputs))
+	if snapshot[0] == snapshot[1] {
+		indexes, err := addNodes(gb, nodes)
+		if err != nil {
+			return err
+		}
+		return readDetails(edges, outputs, func(chunk []detail) { addDetails(gb, indexes, chunk) })
 	}
-	// Once all nodes are added, edges and outputs can be added concurrently.
-	edges := func() error { return addEdges(gb, indexes, query(snapshot[0], p.details(graphEdge, joinEdges))) }
-	outputs := func() error { return addOutputs(gb, indexes, query(snapshot[1], p.details(graphOutput, joinOutputs))) }
-	if snapshot[0] == snapshot[1] || gb.Len() > maxParallelNodes {
-		return cmp.Or(edges(), outputs())
+	chunks := make(chan []detail, maxWaitingChunks)
+	var detailsErr error
+	go func() {
+		defer close(chunks)
+		detailsErr = readDetails(edges, outputs, func(chunk []detail) { chunks <- chunk })
+	}()
+	indexes, err := addNodes(gb, nodes)
+	for chunk := range chunks {
+		addDetails(gb, indexes, chunk)
 	}
-	var wg sync.WaitGroup
-	var outputsErr error
-	wg.Go(func() { outputsErr = outputs() })
-	err = edges()
-	wg.Wait()
-	return cmp.Or(err, outputsErr)
+	return cmp.Or(err, detailsErr)
 }
 
 // graphQuery runs one statement of a graph and calls each for every row.
@@ -174,17 +204,18 @@ func addNodes(gb *rules.GraphBuilder, read graphQuery) (map[int64]int32, error) 
 	first := gb.Len()
 	var row int64
 	var id, state string
-	var properties sql.RawBytes
-	resource := []any{&row, &id, &state, &properties}
+	var properties sql.NullString
+	var outside int64
+	resource := []any{&row, &id, &state, &properties, &outside}
 	err := read(func(sc scan) error {
 		if err := sc(resource...); err != nil {
 			return err
 		}
-		var nodeProperties json.RawMessage
-		if bytes.Contains(properties, []byte("://")) {
-			nodeProperties = bytes.Clone(properties)
+		n := store.Node{ID: id, State: core.State(state), Outside: outside != 0}
+		if strings.Contains(properties.String, "://") {
+			n.Properties = json.RawMessage(properties.String)
 		}
-		if _, ok := gb.AddNode(strings.ToLower(id), id, state, nodeProperties); ok {
+		if _, ok := gb.AddNode(n); ok {
 			added = append(added, row)
 		}
 		return nil
@@ -196,53 +227,56 @@ func addNodes(gb *rules.GraphBuilder, read graphQuery) (map[int64]int32, error) 
 	return indexes, err
 }
 
-func addEdges(gb *rules.GraphBuilder, indexes map[int64]int32, read graphQuery) error {
-	var from int64
-	var to, kind, name string
-	edge := []any{&from, &to, &kind, &name}
-	return read(func(sc scan) error {
-		if err := sc(edge...); err != nil {
-			return err
-		}
-		if at, ok := indexes[from]; ok {
-			gb.AddEdge(at, to, kind, name)
-		}
-		return nil
-	})
+// detail is an edge or an output of the resource with a row number.
+type detail struct {
+	isOutput       bool
+	row, ordinal   int64
+	id, kind, name string
 }
 
-// addOutputs adds outputs in their planned order. The rows of one resource are consecutive and ordered by key.
-func addOutputs(gb *rules.GraphBuilder, indexes map[int64]int32, read graphQuery) error {
-	type output struct {
-		ordinal int64
-		id      string
-	}
-	var row, last int64
-	var o output
-	var list []output
-	columns := []any{&row, &o.ordinal, &o.id}
+// readDetails passes edges and then outputs to emit. The outputs of one resource are in one chunk, in their planned order.
+func readDetails(edges, outputs graphQuery, emit func([]detail)) error {
+	var d detail
+	var chunk []detail
 	flush := func() {
-		at, ok := indexes[last]
-		if !ok {
-			list = list[:0]
+		for rest := chunk; len(rest) > 0; { // The rows of one resource are consecutive and ordered by key.
+			n := 1
+			for n < len(rest) && rest[n].row == rest[0].row {
+				n++
+			}
+			slices.SortFunc(rest[:n], func(a, b detail) int { return cmp.Compare(a.ordinal, b.ordinal) })
+			rest = rest[n:]
 		}
-		slices.SortFunc(list, func(a, b output) int { return int(a.ordinal - b.ordinal) })
-		for _, o := range list {
-			gb.AddOutput(at, o.id)
-		}
-		list = list[:0]
+		emit(chunk)
+		chunk = make([]detail, 0, min(len(chunk), detailsPerChunk))
 	}
-	err := read(func(sc scan) error {
-		if err := sc(columns...); err != nil {
+	read := func(q graphQuery, columns ...any) error {
+		defer flush()
+		return q(func(sc scan) error {
+			err := sc(columns...)
+			if len(chunk) >= detailsPerChunk && d.row != chunk[len(chunk)-1].row {
+				flush()
+			}
+			chunk = append(chunk, d)
 			return err
+		})
+	}
+	if err := read(edges, &d.row, &d.id, &d.kind, &d.name); err != nil {
+		return err
+	}
+	d = detail{isOutput: true}
+	return read(outputs, &d.row, &d.ordinal, &d.id)
+}
+
+// addDetails adds edges and outputs to the nodes in indexes. It skips those of other nodes.
+func addDetails(gb *rules.GraphBuilder, indexes map[int64]int32, chunk []detail) {
+	for _, d := range chunk {
+		switch at, isNew := indexes[d.row]; {
+		case !isNew:
+		case d.isOutput:
+			gb.AddOutput(at, d.id)
+		default:
+			gb.AddEdge(at, d.id, d.kind, d.name)
 		}
-		if row != last {
-			flush()
-			last = row
-		}
-		list = append(list, o)
-		return nil
-	})
-	flush()
-	return err
+	}
 }

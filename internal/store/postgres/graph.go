@@ -1,0 +1,80 @@
+package postgres
+
+import (
+	"context"
+	"database/sql"
+	"strings"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/store/rows"
+	"github.com/radial-project/radial/internal/store/rules"
+)
+
+// These conditions select the members of an application or an environment, and those of a scope. [graphArguments]
+// returns their arguments.
+const (
+	inApplication, inEnvironment = `r.application_key = $1`, `r.environment_key = $1`
+	inScope                      = `r.key > $2 AND r.key < $3 AND r.type NOT IN ($4, $5)`
+)
+
+func graphArguments(root core.ID) []any {
+	from, to := rules.MemberRange(root)
+	return []any{root.Key(), from, to, strings.ToLower(store.TypeGroup), strings.ToLower(store.TypePlane)}
+}
+
+// Graph implements [store.Reader]. It uses one statement, and thus one snapshot, for a graph of any size. Each
+// key is visited once, so cycles terminate.
+func (s *Store) Graph(ctx context.Context, root core.ID) (store.Graph, error) {
+	const keysWhere = `SELECT r.key FROM resources r WHERE `
+	members := keysWhere + inApplication + ` UNION ` + keysWhere + inEnvironment
+	if root.IsScope() {
+		members = keysWhere + inScope
+	}
+	return s.readGraph(ctx, members+` UNION SELECT e.to_key FROM reached JOIN edges e ON e.from_key = reached.key`, graphArguments(root))
+}
+
+// GraphOf implements [store.Reader].
+func (s *Store) GraphOf(ctx context.Context, root core.ID, keys []string) (store.Graph, error) {
+	return s.readGraph(ctx, `SELECT DISTINCT unnest($6::text[])`, append(graphArguments(root), keys))
+}
+
+// readGraph reads the resources whose keys a query selects.
+func (s *Store) readGraph(ctx context.Context, keys string, args []any) (store.Graph, error) {
+	gb := rules.NewGraphBuilder()
+	type edge struct {
+		from             int32
+		toID, kind, name string
+	}
+	var edges []edge // Edges are added after all nodes.
+	err := s.read(ctx, `WITH RECURSIVE reached (key) AS (`+keys+`)
+		SELECT r.id, r.state, (`+inApplication+` OR `+inEnvironment+` OR `+inScope+`) IS NOT TRUE,
+		CASE WHEN strpos(r.properties, '://') > 0 THEN r.properties END,
+		ARRAY(SELECT ARRAY[e.to_id, e.kind, e.name] FROM edges e WHERE e.from_key = r.key ORDER BY e.to_key, e.kind, e.name),
+		ARRAY(SELECT u.id FROM outputs u WHERE u.resource_key = r.key ORDER BY u.ordinal)
+		FROM reached JOIN resources r ON r.key = reached.key ORDER BY r.key`, args, func(sc scan) error {
+		var n store.Node
+		var properties sql.NullString
+		var outgoing [][]string
+		var outputs []string
+		if err := sc(&n.ID, &n.State, &n.Outside, &properties, &outgoing, &outputs); err != nil {
+			return err
+		}
+		n.Properties = rows.DecodeRaw(properties)
+		at, _ := gb.AddNode(n)
+		for _, e := range outgoing {
+			edges = append(edges, edge{at, e[0], e[1], e[2]})
+		}
+		for _, o := range outputs {
+			gb.AddOutput(at, o)
+		}
+		return nil
+	})
+	if err != nil {
+		return store.Graph{}, err
+	}
+	for _, e := range edges {
+		gb.AddEdge(e.from, e.toID, e.kind, e.name)
+	}
+	return gb.Graph(), nil
+}
