@@ -24,8 +24,8 @@ func appendJSON(b []byte, v any) ([]byte, error) {
 		return appendArray(b, v)
 	case *wire.Resource:
 		return appendResource(b, v)
-	case wire.GraphResource:
-		return appendNode(b, &v), nil
+	case *wire.GraphResource:
+		return appendNode(b, v), nil
 	}
 	raw, err := json.Marshal(v)
 	return append(b, raw...), err

@@ -37,7 +37,7 @@ func TestAppendJSONMatchesMarshal(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got, err := appendJSON([]byte("x"), node); err != nil || string(got) != "x"+string(want) {
+		if got, err := appendJSON([]byte("x"), &node); err != nil || string(got) != "x"+string(want) {
 			t.Errorf("appendJSON = %s, %v; want x%s", got, err, want)
 		}
 	})

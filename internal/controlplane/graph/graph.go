@@ -1,6 +1,6 @@
 // Package graph builds the graph of an application, an environment or the installation as a pure function of one
-// store snapshot, derives its health and formats it. The graph contains IDs, types and states but no properties,
-// so it cannot expose a secret.
+// store snapshot, derives its health and formats it. [Live] keeps a graph up to date as single resources change. The
+// graph contains IDs, types and states but no properties, so it cannot expose a secret.
 package graph
 
 import (
@@ -29,53 +29,90 @@ const (
 // If visible is not nil, the nodes that it rejects are omitted. Edges that name them by ID remain at the source,
 // whose properties show the ID anyway.
 func Each(g store.Graph, root core.ID, visible func(id string) bool, yield func(arm.GraphResource) error) error {
-	omitted, rootKey := make([]bool, len(g.Nodes)), root.Key()
+	return newView(g, root, visible).each(yield)
+}
+
+// view is a stored graph as one viewer sees it.
+type view struct {
+	nodes   []store.Node
+	omitted []bool
+	// edges include those that are derived from URLs.
+	edges             []store.GraphEdge
+	outbound, inbound edgeIndex
+}
+
+func newView(g store.Graph, root core.ID, visible func(id string) bool) view {
+	s, rootKey := view{nodes: g.Nodes, omitted: make([]bool, len(g.Nodes)), edges: g.Edges}, root.Key()
 	for i, n := range g.Nodes {
-		omitted[i] = strings.EqualFold(n.ID, rootKey) || visible != nil && !visible(n.ID)
+		s.omitted[i] = strings.EqualFold(n.ID, rootKey) || visible != nil && !visible(n.ID)
 	}
-	edges := append(hostEdges(g, omitted, root.IsScope()), g.Edges...)
-	outbound, inbound := indexEdges(edges, len(g.Nodes), true), indexEdges(edges, len(g.Nodes), false)
-	connections, outputBuf := []arm.GraphConnection{}, []arm.GraphOutput{} // These buffers are reused for every node.
-	for i, n := range g.Nodes {
-		if omitted[i] {
+	if derived := hostEdges(g, s.omitted, root.IsScope()); len(derived) > 0 {
+		s.edges = append(derived, g.Edges...)
+	}
+	s.outbound, s.inbound = indexEdges(s.edges, len(g.Nodes), true), indexEdges(s.edges, len(g.Nodes), false)
+	return s
+}
+
+// targetOf returns the id of an edge's target, in the casing that the target was created with.
+func (s view) targetOf(e store.GraphEdge) string {
+	if e.To < 0 {
+		return e.ToID
+	}
+	return s.nodes[e.To].ID
+}
+
+func (s view) each(yield func(arm.GraphResource) error) error {
+	node := emptyNode() // Its slices are reused for every node.
+	for i, n := range s.nodes {
+		if s.omitted[i] {
 			continue
 		}
-		name, kind, err := nameAndType(n.ID)
-		if err != nil {
+		if err := reset(&node, n); err != nil {
 			return err
 		}
-		state := cmp.Or(n.State, core.StateSucceeded)
-		node := arm.GraphResource{ID: n.ID, Name: name, Type: kind, ProvisioningState: string(state), Connections: connections[:0]}
-		if outputBuf, err = appendOutputs(outputBuf[:0], n.Outputs); err != nil {
-			return err
-		}
-		node.OutputResources = outputBuf
-		for _, pos := range outbound.edgesOf(i) {
-			e := edges[pos]
-			target := e.ToID
-			if e.To >= 0 {
-				target = g.Nodes[e.To].ID // Use the casing that the target was created with.
-			}
-			if e.Kind == core.EdgeReference && e.To < 0 && containsID(n.Outputs, target) {
-				continue // The target is already listed as an output resource.
-			}
-			node.Connections = append(node.Connections, arm.GraphConnection{ID: target, Direction: Outbound, Kind: string(e.Kind), Name: e.Name})
-		}
-		for _, pos := range inbound.edgesOf(i) {
-			if e := edges[pos]; !omitted[e.From] {
-				node.Connections = append(node.Connections,
-					arm.GraphConnection{ID: g.Nodes[e.From].ID, Direction: Inbound, Kind: string(e.Kind), Name: e.Name})
+		for _, pos := range s.outbound.edgesOf(i) {
+			if e := s.edges[pos]; e.To >= 0 || !isOutput(n, e) {
+				node.Connections = append(node.Connections, connection(s.targetOf(e), Outbound, e))
 			}
 		}
-		slices.SortFunc(node.Connections, func(a, b arm.GraphConnection) int {
-			return cmp.Or(-cmp.Compare(a.Direction, b.Direction), cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID))
-		})
-		connections = node.Connections
+		for _, pos := range s.inbound.edgesOf(i) {
+			if e := s.edges[pos]; !s.omitted[e.From] {
+				node.Connections = append(node.Connections, connection(s.nodes[e.From].ID, Inbound, e))
+			}
+		}
+		sortConnections(node.Connections)
 		if err := yield(node); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// emptyNode returns a node whose lists are empty and not null in JSON.
+func emptyNode() arm.GraphResource {
+	return arm.GraphResource{Connections: []arm.GraphConnection{}, OutputResources: []arm.GraphOutput{}}
+}
+
+// reset makes node describe a stored resource, without connections and health.
+func reset(node *arm.GraphResource, n store.Node) (err error) {
+	node.ID, node.ProvisioningState, node.Connections = n.ID, string(stateOf(n)), node.Connections[:0]
+	if node.Name, node.Type, err = nameAndType(n.ID); err != nil {
+		return err
+	}
+	node.OutputResources, err = appendOutputs(node.OutputResources[:0], n.Outputs)
+	return err
+}
+
+func stateOf(n store.Node) core.State { return cmp.Or(n.State, core.StateSucceeded) }
+
+func connection(id, direction string, e store.GraphEdge) arm.GraphConnection {
+	return arm.GraphConnection{ID: id, Direction: direction, Kind: string(e.Kind), Name: e.Name}
+}
+
+func sortConnections(connections []arm.GraphConnection) {
+	slices.SortFunc(connections, func(a, b arm.GraphConnection) int {
+		return cmp.Or(-cmp.Compare(a.Direction, b.Direction), cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID))
+	})
 }
 
 // edgeIndex maps nodes to their edges. The edges of node i are list[first[i]:first[i+1]].
@@ -112,8 +149,9 @@ func indexEdges(edges []store.GraphEdge, nodes int, outbound bool) edgeIndex {
 	return index
 }
 
-func containsID(outputs []string, id string) bool {
-	return slices.ContainsFunc(outputs, func(o string) bool { return strings.EqualFold(o, id) })
+// isOutput reports whether an edge that leads to no node only repeats an output resource of its source.
+func isOutput(source store.Node, e store.GraphEdge) bool {
+	return e.Kind == core.EdgeReference && slices.ContainsFunc(source.Outputs, func(o string) bool { return strings.EqualFold(o, e.ToID) })
 }
 
 // appendOutputs appends the outputs with the given IDs to out.
@@ -150,6 +188,25 @@ func nameAndType(id string) (name, kind string, err error) {
 	}
 	parsed, err := core.ParseID(id)
 	return parsed.Name(), parsed.Type(), err
+}
+
+// Filter returns the function that tells [Each] and [Live] which nodes of root to show to a viewer. mayRead is nil for
+// a viewer who may read everything.
+func Filter(root core.ID, mayRead func(core.ID) bool) (visible func(id string) bool) {
+	installation := root.IsScope() && root.Group() == ""
+	if !installation && mayRead == nil {
+		return nil
+	}
+	return func(id string) bool {
+		if _, kind, err := nameAndType(id); err != nil || installation && IsAdministrative(kind) {
+			return false
+		}
+		if mayRead == nil {
+			return true
+		}
+		parsed, err := core.ParseID(id)
+		return err == nil && mayRead(parsed)
+	}
 }
 
 // IsAdministrative reports whether a type holds the control plane's own records, such as role assignments and

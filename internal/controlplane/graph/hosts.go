@@ -37,7 +37,7 @@ func hostEdges(g store.Graph, omitted []bool, perGroup bool) []store.GraphEdge {
 		}
 		seen := map[link]bool{}
 		for _, c := range URLConnections(n.Properties) {
-			to, known := hosts[hostKey(n, c.Host, perGroup)]
+			to, known := hosts[hostKey(n.ID, c.Host, perGroup)]
 			if known && to >= 0 && to != int32(i) && !seen[link{c.Name, to}] {
 				seen[link{c.Name, to}] = true
 				edges = append(edges, store.GraphEdge{From: int32(i), To: to, Kind: core.EdgeConnection, Name: c.Name})
@@ -86,7 +86,7 @@ func indexHosts(g store.Graph, omitted []bool, perGroup bool) map[string]int32 {
 		if omitted[i] || err != nil || !IsContainer(kind) {
 			continue
 		}
-		key := hostKey(n, name, perGroup)
+		key := hostKey(n.ID, name, perGroup)
 		if _, duplicate := hosts[key]; duplicate {
 			hosts[key] = -1
 			continue
@@ -96,10 +96,10 @@ func indexHosts(g store.Graph, omitted []bool, perGroup bool) map[string]int32 {
 	return hosts
 }
 
-// hostKey returns a lowercase host name, qualified with the resource group of n if perGroup is set.
-func hostKey(n store.Node, name string, perGroup bool) string {
+// hostKey returns a lowercase host name, qualified with the resource group of id if perGroup is set.
+func hostKey(id, name string, perGroup bool) string {
 	if perGroup {
-		name = groupOf(n.ID) + "/" + name
+		name = groupOf(id) + "/" + name
 	}
 	return strings.ToLower(name)
 }

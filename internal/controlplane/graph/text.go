@@ -18,25 +18,49 @@ func Format(format string, root core.ID, nodes []arm.GraphResource) string {
 	case "dot":
 		return formatDOT(nodes)
 	}
+	title, detailed := describeRoot(root)
+	return fmt.Sprintf("Displaying %s\n\n%s", title, cmp.Or(formatText(nodes, detailed), "(empty)\n"))
+}
+
+// FormatChanges returns the result of [Replica.Changes] in the form that the nodes have in the text of root's graph.
+func FormatChanges(root core.ID, changed, removed []arm.GraphResource) string {
+	_, detailed := describeRoot(root)
+	var blocks []string
+	if len(changed) > 0 {
+		blocks = append(blocks, formatText(changed, detailed))
+	}
+	for _, r := range removed {
+		blocks = append(blocks, heading(r, "Removed", detailed))
+	}
+	return strings.Join(blocks, "\n")
+}
+
+// describeRoot returns the title of a graph, and whether its text has details.
+func describeRoot(root core.ID) (title string, detailed bool) {
 	switch kind := strings.ToLower(root.Type()); {
 	case strings.HasSuffix(kind, "/applications"):
-		return formatText("application: "+root.Name(), nodes, false)
+		return "application: " + root.Name(), false
 	case strings.HasSuffix(kind, "/environments"):
-		return formatText("environment: "+root.Name(), nodes, true)
+		return "environment: " + root.Name(), true
 	case root.Group() != "":
-		return formatText("resource group: "+root.Group(), nodes, true)
+		return "resource group: " + root.Group(), true
 	}
-	return formatText("the installation", nodes, true)
+	return "the installation", true
+}
+
+// heading returns the lines that identify a resource.
+func heading(r arm.GraphResource, state string, detailed bool) string {
+	text := fmt.Sprintf("Name: %s (%s)%s\n", r.Name, r.Type, stateSuffix(state))
+	if detailed {
+		text += fmt.Sprintf("Group: %s\n", cmp.Or(groupOf(r.ID), "(none)"))
+	}
+	return text
 }
 
 // formatText lists containers first, and sorts resources by type and name. Unless detailed is set, it omits
 // resource groups and the health Provisioned.
-func formatText(title string, nodes []arm.GraphResource, detailed bool) string {
+func formatText(nodes []arm.GraphResource, detailed bool) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "Displaying %s\n\n", title)
-	if len(nodes) == 0 {
-		return b.String() + "(empty)\n"
-	}
 	resources := slices.Clone(nodes)
 	slices.SortStableFunc(resources, func(a, b arm.GraphResource) int {
 		return cmp.Or(cmp.Compare(graphRank(a), graphRank(b)), cmp.Compare(a.Type, b.Type), cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID))
@@ -45,10 +69,7 @@ func formatText(title string, nodes []arm.GraphResource, detailed bool) string {
 		if i > 0 {
 			b.WriteString("\n")
 		}
-		fmt.Fprintf(&b, "Name: %s (%s)%s\n", r.Name, r.Type, stateSuffix(r.ProvisioningState))
-		if detailed {
-			fmt.Fprintf(&b, "Group: %s\n", cmp.Or(groupOf(r.ID), "(none)"))
-		}
+		b.WriteString(heading(r, r.ProvisioningState, detailed))
 		if r.HealthReason != "" {
 			fmt.Fprintf(&b, "Health: %s: %s\n", r.Health, r.HealthReason)
 		} else if detailed {

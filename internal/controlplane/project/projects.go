@@ -411,6 +411,6 @@ func (s *Service) projectGraph(w http.ResponseWriter, r *armhttp.Request) error 
 	prefix := GroupID(name).Key() + "/"
 	inside := func(id string) bool { return strings.HasPrefix(strings.ToLower(id), prefix) }
 	return armhttp.WriteEach(w, http.StatusOK, "resources", func(yield func(any) error) error {
-		return graph.Each(g, GroupID(name), inside, func(node arm.GraphResource) error { return yield(node) })
+		return graph.Each(g, GroupID(name), inside, func(node arm.GraphResource) error { return yield(&node) })
 	})
 }

@@ -35,8 +35,12 @@ func (s *resourceAPI) getGraph(w http.ResponseWriter, r *armhttp.Request, id cor
 	if err != nil {
 		return err
 	}
-	return armhttp.WriteEach(w, http.StatusOK, "resources", func(yield func(any) error) error {
-		return s.eachNode(r.Context(), root.ID, func(node wire.GraphResource) error { return yield(node) })
+	g, err := s.store.Graph(r.Context(), root.ID)
+	if err != nil {
+		return err
+	}
+	return writeNodes(w, func(yield func(wire.GraphResource) error) error {
+		return graph.Each(g, root.ID, visibleNodes(r.Context(), root.ID), yield)
 	})
 }
 
@@ -49,32 +53,25 @@ func (s *resourceAPI) writeGraph(w http.ResponseWriter, r *armhttp.Request, id c
 	if err != nil {
 		return err
 	}
-	nodes, err := s.readNodes(r.Context(), root.ID)
+	each, err := s.readNodes(r.Context(), root.ID)
 	if err != nil {
 		return err
 	}
-	graph.SetHealth(root.ID, nodes)
-	if format != "json" {
-		armhttp.WriteText(w, graph.Format(format, root.ID, nodes))
-		return nil
+	if format == "json" {
+		return writeNodes(w, each)
 	}
-	return armhttp.WriteEach(w, http.StatusOK, "resources", func(yield func(any) error) error {
-		for _, node := range nodes {
-			if err := yield(node); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
+	nodes, err := each.collect()
+	if err == nil {
+		armhttp.WriteText(w, graph.Format(format, root.ID, nodes))
+	}
+	return err
 }
 
-// readNodes returns the nodes that the caller may read.
-func (s *resourceAPI) readNodes(ctx context.Context, root core.ID) (nodes []wire.GraphResource, err error) {
-	if root.Equal(localPlane) {
-		s.installationGraph.Lock()
-		defer s.installationGraph.Unlock()
-	}
-	err = s.eachNode(ctx, root, func(node wire.GraphResource) error {
+// eachNode yields the nodes of a graph. The slices of a node may be reused after yield returns.
+type eachNode func(yield func(wire.GraphResource) error) error
+
+func (each eachNode) collect() (nodes []wire.GraphResource, err error) {
+	err = each(func(node wire.GraphResource) error {
 		node.Connections, node.OutputResources = slices.Clone(node.Connections), slices.Clone(node.OutputResources)
 		nodes = append(nodes, node)
 		return nil
@@ -82,18 +79,48 @@ func (s *resourceAPI) readNodes(ctx context.Context, root core.ID) (nodes []wire
 	return nodes, err
 }
 
-// eachNode reads a graph and yields the nodes that the caller may read.
-func (s *resourceAPI) eachNode(ctx context.Context, root core.ID, yield func(wire.GraphResource) error) error {
+func writeNodes(w http.ResponseWriter, each eachNode) error {
+	return armhttp.WriteEach(w, http.StatusOK, "resources", func(yield func(any) error) error {
+		var current wire.GraphResource // Passing a pointer saves an allocation for each node.
+		return each(func(node wire.GraphResource) error {
+			current = node
+			return yield(&current)
+		})
+	})
+}
+
+// readNodes reads a graph and returns the nodes that the caller may read, with their health.
+func (s *resourceAPI) readNodes(ctx context.Context, root core.ID) (eachNode, error) {
+	installation := root.Equal(localPlane)
+	if installation {
+		s.installationGraph.Lock()
+		defer s.installationGraph.Unlock()
+	}
 	g, err := s.store.Graph(ctx, root)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	installation, mayRead := root.Equal(localPlane), auth.Viewer(ctx)
-	if !installation && auth.From(ctx) == nil {
-		return graph.Each(g, root, nil, yield)
+	each := eachNode(func(yield func(wire.GraphResource) error) error {
+		return graph.EachWithHealth(g, root, visibleNodes(ctx, root), yield)
+	})
+	if !installation || auth.Viewer(ctx)(root) {
+		return each, nil
 	}
-	return graph.Each(g, root, func(id string) bool {
-		parsed, err := core.ParseID(id)
-		return err == nil && !(installation && graph.IsAdministrative(parsed.Type())) && mayRead(parsed)
-	}, yield)
+	// A caller who may read only a part of the store must not keep all of it in memory by reading slowly.
+	nodes, err := each.collect()
+	return func(yield func(wire.GraphResource) error) error {
+		for _, node := range nodes {
+			if err := yield(node); err != nil {
+				return err
+			}
+		}
+		return nil
+	}, err
+}
+
+func visibleNodes(ctx context.Context, root core.ID) func(id string) bool {
+	if auth.From(ctx) == nil {
+		return graph.Filter(root, nil)
+	}
+	return graph.Filter(root, auth.Viewer(ctx))
 }

@@ -24,7 +24,7 @@ type resourceAPI struct {
 	deps
 	cascader *cascader
 	recipes  resource.Recipes
-	// installationGraph limits memory to one snapshot of the whole store, which a caller with any role can request.
+	// installationGraph lets one request at a time read the whole store, which a caller with any role can ask for.
 	installationGraph sync.Mutex
 }
 
