@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"cmp"
 	"net/http"
 	"slices"
 	"strings"
@@ -67,6 +68,18 @@ var (
 	// Stream is AnyRole for a streaming response.
 	Stream = Permission{requirement: AnyRole.requirement, stream: true}
 )
+
+// StreamOf is [Stream] for a stream about the resource that a query parameter names, which the caller must be able to
+// read. Without the parameter, any role is enough.
+func StreamOf(parameter string) Permission {
+	return Permission{stream: true, requirement: func(r *armhttp.Request) (requirement, error) {
+		if r.Query(parameter) == "" {
+			return AnyRole.requirement(r)
+		}
+		id, err := core.ParseID(r.Query(parameter))
+		return requirement{Access: Access{Read, id}}, cmp.Or(core.CheckIDLength(r.Query(parameter)), err)
+	}}
+}
 
 // Refuse returns the permission for an invalid request: it rejects every authenticated caller with err.
 func Refuse(err error) Permission {

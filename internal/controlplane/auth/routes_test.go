@@ -63,6 +63,7 @@ func routeCases(operation string) []routeCase {
 		add("PUT", callers, system+"/clusters/"+cluster+"/calls/1")
 	}
 	add("GET", withAnyRole, "/watch/topology?application=none")
+	add("GET", shopReaders, "/watch/graph?root="+shop+apps+"missing")
 	add("POST", withAnyRole, plane+"/getGraph")
 	add("GET", withAnyRole, system+"/explanation") // Its handler authorizes the subject.
 	add("PUT PATCH", planeOwners, provider+"/manifest")

@@ -15,7 +15,7 @@ import (
 
 const (
 	pageSize = 250
-	// readPause lets the changes of one operation accumulate, so that its resource is read less often.
+	// readPause lets the changes of a busy store accumulate, so that each resource is read less often.
 	readPause = 20 * time.Millisecond
 )
 
@@ -37,7 +37,7 @@ func (m *model) start(ctx context.Context) error {
 }
 
 func (m *model) followStore(ctx context.Context, feed *changefeed.Subscription) {
-	for core.Sleep(ctx, readPause) == nil {
+	for pace := (pacer{}); ctx.Err() == nil; pace.pause(ctx, readPause) {
 		batch, err := feed.Next(ctx)
 		if err != nil {
 			return

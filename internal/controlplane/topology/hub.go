@@ -4,6 +4,9 @@
 // All viewers share one model in memory, which exists only while it is in use. It follows the change feed and watches
 // the clusters, and it encodes each changed node once.
 //
+// The package also serves the graph stream, which follows one graph of package graph. It does not use the model, so that
+// watching a small application loads neither the whole store nor any cluster.
+//
 // # Guarantees
 //
 //   - A snapshot and the changes after it add up to the snapshot that a new viewer would get.
@@ -19,6 +22,7 @@ import (
 	"log/slog"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
@@ -46,8 +50,8 @@ type Options struct {
 	Log     *slog.Logger
 	// Stopping is closed to end all streams.
 	Stopping <-chan struct{}
-	// MaxNodes limits the size of the topology, and Linger is how long the model outlives its last user. Zero selects
-	// the default.
+	// MaxNodes limits the size of the topology, and separately that of all graph streams together. Linger is how long
+	// the model outlives its last user. Zero selects the default.
 	MaxNodes int
 	Linger   time.Duration
 }
@@ -58,6 +62,10 @@ type Hub struct {
 
 	mu      sync.Mutex
 	current *session
+
+	// graphNodes is the number of nodes that the graph streams hold. loadingGraph limits memory to one more snapshot.
+	graphNodes   atomic.Int64
+	loadingGraph sync.Mutex
 }
 
 // session is the lifetime of one model.
@@ -106,13 +114,7 @@ func (h *Hub) acquire(ctx context.Context) (m *model, release func(), err error)
 func (h *Hub) start() *session {
 	ctx, stop := context.WithCancel(context.Background())
 	s := &session{model: newModel(h.o), stop: stop, loaded: make(chan struct{})}
-	go func() {
-		select {
-		case <-h.o.Stopping:
-			stop()
-		case <-ctx.Done():
-		}
-	}()
+	go h.cancelOnStop(ctx, stop)
 	go func() {
 		defer close(s.loaded)
 		if s.err = s.model.start(ctx); s.err != nil {
@@ -122,6 +124,15 @@ func (h *Hub) start() *session {
 		}
 	}()
 	return s
+}
+
+// cancelOnStop calls cancel if the server stops before ctx is done.
+func (h *Hub) cancelOnStop(ctx context.Context, cancel context.CancelFunc) {
+	select {
+	case <-h.o.Stopping:
+		cancel()
+	case <-ctx.Done():
+	}
 }
 
 func (h *Hub) release(s *session) {

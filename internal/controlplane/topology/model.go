@@ -11,10 +11,9 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/controlplane/graph"
-	"github.com/radial-project/radial/internal/core"
 )
 
-// After a publication, further changes accumulate for pausePerViewer times the number of viewers, within these
+// Between the publications of a series, changes accumulate for pausePerViewer times the number of viewers, within these
 // bounds. The number of writes to all connections together is therefore about the same for any number of viewers.
 const (
 	pausePerViewer = time.Millisecond
@@ -163,6 +162,7 @@ func (m *model) claimsOn(key string) (claims []claim) {
 
 // publishChanges publishes a lone change at once, and a series of changes in batches.
 func (m *model) publishChanges(ctx context.Context) {
+	var pace pacer
 	for {
 		select {
 		case <-ctx.Done():
@@ -170,7 +170,7 @@ func (m *model) publishChanges(ctx context.Context) {
 		case <-m.wake:
 		}
 		if viewers := m.publish(ctx); viewers > 0 {
-			_ = core.Sleep(ctx, min(max(time.Duration(viewers)*pausePerViewer, minPause), maxPause)) // The loop checks the context.
+			pace.pause(ctx, min(max(time.Duration(viewers)*pausePerViewer, minPause), maxPause))
 		}
 	}
 }

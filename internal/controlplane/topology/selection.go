@@ -2,8 +2,11 @@ package topology
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"sync/atomic"
+
+	"github.com/radial-project/radial/internal/controlplane/graph"
 )
 
 // maxBacklog is how many batches a viewer may fall behind before it gets a new snapshot.
@@ -24,9 +27,9 @@ func (f filter) matches(n *node) bool {
 // selection is the part of the topology that the viewers with one filter share.
 type selection struct {
 	filter filter
-	// nodes has an entry for each key that the filter reaches, which is nil if there is no such node. The map is nil
+	// reach has a vertex for each key that the filter reaches, whose value is nil if there is no such node. It is nil
 	// for the empty filter.
-	nodes         map[string]*node
+	reach         *graph.Reach[*node]
 	subscriptions map[*subscription]struct{}
 }
 
@@ -52,7 +55,8 @@ func (m *model) subscribe(f filter) (sub *subscription, unsubscribe func()) {
 	if s == nil {
 		s = &selection{filter: f, subscriptions: map[*subscription]struct{}{}}
 		if f != (filter{}) {
-			s.nodes = s.collect(m.nodes)
+			s.reach = &graph.Reach[*node]{}
+			s.update(m.nodes, slices.Collect(maps.Keys(m.nodes)))
 		}
 		m.selections[f] = s
 	}
@@ -76,75 +80,59 @@ func (m *model) snapshot(sub *subscription) (nodes []*node, current notices) {
 		<-sub.batches
 	}
 	sub.behind.Store(false)
-	selected := sub.selection.nodes
-	if selected == nil {
-		selected = m.nodes
+	if sub.selection.reach == nil {
+		return slices.AppendSeq(make([]*node, 0, len(m.nodes)), maps.Values(m.nodes)), m.notices
 	}
-	nodes = make([]*node, 0, len(selected))
-	for _, n := range selected {
-		if n != nil {
-			nodes = append(nodes, n)
+	for v := range sub.selection.reach.All {
+		if v.Value != nil {
+			nodes = append(nodes, v.Value)
 		}
 	}
 	return nodes, m.notices
 }
 
-// collect returns the nodes that match the filter and all nodes that they use. It visits each once, so cycles end.
-func (s *selection) collect(all map[string]*node) map[string]*node {
-	selected := map[string]*node{}
-	var queue []string
-	for key, n := range all {
-		if s.filter.matches(n) {
-			queue = append(queue, key)
-		}
-	}
-	for ; len(queue) > 0; queue = queue[1:] {
-		key := queue[0]
-		if _, seen := selected[key]; seen {
-			continue
-		}
-		if selected[key] = all[key]; all[key] != nil {
-			queue = append(queue, all[key].targets...)
-		}
-	}
-	return selected
-}
-
 // apply updates the selection for changes of the model, and returns its own changes.
-func (s *selection) apply(all map[string]*node, changes []change) (selected []change) {
-	if s.nodes == nil {
+func (s *selection) apply(all map[string]*node, changes []change) []change {
+	if s.reach == nil {
 		return changes
 	}
-	if !slices.ContainsFunc(changes, s.isReshapedBy) {
-		for _, c := range changes {
-			if c.after != nil && s.nodes[c.after.key] != nil {
-				s.nodes[c.after.key], selected = c.after, append(selected, c)
-			}
-		}
-		return selected
+	keys := make([]string, len(changes))
+	for i, c := range changes {
+		keys[i] = cmp.Or(c.before, c.after).key
 	}
-	before := s.nodes
-	s.nodes = s.collect(all)
-	for key, n := range s.nodes {
-		if n != nil && n != before[key] {
-			selected = append(selected, change{before[key], n})
+	return s.update(all, keys)
+}
+
+// update takes the nodes with the given keys from the model, and those that they newly lead to. It returns the changes
+// of the selection.
+func (s *selection) update(all map[string]*node, keys []string) (selected []change) {
+	before := map[*graph.Vertex[*node]]*node{}
+	set := func(v *graph.Vertex[*node], n *node) {
+		if _, recorded := before[v]; !recorded {
+			before[v] = v.Value
+		}
+		v.Value = n
+	}
+	for ; len(keys) > 0; keys = keys[1:] {
+		n := all[keys[0]]
+		var targets []string
+		if n != nil {
+			targets = n.targets
+		}
+		if v, reached := s.reach.Set(keys[0], s.filter.matches(n), targets); v != nil {
+			set(v, n)
+			keys = append(keys, reached...)
 		}
 	}
-	for key, n := range before {
-		if n != nil && s.nodes[key] == nil {
-			selected = append(selected, change{before: n})
+	for _, v := range s.reach.Prune() {
+		set(v, nil)
+	}
+	for v, old := range before {
+		if old != v.Value {
+			selected = append(selected, change{old, v.Value})
 		}
 	}
 	return selected
-}
-
-// isReshapedBy reports whether a change may add nodes to the selection or remove some.
-func (s *selection) isReshapedBy(c change) bool {
-	if s.filter.matches(c.before) != s.filter.matches(c.after) {
-		return true
-	}
-	_, reached := s.nodes[cmp.Or(c.before, c.after).key]
-	return reached && (c.before == nil || c.after == nil || !slices.Equal(c.before.targets, c.after.targets))
 }
 
 // send hands a batch to the viewers without waiting for any, and returns their number.

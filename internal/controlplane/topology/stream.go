@@ -7,24 +7,14 @@ import (
 	"maps"
 	"net/http"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/core"
 )
 
-const (
-	// heartbeat is the interval between the empty events of a stream, and the time within which a write must succeed.
-	heartbeat = 15 * time.Second
-	// nodesPerEvent keeps the lines of a large snapshot short enough for any client.
-	nodesPerEvent = 500
-	// maxWarnings limits the warnings of one viewer.
-	maxWarnings = 20
-)
-
-// buffers are held only while a stream is writing.
-var buffers = sync.Pool{New: func() any { return bufio.NewWriterSize(nil, 4<<10) }}
+// maxWarnings limits the warnings of one viewer.
+const maxWarnings = 20
 
 // Serve streams the topology until the client disconnects, loses its last role or the server stops.
 func (h *Hub) Serve(w http.ResponseWriter, r *armhttp.Request) error {
@@ -40,12 +30,11 @@ func (h *Hub) Serve(w http.ResponseWriter, r *armhttp.Request) error {
 	defer release()
 	sub, unsubscribe := m.subscribe(f)
 	defer unsubscribe()
-	s := &stream{model: m, sub: sub, w: w, control: http.NewResponseController(w)}
+	s := &stream{model: m, sub: sub}
 	if s.rights, err = rightsOf(ctx); err != nil {
 		return err
 	}
-	w.Header().Set("Content-Type", "application/x-ndjson")
-	w.Header().Set("Cache-Control", "no-store")
+	s.output = newOutput(w)
 	beat := time.NewTicker(heartbeat)
 	defer beat.Stop()
 	for err = s.send(s.writeSnapshot); err == nil; {
@@ -81,11 +70,10 @@ func parseFilter(r *armhttp.Request) (f filter, err error) {
 // stream is the connection of one viewer. It does not record which nodes it has sent, because that follows from its
 // rights, and it sends a snapshot whenever those may have changed.
 type stream struct {
-	model   *model
-	sub     *subscription
-	w       http.ResponseWriter
-	control *http.ResponseController
-	rights  rights
+	output
+	model  *model
+	sub    *subscription
+	rights rights
 	// warned counts the viewer's nodes by their warning, and warnings is the list that was sent last.
 	warned   map[string]int
 	warnings []string
@@ -165,28 +153,6 @@ func (s *stream) changedWarnings(n notices) []string {
 	}
 	s.warnings = warnings
 	return warnings
-}
-
-// send calls write and flushes its output. A client that stops reading is disconnected.
-func (s *stream) send(write func(*bufio.Writer)) error {
-	out := buffers.Get().(*bufio.Writer)
-	defer func() {
-		out.Reset(nil)
-		buffers.Put(out)
-		_ = s.control.SetWriteDeadline(time.Time{}) // In HTTP/2 an expired deadline resets the stream, even an idle one.
-	}()
-	out.Reset(s)
-	write(out)
-	if err := out.Flush(); err != nil {
-		return err
-	}
-	return s.control.Flush()
-}
-
-// Write gives each write its own deadline, so that a large snapshot survives a slow network.
-func (s *stream) Write(p []byte) (int, error) {
-	_ = s.control.SetWriteDeadline(time.Now().Add(heartbeat))
-	return s.w.Write(p)
 }
 
 // event is an arm.TopologyEvent whose nodes are already encoded.

@@ -1,0 +1,147 @@
+package topology_test
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/client"
+	"github.com/radial-project/radial/internal/controlplane/armhttp"
+	"github.com/radial-project/radial/internal/controlplane/topology"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/store"
+)
+
+// graphViewer is an open graph stream. ended has its error once events is closed.
+type graphViewer struct {
+	t      *testing.T
+	events chan arm.GraphEvent
+	ended  error
+}
+
+func (f *fixture) watchGraph(server, root string) *graphViewer {
+	ctx, cancel := context.WithTimeout(f.t.Context(), timeout)
+	f.t.Cleanup(cancel)
+	v := &graphViewer{t: f.t, events: make(chan arm.GraphEvent, 1000)}
+	go func() {
+		defer close(v.events)
+		v.ended = client.New(server, client.Options{}).WatchGraph(ctx, core.MustParseID(root), func(e arm.GraphEvent) { v.events <- e })
+	}()
+	return v
+}
+
+// await reads events until a resource has been provisioned, and returns all resources in them.
+func (v *graphViewer) await(id string) (received []arm.GraphResource) {
+	v.t.Helper()
+	for e := range v.events {
+		received = append(received, e.Resources...)
+		if slices.ContainsFunc(e.Resources, func(n arm.GraphResource) bool { return n.ID == id && n.Health == arm.HealthProvisioned }) {
+			return received
+		}
+	}
+	v.t.Fatalf("the stream ended before it had %s: %v", id, v.ended)
+	return nil
+}
+
+func (v *graphViewer) awaitEnd() error {
+	for range v.events {
+	}
+	return v.ended
+}
+
+// serveGraphs returns the URL of another hub that serves only graph streams.
+func (f *fixture) serveGraphs(o topology.Options) string {
+	hub, _ := f.hub(o)
+	return f.serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if err := hub.ServeGraph(r.Context(), w, core.MustParseID(r.URL.Query().Get("root"))); err != nil {
+			armhttp.WriteError(w, err)
+		}
+	}))
+}
+
+// graphCounter counts the whole graphs and the single nodes that are read.
+type graphCounter struct {
+	store.Reader
+	graphs, nodes atomic.Int64
+}
+
+func (s *graphCounter) Graph(ctx context.Context, root core.ID) (store.Graph, error) {
+	s.graphs.Add(1)
+	return s.Reader.Graph(ctx, root)
+}
+
+func (s *graphCounter) GraphOf(ctx context.Context, root core.ID, keys []string) (store.Graph, error) {
+	g, err := s.Reader.GraphOf(ctx, root, keys)
+	s.nodes.Add(int64(len(g.Nodes)))
+	return g, err
+}
+
+func TestGraphStreamReadsAndSendsOnlyWhatHasChanged(t *testing.T) {
+	f := start(t)
+	id := func(i int) string { return fmt.Sprint(shop, extenders, "r", i) }
+	f.put(id(0), manual())
+	for i := range 20 {
+		f.put(id(i+1), manual("before", id(i)))
+	}
+	counted := &graphCounter{Reader: f.options.Store}
+	v := f.watchGraph(f.serveGraphs(topology.Options{Store: counted}), shopApp)
+	if snapshot := v.await(id(20)); len(snapshot) != 21 {
+		t.Fatalf("the snapshot has %d resources, want 21", len(snapshot))
+	}
+	f.put(id(21), manual("before", id(20)))
+	const states = 3 // An operation is accepted, runs and ends.
+	received := v.await(id(21))
+	if len(received) > states || slices.ContainsFunc(received, func(n arm.GraphResource) bool { return n.ID != id(21) }) {
+		t.Errorf("one write sent %+v, want only the states of its resource", received)
+	}
+	if graphs, nodes := counted.graphs.Load(), counted.nodes.Load(); graphs != 1 || nodes > states {
+		t.Errorf("the stream read %d graphs and %d nodes, want the snapshot and at most %d nodes", graphs, nodes, states)
+	}
+}
+
+func TestGraphStreamsShareALimit(t *testing.T) {
+	f := start(t)
+	url := f.serveGraphs(topology.Options{MaxNodes: 3})
+	for _, name := range []string{"a", "b"} {
+		f.put(shop+extenders+name, manual())
+	}
+	first := f.watchGraph(url, shopApp)
+	first.await(shop + extenders + "b")
+	if err := f.watchGraph(url, shopApp).awaitEnd(); !core.IsCode(err, core.CodeQuotaExceeded) {
+		t.Errorf("a stream past the limit ended with %v, want a refusal", err)
+	}
+	for _, name := range []string{"c", "d"} {
+		f.put(shop+extenders+name, manual())
+	}
+	if err := first.awaitEnd(); !strings.Contains(err.Error(), io.EOF.Error()) {
+		t.Errorf("a stream that outgrew the limit ended with %v, want it closed by the server", err)
+	}
+	f.remove(shop + extenders + "d")
+	f.watchGraph(url, shopApp).await(shop + extenders + "c") // The streams that have ended hold nothing.
+}
+
+func TestGraphStreamNeedsAnApplicationOrEnvironmentThatExists(t *testing.T) {
+	f := start(t)
+	for _, root := range []string{shop + extenders + "a", shop + "/providers/No.Such/applications/a"} {
+		if err := f.watchGraph(f.URL, root).awaitEnd(); !core.IsCode(err, core.CodeBadRequest) {
+			t.Errorf("the stream of %s ended with %v, want a refusal", root, err)
+		}
+	}
+	v := f.watchGraph(f.URL, bankApp)
+	if e := <-v.events; !e.Synced {
+		t.Fatalf("got %+v (error: %v), want the snapshot of an empty application", e, v.ended)
+	}
+	f.remove(bankApp)
+	if err := v.awaitEnd(); !strings.Contains(err.Error(), io.EOF.Error()) {
+		t.Errorf("the stream of a deleted application ended with %v, want it closed by the server", err)
+	}
+	if err := f.watchGraph(f.URL, bankApp).awaitEnd(); !core.IsCode(err, core.CodeNotFound) {
+		t.Errorf("a new stream of it ended with %v, want NotFound", err)
+	}
+}
