@@ -93,13 +93,26 @@ func (cp *controlPlane) showGraph(ctx context.Context, root core.ID, version str
 	if err := cp.api.Action(ctx, root, "getGraph", version, nil, &g); err != nil {
 		return err
 	}
-	g.Resources = orEmpty(g.Resources)
-	asData := cp.term.printsData()
-	if !asData || healthInData {
-		graph.SetHealth(root, g.Resources)
+	return cp.term.show(graphOptions{root, healthInData}.view(cp.term, g.Resources))
+}
+
+// graphOptions say which graph a command shows, and how.
+type graphOptions struct {
+	root         core.ID
+	healthInData bool
+}
+
+func (o graphOptions) view(term *terminal, nodes []arm.GraphResource) view {
+	v := view{data: arm.Graph{Resources: orEmpty(nodes)}, watch: watchHints{graph: &o}}
+	if !term.printsData() || o.healthInData {
+		graph.SetHealth(o.root, nodes)
+	} else {
+		for i := range nodes {
+			nodes[i].Health, nodes[i].HealthReason = "", ""
+		}
 	}
-	if asData {
-		return cp.term.show(view{data: g})
+	if !term.printsData() {
+		v.text = graph.Format(term.output, o.root, nodes)
 	}
-	return cp.term.show(view{text: graph.Format(cp.term.output, root, g.Resources)})
+	return v
 }

@@ -30,6 +30,8 @@ type watchHints struct {
 	follow func(ctx context.Context, changed func()) error
 	// project, if set, owns what the view shows. Its members can read it, but need a role to see it in the change stream.
 	project string
+	// graph is set if the view is a graph, which has a stream of its own.
+	graph *graphOptions
 }
 
 // addWatchFlag adds --watch, which runs the command again after changes and prints what differs.
@@ -79,6 +81,8 @@ type watcher struct {
 	typeSuffix string
 	printer    watchPrinter
 	changed    chan struct{}
+	// graph is set if the command shows a graph.
+	graph *watchedGraph
 
 	mu sync.Mutex
 	// outage is why the output may be stale, or nil. streamDown is set while the change stream is disconnected.
@@ -98,15 +102,23 @@ func (w *watcher) watch(ctx context.Context) error {
 	if err == nil && first.watch.project != "" {
 		err = w.checkRole(ctx, v1alpha1.Namespace(first.watch.project))
 	}
+	if first.watch.graph != nil {
+		w.graph = &watchedGraph{graphOptions: *first.watch.graph}
+	}
 	if err == nil {
-		err = w.printer.print(ctx, first)
+		err = w.print(ctx, first)
 	}
 	if err != nil {
 		return err
 	}
 	watching, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
-	stopStream := background(watching, func(ctx context.Context) { w.readStream(ctx, fail, first.watch.follow != nil) })
+	stopStream := background(watching, func(ctx context.Context) {
+		if w.graph != nil {
+			w.readGraphStream(ctx)
+		}
+		w.readStream(ctx, fail, first.watch.follow != nil)
+	})
 	stopFollowing := background(watching, func(ctx context.Context) { w.follow(ctx, first.watch.follow) })
 	fail(w.refreshOnChange(watching, first.watch.staleAfter))
 	stopStream()
@@ -158,12 +170,7 @@ func (w *watcher) refreshOnChange(ctx context.Context, delay time.Duration) erro
 			w.cp.names.known = nil
 		}
 		began := time.Now()
-		v, err := w.read()
-		if core.IsCode(err, core.CodeNotFound) {
-			err = w.printer.printGone()
-		} else if err == nil {
-			err = w.printer.print(ctx, v)
-		}
+		staleAfter, err := w.refresh(ctx)
 		switch {
 		case ctx.Err() != nil:
 			return ctx.Err()
@@ -174,12 +181,34 @@ func (w *watcher) refreshOnChange(ctx context.Context, delay time.Duration) erro
 			return err
 		default:
 			w.reportRecovery()
-			delay, failures = v.watch.staleAfter, 0
+			delay, failures = staleAfter, 0
 		}
 		if err := core.Sleep(ctx, min(max(4*time.Since(began), minWatchPause), maxWatchPause)); err != nil {
 			return err
 		}
 	}
+}
+
+// refresh prints what has changed, and returns the time after which the output may be stale.
+func (w *watcher) refresh(ctx context.Context) (staleAfter time.Duration, err error) {
+	if w.graph != nil && !w.graph.refused.Load() {
+		return 0, w.printGraph(ctx)
+	}
+	v, err := w.read()
+	if core.IsCode(err, core.CodeNotFound) {
+		err = w.printer.printGone()
+	} else if err == nil {
+		err = w.print(ctx, v)
+	}
+	return v.watch.staleAfter, err
+}
+
+func (w *watcher) print(ctx context.Context, v view) error {
+	if g, ok := v.data.(arm.Graph); ok && w.graph != nil {
+		w.graph.apply(arm.GraphEvent{Reset: true, Synced: true, Resources: g.Resources})
+		return w.printGraph(ctx)
+	}
+	return w.printer.print(ctx, v)
 }
 
 func (w *watcher) notify() {

@@ -2,10 +2,20 @@ package cli_test
 
 import (
 	"encoding/json"
+	"fmt"
+	"io"
+	"log"
 	"net"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"os"
 	"strings"
+	"sync/atomic"
 	"testing"
+
+	"github.com/radial-project/radial/api/arm"
 )
 
 // stallRecipe registers a recipe for extenders in a registry that never answers, so that their operations keep running.
@@ -93,6 +103,63 @@ func TestWatchOfLiveOperationsShowsHowTheyEnd(t *testing.T) {
 	watch.out.await(`^OPERATION .*\n.* PUT +slow `)
 	s.run("operation cancel " + s.run("operation list --live -o name"))
 	watch.out.await(` slow .* Canceled `)
+}
+
+func TestWatchOfAGraphPrintsOnlyTheResourcesThatChange(t *testing.T) {
+	for _, olderServer := range []bool{false, true} {
+		t.Run(fmt.Sprint("older server ", olderServer), func(t *testing.T) {
+			s := newSession(t)
+			s.createExtender("steady", "")
+			var drawn atomic.Int64
+			target, _ := url.Parse(s.url)
+			proxy := httputil.NewSingleHostReverseProxy(target)
+			proxy.ErrorLog = log.New(io.Discard, "", 0)
+			server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				if strings.HasSuffix(r.URL.Path, "/getGraph") {
+					drawn.Add(1)
+				}
+				if olderServer && r.URL.Path == arm.GraphStreamPath {
+					r.URL.Path = "/watch/unknown"
+				}
+				proxy.ServeHTTP(w, r)
+			}))
+			t.Cleanup(server.Close)
+			text, diagram := s.start("graph -w --server "+server.URL), s.start("env graph default -w -o dot --server "+server.URL)
+			text.out.await(`^Name: steady `)
+			diagram.out.await(`steady`)
+			s.createExtender("brief", "")
+			text.out.await(`^Name: brief \S+\nGroup: default\nHealth: Provisioned\n`)
+			diagram.out.await(`^digraph(?s:.*)brief(?s:.*)steady`)
+			s.run("resource delete " + extenders + " brief --yes")
+			text.out.await(`^Name: brief \S+ \[Removed\]\n`)
+			for _, watch := range []*process{text, diagram} {
+				watch.signal(os.Interrupt)
+				watch.exits(0)
+			}
+			if out := text.out.String(); strings.Count(out, "steady") != 1 || text.err.String() != "" {
+				t.Errorf("want the unchanged resource once, and no message; got:\n%s\n%s", out, text.err)
+			}
+			if !olderServer && drawn.Load() != 2 {
+				t.Errorf("two commands called getGraph %d times, want once each", drawn.Load())
+			}
+		})
+	}
+}
+
+func TestWatchOfAGraphSurvivesAnOutageAndTheDeletionOfItsRoot(t *testing.T) {
+	s := newSession(t)
+	const create = "resource create Applications.Core/applications shop -e default"
+	s.run(create)
+	watch := s.start("app graph shop -w")
+	watch.out.await(`^\(empty\)`)
+	s.stopServer()
+	watch.err.await(`^Warning: the connection was lost`)
+	s.startServer()
+	watch.err.await(`^Reconnected`)
+	s.run("app delete shop --yes")
+	watch.out.await(`State: +Deleted`)
+	s.run(create)
+	watch.out.await(`^Displaying application: shop`)
 }
 
 func TestWatchFollowsEveryKindOfObject(t *testing.T) {

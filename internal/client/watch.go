@@ -2,11 +2,13 @@ package client
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"time"
 
 	"github.com/radial-project/radial/api/arm"
@@ -16,6 +18,9 @@ import (
 // watchIdleTimeout is the time without data after which the change stream is considered dead. It spans three
 // heartbeats.
 const watchIdleTimeout = 45 * time.Second
+
+// maxStreamLine is the length in bytes of the longest line that a stream may have.
+const maxStreamLine = 64 << 20
 
 // WatchOptions configure [Client.Watch].
 type WatchOptions struct {
@@ -51,32 +56,7 @@ func (c *Client) Watch(ctx context.Context, f func(arm.Change), o WatchOptions) 
 
 // watchOnce reads from one connection until it fails, and reports whether it received at least one line.
 func (c *Client) watchOnce(ctx context.Context, f func(arm.Change)) (received bool, err error) {
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	idleTimer := time.AfterFunc(watchIdleTimeout, func() { cancel(errTimeout) })
-	defer idleTimer.Stop()
-
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, c.requestURL("/watch/changes", nil), nil)
-	if err != nil {
-		return false, err
-	}
-	resp, err := c.send(r)
-	if err != nil {
-		return false, err
-	}
-	defer resp.Body.Close()
-	if resp.StatusCode != http.StatusOK {
-		body, _ := io.ReadAll(io.LimitReader(resp.Body, 1<<20))
-		return false, c.responseError(resp, body)
-	}
-	lines := bufio.NewScanner(resp.Body)
-	lines.Buffer(nil, 1<<20)
-	for lines.Scan() {
-		idleTimer.Reset(watchIdleTimeout)
-		var ch arm.Change
-		if err := json.Unmarshal(lines.Bytes(), &ch); err != nil {
-			return received, core.Errorf(core.CodeInternal, "cannot decode the change stream of %s: %w; is it a Radial server?", c.URL(), err)
-		}
+	err = readStream(ctx, c, c.requestURL("/watch/changes", nil), func(ch arm.Change) {
 		if !received {
 			ch.Reset = true // A new connection may have missed changes, even if the server does not report it.
 		}
@@ -84,10 +64,52 @@ func (c *Client) watchOnce(ctx context.Context, f func(arm.Change)) (received bo
 		if ch.Reset || ch.ID != "" {
 			f(ch)
 		}
+	})
+	return received, err
+}
+
+// WatchGraph passes the events of the graph stream of an application, an environment or a plane to f, until the
+// connection fails or ends. It does not reconnect, and its error is never nil.
+func (c *Client) WatchGraph(ctx context.Context, root core.ID, f func(arm.GraphEvent)) error {
+	var query url.Values
+	if !root.IsScope() {
+		query = url.Values{"root": {root.String()}}
 	}
-	err = lines.Err()
-	if err == nil {
-		err = io.EOF
+	return readStream(ctx, c, c.requestURL(arm.GraphStreamPath, query), f)
+}
+
+// readStream passes the lines of a stream to f, and returns why it ended.
+func readStream[T any](ctx context.Context, c *Client, address string, f func(T)) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	idleTimer := time.AfterFunc(watchIdleTimeout, func() { cancel(errTimeout) })
+	defer idleTimer.Stop()
+
+	r, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
+	if err != nil {
+		return err
 	}
-	return received, c.transportError(ctx, fmt.Errorf("the change stream ended: %w", err))
+	resp, err := c.send(r)
+	if err != nil {
+		return err
+	}
+	defer resp.Body.Close()
+	if resp.StatusCode != http.StatusOK {
+		body, _ := io.ReadAll(io.LimitReader(resp.Body, 1<<20))
+		return c.responseError(resp, body)
+	}
+	lines := bufio.NewScanner(resp.Body)
+	lines.Buffer(nil, maxStreamLine)
+	for lines.Scan() {
+		idleTimer.Reset(watchIdleTimeout)
+		var event T
+		if err := json.Unmarshal(lines.Bytes(), &event); err != nil {
+			if lines.Err() != nil { // The connection broke within the line.
+				break
+			}
+			return core.Errorf(core.CodeInternal, "cannot decode the change stream of %s: %w; is it a Radial server?", c.URL(), err)
+		}
+		f(event)
+	}
+	return c.transportError(ctx, fmt.Errorf("the change stream ended: %w", cmp.Or(lines.Err(), io.EOF)))
 }
