@@ -1,6 +1,6 @@
 // Command devcluster is a real Kubernetes control plane in one binary, for tests, demos and development.
 // `devcluster up` supervises etcd, kube-apiserver, kube-controller-manager, kube-scheduler and a fake node.
-// Each component runs as a subcommand of this binary, and the upstream ones are unmodified.
+// Each component runs as a subcommand of this binary, and the code of the upstream ones is unmodified.
 package main
 
 import (

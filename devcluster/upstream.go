@@ -1,6 +1,9 @@
 package main
 
 import (
+	"os"
+	"runtime/debug"
+	"time"
 	_ "time/tzdata" // CronJobs name time zones, and the machine may have none
 
 	"github.com/spf13/cobra"
@@ -13,19 +16,35 @@ import (
 	apiserver "k8s.io/kubernetes/cmd/kube-apiserver/app"
 	controllermanager "k8s.io/kubernetes/cmd/kube-controller-manager/app"
 	scheduler "k8s.io/kubernetes/cmd/kube-scheduler/app"
+
+	"github.com/radial-project/radial/devcluster/internal/cluster"
+	_ "github.com/radial-project/radial/internal/cli/delaygc" // Initializing the packages of all programs allocates much.
 )
 
-// upstream maps a program's name to its unmodified main. Each takes its arguments from os.Args, as it does
+// upstream maps a program's name to its main. Each takes its arguments from os.Args, as it does
 // upstream, with the program's own name first.
 var upstream = map[string]func(args []string) int{
 	"etcd": func(args []string) int {
 		etcdmain.Main(args) // Main exits the process on failure.
 		return 0
 	},
-	"kube-apiserver":          component(apiserver.NewAPIServerCommand),
+	"kube-apiserver":          component(apiServerCommand),
 	"kube-controller-manager": component(controllermanager.NewControllerManagerCommand),
 	"kube-scheduler":          component(func() *cobra.Command { return scheduler.NewSchedulerCommand() }),
 	"kubectl":                 component(kubectl.NewDefaultKubectlCommand),
+}
+
+// startupPeriod is how long the API server keeps the GOGC that it was started with, if it is asked to reset that.
+const startupPeriod = 5 * time.Second
+
+func apiServerCommand() *cobra.Command {
+	if os.Getenv(cluster.StartupGCVariable) != "" {
+		time.AfterFunc(startupPeriod, func() { debug.SetGCPercent(100) })
+	}
+	if os.Getenv(cluster.ResumedVariable) != "" {
+		return resumedAPIServerCommand()
+	}
+	return apiserver.NewAPIServerCommand()
 }
 
 func component(command func() *cobra.Command) func([]string) int {

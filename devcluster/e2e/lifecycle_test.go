@@ -51,6 +51,12 @@ func TestRestartKeepsStateAndKubeconfig(t *testing.T) {
 	if err := os.WriteFile(old, content, 0o600); err != nil {
 		t.Fatal(err)
 	}
+	if !waitsForDefaults(t, r.client()) {
+		t.Error("the first start was ready without waiting for the default roles")
+	}
+	if err := r.client().RbacV1().ClusterRoles().Delete(t.Context(), "view", metav1.DeleteOptions{}); err != nil {
+		t.Fatal(err)
+	}
 	r.stop()
 	if r.err != nil {
 		t.Errorf("exit after SIGTERM = %v, want success\n%s", r.err, r.output())
@@ -73,6 +79,28 @@ func TestRestartKeepsStateAndKubeconfig(t *testing.T) {
 	if len(nodes.Items) != 1 || nodes.Items[0].Name != "fake-0" {
 		t.Errorf("got %d nodes, want only fake-0 after restarting with one node", len(nodes.Items))
 	}
+	if waitsForDefaults(t, client) {
+		t.Error("the second start waited for the default roles, which exist already")
+	}
+	eventually(t, "the deleted default role to be restored", func() error {
+		_, err := client.RbacV1().ClusterRoles().Get(t.Context(), "view", metav1.GetOptions{})
+		return err
+	})
+
+	r.stop()
+	if r = startCluster(t, dir, "--apiserver-args", "--v=1"); !waitsForDefaults(t, r.client()) {
+		t.Error("a start with other flags did not wait for the default roles, which may depend on them")
+	}
+}
+
+// waitsForDefaults reports whether the readiness of the API server depends on the hook that creates the default roles.
+func waitsForDefaults(t *testing.T, client kubernetes.Interface) bool {
+	t.Helper()
+	checks, err := client.Discovery().RESTClient().Get().AbsPath("/readyz").Param("verbose", "").DoRaw(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return strings.Contains(string(checks), "rbac/bootstrap-roles ok")
 }
 
 func TestUpExplainsStartupFailures(t *testing.T) {

@@ -22,6 +22,14 @@ const (
 	realNodeName   = "real-node"
 )
 
+// These environment variables configure the API server of this program.
+const (
+	// ResumedVariable makes it ready without waiting for the default roles and priority classes, which exist already.
+	ResumedVariable = "DEVCLUSTER_RESUMED"
+	// StartupGCVariable limits the effect of GOGC to its first seconds.
+	StartupGCVariable = "DEVCLUSTER_STARTUP_GC"
+)
+
 // realNodeGrace is the total time that the real node's programs have to stop in sequence.
 const realNodeGrace = 45 * time.Second
 
@@ -60,6 +68,8 @@ func (c components) etcd() process.Spec {
 		// Without fsync a write takes 0.1 ms instead of several milliseconds. Data survives a killed process,
 		// but a power failure may lose the latest writes.
 		"--unsafe-no-fsync",
+		// The only member waits for up to one election timeout before it elects itself.
+		"--heartbeat-interval=10", "--election-timeout=50",
 		"--auto-compaction-retention=10m",
 		"--log-level=warn",
 	)
@@ -67,7 +77,8 @@ func (c components) etcd() process.Spec {
 	return s
 }
 
-func (c components) apiServer() process.Spec {
+// apiServer returns the spec of the API server. resumed is true if the data has the objects that it creates on startup.
+func (c components) apiServer(resumed bool) process.Spec {
 	pki := c.dir.PKI
 	args := []string{
 		"--etcd-servers=" + etcdSocket,
@@ -92,7 +103,14 @@ func (c components) apiServer() process.Spec {
 	if c.opts.NoController { // Without the controller manager, namespaces get no default ServiceAccount.
 		args = append(args, "--disable-admission-plugins=ServiceAccount")
 	}
-	return c.spec(apiServerName, append(args, c.opts.APIServerArgs...)...)
+	s := c.spec(apiServerName, append(args, c.opts.APIServerArgs...)...)
+	if s.Env = os.Environ(); resumed {
+		s.Env = append(s.Env, ResumedVariable+"=1")
+	}
+	if c.opts.KubernetesDir == "" && os.Getenv("GOGC") == "" {
+		s.Env = append(s.Env, "GOGC=400", StartupGCVariable+"=1") // Collections take a quarter of the CPU time of its start.
+	}
+	return s
 }
 
 func (c components) controllerManager() process.Spec {

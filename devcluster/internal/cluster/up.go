@@ -11,6 +11,7 @@ import (
 
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/tools/clientcmd"
+	"k8s.io/component-base/version"
 
 	"github.com/radial-project/radial/devcluster/internal/fakenode"
 	"github.com/radial-project/radial/devcluster/internal/realnode"
@@ -105,17 +106,7 @@ func (r *runner) run(ctx context.Context) (err error) {
 
 // start starts the components in dependency order and waits until the cluster is ready.
 func (r *runner) start(ctx context.Context) error {
-	etcd, err := r.sup.Start(r.components.etcd())
-	if err != nil {
-		return err
-	}
-	if err := etcd.WaitReady(ctx, etcdTimeout); err != nil {
-		return err
-	}
-	if _, err := r.sup.Start(r.components.apiServer()); err != nil {
-		return err
-	}
-	if err := waitReadyz(ctx, r.client); err != nil {
+	if err := r.startAPIServer(ctx); err != nil {
 		return err
 	}
 	r.report("API server ready after %s", r.elapsed())
@@ -148,6 +139,28 @@ func (r *runner) start(ctx context.Context) error {
 		return waitNodes(ctx, r.client, nodes)
 	}
 	return nil
+}
+
+// startAPIServer starts etcd and the API server together, and waits until both are ready.
+func (r *runner) startAPIServer(ctx context.Context) error {
+	// The default roles depend on the release and its feature gates. The version of another release is unknown.
+	defaults := fmt.Sprintf("%s %q %q\n", version.Get().GitVersion, r.opts.KubernetesDir, r.opts.APIServerArgs)
+	stored, _ := os.ReadFile(r.dir.Defaults()) // Without the file, the start only takes longer.
+	resumed := string(stored) == defaults && r.opts.KubernetesDir == ""
+	etcd, err := r.sup.Start(r.components.etcd())
+	if err != nil {
+		return err
+	}
+	if _, err := r.sup.Start(r.components.apiServer(resumed)); err != nil {
+		return err
+	}
+	if err := etcd.WaitReady(ctx, etcdTimeout); err != nil {
+		return err
+	}
+	if err := waitReadyz(ctx, r.client); err != nil || resumed {
+		return err
+	}
+	return atomicfile.Write(r.dir.Defaults(), []byte(defaults), 0o600)
 }
 
 func (r *runner) startNodes(ctx context.Context) error {

@@ -20,7 +20,7 @@ import (
 //	admin.kubeconfig   for users and tests (system:masters)
 //	identities/        one kubeconfig per component
 //	pki/               CAs, serving certificate, service account keys
-//	etcd/              data
+//	etcd/              data, and the file of [Dir.Defaults]
 //	logs/              one file per component, and NAME.log.old from the previous run
 type Dir struct {
 	path string
@@ -76,6 +76,10 @@ func (d *Dir) Logs() string { return filepath.Join(d.path, "logs") }
 
 // AdminKubeconfig returns the path of the administrator's kubeconfig.
 func (d *Dir) AdminKubeconfig() string { return filepath.Join(d.path, "admin.kubeconfig") }
+
+// Defaults returns the path of the file that names the API server whose default objects are stored. It is beside the
+// data, so that it is deleted with them.
+func (d *Dir) Defaults() string { return filepath.Join(d.path, "etcd", "defaults") }
 
 func (d *Dir) lockPath() string { return filepath.Join(d.path, "lock") }
 func (d *Dir) portPath() string { return filepath.Join(d.path, "port") }
