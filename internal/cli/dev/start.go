@@ -1,7 +1,6 @@
 package dev
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -134,46 +133,27 @@ type supervisor struct {
 	report   func(Event)
 	note     func(string)
 	admin    *rest.Config
-	// usable receives the result of setup.WaitUntilUsable.
-	usable chan error
+	// installation is the step that creates the ServiceAccounts.
+	installation *step
 }
 
 func (s *supervisor) url() string { return "http://" + s.address() }
 
 func (s *supervisor) address() string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(s.port)) }
 
-// step is one step of the startup. It returns a description of its result.
-type step struct {
-	name string
-	do   func(ctx, backgroundCtx context.Context) (string, error)
-}
-
-// start runs the startup steps in order. ctx interrupts them, and backgroundCtx governs work that continues
-// after startup.
+// start runs the startup steps. ctx interrupts them, and backgroundCtx governs work that continues after startup.
 func (s *supervisor) start(ctx, backgroundCtx context.Context) error {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel() // Stop pending waits if a step fails.
-	steps := []step{
-		{"Kubernetes", s.startCluster},
-		{"installation", s.install},
-		{"control plane", s.startServer},
-		{"defaults", s.ensureDefaults},
-		{"controller", s.startController},
-		{"admission", s.awaitUse},
-	}
+	cluster := newStep("Kubernetes", s.startCluster)
+	s.installation = newStep("installation", s.install, cluster)
+	server := newStep("control plane", s.startServer, cluster)
+	defaults := newStep("defaults", s.ensureDefaults, server)
+	controller := newStep("controller", s.startController, s.installation, defaults)
+	admission := newStep("admission", s.awaitUse, s.installation)
+	steps := []*step{cluster, s.installation, server, defaults, controller, admission}
 	if s.Example {
-		steps = append(steps, step{"example", s.applyExample})
+		steps = append(steps, newStep("example", s.applyExample, controller, admission))
 	}
-	for _, step := range steps {
-		began := time.Now()
-		s.report(Event{Step: step.name})
-		done, err := step.do(ctx, backgroundCtx)
-		if err != nil {
-			return fmt.Errorf("%s: %w", step.name, cmp.Or(context.Cause(ctx), err))
-		}
-		s.report(Event{Step: step.name, Done: fmt.Sprintf("%s (%.1f s)", done, time.Since(began).Seconds())})
-	}
-	return nil
+	return runSteps(ctx, backgroundCtx, steps, s.report)
 }
 
 // startProgram starts one of Radial's programs and waits until it is ready.
@@ -226,19 +206,11 @@ func (s *supervisor) startCluster(ctx, _ context.Context) (string, error) {
 	return fmt.Sprintf("API server at %s, with %s", s.admin.Host, node), nil
 }
 
-// install applies the CRDs, policies and RBAC rules, and creates credentials for the server and the controller.
-func (s *supervisor) install(ctx, backgroundCtx context.Context) (string, error) {
+// install applies the CRDs, policies and RBAC rules.
+func (s *supervisor) install(ctx, _ context.Context) (string, error) {
 	applied, err := setup.Install(ctx, s.admin, installation.DeveloperFiles)
 	if err != nil {
 		return "", err
-	}
-	// The new CRDs and policies need two seconds to take effect. The remaining steps run in the meantime.
-	s.usable = make(chan error, 1)
-	go func() { s.usable <- setup.WaitUntilUsable(ctx, s.admin) }()
-	for _, account := range []string{installation.ServerAccount, installation.ControllerAccount} {
-		if err := s.dir.identityOf(account, s.admin, s.note).start(backgroundCtx); err != nil {
-			return "", err
-		}
 	}
 	changed := 0
 	for _, a := range applied {
@@ -249,7 +221,18 @@ func (s *supervisor) install(ctx, backgroundCtx context.Context) (string, error)
 	return fmt.Sprintf("%d objects (CRDs, admission policy, RBAC), %d new or changed", len(applied), changed), nil
 }
 
-func (s *supervisor) startServer(ctx, _ context.Context) (string, error) {
+// startServer waits for the installation only if the server's ServiceAccount is missing, as it is at the first start.
+func (s *supervisor) startServer(ctx, backgroundCtx context.Context) (string, error) {
+	identity := s.dir.identityOf(installation.ServerAccount, s.admin, s.note)
+	err := identity.start(backgroundCtx)
+	if err != nil {
+		if err = s.installation.wait(ctx); err == nil {
+			err = identity.start(backgroundCtx)
+		}
+	}
+	if err != nil {
+		return "", err
+	}
 	spec := process.Spec{
 		Path: s.programs.server, ReadyFile: s.dir.join("server.ready"), Grace: 15 * time.Second,
 		Args: []string{
@@ -307,7 +290,10 @@ func (s *supervisor) ensureDefaults(ctx, _ context.Context) (string, error) {
 	return summary, nil
 }
 
-func (s *supervisor) startController(ctx, _ context.Context) (string, error) {
+func (s *supervisor) startController(ctx, backgroundCtx context.Context) (string, error) {
+	if err := s.dir.identityOf(installation.ControllerAccount, s.admin, s.note).start(backgroundCtx); err != nil {
+		return "", err
+	}
 	spec := process.Spec{
 		Path: s.programs.controller, ReadyFile: s.dir.join("controller.ready"), Grace: 15 * time.Second,
 		Args: []string{
@@ -324,7 +310,7 @@ func (s *supervisor) startController(ctx, _ context.Context) (string, error) {
 	return "watching Deployments and Recipes", nil
 }
 
-// awaitUse completes the wait that install started, so that the cluster is fully usable when Ready is reported.
-func (s *supervisor) awaitUse(context.Context, context.Context) (string, error) {
-	return "Recipes are accepted and the rollout policy is active", <-s.usable // Canceling the startup context stops this wait.
+// awaitUse waits until the CRDs and policies have taken effect, which takes two seconds if they are new.
+func (s *supervisor) awaitUse(ctx, _ context.Context) (string, error) {
+	return "Recipes are accepted and the rollout policy is active", setup.WaitUntilUsable(ctx, s.admin)
 }
