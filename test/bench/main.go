@@ -16,6 +16,7 @@
 //   - why measures radial why for each fault of test/why, on a new cluster.
 //   - topology measures the topology stream, on a new cluster.
 //   - firstuse measures the time from a release archive to the first adopted Deployment.
+//   - devstart measures the start of developer mode on an existing directory.
 //   - dashboard measures the web dashboard in Chromium, on a new cluster.
 //
 // The binaries are read from $RADIAL_BIN, or from bin/ by default.
@@ -85,7 +86,7 @@ func parts() []part {
 		{"stack", (*bench).stack}, {"cloud", (*bench).cloud}, {"terraform", (*bench).terraform},
 		{"release", (*bench).release}, {"fleet", (*bench).fleet}, {"rotation", (*bench).rotation}, {"webhook", (*bench).webhook},
 		{"forecast", (*bench).forecast}, {"why", (*bench).explain}, {"topology", (*bench).topology}, {"firstuse", (*bench).firstUse},
-		{"dashboard", (*bench).dashboard},
+		{"devstart", (*bench).devStart}, {"dashboard", (*bench).dashboard},
 	}
 }
 

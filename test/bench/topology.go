@@ -89,7 +89,7 @@ func (b *bench) costOfLoad(resources, streams int) (cost loadCost, err error) {
 	defer cancel()
 	var readers errgroup.Group
 	for range streams {
-		s, err := openTopology(ctx, p.Base)
+		s, err := openStream(ctx, p.Base+arm.TopologyPath)
 		if err != nil {
 			return cost, err
 		}
@@ -143,7 +143,7 @@ func (b *bench) writeToStream() error {
 	ctx, cancel := context.WithTimeout(b.ctx, 5*time.Minute)
 	defer cancel()
 	start := time.Now()
-	s, err := openTopology(ctx, p.Base)
+	s, err := openStream(ctx, p.Base+arm.TopologyPath)
 	if err != nil {
 		return err
 	}
@@ -176,7 +176,7 @@ func (b *bench) clusterToStream(cs cluster) error {
 	if err != nil {
 		return err
 	}
-	s, err := openTopology(ctx, strings.TrimSpace(string(url)))
+	s, err := openStream(ctx, strings.TrimSpace(string(url))+arm.TopologyPath)
 	if err != nil {
 		return err
 	}
@@ -211,36 +211,36 @@ func (b *bench) clusterToStream(cs cluster) error {
 	return nil
 }
 
-// topologyStream is an open stream, which ends with the context that opened it.
-type topologyStream struct{ *bufio.Scanner }
+// stream is an open topology or graph stream, which ends with the context that opened it.
+type stream struct{ *bufio.Scanner }
 
-// openTopology returns a stream whose snapshot has been read.
-func openTopology(ctx context.Context, server string) (topologyStream, error) {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, server+arm.TopologyPath, nil)
+// openStream returns a stream whose snapshot has been read.
+func openStream(ctx context.Context, url string) (stream, error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
-		return topologyStream{}, err
+		return stream{}, err
 	}
 	response, err := http.DefaultClient.Do(request)
 	if err != nil {
-		return topologyStream{}, err
+		return stream{}, err
 	}
-	s := topologyStream{bufio.NewScanner(response.Body)}
+	s := stream{bufio.NewScanner(response.Body)}
 	s.Buffer(nil, 16<<20)
 	return s, s.skipTo(`"synced":true`)
 }
 
 // skipTo reads up to a line that contains text. It decodes nothing, which leaves the CPU to the server.
-func (s topologyStream) skipTo(text string) error {
+func (s stream) skipTo(text string) error {
 	for s.Scan() {
 		if bytes.Contains(s.Bytes(), []byte(text)) {
 			return nil
 		}
 	}
-	return fmt.Errorf("the topology stream ended before %s: %w", text, s.Err())
+	return fmt.Errorf("the stream ended before %s: %w", text, s.Err())
 }
 
 // awaitWorkload reads until a registered workload has a health.
-func (s topologyStream) awaitWorkload(health string) error {
+func (s stream) awaitWorkload(health string) error {
 	for {
 		if err := s.skipTo(arm.LayerWorkload); err != nil {
 			return err
