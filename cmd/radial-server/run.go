@@ -203,6 +203,7 @@ func (p *components) serve(ctx context.Context) error {
 		p.monitoring.probes.AddLiveness("workers", func(context.Context) error { return p.server.CheckWorkers() })
 		running.Go(func() { p.server.Work(work) })
 	}
+	memory.LimitGrowth()
 	running.Go(func() { memory.ReleaseWhenIdle(work) })
 	if p.c.readyFile != "" {
 		if err := atomicfile.Write(p.c.readyFile, []byte(url+"\n"), 0o644); err != nil {

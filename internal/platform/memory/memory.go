@@ -1,13 +1,12 @@
-// Package memory returns the unused memory of an idle process to the system.
+// Package memory returns the unused memory of an idle process to the system, and limits the growth of a large heap.
 //
 // The Go runtime retains room for twice the live heap, and collects garbage only every two minutes when nothing is
-// allocated. A busy process needs that room, so it is left alone.
+// allocated. A busy process needs that room, so it is left alone unless its heap is large.
 package memory
 
 import (
 	"context"
 	"runtime/debug"
-	"runtime/metrics"
 	"time"
 )
 
@@ -45,11 +44,7 @@ func release() {
 }
 
 // allocated returns the bytes that the process has allocated since it started.
-func allocated() uint64 {
-	sample := []metrics.Sample{{Name: "/gc/heap/allocs:bytes"}}
-	metrics.Read(sample)
-	return sample[0].Value.Uint64()
-}
+func allocated() uint64 { return readMetric("/gc/heap/allocs:bytes") }
 
 // tracker holds the allocated bytes at the end of the previous interval and at the last release.
 type tracker struct{ previous, released uint64 }

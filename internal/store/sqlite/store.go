@@ -111,7 +111,7 @@ func Open(ctx context.Context, path string, o Options) (_ *Store, err error) {
 	if err != nil {
 		return nil, s.translateError("opened", err)
 	}
-	if s.reads, err = sql.Open("sqlite", dsn(path, "query_only(1)", "cache_size(-4000)")); err != nil {
+	if s.reads, err = sql.Open("sqlite", dsn(path, "query_only(1)", "cache_size(-2000)")); err != nil {
 		return nil, s.translateError("opened", err)
 	}
 	readers := min(max(runtime.GOMAXPROCS(0), 2), 8) + 1 // A Graph call can use two connections.
