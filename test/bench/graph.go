@@ -118,11 +118,9 @@ func (b *bench) graphMemory(p *process) error {
 	if err != nil {
 		return err
 	}
-	start := time.Now()
 	if got, err := p.listAll(b.ctx); err != nil || got != large {
 		return fmt.Errorf("the list has %d resources: %w", got, err)
 	}
-	b.add(result{Name: fmt.Sprintf("list of %d resources, all pages", large), Value: milliseconds(time.Since(start)), Unit: "ms"})
 	for _, g := range [][2]string{{"graph", plane.App}, {"installation's graph, with health,", "/planes/radius/local"}} {
 		drawn, err := b.drawGraph(p, g[0], g[1], large)
 		if err != nil {
