@@ -35,7 +35,8 @@ func servePages(t *testing.T, pages map[string]string) (*client.Client, *atomic.
 func TestListDecodesEveryPageWithOneRequest(t *testing.T) {
 	t.Parallel()
 	want := arm.Resource{
-		ID: "/a", Name: "<ü>", Type: "A/b", Location: "global", Tags: map[string]string{"a": "b"}, SystemData: json.RawMessage(`{"createdBy":"a"}`),
+		ID: "/a", Name: "<ü>", Type: "A/b", Location: "global", Tags: map[string]string{"a": "b"},
+		SystemData: json.RawMessage(`{"createdBy":"a"}`),
 		Properties: map[string]any{"n": json.Number("1.50"), "list": []any{nil, true}, "nextLink": "/wrong"},
 		Owner:      &arm.Owner{Cluster: "local", UID: "u"},
 	}

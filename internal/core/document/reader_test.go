@@ -9,8 +9,9 @@ import (
 func FuzzUnmarshalObjectMatchesUnmarshal(f *testing.F) {
 	for _, seed := range []string{
 		` { "a" : [ -1.50e3 , "\ud83d\ude00\n" , null , true , false , { } , [ ] ] , "ü" : 1e999 } `, `{"a":1,"a":{"b":2}}`,
-		`null`, ``, `[]`, `{"a":"\ud83d"}`, "{\"\xff\":\"\xff\"}", `{"a":1,}`, `{"a":[1,]}`, `{,"a":1}`, `{"a":[1 2]}`, `{"a" 1}`, `{"a":01}`,
-		`{"a":tru}`, `{"a":1}}`, `{"a":1} // c`, `{/**/}`, "{}\x00", `{"a":"`, `{"a":` + strings.Repeat("[", 200) + strings.Repeat("]", 200) + `}`,
+		`null`, ``, `[]`, `{"a":"\ud83d"}`, "{\"\xff\":\"\xff\"}", `{"a":1,}`, `{"a":[1,]}`, `{,"a":1}`, `{"a":[1 2]}`, `{"a" 1}`,
+		`{"a":01}`, `{"a":tru}`, `{"a":1}}`, `{"a":1} // c`, `{/**/}`, "{}\x00", `{"a":"`,
+		`{"a":` + strings.Repeat("[", 200) + strings.Repeat("]", 200) + `}`,
 	} {
 		f.Add([]byte(seed))
 	}

@@ -32,7 +32,8 @@ func TestOnlyNamesAreFoundInTheirIndex(t *testing.T) {
 	s := mustOpen(t, pgtest.Database(t), Options{})
 	const insert = `INSERT INTO resources (key, id, type, api_version, location, state, etag, application, environment,
 		owner_cluster, owner_namespace, owner_kind, owner_name, owner_uid, implicit, system_data)
-		SELECT '/planes/radius/local/resourcegroups/g/providers/a/b/' || n, '', 'a/' || n %% 3, '', '', '', '', '', '', '', '', '', '', '', false, ''
+		SELECT '/planes/radius/local/resourcegroups/g/providers/a/b/' || n, '', 'a/' || n %% 3,
+			'', '', '', '', '', '', '', '', '', '', '', false, ''
 		FROM generate_series(%d, %d) n`
 	q := store.Query{Scope: core.GroupID("g"), Type: "a/b", Limit: 5, MaxBytes: store.PageBytes, Fields: store.ShownFields}
 	list, _ := dialect.SelectPage(q)
