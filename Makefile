@@ -24,7 +24,8 @@ FUZZTIME     ?= 30s
 # Many tests wait for servers, so more packages run at once than there are cores. `make check` runs go vet.
 # The linker, the tests and the programs that they start are short-lived, so they trade memory for speed.
 TEST_JOBS ?= $(shell expr $$(getconf _NPROCESSORS_ONLN) + 1)
-GO_TEST    = GOGC=400 go test -vet=off -p $(TEST_JOBS) -timeout $(TEST_TIMEOUT)
+TEST_GOGC := 400
+GO_TEST    = GOGC=$(TEST_GOGC) go test -vet=off -p $(TEST_JOBS) -timeout $(TEST_TIMEOUT)
 
 # go test starts packages in the order of its arguments. The longest start first, so that none runs alone at the end.
 LONGEST_TESTS := ./test/chart ./internal/kubernetes/deployment ./test/e2e ./test/released ./test/release ./test/install \
@@ -269,10 +270,12 @@ test: build tools $(if $(filter 1,$(CONTAINERS)),realnode) ## Run all tests with
 tests-of-main:
 	$(TEST_ENV) $(GO_TEST) $(TESTFLAGS) $(LONGEST_TESTS) ./...
 tests-of-dashboard:
-	@if $(HAS_NODE); then GOGC=400 $(MAKE) --no-print-directory -o build test-dashboard; \
+	@if $(HAS_NODE); then GOGC=$(TEST_GOGC) $(MAKE) --no-print-directory -o build test-dashboard; \
 	else echo "NOT TESTED: the dashboard in a browser, which needs a newer Node.js or micromamba."; fi
 tests-of-older-kubernetes:
 	$(TEST_ENV) RADIAL_TEST_CLUSTER=older $(GO_TEST) -run '$(OLDER_TESTS)' $(TESTFLAGS) ./internal/kubernetes/deployment
+# The development cluster sets GOGC itself only if it is empty, and its tests cover that.
+tests-of-devcluster: TEST_GOGC :=
 tests-of-devcluster:
 	cd devcluster && $(TEST_ENV) $(GO_TEST) $(TESTFLAGS) ./...
 tests-of-real-node:
