@@ -11,7 +11,7 @@ import (
 // one is collected often enough already, and has the runtime's default.
 const (
 	largeHeapBytes   = 20 << 20
-	largeHeapPercent = 50
+	largeHeapPercent = 33
 	defaultPercent   = 100
 )
 
