@@ -200,17 +200,26 @@ func TestDeletionIsDeferredWhileServerIsDown(t *testing.T) {
 	if took := time.Since(started); took < 8*time.Second {
 		t.Errorf("deleted after %s, want it to wait ten seconds for the server", took)
 	}
-	var tombstones corev1.ConfigMapList
-	if err := s.user.List(t.Context(), &tombstones, kube.InNamespace(installation.Namespace), kube.HasLabels{tombstoneLabel}); err != nil {
-		t.Fatal(err)
-	}
-	if len(tombstones.Items) != 1 || tombstones.Items[0].Data[keyObject] != s.ns+"/web" {
-		t.Fatalf("tombstones %v, want one of %s/web", tombstones.Items, s.ns)
+	if tombstones := s.tombstones(t); len(tombstones) != 1 || tombstones[0].Data[keyObject] != s.ns+"/web" {
+		t.Fatalf("tombstones %v, want one of %s/web", tombstones, s.ns)
 	}
 	s.startControllers(t) // A restarted controller picks up the tombstone.
 	s.server.Start()
-	s.awaitNoResource(t, containerID(s.group(), "web"), containerVersion)
-	s.awaitGone(t, &tombstones.Items[0], &corev1.ConfigMapList{}, waitTimeout)
+	s.awaitDeferredDeletion(t, "web")
+}
+
+func (s *system) tombstones(t *testing.T) []corev1.ConfigMap {
+	t.Helper()
+	var list corev1.ConfigMapList
+	must(t, s.user.List(t.Context(), &list, kube.InNamespace(installation.Namespace), kube.HasLabels{tombstoneLabel}))
+	return list.Items
+}
+
+// awaitDeferredDeletion waits until the container is deleted and no tombstone is left for the next test's controller.
+func (s *system) awaitDeferredDeletion(t *testing.T, name string) {
+	t.Helper()
+	s.awaitNoResource(t, containerID(s.group(), name), containerVersion)
+	eventually(t, "the tombstones to be deleted", func() bool { return len(s.tombstones(t)) == 0 })
 }
 
 // The test is not parallel, because the controllers of other tests would process its tombstone.
@@ -236,7 +245,7 @@ func TestDeletionIsDeferredWhileServerRejectsIt(t *testing.T) {
 		t.Errorf("deleted after %s, want it to wait ten seconds for the server", took)
 	}
 	s.server.Intercept(nil)
-	s.awaitNoResource(t, containerID(s.group(), "web"), containerVersion)
+	s.awaitDeferredDeletion(t, "web")
 }
 
 func TestRolloutIsHeldWhileServerIsDown(t *testing.T) {

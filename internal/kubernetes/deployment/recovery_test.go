@@ -266,5 +266,5 @@ func TestDeletionIsDeferredWhileAnOperationHangs(t *testing.T) {
 	must(t, s.user.Delete(t.Context(), d))
 	s.awaitGone(t, d, deploymentKind.newList(), waitTimeout)
 	s.server.Intercept(nil)
-	s.awaitNoResource(t, containerID(s.group(), d.Name), containerVersion)
+	s.awaitDeferredDeletion(t, d.Name)
 }
