@@ -64,6 +64,18 @@ var (
 	}
 )
 
+// preparedSubgraph holds the statements of a subgraph.
+type preparedSubgraph struct{ nodes, edges, outputs *sql.Stmt }
+
+// prepareSubgraph must be called before a transaction begins. It may need a connection, and callers that wait for
+// one while each holds another would deadlock.
+func (s *Store) prepareSubgraph(ctx context.Context, p subgraph) (preparedSubgraph, error) {
+	nodes, err1 := s.prepare(ctx, p.nodes)
+	edges, err2 := s.prepare(ctx, p.details(graphEdge, joinEdges))
+	outputs, err3 := s.prepare(ctx, p.details(graphOutput, joinOutputs))
+	return preparedSubgraph{nodes, edges, outputs}, cmp.Or(err1, err2, err3)
+}
+
 func selectListed(columns, join string) string {
 	return `SELECT ` + columns + ` FROM json_each(?1) listed CROSS JOIN resources r ON r.key = listed.value` + join
 }
@@ -86,17 +98,22 @@ func (s *Store) Graph(ctx context.Context, root core.ID) (store.Graph, error) {
 		from, to := rules.KeyRange(root.Key())
 		first, args = scopeSubgraph, []any{from, to}
 	}
+	members, err1 := s.prepareSubgraph(ctx, first)
+	reachable, err2 := s.prepareSubgraph(ctx, reachableSubgraph)
+	if err := cmp.Or(err1, err2); err != nil {
+		return store.Graph{}, err
+	}
 	snapshot, release, err := s.snapshot(ctx)
 	if err != nil {
 		return store.Graph{}, err
 	}
 	defer release()
 	gb := rules.NewGraphBuilder()
-	if err := s.readSubgraph(ctx, snapshot, gb, first, args); err != nil {
+	if err := s.readSubgraph(ctx, snapshot, gb, members, args); err != nil {
 		return store.Graph{}, err
 	}
 	if keys := gb.MissingTargets(); len(keys) > 0 {
-		if err := s.readSubgraph(ctx, snapshot, gb, reachableSubgraph, []any{jsonList(keys)}); err != nil {
+		if err := s.readSubgraph(ctx, snapshot, gb, reachable, []any{jsonList(keys)}); err != nil {
 			return store.Graph{}, err
 		}
 	}
@@ -105,6 +122,10 @@ func (s *Store) Graph(ctx context.Context, root core.ID) (store.Graph, error) {
 
 // GraphOf implements [store.Reader]. It runs three statements on one snapshot.
 func (s *Store) GraphOf(ctx context.Context, root core.ID, keys []string) (store.Graph, error) {
+	listed, err := s.prepareSubgraph(ctx, listedSubgraph)
+	if err != nil {
+		return store.Graph{}, err
+	}
 	tx, err := s.reads.BeginTx(ctx, nil)
 	if err != nil {
 		return store.Graph{}, s.translateError("read", err)
@@ -112,7 +133,7 @@ func (s *Store) GraphOf(ctx context.Context, root core.ID, keys []string) (store
 	defer func() { _ = tx.Rollback() }() // The transaction is read-only and may already be closed.
 	from, to := rules.MemberRange(root)
 	gb, list := rules.NewGraphBuilder(), jsonList(slices.Compact(slices.Sorted(slices.Values(keys))))
-	if err := s.readSubgraph(ctx, [2]*sql.Tx{tx, tx}, gb, listedSubgraph, []any{list, root.Key(), from, to}); err != nil {
+	if err := s.readSubgraph(ctx, [2]*sql.Tx{tx, tx}, gb, listed, []any{list, root.Key(), from, to}); err != nil {
 		return store.Graph{}, err
 	}
 	return gb.Graph(), nil
@@ -160,21 +181,17 @@ func (s *Store) snapshot(ctx context.Context) (txs [2]*sql.Tx, release func(), e
 
 // readSubgraph adds the resources of a subgraph, with their edges and outputs. It skips resources that are
 // already in the graph.
-func (s *Store) readSubgraph(ctx context.Context, snapshot [2]*sql.Tx, gb *rules.GraphBuilder, p subgraph, args []any) error {
+func (s *Store) readSubgraph(ctx context.Context, snapshot [2]*sql.Tx, gb *rules.GraphBuilder, p preparedSubgraph, args []any) error {
 	// Canceling ctx already aborts the transaction and its reads, so avoid the cost of checking it for every
 	// row.
 	queryCtx := context.WithoutCancel(ctx)
-	query := func(tx *sql.Tx, q string) graphQuery {
+	query := func(tx *sql.Tx, st *sql.Stmt) graphQuery {
 		return func(each func(scan) error) error {
-			st, err := s.prepare(ctx, q)
-			if err != nil {
-				return err
-			}
 			return s.translateError("read", eachRow(queryCtx, tx.StmtContext(ctx, st), args, each))
 		}
 	}
 	nodes := query(snapshot[0], p.nodes)
-	edges, outputs := query(snapshot[1], p.details(graphEdge, joinEdges)), query(snapshot[1], p.details(graphOutput, joinOutputs))
+	edges, outputs := query(snapshot[1], p.edges), query(snapshot[1], p.outputs)
 	if snapshot[0] == snapshot[1] {
 		indexes, err := addNodes(gb, nodes)
 		if err != nil {

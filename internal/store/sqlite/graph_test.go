@@ -1,0 +1,23 @@
+package sqlite
+
+import (
+	"context"
+	"testing"
+	"time"
+)
+
+// A read that needed one more connection than its transactions hold could deadlock with other reads.
+func TestFirstGraphsNeedNoSpareConnection(t *testing.T) {
+	t.Parallel()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	s := openStore(t, Options{})
+	s.reads.SetMaxOpenConns(2)
+	if _, err := s.Graph(ctx, planeID); err != nil {
+		t.Errorf("Graph with two connections: %v", err)
+	}
+	s.reads.SetMaxOpenConns(1)
+	if _, err := s.GraphOf(ctx, planeID, []string{planeID.Key()}); err != nil {
+		t.Errorf("GraphOf with one connection: %v", err)
+	}
+}
