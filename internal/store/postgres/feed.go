@@ -3,6 +3,7 @@ package postgres
 import (
 	"context"
 	"encoding/json"
+	"slices"
 	"strconv"
 	"sync"
 	"time"
@@ -156,10 +157,13 @@ func (f *feed) stop() {
 	f.pool.Close()
 }
 
-// notifyCommit signals that this process has committed changes.
-func (f *feed) notifyCommit() {
-	signal(f.wake)
+// notifyCommit signals that this process has committed changes. Those that concern operations are frequent, and their
+// waiters have had a hint, so they are read together when the other processes are notified.
+func (f *feed) notifyCommit(changes []store.Change) {
 	signal(f.notify)
+	if f.s.hint == nil || slices.ContainsFunc(changes, func(c store.Change) bool { return c.Kind != store.ChangeState || c.Operation == "" }) {
+		signal(f.wake)
+	}
 }
 
 func signal(ch chan struct{}) {
@@ -169,7 +173,7 @@ func signal(ch chan struct{}) {
 	}
 }
 
-// notifyLoop notifies the other processes, coalescing the commits within notifyDelay.
+// notifyLoop notifies the other processes and the reader of this one, coalescing the commits within notifyDelay.
 func (f *feed) notifyLoop(ctx context.Context) {
 	for {
 		select {
@@ -184,6 +188,7 @@ func (f *feed) notifyLoop(ctx context.Context) {
 		case <-f.notify:
 		default:
 		}
+		signal(f.wake)
 		callCtx, cancel := context.WithTimeout(ctx, callTimeout)
 		_, err := f.pool.Exec(callCtx, `SELECT pg_notify('`+channel+`', '')`)
 		cancel()

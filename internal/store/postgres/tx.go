@@ -109,7 +109,7 @@ func (t *tx) finish(err error) {
 		}
 	case len(t.changes) > 0:
 		t.s.Finished.Add(t.finished)
-		t.s.feed.notifyCommit()
+		t.s.feed.notifyCommit(t.changes)
 		if t.s.hint != nil {
 			t.s.hint(t.changes)
 		}
