@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"net/http"
 	"time"
+
+	"github.com/radial-project/radial/internal/core/document"
 )
 
 // flushBytes is how much of a streamed response is collected before it is sent.
@@ -31,7 +33,7 @@ func StreamPage(w http.ResponseWriter, r *Request, each func(yield func(any) err
 }
 
 func writeEach(w http.ResponseWriter, status int, field string, each func(yield func(any) error) (nextLink string, err error)) error {
-	s := &listStream{w: w, status: status, pending: append(appendString([]byte("{"), field), ":["...)}
+	s := &listStream{w: w, status: status, pending: append(document.AppendString([]byte("{"), field), ":["...)}
 	nextLink, err := each(s.add)
 	switch {
 	case err != nil && s.started:
@@ -41,7 +43,7 @@ func writeEach(w http.ResponseWriter, status int, field string, each func(yield 
 	}
 	s.pending = append(s.pending, ']')
 	if nextLink != "" {
-		s.pending = appendString(append(s.pending, `,"nextLink":`...), nextLink)
+		s.pending = document.AppendString(append(s.pending, `,"nextLink":`...), nextLink)
 	}
 	s.pending = append(s.pending, "}\n"...)
 	_ = s.flush() // A disconnected client is not a server error.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/document"
 )
 
 // encodeSystemData returns what [json.Marshal] would, or nil for the zero value. It writes the times directly, which
@@ -24,8 +25,7 @@ func encodeSystemData(d core.SystemData) (json.RawMessage, error) {
 	addText := func(name, text string) {
 		if text != "" {
 			key(name)
-			quoted, _ := json.Marshal(text) // A string always encodes.
-			b = append(b, quoted...)
+			b = document.AppendString(b, text)
 		}
 	}
 	addTime := func(name string, t time.Time) {
