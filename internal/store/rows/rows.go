@@ -25,12 +25,8 @@ const (
 		o.tenant, o.crashes, o.blame`
 )
 
-// ReturningResource and ReturningOperation list the same columns as RETURNING clauses, in which SQLite allows
-// no alias.
-var (
-	ReturningResource  = ` RETURNING ` + strings.ReplaceAll(ResourceColumns, "r.", "")
-	ReturningOperation = ` RETURNING ` + strings.ReplaceAll(OperationColumns, "o.", "")
-)
+// ReturningOperation lists [OperationColumns] as a RETURNING clause, in which SQLite allows no alias.
+var ReturningOperation = ` RETURNING ` + strings.ReplaceAll(OperationColumns, "o.", "")
 
 // systemColumn is the JSON in the system_data column. The tenant is stored here because no query filters
 // resources by tenant, and older releases ignore the extra field.
