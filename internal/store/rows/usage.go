@@ -65,9 +65,9 @@ func (s *Shared) OperationSizes(ctx context.Context, before int64, limit int) ([
 
 // DeleteOperations implements [store.Usage].
 func (s *Shared) DeleteOperations(ctx context.Context, ids []string) error {
-	defer s.Finished.Clear()
 	if len(ids) == 0 {
 		return nil
 	}
+	defer s.Finished.Clear()
 	return s.exec(ctx, s.deleteUnlocked("operations", s.sql.Seq, `ended <> 0 AND id`+s.sql.InList), s.sql.List(ids))
 }
