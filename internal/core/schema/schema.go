@@ -149,10 +149,8 @@ func (p *parser) checkRequired(s *Schema) {
 				}
 			}
 		}
-		if st.props != nil {
-			for _, name := range sortedKeys(st.props) {
-				visit(st.props[name])
-			}
+		for _, name := range sortedKeys(st.props) {
+			visit(st.props[name])
 		}
 		visit(st.additional)
 		visit(st.items)
