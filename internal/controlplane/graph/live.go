@@ -235,7 +235,8 @@ func (l *Live) draw(v *vertex) error {
 // updateDistances corrects the distances after some vertices were drawn again. before holds their previous nodes. It
 // returns the shown vertices whose health may have changed.
 func (l *Live) updateDistances(before map[*vertex]*arm.GraphResource) vertexSet {
-	// First forget each distance that may have depended on a changed vertex, so that cycles cannot sustain theirs.
+	// First forget each distance that may have depended on a changed vertex. Otherwise the vertices of a cycle would keep
+	// deriving outdated distances from one another.
 	var queue []*vertex
 	for v, old := range before {
 		if drawn := v.Value.drawn; old == nil || drawn == nil || old.ProvisioningState != drawn.ProvisioningState ||
