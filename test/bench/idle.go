@@ -1,8 +1,8 @@
 package main
 
 import (
+	"context"
 	"fmt"
-	"io"
 	"net/http"
 	"time"
 
@@ -26,11 +26,11 @@ func (b *bench) idle() error {
 		return err
 	}
 	server := &process{Client: plane.NewClient(url)}
-	stream, err := b.openDashboard(server)
-	if err != nil {
+	ctx, cancel := context.WithCancel(b.ctx)
+	defer cancel()
+	if err := openDashboard(ctx, server); err != nil {
 		return err
 	}
-	defer stream.Close()
 	writes, err := b.writesDuring(cs, idleTime)
 	if err != nil {
 		return err
@@ -49,25 +49,20 @@ func (b *bench) idle() error {
 	return b.memoryAroundLoad(server)
 }
 
-// openDashboard loads the dashboard's page and follows the topology as the page does, until the result is closed.
-func (b *bench) openDashboard(server *process) (io.Closer, error) {
-	if _, err := server.Size(b.ctx, http.MethodGet, "/dashboard/", ""); err != nil {
-		return nil, err
+// openDashboard loads the dashboard's page and follows the topology as the page does, until ctx is done.
+func openDashboard(ctx context.Context, server *process) error {
+	if _, err := server.Size(ctx, http.MethodGet, "/dashboard/", ""); err != nil {
+		return err
 	}
-	request, err := http.NewRequestWithContext(b.ctx, http.MethodGet, server.Base+arm.TopologyPath, nil)
+	s, err := openStream(ctx, server.Base+arm.TopologyPath)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	response, err := http.DefaultClient.Do(request)
-	if err != nil {
-		return nil, err
-	}
-	if response.StatusCode != http.StatusOK {
-		_ = response.Body.Close()
-		return nil, fmt.Errorf("the topology stream responded with %s", response.Status)
-	}
-	go func() { _, _ = io.Copy(io.Discard, response.Body) }()
-	return response.Body, nil
+	go func() {
+		for s.Scan() {
+		}
+	}()
+	return nil
 }
 
 // memoryAroundLoad measures the resident memory of the idle server, right after many writes, and when it is idle again.
