@@ -90,7 +90,7 @@ web/node_modules/.package-lock.json: web/package-lock.json
 devcluster: $(BIN)/devcluster ## Build the development cluster into bin/ (about 5 minutes the first time)
 
 DEVCLUSTER_SOURCES := $(wildcard devcluster/*.go devcluster/go.mod devcluster/go.sum devcluster/build.sh) \
-	$(filter-out %_test.go,$(wildcard internal/core/*.go api/arm/*.go)) \
+	$(filter-out %_test.go,$(wildcard internal/core/*.go internal/cli/delaygc/*.go api/arm/*.go)) \
 	$(shell find devcluster/internal internal/platform/process internal/platform/atomicfile -type f -not -name '*_test.go' 2>/dev/null)
 $(BIN)/devcluster: $(DEVCLUSTER_SOURCES)
 	@mkdir -p $(BIN)
