@@ -200,8 +200,9 @@ func (p *components) serve(ctx context.Context) error {
 		running.Go(func() { p.gateway.Run(work) })
 	}
 	if p.c.workers {
-		p.monitoring.probes.AddLiveness("workers", func(context.Context) error { return p.server.CheckWorkers() })
 		running.Go(func() { p.server.Work(work) })
+		<-p.server.WorkersStarted() // Otherwise a probe could fail after the server has reported that it is ready.
+		p.monitoring.probes.AddLiveness("workers", func(context.Context) error { return p.server.CheckWorkers() })
 	}
 	memory.LimitGrowth()
 	running.Go(func() { memory.ReleaseWhenIdle(work) })

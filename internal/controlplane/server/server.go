@@ -269,6 +269,9 @@ func (s *Server) Work(ctx context.Context) {
 	background.Wait()
 }
 
+// WorkersStarted returns a channel that is closed once [Server.Work] has started the worker pool.
+func (s *Server) WorkersStarted() <-chan struct{} { return s.workers.Started() }
+
 // CheckWorkers returns an error if the worker pool is unhealthy.
 func (s *Server) CheckWorkers() error { return s.workers.CheckHealth() }
 

@@ -10,6 +10,9 @@ import (
 // returns an error much sooner.
 const stuckAfter = 2 * time.Minute
 
+// Started returns a channel that is closed once [Pool.Run] has begun. Until then, [Pool.CheckHealth] fails.
+func (p *Pool) Started() <-chan struct{} { return p.started }
+
 // CheckHealth returns an error if the workers are stopped or stuck, so that a restart would help. It returns
 // nil when all workers are busy, and also when the store is unavailable, because the workers retry.
 func (p *Pool) CheckHealth() error {

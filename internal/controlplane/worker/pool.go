@@ -75,7 +75,9 @@ type Pool struct {
 	session   *session
 	// departed signals that the leases of other workers may expire sooner than was known.
 	departed chan struct{}
-	jobs     sync.WaitGroup
+	// started is closed when Run begins.
+	started chan struct{}
+	jobs    sync.WaitGroup
 	// runCtx is the context of Run, and jobsCtx that of its jobs.
 	runCtx, jobsCtx context.Context
 	// leaseCheck is when the store is next queried for expiring leases.
@@ -108,7 +110,10 @@ func New(o Options) *Pool {
 	if o.FastTakeover {
 		o.Worker = store.SessionPrefix + o.Worker
 	}
-	return &Pool{opts: o, scheduler: newScheduler(o), session: newSession(o.FastTakeover), departed: make(chan struct{}, 1)}
+	return &Pool{
+		opts: o, scheduler: newScheduler(o), session: newSession(o.FastTakeover),
+		departed: make(chan struct{}, 1), started: make(chan struct{}),
+	}
 }
 
 // Run leases and processes operations until ctx is done. It then cancels the controllers, requeues unfinished
@@ -118,6 +123,7 @@ func (p *Pool) Run(ctx context.Context) {
 	p.opts.Metrics.SetWorkerLimit(p.opts.Concurrency)
 	p.working.Store(true)
 	defer p.working.Store(false)
+	close(p.started)
 	var holder sync.WaitGroup
 	held, closeSession := context.WithCancel(context.WithoutCancel(ctx))
 	if p.opts.FastTakeover {
