@@ -2,6 +2,7 @@ package service
 
 import (
 	"context"
+	"sync"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"sigs.k8s.io/controller-runtime/pkg/manager"
@@ -25,14 +26,22 @@ var (
 // measured.
 func registerMetrics(mgr manager.Manager, k *base) error {
 	return mgr.Add(manager.RunnableFunc(func(ctx context.Context) error {
-		c := collector{k}
-		ctrlmetrics.Registry.Unregister(c)
-		if err := ctrlmetrics.Registry.Register(c); err != nil {
+		if err := replaceCollector(ctrlmetrics.Registry, collector{k}); err != nil {
 			return err
 		}
 		<-ctx.Done()
 		return nil
 	}))
+}
+
+// replacing keeps managers that start together from registering between each other's two calls.
+var replacing sync.Mutex
+
+func replaceCollector(registry prometheus.Registerer, c collector) error {
+	replacing.Lock()
+	defer replacing.Unlock()
+	registry.Unregister(c)
+	return registry.Register(c)
 }
 
 // Describe implements prometheus.Collector.
