@@ -1,7 +1,7 @@
-// Package memory returns the unused memory of an idle process to the system, and limits the growth of a large heap.
+// Package memory returns the unused memory of an idle process to the system, and limits the growth of the heap.
 //
-// The Go runtime retains room for twice the live heap, and collects garbage only every two minutes when nothing is
-// allocated. A busy process needs that room, so it is left alone unless its heap is large.
+// The Go runtime retains room for the heap to grow, and collects garbage only every two minutes when nothing is
+// allocated. A busy process needs that room, but an idle one does not.
 package memory
 
 import (
