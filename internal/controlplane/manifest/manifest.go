@@ -218,9 +218,13 @@ func (p *parser) manifest(doc any) *Manifest {
 }
 
 // resourceTypes parses the named types on all cores. It returns them and their errors in the order of the names. It
-// stops once the errors exceed what is reported.
+// stops once the errors exceed what is reported. It empties all, so that the memory of each parsed type can be reused.
 func (p *parser) resourceTypes(names []string, all map[string]any) ([]*Type, [][]core.Error) {
-	types, errs := make([]*Type, len(names)), make([][]core.Error, len(names))
+	types, errs, unparsed := make([]*Type, len(names)), make([][]core.Error, len(names)), make([]any, len(names))
+	for i, name := range names {
+		unparsed[i] = all[name]
+	}
+	clear(all)
 	var next, failures atomic.Int64
 	work := func() {
 		for failures.Load() < maxErrors {
@@ -229,8 +233,8 @@ func (p *parser) resourceTypes(names []string, all map[string]any) ([]*Type, [][
 				return
 			}
 			own := &parser{builtin: p.builtin, uncompiled: p.uncompiled}
-			types[i] = own.resourceType(join("types", names[i]), all[names[i]])
-			errs[i] = own.errs
+			types[i] = own.resourceType(join("types", names[i]), unparsed[i])
+			errs[i], unparsed[i] = own.errs, nil
 			failures.Add(int64(len(own.errs)))
 		}
 	}
