@@ -15,7 +15,7 @@ import (
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/document"
+	"github.com/radial-project/radial/internal/core/schema/outline"
 )
 
 func resourceTypeCommand(f *factory) *cobra.Command {
@@ -60,41 +60,29 @@ func typeShow(f *factory) *cobra.Command {
 	}
 }
 
-// property is the part of a property's schema that resource-type show displays.
-type property struct {
-	Type        string `json:"type"`
-	Format      string `json:"format"`
-	Description string `json:"description"`
-	ReadOnly    bool   `json:"readOnly"`
-	Sensitive   bool   `json:"x-radius-sensitive"`
-	Enum        []any  `json:"enum"`
-	Default     any    `json:"default"`
-}
-
 func typeText(t resourceType) string {
 	out := fields("Type", t.Name, "Description", t.Description, "Capabilities", strings.Join(t.Capabilities, ", "),
 		"Default version", t.DefaultAPIVersion)
 	for _, v := range t.versions() {
 		out += "\nAPI version " + v + "\n"
-		var schema struct {
-			Properties map[string]property `json:"properties"`
-			Required   []string            `json:"required"`
-		}
-		if document.Unmarshal(t.APIVersions[v].Schema, &schema) != nil || len(schema.Properties) == 0 {
+		schema, _ := outline.Read(t.APIVersions[v].Schema)
+		if len(schema.Properties) == 0 {
 			out += "  (no schema: any properties)\n"
 			continue
 		}
 		rows := newTable("PROPERTY", "TYPE", "", "DESCRIPTION")
 		for _, name := range sortedKeys(schema.Properties) {
 			p := schema.Properties[name]
-			rows.add(name, cmp.Or(p.Type, "any"), p.attributes(slices.Contains(schema.Required, name)), firstLine(p.Description))
+			kind, _ := p.Keywords["type"].(string)
+			description, _ := p.Keywords["description"].(string)
+			rows.add(name, cmp.Or(kind, "any"), propertyAttributes(p, slices.Contains(schema.Required, name)), firstLine(description))
 		}
 		out += "  " + strings.ReplaceAll(strings.TrimRight(rows.String(), "\n"), "\n", "\n  ") + "\n"
 	}
 	return out
 }
 
-func (p property) attributes(required bool) string {
+func propertyAttributes(p outline.Property, required bool) string {
 	var marks []string
 	if required {
 		marks = append(marks, "required")
@@ -105,11 +93,11 @@ func (p property) attributes(required bool) string {
 	if p.Sensitive {
 		marks = append(marks, "sensitive")
 	}
-	if p.Default != nil {
-		marks = append(marks, fmt.Sprintf("default %v", p.Default))
+	if value := p.Keywords["default"]; value != nil {
+		marks = append(marks, fmt.Sprintf("default %v", value))
 	}
-	if len(p.Enum) > 0 {
-		marks = append(marks, fmt.Sprintf("one of %v", p.Enum))
+	if values, _ := p.Keywords["enum"].([]any); len(values) > 0 {
+		marks = append(marks, fmt.Sprintf("one of %v", values))
 	}
 	return strings.Join(marks, ", ")
 }

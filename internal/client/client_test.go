@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"regexp"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -312,5 +313,22 @@ func TestTypeResolvesNamesAndExplainsUnknownOnes(t *testing.T) {
 		if _, err := c.Type(t.Context(), name); !core.IsCode(err, core.CodeInvalidResourceType) || !strings.Contains(err.Error(), want) {
 			t.Errorf("Type(%s) = %v, want InvalidResourceType containing %q", name, err, want)
 		}
+	}
+}
+
+func TestTypeHasThePropertiesOfComposedSchemas(t *testing.T) {
+	t.Parallel()
+	c := client.New(servertest.Start(t).URL, client.Options{})
+	const manifest = `{"namespace":"My.Company","types":{"vaults":{"apiVersions":{"2026-01-01":{"schema":{
+		"type":"object","properties":{"size":{"type":"string"}},"allOf":[{"$ref":"#/$defs/login"}],
+		"$defs":{"login":{"type":"object","required":["password"],
+			"properties":{"password":{"type":"string","x-radius-sensitive":true}}}}}}}}}}`
+	if err := c.PutManifest(t.Context(), "My.Company", json.RawMessage(manifest), false); err != nil {
+		t.Fatal(err)
+	}
+	typ, err := c.Type(t.Context(), "My.Company/vaults")
+	if err != nil || !typ.Declared["size"] || !typ.Declared["password"] || typ.Sensitive["size"] || !typ.Sensitive["password"] ||
+		!slices.Equal(typ.Required, []string{"password"}) || !slices.Equal(typ.Composed, typ.Required) {
+		t.Errorf("Type = %+v, %v; want size, and password as a required secret of a branch", typ, err)
 	}
 }

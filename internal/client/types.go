@@ -10,6 +10,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/schema/outline"
 )
 
 // apiVersionUCP is the API version of planes, groups and providers.
@@ -26,6 +27,8 @@ type Type struct {
 	Inert bool
 	// Declared is the set of property names in the schema. It is nil if the server returns no schema.
 	Declared map[string]bool
+	// Composed lists those that the schema declares only through $ref, allOf, anyOf or oneOf.
+	Composed []string
 	// Required lists the properties that a resource must have, and Sensitive is the set of those that are sealed.
 	Required  []string
 	Sensitive map[string]bool
@@ -85,19 +88,13 @@ func describeType(t arm.ResourceType, name string) (Type, error) {
 	if d.APIVersion == "" {
 		return Type{}, core.Errorf(core.CodeInvalidAPIVersion, "resource type %s has no API version; register one", name)
 	}
-	var s struct {
-		Properties map[string]json.RawMessage `json:"properties"`
-		Required   []string                   `json:"required"`
-	}
-	if raw := t.APIVersions[d.APIVersion].Schema; len(raw) > 0 && json.Unmarshal(raw, &s) == nil {
-		d.Declared = make(map[string]bool, len(s.Properties))
-		d.Required, d.Sensitive = s.Required, map[string]bool{}
-		for _, p := range s.Required {
-			var property map[string]any
-			d.Sensitive[p] = json.Unmarshal(s.Properties[p], &property) == nil && property["x-radius-sensitive"] == true
-		}
-		for p := range s.Properties {
-			d.Declared[p] = true
+	if o, ok := outline.Read(t.APIVersions[d.APIVersion].Schema); ok {
+		d.Declared, d.Required, d.Sensitive = map[string]bool{}, o.Required, map[string]bool{}
+		for name, p := range o.Properties {
+			d.Declared[name], d.Sensitive[name] = true, p.Sensitive
+			if p.Composed {
+				d.Composed = append(d.Composed, name)
+			}
 		}
 	}
 	return d, nil

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"log/slog"
+	"maps"
 	"slices"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/kubernetes/pairing"
 )
@@ -137,10 +139,36 @@ func (p *pass) computeDesiredState(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if t, err = p.keepRecipeParameters(ctx, t); err != nil {
+		return err
+	}
 	if p.desired, err = desiredState(p.recipe, p.r.Cluster, p.parents, t); err != nil {
 		return &stalledError{radapp.ReasonInvalidSpec, err.Error()}
 	}
 	return p.addExistingValues(ctx, t)
+}
+
+// keepRecipeParameters returns t without the composed properties that the existing resource passes to its recipe as
+// parameters. The first release sent them there, and moving one would run the recipe again with its default instead.
+func (p *pass) keepRecipeParameters(ctx context.Context, t client.Type) (client.Type, error) {
+	if len(t.Composed) == 0 {
+		return t, nil
+	}
+	live, _, err := p.r.Server.Get(ctx, p.parents.Group.Resource(p.recipe.Spec.Type, p.recipe.Name), t.APIVersion)
+	if core.IsCode(err, core.CodeNotFound) {
+		return t, nil
+	} else if err != nil {
+		return t, err
+	}
+	chosen, _ := live.Properties["recipe"].(map[string]any)
+	passed, _ := chosen["parameters"].(map[string]any)
+	t.Declared = maps.Clone(t.Declared)
+	for _, name := range t.Composed {
+		if _, ok := passed[name]; ok {
+			delete(t.Declared, name)
+		}
+	}
+	return t, nil
 }
 
 // recordIntent stores the resource's id in the status before its first PUT, so that the resource cannot leak.
