@@ -10,9 +10,10 @@ PROGRAMS      := $(wildcard ./cmd/* ./providers/*/cmd/*)
 TOOLS         := $(BIN)/helm $(BIN)/registry $(BIN)/staticcheck $(BIN)/mkimage $(BIN)/versitygw
 
 # All targets share the same build flags, so that each package is compiled only once. VCS stamping is disabled
-# because it fails in an exported tree. The version is set through -ldflags instead.
+# because it fails in an exported tree. The version is set through -ldflags instead. The tag leaves out gRPC's debug pages.
+# Their templates would make the linker keep every exported method, and each program at least a quarter larger.
 export CGO_ENABLED := 0
-export GOFLAGS     := $(shell go env GOFLAGS) -trimpath -buildvcs=false
+export GOFLAGS     := $(shell go env GOFLAGS) -trimpath -buildvcs=false -tags=grpcnotrace
 BUILD := go build
 STAMP := -X github.com/radial-project/radial/internal/core.Version=$(VERSION)
 

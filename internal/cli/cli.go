@@ -98,7 +98,6 @@ Commands select a control plane in this order:
 		Annotations:       map[string]string{cobra.CommandDisplayNameAnnotation: name},
 		PersistentPreRunE: func(c *cobra.Command, _ []string) error { return o.apply(f, c) },
 		PersistentPostRun: func(c *cobra.Command, _ []string) { warnOfOverride(f, c) },
-		Version:           core.Version,
 	}
 	flags := root.PersistentFlags()
 	flags.StringVarP(&f.term.output, "output", "o", "table",
@@ -112,9 +111,9 @@ Commands select a control plane in this order:
 		return usagef("%w (see %s --help)", err, c.CommandPath())
 	})
 	addCommands(root, f, o.args[1:])
-	root.SetVersionTemplate("radial {{.Version}}\n")
 	groupCommands(root)
 	enforceUsage(root)
+	addVersionFlag(root)
 	visitCommands(root, func(c *cobra.Command) {
 		if hasTrait(c, watchable) {
 			addWatchFlag(f, c)
@@ -124,6 +123,26 @@ Commands select a control plane in this order:
 		addCompletions(root, f)
 	}
 	return root
+}
+
+// addVersionFlag replaces cobra's own flag, whose output only a template can change. If a program can run a template,
+// the linker must keep every exported method, which makes this one a third larger.
+func addVersionFlag(root *cobra.Command) {
+	requested := root.Flags().BoolP("version", "v", false, "version for "+root.DisplayName())
+	prepare, run := root.PersistentPreRunE, root.RunE
+	root.PersistentPreRunE = func(c *cobra.Command, words []string) error {
+		if *requested {
+			return nil
+		}
+		return prepare(c, words)
+	}
+	root.RunE = func(c *cobra.Command, words []string) error {
+		if !*requested {
+			return run(c, words)
+		}
+		_, err := fmt.Fprintln(c.OutOrStdout(), "radial", core.Version)
+		return err
+	}
 }
 
 // isGroup reports whether c only has subcommands, and takes no arguments of its own.
