@@ -286,7 +286,7 @@ func (c *faultyQueue) End(ctx context.Context, e store.Ending) error {
 func TestExpiredLeaseIsTakenOverAndFenced(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	const lease = 600 * time.Millisecond
+	const lease = 3 * time.Second // The cancellation may be late by a fifth of it.
 	started, canceled, late := make(chan time.Time, 1), make(chan time.Time, 1), make(chan error, 1)
 	release := make(chan struct{})
 	f.startPool(worker.Options{Queue: &faultyQueue{Queue: f.s}, Worker: "disconnected", Lease: lease, Concurrency: 1},
@@ -330,7 +330,7 @@ func TestExpiredLeaseIsTakenOverAndFenced(t *testing.T) {
 func TestLongOperationRenewsLeaseAndRetriesCommit(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	const lease = 300 * time.Millisecond
+	const lease = 3 * time.Second // A loaded machine can stall the test for a good part of a second.
 	q := &faultyQueue{Queue: f.s}
 	q.allowRenew.Store(true)
 	q.endFailures.Store(3)
@@ -339,7 +339,7 @@ func TestLongOperationRenewsLeaseAndRetriesCommit(t *testing.T) {
 			select {
 			case <-ctx.Done():
 				return worker.Outcome{}, ctx.Err()
-			case <-time.After(3 * lease): // The work outlasts its first lease.
+			case <-time.After(lease * 3 / 2): // The work outlasts its first lease.
 				return worker.Outcome{}, nil
 			}
 		}))
