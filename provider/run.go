@@ -32,6 +32,7 @@ import (
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 	"github.com/radial-project/radial/internal/platform/apitime"
+	"github.com/radial-project/radial/internal/platform/librarylog"
 )
 
 // Options configures [Run].
@@ -126,7 +127,7 @@ func Run(ctx context.Context, o Options) error {
 	if err := o.complete(); err != nil {
 		return err
 	}
-	log := logr.FromSlogHandler(o.Log.Handler())
+	log := logr.FromSlogHandler(librarylog.Handler(o.Log))
 	config := rest.CopyConfig(o.Config)
 	if config.QPS == 0 {
 		// Client-side throttling is unnecessary: Concurrency limits the load, and the API server has its own

@@ -16,6 +16,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/auth/gateway"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/scope"
+	"github.com/radial-project/radial/internal/platform/librarylog"
 )
 
 // prepareGateway returns the gateway's dependencies that do not need the store.
@@ -25,7 +26,7 @@ func prepareGateway(ctx context.Context, c options, log *slog.Logger) (d gateway
 		d.Log.Warn("developer mode: the API is open to every program on this machine, without TLS and without authentication")
 		return d, nil
 	}
-	klog.SetSlogLogger(d.Log) // The Kubernetes libraries that watch the cluster's CAs log through klog.
+	klog.SetSlogLogger(slog.New(librarylog.Handler(d.Log))) // The libraries that watch the cluster's CAs log through klog.
 	if c.hasCluster() {
 		// An empty path selects the in-cluster configuration.
 		config, err := scope.LoadKubeconfig(c.kubeconfig)

@@ -26,6 +26,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	extensions "github.com/radial-project/radial/internal/engine/extension/registry"
 	"github.com/radial-project/radial/internal/platform/atomicfile"
+	"github.com/radial-project/radial/internal/platform/librarylog"
 	"github.com/radial-project/radial/internal/platform/memory"
 	"github.com/radial-project/radial/internal/platform/serving"
 	"github.com/radial-project/radial/internal/platform/telemetry"
@@ -65,7 +66,7 @@ func run(ctx context.Context, c options, log *slog.Logger) (err error) {
 	if p.installation, err = loadInstallation(c); err != nil {
 		return err
 	}
-	ctrllog.SetLogger(logr.FromSlogHandler(log.Handler()))
+	ctrllog.SetLogger(logr.FromSlogHandler(librarylog.Handler(log)))
 	for _, step := range []func(context.Context) error{p.listen, p.openStore, p.openGateway, p.openServer, p.serve} {
 		if err = step(ctx); err != nil {
 			break

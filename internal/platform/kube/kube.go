@@ -20,6 +20,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/platform/config"
+	"github.com/radial-project/radial/internal/platform/librarylog"
 	"github.com/radial-project/radial/internal/platform/memory"
 )
 
@@ -96,7 +97,7 @@ func (p *Program) exit(code int, err error) {
 
 // SetLogger sends the logs of controller-runtime and client-go to log.
 func SetLogger(log *slog.Logger) {
-	logger := logr.FromSlogHandler(log.Handler())
+	logger := logr.FromSlogHandler(librarylog.Handler(log))
 	ctrl.SetLogger(logger)
 	klog.SetLogger(logger)
 }
