@@ -279,8 +279,8 @@ func TestMissingContainersAreRefusedByKubernetes(t *testing.T) {
 }
 
 func TestThousandsOfInjectedVariablesStayWithinThePolicysBudget(t *testing.T) {
+	// This test is not parallel. Each write takes the API server seconds, and beside other tests it can time out.
 	clustertest.Long(t)
-	t.Parallel()
 	w := cluster(t)
 	ns := w.Namespace(t, "budget")
 	d := inNamespace(ns, deployment(pause))
