@@ -208,7 +208,9 @@ func TestPoolRespectsConcurrencyLimit(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	var now, peak atomic.Int64
-	f.startPool(worker.Options{Concurrency: 3}, worker.ControllerFunc(func(context.Context, *worker.Job) (worker.Outcome, error) {
+	const count = 60
+	started, queued := make(chan struct{}, count), make(chan struct{})
+	f.startPool(worker.Options{Concurrency: 3}, worker.ControllerFunc(func(ctx context.Context, _ *worker.Job) (worker.Outcome, error) {
 		n := now.Add(1)
 		for {
 			p := peak.Load()
@@ -216,21 +218,33 @@ func TestPoolRespectsConcurrencyLimit(t *testing.T) {
 				break
 			}
 		}
-		time.Sleep(time.Millisecond) // Simulate work.
+		started <- struct{}{}
+		select {
+		case <-queued:
+		case <-ctx.Done():
+		}
 		now.Add(-1)
 		return worker.Outcome{}, nil
 	}))
 	var ids []string
-	for i := range 60 {
+	for i := range count {
 		ids = append(ids, f.put("Test.Things/t", fmt.Sprint(i), time.Hour))
 	}
+	for range 2 {
+		select {
+		case <-started:
+		case <-time.After(20 * time.Second):
+			t.Fatal("two operations did not run at the same time")
+		}
+	}
+	close(queued)
 	for _, id := range ids {
 		if op := f.await(id); op.State != core.StateSucceeded {
 			t.Errorf("state = %s, want Succeeded", op.State)
 		}
 	}
-	if p := peak.Load(); p > 3 || p < 2 {
-		t.Errorf("peak concurrency = %d, want 2 or 3", p)
+	if p := peak.Load(); p > 3 {
+		t.Errorf("peak concurrency = %d, want at most 3", p)
 	}
 }
 
