@@ -29,7 +29,7 @@ TEST_GOGC := 400
 GO_TEST    = GOGC=$(TEST_GOGC) go test -vet=off -p $(TEST_JOBS) -timeout $(TEST_TIMEOUT)
 
 # go test starts packages in the order of its arguments. The longest start first, so that none runs alone at the end.
-LONGEST_TESTS := ./test/chart ./internal/kubernetes/deployment ./test/e2e ./test/released ./test/release ./test/install \
+LONGEST_TESTS := ./test/chart ./internal/kubernetes/adoption ./test/e2e ./test/released ./test/release ./test/install \
 	./provider/conformance ./providers/s3 ./test/why ./test/fault
 
 # These adoption tests run a second time on a Kubernetes release that needs the webhook.
@@ -274,7 +274,7 @@ tests-of-dashboard:
 	@if $(HAS_NODE); then GOGC=$(TEST_GOGC) $(MAKE) --no-print-directory -o build test-dashboard; \
 	else echo "NOT TESTED: the dashboard in a browser, which needs a newer Node.js or micromamba."; fi
 tests-of-older-kubernetes:
-	$(TEST_ENV) RADIAL_TEST_CLUSTER=older $(GO_TEST) -run '$(OLDER_TESTS)' $(TESTFLAGS) ./internal/kubernetes/deployment
+	$(TEST_ENV) RADIAL_TEST_CLUSTER=older $(GO_TEST) -run '$(OLDER_TESTS)' $(TESTFLAGS) ./internal/kubernetes/adoption
 # The development cluster sets GOGC itself only if it is empty, and its tests cover that.
 tests-of-devcluster: TEST_GOGC :=
 tests-of-devcluster:

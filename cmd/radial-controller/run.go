@@ -23,7 +23,7 @@ import (
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/kubernetes/deployment"
+	"github.com/radial-project/radial/internal/kubernetes/adoption"
 	"github.com/radial-project/radial/internal/kubernetes/pairing"
 	"github.com/radial-project/radial/internal/kubernetes/recipe"
 	"github.com/radial-project/radial/internal/platform/loopback"
@@ -58,10 +58,10 @@ func (c config) run(ctx context.Context, cfg *rest.Config, log *slog.Logger) err
 	if err := mgr.Add(waker); err != nil {
 		return err
 	}
-	deployments := &deployment.Reconciler{
+	deployments := &adoption.Reconciler{
 		Client: mgr.GetClient(), Reader: mgr.GetAPIReader(), API: server, Waker: waker, WorkerProbe: deploymentProbe,
 		Runner: &pairing.Runner{API: server, OwnerGone: recipe.OwnerGone(mgr.GetAPIReader(), c.cluster)},
-		Events: mgr.GetEventRecorder(deployment.FieldManager), Log: log, Cluster: c.cluster, Namespace: c.namespace,
+		Events: mgr.GetEventRecorder(adoption.FieldManager), Log: log, Cluster: c.cluster, Namespace: c.namespace,
 	}
 	if err := recipe.Setup(mgr, recipe.Options{
 		Cluster: c.cluster, Server: server, Waker: waker, WorkerProbe: recipeProbe, Log: log, OutdatedWorkload: deployments.OutdatedWorkload,
@@ -99,7 +99,7 @@ func newManager(cfg *rest.Config, c config) (manager.Manager, error) {
 		// the API server.
 		Cache: cache.Options{
 			DefaultTransform: cache.TransformStripManagedFields(),
-			ByObject:         deployment.CacheOptions(),
+			ByObject:         adoption.CacheOptions(),
 		},
 		Client: kube.Options{Cache: &kube.CacheOptions{DisableFor: []kube.Object{
 			&corev1.Secret{}, &corev1.ConfigMap{}, &corev1.Pod{}, &corev1.Namespace{}, &appsv1.ReplicaSet{},

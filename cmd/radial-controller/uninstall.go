@@ -21,7 +21,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
 	"github.com/radial-project/radial/api/radapp"
-	"github.com/radial-project/radial/internal/kubernetes/deployment"
+	"github.com/radial-project/radial/internal/kubernetes/adoption"
 	"github.com/radial-project/radial/internal/kubernetes/recipe"
 )
 
@@ -43,15 +43,15 @@ func cleanUp(ctx context.Context, cfg *rest.Config, c config, log *slog.Logger) 
 // uninstall releases held workloads and makes every workload and Recipe deletable without a controller. It changes
 // no pod template, deletes nothing and needs only the controller's own permissions.
 func uninstall(ctx context.Context, cfg *rest.Config, namespace string, log *slog.Logger) error {
-	c, err := kube.New(cfg, kube.Options{FieldOwner: deployment.FieldManager})
+	c, err := kube.New(cfg, kube.Options{FieldOwner: adoption.FieldManager})
 	if err != nil {
 		return err
 	}
 	if err := stopController(ctx, c, namespace, log); err != nil {
 		return fmt.Errorf("cannot stop the controller in namespace %s: %w", namespace, err)
 	}
-	for _, kind := range deployment.Kinds() {
-		err = errors.Join(err, detachAll(ctx, c, kind, deployment.Finalizer, log))
+	for _, kind := range adoption.Kinds() {
+		err = errors.Join(err, detachAll(ctx, c, kind, adoption.Finalizer, log))
 	}
 	return errors.Join(err, detachAll(ctx, c, radapp.GroupVersion.WithKind(recipe.Kind), radapp.RecipeFinalizer, log))
 }
@@ -118,8 +118,8 @@ func detachAll(ctx context.Context, c kube.Client, kind schema.GroupVersionKind,
 }
 
 func release(ctx context.Context, c kube.Client, kind string, key kube.ObjectKey, log *slog.Logger) error {
-	switch err := deployment.Release(ctx, c, kind, key); {
-	case errors.Is(err, deployment.ErrStillHeld):
+	switch err := adoption.Release(ctx, c, kind, key); {
+	case errors.Is(err, adoption.ErrStillHeld):
 		log.Warn("cannot release a held workload", "kind", kind, "object", key.String(), "error", err.Error())
 	case kube.IgnoreNotFound(err) != nil:
 		return fmt.Errorf("cannot release %s %s: %w", kind, key, err)

@@ -14,7 +14,7 @@ import (
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/radapp"
-	"github.com/radial-project/radial/internal/kubernetes/deployment"
+	"github.com/radial-project/radial/internal/kubernetes/adoption"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
@@ -47,13 +47,13 @@ func TestUninstallLeavesEverythingDeletable(t *testing.T) {
 		must(t, install.admin.Create(t.Context(), d))
 		return d
 	}
-	controller, web := newDeployment("radial-controller"), newDeployment("web", deployment.Finalizer, "example.com/other")
+	controller, web := newDeployment("radial-controller"), newDeployment("web", adoption.Finalizer, "example.com/other")
 	held := metav1.ObjectMeta{Namespace: ns, Name: "held", Annotations: map[string]string{radapp.AnnotationHeld: "2"}}
 	set := &appsv1.StatefulSet{ObjectMeta: *held.DeepCopy()}
 	set.Spec.Selector, set.Spec.Template = web.Spec.Selector, web.Spec.Template
 	set.Spec.UpdateStrategy.RollingUpdate = &appsv1.RollingUpdateStatefulSetStrategy{Partition: ptr.To[int32](math.MaxInt32)}
 	job := &batchv1.Job{ObjectMeta: held, Spec: batchv1.JobSpec{Suspend: ptr.To(true), Template: *web.Spec.Template.DeepCopy()}}
-	job.Finalizers, job.Spec.Template.Spec.RestartPolicy = []string{deployment.Finalizer}, corev1.RestartPolicyNever
+	job.Finalizers, job.Spec.Template.Spec.RestartPolicy = []string{adoption.Finalizer}, corev1.RestartPolicyNever
 	must(t, install.admin.Create(t.Context(), set))
 	must(t, install.admin.Create(t.Context(), job))
 	recipe := &radapp.Recipe{

@@ -11,7 +11,7 @@ import (
 	"k8s.io/client-go/kubernetes"
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 
-	"github.com/radial-project/radial/internal/kubernetes/deployment"
+	"github.com/radial-project/radial/internal/kubernetes/adoption"
 	"github.com/radial-project/radial/internal/kubernetes/webhook"
 )
 
@@ -29,7 +29,7 @@ func (c config) runManager(ctx context.Context, mgr manager.Manager, log *slog.L
 	if err != nil {
 		return err
 	}
-	server := webhook.New(webhook.Options{Client: clients, Namespace: c.namespace, Mutate: deployment.Mutate, Log: log})
+	server := webhook.New(webhook.Options{Client: clients, Namespace: c.namespace, Mutate: adoption.Mutate, Log: log})
 	err = mgr.AddReadyzCheck("webhook", logFailures(func() error {
 		if !closed(server.Ready()) {
 			return errors.New("the webhook's certificate has not been published yet")

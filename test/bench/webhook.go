@@ -14,7 +14,7 @@ import (
 	"github.com/radial-project/radial/installation"
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/kubernetes/deployment"
+	"github.com/radial-project/radial/internal/kubernetes/adoption"
 	"github.com/radial-project/radial/internal/kubernetes/webhook"
 )
 
@@ -67,7 +67,7 @@ func switchToWebhook(ctx context.Context, cs cluster) error {
 		return err
 	}
 	server := webhook.New(webhook.Options{
-		Client: cs, Namespace: installation.Namespace, Mutate: deployment.Mutate, Log: slog.New(slog.DiscardHandler),
+		Client: cs, Namespace: installation.Namespace, Mutate: adoption.Mutate, Log: slog.New(slog.DiscardHandler),
 	})
 	go func() { _ = server.Serve(ctx, l) }() // A failure makes the measured writes fail.
 	patch := fmt.Appendf(nil, `[{"op":"add","path":"/webhooks/0/clientConfig","value":{"url":"https://%s"}}]`, l.Addr())

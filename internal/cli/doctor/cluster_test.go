@@ -22,7 +22,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/engine/recipe"
-	"github.com/radial-project/radial/internal/kubernetes/deployment"
+	"github.com/radial-project/radial/internal/kubernetes/adoption"
 	"github.com/radial-project/radial/internal/kubernetes/webhook"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/servertest"
@@ -213,7 +213,7 @@ func TestFindsEachFaultOfTheWebhookAndOfMembers(t *testing.T) {
 	var serving sync.WaitGroup
 	serving.Go(func() {
 		_ = webhook.New(webhook.Options{Client: kubernetes.NewForConfigOrDie(f.cluster.Config), Namespace: installation.Namespace,
-			Mutate: deployment.Mutate, Log: slog.New(slog.DiscardHandler)}).Serve(ctx, l)
+			Mutate: adoption.Mutate, Log: slog.New(slog.DiscardHandler)}).Serve(ctx, l)
 	})
 	f.contains(f.expect(), "No problems found.")
 	stop()

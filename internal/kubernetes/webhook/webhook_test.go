@@ -28,7 +28,7 @@ import (
 
 	"github.com/radial-project/radial/installation"
 	"github.com/radial-project/radial/internal/cli/setup"
-	"github.com/radial-project/radial/internal/kubernetes/deployment"
+	"github.com/radial-project/radial/internal/kubernetes/adoption"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
@@ -66,7 +66,7 @@ func newFixture(t *testing.T) *fixture {
 	})
 	return &fixture{T: t, admin: admin, deployments: admin.AppsV1().Deployments(c.Namespace(t, "webhook")), listener: l, options: Options{
 		Client: kubernetes.NewForConfigOrDie(controller), Namespace: installation.Namespace,
-		Mutate: deployment.Mutate, Log: slog.New(slog.DiscardHandler),
+		Mutate: adoption.Mutate, Log: slog.New(slog.DiscardHandler),
 	}}
 }
 
@@ -227,7 +227,7 @@ func TestRotatedCertificateIsTrustedBeforeItIsServed(t *testing.T) {
 }
 
 func TestInvalidReviewsAreRejected(t *testing.T) {
-	s := New(Options{Mutate: deployment.Mutate})
+	s := New(Options{Mutate: adoption.Mutate})
 	for _, c := range []struct{ body, want string }{
 		{"", "must be an AdmissionReview"},
 		{"{}", "must be an AdmissionReview"},

@@ -1,0 +1,171 @@
+package adoption
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/radial-project/radial/internal/core/connection"
+)
+
+// The functions in this file are pure: they use neither a cluster nor a clock.
+
+// decision describes what a reconcile does to a managed workload.
+type decision struct {
+	// inject means that the connection data is written and a held rollout is then released.
+	inject bool
+	// outdated means that the pod template differs from the injection.
+	outdated bool
+	// missedHold means that admission let a rollout start without connection data.
+	missedHold bool
+	// grace is the remaining time before an unready status is written.
+	grace time.Duration
+}
+
+// decide chooses what to do with a workload that has not been Ready for the duration unready.
+func decide(w *Snapshot, in intent, inj injection, rep *report, unready time.Duration) decision {
+	d := decision{
+		outdated:   !inj.appliedTo(w.Name, w.template),
+		missedHold: w.pause == notPaused && len(in.Connections) > 0 && !injectedBefore(w.Name, in, w.template),
+	}
+	if !rep.ready() {
+		d.grace = max(unreadyGrace-unready, 0)
+	}
+	// An operation on the container resource usually finishes in milliseconds, and then one patch both releases
+	// the rollout and reports Ready. A slow operation does not delay the rollout.
+	awaitOperation := rep.updating && d.grace > 0
+	d.inject = !rep.blocked && !awaitOperation
+	return d
+}
+
+// injection describes the variables that each container of a pod template must read from the connection Secret.
+// The zero value injects nothing.
+type injection struct {
+	// Secret is the name of the connection Secret. It includes Hash, the hash of the Secret's content.
+	Secret string
+	Hash   string
+	// Variables maps each container that receives variables to their sorted names.
+	Variables map[string][]string
+	// Overridden are variables that the user set, as "container: NAME".
+	Overridden []string
+	// Skipped has a message for each variable that would prevent a process from starting.
+	Skipped []string
+	// Unknown lists the names in radapp.io/containers that match no container.
+	Unknown []string
+	// NoTarget means that none of the named containers exists, so nothing would receive the data.
+	NoTarget bool
+}
+
+// planVariables decides which of the given variables each container receives.
+func planVariables(workload string, in intent, template *corev1.PodTemplateSpec, data map[string]string, hash string) injection {
+	if len(in.Connections) == 0 {
+		return injection{}
+	}
+	inj := injection{Hash: hash, Secret: connection.SecretName(workload, hash), Variables: map[string][]string{}}
+	names, skipped := connection.Usable(data)
+	inj.Skipped = skipped
+	all := containersOf(template)
+	for _, want := range in.Containers {
+		if !slices.ContainsFunc(all, func(c podContainer) bool { return c.Name == want }) {
+			inj.Unknown = append(inj.Unknown, want)
+		}
+	}
+	inj.NoTarget = len(in.Containers) > 0 && len(inj.Unknown) == len(in.Containers)
+	for _, c := range all {
+		if !in.selects(c.Name) {
+			continue
+		}
+		own := make(map[string]bool)
+		for _, e := range c.Env {
+			if !isInjected(workload, e) && !isCopied(workload, template, e) {
+				own[e.Name] = true
+			}
+		}
+		injected, overridden := connection.Partition(names, func(name string) bool { return own[name] })
+		for _, name := range overridden {
+			inj.Overridden = append(inj.Overridden, c.Name+": "+name)
+		}
+		if len(injected) > 0 {
+			inj.Variables[c.Name] = injected
+		}
+	}
+	return inj
+}
+
+// appliedTo reports whether a template has the injection's hash, all of its variables and no other injected
+// ones. A rollout is released only when this is true.
+func (inj injection) appliedTo(workload string, template *corev1.PodTemplateSpec) bool {
+	if template.Annotations[connection.HashAnnotation] != inj.Hash {
+		return false
+	}
+	for _, c := range containersOf(template) {
+		want := inj.Variables[c.Name]
+		var have []string
+		for _, e := range c.Env {
+			if !isInjected(workload, e) {
+				continue
+			}
+			if secretRef(e).Name != inj.Secret {
+				return false
+			}
+			have = append(have, e.Name)
+		}
+		slices.Sort(have)
+		if !slices.Equal(have, want) {
+			return false
+		}
+	}
+	return true
+}
+
+// injectedBefore reports whether a template has connection data from an earlier injection, even if it is
+// outdated. This distinguishes a rollout that admission missed from a workload whose data has changed.
+func injectedBefore(workload string, in intent, template *corev1.PodTemplateSpec) bool {
+	hash := template.Annotations[connection.HashAnnotation]
+	switch hash {
+	case "":
+		return false
+	case connection.EmptyHash:
+		return true // The connections had no data.
+	}
+	for _, c := range containersOf(template) {
+		if !in.selects(c.Name) {
+			continue
+		}
+		for _, e := range c.Env {
+			if isInjected(workload, e) && e.ValueFrom.SecretKeyRef.Name == connection.SecretName(workload, hash) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// refersAhead reports whether a variable of the container uses $(NAME) of an
+// injected variable that is not listed before it.
+func (inj injection) refersAhead(c podContainer) bool {
+	listed := make(map[string]bool)
+	for _, e := range c.Env {
+		value := strings.ReplaceAll(e.Value, "$$", " ") // $$ is an escaped dollar sign.
+		for _, rest := range strings.Split(value, "$(")[1:] {
+			if name, _, ok := strings.Cut(rest, ")"); ok && !listed[name] && slices.Contains(inj.Variables[c.Name], name) {
+				return true
+			}
+		}
+		listed[e.Name] = true
+	}
+	return false
+}
+
+// misordered returns the containers in which Kubernetes would not expand a reference to an injected variable.
+func (inj injection) misordered(w *Snapshot) []string {
+	var names []string
+	for _, c := range w.containers {
+		if inj.refersAhead(c) {
+			names = append(names, c.Name)
+		}
+	}
+	return names
+}

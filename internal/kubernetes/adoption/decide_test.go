@@ -1,0 +1,29 @@
+package adoption
+
+import (
+	"testing"
+	"time"
+)
+
+func TestDecisionWaitsForDataButNotForSlowOperations(t *testing.T) {
+	blocked := report{reason: reasonRecipeNotReady, blocked: true}
+	for name, c := range map[string]struct {
+		changes []change
+		report  report
+		unready time.Duration
+		want    decision
+	}{
+		"complete data is injected":         {held(), report{}, 0, decision{inject: true}},
+		"missing data is awaited":           {held(), blocked, 0, decision{grace: unreadyGrace}},
+		"a new operation is awaited":        {held(), report{updating: true}, unreadyGrace / 2, decision{grace: unreadyGrace / 2}},
+		"a slow operation is not awaited":   {held(), report{updating: true}, unreadyGrace, decision{inject: true}},
+		"a failed container does not block": {held(), report{reason: reasonContainerFailed}, time.Hour, decision{inject: true}},
+		"admission missed the rollout":      {unpaused(), blocked, time.Hour, decision{missedHold: true}},
+		"the user's pause needs no hold":    {userPaused(), blocked, time.Hour, decision{}},
+	} {
+		w := observe(deployment(c.changes...))
+		if got := decide(w, parseIntent(w.Annotations), injection{}, &c.report, c.unready); got != c.want {
+			t.Errorf("%s: got %+v, want %+v", name, got, c.want)
+		}
+	}
+}

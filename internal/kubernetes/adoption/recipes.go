@@ -1,0 +1,196 @@
+package adoption
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/radial-project/radial/api/radapp"
+	radial "github.com/radial-project/radial/internal/client"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/connection"
+	"github.com/radial-project/radial/internal/kubernetes/pairing"
+)
+
+// recipeView is a connection with the state of its Recipe.
+type recipeView struct {
+	connectionRef
+	found bool
+	// id identifies the Recipe's resource and is zero until the resource has been requested. reported is the id
+	// in the Recipe's status, which has the canonical type name; it is used only to requeue the workload.
+	id, reported core.ID
+	version      string
+	// key names the Recipe. etag, if not empty, is the version of the resource that its status describes.
+	key  types.NamespacedName
+	etag string
+	// reason and cause explain why the connection has no data yet. They are empty when the Recipe is Ready.
+	reason string
+	cause  string
+}
+
+// findRecipes looks up the Recipes of all connections.
+func (p *pass) findRecipes(ctx context.Context) error {
+	for _, c := range p.intent.Connections {
+		v, err := p.r.findRecipe(ctx, p.key.Namespace, c)
+		if err != nil {
+			return err
+		}
+		p.recipes = append(p.recipes, v)
+	}
+	p.track()
+	return p.findUses(ctx)
+}
+
+// planInjection reads the data of all connections and plans the variables. Missing data blocks the rollout.
+func (p *pass) planInjection(ctx context.Context) error {
+	if len(p.recipes) == 0 || !p.report.recipesReady(p.recipes) {
+		return nil
+	}
+	values := make(map[string]map[string]any, len(p.recipes))
+	for _, v := range p.recipes {
+		var err error
+		if values[v.Name], err = p.r.connectionData(ctx, v); core.IsCode(err, core.CodeUnavailable) {
+			p.retryLater(radapp.ReasonServerUnavailable, unavailableMessage(err))
+			return nil
+		} else if err != nil {
+			p.retryLater(reasonConnectionFailed, fmt.Sprintf("connection %s: %s", v.Name, core.AsError(err).Message))
+			return nil
+		}
+	}
+	key, err := p.r.hashKey(ctx)
+	if err != nil {
+		p.retryLater(reasonConnectionFailed, core.AsError(err).Message)
+		return nil
+	}
+	variables, collisions := connection.Merge(values)
+	for _, c := range collisions {
+		p.report.warn(conditionCollision, c.String())
+	}
+	p.variables = variables
+	scope := p.key.String()
+	if p.r.kind != deploymentKind { // Workloads of different kinds may have the same name, but must not share a Secret.
+		scope += "/" + p.r.kind.Kind
+	}
+	p.injection = planVariables(p.key.Name, p.intent, p.current.template, variables, connection.Hash(key, scope, variables))
+	p.report.addInjectionProblems(p.injection)
+	return nil
+}
+
+// connectionData reads the data of a connection from the control plane.
+func (r *Reconciler) connectionData(ctx context.Context, v recipeView) (map[string]any, error) {
+	res, etag, err := r.API.Get(ctx, v.id, v.version)
+	if err != nil {
+		return nil, err
+	}
+	if s := radial.State(res); s != "" && s != core.StateSucceeded { // A failed resource may have no values.
+		return nil, core.Errorf(core.CodeConflict, "%s is %s", v.id, s)
+	}
+	if v.etag != "" && v.etag != etag { // After a restore, the values may not match the objects in the cluster.
+		r.requeueRecipe(v.key)
+		return nil, core.Errorf(core.CodeConflict, "%s has changed; waiting for Recipe %s to report it", v.id, v.key)
+	}
+	return pairing.Values(ctx, r.API, res, v.id, v.version)
+}
+
+// findRecipe looks up the Recipe of a connection that is declared in namespace from.
+func (r *Reconciler) findRecipe(ctx context.Context, from string, c connectionRef) (recipeView, error) {
+	v := recipeView{connectionRef: c}
+	key := c.recipeKey(from)
+	if c.Recipe == "" || len(key.Name) > 253 || !plainName(key.Name) || !plainName(key.Namespace) {
+		v.reason = reasonInvalid
+		v.cause = fmt.Sprintf("%s%s is %q, which is neither the name of a Recipe in namespace %s nor <namespace>/<recipe>",
+			radapp.AnnotationConnection, c.Name, c.Recipe, from)
+		return v, nil
+	}
+	recipe := new(radapp.Recipe)
+	err := r.Client.Get(ctx, key, recipe)
+	if err != nil && !apierrors.IsNotFound(err) {
+		return v, err
+	}
+	// A Recipe that does not allow the namespace is reported as missing, so that its existence is not revealed.
+	if missing := err != nil; missing || !allows(recipe, from) {
+		v.reason = radapp.ReasonRecipeNotFound
+		v.cause = fmt.Sprintf("connection %s: Recipe %s not found in namespace %s; create it, or correct the annotation %s%s",
+			c.Name, key.Name, key.Namespace, radapp.AnnotationConnection, c.Name)
+		if key.Namespace != from {
+			v.cause = fmt.Sprintf("connection %s: Recipe %s not found in namespace %s, or it does not allow connections from namespace %s; "+
+				"its owner can allow them by adding %s to the Recipe's spec.allowedNamespaces",
+				c.Name, key.Name, key.Namespace, from, from)
+		}
+		return v, nil
+	}
+	v.found, v.key, v.etag = true, key, recipeETag(recipe)
+	v.id, v.reported = r.resourceOf(recipe)
+	if recipe.Status.Pairing != nil {
+		v.version = recipe.Status.Pairing.APIVersion
+	}
+	if !recipeReady(recipe) || v.id.IsZero() {
+		if key.Namespace != from {
+			v.id = core.ID{} // The server refuses the id until the resource allows this namespace.
+		}
+		v.reason = reasonRecipeNotReady
+		v.cause = fmt.Sprintf("connection %s: Recipe %s is not Ready", c.Name, c.Recipe)
+		if why := recipeCause(recipe); why != "" {
+			v.cause += ": " + why
+		}
+	}
+	return v, nil
+}
+
+// allows reports whether workloads of a namespace may connect to a Recipe.
+func allows(r *radapp.Recipe, from string) bool {
+	return r.Namespace == from || slices.Contains(r.Spec.AllowedNamespaces, "*") || slices.Contains(r.Spec.AllowedNamespaces, from)
+}
+
+// resourceOf returns the id of a Recipe's resource and the id reported in its status. The first is derived from
+// the spec alone, because a user who can write the status could name any resource there. It is zero until the
+// status names the same group and name, which shows that the resource has been requested.
+func (r *Reconciler) resourceOf(recipe *radapp.Recipe) (id, reported core.ID) {
+	reported, err := core.ParseID(recipe.Status.Resource)
+	if err != nil {
+		return core.ID{}, core.ID{}
+	}
+	group, err := pairing.Reference{
+		Cluster: r.Cluster, Namespace: recipe.Namespace, Environment: recipe.Spec.Environment, Application: recipe.Spec.Application,
+	}.Scope()
+	if err != nil || !reported.Scope().Equal(group) || !strings.EqualFold(reported.Name(), recipe.Name) {
+		return core.ID{}, reported
+	}
+	return group.Resource(recipe.Spec.Type, recipe.Name), reported
+}
+
+func plainName(s string) bool {
+	return !strings.ContainsFunc(s, func(c rune) bool { return c == '/' || c == '%' || c <= ' ' })
+}
+
+// recipeReady reports whether a Recipe is Ready for its current spec.
+func recipeReady(r *radapp.Recipe) bool {
+	c := meta.FindStatusCondition(r.Status.Conditions, radapp.ConditionReady)
+	return r.DeletionTimestamp == nil && c != nil && c.Status == metav1.ConditionTrue && r.Status.ObservedGeneration == r.Generation
+}
+
+// recipeETag returns the version of the resource that a Recipe's status describes, or "".
+func recipeETag(r *radapp.Recipe) string {
+	if r.Status.Pairing == nil {
+		return ""
+	}
+	return pairing.ETagOf(r.Status.Pairing.LiveHash)
+}
+
+// recipeCause returns the Recipe's own explanation of why it is not Ready.
+func recipeCause(r *radapp.Recipe) string {
+	if r.DeletionTimestamp != nil {
+		return "it is being deleted"
+	}
+	c := meta.FindStatusCondition(r.Status.Conditions, radapp.ConditionReady)
+	if c == nil || c.Status == metav1.ConditionTrue || r.Status.ObservedGeneration != r.Generation {
+		return ""
+	}
+	return c.Message
+}

@@ -1,0 +1,207 @@
+package adoption
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+
+	"github.com/radial-project/radial/api/radapp"
+	radial "github.com/radial-project/radial/internal/client"
+	"github.com/radial-project/radial/internal/core"
+)
+
+const (
+	// unreadyGrace is how long a workload may be unready before that is reported, so that short waits cost no write.
+	unreadyGrace = time.Second
+	// conflictRetryDelay gives the cache time to receive the newer object after a conflict.
+	conflictRetryDelay = 10 * time.Millisecond
+	// firstRetry is the first delay after a failed reconcile; it doubles from there.
+	firstRetry = 20 * time.Millisecond
+	// revisionRetryDelay is when to look again for revisions that Kubernetes had not created yet.
+	revisionRetryDelay = 10 * time.Second
+)
+
+// serverBackoff spaces out calls to a failing control plane, unless the change stream requeues the workload sooner.
+var serverBackoff = core.Backoff{Initial: 500 * time.Millisecond, Max: time.Minute}
+
+// pass holds the state of one reconcile of a workload.
+type pass struct {
+	r       *Reconciler
+	key     types.NamespacedName
+	session *session
+	intent  intent
+	// initial is the workload before this pass changed its template. current follows every read and write.
+	initial, current *Snapshot
+	// stopReason is empty while the workload is managed.
+	stopReason stopReason
+
+	recipes   []recipeView
+	uses      map[string]any
+	variables map[string]string
+	injection injection
+	decision  decision
+	report    report
+}
+
+type step struct {
+	name string
+	do   func(*pass, context.Context) error
+}
+
+// A pass runs one of these lists in order, until a step returns an error.
+var (
+	manageSteps = []step{
+		{"recipes", (*pass).findRecipes},
+		{"finalizer", (*pass).addFinalizer},
+		{"container", (*pass).applyContainer},
+		{"connections", (*pass).planInjection},
+		{"decision", (*pass).decide},
+		{"hold", (*pass).holdMissedRollout},
+		{"secret", (*pass).applySecret},
+		{"template", (*pass).applyTemplate},
+		{"old secrets", (*pass).retireOldSecrets},
+		{"release", (*pass).releaseAndReport},
+	}
+	jobSteps = []step{
+		{"recipes", (*pass).findRecipes},
+		{"finalizer", (*pass).addFinalizer},
+		{"container", (*pass).applyContainer},
+		{"template", (*pass).checkJobContainers},
+		{"connections", (*pass).planInjection},
+		{"decision", (*pass).decide},
+		{"secret", (*pass).applyJobSecret},
+		{"release", (*pass).releaseAndReport},
+	}
+	stopSteps = []step{
+		{"container", (*pass).removeContainer},
+		{"fields", (*pass).removeFields},
+		{"secrets", (*pass).removeSecrets},
+	}
+)
+
+var (
+	// errWaiting stops a reconcile without a failure. A watch or the report's requeueAfter triggers the next
+	// one.
+	errWaiting = errors.New("waiting")
+	// errStale stops a reconcile whose snapshot is outdated.
+	errStale = errors.New("the workload changed since it was read")
+)
+
+// Reconcile advances one workload as far as it can without blocking.
+func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
+	ctx = radial.WithNamespace(ctx, core.Namespace{Cluster: r.Cluster, Name: req.Namespace})
+	o, err := r.latest(ctx, req.NamespacedName)
+	if apierrors.IsNotFound(err) || radapp.Rendered(o.GetAnnotations()) {
+		r.forget(req.NamespacedName)
+		return reconcile.Result{}, nil
+	} else if err != nil {
+		return reconcile.Result{}, err
+	}
+	w := observe(o)
+	p := &pass{r: r, key: req.NamespacedName, session: r.session(o), intent: parseIntent(w.Annotations), initial: w, current: w}
+	switch {
+	case w.DeletionTimestamp != nil:
+		err = p.stopManaging(ctx, stopDeleted)
+	case p.intent.Adopted && w.kind == jobKind:
+		err = p.run(ctx, jobSteps)
+	case p.intent.Adopted:
+		err = p.run(ctx, manageSteps)
+	case isRelevant(o) || p.session.paired() || len(p.session.unusedSecrets) > 0:
+		err = p.stopManaging(ctx, stopOptedOut)
+	default:
+		r.forget(p.key)
+	}
+	switch {
+	case err == nil, errors.Is(err, errWaiting):
+		return reconcile.Result{RequeueAfter: p.report.requeueAfter}, nil
+	case apierrors.IsConflict(err), errors.Is(err, errStale):
+		return reconcile.Result{RequeueAfter: conflictRetryDelay}, nil
+	}
+	return reconcile.Result{}, client.IgnoreNotFound(err)
+}
+
+func (p *pass) run(ctx context.Context, steps []step) error {
+	for _, s := range steps {
+		if err := s.do(p, ctx); err != nil {
+			p.r.Log.Debug("step stopped the reconcile", "kind", p.r.kind.Kind, "workload", p.key.String(), "step", s.name)
+			return err
+		}
+	}
+	return nil
+}
+
+// addFinalizer runs before the container resource is created, so that a deletion in between cannot leak it.
+func (p *pass) addFinalizer(ctx context.Context) error {
+	if slices.Contains(p.current.Finalizers, Finalizer) {
+		return nil
+	}
+	if p.current.dataHash == "" && len(p.current.injected) == 0 {
+		return p.reportFailure(ctx, "cannot add the finalizer", p.patchFinalizer(ctx))
+	}
+	return p.reportFailure(ctx, "cannot add the finalizer", p.apply(ctx, p.current.dataHash, p.current.injected))
+}
+
+// decide turns what the earlier steps found into the decision that the later steps carry out.
+func (p *pass) decide(context.Context) error {
+	for _, f := range p.intent.Problems {
+		p.report.warn(conditionAnnotation, f.Message)
+	}
+	p.decision = decide(p.current, p.intent, p.injection, &p.report, p.session.unreadyFor(&p.report, p.r.now()))
+	p.track() // An operation may have started or finished.
+	return nil
+}
+
+// read reads the workload from the API server, with the managedFields that the cache drops.
+func (p *pass) read(ctx context.Context) error {
+	o := p.r.kind.newObject()
+	err := p.r.Reader.Get(ctx, p.key, o)
+	if err == nil {
+		p.current = observe(o)
+	}
+	return err
+}
+
+// refresh is like read, but returns errStale if the template or the user's annotations have changed.
+func (p *pass) refresh(ctx context.Context) error {
+	before := p.current
+	if err := p.read(ctx); err != nil {
+		return err
+	}
+	if p.current.supersedes(before) {
+		return errStale
+	}
+	return nil
+}
+
+// supersedes reports whether the decisions that were made for an earlier snapshot no longer apply.
+func (w *Snapshot) supersedes(before *Snapshot) bool {
+	trimmed := !isRelevant(before.object) // The cache has no template to compare with.
+	return w.UID != before.UID || w.DeletionTimestamp != nil || !trimmed && w.observedHash != before.observedHash
+}
+
+// patch writes to the workload and observes the result.
+func (p *pass) patch(ctx context.Context, kind types.PatchType, body any, options ...client.PatchOption) error {
+	o := p.r.kind.newObject()
+	o.SetNamespace(p.key.Namespace)
+	o.SetName(p.key.Name)
+	err := p.r.Client.Patch(ctx, o, client.RawPatch(kind, marshal(body)), append(options, client.FieldOwner(FieldManager))...)
+	if err == nil {
+		p.current, p.session.writtenVersion = observe(o), o.GetResourceVersion()
+	}
+	return err
+}
+
+// jsonPatch sends the operations, if there are any. It fails with a conflict if the snapshot is outdated.
+func (p *pass) jsonPatch(ctx context.Context, ops []op) error {
+	if len(ops) == 0 {
+		return nil
+	}
+	unchanged := op{Op: "replace", Path: "/metadata/resourceVersion", Value: p.current.ResourceVersion}
+	return p.patch(ctx, types.JSONPatchType, append([]op{unchanged}, ops...))
+}

@@ -1,0 +1,130 @@
+package adoption
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/util/workqueue"
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/builder"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller"
+	"sigs.k8s.io/controller-runtime/pkg/manager"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+	"sigs.k8s.io/controller-runtime/pkg/source"
+
+	radial "github.com/radial-project/radial/internal/client"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/kubernetes/pairing"
+)
+
+// A tombstone is a ConfigMap in the controller's namespace that records a deletion that the control plane has
+// not accepted yet. It lets the deletion of a namespace or a `helm uninstall` finish while the server is down.
+const (
+	// tombstoneLabel marks a ConfigMap as a tombstone.
+	tombstoneLabel = "radapp.io/tombstone"
+	// tombstoneKind is the kind under which the Waker tracks tombstones.
+	tombstoneKind = "Tombstone"
+
+	keyID      = "id"
+	keyVersion = "apiVersion"
+	keyOwner   = "ownerUid"
+	keyObject  = "object" // Its value is the workload's <namespace>/<name>.
+)
+
+// writeTombstones creates and queues a tombstone for each id. It is idempotent, because a tombstone's name is
+// derived from the id and the workload's UID.
+func (p *pass) writeTombstones(ctx context.Context, ids []core.ID) error {
+	r, uid := cmp.Or(p.r.parent, p.r), string(p.current.UID)
+	for _, id := range ids {
+		sum := sha256.Sum256([]byte(id.Key() + "\x00" + uid))
+		tombstone := &corev1.ConfigMap{
+			ObjectMeta: metav1.ObjectMeta{
+				Namespace: r.Namespace, Name: "tombstone-" + hex.EncodeToString(sum[:8]), Labels: map[string]string{tombstoneLabel: "true"},
+			},
+			Data: map[string]string{keyID: id.String(), keyVersion: containerVersion, keyOwner: uid, keyObject: p.key.String()},
+		}
+		if err := r.Client.Create(ctx, tombstone); err != nil && !apierrors.IsAlreadyExists(err) {
+			return err
+		}
+		r.mu.Lock()
+		q := r.tombstones
+		r.mu.Unlock()
+		if q != nil {
+			q.AddRateLimited(reconcile.Request{NamespacedName: client.ObjectKeyFromObject(tombstone)})
+		}
+	}
+	return nil
+}
+
+// queueTombstones queues the tombstones that an earlier process left.
+func (r *Reconciler) queueTombstones(ctx context.Context, q pairing.Queue) {
+	for retry := 0; ctx.Err() == nil; retry++ {
+		var list corev1.ConfigMapList
+		err := r.Reader.List(ctx, &list, client.InNamespace(r.Namespace), client.HasLabels{tombstoneLabel})
+		if err == nil {
+			for i := range list.Items {
+				q.Add(reconcile.Request{NamespacedName: client.ObjectKeyFromObject(&list.Items[i])})
+			}
+			return
+		}
+		r.Log.Warn("cannot list deferred deletions", "namespace", r.Namespace, "error", err)
+		_ = core.Sleep(ctx, core.Backoff{Initial: time.Second, Max: time.Minute}.Delay(retry))
+	}
+}
+
+// setupTombstones registers the controller that retries deferred deletions. It does not watch ConfigMaps: tombstones
+// are queued when they are written and at start-up.
+func (r *Reconciler) setupTombstones(mgr manager.Manager) error {
+	queued := source.Func(func(ctx context.Context, q pairing.Queue) error {
+		r.mu.Lock()
+		r.tombstones = q
+		r.mu.Unlock()
+		go r.queueTombstones(ctx, q)
+		return nil
+	})
+	return builder.ControllerManagedBy(mgr).Named("tombstone").
+		WatchesRawSource(queued).
+		WatchesRawSource(r.Waker.Source(tombstoneKind)).
+		WithOptions(controller.Options{
+			SkipNameValidation: ptr.To(true),
+			// A reconnect of the change stream requeues tombstones. This backoff covers a server that is
+			// reachable but rejects the deletion.
+			RateLimiter: workqueue.NewTypedItemExponentialFailureRateLimiter[reconcile.Request](500*time.Millisecond, time.Minute),
+		}).
+		Complete(pairing.Traced("tombstone", reconcile.Func(r.reconcileTombstone)))
+}
+
+// reconcileTombstone requests a deferred deletion. It deletes the tombstone once the control plane has accepted
+// the request or the resource no longer exists.
+func (r *Reconciler) reconcileTombstone(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
+	o := pairing.Object{Kind: tombstoneKind, Namespace: req.Namespace, Name: req.Name}
+	tombstone := new(corev1.ConfigMap)
+	if err := r.Reader.Get(ctx, req.NamespacedName, tombstone); err != nil {
+		r.Waker.Forget(o)
+		return reconcile.Result{}, client.IgnoreNotFound(err)
+	}
+	id, err := core.ParseID(tombstone.Data[keyID])
+	if err == nil && id.IsResource() {
+		r.Waker.Track(o, true, id)
+		namespace, _, _ := strings.Cut(tombstone.Data[keyObject], "/")
+		_, err = r.API.Delete(radial.WithNamespace(ctx, core.Namespace{Cluster: r.Cluster, Name: namespace}), id, tombstone.Data[keyVersion],
+			tombstone.Data[keyOwner])
+		switch core.CodeOf(err) {
+		case "", core.CodeNotFound, core.CodeNameConflict, core.CodeInvalidResourceType:
+			// The deletion was accepted, or the resource is gone or has another owner.
+		default:
+			return reconcile.Result{}, errors.Join(errors.New("deferred deletion failed"), err)
+		}
+	}
+	r.Waker.Forget(o)
+	return reconcile.Result{}, client.IgnoreNotFound(r.Client.Delete(ctx, tombstone, client.Preconditions{UID: &tombstone.UID}))
+}

@@ -1,0 +1,40 @@
+package adoption
+
+import (
+	"context"
+	"log/slog"
+	"net"
+	"testing"
+	"time"
+
+	"k8s.io/apimachinery/pkg/util/wait"
+	"k8s.io/client-go/kubernetes"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/radial-project/radial/installation"
+	"github.com/radial-project/radial/internal/cli/setup"
+	"github.com/radial-project/radial/internal/kubernetes/webhook"
+)
+
+// installWithWebhook installs Radial in a cluster without MutatingAdmissionPolicy, and serves the webhook until the
+// process exits. The package's tests then check the webhook in place of the policies.
+func (w *testCluster) installWithWebhook(t *testing.T) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, _, err := setup.Prepare(t.Context(), w.Config, "https://"+l.Addr().String()); err != nil {
+		t.Fatal(err)
+	}
+	server := webhook.New(webhook.Options{
+		Client: kubernetes.NewForConfigOrDie(w.Config), Namespace: installation.Namespace, Mutate: Mutate, Log: slog.Default(),
+	})
+	go func() { panic(server.Serve(context.Background(), l)) }()
+	if wait.PollUntilContextTimeout(t.Context(), 50*time.Millisecond, waitTimeout, false, func(ctx context.Context) (bool, error) {
+		d := inNamespace("default", deployment(unpaused()...))
+		err = w.user.Create(ctx, d, client.DryRunAll)
+		return d.Spec.Paused, nil
+	}) != nil {
+		t.Fatalf("the webhook does not hold rollouts: %v", err)
+	}
+}
