@@ -18,7 +18,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
-	"github.com/radial-project/radial/internal/engine/recipe/template"
+	armrecipe "github.com/radial-project/radial/internal/engine/recipe/arm"
 	tfdriver "github.com/radial-project/radial/internal/engine/recipe/terraform"
 	"github.com/radial-project/radial/internal/engine/recipe/terraform/tfstate"
 	"github.com/radial-project/radial/internal/engine/scope"
@@ -93,7 +93,7 @@ func (f *fixture) driver() recipe.Driver {
 			Resolver: resolver, State: tfstate.New(tfstate.Options{Resolver: resolver}),
 		})
 	}
-	return template.New(template.Options{
+	return armrecipe.New(armrecipe.Options{
 		Fetcher: oci.New(oci.Options{AllowFiles: true}), Resolver: resolver, Now: time.Now, NewGUID: uuid.NewString,
 	})
 }

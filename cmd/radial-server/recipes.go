@@ -15,7 +15,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
-	"github.com/radial-project/radial/internal/engine/recipe/template"
+	"github.com/radial-project/radial/internal/engine/recipe/arm"
 	"github.com/radial-project/radial/internal/engine/recipe/terraform"
 	"github.com/radial-project/radial/internal/engine/recipeconfig"
 	"github.com/radial-project/radial/internal/engine/templatelink"
@@ -30,7 +30,7 @@ func newRecipeEngine(
 	c options, resources store.Reader, types *manifest.Registry, fetcher *oci.Fetcher, resolver extension.Resolver,
 	policy *confine.Policy, sealer *seal.Sealer, m *telemetry.Metrics,
 ) *recipe.Engine {
-	driver := template.New(template.Options{
+	driver := arm.New(arm.Options{
 		Fetcher:  fetcher,
 		Resolver: resolver,
 		Now:      time.Now,

@@ -24,7 +24,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
-	"github.com/radial-project/radial/internal/engine/recipe/template"
+	"github.com/radial-project/radial/internal/engine/recipe/arm"
 	"github.com/radial-project/radial/internal/engine/recipe/terraform"
 	"github.com/radial-project/radial/internal/engine/recipe/terraform/tfstate"
 	"github.com/radial-project/radial/internal/engine/recipeconfig"
@@ -87,7 +87,7 @@ func startClusterPlane(t *testing.T, root string) *clusterPlane {
 	r.plane = &plane{t: t, Plane: servertest.StartWith(t, func(o *server.Options) {
 		o.Types = manifest.NewRegistry(manifest.Builtin()...)
 		r.types = o.Types
-		driver := template.New(template.Options{Fetcher: fetcher, Resolver: resolver, Now: time.Now, NewGUID: uuid.NewString})
+		driver := arm.New(arm.Options{Fetcher: fetcher, Resolver: resolver, Now: time.Now, NewGUID: uuid.NewString})
 		load := func(ctx context.Context, id core.ID) (core.Resource, error) {
 			res, _, err := o.Store.Get(ctx, id)
 			return res, err

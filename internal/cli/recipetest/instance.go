@@ -18,7 +18,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/recipe"
-	"github.com/radial-project/radial/internal/engine/recipe/template"
+	"github.com/radial-project/radial/internal/engine/recipe/arm"
 	"github.com/radial-project/radial/internal/engine/recipeconfig"
 )
 
@@ -55,7 +55,7 @@ func (in *instance) prepare(ctx context.Context) (err error) {
 	if in.Cluster != nil {
 		resolver = in.Cluster.resolver
 	}
-	in.driver = template.New(template.Options{Fetcher: in.Fetcher, Resolver: resolver, Now: time.Now, NewGUID: uuid.NewString})
+	in.driver = arm.New(arm.Options{Fetcher: in.Fetcher, Resolver: resolver, Now: time.Now, NewGUID: uuid.NewString})
 	if in.file.Kind == kindTerraform {
 		in.driver = newModuleDriver(in.Options)
 	}

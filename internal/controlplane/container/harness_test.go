@@ -24,7 +24,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
-	"github.com/radial-project/radial/internal/engine/recipe/template"
+	armrecipe "github.com/radial-project/radial/internal/engine/recipe/arm"
 	"github.com/radial-project/radial/internal/engine/scope"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
@@ -82,7 +82,7 @@ func newFixtureOn(t *testing.T, base *rest.Config, ns string) *fixture {
 		s.store = o.Store
 		o.Types = manifest.NewRegistry(manifest.Builtin()...)
 		o.Loopback = true
-		driver := template.New(template.Options{
+		driver := armrecipe.New(armrecipe.Options{
 			Fetcher: oci.New(oci.Options{AllowFiles: true}), Resolver: s.resolver, Now: time.Now, NewGUID: uuid.NewString,
 		})
 		o.Recipes = recipe.NewEngine(recipe.Options{

@@ -22,7 +22,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
-	"github.com/radial-project/radial/internal/engine/recipe/template"
+	"github.com/radial-project/radial/internal/engine/recipe/arm"
 	"github.com/radial-project/radial/internal/engine/scope"
 	"github.com/radial-project/radial/internal/store/changefeed"
 	"github.com/radial-project/radial/internal/store/sqlite"
@@ -66,7 +66,7 @@ func newTenants(t *testing.T) *tenants {
 		}})
 		p.engine = recipe.NewEngine(recipe.Options{
 			Drivers: map[string]recipe.Driver{
-				"template": template.New(template.Options{Fetcher: fixedRecipes{}, Resolver: clusters, Now: time.Now}),
+				"template": arm.New(arm.Options{Fetcher: fixedRecipes{}, Resolver: clusters, Now: time.Now}),
 			},
 			Rendered: container.Drivers(container.NewRenderer(container.RendererOptions{Resolver: clusters})),
 			Load:     load, Guard: p.confine.ForRecipe,

@@ -9,7 +9,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
-	"github.com/radial-project/radial/internal/engine/recipe/template"
+	"github.com/radial-project/radial/internal/engine/recipe/arm"
 )
 
 const radiusHead = `"$schema":"https://schema.management.azure.com/schemas/2019-04-01/deploymentTemplate.json#",
@@ -66,7 +66,7 @@ func TestRadiusImportInRecipeCreatesChildResources(t *testing.T) {
 	t.Parallel()
 	p := newPlane(t, func(p *plane) {
 		p.workers = 1
-		driver := template.New(template.Options{Fetcher: oci.New(oci.Options{AllowFiles: true}), Resolver: p.resolver, Now: time.Now})
+		driver := arm.New(arm.Options{Fetcher: oci.New(oci.Options{AllowFiles: true}), Resolver: p.resolver, Now: time.Now})
 		p.engine = recipe.NewEngine(recipe.Options{
 			Drivers:   map[string]recipe.Driver{"bicep": driver},
 			Canonical: func(t string) (string, bool) { return t, true },

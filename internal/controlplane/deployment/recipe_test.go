@@ -11,7 +11,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
-	"github.com/radial-project/radial/internal/engine/recipe/template"
+	"github.com/radial-project/radial/internal/engine/recipe/arm"
 	"github.com/radial-project/radial/internal/store"
 )
 
@@ -101,7 +101,7 @@ func TestRecipeCreatesControlPlaneResources(t *testing.T) {
 
 // withTemplateRecipes runs recipes from template files.
 func withTemplateRecipes(p *plane) {
-	driver := template.New(template.Options{Fetcher: oci.New(oci.Options{AllowFiles: true}), Resolver: p.resolver, Now: time.Now})
+	driver := arm.New(arm.Options{Fetcher: oci.New(oci.Options{AllowFiles: true}), Resolver: p.resolver, Now: time.Now})
 	p.engine = recipe.NewEngine(recipe.Options{
 		Drivers:   map[string]recipe.Driver{"template": driver},
 		Canonical: func(t string) (string, bool) { return t, true },

@@ -13,7 +13,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
-	"github.com/radial-project/radial/internal/engine/recipe/template"
+	"github.com/radial-project/radial/internal/engine/recipe/arm"
 	"github.com/radial-project/radial/internal/store"
 )
 
@@ -28,7 +28,7 @@ func (p *plane) unboundClaims(name string, n int) string {
 func TestWaitingOperationsDoNotOccupyWorkers(t *testing.T) {
 	t.Parallel()
 	p := newPlane(t, func(p *plane) {
-		driver := template.New(template.Options{Fetcher: oci.New(oci.Options{AllowFiles: true}), Resolver: p.resolver, Now: time.Now})
+		driver := arm.New(arm.Options{Fetcher: oci.New(oci.Options{AllowFiles: true}), Resolver: p.resolver, Now: time.Now})
 		p.workers, p.engine = 1, recipe.NewEngine(recipe.Options{
 			Drivers:   map[string]recipe.Driver{"template": driver},
 			Canonical: func(t string) (string, bool) { return t, true },

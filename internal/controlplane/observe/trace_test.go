@@ -44,7 +44,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
-	"github.com/radial-project/radial/internal/engine/recipe/template"
+	"github.com/radial-project/radial/internal/engine/recipe/arm"
 	"github.com/radial-project/radial/internal/engine/scope"
 	"github.com/radial-project/radial/internal/kubernetes/pairing"
 	recipecontroller "github.com/radial-project/radial/internal/kubernetes/recipe"
@@ -124,7 +124,7 @@ func startControlPlane(t *testing.T, cluster *rest.Config, m *telemetry.Metrics)
 	connect := func(context.Context) (*kubernetes.Cluster, error) {
 		return kubernetes.New(core.LocalCluster, traced, kubernetes.Options{})
 	}
-	driver := template.New(template.Options{
+	driver := arm.New(arm.Options{
 		Fetcher:  oci.New(oci.Options{AllowFiles: true}),
 		Resolver: observe.Resolver(scope.NewResolver(map[string]scope.Connect{core.LocalCluster: connect}), m),
 		Now:      time.Now, NewGUID: uuid.NewString,

@@ -11,7 +11,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
-	"github.com/radial-project/radial/internal/engine/recipe/template"
+	"github.com/radial-project/radial/internal/engine/recipe/arm"
 )
 
 // These tests cover the non-resource requests of Radius clients. Package compat runs the real clients if they
@@ -103,7 +103,7 @@ func TestGetMetadataReadsParametersFromTemplate(t *testing.T) {
 		t.Fatal(err)
 	}
 	var a *api
-	driver := template.New(template.Options{Fetcher: oci.New(oci.Options{AllowFiles: true})})
+	driver := arm.New(arm.Options{Fetcher: oci.New(oci.Options{AllowFiles: true})})
 	engine := recipe.NewEngine(recipe.Options{
 		Drivers: map[string]recipe.Driver{"bicep": driver},
 		Load: func(ctx context.Context, id core.ID) (core.Resource, error) {

@@ -13,7 +13,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
-	"github.com/radial-project/radial/internal/engine/recipe/template"
+	"github.com/radial-project/radial/internal/engine/recipe/arm"
 )
 
 // staticFetcher serves templates by path.
@@ -35,7 +35,7 @@ func (noClusterResolver) Resolve(context.Context, *extension.RunCache, extension
 // with their owner.
 func TestRecipeCreatesAndDeletesControlPlaneResources(t *testing.T) {
 	t.Parallel()
-	driver := template.New(template.Options{Resolver: noClusterResolver{}, Now: time.Now, NewGUID: uuid.NewString, Fetcher: staticFetcher{
+	driver := arm.New(arm.Options{Resolver: noClusterResolver{}, Now: time.Now, NewGUID: uuid.NewString, Fetcher: staticFetcher{
 		"test/made:1": `{"contentVersion":"1.0.0.0","languageVersion":"2.0",
 			"parameters":{"context":{"type":"object"},"pw":{"type":"securestring","defaultValue":"[newGuid()]"}},"resources":{
 			"cache":{"type":"Applications.Datastores/redisCaches","apiVersion":"2023-10-01-preview",

@@ -14,7 +14,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
-	"github.com/radial-project/radial/internal/engine/recipe/template"
+	"github.com/radial-project/radial/internal/engine/recipe/arm"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
@@ -43,7 +43,7 @@ type echoPlane struct {
 
 func startEcho(t *testing.T) *echoPlane {
 	p := &echoPlane{file: filepath.Join(t.TempDir(), "echo.json"), log: &clustertest.Buffer{}}
-	driver := template.New(template.Options{Fetcher: oci.New(oci.Options{AllowFiles: true}), Resolver: noClusterResolver{}, Now: time.Now})
+	driver := arm.New(arm.Options{Fetcher: oci.New(oci.Options{AllowFiles: true}), Resolver: noClusterResolver{}, Now: time.Now})
 	p.api = start(t, Options{
 		Log:  slog.New(slog.NewTextHandler(p.log, &slog.HandlerOptions{Level: slog.LevelDebug})),
 		Keys: server.KeyOptions{Beat: 50 * time.Millisecond, Grace: time.Millisecond},

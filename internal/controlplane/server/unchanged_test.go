@@ -12,7 +12,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
-	"github.com/radial-project/radial/internal/engine/recipe/template"
+	"github.com/radial-project/radial/internal/engine/recipe/arm"
 )
 
 // randomRecipe serves a template whose results differ in every run.
@@ -37,7 +37,7 @@ func TestRecipeRunsAgainOnlyAfterAChange(t *testing.T) {
 	t.Parallel()
 	source := &randomRecipe{}
 	a := start(t, Options{Recipes: recipe.NewEngine(recipe.Options{
-		Drivers:   map[string]recipe.Driver{"bicep": template.New(template.Options{Fetcher: source, Now: time.Now, NewGUID: rand.Text})},
+		Drivers:   map[string]recipe.Driver{"bicep": arm.New(arm.Options{Fetcher: source, Now: time.Now, NewGUID: rand.Text})},
 		Canonical: manifest.NewRegistry(manifest.Builtin()...).Canonical,
 	})})
 	write := func(method, path string, body any) { a.succeed(a.send(method, path, body)) }

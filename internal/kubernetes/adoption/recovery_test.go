@@ -19,7 +19,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
-	"github.com/radial-project/radial/internal/engine/recipe/template"
+	"github.com/radial-project/radial/internal/engine/recipe/arm"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/servertest"
 )
@@ -28,7 +28,7 @@ import (
 func startWithDatabase(t *testing.T) (s *system, password string) {
 	clustertest.Long(t)
 	s = prepare(t)
-	engine := recipe.NewEngine(recipe.Options{Drivers: map[string]recipe.Driver{"template": template.New(template.Options{
+	engine := recipe.NewEngine(recipe.Options{Drivers: map[string]recipe.Driver{"template": arm.New(arm.Options{
 		Fetcher: bundledRedis{}, Resolver: s.resolver(), Now: time.Now,
 	})}})
 	s.server.Recipes.OnExecute(engine.Execute)

@@ -23,7 +23,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
-	"github.com/radial-project/radial/internal/engine/recipe/template"
+	"github.com/radial-project/radial/internal/engine/recipe/arm"
 	"github.com/radial-project/radial/internal/engine/scope"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/changefeed"
@@ -146,7 +146,7 @@ func newRecipeEngine(c Config, st store.Reader, types *manifest.Registry) (*reci
 	resolver := scope.NewResolver(map[string]scope.Connect{core.LocalCluster: func(context.Context) (*kubernetes.Cluster, error) {
 		return kubernetes.New(core.LocalCluster, config, kubernetes.Options{})
 	}})
-	driver := template.New(template.Options{
+	driver := arm.New(arm.Options{
 		Fetcher: oci.New(oci.Options{AllowFiles: true}), Resolver: resolver, Now: time.Now, NewGUID: uuid.NewString,
 	})
 	return recipe.NewEngine(recipe.Options{

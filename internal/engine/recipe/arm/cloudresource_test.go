@@ -1,4 +1,4 @@
-package template_test
+package arm_test
 
 import (
 	"context"
@@ -22,7 +22,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
-	"github.com/radial-project/radial/internal/engine/recipe/template"
+	"github.com/radial-project/radial/internal/engine/recipe/arm"
 	"github.com/radial-project/radial/internal/engine/scope"
 	"github.com/radial-project/radial/internal/testenv/ankkatest"
 	"github.com/radial-project/radial/provider"
@@ -68,7 +68,7 @@ func TestRecipeWaitsForCloudResource(t *testing.T) {
 
 	controlPlane := w.ConfigFor(t, ankkatest.ControlPlane)
 	file := filepath.Join(t.TempDir(), "recipe.json")
-	engine := recipe.NewEngine(recipe.Options{Drivers: map[string]recipe.Driver{"template": template.New(template.Options{
+	engine := recipe.NewEngine(recipe.Options{Drivers: map[string]recipe.Driver{"template": arm.New(arm.Options{
 		Fetcher: oci.New(oci.Options{AllowFiles: true}),
 		Resolver: scope.NewResolver(map[string]scope.Connect{"local": func(context.Context) (*kubernetes.Cluster, error) {
 			return kubernetes.New("local", controlPlane, kubernetes.Options{ReadyTimeout: ankkatest.Timeout})

@@ -1,4 +1,4 @@
-package template_test
+package arm_test
 
 import (
 	"context"
@@ -20,7 +20,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
-	"github.com/radial-project/radial/internal/engine/recipe/template"
+	"github.com/radial-project/radial/internal/engine/recipe/arm"
 	"github.com/radial-project/radial/internal/engine/scope"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
@@ -47,7 +47,7 @@ func newFixture(t *testing.T) *fixture {
 	if err != nil {
 		t.Fatal(err)
 	}
-	driver := template.New(template.Options{
+	driver := arm.New(arm.Options{
 		Fetcher: oci.New(oci.Options{AllowFiles: true}),
 		Resolver: scope.NewResolver(map[string]scope.Connect{"local": func(context.Context) (*kubernetes.Cluster, error) {
 			return kubernetes.New("local", c.Config, kubernetes.Options{})

@@ -1,7 +1,7 @@
-// Package template is the recipe driver for ARM JSON templates. It fetches a template, deploys it with the
+// Package arm is the recipe driver for ARM JSON templates. It fetches a template, deploys it with the
 // recipe's parameters and context, and reads its outputs. The kinds "template" and "bicep" are equivalent,
 // because Bicep modules are published as compiled ARM JSON.
-package template
+package arm
 
 import (
 	"context"

@@ -1,4 +1,4 @@
-package template_test
+package arm_test
 
 import (
 	"os"
@@ -9,7 +9,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
-	"github.com/radial-project/radial/internal/engine/recipe/template"
+	"github.com/radial-project/radial/internal/engine/recipe/arm"
 )
 
 func TestPreviewReportsImageAsUnknownWithoutBuildingIt(t *testing.T) {
@@ -19,7 +19,7 @@ func TestPreviewReportsImageAsUnknownWithoutBuildingIt(t *testing.T) {
 	if err := os.WriteFile(file, []byte(source), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	driver := template.New(template.Options{Fetcher: oci.New(oci.Options{AllowFiles: true}), Now: time.Now})
+	driver := arm.New(arm.Options{Fetcher: oci.New(oci.Options{AllowFiles: true}), Now: time.Now})
 	preview, err := driver.Preview(t.Context(), recipe.Run{
 		Definition: recipe.Definition{Kind: "template", Path: "file://" + file}, Progress: func(string) {},
 		Owner: core.GroupID("shop").Resource("Radius.Compute/containerImages", "web"),
