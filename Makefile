@@ -69,7 +69,7 @@ help: ## List all targets
 	@awk 'BEGIN {FS = ":.*## "} \
 	  /^##@ / {printf "\n%s\n", substr($$0, 5)} \
 	  /^[a-z][a-z-]*:.*## / {printf "  make %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
-	@printf '\nVariables: VERSION TEST_JOBS TEST_TIMEOUT FUZZTIME TESTFLAGS OLDER_KUBERNETES CONTAINERS KEEP NODE (docs/development-cluster.md)\n'
+	@printf '\nVariables: VERSION TEST_JOBS TEST_TIMEOUT FUZZTIME TESTFLAGS OLDER_KUBERNETES CONTAINERS KEEP NODE (docs/development/cluster.md)\n'
 
 .PHONY: build
 build: programs $(BIN)/devcluster ## Build Radial's programs and the development cluster into bin/
@@ -298,11 +298,11 @@ race: build tools ## Run the main module's tests with the race detector
 	$(TEST_ENV) CGO_ENABLED=1 go test -race -timeout $(TEST_TIMEOUT) $(TESTFLAGS) ./...
 
 .PHONY: compat
-compat: ## Replay Radius client requests (RADIUS_CHECKOUT, CONTRIB_CHECKOUT, RADIUS_CLI, RADIUS_COMPILED; see docs/compatibility.md)
+compat: ## Replay Radius client requests (RADIUS_CHECKOUT, CONTRIB_CHECKOUT, RADIUS_CLI, RADIUS_COMPILED; see docs/reference/compatibility.md)
 	go test -count=1 -v ./test/compat
 
 .PHONY: conformance
-conformance: real-bicep ## Compare the Bicep compiler with Microsoft's (BICEP_CHECKOUT and others; see docs/compatibility.md)
+conformance: real-bicep ## Compare the Bicep compiler with Microsoft's (BICEP_CHECKOUT and others; see docs/reference/compatibility.md)
 	$(TEST_ENV) go run ./test/conformance $(CONFORMANCEFLAGS)
 
 .PHONY: test-realnode
@@ -325,7 +325,7 @@ fuzz: ## Run every fuzz target for FUZZTIME (30s)
 	@tools/fuzz.sh $(FUZZTIME)
 
 .PHONY: bench
-bench: build tools ## Run the benchmarks for docs/performance.md (BENCHFLAGS='-only sqlite,postgres')
+bench: build tools ## Run the benchmarks for docs/reference/performance.md (BENCHFLAGS='-only sqlite,postgres')
 	cd test/bench/river && $(BUILD) -o $(BIN)/bench-river .
 	$(TEST_ENV) go run ./test/bench $(BENCHFLAGS)
 

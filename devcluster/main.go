@@ -113,7 +113,7 @@ func up(args []string) error {
 	fs.IntVar(&opts.Port, "port", 0, "port of the API server; 0 reuses the state directory's previous port or picks a free one")
 	fs.IntVar(&opts.FakeNodes, "fake-nodes", 1, "number of fake nodes, whose pods become Ready without running; 0 for none")
 	fs.StringVar(&opts.Node, "node", cluster.NodeFake,
-		"node type: fake, or real (kubelet, containerd and runc; requires root, see docs/development-cluster.md)")
+		"node type: fake, or real (kubelet, containerd and runc; requires root, see docs/development/cluster.md)")
 	fs.StringArrayVar(&opts.RegistryMirrors, "registry-mirror", nil,
 		"`REGISTRY=URL` from which the real node pulls that registry's images; may be repeated")
 	fs.BoolVar(&opts.NoScheduler, "no-scheduler", false, "do not run kube-scheduler; pods remain unscheduled")

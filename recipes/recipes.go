@@ -1,5 +1,5 @@
 // Package recipes embeds the recipes that come with Radial. Each has a folder with an ARM template, template.json,
-// and a Terraform module. docs/bundled-recipes.md describes their parameters and outputs.
+// and a Terraform module. docs/guides/bundled-recipes.md describes their parameters and outputs.
 package recipes
 
 import (

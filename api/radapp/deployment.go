@@ -9,7 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// Deployment annotations that are read outside the controller. docs/spec/deployment.md describes them.
+// Deployment annotations that are read outside the controller. docs/reference/kinds/deployment.md describes them.
 const (
 	AnnotationPrefix  = "radapp.io/"
 	AnnotationEnabled = "radapp.io/enabled"

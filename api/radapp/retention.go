@@ -6,7 +6,7 @@ const (
 	DeletionPolicyRetain = "Retain"
 )
 
-// Names that control the deletion of resources. docs/retention.md describes them.
+// Names that control the deletion of resources. docs/guides/change-a-recipe.md describes them.
 const (
 	// AnnotationProtect protects the resource of a Recipe if it is "true". It is also the name of the tag that
 	// protects any resource.

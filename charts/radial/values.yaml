@@ -1,4 +1,4 @@
-# Default values for the Radial chart. values.schema.json validates them and rejects unknown keys. See docs/operate.md
+# Default values for the Radial chart. values.schema.json validates them and rejects unknown keys. See docs/operate/chart.md
 # for sizing and operating procedures.
 
 image:
@@ -16,11 +16,11 @@ cluster: local
 crds:
   install: true
 
-# Admission policy or webhook that holds a rollout until its connections are ready (docs/holding.md).
+# Admission policy or webhook that holds a rollout until its connections are ready (docs/concepts/holding.md).
 holding:
   enabled: true
   # Before Kubernetes 1.36, what happens to a rollout with connections while the webhook is unavailable: Fail rejects it,
-  # and Ignore lets it start without its variables (docs/webhook.md).
+  # and Ignore lets it start without its variables (docs/concepts/holding.md).
   failurePolicy: Fail
 
 # The control plane. To use a remote control plane, disable it and set controller.server.url.
@@ -46,7 +46,7 @@ server:
     # the server's own CA for a generated certificate, and the system roots otherwise.
     caConfigMap: ""
   # Serve the API through the Kubernetes aggregation layer, for clients that need it. While an aggregated API is
-  # unavailable, no namespace can be deleted (docs/operate.md).
+  # unavailable, no namespace can be deleted (docs/operate/chart.md).
   aggregation:
     enabled: false
   resources:
@@ -56,15 +56,15 @@ server:
     # Applies only with more than one replica.
     maxUnavailable: 1
   # Extensions that templates may import, each {name, version, url, caConfigMap, tokenSecret}. The ConfigMap contains
-  # the extension's CA certificate (key ca.crt) and the Secret its bearer token (key token). See docs/extensions.md.
+  # the extension's CA certificate (key ca.crt) and the Secret its bearer token (key token). See docs/guides/extensions.md.
   extensions: []
   # Member clusters, each {name, kubeconfigSecret, controller}. The Secret contains a kubeconfig (key kubeconfig). The
-  # optional controller is the principal of that cluster's controller. See docs/member-kubeconfig.md.
+  # optional controller is the principal of that cluster's controller. See docs/guides/member-clusters.md.
   memberClusters: []
-  # OIDC issuers whose tokens the server accepts, in the format of --oidc-file (docs/authentication.md).
+  # OIDC issuers whose tokens the server accepts, in the format of --oidc-file (docs/operate/access.md).
   oidcIssuers: []
   # Private destinations that users' recipes, kubeconfigs and linked templates may refer to, such as an in-cluster
-  # registry: HOST[:PORT], *.DOMAIN, IP[:PORT] or CIDR (docs/outgoing-requests.md).
+  # registry: HOST[:PORT], *.DOMAIN, IP[:PORT] or CIDR (docs/operate/access.md).
   allowPrivateAddresses: []
   # Access to clusters in Azure. scopes lists the Azure IDs under which clusters may be used; an empty list disables the
   # feature. workloadIdentity labels the pods for the Azure Workload Identity webhook. Set the identity in
@@ -73,7 +73,7 @@ server:
     scopes: []
     endpoint: ""
     workloadIdentity: false
-  # Usage limits for tenants and callers; 0 means unlimited (docs/limits.md).
+  # Usage limits for tenants and callers; 0 means unlimited (docs/reference/limits.md).
   limits:
     tenantStorageQuota: 512Mi
     auditMaxSize: 1Gi
@@ -98,7 +98,7 @@ workers:
   # Run the workers in a separate Deployment. Requires PostgreSQL.
   separate: false
   # Image of the pods that run OpenTofu or build scripts, with or without a separate Deployment. Defaults to
-  # radial-worker in image.registry (docs/images.md#the-worker-image).
+  # radial-worker in image.registry (docs/guides/images.md#the-worker-image).
   image: ""
   sandbox:
     # Run those programs as another user. The server then runs as root with few capabilities, which the baseline Pod
@@ -130,7 +130,7 @@ terraform:
     existingClaim: ""
 
 dynamicrp:
-  # A BuildKit sidecar in each worker pod, for Radius.Compute/containerImages (docs/images.md). The namespace must allow
+  # A BuildKit sidecar in each worker pod, for Radius.Compute/containerImages (docs/guides/images.md). The namespace must allow
   # the privileged Pod Security Standard.
   buildkit:
     enabled: false
@@ -184,7 +184,7 @@ controller:
   server:
     # Base URL of a remote control plane. Defaults to the server of this release.
     url: ""
-    # Join token and base64-encoded CA certificates, as `radial cluster register` prints them (docs/member-clusters.md).
+    # Join token and base64-encoded CA certificates, as `radial cluster register` prints them (docs/guides/member-clusters.md).
     joinToken: ""
     caBundle: ""
     # Existing Secret to use instead of those two values (keys token and, optionally, ca.crt).
@@ -212,7 +212,7 @@ controller:
   topologySpreadConstraints: []
   priorityClassName: ""
 
-# Services, projects and their cloud resources (docs/cloud). If disabled, their CRDs, RBAC rules and workloads are not
+# Services, projects and their cloud resources (docs/operate/clouds.md). If disabled, their CRDs, RBAC rules and workloads are not
 # installed.
 services:
   enabled: false

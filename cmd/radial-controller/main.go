@@ -1,6 +1,6 @@
 // Command radial-controller runs the controllers of one cluster: it adopts annotated Deployments, provisions
 // Recipes and releases held rollouts. It connects to the control plane and accepts connections only for health
-// probes and metrics. See docs/controller.md.
+// probes and metrics. See docs/operate/chart.md.
 package main
 
 import "os"

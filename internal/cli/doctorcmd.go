@@ -60,7 +60,7 @@ func runDoctor(ctx context.Context, f *factory, o doctorOptions) error {
 		return err
 	}
 	if len(report.Findings) > 0 && (o.strict || report.Findings[0].Severity == doctor.Error) {
-		return fmt.Errorf("found %s (see docs/troubleshooting.md)", pluralize(len(report.Findings), "problem"))
+		return fmt.Errorf("found %s (see docs/guides/troubleshooting.md)", pluralize(len(report.Findings), "problem"))
 	}
 	if len(report.Skipped) > 0 && o.strict {
 		return fmt.Errorf("%s could not run (--strict)", pluralize(len(report.Skipped), "check"))

@@ -80,7 +80,7 @@ func runInit(ctx context.Context, f *factory, o initOptions) error {
 	cp, err := f.connect()
 	if core.IsCode(err, core.CodeUnavailable) {
 		return fmt.Errorf("%w. For a control plane in the cluster, first run helm install and the radial login that it prints "+
-			"(docs/operate.md)", err)
+			"(docs/operate/chart.md)", err)
 	}
 	if err != nil {
 		return err
@@ -161,7 +161,7 @@ func (d initResult) text() string {
 	}
 	if d.WithoutVolumes() {
 		b.WriteString("  warning: the cluster has no default StorageClass, so these recipes use no volumes and lose their data " +
-			"with the pod: set storage and storageClass (docs/bundled-recipes.md)\n")
+			"with the pod: set storage and storageClass (docs/guides/bundled-recipes.md)\n")
 	}
 	if d.needsRegistry {
 		b.WriteString("  no recipes added, because this control plane cannot read local files: " +
@@ -171,18 +171,18 @@ func (d initResult) text() string {
 	}
 	if d.Chart.Controller {
 		fmt.Fprintf(&b, "\nHelm release %s in namespace %s runs the controller.\nNext: "+
-			"annotate a Deployment or apply a Recipe (docs/getting-started.md).\n",
+			"annotate a Deployment or apply a Recipe (docs/start/adopt-a-chart.md).\n",
 			d.Chart.Release, d.Chart.Namespace)
 		return b.String()
 	}
-	fmt.Fprintf(&b, "\nNext: run the controller as ServiceAccount %s/%s (docs/getting-started.md):\n  "+
+	fmt.Fprintf(&b, "\nNext: run the controller as ServiceAccount %s/%s (docs/start/adopt-a-chart.md):\n  "+
 		"radial-controller --kubeconfig FILE --server %s\n",
 		d.Chart.Namespace, installation.ControllerAccount, cmp.Or(d.Server, "URL"))
-	fmt.Fprintf(&b, "Or install the Helm chart as release %s in that namespace, and then run radial init again (docs/operate.md).\n",
+	fmt.Fprintf(&b, "Or install the Helm chart as release %s in that namespace, and then run radial init again (docs/operate/chart.md).\n",
 		d.Chart.Release)
 	if setup.UsesWebhook(d.Objects) {
 		b.WriteString("\nThis cluster rejects workloads with connections until it can reach the controller's webhook. Without the chart,\n" +
-			"that needs radial init --webhook-url and radial-controller --webhook-listen (docs/webhook.md).\n")
+			"that needs radial init --webhook-url and radial-controller --webhook-listen (docs/concepts/holding.md).\n")
 	}
 	return b.String()
 }

@@ -12,14 +12,14 @@ import (
 	"github.com/spf13/pflag"
 )
 
-var updateReference = flag.Bool("update", false, "regenerate the reference in docs/cli.md")
+var updateReference = flag.Bool("update", false, "regenerate the reference in docs/reference/cli.md")
 
 const (
-	referencePage  = "../../docs/cli.md"
+	referencePage  = "../../docs/reference/cli.md"
 	referenceBegin = "<!-- The rest is made from the commands: go test ./internal/cli -run TestReference -update -->\n"
 )
 
-// TestReferenceMatchesCommands checks that docs/cli.md describes the current commands and flags.
+// TestReferenceMatchesCommands checks that docs/reference/cli.md describes the current commands and flags.
 func TestReferenceMatchesCommands(t *testing.T) {
 	root := rootCommand(newFactory(IOStreams{}, func(string) string { return "" }), &rootOptions{args: []string{"radial"}})
 	want := reference(root)
@@ -35,12 +35,12 @@ func TestReferenceMatchesCommands(t *testing.T) {
 		return
 	}
 	if !ok || have != want {
-		t.Errorf("docs/cli.md is out of date: run go test ./internal/cli -run TestReference -update")
+		t.Errorf("docs/reference/cli.md is out of date: run go test ./internal/cli -run TestReference -update")
 	}
 	// The introduction must mention every top-level command.
 	for _, c := range root.Commands() {
 		if c.IsAvailableCommand() && !strings.Contains(head, "`"+c.Name()) {
-			t.Errorf("the table in docs/cli.md does not list radial %s", c.Name())
+			t.Errorf("the table in docs/reference/cli.md does not list radial %s", c.Name())
 		}
 	}
 }
@@ -105,11 +105,11 @@ func TestDocsIndexLinksEveryPage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	pages, err := filepath.Glob("../../docs/*.md")
+	pages, err := filepath.Glob("../../docs/*/*.md")
 	if err != nil || len(pages) < 10 {
 		t.Fatalf("found %d pages (error: %v), want at least 10", len(pages), err)
 	}
-	more, err := filepath.Glob("../../docs/spec/*.md")
+	more, err := filepath.Glob("../../docs/reference/kinds/*.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,7 +6,7 @@
 //	  go test ./provider/conformance -args -external=KUBECONFIG
 //
 // Tests in other modules can call [Run]. Steps that need a scripted account are
-// reported as skipped without one. See docs/cloud/write-a-provider.md.
+// reported as skipped without one. See docs/guides/write-a-provider.md.
 package conformance
 
 import (
@@ -62,7 +62,7 @@ type Scripted struct {
 // A Scenario tests one required behaviour of a provider.
 type Scenario struct {
 	Name string
-	// Rules are the headings of the sections of docs/cloud/protocol.md that the scenario checks.
+	// Rules are the headings of the sections of docs/reference/cloud-protocol.md that the scenario checks.
 	Rules []string
 	// Kinds lists the request kinds that the scenario needs.
 	Kinds []string

@@ -453,7 +453,7 @@ func TestOversizedSecretFailsRequest(t *testing.T) {
 }
 
 func TestScenariosReferToProtocolHeadings(t *testing.T) {
-	page, err := os.ReadFile("../../docs/cloud/protocol.md")
+	page, err := os.ReadFile("../../docs/reference/cloud-protocol.md")
 	if err != nil {
 		t.Fatal(err)
 	}

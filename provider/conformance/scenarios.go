@@ -20,7 +20,7 @@ const (
 	kKey        = v1alpha1.KindWrappingKey
 )
 
-// The headings of docs/cloud/protocol.md that [Scenario.Rules] refers to.
+// The headings of docs/reference/cloud-protocol.md that [Scenario.Rules] refers to.
 const (
 	sectionPermissions = "Permissions"
 	sectionRequest     = "Request spec"

@@ -21,7 +21,7 @@ var (
 // pages returns the text of each documentation page by its path.
 func pages(t *testing.T) map[string]string {
 	all := map[string]string{}
-	for _, pattern := range []string{"*.md", "docs/*.md", "docs/*/*.md"} {
+	for _, pattern := range []string{"*.md", "docs/*.md", "docs/*/*.md", "docs/*/*/*.md"} {
 		names, err := fs.Glob(repository, pattern)
 		if err != nil || len(names) == 0 {
 			t.Fatalf("no page matches %s: %v", pattern, err)
@@ -41,7 +41,7 @@ func exists(name string) bool {
 func TestArchitecturePageListsEveryPackage(t *testing.T) {
 	listed := map[string]bool{}
 	var trees []string
-	for _, row := range packageRow.FindAllStringSubmatch(readFile(t, "docs/architecture.md"), -1) {
+	for _, row := range packageRow.FindAllStringSubmatch(readFile(t, "docs/development/architecture.md"), -1) {
 		listed[row[1]] = true
 		if row[2] != "" && !within(row[1], "internal") {
 			trees = append(trees, row[1])
@@ -49,7 +49,7 @@ func TestArchitecturePageListsEveryPackage(t *testing.T) {
 	}
 	for pkg := range imports(t) {
 		if !listed[pkg] && !within(pkg, trees...) {
-			t.Errorf("docs/architecture.md has no row for %s", pkg)
+			t.Errorf("docs/development/architecture.md has no row for %s", pkg)
 		}
 	}
 }
@@ -99,17 +99,17 @@ func hasAnchor(page, anchor string) bool {
 }
 
 func TestEveryMitigationNamesATest(t *testing.T) {
-	lines, rows := strings.Split(readFile(t, "docs/threats.md")+"\n", "\n"), 0
+	lines, rows := strings.Split(readFile(t, "docs/concepts/threats.md")+"\n", "\n"), 0
 	for i, line := range lines {
 		if !strings.HasPrefix(line, "| ") || strings.HasPrefix(lines[i+1], "|-") {
 			continue
 		}
 		rows++
 		if !testName.MatchString(line) {
-			t.Errorf("docs/threats.md:%d names no test", i+1)
+			t.Errorf("docs/concepts/threats.md:%d names no test", i+1)
 		}
 	}
 	if rows < 15 {
-		t.Errorf("docs/threats.md has %d mitigations, want at least 15: has its format changed?", rows)
+		t.Errorf("docs/concepts/threats.md has %d mitigations, want at least 15: has its format changed?", rows)
 	}
 }

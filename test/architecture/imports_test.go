@@ -1,4 +1,4 @@
-// Package architecture tests that the source tree follows docs/architecture.md and CONTRIBUTING.md.
+// Package architecture tests that the source tree follows docs/development/architecture.md and CONTRIBUTING.md.
 package architecture
 
 import (

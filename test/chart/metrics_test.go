@@ -24,7 +24,7 @@ import (
 	"github.com/radial-project/radial/internal/platform/telemetry"
 )
 
-var update = flag.Bool("update", false, "write the table of metrics into docs/operate.md")
+var update = flag.Bool("update", false, "write the table of metrics into docs/operate/monitoring.md")
 
 // metric describes a registered metric.
 type metric struct{ name, help, labels string }
@@ -146,8 +146,8 @@ func TestAlertsUseExistingMetricsAndAreDocumented(t *testing.T) {
 			if fmt.Sprint(annotations["summary"]) == "" || len(fmt.Sprint(annotations["description"])) < 40 {
 				t.Errorf("%s needs a summary and a description of at least 40 characters", name)
 			}
-			if text, err := os.ReadFile("../../docs/operate.md"); err != nil || !strings.Contains(string(text), name) {
-				t.Errorf("docs/operate.md does not mention the alert %s (%v)", name, err)
+			if text, err := os.ReadFile("../../docs/operate/monitoring.md"); err != nil || !strings.Contains(string(text), name) {
+				t.Errorf("docs/operate/monitoring.md does not mention the alert %s (%v)", name, err)
 			}
 		}
 	}
@@ -212,7 +212,7 @@ const (
 	tableEnd   = "<!-- end of metrics -->"
 )
 
-// docs/operate.md must list exactly the registered metrics.
+// docs/operate/monitoring.md must list exactly the registered metrics.
 func TestMetricsAreDocumented(t *testing.T) {
 	t.Parallel()
 	var list []metric
@@ -227,7 +227,7 @@ func TestMetricsAreDocumented(t *testing.T) {
 	for _, m := range list {
 		fmt.Fprintf(&b, "| `%s` | %s | %s |\n", m.name, strings.ReplaceAll(m.labels, ",", ", "), m.help)
 	}
-	path := filepath.Join("..", "..", "docs", "operate.md")
+	path := filepath.Join("..", "..", "docs", "operate", "monitoring.md")
 	raw, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)

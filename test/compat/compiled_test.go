@@ -361,7 +361,7 @@ func (r *clusterPlane) deploy(group string, raw []byte, parameters map[string]an
 
 func TestCompiledExceptionsAreDocumented(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile(filepath.Join("..", "..", "docs", "compatibility.md"))
+	page, err := os.ReadFile(filepath.Join("..", "..", "docs", "reference", "compatibility.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -380,7 +380,7 @@ func TestCompiledExceptionsAreDocumented(t *testing.T) {
 	}
 	for _, why := range reasons {
 		if !strings.Contains(text, why) {
-			t.Errorf("docs/compatibility.md does not contain %q", why)
+			t.Errorf("docs/reference/compatibility.md does not contain %q", why)
 		}
 	}
 }

@@ -317,7 +317,7 @@ func TestDifferencesAreDocumented(t *testing.T) {
 	if err := yaml.UnmarshalStrict(raw, &all); err != nil {
 		t.Fatal(err)
 	}
-	page, err := os.ReadFile(filepath.Join("..", "..", "docs", "compatibility.md"))
+	page, err := os.ReadFile(filepath.Join("..", "..", "docs", "reference", "compatibility.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -333,18 +333,18 @@ func TestDifferencesAreDocumented(t *testing.T) {
 			t.Errorf("an entry needs reason, pairs and at: %+v", e)
 		}
 		if !strings.Contains(string(page), "| `"+e.Reason+"` |") {
-			t.Errorf("docs/compatibility.md has no row for reason `%s`", e.Reason)
+			t.Errorf("docs/reference/compatibility.md has no row for reason `%s`", e.Reason)
 		}
 	}
 	_, explained, ok := strings.Cut(string(page), "\n## Where responses differ\n")
 	if !ok {
-		t.Fatal("docs/compatibility.md has no section \"Where responses differ\"")
+		t.Fatal("docs/reference/compatibility.md has no section \"Where responses differ\"")
 	}
 	for _, line := range strings.Split(explained, "\n") {
 		if reason, ok := strings.CutPrefix(line, "| `"); ok {
 			reason, _, _ = strings.Cut(reason, "`")
 			if !used[reason] {
-				t.Errorf("docs/compatibility.md explains `%s`, which differences.yaml does not use", reason)
+				t.Errorf("docs/reference/compatibility.md explains `%s`, which differences.yaml does not use", reason)
 			}
 		}
 	}

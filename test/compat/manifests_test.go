@@ -83,7 +83,7 @@ func createTypes(t *testing.T, url, path string) (exit int, out string) {
 }
 
 // TestSchemaLanguageCoversRadius checks that Radial accepts every schema that Radius accepts, except for
-// misspelled keywords. docs/compatibility.md explains the differences.
+// misspelled keywords. docs/reference/compatibility.md explains the differences.
 func TestSchemaLanguageCoversRadius(t *testing.T) {
 	for _, c := range []struct {
 		rule, property string

@@ -28,7 +28,7 @@ type rootModule struct {
 }
 
 // TestRootModulesMatchTheRecordedOnes builds the module and the environment that each recording describes, and compares
-// what the driver generates for them. The differences that it removes are those in docs/compatibility.md.
+// what the driver generates for them. The differences that it removes are those in docs/reference/compatibility.md.
 func TestRootModulesMatchTheRecordedOnes(t *testing.T) {
 	files, _ := filepath.Glob(filepath.Join(radiusCheckout(t), "pkg/recipes/terraform/config/testdata/*.tf.json"))
 	if len(files) != 19 {

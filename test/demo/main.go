@@ -3,7 +3,7 @@
 //
 //	make demo            run the demo and clean up; in a terminal, open the dashboard and wait for Enter first
 //	make demo KEEP=1     leave Radial running and suggest commands to try
-//	make demo NODE=real  run real pods from locally built programs (needs root; see docs/development-cluster.md)
+//	make demo NODE=real  run real pods from locally built programs (needs root; see docs/development/cluster.md)
 package main
 
 import (

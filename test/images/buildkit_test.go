@@ -143,7 +143,7 @@ func TestBundledRecipePushesToARegistryWithALogin(t *testing.T) {
 	}
 }
 
-// docs/compatibility.md describes RADIUS_COMPILED.
+// docs/reference/compatibility.md describes RADIUS_COMPILED.
 func TestContributedRecipeRunsUnchanged(t *testing.T) {
 	compiled := os.Getenv("RADIUS_COMPILED")
 	if compiled == "" {

@@ -3,7 +3,7 @@
 //
 //	mkrelease -version v1.2.3 -platforms 'linux-amd64 darwin-arm64' -out dist/release
 //
-// It runs in the root of the repository, and expects helm and mkimage in its own directory. See docs/releasing.md.
+// It runs in the root of the repository, and expects helm and mkimage in its own directory. See docs/development/releasing.md.
 package main
 
 import (

@@ -1,4 +1,4 @@
-# The Makefile includes this file. docs/releasing.md describes the result.
+# The Makefile includes this file. docs/development/releasing.md describes the result.
 
 ##@ Release
 

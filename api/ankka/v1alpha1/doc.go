@@ -3,7 +3,7 @@
 // parameters of the six request kinds, their string encoding and the standard status messages.
 //
 // The package is cloud-neutral and depends only on apimachinery, so that third-party providers and operators
-// can use it. docs/cloud/protocol.md describes the protocol.
+// can use it. docs/reference/cloud-protocol.md describes the protocol.
 //
 // +kubebuilder:object:generate=true
 // +groupName=ankka.thinkmorestupidless.com

@@ -1,4 +1,4 @@
-# Recipe is served as v1alpha3 (the storage version) and as v1, with the same schema. docs/spec/recipe.md explains it.
+# Recipe is served as v1alpha3 (the storage version) and as v1, with the same schema. docs/reference/kinds/recipe.md explains it.
 # A test in this folder checks that the schema matches the Go types in api/radapp.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition

@@ -17,7 +17,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-const upgradeOlder = "upgrade the older programs, the server first (docs/upgrade-notes.md)"
+const upgradeOlder = "upgrade the older programs, the server first (docs/operate/upgrade.md)"
 
 func (e *examination) serverObject() Object { return Object{Kind: "Server", Name: e.report.Server} }
 
@@ -91,7 +91,7 @@ func (e *examination) checkEnvironments(ctx context.Context) error {
 	if len(all) == 0 {
 		e.add(Finding{Severity: Warning, Reason: "NoEnvironment", Object: e.serverObject(), breaks: needsEnvironment,
 			Cause:    "it has no environment that you can see, and every workload and Recipe needs one",
-			NextStep: "run radial init; if the control plane had data before, restore its backup instead (docs/recovery.md)"})
+			NextStep: "run radial init; if the control plane had data before, restore its backup instead (docs/operate/backup.md)"})
 	} else if !slices.ContainsFunc(all, hasRecipes) {
 		e.add(Finding{Severity: Warning, Reason: "NoRecipes", Object: e.serverObject(), breaks: needsRecipes,
 			Cause:    "no environment that you can see has a recipe, so nothing can be provisioned",

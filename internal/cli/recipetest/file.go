@@ -17,7 +17,7 @@ import (
 	"github.com/radial-project/radial/internal/core/lazyregexp"
 )
 
-// File is a test file. docs/recipe-tests.md describes its fields.
+// File is a test file. docs/guides/recipe-tests.md describes its fields.
 type File struct {
 	Recipe    string                      `json:"recipe"`
 	Kind      string                      `json:"kind"`
@@ -112,7 +112,7 @@ func Find(path string) (files []string, err error) {
 		return nil
 	})
 	if err == nil && len(files) == 0 {
-		err = fmt.Errorf("no test files in %s: write NAME.test.yaml beside the recipe (see docs/recipe-tests.md)", path)
+		err = fmt.Errorf("no test files in %s: write NAME.test.yaml beside the recipe (see docs/guides/recipe-tests.md)", path)
 	}
 	return files, err
 }

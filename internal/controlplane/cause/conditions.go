@@ -16,16 +16,16 @@ import (
 const (
 	runDoctor         = "run radial doctor"
 	readOperationLog  = "find its operation with radial operation list, and read radial operation logs OPERATION"
-	correctAnnotation = "correct the annotation in the workload's manifest (docs/spec/deployment.md)"
+	correctAnnotation = "correct the annotation in the workload's manifest (docs/reference/kinds/deployment.md)"
 )
 
-// nextSteps maps the reasons of conditions, which docs/spec describes, to what the user should do.
+// nextSteps maps the reasons of conditions, which docs/reference/kinds describes, to what the user should do.
 var nextSteps = map[string]string{
 	radapp.ReasonProvisioning:         readOperationLog,
 	radapp.ReasonProvisioningFailed:   "remove the cause, and Radial retries; for details, " + readOperationLog,
 	radapp.ReasonDeletionFailed:       "remove the cause, and Radial retries; for details, " + readOperationLog,
 	radapp.ReasonDeleting:             readOperationLog,
-	radapp.ReasonInvalidSpec:          "correct the Recipe's spec (docs/spec/recipe.md)",
+	radapp.ReasonInvalidSpec:          "correct the Recipe's spec (docs/reference/kinds/recipe.md)",
 	radapp.ReasonTypeNotFound:         "set spec.type to one of radial resource-type list, or register it with radial resource-type create",
 	radapp.ReasonEnvironmentNotFound:  "create the environment with radial env create, or use one of radial env list",
 	radapp.ReasonEnvironmentAmbiguous: "name the environment by its full id",
@@ -35,7 +35,7 @@ var nextSteps = map[string]string{
 	radapp.ReasonSecretConflict:       "give each Recipe its own spec.secretName",
 	radapp.ReasonSecretFailed:         "remove what prevents the write, or choose another spec.secretName",
 	radapp.ReasonValuesUnavailable:    "create or correct the Secret that spec.valuesFrom names",
-	radapp.ReasonWaitingForRollout:    "complete the rollouts of the connected workloads (docs/retention.md)",
+	radapp.ReasonWaitingForRollout:    "complete the rollouts of the connected workloads (docs/guides/change-a-recipe.md)",
 	"Updating":                        readOperationLog,
 	"ContainerFailed":                 readOperationLog,
 	"RecipeNotReady":                  "run radial doctor in the Recipe's namespace",
@@ -47,7 +47,7 @@ var nextSteps = map[string]string{
 	"NoSuchContainer":                 correctAnnotation,
 	"UnknownContainer":                correctAnnotation,
 	"VariablesOverridden":             "remove the variables from the pod template, unless you mean to override them",
-	"VariableCollision":               "rename one of the connections (docs/connections.md)",
+	"VariableCollision":               "rename one of the connections (docs/reference/connections.md)",
 	"VariablesSkipped":                "mount the value from the Secret in the Recipe's spec.secretName instead",
 	"VariablesNotExpanded":            "start a new rollout, which corrects the order of the variables",
 }

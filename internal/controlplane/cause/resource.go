@@ -127,7 +127,7 @@ func explainProvisioned(l link, id core.ID, r *arm.Resource, all parts) *link {
 	switch {
 	case output != nil && (dependency == nil || !symptoms[output.root().Reason]):
 		if output.Reason == ReasonNotFound {
-			output.nextStep = "create it again by running the recipe again, for example by changing a tag of the resource (docs/recipes.md)"
+			output.nextStep = "create it again by running the recipe again, for example by changing a tag of the resource (docs/guides/recipes.md)"
 		}
 		return l.because("OutputNotReady", "it is provisioned, but one of its objects is not ready", output)
 	case all.owner.failing() && r.Owner.Kind != "Recipe":
@@ -175,7 +175,7 @@ func (q *inquiry) explainState(ctx context.Context, l link, state core.State, op
 	}
 	if op.Attempts == 0 && !op.Parked && op.EndTime == nil {
 		return l.because(string(state), message, running.fails("OperationQueued", progress,
-			"if this lasts, check that the server's workers run and are not overloaded (docs/operations.md)"))
+			"if this lasts, check that the server's workers run and are not overloaded (docs/concepts/operations.md)"))
 	}
 	return l.because(string(state), message, running.fails("OperationRunning", progress,
 		"wait for it with radial wait operation/"+op.Name+", or stop it with radial operation cancel "+op.Name))
@@ -246,7 +246,7 @@ var errorSteps = map[core.Code]string{
 	core.CodeRecipeInvalid:    "correct the recipe or its parameters (radial recipe test checks them)",
 	core.CodeRecipeDeployment: "correct the recipe or its parameters (radial recipe test checks them)",
 	core.CodeInvalidTemplate:  "correct the template or its parameters",
-	core.CodeRecipeOutputs:    "correct the outputs of the recipe (docs/recipes.md)",
+	core.CodeRecipeOutputs:    "correct the outputs of the recipe (docs/guides/recipes.md)",
 	core.CodeForbidden:        "grant the permission or change the policy that the message names",
 	core.CodeTarget:           "restore the connection to the cluster or service that the message names",
 	core.CodeCanceled:         "check why it was canceled",

@@ -2,7 +2,7 @@
 // server's credentials, to the permissions of their caller.
 //
 // A [Policy] creates one [extension.Guard] for each run, which the Kubernetes target consults for every object.
-// Root has no guard, and developer mode has no policy. docs/decisions/0024-cluster-access.md gives the reasons
+// Root has no guard, and developer mode has no policy. docs/development/decisions/0024-cluster-access.md gives the reasons
 // for the rules.
 package confine
 

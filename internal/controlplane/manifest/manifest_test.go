@@ -344,9 +344,9 @@ func FuzzManifest(f *testing.F) {
 	})
 }
 
-// The manifest in docs/types.md must be valid, and the errors that the page quotes must match the real ones.
+// The manifest in docs/guides/types.md must be valid, and the errors that the page quotes must match the real ones.
 func TestDocumentationMatchesBehavior(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/types.md")
+	page, err := os.ReadFile("../../../docs/guides/types.md")
 	if err != nil {
 		t.Fatal(err)
 	}

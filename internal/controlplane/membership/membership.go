@@ -1,5 +1,5 @@
 // Package membership serves the registration of member clusters and the heartbeats of their controllers.
-// docs/decisions/0027-cluster-credentials.md explains the protocol.
+// docs/development/decisions/0027-cluster-credentials.md explains the protocol.
 package membership
 
 import (

@@ -1,6 +1,6 @@
 // Package relay carries the server's Kubernetes requests to registered clusters, whose controllers connect to the
 // server. Each request is a call in the store, so the process that sends it need not be the one that the
-// controller is connected to. docs/decisions/0026-relayed-calls.md gives the reasons for the design.
+// controller is connected to. docs/development/decisions/0026-relayed-calls.md gives the reasons for the design.
 //
 // # Guarantees
 //

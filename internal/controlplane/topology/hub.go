@@ -1,5 +1,5 @@
 // Package topology serves the live picture of an installation: its resources, their recipes and their Kubernetes
-// objects, each with its health. docs/decisions/0031-topology.md gives the reasons for the design.
+// objects, each with its health. docs/development/decisions/0031-topology.md gives the reasons for the design.
 //
 // All viewers share one model in memory, which exists only while it is in use. It follows the change feed and watches
 // the clusters, and it encodes each changed node once.

@@ -1,5 +1,5 @@
 // Package connection converts the data of a resource into environment variables for the workloads connected to
-// it. The controller and the container renderer share it, and the examples in docs/connections.md are tested
+// it. The controller and the container renderer share it, and the examples in docs/reference/connections.md are tested
 // against it.
 //
 // The package does no I/O.

@@ -45,9 +45,9 @@ func TestValuesMergesByPrecedence(t *testing.T) {
 	}
 }
 
-// Every table row in docs/connections.md is a test case.
+// Every table row in docs/reference/connections.md is a test case.
 func TestDocumentedExamplesMatchMerge(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/connections.md")
+	page, err := os.ReadFile("../../../docs/reference/connections.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -90,11 +90,12 @@ func TestInvalidScopeIsAnError(t *testing.T) {
 }
 
 func TestExamplesOfScopeCompile(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/bicep-scope.md")
+	page, err := os.ReadFile("../../../docs/reference/bicep.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	examples := regexp.MustCompile("(?s)```bicep\n(.*?)```").FindAllStringSubmatch(string(page), -1)
+	_, section, _ := strings.Cut(string(page), "\n## Scope in Bicep\n")
+	examples := regexp.MustCompile("(?s)```bicep\n(.*?)```").FindAllStringSubmatch(section, -1)
 	host := &bicep.MemoryHost{Files: map[string]string{"shop.bicep": examples[0][1], "main.bicep": examples[1][1]}}
 	if result := bicep.Compile(host, "main.bicep"); result.Template == nil {
 		t.Error(result.Diagnostics)

@@ -10,7 +10,7 @@ import (
 )
 
 func TestDocumentedTemplatesPlan(t *testing.T) {
-	text, err := os.ReadFile("../../../docs/scopes.md")
+	text, err := os.ReadFile("../../../docs/reference/scopes.md")
 	if err != nil {
 		t.Fatal(err)
 	}

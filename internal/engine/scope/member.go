@@ -84,7 +84,7 @@ func (r *Resolver) registered(ctx context.Context, name string) (*connection, er
 		known = "known: " + strings.Join(names, ", ")
 	}
 	return nil, core.Errorf(core.CodeTarget, "there is no cluster %q (%s): see the registered clusters with radial cluster list, "+
-		"or add it with radial cluster register (docs/member-clusters.md)", name, known).WithTarget(name)
+		"or add it with radial cluster register (docs/guides/member-clusters.md)", name, known).WithTarget(name)
 }
 
 // File returns a member that uses a trusted kubeconfig file, or the pod's credentials if path is empty. The

@@ -297,7 +297,7 @@ var (
 		"diagnosticLogsAndMetrics": corpusAudit, "auditActionsAndGroups": []any{}}}
 )
 
-// knownFailures maps the corpus files that do not expand to a part of the expected error. docs/compatibility.md
+// knownFailures maps the corpus files that do not expand to a part of the expected error. docs/reference/compatibility.md
 // explains each.
 var knownFailures = map[string]string{
 	"baselines/Loops_LF/main":                                     "appears twice in the template",

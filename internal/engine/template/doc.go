@@ -30,5 +30,5 @@
 //     one, its errors quote no values. In addition, the values of secure parameters
 //     are redacted from every message.
 //
-// docs/template-language.md describes the supported language.
+// docs/reference/template-language.md describes the supported language.
 package template

@@ -7,10 +7,10 @@ import (
 	"testing"
 )
 
-// TestDocsListEveryFunction compares the function table in docs/template-language.md with the built-in
+// TestDocsListEveryFunction compares the function table in docs/reference/template-language.md with the built-in
 // functions.
 func TestDocsListEveryFunction(t *testing.T) {
-	text, err := os.ReadFile("../../../docs/template-language.md")
+	text, err := os.ReadFile("../../../docs/reference/template-language.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// The other annotations are in api/radapp. docs/spec/deployment.md describes them all.
+// The other annotations are in api/radapp. docs/reference/kinds/deployment.md describes them all.
 const (
 	annotationApplication = "radapp.io/application"
 	annotationEnvironment = "radapp.io/environment"

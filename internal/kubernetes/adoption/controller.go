@@ -5,7 +5,7 @@
 // A reconcile takes a snapshot of the workload (snapshot.go), makes a decision without side effects (decide.go)
 // and carries it out in a list of named steps (reconcile.go). release.go releases a held rollout, and stop.go
 // stops managing a workload. kind.go describes the kinds of workloads, and job.go connects Jobs.
-// docs/spec/deployment.md lists the fields that are written.
+// docs/reference/kinds/deployment.md lists the fields that are written.
 package adoption
 
 import (

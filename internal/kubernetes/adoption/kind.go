@@ -17,7 +17,7 @@ import (
 	"github.com/radial-project/radial/internal/core/owner"
 )
 
-// workloadKind describes a kind of workload. docs/architecture.md lists the other places that name the kinds.
+// workloadKind describes a kind of workload. docs/development/architecture.md lists the other places that name the kinds.
 type workloadKind struct {
 	schema.GroupVersionKind
 	object client.Object

@@ -86,7 +86,7 @@ func userPaused(more ...change) []change {
 }
 func unpaused(more ...change) []change { return append([]change{connect("redis", "db")}, more...) }
 
-// admissionCases is the table in docs/holding.md. Tests run it against both Admit and the admission policy.
+// admissionCases is the table in docs/concepts/holding.md. Tests run it against both Admit and the admission policy.
 var admissionCases = []admissionCase{
 	{name: "create with a connection", write: unpaused(), want: Hold,
 		reason: "no pod starts without its variables"},

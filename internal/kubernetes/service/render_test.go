@@ -317,7 +317,7 @@ func TestRenderedObjectsRoundTripThroughJSON(t *testing.T) {
 }
 
 func TestReasonsMetricsAndVariablesAreDocumented(t *testing.T) {
-	raw, err := os.ReadFile("../../../docs/cloud/services.md")
+	raw, err := os.ReadFile("../../../docs/reference/services.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -340,7 +340,7 @@ func TestReasonsMetricsAndVariablesAreDocumented(t *testing.T) {
 	}
 	for _, n := range names {
 		if n == "" || !strings.Contains(page, n) {
-			t.Errorf("docs/cloud/services.md does not mention %q", n)
+			t.Errorf("docs/reference/services.md does not mention %q", n)
 		}
 	}
 }
@@ -350,7 +350,7 @@ func TestEverySpecAndStatusFieldIsDocumented(t *testing.T) {
 		"service": {reflect.TypeFor[v1alpha1.AnkkaServiceSpec](), reflect.TypeFor[v1alpha1.AnkkaServiceStatus]()},
 		"project": {reflect.TypeFor[v1alpha1.AnkkaProjectSpec](), reflect.TypeFor[v1alpha1.AnkkaProjectStatus]()},
 	} {
-		raw, err := os.ReadFile("../../../docs/spec/" + page + ".md")
+		raw, err := os.ReadFile("../../../docs/reference/kinds/" + page + ".md")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -365,7 +365,7 @@ func TestEverySpecAndStatusFieldIsDocumented(t *testing.T) {
 			for i := range in.NumField() {
 				name, _, _ := strings.Cut(in.Field(i).Tag.Get("json"), ",")
 				if !strings.Contains(string(raw), "`"+name+"`") {
-					t.Errorf("docs/spec/%s.md does not name %s of %s", page, name, in.Name())
+					t.Errorf("docs/reference/kinds/%s.md does not name %s of %s", page, name, in.Name())
 				}
 				walk(in.Field(i).Type)
 			}

@@ -13,7 +13,7 @@ import (
 )
 
 // Benchmark measures the store on a real PostgreSQL server with fsync enabled. The results are in
-// docs/stores.md.
+// docs/operate/stores.md.
 func Benchmark(b *testing.B) {
 	var watch *pgx.Conn
 	storetest.Bench(b, func(b *testing.B) store.Store {

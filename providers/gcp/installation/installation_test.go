@@ -174,7 +174,7 @@ var permission = regexp.MustCompile(`"((?:storage\.[a-zA-Z]+|iam\.serviceAccount
 
 // The documentation must list every permission that the provider uses and explain their combined effect.
 func TestDocsListEveryPermission(t *testing.T) {
-	raw, err := os.ReadFile("../../../docs/cloud/gcp.md")
+	raw, err := os.ReadFile("../../../docs/operate/clouds.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -195,7 +195,7 @@ func TestDocsListEveryPermission(t *testing.T) {
 		for _, m := range permission.FindAllStringSubmatch(string(src), -1) {
 			n++
 			if !strings.Contains(page, m[1]) {
-				t.Errorf("docs/cloud/gcp.md does not mention %s", m[1])
+				t.Errorf("docs/operate/clouds.md does not mention %s", m[1])
 			}
 		}
 	}
@@ -206,7 +206,7 @@ func TestDocsListEveryPermission(t *testing.T) {
 		"equal to an owner's", "no key file", "roles/resourcemanager.projectIamAdmin", "roles/iam.serviceAccountAdmin",
 	} {
 		if !strings.Contains(page, phrase) {
-			t.Errorf("docs/cloud/gcp.md does not contain %q", phrase)
+			t.Errorf("docs/operate/clouds.md does not contain %q", phrase)
 		}
 	}
 }

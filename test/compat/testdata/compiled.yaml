@@ -1,4 +1,4 @@
-# Specifies how to run Radius' compiled Bicep (RADIUS_COMPILED) and which files to skip. See docs/compatibility.md.
+# Specifies how to run Radius' compiled Bicep (RADIUS_COMPILED) and which files to skip. See docs/reference/compatibility.md.
 recipes:
   recipes/local-dev/configurationstores: {type: Applications.Dapr/configurationStores, objects: 3}
   recipes/local-dev/extender-postgresql: {type: Applications.Core/extenders, objects: 2}
@@ -187,7 +187,7 @@ scenarios:
     resourceParameters: {c: 42, d: resource}}}]
 - steps: [{file: T/corerp/noncloud/resources/testdata/corerp-resources-terraform-recipe-terraform,
     parameters: {basename: tf-wrong, moduleName: wrong-output}, fails: 'has an unknown field "error"', why: same as Radius}]
-# Templates that Radius accepts and Radial rejects. docs/compatibility.md explains why.
+# Templates that Radius accepts and Radial rejects. docs/reference/compatibility.md explains why.
 - steps: [{file: T/corerp/noncloud/resources/testdata/corerp-resources-container-multiple-containers-multiple-ports-dns, fails: at most 63,
     why: 'uses an invalid namespace name of 65 characters; no Radius test deploys it'}]
 - steps: [{file: T/corerp/noncloud/resources/testdata/corerp-resources-gateway-kubernetesmetadata, fails: no property "url",

@@ -1,4 +1,4 @@
-# A role assignment grants a principal a role at and below its scope; see docs/authentication.md.
+# A role assignment grants a principal a role at and below its scope; see docs/operate/access.md.
 namespace: System.Authorization
 types:
   roleAssignments:

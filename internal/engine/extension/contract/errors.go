@@ -128,6 +128,6 @@ func describe(req call) string {
 
 // contractError returns the error for a response that violates the contract.
 func (t *Target) contractError(format string, args ...any) error {
-	return core.Errorf(core.CodeTarget, "%s (%s) %s: this violates the extension contract, see docs/extensions.md",
+	return core.Errorf(core.CodeTarget, "%s (%s) %s: this violates the extension contract, see docs/guides/extensions.md",
 		t, t.o.Location, fmt.Sprintf(format, args...))
 }

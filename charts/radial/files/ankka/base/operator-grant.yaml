@@ -1,5 +1,5 @@
 # radial-operator may run services and create cloud requests. It has no cloud permissions, cannot fulfil or delete
-# requests, and has no access to Secrets. docs/cloud/protocol.md lists the permissions, and a test verifies each verb
+# requests, and has no access to Secrets. docs/reference/cloud-protocol.md lists the permissions, and a test verifies each verb
 # against the API server.
 apiVersion: v1
 kind: ServiceAccount

@@ -1,4 +1,4 @@
-# A CloudResource is a request to the installation's cloud provider; see docs/cloud/protocol.md. A test checks this
+# A CloudResource is a request to the installation's cloud provider; see docs/reference/cloud-protocol.md. A test checks this
 # schema against the Go types in api/ankka/v1alpha1.
 #
 # The schema rejects only malformed requests. The provider validates the kind and parameters, so that project members
