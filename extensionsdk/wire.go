@@ -2,7 +2,7 @@
 // An extension implements [Extension]. [Main] serves it over either transport, HTTP (version 2 of Bicep's
 // extensibility contract) or gRPC (Bicep's local deploy). Use [HTTP] or [GRPC] to embed it in a larger program.
 //
-// See docs/guides/extensions.md for the semantics of each call, and examples/extension for a complete example.
+// See docs/reference/extension-protocol.md for the semantics of each call, and examples/extension for a complete example.
 package extensionsdk
 
 import (
