@@ -1,3 +1,5 @@
+//go:build integration
+
 package recipes_test
 
 import (
@@ -23,12 +25,13 @@ import (
 	"github.com/radial-project/radial/internal/engine/recipe/terraform/tfstate"
 	"github.com/radial-project/radial/internal/engine/scope"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/tier"
 	"github.com/radial-project/radial/internal/testenv/tofutest"
 	"github.com/radial-project/radial/recipes"
 )
 
 func TestMain(m *testing.M) {
-	clustertest.Parallel(6) // The tests mostly wait for the cluster.
+	tier.Parallel(6) // The tests mostly wait for the cluster.
 	clustertest.Main(m)
 }
 

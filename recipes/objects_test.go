@@ -1,3 +1,5 @@
+//go:build integration
+
 package recipes_test
 
 import (
@@ -21,7 +23,6 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
-	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
 // kinds lists what the recipes create, as resource.version.group.
@@ -45,9 +46,6 @@ func inBothLanguages(t *testing.T, dir, resourceType string, scenario func(f *fi
 	results := map[string]any{}
 	for _, language := range []string{arm, terraform} {
 		t.Run(language, func(t *testing.T) {
-			if language == terraform {
-				clustertest.Long(t)
-			}
 			f := newFixture(t, language, dir, resourceType)
 			scenario(f)
 			results[language] = f.normalizedSnapshots()

@@ -1,3 +1,5 @@
+//go:build integration && slow
+
 package main
 
 import (
@@ -82,7 +84,6 @@ func (s protectedStack) awaitDeletable(t *testing.T, want bool) {
 }
 
 func TestUninstallRemovesOnlyTheServersDenyPolicies(t *testing.T) {
-	clustertest.Long(t)
 	if runToEnd(t, "--remove-deny-policies") == nil {
 		t.Error("the controller's own account has access to admission policies")
 	}

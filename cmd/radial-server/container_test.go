@@ -1,3 +1,5 @@
+//go:build integration && slow
+
 package main
 
 import (
@@ -17,7 +19,6 @@ import (
 // The server is killed during a container rollout. The next process must reuse the existing objects and later
 // delete all of them.
 func TestContainerRolloutResumesAfterKill(t *testing.T) {
-	clustertest.Long(t)
 	cluster := clustertest.Start(t)
 	t.Parallel()
 	ns := cluster.Namespace(t, "rendered")

@@ -1,3 +1,5 @@
+//go:build integration
+
 package main
 
 import (
@@ -12,6 +14,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/radial-project/radial/internal/testenv/proctest"
 )
 
 // The server deploys through a configured extension without storing its secrets. The extension's process exits
@@ -20,10 +24,7 @@ func TestExtensionLeaksNoSecretOrProcess(t *testing.T) {
 	t.Parallel()
 	const passphrase = "passphrase-canary-4717"
 	dir := t.TempDir()
-	files, site := filepath.Join(dir, "files"), filepath.Join(dir, "base", "site")
-	if out, err := exec.Command("go", "build", "-o", files, "../../examples/extension").CombinedOutput(); err != nil {
-		t.Fatalf("build the example: %v\n%s", err, out)
-	}
+	files, site := proctest.Program(t, "example-extension"), filepath.Join(dir, "base", "site")
 	if err := os.WriteFile(filepath.Join(dir, "passphrase"), []byte(passphrase), 0o600); err != nil {
 		t.Fatal(err)
 	}

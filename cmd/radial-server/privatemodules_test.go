@@ -1,3 +1,5 @@
+//go:build integration && slow
+
 package main
 
 import (
@@ -12,7 +14,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/ocitest"
 	"github.com/radial-project/radial/internal/testenv/tofutest"
 )
@@ -67,7 +68,6 @@ func moduleRegistry(location string) http.HandlerFunc {
 }
 
 func TestPrivateModulesRunOnlyWithTheEnvironmentsLogins(t *testing.T) {
-	clustertest.Long(t)
 	t.Parallel()
 	u := newRegistryUser(user{launch(t, t.TempDir(), tofutest.ServerFlags(t)...), http.DefaultClient})
 	git := u.serveGit()
@@ -115,7 +115,6 @@ func TestPrivateModulesRunOnlyWithTheEnvironmentsLogins(t *testing.T) {
 }
 
 func TestChangedTerraformSettingsRunTheRecipeAgain(t *testing.T) {
-	clustertest.Long(t)
 	t.Parallel()
 	u := user{launch(t, t.TempDir(), tofutest.ServerFlags(t)...), http.DefaultClient}
 	module := tofutest.Module(t, `data "external" "env" { program = ["sh", "-c", "printf '{\"region\":\"%s\"}' $REGION"] }

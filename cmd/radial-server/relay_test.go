@@ -1,3 +1,5 @@
+//go:build integration && slow
+
 package main
 
 import (
@@ -36,7 +38,6 @@ type registeredCluster struct {
 }
 
 func startRegisteredCluster(t *testing.T) registeredCluster {
-	clustertest.Long(t)
 	cluster := clustertest.Start(t)
 	t.Parallel()
 	c := registeredCluster{

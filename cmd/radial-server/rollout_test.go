@@ -1,3 +1,5 @@
+//go:build integration && slow
+
 package main
 
 import (
@@ -249,7 +251,6 @@ func TestForecastIncludesControlPlaneResourcesWithoutWritingThem(t *testing.T) {
 }
 
 func TestProposedRecipeHasOnlyItsCallersPermissions(t *testing.T) {
-	clustertest.Long(t)
 	t.Parallel()
 	c, dir, registry := clustertest.Start(t), t.TempDir(), ocitest.Registry(t, "")
 	ref := oci.Reference{Path: registry + "/fleet:1", PlainHTTP: true}

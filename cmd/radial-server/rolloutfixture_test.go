@@ -1,3 +1,5 @@
+//go:build integration
+
 package main
 
 import (
@@ -18,6 +20,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/proctest"
 )
 
 const (
@@ -55,7 +58,6 @@ func templateFile(t *testing.T, content []byte) string {
 
 func newFleet(t *testing.T, args ...string) *fleet {
 	t.Helper()
-	clustertest.Long(t)
 	t.Parallel()
 	c := clustertest.Start(t)
 	f := &fleet{
@@ -94,7 +96,7 @@ func (f *fleet) add(names ...string) {
 // radial runs a recipe command, and checks its exit code and that it prints want. It returns the standard output.
 func (f *fleet) radial(code int, want string, args ...string) string {
 	f.t.Helper()
-	cmd := exec.CommandContext(f.t.Context(), clustertest.Program(f.t, "radial"), append([]string{"recipe", "--timeout=3m"}, args...)...)
+	cmd := exec.CommandContext(f.t.Context(), proctest.Program(f.t, "radial"), append([]string{"recipe", "--timeout=3m"}, args...)...)
 	var out, errs strings.Builder
 	cmd.Env, cmd.Stdout, cmd.Stderr = []string{"HOME=" + f.dir, "RADIAL_SERVER=" + f.url}, &out, &errs
 	err := cmd.Run()

@@ -1,3 +1,5 @@
+//go:build integration && slow
+
 // Package e2e tests the built devcluster binary.
 package e2e
 
@@ -28,13 +30,9 @@ import (
 // waitTimeout limits every wait. It only stops a hung test and asserts nothing about speed.
 const waitTimeout = 3 * time.Minute
 
-// binaryPath returns the path of the built devcluster. If it is missing, the test is skipped, or fails if
-// RADIAL_REQUIRE_TOOLS=1.
+// binaryPath returns the path of the built devcluster.
 func binaryPath(t *testing.T) string {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("-short: this test starts clusters")
-	}
 	dir := os.Getenv("RADIAL_BIN")
 	if dir == "" {
 		dir = filepath.Join("..", "..", "bin")
@@ -43,15 +41,10 @@ func binaryPath(t *testing.T) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := os.Stat(path); err == nil {
-		return path
+	if _, err := os.Stat(path); err != nil {
+		t.Fatalf("%s is missing: make devcluster builds it", path)
 	}
-	msg := fmt.Sprintf("%s is missing: make devcluster builds it", path)
-	if os.Getenv("RADIAL_REQUIRE_TOOLS") == "1" {
-		t.Fatal(msg)
-	}
-	t.Skip(msg)
-	return ""
+	return path
 }
 
 // upProcess is a running `devcluster up` command.

@@ -7,15 +7,11 @@ import (
 	"path"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/client-go/rest"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/kustomize/api/krusty"
 	"sigs.k8s.io/kustomize/api/resmap"
 	"sigs.k8s.io/kustomize/kyaml/filesys"
@@ -23,7 +19,6 @@ import (
 
 	"github.com/radial-project/radial/installation/ankka"
 	"github.com/radial-project/radial/internal/core/cloud"
-	"github.com/radial-project/radial/internal/testenv/ankkatest"
 )
 
 // render runs kustomize over the manifests, with files added to them.
@@ -251,51 +246,5 @@ func TestOperatorHasNoCloudIdentity(t *testing.T) {
 		if v.Secret != nil || v.Projected != nil {
 			t.Errorf("the operator mounts %s", v.Name)
 		}
-	}
-}
-
-// warningRecorder collects API server warnings, such as unknown fields, deprecated versions and Pod Security
-// violations.
-type warningRecorder struct {
-	mu       sync.Mutex
-	messages []string
-}
-
-func (w *warningRecorder) HandleWarningHeader(_ int, _, text string) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.messages = append(w.messages, text)
-}
-
-// The API server accepts every rendered object without warnings.
-func TestRenderedManifestsAreAccepted(t *testing.T) {
-	w := cluster(t)
-	var warnings warningRecorder
-	config := rest.CopyConfig(w.Config)
-	config.WarningHandler = &warnings
-	k := ankkatest.Connect(t, config)
-	m, _ := renderDistinct(t, "../../components/settings, ../../components/cloud-provider")
-	applied := 0
-	for _, r := range m.Resources() {
-		raw, err := r.AsYAML()
-		if err != nil {
-			t.Fatal(err)
-		}
-		u := &unstructured.Unstructured{}
-		if err := yaml.Unmarshal(raw, &u.Object); err != nil {
-			t.Fatal(err)
-		}
-		err = k.Apply(t.Context(), client.ApplyConfigurationFromUnstructured(u), client.FieldOwner("installer"),
-			client.ForceOwnership, client.DryRunAll)
-		if err != nil {
-			t.Errorf("applying %s %s: %v", r.GetKind(), r.GetName(), err)
-		}
-		applied++
-	}
-	if applied < 20 {
-		t.Errorf("got %d objects, want at least 20", applied)
-	}
-	for _, text := range warnings.messages {
-		t.Errorf("the API server warns: %s", text)
 	}
 }

@@ -2,9 +2,6 @@ package cli_test
 
 import (
 	"net"
-	"os"
-	"os/exec"
-	"strings"
 	"testing"
 )
 
@@ -18,22 +15,5 @@ func TestCompletionGivesUpOnAServerThatDoesNotAnswer(t *testing.T) {
 	s := &session{t: t, dir: t.TempDir(), url: "http://" + silent.Addr().String()}
 	if got := s.run("__complete group show d"); got != ":4\n" {
 		t.Errorf("got %q, want no candidates and no file names", got)
-	}
-}
-
-func TestBashCompletesLiveNames(t *testing.T) {
-	const library = "/usr/share/bash-completion/bash_completion"
-	if _, err := os.Stat(library); err != nil {
-		t.Skip("the package bash-completion is not installed")
-	}
-	s := newSession(t)
-	s.createExtender("cache", "")
-	bash := exec.Command("bash", "-c", `source `+library+`; source <(radial completion bash)
-COMP_LINE='radial resource show extenders -g default ca'
-COMP_WORDS=($COMP_LINE) COMP_CWORD=6 COMP_POINT=${#COMP_LINE}
-__start_radial 2>/dev/null; echo "${COMPREPLY[@]}"`)
-	bash.Env = s.command("").Env
-	if out, err := bash.CombinedOutput(); err != nil || strings.TrimSpace(string(out)) != "cache" {
-		t.Errorf("got %q (error: %v), want cache", out, err)
 	}
 }

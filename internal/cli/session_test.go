@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/proctest"
 )
 
 // session runs the CLI as processes against its own real control plane, which has a group and an environment named
@@ -44,7 +44,7 @@ func (s *session) startServer() {
 			cmd.Args = append(cmd.Args, "--listen", strings.TrimPrefix(s.url, "http://"))
 		}
 	})
-	url, stop, err := startServer(clustertest.Program(s.t, "radial-server"), filepath.Join(s.dir, "server"), configure...)
+	url, stop, err := startServer(proctest.Program(s.t, "radial-server"), filepath.Join(s.dir, "server"), configure...)
 	if err != nil {
 		s.t.Fatal(err)
 	}

@@ -1,3 +1,5 @@
+//go:build integration && slow
+
 package s3
 
 import (
@@ -56,7 +58,7 @@ type harness struct {
 func newHarness(t *testing.T, name string, kill int) *harness {
 	t.Helper()
 	s := &harness{
-		CrashInjector: ankkatest.NewCrashInjector(), t: t, world: ankkatest.Installed(t), store: dedicatedStore(t, true), name: name,
+		CrashInjector: ankkatest.NewCrashInjector(), t: t, world: ankkatest.Start(t), store: dedicatedStore(t, true), name: name,
 		kill: kill, revokedAt: map[string]time.Time{}, grace: 2 * time.Second,
 	}
 	s.s3, s.iam = s.startProxy(s.store.s3URL), s.startProxy(s.store.iamURL)

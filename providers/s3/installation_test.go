@@ -9,12 +9,9 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
-	"github.com/radial-project/radial/internal/testenv/ankkatest"
-	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/provider"
 	"github.com/radial-project/radial/providers/s3/installation"
 )
@@ -94,16 +91,5 @@ func TestManifestsConfigureUnprivilegedProvider(t *testing.T) {
 	if !*pod.SecurityContext.RunAsNonRoot || *sc.AllowPrivilegeEscalation || !*sc.ReadOnlyRootFilesystem ||
 		!slices.Equal(sc.Capabilities.Drop, []corev1.Capability{"ALL"}) {
 		t.Error("the security context grants unnecessary privileges")
-	}
-}
-
-func TestManifestsPassStrictValidation(t *testing.T) {
-	clustertest.Long(t)
-	k := ankkatest.Installed(t)
-	for file, o := range map[string]client.Object{"deployment.yaml": &appsv1.Deployment{}, "settings.yaml": &corev1.ConfigMap{}} {
-		manifest(t, file, o)
-		if err := k.Admin.Create(t.Context(), o, client.DryRunAll, client.FieldValidation("Strict")); err != nil {
-			t.Errorf("the API server rejected %s: %v", file, err)
-		}
 	}
 }

@@ -1,3 +1,5 @@
+//go:build integration && slow
+
 package s3
 
 import (
@@ -16,7 +18,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
-	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/provider"
 	"github.com/radial-project/radial/provider/conformance"
 )
@@ -27,7 +28,6 @@ var unimplemented = []string{v1alpha1.KindSecretAccess, v1alpha1.KindSecretSync,
 // The conformance suite runs against a real provider process, object store and API server, with the shipped
 // RBAC permissions. The test is not parallel, because its scenarios already run concurrently.
 func TestConformance(t *testing.T) {
-	clustertest.Long(t)
 	s := newHarness(t, Name, -1)
 	// Bypass the proxy and connect to the store over TLS.
 	s.start("--recheck", "2s", "--endpoint", s.store.s3URL, "--iam-endpoint", s.store.iamURL, "--ca-file", s.store.ca)
@@ -247,7 +247,6 @@ func (s *harness) isInJournal(sub v1alpha1.Subject, user string) bool {
 // The provider is killed before and after store calls and Kubernetes writes while it issues, rotates and
 // revokes a credential. By default a sample of the crash points is tested; RADIAL_FAULT=all tests all of them.
 func TestKilledProviderCompletesRotation(t *testing.T) {
-	clustertest.Long(t)
 	t.Parallel()
 	var points []string
 	t.Run("baseline", func(t *testing.T) { points = newHarness(t, "s3-undisturbed", -1).runRotation() })

@@ -1,3 +1,5 @@
+//go:build integration && slow
+
 package s3
 
 import (
@@ -15,7 +17,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
-	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
 // These tests inspect the real store to check behaviour that the conformance suite can verify only with a
@@ -123,7 +124,6 @@ func TestRecheckRestoresDeletedPolicy(t *testing.T) {
 // Three rotations within one grace period leave four valid credentials, more than the keys that one user can
 // have. Each old credential is revoked when it is due.
 func TestOverlappingRotationsRevokeEachKeyWhenDue(t *testing.T) {
-	clustertest.Long(t)
 	t.Parallel()
 	s := newHarness(t, "s3-rotations", -1)
 	s.grace = 6 * time.Second
@@ -168,7 +168,6 @@ func TestOverlappingRotationsRevokeEachKeyWhenDue(t *testing.T) {
 }
 
 func TestLostResponsesLeaveOneCredential(t *testing.T) {
-	clustertest.Long(t)
 	t.Parallel()
 	for _, action := range []string{"CreateUser", "PutUserPolicy", "CreateAccessKey"} {
 		t.Run(action, func(t *testing.T) {

@@ -33,6 +33,8 @@ import (
 
 	"github.com/radial-project/radial/internal/platform/process"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/proctest"
+	"github.com/radial-project/radial/internal/testenv/tier"
 	"github.com/radial-project/radial/providers/s3/installation"
 )
 
@@ -47,7 +49,7 @@ func TestMain(m *testing.M) {
 		stop()
 		os.Exit(code)
 	}
-	clustertest.Parallel(4)
+	tier.Parallel(4)
 	ctrl.SetLogger(logr.Discard())
 	klog.SetLogger(logr.Discard())
 	code := m.Run()
@@ -79,9 +81,9 @@ type store struct {
 
 // startStore starts an object store, with or without support for versioning.
 func startStore(dir string, versioning bool) (*store, error) {
-	program := filepath.Join(binDir(), "versitygw")
-	if _, err := os.Stat(program); err != nil {
-		return nil, errNoStore
+	program, err := proctest.FindProgram("versitygw")
+	if err != nil {
+		return nil, err
 	}
 	s := &store{
 		dir: dir, ca: filepath.Join(dir, "ca.crt"),
@@ -96,7 +98,6 @@ func startStore(dir string, versioning bool) (*store, error) {
 		}
 	}
 	// Unix socket paths have a length limit, which a path in dir could exceed.
-	var err error
 	if s.sockets, err = os.MkdirTemp("", "s3-"); err != nil {
 		return nil, err
 	}
@@ -136,20 +137,6 @@ func startStore(dir string, versioning bool) (*store, error) {
 		}
 	}
 	return s, s.createProviderUser()
-}
-
-var errNoStore = fmt.Errorf("versitygw is not built: run `make versitygw`, or set RADIAL_BIN to a directory that holds it")
-
-// binDir returns the directory of the built programs.
-func binDir() string {
-	if dir := os.Getenv("RADIAL_BIN"); dir != "" {
-		return dir
-	}
-	dir, err := filepath.Abs(filepath.Join("..", "..", "bin"))
-	if err != nil {
-		panic(err)
-	}
-	return dir
 }
 
 func freePort() string {
@@ -299,10 +286,7 @@ func dedicatedStore(t *testing.T, versioning bool) *store {
 
 func requireStore(t *testing.T, err error) {
 	t.Helper()
-	switch {
-	case err == errNoStore && os.Getenv("RADIAL_REQUIRE_TOOLS") != "1":
-		t.Skip(err)
-	case err != nil:
+	if err != nil {
 		t.Fatal(err)
 	}
 }

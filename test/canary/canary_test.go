@@ -1,3 +1,5 @@
+//go:build integration
+
 // Package canary tests that secrets do not leak. It gives recognizable secrets to a control plane of real
 // processes on a real cluster, and then searches every response, log, trace, cluster object and store file for
 // them.

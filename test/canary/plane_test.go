@@ -1,3 +1,5 @@
+//go:build integration
+
 package canary
 
 import (
@@ -24,6 +26,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/proctest"
 )
 
 func TestMain(m *testing.M) { clustertest.Main(m) }
@@ -154,7 +157,7 @@ func kubeconfigOf(t *testing.T, c *rest.Config) []byte {
 // startProcess runs one of Radial's programs until the test finishes.
 func (i *system) startProcess(env []string, name string, args ...string) *exec.Cmd {
 	i.t.Helper()
-	cmd := exec.Command(clustertest.Program(i.t, name), args...)
+	cmd := exec.Command(proctest.Program(i.t, name), args...)
 	cmd.Env = env
 	cmd.Stdout = lockedWriter{&i.mu, &i.logs}
 	cmd.Stderr = cmd.Stdout

@@ -1,3 +1,5 @@
+//go:build integration
+
 // Package chart tests the Helm chart with the helm binary and a real API server.
 package chart
 
@@ -20,6 +22,7 @@ import (
 
 	"github.com/radial-project/radial/installation"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/proctest"
 )
 
 const chartDir = "../../charts/radial"
@@ -29,22 +32,12 @@ func TestMain(m *testing.M) { clustertest.Main(m) }
 // helm runs the helm binary with an isolated configuration.
 func helm(ctx context.Context, t *testing.T, args ...string) (out, errOut string, err error) {
 	t.Helper()
-	dir := os.Getenv("RADIAL_BIN")
-	if dir == "" {
-		dir = "../../bin"
-	}
-	program := filepath.Join(dir, "helm")
-	if _, err := os.Stat(program); err != nil {
-		if os.Getenv("RADIAL_REQUIRE_TOOLS") == "1" {
-			t.Fatalf("helm is not built: run `make helm` (%v)", err)
-		}
-		t.Skipf("helm is not built: run `make helm` (%v)", err)
-	}
+	program := proctest.Program(t, "helm")
 	home := t.TempDir()
 	cmd := exec.CommandContext(ctx, program, args...)
 	cmd.Env = []string{
 		"PATH=" + os.Getenv("PATH"), "HOME=" + home, "HELM_CACHE_HOME=" + home, "HELM_CONFIG_HOME=" + home, "HELM_DATA_HOME=" + home,
-		clustertest.FewerCollections,
+		proctest.FewerCollections,
 	}
 	var stdout, stderr bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr

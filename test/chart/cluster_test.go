@@ -1,3 +1,5 @@
+//go:build integration && slow
+
 package chart
 
 import (
@@ -98,7 +100,6 @@ func installMonitoringCRDs(t *testing.T, dyn dynamic.Interface, mapper *restmapp
 }
 
 func TestServerSideDryRunHasNoErrorsOrWarnings(t *testing.T) {
-	clustertest.Long(t)
 	c := clustertest.Start(t)
 	var warnings warningRecorder
 	config := *c.Config
@@ -164,7 +165,6 @@ func TestServerSideDryRunHasNoErrorsOrWarnings(t *testing.T) {
 
 // The cluster's simulated node reports every container as running.
 func TestChartInstallsUpgradesAndUninstalls(t *testing.T) {
-	clustertest.Long(t)
 	c := clustertest.Start(t)
 	clients, err := kubernetes.NewForConfig(c.Config)
 	if err != nil {

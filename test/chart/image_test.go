@@ -1,3 +1,5 @@
+//go:build integration && slow
+
 package chart
 
 import (
@@ -17,35 +19,17 @@ import (
 	"testing"
 	"time"
 
-	"github.com/opencontainers/image-spec/specs-go/v1"
+	v1 "github.com/opencontainers/image-spec/specs-go/v1"
 	"oras.land/oras-go/v2/content"
 	"oras.land/oras-go/v2/registry/remote"
-)
 
-// tool returns the path of a program in bin/.
-func tool(t *testing.T, name string) string {
-	t.Helper()
-	dir := os.Getenv("RADIAL_BIN")
-	if dir == "" {
-		dir = "../../bin"
-	}
-	path, err := filepath.Abs(filepath.Join(dir, name))
-	if err == nil {
-		_, err = os.Stat(path)
-	}
-	if err != nil {
-		if os.Getenv("RADIAL_REQUIRE_TOOLS") == "1" {
-			t.Fatalf("%s is not built: run `make %s` (%v)", name, name, err)
-		}
-		t.Skipf("%s is not built: run `make %s` (%v)", name, name, err)
-	}
-	return path
-}
+	"github.com/radial-project/radial/internal/testenv/proctest"
+)
 
 // startRegistry starts an OCI registry and returns its address.
 func startRegistry(t *testing.T) string {
 	t.Helper()
-	program := tool(t, "registry")
+	program := proctest.Program(t, "registry")
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -84,7 +68,7 @@ func startRegistry(t *testing.T) string {
 
 func TestImagesAreMinimalNonRootAndReproducible(t *testing.T) {
 	t.Parallel()
-	mkimage := tool(t, "mkimage")
+	mkimage := proctest.Program(t, "mkimage")
 	address := startRegistry(t)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()

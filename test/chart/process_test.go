@@ -1,3 +1,5 @@
+//go:build integration && slow
+
 package chart
 
 import (
@@ -27,13 +29,14 @@ import (
 	"github.com/radial-project/radial/internal/client/contexts"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/proctest"
 )
 
 // process is a program from bin/ that runs locally with the chart's configuration.
 type process struct {
-	clustertest.Buffer // its log
-	exited             chan struct{}
-	stop               func()
+	proctest.Buffer // its log
+	exited          chan struct{}
+	stop            func()
 }
 
 func launch(t *testing.T, program string, environment []string, args ...string) *process {
@@ -114,8 +117,7 @@ func freeAddress(t *testing.T) string {
 // paths are replaced. The server generates its certificates, and the controller authenticates with its token
 // and watches for changes.
 func TestProgramsRunWithChartConfigAndRBAC(t *testing.T) {
-	clustertest.Long(t)
-	server, controller := tool(t, "radial-server"), tool(t, "radial-controller")
+	server, controller := proctest.Program(t, "radial-server"), proctest.Program(t, "radial-controller")
 	c := clustertest.Start(t)
 	clients, err := kubernetes.NewForConfig(c.Config)
 	if err != nil {

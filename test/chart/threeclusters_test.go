@@ -1,3 +1,5 @@
+//go:build integration && slow
+
 package chart
 
 import (
@@ -16,6 +18,7 @@ import (
 
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/ocitest"
+	"github.com/radial-project/radial/internal/testenv/proctest"
 )
 
 // The same commands run in every cluster, so all names are equal.
@@ -47,7 +50,7 @@ func (s terminal) startController(c *clustertest.Cluster) *process {
 		args += " --webhook-listen=" + listen
 	}
 	account := kubeconfig(s.ctx, s.T, kubernetes.NewForConfigOrDie(c.Config), c.Config, "radial-system", "radial-controller")
-	return launch(s.T, tool(s.T, "radial-controller"), nil, append(strings.Fields(args),
+	return launch(s.T, proctest.Program(s.T, "radial-controller"), nil, append(strings.Fields(args),
 		"--kubeconfig", account, "--health-listen=0", "--metrics-listen=0", "--leader-elect=false", "--log-level=debug")...)
 }
 
@@ -65,7 +68,7 @@ func (s terminal) startCentralServer(prepared *clustertest.Cluster) *process {
 	s.must(err)
 	s.must(cert.WriteCert(s.path("clients.crt"), admin.CertData))
 	clustertest.WriteKubeconfig(s.T, s.path("kubeconfig"), admin)
-	server := launch(s.T, tool(s.T, "radial-server"), nil, "--listen", s.listen, "--metrics-listen", health, "--log-level=debug",
+	server := launch(s.T, proctest.Program(s.T, "radial-server"), nil, "--listen", s.listen, "--metrics-listen", health, "--log-level=debug",
 		"--store=sqlite:"+s.path("db"), "--key-file", s.path("key"), "--tls-self-made", s.path("tls"),
 		"--client-ca-file", s.path("clients.crt"), "--roots=user:admin", "--allow-private-addresses", registry)
 	server.waitForOK(s.ctx, s.T, http.DefaultClient, "http://"+health+"/readyz")

@@ -1,3 +1,5 @@
+//go:build integration && slow
+
 package compat
 
 import (
@@ -12,20 +14,18 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/radial-project/radial/internal/testenv/proctest"
 )
 
 // serverProcess is a running radial-server binary.
 type serverProcess struct{ url string }
 
-// startProgram builds radial-server and starts it in developer mode with additional flags.
+// startProgram starts radial-server in developer mode with additional flags.
 func startProgram(t *testing.T, flags ...string) serverProcess {
 	t.Helper()
 	dir := t.TempDir()
-	program := filepath.Join(dir, "radial-server")
-	build := exec.Command("go", "build", "-o", program, "github.com/radial-project/radial/cmd/radial-server")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("build radial-server: %v\n%s", err, out)
-	}
+	program := proctest.Program(t, "radial-server")
 	ready := filepath.Join(dir, "ready")
 	cmd := exec.Command(program, append([]string{"--developer-mode", "--listen", "127.0.0.1:0", "--ready-file", ready,
 		"--store", filepath.Join(dir, "radial.db"), "--key-file", filepath.Join(dir, "key")}, flags...)...)

@@ -1,3 +1,5 @@
+//go:build integration && slow
+
 package e2e
 
 import (
@@ -9,7 +11,6 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
 // release is an installed copy of the chart testdata/store. It has the name of its namespace with the suffix -app.
@@ -84,7 +85,6 @@ func (r release) wantAdopted(before string) {
 }
 
 func TestAdoptRestartsNothingAndPrintsNoSecret(t *testing.T) {
-	clustertest.Long(t)
 	i := newInstallation(t)
 
 	t.Run("in the cluster and then in the chart", func(t *testing.T) {

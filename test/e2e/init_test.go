@@ -1,3 +1,5 @@
+//go:build integration && slow
+
 package e2e
 
 import (
@@ -30,7 +32,6 @@ type initResult struct {
 }
 
 func TestInitPreparesEmptyClusterAndControlPlane(t *testing.T) {
-	clustertest.Long(t)
 	bin := binDir(t)
 	cluster := clustertest.Start(t)
 	i := installation{bin: bin, dir: t.TempDir()}

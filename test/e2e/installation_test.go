@@ -1,5 +1,6 @@
-// Package e2e tests Radial's built executables against a real Kubernetes API server and Helm. The tests require
-// `make build tools`. If a program is missing they are skipped, or fail if RADIAL_REQUIRE_TOOLS=1.
+//go:build integration
+
+// Package e2e tests Radial's built executables against a real Kubernetes API server and Helm.
 package e2e
 
 import (
@@ -18,6 +19,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 
 	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/proctest"
 )
 
 func TestMain(m *testing.M) { clustertest.Main(m) }
@@ -28,12 +30,9 @@ const waitTimeout = 2 * time.Minute
 // binDir returns the directory of the built programs.
 func binDir(t *testing.T) string {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("runs whole installations; -short is set")
-	}
 	bin := ""
 	for _, name := range []string{"radial", "radial-server", "radial-controller", "devcluster", "helm"} {
-		bin = filepath.Dir(clustertest.Program(t, name))
+		bin = filepath.Dir(proctest.Program(t, name))
 	}
 	return bin
 }

@@ -1,3 +1,5 @@
+//go:build integration && slow
+
 package e2e
 
 import (
@@ -6,14 +8,11 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
 // Each configuration error must be reported in the object's status with a next step. Once the cause is fixed,
 // the Recipe must become ready without being edited.
 func TestConfigurationErrorsAreReportedAndRecoverable(t *testing.T) {
-	clustertest.Long(t)
 	i := newInstallation(t)
 	const redis = "Applications.Datastores/redisCaches"
 	good := "file://" + filepath.Join(i.dir, "recipes", "redis.json")

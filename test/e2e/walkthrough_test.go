@@ -1,3 +1,5 @@
+//go:build integration
+
 package e2e
 
 import (
@@ -5,7 +7,6 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/test/e2e/walkthrough"
 )
 
@@ -18,7 +19,6 @@ func (l testReporter) Verified(fact string) { l.t.Log("verified: " + fact) }
 
 // TestWalkthrough runs the same steps as the demo and checks the result of each.
 func TestWalkthrough(t *testing.T) {
-	clustertest.Long(t)
 	i := newInstallation(t)
 	charts, err := filepath.Abs("../../examples/demo")
 	if err != nil {

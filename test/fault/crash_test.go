@@ -1,3 +1,5 @@
+//go:build integration && slow
+
 package fault
 
 import (
@@ -92,7 +94,6 @@ type crashPoint struct {
 //   - an acknowledged request takes effect, and an unacknowledged one can be retried;
 //   - every cluster object is recorded in the store at the time of the crash, and none outlives its resource.
 func TestRecoversFromCrashAtAnyWrite(t *testing.T) {
-	clustertest.Long(t)
 	t.Parallel()
 	for _, k := range storeKinds() {
 		t.Run(k.name, func(t *testing.T) {

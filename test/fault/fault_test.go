@@ -1,3 +1,5 @@
+//go:build integration && slow
+
 // Package fault tests the real control plane under crashes and concurrent requests. By default a test runs a
 // random sample of its cases and prints the seed. Set RADIAL_FAULT=all (make fault) to run every case.
 package fault

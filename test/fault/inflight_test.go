@@ -1,3 +1,5 @@
+//go:build integration && slow
+
 package fault
 
 import (
@@ -9,7 +11,6 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/store"
-	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/test/fault/plane"
 )
 
@@ -58,7 +59,6 @@ func startOperations(ctx context.Context, client *plane.Client, n int) ([]string
 // TestInFlightOperationsSurviveKill kills a server that has 1,000 accepted operations, with one running on each
 // worker. All must succeed after a restart or, on a shared store, on a replica that is already running.
 func TestInFlightOperationsSurviveKill(t *testing.T) {
-	clustertest.Long(t)
 	t.Parallel()
 	for _, k := range storeKinds() {
 		t.Run(k.name, func(t *testing.T) {

@@ -1,3 +1,5 @@
+//go:build integration && slow
+
 package fault
 
 import (
@@ -18,7 +20,6 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
-	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/test/fault/plane"
 )
 
@@ -299,7 +300,6 @@ func startReplicas(t *testing.T, k storeKind, wrap func(store.Store) store.Store
 // TestConcurrentRequestsAreLinearizable checks concurrent PUT, GET and DELETE requests, with and without
 // If-Match and If-None-Match, against a sequential model.
 func TestConcurrentRequestsAreLinearizable(t *testing.T) {
-	clustertest.Long(t)
 	t.Parallel()
 	for _, k := range storeKinds() {
 		t.Run(k.name, func(t *testing.T) {

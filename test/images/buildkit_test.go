@@ -1,3 +1,5 @@
+//go:build integration && slow
+
 package images
 
 import (
@@ -32,11 +34,10 @@ ENTRYPOINT ["/hello"]
 // startBuilder starts BuildKit, and a server whose local build contexts contain the directory app.
 func startBuilder(t *testing.T, cluster *clustertest.Cluster, flags ...string) (s *server, contexts string) {
 	t.Helper()
-	clustertest.Long(t)
 	if out, err := exec.Command("../../tools/can-run-containers.sh").CombinedOutput(); err != nil {
 		t.Skipf("BuildKit cannot run here: %s", out)
 	}
-	programs := clustertest.Program(t, "buildkit")
+	programs := proctest.Program(t, "buildkit")
 	dir, err := os.MkdirTemp("", "buildkit-") // The path of a socket must be short.
 	must(t, err)
 	t.Cleanup(func() { must(t, os.RemoveAll(dir)) })

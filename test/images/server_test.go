@@ -1,3 +1,5 @@
+//go:build integration && slow
+
 // Package images tests image builds with the built server, BuildKit, a registry and a cluster.
 package images
 
@@ -68,7 +70,7 @@ func startServer(t *testing.T, cluster *clustertest.Cluster, env []string, flags
 		ObjectMeta: metav1.ObjectMeta{Name: "login"}, StringData: map[string]string{"username": "builder", "password": password},
 	}, metav1.CreateOptions{})
 	must(t, err)
-	cmd := exec.Command(clustertest.Program(t, "radial-server"), append([]string{
+	cmd := exec.Command(proctest.Program(t, "radial-server"), append([]string{
 		"--developer-mode", "--listen=127.0.0.1:0", "--ready-file=ready", "--kubeconfig=" + cluster.Kubeconfig,
 	}, flags...)...)
 	cmd.Dir, cmd.Env = s.dir, append([]string{"HOME=" + s.dir}, env...)

@@ -1,3 +1,5 @@
+//go:build integration && slow
+
 // Package install tests that the go command can fetch Radial from a git repository, as programs and as a library.
 package install
 
@@ -10,14 +12,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/proctest"
 )
 
 const module = "github.com/radial-project/radial"
 
 func TestModuleIsUsableFromABareRepository(t *testing.T) {
-	clustertest.Long(t)
 	root, err := filepath.Abs("../..")
 	check(t, err)
 	revision := publish(t, root)

@@ -1,3 +1,5 @@
+//go:build integration && slow
+
 package release
 
 import (
@@ -22,7 +24,7 @@ import (
 	"oras.land/oras-go/v2/content/oci"
 	"sigs.k8s.io/yaml"
 
-	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/proctest"
 )
 
 const (
@@ -40,9 +42,8 @@ func archiveName(platform string) string { return "radial-" + version + "-" + pl
 func sha256Of(content []byte) string { return fmt.Sprintf("%x", sha256.Sum256(content)) }
 
 func TestReleaseIsCompleteConsistentAndReproducible(t *testing.T) {
-	clustertest.Long(t)
-	clustertest.Program(t, "helm")
-	clustertest.Program(t, "mkimage")
+	proctest.Program(t, "helm")
+	proctest.Program(t, "mkimage")
 	first := newClone(t, 0o644)
 	out := first.release(t, "-version", "v"+version, "-base-url", baseURL+"/", "-platforms", strings.Join(platforms, " "))
 	f := files(out)
@@ -204,7 +205,7 @@ func (f files) testSBOM(t *testing.T) {
 
 func (f files) testChartAndImages(t *testing.T) {
 	shell := &clone{dir: string(f), umask: "022"}
-	helm, chart := clustertest.Program(t, "helm"), "radial-"+version+".tgz"
+	helm, chart := proctest.Program(t, "helm"), "radial-"+version+".tgz"
 	wantText(t, "the chart", shell.must(t, helm, "show", "chart", chart), "\nversion: "+version, "appVersion: "+version)
 	manifests := shell.must(t, helm, "template", "radial", chart, "--namespace", "radial-system")
 	used := regexp.MustCompile(`image: "?(\S+/([\w-]+):([\w.-]+))`).FindAllStringSubmatch(manifests, -1)

@@ -1,3 +1,5 @@
+//go:build integration && slow
+
 package release
 
 import (
@@ -12,7 +14,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/platform/process"
-	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/proctest"
 	"github.com/radial-project/radial/test/e2e/walkthrough"
 )
 
@@ -28,11 +30,11 @@ func unpack(t *testing.T) string {
 	archive := os.Getenv("RELEASE_ARCHIVE")
 	if archive == "" {
 		for _, name := range programs {
-			clustertest.Program(t, name)
+			proctest.Program(t, name)
 		}
 		source, err := filepath.Abs(root)
 		check(t, err)
-		archive, err = Pack(t.Context(), source, filepath.Dir(clustertest.Program(t, "mkrelease")), t.TempDir())
+		archive, err = Pack(t.Context(), source, filepath.Dir(proctest.Program(t, "mkrelease")), t.TempDir())
 		check(t, err)
 	}
 	folder := filepath.Join(t.TempDir(), "my programs")
@@ -56,7 +58,6 @@ func emptyMachine(t *testing.T) (home, path string) {
 }
 
 func TestArchiveRunsTheExampleAndTheWalkthroughOnAnEmptyMachine(t *testing.T) {
-	clustertest.Long(t)
 	folder := unpack(t)
 	home, path := emptyMachine(t)
 	state := filepath.Join(home, ".radial")

@@ -1,3 +1,5 @@
+//go:build integration && slow
+
 package release
 
 import (
@@ -14,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/proctest"
 )
 
 const root = "../.."
@@ -84,7 +86,7 @@ func (c *clone) must(t *testing.T, program string, args ...string) string {
 // program, because it is a small Go program with dependencies.
 func (c *clone) release(t *testing.T, args ...string) string {
 	t.Helper()
-	mkrelease, built, out := clustertest.Program(t, "mkrelease"), t.TempDir(), t.TempDir()
+	mkrelease, built, out := proctest.Program(t, "mkrelease"), t.TempDir(), t.TempDir()
 	for _, platform := range []string{"linux-amd64", "linux-arm64", "darwin-amd64", "darwin-arm64"} {
 		check(t, os.Mkdir(filepath.Join(built, platform), 0o755))
 		for _, name := range programs {

@@ -1,3 +1,5 @@
+//go:build integration && slow
+
 package release
 
 import (
@@ -6,11 +8,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/proctest"
 )
 
 func TestInvalidOptionsAreRefusedBeforeAnythingIsWritten(t *testing.T) {
-	mkrelease, c := clustertest.Program(t, "mkrelease"), newClone(t, 0o644)
+	mkrelease, c := proctest.Program(t, "mkrelease"), newClone(t, 0o644)
 	for name, test := range map[string]struct {
 		args []string
 		want string
@@ -35,7 +37,6 @@ func TestInvalidOptionsAreRefusedBeforeAnythingIsWritten(t *testing.T) {
 }
 
 func TestVersionAndDateComeFromTheCommitUnlessTheyAreSet(t *testing.T) {
-	clustertest.Long(t)
 	c := newClone(t, 0o644)
 	commit := c.must(t, "git", "rev-parse", "HEAD")[:12]
 	want := func(versionSuffix, date string) {

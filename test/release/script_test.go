@@ -1,3 +1,5 @@
+//go:build integration && slow
+
 package release
 
 import (
@@ -7,12 +9,9 @@ import (
 	"os/exec"
 	"path/filepath"
 	"testing"
-
-	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
 func TestInstallScriptUnpacksOnlyAVerifiedArchive(t *testing.T) {
-	clustertest.Long(t)
 	_, noCurl := exec.LookPath("curl")
 	if _, noWget := exec.LookPath("wget"); noCurl != nil && noWget != nil {
 		t.Skip("the script needs curl or wget")

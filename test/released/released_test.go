@@ -1,3 +1,5 @@
+//go:build integration && slow
+
 // Package released checks backward compatibility with the released commit: its public interfaces must still
 // exist, and its stored data must still be readable.
 package released
@@ -13,7 +15,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/pgtest"
 	"github.com/radial-project/radial/internal/testenv/proctest"
 )
@@ -28,8 +29,7 @@ type version struct{ source, bin string }
 
 // versions returns the released commit, with the given programs built, and this tree.
 func versions(t *testing.T, programs ...string) (old, now version) {
-	clustertest.Long(t)
-	now = version{source: filepath.Join("..", ".."), bin: filepath.Dir(clustertest.Program(t, "radial"))}
+	now = version{source: filepath.Join("..", ".."), bin: filepath.Dir(proctest.Program(t, "radial"))}
 	// The release's programs remain in bin/, so that the next test or run does not link them again.
 	bin, err := filepath.Abs(filepath.Join(now.bin, "released", commit))
 	check(t, err)
@@ -54,7 +54,7 @@ func TestReleasedInterfacesStillExist(t *testing.T) {
 func TestReleasedDataOpens(t *testing.T) {
 	old, now := versions(t, "./cmd/radial", "./cmd/radial-server", "./cmd/radial-controller")
 	check(t, os.RemoveAll(old.program("devcluster")))
-	check(t, os.Symlink(clustertest.Program(t, "devcluster"), old.program("devcluster")))
+	check(t, os.Symlink(proctest.Program(t, "devcluster"), old.program("devcluster")))
 	upgrade(t, old, now)
 }
 

@@ -1,3 +1,5 @@
+//go:build integration && slow
+
 package why
 
 import (
@@ -17,14 +19,14 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/proctest"
 )
 
 // TestWhyOnARealInstallation shares one stack among its subtests, because it takes most of the time.
 func TestWhyOnARealInstallation(t *testing.T) {
-	clustertest.Long(t)
 	var bin string
 	for _, name := range []string{"radial", "radial-server", "radial-controller", "radial-operator", "devcluster"} {
-		bin = filepath.Dir(clustertest.Program(t, name))
+		bin = filepath.Dir(proctest.Program(t, name))
 	}
 	s, err := Start(t.Context(), bin, filepath.Join(t.TempDir(), "radial"))
 	t.Cleanup(func() { must(t, s.Stop()) })

@@ -1,3 +1,5 @@
+//go:build integration && slow
+
 package doctor
 
 import (
@@ -31,7 +33,6 @@ import (
 const enabled = "radapp.io/enabled: 'true'"
 
 func TestFindsEachFaultInAChartInstallation(t *testing.T) {
-	clustertest.Long(t)
 	t.Parallel()
 	f := newFixture(t, clustertest.Start(t))
 	f.expect("CRDMissing[ControllerMissing HoldingMissing]")
@@ -197,7 +198,6 @@ func testControlPlane(f fixture) {
 }
 
 func TestFindsEachFaultOfTheWebhookAndOfMembers(t *testing.T) {
-	clustertest.Long(t)
 	t.Parallel()
 	f := newFixture(t, clustertest.Older(t))
 	l, err := net.Listen("tcp", "127.0.0.1:0")

@@ -63,7 +63,7 @@ func (f fixture) must(err error) {
 // execute runs a program against the cluster. args are separated by spaces.
 func (f fixture) execute(program, args, stdin string) string {
 	f.Helper()
-	cmd := exec.CommandContext(f.Context(), clustertest.Program(f, program), strings.Fields(args)...)
+	cmd := exec.CommandContext(f.Context(), proctest.Program(f, program), strings.Fields(args)...)
 	cmd.Env = append(os.Environ(), "KUBECONFIG="+f.cluster.Kubeconfig)
 	cmd.Stdin = strings.NewReader(stdin)
 	out, err := cmd.CombinedOutput()
@@ -83,7 +83,7 @@ func (f fixture) startController(namespace string) (stop func()) {
 	dir := f.TempDir()
 	token := strings.TrimSpace(f.kubectl("create token radial-controller -n " + namespace))
 	clustertest.WriteKubeconfig(f, filepath.Join(dir, "kubeconfig"), clustertest.WithToken(f.cluster.Config, token))
-	p, err := proctest.Start(exec.Command(clustertest.Program(f, "radial-controller"), "--server", f.plane.URL, "--namespace", namespace,
+	p, err := proctest.Start(exec.Command(proctest.Program(f, "radial-controller"), "--server", f.plane.URL, "--namespace", namespace,
 		"--kubeconfig", filepath.Join(dir, "kubeconfig"), "--leader-elect", "--health-listen=0", "--metrics-listen=0"), filepath.Join(dir, "log"))
 	f.must(err)
 	f.Cleanup(func() { p.Stop(syscall.SIGKILL, time.Minute) })

@@ -1,3 +1,5 @@
+//go:build integration
+
 package setup
 
 import (
@@ -10,6 +12,7 @@ import (
 
 	"github.com/radial-project/radial/installation"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/proctest"
 )
 
 func TestProbesPrintNoPodSecurityWarning(t *testing.T) {
@@ -23,7 +26,7 @@ func TestProbesPrintNoPodSecurityWarning(t *testing.T) {
 	if _, err := Install(t.Context(), cluster.Config, installation.Files); err != nil {
 		t.Fatal(err)
 	}
-	var printed clustertest.Buffer
+	var printed proctest.Buffer
 	cfg := rest.CopyConfig(cluster.Config)
 	cfg.WarningHandler = rest.NewWarningWriter(&printed, rest.WarningWriterOptions{Deduplicate: true})
 	if err := awaitUseIn(t.Context(), cfg, ns, true); err != nil || printed.String() != "" {

@@ -1,3 +1,5 @@
+//go:build integration
+
 package auth_test
 
 import (
@@ -124,7 +126,6 @@ func TestClusterReviewsBearerTokens(t *testing.T) {
 		f.bearer("garbage").want(401, "GET", shop, "", "not accepted")
 	})
 	t.Run("deleted account", func(t *testing.T) {
-		clustertest.Long(t) // The API server caches tokens for ten seconds.
 		gone := createAccount(t, client, ns, "gone", "radial")
 		root.assignRole(shop, "gone", "serviceAccount:"+ns+"/gone", "Reader")
 		f.bearer(gone).want(200, "GET", shop, "")

@@ -32,6 +32,7 @@ import (
 	"github.com/radial-project/radial/internal/store/seal"
 	"github.com/radial-project/radial/internal/store/sqlite"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/proctest"
 )
 
 func TestMain(m *testing.M) { clustertest.Main(m) }
@@ -51,7 +52,7 @@ type testServer struct {
 	url    string
 	port   int
 	certs  *serving.SelfSigned
-	log    *clustertest.Buffer
+	log    *proctest.Buffer
 	audit  *records
 	store  *sqlite.Store
 	server *server.Server
@@ -99,7 +100,7 @@ func startWithNames(
 ) *testServer {
 	t.Helper()
 	ctx := t.Context()
-	f := &testServer{t: t, log: &clustertest.Buffer{}, audit: &records{}}
+	f := &testServer{t: t, log: &proctest.Buffer{}, audit: &records{}}
 	log := slog.New(slog.NewTextHandler(f.log, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	must := func(err error) {
 		t.Helper()

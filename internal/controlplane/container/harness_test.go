@@ -29,10 +29,11 @@ import (
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/servertest"
+	"github.com/radial-project/radial/internal/testenv/tier"
 )
 
 func TestMain(m *testing.M) {
-	clustertest.Parallel(4)
+	tier.Parallel(4)
 	clustertest.Main(m)
 }
 

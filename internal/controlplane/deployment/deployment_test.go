@@ -1,3 +1,5 @@
+//go:build integration
+
 package deployment_test
 
 import (
@@ -11,7 +13,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
 // shop returns a template with a ConfigMap that reads a control-plane resource, a Secret with a secure
@@ -293,32 +294,6 @@ func TestRunningDeploymentIsExclusiveAndCancelable(t *testing.T) {
 		return core.State(asString(at(a.body, "properties", "provisioningState"))).Terminal()
 	})
 	p.deploy("slow", body(template), core.StateSucceeded)
-}
-
-// A nested deployment is addressed by its name, not by its symbolic name.
-func TestNestedDeploymentReportsProgress(t *testing.T) {
-	clustertest.Long(t)
-	p := newPlane(t)
-	release, began := make(chan struct{}), make(chan struct{}, 1)
-	p.recipes.execute = blockingRecipe(began, release)
-	link := p.begin("outer",
-		body(`{`+head+`,"resources":{"module":{"type":"Microsoft.Resources/deployments","apiVersion":"2025-04-01","name":"within",
-			"properties":{"mode":"Incremental",
-	 "expressionEvaluationOptions":{"scope":"inner"},"template":{`+head+`,"resources":{
-	  "cache":{"type":"Applications.Datastores/redisCaches","apiVersion":"2023-10-01-preview","name":"nested","properties":{"environment":"`+
-			group+`/providers/Applications.Core/environments/default"}}}}}}}}`))
-	<-began
-	within := func() map[string]any { return p.must(200, "GET", deployments+"/within/operations"+version, "").body }
-	p.eventually("the nested deployment lists a running operation", func() bool {
-		ops := within()
-		return at(ops, "value", 0, "properties", "targetResource", "symbolicName") == "cache" &&
-			at(ops, "value", 0, "properties", "provisioningState") == "Running"
-	})
-	close(release)
-	p.await(link)
-	if ops := within(); at(ops, "value", 0, "properties", "provisioningState") != "Succeeded" {
-		t.Errorf("nested operations = %v, want Succeeded", ops)
-	}
 }
 
 // A Radius client selects the group of its resources with providerConfig, and expects every id to be a plane

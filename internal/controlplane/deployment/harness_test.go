@@ -33,6 +33,7 @@ import (
 	"github.com/radial-project/radial/internal/store/seal"
 	"github.com/radial-project/radial/internal/store/sqlite"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/proctest"
 )
 
 func TestMain(m *testing.M) { clustertest.Main(m) }
@@ -51,7 +52,7 @@ type plane struct {
 	dir       string
 	namespace string
 	client    clientset.Interface
-	log       *clustertest.Buffer
+	log       *proctest.Buffer
 	db        *sqlite.Store
 	recipes   *fakeRecipes
 	// engine, if set, replaces the fake recipes.
@@ -115,7 +116,7 @@ func newPlane(t *testing.T, change ...func(*plane)) *plane {
 		t.Fatal(err)
 	}
 	p := &plane{
-		T: t, dir: t.TempDir(), client: client, log: &clustertest.Buffer{}, recipes: &fakeRecipes{}, namespace: cluster.Namespace(t, "deploy"),
+		T: t, dir: t.TempDir(), client: client, log: &proctest.Buffer{}, recipes: &fakeRecipes{}, namespace: cluster.Namespace(t, "deploy"),
 	}
 	p.resolver = scope.NewResolver(map[string]scope.Connect{
 		"local": func(context.Context) (*kubernetes.Cluster, error) {

@@ -1,3 +1,5 @@
+//go:build integration
+
 package deployment_test
 
 import (
@@ -6,7 +8,6 @@ import (
 	"encoding/base64"
 	"encoding/pem"
 	"fmt"
-	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -14,7 +15,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"sync"
 	"syscall"
@@ -29,6 +29,7 @@ import (
 	"github.com/radial-project/radial/internal/store/changefeed"
 	"github.com/radial-project/radial/internal/store/sqlite"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/proctest"
 )
 
 // killProxy is a proxy for a cluster that counts writes other than dry runs. At a chosen write it calls kill,
@@ -135,7 +136,7 @@ func (p *plane) launch(kubeconfig string) *process {
 	ready := filepath.Join(p.dir, "ready")
 	_ = os.Remove(ready)
 	x := &process{plane: p, exited: make(chan struct{})}
-	x.cmd = exec.Command(clustertest.Program(p.T, "radial-server"), append([]string{
+	x.cmd = exec.Command(proctest.Program(p.T, "radial-server"), append([]string{
 		"--developer-mode", "--listen", "127.0.0.1:0", "--store", filepath.Join(p.dir, "radial.db"), "--key-file", filepath.Join(p.dir, "key"),
 		"--ready-file", ready, "--lease", "1s", "--kubeconfig", kubeconfig, "--log-level", "debug"}, p.args...)...)
 	x.cmd.Env = append(os.Environ(), p.env...)
@@ -169,32 +170,6 @@ func (x *process) waitKilled(link string, g *killProxy) {
 	}
 }
 
-// killPoint selects a write, and whether the server is killed before or after the cluster applies it.
-type killPoint struct {
-	n      int
-	before bool
-}
-
-// killPoints returns a random sample of the kill points of a scenario, seeded by RADIAL_SEED or by a logged
-// seed. With RADIAL_FAULT=all it returns all of them.
-func killPoints(t *testing.T, writes, sample int) []killPoint {
-	t.Helper()
-	var all []killPoint
-	for n := 1; n <= writes; n++ {
-		all = append(all, killPoint{n, true}, killPoint{n, false})
-	}
-	if os.Getenv("RADIAL_FAULT") == "all" {
-		return all
-	}
-	seed, err := strconv.ParseUint(os.Getenv("RADIAL_SEED"), 10, 64)
-	if err != nil {
-		seed = uint64(time.Now().UnixNano())
-	}
-	t.Logf("RADIAL_SEED=%d; RADIAL_FAULT=all kills at all %d points", seed, len(all))
-	rand.New(rand.NewPCG(seed, 1)).Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
-	return all[:min(sample, len(all))]
-}
-
 // newKillablePlane returns a plane whose server is not yet launched, a proxy and the path of the proxy's
 // kubeconfig.
 func newKillablePlane(t *testing.T) (*plane, *killProxy, string) {
@@ -204,7 +179,7 @@ func newKillablePlane(t *testing.T) (*plane, *killProxy, string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := &plane{T: t, dir: t.TempDir(), client: client, log: &clustertest.Buffer{}, namespace: cluster.Namespace(t, "kill")}
+	p := &plane{T: t, dir: t.TempDir(), client: client, log: &proctest.Buffer{}, namespace: cluster.Namespace(t, "kill")}
 	g := newKillProxy(t, cluster.Config)
 	return p, g, p.file("kubeconfig", g.kubeconfig("unused"))
 }

@@ -1,3 +1,5 @@
+//go:build integration && slow
+
 package deployment_test
 
 import (
@@ -17,7 +19,6 @@ import (
 // before or at the kill. The next server must reach the same result as an uninterrupted run, without leftover
 // objects or stored credentials.
 func TestKilledStackResumesAfterAzureClusterChanges(t *testing.T) {
-	clustertest.Long(t)
 	t.Parallel()
 	p, g, kubeconfig := newKillablePlane(t)
 	other := secondClusterNamespace(t)

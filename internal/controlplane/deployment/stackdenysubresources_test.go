@@ -1,3 +1,5 @@
+//go:build integration && slow
+
 package deployment_test
 
 import (
@@ -8,13 +10,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	clientset "k8s.io/client-go/kubernetes"
-
-	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
 // Status updates and the cluster's autoscaler remain allowed.
 func TestDenySettingsBlockScaleAndEviction(t *testing.T) {
-	clustertest.Long(t)
 	t.Parallel()
 	p := newPlane(t)
 	name := "guarded-" + p.namespace

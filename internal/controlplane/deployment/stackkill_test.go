@@ -1,3 +1,5 @@
+//go:build integration && slow
+
 package deployment_test
 
 import (
@@ -6,14 +8,11 @@ import (
 	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
-	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
 // The server is killed before and after cluster writes while a stack shrinks and gets deny settings, or is
 // deleted. The next server must reach the same result as an uninterrupted run, without leftover objects.
 func TestKilledStackResumes(t *testing.T) {
-	clustertest.Long(t)
 	t.Parallel()
 	p, g, kubeconfig := newKillablePlane(t)
 	server := p.launch(kubeconfig)

@@ -2,7 +2,6 @@ package observe_test
 
 import (
 	"context"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -13,7 +12,6 @@ import (
 	"github.com/radial-project/radial/internal/platform/telemetry"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/sqlite"
-	"github.com/radial-project/radial/internal/store/storetest"
 )
 
 // readOnly simulates a full disk while full is set: reads succeed and writes fail.
@@ -150,28 +148,6 @@ func TestScrapeSucceedsWhenStoreIsUnavailable(t *testing.T) {
 			t.Error("radial_operations_live is reported for a closed store")
 		}
 	}
-}
-
-// This test takes as long as the store's own suite, so it runs only with the other long tests.
-func TestInstrumentedStorePassesConformanceSuite(t *testing.T) {
-	if os.Getenv("RADIAL_FAULT") != "all" {
-		t.Skip("set RADIAL_FAULT=all to run the conformance suite against the instrumented store")
-	}
-	storetest.Run(t, func(t *testing.T, options ...storetest.Option) store.Store {
-		t.Helper()
-		c := storetest.Configure(options...)
-		if c.Dir == "" {
-			c.Dir = t.TempDir()
-		}
-		m := telemetry.NewMetrics()
-		s, err := sqlite.Open(t.Context(), filepath.Join(c.Dir, "radial.db"),
-			sqlite.Options{Listener: c.Listener, Clock: c.Clock, Committed: m.ObserveCommit})
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() { _ = s.Close() })
-		return observe.NewStore(s, m, "a")
-	})
 }
 
 // noopStore does no work, so that the benchmark measures only the instrumentation.

@@ -1,3 +1,5 @@
+//go:build integration
+
 package project_test
 
 import (
@@ -36,11 +38,12 @@ import (
 	"github.com/radial-project/radial/internal/store/sqlite"
 	"github.com/radial-project/radial/internal/testenv/ankkatest"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/tier"
 )
 
 func TestMain(m *testing.M) {
 	ctrllog.SetLogger(logr.Discard())
-	clustertest.Parallel(4)
+	tier.Parallel(4)
 	clustertest.Main(m)
 }
 

@@ -1,8 +1,8 @@
+//go:build integration
+
 package project_test
 
-import (
-	"testing"
-)
+import "testing"
 
 func TestWritesHonourIfMatch(t *testing.T) {
 	h := start(t, settings())

@@ -2,16 +2,12 @@ package server_test
 
 import (
 	"bufio"
-	"context"
 	"fmt"
 	"net"
 	"net/http"
 	"net/http/httptest"
-	"strings"
 	"testing"
 	"time"
-
-	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
 // shortDeadline replaces the server's deadlines in these tests.
@@ -61,34 +57,4 @@ func TestUnfinishedBodyIsCutOff(t *testing.T) {
 		_, _ = bufio.NewReader(conn).ReadString(0)
 	}()
 	waitFor(t, "the end of the connection", time.Minute, closed)
-}
-
-func TestIdleChangeStreamOutlivesDeadlinesOverTLS(t *testing.T) {
-	clustertest.Long(t)
-	t.Parallel()
-	for _, major := range []int{1, 2} {
-		t.Run(fmt.Sprint("HTTP ", major), func(t *testing.T) {
-			t.Parallel()
-			a := start(t, Options{})
-			web := a.shortDeadlineServer()
-			web.EnableHTTP2, web.Config.ReadTimeout = major == 2, 2*shortDeadline
-			web.StartTLS()
-			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-			defer cancel()
-			request, _ := http.NewRequestWithContext(ctx, "GET", web.URL+"/watch/changes", nil)
-			stream, err := web.Client().Do(request)
-			if err != nil || stream.ProtoMajor != major {
-				t.Fatalf("got %v, %v; want a stream with the requested HTTP version", stream, err)
-			}
-			defer stream.Body.Close()
-			time.Sleep(5 * shortDeadline / 2) // The stream must stay idle past the deadlines.
-			a.want(a.send("PUT", inert("late"), `{}`), 201)
-			lines := bufio.NewScanner(stream.Body)
-			for !strings.Contains(lines.Text(), "inert/late") {
-				if !lines.Scan() {
-					t.Fatalf("the stream ended: %v", lines.Err())
-				}
-			}
-		})
-	}
 }

@@ -18,7 +18,6 @@ import (
 	"github.com/radial-project/radial/internal/store/postgres"
 	"github.com/radial-project/radial/internal/store/seal"
 	"github.com/radial-project/radial/internal/store/sqlite"
-	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/pgtest"
 )
 
@@ -61,20 +60,7 @@ type Instance struct {
 	stop func()
 }
 
-// onPostgres selects the store for the current pass over the tests.
-var onPostgres bool
-
-// TestMain runs every test on SQLite and, in a full run, again on PostgreSQL. A plain go test relies on
-// storetest to prove that the stores behave the same.
-func TestMain(m *testing.M) {
-	code := m.Run()
-	if clustertest.LongTestsEnabled() {
-		onPostgres = true
-		code = max(code, m.Run())
-	}
-	pgtest.Stop()
-	os.Exit(code)
-}
+func TestMain(m *testing.M) { pgtest.Main(m) }
 
 // databaseFor returns the DSN of a directory's database, creating the database on first use.
 func databaseFor(tb testing.TB, dir string) string {
@@ -109,7 +95,7 @@ func startInstance(tb testing.TB, o Options) *Instance {
 	var err error
 	ownsStore := true
 	switch {
-	case onPostgres:
+	case pgtest.Selected():
 		db, err = postgres.Open(ctx, databaseFor(tb, o.Dir), postgres.Options{Listener: broker.Publish})
 	case o.ReplicaOf != nil:
 		// Only one process can open a SQLite file, so the second replica shares the open store.

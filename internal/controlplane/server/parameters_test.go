@@ -15,7 +15,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/recipe/arm"
-	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/proctest"
 )
 
 // echoRecipe returns its parameters, joined, as the secret "echo".
@@ -38,11 +38,11 @@ const (
 type echoPlane struct {
 	*api
 	file string
-	log  *clustertest.Buffer
+	log  *proctest.Buffer
 }
 
 func startEcho(t *testing.T) *echoPlane {
-	p := &echoPlane{file: filepath.Join(t.TempDir(), "echo.json"), log: &clustertest.Buffer{}}
+	p := &echoPlane{file: filepath.Join(t.TempDir(), "echo.json"), log: &proctest.Buffer{}}
 	driver := arm.New(arm.Options{Fetcher: oci.New(oci.Options{AllowFiles: true}), Resolver: noClusterResolver{}, Now: time.Now})
 	p.api = start(t, Options{
 		Log:  slog.New(slog.NewTextHandler(p.log, &slog.HandlerOptions{Level: slog.LevelDebug})),

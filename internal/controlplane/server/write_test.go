@@ -15,6 +15,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/testenv/pgtest"
 )
 
 func TestResourceRoutesFollowARMConventions(t *testing.T) {
@@ -177,7 +178,7 @@ func TestWriteIsValidatedSealedAndAtomic(t *testing.T) {
 			t.Fatal(err)
 		}
 		a.Stop()
-		if onPostgres {
+		if pgtest.Selected() {
 			return
 		}
 		files, err := filepath.Glob(filepath.Join(a.Dir, "radial.db*"))

@@ -30,6 +30,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/scope"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/proctest"
 	"github.com/radial-project/radial/internal/testenv/servertest"
 )
 
@@ -296,7 +297,7 @@ func (c cluster) kubectl(input string, args ...string) string {
 	if c.namespace != "" {
 		args = append(args, "-n", c.namespace)
 	}
-	cmd := exec.Command(clustertest.Program(c.t, "devcluster"), append([]string{"kubectl", "--kubeconfig", c.Kubeconfig}, args...)...)
+	cmd := exec.Command(proctest.Program(c.t, "devcluster"), append([]string{"kubectl", "--kubeconfig", c.Kubeconfig}, args...)...)
 	cmd.Stdin = strings.NewReader(input)
 	out, err := cmd.CombinedOutput()
 	if err != nil {

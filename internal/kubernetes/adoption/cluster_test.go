@@ -31,11 +31,13 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/installation"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/proctest"
+	"github.com/radial-project/radial/internal/testenv/tier"
 )
 
 func TestMain(m *testing.M) {
 	ctrl.SetLogger(logr.Discard()) // Each test sets up its own logger.
-	clustertest.Parallel(4)
+	tier.Parallel(4)
 	clustertest.Main(m)
 }
 
@@ -263,7 +265,7 @@ func (w *testCluster) replicaSets(t *testing.T, d *appsv1.Deployment) []appsv1.R
 // kubectl runs kubectl against the cluster with the given standard input.
 func (w *testCluster) kubectl(t *testing.T, stdin string, args ...string) (string, error) {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), clustertest.Program(t, "devcluster"), append([]string{"kubectl"}, args...)...)
+	cmd := exec.CommandContext(t.Context(), proctest.Program(t, "devcluster"), append([]string{"kubectl"}, args...)...)
 	cmd.Env = append(os.Environ(), "KUBECONFIG="+w.Kubeconfig, "HOME="+filepath.Join(w.Dir, "home"))
 	cmd.Stdin = bytes.NewBufferString(stdin)
 	out, err := cmd.CombinedOutput()

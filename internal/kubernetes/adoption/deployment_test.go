@@ -1,3 +1,5 @@
+//go:build integration
+
 package adoption
 
 import (
@@ -16,7 +18,6 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/connection"
-	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
 func TestAdoptionCreatesContainerWithoutRollout(t *testing.T) {
@@ -80,43 +81,6 @@ func TestAnnotationsSelectApplicationAndEnvironment(t *testing.T) {
 	s.update(t, d, set(annotationApplication, "mall"))
 	s.awaitReady(t, d)
 	s.awaitNoResource(t, containerID(group, "web"), containerVersion)
-}
-
-func TestAdoptionWaitsForMissingEnvironment(t *testing.T) {
-	clustertest.Long(t)
-	t.Parallel()
-	s := start(t)
-	d := s.deployment(set(radapp.AnnotationEnabled, "true"), set(annotationEnvironment, "staging"))
-	s.create(t, d)
-	d = s.awaitReason(t, d, radapp.ReasonEnvironmentNotFound)
-	if c := parseStatus(d).ready(); !strings.Contains(c.Message, "staging") || !strings.Contains(c.Message, "radial env create staging") {
-		t.Errorf("message = %q, want the environment's name and the command to create it", c.Message)
-	}
-	calls := s.calls.total()
-	time.Sleep(1500 * time.Millisecond) // A timed retry would happen during this sleep.
-	if later := s.calls.total(); later != calls {
-		t.Errorf("%d calls to the control plane while waiting for an environment", later-calls)
-	}
-	s.environment(t, "staging", "*")
-	s.awaitReady(t, d)
-	if n := countReason(s.events(t, "web"), radapp.ReasonEnvironmentNotFound); n != 1 {
-		t.Errorf("%d events about the environment, want 1: %q", n, s.events(t, "web"))
-	}
-}
-
-func TestAdoptionWaitsUntilEnvironmentAllowsNamespace(t *testing.T) {
-	clustertest.Long(t)
-	t.Parallel()
-	s := start(t)
-	s.environment(t, "closed", "somewhere-else")
-	d := s.deployment(set(annotationEnvironment, "closed"), connect("redis", "db"))
-	s.create(t, s.recipe("db"), d)
-	d = s.awaitReason(t, d, radapp.ReasonEnvironmentRefused)
-	if observe(d).pause != pausedByHold || len(observe(d).injected) > 0 {
-		t.Errorf("got pause %s and variables %v, want a hold and no variables", observe(d).pause, observe(d).injected)
-	}
-	s.environment(t, "closed", "somewhere-else", s.ns)
-	s.awaitReady(t, d)
 }
 
 // A Recipe and a Deployment that are applied together produce a single ReplicaSet with all variables, and few

@@ -1,3 +1,5 @@
+//go:build integration && slow
+
 package adoption
 
 import (
@@ -13,6 +15,7 @@ import (
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/proctest"
 )
 
 // commit is one version of a repository with a workload of every kind.
@@ -125,10 +128,9 @@ func (s *system) wantIdleSync(t *testing.T, tool gitOpsTool, c commit) {
 }
 
 func TestGitOpsToolsManageEveryKind(t *testing.T) {
-	clustertest.Long(t)
 	t.Parallel()
 	helm4 := func(t *testing.T, s *system, flags ...string) gitOpsTool {
-		return helmRelease{s, clustertest.Program(t, "helm"), flags}
+		return helmRelease{s, proctest.Program(t, "helm"), flags}
 	}
 	for name, newTool := range map[string]func(*testing.T, *system) gitOpsTool{
 		"Helm 3":              func(t *testing.T, s *system) gitOpsTool { return helmRelease{s, clustertest.Helm3(t), nil} },
@@ -172,7 +174,6 @@ func TestGitOpsToolsManageEveryKind(t *testing.T) {
 
 // Taking over kubectl's fields makes Flux a manager of the pause field, which must not end in a user's pause.
 func TestGitOpsTakeoverFromKubectlKeepsTheHold(t *testing.T) {
-	clustertest.Long(t)
 	t.Parallel()
 	s := start(t)
 	kubectl, tool := &syncAgent{system: s, manager: "kubectl-client-side-apply", clientSide: true}, flux(s)
@@ -187,12 +188,11 @@ func TestGitOpsTakeoverFromKubectlKeepsTheHold(t *testing.T) {
 }
 
 func TestGitOpsHookJobRunsConnectedInEveryRelease(t *testing.T) {
-	clustertest.Long(t)
 	t.Parallel()
 	hook := strings.NewReplacer("annotations: {", `annotations: {helm.sh/hook: "pre-install,pre-upgrade", `,
 		"template: {", "template: {metadata: {annotations: {fakenode/fate: succeed}}, ").Replace(jobKind.manifest("", plainPod))
 	for name, program := range map[string]func(testing.TB) string{
-		"Helm 3": clustertest.Helm3, "Helm 4": func(tb testing.TB) string { return clustertest.Program(tb, "helm") },
+		"Helm 3": clustertest.Helm3, "Helm 4": func(tb testing.TB) string { return proctest.Program(tb, "helm") },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -1,3 +1,5 @@
+//go:build integration && slow
+
 package adoption
 
 import (
@@ -21,7 +23,7 @@ import (
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
-	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/proctest"
 )
 
 // gitOpsTool keeps a namespace equal to a list of manifests.
@@ -46,7 +48,7 @@ type helmRelease struct {
 func (h helmRelease) run(t *testing.T, args ...string) {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), h.program, append(args, "-n", h.ns, "--kubeconfig", h.Kubeconfig, "--timeout=1m")...)
-	cmd.Env = []string{"HOME=" + filepath.Join(h.Dir, "home"), clustertest.FewerCollections}
+	cmd.Env = []string{"HOME=" + filepath.Join(h.Dir, "home"), proctest.FewerCollections}
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("helm %v: %v\n%s", args, err, out)
 	}

@@ -215,18 +215,6 @@ func (a admissionCase) objects() (old, object *appsv1.Deployment) {
 	return old, deployment(append(slices.Clone(a.old), a.write...)...)
 }
 
-// stateAfter returns the state of an object after a verdict is applied.
-func stateAfter(v Verdict, object *appsv1.Deployment) (paused, marked bool) {
-	_, marked = object.Annotations[radapp.AnnotationHeld]
-	switch v {
-	case Hold:
-		return true, true
-	case Unmark:
-		return object.Spec.Paused, false
-	}
-	return object.Spec.Paused, marked
-}
-
 func admit(byController bool, old, object *appsv1.Deployment) Verdict {
 	if old == nil {
 		return Admit(byController, nil, observe(object))

@@ -1,3 +1,5 @@
+//go:build integration
+
 package adoption
 
 import (
@@ -22,7 +24,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/scope"
-	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/proctest"
 )
 
 // resolver resolves scopes to the test's cluster.
@@ -154,7 +156,7 @@ func TestTemplateAndChartProduceSameApplication(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	helm := exec.CommandContext(t.Context(), clustertest.Program(t, "helm"), "install", "shop", chart, "--namespace", s.ns)
+	helm := exec.CommandContext(t.Context(), proctest.Program(t, "helm"), "install", "shop", chart, "--namespace", s.ns)
 	helm.Env = append(os.Environ(), "KUBECONFIG="+s.Kubeconfig, "HOME="+t.TempDir())
 	if out, err := helm.CombinedOutput(); err != nil {
 		t.Fatalf("helm install: %v\n%s", err, out)

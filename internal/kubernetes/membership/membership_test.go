@@ -1,3 +1,5 @@
+//go:build integration
+
 package membership
 
 import (
@@ -37,6 +39,7 @@ import (
 	"github.com/radial-project/radial/internal/store/seal"
 	"github.com/radial-project/radial/internal/store/sqlite"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/proctest"
 )
 
 func TestMain(m *testing.M) { clustertest.Main(m) }
@@ -51,7 +54,7 @@ type fixture struct {
 	store   store.Store
 	web     *httptest.Server
 	root    *client.Client
-	log     clustertest.Buffer
+	log     proctest.Buffer
 	// serving has the server's certificate, and published has the CA that it announces.
 	serving, published atomic.Pointer[serving.SelfSigned]
 	// skew moves the clock of the handlers, and dropResponse loses the next response.

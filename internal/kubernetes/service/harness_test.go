@@ -39,6 +39,7 @@ import (
 	"github.com/radial-project/radial/internal/core/cloud"
 	"github.com/radial-project/radial/internal/testenv/ankkatest"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/tier"
 	"github.com/radial-project/radial/provider/scripted"
 )
 
@@ -55,7 +56,7 @@ func TestMain(m *testing.M) {
 	}
 	ctrl.SetLogger(logr.Discard())
 	klog.SetLogger(logr.Discard())
-	clustertest.Parallel(6)
+	tier.Parallel(6)
 	clustertest.Main(m)
 }
 

@@ -24,16 +24,7 @@ import (
 	"github.com/radial-project/radial/internal/testenv/pgtest"
 )
 
-// onPostgres selects the store. TestMain runs the tests once on each.
-var onPostgres bool
-
-func TestMain(m *testing.M) {
-	code := m.Run()
-	onPostgres = true
-	code = max(code, m.Run())
-	pgtest.Stop()
-	os.Exit(code)
-}
+func TestMain(m *testing.M) { pgtest.Main(m) }
 
 // fixture is a store with a fake clock.
 type fixture struct {
@@ -62,7 +53,7 @@ var rowSchema = func() *schema.Schema {
 func newFixture(t testing.TB) *fixture {
 	t.Helper()
 	f := &fixture{t: t, dir: t.TempDir(), kek: testKey(t, 1), now: time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)}
-	if onPostgres {
+	if pgtest.Selected() {
 		f.database = pgtest.Database(t)
 	}
 	f.open()
@@ -78,7 +69,7 @@ func (f *fixture) open() {
 	f.feed = changefeed.New()
 	ctx, clock := context.Background(), func() time.Time { return f.now }
 	var err error
-	if onPostgres {
+	if pgtest.Selected() {
 		f.Store, err = postgres.Open(ctx, f.database, postgres.Options{Listener: f.feed.Publish, Clock: clock})
 	} else {
 		f.Store, err = sqlite.Open(ctx, filepath.Join(f.dir, "radial.db"), sqlite.Options{Listener: f.feed.Publish, Clock: clock})
@@ -192,7 +183,7 @@ func ciphertexts(r core.Resource) (out []string) {
 // a vacuum, so for PostgreSQL it returns only the data that queries can read.
 func (f *fixture) storedBytes() []byte {
 	f.t.Helper()
-	if onPostgres {
+	if pgtest.Selected() {
 		page, err := f.List(context.Background(), store.Query{})
 		if err != nil {
 			f.t.Fatal(err)
@@ -562,7 +553,7 @@ func TestRotationResumesAfterCrash(t *testing.T) {
 		t.Logf("seed %d; RADIAL_FAULT=all runs all %d crash points", seed, len(kills))
 		rnd := rand.New(rand.NewPCG(seed, 0))
 		rnd.Shuffle(len(kills), func(i, j int) { kills[i], kills[j] = kills[j], kills[i] })
-		kills = kills[:map[bool]int{false: 8, true: 3}[onPostgres]]
+		kills = kills[:map[bool]int{false: 8, true: 3}[pgtest.Selected()]]
 	}
 	for _, k := range kills {
 		t.Run(fmt.Sprintf("killed at write %d, committed %t", k.point, k.after), func(t *testing.T) { run(t, k.point, k.after) })

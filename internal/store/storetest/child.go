@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/testenv/tier"
 )
 
 // Store tests start child processes by running their own binary with these environment variables.
@@ -33,8 +34,8 @@ const noCrash = -2
 func Main(run func(), roles map[string]func(location string) error) {
 	role := os.Getenv(envRole)
 	if role == "" {
-		if os.Getenv("RADIAL_REQUIRE_TOOLS") != "1" {
-			// The model test takes half of the suite's time, so run fewer sequences by default. -rapid.checks
+		if !tier.Integration {
+			// The model test takes half of the suite's time, so run fewer sequences in the quick tier. -rapid.checks
 			// on the command line overrides this.
 			if err := flag.Set("rapid.checks", "25"); err != nil {
 				panic("storetest: " + err.Error()) // Package rapid defines the flag.

@@ -70,16 +70,9 @@ var shared struct {
 	err error
 }
 
-// Start is [Installed] for a long test ([clustertest.Long]).
-func Start(tb testing.TB) *Env {
-	tb.Helper()
-	clustertest.Long(tb)
-	return Installed(tb)
-}
-
-// Installed returns the package's cluster. The first call applies the manifests and waits until the CRDs, RBAC
+// Start returns the package's cluster. The first call applies the manifests and waits until the CRDs, RBAC
 // rules and policies are in effect.
-func Installed(tb testing.TB) *Env {
+func Start(tb testing.TB) *Env {
 	tb.Helper()
 	c := clustertest.Start(tb)
 	w := &Env{Cluster: c, Admin: Connect(tb, c.Config)}

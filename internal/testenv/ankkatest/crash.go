@@ -22,6 +22,7 @@ import (
 
 	"github.com/radial-project/radial/internal/platform/process"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/proctest"
 )
 
 // StartProxy starts a proxy for the API server and returns the path of a kubeconfig that connects to it as the
@@ -54,7 +55,7 @@ func (w *Env) StartProxy(
 // calls and credential writes, and calls [CrashInjector.Point] before and after each.
 type CrashInjector struct {
 	// Output is the combined output of all started processes.
-	Output clustertest.Buffer
+	Output proctest.Buffer
 	// DropResponseOnly drops the response at the crash point without killing the process. Set it before calling
 	// [CrashInjector.Arm].
 	DropResponseOnly bool

@@ -3,9 +3,6 @@
 //
 // A package that uses it must call [Main] from its TestMain. Each test calls [Start] and creates its own
 // namespace. Namespaces are not deleted, because waiting for that would take longer than starting the cluster.
-//
-// The devcluster binary must be in the directory RADIAL_BIN, which defaults to bin/ in the repository root. If
-// it is missing, tests are skipped, or fail if RADIAL_REQUIRE_TOOLS=1.
 package clustertest
 
 import (
@@ -27,15 +24,13 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 
 	"github.com/radial-project/radial/internal/testenv/proctest"
+	"github.com/radial-project/radial/internal/testenv/tier"
 )
 
 const (
 	upLog       = "up.log" // the output of devcluster up, in the state directory
 	stopTimeout = 30 * time.Second
 )
-
-// FewerCollections is an environment variable with which a short-lived Go program trades memory for speed.
-const FewerCollections = "GOGC=400"
 
 // Cluster is a running Kubernetes control plane with one simulated node. Pods are scheduled and become Ready,
 // but run no processes.
@@ -62,9 +57,6 @@ type sharedCluster struct {
 
 var shared, second = sharedCluster{template: firstTemplate}, sharedCluster{template: secondTemplate}
 
-// errNotBuilt reports that the devcluster binary is missing.
-var errNotBuilt = errors.New("devcluster is not built: run `make devcluster`, or set RADIAL_BIN to a directory that contains it")
-
 // Main runs the tests of a package, stops the cluster if one was started, and
 // exits.
 func Main(m *testing.M) {
@@ -87,8 +79,7 @@ func Stop() error {
 	return errors.Join(errs...)
 }
 
-// Start returns the package's cluster, starting it on the first call. It skips
-// the test when the devcluster is missing.
+// Start returns the package's cluster, starting it on the first call.
 func Start(tb testing.TB) *Cluster {
 	tb.Helper()
 	if OlderSelected() {
@@ -101,24 +92,19 @@ func Start(tb testing.TB) *Cluster {
 // call and stops when the package's tests finish.
 func Second(tb testing.TB) *Cluster {
 	tb.Helper()
-	Long(tb)
+	tier.RequireSlow(tb, "a second cluster")
 	return second.get(tb)
 }
 
 func (s *sharedCluster) get(tb testing.TB) *Cluster {
 	tb.Helper()
-	if testing.Short() {
-		tb.Skip("needs a cluster; -short is set")
-	}
+	tier.RequireIntegration(tb, "a cluster")
 	var flags []string
 	if s.older {
 		flags = olderFlags()
 	}
 	s.once.Do(func() { s.cluster, s.err = start(s.template, flags...) })
-	switch {
-	case errors.Is(s.err, errNotBuilt) && os.Getenv("RADIAL_REQUIRE_TOOLS") != "1":
-		tb.Skip(s.err)
-	case s.err != nil:
+	if s.err != nil {
 		tb.Fatalf("start devcluster: %v", s.err)
 	}
 	return s.cluster
@@ -153,67 +139,11 @@ func (c *Cluster) Namespace(tb testing.TB, prefix string) string {
 	return ""
 }
 
-// Program returns the path of one of the repository's built programs. It skips
-// or fails the test as Start does when it is missing.
-func Program(tb testing.TB, name string) string {
-	tb.Helper()
-	path, err := findProgram(name)
-	if err == nil {
-		return path
-	}
-	msg := fmt.Sprintf("%s is not built: run `make %s`, or set RADIAL_BIN to a directory that contains it", name, name)
-	if os.Getenv("RADIAL_REQUIRE_TOOLS") == "1" {
-		tb.Fatal(msg)
-	}
-	tb.Skip(msg)
-	return ""
-}
-
-// HasProgram reports whether a program is built or required. If it returns false, [Program] would skip the test.
-func HasProgram(name string) bool {
-	_, err := findProgram(name)
-	return err == nil || os.Getenv("RADIAL_REQUIRE_TOOLS") == "1"
-}
-
-func findProgram(name string) (string, error) {
-	dir := os.Getenv("RADIAL_BIN")
-	if dir == "" {
-		root, err := repositoryRoot()
-		if err != nil {
-			return "", err
-		}
-		dir = filepath.Join(root, "bin")
-	}
-	path := filepath.Join(dir, name)
-	if _, err := os.Stat(path); err != nil {
-		return "", err
-	}
-	return path, nil
-}
-
-// repositoryRoot returns the nearest directory at or above the working directory that contains go.mod.
-func repositoryRoot() (string, error) {
-	dir, err := os.Getwd()
-	if err != nil {
-		return "", err
-	}
-	for {
-		if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil {
-			return dir, nil
-		}
-		parent := filepath.Dir(dir)
-		if parent == dir {
-			return "", errors.New("no go.mod above the working directory")
-		}
-		dir = parent
-	}
-}
-
 // start starts a cluster in a new directory. It copies the template first, if there is one.
 func start(template templateID, flags ...string) (*Cluster, error) {
-	program, err := findProgram("devcluster")
+	program, err := proctest.FindProgram("devcluster")
 	if err != nil {
-		return nil, errNotBuilt
+		return nil, err
 	}
 	dir, err := os.MkdirTemp("", "radial-clustertest-")
 	if err != nil {
@@ -238,7 +168,7 @@ func launch(program, dir string, flags ...string) (_ *Cluster, err error) {
 	}()
 	cmd := exec.Command(program, append([]string{"up", "--state", dir}, flags...)...)
 	if _, set := os.LookupEnv("GOGC"); !set {
-		cmd.Env = append(os.Environ(), FewerCollections)
+		cmd.Env = append(os.Environ(), proctest.FewerCollections)
 	}
 	log := filepath.Join(dir, upLog)
 	if c.process, err = proctest.Start(cmd, log); err != nil {

@@ -4,14 +4,15 @@ import (
 	"errors"
 	"sync"
 	"testing"
+
+	"github.com/radial-project/radial/internal/testenv/tier"
 )
 
 // Dedicated starts n unrelated clusters for one test, and removes them when it finishes. The second runs the same
 // Kubernetes release as [Older].
 func Dedicated(tb testing.TB, n int) []*Cluster {
 	tb.Helper()
-	Long(tb)
-	Program(tb, "devcluster")
+	tier.RequireSlow(tb, "several clusters")
 	clusters, errs := make([]*Cluster, n), make([]error, n)
 	var starting sync.WaitGroup
 	for i := range n {

@@ -5,6 +5,9 @@ import (
 	"path/filepath"
 	"syscall"
 	"testing"
+
+	"github.com/radial-project/radial/internal/testenv/proctest"
+	"github.com/radial-project/radial/internal/testenv/tier"
 )
 
 var older = sharedCluster{older: true}
@@ -13,7 +16,7 @@ var older = sharedCluster{older: true}
 // older-kubernetes` installs. If that is missing, it is the development cluster with that API disabled.
 func Older(tb testing.TB) *Cluster {
 	tb.Helper()
-	Long(tb)
+	tier.RequireSlow(tb, "an older Kubernetes")
 	return older.get(tb)
 }
 
@@ -22,7 +25,7 @@ func OlderSelected() bool { return os.Getenv("RADIAL_TEST_CLUSTER") == "older" }
 
 // olderFlags returns the flags of devcluster up for [Older].
 func olderFlags() []string {
-	if server, err := findProgram("older-kubernetes/bin/kube-apiserver"); err == nil {
+	if server, err := proctest.FindProgram("older-kubernetes/bin/kube-apiserver"); err == nil {
 		return []string{"--kubernetes-dir", filepath.Dir(server)}
 	}
 	const prefix = "admissionregistration.k8s.io/v1/mutatingadmission"
@@ -42,7 +45,7 @@ func Upgrade(tb testing.TB) {
 	if err := os.Remove(filepath.Join(before.Dir, upLog)); err != nil {
 		tb.Fatal(err)
 	}
-	after, err := launch(Program(tb, "devcluster"), before.Dir)
+	after, err := launch(proctest.Program(tb, "devcluster"), before.Dir)
 	if err != nil {
 		tb.Fatalf("upgrade the cluster: %v", err)
 	}
@@ -53,11 +56,12 @@ func Upgrade(tb testing.TB) {
 	})
 }
 
-// Helm3 returns the path of the Helm 3 that `make helm3` installs. It skips the test if that is missing, even under
-// `make test`, because conda-forge is not available everywhere.
+// Helm3 returns the path of the Helm 3 that `make helm3` installs. It skips the test if that is missing,
+// because conda-forge is not available everywhere.
 func Helm3(tb testing.TB) string {
 	tb.Helper()
-	path, err := findProgram("helm3/bin/helm")
+	tier.RequireSlow(tb, "Helm 3")
+	path, err := proctest.FindProgram("helm3/bin/helm")
 	if err != nil {
 		tb.Skip("Helm 3 is not installed: run `make helm3`, which needs micromamba")
 	}

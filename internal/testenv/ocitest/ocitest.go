@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/proctest"
+	"github.com/radial-project/radial/internal/testenv/tier"
 )
 
 // Start runs a registry on a free loopback port, with its data in dir and extra appended to its configuration.
@@ -33,11 +33,11 @@ func Start(program, dir, extra string) (address string, stop func(), err error) 
 	return address, p.Terminate, err
 }
 
-// Registry runs a registry until the test ends and returns its address. It
-// skips the test when the registry is not built.
+// Registry runs a registry until the test ends and returns its address.
 func Registry(t testing.TB, extra string) string {
 	t.Helper()
-	address, stop, err := Start(clustertest.Program(t, "registry"), t.TempDir(), extra)
+	tier.RequireSlow(t, "a registry")
+	address, stop, err := Start(proctest.Program(t, "registry"), t.TempDir(), extra)
 	if err != nil {
 		t.Fatal(err)
 	}

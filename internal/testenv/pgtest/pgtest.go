@@ -3,9 +3,8 @@
 // benchmarks. Otherwise the shared server runs with fsync off, which is safe when processes are killed as long
 // as the machine keeps running.
 //
-// The binaries come from the PATH or from Debian's package, which `make tools` installs. If they are missing,
-// tests are skipped, or fail if RADIAL_REQUIRE_TOOLS=1. PostgreSQL refuses to run as root, so under root it
-// runs as the user postgres or nobody.
+// The binaries come from the PATH or from Debian's package, which `make test` installs. PostgreSQL refuses to run as
+// root, so under root it runs as the user postgres or nobody.
 package pgtest
 
 import (
@@ -28,6 +27,7 @@ import (
 
 	"github.com/radial-project/radial/internal/platform/process"
 	"github.com/radial-project/radial/internal/testenv/proctest"
+	"github.com/radial-project/radial/internal/testenv/tier"
 )
 
 // Main runs the tests of a package and stops the server that they shared:
@@ -60,9 +60,10 @@ var databases atomic.Int64
 // [Main].
 func Database(tb testing.TB) (dsn string) {
 	tb.Helper()
+	tier.RequireIntegration(tb, "PostgreSQL")
 	shared.once.Do(func() { shared.server, shared.err = start(isBenchmarkRun()) })
 	if shared.err != nil {
-		skipOrFail(tb, shared.err)
+		tb.Fatal(shared.err)
 	}
 	return shared.server.Database(tb)
 }
@@ -103,24 +104,20 @@ func WaitForNoConnections(tb testing.TB, dsn string) {
 // Start runs a dedicated server, for tests that need to stop it.
 func Start(tb testing.TB) *Server {
 	tb.Helper()
+	tier.RequireIntegration(tb, "PostgreSQL")
 	s, err := start(true)
 	if err != nil {
-		skipOrFail(tb, err)
+		tb.Fatal(err)
 	}
 	tb.Cleanup(s.close)
 	return s
 }
 
 // ErrMissing reports that PostgreSQL is not installed.
-var ErrMissing = errors.New("PostgreSQL is not installed: run make tools, or install Debian's package postgresql")
+var ErrMissing = errors.New("PostgreSQL is not installed: run make postgresql, or install Debian's package postgresql")
 
-func skipOrFail(tb testing.TB, err error) {
-	tb.Helper()
-	if errors.Is(err, ErrMissing) && os.Getenv("RADIAL_REQUIRE_TOOLS") != "1" {
-		tb.Skip(err)
-	}
-	tb.Fatal(err)
-}
+// Selected reports whether RADIAL_TEST_STORE=postgres asks tests that work with either store to use PostgreSQL.
+func Selected() bool { return tier.Integration && os.Getenv("RADIAL_TEST_STORE") == "postgres" }
 
 // Server is a PostgreSQL server.
 type Server struct {

@@ -1,5 +1,5 @@
 // Package tofutest finds the programs and providers that `make opentofu` installs. A test is skipped if they are
-// missing, even under `make test`, because conda-forge is not available everywhere.
+// missing, because conda-forge is not available everywhere.
 package tofutest
 
 import (
@@ -7,7 +7,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/proctest"
+	"github.com/radial-project/radial/internal/testenv/tier"
 )
 
 // Program returns the path of OpenTofu.
@@ -36,9 +37,10 @@ func Module(tb testing.TB, source string) string {
 
 func installed(tb testing.TB, name string) string {
 	tb.Helper()
-	const tofu = "opentofu/bin/tofu"
-	if !clustertest.HasProgram(tofu) {
+	tier.RequireSlow(tb, "OpenTofu")
+	tofu, err := proctest.FindProgram("opentofu/bin/tofu")
+	if err != nil {
 		tb.Skip("OpenTofu is not installed: run `make opentofu`, which needs micromamba")
 	}
-	return filepath.Join(clustertest.Program(tb, tofu), "..", "..", name)
+	return filepath.Join(tofu, "..", "..", name)
 }

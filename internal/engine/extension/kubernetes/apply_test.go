@@ -1,3 +1,5 @@
+//go:build integration
+
 package kubernetes
 
 import (
@@ -353,7 +355,6 @@ func TestDeleteResolvesKindInAnyCaseOrVersion(t *testing.T) {
 }
 
 func TestDeleteTimeoutNamesFinalizers(t *testing.T) {
-	clustertest.Long(t)
 	b := newFixture(t, Options{})
 	c, err := New("local", clustertest.Start(t).Config, Options{DeleteTimeout: 300 * time.Millisecond})
 	if err != nil {

@@ -5,7 +5,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"fmt"
 	"io"
 	"log/slog"
 	"os"
@@ -19,10 +18,8 @@ import (
 	sdk "github.com/radial-project/radial/extensionsdk"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/proctest"
 )
-
-// program is the path of the compiled example extension.
-var program string
 
 // faultyEnv is the environment variable that runs the test binary as [faultyExtension].
 const faultyEnv = "RADIAL_TEST_EXTENSION"
@@ -31,22 +28,7 @@ func TestMain(m *testing.M) {
 	if os.Getenv(faultyEnv) != "" {
 		os.Exit(sdk.Main(faultyExtension{}))
 	}
-	dir, err := os.MkdirTemp("", "radial-example-")
-	if err != nil {
-		panic(err)
-	}
-	program = filepath.Join(dir, "extension")
-	if out, err := exec.Command("go", "build", "-o", program, "../../../../examples/extension").CombinedOutput(); err != nil {
-		fmt.Fprintf(os.Stderr, "build the example: %v\n%s", err, out)
-		os.Exit(1)
-	}
-	code := m.Run()
-	os.RemoveAll(dir)
-	if err := clustertest.Stop(); err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		code = 1
-	}
-	os.Exit(code)
+	clustertest.Main(m)
 }
 
 // output collects the output of a process.
@@ -178,7 +160,7 @@ func markDirectory(t *testing.T, dir, passphrase string) {
 		}
 		args = append(args, "--passphrase-file", file)
 	}
-	if out, err := exec.Command(program, args...).CombinedOutput(); err != nil {
+	if out, err := exec.Command(proctest.Program(t, "example-extension"), args...).CombinedOutput(); err != nil {
 		t.Fatalf("mark the directory: %v: %s", err, out)
 	}
 }

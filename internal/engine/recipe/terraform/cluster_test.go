@@ -1,3 +1,5 @@
+//go:build integration && slow
+
 package terraform
 
 import (
@@ -55,7 +57,6 @@ resource "kubernetes_manifest" "map" {
 }`
 
 func TestKubernetesObjectsChangeAsPreviewed(t *testing.T) {
-	clustertest.Long(t)
 	f := newFixture(t, configMaps)
 	client := f.withCluster().CoreV1().ConfigMaps(f.run.Scope.Namespace)
 	owned := func() (names []string) {
@@ -89,7 +90,6 @@ func TestKubernetesObjectsChangeAsPreviewed(t *testing.T) {
 }
 
 func TestGuardConfinesAProviderThatTheEnvironmentConfigures(t *testing.T) {
-	clustertest.Long(t)
 	f := newFixture(t, "")
 	f.withCluster()
 	f.configure(object{"terraform": object{"providers": object{"kubernetes": []any{object{"alias": "second"}}}}})

@@ -4,15 +4,11 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
-	"strings"
 	"testing"
 
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/policy"
 
-	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/scope/armtest"
 	"github.com/radial-project/radial/internal/engine/scope/azure"
-	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
 // echoIdentity is an in-memory transport that returns a token containing the request's client_id.
@@ -55,20 +51,4 @@ func TestPrivateCloudNeedsNoAuthorityHost(t *testing.T) {
 	if _, err := serverIdentity(t, "secret"); err != nil {
 		t.Error(err)
 	}
-}
-
-func TestResourceGroupNamesMayHaveAnyLetters(t *testing.T) {
-	b := newFixture(t)
-	in := func(group string) string {
-		parts := strings.Split(armtest.ClusterID("prod"), "/")
-		parts[4] = group
-		return strings.Join(parts, "/")
-	}
-	b.arm.AddCluster(t, in("Küche"), clustertest.Start(t).Config)
-	r := b.newResolver(func(o *azure.Options) { o.Allow = []string{in("KÜCHE")} })
-	if id, err := b.resolve(nil, r, b.scope(in("Küche"))).ConfigID(t.Context()); err != nil || id == "" {
-		t.Errorf("got fingerprint %q and error %v, want a fingerprint", id, err)
-	}
-	_, err := r.Resolve(t.Context(), nil, b.scope(in("\u212aüche")), nil)
-	wantError(t, err, core.CodeForbidden)
 }

@@ -1,3 +1,5 @@
+//go:build integration && slow
+
 package local_test
 
 import (
@@ -9,18 +11,14 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/proctest"
 )
 
 // The extension's secret is not recorded, so it must be supplied again to delete resources.
 func TestLocalStackManagesExtensionResources(t *testing.T) {
-	clustertest.Long(t)
 	l := newLaptop(t)
 	dir := t.TempDir()
-	program := filepath.Join(dir, "files")
-	if out, err := exec.Command("go", "build", "-o", program, "../../../../examples/extension").CombinedOutput(); err != nil {
-		t.Fatalf("build the example: %v\n%s", err, out)
-	}
+	program := proctest.Program(t, "example-extension")
 	const passphrase = "passphrase-canary-4716"
 	base := filepath.Join(dir, "base")
 	site := filepath.Join(base, "site")

@@ -62,7 +62,7 @@ type harness struct {
 
 func newHarness(t *testing.T, name string, o fakegoogle.Options, args ...string) *harness {
 	t.Helper()
-	world := ankkatest.Installed(t)
+	world := ankkatest.Start(t)
 	s := &harness{T: t, CrashInjector: ankkatest.NewCrashInjector(), world: world, name: name, fake: fakegoogle.New(o), args: args}
 	s.fake.AddKey(wrapKey)
 	s.fake.Hook(s.googleHook)

@@ -8,6 +8,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 
 	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/tier"
 )
 
 // envRunProvider makes the test binary run as the provider named by the variable's value, so that tests can
@@ -18,7 +19,7 @@ func TestMain(m *testing.M) {
 	if name := os.Getenv(envRunProvider); name != "" {
 		runAsProvider(name)
 	}
-	clustertest.Parallel(4)
+	tier.Parallel(4)
 	ctrl.SetLogger(logr.Discard())
 	clustertest.Main(m)
 }

@@ -14,10 +14,8 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipeconfig"
 	"github.com/radial-project/radial/internal/platform/httpclient"
-	"github.com/radial-project/radial/internal/testenv/ocitest"
 )
 
 // packageOf returns a package whose module in the directory "redis" reveals its version.
@@ -119,16 +117,4 @@ func TestModulesAreFetchedFromPrivateSourcesAndPinned(t *testing.T) {
 	wantFetch(t, NewFetcher(Options{Addresses: &httpclient.Policy{}}), Request{Address: server.URL + "/zip"}, httpclient.AllowFlag)
 	server.Close()
 	wantFetch(t, f, Request{Address: "acme/db/k8s:1.9.0", PlainHTTP: true, Settings: login}, "is 1.9.0")
-}
-
-func TestModuleIsFetchedFromAnOCIRegistry(t *testing.T) {
-	repository := "oci://" + ocitest.Registry(t, "") + "/redis"
-	target := oci.Reference{Path: repository + ":1", PlainHTTP: true}
-	digest, err := oci.NewPublisher(nil).PublishModule(t.Context(), target, packageOf("oci"), false)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, address := range []string{repository + "//redis?tag=1", oci.Pin(repository+"//redis", digest)} {
-		wantFetch(t, NewFetcher(Options{OCI: oci.New(oci.Options{})}), Request{Address: address, PlainHTTP: true}, "is oci")
-	}
 }

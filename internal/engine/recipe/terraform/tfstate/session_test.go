@@ -16,10 +16,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
-	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
-
-func TestMain(m *testing.M) { clustertest.Main(m) }
 
 // fixture plays the driver of one resource.
 type fixture struct {

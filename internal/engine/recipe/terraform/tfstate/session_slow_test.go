@@ -1,0 +1,11 @@
+//go:build integration && slow
+
+package tfstate
+
+import (
+	"testing"
+
+	"github.com/radial-project/radial/internal/testenv/clustertest"
+)
+
+func TestMain(m *testing.M) { clustertest.Main(m) }

@@ -1,0 +1,5 @@
+//go:build slow
+
+package tier
+
+const slow = true

@@ -1,0 +1,281 @@
+//go:build integration
+
+package recipes_test
+
+import (
+	"fmt"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+
+	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/recipes"
+)
+
+const (
+	awkwardUser     = "me@shop $(PASSWORD)"
+	awkwardPassword = `p@ss:/?#[]%41 +&=,'"\ü€${x}`
+	awkwardDatabase = "shöp?#1"
+)
+
+// serverCase describes a recipe that runs a server, and what it must give for production.
+type serverCase struct {
+	resourceType       string
+	properties         map[string]any
+	replicas, writable int
+	// urlSecret names the secret with the URL, which must have the user and end with urlEnd.
+	urlSecret, user, urlEnd string
+}
+
+var sqlProperties = map[string]any{"username": awkwardUser, "password": awkwardPassword, "database": awkwardDatabase}
+
+var serverCases = map[string]serverCase{
+	"redis":      {"Radius.Data/redisCaches", map[string]any{"size": "M"}, 2, 1, "url", "default", ":6379/0"},
+	"postgresql": {"Radius.Data/postgreSqlDatabases", sqlProperties, 2, 1, "url", awkwardUser, ":5432/sh%C3%B6p%3F%231?sslmode=disable"},
+	"mysql":      {"Radius.Data/mySqlDatabases", sqlProperties, 2, 1, "url", awkwardUser, ":3306/sh%C3%B6p%3F%231"},
+	"mongodb": {"Radius.Data/mongoDatabases", map[string]any{"database": awkwardDatabase}, 3, 3,
+		"connectionString", "admin", ":27017/sh%C3%B6p%3F%231?authSource=admin&replicaSet=mongodb-HASH"},
+	"rabbitmq":      {"Radius.Messaging/rabbitMQ", map[string]any{"username": awkwardUser}, 3, 3, "uri", awkwardUser, ":5672/%2F"},
+	"neo4j":         {"Radius.Data/neo4jDatabases", map[string]any{"secretName": "login"}, 1, 1, "", "", ""},
+	"objectstorage": {"Radius.Storage/objectStorage", map[string]any{"containerName": "a.b"}, 1, 1, "connectionString", "radial", ":7070/a.b"},
+}
+
+// server is a deployed server with the outputs of its recipe.
+type server struct {
+	recipe.Result
+	set      appsv1.StatefulSet
+	password string
+}
+
+// deployServer deploys a server and masks its random values.
+func (f *fixture) deployServer(dir string, in input) server {
+	f.Helper()
+	s := server{Result: f.deploy(in)}
+	var secret corev1.Secret
+	f.get("StatefulSet", dir+"-HASH", &s.set)
+	f.get("Secret", s.set.Name, &secret)
+	s.password = string(secret.Data["password"])
+	f.mask(string(secret.Data["internalKey"]))
+	if s.password != in.Properties["password"] {
+		f.mask(s.password)
+		if len(s.password) < 32 {
+			f.Errorf("got a generated password of %d characters, want at least 32", len(s.password))
+		}
+	}
+	if strings.HasPrefix(f.resourceType, "Radius.") && len(s.Secrets) > 0 {
+		name := s.Values["secrets"].(map[string]any)["name"].(string)
+		f.get("Secret", name, &secret)
+		for key, want := range s.Secrets {
+			if got := string(secret.Data[key]); got != want {
+				f.Errorf("the Secret for containers has %s = %q, want %q", key, got, want)
+			}
+		}
+		delete(f.snapshots[len(f.snapshots)-1].Objects["Secret/"+name], "data") // It is compared as the outputs.
+	}
+	return s
+}
+
+// podsBehind counts the pods that the Service with a host name selects.
+func (f *fixture) podsBehind(host any) int {
+	f.Helper()
+	var service corev1.Service
+	f.get("Service", strings.TrimSuffix(fmt.Sprint(host), "."+f.namespace+".svc"), &service)
+	pods, err := f.client.CoreV1().Pods(f.namespace).List(f.Context(),
+		metav1.ListOptions{LabelSelector: labels.FormatLabels(service.Spec.Selector)})
+	f.must(err)
+	return len(pods.Items)
+}
+
+// mustRefuse checks that a run fails with a message and changes no object.
+func (f *fixture) mustRefuse(in input, message string) {
+	f.Helper()
+	before := f.objectVersions()
+	if _, err := f.try(in); err == nil || !strings.Contains(describe(err), message) {
+		f.Errorf("got %s, want an error with %q", describe(err), message)
+	}
+	if diff := cmp.Diff(before, f.objectVersions()); diff != "" {
+		f.Errorf("the refused run changed objects:\n%s", diff)
+	}
+}
+
+func (f *fixture) objectVersions() map[string][]any {
+	versions := map[string][]any{}
+	for name, o := range f.objects() {
+		versions[name] = []any{o["metadata"].(map[string]any)["uid"], o["spec"], o["data"]}
+	}
+	return versions
+}
+
+// inSelectedLanguages runs a scenario with the ARM template, and with RADIAL_FAULT=all in both languages.
+func inSelectedLanguages(t *testing.T, dir, resourceType string, scenario func(f *fixture)) {
+	if os.Getenv("RADIAL_FAULT") == "all" {
+		inBothLanguages(t, dir, resourceType, scenario)
+		return
+	}
+	f := newFixture(t, arm, dir, resourceType)
+	scenario(f)
+	f.delete()
+}
+
+func TestServersDeployWithReplicasVolumesAndBackups(t *testing.T) {
+	t.Parallel()
+	for dir, c := range serverCases {
+		t.Run(dir, func(t *testing.T) {
+			t.Parallel()
+			run := inSelectedLanguages
+			if dir == "postgresql" || dir == "rabbitmq" { // These cover both topologies of the shared module.
+				run = inBothLanguages
+			}
+			run(t, dir, c.resourceType, func(f *fixture) {
+				s := f.deployServer(dir, input{Properties: c.properties, Parameters: map[string]any{
+					"replicas": c.replicas, "storageClass": "fast", "backupSchedule": "0 3 29 2 *",
+				}})
+				if got := f.podsBehind(s.Values["host"]); got != c.writable {
+					f.Errorf("the host leads to %d pods, want the %d that accept writes", got, c.writable)
+				}
+				if c.writable < c.replicas && f.podsBehind(s.Values["readHost"]) != c.replicas {
+					f.Errorf("readHost does not lead to all %d pods", c.replicas)
+				}
+				claim := s.set.Spec.VolumeClaimTemplates[0].Spec
+				if claim.Resources.Requests.Storage().String() != "8Gi" || *claim.StorageClassName != "fast" {
+					f.Errorf("got the claim %v, want 8Gi of the class fast", claim)
+				}
+				var backup batchv1.CronJob
+				f.get("CronJob", s.set.Name+"-backup", &backup)
+				pod := backup.Spec.JobTemplate.Spec.Template
+				f.get("PersistentVolumeClaim", pod.Spec.Volumes[0].PersistentVolumeClaim.ClaimName, &corev1.PersistentVolumeClaim{})
+				if got := pod.Spec.Containers[0].VolumeMounts[0].SubPath; got != s.set.Name {
+					f.Errorf("the backup mounts the folder %q of its claim, want only its own", got)
+				}
+				if labels.SelectorFromSet(s.set.Spec.Selector.MatchLabels).Matches(labels.Set(pod.Labels)) {
+					f.Error("the Services would send clients to the backup's pod")
+				}
+				if c.urlSecret != "" {
+					f.checkURL(s, c)
+				}
+			})
+		})
+	}
+}
+
+func (f *fixture) checkURL(s server, c serverCase) {
+	f.Helper()
+	text := fmt.Sprint(s.Secrets[c.urlSecret])
+	u, err := url.Parse(text)
+	f.must(err)
+	// Some clients split at the first @ or read + as a space, unlike net/url.
+	ambiguous := strings.Count(text, "@") != 1 || strings.Contains(text, "+")
+	if password, _ := u.User.Password(); ambiguous || password != s.password || u.User.Username() != c.user ||
+		u.Hostname() != s.Values["host"] || !strings.HasSuffix(nameHash.ReplaceAllString(text, "-HASH"), c.urlEnd) {
+		f.Errorf("got the URL %s, want the user %q, the server's password and host, and the end %s", text, c.user, c.urlEnd)
+	}
+}
+
+func TestSecondRunOfAServerChangesNothing(t *testing.T) {
+	t.Parallel()
+	for _, r := range recipes.Local() {
+		if !r.Storage {
+			continue
+		}
+		t.Run(r.Type, func(t *testing.T) {
+			t.Parallel()
+			inSelectedLanguages(t, r.Dir, r.Type, func(f *fixture) {
+				in := input{Parameters: map[string]any{"storage": ""}}
+				if r.Dir == "neo4j" {
+					in.Properties = serverCases[r.Dir].properties
+				}
+				first, before := f.deployServer(r.Dir, in), f.objectVersions()
+				if diff := cmp.Diff(first.Secrets, f.deployServer(r.Dir, in).Secrets) + cmp.Diff(before, f.objectVersions()); diff != "" {
+					f.Error(diff)
+				}
+			})
+		})
+	}
+}
+
+func TestServerUpdatesKeepTheVolumes(t *testing.T) {
+	t.Parallel()
+	inSelectedLanguages(t, "postgresql", "Applications.Core/extenders", func(f *fixture) {
+		in := input{Properties: map[string]any{"password": "first", "initSql": "DO $$ $(HOST) $$"}}
+		before := f.deployServer("postgresql", in)
+		if env := before.set.Spec.Template.Spec.Containers[0].Env; !slices.Contains(env,
+			corev1.EnvVar{Name: "INIT_SQL", Value: "DO $$$$ $$(HOST) $$$$"}) {
+			f.Errorf("got %v, want initSql protected from expansion", env)
+		}
+		in.Properties = map[string]any{"password": "second", "size": "M"}
+		in.Parameters = map[string]any{"replicas": 2, "image": "example.test/postgres:17.9"}
+		after := f.deployServer("postgresql", in)
+		if after.set.UID != before.set.UID || after.password != "second" ||
+			cmp.Equal(before.set.Spec.Template.Annotations, after.set.Spec.Template.Annotations) {
+			f.Errorf("got %v, want the same StatefulSet restarted with the new password", after.set)
+		}
+		in.Parameters["storage"] = "9Gi"
+		f.mustRefuse(in, "StatefulSet")
+	})
+}
+
+func TestRabbitMQReadsASuppliedSecretWithoutReturningIt(t *testing.T) {
+	t.Parallel()
+	inSelectedLanguages(t, "rabbitmq", "Radius.Messaging/rabbitMQ", func(f *fixture) {
+		s := f.deployServer("rabbitmq", input{Properties: map[string]any{
+			"password": "/planes/radius/local/resourceGroups/g/providers/Radius.Security/secrets/login",
+		}})
+		env := s.set.Spec.Template.Spec.Containers[0].Env
+		ref := env[slices.IndexFunc(env, func(e corev1.EnvVar) bool { return e.Name == "PASSWORD" })].ValueFrom.SecretKeyRef
+		if ref.Name != "login" || ref.Key != "password" || len(s.Secrets) > 0 {
+			f.Errorf("got the password from %v and the secrets %v, want the Secret login and none", ref, s.Secrets)
+		}
+	})
+}
+
+func TestServersRefuseWhatTheyCannotProvide(t *testing.T) {
+	t.Parallel()
+	two := map[string]any{"replicas": 2}
+	for _, c := range []struct {
+		dir, message           string
+		parameters, properties map[string]any
+	}{
+		{"neo4j", "cannot replicate", two, serverCases["neo4j"].properties},
+		{"neo4j", "3 to 63", nil, map[string]any{"secretName": "login", "database": "abc\nx=y"}},
+		{"objectstorage", "cannot replicate", two, nil},
+		{"objectstorage", "3 to 63", nil, map[string]any{"containerName": "a/../b"}},
+		{"mysql", "cannot replicate", two, map[string]any{"version": "5.7"}},
+		{"mongodb", "need a majority", two, nil},
+		{"rabbitmq", "need a majority", two, nil},
+		{"redis", "need a persistent volume", map[string]any{"replicas": 2, "storage": ""}, nil},
+		{"redis", "replicas", map[string]any{"replicas": 0}, nil},
+		{"postgresql", "larger than", nil, map[string]any{"initSql": strings.Repeat("ü", 60_001)}},
+	} {
+		t.Run(c.dir+" "+c.message, func(t *testing.T) {
+			t.Parallel()
+			inSelectedLanguages(t, c.dir, serverCases[c.dir].resourceType, func(f *fixture) {
+				f.mustRefuse(input{Parameters: c.parameters, Properties: c.properties}, c.message)
+			})
+		})
+	}
+}
+
+func TestCurrentTemplatesDoNotReplaceLegacyDatabases(t *testing.T) {
+	t.Parallel()
+	for _, dir := range []string{"postgresql", "mongodb", "rabbitmq"} {
+		t.Run(dir, func(t *testing.T) {
+			t.Parallel()
+			f := newFixture(t, arm, dir, "Applications.Core/extenders")
+			current, in := f.path, input{Parameters: map[string]any{"storage": ""}}
+			f.path = filepath.Join(current, "..", "..", recipes.LegacyDir, dir+".json")
+			f.deploy(in)
+			f.path = current
+			f.mustRefuse(in, "StatefulSet")
+		})
+	}
+}
