@@ -284,6 +284,12 @@ func TestDifferencesAreDocumented(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	// The manual omits the reasons that are errors of the recordings.
+	recordingErrors, err := os.ReadFile(filepath.Join("testdata", "recording-errors.md"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	page = append(page, recordingErrors...)
 	used := map[string]bool{}
 	for _, e := range all {
 		used[e.Reason] = true

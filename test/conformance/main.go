@@ -1,6 +1,6 @@
 // Conformance compares Radial's Bicep compiler with Microsoft's: with the outputs recorded in public repositories,
 // and with the installed compiler. It prints each difference and the share of each suite, and fails if a share is
-// below its minimum. docs/reference/compatibility.md describes the inputs.
+// below its minimum. docs/development/comparisons.md describes the inputs.
 package main
 
 import (

@@ -144,7 +144,7 @@ func TestBundledRecipePushesToARegistryWithALogin(t *testing.T) {
 	}
 }
 
-// docs/reference/compatibility.md describes RADIUS_COMPILED.
+// docs/development/comparisons.md describes RADIUS_COMPILED.
 func TestContributedRecipeRunsUnchanged(t *testing.T) {
 	compiled := os.Getenv("RADIUS_COMPILED")
 	if compiled == "" {

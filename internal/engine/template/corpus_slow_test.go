@@ -297,8 +297,8 @@ var (
 		"diagnosticLogsAndMetrics": corpusAudit, "auditActionsAndGroups": []any{}}}
 )
 
-// knownFailures maps the corpus files that do not expand to a part of the expected error. docs/reference/compatibility.md
-// explains each.
+// knownFailures maps the corpus files that do not expand to a part of the expected error. Each has a mistake,
+// such as a loop that gives all its resources one name.
 var knownFailures = map[string]string{
 	"baselines/Loops_LF/main":                                     "appears twice in the template",
 	"baselines/LoopsIndexed_LF/main":                              "appears twice in the template",

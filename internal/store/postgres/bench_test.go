@@ -14,8 +14,7 @@ import (
 	"github.com/radial-project/radial/internal/testenv/pgtest"
 )
 
-// Benchmark measures the store on a real PostgreSQL server with fsync enabled. The results are in
-// docs/operate/stores.md.
+// Benchmark measures the store on a real PostgreSQL server with fsync enabled.
 func Benchmark(b *testing.B) {
 	var watch *pgx.Conn
 	storetest.Bench(b, func(b *testing.B) store.Store {

@@ -12,7 +12,7 @@ import (
 	"github.com/radial-project/radial/internal/store/storetest"
 )
 
-// Benchmark measures the SQLite store. The results are in docs/operate/stores.md.
+// Benchmark measures the SQLite store.
 func Benchmark(b *testing.B) {
 	var commits atomic.Int64
 	storetest.Bench(b, func(b *testing.B) store.Store {

@@ -1,4 +1,4 @@
-# Specifies how to run Radius' compiled Bicep (RADIUS_COMPILED) and which files to skip. See docs/reference/compatibility.md.
+# Specifies how to run Radius' compiled Bicep (RADIUS_COMPILED) and which files to skip. See docs/development/comparisons.md.
 recipes:
   recipes/local-dev/configurationstores: {type: Applications.Dapr/configurationStores, objects: 3}
   recipes/local-dev/extender-postgresql: {type: Applications.Core/extenders, objects: 2}
