@@ -46,7 +46,7 @@ server:
     # the server's own CA for a generated certificate, and the system roots otherwise.
     caConfigMap: ""
   # Serve the API through the Kubernetes aggregation layer, for clients that need it. While an aggregated API is
-  # unavailable, no namespace can be deleted (docs/operate/chart.md).
+  # unavailable, no namespace can be deleted (docs/operate/access.md).
   aggregation:
     enabled: false
   resources:
