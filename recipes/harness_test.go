@@ -32,7 +32,7 @@ import (
 
 func TestMain(m *testing.M) {
 	tier.Parallel(6) // The tests mostly wait for the cluster.
-	clustertest.Main(m)
+	clustertest.Engine.Main(m)
 }
 
 // The languages of a recipe, by their template kinds.

@@ -35,7 +35,7 @@ import (
 	"github.com/radial-project/radial/internal/testenv/proctest"
 )
 
-func TestMain(m *testing.M) { clustertest.Main(m) }
+func TestMain(m *testing.M) { clustertest.Engine.Main(m) }
 
 const (
 	plane   = "/planes/radius/local"

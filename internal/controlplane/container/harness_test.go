@@ -34,7 +34,7 @@ import (
 
 func TestMain(m *testing.M) {
 	tier.Parallel(4)
-	clustertest.Main(m)
+	clustertest.Engine.Main(m)
 }
 
 const (

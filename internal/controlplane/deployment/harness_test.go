@@ -36,7 +36,7 @@ import (
 	"github.com/radial-project/radial/internal/testenv/proctest"
 )
 
-func TestMain(m *testing.M) { clustertest.Main(m) }
+func TestMain(m *testing.M) { clustertest.Engine.Main(m) }
 
 const (
 	ucp         = "?api-version=2023-10-01-preview"

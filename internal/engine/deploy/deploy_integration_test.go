@@ -18,7 +18,7 @@ import (
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
-func TestMain(m *testing.M) { clustertest.Main(m) }
+func TestMain(m *testing.M) { clustertest.Engine.Main(m) }
 
 func newLoggingFixture(t *testing.T) *loggingFixture {
 	t.Helper()

@@ -38,7 +38,7 @@ import (
 func TestMain(m *testing.M) {
 	ctrl.SetLogger(logr.Discard()) // Each test sets up its own logger.
 	tier.Parallel(4)
-	clustertest.Main(m)
+	clustertest.Controllers.Main(m)
 }
 
 // waitTimeout limits waits for events that take milliseconds on an idle machine.

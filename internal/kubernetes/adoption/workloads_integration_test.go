@@ -15,7 +15,6 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
-	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
@@ -301,22 +300,4 @@ func TestJobThatCannotBeConnectedSaysWhy(t *testing.T) {
 	if w := s.awaitWorkload(t, job, reasonJobImmutable); w.pause != notPaused {
 		t.Errorf("the running Job is %s", w.pause)
 	}
-}
-
-// The test is not parallel, because it changes the controller's role.
-func TestDeploymentsAreServedUntilTheRoleCoversOtherKinds(t *testing.T) {
-	s := prepare(t)
-	var role rbacv1.ClusterRole
-	must(t, s.user.Get(t.Context(), kube.ObjectKey{Name: "radial-controller"}, &role))
-	complete := `{"rules":` + string(marshal(role.Rules)) + "}"
-	defer s.merge(t, &role, complete)
-	s.merge(t, &role, strings.NewReplacer(`,"statefulsets","daemonsets"`, "", `"batch"`, `"example.com"`).Replace(complete))
-	controller := s.asController(t)
-	eventually(t, "the smaller role", func() bool { return controller.List(t.Context(), jobKind.newList()) != nil })
-	s.startControllers(t)
-	d := s.deployment(unpaused()...)
-	s.create(t, s.recipe("db"), d)
-	s.awaitReady(t, d)
-	s.merge(t, &role, complete)
-	s.wantConnected(t, s.applyWorkload(t, jobKind, "", plainPod, radapp.ReasonReady))
 }

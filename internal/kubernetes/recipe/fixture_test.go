@@ -45,7 +45,7 @@ import (
 	"github.com/radial-project/radial/internal/testenv/servertest"
 )
 
-func TestMain(m *testing.M) { clustertest.Main(m) }
+func TestMain(m *testing.M) { clustertest.Controllers.Main(m) }
 
 // waitTimeout limits every wait. No passing test comes close to it.
 const waitTimeout = 30 * time.Second

@@ -57,7 +57,7 @@ func TestMain(m *testing.M) {
 	ctrl.SetLogger(logr.Discard())
 	klog.SetLogger(logr.Discard())
 	tier.Parallel(6)
-	clustertest.Main(m)
+	clustertest.Controllers.Main(m)
 }
 
 // fixture is a project and an operator that uses its own ServiceAccount token.

@@ -1,5 +1,5 @@
-// Package clustertest provides one real Kubernetes API server per test package. It starts this repository's
-// devcluster on first use and stops it when the package's tests finish.
+// Package clustertest provides real Kubernetes API servers for tests. It starts this repository's devcluster on first
+// use and stops it when the package's tests finish, unless the package uses a [Shared] cluster.
 //
 // A package that uses it must call [Main] from its TestMain. Each test calls [Start] and creates its own
 // namespace. Namespaces are not deleted, because waiting for that would take longer than starting the cluster.
@@ -43,19 +43,21 @@ type Cluster struct {
 	// Dir is the cluster's state directory, with its logs.
 	Dir string
 
-	process *proctest.Process
+	process  *proctest.Process
+	borrowed bool // another process started the cluster and removes it
 }
 
-// sharedCluster is a cluster that all tests of a package use.
-type sharedCluster struct {
+// packageCluster is a cluster that all tests of a package use.
+type packageCluster struct {
 	template templateID
-	older    bool // runs with olderFlags
+	shared   Shared // is used instead, if it is running
+	older    bool   // runs with olderFlags
 	once     sync.Once
 	cluster  *Cluster
 	err      error
 }
 
-var shared, second = sharedCluster{template: firstTemplate}, sharedCluster{template: secondTemplate}
+var first, second = packageCluster{template: firstTemplate}, packageCluster{template: secondTemplate}
 
 // Main runs the tests of a package, stops the cluster if one was started, and
 // exits.
@@ -71,8 +73,8 @@ func Main(m *testing.M) {
 // Stop stops all started clusters. Call it from a TestMain that cannot use [Main].
 func Stop() error {
 	var errs []error
-	for _, s := range []*sharedCluster{&shared, &second, &older} {
-		if s.cluster != nil {
+	for _, s := range []*packageCluster{&first, &second, &older} {
+		if s.cluster != nil && !s.cluster.borrowed {
 			errs = append(errs, s.cluster.remove())
 		}
 	}
@@ -85,7 +87,7 @@ func Start(tb testing.TB) *Cluster {
 	if OlderSelected() {
 		return older.get(tb)
 	}
-	return shared.get(tb)
+	return first.get(tb)
 }
 
 // Second returns a second cluster with its own address, CAs and objects. Like the first, it starts on the first
@@ -96,14 +98,18 @@ func Second(tb testing.TB) *Cluster {
 	return second.get(tb)
 }
 
-func (s *sharedCluster) get(tb testing.TB) *Cluster {
+func (s *packageCluster) get(tb testing.TB) *Cluster {
 	tb.Helper()
 	tier.RequireIntegration(tb, "a cluster")
 	var flags []string
 	if s.older {
 		flags = olderFlags()
 	}
-	s.once.Do(func() { s.cluster, s.err = start(s.template, flags...) })
+	s.once.Do(func() {
+		if s.cluster, s.err = s.shared.join(); s.cluster == nil && s.err == nil {
+			s.cluster, s.err = start(s.template, flags...)
+		}
+	})
 	if s.err != nil {
 		tb.Fatalf("start devcluster: %v", s.err)
 	}

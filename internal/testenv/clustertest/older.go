@@ -10,7 +10,7 @@ import (
 	"github.com/radial-project/radial/internal/testenv/tier"
 )
 
-var older = sharedCluster{older: true}
+var older = packageCluster{older: true}
 
 // Older returns a cluster that does not serve MutatingAdmissionPolicy. It runs the Kubernetes release that `make
 // older-kubernetes` installs. If that is missing, it is the development cluster with that API disabled.
@@ -40,7 +40,7 @@ func olderFlags() []string {
 func Upgrade(tb testing.TB) {
 	tb.Helper()
 	before := Older(tb)
-	older = sharedCluster{older: true}
+	older = packageCluster{older: true}
 	before.process.Stop(syscall.SIGQUIT, stopTimeout)
 	if err := os.Remove(filepath.Join(before.Dir, upLog)); err != nil {
 		tb.Fatal(err)

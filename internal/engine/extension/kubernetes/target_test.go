@@ -22,7 +22,7 @@ import (
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
-func TestMain(m *testing.M) { clustertest.Main(m) }
+func TestMain(m *testing.M) { clustertest.Engine.Main(m) }
 
 var (
 	ownerA = core.MustParseID("/planes/radius/local/resourceGroups/g/providers/Applications.Datastores/redisCaches/A")

@@ -12,7 +12,7 @@ import (
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
-func TestMain(m *testing.M) { clustertest.Main(m) }
+func TestMain(m *testing.M) { clustertest.Engine.Main(m) }
 
 func TestGatewayRejectsRotatedToken(t *testing.T) {
 	arm := Start(t)

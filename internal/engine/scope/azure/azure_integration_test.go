@@ -26,7 +26,7 @@ import (
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
-func TestMain(m *testing.M) { clustertest.Main(m) }
+func TestMain(m *testing.M) { clustertest.Engine.Main(m) }
 
 var owner = core.MustParseID("/planes/radius/local/resourceGroups/g/providers/Microsoft.Resources/deploymentStacks/s")
 

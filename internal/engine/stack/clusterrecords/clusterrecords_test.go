@@ -17,7 +17,7 @@ import (
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
-func TestMain(m *testing.M) { clustertest.Main(m) }
+func TestMain(m *testing.M) { clustertest.Engine.Main(m) }
 
 func client(t *testing.T) (kubernetes.Interface, *clustertest.Cluster) {
 	c := clustertest.Start(t)

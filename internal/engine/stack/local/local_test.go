@@ -23,7 +23,7 @@ import (
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
-func TestMain(m *testing.M) { clustertest.Main(m) }
+func TestMain(m *testing.M) { clustertest.Engine.Main(m) }
 
 // laptop simulates a machine that has only the CLI and a kubeconfig.
 type laptop struct {

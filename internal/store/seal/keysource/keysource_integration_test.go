@@ -16,7 +16,7 @@ import (
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
-func TestMain(m *testing.M) { clustertest.Main(m) }
+func TestMain(m *testing.M) { clustertest.Engine.Main(m) }
 
 func TestKeyInSecretCanBeRotated(t *testing.T) {
 	cluster := clustertest.Start(t)

@@ -1,0 +1,74 @@
+package clustertest
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+
+	"k8s.io/client-go/tools/clientcmd"
+)
+
+// Shared names a cluster that `make test` starts once, and that several packages use at the same time. Their tests stay
+// in their own namespaces and give every other object a unique name. A test that changes the whole cluster needs the
+// tag slow, because in that tier each package has its own.
+type Shared string
+
+const (
+	// Engine is the shared cluster without Radial.
+	Engine Shared = "engine"
+	// Controllers is the shared cluster in which packages install Radial.
+	Controllers Shared = "controllers"
+)
+
+// variable returns the environment variable that names the cluster's state directory.
+func (s Shared) variable() string { return "RADIAL_TEST_CLUSTER_" + strings.ToUpper(string(s)) }
+
+// Main is like the function [Main], but makes [Start] return the shared cluster if it is running.
+func (s Shared) Main(m *testing.M) {
+	first.shared = s
+	Main(m)
+}
+
+// StartShared starts the shared clusters, and returns the environment variables with which tests find them.
+func StartShared() (env []string, stop func(), err error) {
+	all := []Shared{Engine, Controllers}
+	clusters, errs := make([]*Cluster, len(all)), make([]error, len(all))
+	var starting sync.WaitGroup
+	for i := range all {
+		starting.Go(func() { clusters[i], errs[i] = start(firstTemplate) })
+	}
+	starting.Wait()
+	stop = func() {
+		for _, c := range clusters {
+			if c != nil {
+				_ = c.remove()
+			}
+		}
+	}
+	if err := errors.Join(errs...); err != nil {
+		stop()
+		return nil, nil, fmt.Errorf("start the shared clusters: %w", err)
+	}
+	for i, s := range all {
+		env = append(env, s.variable()+"="+clusters[i].Dir)
+	}
+	return env, stop, nil
+}
+
+// join returns the shared cluster, or nil if it is not running.
+func (s Shared) join() (c *Cluster, err error) {
+	dir := os.Getenv(s.variable())
+	if s == "" || dir == "" {
+		return nil, nil
+	}
+	c = &Cluster{Dir: dir, Kubeconfig: filepath.Join(dir, "kubeconfig"), borrowed: true}
+	if c.Config, err = clientcmd.BuildConfigFromFlags("", c.Kubeconfig); err != nil {
+		return nil, err
+	}
+	c.Config.QPS = -1
+	return c, nil
+}
