@@ -1,0 +1,88 @@
+// Command testrun runs go test for the Makefile, and reports what a tier of tests did and did not do.
+//
+//	testrun [FLAGS] PACKAGE... [-- GO-TEST-FLAGS]   run one part of a tier and save its results
+//	testrun -report -results DIR                     print the summary of all saved parts
+//
+// The summary names the slowest packages, every skipped test with its reason, and every flaky or failed test.
+package main
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"os/signal"
+	"slices"
+	"syscall"
+
+	"github.com/radial-project/radial/internal/testenv/clustertest"
+)
+
+// errFailed reports failures that have already been printed.
+var errFailed = errors.New("tests failed")
+
+type options struct {
+	results, part string
+	report        bool
+	sharedCluster bool
+	suite
+}
+
+func main() {
+	var o options
+	flag.StringVar(&o.results, "results", "", "the directory of the saved results; without it, the summary is printed at once")
+	flag.StringVar(&o.part, "part", "main", "the name of this part of the tier")
+	flag.BoolVar(&o.report, "report", false, "print the summary of the saved results instead of running tests")
+	flag.BoolVar(&o.sharedCluster, "shared-clusters", false, "start the clusters that packages share")
+	flag.StringVar(&o.tags, "tags", "", "the build tags")
+	flag.StringVar(&o.onlyTag, "only", "", "run only the tests in files that need this tag")
+	flag.BoolVar(&o.retry, "retry", false, "run a failed test once more, alone, and name it as flaky if it then passes")
+	flag.Parse()
+	o.packages = flag.Args()
+	if i := slices.Index(o.packages, "--"); i >= 0 {
+		o.packages, o.flags = o.packages[:i], o.packages[i+1:]
+	}
+	o.out = os.Stdout
+	if err := run(o); err != nil {
+		fmt.Fprintln(os.Stderr, "testrun:", err)
+		os.Exit(1)
+	}
+}
+
+func run(o options) (err error) {
+	if o.report {
+		results, err := load(o.results)
+		if err != nil {
+			return err
+		}
+		return report(o.out, results)
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
+	defer stop()
+	if err := o.prepare(ctx); err != nil {
+		return err
+	}
+	if o.sharedCluster {
+		env, stop, err := clustertest.StartShared()
+		if err != nil {
+			return err
+		}
+		defer stop()
+		o.env = env
+	}
+	results, err := o.run(ctx)
+	if err != nil {
+		return err
+	}
+	if o.results == "" {
+		return report(o.out, results)
+	}
+	if err := save(o.results, o.part, results); err != nil {
+		return err
+	}
+	if slices.ContainsFunc(results, result.failed) {
+		return errFailed
+	}
+	return nil
+}
