@@ -13,11 +13,11 @@ import (
 	"github.com/radial-project/radial/internal/store/sqlite"
 )
 
-// The released program cannot list its routes and configuration keys, so testdata
-// has them. Package test/released checks the other promises of the release.
+// A released program cannot list its routes and configuration keys, so testdata/released has them for each
+// release. Package test/released checks the other promises of the releases.
 
 func TestReleasedConfigurationKeysStillExist(t *testing.T) {
-	wantReleased(t, "released-keys.txt", newSettings(newCommand().Flags()).Keys())
+	wantReleased(t, "keys.txt", newSettings(newCommand().Flags()).Keys())
 }
 
 func TestReleasedRoutesStillExist(t *testing.T) {
@@ -37,19 +37,25 @@ func TestReleasedRoutesStillExist(t *testing.T) {
 	must(err)
 	s, err := server.New(t.Context(), server.Options{Store: db, Feed: changefeed.New(), Sealer: sealer})
 	must(err)
-	wantReleased(t, "released-routes.txt", s.Routes())
+	wantReleased(t, "routes.txt", s.Routes())
 }
 
-func wantReleased(t *testing.T, file string, present []string) {
+func wantReleased(t *testing.T, name string, present []string) {
 	t.Helper()
-	released, err := os.ReadFile(filepath.Join("testdata", file))
-	if err != nil || len(released) == 0 {
-		t.Fatalf("%s has no entries: %v", file, err)
+	releases, err := os.ReadDir("testdata/released")
+	if err != nil || len(releases) < 2 {
+		t.Fatalf("found the releases %v, want at least two: %v", releases, err)
 	}
-	for line := range strings.Lines(string(released)) {
-		entry := strings.TrimSpace(line)
-		if !slices.ContainsFunc(present, func(p string) bool { return strings.TrimSpace(p) == entry }) {
-			t.Errorf("%q was released but no longer exists", entry)
+	for _, release := range releases {
+		released, err := os.ReadFile(filepath.Join("testdata/released", release.Name(), name))
+		if err != nil || len(released) == 0 {
+			t.Fatalf("%s of %s has no entries: %v", name, release.Name(), err)
+		}
+		for line := range strings.Lines(string(released)) {
+			entry := strings.TrimSpace(line)
+			if !slices.ContainsFunc(present, func(p string) bool { return strings.TrimSpace(p) == entry }) {
+				t.Errorf("%q was released in %s but no longer exists", entry, release.Name())
+			}
 		}
 	}
 }

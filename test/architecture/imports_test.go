@@ -27,13 +27,15 @@ var layers = [][]string{
 	{"cmd", "devcluster", "examples", "test", "tools"},
 }
 
-// goFiles returns the path of every Go file outside testdata, node_modules and hidden folders.
+// goFiles returns the path of every Go file outside testdata, node_modules, build output and hidden folders.
 func goFiles(t *testing.T) (files []string) {
 	t.Helper()
 	err := fs.WalkDir(repository, ".", func(name string, d fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
 			return err
+		case d.IsDir() && (name == "bin" || name == "dist"):
+			return fs.SkipDir
 		case d.IsDir() && name != "." && (d.Name() == "testdata" || d.Name() == "node_modules" || strings.HasPrefix(d.Name(), ".")):
 			return fs.SkipDir
 		case strings.HasSuffix(name, ".go"):
@@ -131,6 +133,13 @@ func TestIsolatedPackagesHaveNoForbiddenDependency(t *testing.T) {
 			},
 			forbidden: []string{"os", "net", "database/sql"},
 			except:    []string{"net/url", "net/netip"},
+		},
+		"helpers for tests without a cluster do not link the Kubernetes client": {
+			packages: []string{
+				"internal/testenv/tier", "internal/testenv/wait", "internal/testenv/proctest", "internal/testenv/pgtest",
+				"internal/testenv/ocitest", "internal/testenv/tofutest",
+			},
+			forbidden: []string{"k8s.io", "sigs.k8s.io"},
 		},
 		"workers do not depend on the kinds of work": {
 			packages:  []string{"internal/controlplane/worker"},

@@ -1,6 +1,6 @@
 //go:build integration && slow
 
-// Package released checks backward compatibility with the released commit: its public interfaces must still
+// Package released checks backward compatibility with each released commit: its public interfaces must still
 // exist, and its stored data must still be readable.
 package released
 
@@ -19,60 +19,46 @@ import (
 	"github.com/radial-project/radial/internal/testenv/proctest"
 )
 
-// commit is the release that this tree must stay compatible with.
-const commit = "3303ff6"
+// releases are the commits that this tree must stay compatible with. `make released` builds them.
+var releases = []string{"3303ff6", "f0b430e3"}
 
 func TestMain(m *testing.M) { pgtest.Main(m) }
 
 // version is a source tree and the directory of the programs built from it.
 type version struct{ source, bin string }
 
-// versions returns the released commit, with the given programs built, and this tree.
-func versions(t *testing.T, programs ...string) (old, now version) {
-	now = version{source: filepath.Join("..", ".."), bin: filepath.Dir(proctest.Program(t, "radial"))}
-	// The release's programs remain in bin/, so that the next test or run does not link them again.
-	bin, err := filepath.Abs(filepath.Join(now.bin, "released", commit))
-	check(t, err)
-	old = version{source: checkOutRelease(t, now.source), bin: bin}
-	old.build(t, ".", programs...)
-	return old, now
+// forEachRelease runs a subtest that compares each release with this tree.
+func forEachRelease(t *testing.T, compare func(t *testing.T, old, now version)) {
+	now := version{source: filepath.Join("..", ".."), bin: filepath.Dir(proctest.Program(t, "radial"))}
+	for _, commit := range releases {
+		t.Run(commit, func(t *testing.T) {
+			if exec.Command("git", "cat-file", "-e", commit).Run() != nil {
+				t.Skip("the history does not have this release: use a full clone, or run git fetch --unshallow")
+			}
+			bin := filepath.Dir(proctest.Program(t, filepath.Join("released", commit, "radial")))
+			compare(t, version{source: filepath.Join(bin, "source"), bin: bin}, now)
+		})
+	}
 }
 
 // TestReleasedInterfacesStillExist is also run by make check.
 func TestReleasedInterfacesStillExist(t *testing.T) {
-	old, now := versions(t, "./cmd/...")
-	old.build(t, "providers/gcp", "./cmd/...")
-	old.build(t, "providers/s3", "./cmd/...")
-	t.Run("public Go packages are compatible", func(t *testing.T) { comparePackages(t, old, now) })
-	for name, list := range map[string]func(*testing.T, version) []string{
-		"commands and flags": commandsAndFlags, "CRD fields": crdFields, "chart values": chartValues,
-	} {
-		t.Run(name+" still exist", func(t *testing.T) { wantAll(t, list(t, old), list(t, now)) })
-	}
+	forEachRelease(t, func(t *testing.T, old, now version) {
+		t.Run("public Go packages are compatible", func(t *testing.T) { comparePackages(t, old, now) })
+		for name, list := range map[string]func(*testing.T, version) []string{
+			"commands and flags": commandsAndFlags, "CRD fields": crdFields, "chart values": chartValues,
+		} {
+			t.Run(name+" still exist", func(t *testing.T) { wantAll(t, list(t, old), list(t, now)) })
+		}
+	})
 }
 
 func TestReleasedDataOpens(t *testing.T) {
-	old, now := versions(t, "./cmd/radial", "./cmd/radial-server", "./cmd/radial-controller")
-	check(t, os.RemoveAll(old.program("devcluster")))
-	check(t, os.Symlink(proctest.Program(t, "devcluster"), old.program("devcluster")))
-	upgrade(t, old, now)
-}
-
-// checkOutRelease extracts the released commit from the repository's history and returns its directory.
-func checkOutRelease(t *testing.T, repository string) string {
-	if exec.Command("git", "-C", repository, "cat-file", "-e", commit).Run() != nil {
-		t.Skipf("the history does not have commit %s: use a full clone, or run git fetch --unshallow", commit)
-	}
-	source, archive := t.TempDir(), filepath.Join(t.TempDir(), "release.tar")
-	run(t, nil, "git", "-C", repository, "archive", "-o", archive, commit)
-	run(t, nil, "tar", "-C", source, "-xf", archive)
-	return source
-}
-
-// build builds programs of one module. In the release each provider is a module outside the workspace.
-func (v version) build(t *testing.T, module string, programs ...string) {
-	args := []string{"build", "-C", filepath.Join(v.source, module), "-trimpath", proctest.QuickCompile, "-ldflags=-s -w", "-o", v.bin + "/"}
-	run(t, []string{"GOWORK=off"}, "go", append(args, programs...)...)
+	forEachRelease(t, func(t *testing.T, old, now version) {
+		check(t, os.RemoveAll(old.program("devcluster")))
+		check(t, os.Symlink(proctest.Program(t, "devcluster"), old.program("devcluster")))
+		upgrade(t, old, now)
+	})
 }
 
 func (v version) program(name string) string { return filepath.Join(v.bin, name) }

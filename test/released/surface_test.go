@@ -20,7 +20,9 @@ import (
 func comparePackages(t *testing.T, old, now version) {
 	load := func(v version) *apidiff.Module {
 		const module = "github.com/radial-project/radial"
-		config := &packages.Config{Dir: v.source, Mode: packages.NeedName | packages.NeedTypes, BuildFlags: []string{"-trimpath"}}
+		config := &packages.Config{
+			Dir: v.source, Mode: packages.NeedName | packages.NeedTypes, BuildFlags: []string{"-trimpath"}, Env: environment("GOWORK=off"),
+		}
 		loaded, err := packages.Load(config, module+"/api/...", module+"/provider/...", module+"/extensionsdk/...")
 		check(t, err)
 		if packages.PrintErrors(loaded) > 0 || len(loaded) < 8 {
