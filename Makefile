@@ -7,34 +7,20 @@ VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
 # dependencies do not become Radial's.
 OTHER_MODULES := $(patsubst %/go.mod,%,$(wildcard devcluster/go.mod tools/*/go.mod test/bench/*/go.mod))
 PROGRAMS      := $(wildcard ./cmd/* ./providers/*/cmd/*)
+CORE_PROGRAMS := ./cmd/radial ./cmd/radial-server ./cmd/radial-controller
 TOOLS         := $(BIN)/helm $(BIN)/registry $(BIN)/staticcheck $(BIN)/mkimage $(BIN)/versitygw
 
 # All targets share the same build flags, so that each package is compiled only once. VCS stamping is disabled
 # because it fails in an exported tree. The version is set through -ldflags instead. The tag leaves out gRPC's debug pages.
 # Their templates would make the linker keep every exported method, and each program at least a quarter larger.
 export CGO_ENABLED := 0
-export GOFLAGS     := $(shell go env GOFLAGS) -trimpath -buildvcs=false -tags=grpcnotrace
+TAGS               := grpcnotrace
+export GOFLAGS     := $(shell go env GOFLAGS) -trimpath -buildvcs=false -tags=$(TAGS)
 BUILD := go build
 STAMP := -X github.com/radial-project/radial/internal/core.Version=$(VERSION)
 
-# Tests find the built programs in RADIAL_BIN, and fail instead of skipping if one is missing.
-TEST_ENV     := RADIAL_BIN=$(BIN) RADIAL_REQUIRE_TOOLS=1
-TEST_TIMEOUT ?= 25m
-FUZZTIME     ?= 30s
-
-# Many tests wait for servers, so more packages run at once than there are cores. `make check` runs go vet.
-# The linker, the tests and the programs that they start are short-lived, so they trade memory for speed.
-TEST_JOBS ?= $(shell expr $$(getconf _NPROCESSORS_ONLN) + 1)
-TEST_GOGC := 400
-GO_TEST    = GOGC=$(TEST_GOGC) go test -vet=off -p $(TEST_JOBS) -timeout $(TEST_TIMEOUT)
-
-# go test starts packages in the order of its arguments. The longest start first, so that none runs alone at the end.
-LONGEST_TESTS := ./test/chart ./internal/kubernetes/adoption ./test/e2e ./test/released ./test/release ./test/install \
-	./provider/conformance ./providers/s3 ./test/why ./test/fault
-
-# These adoption tests run a second time on a Kubernetes release that needs the webhook.
+# Some tests run a second time on a Kubernetes release that needs the webhook.
 OLDER_KUBERNETES ?= 1.34.3
-OLDER_TESTS      ?= MatchesModel|MatchesMutate|EveryKindIsHeld|HoldReleases|RollsOutOnce|ServerSideApply|GitOps|EveryKindSurvives|RecoveryFrom
 
 # The GitOps tests run this release beside the Helm 4 of tools/helm.
 HELM3 ?= 3.19.0
@@ -52,7 +38,7 @@ NODEJS  ?= 22.22.3
 HAS_NODE = tools/node.sh $(BIN)/node $(NODEJS)
 export PATH := $(BIN)/node/bin:$(PATH)
 
-# `make test` runs BuildKit and a real node where that is possible. CONTAINERS=0 leaves them out.
+# `make test-all` runs BuildKit and a real node where that is possible. CONTAINERS=0 leaves them out.
 ifndef CONTAINERS
 CONTAINERS := $(shell tools/can-run-containers.sh >/dev/null && echo 1)
 endif
@@ -68,8 +54,8 @@ SHELL := /bin/bash
 help: ## List all targets
 	@awk 'BEGIN {FS = ":.*## "} \
 	  /^##@ / {printf "\n%s\n", substr($$0, 5)} \
-	  /^[a-z][a-z-]*:.*## / {printf "  make %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
-	@printf '\nVariables: VERSION TEST_JOBS TEST_TIMEOUT FUZZTIME TESTFLAGS OLDER_KUBERNETES CONTAINERS KEEP NODE (docs/development/cluster.md)\n'
+	  /^[a-z][a-z-]*:.*## / {printf "  make %-17s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+	@printf '\nVariables: VERSION KEEP NODE, and those of the tests in docs/development/tests.md\n'
 
 .PHONY: build
 build: programs $(BIN)/devcluster ## Build Radial's programs and the development cluster into bin/
@@ -78,6 +64,12 @@ build: programs $(BIN)/devcluster ## Build Radial's programs and the development
 programs: ## Build only Radial's programs into bin/ (seconds with a warm cache)
 	@mkdir -p $(BIN)
 	$(BUILD) -ldflags "$(STAMP)" -o $(BIN)/ $(PROGRAMS)
+
+# These are the programs of developer mode, which is all that the demo and `make test` run.
+.PHONY: core-programs
+core-programs:
+	@mkdir -p $(BIN)
+	$(BUILD) -ldflags "$(STAMP)" -o $(BIN)/ $(CORE_PROGRAMS)
 
 .PHONY: dashboard
 dashboard: web/node_modules/.package-lock.json ## Build the dashboard from web/ into the files that radial-server embeds (needs Node.js)
@@ -111,7 +103,7 @@ $(BIN)/buildkit/buildkitd: tools/buildkit/go.mod tools/buildkit/go.sum
 
 .PHONY: tools
 tools: $(if $(filter 1,$(CONTAINERS)),buildkit)
-tools: $(TOOLS) bash-completion postgresql older-kubernetes helm3 opentofu ## Build or install the test tools, such as helm, registry and PostgreSQL
+tools: $(TOOLS) postgresql older-kubernetes helm3 opentofu ## Build or install the test tools, such as helm, registry and PostgreSQL
 
 .PHONY: older-kubernetes
 older-kubernetes: ## Install Kubernetes OLDER_KUBERNETES from conda-forge into bin/, if micromamba is available
@@ -136,11 +128,7 @@ real-bicep: ## Install Microsoft's Bicep compiler from conda-forge into bin/ (70
 postgresql: ## Install Debian's PostgreSQL if it is missing (needs root or sudo); tests start their own servers
 	@tools/install.sh postgresql
 
-.PHONY: bash-completion
-bash-completion: ## Install Debian's bash-completion if it is missing, for the test of the completion script
-	@tools/install.sh bash-completion
-
-# These shortcuts match the hint that a test prints when a program is missing, such as `make helm`.
+# These shortcuts build one tool, such as `make helm`.
 .PHONY: helm registry staticcheck mkimage versitygw
 helm registry staticcheck mkimage versitygw: %: $(BIN)/%
 
@@ -212,15 +200,15 @@ check-format: ## Check formatting with gofmt
 
 .PHONY: check-vet
 check-vet: ## Run go vet on the main module and devcluster
-	go vet ./...
-	cd devcluster && go vet ./...
+	go vet -tags=$(SLOW_TAGS) ./...
+	cd devcluster && go vet -tags=$(SLOW_TAGS) ./...
 
 # Only go vet checks devcluster's main package. It imports the upstream components, so staticcheck would have to
 # analyze all of Kubernetes.
 .PHONY: check-lint
 check-lint: $(BIN)/staticcheck ## Run staticcheck on the main module and devcluster (exceptions: staticcheck.conf)
-	$(BIN)/staticcheck ./...
-	cd devcluster && $(BIN)/staticcheck ./internal/... ./e2e/... ./realnode/...
+	$(BIN)/staticcheck -tags=$(SLOW_TAGS) ./...
+	cd devcluster && $(BIN)/staticcheck -tags=$(SLOW_TAGS) ./internal/... ./e2e/... ./realnode/...
 
 .PHONY: check-modules
 check-modules: ## Check that go.mod and go.sum are tidy, and verify module checksums
@@ -228,8 +216,8 @@ check-modules: ## Check that go.mod and go.sum are tidy, and verify module check
 	go mod verify
 
 .PHONY: check-released
-check-released: programs ## Check that the released Go packages, commands, flags, CRDs and chart values still exist
-	$(TEST_ENV) go test -timeout $(TEST_TIMEOUT) -run TestReleasedInterfaces ./test/released
+check-released: programs released testrun ## Check that the public surface of both releases still exists
+	$(TESTRUN) -tags=$(SLOW_TAGS) ./test/released ./cmd/radial-server -- $(GO_TEST_FLAGS) -run='^TestReleased.*StillExist$$'
 
 .PHONY: check-generated
 check-generated: ## Check that generated files are up to date
@@ -248,93 +236,13 @@ check-scripts: ## Check the syntax of shell scripts
 check-size: ## Check that no Go file exceeds 800 lines (warns above 700)
 	@tools/check-size.sh 700 800
 
-##@ Test
-
-REAL_NODE_TEST = $(TEST_ENV) RADIAL_REAL_NODE=1 $(GO_TEST) -count=1 -run RealNode $(TESTFLAGS)
-
-# The main module takes longest, and the other parts run beside it, one after another. The real node runs alone,
-# because it changes the machine's network.
-.PHONY: test
-test: build tools $(if $(filter 1,$(CONTAINERS)),realnode) ## Run all tests with the built programs, and print how long they took
-	@failed=; \
-	$(MAKE) --no-print-directory -k -j2 tests-of-main tests-of-dashboard tests-of-older-kubernetes tests-of-devcluster || failed=1; \
-	$(MAKE) --no-print-directory tests-of-real-node || failed=1; \
-	[ -d $(BIN)/older-kubernetes ] || echo "NOT TESTED: Kubernetes $(OLDER_KUBERNETES), which needs micromamba and conda-forge." \
-	  "Its tests ran on the development cluster instead, with the webhook."; \
-	[ -d $(BIN)/opentofu ] || echo "NOT TESTED: Terraform recipes, which need micromamba and conda-forge."; \
-	[ -d $(BIN)/helm3 ] || echo "NOT TESTED: Helm $(HELM3), which needs micromamba and conda-forge."; \
-	echo "The tests took $$SECONDS seconds."; \
-	[ -z "$$failed" ] || { echo "Tests failed: see the lines with FAIL and *** above." >&2; exit 1; }
-
-# These are the parts of `make test`, which builds their programs.
-.PHONY: tests-of-main tests-of-dashboard tests-of-older-kubernetes tests-of-devcluster tests-of-real-node
-tests-of-main:
-	$(TEST_ENV) $(GO_TEST) $(TESTFLAGS) $(LONGEST_TESTS) ./...
-tests-of-dashboard:
-	@if $(HAS_NODE); then GOGC=$(TEST_GOGC) $(MAKE) --no-print-directory -o build test-dashboard; \
-	else echo "NOT TESTED: the dashboard in a browser, which needs a newer Node.js or micromamba."; fi
-tests-of-older-kubernetes:
-	$(TEST_ENV) RADIAL_TEST_CLUSTER=older $(GO_TEST) -run '$(OLDER_TESTS)' $(TESTFLAGS) ./internal/kubernetes/adoption
-# The development cluster sets GOGC itself only if it is empty, and its tests cover that.
-tests-of-devcluster: TEST_GOGC :=
-tests-of-devcluster:
-	cd devcluster && $(TEST_ENV) $(GO_TEST) $(TESTFLAGS) ./...
-tests-of-real-node:
-	@if reason=$$(tools/can-run-containers.sh); then set -x && $(REAL_NODE_TEST) ./test/images; \
-	else echo "NOT TESTED: image builds with BuildKit, and TestRealNodeRunsTheBuiltImage: $$reason."; fi
-
-.PHONY: test-dashboard
-test-dashboard: build $(BIN)/helm web/node_modules/.package-lock.json
-test-dashboard: ## Test the dashboard in Chromium, and install Debian's if it is missing (needs root or sudo)
-	@[ -n "$$CHROMIUM" ] || command -v chromium >/dev/null || tools/install.sh chromium fonts-dejavu-core
-	cd web && npm test && $(TEST_ENV) npx playwright test
-
-.PHONY: test-short
-test-short: ## Run go test ./... without building programs; tests skip if one is missing
-	go test $(TESTFLAGS) ./... && echo "The tests took $$SECONDS seconds."
-
-.PHONY: race
-race: build tools ## Run the main module's tests with the race detector
-	$(TEST_ENV) CGO_ENABLED=1 go test -race -timeout $(TEST_TIMEOUT) $(TESTFLAGS) ./...
-
-.PHONY: compat
-compat: ## Replay Radius client requests (RADIUS_CHECKOUT, CONTRIB_CHECKOUT, RADIUS_CLI, RADIUS_COMPILED; see docs/reference/compatibility.md)
-	go test -count=1 -v ./test/compat
-
-.PHONY: conformance
-conformance: real-bicep ## Compare the Bicep compiler with Microsoft's (BICEP_CHECKOUT and others; see docs/reference/compatibility.md)
-	$(TEST_ENV) go run ./test/conformance $(CONFORMANCEFLAGS)
-
-.PHONY: test-realnode
-test-realnode: programs $(BIN)/registry buildkit
-test-realnode: realnode ## Test real pods on this machine (needs root; modifies the host and restores it afterwards)
-	cd devcluster && $(REAL_NODE_TEST) ./e2e
-	$(REAL_NODE_TEST) ./test/images
-	$(REAL_NODE_TEST) ./internal/cli
-
-# Packages with crash or race tests read RADIAL_FAULT. A normal run samples their fault injection points, and `make
-# fault` runs all of them.
-FAULT_PACKAGES = $(shell git grep -l RADIAL_FAULT -- '*_test.go' ':!devcluster' | xargs -n1 dirname | sort -u | sed 's|^|./|')
-
-.PHONY: fault
-fault: build tools ## Run the crash and race tests at every fault injection point
-	$(TEST_ENV) RADIAL_FAULT=all go test -count=1 -timeout $(TEST_TIMEOUT) $(TESTFLAGS) $(FAULT_PACKAGES)
-
-.PHONY: fuzz
-fuzz: ## Run every fuzz target for FUZZTIME (30s)
-	@tools/fuzz.sh $(FUZZTIME)
-
-.PHONY: bench
-bench: build tools ## Run the benchmarks for docs/reference/performance.md (BENCHFLAGS='-only sqlite,postgres')
-	cd test/bench/river && $(BUILD) -o $(BIN)/bench-river .
-	$(TEST_ENV) go run ./test/bench $(BENCHFLAGS)
-
+include test/tests.mk
 include tools/release/release.mk
 
 ##@ Demo
 
 .PHONY: demo
-demo: demo-plan build $(BIN)/helm $(if $(filter real,$(NODE)),realnode)
+demo: demo-plan core-programs $(BIN)/devcluster $(BIN)/helm $(if $(filter real,$(NODE)),realnode)
 demo: ## Run the demo on a development cluster; KEEP=1 leaves it running, NODE=real runs real pods
 	RADIAL_BIN=$(BIN) KEEP=$(KEEP) NODE=$(NODE) go run ./test/demo
 

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# fuzz.sh TIME runs each fuzz target for TIME. It loops over the targets because go test can fuzz only one at a
+# fuzz.sh TIME TAGS runs each fuzz target for TIME. It loops over the targets because go test can fuzz only one at a
 # time.
 set -euo pipefail
-time=$1
+time=$1 tags=$2
 failed=0
 
 # fuzz TARGET TIME PACKAGE runs one target. Minimization is limited because it would otherwise use most of the time.
@@ -11,7 +11,7 @@ failed=0
 fuzz() {
   local log
   log=$(mktemp)
-  if go test -run '^$' -fuzz "^$1\$" -fuzztime "$2" -fuzzminimizetime 1s "$3" 2>&1 | tee "$log"; then rm -f "$log"; return 0; fi
+  if go test -tags="$tags" -run '^$' -fuzz "^$1\$" -fuzztime "$2" -fuzzminimizetime 1s "$3" 2>&1 | tee "$log"; then rm -f "$log"; return 0; fi
   if grep -q 'context deadline exceeded' "$log" && ! grep -qE 'Failing input written|panic:|seed corpus' "$log"; then
     echo "no finding in $1: time limit reached"
     rm -f "$log"

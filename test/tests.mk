@@ -1,0 +1,156 @@
+# The Makefile includes this file. docs/development/tests.md describes the three tiers of tests.
+
+##@ Test
+
+GATE_TAGS := $(TAGS),integration
+SLOW_TAGS := $(GATE_TAGS),slow
+RELEASES  := 3303ff6 f0b430e3
+
+TEST_ENV     := RADIAL_BIN=$(BIN)
+TEST_TIMEOUT ?= 25m
+FUZZTIME     ?= 30s
+
+# Many tests wait for servers, so more packages run at once than there are cores. `make check` runs go vet.
+# The linker, the tests and the programs that they start are short-lived, so they trade memory for speed.
+TEST_JOBS    ?= $(shell expr $$(getconf _NPROCESSORS_ONLN) + 1)
+TEST_GOGC    := 400
+GO_TEST_FLAGS = -vet=off -p=$(TEST_JOBS) -timeout=$(TEST_TIMEOUT)
+TESTRUN       = $(TEST_ENV) GOGC=$(TEST_GOGC) $(BIN)/testrun
+
+# part NAME runs one part of a tier. Its arguments follow: flags of testrun, packages, --, and flags of go test.
+RESULTS = $(BIN)/test-results
+part    = $(TESTRUN) -results=$(RESULTS) -part=$(1)
+
+# run-parts JOBS TARGETS runs all parts, also after a failure. summary ends a recipe that began with start.
+start     = rm -rf $(RESULTS); mkdir -p $(RESULTS); failed=
+run-parts = $(MAKE) --no-print-directory -k -j$(1) $(2) || failed=1
+summary   = $(BIN)/testrun -report -results=$(RESULTS) || failed=1; echo "The tests took $$SECONDS seconds."; \
+	[ -z "$$failed" ] || { echo "Tests failed: see the lines with FAIL and *** above." >&2; exit 1; }
+
+.PHONY: testrun
+testrun:
+	$(BUILD) -ldflags "-s -w" -o $(BIN)/ ./tools/testrun
+
+.PHONY: test-short
+test-short: testrun ## Run go test ./..., which starts no cluster and no server, and print its summary
+	@$(TESTRUN) -tags=$(TAGS) ./... -- $(GO_TEST_FLAGS) $(TESTFLAGS) && echo "The tests took $$SECONDS seconds."
+
+.PHONY: test
+test: test-programs ## Run the gate: also PostgreSQL, clusters, the walkthrough and a browser
+	@$(start); $(call run-parts,1,gate-main gate-devcluster gate-dashboard); $(summary)
+
+.PHONY: test-all
+test-all: ## Run make test and make test-slow
+	@$(MAKE) --no-print-directory -k -j1 test test-slow
+
+# The real node runs alone, because it changes the machine's network.
+.PHONY: test-slow
+test-slow: slow-programs ## Run the tests that make test leaves out; as root this changes the network while it runs
+	@$(start); $(call run-parts,1,slow-main); \
+	$(call run-parts,2,slow-older-kubernetes slow-dashboard slow-postgresql slow-devcluster); \
+	$(call run-parts,1,slow-real-node); \
+	[ -d $(BIN)/older-kubernetes ] || echo "NOT TESTED: Kubernetes $(OLDER_KUBERNETES), which needs micromamba and conda-forge." \
+	  "Its tests ran on the development cluster instead, with the webhook."; \
+	$(summary)
+
+.PHONY: test-programs
+test-programs: core-programs $(BIN)/devcluster $(BIN)/helm testrun postgresql browser
+test-programs: ## Build and install what tests with the tag integration need
+	$(BUILD) -ldflags "-s -w" -o $(BIN)/example-extension ./examples/extension
+	@tools/install.sh bash-completion
+
+.PHONY: slow-programs
+slow-programs: test-programs programs tools released $(if $(filter 1,$(CONTAINERS)),realnode)
+slow-programs: ## Build and install what tests with the tag slow need
+
+.PHONY: browser
+browser:
+	@if $(HAS_NODE); then $(MAKE) --no-print-directory -s web/node_modules/.package-lock.json && \
+	  { [ -n "$$CHROMIUM" ] || command -v chromium >/dev/null || tools/install.sh chromium fonts-dejavu-core; }; fi
+
+.PHONY: released
+released:
+	@for commit in $(RELEASES); do tools/build-release.sh $$commit $(BIN)/released/$$commit || exit 1; done
+
+# go test starts packages in the order of its arguments. The longest start first, so that none runs alone at the end.
+LONGEST_GATE := ./internal/kubernetes/adoption ./internal/controlplane/deployment ./provider/conformance ./test/e2e
+LONGEST_SLOW := ./test/chart ./internal/kubernetes/adoption ./test/e2e ./test/released ./test/release ./test/install \
+	./cmd/radial-server ./providers/s3 ./test/why ./test/fault
+
+# These adoption tests run a second time on OLDER_KUBERNETES.
+OLDER_TESTS ?= MatchesModel|MatchesMutate|EveryKindIsHeld|HoldReleases|RollsOutOnce|ServerSideApply|GitOps|EveryKindSurvives|RecoveryFrom
+
+# in-browser COMMAND runs a command in web/, or says why it cannot.
+in-browser = if $(HAS_NODE); then cd web && export $(TEST_ENV) GOGC=$(TEST_GOGC) && $(1); \
+	else echo "NOT TESTED: the dashboard, which needs a newer Node.js or micromamba."; fi
+
+.PHONY: gate-main gate-devcluster gate-dashboard
+gate-main:
+	@$(call part,main) -shared-clusters -tags=$(GATE_TAGS) $(LONGEST_GATE) ./... -- $(GO_TEST_FLAGS) $(TESTFLAGS)
+gate-devcluster:
+	@cd devcluster && $(call part,devcluster) -tags=$(GATE_TAGS) ./internal/... -- $(GO_TEST_FLAGS) $(TESTFLAGS)
+gate-dashboard:
+	@$(call in-browser,npm test && npx playwright test --grep @gate)
+
+.PHONY: slow-main slow-older-kubernetes slow-postgresql slow-devcluster slow-dashboard slow-real-node
+slow-main:
+	@$(call part,main) -retry -tags=$(SLOW_TAGS) -only=slow $(LONGEST_SLOW) ./... -- $(GO_TEST_FLAGS) $(TESTFLAGS)
+slow-older-kubernetes:
+	@RADIAL_TEST_CLUSTER=older $(call part,older-kubernetes) -retry -tags=$(SLOW_TAGS) ./internal/kubernetes/adoption \
+	  -- $(GO_TEST_FLAGS) -run='$(OLDER_TESTS)' $(TESTFLAGS)
+slow-postgresql:
+	@RADIAL_TEST_STORE=postgres $(call part,postgresql) -retry -tags=$(SLOW_TAGS) ./internal/controlplane/server ./internal/store/seal \
+	  -- $(GO_TEST_FLAGS) $(TESTFLAGS)
+# The development cluster sets GOGC itself only if it is empty, and its tests cover that.
+slow-devcluster: TEST_GOGC :=
+slow-devcluster:
+	@cd devcluster && $(call part,devcluster) -retry -tags=$(SLOW_TAGS) ./e2e -- $(GO_TEST_FLAGS) $(TESTFLAGS)
+slow-dashboard:
+	@$(call in-browser,npx playwright test --grep-invert @gate --retries=1)
+slow-real-node:
+	@if reason=$$(tools/can-run-containers.sh); then RADIAL_REAL_NODE=1 $(call part,real-node) -retry $(REAL_NODE_TESTS); \
+	else echo "NOT TESTED: the real node: $$reason."; fi
+
+# A machine can run only one real node, so the packages run one after another.
+REAL_NODE_FLAGS = $(GO_TEST_FLAGS) -p=1 -count=1 -run=RealNode $(TESTFLAGS)
+REAL_NODE_TESTS = -tags=$(SLOW_TAGS) ./test/images ./internal/cli -- $(REAL_NODE_FLAGS)
+
+.PHONY: test-realnode
+test-realnode: core-programs $(BIN)/registry buildkit testrun
+test-realnode: realnode ## Test real pods on this machine (needs root; modifies the host and restores it afterwards)
+	cd devcluster && RADIAL_REAL_NODE=1 $(TESTRUN) -tags=$(SLOW_TAGS) ./e2e -- $(REAL_NODE_FLAGS)
+	RADIAL_REAL_NODE=1 $(TESTRUN) $(REAL_NODE_TESTS)
+
+.PHONY: test-dashboard
+test-dashboard: build $(BIN)/helm browser ## Run all tests of the dashboard, in Chromium
+	@$(call in-browser,npm test && npx playwright test)
+
+.PHONY: race
+race: test-programs ## Run the Go tests of make test with the race detector
+	$(TEST_ENV) CGO_ENABLED=1 go test -race -tags=$(GATE_TAGS) -timeout=$(TEST_TIMEOUT) $(TESTFLAGS) ./...
+
+.PHONY: compat
+compat: build $(BIN)/registry opentofu
+compat: testrun ## Replay Radius client requests (RADIUS_CHECKOUT and others; see docs/reference/compatibility.md)
+	$(TESTRUN) -tags=$(SLOW_TAGS) ./test/compat -- $(GO_TEST_FLAGS) -count=1 $(TESTFLAGS)
+
+.PHONY: conformance
+conformance: real-bicep ## Compare the Bicep compiler with Microsoft's (BICEP_CHECKOUT and others; see docs/reference/compatibility.md)
+	$(TEST_ENV) go run ./test/conformance $(CONFORMANCEFLAGS)
+
+# Packages with crash or race tests read RADIAL_FAULT. A normal run samples their fault injection points, and `make
+# fault` runs all of them.
+FAULT_PACKAGES = $(shell git grep -l RADIAL_FAULT -- '*_test.go' ':!devcluster' | xargs -n1 dirname | sort -u | sed 's|^|./|')
+
+.PHONY: fault
+fault: slow-programs ## Run the crash and race tests at every fault injection point
+	RADIAL_FAULT=all $(TESTRUN) -tags=$(SLOW_TAGS) $(FAULT_PACKAGES) -- $(GO_TEST_FLAGS) -count=1 $(TESTFLAGS)
+
+.PHONY: fuzz
+fuzz: ## Run every fuzz target for FUZZTIME (30s)
+	@$(TEST_ENV) tools/fuzz.sh $(FUZZTIME) $(SLOW_TAGS)
+
+.PHONY: bench
+bench: build tools ## Run the benchmarks for docs/reference/performance.md (BENCHFLAGS='-only sqlite,postgres')
+	cd test/bench/river && $(BUILD) -o $(BIN)/bench-river .
+	$(TEST_ENV) go run ./test/bench $(BENCHFLAGS)
