@@ -8,11 +8,11 @@ import (
 	"net"
 	"net/http"
 	"slices"
-	"strings"
 
 	"github.com/aws/smithy-go"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 
+	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/provider"
 )
 
@@ -115,9 +115,5 @@ func (c *Cloud) describeError(err error) string {
 // sanitize redacts the provider's key and then truncates the text. In this order, truncation cannot leave part
 // of a key behind.
 func (c *Cloud) sanitize(text string) string {
-	text = c.providerKey.redact(text)
-	if len(text) > maxMessageBytes {
-		text = strings.ToValidUTF8(text[:maxMessageBytes], "") + "…"
-	}
-	return text
+	return core.Truncate(c.providerKey.redact(text), maxMessageBytes)
 }

@@ -2,6 +2,7 @@ package compat
 
 import (
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -120,7 +121,7 @@ func compare(pair, at string, want, got any, report func(difference)) {
 		if !ok {
 			break
 		}
-		for _, name := range sortedKeys(want) {
+		for _, name := range slices.Sorted(maps.Keys(want)) {
 			v, ok := got[name]
 			if !ok {
 				report(difference{pair, at + "." + name, "missing, want " + abbreviate(want[name])})
@@ -128,7 +129,7 @@ func compare(pair, at string, want, got any, report func(difference)) {
 			}
 			compare(pair, at+"."+name, want[name], v, report)
 		}
-		for _, name := range sortedKeys(got) {
+		for _, name := range slices.Sorted(maps.Keys(got)) {
 			if _, ok := want[name]; !ok {
 				report(difference{pair, at + "." + name, "extra, got " + abbreviate(got[name])})
 			}
@@ -141,7 +142,7 @@ func compare(pair, at string, want, got any, report func(difference)) {
 		}
 		if byName := indexByName(want); byName != nil {
 			gotByName := indexByName(got)
-			for _, name := range sortedKeys(byName) {
+			for _, name := range slices.Sorted(maps.Keys(byName)) {
 				here := at + "[" + name + "]"
 				if v, ok := gotByName[name]; ok {
 					compare(pair, here, byName[name], v, report)
@@ -149,7 +150,7 @@ func compare(pair, at string, want, got any, report func(difference)) {
 					report(difference{pair, here, "missing, want " + abbreviate(byName[name])})
 				}
 			}
-			for _, name := range sortedKeys(gotByName) {
+			for _, name := range slices.Sorted(maps.Keys(gotByName)) {
 				if _, ok := byName[name]; !ok {
 					report(difference{pair, at + "[" + name + "]", "extra, got " + abbreviate(gotByName[name])})
 				}
@@ -208,15 +209,6 @@ func abbreviate(v any) string {
 		s = s[:120] + "…"
 	}
 	return s
-}
-
-func sortedKeys(m map[string]any) []string {
-	out := make([]string, 0, len(m))
-	for k := range m {
-		out = append(out, k)
-	}
-	slices.Sort(out)
-	return out
 }
 
 func TestCompareReportsEachDifference(t *testing.T) {

@@ -15,6 +15,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/testenv/servertest"
 )
@@ -122,7 +123,7 @@ func (e example) version() string {
 
 // requestBody returns the request body, which is the only parameter that is an object.
 func (e example) requestBody() map[string]any {
-	for _, name := range sortedKeys(e.Parameters) {
+	for _, name := range slices.Sorted(maps.Keys(e.Parameters)) {
 		if body, ok := e.Parameters[name].(map[string]any); ok {
 			return body
 		}
@@ -201,7 +202,7 @@ func (p *plane) prepare(e example, own string) {
 	collect = func(v any) {
 		switch v := v.(type) {
 		case map[string]any:
-			for _, k := range sortedKeys(v) {
+			for _, k := range slices.Sorted(maps.Keys(v)) {
 				collect(v[k])
 			}
 		case []any:
@@ -305,7 +306,8 @@ func (e example) replay(p *plane) (found []difference) {
 	report := func(d difference) { found = append(found, d) }
 	status := func(what string, a response, recorded string) []difference {
 		return append(found, difference{
-			e.pair, "status", "differs at " + what + ": want " + recorded + ", got " + itoa(a.status) + " " + a.errorCode() + " " + truncate(a.raw),
+			e.pair, "status", "differs at " + what + ": want " + recorded + ", got " + itoa(a.status) + " " + a.errorCode() + " " +
+				core.Truncate(a.raw, 300),
 		})
 	}
 	target := e.target()
@@ -384,13 +386,6 @@ func (e example) replay(p *plane) (found []difference) {
 }
 
 func lastSegment(path string) string { return path[strings.LastIndexByte(path, '/')+1:] }
-
-func truncate(s string) string {
-	if len(s) > 300 {
-		return s[:300] + "…"
-	}
-	return s
-}
 
 // recipeValues returns, by resource ID, the properties that are in a recorded response but not in its request,
 // and must therefore come from the recipe.

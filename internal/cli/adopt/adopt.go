@@ -64,7 +64,8 @@ func (w Workload) object() Object { return Object{w.Kind, w.Name} }
 func (w Workload) Release() string { return w.Annotations[annotationRelease] }
 
 func (w Workload) connected() bool {
-	return slices.ContainsFunc(sortedKeys(w.Annotations), func(k string) bool { return strings.HasPrefix(k, radapp.AnnotationConnection) })
+	return slices.ContainsFunc(slices.Collect(maps.Keys(w.Annotations)),
+		func(k string) bool { return strings.HasPrefix(k, radapp.AnnotationConnection) })
 }
 
 func (w Workload) adopted() bool {
@@ -247,7 +248,7 @@ func (a *Adoption) connect(to Object, reason string) {
 	if to.Kind != kindRecipe {
 		target = workloadTarget + target
 	}
-	for _, key := range sortedKeys(existing) {
+	for _, key := range slices.Sorted(maps.Keys(existing)) {
 		switch {
 		case existing[key] != target:
 		case strings.HasPrefix(key, radapp.AnnotationConnection):
@@ -281,5 +282,3 @@ func freeName(base string, taken func(string) bool) string {
 	}
 	return name
 }
-
-func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }

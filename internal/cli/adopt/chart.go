@@ -54,7 +54,7 @@ func ReleaseSources(record string) map[Object]string {
 // that needs a manual edit.
 func (c Chart) Edit(p *Plan) (changed map[string]string, problems []string) {
 	var all []*manifest
-	for _, path := range sortedKeys(c.Files) {
+	for _, path := range slices.Sorted(maps.Keys(c.Files)) {
 		all = append(all, splitManifests(path, c.Files[path])...)
 	}
 	matches, users := map[*Adoption][]*manifest{}, map[*manifest]int{}
@@ -133,7 +133,7 @@ func (c Chart) match(all []*manifest, o Object) (best []*manifest) {
 func (c Chart) Diff(changed map[string]string) string {
 	lines := func(text string) []string { return slices.Collect(strings.Lines(text)) }
 	var b strings.Builder
-	for _, path := range sortedKeys(changed) {
+	for _, path := range slices.Sorted(maps.Keys(changed)) {
 		diff := difflib.UnifiedDiff{FromFile: "/dev/null", ToFile: "b/" + path, B: lines(changed[path])}
 		if old, ok := c.Files[path]; ok {
 			diff.FromFile, diff.A = "a/"+path, lines(old)

@@ -2,6 +2,7 @@ package adopt
 
 import (
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strconv"
@@ -204,7 +205,7 @@ func (m *manifest) missingEntries(l layout, a *Adoption, shared bool) (entries [
 			present[key[2]] = true
 		}
 	}
-	for _, key := range sortedKeys(a.Annotations) {
+	for _, key := range slices.Sorted(maps.Keys(a.Annotations)) {
 		if !present[key] {
 			entries = append(entries, key+": "+escapeActions(strconv.Quote(a.Annotations[key])))
 		}

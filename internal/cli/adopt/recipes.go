@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -166,7 +167,7 @@ func (d dependency) representedBy(r radapp.Recipe, namespace string) bool {
 	}
 	if from := r.Spec.ValuesFrom; from != nil && d.setting.from == (Object{kindSecret, from.SecretName}) {
 		if len(from.Keys) == 0 && r.Spec.Type == d.technology.resourceType ||
-			slices.ContainsFunc(sortedKeys(from.Keys), func(name string) bool { return from.Keys[name] == d.setting.key }) {
+			slices.ContainsFunc(slices.Sorted(maps.Keys(from.Keys)), func(name string) bool { return from.Keys[name] == d.setting.key }) {
 			return true
 		}
 	}

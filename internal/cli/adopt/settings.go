@@ -1,6 +1,7 @@
 package adopt
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -59,7 +60,7 @@ func (w Workload) settings(read dataReader) (groups [][]setting) {
 	for _, c := range slices.Concat(pod.Containers, pod.InitContainers) {
 		variables := w.variables(c, read)
 		var all []setting
-		for _, name := range sortedKeys(variables) {
+		for _, name := range slices.Sorted(maps.Keys(variables)) {
 			all = append(all, variables[name])
 		}
 		groups = append(groups, append(all, arguments(c, variables)...))
@@ -69,7 +70,7 @@ func (w Workload) settings(read dataReader) (groups [][]setting) {
 			continue
 		}
 		files, _ := read(Object{kindConfigMap, v.ConfigMap.Name})
-		for _, key := range sortedKeys(files) {
+		for _, key := range slices.Sorted(maps.Keys(files)) {
 			if items := v.ConfigMap.Items; len(items) == 0 || slices.ContainsFunc(items, func(i corev1.KeyToPath) bool { return i.Key == key }) {
 				groups = append(groups, urlsIn(files[key], "file "+key+" of ConfigMap "+v.ConfigMap.Name))
 			}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -215,7 +216,8 @@ func (in *instance) checkLeftovers(ctx context.Context) error {
 		}
 	}
 	if len(left) > 0 {
-		return fmt.Errorf("the deletion left %s; if that is intended, list them in expect.retained", strings.Join(sortedKeys(left), ", "))
+		return fmt.Errorf("the deletion left %s; if that is intended, list them in expect.retained",
+			strings.Join(slices.Sorted(maps.Keys(left)), ", "))
 	}
 	return nil
 }

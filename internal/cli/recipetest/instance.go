@@ -6,6 +6,8 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -141,7 +143,7 @@ func (in *instance) request() recipe.Request {
 	for name, connection := range c.Connections {
 		r.Connections[name] = newResource(cmp.Or(connection.Type, defaultType), name, connection.Properties)
 	}
-	for _, key := range sortedKeys(in.inventory) {
+	for _, key := range slices.Sorted(maps.Keys(in.inventory)) {
 		r.Previous = append(r.Previous, in.inventory[key])
 	}
 	return r
@@ -177,7 +179,7 @@ func (in *instance) execute(ctx context.Context, source string, parameters map[s
 	if err := in.record(ctx, result.Outputs, nil); err != nil {
 		return o, err
 	}
-	for _, key := range sortedKeys(in.created) {
+	for _, key := range slices.Sorted(maps.Keys(in.created)) {
 		if _, current := in.inventory[key]; !current {
 			continue
 		}

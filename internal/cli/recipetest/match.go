@@ -15,8 +15,6 @@ import (
 // unknown replaces a value that a module's plan does not contain yet.
 const unknown = "(known after apply)"
 
-func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
-
 // validatePattern checks the operators in a pattern.
 func validatePattern(path string, pattern any) error {
 	list, _ := pattern.([]any)
@@ -26,7 +24,7 @@ func validatePattern(path string, pattern any) error {
 		}
 	}
 	fields, _ := pattern.(map[string]any)
-	for _, key := range sortedKeys(fields) {
+	for _, key := range slices.Sorted(maps.Keys(fields)) {
 		switch v := fields[key]; {
 		case key == "$exists":
 			if _, ok := v.(bool); !ok {
@@ -83,10 +81,10 @@ func (m *matcher) expect(e expectation, o outcome) {
 			m.undecided = append(m.undecided, want.Kind+"/"+want.Name)
 			continue
 		}
-		for _, key := range sortedKeys(o.Objects) {
+		for _, key := range slices.Sorted(maps.Keys(o.Objects)) {
 			if got := o.Objects[key]; strings.EqualFold(got.GetKind(), want.Kind) && (want.Name == "" || want.Name == got.GetName()) {
 				count++
-				for _, field := range sortedKeys(want.Fields) {
+				for _, field := range slices.Sorted(maps.Keys(want.Fields)) {
 					m.hidden = isSecret(got) && field != "metadata" && field != "type"
 					m.matchFields(key, map[string]any{field: want.Fields[field]}, got.Object)
 				}
@@ -95,7 +93,7 @@ func (m *matcher) expect(e expectation, o outcome) {
 		if what := strings.TrimSpace(want.Kind + " " + want.Name); want.Count != nil && count != *want.Count {
 			m.failf("found %d of %s, want %d", count, what, *want.Count)
 		} else if want.Count == nil && count == 0 {
-			m.failf("found no %s among the objects %q", what, sortedKeys(o.Objects))
+			m.failf("found no %s among the objects %q", what, slices.Sorted(maps.Keys(o.Objects)))
 		}
 	}
 	m.hidden = true
@@ -124,7 +122,7 @@ func (m *matcher) match(path string, want, got any) {
 
 func (m *matcher) matchFields(path string, want map[string]any, got any) {
 	fields, _ := got.(map[string]any)
-	for _, key := range sortedKeys(want) {
+	for _, key := range slices.Sorted(maps.Keys(want)) {
 		ok := true
 		switch v := want[key]; {
 		case got == unknown:
@@ -141,7 +139,7 @@ func (m *matcher) matchFields(path string, want map[string]any, got any) {
 			before := len(m.problems)
 			m.match(path+"."+key, v, fields[key])
 			if _, found := fields[key]; !found && len(m.problems) > before {
-				if near := core.Nearest(key, sortedKeys(fields)); len(near) > 0 {
+				if near := core.Nearest(key, slices.Sorted(maps.Keys(fields))); len(near) > 0 {
 					m.problems[before] += fmt.Sprintf("; did you mean %q?", near[0])
 				}
 			}

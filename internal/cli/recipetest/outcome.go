@@ -3,6 +3,7 @@ package recipetest
 import (
 	"encoding/base64"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -10,6 +11,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/serializer"
 	"k8s.io/client-go/kubernetes/scheme"
+
+	"github.com/radial-project/radial/internal/core"
 )
 
 type object = unstructured.Unstructured
@@ -109,7 +112,7 @@ func (o outcome) declared() map[string]any {
 
 // changes names the paths at which two JSON objects differ. It never shows values.
 func changes(prefix string, before, after map[string]any) (problems []string) {
-	keys := append(sortedKeys(before), sortedKeys(after)...)
+	keys := append(slices.Sorted(maps.Keys(before)), slices.Sorted(maps.Keys(after))...)
 	slices.Sort(keys)
 	for _, key := range slices.Compact(keys) {
 		switch a, b := before[key], after[key]; {
@@ -133,11 +136,6 @@ func listAt(v any, path ...string) []any {
 	return list
 }
 
-func stringAt(v any, path ...string) string {
-	text, _, _ := unstructured.NestedString(fieldsOf(v), path...)
-	return text
-}
-
 // mountedClaims returns the names of the PersistentVolumeClaims that containers mount. The claim of a StatefulSet's
 // first pod represents those of the others.
 func (o outcome) mountedClaims() map[string]bool {
@@ -146,20 +144,20 @@ func (o outcome) mountedClaims() map[string]bool {
 		spec := x.Object["spec"]
 		claims := map[string]string{} // by volume name
 		for _, template := range listAt(spec, "volumeClaimTemplates") {
-			name := stringAt(template, "metadata", "name")
+			name := core.StringAt(template, "metadata", "name")
 			claims[name] = name + "-" + x.GetName() + "-0"
 		}
 		if template := fieldsOf(fieldsOf(spec)["template"]); template != nil {
 			spec = template["spec"]
 		}
 		for _, volume := range listAt(spec, "volumes") {
-			if claim := stringAt(volume, "persistentVolumeClaim", "claimName"); claim != "" {
-				claims[stringAt(volume, "name")] = claim
+			if claim := core.StringAt(volume, "persistentVolumeClaim", "claimName"); claim != "" {
+				claims[core.StringAt(volume, "name")] = claim
 			}
 		}
 		for _, container := range listAt(spec, "containers") {
 			for _, mount := range listAt(container, "volumeMounts") {
-				if claim := claims[stringAt(mount, "name")]; claim != "" {
+				if claim := claims[core.StringAt(mount, "name")]; claim != "" {
 					mounted[claim] = true
 				}
 			}

@@ -3,6 +3,7 @@ package recipetest
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -10,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/connection"
 )
 
@@ -31,7 +33,7 @@ func (in *instance) testUpgrade(ctx context.Context) {
 	in.assert("assertions after the upgrade", after)
 	in.step("secrets survive", func() error {
 		var problems []string
-		for _, name := range sortedKeys(fieldsOf(before.Secrets)) {
+		for _, name := range slices.Sorted(maps.Keys(fieldsOf(before.Secrets))) {
 			if !slices.Contains(u.MayChange, name) && !equal(fieldsOf(before.Secrets)[name], fieldsOf(after.Secrets)[name]) {
 				problems = append(problems, fmt.Sprintf("the secret %q changed; if that is intended, list it in upgrade.mayChange", name))
 			}
@@ -76,13 +78,13 @@ func (in *instance) checkVolumes(ctx context.Context, previous map[string]types.
 		return err
 	}
 	var problems []string
-	for _, name := range sortedKeys(previous) {
+	for _, name := range slices.Sorted(maps.Keys(previous)) {
 		if current[name] != previous[name] {
 			problems = append(problems, "PersistentVolumeClaim/"+name+" was deleted or replaced, so its data is lost")
 		}
 	}
 	mounted := after.mountedClaims()
-	for _, name := range sortedKeys(before.mountedClaims()) {
+	for _, name := range slices.Sorted(maps.Keys(before.mountedClaims())) {
 		if !mounted[name] {
 			problems = append(problems, "PersistentVolumeClaim/"+name+" is no longer mounted")
 		}
@@ -129,7 +131,7 @@ func (in *instance) runPod(ctx context.Context, name string, s *podStep, o outco
 	if err == nil {
 		last, err = c.await(ctx, pods, last, podEnded)
 	}
-	if err != nil || stringAt(last.Object, "status", "phase") == string(corev1.PodSucceeded) {
+	if err != nil || core.StringAt(last.Object, "status", "phase") == string(corev1.PodSucceeded) {
 		return err
 	}
 	_, reason := podEnded(last)
@@ -138,15 +140,15 @@ func (in *instance) runPod(ctx context.Context, name string, s *podStep, o outco
 
 // podEnded reports whether a pod has finished or cannot start, and describes its container.
 func podEnded(pod *object) (ended bool, reason string) {
-	phase := corev1.PodPhase(stringAt(pod.Object, "status", "phase"))
+	phase := corev1.PodPhase(core.StringAt(pod.Object, "status", "phase"))
 	ended = phase == corev1.PodSucceeded || phase == corev1.PodFailed
 	for _, status := range listAt(pod.Object, "status", "containerStatuses") {
 		state := fieldsOf(fieldsOf(status)["state"])
 		if end := fieldsOf(state["terminated"]); end != nil {
-			return ended, fmt.Sprintf("exited with code %v\n%s", end["exitCode"], stringAt(end, "message"))
+			return ended, fmt.Sprintf("exited with code %v\n%s", end["exitCode"], core.StringAt(end, "message"))
 		}
-		if waiting := stringAt(state, "waiting", "reason"); waiting == "ImagePullBackOff" || waiting == "InvalidImageName" {
-			return true, "cannot start: " + stringAt(state, "waiting", "message")
+		if waiting := core.StringAt(state, "waiting", "reason"); waiting == "ImagePullBackOff" || waiting == "InvalidImageName" {
+			return true, "cannot start: " + core.StringAt(state, "waiting", "message")
 		}
 	}
 	return ended, "is in the phase " + string(phase)

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/radial-project/radial/internal/core"
 )
 
 // These are the maximum lengths of a record's strings, in bytes.
@@ -17,18 +19,17 @@ const (
 
 // sanitize returns the record with every string truncated and safe to store.
 func (r Record) sanitize() Record {
-	r.ID, r.Reason, r.Principal = truncate(r.ID, maxID), truncate(r.Reason, maxReason), truncate(r.Principal, maxName)
+	r.ID, r.Reason, r.Principal = sanitizeText(r.ID, maxID), sanitizeText(r.Reason, maxReason), sanitizeText(r.Principal, maxName)
 	for _, text := range []*string{&r.Request, &r.Authentication, &r.Source, &r.Verb, &r.Method} {
-		*text = truncate(*text, maxField)
+		*text = sanitizeText(*text, maxField)
 	}
 	return r
 }
 
-// truncate returns at most limit bytes of valid UTF-8. It replaces control
+// sanitizeText returns at most limit bytes of valid UTF-8. It replaces control
 // characters: PostgreSQL would refuse a whole batch for one NUL, and a terminal
 // would obey an escape sequence.
-func truncate(text string, limit int) string {
-	const ellipsis = "…"
+func sanitizeText(text string, limit int) string {
 	text = strings.Map(func(c rune) rune {
 		if unicode.IsControl(c) {
 			return utf8.RuneError
@@ -38,7 +39,7 @@ func truncate(text string, limit int) string {
 	if len(text) <= limit {
 		return text
 	}
-	return strings.ToValidUTF8(text[:limit-len(ellipsis)], "") + ellipsis
+	return core.Truncate(text, limit-len(core.Ellipsis))
 }
 
 // callerKey returns the caller that a principal's requests count against. The ServiceAccounts of one namespace

@@ -16,8 +16,8 @@ type StoreSink struct{ Store store.Audit }
 func (s StoreSink) Append(ctx context.Context, records []Record) error {
 	rows := make([]store.AuditRecord, len(records))
 	for i, r := range records {
-		rows[i] = store.AuditRecord{Time: r.At, Principal: r.Principal, Action: truncate(r.action(), maxName), Target: r.ID, Allowed: r.Allowed,
-			Reason: r.Reason, Source: r.Source, Request: r.Request}
+		rows[i] = store.AuditRecord{Time: r.At, Principal: r.Principal, Action: sanitizeText(r.action(), maxName), Target: r.ID,
+			Allowed: r.Allowed, Reason: r.Reason, Source: r.Source, Request: r.Request}
 	}
 	return s.Store.AppendAudit(ctx, rows)
 }

@@ -3,6 +3,7 @@ package container
 import (
 	"encoding/json"
 	"maps"
+	"slices"
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -101,7 +102,7 @@ func (b *builder) readMetadata() error {
 // reservedKey returns the first label or annotation key that is reserved for Radial, or "" if there is none.
 // Users may set the ready timeout.
 func reservedKey(entries map[string]string) string {
-	for _, k := range sortedKeys(entries) {
+	for _, k := range slices.Sorted(maps.Keys(entries)) {
 		if strings.HasPrefix(k, radapp.AnnotationPrefix) && k != radapp.AnnotationReadyTimeout {
 			return k
 		}

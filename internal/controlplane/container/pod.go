@@ -103,7 +103,7 @@ func (b *builder) setVariables(c *corev1.Container) error {
 func (b *builder) declaredVariables() ([]corev1.EnvVar, map[string]string, error) {
 	stored := map[string]string{} // The values for the Secret, keyed by variable name.
 	var declared []corev1.EnvVar
-	for _, name := range sortedKeys(b.props.Container.Env) {
+	for _, name := range slices.Sorted(maps.Keys(b.props.Container.Env)) {
 		target := "container.env." + name
 		if errs := validation.IsEnvVarName(name); len(errs) > 0 {
 			return nil, nil, invalidProperty(target, "invalid variable name: %s", strings.Join(errs, "; "))
@@ -158,7 +158,7 @@ func decodeValue(v, encoding string) (string, error) {
 
 // addVolumes adds the container's volumes and mounts. Only ephemeral volumes are supported.
 func (b *builder) addVolumes(spec *corev1.PodSpec, c *corev1.Container) error {
-	for _, name := range sortedKeys(b.props.Container.Volumes) {
+	for _, name := range slices.Sorted(maps.Keys(b.props.Container.Volumes)) {
 		v := b.props.Container.Volumes[name]
 		target := "container.volumes." + name
 		switch {
@@ -188,7 +188,7 @@ func (p port) protocol() corev1.Protocol {
 }
 
 func addContainerPorts(c *corev1.Container, ports map[string]port) {
-	for _, name := range sortedKeys(ports) {
+	for _, name := range slices.Sorted(maps.Keys(ports)) {
 		p := ports[name]
 		if !slices.ContainsFunc(c.Ports, func(o corev1.ContainerPort) bool {
 			return o.ContainerPort == p.ContainerPort && (o.Protocol == p.protocol() || o.Protocol == "" && p.protocol() == corev1.ProtocolTCP)
@@ -211,7 +211,7 @@ func addServicePorts(s *corev1.ServiceSpec, ports map[string]port) error {
 		}
 	}
 	usedBy := map[number]string{}
-	for _, key := range sortedKeys(ports) {
+	for _, key := range slices.Sorted(maps.Keys(ports)) {
 		p, name := ports[key], strings.ToLower(key)
 		target := "container.ports." + key
 		n := number{cmp.Or(p.Port, p.ContainerPort), p.protocol()}
@@ -261,7 +261,7 @@ func (p probe) render(target string) (*corev1.Probe, error) {
 	switch p.Kind {
 	case "httpGet":
 		get := &corev1.HTTPGetAction{Path: p.Path, Port: intstr.FromInt32(p.ContainerPort)}
-		for _, name := range sortedKeys(p.Headers) {
+		for _, name := range slices.Sorted(maps.Keys(p.Headers)) {
 			get.HTTPHeaders = append(get.HTTPHeaders, corev1.HTTPHeader{Name: name, Value: p.Headers[name]})
 		}
 		out.HTTPGet = get

@@ -1,10 +1,6 @@
 package container
 
-import (
-	"encoding/json"
-	"maps"
-	"slices"
-)
+import "encoding/json"
 
 // The types in this file cover the parts of the 2023-10-01-preview API that rendering uses.
 
@@ -114,6 +110,3 @@ type identitySpec struct {
 	Resource        string   `json:"resource"`
 	ManagedIdentity []string `json:"managedIdentity"`
 }
-
-// sortedKeys returns the keys of m in order, so that rendered objects and errors are deterministic.
-func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }

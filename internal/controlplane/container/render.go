@@ -133,7 +133,7 @@ func (b *builder) validate() error {
 	case len(b.props.Recipe) > 0:
 		return invalidProperty("recipe", "this container type does not use recipes: remove it, or use Radius.Compute/containers, which does")
 	}
-	for _, name := range sortedKeys(b.props.Connections) {
+	for _, name := range slices.Sorted(maps.Keys(b.props.Connections)) {
 		c := b.props.Connections[name]
 		target := "connections." + name
 		switch {
@@ -340,7 +340,7 @@ func dropNulls(v any) any {
 // to inject into the container.
 func (b *builder) connectionVariables(userDefined map[string]bool) []string {
 	data := map[string]map[string]any{}
-	for _, name := range sortedKeys(b.props.Connections) {
+	for _, name := range slices.Sorted(maps.Keys(b.props.Connections)) {
 		c := b.props.Connections[name]
 		if c.DisableDefaultEnvVars {
 			continue

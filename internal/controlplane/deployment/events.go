@@ -29,27 +29,20 @@ const maxEventBytes = 1500
 
 // eventLine formats an event as a log line.
 func eventLine(ctx context.Context, e deploy.Event) string {
-	e.Text = truncate(redact.Text(ctx, e.Text), 200)
+	e.Text = core.Truncate(redact.Text(ctx, e.Text), 200)
 	if e.Error != nil {
 		e.Error = redactError(ctx, e.Error)
 	}
 	raw, err := json.Marshal(e)
 	if err == nil && len(raw) > maxEventBytes && e.Error != nil {
-		e.Error = core.Errorf(e.Error.Code, "%s", truncate(e.Error.Message, 600)).WithTarget(truncate(e.Error.Target, 200))
+		e.Error = core.Errorf(e.Error.Code, "%s", core.Truncate(e.Error.Message, 600)).WithTarget(core.Truncate(e.Error.Target, 200))
 		raw, err = json.Marshal(e)
 	}
-	text := truncate(deploy.EventText(e), 400)
+	text := core.Truncate(deploy.EventText(e), 400)
 	if err != nil || len(raw) > maxEventBytes {
 		return text
 	}
 	return text + eventSeparator + string(raw)
-}
-
-func truncate(s string, n int) string {
-	if len(s) <= n {
-		return s
-	}
-	return strings.ToValidUTF8(s[:n], "") + "…"
 }
 
 // SplitLine splits a line of an operation's log into its text and the JSON of its event. The event is nil if

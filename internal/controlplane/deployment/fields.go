@@ -63,7 +63,7 @@ func (set fieldSet) check(raw []byte, prefix string) error {
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		i := slices.IndexFunc(known, func(k string) bool { return strings.EqualFold(k, name) })
 		if i < 0 {
-			name, advice := truncate(name, 80), "remove it"
+			name, advice := core.Truncate(name, 80), "remove it"
 			if near := core.Nearest(name, known); len(near) > 0 {
 				advice = "did you mean " + near[0] + "?"
 			}

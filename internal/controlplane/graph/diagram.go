@@ -8,6 +8,7 @@ import (
 	"unicode"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/core"
 )
 
 // diagram is the content that Mermaid and DOT share. Boxes are identified by number, so that users' text appears
@@ -137,9 +138,7 @@ const maxLabel = 256
 
 // labelText shortens text and replaces the characters that cannot be displayed, such as line breaks.
 func labelText(text string) string {
-	if runes := []rune(text); len(runes) > maxLabel {
-		text = string(runes[:maxLabel]) + "…"
-	}
+	text = core.TruncateRunes(text, maxLabel)
 	return strings.Map(func(r rune) rune {
 		if unicode.IsGraphic(r) {
 			return r

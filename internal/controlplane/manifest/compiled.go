@@ -1,6 +1,8 @@
 package manifest
 
 import (
+	"maps"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -34,7 +36,7 @@ func (t *registeredType) version(name string) *TypeVersion {
 func (t *registeredType) compile() (typeVersions, error) {
 	versions := typeVersions{}
 	all := make([]*schema.Schema, len(t.APIVersions))
-	for i, name := range sortedKeys(t.APIVersions) {
+	for i, name := range slices.Sorted(maps.Keys(t.APIVersions)) {
 		var err error
 		if all[i], err = Compile(t.APIVersions[name].Schema); err != nil {
 			// Registration refuses such a schema, so another release must have stored it.

@@ -64,7 +64,7 @@ func (t *Type) Default() string {
 	if t.DefaultAPIVersion != "" || len(t.APIVersions) == 0 {
 		return t.DefaultAPIVersion
 	}
-	return slices.MaxFunc(sortedKeys(t.APIVersions), func(a, b string) int {
+	return slices.MaxFunc(slices.Sorted(maps.Keys(t.APIVersions)), func(a, b string) int {
 		return cmp.Or(cmp.Compare(a[:min(10, len(a))], b[:min(10, len(b))]), cmp.Compare(len(b), len(a)))
 	})
 }
@@ -137,7 +137,7 @@ func (p *parser) anyObject(path string, v any) map[string]any {
 // object returns v as an object and refuses keys that are not among known.
 func (p *parser) object(path string, v any, known ...string) map[string]any {
 	m := p.anyObject(path, v)
-	for _, k := range sortedKeys(m) {
+	for _, k := range slices.Sorted(maps.Keys(m)) {
 		if slices.Contains(known, k) {
 			continue
 		}
@@ -199,7 +199,7 @@ func (p *parser) manifest(doc any) *Manifest {
 		return m
 	}
 	all := p.anyObject("types", types)
-	names := sortedKeys(all)
+	names := slices.Sorted(maps.Keys(all))
 	parsed, errs := p.resourceTypes(names, all)
 	seen := map[string]string{}
 	for i, name := range names {
@@ -286,7 +286,7 @@ func (p *parser) resourceType(path string, v any) *Type {
 		return t
 	}
 	path = join(path, "apiVersions")
-	for _, name := range sortedKeys(p.anyObject(path, versions)) {
+	for _, name := range slices.Sorted(maps.Keys(p.anyObject(path, versions))) {
 		if !apiVersionPattern().MatchString(name) {
 			p.errorf(join(path, name), "%q is not an API version: it must be a date, as in 2025-01-01 or 2025-01-01-preview", name)
 		}
@@ -294,7 +294,7 @@ func (p *parser) resourceType(path string, v any) *Type {
 	}
 	if d := t.DefaultAPIVersion; d != "" && t.APIVersions[d] == nil {
 		p.errorf(strings.TrimSuffix(path, ".apiVersions")+".defaultApiVersion", "%q is not among the API versions of the type: %s",
-			d, strings.Join(sortedKeys(t.APIVersions), ", "))
+			d, strings.Join(slices.Sorted(maps.Keys(t.APIVersions)), ", "))
 	}
 	return t
 }
@@ -332,12 +332,12 @@ func (p *parser) version(path string, v any) *APIVersion {
 // checkSchema compiles the schema of a version to find its errors, and discards the result.
 func (p *parser) checkSchema(path string, own map[string]any, a *APIVersion) {
 	merged, errs := withCommon(own, sharedCommon(), p.builtin)
-	for _, name := range sortedKeys(errs) {
+	for _, name := range slices.Sorted(maps.Keys(errs)) {
 		p.errorf(join(join(path, "properties"), name), "%s", errs[name])
 	}
 	compiled, err := schema.CompileValue(merged)
 	if err == nil {
-		for _, name := range sortedKeys(sharedCommon()) {
+		for _, name := range slices.Sorted(maps.Keys(sharedCommon())) {
 			if compiled.Sensitive(name) && errs[name] == "" {
 				p.errorf(path, "property %s would be sensitive through its own declaration or a branch's additionalProperties, "+
 					"but it is common to all types and Radial needs its value", name)
@@ -386,5 +386,3 @@ func (p *parser) capabilities(path string, v any) []string {
 	}
 	return out
 }
-
-func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }

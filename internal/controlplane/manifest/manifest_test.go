@@ -4,8 +4,10 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -305,7 +307,7 @@ func TestDefaultVersionIsDeclaredOrNewest(t *testing.T) {
 		{Type{DefaultAPIVersion: "2024-01-01", APIVersions: map[string]*APIVersion{"2024-01-01": {}, "2025-01-01": {}}}, "2024-01-01"},
 	} {
 		if got := tc.in.Default(); got != tc.want {
-			t.Errorf("default of %v = %q, want %q", sortedKeys(tc.in.APIVersions), got, tc.want)
+			t.Errorf("default of %v = %q, want %q", slices.Sorted(maps.Keys(tc.in.APIVersions)), got, tc.want)
 		}
 	}
 }

@@ -203,7 +203,8 @@ func (r *Registry) Lookup(resourceType, apiVersion string) (*TypeVersion, error)
 	v := versions[strings.ToLower(apiVersion)]
 	if v == nil {
 		return nil, core.Errorf(core.CodeInvalidAPIVersion, "API version '%s' for type '%s' is not supported. "+
-			"The supported api-versions are '%s'.", apiVersion, t.name, strings.Join(sortedKeys(t.APIVersions), ", ")).WithTarget(t.name)
+			"The supported api-versions are '%s'.", apiVersion, t.name,
+			strings.Join(slices.Sorted(maps.Keys(t.APIVersions)), ", ")).WithTarget(t.name)
 	}
 	return v, nil
 }
@@ -240,7 +241,7 @@ func (r *Registry) Aliases() map[string]string {
 // caller must not modify them.
 func (r *Registry) Manifests() (sorted []*Manifest) {
 	namespaces := r.snapshot.Load().namespaces
-	for _, key := range sortedKeys(namespaces) {
+	for _, key := range slices.Sorted(maps.Keys(namespaces)) {
 		sorted = append(sorted, namespaces[key].manifest)
 	}
 	return sorted

@@ -344,13 +344,3 @@ func (h *harness) remove(project, name string) {
 		}
 	}
 }
-
-func stringAt(body map[string]any, path ...string) string {
-	var v any = body
-	for _, p := range path {
-		m, _ := v.(map[string]any)
-		v = m[p]
-	}
-	s, _ := v.(string)
-	return s
-}

@@ -23,6 +23,7 @@ import (
 	metricsserver "sigs.k8s.io/controller-runtime/pkg/metrics/server"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
+	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/kubernetes/service"
 	"github.com/radial-project/radial/internal/testenv/ankkatest"
 	"github.com/radial-project/radial/provider"
@@ -82,13 +83,15 @@ func TestServiceGetsBucketAndCredentialEndToEnd(t *testing.T) {
 	h.want(201, "bob", "PUT", route,
 		`{"name":"reports","service":{"image":"registry.example/reports:1","provisionObjectStorage":true,
 			"env":[{"name":"LOG","value":"info"}]}}`)
-	got := h.await(name, "reports", func(b map[string]any) bool { return stringAt(b, "status", "objectStorage", "phase") == "Provisioned" })
+	got := h.await(name, "reports", func(b map[string]any) bool {
+		return core.StringAt(b, "status", "objectStorage", "phase") == "Provisioned"
+	})
 	bucket, err := v1alpha1.BucketName("acme", name, "reports")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if stringAt(got, "status", "objectStorage", "bucket") != bucket ||
-		stringAt(got, "status", "storageCredential", "secretName") != "reports-cloud-storage" {
+	if core.StringAt(got, "status", "objectStorage", "bucket") != bucket ||
+		core.StringAt(got, "status", "storageCredential", "secretName") != "reports-cloud-storage" {
 		t.Errorf("service = %v, want bucket %s and its Secret", got, bucket)
 	}
 	graph := h.want(200, "bob", "GET", "/projects/"+name+"/graph", "", "/buckets/reports", "/credentials/reports",
@@ -139,8 +142,10 @@ func TestServiceGetsBucketAndCredentialEndToEnd(t *testing.T) {
 		t.Error("the bucket was deleted with the service")
 	}
 	h.want(201, "bob", "PUT", route, `{"name":"reports","service":{"image":"registry.example/reports:1","provisionObjectStorage":true}}`)
-	got = h.await(name, "reports", func(b map[string]any) bool { return stringAt(b, "status", "objectStorage", "phase") == "Recovered" })
-	if stringAt(got, "status", "objectStorage", "bucket") != bucket {
+	got = h.await(name, "reports", func(b map[string]any) bool {
+		return core.StringAt(b, "status", "objectStorage", "phase") == "Recovered"
+	})
+	if core.StringAt(got, "status", "objectStorage", "bucket") != bucket {
 		t.Errorf("service = %v, want bucket %s", got, bucket)
 	}
 }
@@ -166,7 +171,7 @@ func TestWritesAndStatusSyncResumeAfterClusterOutage(t *testing.T) {
 	if h.service(name, "reports").Spec.Image != "x:2" {
 		t.Error("the change did not reach the cluster")
 	}
-	h.await(name, "reports", func(b map[string]any) bool { return stringAt(b, "status", "lifecycle") == "Ready" })
+	h.await(name, "reports", func(b map[string]any) bool { return core.StringAt(b, "status", "lifecycle") == "Ready" })
 }
 
 // outageProxy is a proxy for the API server that can simulate an outage.

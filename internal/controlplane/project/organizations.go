@@ -36,17 +36,13 @@ func parsePrincipal(text string) (auth.Principal, error) {
 	}
 	if !ok || p.Check() != nil {
 		return p, core.Errorf(core.CodeInvalidContent, "%q is not a principal: use user:NAME, group:NAME or serviceAccount:NAMESPACE/NAME",
-			truncate(text)).WithTarget("principal")
+			core.TruncateRunes(text, maxQuoted)).WithTarget("principal")
 	}
 	return p, nil
 }
 
-func truncate(s string) string {
-	if r := []rune(s); len(r) > 80 {
-		return string(r[:80]) + "…"
-	}
-	return s
-}
+// maxQuoted limits the characters of a submitted value that a message repeats.
+const maxQuoted = 80
 
 func (s *Service) listOrganizations(w http.ResponseWriter, r *armhttp.Request) error {
 	ctx, c := r.Context(), callerOf(r.Context())
@@ -144,7 +140,8 @@ func parseRole(role string) (string, error) {
 	case strings.EqualFold(role, roleOwner):
 		return roleOwner, nil
 	}
-	return "", core.Errorf(core.CodeInvalidContent, "role %q is neither owner nor member", truncate(role)).WithTarget("role")
+	return "", core.Errorf(core.CodeInvalidContent, "role %q is neither owner nor member",
+		core.TruncateRunes(role, maxQuoted)).WithTarget("role")
 }
 
 func (s *Service) addMember(w http.ResponseWriter, r *armhttp.Request) error {

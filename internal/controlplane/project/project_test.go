@@ -472,8 +472,8 @@ func TestOperatorStatusAppearsInServiceAndGraph(t *testing.T) {
 		Lifecycle: v1alpha1.LifecycleUpdateInProgress, Detail: "object storage: making the bucket\x1b[31m\nfor you",
 		ObjectStorage: &v1alpha1.ObjectStorageStatus{Phase: v1alpha1.PhaseWaiting, Detail: "making the bucket"},
 	})
-	got := h.await(name, "reports", func(b map[string]any) bool { return stringAt(b, "status", "lifecycle") == "UpdateInProgress" })
-	if d := stringAt(got, "status", "detail"); d != "object storage: making the bucket [31m for you" {
+	got := h.await(name, "reports", func(b map[string]any) bool { return core.StringAt(b, "status", "lifecycle") == "UpdateInProgress" })
+	if d := core.StringAt(got, "status", "detail"); d != "object storage: making the bucket [31m for you" {
 		t.Errorf("detail = %q, want control characters replaced by spaces", d)
 	}
 	raw, _ := json.Marshal(got)
@@ -491,8 +491,8 @@ func TestOperatorStatusAppearsInServiceAndGraph(t *testing.T) {
 		},
 		Conditions: []metav1.Condition{{Type: "Ready", Status: "True", Reason: "Ready", LastTransitionTime: metav1.Now()}},
 	})
-	got = h.await(name, "reports", func(b map[string]any) bool { return stringAt(b, "status", "lifecycle") == "Ready" })
-	if stringAt(got, "status", "objectStorage", "bucket") != "acme-bucket" {
+	got = h.await(name, "reports", func(b map[string]any) bool { return core.StringAt(b, "status", "lifecycle") == "Ready" })
+	if core.StringAt(got, "status", "objectStorage", "bucket") != "acme-bucket" {
 		t.Errorf("service = %v, want bucket acme-bucket", got)
 	}
 
@@ -536,7 +536,7 @@ func TestOperatorStatusAppearsInServiceAndGraph(t *testing.T) {
 	if err := h.Admin.Delete(t.Context(), h.service(name, "reports")); err != nil {
 		t.Fatal(err)
 	}
-	h.await(name, "reports", func(b map[string]any) bool { return stringAt(b, "status", "lifecycle") == "NotDeployed" })
+	h.await(name, "reports", func(b map[string]any) bool { return core.StringAt(b, "status", "lifecycle") == "NotDeployed" })
 	h.want(200, "bob", "PUT", route, `{"name":"reports","service":{"image":"x"}}`)
 	h.service(name, "reports")
 	h.remove(name, "reports")
@@ -594,7 +594,7 @@ func TestTemplateWritesServiceWithSameValidation(t *testing.T) {
 		follow := strings.TrimPrefix(a.header.Get("Azure-AsyncOperation"), h.url)
 		for deadline := time.Now().Add(ankkatest.Timeout); ; {
 			a := h.send("root", "GET", follow, "", "Prefer", "wait=20")
-			if s := stringAt(a.body, "status"); s == "Succeeded" || s == "Failed" || time.Now().After(deadline) {
+			if s := core.StringAt(a.body, "status"); s == "Succeeded" || s == "Failed" || time.Now().After(deadline) {
 				return a.raw
 			}
 		}

@@ -282,7 +282,7 @@ func (s *Service) parseEntries(secret string, in map[string]json.RawMessage) (ma
 	inCloud := s.opts.Installation.Settings.ProjectSecrets
 	out := map[string]entryChange{}
 	for _, name := range slices.Sorted(maps.Keys(in)) {
-		path := "entries." + truncate(name)
+		path := "entries." + core.TruncateRunes(name, maxQuoted)
 		if !entryName.MatchString(name) {
 			list = append(list, problem(path, "invalid entry name: use only letters, digits, hyphens, underscores and dots"))
 			continue
@@ -342,7 +342,7 @@ func (s *Service) deleteSecret(w http.ResponseWriter, r *armhttp.Request) error 
 	if err != nil {
 		return err
 	}
-	notFound := core.Errorf(core.CodeNotFound, "project %q has no secret %q", name, truncate(secret)).WithTarget(secret)
+	notFound := core.Errorf(core.CodeNotFound, "project %q has no secret %q", name, core.TruncateRunes(secret, maxQuoted)).WithTarget(secret)
 	i := slices.IndexFunc(p.Secrets, func(e v1alpha1.ProjectSecret) bool { return e.Name == secret })
 	if i < 0 {
 		return notFound

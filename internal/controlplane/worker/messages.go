@@ -5,7 +5,6 @@ import (
 	"strings"
 	"sync"
 	"time"
-	"unicode/utf8"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
@@ -33,14 +32,7 @@ type messageBuffer struct {
 // does not block; the message is stored shortly afterwards, and before the operation finishes.
 func (j *Job) Log(text string) {
 	l := &j.log
-	text = strings.ToValidUTF8(text, "�")
-	if len(text) > maxMessageBytes {
-		cut := maxMessageBytes
-		for cut > 0 && !utf8.RuneStart(text[cut]) {
-			cut--
-		}
-		text = text[:cut] + "…"
-	}
+	text = core.Truncate(strings.ToValidUTF8(text, "�"), maxMessageBytes)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.count++

@@ -12,6 +12,7 @@ import (
 	"unicode"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
+	"github.com/radial-project/radial/internal/core"
 )
 
 // These variables configure the cloud. They are the only settings that a provider receives.
@@ -243,9 +244,5 @@ func (r *reader) choices(s *Settings) {
 }
 
 func quote(s string) string {
-	const limit = 80
-	if r := []rune(s); len(r) > limit {
-		s = string(r[:limit]) + "…"
-	}
-	return fmt.Sprintf("%q", s)
+	return fmt.Sprintf("%q", core.TruncateRunes(s, 80))
 }

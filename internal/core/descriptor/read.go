@@ -99,11 +99,7 @@ func (r *reader) object(path string, v any, fields map[string]func(path string, 
 }
 
 func displayName(name string) string {
-	name = v1alpha1.Clean(name)
-	if r := []rune(name); len(r) > 60 {
-		return string(r[:60]) + "…"
-	}
-	return name
+	return core.TruncateRunes(v1alpha1.Clean(name), 60)
 }
 
 func (r *reader) string(path string, v any, limit int) string {

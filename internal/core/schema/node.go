@@ -5,10 +5,8 @@ import (
 	"fmt"
 	"maps"
 	"math"
-	"net/url"
 	"regexp/syntax"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
@@ -162,7 +160,7 @@ func (p *parser) parse(at, path string, v any, pos position) *node {
 			p.parseDefinitions(at+"/"+k, JoinPath(path, k), m[k])
 		}
 		if c, ok := m["components"].(map[string]any); ok {
-			for _, k := range sortedKeys(c) {
+			for _, k := range slices.Sorted(maps.Keys(c)) {
 				if k != "schemas" {
 					p.errorf(JoinPath(JoinPath(path, "components"), k), "components may contain only schemas")
 				}
@@ -182,7 +180,7 @@ func (p *parser) parseDefinitions(at, path string, v any) {
 		p.errorf(path, "must be an object of schemas, not %s", typeName(v))
 		return
 	}
-	for _, name := range sortedKeys(defs) {
+	for _, name := range slices.Sorted(maps.Keys(defs)) {
 		p.parse(at+"/"+core.EscapePointer(name), JoinPath(path, name), defs[name], positionValue)
 	}
 }
@@ -212,7 +210,7 @@ func (p *parser) checkKeywords(path string, m map[string]any, pos position) bool
 		if strings.HasPrefix(k, "x-") && !strings.HasPrefix(k, "x-radius-") {
 			continue // Extensions of other tools are ignored.
 		}
-		if near := core.Nearest(k, sortedKeys(keywords)); len(near) > 0 {
+		if near := core.Nearest(k, slices.Sorted(maps.Keys(keywords))); len(near) > 0 {
 			refuse("unknown keyword %q: did you mean %q?", k, near[0])
 		} else {
 			refuse("unknown keyword %q", k)
@@ -274,7 +272,7 @@ func (p *parser) parseObject(at, path string, n *node) {
 			p.errorf(JoinPath(path, "properties"), "properties requires type object, not %s", n.typ)
 		}
 		n.props = make(map[string]*node, len(props))
-		for _, name := range sortedKeys(props) {
+		for _, name := range slices.Sorted(maps.Keys(props)) {
 			n.props[name] = p.parse(at+"/properties/"+core.EscapePointer(name), JoinPath(JoinPath(path, "properties"), name),
 				props[name], positionValue)
 			n.declared = append(n.declared, n.props[name])
@@ -344,54 +342,30 @@ func (p *parser) resolveReferences() {
 	for len(p.references) > 0 {
 		r := p.references[0]
 		p.references = p.references[1:]
-		pointer, inside := strings.CutPrefix(r.to, "#")
+		pointer, inside := core.FragmentPointer(r.to)
 		if !inside {
 			p.errorf(r.path, "reference %q points outside the document: only #/… is supported", r.to)
 			continue
 		}
-		if u, err := url.PathUnescape(pointer); err == nil {
-			pointer = u
-		}
-		if pointer == "" {
-			r.from.ref = p.nodes[""]
-			continue
-		}
-		target, path, ok := p.resolve(pointer)
+		target, path, ok := core.LookupPointer(p.doc, pointer)
 		if !ok {
 			p.errorf(r.path, "reference %q was not found in this document", r.to)
 			continue
 		}
-		r.from.ref = p.parse(pointer, path, target, positionValue)
+		r.from.ref = p.parse(pointer, formatPath(path), target, positionValue)
 	}
 }
 
-// resolve follows a JSON pointer through the document.
-func (p *parser) resolve(pointer string) (v any, path string, ok bool) {
-	rest, ok := strings.CutPrefix(pointer, "/")
-	if !ok {
-		return nil, "", false
-	}
-	v = p.doc
-	for seg := range strings.SplitSeq(rest, "/") {
-		seg = core.UnescapePointer(seg)
-		switch c := v.(type) {
-		case map[string]any:
-			if v, ok = c[seg]; !ok {
-				return nil, "", false
-			}
-			path = JoinPath(path, seg)
-		case []any:
-			i, err := strconv.Atoi(seg)
-			if err != nil || i < 0 || i >= len(c) || strconv.Itoa(i) != seg {
-				return nil, "", false
-			}
-			v = c[i]
-			path = fmt.Sprintf("%s[%d]", path, i)
-		default:
-			return nil, "", false
+// formatPath formats a path that [core.LookupPointer] returned.
+func formatPath(steps []any) (path string) {
+	for _, step := range steps {
+		if name, ok := step.(string); ok {
+			path = JoinPath(path, name)
+		} else {
+			path = fmt.Sprintf("%s[%d]", path, step)
 		}
 	}
-	return v, path, true
+	return path
 }
 
 // checkCycles rejects a schema that refers to itself other than through a property or an item, because
@@ -564,10 +538,4 @@ func typeName(v any) string {
 func asList(v any) []any {
 	l, _ := v.([]any)
 	return l
-}
-
-func sortedKeys[V any](m map[string]V) []string {
-	keys := slices.AppendSeq(make([]string, 0, len(m)), maps.Keys(m))
-	slices.Sort(keys)
-	return keys
 }

@@ -16,6 +16,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
+	"slices"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/santhosh-tekuri/jsonschema/v6"
@@ -84,7 +86,7 @@ func CompileValue(v any) (*Schema, error) {
 		return nil, invalidSchemaError(p.errs)
 	}
 	s.enumErrors = enumErrors(p.order)
-	s.names = sortedKeys(s.state.props)
+	s.names = slices.Sorted(maps.Keys(s.state.props))
 	for _, n := range p.order {
 		n.raw = nil // The source document is no longer needed.
 	}
@@ -149,7 +151,7 @@ func (p *parser) checkRequired(s *Schema) {
 				}
 			}
 		}
-		for _, name := range sortedKeys(st.props) {
+		for _, name := range slices.Sorted(maps.Keys(st.props)) {
 			visit(st.props[name])
 		}
 		visit(st.additional)

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -308,7 +309,7 @@ func breakValue(t *rapid.T, v any, depth int) any {
 	switch c := v.(type) {
 	case map[string]any:
 		out := map[string]any{}
-		for _, k := range sortedKeys(c) {
+		for _, k := range slices.Sorted(maps.Keys(c)) {
 			out[k] = breakValue(t, c[k], depth+1)
 		}
 		if depth > 0 && rapid.Bool().Draw(t, "extra") {

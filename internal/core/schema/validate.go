@@ -243,10 +243,7 @@ func (c *collector) addUnknown(parent []string, name string) {
 
 // displayName truncates and quotes a client-supplied name as needed for an error message.
 func displayName(name string) string {
-	const limit = 80
-	if len(name) > limit {
-		name = strings.ToValidUTF8(name[:limit], "") + "…"
-	}
+	name = core.Truncate(name, 80)
 	if strings.ContainsFunc(name, func(r rune) bool { return !unicode.IsPrint(r) }) {
 		return strconv.Quote(name)
 	}

@@ -2,7 +2,9 @@ package template
 
 import (
 	"fmt"
+	"maps"
 	"runtime/metrics"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -52,7 +54,7 @@ func TestEveryFunctionIsChargedForLargeInput(t *testing.T) {
 	inputs := largeInputs()
 	choices := []string{"1", "'e'", "lambda('x',parameters('text'))", "lambda('x','y',true())"}
 	var declared []string
-	for _, name := range sortedNames(inputs) {
+	for _, name := range slices.Sorted(maps.Keys(inputs)) {
 		choices, declared = append(choices, "parameters('"+name+"')"), append(declared, `"`+name+`":{}`)
 	}
 	limits := DefaultLimits()

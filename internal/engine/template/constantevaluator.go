@@ -55,7 +55,7 @@ func literalFailure(x expression, offset int) error {
 	return walk(x, func(x expression) error {
 		if c, ok := x.(*call); ok && c.off == offset && c.name == "fail" {
 			if message, ok := literalArg(c, 0); ok {
-				return errors.New(truncate(message))
+				return errors.New(core.Truncate(message, maxQuoted))
 			}
 		}
 		return nil

@@ -17,20 +17,12 @@ func errorAt(path string, line, col int, format string, args ...any) *core.Error
 // maxQuoted limits the length of a string in a message, in bytes.
 const maxQuoted = 4096
 
-// truncate shortens a string for use in a message.
-func truncate(text string) string {
-	if len(text) <= maxQuoted {
-		return text
-	}
-	return strings.ToValidUTF8(text[:maxQuoted], "") + "…"
-}
-
 // messagef formats a message with long arguments shortened.
 func messagef(format string, args []any) string {
 	short := make([]any, len(args))
 	for i, a := range args {
 		if text, ok := a.(string); ok {
-			a = truncate(text)
+			a = core.Truncate(text, maxQuoted)
 		}
 		short[i] = a
 	}

@@ -422,7 +422,7 @@ func (e *evaluator) property(base any, name string, off int) (any, error) {
 			names = append(names, "…")
 		}
 		return nil, &exprError{
-			off, fmt.Sprintf("the object has no property %q (available: %s)", truncate(name), listOr(names, "none")),
+			off, fmt.Sprintf("the object has no property %q (available: %s)", core.Truncate(name, maxQuoted), listOr(names, "none")),
 			"the object has no such property",
 		}
 	}

@@ -112,7 +112,7 @@ func flatten(_ *evaluator, lists []any) (any, error) {
 
 func objectItems(_ *evaluator, o *orderedMap) (any, error) {
 	list := []any{}
-	for _, k := range sortedKeys(o) {
+	for _, k := range keysInARMOrder(o) {
 		item := objectOf("key", k, "value", o.values[k])
 		list = append(list, item)
 	}
@@ -121,7 +121,7 @@ func objectItems(_ *evaluator, o *orderedMap) (any, error) {
 
 func objectKeys(_ *evaluator, o *orderedMap) (any, error) {
 	list := []any{}
-	for _, k := range sortedKeys(o) {
+	for _, k := range keysInARMOrder(o) {
 		list = append(list, k)
 	}
 	return list, nil
@@ -164,9 +164,9 @@ func tryGet(e *evaluator, args []any) (any, error) {
 // budget.
 func argumentBytes(v any) int { return measure(v, math.MaxInt32).bytes }
 
-// sortedKeys sorts keys case-insensitively, with lower case first where only the case differs: 123, abc, ABC,
+// keysInARMOrder sorts keys case-insensitively, with lower case first where only the case differs: 123, abc, ABC,
 // def, DEF.
-func sortedKeys(o *orderedMap) []string {
+func keysInARMOrder(o *orderedMap) []string {
 	keys := append([]string(nil), o.Keys()...)
 	sort.SliceStable(keys, func(i, j int) bool {
 		a, b := strings.ToLower(keys[i]), strings.ToLower(keys[j])

@@ -2,6 +2,8 @@ package template
 
 import (
 	"cmp"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 )
@@ -237,7 +239,7 @@ func extensionConfig(e *evaluator, c *call) (any, error) {
 		}
 	}
 	config := newOrderedMap()
-	for _, k := range sortedNames(values) {
+	for _, k := range slices.Sorted(maps.Keys(values)) {
 		v, err := importValue(values[k])
 		if err != nil {
 			return nil, err

@@ -3,6 +3,8 @@ package template
 import (
 	"cmp"
 	"encoding/json"
+	"maps"
+	"slices"
 	"sort"
 	"strings"
 
@@ -208,7 +210,7 @@ func (x *Extension) readScope(s *Scope, m map[string]any, read func(map[string]a
 			kind, ScopeAzure, ScopeUserOwned, ScopeRadial)
 	}
 	want := requiredField[s.Type]
-	for _, k := range sortedNames(m) {
+	for _, k := range slices.Sorted(maps.Keys(m)) {
 		if !strings.EqualFold(k, "type") && !strings.EqualFold(k, want) && (s.Type != ScopeUserOwned || !strings.EqualFold(k, "fingerprint")) {
 			return x.configErrorf("scope", "the scope of the import %q has an unknown property %q: a scope of type %s accepts type and %s",
 				x.Alias, k, s.Type, want)
@@ -362,7 +364,7 @@ func (p *Plan) override(x *Extension, config map[string]any) error {
 			overrides = c
 		}
 	}
-	for _, name := range sortedNames(overrides) {
+	for _, name := range slices.Sorted(maps.Keys(overrides)) {
 		key := name
 		for k := range config {
 			if strings.EqualFold(k, name) {

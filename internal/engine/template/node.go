@@ -6,6 +6,8 @@ import (
 	"strings"
 	"unicode/utf16"
 	"unicode/utf8"
+
+	"github.com/radial-project/radial/internal/core"
 )
 
 type kind uint8
@@ -72,7 +74,7 @@ func (n *node) path() string {
 	if n.parent.kind == kindArray {
 		return n.parent.path() + "[" + strconv.Itoa(n.arrayIndex) + "]"
 	}
-	key := truncate(n.key)
+	key := core.Truncate(n.key, maxQuoted)
 	if strings.ContainsAny(key, ".[]'\" ") {
 		key = "['" + key + "']"
 	} else if n.parent.parent != nil {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"iter"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -240,7 +241,7 @@ func (c typeCheck) displayKey(key string) string {
 	if c.secret {
 		return "…"
 	}
-	return truncate(key)
+	return core.Truncate(key, maxQuoted)
 }
 
 // check validates a value against its declared type. where describes the value in errors, for example
@@ -280,7 +281,7 @@ func (c typeCheck) checkConstraints(def *node, v any, where string, depth int) *
 	}
 	if allowed := def.get("allowedValues"); allowed != nil && !c.isAllowed(allowed, v) {
 		raw := allowed.raw()
-		return mismatch(where, "must be one of %s", truncate(toJSON(raw)))
+		return mismatch(where, "must be one of %s", core.Truncate(toJSON(raw), maxQuoted))
 	}
 	length := -1
 	switch v := v.(type) {
@@ -462,7 +463,7 @@ func (c typeCheck) checkDiscriminated(d *node, v *orderedMap, where string, dept
 
 // checkSupplied rejects values that the template does not declare.
 func (t *Template) checkSupplied(values map[string]any) error {
-	for _, name := range sortedNames(values) {
+	for _, name := range slices.Sorted(maps.Keys(values)) {
 		if !t.Declares(name) {
 			names := t.parameterNames()
 			return core.Errorf(core.CodeRecipeInvalid, "the template has no parameter %q%s (it declares: %s)",

@@ -7,7 +7,6 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"sort"
 	"strconv"
 	"strings"
 
@@ -185,7 +184,7 @@ func importValue(v any) (any, error) {
 
 func importMap(v map[string]any) (any, error) {
 	o := newOrderedMap()
-	for _, k := range sortedNames(v) {
+	for _, k := range slices.Sorted(maps.Keys(v)) {
 		field := v[k]
 		if s, ok := field.(Secret); ok {
 			field = s.Value
@@ -198,16 +197,6 @@ func importMap(v map[string]any) (any, error) {
 		o.Set(k, x)
 	}
 	return o, nil
-}
-
-// sortedNames returns the sorted keys of a map.
-func sortedNames(m map[string]any) []string {
-	names := make([]string, 0, len(m))
-	for k := range m {
-		names = append(names, k)
-	}
-	sort.Strings(names)
-	return names
 }
 
 // Export converts a template value to the maps and slices that encoding/json uses, with integers as int64. The

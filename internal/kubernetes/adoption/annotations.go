@@ -2,6 +2,7 @@ package adoption
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -93,7 +94,7 @@ func parseIntent(annotations map[string]string) intent {
 		Application: strings.TrimSpace(annotations[annotationApplication]), Environment: strings.TrimSpace(annotations[annotationEnvironment]),
 	}
 	var enabled bool
-	for _, k := range sortedKeys(annotations) {
+	for _, k := range slices.Sorted(maps.Keys(annotations)) {
 		v := annotations[k]
 		switch {
 		case !strings.HasPrefix(k, radapp.AnnotationPrefix):

@@ -4,6 +4,7 @@ package adoption
 
 import (
 	"encoding/json"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -123,7 +124,7 @@ func TestConnectedDeploymentRollsOutOnce(t *testing.T) {
 		if err := json.Unmarshal([]byte(text), &keys); err != nil || strings.Contains(text, "\n") {
 			t.Fatalf("the status is not one line of JSON (%v): %s", err, text)
 		}
-		got := sortedKeys(keys)
+		got := slices.Sorted(maps.Keys(keys))
 		want := []string{"application", "conditions", "container", "environment", "observedHash", "phrase", "scope"}
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Errorf("fields (-want +got)\n%s", diff)
@@ -377,7 +378,7 @@ func TestContainersAnnotationLimitsInjection(t *testing.T) {
 	d := s.deployment(connect("redis", "db"), more)
 	s.create(t, s.recipe("db"), d)
 	d = s.awaitReady(t, d)
-	with := func(d *appsv1.Deployment) []string { return sortedKeys(observe(d).injected) }
+	with := func(d *appsv1.Deployment) []string { return slices.Sorted(maps.Keys(observe(d).injected)) }
 	if diff := cmp.Diff([]string{"migrate", "proxy", "web"}, with(d)); diff != "" {
 		t.Errorf("containers with data (-want +got)\n%s", diff)
 	}

@@ -139,7 +139,7 @@ func (p *pass) retireSecrets(ctx context.Context) (done bool, err error) {
 		delete(owners, name)
 	}
 	done = true
-	for _, name := range sortedKeys(owners) {
+	for _, name := range slices.Sorted(maps.Keys(owners)) {
 		s := new(corev1.Secret)
 		err := p.r.Reader.Get(ctx, types.NamespacedName{Namespace: p.key.Namespace, Name: name}, s)
 		switch {

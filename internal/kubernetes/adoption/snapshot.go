@@ -1,7 +1,6 @@
 package adoption
 
 import (
-	"maps"
 	"slices"
 	"strings"
 
@@ -155,5 +154,3 @@ func secretsOf(workload string, template *corev1.PodTemplateSpec) []string {
 	slices.Sort(names)
 	return names
 }
-
-func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }

@@ -1,13 +1,12 @@
 package adoption
 
 import (
-	"strings"
-
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/api/validation"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/core"
 )
 
 // workloadStatus is the content of the status annotation, which the CLI also reads.
@@ -99,7 +98,7 @@ const maxMessage = 1024
 
 func shorten(text string) string {
 	if len(text) > maxMessage {
-		return strings.ToValidUTF8(text[:maxMessage-len("…")], "") + "…"
+		return core.Truncate(text, maxMessage-len(core.Ellipsis))
 	}
 	return text
 }

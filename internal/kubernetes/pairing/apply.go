@@ -302,11 +302,7 @@ const maxFailureLength = 2048
 
 // describe formats an error and its details as one line for a status.
 func describe(e *core.Error) string {
-	text := appendDetails(e.Message, e.Details)
-	if len(text) > maxFailureLength {
-		text = strings.ToValidUTF8(text[:maxFailureLength], "") + "…"
-	}
-	return text
+	return core.Truncate(appendDetails(e.Message, e.Details), maxFailureLength)
 }
 
 // appendDetails adds to text the details, at any depth, that it does not quote yet.

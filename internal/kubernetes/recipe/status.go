@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -184,18 +183,13 @@ func (p *pass) writeStatus(ctx context.Context) error {
 	case radapp.ReasonReady:
 		p.r.events.Eventf(p.recipe, nil, corev1.EventTypeNormal, current.Reason, "Provision", "%s", current.Message)
 	default:
-		p.r.events.Eventf(p.recipe, nil, corev1.EventTypeWarning, current.Reason, "Provision", "%s", truncateNote(current.Message))
+		p.r.events.Eventf(p.recipe, nil, corev1.EventTypeWarning, current.Reason, "Provision", "%s", core.Truncate(current.Message, maxNote))
 	}
 	return nil
 }
 
-// truncateNote shortens a message to the 1 kB limit of an event's note.
-func truncateNote(s string) string {
-	if len(s) <= 1000 {
-		return s
-	}
-	return strings.ToValidUTF8(s[:1000], "") + "…"
-}
+// maxNote keeps a message within the 1 kB limit of an event's note.
+const maxNote = 1000
 
 // recordFromStatus reads the pairing record from the status.
 func recordFromStatus(s *radapp.RecipeStatus) pairing.Record {

@@ -6,11 +6,8 @@ package outline
 import (
 	"encoding/json"
 	"maps"
-	"net/url"
 	"reflect"
 	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/document"
@@ -102,7 +99,9 @@ func branches(root map[string]any, schema any, keywords []string) (found []map[s
 		}
 		found = append(found, branch)
 		if ref, ok := branch["$ref"].(string); ok && !followed[ref] {
-			followed[ref], queue = true, append(queue, resolve(root, ref))
+			pointer, _ := core.FragmentPointer(ref)
+			target, _, _ := core.LookupPointer(root, pointer)
+			followed[ref], queue = true, append(queue, target)
 		}
 		for _, keyword := range keywords {
 			list, _ := branch[keyword].([]any)
@@ -110,22 +109,4 @@ func branches(root map[string]any, schema any, keywords []string) (found []map[s
 		}
 	}
 	return found
-}
-
-// resolve returns the part of root that a reference such as "#/$defs/size" names, or nil.
-func resolve(root map[string]any, ref string) any {
-	if unescaped, err := url.PathUnescape(ref); err == nil {
-		ref = unescaped
-	}
-	var v any = root
-	for _, segment := range strings.Split(ref, "/")[1:] {
-		object, _ := v.(map[string]any)
-		list, _ := v.([]any)
-		if i, err := strconv.Atoi(segment); err == nil && i >= 0 && i < len(list) {
-			v = list[i]
-		} else {
-			v = object[core.UnescapePointer(segment)]
-		}
-	}
-	return v
 }

@@ -58,17 +58,11 @@ func locate(r *bicep.Result, displayName func(string) string) Findings {
 		findings = append(findings, Finding{
 			File: name, Line: start.Line, Column: start.Column, EndLine: end.Line, EndColumn: end.Column,
 			Severity: d.Severity.String(), Code: d.Code, Message: d.Message,
-			before: tail(text[:from]), marked: head(text[from:to]), after: head(text[to:]),
+			before: tail(text[:from]), marked: core.Truncate(text[from:to], maxExcerptBytes),
+			after: core.Truncate(text[to:], maxExcerptBytes),
 		})
 	}
 	return findings
-}
-
-func head(text string) string {
-	if len(text) <= maxExcerptBytes {
-		return text
-	}
-	return strings.ToValidUTF8(text[:maxExcerptBytes], "") + "…"
 }
 
 func tail(text string) string {

@@ -119,11 +119,7 @@ func describe(req call) string {
 	if len(req.identifiers) == 0 {
 		return req.typ
 	}
-	text := string(req.identifiers)
-	if len(text) > 200 {
-		text = strings.ToValidUTF8(text[:200], "") + "…"
-	}
-	return req.typ + " " + text
+	return req.typ + " " + core.Truncate(string(req.identifiers), 200)
 }
 
 // contractError returns the error for a response that violates the contract.

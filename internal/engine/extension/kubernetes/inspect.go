@@ -73,7 +73,7 @@ func ObjectStatus(o *unstructured.Unstructured) (*status.Result, error) { return
 // PodFailure returns why a container of a pod has crashed or cannot start, or "" if none has. It quotes no message
 // from the pod's status.
 func PodFailure(pod *unstructured.Unstructured) string {
-	if stringAt(pod.Object, "spec", "nodeName") == "" {
+	if core.StringAt(pod.Object, "spec", "nodeName") == "" {
 		return ""
 	}
 	reason, _ := podProblem(pod.Object)

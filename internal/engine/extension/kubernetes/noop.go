@@ -8,6 +8,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
 	"sigs.k8s.io/structured-merge-diff/v6/value"
+
+	"github.com/radial-project/radial/internal/core"
 )
 
 // isNoop reports whether applying desired would change nothing: the manager owns exactly the desired fields,
@@ -24,11 +26,11 @@ func isApplied(desired, live *unstructured.Unstructured, manager string) bool {
 	}
 	var fields map[string]any
 	for _, entry := range appliesOf(live, manager) {
-		if stringAt(entry, "subresource") != "" {
+		if core.StringAt(entry, "subresource") != "" {
 			continue
 		}
 		managed, ok := entry["fieldsV1"].(map[string]any)
-		if fields != nil || !ok || stringAt(entry, "apiVersion") != desired.GetAPIVersion() {
+		if fields != nil || !ok || core.StringAt(entry, "apiVersion") != desired.GetAPIVersion() {
 			return false
 		}
 		fields = managed

@@ -172,7 +172,7 @@ func (t *Target) waitServed(ctx context.Context, a objectHandle, o *unstructured
 		if version["served"] != true {
 			continue
 		}
-		gvk := schema.GroupVersionKind{Group: group, Version: stringAt(version, "name"), Kind: name}
+		gvk := schema.GroupVersionKind{Group: group, Version: core.StringAt(version, "name"), Kind: name}
 		for retry := 0; ; retry++ {
 			_, _, err := t.c.lookup(ctx, gvk)
 			if err == nil {

@@ -131,11 +131,11 @@ func BelongsTo(pod, workload *unstructured.Unstructured) bool {
 // quoted, because they can contain program output.
 func podProblem(pod map[string]any) (reason, message string) {
 	for _, c := range append(objectsAt(pod, "status", "initContainerStatuses"), objectsAt(pod, "status", "containerStatuses")...) {
-		name := stringAt(c, "name")
+		name := core.StringAt(c, "name")
 		if code, _, _ := unstructured.NestedInt64(c, "state", "terminated", "exitCode"); code != 0 {
-			return fmt.Sprintf("container %s exited with code %d", name, code), stringAt(c, "state", "terminated", "reason")
+			return fmt.Sprintf("container %s exited with code %d", name, code), core.StringAt(c, "state", "terminated", "reason")
 		}
-		waiting := stringAt(c, "state", "waiting", "reason")
+		waiting := core.StringAt(c, "state", "waiting", "reason")
 		if waiting == "" || waiting == "ContainerCreating" || waiting == "PodInitializing" {
 			continue
 		}
@@ -143,11 +143,11 @@ func podProblem(pod map[string]any) (reason, message string) {
 		if strings.Contains(waiting, "Image") {
 			verb = "pull its image"
 		}
-		return fmt.Sprintf("container %s cannot %s (%s)", name, verb, waiting), stringAt(c, "state", "waiting", "message")
+		return fmt.Sprintf("container %s cannot %s (%s)", name, verb, waiting), core.StringAt(c, "state", "waiting", "message")
 	}
 	for _, c := range objectsAt(pod, "status", "conditions") {
 		if c["type"] == "PodScheduled" && c["status"] == "False" {
-			return "it is not scheduled", stringAt(c, "message")
+			return "it is not scheduled", core.StringAt(c, "message")
 		}
 	}
 	return "", ""

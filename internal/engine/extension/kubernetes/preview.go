@@ -64,7 +64,8 @@ func (t *Target) whatIf(ctx context.Context, a objectHandle) (extension.State, e
 // changedMeanwhile reports whether another client changed an object between its read and its dry run, which keeps the
 // resource version. That change would look like one of the template.
 func changedMeanwhile(s extension.State) bool {
-	return s.Before != nil && stringAt(s.Before, "metadata", "resourceVersion") != stringAt(s.Properties, "metadata", "resourceVersion")
+	return s.Before != nil &&
+		core.StringAt(s.Before, "metadata", "resourceVersion") != core.StringAt(s.Properties, "metadata", "resourceVersion")
 }
 
 // compare is [Target.previewApply] for a caller that shows the live object, and so must be allowed to read it.

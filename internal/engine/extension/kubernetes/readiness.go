@@ -5,6 +5,8 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/cli-utils/pkg/kstatus/status"
+
+	"github.com/radial-project/radial/internal/core"
 )
 
 // These waits can be long, so they are reported when they begin.
@@ -25,11 +27,11 @@ func computeStatus(o *unstructured.Unstructured) (*status.Result, error) {
 	case "Job.batch":
 		return jobStatus(o)
 	case "Pod":
-		if stringAt(o.Object, "status", "phase") == "Failed" {
+		if core.StringAt(o.Object, "status", "phase") == "Failed" {
 			return &status.Result{Status: status.FailedStatus, Message: "its phase is Failed"}, nil
 		}
 	case "Service":
-		if stringAt(o.Object, "spec", "type") == "LoadBalancer" && len(objectsAt(o.Object, "status", "loadBalancer", "ingress")) == 0 {
+		if core.StringAt(o.Object, "spec", "type") == "LoadBalancer" && len(objectsAt(o.Object, "status", "loadBalancer", "ingress")) == 0 {
 			return &status.Result{Status: status.InProgressStatus, Message: waitingForAddress}, nil
 		}
 	}
@@ -53,12 +55,6 @@ func jobStatus(o *unstructured.Unstructured) (*status.Result, error) {
 		}
 	}
 	return &status.Result{Status: status.InProgressStatus, Message: waitingForJob}, nil
-}
-
-// stringAt returns the string at a path, or "" if there is none.
-func stringAt(o map[string]any, path ...string) string {
-	text, _, _ := unstructured.NestedString(o, path...)
-	return text
 }
 
 // objectsAt returns the objects of the list at a path.

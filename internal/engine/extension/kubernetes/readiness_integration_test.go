@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
@@ -38,7 +39,7 @@ func TestJobIsReadyWhenItHasCompleted(t *testing.T) {
 			"metadata":{"annotations":{"fakenode/fate":"`+fate+`"}},
 			"spec":{"restartPolicy":"Never","containers":[{"name":"c","image":"example.invalid/x:1"}]}}}}`)
 	}
-	if got := b.apply(job("succeed")).Properties; stringAt(got, "status", "completionTime") == "" {
+	if got := b.apply(job("succeed")).Properties; core.StringAt(got, "status", "completionTime") == "" {
 		t.Errorf("ready before completion: %v", got["status"])
 	}
 	_, err := b.target.Apply(t.Context(), job("fail"))

@@ -97,7 +97,7 @@ func (t *Target) waitsForConsumer(ctx context.Context, a objectHandle, o *unstru
 		return false
 	}
 	class, err := t.c.dynamic.Resource(storageClasses).Get(ctx, name, metav1.GetOptions{})
-	return err == nil && stringAt(class.Object, "volumeBindingMode") == "WaitForFirstConsumer"
+	return err == nil && core.StringAt(class.Object, "volumeBindingMode") == "WaitForFirstConsumer"
 }
 
 // waitDeleted waits until the object with the given UID no longer exists. o is its last known state, or nil. On
@@ -142,7 +142,7 @@ func deletionBlockers(o *unstructured.Unstructured) string {
 		parts = append(parts, "its finalizers "+strings.Join(names, ", "))
 	}
 	for _, c := range objectsAt(o.Object, "status", "conditions") { // A namespace's conditions list its remaining content.
-		if text := stringAt(c, "message"); text != "" && c["status"] == "True" && isNamespace(o.GroupVersionKind()) {
+		if text := core.StringAt(c, "message"); text != "" && c["status"] == "True" && isNamespace(o.GroupVersionKind()) {
 			parts = append(parts, text)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/redact"
 )
 
@@ -79,9 +80,7 @@ func (l *outputLog) logLine(text string) {
 	for v := range l.calls {
 		text = v.Text(text)
 	}
-	if len(text) > maxLineBytes {
-		text = strings.ToValidUTF8(text[:maxLineBytes], "") + "…"
-	}
+	text = core.Truncate(text, maxLineBytes)
 	if l.last = append(l.last, text); len(l.last) > tailLines {
 		l.last = l.last[1:]
 	}

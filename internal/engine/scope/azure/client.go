@@ -114,7 +114,7 @@ func (c *Client) statusError(action string, resp *http.Response, body []byte) er
 		} `json:"error"`
 	}
 	_ = json.Unmarshal(body, &envelope)
-	detail := truncate(strings.TrimSpace(envelope.Error.Code + ": " + envelope.Error.Message))
+	detail := core.TruncateRunes(strings.TrimSpace(envelope.Error.Code+": "+envelope.Error.Message), maxMessage)
 	if envelope.Error.Code == "" {
 		detail = "without an explanation"
 	}
@@ -206,17 +206,11 @@ var signInCauses = []*regexp.Regexp{
 func signInFailure(err error) string {
 	for _, cause := range signInCauses {
 		if text := cause.FindString(err.Error()); text != "" {
-			return truncate(text)
+			return core.TruncateRunes(text, maxMessage)
 		}
 	}
 	return "the identity service gave no usable response"
 }
 
-// truncate limits the length of a message from Azure.
-func truncate(text string) string {
-	const limit = 400
-	if r := []rune(text); len(r) > limit {
-		return string(r[:limit]) + "…"
-	}
-	return text
-}
+// maxMessage limits the characters of a message from Azure.
+const maxMessage = 400
