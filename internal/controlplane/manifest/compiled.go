@@ -51,7 +51,7 @@ func (t *registeredType) compile() (typeVersions, error) {
 }
 
 // maxCompiledTypes limits the types whose compiled schemas a registry retains. A schema of ten properties takes about
-// 50 kB, and a fraction of a millisecond to compile again.
+// 50 kB, and a few milliseconds to compile again.
 const maxCompiledTypes = 256
 
 // compiledTypes tracks the types that were compiled last. Evicting by age instead of by use keeps lookups free of locks.

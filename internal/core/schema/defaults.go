@@ -9,13 +9,12 @@ import (
 // prepareDefaults checks that every default satisfies its own schema, and computes the value of each missing property.
 func (s *Schema) prepareDefaults(p *parser) {
 	for _, n := range p.order {
-		if !n.hasDefault {
+		if !n.hasDefault || n.validator == nil {
 			continue
 		}
-		validator := n.validator()
-		if validator != nil && hasExtremeNumber(n.def) {
+		if hasExtremeNumber(n.def) {
 			p.errorf(JoinPath(pointerToPath(n.pointer), "default"), "the default has a number with too large an exponent")
-		} else if validator != nil && validator.Validate(n.def) != nil {
+		} else if n.validator.Validate(n.def) != nil {
 			p.errorf(JoinPath(pointerToPath(n.pointer), "default"), "the default does not satisfy its own schema")
 		}
 	}
@@ -30,20 +29,9 @@ func (s *Schema) prepareDefaults(p *parser) {
 			}
 		}
 	}
-	if !s.root.defaultsBelow {
-		return
+	if s.root.defaultsBelow {
+		s.prepareMissing(p.order, map[*node]bool{})
 	}
-	for _, n := range p.order {
-		for _, ch := range n.choices {
-			if !anyDefaults(ch.branches) {
-				continue
-			}
-			for _, b := range ch.branches {
-				s.branches[b] = b.validator()
-			}
-		}
-	}
-	s.prepareMissing(p.order, map[*node]bool{})
 }
 
 // hasExtremeNumber reports whether v contains a number that the validator cannot compare, such as 1e999999999.
@@ -83,7 +71,7 @@ func (s *Schema) prepareMissing(nodes []*node, done map[*node]bool) {
 			continue
 		}
 		// An incomplete object is not created, because omitting it is valid and the object would not be.
-		if validator := n.validator(); validator != nil && validator.Validate(object) == nil {
+		if n.validator != nil && n.validator.Validate(object) == nil {
 			n.absent, n.hasAbsent = object, true
 		}
 	}
@@ -137,7 +125,7 @@ func (n *node) ownDefault() (any, bool) {
 	return nil, false
 }
 
-// checkObject reports whether n has type object, directly or through $ref or allOf.
+// isObject reports whether n has type object, directly or through $ref or allOf.
 func (n *node) isObject() bool {
 	if n.typ != "" {
 		return n.typ == "object"
@@ -197,18 +185,20 @@ func (s *Schema) fill(n *node, v any) any {
 // fillChoice applies the defaults of the first branch that v matches. If there is none, it uses the first
 // branch that covers the properties of v and that v matches once the defaults are applied.
 func (s *Schema) fillChoice(ch choice, v any) any {
+	if !anyDefaults(ch.branches) {
+		return v
+	}
 	for _, b := range ch.branches {
-		if sch := s.branches[b]; sch != nil && sch.Validate(v) == nil {
+		if b.validator != nil && b.validator.Validate(v) == nil {
 			return s.fill(b, v)
 		}
 	}
 	for _, b := range ch.branches {
-		sch := s.branches[b]
-		if sch == nil || !b.defaultsBelow || !ch.covers(b, v) {
+		if b.validator == nil || !b.defaultsBelow || !ch.covers(b, v) {
 			continue
 		}
 		filled := s.fill(b, copyValue(v))
-		if sch.Validate(filled) != nil {
+		if b.validator.Validate(filled) != nil {
 			continue
 		}
 		m, ok := v.(map[string]any)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"math"
+	"math/big"
 	"regexp/syntax"
 	"slices"
 	"strings"
@@ -42,7 +43,9 @@ type node struct {
 	defaultsBelow bool // this node or a descendant has a default
 	absent        any  // the value that a missing property gets
 	hasAbsent     bool
-	validators    [2]*jsonschema.Schema // by form; nil for a form that is not used
+	// validator checks a value against this node alone, in its closed form if that is used. It is nil for a definition
+	// that nothing refers to.
+	validator *jsonschema.Schema
 }
 
 // choice is one anyOf or oneOf.
@@ -508,6 +511,16 @@ func checkCount(v any) string {
 		return "must be a non-negative integer"
 	}
 	return ""
+}
+
+// exact returns v with all its digits, or nil if it is not a number.
+func exact(v any) *big.Rat {
+	text, ok := v.(json.Number)
+	if !ok {
+		return nil
+	}
+	number, _ := new(big.Rat).SetString(string(text))
+	return number
 }
 
 func isInteger(v any) bool {

@@ -20,24 +20,18 @@ import (
 	"slices"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/santhosh-tekuri/jsonschema/v6"
 )
 
 // Schema is a compiled schema.
 type Schema struct {
 	root       *node
 	state      *state
-	validator  *jsonschema.Schema
-	branches   map[*node]*jsonschema.Schema // validators for the branches of choices with defaults
-	names      []string                     // sorted top-level property names
+	names      []string // sorted top-level property names
 	enumErrors []core.Error
 }
 
 // maxDepth limits the nesting depth of a schema document.
 const maxDepth = 64
-
-// typicalNodes is enough room for the subschemas of most documents.
-const typicalNodes = 48
 
 // Compile checks and compiles a schema. It returns a core.Error with one detail per problem, whose Target is
 // the path in the document.
@@ -66,7 +60,7 @@ func CompileValue(v any) (*Schema, error) {
 			*core.Errorf(core.CodeInvalidContent, "the schema nests deeper than %d levels: use $ref", maxDepth),
 		})
 	}
-	p := &parser{doc: doc, nodes: make(map[string]*node, typicalNodes), order: make([]*node, 0, typicalNodes)}
+	p := &parser{doc: doc, nodes: map[string]*node{}}
 	root := p.parse("", "", doc, positionRoot)
 	p.resolveReferences()
 	if len(p.errs) == 0 {
@@ -75,10 +69,13 @@ func CompileValue(v any) (*Schema, error) {
 	if len(p.errs) > 0 {
 		return nil, invalidSchemaError(p.errs)
 	}
-	s := &Schema{root: root, validator: root.build(closed), branches: map[*node]*jsonschema.Schema{}}
+	s := &Schema{root: root}
 	var err error
 	if s.state, err = buildStates(root, len(p.order)); err != nil {
 		return nil, invalidSchemaError([]core.Error{*core.AsError(err)})
+	}
+	if err := compileValidators(root); err != nil {
+		return nil, invalidSchemaError([]core.Error{*core.Errorf(core.CodeInvalidContent, "the schema cannot be compiled: %v", err)})
 	}
 	p.checkRequired(s)
 	s.prepareDefaults(p)

@@ -23,7 +23,7 @@ func (s *Schema) Validate(props map[string]any) error {
 	if c.checkNumbers(nil, props); len(c.errs) > 0 {
 		return c.err()
 	}
-	err := s.validator.Validate(props)
+	err := s.root.validator.Validate(props)
 	if err == nil {
 		return nil
 	}
