@@ -55,11 +55,10 @@ var destinations = map[string]struct {
 	}},
 	"Azure Resource Manager": {false, visitAzure},
 	"Azure sign-in": {false, func(t *testing.T, url string, _ *httpclient.Policy) error {
-		cloud := azure.Endpoint(url, url)
-		credentials := azure.OnBehalfOf{Tenant: armtest.Tenant, Client: armtest.Application, Secret: "s", Cloud: cloud}
-		credentials.Retry.MaxRetries = -1
-		credentials.UserToken = "user"
-		return connect(t.Context(), azure.New(azure.Options{Cloud: cloud, Credentials: credentials}), nil)
+		t.Setenv("AZURE_TENANT_ID", armtest.Tenant)
+		t.Setenv("AZURE_CLIENT_ID", armtest.Application)
+		t.Setenv("AZURE_CLIENT_SECRET", armtest.Password)
+		return connect(t.Context(), azure.New(azure.Options{Cloud: azure.Endpoint(url, url), Retry: policy.RetryOptions{MaxRetries: -1}}), nil)
 	}},
 	"registry": {true, fetch},
 	"registry's token service": {true, func(t *testing.T, url string, p *httpclient.Policy) error {
@@ -110,7 +109,7 @@ func connect(ctx context.Context, finder scope.Finder, secrets extension.Secrets
 
 func visitAzure(t *testing.T, url string, p *httpclient.Policy) error {
 	return connect(t.Context(), azure.New(azure.Options{
-		Cloud: azure.Endpoint(url, url), Credentials: azure.Fixed(armtest.Start(t).Credential()),
+		Cloud: azure.Endpoint(url, url), Credential: armtest.Start(t).Credential(),
 		Retry: policy.RetryOptions{MaxRetries: -1}, Kubernetes: kubernetes.Options{Addresses: p},
 	}), nil)
 }

@@ -31,7 +31,7 @@ func withRemoteScopes(arm *armtest.Server, local *rest.Config) func(*plane) {
 		})
 		r.Type(template.ScopeUserOwned, scope.UserOwned{})
 		r.Type(template.ScopeAzure,
-			azure.New(azure.Options{Credentials: azure.Fixed(arm.Credential()), Cloud: arm.Cloud(), Transport: arm.Client()}))
+			azure.New(azure.Options{Credential: arm.Credential(), Cloud: arm.Cloud(), Transport: arm.Client()}))
 		p.resolver = r
 	}
 }

@@ -5,7 +5,7 @@
 //	arm := armtest.Start(t)
 //	aks := arm.AddCluster(t, armtest.ClusterID("prod"), clustertest.Start(t).Config)
 //	resolver.Type(scope.TypeAzure, azure.New(azure.Options{
-//		Credentials: azure.Fixed(arm.Credential()), Cloud: arm.Cloud(), Transport: arm.Client()}))
+//		Credential: arm.Credential(), Cloud: arm.Cloud(), Transport: arm.Client()}))
 //
 // A test can then change the cluster, inject faults and inspect the calls:
 //
@@ -66,9 +66,7 @@ type Call struct {
 	// Path is the request path as sent, consisting of the ID and the action.
 	Path       string
 	APIVersion string
-	// Subject identifies the caller: "server" for the application, or "user:<assertion>" on behalf of a user.
-	Subject string
-	Status  int
+	Status     int
 }
 
 // Fault is an injected response that the server returns instead of credentials.
@@ -105,13 +103,13 @@ type Server struct {
 	faults    []*Fault
 	calls     []Call
 	secrets   []string
-	tokens    map[string]string // tokens maps a token to its subject.
+	tokens    map[string]bool
 }
 
 // Start starts a server that stops when the test finishes.
 func Start(tb testing.TB) *Server {
 	tb.Helper()
-	s := &Server{clusters: map[string]*Cluster{}, resources: map[string]bool{}, tokens: map[string]string{}}
+	s := &Server{clusters: map[string]*Cluster{}, resources: map[string]bool{}, tokens: map[string]bool{}}
 	s.server = httptest.NewTLSServer(s)
 	s.URL = s.server.URL
 	tb.Cleanup(s.server.Close)
@@ -156,7 +154,7 @@ func (s *Server) Credential() azcore.TokenCredential { return credential{s} }
 type credential struct{ s *Server }
 
 func (c credential) GetToken(context.Context, policy.TokenRequestOptions) (azcore.AccessToken, error) {
-	return azcore.AccessToken{Token: c.s.issue("server"), ExpiresOn: time.Now().Add(time.Hour)}, nil
+	return azcore.AccessToken{Token: c.s.issue(), ExpiresOn: time.Now().Add(time.Hour)}, nil
 }
 
 // AddCluster adds a managed cluster, or another resource with credentials, backed by the API server of config.
@@ -243,7 +241,7 @@ func (s *Server) respond(r *http.Request, call *Call) (status int, header map[st
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	token, _ := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
-	if call.Subject = s.tokens[token]; call.Subject == "" {
+	if !s.tokens[token] {
 		return armError(http.StatusUnauthorized, "InvalidAuthenticationToken", "The access token is invalid.")
 	}
 	if call.APIVersion == "" {
@@ -298,30 +296,22 @@ func (s *Server) signIn(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	_ = r.ParseForm()
-	subject := ""
-	switch {
-	case !strings.HasSuffix(r.URL.Path, "/oauth2/v2.0/token"):
-	case r.Form.Get("client_id") != Application || r.Form.Get("client_secret") != Password && r.Form.Get("client_assertion") == "":
-	case r.Form.Get("requested_token_use") == "on_behalf_of":
-		subject = "user:" + r.Form.Get("assertion")
-	case r.Form.Get("grant_type") == "client_credentials":
-		subject = "server"
-	}
-	if subject == "" {
+	known := r.Form.Get("client_id") == Application && (r.Form.Get("client_secret") == Password || r.Form.Get("client_assertion") != "")
+	if !known || !strings.HasSuffix(r.URL.Path, "/oauth2/v2.0/token") || r.Form.Get("grant_type") != "client_credentials" {
 		w.WriteHeader(http.StatusUnauthorized)
 		_ = json.NewEncoder(w).Encode(map[string]string{
 			"error": "invalid_client", "error_description": "AADSTS7000215: Invalid client secret provided.",
 		})
 		return
 	}
-	_ = json.NewEncoder(w).Encode(map[string]any{"token_type": "Bearer", "expires_in": 3600, "access_token": s.issue(subject)})
+	_ = json.NewEncoder(w).Encode(map[string]any{"token_type": "Bearer", "expires_in": 3600, "access_token": s.issue()})
 }
 
-// issue creates a token for a subject.
-func (s *Server) issue(subject string) string {
+// issue creates a token for the application.
+func (s *Server) issue() string {
 	token := randomToken()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.tokens[token] = subject
+	s.tokens[token] = true
 	return token
 }

@@ -1,8 +1,7 @@
 // Package azure finds the clusters of AzureResourceManager scopes. It fetches a cluster's credentials from
 // Azure Resource Manager (ARM) for each run and never stores them.
 //
-// There are two extension points: [Credentials] signs in to Azure, and a [RegisterSource] fetches the kubeconfig for
-// one ARM resource type.
+// A [Source] fetches the kubeconfig for one ARM resource type.
 package azure
 
 import (
@@ -14,6 +13,7 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/Azure/azure-sdk-for-go/sdk/azcore"
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/arm"
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/cloud"
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/policy"
@@ -36,8 +36,8 @@ type Source interface {
 
 // Options configures a [Finder].
 type Options struct {
-	// Credentials signs in to Azure. It defaults to [Server].
-	Credentials Credentials
+	// Credential signs in to Azure. It defaults to the identity that the server's environment names.
+	Credential azcore.TokenCredential
 	// Cloud selects the Azure cloud and defaults to the public one. See [Endpoint].
 	Cloud cloud.Configuration
 	// Transport sends the requests. It defaults to a client from package httpclient.
@@ -55,8 +55,10 @@ type Options struct {
 
 // Finder implements [scope.Finder]. It is safe for concurrent use.
 type Finder struct {
-	o       Options
-	mu      sync.Mutex
+	o  Options
+	mu sync.Mutex
+	// signIn is o without the default retries, which are for calls to ARM.
+	signIn  Options
 	sources map[string]namedSource
 }
 
@@ -69,13 +71,10 @@ var _ scope.Finder = (*Finder)(nil)
 
 // New returns a finder for managed clusters (AKS) and fleet hubs.
 func New(o Options) *Finder {
-	o.Retry.MaxRetries = cmp.Or(o.Retry.MaxRetries, 3)
-	o.Retry.MaxRetryDelay = cmp.Or(o.Retry.MaxRetryDelay, time.Minute)
 	o.Transport = orDefault(o.Transport)
-	if o.Credentials == nil {
-		o.Credentials = Server(o.Cloud, o.Transport)
-	}
-	f := &Finder{o: o, sources: map[string]namedSource{}}
+	f := &Finder{o: o, signIn: o, sources: map[string]namedSource{}}
+	f.o.Retry.MaxRetries = cmp.Or(o.Retry.MaxRetries, 3)
+	f.o.Retry.MaxRetryDelay = cmp.Or(o.Retry.MaxRetryDelay, time.Minute)
 	f.RegisterSource("Microsoft.ContainerService/managedClusters",
 		actionSource{APIVersion: "2025-05-01", Admin: "listClusterAdminCredential", User: "listClusterUserCredential"})
 	f.RegisterSource("Microsoft.ContainerService/fleets", actionSource{APIVersion: "2025-03-01", User: "listCredentials"})
@@ -90,7 +89,7 @@ func (f *Finder) RegisterSource(resourceType string, s Source) {
 }
 
 // credentialKey identifies a request for credentials within a run.
-type credentialKey struct{ id, credentialType, identity string }
+type credentialKey struct{ id, credentialType string }
 
 // Find implements [scope.Finder].
 func (f *Finder) Find(ctx context.Context, s extension.Scope, _ extension.Secrets) (scope.Location, error) {
@@ -111,22 +110,22 @@ func (f *Finder) Find(ctx context.Context, s extension.Scope, _ extension.Secret
 			"credentials (supported: %s)", s.ID, id.ResourceType, strings.Join(known, ", ")).WithTarget(s.ID)
 	}
 	credentialType := cmp.Or(s.CredentialType, credentialAdmin)
-	principal, err := f.o.Credentials.For(ctx)
+	credential, err := f.credential()
 	if err != nil {
 		return scope.Location{}, core.Errorf(core.CodeTarget, "the scope %s cannot be used: %w", s.ID, err).WithTarget(s.ID)
 	}
 	return scope.Location{
-		Key: credentialKey{strings.ToLower(s.ID), strings.ToLower(credentialType), principal.Identity},
+		Key: credentialKey{strings.ToLower(s.ID), strings.ToLower(credentialType)},
 		Connect: func(ctx context.Context) (*kubernetes.Cluster, error) {
-			return f.connect(ctx, source, principal, id, s.ID, credentialType)
+			return f.connect(ctx, source, credential, id, s.ID, credentialType)
 		},
 	}, nil
 }
 
 func (f *Finder) connect(
-	ctx context.Context, source Source, principal Principal, id *arm.ResourceID, scopeID, credentialType string,
+	ctx context.Context, source Source, credential azcore.TokenCredential, id *arm.ResourceID, scopeID, credentialType string,
 ) (*kubernetes.Cluster, error) {
-	client, err := newClient(principal, f.o, scopeID)
+	client, err := newClient(credential, f.o, scopeID)
 	if err != nil {
 		return nil, err
 	}
@@ -134,7 +133,7 @@ func (f *Finder) connect(
 	if err != nil {
 		return nil, err
 	}
-	if kubeconfig, err = replaceKubelogin(ctx, principal, kubeconfig, scopeID); err != nil {
+	if kubeconfig, err = replaceKubelogin(ctx, credential, kubeconfig, scopeID); err != nil {
 		return nil, err
 	}
 	redact.Add(ctx, string(kubeconfig))

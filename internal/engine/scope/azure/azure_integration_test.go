@@ -295,59 +295,36 @@ func (f finder) Find(ctx context.Context, s extension.Scope, secrets extension.S
 	return f.Finder.Find(ctx, s, secrets)
 }
 
-func TestSourceFinderAndCredentialsAreReplaceable(t *testing.T) {
+func TestSourceAndFinderAreReplaceable(t *testing.T) {
 	b := newFixture(t)
-	aks := b.arm.AddCluster(t, armtest.ClusterID("c"), clustertest.Start(t).Config)
-	options := azure.Options{Cloud: b.arm.Cloud(), Transport: b.arm.Client(), Credentials: azure.Fixed(b.arm.Credential())}
-	works := func(t *testing.T, f scope.Finder, cache *extension.RunCache, id string) {
+	b.arm.AddCluster(t, armtest.ClusterID("c"), clustertest.Start(t).Config)
+	options := azure.Options{Cloud: b.arm.Cloud(), Transport: b.arm.Client(), Credential: b.arm.Credential()}
+	works := func(t *testing.T, f scope.Finder, id string) {
 		t.Helper()
 		r := b.newResolver()
 		r.Type(scope.TypeAzure, f)
-		if _, err := b.resolve(cache, r, b.scope(id)).Preview(t.Context(), configMap("x", nil)); err != nil {
+		if _, err := b.resolve(nil, r, b.scope(id)).Preview(t.Context(), configMap("x", nil)); err != nil {
 			t.Fatal(err)
 		}
-	}
-	subject := func() string {
-		calls := b.arm.Calls()
-		return calls[len(calls)-1].Subject
 	}
 	t.Run("by ARM resource type", func(t *testing.T) {
 		f := azure.New(options)
 		before := len(b.arm.Calls())
 		f.RegisterSource("Microsoft.Test/clusters", staticSource{armtest.Kubeconfig(t, clustertest.Start(t).Config)})
-		works(t, f, nil, armtest.ResourceID("Microsoft.Test/clusters", "t"))
+		works(t, f, armtest.ResourceID("Microsoft.Test/clusters", "t"))
 		if len(b.arm.Calls()) != before {
 			t.Error("ARM was called instead of the registered source")
 		}
 	})
 	t.Run("built-in fleet source", func(t *testing.T) {
 		fleet := b.arm.AddCluster(t, armtest.ResourceID("Microsoft.ContainerService/fleets", "f"), clustertest.Start(t).Config)
-		works(t, azure.New(options), nil, fleet.ID())
+		works(t, azure.New(options), fleet.ID())
 		if calls := b.arm.Calls(); calls[len(calls)-1].Path != fleet.ID()+"/listCredentials" {
 			t.Errorf("got path %s, want the fleet's listCredentials action", calls[len(calls)-1].Path)
 		}
 	})
 	t.Run("by scope type", func(t *testing.T) {
-		works(t, finder{azure.New(options)}, nil, armtest.ClusterID("elsewhere"))
-	})
-	t.Run("on behalf of the user", func(t *testing.T) {
-		o := options
-		credentials := azure.OnBehalfOf{
-			Tenant: armtest.Tenant, Client: armtest.Application, Secret: armtest.Password, Cloud: o.Cloud, Transport: o.Transport,
-		}
-		o.Credentials = credentials
-		_, err := azure.New(o).Find(t.Context(), b.scope(aks.ID()), nil)
-		wantError(t, err, core.CodeTarget, "on behalf of users", aks.ID())
-		run := &extension.RunCache{}
-		before := b.posts()
-		for _, user := range []string{"ann", "ben", "ann"} {
-			credentials.UserToken = user
-			o.Credentials = credentials
-			works(t, azure.New(o), run, aks.ID())
-		}
-		if subject() != "user:ben" || b.posts() != before+2 {
-			t.Errorf("got %d requests, the last as %s; want one per user, the last as user:ben", b.posts()-before, subject())
-		}
+		works(t, finder{azure.New(options)}, armtest.ClusterID("elsewhere"))
 	})
 }
 
@@ -356,7 +333,7 @@ func TestServerSignsInFromEnvironment(t *testing.T) {
 	arm := armtest.Start(t)
 	b := &fixture{t, arm, cluster.Namespace(t, "azure")}
 	aks := arm.AddCluster(t, armtest.ClusterID("c"), cluster.Config)
-	asServer := func(o *azure.Options) { o.Credentials = nil }
+	asServer := func(o *azure.Options) { o.Credential = nil }
 	t.Setenv("AZURE_TENANT_ID", armtest.Tenant)
 	t.Setenv("AZURE_CLIENT_ID", armtest.Application)
 	t.Run("workload identity", func(t *testing.T) {

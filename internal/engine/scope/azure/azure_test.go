@@ -22,7 +22,7 @@ type fixture struct {
 }
 
 func (b *fixture) newResolver(edit ...func(*azure.Options)) *scope.Resolver {
-	o := azure.Options{Credentials: azure.Fixed(b.arm.Credential()), Cloud: b.arm.Cloud(), Transport: b.arm.Client(),
+	o := azure.Options{Credential: b.arm.Credential(), Cloud: b.arm.Cloud(), Transport: b.arm.Client(),
 		Retry: policy.RetryOptions{RetryDelay: time.Millisecond, MaxRetryDelay: 2 * time.Second}}
 	for _, e := range edit {
 		e(&o)

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/Azure/azure-sdk-for-go/sdk/azcore"
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/arm"
 	armpolicy "github.com/Azure/azure-sdk-for-go/sdk/azcore/arm/policy"
 	armruntime "github.com/Azure/azure-sdk-for-go/sdk/azcore/arm/runtime"
@@ -48,14 +49,14 @@ func orDefault(t policy.Transporter) policy.Transporter {
 	return httpclient.New(httpclient.Options{Timeout: time.Minute, MaxBytes: 4 << 20})
 }
 
-func newClient(principal Principal, o Options, scopeID string) (*Client, error) {
+func newClient(credential azcore.TokenCredential, o Options, scopeID string) (*Client, error) {
 	options := policy.ClientOptions{
 		Cloud: o.Cloud, Transport: o.Transport, Retry: o.Retry, Telemetry: policy.TelemetryOptions{ApplicationID: "radial/" + core.Version},
 	}
 	if len(o.Cloud.Services) == 0 {
 		options.Cloud = cloud.AzurePublic
 	}
-	p, err := armruntime.NewPipeline("radial", core.Version, principal.Credential, runtime.PipelineOptions{},
+	p, err := armruntime.NewPipeline("radial", core.Version, credential, runtime.PipelineOptions{},
 		&armpolicy.ClientOptions{ClientOptions: options, DisableRPRegistration: true})
 	if err != nil {
 		return nil, core.Errorf(core.CodeTarget, "the scope %s cannot be used: the server's Azure settings are invalid: %w", scopeID, err).

@@ -6,6 +6,7 @@ import (
 	"net/http/httptest"
 	"testing"
 
+	"github.com/Azure/azure-sdk-for-go/sdk/azcore"
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/policy"
 
 	"github.com/radial-project/radial/internal/engine/scope/azure"
@@ -23,7 +24,7 @@ func (echoIdentity) Do(r *http.Request) (*http.Response, error) {
 }
 
 // serverIdentity returns the server's identity in a private cloud on loopback.
-func serverIdentity(t *testing.T, secret string) (azure.Principal, error) {
+func serverIdentity(t *testing.T, secret string) (azcore.TokenCredential, error) {
 	local := httptest.NewServer(http.NotFoundHandler())
 	t.Cleanup(local.Close)
 	for name, value := range map[string]string{
@@ -33,15 +34,15 @@ func serverIdentity(t *testing.T, secret string) (azure.Principal, error) {
 	} {
 		t.Setenv(name, value)
 	}
-	return azure.Server(azure.Endpoint(local.URL, ""), echoIdentity{}).For(t.Context())
+	return azure.ServerCredential(azure.Options{Cloud: azure.Endpoint(local.URL, ""), Transport: echoIdentity{}})
 }
 
 func TestClientIDSelectsTheManagedIdentity(t *testing.T) {
-	principal, err := serverIdentity(t, "")
+	credential, err := serverIdentity(t, "")
 	if err != nil {
 		t.Fatal(err)
 	}
-	token, err := principal.Credential.GetToken(t.Context(), policy.TokenRequestOptions{Scopes: []string{"api://test/.default"}})
+	token, err := credential.GetToken(t.Context(), policy.TokenRequestOptions{Scopes: []string{"api://test/.default"}})
 	if err != nil || token.Token != "for-chosen" {
 		t.Errorf("got token %q and error %v, want for-chosen", token.Token, err)
 	}

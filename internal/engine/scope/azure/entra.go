@@ -4,6 +4,7 @@ import (
 	"context"
 	"strings"
 
+	"github.com/Azure/azure-sdk-for-go/sdk/azcore"
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/policy"
 	"k8s.io/client-go/tools/clientcmd"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
@@ -36,9 +37,9 @@ func serverID(u *clientcmdapi.AuthInfo) string {
 	return ""
 }
 
-// replaceKubelogin replaces the kubelogin plug-in in a kubeconfig with a token for the principal, without
+// replaceKubelogin replaces the kubelogin plug-in in a kubeconfig with a token of the credential, without
 // running the plug-in. Other kubeconfigs are returned unchanged.
-func replaceKubelogin(ctx context.Context, principal Principal, kubeconfig []byte, scopeID string) ([]byte, error) {
+func replaceKubelogin(ctx context.Context, credential azcore.TokenCredential, kubeconfig []byte, scopeID string) ([]byte, error) {
 	k, err := clientcmd.Load(kubeconfig)
 	if err != nil || k.Contexts[k.CurrentContext] == nil {
 		return kubeconfig, nil // ReadKubeconfig reports the error later.
@@ -48,7 +49,7 @@ func replaceKubelogin(ctx context.Context, principal Principal, kubeconfig []byt
 	if id == "" {
 		return kubeconfig, nil
 	}
-	token, err := principal.Credential.GetToken(ctx, policy.TokenRequestOptions{Scopes: []string{id + "/.default"}})
+	token, err := credential.GetToken(ctx, policy.TokenRequestOptions{Scopes: []string{id + "/.default"}})
 	if err != nil {
 		return nil, core.Errorf(core.CodeTarget, "the cluster %s requires Entra ID sign-in, but no token was issued: %s: "+
 			"check the server's identity and tenant", scopeID, signInFailure(err)).WithTarget(scopeID)

@@ -74,7 +74,7 @@ func TestKubeloginIsReplacedWithServerToken(t *testing.T) {
 		"80faf920-1908-4b52-b5ef-a8e7bedfc67a", "--login", "devicecode")
 	signIn := &entra{TokenCredential: b.arm.Credential(), tokens: map[string]string{server + "/.default": token}}
 	resolver := func() *scope.Resolver {
-		return b.newResolver(func(o *azure.Options) { o.Credentials = azure.Fixed(signIn) })
+		return b.newResolver(func(o *azure.Options) { o.Credential = signIn })
 	}
 	s := b.scope(id)
 	s.CredentialType = "User"

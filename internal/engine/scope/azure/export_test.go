@@ -1,0 +1,3 @@
+package azure
+
+var ServerCredential = serverCredential
