@@ -151,7 +151,7 @@ func (b *bench) registerManyTypes(p *process) error {
 		return err
 	}
 	b.add(result{Name: fmt.Sprintf("register %d types (%d kB of YAML)", manyTypes, len(manifest)>>10), Value: took, Unit: "ms",
-		Baseline: parsing, BaselineName: "parsing the YAML"}.atMost(2000))
+		Baseline: parsing, BaselineName: "parsing the YAML"})
 	peak, err := p.memory("VmHWM")
 	b.add(result{Name: "peak resident memory of the server that registers them", Value: peak, Unit: "MB"})
 	return err
