@@ -8,8 +8,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 
 	"github.com/radial-project/radial/internal/client"
-	"github.com/radial-project/radial/internal/kubernetes/agent"
-	"github.com/radial-project/radial/internal/kubernetes/membership"
+	"github.com/radial-project/radial/internal/kubernetes/member"
 )
 
 // addAgent runs the server's calls as the ServiceAccount of --calls-account, if that is set.
@@ -19,18 +18,18 @@ func (c config) addAgent(mgr manager.Manager, server *client.Client, log *slog.L
 	}
 	cfg := rest.CopyConfig(mgr.GetConfig())
 	cfg.Impersonate = rest.ImpersonationConfig{UserName: "system:serviceaccount:" + c.namespace + ":" + c.callsAccount}
-	if c.joinSecret != "" && c.callsAccount == membership.CallsAccount { // The operator binds any other account.
-		member, err := c.memberOptions(mgr, log)
+	if c.joinSecret != "" && c.callsAccount == member.CallsAccount { // The operator binds any other account.
+		options, err := c.memberOptions(mgr, log)
 		if err != nil {
 			return err
 		}
-		binder := &membership.Binder{Options: member, API: server, Recipes: mgr.GetClient()}
+		binder := &member.Binder{Options: options, API: server, Recipes: mgr.GetClient()}
 		if err := mgr.Add(binder); err != nil {
 			return err
 		}
 		cfg.Wrap(binder.Wrap)
 	}
-	a, err := agent.New(c.cluster, server, cfg, log)
+	a, err := member.NewAgent(c.cluster, server, cfg, log)
 	if err != nil {
 		return fmt.Errorf("cannot set up the agent for the server's calls: %w", err)
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/client/contexts"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/kubernetes/membership"
+	"github.com/radial-project/radial/internal/kubernetes/member"
 )
 
 // connect returns the client of the server. With --join-secret, it authenticates as a registered cluster.
@@ -18,18 +18,18 @@ func (c config) connect(mgr manager.Manager, log *slog.Logger) (*client.Client, 
 	if c.joinSecret == "" {
 		return client.New(c.server, o), nil
 	}
-	member, err := c.memberOptions(mgr, log)
+	options, err := c.memberOptions(mgr, log)
 	if err != nil {
 		return nil, err
 	}
-	connection := membership.NewConnection(member)
+	connection := member.NewConnection(options)
 	o.Transport = connection
 	return client.New(c.server, o), mgr.Add(connection)
 }
 
-func (c config) memberOptions(mgr manager.Manager, log *slog.Logger) (membership.Options, error) {
+func (c config) memberOptions(mgr manager.Manager, log *slog.Logger) (member.Options, error) {
 	clients, err := kubernetes.NewForConfigAndClient(mgr.GetConfig(), mgr.GetHTTPClient())
-	return membership.Options{
+	return member.Options{
 		Kube: clients, Namespace: c.namespace, Cluster: c.cluster, Server: c.server, JoinSecret: c.joinSecret, CAFile: c.serverCA, Log: log,
 	}, err
 }

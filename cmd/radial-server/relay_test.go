@@ -21,7 +21,7 @@ import (
 
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/kubernetes/agent"
+	"github.com/radial-project/radial/internal/kubernetes/member"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/postgres"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
@@ -66,7 +66,7 @@ func (c registeredCluster) startWorkers(args ...string) *process {
 func (c registeredCluster) startAgent() {
 	config := rest.CopyConfig(clustertest.Start(c.t).Config)
 	config.Impersonate = rest.ImpersonationConfig{UserName: "calls", Groups: []string{"system:masters"}}
-	a, err := agent.New("east", client.New(c.url, client.Options{}), config, slog.New(slog.DiscardHandler))
+	a, err := member.NewAgent("east", client.New(c.url, client.Options{}), config, slog.New(slog.DiscardHandler))
 	if err != nil {
 		c.t.Fatal(err)
 	}

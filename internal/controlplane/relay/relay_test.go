@@ -27,7 +27,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/kubernetes/agent"
+	"github.com/radial-project/radial/internal/kubernetes/member"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/changefeed"
 	"github.com/radial-project/radial/internal/store/seal"
@@ -86,7 +86,7 @@ func (f *fixture) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func (f *fixture) startAgent(kube http.HandlerFunc) {
 	server := httptest.NewServer(kube)
 	f.t.Cleanup(server.Close)
-	a := must(agent.New("east", f.client, &rest.Config{Host: server.URL}, slog.New(slog.DiscardHandler)))
+	a := must(member.NewAgent("east", f.client, &rest.Config{Host: server.URL}, slog.New(slog.DiscardHandler)))
 	var running sync.WaitGroup
 	running.Go(func() { _ = a.Start(f.t.Context()) })
 	f.t.Cleanup(running.Wait)

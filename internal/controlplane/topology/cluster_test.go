@@ -21,7 +21,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/relay"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
-	"github.com/radial-project/radial/internal/kubernetes/agent"
+	"github.com/radial-project/radial/internal/kubernetes/member"
 	"github.com/radial-project/radial/internal/store"
 )
 
@@ -182,7 +182,8 @@ func TestRegisteredClusterIsWatchedThroughTheRelay(t *testing.T) {
 	v := f.watch("") // The snapshot does not wait for the cluster, whose agent is not running yet.
 	v.awaitHealth(web, arm.HealthUnknown, "")
 
-	a, err := agent.New("east", client.New(f.URL, client.Options{}), c.as("radial-system", "radial-calls"), slog.New(slog.DiscardHandler))
+	account := c.as("radial-system", "radial-calls")
+	a, err := member.NewAgent("east", client.New(f.URL, client.Options{}), account, slog.New(slog.DiscardHandler))
 	f.must(err)
 	var running sync.WaitGroup
 	running.Go(func() { _ = a.Start(t.Context()) })

@@ -1,6 +1,7 @@
-// Package membership connects the controller of a member cluster to its control plane. It joins, renews the
-// credential and the trusted CAs, and binds the account for the control plane's calls to namespaces.
-package membership
+// Package member is the part of the controller that makes its cluster a member of a control plane. A [Connection]
+// joins and renews the credential and the trusted CAs, an [Agent] runs the control plane's calls in the cluster, and a
+// [Binder] gives the account of those calls access to namespaces.
+package member
 
 import (
 	"bytes"

@@ -1,6 +1,4 @@
-// Package agent runs the server's calls in a registered cluster. It leases them from the server, sends them to the
-// cluster's API server and returns the responses. It stores nothing, and any number of agents may serve one cluster.
-package agent
+package member
 
 import (
 	"bufio"
@@ -35,7 +33,8 @@ const (
 
 var retryBackoff = core.Backoff{Initial: 50 * time.Millisecond, Max: 3 * time.Second}
 
-// Agent runs the calls of one cluster.
+// Agent runs the server's calls in a registered cluster. It leases them from the server, sends them to the cluster's
+// API server and returns the responses. It stores nothing, and any number of agents may serve one cluster.
 type Agent struct {
 	cluster string
 	server  *client.Client
@@ -44,8 +43,8 @@ type Agent struct {
 	log     *slog.Logger
 }
 
-// New returns an agent that runs calls with the identity in config.
-func New(cluster string, server *client.Client, config *rest.Config, log *slog.Logger) (*Agent, error) {
+// NewAgent returns an agent that runs calls with the identity in config.
+func NewAgent(cluster string, server *client.Client, config *rest.Config, log *slog.Logger) (*Agent, error) {
 	base, _, err := rest.DefaultServerUrlFor(config)
 	if err != nil {
 		return nil, err

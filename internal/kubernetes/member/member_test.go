@@ -1,6 +1,6 @@
 //go:build integration
 
-package membership
+package member
 
 import (
 	"context"
