@@ -1,6 +1,5 @@
 // Package refresh follows the change feed and finds the resources whose inputs may have changed. For each of them,
-// [resource.Controller.Refresh] decides from the stored state whether to provision it again. [RunRollouts]
-// drives the rollouts of recipes in the same way.
+// [resource.Controller.Refresh] decides from the stored state whether to provision it again.
 //
 // The package stores nothing. It checks all provisioned resources when it starts and whenever the feed has lost
 // changes, so any number of processes can run it.

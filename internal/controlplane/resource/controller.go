@@ -204,7 +204,7 @@ func (c *Controller) buildRequest(
 	if err != nil {
 		return req, err
 	}
-	req.Started, req.OpenParameters = job.Operation.Created, c.provider.catalogsFor(job.Resource.ID)
+	req.Started, req.OpenParameters = job.Operation.Created, c.provider.Catalogs().openFor(job.Resource.ID)
 	kind := c.provider.kind(tv)
 	if err := c.addDependencies(ctx, kind, props, &req); err != nil {
 		return req, err

@@ -155,7 +155,7 @@ func (c *Controller) refresh(ctx context.Context, r *candidate) (retryAfter time
 
 // currentInputs returns the inputs and the dependencies that a run of r would have now.
 func (c *Controller) currentInputs(ctx context.Context, r *candidate) (*Inputs, map[string]core.Resource, error) {
-	inputs, req, err := c.inputsWith(ctx, r, c.provider.catalogsFor(r.ID))
+	inputs, req, err := c.inputsWith(ctx, r, c.provider.Catalogs().openFor(r.ID))
 	return inputs, dependenciesOf(req), err
 }
 

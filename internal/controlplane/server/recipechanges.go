@@ -14,23 +14,27 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/quota"
+	"github.com/radial-project/radial/internal/controlplane/recipechange"
 	"github.com/radial-project/radial/internal/controlplane/relay"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
 )
 
-// recipeChangeAPI serves the forecasts and rollouts of the recipes in environments and recipe packs.
+// recipeChangeAPI serves the previews and rollouts of the recipes in environments and recipe packs.
 type recipeChangeAPI struct {
 	*Server
-	resources *resource.Controller
+	changes *recipechange.Service
 }
 
 func (s *Server) recipeChanges() recipeChangeAPI {
-	return recipeChangeAPI{s, resource.NewController(s.provider, s.o.Recipes, s.o.Log)}
+	return recipeChangeAPI{s, &recipechange.Service{
+		Catalogs: s.provider.Catalogs(), Resources: resource.NewController(s.provider, s.o.Recipes, s.o.Log),
+		Store: s.o.Store, Feed: s.o.Feed, Types: s.o.Types, Log: s.o.Log, Now: s.o.Now,
+	}}
 }
 
-// routes requires for a forecast what a registration requires, because the proposed template receives the secrets
+// routes requires for a preview what a registration requires, because the proposed template receives the secrets
 // of the resources.
 func (s recipeChangeAPI) routes(add addRoute) {
 	post := func(action string, verb auth.Verb, class quota.Class, h armhttp.Handler) {
@@ -39,12 +43,12 @@ func (s recipeChangeAPI) routes(add addRoute) {
 				methods{"POST": auth.Actions(map[string]auth.Verb{action: verb}).To(h).As(class)})
 		}
 	}
-	post("whatIfRecipe", auth.Govern, quota.Submissions, s.whatIf)
+	post("whatIfRecipe", auth.Govern, quota.Submissions, s.preview)
 	post("startRollout", auth.Govern, quota.Class{}, s.start)
 	post("getRollout", auth.Read, quota.LongPolls, s.get)
-	post("pauseRollout", auth.Govern, quota.Class{}, s.edit(s.resources.PauseRollout))
-	post("resumeRollout", auth.Govern, quota.Class{}, s.edit(s.resources.ResumeRollout))
-	post("undoRollout", auth.Govern, quota.Class{}, s.edit(s.resources.UndoRollout))
+	post("pauseRollout", auth.Govern, quota.Class{}, s.edit(s.changes.PauseRollout))
+	post("resumeRollout", auth.Govern, quota.Class{}, s.edit(s.changes.ResumeRollout))
+	post("undoRollout", auth.Govern, quota.Class{}, s.edit(s.changes.UndoRollout))
 }
 
 // read decodes the body of an action, and returns the environment or recipe pack that it is for.
@@ -67,7 +71,7 @@ func (s recipeChangeAPI) read(w http.ResponseWriter, r *armhttp.Request, body an
 	if err := armhttp.Decode(raw, body); err != nil {
 		return id, err
 	}
-	// A misspelled field must not yield the forecast of another change.
+	// A misspelled field must not yield the preview of another change.
 	strict := json.NewDecoder(bytes.NewReader(raw))
 	strict.DisallowUnknownFields()
 	strict.UseNumber()
@@ -90,26 +94,27 @@ func (s recipeChangeAPI) authorizeLinks(ctx context.Context, catalog core.ID, ch
 	return s.o.Auth.Allow(ctx, caller.Identity, auth.Act{Verb: auth.Write, ID: catalog, Properties: properties})
 }
 
-// forecastRequest asks for one page of a forecast.
-type forecastRequest struct {
+// previewRequest asks for one page of a preview.
+type previewRequest struct {
 	Proposal resource.Proposal `json:"proposal"`
 	Offset   int               `json:"offset"`
 }
 
-func (s recipeChangeAPI) forecast(ctx context.Context, q forecastRequest) (wire.RecipeForecast, error) {
-	return s.resources.Forecast(ctx, q.Proposal, q.Offset)
+func (s recipeChangeAPI) previewPage(ctx context.Context, q previewRequest) (wire.RecipeForecast, error) {
+	return s.changes.Preview(ctx, q.Proposal, q.Offset)
 }
 
-func (s recipeChangeAPI) forecastQueue() relay.WorkerQueue[forecastRequest, wire.RecipeForecast] {
-	return relay.WorkerQueue[forecastRequest, wire.RecipeForecast]{Relay: s.relay(), Name: "_forecasts", Timeout: 11 * time.Minute}
+// previewQueue carries previews to the workers. Its name is stored, and processes of two releases share it during an upgrade.
+func (s recipeChangeAPI) previewQueue() relay.WorkerQueue[previewRequest, wire.RecipeForecast] {
+	return relay.WorkerQueue[previewRequest, wire.RecipeForecast]{Relay: s.relay(), Name: "_forecasts", Timeout: 11 * time.Minute}
 }
 
-// serveForecasts computes the forecasts of processes without workers until ctx is done.
-func (s recipeChangeAPI) serveForecasts(ctx context.Context) {
-	s.forecastQueue().Serve(ctx, s.o.Log, s.forecast)
+// servePreviews computes the previews of processes without workers until ctx is done.
+func (s recipeChangeAPI) servePreviews(ctx context.Context) {
+	s.previewQueue().Serve(ctx, s.o.Log, s.previewPage)
 }
 
-func (s recipeChangeAPI) whatIf(w http.ResponseWriter, r *armhttp.Request) error {
+func (s recipeChangeAPI) preview(w http.ResponseWriter, r *armhttp.Request) error {
 	var q wire.RecipeWhatIf
 	catalog, err := s.read(w, r, &q)
 	if err != nil {
@@ -118,18 +123,18 @@ func (s recipeChangeAPI) whatIf(w http.ResponseWriter, r *armhttp.Request) error
 	if q.Offset < 0 {
 		return core.Errorf(core.CodeInvalidContent, "offset is negative: use the nextOffset of the previous page").WithTarget("offset")
 	}
-	ctx, forecast := r.Context(), s.forecast
+	ctx, previewPage := r.Context(), s.previewPage
 	if s.o.NoWorkers {
-		forecast = s.forecastQueue().Ask
+		previewPage = s.previewQueue().Ask
 	}
 	if err := s.authorizeLinks(ctx, catalog, q.RecipeChange); err != nil {
 		return err
 	}
-	proposal, err := s.provider.Propose(ctx, catalog, q.RecipeChange)
+	proposal, err := s.changes.Catalogs.Propose(ctx, catalog, q.RecipeChange)
 	if err != nil {
 		return err
 	}
-	page, err := forecast(ctx, forecastRequest{proposal, q.Offset})
+	page, err := previewPage(ctx, previewRequest{proposal, q.Offset})
 	if err != nil {
 		return err
 	}
@@ -151,7 +156,7 @@ func (s recipeChangeAPI) start(w http.ResponseWriter, r *armhttp.Request) error 
 	if err := s.authorizeLinks(r.Context(), catalog, q.RecipeChange); err != nil {
 		return err
 	}
-	rollout, err := s.resources.StartRollout(withoutCancel(r), catalog, q, r.SystemData())
+	rollout, err := s.changes.StartRollout(withoutCancel(r), catalog, q, r.SystemData())
 	if err != nil {
 		return err
 	}
@@ -192,7 +197,7 @@ func (s recipeChangeAPI) get(w http.ResponseWriter, r *armhttp.Request) error {
 	}()
 	changes := s.o.Feed.Subscribe(s.o.Feed.Seq())
 	for {
-		rollout, err := s.resources.Rollout(r.Context(), catalog, q)
+		rollout, err := s.changes.Rollout(r.Context(), catalog, q)
 		if err != nil {
 			return err
 		}

@@ -260,11 +260,11 @@ func (s *Server) Work(ctx context.Context) {
 	background.Go(func() { s.deployments.RunPruner(ctx, 0) })
 	background.Go(func() { s.relay().Sweep(ctx, s.o.Log) })
 	background.Go(func() { s.projects.SyncStatus(ctx) })
-	recipes := s.recipeChanges()
-	refreshes := refresh.Options{Store: s.o.Store, Feed: s.o.Feed, Types: s.o.Types, Resources: recipes.resources, Log: s.o.Log}
+	recipes, resources := s.recipeChanges(), resource.NewController(s.provider, s.o.Recipes, s.o.Log)
+	refreshes := refresh.Options{Store: s.o.Store, Feed: s.o.Feed, Types: s.o.Types, Resources: resources, Log: s.o.Log}
 	background.Go(func() { refresh.Run(ctx, refreshes) })
-	background.Go(func() { refresh.RunRollouts(ctx, refreshes) })
-	background.Go(func() { recipes.serveForecasts(ctx) })
+	background.Go(func() { recipes.changes.Run(ctx) })
+	background.Go(func() { recipes.servePreviews(ctx) })
 	s.workers.Run(ctx)
 	background.Wait()
 }

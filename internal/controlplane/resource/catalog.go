@@ -3,8 +3,6 @@ package resource
 import (
 	"cmp"
 	"context"
-	"errors"
-	"fmt"
 	"maps"
 	"reflect"
 	"slices"
@@ -17,7 +15,12 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// The catalog of a recipe is the environment or the recipe pack in which it is registered.
+// Catalogs reads and changes the recipes that are registered in catalogs. The catalog of a recipe is the environment
+// or the recipe pack in which it is registered.
+type Catalogs struct{ provider *Provider }
+
+// Catalogs returns the catalogs in the provider's store.
+func (p *Provider) Catalogs() Catalogs { return Catalogs{p} }
 
 // Proposal is a validated change of a registered recipe. It contains secrets.
 type Proposal struct {
@@ -29,6 +32,8 @@ type Proposal struct {
 	Authorship Authorship `json:"authorship"`
 	// Empty means that the change equals the registration.
 	Empty bool `json:"empty,omitempty"`
+	// From and To describe the template before and after the change. Only [Catalogs.Propose] sets them.
+	From, To string `json:"-"`
 }
 
 // registration is the entry of a recipe in the properties of its catalog.
@@ -39,8 +44,8 @@ type registration struct {
 }
 
 // canonicalRecipe returns ref with its default name and canonical type.
-func (p *Provider) canonicalRecipe(ref arm.RecipeRef) arm.RecipeRef {
-	if name, ok := p.opts.Types.Canonical(ref.ResourceType); ok {
+func (c Catalogs) canonicalRecipe(ref arm.RecipeRef) arm.RecipeRef {
+	if name, ok := c.provider.opts.Types.Canonical(ref.ResourceType); ok {
 		ref.ResourceType = name
 	}
 	ref.Name = cmp.Or(ref.Name, recipe.DefaultName)
@@ -48,10 +53,10 @@ func (p *Provider) canonicalRecipe(ref arm.RecipeRef) arm.RecipeRef {
 }
 
 // findRegistration returns the entry of a recipe. Changing it changes props.
-func (p *Provider) findRegistration(catalog core.ID, props map[string]any, ref arm.RecipeRef) (registration, error) {
+func (c Catalogs) findRegistration(catalog core.ID, props map[string]any, ref arm.RecipeRef) (registration, error) {
 	recipes, _ := props["recipes"].(map[string]any)
 	for resourceType, v := range recipes {
-		if p.canonicalRecipe(arm.RecipeRef{ResourceType: resourceType, Name: ref.Name}) != ref {
+		if c.canonicalRecipe(arm.RecipeRef{ResourceType: resourceType, Name: ref.Name}) != ref {
 			continue
 		}
 		entry, _ := v.(map[string]any)
@@ -100,17 +105,17 @@ func (r registration) apply(change arm.RecipeChange) {
 }
 
 // Propose validates a change as if the caller wrote it to the catalog. It stores nothing.
-func (p *Provider) Propose(ctx context.Context, catalog core.ID, change arm.RecipeChange) (Proposal, error) {
+func (c Catalogs) Propose(ctx context.Context, catalog core.ID, change arm.RecipeChange) (Proposal, error) {
 	if recipe.IsPack(catalog.Type()) && change.TemplateVersion != nil {
 		return Proposal{}, core.Errorf(core.CodeInvalidContent, "a recipe pack has no template version: put the version in the template path").
 			WithTarget("templateVersion")
 	}
-	stored, _, err := p.opts.Store.Get(ctx, catalog)
+	stored, _, err := c.provider.opts.Store.Get(ctx, catalog)
 	if err != nil {
 		return Proposal{}, err
 	}
-	change.RecipeRef = p.canonicalRecipe(change.RecipeRef)
-	w, empty, err := p.prepareRegistration(ctx, stored, change, Request{})
+	change.RecipeRef = c.canonicalRecipe(change.RecipeRef)
+	w, empty, err := c.prepareRegistration(ctx, stored, change, Request{})
 	if err != nil {
 		return Proposal{}, err
 	}
@@ -118,31 +123,50 @@ func (p *Provider) Propose(ctx context.Context, catalog core.ID, change arm.Reci
 	if err != nil {
 		return Proposal{}, err
 	}
-	secrets, err := openParameters(ctx, stored.ID, props, p.opts.Sealer.Open)
+	secrets, err := openParameters(ctx, stored.ID, props, c.provider.opts.Sealer.Open)
 	if err != nil {
 		return Proposal{}, err
 	}
 	status, err := ReadStatus(w.Resource)
-	return Proposal{stored.ID, change, slices.Collect(maps.Values(secrets)), status.Authorship, empty}, err
+	if err != nil {
+		return Proposal{}, err
+	}
+	proposal := Proposal{
+		Catalog: stored.ID, Change: change, Secrets: slices.Collect(maps.Values(secrets)), Authorship: status.Authorship, Empty: empty,
+	}
+	entry, err := c.storedRegistration(stored, change.RecipeRef)
+	if err != nil {
+		return Proposal{}, err
+	}
+	proposal.From = entry.template()
+	entry.apply(change)
+	proposal.To = entry.template()
+	return proposal, nil
+}
+
+// storedRegistration returns a copy of the entry of a recipe, with its parameters still sealed.
+func (c Catalogs) storedRegistration(catalog core.Resource, ref arm.RecipeRef) (registration, error) {
+	props, _ := decode(catalog.Properties) // Unreadable properties have no registration.
+	return c.findRegistration(catalog.ID, props, ref)
 }
 
 // prepareRegistration returns the write that registers a change, and whether the registration stays the same.
-func (p *Provider) prepareRegistration(
+func (c Catalogs) prepareRegistration(
 	ctx context.Context, catalog core.Resource, change arm.RecipeChange, req Request,
 ) (w store.Write, empty bool, err error) {
-	tv, err := p.opts.Types.Lookup(catalog.ID.Type(), catalog.APIVersion)
+	tv, err := c.provider.opts.Types.Lookup(catalog.ID.Type(), catalog.APIVersion)
 	if err != nil {
 		return w, false, err
 	}
-	props, err := p.plaintext(catalog, tv)
+	props, err := c.provider.plaintext(catalog, tv)
 	if err != nil {
 		return w, false, err
 	}
-	opened, err := openParameters(ctx, catalog.ID, props, p.opts.Sealer.Open)
+	opened, err := openParameters(ctx, catalog.ID, props, c.provider.opts.Sealer.Open)
 	if err != nil {
 		return w, false, err
 	}
-	entry, err := p.findRegistration(catalog.ID, props, change.RecipeRef)
+	entry, err := c.findRegistration(catalog.ID, props, change.RecipeRef)
 	if err != nil {
 		return w, false, err
 	}
@@ -151,18 +175,18 @@ func (p *Provider) prepareRegistration(
 	empty = reflect.DeepEqual(normalizeNumbers(before), normalizeNumbers(entry.fields))
 	clearUnchangedParameters(catalog.ID, props, opened)
 	body := arm.Resource{Location: catalog.Location, Tags: catalog.Tags, Properties: props, Owner: (*arm.Owner)(&catalog.Owner)}
-	w, err = p.prepare(ctx, catalog.ID, tv, req, catalog, arm.Put{Resource: body})
+	w, err = c.provider.prepare(ctx, catalog.ID, tv, req, catalog, arm.Put{Resource: body})
 	return w, empty, err
 }
 
 // withProposal returns an opened catalog with a proposal applied.
-func (p *Provider) withProposal(ctx context.Context, catalog core.Resource, proposal Proposal) (core.Resource, error) {
+func (c Catalogs) withProposal(ctx context.Context, catalog core.Resource, proposal Proposal) (core.Resource, error) {
 	redact.Add(ctx, proposal.Secrets)
 	props, err := decode(catalog.Properties)
 	if err != nil {
 		return catalog, err
 	}
-	entry, err := p.findRegistration(catalog.ID, props, proposal.Change.RecipeRef)
+	entry, err := c.findRegistration(catalog.ID, props, proposal.Change.RecipeRef)
 	if err != nil {
 		return catalog, err
 	}
@@ -171,22 +195,11 @@ func (p *Provider) withProposal(ctx context.Context, catalog core.Resource, prop
 	return catalog, err
 }
 
-// errBrokenByChange marks an error that a resource has only with a changed recipe.
-var errBrokenByChange = errors.New("the changed recipe cannot run")
-
-// blameChange wraps an error from reading the inputs of r in [errBrokenByChange] if the registered recipe has none.
-func (c *Controller) blameChange(ctx context.Context, r *candidate, err error) error {
-	if _, _, before := c.inputsWith(ctx, r, c.provider.withOpenParameters); before != nil || core.IsCode(err, core.CodeUnavailable) {
-		return err
-	}
-	return fmt.Errorf("%w: %w", errBrokenByChange, err)
-}
-
-// usersOf returns the resources that use a recipe, ordered by key.
-func (p *Provider) usersOf(ctx context.Context, catalog core.ID, ref arm.RecipeRef) (users []core.ID, err error) {
+// UsersOf returns the resources that use a recipe, ordered by key.
+func (c Catalogs) UsersOf(ctx context.Context, catalog core.ID, ref arm.RecipeRef) (users []core.ID, err error) {
 	environments := []core.ID{catalog}
 	if recipe.IsPack(catalog.Type()) {
-		dependents, err := p.opts.Store.Dependents(ctx, store.DependentsQuery{Of: catalog})
+		dependents, err := c.provider.opts.Store.Dependents(ctx, store.DependentsQuery{Of: catalog})
 		if err != nil {
 			return nil, err
 		}
@@ -194,12 +207,12 @@ func (p *Provider) usersOf(ctx context.Context, catalog core.ID, ref arm.RecipeR
 	}
 	for _, environment := range environments {
 		for query := (store.Query{Environment: environment, Type: ref.ResourceType, Limit: 500}); ; {
-			page, err := p.opts.Store.List(ctx, query)
+			page, err := c.provider.opts.Store.List(ctx, query)
 			if err != nil {
 				return nil, err
 			}
 			for _, r := range page.Resources {
-				if p.usesRecipe(r, ref.Name) {
+				if c.usesRecipe(r, ref.Name) {
 					users = append(users, r.ID)
 				}
 			}
@@ -213,9 +226,10 @@ func (p *Provider) usersOf(ctx context.Context, catalog core.ID, ref arm.RecipeR
 }
 
 // usesRecipe reports whether r is provisioned by the recipe of its type that has the given name.
-func (p *Provider) usesRecipe(r core.Resource, name string) bool {
+func (c Catalogs) usesRecipe(r core.Resource, name string) bool {
 	props, err := decode(r.Properties)
 	selected, _ := stringField(props[propRecipe], "name")
-	tv := p.storedVersion(r, nil)
-	return err == nil && tv != nil && runsRecipe(tv, props) && !p.renders(r.ID) && cmp.Or(selected, recipe.DefaultName) == name
+	tv := c.provider.storedVersion(r, nil)
+	return err == nil && tv != nil && runsRecipe(tv, props) && !c.provider.renders(r.ID) &&
+		cmp.Or(selected, recipe.DefaultName) == name
 }

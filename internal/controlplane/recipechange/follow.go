@@ -1,7 +1,8 @@
-package refresh
+package recipechange
 
 import (
 	"context"
+	"time"
 
 	"github.com/radial-project/radial/internal/controlplane/application"
 	"github.com/radial-project/radial/internal/core"
@@ -9,18 +10,21 @@ import (
 	"github.com/radial-project/radial/internal/store/changefeed"
 )
 
+// outageDelay is the pause after rollouts could not be advanced.
+const outageDelay = time.Second
+
 // rollouts tracks the environments and recipe packs that may have a rollout in progress.
 type rollouts struct {
-	Options
+	*Service
 	// active holds their IDs by key. It is incomplete while stale is set.
 	active map[string]core.ID
 	stale  bool
 }
 
-// RunRollouts advances the rollouts of recipes until ctx is done.
-func RunRollouts(ctx context.Context, o Options) {
-	r := &rollouts{Options: o, active: map[string]core.ID{}}
-	changes := o.Feed.Subscribe(0) // The first batch is a reset.
+// Run advances the rollouts of recipes until ctx is done. Any number of processes can call it.
+func (s *Service) Run(ctx context.Context) {
+	r := &rollouts{Service: s, active: map[string]core.ID{}}
+	changes := s.Feed.Subscribe(0) // The first batch is a reset.
 	for failed := false; ctx.Err() == nil; {
 		wait, cancel := ctx, func() {}
 		if failed {
@@ -31,9 +35,9 @@ func RunRollouts(ctx context.Context, o Options) {
 		if !r.observe(batch) && !failed {
 			continue
 		}
-		err := r.advance(ctx)
+		err := r.advanceAll(ctx)
 		if err != nil && !failed && ctx.Err() == nil {
-			o.Log.Warn("cannot advance the rollouts of recipes; retrying", "error", err.Error())
+			s.Log.Warn("cannot advance the rollouts of recipes; retrying", "error", err.Error())
 		}
 		failed = err != nil
 	}
@@ -53,7 +57,7 @@ func (r *rollouts) observe(batch changefeed.Batch) (relevant bool) {
 	return relevant || r.stale
 }
 
-func (r *rollouts) advance(ctx context.Context) (failure error) {
+func (r *rollouts) advanceAll(ctx context.Context) (failure error) {
 	if r.stale {
 		for _, name := range r.Types.Types() {
 			if !application.RegistersRecipes(name) {
@@ -70,7 +74,7 @@ func (r *rollouts) advance(ctx context.Context) (failure error) {
 		r.stale = false
 	}
 	for key, id := range r.active {
-		if active, err := r.Resources.AdvanceRollouts(ctx, id); err != nil {
+		if active, err := r.advanceCatalog(ctx, id); err != nil {
 			failure = err
 		} else if !active {
 			delete(r.active, key)

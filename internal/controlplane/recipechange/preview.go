@@ -1,0 +1,137 @@
+package recipechange
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/controlplane/resource"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/recipe"
+)
+
+const (
+	previewParallelism = 8
+	// A page starts no further preview after pageTime, because proxies end long requests.
+	pageTime = 10 * time.Second
+	pageSize = 1000
+	// previewTimeout limits the preview of one resource.
+	previewTimeout = 5 * time.Minute
+)
+
+// Preview predicts the effect of a proposal on the resources that use the recipe, starting at offset. It writes nothing.
+func (s *Service) Preview(ctx context.Context, proposal resource.Proposal, offset int) (page arm.RecipeForecast, err error) {
+	users, err := s.Catalogs.UsersOf(ctx, proposal.Catalog, proposal.Change.RecipeRef)
+	if err != nil {
+		return page, err
+	}
+	users = users[min(offset, len(users)):]
+	var batch extension.RunCache
+	results := make([]arm.ResourceForecast, min(len(users), pageSize))
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(previewParallelism)
+	count := 0
+	for end := s.Now().Add(pageTime); count < len(results) && (count == 0 || s.Now().Before(end)); count++ {
+		i := count
+		group.Go(func() (err error) {
+			results[i], err = s.previewResource(ctx, users[i], proposal, &batch)
+			return err
+		})
+	}
+	if err := group.Wait(); err != nil {
+		return page, err
+	}
+	if page.Resources = results[:count]; count < len(users) {
+		page.NextOffset = offset + count
+	}
+	failCollisions(page.Resources)
+	return page, nil
+}
+
+// previewResource predicts the effect on one resource. A predicted failure is not an error.
+func (s *Service) previewResource(
+	parent context.Context, id core.ID, proposal resource.Proposal, batch *extension.RunCache,
+) (out arm.ResourceForecast, err error) {
+	defer func() {
+		if recover() != nil { // A template that causes a panic must not crash the server.
+			err = core.Errorf(core.CodeInternal, "the preview of a recipe failed unexpectedly")
+		}
+	}()
+	ctx, cancel := context.WithTimeout(parent, previewTimeout)
+	defer cancel()
+	ctx, secrets := redact.With(ctx)
+	switch preview, err := s.Resources.PreviewRefresh(ctx, id, proposal, batch); {
+	case err == nil:
+		out = summarize(ctx, preview)
+	case parent.Err() != nil, core.IsCode(err, core.CodeUnavailable):
+		return out, secrets.Error(err)
+	case ctx.Err() != nil:
+		out = arm.ResourceForecast{Effect: arm.EffectUnknown, Reason: fmt.Sprintf("the preview did not finish within %s", previewTimeout)}
+	case errors.Is(err, recipe.ErrNoPreview):
+		out = arm.ResourceForecast{Effect: arm.EffectUnknown, Reason: err.Error()}
+	default:
+		out = arm.ResourceForecast{Effect: arm.EffectFail, Reason: err.Error()}
+	}
+	out.ID, out.Reason = id.String(), secrets.Text(out.Reason)
+	return out, nil
+}
+
+// summarize converts a preview. The effect on the resource is that of its most severe change.
+func summarize(ctx context.Context, preview resource.RefreshPreview) arm.ResourceForecast {
+	switch {
+	case preview.Skipped != "":
+		return arm.ResourceForecast{Effect: arm.EffectSkip, Reason: preview.Skipped}
+	case preview.Unchanged:
+		return arm.ResourceForecast{Effect: arm.EffectNone, Reason: "its template and parameters stay the same"}
+	}
+	redactAll := func(texts []string) (out []string) {
+		for _, text := range texts {
+			out = append(out, redact.Text(ctx, text))
+		}
+		return out
+	}
+	out := arm.ResourceForecast{Effect: arm.EffectNone, Digest: preview.Digest, Outputs: redactAll(preview.Outputs)}
+	has := map[recipe.Action]bool{}
+	for _, c := range preview.Changes {
+		has[c.Action] = true
+		o := arm.ObjectForecast{
+			Address: redact.Text(ctx, c.Address), Action: string(c.Action), Paths: redactAll(c.Paths), Reason: redact.Text(ctx, c.Reason),
+		}
+		if !c.ID.IsZero() {
+			o.ID = c.ID.String() // IDs are public in a resource's status, even though secret URLs contain their names.
+		}
+		out.Objects = append(out.Objects, o)
+	}
+	switch out.DataLoss = has[recipe.ActionReplace] || has[recipe.ActionDelete]; {
+	case out.DataLoss, has[recipe.ActionRetain]:
+		out.Effect = arm.EffectReplace
+	case has[recipe.ActionUnknown]:
+		out.Effect = arm.EffectUnknown
+	case has[recipe.ActionCreate], has[recipe.ActionUpdate], len(preview.Outputs) > 0:
+		out.Effect = arm.EffectUpdate
+	}
+	return out
+}
+
+// failCollisions marks the resources that would create the same object as an earlier one, which no single preview shows.
+func failCollisions(resources []arm.ResourceForecast) {
+	created := map[string]bool{}
+	for i, r := range resources {
+		for _, o := range r.Objects {
+			if o.ID == "" || o.Action != string(recipe.ActionCreate) {
+				continue
+			}
+			if created[o.ID] {
+				resources[i] = arm.ResourceForecast{ID: r.ID, Effect: arm.EffectFail,
+					Reason: "the recipe creates " + o.ID + " for another resource too: derive its name from context.resource.id"}
+			}
+			created[o.ID] = true
+		}
+	}
+}

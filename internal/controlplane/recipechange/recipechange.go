@@ -1,0 +1,49 @@
+// Package recipechange previews a change of a registered recipe, for `radial recipe what-if`, and rolls it out in
+// stages, for `radial recipe rollout`. The catalog of a recipe is the environment or the recipe pack in which it is
+// registered.
+//
+// The package decides for all the resources that use a recipe: their order, the stages, and when to stop. Package
+// resource does the work for one resource, and stores the rollouts.
+package recipechange
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/controlplane/manifest"
+	"github.com/radial-project/radial/internal/controlplane/resource"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/store/changefeed"
+)
+
+// Catalogs stores recipes and their rollouts. It is implemented by [resource.Catalogs], which documents the methods.
+type Catalogs interface {
+	Propose(ctx context.Context, catalog core.ID, change arm.RecipeChange) (resource.Proposal, error)
+	UsersOf(ctx context.Context, catalog core.ID, ref arm.RecipeRef) ([]core.ID, error)
+	LoadRollout(ctx context.Context, catalog core.ID, ref arm.RecipeRef) (*resource.LoadedRollout, error)
+	SaveRollout(ctx context.Context, r *resource.LoadedRollout) error
+	CompleteRollout(ctx context.Context, r *resource.LoadedRollout) (refusal string, err error)
+}
+
+// Resources previews and starts the refresh of one resource. It is implemented by [resource.Controller], which
+// documents the methods.
+type Resources interface {
+	PreviewRefresh(ctx context.Context, id core.ID, p resource.Proposal, batch *extension.RunCache) (resource.RefreshPreview, error)
+	CatchUp(ctx context.Context, id core.ID, recipeName string) (resource.Progress, error)
+	RetryFailed(ctx context.Context, id core.ID) error
+}
+
+// Service previews and rolls out changes of recipes. All fields are required. It is safe for concurrent use.
+type Service struct {
+	Catalogs  Catalogs
+	Resources Resources
+	Store     store.Reader
+	Feed      *changefeed.Broker
+	Types     *manifest.Registry
+	Log       *slog.Logger
+	Now       func() time.Time
+}

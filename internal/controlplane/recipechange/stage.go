@@ -1,0 +1,151 @@
+package recipechange
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/controlplane/resource"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/store"
+)
+
+// advanceCatalog takes the next step of each rollout in a catalog, and reports whether one is in progress. It must
+// then be called again when a resource or the catalog changes. It decides from the stored state alone, so any number
+// of processes can call it.
+func (s *Service) advanceCatalog(ctx context.Context, catalog core.ID) (active bool, err error) {
+	ctx, secrets := redact.With(ctx)
+	stored, _, err := s.Store.Get(ctx, catalog)
+	if err != nil && !core.IsCode(err, core.CodeNotFound) {
+		return false, err
+	}
+	status, err := resource.ReadStatus(stored)
+	for _, rollout := range status.Rollouts {
+		active = active || rollout.State == arm.RolloutRunning || rollout.State == arm.RolloutUndoing
+		if rollout.Applies() || rollout.State == arm.RolloutUndoing {
+			err = cmp.Or(err, store.Retry(ctx, "", catalog, func() error { return s.advance(ctx, catalog, rollout.RecipeRef) }))
+		}
+	}
+	return active, secrets.Error(err)
+}
+
+func (s *Service) advance(ctx context.Context, catalog core.ID, ref arm.RecipeRef) error {
+	r, err := s.Catalogs.LoadRollout(ctx, catalog, ref)
+	switch {
+	case err != nil:
+		return err
+	case r.State == arm.RolloutUndoing:
+		return s.finishUndo(ctx, r)
+	case r.Applies() && r.Superseded:
+		r.State, r.Failures = arm.RolloutSuperseded, nil
+		return s.Catalogs.SaveRollout(ctx, r)
+	case r.State != arm.RolloutRunning:
+		return nil
+	}
+	var stage stageResult
+	for _, id := range r.Current {
+		progress, err := s.Resources.CatchUp(ctx, id, r.Name)
+		if err != nil {
+			return err
+		}
+		stage.add(id, progress)
+	}
+	switch {
+	case !endStage(r.Rollout, stage):
+		return nil
+	case r.State == arm.RolloutStopped:
+		return s.Catalogs.SaveRollout(ctx, r)
+	}
+	users, err := s.Catalogs.UsersOf(ctx, r.Catalog, r.RecipeRef)
+	if err != nil {
+		return err
+	}
+	if nextStage(r.Rollout, users) {
+		return s.Catalogs.SaveRollout(ctx, r)
+	}
+	return s.complete(ctx, r)
+}
+
+// stageResult sums up the resources of a stage. Those that it does not mention are skipped.
+type stageResult struct {
+	updated  int
+	pending  bool
+	failures []arm.RolloutFailure
+}
+
+func (s *stageResult) add(id core.ID, progress resource.Progress) {
+	switch progress.State {
+	case resource.ProgressPending:
+		s.pending = true
+	case resource.ProgressUpdated:
+		s.updated++
+	case resource.ProgressFailed:
+		s.failures = append(s.failures, arm.RolloutFailure{ID: id.String(), Message: progress.Message})
+	}
+}
+
+// endStage records the result of the current stage, and reports whether the stage has ended. A failure stops the
+// rollout without waiting for the other resources.
+func endStage(r *resource.Rollout, stage stageResult) (ended bool) {
+	switch {
+	case len(stage.failures) > 0:
+		r.State, r.Failures = arm.RolloutStopped, stage.failures
+	case stage.pending:
+		return false
+	default:
+		r.Updated, r.Skipped = r.Updated+stage.updated, r.Skipped+len(r.Current)-stage.updated
+	}
+	return true
+}
+
+// nextStage follows a finished stage with the next one or with a pause. It returns false if the rollout has reached
+// all users of the recipe, which must be ordered by key.
+func nextStage(r *resource.Rollout, users []core.ID) (more bool) {
+	users = slices.DeleteFunc(slices.Clone(users), func(id core.ID) bool { return id.Key() <= r.Through })
+	pause := r.Pause && len(r.Current) > 0
+	r.Current, r.Total = nil, r.Updated+r.Skipped+len(users)
+	switch {
+	case len(users) == 0:
+		return false
+	case pause:
+		r.State = arm.RolloutPaused
+	default:
+		r.Current = users[:min(len(users), r.Stages[min(r.Stage, len(r.Stages)-1)])]
+		r.Stage, r.Through = r.Stage+1, r.Current[len(r.Current)-1].Key()
+	}
+	return true
+}
+
+// complete registers the change of a rollout. It stops the rollout if the catalog no longer accepts the change.
+func (s *Service) complete(ctx context.Context, r *resource.LoadedRollout) error {
+	refusal, err := s.Catalogs.CompleteRollout(ctx, r)
+	if refusal == "" {
+		return err
+	}
+	r.State, r.Failures = arm.RolloutStopped, []arm.RolloutFailure{{ID: r.Catalog.String(), Message: refusal}}
+	return s.Catalogs.SaveRollout(ctx, r)
+}
+
+// finishUndo ends a rollout once the resources that it had reached have run the registered recipe.
+func (s *Service) finishUndo(ctx context.Context, r *resource.LoadedRollout) error {
+	users, err := s.Catalogs.UsersOf(ctx, r.Catalog, r.RecipeRef)
+	if err != nil {
+		return err
+	}
+	var result stageResult
+	for _, id := range slices.Backward(users) { // The last ones are refreshed last, so most calls end early.
+		if id.Key() > r.Through {
+			continue
+		}
+		progress, err := s.Resources.CatchUp(ctx, id, r.Name)
+		if err != nil || progress.State == resource.ProgressPending {
+			return err
+		}
+		result.add(id, progress)
+	}
+	r.State, r.Updated, r.Skipped = arm.RolloutUndone, 0, 0
+	r.Failures = result.failures[:min(len(result.failures), maxStageSize)]
+	return s.Catalogs.SaveRollout(ctx, r)
+}

@@ -1,0 +1,179 @@
+package resource
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/controlplane/worker"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/store"
+)
+
+// previewer is implemented by [recipe.Engine].
+type previewer interface {
+	Preview(ctx context.Context, r recipe.Request) (recipe.Preview, error)
+}
+
+// RefreshPreview is the predicted effect of a proposal on one resource.
+type RefreshPreview struct {
+	// Skipped says why the resource would not be refreshed, if it would not.
+	Skipped string
+	// Unchanged means that the recipe would not run, because its inputs stay the same.
+	Unchanged bool
+	// Digest and Changes are those of the recipe's preview.
+	Digest  string
+	Changes []recipe.Change
+	// Outputs names the values and secrets that would change.
+	Outputs []string
+}
+
+// previewRun is the state of one call of [Controller.PreviewRefresh].
+type previewRun struct {
+	*Controller
+	proposal Proposal
+	batch    *extension.RunCache
+}
+
+// PreviewRefresh predicts the refresh that a proposal would cause, or returns the error with which the recipe would
+// fail. It writes nothing. The previews of one proposal share batch. The resource's secrets are added to the redaction
+// set of ctx, with which the caller must redact the result and the error.
+func (c *Controller) PreviewRefresh(
+	ctx context.Context, id core.ID, proposal Proposal, batch *extension.RunCache,
+) (out RefreshPreview, err error) {
+	v := &previewRun{c, proposal, batch}
+	engine, ok := c.recipes.(previewer)
+	if !ok {
+		return out, recipe.ErrNoPreview
+	}
+	r, req, runs, err := v.loadRefresh(ctx, id)
+	switch {
+	case core.IsCode(err, core.CodeUnavailable), errors.Is(err, errBrokenByChange), err != nil && ctx.Err() != nil:
+		return out, err
+	case err != nil:
+		return RefreshPreview{Skipped: err.Error()}, nil
+	case !runs && !v.proposal.Empty:
+		return RefreshPreview{Unchanged: true}, nil
+	}
+	if err := v.completeRequest(ctx, r, &req); err != nil {
+		return out, err
+	}
+	preview, err := engine.Preview(ctx, req)
+	if err != nil {
+		return out, err
+	}
+	// Earlier runs have already given up the stale outputs.
+	preview.Changes = slices.DeleteFunc(preview.Changes, func(c recipe.Change) bool {
+		return c.Action == recipe.ActionRetain && slices.Contains(r.status.RetainedOutputs, c.ID.String()) ||
+			c.Action == recipe.ActionDelete && slices.Contains(r.status.ReplacedOutputs, c.ID.String())
+	})
+	return RefreshPreview{Digest: preview.Digest, Changes: preview.Changes, Outputs: v.changedOutputs(r, preview.Result)}, nil
+}
+
+// loadRefresh returns the request with which the proposal would refresh a resource, and whether its inputs would
+// change. The error says why the resource would not be refreshed.
+func (v *previewRun) loadRefresh(ctx context.Context, id core.ID) (r *candidate, req recipe.Request, runs bool, err error) {
+	p := v.provider
+	stored, live, err := p.opts.Store.Get(ctx, id)
+	switch {
+	case err != nil:
+	case stored.Tags[radapp.TagRetained] != "":
+		err = errors.New("it is retained")
+	case stored.State == core.StateDeleting:
+		err = errors.New("it is being deleted")
+	case live == nil && stored.State != core.StateSucceeded && lastRefresh(stored) == nil:
+		err = errors.New("its last write did not succeed, so it gets the change with its next write")
+	default:
+		r, err = v.openCandidate(ctx, stored)
+	}
+	if r == nil || err != nil {
+		return nil, req, false, cmp.Or(err, errors.New("it no longer has a recipe"))
+	}
+	inputs, req, err := v.inputsWith(ctx, r, v.openCatalog)
+	if err != nil {
+		return nil, req, false, v.blameChange(ctx, r, err)
+	}
+	for _, dependency := range dependenciesOf(req) {
+		if dependency.State.Terminal() && !p.settled(map[string]core.Resource{"": dependency}) {
+			return nil, req, false, fmt.Errorf("it connects to %s, which is %s", dependency.ID, dependency.State)
+		}
+	}
+	err = p.admit(ctx, &Subject{ID: r.ID, Type: r.tv, Properties: r.props, Owner: r.Owner}, nil)
+	if recorded := r.status.Inputs; recorded != nil && err == nil {
+		return r, req, r.State != core.StateSucceeded || !maps.Equal(recorded.Hashes, inputs.Hashes), recorded.checkLocation(inputs)
+	}
+	return r, req, true, err
+}
+
+// openCatalog implements [recipe.Request].OpenParameters as if the proposal were registered.
+func (v *previewRun) openCatalog(ctx context.Context, r core.Resource) (core.Resource, error) {
+	r, err := v.provider.withOpenParameters(ctx, r)
+	if err != nil || !r.ID.Equal(v.proposal.Catalog) {
+		return r, err
+	}
+	redact.Add(ctx, v.proposal.Secrets)
+	return extension.Once(ctx, v.batch, r.ETag, func() (core.Resource, error) {
+		// Guards read the authorship to decide which credentials the proposed recipe may receive.
+		if r.Status, err = (Status{Authorship: v.proposal.Authorship}).encode(); err != nil {
+			return r, err
+		}
+		return v.provider.Catalogs().withProposal(ctx, r, v.proposal)
+	})
+}
+
+// completeRequest adds what a preview needs besides the inputs.
+func (v *previewRun) completeRequest(ctx context.Context, r *candidate, req *recipe.Request) (err error) {
+	p := v.provider
+	if r.tv.Schema != nil {
+		if err := r.tv.Schema.Validate(r.props); err != nil {
+			return err
+		}
+	}
+	if req.Previous, err = p.opts.Store.Outputs(ctx, r.ID); err != nil {
+		return err
+	}
+	keep, err := p.retentionOf(ctx, r.Resource)
+	if err != nil {
+		return err
+	}
+	proposed, err := v.openCatalog(ctx, req.Environment)
+	if err != nil {
+		return err
+	}
+	req.Environment.Status = proposed.Status
+	req.Recorded, req.Retention, req.State = r.status.Recipe, keep.reason, p.stateOf(r.ID, nil)
+	req.Batch, req.Confined = v.batch, v.proposal.Authorship.Writers == WritersOthers
+	req.Resources, _, _, err = v.recipeAPI(&worker.Job{Leased: store.Leased{Resource: r.Resource}})
+	return err
+}
+
+// changedOutputs names the values and secrets that differ between a resource and a predicted result, which may be nil.
+func (v *previewRun) changedOutputs(r *candidate, result *recipe.Result) []string {
+	if result == nil {
+		return nil
+	}
+	before, after := map[string]any{}, map[string]any{}
+	maps.Copy(before, r.status.ComputedValues)
+	for name, sealed := range r.Secrets {
+		if !isInternalSecret(name) {
+			before[name], _ = v.provider.openSecret(r.ID, name, sealed) // The run replaces an unreadable secret.
+		}
+	}
+	maps.Copy(after, result.Values)
+	maps.Copy(after, result.Secrets)
+	names := maps.Clone(before)
+	maps.Copy(names, after)
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(names)), func(name string) bool {
+		a, _ := encode(normalizeNumbers(before[name]))
+		b, _ := encode(normalizeNumbers(after[name]))
+		return bytes.Equal(a, b)
+	})
+}
