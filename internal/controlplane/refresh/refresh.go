@@ -6,10 +6,14 @@
 package refresh
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"strings"
+	"sync"
 	"time"
+
+	"k8s.io/client-go/util/workqueue"
 
 	"github.com/radial-project/radial/internal/controlplane/application"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
@@ -23,88 +27,69 @@ import (
 // outageDelay is the pause after a task found the store unavailable.
 const outageDelay = time.Second
 
+// Refresher provisions a resource again if its inputs have changed. It is implemented by [resource.Controller].
+type Refresher interface {
+	Refresh(ctx context.Context, id core.ID) (resource.Recheck, error)
+}
+
+// Finder is the part of [store.Reader] that finds the resources which a change may affect.
+type Finder interface {
+	Dependents(ctx context.Context, q store.DependentsQuery) (store.Dependents, error)
+}
+
 // Options configures [Run]. All fields are required.
 type Options struct {
-	Store     store.Reader
+	Store     Finder
 	Feed      *changefeed.Broker
 	Types     *manifest.Registry
-	Resources *resource.Controller
+	Resources Refresher
 	Log       *slog.Logger
 }
 
-// task checks one resource or, if that is zero, queues a check of the resources that a query selects.
+// task is an item of the queue, and has exactly one field set. It holds IDs as text, because items must be comparable.
 type task struct {
-	resource core.ID
-	query    store.DependentsQuery
+	// resource is checked.
+	resource string
+	// dependentsOf and ofType queue a check of the dependents of a resource, and of all resources of a type.
+	dependentsOf, ofType string
 }
 
-func (t task) key() [3]string { return [3]string{t.resource.Key(), t.query.Of.Key(), t.query.Type} }
-
-type retry struct {
-	id  core.ID
-	due time.Time
-}
-
-// watcher reads the feed only between tasks. A dependency that changes during a check is therefore in used by the
-// time its change is read.
 type watcher struct {
 	Options
-	queue  []task
-	queued map[[3]string]bool
+	queue workqueue.TypedDelayingInterface[task]
+	// mu is held for the whole of a task, so that changes are observed only between tasks. A dependency that changes
+	// during a check is therefore in used by the time its change is observed.
+	mu sync.Mutex
 	// used contains the keys of the resources that provisioned resources depend on. Changes of other resources
 	// cause no search for dependents.
-	used    map[string]bool
-	retries map[string]retry
+	used map[string]bool
 }
 
 // Run refreshes resources until ctx is done.
 func Run(ctx context.Context, o Options) {
-	w := &watcher{Options: o, queued: map[[3]string]bool{}, used: map[string]bool{}, retries: map[string]retry{}}
+	w := &watcher{Options: o, queue: workqueue.NewTypedDelayingQueue[task](), used: map[string]bool{}}
+	var worker sync.WaitGroup
+	defer worker.Wait()
+	defer w.queue.ShutDown()
+	worker.Go(func() {
+		for w.runNext(ctx) {
+		}
+	})
 	changes := o.Feed.Subscribe(0) // The first batch is a reset.
 	for ctx.Err() == nil {
-		wait, cancel := w.idleContext(ctx)
-		batch, _ := changes.Next(wait) // The batch is empty if the wait ends first.
-		cancel()
+		batch, _ := changes.Next(ctx) // The batch is empty if ctx is done.
 		w.observe(batch)
-		if len(w.queue) > 0 {
-			w.runNext(ctx)
-		}
-	}
-}
-
-// idleContext queues the retries that are due, and returns a context that is done when there is a task to run.
-func (w *watcher) idleContext(ctx context.Context) (context.Context, context.CancelFunc) {
-	var next time.Time
-	now := time.Now()
-	for key, r := range w.retries {
-		if !r.due.After(now) {
-			delete(w.retries, key)
-			w.add(task{resource: r.id})
-		} else if next.IsZero() || r.due.Before(next) {
-			next = r.due
-		}
-	}
-	if len(w.queue) > 0 {
-		next = now
-	}
-	if next.IsZero() {
-		return ctx, func() {}
-	}
-	return context.WithDeadline(ctx, next)
-}
-
-func (w *watcher) add(t task) {
-	if key := t.key(); !w.queued[key] {
-		w.queued[key], w.queue = true, append(w.queue, t)
 	}
 }
 
 // observe queues the tasks for a batch of changes.
 func (w *watcher) observe(batch changefeed.Batch) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
 	if batch.Reset {
 		for _, name := range w.Types.Types() {
 			if w.Types.Provisioned(name) {
-				w.add(task{query: store.DependentsQuery{Type: name}})
+				w.queue.Add(task{ofType: name})
 			}
 		}
 	}
@@ -114,10 +99,10 @@ func (w *watcher) observe(batch changefeed.Batch) {
 		}
 		resourceType := c.ID.Type()
 		if !c.Deleted && w.Types.Provisioned(resourceType) {
-			w.add(task{resource: c.ID}) // Its inputs may have changed during the operation.
+			w.queue.Add(task{resource: c.ID.String()}) // Its inputs may have changed during the operation.
 		}
 		if w.used[c.ID.Key()] || affectsEnvironments(resourceType) {
-			w.add(task{query: store.DependentsQuery{Of: c.ID}})
+			w.queue.Add(task{dependentsOf: c.ID.String()})
 		}
 	}
 }
@@ -127,25 +112,38 @@ func affectsEnvironments(resourceType string) bool {
 	return application.IsRecipePack(resourceType) || strings.EqualFold(resourceType, recipeconfig.TypeTerraformSettings)
 }
 
-// runNext runs the oldest task, and queues it again if the store is unavailable.
-func (w *watcher) runNext(ctx context.Context) {
-	t := w.queue[0]
-	w.queue = w.queue[1:]
-	delete(w.queued, t.key())
-	var err error
-	if t.resource.IsZero() {
-		err = w.expand(ctx, t.query)
-	} else {
-		err = w.check(ctx, t.resource)
+// runNext runs the oldest task, and queues it again if the store is unavailable. It returns false when ctx is done.
+func (w *watcher) runNext(ctx context.Context) bool {
+	t, shutdown := w.queue.Get()
+	if shutdown || ctx.Err() != nil {
+		return false
 	}
-	switch {
+	defer w.queue.Done(t)
+	switch err := w.run(ctx, t); {
 	case err == nil, ctx.Err() != nil:
-	case core.IsCode(err, core.CodeUnavailable), t.resource.IsZero():
-		w.add(t)
-		_ = core.Sleep(ctx, outageDelay)
+	case core.IsCode(err, core.CodeUnavailable), t.resource == "":
+		w.queue.Add(t)
+		_ = core.Sleep(ctx, outageDelay) // The other tasks would fail too.
 	default:
-		w.Log.Info("resource cannot be refreshed", "resource", t.resource.String(), "reason", err.Error())
+		w.Log.Info("resource cannot be refreshed", "resource", t.resource, "reason", err.Error())
 	}
+	return true
+}
+
+func (w *watcher) run(ctx context.Context, t task) error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if t.ofType != "" {
+		return w.expand(ctx, store.DependentsQuery{Type: t.ofType})
+	}
+	id, err := core.ParseID(cmp.Or(t.resource, t.dependentsOf))
+	switch {
+	case err != nil:
+		return err
+	case t.resource != "":
+		return w.check(ctx, id)
+	}
+	return w.expand(ctx, store.DependentsQuery{Of: id})
 }
 
 func (w *watcher) check(ctx context.Context, id core.ID) error {
@@ -154,7 +152,7 @@ func (w *watcher) check(ctx context.Context, id core.ID) error {
 		w.used[dependency.Key()] = true
 	}
 	if recheck.After > 0 {
-		w.retries[id.Key()] = retry{id, time.Now().Add(recheck.After)}
+		w.queue.AddAfter(task{resource: id.String()}, recheck.After)
 	}
 	return err
 }
@@ -168,9 +166,9 @@ func (w *watcher) expand(ctx context.Context, query store.DependentsQuery) error
 	delete(w.used, query.Of.Key()) // The checks add it again if it is still in use.
 	for _, id := range dependents.IDs {
 		if w.Types.Provisioned(id.Type()) {
-			w.add(task{resource: id})
+			w.queue.Add(task{resource: id.String()})
 		} else if affectsEnvironments(query.Of.Type()) && application.IsEnvironment(id.Type()) {
-			w.add(task{query: store.DependentsQuery{Of: id}})
+			w.queue.Add(task{dependentsOf: id.String()})
 		}
 	}
 	return nil
