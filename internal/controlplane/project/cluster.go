@@ -11,7 +11,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
@@ -21,6 +20,7 @@ import (
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/platform/objectwatch"
 )
 
 // cluster is the control plane's client for the cluster that runs services. It never reads Secrets: the
@@ -107,33 +107,16 @@ func (c *cluster) remove(ctx context.Context, r schema.GroupVersionResource, nam
 	if err != nil {
 		return err
 	}
-	for {
-		existing, err := client.Get(ctx, name, metav1.GetOptions{})
-		if apierrors.IsNotFound(err) {
-			return nil
-		}
-		if err != nil {
-			return err
-		}
-		if existing.GetDeletionTimestamp() == nil {
-			return nil // This is a new object with the same name.
-		}
-		w, err := client.Watch(ctx, metav1.ListOptions{
-			ResourceVersion: existing.GetResourceVersion(), FieldSelector: fields.OneTermEqualSelector("metadata.name", name).String(),
-		})
-		if err != nil {
-			return err
-		}
-		for e := range w.ResultChan() {
-			if e.Type == "DELETED" {
-				w.Stop()
-				return nil
-			}
-		}
-		if ctx.Err() != nil {
-			return context.Cause(ctx)
-		}
+	existing, err := client.Get(ctx, name, metav1.GetOptions{})
+	if apierrors.IsNotFound(err) {
+		return nil
 	}
+	if err != nil {
+		return err
+	}
+	return objectwatch.Until(ctx, client, name, existing, func(seen *unstructured.Unstructured) bool {
+		return seen == nil || seen.GetDeletionTimestamp() == nil // The latter is a new object with the same name.
+	})
 }
 
 // errForeignSecret reports an existing Secret that does not belong to the project, such as one from a chart in

@@ -3,6 +3,7 @@ package kubernetes
 import (
 	"context"
 	"errors"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -15,6 +16,9 @@ import (
 
 // maxAttempts limits the attempts to write an object that other clients create and delete concurrently.
 const maxAttempts = 5
+
+// retryBackoff paces an apply that has to be repeated.
+var retryBackoff = core.Backoff{Initial: 100 * time.Millisecond, Max: 5 * time.Second}
 
 // Apply implements [extension.Target]. Creating an object takes one request, which fails if the object exists.
 // Updating an object that an earlier run of the same owner recorded takes one request, or none if a prefetched

@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/watch"
+	watchtools "k8s.io/client-go/tools/watch"
 
 	"github.com/radial-project/radial/internal/core"
 )
@@ -60,10 +61,11 @@ func (t *Target) watchPods(ctx context.Context, workload *unstructured.Unstructu
 				continue
 			}
 			clear(p.byPod) // A new watch begins with all existing pods.
-			for event := range w.ResultChan() {
+			// The condition is never met, so this returns when the watch breaks or ctx is done.
+			_, _ = watchtools.UntilWithoutRetry(ctx, w, func(event watch.Event) (bool, error) {
 				p.observe(event, report)
-			}
-			w.Stop()
+				return false, nil
+			})
 		}
 	})
 	return func() string {

@@ -10,14 +10,13 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/apimachinery/pkg/watch"
 	"sigs.k8s.io/cli-utils/pkg/kstatus/status"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/platform/objectwatch"
 )
 
 // errReadyTimeout is the context cause when a wait for readiness times out.
@@ -149,75 +148,17 @@ func deletionBlockers(o *unstructured.Unstructured) string {
 	return strings.Join(parts, "; ")
 }
 
-// retryBackoff paces a watch or an apply that has to be repeated.
-var retryBackoff = core.Backoff{Initial: 100 * time.Millisecond, Max: 5 * time.Second}
-
-// watchUntil calls condition with o and then with every later state of the object (nil once deleted), until it
-// returns true or an error. A broken watch restarts from a fresh read, with backoff. The operation does not
-// occupy a worker while watching.
+// watchUntil calls condition with o and then with every later state of the object (nil while it does not exist), until
+// it returns true or an error.
 func (t *Target) watchUntil(
 	ctx context.Context, a objectHandle, o *unstructured.Unstructured, condition func(*unstructured.Unstructured) (bool, error),
-) error {
-	for attempt := 0; ; attempt++ {
-		if done, err := condition(o); done || err != nil {
-			return err
-		}
-		if attempt > 0 {
-			if err := core.Pause(ctx, retryBackoff.Delay(attempt-1)); err != nil {
-				return t.c.apiError(ctx, err, "watch", a.description)
-			}
-		}
-		var done bool
-		err := core.Wait(ctx, func(ctx context.Context) (err error) {
-			done, err = t.watch(ctx, a, o, condition)
-			return err
-		})
-		if done || err != nil {
-			return err
-		}
-		o, err = a.client.Get(ctx, a.object.GetName(), metav1.GetOptions{})
-		if isNotFound(err) {
-			o = nil
-		} else if err != nil {
-			return t.c.apiError(ctx, err, "watch", a.description)
-		}
-	}
-}
-
-// watch calls condition for each state after o, until it is met or the watch closes.
-func (t *Target) watch(
-	ctx context.Context, a objectHandle, o *unstructured.Unstructured, condition func(*unstructured.Unstructured) (bool, error),
-) (bool, error) {
-	version := ""
-	if o != nil {
-		version = o.GetResourceVersion()
-	}
-	w, err := a.client.Watch(ctx, metav1.ListOptions{
-		FieldSelector:   fields.OneTermEqualSelector("metadata.name", a.object.GetName()).String(),
-		ResourceVersion: version,
+) (failure error) {
+	err := objectwatch.Until(ctx, a.client, a.object.GetName(), o, func(seen *unstructured.Unstructured) (done bool) {
+		done, failure = condition(seen)
+		return done || failure != nil
 	})
 	if err != nil {
-		return false, t.c.apiError(ctx, err, "watch", a.description)
+		return t.c.apiError(ctx, err, "watch", a.description)
 	}
-	defer w.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return false, t.c.apiError(ctx, ctx.Err(), "watch", a.description)
-		case event, ok := <-w.ResultChan():
-			if !ok || event.Type == watch.Error {
-				return false, nil // The watch expired or was closed, so the caller restarts it.
-			}
-			seen, _ := event.Object.(*unstructured.Unstructured)
-			if event.Type == watch.Deleted {
-				seen = nil
-			}
-			if event.Type == watch.Bookmark {
-				continue
-			}
-			if done, err := condition(seen); done || err != nil {
-				return done, err
-			}
-		}
-	}
+	return failure
 }
