@@ -64,7 +64,7 @@ func (d *Renderer) Execute(ctx context.Context, run recipe.Run) (recipe.Result, 
 	}
 	deployed, err := d.engine(run.Guard).Deploy(ctx, deploy.Request{
 		Name: "container-" + run.Owner.Name(), Parsed: t, Parameters: parameters, Scope: run.Owner.Scope(), Base: run.Scope,
-		Owner: run.Owner, Kind: recipe.KindRendered, Preview: true, Started: run.Started, Run: run.RunID, Seed: run.Seed,
+		Owner: run.Owner, Kind: recipe.KindRendered, Preflight: true, Started: run.Started, Run: run.RunID, Seed: run.Seed,
 		Previous: run.Previous, Record: deploy.Record(run.Record), Progress: func(e deploy.Event) {
 			if e.Text != "" {
 				run.Progress(e.Text)

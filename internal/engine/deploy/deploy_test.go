@@ -107,6 +107,6 @@ var owner = core.MustParseID("/planes/radius/local/resourceGroups/g/providers/Te
 func (b *loggingFixture) request(text string) Request {
 	return Request{
 		Template: []byte(text), Base: extension.Scope{Extension: "Kubernetes", Namespace: b.namespace},
-		Owner: owner, Kind: "template", Preview: true, Previous: slices.Clone(b.inventory), Record: b.record,
+		Owner: owner, Kind: "template", Preflight: true, Previous: slices.Clone(b.inventory), Record: b.record,
 	}
 }

@@ -194,7 +194,7 @@ func (n *node) bindEarly(ctx context.Context) error {
 			// for it. An error is reported when the resource is written.
 			_, _, _ = n.f.plan.KnownBody(n.res)
 		}
-		if !n.f.r.needsPreview() {
+		if !n.f.r.needsPreflight() {
 			return nil
 		}
 		body, unknown, err := n.f.plan.KnownBody(n.res)
@@ -230,8 +230,8 @@ func (n *node) bindEarly(ctx context.Context) error {
 			n.desired = props
 		}
 	}
-	return n.bindTo(ctx, p, id, props, unknown, n.f.r.needsPreview())
+	return n.bindTo(ctx, p, id, props, unknown, n.f.r.needsPreflight())
 }
 
-// needsPreview reports whether dry runs precede the deployment. A resumed run has already passed them.
-func (r *run) needsPreview() bool { return r.req.Preview && !r.resumed }
+// needsPreflight reports whether dry runs precede the deployment. A resumed run has already passed them.
+func (r *run) needsPreflight() bool { return r.req.Preflight && !r.resumed }

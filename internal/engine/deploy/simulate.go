@@ -46,7 +46,7 @@ func (s *Simulation) Deploy(ctx context.Context, o EngineOptions, q Request) (*R
 		q.Resources = simulatedAPI{q.Resources, s}
 		o.Resolver = extension.WithControlPlane(o.Resolver, extension.ControlPlane{API: q.Resources, Group: q.Scope})
 	}
-	q.Record, q.Preview, q.Park, q.Run = nil, false, false, ""
+	q.Record, q.Preflight, q.Park, q.Run = nil, false, false, ""
 	e := New(o)
 	e.simulated = true
 	return e.Deploy(ctx, q)

@@ -47,9 +47,9 @@ type Request struct {
 	Kind string
 	// Resources writes control plane resources on behalf of this run. It defaults to [EngineOptions].Resources.
 	Resources ResourceAPI
-	// Preview dry-runs every fully known resource before the first one is created, so that an invalid resource
+	// Preflight dry-runs every fully known resource before the first one is created, so that an invalid resource
 	// does not leave a partial deployment. It costs one call per resource.
-	Preview bool
+	Preflight bool
 	// Run identifies the run and is the same for all attempts of one operation. Resources that the journal
 	// records as created by this run are not applied again.
 	Run string

@@ -53,7 +53,7 @@ func (e *Engine) Validate(ctx context.Context, q Request) (*Validation, error) {
 // did not.
 func (e *Engine) dryRun(ctx context.Context, q Request) (*run, error) {
 	ctx = withRedaction(ctx)
-	q.Preview, q.Previous = true, nil
+	q.Preflight, q.Previous = true, nil
 	r, err := e.start(ctx, q)
 	if err != nil {
 		return nil, err

@@ -39,7 +39,7 @@ const (
 func (e *Engine) WhatIf(ctx context.Context, q Request) ([]Change, error) {
 	ctx = withRedaction(ctx)
 	previous := q.Previous
-	q.Preview, q.Previous = true, nil
+	q.Preflight, q.Previous = true, nil
 	r, err := e.start(ctx, q)
 	if err != nil {
 		return nil, err

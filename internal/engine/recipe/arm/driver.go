@@ -124,7 +124,7 @@ func (d *Driver) request(t *lang.Template, run recipe.Run) (deploy.Request, erro
 	return deploy.Request{
 		// The name is the same in every run, so that names derived from it are stable.
 		Name: "recipe-" + run.Owner.Name(), Parsed: t, Parameters: params, Scope: run.Owner.Scope(), Base: run.Scope,
-		Owner: run.Owner, Kind: def.Kind, Preview: true, Started: run.Started,
+		Owner: run.Owner, Kind: def.Kind, Preflight: true, Started: run.Started,
 		Resources: run.Resources, Run: run.RunID, Seed: run.Seed, Park: run.Resources != nil,
 		Previous: run.Previous, Record: deploy.Record(run.Record), Progress: func(e deploy.Event) {
 			if e.Text != "" {
