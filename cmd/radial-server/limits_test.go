@@ -178,7 +178,7 @@ func TestCallerWithTooManyRequestsDoesNotStopOthers(t *testing.T) {
 	for _, kind := range []string{"deployments/x", "DEPLOYMENTSTACKS/x"} {
 		ann.expect(429, "submissions", "PUT", templates+kind+templateVersion, `{}`)
 		for _, action := range []string{"/validate", "/WHATIF"} {
-			ann.expect(429, "what-if", "POST", templates+kind+action+templateVersion, `{}`)
+			ann.expect(429, "previews", "POST", templates+kind+action+templateVersion, `{}`)
 		}
 	}
 	ann.expect(200, "", "GET", group+ucp, "")

@@ -102,7 +102,7 @@ func (a archive) get(p *target, name string) (map[string]any, string, *sdk.Error
 		return nil, "", nil, err
 	}
 	out := map[string]any{"path": name, "size": info.Size()}
-	// The folder name is stored in the gzip header. If Get did not return it, every what-if would report a
+	// The folder name is stored in the gzip header. If Get did not return it, every preview would report a
 	// change.
 	if z, err := gzip.NewReader(in); err == nil && z.Comment != "" {
 		out["folder"] = z.Comment

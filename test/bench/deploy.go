@@ -54,8 +54,8 @@ func (s *deployStep) beside(name string, baseline *deployStep, baselineName stri
 }
 
 // deploy measures a template of 800 ConfigMaps: its deployment and an unchanged redeployment, by the engine alone and
-// through the server, and its what-if. The baseline of a deployment is a plain client that applies the objects with the
-// same concurrency. The baseline of a what-if is the deployment that creates them. The three sides alternate and use
+// through the server, and its preview. The baseline of a deployment is a plain client that applies the objects with the
+// same concurrency. The baseline of a preview is the deployment that creates them. The three sides alternate and use
 // separate namespaces.
 func (b *bench) deploy() error {
 	cs, err := b.cluster()
@@ -69,13 +69,14 @@ func (b *bench) deploy() error {
 	api := client.New(url, client.Options{})
 	bare, engine := func(ns string) error { return applyAll(b.ctx, cs.dynamic, ns) }, b.deployInProcess(cs)
 	server := func(ns string) error { return b.deployThroughServer(api, ns) }
-	whatIf := func(changed int, kind string, count int) *deployStep {
-		return &deployStep{run: func(ns string) error { return b.whatIf(api, ns, changed, kind, count) }}
+	preview := func(changed int, kind string, count int) *deployStep {
+		return &deployStep{run: func(ns string) error { return b.previewDeployment(api, ns, changed, kind, count) }}
 	}
 	applied, reapplied := &deployStep{run: bare}, &deployStep{run: bare}
 	created, kept := &deployStep{run: engine}, &deployStep{run: engine}
 	served, servedAgain := &deployStep{run: server}, &deployStep{run: server}
-	allNew, same, some := whatIf(0, "Create", deployCount), whatIf(0, "NoChange", deployCount), whatIf(deployChanged, "Modify", deployChanged)
+	allNew, same := preview(0, "Create", deployCount), preview(0, "NoChange", deployCount)
+	some := preview(deployChanged, "Modify", deployChanged)
 	for round := range deployRounds {
 		for side, steps := range [][]*deployStep{{applied, reapplied}, {created, kept}, {allNew, served, same, some, servedAgain}} {
 			if err := b.timeSteps(cs, fmt.Sprintf("deploy-%d-%d", round, side), steps); err != nil {
@@ -88,13 +89,13 @@ func (b *bench) deploy() error {
 	b.add(served.beside("deploy it through the server", applied, direct))
 	b.add(kept.beside("redeploy the unchanged template", reapplied, repeated).ratioAtMost(0.1))
 	b.add(servedAgain.beside("redeploy it through the server", reapplied, repeated).ratioAtMost(0.1))
-	b.add(same.beside(fmt.Sprintf("what-if of %d unchanged ConfigMaps", deployCount), served, deployment).ratioAtMost(0.3))
-	b.add(some.beside(fmt.Sprintf("what-if with %d of them changed", deployChanged), served, deployment).ratioAtMost(0.3))
-	b.add(allNew.beside("what-if before any of them exists", served, deployment).ratioAtMost(0.3))
+	b.add(same.beside(fmt.Sprintf("preview of %d unchanged ConfigMaps", deployCount), served, deployment).ratioAtMost(0.3))
+	b.add(some.beside(fmt.Sprintf("preview with %d of them changed", deployChanged), served, deployment).ratioAtMost(0.3))
+	b.add(allNew.beside("preview before any of them exists", served, deployment).ratioAtMost(0.3))
 	b.add(result{Name: "API requests of the unchanged redeployment", Value: servedAgain.requests})
-	b.add(result{Name: "API requests of the what-if of unchanged ConfigMaps", Value: same.requests})
-	b.add(result{Name: fmt.Sprintf("API requests of the what-if with %d changed", deployChanged), Value: some.requests})
-	b.add(result{Name: "API requests of the what-if before any exists", Value: allNew.requests})
+	b.add(result{Name: "API requests of the preview of unchanged ConfigMaps", Value: same.requests})
+	b.add(result{Name: fmt.Sprintf("API requests of the preview with %d changed", deployChanged), Value: some.requests})
+	b.add(result{Name: "API requests of the preview before any exists", Value: allNew.requests})
 	return nil
 }
 
@@ -166,8 +167,8 @@ func (b *bench) deployThroughServer(api *client.Client, ns string) error {
 	return err
 }
 
-// whatIf asks the server for a what-if of the template, and checks that count of its changes are of one kind.
-func (b *bench) whatIf(api *client.Client, ns string, changed int, kind string, count int) error {
+// previewDeployment asks the server for a preview of the template, and checks that count of its changes are of one kind.
+func (b *bench) previewDeployment(api *client.Client, ns string, changed int, kind string, count int) error {
 	id, body := deploymentRequest(ns, changed)
 	changes, err := api.WhatIf(b.ctx, id, body)
 	if err != nil {
@@ -178,7 +179,7 @@ func (b *bench) whatIf(api *client.Client, ns string, changed int, kind string, 
 		kinds[c.ChangeType]++
 	}
 	if len(changes) != deployCount || kinds[kind] != count {
-		return fmt.Errorf("the what-if reports %v, want %d changes of which %d are %s", kinds, deployCount, count, kind)
+		return fmt.Errorf("the preview reports %v, want %d changes of which %d are %s", kinds, deployCount, count, kind)
 	}
 	return nil
 }

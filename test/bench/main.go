@@ -12,7 +12,7 @@
 //   - adopt and idle measure the controller. idle runs before later parts add workloads that need time to settle.
 //   - template, deploy, stack, cloud and terraform measure the features of the same names.
 //   - release, fleet, rotation and webhook measure adopted Deployments, each on a new cluster.
-//   - forecast measures the forecast of a recipe change, on a new cluster.
+//   - preview measures the preview of a recipe change, on a new cluster.
 //   - why measures radial why for each fault of test/why, on a new cluster.
 //   - topology measures the topology stream, on a new cluster.
 //   - firstuse measures the time from a release archive to the first adopted Deployment.
@@ -85,7 +85,7 @@ func parts() []part {
 		{"adopt", (*bench).adopt}, {"idle", (*bench).idle}, {"template", (*bench).evaluate}, {"deploy", (*bench).deploy},
 		{"stack", (*bench).stack}, {"cloud", (*bench).cloud}, {"terraform", (*bench).terraform},
 		{"release", (*bench).release}, {"fleet", (*bench).fleet}, {"rotation", (*bench).rotation}, {"webhook", (*bench).webhook},
-		{"forecast", (*bench).forecast}, {"why", (*bench).explain}, {"topology", (*bench).topology}, {"firstuse", (*bench).firstUse},
+		{"preview", (*bench).preview}, {"why", (*bench).explain}, {"topology", (*bench).topology}, {"firstuse", (*bench).firstUse},
 		{"devstart", (*bench).devStart}, {"dashboard", (*bench).dashboard},
 	}
 }

@@ -61,7 +61,7 @@ type request struct {
 	in       inputs
 	spec     spec
 	started  time.Time
-	// format is the resultFormat of a what-if.
+	// format is the resultFormat of a preview.
 	format string
 	// stack has the settings of a stack. It is nil for a deployment.
 	stack *stackSpec

@@ -31,7 +31,7 @@ func (s *Service) Routes(add func(pattern string, methods auth.Methods)) {
 	add(operations+"/{operation}", auth.Methods{"GET": h.endpoint(auth.Read, h.withRow(s.getOperation))})
 	h.addRoutes(add, auth.Methods{"HEAD": h.endpoint(auth.Read, s.head), "DELETE": h.endpoint(auth.Delete, s.delete)}, []action{
 		{"validate", auth.Write, h.dryRun(s.validate)},
-		{"whatIf", auth.Write, h.dryRun(s.whatIf)},
+		{"whatIf", auth.Write, h.dryRun(s.preview)},
 		{"cancel", auth.Write, h.cancel},
 		{"exportTemplate", auth.Read, h.withRow(h.exportTemplate)},
 		{"getGraph", auth.Read, h.withRow(s.graph)},

@@ -221,7 +221,7 @@ func (s *Service) StackRoutes(add func(pattern string, methods auth.Methods)) {
 	}
 	h.addRoutes(add, auth.Methods{"DELETE": h.endpoint(auth.Delete, s.deleteStack)}, []action{
 		{"validate", auth.Write, h.dryRun(s.validateStack)},
-		{"whatIf", auth.Write, h.dryRun(s.whatIfStack)},
+		{"whatIf", auth.Write, h.dryRun(s.previewStack)},
 		{"exportTemplate", auth.Read, h.withRow(h.exportTemplate)},
 	})
 }

@@ -34,7 +34,7 @@ var (
 	LongPolls   = Class{name: "long polls", limit: 2048, applies: isLongPoll}
 	Streams     = Class{name: "change streams", limit: 64}
 	Submissions = Class{name: "submissions of deployments and stacks", limit: 32}
-	Evaluations = Class{name: "validations and what-if previews", limit: 8}
+	Evaluations = Class{name: "validations and previews", limit: 8}
 )
 
 func isLongPoll(r *armhttp.Request) bool { return r.Method == http.MethodGet && r.Wait() > 0 }

@@ -13,7 +13,7 @@ import (
 // controlPlaneFields are the fields of a resource body that the control plane stores.
 var controlPlaneFields = []string{"location", "tags", "properties"}
 
-// check validates a resource's declaration. Deploy, Validate and WhatIf all call it before any resource of the
+// check validates a resource's declaration. Deploy, Validate and Preview all call it before any resource of the
 // same template is written.
 func (n *node) check(ctx context.Context) error {
 	fields := n.f.r.e.bodyFields

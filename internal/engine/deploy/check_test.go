@@ -11,7 +11,7 @@ import (
 func errorsByVerb(t *testing.T, text string) map[string]error {
 	s := newRadiusFixture(t)
 	_, validated := s.e.Validate(t.Context(), s.request(text))
-	_, previewed := s.e.WhatIf(t.Context(), s.request(text))
+	_, previewed := s.e.Preview(t.Context(), s.request(text))
 	_, deployed := s.deploy(text)
 	return map[string]error{"validate": validated, "what-if": previewed, "deploy": deployed}
 }

@@ -37,8 +37,8 @@ type node struct {
 	preview     map[string]any
 	previewMeta *extension.PreviewMetadata
 	unsupported error
-	// desired holds the properties of a Kubernetes object that are all known in advance, until it is applied or a what-if
-	// previews it. before is the live object that such a preview has read, if any.
+	// desired holds the properties of a Kubernetes object that are all known in advance, until it is applied or
+	// [Engine.Preview] previews it. before is the live object that such a preview has read, if any.
 	desired, before map[string]any
 	// entry is the resource's journal entry. It is nil for resources that are only read.
 	entry *journalEntry
@@ -325,12 +325,12 @@ func (n *node) bindTo(
 		}
 	}
 	r := n.f.r
-	if (!preview || r.whatIf) && len(unknown) == 0 && strings.EqualFold(p.scope.Extension, providerKubernetes) {
+	if (!preview || r.previewOnly) && len(unknown) == 0 && strings.EqualFold(p.scope.Extension, providerKubernetes) {
 		unknown = []string{"/"} // This skips the dry run; only the name is needed.
 	}
 	s, err := p.target.Preview(ctx, extension.Resource{
 		Type: n.res.Type, APIVersion: n.res.APIVersion, Properties: props, Unevaluated: unknown, Owner: r.req.Owner, Existing: n.res.Existing,
-		WhatIf: r.whatIf,
+		PreviewOnly: r.previewOnly,
 	})
 	p.dropSecretConfig(s.Secret)
 	switch {

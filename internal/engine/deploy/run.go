@@ -53,8 +53,8 @@ type run struct {
 	resumed bool
 	// planRecorded reports that this attempt has recorded a planned resource.
 	planRecorded bool
-	// whatIf reports that the run only predicts changes.
-	whatIf bool
+	// previewOnly reports that the run only predicts changes.
+	previewOnly bool
 
 	progressMu sync.Mutex
 }

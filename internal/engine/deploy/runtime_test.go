@@ -47,7 +47,7 @@ func TestTargetIsTheResourceBeforeItIsWritten(t *testing.T) {
 			s, text := newRadiusFixture(t), withOutput(resources, "reference('r').data.n")
 			for _, want := range []string{"new", "new+"} {
 				s.base.Run = want
-				if _, err := s.e.WhatIf(t.Context(), s.request(text)); err != nil {
+				if _, err := s.e.Preview(t.Context(), s.request(text)); err != nil {
 					t.Errorf("what-if: %v", err)
 				}
 				if got := s.mustDeploy(text).Outputs[0].Value; got != want {

@@ -57,7 +57,7 @@ func TestWhatIfRedactsValuesComputedFromSecrets(t *testing.T) {
 	text := templateJSON(secretParameters + `"resources":{` + cm("c", `{"a":"[toUpper(parameters('pw'))]","b":"[take(parameters('pw'),3)]",
 		"[take(parameters('pw'),6)]":"x","plain":"visible","late":"[reference('/a','1').x]"}`, "") + `}`)
 	for _, kind := range []string{changeCreate, changeModify} {
-		changes, err := s.e.WhatIf(t.Context(), s.request(text))
+		changes, err := s.e.Preview(t.Context(), s.request(text))
 		if err != nil {
 			t.Fatal(err)
 		}

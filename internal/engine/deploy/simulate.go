@@ -13,7 +13,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
-// A Simulation runs a deployment with a preview in place of every write. Unlike [Engine.WhatIf], it evaluates the
+// A Simulation runs a deployment with a preview in place of every write. Unlike [Engine.Preview], it evaluates the
 // expressions that read other resources, and the outputs. The zero value is ready for one deployment.
 type Simulation struct {
 	// Batch is passed to the targets; see [extension.Resource].

@@ -82,7 +82,7 @@ func (a alwaysDryRun) Resolve(
 type dryRunTarget struct{ extension.Target }
 
 func (d dryRunTarget) Preview(ctx context.Context, r extension.Resource) (extension.State, error) {
-	r.WhatIf = false
+	r.PreviewOnly = false
 	s, err := d.Target.Preview(ctx, r)
 	s.Before = nil
 	return s, err
@@ -161,13 +161,13 @@ func (f *whatIfFixture) requestFor(resources map[string]string, more string) Req
 }
 
 func (f *whatIfFixture) whatIf(q Request) ([]Change, error) {
-	return New(EngineOptions{Resolver: f.resolver}).WhatIf(f.Context(), q)
+	return New(EngineOptions{Resolver: f.resolver}).Preview(f.Context(), q)
 }
 
 // agreedWhatIf returns the result of a what-if, and fails the test if it differs from the result of full dry runs.
 func (f *whatIfFixture) agreedWhatIf(q Request) ([]Change, error) {
 	f.Helper()
-	want, wantErr := New(EngineOptions{Resolver: alwaysDryRun{f.resolver}}).WhatIf(f.Context(), q)
+	want, wantErr := New(EngineOptions{Resolver: alwaysDryRun{f.resolver}}).Preview(f.Context(), q)
 	f.requests.take()
 	got, err := f.whatIf(q)
 	if diff := cmp.Diff(want, got); diff != "" {

@@ -32,10 +32,10 @@ type Resource struct {
 	Hooks WaitHooks
 	// Batch, if set, is shared by the previews of many owners, so that a target can combine their requests.
 	Batch *RunCache
-	// WhatIf marks the previews of a run that applies nothing. Such a run first identifies all its resources, with
+	// PreviewOnly marks the previews of a run that applies nothing. Such a run first identifies all its resources, with
 	// Unevaluated set, so that a target can read them together. The target may then omit the dry run of a resource that
 	// Apply would not write.
-	WhatIf bool
+	PreviewOnly bool
 }
 
 // Ref identifies a resource for Get and Delete. It is stored as the handle of an output and contains no
@@ -126,7 +126,7 @@ const (
 	// request.
 	CodeCredentialsNeeded = core.CodeCredentialsNeeded
 	// CodePreviewNotSupported means that the target cannot preview the resource. A deployment continues, and a
-	// what-if reports Unsupported.
+	// preview of the deployment reports Unsupported.
 	CodePreviewNotSupported core.Code = "PreviewNotSupported"
 	// CodeRefused means that an extension rejected the request. The message includes the extension's own code.
 	CodeRefused core.Code = "ExtensionRefused"

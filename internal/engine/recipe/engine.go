@@ -77,7 +77,7 @@ type Request struct {
 	// unchanged, Execute returns [ErrUnchanged].
 	Inputs, Compared any
 	LastFingerprint  string
-	// Batch is shared by the previews of one forecast. Confined means that a caller other than root has proposed
+	// Batch is shared by the previews of one change. Confined means that a caller other than root has proposed
 	// the recipe that is previewed.
 	Batch    *extension.RunCache
 	Confined bool

@@ -11,7 +11,7 @@ import (
 // implements it.
 type Engine interface {
 	Deploy(ctx context.Context, q deploy.Request) (*deploy.Result, error)
-	WhatIf(ctx context.Context, q deploy.Request) ([]deploy.Change, error)
+	Preview(ctx context.Context, q deploy.Request) ([]deploy.Change, error)
 }
 
 // Records stores the records of stacks.

@@ -591,7 +591,7 @@ func TestWhatIfPredictsChangesWithoutWriting(t *testing.T) {
 	b.resetCalls()
 	whatIf := func(template string, u stack.Update) string {
 		u.Request = b.request(template)
-		changes, err := b.m.WhatIf(t.Context(), r, b.s.journal, u)
+		changes, err := b.m.Preview(t.Context(), r, b.s.journal, u)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -62,7 +62,7 @@ func WireResources(list []deploy.Affected) []arm.StackResource {
 	return out
 }
 
-// WireChanges converts what-if changes to their API form.
+// WireChanges converts the changes of a preview to their API form.
 func WireChanges(changes []Change) []arm.StackChange {
 	list := make([]arm.StackChange, len(changes))
 	for i, c := range changes {

@@ -14,7 +14,7 @@ import (
 )
 
 // Reapplying a template usually changes nothing. When a run applies many objects of one kind in one namespace,
-// it lists them once and skips those that are up to date. A what-if skips their dry runs in the same way.
+// it lists them once and skips those that are up to date. A deployment's preview skips their dry runs in the same way.
 const (
 	// prefetchThreshold is the number of remaining objects at which a list pays off.
 	prefetchThreshold = 8

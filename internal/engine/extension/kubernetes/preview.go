@@ -18,15 +18,15 @@ func (t *Target) Preview(ctx context.Context, r extension.Resource) (extension.S
 		return extension.State{}, err
 	}
 	partial := len(r.Unevaluated) > 0
-	if !r.Existing && (partial || !r.WhatIf) { // A what-if has identified the object before.
+	if !r.Existing && (partial || !r.PreviewOnly) { // A run that only previews has identified the object before.
 		t.markPending(a.object)
 		t.countForPrefetch(ctx, a)
 	}
 	switch {
 	case r.Existing || partial || a.kind.resource == "": // A pending kind has no resource name yet.
 		return t.state(a, a.object, nil), nil
-	case r.WhatIf:
-		return t.whatIf(ctx, a)
+	case r.PreviewOnly:
+		return t.previewAsApplied(ctx, a)
 	}
 	live, err := t.readForPreview(ctx, a)
 	if err != nil {
@@ -35,9 +35,9 @@ func (t *Target) Preview(ctx context.Context, r extension.Resource) (extension.S
 	return t.previewApply(ctx, a, live, false)
 }
 
-// whatIf previews an object with the requests that [Target.Apply] would send for it, as dry runs. An object that Apply
-// would leave alone gets no dry run, which would run admission webhooks that the deployment does not run.
-func (t *Target) whatIf(ctx context.Context, a objectHandle) (extension.State, error) {
+// previewAsApplied previews an object with the requests that [Target.Apply] would send for it, as dry runs. An object
+// that Apply would leave alone gets no dry run, which would run admission webhooks that the deployment does not run.
+func (t *Target) previewAsApplied(ctx context.Context, a objectHandle) (extension.State, error) {
 	listed, unlisted := t.prefetched(ctx, a, false)
 	if unlisted {
 		if s, ok := t.previewCreation(ctx, a); ok {

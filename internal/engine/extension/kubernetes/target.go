@@ -61,7 +61,7 @@ func (t *Target) handleForResource(ctx context.Context, r extension.Resource, wa
 	if err != nil {
 		return objectHandle{}, err
 	}
-	gvk, k, err := t.lookupKind(ctx, gvk, r.WhatIf)
+	gvk, k, err := t.lookupKind(ctx, gvk, r.PreviewOnly)
 	if isNotServed(err) {
 		if pending, ok := t.pendingKind(gvk); ok && wait {
 			gvk, k, err = t.awaitKind(ctx, gvk, r.Hooks)
@@ -91,9 +91,9 @@ func (t *Target) handleForResource(ctx context.Context, r extension.Resource, wa
 	return a, nil
 }
 
-// lookupKind resolves a kind. A what-if installs no kinds, so it remembers those that the cluster does not serve.
-func (t *Target) lookupKind(ctx context.Context, gvk schema.GroupVersionKind, whatIf bool) (schema.GroupVersionKind, kind, error) {
-	if !whatIf {
+// lookupKind resolves a kind. A run that only previews installs no kinds, so it remembers those that the cluster does not serve.
+func (t *Target) lookupKind(ctx context.Context, gvk schema.GroupVersionKind, previewOnly bool) (schema.GroupVersionKind, kind, error) {
+	if !previewOnly {
 		return t.c.lookup(ctx, gvk)
 	}
 	notServed := extension.Shared[atomic.Bool](t.cache, [...]any{t.c, gvk})

@@ -203,7 +203,7 @@ func TestWhatIfPredictsChanges(t *testing.T) {
 			}
 			kinds := func(text string) string {
 				t.Helper()
-				changes, err := engine.WhatIf(t.Context(), request(text))
+				changes, err := engine.Preview(t.Context(), request(text))
 				if err != nil {
 					t.Fatal(err)
 				}

@@ -195,7 +195,7 @@ func (l *Stacks) WhatIf(ctx context.Context, id core.ID, in Input) (changes []st
 	if err != nil {
 		return nil, err
 	}
-	changes, err = l.manager.WhatIf(ctx, record, nil, stack.Update{Request: q, Unmanage: in.Unmanage, Deny: in.Deny})
+	changes, err = l.manager.Preview(ctx, record, nil, stack.Update{Request: q, Unmanage: in.Unmanage, Deny: in.Deny})
 	return changes, secrets.Error(err)
 }
 

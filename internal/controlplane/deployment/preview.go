@@ -48,8 +48,8 @@ func (h handler) dryRun(evaluate func(context.Context, *request, *deploy.Engine,
 	}
 }
 
-// whatIf returns the changes that a deployment would make. It responds synchronously and starts no operation.
-func (s *Service) whatIf(ctx context.Context, a *request, engine *deploy.Engine, req deploy.Request) (any, error) {
+// preview returns the changes that a deployment would make. It responds synchronously and starts no operation.
+func (s *Service) preview(ctx context.Context, a *request, engine *deploy.Engine, req deploy.Request) (any, error) {
 	idsOnly := strings.EqualFold(a.format, formatIDs)
 	if a.format != "" && !idsOnly && !strings.EqualFold(a.format, "FullResourcePayloads") {
 		return nil, badContent("properties.whatIfSettings.resultFormat", "is %q: it must be FullResourcePayloads or %s", a.format, formatIDs)
@@ -58,7 +58,7 @@ func (s *Service) whatIf(ctx context.Context, a *request, engine *deploy.Engine,
 	if req.Previous, err = s.o.Store.Outputs(ctx, a.id); err != nil && !core.IsCode(err, core.CodeNotFound) {
 		return nil, err
 	}
-	changes, err := engine.WhatIf(ctx, req)
+	changes, err := engine.Preview(ctx, req)
 	if err != nil {
 		return nil, validationError(ctx, err)
 	}
@@ -127,7 +127,7 @@ func (s *Service) validateStack(ctx context.Context, a *request, engine *deploy.
 	return out, nil
 }
 
-func (s *Service) whatIfStack(ctx context.Context, a *request, engine *deploy.Engine, req deploy.Request) (any, error) {
+func (s *Service) previewStack(ctx context.Context, a *request, engine *deploy.Engine, req deploy.Request) (any, error) {
 	record := stack.Record{ID: a.id}
 	var journal []core.Output
 	stored, _, err := s.o.Store.Get(ctx, a.id)
@@ -142,7 +142,7 @@ func (s *Service) whatIfStack(ctx context.Context, a *request, engine *deploy.En
 	case !core.IsCode(err, core.CodeNotFound):
 		return nil, err
 	}
-	changes, err := stack.New(stack.Options{Engine: engine, Now: s.o.Now}).WhatIf(ctx, record, journal,
+	changes, err := stack.New(stack.Options{Engine: engine, Now: s.o.Now}).Preview(ctx, record, journal,
 		stack.Update{Request: req, Unmanage: a.stack.Unmanage, Deny: a.stack.Deny})
 	if err != nil {
 		return nil, validationError(ctx, err)

@@ -37,15 +37,15 @@ const (
 	ChangeOther  = "unsupported"
 )
 
-// WhatIf predicts an update without applying it. It returns the deployment's changes and the managed resources
+// Preview predicts an update without applying it. It returns the deployment's changes and the managed resources
 // that would be deleted or detached.
-func (m *Manager) WhatIf(ctx context.Context, record Record, journal []core.Output, u Update) ([]Change, error) {
+func (m *Manager) Preview(ctx context.Context, record Record, journal []core.Output, u Update) ([]Change, error) {
 	if err := u.Deny.Check(); err != nil {
 		return nil, err
 	}
 	q := u.Request
 	q.Owner, q.Previous = record.ID, journal
-	found, err := m.o.Engine.WhatIf(ctx, q)
+	found, err := m.o.Engine.Preview(ctx, q)
 	if err != nil {
 		return nil, err
 	}

@@ -18,11 +18,11 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-const forecastType = "Applications.Datastores/redisCaches"
+const cacheType = "Applications.Datastores/redisCaches"
 
-// forecast provisions caches with the bundled recipe, 1,000 by default, and measures the forecast of a new image. It
-// then rolls the image out and counts the objects that did not change as forecast.
-func (b *bench) forecast() error {
+// preview provisions caches with the bundled recipe, 1,000 by default, and measures the preview of a new image. It
+// then rolls the image out and counts the objects that did not change as previewed.
+func (b *bench) preview() error {
 	cs, err := b.freshCluster()
 	if err != nil {
 		return err
@@ -34,7 +34,7 @@ func (b *bench) forecast() error {
 	api, count := client.New(url, client.Options{}), b.n*5/2
 	environment := core.GroupID(setup.DefaultName).Resource(setup.EnvironmentType, setup.DefaultName)
 	err = parallel(count, 32, func(i int) error {
-		id := environment.Scope().Resource(forecastType, fmt.Sprintf("cache-%d", i))
+		id := environment.Scope().Resource(cacheType, fmt.Sprintf("cache-%d", i))
 		put, err := api.Put(b.ctx, id, setup.CoreVersion, arm.Resource{Properties: map[string]any{"environment": environment.String()}})
 		if err != nil {
 			return err
@@ -51,27 +51,27 @@ func (b *bench) forecast() error {
 	const image = "registry.example.com/redis:next"
 	start := time.Now()
 	resources, err := api.ForecastRecipe(b.ctx, environment, setup.CoreVersion,
-		arm.RecipeChange{RecipeRef: arm.RecipeRef{ResourceType: forecastType}, Parameters: map[string]any{"image": image}})
+		arm.RecipeChange{RecipeRef: arm.RecipeRef{ResourceType: cacheType}, Parameters: map[string]any{"image": image}})
 	if err != nil {
 		return err
 	}
 	b.add(result{
-		Name: fmt.Sprintf("forecast of a new image for %d Redis caches", count), Value: time.Since(start).Seconds(), Unit: "s",
+		Name: fmt.Sprintf("preview of a new image for %d Redis caches", count), Value: time.Since(start).Seconds(), Unit: "s",
 	}.atMost(5))
 	if len(resources) != count || slices.ContainsFunc(resources, func(r arm.ResourceForecast) bool { return r.Effect != arm.EffectUpdate }) {
-		return fmt.Errorf("the forecast does not update all %d caches: %.500s", count, fmt.Sprint(resources))
+		return fmt.Errorf("the preview does not update all %d caches: %.500s", count, fmt.Sprint(resources))
 	}
-	err = b.radialWithin(20*time.Minute, "recipe", "rollout", "default", "--resource-type", forecastType, "-p",
+	err = b.radialWithin(20*time.Minute, "recipe", "rollout", "default", "--resource-type", cacheType, "-p",
 		"image="+image, "--stages=1,200")
 	if err != nil {
 		return err
 	}
 	after, err := b.objectVersions(cs)
-	b.add(result{Name: "objects that the rollout changed otherwise than forecast", Value: mispredicted(resources, before, after)}.atMost(0))
+	b.add(result{Name: "objects that the rollout changed otherwise than previewed", Value: mispredicted(resources, before, after)}.atMost(0))
 	return err
 }
 
-// mispredicted counts the objects that changed although the forecast did not say so, or the reverse.
+// mispredicted counts the objects that changed although the preview did not say so, or the reverse.
 func mispredicted(resources []arm.ResourceForecast, before, after map[string]string) (count float64) {
 	changes := map[string]bool{}
 	for _, versions := range []map[string]string{before, after} {

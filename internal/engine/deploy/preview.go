@@ -26,7 +26,7 @@ const (
 	changeUnsupported = "Unsupported"
 )
 
-// WhatIf predicts the changes of a deployment from the live state of its targets and the control plane. It only
+// Preview predicts the changes of a deployment from the live state of its targets and the control plane. It only
 // reads and performs dry runs. A resource in a scope that does not exist yet is reported as a Create. Problems
 // that Deploy would detect before creating anything are returned as errors, as in Validate. A missing
 // namespace, which it would only detect later, is reported as the Reason of a Create.
@@ -36,7 +36,7 @@ const (
 //
 // The data of Kubernetes Secrets and values derived from secure parameters are redacted: the result only shows
 // that they change.
-func (e *Engine) WhatIf(ctx context.Context, q Request) ([]Change, error) {
+func (e *Engine) Preview(ctx context.Context, q Request) ([]Change, error) {
 	ctx = withRedaction(ctx)
 	previous := q.Previous
 	q.Preflight, q.Previous = true, nil
@@ -44,8 +44,8 @@ func (e *Engine) WhatIf(ctx context.Context, q Request) ([]Change, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.whatIf = true
-	w := &whatIf{r: r, unsupported: map[*node]string{}}
+	r.previewOnly = true
+	w := &previewRun{r: r, unsupported: map[*node]string{}}
 	if err := w.dryRun(ctx, r.root); err != nil {
 		return nil, err
 	}
@@ -86,8 +86,8 @@ func (e *Engine) WhatIf(ctx context.Context, q Request) ([]Change, error) {
 	return changes, nil
 }
 
-// whatIf is the state of one WhatIf call.
-type whatIf struct {
+// previewRun is the state of one Preview call.
+type previewRun struct {
 	r *run
 	// unsupported holds the reason for each node whose change cannot be predicted.
 	unsupported map[*node]string
@@ -97,7 +97,7 @@ type whatIf struct {
 
 // dryRun previews a deployment as Validate does, but assumes that missing scopes will be created, and only identifies
 // Kubernetes objects.
-func (w *whatIf) dryRun(ctx context.Context, f *frame) error {
+func (w *previewRun) dryRun(ctx context.Context, f *frame) error {
 	for _, n := range f.nodes {
 		switch {
 		case n.res.Uncertain:
@@ -134,7 +134,7 @@ func (w *whatIf) dryRun(ctx context.Context, f *frame) error {
 }
 
 // resolveTargets resolves the targets of the imports whose configuration is known.
-func (w *whatIf) resolveTargets(ctx context.Context, f *frame) error {
+func (w *previewRun) resolveTargets(ctx context.Context, f *frame) error {
 	used := map[*template.Extension]bool{}
 	for _, n := range f.nodes {
 		used[n.res.Extension] = true
@@ -154,7 +154,7 @@ func (w *whatIf) resolveTargets(ctx context.Context, f *frame) error {
 	})
 }
 
-func (w *whatIf) dryRunNested(ctx context.Context, n *node) error {
+func (w *previewRun) dryRunNested(ctx context.Context, n *node) error {
 	p, err := n.f.plan.Nested(n.res, nil)
 	if template.NeedsRuntime(err) {
 		w.unsupported[n] = "the resources of the nested deployment are only known during deployment"
@@ -173,7 +173,7 @@ func (w *whatIf) dryRunNested(ctx context.Context, n *node) error {
 
 // previewObjects previews the Kubernetes objects of all deployments of the run in parallel. Their targets know by then
 // how many there are, and so whether to read them together.
-func (w *whatIf) previewObjects(ctx context.Context) error {
+func (w *previewRun) previewObjects(ctx context.Context) error {
 	var objects []*node
 	w.r.root.walk(func(n *node) {
 		if n.desired != nil && n.bound && n.unsupported == nil {
@@ -183,7 +183,7 @@ func (w *whatIf) previewObjects(ctx context.Context) error {
 	return w.r.forEach(ctx, len(objects), func(i int) error {
 		n := objects[i]
 		s, err := n.dest.target.Preview(ctx, extension.Resource{
-			Type: n.res.Type, APIVersion: n.res.APIVersion, Properties: n.desired, Owner: w.r.req.Owner, WhatIf: true,
+			Type: n.res.Type, APIVersion: n.res.APIVersion, Properties: n.desired, Owner: w.r.req.Owner, PreviewOnly: true,
 		})
 		n.desired, n.preview, n.previewMeta, n.before, n.ref.UID = nil, s.Properties, s.Metadata, s.Before, s.Ref.UID
 		n.err = cmp.Or(redact.From(ctx).Error(err), n.err)
@@ -192,7 +192,7 @@ func (w *whatIf) previewObjects(ctx context.Context) error {
 }
 
 // changes compares the previews with the live state.
-func (w *whatIf) changes(ctx context.Context) ([]Change, error) {
+func (w *previewRun) changes(ctx context.Context) ([]Change, error) {
 	var jobs []func(ctx context.Context) (*Change, error)
 	w.r.root.walk(func(n *node) {
 		jobs = append(jobs, func(ctx context.Context) (*Change, error) { return w.change(ctx, n) })
@@ -221,7 +221,7 @@ func (w *whatIf) changes(ctx context.Context) ([]Change, error) {
 
 // change predicts the change to one resource. It returns nil for a nested deployment whose resources are
 // reported individually.
-func (w *whatIf) change(ctx context.Context, n *node) (*Change, error) {
+func (w *previewRun) change(ctx context.Context, n *node) (*Change, error) {
 	c := &Change{Affected: n.describePlanned()}
 	if reason := w.unsupported[n]; reason != "" {
 		c.Kind, c.Reason = changeUnsupported, reason
@@ -244,7 +244,7 @@ func (w *whatIf) change(ctx context.Context, n *node) (*Change, error) {
 }
 
 // ignoreExisting reports an existing resource as ignored. It returns nil if the ID is not known yet.
-func (w *whatIf) ignoreExisting(n *node, c *Change) *Change {
+func (w *previewRun) ignoreExisting(n *node, c *Change) *Change {
 	c.Kind, c.Reason = changeIgnore, "it is declared as existing and is only read"
 	if n.res.Extension == nil {
 		if c.ID == "" {
@@ -262,7 +262,7 @@ func (w *whatIf) ignoreExisting(n *node, c *Change) *Change {
 }
 
 // compareControlPlane fills in the change to a control plane resource.
-func (w *whatIf) compareControlPlane(ctx context.Context, n *node, c *Change) error {
+func (w *previewRun) compareControlPlane(ctx context.Context, n *node, c *Change) error {
 	live, err := w.r.api.Get(ctx, n.res.ID, n.res.APIVersion)
 	missing := core.IsCode(err, core.CodeNotFound)
 	if err != nil && !missing {
@@ -295,7 +295,7 @@ func (w *whatIf) compareControlPlane(ctx context.Context, n *node, c *Change) er
 }
 
 // compareExtension fills in the change to an extension resource.
-func (w *whatIf) compareExtension(ctx context.Context, n *node, c *Change) error {
+func (w *previewRun) compareExtension(ctx context.Context, n *node, c *Change) error {
 	if n.id.Provider == "" {
 		c.Kind, c.Reason = changeUnsupported, "its ID is only known during deployment"
 		return nil
