@@ -147,7 +147,7 @@ func TestStackInRegisteredClusterHasDenySettings(t *testing.T) {
 	}
 }
 
-func TestWhatIfOfManyObjectsInRegisteredCluster(t *testing.T) {
+func TestPreviewOfManyObjectsInRegisteredCluster(t *testing.T) {
 	c := startRegisteredCluster(t)
 	c.startWorkers()
 	c.startAgent()

@@ -23,23 +23,23 @@ import (
 	"github.com/radial-project/radial/internal/testenv/tofutest"
 )
 
-// checkForecast forecasts version 2, rolls it out, and compares the two for every resource and object.
-func (f *fleet) checkForecast(effects map[string]string) map[string]arm.ResourceForecast {
+// checkPreview previews version 2, rolls it out, and compares the two for every resource and object.
+func (f *fleet) checkPreview(effects map[string]string) map[string]arm.ResourceForecast {
 	t, before := f.t, f.objects()
 	path := f.v2
 	if !strings.HasSuffix(path, ".json") { // The command line takes a module as a plain directory.
 		path = strings.TrimPrefix(path, "file://")
 	}
-	forecast := f.whatIf("--template-path", path)
+	preview := f.preview("--template-path", path)
 	if !maps.Equal(before, f.objects()) {
-		t.Fatal("the forecast changed objects")
+		t.Fatal("the preview changed objects")
 	}
 	f.must(200, "POST", fleetEnvironment+"/startRollout"+ucp, fmt.Sprintf(`{%s,"templatePath":%q,"stages":[1]}`, fleetRecipe, f.v2))
 	predicted, command := map[string]string{}, []string{"rollout", "status", "default"}
 	for _, name := range slices.Sorted(maps.Keys(effects)) {
-		r := forecast[name]
+		r := preview[name]
 		if r.Effect != effects[name] || r.DataLoss != (r.Effect == arm.EffectReplace) {
-			t.Fatalf("forecast of %s = %+v, want %s", name, r, effects[name])
+			t.Fatalf("preview of %s = %+v, want %s", name, r, effects[name])
 		}
 		if r.Effect == arm.EffectFail {
 			f.radial(1, name+" failed", command...)
@@ -67,9 +67,9 @@ func (f *fleet) checkForecast(effects map[string]string) map[string]arm.Resource
 		happened[id] = "Delete"
 	}
 	if !maps.Equal(predicted, happened) {
-		t.Errorf("forecast: %v\nhappened: %v", predicted, happened)
+		t.Errorf("preview: %v\nhappened: %v", predicted, happened)
 	}
-	return forecast
+	return preview
 }
 
 func fourEffects() map[string]string {
@@ -88,7 +88,7 @@ func (f *fleet) takeField(name, data string) {
 	}
 }
 
-func TestRolloutOfTemplateDoesWhatWasForecast(t *testing.T) {
+func TestRolloutOfTemplateDoesWhatWasPreviewed(t *testing.T) {
 	f, effects := newFleet(t), fourEffects()
 	for i := range 6 { // These are listed together and share a dry run.
 		effects[fmt.Sprintf("s%d-update", i)] = arm.EffectUpdate
@@ -97,19 +97,19 @@ func TestRolloutOfTemplateDoesWhatWasForecast(t *testing.T) {
 	f.add(slices.Collect(maps.Keys(effects))...)
 	f.takeField("s9-update", `{"text":"old"}`)
 	f.radial(1, "2 replaced (data lost), 3 would fail", "what-if", "default", "--template-path", f.v2, "--check")
-	for name, r := range f.checkForecast(effects) {
+	for name, r := range f.checkPreview(effects) {
 		if r.Effect == arm.EffectUpdate && fmt.Sprint(r.Objects[1].Paths, r.Outputs) != "[data.text] [text]" {
-			t.Errorf("forecast of %s = %+v, want only the text to change", name, r)
+			t.Errorf("preview of %s = %+v, want only the text to change", name, r)
 		}
 	}
 }
 
-func TestRolloutOfModuleDoesWhatWasForecast(t *testing.T) {
+func TestRolloutOfModuleDoesWhatWasPreviewed(t *testing.T) {
 	f := newFleet(t, tofutest.ServerFlags(t)...)
 	f.register("terraform", tofutest.Module(t, string(rolloutRecipe(t, "main.tf", "1"))))
 	f.v2 = tofutest.Module(t, string(rolloutRecipe(t, "main.tf", "2")))
 	f.add(slices.Collect(maps.Keys(fourEffects()))...)
-	f.checkForecast(fourEffects())
+	f.checkPreview(fourEffects())
 }
 
 func TestRolloutStopsAtFirstFailureAndIsUndoneOrResumed(t *testing.T) {
@@ -149,7 +149,7 @@ func TestRolloutSurvivesKillAndHidesItsSecrets(t *testing.T) {
 	shown += f.must(200, "POST", fleetEnvironment+"/listSecrets"+ucp, `{}`).raw
 	f.radial(0, "3 of 4 resources updated, 1 skipped", "rollout", "resume", "default", "--skip-failed")
 	shown += f.radial(0, "(hidden)", "show", "default")
-	if r := f.whatIf()["r1-update"]; r.Effect != arm.EffectNone {
+	if r := f.preview()["r1-update"]; r.Effect != arm.EffectNone {
 		t.Errorf("the registered recipe differs from the one that was rolled out: %+v", r)
 	}
 	f.kill()
@@ -200,7 +200,7 @@ func TestRolloutOfPackCoversItsEnvironmentsWithSeparateWorkers(t *testing.T) {
 	f.wantTemplate(f.v1, "other-update")
 }
 
-func TestForecastReportsBadInput(t *testing.T) {
+func TestPreviewReportsBadInput(t *testing.T) {
 	f := newFleet(t)
 	f.add("r1-none")
 	badOutput := templateFile(t, bytes.ReplaceAll(rolloutRecipe(t, "template.json", "2"), []byte(".data.password"), []byte(".data.absent")))
@@ -208,8 +208,8 @@ func TestForecastReportsBadInput(t *testing.T) {
 		"missing": "--template-path=" + f.v2 + ".missing", "absent": "--template-path=" + badOutput,
 		"undeclared": "--parameter=undeclared=1", "nowhere": "--parameter=namespace=nowhere",
 	} {
-		if r := f.whatIf(flag)["r1-none"]; r.Effect != arm.EffectFail || !strings.Contains(r.Reason, want) {
-			t.Errorf("forecast with %s = %+v, want a failure that mentions %q", flag, r, want)
+		if r := f.preview(flag)["r1-none"]; r.Effect != arm.EffectFail || !strings.Contains(r.Reason, want) {
+			t.Errorf("preview with %s = %+v, want a failure that mentions %q", flag, r, want)
 		}
 	}
 	for _, field := range []string{`"offset":-1`, `"templatPath":"x"`, `"templateKind":"helm"`, `"parameters":[]`} {
@@ -235,7 +235,7 @@ func TestChangeWithUnreadableSettingsFailsInsteadOfBeingSkipped(t *testing.T) {
 	f.radial(1, "r1-none failed: the changed recipe cannot run", append(start, "--force")...)
 }
 
-func TestForecastIncludesControlPlaneResourcesWithoutWritingThem(t *testing.T) {
+func TestPreviewIncludesControlPlaneResourcesWithoutWritingThem(t *testing.T) {
 	f := newFleet(t)
 	f.prepare()
 	f.register("template", templateFile(t, []byte(`{"languageVersion":"2.0","contentVersion":"1.0.0.0",
@@ -246,7 +246,7 @@ func TestForecastIncludesControlPlaneResourcesWithoutWritingThem(t *testing.T) {
 	before := f.must(200, "GET", inert+"child"+version, "").raw
 	f.radial(0, "changed in place\n  update child (Crash.Tests/inert): properties.n\n\n", "what-if", "default", "-p", "n=2")
 	if after := f.must(200, "GET", inert+"child"+version, "").raw; after != before {
-		t.Errorf("the forecast changed the child to %s", after)
+		t.Errorf("the preview changed the child to %s", after)
 	}
 }
 
@@ -276,12 +276,12 @@ func TestProposedRecipeHasOnlyItsCallersPermissions(t *testing.T) {
 		root.expect(201, "", "PUT", path, `{"properties":{"environment":"`+fleetEnvironment+`"}}`)
 	}
 
-	whatIf, start := fleetEnvironment+"/whatIfRecipe"+ucp, fleetEnvironment+"/startRollout"+ucp
+	preview, start := fleetEnvironment+"/whatIfRecipe"+ucp, fleetEnvironment+"/startRollout"+ucp
 	move := fmt.Sprintf(`{%s,"parameters":{"namespace":%q}}`, fleetRecipe, c.Namespace(t, "foreign"))
-	root.expect(200, `/hidden","effect":"Replace"`, "POST", whatIf, move)
-	owner.expect(200, "is not allowed for this resource", "POST", whatIf, move)
-	owner.expect(200, `{"effect":"Fail"}`, "POST", whatIf, move)
-	for _, action := range []string{whatIf, start} {
+	root.expect(200, `/hidden","effect":"Replace"`, "POST", preview, move)
+	owner.expect(200, "is not allowed for this resource", "POST", preview, move)
+	owner.expect(200, `{"effect":"Fail"}`, "POST", preview, move)
+	for _, action := range []string{preview, start} {
 		owner.expect(403, "refers to", "POST", action, "{"+fleetRecipe+`,"parameters":{"token":"`+hidden+`"}}`)
 		owner.expect(400, "developer mode", "POST", action, "{"+fleetRecipe+`,"templatePath":"file://`+dir+`/template.json"}`)
 	}

@@ -106,8 +106,8 @@ func (f *fleet) radial(code int, want string, args ...string) string {
 	return out.String()
 }
 
-// whatIf returns the forecast by resource name.
-func (f *fleet) whatIf(args ...string) map[string]arm.ResourceForecast {
+// preview returns the preview by resource name.
+func (f *fleet) preview(args ...string) map[string]arm.ResourceForecast {
 	f.t.Helper()
 	var all []arm.ResourceForecast
 	if err := json.Unmarshal([]byte(f.radial(0, "", append([]string{"what-if", "extender", "-o", "json"}, args...)...)), &all); err != nil {

@@ -353,10 +353,10 @@ func TestRadiusImportCreatesControlPlaneResources(t *testing.T) {
 		t.Errorf("deployment = %s, want the application's id and the host db.example as outputs", got.raw)
 	}
 	p.must(200, "GET", group+"/providers/Applications.Datastores/redisCaches/db"+ucp, "")
-	same, _ := p.whatIf("compiled", body(template))
+	same, _ := p.preview("compiled", body(template))
 	for name, c := range same {
 		if c["changeType"] != "NoChange" && c["changeType"] != "Deploy" {
-			t.Errorf("what-if of the same template: %s is %v, want NoChange or Deploy", name, c)
+			t.Errorf("preview of the same template: %s is %v, want NoChange or Deploy", name, c)
 		}
 	}
 }

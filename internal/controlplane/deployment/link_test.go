@@ -114,8 +114,8 @@ func TestRelativeLinksResolveAgainstLinkedTemplate(t *testing.T) {
 	t.Cleanup(web.Close)
 	uri := web.URL + "/app/main.json"
 	request := `{"properties":{"templateLink":{"uri":"` + uri + `?sig=token-of-the-link"}}}`
-	changes, _ := p.whatIf("relative", request)
-	wantKinds(t, "what-if", changes, map[string]string{"core/ConfigMap/child": "Create"})
+	changes, _ := p.preview("relative", request)
+	wantKinds(t, "preview", changes, map[string]string{"core/ConfigMap/child": "Create"})
 	for _, got := range []response{p.deploy("relative", request, core.StateSucceeded), p.apply("relative", request, "succeeded")} {
 		if output := at(got.body, "properties", "outputs", "uri", "value"); output != uri {
 			t.Errorf("templateLink.uri = %v, want %s without the token", output, uri)

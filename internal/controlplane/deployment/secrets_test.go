@@ -66,9 +66,9 @@ func TestCopiedSecureValuesAreRedacted(t *testing.T) {
 	output := end.raw + p.send("GET", deployments+"/passed"+version, "").raw + p.send("GET", deployments+"/passed-n"+version, "").raw +
 		p.send("GET", deployments+"/passed/operations"+version, "").raw
 	wantNoSecrets(t, "answers", []byte(output), secret)
-	wantNoSecrets(t, "what-if",
+	wantNoSecrets(t, "preview",
 		[]byte(p.send("POST", deployments+"/passed/whatIf"+version, strings.Replace(send, secret, "other-"+secret, 1)).raw), secret)
-	wantNoSecrets(t, "what-if of a new deployment",
+	wantNoSecrets(t, "preview of a new deployment",
 		[]byte(p.send("POST", deployments+"/passed2/whatIf"+version, strings.Replace(send, `"name":"passed"`, `"name":"passed2"`, 1)).raw),
 		secret)
 	stack := `{"properties":{"template":` + template + `,"parameters":{"password":{"value":"` + secret + `"}}}}`
@@ -81,7 +81,7 @@ func TestCopiedSecureValuesAreRedacted(t *testing.T) {
 }
 
 // The last-applied annotation that kubectl writes contains the Secret's values.
-func TestWhatIfRedactsLastAppliedAnnotation(t *testing.T) {
+func TestPreviewRedactsLastAppliedAnnotation(t *testing.T) {
 	t.Parallel()
 	p := newPlane(t)
 	const secret = "noted-Horse-Battery"
@@ -95,9 +95,9 @@ func TestWhatIfRedactsLastAppliedAnnotation(t *testing.T) {
 		body(`{`+head+`,`+p.k8s()+
 			`,"resources":{"s":{"import":"k8s","type":"core/Secret@v1","properties":{"metadata":{"name":"noted","labels":{"a":"b"}}}}}}`))
 	if at(a.body, "properties", "changes", 0, "changeType") != "Modify" {
-		t.Errorf("what-if = %s, want Modify", a.raw)
+		t.Errorf("preview = %s, want Modify", a.raw)
 	}
-	wantNoSecrets(t, "what-if", []byte(a.raw), secret, encoded)
+	wantNoSecrets(t, "preview", []byte(a.raw), secret, encoded)
 }
 
 func TestSecureParametersNeverLeak(t *testing.T) {

@@ -142,7 +142,7 @@ func TestStackTracksResourcesAcrossUpdates(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Run("what-if", func(t *testing.T) {
+	t.Run("preview", func(t *testing.T) {
 		for action, kind := range map[string]string{"delete": "delete", "detach": "detach"} {
 			a := p.must(200, "POST", stacks+"/shop/whatIf"+version,
 				stackBody(p.configMapTemplate("", "b", "c"), `"actionOnUnmanage":{"resources":"`+action+`"}`))
@@ -157,7 +157,7 @@ func TestStackTracksResourcesAcrossUpdates(t *testing.T) {
 			}
 		}
 		if p.configMaps() != "a b" {
-			t.Errorf("ConfigMaps after what-if = %q, want a b", p.configMaps())
+			t.Errorf("ConfigMaps after preview = %q, want a b", p.configMaps())
 		}
 	})
 	got = p.apply("shop", stackBody(p.configMapTemplate("", "b", "c"), ""), "succeeded")

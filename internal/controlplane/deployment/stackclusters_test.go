@@ -72,7 +72,7 @@ func scopedTemplate(scope, namespace string, names ...string) string {
 	 "resources":{` + strings.Join(resources, ",") + `}}`
 }
 
-func TestStackWhatIfPredictsCreateInMissingCluster(t *testing.T) {
+func TestStackPreviewPredictsCreateInMissingCluster(t *testing.T) {
 	t.Parallel()
 	cluster := clustertest.Start(t)
 	p := newPlane(t, withRemoteScopes(armtest.Start(t), cluster.Config))
@@ -81,6 +81,6 @@ func TestStackWhatIfPredictsCreateInMissingCluster(t *testing.T) {
 		stackBody(scopedTemplate(`{"type":"AzureResourceManager","id":"`+id+`"}`, "ns", "a"), ""))
 	change := at(a.body, "properties", "changes", "resourceChanges", 0)
 	if at(change, "changeType") != "create" || at(change, "scope", "id") != id || at(change, "managementStatusChange") != "managed" {
-		t.Errorf("what-if = %s, want a managed create in the cluster's scope", a.raw)
+		t.Errorf("preview = %s, want a managed create in the cluster's scope", a.raw)
 	}
 }

@@ -13,10 +13,10 @@ func errorsByVerb(t *testing.T, text string) map[string]error {
 	_, validated := s.e.Validate(t.Context(), s.request(text))
 	_, previewed := s.e.Preview(t.Context(), s.request(text))
 	_, deployed := s.deploy(text)
-	return map[string]error{"validate": validated, "what-if": previewed, "deploy": deployed}
+	return map[string]error{"validate": validated, "preview": previewed, "deploy": deployed}
 }
 
-func TestValidateAndWhatIfRejectInvalidTemplates(t *testing.T) {
+func TestValidateAndPreviewRejectInvalidTemplates(t *testing.T) {
 	const late, early = `"[reference('a').data.v]"`, "must be known before the deployment starts"
 	empty := templateJSON(`"resources":{}`)
 	template := func(resource, output string) string { return withOutput(cm("a", `{"v":"g"}`, "")+","+resource, output) }
@@ -66,7 +66,7 @@ func TestValidateAndWhatIfRejectInvalidTemplates(t *testing.T) {
 	}
 }
 
-func TestValidateAndWhatIfAcceptRuntimeModuleParameters(t *testing.T) {
+func TestValidateAndPreviewAcceptRuntimeModuleParameters(t *testing.T) {
 	const thing = `"type":"Test.X/sync","apiVersion":"1"`
 	for name, members := range map[string]string{
 		"condition":     `"resources":{` + cm("c", `{}`, `"condition":"[empty(parameters('p'))]"`) + `}`,

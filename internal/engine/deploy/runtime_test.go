@@ -48,7 +48,7 @@ func TestTargetIsTheResourceBeforeItIsWritten(t *testing.T) {
 			for _, want := range []string{"new", "new+"} {
 				s.base.Run = want
 				if _, err := s.e.Preview(t.Context(), s.request(text)); err != nil {
-					t.Errorf("what-if: %v", err)
+					t.Errorf("preview: %v", err)
 				}
 				if got := s.mustDeploy(text).Outputs[0].Value; got != want {
 					t.Errorf("got %v, want %s", got, want)

@@ -52,7 +52,7 @@ func TestOutputsComputedFromSecretsAreSecure(t *testing.T) {
 	}
 }
 
-func TestWhatIfRedactsValuesComputedFromSecrets(t *testing.T) {
+func TestPreviewRedactsValuesComputedFromSecrets(t *testing.T) {
 	s := newFixture(t)
 	text := templateJSON(secretParameters + `"resources":{` + cm("c", `{"a":"[toUpper(parameters('pw'))]","b":"[take(parameters('pw'),3)]",
 		"[take(parameters('pw'),6)]":"x","plain":"visible","late":"[reference('/a','1').x]"}`, "") + `}`)

@@ -585,11 +585,11 @@ func TestRemoveDeletesOrDetachesResourcesFirst(t *testing.T) {
 	}
 }
 
-func TestWhatIfPredictsChangesWithoutWriting(t *testing.T) {
+func TestPreviewPredictsChangesWithoutWriting(t *testing.T) {
 	b := newFixture(t)
 	r := b.must(templateOf("a", "b"))
 	b.resetCalls()
-	whatIf := func(template string, u stack.Update) string {
+	preview := func(template string, u stack.Update) string {
 		u.Request = b.request(template)
 		changes, err := b.m.Preview(t.Context(), r, b.s.journal, u)
 		if err != nil {
@@ -601,15 +601,15 @@ func TestWhatIfPredictsChangesWithoutWriting(t *testing.T) {
 		}
 		return strings.Join(out, "; ")
 	}
-	if got, want := whatIf(templateOf("b", "c"), stack.Update{Unmanage: stack.Delete}), "a delete definite unmanaged; "+
+	if got, want := preview(templateOf("b", "c"), stack.Update{Unmanage: stack.Delete}), "a delete definite unmanaged; "+
 		"b modify definite; c create definite managed"; strings.Replace(got, "b noChange", "b modify", 1) != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
-	got := whatIf(templateOf("c"), stack.Update{Unmanage: stack.Detach, Deny: stack.DenySettings{Mode: stack.DenyDelete}})
+	got := preview(templateOf("c"), stack.Update{Unmanage: stack.Detach, Deny: stack.DenySettings{Mode: stack.DenyDelete}})
 	if want := "a detach definite unmanaged; b detach definite unmanaged; c create definite managed denyDelete"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 	if len(b.w.calls) != 0 || b.objects() != "a b" {
-		t.Errorf("what-if made the calls %v, want none", b.w.calls)
+		t.Errorf("preview made the calls %v, want none", b.w.calls)
 	}
 }

@@ -187,7 +187,7 @@ func TestUnknownExtensionErrorListsAvailableOnes(t *testing.T) {
 	}
 }
 
-func TestWhatIfPredictsChanges(t *testing.T) {
+func TestPreviewPredictsChanges(t *testing.T) {
 	const one = `{"contentVersion": "1.0.0.0", "languageVersion": "2.0", "parameters": {"text": {"type": "string"}},
 	  "imports": {"files": {"provider": "Files", "version": "1.0.0", "config": {"directory": "site"}}},
 	  "resources": {"file": {"import": "files", "type": "File", "properties": {"path": "a.txt", "content": "[parameters('text')]"}},
@@ -220,7 +220,7 @@ func TestWhatIfPredictsChanges(t *testing.T) {
 				t.Errorf("before: %s, want %s", got, want)
 			}
 			if _, err := os.Stat(filepath.Join(base, "site", "a.txt")); err == nil {
-				t.Fatal("WhatIf created a file")
+				t.Fatal("Preview created a file")
 			}
 			if _, err := engine.Deploy(t.Context(), request("x")); err != nil {
 				t.Fatal(err)

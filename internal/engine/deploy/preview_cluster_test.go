@@ -88,8 +88,8 @@ func (d dryRunTarget) Preview(ctx context.Context, r extension.Resource) (extens
 	return s, err
 }
 
-// whatIfFixture previews templates as a caller whose requests are counted.
-type whatIfFixture struct {
+// previewFixture previews templates as a caller whose requests are counted.
+type previewFixture struct {
 	*clusterFixture
 	owner    core.ID
 	resolver extension.Resolver
@@ -97,7 +97,7 @@ type whatIfFixture struct {
 }
 
 // forEachCaller runs a test for a deployment and for a stack, each with and without the permission to list.
-func forEachCaller(t *testing.T, test func(f *whatIfFixture, mayList bool)) {
+func forEachCaller(t *testing.T, test func(f *previewFixture, mayList bool)) {
 	clustertest.Start(t)
 	t.Parallel()
 	for name, owner := range map[string]core.ID{
@@ -105,7 +105,7 @@ func forEachCaller(t *testing.T, test func(f *whatIfFixture, mayList bool)) {
 	} {
 		for _, mayList := range []bool{true, false} {
 			t.Run(fmt.Sprintf("%s, may list %t", name, mayList), func(t *testing.T) {
-				f := &whatIfFixture{clusterFixture: newClusterFixture(t), owner: owner, requests: &requestCounter{counts: map[string]int{}}}
+				f := &previewFixture{clusterFixture: newClusterFixture(t), owner: owner, requests: &requestCounter{counts: map[string]int{}}}
 				config := rest.CopyConfig(clustertest.Start(t).Config)
 				if !mayList {
 					f.restrict(config, "get", "create", "patch")
@@ -122,7 +122,7 @@ func forEachCaller(t *testing.T, test func(f *whatIfFixture, mayList bool)) {
 }
 
 // restrict makes config that of a user who has only the given verbs in the namespace.
-func (f *whatIfFixture) restrict(config *rest.Config, verbs ...string) {
+func (f *previewFixture) restrict(config *rest.Config, verbs ...string) {
 	f.Helper()
 	user, roles := metav1.ObjectMeta{Name: f.namespace}, f.client.RbacV1()
 	role := &rbacv1.Role{ObjectMeta: user, Rules: []rbacv1.PolicyRule{{APIGroups: []string{"*"}, Resources: []string{"*"}, Verbs: verbs}}}
@@ -142,7 +142,7 @@ func (f *whatIfFixture) restrict(config *rest.Config, verbs ...string) {
 	}))
 }
 
-func (f *whatIfFixture) check(err error) {
+func (f *previewFixture) check(err error) {
 	f.Helper()
 	if err != nil {
 		f.Fatal(err)
@@ -150,7 +150,7 @@ func (f *whatIfFixture) check(err error) {
 }
 
 // requestFor returns a request for a template of the given resources. more holds other members of the template.
-func (f *whatIfFixture) requestFor(resources map[string]string, more string) Request {
+func (f *previewFixture) requestFor(resources map[string]string, more string) Request {
 	var members []string
 	for _, symbol := range slices.Sorted(maps.Keys(resources)) {
 		members = append(members, resources[symbol])
@@ -160,16 +160,16 @@ func (f *whatIfFixture) requestFor(resources map[string]string, more string) Req
 	return q
 }
 
-func (f *whatIfFixture) whatIf(q Request) ([]Change, error) {
+func (f *previewFixture) preview(q Request) ([]Change, error) {
 	return New(EngineOptions{Resolver: f.resolver}).Preview(f.Context(), q)
 }
 
-// agreedWhatIf returns the result of a what-if, and fails the test if it differs from the result of full dry runs.
-func (f *whatIfFixture) agreedWhatIf(q Request) ([]Change, error) {
+// agreedPreview returns the result of a preview, and fails the test if it differs from the result of full dry runs.
+func (f *previewFixture) agreedPreview(q Request) ([]Change, error) {
 	f.Helper()
 	want, wantErr := New(EngineOptions{Resolver: alwaysDryRun{f.resolver}}).Preview(f.Context(), q)
 	f.requests.take()
-	got, err := f.whatIf(q)
+	got, err := f.preview(q)
 	if diff := cmp.Diff(want, got); diff != "" {
 		f.Errorf("the changes differ from those of full dry runs (-dry runs +got):\n%s", diff)
 	}
@@ -183,7 +183,7 @@ func (f *whatIfFixture) agreedWhatIf(q Request) ([]Change, error) {
 	return got, err
 }
 
-// objectKind describes the objects of one kind in [TestWhatIfAgreesWithFullDryRuns].
+// objectKind describes the objects of one kind in [TestPreviewAgreesWithFullDryRuns].
 type objectKind struct {
 	typ, collection string
 	// body holds the members of an object besides its metadata.
@@ -243,14 +243,14 @@ func (k objectKind) declare(name, body, more string) string {
 }
 
 // send sends a request for an object as another field manager.
-func (f *whatIfFixture) send(r *rest.Request, k objectKind, name, body string) {
+func (f *previewFixture) send(r *rest.Request, k objectKind, name, body string) {
 	f.Helper()
 	f.check(r.AbsPath(fmt.Sprintf(k.collection, f.namespace), name).Param("fieldManager", "other").Body([]byte(body)).Do(f.Context()).Error())
 }
 
 // Each object is deployed or not, changed in the cluster or not, and changed in the template or not, all at random.
-func TestWhatIfAgreesWithFullDryRuns(t *testing.T) {
-	forEachCaller(t, func(f *whatIfFixture, _ bool) {
+func TestPreviewAgreesWithFullDryRuns(t *testing.T) {
+	forEachCaller(t, func(f *previewFixture, _ bool) {
 		random, api := fuzztest.Rand(f), f.client.CoreV1().RESTClient()
 		deployed, wanted := map[string]string{}, map[string]string{}
 		var drifts []func()
@@ -306,12 +306,12 @@ func TestWhatIfAgreesWithFullDryRuns(t *testing.T) {
 		}
 
 		more := `,"deletedResources":[` + strings.Join(deletions, ",") + `]`
-		changes, err := f.agreedWhatIf(f.requestFor(wanted, more))
+		changes, err := f.agreedPreview(f.requestFor(wanted, more))
 		if err != nil { // One refused object hides the changes of all others.
 			for _, refused := range core.AsError(err).Details {
 				delete(wanted, refused.Target)
 			}
-			changes, err = f.agreedWhatIf(f.requestFor(wanted, more))
+			changes, err = f.agreedPreview(f.requestFor(wanted, more))
 			f.check(err)
 		}
 		if text := string(mustJSON(changes)); strings.Contains(text, secretCanary) || strings.Contains(text, "Y2FuYXJ5LXZhbHVl") {
@@ -343,12 +343,12 @@ func countKinds(changes []Change) map[string]int {
 	return kinds
 }
 
-func TestWhatIfListsOnceAndDryRunsOnlyDifferences(t *testing.T) {
+func TestPreviewListsOnceAndDryRunsOnlyDifferences(t *testing.T) {
 	const many = 20
-	forEachCaller(t, func(f *whatIfFixture, mayList bool) {
+	forEachCaller(t, func(f *previewFixture, mayList bool) {
 		expect := func(changed int, wantKinds map[string]int, dryRuns int) {
 			f.Helper()
-			changes, err := f.agreedWhatIf(f.requestFor(configMapsInModules(many, changed), ""))
+			changes, err := f.agreedPreview(f.requestFor(configMapsInModules(many, changed), ""))
 			f.check(err)
 			want := map[string]int{"list": 1, "dry run": dryRuns}
 			if !mayList {
@@ -368,15 +368,15 @@ func TestWhatIfListsOnceAndDryRunsOnlyDifferences(t *testing.T) {
 	})
 }
 
-func TestWhatIfDoesNotReportWhatOthersChangedMeanwhile(t *testing.T) {
-	forEachCaller(t, func(f *whatIfFixture, _ bool) {
+func TestPreviewDoesNotReportWhatOthersChangedMeanwhile(t *testing.T) {
+	forEachCaller(t, func(f *previewFixture, _ bool) {
 		f.mustDeploy(f.requestFor(configMapsInModules(10, 0), ""))
 		f.requests.beforeDryRun = func(name string) {
 			if name == "c0" {
 				f.send(f.client.CoreV1().RESTClient().Patch(types.MergePatchType), objectKinds[0], name, `{"data":{"other":"1"}}`)
 			}
 		}
-		changes, err := f.whatIf(f.requestFor(configMapsInModules(10, 1), ""))
+		changes, err := f.preview(f.requestFor(configMapsInModules(10, 1), ""))
 		f.check(err)
 		want := []PropertyChange{{Path: "data.changed", Kind: changeModify, Before: "false", After: "true"}}
 		if diff := cmp.Diff(want, changes[0].Properties); diff != "" {
@@ -385,8 +385,8 @@ func TestWhatIfDoesNotReportWhatOthersChangedMeanwhile(t *testing.T) {
 	})
 }
 
-func TestWhatIfOfObjectsWhoseNamespaceAndKindTheTemplateCreates(t *testing.T) {
-	forEachCaller(t, func(f *whatIfFixture, mayList bool) {
+func TestPreviewOfObjectsWhoseNamespaceAndKindTheTemplateCreates(t *testing.T) {
+	forEachCaller(t, func(f *previewFixture, mayList bool) {
 		if !mayList {
 			return // That caller has no permissions outside the namespace.
 		}
@@ -395,7 +395,7 @@ func TestWhatIfOfObjectsWhoseNamespaceAndKindTheTemplateCreates(t *testing.T) {
 			return fmt.Sprintf(`%[1]q:{"copy":{"name":%[1]q,"count":10},"import":"k","type":%[2]q,
 				"properties":{"metadata":{"name":"[format('o{0}', copyIndex())]","namespace":%[3]q}}}`, symbol, typ, namespace)
 		}
-		changes, err := f.agreedWhatIf(f.requestFor(map[string]string{
+		changes, err := f.agreedPreview(f.requestFor(map[string]string{
 			"maps": objects("maps", "core/ConfigMap@v1"), "things": objects("things", group+"/Thing@v1"),
 			"ns": `"ns":{"import":"k","type":"core/Namespace@v1","properties":{"metadata":{"name":"` + namespace + `"}}}`,
 			"def": `"def":{"import":"k","type":"apiextensions.k8s.io/CustomResourceDefinition@v1","properties":{

@@ -15,8 +15,8 @@ import (
 	"github.com/radial-project/radial/internal/engine/template"
 )
 
-// whatIf returns the predicted changes, keyed by type and name, and the response.
-func (p *plane) whatIf(name, body string) (map[string]map[string]any, response) {
+// preview returns the predicted changes, keyed by type and name, and the response.
+func (p *plane) preview(name, body string) (map[string]map[string]any, response) {
 	p.Helper()
 	a := p.must(200, "POST", deployments+"/"+name+"/whatIf"+version, body)
 	out := map[string]map[string]any{}
@@ -53,40 +53,40 @@ func wantKinds(t *testing.T, what string, got map[string]map[string]any, want ma
 	}
 }
 
-// What-if compares with the live state, across planes and nested deployments.
-func TestWhatIfPredictsChangesWithoutWriting(t *testing.T) {
+// Preview compares with the live state, across planes and nested deployments.
+func TestPreviewPredictsChangesWithoutWriting(t *testing.T) {
 	t.Parallel()
 	p := newPlane(t)
 	params := []string{"name", `"shop"`, "password", `"` + password + `"`}
-	first, raw := p.whatIf("shop", body(p.shop(), params...))
+	first, raw := p.preview("shop", body(p.shop(), params...))
 	wantKinds(t, "before the deployment", first, map[string]string{
 		"applications/shop": "Create", "redisCaches/cache": "Create", "core/ConfigMap/shop": "Create",
 		"core/ConfigMap/shop-deep": "Create", "core/Secret/shop": "Create",
 	})
-	wantNoSecrets(t, "what-if", []byte(raw.raw), password)
+	wantNoSecrets(t, "preview", []byte(raw.raw), password)
 	list, err := p.client.CoreV1().ConfigMaps(p.namespace).List(t.Context(), metav1.ListOptions{})
 	if err != nil || hasConfigMap(list.Items, "shop") {
-		t.Errorf("what-if created a ConfigMap, or listing failed: %v", err)
+		t.Errorf("preview created a ConfigMap, or listing failed: %v", err)
 	}
 	p.must(404, "GET", group+"/providers/Applications.Core/applications/shop"+ucp, "")
 	p.must(404, "GET", deployments+"/shop"+version, "")
 
 	p.deploy("shop", body(p.shop(), params...), core.StateSucceeded)
 	versions := p.versions()
-	same, _ := p.whatIf("shop", body(p.shop(), params...))
+	same, _ := p.preview("shop", body(p.shop(), params...))
 	wantKinds(t, "after the deployment", same, map[string]string{
 		// The cache's host is known only during deployment, so the ConfigMap cannot be predicted.
 		"applications/shop": "NoChange", "redisCaches/cache": "NoChange", "core/ConfigMap/shop": "Deploy",
 		"core/ConfigMap/shop-deep": "NoChange", "core/Secret/shop": "NoChange",
 	})
 	if got := p.versions(); got != versions {
-		t.Errorf("what-if changed the resource versions from %s to %s", versions, got)
+		t.Errorf("preview changed the resource versions from %s to %s", versions, got)
 	}
 
 	t.Run("Modify names the properties", func(t *testing.T) {
 		changed := strings.NewReplacer(`"data":{"a":"b"}`, `"data":{"a":"c","new":"x"}`, `"size":"[string(parameters('size'))]"`, `"size":"9"`).
 			Replace(p.shop())
-		got, _ := p.whatIf("shop", body(changed, "name", `"shop"`, "password", `"another"`))
+		got, _ := p.preview("shop", body(changed, "name", `"shop"`, "password", `"another"`))
 		wantKinds(t, "changed", got, map[string]string{
 			"applications/shop": "NoChange", "redisCaches/cache": "NoChange", "core/ConfigMap/shop": "Modify",
 			"core/ConfigMap/shop-deep": "Modify", "core/Secret/shop": "Modify",
@@ -106,7 +106,7 @@ func TestWhatIfPredictsChangesWithoutWriting(t *testing.T) {
 		smaller := `{` + head + `,` + p.k8s() +
 			`,"resources":{"read":{"existing":true,"import":"k8s","type":"core/ConfigMap@v1","properties":{"metadata":{"name":"shop"}}}},
 			"deletedResources":[{"import":"k8s","id":"` + in + `shop-deep"},{"import":"k8s","id":"` + in + `never"}]}`
-		got, _ := p.whatIf("shop", body(smaller))
+		got, _ := p.preview("shop", body(smaller))
 		wantKinds(t, "a smaller template", got, map[string]string{
 			"applications/shop": "Ignore", "redisCaches/cache": "Ignore", "core/ConfigMap/shop": "Ignore", "core/Secret/shop": "Ignore",
 			"core/ConfigMap/shop-deep": "Delete", "core/ConfigMap/never": "NoChange",
@@ -115,7 +115,7 @@ func TestWhatIfPredictsChangesWithoutWriting(t *testing.T) {
 	t.Run("resultFormat", func(t *testing.T) {
 		send := strings.Replace(body(p.shop(), params...), `"mode":"Incremental"`,
 			`"mode":"Incremental","whatIfSettings":{"resultFormat":"ResourceIdOnly"}`, 1)
-		got, _ := p.whatIf("shop", send)
+		got, _ := p.preview("shop", send)
 		for name, c := range got {
 			if c["after"] != nil || c["before"] != nil || c["delta"] != nil {
 				t.Errorf("%s has payloads, want only its id", name)
@@ -124,7 +124,7 @@ func TestWhatIfPredictsChangesWithoutWriting(t *testing.T) {
 		p.must(400, "POST", deployments+"/shop/whatIf"+version, strings.Replace(send, "ResourceIdOnly", "Everything", 1))
 	})
 	if got := p.versions(); got != versions {
-		t.Errorf("what-if changed the resource versions from %s to %s", versions, got)
+		t.Errorf("preview changed the resource versions from %s to %s", versions, got)
 	}
 }
 
@@ -166,23 +166,23 @@ func (a missingAzureClusters) Resolve(
 	return a.Resolver.Resolve(ctx, cache, s, secrets)
 }
 
-func TestWhatIfPredictsCreateInMissingCluster(t *testing.T) {
+func TestPreviewPredictsCreateInMissingCluster(t *testing.T) {
 	t.Parallel()
 	p := newPlane(t, func(p *plane) { p.resolver = missingAzureClusters{p.resolver} })
 	const cluster = "/subscriptions/0000/resourceGroups/rg/providers/Microsoft.ContainerService/managedClusters/c1"
-	got, raw := p.whatIf("early",
+	got, raw := p.preview("early",
 		body(`{`+head+`,"imports":{"k8s":{"provider":"Kubernetes","version":"1.0.0",
 			"config":{"namespace":"shop","scope":{"type":"AzureResourceManager","id":"`+cluster+`"}}}},
 	 "resources":{"web":{"import":"k8s","type":"apps/Deployment@v1","properties":{"metadata":{"name":"web"},"spec":{"replicas":2}}}}}`))
 	wantKinds(t, "missing cluster", got, map[string]string{"apps/Deployment/web": "Create"})
 	web := got["apps/Deployment/web"]
 	if at(web, "scope", "type") != "AzureResourceManager" || at(web, "scope", "id") != cluster {
-		t.Errorf("what-if = %s, want the cluster as the scope", raw.raw)
+		t.Errorf("preview = %s, want the cluster as the scope", raw.raw)
 	}
 
-	t.Run("what-if and validate report the same ids as the deployment", func(t *testing.T) {
+	t.Run("preview and validate report the same ids as the deployment", func(t *testing.T) {
 		send := body(p.shop(), "name", `"shop"`, "password", `"p"`)
-		_, predicted := p.whatIf("shop", send)
+		_, predicted := p.preview("shop", send)
 		validated := p.must(200, "POST", deployments+"/shop/validate"+version, send)
 		made := p.deploy("shop", send, core.StateSucceeded)
 		ids := func(list any, name string) string {
@@ -195,7 +195,7 @@ func TestWhatIfPredictsCreateInMissingCluster(t *testing.T) {
 		}
 		want := ids(at(made.body, "properties", "outputResources"), "id")
 		if got := ids(at(predicted.body, "properties", "changes"), "resourceId"); got != want {
-			t.Errorf("what-if ids:\n%s\nwant:\n%s", got, want)
+			t.Errorf("preview ids:\n%s\nwant:\n%s", got, want)
 		}
 		if got := ids(at(validated.body, "properties", "validatedResources"), "id"); got != want {
 			t.Errorf("validate ids:\n%s\nwant:\n%s", got, want)
@@ -203,7 +203,7 @@ func TestWhatIfPredictsCreateInMissingCluster(t *testing.T) {
 	})
 }
 
-func TestWhatIfWarnsAboutMissingNamespace(t *testing.T) {
+func TestPreviewWarnsAboutMissingNamespace(t *testing.T) {
 	t.Parallel()
 	p := newPlane(t)
 	objects := func(namespace, more string) string {
@@ -214,7 +214,7 @@ func TestWhatIfWarnsAboutMissingNamespace(t *testing.T) {
 			p.namespace + `"}}}` + more + `}}`
 	}
 	missing := p.namespace + "-none"
-	got, _ := p.whatIf("lost", body(objects(missing, "")))
+	got, _ := p.preview("lost", body(objects(missing, "")))
 	wantKinds(t, "missing namespace", got,
 		map[string]string{"core/ConfigMap/a": "Create", "core/ConfigMap/b": "Create", "core/ConfigMap/there": "Create"})
 	for name, want := range map[string]string{"a": missing, "b": missing, "there": ""} {
@@ -244,9 +244,9 @@ func TestWhatIfWarnsAboutMissingNamespace(t *testing.T) {
 		"unknown": `,"ns":{"import":"k8s","type":"core/Namespace@v1",
 			"properties":{"metadata":{"name":"[reference('there').metadata.labels.name]"}}}`,
 	} {
-		got, raw := p.whatIf("home", body(objects(made, more)))
+		got, raw := p.preview("home", body(objects(made, more)))
 		if c := got["core/ConfigMap/a"]; asString(c["changeType"]) != "Create" || c["unsupportedReason"] != nil {
-			t.Errorf("%s: what-if = %s, want Create without a warning", name, raw.raw)
+			t.Errorf("%s: preview = %s, want Create without a warning", name, raw.raw)
 		}
 	}
 }
