@@ -1,16 +1,6 @@
-// Package cli is Radial's command line. Each command is a function that takes the [factory] and keeps its flags in
-// its own variables. The factory has the [terminal], which prints results and progress, and connects to the
-// [controlPlane], whose [resolver] turns the names that users type into ids.
-//
-// # Exit codes
-//
-//	0  success
-//	1  failure; standard error describes the cause and the next step
-//	2  invalid usage
-//	3  the server cannot be reached
-//	4  the named object does not exist
-//	5  a preview with --exit-code found changes
-//	130  interrupted
+// Package cli is the root of Radial's command line: the global flags, the list of commands, and what happens when a
+// command ends. Each noun has a package below cmd, which declares its commands with their flags, output formats and
+// completion. What they share is in package cmdutil.
 package cli
 
 import (
@@ -23,19 +13,15 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/radial-project/radial/internal/cli/cmdutil"
+	"github.com/radial-project/radial/internal/cli/exit"
+	"github.com/radial-project/radial/internal/cli/input"
+	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/core"
 )
 
-// Exit codes.
-const (
-	exitOK          = 0
-	exitFailed      = 1
-	exitUsage       = 2
-	exitUnreachable = 3
-	exitNotFound    = 4
-	exitChanges     = 5
-	exitInterrupted = 130
-)
+// IOStreams are the standard streams of a command line.
+type IOStreams = ui.IOStreams
 
 // Run runs one command line and returns its exit code. args[0] is the program name; if it is kubectl-radial,
 // help texts use `kubectl radial`.
@@ -43,26 +29,26 @@ func Run(ctx context.Context, args []string, getenv func(string) string, streams
 	if filepath.Base(args[0]) == "kubectl_complete-radial" { // kubectl runs this program to complete kubectl radial.
 		args = append([]string{"kubectl-radial", cobra.ShellCompRequestCmd}, args[1:]...)
 	}
-	f := newFactory(streams, getenv)
-	f.term.adapt(ctx, getenv)
-	defer f.close()
+	f := cmdutil.NewFactory(streams, getenv)
+	f.Term.Adapt(ctx, getenv)
+	defer f.Close()
 	o := &rootOptions{args: args}
 	root := rootCommand(f, o)
 	root.SetArgs(args[1:])
-	root.SetIn(f.term.In)
-	root.SetOut(f.term.Out)
-	root.SetErr(f.term.Err)
-	command, err := root.ExecuteContextC(ctx)
+	root.SetIn(f.Term.In)
+	root.SetOut(f.Term.Out)
+	root.SetErr(f.Term.Err)
+	err := root.ExecuteContext(ctx)
 	switch {
 	case err == nil:
-		return exitOK
-	case errors.Is(err, errChanges):
-		return exitChanges
+		return exit.OK
+	case errors.Is(err, exit.ErrChanges):
+		return exit.Changes
 	case errors.Is(err, context.Canceled) && offerCancel(ctx, f):
-		return exitInterrupted
+		return exit.Interrupted
 	}
-	printError(f, o.timeout, withLoginHint(command, err))
-	return exitCode(err)
+	printError(f, o.timeout, err)
+	return exit.Code(err)
 }
 
 // rootOptions are the options of the root command that no other command reads.
@@ -71,12 +57,7 @@ type rootOptions struct {
 	timeout time.Duration
 }
 
-// usageError reports invalid arguments or flags.
-type usageError struct{ error }
-
-func usagef(format string, args ...any) error { return usageError{fmt.Errorf(format, args...)} }
-
-func rootCommand(f *factory, o *rootOptions) *cobra.Command {
+func rootCommand(f *cmdutil.Factory, o *rootOptions) *cobra.Command {
 	name := "radial"
 	if filepath.Base(o.args[0]) == "kubectl-radial" {
 		name = "kubectl radial"
@@ -97,31 +78,30 @@ Commands select a control plane in this order:
 		SilenceUsage:      true,
 		Annotations:       map[string]string{cobra.CommandDisplayNameAnnotation: name},
 		PersistentPreRunE: func(c *cobra.Command, _ []string) error { return o.apply(f, c) },
-		PersistentPostRun: func(c *cobra.Command, _ []string) { warnOfOverride(f, c) },
 	}
 	flags := root.PersistentFlags()
-	flags.StringVarP(&f.term.output, "output", "o", "table",
+	flags.StringVarP(&f.Term.Output, "output", "o", "table",
 		"output format: table, json, yaml, jsonpath=TEMPLATE and, where they apply, wide or name")
-	flags.StringVar(&f.context, "context", "", "context to use, as saved by radial login (default: $RADIAL_CONTEXT or the current context)")
-	flags.StringVar(&f.server, "server", "", "base URL of the control plane (default: $RADIAL_SERVER)")
-	flags.StringVar(&f.dir, "dir", "", "state directory for developer mode (default: $RADIAL_DIR or ~/.radial)")
+	flags.StringVar(&f.Context, "context", "", "context to use, as saved by radial login (default: $RADIAL_CONTEXT or the current context)")
+	flags.StringVar(&f.Server, "server", "", "base URL of the control plane (default: $RADIAL_SERVER)")
+	flags.StringVar(&f.Dir, "dir", "", "state directory for developer mode (default: $RADIAL_DIR or ~/.radial)")
 	flags.DurationVar(&o.timeout, "timeout", 0,
 		"maximum time to wait, such as 5m (0 means no limit, the default except for radial wait)")
+	f.CompleteFlag(root, "output", cmdutil.CompleteFormats)
+	f.CompleteFlag(root, "context", cmdutil.CompleteContexts)
+	_ = root.MarkPersistentFlagDirname("dir") // It fails only for a flag that does not exist.
 	root.SetFlagErrorFunc(func(c *cobra.Command, err error) error {
-		return usagef("%w (see %s --help)", err, c.CommandPath())
+		return exit.Usagef("%w (see %s --help)", err, c.CommandPath())
 	})
-	addCommands(root, f, o.args[1:])
-	groupCommands(root)
+	addCommands(root, f)
 	enforceUsage(root)
 	addVersionFlag(root)
+	noCandidates := f.CompleteArgs()
 	visitCommands(root, func(c *cobra.Command) {
-		if hasTrait(c, watchable) {
-			addWatchFlag(f, c)
+		if c.ValidArgsFunction == nil {
+			c.ValidArgsFunction = noCandidates
 		}
 	})
-	if isCompletionRequest(o.args[1:]) {
-		addCompletions(root, f)
-	}
 	return root
 }
 
@@ -160,7 +140,7 @@ func enforceUsage(c *cobra.Command) {
 		if args := c.Args; args != nil {
 			c.Args = func(c *cobra.Command, words []string) error {
 				if err := args(c, words); err != nil {
-					return usagef("%s: %w; usage: %s", c.CommandPath(), err, c.UseLine())
+					return exit.Usagef("%s: %w; usage: %s", c.CommandPath(), err, c.UseLine())
 				}
 				return nil
 			}
@@ -177,55 +157,27 @@ func enforceUsage(c *cobra.Command) {
 		if similar := c.SuggestionsFor(words[0]); len(similar) > 0 {
 			hint = "; did you mean " + strings.Join(similar, " or ") + "?"
 		}
-		return usagef("%s: unknown command %q%s (see %s --help)", c.CommandPath(), words[0], hint, c.CommandPath())
+		return exit.Usagef("%s: unknown command %q%s (see %s --help)", c.CommandPath(), words[0], hint, c.CommandPath())
 	}
 }
 
 // apply checks the global flags and starts the timeout.
-func (o *rootOptions) apply(f *factory, c *cobra.Command) error {
-	if err := f.term.selectFormat(c); err != nil {
+func (o *rootOptions) apply(f *cmdutil.Factory, c *cobra.Command) error {
+	if err := f.Term.SelectFormat(cmdutil.FormatsOf(c)); err != nil {
 		return err
 	}
-	if err := checkArguments(o.args[1:]); err != nil {
+	if err := input.CheckArguments(o.args[1:]); err != nil {
 		return err
 	}
 	if o.timeout < 0 {
-		return usagef("--timeout %s is negative", o.timeout)
+		return exit.Usagef("--timeout %s is negative", o.timeout)
 	}
 	if o.timeout > 0 {
 		ctx, cancel := context.WithTimeoutCause(c.Context(), o.timeout, errTimeout)
 		c.SetContext(ctx)
-		f.onClose(cancel)
+		f.OnClose(cancel)
 	}
 	return nil
 }
 
 var errTimeout = errors.New("--timeout exceeded")
-
-func exitCode(err error) int {
-	var usage usageError
-	switch {
-	case errors.As(err, &usage):
-		return exitUsage
-	case errors.Is(err, context.Canceled):
-		return exitInterrupted
-	case core.IsCode(err, core.CodeUnavailable):
-		return exitUnreachable
-	case core.IsCode(err, core.CodeNotFound):
-		return exitNotFound
-	default:
-		return exitFailed
-	}
-}
-
-// requireFlags makes the command fail with a usage error unless all of the flags are set.
-func requireFlags(c *cobra.Command, flags ...string) {
-	c.PreRunE = func(c *cobra.Command, _ []string) error {
-		for _, f := range flags {
-			if !c.Flags().Changed(f) {
-				return usagef("%s requires --%s", c.CommandPath(), strings.Join(flags, " and --"))
-			}
-		}
-		return nil
-	}
-}

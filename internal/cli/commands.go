@@ -3,55 +3,65 @@ package cli
 import (
 	"github.com/spf13/cobra"
 
-	"github.com/radial-project/radial/internal/cli/login"
+	"github.com/radial-project/radial/internal/cli/cmd/adopt"
+	"github.com/radial-project/radial/internal/cli/cmd/app"
+	"github.com/radial-project/radial/internal/cli/cmd/audit"
+	"github.com/radial-project/radial/internal/cli/cmd/bicep"
+	"github.com/radial-project/radial/internal/cli/cmd/cluster"
+	"github.com/radial-project/radial/internal/cli/cmd/dashboard"
+	"github.com/radial-project/radial/internal/cli/cmd/deploy"
+	"github.com/radial-project/radial/internal/cli/cmd/dev"
+	"github.com/radial-project/radial/internal/cli/cmd/doctor"
+	"github.com/radial-project/radial/internal/cli/cmd/env"
+	"github.com/radial-project/radial/internal/cli/cmd/graph"
+	"github.com/radial-project/radial/internal/cli/cmd/group"
+	"github.com/radial-project/radial/internal/cli/cmd/initialize"
+	"github.com/radial-project/radial/internal/cli/cmd/installation"
+	"github.com/radial-project/radial/internal/cli/cmd/keyset"
+	"github.com/radial-project/radial/internal/cli/cmd/login"
+	"github.com/radial-project/radial/internal/cli/cmd/operation"
+	"github.com/radial-project/radial/internal/cli/cmd/organizations"
+	"github.com/radial-project/radial/internal/cli/cmd/projects"
+	"github.com/radial-project/radial/internal/cli/cmd/recipe"
+	"github.com/radial-project/radial/internal/cli/cmd/recipepack"
+	"github.com/radial-project/radial/internal/cli/cmd/resource"
+	"github.com/radial-project/radial/internal/cli/cmd/resourceprovider"
+	"github.com/radial-project/radial/internal/cli/cmd/resourcetype"
+	"github.com/radial-project/radial/internal/cli/cmd/role"
+	"github.com/radial-project/radial/internal/cli/cmd/server"
+	"github.com/radial-project/radial/internal/cli/cmd/services"
+	"github.com/radial-project/radial/internal/cli/cmd/stack"
+	"github.com/radial-project/radial/internal/cli/cmd/version"
+	"github.com/radial-project/radial/internal/cli/cmd/wait"
+	"github.com/radial-project/radial/internal/cli/cmd/why"
+	"github.com/radial-project/radial/internal/cli/cmdutil"
 )
 
-// commands has the constructors of the top-level commands by name, except for those of package login.
-var commands = map[string]func(*factory) *cobra.Command{
-	"adopt":             adoptCommand,
-	"app":               applicationCommand,
-	"audit":             auditCommand,
-	"bicep":             bicepCommand,
-	"cluster":           clusterCommand,
-	"dashboard":         dashboardCommand,
-	"deploy":            deployCommand,
-	"dev":               devCommand,
-	"doctor":            doctorCommand,
-	"env":               environmentCommand,
-	"graph":             installationGraph,
-	"group":             groupCommand,
-	"init":              initCommand,
-	"installation":      installationCommand,
-	"keyset":            keysetCommand,
-	"operation":         operationCommand,
-	"organizations":     organizationsCommand,
-	"projects":          projectsCommand,
-	"recipe":            recipeCommand,
-	"recipe-pack":       recipePackCommand,
-	"resource":          resourceCommand,
-	"resource-provider": resourceProviderCommand,
-	"resource-type":     resourceTypeCommand,
-	"role":              roleCommand,
-	"server":            serverCommand,
-	"services":          servicesCommand,
-	"stack":             stackCommand,
-	"validate":          validateCommand,
-	"version":           versionCommand,
-	"wait":              waitCommand,
-	"why":               whyCommand,
+// addCommands adds the top-level commands, in the sections of radial --help.
+func addCommands(root *cobra.Command, f *cmdutil.Factory) {
+	section := func(title string, commands ...func(*cmdutil.Factory) *cobra.Command) {
+		root.AddGroup(&cobra.Group{ID: title, Title: title})
+		for _, newCommand := range commands {
+			c := newCommand(f)
+			c.GroupID = title
+			root.AddCommand(c)
+		}
+	}
+	section("Getting started:", dev.NewCommand, dashboard.NewCommand, initialize.NewCommand, doctor.NewCommand,
+		login.NewCommand, login.NewLogoutCommand, login.NewContextCommand)
+	section("Applications:", adopt.NewCommand, app.NewCommand, graph.NewCommand, resource.NewCommand, deploy.NewCommand,
+		deploy.NewValidateCommand, bicep.NewCommand, stack.NewCommand, wait.NewCommand, why.NewCommand, operation.NewCommand)
+	section("Environments and recipes:", env.NewCommand, group.NewCommand, recipe.NewCommand, recipepack.NewCommand,
+		resourcetype.NewCommand, resourceprovider.NewCommand)
+	section("Services:", organizations.NewCommand, projects.NewCommand, services.NewCommand, installation.NewCommand)
+	section("Administration:", cluster.NewCommand, role.NewCommand, audit.NewCommand, keyset.NewCommand, server.NewCommand)
+	root.AddCommand(version.NewCommand(f))
 }
 
-// addCommands adds the command that the first argument names, or all commands if it names none. Defining the flags of
-// all commands takes longer than compiling a Bicep file.
-func addCommands(root *cobra.Command, f *factory, args []string) {
-	if len(args) > 0 && commands[args[0]] != nil {
-		root.AddCommand(commands[args[0]](f))
-		return
+// visitCommands calls visit for c and its descendants.
+func visitCommands(c *cobra.Command, visit func(*cobra.Command)) {
+	visit(c)
+	for _, sub := range c.Commands() {
+		visitCommands(sub, visit)
 	}
-	for _, command := range commands {
-		root.AddCommand(command(f))
-	}
-	root.AddCommand(login.Commands(f.getenv, func(data any, text string, columns []string, rows [][]string) error {
-		return f.term.show(view{data: data, text: text, table: table{columns: columns, rows: rows}})
-	})...)
 }

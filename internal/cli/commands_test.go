@@ -1,13 +1,52 @@
 package cli
 
-import "testing"
+import (
+	"slices"
+	"testing"
 
-func TestCommandsAreListedUnderTheirNames(t *testing.T) {
-	f := newFactory(IOStreams{}, func(string) string { return "" })
-	for name := range commands {
-		root := rootCommand(f, &rootOptions{args: []string{"radial", name}})
-		if all := root.Commands(); len(all) != 1 || all[0].Name() != name {
-			t.Errorf("radial %s defines %d commands, the first of them %q; want only that command", name, len(all), all[0].Name())
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/radial-project/radial/internal/cli/cmdutil"
+)
+
+func newRoot() *cobra.Command {
+	return rootCommand(cmdutil.NewFactory(IOStreams{}, func(string) string { return "" }), &rootOptions{args: []string{"radial"}})
+}
+
+func TestEveryListAcceptsTheWideFormat(t *testing.T) {
+	lists := 0
+	visitCommands(newRoot(), func(c *cobra.Command) {
+		if c.Name() != "list" {
+			return
+		}
+		if lists++; !slices.Contains(cmdutil.FormatsOf(c), "wide") {
+			t.Errorf("%s does not accept -o wide: add it to the command's Annotations", c.CommandPath())
+		}
+	})
+	if lists == 0 {
+		t.Error("found no list command")
+	}
+}
+
+// A name has the same meaning in every command, so a flag that one command completes must be completed by all.
+func TestFlagsOfOneNameAreCompletedEverywhere(t *testing.T) {
+	completed, missing := map[string]bool{}, map[string][]string{}
+	visitCommands(newRoot(), func(c *cobra.Command) {
+		c.LocalFlags().VisitAll(func(f *pflag.Flag) {
+			if _, ok := c.GetFlagCompletionFunc(f.Name); ok {
+				completed[f.Name] = true
+			} else if f.Value.Type() != "bool" {
+				missing[f.Name] = append(missing[f.Name], c.CommandPath())
+			}
+		})
+	})
+	if !completed["group"] {
+		t.Error("no command completes --group")
+	}
+	for name := range completed {
+		for _, path := range missing[name] {
+			t.Errorf("%s does not complete --%s, but other commands do", path, name)
 		}
 	}
 }

@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"os/signal"
 	"syscall"
+
+	"github.com/radial-project/radial/internal/cli/cmdutil"
+	"github.com/radial-project/radial/internal/cli/ui"
 )
 
 // interruption is the cause of a context that a signal has canceled.
@@ -37,51 +39,28 @@ func withSignals() context.Context {
 	return first
 }
 
-// interruptibleReader lets Ctrl-C end a read from the terminal with [context.Canceled].
-type interruptibleReader struct {
-	from io.Reader
-	term *terminal
-}
-
-// Read implements [io.Reader].
-func (r interruptibleReader) Read(p []byte) (int, error) {
-	var n int
-	buffer, done := make([]byte, len(p)), make(chan error, 1) // An abandoned read must not write to p.
-	go func() {
-		var err error
-		n, err = r.from.Read(buffer)
-		done <- err
-	}()
-	select {
-	case err := <-done:
-		return copy(p, buffer[:n]), err
-	case <-r.term.interrupted:
-		return 0, context.Canceled
-	}
-}
-
 // offerCancel asks a user who pressed Ctrl-C whether to cancel the operation that the command was waiting for, and does
 // so. It returns false if it has nothing to say about the operation, which then continues.
-func offerCancel(ctx context.Context, f *factory) bool {
-	term, pending := f.term, f.term.waitingFor
+func offerCancel(ctx context.Context, f *cmdutil.Factory) bool {
+	term, pending := f.Term, f.Term.WaitingFor
 	var cause interruption
 	if !errors.As(context.Cause(ctx), &cause) || cause.signal != syscall.SIGINT || !term.Interactive ||
-		pending.name == "" || pending.what == canceling {
+		pending.Name == "" || pending.What == ui.Canceling {
 		return false
 	}
-	term.interrupted = cause.next.Done()
+	term.Interrupted = cause.next.Done()
 	fmt.Fprintln(term.Err) // The terminal has echoed ^C.
-	if yes, _ := term.ask(fmt.Sprintf("The server is still %s. Cancel the operation?", pending.what)); !yes {
+	if yes, _ := term.Ask(fmt.Sprintf("The server is still %s. Cancel the operation?", pending.What)); !yes {
 		return false
 	}
-	op, err := f.connection.cancelOperation(cause.next, pending.name)
+	op, err := f.Connection.CancelOperation(cause.next, pending.Name)
 	switch {
 	case cause.next.Err() != nil:
 		return false
 	case err != nil:
-		printError(f, 0, fmt.Errorf("cannot cancel the operation: %w (see radial operation show %s)", err, pending.name))
+		printError(f, 0, fmt.Errorf("cannot cancel the operation: %w (see radial operation show %s)", err, pending.Name))
 	default:
-		fmt.Fprintf(term.Err, "Operation %s on %s canceled.\n", op.Name, nameAndType(op.ResourceID))
+		fmt.Fprintf(term.Err, "Operation %s on %s canceled.\n", op.Name, ui.NameAndType(op.ResourceID))
 	}
 	return true
 }

@@ -3,6 +3,8 @@ package cli
 import (
 	"strings"
 	"testing"
+
+	"github.com/radial-project/radial/internal/cli/cmd/recipe"
 )
 
 func TestModuleAddressIsCheckedBeforeItIsRegistered(t *testing.T) {
@@ -11,7 +13,7 @@ func TestModuleAddressIsCheckedBeforeItIsRegistered(t *testing.T) {
 		dir: "file://" + dir, ".": "file:///", "acme/redis/kubernetes": "acme/redis/kubernetes", "./missing": "not a directory",
 		"registry.example.com/redis:1": "oci://", "git::https://user:hunter2@example.com/redis": "contains a password",
 	} {
-		got, err := registeredPath("terraform", path)
+		got, err := recipe.RegisteredPath("terraform", path)
 		if err != nil {
 			got = err.Error()
 		}

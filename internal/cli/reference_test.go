@@ -21,7 +21,7 @@ const (
 
 // TestReferenceMatchesCommands checks that docs/reference/cli.md describes the current commands and flags.
 func TestReferenceMatchesCommands(t *testing.T) {
-	root := rootCommand(newFactory(IOStreams{}, func(string) string { return "" }), &rootOptions{args: []string{"radial"}})
+	root := newRoot()
 	want := reference(root)
 	raw, err := os.ReadFile(referencePage)
 	if err != nil {

@@ -43,7 +43,7 @@ func TestArchitecturePageListsEveryPackage(t *testing.T) {
 	var trees []string
 	for _, row := range packageRow.FindAllStringSubmatch(readFile(t, "docs/development/architecture.md"), -1) {
 		listed[row[1]] = true
-		if row[2] != "" && !within(row[1], "internal") {
+		if row[2] != "" && (!within(row[1], "internal") || row[1] == "internal/cli/cmd") {
 			trees = append(trees, row[1])
 		}
 	}

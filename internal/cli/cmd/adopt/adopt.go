@@ -1,0 +1,193 @@
+// Package adopt implements radial adopt.
+package adopt
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/util/validation"
+
+	"github.com/radial-project/radial/internal/cli/adopt"
+	"github.com/radial-project/radial/internal/cli/cmdutil"
+	"github.com/radial-project/radial/internal/cli/exit"
+	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/core"
+)
+
+type adoptOptions struct {
+	adopt.Options
+	cluster         cmdutil.KubernetesFlags
+	selector, chart string
+	dryRun          bool
+}
+
+// adoptResult is the output of radial adopt.
+type adoptResult struct {
+	*adopt.Plan
+	// Unread describes what could not be read, and Failures what could not be written.
+	Unread   []string `json:"unread"`
+	Failures []string `json:"failures"`
+	DryRun   bool     `json:"dryRun"`
+	// Changed is the number of objects or files that were written.
+	Changed int    `json:"changed"`
+	Patch   string `json:"patch,omitempty"`
+}
+
+// NewCommand returns radial adopt.
+func NewCommand(f *cmdutil.Factory) *cobra.Command {
+	var o adoptOptions
+	c := &cobra.Command{
+		Use: "adopt", Args: cobra.NoArgs, Annotations: cmdutil.Formats("patch"),
+		Short: "Adopt the workloads of a namespace without restarting them",
+		Long: `Find the applications, connections and databases in a namespace, and add them to Radial with
+annotations and Recipes. Each proposal is shown with its reason. No pod restarts, nothing is
+provisioned, and secret values are neither printed nor copied. Running it again adds only what is new.
+
+With --chart, the chart's templates are edited instead of the cluster. Add -o patch to print the
+edits as a unified diff and change nothing.`,
+		Example: `  radial adopt -n shop --dry-run
+  radial adopt -n shop
+  radial adopt -n shop --chart charts/shop`,
+		RunE: func(c *cobra.Command, _ []string) error {
+			if err := o.complete(f.Term.Output); err != nil {
+				return err
+			}
+			result, err := o.run(c.Context())
+			if err != nil {
+				return err
+			}
+			return o.show(f.Term, result)
+		},
+	}
+	o.cluster.Add(f, c)
+	flags := c.Flags()
+	o.cluster.AddNamespace(f, c, "namespace to adopt (default: the kubeconfig context's namespace)")
+	flags.StringVarP(&o.selector, "selector", "l", "", "adopt only the workloads that match this label selector")
+	flags.StringVar(&o.Release, "release", "", "adopt only the workloads of this Helm release")
+	f.ApplicationFlag(c, &o.Application, "application of newly adopted workloads (default: from labels or Helm release)")
+	f.EnvironmentFlag(c, &o.Environment, "environment of newly adopted workloads (default: the one named default)")
+	flags.StringVar(&o.chart, "chart", "", "directory of a Helm chart to edit instead of the cluster")
+	flags.BoolVar(&o.dryRun, "dry-run", false, "show the proposal and change nothing")
+	return c
+}
+
+// complete checks the flags and derives the other options from them.
+func (o *adoptOptions) complete(output string) (err error) {
+	if output == "patch" && o.chart == "" {
+		return exit.Usagef("--output patch requires --chart")
+	}
+	o.dryRun = o.dryRun || output == "patch"
+	for _, name := range []string{o.Application, o.Environment} {
+		if _, err := core.ParseID(name); err != nil && len(validation.IsValidLabelValue(name)) > 0 {
+			return exit.Usagef("%q is neither a resource id nor a name of at most 63 letters, digits, dots, hyphens and underscores", name)
+		}
+	}
+	if o.Selector, err = labels.Parse(o.selector); err != nil {
+		return exit.Usagef("invalid --selector: %w", err)
+	}
+	return nil
+}
+
+func (o *adoptOptions) run(ctx context.Context) (*adoptResult, error) {
+	cluster, err := newAdoptCluster(&o.cluster)
+	if err != nil {
+		return nil, err
+	}
+	ns, err := cluster.read(ctx)
+	if err == nil && o.chart != "" {
+		o.Release, err = onlyRelease(ns, o.Options)
+	}
+	if err == nil {
+		err = cluster.readData(ctx, &ns, o.Options)
+	}
+	if err != nil {
+		return nil, err
+	}
+	result := &adoptResult{Plan: adopt.Propose(ns, o.Options), DryRun: o.dryRun}
+	switch {
+	case o.chart != "":
+		err = o.editChart(ctx, cluster, result)
+	case o.dryRun:
+	case cluster.notInstalled:
+		err = errors.New("this cluster does not have Radial: install its chart or run radial init, or see the proposal with --dry-run")
+	default:
+		result.Changed, result.Failures = cluster.write(ctx, result.Plan)
+		err = ctx.Err()
+	}
+	slices.Sort(cluster.unread)
+	result.Unread, result.Failures = ui.OrEmpty(cluster.unread), ui.OrEmpty(result.Failures)
+	return result, err
+}
+
+// show prints the result, and returns an error if a part of it could not be written.
+func (o *adoptOptions) show(term *ui.Terminal, r *adoptResult) (err error) {
+	remarks := bulletSection("Notes", r.Notes) + bulletSection("Could not read", r.Unread)
+	if term.Output == "patch" {
+		fmt.Fprint(term.Err, remarks)
+		_, err = io.WriteString(term.Out, r.Patch)
+	} else {
+		err = term.Show(ui.View{Data: r, Text: proposalText(r.Plan) + remarks + r.Patch + o.summary(r)})
+	}
+	if err == nil && len(r.Failures) > 0 {
+		return errors.New(strings.TrimSpace(bulletSection("the adoption is incomplete; resolve these problems and run it again", r.Failures)))
+	}
+	return err
+}
+
+func (o *adoptOptions) summary(r *adoptResult) string {
+	switch {
+	case len(r.Workloads) == 0:
+		return "Found no workloads to adopt in namespace " + r.Namespace + "."
+	case r.DryRun:
+		return "Nothing was changed. To write the proposal, run the command without --dry-run."
+	case r.Changed == 0 && len(r.Failures) > 0:
+		return "Nothing was changed."
+	case r.Changed == 0:
+		return "Everything is up to date."
+	case o.chart != "":
+		return fmt.Sprintf("Wrote %s in %s. Review the changes, then run helm upgrade.", ui.Pluralize(r.Changed, "file"), o.chart)
+	}
+	return fmt.Sprintf("Wrote %s. See the result with: radial app graph %s", ui.Pluralize(r.Changed, "object"), r.Workloads[0].Application)
+}
+
+// proposalText describes a plan. A plus sign marks what the cluster does not have yet.
+func proposalText(p *adopt.Plan) string {
+	var b strings.Builder
+	for _, a := range p.Workloads {
+		fmt.Fprintf(&b, "%s\n  in application %s: %s\n", a.Object, a.Application, a.Reason)
+		for _, c := range a.Connections {
+			fmt.Fprintf(&b, "  uses %s: %s\n", c.Object, c.Reason)
+		}
+		for _, key := range slices.Sorted(maps.Keys(a.Missing)) {
+			fmt.Fprintf(&b, "  + %s: %s\n", key, a.Missing[key])
+		}
+		b.WriteString("\n")
+	}
+	for _, r := range p.Recipes {
+		fmt.Fprintf(&b, "Recipe %s (%s)\n  %s\n", r.Name, r.Spec.Type, r.Reason)
+		if r.Spec.Values != nil {
+			fmt.Fprintf(&b, "  + values: %s\n", r.Spec.Values.Raw)
+		}
+		if from := r.Spec.ValuesFrom; from != nil {
+			for _, name := range slices.Sorted(maps.Keys(from.Keys)) {
+				fmt.Fprintf(&b, "  + %s: from key %s of Secret %s\n", name, from.Keys[name], from.SecretName)
+			}
+		}
+		b.WriteString("\n")
+	}
+	return b.String()
+}
+
+func bulletSection(title string, items []string) string {
+	if len(items) == 0 {
+		return ""
+	}
+	return title + ":\n  - " + strings.Join(items, "\n  - ") + "\n\n"
+}

@@ -1,0 +1,237 @@
+// Package deploy implements radial deploy and radial validate.
+package deploy
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/cli/cmdutil"
+	"github.com/radial-project/radial/internal/cli/exit"
+	"github.com/radial-project/radial/internal/cli/resolve"
+	"github.com/radial-project/radial/internal/cli/templatefile"
+	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/cli/whatif"
+	"github.com/radial-project/radial/internal/core"
+)
+
+// deployOptions are the flags of radial deploy.
+type deployOptions struct {
+	templatefile.ParameterOptions
+	group, name              string
+	whatIf, validate, noWait bool
+	exitCode                 bool
+}
+
+// NewCommand returns radial deploy.
+func NewCommand(f *cmdutil.Factory) *cobra.Command {
+	var o deployOptions
+	c := &cobra.Command{
+		Use: "deploy FILE", Short: "Deploy a template", Args: cobra.ExactArgs(1),
+		Long: `Deploy a .bicep file, a .bicepparam file or an ARM JSON template to a resource group. Radial
+resources, Kubernetes objects and resources of other extensions are deployed in dependency order.
+Use - as FILE to read JSON from standard input.
+
+Each step is printed when it finishes. On success, the template's outputs are written to standard
+output. On failure, the error names the resource and the cause. Resources that are not in the
+template, or are already up to date, are left unchanged, so it is safe to deploy again.
+
+Set parameters with -p. Later values override earlier ones.
+  -p name=value   a string, or JSON if the parameter has another type
+  -p name=@file   the contents of a file
+  -p @file        all values in a parameters file (JSON or .bicepparam)`,
+		Example: `  radial deploy app.bicep -g default -p replicas=3 -p password=@secret.txt
+  radial deploy app.json -p @app.parameters.json --what-if
+  radial deploy production.bicepparam --name app`,
+		RunE: func(c *cobra.Command, args []string) error { return runDeploy(c.Context(), f, args[0], o) },
+	}
+	flags := c.Flags()
+	o.addTargetFlags(f, c)
+	flags.BoolVar(&o.whatIf, "what-if", false, "preview the changes without applying them")
+	whatif.ExitCodeFlag(c, &o.exitCode)
+	flags.BoolVar(&o.validate, "validate-only", false, "validate the deployment without running it")
+	flags.BoolVar(&o.noWait, "no-wait", false, "start the deployment without waiting for it to finish")
+	return c
+}
+
+// addTargetFlags adds the flags that deploy and validate share.
+func (o *deployOptions) addTargetFlags(f *cmdutil.Factory, c *cobra.Command) {
+	flags := c.Flags()
+	o.AddFlags(c)
+	f.GroupFlag(c, &o.group, "resource group (default \"default\")")
+	flags.StringVar(&o.name, "name", "", "name of the deployment (default: the file name without its extension)")
+	o.AddMembershipFlags(f, c)
+}
+
+// NewValidateCommand returns radial validate.
+func NewValidateCommand(f *cmdutil.Factory) *cobra.Command {
+	o := deployOptions{validate: true}
+	c := &cobra.Command{
+		Use: "validate FILE", Short: "Check a template without deploying it", Args: cobra.ExactArgs(1),
+		Long: `Have the control plane check a .bicep file, a .bicepparam file or an ARM JSON template, and list the
+resources that it would deploy. This is the same as radial deploy --validate-only. To check Bicep
+without a server, use radial bicep lint.`,
+		Example: "  radial validate app.bicep -p replicas=3",
+		RunE:    func(c *cobra.Command, args []string) error { return runDeploy(c.Context(), f, args[0], o) },
+	}
+	o.addTargetFlags(f, c)
+	return c
+}
+
+func runDeploy(ctx context.Context, f *cmdutil.Factory, file string, o deployOptions) error {
+	if o.whatIf && o.validate {
+		return exit.Usagef("--what-if and --validate-only cannot be used together")
+	}
+	if o.exitCode && !o.whatIf {
+		return exit.Usagef("--exit-code requires --what-if")
+	}
+	text, p, err := templatefile.Read(ctx, f, file, o.ParameterOptions)
+	if err != nil {
+		return err
+	}
+	name := cmp.Or(o.name, templatefile.DeploymentName(file))
+	id := resolve.GroupOrDefault(o.group).Resource("Microsoft.Resources/deployments", name)
+	properties := templatefile.Properties(text, p)
+	properties["mode"] = "Incremental"
+	body, err := json.Marshal(map[string]any{"properties": properties})
+	if err != nil {
+		return err
+	}
+	cp, err := f.Connect()
+	if err != nil {
+		return err
+	}
+	switch {
+	case o.validate:
+		return validateDeployment(ctx, cp, id, body)
+	case o.whatIf:
+		return whatIfDeployment(ctx, cp, id, body, o.exitCode)
+	}
+	started, err := cp.API.Deploy(ctx, id, body)
+	if core.IsCode(err, core.CodeNotFound) {
+		return fmt.Errorf("%w (run radial group create %s)", err, id.Group())
+	}
+	if err != nil {
+		return err
+	}
+	if o.noWait {
+		return f.Term.ShowResult(started, "Deployment %s started. To follow it, run: radial operation logs --follow %s",
+			id.Name(), started.Properties.Operation)
+	}
+	if _, err := cp.FollowSteps(ctx, started.Properties.Operation, "deploying "+id.Name(), id.Name()); err != nil {
+		return err
+	}
+	d, err := cp.API.Deployment(ctx, id)
+	if err != nil {
+		return err
+	}
+	return showDeployment(f.Term, d)
+}
+
+// showDeployment prints the result of a deployment. It returns an error unless the deployment succeeded.
+func showDeployment(term *ui.Terminal, d *arm.Deployment) error {
+	p := d.Properties
+	for _, n := range p.Diagnostics {
+		fmt.Fprintf(term.Err, "%s: %s\n", n.Level, n.Message)
+	}
+	if p.ProvisioningState != string(core.StateSucceeded) {
+		if term.Output != "table" {
+			if err := term.Show(ui.View{Data: d}); err != nil {
+				return err
+			}
+		}
+		e := core.ErrorFromWire(p.Error)
+		if e == nil {
+			e = core.Errorf(core.CodeInternal, "it finished as %s without an error message", p.ProvisioningState)
+		}
+		c := *e
+		c.Message = fmt.Sprintf("deployment %s is %s: %s", d.Name, p.ProvisioningState, e.Message)
+		return &c
+	}
+	if term.Output == "table" {
+		fmt.Fprintf(term.Err, "Deployment %s succeeded: %s.\n", d.Name, ui.Pluralize(len(p.OutputResources), "resource"))
+	}
+	if len(p.Outputs) == 0 && term.Output == "table" {
+		return nil
+	}
+	t := ui.NewTable("OUTPUT", "TYPE", "VALUE")
+	for _, name := range slices.Sorted(maps.Keys(p.Outputs)) {
+		o := p.Outputs[name]
+		value, isText := o.Value.(string)
+		if o.Value == nil && !o.IsNull {
+			value = "(secure)"
+		} else if !isText {
+			value = whatif.JSONText(o.Value)
+		}
+		t.Add(name, o.Type, value)
+	}
+	return term.Show(ui.View{Data: d, Table: t})
+}
+
+func validateDeployment(ctx context.Context, cp *cmdutil.ControlPlane, id core.ID, body json.RawMessage) error {
+	stop := cp.Term.StartSpinner("checking " + id.Name())
+	d, err := cp.API.ValidateDeployment(ctx, id, body)
+	stop()
+	if err != nil {
+		return err
+	}
+	t := ui.Table{Columns: []string{"RESOURCE", "SCOPE"}, Empty: "The deployment is valid and creates no resources."}
+	for _, r := range d.Properties.ValidatedResources {
+		t.Add(r.ID, whatif.ScopeText(r.Scope))
+	}
+	verdict := "The deployment is valid."
+	for _, n := range d.Properties.Diagnostics {
+		t.Footer += n.Message + "\n"
+		if n.Level == "Warning" {
+			verdict = "This deployment would fail."
+		}
+	}
+	t.Footer += verdict
+	return cp.Term.Show(ui.View{Data: d, Table: t})
+}
+
+var changeSigns = map[string]string{
+	"Create": "+", "Delete": "-", "Modify": "~", "NoChange": "=", "Ignore": "*", "Deploy": "!", "Unsupported": "?",
+}
+
+func whatIfDeployment(ctx context.Context, cp *cmdutil.ControlPlane, id core.ID, body json.RawMessage, exitCode bool) error {
+	stop := cp.Term.StartSpinner("comparing")
+	changes, err := cp.API.WhatIf(ctx, id, body)
+	stop()
+	if err != nil {
+		return err
+	}
+	v := ui.View{Data: ui.OrEmpty(changes), Text: changesText(changes), LineColor: ui.DifferenceColor}
+	return whatif.Show(cp.Term, v, changes, deploymentChanges, exitCode)
+}
+
+// changesText formats a what-if result for display.
+func changesText(changes []arm.WhatIfChange) string {
+	var b strings.Builder
+	counts := map[string]int{}
+	for _, c := range changes {
+		counts[c.ChangeType]++
+		fmt.Fprintf(&b, "%s %s  %s", changeSigns[c.ChangeType], c.ChangeType, c.ResourceID)
+		if at := whatif.ScopeText(c.Scope); at != "" {
+			fmt.Fprintf(&b, "  (in %s)", at)
+		}
+		b.WriteByte('\n')
+		if c.Reason != "" {
+			fmt.Fprintf(&b, "    %s\n", c.Reason)
+		}
+		whatif.PropertiesText(&b, c.Delta, "    ")
+	}
+	kinds := []string{"Create", "Modify", "Delete", "Deploy", "NoChange", "Ignore", "Unsupported"}
+	return whatif.WithChangeCounts(b.String(), counts, kinds, "The template creates no resources.")
+}
+
+func deploymentChanges(c arm.WhatIfChange) (string, bool) {
+	return c.ResourceID, c.ChangeType != "NoChange" && c.ChangeType != "Ignore"
+}

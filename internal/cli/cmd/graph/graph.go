@@ -1,0 +1,120 @@
+// Package graph implements radial graph, radial app graph and radial env graph.
+package graph
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/spf13/cobra"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/cli/cmdutil"
+	"github.com/radial-project/radial/internal/cli/exit"
+	"github.com/radial-project/radial/internal/cli/resolve"
+	"github.com/radial-project/radial/internal/cli/setup"
+	"github.com/radial-project/radial/internal/cli/templatefile"
+	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/cli/watch"
+	"github.com/radial-project/radial/internal/cli/whatif"
+	"github.com/radial-project/radial/internal/core"
+)
+
+// NewCommand returns radial graph.
+func NewCommand(f *cmdutil.Factory) *cobra.Command {
+	c := withGraphFormats(&cobra.Command{
+		Use: "graph", Short: "Show all resources that you may read and their connections", Args: cobra.NoArgs,
+		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, _ []string) error {
+			return showGraph(ctx, cp, resolve.Plane, setup.GroupVersion, true)
+		}),
+	})
+	watch.AddFlag(f, c, watch.AnyType)
+	return c
+}
+
+// NewEnvironmentCommand returns radial env graph.
+func NewEnvironmentCommand(f *cmdutil.Factory, group *string) *cobra.Command {
+	c := withGraphFormats(&cobra.Command{
+		Use: "graph [NAME]", Short: "Show an environment's resources and their connections", Args: cobra.MaximumNArgs(1),
+		ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteKindInGroup(resolve.Environment)),
+		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
+			r, err := cp.Names.FindEnvironment(ctx, *group, cmp.Or(args...))
+			if err != nil {
+				return err
+			}
+			return showGraph(ctx, cp, r.ParsedID, r.APIVersion, true)
+		}),
+	})
+	watch.AddFlag(f, c, watch.AnyType)
+	return c
+}
+
+// NewApplicationCommand returns radial app graph.
+func NewApplicationCommand(f *cmdutil.Factory, group *string) *cobra.Command {
+	var health, diff, exitCode bool
+	var o templatefile.ParameterOptions
+	c := withGraphFormats(&cobra.Command{
+		Use: "graph NAME|FILE", Short: "Show an application's resources and their connections", Args: cobra.ExactArgs(1),
+		ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteKindInGroup(resolve.Application)),
+		Example:           "  radial app graph shop\n  radial app graph app.bicep -o mermaid\n  radial app graph app.bicep --diff",
+		PreRunE: func(c *cobra.Command, args []string) error {
+			if watching, _ := c.Flags().GetBool("watch"); watching && isTemplateFile(args[0]) {
+				return exit.Usagef("--watch needs the name of an application instead of the file %q", args[0])
+			}
+			return nil
+		},
+		RunE: func(c *cobra.Command, args []string) error {
+			if exitCode && !diff {
+				return exit.Usagef("--exit-code requires --diff")
+			}
+			if isTemplateFile(args[0]) {
+				return showFileGraph(c.Context(), f, args[0], *group, o, diff, exitCode)
+			}
+			for _, flag := range []string{"diff", "parameters", "parameters-file", "environment", "application"} {
+				if c.Flags().Changed(flag) {
+					return exit.Usagef("--%s needs a .bicep, .bicepparam or .json file instead of the name %q", flag, args[0])
+				}
+			}
+			cp, err := f.Connect()
+			if err != nil {
+				return err
+			}
+			r, err := cp.Names.FindKind(c.Context(), resolve.Application, *group, args[0])
+			if err != nil {
+				return err
+			}
+			return showGraph(c.Context(), cp, r.ParsedID, r.APIVersion, health)
+		},
+	})
+	c.Long += `
+
+With a .bicep, .bicepparam or .json file, show the graph that deploying it to the group (by default,
+"default") would produce. This needs no server. With --diff, compare it with the deployed graph.`
+	o.AddFlags(c)
+	o.AddMembershipFlags(f, c)
+	c.Flags().BoolVar(&diff, "diff", false, "show how the graph of FILE differs from the deployed one")
+	whatif.ExitCodeFlag(c, &exitCode)
+	c.Flags().BoolVar(&health, "health", false, "include health in JSON and YAML output")
+	watch.AddFlag(f, c, watch.AnyType)
+	return c
+}
+
+// withGraphFormats adds the output formats and the help text that the graph commands share.
+func withGraphFormats(c *cobra.Command) *cobra.Command {
+	c.Annotations = cmdutil.Formats("text", "mermaid", "dot", "name")
+	c.Long = c.Short + `.
+
+Select the format with -o text (the default), json, yaml, jsonpath, name, mermaid or dot. Health is
+derived from the provisioning states of a resource and of the resources that it uses, not from the
+readiness of pods.`
+	return c
+}
+
+// showGraph prints the graph of root. It derives health and formats the graph itself, so that it also works with
+// older servers. JSON and YAML have health only if HealthInData is set.
+func showGraph(ctx context.Context, cp *cmdutil.ControlPlane, root core.ID, version string, healthInData bool) error {
+	var g arm.Graph
+	if err := cp.API.Action(ctx, root, "getGraph", version, nil, &g); err != nil {
+		return err
+	}
+	return cp.Term.Show(ui.GraphOptions{Root: root, HealthInData: healthInData}.View(cp.Term, g.Resources))
+}

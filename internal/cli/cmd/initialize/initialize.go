@@ -1,0 +1,200 @@
+// Package initialize implements radial init.
+package initialize
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/url"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/radial-project/radial/installation"
+	"github.com/radial-project/radial/internal/cli/cmdutil"
+	"github.com/radial-project/radial/internal/cli/exit"
+	"github.com/radial-project/radial/internal/cli/setup"
+	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/oci"
+)
+
+// initResult is the output of radial init.
+type initResult struct {
+	Cluster string          `json:"cluster"`
+	Server  string          `json:"server"`
+	Objects []setup.Applied `json:"objects"`
+	Chart   setup.Chart     `json:"chart"`
+	setup.Created
+
+	needsRegistry bool
+}
+
+// initOptions are the flags of radial init.
+type initOptions struct {
+	cluster                cmdutil.KubernetesFlags
+	recipesDir, registry   string
+	webhookURL             string
+	skipRecipes, plainHTTP bool
+}
+
+// NewCommand returns radial init.
+func NewCommand(f *cmdutil.Factory) *cobra.Command {
+	var o initOptions
+	c := &cobra.Command{
+		Use: "init", Short: "Set up a cluster and a control plane for Radial", Args: cobra.NoArgs,
+		Long: `Set up a cluster (selected by --kubeconfig and --kube-context) and a control plane for Radial.
+
+In the cluster, init installs Radial's CRDs, admission policy, ServiceAccounts and RBAC rules with
+server-side apply. Objects installed by the Helm chart are left unchanged. In the control plane, it
+creates the default group and environment and registers the local recipes.
+
+Before Kubernetes 1.36, a webhook in radial-controller replaces the admission policy. Run init again
+after upgrading the cluster to switch to the policy.
+
+Recipe templates are pushed to --recipe-registry with your Docker credentials. In developer mode,
+the control plane can also read them from a directory on its own machine (--recipes-dir).
+
+It is safe to run init again: it does not change up-to-date objects or recipes that users
+registered.`,
+		RunE: func(c *cobra.Command, _ []string) error {
+			return runInit(c.Context(), f, o)
+		},
+	}
+	o.cluster.Add(f, c)
+	c.Flags().StringVar(&o.recipesDir, "recipes-dir", "",
+		"directory for the local recipes' templates (default: recipes/ in the state directory)")
+	c.Flags().StringVar(&o.registry, "recipe-registry", "",
+		"HOST/REPOSITORY to push the local recipes' templates to and register them from")
+	c.Flags().BoolVar(&o.plainHTTP, "plain-http", false, "connect to the recipe registry without TLS")
+	c.Flags().BoolVar(&o.skipRecipes, "skip-recipes", false, "do not register recipes")
+	c.Flags().StringVar(&o.webhookURL, "webhook-url", "",
+		"https URL at which an API server older than 1.36 reaches a controller that runs without the chart")
+	return c
+}
+
+func runInit(ctx context.Context, f *cmdutil.Factory, o initOptions) error {
+	if o.registry != "" && (o.skipRecipes || o.recipesDir != "") {
+		return exit.Usagef("--recipe-registry cannot be used with --recipes-dir or --skip-recipes")
+	}
+	if u, err := url.Parse(o.webhookURL); o.webhookURL != "" && (err != nil || u.Scheme != "https" || u.Hostname() == "") {
+		return exit.Usagef("invalid --webhook-url: must be an https URL with a host, such as https://controller.example.com:9443")
+	}
+	cp, err := f.Connect()
+	if core.IsCode(err, core.CodeUnavailable) {
+		return fmt.Errorf("%w. For a control plane in the cluster, first run helm install and the radial login that it prints "+
+			"(docs/operate/chart.md)", err)
+	}
+	if err != nil {
+		return err
+	}
+	cfg, err := o.cluster.Config("prepare")
+	if err != nil {
+		return err
+	}
+	done := initResult{Cluster: cfg.Host, Server: cp.API.URL()}
+	if done.Chart, done.Objects, err = setup.Prepare(ctx, cfg, o.webhookURL); err != nil {
+		return err
+	}
+	var local []setup.Registration
+	switch {
+	case o.skipRecipes:
+	case o.registry != "":
+		stop := f.Term.StartSpinner("publishing the local recipes")
+		local, err = setup.PublishRecipes(ctx, oci.NewPublisher(nil), o.registry, o.plainHTTP)
+		stop()
+		if err != nil {
+			return err
+		}
+	case o.recipesDir == "" && strings.HasPrefix(cp.API.URL(), "https:"): // Developer mode is plain HTTP.
+		done.needsRegistry = true
+	default:
+		if o.recipesDir, err = makeRecipesDir(f, o.recipesDir); err != nil {
+			return err
+		}
+		if local, err = setup.WriteRecipes(o.recipesDir); err != nil {
+			return err
+		}
+	}
+	if err := setup.FitStorage(ctx, cfg, local); err != nil {
+		return err
+	}
+	if done.Created, err = setup.EnsureDefaults(ctx, cp.API, local); err != nil {
+		return err
+	}
+	return f.Term.Show(ui.View{Data: done, Text: done.text()})
+}
+
+// makeRecipesDir creates the directory for the recipe templates and returns its absolute path.
+func makeRecipesDir(f *cmdutil.Factory, requested string) (string, error) {
+	if requested == "" {
+		dir, _, err := f.StateDir()
+		if err != nil {
+			return "", err
+		}
+		requested = filepath.Join(dir, "recipes")
+	}
+	path, err := filepath.Abs(requested)
+	if err != nil {
+		return "", err
+	}
+	if err := os.MkdirAll(path, 0o755); err != nil {
+		return "", fmt.Errorf("cannot write recipes: %w: choose another directory with --recipes-dir", err)
+	}
+	return path, nil
+}
+
+func (d initResult) text() string {
+	var b strings.Builder
+	counts := map[string]int{}
+	fmt.Fprintf(&b, "Cluster %s:\n", d.Cluster)
+	for _, o := range d.Objects {
+		counts[o.Result]++
+		if o.Result != "unchanged" {
+			fmt.Fprintf(&b, "  %s %s %s\n", o.Kind, o.Name, o.Result)
+		}
+	}
+	if n := counts["unchanged"]; n > 0 {
+		fmt.Fprintf(&b, "  %s unchanged\n", ui.Pluralize(n, "object"))
+	}
+	fmt.Fprintf(&b, "Control plane %s:\n  group %s %s\n  environment %s %s\n", d.Server, setup.DefaultName, createdOrUnchanged(d.Group),
+		setup.DefaultName, createdOrUnchanged(d.Environment))
+	for _, r := range d.Recipes {
+		fmt.Fprintf(&b, "  recipe %s for %s registered\n", r.Name, r.ResourceType)
+	}
+	if d.WithoutVolumes() {
+		b.WriteString("  warning: the cluster has no default StorageClass, so these recipes use no volumes and lose their data " +
+			"with the pod: set storage and storageClass (docs/guides/bundled-recipes.md)\n")
+	}
+	if d.needsRegistry {
+		b.WriteString("  no recipes added, because this control plane cannot read local files: " +
+			"add them with radial init --recipe-registry HOST/REPOSITORY\n")
+	} else if len(d.Recipes) == 0 {
+		b.WriteString("  recipes unchanged\n")
+	}
+	if d.Chart.Controller {
+		fmt.Fprintf(&b, "\nHelm release %s in namespace %s runs the controller.\nNext: "+
+			"annotate a Deployment or apply a Recipe (docs/start/adopt-a-chart.md).\n",
+			d.Chart.Release, d.Chart.Namespace)
+		return b.String()
+	}
+	fmt.Fprintf(&b, "\nNext: run the controller as ServiceAccount %s/%s (docs/start/adopt-a-chart.md):\n  "+
+		"radial-controller --kubeconfig FILE --server %s\n",
+		d.Chart.Namespace, installation.ControllerAccount, cmp.Or(d.Server, "URL"))
+	fmt.Fprintf(&b, "Or install the Helm chart as release %s in that namespace, and then run radial init again (docs/operate/chart.md).\n",
+		d.Chart.Release)
+	if setup.UsesWebhook(d.Objects) {
+		b.WriteString("\nThis cluster rejects workloads with connections until it can reach the controller's webhook. Without the chart,\n" +
+			"that needs radial init --webhook-url and radial-controller --webhook-listen (docs/concepts/holding.md).\n")
+	}
+	return b.String()
+}
+
+func createdOrUnchanged(created bool) string {
+	if created {
+		return "created"
+	}
+	return "unchanged"
+}

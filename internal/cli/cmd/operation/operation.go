@@ -1,0 +1,307 @@
+// Package operation implements radial operation.
+package operation
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/cli/cmdutil"
+	"github.com/radial-project/radial/internal/cli/exit"
+	"github.com/radial-project/radial/internal/cli/resolve"
+	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/cli/watch"
+	"github.com/radial-project/radial/internal/client"
+	"github.com/radial-project/radial/internal/core"
+)
+
+// NewCommand returns radial operation.
+func NewCommand(f *cmdutil.Factory) *cobra.Command {
+	c := &cobra.Command{Use: "operation", Aliases: []string{"operations", "op"}, Short: "Inspect, cancel and retry operations"}
+	c.AddCommand(operationList(f), operationShow(f), operationLogs(f), operationCancel(f), operationRetry(f))
+	return c
+}
+
+func operationList(f *cmdutil.Factory) *cobra.Command {
+	var q client.OperationQuery
+	c := &cobra.Command{
+		Use: "list [TYPE NAME | ID]", Aliases: []string{"ls"}, Short: "List operations of one or all resources, newest first",
+		Args:        cobra.MaximumNArgs(2),
+		Annotations: cmdutil.Formats("wide", "name"), ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteTypesOrIDs, cmdutil.CompleteResources),
+		Long: `List running and recently finished operations, newest first. By default, the control plane retains
+finished operations for seven days.`,
+		PreRunE: resolve.CheckTarget,
+		RunE: func(c *cobra.Command, args []string) error {
+			ctx, q := c.Context(), q // With --watch, the command runs again with the same flags.
+			if q.Limit < 0 {
+				return exit.Usagef("--limit %d is negative", q.Limit)
+			}
+			cp, err := f.Connect()
+			if err != nil {
+				return err
+			}
+			if len(args) > 0 {
+				id, err := resolveOperationTarget(ctx, cp.Names, q.Group, args)
+				if err != nil {
+					return err
+				}
+				q.Resource, q.Group = id, ""
+			}
+			all, err := cp.API.Operations(ctx, q)
+			if err != nil {
+				return err
+			}
+			v := operationsView(all...)
+			if q.Limit > 0 && len(all) == q.Limit {
+				v.Table.Footer = fmt.Sprintf("Showing the latest %d. Use --limit 0 to list all.", q.Limit)
+			}
+			v.Watch.LookUp = func(ctx context.Context, name string) (ui.View, error) { // --live and --limit drop operations that exist.
+				op, err := cp.API.Operation(ctx, name)
+				return operationsView(op), err
+			}
+			return f.Term.Show(v)
+		},
+	}
+	f.GroupFlag(c, &q.Group, "resource group (default: all groups)")
+	c.Flags().BoolVar(&q.Live, "live", false, "show only unfinished operations")
+	c.Flags().IntVar(&q.Limit, "limit", 50, "maximum number of operations to list (0 for all)")
+	watch.AddFlag(f, c, watch.AnyType)
+	return c
+}
+
+func operationsView(all ...arm.Operation) ui.View {
+	t := ui.NewTable("OPERATION", "VERB", "RESOURCE", "GROUP", "STATUS", "STARTED", "TOOK").WithWide("ATTEMPTS", "PARENT", "ERROR")
+	t.Empty = "No operations found."
+	for _, op := range all {
+		cause := ""
+		if op.Error != nil {
+			cause = ui.OneLine(op.Error.Message)
+		}
+		t.Add(op.Name, op.Verb, ui.NameAndType(op.ResourceID), ui.GroupFromID(op.ResourceID), operationStatus(op),
+			ui.FormatTime(op.StartTime), durationText(op), strconv.Itoa(op.Attempts), op.Parent, cause)
+	}
+	return ui.View{Data: ui.OrEmpty(all), Table: t}
+}
+
+// resolveOperationTarget resolves TYPE NAME or an id to a resource id. With a group or an id it does not look
+// the resource up, so it also works for deleted resources.
+func resolveOperationTarget(ctx context.Context, res *resolve.Resolver, group string, args []string) (core.ID, error) {
+	id, t, err := res.Target(ctx, group, args)
+	if core.IsCode(err, core.CodeNotFound) && len(args) == 2 && t.Name != "" {
+		return id, fmt.Errorf("%w; for a deleted resource, specify --group or use its id", err)
+	}
+	return id, err
+}
+
+func operationShow(f *cmdutil.Factory) *cobra.Command {
+	c := &cobra.Command{
+		Use: "show OPERATION", Aliases: []string{"get"}, Short: "Show an operation's status and error", Args: cobra.ExactArgs(1),
+		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(Complete),
+		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
+			op, err := cp.Names.FindOperation(ctx, args[0])
+			if err != nil {
+				return err
+			}
+			return f.Term.Show(ui.View{Data: op, Text: operationText(op)})
+		}),
+	}
+	watch.AddFlag(f, c, watch.AnyType)
+	return c
+}
+
+func operationText(op arm.Operation) string {
+	out := ui.Fields(
+		"Operation", op.Name,
+		"Resource", op.ResourceID,
+		"Verb", op.Verb,
+		"Status", operationStatus(op),
+		"Started", ui.FormatTime(op.StartTime),
+		"Ended", ui.FormatOptionalTime(op.EndTime),
+		"Took", durationText(op),
+		"Deadline", deadlineText(op),
+		"Attempts", attemptsText(op),
+		"Parent", op.Parent,
+	)
+	if e := op.Error; e != nil {
+		out += "Error: " + ui.ErrorText(e.Message, core.ErrorFromWire(e).Details)
+	}
+	return out
+}
+
+// operationStatus formats the status of an operation, including what it is waiting for.
+func operationStatus(op arm.Operation) string {
+	switch {
+	case op.CancelRequested != nil && op.EndTime == nil:
+		return op.Status + " (cancel requested)"
+	case op.Parked:
+		return fmt.Sprintf("%s (waiting for %s)", op.Status, ui.Pluralize(op.Children, "operation"))
+	}
+	return op.Status
+}
+
+func durationText(op arm.Operation) string {
+	if op.EndTime == nil {
+		return ""
+	}
+	d := op.EndTime.Sub(op.StartTime)
+	switch {
+	case d < time.Second:
+		return d.Round(time.Millisecond).String()
+	case d < time.Minute:
+		return d.Round(100 * time.Millisecond).String()
+	}
+	return d.Round(time.Second).String()
+}
+
+// deadlineText formats the deadline of an operation, or returns "" if the operation has finished.
+func deadlineText(op arm.Operation) string {
+	if op.EndTime != nil {
+		return ""
+	}
+	return ui.FormatOptionalTime(op.Deadline)
+}
+
+// attemptsText formats the number of attempts, or returns "" if there was no retry.
+func attemptsText(op arm.Operation) string {
+	if op.Attempts < 2 {
+		return ""
+	}
+	return strconv.Itoa(op.Attempts)
+}
+
+func operationLogs(f *cmdutil.Factory) *cobra.Command {
+	var follow bool
+	c := &cobra.Command{
+		Use: "logs OPERATION", Aliases: []string{"log"}, Short: "Show the log of an operation", Args: cobra.ExactArgs(1),
+		ValidArgsFunction: f.CompleteArgs(Complete),
+		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
+			if follow && f.Term.Output != "table" {
+				return exit.Usagef("--follow cannot be used with --output")
+			}
+			op, err := cp.Names.FindOperation(ctx, args[0])
+			if err != nil {
+				return err
+			}
+			return showLogs(ctx, cp, op, follow)
+		}),
+	}
+	c.Flags().BoolVarP(&follow, "follow", "f", false, "stream the log until the operation finishes")
+	return c
+}
+
+func showLogs(ctx context.Context, cp *cmdutil.ControlPlane, op arm.Operation, follow bool) error {
+	if !follow {
+		all, err := cp.API.Messages(ctx, op.Name, 0, false)
+		if err != nil {
+			return err
+		}
+		return cp.Term.Show(ui.View{Data: ui.OrEmpty(all), Text: cmp.Or(logText(all), "The operation has no log messages.")})
+	}
+	op, err := cmdutil.OperationLog{API: cp.API, Operation: op.Name}.Follow(ctx, func(messages []arm.OperationMessage) error {
+		_, err := fmt.Fprint(cp.Term.Out, ui.Printable(logText(messages)))
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	return cmdutil.OperationError(op)
+}
+
+func logText(messages []arm.OperationMessage) string {
+	var b strings.Builder
+	for _, m := range messages {
+		fmt.Fprintf(&b, "%s  %s\n", m.Time.Local().Format(time.TimeOnly), m.Text)
+	}
+	return b.String()
+}
+
+func operationCancel(f *cmdutil.Factory) *cobra.Command {
+	return &cobra.Command{
+		Use: "cancel OPERATION", Short: "Cancel an operation and wait for it to stop", Args: cobra.ExactArgs(1),
+		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(completeLive),
+		Long: `Cancel an operation and wait for it to stop. A queued operation stops immediately, and a running one
+at the next safe point.
+
+Anything that its recipe has already created is recorded and retained. It is reused by the next
+update of the resource, or deleted with the resource.`,
+		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
+			op, err := cp.Names.FindOperation(ctx, args[0])
+			if err != nil {
+				return err
+			}
+			if op, err = cp.CancelOperation(ctx, op.Name); err != nil {
+				return err
+			}
+			return f.Term.ShowResult(op, "Operation %s on %s canceled.", op.Name, ui.NameAndType(op.ResourceID))
+		}),
+	}
+}
+
+func operationRetry(f *cmdutil.Factory) *cobra.Command {
+	return &cobra.Command{
+		Use: "retry OPERATION", Short: "Retry a failed or canceled operation", Args: cobra.ExactArgs(1),
+		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(completeRetryable),
+		Long: `Retry a resource's last operation if it failed or was canceled, and wait for the result. The retry
+is a new operation that repeats the deletion, or repeats the write with the stored properties,
+including sensitive ones.`,
+		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
+			op, err := cp.Names.FindOperation(ctx, args[0])
+			if err != nil {
+				return err
+			}
+			retried, err := cp.API.Retry(ctx, op.Name)
+			if err != nil {
+				return err
+			}
+			what := "writing " + ui.NameAndType(op.ResourceID)
+			if core.Verb(op.Verb) == core.VerbDelete {
+				what = "deleting " + ui.NameAndType(op.ResourceID)
+			}
+			retried, err = cp.AwaitOperation(ctx, what, retried.Name)
+			if err == nil {
+				err = cmdutil.OperationError(retried)
+			}
+			if err != nil {
+				return err
+			}
+			return f.Term.ShowResult(retried, "%s succeeded (operation %s).", ui.Capitalize(what), retried.Name)
+		}),
+	}
+}
+
+// Complete completes the latest operations.
+func Complete(ctx context.Context, r cmdutil.CompletionRequest) ([]string, error) {
+	return operationCandidates(ctx, r, client.OperationQuery{}, nil)
+}
+
+func completeLive(ctx context.Context, r cmdutil.CompletionRequest) ([]string, error) {
+	return operationCandidates(ctx, r, client.OperationQuery{Live: true}, nil)
+}
+
+func completeRetryable(ctx context.Context, r cmdutil.CompletionRequest) ([]string, error) {
+	return operationCandidates(ctx, r, client.OperationQuery{}, func(op arm.Operation) bool {
+		return op.EndTime == nil || core.State(op.Status) == core.StateSucceeded
+	})
+}
+
+// operationCandidates describes the latest operations of a query. omit, if not nil, leaves some out.
+func operationCandidates(
+	ctx context.Context, r cmdutil.CompletionRequest, query client.OperationQuery, omit func(arm.Operation) bool,
+) ([]string, error) {
+	if query.Limit = 50; r.Word != "" {
+		query.Limit = cmdutil.MaxCompletions
+	}
+	return cmdutil.FromServer(r, func(cp *cmdutil.ControlPlane) ([]arm.Operation, error) {
+		all, err := cp.API.Operations(ctx, query)
+		return slices.DeleteFunc(all, func(op arm.Operation) bool { return omit != nil && omit(op) }), err
+	}, func(op arm.Operation) string {
+		return op.Name + "\t" + op.Verb + " " + ui.NameFromID(op.ResourceID) + ": " + op.Status
+	})
+}

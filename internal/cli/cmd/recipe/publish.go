@@ -1,0 +1,81 @@
+package recipe
+
+import (
+	"context"
+	"os"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/radial-project/radial/internal/cli/cmdutil"
+	"github.com/radial-project/radial/internal/cli/exit"
+	"github.com/radial-project/radial/internal/cli/resolve"
+	"github.com/radial-project/radial/internal/cli/setup"
+	"github.com/radial-project/radial/internal/cli/templatefile"
+	"github.com/radial-project/radial/internal/engine/oci"
+)
+
+func recipePublish(f *cmdutil.Factory) *cobra.Command {
+	var file string
+	var ref oci.Reference
+	var force bool
+	c := &cobra.Command{
+		Use: "publish --file FILE --target HOST/REPOSITORY:TAG", Short: "Push a template or a Terraform module to a registry",
+		Args: cobra.NoArgs,
+		Long: `Push a recipe to an OCI registry. A .bicep file or an ARM JSON template becomes a Bicep module.
+The folder of a Terraform module becomes an OpenTofu module package, without its state,
+its .tfvars files and its working folders.
+
+The command uses your Docker credentials (see docker login and DOCKER_CONFIG). It changes nothing in
+the control plane, which pulls the recipe when it runs.`,
+		Example: `  radial recipe publish --file redis.bicep --target registry.example.com/recipes/redis:1.0
+  radial recipe publish --file ./redis --target registry.example.com/modules/redis:1.0`,
+		RunE: func(c *cobra.Command, _ []string) error {
+			digest, err := publishRecipe(c.Context(), f, file, ref, force)
+			if err != nil {
+				return err
+			}
+			return f.Term.ShowResult(templatefile.PublishResult{Target: ref.Path, Digest: digest}, "Published to %s, digest %s.", ref.Path, digest)
+		},
+	}
+	c.Flags().StringVarP(&file, "file", "f", "", "template file, folder of a Terraform module, or - for standard input")
+	c.Flags().StringVar(&ref.Path, "target", "", "destination, as HOST/REPOSITORY:TAG")
+	c.Flags().BoolVar(&ref.PlainHTTP, "plain-http", false, "connect to the registry without TLS")
+	c.Flags().BoolVar(&force, "force", false, "overwrite a tag that points to different content")
+	cmdutil.RequireFlags(c, "file", "target")
+	return c
+}
+
+// publishRecipe pushes a template or a module's folder, and returns its digest.
+func publishRecipe(ctx context.Context, f *cmdutil.Factory, file string, ref oci.Reference, force bool) (string, error) {
+	publisher := oci.NewPublisher(nil)
+	if info, err := os.Stat(file); err == nil && info.IsDir() {
+		return publisher.PublishModule(ctx, ref, os.DirFS(file), force)
+	}
+	if name := strings.TrimSuffix(file, ".json"); strings.HasSuffix(name, ".tf") || strings.HasSuffix(name, ".tofu") {
+		return "", exit.Usagef("%s is one file of a Terraform module: set --file to the module's folder", file)
+	}
+	template, err := templatefile.ToPublish(ctx, f, file)
+	if err != nil {
+		return "", err
+	}
+	return publisher.Publish(ctx, ref, template, force)
+}
+
+// pinnedPath has the server fetch a recipe that is not registered yet, and returns its path with its digest.
+func pinnedPath(ctx context.Context, cp *cmdutil.ControlPlane, env resolve.Resource, t setup.Template) (string, error) {
+	var pinned setup.Template
+	t.Parameters = nil
+	err := cp.API.Action(ctx, env.ParsedID, "pinRecipe", env.APIVersion, t, &pinned)
+	return pinned.Path, err
+}
+
+// currentDigest has the server fetch a recipe with the environment's login and keys, and returns its digest.
+func currentDigest(ctx context.Context, cp *cmdutil.ControlPlane, env resolve.Resource, r Registered) (string, error) {
+	var metadata struct {
+		Digest string `json:"digest"`
+	}
+	request := map[string]any{"resourceType": r.ResourceType, "name": r.Name, "digest": true}
+	err := cp.API.Action(ctx, env.ParsedID, "getMetadata", env.APIVersion, request, &metadata)
+	return metadata.Digest, err
+}

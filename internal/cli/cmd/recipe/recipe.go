@@ -1,0 +1,294 @@
+// Package recipe implements radial recipe.
+package recipe
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/cli/cmdutil"
+	"github.com/radial-project/radial/internal/cli/exit"
+	"github.com/radial-project/radial/internal/cli/input"
+	"github.com/radial-project/radial/internal/cli/resolve"
+	"github.com/radial-project/radial/internal/cli/setup"
+	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/cli/watch"
+	"github.com/radial-project/radial/internal/core"
+)
+
+// recipeOptions select the environment of the recipe commands.
+type recipeOptions struct{ environment, group string }
+
+// NewCommand returns radial recipe.
+func NewCommand(f *cmdutil.Factory) *cobra.Command {
+	o := &recipeOptions{}
+	c := &cobra.Command{
+		Use: "recipe", Aliases: []string{"recipes"}, Short: "Manage the recipes that provision resources in an environment",
+	}
+	c.PersistentFlags().StringVarP(&o.environment, "environment", "e", "",
+		"environment name or id (default: the one set by radial env switch, or \"default\")")
+	c.PersistentFlags().StringVarP(&o.group, "group", "g", "", "resource group of the environment (default: search all groups)")
+	f.CompleteFlag(c, "environment", cmdutil.CompleteKindInGroup(resolve.Environment))
+	f.CompleteFlag(c, "group", cmdutil.CompleteGroups)
+	c.AddCommand(recipeList(f, o), recipeShow(f, o), recipeRegister(f, o), recipeUnregister(f, o), recipePublish(f))
+	c.AddCommand(recipeTest(f), recipeWhatIf(f, o), recipeRollout(f, o))
+	return c
+}
+
+// Registered is one recipe of an environment.
+type Registered struct {
+	Name         string `json:"name"`
+	ResourceType string `json:"resourceType"`
+	setup.Template
+	// Digest is set only by recipe show --digest.
+	Digest string `json:"digest,omitempty"`
+}
+
+// Argument implements [ui.Named].
+func (r Registered) Argument() string { return r.ResourceType + "/" + r.Name }
+
+// Registrations returns the recipes of an environment, sorted by type and name.
+func Registrations(env *arm.Resource) []Registered {
+	all := []Registered{}
+	types, _ := env.Properties["recipes"].(map[string]any)
+	for resourceType, v := range types {
+		byName, _ := v.(map[string]any)
+		for name, v := range byName {
+			entry, _ := v.(map[string]any)
+			all = append(all, Registered{Name: name, ResourceType: resourceType, Template: setup.TemplateOf(entry)})
+		}
+	}
+	slices.SortFunc(all, func(a, b Registered) int {
+		return cmp.Or(cmp.Compare(a.ResourceType, b.ResourceType), cmp.Compare(a.Name, b.Name))
+	})
+	return all
+}
+
+// environmentForRecipes finds the environment selected by -e. It rejects environment types that use recipe
+// packs.
+func environmentForRecipes(ctx context.Context, res *resolve.Resolver, o *recipeOptions) (resolve.Resource, error) {
+	env, err := res.FindEnvironment(ctx, o.group, o.environment)
+	if err == nil && !strings.EqualFold(env.ParsedID.Type(), setup.EnvironmentType) {
+		return env, exit.Usagef("environment %q has type %s, which gets its recipes from recipe packs (see radial resource show %s)",
+			env.Name, env.ParsedID.Type(), env.ParsedID)
+	}
+	return env, err
+}
+
+func recipeList(f *cmdutil.Factory, o *recipeOptions) *cobra.Command {
+	c := &cobra.Command{
+		Use: "list", Aliases: []string{"ls"}, Short: "List the recipes of an environment", Args: cobra.NoArgs,
+		Annotations: cmdutil.Formats("wide", "name"),
+		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, _ []string) error {
+			env, err := environmentForRecipes(ctx, cp.Names, o)
+			if err != nil {
+				return err
+			}
+			all := Registrations(env.Resource)
+			t := ui.NewTable("RECIPE", "TYPE", "KIND", "TEMPLATE").WithWide("VERSION", "DELETION POLICY", "PARAMETERS")
+			for _, r := range all {
+				t.Add(r.Name, r.ResourceType, r.Kind, r.Path, r.Version, r.DeletionPolicy, strings.Join(slices.Sorted(maps.Keys(r.Parameters)), ","))
+			}
+			return ui.ShowList(f.Term, all, t,
+				fmt.Sprintf("No recipes are registered in environment %q. Add one with radial recipe register.", env.Name))
+		}),
+	}
+	watch.AddFlag(f, c, "/environments")
+	return c
+}
+
+func recipeShow(f *cmdutil.Factory, o *recipeOptions) *cobra.Command {
+	var typeName string
+	var withDigest bool
+	c := &cobra.Command{
+		Use: "show NAME --resource-type TYPE", Short: "Show a recipe", Args: cobra.ExactArgs(1),
+		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(completeRecipes),
+		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
+			env, err := environmentForRecipes(ctx, cp.Names, o)
+			if err != nil {
+				return err
+			}
+			r, err := findRecipe(ctx, cp.Names, env.Resource, typeName, args[0])
+			if err == nil && withDigest {
+				r.Digest, err = currentDigest(ctx, cp, env, r)
+			}
+			if err != nil {
+				return err
+			}
+			pairs := []string{
+				"Name", r.Name, "Type", r.ResourceType, "Environment", env.Name, "Kind", r.Kind, "Template", r.Path, "Version", r.Version,
+				"Digest", r.Digest,
+			}
+			if r.DeletionPolicy != "" {
+				pairs = append(pairs, "Deletion policy", r.DeletionPolicy)
+			}
+			if r.PlainHTTP {
+				pairs = append(pairs, "Plain HTTP", "yes")
+			}
+			for _, name := range slices.Sorted(maps.Keys(r.Parameters)) {
+				value := "(hidden)" // The server shows a sealed value as null.
+				if v := r.Parameters[name]; v != nil {
+					value = fmt.Sprint(v)
+				}
+				pairs = append(pairs, "Parameter "+name, value)
+			}
+			return f.Term.Show(ui.View{Data: r, Text: ui.Fields(pairs...)})
+		}),
+	}
+	typeFlag(f, c, &typeName)
+	c.Flags().BoolVar(&withDigest, "digest", false, "have the server fetch the recipe, and show its current digest")
+	watch.AddFlag(f, c, "/environments")
+	return c
+}
+
+// isRecipeName reports whether arg is NAME or TYPE/NAME of a recipe.
+func isRecipeName(arg, typeName, name string) bool {
+	return strings.EqualFold(arg, name) || strings.EqualFold(arg, typeName+"/"+name)
+}
+
+// findRecipe finds a recipe by name. typeName may be empty if the name is unique.
+func findRecipe(ctx context.Context, res *resolve.Resolver, env *arm.Resource, typeName, name string) (Registered, error) {
+	if typeName != "" {
+		t, err := res.FindType(ctx, typeName)
+		if err != nil {
+			return Registered{}, err
+		}
+		typeName = t.Name
+	}
+	var found []Registered
+	var names []string
+	for _, r := range Registrations(env) {
+		names = append(names, r.Name)
+		if isRecipeName(name, r.ResourceType, r.Name) && (typeName == "" || strings.EqualFold(r.ResourceType, typeName)) {
+			found = append(found, r)
+		}
+	}
+	switch {
+	case len(found) == 1:
+		return found[0], nil
+	case len(found) == 0 && typeName != "":
+		return Registered{}, core.Errorf(core.CodeNotFound,
+			"environment %q has no recipe %q for %s (see radial recipe list -e %s)", env.Name, name, typeName, env.Name)
+	case len(found) == 0:
+		return Registered{}, resolve.NotFound("recipe", name, names, "radial recipe list -e "+env.Name)
+	}
+	var types []string
+	for _, r := range found {
+		types = append(types, r.ResourceType)
+	}
+	return Registered{}, exit.Usagef("recipe %q is registered for more than one type: set --resource-type to one of %s",
+		name, strings.Join(types, ", "))
+}
+
+const registerHelp = `Register a recipe in an environment. Resources of the type use the recipe named "default" unless
+they specify another.
+
+The template path is an OCI reference (host/repository:tag or host/repository@sha256:...). In
+developer mode it can also be a file:// URL, or the path of a .bicep file, which the server compiles
+each time it runs the recipe. A .bicepparam file registers the template that it uses, with its values.
+
+With --template-kind terraform, the path is a module address: [HOST/]NAMESPACE/NAME/SYSTEM with
+--template-version, git::https://HOST/REPOSITORY//DIRECTORY?ref=REF, https://HOST/ARCHIVE,
+oci://HOST/REPOSITORY:TAG or, in developer mode, a directory such as ./redis.`
+
+func recipeRegister(f *cmdutil.Factory, o *recipeOptions) *cobra.Command {
+	var typeName string
+	t := setup.Template{Parameters: map[string]any{}}
+	var parameters []string
+	var pin bool
+	c := &cobra.Command{
+		Use:         "register NAME --resource-type TYPE --template-path PATH",
+		Short:       "Register or update a recipe",
+		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(completeRecipes),
+		Long: registerHelp,
+		Example: `  radial recipe register default --resource-type Applications.Datastores/redisCaches \
+    --template-path registry.example.com/recipes/redis:1.0 -p memory=256Mi
+  radial recipe register default --resource-type Applications.Datastores/redisCaches \
+    --template-kind terraform --template-path terraform.example.com/acme/redis/kubernetes --template-version 1.2.0`,
+		Args: cobra.ExactArgs(1),
+		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
+			known, err := cp.Names.FindType(ctx, typeName)
+			if err == nil {
+				err = ResolveBicepRecipe(ctx, f, &t)
+			}
+			if err == nil {
+				t.Path, err = RegisteredPath(t.Kind, t.Path)
+			}
+			if err != nil {
+				return err
+			}
+			if err := input.Assign("parameter", t.Parameters, parameters); err != nil {
+				return err
+			}
+			env, err := environmentForRecipes(ctx, cp.Names, o)
+			pinned := ""
+			if err == nil && pin {
+				t.Path, err = pinnedPath(ctx, cp, env, t)
+				pinned = " as " + t.Path
+			}
+			if err != nil {
+				return err
+			}
+			r := setup.Registration{ResourceType: known.Name, Name: args[0], Template: t}
+			err = setup.UpdateEnvironment(ctx, cp.API, env.ParsedID, setup.CoreVersion,
+				func(env *arm.Resource) bool { return setup.Register(env, r, true) })
+			if err != nil {
+				return err
+			}
+			return f.Term.ShowNamed(known.Name+"/"+r.Name, r,
+				"Recipe %q registered for %s in environment %q%s.", args[0], known.Name, env.ParsedID.Name(), pinned)
+		}),
+	}
+	typeFlag(f, c, &typeName)
+	c.Flags().StringVar(&t.Kind, "template-kind", "template",
+		"kind of template: template or its synonym bicep (Bicep and ARM JSON), or terraform")
+	f.CompleteFlag(c, "template-kind", cmdutil.OneOf("bicep", "template", "terraform"))
+	c.Flags().StringVar(&t.Path, "template-path", "", "an OCI reference, a module address, a Bicep file or a file:// URL")
+	c.Flags().StringVar(&t.Version, "template-version", "", "version of the template, for kinds that have one")
+	c.Flags().BoolVar(&t.PlainHTTP, "plain-http", false, "connect to the registry without TLS")
+	c.Flags().StringArrayVarP(&parameters, "parameter", "p", nil, "recipe parameter as name=value; the value may be JSON (may be repeated)")
+	c.Flags().BoolVar(&pin, "pin", false, "add the current digest to the path, so that no other content can run")
+	f.DeletionPolicyFlag(c, &t.DeletionPolicy)
+	cmdutil.RequireFlags(c, "resource-type", "template-path")
+	return c
+}
+
+func recipeUnregister(f *cmdutil.Factory, o *recipeOptions) *cobra.Command {
+	var typeName string
+	c := &cobra.Command{
+		Use: "unregister NAME --resource-type TYPE", Short: "Remove a recipe from an environment", Args: cobra.ExactArgs(1),
+		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(completeRecipes),
+		Long: `Remove a recipe from an environment. Anything that it has provisioned remains until the resource
+that owns it is deleted.`,
+		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
+			env, err := environmentForRecipes(ctx, cp.Names, o)
+			if err != nil {
+				return err
+			}
+			r, err := findRecipe(ctx, cp.Names, env.Resource, typeName, args[0])
+			if err != nil {
+				return err
+			}
+			err = setup.UpdateEnvironment(ctx, cp.API, env.ParsedID, setup.CoreVersion, func(env *arm.Resource) bool {
+				return setup.Unregister(env, r.ResourceType, r.Name)
+			})
+			if err != nil {
+				return err
+			}
+			return f.Term.ShowResult(r, "Recipe %q for %s is no longer registered in environment %q.", r.Name, r.ResourceType, env.Name)
+		}),
+	}
+	typeFlag(f, c, &typeName)
+	return c
+}
+
+func typeFlag(f *cmdutil.Factory, c *cobra.Command, typeName *string) {
+	c.Flags().StringVar(typeName, "resource-type", "", "type of the resources that the recipe provisions")
+	f.CompleteFlag(c, "resource-type", cmdutil.CompleteTypes)
+}

@@ -1,0 +1,135 @@
+package recipe
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/cli/cmdutil"
+	"github.com/radial-project/radial/internal/cli/resolve"
+	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/core"
+)
+
+func recipeRollout(f *cmdutil.Factory, environment *recipeOptions) *cobra.Command {
+	o := &changeOptions{recipeSelector: recipeSelector{recipeOptions: environment}}
+	var start arm.RolloutStart
+	var force, noWait bool
+	c := &cobra.Command{
+		Use: "rollout NAME", Short: "Change a recipe in stages, and stop at the first failure", Args: cobra.ExactArgs(1),
+		ValidArgsFunction: f.CompleteArgs(completeRecipes),
+		Long: `Apply a change of a recipe to its resources in stages, and register it when all have it. The command
+first shows the forecast of radial recipe what-if, and does not start if a resource would fail, be
+replaced, or cannot be predicted.
+
+The server carries out the rollout, also if this command is interrupted.`,
+		Example: "  radial recipe rollout redis --template-path registry.example.com/recipes/redis:2.0",
+		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
+			forecast, err := o.forecast(ctx, f, cp, args[0])
+			if err != nil {
+				return err
+			}
+			f.Term.PrintLine(ui.Printable(forecast.String()))
+			if err := forecast.risk(); err != nil && !force {
+				return fmt.Errorf("%w. Nothing was changed; use --force to roll it out anyway", err)
+			}
+			start.RecipeChange = forecast.change
+			return runRolloutAction(ctx, f.Term, cp, forecast.recipe.in, "startRollout", start, !noWait)
+		}),
+	}
+	o.addFlags(f, c)
+	c.Flags().IntSliceVar(&start.Stages, "stages", nil, "number of resources in each stage; the last number repeats (default 1,5,25)")
+	c.Flags().BoolVar(&start.Pause, "pause", false, "pause between stages until radial recipe rollout resume")
+	c.Flags().BoolVar(&force, "force", false, "start even if resources would fail or lose data")
+	c.Flags().BoolVar(&noWait, "no-wait", false, "return without waiting for the rollout")
+
+	var request arm.RolloutRequest
+	add := func(use, action, short string) *cobra.Command {
+		selector := &recipeSelector{recipeOptions: environment}
+		sub := &cobra.Command{
+			Use: use + " NAME", Short: short, Args: cobra.ExactArgs(1), ValidArgsFunction: f.CompleteArgs(completeRecipes),
+			RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
+				r, err := selector.find(ctx, cp.Names, args[0])
+				if err != nil {
+					return err
+				}
+				request.RecipeRef = r.RecipeRef
+				return runRolloutAction(ctx, f.Term, cp, r.in, action, request, !noWait)
+			}),
+		}
+		selector.addFlags(f, sub)
+		sub.Flags().AddFlag(c.Flags().Lookup("no-wait"))
+		c.AddCommand(sub)
+		return sub
+	}
+	add("status", "getRollout", "Wait for the rollout of a recipe and show its result")
+	add("pause", "pauseRollout", "Start no further stage of a rollout")
+	add("undo", "undoRollout", "Return the resources of an unfinished rollout to the registered recipe")
+	add("resume", "resumeRollout", "Continue a rollout, and retry the resources that stopped it").
+		Flags().BoolVar(&request.SkipFailed, "skip-failed", false, "continue without the resources that failed")
+	return c
+}
+
+// runRolloutAction calls an action and shows the rollout. It returns an error if the rollout has failed.
+func runRolloutAction(
+	ctx context.Context, term *ui.Terminal, cp *cmdutil.ControlPlane, in resolve.Resource, action string, body any, wait bool,
+) error {
+	var r arm.Rollout
+	err := cp.API.Action(ctx, in.ParsedID, action, in.APIVersion, body, &r)
+	backoff := core.Backoff{Initial: 100 * time.Millisecond, Max: 5 * time.Second}
+	for outages := 0; err == nil && wait && (r.State == arm.RolloutRunning || r.State == arm.RolloutUndoing); {
+		switch {
+		case outages > 0:
+			term.ReportWaiting("the server is unavailable; the rollout continues when it is back")
+		case r.State == arm.RolloutUndoing:
+			term.ReportWaiting("the server is returning the resources to " + ui.Printable(r.From))
+		case r.Stage > 0:
+			term.ReportWaiting(fmt.Sprintf("the server is running stage %d; %s", r.Stage, rolloutProgress(r)))
+		}
+		if r, err = cp.API.NextRollout(ctx, in.ParsedID, in.APIVersion, r); core.IsCode(err, core.CodeUnavailable) {
+			err, outages = core.Sleep(ctx, backoff.Delay(outages)), outages+1
+		} else {
+			outages = 0
+		}
+	}
+	if err != nil {
+		return err
+	}
+	text := ui.Fields("Rollout", r.State, "From", r.From, "To", r.To, "Progress", rolloutProgress(r))
+	for _, failure := range r.Failures {
+		text += fmt.Sprintf("\n%s failed: %s", groupAndName(failure.ID), ui.OneLine(failure.Message))
+	}
+	if err := term.Show(ui.View{Data: r, Text: text}); err != nil {
+		return err
+	}
+	return rolloutError(r, in)
+}
+
+func rolloutProgress(r arm.Rollout) string {
+	text := fmt.Sprintf("%d of %s updated", r.Updated, ui.Pluralize(r.Total, "resource"))
+	if r.Skipped > 0 {
+		text += fmt.Sprintf(", %d skipped", r.Skipped)
+	}
+	return text
+}
+
+func rolloutError(r arm.Rollout, in resolve.Resource) error {
+	flag := "--environment"
+	if strings.EqualFold(in.ParsedID.Type(), resolve.PackType) {
+		flag = "--pack"
+	}
+	switch {
+	case r.State == arm.RolloutStopped:
+		return fmt.Errorf("the rollout stopped in stage %d. To retry or to go back, run: radial recipe rollout resume|undo %s "+
+			"--resource-type %s %s %s", r.Stage, r.Name, r.ResourceType, flag, in.Name)
+	case r.State == arm.RolloutSuperseded:
+		return fmt.Errorf("the rollout ended because the registration of recipe %q was changed", r.Name)
+	case len(r.Failures) > 0:
+		return fmt.Errorf("%s failed with the registered recipe too (see radial operation list)", ui.Pluralize(len(r.Failures), "resource"))
+	}
+	return nil
+}

@@ -1,0 +1,312 @@
+package recipe
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/cli/cmdutil"
+	"github.com/radial-project/radial/internal/cli/exit"
+	"github.com/radial-project/radial/internal/cli/input"
+	"github.com/radial-project/radial/internal/cli/resolve"
+	"github.com/radial-project/radial/internal/cli/setup"
+	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/cli/whatif"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/recipe/terraform"
+)
+
+// recipeSelector finds a recipe in an environment or a recipe pack.
+type recipeSelector struct {
+	*recipeOptions
+	typeName, pack string
+}
+
+// selectedRecipe is a recipe with the environment or recipe pack in which it is registered.
+type selectedRecipe struct {
+	arm.RecipeRef
+	in resolve.Resource
+}
+
+func (s *recipeSelector) addFlags(f *cmdutil.Factory, c *cobra.Command) {
+	typeFlag(f, c, &s.typeName)
+	c.Flags().StringVar(&s.pack, "pack", "", "recipe pack that has the recipe (default: the environment or its packs)")
+	f.CompleteFlag(c, "pack", cmdutil.CompletePacks)
+}
+
+// find returns the recipe with the given name or, failing that, the only one whose type name starts with it.
+func (s *recipeSelector) find(ctx context.Context, res *resolve.Resolver, name string) (selectedRecipe, error) {
+	all, err := s.candidates(ctx, res)
+	if err != nil {
+		return selectedRecipe{}, err
+	}
+	var wanted resolve.Type
+	if s.typeName != "" {
+		if wanted, err = res.FindType(ctx, s.typeName); err != nil {
+			return selectedRecipe{}, err
+		}
+	}
+	var found, byType []selectedRecipe
+	for _, r := range all {
+		switch _, short, _ := strings.Cut(strings.ToLower(r.ResourceType), "/"); {
+		case wanted.Name != "" && !strings.EqualFold(wanted.Name, r.ResourceType):
+		case isRecipeName(name, r.ResourceType, r.Name):
+			found = append(found, r)
+		case name != "" && strings.HasPrefix(short, strings.ToLower(name)):
+			byType = append(byType, r)
+		}
+	}
+	if len(found) == 0 {
+		found = byType
+	}
+	switch len(found) {
+	case 0:
+		return selectedRecipe{}, core.Errorf(core.CodeNotFound, "recipe %q not found; registered: %s", name, describeRecipes(all))
+	case 1:
+		return found[0], nil
+	}
+	return selectedRecipe{}, exit.Usagef("%q matches more than one recipe: give the name and --resource-type of one of: %s",
+		name, describeRecipes(found))
+}
+
+func describeRecipes(all []selectedRecipe) string {
+	var texts []string
+	for _, r := range all {
+		texts = append(texts, r.Name+" for "+r.ResourceType)
+	}
+	return cmp.Or(strings.Join(texts, ", "), "none")
+}
+
+// candidates returns the recipes of the selected pack, or those that the selected environment uses.
+func (s *recipeSelector) candidates(ctx context.Context, res *resolve.Resolver) (all []selectedRecipe, err error) {
+	group, packs := s.group, []any{s.pack}
+	if s.pack == "" {
+		env, err := res.FindEnvironment(ctx, s.group, s.environment)
+		if err != nil {
+			return nil, err
+		}
+		for _, r := range Registrations(env.Resource) {
+			all = append(all, selectedRecipe{arm.RecipeRef{ResourceType: r.ResourceType, Name: r.Name}, env})
+		}
+		group = env.ParsedID.Group()
+		packs, _ = env.Properties["recipePacks"].([]any)
+	}
+	for _, ref := range packs {
+		name := fmt.Sprint(ref)
+		pack, err := res.FindPack(ctx, cmp.Or(ui.GroupFromID(name), group), name)
+		if err != nil {
+			return nil, err
+		}
+		for _, typeName := range slices.Sorted(maps.Keys(setup.Object(pack.Properties, "recipes"))) {
+			all = append(all, selectedRecipe{arm.RecipeRef{ResourceType: typeName, Name: setup.DefaultName}, pack})
+		}
+	}
+	return all, nil
+}
+
+// changeOptions are the flags that describe a change of a recipe.
+type changeOptions struct {
+	recipeSelector
+	template   setup.Template
+	parameters []string
+	changed    func(flag string) bool
+}
+
+func (o *changeOptions) addFlags(f *cmdutil.Factory, c *cobra.Command) {
+	o.recipeSelector.addFlags(f, c)
+	flags := c.Flags()
+	flags.StringVar(&o.template.Path, "template-path", "", "new location of the template")
+	flags.StringVar(&o.template.Kind, "template-kind", "", "new kind of template: template, bicep or terraform")
+	f.CompleteFlag(c, "template-kind", cmdutil.OneOf("bicep", "template", "terraform"))
+	flags.StringVar(&o.template.Version, "template-version", "", "new version of the template")
+	flags.BoolVar(&o.template.PlainHTTP, "plain-http", false, "connect to the registry without TLS")
+	flags.StringArrayVarP(&o.parameters, "parameter", "p", nil, "parameter to set as name=value, or to remove as name=null (may be repeated)")
+	o.changed = flags.Changed
+}
+
+// recipeForecast is a change with its predicted effects.
+type recipeForecast struct {
+	recipe    selectedRecipe
+	change    arm.RecipeChange
+	resources []arm.ResourceForecast
+}
+
+func (o *changeOptions) forecast(
+	ctx context.Context, cli *cmdutil.Factory, cp *cmdutil.ControlPlane, name string,
+) (f recipeForecast, err error) {
+	if f.recipe, err = o.find(ctx, cp.Names, name); err != nil {
+		return f, err
+	}
+	t := &o.template
+	t.Parameters = map[string]any{}
+	if err := ResolveBicepRecipe(ctx, cli, t); err != nil {
+		return f, err
+	}
+	if isLocalPath(t.Path) { // Any other local path is a module, whether or not the kind changes.
+		if t.Path, err = RegisteredPath(cmp.Or(t.Kind, terraform.Kind), t.Path); err != nil {
+			return f, err
+		}
+	}
+	f.change = arm.RecipeChange{RecipeRef: f.recipe.RecipeRef, TemplateKind: t.Kind, TemplatePath: t.Path, Parameters: t.Parameters}
+	if o.changed("template-version") {
+		f.change.TemplateVersion = &t.Version
+	}
+	if o.changed("plain-http") {
+		f.change.PlainHTTP = &t.PlainHTTP
+	}
+	if err := input.Assign("parameter", f.change.Parameters, o.parameters); err != nil {
+		return f, err
+	}
+	defer cli.Term.StartSpinner("previewing the resources")()
+	f.resources, err = cp.API.ForecastRecipe(ctx, f.recipe.in.ParsedID, f.recipe.in.APIVersion, f.change)
+	return f, err
+}
+
+func recipeWhatIf(f *cmdutil.Factory, environment *recipeOptions) *cobra.Command {
+	o := &changeOptions{recipeSelector: recipeSelector{recipeOptions: environment}}
+	var check, exitCode bool
+	c := &cobra.Command{
+		Use: "what-if NAME", Short: "Predict what a change of a recipe does to the resources that use it", Args: cobra.ExactArgs(1),
+		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(completeRecipes),
+		Long: `Predict what a change of a recipe does to each resource that uses it: nothing, a change in place, a
+replacement, or a failure. The command changes nothing and shows no values.
+
+NAME is the name of the recipe, or the start of its type's name. Settings without a flag stay as
+they are registered.`,
+		Example: "  radial recipe what-if redis --template-path registry.example.com/recipes/redis:2.0",
+		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
+			forecast, err := o.forecast(ctx, f, cp, args[0])
+			if err != nil {
+				return err
+			}
+			v := ui.View{Data: ui.OrEmpty(forecast.resources), Text: forecast.String(), LineColor: forecastColor}
+			err = whatif.Show(f.Term, v, forecast.resources, forecastChanges, exitCode)
+			if check && (err == nil || errors.Is(err, exit.ErrChanges)) {
+				return cmp.Or(forecast.risk(), err)
+			}
+			return err
+		}),
+	}
+	o.addFlags(f, c)
+	whatif.ExitCodeFlag(c, &exitCode)
+	c.Flags().BoolVar(&check, "check", false, "fail if a resource would fail, be replaced, or cannot be predicted")
+	return c
+}
+
+// risk returns an error unless every resource stays as it is or changes in place.
+func (f recipeForecast) risk() error {
+	var risky []arm.ResourceForecast
+	for _, r := range f.resources {
+		if r.Effect != arm.EffectNone && r.Effect != arm.EffectUpdate && r.Effect != arm.EffectSkip {
+			risky = append(risky, r)
+		}
+	}
+	if len(risky) == 0 {
+		return nil
+	}
+	return fmt.Errorf("the change is not safe for %s", countEffects(risky))
+}
+
+func effectText(r arm.ResourceForecast) string {
+	if r.DataLoss {
+		return "replaced (data lost)"
+	}
+	return cmp.Or(map[string]string{
+		arm.EffectNone: "unchanged", arm.EffectUpdate: "changed in place", arm.EffectReplace: "replaced (old objects retained)",
+		arm.EffectFail: "would fail", arm.EffectSkip: "skipped",
+	}[r.Effect], "unknown")
+}
+
+func countEffects(resources []arm.ResourceForecast) string {
+	counts := map[string]int{}
+	for _, r := range resources {
+		counts[effectText(r)]++
+	}
+	var parts []string
+	for _, text := range slices.Sorted(maps.Keys(counts)) {
+		parts = append(parts, fmt.Sprintf("%d %s", counts[text], text))
+	}
+	return ui.Pluralize(len(resources), "resource") + ": " + strings.Join(parts, ", ")
+}
+
+// groupAndName abbreviates the id of a resource, which is empty if the user may not read it.
+func groupAndName(id string) string {
+	if id == "" {
+		return "(hidden)"
+	}
+	return strings.TrimPrefix(ui.GroupFromID(id)+"/"+ui.NameFromID(id), "/")
+}
+
+// String lists the resources with the objects that change.
+func (f recipeForecast) String() string {
+	var b strings.Builder
+	where := "environment"
+	if strings.EqualFold(f.recipe.in.ParsedID.Type(), resolve.PackType) {
+		where = "every environment with the recipe pack"
+	}
+	fmt.Fprintf(&b, "Recipe %q for %s in %s %q\n\n", f.recipe.Name, f.recipe.ResourceType, where, f.recipe.in.Name)
+	if len(f.resources) == 0 {
+		return b.String() + "No resource uses this recipe, so the template was not checked."
+	}
+	for _, r := range f.resources {
+		fmt.Fprintf(&b, "%s: %s\n", groupAndName(r.ID), effectText(r))
+		if r.Reason != "" {
+			fmt.Fprintf(&b, "  %s\n", ui.OneLine(r.Reason))
+		}
+		for _, o := range r.Objects {
+			if o.Action != arm.EffectNone {
+				fmt.Fprintf(&b, "  %s\n", objectChangeText(o))
+			}
+		}
+		if len(r.Outputs) > 0 {
+			fmt.Fprintf(&b, "  outputs change: %s\n", strings.Join(r.Outputs, ", "))
+		}
+	}
+	return b.String() + "\n" + countEffects(f.resources) + "."
+}
+
+func objectChangeText(o arm.ObjectForecast) string {
+	text := strings.ToLower(o.Action) + " " + cmp.Or(ui.NameAndType(o.ID), o.Address)
+	if len(o.Paths) > 0 {
+		text += ": " + strings.Join(o.Paths, ", ")
+	}
+	if o.Reason != "" {
+		text += " (" + o.Reason + ")"
+	}
+	return ui.OneLine(text)
+}
+
+func forecastChanges(r arm.ResourceForecast) (string, bool) {
+	return r.ID, r.Effect != arm.EffectNone && r.Effect != arm.EffectSkip || len(r.Outputs) > 0
+}
+
+// forecastColor returns the color of a line of [recipeForecast.String] that states the effect on a resource.
+func forecastColor(line string) ui.Color {
+	switch _, effect, _ := strings.Cut(line, ": "); effect {
+	case "would fail", "replaced (data lost)":
+		return ui.Red
+	case "changed in place", "replaced (old objects retained)", "unknown":
+		return ui.Yellow
+	}
+	return ""
+}
+
+func completeRecipes(ctx context.Context, r cmdutil.CompletionRequest) ([]string, error) {
+	environment := &recipeOptions{environment: r.Flag("environment"), group: r.Flag("group")}
+	selector := recipeSelector{recipeOptions: environment, pack: r.Flag("pack")}
+	return cmdutil.FromServer(r, func(cp *cmdutil.ControlPlane) ([]selectedRecipe, error) {
+		all, err := selector.candidates(ctx, cp.Names)
+		if err != nil || r.Flag("resource-type") == "" {
+			return all, err
+		}
+		t, err := cp.Names.FindType(ctx, r.Flag("resource-type"))
+		return slices.DeleteFunc(all, func(s selectedRecipe) bool { return !strings.EqualFold(s.ResourceType, t.Name) }), err
+	}, func(s selectedRecipe) string { return s.Name })
+}

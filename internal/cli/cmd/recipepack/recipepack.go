@@ -1,0 +1,229 @@
+// Package recipepack implements radial recipe-pack.
+package recipepack
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/cli/cmd/recipe"
+	"github.com/radial-project/radial/internal/cli/cmdutil"
+	"github.com/radial-project/radial/internal/cli/exit"
+	"github.com/radial-project/radial/internal/cli/input"
+	"github.com/radial-project/radial/internal/cli/resolve"
+	"github.com/radial-project/radial/internal/cli/setup"
+	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/cli/watch"
+	"github.com/radial-project/radial/internal/core"
+)
+
+// NewCommand returns radial recipe-pack.
+func NewCommand(f *cmdutil.Factory) *cobra.Command {
+	c := &cobra.Command{
+		Use: "recipe-pack", Aliases: []string{"recipe-packs"}, Short: "Manage the recipe packs that Radius.Core environments share",
+	}
+	group := f.PersistentGroupFlag(c, "resource group (default: search all groups, create in \"default\")")
+	c.AddCommand(packList(f, group), packShow(f, group), packCreate(f, group), packDelete(f, group))
+	return c
+}
+
+func packList(f *cmdutil.Factory, group *string) *cobra.Command {
+	c := &cobra.Command{
+		Use: "list", Aliases: []string{"ls"}, Short: "List the recipe packs", Args: cobra.NoArgs,
+		Annotations: cmdutil.Formats("wide", "name"),
+		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, _ []string) error {
+			all, err := cp.Names.ListPacks(ctx, *group)
+			if err != nil {
+				return err
+			}
+			t := ui.NewTable("RECIPE PACK", "GROUP", "TYPES", "STATE").WithWide("ID")
+			for _, r := range all {
+				recipes, _ := r.Properties["recipes"].(map[string]any)
+				t.Add(r.Name, ui.GroupFromID(r.ID), strings.Join(slices.Sorted(maps.Keys(recipes)), ","), ui.State(r), r.ID)
+			}
+			return ui.ShowList(f.Term, all, t, "There are no recipe packs. Create one with radial recipe-pack create NAME.")
+		}),
+	}
+	watch.AddFlag(f, c, "/recipepacks")
+	return c
+}
+
+func packShow(f *cmdutil.Factory, group *string) *cobra.Command {
+	c := &cobra.Command{
+		Use: "show NAME", Aliases: []string{"get"}, Short: "Show a recipe pack", Args: cobra.ExactArgs(1),
+		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(cmdutil.CompletePacks),
+		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
+			r, err := cp.Names.FindPack(ctx, *group, args[0])
+			if err != nil {
+				return err
+			}
+			rows := ui.Table{Columns: []string{"TYPE", "KIND", "TEMPLATE"}, Empty: "(no recipes)"}
+			recipes, _ := r.Properties["recipes"].(map[string]any)
+			for _, t := range slices.Sorted(maps.Keys(recipes)) {
+				rows.Add(t, ui.StringAt(recipes, t, "kind"), ui.StringAt(recipes, t, "source"))
+			}
+			out := ui.Fields("Name", r.Name, "Group", ui.GroupFromID(r.ID), "State", ui.State(*r.Resource), "Id", r.ID)
+			return f.Term.Show(ui.View{Data: r.Resource, Text: out + "\n" + rows.String()})
+		}),
+	}
+	watch.AddFlag(f, c, "/recipepacks")
+	return c
+}
+
+func packCreate(f *cmdutil.Factory, group *string) *cobra.Command {
+	var file, kind string
+	var recipes []string
+	var plain bool
+	c := &cobra.Command{
+		Use: "create NAME", Aliases: []string{"apply"}, Short: "Create or replace a recipe pack",
+		Args:        cobra.ExactArgs(1),
+		Annotations: cmdutil.Formats("name"),
+		Long: `Create a recipe pack from --recipe TYPE=TEMPLATE flags, from a JSON or YAML file of properties, or
+from both. A file can also set each recipe's parameters and output names.
+
+To use the pack, add it to the recipePacks property of a Radius.Core environment.`,
+		Example: `  radial recipe-pack create base --recipe Applications.Datastores/redisCaches=registry.example.com/recipes/redis:1.0`,
+		RunE: func(c *cobra.Command, args []string) error {
+			ctx := c.Context()
+			if file == "" && len(recipes) == 0 {
+				return exit.Usagef("no recipes specified: use --recipe TYPE=TEMPLATE or --file")
+			}
+			cp, err := f.Connect()
+			if err != nil {
+				return err
+			}
+			t, err := cp.Names.FindType(ctx, resolve.PackType)
+			if err != nil {
+				return err
+			}
+			body, err := input.Body(file, f.Term.In)
+			if err != nil {
+				return err
+			}
+			all := setup.Object(body.Properties, "recipes")
+			if err := addPackRecipes(ctx, f, cp.Names, all, recipes, kind, plain); err != nil {
+				return err
+			}
+			id := resolve.GroupOrDefault(*group).Resource(resolve.PackType, args[0])
+			r, err := cp.Write(ctx, id, t.Version(), *body, "writing the recipe pack")
+			if err != nil {
+				return err
+			}
+			return f.Term.ShowResult(r, "Recipe pack %q saved with %s. To use it, add %s to an environment's recipePacks.",
+				args[0], ui.Pluralize(len(all), "recipe"), r.ID)
+		},
+	}
+	c.Flags().StringVarP(&file, "file", "f", "", "file with the properties, or - for standard input")
+	c.Flags().StringArrayVar(&recipes, "recipe", nil, "recipe as TYPE=TEMPLATE (may be repeated)")
+	c.Flags().StringVar(&kind, "template-kind", "template", "kind of the templates in --recipe: template, bicep or terraform")
+	f.CompleteFlag(c, "template-kind", cmdutil.OneOf("bicep", "template", "terraform"))
+	c.Flags().BoolVar(&plain, "plain-http", false, "connect to the registries in --recipe without TLS")
+	return c
+}
+
+// addPackRecipes adds the TYPE=TEMPLATE values of --recipe to the recipes of a pack.
+func addPackRecipes(
+	ctx context.Context, f *cmdutil.Factory, res *resolve.Resolver, all map[string]any, recipes []string, kind string, plain bool,
+) error {
+	for _, one := range recipes {
+		typeName, template, ok := strings.Cut(one, "=")
+		if !ok || typeName == "" || template == "" {
+			return exit.Usagef("--recipe %q is not of the form TYPE=TEMPLATE", one)
+		}
+		known, err := res.FindType(ctx, typeName)
+		if err != nil {
+			return err
+		}
+		t := setup.Template{Kind: kind, Path: template, Parameters: map[string]any{}}
+		if err := recipe.ResolveBicepRecipe(ctx, f, &t); err != nil {
+			return err
+		}
+		if template, err = recipe.RegisteredPath(kind, t.Path); err != nil {
+			return err
+		}
+		entry := map[string]any{"kind": kind, "source": template}
+		if len(t.Parameters) > 0 {
+			entry["parameters"] = t.Parameters
+		}
+		if plain {
+			entry["plainHttp"] = true
+		}
+		all[known.Name] = entry
+	}
+	return nil
+}
+
+func packDelete(f *cmdutil.Factory, group *string) *cobra.Command {
+	var yes, cascade bool
+	c := &cobra.Command{
+		Use: "delete NAME", Aliases: []string{"rm"}, Short: "Delete a recipe pack", Args: cobra.ExactArgs(1),
+		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(cmdutil.CompletePacks),
+		Long: `Delete a recipe pack. If environments use it, the command fails and lists them. Use --cascade to
+remove it from them first. Anything that its recipes have provisioned remains until the resource
+that owns it is deleted.`,
+		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
+			r, err := cp.Names.FindPack(ctx, *group, args[0])
+			if err != nil {
+				return err
+			}
+			what := fmt.Sprintf("recipe pack %q", r.Name)
+			if err := f.Term.Confirm(yes, "Delete "+what+"?"); err != nil {
+				return err
+			}
+			if cascade {
+				if err := detachPack(ctx, cp, r.ParsedID); err != nil {
+					return err
+				}
+			}
+			return cp.RemoveWith(ctx, cmdutil.Removal{ID: r.ParsedID, Version: r.APIVersion, What: what, Yes: true})
+		}),
+	}
+	cmdutil.ConfirmFlag(c, &yes)
+	cmdutil.CascadeFlag(c, &cascade, "first remove the pack from the environments that use it")
+	return c
+}
+
+// detachPack removes a recipe pack from every environment that refers to it.
+func detachPack(ctx context.Context, cp *cmdutil.ControlPlane, pack core.ID) error {
+	environments, err := cp.Names.ListKind(ctx, resolve.Environment, resolve.AnyGroup)
+	if err != nil {
+		return err
+	}
+	refersToPack := func(env arm.Resource, ref any) bool {
+		id, err := core.ParseID(fmt.Sprint(ref))
+		if err != nil { // A bare name refers to a pack in the environment's group.
+			own, _ := core.ParseID(env.ID)
+			id = own.Scope().Resource(resolve.PackType, fmt.Sprint(ref))
+		}
+		return id.Equal(pack)
+	}
+	for _, env := range environments {
+		list, _ := env.Properties["recipePacks"].([]any)
+		if !slices.ContainsFunc(list, func(ref any) bool { return refersToPack(env, ref) }) {
+			continue
+		}
+		id, err := core.ParseID(env.ID)
+		if err != nil {
+			return err
+		}
+		t, err := cp.Names.FindType(ctx, id.Type())
+		if err != nil {
+			return err
+		}
+		err = setup.UpdateEnvironment(ctx, cp.API, id, t.Version(), func(env *arm.Resource) bool {
+			list, _ := env.Properties["recipePacks"].([]any)
+			left := slices.DeleteFunc(slices.Clone(list), func(ref any) bool { return refersToPack(*env, ref) })
+			env.Properties["recipePacks"] = left
+			return len(left) < len(list)
+		})
+		if err != nil {
+			return fmt.Errorf("cannot remove the recipe pack from environment %q: %w", env.Name, err)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,347 @@
+// Package services implements radial services.
+package services
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/radial-project/radial/api/ankka/v1alpha1"
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/cli/cmd/projects"
+	"github.com/radial-project/radial/internal/cli/cmdutil"
+	"github.com/radial-project/radial/internal/cli/exit"
+	"github.com/radial-project/radial/internal/cli/input"
+	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/cli/watch"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/descriptor"
+	"github.com/radial-project/radial/internal/core/document"
+)
+
+// serviceView is a service with its status decoded.
+type serviceView struct {
+	arm.Service
+	Status *v1alpha1.AnkkaServiceStatus `json:"status,omitempty"`
+}
+
+// Argument implements [ui.Named].
+func (v serviceView) Argument() string { return v.Name }
+
+// status returns the overall status of the service.
+func (v serviceView) status() string {
+	switch {
+	case v.State == string(core.StateFailed), v.State == string(core.StateCanceled), v.State == string(core.StateDeleting):
+		return v.State
+	case v.Status == nil || v.Status.Lifecycle == "":
+		return "UpdateInProgress"
+	case v.Status.Generation < v.Generation && v.Status.Lifecycle != "NotDeployed":
+		return "UpdateInProgress"
+	}
+	return string(v.Status.Lifecycle)
+}
+
+func (v serviceView) detail() string {
+	switch {
+	case v.Error != "":
+		return v.Error
+	case v.Status == nil || v.Status.Lifecycle == "":
+		return "waiting for the operator"
+	}
+	return v.Status.Detail
+}
+
+func (v serviceView) instances() string {
+	if v.Status == nil {
+		return "0/0"
+	}
+	return fmt.Sprintf("%d/%d", v.Status.ReadyInstances, v.Status.DesiredInstances)
+}
+
+func (v serviceView) storage() string {
+	if v.Status == nil {
+		return ""
+	}
+	return projects.StorageText(v.Status.ObjectStorage, "object storage")
+}
+
+// NewCommand returns radial services.
+func NewCommand(f *cmdutil.Factory) *cobra.Command {
+	c := &cobra.Command{
+		Use: "services", Aliases: []string{"service", "svc"}, Short: "Manage the services of a project",
+		Long: `A service is defined by a YAML or JSON descriptor. The operator runs it in its project's namespace.`,
+	}
+	c.AddCommand(servicesApply(f), servicesGet(f), servicesList(f), servicesDelete(f),
+		servicesChange(f, "pause", "Scale a service to zero instances", "paused"),
+		servicesChange(f, "resume", "Resume a paused service", "resumed"),
+		servicesChange(f, "restart", "Replace the instances of a service", "being restarted"))
+	return c
+}
+
+func waitFlag(c *cobra.Command, wait *bool) {
+	c.Flags().BoolVar(wait, "wait", false, "wait until the service is ready or has failed")
+}
+
+// Path returns the path of a service in the API.
+func Path(project, name string) string { return "/services/" + project + "/" + name }
+
+func servicesApply(f *cmdutil.Factory) *cobra.Command {
+	var project, file string
+	var wait bool
+	c := &cobra.Command{
+		Use: "apply -f FILE", Short: "Create or update services from descriptors", Args: cobra.NoArgs,
+		Annotations: cmdutil.Formats("name"),
+		Long: `Create or update services from YAML or JSON descriptors. A file can contain several, separated by
+---. All descriptors are validated before anything is sent, and the errors of an invalid one are
+reported together.
+
+A descriptor cannot set environment variables that the platform reserves, such as ANKKA_CLOUD_*.`,
+		Example: `  radial services apply -f reports.yaml -p shop --wait
+  cat reports.json | radial services apply -f - -p shop`,
+		RunE: func(c *cobra.Command, _ []string) error {
+			all, err := readDescriptors(file, f.Term.In)
+			if err != nil {
+				return err
+			}
+			applied := []serviceView{}
+			var text strings.Builder
+			for _, d := range all {
+				var v serviceView
+				if err := f.CallProjectAPI(c.Context(), http.MethodPut, Path(project, d.Name), nil, d, &v); err != nil {
+					return err
+				}
+				message := fmt.Sprintf("Service %q of project %q applied (generation %d).\n", v.Name, project, v.Generation)
+				if v.State != string(core.StateSucceeded) {
+					message = fmt.Sprintf("Service %q of project %q saved, but not yet applied to the cluster.\n", v.Name, project)
+				}
+				if wait {
+					if v, err = waitService(c.Context(), f, project, d.Name); err != nil {
+						return err
+					}
+					message = fmt.Sprintf("Service %q of project %q is %s.\n", v.Name, project, strings.ToLower(v.status()))
+				}
+				text.WriteString(message)
+				applied = append(applied, v)
+			}
+			return f.Term.Show(ui.View{Data: applied, Text: text.String()})
+		},
+	}
+	projects.Flag(f, c, &project, "service")
+	c.Flags().StringVarP(&file, "file", "f", "", "`file` with descriptors, or - for standard input")
+	waitFlag(c, &wait)
+	return c
+}
+
+// readDescriptors reads and checks all descriptors of a file.
+func readDescriptors(file string, in io.Reader) ([]arm.ServiceDescriptor, error) {
+	if file == "" {
+		return nil, exit.Usagef("a descriptor is required: use -f FILE, or -f - for standard input")
+	}
+	raw, err := input.Limited(file, in)
+	if err != nil {
+		return nil, err
+	}
+	docs, err := descriptor.Split(raw)
+	if err != nil {
+		return nil, err
+	}
+	var all []arm.ServiceDescriptor
+	for i, doc := range docs {
+		d, err := descriptor.Parse(doc)
+		if err != nil && len(docs) > 1 {
+			return nil, fmt.Errorf("document %d: %w", i+1, err)
+		}
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, d)
+	}
+	return all, nil
+}
+
+// waitService waits until a service has reached its desired state or has failed.
+func waitService(ctx context.Context, f *cmdutil.Factory, project, name string) (v serviceView, err error) {
+	cp, err := f.Connect()
+	if err != nil {
+		return v, err
+	}
+	defer f.Term.StartSpinner("waiting for service " + name)()
+	err = cp.API.FollowService(ctx, project, name, func(raw json.RawMessage) (bool, error) {
+		v = serviceView{}
+		if err := document.Unmarshal(raw, &v); err != nil {
+			return false, core.Errorf(core.CodeInternal, "cannot decode the service: unexpected JSON structure")
+		}
+		f.Term.Progress = fmt.Sprintf("service %q is %s", name, v.status())
+		if d := v.detail(); d != "" {
+			f.Term.Progress += ": " + d
+		}
+		if v.State != string(core.StateSucceeded) && !core.State(v.State).Terminal() {
+			return false, nil
+		}
+		switch v.status() {
+		case "Ready":
+			return !v.Paused, nil
+		case "Paused":
+			return v.Paused, nil
+		case "Failed", "Canceled", "NotDeployed":
+			return true, fmt.Errorf("service %q is %s: %s", name, v.status(), v.detail())
+		}
+		return false, nil
+	})
+	if err == nil {
+		f.Term.Progress = ""
+	}
+	return v, err
+}
+
+func servicesGet(f *cmdutil.Factory) *cobra.Command {
+	var project string
+	var wait bool
+	c := &cobra.Command{
+		Use: "get NAME", Aliases: []string{"show"}, Short: "Show the status of a service", Args: cobra.ExactArgs(1),
+		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(Complete),
+		Long: `Show a service and its status. If it is waiting for a cloud resource, the status includes the cloud
+provider's message.`,
+		RunE: func(c *cobra.Command, args []string) error {
+			var v serviceView
+			var err error
+			if wait {
+				v, err = waitService(c.Context(), f, project, args[0])
+			} else {
+				err = f.CallProjectAPI(c.Context(), http.MethodGet, Path(project, args[0]), nil, nil, &v)
+			}
+			if err != nil {
+				return err
+			}
+			text := ui.Fields("Service", v.Name, "Project", v.Project, "Image", v.Spec.Image, "Status", v.status(), "Detail", v.detail(),
+				"Instances", v.instances(), "Object storage", v.storage(), "Generation", strconv.FormatInt(v.Generation, 10))
+			return f.Term.Show(ui.View{Data: v, Text: text, Watch: serviceHints(f, project, args[0])})
+		},
+	}
+	projects.Flag(f, c, &project, "service")
+	waitFlag(c, &wait)
+	watch.AddFlag(f, c, watch.AnyType, "wait")
+	return c
+}
+
+func servicesList(f *cmdutil.Factory) *cobra.Command {
+	var project string
+	c := &cobra.Command{
+		Use: "list", Aliases: []string{"ls"}, Short: "List the services of a project", Args: cobra.NoArgs,
+		Annotations: cmdutil.Formats("wide", "name"),
+		RunE: func(c *cobra.Command, _ []string) error {
+			var list arm.Page[serviceView]
+			if err := f.CallProjectAPI(c.Context(), http.MethodGet, "/services/"+project, nil, nil, &list); err != nil {
+				return err
+			}
+			t := ui.NewTable("SERVICE", "STATUS", "READY", "GENERATION", "IMAGE", "DETAIL").WithWide("RESTARTS", "OBJECT STORAGE")
+			for _, v := range list.Value {
+				t.Add(v.Name, v.status(), v.instances(), strconv.FormatInt(v.Generation, 10), v.Spec.Image, v.detail(),
+					strconv.FormatInt(v.Restarts, 10), v.storage())
+			}
+			t.Empty = "The project has no services. Create one with radial services apply."
+			return f.Term.Show(ui.View{Data: ui.OrEmpty(list.Value), Table: t, Watch: ui.WatchHints{Project: project}})
+		},
+	}
+	projects.Flag(f, c, &project, "service")
+	watch.AddFlag(f, c, watch.AnyType)
+	return c
+}
+
+func servicesDelete(f *cmdutil.Factory) *cobra.Command {
+	var project string
+	var yes, wait bool
+	c := &cobra.Command{
+		Use: "delete NAME", Aliases: []string{"rm"}, Short: "Delete a service and retain its cloud resources", Args: cobra.ExactArgs(1),
+		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(Complete),
+		Long: `Delete a service and its workloads. Its bucket, the bucket's contents and the Secret with its
+credential are retained, and a new service with the same name reuses them.`,
+		RunE: func(c *cobra.Command, args []string) error {
+			if err := f.Term.Confirm(yes, "Delete service "+args[0]+" of project "+project+"?"); err != nil {
+				return err
+			}
+			var deletion arm.PendingDeletion
+			if err := f.CallProjectAPI(c.Context(), http.MethodDelete, Path(project, args[0]), nil, nil, &deletion); err != nil {
+				return err
+			}
+			if deletion.Operation != "" && !wait {
+				return f.Term.ShowNamed(args[0], deletion, "Service %q of project %q is being deleted.", args[0], project)
+			}
+			if deletion.Operation != "" {
+				cp, err := f.Connect()
+				if err != nil {
+					return err
+				}
+				stop := f.Term.StartSpinner("deleting service " + args[0])
+				err = cp.API.FollowService(c.Context(), project, args[0], func(raw json.RawMessage) (bool, error) {
+					var v serviceView
+					_ = json.Unmarshal(raw, &v)
+					if v.State == string(core.StateFailed) || v.State == string(core.StateCanceled) {
+						return true, fmt.Errorf("service %q could not be deleted: %s", args[0], v.Error)
+					}
+					return false, nil
+				})
+				stop()
+				if !core.IsCode(err, core.CodeNotFound) {
+					return err
+				}
+			}
+			return f.Term.ShowNamed(args[0], map[string]string{"deleted": args[0]}, "Service %q of project %q deleted.", args[0], project)
+		},
+	}
+	projects.Flag(f, c, &project, "service")
+	cmdutil.ConfirmFlag(c, &yes)
+	c.Flags().BoolVar(&wait, "wait", false, "wait until the service is deleted")
+	return c
+}
+
+func servicesChange(f *cmdutil.Factory, verb, short, outcome string) *cobra.Command {
+	var project string
+	var wait bool
+	c := &cobra.Command{
+		Use: verb + " NAME", Short: short, Args: cobra.ExactArgs(1),
+		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(Complete),
+		RunE: func(c *cobra.Command, args []string) error {
+			var v serviceView
+			if err := f.CallProjectAPI(c.Context(), http.MethodPost, Path(project, args[0])+"/"+verb, nil, nil, &v); err != nil {
+				return err
+			}
+			if wait {
+				v, err := waitService(c.Context(), f, project, args[0])
+				if err != nil {
+					return err
+				}
+				return f.Term.ShowResult(v, "Service %q of project %q is %s.", v.Name, project, strings.ToLower(v.status()))
+			}
+			return f.Term.ShowResult(v, "Service %q of project %q is %s.", v.Name, project, outcome)
+		},
+	}
+	projects.Flag(f, c, &project, "service")
+	waitFlag(c, &wait)
+	return c
+}
+
+// serviceHints lets members of an organization watch a service. The change stream shows only what roles allow.
+func serviceHints(f *cmdutil.Factory, project, name string) ui.WatchHints {
+	return ui.WatchHints{Follow: func(ctx context.Context, changed func()) error {
+		return f.Connection.API.FollowService(ctx, project, name, func(json.RawMessage) (bool, error) {
+			changed()
+			return false, nil
+		})
+	}}
+}
+
+// Complete completes the services of the selected project.
+func Complete(ctx context.Context, r cmdutil.CompletionRequest) ([]string, error) {
+	project, err := projects.Selected(r)
+	if err != nil {
+		return nil, err
+	}
+	return cmdutil.FromProjectAPI[serviceView](ctx, r, "/services/"+project)
+}

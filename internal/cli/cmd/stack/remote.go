@@ -1,0 +1,168 @@
+package stack
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/cli/cmdutil"
+	"github.com/radial-project/radial/internal/cli/resolve"
+	"github.com/radial-project/radial/internal/cli/setup"
+	"github.com/radial-project/radial/internal/cli/templatefile"
+	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/client"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/document"
+	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/stack"
+)
+
+// remoteStacks is the stackBackend that uses a control plane.
+type remoteStacks struct {
+	cp    *cmdutil.ControlPlane
+	group string
+}
+
+func credentialsOf(credentials map[string]extension.Secrets) map[string]any {
+	out := map[string]any{}
+	for fingerprint, secrets := range credentials {
+		entries := map[string]any{}
+		for name, v := range secrets {
+			entries[name] = map[string]any{"value": v}
+		}
+		out[cmp.Or(fingerprint, "*")] = entries
+	}
+	return out
+}
+
+func (p remoteStacks) id(name string) core.ID {
+	return resolve.GroupOrDefault(p.group).Resource(stack.Type, name)
+}
+
+func (p remoteStacks) body(in stackInput) (json.RawMessage, error) {
+	properties := templatefile.Properties(in.text, in.inputs)
+	properties["actionOnUnmanage"] = map[string]any{"resources": in.unmanage}
+	properties["denySettings"], properties["description"] = in.deny, in.description
+	body := map[string]any{"properties": properties}
+	if len(in.credentials) > 0 {
+		body["credentials"] = credentialsOf(in.credentials)
+	}
+	return json.Marshal(body)
+}
+
+// follow shows the steps of a stack's operation until it finishes, and returns its error.
+func (p remoteStacks) follow(ctx context.Context, token, what, name string) error {
+	op, err := p.cp.FollowSteps(ctx, client.OperationName(token), what, name)
+	if core.IsCode(err, core.CodeNotFound) {
+		return nil // The operation was deleted with its stack.
+	}
+	if err != nil {
+		return err
+	}
+	return cmdutil.OperationError(op)
+}
+
+func (p remoteStacks) apply(ctx context.Context, name string, in stackInput) (arm.Stack, error) {
+	body, err := p.body(in)
+	if err != nil {
+		return arm.Stack{}, err
+	}
+	a, err := p.cp.API.Put(ctx, p.id(name), client.APIVersionStacks, body)
+	if core.IsCode(err, core.CodeNotFound) {
+		return arm.Stack{}, fmt.Errorf("%w (run radial group create %s)", err, p.id(name).Group())
+	}
+	if err != nil {
+		return arm.Stack{}, err
+	}
+	opErr := p.follow(ctx, a.Token, "applying stack "+name, name)
+	if ctx.Err() != nil {
+		return arm.Stack{}, opErr
+	}
+	w, err := p.show(ctx, name)
+	if err != nil {
+		return w, errors.Join(opErr, err)
+	}
+	return w, opErr
+}
+
+func (p remoteStacks) show(ctx context.Context, name string) (w arm.Stack, err error) {
+	raw, err := p.cp.API.Raw(ctx, http.MethodGet, p.id(name).String(), url.Values{"api-version": {client.APIVersionStacks}}, nil)
+	if err != nil {
+		return w, p.withSuggestions(ctx, name, err)
+	}
+	return w, document.Unmarshal(raw, &w)
+}
+
+// withSuggestions adds similar stack names to a NotFound error.
+func (p remoteStacks) withSuggestions(ctx context.Context, name string, err error) error {
+	if !core.IsCode(err, core.CodeNotFound) {
+		return err
+	}
+	all, listErr := p.list(ctx)
+	if listErr != nil {
+		return err
+	}
+	var names []string
+	for _, w := range all {
+		if strings.EqualFold(ui.GroupFromID(w.ID), p.id(name).Group()) {
+			names = append(names, w.Name)
+		}
+	}
+	return resolve.NotFound("stack", name, names, "radial stack list")
+}
+
+func (p remoteStacks) list(ctx context.Context) ([]arm.Stack, error) {
+	all, err := client.Collect[arm.Stack](ctx, p.cp.API, resolve.GroupScope(p.group).Resource(stack.Type, "").String(),
+		client.APIVersionStacks)
+	sortStacks(all)
+	return all, err
+}
+
+func (p remoteStacks) remove(ctx context.Context, name string, in stackInput) (bool, error) {
+	var body json.RawMessage
+	if len(in.credentials) > 0 {
+		var err error
+		if body, err = json.Marshal(map[string]any{"credentials": credentialsOf(in.credentials)}); err != nil {
+			return false, err
+		}
+	}
+	a, err := p.cp.API.RemoveStack(ctx, p.id(name), string(in.unmanage), body)
+	if err != nil || a.Missing {
+		return false, err
+	}
+	return true, p.follow(ctx, a.Token, "deleting stack "+name, name)
+}
+
+func (p remoteStacks) whatIf(ctx context.Context, name string, in stackInput) ([]arm.StackChange, error) {
+	body, err := p.body(in)
+	if err != nil {
+		return nil, err
+	}
+	var out arm.StackWhatIfResult
+	err = p.cp.API.Action(ctx, p.id(name), "whatIf", client.APIVersionStacks, body, &out)
+	return out.Properties.Changes.ResourceChanges, err
+}
+
+func (p remoteStacks) export(ctx context.Context, name string) (json.RawMessage, error) {
+	var out arm.ExportedTemplate
+	if err := p.cp.API.Action(ctx, p.id(name), "exportTemplate", client.APIVersionStacks, nil, &out); err != nil {
+		return nil, p.withSuggestions(ctx, name, err)
+	}
+	return out.Template, nil
+}
+
+// completeStacks completes the stacks of the group in which the stack commands look for a name.
+func completeStacks(ctx context.Context, r cmdutil.CompletionRequest) ([]string, error) {
+	if r.Flag("local") == "true" {
+		return nil, nil // Opening the local records could create them.
+	}
+	return cmdutil.FromServer(r, func(cp *cmdutil.ControlPlane) ([]arm.Stack, error) {
+		return remoteStacks{cp: cp, group: cmp.Or(r.Flag("group"), setup.DefaultName)}.list(ctx)
+	}, func(s arm.Stack) string { return s.Name })
+}

@@ -1,0 +1,467 @@
+// Package stack implements radial stack.
+package stack
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/cli/cmdutil"
+	"github.com/radial-project/radial/internal/cli/exit"
+	"github.com/radial-project/radial/internal/cli/templatefile"
+	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/cli/watch"
+	"github.com/radial-project/radial/internal/cli/whatif"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/stack"
+)
+
+// stackOptions are the flags of the stack commands.
+type stackOptions struct {
+	file        string
+	group       string
+	deploy      templatefile.ParameterOptions
+	unmanage    string
+	deny        string
+	principals  []string
+	actions     []string
+	description string
+	credentials []string
+	yes         bool
+	exitCode    bool
+	local       localFlags
+}
+
+// stackInput is an update of a stack, read from the command line.
+type stackInput struct {
+	text        []byte
+	inputs      templatefile.Inputs
+	unmanage    stack.Action
+	deny        stack.DenySettings
+	description string
+	// credentials are keyed by cluster fingerprint ("" for any cluster) or by extension name. They are never
+	// printed.
+	credentials map[string]extension.Secrets
+}
+
+// stackBackend manages stacks, either through a control plane or in this process.
+type stackBackend interface {
+	id(name string) core.ID
+	apply(ctx context.Context, name string, in stackInput) (arm.Stack, error)
+	show(ctx context.Context, name string) (arm.Stack, error)
+	list(ctx context.Context) ([]arm.Stack, error)
+	// remove deletes a stack and reports whether it existed.
+	remove(ctx context.Context, name string, in stackInput) (found bool, err error)
+	whatIf(ctx context.Context, name string, in stackInput) ([]arm.StackChange, error)
+	export(ctx context.Context, name string) (json.RawMessage, error)
+}
+
+// NewCommand returns radial stack.
+func NewCommand(f *cmdutil.Factory) *cobra.Command {
+	c := &cobra.Command{
+		Use: "stack", Aliases: []string{"stacks"}, Short: "Manage the resources of a template as one unit",
+		Long: `A stack tracks the resources that a template created. Applying it again deletes resources that are
+no longer in the template, and deleting the stack deletes all of them. A stack stores no
+credentials; they are resolved or supplied on each run.
+
+With --local, no control plane is needed. The CLI deploys the template to the cluster in your
+kubeconfig, and stores stack records in that cluster (namespace radial-stacks) or in a file.`,
+	}
+	c.AddCommand(stackApply(f), stackShow(f), stackList(f), stackDelete(f), stackWhatIf(f), stackExport(f))
+	return c
+}
+
+func (o *stackOptions) addBackendFlags(f *cmdutil.Factory, c *cobra.Command) {
+	f.GroupFlag(c, &o.group, "resource group (default \"default\")")
+	o.local.add(f, c)
+	if strings.Contains(c.Use, "NAME") {
+		o.acceptID(c)
+	}
+}
+
+func (o *stackOptions) addInputFlags(f *cmdutil.Factory, c *cobra.Command) {
+	flags := c.Flags()
+	flags.StringVarP(&o.file, "file", "f", "", ".bicep, .bicepparam or ARM JSON file, or - for JSON on standard input")
+	o.deploy.AddFlags(c)
+	o.unmanageFlag(f, c, "delete")
+	flags.StringVar(&o.deny, "deny-settings-mode", "none",
+		"protect managed Kubernetes objects from other clients: none, denyDelete or denyWriteAndDelete")
+	f.CompleteFlag(c, "deny-settings-mode", cmdutil.OneOf("none", "denyDelete", "denyWriteAndDelete"))
+	flags.StringSliceVar(&o.principals, "deny-settings-excluded-principals", nil, "users and groups that are exempt from the deny settings")
+	flags.StringSliceVar(&o.actions, "deny-settings-excluded-actions", nil,
+		"actions that are exempt from the deny settings, as <group>/<Kind>/<write or delete>; each part may be *")
+	flags.StringVar(&o.description, "description", "", "description of the stack")
+	o.credentialsFlag(c)
+	cmdutil.RequireFlags(c, "file")
+}
+
+func (o *stackOptions) unmanageFlag(f *cmdutil.Factory, c *cobra.Command, value string) {
+	what := "what to do with resources that are no longer managed: delete or detach"
+	if value == "" {
+		what += " (default: the stack's setting)"
+	}
+	c.Flags().StringVar(&o.unmanage, "action-on-unmanage", value, what)
+	f.CompleteFlag(c, "action-on-unmanage", cmdutil.OneOf("delete", "detach"))
+}
+
+func (o *stackOptions) credentialsFlag(c *cobra.Command) {
+	c.Flags().StringSliceVar(&o.credentials, "credentials-env", nil, "environment `variable` with the kubeConfig of a "+
+		"UserOwned cluster that is no longer in the template; use FINGERPRINT=VARIABLE for several clusters, "+
+		"or EXTENSION.ENTRY=VARIABLE for a secret in an extension's configuration")
+}
+
+// readCredentials reads credentials from environment variables, because other users can see command-line
+// arguments.
+func readCredentials(f *cmdutil.Factory, o stackOptions) (map[string]extension.Secrets, error) {
+	out := map[string]extension.Secrets{}
+	for _, arg := range o.credentials {
+		fingerprint, variable, ok := strings.Cut(arg, "=")
+		if !ok {
+			fingerprint, variable = "", arg
+		}
+		text := f.Getenv(variable)
+		if text == "" {
+			return nil, exit.Usagef("--credentials-env: the environment variable %s is not set", variable)
+		}
+		// Fingerprints contain no dots, so this is a secret entry of an extension's configuration.
+		if i := strings.LastIndexByte(fingerprint, '.'); i > 0 {
+			name, entry := fingerprint[:i], fingerprint[i+1:]
+			if out[name] == nil {
+				out[name] = extension.Secrets{}
+			}
+			out[name][entry] = text
+			continue
+		}
+		out[fingerprint] = extension.Secrets{"kubeConfig": text}
+	}
+	return out, nil
+}
+
+func (o stackOptions) action() (stack.Action, error) {
+	switch a := stack.Action(strings.ToLower(o.unmanage)); a {
+	case "", stack.Delete, stack.Detach:
+		return a, nil
+	}
+	return "", exit.Usagef("--action-on-unmanage %q is not one of delete, detach", o.unmanage)
+}
+
+func readStack(ctx context.Context, f *cmdutil.Factory, o stackOptions) (in stackInput, err error) {
+	if in.unmanage, err = o.action(); err != nil {
+		return in, err
+	}
+	in.deny = stack.DenySettings{Mode: stack.Mode(o.deny), Principals: o.principals, Actions: o.actions}
+	if err := in.deny.Check(); err != nil {
+		return in, exit.Usagef("%w", err)
+	}
+	if in.credentials, err = readCredentials(f, o); err != nil {
+		return in, err
+	}
+	in.description = o.description
+	o.deploy.Local = o.local.local
+	in.text, in.inputs, err = templatefile.Read(ctx, f, o.file, o.deploy)
+	return in, err
+}
+
+// acceptID lets the first argument of a command be the id of a stack, as -o name prints it.
+func (o *stackOptions) acceptID(c *cobra.Command) {
+	run := c.RunE
+	c.RunE = func(c *cobra.Command, args []string) error {
+		id, err := core.ParseID(args[0])
+		switch {
+		case err != nil || !strings.EqualFold(id.Type(), stack.Type):
+			return run(c, args)
+		case o.group != "" && !strings.EqualFold(o.group, id.Group()):
+			return exit.Usagef("stack %s is not in group %q: omit --group", id, o.group)
+		}
+		o.group = id.Group()
+		return run(c, []string{id.Name()})
+	}
+}
+
+// openStacks returns the backend that the flags select.
+func openStacks(f *cmdutil.Factory, o stackOptions) (stackBackend, error) {
+	if o.local.local {
+		return o.local.open(f, o.group)
+	}
+	if err := o.local.checkUnset(); err != nil {
+		return nil, err
+	}
+	cp, err := f.Connect()
+	return remoteStacks{cp: cp, group: o.group}, err
+}
+
+// printUnmanageAction prints what will happen to resources that are no longer in the template.
+func printUnmanageAction(term *ui.Terminal, a stack.Action) {
+	if a == stack.Detach {
+		fmt.Fprintln(term.Err, "Action on unmanage: detach. Resources no longer in the template are detached, not deleted.")
+		return
+	}
+	fmt.Fprintln(term.Err,
+		"Action on unmanage: delete. Resources no longer in the template are deleted (use --action-on-unmanage detach to keep them).")
+}
+
+// prepareStack reads the input of an apply or a what-if, opens the backend, and prints the action on unmanage.
+func prepareStack(ctx context.Context, f *cmdutil.Factory, o stackOptions) (stackInput, stackBackend, error) {
+	in, err := readStack(ctx, f, o)
+	if err != nil {
+		return in, nil, err
+	}
+	backend, err := openStacks(f, o)
+	if err != nil {
+		return in, nil, err
+	}
+	printUnmanageAction(f.Term, in.unmanage)
+	return in, backend, nil
+}
+
+func stackApply(f *cmdutil.Factory) *cobra.Command {
+	var o stackOptions
+	c := &cobra.Command{
+		Use: "apply NAME -f TEMPLATE", Aliases: []string{"create", "update"}, Short: "Create or update a stack from a template",
+		Args:        cobra.ExactArgs(1),
+		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(completeStacks),
+		Long: `Deploy a template as a stack, then delete the managed resources that are no longer in the template.
+Dependents are deleted first, and objects are matched by the identity recorded at their creation.
+
+If the deployment fails, nothing is deleted. A resource that cannot be deleted stays managed, and
+the next run tries again.`,
+		Example: `  radial stack apply shop -f shop.bicep -p replicas=3
+  radial stack apply shop -f shop.json --deny-settings-mode denyDelete --action-on-unmanage detach
+  radial stack apply shop -f shop.json --local --kube-context kind-dev`,
+		RunE: func(c *cobra.Command, args []string) error {
+			ctx := c.Context()
+			in, backend, err := prepareStack(ctx, f, o)
+			if err != nil {
+				return err
+			}
+			w, err := backend.apply(ctx, args[0], in)
+			if err != nil && w.ID == "" {
+				return err
+			}
+			if err := f.Term.Show(ui.View{Data: w, Text: appliedText(w), LineColor: ui.DifferenceColor}); err != nil {
+				return err
+			}
+			return stackError(w, err)
+		},
+	}
+	o.addInputFlags(f, c)
+	o.addBackendFlags(f, c)
+	return c
+}
+
+// stackError returns the error of a stack update, or nil if it succeeded.
+func stackError(w arm.Stack, err error) error {
+	if err == nil && w.Properties.ProvisioningState != string(stack.StateSucceeded) {
+		err = core.Errorf(core.CodeInternal, "it finished as %s without an error message", w.Properties.ProvisioningState)
+		if w.Properties.Error != nil {
+			err = core.ErrorFromWire(w.Properties.Error)
+		}
+	}
+	if err == nil {
+		return nil
+	}
+	e := *core.AsError(withCredentialsHint(err))
+	e.Message = fmt.Sprintf("stack %s %s: %s", w.Name,
+		statePhrase(cmp.Or(w.Properties.ProvisioningState, string(stack.StateFailed))), e.Message)
+	return &e
+}
+
+// withCredentialsHint mentions --credentials-env in an error that is caused by missing credentials.
+func withCredentialsHint(err error) error {
+	var needs func(e core.Error) bool
+	needs = func(e core.Error) bool {
+		return e.Code == core.CodeCredentialsNeeded || slices.ContainsFunc(e.Details, needs)
+	}
+	if err == nil || !needs(*core.AsError(err)) {
+		return err
+	}
+	out := *core.AsError(err)
+	out.Message += ". Use --credentials-env VARIABLE to pass credentials from an environment variable"
+	return &out
+}
+
+func stackShow(f *cmdutil.Factory) *cobra.Command {
+	var o stackOptions
+	c := &cobra.Command{
+		Use: "show NAME", Aliases: []string{"get"}, Short: "Show a stack and its resources", Args: cobra.ExactArgs(1),
+		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(completeStacks),
+		RunE: func(c *cobra.Command, args []string) error {
+			backend, err := openStacks(f, o)
+			if err != nil {
+				return err
+			}
+			w, err := backend.show(c.Context(), args[0])
+			if err != nil {
+				return err
+			}
+			return f.Term.Show(ui.View{Data: w, Text: stackText(w)})
+		},
+	}
+	o.addBackendFlags(f, c)
+	watch.AddFlag(f, c, "/deploymentstacks", "local")
+	return c
+}
+
+func stackList(f *cmdutil.Factory) *cobra.Command {
+	var o stackOptions
+	c := &cobra.Command{
+		Use: "list", Aliases: []string{"ls"}, Short: "List stacks", Args: cobra.NoArgs,
+		Annotations: cmdutil.Formats("wide", "name"),
+		RunE: func(c *cobra.Command, _ []string) error {
+			backend, err := openStacks(f, o)
+			if err != nil {
+				return err
+			}
+			all, err := backend.list(c.Context())
+			if err != nil {
+				return err
+			}
+			t := ui.NewTable("STACK", "GROUP", "STATE", "RESOURCES", "ON UNMANAGE", "DENIED").WithWide("DURATION", "DESCRIPTION", "ERROR")
+			for _, w := range all {
+				p := w.Properties
+				t.Add(w.Name, ui.GroupFromID(w.ID), p.ProvisioningState, fmt.Sprint(len(p.Resources)), string(p.Unmanage.Resources),
+					string(p.Deny.Mode),
+					p.Duration, ui.OneLine(p.Description), ui.OneLine(stackFailure(w)))
+			}
+			return ui.ShowList(f.Term, all, t, "There are no stacks. Create one with radial stack apply.")
+		},
+	}
+	o.addBackendFlags(f, c)
+	c.Flag("group").Usage = "resource group (default: all groups)"
+	watch.AddFlag(f, c, "/deploymentstacks", "local")
+	return c
+}
+
+func stackDelete(f *cmdutil.Factory) *cobra.Command {
+	var o stackOptions
+	c := &cobra.Command{
+		Use: "delete NAME", Aliases: []string{"rm"}, Short: "Delete a stack and its resources", Args: cobra.ExactArgs(1),
+		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(completeStacks),
+		Long: `Delete a stack's resources, dependents first, and then the stack. With --action-on-unmanage detach,
+only the stack is deleted.
+
+Objects whose cluster no longer exists count as deleted. If their cluster has been replaced by a
+different one, neither they nor the stack are deleted.`,
+		RunE: func(c *cobra.Command, args []string) error {
+			return runStackDelete(c.Context(), f, args[0], o)
+		},
+	}
+	o.unmanageFlag(f, c, "")
+	o.credentialsFlag(c)
+	o.addBackendFlags(f, c)
+	cmdutil.ConfirmFlag(c, &o.yes)
+	return c
+}
+
+func runStackDelete(ctx context.Context, f *cmdutil.Factory, name string, o stackOptions) error {
+	action, err := o.action()
+	if err != nil {
+		return err
+	}
+	credentials, err := readCredentials(f, o)
+	if err != nil {
+		return err
+	}
+	backend, err := openStacks(f, o)
+	if err != nil {
+		return err
+	}
+	w, err := backend.show(ctx, name)
+	if core.IsCode(err, core.CodeNotFound) {
+		return f.Term.ShowResult(cmdutil.DeleteResult{ID: backend.id(name).String()}, "Stack %s does not exist; nothing to delete.", name)
+	}
+	if err != nil {
+		return err
+	}
+	action = cmp.Or(action, w.Properties.Unmanage.Resources, stack.Delete)
+	if !o.yes {
+		fmt.Fprint(f.Term.Err, deletionSummary(w, action))
+	}
+	if err := f.Term.Confirm(o.yes, deletionQuestion(w)); err != nil {
+		return err
+	}
+	if action == stack.Detach {
+		fmt.Fprintln(f.Term.Err, "Action on unmanage: detach. The stack's resources are retained.")
+	} else {
+		fmt.Fprintln(f.Term.Err, "Action on unmanage: delete. The stack's resources are deleted.")
+	}
+	found, err := backend.remove(ctx, name, stackInput{unmanage: action, credentials: credentials})
+	if err != nil {
+		return withCredentialsHint(err)
+	}
+	n := len(w.Properties.Resources) // This excludes the resources of an unfinished update.
+	if !found {
+		return f.Term.ShowResult(cmdutil.DeleteResult{ID: w.ID}, "Stack %s does not exist; nothing to delete.", w.Name)
+	}
+	if n == 0 {
+		return f.Term.ShowResult(cmdutil.DeleteResult{ID: w.ID, Deleted: true}, "Stack %s deleted.", w.Name)
+	}
+	if action == stack.Detach {
+		return f.Term.ShowResult(cmdutil.DeleteResult{ID: w.ID, Deleted: true}, "Stack %s deleted; %s detached.", w.Name,
+			ui.Pluralize(n, "resource"))
+	}
+	return f.Term.ShowResult(cmdutil.DeleteResult{ID: w.ID, Deleted: true, With: n}, "Stack %s deleted, with %s.", w.Name,
+		ui.Pluralize(n, "resource"))
+}
+
+func stackWhatIf(f *cmdutil.Factory) *cobra.Command {
+	var o stackOptions
+	c := &cobra.Command{
+		Use: "what-if NAME -f TEMPLATE", Short: "Preview the changes that applying a template would make", Args: cobra.ExactArgs(1),
+		ValidArgsFunction: f.CompleteArgs(completeStacks),
+		RunE: func(c *cobra.Command, args []string) error {
+			ctx := c.Context()
+			in, backend, err := prepareStack(ctx, f, o)
+			if err != nil {
+				return err
+			}
+			stop := f.Term.StartSpinner("comparing")
+			changes, err := backend.whatIf(ctx, args[0], in)
+			stop()
+			if err != nil {
+				return err
+			}
+			v := ui.View{Data: ui.OrEmpty(changes), Text: stackChangesText(changes), LineColor: ui.DifferenceColor}
+			return whatif.Show(f.Term, v, changes, stackChanges, o.exitCode)
+		},
+	}
+	whatif.ExitCodeFlag(c, &o.exitCode)
+	o.addInputFlags(f, c)
+	o.addBackendFlags(f, c)
+	return c
+}
+
+func stackExport(f *cmdutil.Factory) *cobra.Command {
+	var o stackOptions
+	c := &cobra.Command{
+		Use: "export NAME", Short: "Show the template that a stack was applied with", Args: cobra.ExactArgs(1),
+		ValidArgsFunction: f.CompleteArgs(completeStacks),
+		RunE: func(c *cobra.Command, args []string) error {
+			backend, err := openStacks(f, o)
+			if err != nil {
+				return err
+			}
+			text, err := backend.export(c.Context(), args[0])
+			if err != nil {
+				return err
+			}
+			if f.Term.Output == "table" {
+				return f.Term.ShowJSON(text)
+			}
+			return f.Term.Show(ui.View{Data: text})
+		},
+	}
+	o.addBackendFlags(f, c)
+	return c
+}
+
+func sortStacks(all []arm.Stack) {
+	slices.SortFunc(all, func(a, b arm.Stack) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID)) })
+}

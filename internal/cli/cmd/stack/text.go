@@ -1,0 +1,175 @@
+package stack
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/cli/whatif"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/stack"
+)
+
+// statePhrase returns a verb phrase for a state, such as "was canceled".
+func statePhrase(state string) string {
+	switch stack.State(state) {
+	case stack.StateSucceeded, stack.StateFailed:
+		return state
+	case stack.StateCanceled:
+		return "was canceled"
+	}
+	return "is " + state
+}
+
+// appliedText summarizes a stack update.
+func appliedText(w arm.Stack) string {
+	var b strings.Builder
+	p := w.Properties
+	sum := func(what string, list []arm.StackResource) {
+		for _, r := range list {
+			fmt.Fprintf(&b, "%s %s%s\n", what, r.ID, scopeSuffix(r))
+			if r.Note != "" {
+				fmt.Fprintf(&b, "    %s\n", r.Note)
+			}
+			if r.Unverified {
+				b.WriteString("    matched by name only: its identity could not be verified\n")
+			}
+			if r.Error != nil {
+				fmt.Fprintf(&b, "    %s\n", r.Error.Message)
+			}
+		}
+	}
+	sum("- deleted ", p.Deleted)
+	sum("> detached", p.Detached)
+	sum("! failed  ", p.Failed)
+	fmt.Fprintf(&b, "Stack %s %s: %s managed, %d deleted, %d detached, %d failed.", w.Name, statePhrase(p.ProvisioningState),
+		ui.Pluralize(len(p.Resources), "resource"), len(p.Deleted), len(p.Detached), len(p.Failed))
+	for _, name := range slices.Sorted(maps.Keys(p.Outputs)) {
+		o := p.Outputs[name]
+		value := "(secure)"
+		if o.Value != nil || o.IsNull {
+			value = whatif.Compact(o.Value)
+		}
+		fmt.Fprintf(&b, "\n%s = %s", name, value)
+	}
+	return b.String()
+}
+
+// scopeOf returns the scope of a resource, or its extension if it has no scope. It returns "" for control plane
+// resources.
+func scopeOf(r arm.StackResource) string {
+	if r.Scope == nil {
+		return ""
+	}
+	at := whatif.ScopeText(r.Scope)
+	if at == "" && r.Extension != nil {
+		return "Extension " + r.Extension.Name
+	}
+	return at
+}
+
+// scopeSuffix formats a resource's scope for display after its id. It omits the control plane and the local
+// cluster.
+func scopeSuffix(r arm.StackResource) string {
+	at := scopeOf(r)
+	if at == "" || at == "Cluster "+core.LocalCluster {
+		return ""
+	}
+	return "  (in " + at + ")"
+}
+
+// stackFailure returns why the last update of a stack failed, or "".
+func stackFailure(w arm.Stack) string {
+	if w.Properties.Error == nil {
+		return ""
+	}
+	return w.Properties.Error.Message
+}
+
+func stackText(w arm.Stack) string {
+	p := w.Properties
+	deny := string(p.Deny.Mode)
+	if len(p.Deny.Principals) > 0 {
+		deny += ", except for " + strings.Join(p.Deny.Principals, ", ")
+	}
+	out := ui.Fields("Name", w.Name, "Group", ui.GroupFromID(w.ID), "State", p.ProvisioningState, "Error", stackFailure(w),
+		"Description", p.Description, "Action on unmanage", string(p.Unmanage.Resources), "Deny settings", deny,
+		"Deployment", ui.NameFromID(p.DeploymentID), "Duration", p.Duration)
+	t := ui.Table{Columns: []string{"MANAGED RESOURCE", "SCOPE", "STATUS", "DENIED"}, Empty: "The stack manages no resources."}
+	for _, r := range p.Resources {
+		t.Add(r.ID, scopeOf(r), r.Status, r.DenyStatus)
+	}
+	return out + t.String()
+}
+
+// deletionSummary lists the resources that deleting a stack will delete or detach.
+func deletionSummary(w arm.Stack, action stack.Action) string {
+	const limit = 20
+	list := w.Properties.Resources
+	var b strings.Builder
+	for i, r := range list {
+		if i == 0 && action == stack.Detach {
+			b.WriteString("To be detached:\n")
+		} else if i == 0 {
+			b.WriteString("To be deleted:\n")
+		}
+		if i == limit {
+			fmt.Fprintf(&b, "  and %d more (radial stack show %s)\n", len(list)-limit, w.Name)
+			break
+		}
+		fmt.Fprintf(&b, "  %s%s\n", r.ID, scopeSuffix(r))
+	}
+	// After an unfinished update, the record may be incomplete.
+	if state := stack.State(w.Properties.ProvisioningState); state != stack.StateSucceeded && state != stack.StateFailed {
+		b.WriteString("The last update did not finish; any resources that it created also belong to the stack.\n")
+	}
+	return b.String()
+}
+
+func deletionQuestion(w arm.Stack) string {
+	switch n := len(w.Properties.Resources); {
+	case n > 0:
+		return fmt.Sprintf("Delete stack %s with %s?", w.Name, ui.Pluralize(n, "resource"))
+	case w.Properties.ProvisioningState == string(stack.StateSucceeded):
+		return fmt.Sprintf("Delete stack %s, which manages nothing?", w.Name)
+	}
+	return fmt.Sprintf("Delete stack %s?", w.Name)
+}
+
+var stackSigns = map[string]string{
+	stack.ChangeCreate: "+", stack.ChangeDelete: "-", stack.ChangeDetach: ">", stack.ChangeModify: "~", stack.ChangeNone: "=",
+	stack.ChangeOther: "?",
+}
+
+func stackChangesText(changes []arm.StackChange) string {
+	var b strings.Builder
+	counts := map[string]int{}
+	for _, c := range changes {
+		counts[c.ChangeType]++
+		fmt.Fprintf(&b, "%s %s  %s%s", stackSigns[c.ChangeType], c.ChangeType, c.ID, scopeSuffix(c.StackResource))
+		if c.Certainty == stack.Potential {
+			b.WriteString("  (potential: known only during deployment)")
+		}
+		b.WriteByte('\n')
+		if c.ChangeType == stack.ChangeNone && c.Management != "" {
+			fmt.Fprintf(&b, "    ~ it becomes %s\n", c.Management)
+		}
+		if c.ChangeType == stack.ChangeNone && c.Deny != "" {
+			fmt.Fprintf(&b, "    ~ its deny status becomes %s\n", c.Deny)
+		}
+		if c.Reason != "" {
+			fmt.Fprintf(&b, "    %s\n", c.Reason)
+		}
+		whatif.PropertiesText(&b, c.Delta, "    ")
+	}
+	kinds := []string{stack.ChangeCreate, stack.ChangeModify, stack.ChangeDelete, stack.ChangeDetach, stack.ChangeNone, stack.ChangeOther}
+	return whatif.WithChangeCounts(b.String(), counts, kinds, "No resources would be created or removed.")
+}
+
+// stackChanges also counts a resource that only becomes managed or gets other deny settings.
+func stackChanges(c arm.StackChange) (string, bool) {
+	return c.ID, c.ChangeType != stack.ChangeNone || c.Management != "" || c.Deny != ""
+}

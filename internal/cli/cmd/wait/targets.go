@@ -1,0 +1,55 @@
+package wait
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/cli/cmd/operation"
+	"github.com/radial-project/radial/internal/cli/cmd/services"
+	"github.com/radial-project/radial/internal/cli/cmdutil"
+)
+
+// CompleteTargets completes KIND/NAME: first the kind, and then the names of that kind. The kinds are the workloads,
+// recipe, resource and moreKinds.
+func CompleteTargets(k *cmdutil.KubernetesFlags, moreKinds ...string) cmdutil.Completer {
+	kinds := append(moreKinds, "deployment", "statefulset", "daemonset", "job", "cronjob", "recipe", "resource")
+	return func(ctx context.Context, r cmdutil.CompletionRequest) (words []string, err error) {
+		kind, name, hasKind := strings.Cut(r.Word, "/")
+		if !hasKind {
+			for _, kind := range kinds {
+				words = append(words, kind+"/")
+			}
+		} else if slices.Contains(kinds, kind) {
+			r.Word = name
+			words, err = targetNames(ctx, r, k, kind)
+			for i, name := range words {
+				words[i] = kind + "/" + name
+			}
+		}
+		return words, err
+	}
+}
+
+func targetNames(ctx context.Context, r cmdutil.CompletionRequest, k *cmdutil.KubernetesFlags, kind string) ([]string, error) {
+	resource := schema.GroupVersionResource{Version: "v1", Resource: kind + "s"}
+	switch kind {
+	case "operation":
+		return operation.Complete(ctx, r)
+	case "service":
+		return services.Complete(ctx, r)
+	case "resource":
+		return cmdutil.FromServer(r, func(cp *cmdutil.ControlPlane) ([]arm.Resource, error) { return r.Members(ctx, cp) },
+			func(resource arm.Resource) string { return resource.Type + "/" + resource.Name })
+	case "recipe":
+		resource = cmdutil.RecipesGVR
+	case "deployment", "statefulset", "daemonset":
+		resource.Group = "apps"
+	case "job", "cronjob":
+		resource.Group = "batch"
+	}
+	return k.CompleteObjects(ctx, r, resource)
+}

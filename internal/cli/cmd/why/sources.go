@@ -1,0 +1,107 @@
+package why
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+	"strings"
+	"sync"
+
+	"k8s.io/client-go/rest"
+
+	"github.com/radial-project/radial/api/ankka/v1alpha1"
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/cli/cmd/services"
+	"github.com/radial-project/radial/internal/cli/cmdutil"
+	"github.com/radial-project/radial/internal/client"
+	"github.com/radial-project/radial/internal/controlplane/cause"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
+)
+
+// whySources reads with the user's own credentials. The server explains the objects that those do not reach, such as
+// the ones in other clusters.
+func whySources(f *cmdutil.Factory, k *cmdutil.KubernetesFlags) cause.Sources {
+	p := &remotePlane{}
+	if cp, err := f.Connect(); err != nil {
+		p.err = err
+	} else {
+		p.api = cp.API
+	}
+	return cause.Sources{Plane: p, Delegate: p.explain, Kubeconfig: sync.OnceValues(func() (*kubernetes.Target, error) {
+		config, err := k.Config("examine")
+		if err != nil {
+			return nil, err
+		}
+		config.WarningHandlerWithContext = rest.NoWarnings{}
+		name := k.Context
+		if raw, err := k.ClientConfig().RawConfig(); err == nil && name == "" {
+			name = raw.CurrentContext
+		}
+		cluster, err := kubernetes.New(name, config, kubernetes.Options{})
+		if err != nil {
+			return nil, err
+		}
+		return cluster.Target(""), nil
+	})}
+}
+
+// remotePlane implements [cause.Plane] with the API. If no control plane is selected, every method returns err.
+type remotePlane struct {
+	api *client.Client
+	err error
+}
+
+// Resource implements [cause.Plane].
+func (p *remotePlane) Resource(ctx context.Context, id core.ID) (*arm.Resource, error) {
+	if p.err != nil {
+		return nil, p.err
+	}
+	var r *arm.Resource
+	t, err := p.api.Type(ctx, id.Type())
+	if err == nil {
+		r, _, err = p.api.Get(ctx, id, t.APIVersion)
+	}
+	if core.IsCode(err, core.CodeForbidden) && strings.EqualFold(id.Type(), cause.TypeService) {
+		return p.service(ctx, id)
+	}
+	return r, err
+}
+
+// service reads a service as a member of its organization, who needs no role for that.
+func (p *remotePlane) service(ctx context.Context, id core.ID) (*arm.Resource, error) {
+	var s arm.Service
+	path := services.Path(strings.TrimPrefix(id.Group(), v1alpha1.NamespacePrefix), id.Name())
+	err := p.api.CallJSON(ctx, http.MethodGet, path, nil, nil, &s)
+	return &arm.Resource{ID: id.String(), Name: id.Name(), Type: id.Type(), Properties: map[string]any{
+		"provisioningState": s.State, "status": map[string]any{"computedValues": map[string]any{"observed": s.Status}},
+	}}, err
+}
+
+// Operations implements [cause.Plane].
+func (p *remotePlane) Operations(ctx context.Context, id core.ID, limit int) ([]arm.Operation, error) {
+	if p.err != nil {
+		return nil, p.err
+	}
+	return p.api.Operations(ctx, client.OperationQuery{Resource: id, Limit: limit})
+}
+
+// LastMessage implements [cause.Plane].
+func (p *remotePlane) LastMessage(ctx context.Context, operation string) (string, error) {
+	if p.err != nil {
+		return "", p.err
+	}
+	messages, err := p.api.Messages(ctx, operation, 0, false)
+	if len(messages) == 0 {
+		return "", err
+	}
+	return messages[len(messages)-1].Text, err
+}
+
+func (p *remotePlane) explain(ctx context.Context, id core.ID) (e arm.Explanation, err error) {
+	if p.err != nil {
+		return e, p.err
+	}
+	err = p.api.CallJSON(ctx, http.MethodGet, arm.ExplanationPath, url.Values{"id": {id.String()}}, nil, &e)
+	return e, err
+}

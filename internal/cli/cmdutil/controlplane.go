@@ -1,0 +1,172 @@
+package cmdutil
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/cli/resolve"
+	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/client"
+	"github.com/radial-project/radial/internal/core"
+)
+
+// ControlPlane is a connection to a control plane. Its methods change resources and show their progress.
+type ControlPlane struct {
+	API   *client.Client
+	Names *resolve.Resolver
+	Term  *ui.Terminal
+}
+
+// Write creates or updates a resource, waits for the operation to finish, and returns the result.
+func (cp *ControlPlane) Write(ctx context.Context, id core.ID, version string, body any, what string) (*arm.Resource, error) {
+	a, err := cp.API.Put(ctx, id, version, body)
+	if err != nil {
+		return nil, err
+	}
+	if a.Token == "" {
+		return a.Resource, nil
+	}
+	if err := cp.Wait(ctx, what, a.Token); err != nil {
+		return nil, err
+	}
+	if a.Resource != nil && a.Resource.ID != "" {
+		if own, err := core.ParseID(a.Resource.ID); err == nil {
+			id = own // Use the server's spelling of the id.
+		}
+	}
+	r, _, err := cp.API.Get(ctx, id, version)
+	return r, err
+}
+
+// Wait waits for an operation to finish. It returns immediately if token is empty.
+func (cp *ControlPlane) Wait(ctx context.Context, what, token string) error {
+	if token == "" {
+		return nil
+	}
+	defer cp.Term.WaitFor(ctx, client.OperationName(token), what)()
+	defer cp.Term.StartSpinner(what)()
+	return cp.API.Wait(ctx, token)
+}
+
+// AwaitOperation waits for an operation to finish and returns its final state.
+func (cp *ControlPlane) AwaitOperation(ctx context.Context, what, name string) (arm.Operation, error) {
+	defer cp.Term.WaitFor(ctx, name, what)()
+	defer cp.Term.StartSpinner(what)()
+	return cp.API.AwaitOperation(ctx, name)
+}
+
+// CancelOperation cancels an operation and waits for it to stop. It fails if the operation finishes in another way.
+func (cp *ControlPlane) CancelOperation(ctx context.Context, name string) (op arm.Operation, err error) {
+	cp.Term.WaitingFor = ui.PendingOperation{name, ui.Canceling}
+	if err := cp.API.Cancel(ctx, name); err != nil {
+		return op, err
+	}
+	if op, err = cp.AwaitOperation(ctx, ui.Canceling, name); err == nil && core.State(op.Status) != core.StateCanceled {
+		err = core.Errorf(core.CodeConflict, "operation %s finished as %s before it could be canceled", op.Name, op.Status)
+	}
+	return op, err
+}
+
+// DeleteResult is the output of a command that deletes something.
+type DeleteResult struct {
+	ID      string `json:"id"`
+	Deleted bool   `json:"deleted"`
+	// With is the number of dependent resources that a cascade deleted.
+	With int `json:"with,omitempty"`
+}
+
+// Argument implements [ui.Named].
+func (r DeleteResult) Argument() string {
+	if !r.Deleted {
+		return ""
+	}
+	return ui.IDOrGroupName(r.ID)
+}
+
+// Remove asks for confirmation, deletes a resource, waits for the deletion, and prints the result.
+func (cp *ControlPlane) Remove(ctx context.Context, id core.ID, version, what string, yes, force bool) error {
+	if err := cp.Term.Confirm(yes, fmt.Sprintf("Delete %s?", what)); err != nil {
+		return err
+	}
+	a, err := cp.API.Remove(ctx, id, version, client.RemoveOptions{Force: force})
+	if err != nil {
+		return err
+	}
+	if a.Missing {
+		return cp.Term.ShowResult(DeleteResult{ID: id.String()}, "%s does not exist; nothing to delete.", ui.Capitalize(what))
+	}
+	if err := cp.Wait(ctx, "deleting "+what, a.Token); err != nil {
+		return err
+	}
+	return cp.Term.ShowResult(DeleteResult{ID: id.String(), Deleted: true}, "%s deleted.", ui.Capitalize(what))
+}
+
+// Removal describes a deletion that may cascade to the resources that depend on its target.
+type Removal struct {
+	ID      core.ID
+	Version string
+	// What describes the target in messages.
+	What    string
+	Cascade bool
+	Yes     bool
+	// CountDependents counts the resources that depend on the target, for the prompt. It is called only if
+	// cascade is set.
+	CountDependents func(context.Context) (int, error)
+}
+
+// RemoveWith is like remove, but supports cascading deletion.
+func (cp *ControlPlane) RemoveWith(ctx context.Context, r Removal) error {
+	whole, n := r.What, 0
+	if r.Cascade {
+		var err error
+		if n, err = r.CountDependents(ctx); err != nil {
+			return err
+		}
+		if n > 0 {
+			whole += " with " + ui.Pluralize(n, "resource")
+		}
+	}
+	if err := cp.Term.Confirm(r.Yes, "Delete "+whole+"?"); err != nil {
+		return err
+	}
+	a, err := cp.API.Remove(ctx, r.ID, r.Version, client.RemoveOptions{Cascade: r.Cascade})
+	if err == nil {
+		err = cp.Wait(ctx, "deleting "+whole, a.Token)
+	}
+	switch {
+	case core.IsCode(err, core.CodeConflict) && !r.Cascade && !strings.Contains(err.Error(), "in progress state"):
+		return fmt.Errorf("%w (use --cascade to do this)", err)
+	case core.IsCode(err, core.CodeNotFound) && a != nil: // The deletion also removed its own operation record.
+	case err != nil:
+		return err
+	case a.Missing:
+		return cp.Term.ShowResult(DeleteResult{ID: r.ID.String()}, "%s does not exist; nothing to delete.", ui.Capitalize(r.What))
+	}
+	return cp.Term.ShowResult(DeleteResult{ID: r.ID.String(), Deleted: true, With: n}, "%s deleted.", ui.Capitalize(whole))
+}
+
+// CountMembers returns a function that counts the resources in a scope that belong to an application or an
+// environment.
+func CountMembers(res *resolve.Resolver, scope, application, environment core.ID) func(context.Context) (int, error) {
+	return func(ctx context.Context) (int, error) {
+		all, err := res.API.Members(ctx, scope, application, environment)
+		n := 0
+		for _, m := range all {
+			id, err := core.ParseID(m.ID)
+			if err == nil && !id.Equal(application) && !id.Equal(environment) {
+				n++
+			}
+		}
+		return n, err
+	}
+}
+
+// CountOfTypes returns a function that counts the resources of the given types.
+func CountOfTypes(res *resolve.Resolver, types ...resolve.Type) func(context.Context) (int, error) {
+	return func(ctx context.Context) (int, error) {
+		all, err := res.List(ctx, resolve.AnyGroup, types...)
+		return len(all), err
+	}
+}

@@ -1,0 +1,64 @@
+package cmdutil
+
+import (
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/radial-project/radial/internal/cli/exit"
+	"github.com/radial-project/radial/internal/cli/resolve"
+)
+
+// ConfirmFlag adds --yes.
+func ConfirmFlag(c *cobra.Command, yes *bool) {
+	c.Flags().BoolVarP(yes, "yes", "y", false, "skip the confirmation prompt")
+}
+
+// CascadeFlag adds --cascade. The control plane refuses to delete a resource that is in use; a cascade is a
+// single server-side operation that deletes the dependents first.
+func CascadeFlag(c *cobra.Command, cascade *bool, what string) {
+	c.Flags().BoolVar(cascade, "cascade", false, what)
+}
+
+// DeletionPolicyFlag adds --deletion-policy.
+func (f *Factory) DeletionPolicyFlag(c *cobra.Command, policy *string) {
+	c.Flags().StringVar(policy, "deletion-policy", "", "Retain to preserve provisioned resources when they are removed or replaced, or Delete")
+	f.CompleteFlag(c, "deletion-policy", OneOf("Delete", "Retain"))
+}
+
+// RequireFlags makes the command fail with a usage error unless all of the flags are set.
+func RequireFlags(c *cobra.Command, flags ...string) {
+	c.PreRunE = func(c *cobra.Command, _ []string) error {
+		for _, f := range flags {
+			if !c.Flags().Changed(f) {
+				return exit.Usagef("%s requires --%s", c.CommandPath(), strings.Join(flags, " and --"))
+			}
+		}
+		return nil
+	}
+}
+
+// GroupFlag adds --group.
+func (f *Factory) GroupFlag(c *cobra.Command, group *string, usage string) {
+	c.Flags().StringVarP(group, "group", "g", "", usage)
+	f.CompleteFlag(c, "group", CompleteGroups)
+}
+
+// PersistentGroupFlag adds --group to c and its subcommands.
+func (f *Factory) PersistentGroupFlag(c *cobra.Command, usage string) *string {
+	group := c.PersistentFlags().StringP("group", "g", "", usage)
+	f.CompleteFlag(c, "group", CompleteGroups)
+	return group
+}
+
+// EnvironmentFlag adds --environment, which names an environment of any group.
+func (f *Factory) EnvironmentFlag(c *cobra.Command, environment *string, usage string) {
+	c.Flags().StringVarP(environment, "environment", "e", "", usage)
+	f.CompleteFlag(c, "environment", completeKind(resolve.Environment))
+}
+
+// ApplicationFlag adds --application, which names an application of any group.
+func (f *Factory) ApplicationFlag(c *cobra.Command, application *string, usage string) {
+	c.Flags().StringVarP(application, "application", "a", "", usage)
+	f.CompleteFlag(c, "application", completeKind(resolve.Application))
+}

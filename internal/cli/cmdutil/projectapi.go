@@ -1,0 +1,90 @@
+package cmdutil
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/cli/exit"
+	"github.com/radial-project/radial/internal/cli/resolve"
+	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/core"
+)
+
+// CallProjectAPI sends a request to the API for organizations, projects and services.
+func (f *Factory) CallProjectAPI(ctx context.Context, method, path string, query url.Values, body, out any) error {
+	cp, err := f.Connect()
+	if err != nil {
+		return err
+	}
+	err = cp.API.CallJSON(ctx, method, path, query, body, out)
+	if core.IsCode(err, core.CodeNotFound) {
+		return withSuggestions(ctx, cp.Names, method, path, err)
+	}
+	return err
+}
+
+// withSuggestions extends the error for a missing organization, project or service with similar names and the
+// command that lists them.
+func withSuggestions(ctx context.Context, res *resolve.Resolver, method, path string, missing error) error {
+	type lookup struct{ list, name, command string }
+	var lookups []lookup
+	switch parts := strings.Split(strings.Trim(path, "/"), "/"); {
+	case parts[0] == "services" && len(parts) > 1:
+		if len(parts) > 2 {
+			lookups = append(lookups, lookup{"/services/" + parts[1], parts[2], "radial services list -p " + parts[1]})
+		}
+		lookups = append(lookups, lookup{"/projects", parts[1], "radial projects list"})
+	case parts[0] == "projects" && len(parts) == 2 && method == http.MethodPost: // The project's organization is missing.
+		lookups = append(lookups, lookup{"/organizations", "", "radial organizations list"})
+	case (parts[0] == "projects" || parts[0] == "organizations") && len(parts) > 1:
+		lookups = append(lookups, lookup{"/" + parts[0], parts[1], "radial " + parts[0] + " list"})
+	}
+	for _, p := range lookups {
+		var all arm.Page[struct{ ID, Name string }]
+		if res.API.CallJSON(ctx, http.MethodGet, p.list, nil, nil, &all) != nil {
+			continue
+		}
+		var names []string
+		for _, v := range all.Value {
+			names = append(names, cmp.Or(v.ID, v.Name))
+		}
+		if slices.Contains(names, p.name) {
+			continue
+		}
+		if similar := core.Nearest(p.name, names); p.name != "" && len(similar) > 0 {
+			return fmt.Errorf("%w: did you mean %s? (see %s)", missing, strings.Join(similar, " or "), p.command)
+		}
+		return fmt.Errorf("%w (see %s)", missing, p.command)
+	}
+	return missing
+}
+
+// ValidateName rejects a name that is not a single URL path segment.
+func ValidateName(what, name string) error {
+	if name == "" || strings.ContainsAny(name, "/?#\\") || name == "." || name == ".." {
+		return exit.Usagef("%q is not a valid %s name", name, what)
+	}
+	return nil
+}
+
+// CheckName returns a PreRunE that applies ValidateName to the first argument.
+func CheckName(what string) func(*cobra.Command, []string) error {
+	return func(_ *cobra.Command, args []string) error { return ValidateName(what, args[0]) }
+}
+
+// FromProjectAPI returns the names in a list of organizations, projects, members or services.
+func FromProjectAPI[T any](ctx context.Context, r CompletionRequest, path string) ([]string, error) {
+	return FromServer(r, func(cp *ControlPlane) ([]T, error) {
+		var page arm.Page[T]
+		err := cp.API.CallJSON(ctx, http.MethodGet, path, nil, nil, &page)
+		return page.Value, err
+	}, func(item T) string { return ui.NameOf(item) })
+}

@@ -1,0 +1,365 @@
+// Package templatefile reads the template that a command names, compiles it if it is Bicep, and gathers its parameters.
+package templatefile
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/radial-project/radial/internal/cli/cmdutil"
+	"github.com/radial-project/radial/internal/cli/exit"
+	"github.com/radial-project/radial/internal/cli/input"
+	"github.com/radial-project/radial/internal/cli/resolve"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/document"
+	"github.com/radial-project/radial/internal/engine/bicep/workspace"
+	"github.com/radial-project/radial/internal/engine/template"
+)
+
+// ParameterOptions are the flags that give values to the parameters of a template.
+type ParameterOptions struct {
+	parameters, files        []string
+	environment, application string
+	// Local is set if there is no control plane to look up the default environment in.
+	Local bool
+	// Partial allows required parameters to have no value.
+	Partial bool
+}
+
+// AddFlags adds --parameters and --parameters-file.
+func (o *ParameterOptions) AddFlags(c *cobra.Command) {
+	c.Flags().StringArrayVarP(&o.parameters, "parameters", "p", nil,
+		"template parameter as name=value or name=@file, or a parameters file as @file (may be repeated)")
+	c.Flags().StringArrayVar(&o.files, "parameters-file", nil, "parameters file, equivalent to -p @file (may be repeated)")
+}
+
+// AddMembershipFlags adds --environment and --application.
+func (o *ParameterOptions) AddMembershipFlags(f *cmdutil.Factory, c *cobra.Command) {
+	f.EnvironmentFlag(c, &o.environment, "environment to pass as the template's \"environment\" parameter")
+	f.ApplicationFlag(c, &o.application, "application to pass as the template's \"application\" parameter")
+}
+
+// Inputs are the parameter values and extension configurations of a deployment.
+type Inputs struct {
+	Parameters map[string]any
+	Extensions map[string]map[string]any
+}
+
+// NewInputs returns inputs without values.
+func NewInputs() Inputs {
+	return Inputs{Parameters: map[string]any{}, Extensions: map[string]map[string]any{}}
+}
+
+// set sets a parameter, replacing any earlier value. Names are case-insensitive.
+func (g *Inputs) set(name string, v any) {
+	maps.DeleteFunc(g.Parameters, func(k string, _ any) bool { return strings.EqualFold(k, name) })
+	g.Parameters[name] = v
+}
+
+func (g *Inputs) has(name string) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Keys(g.Parameters)), func(k string) bool { return strings.EqualFold(k, name) })
+}
+
+// Read reads a template from a file or from standard input, and gathers its inputs. It compiles Bicep.
+func Read(ctx context.Context, f *cmdutil.Factory, file string, o ParameterOptions) ([]byte, Inputs, error) {
+	g := NewInputs()
+	text, err := templateText(ctx, f, file, &g)
+	if err != nil {
+		return nil, g, err
+	}
+	t, err := template.Parse(text)
+	if err != nil {
+		return nil, g, fmt.Errorf("%s: %w", file, err)
+	}
+	g, err = deployParameters(ctx, f, t, o, g)
+	return text, g, err
+}
+
+// templateText returns the ARM JSON of a file. For a .bicepparam file, it returns the template that the file uses and
+// adds the file's values to g.
+func templateText(ctx context.Context, f *cmdutil.Factory, file string, g *Inputs) ([]byte, error) {
+	if workspace.IsSource(file) {
+		compiled, err := compileBicep(ctx, f, file)
+		switch {
+		case err != nil:
+			return nil, err
+		case compiled.Template == nil:
+			return nil, NoTemplateError(file)
+		case compiled.Parameters != nil:
+			err = g.AddParametersFile(f, file, compiled.Parameters)
+		}
+		return compiled.Template, err
+	}
+	text, err := input.Limited(file, f.Term.In)
+	if err != nil {
+		return nil, fmt.Errorf("cannot read the template: %w", err)
+	}
+	if file == "-" && len(bytes.TrimSpace(text)) == 0 {
+		return nil, exit.Usagef("standard input is empty: expected a template")
+	}
+	return text, nil
+}
+
+// Properties returns the properties that the requests for deployments and for stacks share.
+func Properties(text []byte, g Inputs) map[string]any {
+	properties := map[string]any{"template": string(text)}
+	if json.Valid(text) {
+		properties["template"] = json.RawMessage(text)
+	}
+	parameters := map[string]any{}
+	for name, v := range g.Parameters {
+		parameters[name] = map[string]any{"value": v}
+	}
+	properties["parameters"] = parameters
+	if len(g.Extensions) > 0 {
+		properties["extensionConfigs"] = g.Extensions
+	}
+	return properties
+}
+
+// deployParameters adds the values of the flags to g. Later values override earlier ones.
+func deployParameters(ctx context.Context, f *cmdutil.Factory, t *template.Template, o ParameterOptions, g Inputs) (Inputs, error) {
+	declared := map[string]template.Parameter{}
+	var names []string
+	for _, p := range t.Parameters() {
+		declared[strings.ToLower(p.Name)] = p
+		names = append(names, p.Name)
+	}
+	for _, file := range o.files {
+		if err := readParametersFile(ctx, f, file, &g); err != nil {
+			return g, err
+		}
+	}
+	for _, arg := range o.parameters {
+		if file, ok := strings.CutPrefix(arg, "@"); ok || workspace.IsParameters(arg) && !strings.Contains(arg, "=") {
+			if err := readParametersFile(ctx, f, file, &g); err != nil {
+				return g, err
+			}
+			continue
+		}
+		name, value, ok := strings.Cut(arg, "=")
+		if !ok || name == "" {
+			return g, exit.Usagef("-p %s is not one of name=value, name=@file, @file", arg)
+		}
+		p, ok := declared[strings.ToLower(name)]
+		if !ok {
+			return g, exit.Usagef("the template has no parameter %q%s", name, declaredParametersHint(names))
+		}
+		v, err := parameterValue(p, value)
+		if err != nil {
+			return g, err
+		}
+		g.set(p.Name, v)
+	}
+	if err := setMembershipParameters(ctx, f, declared, o, &g); err != nil {
+		return g, err
+	}
+	var missing []string
+	for _, p := range t.Parameters() {
+		if p.Required && !g.has(p.Name) {
+			missing = append(missing, fmt.Sprintf("%s (%s)", p.Name, p.Type))
+		}
+	}
+	if len(missing) > 0 && !o.Partial {
+		return g, exit.Usagef("the template has no default for %s: set values with -p NAME=VALUE, -p NAME=@FILE or -p @FILE",
+			strings.Join(missing, ", "))
+	}
+	return g, nil
+}
+
+func declaredParametersHint(names []string) string {
+	if len(names) == 0 {
+		return ": it has none"
+	}
+	return ": it has " + strings.Join(names, ", ")
+}
+
+// parameterValue parses a value according to the parameter's declared type.
+func parameterValue(p template.Parameter, value string) (any, error) {
+	from := "-p " + p.Name
+	if file, ok := strings.CutPrefix(value, "@"); ok {
+		raw, err := os.ReadFile(file)
+		if err != nil {
+			return nil, fmt.Errorf("-p %s=@%s: %w", p.Name, file, err)
+		}
+		if raw, err = input.Text(file, raw); err != nil {
+			return nil, err
+		}
+		value, from = strings.TrimSuffix(strings.TrimSuffix(string(raw), "\n"), "\r"), file
+		if value == "" {
+			return nil, exit.Usagef("%s is empty: write the value into it, or use -p %s= for an empty string", file, p.Name)
+		}
+	}
+	if v, ok := namedTypeValue(p, value); ok {
+		return v, nil
+	}
+	switch strings.ToLower(p.Type) {
+	case "string", "securestring":
+		return value, nil
+	case "int":
+		n, err := strconv.ParseInt(strings.TrimSpace(value), 10, 64)
+		if err != nil {
+			return nil, exit.Usagef("%s: parameter %s must be an integer", from, p.Name)
+		}
+		return n, nil
+	case "bool":
+		switch strings.ToLower(strings.TrimSpace(value)) {
+		case "true":
+			return true, nil
+		case "false":
+			return false, nil
+		}
+		return nil, exit.Usagef("%s: parameter %s must be true or false", from, p.Name)
+	}
+	if p.Type == "any" {
+		v, err := input.JSONOrText(value)
+		if err != nil {
+			return nil, exit.Usagef("%s: %w", from, err)
+		}
+		return v, nil
+	}
+	var v any
+	if err := document.DecodeJSON([]byte(value), &v); err != nil {
+		return nil, exit.Usagef("%s: parameter %s is of type %s and must be JSON: %w", from, p.Name, p.Type, err)
+	}
+	return v, nil
+}
+
+// namedTypeValue decodes a JSON string or null that is given for a parameter declared with $ref. The first release
+// accepted only JSON for such parameters, and scripts that were written for it keep their meaning.
+func namedTypeValue(p template.Parameter, value string) (v any, ok bool) {
+	var declaration struct {
+		Ref string `json:"$ref"`
+	}
+	if json.Unmarshal(p.Definition, &declaration) != nil || declaration.Ref == "" || document.DecodeJSON([]byte(value), &v) != nil {
+		return nil, false
+	}
+	_, isString := v.(string)
+	return v, isString || v == nil
+}
+
+// readParametersFile adds the values in a JSON or .bicepparam file to g.
+func readParametersFile(ctx context.Context, f *cmdutil.Factory, file string, g *Inputs) error {
+	if workspace.IsParameters(file) {
+		compiled, err := compileBicep(ctx, f, file)
+		if err != nil {
+			return err
+		}
+		return g.AddParametersFile(f, file, compiled.Parameters)
+	}
+	raw, err := os.ReadFile(file)
+	if err != nil {
+		return fmt.Errorf("cannot read the parameters file: %w", err)
+	}
+	return g.AddParametersFile(f, file, raw)
+}
+
+// AddParametersFile adds the values in the JSON of a parameters file. Its references are resolved locally, because the
+// server has no key vault.
+func (g *Inputs) AddParametersFile(f *cmdutil.Factory, file string, raw []byte) error {
+	parsed, err := template.ParseParameters(raw)
+	if err != nil {
+		return fmt.Errorf("%s: %w", file, err)
+	}
+	values, extensions, err := parsed.Values(template.ParameterSources{Input: func(name string, d template.InputDefinition) (any, error) {
+		return externalInput(f.Getenv, name, d)
+	}})
+	if err != nil {
+		return fmt.Errorf("%s: %w", file, err)
+	}
+	for name, v := range values {
+		g.set(name, v)
+	}
+	maps.Copy(g.Extensions, extensions)
+	return nil
+}
+
+// externalInput resolves an external input of a compiled parameters file.
+func externalInput(getenv func(string) string, name string, d template.InputDefinition) (any, error) {
+	if !strings.EqualFold(d.Kind, "sys.envVar") {
+		return nil, core.Errorf(core.CodeInvalidTemplate,
+			"external input %q has unsupported kind %q: only sys.envVar (an environment variable) is supported", name, d.Kind)
+	}
+	variable, _ := d.Config.(string)
+	if o, ok := d.Config.(map[string]any); ok {
+		variable, _ = o["name"].(string)
+	}
+	v := getenv(variable)
+	if v == "" {
+		return nil, core.Errorf(core.CodeInvalidTemplate, "external input %q refers to environment variable %s, which is not set",
+			name, variable)
+	}
+	return v, nil
+}
+
+// setMembershipParameters sets the environment and application parameters from --environment and --application.
+// A required environment defaults to the current one (radial env switch), and then to the one named default.
+// Both may be in a different group than the deployment.
+func setMembershipParameters(
+	ctx context.Context, f *cmdutil.Factory, declared map[string]template.Parameter, o ParameterOptions, g *Inputs,
+) error {
+	setFromFlag := func(kind resolve.Kind, name string) error {
+		p, ok := declared[kind.Noun]
+		if !ok && name != "" {
+			return exit.Usagef("--%s is set, but the template has no parameter of that name", kind.Noun)
+		}
+		if !ok || g.has(kind.Noun) {
+			return nil
+		}
+		implied := name == ""
+		if implied && (kind != resolve.Environment || !p.Required || o.Local) {
+			return nil
+		}
+		cp, err := f.Connect()
+		if err != nil {
+			return err
+		}
+		if implied {
+			if name, err = cp.Names.EnvironmentOrDefault(""); err != nil {
+				return err
+			}
+		}
+		r, err := cp.Names.FindKind(ctx, kind, resolve.AnyGroup, name)
+		if implied && core.IsCode(err, core.CodeNotFound) {
+			return nil // The caller reports all missing parameters at once.
+		}
+		if err != nil {
+			return err
+		}
+		if implied {
+			fmt.Fprintf(f.Term.Err, "Using environment %s.\n", r.ParsedID.Name())
+		}
+		g.set(p.Name, r.ParsedID.String())
+		return nil
+	}
+	if err := setFromFlag(resolve.Environment, o.environment); err != nil {
+		return err
+	}
+	return setFromFlag(resolve.Application, o.application)
+}
+
+// DeploymentName derives the default deployment name from a file name.
+func DeploymentName(file string) string {
+	if file == "-" {
+		return "deployment"
+	}
+	base := filepath.Base(file)
+	base = strings.TrimSuffix(base, filepath.Ext(base))
+	name := strings.Map(func(r rune) rune {
+		if r < 128 && (r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("-_.()", r)) {
+			return r
+		}
+		return '-'
+	}, base)
+	return cmp.Or(name[:min(len(name), 64)], "deployment")
+}

@@ -1,0 +1,44 @@
+package templatefile
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/radial-project/radial/internal/engine/template"
+)
+
+func TestSecretFromFileIsTheSameInEveryEncoding(t *testing.T) {
+	for saved, want := range map[string]any{
+		"pé\n": "pé", "\ufeffpé\r\n": "pé", "\xff\xfep\x00\xe9\x00\r\x00\n\x00": "pé", "p\xe9": nil, "": nil,
+	} {
+		file := filepath.Join(t.TempDir(), "secret")
+		if err := os.WriteFile(file, []byte(saved), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		got, err := parameterValue(template.Parameter{Name: "password", Type: "securestring"}, "@"+file)
+		if got != want || (err != nil) != (want == nil) {
+			t.Errorf("%q: got %q, %v; want %q", saved, got, err, want)
+		}
+	}
+}
+
+func TestParameterOfNamedTypeAcceptsJSONAndText(t *testing.T) {
+	parsed, err := template.Parse([]byte(`{
+		"$schema": "https://schema.management.azure.com/schemas/2019-04-01/deploymentTemplate.json#",
+		"languageVersion": "2.0", "contentVersion": "1.0.0.0", "resources": {},
+		"definitions": {"size": {"type": "string", "nullable": true}},
+		"parameters": {"named": {"$ref": "#/definitions/size"}, "plain": {"type": "string"}}}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	named, plain := parsed.Parameters()[0], parsed.Parameters()[1]
+	for given, want := range map[string]any{`"small"`: "small", "small": "small", "null": nil, "12": "12", "": ""} {
+		if got, err := parameterValue(named, given); got != want || err != nil {
+			t.Errorf("-p named=%s: got %#v, %v; want %#v", given, got, err, want)
+		}
+		if got, err := parameterValue(plain, given); got != given || err != nil {
+			t.Errorf("-p plain=%s: got %#v, %v; want the text unchanged", given, got, err)
+		}
+	}
+}

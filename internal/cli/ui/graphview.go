@@ -1,0 +1,29 @@
+package ui
+
+import (
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/controlplane/graph"
+	"github.com/radial-project/radial/internal/core"
+)
+
+// GraphOptions say which graph a command shows, and how.
+type GraphOptions struct {
+	Root         core.ID
+	HealthInData bool
+}
+
+// View returns the view of a graph's nodes in the terminal's format.
+func (o GraphOptions) View(term *Terminal, nodes []arm.GraphResource) View {
+	v := View{Data: arm.Graph{Resources: OrEmpty(nodes)}, Watch: WatchHints{Graph: &o}}
+	if !term.PrintsData() || o.HealthInData {
+		graph.SetHealth(o.Root, nodes)
+	} else {
+		for i := range nodes {
+			nodes[i].Health, nodes[i].HealthReason = "", ""
+		}
+	}
+	if !term.PrintsData() {
+		v.Text = graph.Format(term.Output, o.Root, nodes)
+	}
+	return v
+}
