@@ -34,6 +34,12 @@ type config struct {
 // replaced by underscores.
 func parse(args []string, lookup func(string) (string, bool)) (config, error) {
 	var c config
+	err := c.Parse(c.flags(), args, lookup, c.check)
+	return c, err
+}
+
+// flags declares the controller's own flags.
+func (c *config) flags() *flag.FlagSet {
 	f := flag.NewFlagSet("radial-controller", flag.ContinueOnError)
 	f.StringVar(&c.server, "server", "", "base URL of the Radial server (required)")
 	f.StringVar(&c.serverCA, "server-ca-file", "",
@@ -53,8 +59,7 @@ func parse(args []string, lookup func(string) (string, bool)) (config, error) {
 		"stop the controller in --namespace, release held workloads, remove Radial's finalizers, and exit")
 	f.BoolVar(&c.removeDeny, "remove-deny-policies", false,
 		"delete the deny policies that the server in --namespace created for its stacks, and exit")
-	err := c.Parse(f, args, lookup, c.check)
-	return c, err
+	return f
 }
 
 func (c *config) check() error {

@@ -20,11 +20,16 @@ type config struct {
 // error lists every invalid setting.
 func parse(args []string, lookup cloud.Lookup) (config, error) {
 	var c config
-	f := flag.NewFlagSet("radial-operator", flag.ContinueOnError)
-	f.StringVar(&c.namespace, "namespace", v1alpha1.PlatformNamespace, "namespace of the leader election lease")
-	err := c.Parse(f, args, lookup, func() (err error) {
+	err := c.Parse(c.flags(), args, lookup, func() (err error) {
 		c.settings, err = cloud.Load(lookup)
 		return err
 	})
 	return c, err
+}
+
+// flags declares the operator's own flags.
+func (c *config) flags() *flag.FlagSet {
+	f := flag.NewFlagSet("radial-operator", flag.ContinueOnError)
+	f.StringVar(&c.namespace, "namespace", v1alpha1.PlatformNamespace, "namespace of the leader election lease")
+	return f
 }

@@ -7,6 +7,7 @@
 package config
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -91,22 +92,27 @@ func defaultKey(flag string) string {
 }
 
 // Variable returns the name of the environment variable for a flag.
-func (s *Settings) Variable(flag string) string {
-	return s.prefix + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
+func (s *Settings) Variable(flag string) string { return variable(s.prefix, flag) }
+
+func variable(prefix, flag string) string {
+	return prefix + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
+}
+
+// Key returns the key of a flag in the file, or "" if the file cannot set it.
+func (s *Settings) Key(flag string) string {
+	if s.notInFile[flag] {
+		return ""
+	}
+	return cmp.Or(s.keys[flag], defaultKey(flag))
 }
 
 // flagsByKey returns the flags that the file can set.
 func (s *Settings) flagsByKey() map[string]*pflag.Flag {
 	out := map[string]*pflag.Flag{}
 	s.flags.VisitAll(func(f *pflag.Flag) {
-		if s.notInFile[f.Name] {
-			return
+		if key := s.Key(f.Name); key != "" {
+			out[key] = f
 		}
-		key, ok := s.keys[f.Name]
-		if !ok {
-			key = defaultKey(f.Name)
-		}
-		out[key] = f
 	})
 	return out
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"strings"
 
 	"github.com/radial-project/radial/internal/core/redact"
 )
@@ -19,7 +18,7 @@ func Environment(flags *flag.FlagSet, prefix string, lookup func(string) (string
 	flags.Visit(func(f *flag.Flag) { given[f.Name] = true })
 	var problems []error
 	flags.VisitAll(func(f *flag.Flag) {
-		name := prefix + strings.ToUpper(strings.ReplaceAll(f.Name, "-", "_"))
+		name := variable(prefix, f.Name)
 		if v, _ := lookup(name); v != "" && !given[f.Name] {
 			if err := f.Value.Set(v); err != nil {
 				problems = append(problems, fmt.Errorf("environment variable %s: %w", name, err))

@@ -35,18 +35,20 @@ func run(ctx context.Context, name string, args, environ []string, stdout, stder
 	var o gcp.Options
 	return provider.Command{
 		Name: name, Version: version,
-		Flags: func(f *flag.FlagSet) {
-			f.StringVar(&o.Endpoint, "endpoint", "", "address to use for all Google APIs, such as a private endpoint")
-			f.StringVar(&o.WorkloadPool, "workload-pool", "",
-				"workload identity pool of the cluster (default <project>.svc.id.goog for the cluster's project)")
-			f.StringVar(&o.CreatorRole, "secret-creator-role", gcp.DefaultCreatorRole,
-				"custom role that lets a service create secrets: a role ID in the account, or a full name")
-			f.StringVar(&o.KeeperRole, "secret-keeper-role", gcp.DefaultKeeperRole, "custom role that lets a service manage its own secrets")
-			f.DurationVar(&o.KeySettles, "key-settles", 0,
-				"age at which a new key is assumed to work if a restart prevents testing it (default 1m, Google's documented delay)")
-		},
+		Flags: func(f *flag.FlagSet) { addFlags(f, &o) },
 		Connect: func(ctx context.Context, s provider.Settings) (provider.Cloud, error) {
 			return gcp.Connect(ctx, s, version, o)
 		},
 	}.Run(ctx, args, os.LookupEnv, stdout, stderr)
+}
+
+func addFlags(f *flag.FlagSet, o *gcp.Options) {
+	f.StringVar(&o.Endpoint, "endpoint", "", "address to use for all Google APIs, such as a private endpoint")
+	f.StringVar(&o.WorkloadPool, "workload-pool", "",
+		"workload identity pool of the cluster (default <project>.svc.id.goog for the cluster's project)")
+	f.StringVar(&o.CreatorRole, "secret-creator-role", gcp.DefaultCreatorRole,
+		"custom role that lets a service create secrets: a role ID in the account, or a full name")
+	f.StringVar(&o.KeeperRole, "secret-keeper-role", gcp.DefaultKeeperRole, "custom role that lets a service manage its own secrets")
+	f.DurationVar(&o.KeySettles, "key-settles", 0,
+		"age at which a new key is assumed to work if a restart prevents testing it (default 1m, Google's documented delay)")
 }
