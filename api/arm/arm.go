@@ -155,12 +155,13 @@ type GraphResource struct {
 	HealthReason string `json:"healthReason,omitempty"`
 }
 
-// These are the values of [GraphResource.Health]. They describe provisioning, not the readiness of pods.
+// These are the values of [GraphResource.Health]. It equals [TopologyNode.OverallHealth], except that a graph writes
+// HealthProvisioned for HealthReady. An application or an environment has the worst health of its members.
 const (
-	HealthFailed      = "Failed"      // Provisioning failed or was canceled.
-	HealthProgressing = "Progressing" // The resource is being created, updated or deleted.
-	HealthDegraded    = "Degraded"    // The resource uses one that is failed or degraded.
-	HealthUnknown     = "Unknown"     // The resource uses one that does not exist or that the caller may not read.
+	HealthFailed      = "Failed"      // Provisioning failed or was canceled, or the resource's workload does not run.
+	HealthProgressing = "Progressing" // The resource is being created, updated or deleted, or its workload is not ready yet.
+	HealthDegraded    = "Degraded"    // The resource uses a resource or an object that is failed or degraded.
+	HealthUnknown     = "Unknown"     // Its state cannot be read, or it uses a resource that is missing or hidden from the caller.
 	HealthProvisioned = "Provisioned" // Provisioning succeeded, and no other value applies.
 )
 

@@ -37,8 +37,12 @@ type TopologyNode struct {
 	Namespace string `json:"namespace,omitempty"`
 	// Owner is the Kubernetes object that a resource represents, as in "Deployment/web".
 	Owner string `json:"owner,omitempty"`
-	// Health is HealthReady, HealthProgressing, HealthFailed or HealthUnknown. It disregards the nodes that this one
-	// uses; clients derive HealthDegraded from the edges. Reason explains any health other than HealthReady.
+	// OverallHealth is the health to show: HealthReady, HealthUnknown, HealthProgressing, HealthDegraded or HealthFailed.
+	// It covers the nodes that this one uses or contains, as far as the caller may see them. OverallReason explains any
+	// value other than HealthReady.
+	OverallHealth string `json:"overallHealth,omitempty"`
+	OverallReason string `json:"overallReason,omitempty"`
+	// Health and Reason are the same for the node alone. They disregard all other nodes, so Health is never HealthDegraded.
 	Health string `json:"health"`
 	Reason string `json:"reason,omitempty"`
 	// Detail is a short fact, such as "2/3 pods", a recipe's path or a credential's generation.

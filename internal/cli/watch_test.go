@@ -130,7 +130,7 @@ func TestWatchOfAGraphPrintsOnlyTheResourcesThatChange(t *testing.T) {
 			text.out.await(`^Name: steady `)
 			diagram.out.await(`steady`)
 			s.createExtender("brief", "")
-			text.out.await(`^Name: brief \S+\nGroup: default\nHealth: Provisioned\n`)
+			text.out.await(`^Name: brief \S+\nGroup: default\nHealth: Ready\n`)
 			diagram.out.await(`^digraph(?s:.*)brief(?s:.*)steady`)
 			s.run("resource delete " + extenders + " brief --yes")
 			text.out.await(`^Name: brief \S+ \[Removed\]\n`)

@@ -146,6 +146,20 @@ func (c *Client) Action(ctx context.Context, id core.ID, action, apiVersion stri
 	return a.decode("the result of "+action+" on "+id.String(), out)
 }
 
+// Graph returns the graph of an application, an environment or a plane. With withHealth, it asks for the health of the
+// nodes, for which the server may have to read from clusters.
+func (c *Client) Graph(ctx context.Context, root core.ID, apiVersion string, withHealth bool) (g arm.Graph, err error) {
+	query := versionQuery(apiVersion)
+	if withHealth {
+		query.Set("format", "json")
+	}
+	a, err := c.call(ctx, http.MethodPost, root.String()+"/getGraph", query, nil, json.RawMessage("{}"))
+	if err == nil {
+		err = a.decode("the graph of "+root.String(), &g)
+	}
+	return g, err
+}
+
 // Raw sends a request to a path under the base URL and returns the response body. Use it for routes without a
 // dedicated method.
 func (c *Client) Raw(ctx context.Context, method, path string, query url.Values, body any) (json.RawMessage, error) {

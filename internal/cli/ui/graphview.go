@@ -12,12 +12,13 @@ type GraphOptions struct {
 	HealthInData bool
 }
 
+// ShowsHealth reports whether the terminal's format includes the health that the server reports.
+func (o GraphOptions) ShowsHealth(term *Terminal) bool { return !term.PrintsData() || o.HealthInData }
+
 // View returns the view of a graph's nodes in the terminal's format.
 func (o GraphOptions) View(term *Terminal, nodes []arm.GraphResource) View {
 	v := View{Data: arm.Graph{Resources: OrEmpty(nodes)}, Watch: WatchHints{Graph: &o}}
-	if !term.PrintsData() || o.HealthInData {
-		graph.SetHealth(o.Root, nodes)
-	} else {
+	if !o.ShowsHealth(term) {
 		for i := range nodes {
 			nodes[i].Health, nodes[i].HealthReason = "", ""
 		}

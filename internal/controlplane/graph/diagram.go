@@ -31,7 +31,7 @@ type arrow struct {
 }
 
 var healthColors = map[string]string{
-	arm.HealthProvisioned: "#d3f0d8", arm.HealthProgressing: "#d6e8fb", arm.HealthDegraded: "#fdeab8",
+	arm.HealthReady: "#d3f0d8", arm.HealthProgressing: "#d6e8fb", arm.HealthDegraded: "#fdeab8",
 	arm.HealthFailed: "#f9cfcf", arm.HealthUnknown: "#e8e8e8",
 }
 
@@ -66,7 +66,7 @@ func newDiagram(nodes []arm.GraphResource) diagram {
 		return numbers[key]
 	}
 	for _, n := range nodes {
-		add(n.ID, n.Health)
+		add(n.ID, healthOf(n))
 		if color, ok := planColors[n.Health]; ok {
 			d.colors[n.Health] = color
 		}
@@ -81,7 +81,7 @@ func newDiagram(nodes []arm.GraphResource) diagram {
 	return d
 }
 
-// formatMermaid formats nodes, whose health must be set, as a Mermaid flowchart.
+// formatMermaid formats nodes as a Mermaid flowchart.
 func formatMermaid(nodes []arm.GraphResource) string {
 	d := newDiagram(nodes)
 	var b strings.Builder
@@ -110,7 +110,7 @@ func formatMermaid(nodes []arm.GraphResource) string {
 	return b.String()
 }
 
-// formatDOT formats nodes, whose health must be set, in the language of Graphviz.
+// formatDOT formats nodes in the language of Graphviz.
 func formatDOT(nodes []arm.GraphResource) string {
 	d := newDiagram(nodes)
 	var b strings.Builder

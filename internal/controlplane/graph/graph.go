@@ -1,6 +1,6 @@
 // Package graph builds the graph of an application, an environment or the installation as a pure function of one
-// store snapshot, derives its health and formats it. [Live] keeps a graph up to date as single resources change. The
-// graph contains IDs, types and states but no properties, so it cannot expose a secret.
+// store snapshot, and formats it. The graph contains IDs, types and provisioning states but no properties, so it cannot
+// expose a secret. Its health comes from package topology.
 package graph
 
 import (
@@ -27,24 +27,29 @@ const (
 // stored.
 //
 // If visible is not nil, the nodes that it rejects are omitted. Edges that name them by ID remain at the source,
-// whose properties show the ID anyway.
+// whose properties show the ID anyway, and look like those to a resource that does not exist.
 func Each(g store.Graph, root core.ID, visible func(id string) bool, yield func(arm.GraphResource) error) error {
 	return newView(g, root, visible).each(yield)
 }
 
 // view is a stored graph as one viewer sees it.
 type view struct {
-	nodes   []store.Node
+	nodes []store.Node
+	// omitted marks the root, whose index is root, and the hidden nodes.
 	omitted []bool
+	root    int32
 	// edges include those that are derived from URLs.
 	edges             []store.GraphEdge
 	outbound, inbound edgeIndex
 }
 
 func newView(g store.Graph, root core.ID, visible func(id string) bool) view {
-	s, rootKey := view{nodes: g.Nodes, omitted: make([]bool, len(g.Nodes)), edges: g.Edges}, root.Key()
+	s, rootKey := view{nodes: g.Nodes, omitted: make([]bool, len(g.Nodes)), root: -1, edges: g.Edges}, root.Key()
 	for i, n := range g.Nodes {
-		s.omitted[i] = strings.EqualFold(n.ID, rootKey) || visible != nil && !visible(n.ID)
+		if strings.EqualFold(n.ID, rootKey) {
+			s.root = int32(i)
+		}
+		s.omitted[i] = s.root == int32(i) || visible != nil && !visible(n.ID)
 	}
 	if derived := hostEdges(g, s.omitted, root.IsScope()); len(derived) > 0 {
 		s.edges = append(derived, g.Edges...)
@@ -53,12 +58,39 @@ func newView(g store.Graph, root core.ID, visible func(id string) bool) view {
 	return s
 }
 
-// targetOf returns the id of an edge's target, in the casing that the target was created with.
-func (s view) targetOf(e store.GraphEdge) string {
-	if e.To < 0 {
-		return e.ToID
+// targetOf returns the id of an edge's target as it was written, and as it is stored if the viewer may know that.
+func (s view) targetOf(e store.GraphEdge) (written, stored string) {
+	switch {
+	case e.To < 0:
+		return e.ToID, ""
+	case s.omitted[e.To] && e.To != s.root:
+		return cmp.Or(e.ToID, s.nodes[e.To].ID), ""
 	}
-	return s.nodes[e.To].ID
+	return e.ToID, s.nodes[e.To].ID
+}
+
+// Node returns one node of a graph with its outbound connections, as [Each] yields it. Each edge has a ToID. storedID
+// returns the id with which a target was created, or "" if the viewer does not see it.
+func Node(n store.Node, edges []store.GraphEdge, storedID func(id string) string) (arm.GraphResource, error) {
+	node := emptyNode()
+	err := reset(&node, n)
+	for _, e := range edges {
+		addOutbound(&node, n, e, storedID(e.ToID))
+	}
+	sortConnections(node.Connections)
+	return node, err
+}
+
+func addOutbound(node *arm.GraphResource, source store.Node, e store.GraphEdge, storedID string) {
+	if storedID != "" || !isOutput(source, e) {
+		node.Connections = append(node.Connections, connection(cmp.Or(storedID, e.ToID), Outbound, e))
+	}
+}
+
+// Equal reports whether two nodes are the same.
+func Equal(a, b arm.GraphResource) bool {
+	return a.ID == b.ID && a.ProvisioningState == b.ProvisioningState && a.Health == b.Health && a.HealthReason == b.HealthReason &&
+		slices.Equal(a.Connections, b.Connections) && slices.Equal(a.OutputResources, b.OutputResources)
 }
 
 func (s view) each(yield func(arm.GraphResource) error) error {
@@ -71,9 +103,9 @@ func (s view) each(yield func(arm.GraphResource) error) error {
 			return err
 		}
 		for _, pos := range s.outbound.edgesOf(i) {
-			if e := s.edges[pos]; e.To >= 0 || !isOutput(n, e) {
-				node.Connections = append(node.Connections, connection(s.targetOf(e), Outbound, e))
-			}
+			e, storedID := s.edges[pos], ""
+			e.ToID, storedID = s.targetOf(e)
+			addOutbound(&node, n, e, storedID)
 		}
 		for _, pos := range s.inbound.edgesOf(i) {
 			if e := s.edges[pos]; !s.omitted[e.From] {
@@ -190,7 +222,7 @@ func nameAndType(id string) (name, kind string, err error) {
 	return parsed.Name(), parsed.Type(), err
 }
 
-// Filter returns the function that tells [Each] and [Live] which nodes of root to show to a viewer. mayRead is nil for
+// Filter returns the function that tells [Each] which nodes of root to show to a viewer. mayRead is nil for
 // a viewer who may read everything.
 func Filter(root core.ID, mayRead func(core.ID) bool) (visible func(id string) bool) {
 	installation := root.IsScope() && root.Group() == ""

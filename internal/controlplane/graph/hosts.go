@@ -37,7 +37,7 @@ func hostEdges(g store.Graph, omitted []bool, perGroup bool) []store.GraphEdge {
 		}
 		seen := map[link]bool{}
 		for _, c := range URLConnections(n.Properties) {
-			to, known := hosts[hostKey(n.ID, c.Host, perGroup)]
+			to, known := hosts[HostKey(n.ID, c.Host, perGroup)]
 			if known && to >= 0 && to != int32(i) && !seen[link{c.Name, to}] {
 				seen[link{c.Name, to}] = true
 				edges = append(edges, store.GraphEdge{From: int32(i), To: to, Kind: core.EdgeConnection, Name: c.Name})
@@ -78,7 +78,7 @@ func IsContainer(resourceType string) bool {
 	return slices.Contains(containerTypes, strings.ToLower(resourceType))
 }
 
-// indexHosts returns the indexes of the containers by [hostKey], or -1 for a key that several containers have.
+// indexHosts returns the indexes of the containers by [HostKey], or -1 for a key that several containers have.
 func indexHosts(g store.Graph, omitted []bool, perGroup bool) map[string]int32 {
 	hosts := map[string]int32{}
 	for i, n := range g.Nodes {
@@ -86,7 +86,7 @@ func indexHosts(g store.Graph, omitted []bool, perGroup bool) map[string]int32 {
 		if omitted[i] || err != nil || !IsContainer(kind) {
 			continue
 		}
-		key := hostKey(n.ID, name, perGroup)
+		key := HostKey(n.ID, name, perGroup)
 		if _, duplicate := hosts[key]; duplicate {
 			hosts[key] = -1
 			continue
@@ -96,8 +96,8 @@ func indexHosts(g store.Graph, omitted []bool, perGroup bool) map[string]int32 {
 	return hosts
 }
 
-// hostKey returns a lowercase host name, qualified with the resource group of id if perGroup is set.
-func hostKey(id, name string, perGroup bool) string {
+// HostKey returns a lowercase host name, qualified with the resource group of id if perGroup is set.
+func HostKey(id, name string, perGroup bool) string {
 	if perGroup {
 		name = groupOf(id) + "/" + name
 	}

@@ -81,7 +81,7 @@ func (r *Replica) set(key string, n arm.GraphResource) {
 func (r *Replica) Changes() (changed, removed []arm.GraphResource) {
 	for _, key := range slices.Sorted(maps.Keys(r.before)) {
 		switch old, n := r.before[key], r.nodes[key]; {
-		case equal(old, n):
+		case Equal(old, n):
 		case n.ID == "":
 			removed = append(removed, old)
 		default:
@@ -92,7 +92,7 @@ func (r *Replica) Changes() (changed, removed []arm.GraphResource) {
 	return changed, removed
 }
 
-// Nodes returns the whole graph, as [EachWithHealth] yields it.
+// Nodes returns the whole graph, as getGraph returns it.
 func (r *Replica) Nodes() []arm.GraphResource {
 	nodes := make([]arm.GraphResource, 0, len(r.nodes))
 	for _, key := range slices.Sorted(maps.Keys(r.nodes)) {

@@ -10,7 +10,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// Format returns the nodes of root, whose health must be set, in the format "mermaid" or "dot", or else as text.
+// Format returns the nodes of root in the format "mermaid" or "dot", or else as text.
 func Format(format string, root core.ID, nodes []arm.GraphResource) string {
 	switch format {
 	case "mermaid":
@@ -58,7 +58,7 @@ func heading(r arm.GraphResource, state string, detailed bool) string {
 }
 
 // formatText lists containers first, and sorts resources by type and name. Unless detailed is set, it omits
-// resource groups and the health Provisioned.
+// resource groups and the health Ready.
 func formatText(nodes []arm.GraphResource, detailed bool) string {
 	var b strings.Builder
 	resources := slices.Clone(nodes)
@@ -71,9 +71,9 @@ func formatText(nodes []arm.GraphResource, detailed bool) string {
 		}
 		b.WriteString(heading(r, r.ProvisioningState, detailed))
 		if r.HealthReason != "" {
-			fmt.Fprintf(&b, "Health: %s: %s\n", r.Health, r.HealthReason)
-		} else if detailed {
-			fmt.Fprintf(&b, "Health: %s\n", r.Health)
+			fmt.Fprintf(&b, "Health: %s: %s\n", healthOf(r), r.HealthReason)
+		} else if detailed && r.Health != "" {
+			fmt.Fprintf(&b, "Health: %s\n", healthOf(r))
 		}
 		b.WriteString(section("Connections", connectionLines(r, detailed)))
 		var outputs []string
@@ -84,6 +84,14 @@ func formatText(nodes []arm.GraphResource, detailed bool) string {
 		b.WriteString(section("Resources", outputs))
 	}
 	return b.String()
+}
+
+// healthOf returns the health of a node in the words of the dashboard. The first release of the server sends none.
+func healthOf(r arm.GraphResource) string {
+	if r.Health == arm.HealthProvisioned {
+		return arm.HealthReady
+	}
+	return cmp.Or(r.Health, arm.HealthUnknown)
 }
 
 // clusterSuffix names the cluster of a Kubernetes object. It returns "" for the local cluster and for other

@@ -96,18 +96,15 @@ func (s *resourceAPI) readNodes(ctx context.Context, root core.ID) (eachNode, er
 		s.installationGraph.Lock()
 		defer s.installationGraph.Unlock()
 	}
-	g, err := s.store.Graph(ctx, root)
+	each, err := s.topology.Graph(ctx, root)
 	if err != nil {
 		return nil, err
 	}
-	each := eachNode(func(yield func(wire.GraphResource) error) error {
-		return graph.EachWithHealth(g, root, visibleNodes(ctx, root), yield)
-	})
 	if !installation || auth.Viewer(ctx)(root) {
 		return each, nil
 	}
 	// A caller who may read only a part of the store must not keep all of it in memory by reading slowly.
-	nodes, err := each.collect()
+	nodes, err := eachNode(each).collect()
 	return func(yield func(wire.GraphResource) error) error {
 		for _, node := range nodes {
 			if err := yield(node); err != nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/project"
 	"github.com/radial-project/radial/internal/controlplane/resource"
+	"github.com/radial-project/radial/internal/controlplane/topology"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/recipe"
@@ -24,6 +25,7 @@ type resourceAPI struct {
 	deps
 	cascader *cascader
 	recipes  resource.Recipes
+	topology *topology.Hub
 	// installationGraph lets one request at a time read the whole store, which a caller with any role can ask for.
 	installationGraph sync.Mutex
 }

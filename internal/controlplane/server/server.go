@@ -116,7 +116,7 @@ type Server struct {
 	deployments *deployment.Service
 	// projects serves organizations, projects and services.
 	projects *project.Service
-	// topology serves the topology stream and decides who may inspect its nodes.
+	// topology is the source of health. It serves the streams and decides who may inspect its nodes.
 	topology *topology.Hub
 	workers  *worker.Pool
 	routes   armhttp.Routes[auth.Endpoint]
@@ -180,7 +180,8 @@ func New(ctx context.Context, o Options) (*Server, error) {
 		s.deployments.StackRoutes,
 		s.callRoutes,
 		s.recipeChanges().routes,
-		(&resourceAPI{deps: d, cascader: cascades, recipes: o.Recipes}).routes, // Its patterns match every type, so it comes last.
+		// These patterns match every type, so they come last.
+		(&resourceAPI{deps: d, cascader: cascades, recipes: o.Recipes, topology: s.topology}).routes,
 	)
 	return s, nil
 }

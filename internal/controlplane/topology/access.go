@@ -57,6 +57,24 @@ func (r rights) viewOf(n *node) *view {
 	return nil
 }
 
+// subjectOf is like viewOf for the rules of health.
+func (r rights) subjectOf(n *node) *subject {
+	if v := r.viewOf(n); v != nil {
+		return v.subject
+	}
+	return nil
+}
+
+// track returns a tracker of the nodes that the caller may see.
+func (r rights) track(nodes []*node) *tracker {
+	t := newTracker()
+	for _, n := range nodes {
+		t.set(n.key, r.subjectOf(n))
+	}
+	t.settle()
+	return t
+}
+
 // MayInspect reports whether the request's caller may see the live state, the cause and the events of a node. For a
 // resource or its recipe, the caller must be able to read the resource. For a Kubernetes object, it must be able to
 // read the whole plane, or a resource that the object owns or that Radial created the object for. That a resource

@@ -46,9 +46,8 @@ func partOf(r *record, id, name, resourceType, layer string) arm.TopologyNode {
 	}
 }
 
-// setState sets the health of a node, and derives its revision from the versions of its sources.
-func setState(n *arm.TopologyNode, h health, versions ...string) {
-	n.Health, n.Reason, n.Detail = h.value, h.reason, h.detail
+// setRevision derives the revision of a node from the versions of its sources.
+func setRevision(n *arm.TopologyNode, versions ...string) {
 	sum := fnv.New64a()
 	sum.Write([]byte(strings.Join(versions, "\x00")))
 	n.Revision = strconv.FormatUint(sum.Sum64(), 36)
@@ -56,7 +55,7 @@ func setState(n *arm.TopologyNode, h health, versions ...string) {
 
 func (b builder) resource(r *record) *node {
 	n := partOf(r, r.id.String(), r.id.Name(), r.id.Type(), r.layer)
-	n.Edges = slices.Clone(r.edges)
+	b.node.record, n.Edges = r, slices.Clone(r.edges)
 	state := liveState{health: ready}
 	if r.ownerKey != "" {
 		n.Cluster, n.Namespace, n.Owner = r.owner.Cluster, r.owner.Namespace, r.owner.Kind+"/"+r.owner.Name
@@ -71,10 +70,11 @@ func (b builder) resource(r *record) *node {
 	if r.truncated {
 		state.warning = fmt.Sprintf("%s has more than %d connections or objects, and the topology omits the rest.", n.Name, maxEdges)
 	}
-	setState(&n, worse(r.status, state.health), r.etag, state.version)
+	setRevision(&n, r.etag, state.version)
+	h := resourceHealth(r, state.health)
 	declared := len(n.Edges)
 	n.Edges = append(n.Edges, b.urlEdges(r)...)
-	node := b.node.finish(n, state.warning)
+	node := b.node.finish(n, h, state.warning)
 	if len(n.Edges) == declared {
 		node.offer(node.full, &r.id)
 		return node
@@ -82,7 +82,7 @@ func (b builder) resource(r *record) *node {
 	// A URL must not reveal a container to a viewer who may read only this resource.
 	node.offer(node.full, new(r.id.Scope()))
 	n.Edges = n.Edges[:declared]
-	node.offer(newView(n, state.warning), &r.id)
+	node.offer(node.newView(n, h, state.warning), &r.id)
 	return node
 }
 
@@ -99,15 +99,21 @@ func (b builder) ownerState(r *record) liveState {
 	}
 	b.read(r.ownerKey)
 	state := b.live(s, r.ownerKey, true)
-	switch {
-	case !state.known, state.object != nil && state.object.uid == r.owner.UID:
+	if !state.known || state.object != nil && state.object.uid == r.owner.UID {
 		return state
-	case s.isRecipes(): // A deletion policy can retain the resource.
-		return liveState{health: health{value: arm.HealthReady, detail: "Recipe deleted"}}
-	case r.state == core.StateDeleting:
-		return liveState{health: ready}
 	}
-	return liveState{health: failed(fmt.Sprintf("%s %s no longer exists in the cluster.", r.owner.Kind, r.owner.Name))}
+	return liveState{health: missingOwnerHealth(r, s)}
+}
+
+// placeholder builds the node of a resource that exceeds the limit. The topology omits it and watches nothing for it,
+// but graphs still have it.
+func (m *model) placeholder(r *record) *node {
+	n := &node{key: r.key, record: r, omitted: true}
+	described := partOf(r, r.id.String(), r.id.Name(), r.id.Type(), r.layer)
+	described.Edges = r.edges
+	n.finish(described, resourceHealth(r, ready), "")
+	n.offer(n.full, &r.id)
+	return n
 }
 
 // addConnections adds the connections in a workload's annotations that edges lacks, because their Recipes are
@@ -154,20 +160,8 @@ func outputEdges(r *record) (edges []arm.TopologyEdge) {
 func (b builder) recipe(r *record) *node {
 	n := partOf(r, r.id.String()+recipeSuffix, cmp.Or(r.recipe.name, "recipe"), cmp.Or(r.recipe.kind, "recipe"), arm.LayerRecipe)
 	n.Edges = outputEdges(r)
-	h := ready
-	switch {
-	case r.state == core.StateDeleting:
-		h = progressing("Its objects are being deleted.")
-	case !r.state.Terminal():
-		h = progressing("It is running.")
-	case r.recipe.failed:
-		h = failed("Its last run failed.")
-	case r.recipe.name == "" && r.status.value != arm.HealthReady:
-		h = unknown("It has not completed a run.")
-	}
-	h.detail = r.recipe.path
-	setState(&n, h, r.etag)
-	node := b.node.finish(n, "")
+	setRevision(&n, r.etag)
+	node := b.node.finish(n, recipeHealth(r), "")
 	node.offer(node.full, &r.id)
 	return node
 }
@@ -185,7 +179,7 @@ func (b builder) object(claims []claim) *node {
 		}
 	}
 	slices.SortStableFunc(claims, func(a, b claim) int { return cmp.Compare(a.relation, b.relation) })
-	describe := func(c claim, state liveState) arm.TopologyNode {
+	describe := func(c claim, version string) arm.TopologyNode {
 		n := partOf(c.by, c.link.id, id.Name(), id.Type(), arm.LayerObject)
 		if isCloudRequest(id) {
 			n.Layer = arm.LayerCloudRequest
@@ -196,21 +190,20 @@ func (b builder) object(claims []claim) *node {
 		for _, request := range c.link.requests {
 			n.Edges = append(n.Edges, arm.TopologyEdge{To: request, Kind: string(core.EdgeDependency)})
 		}
-		setState(&n, state.health, string(c.by.state), state.version)
+		setRevision(&n, string(c.by.state), version)
 		return n
 	}
-	node := b.node.finish(describe(claims[0], state), state.warning)
+	node := b.node.finish(describe(claims[0], state.version), state.health, state.warning)
 	for i, c := range claims {
 		switch {
 		case c.relation == verified && i == 0:
 			node.offer(node.full, &c.by.id)
 		case c.relation == verified:
-			node.offer(newView(describe(c, state), state.warning), &c.by.id)
+			node.offer(node.newView(describe(c, state.version), state.health, state.warning), &c.by.id)
 		case c.relation == planned:
-			node.offer(newView(describe(c, liveState{health: plannedHealth(c.by)}), state.warning), &c.by.id)
+			node.offer(node.newView(describe(c, ""), plannedHealth(c.by), state.warning), &c.by.id)
 		default:
-			h := unknown("Radial does not manage it for this resource, so its state requires the role Reader on the whole plane.")
-			node.offer(newView(describe(c, liveState{health: h}), ""), &c.by.id)
+			node.offer(node.newView(describe(c, ""), concealed, ""), &c.by.id)
 		}
 	}
 	return node
@@ -220,41 +213,11 @@ func (b builder) object(claims []claim) *node {
 func (b builder) objectState(id core.ID, c claim) liveState {
 	s, ok := scopeOf(id)
 	if !ok || s.isSecrets() || s.isEvents() { // Only the store knows about these.
-		switch {
-		case c.relation == planned:
-			return liveState{health: plannedHealth(c.by)}
-		case c.relation == listed:
-			return liveState{health: unknown("Radial neither manages nor watches it.")}
-		case !c.link.output && c.by.status.value != arm.HealthReady:
-			return liveState{health: unknown("It is written when its credential is ready.")}
-		}
-		return liveState{health: health{value: arm.HealthReady, detail: "not watched"}}
+		return liveState{health: unwatchedHealth(c)}
 	}
 	state := b.live(s, b.node.key, c.relation != listed)
-	switch {
-	case !state.known:
-	case state.object != nil:
-		// The recipe's run has accepted the claim, so its storage class binds it on first use.
-		if state.health.detail == detailUnbound && c.link.output && c.relation == verified && c.by.state == core.StateSucceeded {
-			state.health.value, state.health.reason = arm.HealthReady, ""
-		}
-	case c.relation == planned:
-		state.health = plannedHealth(c.by)
-	case c.by.state == core.StateDeleting:
-		state.health = deleting
-	case !c.by.state.Terminal():
-		state.health = progressing("It does not exist yet.")
-	default:
-		state.health = failed("It does not exist in the cluster.")
-	}
+	state.health = objectHealth(c, state)
 	return state
-}
-
-func plannedHealth(r *record) health {
-	if r.state.Terminal() {
-		return unknown("The last operation ended before it was ready.")
-	}
-	return progressing("It is being created.")
 }
 
 // unregistered builds the node of a Recipe or an annotated workload that has no resource. No role below the plane
@@ -286,9 +249,6 @@ func (b builder) unregistered(id core.ID) *node {
 		n.Layer = arm.LayerResource
 	}
 	state := b.live(s, b.node.key, true)
-	if state.health.value == arm.HealthReady {
-		state.health = worse(state.health, progressing("It is not registered in the control plane yet."))
-	}
-	setState(&n, state.health, state.version)
-	return b.node.finish(n, state.warning)
+	setRevision(&n, state.version)
+	return b.node.finish(n, unregisteredHealth(state.health), state.warning)
 }

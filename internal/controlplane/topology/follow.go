@@ -15,8 +15,8 @@ import (
 
 const (
 	pageSize = 250
-	// readPause lets the changes of a busy store accumulate, so that each resource is read less often.
-	readPause = 20 * time.Millisecond
+	// maxReadPause limits how long the changes of a busy store accumulate, so that each resource is read less often.
+	maxReadPause = 20 * time.Millisecond
 )
 
 var storeBackoff = core.Backoff{Initial: 100 * time.Millisecond, Max: 5 * time.Second}
@@ -27,6 +27,7 @@ func (m *model) start(ctx context.Context) error {
 	if _, err := feed.Next(ctx); err != nil { // The first batch is a reset.
 		return err
 	}
+	m.progress.seq = feed.Seq()
 	if err := m.readAll(ctx); err != nil {
 		return err
 	}
@@ -37,7 +38,7 @@ func (m *model) start(ctx context.Context) error {
 }
 
 func (m *model) followStore(ctx context.Context, feed *changefeed.Subscription) {
-	for pace := (pacer{}); ctx.Err() == nil; pace.pause(ctx, readPause) {
+	for pace := (pacer{}); ctx.Err() == nil; pace.pause(ctx, min(time.Duration(m.pause.Load()), maxReadPause)) {
 		batch, err := feed.Next(ctx)
 		if err != nil {
 			return
@@ -62,6 +63,7 @@ func (m *model) followStore(ctx context.Context, feed *changefeed.Subscription) 
 			}
 			_ = core.Sleep(ctx, storeBackoff.Delay(attempt)) // The next read checks the context.
 		}
+		m.update(func() { m.progress.seq = batch.Seq })
 	}
 }
 
@@ -71,6 +73,8 @@ func changesRoles(c store.Change) bool {
 
 // readAll replaces all records.
 func (m *model) readAll(ctx context.Context) error {
+	m.reading.Lock()
+	defer m.reading.Unlock()
 	stored := map[string]bool{}
 	for q := (store.Query{Limit: pageSize}); ; {
 		page, err := m.o.Store.List(ctx, q)
@@ -109,6 +113,8 @@ func (m *model) readChanged(ctx context.Context, changes []store.Change) error {
 			ids[c.ID.Key()] = c.ID
 		}
 	}
+	m.reading.Lock()
+	defer m.reading.Unlock()
 	// Resources can be large, so few are in memory at a time.
 	for keys := range slices.Chunk(slices.Collect(maps.Keys(ids)), 16) {
 		var resources []core.Resource

@@ -15,7 +15,9 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/topology"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/store/changefeed"
 )
 
 // graphViewer is an open graph stream. ended has its error once events is closed.
@@ -65,21 +67,29 @@ func (f *fixture) serveGraphs(o topology.Options) string {
 	}))
 }
 
-// graphCounter counts the whole graphs and the single nodes that are read.
-type graphCounter struct {
+// readCounter counts the reads of many resources, and those of single ones.
+type readCounter struct {
 	store.Reader
-	graphs, nodes atomic.Int64
+	lists, resources atomic.Int64
 }
 
-func (s *graphCounter) Graph(ctx context.Context, root core.ID) (store.Graph, error) {
-	s.graphs.Add(1)
+func (s *readCounter) Graph(ctx context.Context, root core.ID) (store.Graph, error) {
+	s.lists.Add(1)
 	return s.Reader.Graph(ctx, root)
 }
 
-func (s *graphCounter) GraphOf(ctx context.Context, root core.ID, keys []string) (store.Graph, error) {
-	g, err := s.Reader.GraphOf(ctx, root, keys)
-	s.nodes.Add(int64(len(g.Nodes)))
-	return g, err
+func (s *readCounter) List(ctx context.Context, q store.Query) (store.Page, error) {
+	s.lists.Add(1)
+	return s.Reader.List(ctx, q)
+}
+
+func (s *readCounter) Get(ctx context.Context, id core.ID) (core.Resource, *core.Operation, error) {
+	if strings.Contains(id.String(), extenders+"r21") {
+		s.resources.Add(1)
+	} else if id.String() != shopApp && !strings.Contains(id.String(), extenders+"r20") { // The feed may lag behind the last write.
+		s.lists.Add(1)
+	}
+	return s.Reader.Get(ctx, id)
 }
 
 func TestGraphStreamReadsAndSendsOnlyWhatHasChanged(t *testing.T) {
@@ -89,7 +99,7 @@ func TestGraphStreamReadsAndSendsOnlyWhatHasChanged(t *testing.T) {
 	for i := range 20 {
 		f.put(id(i+1), manual("before", id(i)))
 	}
-	counted := &graphCounter{Reader: f.options.Store}
+	counted := &readCounter{Reader: f.options.Store}
 	v := f.watchGraph(f.serveGraphs(topology.Options{Store: counted}), shopApp)
 	if snapshot := v.await(id(20)); len(snapshot) != 21 {
 		t.Fatalf("the snapshot has %d resources, want 21", len(snapshot))
@@ -100,8 +110,8 @@ func TestGraphStreamReadsAndSendsOnlyWhatHasChanged(t *testing.T) {
 	if len(received) > states || slices.ContainsFunc(received, func(n arm.GraphResource) bool { return n.ID != id(21) }) {
 		t.Errorf("one write sent %+v, want only the states of its resource", received)
 	}
-	if graphs, nodes := counted.graphs.Load(), counted.nodes.Load(); graphs != 1 || nodes > states {
-		t.Errorf("the stream read %d graphs and %d nodes, want the snapshot and at most %d nodes", graphs, nodes, states)
+	if lists, resources := counted.lists.Load(), counted.resources.Load(); lists != 1 || resources > states {
+		t.Errorf("the stream read %d lists and %d resources, want one list and at most %d resources", lists, resources, states)
 	}
 }
 
@@ -144,4 +154,27 @@ func TestGraphStreamNeedsAnApplicationOrEnvironmentThatExists(t *testing.T) {
 	if err := f.watchGraph(f.URL, bankApp).awaitEnd(); !core.IsCode(err, core.CodeNotFound) {
 		t.Errorf("a new stream of it ended with %v, want NotFound", err)
 	}
+}
+
+func TestHealthIsAsNewAsTheCallersReadOfTheStore(t *testing.T) {
+	f := start(t)
+	hub := topology.New(topology.Options{
+		Store: f.options.Store, Feed: changefeed.New(), Stopping: t.Context().Done(), // This feed never has a change.
+		Outline: func(core.Resource) ([]core.Edge, bool) { return nil, false },
+	})
+	const db = shop + extenders + "db"
+	wantHealth := func(want string, state core.State) {
+		t.Helper()
+		got, err := hub.Health(t.Context(), store.Node{ID: shopApp, State: core.StateSucceeded}, store.Node{ID: db, State: state})
+		if err != nil || got[0].Value != want || got[1].Value != want {
+			t.Fatalf("the application and its resource are %+v (error: %v), want both %s", got, err, want)
+		}
+	}
+	f.put(db, manual())
+	wantHealth(arm.HealthReady, core.StateSucceeded)
+	f.Recipes.OnExecute(func(context.Context, recipe.Request) (recipe.Result, error) {
+		return recipe.Result{}, io.ErrUnexpectedEOF
+	})
+	f.put(db, nil)
+	wantHealth(arm.HealthFailed, core.StateFailed)
 }

@@ -4,14 +4,15 @@
 // All viewers share one model in memory, which exists only while it is in use. It follows the change feed and watches
 // the clusters, and it encodes each changed node once.
 //
-// The package also serves the graph stream, which follows one graph of package graph. It does not use the model, so that
-// watching a small application loads neither the whole store nor any cluster.
+// The model is the only source of health, whose rules are in health.go. The topology stream, the graph stream,
+// [Hub.Graph] and [Hub.Health] are views of it.
 //
 // # Guarantees
 //
 //   - A snapshot and the changes after it add up to the snapshot that a new viewer would get.
 //   - A viewer gets only the nodes of resources that it may read. It gets the state of a Kubernetes object only if it
 //     may read the whole plane, or a resource that the object verifiably belongs to.
+//   - The health that a viewer gets depends only on the nodes that it may see, and not on the view that it asks for.
 //   - Secrets are never read, and nodes contain no properties.
 //   - A slow viewer delays nobody. It gets a new snapshot instead of the changes that it has missed.
 package topology
@@ -19,6 +20,7 @@ package topology
 import (
 	"cmp"
 	"context"
+	"errors"
 	"log/slog"
 	"strings"
 	"sync"
@@ -63,9 +65,8 @@ type Hub struct {
 	mu      sync.Mutex
 	current *session
 
-	// graphNodes is the number of nodes that the graph streams hold. loadingGraph limits memory to one more snapshot.
-	graphNodes   atomic.Int64
-	loadingGraph sync.Mutex
+	// graphNodes is the number of nodes that the graph streams hold.
+	graphNodes atomic.Int64
 }
 
 // session is the lifetime of one model.
@@ -100,7 +101,9 @@ func (h *Hub) acquire(ctx context.Context) (m *model, release func(), err error)
 	h.mu.Unlock()
 	select {
 	case <-s.loaded:
-		err = s.err
+		if err = s.err; errors.Is(err, context.Canceled) {
+			err = core.Errorf(core.CodeUnavailable, "the server is stopping: try again")
+		}
 	case <-ctx.Done():
 		err = ctx.Err()
 	}

@@ -1,11 +1,6 @@
 package topology
 
-import (
-	"cmp"
-	"slices"
-
-	"github.com/radial-project/radial/api/arm"
-)
+import "slices"
 
 // liveState is what the watches know about one object.
 type liveState struct {
@@ -50,7 +45,7 @@ func (b builder) live(s scope, key string, trusted bool) liveState {
 		b.use(s.events(), true)
 	}
 	if w.state != synced {
-		return liveState{health: unknown(cmp.Or(w.warning(), "Radial is reading its state from the cluster.")), warning: w.warning()}
+		return liveState{health: unreadHealth(w), warning: w.warning()}
 	}
 	state := liveState{known: true, object: w.objects[key]}
 	if state.object == nil {
@@ -61,10 +56,9 @@ func (b builder) live(s scope, key string, trusted bool) liveState {
 		return state
 	}
 	state.warning = pods.warning()
-	completed := s.kind == "job" && state.health.value == arm.HealthReady
-	if failing := pods.failing[key]; len(failing) > 0 && pods.state == synced && !completed {
+	if failing := pods.failing[key]; len(failing) > 0 && pods.state == synced {
 		pod := pods.objects[failing[0]]
-		state.health, state.version = worse(state.health, failed(pod.failure)), state.version+"/"+pod.version
+		state.health, state.version = withFailingPod(s, state.health, pod), state.version+"/"+pod.version
 	}
 	return state
 }

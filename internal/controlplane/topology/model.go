@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/radial-project/radial/internal/controlplane/graph"
@@ -17,7 +18,7 @@ import (
 // bounds. The number of writes to all connections together is therefore about the same for any number of viewers.
 const (
 	pausePerViewer = time.Millisecond
-	minPause       = 20 * time.Millisecond
+	minPause       = 5 * time.Millisecond
 	maxPause       = 250 * time.Millisecond
 )
 
@@ -27,6 +28,10 @@ type model struct {
 	o Options
 	// wake signals that there is something to publish.
 	wake chan struct{}
+	// pause is the duration between the publications of the last series.
+	pause atomic.Int64
+	// reading is held from a read of the store until its records are set, so that an older read cannot replace a newer one.
+	reading sync.Mutex
 
 	mu      sync.Mutex
 	records map[string]*record
@@ -34,6 +39,7 @@ type model struct {
 	owned, linked, hosts index
 	storeFailed          bool
 	rolesChanged         bool
+	progress             progress
 
 	watches map[scope]*watch
 	// watchesChanged is true if a watch may have to be started or stopped.
@@ -42,6 +48,10 @@ type model struct {
 	events map[string]string
 
 	nodes map[string]*node
+	// size is the number of nodes that the topology shows.
+	size int
+	// tracker derives the overall health for the readers of the plane.
+	tracker *tracker
 	// readers indexes the keys of nodes by the other keys that they were built from.
 	readers index
 	dirty   keySet
@@ -72,6 +82,8 @@ func (x index) set(key, value string, present bool) {
 // change replaces a node. One of its fields is nil if the node was added or removed.
 type change struct{ before, after *node }
 
+func (c change) key() string { return cmp.Or(c.before, c.after).key }
+
 // notices are the warnings that concern no particular node.
 type notices struct{ forAll, forPlaneReaders []string }
 
@@ -80,7 +92,9 @@ func newModel(o Options) *model {
 		o: o, wake: make(chan struct{}, 1), records: map[string]*record{}, owned: index{}, linked: index{}, hosts: index{},
 		watches: map[scope]*watch{}, events: map[string]string{},
 		nodes: map[string]*node{}, readers: index{}, dirty: keySet{}, omitted: keySet{}, selections: map[filter]*selection{},
+		tracker: newTracker(), progress: newProgress(),
 	}
+	m.pause.Store(int64(maxReadPause))
 	for _, s := range ownerScopes(o.Cluster, "") {
 		m.watchOf(s, true).permanent = true
 	}
@@ -92,6 +106,7 @@ func (m *model) update(change func()) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	change()
+	m.progress.updates++
 	m.signal()
 }
 
@@ -170,7 +185,9 @@ func (m *model) publishChanges(ctx context.Context) {
 		case <-m.wake:
 		}
 		if viewers := m.publish(ctx); viewers > 0 {
-			pace.pause(ctx, min(max(time.Duration(viewers)*pausePerViewer, minPause), maxPause))
+			pause := min(max(time.Duration(viewers)*pausePerViewer, minPause), maxPause)
+			m.pause.Store(int64(pause))
+			pace.pause(ctx, pause)
 		}
 	}
 }
@@ -188,12 +205,13 @@ func (m *model) publish(ctx context.Context) (viewers int) {
 			changes = append(changes, c)
 		}
 	}
+	changes = m.updateHealth(changes)
 	for _, key := range keys {
 		if !m.shows(key) {
 			delete(m.events, key)
 		}
 	}
-	if len(m.omitted) > 0 && len(m.nodes) < m.o.MaxNodes {
+	if len(m.omitted) > 0 && m.size < m.o.MaxNodes {
 		m.readmit()
 	}
 	if m.watchesChanged {
@@ -204,12 +222,30 @@ func (m *model) publish(ctx context.Context) (viewers int) {
 	urgent := m.rolesChanged || !slices.Equal(before.forAll, m.notices.forAll) ||
 		!slices.Equal(before.forPlaneReaders, m.notices.forPlaneReaders)
 	for _, s := range m.selections {
-		if selected := s.apply(m.nodes, changes); len(selected) > 0 || urgent {
-			viewers += s.send(&batch{changes: selected, notices: m.notices, rolesChanged: m.rolesChanged})
-		}
+		b := &batch{changes: s.apply(m.nodes, changes), all: changes, notices: m.notices, rolesChanged: m.rolesChanged}
+		viewers += s.send(b, urgent)
 	}
 	m.rolesChanged = false
+	m.markPublished()
 	return viewers
+}
+
+// updateHealth sets the overall health of the nodes that changes affect, and adds those to the changes.
+func (m *model) updateHealth(changes []change) []change {
+	unpublished := make(map[*node]bool, len(changes))
+	for _, c := range changes {
+		unpublished[c.after] = true
+	}
+	for _, key := range m.tracker.settle() {
+		n := m.nodes[key]
+		if !unpublished[n] {
+			before := n
+			n = new(*before)
+			m.nodes[key], changes = n, append(changes, change{before, n})
+		}
+		n.overall = m.tracker.healthOf(key)
+	}
+	return changes
 }
 
 // shows reports whether a node has a key or was built from it.
@@ -217,7 +253,7 @@ func (m *model) shows(key string) bool { return m.nodes[key] != nil || m.readers
 
 // readmit schedules as many omitted nodes as the limit allows.
 func (m *model) readmit() {
-	free := m.o.MaxNodes - len(m.nodes)
+	free := m.o.MaxNodes - m.size
 	for key := range m.omitted {
 		if free--; free < 0 {
 			break
@@ -231,22 +267,32 @@ func (m *model) readmit() {
 func (m *model) rebuild(key string) (c change, changed bool) {
 	c = change{m.nodes[key], m.build(key)}
 	delete(m.omitted, key)
-	if c.before == nil && c.after != nil && len(m.nodes) >= m.o.MaxNodes {
+	if !c.before.isCounted() && c.after != nil && m.size >= m.o.MaxNodes {
 		m.omitted[key], c.after = struct{}{}, nil
+		if r := m.records[key]; r != nil {
+			c.after = m.placeholder(r)
+		}
 	}
 	m.indexNode(c.before, false)
 	m.indexNode(c.after, true)
 	if c.after == nil {
 		delete(m.nodes, key)
+		m.tracker.set(key, nil)
 		return c, c.before != nil
 	}
-	m.nodes[key] = c.after
-	return c, c.before == nil || !c.before.full.equal(c.after.full) || !slices.EqualFunc(c.before.views, c.after.views, view.equal)
+	m.tracker.set(key, c.after.full.subject)
+	m.nodes[key], c.after.overall = c.after, m.tracker.healthOf(key)
+	return c, c.before == nil || !c.before.equal(c.after)
 }
 
 func (m *model) indexNode(n *node, present bool) {
 	if n == nil {
 		return
+	}
+	if n.isCounted() && present {
+		m.size++
+	} else if n.isCounted() {
+		m.size--
 	}
 	for _, input := range n.inputs {
 		m.readers.set(input, n.key, present)

@@ -3,6 +3,7 @@ package topology
 import (
 	"bytes"
 	"encoding/json"
+	"slices"
 	"strings"
 	"unique"
 
@@ -13,9 +14,11 @@ import (
 // node is a published node. It is immutable, so viewers read it without a lock.
 type node struct {
 	key string
-	// memberOf holds the keys of the node's application and environment, and targets those of its edges.
-	memberOf unique.Handle[filter]
-	targets  []string
+	// record is set for the node of a resource. omitted is true if only graphs show it.
+	record  *record
+	omitted bool
+	// overall is the health that the readers of the plane see.
+	overall Health
 	// full is for the readers of the plane. Any other viewer gets the first of views that it may read.
 	full  view
 	views []view
@@ -28,11 +31,12 @@ type node struct {
 type view struct {
 	// requires is the id that a viewer must be allowed to read.
 	requires *core.ID
-	// The node's JSON is head followed by tail. Many nodes share a tail, which is almost half of the text.
+	// The node's JSON is head, the overall health and tail. Many nodes share a tail, which is almost half of the text.
 	head []byte
 	tail unique.Handle[string]
 	// warning says what the node lacks.
 	warning string
+	subject *subject
 }
 
 // sharedFields are the fields of [arm.TopologyNode] that are in the tail of a view.
@@ -45,7 +49,35 @@ type sharedFields struct {
 	Namespace   string `json:"namespace,omitempty"`
 }
 
-func newView(n arm.TopologyNode, warning string) view {
+// newView returns a form of the node with its own health.
+func (n *node) newView(described arm.TopologyNode, h health, warning string) view {
+	s := &subject{
+		key: n.key, name: described.Name, kind: described.Type, layer: described.Layer, own: h, uses: targetsOf(described.Edges),
+		memberOf: unique.Make(filter{application: strings.ToLower(described.Application), environment: strings.ToLower(described.Environment)}),
+	}
+	if n.record != nil {
+		if s.needs = n.record.needs; isSummary(s.layer) { // The topology does not draw their edges.
+			s.uses = targetsOf(n.record.declared)
+		}
+	}
+	v := view{warning: warning, subject: s}
+	if !n.omitted {
+		described.Health, described.Reason, described.Detail = h.value, h.reason, h.detail
+		v.head, v.tail = encode(described)
+	}
+	return v
+}
+
+// targetsOf returns the keys that edges lead to.
+func targetsOf(edges []arm.TopologyEdge) []string {
+	keys := make([]string, len(edges))
+	for i, e := range edges {
+		keys[i] = strings.ToLower(e.To)
+	}
+	return keys
+}
+
+func encode(n arm.TopologyNode) ([]byte, unique.Handle[string]) {
 	// Strings always encode.
 	shared, _ := json.Marshal(sharedFields{n.APIVersion, n.Application, n.Environment, n.Group, n.Cluster, n.Namespace})
 	n.APIVersion, n.Application, n.Environment, n.Group, n.Cluster, n.Namespace = "", "", "", "", "", ""
@@ -54,7 +86,7 @@ func newView(n arm.TopologyNode, warning string) view {
 	if len(shared) > len("{}") {
 		tail = "," + string(shared[1:])
 	}
-	return view{head: own[:len(own)-1], tail: unique.Make(tail), warning: warning}
+	return own[:len(own)-1], unique.Make(tail)
 }
 
 // id returns the id of the node in its original case.
@@ -70,19 +102,23 @@ func (v view) sameText(other view) bool {
 }
 
 func (v view) equal(other view) bool {
-	return v.sameText(other) && v.warning == other.warning && (v.requires == other.requires || v.requires.Equal(*other.requires))
+	return v.sameText(other) && v.warning == other.warning && v.subject.own == other.subject.own &&
+		(v.requires == other.requires || v.requires.Equal(*other.requires))
 }
 
 // finish sets the form of the node that the readers of the plane see, and returns the node.
-func (n *node) finish(full arm.TopologyNode, warning string) *node {
-	n.memberOf = unique.Make(filter{strings.ToLower(full.Application), strings.ToLower(full.Environment)})
-	n.targets = make([]string, len(full.Edges))
-	for i, e := range full.Edges {
-		n.targets[i] = strings.ToLower(e.To)
-	}
-	n.full = newView(full, warning)
+func (n *node) finish(full arm.TopologyNode, h health, warning string) *node {
+	n.full = n.newView(full, h, warning)
 	return n
 }
+
+// equal reports whether every viewer sees two nodes alike, apart from their overall health.
+func (n *node) equal(other *node) bool {
+	return n.record == other.record && n.full.equal(other.full) && slices.EqualFunc(n.views, other.views, view.equal)
+}
+
+// isCounted reports whether a node, which may be nil, counts against the limit of the topology.
+func (n *node) isCounted() bool { return n != nil && !n.omitted }
 
 // offer adds a view for the viewers who may read an id.
 func (n *node) offer(v view, requires *core.ID) {

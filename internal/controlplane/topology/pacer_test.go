@@ -10,8 +10,8 @@ func TestPacerSkipsOnlyTheFirstPausesAfterAQuietTime(t *testing.T) {
 	now := time.Unix(1000, 0)
 	for range 2 {
 		for round := range 20 {
-			delay, want := max(p.delay(now, readPause), 0), readPause
-			if round < int(maxCredit/readPause) {
+			delay, want := max(p.delay(now, maxReadPause), 0), maxReadPause
+			if round < int(maxCredit/maxReadPause) {
 				want = 0
 			}
 			if now = now.Add(delay); delay != want {

@@ -3,7 +3,6 @@ package topology
 import (
 	"cmp"
 	"encoding/json"
-	"fmt"
 	"slices"
 	"strings"
 	"unique"
@@ -40,9 +39,12 @@ type record struct {
 	owner                    core.Owner
 	// ownerKey is the key of the owner's id, or "" if there is no owner.
 	ownerKey string
-	edges    []arm.TopologyEdge
-	urls     []graph.URLConnection
-	recipe   *recipeRun
+	// declared and outputs are all edges and the ids of all outputs, as the graph shows them. edges are those that the
+	// topology shows, and needs holds the ids of the resources that they lead to.
+	declared, edges []arm.TopologyEdge
+	outputs, needs  []string
+	urls            []graph.URLConnection
+	recipe          *recipeRun
 	// links lead to the outputs, and to the other targets of edges that are not resources.
 	links []link
 	// truncated is true if some edges or links exceeded maxEdges.
@@ -96,7 +98,8 @@ func newRecord(r core.Resource, outputs []core.Output, edges []core.Edge, usesRe
 		application: unique.Make(r.Application.String()), environment: unique.Make(r.Environment.String()),
 		layer: layerOf(r), state: r.State, status: storedHealth(r),
 	}
-	if rec.layer == arm.LayerApplication || rec.layer == arm.LayerEnvironment {
+	rec.declare(outputs, edges)
+	if isSummary(rec.layer) {
 		return rec
 	}
 	if !r.Owner.IsZero() {
@@ -119,6 +122,20 @@ func newRecord(r core.Resource, outputs []core.Output, edges []core.Edge, usesRe
 	return rec
 }
 
+// declare sets the fields that the resource has in every layer.
+func (r *record) declare(outputs []core.Output, edges []core.Edge) {
+	for _, o := range outputs {
+		r.outputs = append(r.outputs, o.ID.String())
+	}
+	for i, e := range edges {
+		id := e.To.String()
+		r.declared = append(r.declared, arm.TopologyEdge{To: id, Kind: string(e.Kind), Name: e.Name})
+		if i < maxEdges && isNeeded(e.To, e.Kind, r.outputs) {
+			r.needs = append(r.needs, id)
+		}
+	}
+}
+
 func limit[T any](list []T, truncated *bool) []T {
 	if len(list) <= maxEdges {
 		return list
@@ -130,8 +147,8 @@ func limit[T any](list []T, truncated *bool) []T {
 // addLinks sets the edges and links. The owner gets neither, because the resource's own node represents it.
 func (r *record) addLinks(outputs []core.Output, edges []core.Edge) {
 	linked := map[string]bool{r.ownerKey: true}
-	for _, o := range outputs {
-		l := link{id: o.ID.String(), key: o.ID.Key(), relation: listed, output: true}
+	for i, o := range outputs {
+		l := link{id: r.outputs[i], key: o.ID.Key(), relation: listed, output: true}
 		if o.Managed && o.State == core.OutputCreated {
 			l.relation = verified
 		} else if o.Managed {
@@ -151,10 +168,10 @@ func (r *record) addLinks(outputs []core.Output, edges []core.Edge) {
 	if t := strings.ToLower(r.id.Type()); t == typeBucket || t == typeCredential {
 		relation = verified // Only the control plane writes these types.
 	}
-	for _, e := range edges {
-		id, key := e.To.String(), e.To.Key()
+	for i, e := range edges {
+		id, key := r.declared[i].To, e.To.Key()
 		if key != r.ownerKey {
-			r.edges = append(r.edges, arm.TopologyEdge{To: id, Kind: string(e.Kind), Name: e.Name})
+			r.edges = append(r.edges, r.declared[i])
 		}
 		if !linked[key] && !isResource(e.To) {
 			linked[key], r.links = true, append(r.links, link{id: id, key: key, relation: relation})
@@ -174,6 +191,11 @@ func layerOf(r core.Resource) string {
 		return arm.LayerCredential
 	}
 	return arm.LayerResource
+}
+
+// isSummary reports whether the nodes of a layer have members.
+func isSummary(layer string) bool {
+	return layer == arm.LayerApplication || layer == arm.LayerEnvironment
 }
 
 func isCloudRequest(id core.ID) bool {
@@ -198,62 +220,4 @@ func publicPath(path string) string {
 		}
 	}
 	return v1alpha1.Clean(path)
-}
-
-// storedHealth returns the health of a resource as far as the store knows it.
-func storedHealth(r core.Resource) health {
-	h := stateHealth(r.State)
-	switch strings.ToLower(r.ID.Type()) {
-	case typeService:
-		return worse(h, serviceHealth(r.Status))
-	case typeBucket, typeCredential:
-		var p struct {
-			Detail     string
-			Generation int64
-		}
-		_ = json.Unmarshal(r.Properties, &p) // The control plane has encoded them.
-		if h.value != arm.HealthReady {
-			h.reason = cmp.Or(p.Detail, h.reason)
-		}
-		if p.Generation > 0 {
-			h.detail = fmt.Sprintf("generation %d", p.Generation)
-		}
-	}
-	return h
-}
-
-func stateHealth(state core.State) health {
-	switch state {
-	case core.StateSucceeded, "":
-		return ready
-	case core.StateFailed:
-		return failed("Its last operation failed.")
-	case core.StateCanceled:
-		return failed("Its last operation was canceled.")
-	case core.StateDeleting:
-		return deleting
-	}
-	return provisioning
-}
-
-// serviceHealth returns the health that the operator has reported for a service.
-func serviceHealth(status json.RawMessage) health {
-	var s struct {
-		ComputedValues struct{ Observed v1alpha1.AnkkaServiceStatus }
-	}
-	_ = json.Unmarshal(status, &s) // A service without a status has not been observed yet.
-	observed := s.ComputedValues.Observed
-	h := progressing(cmp.Or(observed.Detail, "Its instances are not ready yet."))
-	switch observed.Lifecycle {
-	case v1alpha1.LifecycleReady:
-		h = ready
-	case v1alpha1.LifecyclePaused:
-		return health{value: arm.HealthReady, detail: "paused"}
-	case v1alpha1.LifecycleFailed, v1alpha1.LifecycleUnavailable:
-		h.value = arm.HealthFailed
-	}
-	if observed.DesiredInstances > 0 {
-		h.detail = fmt.Sprintf("%d/%d instances", observed.ReadyInstances, observed.DesiredInstances)
-	}
-	return h
 }

@@ -2,15 +2,14 @@ package topology
 
 import (
 	"bufio"
-	"context"
 	"encoding/json"
 	"maps"
 	"net/http"
 	"slices"
-	"time"
 
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/document"
 )
 
 // maxWarnings limits the warnings of one viewer.
@@ -22,34 +21,12 @@ func (h *Hub) Serve(w http.ResponseWriter, r *armhttp.Request) error {
 	if err != nil {
 		return err
 	}
-	ctx := r.Context()
-	m, release, err := h.acquire(ctx)
+	v, done, err := h.newViewer(r.Context(), f, core.ID{})
 	if err != nil {
 		return err
 	}
-	defer release()
-	sub, unsubscribe := m.subscribe(f)
-	defer unsubscribe()
-	s := &stream{model: m, sub: sub}
-	if s.rights, err = rightsOf(ctx); err != nil {
-		return err
-	}
-	s.output = newOutput(w)
-	beat := time.NewTicker(heartbeat)
-	defer beat.Stop()
-	for err = s.send(s.writeSnapshot); err == nil; {
-		select {
-		case b := <-sub.batches:
-			err = s.continueWith(ctx, b)
-		case <-beat.C:
-			err = s.continueWith(ctx, nil)
-		case <-ctx.Done():
-			return nil
-		case <-h.o.Stopping:
-			return nil
-		}
-	}
-	return nil // The status has been sent, so the stream just ends and the client reconnects.
+	defer done()
+	return v.stream(r.Context(), w, &topologyEncoder{})
 }
 
 func parseFilter(r *armhttp.Request) (f filter, err error) {
@@ -67,71 +44,45 @@ func parseFilter(r *armhttp.Request) (f filter, err error) {
 	return f, nil
 }
 
-// stream is the connection of one viewer. It does not record which nodes it has sent, because that follows from its
-// rights, and it sends a snapshot whenever those may have changed.
-type stream struct {
-	output
-	model  *model
-	sub    *subscription
-	rights rights
+// topologyEncoder writes the events of one topology stream.
+type topologyEncoder struct {
 	// warned counts the viewer's nodes by their warning, and warnings is the list that was sent last.
 	warned   map[string]int
 	warnings []string
 }
 
-// continueWith sends a batch, or a heartbeat if b is nil.
-func (s *stream) continueWith(ctx context.Context, b *batch) (err error) {
-	before := s.rights
-	if s.rights, err = rightsOf(ctx); err != nil {
-		return err
-	}
-	switch {
-	case s.sub.behind.Load(), before.plane != s.rights.plane, b != nil && b.rolesChanged && !s.rights.plane:
-		return s.send(s.writeSnapshot)
-	case b == nil:
-		return s.send(func(out *bufio.Writer) { writeEvent(out, event{}) })
-	}
-	e := s.filter(b)
-	if len(e.nodes) == 0 && len(e.removed) == 0 && e.warnings == nil {
-		return nil
-	}
-	return s.send(func(out *bufio.Writer) { writeEvents(out, e) })
-}
-
-// filter returns the part of a batch that changes something for the viewer.
-func (s *stream) filter(b *batch) (e event) {
-	for _, c := range b.changes {
-		before, after := s.rights.viewOf(c.before), s.rights.viewOf(c.after)
-		s.count(before, -1)
-		s.count(after, 1)
-		switch {
-		case after != nil && (before == nil || !before.sameText(*after)):
-			e.nodes = append(e.nodes, after)
-		case after == nil && before != nil:
-			e.removed = append(e.removed, before.id())
-		}
-	}
-	e.warnings = s.changedWarnings(b.notices)
-	return e
-}
-
-func (s *stream) writeSnapshot(out *bufio.Writer) {
-	nodes, notices := s.model.snapshot(s.sub)
-	e := event{reset: true, synced: true, nodes: make([]*view, 0, len(nodes))}
+func (s *topologyEncoder) snapshot(nodes []sight, n notices) (func(*bufio.Writer), error) {
+	e := event{reset: true, synced: true, nodes: slices.DeleteFunc(nodes, func(seen sight) bool { return seen.node.omitted })}
 	s.warned, s.warnings = map[string]int{}, nil
-	for _, n := range nodes {
-		if v := s.rights.viewOf(n); v != nil {
-			s.count(v, 1)
-			e.nodes = append(e.nodes, v)
-		}
+	for _, seen := range e.nodes {
+		s.count(seen.view, 1)
 	}
-	if e.warnings = s.changedWarnings(notices); e.warnings == nil {
+	if e.warnings = s.changedWarnings(n); e.warnings == nil {
 		e.warnings = []string{} // The list replaces that of the previous snapshot.
 	}
-	writeEvents(out, e)
+	return func(out *bufio.Writer) { writeEvents(out, e) }, nil
 }
 
-func (s *stream) count(v *view, n int) {
+func (s *topologyEncoder) update(updates []update, n notices) (func(*bufio.Writer), error) {
+	var e event
+	for _, u := range updates {
+		before, after := u.before, u.after
+		s.count(before.view, -1)
+		s.count(after.view, 1)
+		switch was, is := before.node.isCounted(), after.node.isCounted(); {
+		case is && (!was || !before.view.sameText(*after.view) || *before.overall != *after.overall):
+			e.nodes = append(e.nodes, after)
+		case was && !is:
+			e.removed = append(e.removed, before.view.id())
+		}
+	}
+	if e.warnings = s.changedWarnings(n); len(e.nodes) == 0 && len(e.removed) == 0 && e.warnings == nil {
+		return nil, nil
+	}
+	return func(out *bufio.Writer) { writeEvents(out, e) }, nil
+}
+
+func (s *topologyEncoder) count(v *view, n int) {
 	if v == nil || v.warning == "" {
 		return
 	}
@@ -141,11 +92,8 @@ func (s *stream) count(v *view, n int) {
 }
 
 // changedWarnings returns the viewer's warnings, or nil if it has them already.
-func (s *stream) changedWarnings(n notices) []string {
-	specific := slices.Collect(maps.Keys(s.warned))
-	if s.rights.plane {
-		specific = append(specific, n.forPlaneReaders...)
-	}
+func (s *topologyEncoder) changedWarnings(n notices) []string {
+	specific := append(slices.Collect(maps.Keys(s.warned)), n.forPlaneReaders...)
 	slices.Sort(specific)
 	warnings := append(append([]string{}, n.forAll...), slices.Compact(specific)...)
 	if warnings = warnings[:min(len(warnings), maxWarnings)]; slices.Equal(warnings, s.warnings) {
@@ -158,7 +106,7 @@ func (s *stream) changedWarnings(n notices) []string {
 // event is an arm.TopologyEvent whose nodes are already encoded.
 type event struct {
 	reset, synced     bool
-	nodes             []*view
+	nodes             []sight
 	removed, warnings []string
 }
 
@@ -195,17 +143,27 @@ func writeEvent(out *bufio.Writer, e event) {
 	}
 	list(`"removed":`, e.removed)
 	list(`"warnings":`, e.warnings)
-	for i, v := range e.nodes {
+	for i, seen := range e.nodes {
 		if i == 0 {
 			field(`"nodes":[`)
 		} else {
 			out.WriteByte(',')
 		}
-		out.Write(v.head)
-		out.WriteString(v.tail.Value())
+		writeNode(out, seen)
 	}
 	if len(e.nodes) > 0 {
 		out.WriteByte(']')
 	}
 	out.WriteString("}\n")
+}
+
+func writeNode(out *bufio.Writer, seen sight) {
+	out.Write(seen.view.head)
+	out.WriteString(`,"overallHealth":`)
+	out.Write(document.AppendString(out.AvailableBuffer(), seen.overall.Value))
+	if seen.overall.Reason != "" {
+		out.WriteString(`,"overallReason":`)
+		out.Write(document.AppendString(out.AvailableBuffer(), seen.overall.Reason))
+	}
+	out.WriteString(seen.view.tail.Value())
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
@@ -127,6 +128,7 @@ func (m *model) startWatch(ctx context.Context, w *watch) {
 	}
 	ctx, w.stop = context.WithCancel(ctx)
 	m.setState(w, starting)
+	m.progress.starting[w] = time.Now()
 	go (&watcher{model: m, watch: w, scope: w.scope, cluster: w.cluster}).run(ctx)
 }
 

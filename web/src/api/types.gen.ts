@@ -381,6 +381,8 @@ export interface TopologyNode {
   cluster?: string;
   namespace?: string;
   owner?: string;
+  overallHealth?: string;
+  overallReason?: string;
   health: string;
   reason?: string;
   detail?: string;

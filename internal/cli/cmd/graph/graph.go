@@ -7,7 +7,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/resolve"
@@ -104,17 +103,17 @@ func withGraphFormats(c *cobra.Command) *cobra.Command {
 	c.Long = c.Short + `.
 
 Select the format with -o text (the default), json, yaml, jsonpath, name, mermaid or dot. Health is
-derived from the provisioning states of a resource and of the resources that it uses, not from the
-readiness of pods.`
+the same as in the dashboard: it covers a resource's provisioning state, its pods and all that it
+uses. JSON and YAML write Provisioned for Ready.`
 	return c
 }
 
-// showGraph prints the graph of root. It derives health and formats the graph itself, so that it also works with
-// older servers. JSON and YAML have health only if HealthInData is set.
+// showGraph prints the graph of root. JSON and YAML have health only if healthInData is set.
 func showGraph(ctx context.Context, cp *cmdutil.ControlPlane, root core.ID, version string, healthInData bool) error {
-	var g arm.Graph
-	if err := cp.API.Action(ctx, root, "getGraph", version, nil, &g); err != nil {
+	o := ui.GraphOptions{Root: root, HealthInData: healthInData}
+	g, err := cp.API.Graph(ctx, root, version, o.ShowsHealth(cp.Term))
+	if err != nil {
 		return err
 	}
-	return cp.Term.Show(ui.GraphOptions{Root: root, HealthInData: healthInData}.View(cp.Term, g.Resources))
+	return cp.Term.Show(o.View(cp.Term, g.Resources))
 }
