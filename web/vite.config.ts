@@ -1,7 +1,7 @@
 import { svelte } from '@sveltejs/vite-plugin-svelte';
 import { defineConfig } from 'vitest/config';
 import { brotli } from './build/brotli.ts';
-import { elkNotice, prunedElk } from './build/elk.ts';
+import { elkNotice } from './build/elk.ts';
 
 // `npm run dev` and `vite preview` forward API requests to the developer-mode server in RADIAL_SERVER.
 const target = process.env.RADIAL_SERVER;
@@ -10,7 +10,6 @@ export default defineConfig(({ command, isPreview }) => ({
   // The built page uses relative addresses, so that it works behind a proxy that adds a prefix.
   base: command === 'build' && !isPreview ? './' : '/dashboard/',
   plugins: [svelte(), elkNotice('licenses.txt'), brotli()],
-  worker: { plugins: () => [prunedElk()], rolldownOptions: { checks: { pluginTimings: false } } },
   build: {
     outDir: '../internal/controlplane/dashboard/dist',
     emptyOutDir: true,

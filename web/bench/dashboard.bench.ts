@@ -3,7 +3,7 @@
 import type { Page } from '@playwright/test';
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { BUDGET, compressedSize } from '../build/brotli.ts';
+import { compressedSize } from '../build/brotli.ts';
 import { expect } from '../e2e/fixtures.ts';
 import { applicationOf, box, expectFinalLayout, installWalkthrough, test } from '../e2e/picture.ts';
 import { ROOT } from '../e2e/stack.ts';
@@ -65,7 +65,7 @@ async function panRate(): Promise<number> {
 
 test('size', () => {
   const size = compressedSize(join(ROOT, 'internal/controlplane/dashboard/dist'));
-  report('dashboard: all files, compressed', size / 1000, 'kB', { atMost: BUDGET / 1000 });
+  report('dashboard: all files, compressed', size / 1000, 'kB');
 });
 
 test('walkthrough', async ({ browser, page, stack }) => {

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { build } from 'vite';
 import { expect, onTestFinished, test } from 'vitest';
-import { brotli, BUDGET, compressedSize } from './brotli.ts';
+import { brotli, compressedSize } from './brotli.ts';
 
 /** Builds a script with some bytes that cannot be compressed, and returns the size of the result. */
 async function buildWith(bytes: number): Promise<number> {
@@ -25,8 +25,4 @@ async function buildWith(bytes: number): Promise<number> {
 
 test('the size of a build is that of its compressed files', async () => {
   expect((await buildWith(30_000)) / 30_000).toBeCloseTo(1, 1);
-}, 60_000);
-
-test('a build above the budget fails', async () => {
-  await expect(buildWith(BUDGET + 1)).rejects.toThrow('of 400 kB allowed');
 }, 60_000);

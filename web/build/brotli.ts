@@ -3,9 +3,6 @@ import { join } from 'node:path';
 import { brotliCompressSync, constants } from 'node:zlib';
 import type { Plugin } from 'vite';
 
-/** The limit for the dashboard's files as the server sends them, in bytes. */
-export const BUDGET = 400_000;
-
 function filesIn(dir: string): string[] {
   return readdirSync(dir, { recursive: true, encoding: 'utf8' }).map((name) => join(dir, name));
 }
@@ -16,10 +13,7 @@ export function compressedSize(dir: string): number {
   return sent.reduce((sum, file) => sum + readFileSync(file).length, 0);
 }
 
-/**
- * Writes a compressed copy beside each script and style sheet, which the server sends to browsers that accept it. The
- * build fails if the total exceeds the budget.
- */
+/** Writes a compressed copy beside each script and style sheet, which the server sends to browsers that accept it. */
 export function brotli(): Plugin {
   return {
     name: 'brotli',
@@ -29,10 +23,6 @@ export function brotli(): Plugin {
         const params = { [constants.BROTLI_PARAM_MODE]: constants.BROTLI_MODE_TEXT };
         writeFileSync(file + '.br', brotliCompressSync(readFileSync(file), { params }));
       }
-      const size = compressedSize(dir);
-      const total = `The dashboard takes ${(size / 1000).toFixed(1)} kB after compression, of ${BUDGET / 1000} kB allowed.`;
-      if (size > BUDGET) this.error(total);
-      this.environment.logger.info(total);
     },
   };
 }

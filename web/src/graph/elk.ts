@@ -2,7 +2,7 @@ import type { ElkNode } from 'elkjs/lib/elk-api';
 import { COLUMN_GAP, ROW_GAP, type Arrangement, type Shape } from './arrange.ts';
 import { centerOf, type Rect } from './geometry.ts';
 
-/** Returns the input of the layout engine. Other options may need code that build/elk.ts removes. */
+/** Returns the input of the layout engine. */
 export function toElk({ items, edges }: Shape): ElkNode {
   // A label takes a column of its own. The other edges from its rank get an empty one, which keeps their items aligned.
   const labelled = new Set(edges.filter(({ label }) => label).map(({ from }) => items[from]!.rank));

@@ -1,5 +1,5 @@
 import type { ElkNode } from 'elkjs/lib/elk-api';
-import workerUrl from 'elkjs/lib/elk-worker.min.js?worker&url';
+import workerUrl from 'elkjs/lib/elk-worker.min.js?url';
 import type { Arrangement, Shape } from './arrange.ts';
 import { fromElk, toElk } from './elk.ts';
 
