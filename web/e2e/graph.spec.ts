@@ -12,7 +12,7 @@ function positions(page: Page) {
     .evaluateAll((elements) => elements.map((element) => element.style.transform));
 }
 
-test('the walkthrough runs from left to right, and follows health without moving', async ({ page, stack }) => {
+test('the walkthrough runs from left to right, and follows health without moving @gate', async ({ page, stack }) => {
   const namespace = unique('picture');
   await installWalkthrough(stack, namespace);
   await page.goto(`?application=${await applicationOf(stack, namespace)}`);

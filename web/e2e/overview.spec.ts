@@ -54,7 +54,7 @@ test('filters are shown, live in the address, and follow the back button', async
   await expect(page).toHaveURL(/\/\??$/);
 });
 
-test('the list has the health, the reason and the neighbours of each node', async ({ page }) => {
+test('the list has the health, the reason and the neighbours of each node @gate', async ({ page }) => {
   await page.goto(`?application=${application}`);
   await page.getByRole('button', { name: 'List', exact: true }).click();
   const front = page.getByRole('row').filter({ has: partsOf(page).node('/extenders/front') });

@@ -39,7 +39,7 @@ async function environmentWith(stack: Stack, name: string, recipes?: object) {
   };
 }
 
-test('a held workload shows its cause and the next step, and heals while it is open', async ({ page, stack }) => {
+test('a held workload shows its cause and the next step, and heals while it is open @gate', async ({ page, stack }) => {
   const namespace = uniqueName('held');
   const { panel, state, section } = partsOf(page);
   const apply = (object: object) =>
