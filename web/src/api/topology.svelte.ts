@@ -55,6 +55,11 @@ export class Topology {
 
 function apply(nodes: Map<string, TopologyNode>, event: TopologyEvent): Map<string, TopologyNode> {
   for (const id of event.removed ?? []) nodes.delete(keyOf(id));
-  for (const node of event.nodes ?? []) nodes.set(keyOf(node.id), node);
+  for (const node of event.nodes ?? []) nodes.set(keyOf(node.id), shown(node));
   return nodes;
+}
+
+/** Returns a node whose `health` and `reason` are the overall ones. The web component may meet a server without those. */
+function shown(node: TopologyNode): TopologyNode {
+  return node.overallHealth ? { ...node, health: node.overallHealth, reason: node.overallReason } : node;
 }

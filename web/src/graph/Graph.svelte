@@ -13,7 +13,7 @@
   import Surface from './Surface.svelte';
 
   interface Props {
-    /** The nodes by keyOf(id), with their derived health. */
+    /** The nodes by keyOf(id). */
     nodes: Nodes;
     selected?: string;
     onselect: (key: string | undefined) => void;

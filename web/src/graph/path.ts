@@ -1,5 +1,4 @@
 import { keyOf } from '../api/client.ts';
-import { usersOf } from './health.ts';
 import type { Nodes } from './picture.ts';
 
 /** Returns the keys of a node, of all nodes that it uses and of all that use it, directly or not, nearest first. */
@@ -12,4 +11,16 @@ export function pathOf(nodes: Nodes, key: string | undefined): Set<string> {
   }
   for (const at of up) for (const user of users.get(at) ?? []) up.add(user);
   return new Set([...down, ...up]);
+}
+
+/** Maps each key to the keys of the nodes that have an edge to it. */
+export function usersOf(nodes: Nodes): Map<string, string[]> {
+  const users = new Map<string, string[]>();
+  for (const [key, node] of nodes) {
+    for (const edge of node.edges ?? []) {
+      const to = keyOf(edge.to);
+      if (!users.get(to)?.push(key)) users.set(to, [key]);
+    }
+  }
+  return users;
 }

@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest';
 import type { TopologyNode } from '../api/types.gen.ts';
-import { withDerivedHealth } from '../graph/health.ts';
 import { filterNodes, NOT_READY, type Filters } from './filter.ts';
 import { groupedRows, summarize } from './rows.ts';
 
@@ -11,21 +10,19 @@ function node(name: string, layer: string, more: Partial<TopologyNode> = {}, use
 
 const shop = { application: '/Shop', environment: '/Prod', cluster: 'east' };
 const blog = { application: '/blog', environment: '/test', cluster: 'west' };
-const nodes = withDerivedHealth(
-  new Map([
-    node('prod', 'environment'),
-    node('test', 'environment'),
-    node('shop', 'application', { environment: '/prod' }),
-    node('blog', 'application', { environment: '/test' }),
-    node('web', 'workload', shop, ['api', 'absent']),
-    node('api', 'workload', { ...shop, cluster: 'north' }, ['cache', 'web']),
-    node('site', 'workload', blog, ['cache', 'queue']),
-    node('queue', 'resource', { ...blog, health: 'Failed', reason: 'The disk is full.' }),
-    node('cache', 'resource', { environment: '/prod' }, ['redis', 'pod']),
-    node('redis', 'recipe', { detail: 'recipes/redis:1' }),
-    node('pod', 'object', { namespace: 'data' }),
-  ]),
-);
+const nodes = new Map([
+  node('prod', 'environment'),
+  node('test', 'environment', { health: 'Failed' }),
+  node('shop', 'application', { environment: '/prod' }),
+  node('blog', 'application', { environment: '/test', health: 'Failed' }),
+  node('web', 'workload', shop, ['api', 'absent']),
+  node('api', 'workload', { ...shop, cluster: 'north' }, ['cache', 'web']),
+  node('site', 'workload', { ...blog, health: 'Degraded' }, ['cache', 'queue']),
+  node('queue', 'resource', { ...blog, health: 'Failed', reason: 'The disk is full.' }),
+  node('cache', 'resource', { environment: '/prod' }, ['redis', 'pod']),
+  node('redis', 'recipe', { detail: 'recipes/redis:1' }),
+  node('pod', 'object', { namespace: 'data' }),
+]);
 const names = (found: Iterable<TopologyNode>) => [...found].map(({ name }) => name).sort();
 
 describe('filterNodes', () => {
@@ -47,7 +44,7 @@ describe('filterNodes', () => {
       'prod',
     ],
     ['a failure is shown with what it affects', { health: 'Failed', type: 'test/RESOURCE' }, 'queue', 'blog site'],
-    ['not ready includes derived health', { health: NOT_READY }, 'blog queue site test', ''],
+    ['not ready includes every other health', { health: NOT_READY }, 'blog queue site test', ''],
     ['a layer adds only the frames', { layer: 'resource' }, 'cache queue', 'blog prod'],
     ['a cluster adds the users in other clusters', { cluster: 'north' }, 'api', 'shop web'],
     ['a text adds what its matches use', { text: 'cache', application: '/blog' }, 'cache', 'blog pod prod redis site'],

@@ -1,6 +1,6 @@
 import { keyOf } from '../api/client.ts';
 import type { TopologyNode } from '../api/types.gen.ts';
-import { usersOf } from '../graph/health.ts';
+import { usersOf } from '../graph/path.ts';
 
 export type Nodes = ReadonlyMap<string, TopologyNode>;
 

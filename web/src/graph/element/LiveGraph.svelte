@@ -5,7 +5,6 @@
   import { Topology } from '../../api/topology.svelte.ts';
   import type { TopologyNode } from '../../api/types.gen.ts';
   import Graph from '../Graph.svelte';
-  import { withDerivedHealth } from '../health.ts';
 
   interface Props {
     attribute: (name: string) => string | undefined;
@@ -17,7 +16,7 @@
   const script = import.meta.url;
   let topology = $state.raw(new Topology());
   let selected: string | undefined = $state();
-  const nodes = $derived(withDerivedHealth(topology.nodes));
+  const nodes = $derived(topology.nodes);
 
   $effect(() => {
     const send = fetcher() ?? fetch;
