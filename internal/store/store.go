@@ -60,9 +60,6 @@ type Reader interface {
 	// Graph returns the members of root (an application, environment, group or plane) and all resources
 	// reachable from them, with their edges and outputs. It uses a constant number of statements.
 	Graph(ctx context.Context, root core.ID) (Graph, error)
-	// GraphOf is like Graph for exactly the stored resources among keys, whether or not root reaches them. It follows
-	// no edges, so its cost does not depend on the size of root's graph.
-	GraphOf(ctx context.Context, root core.ID, keys []string) (Graph, error)
 	// Dependents returns the resources that depend on a resource, scope or type.
 	Dependents(ctx context.Context, u DependentsQuery) (Dependents, error)
 }
@@ -164,8 +161,6 @@ type Graph struct {
 type Node struct {
 	ID    string
 	State core.State
-	// Outside is true if the resource is not a member of the graph's root.
-	Outside bool
 	// Properties is set only if the properties contain a URL ("://").
 	Properties json.RawMessage
 	// Outputs are the ids in the resource's inventory, in their planned order.

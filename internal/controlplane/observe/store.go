@@ -168,13 +168,6 @@ func (s *Store) Graph(ctx context.Context, root core.ID) (store.Graph, error) {
 	return g, done(err)
 }
 
-// GraphOf implements [store.Reader].
-func (s *Store) GraphOf(ctx context.Context, root core.ID, keys []string) (store.Graph, error) {
-	ctx, done := s.startRead(ctx, "GraphOf")
-	g, err := s.Store.GraphOf(ctx, root, keys)
-	return g, done(err)
-}
-
 // Lease implements [store.Queue]. It creates no span, because each leased operation belongs to its own trace.
 func (s *Store) Lease(ctx context.Context, l store.Lease) ([]store.Leased, error) {
 	start := s.now()

@@ -11,32 +11,17 @@ import (
 	"github.com/radial-project/radial/internal/store/rules"
 )
 
-// These conditions select the members of an application or an environment, and those of a scope. [graphArguments]
-// returns their arguments.
-const (
-	inApplication, inEnvironment = `r.application_key = $1`, `r.environment_key = $1`
-	inScope                      = `r.key > $2 AND r.key < $3 AND r.type NOT IN ($4, $5)`
-)
-
-func graphArguments(root core.ID) []any {
-	from, to := rules.MemberRange(root)
-	return []any{root.Key(), from, to, strings.ToLower(store.TypeGroup), strings.ToLower(store.TypePlane)}
-}
-
 // Graph implements [store.Reader]. It uses one statement, and thus one snapshot, for a graph of any size. Each
 // key is visited once, so cycles terminate.
 func (s *Store) Graph(ctx context.Context, root core.ID) (store.Graph, error) {
 	const keysWhere = `SELECT r.key FROM resources r WHERE `
-	members := keysWhere + inApplication + ` UNION ` + keysWhere + inEnvironment
+	members, args := keysWhere+`r.application_key = $1 UNION `+keysWhere+`r.environment_key = $1`, []any{root.Key()}
 	if root.IsScope() {
-		members = keysWhere + inScope
+		from, to := rules.KeyRange(root.Key())
+		members = keysWhere + `r.key > $1 AND r.key < $2 AND r.type NOT IN ($3, $4)`
+		args = []any{from, to, strings.ToLower(store.TypeGroup), strings.ToLower(store.TypePlane)}
 	}
-	return s.readGraph(ctx, members+` UNION SELECT e.to_key FROM reached JOIN edges e ON e.from_key = reached.key`, graphArguments(root))
-}
-
-// GraphOf implements [store.Reader].
-func (s *Store) GraphOf(ctx context.Context, root core.ID, keys []string) (store.Graph, error) {
-	return s.readGraph(ctx, `SELECT DISTINCT unnest($6::text[])`, append(graphArguments(root), keys))
+	return s.readGraph(ctx, members+` UNION SELECT e.to_key FROM reached JOIN edges e ON e.from_key = reached.key`, args)
 }
 
 // readGraph reads the resources whose keys a query selects.
@@ -48,8 +33,7 @@ func (s *Store) readGraph(ctx context.Context, keys string, args []any) (store.G
 	}
 	var edges []edge // Edges are added after all nodes.
 	err := s.read(ctx, `WITH RECURSIVE reached (key) AS (`+keys+`)
-		SELECT r.id, r.state, (`+inApplication+` OR `+inEnvironment+` OR `+inScope+`) IS NOT TRUE,
-		CASE WHEN strpos(r.properties, '://') > 0 THEN r.properties END,
+		SELECT r.id, r.state, CASE WHEN strpos(r.properties, '://') > 0 THEN r.properties END,
 		ARRAY(SELECT ARRAY[e.to_id, e.kind, e.name] FROM edges e WHERE e.from_key = r.key ORDER BY e.to_key, e.kind, e.name),
 		ARRAY(SELECT u.id FROM outputs u WHERE u.resource_key = r.key ORDER BY u.ordinal)
 		FROM reached JOIN resources r ON r.key = reached.key ORDER BY r.key`, args, func(sc scan) error {
@@ -57,7 +41,7 @@ func (s *Store) readGraph(ctx context.Context, keys string, args []any) (store.G
 		var properties sql.NullString
 		var outgoing [][]string
 		var outputs []string
-		if err := sc(&n.ID, &n.State, &n.Outside, &properties, &outgoing, &outputs); err != nil {
+		if err := sc(&n.ID, &n.State, &properties, &outgoing, &outputs); err != nil {
 			return err
 		}
 		n.Properties = rows.DecodeRaw(properties)

@@ -205,14 +205,6 @@ func parentScope(id core.ID) core.ID {
 // pattern, a range needs no escaping, so names may contain any character.
 func KeyRange(scopeKey string) (from, to string) { return scopeKey + "/", scopeKey + "0" }
 
-// MemberRange is [KeyRange] for the root of a graph. The range is empty unless the root is a scope.
-func MemberRange(root core.ID) (from, to string) {
-	if !root.IsScope() {
-		return "", ""
-	}
-	return KeyRange(root.Key())
-}
-
 // Fenced returns the error for a worker that has lost its operation, because the operation has finished or its
 // fence has advanced to newest.
 func Fenced(op string, fence, newest int64, ended bool) *core.Error {

@@ -27,8 +27,8 @@ const (
 // notScope is the condition that excludes groups and planes, which are not members of a graph.
 var notScope = `+r.type NOT IN ('` + strings.ToLower(store.TypeGroup) + `', '` + strings.ToLower(store.TypePlane) + `')`
 
-// subgraph holds the queries for a set of resources. The nodes query reads the resources and whether each is outside
-// the root, and details builds a query that joins them to their edges or outputs.
+// subgraph holds the queries for a set of resources. The nodes query reads the resources, and details builds a query
+// that joins them to their edges or outputs.
 type subgraph struct {
 	nodes   string
 	details func(columns, join string) string
@@ -37,7 +37,7 @@ type subgraph struct {
 var (
 	// memberSubgraph selects the members of an application or an environment.
 	memberSubgraph = subgraph{
-		nodes: `SELECT ` + graphResource + `, 0 FROM resources r WHERE r.row IN (
+		nodes: `SELECT ` + graphResource + ` FROM resources r WHERE r.row IN (
 			SELECT row FROM resources WHERE application_key = ?1 UNION ALL SELECT row FROM resources WHERE environment_key = ?1)`,
 		details: func(columns, join string) string {
 			return `SELECT ` + columns + ` FROM resources r` + join + ` WHERE r.application_key = ?1
@@ -47,21 +47,14 @@ var (
 	// scopeSubgraph selects the resources in a scope. Scopes are not nodes and have no edges or outputs.
 	scopeSubgraph = subgraph{
 		nodes: `SELECT ` + graphResource +
-			`, 0 FROM resources r WHERE r.row IN (SELECT row FROM resources WHERE key > ?1 AND key < ?2) AND ` + notScope,
+			` FROM resources r WHERE r.row IN (SELECT row FROM resources WHERE key > ?1 AND key < ?2) AND ` + notScope,
 		details: func(columns, join string) string {
 			return `SELECT ` + columns + ` FROM resources r` + join + ` WHERE r.key > ?1 AND r.key < ?2`
 		},
 	}
 	// reachableSubgraph selects the resources reachable from a JSON array of keys. Each key is visited once, so
 	// cycles terminate.
-	reachableSubgraph = subgraph{nodes: selectReachable(graphResource+`, 1`, ``), details: selectReachable}
-	// listedSubgraph selects the resources in a JSON array of distinct keys. The further arguments are the key of the
-	// root and its [rules.MemberRange].
-	listedSubgraph = subgraph{
-		nodes: selectListed(graphResource+
-			`, (r.application_key = ?2 OR r.environment_key = ?2 OR r.key > ?3 AND r.key < ?4 AND `+notScope+`) IS NOT TRUE`, ``),
-		details: selectListed,
-	}
+	reachableSubgraph = subgraph{nodes: selectReachable(graphResource, ``), details: selectReachable}
 )
 
 // preparedSubgraph holds the statements of a subgraph.
@@ -74,10 +67,6 @@ func (s *Store) prepareSubgraph(ctx context.Context, p subgraph) (preparedSubgra
 	edges, err2 := s.prepare(ctx, p.details(graphEdge, joinEdges))
 	outputs, err3 := s.prepare(ctx, p.details(graphOutput, joinOutputs))
 	return preparedSubgraph{nodes, edges, outputs}, cmp.Or(err1, err2, err3)
-}
-
-func selectListed(columns, join string) string {
-	return `SELECT ` + columns + ` FROM json_each(?1) listed CROSS JOIN resources r ON r.key = listed.value` + join
 }
 
 func selectReachable(columns, join string) string {
@@ -116,25 +105,6 @@ func (s *Store) Graph(ctx context.Context, root core.ID) (store.Graph, error) {
 		if err := s.readSubgraph(ctx, snapshot, gb, reachable, []any{jsonList(keys)}); err != nil {
 			return store.Graph{}, err
 		}
-	}
-	return gb.Graph(), nil
-}
-
-// GraphOf implements [store.Reader]. It runs three statements on one snapshot.
-func (s *Store) GraphOf(ctx context.Context, root core.ID, keys []string) (store.Graph, error) {
-	listed, err := s.prepareSubgraph(ctx, listedSubgraph)
-	if err != nil {
-		return store.Graph{}, err
-	}
-	tx, err := s.reads.BeginTx(ctx, nil)
-	if err != nil {
-		return store.Graph{}, s.translateError("read", err)
-	}
-	defer func() { _ = tx.Rollback() }() // The transaction is read-only and may already be closed.
-	from, to := rules.MemberRange(root)
-	gb, list := rules.NewGraphBuilder(), jsonList(slices.Compact(slices.Sorted(slices.Values(keys))))
-	if err := s.readSubgraph(ctx, [2]*sql.Tx{tx, tx}, gb, listed, []any{list, root.Key(), from, to}); err != nil {
-		return store.Graph{}, err
 	}
 	return gb.Graph(), nil
 }
@@ -222,13 +192,12 @@ func addNodes(gb *rules.GraphBuilder, read graphQuery) (map[int64]int32, error) 
 	var row int64
 	var id, state string
 	var properties sql.NullString
-	var outside int64
-	resource := []any{&row, &id, &state, &properties, &outside}
+	resource := []any{&row, &id, &state, &properties}
 	err := read(func(sc scan) error {
 		if err := sc(resource...); err != nil {
 			return err
 		}
-		n := store.Node{ID: id, State: core.State(state), Outside: outside != 0}
+		n := store.Node{ID: id, State: core.State(state)}
 		if strings.Contains(properties.String, "://") {
 			n.Properties = json.RawMessage(properties.String)
 		}

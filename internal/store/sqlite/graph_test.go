@@ -16,8 +16,4 @@ func TestFirstGraphsNeedNoSpareConnection(t *testing.T) {
 	if _, err := s.Graph(ctx, planeID); err != nil {
 		t.Errorf("Graph with two connections: %v", err)
 	}
-	s.reads.SetMaxOpenConns(1)
-	if _, err := s.GraphOf(ctx, planeID, []string{planeID.Key()}); err != nil {
-		t.Errorf("GraphOf with one connection: %v", err)
-	}
 }

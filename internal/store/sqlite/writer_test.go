@@ -238,9 +238,6 @@ func TestCallsUseFewIndexedStatements(t *testing.T) {
 		if _, err := s.Graph(ctx, root); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := s.GraphOf(ctx, root, []string{app.Key()}); err != nil {
-			t.Fatal(err)
-		}
 	}
 	if _, _, err := s.Pending(ctx); err != nil {
 		t.Fatal(err)

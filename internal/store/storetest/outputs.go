@@ -3,7 +3,6 @@ package storetest
 import (
 	"encoding/json"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
@@ -278,25 +277,6 @@ var graphCases = map[string]func(*fixture){
 			{From: 2, To: 1, ToID: otherCase, Kind: core.EdgeDependency},
 		}, g.Edges, "edges")
 		f.wantEqual([][]string{nil, {out.ID.String()}, nil}, [][]string{g.Nodes[0].Outputs, g.Nodes[1].Outputs, g.Nodes[2].Outputs}, "outputs")
-		f.wantEqual([]string{"DB", "disk"}, outsideNames(g), "resources that the application only uses")
-
-		keys := []string{db.Key(), web.Key(), absent.Key(), web.Key(), core.GroupID("h").Key()}
-		g, err = f.GraphOf(f.ctx, app("g", "SHOP"), keys[:4])
-		f.wantCode(err, "", "part of a graph")
-		f.wantEqual([]string{"Web", "DB"}, nodeNames(g), "listed resources")
-		f.wantEqual([]string{"DB"}, outsideNames(g), "listed resources outside the application")
-		f.wantEqual([]string{out.ID.String()}, g.Nodes[1].Outputs, "outputs of a listed resource")
-		f.wantEqual([]store.GraphEdge{
-			{From: 0, To: -1, ToID: absent.String(), Kind: core.EdgeConnection, Name: "later"},
-			{From: 0, To: 1, Kind: core.EdgeConnection, Name: "backup"},
-			{From: 0, To: 1, Kind: core.EdgeConnection, Name: "db"},
-			{From: 1, To: -1, ToID: disk.String(), Kind: core.EdgeReference},
-		}, g.Edges, "edges of the listed resources")
-		for root, want := range map[*core.ID][]string{&env: {"h"}, new(core.GroupID("h")): {"Web", "h"}, &planeID: {"h"}} {
-			g, err = f.GraphOf(f.ctx, *root, keys)
-			f.wantCode(err, "", "part of a graph")
-			f.wantEqual(want, outsideNames(g), "listed resources outside "+root.String())
-		}
 
 		g, err = f.Graph(f.ctx, env)
 		f.wantCode(err, "", "graph")
@@ -326,11 +306,6 @@ var graphCases = map[string]func(*fixture){
 		f.wantCode(err, "", "graph")
 		f.wantEqual([]store.GraphEdge{}, g.Edges, "edges after an update without any")
 	},
-}
-
-// outsideNames returns the names of the graph's nodes that are not members of its root.
-func outsideNames(g store.Graph) []string {
-	return nodeNames(store.Graph{Nodes: slices.DeleteFunc(slices.Clone(g.Nodes), func(n store.Node) bool { return !n.Outside })})
 }
 
 // nodeNames returns the names of the graph's nodes.
