@@ -9,12 +9,19 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// Deployment annotations that are read outside the controller. docs/reference/kinds/deployment.md describes them.
+// Annotations of workloads. docs/reference/kinds/deployment.md describes them.
 const (
 	AnnotationPrefix  = "radapp.io/"
 	AnnotationEnabled = "radapp.io/enabled"
 	// AnnotationConnection is a prefix that is followed by the connection's name.
 	AnnotationConnection = "radapp.io/connection-"
+	// AnnotationUses is like AnnotationConnection for a connection that appears only in the graph.
+	AnnotationUses = "radapp.io/uses-"
+	// AnnotationApplication and AnnotationEnvironment are names or full ids.
+	AnnotationApplication = "radapp.io/application"
+	AnnotationEnvironment = "radapp.io/environment"
+	// AnnotationContainers lists the containers that receive connection data.
+	AnnotationContainers = "radapp.io/containers"
 	// AnnotationStatus is set by the controller to a [DeploymentStatus] as JSON.
 	AnnotationStatus = "radapp.io/status"
 	// AnnotationHeld marks a Deployment that Radial, rather than a user, has paused.
@@ -25,6 +32,44 @@ const (
 	// AnnotationReadyTimeout limits how long the control plane waits for an object that it creates to become
 	// ready, for example "90s" or "30m".
 	AnnotationReadyTimeout = "radapp.io/ready-timeout"
+)
+
+// WorkloadFinalizer blocks the deletion of a workload until the control plane has accepted the deletion of its
+// container resource.
+const WorkloadFinalizer = "radapp.io/deployment-finalizer"
+
+// Reasons of a workload's Ready condition, in addition to those that it shares with Recipes.
+const (
+	ReasonPausedByUser      = "PausedByUser"
+	ReasonUpdating          = "Updating"
+	ReasonRecipeNotReady    = "RecipeNotReady"
+	ReasonInvalidAnnotation = "InvalidAnnotation"
+	ReasonContainerFailed   = "ContainerFailed"
+	ReasonConnectionFailed  = "ConnectionFailed"
+	ReasonNoSuchContainer   = "NoSuchContainer"
+	// ReasonJobImmutable means that a Job was created without the reference to its connection Secret.
+	ReasonJobImmutable = "JobImmutable"
+	// ReasonWriteFailed means that the cluster rejected or reverted one of the controller's writes.
+	ReasonWriteFailed = "WriteFailed"
+)
+
+// Types of a workload's conditions other than Ready, which are also their reasons. They are present only while they
+// are true, and do not prevent the workload from being Ready.
+const (
+	// ConditionVariablesOverridden means that the user set variables with the same names.
+	ConditionVariablesOverridden = "VariablesOverridden"
+	// ConditionVariableCollision means that two properties map to the same variable.
+	ConditionVariableCollision = "VariableCollision"
+	// ConditionVariablesSkipped means that a value cannot be passed as a variable and was omitted.
+	ConditionVariablesSkipped = "VariablesSkipped"
+	// ConditionVariablesNotExpanded means that a variable refers to an injected one that is listed after it.
+	ConditionVariablesNotExpanded = "VariablesNotExpanded"
+	// ConditionUnknownContainer means that radapp.io/containers names a container that does not exist.
+	ConditionUnknownContainer = "UnknownContainer"
+	// ConditionUnknownAnnotation means that a radapp.io annotation is unknown or invalid.
+	ConditionUnknownAnnotation = "UnknownAnnotation"
+	// ConditionUnresolvedConnection means that the Recipe of a radapp.io/uses- annotation is missing or not Ready.
+	ConditionUnresolvedConnection = "UnresolvedConnection"
 )
 
 // Rendered reports whether the control plane created a Deployment for a container resource. Only the control
@@ -53,6 +98,21 @@ type DeploymentStatus struct {
 	Phrase    Phrase               `json:"phrase,omitempty"`
 	// Conditions always contains Ready. Other conditions are present only while they are true.
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
+	// BlockedBy lists the connections whose Recipes keep the rollout held, by name. It is also missing from a status
+	// that was truncated, or that a controller without this field has written.
+	BlockedBy []BlockingRecipe `json:"blockedBy,omitempty"`
+}
+
+// BlockingRecipe is a Recipe that a workload waits for.
+//
+// +kubebuilder:object:generate=false
+type BlockingRecipe struct {
+	// Connection is the name of the connection, and Recipe is "<namespace>/<name>".
+	Connection string `json:"connection"`
+	Recipe     string `json:"recipe"`
+	// Reason is ReasonRecipeNotReady, or ReasonRecipeNotFound for a Recipe that does not exist or does not allow the
+	// workload's namespace.
+	Reason string `json:"reason"`
 }
 
 // DeploymentOperation lets the controller resume an operation after a restart.

@@ -129,7 +129,7 @@ func TestIsolatedPackagesHaveNoForbiddenDependency(t *testing.T) {
 		"pure packages do no I/O": {
 			packages: []string{
 				"internal/core", "internal/core/schema", "internal/core/schema/outline", "internal/core/connection", "internal/core/redact",
-				"internal/core/document", "internal/engine/template", "internal/controlplane/graph", "internal/cli/adopt",
+				"internal/core/document", "internal/core/workload", "internal/engine/template", "internal/controlplane/graph", "internal/cli/adopt",
 			},
 			forbidden: []string{"os", "net", "database/sql"},
 			except:    []string{"net/url", "net/netip"},

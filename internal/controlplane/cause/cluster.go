@@ -15,7 +15,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/owner"
+	"github.com/radial-project/radial/internal/core/workload"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 )
@@ -93,7 +93,7 @@ func (q *inquiry) inKubeconfig(id core.ID) bool {
 
 // identifyKubeconfig learns the name of the cluster of Kubeconfig, if that cluster contains the owner of a resource.
 func (q *inquiry) identifyKubeconfig(ctx context.Context, wanted arm.Owner) {
-	id := owner.ID(core.Owner(wanted))
+	id := workload.OwnerID(core.Owner(wanted))
 	if id.Plane.Name = ""; q.Kubeconfig == nil || q.clusterName(id) != "" {
 		return
 	}

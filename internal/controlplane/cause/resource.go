@@ -12,7 +12,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/owner"
+	"github.com/radial-project/radial/internal/core/workload"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
@@ -83,7 +83,7 @@ func (q *inquiry) examineParts(ctx context.Context, p path, id core.ID, r *arm.R
 		all.dependencies = each(edges, func(e core.Edge) *link { return connection(e.Name, q.follow(ctx, p, e.To)) })
 	}, func() {
 		if r.Owner != nil {
-			all.owner = q.follow(ctx, p, owner.ID(core.Owner(*r.Owner)))
+			all.owner = q.follow(ctx, p, workload.OwnerID(core.Owner(*r.Owner)))
 		}
 	})
 	return all

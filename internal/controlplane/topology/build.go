@@ -10,7 +10,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/owner"
+	"github.com/radial-project/radial/internal/core/workload"
 )
 
 // builder builds one node and records what it reads, so that the node is built again when any of that changes.
@@ -88,7 +88,7 @@ func (b builder) resource(r *record) *node {
 
 // ownerState returns the state of a resource's owner. An object with another uid is not the owner.
 func (b builder) ownerState(r *record) liveState {
-	id := owner.ID(r.owner)
+	id := workload.OwnerID(r.owner)
 	s, ok := scopeOf(id)
 	if !ok || !s.isOwners() {
 		return liveState{health: ready}

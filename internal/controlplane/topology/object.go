@@ -16,7 +16,7 @@ import (
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/owner"
+	"github.com/radial-project/radial/internal/core/workload"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 )
 
@@ -215,7 +215,7 @@ func newRegistration(id core.ID, application, environment, group string) *regist
 
 // connectionsOf returns the connections to Recipes in a workload's annotations, ordered by name. It skips invalid
 // values, which may be URLs with passwords.
-func connectionsOf(workload core.ID, annotations map[string]string) (connections []connection) {
+func connectionsOf(from core.ID, annotations map[string]string) (connections []connection) {
 	for annotation, value := range annotations {
 		name, ok := strings.CutPrefix(annotation, radapp.AnnotationConnection)
 		if !ok {
@@ -223,10 +223,10 @@ func connectionsOf(workload core.ID, annotations map[string]string) (connections
 		}
 		namespace, recipe, qualified := strings.Cut(strings.TrimSpace(value), "/")
 		if !qualified {
-			namespace, recipe = workload.Scope().Name(), namespace
+			namespace, recipe = from.Scope().Name(), namespace
 		}
 		if ok && len(validation.IsDNS1123Label(namespace))+len(validation.IsDNS1123Subdomain(recipe)) == 0 {
-			id := owner.ID(core.Owner{Cluster: workload.Plane.Name, Namespace: namespace, Kind: "Recipe", Name: recipe})
+			id := workload.OwnerID(core.Owner{Cluster: from.Plane.Name, Namespace: namespace, Kind: "Recipe", Name: recipe})
 			connections = append(connections, connection{name, id})
 		}
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/application"
 	"github.com/radial-project/radial/internal/controlplane/graph"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/owner"
+	"github.com/radial-project/radial/internal/core/workload"
 )
 
 // maxEdges limits the connections, and separately the objects, of one resource.
@@ -103,7 +103,7 @@ func newRecord(r core.Resource, outputs []core.Output, edges []core.Edge, usesRe
 		return rec
 	}
 	if !r.Owner.IsZero() {
-		rec.ownerKey = owner.ID(r.Owner).Key()
+		rec.ownerKey = workload.OwnerID(r.Owner).Key()
 	}
 	var status storedStatus
 	_ = json.Unmarshal(r.Status, &status) // A resource without a readable status has not run a recipe.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/document"
-	"github.com/radial-project/radial/internal/core/owner"
+	"github.com/radial-project/radial/internal/core/workload"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipeconfig"
 )
@@ -382,7 +382,7 @@ func buildContext(env Environment, scope extension.Scope, r Request) Context {
 		}},
 	}
 	c.Azure, c.AWS = cloudContext(r.Environment, r.Resource.ID)
-	if version := owner.APIVersion(r.Resource.Owner.Kind); version != "" && r.Resource.Owner.UID != "" {
+	if version := workload.OwnerAPIVersion(r.Resource.Owner.Kind); version != "" && r.Resource.Owner.UID != "" {
 		o := r.Resource.Owner
 		c.Runtime.Kubernetes.Owner = &ContextOwner{APIVersion: version, Kind: o.Kind, Name: o.Name, UID: o.UID, Controller: true}
 	}

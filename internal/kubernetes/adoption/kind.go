@@ -14,7 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/radapp"
-	"github.com/radial-project/radial/internal/core/owner"
+	"github.com/radial-project/radial/internal/core/workload"
 )
 
 // workloadKind describes a kind of workload. docs/development/architecture.md lists the other places that name the kinds.
@@ -70,7 +70,7 @@ var (
 )
 
 func ownerKind(kind string) schema.GroupVersionKind {
-	return schema.FromAPIVersionAndKind(owner.APIVersion(kind), kind)
+	return schema.FromAPIVersionAndKind(workload.OwnerAPIVersion(kind), kind)
 }
 
 func (k *workloadKind) newObject() client.Object { return k.object.DeepCopyObject().(client.Object) }

@@ -44,7 +44,7 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/owner"
+	"github.com/radial-project/radial/internal/core/workload"
 	"github.com/radial-project/radial/internal/kubernetes/pairing"
 )
 
@@ -256,7 +256,7 @@ func (r *reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 // owners in other clusters and for kinds that the controller cannot read.
 func OwnerGone(live kube.Reader, cluster string) func(context.Context, arm.Owner) (bool, error) {
 	return func(ctx context.Context, o arm.Owner) (bool, error) {
-		m := &metav1.PartialObjectMetadata{TypeMeta: metav1.TypeMeta{APIVersion: owner.APIVersion(o.Kind), Kind: o.Kind}}
+		m := &metav1.PartialObjectMetadata{TypeMeta: metav1.TypeMeta{APIVersion: workload.OwnerAPIVersion(o.Kind), Kind: o.Kind}}
 		if o.Cluster != cluster || m.APIVersion == "" {
 			return false, nil
 		}

@@ -1,0 +1,179 @@
+package workload
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/validation"
+
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/core"
+)
+
+// UsesWorkload starts the value of a [radapp.AnnotationUses] annotation that names a workload instead of a Recipe.
+const UsesWorkload = "workload:"
+
+// Settings are the annotations with a fixed name that a user sets on a workload. Callers must not change the list.
+var Settings = []string{radapp.AnnotationEnabled, radapp.AnnotationApplication, radapp.AnnotationEnvironment, radapp.AnnotationContainers}
+
+// ignoredAnnotations are valid radapp.io annotations that belong to other parts of Radial or to another
+// controller that uses the prefix.
+var ignoredAnnotations = []string{
+	"radapp.io/identity", "radapp.io/protect", "radapp.io/configuration-hash", radapp.AnnotationOwner, radapp.AnnotationReadyTimeout,
+}
+
+// Connection is one declared connection.
+type Connection struct {
+	// Name is the part of the annotation after "radapp.io/connection-".
+	Name string
+	// Recipe is the name of a Recipe in the workload's namespace, or
+	// "<namespace>/<name>" of one that allows this namespace.
+	Recipe string
+}
+
+// Key returns the key of the connection's Recipe for a workload in namespace from.
+func (c Connection) Key(from string) types.NamespacedName {
+	if namespace, name, ok := strings.Cut(c.Recipe, "/"); ok {
+		return types.NamespacedName{Namespace: namespace, Name: name}
+	}
+	return types.NamespacedName{Namespace: from, Name: c.Recipe}
+}
+
+// Valid reports whether the connection names something that can be a Recipe. An invalid value must not be shown,
+// because a likely mistake is a URL with a password.
+func (c Connection) Valid() bool {
+	key := c.Key(metav1.NamespaceDefault)
+	return len(validation.IsDNS1123Label(key.Namespace))+len(validation.IsDNS1123Subdomain(key.Name)) == 0
+}
+
+// Intent is the parsed form of a workload's annotations.
+type Intent struct {
+	// Adopted is true if the workload is enabled or has a connection, unless radapp.io/enabled is "false" or the
+	// control plane has rendered it.
+	Adopted bool
+	// Application and Environment are names or full ids. Empty Selects the default.
+	Application string
+	Environment string
+	// Connections are sorted by name.
+	Connections []Connection
+	// Uses are the connections that appear only in the graph. They inject nothing, so they never hold or start a
+	// rollout, and they may name a workload instead of a Recipe.
+	Uses []Connection
+	// Containers names the containers that receive connection data. Nil means all.
+	Containers []string
+	// Problems lists the unknown or invalid radapp.io annotations, sorted by name.
+	Problems []AnnotationProblem
+}
+
+// AnnotationProblem describes an unknown or invalid annotation.
+type AnnotationProblem struct {
+	Annotation string
+	// Message explains the problem and suggests a fix.
+	Message string
+}
+
+// OptedOut reports whether radapp.io/enabled is "false". Like the admission policy, it ignores case.
+func OptedOut(annotations map[string]string) bool {
+	return strings.ToLower(annotations[radapp.AnnotationEnabled]) == "false"
+}
+
+// ParseIntent parses the annotations of a workload. It never fails: invalid annotations are listed in
+// Problems and the others still apply.
+func ParseIntent(annotations map[string]string) Intent {
+	in := Intent{
+		Application: strings.TrimSpace(annotations[radapp.AnnotationApplication]),
+		Environment: strings.TrimSpace(annotations[radapp.AnnotationEnvironment]),
+	}
+	var enabled bool
+	for _, k := range slices.Sorted(maps.Keys(annotations)) {
+		v := annotations[k]
+		switch {
+		case !strings.HasPrefix(k, radapp.AnnotationPrefix):
+		case k == radapp.AnnotationEnabled:
+			switch strings.ToLower(v) {
+			case "true":
+				enabled = true
+			case "false":
+			default:
+				in.addProblem(k, "%s is %q; it must be 'true' or 'false'", k, v)
+			}
+		case k == radapp.AnnotationApplication, k == radapp.AnnotationEnvironment, k == radapp.AnnotationStatus,
+			k == radapp.AnnotationHeld, slices.Contains(ignoredAnnotations, k):
+		case strings.HasPrefix(k, radapp.AnnotationUses):
+			in.addUse(k, v)
+		case k == radapp.AnnotationContainers:
+			for name := range strings.SplitSeq(v, ",") {
+				if name = strings.TrimSpace(name); name != "" && !slices.Contains(in.Containers, name) {
+					in.Containers = append(in.Containers, name)
+				}
+			}
+		case strings.HasPrefix(k, radapp.AnnotationConnection) && k != radapp.AnnotationConnection:
+			name := strings.TrimPrefix(k, radapp.AnnotationConnection)
+			recipe := strings.TrimSpace(v)
+			if recipe == "" || strings.Count(recipe, "/") > 1 || strings.HasPrefix(recipe, "/") || strings.HasSuffix(recipe, "/") {
+				in.addProblem(k, "%s is %q; it must be the name of a Recipe in the same namespace, or <namespace>/<recipe>", k, v)
+			}
+			in.Connections = append(in.Connections, Connection{Name: name, Recipe: recipe})
+		default:
+			in.addProblem(k, "unknown annotation %s; did you mean %s?", k, suggestAnnotation(k))
+		}
+	}
+	in.Adopted = (enabled || len(in.Connections) > 0) && !OptedOut(annotations) && !radapp.Rendered(annotations)
+	if !in.Adopted {
+		in.Connections = nil
+	}
+	return in
+}
+
+// addUse parses an annotation that starts with radapp.AnnotationUses.
+func (in *Intent) addUse(annotation, value string) {
+	target := strings.TrimSpace(value)
+	parts := strings.SplitN(target, "/", 2)
+	if workload, ok := strings.CutPrefix(target, UsesWorkload); ok {
+		parts = []string{workload}
+	}
+	if slices.ContainsFunc(parts, func(part string) bool { return len(validation.IsDNS1123Subdomain(part)) > 0 }) {
+		// The value is not quoted, because a likely mistake is a URL with a password.
+		in.addProblem(annotation, "%s must be the name of a Recipe, <namespace>/<recipe> or %s<name>", annotation, UsesWorkload)
+		return
+	}
+	in.Uses = append(in.Uses, Connection{Name: strings.TrimPrefix(annotation, radapp.AnnotationUses), Recipe: target})
+}
+
+// Selects reports whether a container receives connection data.
+func (in *Intent) Selects(container string) bool {
+	return in.Containers == nil || slices.Contains(in.Containers, container)
+}
+
+func (in *Intent) addProblem(annotation, format string, args ...any) {
+	in.Problems = append(in.Problems, AnnotationProblem{Annotation: annotation, Message: fmt.Sprintf(format, args...)})
+}
+
+// suggestAnnotation returns the known annotation with the smallest edit distance to key. The name of a
+// connection is left out of the comparison and preserved in the result.
+func suggestAnnotation(key string) string {
+	suffix := strings.TrimPrefix(key, radapp.AnnotationPrefix)
+	if suffix == "connection" || suffix == "connection-" {
+		return radapp.AnnotationConnection + "<name>"
+	}
+	distance := func(a, b string) int { return core.Distance(a, b, len(a)+len(b)) }
+	best, least := "", -1
+	for _, known := range Settings {
+		if d := distance(suffix, strings.TrimPrefix(known, radapp.AnnotationPrefix)); least < 0 || d < least {
+			best, least = known, d
+		}
+	}
+	if word, name, ok := strings.Cut(suffix, "-"); ok && name != "" {
+		if d := distance(word, "connection"); d < least {
+			best = radapp.AnnotationConnection + name
+		}
+		if distance(word, "uses") <= 1 {
+			best = radapp.AnnotationUses + name
+		}
+	}
+	return best
+}
