@@ -21,6 +21,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/core/workload"
 	"github.com/radial-project/radial/internal/kubernetes/adoption"
 	"github.com/radial-project/radial/internal/kubernetes/recipe"
 )
@@ -50,8 +51,8 @@ func uninstall(ctx context.Context, cfg *rest.Config, namespace string, log *slo
 	if err := stopController(ctx, c, namespace, log); err != nil {
 		return fmt.Errorf("cannot stop the controller in namespace %s: %w", namespace, err)
 	}
-	for _, kind := range adoption.Kinds() {
-		err = errors.Join(err, detachAll(ctx, c, kind, adoption.Finalizer, log))
+	for _, kind := range workload.Kinds {
+		err = errors.Join(err, detachAll(ctx, c, kind.GroupVersionKind(), adoption.Finalizer, log))
 	}
 	return errors.Join(err, detachAll(ctx, c, radapp.GroupVersion.WithKind(recipe.Kind), radapp.RecipeFinalizer, log))
 }

@@ -19,8 +19,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/controlplane/cause"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/diagnose"
 )
 
 // Canary is in every text of a fault that a container or a user's secret could have supplied.
@@ -71,7 +71,7 @@ func (f Fault) ID() core.ID {
 	kind, name := subject[:i], subject[i+1:]
 	switch kind {
 	case "service":
-		return core.GroupID(f.group()).Resource(cause.TypeService, name)
+		return core.GroupID(f.group()).Resource(diagnose.TypeService, name)
 	case "deployment", "statefulset", "daemonset":
 		return core.KubernetesID(core.LocalCluster, f.Name, "apps", kind, name)
 	case "job", "cronjob":
@@ -84,13 +84,13 @@ func (f Fault) ID() core.ID {
 
 // Check returns an error unless the explanation names the fault's root cause and next step.
 func (f Fault) Check(e arm.Explanation) error {
-	if text := cause.Text(e); !e.Ready && len(e.Chain) > 0 && strings.Contains(text, f.Says) && strings.Contains(e.NextStep, f.Next) {
-		if root := e.Chain[len(e.Chain)-1]; root.Reason == f.Reason && strings.HasPrefix(cause.Describe(root), f.Object) {
+	if text := diagnose.Text(e); !e.Ready && len(e.Chain) > 0 && strings.Contains(text, f.Says) && strings.Contains(e.NextStep, f.Next) {
+		if root := e.Chain[len(e.Chain)-1]; root.Reason == f.Reason && strings.HasPrefix(diagnose.Describe(root), f.Object) {
 			return nil
 		}
 	}
 	return fmt.Errorf("want the root cause %s of %s, %q in the text and %q in the next step, but got:\n%s",
-		f.Reason, f.Object, f.Says, f.Next, cause.Text(e))
+		f.Reason, f.Object, f.Says, f.Next, diagnose.Text(e))
 }
 
 // Route asks the server to explain an id.
@@ -234,7 +234,7 @@ func kubectl(args string) func(context.Context, *Stack, Fault) error {
 func onceReady(step func(context.Context, *Stack, Fault) error) func(context.Context, *Stack, Fault) error {
 	return func(ctx context.Context, s *Stack, f Fault) error {
 		if e, err := s.Route(ctx, f.ID()); err != nil || !e.Ready {
-			return cmp.Or(err, errors.New(cause.Text(e)))
+			return cmp.Or(err, errors.New(diagnose.Text(e)))
 		}
 		return step(ctx, s, f)
 	}

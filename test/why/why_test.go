@@ -15,8 +15,8 @@ import (
 	"testing"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/controlplane/cause"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/diagnose"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/proctest"
@@ -37,7 +37,7 @@ func TestWhyOnARealInstallation(t *testing.T) {
 	for _, f := range Faults() {
 		t.Run("names the root cause of "+f.Name, func(t *testing.T) {
 			await(t, f, func() (arm.Explanation, error) { return s.Route(t.Context(), f.ID()) })
-			t.Log(cause.Text(await(t, f, func() (arm.Explanation, error) { return s.Command(t.Context(), f.Args()...) })))
+			t.Log(diagnose.Text(await(t, f, func() (arm.Explanation, error) { return s.Command(t.Context(), f.Args()...) })))
 		})
 	}
 	t.Run("a ready subject is the only link and has its latest operation", func(t *testing.T) { testReady(t, s, healthy) })
@@ -203,8 +203,8 @@ func testHiddenRecipe(t *testing.T, s *Stack) {
 	must(t, err)
 	f := Fault{Name: "no-values", Reason: "Forbidden", Object: "Recipe no-values/db", Next: "ask someone"}
 	e := await(t, f, func() (arm.Explanation, error) {
-		return cause.Explain(t.Context(), cause.Sources{
-			Cluster: func(context.Context, string) (*kubernetes.Target, error) { return cluster.Target(""), nil },
+		return diagnose.Explain(t.Context(), diagnose.Sources{
+			Cluster: func(context.Context, string) (diagnose.Cluster, error) { return cluster.Target(""), nil },
 			MayRead: func(_ context.Context, id core.ID) (bool, error) { return id.Equal(f.ID()), nil },
 		}, f.ID())
 	})

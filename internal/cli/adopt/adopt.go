@@ -18,15 +18,12 @@ import (
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core/connection"
+	"github.com/radial-project/radial/internal/core/workload"
 )
 
 const (
-	annotationApplication = "radapp.io/application"
-	annotationEnvironment = "radapp.io/environment"
-	annotationUses        = "radapp.io/uses-"
-	annotationRelease     = "meta.helm.sh/release-name"
-	workloadTarget        = "workload:"
-	defaultEnvironment    = "default"
+	annotationRelease  = "meta.helm.sh/release-name"
+	defaultEnvironment = "default"
 )
 
 // Namespace contains the objects that could be read in a namespace.
@@ -49,7 +46,7 @@ type Object struct {
 // String returns the kind and the name.
 func (o Object) String() string { return o.Kind + " " + o.Name }
 
-// Workload is a Deployment, StatefulSet, DaemonSet, Job or CronJob.
+// Workload is an object of one of [workload.Kinds].
 type Workload struct {
 	metav1.ObjectMeta
 	Kind     string
@@ -58,19 +55,22 @@ type Workload struct {
 	Finished bool
 }
 
+// WorkloadOf returns the parts of a workload that a proposal depends on.
+func WorkloadOf(w *workload.Workload) Workload {
+	return Workload{Kind: w.Kind.Name, Template: *w.Template(), Finished: w.Rollout.Finished, ObjectMeta: metav1.ObjectMeta{
+		Namespace: w.GetNamespace(), Name: w.GetName(), Labels: w.GetLabels(), Annotations: w.Annotations,
+		OwnerReferences: w.GetOwnerReferences(), DeletionTimestamp: w.GetDeletionTimestamp(),
+	}}
+}
+
 func (w Workload) object() Object { return Object{w.Kind, w.Name} }
 
 // Release returns the name of the Helm release that installed the workload, if any.
 func (w Workload) Release() string { return w.Annotations[annotationRelease] }
 
-func (w Workload) connected() bool {
-	return slices.ContainsFunc(slices.Collect(maps.Keys(w.Annotations)),
-		func(k string) bool { return strings.HasPrefix(k, radapp.AnnotationConnection) })
-}
+func (w Workload) connected() bool { return len(workload.ParseIntent(w.Annotations).Connections) > 0 }
 
-func (w Workload) adopted() bool {
-	return strings.EqualFold(w.Annotations[radapp.AnnotationEnabled], "true") || w.connected()
-}
+func (w Workload) adopted() bool { return workload.ParseIntent(w.Annotations).Adopted }
 
 // skipReason explains why a workload is not adopted. It is empty if the workload can be adopted.
 func (w Workload) skipReason() string {
@@ -123,7 +123,7 @@ type Plan struct {
 // Disconnect withdraws the missing annotations for a Recipe that could not be created.
 func (p *Plan) Disconnect(r *Recipe) {
 	for _, a := range p.Workloads {
-		maps.DeleteFunc(a.Missing, func(key, value string) bool { return strings.HasPrefix(key, annotationUses) && value == r.Name })
+		maps.DeleteFunc(a.Missing, func(key, value string) bool { return strings.HasPrefix(key, radapp.AnnotationUses) && value == r.Name })
 	}
 }
 
@@ -172,7 +172,7 @@ func Propose(ns Namespace, o Options) *Plan {
 		}
 		a, reason := newAdoption(ns.Name, w, o), w.skipReason()
 		if owner, taken := owners[a.resource()]; taken && reason == "" && !w.adopted() {
-			reason = fmt.Sprintf("%s has the same name; annotate it with another %s", owner, annotationApplication)
+			reason = fmt.Sprintf("%s has the same name; annotate it with another %s", owner, radapp.AnnotationApplication)
 		}
 		if reason != "" {
 			p.note("%s is skipped because %s", a.Object, reason)
@@ -199,17 +199,17 @@ func newAdoption(namespace string, w Workload, o Options) *Adoption {
 		application = ""
 	}
 	a.annotate(radapp.AnnotationEnabled, enabled)
-	a.annotate(annotationApplication, application)
-	a.annotate(annotationEnvironment, environment)
+	a.annotate(radapp.AnnotationApplication, application)
+	a.annotate(radapp.AnnotationEnvironment, environment)
 	return a
 }
 
 func chooseApplication(namespace string, w Workload, o Options) (name, reason string) {
 	if w.adopted() {
-		return cmp.Or(w.Annotations[annotationApplication], namespace), "it is already adopted"
+		return cmp.Or(w.Annotations[radapp.AnnotationApplication], namespace), "it is already adopted"
 	}
 	for _, choice := range [][2]string{
-		{w.Annotations[annotationApplication], "named by its annotation " + annotationApplication},
+		{w.Annotations[radapp.AnnotationApplication], "named by its annotation " + radapp.AnnotationApplication},
 		{o.Application, "named by --application"},
 		{toName(w.Labels["app.kubernetes.io/part-of"]), "named by its label app.kubernetes.io/part-of"},
 		{toName(w.Release()), "named after its Helm release"},
@@ -223,7 +223,7 @@ func chooseApplication(namespace string, w Workload, o Options) (name, reason st
 }
 
 func (a *Adoption) environment() string {
-	return cmp.Or(a.Annotations[annotationEnvironment], defaultEnvironment)
+	return cmp.Or(a.Annotations[radapp.AnnotationEnvironment], defaultEnvironment)
 }
 
 // resource identifies the container resource, which only one workload can own.
@@ -246,20 +246,21 @@ func (a *Adoption) connect(to Object, reason string) {
 	a.Connections = append(a.Connections, Connection{to, reason})
 	target, existing := to.Name, a.workload.Annotations
 	if to.Kind != kindRecipe {
-		target = workloadTarget + target
+		target = workload.UsesWorkload + target
 	}
 	for _, key := range slices.Sorted(maps.Keys(existing)) {
 		switch {
 		case existing[key] != target:
 		case strings.HasPrefix(key, radapp.AnnotationConnection):
 			return
-		case strings.HasPrefix(key, annotationUses):
+		case strings.HasPrefix(key, radapp.AnnotationUses):
 			a.annotate(key, target)
 			return
 		}
 	}
-	a.annotate(annotationUses+freeName(to.Name, func(name string) bool {
-		return cmp.Or(a.Annotations[annotationUses+name], existing[annotationUses+name], existing[radapp.AnnotationConnection+name]) != ""
+	a.annotate(radapp.AnnotationUses+freeName(to.Name, func(name string) bool {
+		return cmp.Or(a.Annotations[radapp.AnnotationUses+name], existing[radapp.AnnotationUses+name],
+			existing[radapp.AnnotationConnection+name]) != ""
 	}), target)
 }
 

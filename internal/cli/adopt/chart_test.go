@@ -4,6 +4,8 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+
+	"github.com/radial-project/radial/api/radapp"
 )
 
 func template(name, metadata string) string {
@@ -15,7 +17,7 @@ func planFor(t testing.TB, names ...string) *Plan {
 	var ns Namespace
 	for _, name := range names {
 		w := deployment(t, name, "image: a")
-		w.Annotations[annotationApplication] = "{{" + name
+		w.Annotations[radapp.AnnotationApplication] = "{{" + name
 		ns.Workloads = append(ns.Workloads, w)
 	}
 	return Propose(ns, Options{})

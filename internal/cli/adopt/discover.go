@@ -12,6 +12,7 @@ import (
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core/lazyregexp"
+	"github.com/radial-project/radial/internal/core/workload"
 )
 
 var (
@@ -126,7 +127,7 @@ func (ns Namespace) resolve(host string) (service *corev1.Service, backends []Wo
 	selector := labels.SelectorFromSet(service.Spec.Selector)
 	for _, w := range ns.Workloads {
 		// Jobs often share the labels of a server without serving anything.
-		if !selector.Empty() && !strings.HasSuffix(w.Kind, "Job") && selector.Matches(labels.Set(w.Template.Labels)) {
+		if !selector.Empty() && workload.KindNamed(w.Kind).Runs == workload.Continuously && selector.Matches(labels.Set(w.Template.Labels)) {
 			backends = append(backends, w)
 		}
 	}

@@ -227,7 +227,7 @@ func (d dependency) spec() (radapp.RecipeSpec, []setting) {
 	public, from, omitted := d.values()
 	spec := radapp.RecipeSpec{
 		Type: d.technology.resourceType, ValuesFrom: from,
-		Application: d.user.Annotations[annotationApplication], Environment: d.user.Annotations[annotationEnvironment],
+		Application: d.user.Annotations[radapp.AnnotationApplication], Environment: d.user.Annotations[radapp.AnnotationEnvironment],
 	}
 	if spec.Type == typeMySQL && (public["username"] == nil || from == nil || from.Keys["password"] == "") {
 		spec.Type = typeSQL // The MySQL type requires a public user name and a password.

@@ -14,9 +14,9 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/container"
 	"github.com/radial-project/radial/internal/controlplane/graph"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
-	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/lazyregexp"
+	"github.com/radial-project/radial/internal/core/reference"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/template"
 	"github.com/radial-project/radial/internal/store"
@@ -144,7 +144,7 @@ func (p *Plan) connect(d *declared) {
 		known["resources"] = d.properties["resources"]
 	}
 	var err error
-	if d.edges, err = resource.DeclaredEdges(d.id, known, canonical); err != nil {
+	if d.edges, err = reference.Edges(d.id, known, canonical); err != nil {
 		// The message may quote a secret, so only its target is shown.
 		p.Notes = append(p.Notes, fmt.Sprintf("the connections of %s are not shown: %s is invalid", d.id.Name(), core.AsError(err).Target))
 	}

@@ -19,8 +19,9 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/radial-project/radial/internal/client"
-	"github.com/radial-project/radial/internal/controlplane/cause"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/diagnose"
+	extension "github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/platform/apitime"
 )
 
@@ -65,6 +66,7 @@ type examination struct {
 	Options
 	kube    kubernetes.Interface
 	dynamic dynamic.Interface
+	survey  *diagnose.Survey
 	clock   *apitime.Clock
 	api     *client.Client
 	layout  layout
@@ -129,7 +131,7 @@ func (e *examination) add(f Finding) {
 func (e *examination) skip(check, reason string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.report.Skipped = append(e.report.Skipped, Skipped{Check: check, Cause: cause.Clean(reason)})
+	e.report.Skipped = append(e.report.Skipped, Skipped{Check: check, Cause: diagnose.Clean(reason)})
 }
 
 // age returns the time since t by the API server's clock.
@@ -169,13 +171,18 @@ func (e *examination) connect(ctx context.Context) (info version.Info, err error
 	cfg = rest.CopyConfig(cfg)
 	cfg.QPS, cfg.Timeout, cfg.WarningHandlerWithContext = -1, requestTimeout, rest.NoWarnings{}
 	cfg.Wrap(e.clock.Wrap)
-	e.report.Cluster = cause.Clean(cfg.Host)
+	e.report.Cluster = diagnose.Clean(cfg.Host)
 	if e.kube, err = kubernetes.NewForConfig(cfg); err != nil {
 		return info, err
 	}
 	if e.dynamic, err = dynamic.NewForConfig(cfg); err != nil {
 		return info, err
 	}
+	cluster, err := extension.New(e.report.Cluster, cfg, extension.Options{})
+	if err != nil {
+		return info, err
+	}
+	e.survey = diagnose.NewSurvey(surveyedCluster{cluster.Target(""), e}, requestTimeout)
 	raw, err := e.kube.Discovery().RESTClient().Get().AbsPath("/version").MaxRetries(0).DoRaw(ctx)
 	if err == nil && (json.Unmarshal(raw, &info) != nil || info.GitVersion == "") {
 		err = fmt.Errorf("%s is not a Kubernetes API server", cfg.Host)

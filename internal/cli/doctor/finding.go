@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/radial-project/radial/internal/controlplane/cause"
+	"github.com/radial-project/radial/internal/engine/diagnose"
 )
 
 // Severity is the importance of a finding.
@@ -17,7 +17,7 @@ const (
 )
 
 // Object names the subject of a finding: a Kubernetes object, a resource or a part of Radial.
-type Object = cause.Object
+type Object = diagnose.Object
 
 // Finding is one problem.
 type Finding struct {
@@ -103,8 +103,8 @@ func (f *Finding) findCause(broken map[dependency]*Finding) *Finding {
 // finish cleans the texts, raises each severity to that of the worst consequence, and sorts every level.
 func finish(findings []*Finding) {
 	for _, f := range findings {
-		f.Object.Namespace, f.Object.Name = cause.Clean(f.Object.Namespace), cause.Clean(f.Object.Name)
-		f.Reason, f.Cause = cause.Clean(f.Reason), cause.Clean(f.Cause)
+		f.Object.Namespace, f.Object.Name = diagnose.Clean(f.Object.Namespace), diagnose.Clean(f.Object.Name)
+		f.Reason, f.Cause = diagnose.Clean(f.Reason), diagnose.Clean(f.Cause)
 		if finish(f.Consequences); len(f.Consequences) > 0 && f.Consequences[0].Severity == Error {
 			f.Severity = Error
 		}

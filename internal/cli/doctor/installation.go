@@ -7,13 +7,15 @@ import (
 	"strings"
 	"time"
 
+	appsv1 "k8s.io/api/apps/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
 	"github.com/radial-project/radial/installation"
 	"github.com/radial-project/radial/internal/cli/setup"
-	"github.com/radial-project/radial/internal/controlplane/cause"
+	"github.com/radial-project/radial/internal/core/workload"
+	"github.com/radial-project/radial/internal/engine/diagnose"
 )
 
 var controllerObject = Object{Kind: "Controller", Name: installation.ControllerAccount}
@@ -87,7 +89,7 @@ func (e *examination) checkController(ctx context.Context) error {
 		e.member = memberName(d.Spec.Template.Spec.Containers[0].Args)
 		image, _, _ := strings.Cut(d.Spec.Template.Spec.Containers[0].Image, "@")
 		_, e.controllerVersion, _ = strings.Cut(image[strings.LastIndex(image, "/")+1:], ":")
-		if !e.checkComponent(ctx, cause.WorkloadOf(d), f) {
+		if !e.checkComponent(ctx, d, f) {
 			return nil
 		}
 	}
@@ -127,7 +129,7 @@ func (e *examination) checkServerPods(ctx context.Context) error {
 	}
 	for _, d := range list.Items {
 		if d.Spec.Template.Spec.ServiceAccountName == installation.ServerAccount {
-			e.checkComponent(ctx, cause.WorkloadOf(&d),
+			e.checkComponent(ctx, &d,
 				Finding{Reason: "ServerDown", Object: Object{Kind: "Server", Name: d.Name}, breaks: needsServerPods})
 		}
 	}
@@ -135,11 +137,12 @@ func (e *examination) checkServerPods(ctx context.Context) error {
 }
 
 // checkComponent reports whether one of Radial's Deployments has an available pod. If not, it completes and adds down.
-func (e *examination) checkComponent(ctx context.Context, w *cause.Workload, down Finding) bool {
+func (e *examination) checkComponent(ctx context.Context, d *appsv1.Deployment, down Finding) bool {
+	w := workload.Deployment.FromTyped(d)
 	switch {
-	case w.Wanted == 0:
-		down.Cause, down.NextStep, down.needs = "it is scaled to zero", "run "+w.Object.Kubectl("scale")+" --replicas=1", nil
-	case w.Available > 0:
+	case w.Rollout.Wanted == 0:
+		down.Cause, down.NextStep, down.needs = "it is scaled to zero", "run "+diagnose.ObjectOf(w).Kubectl("scale")+" --replicas=1", nil
+	case w.Rollout.Available > 0:
 		if f := e.rolloutProblem(ctx, w); f != nil {
 			f.Severity = Warning
 			e.add(*f)

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -16,7 +15,7 @@ import (
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/cli/setup"
-	"github.com/radial-project/radial/internal/controlplane/cause"
+	"github.com/radial-project/radial/internal/engine/diagnose"
 )
 
 // eachItem calls visit with every object of a list, which it reads in pages.
@@ -59,16 +58,13 @@ func (e *examination) checkRecipes(ctx context.Context) error {
 
 func (e *examination) checkRecipe(r *radapp.Recipe) {
 	object := Object{Kind: "Recipe", Namespace: r.Namespace, Name: r.Name}
-	ready := meta.FindStatusCondition(r.Status.Conditions, radapp.ConditionReady)
-	current := ready != nil && r.Status.ObservedGeneration == r.Generation
-	failing := current && ready.Status != metav1.ConditionTrue
 	var f Finding
-	switch {
-	case r.DeletionTimestamp != nil && !(failing && slices.Contains(r.Finalizers, radapp.RecipeFinalizer)):
-		f = e.stuckDeletion(object, &r.ObjectMeta)
-	case !current:
-		f = e.notReconciled(object, &r.ObjectMeta)
-	case failing:
+	switch reason, ready := diagnose.RecipeProblem(r); {
+	case reason == diagnose.ReasonFinalizerStuck:
+		f = e.stuckDeletion(object, r)
+	case reason == diagnose.ReasonNotReconciled:
+		f = e.notReconciled(object, r)
+	case reason != "":
 		f = e.conditionProblem(object, *ready, r.Spec.Environment)
 		switch f.Reason {
 		case radapp.ReasonRecipeNotFound:
@@ -94,12 +90,12 @@ func resourceDependency(id string) dependency { return dependency("resource " + 
 // conditionProblem turns a condition of a Recipe or a workload into a finding.
 func (e *examination) conditionProblem(object Object, c metav1.Condition, environment string) Finding {
 	f := Finding{Reason: c.Reason, Object: object, Cause: c.Message,
-		NextStep: cause.NextStep(c.Reason, object)}
+		NextStep: diagnose.NextStep(c.Reason, object)}
 	switch c.Reason {
-	case radapp.ReasonProvisioning, radapp.ReasonDeleting, radapp.ReasonWaitingForRollout, "Updating":
+	case radapp.ReasonProvisioning, radapp.ReasonDeleting, radapp.ReasonWaitingForRollout, radapp.ReasonUpdating:
 		f.Cause = fmt.Sprintf("unfinished after %s: %s", e.age(c.LastTransitionTime.Time), c.Message)
 		f.recent, f.needs = e.isRecent(c.LastTransitionTime.Time), []dependency{needsServerPods, needsController}
-	case "RecipeNotReady":
+	case radapp.ReasonRecipeNotReady:
 		f.recent = e.isRecent(c.LastTransitionTime.Time)
 	case radapp.ReasonServerUnavailable:
 		f.needs = []dependency{needsServerPods, needsRegistration, needsServer}
@@ -116,23 +112,24 @@ func (e *examination) conditionProblem(object Object, c metav1.Condition, enviro
 }
 
 // notReconciled describes an object that waits for the controller.
-func (e *examination) notReconciled(object Object, m *metav1.ObjectMeta) Finding {
-	return Finding{Reason: "NotReconciled", Object: object, Cause: "the controller has not processed its latest change",
+func (e *examination) notReconciled(object Object, m metav1.Object) Finding {
+	return Finding{Reason: diagnose.ReasonNotReconciled, Object: object, Cause: "the controller has not processed its latest change",
 		NextStep: "read its events: " + object.Kubectl("describe"),
-		recent:   e.isRecent(cause.LastChange(m)), needs: []dependency{needsController, needsPermissions, needsCRD},
+		recent:   e.isRecent(diagnose.LastChange(m)), needs: []dependency{needsController, needsPermissions, needsCRD},
 		inferred: &Finding{Severity: Error, Reason: "ControllerInactive", Object: controllerObject, breaks: "reconciling",
 			Cause:    "it leaves objects unprocessed, so it is stopped, overloaded or unable to write to them",
 			NextStep: e.layout.readControllerLog()}}
 }
 
 // stuckDeletion describes an object whose finalizers remain.
-func (e *examination) stuckDeletion(object Object, m *metav1.ObjectMeta) Finding {
-	f := Finding{Object: object, NextStep: cause.CheckFinalizers}
-	if cause.HasOwnFinalizer(m.Finalizers) {
+func (e *examination) stuckDeletion(object Object, m metav1.Object) Finding {
+	f := Finding{Object: object, NextStep: diagnose.CheckFinalizers}
+	if diagnose.HasOwnFinalizer(m.GetFinalizers()) {
 		f = e.notReconciled(object, m)
 		f.NextStep = "restore the controller, or run radial-controller --uninstall if you have removed Radial"
 	}
-	f.Reason, f.recent = "FinalizerStuck", e.isRecent(m.DeletionTimestamp.Time)
-	f.Cause = fmt.Sprintf("its deletion has waited %s for %s", e.age(m.DeletionTimestamp.Time), strings.Join(m.Finalizers, ", "))
+	since := m.GetDeletionTimestamp().Time
+	f.Reason, f.recent = diagnose.ReasonFinalizerStuck, e.isRecent(since)
+	f.Cause = fmt.Sprintf("its deletion has waited %s for %s", e.age(since), strings.Join(m.GetFinalizers(), ", "))
 	return f
 }

@@ -2,41 +2,64 @@ package doctor
 
 import (
 	"context"
-	"fmt"
+	"strings"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"github.com/radial-project/radial/internal/controlplane/cause"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/workload"
+	"github.com/radial-project/radial/internal/engine/diagnose"
 )
 
-// rolloutProblem returns the reason why a workload's pods do not run, or nil if they do. It quotes the reasons that
-// Kubernetes gives but not its messages, which can contain a container's arguments and output.
-func (e *examination) rolloutProblem(ctx context.Context, w *cause.Workload) *Finding {
-	if w.LatestJob != nil {
-		f := e.rolloutProblem(ctx, w.LatestJob)
-		if f != nil {
-			f.Object, f.Cause = w.Object, "its latest Job "+w.LatestJob.Name+": "+f.Cause
-		}
-		return f
-	}
-	if w.Failure == "" && w.Available >= w.Wanted {
+// rolloutProblem returns the reason why a workload's pods do not run, or nil if they do. A workload that a user has
+// paused, or a Job that is at work, is no problem while its pods are available.
+func (e *examination) rolloutProblem(ctx context.Context, w *workload.Workload) *Finding {
+	r := w.Rollout
+	if r.AllAvailable() && (r.State == workload.Paused || r.Reason == workload.ReasonJobRunning) {
 		return nil
 	}
-	f := &Finding{Reason: "WorkloadFailing", Object: w.Object}
-	pods, err := e.kube.CoreV1().Pods(w.Namespace).List(ctx, metav1.ListOptions{LabelSelector: metav1.FormatLabelSelector(w.Selector)})
-	if e.recordError("pods", err); err == nil {
-		for _, pod := range pods.Items {
-			if p := cause.PodProblem(&pod, e.isRecent); p != nil {
-				f.Cause, f.NextStep = p.Message, p.NextStep
-				return f
-			}
-		}
+	p := e.survey.Rollout(ctx, w)
+	if p == nil {
+		return nil
 	}
-	f.Cause = "it has failed with " + w.Failure
-	f.NextStep = w.ReadLogs()
-	if w.Failure == "" {
-		f.Severity, f.Reason, f.recent = Warning, "PodsUnavailable", e.isRecent(cause.LastChange(w.ObjectMeta))
-		f.Cause = fmt.Sprintf("%d of %d pods are available", w.Available, w.Wanted)
+	f := &Finding{Reason: "WorkloadFailing", Object: diagnose.ObjectOf(w), Cause: p.Message, NextStep: p.NextStep}
+	if !p.Broken && (p.Unscheduled.IsZero() || e.isRecent(p.Unscheduled)) {
+		f.Severity, f.Reason, f.recent = Warning, string(workload.ReasonPodsUnavailable), e.isRecent(diagnose.LastChange(w))
 	}
 	return f
+}
+
+// surveyedCluster records what a survey cannot read as skipped or failed checks.
+type surveyedCluster struct {
+	diagnose.Cluster
+	e *examination
+}
+
+// Inspect implements [diagnose.Cluster].
+func (c surveyedCluster) Inspect(ctx context.Context, gk schema.GroupKind, namespace, name string) (*unstructured.Unstructured, error) {
+	o, err := c.Cluster.Inspect(ctx, gk, namespace, name)
+	if !apierrors.IsNotFound(err) && !core.IsCode(err, core.CodeNotFound) {
+		c.e.recordError(checkOf(gk), err)
+	}
+	return o, err
+}
+
+// InspectAll implements [diagnose.Cluster].
+func (c surveyedCluster) InspectAll(
+	ctx context.Context, gk schema.GroupKind, namespace string, options metav1.ListOptions,
+) ([]unstructured.Unstructured, error) {
+	all, err := c.Cluster.InspectAll(ctx, gk, namespace, options)
+	c.e.recordError(checkOf(gk), err)
+	return all, err
+}
+
+// checkOf names the check that reads the objects of a kind.
+func checkOf(gk schema.GroupKind) string {
+	if workload.KindOf(gk.Group, gk.Kind) != nil {
+		return gk.Kind + "s"
+	}
+	return strings.ToLower(gk.Kind) + "s"
 }

@@ -13,8 +13,8 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/setup"
-	"github.com/radial-project/radial/internal/controlplane/cause"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/diagnose"
 )
 
 const upgradeOlder = "upgrade the older programs, the server first (docs/operate/upgrade.md)"
@@ -30,7 +30,7 @@ func (e *examination) checkServer(ctx context.Context) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	if err == nil {
-		e.report.Server = cause.Clean(e.api.URL())
+		e.report.Server = diagnose.Clean(e.api.URL())
 		err = e.queryServer(ctx)
 		e.serverUsable = err == nil
 	}

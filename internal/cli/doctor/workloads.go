@@ -5,142 +5,97 @@ import (
 	"slices"
 
 	"golang.org/x/sync/errgroup"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/radial-project/radial/api/radapp"
-	"github.com/radial-project/radial/internal/controlplane/cause"
+	"github.com/radial-project/radial/internal/core/workload"
+	"github.com/radial-project/radial/internal/engine/diagnose"
 )
 
 func (e *examination) startWorkloadChecks(ctx context.Context) {
-	apps, batch := e.kube.AppsV1(), e.kube.BatchV1()
-	e.checks.Go(func() {
-		e.checkWorkloads(ctx, listWorkloads(ctx, e, "Deployments", apps.Deployments(e.Namespace).List))
-	})
-	e.checks.Go(func() {
-		e.checkWorkloads(ctx, listWorkloads(ctx, e, "StatefulSets", apps.StatefulSets(e.Namespace).List))
-	})
-	e.checks.Go(func() { e.checkWorkloads(ctx, listWorkloads(ctx, e, "DaemonSets", apps.DaemonSets(e.Namespace).List)) })
-	e.checks.Go(func() {
-		jobs := listWorkloads(ctx, e, "Jobs", batch.Jobs(e.Namespace).List)
-		cronJobs := listWorkloads(ctx, e, "CronJobs", batch.CronJobs(e.Namespace).List)
-		slices.SortFunc(jobs, func(a, b *cause.Workload) int { return a.CreationTimestamp.Compare(b.CreationTimestamp.Time) })
-		latest := map[types.UID]*cause.Workload{}
-		for _, job := range jobs {
-			if owner := metav1.GetControllerOf(job); owner != nil {
-				latest[owner.UID] = job
-			}
-		}
-		for _, cronJob := range cronJobs {
-			cronJob.LatestJob = latest[cronJob.UID]
-		}
-		e.checkWorkloads(ctx, append(jobs, cronJobs...))
-	})
-}
-
-func listWorkloads[L runtime.Object](ctx context.Context, e *examination, check string,
-	list func(context.Context, metav1.ListOptions) (L, error),
-) (all []*cause.Workload) {
-	e.recordError(check, eachItem(ctx, list, func(o runtime.Object) error {
-		all = append(all, cause.WorkloadOf(o))
-		return nil
-	}))
-	return all
-}
-
-func (e *examination) checkWorkloads(ctx context.Context, workloads []*cause.Workload) {
-	var group errgroup.Group
-	group.SetLimit(parallelRequests)
-	for _, w := range workloads {
-		group.Go(func() error {
-			e.checkWorkload(ctx, w)
-			return nil
+	for _, kind := range workload.Kinds {
+		e.start(ctx, kind.Name+"s", func(ctx context.Context) error {
+			var group errgroup.Group
+			group.SetLimit(parallelRequests)
+			err := eachItem(ctx, e.dynamic.Resource(kind.GroupVersionResource()).Namespace(e.Namespace).List, func(o runtime.Object) error {
+				group.Go(func() error {
+					e.checkWorkload(ctx, workload.Of(o.(*unstructured.Unstructured)))
+					return nil
+				})
+				return nil
+			})
+			_ = group.Wait() // The checks record their own errors.
+			return err
 		})
 	}
-	_ = group.Wait() // The checks record their own errors.
 }
 
 // checkWorkload examines a workload that Radial has adopted or created, or that a user has tried to annotate.
-func (e *examination) checkWorkload(ctx context.Context, w *cause.Workload) {
-	owner := w.Annotations[radapp.AnnotationOwner]
-	if w.DeletionTimestamp != nil {
-		if w.Adopted() || owner != "" || slices.Contains(w.Finalizers, "radapp.io/deployment-finalizer") {
-			e.add(e.stuckDeletion(w.Object, w.ObjectMeta))
-		}
+func (e *examination) checkWorkload(ctx context.Context, w *workload.Workload) {
+	a, object, owner := w.Assess(), diagnose.ObjectOf(w), w.Annotations[radapp.AnnotationOwner]
+	managed := w.Intent.Adopted || owner != ""
+	if a.State == workload.Deleting && (managed || slices.Contains(w.GetFinalizers(), radapp.WorkloadFinalizer)) {
+		e.add(e.stuckDeletion(object, w))
+	}
+	if a.State == workload.Deleting || a.Reason == workload.ReasonCompleted {
 		return
 	}
-	if w.Completed {
-		return
-	}
-	if !radapp.Rendered(w.Annotations) {
-		for _, p := range w.IgnoredAnnotations() {
-			e.add(Finding{Severity: Warning, Reason: p.Reason, Object: w.Object, Cause: p.Message, NextStep: p.NextStep})
-		}
-		if f := e.adoptionProblem(w); f != nil {
-			if w.Held() {
-				f.Cause = "its rollout is held: " + f.Cause
+	e.addWarnings(w, a)
+	if a.Stage == workload.InAdoption {
+		f := e.adoptionProblem(w, a)
+		f.Cause = diagnose.HeldPrefix(w) + f.Cause
+		e.add(f)
+	} else if managed {
+		if f := e.rolloutProblem(ctx, w); f != nil {
+			if owner != "" {
+				f.breaks = resourceDependency(owner)
 			}
 			e.add(*f)
-			return
 		}
-	}
-	if !w.Adopted() && owner == "" {
-		return
-	}
-	if f := e.rolloutProblem(ctx, w); f != nil {
-		if owner != "" {
-			f.breaks = resourceDependency(owner)
-		}
-		e.add(*f)
 	}
 }
 
-// adoptionProblem returns the reason why a workload is not connected and released, or nil. It also reports the warnings
-// in the workload's status.
-func (e *examination) adoptionProblem(w *cause.Workload) *Finding {
-	status, ready := w.Status()
-	if ready == nil {
-		if w.Adopted() || w.Held() {
-			return new(e.notReconciled(w.Object, w.ObjectMeta))
-		}
-		return nil
+// addWarnings reports the annotations that have no effect, and the conditions that do not prevent readiness.
+func (e *examination) addWarnings(w *workload.Workload, a workload.Assessment) {
+	object := diagnose.ObjectOf(w)
+	for _, p := range diagnose.IgnoredAnnotations(w) {
+		e.add(Finding{Severity: Warning, Reason: p.Reason, Object: object, Cause: p.Message, NextStep: p.NextStep})
 	}
-	for _, c := range status.Conditions {
-		if c.Reason != ready.Reason {
-			f := e.conditionProblem(w.Object, c, "")
+	for _, c := range a.Status.Conditions {
+		if a.Condition != nil && c.Reason != a.Condition.Reason {
+			f := e.conditionProblem(object, c, "")
 			f.Severity = Warning
 			e.add(f)
 		}
 	}
-	if ready.Status == metav1.ConditionTrue {
-		if w.Held() {
-			return new(e.notReconciled(w.Object, w.ObjectMeta))
-		}
-		return nil
+}
+
+// adoptionProblem describes why a workload is not connected and released.
+func (e *examination) adoptionProblem(w *workload.Workload, a workload.Assessment) Finding {
+	if a.Reason == workload.ReasonNotReconciled {
+		return e.notReconciled(diagnose.ObjectOf(w), w)
 	}
-	f := e.conditionProblem(w.Object, *ready, w.Annotations["radapp.io/environment"])
-	switch f.Reason {
+	f := e.conditionProblem(diagnose.ObjectOf(w), *a.Condition, w.Intent.Environment)
+	recipeOf := func(c workload.Connection) Object {
+		key := c.Key(w.GetNamespace())
+		return Object{Kind: "Recipe", Namespace: key.Namespace, Name: key.Name}
+	}
+	switch a.Reason {
 	case radapp.ReasonRecipeNotFound:
-		f.NextStep = w.CreateRecipe()
-		f.inferred = missingRecipe(w, f)
-	case "RecipeNotReady":
-		for _, c := range w.Connections() {
-			f.needs = append(f.needs, dependency(c.Recipe.String()))
+		f.NextStep = diagnose.CreateRecipe(w.GetNamespace())
+		for _, b := range a.Blockers { // A Recipe of another namespace may exist and only refuse the connection.
+			if recipe := recipeOf(b.Connection); b.Reason == a.Reason && recipe.Namespace == w.GetNamespace() {
+				f.inferred = &Finding{Severity: Error, Reason: f.Reason, Object: recipe, Cause: "it does not exist", NextStep: f.NextStep,
+					breaks: dependency(recipe.String())}
+				break
+			}
+		}
+	case radapp.ReasonRecipeNotReady:
+		for _, c := range w.Intent.Connections {
+			f.needs = append(f.needs, dependency(recipeOf(c).String()))
 		}
 		f.needs = append(f.needs, needsController)
 	}
-	return &f
-}
-
-// missingRecipe returns the first Recipe of the workload's own namespace that f reports as not found, or nil. A Recipe
-// of another namespace may exist and only refuse the connection.
-func missingRecipe(w *cause.Workload, f Finding) *Finding {
-	for _, c := range w.Connections() {
-		if recipe := c.Recipe; recipe.Namespace == w.Namespace && cause.ReportsMissing(f.Cause, recipe) {
-			return &Finding{Severity: Error, Reason: f.Reason, Object: recipe, Cause: "it does not exist", NextStep: f.NextStep,
-				breaks: dependency(recipe.String())}
-		}
-	}
-	return nil
+	return f
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/connection"
 	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/core/reference"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/store/seal"
 )
@@ -120,7 +121,7 @@ func (c *Controller) runInert(ctx context.Context, job *worker.Job, props map[st
 			return worker.Outcome{}, err
 		}
 	}
-	referenced, err := referencedResources(props)
+	referenced, err := reference.Resources(props)
 	if err != nil {
 		return worker.Outcome{}, err
 	}
@@ -228,13 +229,13 @@ func (c *Controller) addDependencies(ctx context.Context, kind Kind, props map[s
 	connections, _ := props[propConnections].(map[string]any)
 	for name, v := range connections {
 		source, _ := stringField(v, "source")
-		id, err := parseSource(source)
+		id, err := reference.ParseSource(source)
 		if err != nil || id.IsZero() {
 			continue // The source is a URL, which the recipe reads from the properties.
 		}
 		r, err := c.loadConnected(ctx, req.Resource, c.provider.canonicalID(id))
 		if err != nil {
-			return core.Errorf(core.CodeOf(err), "connection %s: %w", name, err)
+			return core.Errorf(core.CodeOf(err), "connection %s: %w", name, err).WithTarget(reference.ConnectionPath(name))
 		}
 		if req.Connections == nil {
 			req.Connections = map[string]core.Resource{}
@@ -245,7 +246,7 @@ func (c *Controller) addDependencies(ctx context.Context, kind Kind, props map[s
 		}
 		if !r.provisioned {
 			return core.Errorf(core.CodeConflict, "connection %s: %s is %s, so its connection data is not available: "+
-				"retry when it is Succeeded", name, id, r.State).WithTarget("properties.connections." + name)
+				"retry when it is Succeeded", name, id, r.State).WithTarget(reference.ConnectionPath(name))
 		}
 		if req.ConnectionValues == nil {
 			req.ConnectionValues = map[string]map[string]any{}

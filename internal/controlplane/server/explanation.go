@@ -7,11 +7,11 @@ import (
 	wire "github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
-	"github.com/radial-project/radial/internal/controlplane/cause"
 	"github.com/radial-project/radial/internal/controlplane/deployment"
 	"github.com/radial-project/radial/internal/controlplane/quota"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/diagnose"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/scope"
@@ -35,13 +35,13 @@ func (s *Server) explain(w http.ResponseWriter, r *armhttp.Request) error {
 			WithTarget("id")
 	}
 	plane := explainedPlane{s}
-	sources := cause.Sources{Plane: plane, Cluster: s.inspectCluster, MayRead: func(ctx context.Context, id core.ID) (bool, error) {
+	sources := diagnose.Sources{Plane: plane, Cluster: s.inspectCluster, MayRead: func(ctx context.Context, id core.ID) (bool, error) {
 		return s.topology.MayInspect(ctx, plane.canonical(id))
 	}}
 	if s.o.Installation != nil {
 		sources.ServiceCluster = s.o.Installation.Cluster
 	}
-	explanation, err := cause.Explain(ctx, sources, id)
+	explanation, err := diagnose.Explain(ctx, sources, id)
 	if err != nil {
 		return err
 	}
@@ -49,14 +49,14 @@ func (s *Server) explain(w http.ResponseWriter, r *armhttp.Request) error {
 	return armhttp.WriteJSON(w, http.StatusOK, explanation)
 }
 
-func (s *Server) inspectCluster(ctx context.Context, name string) (*kubernetes.Target, error) {
+func (s *Server) inspectCluster(ctx context.Context, name string) (diagnose.Cluster, error) {
 	if s.o.Deployments.Resolver == nil {
 		return nil, core.Errorf(core.CodeTarget, "the server has no access to clusters")
 	}
 	return kubernetes.Resolve(ctx, s.o.Deployments.Resolver, extension.Scope{Extension: scope.Kubernetes, Cluster: name})
 }
 
-// explainedPlane implements [cause.Plane] with the server's store.
+// explainedPlane implements [diagnose.Plane] with the server's store.
 type explainedPlane struct{ *Server }
 
 func (p explainedPlane) canonical(id core.ID) core.ID {
@@ -66,7 +66,7 @@ func (p explainedPlane) canonical(id core.ID) core.ID {
 	return id
 }
 
-// Resource implements [cause.Plane].
+// Resource implements [diagnose.Plane].
 func (p explainedPlane) Resource(ctx context.Context, id core.ID) (*wire.Resource, error) {
 	version, err := p.o.Types.Default(id.Type())
 	if err != nil {
@@ -76,7 +76,7 @@ func (p explainedPlane) Resource(ctx context.Context, id core.ID) (*wire.Resourc
 	return &response.Resource, err
 }
 
-// Operations implements [cause.Plane].
+// Operations implements [diagnose.Plane].
 func (p explainedPlane) Operations(ctx context.Context, id core.ID, limit int) (all []wire.Operation, _ error) {
 	page, err := p.o.Store.Operations(ctx, store.OperationQuery{Resource: p.canonical(id), Limit: limit})
 	for _, op := range page.Operations {
@@ -85,7 +85,7 @@ func (p explainedPlane) Operations(ctx context.Context, id core.ID, limit int) (
 	return all, err
 }
 
-// LastMessage implements [cause.Plane].
+// LastMessage implements [diagnose.Plane].
 func (p explainedPlane) LastMessage(ctx context.Context, operation string) (last string, _ error) {
 	first, err := p.o.Store.Messages(ctx, operation, 0, deployment.LogBatch)
 	if err != nil {

@@ -4,6 +4,7 @@ package topology_test
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -14,12 +15,16 @@ import (
 	"testing"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/relay"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/workload"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/kubernetes/member"
 	"github.com/radial-project/radial/internal/store"
@@ -89,6 +94,22 @@ func TestEventChangesRevision(t *testing.T) {
 	}
 }
 
+// reconcile writes the status with which the controller would report a reason for the current version of a Deployment.
+func (c cluster) reconcile(name, reason string) {
+	c.t.Helper()
+	var o unstructured.Unstructured
+	if err := o.UnmarshalJSON([]byte(c.kubectl("", "get", "deployment", name, "-o", "json"))); err != nil {
+		c.t.Fatal(err)
+	}
+	ready := metav1.Condition{Type: radapp.ConditionReady, Status: metav1.ConditionFalse, Reason: reason}
+	if reason == radapp.ReasonReady {
+		ready.Status = metav1.ConditionTrue
+	}
+	status, _ := json.Marshal(radapp.DeploymentStatus{Application: shopApp, Conditions: []metav1.Condition{ready},
+		ObservedHash: radapp.ObservedHash(o.GetAnnotations(), workload.Of(&o).Template())})
+	c.kubectl("", "annotate", "deployment", name, "--overwrite", radapp.AnnotationStatus+"="+string(status))
+}
+
 func TestWorkloadsAndRecipesAppearBeforeAndAfterRegistration(t *testing.T) {
 	f, c := startWithCluster(t)
 	const web, cache = shop + containers + "web", shop + extenders + "cache"
@@ -96,11 +117,11 @@ func TestWorkloadsAndRecipesAppearBeforeAndAfterRegistration(t *testing.T) {
 	v := f.watch("?application=" + shopApp)
 	annotations := map[string]string{
 		radapp.AnnotationConnection + "redis": "cache", "radapp.io/uses-db": "postgres://user:hunter2@db", radapp.AnnotationHeld: "true",
-		radapp.AnnotationStatus: `{"application":"` + shopApp + `","phrase":"Waiting",
-			"conditions":[{"type":"Ready","status":"False","message":"Recipe cache does not exist"}]}`,
 	}
 	owner := c.deploy("web", "", annotations)
-	if n := v.awaitHealth(deployment, arm.HealthProgressing, "held: Recipe cache does not"); n.Layer != arm.LayerWorkload || n.Resource != "" {
+	c.reconcile("web", radapp.ReasonRecipeNotFound)
+	n := v.awaitHealth(deployment, arm.HealthProgressing, "held: connection redis: Recipe cache does not exist")
+	if n.Layer != arm.LayerWorkload || n.Resource != "" {
 		t.Errorf("got %+v, want a workload without a resource", n)
 	}
 	v.awaitEdges(deployment, connection("redis", recipe))
@@ -125,6 +146,7 @@ func TestWorkloadsAndRecipesAppearBeforeAndAfterRegistration(t *testing.T) {
 	report("True", radapp.ReasonReady)
 	v.awaitHealth(cache, arm.HealthReady, "")
 	c.deploy("web", "", map[string]string{radapp.AnnotationEnabled: "true"})
+	c.reconcile("web", radapp.ReasonReady)
 	v.awaitHealth(web, arm.HealthReady, "")
 
 	c.kubectl("", "delete", "deployment", "web")
@@ -175,7 +197,7 @@ func TestRegisteredClusterIsWatchedThroughTheRelay(t *testing.T) {
 		return kubernetes.New(name, calls.Config(name, timeout), kubernetes.Options{Relayed: true})
 	}
 	c.kubectl("", "create", "rolebinding", "calls", "--clusterrole=radial-calls", "--serviceaccount=radial-system:radial-calls")
-	owner := c.deploy("web", "", map[string]string{radapp.AnnotationEnabled: "true"})
+	owner := c.deploy("web", "", nil)
 	owner.Cluster = "east"
 	const web = shop + containers + "web"
 	f.put(web, manual(), owner)
@@ -192,6 +214,7 @@ func TestRegisteredClusterIsWatchedThroughTheRelay(t *testing.T) {
 	c.kubectl("", "annotate", "pods", "--all", "--overwrite", "fakenode/fate=crash")
 	v.awaitHealth(web, arm.HealthFailed, "CrashLoopBackOff")
 	c.deploy("new", "", map[string]string{radapp.AnnotationEnabled: "true"})
+	c.reconcile("new", radapp.ReasonReady)
 	v.awaitHealth(c.id("east", "apps", "Deployment", "new"), arm.HealthProgressing, "not registered")
 	if len(v.warnings) > 0 {
 		t.Errorf("the installed role caused the warnings %q", v.warnings)

@@ -278,9 +278,9 @@ func unreadHealth(w *watch) health {
 	return unknown(cmp.Or(w.warning(), "Radial is reading its state from the cluster."))
 }
 
-// withFailingPod returns the own health of a workload in a scope when one of its pods does not run.
-func withFailingPod(s scope, h health, pod *object) health {
-	if s.kind == "job" && h.value == arm.HealthReady { // The Job has completed with another pod.
+// withFailingPod returns the own health of a workload when one of its pods does not run.
+func withFailingPod(h health, pod *object) health {
+	if h.value == arm.HealthReady { // As in the assessment of a workload, its other pods are enough.
 		return h
 	}
 	return worse(h, failed(pod.failure))

@@ -58,7 +58,7 @@ func (b builder) live(s scope, key string, trusted bool) liveState {
 	state.warning = pods.warning()
 	if failing := pods.failing[key]; len(failing) > 0 && pods.state == synced {
 		pod := pods.objects[failing[0]]
-		state.health, state.version = withFailingPod(s, state.health, pod), state.version+"/"+pod.version
+		state.health, state.version = withFailingPod(state.health, pod), state.version+"/"+pod.version
 	}
 	return state
 }

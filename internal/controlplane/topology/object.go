@@ -5,12 +5,13 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/util/validation"
 	"sigs.k8s.io/cli-utils/pkg/kstatus/status"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
@@ -19,9 +20,6 @@ import (
 	"github.com/radial-project/radial/internal/core/workload"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 )
-
-// annotationUses is the prefix of the connections that appear only in the graph.
-const annotationUses = radapp.AnnotationPrefix + "uses-"
 
 // object is the part of a Kubernetes object that nodes need. It is immutable.
 type object struct {
@@ -52,28 +50,29 @@ type connection struct {
 
 // summarize returns the compact state of an object of a scope.
 func summarize(s scope, u *unstructured.Unstructured) *object {
-	annotations := u.GetAnnotations()
-	o := &object{
-		uid: string(u.GetUID()), version: u.GetResourceVersion(), health: readiness(s, u),
-		createdFor: strings.ToLower(annotations[radapp.AnnotationOwner]),
-	}
+	o := &object{uid: string(u.GetUID()), version: u.GetResourceVersion()}
+	o.createdFor = strings.ToLower(text(u, "metadata", "annotations", radapp.AnnotationOwner))
 	id := core.KubernetesID(s.cluster, u.GetNamespace(), s.group, u.GetKind(), u.GetName())
-	switch {
-	case s.isPods():
-		o.summarizePod(s, u)
-	case s.isRecipes():
-		o.summarizeRecipe(id, u)
-	case s.isOwners() && isAdopted(annotations):
-		o.summarizeWorkload(id, annotations)
+	if w := workload.Of(u); w != nil {
+		o.summarizeWorkload(id, w)
+	} else {
+		switch o.health = readiness(u); {
+		case s.isPods():
+			o.summarizePod(s, u)
+		case s.isRecipes():
+			o.summarizeRecipe(id, u)
+		}
+		o.health.detail = detailOf(s, u)
 	}
-	if o.health.detail = detailOf(s, u); u.GetDeletionTimestamp() != nil {
+	if u.GetDeletionTimestamp() != nil {
 		o.registration = nil // The controller does not register an object that is being deleted.
 	}
 	o.health.reason = v1alpha1.Clean(o.health.reason)
 	return o
 }
 
-func readiness(s scope, u *unstructured.Unstructured) health {
+// readiness returns the health of an object that is not a workload.
+func readiness(u *unstructured.Unstructured) health {
 	switch result, err := kubernetes.ObjectStatus(u); {
 	case u.GetDeletionTimestamp() != nil:
 		return deleting
@@ -83,26 +82,16 @@ func readiness(s scope, u *unstructured.Unstructured) health {
 		return ready
 	case result.Status == status.FailedStatus:
 		return failed("It has failed: " + result.Message)
-	case s.hasPods() && s.group == "apps": // The detail has the numbers.
-		return progressing("Its pods are not all ready and up to date yet.")
 	default:
 		return progressing("It is not ready: " + result.Message)
 	}
 }
 
 func detailOf(s scope, u *unstructured.Unstructured) string {
-	number := func(path ...string) int64 {
-		n, _, _ := unstructured.NestedInt64(u.Object, path...)
-		return n
-	}
 	switch s.group + "/" + s.kind {
-	case "apps/deployment", "apps/statefulset":
-		return fmt.Sprintf("%d/%d pods", number("status", "readyReplicas"), number("spec", "replicas"))
-	case "apps/daemonset":
-		return fmt.Sprintf("%d/%d pods", number("status", "numberReady"), number("status", "desiredNumberScheduled"))
 	case v1alpha1.Group + "/cloudresource":
 		kind := v1alpha1.Clean(text(u, "spec", "kind"))
-		if generation := number("status", "credentialGeneration"); generation > 0 {
+		if generation, _, _ := unstructured.NestedInt64(u.Object, "status", "credentialGeneration"); generation > 0 {
 			return fmt.Sprintf("%s, generation %d", kind, generation)
 		}
 		return kind
@@ -123,12 +112,9 @@ func text(u *unstructured.Unstructured, path ...string) string {
 }
 
 func (o *object) summarizePod(s scope, u *unstructured.Unstructured) {
-	// A finished pod says nothing about its workload: an evicted one remains after it was replaced.
-	if phase := text(u, "status", "phase"); phase != "Failed" && phase != "Succeeded" && u.GetDeletionTimestamp() == nil {
-		if failure := kubernetes.PodFailure(u); failure != "" {
-			o.failure = v1alpha1.Clean(fmt.Sprintf("In pod %s, %s.", u.GetName(), failure))
-			o.health = failed(o.failure)
-		}
+	if p := workload.ProblemOf(u); p != nil && p.Failing {
+		o.failure = v1alpha1.Clean(fmt.Sprintf("In pod %s, %s.", u.GetName(), p))
+		o.health = failed(o.failure)
 	}
 	if controller := metav1.GetControllerOfNoCopy(u); controller != nil {
 		o.workload = workloadKey(s, controller.APIVersion, controller.Kind, controller.Name)
@@ -141,9 +127,7 @@ func workloadKey(s scope, apiVersion, kind, name string) string {
 	if !found {
 		group = ""
 	}
-	if i := strings.LastIndexByte(name, '-'); kind == "ReplicaSet" && i > 0 {
-		kind, name = "Deployment", name[:i]
-	}
+	kind, name = workload.Behind(kind, name)
 	return core.KubernetesID(s.cluster, s.namespace, group, kind, name).Key()
 }
 
@@ -167,37 +151,37 @@ func (o *object) summarizeRecipe(id core.ID, u *unstructured.Unstructured) {
 	}
 }
 
-// isAdopted reports whether annotations ask the controller to register a workload.
-func isAdopted(annotations map[string]string) bool {
-	enabled := strings.ToLower(annotations[radapp.AnnotationEnabled])
-	if enabled == "false" || radapp.Rendered(annotations) {
-		return false
+// summarizeWorkload shows only the message of the assessment, because a viewer may not be allowed to see the Recipes.
+func (o *object) summarizeWorkload(id core.ID, w *workload.Workload) {
+	a := w.Assess()
+	reason := sentence(a.Message)
+	if a.Stage == workload.InAdoption && w.Held() {
+		reason = "Its rollout is held: " + a.Message
 	}
-	for name := range annotations {
-		if strings.HasPrefix(name, radapp.AnnotationConnection) {
-			return true
-		}
+	switch a.State {
+	case workload.Ready:
+		o.health = ready
+	case workload.Failed:
+		o.health = failed(reason)
+	default:
+		o.health = progressing(reason)
 	}
-	return enabled == "true"
+	if w.Kind.Runs == workload.Continuously {
+		o.health.detail = fmt.Sprintf("%d/%d pods", w.Rollout.Available, w.Rollout.Wanted)
+	}
+	if w.Intent.Adopted {
+		o.registration = newRegistration(id, a.Status.Application, a.Status.Environment, a.Status.Scope)
+		o.registration.connections = connectionsOf(id.Plane.Name, w)
+	}
 }
 
-func (o *object) summarizeWorkload(id core.ID, annotations map[string]string) {
-	s := radapp.ParseDeploymentStatus(annotations)
-	o.registration = newRegistration(id, s.Application, s.Environment, s.Scope)
-	o.registration.connections = connectionsOf(id, annotations)
-	var message string
-	if c := meta.FindStatusCondition(s.Conditions, radapp.ConditionReady); c != nil && c.Status != metav1.ConditionTrue {
-		message = c.Message
+// sentence capitalizes a clause and ends it with a period.
+func sentence(clause string) string {
+	first, size := utf8.DecodeRuneInString(clause)
+	if size == 0 {
+		return "It is not ready."
 	}
-	_, held := annotations[radapp.AnnotationHeld]
-	switch {
-	case s.Phrase == radapp.PhraseFailed:
-		o.health = failed(cmp.Or(message, "The controller cannot adopt it."))
-	case held:
-		o.health = progressing("Its rollout is held: " + cmp.Or(message, "its connections are not ready yet"))
-	case s.Phrase == radapp.PhraseWaiting:
-		o.health = worse(o.health, progressing(cmp.Or(message, "The controller is waiting for a dependency.")))
-	}
+	return string(unicode.ToUpper(first)) + strings.TrimSuffix(clause[size:], ".") + "."
 }
 
 // newRegistration accepts only valid ids, because the author of a workload can write its status.
@@ -215,19 +199,11 @@ func newRegistration(id core.ID, application, environment, group string) *regist
 
 // connectionsOf returns the connections to Recipes in a workload's annotations, ordered by name. It skips invalid
 // values, which may be URLs with passwords.
-func connectionsOf(from core.ID, annotations map[string]string) (connections []connection) {
-	for annotation, value := range annotations {
-		name, ok := strings.CutPrefix(annotation, radapp.AnnotationConnection)
-		if !ok {
-			name, ok = strings.CutPrefix(annotation, annotationUses)
-		}
-		namespace, recipe, qualified := strings.Cut(strings.TrimSpace(value), "/")
-		if !qualified {
-			namespace, recipe = from.Scope().Name(), namespace
-		}
-		if ok && len(validation.IsDNS1123Label(namespace))+len(validation.IsDNS1123Subdomain(recipe)) == 0 {
-			id := workload.OwnerID(core.Owner{Cluster: from.Plane.Name, Namespace: namespace, Kind: "Recipe", Name: recipe})
-			connections = append(connections, connection{name, id})
+func connectionsOf(cluster string, w *workload.Workload) (connections []connection) {
+	for _, c := range slices.Concat(w.Intent.Connections, w.Intent.Uses) {
+		if key := c.Key(w.GetNamespace()); c.Valid() {
+			id := workload.OwnerID(core.Owner{Cluster: cluster, Namespace: key.Namespace, Kind: "Recipe", Name: key.Name})
+			connections = append(connections, connection{c.Name, id})
 		}
 	}
 	slices.SortFunc(connections, func(a, b connection) int {

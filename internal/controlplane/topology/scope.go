@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/workload"
 )
 
 // scope identifies the objects of one watch. Its fields are in lower case. The group of the core kinds is empty, and
@@ -15,10 +16,12 @@ import (
 type scope struct{ cluster, group, kind, namespace string }
 
 // ownerKinds are the kinds that can own a resource.
-var ownerKinds = []scope{
-	{group: "apps", kind: "deployment"}, {group: "apps", kind: "statefulset"}, {group: "apps", kind: "daemonset"},
-	{group: "batch", kind: "job"}, {group: "batch", kind: "cronjob"}, {group: "radapp.io", kind: "recipe"},
-}
+var ownerKinds = func() (all []scope) {
+	for _, k := range workload.Kinds {
+		all = append(all, scope{group: k.Group, kind: k.Singular()})
+	}
+	return append(all, scope{group: "radapp.io", kind: "recipe"})
+}()
 
 func ownerScopes(cluster, namespace string) []scope {
 	scopes := slices.Clone(ownerKinds)
@@ -61,7 +64,10 @@ func (s scope) isPods() bool    { return s == s.pods() }
 func (s scope) isEvents() bool  { return s == s.events() }
 
 // hasPods reports whether the objects control pods.
-func (s scope) hasPods() bool { return s.isOwners() && !s.isRecipes() && s.kind != "cronjob" }
+func (s scope) hasPods() bool {
+	k := workload.KindOf(s.group, s.kind)
+	return k != nil && k.HasPods()
+}
 
 func (s scope) pods() scope { return scope{cluster: s.cluster, kind: "pod", namespace: s.namespace} }
 func (s scope) events() scope {

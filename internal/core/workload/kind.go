@@ -64,8 +64,9 @@ var (
 		Template: []string{"spec", "jobTemplate", "spec", "template"}, Pause: []string{"spec", "suspend"},
 	}
 
-	// Kinds lists every kind of workload. Callers must not change it.
-	Kinds = []*Kind{Deployment, StatefulSet, DaemonSet, Job, CronJob}
+	// Kinds lists every kind of workload. If two have the same name, radial adopt proposes the earlier one.
+	// Callers must not change the list.
+	Kinds = []*Kind{Deployment, StatefulSet, DaemonSet, CronJob, Job}
 )
 
 // GroupVersionKind returns the type of the kind's objects.

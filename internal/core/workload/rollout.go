@@ -53,8 +53,9 @@ type Rollout struct {
 	Reason Reason
 	// Message describes the state in a clause such as "1 of 2 pods are available". It quotes no other message.
 	Message string
-	// Detail is the message with which Kubernetes reports a failure or refuses pods. It can contain rejected values.
-	Detail string
+	// Detail is the message with which Kubernetes reports that the workload has failed. Refusal is the one with which
+	// the API server rejects its pods, and can contain rejected values.
+	Detail, Refusal string
 	Counts
 	// AllUpdated means that no pod with an earlier template or with earlier connection data runs any more. A ready
 	// workload lacks this if its update strategy leaves old pods alone, or while a Job of a CronJob runs.
@@ -139,7 +140,7 @@ func (k *Kind) rollout(o fields, held bool) Rollout {
 	f := k.read(o)
 	r := Rollout{
 		Counts: f.Counts, AllUpdated: !f.stale && !f.lingering && f.Updated >= f.Existing,
-		Finished: k.Runs == ToCompletion && (f.completed || f.failure != nil),
+		Finished: k.Runs == ToCompletion && (f.completed || f.failure != nil), Refusal: f.refusal.text("message"),
 	}
 	switch {
 	case o.at("metadata", "deletionTimestamp") != nil:
@@ -177,7 +178,6 @@ func (r Rollout) continuous(f facts) Rollout {
 	case f.paused && !f.stale && f.Updated < total:
 		return r.is(Paused, ReasonPaused, "its rollout is paused")
 	case f.refusal != nil:
-		r.Detail = f.refusal.text("message")
 		return r.is(Progressing, ReasonPodsRefused, available)
 	case f.Available < total:
 		return r.is(Progressing, ReasonPodsUnavailable, available)

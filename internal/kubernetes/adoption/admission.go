@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/core/workload"
 )
 
 // This file implements the admission policies of installation/holding.yaml in Go, for clusters that use the webhook.
@@ -80,7 +81,7 @@ const (
 // Admit implements the policy holding.radapp.io and returns its verdict on a write. old is nil for a create.
 func Admit(byController bool, old, object *Snapshot) Verdict {
 	switch {
-	case byController, object.DeletionTimestamp != nil, optedOut(object.Annotations), radapp.Rendered(object.Annotations):
+	case byController, object.DeletionTimestamp != nil, workload.OptedOut(object.Annotations), radapp.Rendered(object.Annotations):
 		return Leave
 	case !hasConnections(object.Annotations) && (old == nil || !hasConnections(old.Annotations)):
 		return Leave
@@ -141,11 +142,8 @@ func declaresPause(old, object *Snapshot) bool {
 
 // hasConnections mirrors the policy's match condition: the annotations declare a connection and do not opt out.
 func hasConnections(annotations map[string]string) bool {
-	return !optedOut(annotations) && hasPrefix(annotations, radapp.AnnotationConnection)
+	return !workload.OptedOut(annotations) && hasPrefix(annotations, radapp.AnnotationConnection)
 }
-
-// rolloutAnnotations are the annotations, other than connections, whose change triggers a hold.
-var rolloutAnnotations = []string{radapp.AnnotationEnabled, annotationApplication, annotationEnvironment, annotationContainers}
 
 // affectsRollout reports whether a write changes the pod template or an annotation that the injection depends
 // on.
@@ -156,7 +154,7 @@ func affectsRollout(old, object *Snapshot) bool {
 	relevant := func(annotations map[string]string) map[string]string {
 		c := make(map[string]string)
 		for k, v := range annotations {
-			if strings.HasPrefix(k, radapp.AnnotationConnection) || slices.Contains(rolloutAnnotations, k) {
+			if strings.HasPrefix(k, radapp.AnnotationConnection) || slices.Contains(workload.Settings, k) {
 				c[k] = v
 			}
 		}

@@ -6,18 +6,16 @@ import (
 	"slices"
 	"strings"
 
-	appsv1 "k8s.io/api/apps/v1"
-	batchv1 "k8s.io/api/batch/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/radial-project/radial/api/radapp"
 	radial "github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/workload"
 	"github.com/radial-project/radial/internal/kubernetes/pairing"
 )
 
@@ -51,8 +49,8 @@ func (r *Reconciler) OutdatedWorkload(ctx context.Context, recipe *radapp.Recipe
 
 // notifyRecipes requeues the Recipes that wait for the rollout of a changed workload. It requeues no workloads.
 func (r *Reconciler) notifyRecipes(_ context.Context, o client.Object) []reconcile.Request {
-	for _, c := range parseIntent(o.GetAnnotations()).Connections {
-		r.notifyRecipe(c.recipeKey(o.GetNamespace()))
+	for _, c := range workload.ParseIntent(o.GetAnnotations()).Connections {
+		r.notifyRecipe(c.Key(o.GetNamespace()))
 	}
 	return nil
 }
@@ -84,8 +82,8 @@ func (r *Reconciler) consumers(ctx context.Context, kind *workloadKind, recipe *
 	}
 	err = meta.EachListItem(list, func(o runtime.Object) error {
 		w := observe(o.(client.Object))
-		injected := slices.ContainsFunc(parseIntent(w.Annotations).Connections, func(c connectionRef) bool {
-			return c.recipeKey(w.Namespace) == client.ObjectKeyFromObject(recipe)
+		injected := slices.ContainsFunc(workload.ParseIntent(w.Annotations).Connections, func(c workload.Connection) bool {
+			return c.Key(w.Namespace) == client.ObjectKeyFromObject(recipe)
 		})
 		if injected && allows(recipe, w.Namespace) && (w.dataHash != "" || kind == jobKind) {
 			all = append(all, w)
@@ -104,7 +102,7 @@ func (r *Reconciler) hasCurrentData(ctx context.Context, w *Snapshot, recipe *ra
 		return false
 	}
 	ctx = radial.WithNamespace(ctx, core.Namespace{Cluster: r.Cluster, Name: w.Namespace})
-	p := &pass{r: r, key: client.ObjectKeyFromObject(w.object), session: &session{}, intent: parseIntent(w.Annotations), current: w}
+	p := &pass{r: r, key: client.ObjectKeyFromObject(w.object), session: &session{}, intent: workload.ParseIntent(w.Annotations), current: w}
 	for _, c := range p.intent.Connections {
 		v, err := r.findRecipe(ctx, w.Namespace, c)
 		if err != nil {
@@ -118,19 +116,6 @@ func (r *Reconciler) hasCurrentData(ctx context.Context, w *Snapshot, recipe *ra
 // rolledOut reports whether all pods of a workload have its current template and are available. The pods of a Job
 // are never replaced, so a Job must have finished, or not have been released yet.
 func (w *Snapshot) rolledOut() bool {
-	switch o := w.object.(type) {
-	case *appsv1.Deployment:
-		s, want := o.Status, ptr.Deref(o.Spec.Replicas, 1)
-		return s.ObservedGeneration == o.Generation && s.UpdatedReplicas == s.Replicas && s.AvailableReplicas >= want &&
-			ptr.Deref(s.TerminatingReplicas, 0) == 0
-	case *appsv1.StatefulSet:
-		s, want := o.Status, ptr.Deref(o.Spec.Replicas, 1)
-		return s.ObservedGeneration == o.Generation && s.UpdatedReplicas == s.Replicas && s.AvailableReplicas >= want
-	case *appsv1.DaemonSet:
-		s := o.Status
-		return s.ObservedGeneration == o.Generation && min(s.UpdatedNumberScheduled, s.NumberAvailable) >= s.DesiredNumberScheduled
-	case *batchv1.CronJob:
-		return len(o.Status.Active) == 0
-	}
-	return w.finished || w.pause == pausedByHold
+	r := w.kind.row.FromTyped(w.object).Rollout
+	return r.AllUpdated && r.AllAvailable() || w.kind == jobKind && w.pause == pausedByHold
 }

@@ -13,10 +13,14 @@ func TestRolledOutRequiresUpdatedAndAvailablePods(t *testing.T) {
 	for _, n := range [][2]int32{{0, 1}, {1, 0}, {1, 1}} {
 		updated, available := n[0], n[1]
 		for _, o := range []kube.Object{
-			&appsv1.Deployment{Status: appsv1.DeploymentStatus{Replicas: 1, UpdatedReplicas: updated, AvailableReplicas: available}},
-			&appsv1.StatefulSet{Status: appsv1.StatefulSetStatus{Replicas: 1, UpdatedReplicas: updated, AvailableReplicas: available}},
+			&appsv1.Deployment{Status: appsv1.DeploymentStatus{
+				ObservedGeneration: 1, Replicas: 1, UpdatedReplicas: updated, AvailableReplicas: available,
+			}},
+			&appsv1.StatefulSet{Status: appsv1.StatefulSetStatus{
+				ObservedGeneration: 1, Replicas: 1, UpdatedReplicas: updated, AvailableReplicas: available,
+			}},
 			&appsv1.DaemonSet{Status: appsv1.DaemonSetStatus{
-				DesiredNumberScheduled: 1, UpdatedNumberScheduled: updated, NumberAvailable: available,
+				ObservedGeneration: 1, DesiredNumberScheduled: 1, UpdatedNumberScheduled: updated, NumberAvailable: available,
 			}},
 		} {
 			if got := observe(o).rolledOut(); got != (updated+available == 2) {

@@ -56,7 +56,7 @@ func (p *pass) applyContainer(ctx context.Context) error {
 	case out.Err.Code == core.CodeForbidden:
 		p.report.block(radapp.PhraseFailed, radapp.ReasonEnvironmentRefused, out.Err.Message)
 	default: // The control plane did not refuse the workload, so its rollout may start.
-		p.report.fail(radapp.PhraseFailed, reasonContainerFailed, out.Err.Message)
+		p.report.fail(radapp.PhraseFailed, radapp.ReasonContainerFailed, out.Err.Message)
 	}
 	return nil
 }
@@ -104,7 +104,7 @@ func (p *pass) reportServerError(err error) {
 	case core.CodeConflict:
 		p.report.block(radapp.PhraseFailed, radapp.ReasonEnvironmentAmbiguous, e.Message)
 	case core.CodeBadRequest:
-		p.report.block(radapp.PhraseFailed, reasonInvalid, e.Message)
+		p.report.block(radapp.PhraseFailed, radapp.ReasonInvalidAnnotation, e.Message)
 	case core.CodeForbidden:
 		p.report.block(radapp.PhraseFailed, radapp.ReasonEnvironmentRefused, e.Message)
 		p.report.requeueWithin(time.Minute)

@@ -4,7 +4,7 @@
 //
 // A reconcile takes a snapshot of the workload (snapshot.go), makes a decision without side effects (decide.go)
 // and carries it out in a list of named steps (reconcile.go). release.go releases a held rollout, and stop.go
-// stops managing a workload. kind.go describes the kinds of workloads, and job.go connects Jobs.
+// stops managing a workload. kind.go has the pause rules of each kind, and job.go connects Jobs.
 // docs/reference/kinds/deployment.md lists the fields that are written.
 package adoption
 
@@ -36,7 +36,16 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 	radial "github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/workload"
 	"github.com/radial-project/radial/internal/kubernetes/pairing"
+)
+
+const (
+	// Finalizer blocks the deletion of a workload until the control plane has accepted the deletion of its
+	// container resource.
+	Finalizer = radapp.WorkloadFinalizer
+	// FieldManager is the field manager of the controller's writes.
+	FieldManager = "radial-controller"
 )
 
 // Reconciler adopts workloads. Set its exported fields before calling Setup.
@@ -225,9 +234,9 @@ func (r *Reconciler) setupWhenAllowed(ctx context.Context, mgr manager.Manager) 
 func (r *Reconciler) setupKind(ctx context.Context, mgr manager.Manager) error {
 	err := mgr.GetFieldIndexer().IndexField(ctx, r.kind.newObject(), indexRecipes, func(o client.Object) []string {
 		var names []string
-		in := parseIntent(o.GetAnnotations())
+		in := workload.ParseIntent(o.GetAnnotations())
 		for _, c := range slices.Concat(in.Connections, in.Uses) {
-			names = append(names, c.recipeKey(o.GetNamespace()).String())
+			names = append(names, c.Key(o.GetNamespace()).String())
 		}
 		return names
 	})

@@ -8,6 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/radial-project/radial/internal/core/connection"
+	"github.com/radial-project/radial/internal/core/workload"
 )
 
 // The functions in this file are pure: they use neither a cluster nor a clock.
@@ -25,7 +26,7 @@ type decision struct {
 }
 
 // decide chooses what to do with a workload that has not been Ready for the duration unready.
-func decide(w *Snapshot, in intent, inj injection, rep *report, unready time.Duration) decision {
+func decide(w *Snapshot, in workload.Intent, inj injection, rep *report, unready time.Duration) decision {
 	d := decision{
 		outdated:   !inj.appliedTo(w.Name, w.template),
 		missedHold: w.pause == notPaused && len(in.Connections) > 0 && !injectedBefore(w.Name, in, w.template),
@@ -59,7 +60,7 @@ type injection struct {
 }
 
 // planVariables decides which of the given variables each container receives.
-func planVariables(workload string, in intent, template *corev1.PodTemplateSpec, data map[string]string, hash string) injection {
+func planVariables(workload string, in workload.Intent, template *corev1.PodTemplateSpec, data map[string]string, hash string) injection {
 	if len(in.Connections) == 0 {
 		return injection{}
 	}
@@ -74,7 +75,7 @@ func planVariables(workload string, in intent, template *corev1.PodTemplateSpec,
 	}
 	inj.NoTarget = len(in.Containers) > 0 && len(inj.Unknown) == len(in.Containers)
 	for _, c := range all {
-		if !in.selects(c.Name) {
+		if !in.Selects(c.Name) {
 			continue
 		}
 		own := make(map[string]bool)
@@ -122,7 +123,7 @@ func (inj injection) appliedTo(workload string, template *corev1.PodTemplateSpec
 
 // injectedBefore reports whether a template has connection data from an earlier injection, even if it is
 // outdated. This distinguishes a rollout that admission missed from a workload whose data has changed.
-func injectedBefore(workload string, in intent, template *corev1.PodTemplateSpec) bool {
+func injectedBefore(workload string, in workload.Intent, template *corev1.PodTemplateSpec) bool {
 	hash := template.Annotations[connection.HashAnnotation]
 	switch hash {
 	case "":
@@ -131,7 +132,7 @@ func injectedBefore(workload string, in intent, template *corev1.PodTemplateSpec
 		return true // The connections had no data.
 	}
 	for _, c := range containersOf(template) {
-		if !in.selects(c.Name) {
+		if !in.Selects(c.Name) {
 			continue
 		}
 		for _, e := range c.Env {

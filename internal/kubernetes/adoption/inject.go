@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core/connection"
 )
 
@@ -73,7 +74,7 @@ func (p *pass) applyTemplate(ctx context.Context) error {
 		p.event(corev1.EventTypeWarning, reasonHeldLate, p.r.kind.missedHoldMessage()+" The variables have now been injected")
 	}
 	if names := p.injection.misordered(p.current); len(names) > 0 {
-		p.report.warn(conditionOrder, "variables of container "+strings.Join(names, ", ")+
+		p.report.warn(radapp.ConditionVariablesNotExpanded, "variables of container "+strings.Join(names, ", ")+
 			" refer to connection variables that are listed after them, "+
 			"which Kubernetes does not expand; the next rollout corrects the order (kubectl rollout restart)")
 	}

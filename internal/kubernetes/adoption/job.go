@@ -18,6 +18,7 @@ import (
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core/connection"
+	"github.com/radial-project/radial/internal/core/workload"
 )
 
 // The containers of a Job are immutable, even while it is suspended, and the names of its variables are unknown
@@ -32,10 +33,9 @@ const (
 
 var errSecretInUse = errors.New("the Secret is in use")
 
+// jobFinished converts only the status, because every event of a Job needs the answer.
 func jobFinished(j *batchv1.Job) bool {
-	return slices.ContainsFunc(j.Status.Conditions, func(c batchv1.JobCondition) bool {
-		return (c.Type == batchv1.JobComplete || c.Type == batchv1.JobFailed) && c.Status == corev1.ConditionTrue
-	})
+	return workload.Job.FromTyped(&batchv1.Job{Status: j.Status}).Rollout.Finished
 }
 
 // jobSecret returns the Secret of the envFrom entry that admission added to the container, or "". The entry is the
@@ -66,11 +66,11 @@ func connectJob(old, w *Snapshot) (ops []op) {
 	if old == nil && (!hasConnections(w.Annotations) || radapp.Rendered(w.Annotations)) {
 		return nil
 	}
-	in := parseIntent(w.Annotations)
+	in := workload.ParseIntent(w.Annotations)
 	for _, c := range w.containers {
 		var want string
 		if old == nil {
-			if in.selects(c.Name) {
+			if in.Selects(c.Name) {
 				want = cmp.Or(w.Name, w.GenerateName) + jobSecretSuffix
 			}
 		} else if i := slices.IndexFunc(old.containers, func(o podContainer) bool { return o.Name == c.Name }); i >= 0 {
@@ -95,8 +95,8 @@ func connectJob(old, w *Snapshot) (ops []op) {
 // checkJobContainers reports a container that can never receive the connection data.
 func (p *pass) checkJobContainers(context.Context) error {
 	for _, c := range p.current.containers {
-		if len(p.intent.Connections) > 0 && p.intent.selects(c.Name) && p.current.ownJobSecret(c) == "" {
-			p.report.block(radapp.PhraseFailed, reasonJobImmutable, "container "+c.Name+" was created without connections, "+
+		if len(p.intent.Connections) > 0 && p.intent.Selects(c.Name) && p.current.ownJobSecret(c) == "" {
+			p.report.block(radapp.PhraseFailed, radapp.ReasonJobImmutable, "container "+c.Name+" was created without connections, "+
 				"and Kubernetes does not allow changing a Job's containers; delete the Job and create it again with its annotations")
 		}
 	}
@@ -177,7 +177,7 @@ func (p *pass) otherJobsUsing(ctx context.Context, s *corev1.Secret) (owners []m
 		if job.UID != owner.UID || job.UID == p.current.UID || jobFinished(&job) {
 			continue
 		}
-		if in := parseIntent(job.Annotations); in.Adopted && !slices.Equal(in.Connections, p.intent.Connections) {
+		if in := workload.ParseIntent(job.Annotations); in.Adopted && !slices.Equal(in.Connections, p.intent.Connections) {
 			return nil, fmt.Errorf("%w: Job %s has the same generateName but other connections; let it finish, or use another generateName",
 				errSecretInUse, job.Name)
 		}

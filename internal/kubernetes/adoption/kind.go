@@ -17,9 +17,10 @@ import (
 	"github.com/radial-project/radial/internal/core/workload"
 )
 
-// workloadKind describes a kind of workload. docs/development/architecture.md lists the other places that name the kinds.
+// workloadKind has the rules with which the controller pauses a kind of workload.
 type workloadKind struct {
 	schema.GroupVersionKind
+	row    *workload.Kind
 	object client.Object
 	list   client.ObjectList
 	// template leads to the pod template, and pause to the field that holds a rollout when it is set to held.
@@ -37,40 +38,36 @@ const heldPartition = math.MaxInt32
 const onDeleteMessage = "the update strategy does not replace running pods; delete them to roll it out"
 
 var (
-	specTemplate      = fieldPath{"spec", "template"}
 	rollingUpdatePath = fieldPath{"spec", "updateStrategy", "rollingUpdate"}
 
-	deploymentKind = &workloadKind{
-		GroupVersionKind: ownerKind("Deployment"), object: &appsv1.Deployment{}, list: &appsv1.DeploymentList{},
-		template: specTemplate, pause: fieldPath{"spec", "paused"}, held: true,
+	deploymentKind = newKind(workload.Deployment, workloadKind{
+		object: &appsv1.Deployment{}, list: &appsv1.DeploymentList{}, held: true,
 		userPause: "a user paused the Deployment; run `kubectl rollout resume` to roll it out",
-	}
-	statefulSetKind = &workloadKind{
-		GroupVersionKind: ownerKind("StatefulSet"), object: &appsv1.StatefulSet{}, list: &appsv1.StatefulSetList{},
-		template: specTemplate, pause: fieldPath{"spec", "updateStrategy", "rollingUpdate", "partition"}, held: heldPartition,
+	})
+	statefulSetKind = newKind(workload.StatefulSet, workloadKind{
+		object: &appsv1.StatefulSet{}, list: &appsv1.StatefulSetList{}, held: heldPartition, startsUnheld: true, userPause: onDeleteMessage,
+	})
+	daemonSetKind = newKind(workload.DaemonSet, workloadKind{
+		object: &appsv1.DaemonSet{}, list: &appsv1.DaemonSetList{}, held: appsv1.OnDeleteDaemonSetStrategyType,
 		startsUnheld: true, userPause: onDeleteMessage,
-	}
-	daemonSetKind = &workloadKind{
-		GroupVersionKind: ownerKind("DaemonSet"), object: &appsv1.DaemonSet{}, list: &appsv1.DaemonSetList{},
-		template: specTemplate, pause: fieldPath{"spec", "updateStrategy", "type"}, held: appsv1.OnDeleteDaemonSetStrategyType,
-		startsUnheld: true, userPause: onDeleteMessage,
-	}
-	jobKind = &workloadKind{
-		GroupVersionKind: ownerKind("Job"), object: &batchv1.Job{}, list: &batchv1.JobList{},
-		template: specTemplate, pause: fieldPath{"spec", "suspend"}, held: true,
+	})
+	jobKind = newKind(workload.Job, workloadKind{
+		object: &batchv1.Job{}, list: &batchv1.JobList{}, held: true,
 		userPause: "a user suspended the Job; set spec.suspend to false to run it",
-	}
-	cronJobKind = &workloadKind{
-		GroupVersionKind: ownerKind("CronJob"), object: &batchv1.CronJob{}, list: &batchv1.CronJobList{},
-		template: fieldPath{"spec", "jobTemplate", "spec", "template"}, pause: fieldPath{"spec", "suspend"}, held: true,
+	})
+	cronJobKind = newKind(workload.CronJob, workloadKind{
+		object: &batchv1.CronJob{}, list: &batchv1.CronJobList{}, held: true,
 		userPause: "a user suspended the CronJob; set spec.suspend to false to schedule it",
-	}
+	})
 
+	// kinds has the rules of each of [workload.Kinds].
 	kinds = []*workloadKind{deploymentKind, statefulSetKind, daemonSetKind, jobKind, cronJobKind}
 )
 
-func ownerKind(kind string) schema.GroupVersionKind {
-	return schema.FromAPIVersionAndKind(workload.OwnerAPIVersion(kind), kind)
+// newKind completes the rules of a kind with its row in the table of kinds.
+func newKind(row *workload.Kind, k workloadKind) *workloadKind {
+	k.GroupVersionKind, k.row, k.template, k.pause = row.GroupVersionKind(), row, row.Template, row.Pause
+	return &k
 }
 
 func (k *workloadKind) newObject() client.Object { return k.object.DeepCopyObject().(client.Object) }
@@ -84,14 +81,6 @@ func kindNamed(name string) *workloadKind {
 		return kinds[i]
 	}
 	return nil
-}
-
-// Kinds returns the kinds of workloads that can be adopted.
-func Kinds() (all []schema.GroupVersionKind) {
-	for _, k := range kinds {
-		all = append(all, k.GroupVersionKind)
-	}
-	return all
 }
 
 // partsOf returns the kind, the metadata and the pod template of a workload.

@@ -15,12 +15,13 @@ import (
 	radial "github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/connection"
+	"github.com/radial-project/radial/internal/core/workload"
 	"github.com/radial-project/radial/internal/kubernetes/pairing"
 )
 
 // recipeView is a connection with the state of its Recipe.
 type recipeView struct {
-	connectionRef
+	workload.Connection
 	found bool
 	// id identifies the Recipe's resource and is zero until the resource has been requested. reported is the id
 	// in the Recipe's status, which has the canonical type name; it is used only to requeue the workload.
@@ -59,18 +60,18 @@ func (p *pass) planInjection(ctx context.Context) error {
 			p.retryLater(radapp.ReasonServerUnavailable, unavailableMessage(err))
 			return nil
 		} else if err != nil {
-			p.retryLater(reasonConnectionFailed, fmt.Sprintf("connection %s: %s", v.Name, core.AsError(err).Message))
+			p.retryLater(radapp.ReasonConnectionFailed, fmt.Sprintf("connection %s: %s", v.Name, core.AsError(err).Message))
 			return nil
 		}
 	}
 	key, err := p.r.hashKey(ctx)
 	if err != nil {
-		p.retryLater(reasonConnectionFailed, core.AsError(err).Message)
+		p.retryLater(radapp.ReasonConnectionFailed, core.AsError(err).Message)
 		return nil
 	}
 	variables, collisions := connection.Merge(values)
 	for _, c := range collisions {
-		p.report.warn(conditionCollision, c.String())
+		p.report.warn(radapp.ConditionVariableCollision, c.String())
 	}
 	p.variables = variables
 	scope := p.key.String()
@@ -99,11 +100,11 @@ func (r *Reconciler) connectionData(ctx context.Context, v recipeView) (map[stri
 }
 
 // findRecipe looks up the Recipe of a connection that is declared in namespace from.
-func (r *Reconciler) findRecipe(ctx context.Context, from string, c connectionRef) (recipeView, error) {
-	v := recipeView{connectionRef: c}
-	key := c.recipeKey(from)
+func (r *Reconciler) findRecipe(ctx context.Context, from string, c workload.Connection) (recipeView, error) {
+	key := c.Key(from)
+	v := recipeView{Connection: c, key: key}
 	if c.Recipe == "" || len(key.Name) > 253 || !plainName(key.Name) || !plainName(key.Namespace) {
-		v.reason = reasonInvalid
+		v.reason = radapp.ReasonInvalidAnnotation
 		v.cause = fmt.Sprintf("%s%s is %q, which is neither the name of a Recipe in namespace %s nor <namespace>/<recipe>",
 			radapp.AnnotationConnection, c.Name, c.Recipe, from)
 		return v, nil
@@ -125,7 +126,7 @@ func (r *Reconciler) findRecipe(ctx context.Context, from string, c connectionRe
 		}
 		return v, nil
 	}
-	v.found, v.key, v.etag = true, key, recipeETag(recipe)
+	v.found, v.etag = true, recipeETag(recipe)
 	v.id, v.reported = r.resourceOf(recipe)
 	if recipe.Status.Pairing != nil {
 		v.version = recipe.Status.Pairing.APIVersion
@@ -134,7 +135,7 @@ func (r *Reconciler) findRecipe(ctx context.Context, from string, c connectionRe
 		if key.Namespace != from {
 			v.id = core.ID{} // The server refuses the id until the resource allows this namespace.
 		}
-		v.reason = reasonRecipeNotReady
+		v.reason = radapp.ReasonRecipeNotReady
 		v.cause = fmt.Sprintf("connection %s: Recipe %s is not Ready", c.Name, c.Recipe)
 		if why := recipeCause(recipe); why != "" {
 			v.cause += ": " + why

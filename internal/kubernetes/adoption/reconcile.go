@@ -14,6 +14,7 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 	radial "github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/workload"
 )
 
 const (
@@ -35,7 +36,7 @@ type pass struct {
 	r       *Reconciler
 	key     types.NamespacedName
 	session *session
-	intent  intent
+	intent  workload.Intent
 	// initial is the workload before this pass changed its template. current follows every read and write.
 	initial, current *Snapshot
 	// stopReason is empty while the workload is managed.
@@ -104,7 +105,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 		return reconcile.Result{}, err
 	}
 	w := observe(o)
-	p := &pass{r: r, key: req.NamespacedName, session: r.session(o), intent: parseIntent(w.Annotations), initial: w, current: w}
+	p := &pass{r: r, key: req.NamespacedName, session: r.session(o), intent: workload.ParseIntent(w.Annotations), initial: w, current: w}
 	switch {
 	case w.DeletionTimestamp != nil:
 		err = p.stopManaging(ctx, stopDeleted)
@@ -150,7 +151,7 @@ func (p *pass) addFinalizer(ctx context.Context) error {
 // decide turns what the earlier steps found into the decision that the later steps carry out.
 func (p *pass) decide(context.Context) error {
 	for _, f := range p.intent.Problems {
-		p.report.warn(conditionAnnotation, f.Message)
+		p.report.warn(radapp.ConditionUnknownAnnotation, f.Message)
 	}
 	p.decision = decide(p.current, p.intent, p.injection, &p.report, p.session.unreadyFor(&p.report, p.r.now()))
 	p.track() // An operation may have started or finished.

@@ -143,7 +143,7 @@ func (p *pass) sendEvents(status workloadStatus) {
 		kind := corev1.EventTypeWarning
 		if c.Type == radapp.ConditionReady {
 			ready := c.Status == metav1.ConditionTrue
-			if ready || status.Phrase != radapp.PhraseFailed && c.Reason != reasonWriteFailed {
+			if ready || status.Phrase != radapp.PhraseFailed && c.Reason != radapp.ReasonWriteFailed {
 				kind = corev1.EventTypeNormal
 			}
 			wasUnready := s.reportedUnready

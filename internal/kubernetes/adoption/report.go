@@ -21,7 +21,9 @@ type report struct {
 	// phrase, reason and message describe the first cause of not being Ready, if there is one.
 	phrase          radapp.Phrase
 	reason, message string
-	warnings        []metav1.Condition
+	// blockedBy lists the Recipes that are missing or not Ready.
+	blockedBy []radapp.BlockingRecipe
+	warnings  []metav1.Condition
 	// requeueAfter is the delay before the next reconcile if no watch triggers it sooner. Zero means no timer.
 	requeueAfter time.Duration
 }
@@ -43,7 +45,7 @@ func (rep *report) block(phrase radapp.Phrase, reason, message string) {
 // so it replaces any other reason.
 func (rep *report) writeFailed(err error) {
 	rep.phrase = radapp.PhraseWaiting
-	rep.reason, rep.message = reasonWriteFailed, err.Error()+"; this is retried every few seconds"
+	rep.reason, rep.message = radapp.ReasonWriteFailed, err.Error()+"; this is retried every few seconds"
 }
 
 func (rep *report) warn(kind, message string) {
@@ -71,12 +73,15 @@ func (rep *report) recipesReady(recipes []recipeView) bool {
 	for _, v := range recipes {
 		if v.cause != "" {
 			causes = append(causes, v.cause)
-			if reason == "" || v.reason != reasonRecipeNotReady {
+			if reason == "" || v.reason != radapp.ReasonRecipeNotReady {
 				reason = v.reason
 			}
 		}
+		if v.cause != "" && v.reason != radapp.ReasonInvalidAnnotation && v.Valid() {
+			rep.blockedBy = append(rep.blockedBy, radapp.BlockingRecipe{Connection: v.Name, Recipe: v.key.String(), Reason: v.reason})
+		}
 	}
-	if reason == reasonInvalid {
+	if reason == radapp.ReasonInvalidAnnotation {
 		rep.block(radapp.PhraseFailed, reason, strings.Join(causes, "; "))
 	} else if reason != "" {
 		rep.block(radapp.PhraseWaiting, reason, strings.Join(causes, "; "))
@@ -86,18 +91,19 @@ func (rep *report) recipesReady(recipes []recipeView) bool {
 
 func (rep *report) addInjectionProblems(inj injection) {
 	if len(inj.Unknown) > 0 {
-		rep.warn(conditionUnknownContainer, annotationContainers+" names "+strings.Join(inj.Unknown, ", ")+
+		rep.warn(radapp.ConditionUnknownContainer, radapp.AnnotationContainers+" names "+strings.Join(inj.Unknown, ", ")+
 			", which the pod template does not have")
 	}
 	if inj.NoTarget {
-		rep.block(radapp.PhraseFailed, reasonNoContainer, "none of the containers in "+annotationContainers+
+		rep.block(radapp.PhraseFailed, radapp.ReasonNoSuchContainer, "none of the containers in "+radapp.AnnotationContainers+
 			" exists in the pod template, so nothing would receive the connection data; list at least one that does")
 	}
 	for _, message := range inj.Skipped {
-		rep.warn(conditionSkipped, message)
+		rep.warn(radapp.ConditionVariablesSkipped, message)
 	}
 	if len(inj.Overridden) > 0 {
-		rep.warn(conditionOverridden, "the pod template sets these variables, so they were not injected: "+strings.Join(inj.Overridden, ", "))
+		rep.warn(radapp.ConditionVariablesOverridden,
+			"the pod template sets these variables, so they were not injected: "+strings.Join(inj.Overridden, ", "))
 	}
 }
 
@@ -107,7 +113,7 @@ func (rep *report) ready() bool { return rep.reason == "" && !rep.updating }
 func (rep *report) status(w *Snapshot, record pairing.Record, now time.Time) workloadStatus {
 	before := parseStatus(w)
 	st := workloadStatus{
-		ObservedHash: w.observedHash, Container: record.Resource, Phrase: radapp.PhraseReady,
+		ObservedHash: w.observedHash, Container: record.Resource, Phrase: radapp.PhraseReady, BlockedBy: rep.blockedBy,
 		Scope: before.Scope, Application: before.Application, Environment: before.Environment,
 	}
 	if p := rep.parents; !p.Group.IsZero() {
@@ -132,9 +138,9 @@ func (rep *report) status(w *Snapshot, record pairing.Record, now time.Time) wor
 		add(radapp.ConditionReady, metav1.ConditionFalse, rep.reason, rep.message)
 	case rep.updating:
 		st.Phrase = radapp.PhraseUpdating
-		add(radapp.ConditionReady, metav1.ConditionFalse, reasonUpdating, "the control plane is updating the container resource")
+		add(radapp.ConditionReady, metav1.ConditionFalse, radapp.ReasonUpdating, "the control plane is updating the container resource")
 	case w.pause == pausedByUser:
-		add(radapp.ConditionReady, metav1.ConditionTrue, reasonPaused, "the pod template is up to date, but "+w.kind.userPause)
+		add(radapp.ConditionReady, metav1.ConditionTrue, radapp.ReasonPausedByUser, "the pod template is up to date, but "+w.kind.userPause)
 	default:
 		add(radapp.ConditionReady, metav1.ConditionTrue, radapp.ReasonReady, "the container resource and the connection data are up to date")
 	}

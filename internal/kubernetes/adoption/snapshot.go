@@ -90,6 +90,16 @@ func isRelevant(o client.Object) bool {
 		injected || slices.Contains(o.GetFinalizers(), Finalizer))
 }
 
+// hasPrefix reports whether the name of any annotation starts with prefix.
+func hasPrefix(annotations map[string]string, prefix string) bool {
+	for k := range annotations {
+		if strings.HasPrefix(k, prefix) {
+			return true
+		}
+	}
+	return false
+}
+
 // podContainer is a container with its position in the pod template.
 type podContainer struct {
 	*corev1.Container

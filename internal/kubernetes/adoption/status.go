@@ -12,42 +12,14 @@ import (
 // workloadStatus is the content of the status annotation, which the CLI also reads.
 type workloadStatus radapp.DeploymentStatus
 
-// Condition types other than Ready. They are present only while they are true and do not prevent a Deployment
-// from being Ready.
+// Reasons that only events have. The others are in api/radapp.
 const (
-	// conditionOverridden means that the user set variables with the same names.
-	conditionOverridden = "VariablesOverridden"
-	// conditionCollision means that two properties map to the same variable.
-	conditionCollision = "VariableCollision"
-	// conditionSkipped means that a value cannot be passed as a variable and was omitted.
-	conditionSkipped = "VariablesSkipped"
-	// conditionOrder means that a variable refers to an injected one that is listed after it.
-	conditionOrder = "VariablesNotExpanded"
-	// conditionUnknownContainer means that radapp.io/containers names a container that does not exist.
-	conditionUnknownContainer = "UnknownContainer"
-	// conditionAnnotation means that a radapp.io annotation is unknown or invalid.
-	conditionAnnotation = "UnknownAnnotation"
-)
-
-// Reasons of the Ready condition and of events, in addition to those in api/radapp.
-const (
-	reasonPaused           = "PausedByUser"
-	reasonUpdating         = "Updating"
-	reasonRecipeNotReady   = "RecipeNotReady"
-	reasonInvalid          = "InvalidAnnotation"
-	reasonContainerFailed  = "ContainerFailed"
-	reasonConnectionFailed = "ConnectionFailed"
-	reasonNoContainer      = "NoSuchContainer"
-	// reasonJobImmutable means that a Job was created without the reference to its connection Secret.
-	reasonJobImmutable = "JobImmutable"
-	// reasonWriteFailed means that the cluster rejected or reverted one of the controller's writes.
-	reasonWriteFailed = "WriteFailed"
-	// reasonStatusTruncated is used only in events. The status does not fit into the annotations.
+	// reasonStatusTruncated means that the status does not fit into the annotations.
 	reasonStatusTruncated = "StatusTruncated"
-	// reasonHeldLate is used only in events. Admission did not hold a rollout, so pods may have started without
+	// reasonHeldLate means that admission did not hold a rollout, so pods may have started without
 	// their variables.
 	reasonHeldLate = "HeldLate"
-	// reasonTombstone is used only in events. A deletion is deferred until the server accepts it.
+	// reasonTombstone means that a deletion is deferred until the server accepts it.
 	reasonTombstone = "DeletionDeferred"
 )
 

@@ -13,6 +13,7 @@ import (
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/workload"
 	"github.com/radial-project/radial/internal/kubernetes/pairing"
 )
 
@@ -86,7 +87,7 @@ func (p *pass) requestDeletion(ctx context.Context, since time.Time) error {
 		accepted, _ := core.ParseID(op.Target)
 		return p.writeTombstones(ctx, slices.DeleteFunc(s.record.IDs(id), accepted.Equal))
 	case out.State == pairing.Failed:
-		p.sendEvents(p.failedStatus(reasonContainerFailed, out.Err.Message))
+		p.sendEvents(p.failedStatus(radapp.ReasonContainerFailed, out.Err.Message))
 		message = "the Radial server refused to delete the container resource; the deletion is retried in the background"
 	default:
 		message = "another operation on the container resource has not finished; the deletion is retried in the background"
@@ -118,7 +119,7 @@ func (p *pass) removeFields(ctx context.Context) error {
 	if err := p.refresh(ctx); err != nil {
 		return err
 	}
-	if parseIntent(p.current.Annotations).Adopted {
+	if workload.ParseIntent(p.current.Annotations).Adopted {
 		return errStale
 	}
 	p.initial = p.current // The cached object may have had no template.
@@ -132,7 +133,7 @@ func (p *pass) removeFields(ctx context.Context) error {
 		for _, f := range p.intent.Problems {
 			messages = append(messages, f.Message)
 		}
-		status = p.failedStatus(conditionAnnotation, strings.Join(messages, "; "))
+		status = p.failedStatus(radapp.ConditionUnknownAnnotation, strings.Join(messages, "; "))
 		text = status.encode()
 	}
 	p.rememberStatus(text)

@@ -8,6 +8,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/resourceversion"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/radial-project/radial/internal/core/workload"
 )
 
 // Kubernetes answers each change of a workload with status updates, and the cache reports each write back to the
@@ -92,7 +94,7 @@ func (r *Reconciler) wroteSpec(before, now client.Object) bool {
 // finalizerNeedsRepair reports whether an update changed the finalizers, unless the workload is adopted and has its own.
 func finalizerNeedsRepair(before, now *Snapshot) bool {
 	return !slices.Equal(before.Finalizers, now.Finalizers) &&
-		!(slices.Contains(now.Finalizers, Finalizer) && parseIntent(now.Annotations).Adopted)
+		!(slices.Contains(now.Finalizers, Finalizer) && workload.ParseIntent(now.Annotations).Adopted)
 }
 
 // latest returns a workload from the cache, or from the API server if the cache lacks the controller's last write.

@@ -9,7 +9,6 @@ import (
 	"sync"
 
 	"golang.org/x/sync/errgroup"
-	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -23,6 +22,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/adopt"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/workload"
 )
 
 const (
@@ -57,11 +57,10 @@ func newAdoptCluster(k *cmdutil.KubernetesFlags) (*adoptCluster, error) {
 
 func (c *adoptCluster) objects(kind string) dynamic.ResourceInterface {
 	resource := schema.GroupVersionResource{Version: "v1", Resource: strings.ToLower(kind) + "s"}
+	if k := workload.KindNamed(kind); k != nil {
+		resource = k.GroupVersionResource()
+	}
 	switch kind {
-	case "Deployment", "StatefulSet", "DaemonSet":
-		resource.Group = "apps"
-	case "Job", "CronJob":
-		resource.Group = "batch"
 	case "Recipe":
 		resource = cmdutil.RecipesGVR
 	case "Namespace":
@@ -110,34 +109,16 @@ func (c *adoptCluster) read(ctx context.Context) (ns adopt.Namespace, err error)
 }
 
 func (c *adoptCluster) readWorkloads(ctx context.Context) (all []adopt.Workload, err error) {
-	type workload struct {
-		Metadata metav1.ObjectMeta `json:"metadata"`
-		Spec     struct {
-			Template    corev1.PodTemplateSpec   `json:"template"`
-			JobTemplate *batchv1.JobTemplateSpec `json:"jobTemplate"`
-		} `json:"spec"`
-		Status struct {
-			Conditions []batchv1.JobCondition `json:"conditions"`
-		} `json:"status"`
-	}
-	kinds := []string{"Deployment", "StatefulSet", "DaemonSet", "CronJob", "Job"}
-	for _, kind := range kinds {
-		items, err := listPermitted[workload](ctx, c, kind, "", "they are not adopted")
+	for _, kind := range workload.Kinds {
+		items, err := listPermitted[unstructured.Unstructured](ctx, c, kind.Name, "", "they are not adopted")
 		if err != nil {
 			return nil, err
 		}
-		for _, item := range items {
-			w := adopt.Workload{ObjectMeta: item.Metadata, Kind: kind, Template: item.Spec.Template}
-			if job := item.Spec.JobTemplate; job != nil {
-				w.Template = job.Spec.Template
-			}
-			w.Finished = slices.ContainsFunc(item.Status.Conditions, func(c batchv1.JobCondition) bool {
-				return c.Status == corev1.ConditionTrue && (c.Type == batchv1.JobComplete || c.Type == batchv1.JobFailed)
-			})
-			all = append(all, w)
+		for i := range items {
+			all = append(all, adopt.WorkloadOf(workload.Of(&items[i])))
 		}
 	}
-	if len(c.unread) == len(kinds) {
+	if len(c.unread) == len(workload.Kinds) {
 		return nil, fmt.Errorf("you may not list any workloads in namespace %s: ask for that permission, or select another with -n", c.namespace)
 	}
 	return all, nil

@@ -11,12 +11,13 @@ import (
 	"github.com/radial-project/radial/internal/cli/cmd/operation"
 	"github.com/radial-project/radial/internal/cli/cmd/services"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
+	"github.com/radial-project/radial/internal/core/workload"
 )
 
 // CompleteTargets completes KIND/NAME: first the kind, and then the names of that kind. The kinds are the workloads,
 // recipe, resource and moreKinds.
 func CompleteTargets(k *cmdutil.KubernetesFlags, moreKinds ...string) cmdutil.Completer {
-	kinds := append(moreKinds, "deployment", "statefulset", "daemonset", "job", "cronjob", "recipe", "resource")
+	kinds := slices.Concat(moreKinds, workload.Singulars(), []string{"recipe", "resource"})
 	return func(ctx context.Context, r cmdutil.CompletionRequest) (words []string, err error) {
 		kind, name, hasKind := strings.Cut(r.Word, "/")
 		if !hasKind {
@@ -46,10 +47,9 @@ func targetNames(ctx context.Context, r cmdutil.CompletionRequest, k *cmdutil.Ku
 			func(resource arm.Resource) string { return resource.Type + "/" + resource.Name })
 	case "recipe":
 		resource = cmdutil.RecipesGVR
-	case "deployment", "statefulset", "daemonset":
-		resource.Group = "apps"
-	case "job", "cronjob":
-		resource.Group = "batch"
+	}
+	if k := workload.ParseKind(kind); k != nil {
+		resource = k.GroupVersionResource()
 	}
 	return k.CompleteObjects(ctx, r, resource)
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/workload"
 )
 
 // defaultWaitTimeout is the default --timeout of radial wait. It exceeds the ten minutes after which a recipe
@@ -108,22 +109,14 @@ func runWait(ctx context.Context, f *cmdutil.Factory, k *cmdutil.KubernetesFlags
 // arguments before it starts waiting.
 func waitTarget(f *cmdutil.Factory, k *cmdutil.KubernetesFlags, group, arg string) (func(context.Context) (waitResult, error), error) {
 	kind, name, ok := strings.Cut(arg, "/")
-	bad := exit.Usagef("%q is not one of deployment/NAME, recipe/NAME, resource/ID, operation/ID, "+
-		"statefulset/NAME, daemonset/NAME, job/NAME, cronjob/NAME", arg)
+	bad := exit.Usagef("%q is not one of %s/NAME, recipe/NAME, resource/ID, operation/ID", arg, strings.Join(workload.Singulars(), "/NAME, "))
 	if !ok || name == "" {
 		return nil, bad
 	}
+	if kind := workload.ParseKind(kind); kind != nil {
+		return func(ctx context.Context) (waitResult, error) { return waitWorkload(ctx, f, k, kind, name) }, nil
+	}
 	switch strings.ToLower(kind) {
-	case "deployment", "deployments", "deploy", "deployments.apps", "deployment.apps":
-		return waitWorkload(f, k, "apps", "Deployment", name, deploymentProgress), nil
-	case "statefulset", "statefulsets", "sts", "statefulsets.apps", "statefulset.apps":
-		return waitWorkload(f, k, "apps", "StatefulSet", name, statefulSetProgress), nil
-	case "daemonset", "daemonsets", "ds", "daemonsets.apps", "daemonset.apps":
-		return waitWorkload(f, k, "apps", "DaemonSet", name, daemonSetProgress), nil
-	case "job", "jobs", "jobs.batch", "job.batch":
-		return waitWorkload(f, k, "batch", "Job", name, jobProgress), nil
-	case "cronjob", "cronjobs", "cj", "cronjobs.batch", "cronjob.batch":
-		return waitWorkload(f, k, "batch", "CronJob", name, cronJobProgress), nil
 	case "recipe", "recipes", "recipes.radapp.io", "recipe.radapp.io":
 		return func(ctx context.Context) (waitResult, error) { return waitRecipe(ctx, f, k, name) }, nil
 	case "operation", "operations", "op":

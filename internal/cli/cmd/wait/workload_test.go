@@ -1,53 +1,44 @@
 package wait
 
 import (
-	"encoding/json"
-	"fmt"
+	"strings"
 	"testing"
 
-	corev1 "k8s.io/api/core/v1"
-
-	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/core/workload"
+	"github.com/radial-project/radial/internal/testenv/workloadtest"
 )
 
-// outcomeOf checks a workload that the controller reports as Ready and that has the given JSON members.
-func outcomeOf[T any](t *testing.T, check func(*T) (bool, string, error), members string) string {
-	status := fmt.Sprintf(`{"observedHash":%q,"conditions":[{"type":"Ready","status":"True"}]}`,
-		radapp.ObservedHash(map[string]string{radapp.AnnotationEnabled: "true"}, corev1.PodTemplateSpec{}))
-	raw := fmt.Appendf(nil, `{"metadata":{"annotations":{"radapp.io/enabled":"true","radapp.io/status":%q}},%s}`, status, members)
-	object := new(T)
-	if err := json.Unmarshal(raw, object); err != nil {
-		t.Fatal(err)
+// The command reads no pods, so a failing container does not end its wait. It refuses a workload that is not adopted.
+func TestWaitPassesTheTableOfWorkloads(t *testing.T) {
+	says := map[string]string{
+		"a workload that the controller has not seen":   "is a radial-controller running",
+		"a workload that is about to be released":       "about to be released",
+		"a workload that has opted out":                 "it is not adopted: annotate it with radapp.io/enabled",
+		"an annotation with a misspelled name":          "UnknownAnnotation: unknown annotation",
+		"a Recipe that has failed":                      "RecipeNotReady: connection db: Recipe db is not Ready: " + workloadtest.RecipeMessage,
+		"a list of containers that matches none":        "NoSuchContainer: none exists",
+		"a Deployment whose deletion waits":             "being deleted",
+		"a Deployment past its deadline":                "it took too long",
+		"a paused Deployment with a change to roll out": "PausedByUser: a user paused it",
+		"a pod that is starting":                        "1 of 1 pods updated, 0 available",
+		"a Job that has failed":                         "kubectl -n shop logs job/web",
 	}
-	switch done, _, err := check(object); {
-	case err != nil:
-		return "failed"
-	case done:
-		return "done"
-	}
-	return "waiting"
-}
-
-func TestProgressFollowsTheRolloutOfEachKind(t *testing.T) {
-	const (
-		oldPods   = `"status":{"availableReplicas":1,"desiredNumberScheduled":1,"numberAvailable":1}`
-		onDelete  = `"spec":{"updateStrategy":{"type":"OnDelete"}},`
-		partition = `"spec":{"updateStrategy":{"rollingUpdate":{"partition":1}}},`
-	)
-	for name, c := range map[string]struct{ got, want string }{
-		"StatefulSet with old pods":    {outcomeOf(t, statefulSetProgress, oldPods), "waiting"},
-		"StatefulSet with a partition": {outcomeOf(t, statefulSetProgress, partition+oldPods), "done"},
-		"StatefulSet with OnDelete":    {outcomeOf(t, statefulSetProgress, onDelete+oldPods), "done"},
-		"DaemonSet with old pods":      {outcomeOf(t, daemonSetProgress, oldPods), "waiting"},
-		"DaemonSet with OnDelete":      {outcomeOf(t, daemonSetProgress, onDelete+oldPods), "done"},
-		"running Job":                  {outcomeOf(t, jobProgress, `"status":{"active":1}`), "waiting"},
-		"complete Job":                 {outcomeOf(t, jobProgress, `"status":{"conditions":[{"type":"Complete","status":"True"}]}`), "done"},
-		"failed Job":                   {outcomeOf(t, jobProgress, `"status":{"conditions":[{"type":"Failed","status":"True"}]}`), "failed"},
-		"suspended Job":                {outcomeOf(t, jobProgress, `"spec":{"suspend":true}`), "failed"},
-		"suspended CronJob":            {outcomeOf(t, cronJobProgress, `"spec":{"suspend":true}`), "done"},
-	} {
-		if c.got != c.want {
-			t.Errorf("%s: got %s, want %s", name, c.got, c.want)
+	workloadtest.Run(t, func(t *testing.T, c workloadtest.Case, w *workload.Workload, _ workloadtest.Cluster) {
+		waits := w.Intent.Adopted && (c.State == workload.Progressing || c.Stage == workload.InPod)
+		wantDone := w.Intent.Adopted && c.State == workload.Ready
+		done, reason, err := workloadProgress(w.Unstructured)
+		if done != wantDone || (err == nil) != (waits || wantDone) {
+			t.Errorf("got %t, %q and %v for a workload that is %s", done, reason, err, c.State)
 		}
+		if err != nil {
+			reason = err.Error()
+		}
+		if reason == "" || !strings.Contains(reason, says[c.Name]) || strings.Contains(reason, workloadtest.Canary) {
+			t.Errorf("got %q, want a reason with %q and without a secret", reason, says[c.Name])
+		}
+		delete(says, c.Name)
+	})
+	if len(says) > 0 {
+		t.Errorf("the table lacks the cases %q", says)
 	}
 }

@@ -14,21 +14,21 @@ import (
 	"github.com/radial-project/radial/internal/cli/cmd/services"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/client"
-	"github.com/radial-project/radial/internal/controlplane/cause"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/diagnose"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 )
 
 // whySources reads with the user's own credentials. The server explains the objects that those do not reach, such as
 // the ones in other clusters.
-func whySources(f *cmdutil.Factory, k *cmdutil.KubernetesFlags) cause.Sources {
+func whySources(f *cmdutil.Factory, k *cmdutil.KubernetesFlags) diagnose.Sources {
 	p := &remotePlane{}
 	if cp, err := f.Connect(); err != nil {
 		p.err = err
 	} else {
 		p.api = cp.API
 	}
-	return cause.Sources{Plane: p, Delegate: p.explain, Kubeconfig: sync.OnceValues(func() (*kubernetes.Target, error) {
+	return diagnose.Sources{Plane: p, Delegate: p.explain, Kubeconfig: sync.OnceValues(func() (diagnose.Cluster, error) {
 		config, err := k.Config("examine")
 		if err != nil {
 			return nil, err
@@ -46,13 +46,13 @@ func whySources(f *cmdutil.Factory, k *cmdutil.KubernetesFlags) cause.Sources {
 	})}
 }
 
-// remotePlane implements [cause.Plane] with the API. If no control plane is selected, every method returns err.
+// remotePlane implements [diagnose.Plane] with the API. If no control plane is selected, every method returns err.
 type remotePlane struct {
 	api *client.Client
 	err error
 }
 
-// Resource implements [cause.Plane].
+// Resource implements [diagnose.Plane].
 func (p *remotePlane) Resource(ctx context.Context, id core.ID) (*arm.Resource, error) {
 	if p.err != nil {
 		return nil, p.err
@@ -62,7 +62,7 @@ func (p *remotePlane) Resource(ctx context.Context, id core.ID) (*arm.Resource, 
 	if err == nil {
 		r, _, err = p.api.Get(ctx, id, t.APIVersion)
 	}
-	if core.IsCode(err, core.CodeForbidden) && strings.EqualFold(id.Type(), cause.TypeService) {
+	if core.IsCode(err, core.CodeForbidden) && strings.EqualFold(id.Type(), diagnose.TypeService) {
 		return p.service(ctx, id)
 	}
 	return r, err
@@ -78,7 +78,7 @@ func (p *remotePlane) service(ctx context.Context, id core.ID) (*arm.Resource, e
 	}}, err
 }
 
-// Operations implements [cause.Plane].
+// Operations implements [diagnose.Plane].
 func (p *remotePlane) Operations(ctx context.Context, id core.ID, limit int) ([]arm.Operation, error) {
 	if p.err != nil {
 		return nil, p.err
@@ -86,7 +86,7 @@ func (p *remotePlane) Operations(ctx context.Context, id core.ID, limit int) ([]
 	return p.api.Operations(ctx, client.OperationQuery{Resource: id, Limit: limit})
 }
 
-// LastMessage implements [cause.Plane].
+// LastMessage implements [diagnose.Plane].
 func (p *remotePlane) LastMessage(ctx context.Context, operation string) (string, error) {
 	if p.err != nil {
 		return "", p.err

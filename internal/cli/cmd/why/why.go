@@ -22,8 +22,9 @@ import (
 	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/ui"
-	"github.com/radial-project/radial/internal/controlplane/cause"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/workload"
+	"github.com/radial-project/radial/internal/engine/diagnose"
 )
 
 // whyOptions are the flags of radial why.
@@ -77,27 +78,24 @@ func runWhy(ctx context.Context, f *cmdutil.Factory, o *whyOptions, arg string) 
 	}
 	sources := whySources(f, &o.cluster)
 	stop := f.Term.StartSpinner("examining " + arg)
-	explanation, err := cause.Explain(ctx, sources, subject)
+	explanation, err := diagnose.Explain(ctx, sources, subject)
 	stop()
-	if err == nil && explanation.Chain[0].Reason == cause.ReasonNotFound {
-		err = core.Errorf(core.CodeNotFound, "%s does not exist", cause.Describe(explanation.Chain[0]))
+	if err == nil && explanation.Chain[0].Reason == diagnose.ReasonNotFound {
+		err = core.Errorf(core.CodeNotFound, "%s does not exist", diagnose.Describe(explanation.Chain[0]))
 	}
 	if core.IsCode(err, core.CodeNotFound) {
 		return suggestSubject(ctx, f, sources, subject, err)
 	} else if err != nil {
 		return err
 	}
-	if err := f.Term.Show(ui.View{Data: explanation, Text: cause.Text(explanation)}); err != nil || explanation.Ready {
+	if err := f.Term.Show(ui.View{Data: explanation, Text: diagnose.Text(explanation)}); err != nil || explanation.Ready {
 		return err
 	}
 	return exit.ErrNotReady
 }
 
-// whyKinds are the kinds that radial why finds in the selected cluster, with kubectl's short names.
-var whyKinds = []struct{ group, kind, short string }{
-	{"apps", "Deployment", "deploy"}, {"apps", "StatefulSet", "sts"}, {"apps", "DaemonSet", "ds"},
-	{"batch", "Job", "job"}, {"batch", "CronJob", "cj"}, {"", "Pod", "po"}, {radapp.GroupVersion.Group, "Recipe", "recipe"},
-}
+// whyKinds are the kinds besides workloads that radial why finds in the selected cluster, with kubectl's short names.
+var whyKinds = []struct{ group, kind, short string }{{"", "Pod", "po"}, {radapp.GroupVersion.Group, "Recipe", "recipe"}}
 
 // subject returns the id of the argument. An object in the selected cluster has an id without a cluster name.
 func (o *whyOptions) subject(ctx context.Context, f *cmdutil.Factory, arg string) (core.ID, error) {
@@ -112,6 +110,9 @@ func (o *whyOptions) subject(ctx context.Context, f *cmdutil.Factory, arg string
 		return core.ID{}, exit.Usagef("%.200q is not KIND/NAME, TYPE/NAME or a resource id: for example, use deployment/web", arg)
 	}
 	kind, name := strings.ToLower(arg[:i]), arg[i+1:]
+	if k := workload.ParseKind(kind); k != nil {
+		return o.object(k.Group, k.Name, name)
+	}
 	for _, k := range whyKinds {
 		singular := strings.ToLower(k.kind)
 		if slices.Contains([]string{singular, singular + "s", k.short}, strings.TrimSuffix(kind, "."+k.group)) {
@@ -123,7 +124,7 @@ func (o *whyOptions) subject(ctx context.Context, f *cmdutil.Factory, arg string
 		if project == "" {
 			return core.ID{}, exit.Usagef("a service needs a project: set --project or RADIAL_PROJECT")
 		}
-		return core.GroupID(v1alpha1.Namespace(project)).Resource(cause.TypeService, name),
+		return core.GroupID(v1alpha1.Namespace(project)).Resource(diagnose.TypeService, name),
 			cmp.Or(cmdutil.ValidateName("project", project), cmdutil.ValidateName("service", name))
 	}
 	cp, err := f.Connect()
@@ -148,7 +149,7 @@ func (o *whyOptions) object(group, kind, name string) (core.ID, error) {
 }
 
 // suggestSubject adds similar names to the error for a subject that does not exist, if they can be listed.
-func suggestSubject(ctx context.Context, f *cmdutil.Factory, sources cause.Sources, id core.ID, err error) error {
+func suggestSubject(ctx context.Context, f *cmdutil.Factory, sources diagnose.Sources, id core.ID, err error) error {
 	var known []string
 	if id.Plane.Name == "" {
 		namespace, gk := id.Scopes[0].Name, schema.GroupKind{Group: strings.TrimPrefix(id.Provider, "core"), Kind: id.Types[0].Type}

@@ -69,13 +69,3 @@ func (t *Target) ClientForKind(
 
 // ObjectStatus returns the readiness of an object, by the rules with which a deployment waits for it.
 func ObjectStatus(o *unstructured.Unstructured) (*status.Result, error) { return computeStatus(o) }
-
-// PodFailure returns why a container of a pod has crashed or cannot start, or "" if none has. It quotes no message
-// from the pod's status.
-func PodFailure(pod *unstructured.Unstructured) string {
-	if core.StringAt(pod.Object, "spec", "nodeName") == "" {
-		return ""
-	}
-	reason, _ := podProblem(pod.Object)
-	return reason
-}

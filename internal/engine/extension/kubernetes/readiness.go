@@ -7,6 +7,7 @@ import (
 	"sigs.k8s.io/cli-utils/pkg/kstatus/status"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/workload"
 )
 
 // These waits can be long, so they are reported when they begin.
@@ -16,16 +17,17 @@ const (
 		"(the annotation " + readyTimeoutKey + `: "0" skips this)`
 )
 
-// computeStatus determines whether an object is ready for its dependents. It is stricter than kstatus, which
-// accepts a running Job, a failed Pod and a load balancer without an address.
+// computeStatus determines whether an object is ready for its dependents. For objects other than workloads, it is
+// stricter than kstatus, which accepts a failed Pod and a load balancer without an address.
 func computeStatus(o *unstructured.Unstructured) (*status.Result, error) {
+	if w := workload.Of(o); w != nil {
+		return rolloutStatus(w), nil
+	}
 	gk := o.GroupVersionKind().GroupKind()
 	if isCloudResource(gk) {
 		return cloudRequestStatus(o)
 	}
 	switch gk.String() {
-	case "Job.batch":
-		return jobStatus(o)
 	case "Pod":
 		if core.StringAt(o.Object, "status", "phase") == "Failed" {
 			return &status.Result{Status: status.FailedStatus, Message: "its phase is Failed"}, nil
@@ -38,23 +40,22 @@ func computeStatus(o *unstructured.Unstructured) (*status.Result, error) {
 	return status.Compute(o)
 }
 
-func jobStatus(o *unstructured.Unstructured) (*status.Result, error) {
-	job, err := status.GetObjectWithConditions(o.Object)
-	if err != nil {
-		return nil, err
-	}
-	for _, c := range job.Status.Conditions {
-		switch {
-		case c.Status != "True":
-		case c.Type == "Complete":
-			return &status.Result{Status: status.CurrentStatus}, nil
-		case c.Type == "Failed":
-			return &status.Result{
-				Status: status.FailedStatus, Message: fmt.Sprintf("%s: %s; delete the Job to run it again", c.Reason, c.Message),
-			}, nil
+// rolloutStatus ignores the adoption of a workload, because a template must not depend on the controller.
+func rolloutStatus(w *workload.Workload) *status.Result {
+	r := w.Rollout
+	switch {
+	case r.State == workload.Ready:
+		return &status.Result{Status: status.CurrentStatus, Message: r.Message}
+	case r.State == workload.Failed && r.Finished:
+		return &status.Result{
+			Status: status.FailedStatus, Message: fmt.Sprintf("%s: %s; delete the %s to run it again", r.Reason, r.Detail, w.Kind.Name),
 		}
+	case r.State == workload.Failed:
+		return &status.Result{Status: status.FailedStatus, Message: fmt.Sprintf("%s: %s", r.Reason, r.Detail)}
+	case r.Reason == workload.ReasonJobRunning:
+		return &status.Result{Status: status.InProgressStatus, Message: waitingForJob}
 	}
-	return &status.Result{Status: status.InProgressStatus, Message: waitingForJob}, nil
+	return &status.Result{Status: status.InProgressStatus, Message: r.Message}
 }
 
 // objectsAt returns the objects of the list at a path.

@@ -1,17 +1,26 @@
 package kubernetes
 
-import "testing"
+import (
+	"testing"
 
-func TestPodProblemNamesTheCause(t *testing.T) {
-	for status, want := range map[string]string{
-		`{"containerStatuses":[{"name":"c","state":{"waiting":{"reason":"ContainerCreating"}}}]}`: "",
-		`{"containerStatuses":[{"name":"c","state":{"waiting":{"reason":"CrashLoopBackOff"}}}]}`:  "container c cannot start (CrashLoopBackOff)",
-		`{"initContainerStatuses":[{"name":"i","state":{"waiting":{"reason":"ErrImagePull"}}}]}`: "container i cannot pull its " +
-			"image (ErrImagePull)",
-		`{"conditions":[{"type":"PodScheduled","status":"False"}]}`: "it is not scheduled",
-	} {
-		if got, _ := podProblem(object(t, `{"status":`+status+`}`)); got != want {
-			t.Errorf("%s: got %q, want %q", status, got, want)
+	"sigs.k8s.io/cli-utils/pkg/kstatus/status"
+
+	"github.com/radial-project/radial/internal/core/workload"
+	"github.com/radial-project/radial/internal/testenv/workloadtest"
+)
+
+// A deployment waits for the rollout alone. Neither a failing pod nor the controller's report ends the wait.
+func TestReadinessPassesTheTableOfWorkloads(t *testing.T) {
+	workloadtest.Run(t, func(t *testing.T, c workloadtest.Case, w *workload.Workload, _ workloadtest.Cluster) {
+		want := status.InProgressStatus
+		switch {
+		case c.State == workload.Ready, c.Stage == workload.InAdoption && !(w.Held() && w.Kind.HasPods()):
+			want = status.CurrentStatus
+		case c.State == workload.Failed && c.Stage == workload.InRollout:
+			want = status.FailedStatus
 		}
-	}
+		if got, err := computeStatus(w.Unstructured); err != nil || got.Status != want || got.Message == "" {
+			t.Errorf("got %+v and %v, want %s with a message", got, err, want)
+		}
+	})
 }

@@ -1,4 +1,4 @@
-package cause
+package diagnose
 
 import (
 	"cmp"
@@ -6,18 +6,14 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/utils/ptr"
 
-	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
+	"github.com/radial-project/radial/internal/core/workload"
 )
 
 const (
-	reasonCrashing = "CrashLoopBackOff"
-	reasonExited   = "ContainerExited"
 	reasonProbe    = "ProbeFailed"
 	reasonNotReady = "PodNotReady"
 	reasonStarting = "PodStarting"
@@ -25,71 +21,41 @@ const (
 	examinedPods = 3
 )
 
-// PodProblem returns why a pod cannot be scheduled or a container cannot start, or nil. It does not report a pod that
-// has been unschedulable since a time that isRecent accepts. It quotes the reasons that Kubernetes gives but not its
-// messages, which can contain a container's arguments and output.
-func PodProblem(pod *corev1.Pod, isRecent func(time.Time) bool) *Problem {
-	p, _ := podProblem(pod, isRecent)
-	return p
-}
-
-// podProblem also returns the container that has the problem, if there is one.
-func podProblem(pod *corev1.Pod, isRecent func(time.Time) bool) (*Problem, *corev1.ContainerStatus) {
-	if pod.DeletionTimestamp != nil {
-		return nil, nil
-	}
-	object := podObject(pod)
-	for _, c := range pod.Status.Conditions {
-		if c.Reason == corev1.PodReasonUnschedulable && !isRecent(c.LastTransitionTime.Time) {
-			return &Problem{c.Reason, "pod " + pod.Name + " cannot be scheduled", object.readEvents()}, nil
-		}
-	}
-	for _, c := range containers(pod) {
-		container := "container " + c.Name + " of pod " + pod.Name
-		switch reason := ptr.Deref(c.State.Waiting, corev1.ContainerStateWaiting{}).Reason; reason {
-		case "", "ContainerCreating", "PodInitializing":
-		case reasonCrashing:
-			return &Problem{reason, container + " keeps crashing", readLog(pod, c.Name) + " --previous"}, &c
-		case "ErrImagePull", "ImagePullBackOff", "InvalidImageName":
-			return &Problem{reason, container + " cannot pull its image",
-				"check the image name and the pull secrets: " + object.Kubectl("describe")}, &c
-		default:
-			return &Problem{reason, container + " cannot start: " + reason, object.readEvents()}, &c
-		}
-	}
-	return nil, nil
-}
-
 func podObject(pod *corev1.Pod) Object {
 	return Object{Kind: "Pod", Namespace: pod.Namespace, Name: pod.Name}
-}
-
-func containers(pod *corev1.Pod) []corev1.ContainerStatus {
-	return slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses)
 }
 
 func readLog(pod *corev1.Pod, container string) string {
 	return "read its log: " + podObject(pod).Kubectl("logs") + " -c " + container
 }
 
-func never(time.Time) bool { return false }
+// podsOf lists the pods that a workload owns.
+func (q *inquiry) podsOf(ctx context.Context, o *object) []*object {
+	selector, ok := workload.PodSelector(o.Unstructured)
+	if !ok {
+		return nil
+	}
+	return slices.DeleteFunc(q.list(ctx, o, "", "Pod", metav1.ListOptions{LabelSelector: selector}), func(pod *object) bool {
+		return !workload.Owns(o.Unstructured, pod.Unstructured)
+	})
+}
 
 // worstPod returns the state of the pod that best explains why a workload is not ready, or nil if all pods are ready.
-func (q *inquiry) worstPod(ctx context.Context, o *object, w *Workload) *link {
+func (q *inquiry) worstPod(ctx context.Context, w *workload.Workload, pods []*object) *link {
 	type candidate struct {
 		*object
 		rank int
 	}
 	var candidates []candidate
-	for _, item := range q.list(ctx, o, "", "Pod", metav1.ListOptions{LabelSelector: metav1.FormatLabelSelector(w.Selector)}) {
+	for _, item := range pods {
 		pod, err := decode[corev1.Pod](item)
-		if err != nil || !kubernetes.BelongsTo(item.Unstructured, o.Unstructured) || pod.DeletionTimestamp != nil || isPodReady(pod) {
+		if err != nil || pod.DeletionTimestamp != nil || isPodReady(pod) {
 			continue
 		}
 		rank := 1
-		if PodProblem(pod, never) != nil {
+		if p := workload.ProblemOf(item.Unstructured); p != nil && (p.Failing || p.Reason == workload.ReasonUnschedulable) {
 			rank = 0
-		} else if pod.Status.Phase == corev1.PodFailed && w.Object.Kind != "Job" {
+		} else if pod.Status.Phase == corev1.PodFailed && w.Kind.Runs != workload.ToCompletion {
 			rank = 2 // Such a pod may have been replaced long ago.
 		}
 		candidates = append(candidates, candidate{item, rank})
@@ -131,49 +97,43 @@ func (q *inquiry) examinePod(ctx context.Context, o *object) *link {
 		return l.fails(pod.Status.Reason, cmp.Or(quote(pod.Status.Reason, pod.Status.Message), "its node has stopped it"),
 			"check its resource requests and its node: "+podObject(pod).Kubectl("describe"))
 	}
-	p, container := podProblem(pod, never)
-	if container != nil {
-		return q.waitingContainer(ctx, l, pod, *p, container)
-	}
-	if p != nil {
-		return q.unschedulable(ctx, l, pod)
-	}
-	for _, c := range containers(pod) {
-		if end := c.State.Terminated; end != nil && end.Reason == "OOMKilled" {
-			return outOfMemory(l, c.Name)
-		} else if end != nil && end.ExitCode != 0 {
-			return l.fails(reasonExited, fmt.Sprintf("container %s exited with code %d", c.Name, end.ExitCode), readLog(pod, c.Name))
-		}
+	switch p := workload.ProblemOf(o.Unstructured); {
+	case p == nil:
+	case p.Container != "":
+		return q.examineContainer(ctx, l, pod, p)
+	case p.Reason == workload.ReasonUnschedulable:
+		l.unscheduled = p.Since
+		return q.unschedulable(ctx, l, pod, p)
 	}
 	return q.unreadyPod(ctx, l, pod)
 }
 
-func outOfMemory(l link, container string) *link {
-	return l.fails("OOMKilled", "container "+container+" was killed because it ran out of memory",
-		"raise resources.limits.memory of container "+container+", or reduce its use of memory")
-}
-
-// waitingContainer adds the details to the problem of a container that does not run.
-func (q *inquiry) waitingContainer(ctx context.Context, l link, pod *corev1.Pod, p Problem, c *corev1.ContainerStatus) *link {
-	message := strings.Replace(p.Message, " of pod "+pod.Name, "", 1)
-	last := ptr.Deref(c.LastTerminationState.Terminated, corev1.ContainerStateTerminated{})
-	switch detail := quote(p.Reason, c.State.Waiting.Message); {
-	case p.Reason == reasonCrashing && last.Reason == "OOMKilled":
-		return outOfMemory(l, c.Name)
-	case p.Reason == reasonCrashing && last.Reason == "StartError":
-		return l.fails(last.Reason, "the command of container "+c.Name+" cannot be run",
+// examineContainer adds the details and the next step to the problem of a container that does not run.
+func (q *inquiry) examineContainer(ctx context.Context, l link, pod *corev1.Pod, p *workload.PodProblem) *link {
+	reason, container := string(p.Reason), "container "+p.Container
+	crashing := p.Reason == workload.ReasonCrashing
+	switch detail := quote(reason, p.Detail); {
+	case p.Reason == workload.ReasonOutOfMemory, crashing && p.ExitReason == workload.ReasonOutOfMemory:
+		return l.fails(string(workload.ReasonOutOfMemory), container+" was killed because it ran out of memory",
+			"raise resources.limits.memory of "+container+", or reduce its use of memory")
+	case p.Reason == workload.ReasonExited:
+		return l.fails(reason, p.String(), readLog(pod, p.Container))
+	case crashing && p.ExitReason == "StartError":
+		return l.fails(string(p.ExitReason), "the command of "+container+" cannot be run",
 			"check the container's command against its image: "+podObject(pod).Kubectl("describe"))
-	case p.Reason == reasonCrashing:
-		message += fmt.Sprintf(" (exit code %d, %d restarts)", last.ExitCode, c.RestartCount)
+	case crashing:
+		message := fmt.Sprintf("%s keeps crashing (exit code %d, %d restarts)", container, p.ExitCode, p.Restarts)
 		if e := q.latestEvent(ctx, l.object, "Killing"); e != nil && strings.Contains(e.Message, "probe") {
-			return l.because(p.Reason, message, failedProbe(l.object, pod, e.Message))
+			return l.because(reason, message, failedProbe(l.object, pod, e.Message))
 		}
-	case strings.Contains(p.Reason, "Image"):
-		message += " " + c.Image
+		return l.fails(reason, message, readLog(pod, p.Container)+" --previous")
+	case p.CannotPull():
+		return l.fails(reason, container+" cannot pull its image "+p.Image,
+			"check the image name and the pull secrets: "+podObject(pod).Kubectl("describe"))
 	case detail != "":
-		message, p.NextStep = "container "+c.Name+" cannot start: "+detail, "provide what the message names, or correct the pod template"
+		return l.fails(reason, container+" cannot start: "+detail, "provide what the message names, or correct the pod template")
 	}
-	return l.fails(p.Reason, message, p.NextStep)
+	return l.fails(reason, container+" cannot start: "+reason, podObject(pod).readEvents())
 }
 
 func failedProbe(o *object, pod *corev1.Pod, message string) *link {
@@ -182,8 +142,8 @@ func failedProbe(o *object, pod *corev1.Pod, message string) *link {
 }
 
 // unschedulable leads to a claim that is not bound, if the pod has one.
-func (q *inquiry) unschedulable(ctx context.Context, l link, pod *corev1.Pod) *link {
-	reason, message := corev1.PodReasonUnschedulable, "it cannot be scheduled"
+func (q *inquiry) unschedulable(ctx context.Context, l link, pod *corev1.Pod, p *workload.PodProblem) *link {
+	reason, message := string(p.Reason), "it cannot be scheduled"
 	claims := each(pod.Spec.Volumes, func(v corev1.Volume) *link {
 		if v.PersistentVolumeClaim == nil {
 			return nil
@@ -193,7 +153,7 @@ func (q *inquiry) unschedulable(ctx context.Context, l link, pod *corev1.Pod) *l
 	if claim := firstFailing(claims...); claim != nil {
 		return l.because(reason, message, claim)
 	}
-	detail, next := quote("FailedScheduling", podCondition(pod, corev1.PodScheduled).Message), podObject(pod).readEvents()
+	detail, next := quote("FailedScheduling", p.Detail), podObject(pod).readEvents()
 	switch {
 	case strings.Contains(detail, "Insufficient"):
 		next = "lower the pod's resource requests, or add capacity to the cluster"

@@ -1,4 +1,4 @@
-package cause
+package diagnose
 
 import (
 	"cmp"
@@ -15,6 +15,7 @@ import (
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/workload"
 )
 
 // ReasonNotFound is the reason of a resource or an object that does not exist.
@@ -44,9 +45,7 @@ func (q *inquiry) examineObject(ctx context.Context, p path, l link, id core.ID)
 	if kind == "Recipe."+radapp.GroupVersion.Group {
 		return q.examineRecipe(ctx, p, l)
 	}
-	if w, err := decodeWorkload(o); err != nil {
-		return q.unknown(l, err)
-	} else if w != nil {
+	if w := workload.Of(o.Unstructured); w != nil {
 		return q.examineWorkload(ctx, p, l, w)
 	}
 	switch {
@@ -66,20 +65,37 @@ func (q *inquiry) examineObject(ctx context.Context, p path, l link, id core.ID)
 	return examineConditions(l)
 }
 
+// RecipeProblem returns why a Recipe is not ready, or "" if it is. The reason is [ReasonFinalizerStuck] or
+// [ReasonNotReconciled] if the Recipe waits for a controller, and otherwise that of the Ready condition, which is
+// then returned too.
+func RecipeProblem(r *radapp.Recipe) (reason string, ready *metav1.Condition) {
+	ready = meta.FindStatusCondition(r.Status.Conditions, radapp.ConditionReady)
+	current := ready != nil && r.Status.ObservedGeneration == r.Generation
+	failing := current && ready.Status != metav1.ConditionTrue
+	switch {
+	case r.DeletionTimestamp != nil && !(failing && HasOwnFinalizer(r.Finalizers)):
+		return ReasonFinalizerStuck, nil
+	case !current:
+		return ReasonNotReconciled, nil
+	case failing:
+		return ready.Reason, ready
+	}
+	return "", ready
+}
+
 func (q *inquiry) examineRecipe(ctx context.Context, p path, l link) *link {
 	r, err := decode[radapp.Recipe](l.object)
 	if err != nil {
 		return q.unknown(l, err)
 	}
-	ready := meta.FindStatusCondition(r.Status.Conditions, radapp.ConditionReady)
-	current := ready != nil && r.Status.ObservedGeneration == r.Generation
-	failing := current && ready.Status != metav1.ConditionTrue
+	reason, ready := RecipeProblem(r)
+	failing := reason != ""
 	switch {
-	case r.DeletionTimestamp != nil && !(failing && HasOwnFinalizer(r.Finalizers)):
+	case reason == ReasonFinalizerStuck:
 		return deleting(l, r)
-	case !current:
-		return notReconciled(l, &r.ObjectMeta)
-	case failing && !provisioningReasons[ready.Reason]:
+	case reason == ReasonNotReconciled:
+		return notReconciled(l, r)
+	case failing && !provisioningReasons[reason]:
 		return conditionProblem(l, *ready, r.Spec.Environment)
 	}
 	resource := q.followPaired(ctx, p, &l, r.Status.Resource)
@@ -97,7 +113,7 @@ func (q *inquiry) examineRecipe(ctx context.Context, p path, l link) *link {
 // provisioningReasons are the reasons of a Ready condition that the state of the paired resource explains.
 var provisioningReasons = map[string]bool{
 	radapp.ReasonProvisioning: true, radapp.ReasonProvisioningFailed: true, radapp.ReasonDeleting: true, radapp.ReasonDeletionFailed: true,
-	"Updating": true, "ContainerFailed": true,
+	radapp.ReasonUpdating: true, radapp.ReasonContainerFailed: true,
 }
 
 // followPaired examines the resource that the status of a Recipe or a workload names, or returns nil if it names none.
@@ -115,7 +131,7 @@ func (q *inquiry) followPaired(ctx context.Context, p path, l *link, resource st
 }
 
 func (q *inquiry) examineClaim(ctx context.Context, l link) *link {
-	switch phase := corev1.PersistentVolumeClaimPhase(stringAt(l.object.Object, "status", "phase")); phase {
+	switch phase := corev1.PersistentVolumeClaimPhase(core.StringAt(l.object.Object, "status", "phase")); phase {
 	case corev1.ClaimBound:
 		return l.isReady("it is bound to a volume")
 	case corev1.ClaimLost:
@@ -133,7 +149,7 @@ func (q *inquiry) examineClaim(ctx context.Context, l link) *link {
 
 func examineService(l link) *link {
 	addresses, _, _ := unstructured.NestedSlice(l.object.Object, "status", "loadBalancer", "ingress")
-	if stringAt(l.object.Object, "spec", "type") == string(corev1.ServiceTypeLoadBalancer) && len(addresses) == 0 {
+	if core.StringAt(l.object.Object, "spec", "type") == string(corev1.ServiceTypeLoadBalancer) && len(addresses) == 0 {
 		return l.fails("LoadBalancerPending", "the cluster has not given the load balancer an address",
 			"check the cluster's load balancer controller, or use another type of Service")
 	}
@@ -152,10 +168,4 @@ func examineConditions(l link) *link {
 		message = fmt.Sprintf("it is %s with the reason %s", strings.ToLower(string(result.Conditions[0].Type)), result.Conditions[0].Reason)
 	}
 	return l.fails("ObjectNotReady", message, "read its status: "+objectOf(l.Cause).Kubectl("describe"))
-}
-
-// stringAt returns the string at a path, or "" if there is none.
-func stringAt(o map[string]any, path ...string) string {
-	text, _, _ := unstructured.NestedString(o, path...)
-	return text
 }

@@ -1,4 +1,4 @@
-package cause
+package diagnose
 
 import (
 	"cmp"
@@ -43,7 +43,7 @@ func (q *inquiry) examineOperated(ctx context.Context, p path, l link) *link {
 	observed, _, _ := unstructured.NestedMap(o.Object, "status")
 	if generation, _, _ := unstructured.NestedInt64(observed, "observedGeneration"); generation != o.GetGeneration() {
 		operator := link{Cause: arm.Cause{Kind: "Operator", Name: "radial-operator"}}
-		return l.because("NotReconciled", "the operator has not processed its latest change", operator.fails("OperatorInactive",
+		return l.because(ReasonNotReconciled, "the operator has not processed its latest change", operator.fails("OperatorInactive",
 			"it has not reported on the change", "if this lasts longer than a few seconds, check that the operator runs: kubectl -n "+
 				v1alpha1.PlatformNamespace+" get pods"))
 	}
@@ -76,7 +76,7 @@ func (q *inquiry) examineOperated(ctx context.Context, p path, l link) *link {
 
 // lifecycle describes a service or a project by the status that the operator has reported.
 func lifecycle(l link, observed map[string]any) *link {
-	state, detail := stringAt(observed, "lifecycle"), stringAt(observed, "detail")
+	state, detail := core.StringAt(observed, "lifecycle"), core.StringAt(observed, "detail")
 	switch v1alpha1.Lifecycle(state) {
 	case v1alpha1.LifecycleReady:
 		return l.isReady(cmp.Or(detail, "the operator reports it as ready"))
@@ -98,8 +98,8 @@ func (q *inquiry) examineStorage(ctx context.Context, p path, l link, id core.ID
 	if owner, ok := strings.CutSuffix(id.Name(), ".backup"); ok {
 		name = v1alpha1.ProjectRequestName(owner, project)
 	}
-	own := l.fails("Request"+cmp.Or(stringAt(r.Properties, "phase"), string(v1alpha1.PhaseWaiting)),
-		cmp.Or(stringAt(r.Properties, "detail"), "its cloud request is not fulfilled"), "run radial why for its service or project")
+	own := l.fails("Request"+cmp.Or(core.StringAt(r.Properties, "phase"), string(v1alpha1.PhaseWaiting)),
+		cmp.Or(core.StringAt(r.Properties, "detail"), "its cloud request is not fulfilled"), "run radial why for its service or project")
 	cluster := cmp.Or(q.ServiceCluster, core.LocalCluster)
 	request := q.follow(ctx, p, core.KubernetesID(cluster, id.Group(), v1alpha1.Group, v1alpha1.CloudResourceKind, name))
 	if request.failing() && request.Reason != ReasonNotFound { // A request is created only after those that it needs.

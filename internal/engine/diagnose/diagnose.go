@@ -1,10 +1,10 @@
-// Package cause explains why a workload, a resource or a Kubernetes object is not ready. It follows connections,
-// operations, outputs, pods and events to one root cause, for radial why and for the dashboard. radial doctor uses its
-// descriptions of workloads, pods and conditions.
+// Package diagnose explains why a workload, a resource or a Kubernetes object is not ready. It follows connections,
+// operations, outputs, pods and events to one root cause, for radial why and for the dashboard. radial doctor lists
+// the workloads itself, and asks a [Survey] about each.
 //
 // The package changes nothing and reads no Secrets or logs. It never quotes text that a container can write, such as
 // termination messages and the output of probes.
-package cause
+package diagnose
 
 import (
 	"cmp"
@@ -17,9 +17,12 @@ import (
 	"sync/atomic"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 )
 
 const (
@@ -42,14 +45,20 @@ type Plane interface {
 	LastMessage(ctx context.Context, operation string) (string, error)
 }
 
+// Cluster reads the objects of a cluster. The Target of the Kubernetes extension implements it.
+type Cluster interface {
+	Inspect(ctx context.Context, gk schema.GroupKind, namespace, name string) (*unstructured.Unstructured, error)
+	InspectAll(ctx context.Context, gk schema.GroupKind, namespace string, options metav1.ListOptions) ([]unstructured.Unstructured, error)
+}
+
 // Sources are what an explanation reads. Plane is required. A source that fails is listed in [arm.Explanation.Skipped].
 type Sources struct {
 	Plane Plane
 	// Cluster connects to a cluster by its name in resource ids.
-	Cluster func(ctx context.Context, name string) (*kubernetes.Target, error)
+	Cluster func(ctx context.Context, name string) (Cluster, error)
 	// Kubeconfig connects to the cluster that the user has selected, whose name in ids is unknown. It replaces
 	// Cluster once it is found to contain the owner of a resource, because equal names in two clusters are common.
-	Kubeconfig func() (*kubernetes.Target, error)
+	Kubeconfig func() (Cluster, error)
 	// Delegate explains the objects that neither Cluster nor Kubeconfig can read.
 	Delegate func(ctx context.Context, id core.ID) (arm.Explanation, error)
 	// MayRead reports whether the caller may see a resource or an object. It is asked for the subject and for everything
@@ -67,6 +76,10 @@ type link struct {
 	err error
 	// hidden means that the caller may not see the subject of the link.
 	hidden bool
+	// broken means that the subject is a workload that has failed, or whose pods the API server rejects.
+	broken bool
+	// unscheduled is when the subject, a pod that fits no node, began to wait.
+	unscheduled time.Time
 	// nextStep matters only in the last link of a chain.
 	nextStep  string
 	operation *arm.Operation
@@ -116,8 +129,10 @@ func firstFailing(links ...*link) *link {
 // inquiry is the state of one explanation.
 type inquiry struct {
 	Sources
-	slots  chan struct{}
-	visits atomic.Int32
+	// timeout limits each request.
+	timeout time.Duration
+	slots   chan struct{}
+	visits  atomic.Int32
 
 	mu sync.Mutex // guards the fields below
 	// reads holds a function that returns the result of each request, so that no request is sent twice.
@@ -127,11 +142,15 @@ type inquiry struct {
 	kubeconfigCluster string
 }
 
+func newInquiry(s Sources, timeout time.Duration) *inquiry {
+	return &inquiry{Sources: s, timeout: timeout, slots: make(chan struct{}, parallelReads), reads: map[string]func() (any, error){}}
+}
+
 // Explain explains a resource, the recipe of a resource or a Kubernetes object. The id of an object in the cluster of
 // [Sources.Kubeconfig] has an empty cluster name. Explain fails only if the subject cannot be read, or is a resource
 // that does not exist. A missing object has [ReasonNotFound], because a resource may still list it.
 func Explain(ctx context.Context, s Sources, subject core.ID) (arm.Explanation, error) {
-	q := &inquiry{Sources: s, slots: make(chan struct{}, parallelReads), reads: map[string]func() (any, error){}}
+	q := newInquiry(s, readTimeout)
 	if n := len(subject.Types); n > 1 && strings.EqualFold(subject.Types[n-1].Type, "recipes") {
 		subject.Types = subject.Types[:n-1] // A recipe has the state of its resource.
 	}
@@ -233,8 +252,8 @@ func (q *inquiry) skip(what string) {
 	q.skipped = append(q.skipped, bound(what))
 }
 
-// errNoResponse is the error of a request that exceeds readTimeout.
-var errNoResponse = errors.New("there was no response within " + readTimeout.String())
+// errNoResponse is the error of a request that takes too long.
+var errNoResponse = errors.New("there was no response")
 
 // read sends a request unless one with the same key has been sent, and returns its result. Callers must not change it.
 func read[T any](ctx context.Context, q *inquiry, key string, request func(context.Context) (T, error)) (T, error) {
@@ -244,11 +263,11 @@ func read[T any](ctx context.Context, q *inquiry, key string, request func(conte
 		result = sync.OnceValues(func() (any, error) {
 			q.slots <- struct{}{}
 			defer func() { <-q.slots }()
-			ctx, cancel := context.WithTimeoutCause(ctx, readTimeout, errNoResponse)
+			ctx, cancel := context.WithTimeoutCause(ctx, q.timeout, errNoResponse)
 			defer cancel()
 			value, err := request(ctx)
 			if err != nil && context.Cause(ctx) == errNoResponse {
-				err = errNoResponse
+				err = fmt.Errorf("%w within %s", errNoResponse, q.timeout)
 			}
 			return value, err
 		})
@@ -256,7 +275,8 @@ func read[T any](ctx context.Context, q *inquiry, key string, request func(conte
 	}
 	q.mu.Unlock()
 	value, err := result()
-	return value.(T), err
+	typed, _ := value.(T) // A nil interface has no type.
+	return typed, err
 }
 
 // each calls do with every item in parallel, and returns the results in the order of the items.

@@ -1,4 +1,4 @@
-package cause
+package diagnose
 
 import (
 	"cmp"
@@ -10,9 +10,10 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/reference"
 	"github.com/radial-project/radial/internal/core/workload"
+	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
@@ -61,7 +62,7 @@ func (q *inquiry) examineResource(ctx context.Context, p path, l link, id core.I
 		l.operation = &operations[0]
 	}
 	l.ID, l.Kind, l.Name = r.ID, r.Type, r.Name
-	state := core.State(stringAt(r.Properties, "provisioningState"))
+	state := core.State(core.StringAt(r.Properties, "provisioningState"))
 	if state != core.StateSucceeded && hasType(id, typeBucket, typeCredential) {
 		return q.examineStorage(ctx, p, l, id, r)
 	}
@@ -78,7 +79,7 @@ func (q *inquiry) examineParts(ctx context.Context, p path, id core.ID, r *arm.R
 	}
 	parallel(func() { all.outputs, all.byName = q.examineOutputs(ctx, p, r) }, func() {
 		// The properties were validated when they were written.
-		edges, _ := resource.DeclaredEdges(id, r.Properties, func(id core.ID) core.ID { return id })
+		edges, _ := reference.Edges(id, r.Properties, func(id core.ID) core.ID { return id })
 		edges = slices.DeleteFunc(edges, func(e core.Edge) bool { return !isObject(e.To) && !strings.EqualFold(e.To.Plane.Type, "radius") })
 		all.dependencies = each(edges, func(e core.Edge) *link { return connection(e.Name, q.follow(ctx, p, e.To)) })
 	}, func() {
@@ -94,12 +95,12 @@ func (q *inquiry) examineOutputs(ctx context.Context, p path, r *arm.Resource) (
 	outputs, _ := field.([]any)
 	links := each(outputs, func(output any) *link {
 		fields, _ := output.(map[string]any)
-		id, err := core.ParseID(stringAt(fields, "id"))
+		id, err := core.ParseID(core.StringAt(fields, "id"))
 		if err != nil || !id.IsResource() || !isObject(id) && !strings.EqualFold(id.Plane.Type, "radius") || isKind(id, "", "Secret") {
 			return nil
 		}
 		l := q.follow(ctx, p, id)
-		if l.Reason == ReasonNotFound && (isKind(id, "batch", "Job") || isKind(id, "", "Pod")) {
+		if l.Reason == ReasonNotFound && (runsToCompletion(id) || isKind(id, "", "Pod")) {
 			return nil // The cluster may delete these when they have finished.
 		}
 		return l
@@ -107,9 +108,14 @@ func (q *inquiry) examineOutputs(ctx context.Context, p path, r *arm.Resource) (
 	byName := map[string]*link{}
 	for i, output := range outputs {
 		fields, _ := output.(map[string]any)
-		byName[stringAt(fields, "localID")] = links[i]
+		byName[core.StringAt(fields, "localID")] = links[i]
 	}
 	return links, byName
+}
+
+func runsToCompletion(id core.ID) bool {
+	k := workload.KindOf(id.Provider, id.Types[0].Type)
+	return isObject(id) && k != nil && k.Runs == workload.ToCompletion
 }
 
 // connection puts the link of a named connection before the link of its target, unless the target is ready.
@@ -165,7 +171,7 @@ func (q *inquiry) explainState(ctx context.Context, l link, state core.State, op
 	progress := q.describeProgress(ctx, op)
 	outputs := existing(all.outputs)
 	if op.Verb == string(core.VerbDelete) { // A deletion does not wait for objects to become ready.
-		outputs = slices.DeleteFunc(outputs, func(l *link) bool { return l.Reason != "FinalizerStuck" })
+		outputs = slices.DeleteFunc(outputs, func(l *link) bool { return l.Reason != ReasonFinalizerStuck })
 	}
 	if output := firstFailing(outputs...); output != nil {
 		return l.because(string(state), message, running.because("OperationRunning", progress, output))
@@ -210,30 +216,27 @@ func (q *inquiry) describeProgress(ctx context.Context, op arm.Operation) string
 // failedOperation leads from an operation to its innermost error, and on to the object or dependency that caused it.
 func failedOperation(op arm.Operation, all parts) *link {
 	inner, step := op.Error, ""
+	if code := core.Code(inner.Code); len(inner.Details) > 0 && (code == core.CodeRecipeDeployment || code == deploy.CodeFailed) {
+		step = inner.Details[0].Target // The details of these errors are those of a template's resources.
+	}
 	for len(inner.Details) > 0 {
-		if inner = &inner.Details[0]; strings.HasPrefix(inner.Message, "resource "+inner.Target+" (") {
-			step = inner.Target
-		}
+		inner = &inner.Details[0]
 	}
 	l := operationLink(op)
 	root := l.fails(inner.Code, inner.Message, errorStep(core.Code(inner.Code), op, all.owner != nil))
 	first := root
 	if step != "" {
-		root.Kind, root.Name, root.Message = "Template resource", step, strings.TrimPrefix(inner.Message, "resource "+step+" ")
-		if _, text, ok := strings.Cut(root.Message, "): "); ok && strings.HasPrefix(root.Message, "(") {
-			root.Message = text
-		}
+		root.Kind, root.Name = "Template resource", step
 		first = l.because(op.Error.Code, "the "+op.Verb+" has failed", root)
 	}
 	if core.Code(inner.Code) == extension.CodeNotReady {
 		if root.cause = firstFailing(existing(append([]*link{all.byName[step]}, all.outputs...))...); root.cause != nil {
 			root.Message = "its object did not become ready" // The error repeats what the following links say.
 		}
-	} else if name, ok := strings.CutPrefix(inner.Message, "connection "); ok {
-		for _, d := range all.dependencies {
-			if d.Kind == "Connection" && strings.HasPrefix(name, d.Name+": ") {
-				root.cause = d
-			}
+	}
+	for _, d := range all.dependencies {
+		if d.Kind == "Connection" && inner.Target == reference.ConnectionPath(d.Name) {
+			root.cause = d
 		}
 	}
 	return first

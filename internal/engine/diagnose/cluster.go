@@ -1,4 +1,4 @@
-package cause
+package diagnose
 
 import (
 	"cmp"
@@ -17,7 +17,6 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/workload"
 	"github.com/radial-project/radial/internal/engine/extension"
-	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 )
 
 // maxListed limits the items of a list, such as the pods of a workload.
@@ -106,14 +105,14 @@ func (q *inquiry) identifyKubeconfig(ctx context.Context, wanted arm.Owner) {
 
 var errOtherCluster = errors.New("it is not known to be in the selected cluster")
 
-func (q *inquiry) target(ctx context.Context, id core.ID) (*kubernetes.Target, error) {
+func (q *inquiry) target(ctx context.Context, id core.ID) (Cluster, error) {
 	switch {
 	case q.inKubeconfig(id):
 		return q.Kubeconfig()
 	case q.Cluster == nil:
 		return nil, errOtherCluster
 	}
-	return read(ctx, q, "cluster "+id.Plane.Name, func(ctx context.Context) (*kubernetes.Target, error) {
+	return read(ctx, q, "cluster "+id.Plane.Name, func(ctx context.Context) (Cluster, error) {
 		return q.Cluster(ctx, id.Plane.Name)
 	})
 }

@@ -1,0 +1,54 @@
+package diagnose
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/workload"
+)
+
+// Problem is a mistake in the annotations of a workload.
+type Problem struct{ Reason, Message, NextStep string }
+
+// IgnoredAnnotations finds the mistakes that the controller cannot report, because it never sees them: a misspelled
+// prefix, or an annotation in the wrong part of the manifest.
+func IgnoredAnnotations(w *workload.Workload) (all []Problem) {
+	if radapp.Rendered(w.Annotations) {
+		return nil
+	}
+	if owner := metav1.GetControllerOf(w); owner != nil && owner.Kind == workload.CronJob.Name {
+		return nil // The mistake is reported once, for the CronJob.
+	}
+	template := w.Template()
+	for where, keys := range map[string]map[string]string{
+		"annotation": w.Annotations, "label": w.GetLabels(), "pod annotation": template.Annotations, "pod label": template.Labels,
+	} {
+		for key := range keys {
+			meant := intendedAnnotation(key)
+			if _, present := w.Annotations[meant]; meant != "" && !present {
+				all = append(all, Problem{"AnnotationIgnored", fmt.Sprintf("the %s %s has no effect", where, key),
+					fmt.Sprintf("set %s in the %s's own metadata.annotations", meant, w.Kind.Name)})
+			}
+		}
+	}
+	slices.SortFunc(all, func(a, b Problem) int { return strings.Compare(a.Message, b.Message) })
+	return all
+}
+
+// intendedAnnotation returns the annotation of Radial that a key equals except for a typo in the prefix, or "".
+func intendedAnnotation(key string) string {
+	const maxTypos = 2 // With three, dapr.io/enabled would match.
+	prefix, name, _ := strings.Cut(key, "/")
+	meant := radapp.AnnotationPrefix + name
+	known := slices.Contains(workload.Settings, meant) ||
+		strings.HasPrefix(meant, radapp.AnnotationConnection) || strings.HasPrefix(meant, radapp.AnnotationUses)
+	if known && (prefix == "radial.io" || prefix == "radius.io" || core.Distance(prefix+"/", radapp.AnnotationPrefix, maxTypos) <= maxTypos) {
+		return meant
+	}
+	return ""
+}

@@ -1,0 +1,122 @@
+package diagnose
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/core/workload"
+)
+
+const (
+	runDoctor         = "run radial doctor"
+	readOperationLog  = "find its operation with radial operation list, and read radial operation logs OPERATION"
+	correctAnnotation = "correct the annotation in the workload's manifest (docs/reference/kinds/deployment.md)"
+)
+
+// Reasons of an object that waits for a controller.
+const (
+	ReasonNotReconciled  = string(workload.ReasonNotReconciled)
+	ReasonFinalizerStuck = "FinalizerStuck"
+)
+
+// nextSteps maps the reasons of conditions, which docs/reference/kinds describes, to what the user should do.
+var nextSteps = map[string]string{
+	radapp.ReasonProvisioning:            readOperationLog,
+	radapp.ReasonProvisioningFailed:      "remove the cause, and Radial retries; for details, " + readOperationLog,
+	radapp.ReasonDeletionFailed:          "remove the cause, and Radial retries; for details, " + readOperationLog,
+	radapp.ReasonDeleting:                readOperationLog,
+	radapp.ReasonInvalidSpec:             "correct the Recipe's spec (docs/reference/kinds/recipe.md)",
+	radapp.ReasonTypeNotFound:            "set spec.type to one of radial resource-type list, or register it with radial resource-type create",
+	radapp.ReasonEnvironmentNotFound:     "create the environment with radial env create, or use one of radial env list",
+	radapp.ReasonEnvironmentAmbiguous:    "name the environment by its full id",
+	radapp.ReasonEnvironmentRefused:      "ask an administrator of Radial to grant the access that the message names",
+	radapp.ReasonRecipeNotFound:          "register the recipe with radial recipe register, or set spec.recipe to one of radial recipe list",
+	radapp.ReasonNameConflict:            "rename one of the two objects, or move it to another application",
+	radapp.ReasonSecretConflict:          "give each Recipe its own spec.secretName",
+	radapp.ReasonSecretFailed:            "remove what prevents the write, or choose another spec.secretName",
+	radapp.ReasonValuesUnavailable:       "create or correct the Secret that spec.valuesFrom names",
+	radapp.ReasonWaitingForRollout:       "complete the rollouts of the connected workloads (docs/guides/change-a-recipe.md)",
+	radapp.ReasonUpdating:                readOperationLog,
+	radapp.ReasonContainerFailed:         readOperationLog,
+	radapp.ReasonRecipeNotReady:          "run radial doctor in the Recipe's namespace",
+	radapp.ReasonWriteFailed:             "change the quota, policy or webhook that rejects the controller's write",
+	radapp.ReasonJobImmutable:            "delete the Job and create it again",
+	radapp.ConditionUnresolvedConnection: "create or repair the Recipe, or " + correctAnnotation,
+	radapp.ReasonInvalidAnnotation:       correctAnnotation,
+	radapp.ConditionUnknownAnnotation:    correctAnnotation,
+	radapp.ReasonNoSuchContainer:         correctAnnotation,
+	radapp.ConditionUnknownContainer:     correctAnnotation,
+	radapp.ConditionVariablesOverridden:  "remove the variables from the pod template, unless you mean to override them",
+	radapp.ConditionVariableCollision:    "rename one of the connections (docs/reference/connections.md)",
+	radapp.ConditionVariablesSkipped:     "mount the value from the Secret in the Recipe's spec.secretName instead",
+	radapp.ConditionVariablesNotExpanded: "start a new rollout, which corrects the order of the variables",
+}
+
+// NextStep returns what to do about a condition of a Recipe or a workload.
+func NextStep(reason string, o Object) string { return cmp.Or(nextSteps[reason], o.readEvents()) }
+
+// conditionProblem turns a false Ready condition into a chain. environment is the one that the object requests.
+func conditionProblem(l link, c metav1.Condition, environment string) *link {
+	next := NextStep(c.Reason, objectOf(l.Cause))
+	switch c.Reason {
+	case radapp.ReasonEnvironmentNotFound:
+		missing := link{Cause: arm.Cause{Kind: "Environment", Name: cmp.Or(strings.TrimSpace(environment), "default")}}
+		return l.because(c.Reason, c.Message, missing.fails(c.Reason, "it does not exist", next))
+	case radapp.ReasonServerUnavailable:
+		server := link{Cause: arm.Cause{Kind: "Server", Name: "radial-server"}}
+		return l.because(c.Reason, "the controller cannot use the server", server.fails(c.Reason, c.Message, runDoctor))
+	}
+	return l.fails(c.Reason, c.Message, next)
+}
+
+// notReconciled describes an object that waits for the controller.
+func notReconciled(l link, m metav1.Object) *link {
+	return l.because(ReasonNotReconciled, "the controller has not processed its latest change", inactiveController(LastChange(m)))
+}
+
+func inactiveController(since time.Time) *link {
+	controller := link{Cause: arm.Cause{Kind: "Controller", Name: "radial-controller"}}
+	return controller.fails("ControllerInactive", fmt.Sprintf("the change has waited %s for it", age(since)),
+		"if this lasts longer than a few seconds, the controller is stopped or overloaded: "+runDoctor)
+}
+
+// deleting describes an object whose deletion has begun.
+func deleting(l link, m metav1.Object) *link {
+	since, finalizers := m.GetDeletionTimestamp().Time, strings.Join(m.GetFinalizers(), ", ")
+	if finalizers == "" {
+		return l.fails(radapp.ReasonDeleting, "it is being deleted", "wait until it is gone, and create it again if you need it")
+	}
+	message := fmt.Sprintf("its deletion has waited %s for %s", age(since), finalizers)
+	if HasOwnFinalizer(m.GetFinalizers()) {
+		return l.because(ReasonFinalizerStuck, message, inactiveController(since))
+	}
+	return l.fails(ReasonFinalizerStuck, message, CheckFinalizers)
+}
+
+// CheckFinalizers is the next step for a deletion that waits for the finalizers of other controllers.
+const CheckFinalizers = "check the controllers that own these finalizers; none of them is Radial's"
+
+// HasOwnFinalizer reports whether one of the finalizers is Radial's.
+func HasOwnFinalizer(finalizers []string) bool {
+	return slices.ContainsFunc(finalizers, func(name string) bool { return strings.HasPrefix(name, radapp.AnnotationPrefix) })
+}
+
+// LastChange returns when anything but the status of an object was last written.
+func LastChange(m metav1.Object) time.Time {
+	last := m.GetCreationTimestamp().Time
+	for _, entry := range m.GetManagedFields() {
+		if entry.Subresource != "status" && entry.Time != nil && entry.Time.After(last) {
+			last = entry.Time.Time
+		}
+	}
+	return last
+}
+
+func age(t time.Time) time.Duration { return max(0, time.Since(t)).Truncate(time.Second) }

@@ -1,0 +1,135 @@
+package diagnose
+
+import (
+	"context"
+	"testing"
+
+	"github.com/radial-project/radial/api/ankka/v1alpha1"
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/testenv/workloadtest"
+)
+
+// stored is a resource of a [plane] with its operations, newest first.
+type stored struct {
+	state      core.State
+	uses       []string
+	outputs    []core.ID
+	operations []arm.Operation
+}
+
+// plane is a control plane with extenders by name.
+type plane map[string]stored
+
+func extender(name string) core.ID {
+	return core.GroupID("shop").Resource("Applications.Core/extenders", name)
+}
+
+func (p plane) Resource(_ context.Context, id core.ID) (*arm.Resource, error) {
+	r, exists := p[id.Name()]
+	if !exists {
+		return nil, core.Errorf(core.CodeNotFound, "%s does not exist", id)
+	}
+	connections, outputs := map[string]any{}, []any{}
+	for _, name := range r.uses {
+		connections[name] = map[string]any{"source": extender(name).String()}
+	}
+	for _, output := range r.outputs {
+		outputs = append(outputs, map[string]any{"id": output.String(), "localID": output.Name()})
+	}
+	return &arm.Resource{ID: id.String(), Name: id.Name(), Type: "extenders", Properties: map[string]any{
+		"provisioningState": string(r.state), "connections": connections, "status": map[string]any{"outputResources": outputs},
+	}}, nil
+}
+
+func (p plane) Operations(_ context.Context, id core.ID, _ int) ([]arm.Operation, error) {
+	return p[id.Name()].operations, nil
+}
+
+func (plane) LastMessage(context.Context, string) (string, error) {
+	return "it creates the server", nil
+}
+
+func objectID(group, kind, name string) core.ID {
+	return core.KubernetesID(core.LocalCluster, workloadtest.Namespace, group, kind, name)
+}
+
+func operation(attempts int) (op arm.Operation) {
+	op.Name, op.Verb, op.Attempts = "op", "PUT", attempts
+	return op
+}
+
+func failedWith(code core.Code, target string, details ...arm.Error) []arm.Operation {
+	op := operation(1)
+	op.Status = string(core.StateFailed)
+	op.Error = &arm.Error{Code: string(code), Message: "the outer message", Target: target, Details: details}
+	return []arm.Operation{op}
+}
+
+func inServer(code core.Code) []arm.Operation {
+	return failedWith(core.CodeRecipeDeployment, "", arm.Error{Code: string(code), Message: "the inner message", Target: "server"})
+}
+
+func TestResourceIsFollowedToItsRootCause(t *testing.T) {
+	type root = workloadtest.Root
+	cluster := workloadtest.Objects(t,
+		"{apiVersion: apps/v1, kind: Deployment, metadata: {name: server}}", "{apiVersion: v1, kind: ConfigMap, metadata: {name: settings}}",
+		"{apiVersion: v1, kind: Service, metadata: {name: s}, spec: {type: LoadBalancer}}")
+	server := []core.ID{objectID("apps", "Deployment", "server")}
+	unavailable, running := root{Reason: "PodsUnavailable", Object: "Deployment shop/server"}, operation(1)
+	const succeeded, failed, updating = core.StateSucceeded, core.StateFailed, core.StateUpdating
+	for name, c := range map[string]struct {
+		db   stored
+		want root
+	}{
+		"all outputs exist":      {stored{state: succeeded, outputs: []core.ID{objectID("", "ConfigMap", "settings")}}, root{}},
+		"a finished Job is gone": {stored{state: succeeded, outputs: []core.ID{objectID("batch", "Job", "migrate")}}, root{}},
+		"an output was deleted": {stored{state: succeeded, outputs: []core.ID{objectID("", "ConfigMap", "gone")}},
+			root{Reason: "NotFound", Object: "ConfigMap shop/gone", Next: "running the recipe again"}},
+		"an output is not ready": {stored{state: succeeded, outputs: server}, unavailable},
+		"a load balancer has no address": {stored{state: succeeded, outputs: []core.ID{objectID("", "Service", "s")}},
+			root{Reason: "LoadBalancerPending", Object: "Service shop/s", Next: "load balancer"}},
+		"a cycle leads to a missing resource": {stored{state: succeeded, uses: []string{"peer"}},
+			root{Reason: "NotFound", Object: "Applications.Core/extenders gone", Says: "Connection peer", Next: "create it"}},
+		"the operation is queued": {stored{state: updating, operations: []arm.Operation{operation(0)}},
+			root{Reason: "OperationQueued", Object: "Operation op", Next: "workers"}},
+		"the operation runs": {stored{state: updating, operations: []arm.Operation{running}},
+			root{Reason: "OperationRunning", Object: "Operation op", Says: "last reported: it creates the server", Next: "radial wait"}},
+		"the operation waits for an output": {stored{state: updating, outputs: server, operations: []arm.Operation{running}}, unavailable},
+		"the operation is a retry": {stored{state: updating, operations: append([]arm.Operation{running}, inServer(core.CodeForbidden)...)},
+			root{Reason: "AuthorizationFailed", Object: "Template resource server", Says: "tried again", Next: "grant"}},
+		"the operation has expired": {stored{state: failed}, root{Reason: "Failed", Object: "extenders db", Next: "update or delete"}},
+		"the operation was canceled": {stored{state: core.StateCanceled, operations: failedWith(core.CodeCanceled, "")},
+			root{Reason: "OperationCanceled", Object: "Operation op", Next: "radial operation retry op"}},
+		"the recipe cannot be downloaded": {stored{state: failed, operations: failedWith(core.CodeRecipeDownload, "")},
+			root{Reason: "RecipeDownloadFailed", Object: "Operation op", Says: "the outer message", Next: "path"}},
+		"a detail is about a parameter": {
+			stored{state: failed, operations: failedWith(core.CodeRecipeInvalid, "", arm.Error{Code: "InvalidTemplate", Target: "size"})},
+			root{Reason: "InvalidTemplate", Object: "Operation op", Next: "template"}},
+		"a resource of the template has failed": {stored{state: failed, operations: inServer(core.CodeInvalidTemplate)},
+			root{Reason: "InvalidTemplate", Object: "Template resource server", Says: "the inner message", Next: "template"}},
+		"an output did not become ready": {stored{state: failed, outputs: server, operations: inServer(extension.CodeNotReady)}, unavailable},
+		"a connection has failed the operation": {
+			stored{state: failed, uses: []string{"gone"}, operations: failedWith(core.CodeNotFound, "properties.connections.gone")},
+			root{Reason: "NotFound", Object: "Applications.Core/extenders gone", Says: "Connection gone"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := plane{"db": c.db, "peer": {state: succeeded, uses: []string{"db", "gone"}}}
+			wantRoot(t, sourcesOf(cluster, p), extender("db"), c.want)
+		})
+	}
+}
+
+func TestCloudRequestLeadsToItsProvider(t *testing.T) {
+	for status, want := range map[string]workloadtest.Root{
+		"observedGeneration: 1, phase: Ready": {},
+		"":                                    {Reason: "ProviderInactive", Object: "Provider gcp", Next: "read its log"},
+		"observedGeneration: 1, phase: Failed, detail: no quota": {Reason: "ProviderFailed", Object: "Provider gcp", Says: "no quota"},
+		"observedGeneration: 1, phase: Waiting, detail: busy":    {Reason: "ProviderWaiting", Object: "Provider gcp", Says: "busy"},
+	} {
+		cluster := workloadtest.Objects(t, "{apiVersion: "+v1alpha1.Group+"/v1alpha1, kind: CloudResource, "+
+			"metadata: {name: bucket, generation: 1}, spec: {provider: gcp}, status: {"+status+"}}")
+		wantRoot(t, sourcesOf(cluster, plane{}), objectID(v1alpha1.Group, "CloudResource", "bucket"), want)
+	}
+}
