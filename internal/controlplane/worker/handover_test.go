@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/radial-project/radial/internal/controlplane/worker"
@@ -49,20 +50,22 @@ func succeed(context.Context, *worker.Job) (worker.Outcome, error) { return work
 
 func TestWriteLeasesItsOperationWhenAWorkerIsFree(t *testing.T) {
 	t.Parallel()
-	f := newFixture(t)
-	counter, _ := f.startHandover(worker.Options{}, succeed)
-	for i := range 100 { // This is more than the number of workers, so a worker that is not freed would be missed.
-		if op := f.await(f.put("A.B/things", strconv.Itoa(i), time.Hour)); op.State != core.StateSucceeded || op.Attempts != 1 {
-			t.Fatalf("the operation is %s after %d attempts, want Succeeded after one", op.State, op.Attempts)
+	synctest.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		counter, _ := f.startHandover(worker.Options{}, succeed)
+		for i := range 100 { // This is more than the number of workers, so a worker that is not freed would be missed.
+			if op := f.await(f.put("A.B/things", strconv.Itoa(i), time.Hour)); op.State != core.StateSucceeded || op.Attempts != 1 {
+				t.Fatalf("the operation is %s after %d attempts, want Succeeded after one", op.State, op.Attempts)
+			}
+			rejected := store.Write{Resource: core.Resource{ID: testGroup.Resource("A.B/things", "0")}, Operation: &core.Operation{ID: "x"}}
+			if _, err := f.s.Accept(t.Context(), rejected); !core.IsCode(err, store.CodeChanged) {
+				t.Fatalf("a write with an outdated entity tag returned %v, want Changed", err)
+			}
 		}
-		rejected := store.Write{Resource: core.Resource{ID: testGroup.Resource("A.B/things", "0")}, Operation: &core.Operation{ID: "x"}}
-		if _, err := f.s.Accept(t.Context(), rejected); !core.IsCode(err, store.CodeChanged) {
-			t.Fatalf("a write with an outdated entity tag returned %v, want Changed", err)
+		if n := counter.leased.Load(); n != 0 {
+			t.Errorf("%d operations needed a separate lease, want none", n)
 		}
-	}
-	if n := counter.leased.Load(); n != 0 {
-		t.Errorf("%d operations needed a separate lease, want none", n)
-	}
+	})
 }
 
 func TestNewOperationsDoNotOvertakeWaitingOnes(t *testing.T) {
@@ -104,20 +107,22 @@ func TestOperationsWaitInTheStoreAfterTheWorkersStop(t *testing.T) {
 
 func TestIdlePoolTakesOverALeaseThatCausedNoSignal(t *testing.T) {
 	t.Parallel()
-	f := newFixture(t)
-	inner := f.s
-	f.startHandover(worker.Options{Lease: time.Second}, succeed)
-	id := testGroup.Resource("A.B/things", "a")
-	_, err := inner.Accept(t.Context(), store.Write{
-		Resource: core.Resource{ID: id}, Operation: &core.Operation{ID: "lost", Verb: core.VerbPut, State: core.StateAccepted},
-		Lease: &store.FirstLease{Worker: "killed", Until: time.Now().Add(100 * time.Millisecond)},
+	synctest.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		inner := f.s
+		f.startHandover(worker.Options{}, succeed)
+		id := testGroup.Resource("A.B/things", "a")
+		_, err := inner.Accept(t.Context(), store.Write{
+			Resource: core.Resource{ID: id}, Operation: &core.Operation{ID: "lost", Verb: core.VerbPut, State: core.StateAccepted},
+			Lease: &store.FirstLease{Worker: "killed", Until: time.Now().Add(100 * time.Millisecond)},
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if op := f.await("lost"); op.State != core.StateSucceeded || op.Crashes != 1 {
+			t.Errorf("the operation is %s after %d crashes, want Succeeded after one", op.State, op.Crashes)
+		}
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if op := f.await("lost"); op.State != core.StateSucceeded || op.Crashes != 1 {
-		t.Errorf("the operation is %s after %d crashes, want Succeeded after one", op.State, op.Crashes)
-	}
 }
 
 // slowWrites delays the response to each write.
@@ -133,15 +138,17 @@ func (s slowWrites) Accept(ctx context.Context, w store.Write) (core.Resource, e
 
 func TestLeaseThatExpiredDuringItsWriteIsNotUsed(t *testing.T) {
 	t.Parallel()
-	f := newFixture(t)
-	const lease = time.Second
-	f.s = slowWrites{f.s, lease}
-	var fences atomic.Int64
-	f.startHandover(worker.Options{Lease: lease}, func(_ context.Context, job *worker.Job) (worker.Outcome, error) {
-		fences.Add(job.Operation.Fence)
-		return worker.Outcome{}, nil
+	synctest.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		const lease = worker.DefaultLease
+		f.s = slowWrites{f.s, lease}
+		var fences atomic.Int64
+		f.startHandover(worker.Options{Lease: lease}, func(_ context.Context, job *worker.Job) (worker.Outcome, error) {
+			fences.Add(job.Operation.Fence)
+			return worker.Outcome{}, nil
+		})
+		if op := f.await(f.put("A.B/things", "a", time.Hour)); op.Fence == 1 || fences.Load() != op.Fence {
+			t.Errorf("the fences of the runs add up to %d and the last is %d, want one run with a later lease", fences.Load(), op.Fence)
+		}
 	})
-	if op := f.await(f.put("A.B/things", "a", time.Hour)); op.Fence == 1 || fences.Load() != op.Fence {
-		t.Errorf("the fences of the runs add up to %d and the last is %d, want one run with a later lease", fences.Load(), op.Fence)
-	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // sweepRecorder reports the sweeps that deleted rows.
@@ -64,11 +65,7 @@ func TestJanitorExpiresAndDeletesOperations(t *testing.T) {
 	}
 	live := f.put("Test.Things/t", "live", 1000*time.Hour)
 	stop = startJanitor(sweepRecorder{f.s, removed}, clock(8))
-	select {
-	case <-removed:
-	case <-time.After(10 * time.Second):
-		t.Fatal("nothing was removed")
-	}
+	wait.Receive(t, "a sweep that deletes rows", removed)
 	stop()
 	if _, err := f.s.Operation(t.Context(), late); !core.IsCode(err, core.CodeNotFound) {
 		t.Errorf("Operation after eight days = %v, want NotFound", err)

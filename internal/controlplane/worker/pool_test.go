@@ -11,6 +11,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/uuid"
@@ -20,6 +21,7 @@ import (
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/changefeed"
 	"github.com/radial-project/radial/internal/store/sqlite"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // fixture contains the store and other dependencies of one test's workers.
@@ -87,8 +89,7 @@ func (f *fixture) put(resourceType, name string, deadline time.Duration) string 
 // await waits for an operation to finish and returns it.
 func (f *fixture) await(id string) core.Operation {
 	f.t.Helper()
-	ctx, cancel := context.WithTimeout(f.t.Context(), 20*time.Second)
-	defer cancel()
+	ctx := wait.Context(f.t)
 	if err := f.feed.WaitOperation(ctx, id); err != nil {
 		f.t.Fatalf("operation %s did not finish: %v", id, err)
 	}
@@ -147,105 +148,105 @@ func TestRegistryFindsControllerByTypeAndVerb(t *testing.T) {
 
 func TestControllerResultDeterminesFinalState(t *testing.T) {
 	t.Parallel()
-	f := newFixture(t)
-	f.startPool(worker.Options{}, worker.ControllerFunc(func(ctx context.Context, job *worker.Job) (worker.Outcome, error) {
-		switch job.Operation.ResourceID.Name() {
-		case "good":
-			return worker.Outcome{}, nil
-		case "error":
-			return worker.Outcome{}, core.Errorf(core.CodeRecipeDeployment, "no quota").WithTarget("db")
-		case "partial":
-			r := job.Resource
-			r.Status = []byte(`{"recipeStatus":"executionError"}`)
-			return worker.Outcome{Resource: &r, Failure: core.Errorf(core.CodeRecipeDeployment, "half way")}, nil
-		case "panic":
-			panic("needle-in-a-panic")
-		case "slow":
-			<-ctx.Done()
-			return worker.Outcome{}, ctx.Err()
+	synctest.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		f.startPool(worker.Options{}, worker.ControllerFunc(func(ctx context.Context, job *worker.Job) (worker.Outcome, error) {
+			switch job.Operation.ResourceID.Name() {
+			case "good":
+				return worker.Outcome{}, nil
+			case "error":
+				return worker.Outcome{}, core.Errorf(core.CodeRecipeDeployment, "no quota").WithTarget("db")
+			case "partial":
+				r := job.Resource
+				r.Status = []byte(`{"recipeStatus":"executionError"}`)
+				return worker.Outcome{Resource: &r, Failure: core.Errorf(core.CodeRecipeDeployment, "half way")}, nil
+			case "panic":
+				panic("needle-in-a-panic")
+			case "slow":
+				<-ctx.Done()
+				return worker.Outcome{}, ctx.Err()
+			}
+			return worker.Outcome{}, errors.New("unexpected")
+		}))
+		for _, c := range []struct {
+			name     string
+			deadline time.Duration
+			state    core.State
+			code     core.Code
+			message  string
+		}{
+			{"good", time.Hour, core.StateSucceeded, "", ""},
+			{"error", time.Hour, core.StateFailed, core.CodeRecipeDeployment, "no quota"},
+			{"partial", time.Hour, core.StateFailed, core.CodeRecipeDeployment, "half way"},
+			{"panic", time.Hour, core.StateFailed, core.CodeInternal, "a bug in Radial"},
+			{"slow", time.Minute, core.StateCanceled, core.CodeCanceled, "deadline"},
+			{"late", -time.Second, core.StateCanceled, core.CodeCanceled, "deadline"},
+		} {
+			op := f.await(f.put("Test.Things/t", c.name, c.deadline))
+			r, live, err := f.s.Get(t.Context(), op.ResourceID)
+			if err != nil || live != nil {
+				t.Fatalf("%s: Get returned error %v and active operation %v, want neither", c.name, err, live)
+			}
+			if op.State != c.state || r.State != c.state {
+				t.Errorf("%s: operation %s, resource %s, want %s", c.name, op.State, r.State, c.state)
+			}
+			if c.code == "" {
+				continue
+			}
+			if op.Error == nil || op.Error.Code != c.code || !strings.Contains(op.Error.Message, c.message) ||
+				strings.Contains(op.Error.Message, "needle") {
+				t.Errorf("%s: error = %+v, want %s containing %q and no panic value", c.name, op.Error, c.code, c.message)
+			}
+			if c.name == "partial" && !strings.Contains(string(r.Status), "executionError") {
+				t.Errorf("status after a failed run = %s, want executionError", r.Status)
+			}
 		}
-		return worker.Outcome{}, errors.New("unexpected")
-	}))
-	for _, c := range []struct {
-		name     string
-		deadline time.Duration
-		state    core.State
-		code     core.Code
-		message  string
-	}{
-		{"good", time.Hour, core.StateSucceeded, "", ""},
-		{"error", time.Hour, core.StateFailed, core.CodeRecipeDeployment, "no quota"},
-		{"partial", time.Hour, core.StateFailed, core.CodeRecipeDeployment, "half way"},
-		{"panic", time.Hour, core.StateFailed, core.CodeInternal, "a bug in Radial"},
-		{"slow", 50 * time.Millisecond, core.StateCanceled, core.CodeCanceled, "deadline"},
-		{"late", -time.Second, core.StateCanceled, core.CodeCanceled, "deadline"},
-	} {
-		op := f.await(f.put("Test.Things/t", c.name, c.deadline))
-		r, live, err := f.s.Get(t.Context(), op.ResourceID)
-		if err != nil || live != nil {
-			t.Fatalf("%s: Get returned error %v and active operation %v, want neither", c.name, err, live)
+		if log := f.log.String(); strings.Contains(log, "needle") || !strings.Contains(log, "pool_test.go") {
+			t.Errorf("the log must contain the panic's stack and not its value:\n%s", log)
 		}
-		if op.State != c.state || r.State != c.state {
-			t.Errorf("%s: operation %s, resource %s, want %s", c.name, op.State, r.State, c.state)
-		}
-		if c.code == "" {
-			continue
-		}
-		if op.Error == nil || op.Error.Code != c.code || !strings.Contains(op.Error.Message, c.message) ||
-			strings.Contains(op.Error.Message, "needle") {
-			t.Errorf("%s: error = %+v, want %s containing %q and no panic value", c.name, op.Error, c.code, c.message)
-		}
-		if c.name == "partial" && !strings.Contains(string(r.Status), "executionError") {
-			t.Errorf("status after a failed run = %s, want executionError", r.Status)
-		}
-	}
-	if log := f.log.String(); strings.Contains(log, "needle") || !strings.Contains(log, "pool_test.go") {
-		t.Errorf("the log must contain the panic's stack and not its value:\n%s", log)
-	}
+	})
 }
 
 func TestPoolRespectsConcurrencyLimit(t *testing.T) {
 	t.Parallel()
-	f := newFixture(t)
-	var now, peak atomic.Int64
-	const count = 60
-	started, queued := make(chan struct{}, count), make(chan struct{})
-	f.startPool(worker.Options{Concurrency: 3}, worker.ControllerFunc(func(ctx context.Context, _ *worker.Job) (worker.Outcome, error) {
-		n := now.Add(1)
-		for {
-			p := peak.Load()
-			if n <= p || peak.CompareAndSwap(p, n) {
-				break
+	synctest.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		var now, peak atomic.Int64
+		const count = 60
+		queued := make(chan struct{})
+		f.startPool(worker.Options{Concurrency: 3}, worker.ControllerFunc(func(ctx context.Context, _ *worker.Job) (worker.Outcome, error) {
+			n := now.Add(1)
+			for {
+				p := peak.Load()
+				if n <= p || peak.CompareAndSwap(p, n) {
+					break
+				}
+			}
+			select {
+			case <-queued:
+			case <-ctx.Done():
+			}
+			now.Add(-1)
+			return worker.Outcome{}, nil
+		}))
+		var ids []string
+		for i := range count {
+			ids = append(ids, f.put("Test.Things/t", fmt.Sprint(i), time.Hour))
+		}
+		synctest.Wait()
+		if n := now.Load(); n < 2 || n > 3 {
+			t.Errorf("%d operations run, want 2 or 3", n)
+		}
+		close(queued)
+		for _, id := range ids {
+			if op := f.await(id); op.State != core.StateSucceeded {
+				t.Errorf("state = %s, want Succeeded", op.State)
 			}
 		}
-		started <- struct{}{}
-		select {
-		case <-queued:
-		case <-ctx.Done():
+		if p := peak.Load(); p > 3 {
+			t.Errorf("peak concurrency = %d, want at most 3", p)
 		}
-		now.Add(-1)
-		return worker.Outcome{}, nil
-	}))
-	var ids []string
-	for i := range count {
-		ids = append(ids, f.put("Test.Things/t", fmt.Sprint(i), time.Hour))
-	}
-	for range 2 {
-		select {
-		case <-started:
-		case <-time.After(20 * time.Second):
-			t.Fatal("two operations did not run at the same time")
-		}
-	}
-	close(queued)
-	for _, id := range ids {
-		if op := f.await(id); op.State != core.StateSucceeded {
-			t.Errorf("state = %s, want Succeeded", op.State)
-		}
-	}
-	if p := peak.Load(); p > 3 {
-		t.Errorf("peak concurrency = %d, want at most 3", p)
-	}
+	})
 }
 
 func TestShutdownRequeuesRunningOperations(t *testing.T) {
@@ -299,68 +300,67 @@ func (c *faultyQueue) End(ctx context.Context, e store.Ending) error {
 
 func TestExpiredLeaseIsTakenOverAndFenced(t *testing.T) {
 	t.Parallel()
-	f := newFixture(t)
-	const lease = 3 * time.Second // The cancellation may be late by a fifth of it.
-	started, canceled, late := make(chan time.Time, 1), make(chan time.Time, 1), make(chan error, 1)
-	release := make(chan struct{})
-	f.startPool(worker.Options{Queue: &faultyQueue{Queue: f.s}, Worker: "disconnected", Lease: lease, Concurrency: 1},
-		worker.ControllerFunc(func(ctx context.Context, job *worker.Job) (worker.Outcome, error) {
-			started <- time.Now()
-			<-ctx.Done()
-			canceled <- time.Now()
-			<-release // Ignore the cancellation, as an external call may.
-			late <- job.SaveOutputs(context.WithoutCancel(ctx), []core.Output{{ID: core.KubernetesID("local", "n", "", "Secret", "late")}}, nil)
-			return worker.Outcome{}, nil
-		}))
-	id := f.put("Test.Things/t", "a", time.Hour)
-	start := <-started
-	if held := (<-canceled).Sub(start); held >= lease || held < lease/2 {
-		t.Errorf("with a lease of %s the context was canceled after %s, want it in the lease's second half", lease, held)
-	}
-	taken := make(chan int64, 1)
-	f.startPool(worker.Options{Worker: "healthy", Lease: lease},
-		worker.ControllerFunc(func(_ context.Context, job *worker.Job) (worker.Outcome, error) {
-			taken <- job.Operation.Fence
-			close(release)
-			if err := <-late; !core.IsCode(err, core.CodeFenced) {
-				t.Errorf("SaveOutputs with a lost lease = %v, want OperationFenced", err)
-			}
-			return worker.Outcome{}, nil
-		}))
-	select {
-	case fence := <-taken:
-		if fence != 2 {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		const lease = worker.DefaultLease
+		started, canceled, late := make(chan time.Time, 1), make(chan time.Time, 1), make(chan error, 1)
+		release := make(chan struct{})
+		f.startPool(worker.Options{Queue: &faultyQueue{Queue: f.s}, Worker: "disconnected", Lease: lease, Concurrency: 1},
+			worker.ControllerFunc(func(ctx context.Context, job *worker.Job) (worker.Outcome, error) {
+				started <- time.Now()
+				<-ctx.Done()
+				canceled <- time.Now()
+				<-release // Ignore the cancellation, as an external call may.
+				late <- job.SaveOutputs(context.WithoutCancel(ctx), []core.Output{{ID: core.KubernetesID("local", "n", "", "Secret", "late")}}, nil)
+				return worker.Outcome{}, nil
+			}))
+		id := f.put("Test.Things/t", "a", time.Hour)
+		start := <-started
+		if held := (<-canceled).Sub(start); held != lease*4/5 {
+			t.Errorf("with a lease of %s the context was canceled after %s, want four fifths of it", lease, held)
+		}
+		taken := make(chan int64, 1)
+		f.startPool(worker.Options{Worker: "healthy", Lease: lease},
+			worker.ControllerFunc(func(_ context.Context, job *worker.Job) (worker.Outcome, error) {
+				taken <- job.Operation.Fence
+				close(release)
+				if err := <-late; !core.IsCode(err, core.CodeFenced) {
+					t.Errorf("SaveOutputs with a lost lease = %v, want OperationFenced", err)
+				}
+				return worker.Outcome{}, nil
+			}))
+		if fence := wait.Receive(t, "the takeover", taken); fence != 2 {
 			t.Errorf("fence after the takeover = %d, want 2", fence)
 		}
-	case <-time.After(10 * time.Second):
-		t.Fatal("no worker took over the operation")
-	}
-	op := f.await(id)
-	if op.State != core.StateSucceeded || op.Worker != "healthy" || op.Attempts != 2 {
-		t.Errorf("finished as %s by %s after %d attempts, want Succeeded by healthy after 2", op.State, op.Worker, op.Attempts)
-	}
+		op := f.await(id)
+		if op.State != core.StateSucceeded || op.Worker != "healthy" || op.Attempts != 2 {
+			t.Errorf("finished as %s by %s after %d attempts, want Succeeded by healthy after 2", op.State, op.Worker, op.Attempts)
+		}
+	})
 }
 
 func TestLongOperationRenewsLeaseAndRetriesCommit(t *testing.T) {
 	t.Parallel()
-	f := newFixture(t)
-	const lease = 3 * time.Second // A loaded machine can stall the test for a good part of a second.
-	q := &faultyQueue{Queue: f.s}
-	q.allowRenew.Store(true)
-	q.endFailures.Store(3)
-	f.startPool(worker.Options{Queue: q, Lease: lease},
-		worker.ControllerFunc(func(ctx context.Context, _ *worker.Job) (worker.Outcome, error) {
-			select {
-			case <-ctx.Done():
-				return worker.Outcome{}, ctx.Err()
-			case <-time.After(lease * 3 / 2): // The work outlasts its first lease.
-				return worker.Outcome{}, nil
-			}
-		}))
-	op := f.await(f.put("Test.Things/t", "long", time.Hour))
-	if op.State != core.StateSucceeded || op.Attempts != 1 {
-		t.Errorf("finished as %s after %d attempts (%+v), want Succeeded after 1", op.State, op.Attempts, op.Error)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		const lease = worker.DefaultLease
+		q := &faultyQueue{Queue: f.s}
+		q.allowRenew.Store(true)
+		q.endFailures.Store(3)
+		f.startPool(worker.Options{Queue: q, Lease: lease},
+			worker.ControllerFunc(func(ctx context.Context, _ *worker.Job) (worker.Outcome, error) {
+				select {
+				case <-ctx.Done():
+					return worker.Outcome{}, ctx.Err()
+				case <-time.After(3 * lease):
+					return worker.Outcome{}, nil
+				}
+			}))
+		op := f.await(f.put("Test.Things/t", "long", time.Hour))
+		if op.State != core.StateSucceeded || op.Attempts != 1 {
+			t.Errorf("finished as %s after %d attempts (%+v), want Succeeded after 1", op.State, op.Attempts, op.Error)
+		}
+	})
 }
 
 // An operation that kills its process on every attempt eventually fails.

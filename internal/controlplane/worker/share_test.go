@@ -6,12 +6,14 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/radial-project/radial/internal/controlplane/tenant"
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // putFor accepts an operation of a tenant, with its name as its id and its group.
@@ -59,72 +61,74 @@ func until(c <-chan struct{}) func(context.Context) error {
 func receive(t *testing.T, c <-chan struct{}, n int) {
 	t.Helper()
 	for i := range n {
-		select {
-		case <-c:
-		case <-time.After(time.Minute):
-			t.Fatalf("got %d of %d signals", i, n)
-		}
+		wait.Receive(t, fmt.Sprintf("signal %d of %d", i+1, n), c)
 	}
 }
 
 func TestTenantCannotHoldAllWorkers(t *testing.T) {
 	t.Parallel()
-	f := newFixture(t)
-	var ids []string
-	for i := range 40 {
-		ids = append(ids, f.putFor("busy", fmt.Sprint("r", i), ""))
-	}
-	started, finish := make(chan struct{}, len(ids)), make(chan struct{})
-	f.startPool(worker.Options{Lease: time.Hour}, controller(func(ctx context.Context, op core.Operation) error {
-		if op.Tenant != "busy" {
-			return nil
+	synctest.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		var ids []string
+		for i := range 40 {
+			ids = append(ids, f.putFor("busy", fmt.Sprint("r", i), ""))
 		}
-		started <- struct{}{}
-		return until(finish)(ctx)
-	}))
-	receive(t, started, 24)
-	f.wantSucceeded(f.putFor("other", "other", ""))
-	if len(started) > 0 {
-		t.Errorf("the tenant got %d workers beyond its share", len(started))
-	}
-	close(finish)
-	f.wantSucceeded(ids...)
+		started, finish := make(chan struct{}, len(ids)), make(chan struct{})
+		f.startPool(worker.Options{Lease: time.Hour}, controller(func(ctx context.Context, op core.Operation) error {
+			if op.Tenant != "busy" {
+				return nil
+			}
+			started <- struct{}{}
+			return until(finish)(ctx)
+		}))
+		receive(t, started, 24)
+		f.wantSucceeded(f.putFor("other", "other", ""))
+		synctest.Wait()
+		if len(started) > 0 {
+			t.Errorf("the tenant got %d workers beyond its share", len(started))
+		}
+		close(finish)
+		f.wantSucceeded(ids...)
+	})
 }
 
 func TestWaitingOperationsAreBoundedAndTheirChildrenStillRun(t *testing.T) {
 	t.Parallel()
-	f := newFixture(t)
-	var ids []string
-	for i := range 70 {
-		ids = append(ids, f.putFor("busy", fmt.Sprint("r", i), ""))
-	}
-	started, ready := make(chan struct{}, len(ids)), make(chan struct{})
-	var working atomic.Int32
-	f.startPool(worker.Options{Concurrency: 1, Lease: time.Hour}, controller(func(ctx context.Context, op core.Operation) error {
-		if op.Tenant != "busy" || op.Parent != "" {
-			return nil
+	synctest.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		var ids []string
+		for i := range 70 {
+			ids = append(ids, f.putFor("busy", fmt.Sprint("r", i), ""))
 		}
-		started <- struct{}{}
-		if err := core.Wait(ctx, until(ready)); err != nil {
-			return err
+		started, ready := make(chan struct{}, len(ids)), make(chan struct{})
+		var working atomic.Int32
+		f.startPool(worker.Options{Concurrency: 1, Lease: time.Hour}, controller(func(ctx context.Context, op core.Operation) error {
+			if op.Tenant != "busy" || op.Parent != "" {
+				return nil
+			}
+			started <- struct{}{}
+			if err := core.Wait(ctx, until(ready)); err != nil {
+				return err
+			}
+			if n := working.Add(1); n > 1 {
+				t.Errorf("%d operations resumed on one worker", n)
+			}
+			child := f.putFor(tenant.Of(ctx, core.Namespace{}), op.ID+"-child", op.ID)
+			working.Add(-1)
+			return core.Wait(ctx, func(ctx context.Context) error { return f.feed.WaitOperation(ctx, child) })
+		}))
+		receive(t, started, 64)
+		f.wantSucceeded(f.putFor("other", "other", ""))
+		synctest.Wait()
+		if len(started) > 0 {
+			t.Errorf("%d operations wait beyond the tenant's share", len(started))
 		}
-		if n := working.Add(1); n > 1 {
-			t.Errorf("%d operations resumed on one worker", n)
+		close(ready)
+		f.wantSucceeded(ids...)
+		if got := f.await("r0-child").Tenant; got != "busy" {
+			t.Errorf("the child's tenant = %q, want busy", got)
 		}
-		child := f.putFor(tenant.Of(ctx, core.Namespace{}), op.ID+"-child", op.ID)
-		working.Add(-1)
-		return core.Wait(ctx, func(ctx context.Context) error { return f.feed.WaitOperation(ctx, child) })
-	}))
-	receive(t, started, 64)
-	f.wantSucceeded(f.putFor("other", "other", ""))
-	if len(started) > 0 {
-		t.Errorf("%d operations wait beyond the tenant's share", len(started))
-	}
-	close(ready)
-	f.wantSucceeded(ids...)
-	if got := f.await("r0-child").Tenant; got != "busy" {
-		t.Errorf("the child's tenant = %q, want busy", got)
-	}
+	})
 }
 
 // crashingQueue simulates a process crash: once dead is set, End, Release and SetBlame have no effect.
