@@ -23,6 +23,8 @@ import (
 type base struct {
 	// Client reads from the manager's cache and writes to the API server.
 	client.Client
+	// live reads from the API server instead of the cache.
+	live     client.Reader
 	applier  *applier
 	settings cloud.Settings
 	now      func() time.Time
@@ -45,6 +47,20 @@ func find[T any, P objectPointer[T]](ctx context.Context, k *base, namespace, na
 	return o, nil
 }
 
+// findBeforeCreate is [find] for a caller that creates the object if there is none. The cache can lag, and applying
+// would take over an object that it has not seen, so the API server confirms the absence.
+func findBeforeCreate[T any, P objectPointer[T]](ctx context.Context, k *base, namespace, name string) (P, error) {
+	if o, err := find[T, P](ctx, k, namespace, name); o != nil || err != nil {
+		return o, err
+	}
+	o := P(new(T))
+	if err := k.live.Get(ctx, types.NamespacedName{Namespace: namespace, Name: name}, o); err != nil {
+		return nil, client.IgnoreNotFound(err)
+	}
+	_, _ = trimForCache(o) // It works in place and never fails.
+	return o, nil
+}
+
 // requester writes the cloud requests of one owner during one reconcile. After the first error of the API server
 // it writes nothing more; the caller checks err at the end.
 type requester struct {
@@ -64,7 +80,7 @@ func (q *requester) ensure(a requestSpec, buildErr error) *requestState {
 	if err != nil {
 		return failedState(v1alpha1.Clean(err.Error()))
 	}
-	request, err := find[v1alpha1.CloudResource](q.ctx, q.base, desired.GetNamespace(), desired.GetName())
+	request, err := findBeforeCreate[v1alpha1.CloudResource](q.ctx, q.base, desired.GetNamespace(), desired.GetName())
 	switch {
 	case err != nil:
 	case request == nil || ownershipOf(request, q.owner) == owned:

@@ -27,11 +27,7 @@ const (
 
 // credentialReconciler protects the keys of workloads that the operator does not run: backup credentials and
 // those that templates request.
-type credentialReconciler struct {
-	*base
-	// live reads from the API server instead of the cache.
-	live client.Reader
-}
+type credentialReconciler struct{ *base }
 
 // handles reports whether o is an issued credential that belongs to no service.
 func (r *credentialReconciler) handles(o client.Object) bool {

@@ -99,7 +99,7 @@ func (r *projectReconciler) applyAccount(
 		return nil
 	}
 	subject, owner := v1alpha1.Subject{Project: p.Spec.ProjectID}, ownerOf(v1alpha1.AnkkaProjectKind, p.ObjectMeta)
-	current, err := find[corev1.ServiceAccount](ctx, r.base, key.Namespace, v1alpha1.ServiceAccountName(subject))
+	current, err := findBeforeCreate[corev1.ServiceAccount](ctx, r.base, key.Namespace, v1alpha1.ServiceAccountName(subject))
 	if err != nil {
 		return err
 	}

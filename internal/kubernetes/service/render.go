@@ -95,7 +95,7 @@ func render(r renderInput) renderedObjects {
 			"ports":    []any{map[string]any{"name": "http", "port": int64(80), "targetPort": "http", "protocol": "TCP"}},
 		}})
 	}
-	if scaled && !spec.Paused {
+	if needsAutoscaler(spec) {
 		o.Autoscaler = r.object(autoscalingv2.SchemeGroupVersion.String(), "HorizontalPodAutoscaler", map[string]any{"spec": map[string]any{
 			"scaleTargetRef": map[string]any{"apiVersion": "apps/v1", "kind": "Deployment", "name": r.Service.Name},
 			"minReplicas":    int64(bounds.min), "maxReplicas": int64(bounds.max),
@@ -104,6 +104,12 @@ func render(r renderInput) renderedObjects {
 		}})
 	}
 	return o
+}
+
+// needsAutoscaler reports whether a service has an autoscaler. A paused service has none, because it would scale it up.
+func needsAutoscaler(spec *v1alpha1.AnkkaServiceSpec) bool {
+	_, scaled := autoscaling(spec)
+	return scaled && !spec.Paused
 }
 
 type replicaRange struct{ min, max int32 }

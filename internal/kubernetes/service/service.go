@@ -34,11 +34,25 @@ type reconcileState struct {
 	kubeService *corev1.Service
 	autoscaler  *autoscalingv2.HorizontalPodAutoscaler
 
+	// confirmed is true if the API server, and not only the cache, was asked for the objects that are nil.
+	confirmed bool
+
 	summary serviceSummary
 	// synced lists the synced project secrets that the service refers to.
 	synced []string
 	// inUse is the oldest credential generation in use during a rotation, else 0.
 	inUse int64
+}
+
+// blocked reports whether the gate is closed.
+func (p *reconcileState) blocked() bool {
+	return p.summary.Gate == gateWaiting || p.summary.Gate == gateFailed
+}
+
+// lacksWorkloadObject reports whether applying the workload would create an object.
+func (p *reconcileState) lacksWorkloadObject() bool {
+	spec := &p.service.Spec
+	return p.deployment == nil || p.kubeService == nil && spec.HTTP || p.autoscaler == nil && needsAutoscaler(spec)
 }
 
 // Reconcile rolls out a service once its cloud requests are ready, and updates its status.
@@ -75,7 +89,10 @@ func (r *serviceReconciler) sync(ctx context.Context, p *reconcileState) error {
 	if err := r.loadObjects(ctx, p); err != nil {
 		return err
 	}
-	if err := r.protectCredential(ctx, p); err != nil || p.summary.Gate == gateWaiting || p.summary.Gate == gateFailed {
+	if err := r.confirmNamesBeforeRequests(ctx, p); err != nil {
+		return err
+	}
+	if err := r.protectCredential(ctx, p); err != nil || p.blocked() {
 		return err
 	}
 	states, err := r.ensureRequests(ctx, p)
@@ -87,6 +104,11 @@ func (r *serviceReconciler) sync(ctx context.Context, p *reconcileState) error {
 		// An existing ServiceAccount is skipped while its identity is pending again, so that running instances
 		// keep their binding.
 		if err := r.applyAccount(ctx, p); err != nil {
+			return err
+		}
+	}
+	if p.summary.Gate == gateOpen && p.lacksWorkloadObject() {
+		if err := r.confirmNames(ctx, p); err != nil {
 			return err
 		}
 	}
@@ -114,9 +136,40 @@ func (r *serviceReconciler) loadObjects(ctx context.Context, p *reconcileState) 
 	return err
 }
 
+// confirmNames loads the objects again before one is created, and asks the API server for those that the cache lacks.
+// Each kind has its own watch, so the cache can hold a service before it holds an older object with the same name.
+func (r *serviceReconciler) confirmNames(ctx context.Context, p *reconcileState) error {
+	if p.confirmed {
+		return nil
+	}
+	p.confirmed = true
+	return r.loadObjects(ctx, p)
+}
+
+// confirmNamesBeforeRequests calls confirmNames if the ServiceAccount or the identity request is about to be created.
+func (r *serviceReconciler) confirmNamesBeforeRequests(ctx context.Context, p *reconcileState) error {
+	if p.blocked() {
+		return nil
+	}
+	if p.account != nil {
+		if !cloudNeedsOf(&p.service.Spec, r.settings).Identity {
+			return nil
+		}
+		name := v1alpha1.ServiceRequestName(p.key.Name, v1alpha1.SuffixIdentity)
+		if request, err := find[v1alpha1.CloudResource](ctx, r.base, p.key.Namespace, name); request != nil || err != nil {
+			return err
+		}
+	}
+	return r.confirmNames(ctx, p)
+}
+
 // findOwned returns the service's object of a name, or nil. If another owner has the name, it closes the gate.
 func findOwned[T any, P objectPointer[T]](ctx context.Context, k *base, p *reconcileState, kind, name string) (P, error) {
-	o, err := find[T, P](ctx, k, p.key.Namespace, name)
+	read := find[T, P]
+	if p.confirmed {
+		read = findBeforeCreate[T, P]
+	}
+	o, err := read(ctx, k, p.key.Namespace, name)
 	switch {
 	case o == nil || ownershipOf(o, p.owner) == owned:
 		return o, err

@@ -54,8 +54,8 @@ func Setup(mgr manager.Manager, o Options) error {
 	}
 	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	k := &base{
-		Client: mgr.GetClient(), applier: &applier{client: mgr.GetClient()}, settings: o.Settings, now: o.Now, log: o.Log,
-		events: mgr.GetEventRecorder(v1alpha1.FieldManagerOperator),
+		Client: mgr.GetClient(), live: mgr.GetAPIReader(), applier: &applier{client: mgr.GetClient()},
+		settings: o.Settings, now: o.Now, log: o.Log, events: mgr.GetEventRecorder(v1alpha1.FieldManagerOperator),
 	}
 	options := controller.Options{MaxConcurrentReconciles: 8, SkipNameValidation: new(true)}
 	s, p, w := &serviceReconciler{k}, &projectReconciler{k}, &workloadReconciler{k}
@@ -86,7 +86,7 @@ func Setup(mgr manager.Manager, o Options) error {
 				builder.WithPredicates(predicate.NewPredicateFuncs(controlledByDeployment))).
 			Watches(&corev1.ServiceAccount{}, handler.EnqueueRequestsFromMapFunc(w.mapNamespace), builder.WithPredicates(relevantChanges())).
 			Watches(&v1alpha1.AnkkaService{}, handler.EnqueueRequestsFromMapFunc(w.mapNamespace), builder.WithPredicates(ignoreUpdates()))
-		c := &credentialReconciler{k, mgr.GetAPIReader()}
+		c := &credentialReconciler{k}
 		if err := builder.ControllerManagedBy(mgr).Named("credentials").
 			For(&v1alpha1.CloudResource{}, builder.WithPredicates(predicate.NewPredicateFuncs(c.handles))).
 			WithOptions(options).Complete(c); err != nil {
