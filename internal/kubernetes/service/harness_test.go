@@ -70,8 +70,10 @@ type fixture struct {
 	// extraNamespaces are also watched by the operator.
 	extraNamespaces []string
 	settings        cloud.Settings
-	audit           *callRecorder
-	stop            func()
+	// frozen, if set, is the time on the operator's clock.
+	frozen atomic.Pointer[time.Time]
+	audit  *callRecorder
+	stop   func()
 
 	account *scripted.Account
 }
@@ -96,6 +98,13 @@ func newFixture(t *testing.T, change func(*cloud.Settings)) *fixture {
 	return s
 }
 
+func (s *fixture) now() time.Time {
+	if at := s.frozen.Load(); at != nil {
+		return *at
+	}
+	return time.Now()
+}
+
 // startOperator starts the operator and sets s.stop, which stops it gracefully. The operator watches only the
 // fixture's namespaces, so that tests with different settings can run in parallel.
 func (s *fixture) startOperator() {
@@ -115,7 +124,7 @@ func (s *fixture) startOperator() {
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	if err := Setup(mgr, Options{Settings: s.settings}); err != nil {
+	if err := Setup(mgr, Options{Settings: s.settings, Now: s.now}); err != nil {
 		s.t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(context.Background())

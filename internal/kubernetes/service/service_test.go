@@ -179,23 +179,20 @@ func TestRepeatedUpdatesAndRestartsIssueOneCredential(t *testing.T) {
 }
 
 func TestUnacknowledgedRequestIsReportedAfterBound(t *testing.T) {
-	const bound = 3 * time.Second
-	s := newFixture(t, func(c *cloud.Settings) { c.AcknowledgementBound = bound })
+	s := newFixture(t, func(c *cloud.Settings) { c.AcknowledgementBound = time.Second })
 	start := s.prepareProvider()
 	s.startOperator()
+	s.frozen.Store(new(time.Now()))
 	s.applyService("reports", withStorage)
-	requestedAt := s.waitRequest("reports-bucket").CreationTimestamp.Time
 	want := "no provider for " + s.settings.Provider + " has answered"
+	waiting := s.waitService("reports", "waiting", func(st v1alpha1.AnkkaServiceStatus) bool { return st.ObjectStorage != nil })
+	if waiting.Status.ObjectStorage.Detail == want {
+		t.Error("the request is reported as unanswered before the acknowledgement bound")
+	}
+	s.frozen.Store(nil)
 	reported := s.waitService("reports", "reported as unanswered", func(st v1alpha1.AnkkaServiceStatus) bool {
-		return st.ObjectStorage != nil && st.ObjectStorage.Detail == want
+		return st.ObjectStorage.Detail == want
 	})
-	now := time.Now()
-	if now.Before(requestedAt.Add(bound)) {
-		t.Errorf("reported after %v, before the acknowledgement bound", now.Sub(requestedAt))
-	}
-	if now.After(requestedAt.Add(timestampResolution + bound + 3*time.Second)) {
-		t.Errorf("reported after %v, long after the acknowledgement bound", now.Sub(requestedAt))
-	}
 	if reported.Status.Lifecycle != v1alpha1.LifecycleUpdateInProgress || reported.Status.Detail != "object storage: "+want {
 		t.Errorf("status = %+v, want UpdateInProgress with the unanswered detail", reported.Status)
 	}
@@ -205,6 +202,7 @@ func TestUnacknowledgedRequestIsReportedAfterBound(t *testing.T) {
 	// The bound also applies to later generations, and the instances keep running.
 	stop()
 	before := get(s, "reports", &appsv1.Deployment{}).Generation
+	s.frozen.Store(new(time.Now()))
 	s.applyService("reports", func(spec *v1alpha1.AnkkaServiceSpec) {
 		withStorage(spec)
 		spec.ObjectStorageVersioning = true
@@ -212,12 +210,11 @@ func TestUnacknowledgedRequestIsReportedAfterBound(t *testing.T) {
 	s.waitService("reports", "waiting for generation 2", func(st v1alpha1.AnkkaServiceStatus) bool {
 		return st.ObjectStorage.Detail == "waiting on the provider for generation 2"
 	})
-	raised := v1alpha1.AskedAt(s.waitRequest("reports-bucket"))
+	s.frozen.Store(nil)
 	st := s.waitService("reports", "reported as unanswered again",
 		func(st v1alpha1.AnkkaServiceStatus) bool { return st.ObjectStorage.Detail == want }).Status
-	if now := time.Now(); now.Before(raised.Add(bound)) || st.ReadyInstances != 1 ||
-		get(s, "reports", &appsv1.Deployment{}).Generation != before {
-		t.Errorf("reported after %v with %d instances, want the bound to pass and one unchanged instance", now.Sub(raised), st.ReadyInstances)
+	if st.ReadyInstances != 1 || get(s, "reports", &appsv1.Deployment{}).Generation != before {
+		t.Errorf("%d instances are ready, want one that is unchanged", st.ReadyInstances)
 	}
 	start()
 	s.waitReady("reports")

@@ -5,7 +5,6 @@ package service
 import (
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 	appsv1 "k8s.io/api/apps/v1"
@@ -124,10 +123,9 @@ func TestIneligibleDeploymentsReportReason(t *testing.T) {
 	bound.Annotations = map[string]string{"bind.example/to": "something else"}
 	s.applyService("reports", withStorage)
 	waitFor(s, &corev1.ServiceAccountList{}, "reports", "created", func(*corev1.ServiceAccount) bool { return true })
-	s.create(bound, deploymentOf(s.ns, "dotted.name", "bound", identityAnnotations))
-	// The oldest requester is ineligible, which must not block the others.
-	s.waitReport("dotted.name", reasonBadName)
-	time.Sleep(time.Second) // Requesters are ordered by creation time, in whole seconds.
+	s.create(bound, deploymentOf(s.ns, "a.dotted.name", "bound", identityAnnotations))
+	// The first requester, by age and by name, is ineligible, which must not block the others.
+	s.waitReport("a.dotted.name", reasonBadName)
 	s.create(
 		deploymentOf(s.ns, "plain", "", identityAnnotations),
 		deploymentOf(s.ns, "thief", "reports", identityAnnotations),
@@ -141,7 +139,7 @@ func TestIneligibleDeploymentsReportReason(t *testing.T) {
 	})
 	for name, reason := range map[string]string{
 		"plain": reasonDefaultAccount, "thief": reasonServiceAccountUsed, "unsure": reasonBadValue, "conflict": reasonAccountConflict,
-		"dotted.name": reasonBadName,
+		"a.dotted.name": reasonBadName,
 	} {
 		r, d := s.waitReport(name, reason)
 		if r.Conditions[0].Status != metav1.ConditionFalse || r.Conditions[0].Message == "" || d.Spec.Paused {
