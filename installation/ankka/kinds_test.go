@@ -182,6 +182,7 @@ func TestSpecsHaveNoCloudSettings(t *testing.T) {
 
 // `kubectl explain cloudresource` describes every spec and status field.
 func TestCloudResourceFieldsHaveDescriptions(t *testing.T) {
+	checked := map[string]bool{}
 	for _, path := range ankka.CRDs {
 		d := load(t, path)
 		if d.Spec.Names.Kind != v1alpha1.CloudResourceKind {
@@ -198,6 +199,7 @@ func TestCloudResourceFieldsHaveDescriptions(t *testing.T) {
 					continue // Kubernetes describes these fields.
 				}
 				schema := field.(map[string]any)
+				checked[path+"."+name] = true
 				if text, _ := schema["description"].(string); len(text) < 10 {
 					t.Errorf("%s.%s is not described", path, name)
 				}
@@ -205,5 +207,8 @@ func TestCloudResourceFieldsHaveDescriptions(t *testing.T) {
 			}
 		}
 		walk("", d.Spec.Versions[0].Schema.OpenAPIV3Schema)
+	}
+	if !checked[".spec.provider"] || !checked[".status.phase"] {
+		t.Errorf("checked only %v, want the fields of the spec and the status", checked)
 	}
 }

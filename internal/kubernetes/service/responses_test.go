@@ -24,10 +24,12 @@ func TestCredentialMustBeInRequestedSecret(t *testing.T) {
 func TestProviderOutputsAreEscapedInVariables(t *testing.T) {
 	r := renderInput{Service: sampleService(withAllFields), Storage: sampleStorage()}
 	r.Storage.Endpoint = "https://evil.example/$(STRIPE)?$(PLAIN)$$(X)"
+	values := map[any]any{}
 	for _, e := range r.env() {
-		if m := e.(map[string]any); m["name"] == v1alpha1.VariableEndpoint && m["value"] != "https://evil.example/$$(STRIPE)?$$(PLAIN)$$$$(X)" {
-			t.Errorf("endpoint = %q, want every $ escaped", m["value"])
-		}
+		values[e.(map[string]any)["name"]] = e.(map[string]any)["value"]
+	}
+	if got := values[v1alpha1.VariableEndpoint]; got != "https://evil.example/$$(STRIPE)?$$(PLAIN)$$$$(X)" {
+		t.Errorf("endpoint = %v, want every $ escaped", got)
 	}
 }
 
