@@ -3,7 +3,6 @@
 package deployment_test
 
 import (
-	"cmp"
 	"os"
 	"regexp"
 	"strings"
@@ -65,9 +64,13 @@ func TestBicepScopeCrossesModulesAsAnID(t *testing.T) {
 // The proposal "First-class 'scope' concept to support Stacks deletion" is not part of this repository.
 func TestSnippetsOfTheScopeProposalDeployUnedited(t *testing.T) {
 	t.Parallel()
-	text, err := os.ReadFile(cmp.Or(os.Getenv("SCOPE_PROPOSAL"), "../../../../shared/seeds/scope-and-stacks.txt"))
-	if err != nil {
+	file := os.Getenv("SCOPE_PROPOSAL")
+	if file == "" {
 		t.Skip("SCOPE_PROPOSAL does not name the text of the proposal")
+	}
+	text, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
 	}
 	parameter := regexp.MustCompile(`(?m)^param .*\n`).FindString(string(text))
 	snippets := regexp.MustCompile(`(?ms)^import .*?^}`).FindAllString(string(text), -1)
