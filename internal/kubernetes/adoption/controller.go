@@ -69,6 +69,10 @@ type Reconciler struct {
 	Namespace string
 	// Now returns the current time. It defaults to time.Now.
 	Now func() time.Time
+	// DeletionTimeout is how long a workload waits for the control plane to accept the deletion of its container
+	// resource. After that a tombstone takes over, so that an outage blocks neither the workload nor its namespace.
+	// It defaults to ten seconds.
+	DeletionTimeout time.Duration
 
 	// kind is the kind that this reconciler handles. The one for Deployments is the parent of the others, and has
 	// the queue of tombstones.
@@ -197,7 +201,7 @@ func (r *Reconciler) Setup(ctx context.Context, mgr manager.Manager) error {
 		}
 		other := &Reconciler{
 			Client: r.Client, Reader: r.Reader, API: r.API, Runner: r.Runner, Waker: r.Waker, Events: r.Events, Log: r.Log,
-			Cluster: r.Cluster, Namespace: r.Namespace, Now: r.Now, kind: kind, parent: r,
+			Cluster: r.Cluster, Namespace: r.Namespace, Now: r.Now, DeletionTimeout: r.DeletionTimeout, kind: kind, parent: r,
 		}
 		if err := mgr.Add(manager.RunnableFunc(func(ctx context.Context) error { return other.setupWhenAllowed(ctx, mgr) })); err != nil {
 			return err

@@ -5,7 +5,6 @@ package adoption
 import (
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/radial-project/radial/api/radapp"
 )
@@ -19,10 +18,8 @@ func TestAdoptionWaitsForMissingEnvironment(t *testing.T) {
 	if c := parseStatus(d).ready(); !strings.Contains(c.Message, "staging") || !strings.Contains(c.Message, "radial env create staging") {
 		t.Errorf("message = %q, want the environment's name and the command to create it", c.Message)
 	}
-	calls := s.calls.total()
-	time.Sleep(1500 * time.Millisecond) // A timed retry would happen during this sleep.
-	if later := s.calls.total(); later != calls {
-		t.Errorf("%d calls to the control plane while waiting for an environment", later-calls)
+	if delay := s.reconcile(t, d); delay != 0 {
+		t.Errorf("the controller asks the control plane again after %s, want it to wait for the environment", delay)
 	}
 	s.environment(t, "staging", "*")
 	s.awaitReady(t, d)

@@ -181,10 +181,8 @@ func TestConnectedDeploymentRollsOutOnce(t *testing.T) {
 		}
 	})
 	t.Run("the control plane is not polled", func(t *testing.T) {
-		calls := s.calls.total()
-		time.Sleep(3 * time.Second)
-		if n := s.calls.total() - calls; n > 0 {
-			t.Errorf("got %d calls in three idle seconds, want 0", n)
+		if delay := s.reconcile(t, d); delay != 0 {
+			t.Errorf("the controller looks again after %s, want it to wait for an event", delay)
 		}
 	})
 }

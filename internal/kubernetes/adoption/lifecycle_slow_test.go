@@ -10,6 +10,7 @@ import (
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
+	kube "sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
@@ -105,7 +106,7 @@ func TestDeletionSucceedsWithLostOrCorruptStatus(t *testing.T) {
 	})
 }
 
-// The deletion waits ten seconds for the server. The container resource is deleted when the server is back,
+// The deletion waits a limited time for the server. The container resource is deleted when the server is back,
 // even if the controller has restarted. The test is not parallel, because the controllers of other tests would
 // process its tombstone.
 func TestDeletionIsDeferredWhileServerIsDown(t *testing.T) {
@@ -114,14 +115,7 @@ func TestDeletionIsDeferredWhileServerIsDown(t *testing.T) {
 	s.create(t, d)
 	d = s.awaitReady(t, d)
 	s.server.Stop()
-	started := time.Now()
-	if err := s.user.Delete(t.Context(), d); err != nil {
-		t.Fatal(err)
-	}
-	s.awaitGone(t, d, &appsv1.DeploymentList{}, 25*time.Second)
-	if took := time.Since(started); took < 8*time.Second {
-		t.Errorf("deleted after %s, want it to wait ten seconds for the server", took)
-	}
+	s.deletePastTimeout(t, d)
 	if tombstones := s.tombstones(t); len(tombstones) != 1 || tombstones[0].Data[keyObject] != s.ns+"/web" {
 		t.Fatalf("tombstones %v, want one of %s/web", tombstones, s.ns)
 	}
@@ -143,14 +137,7 @@ func TestDeletionIsDeferredWhileServerRejectsIt(t *testing.T) {
 		w.WriteHeader(http.StatusForbidden)
 		return true
 	})
-	started := time.Now()
-	if err := s.user.Delete(t.Context(), d); err != nil {
-		t.Fatal(err)
-	}
-	s.awaitGone(t, d, &appsv1.DeploymentList{}, 25*time.Second)
-	if took := time.Since(started); took < 8*time.Second {
-		t.Errorf("deleted after %s, want it to wait ten seconds for the server", took)
-	}
+	s.deletePastTimeout(t, d)
 	s.server.Intercept(nil)
 	s.awaitDeferredDeletion(t, "web")
 }
@@ -184,4 +171,20 @@ func TestRestartResumesOperationWithoutSecondPut(t *testing.T) {
 	if n := s.server.Requests(http.MethodPut, "/containers/web"); n != 1 {
 		t.Errorf("%d PUTs of the container, want 1", n)
 	}
+}
+
+// deletePastTimeout deletes a Deployment whose container resource cannot be deleted. It checks that the Deployment
+// stays within the controller's deletion timeout, and waits until it is gone after that.
+func (s *system) deletePastTimeout(t *testing.T, d *appsv1.Deployment) {
+	t.Helper()
+	s.stop()
+	must(t, s.user.Delete(t.Context(), d))
+	s.deletionTimeout = time.Hour
+	delay := s.reconcile(t, d)
+	if err := s.user.Get(t.Context(), kube.ObjectKeyFromObject(d), d); err != nil || delay == 0 || len(s.tombstones(t)) > 0 {
+		t.Fatalf("within the timeout: got %v, a retry after %s and tombstones %v; want only a retry", err, delay, s.tombstones(t))
+	}
+	s.deletionTimeout = time.Nanosecond
+	s.startControllers(t)
+	s.awaitGone(t, d, &appsv1.DeploymentList{}, waitTimeout)
 }

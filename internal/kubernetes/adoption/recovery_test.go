@@ -21,7 +21,7 @@ func (s *system) wantNoRollout(t *testing.T) {
 // The test is not parallel, because the controllers of other tests would process its tombstone.
 func TestDeletionIsDeferredWhileAnOperationHangs(t *testing.T) {
 	s := prepare(t)
-	s.now = func() time.Time { return time.Now().Add(deletionTimeout - time.Second) }
+	s.deletionTimeout = time.Second
 	s.startControllers(t)
 	d := s.deployment(set(radapp.AnnotationEnabled, "true"))
 	s.create(t, d)

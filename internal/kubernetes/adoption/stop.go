@@ -1,6 +1,7 @@
 package adoption
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -29,9 +30,8 @@ const (
 	stopOptedOut stopReason = "opted out"
 )
 
-// deletionTimeout is how long a workload waits for the control plane to accept the deletion of its container
-// resource. After that a tombstone takes over, so that an outage blocks neither the workload nor its namespace.
-const deletionTimeout = 10 * time.Second
+// defaultDeletionTimeout is the default of [Reconciler.DeletionTimeout].
+const defaultDeletionTimeout = 10 * time.Second
 
 // stopManaging deletes the container resource and then removes Radial's fields from the workload.
 func (p *pass) stopManaging(ctx context.Context, reason stopReason) error {
@@ -68,7 +68,7 @@ func (p *pass) removeContainer(ctx context.Context) error {
 	return nil
 }
 
-// requestDeletion asks the control plane to delete every resource of the workload. deletionTimeout counts from since.
+// requestDeletion asks the control plane to delete every resource of the workload. The timeout counts from since.
 func (p *pass) requestDeletion(ctx context.Context, since time.Time) error {
 	s, id := p.session, p.containerID()
 	p.track()
@@ -92,7 +92,7 @@ func (p *pass) requestDeletion(ctx context.Context, since time.Time) error {
 	default:
 		message = "another operation on the container resource has not finished; the deletion is retried in the background"
 	}
-	if left := deletionTimeout - p.r.now().Sub(since); left > 0 {
+	if left := cmp.Or(p.r.DeletionTimeout, defaultDeletionTimeout) - p.r.now().Sub(since); left > 0 {
 		p.report.requeueWithin(out.RetryAfter)
 		p.report.requeueWithin(left)
 		return errWaiting

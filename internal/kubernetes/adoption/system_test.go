@@ -22,6 +22,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/rest"
+	"k8s.io/client-go/tools/events"
 	"k8s.io/utils/ptr"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
@@ -52,9 +53,10 @@ type system struct {
 	// writes records the controller's writes to the API server, and calls its requests to the control plane.
 	writes recorder
 	calls  recorder
-	// now is the controller's clock.
-	now  func() time.Time
-	stop func()
+	// now and deletionTimeout are settings of the controller.
+	now             func() time.Time
+	deletionTimeout time.Duration
+	stop            func()
 }
 
 // fakeCloud runs the recipes of a test. It returns fixed values and can block a recipe.
@@ -229,7 +231,7 @@ func (s *system) startControllers(t *testing.T, others ...string) {
 		Client: mgr.GetClient(), Reader: mgr.GetAPIReader(), API: api, Waker: waker,
 		Runner: &pairing.Runner{API: api, OwnerGone: recipecontroller.OwnerGone(mgr.GetAPIReader(), core.LocalCluster)},
 		Events: mgr.GetEventRecorder(FieldManager), Log: log, Cluster: core.LocalCluster, Namespace: installation.Namespace,
-		Now: s.now,
+		Now: s.now, DeletionTimeout: s.deletionTimeout,
 	}
 	if err := recipecontroller.Setup(mgr, recipecontroller.Options{
 		Cluster: core.LocalCluster, Server: api, Waker: waker, Log: log, OutdatedWorkload: deployments.OutdatedWorkload,
@@ -249,6 +251,21 @@ func (s *system) startControllers(t *testing.T, others ...string) {
 	}()
 	s.stop = sync.OnceFunc(func() { cancel(); <-done })
 	t.Cleanup(s.stop)
+}
+
+// reconcile reconciles a Deployment once, as a controller that has just started. It returns the delay after which the
+// controller would look again without an event, or 0 for never.
+func (s *system) reconcile(t *testing.T, d *appsv1.Deployment) time.Duration {
+	t.Helper()
+	c, log := s.asController(t), slog.New(slog.DiscardHandler)
+	r := &Reconciler{
+		Client: c, Reader: c, API: s.api, Waker: pairing.NewWaker(s.api, log), Runner: &pairing.Runner{API: s.api},
+		Events: &events.FakeRecorder{}, Log: log, Cluster: core.LocalCluster, Namespace: installation.Namespace,
+		Now: s.now, DeletionTimeout: s.deletionTimeout, kind: deploymentKind,
+	}
+	result, err := r.Reconcile(t.Context(), ctrl.Request{NamespacedName: kube.ObjectKeyFromObject(d)})
+	must(t, err)
+	return result.RequeueAfter
 }
 
 // deployment returns a Deployment for the test's namespace.
