@@ -49,32 +49,19 @@ func (i installation) status(t *testing.T) status {
 // start, killed processes, and the state after a stop.
 func TestDeveloperModeSurvivesCrashesAndRestarts(t *testing.T) {
 	i := newInstallation(t)
+	returned := time.Now()
 	first := i.status(t)
 	if !first.Ready || first.Server != "answers" {
 		t.Fatalf("status after start = %+v, want ready", first)
 	}
 
 	t.Run("the first Recipe is accepted without delay", func(t *testing.T) {
-		// Use a create request, which an API server delays by two seconds if the CRD is new.
-		dyn, err := dynamic.NewForConfig(i.cluster(t))
-		if err != nil {
-			t.Fatal(err)
-		}
-		recipe := &unstructured.Unstructured{Object: map[string]any{
-			"apiVersion": "radapp.io/v1alpha3", "kind": "Recipe", "metadata": map[string]any{"generateName": "first-"},
-			"spec": map[string]any{"type": "Applications.Core/extenders"},
-		}}
-		client := dyn.Resource(schema.GroupVersionResource{Group: "radapp.io", Version: "v1alpha3", Resource: "recipes"}).Namespace("default")
-		create := func() time.Duration {
-			start := time.Now()
-			if _, err := client.Create(t.Context(), recipe.DeepCopy(), metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}}); err != nil {
-				t.Fatal(err)
-			}
-			return time.Since(start)
-		}
-		const newCRDDelay = 2 * time.Second
-		if first, second := create(), create(); first >= newCRDDelay && second < newCRDDelay {
-			t.Errorf("start returned too early: the first Recipe took %s, the second %s", first, second)
+		// An API server delays the creation of an object while its CRD is younger than this. A slow machine only adds age.
+		const newCRDAge = 2 * time.Second
+		out := i.kubectl(t, "", "get", "crd", "recipes.radapp.io", "-o",
+			`jsonpath={.status.conditions[?(@.type=="Established")].lastTransitionTime}`)
+		if established, err := time.Parse(time.RFC3339, strings.TrimSpace(out)); err != nil || returned.Sub(established) < newCRDAge {
+			t.Errorf("start returned at %s, while the CRD of %s was still new (%v)", returned, out, err)
 		}
 	})
 
