@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"sync"
@@ -19,6 +20,7 @@ import (
 	"github.com/radial-project/radial/internal/store/seal"
 	"github.com/radial-project/radial/internal/store/sqlite"
 	"github.com/radial-project/radial/internal/testenv/pgtest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // Options configures an Instance. The zero value is valid.
@@ -45,6 +47,9 @@ type Options struct {
 	ReplicaOf *Instance
 	// Wrap, if set, wraps the store that the server uses.
 	Wrap func(store.Store) store.Store
+	// FakeClock is for a test that runs under testing/synctest, whose clock stops while a socket is open. The Instance
+	// then uses SQLite and serves requests without the network.
+	FakeClock bool
 }
 
 // Instance is a running control plane.
@@ -57,7 +62,18 @@ type Instance struct {
 	Feed   *changefeed.Broker
 	Sealer *seal.Sealer
 
-	stop func()
+	client *http.Client
+	stop   func()
+}
+
+// inProcess passes each request to a handler and returns the complete response.
+type inProcess struct{ http.Handler }
+
+func (h inProcess) RoundTrip(r *http.Request) (*http.Response, error) {
+	served, response := httptest.NewRequestWithContext(r.Context(), r.Method, r.URL.RequestURI(), r.Body), httptest.NewRecorder()
+	served.Host, served.Header, served.ContentLength = r.URL.Host, r.Header, r.ContentLength
+	h.ServeHTTP(response, served)
+	return response.Result(), nil
 }
 
 func TestMain(m *testing.M) { pgtest.Main(m) }
@@ -95,7 +111,7 @@ func startInstance(tb testing.TB, o Options) *Instance {
 	var err error
 	ownsStore := true
 	switch {
-	case pgtest.Selected():
+	case pgtest.Selected() && !o.FakeClock:
 		db, err = postgres.Open(ctx, databaseFor(tb, o.Dir), postgres.Options{Listener: broker.Publish})
 	case o.ReplicaOf != nil:
 		// Only one process can open a SQLite file, so the second replica shares the open store.
@@ -125,17 +141,22 @@ func startInstance(tb testing.TB, o Options) *Instance {
 	if err != nil {
 		tb.Fatalf("start the server: %v", err)
 	}
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		tb.Fatalf("listen: %v", err)
-	}
-	h := &http.Server{Handler: s, ReadHeaderTimeout: 10 * time.Second}
+	i := &Instance{Dir: o.Dir, Server: s, Store: db, Feed: broker, Sealer: sealer}
+	h := &http.Server{Handler: s, ReadHeaderTimeout: wait.Timeout}
 	var running sync.WaitGroup
-	running.Go(func() { _ = h.Serve(listener) })
+	if o.FakeClock {
+		i.URL, i.client = "http://127.0.0.1", &http.Client{Transport: inProcess{s}}
+	} else {
+		listener, err := net.Listen("tcp", "127.0.0.1:0")
+		if err != nil {
+			tb.Fatalf("listen: %v", err)
+		}
+		i.URL, i.client = "http://"+listener.Addr().String(), http.DefaultClient
+		running.Go(func() { _ = h.Serve(listener) })
+	}
 	if !o.NoWorkers {
 		running.Go(func() { s.Work(ctx) })
 	}
-	i := &Instance{URL: "http://" + listener.Addr().String(), Dir: o.Dir, Server: s, Store: db, Feed: broker, Sealer: sealer}
 	i.stop = sync.OnceFunc(func() {
 		s.Stop()
 		_ = h.Close()

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
@@ -167,26 +168,28 @@ func TestFailedOperationIsLoggedListedAndRetryable(t *testing.T) {
 // A recipe that exceeds its own deadline fails the operation early, and its outputs stay recorded.
 func TestRecipeFailsAfterItsDeadline(t *testing.T) {
 	t.Parallel()
-	d := &driver{execute: func(ctx context.Context, run recipe.Run) (recipe.Result, error) {
-		if run.Owner.Name() != "slow" {
-			return recipe.Result{Definition: run.Definition}, nil
+	synctest.Test(t, func(t *testing.T) {
+		d := &driver{execute: func(ctx context.Context, run recipe.Run) (recipe.Result, error) {
+			if run.Owner.Name() != "slow" {
+				return recipe.Result{Definition: run.Definition}, nil
+			}
+			if err := run.Record(ctx, []core.Output{output("half")}, nil); err != nil {
+				return recipe.Result{}, err
+			}
+			<-ctx.Done()
+			return recipe.Result{}, ctx.Err()
+		}}
+		a := start(t, Options{Recipes: engine(d), RecipeDeadline: time.Minute, FakeClock: true})
+		end := a.await(a.want(a.send("PUT", provisioned("slow"), withEnv(map[string]any{})), 201))
+		if end.body["status"] != "Failed" || dig(end.body, "error", "code") != "RecipeDeploymentFailed" || !strings.Contains(end.raw, "1m0s") {
+			t.Errorf("operation = %s, want Failed naming the deadline", end.raw)
 		}
-		if err := run.Record(ctx, []core.Output{output("half")}, nil); err != nil {
-			return recipe.Result{}, err
+		got := a.want(a.send("GET", provisioned("slow"), nil), 200)
+		if !strings.Contains(got.raw, "half") || got.prop("recipe", "recipeStatus") != "executionError" {
+			t.Errorf("resource = %s, want executionError and the recorded output", got.raw)
 		}
-		<-ctx.Done()
-		return recipe.Result{}, ctx.Err()
-	}}
-	a := start(t, Options{Recipes: engine(d), RecipeDeadline: 300 * time.Millisecond})
-	end := a.await(a.want(a.send("PUT", provisioned("slow"), withEnv(map[string]any{})), 201))
-	if end.body["status"] != "Failed" || dig(end.body, "error", "code") != "RecipeDeploymentFailed" || !strings.Contains(end.raw, "300ms") {
-		t.Errorf("operation = %s, want Failed naming the deadline", end.raw)
-	}
-	got := a.want(a.send("GET", provisioned("slow"), nil), 200)
-	if !strings.Contains(got.raw, "half") || got.prop("recipe", "recipeStatus") != "executionError" {
-		t.Errorf("resource = %s, want executionError and the recorded output", got.raw)
-	}
-	a.succeed(a.want(a.send("PUT", provisioned("quick"), withEnv(map[string]any{})), 201))
+		a.succeed(a.want(a.send("PUT", provisioned("quick"), withEnv(map[string]any{})), 201))
+	})
 }
 
 func TestCancelingCascadeCancelsItsChildren(t *testing.T) {

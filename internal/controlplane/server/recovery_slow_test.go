@@ -8,6 +8,7 @@ import (
 	"os"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
@@ -28,7 +29,13 @@ func TestServerRecoversFromCrashAtEveryWrite(t *testing.T) {
 			t.Run(fmt.Sprintf("%s with crash after commit=%v", kind, after), func(t *testing.T) {
 				t.Parallel()
 				for at := int64(1); ; at++ {
-					if !crashAndRecover(t, kind, at, after) {
+					var died bool
+					if run := func(t *testing.T) { died = crashAndRecover(t, kind, at, after) }; pgtest.Selected() {
+						run(t)
+					} else {
+						synctest.Test(t, run)
+					}
+					if !died {
 						if at < 4 {
 							t.Errorf("%s made %d writes, want at least 3", kind, at-1)
 						}
@@ -60,7 +67,7 @@ func crashAndRecover(t *testing.T, kind string, at int64, after bool) bool {
 		},
 	}
 	crashing := &crashingStore{after: after}
-	a := start(t, Options{Wrap: crashing.wrap, Recipes: engine(d), Lease: 500 * time.Millisecond, Workers: 1})
+	a := start(t, Options{Wrap: crashing.wrap, Recipes: engine(d), Lease: 500 * time.Millisecond, FakeClock: !pgtest.Selected(), Workers: 1})
 	body := withEnv(map[string]any{"password": "correct horse"})
 	if kind == "DELETE" {
 		a.succeed(a.want(a.send("PUT", provisioned("a"), body), 201))
@@ -81,7 +88,7 @@ func crashAndRecover(t *testing.T, kind string, at int64, after bool) bool {
 	}
 	died := crashing.dead.Load()
 	a.Stop()
-	b := &api{startInstance(t, Options{Dir: a.Dir, Recipes: engine(d), Lease: 500 * time.Millisecond}), t}
+	b := &api{startInstance(t, Options{Dir: a.Dir, Recipes: engine(d), Lease: 500 * time.Millisecond, FakeClock: !pgtest.Selected()}), t}
 	where := fmt.Sprintf("%s killed at write %d (after %v)", kind, at, after)
 	// Every accepted operation must finish.
 	for _, op := range b.want(b.send("GET", version(statuses+"?live=true", ucp), nil), 200).body["value"].([]any) {

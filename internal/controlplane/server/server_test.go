@@ -78,7 +78,7 @@ func (a *api) try(method, path string, body any, header ...string) (response, er
 		}
 		r.Header.Set(header[i], header[i+1])
 	}
-	resp, err := http.DefaultClient.Do(r)
+	resp, err := a.client.Do(r)
 	if err != nil {
 		return response{}, err
 	}

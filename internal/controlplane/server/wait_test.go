@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	wire "github.com/radial-project/radial/api/arm"
@@ -18,72 +19,76 @@ import (
 func TestLongPollWaitsForOperation(t *testing.T) {
 	t.Parallel()
 	t.Run("returns when the operation finishes", func(t *testing.T) {
-		running, release := make(chan struct{}), make(chan struct{})
-		d := &driver{execute: func(ctx context.Context, run recipe.Run) (recipe.Result, error) {
-			close(running)
-			<-release
-			return recipe.Result{Definition: run.Definition}, nil
-		}}
-		a := start(t, Options{Recipes: engine(d)})
-		started := a.want(a.send("PUT", provisioned("a"), props(map[string]any{"environment": envID})), 201)
-		waitFor(t, "the recipe", 10*time.Second, running)
-		now := a.want(a.send("GET", started.header.Get("Azure-AsyncOperation"), nil), 200)
-		if now.body["status"] != "Updating" || now.header.Get("Retry-After") != "1" || now.body["endTime"] != nil {
-			t.Errorf("without Prefer: got %s, want Updating with Retry-After", now.raw)
-		}
-		result := make(chan response, 1)
-		go func() {
-			got, err := a.try("GET", started.header.Get("Azure-AsyncOperation"), nil, "Prefer", "respond-async, wait=30")
-			if err != nil {
-				t.Error(err)
+		synctest.Test(t, func(t *testing.T) {
+			running, release := make(chan struct{}), make(chan struct{})
+			d := &driver{execute: func(ctx context.Context, run recipe.Run) (recipe.Result, error) {
+				close(running)
+				<-release
+				return recipe.Result{Definition: run.Definition}, nil
+			}}
+			a := start(t, Options{Recipes: engine(d), FakeClock: true})
+			started := a.want(a.send("PUT", provisioned("a"), props(map[string]any{"environment": envID})), 201)
+			waitFor(t, "the recipe", 10*time.Second, running)
+			now := a.want(a.send("GET", started.header.Get("Azure-AsyncOperation"), nil), 200)
+			if now.body["status"] != "Updating" || now.header.Get("Retry-After") != "1" || now.body["endTime"] != nil {
+				t.Errorf("without Prefer: got %s, want Updating with Retry-After", now.raw)
 			}
-			result <- got
-		}()
-		select {
-		case got := <-result:
-			t.Fatalf("the long poll returned early: %s", got.raw)
-		case <-time.After(100 * time.Millisecond): // The request is blocked.
-		}
-		close(release)
-		select {
-		case got := <-result:
+			result := make(chan response, 1)
+			go func() {
+				got, err := a.try("GET", started.header.Get("Azure-AsyncOperation"), nil, "Prefer", "respond-async, wait=30")
+				if err != nil {
+					t.Error(err)
+				}
+				result <- got
+			}()
+			synctest.Wait()
+			if len(result) > 0 {
+				t.Fatalf("the long poll returned early: %s", (<-result).raw)
+			}
+			close(release)
+			synctest.Wait()
+			if len(result) == 0 {
+				t.Error("the long poll did not return after the operation finished")
+			}
+			got := <-result
 			if got.body["status"] != "Succeeded" || got.header.Get("Preference-Applied") != "wait=30" || got.body["endTime"] == nil {
 				t.Errorf("got %v %s, want Succeeded with Preference-Applied", got.header, got.raw)
 			}
-		case <-time.After(5 * time.Second):
-			t.Fatal("the long poll did not return after the operation finished")
-		}
-		if got := a.want(a.send("GET", provisioned("a"), nil), 200); got.prop("provisioningState") != "Succeeded" {
-			t.Errorf("the long poll returned before the resource was updated: %s", got.raw)
-		}
+			if got := a.want(a.send("GET", provisioned("a"), nil), 200); got.prop("provisioningState") != "Succeeded" {
+				t.Errorf("the long poll returned before the resource was updated: %s", got.raw)
+			}
+		})
 	})
 	t.Run("returns when the wait times out", func(t *testing.T) {
-		a := start(t, Options{NoWorkers: true})
-		started := a.want(a.send("PUT", inert("a"), props(map[string]any{})), 201)
-		begun := time.Now()
-		got := a.want(a.send("GET", started.header.Get("Azure-AsyncOperation"), nil, "Prefer", "wait=1"), 200)
-		if took := time.Since(begun); took < 900*time.Millisecond || got.body["status"] != "Accepted" {
-			t.Errorf("returned after %s with %s, want Accepted after 1s", took, got.raw)
-		}
+		synctest.Test(t, func(t *testing.T) {
+			a := start(t, Options{NoWorkers: true, FakeClock: true})
+			started := a.want(a.send("PUT", inert("a"), props(map[string]any{})), 201)
+			begun := time.Now()
+			got := a.want(a.send("GET", started.header.Get("Azure-AsyncOperation"), nil, "Prefer", "wait=1"), 200)
+			if took := time.Since(begun); took != time.Second || got.body["status"] != "Accepted" {
+				t.Errorf("returned after %s with %s, want Accepted after 1s", took, got.raw)
+			}
+		})
 	})
 	t.Run("returns on shutdown", func(t *testing.T) {
-		a := start(t, Options{NoWorkers: true})
-		started := a.want(a.send("PUT", inert("a"), props(map[string]any{})), 201)
-		result := make(chan response, 1)
-		go func() {
-			got, _ := a.try("GET", started.header.Get("Azure-AsyncOperation"), nil, "Prefer", "wait=60")
-			result <- got
-		}()
-		time.Sleep(50 * time.Millisecond) // The request must return whether or not it has blocked yet.
-		a.Server.Stop()
-		select {
-		case got := <-result:
-			if got.status != 200 || got.body["status"] != "Accepted" {
+		synctest.Test(t, func(t *testing.T) {
+			a := start(t, Options{NoWorkers: true, FakeClock: true})
+			started := a.want(a.send("PUT", inert("a"), props(map[string]any{})), 201)
+			result := make(chan response, 1)
+			go func() {
+				got, _ := a.try("GET", started.header.Get("Azure-AsyncOperation"), nil, "Prefer", "wait=60")
+				result <- got
+			}()
+			synctest.Wait()
+			a.Server.Stop()
+			synctest.Wait()
+			if len(result) == 0 {
+				t.Error("the long poll did not return on shutdown")
+			}
+			if got := <-result; got.status != 200 || got.body["status"] != "Accepted" {
 				t.Errorf("got %d %s, want 200 Accepted", got.status, got.raw)
 			}
-		case <-time.After(5 * time.Second):
-			t.Fatal("the long poll did not return on shutdown")
-		}
+		})
 	})
 	t.Run("an unknown operation is not found", func(t *testing.T) {
 		a := start(t, Options{})
