@@ -356,7 +356,7 @@ func TestDeleteResolvesKindInAnyCaseOrVersion(t *testing.T) {
 
 func TestDeleteTimeoutNamesFinalizers(t *testing.T) {
 	b := newFixture(t, Options{})
-	c, err := New("local", clustertest.Start(t).Config, Options{DeleteTimeout: 300 * time.Millisecond})
+	c, err := New("local", clustertest.Start(t).Config, Options{DeleteTimeout: time.Millisecond})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -365,7 +365,7 @@ func TestDeleteTimeoutNamesFinalizers(t *testing.T) {
 	r.Properties["metadata"].(map[string]any)["finalizers"] = []any{"example.com/a", "example.com/b"}
 	result := b.apply(r)
 	wantError(t, quick.Delete(t.Context(), result.Ref), extension.CodeNotReady, "ConfigMap "+b.namespace+"/held",
-		`"local"`, "still exists after 300ms", "example.com/a, example.com/b")
+		`"local"`, "still exists after 1ms", "example.com/a, example.com/b")
 	_, err = quick.Apply(t.Context(), configMap("held", nil))
 	wantError(t, err, extension.CodeNotReady, "example.com/a")
 
@@ -548,9 +548,9 @@ func TestApplyWaitsForNamespacesAndKindsOfSameRun(t *testing.T) {
 func TestAnnotationOverridesReadyTimeout(t *testing.T) {
 	b := newFixture(t, Options{})
 	r := deployment("stuck", map[string]any{"fakenode/fate": "never"})
-	r.Properties["metadata"].(map[string]any)["annotations"] = map[string]any{readyTimeoutKey: "700ms"}
+	r.Properties["metadata"].(map[string]any)["annotations"] = map[string]any{readyTimeoutKey: "1ms"}
 	state, err := b.target.Apply(t.Context(), r)
-	wantError(t, err, extension.CodeNotReady, "within 700ms")
+	wantError(t, err, extension.CodeNotReady, "within 1ms")
 	if state.Ref.UID == "" {
 		t.Error("Apply returned no UID for an object that was created but is not ready")
 	}

@@ -4,6 +4,7 @@ package kubernetes
 
 import (
 	"context"
+	"net/http"
 	"strings"
 	"testing"
 	"time"
@@ -200,7 +201,7 @@ func TestApplyWaitsUntilReadyOrFailed(t *testing.T) {
 
 	slow := shortTimeoutTarget(b)
 	_, err := slow.Apply(t.Context(), deployment("stuck", map[string]any{"fakenode/fate": "never"}))
-	wantError(t, err, extension.CodeNotReady, "Deployment "+b.namespace+"/stuck", "did not become ready within 1.5s",
+	wantError(t, err, extension.CodeNotReady, "Deployment "+b.namespace+"/stuck", "did not become ready within 1ms",
 		"kubectl -n "+b.namespace+" describe Deployment stuck")
 
 	// An exceeded progress deadline fails the wait before the timeout.
@@ -211,7 +212,7 @@ func TestApplyWaitsUntilReadyOrFailed(t *testing.T) {
 }
 
 func shortTimeoutTarget(b *fixture) *Target {
-	c, err := New("local", clustertest.Start(b.T).Config, Options{ReadyTimeout: 1500 * time.Millisecond})
+	c, err := New("local", clustertest.Start(b.T).Config, Options{ReadyTimeout: time.Millisecond})
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -264,9 +265,15 @@ func TestDeleteWaitsForFinalizers(t *testing.T) {
 	r.Properties["metadata"].(map[string]any)["finalizers"] = []any{"example.com/hold"}
 	result := b.apply(r)
 
-	ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
+	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	err := b.target.Delete(ctx, result.Ref)
+	canceled, requests := b.recordedTargetFor(rest.CopyConfig(clustertest.Start(t).Config), Options{})
+	requests.before = func(r *http.Request) {
+		if r.URL.Query().Has("watch") {
+			cancel()
+		}
+	}
+	err := canceled.Delete(ctx, result.Ref)
 	if err == nil || !strings.Contains(err.Error(), "example.com/hold") {
 		t.Errorf("Delete returned %v, want an error that names the finalizer", err)
 	}

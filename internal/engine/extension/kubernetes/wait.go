@@ -102,8 +102,6 @@ func (t *Target) waitsForConsumer(ctx context.Context, a objectHandle, o *unstru
 // waitDeleted waits until the object with the given UID no longer exists. o is its last known state, or nil. On
 // timeout, the error names what blocks the deletion.
 func (t *Target) waitDeleted(ctx context.Context, a objectHandle, o *unstructured.Unstructured, uid types.UID) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, t.c.o.DeleteTimeout, errDeleteTimeout)
-	defer cancel()
 	if o == nil || o.GetDeletionTimestamp() == nil {
 		// Read the current state, because for some kinds a delete returns the previous one.
 		var err error
@@ -111,6 +109,9 @@ func (t *Target) waitDeleted(ctx context.Context, a objectHandle, o *unstructure
 			return err
 		}
 	}
+	// The timeout starts after that read, so that its error can always name the blockers.
+	ctx, cancel := context.WithTimeoutCause(ctx, t.c.o.DeleteTimeout, errDeleteTimeout)
+	defer cancel()
 	last := o
 	err := t.watchUntil(ctx, a, o, func(seen *unstructured.Unstructured) (bool, error) {
 		if seen != nil && seen.GetUID() == uid {
