@@ -134,8 +134,8 @@ func (term *Terminal) ShowResource(r *arm.Resource) error {
 		"Type", r.Type,
 		"Group", GroupFromID(r.ID),
 		"State", State(*r),
-		"Application", NameFromID(StringAt(r.Properties, "application")),
-		"Environment", NameFromID(StringAt(r.Properties, "environment")),
+		"Application", NameFromID(core.StringAt(r.Properties, "application")),
+		"Environment", NameFromID(core.StringAt(r.Properties, "environment")),
 		"Owner", OwnerText(r.Owner),
 	)
 	if len(rest) > 0 {
@@ -178,18 +178,6 @@ func Capitalize(s string) string {
 		return s
 	}
 	return strings.ToUpper(s[:1]) + s[1:]
-}
-
-// StringAt returns the property at path as a string, or "" if it does not exist.
-func StringAt(properties map[string]any, path ...string) string {
-	var v any = properties
-	for _, name := range path {
-		object, _ := v.(map[string]any)
-		if v = object[name]; v == nil {
-			return ""
-		}
-	}
-	return fmt.Sprint(v)
 }
 
 // NameFromID returns the name in a resource id. It returns an invalid id unchanged.

@@ -36,7 +36,7 @@ func applicationList(f *cmdutil.Factory, group *string) *cobra.Command {
 			}
 			t := ui.NewTable("APPLICATION", "ENVIRONMENT", "GROUP", "STATE").WithWide("TYPE", "ID")
 			for _, r := range all {
-				t.Add(r.Name, ui.NameFromID(ui.StringAt(r.Properties, "environment")), ui.GroupFromID(r.ID), ui.State(r), r.Type, r.ID)
+				t.Add(r.Name, ui.NameFromID(core.StringAt(r.Properties, "environment")), ui.GroupFromID(r.ID), ui.State(r), r.Type, r.ID)
 			}
 			return ui.ShowList(f.Term, all, t, "There are no applications yet.")
 		}),

@@ -48,7 +48,7 @@ func environmentList(f *cmdutil.Factory, group *string) *cobra.Command {
 			for _, r := range all {
 				packs, _ := r.Properties["recipePacks"].([]any)
 				t.Add(r.Name, ui.GroupFromID(r.ID), computeNamespace(r), strings.Join(allowedNamespaces(r), ","), ui.State(r),
-					r.Type, fmt.Sprint(len(recipe.Registrations(&r))), fmt.Sprint(len(packs)), ui.StringAt(r.Properties, "deletionPolicy"))
+					r.Type, fmt.Sprint(len(recipe.Registrations(&r))), fmt.Sprint(len(packs)), core.StringAt(r.Properties, "deletionPolicy"))
 			}
 			return ui.ShowList(f.Term, all, t, "There are no environments. Create one with radial env create NAME.")
 		}),
@@ -248,7 +248,7 @@ func allowedNamespaces(env arm.Resource) []string {
 }
 
 func computeNamespace(env arm.Resource) string {
-	return cmp.Or(ui.StringAt(env.Properties, "compute", "namespace"), ui.StringAt(env.Properties, "providers", "kubernetes", "namespace"))
+	return cmp.Or(core.StringAt(env.Properties, "compute", "namespace"), core.StringAt(env.Properties, "providers", "kubernetes", "namespace"))
 }
 
 // setComputeNamespace sets the namespace property, whose path depends on the environment's type.

@@ -65,7 +65,7 @@ func packShow(f *cmdutil.Factory, group *string) *cobra.Command {
 			rows := ui.Table{Columns: []string{"TYPE", "KIND", "TEMPLATE"}, Empty: "(no recipes)"}
 			recipes, _ := r.Properties["recipes"].(map[string]any)
 			for _, t := range slices.Sorted(maps.Keys(recipes)) {
-				rows.Add(t, ui.StringAt(recipes, t, "kind"), ui.StringAt(recipes, t, "source"))
+				rows.Add(t, core.StringAt(recipes, t, "kind"), core.StringAt(recipes, t, "source"))
 			}
 			out := ui.Fields("Name", r.Name, "Group", ui.GroupFromID(r.ID), "State", ui.State(*r.Resource), "Id", r.ID)
 			return f.Term.Show(ui.View{Data: r.Resource, Text: out + "\n" + rows.String()})

@@ -42,8 +42,8 @@ func resourceList(f *cmdutil.Factory) *cobra.Command {
 				return err
 			}
 			all = slices.DeleteFunc(all, func(r arm.Resource) bool {
-				return application != "" && !strings.EqualFold(ui.NameFromID(ui.StringAt(r.Properties, "application")), application) ||
-					environment != "" && !strings.EqualFold(ui.NameFromID(ui.StringAt(r.Properties, "environment")), environment)
+				return application != "" && !strings.EqualFold(ui.NameFromID(core.StringAt(r.Properties, "application")), application) ||
+					environment != "" && !strings.EqualFold(ui.NameFromID(core.StringAt(r.Properties, "environment")), environment)
 			})
 			if retained {
 				return showRetained(f, all)
@@ -51,8 +51,8 @@ func resourceList(f *cmdutil.Factory) *cobra.Command {
 			t := ui.NewTable("RESOURCE", "TYPE", "GROUP", "STATE").WithWide("APPLICATION", "ENVIRONMENT", "OWNER")
 			for _, r := range all {
 				t.Add(r.Name, r.Type, ui.GroupFromID(r.ID), ui.State(r),
-					ui.NameFromID(ui.StringAt(r.Properties, "application")), ui.NameFromID(ui.StringAt(r.Properties,
-						"environment")), ui.OwnerText(r.Owner))
+					ui.NameFromID(core.StringAt(r.Properties, "application")),
+					ui.NameFromID(core.StringAt(r.Properties, "environment")), ui.OwnerText(r.Owner))
 			}
 			return ui.ShowList(f.Term, all, t, "No resources found.")
 		}),

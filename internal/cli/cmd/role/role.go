@@ -60,9 +60,9 @@ func (a assignment) Argument() string { return a.ID }
 
 func assignmentOf(r arm.Resource) assignment {
 	a := assignment{
-		Name: r.Name, ID: r.ID, Role: ui.StringAt(r.Properties, "role"), Cluster: ui.StringAt(r.Properties, "cluster"),
-		Scope:     ui.StringAt(r.Properties, "scope"),
-		Principal: ui.StringAt(r.Properties, "principal", "kind") + ":" + ui.StringAt(r.Properties, "principal", "name"),
+		Name: r.Name, ID: r.ID, Role: core.StringAt(r.Properties, "role"), Cluster: core.StringAt(r.Properties, "cluster"),
+		Scope:     core.StringAt(r.Properties, "scope"),
+		Principal: core.StringAt(r.Properties, "principal", "kind") + ":" + core.StringAt(r.Properties, "principal", "name"),
 	}
 	if id, err := core.ParseID(r.ID); err == nil && a.Scope == "" {
 		a.Scope = id.Scope().String()
