@@ -56,7 +56,8 @@ func newShell(t *testing.T) terminal {
 	s.ctx, cancel = context.WithTimeout(t.Context(), 5*time.Minute)
 	t.Cleanup(cancel)
 	for name, target := range map[string]string{
-		"charts": filepath.Dir(chartDir), "kubectl": proctest.Program(t, "devcluster"), "helm": proctest.Program(t, "helm"), "radial": proctest.Program(t, "radial"),
+		"charts": filepath.Dir(chartDir), "kubectl": proctest.Program(t, "devcluster"),
+		"helm": proctest.Program(t, "helm"), "radial": proctest.Program(t, "radial"),
 	} {
 		target, err := filepath.Abs(target)
 		s.must(err)

@@ -3,7 +3,6 @@ package storetest
 import (
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -16,7 +15,6 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/store"
-	"github.com/radial-project/radial/internal/testenv/tier"
 )
 
 // Store tests start child processes by running their own binary with these environment variables.
@@ -34,13 +32,6 @@ const noCrash = -2
 func Main(run func(), roles map[string]func(location string) error) {
 	role := os.Getenv(envRole)
 	if role == "" {
-		if !tier.Integration {
-			// The model test takes half of the suite's time, so run fewer sequences in the quick tier. -rapid.checks
-			// on the command line overrides this.
-			if err := flag.Set("rapid.checks", "25"); err != nil {
-				panic("storetest: " + err.Error()) // Package rapid defines the flag.
-			}
-		}
 		run()
 		return
 	}
