@@ -13,7 +13,7 @@ import (
 // apiVersionDeployments is the API version of deployment requests.
 const apiVersionDeployments = "2025-04-01"
 
-// previewTimeout limits validate and what-if requests, for which the server contacts every target.
+// previewTimeout limits validate and preview requests, for which the server contacts every target.
 const previewTimeout = 10 * time.Minute
 
 func (c *Client) deployment(ctx context.Context, method string, id core.ID, suffix string, body any) (*arm.Deployment, error) {
@@ -41,11 +41,11 @@ func (c *Client) ValidateDeployment(ctx context.Context, id core.ID, body json.R
 	return c.deployment(ctx, http.MethodPost, id, "/validate", body)
 }
 
-// WhatIf returns the changes that a deployment would make.
-func (c *Client) WhatIf(ctx context.Context, id core.ID, body json.RawMessage) ([]arm.WhatIfChange, error) {
+// Preview returns the changes that a deployment would make.
+func (c *Client) Preview(ctx context.Context, id core.ID, body json.RawMessage) ([]arm.WhatIfChange, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, previewTimeout, errTimeout)
 	defer cancel()
-	what, path := "the what-if result of "+id.String(), id.String()+"/whatIf"
+	what, path := "the preview of "+id.String(), id.String()+"/whatIf"
 	out, err := fetch[arm.WhatIfResult](ctx, c, what, http.MethodPost, path, apiVersionDeployments, body)
 	return out.Properties.Changes, err
 }

@@ -9,17 +9,17 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// forecastPageTimeout allows for slow Terraform plans.
-const forecastPageTimeout = 12 * time.Minute
+// previewPageTimeout allows for slow Terraform plans.
+const previewPageTimeout = 12 * time.Minute
 
-// ForecastRecipe predicts the effect of a change on every resource that uses a recipe of the environment or recipe pack id.
-func (c *Client) ForecastRecipe(
+// PreviewRecipe predicts the effect of a change on every resource that uses a recipe of the environment or recipe pack id.
+func (c *Client) PreviewRecipe(
 	ctx context.Context, id core.ID, apiVersion string, change arm.RecipeChange,
 ) ([]arm.ResourceForecast, error) {
 	var all []arm.ResourceForecast
 	for request := (arm.RecipeWhatIf{RecipeChange: change}); ; {
 		var page arm.RecipeForecast
-		limited, cancel := context.WithTimeoutCause(ctx, forecastPageTimeout, errTimeout)
+		limited, cancel := context.WithTimeoutCause(ctx, previewPageTimeout, errTimeout)
 		err := c.Action(limited, id, "whatIfRecipe", apiVersion, request, &page)
 		cancel()
 		if err != nil {

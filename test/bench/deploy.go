@@ -170,7 +170,7 @@ func (b *bench) deployThroughServer(api *client.Client, ns string) error {
 // previewDeployment asks the server for a preview of the template, and checks that count of its changes are of one kind.
 func (b *bench) previewDeployment(api *client.Client, ns string, changed int, kind string, count int) error {
 	id, body := deploymentRequest(ns, changed)
-	changes, err := api.WhatIf(b.ctx, id, body)
+	changes, err := api.Preview(b.ctx, id, body)
 	if err != nil {
 		return err
 	}

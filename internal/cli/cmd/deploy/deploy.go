@@ -15,19 +15,19 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/exit"
+	"github.com/radial-project/radial/internal/cli/preview"
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/templatefile"
 	"github.com/radial-project/radial/internal/cli/ui"
-	"github.com/radial-project/radial/internal/cli/whatif"
 	"github.com/radial-project/radial/internal/core"
 )
 
 // deployOptions are the flags of radial deploy.
 type deployOptions struct {
 	templatefile.ParameterOptions
-	group, name              string
-	whatIf, validate, noWait bool
-	exitCode                 bool
+	group, name               string
+	preview, validate, noWait bool
+	exitCode                  bool
 }
 
 // NewCommand returns radial deploy.
@@ -54,8 +54,8 @@ Set parameters with -p. Later values override earlier ones.
 	}
 	flags := c.Flags()
 	o.addTargetFlags(f, c)
-	flags.BoolVar(&o.whatIf, "what-if", false, "preview the changes without applying them")
-	whatif.ExitCodeFlag(c, &o.exitCode)
+	flags.BoolVar(&o.preview, "what-if", false, "preview the changes without applying them")
+	preview.ExitCodeFlag(c, &o.exitCode)
 	flags.BoolVar(&o.validate, "validate-only", false, "validate the deployment without running it")
 	flags.BoolVar(&o.noWait, "no-wait", false, "start the deployment without waiting for it to finish")
 	return c
@@ -86,10 +86,10 @@ without a server, use radial bicep lint.`,
 }
 
 func runDeploy(ctx context.Context, f *cmdutil.Factory, file string, o deployOptions) error {
-	if o.whatIf && o.validate {
+	if o.preview && o.validate {
 		return exit.Usagef("--what-if and --validate-only cannot be used together")
 	}
-	if o.exitCode && !o.whatIf {
+	if o.exitCode && !o.preview {
 		return exit.Usagef("--exit-code requires --what-if")
 	}
 	text, p, err := templatefile.Read(ctx, f, file, o.ParameterOptions)
@@ -111,8 +111,8 @@ func runDeploy(ctx context.Context, f *cmdutil.Factory, file string, o deployOpt
 	switch {
 	case o.validate:
 		return validateDeployment(ctx, cp, id, body)
-	case o.whatIf:
-		return whatIfDeployment(ctx, cp, id, body, o.exitCode)
+	case o.preview:
+		return previewDeployment(ctx, cp, id, body, o.exitCode)
 	}
 	started, err := cp.API.Deploy(ctx, id, body)
 	if core.IsCode(err, core.CodeNotFound) {
@@ -168,7 +168,7 @@ func showDeployment(term *ui.Terminal, d *arm.Deployment) error {
 		if o.Value == nil && !o.IsNull {
 			value = "(secure)"
 		} else if !isText {
-			value = whatif.JSONText(o.Value)
+			value = preview.JSONText(o.Value)
 		}
 		t.Add(name, o.Type, value)
 	}
@@ -184,7 +184,7 @@ func validateDeployment(ctx context.Context, cp *cmdutil.ControlPlane, id core.I
 	}
 	t := ui.Table{Columns: []string{"RESOURCE", "SCOPE"}, Empty: "The deployment is valid and creates no resources."}
 	for _, r := range d.Properties.ValidatedResources {
-		t.Add(r.ID, whatif.ScopeText(r.Scope))
+		t.Add(r.ID, preview.ScopeText(r.Scope))
 	}
 	verdict := "The deployment is valid."
 	for _, n := range d.Properties.Diagnostics {
@@ -201,35 +201,35 @@ var changeSigns = map[string]string{
 	"Create": "+", "Delete": "-", "Modify": "~", "NoChange": "=", "Ignore": "*", "Deploy": "!", "Unsupported": "?",
 }
 
-func whatIfDeployment(ctx context.Context, cp *cmdutil.ControlPlane, id core.ID, body json.RawMessage, exitCode bool) error {
+func previewDeployment(ctx context.Context, cp *cmdutil.ControlPlane, id core.ID, body json.RawMessage, exitCode bool) error {
 	stop := cp.Term.StartSpinner("comparing")
-	changes, err := cp.API.WhatIf(ctx, id, body)
+	changes, err := cp.API.Preview(ctx, id, body)
 	stop()
 	if err != nil {
 		return err
 	}
 	v := ui.View{Data: ui.OrEmpty(changes), Text: changesText(changes), LineColor: ui.DifferenceColor}
-	return whatif.Show(cp.Term, v, changes, deploymentChanges, exitCode)
+	return preview.Show(cp.Term, v, changes, deploymentChanges, exitCode)
 }
 
-// changesText formats a what-if result for display.
+// changesText formats a preview for display.
 func changesText(changes []arm.WhatIfChange) string {
 	var b strings.Builder
 	counts := map[string]int{}
 	for _, c := range changes {
 		counts[c.ChangeType]++
 		fmt.Fprintf(&b, "%s %s  %s", changeSigns[c.ChangeType], c.ChangeType, c.ResourceID)
-		if at := whatif.ScopeText(c.Scope); at != "" {
+		if at := preview.ScopeText(c.Scope); at != "" {
 			fmt.Fprintf(&b, "  (in %s)", at)
 		}
 		b.WriteByte('\n')
 		if c.Reason != "" {
 			fmt.Fprintf(&b, "    %s\n", c.Reason)
 		}
-		whatif.PropertiesText(&b, c.Delta, "    ")
+		preview.PropertiesText(&b, c.Delta, "    ")
 	}
 	kinds := []string{"Create", "Modify", "Delete", "Deploy", "NoChange", "Ignore", "Unsupported"}
-	return whatif.WithChangeCounts(b.String(), counts, kinds, "The template creates no resources.")
+	return preview.WithChangeCounts(b.String(), counts, kinds, "The template creates no resources.")
 }
 
 func deploymentChanges(c arm.WhatIfChange) (string, bool) {

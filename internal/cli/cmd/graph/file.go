@@ -14,10 +14,10 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/appgraph"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
+	"github.com/radial-project/radial/internal/cli/preview"
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/templatefile"
 	"github.com/radial-project/radial/internal/cli/ui"
-	"github.com/radial-project/radial/internal/cli/whatif"
 	"github.com/radial-project/radial/internal/controlplane/graph"
 	"github.com/radial-project/radial/internal/engine/template"
 )
@@ -83,7 +83,7 @@ func showFileGraph(
 		return err
 	}
 	v := ui.View{Data: map[string]any{"resources": changes}, Text: plan.FormatDiff(f.Term.Output, changes), LineColor: ui.DifferenceColor}
-	return whatif.Show(f.Term, v, changes, graphChanges, exitCode)
+	return preview.Show(f.Term, v, changes, graphChanges, exitCode)
 }
 
 func graphChanges(c appgraph.Change) (string, bool) {

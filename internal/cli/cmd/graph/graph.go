@@ -9,12 +9,12 @@ import (
 
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/exit"
+	"github.com/radial-project/radial/internal/cli/preview"
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/cli/templatefile"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/cli/watch"
-	"github.com/radial-project/radial/internal/cli/whatif"
 	"github.com/radial-project/radial/internal/core"
 )
 
@@ -91,7 +91,7 @@ With a .bicep, .bicepparam or .json file, show the graph that deploying it to th
 	o.AddFlags(c)
 	o.AddMembershipFlags(f, c)
 	c.Flags().BoolVar(&diff, "diff", false, "show how the graph of FILE differs from the deployed one")
-	whatif.ExitCodeFlag(c, &exitCode)
+	preview.ExitCodeFlag(c, &exitCode)
 	c.Flags().BoolVar(&health, "health", false, "include health in JSON and YAML output")
 	watch.AddFlag(f, c, watch.AnyType)
 	return c

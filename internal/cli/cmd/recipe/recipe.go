@@ -37,7 +37,7 @@ func NewCommand(f *cmdutil.Factory) *cobra.Command {
 	f.CompleteFlag(c, "environment", cmdutil.CompleteKindInGroup(resolve.Environment))
 	f.CompleteFlag(c, "group", cmdutil.CompleteGroups)
 	c.AddCommand(recipeList(f, o), recipeShow(f, o), recipeRegister(f, o), recipeUnregister(f, o), recipePublish(f))
-	c.AddCommand(recipeTest(f), recipeWhatIf(f, o), recipeRollout(f, o))
+	c.AddCommand(recipeTest(f), recipePreview(f, o), recipeRollout(f, o))
 	return c
 }
 

@@ -23,22 +23,22 @@ func recipeRollout(f *cmdutil.Factory, environment *recipeOptions) *cobra.Comman
 		Use: "rollout NAME", Short: "Change a recipe in stages, and stop at the first failure", Args: cobra.ExactArgs(1),
 		ValidArgsFunction: f.CompleteArgs(completeRecipes),
 		Long: `Apply a change of a recipe to its resources in stages, and register it when all have it. The command
-first shows the forecast of radial recipe what-if, and does not start if a resource would fail, be
+first shows the preview of radial recipe what-if, and does not start if a resource would fail, be
 replaced, or cannot be predicted.
 
 The server carries out the rollout, also if this command is interrupted.`,
 		Example: "  radial recipe rollout redis --template-path registry.example.com/recipes/redis:2.0",
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
-			forecast, err := o.forecast(ctx, f, cp, args[0])
+			effects, err := o.preview(ctx, f, cp, args[0])
 			if err != nil {
 				return err
 			}
-			f.Term.PrintLine(ui.Printable(forecast.String()))
-			if err := forecast.risk(); err != nil && !force {
+			f.Term.PrintLine(ui.Printable(effects.String()))
+			if err := effects.risk(); err != nil && !force {
 				return fmt.Errorf("%w. Nothing was changed; use --force to roll it out anyway", err)
 			}
-			start.RecipeChange = forecast.change
-			return runRolloutAction(ctx, f.Term, cp, forecast.recipe.in, "startRollout", start, !noWait)
+			start.RecipeChange = effects.change
+			return runRolloutAction(ctx, f.Term, cp, effects.recipe.in, "startRollout", start, !noWait)
 		}),
 	}
 	o.addFlags(f, c)

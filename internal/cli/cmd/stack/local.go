@@ -168,8 +168,8 @@ func (l localStacks) remove(ctx context.Context, name string, in stackInput) (bo
 	return true, err
 }
 
-func (l localStacks) whatIf(ctx context.Context, name string, in stackInput) ([]arm.StackChange, error) {
-	changes, err := l.stacks.WhatIf(ctx, l.id(name), inputOf(in))
+func (l localStacks) preview(ctx context.Context, name string, in stackInput) ([]arm.StackChange, error) {
+	changes, err := l.stacks.Preview(ctx, l.id(name), inputOf(in))
 	return stack.WireChanges(changes), err
 }
 

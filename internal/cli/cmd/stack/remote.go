@@ -139,7 +139,7 @@ func (p remoteStacks) remove(ctx context.Context, name string, in stackInput) (b
 	return true, p.follow(ctx, a.Token, "deleting stack "+name, name)
 }
 
-func (p remoteStacks) whatIf(ctx context.Context, name string, in stackInput) ([]arm.StackChange, error) {
+func (p remoteStacks) preview(ctx context.Context, name string, in stackInput) ([]arm.StackChange, error) {
 	body, err := p.body(in)
 	if err != nil {
 		return nil, err

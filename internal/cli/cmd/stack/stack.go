@@ -14,10 +14,10 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/exit"
+	"github.com/radial-project/radial/internal/cli/preview"
 	"github.com/radial-project/radial/internal/cli/templatefile"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/cli/watch"
-	"github.com/radial-project/radial/internal/cli/whatif"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/stack"
@@ -59,7 +59,7 @@ type stackBackend interface {
 	list(ctx context.Context) ([]arm.Stack, error)
 	// remove deletes a stack and reports whether it existed.
 	remove(ctx context.Context, name string, in stackInput) (found bool, err error)
-	whatIf(ctx context.Context, name string, in stackInput) ([]arm.StackChange, error)
+	preview(ctx context.Context, name string, in stackInput) ([]arm.StackChange, error)
 	export(ctx context.Context, name string) (json.RawMessage, error)
 }
 
@@ -74,7 +74,7 @@ credentials; they are resolved or supplied on each run.
 With --local, no control plane is needed. The CLI deploys the template to the cluster in your
 kubeconfig, and stores stack records in that cluster (namespace radial-stacks) or in a file.`,
 	}
-	c.AddCommand(stackApply(f), stackShow(f), stackList(f), stackDelete(f), stackWhatIf(f), stackExport(f))
+	c.AddCommand(stackApply(f), stackShow(f), stackList(f), stackDelete(f), stackPreview(f), stackExport(f))
 	return c
 }
 
@@ -207,7 +207,7 @@ func printUnmanageAction(term *ui.Terminal, a stack.Action) {
 		"Action on unmanage: delete. Resources no longer in the template are deleted (use --action-on-unmanage detach to keep them).")
 }
 
-// prepareStack reads the input of an apply or a what-if, opens the backend, and prints the action on unmanage.
+// prepareStack reads the input of an apply or a preview, opens the backend, and prints the action on unmanage.
 func prepareStack(ctx context.Context, f *cmdutil.Factory, o stackOptions) (stackInput, stackBackend, error) {
 	in, err := readStack(ctx, f, o)
 	if err != nil {
@@ -411,7 +411,7 @@ func runStackDelete(ctx context.Context, f *cmdutil.Factory, name string, o stac
 		ui.Pluralize(n, "resource"))
 }
 
-func stackWhatIf(f *cmdutil.Factory) *cobra.Command {
+func stackPreview(f *cmdutil.Factory) *cobra.Command {
 	var o stackOptions
 	c := &cobra.Command{
 		Use: "what-if NAME -f TEMPLATE", Short: "Preview the changes that applying a template would make", Args: cobra.ExactArgs(1),
@@ -423,16 +423,16 @@ func stackWhatIf(f *cmdutil.Factory) *cobra.Command {
 				return err
 			}
 			stop := f.Term.StartSpinner("comparing")
-			changes, err := backend.whatIf(ctx, args[0], in)
+			changes, err := backend.preview(ctx, args[0], in)
 			stop()
 			if err != nil {
 				return err
 			}
 			v := ui.View{Data: ui.OrEmpty(changes), Text: stackChangesText(changes), LineColor: ui.DifferenceColor}
-			return whatif.Show(f.Term, v, changes, stackChanges, o.exitCode)
+			return preview.Show(f.Term, v, changes, stackChanges, o.exitCode)
 		},
 	}
-	whatif.ExitCodeFlag(c, &o.exitCode)
+	preview.ExitCodeFlag(c, &o.exitCode)
 	o.addInputFlags(f, c)
 	o.addBackendFlags(f, c)
 	return c

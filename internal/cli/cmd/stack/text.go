@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/cli/preview"
 	"github.com/radial-project/radial/internal/cli/ui"
-	"github.com/radial-project/radial/internal/cli/whatif"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/stack"
 )
@@ -51,7 +51,7 @@ func appliedText(w arm.Stack) string {
 		o := p.Outputs[name]
 		value := "(secure)"
 		if o.Value != nil || o.IsNull {
-			value = whatif.Compact(o.Value)
+			value = preview.Compact(o.Value)
 		}
 		fmt.Fprintf(&b, "\n%s = %s", name, value)
 	}
@@ -64,7 +64,7 @@ func scopeOf(r arm.StackResource) string {
 	if r.Scope == nil {
 		return ""
 	}
-	at := whatif.ScopeText(r.Scope)
+	at := preview.ScopeText(r.Scope)
 	if at == "" && r.Extension != nil {
 		return "Extension " + r.Extension.Name
 	}
@@ -163,10 +163,10 @@ func stackChangesText(changes []arm.StackChange) string {
 		if c.Reason != "" {
 			fmt.Fprintf(&b, "    %s\n", c.Reason)
 		}
-		whatif.PropertiesText(&b, c.Delta, "    ")
+		preview.PropertiesText(&b, c.Delta, "    ")
 	}
 	kinds := []string{stack.ChangeCreate, stack.ChangeModify, stack.ChangeDelete, stack.ChangeDetach, stack.ChangeNone, stack.ChangeOther}
-	return whatif.WithChangeCounts(b.String(), counts, kinds, "No resources would be created or removed.")
+	return preview.WithChangeCounts(b.String(), counts, kinds, "No resources would be created or removed.")
 }
 
 // stackChanges also counts a resource that only becomes managed or gets other deny settings.

@@ -184,8 +184,8 @@ func (l *Stacks) Remove(ctx context.Context, id core.ID, in Input) (stack.Record
 	return o.Record, outcomeError(o, err)
 }
 
-// WhatIf returns the changes that an update would make.
-func (l *Stacks) WhatIf(ctx context.Context, id core.ID, in Input) (changes []stack.Change, err error) {
+// Preview returns the changes that an update would make.
+func (l *Stacks) Preview(ctx context.Context, id core.ID, in Input) (changes []stack.Change, err error) {
 	ctx, secrets := redact.With(ctx)
 	q := l.request(id, in)
 	record, err := l.records.Read(ctx, id)

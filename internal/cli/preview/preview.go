@@ -1,5 +1,5 @@
-// Package whatif prints the changes that a command predicts, and implements --exit-code.
-package whatif
+// Package preview prints the changes that a command predicts, and implements --exit-code.
+package preview
 
 import (
 	"cmp"
@@ -19,7 +19,7 @@ func ExitCodeFlag(c *cobra.Command, exitCode *bool) {
 	c.Flags().BoolVar(exitCode, "exit-code", false, "exit with code 5 if the preview finds changes, and with 0 if it finds none")
 }
 
-// Show prints the view of a what-if. changed returns the id of an item and reports whether the item changes or
+// Show prints the view of a preview. changed returns the id of an item and reports whether the item changes or
 // may change. With exit.Code, Show returns exit.ErrChanges if one does.
 func Show[T any](term *ui.Terminal, v ui.View, items []T, changed func(T) (string, bool), exitCode bool) error {
 	found := false
@@ -44,7 +44,7 @@ func ScopeText(s *arm.Scope) string {
 	return strings.TrimSpace(s.Type + " " + cmp.Or(s.ID, s.Fingerprint))
 }
 
-// WithChangeCounts appends the number of changes of each kind to the text of a what-if. If there are none, it
+// WithChangeCounts appends the number of changes of each kind to the text of a preview. If there are none, it
 // returns the message in empty.
 func WithChangeCounts(text string, counts map[string]int, kinds []string, empty string) string {
 	var sums []string

@@ -15,10 +15,10 @@ import (
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/input"
+	"github.com/radial-project/radial/internal/cli/preview"
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/cli/ui"
-	"github.com/radial-project/radial/internal/cli/whatif"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/recipe/terraform"
 )
@@ -131,16 +131,16 @@ func (o *changeOptions) addFlags(f *cmdutil.Factory, c *cobra.Command) {
 	o.changed = flags.Changed
 }
 
-// recipeForecast is a change with its predicted effects.
-type recipeForecast struct {
+// changePreview is a change with its predicted effects.
+type changePreview struct {
 	recipe    selectedRecipe
 	change    arm.RecipeChange
 	resources []arm.ResourceForecast
 }
 
-func (o *changeOptions) forecast(
+func (o *changeOptions) preview(
 	ctx context.Context, cli *cmdutil.Factory, cp *cmdutil.ControlPlane, name string,
-) (f recipeForecast, err error) {
+) (f changePreview, err error) {
 	if f.recipe, err = o.find(ctx, cp.Names, name); err != nil {
 		return f, err
 	}
@@ -165,11 +165,11 @@ func (o *changeOptions) forecast(
 		return f, err
 	}
 	defer cli.Term.StartSpinner("previewing the resources")()
-	f.resources, err = cp.API.ForecastRecipe(ctx, f.recipe.in.ParsedID, f.recipe.in.APIVersion, f.change)
+	f.resources, err = cp.API.PreviewRecipe(ctx, f.recipe.in.ParsedID, f.recipe.in.APIVersion, f.change)
 	return f, err
 }
 
-func recipeWhatIf(f *cmdutil.Factory, environment *recipeOptions) *cobra.Command {
+func recipePreview(f *cmdutil.Factory, environment *recipeOptions) *cobra.Command {
 	o := &changeOptions{recipeSelector: recipeSelector{recipeOptions: environment}}
 	var check, exitCode bool
 	c := &cobra.Command{
@@ -182,26 +182,26 @@ NAME is the name of the recipe, or the start of its type's name. Settings withou
 they are registered.`,
 		Example: "  radial recipe what-if redis --template-path registry.example.com/recipes/redis:2.0",
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
-			forecast, err := o.forecast(ctx, f, cp, args[0])
+			effects, err := o.preview(ctx, f, cp, args[0])
 			if err != nil {
 				return err
 			}
-			v := ui.View{Data: ui.OrEmpty(forecast.resources), Text: forecast.String(), LineColor: forecastColor}
-			err = whatif.Show(f.Term, v, forecast.resources, forecastChanges, exitCode)
+			v := ui.View{Data: ui.OrEmpty(effects.resources), Text: effects.String(), LineColor: previewColor}
+			err = preview.Show(f.Term, v, effects.resources, previewChanges, exitCode)
 			if check && (err == nil || errors.Is(err, exit.ErrChanges)) {
-				return cmp.Or(forecast.risk(), err)
+				return cmp.Or(effects.risk(), err)
 			}
 			return err
 		}),
 	}
 	o.addFlags(f, c)
-	whatif.ExitCodeFlag(c, &exitCode)
+	preview.ExitCodeFlag(c, &exitCode)
 	c.Flags().BoolVar(&check, "check", false, "fail if a resource would fail, be replaced, or cannot be predicted")
 	return c
 }
 
 // risk returns an error unless every resource stays as it is or changes in place.
-func (f recipeForecast) risk() error {
+func (f changePreview) risk() error {
 	var risky []arm.ResourceForecast
 	for _, r := range f.resources {
 		if r.Effect != arm.EffectNone && r.Effect != arm.EffectUpdate && r.Effect != arm.EffectSkip {
@@ -245,7 +245,7 @@ func groupAndName(id string) string {
 }
 
 // String lists the resources with the objects that change.
-func (f recipeForecast) String() string {
+func (f changePreview) String() string {
 	var b strings.Builder
 	where := "environment"
 	if strings.EqualFold(f.recipe.in.ParsedID.Type(), resolve.PackType) {
@@ -283,12 +283,12 @@ func objectChangeText(o arm.ObjectForecast) string {
 	return ui.OneLine(text)
 }
 
-func forecastChanges(r arm.ResourceForecast) (string, bool) {
+func previewChanges(r arm.ResourceForecast) (string, bool) {
 	return r.ID, r.Effect != arm.EffectNone && r.Effect != arm.EffectSkip || len(r.Outputs) > 0
 }
 
-// forecastColor returns the color of a line of [recipeForecast.String] that states the effect on a resource.
-func forecastColor(line string) ui.Color {
+// previewColor returns the color of a line of [changePreview.String] that states the effect on a resource.
+func previewColor(line string) ui.Color {
 	switch _, effect, _ := strings.Cut(line, ": "); effect {
 	case "would fail", "replaced (data lost)":
 		return ui.Red
