@@ -5,7 +5,6 @@ package doctor
 import (
 	"context"
 	"encoding/base64"
-	"errors"
 	"fmt"
 	"log/slog"
 	"net"
@@ -126,12 +125,10 @@ func testPartialPermissions(f fixture) {
 	f.contains(f.as("tenant").expect(), "Not checked:", "StatefulSets", "controller", "trial rollout: "+forbidden)
 }
 
+// testObjects has one case for each way of reading objects. TestDoctorPassesTheTableOfWorkloads has the rules.
 func testObjects(f fixture) {
 	f.plane.Recipes.OnExecute(func(ctx context.Context, r recipe.Request) (recipe.Result, error) {
-		switch r.Resource.ID.Name() {
-		case "broken":
-			return recipe.Result{}, errors.New("out of capacity")
-		case "slow":
+		if r.Resource.ID.Name() == "slow" {
 			<-ctx.Done()
 		}
 		return servertest.Result(), ctx.Err()
@@ -143,23 +140,13 @@ func testObjects(f fixture) {
 	}{
 		{name: "connections to nothing", manifests: everyKind("radapp.io/connection-db: nothing", ""),
 			want: []string{"RecipeNotFound:nothing" + fmt.Sprint(onEveryKind("RecipeNotFound"))}, text: "its rollout is held"},
-		{name: "a failed Recipe", manifests: append(everyKind("radapp.io/connection-db: broken", ""), recipeManifest("broken", "")),
-			want: []string{"ProvisioningFailed:broken" + fmt.Sprint(onEveryKind("RecipeNotReady"))}, text: "radial operation logs"},
 		{name: "a stuck Recipe", manifests: []string{recipeManifest("slow", "")}, want: []string{"Provisioning:slow"}, text: "unfinished after"},
 		{name: "a missing environment", manifests: []string{recipeManifest("a", "environment: prod"), recipeManifest("b", "environment: prod")},
 			want: []string{"EnvironmentNotFound[EnvironmentNotFound:a EnvironmentNotFound:b]"}, text: "Environment prod"},
-		{name: "misspelled and misplaced annotations", manifests: []string{
-			workloadManifest("Deployment", "name", "radapp.io/conection-db: db", ""),
-			workloadManifest("Deployment", "adopted", enabled+", radapp.io/aplication: shop", ""),
-			workloadManifest("Deployment", "prefix", "radap.io/connection-db: db", ""), workloadManifest("Deployment", "pod", "", enabled),
-		}, want: []string{"UnknownAnnotation:name", "UnknownAnnotation:adopted", "AnnotationIgnored:prefix", "AnnotationIgnored:pod"},
-			text: "did you mean radapp.io/connection-db?"},
-		{name: "failing pods", manifests: everyKind(enabled, "fakenode/fate: image"), kubectl: "create job run --from=cronjob/cronjob",
-			want: onEveryKind("WorkloadFailing"), text: "cannot pull its image"},
-		{name: "a failed Job and a pending pod", manifests: []string{
-			workloadManifest("Job", "failed", enabled, "fakenode/fate: fail"), workloadManifest("Job", "done", enabled, "fakenode/fate: succeed"),
-			workloadManifest("Deployment", "pending", enabled, "fakenode/fate: never"),
-		}, want: []string{"WorkloadFailing:failed", "PodsUnavailable:pending"}, text: "BackoffLimitExceeded"},
+		{name: "a warning of the controller", want: []string{"UnknownAnnotation:adopted"}, text: "did you mean radapp.io/application?",
+			manifests: []string{workloadManifest("Deployment", "adopted", enabled+", radapp.io/aplication: shop", "")}},
+		{name: "a failing pod of a CronJob", manifests: []string{workloadManifest("CronJob", "report", enabled, "fakenode/fate: image")},
+			kubectl: "create job run --from=cronjob/report", want: []string{"WorkloadFailing:report"}, text: "cannot pull its image"},
 	}
 	namespaces := map[string]string{}
 	for _, test := range tests { // The faults develop at the same time.

@@ -47,7 +47,7 @@ func TestEveryKindSurvivesAQuotaAndADeletedSecret(t *testing.T) {
 	})
 	s.create(t, append(s.everyKind(t), s.recipe("db"))...)
 	for _, o := range s.everyKind(t) {
-		w := s.awaitWorkload(t, o, reasonWriteFailed)
+		w := s.awaitWorkload(t, o, radapp.ReasonWriteFailed)
 		if m := parseStatus(w).ready().Message; !strings.Contains(m, "quota") || (w.pause == pausedByHold) == w.kind.startsUnheld {
 			t.Errorf("%s is %s with the message %q, want the quota", w.Name, w.pause, m)
 		}
@@ -107,7 +107,7 @@ func TestEveryKindSurvivesAWebhookOutage(t *testing.T) {
 		o.SetName(o.GetName() + "-late")
 		s.create(t, o)
 		if observe(o).kind == jobKind {
-			s.awaitWorkload(t, o, reasonJobImmutable)
+			s.awaitWorkload(t, o, radapp.ReasonJobImmutable)
 		} else {
 			s.wantConnected(t, s.awaitWorkload(t, o, radapp.ReasonReady))
 		}

@@ -57,7 +57,8 @@ func TestEveryKindSurvivesAValueThatNoProcessAccepts(t *testing.T) {
 	for _, o := range s.everyKind(t) {
 		w := s.awaitWorkload(t, o, radapp.ReasonReady)
 		s.wantConnected(t, w)
-		if c := meta.FindStatusCondition(parseStatus(w).Conditions, conditionSkipped); c == nil || !strings.Contains(c.Message, "REDIS_BLOB") {
+		c := meta.FindStatusCondition(parseStatus(w).Conditions, radapp.ConditionVariablesSkipped)
+		if c == nil || !strings.Contains(c.Message, "REDIS_BLOB") {
 			t.Errorf("%s has the condition %v, want one that names the variable", w.Name, c)
 		}
 	}

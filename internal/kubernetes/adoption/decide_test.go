@@ -3,10 +3,13 @@ package adoption
 import (
 	"testing"
 	"time"
+
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/core/workload"
 )
 
 func TestDecisionWaitsForDataButNotForSlowOperations(t *testing.T) {
-	blocked := report{reason: reasonRecipeNotReady, blocked: true}
+	blocked := report{reason: radapp.ReasonRecipeNotReady, blocked: true}
 	for name, c := range map[string]struct {
 		changes []change
 		report  report
@@ -17,12 +20,12 @@ func TestDecisionWaitsForDataButNotForSlowOperations(t *testing.T) {
 		"missing data is awaited":           {held(), blocked, 0, decision{grace: unreadyGrace}},
 		"a new operation is awaited":        {held(), report{updating: true}, unreadyGrace / 2, decision{grace: unreadyGrace / 2}},
 		"a slow operation is not awaited":   {held(), report{updating: true}, unreadyGrace, decision{inject: true}},
-		"a failed container does not block": {held(), report{reason: reasonContainerFailed}, time.Hour, decision{inject: true}},
+		"a failed container does not block": {held(), report{reason: radapp.ReasonContainerFailed}, time.Hour, decision{inject: true}},
 		"admission missed the rollout":      {unpaused(), blocked, time.Hour, decision{missedHold: true}},
 		"the user's pause needs no hold":    {userPaused(), blocked, time.Hour, decision{}},
 	} {
 		w := observe(deployment(c.changes...))
-		if got := decide(w, parseIntent(w.Annotations), injection{}, &c.report, c.unready); got != c.want {
+		if got := decide(w, workload.ParseIntent(w.Annotations), injection{}, &c.report, c.unready); got != c.want {
 			t.Errorf("%s: got %+v, want %+v", name, got, c.want)
 		}
 	}

@@ -12,7 +12,7 @@ import (
 func TestAdoptionWaitsForMissingEnvironment(t *testing.T) {
 	t.Parallel()
 	s := start(t)
-	d := s.deployment(set(radapp.AnnotationEnabled, "true"), set(annotationEnvironment, "staging"))
+	d := s.deployment(set(radapp.AnnotationEnabled, "true"), set(radapp.AnnotationEnvironment, "staging"))
 	s.create(t, d)
 	d = s.awaitReason(t, d, radapp.ReasonEnvironmentNotFound)
 	if c := parseStatus(d).ready(); !strings.Contains(c.Message, "staging") || !strings.Contains(c.Message, "radial env create staging") {
@@ -32,7 +32,7 @@ func TestAdoptionWaitsUntilEnvironmentAllowsNamespace(t *testing.T) {
 	t.Parallel()
 	s := start(t)
 	s.environment(t, "closed", "somewhere-else")
-	d := s.deployment(set(annotationEnvironment, "closed"), connect("redis", "db"))
+	d := s.deployment(set(radapp.AnnotationEnvironment, "closed"), connect("redis", "db"))
 	s.create(t, s.recipe("db"), d)
 	d = s.awaitReason(t, d, radapp.ReasonEnvironmentRefused)
 	if observe(d).pause != pausedByHold || len(observe(d).injected) > 0 {

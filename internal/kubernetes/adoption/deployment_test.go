@@ -71,7 +71,8 @@ func TestAnnotationsSelectApplicationAndEnvironment(t *testing.T) {
 	t.Parallel()
 	s := start(t)
 	s.environment(t, "prod", s.ns)
-	d := s.deployment(set(radapp.AnnotationEnabled, "true"), set(annotationApplication, "shop"), set(annotationEnvironment, "prod"))
+	d := s.deployment(set(radapp.AnnotationEnabled, "true"), set(radapp.AnnotationApplication, "shop"),
+		set(radapp.AnnotationEnvironment, "prod"))
 	s.create(t, d)
 	d = s.awaitReady(t, d)
 	group := core.GroupID(core.ImplicitGroup("local", "prod", "shop"))
@@ -79,7 +80,7 @@ func TestAnnotationsSelectApplicationAndEnvironment(t *testing.T) {
 		t.Errorf("container %s, want %s", got, want)
 	}
 	// Changing the application creates a new container resource and deletes the old one.
-	s.update(t, d, set(annotationApplication, "mall"))
+	s.update(t, d, set(radapp.AnnotationApplication, "mall"))
 	s.awaitReady(t, d)
 	s.awaitNoResource(t, containerID(group, "web"), containerVersion)
 }
@@ -200,7 +201,7 @@ func TestHoldReleasesWhenRecipeIsReady(t *testing.T) {
 		t.Errorf("status = %s, want Waiting for Recipe db", c.encode())
 	}
 	s.create(t, s.recipe("db"))
-	s.awaitReason(t, d, reasonRecipeNotReady)
+	s.awaitReason(t, d, radapp.ReasonRecipeNotReady)
 	if n := count(); n != 0 {
 		t.Errorf("got %d ReplicaSets before the Recipe was Ready, want 0", n)
 	}
@@ -231,11 +232,11 @@ func TestUserPauseSurvivesInjection(t *testing.T) {
 	d := s.deployment(connect("redis", "db"), pause)
 	s.create(t, s.recipe("db"), d)
 	d = s.awaitDeployment(t, d, "Ready while paused", func(d *appsv1.Deployment) bool {
-		return statusIsCurrent(d) && parseStatus(d).ready().Reason == reasonPaused
+		return statusIsCurrent(d) && parseStatus(d).ready().Reason == radapp.ReasonPausedByUser
 	})
 	s.update(t, d, image("2"))
 	d = s.awaitDeployment(t, d, "Ready while paused", func(d *appsv1.Deployment) bool {
-		return statusIsCurrent(d) && parseStatus(d).ready().Reason == reasonPaused
+		return statusIsCurrent(d) && parseStatus(d).ready().Reason == radapp.ReasonPausedByUser
 	})
 	if observe(d).pause != pausedByUser || count() != 0 {
 		t.Errorf("got pause %s with %d ReplicaSets, want the user's pause and none", observe(d).pause, count())
@@ -262,7 +263,7 @@ func TestServerSideApplyTurnsHoldIntoUserPause(t *testing.T) {
 		"--force-conflicts", "--field-manager=chart", "-f", "-")
 	unblock()
 	d = s.awaitDeployment(t, d, "Ready while paused", func(d *appsv1.Deployment) bool {
-		return statusIsCurrent(d) && parseStatus(d).ready().Reason == reasonPaused
+		return statusIsCurrent(d) && parseStatus(d).ready().Reason == radapp.ReasonPausedByUser
 	})
 	if observe(d).pause != pausedByUser {
 		t.Errorf("pause = %s, want paused by the user", observe(d).pause)
@@ -380,14 +381,14 @@ func TestContainersAnnotationLimitsInjection(t *testing.T) {
 	if diff := cmp.Diff([]string{"migrate", "proxy", "web"}, with(d)); diff != "" {
 		t.Errorf("containers with data (-want +got)\n%s", diff)
 	}
-	s.update(t, d, set(annotationContainers, "proxy, sidecar"))
+	s.update(t, d, set(radapp.AnnotationContainers, "proxy, sidecar"))
 	d = s.awaitReady(t, d)
 	if diff := cmp.Diff([]string{"proxy"}, with(d)); diff != "" {
 		t.Errorf("containers with data (-want +got)\n%s", diff)
 	}
 	found := false
 	for _, c := range parseStatus(d).Conditions {
-		found = found || c.Type == conditionUnknownContainer && strings.Contains(c.Message, "sidecar") && c.Status == metav1.ConditionTrue
+		found = found || c.Type == radapp.ConditionUnknownContainer && strings.Contains(c.Message, "sidecar") && c.Status == metav1.ConditionTrue
 	}
 	if !found {
 		t.Errorf("no condition about the unknown container: %s", d.Annotations[radapp.AnnotationStatus])

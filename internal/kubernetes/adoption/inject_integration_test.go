@@ -140,7 +140,7 @@ func TestReferencedVariablesComeFirst(t *testing.T) {
 			marshal([]op{{Op: "move", From: env + strconv.Itoa(last), Path: env + "0"}})), kube.FieldOwner(FieldManager))
 		must(t, err)
 		check(t, 0, 2)
-		if !meta.IsStatusConditionTrue(parseStatus(d).Conditions, conditionOrder) {
+		if !meta.IsStatusConditionTrue(parseStatus(d).Conditions, radapp.ConditionVariablesNotExpanded) {
 			t.Errorf("the VariablesNotExpanded condition is missing: %s", show(d))
 		}
 	})

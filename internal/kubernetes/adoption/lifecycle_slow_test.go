@@ -22,12 +22,12 @@ func TestSecondDeploymentWaitsForConflictingID(t *testing.T) {
 	t.Parallel()
 	s := start(t)
 	other := s.Namespace(t, "second")
-	first := s.deployment(set(radapp.AnnotationEnabled, "true"), set(annotationApplication, "shared-"+s.ns))
+	first := s.deployment(set(radapp.AnnotationEnabled, "true"), set(radapp.AnnotationApplication, "shared-"+s.ns))
 	s.create(t, first)
 	s.awaitReady(t, first)
 
 	second := startInNamespace(t, s, other)
-	d := inNamespace(other, deployment(set(radapp.AnnotationEnabled, "true"), set(annotationApplication, "shared-"+s.ns), image("2")))
+	d := inNamespace(other, deployment(set(radapp.AnnotationEnabled, "true"), set(radapp.AnnotationApplication, "shared-"+s.ns), image("2")))
 	second.create(t, d)
 	d = second.awaitReason(t, d, radapp.ReasonNameConflict)
 	if c := parseStatus(d).ready(); !strings.Contains(c.Message, s.ns+"/web") {
@@ -47,7 +47,7 @@ func TestSecondDeploymentWaitsForConflictingID(t *testing.T) {
 		t.Errorf("Get after deleting the second Deployment = %v, %+v; want the first one's resource", err, r)
 	}
 
-	d = inNamespace(other, deployment(set(radapp.AnnotationEnabled, "true"), set(annotationApplication, "shared-"+s.ns), image("2")))
+	d = inNamespace(other, deployment(set(radapp.AnnotationEnabled, "true"), set(radapp.AnnotationApplication, "shared-"+s.ns), image("2")))
 	second.create(t, d)
 	second.awaitReason(t, d, radapp.ReasonNameConflict)
 	if err := s.user.Delete(t.Context(), first); err != nil {
@@ -156,7 +156,7 @@ func TestRestartResumesOperationWithoutSecondPut(t *testing.T) {
 	})
 	d := s.deployment(set(radapp.AnnotationEnabled, "true"))
 	s.create(t, d)
-	d = s.awaitReason(t, d, reasonUpdating)
+	d = s.awaitReason(t, d, radapp.ReasonUpdating)
 	op := parseStatus(d).Operation
 	if op == nil || op.OperationKind != "PUT" || op.ResumeToken == "" || parseStatus(d).Phrase != radapp.PhraseUpdating {
 		t.Fatalf("status = %s, want Updating with a PUT and its resume token", d.Annotations[radapp.AnnotationStatus])

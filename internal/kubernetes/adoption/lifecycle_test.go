@@ -187,7 +187,7 @@ func TestMisspeltAnnotationIsReportedOnce(t *testing.T) {
 	unrelated.Name = "stranger"
 	d := s.deployment(set("radapp.io/conection-redis", "db"))
 	s.create(t, unrelated, d)
-	d = s.awaitReason(t, d, conditionAnnotation)
+	d = s.awaitReason(t, d, radapp.ConditionUnknownAnnotation)
 	if c := parseStatus(d).ready(); !strings.Contains(c.Message, "did you mean radapp.io/connection-redis?") {
 		t.Errorf("message = %q, want a suggestion", c.Message)
 	}
@@ -197,10 +197,10 @@ func TestMisspeltAnnotationIsReportedOnce(t *testing.T) {
 	s.awaitRolledOut(t, d)
 	s.update(t, d, unset("radapp.io/conection-redis"), set(radapp.AnnotationEnabled, "true"), set("radapp.io/conection-redis", "db"))
 	d = s.awaitReady(t, d) // The valid annotation applies, and the misspelt one is still reported.
-	if !slices.ContainsFunc(parseStatus(d).Conditions, func(c condition) bool { return c.Type == conditionAnnotation }) {
+	if !slices.ContainsFunc(parseStatus(d).Conditions, func(c condition) bool { return c.Type == radapp.ConditionUnknownAnnotation }) {
 		t.Errorf("status = %s, want an UnknownAnnotation condition", d.Annotations[radapp.AnnotationStatus])
 	}
-	if n := countReason(s.events(t, "web"), conditionAnnotation); n != 1 {
+	if n := countReason(s.events(t, "web"), radapp.ConditionUnknownAnnotation); n != 1 {
 		t.Errorf("%d events, want 1: %q", n, s.events(t, "web"))
 	}
 	if e := s.events(t, "stranger"); len(e) > 0 {
@@ -217,7 +217,7 @@ func TestCollidingVariablesAreReportedAndOmitted(t *testing.T) {
 	d := s.deployment(connect("db.a", "db"), connect("db-a", "db"))
 	s.create(t, s.recipe("db"), d)
 	d = s.awaitReady(t, d)
-	i := slices.IndexFunc(parseStatus(d).Conditions, func(c condition) bool { return c.Type == conditionCollision })
+	i := slices.IndexFunc(parseStatus(d).Conditions, func(c condition) bool { return c.Type == radapp.ConditionVariableCollision })
 	if i < 0 {
 		t.Fatalf("status = %s, want a VariableCollision condition", d.Annotations[radapp.AnnotationStatus])
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core/connection"
+	"github.com/radial-project/radial/internal/core/workload"
 )
 
 // change modifies a Deployment in a test case.
@@ -157,10 +158,12 @@ var admissionCases = []admissionCase{
 	{name: "connection removed while opted out", old: unpaused(set(radapp.AnnotationEnabled, "false")),
 		write: []change{noAnnotations}, want: Leave,
 		reason: "the connection had no effect"},
-	{name: "application", old: unpaused(), write: []change{set(annotationApplication, "shop")}, want: Hold,
+	{name: "application", old: unpaused(), write: []change{set(radapp.AnnotationApplication, "shop")}, want: Hold,
 		reason: "the data may change"},
-	{name: "environment", old: unpaused(), write: []change{set(annotationEnvironment, "prod")}, want: Hold, reason: "the data may change"},
-	{name: "containers", old: unpaused(), write: []change{set(annotationContainers, "web")}, want: Hold, reason: "the recipients change"},
+	{name: "environment", old: unpaused(), write: []change{set(radapp.AnnotationEnvironment, "prod")}, want: Hold,
+		reason: "the data may change"},
+	{name: "containers", old: unpaused(), write: []change{set(radapp.AnnotationContainers, "web")}, want: Hold,
+		reason: "the recipients change"},
 	{name: "paused by its user", old: unpaused(), write: []change{pause}, want: Leave, reason: "the user's pause is respected"},
 	{name: "paused by its user with a new image", old: unpaused(), write: []change{pause, image("2")}, want: Leave,
 		reason: "it does not roll out until the user resumes it"},
@@ -315,29 +318,29 @@ func TestPlanVariablesSelectsContainers(t *testing.T) {
 	both := []string{"CONNECTION_REDIS_HOST", "CONNECTION_REDIS_URL"}
 	cases := map[string]struct {
 		reason string
-		in     intent
+		in     workload.Intent
 		want   injection
 	}{
 		"every container and init container": {
 			reason: "absent radapp.io/containers means all of them",
-			in:     intent{Connections: []connectionRef{{"redis", "db"}}},
+			in:     workload.Intent{Connections: []workload.Connection{{Name: "redis", Recipe: "db"}}},
 			want: injection{Secret: newSecret, Hash: newHash,
 				Variables:  map[string][]string{"migrate": both, "web": {"CONNECTION_REDIS_URL"}, "proxy": both},
 				Overridden: []string{"web: CONNECTION_REDIS_HOST"}},
 		},
 		"named containers only": {
 			reason: "an unknown name is reported and does not affect the others",
-			in:     intent{Connections: []connectionRef{{"redis", "db"}}, Containers: []string{"proxy", "sidecar"}},
+			in:     workload.Intent{Connections: []workload.Connection{{Name: "redis", Recipe: "db"}}, Containers: []string{"proxy", "sidecar"}},
 			want: injection{Secret: newSecret, Hash: newHash,
 				Variables: map[string][]string{"proxy": both}, Unknown: []string{"sidecar"}},
 		},
 		"no named container exists": {
 			reason: "nothing would receive the data",
-			in:     intent{Connections: []connectionRef{{"redis", "db"}}, Containers: []string{"sidecar"}},
+			in:     workload.Intent{Connections: []workload.Connection{{Name: "redis", Recipe: "db"}}, Containers: []string{"sidecar"}},
 			want: injection{Secret: newSecret, Hash: newHash,
 				Variables: map[string][]string{}, Unknown: []string{"sidecar"}, NoTarget: true},
 		},
-		"no connection": {reason: "nothing is injected", in: intent{Adopted: true}},
+		"no connection": {reason: "nothing is injected", in: workload.Intent{Adopted: true}},
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
@@ -386,7 +389,7 @@ func TestAppliedToRequiresExactVariablesAndHash(t *testing.T) {
 }
 
 func TestInjectedBeforeAcceptsOutdatedData(t *testing.T) {
-	in := intent{Connections: []connectionRef{{"redis", "db"}}}
+	in := workload.Intent{Connections: []workload.Connection{{Name: "redis", Recipe: "db"}}}
 	with := deployment()
 	with.Spec.Template.Annotations = map[string]string{connection.HashAnnotation: oldHash}
 	with.Spec.Template.Spec.Containers[0].Env = []corev1.EnvVar{ref(oldSecret, "A")}
@@ -408,76 +411,6 @@ func TestInjectedBeforeAcceptsOutdatedData(t *testing.T) {
 	}
 }
 
-func TestParseIntentReadsAndValidatesAnnotations(t *testing.T) {
-	cases := map[string]struct {
-		reason      string
-		annotations map[string]string
-		want        intent
-	}{
-		"enabled": {
-			reason:      "enabled alone adopts",
-			annotations: map[string]string{radapp.AnnotationEnabled: "true"},
-			want:        intent{Adopted: true},
-		},
-		"a connection adopts by itself": {
-			annotations: map[string]string{"radapp.io/connection-redis": "db"},
-			want:        intent{Adopted: true, Connections: []connectionRef{{"redis", "db"}}},
-		},
-		"'false' wins": {
-			annotations: map[string]string{"radapp.io/connection-redis": "db", radapp.AnnotationEnabled: "false"},
-			want:        intent{},
-		},
-		"overrides": {
-			annotations: map[string]string{radapp.AnnotationEnabled: "True", annotationApplication: "shop", annotationEnvironment: " prod "},
-			want:        intent{Adopted: true, Application: "shop", Environment: "prod"},
-		},
-		"connections are sorted": {
-			reason:      "the result must not depend on map order",
-			annotations: map[string]string{"radapp.io/connection-b": "2", "radapp.io/connection-a": "1"},
-			want:        intent{Adopted: true, Connections: []connectionRef{{"a", "1"}, {"b", "2"}}},
-		},
-		"containers": {
-			annotations: map[string]string{radapp.AnnotationEnabled: "true", annotationContainers: "web, proxy,,web"},
-			want:        intent{Adopted: true, Containers: []string{"web", "proxy"}},
-		},
-		"misspelt connection": {
-			annotations: map[string]string{"radapp.io/conection-redis": "db"},
-			want: intent{Problems: []annotationProblem{{"radapp.io/conection-redis",
-				"unknown annotation radapp.io/conection-redis; did you mean radapp.io/connection-redis?"}}},
-		},
-		"misspelt enabled": {
-			annotations: map[string]string{"radapp.io/enable": "true"},
-			want: intent{Problems: []annotationProblem{{"radapp.io/enable",
-				"unknown annotation radapp.io/enable; did you mean radapp.io/enabled?"}}},
-		},
-		"connection without a name": {
-			annotations: map[string]string{"radapp.io/connection": "db"},
-			want: intent{Problems: []annotationProblem{{"radapp.io/connection",
-				"unknown annotation radapp.io/connection; did you mean radapp.io/connection-<name>?"}}},
-		},
-		"enabled with an invalid value": {
-			annotations: map[string]string{radapp.AnnotationEnabled: "yes"},
-			want: intent{
-				Problems: []annotationProblem{{radapp.AnnotationEnabled, `radapp.io/enabled is "yes"; it must be 'true' or 'false'`}},
-			},
-		},
-		"ignored annotations": {
-			reason: "the controller's annotations and other prefixes are ignored",
-			annotations: map[string]string{
-				radapp.AnnotationStatus: "{", radapp.AnnotationHeld: "true", "example.com/enabled": "true", "radapp.io/protect": "true",
-			},
-			want: intent{},
-		},
-	}
-	for name, c := range cases {
-		t.Run(name, func(t *testing.T) {
-			if diff := cmp.Diff(c.want, parseIntent(c.annotations)); diff != "" {
-				t.Errorf("%s\n(-want +got)\n%s", c.reason, diff)
-			}
-		})
-	}
-}
-
 func TestObservedHashCoversTemplateAndUserAnnotations(t *testing.T) {
 	base := deployment(unpaused()...)
 	if observe(deployment(unpaused(set(radapp.AnnotationStatus, "x"), mark,
@@ -485,7 +418,7 @@ func TestObservedHashCoversTemplateAndUserAnnotations(t *testing.T) {
 		t.Error("the status, the hold or the replica count changed the hash")
 	}
 	for name, c := range map[string]change{
-		"template": image("2"), "connection": connect("redis", "other"), "application": set(annotationApplication, "a"),
+		"template": image("2"), "connection": connect("redis", "other"), "application": set(radapp.AnnotationApplication, "a"),
 	} {
 		if observe(deployment(unpaused(c)...)).observedHash == observe(base).observedHash {
 			t.Errorf("the hash does not cover the %s", name)

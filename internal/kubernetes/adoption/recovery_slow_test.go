@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -150,7 +151,11 @@ func TestRecoveryFromObjectBackupTakesOverResources(t *testing.T) {
 	s.stop()
 	var backup []unstructured.Unstructured
 	v1 := corev1.SchemeGroupVersion
-	for _, kind := range append(Kinds(), v1.WithKind("Service"), v1.WithKind("Secret"), ownerKind("Recipe")) {
+	var saved []schema.GroupVersionKind
+	for _, k := range kinds {
+		saved = append(saved, k.GroupVersionKind)
+	}
+	for _, kind := range append(saved, v1.WithKind("Service"), v1.WithKind("Secret"), radapp.GroupVersion.WithKind("Recipe")) {
 		var list unstructured.UnstructuredList
 		list.SetGroupVersionKind(kind)
 		must(t, s.user.List(t.Context(), &list, kube.InNamespace(s.ns)))
@@ -221,7 +226,7 @@ func TestRecoveryFromNamespaceDeletedMidwayLeavesOnlyRetainedResources(t *testin
 	unblockRetained := s.recipes.block("retained")
 	s.create(t, append(s.everyKind(t), s.recipe("db"), retained)...)
 	for _, o := range s.everyKind(t) {
-		s.awaitWorkload(t, o, reasonRecipeNotReady)
+		s.awaitWorkload(t, o, radapp.ReasonRecipeNotReady)
 	}
 	namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: s.ns}}
 	must(t, s.user.Delete(t.Context(), namespace))

@@ -35,7 +35,7 @@ func TestFailedWriteIsReportedAndRetried(t *testing.T) {
 			s.create(t, s.recipe("db"), d)
 			eventually(t, "an event with the cause", func() bool { return strings.Contains(strings.Join(s.events(t, "web"), " "), c.wantErr) })
 			if c.inStatus {
-				d = s.awaitReason(t, d, reasonWriteFailed)
+				d = s.awaitReason(t, d, radapp.ReasonWriteFailed)
 				const encodedURL = "cmVkaXM6Ly86Zmlyc3RA" // redis://:first@
 				if m := parseStatus(d).ready().Message; observe(d).pause != pausedByHold || !strings.Contains(m, c.wantErr) ||
 					strings.Contains(m, encodedURL) {

@@ -104,7 +104,7 @@ func TestInjectionSurvivesReapplyByEveryTool(t *testing.T) {
 			check("variable overridden", "site", "app:2")
 			d = s.awaitDeployment(t, d, "condition about the variable", func(d *appsv1.Deployment) bool {
 				for _, c := range parseStatus(d).Conditions {
-					if c.Type == conditionOverridden && strings.Contains(c.Message, "site: CONNECTION_REDIS_HOST") {
+					if c.Type == radapp.ConditionVariablesOverridden && strings.Contains(c.Message, "site: CONNECTION_REDIS_HOST") {
 						return true
 					}
 				}

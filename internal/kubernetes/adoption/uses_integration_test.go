@@ -9,6 +9,8 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
+
+	"github.com/radial-project/radial/api/radapp"
 )
 
 func TestUsesAnnotationConnectsWithoutARollout(t *testing.T) {
@@ -19,7 +21,7 @@ func TestUsesAnnotationConnectsWithoutARollout(t *testing.T) {
 	d.Annotations = map[string]string{"radapp.io/enabled": "true", "radapp.io/uses-cache": "db", "radapp.io/uses-api": "workload:api"}
 	s.create(t, d)
 	unresolved := func(d *appsv1.Deployment) bool {
-		return meta.IsStatusConditionTrue(parseStatus(d).Conditions, conditionUnresolved)
+		return meta.IsStatusConditionTrue(parseStatus(d).Conditions, radapp.ConditionUnresolvedConnection)
 	}
 	s.awaitRolledOut(t, d)
 	if !unresolved(s.awaitReady(t, d)) {

@@ -180,7 +180,7 @@ func TestEveryKindIsHeldConnectedAndRestored(t *testing.T) {
 			t.Errorf("the container of the %s refers to %s", k.Kind, got)
 		}
 		if k != statefulSetKind { // The chart still owns the pause field, so changing it is no conflict.
-			s.applyWorkload(t, k, pausedSpec[k], pod(k), reasonPaused)
+			s.applyWorkload(t, k, pausedSpec[k], pod(k), radapp.ReasonPausedByUser)
 			s.wantConnected(t, s.applyWorkload(t, k, "", pod(k), radapp.ReasonReady))
 		}
 		s.merge(t, w.object, `{"metadata":{"annotations":{"radapp.io/connection-more":"missing"}}}`)
@@ -203,7 +203,7 @@ func TestStatefulSetKeepsItsUpdateStrategy(t *testing.T) {
 	for i, c := range []struct{ strategy, reason, want string }{
 		{"type: RollingUpdate", radapp.ReasonReady, "null"},
 		{"type: RollingUpdate", radapp.ReasonReady, "null"},
-		{"type: OnDelete", reasonPaused, "null"},
+		{"type: OnDelete", radapp.ReasonPausedByUser, "null"},
 		{"rollingUpdate: {partition: 3}", radapp.ReasonReady, `"partition":3`},
 		{"rollingUpdate: {partition: 1}", radapp.ReasonReady, `"partition":1`},
 		{"", radapp.ReasonReady, "null"}, // The chart still owns the partition, so omitting it removes it.
@@ -273,12 +273,13 @@ func TestJobsShareASecretOnlyWithEqualConnections(t *testing.T) {
 	generate := func(connection, reason string) *Snapshot {
 		job := jobKind.parse(t, s.ns, "", `containers: [{name: web, image: a, envFrom: [{secretRef: {name: copied`+jobSecretSuffix+`}}]}]`)
 		*observe(job).ObjectMeta = metav1.ObjectMeta{Namespace: s.ns, GenerateName: "migrate-", Annotations: map[string]string{
-			radapp.AnnotationConnection + connection: "db", annotationContainers: " web, other",
+			radapp.AnnotationConnection + connection: "db", radapp.AnnotationContainers: " web, other",
 		}}
 		s.create(t, job)
 		return s.awaitWorkload(t, job, reason)
 	}
-	first, second, other := generate("redis", radapp.ReasonReady), generate("redis", radapp.ReasonReady), generate("cache", reasonWriteFailed)
+	first, second := generate("redis", radapp.ReasonReady), generate("redis", radapp.ReasonReady)
+	other := generate("cache", radapp.ReasonWriteFailed)
 	for _, w := range []*Snapshot{first, second} {
 		s.wantConnected(t, w)
 		must(t, s.user.Delete(t.Context(), w.object, kube.PropagationPolicy(metav1.DeletePropagationBackground)))
@@ -294,10 +295,10 @@ func TestJobThatCannotBeConnectedSaysWhy(t *testing.T) {
 	job.SetAnnotations(nil)
 	s.create(t, s.recipe("db"), job, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: s.ns, Name: "job" + jobSecretSuffix}})
 	s.merge(t, job, `{"metadata":{"annotations":{"radapp.io/connection-redis":"db"}}}`)
-	if w := s.applyWorkload(t, jobKind, "", plainPod, reasonWriteFailed); w.pause != pausedByHold {
+	if w := s.applyWorkload(t, jobKind, "", plainPod, radapp.ReasonWriteFailed); w.pause != pausedByHold {
 		t.Errorf("the Job whose Secret belongs to a user is %s", w.pause)
 	}
-	if w := s.awaitWorkload(t, job, reasonJobImmutable); w.pause != notPaused {
+	if w := s.awaitWorkload(t, job, radapp.ReasonJobImmutable); w.pause != notPaused {
 		t.Errorf("the running Job is %s", w.pause)
 	}
 }

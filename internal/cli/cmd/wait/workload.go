@@ -13,7 +13,8 @@ import (
 )
 
 // waitWorkload waits until an adopted workload is ready.
-func waitWorkload(ctx context.Context, f *cmdutil.Factory, k *cmdutil.KubernetesFlags, kind *workload.Kind, name string) (waitResult, error) {
+func waitWorkload(ctx context.Context, f *cmdutil.Factory, k *cmdutil.KubernetesFlags, kind *workload.Kind, name string,
+) (waitResult, error) {
 	return waitObject(ctx, k, kind.GroupVersionResource(), kind.Name, name, workloadProgress,
 		func(_ *unstructured.Unstructured, reason string) { f.Term.ReportWaiting(reason) })
 }
