@@ -3,7 +3,7 @@ package cmdutil
 import (
 	"context"
 	"fmt"
-	"strings"
+	"slices"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/resolve"
@@ -136,7 +136,7 @@ func (cp *ControlPlane) RemoveWith(ctx context.Context, r Removal) error {
 		err = cp.Wait(ctx, "deleting "+whole, a.Token)
 	}
 	switch {
-	case core.IsCode(err, core.CodeConflict) && !r.Cascade && !strings.Contains(err.Error(), "in progress state"):
+	case !r.Cascade && hasDependents(err):
 		return fmt.Errorf("%w (use --cascade to do this)", err)
 	case core.IsCode(err, core.CodeNotFound) && a != nil: // The deletion also removed its own operation record.
 	case err != nil:
@@ -169,4 +169,10 @@ func CountOfTypes(res *resolve.Resolver, types ...resolve.Type) func(context.Con
 		all, err := res.List(ctx, resolve.AnyGroup, types...)
 		return len(all), err
 	}
+}
+
+// hasDependents reports whether a deletion was refused because its subject is in use.
+func hasDependents(err error) bool {
+	return core.IsCode(err, core.CodeConflict) &&
+		slices.ContainsFunc(core.AsError(err).Info, func(info core.ErrorInfo) bool { return info.Type == "dependents" })
 }

@@ -182,7 +182,7 @@ properties alone or a whole resource. Values from --set override the file. Use -
 			id := resolve.GroupOrDefault(group).Resource(t.Name, args[1])
 			r, err := cp.Write(ctx, id, t.Version(), body, fmt.Sprintf("provisioning %s (%s)", args[1], t.Name))
 			if core.IsCode(err, core.CodeInvalidContent) && body.Properties["environment"] == nil &&
-				strings.Contains(err.Error(), "environment: is required") {
+				slices.ContainsFunc(core.AsError(err).Details, func(d core.Error) bool { return d.Target == "environment" }) {
 				return fmt.Errorf("%w (use --environment NAME, or set a default with radial env switch NAME)", err)
 			}
 			if err != nil {

@@ -231,7 +231,7 @@ func register(ctx context.Context, cp *cmdutil.ControlPlane, m *manifest.Manifes
 
 // withForceHint mentions --force in the error for a schema that conflicts with stored resources.
 func withForceHint(err error) error {
-	if core.IsCode(err, core.CodeConflict) && strings.Contains(err.Error(), "force=true") {
+	if core.IsCode(err, core.CodeConflict) && len(core.AsError(err).Details) > 0 { // The details are those resources.
 		return fmt.Errorf("%w (on the command line, use --force)", err)
 	}
 	return err
