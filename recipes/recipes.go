@@ -65,3 +65,9 @@ func Local() []Recipe {
 		{Type: "Radius.Security/secrets", Name: "default", Dir: "secrets"},
 	}
 }
+
+// The next label has no constant, because only the templates write it.
+
+// radapp.io/environment holds the name of the environment.
+//
+//radial:label on objects of the bundled recipes for Radius.Compute and Radius.Security; by the recipe

@@ -11,31 +11,63 @@ import (
 
 // Annotations of workloads. docs/reference/kinds/deployment.md describes them.
 const (
-	AnnotationPrefix  = "radapp.io/"
+	AnnotationPrefix = "radapp.io/"
+	// AnnotationEnabled adopts the workload if it is "true", and opts it out if it is "false". Without it, a workload is
+	// adopted if it has a connection.
+	//
+	//radial:annotation on workloads; by users
 	AnnotationEnabled = "radapp.io/enabled"
-	// AnnotationConnection is a prefix that is followed by the connection's name.
+	// AnnotationConnection connects the workload to a Recipe, which is written as name or namespace/name. The rest of the
+	// key is the name of the connection.
+	//
+	//radial:annotation on workloads; by users
 	AnnotationConnection = "radapp.io/connection-"
-	// AnnotationUses is like AnnotationConnection for a connection that appears only in the graph.
+	// AnnotationUses adds a connection to the graph and injects nothing. Its value is a Recipe or workload:name, and the
+	// rest of the key is the name of the connection.
+	//
+	//radial:annotation on workloads; by users
 	AnnotationUses = "radapp.io/uses-"
-	// AnnotationApplication and AnnotationEnvironment are names or full ids.
+	// AnnotationApplication holds the name or id of the workload's application. The default is the namespace's name.
+	//
+	//radial:annotation on workloads; by users
 	AnnotationApplication = "radapp.io/application"
+	// AnnotationEnvironment holds the id of the workload's environment, or its name in the group "default". The default is
+	// "default".
+	//
+	//radial:annotation on workloads; by users
 	AnnotationEnvironment = "radapp.io/environment"
-	// AnnotationContainers lists the containers that receive connection data.
+	// AnnotationContainers lists the containers and init containers that receive connection data, separated by commas. The
+	// default is all of them.
+	//
+	//radial:annotation on workloads; by users
 	AnnotationContainers = "radapp.io/containers"
-	// AnnotationStatus is set by the controller to a [DeploymentStatus] as JSON.
+	// AnnotationStatus holds the controller's report on the workload, a [DeploymentStatus] as JSON.
+	//
+	//radial:annotation on adopted workloads; by the controller
 	AnnotationStatus = "radapp.io/status"
-	// AnnotationHeld marks a Deployment that Radial, rather than a user, has paused.
+	// AnnotationHeld marks a workload that Radial, rather than a user, has paused. On a StatefulSet it can hold the
+	// partition to restore.
+	//
+	//radial:annotation on workloads; by the admission policy, the webhook or the controller
 	AnnotationHeld = "radapp.io/held"
-	// AnnotationOwner is set by the control plane to the id of the resource that an object was created for. A
-	// label with the same name contains a hash of the id.
+	// AnnotationOwner holds the id of the resource or stack that an object was created for. The label with this key holds
+	// a hash of the id.
+	//
+	//radial:annotation on objects of recipes, containers and stacks; by the server
+	//radial:label on objects of recipes, containers and stacks; by the server
+	//radial:tag on resources of recipes and stacks; by the server
 	AnnotationOwner = "radapp.io/resource-id"
-	// AnnotationReadyTimeout limits how long the control plane waits for an object that it creates to become
-	// ready, for example "90s" or "30m".
+	// AnnotationReadyTimeout limits how long the server waits for the object to become ready, for example "90s" or "30m",
+	// and at most 6 hours. "0" skips the wait.
+	//
+	//radial:annotation on objects in templates; by users
 	AnnotationReadyTimeout = "radapp.io/ready-timeout"
 )
 
 // WorkloadFinalizer blocks the deletion of a workload until the control plane has accepted the deletion of its
 // container resource.
+//
+//radial:finalizer on adopted workloads; by the controller
 const WorkloadFinalizer = "radapp.io/deployment-finalizer"
 
 // Reasons of a workload's Ready condition, in addition to those that it shares with Recipes.

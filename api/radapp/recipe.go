@@ -159,7 +159,9 @@ const (
 	ReasonServerUnavailable    = "ServerUnavailable"
 )
 
-// RecipeFinalizer blocks the deletion of a Recipe until the control plane has deleted its resource.
+// RecipeFinalizer blocks the deletion of a Recipe until the server has deleted or retained its resource.
+//
+//radial:finalizer on Recipes; by the controller
 const RecipeFinalizer = "radapp.io/recipe-finalizer"
 
 // RecipeList is a list of Recipes.

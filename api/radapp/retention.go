@@ -8,12 +8,18 @@ const (
 
 // Names that control the deletion of resources. docs/guides/change-a-recipe.md describes them.
 const (
-	// AnnotationProtect protects the resource of a Recipe if it is "true". It is also the name of the tag that
-	// protects any resource.
+	// AnnotationProtect retains a resource and refuses even a forced deletion. It takes effect as a tag with the value
+	// "true", or as the annotation of a Recipe with any value but "false".
+	//
+	//radial:annotation on Recipes; by users
+	//radial:tag on resources; by users, or the controller for a Recipe
 	AnnotationProtect = "radapp.io/protect"
-	// TagDeletionPolicy is the tag that holds the deletion policy of a single resource.
+	// TagDeletionPolicy holds the deletion policy of a single resource, Retain or Delete.
+	//
+	//radial:tag on resources; by users, or the controller for a Recipe
 	TagDeletionPolicy = "radapp.io/deletion-policy"
-	// TagRetained is set by the control plane to the time at which it retained a resource that its owner no
-	// longer requests.
+	// TagRetained holds the time at which the resource was retained, because its owner no longer requests it.
+	//
+	//radial:tag on resources; by the server
 	TagRetained = "radapp.io/retained"
 )

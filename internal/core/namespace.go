@@ -59,8 +59,10 @@ func SameCluster(a, b string) bool {
 // ClusterNamespace returns the cluster and namespace of the owner.
 func (o Owner) ClusterNamespace() Namespace { return Namespace{o.Cluster, o.Namespace} }
 
-// TagAllowedNamespaces is a tag on resources that a Kubernetes object owns. It is a comma-separated list of the
-// other namespaces in the owner's cluster whose workloads may connect to the resource, or "*" for all of them.
+// TagAllowedNamespaces lists the other namespaces in the owner's cluster whose workloads may connect to the resource,
+// separated by commas, or is "*" for all of them.
+//
+//radial:tag on resources of Recipes; by the controller
 const TagAllowedNamespaces = "radapp.io/allowed-namespaces"
 
 // AllowsNamespace reports whether objects in n may use the resource, because its owner is in n or

@@ -18,8 +18,9 @@ import (
 	"github.com/radial-project/radial/provider"
 )
 
-// labelRequestedAt holds the creation time of the request for which a bucket was created, in Unix seconds (see
-// identityDescription).
+// labelRequestedAt holds the creation time of the request for which the bucket was created, in Unix seconds.
+//
+//radial:label on buckets in Google Cloud; by the provider
 const labelRequestedAt = "radial-asked"
 
 const (

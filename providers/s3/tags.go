@@ -14,11 +14,19 @@ import (
 
 // Every resource has these tags in addition to [cloud.OwnerLabels].
 const (
-	tagAccount  = "radial-account"
+	// tagAccount holds the request's account, or its hash if it is not a valid value.
+	//
+	//radial:label on resources in an S3 store; by the provider
+	tagAccount = "radial-account"
+	// tagLocation holds the request's location, or its hash if it is not a valid value.
+	//
+	//radial:label on resources in an S3 store; by the provider
 	tagLocation = "radial-location"
 	// tagRequested holds the creation time of the request for which a resource was created, in Unix seconds.
 	// Whether a resource predates a request thus depends only on the API server's clock. The store's own
 	// timestamp is unreliable: some stores report a bucket's last modification instead.
+	//
+	//radial:label on resources in an S3 store; by the provider
 	tagRequested = "radial-requested"
 )
 

@@ -173,7 +173,9 @@ resources:
         template:
           metadata:
             labels: "[variables('labels')]"
-            # A new password restarts the servers, which then apply it. The secret key prevents guessing from the hash.
+            # radapp.io/password-version holds a keyed hash of a supplied password, so that a new one restarts the servers,
+            # which then apply it. The secret key prevents guessing from the hash.
+            #radial:annotation on pod templates of the bundled servers; by the recipe
             annotations: >-
               [if(empty(variables('suppliedPassword')), createObject(), createObject('radapp.io/password-version',
               concat('v-', take(replace(guid(reference('secret').data.internalKey, variables('suppliedPassword')), '-', ''), 13))))]

@@ -31,18 +31,28 @@ const (
 const (
 	LabelManagedBy = "app.kubernetes.io/managed-by"
 	LabelName      = "app.kubernetes.io/name"
-	LabelProject   = Group + "/project"
-	LabelService   = Group + "/service"
+	// LabelProject names the project that owns an object.
+	//
+	//radial:label on the namespace and the objects of a project; by the server, the operator or a provider
+	LabelProject = Group + "/project"
+	// LabelService names the service that owns an object.
+	//
+	//radial:label on the objects of a service; by the server, the operator or a provider
+	LabelService = Group + "/service"
 	// ManagedBy is LabelManagedBy's value.
 	ManagedBy = "ankka"
 )
 
-// AnnotationCredentialGeneration records the current storage credential generation on pod templates, so that a
+// AnnotationCredentialGeneration holds the current generation of the storage credential in a pod template, so that a
 // rotation replaces the instances.
+//
+//radial:annotation on pod templates of services; by the operator
 const AnnotationCredentialGeneration = Group + "/storage-credential-generation"
 
-// AnnotationCredentialID records the id of the credential in a Secret. A provider writes it with the credential
-// and can test it with a conditional patch, without reading the Secret.
+// AnnotationCredentialID holds the id of the credential in a Secret. A provider can test it with a conditional
+// patch, without reading the Secret.
+//
+//radial:annotation on Secrets with a storage credential; by a provider
 const AnnotationCredentialID = Group + "/credential-id"
 
 // These are the storage environment variables of a service's instances. The first two are also the keys of the

@@ -96,6 +96,13 @@ spec:
         azure.workload.identity/use: "true"
         {{- end }}
       annotations:
+        {{- /*
+        # radapp.io/config-hash holds a hash of the configuration file, so that a change restarts the server.
+        #radial:annotation on pod templates of the server; by the chart
+
+        # radapp.io/issuers-hash holds a hash of the OIDC issuers, so that a change restarts the server.
+        #radial:annotation on pod templates of the server; by the chart
+        */}}
         radapp.io/config-hash: {{ include "radial.config" $root | sha256sum | trunc 16 }}
         {{- with $root.Values.server.oidcIssuers }}
         radapp.io/issuers-hash: {{ toYaml . | sha256sum | trunc 16 | quote }}

@@ -14,6 +14,8 @@ import (
 )
 
 // annotationOrigin records what a Recipe was proposed for, so that a later run finds it after its spec was edited.
+//
+//radial:annotation on proposed Recipes; by `radial adopt`
 const annotationOrigin = "radapp.io/adopted-from"
 
 // Recipe is a proposed Recipe that represents an existing server.

@@ -30,7 +30,9 @@ import (
 )
 
 const (
-	// testLabel marks the namespaces, and the pods and Secrets of seed and verify steps.
+	// testLabel marks what a test of a recipe has created.
+	//
+	//radial:label on namespaces, and the pods and Secrets of seed and verify steps; by `radial recipe test`
 	testLabel      = "radapp.io/recipe-test"
 	requestTimeout = 30 * time.Second
 	cleanupTimeout = 10 * time.Minute

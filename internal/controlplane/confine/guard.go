@@ -14,8 +14,9 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
-// GroupsAnnotation is the annotation of a Namespace that grants it to resource
-// groups: their names, separated by commas.
+// GroupsAnnotation grants the namespace to resource groups. It lists their names, separated by commas.
+//
+//radial:annotation on namespaces; by users
 const GroupsAnnotation = "radapp.io/resource-groups"
 
 // platformAccounts mark a namespace in which Radial is installed, in any cluster.

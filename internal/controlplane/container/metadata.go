@@ -12,12 +12,18 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// Labels of rendered objects. Clients use the first two to find pods for logs and port forwarding.
+// Labels of rendered objects.
 const (
+	// labelApplication holds the name of the application. Clients use it to find pods.
+	//
+	//radial:label on objects of containers and of the bundled recipes for Radius.Compute and Radius.Security; by the server or the recipe
 	labelApplication = radapp.AnnotationPrefix + "application"
-	labelResource    = radapp.AnnotationPrefix + "resource"
-	labelManagedBy   = "app.kubernetes.io/managed-by"
-	managedBy        = "radial"
+	// labelResource holds the name of the resource. Clients use it to find pods for logs and port forwarding.
+	//
+	//radial:label on objects of containers and of the bundled recipes for Radius.Compute and Radius.Security; by the server or the recipe
+	labelResource  = radapp.AnnotationPrefix + "resource"
+	labelManagedBy = "app.kubernetes.io/managed-by"
+	managedBy      = "radial"
 )
 
 // maxLabelLength is the maximum length of a label value.

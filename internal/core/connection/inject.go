@@ -10,8 +10,9 @@ import (
 // This file defines how a workload refers to its connection data. Adopted and rendered Deployments do so in the
 // same way.
 
-// HashAnnotation is the pod template annotation with the [Hash] of the connection data, so that new data
-// triggers a rollout.
+// HashAnnotation holds a hash of the connection data, so that new data starts a rollout.
+//
+//radial:annotation on pod templates; by the controller, or the server for a container
 const HashAnnotation = "radapp.io/connections-hash"
 
 // maxWorkloadName limits the workload part of a Secret name, so that the hash still fits.

@@ -14,10 +14,14 @@ import (
 )
 
 const (
-	// Annotation requests an identity when set to "true".
+	// Annotation requests a cloud identity from the operator if it is "true".
+	//
+	//radial:annotation on Deployments in a project's namespace; by users
 	Annotation = radapp.AnnotationPrefix + "identity"
-	// AnnotationStatus contains the operator's [Report] as JSON. It uses the operator's prefix so that the
-	// controller, which owns radapp.io, ignores it.
+	// AnnotationStatus holds the operator's report on the cloud identity as JSON. It has the operator's prefix, so that
+	// the controller ignores it.
+	//
+	//radial:annotation on Deployments that request an identity; by the operator
 	AnnotationStatus = v1alpha1.Group + "/identity"
 	// Condition is the condition type in a [Report].
 	Condition = "Identity"

@@ -9,8 +9,9 @@ import (
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 )
 
-// AnnotationInUse is set on a bucket-credential request by the operator. Its
-// value is the oldest credential generation that an instance may still use.
+// AnnotationInUse holds the oldest generation of the credential that an instance may still use.
+//
+//radial:annotation on requests for a bucket credential; by the operator
 const AnnotationInUse = v1alpha1.Group + "/credential-generation-in-use"
 
 // InUse returns the value of [AnnotationInUse], or 0 if it is absent or invalid.

@@ -6,8 +6,10 @@ import (
 	"sync"
 )
 
-// TagResetState is the tag with which a user accepts the loss of a resource's state. Its value is the token that the
-// driver's error names.
+// TagResetState accepts the loss of the state of a resource's recipe. Its value is the token that the driver's error
+// names.
+//
+//radial:tag on resources; by users
 const TagResetState = "radapp.io/reset-state"
 
 // StateStore holds the values that a driver needs between the runs for one resource. They may contain secrets, and are

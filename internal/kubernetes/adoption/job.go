@@ -27,7 +27,9 @@ import (
 const (
 	// jobSecretSuffix follows the Job's name or, because admission runs before a name is generated, its generateName.
 	jobSecretSuffix = "-job.connections.radapp.io"
-	// jobSecretLabel marks the Secrets that the controller created for Jobs. It overwrites no others.
+	// jobSecretLabel marks the Secrets that the controller has created for Jobs. It overwrites no others.
+	//
+	//radial:label on Secrets; by the controller
 	jobSecretLabel = "radapp.io/job-connections"
 )
 

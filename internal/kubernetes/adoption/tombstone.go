@@ -29,7 +29,9 @@ import (
 // A tombstone is a ConfigMap in the controller's namespace that records a deletion that the control plane has
 // not accepted yet. It lets the deletion of a namespace or a `helm uninstall` finish while the server is down.
 const (
-	// tombstoneLabel marks a ConfigMap as a tombstone.
+	// tombstoneLabel marks the record of a deletion that the server has not accepted yet.
+	//
+	//radial:label on ConfigMaps in the controller's namespace; by the controller
 	tombstoneLabel = "radapp.io/tombstone"
 	// tombstoneKind is the kind under which the Waker tracks tombstones.
 	tombstoneKind = "Tombstone"

@@ -24,8 +24,9 @@ import (
 	"github.com/radial-project/radial/internal/kubernetes/pairing"
 )
 
-// annotationRecipe on a Secret names the Recipe that writes to it. It is only a hint and is verified against
-// that Recipe.
+// annotationRecipe names the Recipe that writes to the Secret. It is only a hint, and is verified against that Recipe.
+//
+//radial:annotation on Secrets; by the controller
 const annotationRecipe = "radapp.io/recipe"
 
 // secretData converts values to Secret data. Keys are property names with invalid characters replaced by "_".

@@ -14,8 +14,9 @@ import (
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 )
 
-// annotationRestarts is the pod template annotation with the service's restart count. Increasing the count
-// replaces the instances.
+// annotationRestarts holds the service's restart count. Increasing the count replaces the instances.
+//
+//radial:annotation on pod templates of services; by the operator
 const annotationRestarts = v1alpha1.Group + "/restarts"
 
 const (

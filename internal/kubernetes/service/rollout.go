@@ -24,8 +24,15 @@ import (
 // a digest of the first binding, and the pod template carries the current digest
 // only if it differs. Recording the first binding therefore restarts nothing.
 const (
+	// annotationFirstBinding holds a digest of the first binding to a cloud identity.
+	//
+	//radial:annotation on Deployments with a cloud identity; by the operator
 	annotationFirstBinding = v1alpha1.Group + "/first-identity-binding"
-	annotationBinding      = v1alpha1.Group + "/identity-binding"
+	// annotationBinding holds a digest of the current binding if that differs from the first, so that a new binding
+	// replaces the instances.
+	//
+	//radial:annotation on pod templates with a cloud identity; by the operator
+	annotationBinding = v1alpha1.Group + "/identity-binding"
 )
 
 // bindings returns the values of annotationFirstBinding and annotationBinding for the provider's annotations.

@@ -25,9 +25,10 @@ import (
 // radapp.io/resource-id=<hash>.
 const OwnerKey = radapp.AnnotationOwner
 
-// keepKey is a Secret annotation with a comma-separated list of data keys that retain their live values. The
-// template's value is used only if the key does not exist yet, so a password generated with newGuid() is stable
-// across runs.
+// keepKey lists the data keys that retain their live values, separated by commas. The template's value is used only if
+// the key does not exist yet, so a password generated with newGuid() is stable across runs.
+//
+//radial:annotation on Secrets in templates; by users
 const keepKey = "radapp.io/keep"
 
 // ownerHash returns the value of the owner label for an ID.

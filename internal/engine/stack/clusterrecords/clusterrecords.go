@@ -33,9 +33,18 @@ import (
 const DefaultNamespace = "radial-stacks"
 
 const (
-	secretType  = "radapp.io/stack"
-	label       = "radapp.io/stack-record"
-	holderKey   = "radapp.io/lock-holder"
+	secretType = "radapp.io/stack"
+	// label marks the record of a stack.
+	//
+	//radial:label on Secrets that store a local stack; by `radial stack`
+	label = "radapp.io/stack-record"
+	// holderKey identifies the run that has locked the stack.
+	//
+	//radial:annotation on Secrets that store a local stack; by `radial stack`
+	holderKey = "radapp.io/lock-holder"
+	// untilKey holds the time at which the lock expires unless it is renewed.
+	//
+	//radial:annotation on Secrets that store a local stack; by `radial stack`
 	untilKey    = "radapp.io/lock-until"
 	documentKey = "stack"
 	// maxPacked is the size limit of a Secret in bytes, less an allowance for metadata.
