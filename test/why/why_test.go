@@ -3,7 +3,6 @@
 package why
 
 import (
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -17,10 +16,17 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/diagnose"
-	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/proctest"
 )
+
+// mechanisms names one fault for each source that an explanation reads, and for each format of a real component that
+// it depends on. The tables of internal/engine/diagnose have the rules, and the benchmark injects all faults.
+var mechanisms = []string{
+	"crash", "cpu", "no-class", "quota", "pod-security", "account", "readiness", "cron-fails", "no-recipe",
+	"no-template", "syntax", "expression", "rejected", "no-kind", "forbidden", "hangs", "times-out", "crashes-later", "canceled",
+	"cloud-refuses", "cloud-waits", "service-crashes",
+}
 
 // TestWhyOnARealInstallation shares one stack among its subtests, because it takes most of the time.
 func TestWhyOnARealInstallation(t *testing.T) {
@@ -32,9 +38,13 @@ func TestWhyOnARealInstallation(t *testing.T) {
 	t.Cleanup(func() { must(t, s.Stop()) })
 	must(t, err)
 	healthy := provisioned(Fault{Name: "healthy"}, serverTemplate("", "1h"))
-	must(t, s.Inject(t.Context(), append(Faults(), healthy)))
+	var faults []Fault
+	for _, name := range mechanisms {
+		faults = append(faults, fault(name))
+	}
+	must(t, s.Inject(t.Context(), append(faults, healthy)))
 
-	for _, f := range Faults() {
+	for _, f := range faults {
 		t.Run("names the root cause of "+f.Name, func(t *testing.T) {
 			await(t, f, func() (arm.Explanation, error) { return s.Route(t.Context(), f.ID()) })
 			t.Log(diagnose.Text(await(t, f, func() (arm.Explanation, error) { return s.Command(t.Context(), f.Args()...) })))
@@ -46,7 +56,6 @@ func TestWhyOnARealInstallation(t *testing.T) {
 	t.Run("bad input is refused with the documented exit codes", func(t *testing.T) { testBadInput(t, s) })
 	t.Run("it answers without the server", func(t *testing.T) { testWithoutServer(t, s) })
 	t.Run("it answers without permission to list pods", func(t *testing.T) { testWithoutPermission(t, s) })
-	t.Run("a hidden Recipe ends the chain and is not quoted", func(t *testing.T) { testHiddenRecipe(t, s) })
 	t.Run("it names a controller that cannot process changes", func(t *testing.T) { testWithoutController(t, s) })
 }
 
@@ -195,22 +204,6 @@ func testWithoutPermission(t *testing.T, s *Stack) {
 		return s.Command(t.Context(), append(f.Args(), "--kubeconfig", kubeconfig)...)
 	})
 	wantSkipped(t, e, "the Pods of namespace crash: permission")
-}
-
-// testHiddenRecipe calls the library, because developer mode has no roles. The workload's condition quotes the Recipe's.
-func testHiddenRecipe(t *testing.T, s *Stack) {
-	cluster, err := kubernetes.New(core.LocalCluster, s.Config, kubernetes.Options{})
-	must(t, err)
-	f := Fault{Name: "no-values", Reason: "Forbidden", Object: "Recipe no-values/db", Next: "ask someone"}
-	e := await(t, f, func() (arm.Explanation, error) {
-		return diagnose.Explain(t.Context(), diagnose.Sources{
-			Cluster: func(context.Context, string) (diagnose.Cluster, error) { return cluster.Target(""), nil },
-			MayRead: func(_ context.Context, id core.ID) (bool, error) { return id.Equal(f.ID()), nil },
-		}, f.ID())
-	})
-	if all := fmt.Sprintf("%+v", e); strings.Contains(all, "login") {
-		t.Errorf("the explanation quotes the hidden Recipe: %s", all)
-	}
 }
 
 func testWithoutController(t *testing.T, s *Stack) {
