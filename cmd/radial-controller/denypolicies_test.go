@@ -3,17 +3,14 @@
 package main
 
 import (
-	"context"
 	"fmt"
 	"path/filepath"
 	"testing"
-	"time"
 
 	admissionv1 "k8s.io/api/admissionregistration/v1"
 	authenticationv1 "k8s.io/api/authentication/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/rest"
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -24,6 +21,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/stack/filerecords"
 	"github.com/radial-project/radial/internal/engine/stack/local"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // protectedStack is a stack of one ConfigMap, in a namespace of its own, that denies deletions.
@@ -77,9 +75,9 @@ func (s protectedStack) awaitDeletable(t *testing.T, want bool) {
 		&corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: s.namespace, Name: "a"}},
 		&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: s.namespace}},
 	} {
-		must(t, wait.PollUntilContextTimeout(t.Context(), 50*time.Millisecond, time.Minute, true, func(ctx context.Context) (bool, error) {
-			return (install.admin.Delete(ctx, o, kube.DryRunAll) == nil) == want, nil
-		}))
+		wait.Until(t, fmt.Sprintf("%T is deletable: %t", o, want), func() bool {
+			return (install.admin.Delete(t.Context(), o, kube.DryRunAll) == nil) == want
+		})
 	}
 }
 

@@ -5,18 +5,17 @@ package main
 import (
 	"context"
 	"testing"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/apimachinery/pkg/util/wait"
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/servertest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // The tests in this file are not parallel, because a controller serves the whole cluster.
@@ -38,12 +37,10 @@ func createRecipe(t *testing.T, namespace string) *radapp.Recipe {
 // awaitRecipe reads a Recipe into r until it satisfies want.
 func awaitRecipe(t *testing.T, r *radapp.Recipe, want func(*radapp.Recipe) bool) {
 	t.Helper()
-	if err := wait.PollUntilContextTimeout(t.Context(), 20*time.Millisecond, time.Minute, true, func(ctx context.Context) (bool, error) {
-		err := install.admin.Get(ctx, kube.ObjectKeyFromObject(r), r)
-		return want(r), err
-	}); err != nil {
-		t.Fatalf("waiting for the Recipe: %v; its status is %+v", err, r.Status)
-	}
+	wait.For(t, "the Recipe", func() error {
+		must(t, install.admin.Get(t.Context(), kube.ObjectKeyFromObject(r), r))
+		return wait.Unless(want(r), "%+v", r.Status)
+	})
 }
 
 func isReady(r *radapp.Recipe) bool {

@@ -33,6 +33,7 @@ import (
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/proctest"
 	"github.com/radial-project/radial/internal/testenv/servertest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 var install struct {
@@ -108,7 +109,7 @@ func (p *program) stop() error {
 	case err := <-p.exited:
 		p.exited = nil
 		return err
-	case <-time.After(20 * time.Second):
+	case <-time.After(wait.Timeout):
 		_ = p.cmd.Process.Kill()
 		return fmt.Errorf("the program did not stop on SIGTERM: %w", <-p.exited)
 	}
@@ -117,22 +118,17 @@ func (p *program) stop() error {
 // get polls a URL until it returns the given status, and returns the body.
 func (p *program) get(url string, status int) string {
 	p.t.Helper()
-	deadline := time.Now().Add(30 * time.Second)
-	for {
+	var body []byte
+	wait.For(p.t, fmt.Sprintf("GET %s returns %d", url, status), func() error {
 		resp, err := http.Get(url)
-		if err == nil {
-			body, _ := io.ReadAll(resp.Body)
-			resp.Body.Close()
-			if resp.StatusCode == status {
-				return string(body)
-			}
-			err = fmt.Errorf("%s: %s", resp.Status, body)
+		if err != nil {
+			return fmt.Errorf("%w\n%s", err, p.out.String())
 		}
-		if time.Now().After(deadline) {
-			p.t.Fatalf("GET %s did not return %d: %v\n%s", url, status, err, p.out.String())
-		}
-		time.Sleep(20 * time.Millisecond) // There is no signal for when the process starts to listen.
-	}
+		defer resp.Body.Close()
+		body, _ = io.ReadAll(resp.Body)
+		return wait.Unless(resp.StatusCode == status, "%s: %s\n%s", resp.Status, body, p.out.String())
+	})
+	return string(body)
 }
 
 func TestProgramServesProbesMetricsAndLogs(t *testing.T) {
@@ -156,7 +152,7 @@ func TestProgramServesProbesMetricsAndLogs(t *testing.T) {
 		t.Fatal(err)
 	}
 	created := time.Now()
-	limit := time.NewTimer(30 * time.Second)
+	limit := time.NewTimer(wait.Timeout)
 	defer limit.Stop()
 	for ready := false; !ready; {
 		select {

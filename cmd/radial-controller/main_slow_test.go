@@ -11,6 +11,7 @@ import (
 
 	"github.com/radial-project/radial/installation"
 	"github.com/radial-project/radial/internal/testenv/servertest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 func TestStandbyTakesOverWhenLeaderStops(t *testing.T) {
@@ -33,7 +34,7 @@ func TestStandbyTakesOverWhenLeaderStops(t *testing.T) {
 	defer w.Stop()
 	await := func(what string, ok func() bool) {
 		t.Helper()
-		limit := time.NewTimer(30 * time.Second)
+		limit := time.NewTimer(wait.Timeout)
 		defer limit.Stop()
 		for !ok() {
 			select {

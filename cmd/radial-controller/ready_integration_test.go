@@ -15,6 +15,7 @@ import (
 	"github.com/fsnotify/fsnotify"
 
 	"github.com/radial-project/radial/internal/testenv/servertest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // A file left by an earlier run must be removed at startup.
@@ -35,22 +36,17 @@ func TestReadyFileIsWrittenOnlyWhenReady(t *testing.T) {
 		t.Fatal(err)
 	}
 	p := start(t, plane.URL, "--ready-file", ready)
-	for limit := time.Now().Add(30 * time.Second); ; {
+	wait.For(t, "the workers start without the control plane", func() error {
 		out := p.out.String()
-		if strings.Contains(out, "cannot watch the control plane") && strings.Count(out, `"msg":"Starting workers"`) >= 3 {
-			break // The workers run, but the change stream is down.
-		}
-		if time.Now().After(limit) {
-			t.Fatalf("the workers did not start without the control plane:\n%s", out)
-		}
-		time.Sleep(20 * time.Millisecond) // The log can only be polled.
-	}
+		started := strings.Count(out, `"msg":"Starting workers"`) >= 3
+		return wait.Unless(started && strings.Contains(out, "cannot watch the control plane"), "%s", out)
+	})
 	p.get("http://"+p.health+"/readyz", 500)
 	if _, err := os.Stat(ready); !errors.Is(err, fs.ErrNotExist) {
 		t.Fatalf("Stat before /readyz succeeds = %v, want ErrNotExist", err)
 	}
 	plane.Start()
-	for limit := time.After(30 * time.Second); ; {
+	for limit := time.After(wait.Timeout); ; {
 		if _, err := os.Stat(ready); err == nil {
 			break
 		}

@@ -14,7 +14,6 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	coordinationv1 "k8s.io/api/coordination/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -22,10 +21,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
-	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/testenv/ankkatest"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/proctest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 func command(t *testing.T, vars map[string]string, args ...string) *exec.Cmd {
@@ -134,7 +133,7 @@ func TestOperatorReconcilesAndReleasesLease(t *testing.T) {
 	if err := w.Admin.Create(t.Context(), s); err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), ankkatest.Timeout)
+	ctx, cancel := context.WithTimeout(t.Context(), wait.Timeout)
 	defer cancel()
 	watch, err := w.Admin.Watch(ctx, &v1alpha1.AnkkaServiceList{}, client.InNamespace(s.Namespace))
 	if err != nil {
@@ -156,16 +155,12 @@ func TestOperatorReconcilesAndReleasesLease(t *testing.T) {
 			t.Errorf("GET %s = %d %s, want 200", path, code, body)
 		}
 	}
-	for { // The metrics come from the operator's cache, which can be behind this test's watch.
+	// The metrics come from the operator's cache, which can be behind this test's watch.
+	wait.For(t, "the metrics", func() error {
 		_, body := fetch("http://" + metrics + "/metrics")
-		if strings.Contains(body, `radial_operator_services{lifecycle="UpdateInProgress"} 1`) &&
-			strings.Contains(body, `radial_operator_requests{kind="bucket",state="Waiting"} 1`) {
-			break
-		}
-		if core.Sleep(ctx, 20*time.Millisecond) != nil {
-			t.Fatalf("metrics:\n%s", body)
-		}
-	}
+		return wait.Unless(strings.Contains(body, `radial_operator_services{lifecycle="UpdateInProgress"} 1`) &&
+			strings.Contains(body, `radial_operator_requests{kind="bucket",state="Waiting"} 1`), "%s", body)
+	})
 	lease := &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Name: "radial-operator", Namespace: v1alpha1.PlatformNamespace}}
 	if err := w.Admin.Get(t.Context(), client.ObjectKeyFromObject(lease), lease); err != nil || lease.Spec.HolderIdentity == nil ||
 		*lease.Spec.HolderIdentity == "" {

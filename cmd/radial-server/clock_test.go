@@ -5,11 +5,11 @@ package main
 import (
 	"fmt"
 	"testing"
-	"time"
 
 	"github.com/jackc/pgx/v5"
 
 	"github.com/radial-project/radial/internal/testenv/pgtest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 func TestServerUsesDatabaseClock(t *testing.T) {
@@ -27,21 +27,11 @@ func TestServerUsesDatabaseClock(t *testing.T) {
 		}
 		launch(t, t.TempDir(), "--store", pgtest.URL(dsn))
 		var shift int
-		pollUntil(t, "a heartbeat", func() bool {
+		wait.Until(t, "a heartbeat", func() bool {
 			return conn.QueryRow(ctx, `SELECT round((seen / 1e9 - extract(epoch FROM now())) / 3600)::int FROM replicas`).Scan(&shift) == nil
 		})
 		if shift != hours {
 			t.Errorf("the server's time is shifted by %d hours, the database's by %d", shift, hours)
-		}
-	}
-}
-
-// pollUntil waits for a condition in another process, which sends no signal.
-func pollUntil(t *testing.T, what string, done func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(time.Minute); !done(); time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("timed out waiting for %s", what)
 		}
 	}
 }

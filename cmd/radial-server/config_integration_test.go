@@ -9,9 +9,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/radial-project/radial/internal/testenv/pgtest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 func TestInvalidConfigurationFailsStartup(t *testing.T) {
@@ -52,7 +52,7 @@ func TestInvalidConfigurationFailsStartup(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+			ctx, cancel := context.WithTimeout(t.Context(), wait.Timeout)
 			defer cancel()
 			var args []string
 			if c.file != "" {
@@ -98,11 +98,7 @@ func TestAPIAndWorkersCanBeDisabledSeparately(t *testing.T) {
 	worker := launch(t, dir, "--config", file)
 	worker.must(200, "GET", "/readyz", "")
 	worker.must(404, "GET", id+ucp, "")
-	select {
-	case <-requested:
-	case <-time.After(20 * time.Second):
-		t.Fatal("the worker-only process did not run the operation")
-	}
+	wait.Receive(t, "the worker-only process runs the operation", requested)
 	worker.kill()
 
 	whole := launch(t, dir)

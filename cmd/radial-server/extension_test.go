@@ -13,9 +13,9 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/radial-project/radial/internal/testenv/proctest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // The server deploys through a configured extension without storing its secrets. The extension's process exits
@@ -83,11 +83,7 @@ func TestExtensionLeaksNoSecretOrProcess(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for deadline := time.Now().Add(10 * time.Second); syscall.Kill(child, 0) == nil && !isZombie(child); time.Sleep(5 * time.Millisecond) {
-			if time.Now().After(deadline) {
-				t.Fatalf("the extension's process %d outlived the server", child)
-			}
-		}
+		wait.Until(t, "the extension's process ends with the server", func() bool { return syscall.Kill(child, 0) != nil || isZombie(child) })
 		exposed := p.log.String() + shown
 		storeFiles, err := filepath.Glob(filepath.Join(dir, "radial.db*"))
 		if err != nil || len(storeFiles) == 0 {

@@ -101,19 +101,7 @@ func TestGatewayAuthenticatesAuthorizesAndAudits(t *testing.T) {
 	}
 	go func() { p.err = p.cmd.Wait(); close(p.exited) }()
 	t.Cleanup(p.kill)
-	deadline := time.After(30 * time.Second)
-	for tick := time.NewTicker(5 * time.Millisecond); p.url == ""; {
-		select {
-		case <-p.exited:
-			t.Fatalf("radial-server exited: %v\n%s", p.err, p.log.String())
-		case <-deadline:
-			t.Fatal("radial-server was not ready within 30 s")
-		case <-tick.C:
-			if raw, err := os.ReadFile(ready); err == nil {
-				p.url = strings.TrimSpace(string(raw))
-			}
-		}
-	}
+	p.awaitReady(ready)
 	if !strings.HasPrefix(p.url, "https://") {
 		t.Fatalf("URL = %s, want https", p.url)
 	}
@@ -220,20 +208,12 @@ func TestMetricsUseTLSExceptOnLoopback(t *testing.T) {
 			go func() { p.err = p.cmd.Wait(); close(p.exited) }()
 			t.Cleanup(p.kill)
 			var port string
-			deadline := time.After(30 * time.Second)
-			for tick := time.NewTicker(5 * time.Millisecond); port == ""; {
-				select {
-				case <-p.exited:
-					t.Fatalf("radial-server exited: %v\n%s", p.err, p.log.String())
-				case <-deadline:
-					t.Fatal("metrics were not served within 30 s")
-				case <-tick.C:
-					_, after, _ := strings.Cut(p.log.String(), `"metrics and probes are served","url":"`+scheme+"://")
-					if url, _, whole := strings.Cut(after, `"`); whole {
-						port = url[strings.LastIndexByte(url, ':')+1:]
-					}
-				}
-			}
+			p.until("the metrics are served", func() bool {
+				_, after, _ := strings.Cut(p.log.String(), `"metrics and probes are served","url":"`+scheme+"://")
+				url, _, whole := strings.Cut(after, `"`)
+				port = url[strings.LastIndexByte(url, ':')+1:]
+				return whole
+			})
 			roots, err := os.ReadFile(filepath.Join(dir, "tls", "ca.crt"))
 			if err != nil {
 				t.Fatal(err)

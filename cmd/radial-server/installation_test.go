@@ -10,7 +10,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
+
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // Cloud settings are validated before the server listens or creates its store, and errors name the variable.
@@ -53,7 +54,7 @@ func TestInvalidCloudSettingsFailStartup(t *testing.T) {
 				}
 				environment = append(environment, k+"="+v)
 			}
-			ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+			ctx, cancel := context.WithTimeout(t.Context(), wait.Timeout)
 			defer cancel()
 			args := []string{
 				"--developer-mode", "--listen", "127.0.0.1:0", "--store", filepath.Join(dir, "radial.db"), "--key-file", filepath.Join(dir, "key"),

@@ -16,6 +16,7 @@ import (
 
 	"github.com/radial-project/radial/internal/testenv/ocitest"
 	"github.com/radial-project/radial/internal/testenv/tofutest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // commitModule commits a module to the git repository in the folder name.
@@ -129,5 +130,5 @@ func TestChangedTerraformSettingsRunTheRecipeAgain(t *testing.T) {
 	u.expect(201, "", "PUT", extender("x"), `{"properties":{"environment":"`+types+`environments/e"}}`)
 	u.expect(200, `"region":"east"`, "GET", extender("x"), "")
 	u.expect(200, "", "PUT", types+"terraformSettings/s"+previewVersion, `{"properties":{"env":{"REGION":"west"}}}`)
-	pollUntil(t, "the new region", func() bool { return strings.Contains(u.must(200, "GET", extender("x"), "").raw, `"region":"west"`) })
+	wait.Until(t, "the new region", func() bool { return strings.Contains(u.must(200, "GET", extender("x"), "").raw, `"region":"west"`) })
 }

@@ -18,7 +18,8 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
-	"time"
+
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // program returns a command that runs the server with a minimal environment.
@@ -55,21 +56,31 @@ func launch(t *testing.T, dir string, args ...string) *process {
 	}
 	go func() { p.err = p.cmd.Wait(); close(p.exited) }()
 	t.Cleanup(p.kill)
-	deadline := time.After(30 * time.Second)
-	for tick := time.NewTicker(5 * time.Millisecond); ; {
+	p.awaitReady(ready)
+	return p
+}
+
+// until polls done, and fails if the process exits first.
+func (p *process) until(what string, done func() bool) {
+	p.t.Helper()
+	wait.Until(p.t, what, func() bool {
 		select {
 		case <-p.exited:
-			t.Fatalf("radial-server exited: %v\n%s", p.err, p.log.String())
-		case <-deadline:
-			t.Fatal("radial-server was not ready within 30 s")
-		case <-tick.C:
-			if raw, err := os.ReadFile(ready); err == nil {
-				tick.Stop()
-				p.url = strings.TrimSpace(string(raw))
-				return p
-			}
+			p.t.Fatalf("radial-server exited: %v\n%s", p.err, p.log.String())
+		default:
 		}
-	}
+		return done()
+	})
+}
+
+// awaitReady waits for the ready file and reads the server's URL from it.
+func (p *process) awaitReady(file string) {
+	p.t.Helper()
+	p.until("radial-server is ready", func() bool {
+		raw, err := os.ReadFile(file)
+		p.url = strings.TrimSpace(string(raw))
+		return err == nil
+	})
 }
 
 // kill sends SIGKILL and waits for the process to exit.
@@ -240,11 +251,7 @@ func TestRecipeResumesAfterKill(t *testing.T) {
 		address))
 	cache := group + "/providers/Applications.Datastores/redisCaches/c"
 	started := p.must(201, "PUT", cache+ucp, fmt.Sprintf(`{"properties":{"environment":"%s"}}`, environment))
-	select {
-	case <-requested:
-	case <-time.After(20 * time.Second):
-		t.Fatal("the recipe did not run")
-	}
+	wait.Receive(t, "the recipe runs", requested)
 	link := strings.TrimPrefix(started.header.Get("Azure-AsyncOperation"), p.url)
 	if got := p.must(200, "GET", link, ""); got.body["status"] != "Updating" {
 		t.Fatalf("operation = %s, want Updating", got.raw)
@@ -285,11 +292,7 @@ func TestSIGTERMShutsDownGracefully(t *testing.T) {
 	if err := p.cmd.Process.Signal(syscall.SIGTERM); err != nil {
 		t.Fatal(err)
 	}
-	select {
-	case <-p.exited:
-	case <-time.After(20 * time.Second):
-		t.Fatal("the server did not exit")
-	}
+	wait.Receive(t, "the server exits", p.exited)
 	if p.err != nil {
 		t.Errorf("the server exited with %v, want success\n%s", p.err, p.log.String())
 	}
@@ -307,7 +310,7 @@ func TestFlagsCanBeSetFromEnvironment(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	ready := filepath.Join(dir, "ready")
-	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), wait.Timeout)
 	defer cancel()
 	cmd := program(ctx, []string{
 		"RADIAL_DEVELOPER_MODE=true", "RADIAL_LISTEN=127.0.0.1:0", "RADIAL_STORE=" + filepath.Join(dir, "s.db"), "RADIAL_READY_FILE=" + ready,
@@ -315,15 +318,7 @@ func TestFlagsCanBeSetFromEnvironment(t *testing.T) {
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	for {
-		if _, err := os.Stat(ready); err == nil {
-			break
-		}
-		if ctx.Err() != nil {
-			t.Fatal("timed out waiting for the ready file")
-		}
-		time.Sleep(5 * time.Millisecond)
-	}
+	wait.For(t, "the ready file", func() error { _, err := os.Stat(ready); return err })
 	if _, err := os.Stat(filepath.Join(dir, "s.db.key")); err != nil {
 		t.Errorf("no key file next to the store: %v", err)
 	}

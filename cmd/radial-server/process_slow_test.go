@@ -10,7 +10,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
+
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 func TestStartupErrorsNameTheCause(t *testing.T) {
@@ -58,7 +59,7 @@ func TestStartupErrorsNameTheCause(t *testing.T) {
 		"unknown flag":                       {append(fresh(), "--listne", "x"), nil, []string{"--listne"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+			ctx, cancel := context.WithTimeout(t.Context(), wait.Timeout)
 			defer cancel()
 			out, err := program(ctx, c.environment, c.args...).CombinedOutput()
 			if err == nil || ctx.Err() != nil {

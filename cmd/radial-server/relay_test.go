@@ -3,19 +3,16 @@
 package main
 
 import (
-	"context"
 	"fmt"
 	"log/slog"
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/apimachinery/pkg/util/wait"
 	clientset "k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 
@@ -26,6 +23,7 @@ import (
 	"github.com/radial-project/radial/internal/store/postgres"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/pgtest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 const eastEnvironment = group + "/providers/Applications.Core/environments/east"
@@ -135,8 +133,10 @@ func TestStackInRegisteredClusterHasDenySettings(t *testing.T) {
 		"imports":{"k":{"provider":"Kubernetes","version":"1.0.0","config":{"scope":{"type":"Radial","id":%q}}}},
 		"resources":{"a":{"import":"k","type":"core/ConfigMap@v1","properties":{"metadata":{"name":"a"}}}}}}}`, eastEnvironment)), "Succeeded")
 	maps := c.kube.CoreV1().ConfigMaps(c.namespace)
-	err := wait.PollUntilContextTimeout(t.Context(), 50*time.Millisecond, time.Minute, true, func(ctx context.Context) (bool, error) {
-		return false, maps.Delete(ctx, "a", metav1.DeleteOptions{DryRun: []string{metav1.DryRunAll}})
+	var err error
+	wait.Until(t, "another user's deletion is refused", func() bool {
+		err = maps.Delete(t.Context(), "a", metav1.DeleteOptions{DryRun: []string{metav1.DryRunAll}})
+		return err != nil
 	})
 	if !strings.Contains(err.Error(), "radial-stack-") {
 		t.Errorf("another user's deletion returned %v, want a refusal by the stack's policy", err)

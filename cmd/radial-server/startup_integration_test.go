@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/radial-project/radial/internal/testenv/pgtest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 func TestServerWaitsForItsDatabaseAndLogsOutages(t *testing.T) {
@@ -30,7 +31,7 @@ func TestServerWaitsForItsDatabaseAndLogsOutages(t *testing.T) {
 	t.Cleanup(func() { _ = cmd.Wait() })
 	logged := func(pattern string) string {
 		var match []string
-		pollUntil(t, pattern, func() bool {
+		wait.Until(t, pattern, func() bool {
 			text, _ := os.ReadFile(log.Name())
 			match = regexp.MustCompile(pattern).FindStringSubmatch(string(text))
 			return match != nil
@@ -44,7 +45,7 @@ func TestServerWaitsForItsDatabaseAndLogsOutages(t *testing.T) {
 
 	database.Restart(t)
 	api := &process{t: t, url: logged(`radial-server is ready","url":"(.*?)"`)}
-	pollUntil(t, "readiness", func() bool {
+	wait.Until(t, "readiness", func() bool {
 		got, _ := probes.send("GET", "/readyz", "")
 		return got.status == 200
 	})

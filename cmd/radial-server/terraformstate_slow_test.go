@@ -26,6 +26,7 @@ import (
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/proctest"
 	"github.com/radial-project/radial/internal/testenv/tofutest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 func newStateFixture(t *testing.T, inSecret bool) *stateFixture {
@@ -99,7 +100,7 @@ func (f *stateFixture) operate(want, names string, points ...killPoint) string {
 	for i, point := range points {
 		select {
 		case <-f.reached:
-		case <-time.After(2 * time.Minute):
+		case <-time.After(wait.Timeout):
 			f.t.Fatalf("%v was not reached: %s", point, f.must(200, "GET", link, "").raw)
 		}
 		if f.kill(); i+1 < len(points) {

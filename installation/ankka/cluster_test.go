@@ -21,6 +21,7 @@ import (
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 	"github.com/radial-project/radial/internal/testenv/ankkatest"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 func TestMain(m *testing.M) {
@@ -28,10 +29,7 @@ func TestMain(m *testing.M) {
 	clustertest.Main(m)
 }
 
-const (
-	limit   = ankkatest.Timeout
-	project = "shop"
-)
+const project = "shop"
 
 var (
 	providerUser = ankkatest.Provider
@@ -58,7 +56,7 @@ func request(t *testing.T, c *rest.Config, method, path, contentType, accept, bo
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), limit)
+	ctx, cancel := context.WithTimeout(t.Context(), wait.Timeout)
 	defer cancel()
 	r, err := http.NewRequestWithContext(ctx, method, strings.TrimSuffix(c.Host, "/")+path, strings.NewReader(body))
 	if err != nil {

@@ -20,6 +20,7 @@ import (
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 	"github.com/radial-project/radial/internal/testenv/ankkatest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // createService creates a service to own requests, as the control plane would.
@@ -234,7 +235,7 @@ func TestRequestIsDeletedWithOwner(t *testing.T) {
 	if err := w.Admin.Delete(t.Context(), s); err != nil {
 		t.Fatal(err)
 	}
-	for end := time.After(limit); ; {
+	for end := time.After(wait.Timeout); ; {
 		select {
 		case e := <-watch.ResultChan():
 			if e.Type == "DELETED" {

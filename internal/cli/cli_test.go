@@ -17,6 +17,7 @@ import (
 
 	"github.com/radial-project/radial/internal/cli"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // TestMain lets the scripts run the test binary as the CLI.
@@ -93,14 +94,14 @@ func startServer(program, dir string, configure ...func(*exec.Cmd)) (url string,
 		_ = cmd.Process.Signal(syscall.SIGTERM)
 		select {
 		case <-ended:
-		case <-time.After(20 * time.Second):
+		case <-time.After(wait.Timeout):
 			_ = cmd.Process.Kill()
 			<-ended
 		}
 	}
 	tick := time.NewTicker(5 * time.Millisecond)
 	defer tick.Stop()
-	limit := time.After(time.Minute)
+	limit := time.After(wait.Timeout)
 	for {
 		if b, err := os.ReadFile(ready); err == nil {
 			return strings.TrimSpace(string(b)), stop, nil

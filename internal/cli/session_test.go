@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/testenv/proctest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // session runs the CLI as processes against its own real control plane, which has a group and an environment named
@@ -146,7 +147,7 @@ func (o *transcript) String() string {
 // await waits for a match of pattern after the previous match.
 func (o *transcript) await(pattern string) {
 	o.t.Helper()
-	for re, limit := regexp.MustCompile("(?m)"+pattern), time.After(time.Minute); ; {
+	for re, limit := regexp.MustCompile("(?m)"+pattern), time.After(wait.Timeout); ; {
 		if at := re.FindStringIndex(o.String()[o.matched:]); at != nil {
 			o.matched += at[1]
 			return

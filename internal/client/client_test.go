@@ -19,6 +19,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/testenv/servertest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 var redis = core.GroupID("default").Resource("Applications.Datastores/redisCaches", "db")
@@ -238,7 +239,7 @@ func TestWatchDeliversChangesAndReconnects(t *testing.T) {
 	}()
 	next := func(what string, matches func(arm.Change) bool) {
 		t.Helper()
-		limit := time.NewTimer(20 * time.Second)
+		limit := time.NewTimer(wait.Timeout)
 		defer limit.Stop()
 		for {
 			select {

@@ -27,6 +27,7 @@ import (
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 	"github.com/radial-project/radial/internal/testenv/ankkatest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 	"github.com/radial-project/radial/provider"
 )
 
@@ -212,7 +213,7 @@ func (s *harness) apply(
 // await watches a request until it satisfies the condition.
 func (s *harness) await(sub v1alpha1.Subject, name, what string, condition func(*v1alpha1.CloudResource) bool) *v1alpha1.CloudResource {
 	s.t.Helper()
-	ctx, cancel := context.WithTimeout(s.t.Context(), 90*time.Second)
+	ctx, cancel := context.WithTimeout(s.t.Context(), wait.Timeout)
 	defer cancel()
 	var last *v1alpha1.CloudResource
 	for ctx.Err() == nil {

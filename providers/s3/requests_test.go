@@ -17,6 +17,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // These tests inspect the real store to check behaviour that the conformance suite can verify only with a
@@ -37,11 +38,7 @@ func (s *harness) requestCredential(
 // eventually polls a condition, because the store cannot be watched.
 func (s *harness) eventually(what string, condition func() bool) {
 	s.t.Helper()
-	for deadline := time.Now().Add(60 * time.Second); !condition(); time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			s.t.Fatalf("timed out waiting until %s\n%s", what, s.Output.String())
-		}
-	}
+	wait.For(s.t, what, func() error { return wait.Unless(condition(), "the provider logged\n%s", s.Output.String()) })
 }
 
 func TestOnlyRequestedResourcesAreCreated(t *testing.T) {

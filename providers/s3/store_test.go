@@ -35,6 +35,7 @@ import (
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/proctest"
 	"github.com/radial-project/radial/internal/testenv/tier"
+	"github.com/radial-project/radial/internal/testenv/wait"
 	"github.com/radial-project/radial/providers/s3/installation"
 )
 
@@ -150,7 +151,7 @@ func freePort() string {
 // waitHealthy polls the health endpoint, because the server has no other readiness signal.
 func (s *store) waitHealthy(url, log string) error {
 	c := &http.Client{Transport: s.transport}
-	deadline := time.Now().Add(60 * time.Second)
+	deadline := time.Now().Add(wait.Timeout)
 	for {
 		r, err := c.Get(url + "/healthz")
 		if err == nil {

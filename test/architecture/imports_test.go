@@ -18,7 +18,7 @@ var repository = os.DirFS("../..")
 
 // layers lists the top-level folders from the lowest layer to the highest.
 var layers = [][]string{
-	{"api", "extensionsdk", "installation", "recipes"},
+	{"api", "extensionsdk", "installation", "internal/testenv/wait", "recipes"},
 	{"internal/core"},
 	{"internal/platform", "internal/store"},
 	{"internal/client", "internal/engine", "provider"},

@@ -32,6 +32,7 @@ import (
 	"github.com/radial-project/radial/installation"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/sqlite"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // secretPrefix starts every secret in this test, so that one search finds any of them.
@@ -251,7 +252,7 @@ func TestSecretsNeverLeak(t *testing.T) {
 			if a := i.send("POST", rotate+"/rotate", ucp, map[string]any{}); a.status != 202 {
 				t.Fatalf("rotation %d: got %d %s, want 202", n, a.status, a.raw)
 			}
-			i.eventually("the rotation completes", func() bool {
+			wait.Until(i.t, "the rotation completes", func() bool {
 				versions, _ := i.send("GET", rotate, ucp, nil).json()["versions"].([]any)
 				if len(versions) != n+2 {
 					return false
@@ -497,7 +498,7 @@ func (i *system) deployConnectedWorkload(t *testing.T) {
 		u := &unstructured.Unstructured{Object: map[string]any{"apiVersion": "radapp.io/v1alpha3", "kind": "Recipe",
 			"metadata": map[string]any{"name": name, "namespace": i.ns},
 			"spec":     map[string]any{"type": "Test.Canary/made", "secretName": name + "-values", "recipe": recipe}}}
-		i.eventually("Recipe "+name+" is created", func() bool {
+		wait.Until(i.t, "Recipe "+name+" is created", func() bool {
 			_, err := client.Resource(recipes).Namespace(i.ns).Create(ctx, u, metav1.CreateOptions{})
 			return err == nil
 		})
@@ -531,11 +532,11 @@ func (i *system) deployConnectedWorkload(t *testing.T) {
 	if _, err := typed.AppsV1().Deployments(i.ns).Create(ctx, d, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	i.eventually("connection data reaches the Deployment", func() bool {
+	wait.Until(i.t, "connection data reaches the Deployment", func() bool {
 		d, err := typed.AppsV1().Deployments(i.ns).Get(ctx, "web", metav1.GetOptions{})
 		return err == nil && len(d.Spec.Template.Spec.Containers[0].Env) > 0
 	})
-	i.eventually("the broken Recipe reports its failure", func() bool {
+	wait.Until(i.t, "the broken Recipe reports its failure", func() bool {
 		u, err := client.Resource(recipes).Namespace(i.ns).Get(ctx, "broken", metav1.GetOptions{})
 		raw, _ := json.Marshal(u)
 		return err == nil && strings.Contains(string(raw), "\"reason\"") && strings.Contains(string(raw), "Failed")

@@ -27,17 +27,17 @@ import (
 
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/proctest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 func TestMain(m *testing.M) { clustertest.Main(m) }
 
 const (
-	waitTimeout = 90 * time.Second
-	prefix      = "/apis/api.ucp.dev/v1alpha3"
-	plane       = "/planes/radius/local"
-	group       = plane + "/resourceGroups/canary"
-	ucp         = "2023-10-01-preview"
-	version     = "2025-08-01-preview"
+	prefix  = "/apis/api.ucp.dev/v1alpha3"
+	plane   = "/planes/radius/local"
+	group   = plane + "/resourceGroups/canary"
+	ucp     = "2023-10-01-preview"
+	version = "2025-08-01-preview"
 )
 
 // system runs radial-server on SQLite and radial-controller as real processes with debug logging, and records
@@ -99,7 +99,7 @@ func start(t *testing.T) *system {
 		filepath.Join(i.dir, "radial.db"),
 		"--key-file", filepath.Join(i.dir, "key"), "--kubeconfig", kubeconfig, "--ready-file", ready, "--log-level",
 		"debug", "--log-format", "json")
-	i.eventually("radial-server is ready", func() bool {
+	wait.Until(i.t, "radial-server is ready", func() bool {
 		raw, err := os.ReadFile(ready)
 		i.url = strings.TrimSpace(string(raw))
 		return err == nil && i.url != ""
@@ -120,7 +120,7 @@ func (i *system) startWithAuth() (anonymous *http.Client) {
 		"--key-file", filepath.Join(i.dir, "key"), "--kubeconfig", filepath.Join(i.dir, "kubeconfig"), "--ready-file",
 		ready, "--log-level", "debug", "--log-format", "json",
 		"--metrics-listen", "0", "--tls-self-made", tlsDir, "--audit-file", i.auditFile())
-	i.eventually("the authenticating radial-server is ready", func() bool {
+	wait.Until(i.t, "the authenticating radial-server is ready", func() bool {
 		raw, err := os.ReadFile(ready)
 		i.url = strings.TrimSpace(string(raw))
 		return err == nil && i.url != ""
@@ -170,7 +170,7 @@ func (i *system) startProcess(env []string, name string, args ...string) *exec.C
 		_ = cmd.Process.Signal(syscall.SIGTERM)
 		select {
 		case <-done:
-		case <-time.After(30 * time.Second):
+		case <-time.After(wait.Timeout):
 			_ = cmd.Process.Kill()
 			<-done
 		}
@@ -188,20 +188,7 @@ func (i *system) startProcess(env []string, name string, args ...string) *exec.C
 func (i *system) stop() {
 	i.t.Helper()
 	_ = i.server.Process.Signal(syscall.SIGTERM)
-	i.eventually("radial-server exits", func() bool { return syscall.Kill(i.server.Process.Pid, 0) != nil })
-}
-
-func (i *system) eventually(what string, f func() bool) {
-	i.t.Helper()
-	tick := time.NewTicker(50 * time.Millisecond)
-	defer tick.Stop()
-	for deadline := time.After(waitTimeout); !f(); {
-		select {
-		case <-tick.C:
-		case <-deadline:
-			i.t.Fatalf("waiting until %s: timed out after %s", what, waitTimeout)
-		}
-	}
+	wait.Until(i.t, "radial-server exits", func() bool { return syscall.Kill(i.server.Process.Pid, 0) != nil })
 }
 
 type response struct {
@@ -248,7 +235,7 @@ func (i *system) sendUnrecorded(method, path, apiVersion string, body any, heade
 		}
 		reader = bytes.NewReader(raw)
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), wait.Timeout)
 	defer cancel()
 	r, err := http.NewRequestWithContext(ctx, method, url, reader)
 	if err != nil {

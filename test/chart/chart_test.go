@@ -14,7 +14,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -23,6 +22,7 @@ import (
 	"github.com/radial-project/radial/installation"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/proctest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 const chartDir = "../../charts/radial"
@@ -58,7 +58,7 @@ func writeValues(t *testing.T, text string) string {
 // render renders the chart with the given values and returns the objects.
 func render(t *testing.T, namespace, text string) []*unstructured.Unstructured {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), wait.Timeout)
 	defer cancel()
 	out, errOut, err := helm(ctx, t, "template", "radial", chartDir, "--namespace", namespace, "--kube-version",
 		"1.37.0", "--values", writeValues(t, text))
@@ -270,7 +270,7 @@ func TestSchemaRejectsInvalidValues(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			ctx, cancel := context.WithTimeout(t.Context(), wait.Timeout)
 			defer cancel()
 			_, errOut, err := helm(ctx, t, "template", "radial", chartDir, "--kube-version", "1.37.0", "--values", writeValues(t, c.values))
 			switch {

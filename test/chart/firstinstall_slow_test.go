@@ -100,7 +100,7 @@ func (s terminal) start(c *clustertest.Cluster, program, healthFlag string, args
 	health := freeAddress(s.T)
 	account := kubeconfig(s.ctx, s.T, kubernetes.NewForConfigOrDie(c.Config), c.Config, "radial-system", program)
 	p := launch(s.T, proctest.Program(s.T, program), nil, append(args, healthFlag, health, "--kubeconfig", account)...)
-	p.waitForOK(s.ctx, s.T, http.DefaultClient, "http://"+health+"/readyz")
+	p.waitForOK(s.T, http.DefaultClient, "http://"+health+"/readyz")
 }
 
 // TestFirstInstallationAsDocumented runs the commands of the chart's notes and of the page on member clusters.

@@ -17,13 +17,13 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	v1 "github.com/opencontainers/image-spec/specs-go/v1"
 	"oras.land/oras-go/v2/content"
 	"oras.land/oras-go/v2/registry/remote"
 
 	"github.com/radial-project/radial/internal/testenv/proctest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // startRegistry starts an OCI registry and returns its address.
@@ -52,25 +52,21 @@ func startRegistry(t *testing.T) string {
 		_ = cmd.Process.Kill()
 		_ = cmd.Wait()
 	})
-	deadline := time.Now().Add(30 * time.Second)
-	for {
+	wait.For(t, "the registry starts", func() error {
 		resp, err := http.Get("http://" + address + "/v2/")
-		if err == nil {
-			resp.Body.Close()
-			return address
+		if err != nil {
+			return err
 		}
-		if time.Now().After(deadline) {
-			t.Fatalf("the registry did not start: %v", err)
-		}
-		time.Sleep(20 * time.Millisecond) // The registry has no readiness signal.
-	}
+		return resp.Body.Close()
+	})
+	return address
 }
 
 func TestImagesAreMinimalNonRootAndReproducible(t *testing.T) {
 	t.Parallel()
 	mkimage := proctest.Program(t, "mkimage")
 	address := startRegistry(t)
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), wait.Timeout)
 	defer cancel()
 	from := t.TempDir()
 	for _, platform := range []string{"linux-amd64", "linux-arm64"} {

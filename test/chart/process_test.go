@@ -14,7 +14,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	authenticationv1 "k8s.io/api/authentication/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -30,6 +29,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/proctest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // process is a program from bin/ that runs locally with the chart's configuration.
@@ -60,29 +60,22 @@ func launch(t *testing.T, program string, environment []string, args ...string) 
 }
 
 // waitForOK waits until a URL returns 200.
-func (p *process) waitForOK(ctx context.Context, t *testing.T, c *http.Client, url string) {
+func (p *process) waitForOK(t *testing.T, c *http.Client, url string) {
 	t.Helper()
-	var last string
-	for {
-		resp, err := c.Get(url)
-		if err == nil {
-			raw, _ := io.ReadAll(resp.Body)
-			resp.Body.Close()
-			if resp.StatusCode == http.StatusOK {
-				return
-			}
-			last = string(raw)
-		} else {
-			last = err.Error()
-		}
+	wait.For(t, url+" returns 200", func() error {
 		select {
 		case <-p.exited:
 			t.Fatalf("the process exited before %s returned 200", url)
-		case <-ctx.Done():
-			t.Fatalf("timed out waiting for %s: %s", url, last)
-		case <-time.After(50 * time.Millisecond): // A probe can only be polled.
+		default:
 		}
-	}
+		resp, err := c.Get(url)
+		if err != nil {
+			return err
+		}
+		defer resp.Body.Close()
+		raw, _ := io.ReadAll(resp.Body)
+		return wait.Unless(resp.StatusCode == http.StatusOK, "%s", raw)
+	})
 }
 
 // kubeconfig writes a kubeconfig for one of the chart's ServiceAccounts and returns its path.
@@ -123,7 +116,7 @@ func TestProgramsRunWithChartConfigAndRBAC(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), wait.Timeout)
 	defer cancel()
 	const namespace = "chart-processes"
 	run := func(args ...string) {
@@ -155,7 +148,7 @@ func TestProgramsRunWithChartConfigAndRBAC(t *testing.T) {
 		t.Fatal(err)
 	}
 	plane := launch(t, server, nil, "--config", file, "--kubeconfig", kubeconfig(ctx, t, clients, c.Config, namespace, "radial-server"))
-	plane.waitForOK(ctx, t, http.DefaultClient, "http://"+operator+"/readyz")
+	plane.waitForOK(t, http.DefaultClient, "http://"+operator+"/readyz")
 
 	// The server publishes its CA certificate in the ConfigMap that the controller's pod mounts.
 	var bundle *corev1.ConfigMap
@@ -169,7 +162,7 @@ func TestProgramsRunWithChartConfigAndRBAC(t *testing.T) {
 		t.Fatal("the published CA certificate is invalid")
 	}
 	tlsClient := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: pool}}}
-	plane.waitForOK(ctx, t, tlsClient, "https://"+listen+"/readyz")
+	plane.waitForOK(t, tlsClient, "https://"+listen+"/readyz")
 	if resp, err := tlsClient.Get("https://" + listen + "/planes?api-version=2023-10-01-preview"); err != nil ||
 		resp.StatusCode != http.StatusUnauthorized {
 		t.Errorf("unauthenticated request: got %v, %v, want 401", resp, err)
@@ -218,20 +211,14 @@ func TestProgramsRunWithChartConfigAndRBAC(t *testing.T) {
 	}
 	controllerProcess := launch(t, controller, nil,
 		append(args, "--kubeconfig", kubeconfig(ctx, t, clients, c.Config, namespace, "radial-controller"))...)
-	controllerProcess.waitForOK(ctx, t, http.DefaultClient, "http://"+health+"/readyz")
+	controllerProcess.waitForOK(t, http.DefaultClient, "http://"+health+"/readyz")
 	lease := func() bool {
 		l, err := clients.CoordinationV1().Leases(namespace).Get(ctx, "radial-controller", metav1.GetOptions{})
 		return err == nil && l.Spec.HolderIdentity != nil && *l.Spec.HolderIdentity != ""
 	}
-	for !lease() {
-		select {
-		case <-ctx.Done():
-			t.Fatal("the controller did not become the leader")
-		case <-time.After(50 * time.Millisecond):
-		}
-	}
+	wait.Until(t, "the controller becomes the leader", lease)
 	// The leader is ready only once it watches the control plane's changes.
-	controllerProcess.waitForOK(ctx, t, http.DefaultClient, "http://"+health+"/readyz")
+	controllerProcess.waitForOK(t, http.DefaultClient, "http://"+health+"/readyz")
 	for _, word := range []string{"forbidden", "Forbidden"} {
 		for name, p := range map[string]*process{"server": plane, "controller": controllerProcess} {
 			if strings.Contains(p.String(), word) {

@@ -71,7 +71,7 @@ func (s terminal) startCentralServer(prepared *clustertest.Cluster) *process {
 	server := launch(s.T, proctest.Program(s.T, "radial-server"), nil, "--listen", s.listen, "--metrics-listen", health, "--log-level=debug",
 		"--store=sqlite:"+s.path("db"), "--key-file", s.path("key"), "--tls-self-made", s.path("tls"),
 		"--client-ca-file", s.path("clients.crt"), "--roots=user:admin", "--allow-private-addresses", registry)
-	server.waitForOK(s.ctx, s.T, http.DefaultClient, "http://"+health+"/readyz")
+	server.waitForOK(s.T, http.DefaultClient, "http://"+health+"/readyz")
 	s.run("radial login https://" + s.listen + " --ca-file tls/ca.crt --kubeconfig-user --kubeconfig " + s.path("kubeconfig"))
 	s.in(prepared, "radial init --plain-http --recipe-registry "+registry+"/radial")
 	return server

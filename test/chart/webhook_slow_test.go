@@ -15,7 +15,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/kubernetes"
 	"sigs.k8s.io/yaml"
 
@@ -23,6 +22,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/proctest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 func TestWebhookHoldsRolloutsUntilTheClusterIsUpgraded(t *testing.T) {
@@ -54,10 +54,10 @@ func TestWebhookHoldsRolloutsUntilTheClusterIsUpgraded(t *testing.T) {
   selector: {matchLabels: {a: b}}, template: {metadata: {labels: {a: b}}, spec: {containers: [{name: web, image: app}]}}}}`), &probe))
 	awaitHeld := func() {
 		t.Helper()
-		must(nil, wait.PollUntilContextTimeout(ctx, 50*time.Millisecond, time.Minute, true, func(ctx context.Context) (bool, error) {
+		wait.Until(t, "rollouts are held", func() bool {
 			d, err := clients.AppsV1().Deployments("default").Create(ctx, &probe, metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
-			return err == nil && d.Spec.Paused, nil
-		}))
+			return err == nil && d.Spec.Paused
+		})
 	}
 
 	if got := radialInit(); !strings.Contains(got, "MutatingWebhookConfiguration holding.radapp.io created") {
@@ -74,7 +74,7 @@ func TestWebhookHoldsRolloutsUntilTheClusterIsUpgraded(t *testing.T) {
 	}
 	launch(t, controller, nil, "--server", clustertest.RejectingURL(t), "--webhook-listen", listen, "--health-listen", health,
 		"--metrics-listen", "0", "--kubeconfig", kubeconfig(ctx, t, clients, c.Config, installation.Namespace, "radial-controller"),
-	).waitForOK(ctx, t, http.DefaultClient, "http://"+health+"/readyz/webhook")
+	).waitForOK(t, http.DefaultClient, "http://"+health+"/readyz/webhook")
 	awaitHeld()
 	deployments := clients.AppsV1().Deployments(c.Namespace(t, "held"))
 	must(deployments.Create(ctx, &probe, metav1.CreateOptions{}))

@@ -14,6 +14,7 @@ import (
 
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/testenv/servertest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // checkout returns the directory in an environment variable, or skips the test if it is unset.
@@ -89,7 +90,7 @@ func (a response) errorCode() string {
 // request sends a body (nil for none, otherwise JSON) to a path with its query.
 func (p *plane) request(method, target string, body any) response {
 	p.t.Helper()
-	ctx, cancel := context.WithTimeout(p.t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(p.t.Context(), wait.Timeout)
 	defer cancel()
 	var in io.Reader
 	if body != nil {
@@ -135,7 +136,7 @@ func (p *plane) await(a response) string {
 	if follow == "" || a.status >= 300 {
 		return ""
 	}
-	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); {
+	for deadline := time.Now().Add(wait.Timeout); time.Now().Before(deadline); {
 		req, err := http.NewRequestWithContext(p.t.Context(), "GET", follow, nil)
 		if err != nil {
 			p.t.Fatal(err)

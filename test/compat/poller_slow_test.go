@@ -13,6 +13,7 @@ import (
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/runtime"
 
 	"github.com/radial-project/radial/internal/testenv/servertest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 func (c *sdk) polls() []time.Time {
@@ -25,7 +26,7 @@ func TestSDKPollerWaitsForOperations(t *testing.T) {
 	for name, start := range map[string]func(testing.TB) *servertest.Plane{"HTTP": servertest.Start, "TLS": servertest.StartTLS} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			ctx, cancel := context.WithTimeout(t.Context(), wait.Timeout)
 			defer cancel()
 			p := start(t)
 			c := newSDK(t, p)
@@ -114,7 +115,7 @@ func TestSDKPollerWaitsForOperations(t *testing.T) {
 // A poller with a 30-second interval must poll again after the one second given in Retry-After.
 func TestSDKPollerHonorsRetryAfter(t *testing.T) {
 	t.Parallel()
-	ctx, cancel := context.WithTimeout(t.Context(), 25*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), wait.Timeout)
 	defer cancel()
 	p := servertest.Start(t)
 	c := newSDK(t, p)
@@ -124,21 +125,18 @@ func TestSDKPollerHonorsRetryAfter(t *testing.T) {
 	<-started
 	done := make(chan error, 1)
 	go func() {
-		_, err := poller.PollUntilDone(ctx, &runtime.PollUntilDoneOptions{Frequency: 30 * time.Second})
+		_, err := poller.PollUntilDone(ctx, &runtime.PollUntilDoneOptions{Frequency: time.Hour})
 		done <- err
 	}()
-	for len(c.polls()) < 2 { // a first poll, and one after Retry-After
-		select {
-		case err := <-done:
-			t.Fatalf("the poller returned before the operation completed: %v", err)
-		case <-ctx.Done():
-			t.Fatalf("got %d polls in 25 s, want at least 2 with Retry-After: 1", len(c.polls()))
-		case <-time.After(20 * time.Millisecond):
+	wait.Until(t, "a first poll, and one after Retry-After", func() bool {
+		if len(done) > 0 {
+			t.Fatalf("the poller returned before the operation completed: %v", <-done)
 		}
-	}
+		return len(c.polls()) >= 2
+	})
 	polls := c.polls()
-	if gap := polls[1].Sub(polls[0]); gap < 900*time.Millisecond || gap > 10*time.Second {
-		t.Errorf("polls are %s apart, want about 1 s", gap)
+	if gap := polls[1].Sub(polls[0]); gap < 900*time.Millisecond {
+		t.Errorf("polls are %s apart, want the second of Retry-After", gap)
 	}
 	unblock()
 	if err := <-done; err != nil {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/testenv/servertest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // resource is the model of a generated client.
@@ -98,7 +99,7 @@ func cacheBody() map[string]any {
 func blockRecipes(p *servertest.Plane, result error) (started chan string, unblock func()) {
 	started, gate := make(chan string, 16), make(chan struct{})
 	var once sync.Once
-	wait := func(ctx context.Context, r recipe.Request) error {
+	block := func(ctx context.Context, r recipe.Request) error {
 		started <- r.Resource.ID.String()
 		select {
 		case <-gate:
@@ -108,15 +109,15 @@ func blockRecipes(p *servertest.Plane, result error) (started chan string, unblo
 		}
 	}
 	p.Recipes.OnExecute(func(ctx context.Context, r recipe.Request) (recipe.Result, error) {
-		return servertest.Result(), wait(ctx, r)
+		return servertest.Result(), block(ctx, r)
 	})
-	p.Recipes.OnDelete(wait)
+	p.Recipes.OnDelete(block)
 	return started, func() { once.Do(func() { close(gate) }) }
 }
 
 func TestSDKPollerResumesAfterServerRestart(t *testing.T) {
 	t.Parallel()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), wait.Timeout)
 	defer cancel()
 	p := servertest.Start(t)
 	started, unblock := blockRecipes(p, nil)

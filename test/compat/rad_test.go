@@ -15,9 +15,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/radial-project/radial/internal/testenv/proctest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // serverProcess is a running radial-server binary.
@@ -39,20 +39,17 @@ func startProgram(t *testing.T, flags ...string) serverProcess {
 	exited := make(chan struct{})
 	go func() { _ = cmd.Wait(); close(exited) }()
 	t.Cleanup(func() { _ = cmd.Process.Kill(); <-exited })
-	deadline := time.After(30 * time.Second)
-	for tick := time.NewTicker(20 * time.Millisecond); ; {
+	var url []byte
+	wait.For(t, "radial-server is ready", func() (err error) {
 		select {
 		case <-exited:
 			t.Fatalf("radial-server exited:\n%s", log.String())
-		case <-deadline:
-			t.Fatal("radial-server was not ready within 30 s")
-		case <-tick.C:
-			if raw, err := os.ReadFile(ready); err == nil {
-				tick.Stop()
-				return serverProcess{url: strings.TrimSpace(string(raw))}
-			}
+		default:
 		}
-	}
+		url, err = os.ReadFile(ready)
+		return err
+	})
+	return serverProcess{url: strings.TrimSpace(string(url))}
 }
 
 // rad runs the Radius CLI with an isolated configuration.
@@ -95,7 +92,7 @@ func newRad(t *testing.T, url string) rad {
 // run runs a rad command and returns its output and exit code.
 func (r rad) run(args ...string) (string, int) {
 	r.t.Helper()
-	ctx, cancel := context.WithTimeout(r.t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(r.t.Context(), wait.Timeout)
 	defer cancel()
 	cmd := r.command(ctx, args...)
 	out, err := cmd.CombinedOutput()

@@ -9,13 +9,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // deployTemplate resembles Bicep's output for Radius. It has Radius resources, Kubernetes objects with an empty
@@ -145,7 +145,7 @@ func TestRadiusCLIDeploys(t *testing.T) {
 // pending resources, including the module's.
 func checkRadProgress(t *testing.T, r rad, client kubernetes.Interface, main string) {
 	node := r.file("node.json", `{"compat":"rad-p"}`)
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), wait.Timeout)
 	defer cancel()
 	cmd := r.command(ctx, "deploy", main, "-p", "name=rad-p", "-p", "password=s3cret", "-p", "node=@"+node)
 	screen := onTerminal(t, cmd)

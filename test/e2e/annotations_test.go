@@ -6,7 +6,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
+
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // deploy applies a Deployment with annotations.
@@ -33,7 +34,7 @@ spec:
 func (i installation) testMisspelledAnnotation(t *testing.T) {
 	const suggestion = "did you mean radapp.io/connection-redis?"
 	i.deploy(t, "misspelt", "adopted", "radapp.io/enabled: 'true'", "radapp.io/conection-redis: db")
-	i.mustRun(t, "wait", "deployment/adopted", "-n", "misspelt", "--kubeconfig", i.dir+"/kubeconfig", "--timeout", waitTimeout.String())
+	i.mustRun(t, "wait", "deployment/adopted", "-n", "misspelt", "--kubeconfig", i.dir+"/kubeconfig", "--timeout", wait.Timeout.String())
 	status := i.kubectl(t, "", "-n", "misspelt", "get", "deployment", "adopted", "-o", `jsonpath={.metadata.annotations.radapp\.io/status}`)
 	if !strings.Contains(status, `"type":"UnknownAnnotation"`) || !strings.Contains(status, suggestion) {
 		t.Errorf("status = %s, want a suggestion", status)
@@ -62,19 +63,23 @@ func (i installation) testMisspelledAnnotation(t *testing.T) {
 // testWait checks that radial wait returns when the controller and the rollout have finished, and reports their
 // progress when it times out.
 func (i installation) testWait(t *testing.T) {
-	wait := func(args ...string) []string {
+	waitArgs := func(args ...string) []string {
 		return append([]string{"wait", "-n", "waits", "--kubeconfig", i.dir + "/kubeconfig"}, args...)
 	}
-	if a := i.run(t, wait("deployment/web")...); a.code != 4 || !strings.Contains(a.err, "Deployment waits/web does not exist") {
+	if a := i.run(t, waitArgs("deployment/web")...); a.code != 4 || !strings.Contains(a.err, "Deployment waits/web does not exist") {
 		t.Errorf("waiting for a missing Deployment exited with %d, want 4 and a not-found error: %s", a.code, a.err)
 	}
 	i.deploy(t, "waits", "web", "radapp.io/connection-cache: db")
-	i.mustFail(t, wait("deployment/web", "--timeout", "3s"), "timed out after 3s", "Waiting: Deployment waits/web: RecipeNotFound", "db")
+	wait.For(t, "a timeout that names the missing Recipe", func() error {
+		a := i.run(t, waitArgs("deployment/web", "--timeout", "1s")...)
+		named := strings.Contains(a.err, "Waiting: Deployment waits/web: RecipeNotFound") && strings.Contains(a.err, "db")
+		return wait.Unless(a.code != 0 && named && strings.Contains(a.err, "timed out after 1s"), "exit code %d: %s", a.code, a.err)
+	})
 	i.deploy(t, "waits", "plain")
-	i.mustFail(t, wait("deployment/plain"), "is not adopted", "radapp.io/enabled")
+	i.mustFail(t, waitArgs("deployment/plain"), "is not adopted", "radapp.io/enabled")
 
 	i.applyRecipe(t, "waits", "db")
-	out := i.mustRun(t, wait("deployment/web", "recipe/db", "--timeout", waitTimeout.String())...)
+	out := i.mustRun(t, waitArgs("deployment/web", "recipe/db", "--timeout", wait.Timeout.String())...)
 	if want := "Deployment waits/web is ready.\nRecipe waits/db is ready.\n"; out != want {
 		t.Errorf("radial wait printed %q, want %q", out, want)
 	}
@@ -85,22 +90,15 @@ func (i installation) testWait(t *testing.T) {
 		t.Errorf("paused flag and replicas after the wait = %q, want 1/1", held)
 	}
 	i.kubectl(t, "", "-n", "waits", "rollout", "pause", "deployment/web")
-	i.mustFail(t, wait("deployment/web", "--timeout", waitTimeout.String()), "PausedByUser", "kubectl rollout resume")
+	i.mustFail(t, waitArgs("deployment/web", "--timeout", wait.Timeout.String()), "PausedByUser", "kubectl rollout resume")
 }
 
 // waitFor polls until missing returns "", and fails with its last result on timeout. Use it only for command
 // output, which cannot be watched.
 func waitFor(t *testing.T, missing func() string) {
 	t.Helper()
-	deadline := time.Now().Add(waitTimeout)
-	for {
+	wait.For(t, "nothing is missing", func() error {
 		m := missing()
-		if m == "" {
-			return
-		}
-		if time.Now().After(deadline) {
-			t.Fatal(m)
-		}
-		time.Sleep(100 * time.Millisecond)
-	}
+		return wait.Unless(m == "", "%s", m)
+	})
 }

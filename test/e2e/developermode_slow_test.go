@@ -27,6 +27,8 @@ import (
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/tools/cache"
 	watchtools "k8s.io/client-go/tools/watch"
+
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // status is the part of `radial dev status -o json` that the tests read.
@@ -358,7 +360,7 @@ func (i installation) awaitCondition(t *testing.T, namespace, name, status strin
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
+	ctx, cancel := context.WithTimeout(t.Context(), wait.Timeout)
 	defer cancel()
 	client := dyn.Resource(recipes).Namespace(namespace)
 	selector := fields.OneTermEqualSelector("metadata.name", name).String()

@@ -15,6 +15,7 @@ import (
 
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/ocitest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // initResult is the part of `radial init -o json` that the tests read.
@@ -87,7 +88,7 @@ func TestInitPreparesEmptyClusterAndControlPlane(t *testing.T) {
 			t.Fatalf("init did not create the defaults: %+v", first)
 		}
 		a := execute(t, filepath.Join(bin, "radial"), server, "resource", "create", "Applications.Datastores/redisCaches",
-			"cache", "-e", "default", "-o", "json", "--timeout", waitTimeout.String())
+			"cache", "-e", "default", "-o", "json", "--timeout", wait.Timeout.String())
 		if a.code != 0 || !strings.Contains(a.out, `"provisioningState": "Succeeded"`) {
 			t.Fatalf("the registered recipe does not provision: %s%s%s", a.out, a.err, i.logs())
 		}
@@ -127,7 +128,7 @@ func TestInitPreparesEmptyClusterAndControlPlane(t *testing.T) {
 			t.Errorf("want only recipes from the registry, got:\n%s", a.out)
 		}
 		a = execute(t, filepath.Join(bin, "radial"), env, "resource", "create", "Applications.Datastores/redisCaches",
-			"pushed", "-e", "default", "--timeout", waitTimeout.String())
+			"pushed", "-e", "default", "--timeout", wait.Timeout.String())
 		if a.code != 0 {
 			t.Fatalf("the pushed recipe does not provision: %s%s%s", a.out, a.err, other.logs())
 		}
@@ -174,7 +175,7 @@ func startServer(t *testing.T, i installation, kubeconfig string) string {
 		_ = cmd.Process.Signal(syscall.SIGTERM)
 		<-exited
 	})
-	timeout := time.After(waitTimeout)
+	timeout := time.After(wait.Timeout)
 	for {
 		if url, err := os.ReadFile(ready); err == nil {
 			return strings.TrimSpace(string(url))
@@ -184,7 +185,7 @@ func startServer(t *testing.T, i installation, kubeconfig string) string {
 		case <-exited:
 			t.Fatalf("radial-server exited before it was ready%s", i.logs())
 		case <-timeout:
-			t.Fatalf("radial-server was not ready within %s%s", waitTimeout, i.logs())
+			t.Fatalf("radial-server was not ready within %s%s", wait.Timeout, i.logs())
 		}
 	}
 }

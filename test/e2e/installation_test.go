@@ -24,9 +24,6 @@ import (
 
 func TestMain(m *testing.M) { clustertest.Main(m) }
 
-// waitTimeout limits every wait in these tests. It allows for a loaded machine.
-const waitTimeout = 2 * time.Minute
-
 // binDir returns the directory of the built programs.
 func binDir(t *testing.T) string {
 	t.Helper()

@@ -18,6 +18,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 	"github.com/radial-project/radial/test/fault/plane"
 )
 
@@ -165,7 +166,7 @@ func (b *crashFixture) cloneStore(t *testing.T) testStore {
 // findCrashPoints runs a scenario without a crash and returns its possible crash points.
 func (b *crashFixture) findCrashPoints(t *testing.T, p scenario, name string) []crashPoint {
 	t.Helper()
-	ctx := testContext(t)
+	ctx := wait.Context(t)
 	process, client := launch(t, b.cloneStore(t).config)
 	defer process.Kill()
 	path := p.path + name + plane.Version
@@ -203,7 +204,7 @@ func (b *crashFixture) findCrashPoints(t *testing.T, p scenario, name string) []
 }
 
 func (b *crashFixture) crash(t *testing.T, p scenario, at crashPoint, name string) {
-	ctx := testContext(t)
+	ctx := wait.Context(t)
 	h := b.cloneStore(t)
 	process, client := launch(t, h.config)
 	path := p.path + name + plane.Version
@@ -277,7 +278,7 @@ func (b *crashFixture) crash(t *testing.T, p scenario, at crashPoint, name strin
 // retry repeats a write until it no longer conflicts with a running operation, and waits for it to succeed.
 func (b *crashFixture) retry(t *testing.T, client *plane.Client, method, path, body string) {
 	t.Helper()
-	ctx := testContext(t)
+	ctx := wait.Context(t)
 	for {
 		r, err := client.Send(ctx, method, path, body)
 		if err != nil {
@@ -303,24 +304,15 @@ func (b *crashFixture) retry(t *testing.T, client *plane.Client, method, path, b
 // has lost its response.
 func (b *crashFixture) waitForTerminalState(t *testing.T, client *plane.Client, path string) {
 	t.Helper()
-	ctx := testContext(t)
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	for {
+	ctx := wait.Context(t)
+	wait.For(t, "a terminal state", func() error {
 		r, err := client.Send(ctx, http.MethodGet, path, "")
 		if err != nil {
 			t.Fatalf("poll the resource: %v", err)
 		}
 		state, _ := r.Body.Properties["provisioningState"].(string)
-		if r.Status == http.StatusNotFound || core.State(state).Terminal() {
-			return
-		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			t.Fatalf("stuck in state %s", state)
-		}
-	}
+		return wait.Unless(r.Status == http.StatusNotFound || core.State(state).Terminal(), "%s", state)
+	})
 }
 
 // objects returns the names of the objects created for a resource, without the resource name prefix.

@@ -20,6 +20,7 @@ import (
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/pgtest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 	"github.com/radial-project/radial/test/fault/plane"
 )
 
@@ -32,15 +33,6 @@ func TestMain(m *testing.M) {
 		code = max(code, 1)
 	}
 	os.Exit(code)
-}
-
-// testTimeout stops a test that hangs. It is not a performance assertion.
-const testTimeout = 2 * time.Minute
-
-func testContext(t *testing.T) context.Context {
-	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
-	t.Cleanup(cancel)
-	return ctx
 }
 
 func exhaustive() bool { return os.Getenv("RADIAL_FAULT") == "all" }
@@ -179,7 +171,7 @@ func prepareStore(t *testing.T, h testStore, template, namespace string) testSto
 		t.Fatal(err)
 	}
 	defer p.Stop()
-	if err := plane.NewClient(p.URL).Prepare(testContext(t), template, namespace); err != nil {
+	if err := plane.NewClient(p.URL).Prepare(wait.Context(t), template, namespace); err != nil {
 		t.Fatal(err)
 	}
 	return h

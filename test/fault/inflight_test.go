@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/testenv/wait"
 	"github.com/radial-project/radial/test/fault/plane"
 )
 
@@ -63,7 +64,7 @@ func TestInFlightOperationsSurviveKill(t *testing.T) {
 	for _, k := range storeKinds() {
 		t.Run(k.name, func(t *testing.T) {
 			t.Parallel()
-			ctx := testContext(t)
+			ctx := wait.Context(t)
 			h := prepareStore(t, k.fresh(t), "", "")
 			h.config.Lease = time.Hour // Recovery must not wait for the leases to expire.
 			first, client := launch(t, h.config)

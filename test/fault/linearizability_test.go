@@ -20,6 +20,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/testenv/wait"
 	"github.com/radial-project/radial/test/fault/plane"
 )
 
@@ -312,11 +313,11 @@ func TestConcurrentRequestsAreLinearizable(t *testing.T) {
 			}
 			counts := map[int]int{}
 			for i := range n {
-				history, err := record(testContext(t), fmt.Sprintf("h%d", i), rnd, endpoints)
+				history, err := record(wait.Context(t), fmt.Sprintf("h%d", i), rnd, endpoints)
 				if err != nil {
 					t.Fatal(err)
 				}
-				if result := porcupine.CheckOperationsTimeout(specification, history, testTimeout); result != porcupine.Ok {
+				if result := porcupine.CheckOperationsTimeout(specification, history, wait.Timeout); result != porcupine.Ok {
 					t.Fatalf("history %d is not linearizable (%s):\n%s", i, result, describeViolation(history))
 				}
 				for _, o := range history {
@@ -346,11 +347,11 @@ func TestLinearizabilityCheckDetectsFaultyStores(t *testing.T) {
 				rnd := newRand(t)
 				endpoints := startReplicas(t, k, wrap)
 				for i := range histories {
-					history, err := record(testContext(t), fmt.Sprintf("h%d", i), rnd, endpoints)
+					history, err := record(wait.Context(t), fmt.Sprintf("h%d", i), rnd, endpoints)
 					if err != nil {
 						t.Fatal(err)
 					}
-					if porcupine.CheckOperationsTimeout(specification, history, testTimeout) == porcupine.Illegal {
+					if porcupine.CheckOperationsTimeout(specification, history, wait.Timeout) == porcupine.Illegal {
 						t.Logf("detected in history %d", i)
 						return
 					}

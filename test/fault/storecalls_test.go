@@ -11,6 +11,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/testenv/wait"
 	"github.com/radial-project/radial/test/fault/plane"
 )
 
@@ -40,7 +41,7 @@ func TestWritesAndGraphsUseOneStoreCall(t *testing.T) {
 	for _, k := range storeKinds() {
 		t.Run(k.name, func(t *testing.T) {
 			t.Parallel()
-			ctx := testContext(t)
+			ctx := wait.Context(t)
 			h := prepareStore(t, k.fresh(t), "", "")
 			c := &countingStore{}
 			p, err := plane.Start(t.Context(), h.config, func(s store.Store) store.Store { c.Store = s; return c })

@@ -13,11 +13,11 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/radial-project/radial/internal/testenv/pgtest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 const lockers = "Example.Storage/lockers"
@@ -151,16 +151,15 @@ func serve(t *testing.T, v version, store, key string) string {
 	exited := make(chan struct{})
 	go func() { _ = cmd.Wait(); close(exited) }()
 	t.Cleanup(func() { <-exited })
-	for limit := time.After(2 * time.Minute); ; {
-		if url, err := os.ReadFile(ready); err == nil {
-			return strings.TrimSpace(string(url))
-		}
+	var url []byte
+	wait.For(t, "the server is ready", func() (err error) {
 		select {
 		case <-exited:
 			t.Fatal("the server exited before it was ready")
-		case <-limit:
-			t.Fatal("the server did not become ready")
-		case <-time.After(20 * time.Millisecond):
+		default:
 		}
-	}
+		url, err = os.ReadFile(ready)
+		return err
+	})
+	return strings.TrimSpace(string(url))
 }

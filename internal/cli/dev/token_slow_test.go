@@ -14,6 +14,7 @@ import (
 	"github.com/radial-project/radial/installation"
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // The token file is replaced before the token expires, so clients that read it stay authenticated.
@@ -43,7 +44,7 @@ func TestIdentityRenewsItsToken(t *testing.T) {
 		t.Fatal(err)
 	}
 	go i.renewLoop(t.Context(), time.Now().Add(30*time.Millisecond))
-	timeout := time.After(time.Minute)
+	timeout := time.After(wait.Timeout)
 	for {
 		now, err := os.ReadFile(i.tokenFile)
 		if err != nil {

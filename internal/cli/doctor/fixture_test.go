@@ -1,7 +1,6 @@
 package doctor
 
 import (
-	"context"
 	"fmt"
 	"os"
 	"os/exec"
@@ -12,13 +11,13 @@ import (
 	"testing"
 	"time"
 
-	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/rest"
 
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/proctest"
 	"github.com/radial-project/radial/internal/testenv/servertest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 func TestMain(m *testing.M) { clustertest.Main(m) }
@@ -94,13 +93,12 @@ func (f fixture) startController(namespace string) (stop func()) {
 func (f fixture) expect(want ...string) (report Report) {
 	f.Helper()
 	slices.Sort(want)
-	err := wait.PollUntilContextTimeout(f.Context(), 200*time.Millisecond, time.Minute, true, func(context.Context) (_ bool, err error) {
-		report, err = Run(f.Context(), f.Options)
-		return slices.Equal(outline(report.Findings), want), err
+	wait.For(f, fmt.Sprintf("the findings %q", want), func() (err error) {
+		if report, err = Run(f.Context(), f.Options); err != nil {
+			f.Fatal(err)
+		}
+		return wait.Unless(slices.Equal(outline(report.Findings), want), "%q\n%s", outline(report.Findings), report.Text())
 	})
-	if err != nil {
-		f.Fatalf("got findings %q, want %q:\n%s", outline(report.Findings), want, report.Text())
-	}
 	for _, finding := range report.Findings {
 		if finding.Cause == "" || finding.NextStep == "" {
 			f.Errorf("want a cause and a next step in %+v", finding)

@@ -6,7 +6,6 @@ import (
 	"context"
 	"strings"
 	"testing"
-	"time"
 
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -17,6 +16,7 @@ import (
 
 	"github.com/radial-project/radial/installation"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // dryRunWrites attempts several kinds of writes in a namespace as dry runs, and returns their errors by name.
@@ -39,7 +39,7 @@ func dryRunWrites(ctx context.Context, c kubernetes.Interface, namespace string)
 
 func TestAdmissionPolicyLimitsTheServersAccount(t *testing.T) {
 	cluster := clustertest.Start(t)
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), wait.Timeout)
 	defer cancel()
 	config := rest.CopyConfig(cluster.Config)
 	config.Impersonate.UserName, config.QPS = "system:serviceaccount:radial-system:radial-server", -1

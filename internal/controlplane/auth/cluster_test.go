@@ -34,6 +34,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/auth/aggregation"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // signAgain changes the claims of a token and signs it with the test cluster's key.
@@ -132,18 +133,8 @@ func TestClusterReviewsBearerTokens(t *testing.T) {
 		if err := client.CoreV1().ServiceAccounts(ns).Delete(t.Context(), "gone", metav1.DeleteOptions{}); err != nil {
 			t.Fatal(err)
 		}
-		deadline := time.Now().Add(15 * time.Second)
-		for {
-			a := f.bearer(gone).send("GET", shop, "")
-			if a.status == 401 {
-				f.check(a, 401, "deleted", "deleted")
-				break
-			}
-			if time.Now().After(deadline) {
-				t.Fatalf("got status %d for the token of a deleted account, want 401", a.status)
-			}
-			time.Sleep(50 * time.Millisecond)
-		}
+		wait.Until(t, "the token of a deleted account is refused", func() bool { return f.bearer(gone).send("GET", shop, "").status == 401 })
+		f.check(f.bearer(gone).send("GET", shop, ""), 401, "deleted", "deleted")
 	})
 	t.Run("role revoked", func(t *testing.T) {
 		root.want(200, "DELETE", shop+roles+"reader", "")
@@ -184,36 +175,20 @@ func TestOnlyTheAdministerVerbGrantsRoot(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	eventually := func(status int) {
-		t.Helper()
-		deadline := time.Now().Add(15 * time.Second) // The cluster's authorizer sees the binding asynchronously.
-		for {
-			a := robot.send("PUT", shop, `{}`)
-			if a.status == status {
-				return
-			}
-			if time.Now().After(deadline) {
-				t.Fatalf("got status %d, want %d: %s", a.status, status, a.raw)
-			}
-			time.Sleep(50 * time.Millisecond)
-		}
-	}
 	// The verbs that a client needs to pass the aggregation layer do not make it root.
 	bind("usual", "get", "list", "create", "update", "delete")
 	usual := &authorizationv1.SubjectAccessReview{Spec: authorizationv1.SubjectAccessReviewSpec{User: "system:serviceaccount:" + ns + ":boss",
 		ResourceAttributes: &authorizationv1.ResourceAttributes{Group: auth.RootGroup, Resource: auth.RootResource, Verb: "create"}}}
-	for deadline := time.Now().Add(15 * time.Second); ; time.Sleep(50 * time.Millisecond) {
+	wait.For(t, "the binding takes effect", func() error {
 		review, err := client.AuthorizationV1().SubjectAccessReviews().Create(t.Context(), usual, metav1.CreateOptions{})
-		if err != nil || time.Now().After(deadline) {
-			t.Fatal("the binding did not take effect:", err)
-		}
-		if review.Status.Allowed {
-			break
-		}
-	}
+		return wait.Unless(err == nil && review.Status.Allowed, "not allowed (%v)", err)
+	})
 	robot.want(403, "PUT", shop, `{}`)
 	bind("root", auth.RootVerb)
-	eventually(200)
+	wait.For(t, "the binding makes the account root", func() error {
+		a := robot.send("PUT", shop, `{}`)
+		return wait.Unless(a.status == 200, "%d %s", a.status, a.raw)
+	})
 	robot.assignRole(plane, "self", "serviceAccount:"+ns+"/boss", "Reader")
 	robot.want(404, "GET", "/debug/pprof/", "")
 	var last string
@@ -331,19 +306,18 @@ func TestAggregationLayerForwardsRequestsAsTheCaller(t *testing.T) {
 		t.Errorf("registering another Service: got %v, want an error that names the current one", err)
 	}
 	admin := aggregatedClient(t, cluster.Config)
-	deadline := time.Now().Add(30 * time.Second)
-	for {
+	wait.For(t, "the aggregated API is served", func() error {
 		status, body := admin("GET", "/planes"+version, "")
 		if status == 200 {
-			break
+			return nil
 		}
-		if time.Now().After(deadline) {
-			state, _ := dyn.Resource(schema.GroupVersionResource{Group: "apiregistration.k8s.io", Version: "v1", Resource: "apiservices"}).
-				Get(t.Context(), aggregation.Name, metav1.GetOptions{})
-			t.Fatalf("got status %d from the aggregated API, want 200: %s\n%v", status, body, state.Object["status"])
+		state, err := dyn.Resource(schema.GroupVersionResource{Group: "apiregistration.k8s.io", Version: "v1", Resource: "apiservices"}).
+			Get(t.Context(), aggregation.Name, metav1.GetOptions{})
+		if err != nil {
+			return err
 		}
-		time.Sleep(100 * time.Millisecond)
-	}
+		return fmt.Errorf("%d %s\n%v", status, body, state.Object["status"])
+	})
 	if status, body := admin("PUT", "/planes/radius/local/resourceGroups/shop"+version, `{}`); status != 200 {
 		t.Fatalf("PUT through the API server: got %d %s, want 200", status, body)
 	}
@@ -370,16 +344,10 @@ func TestAggregationLayerForwardsRequestsAsTheCaller(t *testing.T) {
 		t.Fatal(err)
 	}
 	robot := aggregatedClient(t, limited)
-	for {
+	wait.For(t, "a 403 that names the ServiceAccount", func() error {
 		status, body := robot("GET", "/planes/radius/local/resourceGroups/shop"+version, "")
-		if status == 403 && strings.Contains(body, "serviceAccount:"+ns+"/limited has no role") {
-			break
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("got %d %s, want a 403 that names the ServiceAccount", status, body)
-		}
-		time.Sleep(100 * time.Millisecond)
-	}
+		return wait.Unless(status == 403 && strings.Contains(body, "serviceAccount:"+ns+"/limited has no role"), "%d %s", status, body)
+	})
 }
 
 // aggregatedClient returns a function that sends requests through the API server's aggregation layer.

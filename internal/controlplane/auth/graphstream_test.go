@@ -10,12 +10,12 @@ import (
 	"reflect"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/graph"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // graphFollower applies the graph stream of a root as a client would.
@@ -31,7 +31,7 @@ type graphFollower struct {
 func (c *caller) followGraph(root string) *graphFollower {
 	t := c.f.t
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), wait.Timeout)
 	t.Cleanup(cancel)
 	r, _ := http.NewRequestWithContext(ctx, "GET", c.f.url+arm.GraphStreamPath, nil)
 	if r.Header = c.header.Clone(); root != plane {

@@ -13,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 func TestSourcesOfIdentityCannotNameEachOthersUsers(t *testing.T) {
@@ -47,11 +48,9 @@ func TestSourcesOfIdentityCannotNameEachOthersUsers(t *testing.T) {
 	certified := func(authority, name string, groups ...string) *caller {
 		return f.caller(clientCertificate(t, cluster, authority, name, time.Now().Add(-time.Hour), time.Now().Add(time.Hour), groups...))
 	}
-	for deadline := time.Now().Add(time.Minute); certified("ca", "chief").send("PUT", shop, `{}`).status != 200; {
-		if time.Now().After(deadline) {
-			t.Fatal("the cluster's role binding has no effect")
-		}
-	}
+	wait.Until(t, "the cluster's role binding takes effect", func() bool {
+		return certified("ca", "chief").send("PUT", shop, `{}`).status == 200
+	})
 	for _, c := range []struct {
 		user, group         string
 		byCluster, byOthers int

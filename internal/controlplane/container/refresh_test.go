@@ -5,7 +5,6 @@ package container_test
 import (
 	"context"
 	"testing"
-	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -13,6 +12,7 @@ import (
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/connection"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 func TestChangesReachARenderedContainer(t *testing.T) {
@@ -24,7 +24,7 @@ func TestChangesReachARenderedContainer(t *testing.T) {
 	}
 	awaitRollout := func(generation int64, variable, want string) {
 		t.Helper()
-		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+		ctx, cancel := context.WithTimeout(t.Context(), wait.Timeout)
 		defer cancel()
 		_ = s.api.Watch(ctx, func(arm.Change) {
 			if s.deployment("web").Generation >= generation && client.State(s.get(web)) == core.StateSucceeded {

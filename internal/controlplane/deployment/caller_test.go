@@ -17,6 +17,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store/changefeed"
 	"github.com/radial-project/radial/internal/store/sqlite"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // account creates a ServiceAccount and returns a token for it.
@@ -181,7 +182,7 @@ func TestRevokedRoleStopsRunningDeployment(t *testing.T) {
 	 "cache":{"type":"Applications.Datastores/redisCaches","apiVersion":"2023-10-01-preview","name":"slow",
 	 	"properties":{"environment":"[resourceId('Applications.Core/environments','default')]"}},
 	 ` + strings.Replace(app, `"name":"a"`, `"name":"after","dependsOn":["cache"]`, 1) + `}}`
-	p.eventually("the role takes effect", func() bool {
+	wait.Until(p, "the role takes effect", func() bool {
 		p.token = tokens["contributor"]
 		defer func() { p.token = tokens["owner"] }()
 		return p.send("GET", deployments+version, "").status == 200
@@ -193,7 +194,7 @@ func TestRevokedRoleStopsRunningDeployment(t *testing.T) {
 	if a := p.send("DELETE", role, ""); a.status > 204 {
 		t.Fatalf("cannot delete the role assignment: %d %s", a.status, a.raw)
 	}
-	p.eventually("the role is revoked", func() bool {
+	wait.Until(p, "the role is revoked", func() bool {
 		p.token = tokens["contributor"]
 		defer func() { p.token = tokens["owner"] }()
 		return p.send("GET", deployments+"/role"+version, "").status == 403

@@ -4,6 +4,8 @@ package deployment_test
 
 import (
 	"testing"
+
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // A nested deployment is addressed by its name, not by its symbolic name.
@@ -19,7 +21,7 @@ func TestNestedDeploymentReportsProgress(t *testing.T) {
 			group+`/providers/Applications.Core/environments/default"}}}}}}}}`))
 	<-began
 	within := func() map[string]any { return p.must(200, "GET", deployments+"/within/operations"+version, "").body }
-	p.eventually("the nested deployment lists a running operation", func() bool {
+	wait.Until(p, "the nested deployment lists a running operation", func() bool {
 		ops := within()
 		return at(ops, "value", 0, "properties", "targetResource", "symbolicName") == "cache" &&
 			at(ops, "value", 0, "properties", "provisioningState") == "Running"

@@ -13,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // shop returns a template with a ConfigMap that reads a control-plane resource, a Secret with a secure
@@ -246,10 +247,10 @@ func TestRunningDeploymentIsExclusiveAndCancelable(t *testing.T) {
 		p.must(409, "DELETE", deployments+"/slow"+version, "")
 	})
 	t.Run("progress", func(t *testing.T) {
-		p.eventually("the deployment is Running", func() bool {
+		wait.Until(p, "the deployment is Running", func() bool {
 			return at(p.must(200, "GET", deployments+"/slow"+version, "").body, "properties", "provisioningState") == "Running"
 		})
-		p.eventually("a running operation is listed", func() bool {
+		wait.Until(p, "a running operation is listed", func() bool {
 			ops := p.must(200, "GET", deployments+"/slow/operations"+version, "")
 			return at(ops.body, "value", 0, "properties", "provisioningState") == "Running"
 		})
@@ -263,7 +264,7 @@ func TestRunningDeploymentIsExclusiveAndCancelable(t *testing.T) {
 		}
 		status := p.must(200, "GET", link, "")
 		if at(status.body, "parked") != true { // A waiting deployment must not occupy a worker.
-			p.eventually("the operation is parked", func() bool { return at(p.must(200, "GET", link, "").body, "parked") == true })
+			wait.Until(p, "the operation is parked", func() bool { return at(p.must(200, "GET", link, "").body, "parked") == true })
 		}
 	})
 	t.Run("cancel", func(t *testing.T) {
@@ -289,7 +290,7 @@ func TestRunningDeploymentIsExclusiveAndCancelable(t *testing.T) {
 	})
 	close(release)
 	// The next run succeeds once the canceled child operation has finished.
-	p.eventually("the resource's operation finishes", func() bool {
+	wait.Until(p, "the resource's operation finishes", func() bool {
 		a := p.must(200, "GET", group+"/providers/Applications.Datastores/redisCaches/slow"+ucp, "")
 		return core.State(asString(at(a.body, "properties", "provisioningState"))).Terminal()
 	})

@@ -13,7 +13,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	clientset "k8s.io/client-go/kubernetes"
 
@@ -328,16 +327,4 @@ func (p *plane) file(name, content string) string {
 		p.Fatal(err)
 	}
 	return path
-}
-
-// eventually polls a condition for which there is no signal.
-func (p *plane) eventually(what string, ok func() bool) {
-	p.Helper()
-	deadline := time.Now().Add(20 * time.Second)
-	for !ok() {
-		if time.Now().After(deadline) {
-			p.Fatal("timed out waiting until " + what)
-		}
-		time.Sleep(10 * time.Millisecond)
-	}
 }

@@ -30,6 +30,7 @@ import (
 	"github.com/radial-project/radial/internal/store/sqlite"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/proctest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // killProxy is a proxy for a cluster that counts writes other than dry runs. At a chosen write it calls kill,
@@ -146,7 +147,7 @@ func (p *plane) launch(kubeconfig string) *process {
 	}
 	go func() { _ = x.cmd.Wait(); close(x.exited) }()
 	p.Cleanup(x.kill)
-	p.eventually("radial-server is ready", func() bool {
+	wait.Until(p, "radial-server is ready", func() bool {
 		raw, err := os.ReadFile(ready)
 		p.url = strings.TrimSpace(string(raw))
 		return err == nil && p.url != ""
@@ -165,7 +166,7 @@ func (x *process) waitKilled(link string, g *killProxy) {
 	x.Helper()
 	select {
 	case <-x.exited:
-	case <-time.After(time.Minute):
+	case <-time.After(wait.Timeout):
 		x.Fatalf("the kill point was not reached; writes: %v; operation: %s", g.recordedWrites(), x.send("GET", link, "").raw)
 	}
 }

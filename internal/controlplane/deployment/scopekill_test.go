@@ -13,6 +13,7 @@ import (
 
 	"github.com/radial-project/radial/internal/engine/scope/armtest"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // The server is killed during a stack operation whose Azure cluster is deleted, or has its credentials rotated,
@@ -148,7 +149,7 @@ func TestKilledStackResumesAfterAzureClusterChanges(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				p.eventually("the namespace is empty", func() bool { return other.configMaps() == "" })
+				wait.Until(p, "the namespace is empty", func() bool { return other.configMaps() == "" })
 			}
 		}
 	}

@@ -5,6 +5,8 @@ package deployment_test
 import (
 	"strings"
 	"testing"
+
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // The losing stack gets an error that names the winner. It does not delete the resource, and can claim it after
@@ -36,7 +38,7 @@ func TestOnlyOneConcurrentStackClaimsResource(t *testing.T) {
 			links := map[string]string{}
 			for _, s := range []string{"one", "two"} {
 				links[s] = p.must(201, "PUT", stacks+"/"+s+version, template(s)).header.Get("Azure-AsyncOperation")
-				p.eventually("the stack waits for its recipe or fails", func() bool {
+				wait.Until(p, "the stack waits for its recipe or fails", func() bool {
 					return len(began) == len(links) || state(s) == "failed"
 				})
 			}

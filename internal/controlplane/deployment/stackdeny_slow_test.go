@@ -9,6 +9,8 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // Denials name the stack. Radial, the cluster's controllers and excluded principals are exempt.
@@ -65,7 +67,7 @@ func TestDenySettingsBlockOtherUsers(t *testing.T) {
 	if at(got.body, "properties", "resources", 0, "denyStatus") != "denyWriteAndDelete" {
 		t.Errorf("stack = %s, want denyStatus denyWriteAndDelete", got.raw)
 	}
-	p.eventually("changes are denied", func() bool { return patch(t, mallory, p.namespace, "a") != nil })
+	wait.Until(p, "changes are denied", func() bool { return patch(t, mallory, p.namespace, "a") != nil })
 	if err := patch(t, friend, p.namespace, "a"); err != nil {
 		t.Errorf("an excluded principal was denied: %v", err)
 	}
@@ -92,7 +94,7 @@ func TestDenySettingsBlockOtherUsers(t *testing.T) {
 	if err := mallory.CoreV1().ConfigMaps(p.namespace).Delete(t.Context(), "owner", metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	p.eventually("the garbage collector deletes c", func() bool {
+	wait.Until(p, "the garbage collector deletes c", func() bool {
 		_, err := p.client.CoreV1().ConfigMaps(p.namespace).Get(t.Context(), "c", metav1.GetOptions{})
 		return apierrors.IsNotFound(err)
 	})
@@ -120,7 +122,7 @@ func TestDenySettingsAllowNamespaceCleanup(t *testing.T) {
 	if err := p.client.CoreV1().Namespaces().Delete(t.Context(), p.namespace, metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	p.eventually("the namespace is deleted", func() bool {
+	wait.Until(p, "the namespace is deleted", func() bool {
 		_, err := p.client.CoreV1().Namespaces().Get(t.Context(), p.namespace, metav1.GetOptions{})
 		return apierrors.IsNotFound(err)
 	})

@@ -16,6 +16,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/scope"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // impersonate returns a client for another user with full permissions in the cluster.
@@ -36,7 +37,7 @@ var dryRunDelete = metav1.DeleteOptions{DryRun: []string{metav1.DryRunAll}}
 // server enforces policy changes with a short delay.
 func (p *plane) waitDeleteDenied(c clientset.Interface, name string, want bool) (message string) {
 	p.Helper()
-	p.eventually("the policy change takes effect", func() bool {
+	wait.Until(p, "the policy change takes effect", func() bool {
 		err := c.CoreV1().ConfigMaps(p.namespace).Delete(p.Context(), name, dryRunDelete)
 		if err != nil {
 			message = err.Error()

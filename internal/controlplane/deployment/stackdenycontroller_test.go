@@ -12,6 +12,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 func TestDenySettingsIdentifyControllerByPermission(t *testing.T) {
@@ -40,7 +41,7 @@ func TestDenySettingsIdentifyControllerByPermission(t *testing.T) {
 
 	name := "guarded-" + p.namespace
 	p.apply(name, stackBody(p.configMapTemplate("", "a"), `"denySettings":{"mode":"denyDelete"}`), "succeeded")
-	p.eventually("the stack refuses the namesake", func() bool {
+	wait.Until(p, "the stack refuses the namesake", func() bool {
 		return strings.Contains(p.waitDeleteDenied(namesake, "a", true), "denyDelete")
 	})
 	p.waitDeleteDenied(controller, "a", false)

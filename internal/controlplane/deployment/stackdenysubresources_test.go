@@ -10,6 +10,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	clientset "k8s.io/client-go/kubernetes"
+
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // Status updates and the cluster's autoscaler remain allowed.
@@ -50,7 +52,7 @@ func TestDenySettingsBlockScaleAndEviction(t *testing.T) {
 	p.apply(name, stackBody(template, settings("denyWriteAndDelete", `,"excludedPrincipals":["friends"]`)), "succeeded")
 	for _, path := range []string{deployments + "web/scale", policies + "custom/scale"} {
 		var refusal error
-		p.eventually("scaling is denied", func() bool { refusal = change(mallory, path); return refusal != nil })
+		wait.Until(p, "scaling is denied", func() bool { refusal = change(mallory, path); return refusal != nil })
 		if !strings.Contains(refusal.Error(), stacks+"/"+name) {
 			t.Errorf("the refusal of %s does not name the stack: %v", path, refusal)
 		}
@@ -83,13 +85,13 @@ func TestDenySettingsBlockScaleAndEviction(t *testing.T) {
 
 	// An excluded write action also allows scaling.
 	p.apply(name, stackBody(template, settings("denyWriteAndDelete", `,"excludedActions":["apps/Deployment/write"]`)), "succeeded")
-	p.eventually("scaling is allowed", func() bool { return change(mallory, deployments+"web/scale") == nil })
+	wait.Until(p, "scaling is allowed", func() bool { return change(mallory, deployments+"web/scale") == nil })
 	if change(mallory, policies+"custom/scale") == nil {
 		t.Error("a kind that is not excluded could be scaled")
 	}
 	// The mode denyDelete allows scaling like any other update.
 	p.apply(name, stackBody(template, settings("denyDelete", "")), "succeeded")
-	p.eventually("scaling is allowed", func() bool { return change(mallory, policies+"custom/scale") == nil })
+	wait.Until(p, "scaling is allowed", func() bool { return change(mallory, policies+"custom/scale") == nil })
 	if evict(mallory, "alone") == nil {
 		t.Error("a managed Pod could be evicted under denyDelete")
 	}

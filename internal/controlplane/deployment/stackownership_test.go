@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 func TestCanceledStackStillManagesCreatedResources(t *testing.T) {
@@ -28,7 +29,7 @@ func TestCanceledStackStillManagesCreatedResources(t *testing.T) {
 	a := p.must(201, "PUT", stacks+"/cut"+version, stackBody(template, ""))
 	<-began
 	link := a.header.Get("Azure-AsyncOperation")
-	p.eventually("the operation is parked", func() bool { return at(p.must(200, "GET", link, "").body, "parked") == true })
+	wait.Until(p, "the operation is parked", func() bool { return at(p.must(200, "GET", link, "").body, "parked") == true })
 	base, query, _ := strings.Cut(link, "?")
 	p.must(202, "POST", base+"/cancel?"+query, "")
 	if end := p.await(link); end.body["status"] != "Canceled" {
@@ -39,7 +40,7 @@ func TestCanceledStackStillManagesCreatedResources(t *testing.T) {
 		t.Errorf("stack = %s, want state canceled", got.raw)
 	}
 	close(release)
-	p.eventually("the resource's operation finishes", func() bool {
+	wait.Until(p, "the resource's operation finishes", func() bool {
 		a := p.send("GET", group+"/providers/Applications.Datastores/redisCaches/cut"+ucp, "")
 		return a.status == 404 || core.State(asString(at(a.body, "properties", "provisioningState"))).Terminal()
 	})

@@ -53,6 +53,7 @@ import (
 	"github.com/radial-project/radial/internal/store/seal"
 	"github.com/radial-project/radial/internal/store/sqlite"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 func TestMain(m *testing.M) { clustertest.Main(m) }
@@ -175,7 +176,7 @@ func TestTraceSpansReconcileToTargetWithoutSecrets(t *testing.T) {
 	metrics := telemetry.NewMetrics()
 	url := startControlPlane(t, c.Config, metrics)
 	api := client.New(url, client.Options{})
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), wait.Timeout)
 	defer cancel()
 	ns := c.Namespace(t, "trace")
 	file := filepath.Join(t.TempDir(), "recipe.json")

@@ -39,6 +39,7 @@ import (
 	"github.com/radial-project/radial/internal/testenv/ankkatest"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/tier"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 func TestMain(m *testing.M) {
@@ -276,7 +277,7 @@ func (h *harness) service(project, name string) *v1alpha1.AnkkaService {
 // await long-polls a service until ready returns true.
 func (h *harness) await(project, name string, ready func(body map[string]any) bool) map[string]any {
 	h.t.Helper()
-	ctx, cancel := context.WithTimeout(h.t.Context(), ankkatest.Timeout)
+	ctx, cancel := context.WithTimeout(h.t.Context(), wait.Timeout)
 	defer cancel()
 	etag, last := "", map[string]any(nil)
 	for {
@@ -331,16 +332,11 @@ func (h *harness) remove(project, name string) {
 	if a.status != 202 {
 		h.t.Fatalf("DELETE %s: status = %d, want 202 or 204: %s", route, a.status, a.raw)
 	}
-	for deadline := time.Now().Add(ankkatest.Timeout); ; {
+	wait.For(h.t, route+" is deleted", func() error {
 		a := h.send("bob", "GET", route, "")
 		if a.status == 200 {
 			a = h.send("bob", "GET", route, "", "If-None-Match", a.header.Get("ETag"), "Prefer", "wait=20")
 		}
-		if a.status == 404 {
-			return
-		}
-		if time.Now().After(deadline) {
-			h.t.Fatalf("%s still exists: %d %s", route, a.status, a.raw)
-		}
-	}
+		return wait.Unless(a.status == 404, "%d %s", a.status, a.raw)
+	})
 }

@@ -26,6 +26,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/kubernetes/service"
 	"github.com/radial-project/radial/internal/testenv/ankkatest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 	"github.com/radial-project/radial/provider"
 	"github.com/radial-project/radial/provider/scripted"
 )
@@ -185,11 +186,7 @@ func (o *outageProxy) setDown(down bool) { o.down.Store(down) }
 // awaitDroppedRequest waits until the proxy has dropped a request.
 func (o *outageProxy) awaitDroppedRequest(t *testing.T) {
 	t.Helper()
-	for deadline := time.Now().Add(ankkatest.Timeout); o.hits.Load() == 0; time.Sleep(time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatal("timed out waiting for a request to the cluster")
-		}
-	}
+	wait.Until(t, "a request to the cluster", func() bool { return o.hits.Load() > 0 })
 }
 
 // start starts the proxy for c and returns a configuration that connects through it.

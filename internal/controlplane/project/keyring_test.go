@@ -5,12 +5,12 @@ package project_test
 import (
 	"strings"
 	"testing"
-	"time"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 	"github.com/radial-project/radial/internal/testenv/ankkatest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // Only owners may see the name of the installation's key, through radial installation. A project shows just the
@@ -30,20 +30,13 @@ func TestProjectDoesNotExposeKeyName(t *testing.T) {
 	if err := ankkatest.Connect(t, h.ConfigFor(t, ankkatest.Operator)).Status().Update(t.Context(), &p); err != nil {
 		t.Fatal(err)
 	}
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	for end := time.Now().Add(ankkatest.Timeout); ; <-tick.C {
+	wait.For(t, "the keyring is Ready", func() error {
 		a := h.want(200, "bob", "GET", "/projects/"+name, "")
 		if strings.Contains(a.raw, "ring/key") {
 			t.Fatalf("a member can see the key name: %s", a.raw)
 		}
-		if strings.Contains(a.raw, `"keyring":{"phase":"Ready"}`) {
-			break
-		}
-		if time.Now().After(end) {
-			t.Fatalf("project = %s, want keyring phase Ready", a.raw)
-		}
-	}
+		return wait.Unless(strings.Contains(a.raw, `"keyring":{"phase":"Ready"}`), "%s", a.raw)
+	})
 	if a := h.want(200, "root", "GET", "/planes/radius/local/resourceGroups/ankka-"+name+"/providers/Radial.Services/projects/"+name+version,
 		""); strings.Contains(a.raw, "ring/key") {
 		t.Errorf("the resource contains the key name: %s", a.raw)

@@ -22,7 +22,7 @@ import (
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/cloud"
-	"github.com/radial-project/radial/internal/testenv/ankkatest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 var coreVersion = core.Version
@@ -592,7 +592,7 @@ func TestTemplateWritesServiceWithSameValidation(t *testing.T) {
 			t.Fatalf("status = %d, want 2xx: %s", a.status, a.raw)
 		}
 		follow := strings.TrimPrefix(a.header.Get("Azure-AsyncOperation"), h.url)
-		for deadline := time.Now().Add(ankkatest.Timeout); ; {
+		for deadline := time.Now().Add(wait.Timeout); ; {
 			a := h.send("root", "GET", follow, "", "Prefer", "wait=20")
 			if s := core.StringAt(a.body, "status"); s == "Succeeded" || s == "Failed" || time.Now().After(deadline) {
 				return a.raw

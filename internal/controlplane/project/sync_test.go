@@ -17,6 +17,7 @@ import (
 	"github.com/radial-project/radial/internal/store/changefeed"
 	"github.com/radial-project/radial/internal/store/sqlite"
 	"github.com/radial-project/radial/internal/testenv/ankkatest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // A service that was deleted from the cluster while no control plane was watching becomes NotDeployed. A
@@ -63,7 +64,7 @@ func TestStatusSyncDetectsDeletionsMissedWhileStopped(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), ankkatest.Timeout)
+	ctx, cancel := context.WithTimeout(t.Context(), wait.Timeout)
 	defer cancel()
 	ended := make(chan struct{})
 	go func() { s.SyncStatus(ctx); close(ended) }()

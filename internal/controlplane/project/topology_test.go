@@ -7,15 +7,15 @@ import (
 	"encoding/json"
 	"net/http"
 	"strings"
-	"time"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // checkTopology checks the nodes of the ready service "reports" of a project. isStored reports whether the store has an edge.
 func (h *harness) checkTopology(project string, isStored func(from, to string) bool) {
 	h.t.Helper()
-	ctx, cancel := context.WithTimeout(h.t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(h.t.Context(), wait.Timeout)
 	defer cancel()
 	r, _ := http.NewRequestWithContext(ctx, http.MethodGet, h.url+arm.TopologyPath, nil)
 	r.Header.Set("Authorization", "Bearer "+h.tokens["root"])

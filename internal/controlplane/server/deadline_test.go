@@ -69,7 +69,7 @@ func TestUnfinishedBodyIsCutOff(t *testing.T) {
 		defer close(closed)
 		_, _ = bufio.NewReader(conn).ReadString(0)
 	}()
-	waitFor(t, "the end of the connection", time.Minute, closed)
+	wait.Receive(t, "the end of the connection", closed)
 }
 
 func TestIdleChangeStreamOutlivesDeadlinesOverTLS(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/server"
 	"github.com/radial-project/radial/internal/engine/recipe"
-	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // Keysets are rotated twice while clients write, patch and read secrets and recipes run. Every value must stay
@@ -69,8 +69,6 @@ func TestSecretsStayReadableDuringKeyRotation(t *testing.T) {
 			}
 		})
 	}
-	changed, stopChanged := a.Feed.Watch(store.ChangeKeysets, "")
-	defer stopChanged()
 	states := func() (out []string) {
 		list, _ := a.want(a.send("GET", version(keysetsPath, ucp), nil), 200).body["versions"].([]any)
 		for _, v := range list {
@@ -78,20 +76,15 @@ func TestSecretsStayReadableDuringKeyRotation(t *testing.T) {
 		}
 		return out
 	}
-	deadline := time.After(2 * time.Minute)
 	for n, want := range []string{"[Destroyed Primary]", "[Destroyed Destroyed Primary]"} {
 		began := a.want(a.send("POST", version(keysetsPath+"/rotate", ucp), map[string]any{}), 202)
 		if strings.Contains(began.raw, "wrapped") || len(began.body["versions"].([]any)) != n+2 {
 			t.Errorf("rotate: got %s, want one more version and no key material", began.raw)
 		}
-		for now := fmt.Sprint(states()); now != want && !t.Failed(); now = fmt.Sprint(states()) {
-			select {
-			case <-changed:
-			case <-time.After(100 * time.Millisecond): // Destroying a keyset sends no notification.
-			case <-deadline:
-				t.Fatalf("the keysets are %s, want %s", now, want)
-			}
-		}
+		wait.For(t, "the keysets are "+want, func() error {
+			now := fmt.Sprint(states())
+			return wait.Unless(now == want || t.Failed(), "%s", now)
+		})
 	}
 	stop()
 	clients.Wait()

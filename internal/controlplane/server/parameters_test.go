@@ -16,6 +16,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/recipe/arm"
 	"github.com/radial-project/radial/internal/testenv/proctest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // echoRecipe returns its parameters, joined, as the secret "echo".
@@ -110,12 +111,7 @@ func (p *echoPlane) wantEcho(want string) {
 // rotate replaces the data keyset and waits until the old one is destroyed.
 func (p *echoPlane) rotate() {
 	p.want(p.send("POST", version(keysetsPath+"/rotate", ucp), `{}`), 202)
-	for deadline := time.Now().Add(time.Minute); !strings.Contains(p.call("GET", keysetsPath, "").raw, "Destroyed"); {
-		if time.Now().After(deadline) {
-			p.t.Fatal("timed out waiting for the rotation")
-		}
-		time.Sleep(20 * time.Millisecond) // Destruction sends no signal.
-	}
+	wait.Until(p.t, "the rotation", func() bool { return strings.Contains(p.call("GET", keysetsPath, "").raw, "Destroyed") })
 }
 
 func TestSecureRecipeParametersAreSealedWhereverGiven(t *testing.T) {

@@ -10,13 +10,13 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 func TestSecretsAreRedactedExceptInListSecrets(t *testing.T) {
@@ -334,7 +334,7 @@ func TestRestartResumesOperationWithItsSecrets(t *testing.T) {
 	}}
 	a := start(t, Options{Recipes: engine(first)})
 	started := a.want(a.send("PUT", provisioned("a"), props(map[string]any{"environment": envID, "password": "correct horse"})), 201)
-	waitFor(t, "the recipe", 10*time.Second, running)
+	wait.Receive(t, "the recipe", running)
 	a.Stop()
 
 	second := &driver{execute: func(_ context.Context, run recipe.Run) (recipe.Result, error) {

@@ -12,6 +12,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // refreshFixture is a control plane whose recipes return their path and their connection's password as the host.
@@ -93,7 +94,7 @@ func (f *refreshFixture) restart(workers bool) {
 // until evaluates done after every change.
 func (f *refreshFixture) until(what string, done func() bool) {
 	f.t.Helper()
-	ctx, cancel := context.WithTimeout(f.t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(f.t.Context(), wait.Timeout)
 	defer cancel()
 	for changes := f.Feed.Subscribe(0); !done(); {
 		if _, err := changes.Next(ctx); err != nil {
@@ -247,7 +248,7 @@ func TestRefreshMovesNothingAfterAnUpgrade(t *testing.T) {
 func TestRefreshFollowsAChangeDuringTheRun(t *testing.T) {
 	f := startRefresh(t)
 	f.register("slow")
-	waitFor(t, "the refresh", time.Minute, f.blocked)
+	wait.Receive(t, "the refresh", f.blocked)
 	f.rotate("password-2")
 	f.flush()
 	close(f.release)
@@ -266,7 +267,7 @@ func TestRefreshIsInterruptedByRequests(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			f := startRefresh(t)
 			f.register("slow")
-			waitFor(t, "the refresh", time.Minute, f.blocked)
+			wait.Receive(t, "the refresh", f.blocked)
 			f.succeed(f.send(request.method, request.path, request.body))
 		})
 	}

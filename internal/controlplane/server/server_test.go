@@ -11,7 +11,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/core"
@@ -296,15 +295,6 @@ func output(name string, dependsOn ...core.ID) core.Output {
 	return core.Output{
 		ID: core.KubernetesID("local", "default", "apps", "Deployment", name), LocalID: name, State: core.OutputCreated,
 		Managed: true, DependsOn: dependsOn, Handle: json.RawMessage(`{"kind":"bicep"}`),
-	}
-}
-
-func waitFor(t *testing.T, what string, d time.Duration, done <-chan struct{}) {
-	t.Helper()
-	select {
-	case <-done:
-	case <-time.After(d):
-		t.Fatalf("%s did not happen within %s", what, d)
 	}
 }
 

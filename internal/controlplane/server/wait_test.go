@@ -14,6 +14,7 @@ import (
 	wire "github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 func TestLongPollWaitsForOperation(t *testing.T) {
@@ -28,7 +29,7 @@ func TestLongPollWaitsForOperation(t *testing.T) {
 			}}
 			a := start(t, Options{Recipes: engine(d), FakeClock: true})
 			started := a.want(a.send("PUT", provisioned("a"), props(map[string]any{"environment": envID})), 201)
-			waitFor(t, "the recipe", 10*time.Second, running)
+			wait.Receive(t, "the recipe", running)
 			now := a.want(a.send("GET", started.header.Get("Azure-AsyncOperation"), nil), 200)
 			if now.body["status"] != "Updating" || now.header.Get("Retry-After") != "1" || now.body["endTime"] != nil {
 				t.Errorf("without Prefer: got %s, want Updating with Retry-After", now.raw)
@@ -132,7 +133,7 @@ func openStream(t *testing.T, url string) (<-chan wire.Change, context.CancelFun
 
 func nextChange(t *testing.T, lines <-chan wire.Change, what string, match func(wire.Change) bool) wire.Change {
 	t.Helper()
-	timeout := time.After(10 * time.Second)
+	timeout := time.After(wait.Timeout)
 	for {
 		select {
 		case c, ok := <-lines:
@@ -278,7 +279,7 @@ func TestServerSentEventsResumeFromLastEventID(t *testing.T) {
 	a := start(t, Options{})
 	events := func(last string) *bufio.Scanner {
 		t.Helper()
-		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+		ctx, cancel := context.WithTimeout(t.Context(), wait.Timeout)
 		t.Cleanup(cancel)
 		r, err := http.NewRequestWithContext(ctx, "GET", a.URL+"/watch/changes", nil)
 		if err != nil {

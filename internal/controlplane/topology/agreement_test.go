@@ -15,6 +15,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/testenv/proctest"
 	"github.com/radial-project/radial/internal/testenv/servertest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 func TestTopologyGraphStreamAndCommandLineAgreeWhilePodsCrash(t *testing.T) {
@@ -24,7 +25,7 @@ func TestTopologyGraphStreamAndCommandLineAgreeWhilePodsCrash(t *testing.T) {
 	c.deploy("redis", "", nil)
 	f.provision(cache, created(c.id("local", "apps", "Deployment", "redis")))
 	f.put(web, manual("cache", cache), c.deploy("web", "", nil))
-	c.kubectl("", "wait", "--for=condition=Available", "deployment", "--all", "--timeout="+timeout.String())
+	c.kubectl("", "wait", "--for=condition=Available", "deployment", "--all", "--timeout="+wait.Timeout.String())
 	read := func() []arm.GraphResource {
 		g, err := client.New(f.URL, client.Options{}).Graph(t.Context(), core.MustParseID(environment), servertest.APIVersion, true)
 		f.must(err)

@@ -28,6 +28,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/kubernetes/member"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 type roundTripper func(*http.Request) (*http.Response, error)
@@ -194,7 +195,7 @@ func TestRegisteredClusterIsWatchedThroughTheRelay(t *testing.T) {
 	f.must(err)
 	calls := relay.Relay{Store: f.options.Store, Feed: f.options.Feed, Sealer: f.options.Sealer, Now: time.Now}
 	f.resolver.Registered = func(_ context.Context, name string) (*kubernetes.Cluster, error) {
-		return kubernetes.New(name, calls.Config(name, timeout), kubernetes.Options{Relayed: true})
+		return kubernetes.New(name, calls.Config(name, wait.Timeout), kubernetes.Options{Relayed: true})
 	}
 	c.kubectl("", "create", "rolebinding", "calls", "--clusterrole=radial-calls", "--serviceaccount=radial-system:radial-calls")
 	owner := c.deploy("web", "", nil)

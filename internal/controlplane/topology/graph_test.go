@@ -18,6 +18,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/changefeed"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // graphViewer is an open graph stream. ended has its error once events is closed.
@@ -28,7 +29,7 @@ type graphViewer struct {
 }
 
 func (f *fixture) watchGraph(server, root string) *graphViewer {
-	ctx, cancel := context.WithTimeout(f.t.Context(), timeout)
+	ctx, cancel := context.WithTimeout(f.t.Context(), wait.Timeout)
 	f.t.Cleanup(cancel)
 	v := &graphViewer{t: f.t, events: make(chan arm.GraphEvent, 1000)}
 	go func() {

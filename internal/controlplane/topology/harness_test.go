@@ -14,7 +14,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	authenticationv1 "k8s.io/api/authentication/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -32,12 +31,12 @@ import (
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/proctest"
 	"github.com/radial-project/radial/internal/testenv/servertest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 func TestMain(m *testing.M) { clustertest.Main(m) }
 
 const (
-	timeout    = 2 * time.Minute
 	plane      = "/planes/radius/local"
 	shop       = plane + "/resourceGroups/shop"
 	bank       = plane + "/resourceGroups/bank"
@@ -177,7 +176,7 @@ type viewer struct {
 // watch opens a stream and reads its snapshot. token may be empty.
 func watch(t *testing.T, server, query, token string) *viewer {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), timeout)
+	ctx, cancel := context.WithTimeout(t.Context(), wait.Timeout)
 	t.Cleanup(cancel)
 	request, _ := http.NewRequestWithContext(ctx, http.MethodGet, server+arm.TopologyPath+query, nil)
 	if token != "" {

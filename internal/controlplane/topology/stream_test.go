@@ -21,6 +21,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/testenv/servertest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 func TestPictureLeadsFromWorkloadToObjectsWithoutProperties(t *testing.T) {
@@ -174,7 +175,7 @@ func TestSlowViewerGetsNewSnapshotAndDelaysNobody(t *testing.T) {
 	_, handler := f.hub(topology.Options{})
 	reader, writer := io.Pipe()
 	defer reader.Close()
-	defer time.AfterFunc(timeout, func() { reader.Close() }).Stop()
+	defer time.AfterFunc(wait.Timeout, func() { reader.Close() }).Stop()
 	go handler.ServeHTTP(pipeWriter{httptest.NewRecorder(), writer}, httptest.NewRequestWithContext(t.Context(), "GET", arm.TopologyPath, nil))
 	slow, fast := &viewer{t: t, lines: bufio.NewReader(reader)}, watch(t, f.serve(handler), "", "")
 	f.must(slow.read())
@@ -227,7 +228,7 @@ func TestModelIsSharedSurvivesOutageAndEndsAfterLastViewer(t *testing.T) {
 	second.close()
 	select {
 	case <-(<-observed.lists).Done():
-	case <-time.After(timeout):
+	case <-time.After(wait.Timeout):
 		t.Fatal("the model still runs without viewers")
 	}
 	if !watch(t, url, "", "").has(shop + extenders + "a") {

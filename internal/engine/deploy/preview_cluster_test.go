@@ -12,13 +12,11 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/apimachinery/pkg/util/wait"
 	clientset "k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 
@@ -27,6 +25,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/scope"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/fuzztest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // requestCounter is a transport that counts the requests for objects in namespaces, as "list", "get", "dry run" and "write".
@@ -135,11 +134,10 @@ func (f *previewFixture) restrict(config *rest.Config, verbs ...string) {
 	f.check(err)
 	config.Impersonate.UserName = user.Name
 	client := clientset.NewForConfigOrDie(config)
-	// The authorizer sees a new binding after a short delay.
-	f.check(wait.PollUntilContextCancel(f.Context(), 10*time.Millisecond, true, func(ctx context.Context) (bool, error) {
-		_, err := client.RbacV1().Roles(f.namespace).Get(ctx, user.Name, metav1.GetOptions{})
-		return err == nil, nil
-	}))
+	wait.For(f, "the authorizer sees the binding", func() error {
+		_, err := client.RbacV1().Roles(f.namespace).Get(f.Context(), user.Name, metav1.GetOptions{})
+		return err
+	})
 }
 
 func (f *previewFixture) check(err error) {

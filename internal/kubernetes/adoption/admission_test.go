@@ -53,7 +53,7 @@ func TestHeldDeploymentCanBeScaledAndDeleted(t *testing.T) {
 	if err := w.user.Delete(t.Context(), d); err != nil {
 		t.Fatal(err)
 	}
-	w.awaitGone(t, d, &appsv1.DeploymentList{}, waitTimeout)
+	w.awaitGone(t, d, &appsv1.DeploymentList{})
 }
 
 type giveWayCase struct {

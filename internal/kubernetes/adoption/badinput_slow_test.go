@@ -16,6 +16,7 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/installation"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 func connectionSecret(w *Snapshot) string {
@@ -42,7 +43,7 @@ func TestEveryKindSurvivesAQuotaAndADeletedSecret(t *testing.T) {
 	t.Parallel()
 	s := start(t)
 	quota := s.applyYAML(t, s.ns, `{apiVersion: v1, kind: ResourceQuota, metadata: {name: none}, spec: {hard: {secrets: "0"}}}`)
-	eventually(t, "the quota", func() bool {
+	wait.Until(t, "the quota", func() bool {
 		return s.user.Create(t.Context(), &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: s.ns, Name: "probe"}}, kube.DryRunAll) != nil
 	})
 	s.create(t, append(s.everyKind(t), s.recipe("db"))...)
@@ -60,7 +61,7 @@ func TestEveryKindSurvivesAQuotaAndADeletedSecret(t *testing.T) {
 		connected = append(connected, w)
 	}
 	for _, w := range connected {
-		eventually(t, "the Secret of "+w.Name, func() bool { return len(s.variables(t, w)) > 0 })
+		wait.Until(t, "the Secret of "+w.Name, func() bool { return len(s.variables(t, w)) > 0 })
 		s.wantConnected(t, w)
 	}
 }
@@ -79,7 +80,7 @@ func TestEveryKindSurvivesAWebhookOutage(t *testing.T) {
 			{Op: "add", Path: "/webhooks/0/clientConfig/url", Value: url}, {Op: "add", Path: "/webhooks/0/failurePolicy", Value: policy},
 		}), metav1.PatchOptions{})
 		must(t, err)
-		eventually(t, "the webhook's configuration", func() bool {
+		wait.Until(t, "the webhook's configuration", func() bool {
 			d := s.deployment(unpaused()...)
 			err := s.user.Create(t.Context(), d, kube.DryRunAll)
 			return want(d.Spec.Paused, err)
@@ -99,7 +100,7 @@ func TestEveryKindSurvivesAWebhookOutage(t *testing.T) {
 			t.Errorf("a new connection of %s: got %v, want an error that names the webhook", o.GetName(), err)
 		}
 		must(t, s.user.Delete(t.Context(), o, kube.PropagationPolicy(metav1.DeletePropagationBackground)))
-		s.awaitGone(t, o, observe(o).kind.newList(), waitTimeout)
+		s.awaitGone(t, o, observe(o).kind.newList())
 	}
 
 	configure(down, "Ignore", func(_ bool, err error) bool { return err == nil })

@@ -18,6 +18,7 @@ import (
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // everyKind returns one workload of each kind, connected to the Recipe db.
@@ -91,7 +92,7 @@ func (s *system) completeSecretReferences(t *testing.T) (configuration kube.Obje
 		namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: %[1]s}}, clientConfig: {url: %q, caBundle: %s},
 		rules: [{apiGroups: [apps, batch], apiVersions: [v1], operations: [CREATE, UPDATE],
 		resources: [deployments, statefulsets, daemonsets, jobs, cronjobs]}]}]}`, s.ns, server.URL, marshal(ca)))
-	eventually(t, "the webhook", func() bool {
+	wait.Until(t, "the webhook", func() bool {
 		job := jobKind.parse(t, s.ns, "", plainPod)
 		must(t, s.user.Create(t.Context(), job, kube.DryRunAll))
 		return observe(job).containers[0].EnvFrom[0].SecretRef.Optional != nil

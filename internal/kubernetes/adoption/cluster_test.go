@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/go-logr/logr"
 	appsv1 "k8s.io/api/apps/v1"
@@ -33,6 +32,7 @@ import (
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/proctest"
 	"github.com/radial-project/radial/internal/testenv/tier"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 func TestMain(m *testing.M) {
@@ -40,9 +40,6 @@ func TestMain(m *testing.M) {
 	tier.Parallel(4)
 	clustertest.Controllers.Main(m)
 }
-
-// waitTimeout limits waits for events that take milliseconds on an idle machine.
-const waitTimeout = 60 * time.Second
 
 // controllerUser is the user name by which the admission policy recognizes the controller.
 const controllerUser = "system:serviceaccount:" + installation.Namespace + ":" + installation.ControllerAccount
@@ -118,12 +115,9 @@ func cluster(t *testing.T) *testCluster {
 				return w.user.Update(t.Context(), d) == nil
 			},
 		} {
-			for i := 0; !probe(i); i++ {
-				if i > 600 {
-					t.Fatal("the policies are not active after a minute")
-				}
-				time.Sleep(100 * time.Millisecond) // The API server does not signal when a policy becomes active.
-			}
+			// The API server does not signal when a policy becomes active.
+			attempt := 0
+			wait.Until(t, "the policies are active", func() bool { attempt++; return probe(attempt) })
 		}
 	})
 	return w
@@ -161,18 +155,14 @@ func (w *testCluster) applyFile(t *testing.T, name string) {
 			continue
 		}
 		// Retry, because a new CRD takes a moment to be served.
-		deadline := time.Now().Add(waitTimeout)
-		for {
+		wait.For(t, fmt.Sprintf("%s: %s %s is applied", name, u.GetKind(), u.GetName()), func() error {
 			err := w.user.Apply(t.Context(), client.ApplyConfigurationFromUnstructured(u.DeepCopy()), client.FieldOwner("install"),
 				client.ForceOwnership)
-			if err == nil {
-				break
+			if apierrors.IsInvalid(err) {
+				t.Fatalf("%s: %v", name, err)
 			}
-			if time.Now().After(deadline) || apierrors.IsInvalid(err) {
-				t.Fatalf("%s: %s %s: %v", name, u.GetKind(), u.GetName(), err)
-			}
-			time.Sleep(50 * time.Millisecond)
-		}
+			return err
+		})
 	}
 }
 
@@ -186,7 +176,7 @@ func await[T client.Object, L client.ObjectList](
 	t *testing.T, c client.WithWatch, list L, key client.ObjectKey, what string, want func(T) bool,
 ) T {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
+	ctx, cancel := context.WithTimeout(t.Context(), wait.Timeout)
 	defer cancel()
 	var last any
 	for ctx.Err() == nil {
@@ -205,7 +195,7 @@ func await[T client.Object, L client.ObjectList](
 			}
 		}
 	}
-	t.Fatalf("waiting for %s: timed out after %s; last seen:\n%s", what, waitTimeout, show(last))
+	t.Fatalf("waiting for %s: timed out after %s; last seen:\n%s", what, wait.Timeout, show(last))
 	panic("unreachable")
 }
 
@@ -217,9 +207,9 @@ func (w *testCluster) awaitDeployment(
 }
 
 // awaitGone waits until an object is deleted.
-func (w *testCluster) awaitGone(t *testing.T, o client.Object, list client.ObjectList, within time.Duration) {
+func (w *testCluster) awaitGone(t *testing.T, o client.Object, list client.ObjectList) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), within)
+	ctx, cancel := context.WithTimeout(t.Context(), wait.Timeout)
 	defer cancel()
 	events, err := w.user.Watch(ctx, list, client.InNamespace(o.GetNamespace()), client.MatchingFields{"metadata.name": o.GetName()})
 	if err != nil {
@@ -235,7 +225,7 @@ func (w *testCluster) awaitGone(t *testing.T, o client.Object, list client.Objec
 		}
 	}
 	_ = w.user.Get(t.Context(), client.ObjectKeyFromObject(o), o)
-	t.Fatalf("%T %s still exists after %s:\n%s", o, o.GetName(), within, show(o))
+	t.Fatalf("%T %s still exists after %s:\n%s", o, o.GetName(), wait.Timeout, show(o))
 }
 
 func show(o any) string {

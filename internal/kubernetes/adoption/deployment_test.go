@@ -324,7 +324,7 @@ func TestOptOutRemovesInjectedFields(t *testing.T) {
 					}
 				}
 			}
-			s.awaitGone(t, &secret, &corev1.SecretList{}, 45*time.Second)
+			s.awaitGone(t, &secret, &corev1.SecretList{})
 		})
 	}
 }

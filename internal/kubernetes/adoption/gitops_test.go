@@ -98,7 +98,7 @@ func (s *system) drift(t *testing.T, tool gitOpsTool, c commit) {
 		w := s.liveWorkload(t, c.workload(k))
 		if k == jobKind {
 			must(t, s.user.Delete(t.Context(), w.object, kube.PropagationPolicy(metav1.DeletePropagationBackground)))
-			s.awaitGone(t, w.object, k.newList(), waitTimeout)
+			s.awaitGone(t, w.object, k.newList())
 			continue
 		}
 		web := w.containers[0]
@@ -154,7 +154,7 @@ func TestGitOpsToolsManageEveryKind(t *testing.T) {
 			s.wantHeld(t, second)
 			tool.sync(t, second.manifests("next"))
 			s.awaitSynced(t, tool, second)
-			s.awaitGone(t, s.recipe("db"), &radapp.RecipeList{}, waitTimeout)
+			s.awaitGone(t, s.recipe("db"), &radapp.RecipeList{})
 
 			s.drift(t, tool, second)
 			tool.heal(t, second.manifests("next"))
@@ -165,7 +165,7 @@ func TestGitOpsToolsManageEveryKind(t *testing.T) {
 
 			tool.sync(t, nil)
 			for _, k := range kinds {
-				s.awaitGone(t, k.parse(t, s.ns, "", plainPod), k.newList(), waitTimeout)
+				s.awaitGone(t, k.parse(t, s.ns, "", plainPod), k.newList())
 			}
 			s.awaitNoResource(t, s.group(), containerVersion)
 		})

@@ -42,7 +42,7 @@ func TestSecondDeploymentWaitsForConflictingID(t *testing.T) {
 	if err := s.user.Delete(t.Context(), d); err != nil {
 		t.Fatal(err)
 	}
-	s.awaitGone(t, d, &appsv1.DeploymentList{}, waitTimeout)
+	s.awaitGone(t, d, &appsv1.DeploymentList{})
 	if r, _, err := s.api.Get(t.Context(), id, containerVersion); err != nil || r.Owner.UID != string(first.UID) {
 		t.Errorf("Get after deleting the second Deployment = %v, %+v; want the first one's resource", err, r)
 	}
@@ -86,7 +86,7 @@ func TestDeletionSucceedsWithLostOrCorruptStatus(t *testing.T) {
 			if err := s.user.Delete(t.Context(), d); err != nil {
 				t.Fatal(err)
 			}
-			s.awaitGone(t, d, &appsv1.DeploymentList{}, waitTimeout)
+			s.awaitGone(t, d, &appsv1.DeploymentList{})
 			s.awaitNoResource(t, containerID(s.group(), "web"), containerVersion)
 		})
 	}
@@ -101,7 +101,7 @@ func TestDeletionSucceedsWithLostOrCorruptStatus(t *testing.T) {
 		if err := s.user.Delete(t.Context(), d); err != nil {
 			t.Fatal(err)
 		}
-		s.awaitGone(t, d, &appsv1.DeploymentList{}, waitTimeout)
+		s.awaitGone(t, d, &appsv1.DeploymentList{})
 		s.awaitNoResource(t, containerID(s.group(), "web"), containerVersion)
 	})
 }
@@ -186,5 +186,5 @@ func (s *system) deletePastTimeout(t *testing.T, d *appsv1.Deployment) {
 	}
 	s.deletionTimeout = time.Nanosecond
 	s.startControllers(t)
-	s.awaitGone(t, d, &appsv1.DeploymentList{}, waitTimeout)
+	s.awaitGone(t, d, &appsv1.DeploymentList{})
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/installation"
 	"github.com/radial-project/radial/internal/core/connection"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 func TestOnlyChangedValuesTriggerRollout(t *testing.T) {
@@ -82,10 +83,10 @@ func TestDeletionRemovesContainerAndSecret(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	s.awaitGone(t, d, &appsv1.DeploymentList{}, waitTimeout)
+	s.awaitGone(t, d, &appsv1.DeploymentList{})
 	s.awaitNoResource(t, containerID(s.group(), "web"), containerVersion)
 	s.awaitNoResource(t, s.group(), containerVersion) // The group is deleted with its last resource.
-	s.awaitGone(t, secret, &corev1.SecretList{}, waitTimeout)
+	s.awaitGone(t, secret, &corev1.SecretList{})
 }
 
 func (s *system) tombstones(t *testing.T) []corev1.ConfigMap {
@@ -99,7 +100,7 @@ func (s *system) tombstones(t *testing.T) []corev1.ConfigMap {
 func (s *system) awaitDeferredDeletion(t *testing.T, name string) {
 	t.Helper()
 	s.awaitNoResource(t, containerID(s.group(), name), containerVersion)
-	eventually(t, "the tombstones to be deleted", func() bool { return len(s.tombstones(t)) == 0 })
+	wait.Until(t, "the tombstones to be deleted", func() bool { return len(s.tombstones(t)) == 0 })
 }
 
 func TestRolloutIsHeldWhileServerIsDown(t *testing.T) {

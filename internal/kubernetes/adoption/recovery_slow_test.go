@@ -25,6 +25,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/recipe/arm"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/servertest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // startWithDatabase provisions the Recipe db with the bundled Redis recipe, and connects a workload of every kind.
@@ -77,7 +78,7 @@ func (s *system) awaitPassword(t *testing.T, want string) {
 	t.Helper()
 	s.awaitRecipe(t, s.recipe("db"))
 	for _, o := range s.everyKind(t) {
-		eventually(t, "the password in "+o.GetName(), func() bool {
+		wait.Until(t, "the password in "+o.GetName(), func() bool {
 			return s.variables(t, s.awaitWorkload(t, o, radapp.ReasonReady))["CONNECTION_REDIS_PASSWORD"] == want
 		})
 	}
@@ -105,7 +106,7 @@ func (s *system) wantDatabaseDeletedWithRecipe(t *testing.T) {
 	t.Helper()
 	secret := s.databaseSecret(t)
 	must(t, s.user.Delete(t.Context(), s.recipe("db")))
-	s.awaitGone(t, secret, &corev1.SecretList{}, waitTimeout)
+	s.awaitGone(t, secret, &corev1.SecretList{})
 }
 
 // The test is not parallel, because it restarts the cluster.
@@ -129,7 +130,7 @@ func TestRecoveryFromEtcdBackupReturnsToTheRestoredPassword(t *testing.T) {
 	restore()
 	s.writes.reset()
 	s.startControllers(t)
-	eventually(t, "the restored spec to reach the control plane", func() bool {
+	wait.Until(t, "the restored spec to reach the control plane", func() bool {
 		r, _, err := s.api.Get(t.Context(), s.redisID("db"), servertest.APIVersion)
 		return err == nil && len(r.Tags) == 0
 	})
@@ -182,7 +183,7 @@ func TestRecoveryFromObjectBackupTakesOverResources(t *testing.T) {
 	s.awaitPassword(t, password)
 	for _, o := range s.everyKind(t) {
 		w := s.awaitWorkload(t, o, radapp.ReasonReady)
-		eventually(t, w.Name+" to own its resource and Secret", func() bool {
+		wait.Until(t, w.Name+" to own its resource and Secret", func() bool {
 			return s.container(t, w.Name).Owner.UID == string(w.UID) && w.owns(s.secret(t, connectionSecret(w)))
 		})
 	}
@@ -232,13 +233,13 @@ func TestRecoveryFromNamespaceDeletedMidwayLeavesOnlyRetainedResources(t *testin
 	must(t, s.user.Delete(t.Context(), namespace))
 	unblockRetained() // Its Secret can no longer be created.
 	for _, o := range s.everyKind(t) {
-		s.awaitGone(t, o, observe(o).kind.newList(), waitTimeout)
+		s.awaitGone(t, o, observe(o).kind.newList())
 		s.awaitNoResource(t, containerID(s.group(), o.GetName()), containerVersion)
 	}
 	s.awaitRecipeReason(t, "db", radapp.ReasonDeleting)
 	unblock()
 	for _, r := range []*radapp.Recipe{s.recipe("db"), retained} {
-		s.awaitGone(t, r, &radapp.RecipeList{}, waitTimeout)
+		s.awaitGone(t, r, &radapp.RecipeList{})
 	}
 	s.awaitNoResource(t, s.redisID("db"), servertest.APIVersion)
 	if r, _, err := s.api.Get(t.Context(), s.redisID("retained"), servertest.APIVersion); err != nil || r.Tags[radapp.TagRetained] == "" {

@@ -33,7 +33,7 @@ func TestDeletionIsDeferredWhileAnOperationHangs(t *testing.T) {
 		return r.Method == http.MethodDelete
 	})
 	must(t, s.user.Delete(t.Context(), d))
-	s.awaitGone(t, d, deploymentKind.newList(), waitTimeout)
+	s.awaitGone(t, d, deploymentKind.newList())
 	s.server.Intercept(nil)
 	s.awaitDeferredDeletion(t, d.Name)
 }

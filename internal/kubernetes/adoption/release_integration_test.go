@@ -3,26 +3,15 @@
 package adoption
 
 import (
-	"context"
 	"fmt"
 	"testing"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/util/wait"
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
-)
 
-// eventually polls for a state of the cluster.
-func eventually(t *testing.T, what string, done func() bool) {
-	t.Helper()
-	err := wait.PollUntilContextTimeout(t.Context(), 50*time.Millisecond, waitTimeout, true,
-		func(context.Context) (bool, error) { return done(), nil })
-	if err != nil {
-		t.Fatalf("waiting for %s: %v", what, err)
-	}
-}
+	"github.com/radial-project/radial/internal/testenv/wait"
+)
 
 // installPolicy installs an admission policy for the controller's writes of a resource in the test's namespace,
 // and waits until it is active. kind is Validating or Mutating.
@@ -38,7 +27,7 @@ spec:
   %s`, s.ns, resource, controllerUser, rules))
 	actions := map[string]string{"Validating": ", validationActions: [Deny]"}[kind]
 	binding := s.applyYAML(t, "", head+"Binding\nspec: {policyName: "+s.ns+actions+"}")
-	eventually(t, "the policy to reject the probe", func() bool {
+	wait.Until(t, "the policy to reject the probe", func() bool {
 		return s.user.Create(t.Context(), &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: s.ns, Name: "probe"}}, kube.DryRunAll) != nil
 	})
 	return func() {

@@ -10,6 +10,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 func TestFailedWriteIsReportedAndRetried(t *testing.T) {
@@ -33,7 +34,7 @@ func TestFailedWriteIsReportedAndRetried(t *testing.T) {
 			remove := s.installPolicy(t, c.kind, c.resource, c.rules)
 			d := s.deployment(connect("redis", "db"))
 			s.create(t, s.recipe("db"), d)
-			eventually(t, "an event with the cause", func() bool { return strings.Contains(strings.Join(s.events(t, "web"), " "), c.wantErr) })
+			wait.Until(t, "an event with the cause", func() bool { return strings.Contains(strings.Join(s.events(t, "web"), " "), c.wantErr) })
 			if c.inStatus {
 				d = s.awaitReason(t, d, radapp.ReasonWriteFailed)
 				const encodedURL = "cmVkaXM6Ly86Zmlyc3RA" // redis://:first@
@@ -58,6 +59,6 @@ func TestRolloutStartsWhenTheStatusDoesNotFit(t *testing.T) {
 		s.create(t, d)
 		s.awaitRolledOut(t, d)
 		s.awaitDeployment(t, d, "the status that fits", func(d *appsv1.Deployment) bool { return parseStatus(d).Phrase == phrase })
-		eventually(t, "an event", func() bool { return countReason(s.events(t, d.Name), reasonStatusTruncated) > 0 })
+		wait.Until(t, "an event", func() bool { return countReason(s.events(t, d.Name), reasonStatusTruncated) > 0 })
 	}
 }

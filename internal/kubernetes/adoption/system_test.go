@@ -40,6 +40,7 @@ import (
 	"github.com/radial-project/radial/internal/kubernetes/pairing"
 	recipecontroller "github.com/radial-project/radial/internal/kubernetes/recipe"
 	"github.com/radial-project/radial/internal/testenv/servertest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // system is a cluster with Radial installed, a control plane, and the real controllers running with their
@@ -358,7 +359,7 @@ func (s *system) container(t *testing.T, name string) *arm.Resource {
 // awaitNoResource watches the change stream until a resource is deleted.
 func (s *system) awaitNoResource(t *testing.T, id core.ID, apiVersion string) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
+	ctx, cancel := context.WithTimeout(t.Context(), wait.Timeout)
 	defer cancel()
 	gone := false
 	_ = s.api.Watch(ctx, func(ch arm.Change) {
@@ -368,7 +369,7 @@ func (s *system) awaitNoResource(t *testing.T, id core.ID, apiVersion string) {
 		}
 	}, client.WatchOptions{})
 	if !gone {
-		t.Fatalf("%s still exists after %s", id, waitTimeout)
+		t.Fatalf("%s still exists after %s", id, wait.Timeout)
 	}
 }
 

@@ -113,7 +113,7 @@ func TestInjectionSurvivesReapplyByEveryTool(t *testing.T) {
 			if err := s.user.Delete(t.Context(), d); err != nil {
 				t.Fatal(err)
 			}
-			s.awaitGone(t, d, &appsv1.DeploymentList{}, waitTimeout)
+			s.awaitGone(t, d, &appsv1.DeploymentList{})
 		})
 	}
 }
@@ -147,8 +147,8 @@ func TestManifestWithPausedFalseDoesNotReleaseHold(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			s.awaitGone(t, d, &appsv1.DeploymentList{}, waitTimeout)
-			s.awaitGone(t, recipe, &radapp.RecipeList{}, waitTimeout)
+			s.awaitGone(t, d, &appsv1.DeploymentList{})
+			s.awaitGone(t, recipe, &radapp.RecipeList{})
 		})
 	}
 }

@@ -5,15 +5,14 @@ import (
 	"log/slog"
 	"net"
 	"testing"
-	"time"
 
-	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/kubernetes"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/installation"
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/kubernetes/webhook"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // installWithWebhook installs Radial in a cluster without MutatingAdmissionPolicy, and serves the webhook until the
@@ -30,11 +29,9 @@ func (w *testCluster) installWithWebhook(t *testing.T) {
 		Client: kubernetes.NewForConfigOrDie(w.Config), Namespace: installation.Namespace, Mutate: Mutate, Log: slog.Default(),
 	})
 	go func() { panic(server.Serve(context.Background(), l)) }()
-	if wait.PollUntilContextTimeout(t.Context(), 50*time.Millisecond, waitTimeout, false, func(ctx context.Context) (bool, error) {
+	wait.For(t, "the webhook holds rollouts", func() error {
 		d := inNamespace("default", deployment(unpaused()...))
-		err = w.user.Create(ctx, d, client.DryRunAll)
-		return d.Spec.Paused, nil
-	}) != nil {
-		t.Fatalf("the webhook does not hold rollouts: %v", err)
-	}
+		err := w.user.Create(t.Context(), d, client.DryRunAll)
+		return wait.Unless(d.Spec.Paused, "not paused (%v)", err)
+	})
 }

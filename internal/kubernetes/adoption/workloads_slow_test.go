@@ -11,6 +11,7 @@ import (
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // The test is not parallel, because it changes the controller's role.
@@ -22,7 +23,7 @@ func TestDeploymentsAreServedUntilTheRoleCoversOtherKinds(t *testing.T) {
 	defer s.merge(t, &role, complete)
 	s.merge(t, &role, strings.NewReplacer(`,"statefulsets","daemonsets"`, "", `"batch"`, `"example.com"`).Replace(complete))
 	controller := s.asController(t)
-	eventually(t, "the smaller role", func() bool { return controller.List(t.Context(), jobKind.newList()) != nil })
+	wait.Until(t, "the smaller role", func() bool { return controller.List(t.Context(), jobKind.newList()) != nil })
 	s.startControllers(t)
 	d := s.deployment(unpaused()...)
 	s.create(t, s.recipe("db"), d)

@@ -40,6 +40,7 @@ import (
 	"github.com/radial-project/radial/internal/store/sqlite"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/proctest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 func TestMain(m *testing.M) { clustertest.Main(m) }
@@ -221,7 +222,7 @@ func TestCredentialActsForItsClusterUntilItIsRemoved(t *testing.T) {
 		f.want(errOf(other.ClusterNamespaces(ctx, "east", false)), "only for that cluster")
 		f.want(errOf(other.ClusterHeartbeat(ctx, "east", arm.ClusterHeartbeat{})), "only for that cluster")
 	}
-	watching, stop := context.WithTimeout(ctx, time.Minute)
+	watching, stop := context.WithTimeout(ctx, wait.Timeout)
 	defer stop()
 	err := east.Watch(watching, func(c arm.Change) {
 		if !c.Reset {

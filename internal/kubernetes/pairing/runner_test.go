@@ -14,6 +14,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/kubernetes/pairing"
 	"github.com/radial-project/radial/internal/testenv/servertest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // fixture is a control plane with one pairing.
@@ -171,7 +172,7 @@ func TestApplyRecreatesDeletedResource(t *testing.T) {
 // does not exist.
 func (f *fixture) await(cond func(*arm.Resource) bool) {
 	f.t.Helper()
-	ctx, cancel := context.WithTimeout(f.t.Context(), 10*time.Second)
+	ctx, cancel := context.WithTimeout(f.t.Context(), wait.Timeout)
 	defer cancel()
 	met := false
 	_ = f.client.Watch(ctx, func(arm.Change) {

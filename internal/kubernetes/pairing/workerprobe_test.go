@@ -3,7 +3,6 @@ package pairing_test
 import (
 	"context"
 	"testing"
-	"time"
 
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/util/workqueue"
@@ -13,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	"github.com/radial-project/radial/internal/kubernetes/pairing"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // gatedSource wraps a source and queues one more request. It syncs when gate is closed, like a watch whose
@@ -69,20 +69,9 @@ func TestWorkerProbeWaitsForWorkers(t *testing.T) {
 	default:
 	}
 	close(g.gate)
-	limit := time.NewTimer(30 * time.Second)
-	defer limit.Stop()
-	select {
-	case <-w.Started():
-	case <-limit.C:
-		t.Fatal("Started was not closed after the sources synced")
-	}
-	select {
-	case req := <-requested:
-		if req.Name != "a" {
-			t.Errorf("reconciled %q, want n/a", req)
-		}
-	case <-limit.C:
-		t.Fatal("the queued object was not reconciled")
+	wait.Receive(t, "Started is closed after the sources have synced", w.Started())
+	if req := wait.Receive(t, "the queued object is reconciled", requested); req.Name != "a" {
+		t.Errorf("reconciled %q, want n/a", req)
 	}
 	stop()
 	if err := <-ended; err != nil {

@@ -43,12 +43,10 @@ import (
 	"github.com/radial-project/radial/internal/kubernetes/pairing"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/servertest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 func TestMain(m *testing.M) { clustertest.Controllers.Main(m) }
-
-// waitTimeout limits every wait. No passing test comes close to it.
-const waitTimeout = 30 * time.Second
 
 var install struct {
 	once  sync.Once
@@ -257,7 +255,7 @@ func (fx *fixture) await(name, what string, cond func(*radapp.Recipe) bool) *rad
 // watch watches one object of the list's kind and reports whether f returned true before the timeout.
 func (fx *fixture) watch(list kube.ObjectList, name string, f func(watch.Event) bool) bool {
 	fx.t.Helper()
-	ctx, cancel := context.WithTimeout(fx.t.Context(), waitTimeout)
+	ctx, cancel := context.WithTimeout(fx.t.Context(), wait.Timeout)
 	defer cancel()
 	w, err := fx.admin.Watch(ctx, list, kube.InNamespace(fx.ns),
 		kube.MatchingFieldsSelector{Selector: fields.OneTermEqualSelector("metadata.name", name)})
@@ -294,30 +292,10 @@ func (fx *fixture) awaitReason(name, reason string) *radapp.Recipe {
 func (fx *fixture) awaitGone(name string) {
 	fx.t.Helper()
 	r := &radapp.Recipe{}
-	gone := func() bool {
+	wait.For(fx.t, "Recipe "+name+" is deleted", func() error {
 		err := fx.admin.Get(fx.t.Context(), types.NamespacedName{Namespace: fx.ns, Name: name}, r)
-		return apierrors.IsNotFound(err)
-	}
-	// Poll as well, because a watch that starts after the deletion sees no event.
-	done := make(chan bool, 1)
-	go func() {
-		done <- fx.watch(&radapp.RecipeList{}, name, func(e watch.Event) bool { return e.Type == watch.Deleted })
-	}()
-	tick := time.NewTicker(200 * time.Millisecond)
-	defer tick.Stop()
-	for {
-		select {
-		case ok := <-done:
-			if !ok && !gone() {
-				fx.t.Fatalf("Recipe %s still exists with status %+v and finalizers %v", name, r.Status, r.Finalizers)
-			}
-			return
-		case <-tick.C:
-			if gone() {
-				return
-			}
-		}
-	}
+		return wait.Unless(apierrors.IsNotFound(err), "status %+v and finalizers %v (%v)", r.Status, r.Finalizers, err)
+	})
 }
 
 func (fx *fixture) secret(name string) *corev1.Secret {
@@ -339,7 +317,7 @@ func (fx *fixture) events(name, reason string) []eventsv1.Event {
 	about := func(e *eventsv1.Event) bool {
 		return e.Regarding.Name == name && e.Regarding.Kind == Kind && e.Reason == reason
 	}
-	ctx, cancel := context.WithTimeout(fx.t.Context(), waitTimeout)
+	ctx, cancel := context.WithTimeout(fx.t.Context(), wait.Timeout)
 	defer cancel()
 	w, err := fx.admin.Watch(ctx, &eventsv1.EventList{}, kube.InNamespace(fx.ns))
 	if err != nil {

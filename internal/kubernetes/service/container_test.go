@@ -28,6 +28,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/scope"
 	"github.com/radial-project/radial/internal/testenv/ankkatest"
 	"github.com/radial-project/radial/internal/testenv/servertest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // controlPlane is a server that renders containers into a fixture's namespace, using the shipped RBAC
@@ -42,7 +43,7 @@ func (s *fixture) startControlPlane() *controlPlane {
 	s.t.Helper()
 	config := s.w.ConfigFor(s.t, ankkatest.ControlPlane)
 	resolver := scope.NewResolver(map[string]scope.Connect{core.LocalCluster: func(context.Context) (*kubernetes.Cluster, error) {
-		return kubernetes.New(core.LocalCluster, config, kubernetes.Options{ReadyTimeout: ankkatest.Timeout})
+		return kubernetes.New(core.LocalCluster, config, kubernetes.Options{ReadyTimeout: wait.Timeout})
 	}})
 	p := servertest.StartWith(s.t, func(o *server.Options) {
 		o.Types = manifest.NewRegistry(manifest.Builtin()...)

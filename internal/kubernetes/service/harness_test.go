@@ -40,6 +40,7 @@ import (
 	"github.com/radial-project/radial/internal/testenv/ankkatest"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/tier"
+	"github.com/radial-project/radial/internal/testenv/wait"
 	"github.com/radial-project/radial/provider/scripted"
 )
 
@@ -293,7 +294,7 @@ func (s *fixture) key(name string) client.ObjectKey {
 // waitEvent waits for an event with the given reason and returns its name.
 func (s *fixture) waitEvent(reason string) string {
 	s.t.Helper()
-	ctx, cancel := context.WithTimeout(s.t.Context(), ankkatest.Timeout)
+	ctx, cancel := context.WithTimeout(s.t.Context(), wait.Timeout)
 	defer cancel()
 	w, err := s.admin.Watch(ctx, &eventsv1.EventList{}, client.InNamespace(s.ns))
 	if err != nil {
@@ -338,7 +339,7 @@ func get[T client.Object](s *fixture, name string, into T) T {
 // waitFor watches the named object until ok returns true.
 func waitFor[T client.Object](s *fixture, list client.ObjectList, name, what string, ok func(T) bool) T {
 	s.t.Helper()
-	ctx, cancel := context.WithTimeout(s.t.Context(), ankkatest.Timeout)
+	ctx, cancel := context.WithTimeout(s.t.Context(), wait.Timeout)
 	defer cancel()
 	var last client.Object
 	for ctx.Err() == nil {
@@ -385,7 +386,7 @@ func waitFor[T client.Object](s *fixture, list client.ObjectList, name, what str
 // waitDeleted waits until the named object does not exist.
 func (s *fixture) waitDeleted(list client.ObjectList, name string) {
 	s.t.Helper()
-	ctx, cancel := context.WithTimeout(s.t.Context(), ankkatest.Timeout)
+	ctx, cancel := context.WithTimeout(s.t.Context(), wait.Timeout)
 	defer cancel()
 	if err := s.admin.List(ctx, list, client.InNamespace(s.ns)); err != nil {
 		s.t.Fatal(err)

@@ -5,6 +5,7 @@ package webhook
 import (
 	"context"
 	"crypto/x509"
+	"fmt"
 	"log/slog"
 	"net"
 	"net/http"
@@ -20,7 +21,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/kubernetes"
 	typedappsv1 "k8s.io/client-go/kubernetes/typed/apps/v1"
 	"k8s.io/client-go/rest"
@@ -32,6 +32,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/kubernetes/adoption"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 func TestMain(m *testing.M) { clustertest.Main(m) }
@@ -110,13 +111,10 @@ func workload(name, annotation string) *appsv1.Deployment {
 // await polls, because the API server does not signal when it has loaded a webhook configuration.
 func (f *fixture) await(want string, get func() string) {
 	f.Helper()
-	var got string
-	if wait.PollUntilContextTimeout(f.Context(), 20*time.Millisecond, time.Minute, true, func(context.Context) (bool, error) {
-		got = get()
-		return strings.Contains(got, want), nil
-	}) != nil {
-		f.Fatalf("got %q, want %q", got, want)
-	}
+	wait.For(f, fmt.Sprintf("the text %q", want), func() error {
+		got := get()
+		return wait.Unless(strings.Contains(got, want), "%q", got)
+	})
 }
 
 // awaitOutcome waits until a new Deployment with a connection "is held", "rolls out", or fails with the given text.

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 func TestTimedOutWaitDoesNotKeepTheLock(t *testing.T) {
@@ -20,7 +22,7 @@ func TestTimedOutWaitDoesNotKeepTheLock(t *testing.T) {
 	}
 	for range 2 {
 		f.Close()
-		if f, err = WaitLock(path, testTimeout); err != nil {
+		if f, err = WaitLock(path, wait.Timeout); err != nil {
 			t.Fatal(err)
 		}
 	}

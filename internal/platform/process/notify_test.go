@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 func TestReportsOfANestedSupervisorReachTheOuterOne(t *testing.T) {
@@ -19,13 +21,8 @@ func TestReportsOfANestedSupervisorReachTheOuterOne(t *testing.T) {
 	defer p.closeNotify()
 	t.Setenv("NOTIFY_SOCKET", p.notify.LocalAddr().String())
 	ReportToParent(io.Discard)("%s started again", "kubelet")
-	select {
-	case line := <-lines:
-		if line != "kubelet started again" {
-			t.Errorf("got %q, want the reported line", line)
-		}
-	case <-time.After(time.Minute):
-		t.Fatal("nothing was reported")
+	if line := wait.Receive(t, "a report", lines); line != "kubelet started again" {
+		t.Errorf("got %q, want the reported line", line)
 	}
 	if os.Getenv("NOTIFY_SOCKET") != "" {
 		t.Error("children would inherit the socket")

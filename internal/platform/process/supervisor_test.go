@@ -14,9 +14,8 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
-
-const testTimeout = time.Minute
 
 // reports collects a supervisor's reports and notifies waiters.
 type reports struct {
@@ -36,7 +35,7 @@ func (r *reports) add(format string, args ...any) {
 // wait returns once n lines contain the text.
 func (r *reports) wait(t *testing.T, text string, n int) {
 	t.Helper()
-	end := time.After(testTimeout)
+	end := time.After(wait.Timeout)
 	for {
 		r.mu.Lock()
 		count, more, all := 0, r.more, strings.Join(r.lines, "\n")
@@ -88,7 +87,7 @@ func TestFailedStartupReportsExitStatusAndLog(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	err = p.WaitReady(ctx, testTimeout)
+	err = p.WaitReady(ctx, wait.Timeout)
 	for _, want := range []string{"part failed to start", "exit status 2", "flag provided but not defined"} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("the error does not contain %q: %v", want, err)
@@ -115,7 +114,7 @@ func TestStaleReadyFileIsIgnored(t *testing.T) {
 	if err := os.WriteFile(gate, []byte("go\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if err := p.WaitReady(ctx, testTimeout); err != nil {
+	if err := p.WaitReady(ctx, wait.Timeout); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -209,7 +208,7 @@ func TestClosingKillSkipsTheGracePeriod(t *testing.T) {
 			}
 			select {
 			case <-done:
-			case <-time.After(testTimeout):
+			case <-time.After(wait.Timeout):
 				t.Error("a program that ignores SIGTERM was not killed")
 			}
 		})
@@ -225,7 +224,7 @@ func TestNotifySocketReportsReadiness(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := p.WaitReady(t.Context(), testTimeout); err != nil {
+	if err := p.WaitReady(t.Context(), wait.Timeout); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/platform/atomicfile"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 var startTime = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
@@ -237,13 +238,7 @@ func TestFilesAreReloadedWithoutRestart(t *testing.T) {
 		t.Fatal("the served certificate is not the one in the file")
 	}
 	second := write()
-	deadline := time.Now().Add(30 * time.Second) // If the file notification is missed, polling takes ten seconds.
-	for !served().Equal(second) {
-		if time.Now().After(deadline) {
-			t.Fatal("the new certificate is not served")
-		}
-		time.Sleep(10 * time.Millisecond)
-	}
+	wait.Until(t, "the new certificate is served", func() bool { return served().Equal(second) })
 	cancel()
 	if err := <-done; err != nil {
 		t.Error(err)

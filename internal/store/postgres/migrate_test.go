@@ -4,9 +4,9 @@ package postgres
 
 import (
 	"testing"
-	"time"
 
 	"github.com/radial-project/radial/internal/testenv/pgtest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 func TestMigrationBehindALongReadBlocksNoReplica(t *testing.T) {
@@ -42,13 +42,14 @@ func TestMigrationBehindALongReadBlocksNoReplica(t *testing.T) {
 				}
 				return found
 			}
-			for !exists(`pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Lock'`) {
+			wait.Until(t, "the migration waits for a lock", func() bool {
 				select {
 				case err := <-opened:
 					t.Fatalf("Open returned %v, want it to wait for the read", err)
-				case <-time.After(10 * time.Millisecond):
+				default:
 				}
-			}
+				return exists(`pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Lock'`)
+			})
 			mustExec(t, old, `SET LOCAL lock_timeout = '20s'; UPDATE operations SET worker = ''`)
 			if err := dump.Commit(ctx); err != nil {
 				t.Fatal(err)

@@ -21,6 +21,7 @@ import (
 	"github.com/radial-project/radial/internal/store/postgres"
 	"github.com/radial-project/radial/internal/store/storetest"
 	"github.com/radial-project/radial/internal/testenv/pgtest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 var planeID = core.ID{Plane: core.Segment{Type: "radius", Name: "local"}}
@@ -69,7 +70,7 @@ func (recorder *changeRecorder) all() []store.Change {
 // waitFor waits for a matching change and returns all changes up to and including it.
 func (recorder *changeRecorder) waitFor(t *testing.T, what string, matches func(store.Change) bool) []store.Change {
 	t.Helper()
-	timeout := time.After(30 * time.Second)
+	timeout := time.After(wait.Timeout)
 	for {
 		all := recorder.all()
 		for i, c := range all {

@@ -22,6 +22,7 @@ import (
 	"github.com/radial-project/radial/internal/store/postgres"
 	"github.com/radial-project/radial/internal/store/sqlite"
 	"github.com/radial-project/radial/internal/testenv/pgtest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 func TestMain(m *testing.M) { pgtest.Main(m) }
@@ -607,23 +608,16 @@ func TestRotationCompletesAcrossReplicasUnderLoad(t *testing.T) {
 			}
 		})
 	}
-	keysetsChanged, stopWatching := f.feed.Watch(store.ChangeKeysets, "")
-	defer stopWatching()
-	deadline := time.After(time.Minute)
 	for n := range 2 {
 		must[store.Keyset](t)(rotators[n].Rotate(ctx))
 		want := []string{"Destroyed", "Primary"}
 		if n == 1 {
 			want = []string{"Destroyed", "Destroyed", "Primary"}
 		}
-		for !slices.Equal(f.states(), want) {
-			select {
-			case <-keysetsChanged:
-			case <-time.After(20 * time.Millisecond): // Destroying a version publishes no change.
-			case <-deadline:
-				t.Fatalf("versions are %v, want %v", f.states(), want)
-			}
-		}
+		wait.For(t, fmt.Sprint("the versions are ", want), func() error {
+			got := f.states()
+			return wait.Unless(slices.Equal(got, want), "%v", got)
+		})
 	}
 	stopWriting()
 	writes.Wait()

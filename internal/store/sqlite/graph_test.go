@@ -3,13 +3,14 @@ package sqlite
 import (
 	"context"
 	"testing"
-	"time"
+
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // A read that needed one more connection than its transactions hold could deadlock with other reads.
 func TestFirstGraphsNeedNoSpareConnection(t *testing.T) {
 	t.Parallel()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), wait.Timeout)
 	defer cancel()
 	s := openStore(t, Options{})
 	s.reads.SetMaxOpenConns(2)

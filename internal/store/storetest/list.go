@@ -9,6 +9,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 var listCases = map[string]func(*fixture){
@@ -213,7 +214,7 @@ var listenerCases = map[string]func(*fixture){
 		// extra changes.
 		take := func(n int) []store.Change {
 			f.Helper()
-			f.eventually(func() bool { return r.count() >= taken+n }, "not all changes were published")
+			wait.Until(f, "all changes are published", func() bool { return r.count() >= taken+n })
 			out := r.since(taken)
 			taken += len(out)
 			for i := range out {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 var errCanceledByAlice = core.Errorf(core.CodeCanceled, "canceled by alice")
@@ -75,25 +76,14 @@ func (f *fixture) sync(r *recorder) {
 	f.ops++
 	id := core.GroupID(fmt.Sprintf("sync-%d", f.ops))
 	f.write(id)
-	f.eventually(func() bool {
+	wait.Until(f, "the change of "+id.String()+" is published", func() bool {
 		for _, c := range r.ofKind(store.ChangeState) {
 			if c.ID.Equal(id) {
 				return true
 			}
 		}
 		return false
-	}, "the change of "+id.String()+" was not published")
-}
-
-// eventually waits until ok returns true, and fails the test on timeout.
-func (f *fixture) eventually(ok func() bool, what string) {
-	f.Helper()
-	for end := time.Now().Add(20 * time.Second); !ok(); {
-		if time.Now().After(end) {
-			f.Fatal(what)
-		}
-		time.Sleep(time.Millisecond)
-	}
+	})
 }
 
 var cancelCases = map[string]func(*fixture){

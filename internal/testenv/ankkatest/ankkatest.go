@@ -25,7 +25,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/util/wait"
+	apiwait "k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/apimachinery/pkg/util/yaml"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/rest"
@@ -35,10 +35,8 @@ import (
 	"github.com/radial-project/radial/installation"
 	"github.com/radial-project/radial/installation/ankka"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
-
-// Timeout is the longest wait for an event that takes milliseconds on an idle machine.
-const Timeout = 60 * time.Second
 
 // Account is a ServiceAccount.
 type Account struct{ Namespace, Name string }
@@ -108,14 +106,14 @@ func (w *Env) ConfigFor(tb testing.TB, a Account) *rest.Config {
 	tb.Helper()
 	r := &authenticationv1.TokenRequest{}
 	// A namespace's default ServiceAccount is created asynchronously.
-	err := wait.PollUntilContextTimeout(tb.Context(), 20*time.Millisecond, Timeout, true, func(ctx context.Context) (bool, error) {
-		err := w.Admin.SubResource("token").Create(ctx,
+	wait.For(tb, "a token for "+a.User(), func() error {
+		err := w.Admin.SubResource("token").Create(tb.Context(),
 			&corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: a.Name, Namespace: a.Namespace}}, r)
-		return err == nil, client.IgnoreNotFound(err)
+		if client.IgnoreNotFound(err) != nil {
+			tb.Fatalf("create a token for %s: %v", a.User(), err)
+		}
+		return err
 	})
-	if err != nil {
-		tb.Fatalf("create a token for %s: %v", a.User(), err)
-	}
 	c := clustertest.WithToken(w.Config, r.Status.Token)
 	c.QPS = -1
 	return c
@@ -160,7 +158,7 @@ func (w *Env) install(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return wait.PollUntilContextTimeout(ctx, 20*time.Millisecond, Timeout, true, func(ctx context.Context) (bool, error) {
+	return apiwait.PollUntilContextTimeout(ctx, 20*time.Millisecond, wait.Timeout, true, func(ctx context.Context) (bool, error) {
 		if !KindsServed(ctx, w.Admin) {
 			return false, nil
 		}

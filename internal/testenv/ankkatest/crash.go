@@ -1,7 +1,6 @@
 package ankkatest
 
 import (
-	"context"
 	"encoding/pem"
 	"maps"
 	"net/http"
@@ -15,14 +14,13 @@ import (
 	"sync"
 	"syscall"
 	"testing"
-	"time"
 
-	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/rest"
 
 	"github.com/radial-project/radial/internal/platform/process"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/proctest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // StartProxy starts a proxy for the API server and returns the path of a kubeconfig that connects to it as the
@@ -96,12 +94,8 @@ func (m *CrashInjector) Stop(tb testing.TB) {
 	p, earlierOutput := m.process, m.earlierOutput
 	m.mu.Unlock()
 	// A process that has not logged yet may not handle SIGTERM yet.
-	if err := wait.PollUntilContextTimeout(tb.Context(), 10*time.Millisecond, Timeout, true, func(context.Context) (bool, error) {
-		return len(m.Output.String()) > earlierOutput, nil
-	}); err != nil {
-		tb.Fatalf("the provider has logged nothing: %v", err)
-	}
-	p.Stop(syscall.SIGTERM, Timeout)
+	wait.Until(tb, "the provider logs a line", func() bool { return len(m.Output.String()) > earlierOutput })
+	p.Stop(syscall.SIGTERM, wait.Timeout)
 	if code := p.Wait().ExitCode(); code != 0 {
 		tb.Fatalf("the provider exited with status %d on SIGTERM, want 0:\n%s", code, m.Output.String())
 	}

@@ -28,23 +28,23 @@ func Context(tb testing.TB) context.Context {
 	return ctx
 }
 
-// Receive returns the next value of c, or the zero value if c is closed. what completes "timed out waiting for".
+// Receive returns the next value of c, or the zero value if c is closed. what names the event in a failure.
 func Receive[T any](tb testing.TB, what string, c <-chan T) T {
 	tb.Helper()
 	var value T
 	select {
 	case value = <-c:
 	case <-time.After(Timeout):
-		tb.Fatalf("timed out waiting for %s", what)
+		tb.Fatalf("timed out waiting: %s", what)
 	}
 	return value
 }
 
-// Until calls done until it returns true. what completes "timed out waiting for".
+// Until calls done until it returns true. what names the event in a failure.
 func Until(tb testing.TB, what string, done func() bool) {
 	tb.Helper()
 	if !poll(done) {
-		tb.Fatalf("timed out waiting for %s", what)
+		tb.Fatalf("timed out waiting: %s", what)
 	}
 }
 
@@ -53,7 +53,7 @@ func For(tb testing.TB, what string, check func() error) {
 	tb.Helper()
 	var last error
 	if !poll(func() bool { last = check(); return last == nil }) {
-		tb.Fatalf("timed out waiting for %s; last state: %v", what, last)
+		tb.Fatalf("timed out waiting: %s; last state: %v", what, last)
 	}
 }
 

@@ -24,13 +24,13 @@ func TestWaitsEndWithTheirEventOrDescribeTheTimeout(t *testing.T) {
 		run     func(tb testing.TB, event chan int)
 		failure string
 	}{
-		"Receive": {func(tb testing.TB, event chan int) { wait.Receive(tb, "the event", event) }, "timed out waiting for the event"},
+		"Receive": {func(tb testing.TB, event chan int) { wait.Receive(tb, "the event", event) }, "timed out waiting: the event"},
 		"Until": {func(tb testing.TB, event chan int) {
 			wait.Until(tb, "the event", func() bool { return len(event) > 0 })
-		}, "timed out waiting for the event"},
+		}, "timed out waiting: the event"},
 		"For": {func(tb testing.TB, event chan int) {
 			wait.For(tb, "the event", func() error { return wait.Unless(len(event) > 0, "%d events", len(event)) })
-		}, "timed out waiting for the event; last state: 0 events"},
+		}, "timed out waiting: the event; last state: 0 events"},
 	} {
 		for delay, want := range map[time.Duration]string{wait.Timeout - time.Second: "", wait.Timeout + time.Second: c.failure} {
 			synctest.Test(t, func(t *testing.T) {

@@ -8,11 +8,11 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"golang.org/x/text/encoding/unicode"
 
 	"github.com/radial-project/radial/internal/platform/atomicfile"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 type files = map[string]string
@@ -151,7 +151,7 @@ func TestWatchBuildsAfterEveryKindOfChange(t *testing.T) {
 	dir := write(t, t.TempDir(), files{"main.bicep": module("new/deep/m.bicep")})
 	remove := func() { must(t, os.RemoveAll(filepath.Join(dir, "new"))) }
 	save := func(name, text string) func() { return func() { write(t, dir, files{name: text}) } }
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), wait.Timeout)
 	defer cancel()
 	steps := []struct {
 		want string

@@ -21,13 +21,13 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/rest"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 var stack = core.MustParseID("/planes/radius/local/resourceGroups/g/providers/Microsoft.Resources/deploymentStacks/s")
@@ -379,13 +379,10 @@ func TestDeleteTimeoutNamesFinalizers(t *testing.T) {
 	held := b.apply(inner)
 	wantError(t, c.Target("").Delete(t.Context(), ns.Ref), extension.CodeNotReady, "Namespace "+b.namespace+"-x")
 	// A terminating namespace reports its remaining content after five seconds, or later on a busy machine.
-	err = wait.PollUntilContextTimeout(t.Context(), 100*time.Millisecond, 2*time.Minute, true, func(ctx context.Context) (bool, error) {
-		live, err := b.client.CoreV1().Namespaces().Get(ctx, b.namespace+"-x", metav1.GetOptions{})
-		return err == nil && strings.Contains(fmt.Sprint(live.Status.Conditions), "example.com/hold"), err
+	wait.For(t, "the namespace reports the finalizer of its content", func() error {
+		live, err := b.client.CoreV1().Namespaces().Get(t.Context(), b.namespace+"-x", metav1.GetOptions{})
+		return wait.Unless(err == nil && strings.Contains(fmt.Sprint(live.Status.Conditions), "example.com/hold"), "%v (%v)", live, err)
 	})
-	if err != nil {
-		t.Fatalf("the namespace does not report the finalizer of its content: %v", err)
-	}
 	wantError(t, c.Target("").Delete(t.Context(), ns.Ref), extension.CodeNotReady, "Namespace "+b.namespace+"-x",
 		"finalizers remaining", "example.com/hold")
 	// New objects in a terminating namespace are rejected with the reason.
@@ -610,17 +607,13 @@ func TestAccessErrorsNameClusterObjectAndRemedy(t *testing.T) {
 			Subjects: []rbacv1.Subject{{Kind: "User", Name: "eve"}}}, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	deadline := time.Now().Add(10 * time.Second) // Wait for the authorizer to see the binding.
-	for {
+	wait.For(t, "the authorizer sees the binding", func() error {
 		err := eve.Delete(t.Context(), result.Ref)
-		if err == nil {
-			break
-		}
-		if !core.IsCode(err, core.CodeForbidden) || time.Now().After(deadline) {
+		if err != nil && !core.IsCode(err, core.CodeForbidden) {
 			t.Fatal(err)
 		}
-		time.Sleep(20 * time.Millisecond)
-	}
+		return err
+	})
 	if _, err := b.client.CoreV1().ConfigMaps(b.namespace).Get(t.Context(), "c", metav1.GetOptions{}); !isNotFound(err) {
 		t.Errorf("get after deleting by UID alone returned %v, want NotFound", err)
 	}

@@ -3,21 +3,19 @@
 package kubernetes
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	apiwait "k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/rest"
 
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 func TestReapplyListsOnceAndWritesOnlyChanges(t *testing.T) {
@@ -153,14 +151,10 @@ func (b *fixture) restrictedTarget(verbs ...string) (*Target, *recorder) {
 	config := rest.CopyConfig(clustertest.Start(b.T).Config)
 	config.Impersonate = rest.ImpersonationConfig{UserName: user}
 	target, w := b.recordedTargetFor(config, Options{})
-	// The authorizer sees a new binding after a short delay.
-	err := apiwait.PollUntilContextCancel(b.Context(), 10*time.Millisecond, true, func(ctx context.Context) (bool, error) {
-		_, err := target.c.dynamic.Resource(configMaps).Namespace(b.namespace).Get(ctx, "c0", metav1.GetOptions{})
-		return err == nil, nil
+	wait.For(b, "the authorizer sees the binding", func() error {
+		_, err := target.c.dynamic.Resource(configMaps).Namespace(b.namespace).Get(b.Context(), "c0", metav1.GetOptions{})
+		return err
 	})
-	if err != nil {
-		b.Fatal(err)
-	}
 	return target, w
 }
 

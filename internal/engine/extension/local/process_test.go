@@ -25,6 +25,7 @@ import (
 	"github.com/radial-project/radial/extensionsdk/rpc"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // modeEnv is the environment variable that runs the test binary as an extension.
@@ -155,7 +156,7 @@ func (w *logBuffer) await(t *testing.T, text string) string {
 		case <-changed:
 		case <-t.Context().Done():
 			t.Fatalf("%q is not in the log:\n%s", text, all)
-		case <-time.After(20 * time.Second):
+		case <-time.After(wait.Timeout):
 			t.Fatalf("%q is not in the log:\n%s", text, all)
 		}
 	}
@@ -283,13 +284,7 @@ func exists(pid int) bool { return syscall.Kill(pid, 0) == nil }
 // waitExited polls until a process has exited. It need not be a child of the test.
 func waitExited(t *testing.T, pid int) {
 	t.Helper()
-	deadline := time.Now().Add(10 * time.Second)
-	for exists(pid) && !isZombie(pid) {
-		if time.Now().After(deadline) {
-			t.Fatalf("process %d is still running", pid)
-		}
-		time.Sleep(5 * time.Millisecond)
-	}
+	wait.Until(t, fmt.Sprintf("process %d exits", pid), func() bool { return !exists(pid) || isZombie(pid) })
 }
 
 // isZombie reports whether a process has exited but has not been reaped.

@@ -19,6 +19,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/proctest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // faultyEnv is the environment variable that runs the test binary as [faultyExtension].
@@ -51,7 +52,7 @@ func (o *output) Write(p []byte) (int, error) {
 // await waits until text was written.
 func (o *output) await(t *testing.T, text string) {
 	t.Helper()
-	timeout := time.After(20 * time.Second)
+	timeout := time.After(wait.Timeout)
 	for {
 		o.mu.Lock()
 		if o.more == nil {

@@ -27,6 +27,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/recipe/arm"
 	"github.com/radial-project/radial/internal/engine/scope"
 	"github.com/radial-project/radial/internal/testenv/ankkatest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 	"github.com/radial-project/radial/provider"
 	"github.com/radial-project/radial/provider/scripted"
 )
@@ -73,7 +74,7 @@ func TestRecipeWaitsForCloudResource(t *testing.T) {
 	engine := recipe.NewEngine(recipe.Options{Drivers: map[string]recipe.Driver{"template": arm.New(arm.Options{
 		Fetcher: oci.New(oci.Options{AllowFiles: true}),
 		Resolver: scope.NewResolver(map[string]scope.Connect{"local": func(context.Context) (*kubernetes.Cluster, error) {
-			return kubernetes.New("local", controlPlane, kubernetes.Options{ReadyTimeout: ankkatest.Timeout})
+			return kubernetes.New("local", controlPlane, kubernetes.Options{ReadyTimeout: wait.Timeout})
 		}}),
 		Now: time.Now, NewGUID: uuid.NewString,
 	})}})
@@ -129,7 +130,7 @@ func TestRecipeWaitsForCloudResource(t *testing.T) {
 		done <- outcome{result, err}
 	}()
 	// The garbage collector only discovers new kinds every 30 seconds.
-	ctx, cancel := context.WithTimeout(t.Context(), 2*ankkatest.Timeout)
+	ctx, cancel := context.WithTimeout(t.Context(), 2*wait.Timeout)
 	defer cancel()
 	watch, err := w.Admin.Watch(ctx, &v1alpha1.CloudResourceList{}, kube.InNamespace(ns))
 	if err != nil {

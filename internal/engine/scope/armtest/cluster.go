@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"strings"
 	"testing"
-	"time"
 
 	authenticationv1 "k8s.io/api/authentication/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -18,6 +17,8 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
+
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // account is the ServiceAccount whose tokens are issued.
@@ -69,17 +70,11 @@ func (c *Cluster) Rotate(tb testing.TB) {
 		tb.Fatal(err)
 	}
 	// Poll, because the expiry of the API server's token cache cannot be watched.
-	for former := clientOf(tb, old); ; {
+	former := clientOf(tb, old)
+	wait.For(tb, "the old token is revoked", func() error {
 		_, err := former.CoreV1().Namespaces().Get(tb.Context(), metav1.NamespaceSystem, metav1.GetOptions{})
-		if apierrors.IsUnauthorized(err) {
-			return
-		}
-		select {
-		case <-tb.Context().Done():
-			tb.Fatalf("the old token was not revoked: %v", err)
-		case <-time.After(100 * time.Millisecond):
-		}
-	}
+		return wait.Unless(apierrors.IsUnauthorized(err), "got %v", err)
+	})
 }
 
 // SetKubeconfig makes ARM return arbitrary content as the cluster's kubeconfig.

@@ -20,6 +20,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store/seal"
 	"github.com/radial-project/radial/internal/store/sqlite"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // vault is a key service with AES keys by ID, served over a real plugin socket.
@@ -89,14 +90,13 @@ func servePlugin(t *testing.T, v *vault) string {
 	s := service.NewGRPCService(socket, 5*time.Second, v)
 	served := make(chan error, 1)
 	go func() { served <- s.ListenAndServe() }()
-	for deadline := time.Now().Add(30 * time.Second); ; time.Sleep(time.Millisecond) { // The service has no readiness signal.
-		if c, err := net.Dial("unix", socket); err == nil {
-			_ = c.Close()
-			break
-		} else if time.Now().After(deadline) {
-			t.Fatal(err)
+	wait.For(t, "the plugin listens", func() error {
+		c, err := net.Dial("unix", socket)
+		if err != nil {
+			return err
 		}
-	}
+		return c.Close()
+	})
 	t.Cleanup(func() {
 		s.Shutdown()
 		<-served

@@ -23,6 +23,7 @@ import (
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 	"github.com/radial-project/radial/internal/testenv/ankkatest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 	"github.com/radial-project/radial/provider"
 	"github.com/radial-project/radial/providers/gcp/fakegoogle"
 )
@@ -172,7 +173,7 @@ func (s *harness) apply(sub v1alpha1.Subject, kind, secret string, params map[st
 // await watches a request until it satisfies the condition.
 func (s *harness) await(key client.ObjectKey, what string, condition func(*v1alpha1.CloudResource) bool) *v1alpha1.CloudResource {
 	s.Helper()
-	ctx, cancel := context.WithTimeout(s.Context(), 90*time.Second)
+	ctx, cancel := context.WithTimeout(s.Context(), wait.Timeout)
 	defer cancel()
 	w, err := s.world.Admin.Watch(ctx, &v1alpha1.CloudResourceList{}, client.InNamespace(key.Namespace),
 		client.MatchingFields{"metadata.name": key.Name})
@@ -245,15 +246,7 @@ func (s *harness) storedKey(sub v1alpha1.Subject) (access, secret string) {
 // eventually polls a condition. It is for state that cannot be watched, such as the cloud account.
 func (s *harness) eventually(what string, condition func() bool) {
 	s.Helper()
-	deadline := time.Now().Add(60 * time.Second)
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	for !condition() {
-		if time.Now().After(deadline) {
-			s.Fatalf("timed out waiting until %s\n%s", what, tail(s.Output.String()))
-		}
-		<-tick.C
-	}
+	wait.For(s.T, what, func() error { return wait.Unless(condition(), "the provider logged\n%s", tail(s.Output.String())) })
 }
 
 func (s *harness) canAccess(access, secret, bucket string) bool {

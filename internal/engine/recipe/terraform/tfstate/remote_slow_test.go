@@ -12,7 +12,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	coordinationv1 "k8s.io/api/coordination/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -26,6 +25,7 @@ import (
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/proctest"
 	"github.com/radial-project/radial/internal/testenv/tofutest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // editWithOpenTofu checks that OpenTofu's own backend and this package read each other's state.
@@ -59,13 +59,13 @@ func TestStateInS3(t *testing.T) {
 		"--access", "user", "--secret", "password", "-p", address, "posix", "--sidecar", t.TempDir(), dir), log)
 	f.check(err)
 	t.Cleanup(server.Terminate)
-	for deadline := time.Now().Add(time.Minute); ; time.Sleep(10 * time.Millisecond) {
-		if conn, err := net.Dial("tcp", address); err == nil || time.Now().After(deadline) {
-			f.check(err)
-			f.check(conn.Close())
-			break
+	wait.For(t, "the object store listens", func() error {
+		conn, err := net.Dial("tcp", address)
+		if err != nil {
+			return err
 		}
-	}
+		return conn.Close()
+	})
 	settings := `"type":"s3","bucket":"states","region":"us-east-1","keyPrefix":"team a+b","endpoint":"http://` + address + `"`
 	f.configure(settings, credentials{"accessKeyId": "user", "secretAccessKey": "wrong"})
 	if _, err := f.manager.Open(t.Context(), f.run); !core.IsCode(err, CodeBackend) || len(f.run.Previous) > 0 {
