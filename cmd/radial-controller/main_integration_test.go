@@ -89,7 +89,7 @@ func start(t *testing.T, server string, args ...string) *program {
 	clustertest.WriteKubeconfig(t, kubeconfig, clustertest.WithToken(c.Config, install.token))
 	p.cmd = exec.Command(os.Args[0], append([]string{"--kubeconfig", kubeconfig, "--server", server,
 		"--health-listen", p.health, "--metrics-listen", p.metrics}, args...)...)
-	p.cmd.Env = append(os.Environ(), runMain+"=1")
+	p.cmd.Env = append(os.Environ(), "HOME="+t.TempDir(), runMain+"=1")
 	p.cmd.Stdout = &p.out
 	p.cmd.Stderr = os.Stderr
 	if err := p.cmd.Start(); err != nil {

@@ -25,7 +25,7 @@ import (
 // program returns a command that runs the server with a minimal environment.
 func program(ctx context.Context, environment []string, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, os.Args[0], args...)
-	cmd.Env = append([]string{runMain + "=1", "PATH=" + os.Getenv("PATH"), "HOME=" + os.Getenv("HOME")}, environment...)
+	cmd.Env = append([]string{runMain + "=1", "PATH=" + os.Getenv("PATH")}, environment...)
 	return cmd
 }
 

@@ -143,7 +143,8 @@ func (s *harness) start(args ...string) {
 		append([]string{"--kubeconfig", s.config, "--health-listen", "0", "--metrics-listen", "0", "--log-level", "debug",
 			"--retry-min", "20ms", "--retry-max", "200ms", "--settle", "300ms", "--endpoint", s.s3, "--iam-endpoint", s.iam,
 			"--region", testRegion, "--credentials-file", s.store.key}, args...)...)
-	cmd.Env = append(os.Environ(), envRunProvider+"="+s.name, "ANKKA_CLOUD_PROVIDER="+s.name, "ANKKA_CLOUD_ACCOUNT=cellar",
+	cmd.Env = append(os.Environ(), "HOME="+s.t.TempDir(),
+		envRunProvider+"="+s.name, "ANKKA_CLOUD_PROVIDER="+s.name, "ANKKA_CLOUD_ACCOUNT=cellar",
 		"ANKKA_CLOUD_LOCATION=Rack 4, Cellar",
 		"ANKKA_CLOUD_KMS_KEY=", "ANKKA_CLOUD_ACKNOWLEDGEMENT_BOUND=2m", "ANKKA_CLOUD_ROTATION_GRACE="+s.grace.String(),
 		provider.EnvInstallation+"="+testInstallation)

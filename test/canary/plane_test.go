@@ -91,7 +91,8 @@ func start(t *testing.T) *system {
 	if err := os.WriteFile(kubeconfig, kubeconfigOf(t, i.cluster.Config), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	i.env = append(os.Environ(), "OTEL_EXPORTER_OTLP_ENDPOINT="+traces.URL, "OTEL_EXPORTER_OTLP_PROTOCOL=http/protobuf",
+	i.env = append(os.Environ(), "HOME="+t.TempDir(),
+		"OTEL_EXPORTER_OTLP_ENDPOINT="+traces.URL, "OTEL_EXPORTER_OTLP_PROTOCOL=http/protobuf",
 		"OTEL_BSP_SCHEDULE_DELAY=200", "OTEL_TRACES_SAMPLER=always_on")
 	i.install()
 	ready := filepath.Join(i.dir, "ready")

@@ -31,12 +31,13 @@ type developerMode struct {
 
 func (d developerMode) radial(args ...string) string {
 	d.t.Helper()
-	return run(d.t, []string{"RADIAL_DIR=" + d.dir, "KUBECONFIG=" + filepath.Join(d.dir, "kubeconfig")}, d.program("radial"), args...)
+	return run(d.t, []string{"HOME=" + d.t.TempDir(), "RADIAL_DIR=" + d.dir, "KUBECONFIG=" + filepath.Join(d.dir, "kubeconfig")},
+		d.program("radial"), args...)
 }
 
 func (d developerMode) kubectl(args ...string) string {
 	d.t.Helper()
-	return run(d.t, []string{"KUBECONFIG=" + filepath.Join(d.dir, "kubeconfig")}, d.program("devcluster"),
+	return run(d.t, []string{"HOME=" + d.t.TempDir(), "KUBECONFIG=" + filepath.Join(d.dir, "kubeconfig")}, d.program("devcluster"),
 		append([]string{"kubectl"}, args...)...)
 }
 
@@ -146,7 +147,7 @@ func serve(t *testing.T, v version, store, key string) string {
 	ready := filepath.Join(t.TempDir(), "url")
 	cmd := exec.CommandContext(t.Context(), v.program("radial-server"), "--developer-mode", "--listen", "127.0.0.1:0",
 		"--store", store, "--key-file", key, "--ready-file", ready)
-	cmd.Env, cmd.Stderr = environment(), t.Output()
+	cmd.Env, cmd.Stderr = environment("HOME="+t.TempDir()), t.Output()
 	check(t, cmd.Start())
 	exited := make(chan struct{})
 	go func() { _ = cmd.Wait(); close(exited) }()

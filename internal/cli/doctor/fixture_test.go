@@ -63,7 +63,7 @@ func (f fixture) must(err error) {
 func (f fixture) execute(program, args, stdin string) string {
 	f.Helper()
 	cmd := exec.CommandContext(f.Context(), proctest.Program(f, program), strings.Fields(args)...)
-	cmd.Env = append(os.Environ(), "KUBECONFIG="+f.cluster.Kubeconfig)
+	cmd.Env = append(os.Environ(), "HOME="+f.TempDir(), "KUBECONFIG="+f.cluster.Kubeconfig)
 	cmd.Stdin = strings.NewReader(stdin)
 	out, err := cmd.CombinedOutput()
 	if err != nil {

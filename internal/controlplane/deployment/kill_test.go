@@ -15,6 +15,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -140,7 +141,7 @@ func (p *plane) launch(kubeconfig string) *process {
 	x.cmd = exec.Command(proctest.Program(p.T, "radial-server"), append([]string{
 		"--developer-mode", "--listen", "127.0.0.1:0", "--store", filepath.Join(p.dir, "radial.db"), "--key-file", filepath.Join(p.dir, "key"),
 		"--ready-file", ready, "--lease", "1s", "--kubeconfig", kubeconfig, "--log-level", "debug"}, p.args...)...)
-	x.cmd.Env = append(os.Environ(), p.env...)
+	x.cmd.Env = slices.Concat(os.Environ(), []string{"HOME=" + p.TempDir()}, p.env)
 	x.cmd.Stderr = p.log
 	if err := x.cmd.Start(); err != nil {
 		p.Fatal(err)

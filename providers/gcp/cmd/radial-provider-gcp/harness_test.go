@@ -80,7 +80,8 @@ func (s *harness) start() {
 		"0", "--log-level", "debug",
 		"--retry-min", "50ms", "--retry-max", "500ms"}, s.args...)
 	cmd := exec.Command(os.Args[0], args...)
-	cmd.Env = append(os.Environ(), envRunProvider+"="+s.name, "GCE_METADATA_HOST="+strings.TrimPrefix(s.google, "http://"),
+	cmd.Env = append(os.Environ(), "HOME="+s.TempDir(),
+		envRunProvider+"="+s.name, "GCE_METADATA_HOST="+strings.TrimPrefix(s.google, "http://"),
 		"ANKKA_CLOUD_PROVIDER="+s.name, "ANKKA_CLOUD_ACCOUNT="+account, "ANKKA_CLOUD_LOCATION="+location, "ANKKA_CLOUD_KMS_KEY="+wrapKey,
 		"ANKKA_CLOUD_ACKNOWLEDGEMENT_BOUND=2m", "ANKKA_CLOUD_ROTATION_GRACE="+grace.String(), provider.EnvInstallation+"=under-test")
 	s.must(s.Start(s.T, cmd))
