@@ -254,8 +254,8 @@ func (s *system) startControllers(t *testing.T, others ...string) {
 	t.Cleanup(s.stop)
 }
 
-// reconcile reconciles a Deployment once, as a controller that has just started. It returns the delay after which the
-// controller would look again without an event, or 0 for never.
+// reconcile reconciles a Deployment as a new controller does at its start and at the end of its grace period. It returns
+// the delay after which the controller would then look again without an event, or 0 for never.
 func (s *system) reconcile(t *testing.T, d *appsv1.Deployment) time.Duration {
 	t.Helper()
 	c, log := s.asController(t), slog.New(slog.DiscardHandler)
@@ -264,7 +264,11 @@ func (s *system) reconcile(t *testing.T, d *appsv1.Deployment) time.Duration {
 		Events: &events.FakeRecorder{}, Log: log, Cluster: core.LocalCluster, Namespace: installation.Namespace,
 		Now: s.now, DeletionTimeout: s.deletionTimeout, kind: deploymentKind,
 	}
-	result, err := r.Reconcile(t.Context(), ctrl.Request{NamespacedName: kube.ObjectKeyFromObject(d)})
+	request := ctrl.Request{NamespacedName: kube.ObjectKeyFromObject(d)}
+	_, err := r.Reconcile(t.Context(), request)
+	must(t, err)
+	r.Now = func() time.Time { return s.now().Add(unreadyGrace) }
+	result, err := r.Reconcile(t.Context(), request)
 	must(t, err)
 	return result.RequeueAfter
 }
