@@ -131,11 +131,11 @@ race: test-programs ## Run the Go tests of make test with the race detector
 
 .PHONY: compat
 compat: build $(BIN)/registry opentofu
-compat: testrun ## Replay Radius client requests (RADIUS_CHECKOUT and others; see docs/reference/compatibility.md)
+compat: testrun ## Replay Radius client requests (RADIUS_CHECKOUT and others; see docs/development/comparisons.md)
 	$(TESTRUN) -tags=$(SLOW_TAGS) ./test/compat -- $(GO_TEST_FLAGS) -count=1 $(TESTFLAGS)
 
 .PHONY: conformance
-conformance: real-bicep ## Compare the Bicep compiler with Microsoft's (BICEP_CHECKOUT and others; see docs/reference/compatibility.md)
+conformance: real-bicep ## Compare the Bicep compiler with Microsoft's (BICEP_CHECKOUT and others; see docs/development/comparisons.md)
 	$(TEST_ENV) go run ./test/conformance $(CONFORMANCEFLAGS)
 
 # Packages with crash or race tests read RADIAL_FAULT. A normal run samples their fault injection points, and `make
