@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/core/step"
 )
 
 // StepPrinter prints a line for each finished deployment step, and lists the running steps in a spinner's
@@ -22,7 +23,10 @@ type StepPrinter struct {
 }
 
 // stepEvent holds the fields that identify an event of a deployment.
-type stepEvent struct{ Deployment, Symbol, ID, Operation, State, Text string }
+type stepEvent struct {
+	Deployment, Symbol, ID, Operation, State, Text string
+	Reason                                         step.Reason
+}
 
 // isRepeat records an event, and reports whether it was recorded before.
 func (l *StepPrinter) isRepeat(e stepEvent) bool {
@@ -59,14 +63,14 @@ func (l *StepPrinter) PrintMessage(m arm.OperationMessage) {
 			if !slices.Contains(l.running, name) {
 				l.running = append(l.running, name)
 			}
-			if l.Term.Terminal && !strings.HasPrefix(e.Text, "not ready: ") && !strings.HasPrefix(e.Text, "warning: ") {
+			if l.Term.Terminal && e.Reason != step.NotReady && e.Reason != step.Warning {
 				return // The spinner already shows this step.
 			}
 		} else {
 			l.running = slices.DeleteFunc(l.running, func(r string) bool { return r == name })
 		}
 		// A retry or a reason for waiting is news even if it has occurred before.
-		recurs := strings.HasPrefix(e.Text, "not ready: ") || strings.Contains(e.Text, "retrying ")
+		recurs := e.Reason == step.NotReady || e.Reason == step.Retrying
 		if e.State == "Succeeded" && e.Operation == "EvaluateDeploymentOutput" || !recurs && l.isRepeat(e) {
 			return
 		}

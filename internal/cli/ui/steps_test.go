@@ -7,12 +7,16 @@ import (
 	"github.com/radial-project/radial/api/arm"
 )
 
+func running(reason, text string) arm.OperationMessage {
+	return arm.OperationMessage{Text: text, Event: []byte(`{"state":"Running","reason":"` + reason + `","text":"` + text + `"}`)}
+}
+
 func TestTerminalShowsWarningsAndReasonsForWaiting(t *testing.T) {
 	var out strings.Builder
 	l := StepPrinter{Term: &Terminal{IOStreams: IOStreams{Err: &out, Terminal: true}}}
-	for _, text := range []string{"creating web", "not ready: no image", "warning: left behind"} {
-		l.PrintMessage(arm.OperationMessage{Text: text, Event: []byte(`{"state":"Running","text":"` + text + `"}`)})
-	}
+	l.PrintMessage(running("", "creating web"))
+	l.PrintMessage(running("NotReady", "not ready: no image"))
+	l.PrintMessage(running("Warning", "warning: left behind"))
 	if want := eraseLine + "not ready: no image\n" + eraseLine + "warning: left behind\n"; out.String() != want {
 		t.Errorf("got %q, want %q", out.String(), want)
 	}
@@ -33,9 +37,9 @@ func TestResumedDeploymentShowsEachStartOnceAndEveryRetry(t *testing.T) {
 	var out strings.Builder
 	l := StepPrinter{Term: &Terminal{IOStreams: IOStreams{Err: &out}}}
 	for range 2 {
-		for _, text := range []string{"deploying the template", "creating web", "retrying web"} {
-			l.PrintMessage(arm.OperationMessage{Text: text, Event: []byte(`{"state":"Running","text":"` + text + `"}`)})
-		}
+		l.PrintMessage(running("", "deploying the template"))
+		l.PrintMessage(running("", "creating web"))
+		l.PrintMessage(running("Retrying", "retrying web"))
 	}
 	if want := "deploying the template\ncreating web\nretrying web\nretrying web\n"; out.String() != want {
 		t.Errorf("got %q, want %q", out.String(), want)

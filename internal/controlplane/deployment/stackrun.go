@@ -126,9 +126,11 @@ func (s *Service) stackManager(actor Actor, f stackSpec, root core.Resource) *st
 	return stack.New(stack.Options{Now: s.o.Now, PolicyEngine: policies, Engine: recordingEngine{s.engine(actor), onResult}})
 }
 
-func (s *Service) phaseLogger(ctx context.Context, job *worker.Job) func(stack.State, string) {
-	return func(state stack.State, text string) {
-		job.Log(eventLine(ctx, deploy.Event{Time: s.o.Now(), Operation: "Stack", Symbol: string(state), State: "Running", Text: text}))
+func (s *Service) phaseLogger(ctx context.Context, job *worker.Job) func(stack.Phase) {
+	return func(p stack.Phase) {
+		job.Log(eventLine(ctx, deploy.Event{
+			Time: s.o.Now(), Operation: "Stack", Symbol: string(p.State), State: "Running", Reason: p.Reason, Text: p.Text,
+		}))
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/core/step"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/template"
 )
@@ -79,6 +80,13 @@ func (n *node) event(operation, state, text string) Event {
 	case n.bound:
 		e.ID = n.id.String()
 	}
+	return e
+}
+
+// update returns the event with which a running creation reports again.
+func (n *node) update(reason step.Reason, text string) Event {
+	e := n.event("Create", "Running", text)
+	e.Reason = reason
 	return e
 }
 
@@ -196,7 +204,7 @@ func (n *node) writeWithRetries(ctx context.Context, options template.ResourceOp
 		if err == nil || ctx.Err() != nil || err == errWaiting || attempt >= options.RetryCount || !hasAnyCode(err, options.RetryOn) {
 			return err
 		}
-		r.emit(n.event("Create", "Running", fmt.Sprintf("retrying %s: %s", n.title(), core.CodeOf(err))))
+		r.emit(n.update(step.Retrying, fmt.Sprintf("retrying %s: %s", n.title(), core.CodeOf(err))))
 		r.mu.Lock()
 		n.entry.handle.Operation = ""
 		r.mu.Unlock()
@@ -449,7 +457,7 @@ func (n *node) waitHooks(ctx context.Context) extension.WaitHooks {
 			// The slot is reacquired even if ctx is done, because the caller releases it.
 			return func() error { return r.acquireSlot(context.WithoutCancel(ctx)) }
 		},
-		OnProgress: func(text string) { r.emit(n.event("Create", "Running", "not ready: "+redact.Text(ctx, text))) },
+		OnProgress: func(text string) { r.emit(n.update(step.NotReady, "not ready: "+redact.Text(ctx, text))) },
 	}
 }
 

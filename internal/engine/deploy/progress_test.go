@@ -6,6 +6,8 @@ import (
 	"context"
 	"strings"
 	"testing"
+
+	"github.com/radial-project/radial/internal/core/step"
 )
 
 func TestReasonForWaitingIsAnEventWithoutSecrets(t *testing.T) {
@@ -19,7 +21,7 @@ func TestReasonForWaitingIsAnEventWithoutSecrets(t *testing.T) {
 	defer cancel()
 	var reason string
 	q.Progress = func(e Event) {
-		if strings.Contains(e.Text, "cannot pull its image") {
+		if e.Reason == step.NotReady && strings.Contains(e.Text, "cannot pull its image") {
 			reason = e.Text
 			cancel()
 		}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/step"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/template"
 )
@@ -99,6 +100,8 @@ type Event struct {
 	// State is Running, Succeeded, Failed, Canceled or NotRun.
 	State    string        `json:"state"`
 	Duration time.Duration `json:"duration,omitempty"`
+	// Reason says why a running step reports again.
+	Reason step.Reason `json:"reason,omitempty"`
 	// Text is a short description of the step.
 	Text  string      `json:"text,omitempty"`
 	Error *core.Error `json:"error,omitempty"`

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/step"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
@@ -60,7 +61,7 @@ func (r *run) abandon(failed []Managed) (abandoned []deploy.Affected, rest []Man
 		if namespace != "" {
 			name = namespace + "/" + name
 		}
-		r.phase(StateUnmanage, fmt.Sprintf("warning: %s %s was left behind: %s", a.Type, name, a.Note))
+		r.phase(Phase{State: StateUnmanage, Reason: step.Warning, Text: fmt.Sprintf("warning: %s %s was left behind: %s", a.Type, name, a.Note)})
 		abandoned = append(abandoned, a)
 	}
 	return abandoned, rest

@@ -350,7 +350,7 @@ func (r *run) applyPolicies(ctx context.Context, d DenySettings, clusters []clus
 	if len(clusters) == 0 {
 		return nil, nil
 	}
-	r.phase(StateDeny, "applying the deny settings")
+	r.phase(Phase{State: StateDeny, Text: "applying the deny settings"})
 	text, err := policyTemplate(r.next.ID, d, mergeByScope(clusters))
 	if err != nil {
 		return nil, err
@@ -405,7 +405,7 @@ func (r *run) deleteAllPolicies(ctx context.Context) (*core.Error, error) {
 	if len(r.next.Policies) == 0 {
 		return nil, nil
 	}
-	r.phase(StateDeny, "removing the deny settings")
+	r.phase(Phase{State: StateDeny, Text: "removing the deny settings"})
 	return r.deletePolicies(ctx, r.next.Policies)
 }
 

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/step"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
@@ -27,7 +28,7 @@ func (r *run) unmanage(ctx context.Context, obsolete []Managed, action Action) (
 	if action == Detach {
 		verb, past = "detaching", "detached"
 	}
-	r.phase(StateUnmanage, fmt.Sprintf("%s %s", verb, countResources(len(obsolete))))
+	r.phase(Phase{State: StateUnmanage, Text: fmt.Sprintf("%s %s", verb, countResources(len(obsolete)))})
 	pending := obsolete
 	// A resumed run continues with the pass in which it was parked.
 	first := r.startingPass(action)
@@ -61,7 +62,8 @@ func (r *run) unmanage(ctx context.Context, obsolete []Managed, action Action) (
 			continue // Their dependencies have not been tried yet.
 		}
 		wait := passBackoff.Delay(idle - 1)
-		r.phase(StateUnmanage, fmt.Sprintf("%s cannot be %s yet: retrying in %s", countResources(len(pending)), past, wait))
+		text := fmt.Sprintf("%s cannot be %s yet: retrying in %s", countResources(len(pending)), past, wait)
+		r.phase(Phase{State: StateUnmanage, Reason: step.Retrying, Text: text})
 		if err := r.o.Sleep(ctx, wait); err != nil {
 			return false, nil, err
 		}
@@ -223,7 +225,7 @@ type Removal struct {
 	// Request supplies Scope, Base, Run, Started, Secrets, Progress and Park.
 	Request  deploy.Request
 	Unmanage Action
-	Phase    func(s State, text string)
+	Phase    func(Phase)
 }
 
 // Remove deletes or detaches the managed resources and then deletes the stack. If a resource cannot be deleted,

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/step"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
@@ -52,6 +53,13 @@ func New(o Options) *Manager {
 	return &Manager{o}
 }
 
+// Phase reports the progress of an update or a removal.
+type Phase struct {
+	State  State
+	Reason step.Reason
+	Text   string
+}
+
 // Update describes one update of a stack.
 type Update struct {
 	// Request is the deployment to run. The Manager sets its Owner, Previous and Record.
@@ -60,7 +68,7 @@ type Update struct {
 	Deny        DenySettings
 	Description string
 	// Phase receives progress messages. It may be nil.
-	Phase func(s State, text string)
+	Phase func(Phase)
 }
 
 // Outcome is the result of Update or Remove.
@@ -81,15 +89,15 @@ type run struct {
 	session Session
 	base    deploy.Request
 	next    Record
-	phase   func(State, string)
+	phase   func(Phase)
 	// action is what this run does with resources that are no longer managed.
 	action Action
 }
 
-func (m *Manager) newRun(s Session, q deploy.Request, phase func(State, string)) *run {
+func (m *Manager) newRun(s Session, q deploy.Request, phase func(Phase)) *run {
 	r := &run{Manager: m, session: s, base: q, next: s.Record(), phase: phase}
 	if phase == nil {
-		r.phase = func(State, string) {}
+		r.phase = func(Phase) {}
 	}
 	if r.next.Run != q.Run || r.next.State.Terminal() {
 		r.next.Detached, r.next.Deleted, r.next.Failed, r.next.Started = nil, nil, nil, q.Started
@@ -163,7 +171,7 @@ func (m *Manager) Update(ctx context.Context, s Session, u Update) (Outcome, err
 	if err := r.renewPolicies(ctx); err != nil && (u.Deny.denies() && !unreachable(err) || interrupted(ctx, err)) {
 		return r.saveResult(ctx, err)
 	}
-	r.phase(StateDeploying, "deploying the template")
+	r.phase(Phase{State: StateDeploying, Text: "deploying the template"})
 	q := r.base
 	q.Previous, q.Record = s.Journal(), s.SaveOutputs
 	res, err := m.o.Engine.Deploy(ctx, q)

@@ -118,7 +118,7 @@ func (l localStacks) watch(name string, in *local.Input) (stop func()) {
 		}
 		steps.PrintMessage(arm.OperationMessage{Time: e.Time, Text: deploy.EventText(e), Event: raw})
 	}
-	in.Phase = func(_ stack.State, text string) { steps.PrintMessage(arm.OperationMessage{Text: text}) }
+	in.Phase = func(p stack.Phase) { steps.PrintMessage(arm.OperationMessage{Text: p.Text}) }
 	return l.term.Spin(steps.Label)
 }
 

@@ -84,7 +84,7 @@ type Input struct {
 	// by "" for any cluster.
 	Credentials map[string]extension.Secrets
 	Progress    func(deploy.Event)
-	Phase       func(stack.State, string)
+	Phase       func(stack.Phase)
 }
 
 func (l *Stacks) request(id core.ID, in Input) deploy.Request {
