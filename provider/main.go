@@ -16,6 +16,7 @@ import (
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/platform/config"
 	"github.com/radial-project/radial/internal/platform/kube"
+	"github.com/radial-project/radial/internal/platform/kubeconfig"
 )
 
 // Connect creates the Cloud from validated settings. ctx is cancelled on shutdown.
@@ -51,11 +52,11 @@ func (c Command) Run(ctx context.Context, args []string, lookup func(string) (st
 		return code
 	}
 	o := Options{}
-	var kubeconfig, level string
+	var kubeconfigFile, level string
 	var version bool
 	f := flag.NewFlagSet(program, flag.ContinueOnError)
 	f.SetOutput(stderr)
-	f.StringVar(&kubeconfig, "kubeconfig", "", "path to a kubeconfig file; defaults to the Pod's ServiceAccount")
+	f.StringVar(&kubeconfigFile, "kubeconfig", "", "path to a kubeconfig file; defaults to the Pod's ServiceAccount")
 	f.StringVar(&level, "log-level", "info", "debug, info, warn or error")
 	f.BoolVar(&version, "version", false, "print the version and exit")
 	o.addFlags(f)
@@ -84,7 +85,7 @@ func (c Command) Run(ctx context.Context, args []string, lookup func(string) (st
 	o.Settings = s
 	o.Log = slog.New(slog.NewJSONHandler(stdout, &slog.HandlerOptions{Level: l}))
 	kube.SetLogger(o.Log)
-	if o.Config, err = kube.RESTConfig(kubeconfig); err != nil {
+	if o.Config, err = kubeconfig.Load(kubeconfigFile); err != nil {
 		return fail(2, fmt.Errorf("load the Kubernetes client configuration: %w", err))
 	}
 	if o.Cloud, err = c.Connect(ctx, s); err != nil {

@@ -15,7 +15,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/auth/aggregation"
 	"github.com/radial-project/radial/internal/controlplane/auth/gateway"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/scope"
+	"github.com/radial-project/radial/internal/platform/kubeconfig"
 	"github.com/radial-project/radial/internal/platform/librarylog"
 )
 
@@ -29,7 +29,7 @@ func prepareGateway(ctx context.Context, c options, log *slog.Logger) (d gateway
 	klog.SetSlogLogger(slog.New(librarylog.Handler(d.Log))) // The libraries that watch the cluster's CAs log through klog.
 	if c.hasCluster() {
 		// An empty path selects the in-cluster configuration.
-		config, err := scope.LoadKubeconfig(c.kubeconfig)
+		config, err := kubeconfig.Load(c.kubeconfig)
 		if err != nil {
 			return d, fmt.Errorf("cannot load the cluster configuration for authentication: %w", err)
 		}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/project"
 	"github.com/radial-project/radial/internal/core/cloud"
-	"github.com/radial-project/radial/internal/engine/scope"
+	"github.com/radial-project/radial/internal/platform/kubeconfig"
 )
 
 // loadInstallation reads the settings for services and the cloud provider from environment variables. It
@@ -22,7 +22,7 @@ func loadInstallation(c options) (*project.Installation, error) {
 	if !c.hasCluster() {
 		return nil, fmt.Errorf("%s is set, but services need a cluster to run in: set --kubeconfig", cloud.EnvProvider)
 	}
-	config, err := scope.LoadKubeconfig(c.kubeconfig)
+	config, err := kubeconfig.Load(c.kubeconfig)
 	if err != nil {
 		return nil, fmt.Errorf("cannot load the cluster configuration for services: %w", err)
 	}

@@ -7,10 +7,10 @@ import (
 
 	"github.com/spf13/pflag"
 	"k8s.io/client-go/rest"
-	"k8s.io/client-go/tools/clientcmd"
 
 	"github.com/radial-project/radial/internal/controlplane/server"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/platform/kubeconfig"
 	"github.com/radial-project/radial/internal/store/address"
 	"github.com/radial-project/radial/internal/store/seal"
 	"github.com/radial-project/radial/internal/store/seal/keysource"
@@ -61,17 +61,14 @@ func (k *keyOptions) validate(storeAddress address.Address) error {
 	return nil
 }
 
-// open loads the key. kubeconfig selects the cluster for secret:// URIs; if it is empty, the in-cluster
+// open loads the key. kubeconfigFile selects the cluster for secret:// URIs; if it is empty, the in-cluster
 // configuration is used.
-func (k *keyOptions) open(ctx context.Context, kubeconfig string) (seal.KEK, error) {
+func (k *keyOptions) open(ctx context.Context, kubeconfigFile string) (seal.KEK, error) {
 	if k.uri == "" {
 		return seal.LoadOrCreateKey(k.file)
 	}
 	return keysource.Open(ctx, k.uri, k.former, keysource.Options{Cluster: func() (*rest.Config, error) {
-		if kubeconfig == "" {
-			return rest.InClusterConfig()
-		}
-		config, err := clientcmd.BuildConfigFromFlags("", kubeconfig)
+		config, err := kubeconfig.Load(kubeconfigFile)
 		if err == nil {
 			config.UserAgent = "radial-server/" + core.Version
 		}

@@ -68,6 +68,26 @@ func TestServerBuildsHTTPClientsInOnePlace(t *testing.T) {
 	}
 }
 
+func TestCommandLineBuildsKubernetesClientsInOnePlace(t *testing.T) {
+	allowed := 0
+	for _, file := range goFiles(t) {
+		if !within(path.Dir(file), "internal/cli") || strings.HasSuffix(file, "_test.go") {
+			continue
+		}
+		_, built := clientsIn(t, file, readFile(t, file))
+		for _, name := range built {
+			if path.Dir(file) == "internal/cli/kube" {
+				allowed++
+			} else if strings.Contains(name, "k8s.io/") {
+				t.Errorf("%s uses %s: get the client from internal/cli/kube", file, name)
+			}
+		}
+	}
+	if allowed == 0 {
+		t.Error("found no client in internal/cli/kube, so this test would not find one elsewhere")
+	}
+}
+
 func TestClientsAreFoundInEverySpelling(t *testing.T) {
 	for code, want := range map[string]int{
 		"var c = &web.Client{}": 1, "var c = new(web.Client)": 1, "var c web.Client": 1, "var c = web.Get": 1,

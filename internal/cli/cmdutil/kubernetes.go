@@ -9,12 +9,11 @@ import (
 	"github.com/spf13/cobra"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/client-go/dynamic"
-	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/cli/dev"
+	"github.com/radial-project/radial/internal/cli/kube"
 )
 
 // KubernetesFlags select a cluster in the same way as kubectl.
@@ -22,6 +21,8 @@ type KubernetesFlags struct {
 	Kubeconfig, Context, Namespace string
 	// Development is set by a command that calls [KubernetesFlags.PreferDevelopmentCluster], so that completion does too.
 	Development bool
+
+	clients *kube.Clients // cached by Clients
 }
 
 // Add adds --kubeconfig and --kube-context.
@@ -46,15 +47,26 @@ func (k *KubernetesFlags) ClientConfig() clientcmd.ClientConfig {
 	return clientcmd.NewNonInteractiveDeferredLoadingClientConfig(rules, &clientcmd.ConfigOverrides{CurrentContext: k.Context})
 }
 
-// Config returns the client configuration of the cluster. purpose completes the error message "no cluster to
-// ...".
-func (k *KubernetesFlags) Config(purpose string) (*rest.Config, error) {
-	cfg, err := k.ClientConfig().ClientConfig()
-	if err != nil {
-		return nil, fmt.Errorf("no cluster to %s: select one with --kubeconfig and --kube-context: %w", purpose, err)
+// Clients returns the clients of the selected cluster. purpose completes the error message "no cluster to ...".
+func (k *KubernetesFlags) Clients(purpose string) (*kube.Clients, error) {
+	if k.clients == nil {
+		cfg, err := k.ClientConfig().ClientConfig()
+		if err != nil {
+			return nil, fmt.Errorf("no cluster to %s: select one with --kubeconfig and --kube-context: %w", purpose, err)
+		}
+		cfg.QPS = -1
+		k.clients = kube.NewClients(cfg)
 	}
-	cfg.QPS = -1
-	return cfg, nil
+	return k.clients, nil
+}
+
+// SelectedNamespace returns --namespace, or else the namespace of the kubeconfig's context.
+func (k *KubernetesFlags) SelectedNamespace() (string, error) {
+	if k.Namespace != "" {
+		return k.Namespace, nil
+	}
+	namespace, _, err := k.ClientConfig().Namespace()
+	return namespace, err
 }
 
 // RecipesGVR is the Kubernetes resource of Recipes.
@@ -92,12 +104,10 @@ func (k *KubernetesFlags) completeContexts(_ context.Context, r CompletionReques
 // CompleteObjects completes the objects of a resource in the selected namespace.
 func (k *KubernetesFlags) CompleteObjects(
 	ctx context.Context, r CompletionRequest, resource schema.GroupVersionResource,
-) (_ []string, err error) {
-	namespace := k.Namespace
-	if namespace == "" {
-		if namespace, _, err = k.forCompletion(r).ClientConfig().Namespace(); err != nil {
-			return nil, err
-		}
+) ([]string, error) {
+	namespace, err := k.forCompletion(r).SelectedNamespace()
+	if err != nil {
+		return nil, err
 	}
 	return k.objectNames(ctx, r, resource, namespace)
 }
@@ -106,12 +116,11 @@ func (k *KubernetesFlags) CompleteObjects(
 func (k *KubernetesFlags) objectNames(
 	ctx context.Context, r CompletionRequest, resource schema.GroupVersionResource, namespace string,
 ) ([]string, error) {
-	config, err := k.forCompletion(r).Config("complete names from")
+	clients, err := k.forCompletion(r).Clients("complete names from")
 	if err != nil {
 		return nil, err
 	}
-	config.WarningHandler = rest.NoWarnings{}
-	objects, err := dynamic.NewForConfig(config)
+	objects, err := clients.WithoutWarnings().Dynamic()
 	if err != nil {
 		return nil, err
 	}

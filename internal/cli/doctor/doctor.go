@@ -18,6 +18,7 @@ import (
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 
+	"github.com/radial-project/radial/internal/cli/kube"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/diagnose"
@@ -169,16 +170,17 @@ func (e *examination) connect(ctx context.Context) (info version.Info, err error
 		return info, err
 	}
 	cfg = rest.CopyConfig(cfg)
-	cfg.QPS, cfg.Timeout, cfg.WarningHandlerWithContext = -1, requestTimeout, rest.NoWarnings{}
+	cfg.QPS, cfg.Timeout = -1, requestTimeout
 	cfg.Wrap(e.clock.Wrap)
 	e.report.Cluster = diagnose.Clean(cfg.Host)
-	if e.kube, err = kubernetes.NewForConfig(cfg); err != nil {
+	clients := kube.NewClients(cfg).WithoutWarnings()
+	if e.kube, err = clients.Typed(); err != nil {
 		return info, err
 	}
-	if e.dynamic, err = dynamic.NewForConfig(cfg); err != nil {
+	if e.dynamic, err = clients.Dynamic(); err != nil {
 		return info, err
 	}
-	cluster, err := extension.New(e.report.Cluster, cfg, extension.Options{})
+	cluster, err := extension.New(e.report.Cluster, clients.Config, extension.Options{})
 	if err != nil {
 		return info, err
 	}

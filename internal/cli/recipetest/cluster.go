@@ -19,9 +19,9 @@ import (
 	"k8s.io/client-go/discovery/cached/memory"
 	"k8s.io/client-go/dynamic"
 	clientset "k8s.io/client-go/kubernetes"
-	"k8s.io/client-go/rest"
 	"k8s.io/client-go/restmapper"
 
+	"github.com/radial-project/radial/internal/cli/kube"
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -50,10 +50,10 @@ type Cluster struct {
 }
 
 // Connect checks that a cluster is reachable. wait limits the wait for each object and for each seed or verify step.
-func Connect(ctx context.Context, config *rest.Config, wait time.Duration) (*Cluster, error) {
-	config = rest.CopyConfig(config)
-	config.WarningHandlerWithContext = rest.NoWarnings{} // The search for leftovers also lists deprecated kinds.
-	client, err := clientset.NewForConfig(config)
+func Connect(ctx context.Context, clients *kube.Clients, wait time.Duration) (*Cluster, error) {
+	clients = clients.WithoutWarnings() // The search for leftovers also lists deprecated kinds.
+	config := clients.Config
+	client, err := clients.Typed()
 	if err != nil {
 		return nil, err
 	}
@@ -63,7 +63,7 @@ func Connect(ctx context.Context, config *rest.Config, wait time.Duration) (*Clu
 			return kubernetes.New(core.LocalCluster, config, kubernetes.Options{ReadyTimeout: wait, DeleteTimeout: max(wait, time.Minute)})
 		}}),
 	}
-	if c.dynamic, err = dynamic.NewForConfig(config); err != nil {
+	if c.dynamic, err = clients.Dynamic(); err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)

@@ -11,10 +11,10 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 
 	"github.com/radial-project/radial/installation"
+	"github.com/radial-project/radial/internal/cli/kube"
 )
 
 const releaseNameAnnotation = "meta.helm.sh/release-name"
@@ -36,7 +36,8 @@ type Chart struct {
 // waits until they take effect. It marks them so that a later helm install or upgrade takes them over.
 // If the cluster needs the webhook, a non-empty webhookURL replaces the chart's Service as its address.
 func Prepare(ctx context.Context, cfg *rest.Config, webhookURL string) (Chart, []Applied, error) {
-	chart, err := findChart(ctx, cfg)
+	clients := kube.NewClients(cfg)
+	chart, err := findChart(ctx, clients)
 	if err != nil {
 		return chart, nil, fmt.Errorf("cannot look for Radial's chart in cluster %s: %w", cfg.Host, err)
 	}
@@ -45,18 +46,18 @@ func Prepare(ctx context.Context, cfg *rest.Config, webhookURL string) (Chart, [
 			chart.Release)
 	}
 	chart.webhookURL = webhookURL
-	applied, err := install(ctx, cfg, installation.Files, chart.apply)
+	applied, err := install(ctx, clients, installation.Files, chart.apply)
 	if err == nil && !chart.Controller {
-		err = awaitUseIn(ctx, cfg, chart.Namespace, !UsesWebhook(applied))
+		err = awaitUseIn(ctx, clients, chart.Namespace, !UsesWebhook(applied))
 	}
 	return chart, applied, err
 }
 
 // findChart finds the release through the ServiceAccounts in Radial's ClusterRoleBindings, which tenants cannot
 // modify. It relies on the chart's label, which is also present if a GitOps tool applied the rendered chart.
-func findChart(ctx context.Context, cfg *rest.Config) (Chart, error) {
+func findChart(ctx context.Context, clients *kube.Clients) (Chart, error) {
 	chart := Chart{Release: "radial", Namespace: installation.Namespace}
-	client, err := kubernetes.NewForConfig(cfg)
+	client, err := clients.Typed()
 	if err != nil {
 		return chart, err
 	}

@@ -23,7 +23,6 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/yaml"
 	"k8s.io/apimachinery/pkg/watch"
-	"k8s.io/client-go/discovery"
 	"k8s.io/client-go/discovery/cached/memory"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/rest"
@@ -33,6 +32,7 @@ import (
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/installation"
+	"github.com/radial-project/radial/internal/cli/kube"
 )
 
 // FieldManager is the server-side apply manager of the installed objects.
@@ -53,29 +53,29 @@ type Applied struct {
 // returns once the CRDs are established. It installs the webhook if the API server has no mutating admission
 // policies. It is idempotent.
 func Install(ctx context.Context, cfg *rest.Config, root fs.FS) ([]Applied, error) {
-	return install(ctx, cfg, root, func(ctx context.Context, in installer, o *unstructured.Unstructured) (Applied, error) {
+	return install(ctx, kube.NewClients(cfg), root, func(ctx context.Context, in installer, o *unstructured.Unstructured) (Applied, error) {
 		return in.apply(ctx, o)
 	})
 }
 
 type applyFunc func(context.Context, installer, *unstructured.Unstructured) (Applied, error)
 
-func install(ctx context.Context, cfg *rest.Config, root fs.FS, apply applyFunc) ([]Applied, error) {
+func install(ctx context.Context, clients *kube.Clients, root fs.FS, apply applyFunc) ([]Applied, error) {
 	objects, err := readManifests(root)
 	if err != nil {
 		return nil, err
 	}
-	disco, err := discovery.NewDiscoveryClientForConfig(cfg)
+	disco, err := clients.Discovery()
 	if err != nil {
 		return nil, err
 	}
-	dyn, err := dynamic.NewForConfig(cfg)
+	dyn, err := clients.Dynamic()
 	if err != nil {
 		return nil, err
 	}
 	in := installer{dynamic: dyn, mapper: restmapper.NewDeferredDiscoveryRESTMapper(memory.NewMemCacheClient(disco))}
 	if objects, err = in.substituteWebhook(objects); err != nil {
-		return nil, fmt.Errorf("cannot discover the APIs of cluster %s: %w", cfg.Host, err)
+		return nil, fmt.Errorf("cannot discover the APIs of cluster %s: %w", clients.Config.Host, err)
 	}
 	var all []Applied
 	for _, o := range objects {
@@ -189,14 +189,12 @@ func WatchObject(ctx context.Context, client dynamic.ResourceInterface, name str
 // WaitUntilUsable waits until the API server accepts Recipes without delay and enforces the admission policy. It
 // probes with dry runs, because no status reports either.
 func WaitUntilUsable(ctx context.Context, cfg *rest.Config) error {
-	return awaitUseIn(ctx, cfg, installation.Namespace, true)
+	return awaitUseIn(ctx, kube.NewClients(cfg), installation.Namespace, true)
 }
 
-func awaitUseIn(ctx context.Context, cfg *rest.Config, namespace string, hasPolicy bool) error {
+func awaitUseIn(ctx context.Context, clients *kube.Clients, namespace string, hasPolicy bool) error {
 	// The probes are never stored, so warnings about them, such as those from Pod Security, are irrelevant.
-	cfg = rest.CopyConfig(cfg)
-	cfg.WarningHandlerWithContext = rest.NoWarnings{}
-	dyn, err := dynamic.NewForConfig(cfg)
+	dyn, err := clients.WithoutWarnings().Dynamic()
 	if err != nil {
 		return err
 	}

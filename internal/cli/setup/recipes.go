@@ -12,9 +12,9 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/rest"
 
+	"github.com/radial-project/radial/internal/cli/kube"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/engine/oci"
@@ -60,7 +60,7 @@ func FitStorage(ctx context.Context, cfg *rest.Config, local []Registration) err
 	if len(local) == 0 {
 		return nil
 	}
-	dyn, err := dynamic.NewForConfig(cfg)
+	dyn, err := kube.NewClients(cfg).Dynamic()
 	if err != nil {
 		return err
 	}

@@ -7,12 +7,12 @@ import (
 
 	authenticationv1 "k8s.io/api/authentication/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 
 	"github.com/radial-project/radial/installation"
+	"github.com/radial-project/radial/internal/cli/kube"
 )
 
 // Token requests a token for one of Radial's ServiceAccounts. The API server may grant less than the requested
@@ -20,7 +20,7 @@ import (
 func Token(
 	ctx context.Context, cfg *rest.Config, serviceAccount string, lifetime time.Duration,
 ) (token string, expires time.Time, err error) {
-	client, err := kubernetes.NewForConfig(cfg)
+	client, err := kube.NewClients(cfg).Typed()
 	if err != nil {
 		return "", time.Time{}, err
 	}

@@ -11,6 +11,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/radial-project/radial/installation"
+	"github.com/radial-project/radial/internal/cli/kube"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/proctest"
 )
@@ -29,7 +30,7 @@ func TestProbesPrintNoPodSecurityWarning(t *testing.T) {
 	var printed proctest.Buffer
 	cfg := rest.CopyConfig(cluster.Config)
 	cfg.WarningHandler = rest.NewWarningWriter(&printed, rest.WarningWriterOptions{Deduplicate: true})
-	if err := awaitUseIn(t.Context(), cfg, ns, true); err != nil || printed.String() != "" {
+	if err := awaitUseIn(t.Context(), kube.NewClients(cfg), ns, true); err != nil || printed.String() != "" {
 		t.Errorf("error %v, warnings %q; want neither", err, printed.String())
 	}
 }

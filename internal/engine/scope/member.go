@@ -11,11 +11,11 @@ import (
 	"time"
 
 	"k8s.io/client-go/rest"
-	"k8s.io/client-go/tools/clientcmd"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
+	"github.com/radial-project/radial/internal/platform/kubeconfig"
 )
 
 // Member is a cluster whose credentials the server has.
@@ -96,7 +96,7 @@ func File(name, path string, o kubernetes.Options, tune func(*rest.Config)) Memb
 	return Member{
 		Connect: func(context.Context) (*kubernetes.Cluster, error) {
 			now := statVersion(path)
-			config, err := LoadKubeconfig(path)
+			config, err := kubeconfig.Load(path)
 			switch {
 			case err != nil && path == "":
 				return nil, fmt.Errorf("the pod's own credentials cannot be used: %w", err)
@@ -143,13 +143,4 @@ func ParseMember(text string) (name, path string, err error) {
 		return "", "", fmt.Errorf("invalid member cluster %q: expected name=kubeconfig-file", text)
 	}
 	return name, path, nil
-}
-
-// LoadKubeconfig reads one of the server's own kubeconfigs. The path "" means the pod's credentials, for which
-// clientcmd would log a misleading warning.
-func LoadKubeconfig(path string) (*rest.Config, error) {
-	if path == "" {
-		return rest.InClusterConfig()
-	}
-	return clientcmd.BuildConfigFromFlags("", path)
 }

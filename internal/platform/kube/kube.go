@@ -14,12 +14,12 @@ import (
 
 	"github.com/go-logr/logr"
 	"k8s.io/client-go/rest"
-	"k8s.io/client-go/tools/clientcmd"
 	"k8s.io/klog/v2"
 	ctrl "sigs.k8s.io/controller-runtime"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/platform/config"
+	"github.com/radial-project/radial/internal/platform/kubeconfig"
 	"github.com/radial-project/radial/internal/platform/librarylog"
 	"github.com/radial-project/radial/internal/platform/memory"
 )
@@ -78,7 +78,7 @@ func (p *Program) Main(parseErr error, run func(context.Context, *rest.Config, *
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
 	SetLogger(p.log)
-	cfg, err := RESTConfig(p.Kubeconfig)
+	cfg, err := kubeconfig.Load(p.Kubeconfig)
 	if err != nil {
 		p.exit(1, fmt.Errorf("cannot find the cluster; specify --kubeconfig outside a pod: %w", err))
 	}
@@ -100,14 +100,6 @@ func SetLogger(log *slog.Logger) {
 	logger := logr.FromSlogHandler(librarylog.Handler(log))
 	ctrl.SetLogger(logger)
 	klog.SetLogger(logger)
-}
-
-// RESTConfig loads a kubeconfig file, or uses the pod's ServiceAccount if the path is empty.
-func RESTConfig(kubeconfig string) (*rest.Config, error) {
-	if kubeconfig == "" {
-		return rest.InClusterConfig()
-	}
-	return clientcmd.BuildConfigFromFlags("", kubeconfig)
 }
 
 // EveryReplica is a manager.Runnable that runs whether or not this replica is the leader.

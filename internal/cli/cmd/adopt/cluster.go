@@ -41,17 +41,15 @@ type adoptCluster struct {
 }
 
 func newAdoptCluster(k *cmdutil.KubernetesFlags) (*adoptCluster, error) {
-	cfg, err := k.Config("adopt from")
+	clients, err := k.Clients("adopt from")
 	if err != nil {
 		return nil, err
 	}
-	c := &adoptCluster{namespace: k.Namespace}
-	if c.namespace == "" {
-		if c.namespace, _, err = k.ClientConfig().Namespace(); err != nil {
-			return nil, err
-		}
+	c := &adoptCluster{}
+	if c.namespace, err = k.SelectedNamespace(); err != nil {
+		return nil, err
 	}
-	c.client, err = dynamic.NewForConfig(cfg)
+	c.client, err = clients.Dynamic()
 	return c, err
 }
 

@@ -98,7 +98,13 @@ func (o doctorOptions) resolve(f *cmdutil.Factory) (options doctor.Options, _ er
 		k.Namespace, _, _ = k.ClientConfig().Namespace() // An unusable kubeconfig becomes a finding.
 	}
 	return doctor.Options{
-		Cluster:   func() (*rest.Config, error) { return k.Config("examine") },
+		Cluster: func() (*rest.Config, error) {
+			clients, err := k.Clients("examine")
+			if err != nil {
+				return nil, err
+			}
+			return clients.Config, nil
+		},
 		Server:    func() (*client.Client, error) { return api, err },
 		Namespace: k.Namespace, StuckAfter: o.stuckAfter,
 	}, nil

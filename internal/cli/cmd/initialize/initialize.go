@@ -90,12 +90,12 @@ func runInit(ctx context.Context, f *cmdutil.Factory, o initOptions) error {
 	if err != nil {
 		return err
 	}
-	cfg, err := o.cluster.Config("prepare")
+	clients, err := o.cluster.Clients("prepare")
 	if err != nil {
 		return err
 	}
-	done := initResult{Cluster: cfg.Host, Server: cp.API.URL()}
-	if done.Chart, done.Objects, err = setup.Prepare(ctx, cfg, o.webhookURL); err != nil {
+	done := initResult{Cluster: clients.Config.Host, Server: cp.API.URL()}
+	if done.Chart, done.Objects, err = setup.Prepare(ctx, clients.Config, o.webhookURL); err != nil {
 		return err
 	}
 	var local []setup.Registration
@@ -118,7 +118,7 @@ func runInit(ctx context.Context, f *cmdutil.Factory, o initOptions) error {
 			return err
 		}
 	}
-	if err := setup.FitStorage(ctx, cfg, local); err != nil {
+	if err := setup.FitStorage(ctx, clients.Config, local); err != nil {
 		return err
 	}
 	if done.Created, err = setup.EnsureDefaults(ctx, cp.API, local); err != nil {

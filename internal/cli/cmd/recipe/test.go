@@ -10,12 +10,12 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"k8s.io/client-go/rest"
 
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/dev"
 	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/input"
+	"github.com/radial-project/radial/internal/cli/kube"
 	"github.com/radial-project/radial/internal/cli/recipetest"
 	"github.com/radial-project/radial/internal/cli/templatefile"
 	"github.com/radial-project/radial/internal/cli/ui"
@@ -129,16 +129,16 @@ func (o recipeTestOptions) runOptions(ctx context.Context, f *cmdutil.Factory) (
 	if !o.cluster {
 		return options, nil
 	}
-	config, err := o.clusterConfig(f)
+	clients, err := o.clusterClients(f)
 	if err == nil {
-		options.Cluster, err = recipetest.Connect(ctx, config, o.wait)
+		options.Cluster, err = recipetest.Connect(ctx, clients, o.wait)
 	}
 	options.Progress = f.Term.PrintLine
 	return options, err
 }
 
-// clusterConfig never falls back to the current kubeconfig context, which may be a production cluster.
-func (o recipeTestOptions) clusterConfig(f *cmdutil.Factory) (*rest.Config, error) {
+// clusterClients never falls back to the current kubeconfig context, which may be a production cluster.
+func (o recipeTestOptions) clusterClients(f *cmdutil.Factory) (*kube.Clients, error) {
 	k := o.kubernetes
 	if k == (cmdutil.KubernetesFlags{}) {
 		dir, _, err := f.StateDir()
@@ -151,7 +151,7 @@ func (o recipeTestOptions) clusterConfig(f *cmdutil.Factory) (*rest.Config, erro
 				"no development cluster in %s: start one with radial dev start --detach, or select a cluster with --kubeconfig", dir)
 		}
 	}
-	return k.Config("test in")
+	return k.Clients("test in")
 }
 
 func readRecipeTests(f *cmdutil.Factory, paths []string) (files []*recipetest.File, _ error) {

@@ -10,7 +10,6 @@ import (
 
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/util/validation"
-	clientset "k8s.io/client-go/kubernetes"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
@@ -65,11 +64,11 @@ type localStacks struct {
 }
 
 func (o *localFlags) open(f *cmdutil.Factory, group string) (stackBackend, error) {
-	cfg, err := o.cluster.Config("manage stacks in")
+	clients, err := o.cluster.Clients("manage stacks in")
 	if err != nil {
 		return nil, err
 	}
-	namespace, _, err := o.cluster.ClientConfig().Namespace()
+	namespace, err := o.cluster.SelectedNamespace()
 	if err != nil {
 		return nil, err
 	}
@@ -83,7 +82,7 @@ func (o *localFlags) open(f *cmdutil.Factory, group string) (stackBackend, error
 		if o.record != "" && len(validation.IsDNS1123Label(o.record)) > 0 {
 			return nil, exit.Usagef("--record %q is neither file:PATH nor the name of a namespace", o.record)
 		}
-		client, err := clientset.NewForConfig(cfg)
+		client, err := clients.Typed()
 		if err != nil {
 			return nil, err
 		}
@@ -97,7 +96,8 @@ func (o *localFlags) open(f *cmdutil.Factory, group string) (stackBackend, error
 	}
 	f.OnClose(known.Close)
 	return localStacks{f.Term, group, local.New(local.Options{
-		Config: cfg, Namespace: namespace, Records: records, Extensions: known, Link: templatelink.New(templatelink.Options{Developer: true}),
+		Config: clients.Config, Namespace: namespace, Records: records, Extensions: known,
+		Link: templatelink.New(templatelink.Options{Developer: true}),
 	})}, nil
 }
 

@@ -12,7 +12,6 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/watch"
-	"k8s.io/client-go/dynamic"
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
@@ -26,17 +25,15 @@ import (
 func waitObject[T any](ctx context.Context, k *cmdutil.KubernetesFlags, gvr schema.GroupVersionResource, kind, name string,
 	check func(*T) (done bool, reason string, err error), report func(object *T, reason string),
 ) (w waitResult, err error) {
-	cfg, err := k.Config("watch")
+	clients, err := k.Clients("watch")
 	if err != nil {
 		return w, err
 	}
-	namespace := k.Namespace
-	if namespace == "" {
-		if namespace, _, err = k.ClientConfig().Namespace(); err != nil {
-			return w, err
-		}
+	namespace, err := k.SelectedNamespace()
+	if err != nil {
+		return w, err
 	}
-	dyn, err := dynamic.NewForConfig(cfg)
+	dyn, err := clients.Dynamic()
 	if err != nil {
 		return w, err
 	}
@@ -44,7 +41,7 @@ func waitObject[T any](ctx context.Context, k *cmdutil.KubernetesFlags, gvr sche
 	if _, err := objects.Get(ctx, name, metav1.GetOptions{}); err != nil {
 		if apierrors.IsNotFound(err) {
 			return w, core.Errorf(core.CodeNotFound, "%s %s/%s does not exist in cluster %s (use -n to select another namespace)",
-				kind, namespace, name, cfg.Host)
+				kind, namespace, name, clients.Config.Host)
 		}
 		return w, fmt.Errorf("cannot read %s %s/%s: %w", kind, namespace, name, err)
 	}

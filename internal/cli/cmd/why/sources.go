@@ -7,8 +7,6 @@ import (
 	"strings"
 	"sync"
 
-	"k8s.io/client-go/rest"
-
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/cmd/services"
@@ -29,16 +27,15 @@ func whySources(f *cmdutil.Factory, k *cmdutil.KubernetesFlags) diagnose.Sources
 		p.api = cp.API
 	}
 	return diagnose.Sources{Plane: p, Delegate: p.explain, Kubeconfig: sync.OnceValues(func() (diagnose.Cluster, error) {
-		config, err := k.Config("examine")
+		clients, err := k.Clients("examine")
 		if err != nil {
 			return nil, err
 		}
-		config.WarningHandlerWithContext = rest.NoWarnings{}
 		name := k.Context
 		if raw, err := k.ClientConfig().RawConfig(); err == nil && name == "" {
 			name = raw.CurrentContext
 		}
-		cluster, err := kubernetes.New(name, config, kubernetes.Options{})
+		cluster, err := kubernetes.New(name, clients.WithoutWarnings().Config, kubernetes.Options{})
 		if err != nil {
 			return nil, err
 		}
