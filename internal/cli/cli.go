@@ -93,7 +93,7 @@ Commands select a control plane in this order:
 	root.SetFlagErrorFunc(func(c *cobra.Command, err error) error {
 		return exit.Usagef("%w (see %s --help)", err, c.CommandPath())
 	})
-	addCommands(root, f)
+	addCommands(root, f, o.args[1:])
 	enforceUsage(root)
 	addVersionFlag(root)
 	noCandidates := f.CompleteArgs()

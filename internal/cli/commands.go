@@ -37,25 +37,81 @@ import (
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 )
 
-// addCommands adds the top-level commands, in the sections of radial --help.
-func addCommands(root *cobra.Command, f *cmdutil.Factory) {
-	section := func(title string, commands ...func(*cmdutil.Factory) *cobra.Command) {
-		root.AddGroup(&cobra.Group{ID: title, Title: title})
-		for _, newCommand := range commands {
+// constructors has the functions that return top-level commands, by the name of the command.
+type constructors map[string]func(*cmdutil.Factory) *cobra.Command
+
+// sections are the sections of radial --help. The one without a title appears as "Additional Commands".
+var sections = []struct {
+	title    string
+	commands constructors
+}{
+	{"Getting started:", constructors{
+		"dev":       dev.NewCommand,
+		"dashboard": dashboard.NewCommand,
+		"init":      initialize.NewCommand,
+		"doctor":    doctor.NewCommand,
+		"login":     login.NewCommand,
+		"logout":    login.NewLogoutCommand,
+		"context":   login.NewContextCommand,
+	}},
+	{"Applications:", constructors{
+		"adopt":     adopt.NewCommand,
+		"app":       app.NewCommand,
+		"graph":     graph.NewCommand,
+		"resource":  resource.NewCommand,
+		"deploy":    deploy.NewCommand,
+		"validate":  deploy.NewValidateCommand,
+		"bicep":     bicep.NewCommand,
+		"stack":     stack.NewCommand,
+		"wait":      wait.NewCommand,
+		"why":       why.NewCommand,
+		"operation": operation.NewCommand,
+	}},
+	{"Environments and recipes:", constructors{
+		"env":               env.NewCommand,
+		"group":             group.NewCommand,
+		"recipe":            recipe.NewCommand,
+		"recipe-pack":       recipepack.NewCommand,
+		"resource-type":     resourcetype.NewCommand,
+		"resource-provider": resourceprovider.NewCommand,
+	}},
+	{"Services:", constructors{
+		"organizations": organizations.NewCommand,
+		"projects":      projects.NewCommand,
+		"services":      services.NewCommand,
+		"installation":  installation.NewCommand,
+	}},
+	{"Administration:", constructors{
+		"cluster": cluster.NewCommand,
+		"role":    role.NewCommand,
+		"audit":   audit.NewCommand,
+		"keyset":  keyset.NewCommand,
+		"server":  server.NewCommand,
+	}},
+	{"", constructors{
+		"version": version.NewCommand,
+	}},
+}
+
+// addCommands adds the command that the first argument names, or all commands if it names none. Defining all of them
+// would make a short command measurably slower.
+func addCommands(root *cobra.Command, f *cmdutil.Factory, args []string) {
+	for _, section := range sections {
+		if len(args) > 0 && section.commands[args[0]] != nil {
+			root.AddCommand(section.commands[args[0]](f))
+			return
+		}
+	}
+	for _, section := range sections {
+		if section.title != "" {
+			root.AddGroup(&cobra.Group{ID: section.title, Title: section.title})
+		}
+		for _, newCommand := range section.commands {
 			c := newCommand(f)
-			c.GroupID = title
+			c.GroupID = section.title
 			root.AddCommand(c)
 		}
 	}
-	section("Getting started:", dev.NewCommand, dashboard.NewCommand, initialize.NewCommand, doctor.NewCommand,
-		login.NewCommand, login.NewLogoutCommand, login.NewContextCommand)
-	section("Applications:", adopt.NewCommand, app.NewCommand, graph.NewCommand, resource.NewCommand, deploy.NewCommand,
-		deploy.NewValidateCommand, bicep.NewCommand, stack.NewCommand, wait.NewCommand, why.NewCommand, operation.NewCommand)
-	section("Environments and recipes:", env.NewCommand, group.NewCommand, recipe.NewCommand, recipepack.NewCommand,
-		resourcetype.NewCommand, resourceprovider.NewCommand)
-	section("Services:", organizations.NewCommand, projects.NewCommand, services.NewCommand, installation.NewCommand)
-	section("Administration:", cluster.NewCommand, role.NewCommand, audit.NewCommand, keyset.NewCommand, server.NewCommand)
-	root.AddCommand(version.NewCommand(f))
 }
 
 // visitCommands calls visit for c and its descendants.

@@ -10,8 +10,17 @@ import (
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 )
 
-func newRoot() *cobra.Command {
-	return rootCommand(cmdutil.NewFactory(IOStreams{}, func(string) string { return "" }), &rootOptions{args: []string{"radial"}})
+func newRoot(args ...string) *cobra.Command {
+	f := cmdutil.NewFactory(IOStreams{}, func(string) string { return "" })
+	return rootCommand(f, &rootOptions{args: append([]string{"radial"}, args...)})
+}
+
+func TestCommandsAreListedUnderTheirNames(t *testing.T) {
+	for _, c := range newRoot().Commands() {
+		if all := newRoot(c.Name()).Commands(); len(all) != 1 || all[0].Name() != c.Name() {
+			t.Errorf("radial %s defines %d commands, the first of them %q; want only that command", c.Name(), len(all), all[0].Name())
+		}
+	}
 }
 
 func TestEveryListAcceptsTheWideFormat(t *testing.T) {
