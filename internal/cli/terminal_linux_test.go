@@ -51,6 +51,11 @@ func (s *session) startOnTerminal(line string, env ...string) *terminalProcess {
 	fd := int(keyboard.Fd())
 	check(unix.IoctlSetPointerInt(fd, unix.TIOCSPTLCK, 0))
 	check(unix.IoctlSetWinsize(fd, unix.TIOCSWINSZ, &unix.Winsize{Row: 24, Col: terminalWidth}))
+	// Ctrl-C would otherwise discard unread output just after its signal, including a quick response to that signal.
+	modes, err := unix.IoctlGetTermios(fd, unix.TCGETS)
+	check(err)
+	modes.Lflag |= unix.NOFLSH
+	check(unix.IoctlSetTermios(fd, unix.TCSETS, modes))
 	number, err := unix.IoctlGetInt(fd, unix.TIOCGPTN)
 	check(err)
 	screen, err := os.OpenFile(fmt.Sprint("/dev/pts/", number), os.O_RDWR|unix.O_NOCTTY, 0)
