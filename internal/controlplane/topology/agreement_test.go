@@ -20,7 +20,8 @@ import (
 
 func TestTopologyGraphStreamAndCommandLineAgreeWhilePodsCrash(t *testing.T) {
 	f, c := startWithCluster(t)
-	const web, cache = shop + containers + "web", shop + extenders + "cache"
+	// Other tests leave unregistered workloads in the cluster that are members of shop.
+	const web, cache = bank + containers + "web", bank + extenders + "cache"
 	environment := servertest.EnvironmentID("default")
 	c.deploy("redis", "", nil)
 	f.provision(cache, created(c.id("local", "apps", "Deployment", "redis")))
@@ -39,7 +40,7 @@ func TestTopologyGraphStreamAndCommandLineAgreeWhilePodsCrash(t *testing.T) {
 		}
 		return ""
 	}
-	if got := describe(read(), shopApp); got != arm.HealthReady {
+	if got := describe(read(), bankApp); got != arm.HealthReady {
 		t.Errorf("the first request to a server that watched nothing got %q, want Ready", got)
 	}
 
@@ -64,7 +65,7 @@ func TestTopologyGraphStreamAndCommandLineAgreeWhilePodsCrash(t *testing.T) {
 		command.Env = append(os.Environ(), "HOME="+t.TempDir(), "RADIAL_CONTEXT=")
 		out, err := command.CombinedOutput()
 		name := core.MustParseID(id)
-		block := fmt.Sprintf("Name: %s (%s)\nGroup: shop\nHealth: %s\n", name.Name(), name.Type(), want)
+		block := fmt.Sprintf("Name: %s (%s)\nGroup: bank\nHealth: %s\n", name.Name(), name.Type(), want)
 		if !strings.Contains(string(out), block) {
 			t.Errorf("the command line printed (error: %v):\n%s\nwant:\n%s", err, out, block)
 		}
@@ -73,12 +74,12 @@ func TestTopologyGraphStreamAndCommandLineAgreeWhilePodsCrash(t *testing.T) {
 	c.kubectl("", "annotate", "pods", "-l", "app=redis", "--overwrite", "fakenode/fate=crash")
 	agree(cache, arm.HealthDegraded, "CrashLoopBackOff")
 	agree(web, arm.HealthDegraded, "It uses redis (apps/Deployment)")
-	agree(shopApp, arm.HealthFailed, "redis is Failed")
+	agree(bankApp, arm.HealthFailed, "redis is Failed")
 	if n := v.node(web); n.Health != arm.HealthReady || v.node(environment).OverallHealth != arm.HealthFailed {
 		t.Errorf("got %+v in %+v, want its own health Ready, and the environment Failed", n, v.node(environment))
 	}
 	c.kubectl("", "annotate", "pods", "-l", "app=web", "--overwrite", "fakenode/fate=crash")
 	agree(web, arm.HealthFailed, "CrashLoopBackOff")
 	c.kubectl("", "delete", "pods", "--all")
-	agree(shopApp, arm.HealthReady, "")
+	agree(bankApp, arm.HealthReady, "")
 }
