@@ -137,6 +137,19 @@ func TestGraphStreamsShareALimit(t *testing.T) {
 	f.watchGraph(url, shopApp).await(shop + extenders + "c") // The streams that have ended hold nothing.
 }
 
+func TestGraphStreamEndsWhenTheStoreCannotBeRead(t *testing.T) {
+	f := start(t)
+	observed := &observedStore{Reader: f.options.Store, lists: make(chan context.Context, 10)}
+	f.put(shop+extenders+"a", manual())
+	v := f.watchGraph(f.serveGraphs(topology.Options{Store: observed}), shopApp)
+	v.await(shop + extenders + "a")
+	observed.down.Store(true)
+	f.put(shop+extenders+"b", manual())
+	if err := v.awaitEnd(); !strings.Contains(err.Error(), io.EOF.Error()) {
+		t.Errorf("the stream ended with %v, want it closed by the server", err)
+	}
+}
+
 func TestGraphStreamNeedsAnApplicationOrEnvironmentThatExists(t *testing.T) {
 	f := start(t)
 	for _, root := range []string{shop + extenders + "a", shop + "/providers/No.Such/applications/a"} {

@@ -63,21 +63,21 @@ type graphEncoder struct {
 	held int
 }
 
-func (g *graphEncoder) snapshot(nodes []sight, _ notices) (func(*bufio.Writer), error) {
+func (g *graphEncoder) snapshot(nodes []sight, n notices) (func(*bufio.Writer), error) {
 	g.resources, g.sent, g.users, g.hosts = map[string]sight{}, map[string]arm.GraphResource{}, index{}, index{}
 	stale := keySet{}
 	for _, seen := range nodes {
 		g.set(update{after: seen}, stale)
 	}
-	return g.encode(arm.GraphEvent{Reset: true, Synced: true}, stale)
+	return g.encode(arm.GraphEvent{Reset: true, Synced: true}, stale, n)
 }
 
-func (g *graphEncoder) update(updates []update, _ notices) (func(*bufio.Writer), error) {
+func (g *graphEncoder) update(updates []update, n notices) (func(*bufio.Writer), error) {
 	stale := keySet{}
 	for _, u := range updates {
 		g.set(u, stale)
 	}
-	return g.encode(arm.GraphEvent{}, stale)
+	return g.encode(arm.GraphEvent{}, stale, n)
 }
 
 // set replaces a resource, and adds the keys of the nodes that may look different because of it to stale.
@@ -127,7 +127,10 @@ func (g *graphEncoder) hostKey(r *record, host string) string {
 }
 
 // encode adds the nodes that differ from those that were sent to an event.
-func (g *graphEncoder) encode(e arm.GraphEvent, stale keySet) (func(*bufio.Writer), error) {
+func (g *graphEncoder) encode(e arm.GraphEvent, stale keySet, current notices) (func(*bufio.Writer), error) {
+	if current.outdated { // A graph stream has no warnings.
+		return nil, core.Errorf(core.CodeUnavailable, "the server cannot read its store: try again")
+	}
 	if _, exists := g.resources[g.rootKey]; !exists && g.root.IsResource() {
 		return nil, core.Errorf(core.CodeNotFound, "%s has been deleted", g.root)
 	}

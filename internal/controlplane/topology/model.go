@@ -85,7 +85,11 @@ type change struct{ before, after *node }
 func (c change) key() string { return cmp.Or(c.before, c.after).key }
 
 // notices are the warnings that concern no particular node.
-type notices struct{ forAll, forPlaneReaders []string }
+type notices struct {
+	forAll, forPlaneReaders []string
+	// outdated is true while the store cannot be read.
+	outdated bool
+}
 
 func newModel(o Options) *model {
 	m := &model{
@@ -307,7 +311,7 @@ func (m *model) indexNode(n *node, present bool) {
 }
 
 func (m *model) currentNotices() (n notices) {
-	if m.storeFailed {
+	if n.outdated = m.storeFailed; n.outdated {
 		n.forAll = append(n.forAll, "The server cannot read its store, so the topology may be out of date. It keeps trying.")
 	}
 	if len(m.omitted) > 0 {
