@@ -24,7 +24,7 @@ const (
 	Controllers Shared = "controllers"
 )
 
-// variable returns the environment variable that names the cluster's state directory.
+// variable returns the environment variable that names the cluster's kubeconfig, which lies in its state directory.
 func (s Shared) variable() string { return "RADIAL_TEST_CLUSTER_" + strings.ToUpper(string(s)) }
 
 // Main is like the function [Main], but makes [Start] return the shared cluster if it is running.
@@ -54,18 +54,18 @@ func StartShared() (env []string, stop func(), err error) {
 		return nil, nil, fmt.Errorf("start the shared clusters: %w", err)
 	}
 	for i, s := range all {
-		env = append(env, s.variable()+"="+clusters[i].Dir)
+		env = append(env, s.variable()+"="+clusters[i].Kubeconfig)
 	}
 	return env, stop, nil
 }
 
 // join returns the shared cluster, or nil if it is not running.
 func (s Shared) join() (c *Cluster, err error) {
-	dir := os.Getenv(s.variable())
-	if s == "" || dir == "" {
+	kubeconfig := os.Getenv(s.variable())
+	if s == "" || kubeconfig == "" {
 		return nil, nil
 	}
-	c = &Cluster{Dir: dir, Kubeconfig: filepath.Join(dir, "kubeconfig"), borrowed: true}
+	c = &Cluster{Dir: filepath.Dir(kubeconfig), Kubeconfig: kubeconfig, borrowed: true}
 	if c.Config, err = clientcmd.BuildConfigFromFlags("", c.Kubeconfig); err != nil {
 		return nil, err
 	}
