@@ -35,7 +35,8 @@ import (
 	"github.com/radial-project/radial/internal/testenv/proctest"
 )
 
-func TestMain(m *testing.M) { clustertest.Engine.Main(m) }
+// The package does not share a cluster, because its APIService would block the deletion of every namespace.
+func TestMain(m *testing.M) { clustertest.Main(m) }
 
 const (
 	plane   = "/planes/radius/local"
