@@ -11,13 +11,14 @@ import (
 
 const sample = `package sample
 
-import ("os"; "testing")
+import ("os"; "testing"; "time")
 
 func TestPasses(t *testing.T) { t.Log("quiet") }
 func TestSkips(t *testing.T)  { t.Log("earlier"); t.Skip("set CHECKOUT") }
 func TestFails(t *testing.T)  { t.Run("part", func(t *testing.T) { t.Error("got 1, want 2") }) }
 func TestPanicsOnce(t *testing.T) { if first(t) { panic("broken") } }
 func TestExitsOnce(t *testing.T)  { if first(t) { os.Exit(3) } }
+func TestHangs(t *testing.T)      { t.Parallel(); time.Sleep(time.Hour) }
 func TestFailsOnce(t *testing.T)  { if first(t) { t.Error("too early") } }
 
 func first(t *testing.T) bool { return os.Mkdir(t.Name(), 0o700) == nil }
@@ -56,6 +57,9 @@ func TestSummaryAndExitStatusFollowGoTest(t *testing.T) {
 		},
 		"an early exit names the running test": {
 			suite: suite{flags: []string{"-run=ExitsOnce"}, retry: true}, fails: true, want: "FAILED: sample TestExitsOnce\n", wantNot: "FLAKY",
+		},
+		"a timeout shows where the test hangs": {
+			suite: suite{flags: []string{"-run=Hangs|Passes", "-timeout=1s"}, retry: true}, fails: true, want: "time.Sleep", wantNot: "again",
 		},
 		"only the tests of one tag run": {
 			suite: suite{tags: "other,slow", onlyTag: "slow"}, want: "sample TestSlow\n\n0 passed, 0 failed, 1 skipped\n", wantNot: "CHECKOUT",
