@@ -140,7 +140,8 @@ conformance: real-bicep ## Compare the Bicep compiler with Microsoft's (BICEP_CH
 
 # Packages with crash or race tests read RADIAL_FAULT. A normal run samples their fault injection points, and `make
 # fault` runs all of them.
-FAULT_PACKAGES = $(shell git grep -l RADIAL_FAULT -- '*_test.go' ':!devcluster' | xargs -n1 dirname | sort -u | sed 's|^|./|')
+FAULT_PACKAGES = $(shell git grep -l RADIAL_FAULT -- '*_test.go' ':!devcluster' | xargs -n1 dirname | sort -u | sed 's|^|./|') \
+	./internal/store/sqlite ./internal/store/postgres
 
 .PHONY: fault
 fault: slow-programs ## Run the crash and race tests at every fault injection point

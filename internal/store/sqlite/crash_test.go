@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"bytes"
 	"context"
-	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -17,16 +16,9 @@ import (
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/sqlite"
 	"github.com/radial-project/radial/internal/store/storetest"
-	"github.com/radial-project/radial/internal/testenv/tier"
 )
 
 func TestMain(m *testing.M) {
-	// The model test takes half of the suite's time, so the quick tier runs fewer sequences. -rapid.checks overrides this.
-	if !tier.Integration {
-		if err := flag.Set("rapid.checks", "25"); err != nil {
-			panic(err)
-		}
-	}
 	storetest.Main(func() { os.Exit(m.Run()) }, map[string]func(dir string) error{"crash": childCrash, "hold": childHold})
 }
 

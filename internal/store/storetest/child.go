@@ -3,6 +3,7 @@ package storetest
 import (
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -32,6 +33,12 @@ const noCrash = -2
 func Main(run func(), roles map[string]func(location string) error) {
 	role := os.Getenv(envRole)
 	if role == "" {
+		// The model test takes half of the suite's time, so it runs fewer random sequences by default. -rapid.checks overrides this.
+		if os.Getenv("RADIAL_FAULT") != "all" {
+			if err := flag.Set("rapid.checks", "25"); err != nil {
+				panic("storetest: " + err.Error()) // Package rapid defines the flag.
+			}
+		}
 		run()
 		return
 	}
