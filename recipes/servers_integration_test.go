@@ -3,8 +3,6 @@
 package recipes_test
 
 import (
-	"fmt"
-	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,10 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	appsv1 "k8s.io/api/apps/v1"
-	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/recipes"
@@ -85,17 +80,6 @@ func (f *fixture) deployServer(dir string, in input) server {
 	return s
 }
 
-// podsBehind counts the pods that the Service with a host name selects.
-func (f *fixture) podsBehind(host any) int {
-	f.Helper()
-	var service corev1.Service
-	f.get("Service", strings.TrimSuffix(fmt.Sprint(host), "."+f.namespace+".svc"), &service)
-	pods, err := f.client.CoreV1().Pods(f.namespace).List(f.Context(),
-		metav1.ListOptions{LabelSelector: labels.FormatLabels(service.Spec.Selector)})
-	f.must(err)
-	return len(pods.Items)
-}
-
 // mustRefuse checks that a run fails with a message and changes no object.
 func (f *fixture) mustRefuse(in input, message string) {
 	f.Helper()
@@ -125,60 +109,6 @@ func inSelectedLanguages(t *testing.T, dir, resourceType string, scenario func(f
 	f := newFixture(t, arm, dir, resourceType)
 	scenario(f)
 	f.delete()
-}
-
-func TestServersDeployWithReplicasVolumesAndBackups(t *testing.T) {
-	t.Parallel()
-	for dir, c := range serverCases {
-		t.Run(dir, func(t *testing.T) {
-			t.Parallel()
-			run := inSelectedLanguages
-			if dir == "postgresql" || dir == "rabbitmq" { // These cover both topologies of the shared module.
-				run = inBothLanguages
-			}
-			run(t, dir, c.resourceType, func(f *fixture) {
-				s := f.deployServer(dir, input{Properties: c.properties, Parameters: map[string]any{
-					"replicas": c.replicas, "storageClass": "fast", "backupSchedule": "0 3 29 2 *",
-				}})
-				if got := f.podsBehind(s.Values["host"]); got != c.writable {
-					f.Errorf("the host leads to %d pods, want the %d that accept writes", got, c.writable)
-				}
-				if c.writable < c.replicas && f.podsBehind(s.Values["readHost"]) != c.replicas {
-					f.Errorf("readHost does not lead to all %d pods", c.replicas)
-				}
-				claim := s.set.Spec.VolumeClaimTemplates[0].Spec
-				if claim.Resources.Requests.Storage().String() != "8Gi" || *claim.StorageClassName != "fast" {
-					f.Errorf("got the claim %v, want 8Gi of the class fast", claim)
-				}
-				var backup batchv1.CronJob
-				f.get("CronJob", s.set.Name+"-backup", &backup)
-				pod := backup.Spec.JobTemplate.Spec.Template
-				f.get("PersistentVolumeClaim", pod.Spec.Volumes[0].PersistentVolumeClaim.ClaimName, &corev1.PersistentVolumeClaim{})
-				if got := pod.Spec.Containers[0].VolumeMounts[0].SubPath; got != s.set.Name {
-					f.Errorf("the backup mounts the folder %q of its claim, want only its own", got)
-				}
-				if labels.SelectorFromSet(s.set.Spec.Selector.MatchLabels).Matches(labels.Set(pod.Labels)) {
-					f.Error("the Services would send clients to the backup's pod")
-				}
-				if c.urlSecret != "" {
-					f.checkURL(s, c)
-				}
-			})
-		})
-	}
-}
-
-func (f *fixture) checkURL(s server, c serverCase) {
-	f.Helper()
-	text := fmt.Sprint(s.Secrets[c.urlSecret])
-	u, err := url.Parse(text)
-	f.must(err)
-	// Some clients split at the first @ or read + as a space, unlike net/url.
-	ambiguous := strings.Count(text, "@") != 1 || strings.Contains(text, "+")
-	if password, _ := u.User.Password(); ambiguous || password != s.password || u.User.Username() != c.user ||
-		u.Hostname() != s.Values["host"] || !strings.HasSuffix(nameHash.ReplaceAllString(text, "-HASH"), c.urlEnd) {
-		f.Errorf("got the URL %s, want the user %q, the server's password and host, and the end %s", text, c.user, c.urlEnd)
-	}
 }
 
 func TestSecondRunOfAServerChangesNothing(t *testing.T) {

@@ -3,13 +3,112 @@
 package conformance
 
 import (
+	"bytes"
+	"encoding/json"
+	"io"
+	"net/http"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/radial-project/radial/api/ankka/v1alpha1"
+	"github.com/radial-project/radial/internal/testenv/ankkatest"
+	"github.com/radial-project/radial/provider"
 	"github.com/radial-project/radial/provider/scripted"
 )
+
+// A provider only reads requests, updates their status, and creates or patches Secrets.
+func TestProviderMakesOnlyPermittedCalls(t *testing.T) {
+	t.Parallel()
+	var leaks atomic.Int64
+	w := newWorld(t, "", func(o *provider.Options) {
+		o.Config.Wrap(func(next http.RoundTripper) http.RoundTripper {
+			return roundTripper(func(r *http.Request) (*http.Response, error) {
+				res, err := next.RoundTrip(r)
+				if err != nil || !strings.Contains(r.URL.Path, "/secrets") {
+					return res, err
+				}
+				body, err := io.ReadAll(res.Body)
+				_ = res.Body.Close()
+				res.Body = io.NopCloser(bytes.NewReader(body))
+				var o struct {
+					Kind string         `json:"kind"`
+					Data map[string]any `json:"data"`
+				}
+				if json.Unmarshal(body, &o) != nil || o.Kind != "PartialObjectMetadata" && o.Kind != "Status" || len(o.Data) > 0 {
+					leaks.Add(1)
+				}
+				return res, err
+			})
+		})
+	})
+	for _, r := range Run(t.Context(), w, credentialScenarios()[:3]) {
+		if r.Verdict != Passed {
+			t.Errorf("%s: %s", r.Name, strings.Join(r.Failures, "; "))
+		}
+	}
+	seen := map[string]int{}
+	for _, c := range w.Scripted.Audit.Calls("") {
+		what := c.Method + " other: " + c.Path
+		parts := strings.Split(strings.Trim(c.Path, "/"), "/")
+		switch {
+		case c.Path == "/apis/"+v1alpha1.GroupVersion.String()+"/cloudresources":
+			what = c.Method + " cloudresources"
+		case len(parts) > 5 && parts[5] == "cloudresources":
+			what = c.Method + " cloudresource" + strings.Join(append([]string{""}, parts[7:]...), "/")
+		case len(parts) > 4 && parts[4] == "secrets":
+			what = c.Method + " secret"
+		}
+		seen[what]++
+	}
+	for _, want := range []string{"GET cloudresources", "GET cloudresource", "PUT cloudresource/status", "POST secret", "PATCH secret"} {
+		if seen[want] == 0 {
+			t.Errorf("%s is never sent", want)
+		}
+		delete(seen, want)
+	}
+	for what, n := range seen {
+		t.Errorf("got %d unexpected calls: %s", n, what)
+	}
+	if n := leaks.Load(); n > 0 {
+		t.Errorf("%d responses to Secret writes contain more than metadata", n)
+	}
+}
+
+// Without access to the scripted account, the suite passes and lists the steps that it skipped.
+func TestExternalRunReportsSkippedSteps(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, "")
+	s := w.Settings
+	vars := map[string]string{
+		"ANKKA_CLOUD_PROVIDER": s.Provider, "ANKKA_CLOUD_ACCOUNT": s.Account, "ANKKA_CLOUD_LOCATION": s.Location, "ANKKA_CLOUD_KMS_KEY": s.KMSKey,
+	}
+	outside, err := externalWorld(ankkatest.Start(t).Kubeconfig, func(n string) (string, bool) { v, ok := vars[n]; return v, ok })
+	if err != nil {
+		t.Fatal(err)
+	}
+	outside.Limit = w.Limit
+	results := Run(t.Context(), outside, Scenarios())
+	text, err := Report(outside, results)
+	t.Log("\n" + text)
+	if err != nil {
+		t.Error(err)
+	}
+	for _, r := range results {
+		switch {
+		case r.NeedsScript && r.Verdict != Skipped:
+			t.Errorf("%s is %s without a script, want skipped", r.Name, r.Verdict)
+		case !r.NeedsScript && r.Verdict != Passed:
+			t.Errorf("%s is %s, want passed", r.Name, r.Verdict)
+		}
+	}
+	if !strings.Contains(text, "step skipped: how many credentials were issued") ||
+		!strings.Contains(text, "step skipped: needs a scripted account") {
+		t.Error("the report does not say what was skipped")
+	}
+}
 
 // Each scripted fault fails a given check of a given scenario.
 func TestSuiteDetectsInjectedFaults(t *testing.T) {
