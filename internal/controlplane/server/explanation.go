@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"net/http"
+	"strings"
 
 	wire "github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
@@ -38,6 +39,7 @@ func (s *Server) explain(w http.ResponseWriter, r *armhttp.Request) error {
 	sources := diagnose.Sources{Plane: plane, Cluster: s.inspectCluster, MayRead: func(ctx context.Context, id core.ID) (bool, error) {
 		return s.topology.MayInspect(ctx, plane.canonical(id))
 	}}
+	sources.Health = plane.health
 	if s.o.Installation != nil {
 		sources.ServiceCluster = s.o.Installation.Cluster
 	}
@@ -64,6 +66,15 @@ func (p explainedPlane) canonical(id core.ID) core.ID {
 		return id.WithType(t)
 	}
 	return id
+}
+
+// health returns the overall health of a provisioned application or environment for the request's caller.
+func (p explainedPlane) health(ctx context.Context, id core.ID) (health, reason string, _ error) {
+	all, err := p.topology.Health(ctx, store.Node{ID: p.canonical(id).String(), State: core.StateSucceeded})
+	if err != nil {
+		return "", "", err
+	}
+	return all[0].Value, strings.TrimSuffix(all[0].Reason, "."), nil
 }
 
 // Resource implements [diagnose.Plane].

@@ -70,11 +70,22 @@ func TestTopologyGraphStreamAndCommandLineAgreeWhilePodsCrash(t *testing.T) {
 			t.Errorf("the command line printed (error: %v):\n%s\nwant:\n%s", err, out, block)
 		}
 	}
+	why := func(id, want string) {
+		t.Helper()
+		command := exec.Command(proctest.Program(t, "radial"), "why", id, "--server", f.URL)
+		command.Env = append(os.Environ(), "HOME="+t.TempDir(), "RADIAL_CONTEXT=", "KUBECONFIG=")
+		if out, err := command.CombinedOutput(); !strings.Contains(string(out), want) || (err == nil) != (want == " is ready") {
+			t.Errorf("radial why %s printed (error: %v):\n%s\nwant %q", id, err, out, want)
+		}
+	}
 	agree(web, arm.HealthReady, "")
+	why(bankApp, " is ready")
 	c.kubectl("", "annotate", "pods", "-l", "app=redis", "--overwrite", "fakenode/fate=crash")
 	agree(cache, arm.HealthDegraded, "CrashLoopBackOff")
 	agree(web, arm.HealthDegraded, "It uses redis (apps/Deployment)")
 	agree(bankApp, arm.HealthFailed, "redis is Failed")
+	why(bankApp, "its health is Failed: redis is Failed")
+	why(environment, "its health is Failed")
 	if n := v.node(web); n.Health != arm.HealthReady || v.node(environment).OverallHealth != arm.HealthFailed {
 		t.Errorf("got %+v in %+v, want its own health Ready, and the environment Failed", n, v.node(environment))
 	}

@@ -64,6 +64,9 @@ type Sources struct {
 	// MayRead reports whether the caller may see a resource or an object. It is asked for the subject and for everything
 	// that is reached by a reference, but not for the pods, claims and events of an allowed object. Nil allows everything.
 	MayRead func(ctx context.Context, id core.ID) (bool, error)
+	// Health returns the server's health of an application or an environment, and its reason. Without it, Delegate
+	// explains them.
+	Health func(ctx context.Context, id core.ID) (health, reason string, err error)
 	// ServiceCluster is the name of the cluster that runs services. It defaults to [core.LocalCluster].
 	ServiceCluster string
 }
@@ -155,6 +158,9 @@ func Explain(ctx context.Context, s Sources, subject core.ID) (arm.Explanation, 
 		subject.Types = subject.Types[:n-1] // A recipe has the state of its resource.
 	}
 	first := q.follow(ctx, nil, subject)
+	if first.ready && hasMembers(subject) {
+		first = q.examineMembers(ctx, *first, subject)
+	}
 	switch {
 	case ctx.Err() != nil:
 		return arm.Explanation{}, ctx.Err()

@@ -1,0 +1,34 @@
+package diagnose
+
+import (
+	"context"
+	"errors"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/core"
+)
+
+// ReasonMemberNotReady means that an application or an environment contains something that is not ready.
+const ReasonMemberNotReady = "MemberNotReady"
+
+func hasMembers(id core.ID) bool {
+	return hasType(id, "Applications.Core/applications", "Radius.Core/applications",
+		"Applications.Core/environments", "Radius.Core/environments")
+}
+
+// examineMembers returns the state of an application or an environment that is itself ready. Only the server knows
+// the health of its members.
+func (q *inquiry) examineMembers(ctx context.Context, l link, id core.ID) *link {
+	l.ready = false
+	if q.Health == nil {
+		return q.delegate(ctx, l, id, errors.New("the health of its members is not available"))
+	}
+	health, reason, err := q.Health(ctx, id)
+	switch {
+	case err != nil:
+		return q.unknown(l, err)
+	case health == arm.HealthReady:
+		return l.isReady("it is provisioned, and its members are ready")
+	}
+	return l.fails(ReasonMemberNotReady, "its health is "+health+": "+reason, "run radial why for that member; radial graph lists them all")
+}
