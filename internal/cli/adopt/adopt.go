@@ -68,8 +68,6 @@ func (w Workload) object() Object { return Object{w.Kind, w.Name} }
 // Release returns the name of the Helm release that installed the workload, if any.
 func (w Workload) Release() string { return w.Annotations[annotationRelease] }
 
-func (w Workload) connected() bool { return len(workload.ParseIntent(w.Annotations).Connections) > 0 }
-
 func (w Workload) adopted() bool { return workload.ParseIntent(w.Annotations).Adopted }
 
 // skipReason explains why a workload is not adopted. It is empty if the workload can be adopted.

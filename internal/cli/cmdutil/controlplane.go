@@ -59,7 +59,7 @@ func (cp *ControlPlane) AwaitOperation(ctx context.Context, what, name string) (
 
 // CancelOperation cancels an operation and waits for it to stop. It fails if the operation finishes in another way.
 func (cp *ControlPlane) CancelOperation(ctx context.Context, name string) (op arm.Operation, err error) {
-	cp.Term.WaitingFor = ui.PendingOperation{name, ui.Canceling}
+	cp.Term.WaitingFor = ui.PendingOperation{Name: name, What: ui.Canceling}
 	if err := cp.API.Cancel(ctx, name); err != nil {
 		return op, err
 	}

@@ -102,10 +102,9 @@ func (c *fakeCloud) Execute(ctx context.Context, r recipe.Request) (recipe.Resul
 	}, nil
 }
 
-// recorder counts the requests of a transport and stores its writes.
+// recorder stores the writes of a transport.
 type recorder struct {
 	mu   sync.Mutex
-	all  int
 	sent []string
 }
 
@@ -118,7 +117,6 @@ func (r *recorder) wrap(next http.RoundTripper, counts func(*http.Request) bool)
 				req.Body = io.NopCloser(bytes.NewReader(body))
 			}
 			r.mu.Lock()
-			r.all++
 			if req.Method != http.MethodGet {
 				r.sent = append(r.sent, req.Method+" "+req.URL.Path+" "+string(body))
 			}
@@ -152,13 +150,7 @@ next:
 func (r *recorder) reset() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.sent, r.all = nil, 0
-}
-
-func (r *recorder) total() int {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return r.all
+	r.sent = nil
 }
 
 func start(t *testing.T) *system {
