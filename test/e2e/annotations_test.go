@@ -90,6 +90,8 @@ func (i installation) testWait(t *testing.T) {
 		t.Errorf("paused flag and replicas after the wait = %q, want 1/1", held)
 	}
 	i.kubectl(t, "", "-n", "waits", "rollout", "pause", "deployment/web")
+	i.mustRun(t, waitArgs("deployment/web", "--timeout", wait.Timeout.String())...) // A pause matters only with something to roll out.
+	i.kubectl(t, "", "-n", "waits", "set", "env", "deployment/web", "VERSION=2")
 	i.mustFail(t, waitArgs("deployment/web", "--timeout", wait.Timeout.String()), "PausedByUser", "kubectl rollout resume")
 }
 
