@@ -80,7 +80,7 @@ web/node_modules/.package-lock.json: web/package-lock.json
 	cd web && npm ci --loglevel=error
 
 .PHONY: devcluster
-devcluster: $(BIN)/devcluster ## Build the development cluster into bin/ (about 5 minutes the first time)
+devcluster: $(BIN)/devcluster ## Build the development cluster into bin/ (the first build compiles Kubernetes)
 
 DEVCLUSTER_SOURCES := $(wildcard devcluster/*.go devcluster/go.mod devcluster/go.sum devcluster/build.sh) \
 	$(filter-out %_test.go,$(wildcard internal/core/*.go internal/cli/delaygc/*.go api/arm/*.go)) \
@@ -248,7 +248,7 @@ demo: ## Run the demo on a development cluster; KEEP=1 leaves it running, NODE=r
 
 .PHONY: demo-plan
 demo-plan:
-	@echo "make demo builds Radial, Kubernetes and Helm into bin/: about 10 minutes the first time, with little output."
+	@echo "make demo builds Radial, Kubernetes and Helm into bin/: up to 25 minutes the first time on two cores, with little output."
 	@echo "Then it starts its own cluster and adopts the Helm chart in examples/demo, step by step, while the dashboard shows it."
 	@echo "$(if $(filter real,$(NODE)),NODE=real needs root: it installs missing packages and \
 	  changes the network while it runs.,It installs nothing and does not use your kubeconfig.)"
