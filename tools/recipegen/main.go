@@ -1,4 +1,4 @@
-// Command recipegen writes template.json and server.tf into the folder of each recipe that runs a server. These
+// Command recipegen writes template.json, server.tf and backup.tf into the folder of each recipe that runs a server. These
 // recipes share their Kubernetes objects, but each folder must be usable on its own. Run it with go generate ./recipes.
 package main
 
@@ -22,6 +22,10 @@ var (
 	sharedTemplate []byte
 	//go:embed server.tf
 	sharedModule string
+	//go:embed backup.yaml
+	backupTemplate []byte
+	//go:embed backup.tf
+	backupModule string
 	//go:embed rotate.sh
 	rotateScript string
 	//go:embed servers
@@ -55,7 +59,7 @@ func generate(dir string) error {
 		scripts[name] = string(script)
 	}
 	template := map[string]any{"metadata": map[string]any{"comments": notice}, "variables": map[string]any{"scripts": scripts}}
-	for _, source := range [][]byte{sharedTemplate, specific} {
+	for _, source := range [][]byte{sharedTemplate, backupTemplate, specific} {
 		var part map[string]any
 		if err := yaml.Unmarshal(source, &part); err != nil {
 			return err
@@ -72,9 +76,12 @@ func generate(dir string) error {
 	if err := os.WriteFile(filepath.Join(dir, "template.json"), out.Bytes(), 0o644); err != nil {
 		return err
 	}
+	if err := os.WriteFile(filepath.Join(dir, "server.tf"), []byte("# "+notice+"\n\n"+sharedModule), 0o644); err != nil {
+		return err
+	}
 	module := fmt.Sprintf("# %s\n\n%s\nlocals {\n  rotate_script = <<EOT\n%sEOT\n}\n",
-		notice, sharedModule, strings.NewReplacer("${", "$${", "%{", "%%{").Replace(rotateScript))
-	return os.WriteFile(filepath.Join(dir, "server.tf"), []byte(module), 0o644)
+		notice, backupModule, strings.NewReplacer("${", "$${", "%{", "%%{").Replace(rotateScript))
+	return os.WriteFile(filepath.Join(dir, "backup.tf"), []byte(module), 0o644)
 }
 
 // merge copies src into dst. Objects are merged, and other values are replaced.

@@ -19,16 +19,6 @@ parameters:
     type: string
     defaultValue: ""
     metadata: {description: "Storage class of the volumes. If empty, the cluster's default is used."}
-  backupSchedule:
-    type: string
-    defaultValue: ""
-    metadata: {description: "Cron schedule of backups, in UTC. If empty, there are none."}
-  backupKeep: {type: int, defaultValue: 7, minValue: 1, metadata: {description: Number of backups to keep.}}
-  backupClaim:
-    type: string
-    defaultValue: ""
-    metadata: {description: "Existing PersistentVolumeClaim for the backups. If empty, the recipe creates one."}
-  backupStorage: {type: string, defaultValue: 16Gi, metadata: {description: Size of the backup volume that the recipe creates.}}
   generated:
     type: securestring
     defaultValue: "[concat(newGuid(), newGuid())]"
@@ -47,7 +37,6 @@ variables:
   # replace the following.
   user: 999
   shell: bash
-  backupImage: "[parameters('image')]"
   fixedPrimary: false # whether only the first pod accepts writes
   startedCommand: test -e /tmp/started
   suppliedPassword: ""
@@ -107,12 +96,10 @@ variables:
     [union(createObject('accessModes', createArray('ReadWriteOnce')),
     if(empty(parameters('storageClass')), createObject(), createObject('storageClassName', parameters('storageClass'))))]
   dataSize: {resources: {requests: {storage: "[parameters('storage')]"}}}
-  backupSize: {resources: {requests: {storage: "[parameters('backupStorage')]"}}}
   dataClaims:
     - metadata: {name: data, namespace: "[parameters('context').runtime.kubernetes.namespace]"}
       spec: "[union(variables('claimSpec'), variables('dataSize'))]"
   ephemeralVolumes: [{name: data, emptyDir: {}}]
-  backupName: "[concat(variables('name'), '-backup')]"
 resources:
   secret:
     import: kubernetes
@@ -204,52 +191,6 @@ resources:
                 securityContext: "[variables('containerSecurity')]"
                 volumeMounts: [{name: data, mountPath: /data}]
             volumes: "[if(empty(parameters('storage')), variables('ephemeralVolumes'), createArray())]"
-  backupClaim:
-    condition: "[and(not(empty(parameters('backupSchedule'))), empty(parameters('backupClaim')))]"
-    import: kubernetes
-    type: core/PersistentVolumeClaim@v1
-    properties:
-      metadata: {name: "[variables('backupName')]", labels: "[variables('labels')]"}
-      spec: "[union(variables('claimSpec'), variables('backupSize'))]"
-  backup:
-    condition: "[not(empty(parameters('backupSchedule')))]"
-    import: kubernetes
-    type: batch/CronJob@v1
-    dependsOn: [server, backupClaim]
-    properties:
-      metadata: {name: "[variables('backupName')]", labels: "[variables('labels')]"}
-      spec:
-        schedule: "[parameters('backupSchedule')]"
-        timeZone: Etc/UTC
-        concurrencyPolicy: Forbid
-        jobTemplate:
-          spec:
-            backoffLimit: 2
-            activeDeadlineSeconds: 21600 # A backup that hangs must not block all later ones.
-            template:
-              metadata: {labels: {app.kubernetes.io/instance: "[variables('backupName')]"}}
-              spec:
-                restartPolicy: Never
-                automountServiceAccountToken: false
-                enableServiceLinks: false
-                securityContext: "[variables('podSecurity')]"
-                containers:
-                  - name: backup
-                    image: "[variables('backupImage')]"
-                    command: ["[variables('shell')]", -c, "[variables('scripts').rotate]"]
-                    args: ["[variables('shell')]", "[variables('scripts').backup]"]
-                    workingDir: /backup
-                    env: >-
-                      [concat(createArray(createObject('name', 'BACKUP_KEEP', 'value', string(parameters('backupKeep')))),
-                      variables('env'))]
-                    resources: {requests: {cpu: 50m, memory: 64Mi}}
-                    securityContext: "[variables('containerSecurity')]"
-                    # The subPath hides all other data in the claim.
-                    volumeMounts: [{name: backup, mountPath: /backup, subPath: "[variables('name')]"}]
-                volumes:
-                  - name: backup
-                    persistentVolumeClaim:
-                      claimName: "[if(empty(parameters('backupClaim')), variables('backupName'), parameters('backupClaim'))]"
 outputs:
   result:
     type: secureObject
