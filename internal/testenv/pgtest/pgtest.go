@@ -187,7 +187,12 @@ func start(fsync bool) (*Server, error) {
 }
 
 // New starts a server outside a test. The caller stops it and removes its directory.
-func New(o Options) (_ *Server, err error) {
+func New(o Options) (*Server, error) {
+	return create(o, "initdb", "--auth=trust", "--encoding=UTF8", "--locale=C", "--no-sync")
+}
+
+// create starts a server on the data directory that a program makes.
+func create(o Options, program string, args ...string) (_ *Server, err error) {
 	s := &Server{options: o}
 	if s.bin, err = findBinDir(); err != nil {
 		return nil, err
@@ -195,8 +200,7 @@ func New(o Options) (_ *Server, err error) {
 	if s.credential, err = serverCredential(); err != nil {
 		return nil, err
 	}
-	// Avoid t.TempDir, because a socket path is limited to 107 bytes.
-	if s.dir, err = os.MkdirTemp(o.Parent, "pg"); err != nil {
+	if s.dir, err = s.makeDir(); err != nil {
 		return nil, err
 	}
 	defer func() {
@@ -204,14 +208,9 @@ func New(o Options) (_ *Server, err error) {
 			_ = os.RemoveAll(s.dir)
 		}
 	}()
-	if s.credential != nil {
-		if err := os.Chown(s.dir, int(s.credential.Uid), int(s.credential.Gid)); err != nil {
-			return nil, err
-		}
-	}
-	cmd := s.command("initdb", "--pgdata", s.data(), "--username=postgres", "--auth=trust", "--encoding=UTF8", "--locale=C", "--no-sync")
+	cmd := s.command(program, append(args, "--pgdata", s.data(), "--username=postgres")...)
 	if out, err := cmd.CombinedOutput(); err != nil {
-		return nil, fmt.Errorf("initdb: %w\n%s", err, out)
+		return nil, fmt.Errorf("%s: %w\n%s", program, err, out)
 	}
 	if s.port, err = process.FreePort(); err != nil {
 		return nil, err
@@ -219,14 +218,27 @@ func New(o Options) (_ *Server, err error) {
 	return s, s.run()
 }
 
+// makeDir creates a directory that the server's user owns. It avoids t.TempDir, because a socket path is limited to 107 bytes.
+func (s *Server) makeDir() (string, error) {
+	dir, err := os.MkdirTemp(s.options.Parent, "pg")
+	if err == nil && s.credential != nil {
+		err = os.Chown(dir, int(s.credential.Uid), int(s.credential.Gid))
+	}
+	return dir, err
+}
+
 func (s *Server) data() string { return filepath.Join(s.dir, "data") }
 
 func (s *Server) command(program string, args ...string) *exec.Cmd {
 	cmd := exec.Command(filepath.Join(s.bin, program), args...)
 	cmd.Dir, cmd.Env = s.dir, []string{"PATH=" + os.Getenv("PATH"), "LC_ALL=C", "HOME=" + s.dir}
-	// Pdeathsig stops the child even if this process is killed.
-	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: s.credential, Pdeathsig: syscall.SIGQUIT, Setpgid: true}
+	cmd.SysProcAttr = s.processAttributes()
 	return cmd
+}
+
+// processAttributes run a child as the server's user, and stop it even if this process is killed.
+func (s *Server) processAttributes() *syscall.SysProcAttr {
+	return &syscall.SysProcAttr{Credential: s.credential, Pdeathsig: syscall.SIGQUIT, Setpgid: true}
 }
 
 // run starts the server and waits until it accepts connections.
@@ -241,7 +253,7 @@ func (s *Server) run() error {
 		return err
 	}
 	s.process.Store(p)
-	_, err = p.WaitFor(s.Log(), "ready to accept connections")
+	_, err = p.WaitFor(s.Log(), "ready to accept (read.only )?connections")
 	return err
 }
 
