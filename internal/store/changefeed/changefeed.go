@@ -7,7 +7,8 @@
 // # Guarantees
 //
 //   - A subscription sees every change after its starting point once and in order, or a Reset instead of the
-//     changes that are no longer available.
+//     changes that are no longer available. If several changes share the sequence number at which it starts, it also
+//     sees all but the first of those, because its reader may have stopped among them.
 //   - A waiter that registers before it reads the store cannot miss the completion of its operation. A change
 //     is published after its commit, so either the read sees the completion or the waiter is notified.
 //   - Work signals may be coalesced but are never lost.
@@ -43,6 +44,8 @@ type Broker struct {
 	size int
 	// floor is the position after the store's last Reset. Earlier positions cannot be read.
 	floor int64
+	// dropped is the sequence number of the last change that left the ring.
+	dropped int64
 	// changed is closed by the next Publish. It is nil while no reader is waiting.
 	changed chan struct{}
 	waiters map[string]map[chan struct{}]struct{}
@@ -196,7 +199,7 @@ func (b *Broker) append(c store.Change) {
 		if pos, ok := b.completed[slot.Operation]; ok && pos == b.next-int64(b.size) {
 			delete(b.completed, slot.Operation)
 		}
-		*slot = c
+		b.dropped, *slot = slot.Seq, c
 	}
 	b.next++
 }
@@ -327,12 +330,15 @@ func (b *Broker) Subscribe(since int64) *Subscription {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	s := &Subscription{b: b, pos: b.next, seq: b.newest()}
-	if b.oldest() == b.next || since < b.at(b.oldest()).Seq || since > b.newest() {
+	if b.oldest() == b.next || since < b.at(b.oldest()).Seq || since == b.dropped || since > b.newest() {
 		s.reset = true
 		return s
 	}
-	n := sort.Search(int(b.next-b.oldest()), func(i int) bool { return b.at(b.oldest()+int64(i)).Seq > since })
+	n := sort.Search(int(b.next-b.oldest()), func(i int) bool { return b.at(b.oldest()+int64(i)).Seq >= since })
 	s.pos, s.seq = b.oldest()+int64(n), since
+	if b.at(s.pos).Seq == since {
+		s.pos++
+	}
 	return s
 }
 

@@ -304,3 +304,15 @@ func TestHintWakesWaitersWithoutChangingFeed(t *testing.T) {
 		t.Errorf("the reader got %+v (%v), want only the published change", got, err)
 	}
 }
+
+func TestResumingAmongChangesThatShareANumberMissesNone(t *testing.T) {
+	b := newBroker(5)
+	b.Publish([]store.Change{change(1), change(2), change(2), change(2), change(3)})
+	if got := seqs(nextBatch(t, b.Subscribe(2))); !slices.Equal(got, []int64{2, 2, 3}) {
+		t.Errorf("resumed with %v, want all but the first change with the number 2", got)
+	}
+	b.Publish([]store.Change{change(4), change(5), change(6)})
+	if batch := nextBatch(t, b.Subscribe(2)); !batch.Reset {
+		t.Errorf("resumed with %v after some of those changes were dropped, want a reset", seqs(batch))
+	}
+}
