@@ -62,6 +62,7 @@ test-programs: ## Build and install what tests with the tag integration need
 .PHONY: slow-programs
 slow-programs: test-programs programs tools released $(if $(filter 1,$(CONTAINERS)),realnode)
 slow-programs: ## Build and install what tests with the tag slow need
+	@tools/install.sh pgbouncer
 
 .PHONY: browser
 browser:

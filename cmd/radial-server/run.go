@@ -104,7 +104,7 @@ func (p *components) openStore(ctx context.Context) error {
 	metrics := p.monitoring.metrics
 	opened, err := awaitStore(ctx, p.startup, func() (store.Store, error) {
 		return p.c.storeAddress.Open(ctx,
-			address.Options{Listener: p.feed.Publish, Hint: p.feed.Hint, Committed: metrics.ObserveCommit, Log: p.log})
+			address.Options{Listener: p.feed.Publish, Hint: p.feed.Hint, Committed: metrics.ObserveCommit, Lease: p.c.lease, Log: p.log})
 	})
 	if err != nil {
 		return err

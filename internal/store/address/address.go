@@ -63,6 +63,8 @@ type Options struct {
 	Hint func([]store.Change)
 	// Committed is [sqlite.Options.Committed]; PostgreSQL does not call it.
 	Committed func(writes int, took time.Duration)
+	// Lease is [postgres.Options.Lease]; SQLite has no replicas.
+	Lease time.Duration
 	// Log, when not nil, receives warnings while the store is opened.
 	Log *slog.Logger
 }
@@ -70,7 +72,7 @@ type Options struct {
 // Open opens the store. It creates a missing SQLite file and migrates an older schema.
 func (a Address) Open(ctx context.Context, o Options) (store.Store, error) {
 	if a.URL != "" {
-		return postgres.Open(ctx, a.URL, postgres.Options{Listener: o.Listener, Hint: o.Hint, Log: o.Log})
+		return postgres.Open(ctx, a.URL, postgres.Options{Listener: o.Listener, Hint: o.Hint, Lease: o.Lease, Log: o.Log})
 	}
 	return sqlite.Open(ctx, a.File, sqlite.Options{Listener: o.Listener, Committed: o.Committed, Log: o.Log})
 }

@@ -90,6 +90,9 @@ func (s database) Snapshot(ctx context.Context, fn func(rows.Querier) error) err
 		return s.translateError("read", err)
 	}
 	defer func() { _ = tx.Rollback(context.WithoutCancel(ctx)) }() // The transaction is read-only.
+	if _, err := tx.Exec(ctx, waitForClient); err != nil {
+		return s.translateError("read", err)
+	}
 	return s.translateError("read", fn(rows.QuerierFunc(func(q string, args []any, each func(scan) error) error {
 		result, err := tx.Query(ctx, q, args...)
 		if err != nil {

@@ -29,12 +29,15 @@ var remedies = []struct {
 	{code: "53", remedy: "it has insufficient resources: check the PostgreSQL log"},
 	{code: "57P", remedy: "it is starting, stopping or recovering: try again later"},
 	{code: "57014", remedy: "it canceled a statement: check the PostgreSQL log and statement_timeout"},
-	{code: "25006", remedy: "it is read-only: use the address of the primary"},
+	{code: readOnlyTransaction, remedy: "it is read-only: wait until the switchover has ended, or use the address of the primary"},
 	{code: "28", permanent: true, remedy: "authentication failed: check the user, password or certificate in the store's address"},
 	{code: "3D000", permanent: true, remedy: "the database does not exist: create it first"},
 	{code: "42501", permanent: true, remedy: "the server's user lacks a privilege: make it the owner of the database"},
-	{substring: "unsupported startup parameter", permanent: true,
-		remedy: "the address points to a connection pooler such as PgBouncer, which Radial cannot use: use the direct address of PostgreSQL"},
+	{code: idleTransaction, remedy: "it ended a transaction because the server paused for too long: try again"},
+	{substring: "unsupported startup parameter", permanent: true, remedy: poolerRemedy},
+	{substring: "pooling mode", permanent: true, remedy: poolerRemedy},
+	{code: "26000", permanent: true, remedy: poolerRemedy}, // A prepared statement is missing.
+	{code: "42P05", permanent: true, remedy: poolerRemedy}, // A prepared statement exists already.
 	{code: "08", remedy: "the connection failed: check the network and the PostgreSQL log"},
 	{code: "58", remedy: "disk I/O failed: check the PostgreSQL log"},
 	{code: "XX001", permanent: true, remedy: "it is damaged: restore a backup"},
@@ -43,8 +46,10 @@ var remedies = []struct {
 
 // These PostgreSQL error codes get special handling.
 const (
-	diskFull         = "53100"
-	lockNotAvailable = "55P03"
+	diskFull            = "53100"
+	lockNotAvailable    = "55P03"
+	readOnlyTransaction = "25006"
+	idleTransaction     = "25P03"
 )
 
 func sqlState(err error) string {
@@ -71,7 +76,7 @@ func isConnectionError(err error) bool {
 	var connect *pgconn.ConnectError
 	c := sqlState(err)
 	return errors.As(err, &n) || errors.As(err, &connect) || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) ||
-		strings.HasPrefix(c, "08") || strings.HasPrefix(c, "57P") || strings.Contains(err.Error(), "conn closed")
+		strings.HasPrefix(c, "08") || strings.HasPrefix(c, "57P") || c == idleTransaction || strings.Contains(err.Error(), "conn closed")
 }
 
 // translateError converts an error from PostgreSQL, the network or a context to one that package store

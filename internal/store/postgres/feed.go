@@ -3,13 +3,13 @@ package postgres
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"slices"
 	"strconv"
 	"sync"
 	"time"
 
 	"github.com/jackc/pgx/v5"
-	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/radial-project/radial/internal/core"
@@ -30,7 +30,8 @@ import (
 const (
 	channel = "radial_changes"
 	// seqsPerXID is the number of [store.Change.Seq] values reserved for each transaction. A JSON number is
-	// exact up to 2^53, which allows for 2^45 transactions.
+	// exact up to 2^53, which allows for 2^45 transactions. Further changes share the last value, and a stream
+	// that resumes there receives them again.
 	seqsPerXID = 256
 	// notifyDelay is how long commits are collected for one notification.
 	notifyDelay = 3 * time.Millisecond
@@ -81,6 +82,7 @@ type feed struct {
 	pool         *pgxpool.Pool
 	listen       store.Listener
 	pollInterval time.Duration
+	lease        time.Duration
 
 	wake   chan struct{} // wake signals that there may be changes to read.
 	notify chan struct{} // notify signals that this process has committed changes.
@@ -93,6 +95,7 @@ type feed struct {
 	// last read. Only readLoop uses them.
 	next, horizon int64
 	stalledSince  time.Time // stalledSince is when changes were first seen above an unmoving horizon.
+	serverStart   time.Time // serverStart identifies the server of the last read by the time at which it started.
 }
 
 func startFeed(ctx context.Context, s *Store, config *pgxpool.Config, o Options) (*feed, error) {
@@ -100,7 +103,8 @@ func startFeed(ctx context.Context, s *Store, config *pgxpool.Config, o Options)
 	// Notifications need not be durable, because polling makes up for lost ones.
 	feedConfig.ConnConfig.RuntimeParams["synchronous_commit"] = "off"
 	feedConfig.MaxConns = 2
-	f := &feed{s: s, listen: o.Listener, pollInterval: o.PollInterval, wake: make(chan struct{}, 1), notify: make(chan struct{}, 1)}
+	f := &feed{s: s, listen: o.Listener, pollInterval: o.PollInterval, lease: o.Lease,
+		wake: make(chan struct{}, 1), notify: make(chan struct{}, 1)}
 	feedConfig.AfterConnect = func(_ context.Context, conn *pgx.Conn) error {
 		f.ownPIDs.Store(conn.PgConn().PID(), true)
 		return nil
@@ -138,7 +142,8 @@ func (f *feed) seekEnd(ctx context.Context) error {
 	for {
 		var horizon, unused, newest, pruned int64
 		if err := f.pool.QueryRow(ctx, `SELECT pg_snapshot_xmin(pg_current_snapshot())::text::bigint, `+nextXID+`::text::bigint, `+
-			newestChange+`, (SELECT pruned FROM feed)`).Scan(&horizon, &unused, &newest, &pruned); err != nil {
+			newestChange+`, (SELECT pruned FROM feed), pg_postmaster_start_time()`).
+			Scan(&horizon, &unused, &newest, &pruned, &f.serverStart); err != nil {
 			return err
 		}
 		if max(newest, pruned) < unused {
@@ -200,24 +205,34 @@ func (f *feed) notifyLoop(ctx context.Context) {
 
 // listenLoop receives notifications on a dedicated connection and reconnects when it fails.
 func (f *feed) listenLoop(ctx context.Context, config *pgx.ConnConfig) {
-	for ctx.Err() == nil {
-		conn, err := pgx.ConnectConfig(ctx, config)
-		if err == nil {
-			_, err = conn.Exec(ctx, `LISTEN `+channel)
-			signal(f.wake) // Catch up on the changes from before this connection.
-			for err == nil {
-				var notification *pgconn.Notification
-				if notification, err = conn.WaitForNotification(ctx); err != nil {
-					break
-				}
-				if _, own := f.ownPIDs.Load(notification.PID); !own { // Local commits have already woken the reader.
-					signal(f.wake)
-				}
-			}
-			_ = conn.Close(context.WithoutCancel(ctx))
-		}
+	for {
+		f.receiveNotifications(ctx, config)
 		if core.Sleep(ctx, f.pollInterval) != nil {
 			return
+		}
+	}
+}
+
+// receiveNotifications returns when its connection fails or no longer leads to the primary.
+func (f *feed) receiveNotifications(ctx context.Context, config *pgx.ConnConfig) {
+	ctx, stop := f.s.primary.untilLost(ctx)
+	defer stop()
+	conn, err := pgx.ConnectConfig(ctx, config)
+	if err != nil {
+		return
+	}
+	defer conn.Close(context.WithoutCancel(ctx))
+	if _, err := conn.Exec(ctx, `LISTEN `+channel); err != nil {
+		return
+	}
+	signal(f.wake) // Catch up on the changes from before this connection.
+	for {
+		notification, err := conn.WaitForNotification(ctx)
+		if err != nil {
+			return
+		}
+		if _, own := f.ownPIDs.Load(notification.PID); !own { // Local commits have already woken the reader.
+			signal(f.wake)
 		}
 	}
 }
@@ -236,6 +251,9 @@ func (f *feed) readLoop(ctx context.Context) {
 		case <-timer.C:
 		}
 		more, err := f.deliver(ctx)
+		if f.s.primary.lost.Swap(false) {
+			f.reconnect()
+		}
 		delay := f.pollInterval
 		if err == nil && more {
 			// A running transaction is blocking newer changes. Poll again soon, because it sends no
@@ -261,10 +279,10 @@ func (f *feed) readLoop(ctx context.Context) {
 const newestChange = `coalesce((SELECT late.xid::text::bigint FROM changes late ORDER BY late.xid DESC LIMIT 1), 0)`
 
 // selectChanges returns the changes from $1 up to the horizon, and at least one row. Every row starts with the
-// horizon, nextXID, the highest pruned id and newestChange.
+// horizon, nextXID, the highest pruned id, newestChange, the start of the server and whether it is read-only.
 const selectChanges = `WITH h AS (SELECT pg_snapshot_xmin(pg_current_snapshot()) AS xmin)
 	SELECT h.xmin::text::bigint, ` + nextXID + `::text::bigint, (SELECT pruned FROM feed), ` + newestChange + `,
-		c.xid::text::bigint, c.payload
+		pg_postmaster_start_time(), ` + isReadOnly + `, c.xid::text::bigint, c.payload
 	FROM h LEFT JOIN changes c ON c.xid >= $1::text::xid8 AND c.xid < h.xmin ORDER BY c.xid`
 
 // resumePosition returns where to continue after reading all changes below the horizon. The horizon itself is
@@ -285,11 +303,13 @@ func (f *feed) deliver(ctx context.Context) (more bool, err error) {
 		return false, err
 	}
 	var horizon, unused, pruned, newest int64
+	var serverStart time.Time
+	var readOnly bool
 	var changes []store.Change
 	err = eachRow(rows, func(sc scan) error {
 		var xid *int64
 		var payload *string
-		if err := sc(&horizon, &unused, &pruned, &newest, &xid, &payload); err != nil || xid == nil {
+		if err := sc(&horizon, &unused, &pruned, &newest, &serverStart, &readOnly, &xid, &payload); err != nil || xid == nil {
 			return err
 		}
 		changes, err = appendChanges(changes, *xid, *payload)
@@ -298,6 +318,9 @@ func (f *feed) deliver(ctx context.Context) (more bool, err error) {
 	if err != nil {
 		return false, err
 	}
+	if readOnly {
+		f.s.primary.lost.Store(true)
+	}
 	if max(newest, pruned) >= unused { // A dump was restored while this process ran.
 		if err = f.seekEnd(callCtx); err == nil {
 			f.listen([]store.Change{f.reset(f.horizon)})
@@ -305,26 +328,52 @@ func (f *feed) deliver(ctx context.Context) (more bool, err error) {
 		return false, err
 	}
 	more = newest >= horizon
-	switch now := time.Now(); {
-	case horizon < f.next || pruned >= f.next:
-		// The address now points to a different server, or unread changes were pruned.
+	switch {
+	case horizon < f.next: // The address now points to a different server.
+		changes = []store.Change{f.reset(horizon)}
+	case pruned >= f.next: // Unread changes were pruned.
 		changes = append([]store.Change{f.reset(horizon)}, changes...)
-		if horizon < f.next {
-			changes = changes[:1]
-		}
-	case !more || horizon > f.horizon:
+	case !serverStart.Equal(f.serverStart): // A failover may have lost the last commits, and reused their ids.
+		changes = append([]store.Change{f.reset(f.next)}, changes...)
+	case f.isStalled(more && horizon <= f.horizon):
+		changes = append(changes, f.reset(f.next))
+		f.endAbandoned(callCtx)
+	}
+	f.next, f.horizon, f.serverStart = resumePosition(horizon, newest, pruned), horizon, serverStart
+	if len(changes) > 0 {
+		f.listen(changes)
+	}
+	return more, nil
+}
+
+// isStalled records whether changes wait above an unmoving horizon. It returns true each time that has lasted stallTimeout.
+func (f *feed) isStalled(waiting bool) bool {
+	switch now := time.Now(); {
+	case !waiting:
 		f.stalledSince = time.Time{}
 	case f.stalledSince.IsZero():
 		f.stalledSince = now
 	case now.Sub(f.stalledSince) > stallTimeout:
 		f.stalledSince = now
-		changes = append(changes, f.reset(f.next))
+		return true
 	}
-	f.next, f.horizon = resumePosition(horizon, newest, pruned), horizon
-	if len(changes) > 0 {
-		f.listen(changes)
-	}
-	return more, nil
+	return false
+}
+
+// endAbandoned ends the transactions of other replicas that wait for their client although PostgreSQL's own limit has not ended
+// them: those that were lost in the middle of a request, and those of a release that sets no limit.
+func (f *feed) endAbandoned(ctx context.Context) {
+	// If this fails, the feed stalls again and retries.
+	_, _ = f.pool.Exec(ctx, `SELECT pg_terminate_backend(pid) FROM pg_stat_activity
+		WHERE datname = current_database() AND usename = current_user AND application_name = 'radial' AND backend_xid IS NOT NULL
+			AND wait_event_type = 'Client' AND query_start < clock_timestamp() - make_interval(secs => $1)`, abandonAfter(f.lease).Seconds())
+}
+
+// reconnect replaces all connections of the store, because some lead to a read-only server.
+func (f *feed) reconnect() {
+	f.pool.Reset()
+	f.s.pool.Reset()
+	f.s.primary.interrupt(f.s.outage("the store is being connected again to find the primary", errors.New("a server is read-only")))
 }
 
 // reset returns a change that signals that changes below xid may have been missed.

@@ -20,7 +20,10 @@ func (s *Store) Import(ctx context.Context, next func() (store.Record, error)) e
 		return s.translateError("written", err)
 	}
 	defer conn.Release()
-	_, err = s.transact(ctx, conn, func(t *tx) error { return dialect.Import(t, "the store in "+s.location, next) })
+	_, err = s.transact(ctx, conn, func(t *tx) error {
+		t.Exec(waitForClient)
+		return dialect.Import(t, "the store in "+s.location, next)
+	})
 	return s.translateError("written", err)
 }
 

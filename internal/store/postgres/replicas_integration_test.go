@@ -18,6 +18,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/store/changefeed"
 	"github.com/radial-project/radial/internal/store/postgres"
 	"github.com/radial-project/radial/internal/store/storetest"
 	"github.com/radial-project/radial/internal/testenv/pgtest"
@@ -457,5 +458,31 @@ func TestCanceledWriteIsWithdrawn(t *testing.T) {
 	}
 	if _, _, err := s.Get(t.Context(), planeID); !core.IsCode(err, core.CodeNotFound) {
 		t.Errorf("Get returned %v, want NotFound", err)
+	}
+}
+
+func TestWatchThatResumesInALargeTransactionMissesNothing(t *testing.T) {
+	t.Parallel()
+	recorder := newChangeRecorder()
+	s := openAt(t, pgtest.Database(t), storetest.Listener(recorder.listen))
+	var rows []string
+	for i := range 600 {
+		rows = append(rows, fmt.Sprintf(`{"i":%q}`, core.GroupID(fmt.Sprint("g", i))))
+	}
+	if err := s.Transact(t.Context(), func(exec func(string, ...any), _ func() error) error {
+		exec(postgres.InsertChanges, "["+strings.Join(rows, ",")+"]")
+		return nil
+	}); err != nil {
+		t.Fatal(err)
+	}
+	changes := recorder.waitFor(t, "the transaction", changeOf(core.GroupID("g599")))
+	changes = changes[len(changes)-len(rows):]
+	broker := changefeed.New()
+	broker.Publish(changes)
+	for _, received := range []int{1, 255, 256, 400} {
+		batch, err := broker.Subscribe(changes[received-1].Seq).Next(wait.Context(t))
+		if err != nil || len(batch.Changes) < len(rows)-received {
+			t.Errorf("after %d changes, the stream resumed with %d (%v), want the other %d", received, len(batch.Changes), err, len(rows)-received)
+		}
 	}
 }

@@ -49,6 +49,8 @@ const (
 
 // HoldSession implements [store.Queue].
 func (s *Store) HoldSession(ctx context.Context, o store.Session) error {
+	ctx, stop := s.primary.untilLost(ctx)
+	defer stop()
 	conn, err := s.openSession(ctx, o)
 	if err != nil {
 		return s.translateError("written", err)
@@ -68,7 +70,7 @@ func (s *Store) HoldSession(ctx context.Context, o store.Session) error {
 	if s.closed.Load() {
 		return s.closedError()
 	}
-	return s.translateError("read", cmp.Or(ctx.Err(), err))
+	return s.translateError("read", cmp.Or(context.Cause(ctx), err))
 }
 
 // openSession takes a connection out of the pool and locks the worker's name. The pool is used because it may have

@@ -18,15 +18,12 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
-	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/rows"
 	"github.com/radial-project/radial/internal/store/rules"
@@ -35,10 +32,8 @@ import (
 const (
 	// callTimeout limits a call to an unresponsive database.
 	callTimeout = 30 * time.Second
-	// connectTimeout limits the time to establish a connection.
-	connectTimeout = 5 * time.Second
-	// minPoolSize is the lower limit of the default pool size.
-	minPoolSize = 16
+	// defaultLease is the default of [Options.Lease].
+	defaultLease = 15 * time.Second
 )
 
 // Options configures a store. All fields are optional.
@@ -53,6 +48,8 @@ type Options struct {
 	// PollInterval is how often the feed is read without a notification. It limits the delay of changes when
 	// notifications fail. The default is one second.
 	PollInterval time.Duration
+	// Lease is how long a worker's lease lasts. A transaction of a replica that was lost ends within that time.
+	Lease time.Duration
 	// Log, when not nil, receives the reason why a migration waits.
 	Log *slog.Logger
 
@@ -81,6 +78,8 @@ type Store struct {
 	feed   *feed
 	hint   store.Listener
 	closed atomic.Bool
+	// primary notices when connections lead to a server that is no longer the primary.
+	primary primary
 	// full is set when a call finds the disk full, and cleared by CheckSpace.
 	full atomic.Bool
 	// calls counts the calls in progress, which Close waits for.
@@ -104,6 +103,9 @@ func Open(ctx context.Context, dsn string, o Options) (_ *Store, err error) {
 	if o.PollInterval <= 0 {
 		o.PollInterval = time.Second
 	}
+	if o.Lease <= 0 {
+		o.Lease = defaultLease
+	}
 	if o.Listener == nil {
 		o.Listener = func([]store.Change) {}
 	}
@@ -116,51 +118,25 @@ func Open(ctx context.Context, dsn string, o Options) (_ *Store, err error) {
 	s.Shared = rows.NewShared(database{s}, dialect, o.Clock)
 	s.accepts = &batcher[*acceptCall]{s: s, callOf: func(a *acceptCall) *call { return &a.call }, write: (*tx).acceptAll}
 	s.ends = &batcher[*endCall]{s: s, callOf: func(e *endCall) *call { return &e.call }, write: (*tx).endAll}
+	if err := s.refusePooler(ctx, config.ConnConfig); err != nil {
+		return nil, err
+	}
+	config.ConnConfig.AfterConnect = s.prepareConnection(config.ConnConfig, o.Lease)
 	if err := s.migrate(ctx, config.ConnConfig, o.Log); err != nil {
 		return nil, err
 	}
-	if s.feed, err = startFeed(ctx, s, config.Copy(), o); err != nil {
-		return nil, err
-	}
-	defer func() {
-		if err != nil {
-			s.feed.stop()
-		}
-	}()
+	feedConfig := config.Copy()
 	if o.dial != nil {
 		config.ConnConfig.DialFunc = o.dial
 	}
 	if s.pool, err = pgxpool.NewWithConfig(ctx, config); err != nil {
 		return nil, s.translateError("opened", err)
 	}
+	if s.feed, err = startFeed(ctx, s, feedConfig, o); err != nil {
+		s.pool.Close()
+		return nil, err
+	}
 	return s, nil
-}
-
-// poolConfig parses an address and adds the session settings that the store relies on.
-func poolConfig(dsn string) (*pgxpool.Config, error) {
-	config, err := pgxpool.ParseConfig(dsn)
-	if err != nil { // pgx redacts the password in this error.
-		return nil, core.Errorf(core.CodeUnavailable, "invalid PostgreSQL address for the store: %v", err)
-	}
-	config.ConnConfig.ConnectTimeout = connectTimeout
-	if !setsPoolSize(dsn) {
-		config.MaxConns = int32(max(minPoolSize, 4*runtime.GOMAXPROCS(0)))
-	}
-	// The behavior of writes must not depend on the database's default isolation level.
-	config.ConnConfig.RuntimeParams["default_transaction_isolation"] = "read committed"
-	config.ConnConfig.RuntimeParams["application_name"] = "radial"
-	// Every statement is a few index lookups, regardless of its arguments and the table sizes, so one plan per
-	// connection is enough. Scans are disabled so that a plan for small tables stays fast when they grow.
-	for name, value := range map[string]string{"plan_cache_mode": "force_generic_plan", "jit": "off",
-		"enable_seqscan": "off", "enable_hashjoin": "off", "enable_mergejoin": "off"} {
-		config.ConnConfig.RuntimeParams[name] = value
-	}
-	return config, nil
-}
-
-func setsPoolSize(dsn string) bool {
-	c, err := pgx.ParseConfig(dsn)
-	return err == nil && c.RuntimeParams["pool_max_conns"] != ""
 }
 
 // beginCall registers a call in progress. It fails if the store is closed.

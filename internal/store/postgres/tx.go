@@ -66,6 +66,9 @@ func (s *Store) write(ctx context.Context, fn func(*tx) error) error {
 		case isRetryable(err) && conflicts < maxConflicts:
 			conflicts++
 			time.Sleep(time.Duration(rand.Int64N(int64(conflicts)*int64(time.Millisecond) + 1)))
+		case sqlState(err) == readOnlyTransaction && reconnects == 0:
+			reconnects++
+			s.pool.Reset() // New connections may lead to the new primary.
 		case isConnectionError(err) && committing:
 			return store.ReportOutage(ctx, s.ambiguousCommitError(err))
 		case isConnectionError(err) && reconnects < maxReconnects && ctx.Err() == nil:
@@ -235,6 +238,9 @@ func (s *Store) autocommit(ctx context.Context, q string, args []any, reset func
 		switch {
 		case isRetryable(err) && conflicts < maxConflicts:
 			conflicts++
+		case sqlState(err) == readOnlyTransaction && reconnects == 0:
+			reconnects++
+			s.pool.Reset()
 		case err != nil && isConnectionError(err) && reconnects < maxReconnects && ctx.Err() == nil:
 			// If the statement took effect anyway, its leases have no worker and expire as they would after a
 			// crash.
