@@ -109,7 +109,7 @@ var builtinTypes = sync.OnceValue(func() *manifest.Registry { return manifest.Ne
 
 // application returns the application that the resource declares or belongs to, or the zero id.
 func (d *declared) application() core.ID {
-	if kind := strings.ToLower(d.id.Type()); !d.existing && (kind == "applications.core/applications" || kind == "radius.core/applications") {
+	if !d.existing && core.IsApplication(d.id.Type()) {
 		return d.id
 	}
 	text, _ := d.properties["application"].(string)

@@ -12,8 +12,7 @@ import (
 const ReasonMemberNotReady = "MemberNotReady"
 
 func hasMembers(id core.ID) bool {
-	return hasType(id, "Applications.Core/applications", "Radius.Core/applications",
-		"Applications.Core/environments", "Radius.Core/environments")
+	return core.IsApplication(id.Type()) || core.IsEnvironment(id.Type())
 }
 
 // examineMembers returns the state of an application or an environment that is itself ready. Only the server knows

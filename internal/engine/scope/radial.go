@@ -26,8 +26,7 @@ func (f ClusterFinder) Find(ctx context.Context, s extension.Scope, _ extension.
 	if strings.EqualFold(id.Plane.Type, "kubernetes") && len(id.Scopes) == 0 && id.Provider == "" {
 		return Location{Member: id.Plane.Name}, nil
 	}
-	typ := strings.ToLower(id.Type())
-	if !id.IsResource() || typ != "applications.core/environments" && typ != "radius.core/environments" {
+	if !id.IsResource() || !core.IsEnvironment(id.Type()) {
 		return Location{}, core.Errorf(core.CodeInvalidTemplate,
 			"%s is not a valid scope of type %s: expected the ID of an environment "+
 				"(…/providers/Applications.Core/environments/<name>) or a cluster (/planes/kubernetes/<name>)", s.ID, TypeRadial).WithTarget(s.ID)
