@@ -67,9 +67,11 @@ func withoutValues(err error) error {
 	if failure, ok := errors.AsType[*exprError](err); ok {
 		return errors.New(cmp.Or(failure.redacted, failure.msg))
 	}
-	if located, ok := errors.AsType[*core.Error](err); ok {
-		_, reason, _ := strings.Cut(located.Message, "): ")
-		return errors.New(cmp.Or(reason, located.Message))
+	if r, ok := errors.AsType[reason](err); ok {
+		return r
+	}
+	if other, ok := errors.AsType[*core.Error](err); ok {
+		return errors.New(other.Message)
 	}
 	return err
 }

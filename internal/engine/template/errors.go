@@ -10,9 +10,14 @@ import (
 
 // errorAt returns an InvalidTemplate error at the given position in the template.
 func errorAt(path string, line, col int, format string, args ...any) *core.Error {
-	return core.Errorf(core.CodeInvalidTemplate, "%s (line %d, column %d): %s",
-		path, line, col, messagef(format, args)).WithTarget(path)
+	return core.Errorf(core.CodeInvalidTemplate, "%s (line %d, column %d): %w",
+		path, line, col, reason(messagef(format, args))).WithTarget(path)
 }
+
+// reason is the message of an error of errorAt without the position.
+type reason string
+
+func (r reason) Error() string { return string(r) }
 
 // maxQuoted limits the length of a string in a message, in bytes.
 const maxQuoted = 4096
