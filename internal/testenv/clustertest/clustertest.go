@@ -183,11 +183,40 @@ func launch(program, dir string, flags ...string) (_ *Cluster, err error) {
 	if c.Kubeconfig, err = c.process.WaitFor(log, `(?m)^KUBECONFIG=(.+)\n`); err != nil {
 		return nil, err
 	}
-	if c.Config, err = clientcmd.BuildConfigFromFlags("", c.Kubeconfig); err != nil {
+	if err := c.loadConfig(); err != nil {
 		return nil, err
 	}
-	c.Config.QPS = -1
 	return c, nil
+}
+
+// loadConfig reads the cluster's kubeconfig.
+func (c *Cluster) loadConfig() (err error) {
+	if c.Config, err = clientcmd.BuildConfigFromFlags("", c.Kubeconfig); err == nil {
+		c.Config.QPS = -1
+	}
+	return err
+}
+
+// startAll starts n clusters at the same time. If one fails, it removes the others.
+func startAll(n int, startOne func(i int) (*Cluster, error)) (_ []*Cluster, remove func(), _ error) {
+	clusters, errs := make([]*Cluster, n), make([]error, n)
+	var starting sync.WaitGroup
+	for i := range n {
+		starting.Go(func() { clusters[i], errs[i] = startOne(i) })
+	}
+	starting.Wait()
+	remove = func() {
+		for _, c := range clusters {
+			if c != nil {
+				_ = c.remove()
+			}
+		}
+	}
+	if err := errors.Join(errs...); err != nil {
+		remove()
+		return nil, nil, err
+	}
+	return clusters, remove, nil
 }
 
 // remove stops the cluster without an orderly shutdown and deletes its directory.

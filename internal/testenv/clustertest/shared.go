@@ -1,15 +1,11 @@
 package clustertest
 
 import (
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
-	"sync"
 	"testing"
-
-	"k8s.io/client-go/tools/clientcmd"
 )
 
 // Shared names a cluster that `make test` starts once, and that several packages use at the same time. Their tests stay
@@ -36,21 +32,8 @@ func (s Shared) Main(m *testing.M) {
 // StartShared starts the shared clusters, and returns the environment variables with which tests find them.
 func StartShared() (env []string, stop func(), err error) {
 	all := []Shared{Engine, Controllers}
-	clusters, errs := make([]*Cluster, len(all)), make([]error, len(all))
-	var starting sync.WaitGroup
-	for i := range all {
-		starting.Go(func() { clusters[i], errs[i] = start(firstTemplate) })
-	}
-	starting.Wait()
-	stop = func() {
-		for _, c := range clusters {
-			if c != nil {
-				_ = c.remove()
-			}
-		}
-	}
-	if err := errors.Join(errs...); err != nil {
-		stop()
+	clusters, stop, err := startAll(len(all), func(int) (*Cluster, error) { return start(firstTemplate) })
+	if err != nil {
 		return nil, nil, fmt.Errorf("start the shared clusters: %w", err)
 	}
 	for i, s := range all {
@@ -66,9 +49,5 @@ func (s Shared) join() (c *Cluster, err error) {
 		return nil, nil
 	}
 	c = &Cluster{Dir: filepath.Dir(kubeconfig), Kubeconfig: kubeconfig, borrowed: true}
-	if c.Config, err = clientcmd.BuildConfigFromFlags("", c.Kubeconfig); err != nil {
-		return nil, err
-	}
-	c.Config.QPS = -1
-	return c, nil
+	return c, c.loadConfig()
 }
