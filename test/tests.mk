@@ -4,7 +4,7 @@
 
 GATE_TAGS := $(TAGS),integration
 SLOW_TAGS := $(GATE_TAGS),slow
-RELEASES  := 3303ff6 f0b430e3
+RELEASES  := $(notdir $(wildcard cmd/radial-server/testdata/released/*))
 
 TEST_ENV     := RADIAL_BIN=$(BIN)
 TEST_TIMEOUT ?= 25m
@@ -81,6 +81,9 @@ LONGEST_SLOW := ./test/chart ./internal/kubernetes/adoption ./test/e2e ./test/re
 # These adoption tests run a second time on OLDER_KUBERNETES.
 OLDER_TESTS ?= MatchesModel|MatchesMutate|EveryKindIsHeld|HoldReleases|RollsOutOnce|ServerSideApply|GitOps|EveryKindSurvives|RecoveryFrom
 
+# These packages run a second time on PostgreSQL.
+EITHER_STORE := ./internal/controlplane/server ./internal/store/seal
+
 # in-browser COMMAND runs a command in web/, or says why it cannot.
 in-browser = if $(HAS_NODE); then cd web && export $(TEST_ENV) GOGC=$(TEST_GOGC) && $(1); \
 	else echo "NOT TESTED: the dashboard, which needs a newer Node.js or micromamba."; fi
@@ -100,8 +103,7 @@ slow-older-kubernetes:
 	@RADIAL_TEST_CLUSTER=older $(call part,older-kubernetes) -retry -tags=$(SLOW_TAGS) ./internal/kubernetes/adoption \
 	  -- $(GO_TEST_FLAGS) -run='$(OLDER_TESTS)' $(TESTFLAGS)
 slow-postgresql:
-	@RADIAL_TEST_STORE=postgres $(call part,postgresql) -retry -tags=$(SLOW_TAGS) ./internal/controlplane/server ./internal/store/seal \
-	  -- $(GO_TEST_FLAGS) $(TESTFLAGS)
+	@RADIAL_TEST_STORE=postgres $(call part,postgresql) -retry -tags=$(SLOW_TAGS) $(EITHER_STORE) -- $(GO_TEST_FLAGS) $(TESTFLAGS)
 # The development cluster sets GOGC itself only if it is empty, and its tests cover that.
 slow-devcluster: TEST_GOGC :=
 slow-devcluster:
@@ -127,8 +129,9 @@ test-dashboard: build $(BIN)/helm browser ## Run all tests of the dashboard, in 
 	@$(call in-browser,npm test && npx playwright test)
 
 .PHONY: race
-race: test-programs ## Run the Go tests of make test with the race detector
-	$(TEST_ENV) CGO_ENABLED=1 go test -race -tags=$(GATE_TAGS) -timeout=$(TEST_TIMEOUT) $(TESTFLAGS) ./...
+race: slow-programs ## Run the Go tests of all tiers with the race detector
+	CGO_ENABLED=1 $(TESTRUN) -tags=$(SLOW_TAGS) ./... -- $(GO_TEST_FLAGS) -race $(TESTFLAGS)
+	CGO_ENABLED=1 RADIAL_TEST_STORE=postgres $(TESTRUN) -tags=$(SLOW_TAGS) $(EITHER_STORE) -- $(GO_TEST_FLAGS) -race $(TESTFLAGS)
 
 .PHONY: compat
 compat: build $(BIN)/registry opentofu
@@ -141,12 +144,13 @@ conformance: real-bicep ## Compare the Bicep compiler with Microsoft's (BICEP_CH
 
 # Packages with crash or race tests read RADIAL_FAULT. A normal run samples their fault injection points, and `make
 # fault` runs all of them.
-FAULT_PACKAGES = $(shell git grep -l RADIAL_FAULT -- '*_test.go' ':!devcluster' | xargs -n1 dirname | sort -u | sed 's|^|./|') \
-	./internal/store/sqlite ./internal/store/postgres
+FAULT_PACKAGES = $(shell git grep -lE 'RADIAL_FAULT|storetest\.Run\(' -- '*_test.go' ':!devcluster' | \
+	xargs -n1 dirname | sort -u | sed 's|^|./|')
 
 .PHONY: fault
 fault: slow-programs ## Run the crash and race tests at every fault injection point
 	RADIAL_FAULT=all $(TESTRUN) -tags=$(SLOW_TAGS) $(FAULT_PACKAGES) -- $(GO_TEST_FLAGS) -count=1 $(TESTFLAGS)
+	RADIAL_FAULT=all RADIAL_TEST_STORE=postgres $(TESTRUN) -tags=$(SLOW_TAGS) $(EITHER_STORE) -- $(GO_TEST_FLAGS) -count=1 $(TESTFLAGS)
 
 .PHONY: fuzz
 fuzz: ## Run every fuzz target for FUZZTIME (30s)

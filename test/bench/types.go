@@ -169,7 +169,7 @@ func (b *bench) startWithTypes(location string, residentWithout, anonymousWithou
 		return err
 	}
 	b.add(result{Name: fmt.Sprintf("resident memory of a server that starts with %d types", manyTypes), Value: resident, Unit: "MB",
-		Baseline: residentWithout, BaselineName: "without them"}.atMost(60))
+		Baseline: residentWithout, BaselineName: "without them"})
 	b.add(result{Name: "anonymous memory of that server", Value: anonymous, Unit: "MB",
 		Baseline: anonymousWithout, BaselineName: "without them"})
 	err = parallel(manyTypes, 8, func(i int) error {

@@ -19,8 +19,8 @@ import (
 	"github.com/radial-project/radial/internal/testenv/proctest"
 )
 
-// releases are the commits that this tree must stay compatible with. `make released` builds them.
-var releases = []string{"3303ff6", "f0b430e3"}
+// releasesDir has a folder for each commit that this tree must stay compatible with. `make released` builds them.
+const releasesDir = "../../cmd/radial-server/testdata/released"
 
 func TestMain(m *testing.M) { pgtest.Main(m) }
 
@@ -30,7 +30,12 @@ type version struct{ source, bin string }
 // forEachRelease runs a subtest that compares each release with this tree.
 func forEachRelease(t *testing.T, compare func(t *testing.T, old, now version)) {
 	now := version{source: filepath.Join("..", ".."), bin: filepath.Dir(proctest.Program(t, "radial"))}
-	for _, commit := range releases {
+	releases, err := os.ReadDir(releasesDir)
+	if err != nil || len(releases) == 0 {
+		t.Fatalf("found no release in %s: %v", releasesDir, err)
+	}
+	for _, release := range releases {
+		commit := release.Name()
 		t.Run(commit, func(t *testing.T) {
 			if exec.Command("git", "cat-file", "-e", commit).Run() != nil {
 				t.Skip("the history does not have this release: use a full clone, or run git fetch --unshallow")
