@@ -23,6 +23,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/task"
 )
 
 const (
@@ -32,6 +33,8 @@ const (
 	parallelReads = 16
 	// maxVisits limits the resources and objects that one explanation examines.
 	maxVisits = 500
+	// maxReferences limits the connections and outputs that it follows, and thus its goroutines.
+	maxReferences = 2 * maxVisits
 	// maxSkipped limits the entries of [arm.Explanation.Skipped].
 	maxSkipped = 10
 )
@@ -136,6 +139,8 @@ type inquiry struct {
 	timeout time.Duration
 	slots   chan struct{}
 	visits  atomic.Int32
+	// references counts those that were charged by afford.
+	references atomic.Int64
 
 	mu sync.Mutex // guards the fields below
 	// reads holds a function that returns the result of each request, so that no request is sent twice.
@@ -225,6 +230,16 @@ func (q *inquiry) examine(ctx context.Context, p path, id core.ID) *link {
 	return q.unknown(l, core.Errorf(core.CodeBadRequest, "Radial does not know the state of objects in the plane %s", id.Plane.Type))
 }
 
+// afford charges references before work on them starts, and returns those that the explanation may still follow.
+func afford[T any](q *inquiry, references []T) []T {
+	excess := int(q.references.Add(int64(len(references))) - maxReferences)
+	if excess <= 0 || len(references) == 0 {
+		return references
+	}
+	q.skip(fmt.Sprintf("everything after the first %d connections and outputs", maxReferences))
+	return references[:max(len(references)-excess, 0)]
+}
+
 // linkTo returns a link that names a resource or an object.
 func (q *inquiry) linkTo(id core.ID) link {
 	if !isObject(id) {
@@ -288,7 +303,7 @@ func read[T any](ctx context.Context, q *inquiry, key string, request func(conte
 // each calls do with every item in parallel, and returns the results in the order of the items.
 func each[T, R any](items []T, do func(T) R) []R {
 	results := make([]R, len(items))
-	var wg sync.WaitGroup
+	var wg task.Group
 	for i, item := range items {
 		wg.Go(func() { results[i] = do(item) })
 	}
@@ -298,7 +313,7 @@ func each[T, R any](items []T, do func(T) R) []R {
 
 // parallel runs functions at the same time and waits for them.
 func parallel(functions ...func()) {
-	var wg sync.WaitGroup
+	var wg task.Group
 	for _, f := range functions {
 		wg.Go(f)
 	}

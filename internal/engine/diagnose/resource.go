@@ -81,7 +81,7 @@ func (q *inquiry) examineParts(ctx context.Context, p path, id core.ID, r *arm.R
 		// The properties were validated when they were written.
 		edges, _ := reference.Edges(id, r.Properties, func(id core.ID) core.ID { return id })
 		edges = slices.DeleteFunc(edges, func(e core.Edge) bool { return !isObject(e.To) && !strings.EqualFold(e.To.Plane.Type, "radius") })
-		all.dependencies = each(edges, func(e core.Edge) *link { return connection(e.Name, q.follow(ctx, p, e.To)) })
+		all.dependencies = each(afford(q, firstToEachTarget(edges)), func(e core.Edge) *link { return connection(e.Name, q.follow(ctx, p, e.To)) })
 	}, func() {
 		if r.Owner != nil {
 			all.owner = q.follow(ctx, p, workload.OwnerID(core.Owner(*r.Owner)))
@@ -90,9 +90,20 @@ func (q *inquiry) examineParts(ctx context.Context, p path, id core.ID, r *arm.R
 	return all
 }
 
+// firstToEachTarget removes the edges that lead where an earlier one does.
+func firstToEachTarget(edges []core.Edge) []core.Edge {
+	seen := map[string]bool{}
+	return slices.DeleteFunc(edges, func(e core.Edge) bool {
+		repeated := seen[e.To.Key()]
+		seen[e.To.Key()] = true
+		return repeated
+	})
+}
+
 func (q *inquiry) examineOutputs(ctx context.Context, p path, r *arm.Resource) ([]*link, map[string]*link) {
 	field, _, _ := unstructured.NestedFieldNoCopy(r.Properties, "status", "outputResources")
 	outputs, _ := field.([]any)
+	outputs = afford(q, outputs)
 	links := each(outputs, func(output any) *link {
 		fields, _ := output.(map[string]any)
 		id, err := core.ParseID(core.StringAt(fields, "id"))

@@ -2,6 +2,9 @@ package diagnose
 
 import (
 	"context"
+	"fmt"
+	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
@@ -131,5 +134,19 @@ func TestCloudRequestLeadsToItsProvider(t *testing.T) {
 		cluster := workloadtest.Objects(t, "{apiVersion: "+v1alpha1.Group+"/v1alpha1, kind: CloudResource, "+
 			"metadata: {name: bucket, generation: 1}, spec: {provider: gcp}, status: {"+status+"}}")
 		wantRoot(t, sourcesOf(cluster, plane{}), objectID(v1alpha1.Group, "CloudResource", "bucket"), want)
+	}
+}
+
+func TestExplanationFollowsALimitedNumberOfReferences(t *testing.T) {
+	var names []string
+	for i := range 3 * maxReferences {
+		names = append(names, fmt.Sprint("r", i))
+	}
+	var followed atomic.Int64
+	s := sourcesOf(workloadtest.Objects(t), plane{"db": {state: core.StateSucceeded, uses: names}})
+	s.MayRead = func(context.Context, core.ID) (bool, error) { followed.Add(1); return true, nil }
+	e, err := Explain(t.Context(), s, extender("db"))
+	if err != nil || followed.Load() > maxReferences+1 || !strings.Contains(fmt.Sprint(e.Skipped), "connections and outputs") {
+		t.Errorf("followed %d references and skipped %q (%v), want at most %d and a note", followed.Load(), e.Skipped, err, maxReferences)
 	}
 }

@@ -34,7 +34,9 @@ func (q *inquiry) examineWorkload(ctx context.Context, p path, l link, w *worklo
 	var paired, rollout *link
 	own := l // The parallel steps must not share l, which followPaired changes.
 	parallel(func() { rollout = q.examineRollout(ctx, own, w) }, func() {
-		connections = each(w.Intent.Connections, func(c workload.Connection) *link { return q.examineConnection(ctx, p, own.object, c, a) })
+		connections = each(afford(q, w.Intent.Connections), func(c workload.Connection) *link {
+			return q.examineConnection(ctx, p, own.object, c, a)
+		})
 	}, func() {
 		if w.Intent.Adopted && a.Status.Container != "" {
 			paired = q.followPaired(ctx, p, &l, a.Status.Container)
