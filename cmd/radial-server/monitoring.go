@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
-	"sync"
 	"time"
 
+	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/platform/loopback"
 	"github.com/radial-project/radial/internal/platform/serving"
 	"github.com/radial-project/radial/internal/platform/telemetry"
@@ -72,8 +72,8 @@ func (o *monitoring) serve(certs serving.Certificates) (stop func()) {
 		handler = loopback.Guard(listener.Addr().String(), handler)
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	var running sync.WaitGroup
-	running.Go(func() {
+	var running task.Group
+	running.Essential(func() {
 		if err := telemetry.Serve(ctx, listener, handler, o.log); err != nil {
 			o.log.Error("the metrics and probes server failed", "error", err.Error())
 		}

@@ -9,7 +9,6 @@ import (
 	"net/http"
 	"os"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/go-logr/logr"
@@ -24,6 +23,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/project"
 	"github.com/radial-project/radial/internal/controlplane/server"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/task"
 	extensions "github.com/radial-project/radial/internal/engine/extension/registry"
 	"github.com/radial-project/radial/internal/platform/atomicfile"
 	"github.com/radial-project/radial/internal/platform/librarylog"
@@ -62,6 +62,7 @@ type components struct {
 
 // run serves until ctx is done and then waits for in-flight work to stop.
 func run(ctx context.Context, c options, log *slog.Logger) (err error) {
+	task.SetLog(log)
 	p := &components{c: c, log: log, feed: changefeed.New(), types: manifest.NewRegistry(manifest.Builtin()...)}
 	if p.installation, err = loadInstallation(c); err != nil {
 		return err
@@ -181,7 +182,7 @@ func (p *components) openServer(ctx context.Context) error {
 
 // serve runs the API and the workers until ctx is done, and shuts them down in that order.
 func (p *components) serve(ctx context.Context) error {
-	var running sync.WaitGroup
+	var running task.Group
 	defer running.Wait()
 	work, stopWork := context.WithCancel(context.WithoutCancel(ctx))
 	defer stopWork()
@@ -194,19 +195,19 @@ func (p *components) serve(ctx context.Context) error {
 	}
 	url, served := "http://"+p.listener.Addr().String(), make(chan error, 1)
 	if p.gateway == nil {
-		running.Go(func() { served <- web.Serve(p.listener) })
+		running.Essential(func() { served <- web.Serve(p.listener) })
 	} else {
 		url, web.TLSConfig = "https://"+p.listener.Addr().String(), serving.Config(p.gatewayDeps.Certificates)
-		running.Go(func() { served <- web.ServeTLS(p.listener, "", "") })
-		running.Go(func() { p.gateway.Run(work) })
+		running.Essential(func() { served <- web.ServeTLS(p.listener, "", "") })
+		running.Essential(func() { p.gateway.Run(work) })
 	}
 	if p.c.workers {
-		running.Go(func() { p.server.Work(work) })
+		running.Essential(func() { p.server.Work(work) })
 		<-p.server.WorkersStarted() // Otherwise a probe could fail after the server has reported that it is ready.
 		p.monitoring.probes.AddLiveness("workers", func(context.Context) error { return p.server.CheckWorkers() })
 	}
 	memory.LimitGrowth()
-	running.Go(func() { memory.ReleaseWhenIdle(work) })
+	running.Essential(func() { memory.ReleaseWhenIdle(work) })
 	if p.c.readyFile != "" {
 		if err := atomicfile.Write(p.c.readyFile, []byte(url+"\n"), 0o644); err != nil {
 			return fmt.Errorf("cannot write --ready-file: %w", err)

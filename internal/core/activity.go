@@ -16,7 +16,7 @@ type Activity interface {
 
 type activityKey struct{}
 
-// WithActivity returns a context in which [Wait], [Pause] and [Go] report to a.
+// WithActivity returns a context in which [Wait], [Pause] and [Begin] report to a.
 // The calling goroutine must already be counted.
 func WithActivity(ctx context.Context, a Activity) context.Context {
 	return context.WithValue(ctx, activityKey{}, a)
@@ -36,19 +36,15 @@ func Wait(ctx context.Context, wait func(context.Context) error) error {
 	return wait(WithActivity(ctx, nil))
 }
 
-// Go runs work in a goroutine that counts as active work of the operation of ctx, so that the
-// operation keeps its worker while its other goroutines wait.
-func Go(ctx context.Context, work func()) {
+// Begin counts a goroutine that is about to start as active work of the operation of ctx, so that the operation keeps its
+// worker while its other goroutines wait. That goroutine calls end when it has finished.
+func Begin(ctx context.Context) (end func()) {
 	a, ok := ctx.Value(activityKey{}).(Activity)
 	if !ok {
-		go work()
-		return
+		return func() {}
 	}
 	a.Begin()
-	go func() {
-		defer a.End()
-		work()
-	}()
+	return a.End
 }
 
 // Pause sleeps for d inside a [Wait]. If ctx is done first, it returns the context's cause.

@@ -3,9 +3,9 @@ package store
 import (
 	"cmp"
 	"context"
-	"sync"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/task"
 )
 
 // PageBytes is the size at which a page with a limit ends, even with fewer rows.
@@ -49,7 +49,7 @@ func VisitPage(ctx context.Context, from Lister, q Query, visit func(core.Resour
 func listDuring(ctx context.Context, from Lister, q Query, work func() error) (Page, error) {
 	var page Page
 	var listErr error
-	var wg sync.WaitGroup
+	var wg task.Group
 	wg.Go(func() { page, listErr = from.List(ctx, q) })
 	err := work()
 	wg.Wait()

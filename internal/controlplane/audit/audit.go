@@ -26,6 +26,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/task"
 )
 
 // Record is one decision.
@@ -113,7 +114,7 @@ func New(o Options) *Log {
 	l := &Log{opts: o, queue: make(chan Record, o.Queue), closing: make(chan struct{}), done: make(chan struct{})}
 	l.queued = map[string]int{}
 	l.ctx, l.cancel = context.WithCancel(context.Background())
-	go l.run()
+	task.Essential(l.run)
 	return l
 }
 

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/store"
 )
 
@@ -40,7 +41,7 @@ type BoundedStore struct {
 func NewBoundedStore(s store.Audit, limit int64, log *slog.Logger) *BoundedStore {
 	ctx, stop := context.WithCancel(context.Background())
 	b := &BoundedStore{Audit: s, limit: limit, trim: make(chan struct{}), stop: stop, stopped: make(chan struct{})}
-	go b.run(ctx, log)
+	task.Essential(func() { b.run(ctx, log) })
 	return b
 }
 

@@ -7,12 +7,13 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
-	"sync"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apiserver/pkg/authentication/request/headerrequest"
 	"k8s.io/apiserver/pkg/server/dynamiccertificates"
 	"k8s.io/client-go/kubernetes"
+
+	"github.com/radial-project/radial/internal/core/task"
 )
 
 // Every Kubernetes cluster publishes its client CA and its front proxy settings in this ConfigMap.
@@ -88,9 +89,9 @@ func (t *ClusterTrust) watchCA(cluster kubernetes.Interface, key string, initial
 
 // Run watches the ConfigMap until ctx is done.
 func (t *ClusterTrust) Run(ctx context.Context) {
-	var running sync.WaitGroup
+	var running task.Group
 	for _, run := range t.watchers {
-		running.Go(func() { run(ctx, 1) })
+		running.Essential(func() { run(ctx, 1) })
 	}
 	running.Wait()
 }

@@ -14,13 +14,13 @@ import (
 	"runtime"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/core/schema"
+	"github.com/radial-project/radial/internal/core/task"
 )
 
 // Manifest is a validated manifest returned by [Parse]. It must not be modified. Its JSON encoding is itself a
@@ -238,23 +238,12 @@ func (p *parser) resourceTypes(names []string, all map[string]any) ([]*Type, [][
 			failures.Add(int64(len(own.errs)))
 		}
 	}
-	var others sync.WaitGroup
-	var panicked atomic.Pointer[any]
+	var others task.Group
 	for range min(runtime.GOMAXPROCS(0)-1, len(names)/typesPerGoroutine) {
-		others.Go(func() {
-			defer func() {
-				if v := recover(); v != nil {
-					panicked.Store(&v)
-				}
-			}()
-			work()
-		})
+		others.Go(work)
 	}
 	work()
 	others.Wait()
-	if v := panicked.Load(); v != nil {
-		panic(*v) // Only on the caller's goroutine does it fail a request instead of the process.
-	}
 	return types, errs
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/descriptor"
+	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/store"
 )
 
@@ -109,13 +110,7 @@ func (s *Service) awaitChange(r *armhttp.Request, id core.ID, project, name, kno
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), wait)
 	defer cancel()
-	go func() {
-		select {
-		case <-s.opts.Stopping:
-			cancel()
-		case <-ctx.Done():
-		}
-	}()
+	task.CancelOn(ctx, s.opts.Stopping, cancel)
 	// Subscribe before the first read so that no change is missed.
 	changes := s.opts.Feed.Subscribe(s.opts.Feed.Seq())
 	for {

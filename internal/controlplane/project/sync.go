@@ -14,6 +14,7 @@ import (
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/document"
+	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/store"
 )
 
@@ -56,8 +57,8 @@ func (s *Service) watchAndSync(ctx context.Context) error {
 		return err
 	}
 	ended := make(chan error, 1)
-	go func() { ended <- c.Start(ctx) }()
-	go func() { <-ctx.Done(); queue.ShutDown() }()
+	task.Go(func() error { return c.Start(ctx) }, func(err error) { ended <- err })
+	context.AfterFunc(ctx, queue.ShutDown)
 	if !c.WaitForCacheSync(ctx) {
 		return <-ended
 	}
@@ -83,11 +84,11 @@ func (s *Service) watchAndSync(ctx context.Context) error {
 			queue.AddRateLimited(k)
 		case busy != "":
 			// An operation is running on the resource. Requeue when it finishes.
-			go func() {
-				if s.opts.Feed.WaitOperation(ctx, busy) == nil {
+			task.Go(func() error { return s.opts.Feed.WaitOperation(ctx, busy) }, func(err error) {
+				if err == nil {
 					queue.Add(k)
 				}
-			}()
+			})
 		default:
 			queue.Forget(k)
 		}

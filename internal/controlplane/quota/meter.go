@@ -10,6 +10,7 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/tenant"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/store"
 )
 
@@ -57,13 +58,13 @@ type meter struct {
 // startMeter returns a meter after waiting briefly for its first measurement.
 func startMeter(ctx context.Context, s store.Usage, limit int64, log *slog.Logger, now func() time.Time) *meter {
 	background, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	var running sync.WaitGroup
+	var running task.Group
 	m := &meter{
 		store: s, limit: limit, log: log, now: now, wake: make(chan struct{}, 1), stop: func() { cancel(); running.Wait() },
 		written: map[string]int64{}, reserved: map[string]int64{}, next: make(chan struct{}), maxWait: maxRefreshWait,
 	}
 	if limit != unlimited {
-		running.Go(func() { m.run(background) })
+		running.Supervise(background, m.run)
 		m.refresh(ctx)
 	}
 	return m

@@ -19,6 +19,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/engine/recipeconfig"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/changefeed"
@@ -46,8 +47,8 @@ type Options struct {
 	Log       *slog.Logger
 }
 
-// task is an item of the queue, and has exactly one field set. It holds IDs as text, because items must be comparable.
-type task struct {
+// request is an item of the queue, and has exactly one field set. It holds IDs as text, because items must be comparable.
+type request struct {
 	// resource is checked.
 	resource string
 	// dependentsOf and ofType queue a check of the dependents of a resource, and of all resources of a type.
@@ -56,8 +57,8 @@ type task struct {
 
 type watcher struct {
 	Options
-	queue workqueue.TypedDelayingInterface[task]
-	// mu is held for the whole of a task, so that changes are observed only between tasks. A dependency that changes
+	queue workqueue.TypedDelayingInterface[request]
+	// mu is held for the whole of a request, so that changes are observed only between requests. A dependency that changes
 	// during a check is therefore in used by the time its change is observed.
 	mu sync.Mutex
 	// used contains the keys of the resources that provisioned resources depend on. Changes of other resources
@@ -67,11 +68,11 @@ type watcher struct {
 
 // Run refreshes resources until ctx is done.
 func Run(ctx context.Context, o Options) {
-	w := &watcher{Options: o, queue: workqueue.NewTypedDelayingQueue[task](), used: map[string]bool{}}
-	var worker sync.WaitGroup
+	w := &watcher{Options: o, queue: workqueue.NewTypedDelayingQueue[request](), used: map[string]bool{}}
+	var worker task.Group
 	defer worker.Wait()
 	defer w.queue.ShutDown()
-	worker.Go(func() {
+	worker.Supervise(ctx, func(ctx context.Context) {
 		for w.runNext(ctx) {
 		}
 	})
@@ -82,14 +83,14 @@ func Run(ctx context.Context, o Options) {
 	}
 }
 
-// observe queues the tasks for a batch of changes.
+// observe queues the requests for a batch of changes.
 func (w *watcher) observe(batch changefeed.Batch) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if batch.Reset {
 		for _, name := range w.Types.Types() {
 			if w.Types.Provisioned(name) {
-				w.queue.Add(task{ofType: name})
+				w.queue.Add(request{ofType: name})
 			}
 		}
 	}
@@ -99,10 +100,10 @@ func (w *watcher) observe(batch changefeed.Batch) {
 		}
 		resourceType := c.ID.Type()
 		if !c.Deleted && w.Types.Provisioned(resourceType) {
-			w.queue.Add(task{resource: c.ID.String()}) // Its inputs may have changed during the operation.
+			w.queue.Add(request{resource: c.ID.String()}) // Its inputs may have changed during the operation.
 		}
 		if w.used[c.ID.Key()] || affectsEnvironments(resourceType) {
-			w.queue.Add(task{dependentsOf: c.ID.String()})
+			w.queue.Add(request{dependentsOf: c.ID.String()})
 		}
 	}
 }
@@ -112,25 +113,25 @@ func affectsEnvironments(resourceType string) bool {
 	return application.IsRecipePack(resourceType) || strings.EqualFold(resourceType, recipeconfig.TypeTerraformSettings)
 }
 
-// runNext runs the oldest task, and queues it again if the store is unavailable. It returns false when ctx is done.
+// runNext runs the oldest request, and queues it again if the store is unavailable. It returns false when ctx is done.
 func (w *watcher) runNext(ctx context.Context) bool {
 	t, shutdown := w.queue.Get()
 	if shutdown || ctx.Err() != nil {
 		return false
 	}
 	defer w.queue.Done(t)
-	switch err := w.run(ctx, t); {
+	switch err := task.Catch(func() error { return w.run(ctx, t) }); {
 	case err == nil, ctx.Err() != nil:
 	case core.IsCode(err, core.CodeUnavailable), t.resource == "":
 		w.queue.Add(t)
-		_ = core.Sleep(ctx, outageDelay) // The other tasks would fail too.
+		_ = core.Sleep(ctx, outageDelay) // The other requests would fail too.
 	default:
 		w.Log.Info("resource cannot be refreshed", "resource", t.resource, "reason", err.Error())
 	}
 	return true
 }
 
-func (w *watcher) run(ctx context.Context, t task) error {
+func (w *watcher) run(ctx context.Context, t request) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if t.ofType != "" {
@@ -152,7 +153,7 @@ func (w *watcher) check(ctx context.Context, id core.ID) error {
 		w.used[dependency.Key()] = true
 	}
 	if recheck.After > 0 {
-		w.queue.AddAfter(task{resource: id.String()}, recheck.After)
+		w.queue.AddAfter(request{resource: id.String()}, recheck.After)
 	}
 	return err
 }
@@ -166,9 +167,9 @@ func (w *watcher) expand(ctx context.Context, query store.DependentsQuery) error
 	delete(w.used, query.Of.Key()) // The checks add it again if it is still in use.
 	for _, id := range dependents.IDs {
 		if w.Types.Provisioned(id.Type()) {
-			w.queue.Add(task{resource: id.String()})
+			w.queue.Add(request{resource: id.String()})
 		} else if affectsEnvironments(query.Of.Type()) && application.IsEnvironment(id.Type()) {
-			w.queue.Add(task{dependentsOf: id.String()})
+			w.queue.Add(request{dependentsOf: id.String()})
 		}
 	}
 	return nil

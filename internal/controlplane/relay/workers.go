@@ -3,13 +3,13 @@ package relay
 import (
 	"context"
 	"log/slog"
-	"sync"
 	"time"
 
 	"github.com/google/uuid"
 
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/store"
 )
 
@@ -77,7 +77,7 @@ func (q WorkerQueue[Request, Response]) Serve(
 ) {
 	posted, stop := q.Feed.Watch(store.ChangeCalls, q.Name)
 	defer stop()
-	var running sync.WaitGroup
+	var running task.Group
 	defer running.Wait()
 	report := func(err error) {
 		if err != nil && ctx.Err() == nil {
@@ -114,7 +114,10 @@ func (q WorkerQueue[Request, Response]) answer(
 	var answer workerAnswer[Response]
 	err := q.open(q.Name, requestPath+call.ID, call.Request, &request)
 	if err == nil {
-		answer.Response, err = handle(ctx, request)
+		err = task.Catch(func() (err error) {
+			answer.Response, err = handle(ctx, request)
+			return err
+		})
 	}
 	if ctx.Err() != nil {
 		answer.Error = core.Errorf(core.CodeUnavailable, "the worker is shutting down: try again")

@@ -5,12 +5,12 @@ import (
 	"context"
 	"encoding/json"
 	"reflect"
-	"sync"
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/core/schema"
+	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/store/seal"
 )
@@ -101,13 +101,14 @@ func (p *Provider) publicParameters(ctx context.Context, s Subject, sets []recip
 	}
 	ctx, cancel := context.WithTimeout(ctx, templateTimeout)
 	defer cancel()
-	var readers sync.WaitGroup
+	var readers task.Group
 	for first := range min(len(sets), maxTemplateReads) {
 		readers.Go(func() {
-			// Treat a template that causes a panic as unreadable instead of crashing the server.
-			defer func() { _ = recover() }()
 			for i := first; i < len(sets) && ctx.Err() == nil; i += maxTemplateReads {
-				public[i], _ = p.opts.Templates.PublicParameters(ctx, environment, sets[i])
+				_ = task.Catch(func() (err error) { // All parameters of an unreadable template count as secure.
+					public[i], err = p.opts.Templates.PublicParameters(ctx, environment, sets[i])
+					return err
+				})
 			}
 		})
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/relay"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/store"
 )
 
@@ -188,13 +189,7 @@ func (s recipeChangeAPI) get(w http.ResponseWriter, r *armhttp.Request) error {
 	}
 	wait, cancel := context.WithTimeout(r.Context(), r.Wait())
 	defer cancel()
-	go func() {
-		select {
-		case <-s.stopping:
-			cancel()
-		case <-wait.Done():
-		}
-	}()
+	task.CancelOn(wait, s.stopping, cancel)
 	changes := s.o.Feed.Subscribe(s.o.Feed.Seq())
 	for {
 		rollout, err := s.changes.Rollout(r.Context(), catalog, q)

@@ -26,6 +26,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/topology"
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/stack"
 	"github.com/radial-project/radial/internal/engine/template"
@@ -161,7 +162,7 @@ func New(ctx context.Context, o Options) (*Server, error) {
 	if err := scopes.ensurePlane(ctx); err != nil {
 		return nil, err
 	}
-	go types.watchTypes(ctx)
+	new(task.Group).Supervise(ctx, types.watchTypes)
 	rotator := s.startKeyRotator(ctx)
 	s.workers = s.newWorkers(cascades)
 	o.Probes.AddReadiness("plane", s.checkStore)
@@ -252,20 +253,20 @@ func (s *Server) Types() *manifest.Registry { return s.o.Types }
 
 // Work runs the workers and background tasks until ctx is done and all of them have returned.
 func (s *Server) Work(ctx context.Context) {
-	var background sync.WaitGroup
-	background.Go(func() {
+	var background task.Group
+	background.Supervise(ctx, func(ctx context.Context) {
 		worker.RunJanitor(ctx, worker.JanitorOptions{
 			Store: s.o.Store, Operations: s.o.OperationRetention, Audit: s.o.AuditRetention, Log: s.o.Log, Now: s.o.Now,
 		})
 	})
-	background.Go(func() { s.deployments.RunPruner(ctx, 0) })
-	background.Go(func() { s.relay().Sweep(ctx, s.o.Log) })
-	background.Go(func() { s.projects.SyncStatus(ctx) })
+	background.Supervise(ctx, func(ctx context.Context) { s.deployments.RunPruner(ctx, 0) })
+	background.Supervise(ctx, func(ctx context.Context) { s.relay().Sweep(ctx, s.o.Log) })
+	background.Supervise(ctx, s.projects.SyncStatus)
 	recipes, resources := s.recipeChanges(), resource.NewController(s.provider, s.o.Recipes, s.o.Log)
 	refreshes := refresh.Options{Store: s.o.Store, Feed: s.o.Feed, Types: s.o.Types, Resources: resources, Log: s.o.Log}
-	background.Go(func() { refresh.Run(ctx, refreshes) })
-	background.Go(func() { recipes.changes.Run(ctx) })
-	background.Go(func() { recipes.servePreviews(ctx) })
+	background.Supervise(ctx, func(ctx context.Context) { refresh.Run(ctx, refreshes) })
+	background.Supervise(ctx, recipes.changes.Run)
+	background.Supervise(ctx, recipes.servePreviews)
 	s.workers.Run(ctx)
 	background.Wait()
 }
@@ -297,9 +298,9 @@ func (s *Server) startKeyRotator(ctx context.Context) *seal.KeyRotator {
 		Store: s.o.Store, Sealer: s.o.Sealer, Changed: changed, Name: uuid.NewString(),
 		HeartbeatInterval: k.Beat, MaxAge: k.MaxAge, Grace: k.Grace, Rate: k.Rate, Now: s.o.Now, Log: s.o.Log,
 	})
-	go func() {
+	task.Essential(func() {
 		defer stop()
 		rotator.Run(ctx)
-	}()
+	})
 	return rotator
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/changefeed"
 )
@@ -21,19 +22,20 @@ const (
 
 var storeBackoff = core.Backoff{Initial: 100 * time.Millisecond, Max: 5 * time.Second}
 
-// start loads the model from the store and keeps it up to date until ctx is done.
-func (m *model) start(ctx context.Context) error {
+// start loads the model from the store and keeps it up to date until ctx is done, and then calls ended.
+func (m *model) start(ctx context.Context, ended func(error)) error {
 	feed := m.o.Feed.Subscribe(0)
 	if _, err := feed.Next(ctx); err != nil { // The first batch is a reset.
 		return err
 	}
-	m.progress.seq = feed.Seq()
+	m.progress.seq, m.ended = feed.Seq(), ctx.Done()
 	if err := m.readAll(ctx); err != nil {
 		return err
 	}
 	m.publish(ctx)
-	go m.followStore(ctx, feed)
-	go m.publishChanges(ctx)
+	// A panic may leave the model half changed, so it ends the session and the next viewer gets a new one.
+	task.Go(func() error { m.followStore(ctx, feed); return nil }, ended)
+	task.Go(func() error { m.publishChanges(ctx); return nil }, ended)
 	return nil
 }
 

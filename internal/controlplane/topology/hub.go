@@ -28,6 +28,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/changefeed"
@@ -117,25 +118,19 @@ func (h *Hub) acquire(ctx context.Context) (m *model, release func(), err error)
 func (h *Hub) start() *session {
 	ctx, stop := context.WithCancel(context.Background())
 	s := &session{model: newModel(h.o), stop: stop, loaded: make(chan struct{})}
-	go h.cancelOnStop(ctx, stop)
-	go func() {
-		defer close(s.loaded)
-		if s.err = s.model.start(ctx); s.err != nil {
-			h.mu.Lock()
-			defer h.mu.Unlock()
-			h.end(s)
-		}
-	}()
-	return s
-}
-
-// cancelOnStop calls cancel if the server stops before ctx is done.
-func (h *Hub) cancelOnStop(ctx context.Context, cancel context.CancelFunc) {
-	select {
-	case <-h.o.Stopping:
-		cancel()
-	case <-ctx.Done():
+	task.CancelOn(ctx, h.o.Stopping, stop)
+	ended := func(error) {
+		h.mu.Lock()
+		defer h.mu.Unlock()
+		h.end(s)
 	}
+	task.Go(func() error { return s.model.start(ctx, ended) }, func(err error) {
+		defer close(s.loaded)
+		if s.err = err; err != nil {
+			ended(err)
+		}
+	})
+	return s
 }
 
 func (h *Hub) release(s *session) {

@@ -25,6 +25,9 @@ const (
 // model derives nodes from the records of the store and the objects of the clusters. A change of either marks the
 // keys of the nodes that depend on it as dirty, and the next publication builds only those. A key is an id in lower case.
 type model struct {
+	// ended is closed when the model is no longer kept up to date.
+	ended <-chan struct{}
+
 	o Options
 	// wake signals that there is something to publish.
 	wake chan struct{}

@@ -72,7 +72,7 @@ func (v *viewer) stream(ctx context.Context, w http.ResponseWriter, enc encoder)
 			write, err = v.continueWith(ctx, nil, enc)
 		case <-ctx.Done():
 			return nil
-		case <-v.model.o.Stopping:
+		case <-v.model.ended:
 			return nil
 		}
 	}

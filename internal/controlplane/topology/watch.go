@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/radial-project/radial/internal/core/task"
 )
 
 const (
@@ -129,7 +131,7 @@ func (m *model) startWatch(ctx context.Context, w *watch) {
 	ctx, w.stop = context.WithCancel(ctx)
 	m.setState(w, starting)
 	m.progress.starting[w] = time.Now()
-	go (&watcher{model: m, watch: w, scope: w.scope, cluster: w.cluster}).run(ctx)
+	new(task.Group).Supervise(ctx, (&watcher{model: m, watch: w, scope: w.scope, cluster: w.cluster}).run)
 }
 
 func (m *model) setState(w *watch, state watchState) {

@@ -14,6 +14,7 @@ import (
 	"k8s.io/client-go/dynamic"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 )
@@ -40,7 +41,7 @@ type watcher struct {
 
 func (w *watcher) run(ctx context.Context) {
 	for ; ; w.failures++ {
-		err := w.listAndWatch(ctx)
+		err := task.Catch(func() error { return w.listAndWatch(ctx) })
 		backoff := watchBackoff
 		switch {
 		case ctx.Err() != nil:

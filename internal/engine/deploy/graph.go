@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/task"
 )
 
 // runGraph calls do for each index of needs after the indexes that it depends on, with at most parallel
@@ -39,8 +40,10 @@ func runGraph(ctx context.Context, needs [][]int, parallel int, do func(ctx cont
 			ready = ready[1:]
 			called[i] = true
 			running++
-			core.Go(ctx, func() {
-				errs[i] = do(ctx, i)
+			end := core.Begin(ctx)
+			task.Go(func() error { return do(ctx, i) }, func(err error) {
+				defer end()
+				errs[i] = err
 				finished <- i
 			})
 		}
@@ -75,11 +78,11 @@ func (r *run) forEach(ctx context.Context, n int, do func(i int) error) error {
 	errs := make([]error, n)
 	var next atomic.Int64
 	// Each goroutine takes many indexes, because growing a new stack costs as much as a short call.
-	runGraph(ctx, make([][]int, min(n, r.parallel())), r.parallel(), func(ctx context.Context, _ int) error {
+	panics, _ := runGraph(ctx, make([][]int, min(n, r.parallel())), r.parallel(), func(ctx context.Context, _ int) error {
 		for i := int(next.Add(1)) - 1; i < n && ctx.Err() == nil; i = int(next.Add(1)) - 1 {
 			errs[i] = do(i)
 		}
 		return nil
 	})
-	return cmp.Or(cmp.Or(errs...), context.Cause(ctx))
+	return cmp.Or(cmp.Or(errs...), cmp.Or(panics...), context.Cause(ctx))
 }

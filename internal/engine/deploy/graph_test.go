@@ -88,3 +88,15 @@ func TestGraphStopsWhenCanceled(t *testing.T) {
 		t.Errorf("got skipped nodes %v and errors %v, want two skipped and no error", notRun, errs)
 	}
 }
+
+func TestPanicOfAStepFailsOnlyThatStep(t *testing.T) {
+	errs, notRun := runGraph(t.Context(), [][]int{nil, {0}, nil}, 2, func(_ context.Context, i int) error {
+		if i == 0 {
+			panic("a malformed answer")
+		}
+		return nil
+	})
+	if errs[0] == nil || errs[2] != nil || !slices.Equal(notRun, []int{1}) {
+		t.Errorf("got the errors %v and skipped %v, want the first step to fail and only its dependent skipped", errs, notRun)
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/task"
 )
 
 // Record updates the inventory in one commit: it inserts or replaces put and removes drop.
@@ -33,7 +34,7 @@ type journalChange struct {
 // record discards all changes.
 func startRecorder(ctx context.Context, record Record, failed func(error)) *recorder {
 	r := &recorder{in: make(chan journalChange, 64), done: make(chan struct{})}
-	go func() {
+	task.Essential(func() {
 		defer close(r.done)
 		for c := range r.in {
 			var all journalChange
@@ -52,7 +53,7 @@ func startRecorder(ctx context.Context, record Record, failed func(error)) *reco
 				}
 			}
 			if r.err == nil && record != nil {
-				if r.err = writeBatch(ctx, record, all); r.err != nil {
+				if r.err = task.Catch(func() error { return writeBatch(ctx, record, all) }); r.err != nil {
 					failed(r.err)
 				}
 			}
@@ -60,7 +61,7 @@ func startRecorder(ctx context.Context, record Record, failed func(error)) *reco
 				ack <- r.err
 			}
 		}
-	}()
+	})
 	return r
 }
 

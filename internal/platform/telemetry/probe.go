@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus/promhttp"
+
+	"github.com/radial-project/radial/internal/core/task"
 )
 
 // checkTimeout limits the checks of one probe, so that it responds in time.
@@ -65,13 +67,12 @@ func (p *Probes) run(ctx context.Context, sets ...*map[string]Check) error {
 	for _, set := range sets {
 		for name, c := range *set {
 			running++
-			go func() {
-				err := c(ctx)
+			task.Go(func() error { return c(ctx) }, func(err error) {
 				select {
 				case results <- named{name, err}:
 				case <-ctx.Done():
 				}
-			}()
+			})
 		}
 	}
 	p.mu.Unlock()

@@ -8,6 +8,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/store"
 )
 
@@ -75,7 +76,7 @@ func (b *batcher[T]) enqueue(ctx context.Context, w T) error {
 	b.waiting = append(b.waiting, w)
 	if !b.running {
 		b.running = true
-		go b.loop()
+		task.Essential(b.loop)
 	}
 	b.mu.Unlock()
 	select {

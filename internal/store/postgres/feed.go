@@ -13,6 +13,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/store"
 )
 
@@ -87,7 +88,7 @@ type feed struct {
 	wake   chan struct{} // wake signals that there may be changes to read.
 	notify chan struct{} // notify signals that this process has committed changes.
 	cancel context.CancelFunc
-	done   sync.WaitGroup
+	done   task.Group
 	// ownPIDs is the set of backend processes that send this feed's notifications.
 	ownPIDs sync.Map
 
@@ -123,9 +124,9 @@ func startFeed(ctx context.Context, s *Store, config *pgxpool.Config, o Options)
 	}
 	running, cancel := context.WithCancel(context.Background())
 	f.cancel = cancel
-	f.done.Go(func() { f.readLoop(running) })
-	f.done.Go(func() { f.notifyLoop(running) })
-	f.done.Go(func() { f.listenLoop(running, config.ConnConfig) })
+	f.done.Essential(func() { f.readLoop(running) })
+	f.done.Essential(func() { f.notifyLoop(running) })
+	f.done.Essential(func() { f.listenLoop(running, config.ConnConfig) })
 	return f, nil
 }
 

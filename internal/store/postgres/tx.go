@@ -12,6 +12,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/rows"
 )
@@ -96,7 +97,7 @@ func (s *Store) attempt(ctx context.Context, fn func(*tx) error) (committing boo
 func (s *Store) transact(ctx context.Context, conn *pgxpool.Conn, fn func(*tx) error) (committing bool, err error) {
 	t := &tx{s: s, ctx: ctx, conn: conn, batch: &pgx.Batch{}}
 	t.batch.Queue("BEGIN")
-	if err = fn(t); err == nil {
+	if err = task.Catch(func() error { return fn(t) }); err == nil {
 		err = t.commit()
 	}
 	t.finish(err)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/core/task"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
@@ -105,8 +106,8 @@ func NewKeyRotator(o KeyRotatorOptions) *KeyRotator {
 
 // Run maintains the keysets until ctx is done.
 func (k *KeyRotator) Run(ctx context.Context) {
-	var driver sync.WaitGroup
-	driver.Go(func() { k.runRotationLoop(ctx) })
+	var driver task.Group
+	driver.Supervise(ctx, k.runRotationLoop)
 	defer func() {
 		driver.Wait()
 		ctx, done := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Second)
@@ -350,14 +351,14 @@ func (k *KeyRotator) Reseal(ctx context.Context, primary int64) (remaining bool,
 func (k *KeyRotator) resealPage(ctx context.Context, rows []core.Resource) (skipped int, err error) {
 	var (
 		mu    sync.Mutex
-		group sync.WaitGroup
+		group task.Group
 		slots = make(chan struct{}, resealConcurrency)
 	)
 	for _, r := range rows {
 		slots <- struct{}{}
 		group.Go(func() {
 			defer func() { <-slots }()
-			rowErr := k.resealRow(ctx, r)
+			rowErr := task.Catch(func() error { return k.resealRow(ctx, r) })
 			mu.Lock()
 			defer mu.Unlock()
 			switch {

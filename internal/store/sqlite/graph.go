@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/rules"
 )
@@ -171,10 +172,10 @@ func (s *Store) readSubgraph(ctx context.Context, snapshot [2]*sql.Tx, gb *rules
 	}
 	chunks := make(chan []detail, maxWaitingChunks)
 	var detailsErr error
-	go func() {
-		defer close(chunks)
-		detailsErr = readDetails(edges, outputs, func(chunk []detail) { chunks <- chunk })
-	}()
+	task.Go(func() error { return readDetails(edges, outputs, func(chunk []detail) { chunks <- chunk }) }, func(err error) {
+		detailsErr = err
+		close(chunks)
+	})
 	indexes, err := addNodes(gb, nodes)
 	for chunk := range chunks {
 		addDetails(gb, indexes, chunk)

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/store"
 )
 
@@ -71,7 +72,7 @@ func startWriter(s *Store, db *sql.DB, conn *sql.Conn, o Options) *writer {
 		seq:      o.Clock().UnixMicro(),
 		requests: make(chan *request, maxBatch), done: make(chan struct{}),
 	}
-	go w.run()
+	task.Essential(w.run)
 	return w
 }
 
@@ -196,7 +197,7 @@ func (w *writer) transact(batch []*request, run func(*request) error) (err error
 // runBare runs a write and stores its result in the request. It returns an error if the transaction cannot go on.
 func (w *writer) runBare(r *request) error {
 	t := &tx{w: w}
-	err := r.fn(t)
+	err := task.Catch(func() error { return r.fn(t) })
 	if r.err, r.effects = cmp.Or(t.err, err), t.effects; r.err == nil {
 		return nil
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/auth/aggregation"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/platform/serving"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/changefeed"
@@ -213,16 +214,16 @@ func (f *Gateway) Audit() *audit.Log { return f.log }
 
 // Run renews the certificates, watches the cluster's CAs and flushes the audit throttle until ctx is done.
 func (f *Gateway) Run(ctx context.Context) {
-	var running sync.WaitGroup
-	running.Go(func() {
+	var running task.Group
+	running.Essential(func() {
 		if err := f.deps.Certificates.Run(ctx); err != nil {
 			f.deps.Log.Error("certificate renewal has stopped", "error", err.Error())
 		}
 	})
 	if f.trust != nil {
-		running.Go(func() { f.trust.Run(ctx) })
+		running.Essential(func() { f.trust.Run(ctx) })
 	}
-	running.Go(func() { f.throttle.Run(ctx) })
+	running.Essential(func() { f.throttle.Run(ctx) })
 	running.Wait()
 }
 

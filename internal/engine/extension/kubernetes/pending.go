@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
@@ -133,13 +134,7 @@ func (t *Target) awaitNamespace(
 	defer cancel()
 	ctx, abort := context.WithCancelCause(ctx)
 	defer abort(nil)
-	go func() {
-		select {
-		case <-failed:
-			abort(errCreationFailed)
-		case <-ctx.Done():
-		}
-	}()
+	task.CancelOn(ctx, failed, func() { abort(errCreationFailed) })
 	a := objectHandle{
 		gvk: gvk, kind: kind{resource: "namespaces"}, client: t.c.dynamic.Resource(namespaces), object: o, description: describe(gvk, "", name),
 	}

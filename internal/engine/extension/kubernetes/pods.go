@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"sync"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -17,6 +16,7 @@ import (
 	watchtools "k8s.io/client-go/tools/watch"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/core/workload"
 )
 
@@ -48,7 +48,7 @@ func (t *Target) watchPods(ctx context.Context, o *unstructured.Unstructured, re
 	}
 	p := podProblems{owner: o, byPod: map[string]string{}, reported: map[string]bool{}}
 	ctx, cancel := context.WithCancel(ctx)
-	var wg sync.WaitGroup
+	var wg task.Group
 	wg.Go(func() {
 		backoff := core.Backoff{Initial: podWatchDelay, Max: 10 * time.Second}
 		for attempt := 0; core.Pause(ctx, backoff.Delay(attempt)) == nil; attempt++ {

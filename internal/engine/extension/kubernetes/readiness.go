@@ -1,6 +1,7 @@
 package kubernetes
 
 import (
+	"errors"
 	"fmt"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -37,6 +38,16 @@ func computeStatus(o *unstructured.Unstructured) (*status.Result, error) {
 			return &status.Result{Status: status.InProgressStatus, Message: waitingForAddress}, nil
 		}
 	}
+	return computeWithKstatus(o)
+}
+
+// computeWithKstatus turns the panic with which kstatus meets a field of an unexpected type into an error.
+func computeWithKstatus(o *unstructured.Unstructured) (result *status.Result, err error) {
+	defer func() {
+		if recover() != nil {
+			result, err = nil, errors.New("a field of its status has an unexpected type")
+		}
+	}()
 	return status.Compute(o)
 }
 

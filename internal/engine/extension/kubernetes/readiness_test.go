@@ -3,6 +3,7 @@ package kubernetes
 import (
 	"testing"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/cli-utils/pkg/kstatus/status"
 
 	"github.com/radial-project/radial/internal/core/workload"
@@ -23,4 +24,13 @@ func TestReadinessPassesTheTableOfWorkloads(t *testing.T) {
 			t.Errorf("got %+v and %v, want %s with a message", got, err, want)
 		}
 	})
+}
+
+func TestStatusOfAnUnexpectedTypeIsAnError(t *testing.T) {
+	pod := &unstructured.Unstructured{Object: map[string]any{
+		"apiVersion": "v1", "kind": "Pod", "status": map[string]any{"phase": "Running", "containerStatuses": []any{"x"}},
+	}}
+	if got, err := computeStatus(pod); err == nil {
+		t.Errorf("got %+v, want an error", got)
+	}
 }

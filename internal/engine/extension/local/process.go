@@ -26,6 +26,7 @@ import (
 	"github.com/radial-project/radial/extensionsdk/rpc"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/core/task"
 )
 
 const (
@@ -168,11 +169,11 @@ func (p *Process) get(ctx context.Context) (*instance, error) {
 	}
 	done := make(chan result, 1)
 	// The start continues if this call is canceled, because other calls may be waiting for it.
-	go func() {
-		defer func() { <-p.starting }()
-		r, err := p.ensureStarted()
+	var r *instance
+	task.Go(func() (err error) { r, err = p.ensureStarted(); return err }, func(err error) {
 		done <- result{r, err}
-	}()
+		<-p.starting
+	})
 	select {
 	case out := <-done:
 		return out.r, out.err
@@ -281,7 +282,7 @@ func (p *Process) start() (*instance, error) {
 // the starting thread exits.
 func (p *Process) run(cmd *exec.Cmd, r *instance) error {
 	started := make(chan error, 1)
-	go func() {
+	task.Essential(func() {
 		runtime.LockOSThread()
 		defer runtime.UnlockOSThread()
 		err := cmd.Start()
@@ -304,7 +305,7 @@ func (p *Process) run(cmd *exec.Cmd, r *instance) error {
 			p.log.log.Warn("extension exited", "pid", r.pid, "why", err)
 		}
 		close(r.exited)
-	}()
+	})
 	err := <-started
 	if err == nil {
 		p.mu.Lock()
@@ -319,10 +320,10 @@ func (p *Process) waitReady(r *instance) error {
 	ping, cancel := context.WithTimeout(p.ctx, p.o.StartTimeout)
 	defer cancel()
 	pinged := make(chan error, 1)
-	go func() {
+	task.Go(func() error {
 		_, err := r.client.Ping(ping, &rpc.Empty{}, grpc.WaitForReady(true))
-		pinged <- err
-	}()
+		return err
+	}, func(err error) { pinged <- err })
 	select {
 	case err := <-pinged:
 		switch {

@@ -13,6 +13,7 @@ import (
 	sdk "github.com/radial-project/radial/extensionsdk"
 	"github.com/radial-project/radial/extensionsdk/rpc"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/engine/extension/contract"
 )
 
@@ -137,10 +138,10 @@ func (c transport) invokeOnce(ctx context.Context, r *instance, name, configID s
 // stopContext stops a process and waits until it has exited or ctx is done.
 func (p *Process) stopContext(ctx context.Context, r *instance) error {
 	stopped := make(chan struct{})
-	go func() {
+	task.Essential(func() {
 		defer close(stopped)
 		p.stop(r)
-	}()
+	})
 	select {
 	case <-stopped:
 		return nil
