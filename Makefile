@@ -119,6 +119,19 @@ opentofu: ## Install OpenTofu, Terraform and providers from conda-forge into bin
 	@tools/conda-package.sh $(BIN)/opentofu $(OPENTOFU_PACKAGES)
 	@cd $(BIN)/opentofu/plugins 2>/dev/null || exit 0; [ -d registry.opentofu.org ] || cp -al registry.terraform.io registry.opentofu.org
 
+# internal/testenv/podtest runs the pods of the bundled recipes with these. Only MongoDB 5.0 comes with a shell.
+.PHONY: databases
+databases: ## Install the servers of the bundled recipes from conda-forge into bin/ (1.5 GB), if micromamba is available
+	@tools/conda-package.sh $(BIN)/databases/postgresql-17 postgresql 17.10
+	@tools/conda-package.sh $(BIN)/databases/postgresql-18 postgresql 18.4
+	@tools/conda-package.sh $(BIN)/databases/mysql-8.4 mysql-server 8.4.2 mysql-client 8.4.2
+	@tools/conda-package.sh $(BIN)/databases/mongodb-7.0 mongodb 7.0.34
+	@tools/conda-package.sh $(BIN)/databases/mongo-tools mongo-tools 100.13.0
+	@tools/conda-package.sh $(BIN)/databases/mongo-shell mongodb 5.0.3
+	@tools/conda-package.sh $(BIN)/databases/redis-7.4 redis-server 7.4.7
+	@tools/conda-package.sh $(BIN)/databases/rabbitmq-4.2 rabbitmq-server 4.2.5
+	@[ "$$(id -u)" != 0 ] || tools/install.sh iproute2
+
 .PHONY: real-bicep
 real-bicep: ## Install Microsoft's Bicep compiler from conda-forge into bin/ (700 MB), if micromamba is available
 	@tools/conda-package.sh $(BIN)/real-bicep $(BICEP_PACKAGES)

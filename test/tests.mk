@@ -60,7 +60,7 @@ test-programs: ## Build and install what tests with the tag integration need
 	@tools/install.sh bash-completion
 
 .PHONY: slow-programs
-slow-programs: test-programs programs tools released $(if $(filter 1,$(CONTAINERS)),realnode)
+slow-programs: test-programs programs tools databases released $(if $(filter 1,$(CONTAINERS)),realnode)
 slow-programs: ## Build and install what tests with the tag slow need
 	@tools/install.sh pgbouncer
 

@@ -1,0 +1,150 @@
+package podtest
+
+import (
+	"bytes"
+	"cmp"
+	_ "embed"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"syscall"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/ptr"
+
+	"github.com/radial-project/radial/internal/platform/process"
+	"github.com/radial-project/radial/internal/testenv/wait"
+)
+
+//go:embed enter.sh
+var enterScript string
+
+// container is one run of a container.
+type container struct {
+	*process.Child
+	spec    corev1.Container
+	address string
+	first   *os.Process // the process that has the id 1 in the container
+	// prefix precedes each command in the container. It sets the user, the working directory and the variables.
+	prefix []string
+}
+
+// startContainer starts a container in a new root directory.
+func (p *Pod) startContainer(spec corev1.Container) (*container, error) {
+	pod := ptr.Deref(p.template.Spec.SecurityContext, corev1.PodSecurityContext{})
+	own := ptr.Deref(spec.SecurityContext, corev1.SecurityContext{})
+	user, group := ptr.Deref(cmp.Or(own.RunAsUser, pod.RunAsUser), 0), ptr.Deref(cmp.Or(own.RunAsGroup, pod.RunAsGroup), 0)
+	root, programs := filepath.Join(p.dir, "root"), p.images[spec.Image]
+	mounts, mountErr := p.mounts(spec, int(ptr.Deref(pod.FSGroup, 0)))
+	env, envErr := p.environment(spec)
+	if err := errors.Join(mountErr, envErr, p.writeRoot(root, user, group), programs.writeAdapters(root)); err != nil {
+		return nil, err
+	}
+	if len(spec.Command) == 0 {
+		return nil, fmt.Errorf("a container without a command: %w", errUnsupported)
+	}
+	c := &container{spec: spec, address: p.link.address, prefix: []string{
+		"setpriv", fmt.Sprint("--reuid=", user), fmt.Sprint("--regid=", group), fmt.Sprint("--groups=", ptr.Deref(pod.FSGroup, group)),
+		"--no-new-privs", "--bounding-set=-all", "--pdeathsig=KILL",
+		"env", "-i", "--chdir=" + cmp.Or(spec.WorkingDir, "/"), "--", "HOME=/tmp", "HOSTNAME=" + p.Name,
+	}}
+	c.prefix = append(c.prefix, programs.environment()...)
+	for name, value := range env {
+		c.prefix = append(c.prefix, name+"="+value)
+	}
+	args := []string{"unshare", "--mount", "--pid", "--uts", "--ipc", "--kill-child", "sh", "-c", enterScript, "sh", root, p.Name}
+	args = slices.Concat(args, programs.mounts(), mounts, []string{"--"}, c.prefix)
+	for _, arg := range slices.Concat(spec.Command, spec.Args) {
+		args = append(args, expand(arg, env))
+	}
+	return c, c.start(p.link.command(args...), filepath.Join(p.dir, "log"))
+}
+
+// start runs the command with enterScript, and waits until that has entered the container.
+func (c *container) start(cmd *exec.Cmd, logPath string) error {
+	log, err := os.OpenFile(logPath, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o666)
+	if err != nil {
+		return err
+	}
+	defer log.Close()
+	entered, w, err := os.Pipe()
+	if err != nil {
+		return err
+	}
+	defer entered.Close()
+	cmd.Stdout, cmd.Stderr, cmd.ExtraFiles = log, log, []*os.File{w}
+	c.Child, err = process.Start(cmd, syscall.SIGKILL)
+	w.Close()
+	if err != nil {
+		return err
+	}
+	var pid int
+	if _, err = fmt.Fscanln(entered, &pid); err == nil {
+		c.first, err = os.FindProcess(pid)
+	}
+	if err != nil {
+		c.Kill()
+		return fmt.Errorf("cannot enter it: %w; %s", err, process.LogTail(logPath))
+	}
+	return nil
+}
+
+// writeRoot replaces the root directory with one that has only what enterScript does not mount.
+func (p *Pod) writeRoot(root string, user, group int64) error {
+	err := os.RemoveAll(root)
+	for _, dir := range []string{"etc", "tmp", "proc", "dev/shm", "var/tmp"} {
+		err = errors.Join(err, os.MkdirAll(filepath.Join(root, dir), 0o755))
+	}
+	for name, content := range map[string]string{
+		"etc/passwd":          fmt.Sprintf("root:x:0:0::/tmp:/bin/sh\npod:x:%d:%d::/tmp:/bin/sh\n", user, group),
+		"etc/group":           fmt.Sprintf("root:x:0:\npod:x:%d:\n", group),
+		"etc/nsswitch.conf":   "hosts: files\npasswd: files\ngroup: files\n",
+		"etc/resolv.conf":     "",
+		"dev/termination-log": "",
+	} {
+		err = errors.Join(err, os.WriteFile(filepath.Join(root, name), []byte(content), 0o644))
+	}
+	return errors.Join(err, os.Link(p.c.network.hosts.Name(), filepath.Join(root, "etc/hosts")))
+}
+
+// signal sends a signal to the container's first process. When that exits, the kernel kills all others.
+func (c *container) signal(s syscall.Signal) { _ = c.first.Signal(s) } // It may have exited already.
+
+// exec runs a command in the container and returns its standard output.
+func (c *container) exec(command []string) (string, error) {
+	select {
+	case <-c.Done(): // Its process id may belong to another process by now.
+		return "", errors.New("the container has exited")
+	default:
+	}
+	enter := []string{
+		"--target", strconv.Itoa(c.first.Pid), "--mount", "--uts", "--ipc", "--net", "--pid", "--root", "--wd", "--",
+		"timeout", "--signal=KILL", fmt.Sprint(wait.Timeout.Seconds()),
+	}
+	cmd := exec.Command("nsenter", slices.Concat(enter, c.prefix, command)...)
+	var stderr bytes.Buffer
+	cmd.Stderr = &stderr
+	out, err := cmd.Output()
+	if err != nil {
+		return string(out), fmt.Errorf("%w: %s%s", err, out, &stderr)
+	}
+	return string(out), nil
+}
+
+// probe runs a probe once. A missing probe succeeds.
+func (c *container) probe(probe *corev1.Probe) (err error) {
+	switch {
+	case probe == nil:
+	case probe.Exec != nil:
+		_, err = c.exec(probe.Exec.Command)
+	case probe.TCPSocket != nil:
+		_, err = c.exec([]string{"bash", "-c", `: <"/dev/tcp/$0/$1"`, c.address, probe.TCPSocket.Port.String()})
+	default:
+		err = fmt.Errorf("a probe other than exec and tcpSocket: %w", errUnsupported)
+	}
+	return err
+}
