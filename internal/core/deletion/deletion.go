@@ -17,6 +17,7 @@ const (
 	Removed      Cause = "it is no longer declared"
 	Replaced     Cause = "it was replaced"
 	Interrupted  Cause = "an interrupted run created it, and no state tracks it"
+	Untracked    Cause = "the state of its module no longer tracks it"
 )
 
 // Keep says how a user or a tool keeps an object on purpose. The zero value means that nothing does.
@@ -28,6 +29,7 @@ const (
 	Detached   Keep = "it was to be detached, not deleted"
 	Retained   Keep = "its deletion policy retains it"
 	Released   Keep = "its module gave it up without destroying it"
+	Enclosing  Keep = "its module did not destroy it, and it may hold the objects of others"
 	HelmPolicy Keep = "it has the annotation " + helmPolicyKey + ": keep"
 )
 
