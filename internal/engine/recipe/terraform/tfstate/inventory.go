@@ -166,6 +166,6 @@ func (s *Session) recordObjects(ctx context.Context, succeeded bool) ([]core.Out
 	if err := s.run.Record(ctx, put, drop); err != nil || !s.record.Foreign || !succeeded {
 		return outputs, err
 	}
-	s.record.Foreign = false
+	s.record.Foreign, s.record.Edited = false, false
 	return outputs, s.commit(ctx, s.record, nil)
 }

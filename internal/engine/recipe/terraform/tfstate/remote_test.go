@@ -88,6 +88,12 @@ func (f *fixture) exerciseBackend(lock func(bool)) {
 	f.check(other.delete(f.Context()))
 	f.wantSerial(3)
 
+	// An older version of the state is used only on request, because the run would create again what it lacks.
+	other, _ = f.outsider()
+	f.check(other.put(f.Context(), []byte(stateWith(2))))
+	f.acceptLoss(f.wantRefused(CodeMissing))
+	f.wantSerial(2)
+
 	f.check(other.delete(f.Context()))
 	f.acceptLoss(f.wantRefused(CodeMissing))
 	f.apply(4)

@@ -25,7 +25,9 @@ type record struct {
 	Lineage string `json:"lineage,omitempty"`
 	Serial  uint64 `json:"serial,omitempty"`
 	// Foreign means that the state was edited, restored or reset since the last successful run.
-	Foreign bool                       `json:"foreign,omitempty"`
+	Foreign bool `json:"foreign,omitempty"`
+	// Edited means that the state is foreign only because another program continued it, as `tofu state rm` does.
+	Edited  bool                       `json:"edited,omitempty"`
 	Scope   extension.Scope            `json:"scope"`
 	Backend recipeconfig.BackendAccess `json:"backend"`
 	// Buffered means that Backend refused the latest state, which is therefore in the control plane's store.
@@ -108,8 +110,15 @@ func (s *Session) load(ctx context.Context) error {
 		return s.missingError("is missing from " + location)
 	case s.state != nil && (s.summary.Lineage == "" || expected != "" && s.summary.Lineage != expected):
 		return s.missingError("in " + location + " is damaged or was replaced by an unrelated state")
+	case s.summary.Serial < s.record.Serial && !s.resetRequested:
+		return s.missingError(fmt.Sprintf("in %s is older (serial %d) than the one of the last run (serial %d)",
+			location, s.summary.Serial, s.record.Serial))
+	case s.summary.Serial < s.record.Serial:
+		s.run.Progress(fmt.Sprintf("warning: the Terraform state was reset from serial %d to serial %d", s.record.Serial, s.summary.Serial))
+		s.record.Foreign, s.record.Edited = true, false
+	case s.summary.Serial > s.record.Serial && !s.record.Foreign:
+		s.record.Foreign, s.record.Edited = true, true
 	}
-	s.record.Foreign = s.record.Foreign || s.summary.Serial != s.record.Serial
 	s.record.Lineage, s.record.Serial = s.summary.Lineage, s.summary.Serial
 	if s.remote == nil || s.run.Record == nil {
 		return nil
