@@ -53,7 +53,7 @@ func (w *workspace) run(ctx context.Context, code core.Code, args ...string) err
 	for i := range problems {
 		problems[i] = w.clean(ctx, problems[i])
 	}
-	return core.Errorf(code, "%s: %s %s failed: %s", w.Recipe, filepath.Base(w.driver.o.Program), args[0], strings.Join(problems, "; ")).
+	return core.Errorf(code, "%s: %s %s failed: %s", w.Recipe, filepath.Base(w.driver.o.Program), args[0], explain(code, problems)).
 		WithTarget(w.clean(ctx, events.target))
 }
 
@@ -98,6 +98,7 @@ func (w *workspace) clean(ctx context.Context, message string) string {
 // event is a line of the program's machine-readable output.
 type event struct {
 	Type       string
+	Level      string `json:"@level"`
 	Message    string `json:"@message"`
 	Changes    struct{ Add, Change, Remove int }
 	Hook       struct{ Action string }
@@ -151,6 +152,10 @@ func (w *eventWriter) handle(e event) {
 		w.log(message)
 	case "apply_start", "apply_progress", "apply_errored", "provision_progress":
 		w.log(message)
+	case "": // OpenTofu reports some failures of init without a diagnostic.
+		if e.Level == "error" {
+			w.errors = addDiagnostic(w.errors, e.Message)
+		}
 	case "diagnostic":
 		d := e.Diagnostic // Its snippet is never used, because it shows values.
 		text := strings.Trim(d.Address+": "+d.Summary+": "+d.Detail, ": ")

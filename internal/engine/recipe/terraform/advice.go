@@ -1,0 +1,69 @@
+package terraform
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/lazyregexp"
+)
+
+// deadEnd is an error of the program whose own advice is missing, or cannot be followed in a recipe.
+type deadEnd struct {
+	// problem matches the error. Its group, if it has one, is the part of the match that is still shown.
+	problem func() *regexp.Regexp
+	// code limits the advice to errors with this code, if it is set.
+	code   core.Code
+	advice string
+}
+
+var preventDestroy = lazyregexp.New(`(prevent_destroy set, but [^.]*)\..*`)
+
+var deadEnds = []deadEnd{
+	{
+		problem: lazyregexp.New(`(Provider configuration not present.*has been removed)\..*`),
+		advice: "Only the configuration that created these resources can destroy them. If it is an alias of the environment, " +
+			"configure it again. If it is a provider block of the earlier module, register that module again; then register " +
+			"the new one under another recipe name and select it in the resource, or delete the resource",
+	},
+	{
+		problem: preventDestroy, code: core.CodeRecipeDeletion,
+		advice: "A deletion uses the module of the last successful run, also with --force. To delete the resource, register " +
+			"a module without prevent_destroy, write the resource again, and then repeat the deletion",
+	},
+	{
+		problem: preventDestroy,
+		advice:  "Undo the change, or remove prevent_destroy from the module to let Radial destroy it",
+	},
+	{
+		problem: lazyregexp.New(`(Unsupported state file format)`),
+		advice: "A newer program wrote the state, which is unchanged. Install that version where recipes run, " +
+			"or set --terraform-program",
+	},
+	{
+		problem: lazyregexp.New(`(doesn't match any of the checksums|does not match any of the checksums)`),
+		advice: "The module's lock file pins other builds of the provider. OpenTofu and Terraform have different builds: run " +
+			"`tofu providers lock` or `terraform providers lock`, whichever program runs recipes, and publish the module again",
+	},
+}
+
+// explain joins the errors of a command, and adds the way out of those that are dead ends.
+func explain(code core.Code, problems []string) string {
+	var advice []string
+	for i, problem := range problems {
+		for _, d := range deadEnds {
+			if (d.code == "" || d.code == code) && d.problem().MatchString(problem) {
+				if problems[i] = d.problem().ReplaceAllString(problem, "$1"); !slices.Contains(advice, d.advice) {
+					advice = append(advice, d.advice)
+				}
+				break
+			}
+		}
+	}
+	message := strings.Join(problems, "; ")
+	for _, sentences := range advice {
+		message = strings.TrimSuffix(message, ".") + ". " + sentences
+	}
+	return message
+}
