@@ -31,6 +31,24 @@ const (
 	Released   Keep = "its module gave it up without destroying it"
 	Enclosing  Keep = "its module did not destroy it, and it may hold the objects of others"
 	HelmPolicy Keep = "it has the annotation " + helmPolicyKey + ": keep"
+	Declared   Keep = "it is still declared, under another ID"
+	Foreign    Keep = "Radial did not make it"
+	Unmarked   Keep = "the mark of its owner was removed from it"
+	Forbidden  Keep = "Radial is not permitted to delete it"
+	Collected  Keep = "Kubernetes deletes it together with the object that owns it"
+)
+
+// OwnedBy returns the way in which an object is kept that has passed to another owner.
+func OwnedBy(owner string) Keep { return Keep("it now belongs to " + owner) }
+
+// Absence says why an object is known not to exist. The zero value means that it may exist.
+type Absence string
+
+// The absences are worded to follow "because".
+const (
+	Missing    Absence = "it no longer exists"
+	Superseded Absence = "it no longer exists, and another object has its name"
+	ScopeGone  Absence = "its cluster or scope no longer exists"
 )
 
 const helmPolicyKey = "helm.sh/resource-policy"
@@ -51,6 +69,9 @@ type Candidate struct {
 	Keep Keep
 	// UsedBy names what is known to use the object and is not deleted with it.
 	UsedBy []string
+	// Holds names the objects that would be deleted with it, such as those in a namespace, and that must not be.
+	Holds []string
+	Gone  Absence
 }
 
 // Action is what happens to a candidate.
@@ -63,6 +84,8 @@ const (
 	Leave Action = "leave"
 	// Postpone means that the object stays with its owner, which asks again when its users are gone.
 	Postpone Action = "postpone"
+	// Forget means that there is nothing to delete, and that the owner drops its record of the object.
+	Forget Action = "forget"
 )
 
 // Verdict is the decision about a candidate. Its reason is worded to follow "because".
@@ -75,12 +98,16 @@ type Verdict struct {
 // known still uses. Unless a user named the object itself, Radial must also have made it.
 func Decide(c Candidate) Verdict {
 	switch {
+	case c.Gone != "":
+		return Verdict{Forget, string(c.Gone)}
 	case c.Keep != "":
 		return Verdict{Leave, string(c.Keep)}
 	case c.Cause == "":
 		return Verdict{Leave, "nobody asked for its deletion"}
 	case !c.Made && c.Cause != Named:
-		return Verdict{Leave, "Radial did not make it"}
+		return Verdict{Leave, string(Foreign)}
+	case len(c.Holds) > 0:
+		return Verdict{Leave, "deleting it would also delete " + enumerate(c.Holds)}
 	case len(c.UsedBy) > 0:
 		return Verdict{Postpone, describeUsers(c.UsedBy)}
 	}
@@ -88,15 +115,22 @@ func Decide(c Candidate) Verdict {
 }
 
 func describeUsers(users []string) string {
-	const shown = 3
-	switch {
-	case len(users) == 1:
+	if len(users) == 1 {
 		return users[0] + " still uses it"
-	case len(users) > shown:
-		return fmt.Sprintf("%s and %d more still use it", strings.Join(users[:shown], ", "), len(users)-shown)
 	}
-	last := len(users) - 1
-	return fmt.Sprintf("%s and %s still use it", strings.Join(users[:last], ", "), users[last])
+	return enumerate(users) + " still use it"
+}
+
+func enumerate(names []string) string {
+	const shown = 3
+	last := len(names) - 1
+	switch {
+	case last == 0:
+		return names[0]
+	case last >= shown:
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:shown], ", "), len(names)-shown)
+	}
+	return strings.Join(names[:last], ", ") + " and " + names[last]
 }
 
 // Describe returns the line for a log that says what happens to the named object, and why.
@@ -104,6 +138,8 @@ func (v Verdict) Describe(object string) string {
 	switch v.Action {
 	case Delete:
 		return fmt.Sprintf("deleting %s because %s", object, v.Reason)
+	case Forget:
+		return fmt.Sprintf("nothing to delete for %s because %s", object, v.Reason)
 	case Postpone:
 		return fmt.Sprintf("not deleting %s yet because %s", object, v.Reason)
 	}

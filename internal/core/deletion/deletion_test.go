@@ -17,6 +17,10 @@ func TestDecide(t *testing.T) {
 			Candidate{Cause: Removed, Made: true, Keep: Existing, UsedBy: []string{"a"}},
 			"leaving x because the template reads it as an existing resource",
 		},
+		"gone": {Candidate{Cause: Removed, Keep: Existing, Gone: Missing}, "nothing to delete for x because it no longer exists"},
+		"holds others": {
+			Candidate{Cause: Removed, Made: true, Holds: []string{"a", "b"}}, "leaving x because deleting it would also delete a and b",
+		},
 		"one user":  {Candidate{Cause: Replaced, Made: true, UsedBy: []string{"a"}}, "not deleting x yet because a still uses it"},
 		"two users": {Candidate{Cause: Named, UsedBy: []string{"a", "b"}}, "not deleting x yet because a and b still use it"},
 		"five users": {
