@@ -78,7 +78,7 @@ func (d *Renderer) Execute(ctx context.Context, run recipe.Run) (recipe.Result, 
 		}
 		return res, core.Errorf(e.Code, "container %s: %w", run.Owner.Name(), err).WithTarget(e.Target).WithDetails(e.Details...)
 	}
-	res.Outputs, res.Resources = deployed.Journal, rendered.References
+	res.Outputs, res.Keep, res.Resources = deployed.Journal, deployed.Kept, rendered.References
 	res.Warnings = append(rendered.Warnings, deployed.Warnings...)
 	if reason := identityRefusal(deployed.Outputs); reason != "" {
 		res.Warnings = append(res.Warnings, "the identity was refused: "+reason)
@@ -88,7 +88,9 @@ func (d *Renderer) Execute(ctx context.Context, run recipe.Run) (recipe.Result, 
 
 // Delete implements [recipe.Driver].
 func (d *Renderer) Delete(ctx context.Context, req recipe.Deletion) error {
-	_, err := d.engine(nil).Delete(ctx, deploy.DeleteRequest{Outputs: req.Outputs, Record: req.Record})
+	_, err := d.engine(nil).Delete(ctx, deploy.DeleteRequest{
+		Outputs: req.Outputs, Record: req.Record, Cause: req.Cause, Keep: req.Keep, Log: req.Progress,
+	})
 	return err
 }
 

@@ -6,6 +6,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
@@ -73,16 +74,19 @@ func (c *claimingAPI) Put(
 	return c.ResourceAPI.Put(ctx, id, apiVersion, body, patch) // This calls checkOwner.
 }
 
-// Delete implements [extension.ResourceAPI]. A resource that another stack now manages is left alone and counts
-// as deleted.
-func (c *claimingAPI) Delete(ctx context.Context, id core.ID, apiVersion string) (string, error) {
+// Examine implements [extension.ResourceAPI]. A stack leaves a resource that another stack now manages.
+func (c *claimingAPI) Examine(ctx context.Context, id core.ID, q extension.Inquiry) (f extension.Finding, err error) {
 	if !c.stack.IsZero() {
 		claimant, err := c.s.o.Store.Claimant(ctx, id)
-		if err != nil || !claimant.IsZero() && !claimant.Equal(c.stack) {
-			return "", err
+		if err != nil {
+			return f, err
+		}
+		if !claimant.IsZero() && !claimant.Equal(c.stack) {
+			f.Keep = deletion.OwnedBy(claimant.String())
+			return f, nil
 		}
 	}
-	return c.ResourceAPI.Delete(ctx, id, apiVersion)
+	return c.ResourceAPI.Examine(ctx, id, q)
 }
 
 // checkOwner rejects a write to a resource that belongs to a recipe or to another stack.

@@ -157,6 +157,14 @@ func (t *target) Get(ctx context.Context, ref extension.Ref) (extension.State, e
 	return s, err
 }
 
+// Examine implements [extension.Examiner]. It is observed as a read.
+func (t *target) Examine(ctx context.Context, ref extension.Ref, q extension.Inquiry) (extension.Finding, error) {
+	ctx, done := t.startSpan(ctx, "get", ref.Type)
+	f, err := extension.Examine(ctx, t.t, ref, q)
+	done(err)
+	return f, err
+}
+
 // Delete implements [extension.Target].
 func (t *target) Delete(ctx context.Context, ref extension.Ref) error {
 	ctx, done := t.startSpan(ctx, "delete", ref.Type)
@@ -166,6 +174,7 @@ func (t *target) Delete(ctx context.Context, ref extension.Ref) error {
 }
 
 var (
+	_ extension.Examiner         = (*target)(nil)
 	_ extension.Detacher         = (*target)(nil)
 	_ extension.DefaultNamespace = (*target)(nil)
 )

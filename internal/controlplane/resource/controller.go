@@ -14,6 +14,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/connection"
+	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/core/reference"
 	"github.com/radial-project/radial/internal/engine/recipe"
@@ -113,7 +114,7 @@ func (c *Controller) runInert(ctx context.Context, job *worker.Job, props map[st
 		if err := job.Progress(ctx, core.StateUpdating); err != nil {
 			return worker.Outcome{}, err
 		}
-		err := c.deleteOutputs(ctx, job, props, status)
+		err := c.deleteOutputs(ctx, job, props, status, deletion.Removed)
 		if errors.Is(err, recipe.ErrWaiting) {
 			return worker.Outcome{Park: true}, nil
 		}
@@ -468,7 +469,7 @@ func (c *Controller) runDelete(ctx context.Context, job *worker.Job, tv *manifes
 			return worker.Outcome{}, err
 		}
 		c.registerSecrets(ctx, job.Resource, tv)
-		err = c.deleteOutputs(ctx, job, props, status)
+		err = c.deleteOutputs(ctx, job, props, status, deletion.OwnerDeleted)
 		if errors.Is(err, recipe.ErrWaiting) {
 			return worker.Outcome{Park: true}, nil
 		}
@@ -484,12 +485,12 @@ func (c *Controller) runDelete(ctx context.Context, job *worker.Job, tv *manifes
 
 // deleteOutputs deletes the managed outputs, dependents first, using the recipe that created them. It works
 // even if the environment or the connected resources no longer exist.
-func (c *Controller) deleteOutputs(ctx context.Context, job *worker.Job, props map[string]any, status Status) error {
+func (c *Controller) deleteOutputs(ctx context.Context, job *worker.Job, props map[string]any, status Status, cause deletion.Cause) error {
 	req, err := c.baseRequest(ctx, job, props, status, true)
 	if err != nil {
 		return err
 	}
-	req.RunID, req.Seed = "", nil
+	req.RunID, req.Seed, req.Cause = "", nil, cause
 	req.Previous = slices.DeleteFunc(slices.Clone(job.Outputs), func(o core.Output) bool { return !o.Managed })
 	_, err = runWithDeadline(ctx, c.provider.opts.RecipeDeadline, core.CodeRecipeDeletion, func(ctx context.Context) (struct{}, error) {
 		return struct{}{}, c.recipes.Delete(ctx, req)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
 
@@ -90,7 +91,7 @@ func (c *Controller) finishUnchanged(
 	if len(status.UnusedOutputs) > 0 {
 		ids := slices.Concat(status.ReplacedOutputs, status.RetainedOutputs)
 		outputs := slices.DeleteFunc(slices.Clone(job.Outputs), func(o core.Output) bool { return !slices.Contains(ids, o.ID.String()) })
-		req.Previous = slices.DeleteFunc(slices.Clone(outputs), stale.preserves)
+		req.Previous, req.Cause = slices.DeleteFunc(slices.Clone(outputs), stale.preserves), deletion.Replaced
 		if err := c.recipes.Delete(ctx, req); errors.Is(err, recipe.ErrWaiting) {
 			return worker.Outcome{Park: true}, nil
 		} else if err != nil {

@@ -16,6 +16,7 @@ import (
 	clientset "k8s.io/client-go/kubernetes"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/scope"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
@@ -71,7 +72,7 @@ func TestValidateAndDeployReportSameTranslatableIDs(t *testing.T) {
 	}
 	res := r.mustDeploy(r.request(text))
 	t.Cleanup(func() {
-		if _, err := r.e.Delete(context.Background(), DeleteRequest{Outputs: r.j.previous()}); err != nil {
+		if _, err := r.e.Delete(context.Background(), DeleteRequest{Cause: deletion.OwnerDeleted, Outputs: r.j.previous()}); err != nil {
 			t.Error(err)
 		}
 	})

@@ -11,6 +11,7 @@ import (
 	clientset "k8s.io/client-go/kubernetes"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/scope"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
@@ -41,7 +42,7 @@ func TestDeleteRejectsDifferentCluster(t *testing.T) {
 	if err == nil || !core.IsCode(got.Deleted[0].Error, extension.CodeWrongTarget) {
 		t.Errorf("deletedResources: got %v, want a wrong-target error", err)
 	}
-	if _, err := moved.Delete(t.Context(), DeleteRequest{Outputs: r.j.previous(), Record: r.j.record}); !core.IsCode(err,
+	if _, err := moved.Delete(t.Context(), DeleteRequest{Cause: deletion.OwnerDeleted, Outputs: r.j.previous(), Record: r.j.record}); !core.IsCode(err,
 		CodeDeleteFailed) || !core.IsCode(&core.AsError(err).Details[0], extension.CodeWrongTarget) {
 		t.Errorf("Delete: got %v, want a wrong-target error", err)
 	}

@@ -14,6 +14,7 @@ import (
 	clientset "k8s.io/client-go/kubernetes"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
@@ -42,7 +43,7 @@ func (b *loggingFixture) run(text string) (*Result, error) {
 
 // delete deletes everything in the inventory.
 func (b *loggingFixture) delete() error {
-	waiting, err := New(EngineOptions{Resolver: b}).Delete(b.Context(), DeleteRequest{Outputs: slices.Clone(b.inventory), Record: b.record})
+	waiting, err := New(EngineOptions{Resolver: b}).Delete(b.Context(), DeleteRequest{Cause: deletion.OwnerDeleted, Outputs: slices.Clone(b.inventory), Record: b.record})
 	if waiting {
 		b.Error("Delete is waiting although there are no control plane resources")
 	}

@@ -77,6 +77,9 @@ func (e *Engine) Deploy(ctx context.Context, q Request) (*Result, error) {
 		err = r.root.run(runCtx)
 	}
 	if err == nil {
+		err = r.findExisting(runCtx)
+	}
+	if err == nil {
 		err = r.remove(runCtx)
 	}
 	if err == nil {

@@ -14,6 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
@@ -296,7 +297,7 @@ func TestExistingIsNeverManaged(t *testing.T) {
 	if !IsOutputsError(err) || !strings.Contains(err.Error(), "absent does not exist") {
 		t.Errorf("got %v, want only the output that reads the missing resource to fail", err)
 	}
-	if _, err := s.e.Delete(t.Context(), DeleteRequest{Outputs: s.j.previous(), Record: s.j.record}); err != nil {
+	if _, err := s.e.Delete(t.Context(), DeleteRequest{Cause: deletion.OwnerDeleted, Outputs: s.j.previous(), Record: s.j.record}); err != nil {
 		t.Fatal(err)
 	}
 	if got := s.backend.names(); got != "main/ns/there" {
@@ -363,7 +364,7 @@ func TestScopesPassThroughModulesWithoutLeakingCredentials(t *testing.T) {
 		}
 	}
 	// Deleting in a UserOwned scope requires the kubeConfig of the same cluster.
-	del := DeleteRequest{Outputs: s.j.previous(), Record: s.j.record}
+	del := DeleteRequest{Cause: deletion.OwnerDeleted, Outputs: s.j.previous(), Record: s.j.record}
 	if _, err := s.e.Delete(t.Context(), del); !strings.Contains(fmt.Sprint(err), "supply it again") {
 		t.Errorf("got %v, want an error that requests the kubeConfig", err)
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
@@ -310,6 +311,13 @@ func (p fakeControlPlane) Delete(ctx context.Context, id core.ID, _ string) (str
 	delete(p.resources, id.Key())
 	return "", done(nil)
 }
+
+func (p fakeControlPlane) Examine(context.Context, core.ID, extension.Inquiry) (extension.Finding, error) {
+	return extension.Finding{Candidate: deletion.Candidate{Made: true}, Unread: true}, nil
+}
+
+func (p fakeControlPlane) Detach(context.Context, core.ID) error { return nil }
+func (p fakeControlPlane) Canonical(id core.ID) core.ID          { return id }
 
 func (p fakeControlPlane) Operation(ctx context.Context, operation string) (core.Operation, error) {
 	p.mu.Lock()

@@ -28,6 +28,8 @@ type Handle struct {
 	Error *core.Error `json:"error,omitempty"`
 	// Operation is the control plane operation that this run started.
 	Operation string `json:"operation,omitempty"`
+	// ReadBy identifies the last run that read the resource without declaring it.
+	ReadBy string `json:"readBy,omitempty"`
 }
 
 // key returns the resource's [Affected.Key].
@@ -35,6 +37,9 @@ func (h Handle) key() string { return Affected{ID: h.ID, Scope: toResultScope(h.
 
 // isControlPlane reports whether the handle describes a control plane resource.
 func (h Handle) isControlPlane() bool { return h.Scope.Extension == "" }
+
+// inControlPlane is like isControlPlane, and includes the resources of the import Radius.
+func (h Handle) inControlPlane() bool { return h.isControlPlane() || extension.IsControlPlane(h.Scope) }
 
 func readHandle(o core.Output) (Handle, error) {
 	var h Handle
@@ -112,12 +117,18 @@ func (r *run) planEntry(id core.ID, localID string, h Handle, needs []core.ID) *
 		strings.EqualFold(h.Scope.Extension, providerKubernetes) {
 		return w // The entry is about an object of the same name in another cluster.
 	}
-	w.out.State = before.State
+	sameRun := r.req.Run != "" && old.Run == r.req.Run
+	if sameRun && old.Done {
+		w.out.Managed = before.Managed
+	}
+	if before.Managed == w.out.Managed { // Otherwise the resource was only found or patched.
+		w.out.State = before.State
+	}
 	if before.State == core.OutputCreated && old.Done && !h.isControlPlane() {
 		w.stored = &journalEntry{out: before, handle: old}
 	}
 	w.handle.Ref.UID = cmp.Or(w.handle.Ref.UID, old.Ref.UID)
-	if r.req.Run != "" && old.Run == r.req.Run {
+	if sameRun {
 		w.handle.Done, w.handle.Error, w.handle.Operation = old.Done, old.Error, old.Operation
 		if old.Ref.ConfigID != "" {
 			w.handle.Ref, w.handle.Scope = old.Ref, old.Scope

@@ -261,6 +261,9 @@ func (n *node) plan() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	n.entry = r.planEntry(id, n.name(), h, outputIDs(n.dependencies()))
+	if n.res.Patch && n.entry.out.State != core.OutputCreated {
+		n.entry.out.Managed = false // A patch changes a resource that somebody else has made.
+	}
 	if n.res.Extension == nil {
 		r.byID[strings.ToLower(n.res.ResourceID)] = n
 	}
@@ -400,11 +403,7 @@ func (n *node) apply(ctx context.Context, o template.ResourceOptions, releaseSlo
 	if o.OnlyIfNotExists {
 		s, err := n.dest.target.Get(ctx, n.reference())
 		if err == nil {
-			n.cacheState(s.Properties, false)
-			if r.ownsObject(n, s) {
-				n.markCreated(s.Ref)
-			}
-			r.warn("%s already exists and was left unchanged", n.title())
+			n.markFound(s)
 			return nil
 		}
 		if !core.IsCode(err, core.CodeNotFound) {
@@ -461,22 +460,23 @@ func (n *node) waitHooks(ctx context.Context) extension.WaitHooks {
 	}
 }
 
-// ownsObject reports whether a live object is the one recorded in the journal or is marked with the request's
-// owner.
-func (r *run) ownsObject(n *node, s extension.State) bool {
+// markFound notes that a resource with onlyIfNotExists exists. It is the owner's only if the journal has recorded its
+// creation or it has the owner's mark.
+func (n *node) markFound(s extension.State) {
+	r := n.f.r
+	n.cacheState(s.Properties, false)
+	r.warn("%s already exists and was left unchanged", n.title())
+	mark := cmp.Or(core.StringAt(s.Properties, "metadata", "annotations", radapp.AnnotationOwner),
+		core.StringAt(s.Properties, "tags", radapp.AnnotationOwner))
 	r.mu.Lock()
-	uid, state := n.entry.handle.Ref.UID, n.entry.out.State
+	uid := n.entry.handle.Ref.UID
+	made := n.entry.out.State == core.OutputCreated && uid == s.Ref.UID && (uid != "" || n.res.Extension == nil) ||
+		!r.req.Owner.IsZero() && strings.EqualFold(mark, r.req.Owner.String())
+	n.entry.out.Managed = n.entry.out.Managed && made
 	r.mu.Unlock()
-	if state == core.OutputCreated && uid != "" && uid == s.Ref.UID {
-		return true
+	if made {
+		n.markCreated(s.Ref)
 	}
-	if r.req.Owner.IsZero() {
-		return false
-	}
-	meta, _ := s.Properties["metadata"].(map[string]any)
-	annotations, _ := meta["annotations"].(map[string]any)
-	ownerID, _ := annotations[radapp.AnnotationOwner].(string)
-	return strings.EqualFold(ownerID, r.req.Owner.String())
 }
 
 // markCreated stores the reference of the created object in the node's journal entry.
@@ -494,6 +494,7 @@ func (n *node) markCreated(ref extension.Ref) {
 	}
 	n.entry.handle.Ref = ref
 	n.entry.out.State = core.OutputCreated
+	n.entry.out.Managed = n.entry.out.Managed || !n.res.Patch && !r.req.Owner.IsZero()
 }
 
 // registerSecretData registers the values of a Kubernetes Secret for redaction. The template may have generated

@@ -197,10 +197,11 @@ func (w *previewRun) changes(ctx context.Context) ([]Change, error) {
 	w.r.root.walk(func(n *node) {
 		jobs = append(jobs, func(ctx context.Context) (*Change, error) { return w.change(ctx, n) })
 	})
-	for _, f := range w.r.root.frames() {
-		for _, d := range f.plan.Deleted {
-			jobs = append(jobs, (&removal{f: f, d: d}).predict)
-		}
+	if err := w.r.findExisting(ctx); err != nil {
+		return nil, err
+	}
+	for _, m := range w.r.removals(ctx) {
+		jobs = append(jobs, m.predict)
 	}
 	found := make([]*Change, len(jobs))
 	err := w.r.forEach(ctx, len(jobs), func(i int) (err error) {
@@ -374,64 +375,6 @@ func predictableFields(object map[string]any, a *extension.PreviewMetadata) map[
 func wrapNodeError(n *node, err error) error {
 	e := core.AsError(err)
 	return core.Errorf(e.Code, "resource %s: %w", n.title(), err).WithTarget(n.name()).WithDetails(e.Details...)
-}
-
-// predict returns the change for a deletedResources entry.
-func (m *removal) predict(ctx context.Context) (*Change, error) {
-	r := m.f.r
-	c := &Change{Affected: Affected{ID: m.d.Text(), Type: m.d.Type, APIVersion: m.d.APIVersion}}
-	gone := func() (*Change, error) {
-		c.Kind, c.Reason = changeNone, "already deleted"
-		return c, nil
-	}
-	if m.d.Extension == nil {
-		if r.api == nil {
-			return nil, noControlPlaneError(m.d.Text())
-		}
-		live, err := r.api.Get(ctx, m.d.Resource, m.d.APIVersion)
-		if core.IsCode(err, core.CodeNotFound) {
-			return gone()
-		}
-		if err != nil {
-			return nil, err
-		}
-		c.Before = writableFields(live)
-	} else {
-		x := m.d.Extension
-		ref := m.ref()
-		c.Extension, c.Version, c.Identifiers, c.Unverified = x.Provider, x.Version, ref.Identifiers, ref.Unverified
-		p := m.f.destinations[x].dest
-		if p == nil {
-			c.Kind, c.Reason = changeUnsupported, "its target is only known during deployment"
-			return c, nil
-		}
-		c.Scope = p.resultScope()
-		if p.target == nil {
-			c.Kind, c.Reason = changeNone, "already gone: its cluster or scope no longer exists"
-			return c, nil
-		}
-		if p.configID != "" && ref.ConfigID != "" && p.configID != ref.ConfigID {
-			return nil, core.Errorf(extension.CodeWrongTarget, "%s: its scope resolves to a different target (%s) than it was created "+
-				"in (%s), so nothing would be deleted", m.d.Text(), p.configID, ref.ConfigID)
-		}
-		s, err := p.target.Get(ctx, ref)
-		if core.IsCode(err, core.CodeNotFound) || core.IsCode(err, core.CodeInvalidTemplate) {
-			return gone()
-		}
-		if err != nil {
-			return nil, err
-		}
-		if ref.UID != "" && s.Ref.UID != ref.UID {
-			c.Kind, c.Reason = changeIgnore, "the deployed object has been replaced by another object with the same name"
-			return c, nil
-		}
-		c.Identity = &Identity{ConfigID: p.configID, UID: s.Ref.UID}
-		c.Before = omitServerFields(s.Properties)
-	}
-	if c.Kind = changeDelete; m.d.Detach {
-		c.Kind, c.Reason = changeIgnore, "it will be detached, not deleted"
-	}
-	return c, nil
 }
 
 // compare sets the kind and the property changes from the current and the predicted state.

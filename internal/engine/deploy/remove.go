@@ -1,14 +1,15 @@
 package deploy
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"sync"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/template"
@@ -22,6 +23,9 @@ type removal struct {
 	// resolve finds the target of an extension resource. Entries of one import share the result, so that an
 	// unresponsive cluster times out only once.
 	resolve func() (*destination, error)
+	inquiry extension.Inquiry
+	// names are those of the resource, once its target is known.
+	names []string
 }
 
 func newRemoval(f *frame, d *template.Deletion) *removal {
@@ -35,25 +39,35 @@ func newRemoval(f *frame, d *template.Deletion) *removal {
 	return m
 }
 
-// remove processes the deletedResources entries of all deployments in the run, dependents first. It is called
-// after all resources have been deployed.
-func (r *run) remove(ctx context.Context) error {
-	var list []*removal
-	index := map[*template.Deletion]int{}
+// removals returns the deletedResources entries of all deployments in the run.
+func (r *run) removals(ctx context.Context) (list []*removal) {
+	inquiry := extension.Inquiry{Cause: cmp.Or(r.req.Cause, deletion.Named), With: map[string]bool{}}
 	for _, f := range r.root.frames() {
 		resolvers := map[*template.Extension]func() (*destination, error){}
 		for _, d := range f.plan.Deleted {
-			index[d] = len(list)
-			if x := d.Extension; x != nil && resolvers[x] == nil {
+			x := d.Extension
+			if x != nil && resolvers[x] == nil {
 				resolvers[x] = sync.OnceValues(func() (*destination, error) { return f.destinationOf(ctx, x) })
 			}
 			m := newRemoval(f, d)
-			m.resolve = resolvers[d.Extension]
-			list = append(list, m)
+			m.resolve, m.inquiry = resolvers[x], inquiry
+			if list = append(list, m); !d.Detach {
+				inquiry.With[r.uidOf(m.ref(), x == nil || extension.ImportsControlPlane(x.Provider))] = true
+			}
 		}
 	}
+	return list
+}
+
+// remove processes the deletedResources entries, dependents first. It is called after all resources have been deployed.
+func (r *run) remove(ctx context.Context) error {
+	list := r.removals(ctx)
 	if len(list) == 0 {
 		return nil
+	}
+	index := map[*template.Deletion]int{}
+	for i, m := range list {
+		index[m.d] = i
 	}
 	needs := make([][]int, len(list)) // the dependents of each entry
 	for i, m := range list {
@@ -82,27 +96,29 @@ func (r *run) reportRemovals(list []*removal, errs []error, notRun []int) error 
 	waiting := false
 	for i, m := range list {
 		err := errs[i]
-		if slices.Contains(notRun, i) {
+		if m.out.Skipped = slices.Contains(notRun, i); m.out.Skipped {
 			err = core.Errorf(CodeDeleteFailed, "skipped because a resource that depends on it was not deleted")
 		}
-		if errors.Is(err, errWaiting) {
+		switch {
+		case errors.Is(err, errWaiting):
 			waiting = true
 			continue
-		}
-		if err != nil {
+		case err != nil:
 			e := *core.AsError(err)
 			e.Target = m.d.Text()
-			m.out.Error = &e
-			if !slices.Contains(notRun, i) {
+			if m.out.Error = &e; !m.out.Skipped {
 				failed.add(e.Target, e.Target+" was not deleted: ", err)
-				e = failed.details[len(failed.details)-1]
 			}
-		}
-		if m.out.Unverified && err == nil {
+		case m.out.Left:
+			r.left = append(r.left, m.out)
+			r.detached.add(m.names)
+			continue
+		case m.out.Unverified:
 			r.warn("%s was deleted by name only: no identity was available to distinguish it from another resource of the same name", m.d.Text())
 		}
 		r.deleted = append(r.deleted, m.out)
 	}
+	sortAffected(r.left)
 	sortAffected(r.deleted)
 	if waiting {
 		return errWaiting
@@ -116,22 +132,25 @@ func (r *run) reportRemovals(list []*removal, errs []error, notRun []int) error 
 	return failed.summary(CodeFailed, len(list), "resources were not deleted", failed.details[0].Message)
 }
 
+// run processes the entry and reports its progress. created holds the names of the deployed resources by their keys.
 func (m *removal) run(ctx context.Context, created map[string]string) error {
 	r := m.f.r
 	start := r.e.opts.Now()
-	e := Event{Deployment: m.f.path, Type: m.d.Type, ID: m.d.Text(), Operation: "Delete", State: "Running", Text: "deleting " + m.d.Text()}
+	e := Event{Deployment: m.f.path, Type: m.d.Type, ID: m.d.Text(), Operation: "Delete", State: "Running"}
 	if m.d.Detach {
-		e.Operation, e.Text = "Detach", "detaching "+m.d.Text()
+		e.Operation = "Detach"
 	}
-	r.emit(e)
-	var err error
-	if m.d.Extension == nil {
-		err = m.removeFromControlPlane(ctx)
-	} else {
-		err = m.removeFromTarget(ctx, created)
-	}
+	v, err := m.settle(ctx, created, func(v deletion.Verdict) {
+		if e.Text = v.Describe(m.d.Text()); v.Action == deletion.Leave {
+			e.Operation = "Detach"
+		}
+		r.emit(e)
+	})
 	if errors.Is(err, errWaiting) {
 		return err
+	}
+	if err == nil {
+		err = m.conclude(v)
 	}
 	err = redact.From(ctx).Error(err)
 	e.State, e.Text, e.Duration = "Succeeded", m.out.Note, r.e.opts.Now().Sub(start)
@@ -145,31 +164,59 @@ func (m *removal) run(ctx context.Context, created map[string]string) error {
 	return err
 }
 
-// removeFromControlPlane deletes a control plane resource.
-func (m *removal) removeFromControlPlane(ctx context.Context) error {
+// settle deletes or leaves the entry's resource.
+func (m *removal) settle(ctx context.Context, created map[string]string, announce func(deletion.Verdict)) (deletion.Verdict, error) {
 	r := m.f.r
-	if r.api == nil {
-		return noControlPlaneError(m.d.Text())
-	}
-	if m.d.Detach {
-		return nil // Control plane resources have no owner mark to remove.
+	if operation := m.previousOperation(); operation != "" { // An earlier attempt has reached the verdict.
+		v := deletion.Decide(deletion.Candidate{Cause: m.inquiry.Cause, Made: true})
+		announce(v)
+		return v, r.awaitDelete(ctx, operation)
 	}
 	if err := r.acquireSlot(ctx); err != nil {
-		return err
+		return deletion.Verdict{}, err
 	}
-	operation := m.previousOperation()
-	var err error
-	if operation == "" {
-		operation, err = r.startDelete(ctx, m.d.Resource, m.d.APIVersion)
-		if err == nil && operation != "" {
+	releaseSlot := sync.OnceFunc(r.releaseSlot)
+	defer releaseSlot()
+	c, err := m.candidate()
+	if err != nil {
+		return deletion.Verdict{}, err
+	}
+	if m.d.Extension == nil {
+		return c.settle(ctx, announce, func(ctx context.Context, ref extension.Ref) error {
+			operation, err := r.startDelete(ctx, ref.ID, ref.APIVersion)
+			if err != nil || operation == "" {
+				return err
+			}
 			m.recordOperation(operation)
+			releaseSlot()
+			return r.awaitDelete(ctx, operation)
+		})
+	}
+	if name := created[m.out.Key()]; name != "" {
+		return deletion.Verdict{}, m.d.Errorf("%s is also deployed by %s: a resource can be deployed or deleted, not both", m.d.Text(), name)
+	}
+	return c.settle(ctx, announce, nil)
+}
+
+// conclude notes the verdict that was carried out. A resource that is still in use is a failure, because the template
+// has no later occasion to delete it.
+func (m *removal) conclude(v deletion.Verdict) error {
+	m.out.Note = v.Reason
+	m.out.Unverified = m.out.Unverified && v.Action == deletion.Delete
+	switch {
+	case v.Action == deletion.Postpone:
+		m.out.Note = ""
+		return core.Errorf(core.CodeConflict, "%s: remove that use first, or detach the resource", v.Reason)
+	case v.Action == deletion.Leave:
+		if m.out.Left = true; !m.d.Detach && m.inquiry.Cause == deletion.Named {
+			m.f.r.warn("%s was not deleted because %s", m.d.Text(), v.Reason)
 		}
+	case v.Reason == string(deletion.Missing):
+		m.out.Note = string(m.inquiry.Cause) // An earlier attempt of this run may have deleted it.
+	case v.Action == deletion.Forget:
+		m.out.Note = "already gone: " + v.Reason
 	}
-	r.releaseSlot()
-	if err != nil || operation == "" {
-		return err
-	}
-	return r.awaitDelete(ctx, operation)
+	return nil
 }
 
 // startDelete starts deleting a control plane resource. A missing resource is not an error, nor is an unknown
@@ -190,7 +237,7 @@ func (r *run) startDelete(ctx context.Context, id core.ID, version string) (oper
 func (m *removal) previousOperation() string {
 	r := m.f.r
 	before, ok := r.previous[m.d.Resource.Key()]
-	if !ok || r.req.Run == "" {
+	if !ok || r.req.Run == "" || r.api == nil || m.d.Extension != nil || m.d.Detach {
 		return ""
 	}
 	if h, err := readHandle(before); err == nil && h.Run == r.req.Run {
@@ -231,58 +278,57 @@ func (r *run) awaitDelete(ctx context.Context, operation string) error {
 	return op.Failure("its deletion")
 }
 
-// removeFromTarget deletes or detaches an extension resource.
-func (m *removal) removeFromTarget(ctx context.Context, created map[string]string) error {
+// candidate returns the entry's resource as a candidate, and completes its description.
+func (m *removal) candidate() (*candidate, error) {
 	r, x := m.f.r, m.d.Extension
-	if err := r.acquireSlot(ctx); err != nil {
-		return err
+	c := &candidate{ref: m.ref(), inquiry: m.inquiry}
+	if x == nil {
+		if r.api == nil {
+			return nil, noControlPlaneError(m.d.Text())
+		}
+		c.target = extension.ControlPlane{API: r.api}
+	} else {
+		m.out.Identifiers, m.out.Unverified = c.ref.Identifiers, c.ref.Unverified
+		if c.ref.UID != "" || c.ref.ConfigID != "" {
+			m.out.Identity = &Identity{ConfigID: c.ref.ConfigID, UID: c.ref.UID}
+		}
+		p, err := m.resolve()
+		if err := c.locate(p, err); err != nil || c.target == nil {
+			return c, err
+		}
+		m.describeIn(p, c.ref)
 	}
-	defer r.releaseSlot()
-	ref := m.ref()
-	m.out.Identifiers = ref.Identifiers
-	if ref.UID != "" || ref.ConfigID != "" {
-		m.out.Identity = &Identity{ConfigID: ref.ConfigID, UID: ref.UID}
+	m.names = r.namesOfAffected(m.out, c.ref)
+	if m.d.Detach {
+		c.keep = cmp.Or(r.req.Keep, deletion.Detached)
+	} else if r.existing.has(m.names) {
+		c.keep = deletion.Existing
 	}
-	m.out.Unverified = ref.Unverified
-	p, err := m.resolve()
-	if core.IsCode(err, extension.CodeScopeGone) {
-		m.markScopeGone()
-		return nil
-	}
-	if err != nil {
-		return err
-	}
+	return c, nil
+}
+
+// describeIn adds to the entry's description what depends on its destination.
+func (m *removal) describeIn(p *destination, ref extension.Ref) {
 	m.out.Scope = p.resultScope()
 	if _, config := p.snapshot(); len(config) > 0 {
 		m.out.Config = config
 	}
-	if !strings.EqualFold(x.Provider, providerKubernetes) && !extension.IsControlPlane(p.scope) && len(ref.Identifiers) > 0 {
-		m.out.Output = extension.ResourceID(x.Provider, ref.ConfigID, m.d.Type, ref.Identifiers).String()
-	}
-	if name := created[m.out.Key()]; name != "" {
-		return m.d.Errorf("%s is also deployed by %s: a resource can be deployed or deleted, not both", m.d.Text(), name)
-	}
-	if strings.EqualFold(x.Provider, providerKubernetes) {
+	provider := m.d.Extension.Provider
+	switch {
+	case strings.EqualFold(provider, providerKubernetes):
 		if text, err := translateID(m.d.Text(), p.scope.Cluster); err == nil {
 			m.out.Output = text
 		}
+	case !extension.IsControlPlane(p.scope) && len(ref.Identifiers) > 0:
+		m.out.Output = extension.ResourceID(provider, ref.ConfigID, m.d.Type, ref.Identifiers).String()
 	}
-	err = deleteOrDetach(ctx, p.target, p.configID, ref, m.d.Detach)
-	if core.IsCode(err, extension.CodeScopeGone) {
-		m.markScopeGone()
-		return nil
-	}
-	return err
-}
-
-// markScopeGone notes that the resource disappeared with its scope.
-func (m *removal) markScopeGone() {
-	m.out.Unverified = false
-	m.out.Note = "already gone: its cluster or scope no longer exists"
 }
 
 // ref returns the reference to the resource that the entry describes.
 func (m *removal) ref() extension.Ref {
+	if m.d.Extension == nil {
+		return extension.Ref{ID: m.d.Resource, Type: m.d.Type, APIVersion: m.d.APIVersion}
+	}
 	text := func(name string) string {
 		for k, v := range m.d.Identity {
 			if s, ok := v.(string); ok && strings.EqualFold(k, name) {
@@ -306,123 +352,45 @@ func (m *removal) ref() extension.Ref {
 	return ref
 }
 
-// deleteOrDetach deletes or detaches a resource. It fails if t is not the target in which the resource was
-// created.
-func deleteOrDetach(ctx context.Context, t extension.Target, configID string, ref extension.Ref, detach bool) error {
-	if configID != "" && ref.ConfigID != "" && configID != ref.ConfigID {
-		return core.Errorf(extension.CodeWrongTarget, "its scope resolves to a different target (%s) than it was created in (%s), "+
-			"so nothing was deleted; point the scope at the original target", configID, ref.ConfigID)
-	}
-	if detach {
-		d, ok := t.(extension.Detacher)
-		if !ok {
-			return nil // The target does not mark ownership.
+// predict returns the change for a deletedResources entry.
+func (m *removal) predict(ctx context.Context) (*Change, error) {
+	if x := m.d.Extension; x != nil {
+		p := m.f.destinations[x].dest
+		if p == nil {
+			return &Change{Affected: m.out, Kind: changeUnsupported, Reason: "its target is only known during deployment"}, nil
 		}
-		return d.Detach(ctx, ref)
+		m.resolve = func() (*destination, error) { return p, nil }
 	}
-	return t.Delete(ctx, ref)
-}
-
-// DeleteRequest describes inventory entries to delete.
-type DeleteRequest struct {
-	// Outputs are deleted dependents first. Record drops each from the inventory after its deletion.
-	Outputs []core.Output
-	Record  Record
-	// Resources is as in [Request].
-	Resources ResourceAPI
-	// Secrets and Park are as in [Request].
-	Secrets map[string]extension.Secrets
-	Park    bool
-	// Parallel limits the number of deletions in flight. It defaults to [EngineOptions].Parallel.
-	Parallel int
-}
-
-// Delete deletes outputs, dependents first, and drops each from the inventory afterwards. If an output cannot
-// be deleted, its dependencies are retained and the others are still deleted. A missing resource counts as
-// deleted. If waiting is true, control plane operations are pending and Delete must be called again when they
-// have finished.
-func (e *Engine) Delete(ctx context.Context, q DeleteRequest) (waiting bool, err error) {
-	ctx = withRedaction(ctx)
-	runCtx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	r := e.newRun(Request{Park: q.Park, Parallel: q.Parallel, Resources: q.Resources, Secrets: q.Secrets})
-	r.rec = startRecorder(ctx, q.Record, cancel)
-	index := map[string]int{}
-	for i, o := range q.Outputs {
-		index[o.ID.Key()] = i
-	}
-	needs := make([][]int, len(q.Outputs)) // the dependents of each output
-	for i, o := range q.Outputs {
-		for _, dep := range o.DependsOn {
-			if j, ok := index[dep.Key()]; ok && j != i {
-				needs[j] = append(needs[j], i)
-			}
-		}
-	}
-	errs, notRun := runGraph(runCtx, needs, r.parallel(), func(ctx context.Context, i int) error {
-		if err := r.deleteOutput(ctx, q.Outputs[i]); err != nil {
-			return err
-		}
-		r.rec.drop(q.Outputs[i].ID)
-		return nil
-	})
-	if err := r.rec.close(); err != nil {
-		return false, err
-	}
-	var failed failures
-	for i, err := range errs {
-		switch {
-		case errors.Is(err, errWaiting):
-			waiting = true
-		case err != nil:
-			failed.add(q.Outputs[i].ID.String(), "", err)
-		}
-	}
-	switch {
-	case ctx.Err() == nil && waiting:
-		return true, nil
-	case len(failed.details) == 0 && len(notRun) == 0:
-		return false, nil
-	case len(failed.details) == 0 && ctx.Err() != nil:
-		return false, context.Cause(ctx)
-	case len(failed.details) == 0:
-		return false, core.Errorf(core.CodeInternal, "the recorded outputs have a dependency cycle involving %s", q.Outputs[notRun[0]].ID)
-	}
-	message := fmt.Sprintf("output %s was not deleted: %s", failed.details[0].Target, failed.details[0].Message)
-	return false, failed.summary(CodeDeleteFailed, len(q.Outputs), "outputs were not deleted", message)
-}
-
-func (r *run) deleteOutput(ctx context.Context, o core.Output) error {
-	h, err := readHandle(o)
+	c, err := m.candidate()
 	if err != nil {
-		return err
+		return nil, err
 	}
-	if h.isControlPlane() || extension.IsControlPlane(h.Scope) {
-		if r.api == nil {
-			return noControlPlaneError(o.ID.String())
-		}
-		operation, err := r.api.Delete(ctx, h.Ref.ID, h.Ref.APIVersion)
-		if core.IsCode(err, core.CodeNotFound) || err == nil && operation == "" {
-			return nil
-		}
-		if err != nil {
-			return err
-		}
-		return r.awaitDelete(ctx, operation)
+	v, err := c.predict(ctx)
+	if err != nil {
+		return nil, core.Errorf(core.CodeOf(err), "%s would not be deleted: %w", m.d.Text(), err).WithTarget(m.d.Text())
 	}
-	p := &destination{scope: h.Scope}
+	change := &Change{Affected: m.out, Kind: changeIgnore, Reason: "it will not be deleted because " + v.Reason, Verdict: v}
 	switch {
-	case h.Scope.Type == template.ScopeUserOwned:
-		p.secrets, _ = suppliedCredentials(r.req.Secrets, h.Scope.Fingerprint) // The resolver reports missing credentials.
-	case !strings.EqualFold(h.Scope.Extension, providerKubernetes):
-		p.secrets = r.req.secretsFor(h.Scope.Extension)
+	case v.Action == deletion.Delete:
+		change.Kind, change.Reason = changeDelete, ""
+		return change, m.readBefore(ctx, c, change)
+	case v.Action == deletion.Forget && v.Reason != string(deletion.Superseded):
+		change.Kind, change.Reason = changeNone, "already gone: "+v.Reason
 	}
-	err = r.targets.resolve(ctx, p)
-	if err == nil {
-		err = deleteOrDetach(ctx, p.target, p.configID, h.Ref, false)
+	return change, nil
+}
+
+// readBefore adds the live state of a resource to its predicted deletion.
+func (m *removal) readBefore(ctx context.Context, c *candidate, change *Change) error {
+	s, err := c.target.Get(ctx, c.ref)
+	switch {
+	case core.IsCode(err, core.CodeNotFound):
+	case err != nil:
+		return err
+	case m.d.Extension == nil:
+		change.Before = writableFields(s.Properties)
+	default:
+		change.Identity, change.Before = &Identity{ConfigID: c.configID, UID: s.Ref.UID}, omitServerFields(s.Properties)
 	}
-	if core.IsCode(err, extension.CodeScopeGone) {
-		return nil // The resource disappeared with its scope.
-	}
-	return err
+	return nil
 }

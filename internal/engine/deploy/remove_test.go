@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
@@ -26,7 +27,7 @@ func formatDeletions(list []Affected) string {
 		if a.Error != nil {
 			text += " failed"
 		}
-		if a.Note != "" {
+		if a.Note != "" && a.Note != string(deletion.Named) {
 			text += " noted"
 		}
 		out = append(out, text)

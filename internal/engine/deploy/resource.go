@@ -23,8 +23,7 @@ func (n *node) put(ctx context.Context, o template.ResourceOptions, releaseSlot 
 		if o.OnlyIfNotExists {
 			full, err := r.api.Get(ctx, id, n.res.APIVersion)
 			if err == nil {
-				n.cacheState(full, false)
-				r.warn("%s already exists and was left unchanged", n.title())
+				n.markFound(extension.State{Ref: n.reference(), Properties: full})
 				return nil
 			}
 			if !core.IsCode(err, core.CodeNotFound) {

@@ -98,14 +98,15 @@ func (f *frame) failure() error {
 
 // result builds the run's result and final error.
 func (r *run) result(ctx context.Context, err error) (*Result, error) {
-	res := &Result{Outputs: r.root.outputs, Warnings: r.warnings, Deployments: r.nested, Deleted: r.deleted, Secrets: r.targets.used}
+	res := &Result{Outputs: r.root.outputs, Warnings: r.warnings, Deployments: r.nested, Deleted: r.deleted, Left: r.left}
+	res.Secrets, res.Kept = r.targets.used, r.kept()
 	slices.Sort(res.Warnings)
 	slices.SortFunc(res.Deployments, func(a, b Nested) int { return cmp.Compare(a.Path, b.Path) })
 	r.root.walk(func(n *node) {
 		if n.entry != nil {
 			res.Journal = append(res.Journal, n.entry.current())
 		}
-		if n.created {
+		if n.created && (n.entry.out.Managed || r.req.Owner.IsZero()) {
 			res.Resources = append(res.Resources, n.affected())
 		}
 	})

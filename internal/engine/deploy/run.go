@@ -38,12 +38,14 @@ type run struct {
 	// claimed maps the key of each output ID to the name of its node.
 	claimed map[string]string
 	// names maps the key of each deployment ID to the name of its node.
-	names      map[string]string
-	count      int
-	stateBytes int // size of the cached live states
-	warnings   []string
-	nested     []Nested
-	deleted    []Affected
+	names         map[string]string
+	count         int
+	stateBytes    int // size of the cached live states
+	warnings      []string
+	nested        []Nested
+	deleted, left []Affected
+	// existing holds the resources that the template reads, and detached those that its deletedResources have left.
+	existing, detached nameSet
 	// byID indexes control plane resources by lower-case ID.
 	byID map[string]*node
 	// previousByKey indexes the extension resources of [Request].Previous by [Affected.Key]. It is built when a
@@ -86,8 +88,8 @@ const maxRunResources = 8000
 func (e *Engine) newRun(q Request) *run {
 	parallel := cmp.Or(q.Parallel, e.opts.Parallel)
 	r := &run{e: e, req: q, api: cmp.Or(q.Resources, e.opts.Resources), targets: newTargets(e.opts.Resolver, q.Cache),
-		previous: map[string]core.Output{},
-		slots:    make(chan struct{}, parallel), claimed: map[string]string{}, names: map[string]string{}, byID: map[string]*node{}}
+		previous: map[string]core.Output{}, existing: nameSet{}, detached: nameSet{},
+		slots: make(chan struct{}, parallel), claimed: map[string]string{}, names: map[string]string{}, byID: map[string]*node{}}
 	for _, o := range q.Previous {
 		r.previous[o.ID.Key()] = o
 		if !r.resumed && q.Run != "" && bytes.Contains(o.Handle, []byte(q.Run)) {

@@ -228,6 +228,7 @@ func (r *run) queryControlPlane(ctx context.Context, function string, q template
 	if r.api == nil {
 		return nil, noControlPlaneError(q.Function + "() of " + q.ID)
 	}
+	r.noteRead(id)
 	if function == "reference" {
 		full, err := r.api.Get(ctx, id, q.APIVersion)
 		if err != nil || q.Full {

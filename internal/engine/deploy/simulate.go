@@ -151,6 +151,11 @@ func (t simulatedTarget) Apply(ctx context.Context, r extension.Resource) (exten
 	return state, nil
 }
 
+// Examine implements [extension.Examiner].
+func (t simulatedTarget) Examine(ctx context.Context, ref extension.Ref, q extension.Inquiry) (extension.Finding, error) {
+	return extension.Examine(ctx, t.Target, ref, q)
+}
+
 // Delete implements [extension.Target].
 func (t simulatedTarget) Delete(ctx context.Context, ref extension.Ref) error {
 	live, err := t.Get(ctx, ref)
@@ -214,3 +219,6 @@ func (a simulatedAPI) Delete(ctx context.Context, id core.ID, version string) (s
 	}
 	return "", err
 }
+
+// Detach implements [ResourceAPI].
+func (simulatedAPI) Detach(context.Context, core.ID) error { return nil }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/core/step"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/template"
@@ -43,6 +44,10 @@ type Request struct {
 	// Owner is the ID of the stack or recipe resource with which created resources are marked. It is zero for a
 	// plain deployment, which does not own its resources.
 	Owner core.ID
+	// Cause is why the entries of deletedResources are deleted, and Keep why those that say so are detached. They default to
+	// [deletion.Named] and [deletion.Detached], and are set for the templates that a stack generates.
+	Cause deletion.Cause
+	Keep  deletion.Keep
 	// Kind is the kind of recipe being deployed, and is stored in every [Handle]. It is empty if the template
 	// is not a recipe.
 	Kind string
@@ -129,11 +134,15 @@ type Affected struct {
 	Symbol string `json:"symbol,omitempty"`
 	// DependsOn holds the [Affected.Key] of each dependency. Dependents are deleted first.
 	DependsOn []string `json:"dependsOn,omitempty"`
-	// Unverified marks a deletion that was not checked against an identity. Note gives additional information,
-	// for example that the scope no longer exists.
+	// Unverified marks a deletion that was not checked against an identity. Note says why the resource was deleted
+	// or left.
 	Unverified bool        `json:"unverified,omitempty"`
 	Note       string      `json:"note,omitempty"`
 	Error      *core.Error `json:"error,omitempty"`
+	// Left marks a resource that was not deleted, and is no longer its owner's. Skipped marks an Error that only follows from
+	// that of a dependent. Neither is stored.
+	Left    bool `json:"-"`
+	Skipped bool `json:"-"`
 }
 
 // Key uniquely identifies the resource: two values with the same key describe the same resource.
@@ -185,10 +194,12 @@ type Result struct {
 	// Outputs are the template's outputs in declaration order.
 	Outputs []template.Output
 	// Resources lists the deployed resources, including those of nested deployments, sorted by ID. After a
-	// failure it lists those deployed so far.
+	// failure it lists those deployed so far. With an owner, it omits those that were only found or patched.
 	Resources []Affected
-	// Deleted holds the outcome of each deletedResources entry. Failed entries have Error set.
-	Deleted []Affected
+	// Deleted and Left hold the outcome of each deletedResources entry. Failed entries are in Deleted, and have Error set.
+	Deleted, Left []Affected
+	// Kept says why entries of [Request].Previous that are not in Journal must not be deleted, by the key of their ID.
+	Kept map[string]deletion.Keep
 	// Journal holds this run's current inventory entries in template order. The owner must delete any other
 	// entries of [Request].Previous with [Engine.Delete]. A deployment without an owner drops those entries
 	// when it succeeds.
@@ -237,6 +248,8 @@ type Change struct {
 	After      map[string]any   `json:"after,omitempty"`
 	// Reason explains Kind. For a Create, it explains why the creation would fail.
 	Reason string `json:"unsupportedReason,omitempty"`
+	// Verdict is the decision about an entry of deletedResources, if it can be known.
+	Verdict deletion.Verdict `json:"-"`
 }
 
 // PropertyChange is a change to one property. Its Kind is Create, Delete, Modify, Array or NoEffect.

@@ -176,5 +176,23 @@ func (t ControlPlane) Delete(ctx context.Context, ref Ref) error {
 	return t.await(ctx, operation)
 }
 
+// Examine implements [Examiner].
+func (t ControlPlane) Examine(ctx context.Context, ref Ref, q Inquiry) (Finding, error) {
+	id, err := t.find(ref)
+	if err != nil {
+		return Finding{}, err
+	}
+	return t.API.Examine(ctx, id, q)
+}
+
+// Detach implements [Detacher].
+func (t ControlPlane) Detach(ctx context.Context, ref Ref) error {
+	id, err := t.find(ref)
+	if err != nil {
+		return err
+	}
+	return t.API.Detach(ctx, id)
+}
+
 // ConfigID implements [Target]. It returns the key of the resource group.
 func (t ControlPlane) ConfigID(context.Context) (string, error) { return t.Group.Key(), nil }

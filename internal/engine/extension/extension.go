@@ -50,6 +50,8 @@ type Ref struct {
 	// UID identifies this instance of the resource, and is empty until it is created. Delete uses it as a
 	// precondition.
 	UID string `json:"uid,omitempty"`
+	// Version makes Delete fail with [ErrChanged] unless the resource is still as a [Finding] saw it. It is never stored.
+	Version string `json:"-"`
 	// ConfigID is the result of [Target.ConfigID] when the resource was created, or empty if unknown.
 	ConfigID string `json:"configId,omitempty"`
 	// Unverified makes Delete match by name alone, for callers that know neither the UID nor the owner.
@@ -108,7 +110,8 @@ type Target interface {
 	Get(ctx context.Context, ref Ref) (State, error)
 	// Delete deletes a resource and waits until it and its dependents are gone. A resource that is missing or
 	// has a different UID counts as deleted. If the reference's ConfigID differs from the target's, Delete
-	// returns CodeWrongTarget and deletes nothing.
+	// returns CodeWrongTarget and deletes nothing. Only the deployment engine calls it, after [Examine] and the rule for
+	// deletions have allowed it.
 	Delete(ctx context.Context, ref Ref) error
 	// ConfigID identifies the target independently of its address and credentials. For Kubernetes, it is the
 	// UID of the kube-system namespace. It is empty if reading it is forbidden, in which case Delete cannot

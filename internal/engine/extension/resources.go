@@ -21,6 +21,13 @@ type ResourceAPI interface {
 	) (resource map[string]any, operation string, err error)
 	// Delete deletes a resource. A missing resource is not an error.
 	Delete(ctx context.Context, id core.ID, apiVersion string) (operation string, err error)
+	// Examine gathers the facts that decide whether a resource may be deleted, and changes nothing. It fails if the
+	// deletion would be refused.
+	Examine(ctx context.Context, id core.ID, q Inquiry) (Finding, error)
+	// Detach records that the owner gives up a resource without deleting it.
+	Detach(ctx context.Context, id core.ID) error
+	// Canonical returns the ID under which a resource is stored, which differs if id uses an alias of the type.
+	Canonical(id core.ID) core.ID
 	// Operation returns an operation that Put or Delete started.
 	Operation(ctx context.Context, operation string) (core.Operation, error)
 	// Await blocks until the operation finishes or ctx is done.

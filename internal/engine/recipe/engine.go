@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/core/workload"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -67,6 +68,8 @@ type Request struct {
 	Previous []core.Output
 	// Preserve, if set, selects previous outputs that are not deleted when the recipe no longer returns them.
 	Preserve func(core.Output) bool
+	// Cause is why [Engine.Delete] deletes the previous outputs. It defaults to the deletion of the resource.
+	Cause deletion.Cause
 	// Retention explains why the resource's data must not be deleted. It is empty if the data may be deleted.
 	Retention string
 	// Recorded is the definition that the last successful run used, nil if
@@ -123,7 +126,7 @@ func (e *Engine) Execute(ctx context.Context, r Request) (Result, error) {
 	if err != nil {
 		return partial, err
 	}
-	if err := e.prune(ctx, r, res.Outputs); err != nil {
+	if err := e.prune(ctx, r, res); err != nil {
 		return partial, err
 	}
 	res.Fingerprint = fingerprint
@@ -175,7 +178,9 @@ func (e *Engine) prepare(ctx context.Context, env Environment, r Request) (Drive
 
 // Delete deletes all resources that the recipe created, dependents first. It needs neither the environment nor
 // the template, because each output records its driver.
-func (e *Engine) Delete(ctx context.Context, r Request) error { return e.delete(ctx, r.Previous, r) }
+func (e *Engine) Delete(ctx context.Context, r Request) error {
+	return e.delete(ctx, r.Previous, r, cmp.Or(r.Cause, deletion.OwnerDeleted), nil)
+}
 
 // Parameters returns the parameters that a registered recipe declares.
 func (e *Engine) Parameters(
@@ -240,7 +245,7 @@ type handle struct {
 }
 
 // delete deletes each output with the driver that created it.
-func (e *Engine) delete(ctx context.Context, outputs []core.Output, r Request) error {
+func (e *Engine) delete(ctx context.Context, outputs []core.Output, r Request, cause deletion.Cause, keep map[string]deletion.Keep) error {
 	groups := map[string][]core.Output{}
 	var drop []core.ID
 	for _, o := range outputs {
@@ -264,7 +269,9 @@ func (e *Engine) delete(ctx context.Context, outputs []core.Output, r Request) e
 		if err != nil {
 			return err.WithTarget(r.Resource.ID.String())
 		}
-		if err := driver.Delete(ctx, e.deletion(ctx, groups[kind], r)); err != nil {
+		d := e.deletion(ctx, groups[kind], r)
+		d.Cause, d.Keep = cause, keep
+		if err := driver.Delete(ctx, d); err != nil {
 			return err
 		}
 	}
@@ -274,21 +281,20 @@ func (e *Engine) delete(ctx context.Context, outputs []core.Output, r Request) e
 	return nil
 }
 
-// prune deletes the previous outputs that are not among the current ones.
-func (e *Engine) prune(ctx context.Context, r Request, current []core.Output) error {
-	keep := make(map[string]bool, len(current))
-	for _, o := range current {
-		keep[o.ID.Key()] = true
+// prune deletes the previous outputs that are not among those of a result. An output that the result keeps is given up at
+// once, because a later deletion would not know the reason.
+func (e *Engine) prune(ctx context.Context, r Request, res Result) error {
+	current := make(map[string]bool, len(res.Outputs))
+	for _, o := range res.Outputs {
+		current[o.ID.Key()] = true
 	}
-	stale := slices.DeleteFunc(slices.Clone(r.Previous), func(o core.Output) bool { return keep[o.ID.Key()] })
-	if r.Preserve != nil {
-		stale = slices.DeleteFunc(stale, r.Preserve)
-	}
+	stale := slices.DeleteFunc(slices.Clone(r.Previous), func(o core.Output) bool {
+		return current[o.ID.Key()] || res.Keep[o.ID.Key()] == "" && r.Preserve != nil && r.Preserve(o)
+	})
 	if len(stale) == 0 {
 		return nil
 	}
-	r.progress("deleting resources that are no longer needed")
-	return e.delete(ctx, stale, r)
+	return e.delete(ctx, stale, r, deletion.Removed, res.Keep)
 }
 
 // selection is the recipe name and parameters in a resource's properties.recipe.

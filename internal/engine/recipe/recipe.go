@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipeconfig"
 )
@@ -139,6 +140,9 @@ type Deletion struct {
 	// Outputs are deleted dependents first, and Record drops them from the inventory.
 	Outputs []core.Output
 	Record  func(ctx context.Context, put []core.Output, drop []core.ID) error
+	// Cause is why the outputs are to be deleted, and Keep is as in [Result].
+	Cause deletion.Cause
+	Keep  map[string]deletion.Keep
 	// Guard is for drivers that run the recipe's code. It allows what a run may do, and access to Outputs.
 	Guard extension.Guard
 	// Config holds the environment's current settings.
@@ -158,6 +162,8 @@ type Result struct {
 	// Outputs is the new inventory. After a successful run, the engine deletes the previous outputs that are
 	// not in it.
 	Outputs []core.Output
+	// Keep says why previous outputs that are not in Outputs must not be deleted, by the key of their ID.
+	Keep map[string]deletion.Keep
 	// Resources holds the additional IDs that the recipe lists in result.resources.
 	Resources []string
 	// Definition is the definition that ran, with Digest set.

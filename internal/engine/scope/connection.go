@@ -65,6 +65,7 @@ type target struct {
 
 var (
 	_ extension.Target           = (*target)(nil)
+	_ extension.Examiner         = (*target)(nil)
 	_ extension.Detacher         = (*target)(nil)
 	_ extension.DefaultNamespace = (*target)(nil)
 )
@@ -112,6 +113,13 @@ func (t *target) Apply(ctx context.Context, r extension.Resource) (extension.Sta
 // Get implements extension.Target.
 func (t *target) Get(ctx context.Context, ref extension.Ref) (extension.State, error) {
 	return withRenewal(ctx, t, func(ctx context.Context, k *kubernetes.Target) (extension.State, error) { return k.Get(ctx, ref) })
+}
+
+// Examine implements extension.Examiner.
+func (t *target) Examine(ctx context.Context, ref extension.Ref, q extension.Inquiry) (extension.Finding, error) {
+	return withRenewal(ctx, t, func(ctx context.Context, k *kubernetes.Target) (extension.Finding, error) {
+		return k.Examine(ctx, ref, q)
+	})
 }
 
 // Delete implements extension.Target.

@@ -50,7 +50,7 @@ func (r *run) abandon(failed []Managed) (abandoned []deploy.Affected, rest []Man
 	}
 	for _, m := range failed {
 		cause, ok := causes[target(m)]
-		if skipped := m.Error.Code == deploy.CodeDeleteFailed; !ok || !skipped && !unreachable(m.Error) {
+		if !ok || !m.Skipped && !unreachable(m.Error) {
 			rest = append(rest, m)
 			continue
 		}

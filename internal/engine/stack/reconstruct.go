@@ -22,7 +22,7 @@ type generatedTemplate struct {
 	LanguageVersion string                      `json:"languageVersion"`
 	Imports         map[string]importConfig     `json:"imports,omitempty"`
 	Resources       map[string]templateResource `json:"resources"`
-	Deleted         []deletion                  `json:"deletedResources,omitempty"`
+	Deleted         []deletedResource           `json:"deletedResources,omitempty"`
 }
 
 type importConfig struct {
@@ -31,7 +31,7 @@ type importConfig struct {
 	Config   map[string]any `json:"config,omitempty"`
 }
 
-type deletion struct {
+type deletedResource struct {
 	Import      string          `json:"import,omitempty"`
 	ID          string          `json:"id"`
 	APIVersion  string          `json:"apiVersion,omitempty"`
@@ -75,7 +75,7 @@ func reconstruct(owner core.ID, obsolete []Managed, action Action) generatedTemp
 	}
 	deps := dependenciesOf(obsolete)
 	for i, m := range obsolete {
-		e := deletion{
+		e := deletedResource{
 			Import: aliases[importKey(m.Affected)], ID: m.ID, APIVersion: m.APIVersion, Identity: identityOf(owner, m), Identifiers: m.Identifiers,
 		}
 		if action == Detach {

@@ -10,6 +10,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/deploy"
+	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/template"
 )
 
@@ -130,13 +131,21 @@ func clusterID(a deploy.Affected) string {
 	return a.Identity.ConfigID
 }
 
-// targetKey identifies a resource by its actual target, because several scopes may resolve to one cluster. It
-// returns "" if the target is unknown.
-func targetKey(a deploy.Affected) string {
-	if a.Scope == nil || a.Identity == nil || a.Identity.ConfigID == "" {
-		return ""
+// otherKeys identify a resource however a template names it, because several scopes may resolve to one cluster, a type has
+// several spellings, and a control plane resource can be declared with or without the import Radius.
+func otherKeys(a deploy.Affected) (keys []string) {
+	switch {
+	case a.Scope == nil:
+		return []string{"=" + strings.ToLower(a.ID)}
+	case a.Output != "" && extension.ImportsControlPlane(a.Extension):
+		keys = append(keys, "="+strings.ToLower(a.Output))
+	case clusterID(a) != "" && a.Identity.UID != "":
+		keys = append(keys, "#"+a.Identity.ConfigID+"|"+a.Identity.UID)
 	}
-	return strings.ToLower(a.Extension) + "|" + a.Identity.ConfigID + "||" + idKey(a)
+	if a.Identity != nil && a.Identity.ConfigID != "" {
+		keys = append(keys, "@"+strings.ToLower(a.Extension)+"|"+a.Identity.ConfigID+"||"+idKey(a))
+	}
+	return keys
 }
 
 // resourceSet finds resources by their cluster and id, or by their scope and id if the cluster of either side
@@ -153,8 +162,8 @@ func setOf[T any](list []T, affected func(T) deploy.Affected) resourceSet {
 
 func (s resourceSet) add(a deploy.Affected, i int) {
 	s[keyOf(a)], s["?"+nameKey(a)] = i, i
-	if k := targetKey(a); k != "" {
-		s["@"+k] = i
+	for _, k := range otherKeys(a) {
+		s[k] = i
 	}
 }
 
@@ -162,8 +171,8 @@ func (s resourceSet) find(a deploy.Affected) (int, bool) {
 	if i, ok := s[keyOf(a)]; ok {
 		return i, true
 	}
-	if k := targetKey(a); k != "" {
-		if i, ok := s["@"+k]; ok {
+	for _, k := range otherKeys(a) {
+		if i, ok := s[k]; ok {
 			return i, true
 		}
 	}

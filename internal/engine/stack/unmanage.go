@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/core/step"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -37,12 +38,7 @@ func (r *run) unmanage(ctx context.Context, obsolete []Managed, action Action) (
 		if err != nil || waiting {
 			return waiting, nil, err
 		}
-		if action == Detach {
-			r.next.Detached = merge(r.next.Detached, done)
-		} else {
-			r.next.Deleted = merge(r.next.Deleted, done)
-		}
-		r.next.Resources = without(r.next.Resources, done)
+		r.release(done, action)
 		pending = remaining
 		if len(done) > 0 && len(pending) > 0 {
 			if err := r.save(ctx, StateUnmanage); err != nil {
@@ -57,8 +53,7 @@ func (r *run) unmanage(ctx context.Context, obsolete []Managed, action Action) (
 			if done, pending = r.abandon(pending); len(done) == 0 {
 				break
 			}
-			r.next.Detached = merge(r.next.Detached, done)
-			r.next.Resources = without(r.next.Resources, done)
+			r.release(done, Detach)
 			continue // Their dependencies have not been tried yet.
 		}
 		wait := passBackoff.Delay(idle - 1)
@@ -69,6 +64,20 @@ func (r *run) unmanage(ctx context.Context, obsolete []Managed, action Action) (
 		}
 	}
 	return false, r.recordFailures(pending, past), nil
+}
+
+// release records that resources are no longer managed. One that the engine has left counts as detached.
+func (r *run) release(done []deploy.Affected, action Action) {
+	var deleted, detached []deploy.Affected
+	for _, a := range done {
+		if a.Left || action == Detach {
+			detached = append(detached, a)
+		} else {
+			deleted = append(deleted, a)
+		}
+	}
+	r.next.Deleted, r.next.Detached = merge(r.next.Deleted, deleted), merge(r.next.Detached, detached)
+	r.next.Resources = without(r.next.Resources, done)
 }
 
 func countResources(n int) string {
@@ -90,7 +99,7 @@ func (r *run) unmanageBatch(
 	if err != nil {
 		return nil, nil, false, err
 	}
-	q.Run = r.passRun(action, n)
+	q.Run, q.Cause, q.Keep = r.passRun(action, n), r.cause, r.keep
 	q.Previous, q.Record = r.session.Journal(), r.session.SaveOutputs
 	res, err := engine.Deploy(ctx, q)
 	if interrupted(ctx, err) {
@@ -102,20 +111,22 @@ func (r *run) unmanageBatch(
 	if res == nil {
 		res = &deploy.Result{}
 	}
-	results := setOf(res.Deleted, fromAffected)
+	outcomes := slices.Concat(res.Deleted, res.Left)
+	results := setOf(outcomes, fromAffected)
 	for _, m := range pending {
 		i, ok := results.find(m.Affected)
 		if !ok && m.Scope != nil { // The result has no scope if the engine could not evaluate it.
 			i, ok = results.find(deploy.Affected{ID: m.ID})
 		}
+		m.Skipped = ok && outcomes[i].Skipped
 		switch {
-		case ok && res.Deleted[i].Error == nil:
+		case ok && outcomes[i].Error == nil:
 			a := m.Affected
-			a.Note, a.Unverified, a.Error = res.Deleted[i].Note, res.Deleted[i].Unverified, nil
+			a.Note, a.Unverified, a.Left, a.Error = outcomes[i].Note, outcomes[i].Unverified, outcomes[i].Left, nil
 			done = append(done, a)
 			continue
 		case ok:
-			m.Error = res.Deleted[i].Error
+			m.Error = outcomes[i].Error
 		case err != nil:
 			m.Error = core.AsError(err)
 		default:
@@ -156,12 +167,10 @@ func anyRetryable(pending []Managed) bool {
 		switch m.Error.Code {
 		case extension.CodeWrongTarget, extension.CodeCredentialsNeeded, core.CodeForbidden, core.CodeInvalidTemplate,
 			core.CodeInvalidAPIVersion, core.CodeInvalidResourceType:
-		case deploy.CodeDeleteFailed: // It was skipped, unless a recipe failed to delete its outputs.
-			if m.Scope == nil {
+		default:
+			if !m.Skipped {
 				return true
 			}
-		default:
-			return true
 		}
 	}
 	return false
@@ -173,27 +182,24 @@ func (r *run) recordFailures(pending []Managed, past string) *core.Error {
 	if len(pending) == 0 {
 		return nil
 	}
-	r.next.Failed = nil
 	at := setOf(r.next.Resources, fromManaged)
-	details := make([]core.Error, 0, len(pending))
+	// List the root causes before the resources that were skipped because of them.
+	pending = slices.SortedStableFunc(slices.Values(pending), func(a, b Managed) int {
+		return cmp.Or(errorRank(a)-errorRank(b), cmp.Compare(a.ID, b.ID))
+	})
+	var failed []deploy.Affected
+	var details []core.Error
 	for _, m := range pending {
 		if i, ok := at[keyOf(m.Affected)]; ok {
 			r.next.Resources[i].Status, r.next.Resources[i].Error = StatusDeleteFailed, m.Error
 		}
-		r.next.Failed = append(r.next.Failed, m.Affected)
+		failed = append(failed, m.Affected)
 		e := *m.Error
-		e.Target = m.ID
+		e.Target, e.Message = m.ID, fmt.Sprintf("%s was not %s: %s", m.ID, past, e.Message)
 		details = append(details, e)
 	}
-	sortAffected(r.next.Failed)
-	// List the root causes before the resources that were skipped because of them.
-	slices.SortStableFunc(details, func(a, b core.Error) int {
-		return cmp.Or(errorRank(a)-errorRank(b), cmp.Compare(a.Target, b.Target))
-	})
+	r.next.Failed = merge(r.next.Failed, failed)
 	message := details[0].Message
-	if !strings.HasPrefix(message, details[0].Target+" was not ") { // The engine's messages already have this prefix.
-		message = fmt.Sprintf("%s was not %s: %s", details[0].Target, past, message)
-	}
 	if len(details) > 1 {
 		message = fmt.Sprintf("%d resources were not %s; first error: %s", len(details), past, message)
 	}
@@ -201,8 +207,8 @@ func (r *run) recordFailures(pending []Managed, past string) *core.Error {
 		WithDetails(details...)
 }
 
-func errorRank(e core.Error) int {
-	if e.Code == deploy.CodeDeleteFailed {
+func errorRank(m Managed) int {
+	if m.Skipped {
 		return 1
 	}
 	return 0
@@ -235,7 +241,7 @@ type Removal struct {
 // detaching, it removes them first, so that the objects can be changed immediately.
 func (m *Manager) Remove(ctx context.Context, s Session, u Removal) (Outcome, error) {
 	r := m.newRun(s, u.Request, u.Phase)
-	r.action = u.Unmanage
+	r.action, r.cause = u.Unmanage, deletion.OwnerDeleted
 	if err := r.save(ctx, StateDeleting); err != nil {
 		return Outcome{}, err
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/core/step"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -92,10 +93,13 @@ type run struct {
 	phase   func(Phase)
 	// action is what this run does with resources that are no longer managed.
 	action Action
+	// cause and keep are the reasons that the engine gives for deleting and for detaching them.
+	cause deletion.Cause
+	keep  deletion.Keep
 }
 
 func (m *Manager) newRun(s Session, q deploy.Request, phase func(Phase)) *run {
-	r := &run{Manager: m, session: s, base: q, next: s.Record(), phase: phase}
+	r := &run{Manager: m, session: s, base: q, next: s.Record(), phase: phase, cause: deletion.Removed}
 	if phase == nil {
 		r.phase = func(Phase) {}
 	}
@@ -148,7 +152,10 @@ func knownResources(record Record, journal []core.Output) []Managed {
 // object always counts, because it is deleted only if it has the stack's owner label. A control-plane resource
 // has no such label, so it counts only if a write was recorded.
 func mayExist(o core.Output, a deploy.Affected) bool {
-	if o.State == core.OutputCreated || a.Scope != nil {
+	if !o.Managed {
+		return false
+	}
+	if o.State == core.OutputCreated || a.Scope != nil && !extension.ImportsControlPlane(a.Extension) {
 		return true
 	}
 	var h deploy.Handle
@@ -203,20 +210,28 @@ func (r *run) finishUpdate(ctx context.Context, u Update, res *deploy.Result) (O
 		}
 		r.next.Outputs = append(r.next.Outputs, o)
 	}
-	obsolete := r.adopt(res.Resources)
+	obsolete, existing := r.adopt(res)
 	if err := r.save(ctx, StateUnmanage); err != nil {
 		return Outcome{}, err
 	}
 	var failure *core.Error
-	if len(obsolete) > 0 {
-		waiting, stepFailure, err := r.unmanage(ctx, obsolete, u.Unmanage)
-		if err != nil {
+	for _, part := range []struct {
+		list   []Managed
+		action Action
+		keep   deletion.Keep
+	}{{existing, Detach, deletion.Existing}, {obsolete, u.Unmanage, ""}} {
+		if len(part.list) == 0 {
+			continue
+		}
+		r.keep = part.keep
+		waiting, stepFailure, err := r.unmanage(ctx, part.list, part.action)
+		if r.keep = ""; err != nil {
 			return Outcome{}, err
 		}
 		if waiting {
 			return Outcome{Record: r.next, Waiting: true}, nil
 		}
-		failure = stepFailure
+		failure = cmp.Or(failure, stepFailure)
 	}
 	stepFailure, err := r.reconcilePolicies(ctx, u.Deny)
 	return r.finishUnlessError(ctx, cmp.Or(failure, stepFailure), err)
@@ -253,13 +268,28 @@ func (r *run) manage(deployed []deploy.Affected) {
 	sortManaged(r.next.Resources)
 }
 
-// adopt manages the resources of a successful deployment and returns the managed resources that are now
-// obsolete.
-func (r *run) adopt(deployed []deploy.Affected) []Managed {
-	obsolete := setOf(deployed, fromAffected).missing(r.next.Resources)
-	r.next.Resources = slices.Clone(obsolete)
-	r.manage(deployed)
-	return obsolete
+// adopt manages the resources of a successful deployment. It returns the managed resources that have left the template,
+// and those that it now only reads.
+func (r *run) adopt(res *deploy.Result) (obsolete, existing []Managed) {
+	journal := slices.DeleteFunc(r.session.Journal(), func(o core.Output) bool { return res.Kept[o.ID.Key()] == "" })
+	kept := setOf(deploy.JournalAffected(journal), fromAffected)
+	for _, m := range setOf(res.Resources, fromAffected).missing(r.next.Resources) {
+		i, ok := kept.find(m.Affected)
+		if !ok {
+			obsolete = append(obsolete, m)
+			continue
+		}
+		switch keep := res.Kept[journal[i].ID.Key()]; keep {
+		case deletion.Existing:
+			existing = append(existing, m)
+		case deletion.Detached: // The template's own deletedResources have detached it.
+			m.Note, m.Error = string(keep), nil
+			r.next.Detached = merge(r.next.Detached, []deploy.Affected{m.Affected})
+		}
+	}
+	r.next.Resources = slices.Concat(obsolete, existing)
+	r.manage(res.Resources)
+	return obsolete, existing
 }
 
 // save stores the current record, so that readers see progress and a later attempt can resume.

@@ -2,6 +2,7 @@ package kubernetes
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"strings"
 
@@ -54,10 +55,12 @@ func (t *Target) Delete(ctx context.Context, ref extension.Ref) error {
 	}
 	var remaining *unstructured.Unstructured
 	err = retryOnPolicyLag(ctx, ref.Owner, func() (err error) {
-		remaining, err = t.c.remove(ctx, a, uid)
+		remaining, err = t.c.remove(ctx, a, uid, ref.Version)
 		return err
 	})
 	switch {
+	case apierrors.IsConflict(err) && ref.Version != "":
+		return extension.ErrChanged
 	case isNotFound(err), apierrors.IsConflict(err) && isUIDMismatch(err):
 		return nil // The object was already deleted or replaced.
 	case err != nil:
@@ -84,8 +87,16 @@ func (t *Target) Detach(ctx context.Context, ref extension.Ref) error {
 	if err != nil || live == nil || !isOwner(live, ref.Owner) || ref.UID != "" && string(live.GetUID()) != ref.UID {
 		return err
 	}
-	patch := []byte(`{"metadata":{"uid":"` + string(live.GetUID()) + `","annotations":{"` + OwnerKey +
-		`":null},"labels":{"` + OwnerKey + `":null}}}`)
+	annotations := map[string]any{OwnerKey: nil}
+	if !isStack(ref.Owner) { // A stack needs no such record to take the object over again.
+		annotations[formerOwnerKey] = ref.Owner.String()
+	}
+	patch, err := json.Marshal(map[string]any{
+		"metadata": map[string]any{"uid": live.GetUID(), "annotations": annotations, "labels": map[string]any{OwnerKey: nil}},
+	})
+	if err != nil {
+		return err
+	}
 	err = retryOnPolicyLag(ctx, ref.Owner, func() error {
 		_, err := a.client.Patch(ctx, a.object.GetName(), types.MergePatchType, patch, metav1.PatchOptions{FieldManager: fieldManager})
 		return err

@@ -164,13 +164,17 @@ func findKind(known map[string]kind, gvk schema.GroupVersionKind) (schema.GroupV
 	return gvk, kind{}, false
 }
 
-func (c *Cluster) discover(ctx context.Context, gv schema.GroupVersion) (map[string]kind, error) {
-	path := "/apis/" + gv.String()
+// pathOf returns the path below which a cluster serves a group version.
+func pathOf(gv schema.GroupVersion) string {
 	if gv.Group == "" {
-		path = "/api/" + gv.Version
+		return "/api/" + gv.Version
 	}
+	return "/apis/" + gv.String()
+}
+
+func (c *Cluster) discover(ctx context.Context, gv schema.GroupVersion) (map[string]kind, error) {
 	var list metav1.APIResourceList
-	if err := c.readDiscovery(ctx, path, gv.String(), "a list of resources", &list); err != nil {
+	if err := c.readDiscovery(ctx, pathOf(gv), gv.String(), "a list of resources", &list); err != nil {
 		return nil, err
 	}
 	kinds := map[string]kind{}

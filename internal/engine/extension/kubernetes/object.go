@@ -31,6 +31,12 @@ const OwnerKey = radapp.AnnotationOwner
 //radial:annotation on Secrets in templates; by users
 const keepKey = "radapp.io/keep"
 
+// formerOwnerKey holds the id of the resource whose recipe left the object in place of deleting it. The same resource may
+// take the object over again.
+//
+//radial:annotation on objects of recipes and containers; by the server
+const formerOwnerKey = "radapp.io/former-owner"
+
 // ownerHash returns the value of the owner label for an ID.
 func ownerHash(id core.ID) string {
 	sum := sha256.Sum256([]byte(id.Key()))
@@ -66,6 +72,11 @@ func ownerOf(o *unstructured.Unstructured) string { return o.GetAnnotations()[Ow
 
 func isOwner(o *unstructured.Unstructured, id core.ID) bool {
 	return !id.IsZero() && strings.EqualFold(ownerOf(o), id.String())
+}
+
+// mayTakeOver reports whether id may become the owner of an object that has none.
+func mayTakeOver(o *unstructured.Unstructured, id core.ID) bool {
+	return isStack(id) && createdByRadial(o) || strings.EqualFold(o.GetAnnotations()[formerOwnerKey], id.String())
 }
 
 // setOwner sets the owner annotation and label.

@@ -25,11 +25,7 @@ func (c *Cluster) request(r *rest.Request, a objectHandle) *rest.Request {
 
 // collection points a raw request at all objects with the same kind and namespace as a.
 func (c *Cluster) collection(r *rest.Request, a objectHandle) *rest.Request {
-	if a.gvk.Group == "" {
-		r = r.AbsPath("/api", a.gvk.Version)
-	} else {
-		r = r.AbsPath("/apis", a.gvk.Group, a.gvk.Version)
-	}
+	r = r.AbsPath(pathOf(a.gvk.GroupVersion()))
 	if a.kind.namespaced {
 		r = r.Namespace(a.object.GetNamespace())
 	}
@@ -62,13 +58,14 @@ func (c *Cluster) apply(
 	return result, status == http.StatusCreated, err
 }
 
-// remove deletes the object, with uid as a precondition if it is set. It returns the terminating object, or nil
-// if the object is already gone.
-func (c *Cluster) remove(ctx context.Context, a objectHandle, uid types.UID) (remaining *unstructured.Unstructured, err error) {
+// remove deletes the object, with its UID as a precondition, and also its resource version if one is given. It returns
+// the terminating object, or nil if the object is already gone.
+func (c *Cluster) remove(ctx context.Context, a objectHandle, uid types.UID, version string) (*unstructured.Unstructured, error) {
 	policy := propagation(a.gvk)
 	o := metav1.DeleteOptions{TypeMeta: metav1.TypeMeta{Kind: "DeleteOptions", APIVersion: "v1"}, PropagationPolicy: &policy}
-	if uid != "" {
-		o.Preconditions = &metav1.Preconditions{UID: &uid}
+	o.Preconditions = &metav1.Preconditions{UID: &uid}
+	if version != "" {
+		o.Preconditions.ResourceVersion = &version
 	}
 	body, err := json.Marshal(o)
 	if err != nil {

@@ -161,15 +161,15 @@ func (t *Target) getLive(ctx context.Context, a objectHandle) (*unstructured.Uns
 }
 
 // checkOwnership returns an error if owner may not write the live object. Only its owner may write an owned
-// object. An unowned object may be changed by a deployment without an owner, subject to field conflicts, and by
-// a stack if Radial created it.
+// object. An unowned object may be changed by a deployment without an owner, subject to field conflicts, by
+// a stack if Radial created it, and by the resource that left it.
 func (t *Target) checkOwnership(ctx context.Context, a objectHandle, live *unstructured.Unstructured, owner core.ID) error {
 	if err := t.authorizeChange(ctx, a, live); err != nil {
 		return err
 	}
 	other := ownerOf(live)
 	switch {
-	case isOwner(live, owner), other == "" && owner.IsZero(), other == "" && isStack(owner) && createdByRadial(live):
+	case isOwner(live, owner), other == "" && (owner.IsZero() || mayTakeOver(live, owner)):
 		return nil
 	case other != "":
 		return core.Errorf(core.CodeConflict, "%s in cluster %q belongs to %s: rename one of the two, "+

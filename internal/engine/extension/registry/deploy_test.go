@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
@@ -155,10 +156,10 @@ func TestEngineManagesFilesWithoutLeakingPassphrase(t *testing.T) {
 			}
 
 			// Deleting the recorded outputs requires the passphrase again.
-			if _, err := engine.Delete(ctx, deploy.DeleteRequest{Outputs: j.outputs(), Record: j.record}); err == nil {
+			if _, err := engine.Delete(ctx, deploy.DeleteRequest{Cause: deletion.OwnerDeleted, Outputs: j.outputs(), Record: j.record}); err == nil {
 				t.Error("Delete succeeded without the passphrase")
 			}
-			_, err = engine.Delete(ctx, deploy.DeleteRequest{Outputs: j.outputs(), Record: j.record,
+			_, err = engine.Delete(ctx, deploy.DeleteRequest{Cause: deletion.OwnerDeleted, Outputs: j.outputs(), Record: j.record,
 				Secrets: map[string]extension.Secrets{"files": {"passphrase": passphrase}}})
 			if err != nil {
 				t.Fatal(err)

@@ -105,7 +105,7 @@ func (d *Driver) Execute(ctx context.Context, run recipe.Run) (recipe.Result, er
 	if err != nil {
 		return recipe.Result{}, err
 	}
-	res.Outputs, res.Warnings = deployed.Journal, deployed.Warnings
+	res.Outputs, res.Keep, res.Warnings = deployed.Journal, deployed.Kept, deployed.Warnings
 	res.Definition = def
 	res.Definition.Digest = digest
 	return res, nil
@@ -176,8 +176,9 @@ func parameters(t *lang.Template, run recipe.Run) (map[string]any, error) {
 
 // Delete implements recipe.Driver. Each output records its own scope.
 func (d *Driver) Delete(ctx context.Context, q recipe.Deletion) error {
-	waiting, err := d.engine(nil, core.ID{}, nil).Delete(ctx,
-		deploy.DeleteRequest{Outputs: q.Outputs, Record: q.Record, Resources: q.Resources, Park: q.Resources != nil})
+	waiting, err := d.engine(nil, core.ID{}, nil).Delete(ctx, deploy.DeleteRequest{
+		Outputs: q.Outputs, Record: q.Record, Cause: q.Cause, Keep: q.Keep, Log: q.Progress, Resources: q.Resources, Park: q.Resources != nil,
+	})
 	if err == nil && waiting {
 		return recipe.ErrWaiting
 	}

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
@@ -121,6 +122,7 @@ func (f *fixture) destroy() {
 	d, run := f.next()
 	ctx, _ := redact.With(f.Context())
 	check(f.T, d.Delete(ctx, recipe.Deletion{
+		Cause:   deletion.OwnerDeleted,
 		Outputs: run.Previous, Record: run.Record, Owner: run.Owner, Progress: run.Progress, State: run.State, Request: run.Request,
 		Config: run.Definition.Config,
 	}))

@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
@@ -89,6 +90,7 @@ func (f *fixture) apply(serial int) *Session {
 func (f *fixture) delete() (configuration string, err error) {
 	r := f.run
 	d := recipe.Deletion{
+		Cause:   deletion.OwnerDeleted,
 		Outputs: r.Previous, Record: r.Record, Owner: r.Owner, State: r.State, Request: r.Request, Config: r.Definition.Config,
 	}
 	err = f.manager.Delete(f.Context(), d, func(_ context.Context, s *Session) error {

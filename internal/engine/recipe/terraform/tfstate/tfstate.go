@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
@@ -147,7 +148,9 @@ func (m *Manager) deleteObjects(ctx context.Context, outputs []core.Output, run 
 	if len(outputs) == 0 {
 		return nil
 	}
-	_, err := deploy.New(deploy.EngineOptions{Resolver: m.resolver}).Delete(ctx, deploy.DeleteRequest{Outputs: outputs, Record: run.Record})
+	_, err := deploy.New(deploy.EngineOptions{Resolver: m.resolver}).Delete(ctx, deploy.DeleteRequest{
+		Outputs: outputs, Record: run.Record, Cause: deletion.Removed, Log: run.Progress,
+	})
 	if core.IsCode(err, deploy.CodeDeleteFailed) {
 		return core.Errorf(core.CodeRecipeDeletion, "%w", err).WithDetails(core.AsError(err).Details...)
 	}

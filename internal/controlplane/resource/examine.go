@@ -1,0 +1,136 @@
+package resource
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/store"
+)
+
+// Canonical implements [extension.ResourceAPI].
+func (a *API) Canonical(id core.ID) core.ID { return a.provider.canonicalID(id) }
+
+// Examine implements [extension.ResourceAPI].
+func (a *API) Examine(ctx context.Context, id core.ID, q extension.Inquiry) (f extension.Finding, err error) {
+	id = a.provider.canonicalID(id)
+	if err := a.opts.Allow(ctx, AccessRead, id, nil); err != nil {
+		return f, err
+	}
+	r, live, err := a.provider.opts.Store.Get(ctx, id)
+	if core.IsCode(err, core.CodeNotFound) {
+		f.Gone, err = deletion.Missing, nil
+	}
+	if err != nil || f.Gone != "" {
+		return f, err
+	}
+	byRecipe := !a.opts.Owner.IsZero()
+	if f.Keep = a.otherOwner(r, q.Cause); f.Keep != "" {
+		return f, nil
+	}
+	if f.Made = true; isBeingDeleted(live) {
+		return f, nil
+	}
+	retain, err := a.provider.admitDeletion(ctx, r, Request{byRecipe: byRecipe}, "")
+	switch {
+	case err != nil:
+	case retain:
+		f.Keep = deletion.Retained
+	case q.Cause == deletion.Named, byRecipe && q.Cause == deletion.OwnerDeleted:
+		// A user who names a resource for deletion is not stopped by its users, nor by those of its parts.
+	default:
+		f.UsedBy, err = a.users(ctx, r, q.With)
+	}
+	return f, err
+}
+
+func isBeingDeleted(live *core.Operation) bool { return live != nil && live.Verb == core.VerbDelete }
+
+// otherOwner returns how a resource is kept if it is not the API's to delete. A recipe has only what carries its tag.
+func (a *API) otherOwner(r core.Resource, cause deletion.Cause) deletion.Keep {
+	switch tag := r.Tags[OwnerTag]; {
+	case !a.opts.Owner.IsZero() && tag == "":
+		return deletion.Foreign
+	case a.opts.Owner.IsZero() && cause == deletion.Named:
+	case tag != "" && lower(tag) != a.opts.Owner.Key():
+		return deletion.OwnedBy(tag)
+	case !r.Owner.IsZero():
+		return deletion.OwnedBy(fmt.Sprintf("%s %s/%s", r.Owner.Kind, r.Owner.Namespace, r.Owner.Name))
+	}
+	return ""
+}
+
+// maxNamedUsers is the number of users after which the search ends, because one already decides.
+const maxNamedUsers = 3
+
+// users names the resources that depend on r and would outlive it. with is as in [extension.Inquiry].
+func (a *API) users(ctx context.Context, r core.Resource, with map[string]bool) (users []string, err error) {
+	dependents, err := a.provider.opts.Store.Dependents(ctx, store.DependentsQuery{Of: r.ID})
+	if err != nil {
+		return nil, err
+	}
+	for _, id := range dependents.IDs {
+		if id.Equal(a.opts.Owner) || len(users) == maxNamedUsers {
+			continue
+		}
+		stays, err := a.outlives(ctx, id, with)
+		if err != nil {
+			return nil, err
+		}
+		if !stays {
+			continue
+		}
+		name := id.String()
+		if !id.Scope().Equal(r.ID.Scope()) { // The caller may not be allowed to know it.
+			name = "a resource in another group"
+		}
+		if !slices.Contains(users, name) {
+			users = append(users, name)
+		}
+	}
+	return users, nil
+}
+
+// outlives reports whether a resource remains when those in with are deleted, along with what their recipes created.
+func (a *API) outlives(ctx context.Context, id core.ID, with map[string]bool) (bool, error) {
+	for depth := range maxRecipeDepth + 1 {
+		if with[id.Key()] {
+			return false, nil
+		}
+		r, live, err := a.provider.opts.Store.Get(ctx, id)
+		if core.IsCode(err, core.CodeNotFound) {
+			return depth > 0, nil
+		}
+		if err != nil || isBeingDeleted(live) || r.Implicit { // An implicit parent is deleted with its last member.
+			return false, err
+		}
+		if id, err = core.ParseID(r.Tags[OwnerTag]); err != nil || r.Tags[radapp.TagRetained] != "" {
+			break
+		}
+	}
+	return true, nil
+}
+
+// Detach implements [extension.ResourceAPI]. A recipe's resource is tagged as retained if its deletion policy says so.
+// Other resources record nothing, because a stack's claim ends with its journal entry.
+func (a *API) Detach(ctx context.Context, id core.ID) error {
+	if a.opts.Owner.IsZero() {
+		return nil
+	}
+	f, err := a.Examine(ctx, id, extension.Inquiry{Cause: deletion.OwnerDeleted})
+	if err != nil || f.Keep != deletion.Retained {
+		return err
+	}
+	version, err := a.versionOrDefault(id, "")
+	if err == nil {
+		err = a.opts.Allow(ctx, AccessDelete, a.provider.canonicalID(id), nil)
+	}
+	if err == nil {
+		_, err = a.provider.Delete(ctx, Request{ID: id, APIVersion: version, SystemData: a.opts.SystemData, Retain: true}, "")
+	}
+	return err
+}

@@ -1,0 +1,44 @@
+package extension
+
+import (
+	"context"
+	"errors"
+
+	"github.com/radial-project/radial/internal/core/deletion"
+)
+
+// Inquiry describes a deletion that is being considered.
+type Inquiry struct {
+	Cause deletion.Cause
+	// With holds the UIDs of the resources that the same request deletes. They do not count as users or as content. The
+	// UID of a control plane resource is the key of its canonical ID.
+	With map[string]bool
+}
+
+// Finding is what a target knows about a resource that may be deleted.
+type Finding struct {
+	// Candidate holds the facts for [deletion.Decide], without the cause.
+	deletion.Candidate
+	// UID and Version identify the state in which the resource was examined; see [Ref].
+	UID, Version string
+	// Unread reports that the target has not read the resource, which may therefore not exist.
+	Unread bool
+}
+
+// Examiner is implemented by targets that can tell whether a resource may be deleted.
+type Examiner interface {
+	// Examine gathers the facts about a live resource, and changes nothing.
+	Examine(ctx context.Context, ref Ref, q Inquiry) (Finding, error)
+}
+
+// Examine returns the facts about a resource of any target. For a target that is no [Examiner], the reference itself is
+// the evidence that Radial made the resource, and [Target.Delete] verifies it.
+func Examine(ctx context.Context, t Target, ref Ref, q Inquiry) (Finding, error) {
+	if e, ok := t.(Examiner); ok {
+		return e.Examine(ctx, ref, q)
+	}
+	return Finding{Candidate: deletion.Candidate{Made: true}, UID: ref.UID, Unread: true}, nil
+}
+
+// ErrChanged is returned by [Target.Delete] if the resource no longer has the version of the reference.
+var ErrChanged = errors.New("the resource changed after it was examined")
