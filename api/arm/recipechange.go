@@ -124,3 +124,24 @@ const (
 	// RolloutSuperseded means that the recipe was unregistered, or registered with another template.
 	RolloutSuperseded = "Superseded"
 )
+
+// RecipeCheckRequest is the body of the action checkRecipes.
+type RecipeCheckRequest struct {
+	// Recipes has the form of properties.recipes in the environment or the recipe pack. It may omit registered recipes.
+	Recipes map[string]any `json:"recipes"`
+}
+
+// RecipeChecks is the response of the action checkRecipes.
+type RecipeChecks struct {
+	Recipes []RecipeCheck `json:"recipes"`
+}
+
+// RecipeCheck says what registering one recipe would do.
+type RecipeCheck struct {
+	RecipeRef
+	// AffectedResources counts the resources that use the recipe and are not retained. It is zero if the template and
+	// the parameters stay the same.
+	AffectedResources int `json:"affectedResources"`
+	// Warning says why the recipe could not be checked, or why it may fail.
+	Warning string `json:"warning,omitempty"`
+}

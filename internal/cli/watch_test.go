@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"log"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -23,12 +22,17 @@ import (
 // stallRecipe registers a recipe for extenders in a registry that never answers, so that their operations keep running.
 func (s *session) stallRecipe() {
 	s.t.Helper()
-	registry, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	s.t.Cleanup(func() { _ = registry.Close() })
-	s.run("recipe register default --plain-http --resource-type " + extenders + " --template-path " + registry.Addr().String() + "/stalled:1")
+	var registered atomic.Bool
+	registry := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if registered.Load() { // The check of the registration gets an answer.
+			<-s.t.Context().Done()
+		}
+		http.NotFound(w, r)
+	}))
+	s.t.Cleanup(registry.Close)
+	path := registry.Listener.Addr().String() + "/stalled:1"
+	s.run("recipe register default --plain-http --resource-type " + extenders + " --template-path " + path)
+	registered.Store(true)
 }
 
 func TestWatchPrintsChangedRowsAndDeletions(t *testing.T) {

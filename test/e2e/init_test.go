@@ -95,7 +95,7 @@ func TestInitPreparesEmptyClusterAndControlPlane(t *testing.T) {
 	})
 	t.Run("changes nothing the second time", func(t *testing.T) {
 		execute(t, filepath.Join(bin, "radial"), server, "recipe", "register", "default", "--resource-type",
-			"Applications.Datastores/redisCaches", "--template-path", "registry.example.com/custom:1")
+			"Applications.Datastores/redisCaches", "--template-path", "file:///custom.json")
 		second := run()
 		for _, o := range second.Objects {
 			if o.Result != "unchanged" {
@@ -107,7 +107,7 @@ func TestInitPreparesEmptyClusterAndControlPlane(t *testing.T) {
 		}
 		a := execute(t, filepath.Join(bin, "radial"), server, "recipe", "show", "default", "--resource-type",
 			"Applications.Datastores/redisCaches")
-		if !strings.Contains(a.out, "registry.example.com/custom:1") {
+		if !strings.Contains(a.out, "file:///custom.json") {
 			t.Errorf("init replaced a recipe that the user registered:\n%s", a.out)
 		}
 	})

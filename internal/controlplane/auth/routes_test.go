@@ -93,7 +93,7 @@ func routeCases(operation string) []routeCase {
 	add("POST", shopWriters, resource+"/listSecrets", deployment+"/listOutputsWithSecureValues", deployment+"/validate", deployment+"/whatIf",
 		deployment+"/cancel", stack+"/validate", stack+"/whatIf")
 	add("POST", shopOwners, shop+env+"e/pinRecipe")
-	for _, action := range []string{"/whatIfRecipe", "/startRollout", "/pauseRollout", "/resumeRollout", "/undoRollout"} {
+	for _, action := range []string{"/checkRecipes", "/whatIfRecipe", "/startRollout", "/pauseRollout", "/resumeRollout", "/undoRollout"} {
 		add("POST", shopOwners, shop+env+"e"+action)
 		add("POST", planeOwners, plane+"/providers/Radius.Core/recipePacks/p"+action)
 	}

@@ -64,6 +64,14 @@ func (d *driver) Parameters(ctx context.Context, def recipe.Definition) (map[str
 	return p, err
 }
 
+// CheckValues implements [recipe.ValueChecker]. It accepts every value if the wrapped driver has no check.
+func (d *driver) CheckValues(ctx context.Context, def recipe.Definition) error {
+	if checker, ok := d.d.(recipe.ValueChecker); ok {
+		return checker.CheckValues(ctx, def)
+	}
+	return nil
+}
+
 // Digest implements [recipe.Digester]. It is empty if the wrapped driver has none.
 func (d *driver) Digest(ctx context.Context, def recipe.Definition) (string, error) {
 	if digester, ok := d.d.(recipe.Digester); ok {

@@ -197,11 +197,18 @@ func (c Catalogs) withProposal(ctx context.Context, catalog core.Resource, propo
 
 // UsersOf returns the resources that use a recipe, ordered by key.
 func (c Catalogs) UsersOf(ctx context.Context, catalog core.ID, ref arm.RecipeRef) (users []core.ID, err error) {
+	err = c.visitUsers(ctx, catalog, ref, func(r core.Resource) { users = append(users, r.ID) })
+	slices.SortFunc(users, func(a, b core.ID) int { return strings.Compare(a.Key(), b.Key()) })
+	return users, err
+}
+
+// visitUsers calls visit for each resource that uses a recipe.
+func (c Catalogs) visitUsers(ctx context.Context, catalog core.ID, ref arm.RecipeRef, visit func(core.Resource)) error {
 	environments := []core.ID{catalog}
 	if recipe.IsPack(catalog.Type()) {
 		dependents, err := c.provider.opts.Store.Dependents(ctx, store.DependentsQuery{Of: catalog})
 		if err != nil {
-			return nil, err
+			return err
 		}
 		environments = slices.DeleteFunc(dependents.IDs, func(id core.ID) bool { return !recipe.UsesPacks(id.Type()) })
 	}
@@ -209,11 +216,11 @@ func (c Catalogs) UsersOf(ctx context.Context, catalog core.ID, ref arm.RecipeRe
 		for query := (store.Query{Environment: environment, Type: ref.ResourceType, Limit: 500}); ; {
 			page, err := c.provider.opts.Store.List(ctx, query)
 			if err != nil {
-				return nil, err
+				return err
 			}
 			for _, r := range page.Resources {
 				if c.usesRecipe(r, ref.Name) {
-					users = append(users, r.ID)
+					visit(r)
 				}
 			}
 			if query.After = page.Next; page.Next == "" {
@@ -221,8 +228,7 @@ func (c Catalogs) UsersOf(ctx context.Context, catalog core.ID, ref arm.RecipeRe
 			}
 		}
 	}
-	slices.SortFunc(users, func(a, b core.ID) int { return strings.Compare(a.Key(), b.Key()) })
-	return users, nil
+	return nil
 }
 
 // usesRecipe reports whether r is provisioned by the recipe of its type that has the given name.

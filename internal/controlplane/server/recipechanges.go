@@ -44,6 +44,7 @@ func (s recipeChangeAPI) routes(add addRoute) {
 				methods{"POST": auth.Actions(map[string]auth.Verb{action: verb}).To(h).As(class)})
 		}
 	}
+	post("checkRecipes", auth.Govern, quota.Submissions, s.check)
 	post("whatIfRecipe", auth.Govern, quota.Submissions, s.preview)
 	post("startRollout", auth.Govern, quota.Class{}, s.start)
 	post("getRollout", auth.Read, quota.LongPolls, s.get)
@@ -93,6 +94,19 @@ func (s recipeChangeAPI) authorizeLinks(ctx context.Context, catalog core.ID, ch
 		return nil
 	}
 	return s.o.Auth.Allow(ctx, caller.Identity, auth.Act{Verb: auth.Write, ID: catalog, Properties: properties})
+}
+
+func (s recipeChangeAPI) check(w http.ResponseWriter, r *armhttp.Request) error {
+	var q wire.RecipeCheckRequest
+	catalog, err := s.read(w, r, &q)
+	if err != nil {
+		return err
+	}
+	checks, err := s.provider.Catalogs().Check(r.Context(), catalog, q.Recipes)
+	if err != nil {
+		return err
+	}
+	return armhttp.WriteJSON(w, http.StatusOK, wire.RecipeChecks{Recipes: checks})
 }
 
 // previewRequest asks for one page of a preview.

@@ -461,6 +461,24 @@ func (c typeCheck) checkDiscriminated(d *node, v *orderedMap, where string, dept
 	return c.check(def, v, where, depth+1)
 }
 
+// CheckValue reports whether a value has the type of the parameter name and meets its constraints. It ignores a
+// parameter that is not declared. The error does not contain the value.
+func (t *Template) CheckValue(name string, value any) error {
+	q := t.paramIndex[strings.ToLower(name)]
+	if q == nil {
+		return nil
+	}
+	v, err := importValue(value)
+	if err != nil {
+		return core.Errorf(core.CodeRecipeInvalid, "parameter %q: %w", q.name, err)
+	}
+	p := &Plan{t: t, shared: newShared(t.limits)}
+	if err := p.checkValue(q.def, v, "parameter "+strconv.Quote(q.name), true); err != nil {
+		return err.WithTarget("parameters." + q.name)
+	}
+	return nil
+}
+
 // checkSupplied rejects values that the template does not declare.
 func (t *Template) checkSupplied(values map[string]any) error {
 	for _, name := range slices.Sorted(maps.Keys(values)) {

@@ -187,7 +187,10 @@ func findRecipe(ctx context.Context, res *resolve.Resolver, env *arm.Resource, t
 }
 
 const registerHelp = `Register a recipe in an environment. Resources of the type use the recipe named "default" unless
-they specify another.
+they specify another. Those that already use the recipe are provisioned again.
+
+The server first fetches the template. A parameter that the template refuses is an error, and a
+template that cannot be fetched is a warning.
 
 The template path is an OCI reference (host/repository:tag or host/repository@sha256:...). In
 developer mode it can also be a file:// URL, or the path of a .bicep file, which the server compiles
@@ -236,13 +239,12 @@ func recipeRegister(f *cmdutil.Factory, o *recipeOptions) *cobra.Command {
 				return err
 			}
 			r := setup.Registration{ResourceType: known.Name, Name: args[0], Template: t}
-			err = setup.UpdateEnvironment(ctx, cp.API, env.ParsedID, setup.CoreVersion,
-				func(env *arm.Resource) bool { return setup.Register(env, r, true) })
+			affected, err := register(ctx, cp, env.ParsedID, r)
 			if err != nil {
 				return err
 			}
 			return f.Term.ShowNamed(known.Name+"/"+r.Name, r,
-				"Recipe %q registered for %s in environment %q%s.", args[0], known.Name, env.ParsedID.Name(), pinned)
+				"Recipe %q registered for %s in environment %q%s.%s", args[0], known.Name, env.ParsedID.Name(), pinned, affected)
 		}),
 	}
 	typeFlag(f, c, &typeName)

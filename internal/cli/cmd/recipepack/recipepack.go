@@ -110,12 +110,16 @@ To use the pack, add it to the recipePacks property of a Radius.Core environment
 				return err
 			}
 			id := resolve.GroupOrDefault(*group).Resource(resolve.PackType, args[0])
+			affected, err := recipe.CheckRecipes(ctx, cp, id, t.Version(), all)
+			if err != nil {
+				return err
+			}
 			r, err := cp.Write(ctx, id, t.Version(), *body, "writing the recipe pack")
 			if err != nil {
 				return err
 			}
-			return f.Term.ShowResult(r, "Recipe pack %q saved with %s. To use it, add %s to an environment's recipePacks.",
-				args[0], ui.Pluralize(len(all), "recipe"), r.ID)
+			return f.Term.ShowResult(r, "Recipe pack %q saved with %s. To use it, add %s to an environment's recipePacks.%s",
+				args[0], ui.Pluralize(len(all), "recipe"), r.ID, affected)
 		},
 	}
 	c.Flags().StringVarP(&file, "file", "f", "", "file with the properties, or - for standard input")

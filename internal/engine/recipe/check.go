@@ -1,0 +1,94 @@
+package recipe
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/radial-project/radial/internal/core"
+)
+
+// ValueChecker is implemented by drivers that can check the values of a definition's parameters without running it.
+type ValueChecker interface {
+	// CheckValues returns a RecipeValidationFailed error for a value that the template refuses in every run.
+	CheckValues(ctx context.Context, d Definition) error
+}
+
+// Registered returns the recipes that an Applications.Core environment or a recipe pack registers, as in
+// [Environment].Recipes.
+func Registered(ctx context.Context, catalog core.Resource) (map[string]map[string]Definition, error) {
+	if !IsPack(catalog.ID.Type()) {
+		env, err := ReadEnvironment(ctx, catalog, NoPacks)
+		return env.Recipes, err
+	}
+	env := Environment{ID: catalog.ID, Name: catalog.ID.Name(), Recipes: map[string]map[string]Definition{}}
+	err := env.readPacks(ctx, []string{catalog.ID.String()}, func(context.Context, core.ID) (core.Resource, error) { return catalog, nil })
+	return env.Recipes, err
+}
+
+// Finding is what [Engine.Check] has to say about a definition that it does not refuse.
+type Finding struct {
+	// Unread is the reason why the template could not be read.
+	Unread error
+	// Missing names the required parameters that the definition leaves to each resource.
+	Missing []string
+}
+
+// Check fetches a recipe with the logins and keys of an environment, which may be zero, and compares its parameters
+// with the template. It returns an error for a parameter with which every run would fail.
+func (e *Engine) Check(ctx context.Context, environment core.Resource, resourceType string, d Definition) (Finding, error) {
+	driver, unsupported := e.driver(d.Kind, "")
+	if unsupported != nil {
+		return Finding{Unread: unsupported}, nil
+	}
+	d.Config = e.Config(environment)
+	declared, err := driver.Parameters(ctx, d)
+	if err != nil {
+		return Finding{Unread: err}, nil
+	}
+	names, given := slices.Sorted(maps.Keys(declared)), slices.Sorted(maps.Keys(d.Parameters))
+	for _, name := range given {
+		if !containsFold(names, name) && !IsRegistryParameter(resourceType, name) {
+			return Finding{}, undeclaredError(name, names)
+		}
+	}
+	if checker, ok := driver.(ValueChecker); ok {
+		if err := checker.CheckValues(ctx, d); core.IsCode(err, core.CodeRecipeInvalid) {
+			return Finding{}, err
+		} else if err != nil {
+			return Finding{Unread: err}, nil
+		}
+	}
+	missing := slices.DeleteFunc(names, func(name string) bool { return containsFold(given, name) || !isRequired(declared[name]) })
+	return Finding{Missing: missing}, nil
+}
+
+func containsFold(names []string, name string) bool {
+	return slices.ContainsFunc(names, func(other string) bool { return strings.EqualFold(other, name) })
+}
+
+func undeclaredError(name string, declared []string) error {
+	advice := "it has none"
+	switch near := core.Nearest(name, declared); {
+	case strings.EqualFold(name, "context"):
+		advice = "Radial sets the context itself"
+	case len(near) > 0:
+		advice = fmt.Sprintf("did you mean %q?", near[0])
+	case len(declared) > 0:
+		advice = "it has " + strings.Join(declared, ", ")
+	}
+	return core.Errorf(core.CodeRecipeInvalid, "the template has no parameter %.80q: %s", name, advice).WithTarget("parameters." + name)
+}
+
+// isRequired reports whether a declaration is known to need a value. A named type may be nullable.
+func isRequired(declaration json.RawMessage) bool {
+	var fields struct {
+		Default  json.RawMessage `json:"defaultValue"`
+		Nullable bool            `json:"nullable"`
+		Ref      string          `json:"$ref"`
+	}
+	return json.Unmarshal(declaration, &fields) == nil && fields.Default == nil && !fields.Nullable && fields.Ref == ""
+}
