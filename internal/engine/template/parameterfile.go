@@ -3,6 +3,7 @@ package template
 import (
 	"cmp"
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
@@ -29,6 +30,13 @@ type InputDefinition struct {
 type ParameterSources struct {
 	Secret func(SecretReference) (string, error)
 	Input  func(name string, d InputDefinition) (any, error)
+	// Overridden, if set, selects the parameters that get their values elsewhere. They are not evaluated, and the
+	// external inputs that only they use need no value.
+	Overridden func(parameter string) bool
+}
+
+func (s ParameterSources) overrides(parameter string) bool {
+	return s.Overridden != nil && s.Overridden(parameter)
 }
 
 var parameterFileFields = []string{
@@ -120,6 +128,14 @@ func checkParameterEntry(m *node) error {
 	return nil
 }
 
+// Names returns the names of the file's parameters.
+func (f *ParameterFile) Names() (names []string) {
+	for _, m := range f.n.get("parameters").children() {
+		names = append(names, m.key)
+	}
+	return names
+}
+
 // Values returns the parameter values, and the extension configurations for [Options.ExtensionConfigs]. String
 // values are never evaluated, even if they look like expressions. Errors never include values.
 func (f *ParameterFile) Values(s ParameterSources) (params map[string]any, extensions map[string]map[string]any, err error) {
@@ -139,6 +155,9 @@ func (f *ParameterFile) values(s ParameterSources, run *shared) (params map[stri
 	e := &evaluator{p: p}
 	params = map[string]any{}
 	for _, m := range f.n.get("parameters").children() {
+		if s.overrides(m.key) {
+			continue
+		}
 		if params[m.key], err = f.value(e, m); err != nil {
 			return nil, nil, p.publicError(err)
 		}
@@ -172,7 +191,7 @@ func (f *ParameterFile) inputs(s ParameterSources) (map[string]any, error) {
 		}
 	}
 	for name, d := range f.Definitions {
-		if _, ok := out[name]; ok {
+		if _, ok := out[name]; ok || f.onlyOverriddenUse(name, s) {
 			continue
 		}
 		if s.Input == nil {
@@ -185,6 +204,24 @@ func (f *ParameterFile) inputs(s ParameterSources) (map[string]any, error) {
 		out[name] = v
 	}
 	return out, nil
+}
+
+// onlyOverriddenUse reports whether the expressions that name an external input all belong to overridden parameters.
+func (f *ParameterFile) onlyOverriddenUse(input string, s ParameterSources) (overridden bool) {
+	uses := func(entry *node) bool {
+		x := entry.get("expression")
+		return x != nil && strings.Contains(strings.ToLower(x.text), "'"+strings.ToLower(input)+"'")
+	}
+	for _, m := range f.n.get("parameters").children() {
+		if uses(m) {
+			if overridden = s.overrides(m.key); !overridden {
+				return false
+			}
+		}
+	}
+	return overridden && !slices.ContainsFunc(f.n.get("extensionConfigs").children(), func(x *node) bool {
+		return slices.ContainsFunc(x.children(), uses)
+	})
 }
 
 func (f *ParameterFile) value(e *evaluator, m *node) (any, error) {
