@@ -31,6 +31,21 @@ type Precondition struct {
 	Force bool
 	// Rerun runs the recipe even if its inputs are unchanged.
 	Rerun bool
+	// Move allows the write to move stored resources to another environment, application or namespace.
+	Move bool
+}
+
+// writeQuery returns the query of a write.
+func writeQuery(apiVersion string, all []Precondition) url.Values {
+	query := versionQuery(apiVersion)
+	for _, p := range all {
+		for name, set := range map[string]bool{"force": p.Force, "rerun": p.Rerun, "move": p.Move} {
+			if set {
+				query.Set(name, "true")
+			}
+		}
+	}
+	return query
 }
 
 // versionQuery returns a query with the api-version parameter, unless v is empty.
@@ -55,14 +70,7 @@ func (c *Client) Get(ctx context.Context, id core.ID, apiVersion string) (*arm.R
 // sent unchanged.
 func (c *Client) Put(ctx context.Context, id core.ID, apiVersion string, body any, p ...Precondition) (*WriteResult, error) {
 	h := http.Header{}
-	query := versionQuery(apiVersion)
 	for _, p := range p {
-		if p.Force {
-			query.Set("force", "true")
-		}
-		if p.Rerun {
-			query.Set("rerun", "true")
-		}
 		if p.IfMatch != "" {
 			h.Set("If-Match", p.IfMatch)
 		}
@@ -70,7 +78,7 @@ func (c *Client) Put(ctx context.Context, id core.ID, apiVersion string, body an
 			h.Set("If-None-Match", p.IfNoneMatch)
 		}
 	}
-	a, err := c.call(ctx, http.MethodPut, id.String(), query, h, body)
+	a, err := c.call(ctx, http.MethodPut, id.String(), writeQuery(apiVersion, p), h, body)
 	if err != nil {
 		return nil, err
 	}

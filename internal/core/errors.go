@@ -35,6 +35,8 @@ const (
 	CodeTooManyRequests Code = "TooManyRequests"
 	// CodeDeletionRefused means that a resource is protected or has the deletion policy Retain.
 	CodeDeletionRefused Code = "DeletionRefused"
+	// CodeMoveRefused means that a write would move a resource or a stack without asking for it.
+	CodeMoveRefused Code = "MoveRefused"
 
 	CodeRecipeNotFound   Code = "RecipeNotFoundFailure"
 	CodeRecipeDownload   Code = "RecipeDownloadFailed"
@@ -66,7 +68,7 @@ var statuses = map[Code]int{
 	CodeConflict: 409, CodeNameConflict: 409, CodePrecondition: 412, CodeTooLarge: 413, CodeMediaType: 415,
 	CodeUnavailable: 503, CodeCanceled: 409, CodeQuotaExceeded: 409, CodeTooManyRequests: 429, CodeDeletionRefused: 409,
 	CodeDeploymentActive: 409, CodeInvalidDeployment: 400, CodeInvalidLink: 400,
-	CodeWrongTarget: 409, CodeScopeGone: 404, CodeCredentialsNeeded: 400,
+	CodeWrongTarget: 409, CodeScopeGone: 404, CodeCredentialsNeeded: 400, CodeMoveRefused: 409,
 }
 
 // Status returns the HTTP status for the code, which defaults to 500.

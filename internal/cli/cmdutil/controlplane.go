@@ -20,8 +20,10 @@ type ControlPlane struct {
 }
 
 // Write creates or updates a resource, waits for the operation to finish, and returns the result.
-func (cp *ControlPlane) Write(ctx context.Context, id core.ID, version string, body any, what string) (*arm.Resource, error) {
-	a, err := cp.API.Put(ctx, id, version, body)
+func (cp *ControlPlane) Write(
+	ctx context.Context, id core.ID, version string, body any, what string, p ...client.Precondition,
+) (*arm.Resource, error) {
+	a, err := cp.API.Put(ctx, id, version, body, p...)
 	if err != nil {
 		return nil, err
 	}

@@ -20,6 +20,12 @@ func CascadeFlag(c *cobra.Command, cascade *bool, what string) {
 	c.Flags().BoolVar(cascade, "cascade", false, what)
 }
 
+// MoveFlag adds --move.
+func MoveFlag(c *cobra.Command, move *bool) {
+	c.Flags().BoolVar(move, "move", false,
+		"let existing resources move to another environment, application or namespace, which can delete their data")
+}
+
 // DeletionPolicyFlag adds --deletion-policy.
 func (f *Factory) DeletionPolicyFlag(c *cobra.Command, policy *string) {
 	c.Flags().StringVar(policy, "deletion-policy", "", "Retain to preserve provisioned resources when they are removed or replaced, or Delete")

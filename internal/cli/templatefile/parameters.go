@@ -10,7 +10,6 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -19,7 +18,6 @@ import (
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/input"
-	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/engine/bicep/workspace"
@@ -32,6 +30,10 @@ type ParameterOptions struct {
 	environment, application string
 	// Local is set if there is no control plane to look up the default environment in.
 	Local bool
+	// Unresolved passes --environment and --application as they are, instead of looking up their ids.
+	Unresolved bool
+	// Kept, if set, returns the environment and the application of an earlier run, which replace the defaults.
+	Kept func() (map[string]string, error)
 	// Partial allows required parameters to have no value.
 	Partial bool
 }
@@ -53,6 +55,8 @@ func (o *ParameterOptions) AddMembershipFlags(f *cmdutil.Factory, c *cobra.Comma
 type Inputs struct {
 	Parameters map[string]any
 	Extensions map[string]map[string]any
+
+	files []*parametersFile
 }
 
 // NewInputs returns inputs without values.
@@ -66,8 +70,13 @@ func (g *Inputs) set(name string, v any) {
 	g.Parameters[name] = v
 }
 
-func (g *Inputs) has(name string) bool {
-	return slices.ContainsFunc(slices.Collect(maps.Keys(g.Parameters)), func(k string) bool { return strings.EqualFold(k, name) })
+func (g *Inputs) get(name string) (any, bool) {
+	for k, v := range g.Parameters {
+		if strings.EqualFold(k, name) {
+			return v, true
+		}
+	}
+	return nil, false
 }
 
 // Read reads a template from a file or from standard input, and gathers its inputs. It compiles Bicep.
@@ -96,7 +105,7 @@ func templateText(ctx context.Context, f *cmdutil.Factory, file string, g *Input
 		case compiled.Template == nil:
 			return nil, NoTemplateError(file)
 		case compiled.Parameters != nil:
-			err = g.AddParametersFile(f, file, compiled.Parameters)
+			err = g.addFile(file, compiled.Parameters)
 		}
 		return compiled.Template, err
 	}
@@ -161,12 +170,15 @@ func deployParameters(ctx context.Context, f *cmdutil.Factory, t *template.Templ
 		}
 		g.set(p.Name, v)
 	}
+	if err := g.evaluateFiles(f); err != nil {
+		return g, err
+	}
 	if err := setMembershipParameters(ctx, f, declared, o, &g); err != nil {
 		return g, err
 	}
 	var missing []string
 	for _, p := range t.Parameters() {
-		if p.Required && !g.has(p.Name) {
+		if _, given := g.get(p.Name); p.Required && !given {
 			missing = append(missing, fmt.Sprintf("%s (%s)", p.Name, p.Type))
 		}
 	}
@@ -255,32 +267,58 @@ func readParametersFile(ctx context.Context, f *cmdutil.Factory, file string, g 
 		if err != nil {
 			return err
 		}
-		return g.AddParametersFile(f, file, compiled.Parameters)
+		return g.addFile(file, compiled.Parameters)
 	}
 	raw, err := os.ReadFile(file)
 	if err != nil {
 		return fmt.Errorf("cannot read the parameters file: %w", err)
 	}
-	return g.AddParametersFile(f, file, raw)
+	return g.addFile(file, raw)
+}
+
+// parametersFile is a file whose values have not been evaluated yet. Until then it is the value of its parameters.
+type parametersFile struct {
+	name   string
+	parsed *template.ParameterFile
 }
 
 // AddParametersFile adds the values in the JSON of a parameters file. Its references are resolved locally, because the
 // server has no key vault.
 func (g *Inputs) AddParametersFile(f *cmdutil.Factory, file string, raw []byte) error {
+	if err := g.addFile(file, raw); err != nil {
+		return err
+	}
+	return g.evaluateFiles(f)
+}
+
+// addFile adds a parameters file without evaluating it, because a value that is overridden later needs no input.
+func (g *Inputs) addFile(name string, raw []byte) error {
 	parsed, err := template.ParseParameters(raw)
 	if err != nil {
-		return fmt.Errorf("%s: %w", file, err)
+		return fmt.Errorf("%s: %w", name, err)
 	}
-	values, extensions, err := parsed.Values(template.ParameterSources{Input: func(name string, d template.InputDefinition) (any, error) {
-		return externalInput(f.Getenv, name, d)
-	}})
-	if err != nil {
-		return fmt.Errorf("%s: %w", file, err)
+	file := &parametersFile{name, parsed}
+	for _, parameter := range parsed.Names() {
+		g.set(parameter, file)
 	}
-	for name, v := range values {
-		g.set(name, v)
+	g.files = append(g.files, file)
+	return nil
+}
+
+// evaluateFiles evaluates the values of the added files that have not been overridden.
+func (g *Inputs) evaluateFiles(f *cmdutil.Factory) error {
+	for _, file := range g.files {
+		values, extensions, err := file.parsed.Values(template.ParameterSources{
+			Input:      func(name string, d template.InputDefinition) (any, error) { return externalInput(f.Getenv, name, d) },
+			Overridden: func(name string) bool { return g.Parameters[name] != any(file) },
+		})
+		if err != nil {
+			return fmt.Errorf("%s: %w", file.name, err)
+		}
+		maps.Copy(g.Parameters, values)
+		maps.Copy(g.Extensions, extensions)
 	}
-	maps.Copy(g.Extensions, extensions)
+	g.files = nil
 	return nil
 }
 
@@ -300,52 +338,6 @@ func externalInput(getenv func(string) string, name string, d template.InputDefi
 			name, variable)
 	}
 	return v, nil
-}
-
-// setMembershipParameters sets the environment and application parameters from --environment and --application.
-// A required environment defaults to the current one (radial env switch), and then to the one named default.
-// Both may be in a different group than the deployment.
-func setMembershipParameters(
-	ctx context.Context, f *cmdutil.Factory, declared map[string]template.Parameter, o ParameterOptions, g *Inputs,
-) error {
-	setFromFlag := func(kind resolve.Kind, name string) error {
-		p, ok := declared[kind.Noun]
-		if !ok && name != "" {
-			return exit.Usagef("--%s is set, but the template has no parameter of that name", kind.Noun)
-		}
-		if !ok || g.has(kind.Noun) {
-			return nil
-		}
-		implied := name == ""
-		if implied && (kind != resolve.Environment || !p.Required || o.Local) {
-			return nil
-		}
-		cp, err := f.Connect()
-		if err != nil {
-			return err
-		}
-		if implied {
-			if name, err = cp.Names.EnvironmentOrDefault(""); err != nil {
-				return err
-			}
-		}
-		r, err := cp.Names.FindKind(ctx, kind, resolve.AnyGroup, name)
-		if implied && core.IsCode(err, core.CodeNotFound) {
-			return nil // The caller reports all missing parameters at once.
-		}
-		if err != nil {
-			return err
-		}
-		if implied {
-			fmt.Fprintf(f.Term.Err, "Using environment %s.\n", r.ParsedID.Name())
-		}
-		g.set(p.Name, r.ParsedID.String())
-		return nil
-	}
-	if err := setFromFlag(resolve.Environment, o.environment); err != nil {
-		return err
-	}
-	return setFromFlag(resolve.Application, o.application)
 }
 
 // DeploymentName derives the default deployment name from a file name.

@@ -103,6 +103,9 @@ func (r *Request) Query(name string) string {
 	return r.query.Get(strings.ToLower(name))
 }
 
+// Move reports whether a write asks to move stored resources to another environment, application or namespace.
+func (r *Request) Move() bool { return strings.EqualFold(r.Query("move"), "true") }
+
 func checkSegment(s string) error {
 	if s == "" {
 		return core.Errorf(core.CodeBadRequest, "the path has an empty segment")

@@ -26,18 +26,24 @@ type Actor struct {
 	// Scope is the group in which the Radius import creates resources. It defaults to Group.
 	Scope      core.ID
 	SystemData core.SystemData
+	// Move allows writes to move resources.
+	Move bool
 }
 
 // Resources returns an API for control-plane resources that enforces the caller's permissions.
 func (s *Service) Resources(actor Actor) extension.ResourceAPI {
+	return &claimingAPI{ResourceAPI: s.resourceAPI(actor), s: s, stack: actor.Stack}
+}
+
+func (s *Service) resourceAPI(actor Actor) *resource.API {
 	verbs := map[resource.Access]auth.Verb{
 		resource.AccessRead: auth.Read, resource.AccessSecrets: auth.Secrets, resource.AccessWrite: auth.Write,
 		resource.AccessDelete: auth.Delete,
 	}
 	c := &claimingAPI{s: s, stack: actor.Stack}
-	c.ResourceAPI = s.o.Provider.API(resource.APIOptions{
+	return s.o.Provider.API(resource.APIOptions{
 		Operation: actor.Operation, SystemData: actor.SystemData, WatchOperation: s.o.Feed.Operation, Intercept: s.readDeployment,
-		Authorship: s.authorship(actor),
+		Authorship: s.authorship(actor), Move: actor.Move,
 		Allow: func(ctx context.Context, a resource.Access, id core.ID, properties map[string]any) error {
 			if (IsDeployment(id) || IsStack(id)) && (a == resource.AccessWrite || a == resource.AccessDelete) {
 				return core.Errorf(core.CodeBadRequest, "%s is a deployment or a stack and cannot be written or deleted as an ordinary "+
@@ -50,7 +56,6 @@ func (s *Service) Resources(actor Actor) extension.ResourceAPI {
 			return err
 		},
 	})
-	return c
 }
 
 // authorship records the writes of a deployment as its caller's.

@@ -49,6 +49,7 @@ func (s *Service) runDeployment(ctx context.Context, job *worker.Job) (worker.Ou
 	}
 	actor := Actor{
 		Caller: f.Caller, Operation: job.Operation.ID, Group: r.ID.Scope(), Scope: f.scope(r.ID), SystemData: byLastModifier(r.SystemData),
+		Move: f.Move,
 	}
 	inventory := worker.NewInventory(job)
 	req.Previous, req.Record = job.Outputs, inventory.Record

@@ -134,6 +134,8 @@ type spec struct {
 	Scope string `json:"scope,omitempty"`
 	// Caller is the identity that sent the request. It is nil in developer mode.
 	Caller *auth.Identity `json:"caller,omitempty"`
+	// Move indicates that the request asked to move resources.
+	Move bool `json:"move,omitempty"`
 	// Withheld indicates that the secure values of the request exist only in memory.
 	Withheld bool `json:"withheld,omitempty"`
 	// Root and Path are set for a nested deployment. They are the id of the top-level deployment and the path

@@ -31,15 +31,19 @@ func (h handler) dryRun(evaluate func(context.Context, *request, *deploy.Engine,
 		if _, _, err := h.o.Store.Get(ctx, id.Scope()); err != nil {
 			return err
 		}
-		a.spec.Started, a.spec.Correlation = a.started, h.o.NewID()
-		actor := Actor{Caller: caller(ctx), Group: id.Scope()}
+		a.spec.Started, a.spec.Correlation, a.spec.Move = a.started, h.o.NewID(), r.Move()
+		stored, _, err := h.o.Store.Get(ctx, id)
+		if err == nil || core.IsCode(err, core.CodeNotFound) {
+			err = h.checkMoves(ctx, a, stored)
+		}
+		if err != nil {
+			return err
+		}
 		req := h.engineRequest(id, a.text, a.in, a.spec)
 		if a.stack != nil {
-			a.stack.spec, actor.Stack, req.Owner = a.spec, id, id
-		} else {
-			actor.Scope = req.Scope
+			a.stack.spec, req.Owner = a.spec, id
 		}
-		out, err := evaluate(redactInputs(ctx, a.template, a.in), a, h.engine(actor), req)
+		out, err := evaluate(redactInputs(ctx, a.template, a.in), a, h.engine(a.actor(ctx)), req)
 		if err != nil {
 			return err
 		}
@@ -64,6 +68,7 @@ func (s *Service) preview(ctx context.Context, a *request, engine *deploy.Engine
 	}
 	list := make([]arm.WhatIfChange, len(changes))
 	for i, c := range changes {
+		a.markMove(&c, "NoChange", "Modify")
 		resource := wireResource(c.Affected, a.spec.fromRadiusClient())
 		list[i] = arm.WhatIfChange{ResourceID: resource.ID, ChangeType: c.Kind, DeploymentResource: resource, Identity: c.Identity}
 		list[i].SymbolicName, list[i].Reason = c.Symbol, c.Reason
@@ -146,6 +151,9 @@ func (s *Service) previewStack(ctx context.Context, a *request, engine *deploy.E
 		stack.Update{Request: req, Unmanage: a.stack.Unmanage, Deny: a.stack.Deny})
 	if err != nil {
 		return nil, validationError(ctx, err)
+	}
+	for i := range changes {
+		a.markMove(&changes[i].Change, stack.ChangeNone, stack.ChangeModify)
 	}
 	return arm.StackWhatIfResult{
 		Status: string(core.StateSucceeded),

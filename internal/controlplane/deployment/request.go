@@ -65,6 +65,10 @@ type request struct {
 	format string
 	// stack has the settings of a stack. It is nil for a deployment.
 	stack *stackSpec
+	// writesResources is false if the template is known to write no resource of the control plane.
+	writesResources bool
+	// moves describes the moves that the request asks for, by the key of their resource.
+	moves map[string]string
 }
 
 var namePattern = regexp.MustCompile(`^[-\w.()]{1,64}$`)
@@ -477,13 +481,7 @@ func (s *Service) engineRequest(id core.ID, text []byte, in inputs, f spec) depl
 // plan evaluates the template as far as possible without deploying it, so that errors are reported immediately.
 // It records the plan's providers, dependencies and extensions.
 func (s *Service) plan(ctx context.Context, a *request) error {
-	n := 0
-	plan, err := a.template.Plan(template.Options{
-		Parameters: a.in.Parameters, ExtensionConfigs: a.in.ExtensionConfigs, ExternalInputs: a.in.ExternalInputs,
-		Deployment: a.id.Name(), Scope: a.spec.scope(a.id), Location: "global", Namespace: s.o.Base.Namespace, Now: a.started,
-		NewGUID: func() string { n++; return fmt.Sprintf("00000000-0000-4000-8000-%012d", n) },
-		URI:     a.in.baseURI(),
-	})
+	plan, err := a.template.Plan(s.planOptions(a))
 	if err != nil {
 		return badTemplate(err)
 	}
@@ -491,5 +489,17 @@ func (s *Service) plan(ctx context.Context, a *request) error {
 		return err
 	}
 	a.spec.Providers, a.spec.Dependencies, a.spec.Extensions = summarizePlan(plan)
+	a.writesResources = mayWriteResources(plan)
 	return nil
+}
+
+// planOptions returns the options for evaluating a request before it runs.
+func (s *Service) planOptions(a *request) template.Options {
+	n := 0
+	return template.Options{
+		Parameters: a.in.Parameters, ExtensionConfigs: a.in.ExtensionConfigs, ExternalInputs: a.in.ExternalInputs,
+		Deployment: a.id.Name(), Scope: a.spec.scope(a.id), Location: "global", Namespace: s.o.Base.Namespace, Now: a.started,
+		NewGUID: func() string { n++; return fmt.Sprintf("00000000-0000-4000-8000-%012d", n) },
+		URI:     a.in.baseURI(),
+	}
 }

@@ -100,7 +100,7 @@ func (s *Service) runStack(ctx context.Context, job *worker.Job) (worker.Outcome
 	req.Progress = s.progress(ctx, job, root, f.spec)
 	actor := Actor{
 		Caller: f.Caller, Stack: job.Resource.ID, Operation: job.Operation.ID, Group: job.Resource.ID.Scope(),
-		SystemData: byLastModifier(job.Resource.SystemData),
+		SystemData: byLastModifier(job.Resource.SystemData), Move: f.Move,
 	}
 	req.Begin = s.nestedStartCheck(actor)
 	outcome, err := s.stackManager(actor, f, root).Update(ctx, session, stack.Update{

@@ -31,6 +31,7 @@ func (h handler) submit(w http.ResponseWriter, r *armhttp.Request, id core.ID) e
 	if err := h.checkLocalWorkers(id, a.spec.Withheld); err != nil {
 		return err
 	}
+	a.spec.Move = r.Move()
 	conflicts := 0
 	return store.Retry(ctx, h.noun, id, func() error {
 		status := http.StatusOK
@@ -41,6 +42,9 @@ func (h handler) submit(w http.ResponseWriter, r *armhttp.Request, id core.ID) e
 			return err
 		}
 		if err := h.checkWrite(id, live, r.Preconditions().Check(id, stored.ETag)); err != nil {
+			return err
+		}
+		if err := h.checkMoves(ctx, a, stored); err != nil {
 			return err
 		}
 		write, err := h.buildWrite(r, a, stored)

@@ -39,6 +39,8 @@ type APIOptions struct {
 	// Owner, if not zero, is the resource on whose behalf writes are made. Written resources carry its ID in
 	// [OwnerTag], and existing resources without that tag value are neither taken over nor deleted.
 	Owner core.ID
+	// Move is passed on in the [Request] of each write.
+	Move bool
 	// Allow authorizes every access. For a write, it also receives the properties.
 	Allow func(ctx context.Context, a Access, id core.ID, properties map[string]any) error
 	// WatchOperation returns a channel that signals when an operation finishes.
@@ -46,6 +48,9 @@ type APIOptions struct {
 	// Intercept handles types that another package implements, and returns done == false for all other types. The
 	// action is empty for a read.
 	Intercept func(ctx context.Context, id core.ID, apiVersion, action string, args map[string]any) (resp any, done bool, err error)
+
+	// leader is the position of Owner.
+	leader *position
 }
 
 // OwnerTag is the tag that holds the ID of the resource for which the tagged resource was created.
@@ -62,6 +67,14 @@ var _ extension.ResourceAPI = (*API)(nil)
 
 // API returns the resource API for one operation.
 func (p *Provider) API(o APIOptions) *API { return &API{p, o} }
+
+// request returns the request for a write of a resource.
+func (a *API) request(ctx context.Context, id core.ID, apiVersion string) Request {
+	return Request{
+		ID: id, APIVersion: apiVersion, SystemData: a.opts.SystemData, Parent: a.opts.Operation, Authorship: a.opts.Authorship,
+		Move: a.opts.Move, leader: a.opts.leader, Visible: func(id core.ID) bool { return a.opts.Allow(ctx, AccessRead, id, nil) == nil },
+	}
+}
 
 // versionOrDefault returns v, or the type's default API version if v is empty.
 func (a *API) versionOrDefault(id core.ID, v string) (string, error) {
@@ -162,6 +175,8 @@ func (a *API) Preview(ctx context.Context, id core.ID, apiVersion string, body m
 	w, err := a.provider.prepare(ctx, id, tv, Request{ID: id, APIVersion: apiVersion}, stored, put)
 	if core.IsCode(err, core.CodeNotFound) {
 		w.Resource, err = a.previewWithoutParents(ctx, id, tv, stored, put)
+	} else if err == nil {
+		err = a.checkPreview(ctx, stored, w.Resource, runsRecipe(tv, put.Properties))
 	}
 	if err != nil {
 		return nil, err
@@ -171,6 +186,18 @@ func (a *API) Preview(ctx context.Context, id core.ID, apiVersion string, body m
 		return nil, err
 	}
 	return resourceToObject(r)
+}
+
+// checkPreview applies the checks of a write that compare it with the stored resource. The moves of a deployment
+// depend on its other writes, and are left to [API.CheckMoves].
+func (a *API) checkPreview(ctx context.Context, stored, next core.Resource, runs bool) error {
+	if a.opts.Owner.IsZero() {
+		return a.provider.Catalogs().checkWrite(ctx, stored, next)
+	}
+	if lower(stored.Tags[OwnerTag]) != a.opts.Owner.Key() {
+		return nil
+	}
+	return a.provider.checkMove(ctx, a.request(ctx, next.ID, next.APIVersion), stored, &next, runs)
 }
 
 // previewWithoutParents previews a resource whose application or environment does not exist yet. It checks only
@@ -210,7 +237,7 @@ func (a *API) Put(ctx context.Context, id core.ID, apiVersion string, body map[s
 		}
 		put.Tags[OwnerTag] = a.opts.Owner.String()
 	}
-	req := Request{ID: id, APIVersion: apiVersion, SystemData: a.opts.SystemData, Parent: a.opts.Operation, Authorship: a.opts.Authorship}
+	req := a.request(ctx, id, apiVersion)
 	var resp Response
 	if patch {
 		change := map[string]any{"properties": put.Properties}

@@ -408,7 +408,7 @@ func (c *Controller) storeResult(r *core.Resource, tv *manifest.TypeVersion, sta
 	if err != nil {
 		return err
 	}
-	status.ComputedValues, status.RecipeStatus, status.Recipe, status.Existing = values, "", nil, false
+	status.ComputedValues, status.RecipeStatus, status.Recipe, status.Existing, status.Moving = values, "", nil, false, false
 	if !c.provider.kind(tv).Renders {
 		definition := result.Definition
 		status.RecipeStatus, status.Recipe = recipeSuccess, &definition

@@ -68,9 +68,14 @@ func (c *Controller) recipeAPI(job *worker.Job) (extension.ResourceAPI, string, 
 	if err != nil {
 		return nil, "", nil, err
 	}
-	owner := job.Resource
+	owner, leader := job.Resource, positionOf(job.Resource)
+	status, err := ReadStatus(owner)
+	if err != nil {
+		return nil, "", nil, err
+	}
 	api := c.provider.API(APIOptions{
 		Operation: job.Operation.ID, Owner: owner.ID, WatchOperation: c.provider.opts.WatchOperation,
+		Move: status.Moving && lastRefresh(owner) == nil, leader: &leader,
 		SystemData: core.SystemData{
 			CreatedBy: owner.ID.String(), CreatedByType: "Application", LastModifiedBy: owner.ID.String(), LastModifiedByType: "Application",
 		},

@@ -84,6 +84,8 @@ type Options struct {
 	Templates Templates
 	// Authorship records the writers of a resource. If it is nil, nothing is recorded.
 	Authorship AuthorshipFunc
+	// Cluster is as in [recipe.Options].
+	Cluster string
 	// Kinds is keyed by lowercase type name.
 	Kinds    map[string]Kind
 	Deadline time.Duration
@@ -144,7 +146,17 @@ type Request struct {
 	Force, Retain bool
 	// Rerun runs the recipe even if its inputs are unchanged.
 	Rerun bool
+	// Move allows a write to change the resource's environment, its application or the namespace of its outputs.
+	Move bool
+	// Retry marks an empty PATCH that repeats a failed write, and so asks for no more than that write did.
+	Retry bool
+	// Visible reports whether an error may name another resource to the caller. If it is nil, none is named.
+	Visible func(core.ID) bool
 
+	// leader is set for a write by a recipe. It is the position of the recipe's resource, which the written one may follow.
+	leader *position
+	// relocates marks an empty PATCH, which asks for the outputs to follow a changed namespace.
+	relocates bool
 	// byRecipe marks a deletion by the recipe that created the resource.
 	byRecipe bool
 	// tagsOnly marks a PATCH that changes tags and no property.

@@ -30,6 +30,9 @@ func isProtected(r core.Resource) bool {
 	return strings.EqualFold(r.Tags[radapp.AnnotationProtect], "true") && r.Tags[radapp.TagRetained] == ""
 }
 
+// isRetained reports whether a resource has outlived its owner.
+func isRetained(r core.Resource) bool { return r.Tags[radapp.TagRetained] != "" }
+
 // retentionOf combines the deletion policies of a resource, its registered recipe and its environment.
 func (p *Provider) retentionOf(ctx context.Context, r core.Resource) (retention, error) {
 	keep, err := p.inheritedRetention(ctx, r)

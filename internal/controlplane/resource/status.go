@@ -28,6 +28,8 @@ type Status struct {
 	Refresh *Refresh `json:"refresh,omitempty"`
 	// Existing means that the computed values and secrets came from a request instead of a recipe.
 	Existing bool `json:"existing,omitempty"`
+	// Moving means that the last write asked for a move, which includes the resources inside its recipe.
+	Moving bool `json:"moving,omitempty"`
 	// Rollouts holds the newest rollout of each recipe of an environment or a recipe pack.
 	Rollouts []*Rollout `json:"rollouts,omitempty"`
 	Stale

@@ -27,7 +27,7 @@ func (p *Provider) Put(ctx context.Context, req Request, body arm.Put) (Response
 // properties. A sensitive property that the patch leaves out keeps its value.
 // An empty patch runs the recipe again.
 func (p *Provider) Patch(ctx context.Context, req Request, patch map[string]any) (Response, error) {
-	req.Rerun, req.tagsOnly = len(patch) == 0, changesOnlyTags(patch)
+	req.Rerun, req.relocates, req.tagsOnly = len(patch) == 0, len(patch) == 0 && !req.Retry, changesOnlyTags(patch)
 	return p.write(ctx, req, core.VerbPatch, func(stored core.Resource, exists bool, tv *manifest.TypeVersion) (arm.Put, error) {
 		var body arm.Put
 		if !exists {
@@ -173,6 +173,12 @@ func (p *Provider) planWrite(
 		return w, err
 	}
 	if err := p.checkRetention(ctx, stored, w.Resource); err != nil {
+		return w, err
+	}
+	if err := p.checkMove(ctx, req, stored, &w.Resource, runsRecipe(tv, body.Properties)); err != nil {
+		return w, err
+	}
+	if err := p.Catalogs().checkWrite(ctx, stored, w.Resource); err != nil {
 		return w, err
 	}
 	if err := p.storeExisting(&w.Resource, tv, verb, body); err != nil {

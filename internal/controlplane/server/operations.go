@@ -261,7 +261,10 @@ func (s *operationAPI) retryOperation(w http.ResponseWriter, r *armhttp.Request)
 	if err != nil {
 		return err
 	}
-	req := resource.Request{ID: stored.ID, APIVersion: stored.APIVersion, Preconditions: armhttp.Preconditions{IfMatch: stored.ETag}}
+	req := resource.Request{
+		ID: stored.ID, APIVersion: stored.APIVersion, Preconditions: armhttp.Preconditions{IfMatch: stored.ETag},
+		Retry: true, Visible: visibleTo(r),
+	}
 	var a resource.Response
 	if op.Verb == core.VerbDelete {
 		a, err = s.provider.Delete(withoutCancel(r), req, "")

@@ -40,7 +40,14 @@ func resourceRequest(r *armhttp.Request) (resource.Request, error) {
 		return resource.Request{}, core.Errorf(core.CodeMethodNotAllowed,
 			"The request method '%s' is invalid: %s names a collection, and only a resource can be written.", r.Method, id)
 	}
-	return resource.Request{ID: id, APIVersion: r.APIVersion, Preconditions: r.Preconditions(), SystemData: r.SystemData()}, nil
+	return resource.Request{
+		ID: id, APIVersion: r.APIVersion, Preconditions: r.Preconditions(), SystemData: r.SystemData(), Move: r.Move(), Visible: visibleTo(r),
+	}, nil
+}
+
+// visibleTo returns a function that reports whether the caller may read a resource.
+func visibleTo(r *armhttp.Request) func(core.ID) bool {
+	return func(id core.ID) bool { return auth.Viewer(r.Context())(id) }
 }
 
 // withoutCancel returns the context for short single-row store calls. They finish quickly, so watching for

@@ -207,7 +207,7 @@ func (s *Server) createServices() (err error) {
 		Store: s.store, Types: o.Types, Sealer: o.Sealer, Members: rules, Kinds: kinds, Now: o.Now, Deadline: o.Deadline,
 		RecipeDeadline: o.RecipeDeadline,
 		WatchOperation: o.Feed.Operation, AuthorizeRecipe: (&recipePolicy{o.Store, o.Types}).authorize, Templates: templates,
-		Authorship: authorship,
+		Authorship: authorship, Cluster: o.Deployments.Base.Cluster,
 	})
 	s.projects, err = project.New(project.Options{
 		Store: o.Store, Feed: o.Feed, Provider: s.provider, Installation: o.Installation, Log: o.Log, Now: o.Now, Stopping: s.stopping,

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extension"
 )
 
 // Settings is the part of an environment, its recipe packs and an application that affects one resource.
@@ -14,6 +15,9 @@ type Settings struct {
 	// change of its layout would run every recipe again.
 	Values []any
 }
+
+// Location returns the cluster and namespace of a scope, as in [Settings].
+func Location(s extension.Scope) string { return s.Cluster + "/" + s.Namespace }
 
 // Settings returns the settings that a run would use, without fetching the template. It fails if no recipe would run.
 func (e *Engine) Settings(ctx context.Context, r Request) (Settings, error) {
@@ -33,7 +37,7 @@ func (e *Engine) Settings(ctx context.Context, r Request) (Settings, error) {
 	if err != nil {
 		return Settings{}, err
 	}
-	location := scope.Cluster + "/" + scope.Namespace
+	location := Location(scope)
 	if e.renderer(resourceType) != nil {
 		return Settings{location, []any{location, extensionsOf(&r.Environment), extensionsOf(r.Application)}}, nil
 	}

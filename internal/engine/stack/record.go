@@ -66,6 +66,8 @@ type Record struct {
 	Description string       `json:"description,omitempty"`
 	Unmanage    Action       `json:"actionOnUnmanage,omitempty"`
 	Deny        DenySettings `json:"denySettings"`
+	// Placement is stored only for a local stack. A control plane stores all parameters with the request.
+	Placement Placement `json:"placement,omitempty"`
 	// Resources lists the managed resources, sorted by id and then by scope.
 	Resources []Managed `json:"resources,omitempty"`
 	// Policies lists the objects that enforce the deny settings. They are not part of the stack's template.

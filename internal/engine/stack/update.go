@@ -68,6 +68,7 @@ type Update struct {
 	Unmanage    Action
 	Deny        DenySettings
 	Description string
+	Placement   Placement
 	// Phase receives progress messages. It may be nil.
 	Phase func(Phase)
 }
@@ -171,6 +172,7 @@ func createdEntries(journal []core.Output) []core.Output {
 func (m *Manager) Update(ctx context.Context, s Session, u Update) (Outcome, error) {
 	r := m.newRun(s, u.Request, u.Phase)
 	r.action, r.next.Unmanage, r.next.Description = u.Unmanage, u.Unmanage, u.Description
+	r.next.Placement = u.Placement
 	if err := u.Deny.Check(); err != nil {
 		return r.saveResult(ctx, core.AsError(err))
 	}

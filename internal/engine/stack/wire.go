@@ -12,7 +12,7 @@ func (r Record) Wire() arm.Stack {
 	w := arm.Stack{ID: r.ID.String(), Name: r.ID.Name(), Type: Type}
 	p := &w.Properties
 	p.ProvisioningState, p.Description, p.DeploymentID, p.Error = string(r.State), r.Description, r.Deployment, r.Error.Wire()
-	p.Unmanage, p.Deny = OnUnmanage(r.Unmanage), arm.DenySettings(r.Deny)
+	p.Unmanage, p.Deny, p.Parameters = OnUnmanage(r.Unmanage), arm.DenySettings(r.Deny), r.Placement.parameters()
 	p.Resources, p.Detached, p.Deleted, p.Failed = []arm.StackResource{}, WireResources(r.Detached), WireResources(r.Deleted),
 		WireResources(r.Failed)
 	if r.Ended.After(r.Started) { // A canceled update has no end time, or that of the update before.

@@ -15,6 +15,8 @@ type Prediction struct {
 	Unknown []string
 	// At is the scope of the deployment that contains the resource.
 	At string
+	// OnlyIfNotExists is as in [ResourceOptions].
+	OnlyIfNotExists bool
 }
 
 // Predict evaluates the resources of a plan and of its nested deployments without deploying anything. It calls visit
@@ -75,6 +77,8 @@ func (d *predictor) evaluate(r *Resource) (state map[string]any, err error) {
 	if err != nil && !NeedsRuntime(err) {
 		return nil, err
 	}
+	options, _ := d.plan.Options(r) // The deployment reports invalid options.
+	result.OnlyIfNotExists = options.OnlyIfNotExists
 	return d.visit(result), nil
 }
 

@@ -19,6 +19,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/templatefile"
 	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
 )
 
@@ -28,6 +29,7 @@ type deployOptions struct {
 	group, name               string
 	preview, validate, noWait bool
 	exitCode                  bool
+	write                     client.Precondition
 }
 
 // NewCommand returns radial deploy.
@@ -42,6 +44,9 @@ Use - as FILE to read JSON from standard input.
 Each step is printed when it finishes. On success, the template's outputs are written to standard
 output. On failure, the error names the resource and the cause. Resources that are not in the
 template, or are already up to date, are left unchanged, so it is safe to deploy again.
+
+Names are unique within a resource group, so give each environment a group of its own (-g). A
+deployment that would move a resource to another environment or application needs --move.
 
 Set parameters with -p. Later values override earlier ones.
   -p name=value   a string, or JSON if the parameter has another type
@@ -68,6 +73,7 @@ func (o *deployOptions) addTargetFlags(f *cmdutil.Factory, c *cobra.Command) {
 	f.GroupFlag(c, &o.group, "resource group (default \"default\")")
 	flags.StringVar(&o.name, "name", "", "name of the deployment (default: the file name without its extension)")
 	o.AddMembershipFlags(f, c)
+	cmdutil.MoveFlag(c, &o.write.Move)
 }
 
 // NewValidateCommand returns radial validate.
@@ -110,11 +116,11 @@ func runDeploy(ctx context.Context, f *cmdutil.Factory, file string, o deployOpt
 	}
 	switch {
 	case o.validate:
-		return validateDeployment(ctx, cp, id, body)
+		return validateDeployment(ctx, cp, id, body, o)
 	case o.preview:
-		return previewDeployment(ctx, cp, id, body, o.exitCode)
+		return previewDeployment(ctx, cp, id, body, o)
 	}
-	started, err := cp.API.Deploy(ctx, id, body)
+	started, err := cp.API.Deploy(ctx, id, body, o.write)
 	if core.IsCode(err, core.CodeNotFound) {
 		return fmt.Errorf("%w (run radial group create %s)", err, id.Group())
 	}
@@ -175,9 +181,9 @@ func showDeployment(term *ui.Terminal, d *arm.Deployment) error {
 	return term.Show(ui.View{Data: d, Table: t})
 }
 
-func validateDeployment(ctx context.Context, cp *cmdutil.ControlPlane, id core.ID, body json.RawMessage) error {
+func validateDeployment(ctx context.Context, cp *cmdutil.ControlPlane, id core.ID, body json.RawMessage, o deployOptions) error {
 	stop := cp.Term.StartSpinner("checking " + id.Name())
-	d, err := cp.API.ValidateDeployment(ctx, id, body)
+	d, err := cp.API.ValidateDeployment(ctx, id, body, o.write)
 	stop()
 	if err != nil {
 		return err
@@ -201,15 +207,15 @@ var changeSigns = map[string]string{
 	"Create": "+", "Delete": "-", "Modify": "~", "NoChange": "=", "Ignore": "*", "Deploy": "!", "Unsupported": "?",
 }
 
-func previewDeployment(ctx context.Context, cp *cmdutil.ControlPlane, id core.ID, body json.RawMessage, exitCode bool) error {
+func previewDeployment(ctx context.Context, cp *cmdutil.ControlPlane, id core.ID, body json.RawMessage, o deployOptions) error {
 	stop := cp.Term.StartSpinner("comparing")
-	changes, err := cp.API.Preview(ctx, id, body)
+	changes, err := cp.API.Preview(ctx, id, body, o.write)
 	stop()
 	if err != nil {
 		return err
 	}
 	v := ui.View{Data: ui.OrEmpty(changes), Text: changesText(changes), LineColor: ui.DifferenceColor}
-	return preview.Show(cp.Term, v, changes, deploymentChanges, exitCode)
+	return preview.Show(cp.Term, v, changes, deploymentChanges, o.exitCode)
 }
 
 // changesText formats a preview for display.

@@ -18,6 +18,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/cli/watch"
+	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
@@ -154,6 +155,7 @@ func resourceCreate(f *cmdutil.Factory) *cobra.Command {
 	var file string
 	var set []string
 	var application, environment string
+	var write client.Precondition
 	c := &cobra.Command{
 		Use: "create TYPE NAME", Aliases: []string{"put", "apply"}, Short: "Create or update a resource", Args: cobra.ExactArgs(2),
 		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteTypes, cmdutil.CompleteResources),
@@ -180,7 +182,7 @@ properties alone or a whole resource. Values from --set override the file. Use -
 				return err
 			}
 			id := resolve.GroupOrDefault(group).Resource(t.Name, args[1])
-			r, err := cp.Write(ctx, id, t.Version(), body, fmt.Sprintf("provisioning %s (%s)", args[1], t.Name))
+			r, err := cp.Write(ctx, id, t.Version(), body, fmt.Sprintf("provisioning %s (%s)", args[1], t.Name), write)
 			if core.IsCode(err, core.CodeInvalidContent) && body.Properties["environment"] == nil &&
 				slices.ContainsFunc(core.AsError(err).Details, func(d core.Error) bool { return d.Target == "environment" }) {
 				return fmt.Errorf("%w (use --environment NAME, or set a default with radial env switch NAME)", err)
@@ -197,6 +199,7 @@ properties alone or a whole resource. Values from --set override the file. Use -
 	f.EnvironmentFlag(c, &environment,
 		"environment name or id (default without an application: the one set by radial env switch)")
 	f.ApplicationFlag(c, &application, "application name or id")
+	cmdutil.MoveFlag(c, &write.Move)
 	return c
 }
 

@@ -125,7 +125,7 @@ func (l localStacks) watch(name string, in *local.Input) (stop func()) {
 func inputOf(in stackInput) local.Input {
 	return local.Input{
 		Template: in.text, Parameters: in.inputs.Parameters, ExtensionConfigs: in.inputs.Extensions, Unmanage: in.unmanage, Deny: in.deny,
-		Description: in.description, Credentials: in.credentials,
+		Description: in.description, Credentials: in.credentials, Move: in.move,
 	}
 }
 

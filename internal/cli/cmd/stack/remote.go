@@ -73,7 +73,7 @@ func (p remoteStacks) apply(ctx context.Context, name string, in stackInput) (ar
 	if err != nil {
 		return arm.Stack{}, err
 	}
-	a, err := p.cp.API.Put(ctx, p.id(name), client.APIVersionStacks, body)
+	a, err := p.cp.API.Put(ctx, p.id(name), client.APIVersionStacks, body, client.Precondition{Move: in.move})
 	if core.IsCode(err, core.CodeNotFound) {
 		return arm.Stack{}, fmt.Errorf("%w (run radial group create %s)", err, p.id(name).Group())
 	}
@@ -144,9 +144,7 @@ func (p remoteStacks) preview(ctx context.Context, name string, in stackInput) (
 	if err != nil {
 		return nil, err
 	}
-	var out arm.StackWhatIfResult
-	err = p.cp.API.Action(ctx, p.id(name), "whatIf", client.APIVersionStacks, body, &out)
-	return out.Properties.Changes.ResourceChanges, err
+	return p.cp.API.PreviewStack(ctx, p.id(name), body, client.Precondition{Move: in.move})
 }
 
 func (p remoteStacks) export(ctx context.Context, name string) (json.RawMessage, error) {

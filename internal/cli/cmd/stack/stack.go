@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
 
@@ -36,6 +37,7 @@ type stackOptions struct {
 	credentials []string
 	yes         bool
 	exitCode    bool
+	move        bool
 	local       localFlags
 }
 
@@ -46,6 +48,7 @@ type stackInput struct {
 	unmanage    stack.Action
 	deny        stack.DenySettings
 	description string
+	move        bool
 	// credentials are keyed by cluster fingerprint ("" for any cluster) or by extension name. They are never
 	// printed.
 	credentials map[string]extension.Secrets
@@ -90,6 +93,8 @@ func (o *stackOptions) addInputFlags(f *cmdutil.Factory, c *cobra.Command) {
 	flags := c.Flags()
 	flags.StringVarP(&o.file, "file", "f", "", ".bicep, .bicepparam or ARM JSON file, or - for JSON on standard input")
 	o.deploy.AddFlags(c)
+	o.deploy.AddMembershipFlags(f, c)
+	cmdutil.MoveFlag(c, &o.move)
 	o.unmanageFlag(f, c, "delete")
 	flags.StringVar(&o.deny, "deny-settings-mode", "none",
 		"protect managed Kubernetes objects from other clients: none, denyDelete or denyWriteAndDelete")
@@ -163,8 +168,8 @@ func readStack(ctx context.Context, f *cmdutil.Factory, o stackOptions) (in stac
 	if in.credentials, err = readCredentials(f, o); err != nil {
 		return in, err
 	}
-	in.description = o.description
-	o.deploy.Local = o.local.local
+	in.description, in.move = o.description, o.move
+	o.deploy.Local, o.deploy.Unresolved = o.local.local, o.local.local
 	in.text, in.inputs, err = templatefile.Read(ctx, f, o.file, o.deploy)
 	return in, err
 }
@@ -208,12 +213,24 @@ func printUnmanageAction(term *ui.Terminal, a stack.Action) {
 }
 
 // prepareStack reads the input of an apply or a preview, opens the backend, and prints the action on unmanage.
-func prepareStack(ctx context.Context, f *cmdutil.Factory, o stackOptions) (stackInput, stackBackend, error) {
+func prepareStack(ctx context.Context, f *cmdutil.Factory, name string, o stackOptions) (stackInput, stackBackend, error) {
+	open := sync.OnceValues(func() (stackBackend, error) { return openStacks(f, o) })
+	o.deploy.Kept = sync.OnceValues(func() (map[string]string, error) {
+		backend, err := open()
+		if err != nil {
+			return nil, err
+		}
+		w, err := backend.show(ctx, name)
+		if core.IsCode(err, core.CodeNotFound) {
+			return nil, nil
+		}
+		return stack.PlacementOf(w.Properties.Parameters), err
+	})
 	in, err := readStack(ctx, f, o)
 	if err != nil {
 		return in, nil, err
 	}
-	backend, err := openStacks(f, o)
+	backend, err := open()
 	if err != nil {
 		return in, nil, err
 	}
@@ -231,13 +248,15 @@ func stackApply(f *cmdutil.Factory) *cobra.Command {
 Dependents are deleted first, and objects are matched by the identity recorded at their creation.
 
 If the deployment fails, nothing is deleted. A resource that cannot be deleted stays managed, and
-the next run tries again.`,
-		Example: `  radial stack apply shop -f shop.bicep -p replicas=3
+the next run tries again.
+
+A stack keeps its parameters "environment" and "application" (-e and -a). Changing them needs --move.`,
+		Example: `  radial stack apply shop -f shop.bicep -e staging -p replicas=3
   radial stack apply shop -f shop.json --deny-settings-mode denyDelete --action-on-unmanage detach
   radial stack apply shop -f shop.json --local --kube-context kind-dev`,
 		RunE: func(c *cobra.Command, args []string) error {
 			ctx := c.Context()
-			in, backend, err := prepareStack(ctx, f, o)
+			in, backend, err := prepareStack(ctx, f, args[0], o)
 			if err != nil {
 				return err
 			}
@@ -418,7 +437,7 @@ func stackPreview(f *cmdutil.Factory) *cobra.Command {
 		ValidArgsFunction: f.CompleteArgs(completeStacks),
 		RunE: func(c *cobra.Command, args []string) error {
 			ctx := c.Context()
-			in, backend, err := prepareStack(ctx, f, o)
+			in, backend, err := prepareStack(ctx, f, args[0], o)
 			if err != nil {
 				return err
 			}

@@ -8,11 +8,13 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"strings"
 	"time"
 
 	"github.com/google/uuid"
 	"k8s.io/client-go/rest"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/deploy"
@@ -80,11 +82,34 @@ type Input struct {
 	Unmanage         stack.Action
 	Deny             stack.DenySettings
 	Description      string
+	// Move allows an update to change the stack's [stack.Placement].
+	Move bool
 	// Credentials are for clusters whose scopes the template does not name. They are keyed by fingerprint, or
 	// by "" for any cluster.
 	Credentials map[string]extension.Secrets
 	Progress    func(deploy.Event)
 	Phase       func(stack.Phase)
+}
+
+// placement returns the placement of a stack after an update, or an error if the update would move it unasked.
+func (in Input) placement(record stack.Record) (stack.Placement, error) {
+	t, err := template.Parse(in.Template)
+	if err != nil {
+		return record.Placement, nil // The deployment reports the error.
+	}
+	public := map[string]arm.TypedValue{}
+	for _, p := range t.Parameters() {
+		for name, value := range in.Parameters {
+			if !p.Secure && strings.EqualFold(name, p.Name) {
+				public[name] = arm.TypedValue{Value: value}
+			}
+		}
+	}
+	placement := stack.PlacementOf(public)
+	if in.Move {
+		return placement, nil
+	}
+	return placement, record.CheckMove(placement)
 }
 
 func (l *Stacks) request(id core.ID, in Input) deploy.Request {
@@ -158,8 +183,12 @@ func redactRecord(secrets *redact.Values, r stack.Record) stack.Record {
 func (l *Stacks) Apply(ctx context.Context, id core.ID, in Input) (stack.Record, error) {
 	q := l.request(id, in)
 	o, err := l.withLock(ctx, id, func(ctx context.Context, s stack.Session) (stack.Outcome, error) {
+		placement, err := in.placement(s.Record())
+		if err != nil {
+			return stack.Outcome{}, err
+		}
 		return l.manager.Update(ctx, s,
-			stack.Update{Request: q, Unmanage: in.Unmanage, Deny: in.Deny, Description: in.Description, Phase: in.Phase})
+			stack.Update{Request: q, Unmanage: in.Unmanage, Deny: in.Deny, Description: in.Description, Placement: placement, Phase: in.Phase})
 	})
 	return o.Record, outcomeError(o, err)
 }
@@ -191,6 +220,9 @@ func (l *Stacks) Preview(ctx context.Context, id core.ID, in Input) (changes []s
 	record, err := l.records.Read(ctx, id)
 	if core.IsCode(err, core.CodeNotFound) {
 		record, err = stack.Record{ID: id}, nil
+	}
+	if err == nil {
+		_, err = in.placement(record)
 	}
 	if err != nil {
 		return nil, err

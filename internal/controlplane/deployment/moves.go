@@ -1,0 +1,131 @@
+package deployment
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/radial-project/radial/internal/controlplane/resource"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/engine/deploy"
+	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/stack"
+	"github.com/radial-project/radial/internal/engine/template"
+)
+
+// predictionTimeout limits how long a request waits for the linked templates that its prediction reads.
+const predictionTimeout = 10 * time.Second
+
+// actor returns the actor for the checks and dry runs of a request.
+func (a *request) actor(ctx context.Context) Actor {
+	actor := Actor{Caller: caller(ctx), Group: a.id.Scope(), Scope: a.id.Scope(), Move: a.spec.Move}
+	if a.stack != nil {
+		actor.Stack = a.id
+	} else {
+		actor.Scope = a.spec.scope(a.id)
+	}
+	return actor
+}
+
+// checkMoves rejects a request that is known to move resources without asking for it, and otherwise records its moves.
+// stored is the row that the request replaces, or zero. PUT, validate and whatIf all call it.
+func (s *Service) checkMoves(ctx context.Context, a *request, stored core.Resource) (err error) {
+	ctx, _ = redact.With(ctx)
+	ctx = redactInputs(ctx, a.template, a.in)
+	actor := a.actor(ctx)
+	if a.stack != nil && !stored.ID.IsZero() && !a.spec.Move {
+		f, record, err := readStack(stored)
+		if err != nil {
+			return err
+		}
+		record.Placement = stack.PlacementOf(f.Parameters)
+		if err := record.CheckMove(stack.PlacementOf(a.spec.Parameters)); err != nil {
+			return err
+		}
+	}
+	if a.moves, err = s.resourceAPI(actor).CheckMoves(ctx, s.predictWrites(ctx, a, actor.Scope)); err != nil {
+		return redactError(ctx, core.AsError(err))
+	}
+	for key, text := range a.moves {
+		a.moves[key] = redact.Text(ctx, text)
+	}
+	return nil
+}
+
+// mayWriteResources reports whether a plan has a control plane resource or a nested deployment.
+func mayWriteResources(plan *template.Plan) bool {
+	return slices.ContainsFunc(plan.Resources, func(r *template.Resource) bool {
+		return !r.Existing && (r.Extension == nil || extension.ImportsControlPlane(r.Extension.Provider))
+	})
+}
+
+// predictWrites returns the writes of control plane resources that are known before the deployment. The Radius import
+// creates its resources in group. An error only ends the list, because the deployment reports it.
+func (s *Service) predictWrites(ctx context.Context, a *request, group core.ID) (writes []resource.PlannedWrite) {
+	if !a.writesResources {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, predictionTimeout)
+	defer cancel()
+	o := s.planOptions(a)
+	o.Redact = func(v any) { redact.Add(ctx, v) }
+	if s.o.Link != nil {
+		o.Link = func(l template.Link) ([]byte, error) { return s.o.Link(ctx, l) }
+	}
+	plan, err := a.template.Plan(o)
+	if err != nil {
+		return nil
+	}
+	_ = plan.Predict(func(p template.Prediction) map[string]any {
+		r := p.Resource
+		w, state := resource.PlannedWrite{ID: r.ID, Body: p.Body, Unknown: p.Unknown, Patch: r.Patch}, map[string]any(nil)
+		if p.Body == nil || r.Deployment || r.Extension != nil && !extension.ImportsControlPlane(r.Extension.Provider) {
+			return nil
+		}
+		if r.Extension != nil {
+			w.ID, w.Body, _ = extension.ControlPlane{Group: group}.Address(extension.Resource{Type: r.Type, Properties: p.Body})
+		}
+		if w.ID.IsZero() {
+			return nil
+		}
+		if !r.Existing && !p.OnlyIfNotExists {
+			writes = append(writes, w)
+			state = membershipOf(p.Body)
+		}
+		if r.Extension == nil {
+			return state
+		}
+		return extension.Flat(map[string]any{"id": w.ID.String(), "name": w.ID.Name(), "type": r.Type, "properties": state})
+	})
+	return writes
+}
+
+// membershipOf returns the properties of a body that name its environment and its application. Unlike other
+// properties, they are read back as they were written.
+func membershipOf(body map[string]any) map[string]any {
+	membership := map[string]any{}
+	for _, name := range []string{"environment", "application"} {
+		if id := core.StringAt(body, "properties", name); id != "" {
+			membership[name] = id
+		}
+	}
+	return membership
+}
+
+// markMove makes a predicted change say that its resource moves, which its properties need not show. unchanged and
+// modified are the kinds of changes, which differ between deployments and stacks.
+func (a *request) markMove(c *deploy.Change, unchanged, modified string) {
+	text := a.moves[strings.ToLower(c.ID)]
+	if id, err := core.ParseID(c.Output); text == "" && err == nil {
+		text = a.moves[id.Key()]
+	}
+	if text == "" {
+		return
+	}
+	if c.Kind == unchanged || c.Kind == "Deploy" {
+		c.Kind = modified
+	}
+	c.Reason = strings.TrimSuffix(text+"; "+c.Reason, "; ")
+}
