@@ -58,10 +58,10 @@ func (c Catalogs) Check(ctx context.Context, catalog core.ID, recipes map[string
 	return checks, nil
 }
 
-// checkWrite rejects the write of a catalog that would run a recipe again with a parameter that its template refuses.
-// It does nothing for other resources.
+// checkWrite rejects the write of an environment or a recipe pack that would run a recipe again with a parameter that
+// its template refuses. It does nothing for other resources.
 func (c Catalogs) checkWrite(ctx context.Context, stored, next core.Resource) error {
-	if t := stored.ID.Type(); !recipe.IsPack(t) && (!recipe.IsEnvironment(t) || recipe.UsesPacks(t)) {
+	if t := stored.ID.Type(); !recipe.IsPack(t) && !recipe.IsEnvironment(t) {
 		return nil
 	}
 	ctx, secrets := redact.With(ctx)
@@ -90,9 +90,9 @@ func (c Catalogs) checkWrite(ctx context.Context, stored, next core.Resource) er
 func (c Catalogs) compare(ctx context.Context, stored, next core.Resource) (all []proposedRecipe, err error) {
 	var before recipe.Environment
 	if opened, err := c.provider.withOpenParameters(ctx, stored); err == nil { // Unreadable recipes count as changed.
-		before.Recipes, _ = recipe.Registered(ctx, opened)
+		before.Recipes = c.recipesOf(ctx, opened)
 	}
-	after, _ := recipe.Registered(ctx, next) // The schema and the run report malformed recipes.
+	after := c.recipesOf(ctx, next)
 	for _, resourceType := range slices.Sorted(maps.Keys(after)) {
 		for _, name := range slices.Sorted(maps.Keys(after[resourceType])) {
 			r := proposedRecipe{definition: after[resourceType][name]}
@@ -112,6 +112,18 @@ func (c Catalogs) compare(ctx context.Context, stored, next core.Resource) (all 
 		}
 	}
 	return all, nil
+}
+
+// recipesOf returns the recipes of an opened environment or recipe pack. It omits malformed ones, which the schema
+// and the run report.
+func (c Catalogs) recipesOf(ctx context.Context, catalog core.Resource) map[string]map[string]recipe.Definition {
+	return recipe.Registered(ctx, catalog, c.provider.opts.Types.Canonical, func(ctx context.Context, id core.ID) (core.Resource, error) {
+		pack, _, err := c.provider.opts.Store.Get(ctx, id)
+		if err != nil {
+			return pack, err
+		}
+		return c.provider.withOpenParameters(ctx, pack)
+	})
 }
 
 // runsAlike reports whether two definitions differ in nothing that a run uses.

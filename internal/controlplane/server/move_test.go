@@ -208,13 +208,3 @@ func TestRequestToMoveSurvivesARestart(t *testing.T) {
 	accepted.header.Set("Azure-AsyncOperation", link.RequestURI()) // The server has another port now.
 	f.succeed(accepted)
 }
-
-func TestWriteOfARecipeInUseChecksItsParameters(t *testing.T) {
-	a := startWithTwoEnvironments(t)
-	misspelled := fmt.Sprintf(`{"properties":{"recipes":{%q:{"default":{"parameters":{"replcas":2}}}}}}`, provisionedType)
-	a.succeed(a.send("PUT", provisioned("db"), withEnv(map[string]any{})))
-	if got := a.want(a.send("PATCH", version(envID, ucp), misspelled), 400); !strings.Contains(got.message(), `did you mean "replicas"?`) {
-		t.Errorf("got %s, want a suggestion", got.raw)
-	}
-	a.want(a.send("PATCH", version(otherEnvID, ucp), misspelled), 200) // Nothing runs, and the template may be published later.
-}

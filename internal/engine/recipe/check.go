@@ -17,16 +17,25 @@ type ValueChecker interface {
 	CheckValues(ctx context.Context, d Definition) error
 }
 
-// Registered returns the recipes that an Applications.Core environment or a recipe pack registers, as in
-// [Environment].Recipes.
-func Registered(ctx context.Context, catalog core.Resource) (map[string]map[string]Definition, error) {
-	if !IsPack(catalog.ID.Type()) {
-		env, err := ReadEnvironment(ctx, catalog, NoPacks)
-		return env.Recipes, err
+// Registered returns the readable recipes of an environment or a recipe pack, as in [Environment].Recipes. They include
+// the parameters that an environment sets for the recipes of its packs, which load reads.
+func Registered(
+	ctx context.Context, catalog core.Resource, canonical func(string) (string, bool),
+	load func(context.Context, core.ID) (core.Resource, error),
+) map[string]map[string]Definition {
+	if IsPack(catalog.ID.Type()) {
+		env := Environment{Recipes: map[string]map[string]Definition{}}
+		_ = env.readPacks(ctx, []string{catalog.ID.String()}, func(context.Context, core.ID) (core.Resource, error) { return catalog, nil })
+		return env.Recipes
 	}
-	env := Environment{ID: catalog.ID, Name: catalog.ID.Name(), Recipes: map[string]map[string]Definition{}}
-	err := env.readPacks(ctx, []string{catalog.ID.String()}, func(context.Context, core.ID) (core.Resource, error) { return catalog, nil })
-	return env.Recipes, err
+	env, _ := ReadEnvironment(ctx, catalog, load)
+	for resourceType, byName := range env.Recipes {
+		for name, d := range byName {
+			d.Parameters = mergeParameters(d.Parameters, env.parametersFor(resourceType, canonical))
+			byName[name] = d
+		}
+	}
+	return env.Recipes
 }
 
 // Finding is what [Engine.Check] has to say about a definition that it does not refuse.
