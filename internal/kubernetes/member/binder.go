@@ -26,6 +26,7 @@ import (
 	"github.com/radial-project/radial/installation"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/deletion"
 )
 
 // CallsAccount is the name of the ServiceAccount for the control plane's calls, of its ClusterRole and of its
@@ -203,7 +204,14 @@ func (b *Binder) prune(ctx context.Context, wanted arm.ClusterNamespaces) error 
 		return err
 	}
 	for _, r := range obsolete {
-		if !slices.Contains(wanted.InUse, r.Namespace) {
+		// No annotation keeps a binding, because whoever can write one in the namespace would keep the access with it.
+		candidate := deletion.Candidate{Cause: deletion.Removed, Made: true}
+		if slices.Contains(wanted.InUse, r.Namespace) {
+			candidate.UsedBy = []string{"a resource of the control plane"}
+		}
+		verdict := deletion.Decide(candidate)
+		b.Log.Info(verdict.Describe("RoleBinding " + r.Namespace + "/" + r.Name))
+		if verdict.Action == deletion.Delete {
 			err = errors.Join(err, kube.IgnoreNotFound(b.Kube.RbacV1().RoleBindings(r.Namespace).Delete(ctx, r.Name, metav1.DeleteOptions{})))
 		}
 	}

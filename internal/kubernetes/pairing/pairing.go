@@ -24,6 +24,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"log/slog"
 	"slices"
 	"strings"
 	"time"
@@ -186,6 +187,8 @@ type Runner struct {
 	// OwnerGone reports whether an owner is confirmed to be deleted. If it is nil or returns an error, the
 	// owner's resource is not taken over.
 	OwnerGone func(ctx context.Context, o arm.Owner) (bool, error)
+	// Log, if set, receives the reason for each deletion.
+	Log *slog.Logger
 	// Now returns the current time. It defaults to time.Now.
 	Now func() time.Time
 }

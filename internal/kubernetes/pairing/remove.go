@@ -5,6 +5,7 @@ import (
 
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/deletion"
 )
 
 // Clean advances the deletion of the resources that the object was paired with before. Call it after Apply
@@ -13,7 +14,7 @@ func (r *Runner) Clean(ctx context.Context, ownerUID string, rec *Record) (Outco
 	if running, err := r.poll(ctx, rec, ""); running || err != nil {
 		return Outcome{State: InProgress}, err
 	}
-	return r.deleteAll(ctx, rec.Previous, ownerUID, rec)
+	return r.deleteAll(ctx, rec.Previous, ownerUID, deletion.Replaced, rec)
 }
 
 // Prune starts the deletion of outputs that the resource's recipe has replaced. Call it after Apply returned Done.
@@ -44,11 +45,11 @@ func (r *Runner) Remove(ctx context.Context, id core.ID, apiVersion, ownerUID st
 	if !id.IsZero() {
 		targets = append(without(targets, id.String()), Former{id.String(), apiVersion})
 	}
-	return r.deleteAll(ctx, targets, ownerUID, rec)
+	return r.deleteAll(ctx, targets, ownerUID, deletion.Removed, rec)
 }
 
 // deleteAll deletes the targets in order. It returns at the first asynchronous deletion.
-func (r *Runner) deleteAll(ctx context.Context, targets []Former, ownerUID string, rec *Record) (Outcome, error) {
+func (r *Runner) deleteAll(ctx context.Context, targets []Former, ownerUID string, cause deletion.Cause, rec *Record) (Outcome, error) {
 	for _, t := range targets {
 		target := t.ID
 		hash := hashJSON([]string{DELETE, target})
@@ -60,7 +61,7 @@ func (r *Runner) deleteAll(ctx context.Context, targets []Former, ownerUID strin
 			rec.forget(target) // The record is forged or corrupt.
 			continue
 		}
-		a, err := r.delete(ctx, id, t.APIVersion, ownerUID)
+		a, err := r.Delete(ctx, id, t.APIVersion, ownerUID, cause)
 		switch core.CodeOf(err) {
 		case "":
 		case core.CodeNotFound, core.CodeNameConflict, core.CodeInvalidResourceType:
@@ -87,10 +88,32 @@ func (r *Runner) deleteAll(ctx context.Context, targets []Former, ownerUID strin
 	return Outcome{State: Done}, nil
 }
 
-// delete requests a deletion. If the type no longer supports the recorded API version, delete retries with the
+// Delete asks the control plane to delete or retain one resource of an object, and logs the reason. The control plane
+// supplies the facts that only it has: it refuses if the object does not own the resource, and applies the deletion
+// policies of the recipe and the environment.
+func (r *Runner) Delete(ctx context.Context, id core.ID, apiVersion, ownerUID string, cause deletion.Cause) (*client.WriteResult, error) {
+	candidate := deletion.Candidate{Cause: cause, Made: true}
+	if r.Retain {
+		candidate.Keep = deletion.Retained
+	}
+	verdict := deletion.Decide(candidate)
+	a, err := r.request(ctx, id, apiVersion, client.RemoveOptions{OwnerUID: ownerUID, Retain: verdict.Action != deletion.Delete})
+	switch {
+	case r.Log == nil:
+	case core.IsCode(err, core.CodeNameConflict):
+		r.Log.Info(deletion.Verdict{Action: deletion.Leave, Reason: "another object owns it"}.Describe(id.String()))
+	case err != nil || a.Missing:
+	case verdict.Action == deletion.Delete:
+		r.Log.Info(verdict.Describe(id.String()) + ", unless a deletion policy in the control plane retains it")
+	default:
+		r.Log.Info(verdict.Describe(id.String()))
+	}
+	return a, err
+}
+
+// request sends a deletion. If the type no longer supports the recorded API version, it retries with the
 // current one, since an id is valid in every version.
-func (r *Runner) delete(ctx context.Context, id core.ID, apiVersion, ownerUID string) (*client.WriteResult, error) {
-	options := client.RemoveOptions{OwnerUID: ownerUID, Retain: r.Retain}
+func (r *Runner) request(ctx context.Context, id core.ID, apiVersion string, options client.RemoveOptions) (*client.WriteResult, error) {
 	a, err := r.API.Remove(ctx, id, apiVersion, options)
 	types, ok := r.API.(interface {
 		Type(ctx context.Context, resourceType string) (client.Type, error)

@@ -3,6 +3,7 @@ package service
 import (
 	"context"
 	"encoding/json"
+	"log/slog"
 	"reflect"
 	"slices"
 	"strings"
@@ -22,12 +23,13 @@ import (
 	"github.com/radial-project/radial/internal/core/cloud"
 )
 
-// snapshot is a client that reads fixed objects. It counts the reads and records the applied objects.
+// snapshot is a client that reads fixed objects. It counts the reads and the deletions, and records the applied objects.
 type snapshot struct {
 	client.Client
 	objects []client.Object
 	reads   int
 	applied []string
+	deleted int
 }
 
 func (s *snapshot) Get(_ context.Context, key client.ObjectKey, into client.Object, _ ...client.GetOption) error {
@@ -52,10 +54,16 @@ func (s *snapshot) Apply(_ context.Context, o runtime.ApplyConfiguration, _ ...c
 	return err
 }
 
+func (s *snapshot) Delete(context.Context, client.Object, ...client.DeleteOption) error {
+	s.deleted++
+	return nil
+}
+
 // laggingBase returns the dependencies of an operator whose cache has not yet seen the objects in unseen.
 func laggingBase(settings cloud.Settings, cached []client.Object, unseen ...client.Object) (k *base, cache, live *snapshot) {
 	cache, live = &snapshot{objects: cached}, &snapshot{objects: slices.Concat(cached, unseen)}
-	return &base{Client: cache, live: live, applier: &applier{client: cache}, settings: settings, now: time.Now}, cache, live
+	log := slog.New(slog.DiscardHandler)
+	return &base{Client: cache, live: live, applier: &applier{client: cache}, settings: settings, now: time.Now, log: log}, cache, live
 }
 
 func named(name string, o client.Object) client.Object {
@@ -119,6 +127,18 @@ func TestServiceFindsNameConflictThatTheCacheHasNotSeen(t *testing.T) {
 			t.Errorf("gate = %v after %d reads from the API server, want an open gate and none", got.Gate, live.reads)
 		}
 	})
+}
+
+func TestObsoleteObjectIsDeletedUnlessItIsKept(t *testing.T) {
+	for policy, want := range map[string]int{"": 1, "keep": 0} {
+		s := sampleService(nil)
+		autoscaler := ownedBy(s, &autoscalingv2.HorizontalPodAutoscaler{})
+		autoscaler.SetAnnotations(map[string]string{"helm.sh/resource-policy": policy})
+		k, cache, _ := laggingBase(storageSettings, []client.Object{autoscaler})
+		if syncService(t, k, s); cache.deleted != want {
+			t.Errorf("policy %q: got %d deletions, want %d", policy, cache.deleted, want)
+		}
+	}
 }
 
 // Services, projects and adopted Deployments all write their requests through a requester.

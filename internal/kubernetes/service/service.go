@@ -18,6 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
+	"github.com/radial-project/radial/internal/core/deletion"
 )
 
 // serviceReconciler manages the workload and cloud requests of an AnkkaService.
@@ -286,7 +287,7 @@ func (r *serviceReconciler) applyWorkload(ctx context.Context, p *reconcileState
 		return err
 	}
 	if p.kubeService != nil {
-		return r.deleteObject(ctx, p.kubeService)
+		return r.deleteObject(ctx, p, "Service", p.kubeService)
 	}
 	return nil
 }
@@ -297,13 +298,22 @@ func (r *serviceReconciler) deleteAutoscaler(ctx context.Context, p *reconcileSt
 	}
 	o := p.autoscaler
 	p.autoscaler = nil
-	return r.deleteObject(ctx, o)
+	return r.deleteObject(ctx, p, "HorizontalPodAutoscaler", o)
 }
 
-func (r *serviceReconciler) deleteObject(ctx context.Context, o client.Object) error {
-	uid := o.GetUID()
-	err := r.Delete(ctx, o, client.Preconditions{UID: &uid})
-	return client.IgnoreNotFound(err)
+// deleteObject deletes an object of the service that the spec no longer requires. One that is kept on purpose stays with
+// the service, which can then use it again.
+func (r *serviceReconciler) deleteObject(ctx context.Context, p *reconcileState, kind string, o client.Object) error {
+	verdict := deletion.Decide(deletion.Candidate{
+		Cause: deletion.Removed, Made: ownershipOf(o, p.owner) == owned, Keep: deletion.KeptBy(o.GetAnnotations()),
+	})
+	if uid := o.GetUID(); verdict.Action == deletion.Delete {
+		if err := r.Delete(ctx, o, client.Preconditions{UID: &uid}); err != nil {
+			return client.IgnoreNotFound(err)
+		}
+	}
+	r.log.Info(verdict.Describe(kind+" "+o.GetName()), "service", p.key.String())
+	return nil
 }
 
 // updateStatus patches the status if it has changed.
