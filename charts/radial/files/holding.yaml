@@ -76,14 +76,15 @@ spec:
       expression: variables.pauses[0]
     - name: oldPaused
       expression: variables.pauses[1]
-    # A StatefulSet with this strategy has no partition.
-    - name: onDelete
-      expression: variables.kind == 'StatefulSet' && object.spec.updateStrategy.type == 'OnDelete'
-    # An update strategy cannot hold the first pods, and an invalid one is left for Kubernetes to reject.
+    # The other strategies of a StatefulSet have no partition.
+    - name: noPartition
+      expression: variables.kind == 'StatefulSet' && object.spec.updateStrategy.type != 'RollingUpdate'
+    # An invalid update strategy is left for Kubernetes to reject. A strategy cannot stop the first pods, but a new workload
+    # is held all the same, so that it does not replace the orphaned pods that it adopts.
     - name: cannotHold
       expression: >-
-        variables.kind in ['StatefulSet', 'DaemonSet'] && (variables.onDelete || variables.partition < 0 ||
-        !variables.paused && (oldObject == null || variables.kind == 'DaemonSet' && object.spec.updateStrategy.type != 'RollingUpdate'))
+        variables.noPartition || variables.partition < 0 ||
+        variables.kind == 'DaemonSet' && !variables.paused && object.spec.updateStrategy.type != 'RollingUpdate'
     - name: marked
       expression: "'radapp.io/held' in variables.annotations"
     - name: oldMarked
@@ -146,7 +147,7 @@ spec:
               JSONPatch{op: 'add', path: '/spec/updateStrategy/rollingUpdate', value: {'partition': 2147483647}}] :
           variables.verdict == 'unmark' ?
             [JSONPatch{op: 'remove', path: '/metadata/annotations/' + jsonpatch.escapeKey('radapp.io/held')}] +
-            (variables.onDelete && variables.partition == 2147483647 ?
+            (variables.noPartition && variables.partition == 2147483647 ?
               [JSONPatch{op: 'remove', path: '/spec/updateStrategy/rollingUpdate'}] : []) :
           []
 ---

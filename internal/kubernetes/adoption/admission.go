@@ -42,7 +42,7 @@ func Mutate(kind string, old, object []byte) (jsonPatch []byte, err error) {
 		ops = holdOps(before, w)
 	case Unmark:
 		ops = []op{{Op: "remove", Path: markPointer}}
-		if w.cannotHold && hasHeldPartition(w.rollingUpdate) { // Kubernetes rejects a partition beside OnDelete.
+		if w.cannotHold && hasHeldPartition(w.rollingUpdate) { // Kubernetes rejects a partition beside another strategy.
 			ops = append(ops, op{Op: "remove", Path: rollingUpdatePath.pointer()})
 		}
 	}
@@ -85,7 +85,7 @@ func Admit(byController bool, old, object *Snapshot) Verdict {
 		return Leave
 	case !hasConnections(object.Annotations) && (old == nil || !hasConnections(old.Annotations)):
 		return Leave
-	case object.cannotHold, invalidStrategy(object), old == nil && object.kind.startsUnheld && object.pause == notPaused:
+	case object.cannotHold, invalidStrategy(object):
 		if object.marked {
 			return Unmark
 		}

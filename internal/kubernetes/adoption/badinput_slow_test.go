@@ -49,7 +49,7 @@ func TestEveryKindSurvivesAQuotaAndADeletedSecret(t *testing.T) {
 	s.create(t, append(s.everyKind(t), s.recipe("db"))...)
 	for _, o := range s.everyKind(t) {
 		w := s.awaitWorkload(t, o, radapp.ReasonWriteFailed)
-		if m := parseStatus(w).ready().Message; !strings.Contains(m, "quota") || (w.pause == pausedByHold) == w.kind.startsUnheld {
+		if m := parseStatus(w).ready().Message; !strings.Contains(m, "quota") || w.pause != pausedByHold {
 			t.Errorf("%s is %s with the message %q, want the quota", w.Name, w.pause, m)
 		}
 	}

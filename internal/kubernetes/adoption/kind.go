@@ -26,7 +26,8 @@ type workloadKind struct {
 	// template leads to the pod template, and pause to the field that holds a rollout when it is set to held.
 	template, pause fieldPath
 	held            any
-	// startsUnheld means that the pause stops only updates, so the first pods start at once.
+	// startsUnheld means that the pause stops only updates, so the first pods start at once. A new workload is held
+	// all the same, because it may adopt the pods of a deleted one.
 	startsUnheld bool
 	// userPause explains a pause that a user set.
 	userPause string
@@ -109,8 +110,12 @@ func observe(o client.Object) (w *Snapshot) {
 		rolling := o.Spec.UpdateStrategy.RollingUpdate
 		w = newSnapshot(o, hasHeldPartition(rolling))
 		w.rollingUpdate, w.revisionsComplete = rolling, o.Status.ObservedGeneration == o.Generation
-		if o.Spec.UpdateStrategy.Type == appsv1.OnDeleteStatefulSetStrategyType {
+		switch o.Spec.UpdateStrategy.Type {
+		case "", appsv1.RollingUpdateStatefulSetStrategyType:
+		case appsv1.OnDeleteStatefulSetStrategyType:
 			w.pause, w.cannotHold = pausedByUser, true
+		default:
+			w.pause, w.cannotHold = notPaused, true
 		}
 	case *appsv1.DaemonSet:
 		w = newSnapshot(o, o.Spec.UpdateStrategy.Type == appsv1.OnDeleteDaemonSetStrategyType)

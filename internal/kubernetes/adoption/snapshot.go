@@ -36,7 +36,7 @@ type Snapshot struct {
 	pause pauseState
 	// marked means that the held annotation is set. Without a pause it is left over from an earlier hold.
 	marked bool
-	// rollingUpdate is the strategy of a StatefulSet. cannotHold means that it uses OnDelete, which has no partition.
+	// rollingUpdate is the strategy of a StatefulSet. cannotHold means that it uses another one, which has no partition.
 	rollingUpdate *appsv1.RollingUpdateStatefulSetStrategy
 	cannotHold    bool
 	// finished means that the workload is a Job that starts no more pods.

@@ -157,8 +157,8 @@ func TestEveryKindIsHeldConnectedAndRestored(t *testing.T) {
 	t.Parallel()
 	s := start(t)
 	for k, spec := range runningSpec {
-		if marked := s.applyYAML(t, s.ns, k.manifest(spec, plainPod)).GetAnnotations()[radapp.AnnotationHeld] != ""; marked == k.startsUnheld {
-			t.Errorf("a new %s: held = %t", k.Kind, marked)
+		if s.applyYAML(t, s.ns, k.manifest(spec, plainPod)).GetAnnotations()[radapp.AnnotationHeld] == "" {
+			t.Errorf("a new %s is not held", k.Kind)
 		}
 	}
 	pod := func(k *workloadKind) string {

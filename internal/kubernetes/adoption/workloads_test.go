@@ -26,6 +26,14 @@ func (k *workloadKind) manifest(spec, pod string) string {
 		k.GroupVersion(), k.Kind, name, spec)
 }
 
+// Kubernetes rejects a partition beside the strategy Recreate, so a hold would make the StatefulSet invalid.
+func TestStatefulSetWithoutPartitionsIsNotHeld(t *testing.T) {
+	w := observe(statefulSetKind.parse(t, "shop", "updateStrategy: {type: Recreate},", plainPod))
+	if got := Admit(false, nil, w); got != Leave {
+		t.Errorf("got the verdict %s, want %s", got, Leave)
+	}
+}
+
 func (k *workloadKind) parse(t *testing.T, ns, spec, pod string) kube.Object {
 	o := k.newObject()
 	must(t, yaml.UnmarshalStrict([]byte(k.manifest(spec, pod)), o))
