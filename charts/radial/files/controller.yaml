@@ -26,10 +26,22 @@ rules:
   - apiGroups: [apps]
     resources: [deployments/finalizers]
     verbs: [update]
-  # Required to find the old connection Secrets that are still in use.
+  # Required to find what still uses old connection data, before its Secret or a replaced resource is deleted.
   - apiGroups: [apps]
     resources: [replicasets, controllerrevisions]
     verbs: [list]
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [list]
+  # Required to recognise an installation of Radius.
+  - apiGroups: [apiregistration.k8s.io]
+    resources: [apiservices]
+    resourceNames: [v1alpha3.api.ucp.dev]
+    verbs: [get]
+  - apiGroups: [admissionregistration.k8s.io]
+    resources: [validatingwebhookconfigurations]
+    resourceNames: [recipe-webhook.radapp.io]
+    verbs: [get]
   # This includes the hash key for connection data in the controller's own namespace.
   - apiGroups: [""]
     resources: [secrets]

@@ -6,28 +6,34 @@ import (
 	"slices"
 	"strings"
 
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/validation"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/radial-project/radial/api/radapp"
 	radial "github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/connection"
 	"github.com/radial-project/radial/internal/core/workload"
 	"github.com/radial-project/radial/internal/kubernetes/pairing"
 )
 
-// OutdatedWorkload names a workload that connects to a Recipe and may still have pods with earlier connection data.
-// It returns "" if there is none. Namespaces that the Recipe does not allow cannot delay it and are ignored.
-// A delayed Recipe is requeued when one of its workloads changes.
+// OutdatedWorkload names an object that may still have pods with a Recipe's earlier connection data: a connected workload,
+// or any other Job, CronJob, ReplicaSet or pod. It returns "" if there is none. Namespaces that the Recipe does not allow
+// cannot delay it and are ignored. A delayed Recipe is requeued when one of its workloads, or the Job, changes.
 func (r *Reconciler) OutdatedWorkload(ctx context.Context, recipe *radapp.Recipe) (string, error) {
 	key, err := r.hashKey(ctx)
 	if err != nil {
 		return "", err
 	}
-	r.waitingRecipes.Store(client.ObjectKeyFromObject(recipe), true) // It precedes the check, so that no change is missed.
+	r.waitingRecipes.Store(client.ObjectKeyFromObject(recipe), types.UID("")) // It precedes the check, so that no change is missed.
+	var upToDate []*Snapshot
 	for _, kind := range kinds {
 		workloads, err := r.consumers(ctx, kind, recipe)
 		if err != nil {
@@ -42,15 +48,92 @@ func (r *Reconciler) OutdatedWorkload(ctx context.Context, recipe *radapp.Recipe
 		if i >= 0 {
 			return kind.Kind + " " + workloads[i].Namespace + "/" + workloads[i].Name, nil
 		}
+		upToDate = append(upToDate, workloads...)
+	}
+	for _, namespace := range namespacesOf(recipe, upToDate) {
+		user, err := r.outdatedReferrer(ctx, namespace, recipe, upToDate)
+		if err != nil {
+			return "", err
+		} else if user != nil {
+			r.waitingRecipes.Store(client.ObjectKeyFromObject(recipe), user.uid)
+			return user.String(), nil
+		}
 	}
 	r.waitingRecipes.Delete(client.ObjectKeyFromObject(recipe))
 	return "", nil
 }
 
-// notifyRecipes requeues the Recipes that wait for the rollout of a changed workload. It requeues no workloads.
+// namespacesOf returns the namespaces that may have a Recipe's data. For "*", the likely ones precede a look at all.
+func namespacesOf(recipe *radapp.Recipe, consumers []*Snapshot) []string {
+	names := append([]string{recipe.Namespace}, recipe.Spec.AllowedNamespaces...)
+	for _, w := range consumers {
+		names = append(names, w.Namespace)
+	}
+	slices.Sort(names)
+	names = slices.DeleteFunc(slices.Compact(names), func(name string) bool { return len(validation.IsDNS1123Label(name)) > 0 })
+	if slices.Contains(recipe.Spec.AllowedNamespaces, "*") {
+		names = append(names, metav1.NamespaceAll)
+	}
+	return names
+}
+
+// outdatedReferrer returns an active object that refers to a Secret with the Recipe's data, other than the Secrets of
+// the workloads that are up to date. It returns nil if the namespace has none.
+func (r *Reconciler) outdatedReferrer(ctx context.Context, namespace string, recipe *radapp.Recipe, upToDate []*Snapshot) (
+	*referrer, error,
+) {
+	all, err := r.listReferrers(ctx, namespace)
+	if err != nil {
+		return nil, err
+	}
+	harmless := map[client.ObjectKey]bool{}
+	for _, w := range upToDate {
+		for _, name := range w.secrets {
+			harmless[client.ObjectKey{Namespace: w.Namespace, Name: name}] = true
+		}
+	}
+	for _, user := range all {
+		for _, name := range user.secrets {
+			key := client.ObjectKey{Namespace: user.namespace, Name: name}
+			if !user.active || harmless[key] {
+				continue
+			}
+			s := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name}}
+			if err := r.Reader.Get(ctx, key, s); client.IgnoreNotFound(err) != nil {
+				return nil, err
+			}
+			if hasDataOf(s, recipe, upToDate) {
+				return &user, nil
+			}
+			harmless[key] = true
+		}
+	}
+	return nil, nil
+}
+
+// hasDataOf reports whether a connection Secret was written with the data of a Recipe. If it is gone, or an earlier
+// release wrote it, only its name can show that it belonged to one of the Recipe's workloads.
+func hasDataOf(s *corev1.Secret, recipe *radapp.Recipe, consumers []*Snapshot) bool {
+	if recipes, ok := s.Annotations[annotationRecipes]; ok {
+		return slices.Contains(strings.Split(recipes, ","), client.ObjectKeyFromObject(recipe).String())
+	}
+	if s.UID != "" && s.Labels[managedByLabel] != FieldManager {
+		return false // The server wrote it for a container of the same name.
+	}
+	return slices.ContainsFunc(consumers, func(w *Snapshot) bool {
+		return w.Namespace == s.Namespace && w.kind != jobKind && connection.IsSecretName(w.Name, s.Name)
+	})
+}
+
+// notifyRecipes requeues the Recipes that wait for a changed workload. It requeues no workloads.
 func (r *Reconciler) notifyRecipes(_ context.Context, o client.Object) []reconcile.Request {
 	for _, c := range workload.ParseIntent(o.GetAnnotations()).Connections {
 		r.notifyRecipe(c.Key(o.GetNamespace()))
+	}
+	for key, awaited := range cmp.Or(r.parent, r).waitingRecipes.Range {
+		if awaited == o.GetUID() {
+			r.notifyRecipe(key.(client.ObjectKey))
+		}
 	}
 	return nil
 }

@@ -17,6 +17,7 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/sync/singleflight"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -48,12 +49,15 @@ const (
 	FieldManager = "radial-controller"
 )
 
+// updateRole is the advice for a request that the role of an earlier release does not allow.
+const updateRole = "upgrade the chart or run radial init to update the controller's role"
+
 // Reconciler adopts workloads. Set its exported fields before calling Setup.
 type Reconciler struct {
 	// Client writes to the cluster and reads workloads and Recipes from the
 	// manager's cache.
 	Client client.Client
-	// Reader reads directly from the API server. It is used for Secrets and revisions, which are never
+	// Reader reads directly from the API server. It is used for Secrets, revisions and pods, which are never
 	// cached, and for workloads that the cache may not have caught up with.
 	Reader client.Reader
 	API    *radial.Client
@@ -79,9 +83,11 @@ type Reconciler struct {
 	kind    *workloadKind
 	parent  *Reconciler
 	secrets pairing.SecretMonitor
-	// In the parent, cachedKinds is the set of kinds that the cache has indexed, and waitingRecipes the set of Recipes
-	// to requeue when a connected workload changes.
+	// In the parent, cachedKinds is the set of kinds that the cache has indexed. waitingRecipes has the Recipes to requeue
+	// when a connected workload changes, each with the UID of another object that it waits for, if there is one.
 	cachedKinds, waitingRecipes sync.Map
+	// listings has the running listings of referrers, by namespace.
+	listings singleflight.Group
 
 	mu         sync.Mutex
 	sessions   map[types.NamespacedName]*session
@@ -99,9 +105,12 @@ type session struct {
 	liveChecked bool
 	// secretsRetired is true once the old connection Secrets have been cleaned up.
 	secretsRetired bool
-	// unusedSecrets are the Secrets that a CronJob stopped using, the last of them at unusedSince.
+	// unusedSecrets are the Secrets that the template stopped using and that are not retired yet, the last of them at unusedSince.
 	unusedSecrets []string
 	unusedSince   time.Time
+	// inheritedSecret means that the connection Secret existed before the first injection, as it does when the workload
+	// was created again over the pods of a deleted one. The release resets it.
+	inheritedSecret bool
 	// unreadySince is when the workload became unready for cause. It is zero while the workload is Ready.
 	unreadySince time.Time
 	cause        string
@@ -222,8 +231,7 @@ func (r *Reconciler) setupWhenAllowed(ctx context.Context, mgr manager.Manager) 
 			break
 		}
 		if retry == 0 && ctx.Err() == nil {
-			r.Log.Warn("cannot adopt this kind of workload yet; upgrade the chart or run radial init to update the controller's role",
-				"kind", r.kind.Kind, "error", err)
+			r.Log.Warn("cannot adopt this kind of workload yet; "+updateRole, "kind", r.kind.Kind, "error", err)
 		}
 		if core.Sleep(ctx, core.Backoff{Initial: 200 * time.Millisecond, Max: 15 * time.Second}.Delay(retry)) != nil {
 			return nil

@@ -39,7 +39,7 @@ func (r *Reconciler) hashKey(ctx context.Context) ([]byte, error) {
 		_, _ = rand.Read(fresh) // It never fails.
 		secret = &corev1.Secret{
 			ObjectMeta: metav1.ObjectMeta{
-				Namespace: name.Namespace, Name: name.Name, Labels: map[string]string{"app.kubernetes.io/managed-by": FieldManager},
+				Namespace: name.Namespace, Name: name.Name, Labels: map[string]string{managedByLabel: FieldManager},
 			},
 			Type: corev1.SecretTypeOpaque, Immutable: ptr.To(true), Data: map[string][]byte{hashKeyName: fresh},
 		}

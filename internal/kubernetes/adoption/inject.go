@@ -21,7 +21,7 @@ var errAltered = errors.New("a mutating admission policy or webhook changes or r
 // missedHoldMessage explains why a workload was running without its connection data.
 func (k *workloadKind) missedHoldMessage() string {
 	if k.startsUnheld {
-		return "The creation of a " + k.Kind + " is not held, so pods may have started without their connection variables; " +
+		return "The first pods of a " + k.Kind + " cannot be held, so they may have started without their connection variables; " +
 			"delete any that fail and are not replaced."
 	}
 	return "This " + k.Kind + "'s rollout was not held (is the admission policy holding.radapp.io installed?), so " +
@@ -30,7 +30,7 @@ func (k *workloadKind) missedHoldMessage() string {
 
 // holdMissedRollout pauses a workload that admission should have paused, if its data cannot be injected yet.
 func (p *pass) holdMissedRollout(ctx context.Context) error {
-	if !p.decision.missedHold || p.decision.inject || p.r.kind.startsUnheld {
+	if !p.decision.missedHold || p.decision.inject || p.current.cannotHold {
 		return nil
 	}
 	if err := p.hold(ctx); err != nil {
@@ -65,12 +65,14 @@ func (p *pass) applyTemplate(ctx context.Context) error {
 		err = p.dropFieldOwnership(ctx) // While the controller co-owns an overridden entry, its user cannot remove it.
 	}
 	if err == nil && p.current.pause == pausedByHold { // Reordering alone must never restart pods.
-		err = p.jsonPatch(ctx, p.injection.reorder(p.current))
+		if err = p.matchOrphans(ctx); err == nil {
+			err = p.jsonPatch(ctx, p.injection.reorder(p.current))
+		}
 	}
 	if err != nil {
 		return p.reportFailure(ctx, "cannot set the connection variables", err)
 	}
-	if p.decision.missedHold && p.decision.outdated {
+	if p.decision.outdated && (p.decision.missedHold || p.startedWithoutData()) {
 		p.event(corev1.EventTypeWarning, reasonHeldLate, p.r.kind.missedHoldMessage()+" The variables have now been injected")
 	}
 	if names := p.injection.misordered(p.current); len(names) > 0 {
@@ -81,10 +83,16 @@ func (p *pass) applyTemplate(ctx context.Context) error {
 	return nil
 }
 
+// startedWithoutData reports whether this pass found a new workload whose hold has not stopped its first pods.
+func (p *pass) startedWithoutData() bool {
+	w := p.initial
+	return w.kind.startsUnheld && w.pause == pausedByHold && w.Generation == 1 && w.dataHash == "" && !p.session.inheritedSecret
+}
+
 // writeVariables gives the pod template exactly the variables of the injection.
 func (p *pass) writeVariables(ctx context.Context) error {
 	inj := p.injection
-	if p.current.pause == notPaused && len(inj.misordered(p.current)) > 0 {
+	if p.current.pause == notPaused && !p.current.cannotHold && len(inj.misordered(p.current)) > 0 {
 		// Adding and ordering are two writes, and must be one rollout.
 		if err := p.hold(ctx); err != nil {
 			return err

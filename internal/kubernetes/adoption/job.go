@@ -141,23 +141,26 @@ func (p *pass) writeJobSecret(ctx context.Context) error {
 	}
 	owners := []metav1.OwnerReference{{APIVersion: jobKind.GroupVersion().String(), Kind: jobKind.Kind, Name: w.Name, UID: w.UID}}
 	err := p.r.Reader.Get(ctx, client.ObjectKeyFromObject(s), s)
+	recipes := cmp.Or(p.connectedRecipes(), s.Annotations[annotationRecipes]) // After an opt-out, running pods still have the data.
 	switch {
 	case apierrors.IsNotFound(err):
-		s.Labels = map[string]string{"app.kubernetes.io/managed-by": FieldManager, jobSecretLabel: "true"}
+		s.Labels = map[string]string{managedByLabel: FieldManager, jobSecretLabel: "true"}
 		s.Data, s.OwnerReferences = data, owners
+		metav1.SetMetaDataAnnotation(&s.ObjectMeta, annotationRecipes, recipes)
 		if err = p.r.Client.Create(ctx, s, client.FieldOwner(FieldManager)); apierrors.IsAlreadyExists(err) {
 			return errStale
 		}
 	case err != nil:
 	case s.Labels[jobSecretLabel] == "":
 		return fmt.Errorf("%w: Radial did not create %s; delete it, or rename the Job", errSecretInUse, s.Name)
-	case !w.owns(s) || !maps.EqualFunc(s.Data, data, bytes.Equal):
+	case !w.owns(s) || !maps.EqualFunc(s.Data, data, bytes.Equal) || s.Annotations[annotationRecipes] != recipes:
 		var others []metav1.OwnerReference
 		if others, err = p.otherJobsUsing(ctx, s); err != nil {
 			return err
 		}
 		patch := client.MergeFromWithOptions(s.DeepCopy(), client.MergeFromWithOptimisticLock{})
 		s.Data, s.OwnerReferences = data, append(others, owners...)
+		metav1.SetMetaDataAnnotation(&s.ObjectMeta, annotationRecipes, recipes)
 		if err = p.r.Client.Patch(ctx, s, patch, client.FieldOwner(FieldManager)); apierrors.IsNotFound(err) {
 			return errStale // The Secret was deleted with an earlier Job of this name.
 		}

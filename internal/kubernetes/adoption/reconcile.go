@@ -81,6 +81,7 @@ var (
 	}
 	stopSteps = []step{
 		{"container", (*pass).removeContainer},
+		{"shared secrets", (*pass).shareSecrets},
 		{"fields", (*pass).removeFields},
 		{"secrets", (*pass).removeSecrets},
 	}

@@ -45,6 +45,7 @@ func (p *pass) releaseAndReport(ctx context.Context) error {
 	if err != nil {
 		return p.reportFailure(ctx, "cannot update the "+w.kind.Kind, err)
 	}
+	p.session.inheritedSecret = p.session.inheritedSecret && p.current.pause == pausedByHold
 	p.sendEvents(status)
 	return nil
 }

@@ -23,7 +23,7 @@ type stopReason string
 
 const (
 	// stopDeleted means that the workload is being deleted. Only its finalizer is removed, and the garbage
-	// collector deletes its Secrets.
+	// collector deletes the Secrets that nothing else uses.
 	stopDeleted stopReason = "deleted"
 	// stopOptedOut means that the annotations no longer request adoption. The workload is restored to the
 	// user's version.

@@ -23,6 +23,7 @@ import (
 
 	radial "github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/kubernetes/pairing"
 )
 
@@ -118,8 +119,8 @@ func (r *Reconciler) reconcileTombstone(ctx context.Context, req reconcile.Reque
 	if err == nil && id.IsResource() {
 		r.Waker.Track(o, true, id)
 		namespace, _, _ := strings.Cut(tombstone.Data[keyObject], "/")
-		_, err = r.API.Delete(radial.WithNamespace(ctx, core.Namespace{Cluster: r.Cluster, Name: namespace}), id, tombstone.Data[keyVersion],
-			tombstone.Data[keyOwner])
+		ctx := radial.WithNamespace(ctx, core.Namespace{Cluster: r.Cluster, Name: namespace})
+		_, err = r.Runner.Delete(ctx, id, tombstone.Data[keyVersion], tombstone.Data[keyOwner], deletion.Removed)
 		switch core.CodeOf(err) {
 		case "", core.CodeNotFound, core.CodeNameConflict, core.CodeInvalidResourceType:
 			// The deletion was accepted, or the resource is gone or has another owner.

@@ -3,10 +3,12 @@ package recipe
 import (
 	"context"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/kubernetes/pairing"
 )
 
@@ -46,18 +48,29 @@ func (p *pass) removePrevious(ctx context.Context) error {
 	return err
 }
 
-// checkRollouts reports whether a workload may still use the Recipe's earlier data, and schedules another check if so.
+// checkRollouts reports whether a pod may still use the Recipe's earlier data, and schedules another check if so.
 func (p *pass) checkRollouts(ctx context.Context) (pending bool, err error) {
-	if p.r.OutdatedWorkload == nil {
-		return false, nil
+	const replaced = "the replaced resource"
+	candidate := deletion.Candidate{Cause: deletion.Replaced, Made: true} // The control plane verifies the owner.
+	var user string
+	if p.r.OutdatedWorkload != nil {
+		user, err = p.r.OutdatedWorkload(ctx, p.recipe)
 	}
-	workload, err := p.r.OutdatedWorkload(ctx, p.recipe)
-	if err != nil || workload == "" {
+	if user != "" {
+		candidate.UsedBy = []string{user}
+	}
+	verdict, advice := deletion.Decide(candidate), "let it finish rolling out or running, or stop it"
+	switch {
+	case apierrors.IsForbidden(err):
+		verdict = deletion.Verdict{Action: deletion.Postpone, Reason: "the controller cannot check what uses it: " + err.Error()}
+		advice = "upgrade the chart or run radial init to update the controller's role"
+	case err != nil, verdict.Action == deletion.Delete:
 		return false, err
 	}
-	p.setReplacing(radapp.ReasonWaitingForRollout, "the replaced resource remains because "+workload+
-		" may still use it; let it finish rolling out or running, or remove its connection")
-	p.requeueAfter = p.r.MaxRetry // The timer covers a check that could not read the connection data.
+	p.setReplacing(radapp.ReasonWaitingForRollout, verdict.Describe(replaced)+"; "+advice)
+	// Pods are not watched, so a timer covers them. Its delay grows with the wait, which can take days.
+	waited := p.r.Now().Sub(condition(p.recipe, radapp.ConditionReplacing).LastTransitionTime.Time)
+	p.requeueAfter = min(max(waited/4, p.r.FirstRetry), p.r.MaxRetry)
 	return true, nil
 }
 

@@ -1,0 +1,209 @@
+package adoption
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"strings"
+
+	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+	metav1ac "k8s.io/client-go/applyconfigurations/meta/v1"
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/radial-project/radial/internal/core/connection"
+)
+
+// This file finds the objects that refer to connection Secrets, whoever owns them. They are read from the API server,
+// and only when something is about to be deleted, so that no pod is ever cached.
+
+// listPageSize limits the objects that one list request holds in memory.
+const listPageSize = 500
+
+// podSource is a pod, or an object from which pods may start.
+type podSource struct {
+	client.Object
+	kind schema.GroupVersionKind
+	spec *corev1.PodSpec
+	// active means that it runs pods, or starts them without anyone's help.
+	active bool
+}
+
+// podSourceLists returns a list for each kind of pod source. Pods come last, so that their controllers are named first.
+func podSourceLists() []client.ObjectList {
+	return []client.ObjectList{
+		&appsv1.ReplicaSetList{}, &appsv1.ControllerRevisionList{}, &batchv1.JobList{}, &batchv1.CronJobList{}, &corev1.PodList{},
+	}
+}
+
+// podSourceOf reports false for a pod that has ended, and for a ControllerRevision that stores no pod template.
+func podSourceOf(o runtime.Object) (podSource, bool) {
+	apps := appsv1.SchemeGroupVersion
+	switch o := o.(type) {
+	case *appsv1.ReplicaSet:
+		return podSource{o, apps.WithKind("ReplicaSet"), &o.Spec.Template.Spec, ptr.Deref(o.Spec.Replicas, 1) > 0}, true
+	case *appsv1.ControllerRevision:
+		var patch struct {
+			Spec struct{ Template corev1.PodTemplateSpec }
+		}
+		err := json.Unmarshal(o.Data.Raw, &patch)
+		return podSource{o, apps.WithKind("ControllerRevision"), &patch.Spec.Template.Spec, false}, err == nil
+	case *batchv1.Job:
+		return podSource{o, jobKind.GroupVersionKind, &o.Spec.Template.Spec, !jobFinished(o)}, true
+	case *batchv1.CronJob:
+		return podSource{o, cronJobKind.GroupVersionKind, &o.Spec.JobTemplate.Spec.Template.Spec, !ptr.Deref(o.Spec.Suspend, false)}, true
+	case *corev1.Pod:
+		ended := o.Status.Phase == corev1.PodSucceeded || o.Status.Phase == corev1.PodFailed
+		return podSource{o, corev1.SchemeGroupVersion.WithKind("Pod"), &o.Spec, true}, !ended
+	}
+	return podSource{}, false
+}
+
+// eachPodSource reads a list in pages and visits its items. empty is a list without items.
+func eachPodSource(ctx context.Context, c client.Reader, empty client.ObjectList, o client.ListOptions, visit func(podSource)) error {
+	for next := ""; ; {
+		page := empty.DeepCopyObject().(client.ObjectList)
+		if err := c.List(ctx, page, &o, client.Limit(listPageSize), client.Continue(next)); err != nil {
+			return err
+		}
+		err := meta.EachListItem(page, func(item runtime.Object) error {
+			if source, ok := podSourceOf(item); ok {
+				visit(source)
+			}
+			return nil
+		})
+		if next = page.GetContinue(); next == "" || err != nil {
+			return err
+		}
+	}
+}
+
+// eachRevision visits the ReplicaSets or ControllerRevisions that a workload's selector matches, including orphans. For a
+// CronJob it visits all Jobs in the namespace, because they need not have its labels.
+func eachRevision(ctx context.Context, c client.Reader, workload client.Object, visit func(podSource)) error {
+	list, labels := jobKind.newList(), &metav1.LabelSelector{}
+	switch o := workload.(type) {
+	case *appsv1.Deployment:
+		list, labels = &appsv1.ReplicaSetList{}, o.Spec.Selector
+	case *appsv1.StatefulSet:
+		list, labels = &appsv1.ControllerRevisionList{}, o.Spec.Selector
+	case *appsv1.DaemonSet:
+		list, labels = &appsv1.ControllerRevisionList{}, o.Spec.Selector
+	}
+	selector, err := metav1.LabelSelectorAsSelector(labels)
+	if err != nil {
+		return err
+	}
+	return eachPodSource(ctx, c, list, client.ListOptions{Namespace: workload.GetNamespace(), LabelSelector: selector}, visit)
+}
+
+// connectionSecrets returns the connection Secrets from which the source's pods get their data. A Job's own Secret is
+// kept current until its pods start, so it counts only for those pods.
+func (s podSource) connectionSecrets() (names []string) {
+	_, isPod := s.Object.(*corev1.Pod)
+	add := func(name string) {
+		if (isHashedSecret(name) || isPod && strings.HasSuffix(name, jobSecretSuffix)) && !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	containers := slices.Concat(s.spec.InitContainers, s.spec.Containers)
+	for _, c := range s.spec.EphemeralContainers {
+		containers = append(containers, corev1.Container(c.EphemeralContainerCommon))
+	}
+	for _, c := range containers {
+		for _, e := range c.Env {
+			add(secretRef(e).Name)
+		}
+		for _, from := range c.EnvFrom {
+			add(ptr.Deref(from.SecretRef, corev1.SecretEnvSource{}).Name)
+		}
+	}
+	for _, v := range s.spec.Volumes {
+		add(ptr.Deref(v.Secret, corev1.SecretVolumeSource{}).SecretName)
+		for _, part := range ptr.Deref(v.Projected, corev1.ProjectedVolumeSource{}).Sources {
+			add(ptr.Deref(part.Secret, corev1.SecretProjection{}).Name)
+		}
+	}
+	return names
+}
+
+// isHashedSecret reports whether name is the [connection.SecretName] of any workload.
+func isHashedSecret(name string) bool {
+	end := len(name) - len(connection.SecretName("", connection.EmptyHash))
+	return end > 0 && connection.IsSecretName(name[:end], name)
+}
+
+// referrer describes a pod source that refers to connection Secrets.
+type referrer struct {
+	kind            schema.GroupVersionKind
+	namespace, name string
+	// controller is the UID of the object that manages it, if there is one.
+	uid, controller types.UID
+	active          bool
+	secrets         []string
+}
+
+func (s podSource) referrer() referrer {
+	return referrer{
+		kind: s.kind, namespace: s.GetNamespace(), name: s.GetName(), uid: s.GetUID(), active: s.active, secrets: s.connectionSecrets(),
+		controller: ptr.Deref(metav1.GetControllerOf(s), metav1.OwnerReference{}).UID,
+	}
+}
+
+func (r referrer) String() string { return r.kind.Kind + " " + r.namespace + "/" + r.name }
+
+func (r referrer) ownerReference() *metav1ac.OwnerReferenceApplyConfiguration {
+	return ownerReference(r.kind, &metav1.ObjectMeta{Name: r.name, UID: r.uid})
+}
+
+// listReferrers returns the referrers in a namespace, or in all if it is empty. Callers must not change the result.
+//
+// New data for a Recipe makes all its workloads ask at once, so concurrent calls share their requests. A shared listing
+// may have begun before the call, which the next one has not.
+func (r *Reconciler) listReferrers(ctx context.Context, namespace string) ([]referrer, error) {
+	list := func() (any, error) {
+		var all []referrer
+		for _, empty := range podSourceLists() {
+			err := eachPodSource(ctx, r.Reader, empty, client.ListOptions{Namespace: namespace}, func(s podSource) {
+				if found := s.referrer(); len(found.secrets) > 0 {
+					all = append(all, found)
+				}
+			})
+			if err != nil {
+				return nil, err
+			}
+		}
+		return all, nil
+	}
+	result, err, shared := r.listings.Do(namespace, list)
+	if shared {
+		result, err, _ = r.listings.Do(namespace, list)
+	}
+	all, _ := result.([]referrer)
+	return all, err
+}
+
+// usersOf returns the referrers of a Secret. It omits each pod whose template is among them, because Kubernetes keeps a
+// template for as long as its pods run.
+func usersOf(secret string, all []referrer) (users []referrer) {
+	templates := map[types.UID]bool{}
+	for _, r := range all {
+		switch {
+		case !slices.Contains(r.secrets, secret), r.kind.Kind == "Pod" && r.controller != "" && templates[r.controller]:
+			continue
+		case r.kind.Kind == "ControllerRevision":
+			templates[r.controller] = true
+		default:
+			templates[r.uid] = true
+		}
+		users = append(users, r)
+	}
+	return users
+}
