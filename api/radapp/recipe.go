@@ -157,6 +157,7 @@ const (
 	ReasonSecretFailed         = "SecretFailed"
 	ReasonValuesUnavailable    = "ValuesUnavailable"
 	ReasonServerUnavailable    = "ServerUnavailable"
+	ReasonProvisionedByRadius  = "ProvisionedByRadius"
 )
 
 // RecipeFinalizer blocks the deletion of a Recipe until the server has deleted or retained its resource.

@@ -47,6 +47,9 @@ func (c config) run(ctx context.Context, cfg *rest.Config, log *slog.Logger) err
 		return cleanUp(ctx, cfg, c, log)
 	}
 	mgr, err := newManager(cfg, c)
+	if err == nil {
+		err = refuseRadius(ctx, mgr)
+	}
 	if err != nil {
 		return fmt.Errorf("cannot start: %w", err)
 	}
@@ -60,7 +63,7 @@ func (c config) run(ctx context.Context, cfg *rest.Config, log *slog.Logger) err
 	}
 	deployments := &adoption.Reconciler{
 		Client: mgr.GetClient(), Reader: mgr.GetAPIReader(), API: server, Waker: waker, WorkerProbe: deploymentProbe,
-		Runner: &pairing.Runner{API: server, OwnerGone: recipe.OwnerGone(mgr.GetAPIReader(), c.cluster)},
+		Runner: &pairing.Runner{API: server, OwnerGone: recipe.OwnerGone(mgr.GetAPIReader(), c.cluster), Log: log},
 		Events: mgr.GetEventRecorder(adoption.FieldManager), Log: log, Cluster: c.cluster, Namespace: c.namespace,
 	}
 	if err := recipe.Setup(mgr, recipe.Options{

@@ -84,7 +84,7 @@ type examination struct {
 func Run(ctx context.Context, o Options) (Report, error) {
 	e := &examination{Options: o, clock: apitime.New(nil), report: Report{Namespace: o.Namespace, Skipped: []Skipped{}}}
 	e.start(ctx, "control plane", e.checkServer)
-	if e.checkCluster(ctx) {
+	if e.checkCluster(ctx) && e.checkRadius(ctx) {
 		e.layout = e.findLayout(ctx)
 		e.start(ctx, "CRD", e.checkCRD)
 		e.start(ctx, "holding of rollouts", e.checkHolding)

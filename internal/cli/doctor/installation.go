@@ -2,6 +2,7 @@ package doctor
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -16,6 +17,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/core/workload"
 	"github.com/radial-project/radial/internal/engine/diagnose"
+	"github.com/radial-project/radial/internal/platform/radius"
 )
 
 var controllerObject = Object{Kind: "Controller", Name: installation.ControllerAccount}
@@ -73,6 +75,20 @@ func (l layout) readControllerLog() string {
 		return "run radial dev status and read logs/radial-controller.log in the state directory"
 	}
 	return "read the controller's log: kubectl -n " + l.namespace + " logs deployment/" + installation.ControllerAccount
+}
+
+// checkRadius reports whether the cluster is free of Radius. If not, the other checks would advise installing Radial over it.
+func (e *examination) checkRadius(ctx context.Context) bool {
+	err := radius.CheckInstalled(ctx, e.dynamic)
+	var installed *radius.InstalledError
+	if !errors.As(err, &installed) {
+		e.recordError("Radius", err)
+		return true
+	}
+	e.add(Finding{Reason: "RadiusInstalled", Object: Object{Kind: "Cluster", Name: e.report.Cluster}, Cause: installed.Cause(),
+		NextStep: radius.InstalledNextStep})
+	e.skip("installation, workloads and Recipes", "Radius is installed")
+	return false
 }
 
 // checkController examines the controller's pods and its leader election. A controller that runs outside the cluster

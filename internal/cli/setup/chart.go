@@ -15,6 +15,7 @@ import (
 
 	"github.com/radial-project/radial/installation"
 	"github.com/radial-project/radial/internal/cli/kube"
+	"github.com/radial-project/radial/internal/platform/radius"
 )
 
 const releaseNameAnnotation = "meta.helm.sh/release-name"
@@ -35,11 +36,19 @@ type Chart struct {
 // Prepare installs the objects that the cluster's Helm release does not manage, in the release's namespace, and
 // waits until they take effect. It marks them so that a later helm install or upgrade takes them over.
 // If the cluster needs the webhook, a non-empty webhookURL replaces the chart's Service as its address.
+// It changes nothing in a cluster that has Radius or its Recipes.
 func Prepare(ctx context.Context, cfg *rest.Config, webhookURL string) (Chart, []Applied, error) {
 	clients := kube.NewClients(cfg)
 	chart, err := findChart(ctx, clients)
 	if err != nil {
 		return chart, nil, fmt.Errorf("cannot look for Radial's chart in cluster %s: %w", cfg.Host, err)
+	}
+	dyn, err := clients.Dynamic()
+	if err == nil {
+		err = radius.Check(ctx, dyn)
+	}
+	if err != nil {
+		return chart, nil, err
 	}
 	if webhookURL != "" && chart.Controller {
 		return chart, nil, fmt.Errorf("cannot set the webhook's URL, because Helm release %s runs the controller; omit --webhook-url",

@@ -12,6 +12,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core/workload"
+	"github.com/radial-project/radial/internal/platform/radius"
 )
 
 const (
@@ -42,7 +43,8 @@ var nextSteps = map[string]string{
 	radapp.ReasonSecretConflict:          "give each Recipe its own spec.secretName",
 	radapp.ReasonSecretFailed:            "remove what prevents the write, or choose another spec.secretName",
 	radapp.ReasonValuesUnavailable:       "create or correct the Secret that spec.valuesFrom names",
-	radapp.ReasonWaitingForRollout:       "complete the rollouts of the connected workloads (docs/guides/change-a-recipe.md)",
+	radapp.ReasonProvisionedByRadius:     radius.RecipeNextStep,
+	radapp.ReasonWaitingForRollout:       "let the object that the message names finish rolling out or running (docs/guides/change-a-recipe.md)",
 	radapp.ReasonUpdating:                readOperationLog,
 	radapp.ReasonContainerFailed:         readOperationLog,
 	radapp.ReasonRecipeNotReady:          "run radial doctor in the Recipe's namespace",

@@ -16,6 +16,7 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/workload"
+	"github.com/radial-project/radial/internal/platform/radius"
 )
 
 // ReasonNotFound is the reason of a resource or an object that does not exist.
@@ -73,6 +74,10 @@ func RecipeProblem(r *radapp.Recipe) (reason string, ready *metav1.Condition) {
 	current := ready != nil && r.Status.ObservedGeneration == r.Generation
 	failing := current && ready.Status != metav1.ConditionTrue
 	switch {
+	case radius.Provisioned(r): // No controller may be there to say so.
+		return radapp.ReasonProvisionedByRadius, &metav1.Condition{
+			Type: radapp.ConditionReady, Status: metav1.ConditionFalse, Reason: radapp.ReasonProvisionedByRadius, Message: radius.RecipeCause,
+		}
 	case r.DeletionTimestamp != nil && !(failing && HasOwnFinalizer(r.Finalizers)):
 		return ReasonFinalizerStuck, nil
 	case !current:

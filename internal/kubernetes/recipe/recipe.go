@@ -68,8 +68,8 @@ type Options struct {
 	Server  Server
 	// Waker requeues Recipes when their resources change.
 	Waker *pairing.Waker
-	// OutdatedWorkload, if set, names a connected workload that may still use a Recipe's earlier data, or returns "".
-	// Nothing that was replaced is deleted while there is one. It must wake the Recipe when that workload changes.
+	// OutdatedWorkload, if set, names an object whose pods may still use a Recipe's earlier data, or returns "". Nothing that
+	// was replaced is deleted while there is one. It should wake the Recipe when that object changes.
 	OutdatedWorkload func(context.Context, *radapp.Recipe) (string, error)
 	// WorkerProbe, if set, detects when the workers have started.
 	WorkerProbe *pairing.WorkerProbe
@@ -98,7 +98,7 @@ func Setup(mgr manager.Manager, o Options) error {
 		events:  mgr.GetEventRecorder(fieldManager),
 	}
 	r.sources.Interval = sourceInterval
-	r.runner = pairing.Runner{API: o.Server, OwnerGone: OwnerGone(r.live, o.Cluster), Now: o.Now}
+	r.runner = pairing.Runner{API: o.Server, OwnerGone: OwnerGone(r.live, o.Cluster), Log: o.Log, Now: o.Now}
 	return ctrl.NewControllerManagedBy(mgr).
 		Named("recipe").
 		For(&radapp.Recipe{}, builder.WithPredicates(predicate.Funcs{UpdateFunc: r.needsReconcile})).
@@ -225,16 +225,12 @@ func (r *reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 		return reconcile.Result{}, err
 	}
 	p := newPass(r, recipe)
-	steps := provisionSteps
-	if !recipe.DeletionTimestamp.IsZero() {
-		if !hasFinalizer(recipe) {
-			r.forget(object, recipe.UID)
-			return reconcile.Result{}, nil
-		}
-		steps = deleteSteps
+	if !recipe.DeletionTimestamp.IsZero() && !hasFinalizer(recipe) {
+		r.forget(object, recipe.UID)
+		return reconcile.Result{}, nil
 	}
 	r.Waker.Track(object, true, p.trackedIDs()...)
-	for _, s := range steps {
+	for _, s := range stepsFor(recipe) {
 		if err = s.do(p, ctx); err != nil {
 			p.log.Debug("step stopped the reconcile", "step", s.name, "error", err)
 			break

@@ -16,7 +16,9 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/kubernetes/pairing"
+	"github.com/radial-project/radial/internal/platform/radius"
 )
 
 // pass holds the state of one reconcile of a Recipe.
@@ -46,7 +48,7 @@ type step struct {
 	do   func(*pass, context.Context) error
 }
 
-// The steps for a live Recipe and for one that is being deleted.
+// The steps for a live Recipe, for one that is being deleted, and for one that Radius provisioned.
 var (
 	provisionSteps = []step{
 		{"finalizer", (*pass).addFinalizer},
@@ -62,7 +64,38 @@ var (
 		{"secret", (*pass).removeSecrets},
 		{"finalizer", (*pass).removeFinalizer},
 	}
+	radiusSteps = []step{{"radius", (*pass).leaveToRadius}}
 )
+
+func stepsFor(recipe *radapp.Recipe) []step {
+	switch {
+	case radius.Provisioned(recipe):
+		return radiusSteps
+	case !recipe.DeletionTimestamp.IsZero():
+		return deleteSteps
+	}
+	return provisionSteps
+}
+
+// leaveToRadius neither provisions nor deletes anything for a Recipe of Radius. It only lets a deleted one disappear.
+func (p *pass) leaveToRadius(ctx context.Context) error {
+	if p.recipe.DeletionTimestamp.IsZero() {
+		return &stalledError{radapp.ReasonProvisionedByRadius, radius.RecipeCause + "; " + radius.RecipeNextStep}
+	}
+	if err := p.removeFinalizer(ctx); err != nil {
+		return err
+	}
+	p.reportVerdict(deletion.Decide(deletion.Candidate{Cause: deletion.OwnerDeleted}), "the Recipe's resource")
+	return nil
+}
+
+// reportVerdict logs what happened to an object of the Recipe. One that is left also gets an event.
+func (p *pass) reportVerdict(verdict deletion.Verdict, object string) {
+	p.log.Info(verdict.Describe(object))
+	if verdict.Action == deletion.Leave {
+		p.r.events.Eventf(p.recipe, nil, corev1.EventTypeNormal, "NotDeleted", "Delete", "%s", verdict.Describe(object))
+	}
+}
 
 // trackedIDs returns the ids whose changes requeue the Recipe.
 func (p *pass) trackedIDs() []core.ID {
