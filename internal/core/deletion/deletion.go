@@ -30,6 +30,7 @@ const (
 	Retained   Keep = "its deletion policy retains it"
 	Released   Keep = "its module gave it up without destroying it"
 	Enclosing  Keep = "its module did not destroy it, and it may hold the objects of others"
+	Source     Keep = "the Recipe reads its values from it"
 	HelmPolicy Keep = "it has the annotation " + helmPolicyKey + ": keep"
 	Declared   Keep = "it is still declared, under another ID"
 	Foreign    Keep = "Radial did not make it"

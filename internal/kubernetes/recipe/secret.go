@@ -21,6 +21,7 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/connection"
+	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/kubernetes/pairing"
 )
 
@@ -212,20 +213,34 @@ func (p *pass) checkSecretConflict(ctx context.Context, s *corev1.Secret) error 
 }
 
 // cleanUpSecret deletes a Secret that was created for the Recipe. From any other Secret it removes only the
-// Recipe's keys.
+// Recipe's keys. A Secret that is kept on purpose keeps them too.
 func (p *pass) cleanUpSecret(ctx context.Context, name string) error {
 	s, err := p.getSecret(ctx, name)
 	if err != nil || s == nil {
 		return err
 	}
-	if isOwnedBy(s, p.recipe) {
-		err := p.r.cache.Delete(ctx, s, kube.Preconditions{UID: &s.UID, ResourceVersion: &s.ResourceVersion})
-		return p.secretError(name, kube.IgnoreNotFound(err))
-	}
-	if s.Annotations[annotationRecipe] != p.recipe.Name {
+	candidate := deletion.Candidate{Cause: deletion.Removed, Made: isOwnedBy(s, p.recipe), Keep: deletion.KeptBy(s.Annotations)}
+	if !candidate.Made && s.Annotations[annotationRecipe] != p.recipe.Name {
 		return nil // Another Recipe or the user has taken the Secret over.
 	}
-	_, err = p.removeKeys(ctx, s, slices.Sorted(maps.Keys(ownedKeys(s))), true)
+	if from := p.recipe.Spec.ValuesFrom; from != nil && from.SecretName == name {
+		candidate.Keep = deletion.Source
+	}
+	verdict := deletion.Decide(candidate)
+	switch {
+	case verdict.Action == deletion.Delete:
+		err = p.r.cache.Delete(ctx, s, kube.Preconditions{UID: &s.UID, ResourceVersion: &s.ResourceVersion})
+	case candidate.Keep != "":
+		patch := kube.MergeFromWithOptions(s.DeepCopy(), kube.MergeFromWithOptimisticLock{})
+		s.OwnerReferences = slices.DeleteFunc(s.OwnerReferences, func(o metav1.OwnerReference) bool { return o.UID == p.recipe.UID })
+		delete(s.Annotations, annotationRecipe)
+		err = p.r.cache.Patch(ctx, s, patch, kube.FieldOwner(fieldManager))
+	default:
+		_, err = p.removeKeys(ctx, s, slices.Sorted(maps.Keys(ownedKeys(s))), true)
+	}
+	if err == nil {
+		p.reportVerdict(verdict, "Secret "+name)
+	}
 	return p.secretError(name, kube.IgnoreNotFound(err))
 }
 
