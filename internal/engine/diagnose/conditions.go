@@ -44,7 +44,7 @@ var nextSteps = map[string]string{
 	radapp.ReasonSecretFailed:            "remove what prevents the write, or choose another spec.secretName",
 	radapp.ReasonValuesUnavailable:       "create or correct the Secret that spec.valuesFrom names",
 	radapp.ReasonProvisionedByRadius:     radius.RecipeNextStep,
-	radapp.ReasonWaitingForRollout:       "let the object that the message names finish rolling out or running (docs/guides/change-a-recipe.md)",
+	radapp.ReasonWaitingForRollout:       "let the named object finish rolling out or running (docs/guides/change-a-recipe.md)",
 	radapp.ReasonUpdating:                readOperationLog,
 	radapp.ReasonContainerFailed:         readOperationLog,
 	radapp.ReasonRecipeNotReady:          "run radial doctor in the Recipe's namespace",

@@ -101,7 +101,7 @@ func (r *Runner) Delete(ctx context.Context, id core.ID, apiVersion, ownerUID st
 	switch {
 	case r.Log == nil:
 	case core.IsCode(err, core.CodeNameConflict):
-		r.Log.Info(deletion.Verdict{Action: deletion.Leave, Reason: "another object owns it"}.Describe(id.String()))
+		r.Log.Info(deletion.Decide(deletion.Candidate{Keep: deletion.OwnedBy("another object")}).Describe(id.String()))
 	case err != nil || a.Missing:
 	case verdict.Action == deletion.Delete:
 		r.Log.Info(verdict.Describe(id.String()) + ", unless a deletion policy in the control plane retains it")
