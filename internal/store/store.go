@@ -272,12 +272,13 @@ const CodeChanged core.Code = "Changed"
 // Queue treats the operations table as a work queue. Methods that take a fence return OperationFenced if the
 // worker has lost its lease. Lease and Renew do not notify listeners, because a lease concerns only its worker.
 type Queue interface {
+	ProgramLeases
 	// Lease leases up to l.Max waiting operations and gives each a new fence. An operation is waiting if it is
 	// not parked and has no lease or an expired one. Tenants, and the groups of each tenant, are served round
 	// robin across all calls of a process; within a group, the oldest operation is first. Taking over another
 	// worker's lease increments the operation's Crashes. Lease does not wait for work.
 	Lease(ctx context.Context, l Lease) ([]Leased, error)
-	// Renew extends a lease until the given time.
+	// Renew extends a lease until the given time. It never shortens one.
 	Renew(ctx context.Context, op string, fence int64, until time.Time) error
 	// Release gives up a lease without counting a crash. The operation can be leased again immediately.
 	Release(ctx context.Context, op string, fence int64) error

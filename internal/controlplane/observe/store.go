@@ -186,6 +186,15 @@ func (s *Store) Renew(ctx context.Context, op string, fence int64, until time.Ti
 	return err
 }
 
+// RenewProgramLease implements [store.ProgramLeases]. It is counted as a call of Renew.
+func (s *Store) RenewProgramLease(ctx context.Context, op string, fence int64, until time.Time) error {
+	start := s.now()
+	err := s.Store.RenewProgramLease(ctx, op, fence, until)
+	s.recordWrite(ctx, err)
+	s.m.ObserveStoreCall("Renew", err, s.now().Sub(start))
+	return err
+}
+
 // Progress implements [store.Queue].
 func (s *Store) Progress(ctx context.Context, op string, fence int64, state core.State) error {
 	ctx, done := s.startWrite(ctx, "Progress")

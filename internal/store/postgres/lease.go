@@ -12,7 +12,7 @@ import (
 
 const (
 	// leasable selects the operations w that can be leased at the time $1.
-	leasable = `w.ended = 0 AND NOT w.parked AND w.lease_until <= $1`
+	leasable = `w.ended = 0 AND NOT w.parked AND w.lease_until <= $1 AND w.worker NOT` + rows.ProgramWorker
 	// inShare selects the leasable operations that belong to the share q.
 	inShare = leasable + ` AND w.tenant = q.tenant AND (w.parent IS NOT NULL OR NOT q.children_only)`
 )

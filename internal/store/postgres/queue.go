@@ -11,18 +11,23 @@ import (
 
 // Renew implements [store.Queue].
 func (s *Store) Renew(ctx context.Context, op string, fence int64, until time.Time) error {
-	return s.setLeased(ctx, op, fence, "lease_until", rows.EncodeTime(until))
+	return s.setLeased(ctx, op, fence, rows.ExtendLease, rows.EncodeTime(until))
+}
+
+// RenewProgramLease implements [store.ProgramLeases].
+func (s *Store) RenewProgramLease(ctx context.Context, op string, fence int64, until time.Time) error {
+	return s.setLeased(ctx, op, fence, rows.ExtendProgramLease, rows.EncodeTime(until))
 }
 
 // SetBlame implements [store.Queue].
 func (s *Store) SetBlame(ctx context.Context, op string, fence int64, blame int) error {
-	return s.setLeased(ctx, op, fence, "blame", int64(blame))
+	return s.setLeased(ctx, op, fence, `blame = $3`, int64(blame))
 }
 
-// setLeased sets one column of a leased operation.
-func (s *Store) setLeased(ctx context.Context, op string, fence int64, column string, value int64) error {
+// setLeased changes a leased operation with assignments that take the value as $3.
+func (s *Store) setLeased(ctx context.Context, op string, fence int64, assignments string, value int64) error {
 	found := false
-	q := `UPDATE operations SET ` + column + ` = $3` + rows.WhereLeased + ` AND worker <> '' RETURNING true`
+	q := `UPDATE operations SET ` + assignments + rows.WhereLeased + ` AND worker <> '' RETURNING true`
 	err := s.autocommit(ctx, q, []any{op, fence, value}, func() { found = false }, func(sc scan) error { return sc(&found) })
 	if err == nil && !found {
 		err = rows.Fenced(s.Reader(ctx), op, fence)
@@ -101,7 +106,7 @@ func (s *Store) SaveOutputs(ctx context.Context, op string, fence int64, put []c
 func (s *Store) Pending(ctx context.Context) (int, time.Time, error) {
 	var n int
 	var next sql.NullInt64
-	_, err := rows.Row(s.Reader(ctx), `SELECT count(*), min(lease_until) FILTER (WHERE lease_until > 0)
+	_, err := rows.Row(s.Reader(ctx), `SELECT count(*), min(lease_until) FILTER (WHERE lease_until > 0 AND worker NOT`+rows.ProgramWorker+`)
 		FROM operations WHERE ended = 0`, nil, &n, &next)
 	return n, rows.DecodeTime(next.Int64), err
 }

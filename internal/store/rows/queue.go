@@ -96,25 +96,33 @@ type messageRow struct {
 	Text string `json:"x"`
 }
 
-// Append implements [store.Queue].
-func (s *Shared) Append(ctx context.Context, op string, fence int64, messages []store.Message) error {
-	if len(messages) == 0 {
-		return nil
-	}
+func (s *Shared) encodeMessages(op string, messages []store.Message) (string, error) {
 	list := make([]messageRow, len(messages))
 	for i, m := range messages {
 		list[i] = messageRow{s.Nanos(m.Time), m.Text}
 	}
 	b, err := json.Marshal(list)
 	if err != nil {
-		return core.Errorf(core.CodeInternal, "encode the messages of operation %s: %w", op, err)
+		return "", core.Errorf(core.CodeInternal, "encode the messages of operation %s: %w", op, err)
+	}
+	return string(b), nil
+}
+
+// Append implements [store.Queue].
+func (s *Shared) Append(ctx context.Context, op string, fence int64, messages []store.Message) error {
+	if len(messages) == 0 {
+		return nil
+	}
+	encoded, err := s.encodeMessages(op, messages)
+	if err != nil {
+		return err
 	}
 	return s.db.Write(ctx, func(t Tx) error {
 		c, err := s.sql.LockLeased(t, op, fence)
 		if err != nil {
 			return err
 		}
-		t.Exec(s.sql.InsertMessages, op, string(b))
+		t.Exec(s.sql.InsertMessages, op, encoded)
 		t.Changed(store.Change{Kind: store.ChangeMessages, ID: c.ID, Operation: op})
 		return nil
 	})

@@ -10,7 +10,8 @@ import (
 )
 
 // leasable selects the operations that can be leased at the time ?1.
-const leasable = ` FROM operations INDEXED BY operations_waiting WHERE ended = 0 AND parked = 0 AND lease_until <= ?1`
+const leasable = ` FROM operations INDEXED BY operations_waiting WHERE ended = 0 AND parked = 0 AND lease_until <= ?1
+	AND worker NOT` + rows.ProgramWorker
 
 // nextTenant finds the first tenant with work after ?2, wrapping around if there is none.
 const nextTenant = `SELECT coalesce((SELECT tenant` + leasable + ` AND tenant > ?2 ORDER BY tenant LIMIT 1),

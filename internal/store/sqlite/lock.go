@@ -24,6 +24,9 @@ type lock struct {
 	data *os.File
 }
 
+// LockFile returns the file for [store.LockOf].
+func (s *Store) LockFile() *os.File { return s.lock.f }
+
 // acquire takes the lock for the store at path, and creates the store's file if it
 // is missing. When another process holds the lock, the error matches [store.ErrLocked].
 func acquire(path string) (*lock, error) {

@@ -13,18 +13,23 @@ import (
 
 // Renew implements [store.Queue].
 func (s *Store) Renew(ctx context.Context, op string, fence int64, until time.Time) error {
-	return s.setLeased(ctx, op, fence, "lease_until", rows.EncodeTime(until))
+	return s.setLeased(ctx, op, fence, rows.ExtendLease, rows.EncodeTime(until))
+}
+
+// RenewProgramLease implements [store.ProgramLeases].
+func (s *Store) RenewProgramLease(ctx context.Context, op string, fence int64, until time.Time) error {
+	return s.setLeased(ctx, op, fence, rows.ExtendProgramLease, rows.EncodeTime(until))
 }
 
 // SetBlame implements [store.Queue].
 func (s *Store) SetBlame(ctx context.Context, op string, fence int64, blame int) error {
-	return s.setLeased(ctx, op, fence, "blame", int64(blame))
+	return s.setLeased(ctx, op, fence, `blame = $3`, int64(blame))
 }
 
-// setLeased sets one column of a leased operation.
-func (s *Store) setLeased(ctx context.Context, op string, fence int64, column string, value int64) error {
+// setLeased changes a leased operation with assignments that take the value as $3.
+func (s *Store) setLeased(ctx context.Context, op string, fence int64, assignments string, value int64) error {
 	return s.writer.do(ctx, func(t *tx) error {
-		q := `UPDATE operations SET ` + column + ` = $3` + rows.WhereLeased + ` AND worker <> '' RETURNING 1`
+		q := `UPDATE operations SET ` + assignments + rows.WhereLeased + ` AND worker <> '' RETURNING 1`
 		if _, found, err := rows.One(t, rows.ScanValue[int], q, op, fence, value); err != nil || found {
 			return err
 		}
@@ -101,6 +106,7 @@ func (s *Store) HoldSession(ctx context.Context, session store.Session) error {
 func (s *Store) Pending(ctx context.Context) (int, time.Time, error) {
 	var n int
 	var next sql.NullInt64
-	_, err := rows.Row(s.Reader(ctx), `SELECT count(*), min(nullif(lease_until, 0)) FROM operations WHERE ended = 0`, nil, &n, &next)
+	_, err := rows.Row(s.Reader(ctx), `SELECT count(*), min(lease_until) FILTER (WHERE lease_until > 0 AND worker NOT`+rows.ProgramWorker+`)
+		FROM operations WHERE ended = 0`, nil, &n, &next)
 	return n, rows.DecodeTime(next.Int64), err
 }

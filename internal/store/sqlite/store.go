@@ -130,8 +130,8 @@ func dsn(path string, pragmas ...string) string {
 	return (&url.URL{Scheme: "file", Path: path, RawQuery: q.Encode()}).String()
 }
 
-// recoverOperations clears all leases. This process has locked the file, so no other worker can be alive.
-// Parked operations remain parked if they have a live child.
+// recoverOperations clears all leases. This process has locked the file, so no other worker can be alive, and
+// neither can the program of one; see [store.LockOf]. Parked operations remain parked if they have a live child.
 func (s *Store) recoverOperations(ctx context.Context) error {
 	return s.writer.do(ctx, func(t *tx) error {
 		t.Exec(`UPDATE operations SET worker = '', lease_until = 0, crashes = crashes + 1 WHERE ended = 0 AND lease_until > 0`)

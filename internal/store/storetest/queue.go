@@ -298,6 +298,7 @@ func (f *fixture) wantFenced(l store.Leased) {
 	f.wantCode(err, "", "dump")
 	op, fence := l.Operation.ID, l.Operation.Fence
 	f.wantCode(f.Renew(f.ctx, op, fence, f.now.Add(time.Hour)), core.CodeFenced, "renew")
+	f.wantCode(f.RenewProgramLease(f.ctx, op, fence, f.now.Add(time.Hour)), core.CodeFenced, "renew a program lease")
 	f.wantCode(f.Progress(f.ctx, op, fence, core.StateUpdating), core.CodeFenced, "progress")
 	f.wantCode(f.Park(f.ctx, op, fence), core.CodeFenced, "park")
 	f.wantCode(f.SaveOutputs(f.ctx, op, fence, []core.Output{{ID: ext("g", "x")}}, nil), core.CodeFenced, "save outputs")
