@@ -25,5 +25,6 @@ func (c *options) sandbox() sandbox.Sandbox {
 		_, path, _ := strings.Cut(member, "=")
 		private = append(private, path)
 	}
-	return sandbox.Sandbox{BestEffort: !c.requireSandbox || c.developerMode && runtime.GOOS != "linux", Private: private}
+	bestEffort := !c.requireSandbox || c.developerMode && runtime.GOOS != "linux"
+	return sandbox.Sandbox{BestEffort: bestEffort, Private: private, Lock: c.storeLock}
 }

@@ -4,18 +4,16 @@
 package sandbox
 
 import (
-	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"os/exec"
 	"slices"
-	"syscall"
 	"time"
 
+	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/platform/sandbox/launcher"
 )
 
@@ -47,6 +45,9 @@ type Sandbox struct {
 	BestEffort bool
 	// Private lists the server's files. A command is refused if one of its paths contains any of them.
 	Private []string
+	// Lock, if not nil, is a locked file that stays open until every command with a permit has ended, even if the server
+	// is killed. The commands have no access to it.
+	Lock *os.File
 }
 
 // Command is one run of a program.
@@ -69,10 +70,12 @@ type Command struct {
 	MaxOutput int64
 	// Grace is the time between SIGINT and SIGKILL when the context ends. If it is zero, only SIGKILL is sent.
 	Grace time.Duration
+	// Permit, if not nil, limits how long the command runs, even while this process is frozen.
+	Permit core.Permit
 }
 
 // Run runs a command and returns when it and all processes that it started have ended. If a command fails after the
-// context has ended, Run returns the context's error.
+// context has ended, the error also matches the context's error.
 func (s Sandbox) Run(ctx context.Context, c Command) error {
 	if err := ctx.Err(); err != nil {
 		return err
@@ -81,9 +84,9 @@ func (s Sandbox) Run(ctx context.Context, c Command) error {
 	if err != nil {
 		return fmt.Errorf("cannot start %s: %w", c.Path, err)
 	}
-	err = launch(ctx, c, request)
+	err = s.launch(ctx, c, request)
 	if err != nil && ctx.Err() != nil {
-		return ctx.Err()
+		return fmt.Errorf("%w: %w", ctx.Err(), err)
 	}
 	return err
 }
@@ -128,52 +131,4 @@ func (s Sandbox) checkPrivate(granted []string) error {
 		}
 	}
 	return nil
-}
-
-// launch runs the launcher, which kills the command when the control pipe is closed.
-func launch(ctx context.Context, c Command, request launcher.Request) error {
-	controlReader, control, err := os.Pipe()
-	if err != nil {
-		return err
-	}
-	kill := func() { _ = control.Close() }
-	defer kill()
-	failures, failureWriter, err := os.Pipe()
-	if err != nil {
-		return errors.Join(err, controlReader.Close())
-	}
-	defer failures.Close()
-
-	output := &outputLimit{limit: cmp.Or(c.MaxOutput, defaultMaxOutput), kill: kill}
-	cmd := &exec.Cmd{
-		Path: launcher.Executable(), Args: []string{launcher.Name}, Env: []string{}, Dir: "/",
-		Stdin: c.Stdin, Stdout: limitedWriter{output, c.Stdout}, Stderr: limitedWriter{output, c.Stderr},
-		ExtraFiles: []*os.File{controlReader, failureWriter}, WaitDelay: drainTimeout,
-		// The launcher must survive a signal to the server's process group, so that it can end the command.
-		SysProcAttr: &syscall.SysProcAttr{Setsid: true},
-	}
-	if err := errors.Join(cmd.Start(), controlReader.Close(), failureWriter.Close()); err != nil {
-		return fmt.Errorf("cannot start the sandbox for %s: %w", c.Path, err)
-	}
-	// A write fails only if the launcher has exited, which Wait reports.
-	messages := json.NewEncoder(control)
-	_ = messages.Encode(request)
-	defer context.AfterFunc(ctx, func() {
-		if c.Grace > 0 {
-			_ = messages.Encode(syscall.SIGINT)
-		}
-		time.AfterFunc(c.Grace, kill)
-	})()
-
-	failure, _ := io.ReadAll(failures)
-	err = cmd.Wait()
-	switch code := cmd.ProcessState.ExitCode(); {
-	case len(failure) > 0:
-		return fmt.Errorf("cannot start %s: %s", c.Path, failure)
-	case output.err != nil:
-		return output.err
-	case code > 0:
-		return &ExitError{Code: code}
-	}
-	return err
 }

@@ -1,5 +1,6 @@
 // Package launcher is the process between the server and a sandboxed command. It restricts the command, and kills
-// the command's descendants when the command or the server ends.
+// the command's descendants when the command or the server ends. It also stops the command at a deadline that the
+// server must keep extending, so that a command does not run on while the server is frozen.
 //
 // A program that imports this package becomes the launcher when it is started under the name [Name]. The package
 // must have few imports, and not os/exec or os/signal, so that it is initialized before the program's large packages.
@@ -8,7 +9,6 @@ package launcher
 import (
 	"encoding/json"
 	"errors"
-	"fmt"
 	"os"
 	"runtime"
 	"syscall"
@@ -18,10 +18,12 @@ import (
 const Name = "radial-sandbox"
 
 const (
-	// controlFD carries a Request and then signal numbers, in JSON. Closing it kills the command.
+	// controlFD carries a Request and then Orders, in JSON. Closing it kills the command.
 	controlFD = 3
-	// failureFD receives the reason why a command could not start.
-	failureFD = 4
+	// reportFD receives Reports, in JSON.
+	reportFD = 4
+	// lockFD, if it is open, stays open until the command and its descendants have ended.
+	lockFD = 5
 )
 
 // Request describes a command. All paths are absolute and exist.
@@ -34,6 +36,26 @@ type Request struct {
 	User int
 	// BestEffort allows the command to run even if Read and Write cannot be enforced.
 	BestEffort bool
+	Deadline   Deadline
+}
+
+// Order is a message to the launcher of a running command. It has one field set.
+type Order struct {
+	// Interrupt sends SIGINT, unless the command has received it already. A second one would make OpenTofu exit without
+	// saving its state.
+	Interrupt bool
+	Deadline  Deadline
+}
+
+// Report is a message from the launcher. The last one has Ended set, unless the launcher is killed.
+type Report struct {
+	// Group is the process group of the command that has started.
+	Group int
+	// Expired means that the deadline has passed, so the command is being stopped or was not started.
+	Expired bool
+	// Ended means that no process is left. Failure is the reason why the command could not run.
+	Ended   bool
+	Failure string
 }
 
 var errUnsupported = errors.New("this system cannot hide the server's files from it: use Linux 5.19 or later with Landlock " +
@@ -43,19 +65,28 @@ func init() {
 	if len(os.Args) != 1 || os.Args[0] != Name {
 		return
 	}
-	syscall.CloseOnExec(controlFD)
-	syscall.CloseOnExec(failureFD)
-	code, err := run(json.NewDecoder(os.NewFile(controlFD, "control")))
-	if err != nil {
-		fmt.Fprint(os.NewFile(failureFD, "failure"), err)
+	for _, fd := range []int{controlFD, reportFD, lockFD} {
+		syscall.CloseOnExec(fd)
 	}
+	reports := os.NewFile(reportFD, "reports")
+	report := func(r Report) { _ = json.NewEncoder(reports).Encode(r) } // A write fails only if the server has ended.
+	code, err := run(json.NewDecoder(os.NewFile(controlFD, "control")), report)
+	last := Report{Ended: true}
+	if err != nil {
+		last.Failure = err.Error()
+	}
+	report(last)
 	syscall.Exit(code)
 }
 
-func run(control *json.Decoder) (int, error) {
+func run(control *json.Decoder, report func(Report)) (int, error) {
 	var r Request
 	if err := control.Decode(&r); err != nil {
 		return 1, err
+	}
+	if !r.Deadline.isZero() && r.Deadline.Interrupt <= Now() {
+		report(Report{Expired: true})
+		return 1, errors.New("its deadline has passed")
 	}
 	var command *os.Process
 	started := make(chan error)
@@ -69,12 +100,15 @@ func run(control *json.Decoder) (int, error) {
 	if err := <-started; err != nil {
 		return 1, err
 	}
+	report(Report{Group: command.Pid})
+	orders := make(chan Order)
 	go func() {
-		for signal := syscall.Signal(0); control.Decode(&signal) == nil; {
-			_ = command.Signal(signal) // The command may have exited already.
+		defer close(orders)
+		for order := (Order{}); control.Decode(&order) == nil; order = (Order{}) {
+			orders <- order
 		}
-		_ = command.Kill()
 	}()
+	go supervise(command, r.Deadline, orders, func() { report(Report{Expired: true}) })
 	state, err := command.Wait()
 	_ = syscall.Kill(-command.Pid, syscall.SIGKILL) // The process group is usually empty.
 	killOrphans()
