@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"runtime/debug"
+	"sync/atomic"
 	"time"
 
 	"github.com/radial-project/radial/internal/controlplane/tenant"
@@ -36,7 +37,10 @@ type Job struct {
 	// requested is when the lease was requested. The lease lasts from then on, however long the store took.
 	requested time.Time
 	// period is the period of the pool's session in which the lease was taken or last confirmed.
-	period   context.Context
+	period context.Context
+	lease  *lease
+	// attempt is the latest run of the controller. It is nil in a pool that does not run controllers again.
+	attempt  atomic.Pointer[attempt]
 	activity *activity
 	log      messageBuffer
 }
@@ -70,8 +74,9 @@ func (p *Pool) run(ctx context.Context, job *Job) {
 	p.opts.Metrics.OperationStarted(*op, p.opts.Now())
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	lease := p.keepAlive(job, cancel)
-	defer lease.stop()
+	job.lease = p.keepAlive(job, cancel)
+	defer job.lease.stop()
+	defer p.programs.Delete(job.leaseID())
 
 	stopWatch := p.watchCancel(ctx, op, cancel)
 	defer stopWatch()
@@ -84,6 +89,9 @@ func (p *Pool) run(ctx context.Context, job *Job) {
 		}
 		outcome, err := p.runWithOutageRetry(ctx, job)
 		job.log.flush(ctx)
+		if job.lease.isProgram() && core.IsCode(err, core.CodeFenced) {
+			log().Error("the operation was taken over before the results of its program were stored", "error", err.Error())
+		}
 		switch cause := context.Cause(ctx); {
 		case err == nil && outcome.Park:
 			p.park(ctx, op, log)

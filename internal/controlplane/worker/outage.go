@@ -3,6 +3,7 @@ package worker
 import (
 	"context"
 	"errors"
+	"sync/atomic"
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
@@ -41,7 +42,7 @@ func (p *Pool) runWithOutageRetry(ctx context.Context, job *Job) (Outcome, error
 		if outcome.Failure != nil && errors.Is(context.Cause(ctx), errLeaseLost) {
 			return Outcome{}, errLeaseLost // A hanging store call may have caused the failure.
 		}
-		if err == nil && outcome.Failure == nil || !interrupted {
+		if err == nil && outcome.Failure == nil || !interrupted || core.IsCode(err, core.CodeFenced) {
 			return outcome, err
 		}
 		p.opts.Log.Warn("the store is unavailable; the operation continues when it is back", "operation", job.Operation.ID)
@@ -52,18 +53,47 @@ func (p *Pool) runWithOutageRetry(ctx context.Context, job *Job) (Outcome, error
 	}
 }
 
-// runUntilOutage runs the controller once, and reports whether it was stopped because one of its store calls failed
-// or the pool lost its session.
-func (p *Pool) runUntilOutage(ctx context.Context, job *Job) (outcome Outcome, interrupted bool, err error) {
-	if job.period.Err() != nil {
-		return Outcome{}, true, errOutage
+// attempt is one run of a job's controller.
+type attempt struct {
+	cancel context.CancelCauseFunc
+	// program is true once the controller has a permit. Only the permit's deadline then interrupts it.
+	program atomic.Bool
+	// disturbed is true if an outage may be the reason why the controller fails.
+	disturbed atomic.Bool
+}
+
+// interrupt cancels the controller so that it runs again.
+func (a *attempt) interrupt() {
+	a.disturbed.Store(true)
+	a.cancel(errOutage)
+}
+
+func (a *attempt) sessionLost() {
+	if !a.program.Load() {
+		a.interrupt()
 	}
+}
+
+func (a *attempt) storeCallFailed(error) {
+	if a.disturbed.Store(true); !a.program.Load() {
+		a.interrupt()
+	}
+}
+
+// runUntilOutage runs the controller once, and reports whether one of its store calls failed, or it was stopped because
+// the pool lost its session or its permit expired.
+func (p *Pool) runUntilOutage(ctx context.Context, job *Job) (outcome Outcome, interrupted bool, err error) {
 	run, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	stop := context.AfterFunc(job.period, func() { cancel(errOutage) })
-	defer stop()
-	outcome, err = p.runController(store.OnOutage(run, func(error) { cancel(errOutage) }), job)
-	return outcome, errors.Is(context.Cause(run), errOutage), err
+	a := &attempt{cancel: cancel}
+	job.attempt.Store(a)
+	job.lease.checkDeadline() // The deadline may have passed between two attempts.
+	if job.period.Err() != nil || a.disturbed.Load() {
+		return Outcome{}, true, errOutage
+	}
+	defer context.AfterFunc(job.period, a.sessionLost)()
+	outcome, err = p.runController(store.OnOutage(run, a.storeCallFailed), job)
+	return outcome, a.disturbed.Load(), err
 }
 
 // awaitStore waits for delay, and then reloads the job as soon as the store responds.
@@ -86,7 +116,7 @@ func (p *Pool) reload(ctx context.Context, job *Job) (err error) {
 	if job.period, err = p.session.await(ctx); err != nil {
 		return err
 	}
-	if err := p.opts.Queue.Renew(ctx, op.ID, op.Fence, p.opts.Now().Add(p.opts.Lease)); err != nil {
+	if err := job.lease.renew(ctx, job.lease.isProgram()); err != nil {
 		return err
 	}
 	if job.Resource, _, err = p.opts.Reader.Get(ctx, op.ResourceID); err != nil {

@@ -48,7 +48,7 @@ type Options struct {
 	// count.
 	Concurrency int
 	// Lease is how long a lease lasts without renewal. The operations of a killed worker are taken over after
-	// this time.
+	// this time, or after eight times as long if they have started a program.
 	Lease time.Duration
 	// FastTakeover makes the pool hold a session in the store ([store.Queue.HoldSession]), so that the operations of a
 	// killed process are taken over sooner. It requires Reader.
@@ -78,6 +78,8 @@ type Pool struct {
 	// started is closed when Run begins.
 	started chan struct{}
 	jobs    sync.WaitGroup
+	// programs holds the leaseID of each running job that has asked for a permit.
+	programs sync.Map
 	// runCtx is the context of Run, and jobsCtx that of its jobs.
 	runCtx, jobsCtx context.Context
 	// leaseCheck is when the store is next queried for expiring leases.
@@ -124,10 +126,11 @@ func (p *Pool) Run(ctx context.Context) {
 	p.working.Store(true)
 	defer p.working.Store(false)
 	close(p.started)
-	var holder sync.WaitGroup
+	var background sync.WaitGroup
+	background.Go(func() { p.watchPrograms(ctx) })
 	held, closeSession := context.WithCancel(context.WithoutCancel(ctx))
 	if p.opts.FastTakeover {
-		holder.Go(func() { p.holdSession(held) })
+		background.Go(func() { p.holdSession(held) })
 	}
 	jobs, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
 	p.jobsCtx = jobs
@@ -138,7 +141,7 @@ func (p *Pool) Run(ctx context.Context) {
 	cancel(errShutdown)
 	p.jobs.Wait()
 	closeSession() // The session outlasts the controllers, which may take a while to stop.
-	holder.Wait()
+	background.Wait()
 }
 
 // leaseUntilDone leases operations whenever there may be new ones, until ctx is done.

@@ -8,6 +8,9 @@
 //     Timers only find operations whose worker died.
 //   - A controller's context is canceled before its lease expires, so that its external effects do not overlap
 //     with another worker's. The same holds for a lease that is shortened because the pool lost its session.
+//   - An operation that starts a program with outside effects ([Job.Permit]) is taken over only when that program is
+//     certain to have ended, and its worker has had time to come back and store the results. A short outage does not
+//     interrupt it.
 //   - Only the worker with the newest fence can finish an operation. A worker that lost its lease changes
 //     nothing.
 //   - An operation finishes even if its controller fails, panics or misses the deadline. Only a shutdown or a

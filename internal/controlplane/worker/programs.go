@@ -1,0 +1,105 @@
+package worker
+
+import (
+	"context"
+	"time"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/store"
+)
+
+// revokedMessage is added to the log of an operation whose program lease is revoked.
+const revokedMessage = "warning: the worker stopped responding after it had started a program, which has ended by now. " +
+	"Whatever that worker had not stored is lost"
+
+// Permit must be called before a program with outside effects is started, and the program must obey the result. It turns the
+// job's lease into a program lease, which lasts until the job ends. From then on, an outage of the store cancels the
+// controller only at the permit's deadline, and the job keeps its lease for as long as no other worker has revoked it.
+func (j *Job) Permit(ctx context.Context) (core.Permit, error) {
+	j.pool.programs.Store(j.leaseID(), nil)
+	if err := j.lease.renew(ctx, true); err != nil {
+		return nil, err
+	}
+	if a := j.attempt.Load(); a != nil {
+		a.program.Store(true)
+	}
+	return j.lease, nil
+}
+
+// leaseID identifies a lease across its renewals.
+type leaseID struct {
+	operation string
+	fence     int64
+}
+
+func (j *Job) leaseID() leaseID { return leaseID{j.Operation.ID, j.Operation.Fence} }
+
+// programWatch revokes the program leases of workers that are gone. It trusts only what it has seen itself, timed by its own
+// monotonic clock: a lease must stay unchanged for its whole duration while this process can reach the store. By then the
+// program has been killed, and a worker that an outage kept away has had that long to come back.
+type programWatch struct {
+	pool *Pool
+	// sightings holds the leases at the latest check, and checked is its time.
+	sightings map[leaseID]sighting
+	checked   time.Time
+}
+
+// sighting says since when a lease has had the same expiry.
+type sighting struct{ until, since time.Time }
+
+// watchPrograms runs a programWatch until ctx is done.
+func (p *Pool) watchPrograms(ctx context.Context) {
+	w := programWatch{pool: p}
+	for {
+		if w.check(ctx) != nil { // The loop that leases operations logs the outage.
+			w.sightings = nil
+		}
+		delay := p.opts.Lease / 2
+		if len(w.sightings) > 0 {
+			delay = p.opts.Lease / 10
+		}
+		if core.Sleep(ctx, delay) != nil {
+			return
+		}
+	}
+}
+
+func (w *programWatch) check(ctx context.Context) error {
+	o := &w.pool.opts
+	leases, err := o.Queue.ListProgramLeases(ctx)
+	if err != nil {
+		return err
+	}
+	now, earlier := time.Now(), w.sightings
+	if now.Sub(w.checked) > 2*o.Lease { // The store did not respond, or this process was frozen.
+		earlier = nil
+	}
+	w.sightings, w.checked = map[leaseID]sighting{}, now
+	for _, l := range leases {
+		id := leaseID{l.Operation, l.Fence}
+		if _, own := w.pool.programs.Load(id); own {
+			continue
+		}
+		seen := earlier[id]
+		if !seen.until.Equal(l.Until) {
+			seen = sighting{until: l.Until, since: now}
+		}
+		w.sightings[id] = seen
+		// The stored expiry also counts, because the other worker may be configured with a longer lease.
+		if now.Sub(seen.since) >= programTerms(o.Lease).expiry && !o.Now().Before(l.Until) {
+			if err := w.revoke(ctx, l); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (w *programWatch) revoke(ctx context.Context, l store.ProgramLease) error {
+	o := &w.pool.opts
+	revoked, err := o.Queue.RevokeProgramLease(ctx, l, store.Message{Time: o.Now(), Text: revokedMessage})
+	if revoked {
+		o.Log.Warn("revoked the lease of a worker that stopped responding after it had started a program", "operation", l.Operation)
+	}
+	return err
+}
