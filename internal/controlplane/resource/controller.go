@@ -183,6 +183,9 @@ func (c *Controller) runRecipe(
 		c.log.Warn("provisioning reported a warning", "resource", job.Resource.ID.String(), "warning", redact.Text(ctx, warning))
 		job.Log("warning: " + redact.Text(ctx, warning))
 	}
+	if status.Warning = result.StateLoss; status.Warning != "" {
+		c.log.Warn("the state of a recipe may be incomplete", "resource", job.Resource.ID.String(), "warning", status.Warning)
+	}
 	if err := c.provider.updateInventory(ctx, inventory, result); err != nil {
 		return worker.Outcome{}, err
 	}
@@ -264,7 +267,7 @@ func (c *Controller) baseRequest(
 	req := recipe.Request{
 		Resource: job.Resource, Properties: normalizeNumbers(props).(map[string]any), Previous: job.Outputs,
 		Recorded: status.Recipe, Record: job.SaveOutputs, State: c.provider.stateOf(job.Resource.ID, &job.Operation),
-		Progress: func(message string) { job.Log(redact.Text(ctx, message)) },
+		Progress: func(message string) { job.Log(redact.Text(ctx, message)) }, Permit: job.Permit,
 	}
 	var err error
 	if req.Resources, req.RunID, req.Seed, err = c.recipeAPI(job); err != nil {

@@ -86,6 +86,9 @@ func statusToWire(status Status, computed map[string]any, outputs []core.Output)
 		}
 		wire["recipe"] = recipe
 	}
+	if status.Warning != "" {
+		wire["warning"] = status.Warning
+	}
 	if len(status.RetainedOutputs) > 0 {
 		wire["retainedOutputs"] = status.RetainedOutputs
 	}

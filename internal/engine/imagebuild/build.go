@@ -100,6 +100,9 @@ func (b *Builder) execute(ctx context.Context, run recipe.Run, command sandbox.C
 		return err
 	}
 	defer revoke()
+	if command.Permit, err = run.Request.ObtainPermit(ctx); err != nil {
+		return err
+	}
 	report := func(line string) { run.Progress(redact.Text(ctx, line)) }
 	stdout, stderr, tail := &lineLog{report: report}, &lineLog{report: report}, sandbox.NewTail(errorTailSize)
 	command.Stdout, command.Stderr = stdout, io.MultiWriter(stderr, tail)

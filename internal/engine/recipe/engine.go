@@ -84,6 +84,8 @@ type Request struct {
 	// the recipe that is previewed.
 	Batch    *extension.RunCache
 	Confined bool
+	// Permit, if set, is the source of [Request.ObtainPermit].
+	Permit func(context.Context) (core.Permit, error)
 	// The remaining fields are as in [Run].
 	Record    func(ctx context.Context, put []core.Output, drop []core.ID) error
 	Progress  func(message string)
@@ -92,6 +94,15 @@ type Request struct {
 	RunID     string
 	Seed      []byte
 	Started   time.Time
+}
+
+// ObtainPermit returns the permit under which a driver must run a program with outside effects. It returns nil for a run
+// without a control plane, which nobody takes over.
+func (r *Request) ObtainPermit(ctx context.Context) (core.Permit, error) {
+	if r == nil || r.Permit == nil {
+		return nil, nil
+	}
+	return r.Permit(ctx)
 }
 
 func (r *Request) progress(message string) {

@@ -172,6 +172,9 @@ type Result struct {
 	Fingerprint string
 	// Warnings are shown to the user.
 	Warnings []string
+	// StateLoss, if not empty, warns that an earlier run may have created resources that no state lists. The driver has
+	// logged it, and the resource's status shows it.
+	StateLoss string
 }
 
 // Driver runs recipes of one kind.

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"path/filepath"
@@ -21,16 +22,46 @@ import (
 const (
 	// interruptGrace is the time that a canceled program has to save its state.
 	interruptGrace = 30 * time.Second
-	maxLineBytes   = 1 << 20
+	// orderlyFailure is the exit status of a program that failed or was interrupted, and has written its state.
+	orderlyFailure = 1
+	// erroredStateFile is where the program leaves a state that its backend did not accept.
+	erroredStateFile = "errored.tfstate"
+	maxErroredState  = 64 << 20
+	maxLineBytes     = 1 << 20
 	// maxDiagnostics limits the errors and the warnings of a command, and maxMessageLength the characters of each.
 	maxDiagnostics   = 5
 	maxMessageLength = 1500
 )
 
+// change runs a subcommand that changes resources, under the worker's permit.
+func (w *workspace) change(ctx context.Context, code core.Code, args ...string) error {
+	permit, err := w.state.Begin(ctx)
+	if err != nil {
+		return err
+	}
+	if permit != nil {
+		w.permit.Store(&permit)
+	}
+	return w.run(ctx, code, args...)
+}
+
+// collectState looks for the last state of a program that changed resources and then failed with err.
+func (w *workspace) collectState(ctx context.Context, err error) {
+	w.connections.drain()
+	if state, readErr := sandbox.ReadFile(w.dir, erroredStateFile, maxErroredState); readErr == nil {
+		_ = w.state.Write(ctx, state) // Finish returns the error.
+	} else if exit, ok := errors.AsType[*sandbox.ExitError](err); !ok || exit.Code != orderlyFailure {
+		w.state.Killed()
+	}
+}
+
 // run runs a subcommand and logs its progress. If it fails, the error has the code and the program's diagnostics.
 func (w *workspace) run(ctx context.Context, code core.Code, args ...string) error {
 	events := &eventWriter{log: func(message string) { w.log(ctx, message) }}
 	stderr, err := w.exec(ctx, events, args...)
+	if err != nil && events.changing {
+		w.collectState(ctx, err)
+	}
 	if err != nil || len(events.warnings) > 0 {
 		redactState(ctx, w.state.State())
 	}
@@ -63,6 +94,9 @@ func (w *workspace) exec(ctx context.Context, stdout io.Writer, args ...string) 
 	c := sandbox.Command{
 		Path: w.driver.o.Program, Args: slices.Concat(args[:1], []string{"-json", "-no-color"}, args[1:]),
 		Env: w.env(), Dir: w.dir, Stdout: stdout, Stderr: stderr, Grace: interruptGrace,
+	}
+	if permit := w.permit.Load(); permit != nil {
+		c.Permit = *permit
 	}
 	if w.driver.o.Mirror != "" {
 		c.Read = []string{w.driver.o.Mirror}
@@ -119,6 +153,8 @@ type eventWriter struct {
 	errors, warnings []string
 	// target is the address of the first resource that failed.
 	target string
+	// changing is true once the program has started to change a resource.
+	changing bool
 }
 
 func (w *eventWriter) Write(p []byte) (int, error) {
@@ -140,6 +176,7 @@ func (w *eventWriter) Write(p []byte) (int, error) {
 
 func (w *eventWriter) handle(e event) {
 	message, _, _ := strings.Cut(e.Message, " [id=") // The ID of a random string is the string itself.
+	w.changing = w.changing || e.Type == "apply_start" && e.Hook.Action != "read"
 	switch e.Type {
 	case "change_summary":
 		w.total = e.Changes.Add + e.Changes.Change + e.Changes.Remove

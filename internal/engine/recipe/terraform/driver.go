@@ -156,7 +156,7 @@ func (d *Driver) Execute(ctx context.Context, run recipe.Run) (recipe.Result, er
 		return recipe.Result{}, err
 	}
 	result.Outputs, result.Warnings = inventory, append(result.Warnings, warnings...)
-	result.Definition = run.Definition
+	result.Definition, result.StateLoss = run.Definition, j.state.Loss()
 	result.Definition.Digest = j.module.Digest
 	return result, nil
 }
@@ -183,7 +183,7 @@ func (w *workspace) apply(ctx context.Context, retention string) (err error) {
 		return err
 	}
 	w.state.SetConfiguration(stored)
-	return w.run(ctx, core.CodeRecipeDeployment, args...)
+	return w.change(ctx, core.CodeRecipeDeployment, args...)
 }
 
 // Delete implements [recipe.Driver]. It destroys with the module, inputs, providers and settings of the last apply.
@@ -202,7 +202,7 @@ func (d *Driver) Delete(ctx context.Context, q recipe.Deletion) error {
 				j.Settings = current
 			}
 		}
-		return d.inWorkspace(ctx, j, func(w *workspace) error { return w.run(ctx, core.CodeRecipeDeletion, "destroy", "-auto-approve") })
+		return d.inWorkspace(ctx, j, func(w *workspace) error { return w.change(ctx, core.CodeRecipeDeletion, "destroy", "-auto-approve") })
 	})
 }
 

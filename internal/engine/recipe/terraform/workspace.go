@@ -13,6 +13,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
@@ -70,6 +71,19 @@ type workspace struct {
 	// url ends in token. Kubernetes clients send no credentials without TLS, so the path authenticates requests.
 	url, token string
 	warnings   []string
+	// permit is set before the program that changes resources starts, unless the run has no control plane.
+	permit      atomic.Pointer[core.Permit]
+	connections connections
+}
+
+// permitExpired reports whether another worker may have taken over. After a freeze, the context is canceled a little later.
+func (w *workspace) permitExpired() bool {
+	permit := w.permit.Load()
+	if permit == nil {
+		return false
+	}
+	interrupt, _, _ := (*permit).Deadline()
+	return !time.Now().Before(interrupt)
 }
 
 // inWorkspace calls use with an initialized working directory.
@@ -112,7 +126,8 @@ func (w *workspace) serve(ctx context.Context) (stop func(), err error) {
 	if err != nil {
 		return nil, err
 	}
-	w.url = "http://" + listener.Addr().String() + "/" + w.token
+	w.connections.address = listener.Addr().String()
+	w.url = "http://" + w.connections.address + "/" + w.token
 	cache := &extension.RunCache{}
 	cluster := http.StripPrefix("/"+w.token, &kubernetes.Proxy{
 		Owner: w.owner, Inventory: w.state, ReadOnly: w.readOnly,
@@ -122,6 +137,7 @@ func (w *workspace) serve(ctx context.Context) (stop func(), err error) {
 	})
 	server := &http.Server{
 		ReadHeaderTimeout: time.Minute,
+		ConnState:         w.connections.track,
 		BaseContext:       func(net.Listener) context.Context { return context.WithoutCancel(ctx) },
 		Handler: http.HandlerFunc(func(response http.ResponseWriter, r *http.Request) {
 			switch token, rest, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, "/"), "/"); {
@@ -129,7 +145,7 @@ func (w *workspace) serve(ctx context.Context) (stop func(), err error) {
 				response.WriteHeader(http.StatusUnauthorized)
 			case rest == "state":
 				w.state.ServeHTTP(response, r)
-			case ctx.Err() != nil: // The run may have lost its lease to another.
+			case ctx.Err() != nil, w.permitExpired(): // The run may have lost its lease to another.
 				response.WriteHeader(http.StatusGone)
 			default:
 				cluster.ServeHTTP(response, r)

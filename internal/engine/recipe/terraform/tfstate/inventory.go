@@ -103,7 +103,7 @@ func (s *Session) Add(ctx context.Context, ref extension.Ref) error {
 	h := handle{Handle: deploy.Handle{Kind: recipeKind, Scope: s.run.Scope, Ref: ref}, Workspace: s.name}
 	planned := s.objects[ref.ID.Key()]
 	h.Provisional = s.isEmpty() && (ref.UID == "" || planned != nil && planned.Provisional)
-	if err := s.run.Record(ctx, []core.Output{h.output()}, nil); err != nil {
+	if err := outlastOutage(ctx, func() error { return s.run.Record(ctx, []core.Output{h.output()}, nil) }); err != nil {
 		return err
 	}
 	s.objects[ref.ID.Key()] = &object{handle: h, visible: true}
@@ -163,7 +163,8 @@ func (s *Session) recordObjects(ctx context.Context, succeeded bool) ([]core.Out
 			outputs = append(outputs, o.output())
 		}
 	}
-	if err := s.run.Record(ctx, put, drop); err != nil || !s.record.Foreign || !succeeded {
+	err := outlastOutage(ctx, func() error { return s.run.Record(ctx, put, drop) })
+	if err != nil || !s.record.Foreign || !succeeded {
 		return outputs, err
 	}
 	s.record.Foreign, s.record.Edited = false, false

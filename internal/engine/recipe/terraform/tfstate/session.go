@@ -28,6 +28,9 @@ type Session struct {
 	// resetRequested is true if the resource's tags contain the token.
 	resetRequested bool
 
+	// writes has a lock of its own, because mu is held while a write waits for the store.
+	writes writeQueue
+
 	mu      sync.Mutex
 	record  record
 	state   []byte
@@ -37,8 +40,12 @@ type Session struct {
 	// configuration is stored with the next state if unsaved is true.
 	configuration []byte
 	unsaved       bool
-	// writeErr is the result of the latest write of the state.
-	writeErr error
+	// readErr is the reason why the program was refused the state.
+	readErr error
+	// begun is true once the program may change resources, and killed if it ended without writing its last state.
+	begun, killed bool
+	// loss is the warning that the state may lack resources, if there is one.
+	loss string
 	// objects holds the workspace's Kubernetes objects by [core.ID.Key].
 	objects map[string]*object
 }
@@ -68,8 +75,11 @@ func (m *Manager) newSession(name string, run recipe.Run) *Session {
 // Scope returns the cluster and namespace of the run. In a deletion, they are those of the last apply.
 func (s *Session) Scope() extension.Scope { return s.run.Scope }
 
-// State returns the latest state, or nil if there is none.
+// State returns the latest state, which may not be stored yet, or nil if there is none.
 func (s *Session) State() []byte {
+	if written := s.writes.latest(); written != nil {
+		return written
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.state
@@ -96,40 +106,64 @@ func (s *Session) Configuration() []byte {
 // failures with a status that is not retried, and Finish returns their cause.
 func (s *Session) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	data, err := io.ReadAll(io.LimitReader(r.Body, maxState+1))
-	s.mu.Lock()
-	defer s.mu.Unlock()
 	switch {
 	case err != nil:
 		w.WriteHeader(http.StatusBadRequest)
-	case len(s.configuration) > maxConfiguration: // The first read fails, so nothing is created.
-		s.writeErr = core.Errorf(core.CodeRecipeInvalid,
-			"the module is too large to be stored for its deletion (limit: %d MiB): remove files that it does not need", maxConfiguration>>20)
-		w.WriteHeader(http.StatusConflict)
-	case r.Method == http.MethodGet && s.state == nil:
-		w.WriteHeader(http.StatusNoContent)
 	case r.Method == http.MethodGet:
-		_, _ = w.Write(s.state)
+		s.serveState(w)
 	case r.Method != http.MethodPost || s.run.Record == nil:
 		w.WriteHeader(http.StatusMethodNotAllowed)
-	default:
-		// A canceled run still reports what it has created.
-		if s.writeErr = s.save(context.WithoutCancel(r.Context()), data); s.writeErr != nil {
-			w.WriteHeader(http.StatusConflict)
-		}
+	case s.Write(r.Context(), data) != nil:
+		w.WriteHeader(http.StatusConflict)
 	}
 }
 
-// Finish updates the inventory after the program has exited with runErr, and returns the outputs of the run. A failure
-// to store the state takes precedence over runErr, which it usually causes.
-func (s *Session) Finish(ctx context.Context, runErr error) ([]core.Output, error) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), writeTimeout)
-	defer cancel()
+func (s *Session) serveState(w http.ResponseWriter) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	err := cmp.Or(s.writeErr, runErr)
+	switch {
+	case len(s.configuration) > maxConfiguration: // The first read fails, so nothing is created.
+		s.readErr = core.Errorf(core.CodeRecipeInvalid,
+			"the module is too large to be stored for its deletion (limit: %d MiB): remove files that it does not need", maxConfiguration>>20)
+		w.WriteHeader(http.StatusConflict)
+	case s.state == nil:
+		w.WriteHeader(http.StatusNoContent)
+	default:
+		_, _ = w.Write(s.state)
+	}
+}
+
+// Write stores a state of the program, even if ctx is canceled. If the store is slow or unavailable, it returns nil early so
+// that the program can go on, and the write continues until Finish.
+func (s *Session) Write(ctx context.Context, state []byte) error {
+	return s.writes.add(state, func(state []byte) error {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		return s.save(context.WithoutCancel(ctx), state)
+	})
+}
+
+// Finish updates the inventory after the program has exited with runErr, and returns the outputs of the run. It waits
+// until the program's last state is stored, however long the store is unavailable and even if ctx is canceled. A failure
+// to store the state takes precedence over runErr, which it usually causes.
+func (s *Session) Finish(ctx context.Context, runErr error) ([]core.Output, error) {
+	ctx = context.WithoutCancel(ctx)
+	last, writeErr := s.writes.wait()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if writeErr != nil {
+		writeErr = s.notStoredError(last, writeErr)
+	}
+	err := cmp.Or(writeErr, s.readErr, runErr)
 	if err == nil && s.unsaved {
 		err = s.commit(ctx, s.record, nil)
 	}
 	outputs, recordErr := s.recordObjects(ctx, err == nil)
-	return outputs, cmp.Or(err, recordErr)
+	if s.begun && !s.killed && writeErr == nil {
+		recordErr = cmp.Or(recordErr, s.setRunning(ctx, false))
+	}
+	if err = cmp.Or(err, recordErr); err != nil && s.loss != "" {
+		err = core.Errorf(core.CodeOf(err), "%w. In addition, %s", err, s.loss).WithTarget(core.AsError(err).Target)
+	}
+	return outputs, err
 }

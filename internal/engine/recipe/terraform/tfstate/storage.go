@@ -32,6 +32,8 @@ type record struct {
 	Backend recipeconfig.BackendAccess `json:"backend"`
 	// Buffered means that Backend refused the latest state, which is therefore in the control plane's store.
 	Buffered bool `json:"buffered,omitempty"`
+	// Running means that a program has started, and that its last state is not known to be stored.
+	Running bool `json:"running,omitempty"`
 }
 
 func (r record) isRemote() bool { return r.Backend.Type != "" && !r.Buffered }
@@ -176,25 +178,34 @@ func (s *Session) resetOnRequest(ctx context.Context, cause error) error {
 	return err
 }
 
-// commit stores a record with other values and any unsaved configuration. It waits out a short outage of the store,
-// because a state that is not stored is lost.
-func (s *Session) commit(ctx context.Context, next record, others map[string][]byte) (err error) {
+// commit stores a record with other values and any unsaved configuration.
+func (s *Session) commit(ctx context.Context, next record, others map[string][]byte) error {
 	values := map[string][]byte{}
 	if s.unsaved {
 		values[s.configurationKey()], next.Scope = s.configuration, s.run.Scope
 	}
 	maps.Copy(values, others)
+	err := s.writeRecord(ctx, next, values)
+	s.unsaved = s.unsaved && err != nil
+	return err
+}
+
+// writeRecord stores a record together with values.
+func (s *Session) writeRecord(ctx context.Context, next record, values map[string][]byte) (err error) {
 	if values[s.recordKey()], err = json.Marshal(next); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
-	defer cancel()
+	if err = outlastOutage(ctx, func() error { return s.run.State.Write(ctx, values) }); err == nil {
+		s.record = next
+	}
+	return err
+}
+
+// outlastOutage repeats a write while the store is unavailable, until ctx is done.
+func outlastOutage(ctx context.Context, write func() error) error {
 	backoff := core.Backoff{Initial: 20 * time.Millisecond, Max: time.Second}
 	for retry := 0; ; retry++ {
-		if err = s.run.State.Write(ctx, values); err == nil {
-			s.record, s.unsaved = next, false
-		}
-		if !core.IsCode(err, core.CodeUnavailable) || core.Sleep(ctx, backoff.Delay(retry)) != nil {
+		if err := write(); !core.IsCode(err, core.CodeUnavailable) || core.Sleep(ctx, backoff.Delay(retry)) != nil {
 			return err
 		}
 	}
@@ -228,7 +239,7 @@ func (s *Session) save(ctx context.Context, state []byte) error {
 }
 
 func (s *Session) upload(ctx context.Context, to remote, b recipeconfig.Backend) error {
-	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
+	ctx, cancel := context.WithTimeout(ctx, uploadTimeout)
 	defer cancel()
 	if err := to.put(ctx, s.state); err != nil {
 		return core.Errorf(CodeBackend, "cannot write the Terraform state to %s: %v", describe(b, s.name), err)

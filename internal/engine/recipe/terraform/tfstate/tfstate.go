@@ -33,8 +33,8 @@ const (
 const (
 	maxState         = 32 << 20
 	maxConfiguration = 32 << 20
-	// writeTimeout limits a write that continues after its run was canceled.
-	writeTimeout = time.Minute
+	// uploadTimeout limits a write to an environment's backend, which continues after its run was canceled.
+	uploadTimeout = time.Minute
 )
 
 // Options configures a Manager.
@@ -89,6 +89,7 @@ func (m *Manager) Open(ctx context.Context, run recipe.Run) (*Session, error) {
 	if err != nil {
 		return nil, err
 	}
+	s.checkEarlierRun()
 	if err := s.moveToConfigured(ctx); err != nil {
 		return nil, err
 	}
@@ -134,6 +135,7 @@ func (s *Session) destroy(ctx context.Context, destroy func(context.Context, *Se
 	if err := s.resetOnRequest(ctx, err); err != nil {
 		return err
 	}
+	s.checkEarlierRun()
 	s.run.Scope, s.retain = s.record.Scope, false
 	s.classifyObjects()
 	if !s.isEmpty() {
