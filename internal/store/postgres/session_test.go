@@ -95,3 +95,14 @@ func TestOnlyAFirstSessionShortensTheLeasesOfWorkersThatItNeverSaw(t *testing.T)
 	s.hold(store.Session{Worker: watcher, First: true})
 	s.wantShortened(true, leaving)
 }
+
+func TestTheEndOfASessionDoesNotShortenAProgramLease(t *testing.T) {
+	t.Parallel()
+	s := newSessions(t)
+	s.lease(leaving)
+	if err := s.s.RenewProgramLease(t.Context(), leaving, 1, time.Now().Add(time.Hour)); err != nil {
+		t.Fatal(err)
+	}
+	s.hold(store.Session{Worker: watcher, First: true})
+	s.wantShortened(false, leaving)
+}

@@ -1,0 +1,32 @@
+package imagebuild
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/recipe"
+)
+
+// expiredPermit is the permit of a worker that was frozen before it could start its program.
+type expiredPermit struct{}
+
+func (expiredPermit) Deadline() (interrupt, kill time.Time, extended <-chan struct{}) {
+	return time.Now().Add(-time.Second), time.Now(), nil
+}
+
+func (expiredPermit) Expired() {}
+
+func TestBuildObeysThePermitOfItsWorker(t *testing.T) {
+	command, err := prepare(t.TempDir(), "true", nil, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	request := &recipe.Request{Permit: func(context.Context) (core.Permit, error) { return expiredPermit{}, nil }}
+	err = (&Builder{}).execute(t.Context(), recipe.Run{Request: request, Progress: func(string) {}}, command)
+	if err == nil || !strings.Contains(err.Error(), "deadline has passed") {
+		t.Errorf("got %v, want the script refused", err)
+	}
+}
