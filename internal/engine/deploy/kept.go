@@ -104,8 +104,8 @@ func (n *node) existingNames(ctx context.Context) ([]string, error) {
 	if n.res.Extension == nil {
 		return r.namesOf(extension.Ref{ID: n.res.ID}), nil
 	}
-	if _, known, _ := n.f.plan.ExtensionID(n.res, nil); r.previewOnly && !known {
-		return nil, nil // A preview reads no other resource to learn a name.
+	if r.previewOnly && !n.bound {
+		return nil, nil // The preview has bound those whose names it knows.
 	}
 	err := n.bind(ctx)
 	if errors.Is(err, extension.ErrNotServed) || core.IsCode(err, extension.CodeScopeGone) {
@@ -152,6 +152,8 @@ func (r *run) kept() map[string]deletion.Keep {
 	r.root.walk(func(n *node) {
 		if n.entry != nil {
 			declared.add(r.namesOf(n.entry.handle.Ref))
+		} else if r.previewOnly && n.writesResource() {
+			declared.add(slices.Concat(r.namesOf(n.ref), r.namesOf(extension.Ref{ID: n.predicted.resource})))
 		}
 	})
 	kept := map[string]deletion.Keep{}

@@ -47,6 +47,8 @@ type node struct {
 	unchanged bool
 	// child is the frame of a nested deployment.
 	child *frame
+	// predicted is set by [Engine.Preview].
+	predicted prediction
 
 	// The following fields are guarded by run.mu.
 	done     bool
@@ -312,6 +314,11 @@ func (n *node) bind(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	return n.identify(ctx, dest, id, props)
+}
+
+// identify binds a resource whose properties are all known, without a dry run.
+func (n *node) identify(ctx context.Context, dest *destination, id template.ExtensionID, props map[string]any) (err error) {
 	if n.res.Existing && !strings.EqualFold(id.Provider, providerKubernetes) {
 		// An existing resource needs no preview: the properties in the template are its identifiers.
 		n.dest, n.id, n.bound = dest, id, true

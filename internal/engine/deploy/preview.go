@@ -31,6 +31,9 @@ const (
 // that Deploy would detect before creating anything are returned as errors, as in Validate. A missing
 // namespace, which it would only detect later, is reported as the Reason of a Create.
 //
+// Expressions read the predicted state of other resources: all of it for a resource that stays as it is, and otherwise the
+// values that are certain. A change has no ID if that is not among them.
+//
 // [Request].Previous lists the resources of an earlier deployment with the same name. Those that are no longer
 // in the template are retained and reported as Ignore.
 //
@@ -38,45 +41,24 @@ const (
 // that they change.
 func (e *Engine) Preview(ctx context.Context, q Request) ([]Change, error) {
 	ctx = withRedaction(ctx)
-	previous := q.Previous
-	q.Preflight, q.Previous = true, nil
+	q.Preflight = true
 	r, err := e.start(ctx, q)
 	if err != nil {
 		return nil, err
 	}
-	r.previewOnly = true
-	w := &previewRun{r: r, unsupported: map[*node]string{}}
-	if err := w.dryRun(ctx, r.root); err != nil {
-		return nil, err
-	}
-	if err := w.previewObjects(ctx); err != nil {
-		return nil, err
-	}
-	if err := r.root.failure(); err != nil {
-		return nil, err
-	}
-	if err := r.root.checkOutputs(); err != nil {
-		return nil, err
-	}
-	if w.missingNamespaces, err = r.missingNamespaces(ctx); err != nil {
+	r.previewOnly, r.resumed = true, false
+	w := &previewRun{r: r, following: map[*frame]bool{}, written: map[string]*node{}}
+	if err := w.predictAll(ctx); err != nil {
 		return nil, err
 	}
 	changes, err := w.changes(ctx)
 	if err != nil {
 		return nil, err
 	}
-	planned := map[string]bool{}
-	for _, c := range changes {
-		planned[c.Key()] = true
+	if q.Previewed != nil {
+		q.Previewed(&Result{Secrets: r.targets.used, Kept: r.kept()})
 	}
-	for _, a := range JournalAffected(previous) {
-		if a.ID != "" && !planned[a.Key()] {
-			changes = append(changes, Change{
-				Affected: a, Kind: changeIgnore,
-				Reason: "created by an earlier deployment with this name; it is no longer in the template and will not be deleted",
-			})
-		}
-	}
+	changes = append(changes, leftovers(changes, q.Previous)...)
 	slices.SortStableFunc(changes, func(a, b Change) int {
 		return cmp.Or(compareIDs(a.Affected, b.Affected), cmp.Compare(a.Symbol, b.Symbol))
 	})
@@ -86,25 +68,70 @@ func (e *Engine) Preview(ctx context.Context, q Request) ([]Change, error) {
 	return changes, nil
 }
 
-// previewRun is the state of one Preview call.
+// leftovers returns a change for each resource of an earlier deployment that is certainly no longer in the template.
+func leftovers(changes []Change, previous []core.Output) (left []Change) {
+	planned := map[string]bool{}
+	var unidentified []Change
+	for _, c := range changes {
+		if planned[c.Key()] = true; c.unidentified {
+			unidentified = append(unidentified, c)
+		}
+	}
+	for _, a := range JournalAffected(previous) {
+		if a.ID != "" && !planned[a.Key()] && !slices.ContainsFunc(unidentified, func(c Change) bool { return c.MayBe(a) }) {
+			left = append(left, Change{
+				Affected: a, Kind: changeIgnore,
+				Reason: "created by an earlier deployment with this name; it is no longer in the template and will not be deleted",
+			})
+		}
+	}
+	return left
+}
+
+// previewRun is the state of one Preview call. Its fields are guarded by run.mu.
 type previewRun struct {
 	r *run
-	// unsupported holds the reason for each node whose change cannot be predicted.
-	unsupported map[*node]string
-	// missingNamespaces holds a warning for each node whose namespace neither exists nor will be created.
-	missingNamespaces map[*node]string
+	// following holds the deployments whose second pass has begun.
+	following map[*frame]bool
+	// written holds the nodes that have their prediction, by [Affected.Key].
+	written map[string]*node
+	// inexact reports that the draft may lack a write.
+	inexact bool
+}
+
+// predictAll makes both passes, and returns the error with which the deployment would fail.
+func (w *previewRun) predictAll(ctx context.Context) error {
+	root := w.r.root
+	if err := w.dryRun(ctx, root); err != nil {
+		return err
+	}
+	if err := w.previewObjects(ctx, root); err != nil {
+		return err
+	}
+	if err := root.failure(); err != nil {
+		return err
+	}
+	if err := w.follow(ctx, root); err != nil {
+		return err
+	}
+	if err := root.failure(); err != nil {
+		return err
+	}
+	w.forgetMovedScopes()
+	return root.checkOutputs()
 }
 
 // dryRun previews a deployment as Validate does, but assumes that missing scopes will be created, and only identifies
-// Kubernetes objects.
+// Kubernetes objects. It leaves the nested deployments that have dependencies to the second pass.
 func (w *previewRun) dryRun(ctx context.Context, f *frame) error {
+	f.plan.Assume(func(q template.Query) (any, bool) { return w.answer(ctx, f, q) })
 	for _, n := range f.nodes {
 		switch {
 		case n.res.Uncertain:
-			w.unsupported[n] = "its condition, count or name is only known during deployment"
+			n.predicted.unknown = "its condition, count or name is only known during deployment"
 		case n.checkSupported() != nil:
 			n.err = n.checkSupported() // bindAll skips nodes that have an error.
-			w.unsupported[n] = n.err.Error()
+			n.predicted.unknown = n.err.Error()
 		}
 	}
 	if err := w.resolveTargets(ctx, f); err != nil {
@@ -115,22 +142,28 @@ func (w *previewRun) dryRun(ctx context.Context, f *frame) error {
 	}
 	for _, n := range f.nodes {
 		switch {
-		case w.unsupported[n] != "":
+		case n.predicted.unknown != "":
 			n.err = nil
 		case n.res.Extension == nil && core.IsCode(n.err, core.CodeInvalidResourceType):
-			w.unsupported[n], n.err = n.err.Error(), nil
-		case n.err != nil || n.res.Existing:
+			n.predicted.unknown, n.err = n.err.Error(), nil
+		case n.err != nil || n.res.Existing || n.res.Deployment && len(n.needs) > 0:
 		case n.res.Deployment:
 			if err := w.dryRunNested(ctx, n); err != nil {
 				return err
 			}
 		case n.res.Extension == nil:
-			n.err = f.r.claim(n.res.ID, n)
+			n.err = w.claim(n.res.ID, n)
 		case n.bound:
-			n.err = f.r.claim(n.ref.ID, n)
+			n.err = w.claim(n.ref.ID, n)
 		}
 	}
 	return nil
+}
+
+func (w *previewRun) claim(id core.ID, n *node) error {
+	w.r.mu.Lock()
+	defer w.r.mu.Unlock()
+	return w.r.claim(id, n)
 }
 
 // resolveTargets resolves the targets of the imports whose configuration is known.
@@ -157,7 +190,7 @@ func (w *previewRun) resolveTargets(ctx context.Context, f *frame) error {
 func (w *previewRun) dryRunNested(ctx context.Context, n *node) error {
 	p, err := n.f.plan.Nested(n.res, nil)
 	if template.NeedsRuntime(err) {
-		w.unsupported[n] = "the resources of the nested deployment are only known during deployment"
+		n.predicted.unknown = "the resources of the nested deployment are only known during deployment"
 		return nil
 	}
 	if err != nil {
@@ -171,95 +204,78 @@ func (w *previewRun) dryRunNested(ctx context.Context, n *node) error {
 	return w.dryRun(ctx, n.child)
 }
 
-// previewObjects previews the Kubernetes objects of all deployments of the run in parallel. Their targets know by then
-// how many there are, and so whether to read them together.
-func (w *previewRun) previewObjects(ctx context.Context) error {
+// previewObjects previews the Kubernetes objects of a deployment and its nested deployments in parallel. Their targets know
+// by then how many there are, and so whether to read them together.
+func (w *previewRun) previewObjects(ctx context.Context, f *frame) error {
 	var objects []*node
-	w.r.root.walk(func(n *node) {
+	f.walk(func(n *node) {
 		if n.desired != nil && n.bound && n.unsupported == nil {
 			objects = append(objects, n)
 		}
 	})
 	return w.r.forEach(ctx, len(objects), func(i int) error {
 		n := objects[i]
-		s, err := n.dest.target.Preview(ctx, extension.Resource{
-			Type: n.res.Type, APIVersion: n.res.APIVersion, Properties: n.desired, Owner: w.r.req.Owner, PreviewOnly: true,
-		})
-		n.desired, n.preview, n.previewMeta, n.before, n.ref.UID = nil, s.Properties, s.Metadata, s.Before, s.Ref.UID
-		n.err = cmp.Or(redact.From(ctx).Error(err), n.err)
+		n.predicted.stated, n.desired = n.desired, nil
+		n.err = cmp.Or(redact.From(ctx).Error(w.previewObject(ctx, n, n.predicted.stated)), n.err)
 		return nil
 	})
 }
 
-// changes compares the previews with the live state.
+func (w *previewRun) previewObject(ctx context.Context, n *node, props map[string]any) error {
+	s, err := n.dest.target.Preview(ctx, extension.Resource{
+		Type: n.res.Type, APIVersion: n.res.APIVersion, Properties: props, Owner: w.r.req.Owner, PreviewOnly: true,
+	})
+	n.preview, n.previewMeta, n.before, n.ref.UID = s.Properties, s.Metadata, s.Before, s.Ref.UID
+	return err
+}
+
+// changes returns the changes of all nodes, and predicts those of the deletedResources entries.
 func (w *previewRun) changes(ctx context.Context) ([]Change, error) {
-	var jobs []func(ctx context.Context) (*Change, error)
-	w.r.root.walk(func(n *node) {
-		jobs = append(jobs, func(ctx context.Context) (*Change, error) { return w.change(ctx, n) })
-	})
-	if err := w.r.findExisting(ctx); err != nil {
-		return nil, err
-	}
-	for _, m := range w.r.removals(ctx) {
-		jobs = append(jobs, m.predict)
-	}
-	found := make([]*Change, len(jobs))
-	err := w.r.forEach(ctx, len(jobs), func(i int) (err error) {
-		found[i], err = jobs[i](ctx)
-		return err
-	})
+	missing, err := w.r.missingNamespaces(ctx)
 	if err != nil {
 		return nil, err
 	}
 	changes := []Change{}
-	for _, c := range found {
-		if c != nil {
+	w.r.root.walk(func(n *node) {
+		if c := n.predicted.change; c != nil {
+			if c.Kind == changeCreate {
+				c.Reason = cmp.Or(missing[n], c.Reason)
+			}
 			changes = append(changes, *c)
 		}
-	}
-	return changes, nil
+	})
+	removals, err := w.predictRemovals(ctx)
+	return append(changes, removals...), err
 }
 
 // change predicts the change to one resource. It returns nil for a nested deployment whose resources are
 // reported individually.
-func (w *previewRun) change(ctx context.Context, n *node) (*Change, error) {
-	c := &Change{Affected: n.describePlanned()}
-	if reason := w.unsupported[n]; reason != "" {
-		c.Kind, c.Reason = changeUnsupported, reason
-		return c, nil
+func (w *previewRun) change(ctx context.Context, n *node) (c *Change, err error) {
+	c = &Change{Affected: n.describePlanned()}
+	switch {
+	case n.res.Uncertain, n.res.Extension != nil && n.id.Provider == "":
+		c.ID, c.unidentified = "", true
+	case n.res.Extension == nil:
+		c.unidentified = c.ID == "" || n.res.Deployment && !n.res.Existing
+	default: // Other extensions identify their resources themselves.
+		c.unidentified = n.dest == nil || !n.isKubernetes() && !n.res.Existing && n.ref.ID.IsZero()
 	}
-	if n.res.Deployment {
+	switch {
+	case n.res.Existing:
+		c.Kind, c.Reason, c.Existing = changeIgnore, "it is declared as existing and is only read", true
+	case n.predicted.unknown != "":
+		c.Kind, c.Reason = changeUnsupported, n.predicted.unknown
+	case n.res.Deployment:
 		return nil, nil
+	case n.res.Extension == nil:
+		err = w.compareControlPlane(ctx, n, c)
+	default:
+		err = w.compareExtension(ctx, n, c)
 	}
-	if n.res.Existing {
-		return w.ignoreExisting(n, c), nil
-	}
-	if n.res.Extension == nil {
-		return c, w.compareControlPlane(ctx, n, c)
-	}
-	err := w.compareExtension(ctx, n, c)
-	if c.Kind == changeCreate {
-		c.Reason = w.missingNamespaces[n]
+	if c.Reason = cmp.Or(c.Reason, n.predicted.refusal); c.Kind != changeIgnore {
+		c.Resource = n.predicted.resource
 	}
 	return c, err
-}
-
-// ignoreExisting reports an existing resource as ignored. It returns nil if the ID is not known yet.
-func (w *previewRun) ignoreExisting(n *node, c *Change) *Change {
-	c.Kind, c.Reason = changeIgnore, "it is declared as existing and is only read"
-	if n.res.Extension == nil {
-		if c.ID == "" {
-			return nil
-		}
-		return c
-	}
-	id, known, err := n.f.plan.ExtensionID(n.res, nil)
-	if err != nil || !known {
-		return nil
-	}
-	n.id, n.dest = id, n.f.destinations[n.res.Extension].dest
-	c.Affected = n.describePlanned()
-	return c
 }
 
 // compareControlPlane fills in the change to a control plane resource.
@@ -286,7 +302,7 @@ func (w *previewRun) compareControlPlane(ctx context.Context, n *node, c *Change
 			c.After = writableFields(n.preview)
 		}
 	case options.OnlyIfNotExists:
-		c.Kind, c.Reason = changeIgnore, "it already exists and onlyIfNotExists is set"
+		c.leaveUnchanged()
 	case n.preview != nil:
 		c.compare(writableFields(live), writableFields(n.preview))
 	default:
@@ -297,12 +313,8 @@ func (w *previewRun) compareControlPlane(ctx context.Context, n *node, c *Change
 
 // compareExtension fills in the change to an extension resource.
 func (w *previewRun) compareExtension(ctx context.Context, n *node, c *Change) error {
-	if n.id.Provider == "" {
-		c.Kind, c.Reason = changeUnsupported, "its ID is only known during deployment"
-		return nil
-	}
-	if n.unsupported != nil {
-		c.Kind, c.Reason = changeUnsupported, n.unsupported.Error()
+	if c.Reason = n.whyNotComparable(); c.Reason != "" {
+		c.Kind = changeUnsupported
 		return nil
 	}
 	props, unknown, err := n.knownWithoutPreview()
@@ -311,10 +323,6 @@ func (w *previewRun) compareExtension(ctx context.Context, n *node, c *Change) e
 	}
 	ref, dest := n.ref, n.dest
 	if !n.bound {
-		if dest = n.f.destinations[n.res.Extension].dest; dest == nil {
-			c.Kind, c.Reason = changeUnsupported, "its target is only known during deployment"
-			return nil
-		}
 		if dest.target == nil { // The scope does not exist yet.
 			c.Kind, c.After = changeCreate, props
 			return nil
@@ -333,26 +341,54 @@ func (w *previewRun) compareExtension(ctx context.Context, n *node, c *Change) e
 	s := extension.State{Ref: ref, Properties: n.before}
 	if n.before == nil {
 		s, err = dest.target.Get(ctx, ref)
+		n.before = s.Properties
 	}
 	switch {
 	case core.IsCode(err, core.CodeNotFound), core.IsCode(err, core.CodeInvalidTemplate): // Its kind may not be installed yet.
 		c.Kind, c.After = changeCreate, props
 		if n.preview != nil {
-			c.After = omitServerFields(n.preview)
+			c.After = omitPaths(omitServerFields(n.preview), "/systemData", "/properties/provisioningState")
 		}
 	case err != nil:
 		return wrapNodeError(n, err)
 	case options.OnlyIfNotExists:
-		c.Kind, c.Reason = changeIgnore, "it already exists and onlyIfNotExists is set"
+		c.leaveUnchanged()
 	case n.preview != nil:
-		c.compare(predictableFields(s.Properties, n.previewMeta), predictableFields(n.preview, n.previewMeta))
+		c.compare(n.comparableFields(s.Properties), n.comparableFields(n.preview))
 	default:
-		n.compareWithIdentities(ctx, c, dest.target, s.Properties, props, unknown)
+		c.comparePartial(omitServerFields(s.Properties), omitServerFields(props), unknown)
 	}
 	if c.Identity == nil && s.Ref.UID != "" {
 		c.Identity = &Identity{ConfigID: dest.configID, UID: s.Ref.UID}
 	}
 	return nil
+}
+
+// whyNotComparable says why an extension resource cannot be compared with its live state, or returns "".
+func (n *node) whyNotComparable() string {
+	switch {
+	case n.dest == nil:
+		return "its target is only known during deployment"
+	case n.id.Provider == "":
+		return "its ID is only known during deployment"
+	case n.unsupported != nil:
+		return n.unsupported.Error()
+	}
+	return ""
+}
+
+// comparableFields returns the part of an extension resource that a write determines.
+func (n *node) comparableFields(object map[string]any) map[string]any {
+	if n.predicted.resource.IsZero() {
+		return predictableFields(object, n.previewMeta)
+	}
+	fields := omitPaths(object, "/systemData")
+	fields["properties"] = writableFields(object)["properties"]
+	return fields
+}
+
+func (c *Change) leaveUnchanged() {
+	c.Kind, c.Reason, c.OnlyIfNotExists = changeIgnore, "it already exists and onlyIfNotExists is set", true
 }
 
 // knownWithoutPreview evaluates the known properties of an extension resource, unless it has a preview.

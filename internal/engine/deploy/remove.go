@@ -65,16 +65,7 @@ func (r *run) remove(ctx context.Context) error {
 	if len(list) == 0 {
 		return nil
 	}
-	index := map[*template.Deletion]int{}
-	for i, m := range list {
-		index[m.d] = i
-	}
-	needs := make([][]int, len(list)) // the dependents of each entry
-	for i, m := range list {
-		for _, d := range m.d.DependsOn {
-			needs[index[d]] = append(needs[index[d]], i)
-		}
-	}
+	needs := dependentsOfEntries(list)
 	created := map[string]string{}
 	r.root.walk(func(n *node) {
 		if n.created {
@@ -88,6 +79,21 @@ func (r *run) remove(ctx context.Context) error {
 		return context.Cause(ctx)
 	}
 	return r.reportRemovals(list, errs, notRun)
+}
+
+// dependentsOfEntries returns the indexes of the dependents of each entry.
+func dependentsOfEntries(list []*removal) [][]int {
+	index := map[*template.Deletion]int{}
+	for i, m := range list {
+		index[m.d] = i
+	}
+	needs := make([][]int, len(list))
+	for i, m := range list {
+		for _, d := range m.d.DependsOn {
+			needs[index[d]] = append(needs[index[d]], i)
+		}
+	}
+	return needs
 }
 
 // reportRemovals records the outcome of each removal and summarizes the failures.

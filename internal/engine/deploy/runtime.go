@@ -206,7 +206,7 @@ func (rt *runtime) cachedQuery(lower string, q template.Query) (any, error) {
 			}
 			q.ID = n.reference().ID.String()
 		}
-		v, err := rt.f.r.queryControlPlane(ctx, lower, q)
+		v, err := rt.f.r.queryControlPlane(ctx, rt.f.r.api, lower, q)
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
@@ -220,17 +220,17 @@ func (rt *runtime) cachedQuery(lower string, q template.Query) (any, error) {
 }
 
 // queryControlPlane reads a control plane resource or invokes one of its actions.
-func (r *run) queryControlPlane(ctx context.Context, function string, q template.Query) (any, error) {
+func (r *run) queryControlPlane(ctx context.Context, api ResourceAPI, function string, q template.Query) (any, error) {
 	id, err := core.ParseID(q.ID)
 	if err != nil || !id.IsResource() {
 		return nil, core.Errorf(core.CodeInvalidTemplate, "%s(): %q is not the ID of a resource in this control plane", q.Function, q.ID)
 	}
-	if r.api == nil {
+	if api == nil {
 		return nil, noControlPlaneError(q.Function + "() of " + q.ID)
 	}
 	r.noteRead(id)
 	if function == "reference" {
-		full, err := r.api.Get(ctx, id, q.APIVersion)
+		full, err := api.Get(ctx, id, q.APIVersion)
 		if err != nil || q.Full {
 			return full, err
 		}
@@ -241,7 +241,7 @@ func (r *run) queryControlPlane(ctx context.Context, function string, q template
 	if len(q.Args) > 0 {
 		args, _ = q.Args[0].(map[string]any)
 	}
-	v, err := r.api.Invoke(ctx, id, q.APIVersion, q.Function, args)
+	v, err := api.Invoke(ctx, id, q.APIVersion, q.Function, args)
 	if err == nil {
 		redact.Add(ctx, v) // List actions return secrets.
 	}

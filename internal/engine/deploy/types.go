@@ -53,6 +53,10 @@ type Request struct {
 	Kind string
 	// Resources writes control plane resources on behalf of this run. It defaults to [EngineOptions].Resources.
 	Resources ResourceAPI
+	// Draft, if set, receives the writes and deletions of control plane resources that [Engine.Preview] predicts.
+	Draft Draft
+	// Previewed, if set, receives from [Engine.Preview] the fields Secrets and Kept of the deployment's result.
+	Previewed func(*Result)
 	// Preflight dry-runs every fully known resource before the first one is created, so that an invalid resource
 	// does not leave a partial deployment. It costs one call per resource.
 	Preflight bool
@@ -250,6 +254,21 @@ type Change struct {
 	Reason string `json:"unsupportedReason,omitempty"`
 	// Verdict is the decision about an entry of deletedResources, if it can be known.
 	Verdict deletion.Verdict `json:"-"`
+	// Existing and OnlyIfNotExists are set if Kind is Ignore because the resource is declared so.
+	Existing        bool `json:"-"`
+	OnlyIfNotExists bool `json:"-"`
+	// Removal is set for the change of a deletedResources entry.
+	Removal bool `json:"-"`
+	// Resource is the ID of the control plane resource that the change writes or deletes, if any.
+	Resource core.ID `json:"-"`
+
+	// unidentified reports that the resource's ID or scope is known only during deployment.
+	unidentified bool
+}
+
+// MayBe reports whether the change is to a resource or a nested deployment that may turn out to be or to contain a.
+func (c Change) MayBe(a Affected) bool {
+	return c.unidentified && (strings.EqualFold(c.Type, a.Type) || strings.EqualFold(c.Type, "Microsoft.Resources/deployments"))
 }
 
 // PropertyChange is a change to one property. Its Kind is Create, Delete, Modify, Array or NoEffect.

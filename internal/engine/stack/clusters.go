@@ -67,11 +67,9 @@ func (r *run) abandon(failed []Managed) (abandoned []deploy.Affected, rest []Man
 	return abandoned, rest
 }
 
-// pass tries once to delete or detach each resource. A template cannot name two
-// clusters by one scope, so each further cluster of a scope gets its own template.
-func (r *run) pass(
-	ctx context.Context, engine Engine, pending []Managed, action Action, n int,
-) (done []deploy.Affected, remaining []Managed, waiting bool, err error) {
+// batchesOf divides resources among templates. A template cannot name two clusters by one scope, so each further cluster of a
+// scope gets its own.
+func batchesOf(pending []Managed) [][]Managed {
 	batches := [][]Managed{nil}
 	clusters := map[string][]string{}
 	for _, m := range pending {
@@ -85,8 +83,15 @@ func (r *run) pass(
 		}
 		batches[i] = append(batches[i], m)
 	}
-	// The first batch goes last, because it has the owners of the scopes.
-	for _, batch := range slices.Backward(batches) {
+	slices.Reverse(batches) // The first batch goes last, because it has the owners of the scopes.
+	return batches
+}
+
+// pass tries once to delete or detach each resource.
+func (r *run) pass(
+	ctx context.Context, engine Engine, pending []Managed, action Action, n int,
+) (done []deploy.Affected, remaining []Managed, waiting bool, err error) {
+	for _, batch := range batchesOf(pending) {
 		succeeded, failed, waiting, err := r.unmanageBatch(ctx, engine, batch, action, n)
 		if err != nil || waiting {
 			return nil, nil, waiting, err

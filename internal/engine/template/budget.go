@@ -248,7 +248,7 @@ func deepCopy(v any) any {
 		return list
 	case *orderedMap:
 		o := newOrderedMap()
-		o.secret, o.partial = v.secret, v.partial
+		o.secret, o.partial, o.incomplete = v.secret, v.partial, v.incomplete
 		for _, k := range v.keys {
 			o.Set(strings.Clone(k), deepCopy(v.values[k]))
 		}

@@ -25,8 +25,6 @@ type evaluator struct {
 	// unknown, if not nil, collects the JSON pointers of values that cannot be known before the deployment.
 	// Evaluation continues without those values.
 	unknown *[]string
-	// assumed holds the properties of other resources that count as known before the deployment.
-	assumed map[*Resource]map[string]string
 	depth   int
 	// caller is the call of the user-defined function, and outer is the evaluator of that call. They are needed
 	// to find out whether the arguments are secret.
@@ -347,6 +345,15 @@ func (e *evaluator) staticString(n *node, what string) (string, error) {
 }
 
 func (e *evaluator) expr(x expression) (any, error) {
+	v, err := e.selectable(x)
+	if o, ok := v.(*orderedMap); ok && o.incomplete {
+		return nil, &runtimeError{"reference"}
+	}
+	return v, err
+}
+
+// selectable evaluates an expression from which a field is selected, so that its value may be [Incomplete].
+func (e *evaluator) selectable(x expression) (any, error) {
 	if e.depth >= e.p.t.limits.Depth*2 {
 		return nil, exprErrorf(x.offset(), "calls nest deeper than %d levels", e.p.t.limits.Depth*2)
 	}
@@ -370,16 +377,13 @@ func (e *evaluator) operation(x expression) (any, error) {
 	case *intLiteral:
 		return x.value, nil
 	case *property:
-		base, err := e.expr(x.base)
+		base, err := e.selectable(x.base)
 		if err != nil {
-			if value, ok := e.assumedProperty(x, err); ok {
-				return value, nil
-			}
 			return nil, e.checkOutputName(x, err)
 		}
 		return e.property(base, x.name, x.off)
 	case *element:
-		base, err := e.expr(x.base)
+		base, err := e.selectable(x.base)
 		if err != nil {
 			return nil, err
 		}

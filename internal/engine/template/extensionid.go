@@ -409,10 +409,11 @@ func (p *Plan) KnownExtension(
 			return id, false, props, unknown, nil
 		}
 	}
-	if r.Extension.isUnknown("/namespace") && lookup(asMap(lookup(props, "metadata")), "namespace") == nil {
+	config, complete := p.assumedConfig(r.Extension)
+	if !complete && r.Extension.isUnknown("/namespace") && lookup(asMap(lookup(props, "metadata")), "namespace") == nil {
 		return id, false, props, unknown, nil
 	}
-	id, err = p.computeExtensionID(r, r.Extension.Config, props, namespace)
+	id, err = p.computeExtensionID(r, config, props, namespace)
 	return id, err == nil, props, unknown, p.secrets.Error(err)
 }
 

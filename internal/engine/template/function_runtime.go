@@ -212,10 +212,10 @@ func reference(e *evaluator, c *call) (any, error) {
 			"the resource %q is not in the template: pass its API version as the second argument", id)
 	}
 	if e.rt == nil && r != nil && !r.Skipped {
-		return nil, &unknownStateError{runtimeError{"reference"}, c, r, full}
+		return e.assume(Query{Function: "reference", Resource: r, Full: full}, &unknownStateError{runtimeError{"reference"}, c, r})
 	}
 	if e.rt == nil {
-		return nil, &runtimeError{"reference"}
+		return e.assume(Query{Function: "reference", ID: id, APIVersion: version, Full: full}, &runtimeError{"reference"})
 	}
 	if r != nil {
 		version = cmp.Or(version, r.APIVersion)
@@ -229,18 +229,6 @@ type unknownStateError struct {
 	runtimeError
 	call     *call
 	resource *Resource
-	full     bool
-}
-
-// assumedProperty returns the value of reference('resource').name if [Plan.KnownAssuming] was given one. err is the
-// error of x's base.
-func (e *evaluator) assumedProperty(x *property, err error) (string, bool) {
-	var unknown *unknownStateError
-	if !errors.As(err, &unknown) || x.base != unknown.call || unknown.full {
-		return "", false
-	}
-	value, ok := e.assumed[unknown.resource][x.name]
-	return value, ok
 }
 
 // checkOutputName rejects reference('module').outputs.name before the deployment if
@@ -353,7 +341,7 @@ func (e *evaluator) query(q Query) (any, error) {
 		return e.importResponse(a.Query(q))
 	}
 	if e.rt == nil {
-		return nil, &runtimeError{q.Function}
+		return e.assume(q, &runtimeError{q.Function})
 	}
 	return nil, failf("not supported here: only the properties of this template's own resources can be read, with reference()")
 }

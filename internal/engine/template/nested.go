@@ -369,8 +369,8 @@ func (p *Plan) nestedConfigs(e *evaluator, n *node) (map[string]map[string]any, 
 	out := map[string]map[string]any{}
 	for _, m := range n.fields {
 		v, err := e.result(m, "")
-		if e.previews() && errors.Is(err, errRuntime) {
-			continue // The configuration is not known yet.
+		if e.previews() && errors.Is(err, errRuntime) && p.assumed == nil {
+			continue // The configuration is not known yet. A prediction fails instead, because it would name the wrong targets.
 		}
 		if err != nil {
 			return nil, err

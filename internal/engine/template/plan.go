@@ -127,6 +127,8 @@ type Plan struct {
 	secretReads int
 	// deploymentObject caches the result of deployment().
 	deploymentObject *orderedMap
+	// assumed is set by [Plan.Assume].
+	assumed func(Query) (any, bool)
 
 	all   []*Resource // includes skipped resources
 	index map[string][]*Resource
@@ -353,15 +355,10 @@ func (p *Plan) checkParameters() error {
 // Known evaluates the properties of a resource that are known before the deployment. unknown lists the JSON
 // pointers of the others.
 func (p *Plan) Known(r *Resource) (props map[string]any, unknown []string, err error) {
-	return p.KnownAssuming(r, nil)
-}
-
-// KnownAssuming is like [Plan.Known], but reference() returns the given properties of other resources.
-func (p *Plan) KnownAssuming(r *Resource, assumed map[*Resource]map[string]string) (props map[string]any, unknown []string, err error) {
 	p.beginEvaluation(&r.charged.body)
 	defer p.endEvaluation(&r.charged.body)
 	unknown = []string{}
-	props, err = p.properties(&evaluator{p: p, loops: r.loops, unknown: &unknown, assumed: assumed}, r)
+	props, err = p.properties(&evaluator{p: p, loops: r.loops, unknown: &unknown}, r)
 	return props, unknown, err
 }
 

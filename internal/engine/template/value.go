@@ -26,6 +26,8 @@ type orderedMap struct {
 	secret map[string]bool
 	// partial is set in a prediction if the deployed object may have more fields.
 	partial bool
+	// incomplete is set if the deployed object is known to have more fields; see [Incomplete].
+	incomplete bool
 }
 
 // newOrderedMap returns an empty object.
@@ -169,6 +171,8 @@ func importValue(v any) (any, error) {
 		return a, nil
 	case map[string]any:
 		return importMap(v)
+	case Incomplete:
+		return importIncomplete(v)
 	}
 	// Other types, such as structs and typed maps and slices, are converted through JSON.
 	text, err := json.Marshal(v)

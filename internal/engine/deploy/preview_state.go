@@ -1,0 +1,226 @@
+package deploy
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/template"
+)
+
+// answer returns what a query of an expression would return during the deployment; see [template.Plan.Assume].
+func (w *previewRun) answer(ctx context.Context, f *frame, q template.Query) (value any, known bool) {
+	n := f.byResource[q.Resource]
+	var state func() any
+	w.r.mu.Lock()
+	following := w.following[f]
+	if n != nil {
+		state = n.predicted.state
+	}
+	w.r.mu.Unlock()
+	function := strings.ToLower(q.Function)
+	switch {
+	case !following, function == "target", n != nil && state == nil:
+		return nil, false
+	case n == nil:
+		return w.queryDraft(ctx, function, q)
+	case function == "reference":
+		value = state()
+		if x := n.res.Extension; x == nil && !q.Full {
+			value = fieldsOf(value)["properties"]
+		} else if x != nil && q.Full && value != nil {
+			value = template.Incomplete{"type": n.res.Type, "apiVersion": n.res.APIVersion, "properties": value}
+		}
+		return value, value != nil
+	case n.child != nil:
+		value = fieldsOf(state())[secureOutputs]
+		return value, value != nil && function == strings.ToLower(secureOutputs)
+	}
+	q.ID = n.predicted.resource.String()
+	return w.queryDraft(ctx, function, q)
+}
+
+// secureOutputs is the function that reads all outputs of a nested deployment, and the field of its state that holds them.
+const secureOutputs = "listOutputsWithSecureValues"
+
+// queryDraft reads a control plane resource or its secrets. A failure makes the value unknown, because the deployment may
+// create the resource first.
+func (w *previewRun) queryDraft(ctx context.Context, function string, q template.Query) (any, bool) {
+	id, err := core.ParseID(q.ID)
+	if err != nil {
+		return nil, false
+	}
+	if draft := w.r.req.Draft; draft == nil || !draft.Known(id) {
+		w.r.noteRead(id)
+		return nil, false
+	}
+	value, err := w.r.queryControlPlane(ctx, w.r.req.Draft, function, q)
+	return value, err == nil
+}
+
+// fieldsOf returns the fields of a complete or an incomplete object.
+func fieldsOf(v any) map[string]any {
+	if fields, ok := v.(template.Incomplete); ok {
+		return fields
+	}
+	fields, _ := v.(map[string]any)
+	return fields
+}
+
+// stateOf returns the function for [prediction].state. It reads resources on demand and does not use the plan.
+func (w *previewRun) stateOf(ctx context.Context, n *node) (func() any, error) {
+	p := &n.predicted
+	switch {
+	case p.unknown != "":
+		return nil, nil
+	case n.child != nil:
+		return n.predictOutputs()
+	case !p.resource.IsZero():
+		return sync.OnceValue(func() any { return w.resourceState(ctx, n) }), nil
+	case n.res.Extension == nil || n.id.Provider == "":
+		return nil, nil
+	case n.res.Existing:
+		return sync.OnceValue(func() any { return w.existingState(ctx, n) }), nil
+	}
+	return sync.OnceValue(func() any { return markSecretData(ctx, n, n.objectState()) }), nil
+}
+
+// predictOutputs returns the state of a nested deployment. An output that cannot be evaluated fails the node.
+func (n *node) predictOutputs() (func() any, error) {
+	if n.err = n.child.checkOutputs(); n.err != nil {
+		return nil, nil
+	}
+	outputs, unknown, err := n.child.plan.KnownOutputs()
+	public, _ := template.OutputsValue(outputs)
+	all := map[string]any{}
+	for _, o := range outputs {
+		if all[o.Name] = o.Value; o.Secure {
+			all[o.Name] = template.Secret{Value: o.Value}
+		}
+	}
+	state := template.Incomplete{"id": n.res.ResourceID, "name": n.res.Name, "type": n.res.Type, secureOutputs: all,
+		"properties": map[string]any{"provisioningState": string(core.StateSucceeded), "outputs": public}}
+	if len(unknown) > 0 {
+		state[secureOutputs], state["properties"] = template.Incomplete(all), template.Incomplete{"outputs": template.Incomplete(public)}
+	}
+	return func() any { return state }, err
+}
+
+// resourceState returns the state of a control plane resource. If the results of its recipe are not known, that is its
+// identity and the properties that the template states.
+func (w *previewRun) resourceState(ctx context.Context, n *node) any {
+	p, api, known := &n.predicted, w.r.api, !n.writesResource()
+	if draft := w.r.req.Draft; draft != nil {
+		api, known = draft, draft.Known(p.resource)
+	}
+	if api == nil {
+		return nil
+	}
+	full, err := api.Get(ctx, p.resource, n.res.APIVersion)
+	switch {
+	case err == nil && known && n.res.Extension != nil:
+		return extension.Flat(full)
+	case err == nil && known:
+		return full
+	case err != nil && n.res.Existing:
+		return nil
+	}
+	properties, state := template.Incomplete{}, template.Incomplete{}
+	for name := range fieldsOf(p.stated["properties"]) {
+		if value, ok := fieldsOf(n.preview["properties"])[name]; ok {
+			properties[name] = value
+		}
+	}
+	if n.res.Extension != nil {
+		maps.Copy(state, properties)
+	}
+	state["properties"], state["id"], state["name"], state["type"] = properties, p.resource.String(), p.resource.Name(), p.resource.Type()
+	for _, name := range []string{"id", "name", "type"} { // The stored spelling wins.
+		if value, ok := full[name]; ok {
+			state[name] = value
+		}
+	}
+	return state
+}
+
+// existingState returns the state of an existing extension resource: as this run writes it, or else as it is.
+func (w *previewRun) existingState(ctx context.Context, n *node) any {
+	w.r.mu.Lock()
+	writer := w.written[n.predicted.change.Key()]
+	w.r.mu.Unlock()
+	if writer != nil {
+		return markSecretData(ctx, n, writer.objectState())
+	}
+	if !n.bound {
+		return nil
+	}
+	live, err := n.dest.target.Get(ctx, n.ref)
+	if err != nil { // The deployment may create it first.
+		return nil
+	}
+	return markSecretData(ctx, n, live.Properties)
+}
+
+// objectState returns the state of an extension resource that the template deploys.
+func (n *node) objectState() any {
+	c := n.predicted.change
+	switch {
+	case (c.Kind == changeNone || c.Kind == changeIgnore) && n.before != nil:
+		return n.before
+	case !n.isKubernetes():
+		return statedFields(n.predicted.stated)
+	}
+	// The dry run of a creation has generated values, such as an IP address, that the object will not get.
+	state := statedFields(n.predicted.stated)
+	if c.Kind == changeModify && n.preview != nil {
+		state = omitServerFields(n.preview)
+	}
+	metadata := template.Incomplete{}
+	maps.Copy(metadata, fieldsOf(state["metadata"]))
+	if metadata["name"] = n.id.Get(template.KeyName); n.id.Get(template.KeyNamespace) != "" {
+		metadata["namespace"] = n.id.Get(template.KeyNamespace)
+	}
+	if c.Identity != nil && c.Kind != changeCreate {
+		metadata["uid"] = c.Identity.UID
+	}
+	state["metadata"] = metadata
+	delete(state, "stringData") // The cluster does not return it.
+	return state
+}
+
+// statedFields returns the values of a body that its target is sure to return: it may add fields to any object.
+func statedFields(body map[string]any) template.Incomplete {
+	fields := template.Incomplete{}
+	for name, value := range body {
+		switch value := value.(type) {
+		case nil:
+		case map[string]any:
+			fields[name] = statedFields(value)
+		case []any:
+			if !slices.ContainsFunc(value, func(item any) bool { return item == nil || isCollection(item) }) {
+				fields[name] = value
+			}
+		default:
+			fields[name] = value
+		}
+	}
+	return fields
+}
+
+// markSecretData marks the data of a Kubernetes Secret, so that the values that are computed from it are redacted.
+func markSecretData(ctx context.Context, n *node, state any) any {
+	fields := maps.Clone(fieldsOf(state))
+	if !strings.EqualFold(n.res.Type, "core/Secret") || fields["data"] == nil {
+		return state
+	}
+	registerSecretData(ctx, n.res.Type, map[string]any{"data": fieldsOf(fields["data"])})
+	fields["data"] = template.Secret{Value: fields["data"]}
+	if _, incomplete := state.(template.Incomplete); incomplete {
+		return template.Incomplete(fields)
+	}
+	return fields
+}
