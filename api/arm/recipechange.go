@@ -57,6 +57,8 @@ const (
 	EffectUnknown = "Unknown"
 	// EffectSkip marks a resource whose recipe does not run when its registration changes.
 	EffectSkip = "Skip"
+	// EffectDelete marks a resource that is deleted. Only [ResourceDiff].Effects has it.
+	EffectDelete = "Delete"
 )
 
 // ObjectForecast is the predicted effect on one object of a recipe.

@@ -17,13 +17,19 @@ const maxAncestors = 16
 // ForRecipe returns the guard of a recipe or a rendered container. It returns nil if only root has written the
 // inputs of the run.
 func (p *Policy) ForRecipe(ctx context.Context, r recipe.Request) (extension.Guard, error) {
-	chain, err := p.ancestry(ctx, r.Resource)
+	if r.Load == nil {
+		r.Load = func(ctx context.Context, id core.ID) (core.Resource, error) {
+			stored, _, err := p.Store.Get(ctx, id)
+			return stored, err
+		}
+	}
+	chain, err := ancestry(ctx, r.Load, r.Resource)
 	if err != nil {
 		return nil, err
 	}
 	origin := chain[len(chain)-1]
 	if writers(origin) == resource.WritersRoot && !r.Confined {
-		if others, err := p.configuredByOthers(ctx, chain); !others || err != nil {
+		if others, err := configuredByOthers(ctx, r.Load, chain); !others || err != nil {
 			return nil, err
 		}
 	}
@@ -54,15 +60,18 @@ func (p *Policy) ForSecret(ctx context.Context, environment, holder core.Resourc
 	return g, g.limitTo(ctx, stored)
 }
 
+// loader reads a resource as the run sees it.
+type loader = func(context.Context, core.ID) (core.Resource, error)
+
 // ancestry returns r, the resource whose recipe wrote r, and so on.
-func (p *Policy) ancestry(ctx context.Context, r core.Resource) ([]core.Resource, error) {
+func ancestry(ctx context.Context, get loader, r core.Resource) ([]core.Resource, error) {
 	chain := []core.Resource{r}
 	for len(chain) < maxAncestors && r.Owner.IsZero() && r.SystemData.LastModifiedByType == "Application" {
 		id, err := core.ParseID(r.SystemData.LastModifiedBy)
 		if err != nil {
 			break // A ServiceAccount wrote it.
 		}
-		if r, _, err = p.Store.Get(ctx, id); core.IsCode(err, core.CodeNotFound) {
+		if r, err = get(ctx, id); core.IsCode(err, core.CodeNotFound) {
 			break
 		} else if err != nil {
 			return nil, err
@@ -74,13 +83,13 @@ func (p *Policy) ancestry(ctx context.Context, r core.Resource) ([]core.Resource
 
 // configuredByOthers reports whether somebody other than root has written the
 // application, the environment, its settings or a recipe pack of one of the resources.
-func (p *Policy) configuredByOthers(ctx context.Context, resources []core.Resource) (bool, error) {
+func configuredByOthers(ctx context.Context, get loader, resources []core.Resource) (bool, error) {
 	others := false
 	load := func(ctx context.Context, id core.ID) (core.Resource, error) {
 		if id.IsZero() {
 			return core.Resource{}, nil
 		}
-		r, _, err := p.Store.Get(ctx, id)
+		r, err := get(ctx, id)
 		others = others || writers(r) == resource.WritersOthers
 		return r, err
 	}

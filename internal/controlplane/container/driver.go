@@ -11,6 +11,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/engine/recipe/arm"
 	lang "github.com/radial-project/radial/internal/engine/template"
 )
 
@@ -30,8 +31,12 @@ var _ recipe.Driver = (*Renderer)(nil)
 // NewRenderer returns a Renderer.
 func NewRenderer(o RendererOptions) *Renderer { return &Renderer{o} }
 
+func (d *Renderer) engineOptions(guard extension.Guard) deploy.EngineOptions {
+	return deploy.EngineOptions{Resolver: extension.WithGuard(d.opts.Resolver, guard), Parallel: d.opts.Parallel}
+}
+
 func (d *Renderer) engine(guard extension.Guard) *deploy.Engine {
-	return deploy.New(deploy.EngineOptions{Resolver: extension.WithGuard(d.opts.Resolver, guard), Parallel: d.opts.Parallel})
+	return deploy.New(d.engineOptions(guard))
 }
 
 // Drivers returns the value for [recipe.Options].Rendered that registers d for containers.
@@ -42,35 +47,11 @@ func Drivers(d recipe.Driver) map[string]recipe.Driver {
 // Execute implements [recipe.Driver].
 func (d *Renderer) Execute(ctx context.Context, run recipe.Run) (recipe.Result, error) {
 	res := recipe.Result{Definition: run.Definition}
-	req := run.Request
-	env, err := recipe.ReadEnvironment(ctx, req.Environment, recipe.NoPacks)
+	rendered, request, err := deploymentOf(ctx, run)
 	if err != nil {
 		return res, err
 	}
-	// The environment may have changed since the container was accepted.
-	if err := checkNamespace(run.Owner, req.Environment, env, run.Scope); err != nil {
-		return res, err
-	}
-	rendered, err := render(renderInput{
-		ID: run.Owner, Properties: req.Properties, Application: req.Application, Environment: req.Environment,
-		Namespace: run.Scope.Namespace, ConnectionData: req.ConnectionValues, Stores: req.Uses, HashKey: req.HashKey,
-	})
-	if err != nil {
-		return res, err
-	}
-	t, parameters, err := rendered.template()
-	if err != nil {
-		return res, err
-	}
-	deployed, err := d.engine(run.Guard).Deploy(ctx, deploy.Request{
-		Name: "container-" + run.Owner.Name(), Parsed: t, Parameters: parameters, Scope: run.Owner.Scope(), Base: run.Scope,
-		Owner: run.Owner, Kind: recipe.KindRendered, Preflight: true, Started: run.Started, Run: run.RunID, Seed: run.Seed,
-		Previous: run.Previous, Record: deploy.Record(run.Record), Progress: func(e deploy.Event) {
-			if e.Text != "" {
-				run.Progress(e.Text)
-			}
-		},
-	})
+	deployed, err := d.engine(run.Guard).Deploy(ctx, request)
 	if err != nil {
 		e := core.AsError(err)
 		if !core.IsCode(err, deploy.CodeFailed) && !core.IsCode(err, core.CodeInvalidTemplate) {
@@ -84,6 +65,54 @@ func (d *Renderer) Execute(ctx context.Context, run recipe.Run) (recipe.Result, 
 		res.Warnings = append(res.Warnings, "the identity was refused: "+reason)
 	}
 	return res, nil
+}
+
+// Preview implements [recipe.Previewer].
+func (d *Renderer) Preview(ctx context.Context, run recipe.Run) (recipe.Preview, error) {
+	_, request, err := deploymentOf(ctx, run)
+	if err != nil {
+		return recipe.Preview{}, err
+	}
+	changes, _, err := arm.Simulate(ctx, run, d.engineOptions(run.Guard), request)
+	return recipe.Preview{Changes: changes, Result: &recipe.Result{}}, err
+}
+
+// PreviewDelete implements [recipe.DeletionPreviewer].
+func (d *Renderer) PreviewDelete(ctx context.Context, req recipe.Deletion) ([]recipe.Change, error) {
+	return arm.PreviewDelete(ctx, d.engine(nil), req)
+}
+
+// deploymentOf renders a container, and returns the deployment of its objects.
+func deploymentOf(ctx context.Context, run recipe.Run) (rendered rendering, q deploy.Request, err error) {
+	req := run.Request
+	env, err := recipe.ReadEnvironment(ctx, req.Environment, recipe.NoPacks)
+	if err != nil {
+		return rendered, q, err
+	}
+	// The environment may have changed since the container was accepted.
+	if err := checkNamespace(run.Owner, req.Environment, env, run.Scope); err != nil {
+		return rendered, q, err
+	}
+	rendered, err = render(renderInput{
+		ID: run.Owner, Properties: req.Properties, Application: req.Application, Environment: req.Environment,
+		Namespace: run.Scope.Namespace, ConnectionData: req.ConnectionValues, Stores: req.Uses, HashKey: req.HashKey,
+	})
+	if err != nil {
+		return rendered, q, err
+	}
+	t, parameters, err := rendered.template()
+	if err != nil {
+		return rendered, q, err
+	}
+	return rendered, deploy.Request{
+		Name: "container-" + run.Owner.Name(), Parsed: t, Parameters: parameters, Scope: run.Owner.Scope(), Base: run.Scope,
+		Owner: run.Owner, Kind: recipe.KindRendered, Preflight: true, Started: run.Started, Run: run.RunID, Seed: run.Seed,
+		Previous: run.Previous, Record: deploy.Record(run.Record), Progress: func(e deploy.Event) {
+			if e.Text != "" {
+				run.Progress(e.Text)
+			}
+		},
+	}, nil
 }
 
 // Delete implements [recipe.Driver].

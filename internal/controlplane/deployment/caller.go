@@ -32,16 +32,20 @@ type Actor struct {
 
 // Resources returns an API for control-plane resources that enforces the caller's permissions.
 func (s *Service) Resources(actor Actor) extension.ResourceAPI {
-	return &claimingAPI{ResourceAPI: s.resourceAPI(actor), s: s, stack: actor.Stack}
+	return s.resourcesIn(s.o.Provider, actor)
 }
 
-func (s *Service) resourceAPI(actor Actor) *resource.API {
+func (s *Service) resourcesIn(provider *resource.Provider, actor Actor) *claimingAPI {
+	return &claimingAPI{ResourceAPI: s.resourceAPI(provider, actor), s: s, stack: actor.Stack}
+}
+
+func (s *Service) resourceAPI(provider *resource.Provider, actor Actor) *resource.API {
 	verbs := map[resource.Access]auth.Verb{
 		resource.AccessRead: auth.Read, resource.AccessSecrets: auth.Secrets, resource.AccessWrite: auth.Write,
 		resource.AccessDelete: auth.Delete,
 	}
 	c := &claimingAPI{s: s, stack: actor.Stack}
-	return s.o.Provider.API(resource.APIOptions{
+	return provider.API(resource.APIOptions{
 		Operation: actor.Operation, SystemData: actor.SystemData, WatchOperation: s.o.Feed.Operation, Intercept: s.readDeployment,
 		Authorship: s.authorship(actor), Move: actor.Move,
 		Allow: func(ctx context.Context, a resource.Access, id core.ID, properties map[string]any) error {

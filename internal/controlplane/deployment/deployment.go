@@ -31,6 +31,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/confine"
 	"github.com/radial-project/radial/internal/controlplane/resource"
+	"github.com/radial-project/radial/internal/controlplane/whatif"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/engine/deploy"
@@ -47,7 +48,7 @@ const Type = "Microsoft.Resources/deployments"
 // defaultDeadline is how long a deployment may run unless Options.Deadline is set.
 const defaultDeadline = 24 * time.Hour
 
-// Options configures a Service. Store, Feed, Sealer and Provider are required.
+// Options configures a Service. Store, Feed, Sealer, Provider and WhatIf are required.
 type Options struct {
 	Store    store.Store
 	Feed     *changefeed.Broker
@@ -64,6 +65,8 @@ type Options struct {
 	// Confine limits what callers do in clusters; nil sets no limit. It requires
 	// Authorize.
 	Confine *confine.Policy
+	// WhatIf predicts what follows from the changes of a preview.
+	WhatIf *whatif.Service
 	// Deadline limits the duration of one deployment. The default is 24 hours.
 	Deadline time.Duration
 	Parallel int

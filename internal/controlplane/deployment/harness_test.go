@@ -21,6 +21,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/controlplane/server"
+	"github.com/radial-project/radial/internal/controlplane/whatif"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
@@ -53,6 +54,7 @@ type plane struct {
 	client    clientset.Interface
 	log       *proctest.Buffer
 	db        *sqlite.Store
+	feed      *changefeed.Broker
 	recipes   *fakeRecipes
 	// engine, if set, replaces the fake recipes.
 	engine resource.Recipes
@@ -71,6 +73,8 @@ type plane struct {
 	token       string
 	// confine, if set together with authOptions, limits what callers do in the cluster.
 	confine *confine.Policy
+	// limits bound the previews of recipes in a what-if.
+	limits whatif.Limits
 }
 
 // fakeRecipes creates nothing and returns fixed values, unless a test sets execute.
@@ -145,7 +149,7 @@ func (p *plane) start() {
 	if err != nil {
 		fail(err)
 	}
-	p.db = db
+	p.db, p.feed = db, broker
 	kek, err := seal.LoadOrCreateKey(filepath.Join(p.dir, "key"))
 	if err != nil {
 		fail(err)
@@ -174,7 +178,7 @@ func (p *plane) start() {
 		Loopback: p.authOptions == nil, Log: slog.New(slog.NewTextHandler(p.log, &slog.HandlerOptions{Level: slog.LevelDebug})),
 		Types: types, Auth: authorizer,
 		Deployments: server.DeploymentOptions{
-			Resolver: p.resolver, Base: extension.Scope{Cluster: "local"}, Confine: p.confine,
+			Resolver: p.resolver, Base: extension.Scope{Cluster: "local"}, Confine: p.confine, WhatIf: p.limits,
 			Link: templatelink.New(templatelink.Options{Developer: true, Fetcher: oci.New(oci.Options{AllowFiles: true})}),
 		},
 	})

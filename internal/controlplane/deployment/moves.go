@@ -45,7 +45,7 @@ func (s *Service) checkMoves(ctx context.Context, a *request, stored core.Resour
 			return err
 		}
 	}
-	if a.moves, err = s.resourceAPI(actor).CheckMoves(ctx, s.predictWrites(ctx, a, actor.Scope)); err != nil {
+	if a.moves, err = s.resourceAPI(s.o.Provider, actor).CheckMoves(ctx, s.predictWrites(ctx, a, actor.Scope)); err != nil {
 		return redactError(ctx, core.AsError(err))
 	}
 	for key, text := range a.moves {

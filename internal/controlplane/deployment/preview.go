@@ -3,6 +3,7 @@ package deployment
 import (
 	"context"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/radial-project/radial/api/arm"
@@ -17,7 +18,7 @@ import (
 const formatIDs = "ResourceIdOnly"
 
 // dryRun serves validate and whatIf: it reads a request as PUT does, and responds with the result of evaluate.
-func (h handler) dryRun(evaluate func(context.Context, *request, *deploy.Engine, deploy.Request) (any, error)) idHandler {
+func (h handler) dryRun(evaluate func(context.Context, *request, Actor, deploy.Request) (any, error)) idHandler {
 	return func(w http.ResponseWriter, r *armhttp.Request, id core.ID) error {
 		raw, err := armhttp.ReadLarge(w, r, maxBodyBytes, armhttp.MediaJSON)
 		if err != nil {
@@ -43,7 +44,7 @@ func (h handler) dryRun(evaluate func(context.Context, *request, *deploy.Engine,
 		if a.stack != nil {
 			a.stack.spec, req.Owner = a.spec, id
 		}
-		out, err := evaluate(redactInputs(ctx, a.template, a.in), a, h.engine(a.actor(ctx)), req)
+		out, err := evaluate(redactInputs(ctx, a.template, a.in), a, a.actor(ctx), req)
 		if err != nil {
 			return err
 		}
@@ -53,7 +54,7 @@ func (h handler) dryRun(evaluate func(context.Context, *request, *deploy.Engine,
 }
 
 // preview returns the changes that a deployment would make. It responds synchronously and starts no operation.
-func (s *Service) preview(ctx context.Context, a *request, engine *deploy.Engine, req deploy.Request) (any, error) {
+func (s *Service) preview(ctx context.Context, a *request, actor Actor, req deploy.Request) (any, error) {
 	idsOnly := strings.EqualFold(a.format, formatIDs)
 	if a.format != "" && !idsOnly && !strings.EqualFold(a.format, "FullResourcePayloads") {
 		return nil, badContent("properties.whatIfSettings.resultFormat", "is %q: it must be FullResourcePayloads or %s", a.format, formatIDs)
@@ -62,18 +63,31 @@ func (s *Service) preview(ctx context.Context, a *request, engine *deploy.Engine
 	if req.Previous, err = s.o.Store.Outputs(ctx, a.id); err != nil && !core.IsCode(err, core.CodeNotFound) {
 		return nil, err
 	}
-	changes, err := engine.Preview(ctx, req)
+	draft := s.newDraft(actor)
+	req.Draft = draft
+	changes, err := s.engine(actor).Preview(ctx, req)
 	if err != nil {
 		return nil, validationError(ctx, err)
 	}
+	effects, err := draft.Finish(ctx)
+	if err != nil {
+		return nil, err
+	}
+	changes = slices.DeleteFunc(changes, func(c deploy.Change) bool { return c.Existing && c.ID == "" })
 	list := make([]arm.WhatIfChange, len(changes))
 	for i, c := range changes {
 		a.markMove(&c, "NoChange", "Modify")
 		resource := wireResource(c.Affected, a.spec.fromRadiusClient())
 		list[i] = arm.WhatIfChange{ResourceID: resource.ID, ChangeType: c.Kind, DeploymentResource: resource, Identity: c.Identity}
 		list[i].SymbolicName, list[i].Reason = c.Symbol, c.Reason
+		if c.ID == "" {
+			list[i].ResourceType, list[i].APIVersion = c.Type, c.APIVersion
+		}
 		if !idsOnly {
 			list[i].Before, list[i].After, list[i].Delta = c.Before, c.After, c.Properties
+		}
+		if addEffects(&list[i].ResourceDiff, c, effects) && c.Kind == "NoChange" {
+			list[i].ChangeType = "Deploy"
 		}
 	}
 	return arm.WhatIfResult{
@@ -100,8 +114,8 @@ func validationError(ctx context.Context, err error) error {
 		WithDetails(details...)
 }
 
-func (s *Service) validate(ctx context.Context, a *request, engine *deploy.Engine, req deploy.Request) (any, error) {
-	found, err := engine.Validate(ctx, req)
+func (s *Service) validate(ctx context.Context, a *request, actor Actor, req deploy.Request) (any, error) {
+	found, err := s.engine(actor).Validate(ctx, req)
 	if err != nil {
 		return nil, validationError(ctx, err)
 	}
@@ -121,8 +135,8 @@ func (s *Service) validate(ctx context.Context, a *request, engine *deploy.Engin
 	return out, nil
 }
 
-func (s *Service) validateStack(ctx context.Context, a *request, engine *deploy.Engine, req deploy.Request) (any, error) {
-	found, err := engine.Validate(ctx, req)
+func (s *Service) validateStack(ctx context.Context, a *request, actor Actor, req deploy.Request) (any, error) {
+	found, err := s.engine(actor).Validate(ctx, req)
 	if err != nil {
 		return nil, validationError(ctx, err)
 	}
@@ -132,7 +146,7 @@ func (s *Service) validateStack(ctx context.Context, a *request, engine *deploy.
 	return out, nil
 }
 
-func (s *Service) previewStack(ctx context.Context, a *request, engine *deploy.Engine, req deploy.Request) (any, error) {
+func (s *Service) previewStack(ctx context.Context, a *request, actor Actor, req deploy.Request) (any, error) {
 	record := stack.Record{ID: a.id}
 	var journal []core.Output
 	stored, _, err := s.o.Store.Get(ctx, a.id)
@@ -147,7 +161,9 @@ func (s *Service) previewStack(ctx context.Context, a *request, engine *deploy.E
 	case !core.IsCode(err, core.CodeNotFound):
 		return nil, err
 	}
-	changes, err := stack.New(stack.Options{Engine: engine, Now: s.o.Now}).Preview(ctx, record, journal,
+	draft := s.newDraft(actor)
+	req.Draft = draft
+	changes, err := stack.New(stack.Options{Engine: s.engine(actor), Now: s.o.Now}).Preview(ctx, record, journal,
 		stack.Update{Request: req, Unmanage: a.stack.Unmanage, Deny: a.stack.Deny})
 	if err != nil {
 		return nil, validationError(ctx, err)
@@ -155,11 +171,21 @@ func (s *Service) previewStack(ctx context.Context, a *request, engine *deploy.E
 	for i := range changes {
 		a.markMove(&changes[i].Change, stack.ChangeNone, stack.ChangeModify)
 	}
+	effects, err := draft.Finish(ctx)
+	if err != nil {
+		return nil, err
+	}
+	list := stack.WireChanges(changes)
+	for i, c := range changes {
+		if addEffects(&list[i].ResourceDiff, c.Change, effects) && c.Kind == stack.ChangeNone {
+			list[i].ChangeType = stack.ChangeModify
+		}
+	}
 	return arm.StackWhatIfResult{
 		Status: string(core.StateSucceeded),
 		Properties: arm.StackWhatIfProperties{
 			CorrelationID: a.spec.Correlation, ProvisioningState: string(stack.StateSucceeded), StackID: a.id.String(),
-			Unmanage: stack.OnUnmanage(a.stack.Unmanage), Changes: arm.StackChanges{ResourceChanges: stack.WireChanges(changes)},
+			Unmanage: stack.OnUnmanage(a.stack.Unmanage), Changes: arm.StackChanges{ResourceChanges: list},
 		},
 	}, nil
 }

@@ -88,6 +88,14 @@ func (d *driver) Preview(ctx context.Context, run recipe.Run) (recipe.Preview, e
 	return recipe.Preview{}, recipe.ErrNoPreview
 }
 
+// PreviewDelete implements [recipe.DeletionPreviewer].
+func (d *driver) PreviewDelete(ctx context.Context, q recipe.Deletion) ([]recipe.Change, error) {
+	if previewer, ok := d.d.(recipe.DeletionPreviewer); ok {
+		return previewer.PreviewDelete(ctx, q)
+	}
+	return nil, recipe.ErrNoPreview
+}
+
 // Resolver wraps r so that the targets it returns have metrics and tracing.
 func Resolver(r extension.Resolver, m *telemetry.Metrics) extension.Resolver {
 	return &resolver{r, m}

@@ -68,7 +68,7 @@ func (s *Service) previewResource(
 	ctx, secrets := redact.With(ctx)
 	switch preview, err := s.Resources.PreviewRefresh(ctx, id, proposal, batch); {
 	case err == nil:
-		out = summarize(ctx, preview)
+		out = Forecast(ctx, preview)
 	case parent.Err() != nil, core.IsCode(err, core.CodeUnavailable):
 		return out, secrets.Error(err)
 	case ctx.Err() != nil:
@@ -82,8 +82,8 @@ func (s *Service) previewResource(
 	return out, nil
 }
 
-// summarize converts a preview. The effect on the resource is that of its most severe change.
-func summarize(ctx context.Context, preview resource.RefreshPreview) arm.ResourceForecast {
+// Forecast converts a preview, and redacts it with the secrets of ctx. The effect on the resource is that of its most severe change.
+func Forecast(ctx context.Context, preview resource.RefreshPreview) arm.ResourceForecast {
 	switch {
 	case preview.Skipped != "":
 		return arm.ResourceForecast{Effect: arm.EffectSkip, Reason: preview.Skipped}

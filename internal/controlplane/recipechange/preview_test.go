@@ -35,7 +35,7 @@ func TestEffectOnAResourceIsThatOfItsMostSevereChange(t *testing.T) {
 		"replaced object":      {with(recipe.ActionReplace, recipe.ActionUnknown), arm.EffectReplace, true},
 		"deleted object":       {with(recipe.ActionCreate, recipe.ActionDelete), arm.EffectReplace, true},
 	} {
-		if got := summarize(t.Context(), c.preview); got.Effect != c.effect || got.DataLoss != c.dataLoss {
+		if got := Forecast(t.Context(), c.preview); got.Effect != c.effect || got.DataLoss != c.dataLoss {
 			t.Errorf("%s: effect %s with data loss %t, want %s and %t", name, got.Effect, got.DataLoss, c.effect, c.dataLoss)
 		}
 	}
@@ -45,7 +45,7 @@ func TestSummaryContainsNoSecret(t *testing.T) {
 	const secret = "correct-horse-battery"
 	ctx, _ := redact.With(t.Context())
 	redact.Add(ctx, secret)
-	got := summarize(ctx, resource.RefreshPreview{
+	got := Forecast(ctx, resource.RefreshPreview{
 		Changes: []recipe.Change{{Address: "user[" + secret + "]", Paths: []string{"data." + secret}, Reason: "it names " + secret}},
 		Outputs: []string{secret},
 	})

@@ -102,14 +102,14 @@ func (w *watcher) observe(batch changefeed.Batch) {
 		if !c.Deleted && w.Types.Provisioned(resourceType) {
 			w.queue.Add(request{resource: c.ID.String()}) // Its inputs may have changed during the operation.
 		}
-		if w.used[c.ID.Key()] || affectsEnvironments(resourceType) {
+		if w.used[c.ID.Key()] || AffectsEnvironments(resourceType) {
 			w.queue.Add(request{dependentsOf: c.ID.String()})
 		}
 	}
 }
 
-// affectsEnvironments reports whether resources of a type are inputs of the recipes of the environments that use them.
-func affectsEnvironments(resourceType string) bool {
+// AffectsEnvironments reports whether resources of a type are inputs of the recipes of the environments that use them.
+func AffectsEnvironments(resourceType string) bool {
 	return application.IsRecipePack(resourceType) || strings.EqualFold(resourceType, recipeconfig.TypeTerraformSettings)
 }
 
@@ -168,7 +168,7 @@ func (w *watcher) expand(ctx context.Context, query store.DependentsQuery) error
 	for _, id := range dependents.IDs {
 		if w.Types.Provisioned(id.Type()) {
 			w.queue.Add(request{resource: id.String()})
-		} else if affectsEnvironments(query.Of.Type()) && application.IsEnvironment(id.Type()) {
+		} else if AffectsEnvironments(query.Of.Type()) && application.IsEnvironment(id.Type()) {
 			w.queue.Add(request{dependentsOf: id.String()})
 		}
 	}

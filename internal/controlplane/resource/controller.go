@@ -279,6 +279,10 @@ func (c *Controller) baseRequest(
 
 // addParents adds the environment and the application to a request.
 func (c *Controller) addParents(ctx context.Context, req *recipe.Request, optional bool) error {
+	req.Load = func(ctx context.Context, id core.ID) (core.Resource, error) {
+		r, _, err := c.provider.opts.Store.Get(ctx, id)
+		return r, err
+	}
 	environment, err := c.load(ctx, req.Resource.Environment, optional)
 	if err != nil {
 		return err

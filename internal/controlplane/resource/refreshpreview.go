@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/controlplane/worker"
@@ -21,6 +22,7 @@ import (
 // previewer is implemented by [recipe.Engine].
 type previewer interface {
 	Preview(ctx context.Context, r recipe.Request) (recipe.Preview, error)
+	PreviewDelete(ctx context.Context, r recipe.Request) ([]recipe.Change, error)
 }
 
 // RefreshPreview is the predicted effect of a proposal on one resource.
@@ -66,16 +68,43 @@ func (c *Controller) PreviewRefresh(
 	if err := v.completeRequest(ctx, r, &req); err != nil {
 		return out, err
 	}
-	preview, err := engine.Preview(ctx, req)
+	children := &childWrites{}
+	preview, err := engine.Preview(ctx, children.record(req))
 	if err != nil {
 		return out, err
 	}
+	out = c.summarize(r, preview)
+	out.Changes, err = c.withChildren(ctx, r.Resource, children, out.Changes)
+	return out, err
+}
+
+// withChildren adds the changes inside the control plane resources that the recipe of r writes or deletes.
+func (c *Controller) withChildren(
+	ctx context.Context, r core.Resource, children *childWrites, changes []recipe.Change,
+) ([]recipe.Change, error) {
+	if !slices.ContainsFunc(changes, isChild) {
+		return changes, nil
+	}
+	outcomes, err := c.NewDraft(nil).runChildren(ctx, r, children, changes, 0)
+	for _, o := range outcomes {
+		for _, change := range o.Changes {
+			if change.Action != recipe.ActionNone {
+				change.Address = strings.TrimSuffix(o.Row.Resource.ID.Name()+"/"+change.Address, "/")
+				changes = append(changes, change)
+			}
+		}
+	}
+	return changes, err
+}
+
+// summarize compares the preview of a run with what the resource has.
+func (c *Controller) summarize(r *candidate, preview recipe.Preview) RefreshPreview {
 	// Earlier runs have already given up the stale outputs.
 	preview.Changes = slices.DeleteFunc(preview.Changes, func(c recipe.Change) bool {
 		return c.Action == recipe.ActionRetain && slices.Contains(r.status.RetainedOutputs, c.ID.String()) ||
 			c.Action == recipe.ActionDelete && slices.Contains(r.status.ReplacedOutputs, c.ID.String())
 	})
-	return RefreshPreview{Digest: preview.Digest, Changes: preview.Changes, Outputs: v.changedOutputs(r, preview.Result)}, nil
+	return RefreshPreview{Digest: preview.Digest, Changes: preview.Changes, Outputs: c.changedOutputs(r, preview.Result)}
 }
 
 // loadRefresh returns the request with which the proposal would refresh a resource, and whether its inputs would
@@ -156,7 +185,7 @@ func (v *previewRun) completeRequest(ctx context.Context, r *candidate, req *rec
 }
 
 // changedOutputs names the values and secrets that differ between a resource and a predicted result, which may be nil.
-func (v *previewRun) changedOutputs(r *candidate, result *recipe.Result) []string {
+func (c *Controller) changedOutputs(r *candidate, result *recipe.Result) []string {
 	if result == nil {
 		return nil
 	}
@@ -164,7 +193,7 @@ func (v *previewRun) changedOutputs(r *candidate, result *recipe.Result) []strin
 	maps.Copy(before, r.status.ComputedValues)
 	for name, sealed := range r.Secrets {
 		if !isInternalSecret(name) {
-			before[name], _ = v.provider.openSecret(r.ID, name, sealed) // The run replaces an unreadable secret.
+			before[name], _ = c.provider.openSecret(r.ID, name, sealed) // The run replaces an unreadable secret.
 		}
 	}
 	maps.Copy(after, result.Values)

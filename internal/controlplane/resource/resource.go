@@ -97,8 +97,10 @@ type Options struct {
 	// AuthorizeRecipe authorizes access to control plane resources by the recipe of owner. For a write, it also
 	// receives the properties. If it is nil, recipes have no access.
 	AuthorizeRecipe func(ctx context.Context, owner core.Resource, a Access, id core.ID, properties map[string]any) error
-	Now             func() time.Time
-	NewID           func() string
+	// ForDraft returns a provider like this one that uses no other store than its argument. A [Draft] requires it.
+	ForDraft func(store.Store) *Provider
+	Now      func() time.Time
+	NewID    func() string
 }
 
 // Provider serves reads and writes of resources. It is safe for concurrent use.

@@ -24,6 +24,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/refresh"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/controlplane/topology"
+	"github.com/radial-project/radial/internal/controlplane/whatif"
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/task"
@@ -104,6 +105,8 @@ type DeploymentOptions struct {
 	Link func(ctx context.Context, l template.Link) ([]byte, error)
 	// Confine limits what callers may do in clusters. It is nil in developer mode.
 	Confine *confine.Policy
+	// WhatIf bounds the previews of recipes in one what-if. Zero selects the defaults.
+	WhatIf whatif.Limits
 }
 
 // Server is a control plane. It implements [http.Handler]; Work runs its
@@ -187,14 +190,14 @@ func New(ctx context.Context, o Options) (*Server, error) {
 	return s, nil
 }
 
-// createServices creates the services of resources, projects and deployments.
-func (s *Server) createServices() (err error) {
+// newProvider returns the provider of the resources in a store, which is the server's own or a draft of it.
+func (s *Server) newProvider(resources store.Store) *resource.Provider {
 	o := s.o
-	rules := application.New(o.Store, o.Types)
+	rules := application.New(resources, o.Types)
 	kinds := rules.Kinds()
-	maps.Copy(kinds, container.New(o.Store, o.Deployments.Base.Cluster).Kinds())
+	maps.Copy(kinds, container.New(resources, o.Deployments.Base.Cluster).Kinds())
 	maps.Copy(kinds, auth.Kinds())
-	maps.Copy(kinds, project.Kinds(o.Store, o.Installation))
+	maps.Copy(kinds, project.Kinds(resources, o.Installation))
 	if !o.Loopback {
 		application.RefuseFiles(kinds)
 	}
@@ -203,12 +206,18 @@ func (s *Server) createServices() (err error) {
 	if o.Deployments.Confine != nil {
 		authorship = o.Deployments.Confine.Record
 	}
-	s.provider = resource.New(resource.Options{
-		Store: s.store, Types: o.Types, Sealer: o.Sealer, Members: rules, Kinds: kinds, Now: o.Now, Deadline: o.Deadline,
+	return resource.New(resource.Options{
+		Store: resources, Types: o.Types, Sealer: o.Sealer, Members: rules, Kinds: kinds, Now: o.Now, Deadline: o.Deadline,
 		RecipeDeadline: o.RecipeDeadline,
-		WatchOperation: o.Feed.Operation, AuthorizeRecipe: (&recipePolicy{o.Store, o.Types}).authorize, Templates: templates,
-		Authorship: authorship, Cluster: o.Deployments.Base.Cluster,
+		WatchOperation: o.Feed.Operation, AuthorizeRecipe: (&recipePolicy{resources, o.Types}).authorize, Templates: templates,
+		Authorship: authorship, Cluster: o.Deployments.Base.Cluster, ForDraft: s.newProvider,
 	})
+}
+
+// createServices creates the services of resources, projects and deployments.
+func (s *Server) createServices() (err error) {
+	o := s.o
+	s.provider = s.newProvider(s.store)
 	s.projects, err = project.New(project.Options{
 		Store: o.Store, Feed: o.Feed, Provider: s.provider, Installation: o.Installation, Log: o.Log, Now: o.Now, Stopping: s.stopping,
 	})
@@ -222,7 +231,7 @@ func (s *Server) createServices() (err error) {
 	s.deployments = deployment.New(deployment.Options{
 		Store: s.store, Feed: o.Feed, Sealer: o.Sealer, Provider: s.provider, Resolver: o.Deployments.Resolver, Base: o.Deployments.Base,
 		Link: o.Deployments.Link, Authorize: authorize, Deadline: o.Deadline, Log: o.Log, Now: o.Now,
-		Workless: o.NoWorkers, Confine: o.Deployments.Confine,
+		Workless: o.NoWorkers, Confine: o.Deployments.Confine, WhatIf: s.whatIf(),
 	})
 	s.topology = topology.New(topology.Options{
 		Store: o.Store, Feed: o.Feed, Outline: s.provider.Outline, Resolver: o.Deployments.Resolver, Cluster: o.Deployments.Base.Cluster,
@@ -267,6 +276,7 @@ func (s *Server) Work(ctx context.Context) {
 	background.Supervise(ctx, func(ctx context.Context) { refresh.Run(ctx, refreshes) })
 	background.Supervise(ctx, recipes.changes.Run)
 	background.Supervise(ctx, recipes.servePreviews)
+	background.Supervise(ctx, func(ctx context.Context) { s.whatIfQueue().Serve(ctx, s.o.Log, s.whatIf().Answer) })
 	s.workers.Run(ctx)
 	background.Wait()
 }

@@ -52,6 +52,8 @@ type Request struct {
 	// Environment and Application are those that the resource belongs to. Application may be nil.
 	Environment core.Resource
 	Application *core.Resource
+	// Load, if set, replaces [Options].Load and the store of guards, so that a preview can run with resources that are not stored.
+	Load func(context.Context, core.ID) (core.Resource, error)
 	// OpenParameters returns the environment or a recipe pack with its sealed recipe parameters opened. If nil,
 	// the parameters are used as stored.
 	OpenParameters func(context.Context, core.Resource) (core.Resource, error)
@@ -257,23 +259,9 @@ type handle struct {
 
 // delete deletes each output with the driver that created it.
 func (e *Engine) delete(ctx context.Context, outputs []core.Output, r Request, cause deletion.Cause, keep map[string]deletion.Keep) error {
-	groups := map[string][]core.Output{}
-	var drop []core.ID
-	for _, o := range outputs {
-		if !o.Managed {
-			drop = append(drop, o.ID) // Unmanaged outputs are only dropped from the inventory.
-			continue
-		}
-		var h handle
-		if err := json.Unmarshal(o.Handle, &h); err != nil || h.Kind == "" {
-			if r.Recorded == nil {
-				return core.Errorf(core.CodeRecipeDeletion,
-					"cannot delete output %s: its inventory entry does not record which driver created it", o.ID).WithTarget(o.ID.String())
-			}
-			h.Kind = r.Recorded.Kind
-		}
-		kind := strings.ToLower(h.Kind)
-		groups[kind] = append(groups[kind], o)
+	groups, drop, err := groupByKind(outputs, r.Recorded)
+	if err != nil {
+		return err
 	}
 	for _, kind := range slices.Sorted(maps.Keys(groups)) {
 		driver, err := e.driver(kind, r.Resource.ID.Type())
@@ -290,6 +278,28 @@ func (e *Engine) delete(ctx context.Context, outputs []core.Output, r Request, c
 		return r.Record(ctx, nil, drop)
 	}
 	return nil
+}
+
+// groupByKind returns the managed outputs by the kind of their driver, and the IDs of the others.
+func groupByKind(outputs []core.Output, recorded *Definition) (groups map[string][]core.Output, drop []core.ID, _ error) {
+	groups = map[string][]core.Output{}
+	for _, o := range outputs {
+		if !o.Managed {
+			drop = append(drop, o.ID) // Unmanaged outputs are only dropped from the inventory.
+			continue
+		}
+		var h handle
+		if err := json.Unmarshal(o.Handle, &h); err != nil || h.Kind == "" {
+			if recorded == nil {
+				return nil, nil, core.Errorf(core.CodeRecipeDeletion,
+					"cannot delete output %s: its inventory entry does not record which driver created it", o.ID).WithTarget(o.ID.String())
+			}
+			h.Kind = recorded.Kind
+		}
+		kind := strings.ToLower(h.Kind)
+		groups[kind] = append(groups[kind], o)
+	}
+	return groups, drop, nil
 }
 
 // prune deletes the previous outputs that are not among those of a result. An output that the result keeps is given up at

@@ -126,15 +126,18 @@ func (e *Engine) declarations(ctx context.Context, environment core.Resource, se
 // environment reads the environment of a request and its recipe packs, with
 // their sealed parameters opened.
 func (e *Engine) environment(ctx context.Context, r Request) (Environment, error) {
+	if r.Load == nil {
+		r.Load = e.o.Load
+	}
 	if r.OpenParameters == nil {
-		return ReadEnvironment(ctx, r.Environment, e.o.Load)
+		return ReadEnvironment(ctx, r.Environment, r.Load)
 	}
 	opened, err := r.OpenParameters(ctx, r.Environment)
 	if err != nil {
 		return Environment{}, err
 	}
 	return ReadEnvironment(ctx, opened, func(ctx context.Context, id core.ID) (core.Resource, error) {
-		pack, err := e.o.Load(ctx, id)
+		pack, err := r.Load(ctx, id)
 		if err != nil {
 			return pack, err
 		}

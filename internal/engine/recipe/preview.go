@@ -3,8 +3,11 @@ package recipe
 import (
 	"context"
 	"errors"
+	"maps"
+	"slices"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/deletion"
 )
 
 // Previewer is a [Driver] that can predict a run.
@@ -14,16 +17,24 @@ type Previewer interface {
 	Preview(ctx context.Context, run Run) (Preview, error)
 }
 
+// DeletionPreviewer is a [Driver] that can predict a deletion.
+type DeletionPreviewer interface {
+	// PreviewDelete returns a change for each output that Delete would find, and changes nothing. It may return [ErrNoPreview].
+	PreviewDelete(ctx context.Context, d Deletion) ([]Change, error)
+}
+
 // ErrNoPreview is returned for a recipe whose driver cannot predict a run.
 var ErrNoPreview = errors.New("this kind of recipe cannot be previewed")
 
 // Preview is the predicted effect of a run.
 type Preview struct {
-	// Changes has an entry for every object of the run, including those that do not change. The engine adds a
-	// deletion for each managed output of [Run].Previous that is neither here nor in Internal.
+	// Changes has an entry for every object of the run, including those that do not change. The engine adds the
+	// fate of each managed output of [Run].Previous that is neither here nor in Internal.
 	Changes []Change
 	// Internal lists the outputs that the run keeps and that are not shown to users, such as a driver's state.
 	Internal []core.ID
+	// Keep is as in [Result].
+	Keep map[string]deletion.Keep
 	// Digest is the digest that the run would record.
 	Digest string
 	// Result holds the values and secrets that the run would return. It is nil if they are not known.
@@ -54,22 +65,30 @@ const (
 	// ActionReplace deletes the object and creates it again.
 	ActionReplace Action = "Replace"
 	ActionDelete  Action = "Delete"
-	// ActionRetain keeps an object that the recipe no longer produces, because of the deletion policy.
+	// ActionRetain keeps an object that the recipe no longer produces. The reason says why.
 	ActionRetain Action = "Retain"
 	// ActionUnknown marks an object whose change is known only during the run.
 	ActionUnknown Action = "Unknown"
 )
 
-// Preview predicts what [Engine.Execute] would do, including the deletion of previous outputs.
+// Preview predicts what [Engine.Execute] would do, including the deletion of previous outputs. Like it, Preview returns
+// [ErrUnchanged] if the recipe would not run.
 func (e *Engine) Preview(ctx context.Context, r Request) (Preview, error) {
 	env, err := e.environment(ctx, r)
-	if err != nil || env.Simulated {
+	if err != nil {
 		return Preview{}, err
+	}
+	if env.Simulated {
+		return Preview{Result: &Result{}}, nil
 	}
 	r.Record = nil
 	driver, run, err := e.prepare(ctx, env, r)
 	if err != nil {
 		return Preview{}, err
+	}
+	env.DriverSettings = run.Definition.settingsFingerprint(ctx)
+	if r.unchanged(ctx, r.fingerprint(r.Compared, env, run.Scope), driver, run.Definition) {
+		return Preview{}, ErrUnchanged
 	}
 	previewer, ok := driver.(Previewer)
 	if !ok {
@@ -86,14 +105,48 @@ func (e *Engine) Preview(ctx context.Context, r Request) (Preview, error) {
 	for _, c := range preview.Changes {
 		covered[c.ID.Key()] = true
 	}
-	action := ActionDelete
-	if r.Retention != "" {
-		action = ActionRetain
-	}
-	for _, o := range r.Previous {
-		if o.Managed && !covered[o.ID.Key()] {
-			preview.Changes = append(preview.Changes, Change{ID: o.ID, Address: o.LocalID, Action: action, Reason: r.Retention})
+	r.Previous = slices.DeleteFunc(slices.Clone(r.Previous), func(o core.Output) bool { return covered[o.ID.Key()] })
+	stale, err := e.previewDelete(ctx, r, deletion.Removed, preview.Keep)
+	preview.Changes = append(preview.Changes, stale...)
+	return preview, err
+}
+
+// PreviewDelete predicts what [Engine.Delete] would do. With [Request].Retention, it reports the outputs as retained.
+func (e *Engine) PreviewDelete(ctx context.Context, r Request) ([]Change, error) {
+	return e.previewDelete(ctx, r, r.Cause, nil)
+}
+
+func (e *Engine) previewDelete(ctx context.Context, r Request, cause deletion.Cause, keep map[string]deletion.Keep) ([]Change, error) {
+	var changes []Change
+	groups, _, err := groupByKind(slices.DeleteFunc(slices.Clone(r.Previous), func(o core.Output) bool {
+		retained := o.Managed && r.Retention != "" && keep[o.ID.Key()] == ""
+		if retained {
+			changes = append(changes, Change{ID: o.ID, Address: o.LocalID, Action: ActionRetain, Reason: r.Retention})
 		}
+		return retained
+	}), r.Recorded)
+	if err != nil {
+		return nil, err
 	}
-	return preview, nil
+	for _, kind := range slices.Sorted(maps.Keys(groups)) {
+		driver, driverErr := e.driver(kind, r.Resource.ID.Type())
+		if driverErr != nil {
+			return nil, driverErr
+		}
+		d := e.deletion(ctx, groups[kind], r)
+		d.Cause, d.Keep, d.Record = cause, keep, nil
+		more, err := []Change(nil), ErrNoPreview
+		if previewer, ok := driver.(DeletionPreviewer); ok {
+			more, err = previewer.PreviewDelete(ctx, d)
+		}
+		if errors.Is(err, ErrNoPreview) {
+			for _, o := range d.Outputs {
+				more = append(more, Change{ID: o.ID, Address: o.LocalID, Action: ActionDelete})
+			}
+		} else if err != nil {
+			return nil, err
+		}
+		changes = append(changes, more...)
+	}
+	return changes, nil
 }

@@ -96,6 +96,14 @@ export interface Explanation {
   skipped?: string[];
 }
 
+export interface ObjectForecast {
+  id?: string;
+  address?: string;
+  action: string;
+  paths?: string[];
+  reason?: string;
+}
+
 export interface Operation {
   id: string;
   name: string;
@@ -183,6 +191,16 @@ export interface ResourceExtension {
   version?: string;
   configId?: string;
   config?: Record<string, unknown>;
+}
+
+export interface ResourceForecast {
+  id?: string;
+  effect: string;
+  dataLoss?: boolean;
+  reason?: string;
+  digest?: string;
+  objects?: ObjectForecast[];
+  outputs?: string[];
 }
 
 export interface ResourceType {
@@ -298,6 +316,7 @@ export interface StackChange {
   after?: Record<string, unknown>;
   delta?: PropertyChange[];
   unsupportedReason?: string;
+  effects?: ResourceForecast[];
 }
 
 export interface StackChanges {

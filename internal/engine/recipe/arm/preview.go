@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
@@ -25,12 +26,9 @@ type loaded struct {
 
 // Preview implements [recipe.Previewer].
 func (d *Driver) Preview(ctx context.Context, run recipe.Run) (recipe.Preview, error) {
-	def, simulation := run.Definition, &deploy.Simulation{}
-	if run.Request != nil {
-		simulation.Batch = run.Request.Batch
-	}
+	def := run.Definition
 	key := [...]string{run.Context.Environment.ID, def.Path, def.Version} // The credentials depend on the environment.
-	source, err := extension.Once(ctx, simulation.Batch, key, func() (l loaded, _ error) {
+	source, err := extension.Once(ctx, batchOf(run), key, func() (l loaded, _ error) {
 		l.template, l.digest, l.err = d.load(ctx, def)
 		return l, nil
 	})
@@ -42,21 +40,15 @@ func (d *Driver) Preview(ctx context.Context, run recipe.Run) (recipe.Preview, e
 		return recipe.Preview{}, err
 	}
 	options := deploy.EngineOptions{Resolver: extension.WithGuard(d.o.Resolver, run.Guard), Parallel: d.o.Parallel, NewGUID: d.o.NewGUID}
-	deployed, err := simulation.Deploy(ctx, options, request)
-	if err != nil && (deployed == nil || !simulation.Inconclusive()) {
+	preview := recipe.Preview{Digest: source.digest}
+	var deployed *deploy.Result
+	if preview.Changes, deployed, err = Simulate(ctx, run, options, request); err != nil {
 		return recipe.Preview{}, deploymentError(deployed, err, def)
 	}
-	preview := recipe.Preview{Digest: source.digest}
-	if err != nil {
-		outputs := deployed.Journal
-		if !deploy.IsOutputsError(err) { // The part that was not simulated may still produce the previous outputs.
-			outputs = slices.Concat(outputs, run.Previous)
-		}
-		preview.Changes = append(changes(outputs, simulation.Writes(), recipe.ActionUnknown),
-			recipe.Change{Action: recipe.ActionUnknown, Reason: "only the run can evaluate the whole template: " + err.Error()})
+	if deployed == nil {
 		return preview, nil
 	}
-	preview.Changes = changes(deployed.Journal, simulation.Writes(), recipe.ActionNone)
+	preview.Keep = deployed.Kept
 	outputs := outputValues(deployed)
 	if at := imageOutput(run, outputs); at >= 0 {
 		preview.Changes = append(preview.Changes,
@@ -66,6 +58,55 @@ func (d *Driver) Preview(ctx context.Context, run recipe.Run) (recipe.Preview, e
 	result, err := recipe.ResultFromOutputs(outputs, def)
 	preview.Result = &result
 	return preview, err
+}
+
+// PreviewDelete implements [recipe.DeletionPreviewer].
+func (d *Driver) PreviewDelete(ctx context.Context, q recipe.Deletion) ([]recipe.Change, error) {
+	return PreviewDelete(ctx, d.engine(nil, core.ID{}, nil), q)
+}
+
+// PreviewDelete predicts the deletion of outputs that the deployment engine has recorded.
+func PreviewDelete(ctx context.Context, engine *deploy.Engine, q recipe.Deletion) (changes []recipe.Change, err error) {
+	fates, err := engine.PreviewDelete(ctx, deploy.DeleteRequest{Outputs: q.Outputs, Cause: q.Cause, Keep: q.Keep, Resources: q.Resources})
+	for i, fate := range fates {
+		c := recipe.Change{ID: q.Outputs[i].ID, Address: q.Outputs[i].LocalID, Action: recipe.ActionRetain, Reason: fate.Reason}
+		switch {
+		case fate.Err != nil:
+			c.Action, c.Reason = recipe.ActionUnknown, fate.Err.Error()
+		case fate.Action == deletion.Delete:
+			c.Action, c.Reason = recipe.ActionDelete, ""
+		case fate.Action == deletion.Forget, q.Keep[c.ID.Key()] == deletion.Declared:
+			continue
+		}
+		changes = append(changes, c)
+	}
+	return changes, err
+}
+
+func batchOf(run recipe.Run) *extension.RunCache {
+	if run.Request == nil {
+		return nil
+	}
+	return run.Request.Batch
+}
+
+// Simulate predicts the changes of the deployment with which a driver executes a run. Without an error, the result is nil if
+// only the run can evaluate the whole template.
+func Simulate(ctx context.Context, run recipe.Run, o deploy.EngineOptions, q deploy.Request) ([]recipe.Change, *deploy.Result, error) {
+	simulation := &deploy.Simulation{Batch: batchOf(run)}
+	deployed, err := simulation.Deploy(ctx, o, q)
+	switch {
+	case err == nil:
+		return changes(deployed.Journal, simulation.Writes(), recipe.ActionNone), deployed, nil
+	case deployed == nil || !simulation.Inconclusive():
+		return nil, deployed, err
+	}
+	outputs := deployed.Journal
+	if !deploy.IsOutputsError(err) { // The part that was not simulated may still produce the previous outputs.
+		outputs = slices.Concat(outputs, run.Previous)
+	}
+	rest := recipe.Change{Action: recipe.ActionUnknown, Reason: "only the run can evaluate the whole template: " + err.Error()}
+	return append(changes(outputs, simulation.Writes(), recipe.ActionUnknown), rest), nil, nil
 }
 
 // changes returns a change for each output and each deletion. Outputs that were not written get the action unwritten.

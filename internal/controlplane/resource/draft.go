@@ -1,0 +1,235 @@
+package resource
+
+import (
+	"context"
+	"maps"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/store"
+)
+
+// A Draft is a control plane whose writes stay in memory, on top of the stored resources. Its provider makes the same
+// decisions as the real one, and [Draft.Run] predicts the operations that those start. It is safe for concurrent use.
+type Draft struct {
+	rows       *draftStore
+	controller *Controller
+}
+
+// DraftRow is a resource that a [Draft] has written or deleted. Its secrets are sealed.
+type DraftRow struct {
+	Resource core.Resource
+	// Uses lists the targets of its edges.
+	Uses []core.ID
+	// Pending is the verb of the operation that has not been predicted yet.
+	Pending core.Verb
+	// Deleted rows remain readable, because the deletions of their members may be predicted later.
+	Deleted bool
+	// Unknown means that its properties or the results of its recipe are not known. Estimated means that the results come
+	// from the dry runs of new objects, which may get other generated values.
+	Unknown, Estimated bool
+}
+
+// NewDraft returns a draft of the controller's store that already has the given rows.
+func (c *Controller) NewDraft(rows []DraftRow) *Draft {
+	s := &draftStore{Store: c.provider.opts.Store, rows: map[string]DraftRow{}}
+	d := &Draft{s, &Controller{provider: c.provider.opts.ForDraft(s), recipes: c.recipes, log: c.log}}
+	d.Merge(rows)
+	return d
+}
+
+// Provider returns the provider that writes to the draft.
+func (d *Draft) Provider() *Provider { return d.controller.provider }
+
+// Row returns the row of a resource, or false if the draft has not touched it.
+func (d *Draft) Row(id core.ID) (DraftRow, bool) { return d.rows.row(d.Provider().canonicalID(id)) }
+
+// Merge adds or replaces rows.
+func (d *Draft) Merge(rows []DraftRow) {
+	for _, row := range rows {
+		d.rows.put(row)
+	}
+}
+
+// Invalidate records that a resource changes in a way that is not known. It reports whether the resource has outputs that the
+// change might delete.
+func (d *Draft) Invalidate(ctx context.Context, id core.ID) (hasOutputs bool, err error) {
+	id = d.Provider().canonicalID(id)
+	row, err := d.load(ctx, id)
+	if err != nil {
+		return false, err
+	}
+	row.Pending, row.Unknown = "", true
+	if row.Resource.State != "" {
+		row.Resource.State = core.StateSucceeded
+	}
+	d.rows.put(row)
+	outputs, err := d.rows.Outputs(ctx, id)
+	return slices.ContainsFunc(outputs, isManaged), err
+}
+
+// load returns the row of a resource, whether the draft has touched it or not. That of a missing resource has only an ID.
+func (d *Draft) load(ctx context.Context, id core.ID) (DraftRow, error) {
+	if row, ok := d.rows.row(id); ok {
+		return row, nil
+	}
+	r, _, err := d.rows.Get(ctx, id)
+	if core.IsCode(err, core.CodeNotFound) {
+		return DraftRow{Resource: core.Resource{ID: id}}, nil
+	}
+	edges, _ := d.Provider().Outline(r)
+	return DraftRow{Resource: r, Uses: targetsOf(edges)}, err
+}
+
+// InputsOf returns the rows that [Draft.Run] may read for a resource: its own, those that it uses, and those of the types
+// without operations, such as environments.
+func (d *Draft) InputsOf(ctx context.Context, id core.ID) ([]DraftRow, error) {
+	own, err := d.load(ctx, d.Provider().canonicalID(id))
+	return slices.DeleteFunc(d.rows.all(), func(row DraftRow) bool {
+		id := row.Resource.ID
+		return !id.Equal(own.Resource.ID) && !slices.ContainsFunc(own.Uses, id.Equal) && d.Provider().opts.Types.Provisioned(id.Type())
+	}), err
+}
+
+// Differs reports whether the draft has changed the properties of a stored resource, or may have.
+func (d *Draft) Differs(ctx context.Context, id core.ID) bool {
+	row, ok := d.Row(id)
+	if !ok || row.Deleted {
+		return false
+	}
+	p := d.Provider()
+	stored, _, err := d.rows.Store.Get(ctx, row.Resource.ID)
+	if err != nil {
+		return !core.IsCode(err, core.CodeNotFound)
+	}
+	open := func(r core.Resource) map[string]any { // Equal values differ when they are sealed.
+		r, _ = p.withOpenParameters(ctx, r)
+		props, _ := p.readableProperties(r, p.storedVersion(r, nil))
+		return props
+	}
+	return row.Unknown || !reflect.DeepEqual(open(stored), open(row.Resource))
+}
+
+// Dependents returns the resources that use a resource in the draft.
+func (d *Draft) Dependents(ctx context.Context, id core.ID) ([]core.ID, error) {
+	found, err := d.rows.Dependents(ctx, store.DependentsQuery{Of: d.Provider().canonicalID(id)})
+	return found.IDs, err
+}
+
+func targetsOf(edges []core.Edge) (ids []core.ID) {
+	for _, e := range edges {
+		ids = append(ids, e.To)
+	}
+	return ids
+}
+
+// draftStore replaces the methods with which a [Provider] writes, and the reads that must see those writes.
+type draftStore struct {
+	store.Store
+
+	mu     sync.Mutex
+	rows   map[string]DraftRow
+	writes int
+}
+
+func (s *draftStore) row(id core.ID) (DraftRow, bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	row, ok := s.rows[id.Key()]
+	return row, ok
+}
+
+func (s *draftStore) put(row DraftRow) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.rows[row.Resource.ID.Key()] = row
+}
+
+func (s *draftStore) all() []DraftRow {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Collect(maps.Values(s.rows))
+}
+
+// Get implements [store.Reader]. No resource of a draft has a live operation.
+func (s *draftStore) Get(ctx context.Context, id core.ID) (core.Resource, *core.Operation, error) {
+	if row, ok := s.row(id); ok && row.Resource.State != "" {
+		return row.Resource, nil, nil
+	}
+	r, _, err := s.Store.Get(ctx, id)
+	return r, nil, err
+}
+
+// Outputs implements [store.Reader]. A new resource has none.
+func (s *draftStore) Outputs(ctx context.Context, id core.ID) ([]core.Output, error) {
+	outputs, err := s.Store.Outputs(ctx, id)
+	if core.IsCode(err, core.CodeNotFound) {
+		return nil, nil
+	}
+	return outputs, err
+}
+
+// Dependents implements [store.Reader].
+func (s *draftStore) Dependents(ctx context.Context, q store.DependentsQuery) (store.Dependents, error) {
+	if !q.Of.IsResource() {
+		return s.Store.Dependents(ctx, q)
+	}
+	stored, err := s.Store.Dependents(ctx, store.DependentsQuery{Of: q.Of})
+	ids := slices.DeleteFunc(stored.IDs, func(id core.ID) bool { _, drafted := s.row(id); return drafted })
+	for _, row := range s.all() {
+		r := row.Resource
+		uses := r.Environment.Equal(q.Of) || r.Application.Equal(q.Of) || slices.ContainsFunc(row.Uses, q.Of.Equal)
+		if uses && !row.Deleted && !r.ID.Equal(q.Of) {
+			ids = append(ids, r.ID)
+		}
+	}
+	slices.SortFunc(ids, func(a, b core.ID) int { return strings.Compare(a.Key(), b.Key()) })
+	return store.Dependents{IDs: ids, Count: len(ids)}, err
+}
+
+// Accept implements [store.Writer].
+func (s *draftStore) Accept(ctx context.Context, w store.Write) (core.Resource, error) {
+	row := DraftRow{Resource: w.Resource, Uses: targetsOf(w.Edges)}
+	before, _, err := s.Get(ctx, w.Resource.ID)
+	if err == nil {
+		row.Resource.ID = before.ID
+	} else if !core.IsCode(err, core.CodeNotFound) {
+		return core.Resource{}, err
+	}
+	if w.Operation != nil {
+		row.Pending = w.Operation.Verb
+	}
+	s.mu.Lock()
+	s.writes++
+	row.Resource.ETag = w.NextETag(before.ETag, "draft"+strconv.Itoa(s.writes))
+	s.mu.Unlock()
+	s.put(row)
+	return row.Resource, nil
+}
+
+// AcceptDelete implements [store.Writer].
+func (s *draftStore) AcceptDelete(ctx context.Context, d store.Delete) (core.Resource, error) {
+	r, _, err := s.Get(ctx, d.ID)
+	if err != nil {
+		return r, err
+	}
+	if d.RequireUnused {
+		users, err := s.Dependents(ctx, store.DependentsQuery{Of: d.ID})
+		if err != nil {
+			return r, err
+		}
+		if users.Count > 0 { // The caller may not be allowed to know their names.
+			return r, core.Errorf(core.CodeConflict, "other resources still use %s: delete them first", d.ID).WithTarget(d.ID.String())
+		}
+	}
+	row := DraftRow{Resource: r, Deleted: true}
+	if d.Operation != nil {
+		row.Pending = core.VerbDelete
+	}
+	s.put(row)
+	return r, nil
+}

@@ -1,0 +1,286 @@
+package resource
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/radial-project/radial/internal/controlplane/worker"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/store"
+)
+
+// Outcome is the predicted end of one operation in a [Draft].
+type Outcome struct {
+	// Row is the resource as the operation leaves it.
+	Row DraftRow
+	RefreshPreview
+}
+
+// Refresh starts the refresh that the draft's changes cause for a resource, and reports whether there is or may be one.
+func (d *Draft) Refresh(ctx context.Context, id core.ID) (bool, error) {
+	row, err := d.load(ctx, id)
+	if err != nil || row.Deleted || row.Unknown {
+		return false, err
+	}
+	r, err := d.controller.loadCandidate(ctx, id)
+	if state := row.Resource.State; !state.Terminal() && state != core.StateDeleting { // It is refreshed after its operation.
+		r, err = d.controller.openCandidate(ctx, row.Resource)
+	}
+	if r == nil || err != nil {
+		return false, nil // A resource that cannot be opened is not refreshed.
+	}
+	if !r.State.Terminal() || d.doubtAbout(ctx, row) != "" {
+		row.Pending, row.Unknown = core.VerbPut, true
+		d.rows.put(row)
+		return true, nil
+	}
+	if _, err := d.controller.Refresh(ctx, id); core.IsCode(err, core.CodeUnavailable) || ctx.Err() != nil {
+		return false, cmp.Or(err, ctx.Err()) // Any other error says why the resource is not refreshed.
+	}
+	row, _ = d.rows.row(id)
+	return row.Pending != "", nil
+}
+
+// Run predicts the pending operation of a resource, and then those of the resources that its recipe writes or deletes. The
+// secrets of the resources are added to the redaction set of ctx, with which the caller must redact the outcomes.
+func (d *Draft) Run(ctx context.Context, id core.ID) ([]Outcome, error) {
+	return d.run(ctx, d.Provider().canonicalID(id), 0)
+}
+
+func (d *Draft) run(ctx context.Context, id core.ID, depth int) ([]Outcome, error) {
+	row, _ := d.rows.row(id)
+	if row.Pending == "" {
+		return nil, nil
+	}
+	v := &draftRun{Draft: d, out: Outcome{Row: row}}
+	v.job.Leased = store.Leased{Resource: row.Resource, Operation: core.Operation{Created: d.Provider().opts.Now()}}
+	err := v.predict(ctx, depth)
+	if core.IsCode(err, core.CodeUnavailable) || ctx.Err() != nil {
+		return nil, cmp.Or(err, ctx.Err())
+	}
+	out := &v.out
+	if err != nil {
+		out.Row.Unknown, out.Changes = true, nil
+		if !errors.Is(err, errNoPreviews) {
+			out.Changes = []recipe.Change{{Action: recipe.ActionUnknown, Reason: err.Error()}}
+		}
+	}
+	out.Row.Pending, out.Row.Resource.State = "", core.StateSucceeded
+	d.rows.put(out.Row)
+	children, err := d.runChildren(ctx, row.Resource, &v.children, out.Changes, depth)
+	return append([]Outcome{*out}, children...), err
+}
+
+// errNoPreviews is the error for [Recipes] other than a [recipe.Engine], whose outputs nothing can predict.
+var errNoPreviews = errors.New("recipes cannot be previewed")
+
+// draftRun is the prediction of one operation.
+type draftRun struct {
+	*Draft
+	job      worker.Job
+	out      Outcome
+	children childWrites
+}
+
+// predict follows [Controller.run].
+func (v *draftRun) predict(ctx context.Context, depth int) (err error) {
+	c, row := v.controller, v.out.Row
+	engine, ok := c.recipes.(previewer)
+	if v.job.Outputs, err = v.rows.Outputs(ctx, row.Resource.ID); err != nil {
+		return err
+	}
+	var r *candidate
+	var stale stalePolicy
+	if !row.Deleted {
+		if r, err = c.openCandidate(ctx, row.Resource); err != nil {
+			return err
+		}
+		if stale, err = c.stalePolicyOf(ctx, &v.job); err != nil {
+			return err
+		}
+	}
+	switch {
+	case r == nil && !slices.ContainsFunc(v.job.Outputs, isManaged):
+		return v.clearResults()
+	case !ok:
+		return errNoPreviews
+	case r == nil:
+		return v.predictDeletion(ctx, engine, stale)
+	case depth >= maxRecipeDepth:
+		return fmt.Errorf("recipes are nested more than %d levels deep", maxRecipeDepth)
+	}
+	doubt := v.doubtAbout(ctx, row)
+	if row.Unknown || doubt != "" && !c.provider.renders(r.ID) {
+		return errors.New(cmp.Or(doubt, "an operation on it is in progress"))
+	}
+	if err := v.predictRecipe(ctx, engine, r, stale); err != nil {
+		return errors.New(cmp.Or(doubt, "its recipe cannot be previewed: "+err.Error()))
+	}
+	if doubt != "" { // The objects of a rendered resource are known, except for the Secret with its connection data.
+		for i, change := range v.out.Changes {
+			if strings.EqualFold(change.ID.Type(), "core/Secret") && change.Action == recipe.ActionDelete {
+				v.out.Changes[i].Action = recipe.ActionUnknown
+			}
+		}
+		v.out.Changes = append(v.out.Changes, recipe.Change{Action: recipe.ActionUnknown, Reason: doubt})
+	}
+	return nil
+}
+
+// doubtAbout says which input of a resource's recipe is not known in the draft, or returns "".
+func (d *Draft) doubtAbout(ctx context.Context, row DraftRow) string {
+	r := row.Resource
+	for _, id := range append([]core.ID{r.Environment, r.Application}, row.Uses...) {
+		if used, _ := d.Row(id); used.Unknown {
+			return fmt.Sprintf("it depends on values of %s that are only known during deployment", id.Name())
+		}
+	}
+	if r.Environment.IsZero() {
+		return ""
+	}
+	environment, _ := d.load(ctx, r.Environment) // The run reports an unreadable environment.
+	for _, id := range environment.Uses {
+		// Drivers read the settings of an environment from the store, not from the draft.
+		if used, _ := d.Row(id); used.Unknown || !recipe.IsPack(id.Type()) && d.Differs(ctx, id) {
+			return "the deployment changes the recipes or the settings of its environment in a way that cannot be previewed"
+		}
+	}
+	return ""
+}
+
+// predictRecipe follows [Controller.runRecipe].
+func (v *draftRun) predictRecipe(ctx context.Context, engine previewer, r *candidate, stale stalePolicy) error {
+	c, status, row := v.controller, r.status, &v.out.Row
+	req, err := c.buildRequest(ctx, &v.job, r.tv, r.props, &status)
+	if err != nil {
+		return err
+	}
+	req.Retention = stale.reason
+	preview, err := engine.Preview(ctx, v.readOnly(req))
+	if v.out.Unchanged = errors.Is(err, recipe.ErrUnchanged); v.out.Unchanged {
+		row.Resource.Status, err = status.encode()
+		return err
+	}
+	if err != nil {
+		return err
+	}
+	v.out.RefreshPreview = c.summarize(r, preview)
+	row.Estimated = slices.ContainsFunc(preview.Changes, func(c recipe.Change) bool { return c.Action == recipe.ActionCreate })
+	if row.Unknown = preview.Result == nil; row.Unknown {
+		return nil
+	}
+	result := *preview.Result
+	if status.Recipe != nil {
+		result.Definition = *status.Recipe
+	}
+	return c.storeResult(&row.Resource, r.tv, &status, result)
+}
+
+// predictDeletion predicts what happens to the outputs of a resource that is deleted, or no longer has a recipe.
+func (v *draftRun) predictDeletion(ctx context.Context, engine previewer, stale stalePolicy) error {
+	c, r := v.controller, v.job.Resource
+	status, err := ReadStatus(r)
+	if err != nil {
+		return err
+	}
+	req, err := c.baseRequest(ctx, &v.job, map[string]any{}, status, true)
+	if err != nil {
+		return err
+	}
+	if req.Retention, req.Cause = stale.reason, deletion.Removed; v.out.Row.Deleted {
+		req.Cause = deletion.OwnerDeleted
+	}
+	changes, err := engine.PreviewDelete(ctx, v.readOnly(req))
+	if err != nil {
+		return fmt.Errorf("the deletion of its objects cannot be previewed: %w", err)
+	}
+	v.out.Changes = slices.DeleteFunc(changes, func(c recipe.Change) bool {
+		return stale.reason != "" && slices.Contains(status.RetainedOutputs, c.ID.String())
+	})
+	return v.clearResults()
+}
+
+// clearResults removes what an earlier recipe has returned from a resource that now has none.
+func (v *draftRun) clearResults() error {
+	r := &v.out.Row.Resource
+	status, err := ReadStatus(*r)
+	if err != nil || status.Existing || v.out.Row.Deleted {
+		return err
+	}
+	r.Secrets = nil
+	r.Status, err = Status{Authorship: status.Authorship}.encode()
+	return err
+}
+
+// readOnly returns a request without the means to write that a job has.
+func (v *draftRun) readOnly(req recipe.Request) recipe.Request {
+	req.Record, req.Progress, req.State = nil, nil, v.Provider().stateOf(req.Resource.ID, nil)
+	return v.children.record(req)
+}
+
+// isChild reports whether a recipe's change is to a control plane resource.
+func isChild(c recipe.Change) bool { return strings.EqualFold(c.ID.Plane.Type, "radius") }
+
+// runChildren applies the writes and deletions of control plane resources by the recipe of owner to the draft, and predicts
+// their operations. It corrects the changes that the draft refuses.
+func (d *Draft) runChildren(
+	ctx context.Context, owner core.Resource, children *childWrites, changes []recipe.Change, depth int,
+) (all []Outcome, err error) {
+	api, _, _, err := d.controller.recipeAPI(&worker.Job{Leased: store.Leased{Resource: owner}})
+	if api == nil || err != nil {
+		return nil, err
+	}
+	for i, change := range changes {
+		if !isChild(change) {
+			continue
+		}
+		if change.Action == recipe.ActionDelete {
+			_, err = api.Delete(ctx, change.ID, "")
+		} else if w, written := children.writes.Load(change.ID.Key()); written {
+			_, _, err = api.Put(ctx, change.ID, w.(childWrite).apiVersion, w.(childWrite).body, false)
+		}
+		if err != nil {
+			changes[i].Action, changes[i].Reason, err = recipe.ActionUnknown, err.Error(), nil
+			continue
+		}
+		outcomes, err := d.run(ctx, d.Provider().canonicalID(change.ID), depth+1)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, outcomes...)
+	}
+	return all, nil
+}
+
+// childWrites remembers the control plane resources that the preview of a recipe would write.
+type childWrites struct {
+	extension.ResourceAPI
+	writes sync.Map // of childWrite, by the key of the ID
+}
+
+type childWrite struct {
+	apiVersion string
+	body       map[string]any
+}
+
+// record returns a request whose previews of control plane resources c remembers.
+func (c *childWrites) record(req recipe.Request) recipe.Request {
+	if c.ResourceAPI = req.Resources; req.Resources != nil {
+		req.Resources = c
+	}
+	return req
+}
+
+// Preview implements [extension.ResourceAPI].
+func (c *childWrites) Preview(ctx context.Context, id core.ID, apiVersion string, body map[string]any) (map[string]any, error) {
+	c.writes.Store(id.Key(), childWrite{apiVersion, body})
+	return c.ResourceAPI.Preview(ctx, id, apiVersion, body)
+}

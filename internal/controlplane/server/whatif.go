@@ -1,0 +1,25 @@
+package server
+
+import (
+	"time"
+
+	"github.com/radial-project/radial/internal/controlplane/relay"
+	"github.com/radial-project/radial/internal/controlplane/resource"
+	"github.com/radial-project/radial/internal/controlplane/whatif"
+)
+
+// whatIf returns the service that predicts what follows from deployments and stacks.
+func (s *Server) whatIf() *whatif.Service {
+	service := &whatif.Service{
+		Resources: resource.NewController(s.provider, s.o.Recipes, s.o.Log), Types: s.o.Types, Auth: s.o.Auth, Limits: s.o.Deployments.WhatIf,
+	}
+	if s.o.NoWorkers {
+		service.Ask = s.whatIfQueue().Ask
+	}
+	return service
+}
+
+// whatIfQueue carries the questions of a what-if to the workers. Its name is stored.
+func (s *Server) whatIfQueue() relay.WorkerQueue[whatif.Question, whatif.Answer] {
+	return relay.WorkerQueue[whatif.Question, whatif.Answer]{Relay: s.relay(), Name: "_whatif", Timeout: time.Minute}
+}

@@ -1,0 +1,66 @@
+package whatif
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/engine/recipe"
+)
+
+// Effects returns what follows from the write or deletion of a resource, in the form of [arm.ResourceDiff].Effects.
+type Effects func(cause core.ID) []arm.ResourceForecast
+
+// Finish ends a what-if after the template's last write and deletion. The effects are limited to what the caller in ctx may
+// read, and redacted with the secrets of ctx.
+func (p *Prediction) Finish(ctx context.Context) (Effects, error) {
+	if err := p.followRefreshes(ctx); err != nil {
+		return nil, err
+	}
+	visible := auth.Viewer(ctx)
+	byCause := map[string][]arm.ResourceForecast{}
+	for _, key := range slices.Sorted(maps.Keys(p.entries)) {
+		e := p.entries[key]
+		f := withoutUnchanged(ctx, e.forecast)
+		own, cause := e.id.Equal(e.cause), e.cause.Key()
+		switch {
+		case f.Effect == arm.EffectNone, own && f.Effect == arm.EffectDelete && len(f.Objects) == 0 && f.Reason == "":
+		case !visible(e.id):
+			byCause[cause] = append(byCause[cause], arm.ResourceForecast{Effect: f.Effect, DataLoss: f.DataLoss})
+		case own:
+			byCause[cause] = slices.Insert(byCause[cause], 0, f)
+		default:
+			byCause[cause] = append(byCause[cause], f)
+		}
+	}
+	return func(cause core.ID) []arm.ResourceForecast {
+		row, _ := p.draft.Row(cause)
+		return byCause[row.Resource.ID.Key()]
+	}, nil
+}
+
+// withoutUnchanged returns a forecast with only the objects that change. What is unknown about no particular object becomes
+// its reason.
+func withoutUnchanged(ctx context.Context, f arm.ResourceForecast) arm.ResourceForecast {
+	objects := f.Objects
+	f.Objects = nil
+	for _, o := range objects {
+		o.Address, o.Reason = redact.Text(ctx, o.Address), redact.Text(ctx, o.Reason)
+		for i, path := range o.Paths {
+			o.Paths[i] = redact.Text(ctx, path)
+		}
+		switch {
+		case o.ID == "" && o.Address == "":
+			f.Reason = cmp.Or(f.Reason, o.Reason)
+		case o.Action != string(recipe.ActionNone):
+			f.Objects = append(f.Objects, o)
+		}
+	}
+	f.Reason = redact.Text(ctx, f.Reason)
+	return f
+}

@@ -1,0 +1,107 @@
+// Package whatif predicts what follows from the writes and deletions of a deployment or a stack: what the recipes of its
+// resources do, and which other resources are refreshed. Package resource predicts each operation. This package decides
+// which operations to predict, how long that may take, and what the caller may learn.
+package whatif
+
+import (
+	"context"
+	"time"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/manifest"
+	"github.com/radial-project/radial/internal/controlplane/recipechange"
+	"github.com/radial-project/radial/internal/controlplane/resource"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/redact"
+)
+
+// Service starts predictions. It is safe for concurrent use.
+type Service struct {
+	Resources *resource.Controller
+	Types     *manifest.Registry
+	// Auth decides what a caller may have previewed. It is nil in developer mode.
+	Auth *auth.Authorizer
+	// Ask, if set, has another process call [Service.Answer], because only workers can run recipes.
+	Ask func(context.Context, Question) (Answer, error)
+	// Limits are the defaults if they are zero.
+	Limits Limits
+}
+
+// Limits bound the work for one what-if. What lies beyond them is reported as unknown.
+type Limits struct {
+	Resources int
+	Time      time.Duration
+}
+
+// The time ends before the 60 seconds after which the Kubernetes API server and many proxies end a request.
+var defaultLimits = Limits{Resources: 2000, Time: 45 * time.Second}
+
+// parallelism is the number of operations that one what-if predicts at a time.
+const parallelism = 8
+
+// Question asks for the prediction of one operation.
+type Question struct {
+	ID core.ID `json:"id"`
+	// Rows is the part of the draft that the operation reads.
+	Rows []resource.DraftRow `json:"rows"`
+	// Refresh asks for the refresh that the draft causes, instead of a pending operation. With CheckOnly, its recipe is not
+	// previewed.
+	Refresh   bool `json:"refresh,omitempty"`
+	CheckOnly bool `json:"checkOnly,omitempty"`
+}
+
+// Answer has a result for the operation, if there is one, and for each operation that it starts.
+type Answer struct {
+	Results []Result `json:"results"`
+}
+
+// Result is a resource as an operation leaves it, and what happens to its objects.
+type Result struct {
+	Row      resource.DraftRow    `json:"row"`
+	Forecast arm.ResourceForecast `json:"forecast"`
+}
+
+// Answer predicts one operation. It stores nothing.
+func (s *Service) Answer(ctx context.Context, q Question) (a Answer, err error) {
+	ctx, cancel := context.WithTimeout(ctx, s.limits().Time)
+	defer cancel()
+	ctx, secrets := redact.With(ctx)
+	defer func() {
+		if recover() != nil { // A template that causes a panic must not crash the server.
+			err = core.Errorf(core.CodeInternal, "the preview of a recipe failed unexpectedly")
+		}
+		err = secrets.Error(err)
+	}()
+	draft := s.Resources.NewDraft(q.Rows)
+	if q.Refresh {
+		if starts, err := draft.Refresh(ctx, q.ID); err != nil || !starts {
+			return a, err
+		}
+	}
+	if q.CheckOnly {
+		_, err := draft.Invalidate(ctx, q.ID)
+		row, _ := draft.Row(q.ID)
+		return Answer{[]Result{{row, unknown(q.ID, "its recipe would run again, and only those who may write it can preview that")}}}, err
+	}
+	outcomes, err := draft.Run(ctx, q.ID)
+	for _, o := range outcomes {
+		f := recipechange.Forecast(ctx, o.RefreshPreview)
+		if f.ID = o.Row.Resource.ID.String(); o.Row.Deleted {
+			f.Effect = arm.EffectDelete
+		}
+		a.Results = append(a.Results, Result{o.Row, f})
+	}
+	return a, err
+}
+
+func (s *Service) limits() Limits {
+	if s.Limits == (Limits{}) {
+		return defaultLimits
+	}
+	return s.Limits
+}
+
+func unknown(id core.ID, reason string) arm.ResourceForecast {
+	return arm.ResourceForecast{ID: id.String(), Effect: arm.EffectUnknown, Reason: reason}
+}
