@@ -47,16 +47,21 @@ func ScopeText(s *arm.Scope) string {
 // WithChangeCounts appends the number of changes of each kind to the text of a preview. If there are none, it
 // returns the message in empty.
 func WithChangeCounts(text string, counts map[string]int, kinds []string, empty string) string {
+	sums := sumsOf(counts, kinds)
+	if sums == "" {
+		return empty
+	}
+	return text + "\nNothing was changed. Planned changes: " + sums + "."
+}
+
+func sumsOf(counts map[string]int, kinds []string) string {
 	var sums []string
 	for _, kind := range kinds {
 		if n := counts[kind]; n > 0 {
 			sums = append(sums, fmt.Sprintf("%d %s", n, kind))
 		}
 	}
-	if len(sums) == 0 {
-		return empty
-	}
-	return text + "\nNothing was changed. Planned changes: " + strings.Join(sums, ", ") + "."
+	return strings.Join(sums, ", ")
 }
 
 // PropertiesText writes a line for each changed property.

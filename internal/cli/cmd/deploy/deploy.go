@@ -214,7 +214,7 @@ func previewDeployment(ctx context.Context, cp *cmdutil.ControlPlane, id core.ID
 	if err != nil {
 		return err
 	}
-	v := ui.View{Data: ui.OrEmpty(changes), Text: changesText(changes), LineColor: ui.DifferenceColor}
+	v := ui.View{Data: ui.OrEmpty(changes), Text: changesText(changes), LineColor: preview.LineColor}
 	return preview.Show(cp.Term, v, changes, deploymentChanges, o.exitCode)
 }
 
@@ -222,9 +222,14 @@ func previewDeployment(ctx context.Context, cp *cmdutil.ControlPlane, id core.ID
 func changesText(changes []arm.WhatIfChange) string {
 	var b strings.Builder
 	counts := map[string]int{}
+	var effects preview.Effects
 	for _, c := range changes {
-		counts[c.ChangeType]++
-		fmt.Fprintf(&b, "%s %s  %s", changeSigns[c.ChangeType], c.ChangeType, c.ResourceID)
+		kind := c.ChangeType
+		if kind == "Unsupported" && c.ResourceID == "" {
+			kind = "Unknown"
+		}
+		counts[kind]++
+		fmt.Fprintf(&b, "%s %s  %s", changeSigns[c.ChangeType], kind, preview.Name(c.ResourceID, c.ResourceType, c.ResourceDiff))
 		if at := preview.ScopeText(c.Scope); at != "" {
 			fmt.Fprintf(&b, "  (in %s)", at)
 		}
@@ -233,9 +238,10 @@ func changesText(changes []arm.WhatIfChange) string {
 			fmt.Fprintf(&b, "    %s\n", c.Reason)
 		}
 		preview.PropertiesText(&b, c.Delta, "    ")
+		effects.Write(&b, c.Effects)
 	}
-	kinds := []string{"Create", "Modify", "Delete", "Deploy", "NoChange", "Ignore", "Unsupported"}
-	return preview.WithChangeCounts(b.String(), counts, kinds, "The template creates no resources.")
+	kinds := []string{"Create", "Modify", "Delete", "Deploy", "NoChange", "Ignore", "Unsupported", "Unknown"}
+	return preview.WithChangeCounts(b.String(), counts, kinds, "The template creates no resources.") + effects.Total()
 }
 
 func deploymentChanges(c arm.WhatIfChange) (string, bool) {

@@ -262,7 +262,7 @@ func (f changePreview) String() string {
 		}
 		for _, o := range r.Objects {
 			if o.Action != arm.EffectNone {
-				fmt.Fprintf(&b, "  %s\n", objectChangeText(o))
+				fmt.Fprintf(&b, "  %s\n", preview.ObjectText(o))
 			}
 		}
 		if len(r.Outputs) > 0 {
@@ -270,17 +270,6 @@ func (f changePreview) String() string {
 		}
 	}
 	return b.String() + "\n" + countEffects(f.resources) + "."
-}
-
-func objectChangeText(o arm.ObjectForecast) string {
-	text := strings.ToLower(o.Action) + " " + cmp.Or(ui.NameAndType(o.ID), o.Address)
-	if len(o.Paths) > 0 {
-		text += ": " + strings.Join(o.Paths, ", ")
-	}
-	if o.Reason != "" {
-		text += " (" + o.Reason + ")"
-	}
-	return ui.OneLine(text)
 }
 
 func previewChanges(r arm.ResourceForecast) (string, bool) {

@@ -447,7 +447,7 @@ func stackPreview(f *cmdutil.Factory) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			v := ui.View{Data: ui.OrEmpty(changes), Text: stackChangesText(changes), LineColor: ui.DifferenceColor}
+			v := ui.View{Data: ui.OrEmpty(changes), Text: stackChangesText(changes), LineColor: preview.LineColor}
 			return preview.Show(f.Term, v, changes, stackChanges, o.exitCode)
 		},
 	}

@@ -1,6 +1,7 @@
 package stack
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -147,13 +148,15 @@ var stackSigns = map[string]string{
 func stackChangesText(changes []arm.StackChange) string {
 	var b strings.Builder
 	counts := map[string]int{}
+	var effects preview.Effects
 	for _, c := range changes {
-		counts[c.ChangeType]++
-		fmt.Fprintf(&b, "%s %s  %s%s", stackSigns[c.ChangeType], c.ChangeType, c.ID, scopeSuffix(c.StackResource))
+		kind := c.ChangeType
 		if c.Certainty == stack.Potential {
-			b.WriteString("  (potential: known only during deployment)")
+			kind = "unknown"
 		}
-		b.WriteByte('\n')
+		counts[kind]++
+		fmt.Fprintf(&b, "%s %s  %s%s\n", cmp.Or(stackSigns[kind], "?"), kind, preview.Name(c.ID, c.Type, c.ResourceDiff),
+			scopeSuffix(c.StackResource))
 		if c.ChangeType == stack.ChangeNone && c.Management != "" {
 			fmt.Fprintf(&b, "    ~ it becomes %s\n", c.Management)
 		}
@@ -164,9 +167,12 @@ func stackChangesText(changes []arm.StackChange) string {
 			fmt.Fprintf(&b, "    %s\n", c.Reason)
 		}
 		preview.PropertiesText(&b, c.Delta, "    ")
+		effects.Write(&b, c.Effects)
 	}
-	kinds := []string{stack.ChangeCreate, stack.ChangeModify, stack.ChangeDelete, stack.ChangeDetach, stack.ChangeNone, stack.ChangeOther}
-	return preview.WithChangeCounts(b.String(), counts, kinds, "No resources would be created or removed.")
+	kinds := []string{
+		stack.ChangeCreate, stack.ChangeModify, stack.ChangeDelete, stack.ChangeDetach, stack.ChangeNone, stack.ChangeOther, "unknown",
+	}
+	return preview.WithChangeCounts(b.String(), counts, kinds, "No resources would be created or removed.") + effects.Total()
 }
 
 // stackChanges also counts a resource that only becomes managed or gets other deny settings.
