@@ -1,6 +1,7 @@
 package deployment
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/radial-project/radial/internal/controlplane/auth"
@@ -75,18 +76,17 @@ func (c *claimingAPI) Put(
 }
 
 // Examine implements [extension.ResourceAPI]. A stack leaves a resource that another stack now manages.
-func (c *claimingAPI) Examine(ctx context.Context, id core.ID, q extension.Inquiry) (f extension.Finding, err error) {
-	if !c.stack.IsZero() {
-		claimant, err := c.s.o.Store.Claimant(ctx, id)
-		if err != nil {
-			return f, err
-		}
-		if !claimant.IsZero() && !claimant.Equal(c.stack) {
-			f.Keep = deletion.OwnedBy(claimant.String())
-			return f, nil
-		}
+func (c *claimingAPI) Examine(ctx context.Context, id core.ID, q extension.Inquiry) (extension.Finding, error) {
+	f, refusal := c.ResourceAPI.Examine(ctx, id, q)
+	if c.stack.IsZero() || refusal != nil && !core.IsCode(refusal, core.CodeDeletionRefused) {
+		return f, refusal
 	}
-	return c.ResourceAPI.Examine(ctx, id, q)
+	claimant, err := c.s.o.Store.Claimant(ctx, id)
+	if err != nil || claimant.IsZero() || claimant.Equal(c.stack) {
+		return f, cmp.Or(err, refusal)
+	}
+	f.Keep = deletion.OwnedBy(claimant.String())
+	return f, nil
 }
 
 // checkOwner rejects a write to a resource that belongs to a recipe or to another stack.

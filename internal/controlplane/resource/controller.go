@@ -106,15 +106,25 @@ func (c *Controller) runInert(ctx context.Context, job *worker.Job, props map[st
 	if err != nil {
 		return worker.Outcome{}, err
 	}
+	referenced, err := reference.Resources(props)
+	if err != nil {
+		return worker.Outcome{}, err
+	}
+	var want []core.Output
+	listed := map[string]deletion.Keep{}
+	for _, id := range referenced {
+		id = c.provider.canonicalID(id)
+		want, listed[id.Key()] = append(want, core.Output{ID: id, State: core.OutputCreated}), deletion.Listed
+	}
 	var next Status
 	if stale.reason != "" {
 		next.Recipe, next.Authorship = status.Recipe, status.Authorship
-		stale.record(&next, job.Outputs, nil)
+		stale.record(job, &next, job.Outputs, nil)
 	} else if slices.ContainsFunc(job.Outputs, isManaged) || status.Recipe != nil {
 		if err := job.Progress(ctx, core.StateUpdating); err != nil {
 			return worker.Outcome{}, err
 		}
-		err := c.deleteOutputs(ctx, job, props, status, deletion.Removed)
+		err := c.deleteOutputs(ctx, job, props, status, deletion.Removed, listed)
 		if errors.Is(err, recipe.ErrWaiting) {
 			return worker.Outcome{Park: true}, nil
 		}
@@ -122,15 +132,8 @@ func (c *Controller) runInert(ctx context.Context, job *worker.Job, props map[st
 			return worker.Outcome{}, err
 		}
 	}
-	referenced, err := reference.Resources(props)
-	if err != nil {
-		return worker.Outcome{}, err
-	}
-	var want []core.Output
-	for _, id := range referenced {
-		want = append(want, core.Output{ID: c.provider.canonicalID(id), State: core.OutputCreated})
-	}
-	if err := worker.NewInventory(job).Replace(ctx, want, stale.preserves); err != nil {
+	// The engine has recorded its deletions, so a managed output that remains is retained or still in use.
+	if err := worker.NewInventory(job).Replace(ctx, want, isManaged); err != nil {
 		return worker.Outcome{}, err
 	}
 	if job.Resource.Status == nil && job.Resource.Secrets == nil {
@@ -190,7 +193,7 @@ func (c *Controller) runRecipe(
 		return worker.Outcome{}, err
 	}
 	r := job.Resource
-	stale.record(&status, job.Outputs, result.Outputs)
+	stale.record(job, &status, withoutKept(job.Outputs, result.Keep), result.Outputs)
 	status.LastRun = nil
 	if result.Fingerprint != "" {
 		status.LastRun = &LastRun{Fingerprint: result.Fingerprint, PropertyNames: slices.Sorted(maps.Keys(props))}
@@ -476,7 +479,7 @@ func (c *Controller) runDelete(ctx context.Context, job *worker.Job, tv *manifes
 			return worker.Outcome{}, err
 		}
 		c.registerSecrets(ctx, job.Resource, tv)
-		err = c.deleteOutputs(ctx, job, props, status, deletion.OwnerDeleted)
+		err = c.deleteOutputs(ctx, job, props, status, deletion.OwnerDeleted, nil)
 		if errors.Is(err, recipe.ErrWaiting) {
 			return worker.Outcome{Park: true}, nil
 		}
@@ -492,12 +495,14 @@ func (c *Controller) runDelete(ctx context.Context, job *worker.Job, tv *manifes
 
 // deleteOutputs deletes the managed outputs, dependents first, using the recipe that created them. It works
 // even if the environment or the connected resources no longer exist.
-func (c *Controller) deleteOutputs(ctx context.Context, job *worker.Job, props map[string]any, status Status, cause deletion.Cause) error {
+func (c *Controller) deleteOutputs(
+	ctx context.Context, job *worker.Job, props map[string]any, status Status, cause deletion.Cause, keep map[string]deletion.Keep,
+) error {
 	req, err := c.baseRequest(ctx, job, props, status, true)
 	if err != nil {
 		return err
 	}
-	req.RunID, req.Seed, req.Cause = "", nil, cause
+	req.RunID, req.Seed, req.Cause, req.Keep = "", nil, cause, keep
 	req.Previous = slices.DeleteFunc(slices.Clone(job.Outputs), func(o core.Output) bool { return !o.Managed })
 	_, err = runWithDeadline(ctx, c.provider.opts.RecipeDeadline, core.CodeRecipeDeletion, func(ctx context.Context) (struct{}, error) {
 		return struct{}{}, c.recipes.Delete(ctx, req)

@@ -29,16 +29,19 @@ func (a *API) Examine(ctx context.Context, id core.ID, q extension.Inquiry) (f e
 		return f, err
 	}
 	byRecipe := !a.opts.Owner.IsZero()
+	if !byRecipe { // A recipe knows its resources by their tag.
+		f.Created = r.SystemData.CreatedAt
+	}
 	if f.Keep = a.otherOwner(r, q.Cause); f.Keep != "" {
 		return f, nil
 	}
 	if f.Made = true; isBeingDeleted(live) {
 		return f, nil
 	}
-	retain, err := a.provider.admitDeletion(ctx, r, Request{byRecipe: byRecipe}, "")
+	admitted, err := a.provider.admitDeletion(ctx, r, Request{byRecipe: byRecipe}, "")
 	switch {
 	case err != nil:
-	case retain:
+	case admitted.Action != deletion.Delete:
 		f.Keep = deletion.Retained
 	case q.Cause == deletion.Named, byRecipe && q.Cause == deletion.OwnerDeleted:
 		// A user who names a resource for deletion is not stopped by its users, nor by those of its parts.

@@ -20,6 +20,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/seal"
@@ -132,6 +133,8 @@ type Response struct {
 	Operation string
 	// Missing is true if the resource to delete did not exist.
 	Missing bool
+	// Verdict says why a resource is deleted or retained.
+	Verdict deletion.Verdict
 }
 
 // Request is a request for one resource.
@@ -146,6 +149,8 @@ type Request struct {
 	Authorship AuthorshipFunc
 	// Force deletes a resource whose deletion policy is Retain. Retain applies that policy to this deletion.
 	Force, Retain bool
+	// Cause is why a resource is deleted. It defaults to [deletion.Named].
+	Cause deletion.Cause
 	// Rerun runs the recipe even if its inputs are unchanged.
 	Rerun bool
 	// Move allows a write to change the resource's environment, its application or the namespace of its outputs.

@@ -12,6 +12,7 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/store"
 )
@@ -147,20 +148,26 @@ func (p *Provider) CheckDeletable(ctx context.Context, id core.ID) error {
 	return err
 }
 
-// admitDeletion applies the deletion policies to a request. A deletion by the resource's owner succeeds with retain
-// set, so that no finalizer hangs. Any other deletion of such a resource is refused unless it is forced.
-func (p *Provider) admitDeletion(ctx context.Context, r core.Resource, req Request, ownerUID string) (retain bool, err error) {
+// admitDeletion asks the rule for deletions about a request. A deletion by the resource's owner succeeds even if the
+// resource is left, so that no finalizer hangs. Any other deletion of a retained resource is refused unless it is forced.
+func (p *Provider) admitDeletion(ctx context.Context, r core.Resource, req Request, ownerUID string) (v deletion.Verdict, err error) {
+	c := deletion.Candidate{Cause: cmp.Or(req.Cause, deletion.Named), Made: true}
 	if ownerUID != "" && ownerUID != r.Owner.UID {
-		return false, nil // The store rejects the request as a name conflict.
+		return deletion.Decide(c), nil // The store rejects the request as a name conflict.
 	}
 	keep, err := p.retentionOf(ctx, r)
-	switch {
-	case err != nil:
-		return false, err
-	case ownerUID != "" || req.byRecipe || req.Retain:
-		return keep.reason != "" || req.Retain, nil
-	case keep.reason == "", req.Force && !isProtected(r):
-		return false, nil
+	if err != nil {
+		return v, err
+	}
+	byOwner := ownerUID != "" || req.byRecipe || req.Retain
+	if byOwner || !req.Force || isProtected(r) {
+		c.Keep = deletion.Keep(keep.reason)
+	}
+	if req.Retain {
+		c.Keep = cmp.Or(c.Keep, deletion.Retained)
+	}
+	if v = deletion.Decide(c); byOwner || v.Action == deletion.Delete {
+		return v, nil
 	}
 	advice := "to delete it and its data, run `radial resource delete " + r.ID.String() + " --force`"
 	if o := r.Owner; isProtected(r) && !o.IsZero() {
@@ -168,7 +175,7 @@ func (p *Provider) admitDeletion(ctx context.Context, r core.Resource, req Reque
 	} else if isProtected(r) || r.ID.IsScope() {
 		advice = "first remove that tag"
 	}
-	return false, core.Errorf(core.CodeDeletionRefused, "cannot delete %s because %s: %s", r.ID, keep.reason, advice).WithTarget(r.ID.String())
+	return v, core.Errorf(core.CodeDeletionRefused, "cannot delete %s because %s: %s", r.ID, v.Reason, advice).WithTarget(r.ID.String())
 }
 
 // markRetained tags a resource in place of deleting it. The owner remains recorded, so that only the same namespace

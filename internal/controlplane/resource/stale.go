@@ -35,27 +35,44 @@ func (c *Controller) stalePolicyOf(ctx context.Context, job *worker.Job) (policy
 	return policy, err
 }
 
-// preserves reports whether a stale output must not be deleted by this run.
-func (s stalePolicy) preserves(o core.Output) bool {
-	return o.Managed && (s.reason != "" || s.staged && !slices.Contains(s.unused, o.ID.String()))
+// judge asks the rule for deletions about a stale output, before its driver examines it.
+func (s stalePolicy) judge(o core.Output) deletion.Verdict {
+	c := deletion.Candidate{Cause: deletion.Removed, Made: true, Keep: deletion.Keep(s.reason)}
+	if s.staged && !slices.Contains(s.unused, o.ID.String()) {
+		c.UsedBy = []string{"the last rollout of the connected workloads"}
+	}
+	return deletion.Decide(c)
 }
 
-// record lists in the status the preserved outputs of the inventory that are not current.
-func (s stalePolicy) record(status *Status, inventory, current []core.Output) {
+// preserves reports whether a stale output must not be deleted by this run.
+func (s stalePolicy) preserves(o core.Output) bool {
+	return o.Managed && s.judge(o).Action != deletion.Delete
+}
+
+// record lists in the status the preserved outputs of the inventory that are not current, and logs why each is preserved.
+func (s stalePolicy) record(job *worker.Job, status *Status, inventory, current []core.Output) {
 	status.Stale = Stale{}
 	isCurrent := make(map[string]bool, len(current))
 	for _, o := range current {
 		isCurrent[o.ID.Key()] = true
 	}
 	for _, o := range inventory {
-		switch {
-		case isCurrent[o.ID.Key()] || !s.preserves(o):
-		case s.reason == "":
+		if isCurrent[o.ID.Key()] || !s.preserves(o) {
+			continue
+		}
+		verdict := s.judge(o)
+		job.Log(verdict.Describe(o.ID.String()))
+		if verdict.Action == deletion.Postpone {
 			status.ReplacedOutputs = append(status.ReplacedOutputs, o.ID.String())
-		default:
+		} else {
 			status.RetainedOutputs, status.RetainedBy = append(status.RetainedOutputs, o.ID.String()), s.recipe
 		}
 	}
+}
+
+// withoutKept returns the inventory without the outputs that a run has given up.
+func withoutKept(inventory []core.Output, kept map[string]deletion.Keep) []core.Output {
+	return slices.DeleteFunc(slices.Clone(inventory), func(o core.Output) bool { return kept[o.ID.Key()] != "" })
 }
 
 // Stale is the part of a [Status] that lists the stale outputs that are still in the inventory.
@@ -97,7 +114,7 @@ func (c *Controller) finishUnchanged(
 		} else if err != nil {
 			return worker.Outcome{}, err
 		}
-		stale.record(&status, outputs, nil)
+		stale.record(job, &status, outputs, nil)
 	}
 	r := job.Resource
 	r.Status, err = status.encode()

@@ -11,6 +11,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/controlplane/tenant"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/store"
 )
 
@@ -361,10 +362,11 @@ func (p *Provider) deleteOnce(ctx context.Context, req Request, ownerUID string)
 	if err := req.Preconditions.Check(id, r.ETag); err != nil {
 		return Response{}, err
 	}
-	retain, err := p.admitDeletion(ctx, r, req, ownerUID)
+	verdict, err := p.admitDeletion(ctx, r, req, ownerUID)
 	if err != nil {
 		return Response{}, err
 	}
+	retain := verdict.Action != deletion.Delete
 	d := store.Delete{
 		ID: id, State: core.StateDeleting, Expect: r.ETag, RequireUnused: p.kind(tv).RefusesDeleteInUse, OwnerUID: ownerUID, Now: p.opts.Now(),
 	}
@@ -384,7 +386,7 @@ func (p *Provider) deleteOnce(ctx context.Context, req Request, ownerUID string)
 	case err != nil:
 		return Response{}, err
 	}
-	a := Response{ETag: r.ETag}
+	a := Response{ETag: r.ETag, Verdict: verdict}
 	if d.Operation != nil {
 		a.Operation = d.Operation.ID
 	}

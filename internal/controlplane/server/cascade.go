@@ -16,6 +16,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/tenant"
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/store"
 )
 
@@ -35,7 +36,7 @@ const maxRounds = 12
 // not count as an attempt.
 const maxWaits = 24
 
-// deleteUnused identifies the scope, resource or registration to delete.
+// deleteTarget identifies the scope, resource or registration to delete.
 type deleteTarget struct {
 	ID string `json:"id,omitempty"`
 	// Namespace without Type identifies a whole resource provider.
@@ -127,6 +128,7 @@ func (s *cascader) Run(ctx context.Context, job *worker.Job) (worker.Outcome, er
 			if err != nil {
 				return fail(err)
 			}
+			job.Log(deletion.Decide(deletion.Candidate{Cause: deletion.Named}).Describe(t.String()))
 			return worker.Outcome{Removed: true}, nil
 		}
 		if job.Operation.Fence > 2*maxWaits {
@@ -250,17 +252,26 @@ func (s *cascader) deleteDependents(ctx context.Context, job *worker.Job, depend
 			synchronous = append(synchronous, r)
 			continue
 		}
-		job.Log("deleting " + id.String())
-		a, err := s.provider.Delete(ctx, resource.Request{ID: id, APIVersion: r.APIVersion, Parent: job.Operation.ID}, "")
+		operation, err := s.deleteDependent(ctx, job, r)
 		if err != nil {
 			return started, err
 		}
-		started = started || a.Operation != ""
+		started = started || operation != ""
 	}
 	if started {
 		return true, nil
 	}
 	return false, s.deleteSynchronous(ctx, job, synchronous)
+}
+
+// deleteDependent deletes one dependent and logs the reason. It returns the operation to wait for, if there is one.
+func (s *cascader) deleteDependent(ctx context.Context, job *worker.Job, r core.Resource) (operation string, err error) {
+	a, err := s.provider.Delete(ctx,
+		resource.Request{ID: r.ID, APIVersion: r.APIVersion, Parent: job.Operation.ID, Cause: deletion.Cascaded}, "")
+	if err == nil && !a.Missing {
+		job.Log(a.Verdict.Describe(r.ID.String()))
+	}
+	return a.Operation, err
 }
 
 // deleteSynchronous deletes resources that need no operation. They may use each other, so it makes several passes.
@@ -269,14 +280,12 @@ func (s *cascader) deleteSynchronous(ctx context.Context, job *worker.Job, synch
 		var inUse []core.Resource
 		var conflict error
 		for _, r := range synchronous {
-			_, err := s.provider.Delete(ctx, resource.Request{ID: r.ID, APIVersion: r.APIVersion}, "")
+			_, err := s.deleteDependent(ctx, job, r)
 			switch {
 			case core.IsCode(err, core.CodeConflict):
 				inUse, conflict = append(inUse, r), err
 			case err != nil:
 				return err
-			default:
-				job.Log("deleted " + r.ID.String())
 			}
 		}
 		if len(inUse) == len(synchronous) {

@@ -13,6 +13,7 @@ type Cause string
 // The causes are worded to follow "because".
 const (
 	Named        Cause = "it was named for deletion"
+	Cascaded     Cause = "a cascading deletion includes it"
 	OwnerDeleted Cause = "its owner was deleted"
 	Removed      Cause = "it is no longer declared"
 	Replaced     Cause = "it was replaced"
@@ -32,6 +33,7 @@ const (
 	Enclosing  Keep = "its module did not destroy it, and it may hold the objects of others"
 	Source     Keep = "the Recipe reads its values from it"
 	HelmPolicy Keep = "it has the annotation " + helmPolicyKey + ": keep"
+	Listed     Keep = "it is listed among the resources that its owner only uses"
 	Declared   Keep = "it is still declared, under another ID"
 	Foreign    Keep = "Radial did not make it"
 	Unmarked   Keep = "the mark of its owner was removed from it"
@@ -96,7 +98,8 @@ type Verdict struct {
 }
 
 // Decide applies the rule: Radial deletes only what a user removed or named, what nobody keeps on purpose, and what nothing
-// known still uses. Unless a user named the object itself, Radial must also have made it.
+// known still uses. Unless a user named the object itself or asked for a cascade,
+// Radial must also have made it.
 func Decide(c Candidate) Verdict {
 	switch {
 	case c.Gone != "":
@@ -105,7 +108,7 @@ func Decide(c Candidate) Verdict {
 		return Verdict{Leave, string(c.Keep)}
 	case c.Cause == "":
 		return Verdict{Leave, "nobody asked for its deletion"}
-	case !c.Made && c.Cause != Named:
+	case !c.Made && c.Cause != Named && c.Cause != Cascaded:
 		return Verdict{Leave, string(Foreign)}
 	case len(c.Holds) > 0:
 		return Verdict{Leave, "deleting it would also delete " + enumerate(c.Holds)}

@@ -12,6 +12,7 @@ func TestDecide(t *testing.T) {
 		"removed":      {Candidate{Cause: Removed, Made: true}, "deleting x because it is no longer declared"},
 		"found":        {Candidate{Cause: OwnerDeleted}, "leaving x because Radial did not make it"},
 		"found, named": {Candidate{Cause: Named}, "deleting x because it was named for deletion"},
+		"cascaded":     {Candidate{Cause: Cascaded}, "deleting x because a cascading deletion includes it"},
 		"kept, named":  {Candidate{Cause: Named, Made: true, Keep: Retained}, "leaving x because its deletion policy retains it"},
 		"kept, in use": {
 			Candidate{Cause: Removed, Made: true, Keep: Existing, UsedBy: []string{"a"}},

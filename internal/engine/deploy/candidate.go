@@ -49,6 +49,9 @@ func (c *candidate) judge(ctx context.Context) (v deletion.Verdict, f extension.
 			return v, f, err
 		}
 	}
+	if !c.ref.Created.IsZero() && !f.Created.IsZero() && !f.Created.Equal(c.ref.Created) {
+		f.Gone = deletion.Superseded
+	}
 	f.Cause, f.Keep = c.inquiry.Cause, cmp.Or(c.keep, f.Keep)
 	return deletion.Decide(f.Candidate), f, nil
 }

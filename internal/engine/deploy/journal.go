@@ -127,7 +127,7 @@ func (r *run) planEntry(id core.ID, localID string, h Handle, needs []core.ID) *
 	if before.State == core.OutputCreated && old.Done && !h.isControlPlane() {
 		w.stored = &journalEntry{out: before, handle: old}
 	}
-	w.handle.Ref.UID = cmp.Or(w.handle.Ref.UID, old.Ref.UID)
+	w.handle.Ref.UID, w.handle.Ref.Created = cmp.Or(w.handle.Ref.UID, old.Ref.UID), old.Ref.Created
 	if sameRun {
 		w.handle.Done, w.handle.Error, w.handle.Operation = old.Done, old.Error, old.Operation
 		if old.Ref.ConfigID != "" {

@@ -477,6 +477,7 @@ func (n *node) markFound(s extension.State) {
 		core.StringAt(s.Properties, "tags", radapp.AnnotationOwner))
 	r.mu.Lock()
 	uid := n.entry.handle.Ref.UID
+	s.Ref.Created = n.entry.handle.Ref.Created
 	made := n.entry.out.State == core.OutputCreated && uid == s.Ref.UID && (uid != "" || n.res.Extension == nil) ||
 		!r.req.Owner.IsZero() && strings.EqualFold(mark, r.req.Owner.String())
 	n.entry.out.Managed = n.entry.out.Managed && made

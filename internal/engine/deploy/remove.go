@@ -147,7 +147,7 @@ func (m *removal) run(ctx context.Context, created map[string]string) error {
 		e.Operation = "Detach"
 	}
 	v, err := m.settle(ctx, created, func(v deletion.Verdict) {
-		if e.Text = v.Describe(m.d.Text()); v.Action == deletion.Leave {
+		if e.Text = v.Describe(cmp.Or(m.d.Name, m.d.Type)); v.Action == deletion.Leave {
 			e.Operation = "Detach"
 		}
 		r.emit(e)
@@ -303,6 +303,9 @@ func (m *removal) candidate() (*candidate, error) {
 			return c, err
 		}
 		m.describeIn(p, c.ref)
+	}
+	if h, err := readHandle(r.previous[cmp.Or(c.ref.UID, c.ref.ID.Key())]); err == nil && m.inquiry.Cause != deletion.Named {
+		c.ref.Created = h.Ref.Created
 	}
 	m.names = r.namesOfAffected(m.out, c.ref)
 	if m.d.Detach {

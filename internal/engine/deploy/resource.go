@@ -3,6 +3,7 @@ package deploy
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -52,6 +53,7 @@ func (n *node) startWrite(ctx context.Context, id core.ID, body map[string]any, 
 	r.mu.Lock()
 	n.entry.handle.Operation = operation
 	r.mu.Unlock()
+	ref.Created, _ = time.Parse(time.RFC3339Nano, core.StringAt(full, "systemData", "createdAt")) // The zero time means unknown.
 	n.markCreated(ref)
 	if operation == "" {
 		n.cacheState(full, false)

@@ -3,6 +3,7 @@ package extension
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/radial-project/radial/internal/core/deletion"
 )
@@ -21,6 +22,8 @@ type Finding struct {
 	deletion.Candidate
 	// UID and Version identify the state in which the resource was examined; see [Ref].
 	UID, Version string
+	// Created is as in [Ref].
+	Created time.Time
 	// Unread reports that the target has not read the resource, which may therefore not exist.
 	Unread bool
 }

@@ -7,6 +7,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"time"
 
 	"github.com/radial-project/radial/internal/core"
 )
@@ -50,6 +51,9 @@ type Ref struct {
 	// UID identifies this instance of the resource, and is empty until it is created. Delete uses it as a
 	// precondition.
 	UID string `json:"uid,omitempty"`
+	// Created is when a control plane resource was created. Such a resource has no UID of its own, so this tells it from a
+	// later one of the same name. It is zero if unknown.
+	Created time.Time `json:"created,omitzero"`
 	// Version makes Delete fail with [ErrChanged] unless the resource is still as a [Finding] saw it. It is never stored.
 	Version string `json:"-"`
 	// ConfigID is the result of [Target.ConfigID] when the resource was created, or empty if unknown.
@@ -64,7 +68,8 @@ type Ref struct {
 // Equal reports whether two references have the same fields.
 func (r Ref) Equal(other Ref) bool {
 	return r.ID.Equal(other.ID) && r.Type == other.Type && r.APIVersion == other.APIVersion && bytes.Equal(r.Identifiers, other.Identifiers) &&
-		r.UID == other.UID && r.ConfigID == other.ConfigID && r.Unverified == other.Unverified && r.Owner.Equal(other.Owner)
+		r.UID == other.UID && r.ConfigID == other.ConfigID && r.Unverified == other.Unverified && r.Owner.Equal(other.Owner) &&
+		r.Created.Equal(other.Created)
 }
 
 // State is the state of a resource as reported by its target.

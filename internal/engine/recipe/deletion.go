@@ -1,6 +1,7 @@
 package recipe
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
@@ -53,4 +55,19 @@ func (g *outputGuard) Check(ctx context.Context, a extension.Access) error {
 		return err
 	}
 	return guard.Check(ctx, a)
+}
+
+// keepListed keeps the previous outputs that the recipe no longer creates but lists in result.resources.
+func (res *Result) keepListed(previous []core.Output) {
+	for _, text := range res.Resources {
+		id, err := core.ParseID(text)
+		isListed := func(o core.Output) bool { return o.Managed && o.ID.Equal(id) }
+		if err != nil || !slices.ContainsFunc(previous, isListed) || slices.ContainsFunc(res.Outputs, isListed) {
+			continue
+		}
+		if res.Keep == nil {
+			res.Keep = map[string]deletion.Keep{}
+		}
+		res.Keep[id.Key()] = cmp.Or(res.Keep[id.Key()], deletion.Listed)
+	}
 }

@@ -70,8 +70,10 @@ type Request struct {
 	Previous []core.Output
 	// Preserve, if set, selects previous outputs that are not deleted when the recipe no longer returns them.
 	Preserve func(core.Output) bool
-	// Cause is why [Engine.Delete] deletes the previous outputs. It defaults to the deletion of the resource.
+	// Cause is why [Engine.Delete] deletes the previous outputs. It defaults to the deletion of the resource. Keep is as
+	// in [Result].
 	Cause deletion.Cause
+	Keep  map[string]deletion.Keep
 	// Retention explains why the resource's data must not be deleted. It is empty if the data may be deleted.
 	Retention string
 	// Recorded is the definition that the last successful run used, nil if
@@ -139,6 +141,7 @@ func (e *Engine) Execute(ctx context.Context, r Request) (Result, error) {
 	if err != nil {
 		return partial, err
 	}
+	res.keepListed(r.Previous)
 	if err := e.prune(ctx, r, res); err != nil {
 		return partial, err
 	}
@@ -192,7 +195,7 @@ func (e *Engine) prepare(ctx context.Context, env Environment, r Request) (Drive
 // Delete deletes all resources that the recipe created, dependents first. It needs neither the environment nor
 // the template, because each output records its driver.
 func (e *Engine) Delete(ctx context.Context, r Request) error {
-	return e.delete(ctx, r.Previous, r, cmp.Or(r.Cause, deletion.OwnerDeleted), nil)
+	return e.delete(ctx, r.Previous, r, cmp.Or(r.Cause, deletion.OwnerDeleted), r.Keep)
 }
 
 // Parameters returns the parameters that a registered recipe declares.
