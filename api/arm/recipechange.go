@@ -46,6 +46,9 @@ type ResourceForecast struct {
 	Objects []ObjectForecast `json:"objects,omitempty"`
 	// Outputs names the values and secrets that change.
 	Outputs []string `json:"outputs,omitempty"`
+	// Dependents lists, in a [RecipeForecast], the effects on the resources that are refreshed because those outputs change.
+	// DataLoss and Effect include their deletions.
+	Dependents []ResourceForecast `json:"dependents,omitempty"`
 }
 
 // The values of [ResourceForecast].Effect.

@@ -3,6 +3,7 @@
 package deployment_test
 
 import (
+	"encoding/json"
 	"fmt"
 	"maps"
 	"net/http/httptest"
@@ -12,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	wire "github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/server"
 	"github.com/radial-project/radial/internal/controlplane/whatif"
 	"github.com/radial-project/radial/internal/store/seal"
@@ -117,6 +119,27 @@ func TestWhatIfListsWhatRecipesDeleteAndKeep(t *testing.T) {
 	w.mustRun(w.stackOf(extender("db", ", recipe: { name: 'nested', parameters: { keep: true } }")))
 	w.expect(w.stackOf(""), "configmap NS0/db-childa-fixed deleted", "configmap NS0/db-fixed deleted", "extenders /db deleted",
 		"extenders /db-childa deleted", "secret NS0/db-childa-a left")
+}
+
+func TestRecipeWhatIfLooksIntoChildrenAndDependents(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t).withRecipes()
+	w.mustRun(w.stackOf(extender("db", "") + extender("outer", ", recipe: { name: 'nested' }") +
+		extender("user", ", recipe: { name: 'linked' }, connections: { c: { source: db.id } }")))
+	for change, want := range map[string][]string{
+		`"parameters":{"suffix":"b"}`: {"configmap NS0/db-a deleted", "configmap NS0/db-b created", "configmap NS0/user-to-db-a deleted",
+			"configmap NS0/user-to-db-b created"},
+		`"name":"nested","templatePath":"` + recipePath("reader") + `"`: {"configmap NS0/outer-childa-fixed deleted",
+			"extenders /outer-childa deleted", "secret NS0/outer-childa-a deleted"},
+	} {
+		answer := w.must(200, "POST", environments+"default/whatIfRecipe"+ucp, `{"resourceType":"`+typeExtender+`",`+change+`}`)
+		var page wire.RecipeForecast
+		w.check(json.Unmarshal([]byte(answer.raw), &page))
+		predicted := forecast{}
+		if predicted.addEffects(page.Resources); !slices.Equal(w.describe(predicted), want) {
+			t.Errorf("%s: got %q, want %q: %s", change, w.describe(predicted), want, answer.raw)
+		}
+	}
 }
 
 // environmentStack declares an environment with the given recipe parameter and namespace, and an application in it.

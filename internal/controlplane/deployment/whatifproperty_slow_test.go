@@ -124,7 +124,7 @@ func (e *experiment) newName() string {
 }
 
 func (e *experiment) add(d *design, kind string) {
-	it := item{kind: kind, name: e.newName(), recipe: pick(e, "default", "default", "leaf", "nested"), is: map[string]bool{}}
+	it := item{kind: kind, name: e.newName(), recipe: pick(e, "default", "linked", "leaf", "nested"), is: map[string]bool{}}
 	if len(d.items) > 0 {
 		it.source = pick(e, d.items...).name
 	}
@@ -173,7 +173,7 @@ func (e *experiment) editItem(it *item, edit string) {
 	case "value":
 		it.value++
 	case "recipe":
-		it.recipe = pick(e, "default", "leaf", "nested")
+		it.recipe = pick(e, "default", "linked", "leaf", "nested")
 	case "suffix":
 		it.suffix = pick(e, "", "b", "c")
 	default:
@@ -280,6 +280,7 @@ func (w *world) environment(namespace int, retains bool, r registration) string 
 		"deletionPolicy": map[bool]string{true: "Retain", false: "Delete"}[retains],
 		"recipes": map[string]any{typeExtender: map[string]any{
 			"default": entry(r), "leaf": entry(registration{"secret", none}), "nested": entry(registration{"nested", none}),
+			"linked": entry(registration{"linked", none}),
 		}},
 	})
 }
@@ -332,7 +333,7 @@ resource anchor 'core/ConfigMap@v1' = { metadata: { name: 'anchor' } }
 	files, readable := map[string]string{}, map[string]string{}
 	for _, it := range d.items {
 		source := readable[it.source]
-		if it.kind == "container" && !strings.Contains(source, "/*extender*/") {
+		if it.identity() == "id" && !strings.Contains(source, "/*extender*/") {
 			source = ""
 		}
 		condition, reference := map[bool]string{true: "if (off) "}[it.is["disabled"]], it.name+"."+it.identity()
@@ -378,7 +379,7 @@ func (it item) declaration(condition, application, source string) string {
 		return fmt.Sprintf("resource %s '%s' existing = { metadata: { %s } }\n", it.name, kind, name)
 	}
 	when := func(condition bool, text string) string { return map[bool]string{true: text}[condition] }
-	var fields string
+	fields, connections := "", when(source != "", ", connections: { c: { source: "+source+" } }")
 	switch it.kind {
 	case "extender":
 		parameters := when(it.suffix != "", "suffix: '"+it.suffix+"', ") + when(it.is["keep"], "keep: true, ") +
@@ -386,11 +387,11 @@ func (it item) declaration(condition, application, source string) string {
 		parameters = strings.TrimSuffix(parameters, ", ")
 		fields = name + when(it.is["retain"], ", tags: { '"+radapp.TagDeletionPolicy+"': 'Retain' }") + ", properties: { " +
 			when(it.is["elsewhere"], "environment: '"+environments+"default'") + when(!it.is["elsewhere"], "application: "+application) +
-			when(it.is["manual"], ", resourceProvisioning: 'manual'") +
+			connections + when(it.is["manual"], ", resourceProvisioning: 'manual'") +
 			when(!it.is["manual"], fmt.Sprintf(", recipe: { name: '%s', parameters: { %s } }", it.recipe, parameters)) + " }"
 	case "container":
 		fields = fmt.Sprintf("%s, properties: { application: %s, container: { image: 'example.invalid/x'%s }%s }", name, application,
-			when(it.value%2 == 1, ", ports: { web: { containerPort: 80 } }"), when(source != "", ", connections: { c: { source: "+source+" } }"))
+			when(it.value%2 == 1, ", ports: { web: { containerPort: 80 } }"), connections)
 	default:
 		fields = fmt.Sprintf("metadata: { %s%s }, %s: { value: 'v%d', source: %s }", name,
 			when(it.is["keep"], ", annotations: { 'helm.sh/resource-policy': 'keep' }"),

@@ -58,6 +58,8 @@ var worldRecipes = map[string]string{
 	"secret": recipeHead +
 		`resource data 'core/Secret@v1' = { metadata: { name: '${name}-${suffix}', annotations: annotations }, stringData: { a: 'b' } }`,
 	"reader": recipeHead + `resource data 'core/ConfigMap@v1' existing = { metadata: { name: '${name}-${suffix}' } }`,
+	"linked": recipeHead + `var host = context.resource.?connections.c.properties.?host ?? 'none'
+resource data 'core/ConfigMap@v1' = { metadata: { name: '${name}-to-${host}' } }`,
 	"nested": "extension radius\n" + recipeHead + `resource child 'Applications.Core/extenders@2023-10-01-preview' = {
   name: '${name}-child${suffix}'
   properties: { environment: context.environment.id, recipe: { name: 'leaf', parameters: { note: note, keep: keep } } }
@@ -262,6 +264,7 @@ func (f forecast) addEffects(effects []wire.ResourceForecast) {
 		if e.Effect == wire.EffectFail || e.Reason != "" && e.Effect != wire.EffectSkip && e.Effect != wire.EffectNone {
 			f["within "+filepath.Base(e.ID)] = unknown
 		}
+		f.addEffects(e.Dependents)
 		for _, o := range e.Objects {
 			if fate := fates[strings.ToLower(o.Action)]; fate != "" && o.ID != "" {
 				f[objectKey(o.ID)] = fate

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -66,9 +67,15 @@ func (s *Service) previewResource(
 	ctx, cancel := context.WithTimeout(parent, previewTimeout)
 	defer cancel()
 	ctx, secrets := redact.With(ctx)
-	switch preview, err := s.Resources.PreviewRefresh(ctx, id, proposal, batch); {
+	preview, err := s.Resources.PreviewRefresh(ctx, id, proposal, batch)
+	if out = Forecast(ctx, preview); err == nil && len(preview.Rows) > 0 {
+		out.Dependents, err = s.Follow(ctx, proposal.Catalog, id, preview.Rows)
+	}
+	switch {
 	case err == nil:
-		out = Forecast(ctx, preview)
+		if slices.ContainsFunc(out.Dependents, func(f arm.ResourceForecast) bool { return f.DataLoss }) {
+			out.Effect, out.DataLoss = arm.EffectReplace, true
+		}
 	case parent.Err() != nil, core.IsCode(err, core.CodeUnavailable):
 		return out, secrets.Error(err)
 	case ctx.Err() != nil:

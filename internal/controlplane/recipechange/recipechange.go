@@ -41,9 +41,11 @@ type Resources interface {
 type Service struct {
 	Catalogs  Catalogs
 	Resources Resources
-	Store     store.Reader
-	Feed      *changefeed.Broker
-	Types     *manifest.Registry
-	Log       *slog.Logger
-	Now       func() time.Time
+	// Follow previews the refreshes that changed outputs cause. Package whatif implements it.
+	Follow func(ctx context.Context, catalog, id core.ID, rows []resource.DraftRow) ([]arm.ResourceForecast, error)
+	Store  store.Reader
+	Feed   *changefeed.Broker
+	Types  *manifest.Registry
+	Log    *slog.Logger
+	Now    func() time.Time
 }

@@ -36,6 +36,9 @@ type RefreshPreview struct {
 	Changes []recipe.Change
 	// Outputs names the values and secrets that would change.
 	Outputs []string
+	// Rows, if the outputs may change, holds the resource after the refresh and its catalog after the proposal, for a [Draft].
+	// They contain secrets.
+	Rows []DraftRow
 }
 
 // previewRun is the state of one call of [Controller.PreviewRefresh].
@@ -74,8 +77,30 @@ func (c *Controller) PreviewRefresh(
 		return out, err
 	}
 	out = c.summarize(r, preview)
+	changes := func(c recipe.Change) bool { return c.Action != recipe.ActionNone }
+	if len(out.Outputs) > 0 || preview.Result == nil && slices.ContainsFunc(out.Changes, changes) {
+		if out.Rows, err = v.rowsAfter(ctx, r, preview.Result); err != nil {
+			return out, err
+		}
+	}
 	out.Changes, err = c.withChildren(ctx, r.Resource, children, out.Changes)
 	return out, err
+}
+
+// rowsAfter returns the value of [RefreshPreview].Rows. The result is nil if it is not known.
+func (v *previewRun) rowsAfter(ctx context.Context, r *candidate, result *recipe.Result) ([]DraftRow, error) {
+	catalog, _, err := v.provider.opts.Store.Get(ctx, v.proposal.Catalog)
+	if err != nil {
+		return nil, err
+	}
+	if catalog, err = v.openCatalog(ctx, catalog); err != nil {
+		return nil, err
+	}
+	row, status := DraftRow{Resource: r.Resource, Uses: targetsOf(r.edges), Unknown: result == nil}, r.status
+	if row.Resource.State = core.StateSucceeded; result != nil {
+		err = v.storeResult(&row.Resource, r.tv, &status, *result)
+	}
+	return []DraftRow{row, {Resource: catalog}}, err
 }
 
 // withChildren adds the changes inside the control plane resources that the recipe of r writes or deletes.

@@ -31,7 +31,7 @@ type recipeChangeAPI struct {
 func (s *Server) recipeChanges() recipeChangeAPI {
 	return recipeChangeAPI{s, &recipechange.Service{
 		Catalogs: s.provider.Catalogs(), Resources: resource.NewController(s.provider, s.o.Recipes, s.o.Log),
-		Store: s.o.Store, Feed: s.o.Feed, Types: s.o.Types, Log: s.o.Log, Now: s.o.Now,
+		Follow: s.whatIf().Follow, Store: s.o.Store, Feed: s.o.Feed, Types: s.o.Types, Log: s.o.Log, Now: s.o.Now,
 	}}
 }
 
@@ -153,13 +153,18 @@ func (s recipeChangeAPI) preview(w http.ResponseWriter, r *armhttp.Request) erro
 	if err != nil {
 		return err
 	}
-	visible := auth.Viewer(ctx)
-	for i, f := range page.Resources {
-		if id, err := core.ParseID(f.ID); err != nil || !visible(id) {
-			page.Resources[i] = wire.ResourceForecast{Effect: f.Effect, DataLoss: f.DataLoss}
-		}
-	}
+	hideForecasts(page.Resources, auth.Viewer(ctx))
 	return armhttp.WriteJSON(w, http.StatusOK, page)
+}
+
+// hideForecasts leaves only the effect of the resources that are not visible.
+func hideForecasts(list []wire.ResourceForecast, visible func(core.ID) bool) {
+	for i, f := range list {
+		if id, err := core.ParseID(f.ID); err != nil || !visible(id) {
+			list[i] = wire.ResourceForecast{Effect: f.Effect, DataLoss: f.DataLoss}
+		}
+		hideForecasts(list[i].Dependents, visible)
+	}
 }
 
 func (s recipeChangeAPI) start(w http.ResponseWriter, r *armhttp.Request) error {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/recipe"
@@ -42,6 +43,19 @@ func (p *Prediction) Finish(ctx context.Context) (Effects, error) {
 		row, _ := p.draft.Row(cause)
 		return byCause[row.Resource.ID.Key()]
 	}, nil
+}
+
+// Follow returns the effects on the resources that are refreshed because a proposed recipe changes the outputs of one. rows
+// are those of [resource.RefreshPreview]. The caller must govern the catalog.
+func (s *Service) Follow(ctx context.Context, catalog, id core.ID, rows []resource.DraftRow) ([]arm.ResourceForecast, error) {
+	p := s.Start()
+	p.draft.Merge(rows)
+	p.changed[id.Key()] = change{id, catalog}
+	effects, err := p.Finish(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return effects(catalog), nil
 }
 
 // withoutUnchanged returns a forecast with only the objects that change. What is unknown about no particular object becomes

@@ -201,6 +201,7 @@ export interface ResourceForecast {
   digest?: string;
   objects?: ObjectForecast[];
   outputs?: string[];
+  dependents?: ResourceForecast[];
 }
 
 export interface ResourceType {

@@ -268,6 +268,7 @@ func (f changePreview) String() string {
 		if len(r.Outputs) > 0 {
 			fmt.Fprintf(&b, "  outputs change: %s\n", strings.Join(r.Outputs, ", "))
 		}
+		new(preview.Effects).Write(&b, r.Dependents)
 	}
 	return b.String() + "\n" + countEffects(f.resources) + "."
 }
