@@ -69,12 +69,13 @@ func (d *Renderer) Execute(ctx context.Context, run recipe.Run) (recipe.Result, 
 
 // Preview implements [recipe.Previewer].
 func (d *Renderer) Preview(ctx context.Context, run recipe.Run) (recipe.Preview, error) {
-	_, request, err := deploymentOf(ctx, run)
+	rendered, request, err := deploymentOf(ctx, run)
 	if err != nil {
 		return recipe.Preview{}, err
 	}
-	changes, _, err := arm.Simulate(ctx, run, d.engineOptions(run.Guard), request)
-	return recipe.Preview{Changes: changes, Result: &recipe.Result{}}, err
+	preview, _, err := arm.Simulate(ctx, run, d.engineOptions(run.Guard), request)
+	preview.Result = &recipe.Result{Resources: rendered.References}
+	return preview, err
 }
 
 // PreviewDelete implements [recipe.DeletionPreviewer].

@@ -106,15 +106,9 @@ func (c *Controller) runInert(ctx context.Context, job *worker.Job, props map[st
 	if err != nil {
 		return worker.Outcome{}, err
 	}
-	referenced, err := reference.Resources(props)
+	want, listed, err := c.provider.listedOutputs(props)
 	if err != nil {
 		return worker.Outcome{}, err
-	}
-	var want []core.Output
-	listed := map[string]deletion.Keep{}
-	for _, id := range referenced {
-		id = c.provider.canonicalID(id)
-		want, listed[id.Key()] = append(want, core.Output{ID: id, State: core.OutputCreated}), deletion.Listed
 	}
 	var next Status
 	if stale.reason != "" {
@@ -148,6 +142,17 @@ func (c *Controller) runInert(ctx context.Context, job *worker.Job, props map[st
 	c.provider.opts.Sealer.Stamp(&r)
 	r.Status, err = next.encode()
 	return worker.Outcome{Resource: &r}, err
+}
+
+// listedOutputs returns the unmanaged outputs that an inert resource refers to, and keeps them.
+func (p *Provider) listedOutputs(props map[string]any) (want []core.Output, listed map[string]deletion.Keep, err error) {
+	referenced, err := reference.Resources(props)
+	listed = map[string]deletion.Keep{}
+	for _, id := range referenced {
+		id = p.canonicalID(id)
+		want, listed[id.Key()] = append(want, core.Output{ID: id, State: core.OutputCreated}), deletion.Listed
+	}
+	return want, listed, err
 }
 
 // runRecipe runs the resource's recipe and stores the result.

@@ -191,12 +191,17 @@ func (v *draftRun) predictDeletion(ctx context.Context, engine previewer, stale 
 	if err != nil {
 		return err
 	}
-	req, err := c.baseRequest(ctx, &v.job, map[string]any{}, status, true)
+	props, err := decode(r.Properties)
 	if err != nil {
 		return err
 	}
-	if req.Retention, req.Cause = stale.reason, deletion.Removed; v.out.Row.Deleted {
-		req.Cause = deletion.OwnerDeleted
+	req, err := c.baseRequest(ctx, &v.job, props, status, true)
+	if err == nil && !v.out.Row.Deleted {
+		req.Retention, req.Cause = stale.reason, deletion.Removed
+		_, req.Keep, err = c.provider.listedOutputs(props)
+	}
+	if err != nil {
+		return err
 	}
 	changes, err := engine.PreviewDelete(ctx, v.readOnly(req))
 	if err != nil {

@@ -76,8 +76,8 @@ func (e *Engine) Deploy(ctx context.Context, q Request) (*Result, error) {
 	if err = r.root.prepare(runCtx); err == nil {
 		err = r.root.run(runCtx)
 	}
-	if err == nil {
-		err = r.findExisting(runCtx)
+	if err == nil || e.simulated && IsOutputsError(err) { // The real run may be able to evaluate the outputs.
+		err = cmp.Or(r.findExisting(runCtx), err)
 	}
 	if err == nil {
 		err = r.remove(runCtx)

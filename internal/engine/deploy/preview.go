@@ -253,10 +253,10 @@ func (w *previewRun) changes(ctx context.Context) ([]Change, error) {
 func (w *previewRun) change(ctx context.Context, n *node) (c *Change, err error) {
 	c = &Change{Affected: n.describePlanned()}
 	switch {
-	case n.res.Uncertain, n.res.Extension != nil && n.id.Provider == "":
+	case n.res.Extension != nil && n.id.Provider == "":
 		c.ID, c.unidentified = "", true
 	case n.res.Extension == nil:
-		c.unidentified = c.ID == "" || n.res.Deployment && !n.res.Existing
+		c.unidentified = c.ID == "" || n.res.Uncertain || n.res.Deployment && !n.res.Existing
 	default: // Other extensions identify their resources themselves.
 		c.unidentified = n.dest == nil || !n.isKubernetes() && !n.res.Existing && n.ref.ID.IsZero()
 	}

@@ -1,6 +1,7 @@
 package recipe
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -106,20 +107,22 @@ func (e *Engine) Preview(ctx context.Context, r Request) (Preview, error) {
 		covered[c.ID.Key()] = true
 	}
 	r.Previous = slices.DeleteFunc(slices.Clone(r.Previous), func(o core.Output) bool { return covered[o.ID.Key()] })
-	stale, err := e.previewDelete(ctx, r, deletion.Removed, preview.Keep)
+	kept := Result{Keep: preview.Keep}
+	if preview.Result != nil {
+		kept.Resources = preview.Result.Resources
+	}
+	kept.keepListed(r.Previous)
+	r.Cause, r.Keep = deletion.Removed, kept.Keep
+	stale, err := e.PreviewDelete(ctx, r)
 	preview.Changes = append(preview.Changes, stale...)
 	return preview, err
 }
 
 // PreviewDelete predicts what [Engine.Delete] would do. With [Request].Retention, it reports the outputs as retained.
 func (e *Engine) PreviewDelete(ctx context.Context, r Request) ([]Change, error) {
-	return e.previewDelete(ctx, r, r.Cause, nil)
-}
-
-func (e *Engine) previewDelete(ctx context.Context, r Request, cause deletion.Cause, keep map[string]deletion.Keep) ([]Change, error) {
 	var changes []Change
 	groups, _, err := groupByKind(slices.DeleteFunc(slices.Clone(r.Previous), func(o core.Output) bool {
-		retained := o.Managed && r.Retention != "" && keep[o.ID.Key()] == ""
+		retained := o.Managed && r.Retention != "" && r.Keep[o.ID.Key()] == ""
 		if retained {
 			changes = append(changes, Change{ID: o.ID, Address: o.LocalID, Action: ActionRetain, Reason: r.Retention})
 		}
@@ -134,7 +137,7 @@ func (e *Engine) previewDelete(ctx context.Context, r Request, cause deletion.Ca
 			return nil, driverErr
 		}
 		d := e.deletion(ctx, groups[kind], r)
-		d.Cause, d.Keep, d.Record = cause, keep, nil
+		d.Cause, d.Keep, d.Record = cmp.Or(r.Cause, deletion.OwnerDeleted), r.Keep, nil
 		more, err := []Change(nil), ErrNoPreview
 		if previewer, ok := driver.(DeletionPreviewer); ok {
 			more, err = previewer.PreviewDelete(ctx, d)

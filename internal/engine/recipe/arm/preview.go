@@ -40,15 +40,13 @@ func (d *Driver) Preview(ctx context.Context, run recipe.Run) (recipe.Preview, e
 		return recipe.Preview{}, err
 	}
 	options := deploy.EngineOptions{Resolver: extension.WithGuard(d.o.Resolver, run.Guard), Parallel: d.o.Parallel, NewGUID: d.o.NewGUID}
-	preview := recipe.Preview{Digest: source.digest}
-	var deployed *deploy.Result
-	if preview.Changes, deployed, err = Simulate(ctx, run, options, request); err != nil {
+	preview, deployed, err := Simulate(ctx, run, options, request)
+	if err != nil {
 		return recipe.Preview{}, deploymentError(deployed, err, def)
 	}
-	if deployed == nil {
+	if preview.Digest = source.digest; deployed == nil {
 		return preview, nil
 	}
-	preview.Keep = deployed.Kept
 	outputs := outputValues(deployed)
 	if at := imageOutput(run, outputs); at >= 0 {
 		preview.Changes = append(preview.Changes,
@@ -92,21 +90,21 @@ func batchOf(run recipe.Run) *extension.RunCache {
 
 // Simulate predicts the changes of the deployment with which a driver executes a run. Without an error, the result is nil if
 // only the run can evaluate the whole template.
-func Simulate(ctx context.Context, run recipe.Run, o deploy.EngineOptions, q deploy.Request) ([]recipe.Change, *deploy.Result, error) {
+func Simulate(ctx context.Context, run recipe.Run, o deploy.EngineOptions, q deploy.Request) (recipe.Preview, *deploy.Result, error) {
 	simulation := &deploy.Simulation{Batch: batchOf(run)}
 	deployed, err := simulation.Deploy(ctx, o, q)
 	switch {
 	case err == nil:
-		return changes(deployed.Journal, simulation.Writes(), recipe.ActionNone), deployed, nil
+		return recipe.Preview{Changes: changes(deployed.Journal, simulation.Writes(), recipe.ActionNone), Keep: deployed.Kept}, deployed, nil
 	case deployed == nil || !simulation.Inconclusive():
-		return nil, deployed, err
+		return recipe.Preview{}, deployed, err
 	}
 	outputs := deployed.Journal
 	if !deploy.IsOutputsError(err) { // The part that was not simulated may still produce the previous outputs.
 		outputs = slices.Concat(outputs, run.Previous)
 	}
 	rest := recipe.Change{Action: recipe.ActionUnknown, Reason: "only the run can evaluate the whole template: " + err.Error()}
-	return append(changes(outputs, simulation.Writes(), recipe.ActionUnknown), rest), nil, nil
+	return recipe.Preview{Changes: append(changes(outputs, simulation.Writes(), recipe.ActionUnknown), rest), Keep: deployed.Kept}, nil, nil
 }
 
 // changes returns a change for each output and each deletion. Outputs that were not written get the action unwritten.
