@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"path"
 	"slices"
+	"strings"
 )
 
 // These limit the files of a module to what the Terraform driver unpacks.
@@ -32,6 +33,33 @@ func matchesAny(name string, patterns ...string) bool {
 	})
 }
 
+func isConfiguration(name string) bool {
+	return !strings.HasPrefix(name, ".") && matchesAny(name, "*.tf", "*.tf.json", "*.tofu", "*.tofu.json")
+}
+
+// isUnpublished reports whether an entry is left out. A configuration file never is, whatever else its name contains.
+func isUnpublished(entry fs.DirEntry) bool {
+	return matchesAny(entry.Name(), unpublished...) && (entry.IsDir() || !isConfiguration(entry.Name()))
+}
+
+// Unpublished returns the paths in a module's folder that [Publisher.PublishModule] leaves out, other than the working
+// folders of git and Terraform.
+func Unpublished(module fs.FS) (names []string) {
+	_ = fs.WalkDir(module, ".", func(name string, entry fs.DirEntry, err error) error {
+		if err != nil || name == "." || !isUnpublished(entry) {
+			return nil
+		}
+		if !matchesAny(entry.Name(), ".git", ".terraform", ".DS_Store") {
+			names = append(names, name)
+		}
+		if entry.IsDir() {
+			return fs.SkipDir
+		}
+		return nil
+	})
+	return names
+}
+
 // fileMode returns the mode with which a file is packed. It preserves only whether it is executable.
 func fileMode(m fs.FileMode) fs.FileMode {
 	if m&0o111 != 0 {
@@ -46,7 +74,7 @@ func pack(module fs.FS) ([]byte, error) {
 	w := zip.NewWriter(&archive)
 	files, size, isModule := 0, int64(0), false
 	err := fs.WalkDir(module, ".", func(name string, entry fs.DirEntry, err error) error {
-		skip := matchesAny(path.Base(name), unpublished...)
+		skip := err == nil && name != "." && isUnpublished(entry)
 		switch {
 		case err != nil:
 			return err
@@ -64,7 +92,7 @@ func pack(module fs.FS) ([]byte, error) {
 		if files, size = files+1, size+info.Size(); files > maxModuleFiles || size > maxModuleBytes {
 			return errModuleSize
 		}
-		isModule = isModule || matchesAny(entry.Name(), "*.tf", "*.tf.json", "*.tofu", "*.tofu.json")
+		isModule = isModule || isConfiguration(entry.Name())
 		return packFile(w, module, name, info.Mode())
 	})
 	if err == nil && !isModule {

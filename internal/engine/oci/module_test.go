@@ -18,6 +18,16 @@ func TestPackRefusesLinksAndOtherFolders(t *testing.T) {
 	}
 }
 
+func TestPackLeavesOutNoConfigurationAndNamesWhatItLeavesOut(t *testing.T) {
+	module := fstest.MapFS{"s3.tfstate.tf": {}, "a.tfstate.backup": {}, "sub/prod.tfvars": {}, ".git/config": {}}
+	if _, err := pack(module); err != nil {
+		t.Errorf("the only configuration file was left out: %v", err)
+	}
+	if got, want := strings.Join(Unpublished(module), " "), "a.tfstate.backup sub/prod.tfvars"; got != want {
+		t.Errorf("left out %q, want %q", got, want)
+	}
+}
+
 // checkPin checks that pinning a valid path changes its version and nothing else.
 func checkPin(t rapid.TB, path string) {
 	want, err := parseReference(Reference{Path: path})

@@ -2,6 +2,7 @@ package recipe
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"strings"
 
@@ -50,6 +51,9 @@ the control plane, which pulls the recipe when it runs.`,
 func publishRecipe(ctx context.Context, f *cmdutil.Factory, file string, ref oci.Reference, force bool) (string, error) {
 	publisher := oci.NewPublisher(nil)
 	if info, err := os.Stat(file); err == nil && info.IsDir() {
+		for _, name := range oci.Unpublished(os.DirFS(file)) {
+			f.Term.PrintLine(fmt.Sprintf("Warning: %q is not published, because files of that name hold state or secrets.", name))
+		}
 		return publisher.PublishModule(ctx, ref, os.DirFS(file), force)
 	}
 	if name := strings.TrimSuffix(file, ".json"); strings.HasSuffix(name, ".tf") || strings.HasSuffix(name, ".tofu") {
