@@ -106,22 +106,26 @@ func (e *Engine) Preview(ctx context.Context, r Request) (Preview, error) {
 	for _, c := range preview.Changes {
 		covered[c.ID.Key()] = true
 	}
-	r.Previous = slices.DeleteFunc(slices.Clone(r.Previous), func(o core.Output) bool { return covered[o.ID.Key()] })
+	stale := slices.DeleteFunc(slices.Clone(r.Previous), func(o core.Output) bool { return covered[o.ID.Key()] })
 	kept := Result{Keep: preview.Keep}
 	if preview.Result != nil {
 		kept.Resources = preview.Result.Resources
 	}
-	kept.keepListed(r.Previous)
+	kept.keepListed(stale)
 	r.Cause, r.Keep = deletion.Removed, kept.Keep
-	stale, err := e.PreviewDelete(ctx, r)
-	preview.Changes = append(preview.Changes, stale...)
+	fates, err := e.previewDelete(ctx, stale, r)
+	preview.Changes = append(preview.Changes, fates...)
 	return preview, err
 }
 
 // PreviewDelete predicts what [Engine.Delete] would do. With [Request].Retention, it reports the outputs as retained.
 func (e *Engine) PreviewDelete(ctx context.Context, r Request) ([]Change, error) {
+	return e.previewDelete(ctx, r.Previous, r)
+}
+
+func (e *Engine) previewDelete(ctx context.Context, outputs []core.Output, r Request) ([]Change, error) {
 	var changes []Change
-	groups, _, err := groupByKind(slices.DeleteFunc(slices.Clone(r.Previous), func(o core.Output) bool {
+	groups, _, err := groupByKind(slices.DeleteFunc(slices.Clone(outputs), func(o core.Output) bool {
 		retained := o.Managed && r.Retention != "" && r.Keep[o.ID.Key()] == ""
 		if retained {
 			changes = append(changes, Change{ID: o.ID, Address: o.LocalID, Action: ActionRetain, Reason: r.Retention})

@@ -10,6 +10,7 @@ import (
 	"net/url"
 	"path"
 	"strings"
+	"sync"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -20,6 +21,7 @@ import (
 
 	"github.com/radial-project/radial/installation"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
@@ -33,8 +35,9 @@ type Inventory interface {
 	// Hidden reports whether one of the owner's objects is presented as missing. If the program then creates it,
 	// the existing object is updated. This lets a program resume after it crashed without recording the object.
 	Hidden(id core.ID) bool
-	// Retain reports whether an object must survive its deletion by the program. It is hidden from then on.
-	Retain(id core.ID) bool
+	// Retain reports whether an object must survive its deletion by the program. It is hidden from then on. keep
+	// is the way in which the object itself asks for that, if it does.
+	Retain(ctx context.Context, id core.ID, keep deletion.Keep) (bool, error)
 }
 
 // Proxy serves a cluster's API to a program that must not see the credentials, such as a Terraform provider. It
@@ -47,6 +50,9 @@ type Proxy struct {
 	Inventory Inventory
 	// ReadOnly refuses all writes except dry runs.
 	ReadOnly bool
+
+	// withheld holds the keys of the objects whose deletion was not passed on.
+	withheld sync.Map
 }
 
 // proxyCall is one request to a [Proxy].
@@ -218,7 +224,7 @@ func (c *proxyCall) read(ctx context.Context) (*unstructured.Unstructured, error
 		return nil, err
 	case err != nil:
 		return nil, err
-	case c.hidden(live):
+	case c.unreadable(live):
 		return nil, c.notFound()
 	case c.handle.object.GetName() != "":
 		return live, c.authorizeLive(ctx, live.Object)

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
@@ -23,7 +24,10 @@ func (v visibleObjects) Add(_ context.Context, ref extension.Ref) error {
 }
 func (v visibleObjects) Remove(id core.ID)      { delete(v, id.Name()) }
 func (v visibleObjects) Hidden(id core.ID) bool { return !v[id.Name()] }
-func (v visibleObjects) Retain(core.ID) bool    { return false }
+
+func (v visibleObjects) Retain(context.Context, core.ID, deletion.Keep) (bool, error) {
+	return false, nil
+}
 
 // contentGuard refuses other namespaces, and objects whose data contains "refused".
 type contentGuard struct{ namespace string }

@@ -133,21 +133,15 @@ func (c *proxyCall) record(ctx context.Context, o *unstructured.Unstructured) er
 // change handles a write to an object that exists. As for templates, the object must belong to the owner.
 func (c *proxyCall) change(ctx context.Context, desired, live *unstructured.Unstructured) (*unstructured.Unstructured, error) {
 	if !isOwner(live, c.Owner) {
-		return nil, c.target.checkOwnership(ctx, c.handle, live, c.Owner)
+		return nil, c.sharedExists(c.target.checkOwnership(ctx, c.handle, live, c.Owner))
 	}
 	if err := c.authorizeLive(ctx, live.Object); err != nil {
 		return nil, err
 	}
 	hidden := c.hidden(live)
 	switch {
-	case c.method == http.MethodDelete && (hidden || c.Inventory.Retain(c.id())):
-		return live, nil
 	case c.method == http.MethodDelete:
-		result, err := c.send(ctx, c.request())
-		if err == nil && !c.dryRun() {
-			c.Inventory.Remove(c.id())
-		}
-		return result, err
+		return c.delete(ctx, live)
 	case c.method == http.MethodPost && !hidden:
 		return nil, apierrors.NewAlreadyExists(c.resource(), live.GetName())
 	case c.method == http.MethodPost:

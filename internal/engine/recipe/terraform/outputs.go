@@ -1,6 +1,7 @@
 package terraform
 
 import (
+	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -68,4 +69,82 @@ func readResult(state []byte, m *module.Module, def recipe.Definition) (recipe.R
 			"will see them unless it sets sensitive = true", strings.Join(slices.Sorted(maps.Keys(result.Secrets)), ", "))}
 	}
 	return result, nil
+}
+
+// plannedResult is like readResult for the values of a plan's outputs.
+func plannedResult(values object, m *module.Module, def recipe.Definition) (recipe.Result, error) {
+	outputs := object{}
+	for name, v := range values {
+		outputs[name] = object{"value": v}
+	}
+	state, err := json.Marshal(object{"outputs": outputs})
+	if err != nil {
+		return recipe.Result{}, err
+	}
+	return readResult(state, m, def)
+}
+
+// unknownValue stands for a value that only the apply computes.
+const unknownValue = "(known after apply)"
+
+// previewOutputs sets the result of a preview. If the plan does not know all of it, it adds a change that says so.
+func previewOutputs(preview *recipe.Preview, raw []byte, m *module.Module, def recipe.Definition) error {
+	var plan struct {
+		Outputs map[string]struct {
+			After   any `json:"after"`
+			Unknown any `json:"after_unknown"`
+		} `json:"output_changes"`
+	}
+	if document.Unmarshal(raw, &plan) != nil {
+		return core.Errorf(core.CodeRecipeDeployment, "the program printed a plan in an unknown format")
+	}
+	values := object{}
+	for name, o := range plan.Outputs {
+		values[name] = markUnknown(o.After, o.Unknown)
+	}
+	if fields, ok := values[resultOutput].(object); ok && len(def.Outputs) == 0 && slices.Contains(unknownNames(fields), "resources") {
+		delete(fields, "resources") // They are neither values nor secrets, and an unknown one is no valid ID.
+	}
+	result, err := plannedResult(values, m, def)
+	if err != nil && len(unknownNames(values)) == 0 {
+		return err
+	}
+	unknown := slices.Concat(unknownNames(result.Values), unknownNames(result.Secrets))
+	if err == nil && len(unknown) == 0 {
+		preview.Result = &result
+		return nil
+	}
+	preview.Changes = append(preview.Changes,
+		recipe.Change{Address: "outputs", Action: recipe.ActionUnknown, Paths: unknown, Reason: "only the run computes them"})
+	return nil
+}
+
+// markUnknown puts unknownValue into a planned value wherever unknown, which has the same shape, is true.
+func markUnknown(value, unknown any) any {
+	switch unknown := unknown.(type) {
+	case bool:
+		if unknown {
+			return unknownValue
+		}
+	case object:
+		if fields, ok := value.(object); ok {
+			for name, u := range unknown {
+				fields[name] = markUnknown(fields[name], u)
+			}
+		}
+	case []any:
+		if items, ok := value.([]any); ok {
+			for i := range min(len(items), len(unknown)) {
+				items[i] = markUnknown(items[i], unknown[i])
+			}
+		}
+	}
+	return value
+}
+
+// unknownNames returns the names of the values that contain unknownValue.
+func unknownNames(values object) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(values)), func(name string) bool {
+		return !strings.Contains(fmt.Sprint(values[name]), unknownValue)
+	})
 }

@@ -14,8 +14,10 @@ import (
 	"k8s.io/client-go/kubernetes/scheme"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/engine/recipe/terraform/tfstate"
 )
 
 // Plan is the plan of a run.
@@ -32,34 +34,36 @@ func (d *Driver) Plan(ctx context.Context, run recipe.Run) (Plan, error) {
 	if err != nil {
 		return Plan{}, err
 	}
-	return Plan{JSON: plan, Result: func(values map[string]any) (recipe.Result, error) {
-		outputs := object{}
-		for name, v := range values {
-			outputs[name] = object{"value": v}
-		}
-		state, err := json.Marshal(object{"outputs": outputs})
-		if err != nil {
-			return recipe.Result{}, err
-		}
-		return readResult(state, j.module, run.Definition)
-	}}, nil
+	result := func(values object) (recipe.Result, error) { return plannedResult(values, j.module, run.Definition) }
+	return Plan{JSON: plan, Result: result}, nil
 }
 
 // Preview implements [recipe.Previewer].
 func (d *Driver) Preview(ctx context.Context, run recipe.Run) (recipe.Preview, error) {
-	j, plan, err := d.plan(ctx, run)
+	j, raw, err := d.plan(ctx, run)
 	if err != nil {
 		return recipe.Preview{}, err
 	}
-	preview := recipe.Preview{Internal: []core.ID{j.state.ID()}, Digest: j.module.Digest}
-	for _, o := range run.Previous { // The plan covers these, even if it does not name them, like the objects of a Helm release.
-		var handle struct{ Kind string }
-		if json.Unmarshal(o.Handle, &handle) == nil && handle.Kind == Kind && !j.state.Hidden(o.ID) {
-			preview.Internal = append(preview.Internal, o.ID)
-		}
+	plan, err := readPlan(raw, run.Scope.Cluster, retention(run))
+	if err != nil {
+		return recipe.Preview{}, err
 	}
-	preview.Changes, err = readPlan(plan, run.Scope.Cluster, retention(run))
+	preview, err := j.state.Preview(ctx, plan)
+	if err != nil {
+		return recipe.Preview{}, err
+	}
+	preview.Digest = j.module.Digest
+	err = previewOutputs(&preview, raw, j.module, run.Definition)
 	return preview, err
+}
+
+// PreviewDelete implements [recipe.DeletionPreviewer].
+func (d *Driver) PreviewDelete(ctx context.Context, q recipe.Deletion) ([]recipe.Change, error) {
+	changes, err := d.o.State.PreviewDelete(ctx, q)
+	for i := range changes {
+		changes[i].Address = strings.TrimPrefix(changes[i].Address, modulePrefix)
+	}
+	return changes, err
 }
 
 func (d *Driver) plan(ctx context.Context, run recipe.Run) (j *job, plan []byte, err error) {
@@ -121,36 +125,59 @@ var actions = map[string]recipe.Action{
 var disposable = lazyregexp.New(`^(terraform_data|null_resource|kubernetes_(job|pod)(_v1)?)$`)
 
 // readPlan returns the changes in a plan. If there is a reason for retention, a plan that loses data is an error.
-func readPlan(raw []byte, cluster, retention string) (changes []recipe.Change, err error) {
+func readPlan(raw []byte, cluster, retention string) (tfstate.Plan, error) {
 	var plan struct {
 		Changes []resourceChange `json:"resource_changes"`
 	}
 	if json.Unmarshal(raw, &plan) != nil {
-		return nil, core.Errorf(core.CodeRecipeDeployment, "the program printed a plan in an unknown format")
+		return tfstate.Plan{}, core.Errorf(core.CodeRecipeDeployment, "the program printed a plan in an unknown format")
 	}
+	p := tfstate.Plan{Uninstalls: map[tfstate.HelmRelease]recipe.Action{}}
 	for _, r := range plan.Changes {
 		if r.Mode != "managed" {
 			continue
 		}
-		action, known := actions[strings.Join(r.Change.Actions, ",")]
-		if !known {
-			action = recipe.ActionUnknown
-		}
-		c := recipe.Change{ID: r.id(cluster), Address: strings.TrimPrefix(r.Address, modulePrefix), Action: action, Paths: r.paths(action)}
-		if r.Reason == "replace_because_tainted" {
-			c.Reason = "its creation failed in an earlier run"
-		}
+		c := r.change(cluster)
+		deletes := c.Action == recipe.ActionDelete || c.Action == recipe.ActionReplace
 		switch {
-		case retention == "" || disposable().MatchString(r.Type):
-		case action == recipe.ActionDelete && !c.ID.IsZero(): // The proxy does not pass on the deletion.
-			c.Action = recipe.ActionRetain
-		case action == recipe.ActionDelete, action == recipe.ActionReplace && c.Reason == "":
-			return nil, core.Errorf(core.CodeRecipeDeployment, "the recipe would %s %s, but %s: keep it in the module, "+
-				"or change the deletion policy", strings.ToLower(string(action)), c.Address, retention).WithTarget(c.Address)
+		case retention == "" || !deletes || disposable().MatchString(r.Type):
+		case c.Action == recipe.ActionDelete && !c.ID.IsZero(): // The proxy does not pass on the deletion.
+			c.Action, c.Reason = recipe.ActionRetain, retention
+		case c.Action == recipe.ActionDelete || r.Reason != replacedAsTainted:
+			return tfstate.Plan{}, core.Errorf(core.CodeRecipeDeployment, "the recipe would %s %s, but %s: keep it in the module, "+
+				"or change the deletion policy", strings.ToLower(string(c.Action)), c.Address, retention).WithTarget(c.Address)
 		}
-		changes = append(changes, c)
+		if r.Type == tfstate.HelmReleaseType && deletes {
+			release := tfstate.HelmRelease{Namespace: fmt.Sprint(r.Change.Before["namespace"]), Name: fmt.Sprint(r.Change.Before["name"])}
+			p.Uninstalls[release] = c.Action
+		}
+		writes := c.Action != recipe.ActionNone && r.Change.After != nil
+		p.CreatesUnnamed = p.CreatesUnnamed || writes && c.ID.IsZero() && clusterResource().MatchString(r.Type)
+		p.Changes = append(p.Changes, c)
 	}
-	return changes, nil
+	return p, nil
+}
+
+const replacedAsTainted = "replace_because_tainted"
+
+// clusterResource matches the resource types that create Kubernetes objects.
+var clusterResource = lazyregexp.New(`^(kubernetes|kubectl|helm)_`)
+
+func (r resourceChange) change(cluster string) recipe.Change {
+	action, known := actions[strings.Join(r.Change.Actions, ",")]
+	if !known {
+		action = recipe.ActionUnknown
+	}
+	c := recipe.Change{ID: r.id(cluster), Address: strings.TrimPrefix(r.Address, modulePrefix), Action: action, Paths: r.paths(action)}
+	switch {
+	case r.Reason == replacedAsTainted:
+		c.Reason = "its creation failed in an earlier run"
+	case action == recipe.ActionRetain:
+		c.Reason = string(deletion.Released)
+	case action == recipe.ActionUpdate && r.Type == tfstate.HelmReleaseType:
+		c.Action, c.Reason = recipe.ActionUnknown, "only the upgrade shows which objects of the release Helm changes or deletes"
+	}
+	return c
 }
 
 // paths names the attributes that force a replacement, or the top-level attributes that an update changes.

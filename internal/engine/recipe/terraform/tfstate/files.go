@@ -104,6 +104,24 @@ func Unpack(dir string, packed []byte) error {
 	}
 }
 
+// PackedFile returns one of the files that [Pack] archived, or nil if it cannot be read.
+func PackedFile(packed []byte, name string) []byte {
+	zipped, err := gzip.NewReader(bytes.NewReader(packed))
+	if err != nil {
+		return nil
+	}
+	for archive := tar.NewReader(zipped); ; {
+		header, err := archive.Next()
+		if err != nil {
+			return nil
+		}
+		if header.Name == name {
+			data, _ := io.ReadAll(archive)
+			return data
+		}
+	}
+}
+
 func unpackFile(root *os.Root, header *tar.Header, content io.Reader) error {
 	if err := root.MkdirAll(path.Dir(header.Name), 0o755); err != nil {
 		return err

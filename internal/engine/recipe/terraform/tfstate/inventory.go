@@ -2,6 +2,7 @@ package tfstate
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/json"
@@ -10,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
@@ -28,8 +30,20 @@ type handle struct {
 	Workspace string `json:"workspace"`
 	// Token is set in the entry of the workspace itself; see [recipe.TagResetState].
 	Token string `json:"token,omitempty"`
-	// Tracked means that the object was in the state when a run succeeded.
+	tracking
+}
+
+// tracking is what is known about the relation between an object and the state.
+type tracking struct {
+	// Tracked means that the program knew the object when a run succeeded, and Dropped that it no longer does.
 	Tracked bool `json:"tracked,omitempty"`
+	Dropped bool `json:"dropped,omitempty"`
+	// Named means that the object is itself a resource in the state.
+	Named bool `json:"named,omitempty"`
+	// Released means that the object left the state without being deleted, as with a removed block or `tofu state rm`.
+	Released bool `json:"released,omitempty"`
+	// Keep is the way in which the recipe that replaced the module keeps the object, if it does.
+	Keep deletion.Keep `json:"keep,omitempty"`
 	// Provisional means that the object was created while the state had no resources.
 	Provisional bool `json:"provisional,omitempty"`
 }
@@ -37,6 +51,8 @@ type handle struct {
 // object is a Kubernetes object of a workspace.
 type object struct {
 	handle
+	// recorded is what the inventory has.
+	recorded tracking
 	// visible means that the program knows the object, and gone that the object does not exist.
 	visible, gone bool
 }
@@ -68,29 +84,26 @@ func (s *Session) recordWorkspace(ctx context.Context) error {
 	return s.run.Record(ctx, []core.Output{s.workspaceOutput()}, nil)
 }
 
-// classifyObjects makes the objects visible that the state contains. Not every resource type stores the UID.
+// classifyObjects makes the objects visible that the program knows. The state does not name them all: it lacks those of a Helm
+// release, for example.
 func (s *Session) classifyObjects() {
+	inState := s.instances()
+	s.hadHelmRelease = slices.ContainsFunc(inState, func(i instance) bool { return i.resourceType == HelmReleaseType })
 	for _, o := range s.objects {
-		o.visible = o.Scope.Cluster == s.run.Scope.Cluster &&
-			(o.Tracked && !s.record.Foreign || o.Ref.UID != "" && bytes.Contains(s.state, []byte(o.Ref.UID)))
+		// A workspace whose removal was interrupted has no scope any more.
+		here, named := o.Scope.Cluster == s.run.Scope.Cluster || s.run.Scope.Cluster == "", inState.include(o.Ref)
+		removedByHand := s.record.Edited && o.Named && !named
+		known := o.Tracked && (!s.record.Foreign || s.record.Edited && !removedByHand)
+		o.Named = here && (named || removedByHand)
+		o.Released = o.Released || here && removedByHand
+		o.visible = here && (named || known || o.Ref.UID != "" && bytes.Contains(s.state, []byte(o.Ref.UID)))
 	}
 }
 
-// rollBackFirstRun deletes the objects of a first run that was killed before it wrote a state. No workload has used them,
-// and they may depend on generated values that are lost, as a database depends on its initial password.
-func (s *Session) rollBackFirstRun(ctx context.Context) error {
-	if !s.isEmpty() || s.retain {
-		return nil
-	}
-	var outputs []core.Output
-	for key, o := range s.objects {
-		if o.Provisional {
-			s.run.Progress("deleting " + o.Ref.ID.String() + ", which an interrupted run created")
-			outputs = append(outputs, o.output())
-			delete(s.objects, key)
-		}
-	}
-	return s.manager.deleteObjects(ctx, outputs, s.run)
+// keepsReleased reports whether an object stays among the outputs although its module gave it up. It is given up when the
+// workspace is destroyed.
+func (s *Session) keepsReleased(o *object) bool {
+	return o.Released && o.Scope.Cluster == s.run.Scope.Cluster
 }
 
 // Add implements [kubernetes.Inventory].
@@ -106,7 +119,7 @@ func (s *Session) Add(ctx context.Context, ref extension.Ref) error {
 	if err := outlastOutage(ctx, func() error { return s.run.Record(ctx, []core.Output{h.output()}, nil) }); err != nil {
 		return err
 	}
-	s.objects[ref.ID.Key()] = &object{handle: h, visible: true}
+	s.objects[ref.ID.Key()] = &object{handle: h, recorded: h.tracking, visible: true}
 	return nil
 }
 
@@ -129,16 +142,57 @@ func (s *Session) Hidden(id core.ID) bool {
 	return o == nil || !o.visible
 }
 
-// Retain implements [kubernetes.Inventory]. Jobs and Pods are exempt, because they can only be changed by replacement.
-func (s *Session) Retain(id core.ID) bool {
+// Retain implements [kubernetes.Inventory]. It logs the verdict.
+func (s *Session) Retain(ctx context.Context, id core.ID, keep deletion.Keep) (bool, error) {
+	verdict, err := s.judgeDeletion(ctx, id, keep)
+	if err != nil {
+		return false, err
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	o := s.objects[id.Key()]
-	if !s.retain || o == nil || o.Ref.Type == "batch/Job" || o.Ref.Type == "core/Pod" {
-		return false
+	s.run.Progress(verdict.Describe(id.String()))
+	if o := s.objects[id.Key()]; o != nil && verdict.Action != deletion.Delete {
+		o.visible, o.Named, o.Dropped = false, false, true
 	}
-	o.visible = false
-	return true
+	return verdict.Action != deletion.Delete, nil
+}
+
+// judgeDeletion asks the rule about a deletion by the program. Disposable objects are exempt from the deletion policy.
+func (s *Session) judgeDeletion(ctx context.Context, id core.ID, keep deletion.Keep) (deletion.Verdict, error) {
+	var h handle
+	inquiry := extension.Inquiry{Cause: s.cause}
+	s.mu.Lock()
+	if o := s.objects[id.Key()]; o != nil {
+		h = o.handle
+	}
+	if h.isEnclosing() {
+		inquiry.With = s.deletable()
+	}
+	s.mu.Unlock()
+	c := deletion.Candidate{Cause: s.cause, Made: true, Keep: cmp.Or(keep, h.Keep)}
+	if c.Keep == "" && s.retain && !h.isDisposable() {
+		c.Keep = deletion.Retained
+	}
+	if c.Keep != "" || !h.isEnclosing() {
+		return deletion.Decide(c), nil
+	}
+	target, err := kubernetes.Resolve(ctx, s.manager.resolver, h.Scope)
+	if err != nil {
+		return deletion.Verdict{}, err
+	}
+	finding, err := target.Examine(ctx, h.Ref, inquiry)
+	c.Holds = finding.Holds
+	return deletion.Decide(c), err
+}
+
+// deletable returns the UIDs of the objects that may go with a namespace or a definition of the module: all but those
+// that it has given up. Without a Helm release, the program knows no other objects than those in its state.
+func (s *Session) deletable() map[string]bool {
+	uids := map[string]bool{}
+	for _, o := range s.objects {
+		uids[o.Ref.UID] = !o.Released && o.Keep == "" && (o.Named || !o.Tracked || s.hadHelmRelease)
+	}
+	return uids
 }
 
 // recordObjects stores what the run did to the objects. The outputs that it returns omit the hidden objects, which the
@@ -147,6 +201,7 @@ func (s *Session) recordObjects(ctx context.Context, succeeded bool) ([]core.Out
 	outputs := []core.Output{s.workspaceOutput()}
 	var put []core.Output
 	var drop []core.ID
+	inState := s.instances()
 	for _, key := range slices.Sorted(maps.Keys(s.objects)) {
 		o := s.objects[key]
 		if o.gone {
@@ -154,9 +209,8 @@ func (s *Session) recordObjects(ctx context.Context, succeeded bool) ([]core.Out
 			delete(s.objects, key)
 			continue
 		}
-		tracked, provisional := o.visible && (succeeded || o.Tracked), o.Provisional && s.isEmpty()
-		if tracked != o.Tracked || provisional != o.Provisional {
-			o.Tracked, o.Provisional = tracked, provisional
+		if s.track(o, inState, succeeded); o.tracking != o.recorded {
+			o.recorded = o.tracking
 			put = append(put, o.output())
 		}
 		if o.visible {
@@ -169,4 +223,17 @@ func (s *Session) recordObjects(ctx context.Context, succeeded bool) ([]core.Out
 	}
 	s.record.Foreign, s.record.Edited = false, false
 	return outputs, s.commit(ctx, s.record, nil)
+}
+
+// track updates what is known about an object that still exists after a run.
+func (s *Session) track(o *object, inState instances, succeeded bool) {
+	named := o.visible && inState.include(o.Ref)
+	if o.Named && !named {
+		verdict := deletion.Decide(deletion.Candidate{Cause: deletion.Removed, Made: true, Keep: deletion.Released})
+		s.run.Progress(verdict.Describe(o.Ref.ID.String()))
+	}
+	o.Named, o.Released = named, !named && (o.Named || o.Released)
+	o.visible = o.visible || succeeded && s.keepsReleased(o)
+	o.Dropped = !o.visible && (o.Tracked || o.Dropped)
+	o.Tracked, o.Provisional = o.visible && (succeeded || o.Tracked), o.Provisional && s.isEmpty() && !o.Released
 }

@@ -9,10 +9,14 @@ import (
 	"sync"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/recipeconfig"
 )
+
+// byModule is the cause of a deletion during an apply. The proxy cannot tell a removal from a replacement.
+const byModule deletion.Cause = "its module removes or replaces it"
 
 // Session is the use of a workspace by one run. It is safe for concurrent use.
 type Session struct {
@@ -23,6 +27,8 @@ type Session struct {
 	configured recipeconfig.BackendAccess
 	// retain is true if the resource's deletion policy forbids deleting its objects.
 	retain bool
+	// cause is the reason for the deletions that the program asks for.
+	cause deletion.Cause
 	// token confirms a reset of the state. It is empty until the workspace is in the inventory.
 	token string
 	// resetRequested is true if the resource's tags contain the token.
@@ -48,13 +54,15 @@ type Session struct {
 	loss string
 	// objects holds the workspace's Kubernetes objects by [core.ID.Key].
 	objects map[string]*object
+	// hadHelmRelease is true if the state had a Helm release when the run started.
+	hadHelmRelease bool
 }
 
 func (m *Manager) newSession(name string, run recipe.Run) *Session {
 	if run.Progress == nil {
 		run.Progress = func(string) {}
 	}
-	s := &Session{manager: m, name: name, run: run, objects: map[string]*object{}}
+	s := &Session{manager: m, name: name, run: run, cause: byModule, objects: map[string]*object{}}
 	for _, o := range run.Previous {
 		var h handle
 		switch {
@@ -62,7 +70,7 @@ func (m *Manager) newSession(name string, run recipe.Run) *Session {
 		case o.ID.Equal(s.ID()):
 			s.token = h.Token
 		default:
-			s.objects[o.ID.Key()] = &object{handle: h}
+			s.objects[o.ID.Key()] = &object{handle: h, recorded: h.tracking}
 		}
 	}
 	if r := run.Request; r != nil {
@@ -100,6 +108,16 @@ func (s *Session) Configuration() []byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.configuration
+}
+
+// StoredConfiguration returns what the last apply passed to SetConfiguration, or nil if the state has no resources.
+func (s *Session) StoredConfiguration(ctx context.Context) ([]byte, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.isEmpty() {
+		return nil, nil
+	}
+	return s.read(ctx, s.configurationKey())
 }
 
 // ServeHTTP implements Terraform's HTTP backend without locking. It does not authenticate requests. It reports

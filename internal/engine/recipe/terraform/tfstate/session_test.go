@@ -195,11 +195,16 @@ func TestRetainedAndLeftoverObjectsStayInTheInventory(t *testing.T) {
 	f.check(s.Add(t.Context(), extension.Ref{ID: tracked, UID: "uid-a"}))
 	f.finish(s, 1)
 	f.check(f.open().Add(t.Context(), extension.Ref{ID: leftover})) // This run is killed.
-	if s = f.open(); s.Hidden(tracked) || s.Retain(tracked) || !s.Hidden(leftover) {
+	retains := func() bool {
+		retained, err := s.Retain(t.Context(), tracked, "")
+		f.check(err)
+		return retained
+	}
+	if s = f.open(); s.Hidden(tracked) || retains() || !s.Hidden(leftover) {
 		t.Fatal("the program must see and control exactly the objects in its state")
 	}
 	f.run.Request.Retention = "its deletion policy is Retain"
-	if s = f.open(); !s.Retain(tracked) || len(f.finish(s, 2)) != 1 || len(f.run.Previous) != 3 || !f.open().Hidden(tracked) {
+	if s = f.open(); !retains() || len(f.finish(s, 2)) != 1 || len(f.run.Previous) != 3 || !f.open().Hidden(tracked) {
 		t.Fatalf("want both objects hidden and still recorded; the inventory is %v", f.run.Previous)
 	}
 }

@@ -8,17 +8,15 @@
 package tfstate
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"maps"
 	"net/http"
-	"slices"
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
-	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/platform/httpclient"
@@ -78,6 +76,9 @@ func (m *Manager) open(ctx context.Context, run recipe.Run) (_ *Session, err err
 	if err := s.resetOnRequest(ctx, s.load(ctx)); err != nil {
 		return nil, err
 	}
+	for _, o := range s.objects {
+		o.Keep = "" // The recipe that kept it is being replaced.
+	}
 	s.classifyObjects()
 	return s, nil
 }
@@ -99,35 +100,37 @@ func (m *Manager) Open(ctx context.Context, run recipe.Run) (*Session, error) {
 	return s, s.rollBackFirstRun(ctx)
 }
 
-// Delete destroys the workspaces among the outputs, and then deletes the objects that remain. It calls destroy for each
-// workspace whose state has resources.
+// Delete destroys the workspaces among the outputs, and then deletes or gives up the objects that remain. It calls destroy for
+// each workspace whose state has resources.
 func (m *Manager) Delete(ctx context.Context, d recipe.Deletion, destroy func(context.Context, *Session) error) error {
 	run := recipe.Run{Owner: d.Owner, Previous: d.Outputs, Record: d.Record, State: d.State, Progress: d.Progress, Request: d.Request}
-	objects := map[string]core.Output{}
-	var workspaces []*Session
-	for _, o := range d.Outputs {
-		if o.ID.Type() == workspaceType {
-			workspaces = append(workspaces, m.newSession(o.ID.Name(), run))
-		} else {
-			objects[o.ID.Key()] = o
-		}
+	if run.Progress == nil {
+		run.Progress = func(string) {}
 	}
-	for _, s := range workspaces {
-		if current, err := d.Config.Backend(ctx); err == nil { // Otherwise the stored credentials are used.
-			s.configured = current
+	objects, err := objectsOf(d)
+	if err != nil {
+		return err
+	}
+	for _, o := range d.Outputs {
+		if o.ID.Type() != workspaceType {
+			continue
 		}
-		if err := s.destroy(ctx, destroy); err != nil {
+		s := m.newSession(o.ID.Name(), run)
+		if err := s.destroy(ctx, d, destroy); err != nil {
 			return err
 		}
 		for key, o := range s.objects { // The module may have created objects while it was destroyed.
-			objects[key] = o.output()
+			objects[key] = o.handle
 		}
 	}
-	return m.deleteObjects(ctx, slices.Collect(maps.Values(objects)), run)
+	return m.settleLeftovers(ctx, objects, survivingWorkspaces(d), run)
 }
 
-// destroy destroys the resources in the state and removes the workspace. It can be repeated after any step.
-func (s *Session) destroy(ctx context.Context, destroy func(context.Context, *Session) error) error {
+// loadForDestroy reads the state with the configuration and the scope of its last apply.
+func (s *Session) loadForDestroy(ctx context.Context, d recipe.Deletion) error {
+	if current, err := d.Config.Backend(ctx); err == nil { // Otherwise the stored credentials are used.
+		s.configured = current
+	}
 	err := s.load(ctx)
 	if err == nil {
 		err = s.loadConfiguration(ctx)
@@ -136,25 +139,28 @@ func (s *Session) destroy(ctx context.Context, destroy func(context.Context, *Se
 		return err
 	}
 	s.checkEarlierRun()
-	s.run.Scope, s.retain = s.record.Scope, false
-	s.classifyObjects()
-	if !s.isEmpty() {
-		if _, err := s.Finish(ctx, destroy(ctx, s)); err != nil {
-			return err
-		}
+	s.run.Scope, s.retain, s.cause = s.record.Scope, false, cmp.Or(d.Cause, deletion.OwnerDeleted)
+	for key, o := range s.objects {
+		o.Keep = cmp.Or(d.Keep[key], o.Keep)
 	}
-	return s.remove(ctx)
+	s.classifyObjects()
+	return nil
 }
 
-func (m *Manager) deleteObjects(ctx context.Context, outputs []core.Output, run recipe.Run) error {
-	if len(outputs) == 0 {
-		return nil
+// destroy destroys the resources in the state and removes the workspace. It can be repeated after any step. The inventory
+// says which objects the program left before the workspace goes, because nothing else can afterwards.
+func (s *Session) destroy(ctx context.Context, d recipe.Deletion, destroy func(context.Context, *Session) error) error {
+	err := s.loadForDestroy(ctx, d)
+	if err != nil {
+		return err
 	}
-	_, err := deploy.New(deploy.EngineOptions{Resolver: m.resolver}).Delete(ctx, deploy.DeleteRequest{
-		Outputs: outputs, Record: run.Record, Cause: deletion.Removed, Log: run.Progress,
-	})
-	if core.IsCode(err, deploy.CodeDeleteFailed) {
-		return core.Errorf(core.CodeRecipeDeletion, "%w", err).WithDetails(core.AsError(err).Details...)
+	if s.isEmpty() {
+		_, err = s.recordObjects(ctx, true)
+	} else {
+		_, err = s.Finish(ctx, destroy(ctx, s))
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	return s.remove(ctx)
 }

@@ -1,0 +1,73 @@
+package kubernetes
+
+import (
+	"context"
+	"net/http"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/deletion"
+)
+
+// Helm puts these annotations on the objects of a release, and charts put HelmHookKey on hooks.
+const (
+	HelmReleaseKey   = "meta.helm.sh/release-name"
+	HelmNamespaceKey = "meta.helm.sh/release-namespace"
+	HelmHookKey      = "helm.sh/hook"
+)
+
+// Withholds returns the reason for which a [Proxy] does not pass on the deletion of an object with these annotations, if
+// there is one. Helm deletes hooks by a policy of their own.
+func Withholds(annotations map[string]string) deletion.Keep {
+	if annotations[HelmHookKey] != "" {
+		return ""
+	}
+	return deletion.KeptBy(annotations)
+}
+
+// KeptByHelm reports whether an object with these annotations outlives its Helm release, for a later one to use.
+func KeptByHelm(annotations map[string]string) bool {
+	return annotations[HelmReleaseKey] != "" && deletion.KeptBy(annotations) != ""
+}
+
+// delete passes on the program's deletion of one of the owner's objects, unless the object is hidden or must stay.
+func (c *proxyCall) delete(ctx context.Context, live *unstructured.Unstructured) (_ *unstructured.Unstructured, err error) {
+	withheld := c.hidden(live)
+	if !withheld {
+		if withheld, err = c.Inventory.Retain(ctx, c.id(), Withholds(live.GetAnnotations())); err != nil {
+			return nil, err
+		}
+	}
+	if withheld {
+		c.withheld.Store(c.id().Key(), true)
+		return live, nil
+	}
+	result, err := c.send(ctx, c.request())
+	if err == nil && !c.dryRun() {
+		c.Inventory.Remove(c.id())
+	}
+	return result, err
+}
+
+// unreadable reports whether a read presents an object as missing. A chart must see what an earlier release kept, or it
+// would generate a new password for the data on a kept volume. A program that deletes an object waits for it to go.
+func (c *proxyCall) unreadable(live *unstructured.Unstructured) bool {
+	if !c.hidden(live) {
+		return false
+	}
+	_, deleted := c.withheld.Load(c.id().Key())
+	return deleted || !KeptByHelm(live.GetAnnotations())
+}
+
+// sharedExists turns the refusal to take over a namespace or a definition into the cluster's own response to its creation.
+// Helm creates both outside its release, leaves them behind, and uses those that exist.
+func (c *proxyCall) sharedExists(refusal error) error {
+	if c.method != http.MethodPost || !core.IsCode(refusal, core.CodeConflict) || !isNamespace(c.handle.gvk) && !isDefinition(c.handle.gvk) {
+		return refusal
+	}
+	exists := apierrors.NewAlreadyExists(c.resource(), c.handle.object.GetName())
+	exists.ErrStatus.Message = refusal.Error()
+	return exists
+}
