@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"golang.org/x/sync/semaphore"
@@ -63,6 +64,7 @@ type Options struct {
 // Driver runs Terraform modules.
 type Driver struct {
 	o           Options
+	program     module.Program
 	modules     *module.Fetcher
 	runs, plans *semaphore.Weighted
 	// cacheLocks holds an [extension.Mutex] for each plugin cache.
@@ -82,13 +84,12 @@ func New(o Options) *Driver {
 	if o.OCI == nil {
 		o.OCI = oci.New(oci.Options{Addresses: o.Addresses})
 	}
-	registry := "registry.opentofu.org"
-	if strings.HasPrefix(filepath.Base(o.Program), "terraform") {
-		registry = "registry.terraform.io"
-	}
 	d := &Driver{o: o, runs: semaphore.NewWeighted(int64(o.Concurrency)), plans: semaphore.NewWeighted(int64(o.Concurrency+1) / 2)}
+	if strings.HasPrefix(filepath.Base(o.Program), "terraform") {
+		d.program = module.Terraform
+	}
 	d.modules = module.NewFetcher(module.Options{
-		Registry: registry, AllowFiles: o.AllowFiles, Addresses: o.Addresses, OCI: o.OCI, Sandbox: o.Sandbox, TempDir: d.tempDir,
+		Program: d.program, AllowFiles: o.AllowFiles, Addresses: o.Addresses, OCI: o.OCI, Sandbox: o.Sandbox, TempDir: d.tempDir,
 	})
 	return d
 }
@@ -116,14 +117,14 @@ func (d *Driver) prepare(ctx context.Context, run recipe.Run) (*job, error) {
 		module: m, owner: run.Owner, scope: run.Scope, guard: run.GuardWithOutputs(), progress: run.Progress,
 		configuration: configuration{Recipe: fmt.Sprintf("recipe %q (%s)", run.Definition.Name, run.Definition.Path), Settings: settings},
 	}
-	j.Environment = strings.ToLower(run.Context.Environment.ID)
+	j.Environment, j.defaults = strings.ToLower(run.Context.Environment.ID), defaultProviders(run.Context)
 	j.SettingsVersion = settingsVersion(ctx, run.Definition.Config)
 	values, err := inputs(m, run)
 	if err == nil {
 		err = checkEnv(settings.Env)
 	}
 	if err == nil {
-		j.root, err = rootConfiguration(m, values, providerConfigurations(m, settings.Providers, run.Context))
+		j.root, err = rootConfiguration(m, values, ownProviders(m, settings.Providers, j.defaults))
 	}
 	if err != nil {
 		return nil, core.Errorf(core.CodeRecipeInvalid, "%s: %w", j.Recipe, err).WithTarget(core.AsError(err).Target)
@@ -155,7 +156,7 @@ func (d *Driver) Execute(ctx context.Context, run recipe.Run) (recipe.Result, er
 	if err != nil {
 		return recipe.Result{}, err
 	}
-	result.Outputs, result.Warnings = inventory, append(result.Warnings, warnings...)
+	result.Outputs, result.Warnings = inventory, slices.Concat(result.Warnings, j.module.Warnings, warnings)
 	result.Definition, result.StateLoss = run.Definition, j.state.Loss()
 	result.Definition.Digest = j.module.Digest
 	return result, nil

@@ -63,58 +63,46 @@ func inputs(m *module.Module, run recipe.Run) (values object, err error) {
 	return values, err
 }
 
-// providerConfigurations returns the environment's provider blocks, and defaults for the cloud providers that it does
-// not configure. The kubernetes provider needs no block, because the process's environment configures it.
-func providerConfigurations(m *module.Module, configured map[string][]object, c recipe.Context) map[string][]object {
-	defaults := map[string]object{"azurerm": {"features": object{}}}
-	if c.Azure != nil {
-		defaults["azurerm"]["subscription_id"] = c.Azure.Subscription.SubscriptionID
+// rootModule is the content of rootFile.
+type rootModule struct {
+	Terraform struct {
+		Backend  object                     `json:"backend"`
+		Required map[string]module.Provider `json:"required_providers"`
+	} `json:"terraform"`
+	Provider map[string][]any `json:"provider,omitempty"`
+	Module   object           `json:"module"`
+	Output   object           `json:"output"`
+}
+
+// configure sets the blocks of the provider with a local name.
+func (r *rootModule) configure(name string, blocks []object) {
+	if r.Provider == nil {
+		r.Provider = map[string][]any{}
 	}
-	if c.AWS != nil {
-		defaults["aws"] = object{"region": c.AWS.Region}
+	r.Provider[name] = nil
+	for _, arguments := range blocks {
+		r.Provider[name] = append(r.Provider[name], literal(arguments))
 	}
-	blocks := map[string][]object{}
-	for name := range m.Providers {
-		if len(configured[name]) > 0 {
-			blocks[name] = configured[name]
-		} else if defaults[name] != nil {
-			blocks[name] = []object{defaults[name]}
-		}
-	}
-	// A module that calls others may use providers that it does not name.
-	for name, list := range configured {
-		if m.CallsModules && len(list) > 0 {
-			blocks[name] = list
-		}
-	}
-	return blocks
 }
 
 // rootConfiguration returns the main.tf.json that calls the module.
-func rootConfiguration(m *module.Module, inputs object, providers map[string][]object) ([]byte, error) {
+func rootConfiguration(m *module.Module, inputs object, providers providerBlocks) ([]byte, error) {
 	call := literal(inputs).(object)
 	call["source"] = "./" + path.Join(packageDir, m.Dir)
 	if passed := passedProviders(m, providers); len(passed) > 0 {
 		call["providers"] = passed
 	}
-	root := object{
-		"terraform": object{"backend": object{"http": object{}}, "required_providers": m.Providers},
-		"module":    object{moduleName: call},
-		"output":    rootOutputs(m),
-	}
-	blocks := map[string][]any{}
-	for name, list := range providers {
-		for _, arguments := range list {
-			blocks[name] = append(blocks[name], literal(arguments))
-		}
-		root["provider"] = blocks
+	root := rootModule{Module: object{moduleName: call}, Output: rootOutputs(m)}
+	root.Terraform.Backend, root.Terraform.Required = object{"http": object{}}, m.Providers
+	for name, blocks := range providers {
+		root.configure(name, blocks)
 	}
 	return json.Marshal(root)
 }
 
 // passedProviders returns the "providers" argument for a module that expects aliases. Since that argument may disable
 // the inheritance of default configurations, it lists those too.
-func passedProviders(m *module.Module, providers map[string][]object) map[string]string {
+func passedProviders(m *module.Module, providers providerBlocks) map[string]string {
 	passed, defaults := map[string]string{}, map[string]string{}
 	for name, required := range m.Providers {
 		for _, arguments := range providers[name] {

@@ -52,8 +52,10 @@ type configuration struct {
 type job struct {
 	configuration
 	// module and root are nil for a destroy, which has Files instead.
-	module   *module.Module
-	root     []byte
+	module *module.Module
+	root   []byte
+	// defaults is the result of defaultProviders.
+	defaults providerBlocks
 	owner    core.ID
 	scope    extension.Scope
 	guard    extension.Guard
@@ -115,6 +117,9 @@ func (d *Driver) inWorkspace(ctx context.Context, j *job, use func(*workspace) e
 		return dirError(err)
 	}
 	if err := w.init(ctx); err != nil {
+		return err
+	}
+	if err := w.configureProviders(ctx); err != nil {
 		return err
 	}
 	return use(w)

@@ -31,7 +31,8 @@ const (
 
 // Options configures a Fetcher.
 type Options struct {
-	// Registry is the host for registry addresses that name none.
+	Program Program
+	// Registry is the host for registry addresses that name none. The default is the registry of Program.
 	Registry string
 	// AllowFiles permits file:// addresses, which read the server's file system.
 	AllowFiles bool
@@ -66,6 +67,7 @@ type Fetcher struct {
 
 // NewFetcher returns a Fetcher.
 func NewFetcher(o Options) *Fetcher {
+	o.Registry = cmp.Or(o.Registry, o.Program.Registry())
 	return &Fetcher{o: o, cache: map[[sha256.Size]byte]*Module{}, client: httpclient.New(httpclient.Options{
 		Addresses: o.Addresses, Timeout: fetchTimeout, MaxBytes: maxBytes, Redirects: func(_, _ *url.URL) error { return nil },
 	})}
@@ -86,15 +88,18 @@ func (f *Fetcher) Fetch(ctx context.Context, r Request) (*Module, error) {
 		return m, nil
 	}
 	p, err := f.download(ctx, s, r)
-	if err == nil && s.digest != "" && s.digest != p.digest {
-		err = fmt.Errorf("its digest is %s: restore the pinned content, or register the recipe with the new digest", p.digest)
+	if err == nil && s.digest != "" {
+		err = p.checkDigest(s.digest)
 	}
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	} else if err != nil {
 		return nil, core.Errorf(core.CodeRecipeDownload, "cannot fetch the module %s: %w", r.Address, err).WithTarget(r.Address)
 	}
-	if m, err = inspect(p.tree, p.dir); err != nil {
+	if unused := s.unusedVersion(r.Version); unused != "" {
+		p.tree.notes = append(p.tree.notes, unused)
+	}
+	if m, err = f.o.Program.inspect(p.tree, p.dir); err != nil {
 		return nil, core.Errorf(core.CodeRecipeInvalid, "the module %s is invalid: %w", r.Address, err).WithTarget(r.Address)
 	}
 	if m.Digest = p.digest; s.cacheable() && !p.artifact {
@@ -133,6 +138,19 @@ type downloaded struct {
 	artifact bool
 }
 
+// checkDigest compares the package with a pinned digest. One that an earlier version of Radial pinned remains valid for the
+// files that it covers.
+func (p *downloaded) checkDigest(pinned string) error {
+	if pinned == p.digest {
+		return nil
+	}
+	if covered := p.tree.withoutRecent(); !p.artifact && covered.digest() == pinned {
+		p.tree, p.digest = covered, pinned
+		return nil
+	}
+	return fmt.Errorf("its digest is %s: restore the pinned content, or register the recipe with the new digest", p.digest)
+}
+
 func (f *Fetcher) download(ctx context.Context, s source, r Request) (p downloaded, err error) {
 	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()
@@ -154,7 +172,7 @@ func (f *Fetcher) download(ctx context.Context, s source, r Request) (p download
 			p.tree, err = readArchive(c.Data)
 		}
 	case f.o.AllowFiles:
-		p.tree, err = readDir(s.url.Path)
+		p.tree, err = readDir(s.url.Path, false)
 	default:
 		err = errors.New("directories are read only in developer mode: publish the module to a registry")
 	}

@@ -67,6 +67,18 @@ func startSources(t *testing.T, dir string) *httptest.Server {
 	return server
 }
 
+func loginTo(server *httptest.Server) recipeconfig.Terraform {
+	return recipeconfig.Terraform{
+		Tokens: map[string]string{server.Listener.Addr().String(): "token"},
+		Git:    map[string]recipeconfig.Login{server.URL: {Username: "git", Password: "token"}},
+	}
+}
+
+func tempDir() (string, func(), error) {
+	dir, err := os.MkdirTemp("", "radial-git-")
+	return dir, func() { _ = os.RemoveAll(dir) }, err
+}
+
 // wantFetch checks the version of the fetched module, or else the error.
 func wantFetch(t *testing.T, f *Fetcher, r Request, want string) {
 	t.Helper()
@@ -88,18 +100,13 @@ func TestModulesAreFetchedFromPrivateSourcesAndPinned(t *testing.T) {
 		"git init -q && git add . && git -c user.name=a -c user.email=a@example.com commit -qm a && git tag v1 && git rev-parse HEAD")
 	commit.Dir, commit.Env = dir, []string{"PATH=" + os.Getenv("PATH")}
 	id, err := commit.Output()
-	files, _ := readDir(dir)
+	files, _ := readDir(dir, false)
 	if err != nil {
 		t.Fatal(err)
 	}
 	host, repository, wrong := server.Listener.Addr().String(), "git::"+server.URL+"/.git//redis", "sha256:"+strings.Repeat("0", 64)
-	f := NewFetcher(Options{Registry: host, TempDir: func() (string, func(), error) {
-		dir, err := os.MkdirTemp("", "radial-git-")
-		return dir, func() { _ = os.RemoveAll(dir) }, err
-	}})
-	login := recipeconfig.Terraform{
-		Tokens: map[string]string{host: "token"}, Git: map[string]recipeconfig.Login{server.URL: {Username: "git", Password: "token"}},
-	}
+	f := NewFetcher(Options{Registry: host, TempDir: tempDir})
+	login := loginTo(server)
 	for _, c := range [][2]string{
 		{"acme/db/k8s", "is 1.10.0"}, {host + "/acme/db/k8s:~> 1.9.0", "is 1.9.0"}, {"acme/db/k8s:1.9.0", "is 1.9.0"},
 		{"acme/db/k8s:3.0.0", "no version 3.0.0"}, {"acme/none/k8s", "not found"}, {"acme/db/k8s:0.1.0", "not git over HTTP"},

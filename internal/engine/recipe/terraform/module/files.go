@@ -9,134 +9,165 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"maps"
 	"os"
 	"path"
-	"path/filepath"
-	"slices"
 	"strings"
 
-	"github.com/opencontainers/go-digest"
+	"github.com/radial-project/radial/internal/core/lazyregexp"
 )
 
-// These limits apply to a package after decompression.
-const (
-	maxBytes = 32 << 20
-	maxFiles = 10_000
-)
+// stateFile matches the names of local states, their backups and their lock.
+var stateFile = lazyregexp.New(`\.tfstate((\.\d+)?\.backup|\.lock\.info)?$`)
 
-var errTooLarge = fmt.Errorf("it has more than %d files or %d MiB: publish the module by itself", maxFiles, maxBytes>>20)
-
-type file struct {
-	data []byte
-	mode fs.FileMode
-}
-
-// tree holds the regular files of a package by slash-separated path.
-type tree struct {
-	files map[string]file
-	size  int64
-}
-
-func newTree() *tree { return &tree{files: map[string]file{}} }
-
-func (t *tree) add(name string, mode fs.FileMode, r io.Reader) error {
-	if name = path.Clean(name); !fs.ValidPath(name) || name == "." {
-		return fmt.Errorf("its file %.200q is outside the package", name)
-	}
-	data, err := io.ReadAll(io.LimitReader(r, maxBytes-t.size+1))
-	if t.size += int64(len(data)); t.size > maxBytes || len(t.files) == maxFiles {
-		return errTooLarge
-	}
-	t.files[name] = file{data, 0o644 | mode&0o100}
-	return err
-}
-
-// digest identifies the names, contents and execute permissions of the files.
-func (t *tree) digest() string {
-	d := digest.SHA256.Digester()
-	for _, name := range slices.Sorted(maps.Keys(t.files)) {
-		fmt.Fprintf(d.Hash(), "%q %o %s\n", name, t.files[name].mode, digest.FromBytes(t.files[name].data))
-	}
-	return d.Digest().String()
-}
-
-// Write copies the module's package into a new directory.
-func (m *Module) Write(dir string) error {
-	for name, f := range m.tree.files {
-		name = filepath.Join(dir, name)
-		if err := errors.Join(os.MkdirAll(filepath.Dir(name), 0o755), os.WriteFile(name, f.data, f.mode)); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// readDir reads a directory without the working files of git and Terraform. It follows links to files in the directory.
-func readDir(dir string) (*tree, error) {
+// readDir reads a directory without the working files of git and Terraform. In a checkout, an empty directory is a
+// submodule, because git stores no other.
+func readDir(dir string, checkout bool) (*tree, error) {
 	root, err := os.OpenRoot(dir)
 	if err != nil {
 		return nil, err
 	}
 	defer root.Close()
 	t := newTree()
-	return t, fs.WalkDir(root.FS(), ".", func(name string, d fs.DirEntry, err error) error {
-		if err != nil {
+	err = fs.WalkDir(root.FS(), ".", func(name string, d fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
 			return err
-		}
-		if d.IsDir() && (d.Name() == ".git" || d.Name() == ".terraform") {
+		case d.IsDir() && (d.Name() == ".git" || d.Name() == ".terraform"):
 			return fs.SkipDir
-		}
-		info, err := root.Stat(name)
-		if err != nil || !info.Mode().IsRegular() || strings.Contains(d.Name(), ".tfstate") {
+		case d.IsDir() && checkout:
+			if entries, err := fs.ReadDir(root.FS(), name); err != nil || len(entries) > 0 {
+				return err
+			}
+			return t.omit(name, submodule)
+		case d.IsDir():
+			return nil
+		case stateFile().MatchString(name):
+			t.notes = append(t.notes, fmt.Sprintf("%q is left out: the resources in a local state are not imported", name))
 			return nil
 		}
-		f, err := root.Open(name)
+		return t.addEntry(root, name, d)
+	})
+	if err == nil {
+		err = t.resolveLinks(false)
+	}
+	for name, f := range t.files {
+		f.recent = strings.Contains(path.Base(name), ".tfstate")
+		t.files[name] = f
+	}
+	return t, err
+}
+
+func (t *tree) addEntry(root *os.Root, name string, d fs.DirEntry) error {
+	if d.Type() == fs.ModeSymlink {
+		target, err := root.Readlink(name)
 		if err != nil {
 			return err
 		}
-		defer f.Close()
-		return t.add(name, info.Mode(), f)
-	})
+		return t.link(name, target)
+	}
+	info, err := d.Info()
+	if err != nil {
+		return err
+	}
+	if !info.Mode().IsRegular() {
+		return t.omit(name, specialFile)
+	}
+	f, err := root.Open(name)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	return t.add(name, info.Mode(), f)
 }
 
-// readArchive reads the regular files of a zip or tar.gz archive.
+// readArchive reads a zip or tar.gz archive.
 func readArchive(data []byte) (*tree, error) {
-	if compressed, err := gzip.NewReader(bytes.NewReader(data)); err == nil {
-		return readTar(tar.NewReader(io.LimitReader(compressed, 2*maxBytes)))
+	t := newTree()
+	compressed, err := gzip.NewReader(bytes.NewReader(data))
+	if err == nil {
+		err = t.readTar(compressed)
+	} else {
+		err = t.readZip(data)
 	}
+	if err != nil {
+		return nil, err
+	}
+	return t, t.resolveLinks(true)
+}
+
+func (t *tree) readZip(data []byte) error {
 	z, err := zip.NewReader(bytes.NewReader(data), int64(len(data)))
 	if err != nil {
-		return nil, errors.New("it is neither a zip nor a tar.gz archive")
+		return errors.New("it is neither a zip nor a tar.gz archive")
 	}
-	t := newTree()
 	for _, f := range z.File {
-		if !f.Mode().IsRegular() {
-			continue
-		}
-		r, err := f.Open()
-		if err != nil {
-			return nil, err
-		}
-		if err := errors.Join(t.add(f.Name, f.Mode(), r), r.Close()); err != nil {
-			return nil, err
+		if err := t.addZipped(f); err != nil {
+			return err
 		}
 	}
-	return t, nil
+	return nil
 }
 
-func readTar(r *tar.Reader) (*tree, error) {
-	t := newTree()
+func (t *tree) addZipped(f *zip.File) error {
+	mode := f.Mode()
+	if mode.IsDir() {
+		return nil
+	}
+	if !mode.IsRegular() && mode.Type() != fs.ModeSymlink {
+		return t.omit(f.Name, specialFile)
+	}
+	r, err := f.Open()
+	if err != nil {
+		return err
+	}
+	defer r.Close()
+	if mode.IsRegular() {
+		return t.add(f.Name, mode, r)
+	}
+	target, err := io.ReadAll(io.LimitReader(r, maxPathBytes+1))
+	if err != nil {
+		return err
+	}
+	return t.link(f.Name, string(target))
+}
+
+func (t *tree) readTar(decompressed io.Reader) error {
+	limited := &io.LimitedReader{R: decompressed, N: 2 * maxBytes}
+	r := tar.NewReader(limited)
 	for {
 		header, err := r.Next()
-		if err == io.EOF {
-			return t, nil
-		}
-		if err == nil && header.Typeflag == tar.TypeReg {
-			err = t.add(header.Name, header.FileInfo().Mode(), r)
+		switch {
+		case limited.N == 0: // The limit looks like the end of the archive if it falls between two entries.
+			return errTooLarge
+		case err == io.EOF:
+			if _, err := io.Copy(io.Discard, limited); errors.Is(err, gzip.ErrChecksum) {
+				return errors.New("the archive is damaged: its checksum is wrong")
+			}
+			return nil
+		case err == nil:
+			err = t.addTarred(header, r)
 		}
 		if err != nil {
-			return nil, err
+			return err
 		}
 	}
+}
+
+func (t *tree) addTarred(header *tar.Header, content io.Reader) error {
+	switch header.Typeflag {
+	case tar.TypeDir, tar.TypeXGlobalHeader:
+		return nil
+	case tar.TypeReg, tar.TypeGNUSparse, tar.TypeCont:
+		return t.add(header.Name, header.FileInfo().Mode(), content)
+	case tar.TypeSymlink:
+		return t.link(header.Name, header.Linkname)
+	case tar.TypeLink: // A hard link names an earlier entry.
+		original := path.Clean(header.Linkname)
+		if f, isFile := t.files[original]; isFile {
+			f.recent = f.recent || original != path.Clean(header.Name) // tar links a file that it packs twice to itself.
+			return t.put(header.Name, f)
+		}
+		return t.link(header.Name, t.links[original])
+	}
+	return t.omit(header.Name, specialFile)
 }

@@ -48,5 +48,5 @@ func (f *Fetcher) clone(ctx context.Context, s source, settings recipeconfig.Ter
 			return nil, fmt.Errorf("git failed: %s", cmp.Or(message, err.Error()))
 		}
 	}
-	return readDir(filepath.Join(dir, "checkout"))
+	return readDir(filepath.Join(dir, "checkout"), true)
 }

@@ -18,9 +18,6 @@ import (
 	ctyjson "github.com/zclconf/go-cty/cty/json"
 )
 
-// LockFile is the name of the file that pins a configuration's providers.
-const LockFile = ".terraform.lock.hcl"
-
 // Module is a fetched module. It is shared and must not be changed.
 type Module struct {
 	// Dir is the module's directory in its package, whose other directories it may refer to.
@@ -32,11 +29,17 @@ type Module struct {
 	Outputs map[string]bool
 	// Providers holds the providers that the module requires or uses, by local name.
 	Providers map[string]Provider
-	// CallsModules is true if the module has a module block.
-	CallsModules bool
-	// Lock is the content of the module's LockFile, if it has one.
+	// Lock is the module's LockFile for the program, if it has one.
 	Lock []byte
-	tree *tree
+	// Warnings name the input that a run does not use.
+	Warnings []string
+	// calls holds the sources of the modules that it calls. A source that is computed is empty.
+	calls []string
+	tree  *tree
+}
+
+func newModule(t *tree) *Module {
+	return &Module{tree: t, Variables: map[string]Variable{}, Outputs: map[string]bool{}, Providers: map[string]Provider{}}
 }
 
 // Variable is an input variable. Its JSON form is the declaration of a recipe parameter.
@@ -59,34 +62,49 @@ type Provider struct {
 var fileSchema = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{
 	{Type: "terraform"}, {Type: "variable", LabelNames: []string{"name"}}, {Type: "output", LabelNames: []string{"name"}},
 	{Type: "resource", LabelNames: []string{"type", "name"}}, {Type: "data", LabelNames: []string{"type", "name"}},
-	{Type: "module", LabelNames: []string{"name"}},
+	{Type: "ephemeral", LabelNames: []string{"type", "name"}}, {Type: "module", LabelNames: []string{"name"}},
 }}
 
-// inspect reads the declarations of the module in dir. Registries use * in dir for an archive's top directory.
-func inspect(t *tree, dir string) (*Module, error) {
-	m := &Module{tree: t, Variables: map[string]Variable{}, Outputs: map[string]bool{}, Providers: map[string]Provider{}}
-	for _, name := range slices.Sorted(maps.Keys(t.files)) {
-		if ok, _ := path.Match(path.Join(dir, "*"), name); !ok || m.Dir != "" && m.Dir != path.Dir(name) || !isConfiguration(t, name) {
-			continue
-		}
-		m.Dir = path.Dir(name)
+// inspect reads the declarations of the module in dir.
+func (p Program) inspect(t *tree, dir string) (_ *Module, err error) {
+	m, configurations := newModule(t), p.configurations(t.files)
+	if m.Dir, err = findDir(t, configurations, dir); err != nil {
+		return nil, err
+	}
+	omitted, err := p.checkOmitted(t, configurations, m.Dir)
+	if err != nil {
+		return nil, err
+	}
+	if len(configurations[m.Dir]) == 0 {
+		return nil, fmt.Errorf("it has no .tf files in the directory %q: name the module's directory after // in the address", dir)
+	}
+	for _, name := range configurations[m.Dir] {
 		if err := m.readFile(name, t.files[name].data); err != nil {
 			return nil, err
 		}
 	}
-	if m.Dir == "" {
-		return nil, fmt.Errorf("it has no .tf files in the directory %q: name the module's directory after // in the address", dir)
+	if lock, found := t.files[path.Join(m.Dir, LockFile)]; found {
+		if m.Lock, err = p.adaptLock(lock.data); err != nil {
+			return nil, err
+		}
 	}
-	m.Lock = t.files[path.Join(m.Dir, LockFile)].data
+	m.Warnings = shorten(slices.Concat(m.Warnings, m.ignoredFiles(), omitted, t.notes))
 	return m, nil
 }
 
-// isConfiguration reports whether OpenTofu reads a file. NAME.tofu replaces NAME.tf.
-func isConfiguration(t *tree, name string) bool {
-	plain := strings.TrimSuffix(name, ".json")
-	stem, isTF := strings.CutSuffix(plain, ".tf")
-	_, replaced := t.files[stem+".tofu"+name[len(plain):]]
-	return !strings.HasPrefix(path.Base(name), ".") && (isTF && !replaced || path.Ext(plain) == ".tofu")
+// findDir returns the real location of a module's directory. Registries use * in dir for an archive's top directory.
+func findDir(t *tree, configurations map[string][]string, dir string) (string, error) {
+	matches := slices.DeleteFunc(slices.Sorted(maps.Keys(configurations)), func(candidate string) bool {
+		matched, _ := path.Match(dir, candidate)
+		return !matched || candidate == "." && dir != "."
+	})
+	switch len(matches) {
+	case 0:
+		return t.follow(dir, true)
+	case 1:
+		return matches[0], nil
+	}
+	return "", fmt.Errorf("%q matches both %.200q and %.200q: name one directory after // in the address", dir, matches[0], matches[1])
 }
 
 func (m *Module) readFile(name string, data []byte) error {
@@ -101,21 +119,36 @@ func (m *Module) readFile(name string, data []byte) error {
 	for _, block := range content.Blocks {
 		switch block.Type {
 		case "terraform":
-			m.readProviders(block.Body)
+			m.readSettings(name, block.Body)
 		case "module":
-			m.CallsModules = true
+			if source := attribute(block.Body, "source"); source != nil {
+				m.calls = append(m.calls, text(source))
+			}
 		case "variable":
 			m.readVariable(block.Labels[0], block.Body, data)
 		case "output":
 			m.Outputs[block.Labels[0]] = m.Outputs[block.Labels[0]] || isTrue(attribute(block.Body, "sensitive"))
 		default:
-			provider, _, _ := strings.Cut(block.Labels[0], "_")
-			if _, known := m.Providers[provider]; !known && provider != "terraform" && attribute(block.Body, "provider") == nil {
+			provider := providerOf(block)
+			if _, known := m.Providers[provider]; !known && provider != "terraform" && provider != "" {
 				m.Providers[provider] = Provider{}
 			}
 		}
 	}
 	return nil
+}
+
+// providerOf returns the local name of the provider of a resource, or "" if the block names it in another way.
+func providerOf(resource *hcl.Block) string {
+	e := attribute(resource.Body, "provider")
+	if e == nil {
+		name, _, _ := strings.Cut(resource.Labels[0], "_")
+		return name
+	}
+	if steps, problems := hcl.AbsTraversalForExpr(e); !problems.HasErrors() {
+		return steps.RootName()
+	}
+	return ""
 }
 
 // These limits keep the recursive parser within the server's memory and stack.
@@ -183,9 +216,19 @@ func (m *Module) readVariable(name string, body hcl.Body, source []byte) {
 	m.Variables[name] = v
 }
 
-func (m *Module) readProviders(body hcl.Body) {
-	content, _, _ := body.PartialContent(&hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "required_providers"}}})
+var settingsSchema = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{
+	{Type: "required_providers"}, {Type: "backend", LabelNames: []string{"type"}}, {Type: "cloud"}, {Type: "encryption"},
+}}
+
+// readSettings reads a terraform block of the named file.
+func (m *Module) readSettings(fileName string, body hcl.Body) {
+	content, _, _ := body.PartialContent(settingsSchema)
 	for _, block := range content.Blocks {
+		if block.Type != "required_providers" {
+			m.Warnings = append(m.Warnings, fmt.Sprintf("the %s block in %.200q is not used: Radial stores the state, "+
+				"in the environment's backend if it has one", block.Type, fileName))
+			continue
+		}
 		entries, _ := block.Body.JustAttributes()
 		for name, entry := range entries {
 			p := Provider{Version: text(entry.Expr)}

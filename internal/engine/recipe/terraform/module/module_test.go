@@ -9,7 +9,7 @@ import (
 )
 
 func inspectFile(name, content string) (*Module, error) {
-	return inspect(&tree{files: map[string]file{name: {data: []byte(content)}}}, ".")
+	return OpenTofu.inspect(&tree{files: map[string]file{name: {data: []byte(content)}}}, ".")
 }
 
 func TestDeclarationsAreReadInBothSyntaxes(t *testing.T) {

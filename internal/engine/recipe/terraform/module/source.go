@@ -3,6 +3,7 @@ package module
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"io/fs"
 	"net/url"
 	"path"
@@ -102,6 +103,14 @@ func (s *source) parseURL(address string) error {
 	}
 	s.url = *u
 	return nil
+}
+
+// unusedVersion returns a warning if a recipe has a version that does not select the content at its address.
+func (s source) unusedVersion(version string) string {
+	if version == "" || s.kind != archive && s.kind != local && s.version == version {
+		return ""
+	}
+	return fmt.Sprintf("the template version %.200q is not used, because the template path alone selects the module", version)
 }
 
 // CheckAddress returns an error if a module address is invalid. The error does not quote the address.
