@@ -27,7 +27,7 @@ HELM3 ?= 3.19.0
 
 # Terraform recipes are tested with these programs and providers.
 OPENTOFU          ?= 1.11.5
-OPENTOFU_PACKAGES ?= opentofu $(OPENTOFU) terraform 1.15.5 \
+OPENTOFU_PACKAGES ?= opentofu $(OPENTOFU) terraform 1.15.5 terraform-provider-helm 3.1.2 \
 	terraform-provider-kubernetes 3.1.0 terraform-provider-random 3.9.0 terraform-provider-external 2.4.0 terraform-provider-local 2.9.0
 
 # Radial's Bicep compiler is compared with this release of Microsoft's.

@@ -17,7 +17,7 @@ func Program(tb testing.TB) string { return installed(tb, "bin/tofu") }
 // Terraform returns the path of Terraform.
 func Terraform(tb testing.TB) string { return installed(tb, "bin/terraform") }
 
-// Mirror returns a filesystem mirror with the providers kubernetes, random, external and local, for both programs.
+// Mirror returns a filesystem mirror with the providers kubernetes, helm, random, external and local, for both programs.
 func Mirror(tb testing.TB) string { return installed(tb, "plugins") }
 
 // ServerFlags returns the flags with which radial-server runs OpenTofu without contacting a provider registry.

@@ -46,8 +46,7 @@ func newFixture(t *testing.T, source string) *fixture {
 		Owner:      core.GroupID("team").Resource("Test.Resources/things", "thing"),
 		Context:    recipe.Context{Resource: recipe.ContextResource{Name: "thing"}},
 		Scope:      extension.Scope{Extension: "Kubernetes", Cluster: core.LocalCluster},
-		State:      recipe.NewMemoryState(), Request: &recipe.Request{}, Record: f.record,
-		Progress: func(message string) { f.log += message + "\n" },
+		State:      recipe.NewMemoryState(), Request: &recipe.Request{}, Record: f.record, Progress: f.progress,
 	}
 	t.Cleanup(func() {
 		if left, _ := filepath.Glob(filepath.Join(f.options.Dir, "run-*")); len(left) > 0 {
@@ -62,6 +61,12 @@ func publicDir(t *testing.T) string {
 	dir := t.TempDir()
 	check(t, os.Chmod(filepath.Dir(dir), 0o755))
 	return dir
+}
+
+func (f *fixture) progress(message string) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.log += message + "\n"
 }
 
 func (f *fixture) record(_ context.Context, put []core.Output, drop []core.ID) error {
@@ -117,15 +122,24 @@ func (f *fixture) preview() map[string]recipe.Change {
 	return changes
 }
 
+// deletion returns a new driver and the request to delete all outputs.
+func (f *fixture) deletion() (*Driver, recipe.Deletion) {
+	d, run := f.next()
+	return d, recipe.Deletion{
+		Outputs: run.Previous, Record: run.Record, Owner: run.Owner, Progress: run.Progress, State: run.State, Request: run.Request,
+		Config: run.Definition.Config, Cause: deletion.OwnerDeleted,
+	}
+}
+
+func (f *fixture) delete() error {
+	d, q := f.deletion()
+	ctx, _ := redact.With(f.Context())
+	return d.Delete(ctx, q)
+}
+
 func (f *fixture) destroy() {
 	f.Helper()
-	d, run := f.next()
-	ctx, _ := redact.With(f.Context())
-	check(f.T, d.Delete(ctx, recipe.Deletion{
-		Cause:   deletion.OwnerDeleted,
-		Outputs: run.Previous, Record: run.Record, Owner: run.Owner, Progress: run.Progress, State: run.State, Request: run.Request,
-		Config: run.Definition.Config,
-	}))
+	check(f.T, f.delete())
 	if len(f.inventory) > 0 {
 		f.Errorf("the inventory still has %v", slices.Collect(maps.Keys(f.inventory)))
 	}
