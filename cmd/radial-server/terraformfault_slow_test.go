@@ -56,8 +56,6 @@ type fault struct {
 	effect effect
 	// inject begins the fault, calls begun, and returns when the fault is over.
 	inject func(tr *trial, begun func())
-	// alone means that the second worker starts only after the fault.
-	alone bool
 }
 
 func faults() map[string]fault {
@@ -65,7 +63,7 @@ func faults() map[string]fault {
 		"kill":                  {lease: shortLease, effect: stateLost, inject: func(tr *trial, begun func()) { tr.first.kill(); begun() }},
 		"short freeze":          {lease: shortLease, inject: freezeFor(2 * shortLease)},
 		"freeze until takeover": {lease: shortLease, effect: stateLost, inject: (*trial).freezeUntilTakeover},
-		"long freeze alone":     {lease: shortLease, effect: interrupted, inject: freezeFor(longerThanProgramLease), alone: true},
+		"long freeze":           {lease: shortLease, effect: interrupted, inject: freezeFor(longerThanProgramLease)},
 		"long outage":           {lease: shortLease, effect: interrupted, inject: (*trial).restartDatabase},
 		"switchover":            {lease: worker.DefaultLease, inject: (*trial).switchOver},
 	}
@@ -78,7 +76,7 @@ func faults() map[string]fault {
 // sampledFaults are those that run unless RADIAL_FAULT=all selects every fault at every point.
 var sampledFaults = []string{
 	"kill during the second creation", "cut of 5 s during the second creation", "freeze until takeover during the second creation",
-	"long freeze alone during the second creation", "long outage during the write of the state", "switchover during the deletion",
+	"long freeze during the second creation", "long outage during the write of the state", "switchover during the deletion",
 }
 
 func TestTerraformRunsOnceAtATimeAndKeepsItsStateUnderFaults(t *testing.T) {
@@ -163,18 +161,14 @@ func (tr *trial) run() {
 		tr.write(tr.first, "DELETE", 0)
 	}
 	wait.Receive(tr.T, "the call of "+tr.point.step, tr.cloud.reached)
-	if !tr.alone {
-		tr.second = tr.startWorker(1)
-	}
+	tr.second = tr.startWorker(1)
 	proceed := sync.OnceFunc(func() { close(tr.cloud.proceed) })
 	tr.inject(tr, func() {
 		if tr.point.answered {
 			proceed()
 		}
 	})
-	if proceed(); tr.alone {
-		tr.second = tr.startWorker(1)
-	}
+	proceed()
 	log := tr.await(tr.second)
 	begun, finished := tr.checkCalls(log, deletes)
 	if deletes {
@@ -233,8 +227,10 @@ func freezeFor(d time.Duration) func(*trial, func()) {
 	}
 }
 
+// freezeUntilTakeover also ends the session of the first worker, which would otherwise be given much longer.
 func (tr *trial) freezeUntilTakeover(begun func()) {
 	tr.signal(syscall.SIGSTOP)
+	tr.addresses[0].Disconnect()
 	begun()
 	tr.await(tr.second)
 	tr.signal(syscall.SIGCONT)

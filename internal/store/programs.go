@@ -29,6 +29,8 @@ type ProgramLease struct {
 	Operation string
 	Fence     int64
 	Until     time.Time
+	// HasSession is true if the worker's session is open, so its process is probably alive even if it is frozen.
+	HasSession bool
 }
 
 // LockOf returns the open file whose lock keeps other processes out of a store, or nil if the store can be shared. A child

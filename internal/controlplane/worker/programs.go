@@ -12,6 +12,10 @@ import (
 const revokedMessage = "warning: the worker stopped responding after it had started a program, which has ended by now. " +
 	"Whatever that worker had not stored is lost"
 
+// frozenLeases is for how many ordinary leases a silent worker keeps its program lease while its session is open. Such a
+// worker is frozen and still has its state. There is a limit, because a proxy can keep the session of a lost machine open.
+const frozenLeases = 40
+
 // Permit must be called before a program with outside effects is started, and the program must obey the result. It turns the
 // job's lease into a program lease, which lasts until the job ends. From then on, an outage of the store cancels the
 // controller only at the permit's deadline, and the job keeps its lease for as long as no other worker has revoked it.
@@ -44,8 +48,16 @@ type programWatch struct {
 	checked   time.Time
 }
 
-// sighting says since when a lease has had the same expiry.
-type sighting struct{ until, since time.Time }
+// sighting says since when a lease has had the same expiry, and when its worker was last seen with a session.
+type sighting struct{ until, since, session time.Time }
+
+// abandoned reports whether a lease has gone unrenewed for long enough to be revoked.
+func (s sighting) abandoned(now time.Time, lease time.Duration) bool {
+	if now.Sub(s.session) < lease { // A worker that thaws may have to open its session again.
+		return now.Sub(s.since) >= frozenLeases*lease
+	}
+	return now.Sub(s.since) >= programTerms(lease).expiry
+}
 
 // watchPrograms runs a programWatch until ctx is done.
 func (p *Pool) watchPrograms(ctx context.Context) {
@@ -84,9 +96,12 @@ func (w *programWatch) check(ctx context.Context) error {
 		if !seen.until.Equal(l.Until) {
 			seen = sighting{until: l.Until, since: now}
 		}
+		if l.HasSession {
+			seen.session = now
+		}
 		w.sightings[id] = seen
 		// The stored expiry also counts, because the other worker may be configured with a longer lease.
-		if now.Sub(seen.since) >= programTerms(o.Lease).expiry && !o.Now().Before(l.Until) {
+		if seen.abandoned(now, o.Lease) && !o.Now().Before(l.Until) {
 			if err := w.revoke(ctx, l); err != nil {
 				return err
 			}

@@ -19,6 +19,8 @@ import (
 type link struct {
 	store.Store
 	down atomic.Bool
+	// sessions is whether this replica sees a session of the others.
+	sessions bool
 }
 
 func (l *link) call(ctx context.Context, call func() error) error {
@@ -35,6 +37,9 @@ func (l *link) Lease(ctx context.Context, req store.Lease) (leased []store.Lease
 
 func (l *link) ListProgramLeases(ctx context.Context) (leases []store.ProgramLease, err error) {
 	err = l.call(ctx, func() error { leases, err = l.Store.ListProgramLeases(ctx); return err })
+	for i := range leases {
+		leases[i].HasSession = l.sessions
+	}
 	return leases, err
 }
 
@@ -118,11 +123,13 @@ type outage struct {
 	skew, lease time.Duration
 	// cancel requests a cancellation just before the holder's link is back.
 	cancel bool
+	// frozen means that the holder's session seems to stay open.
+	frozen bool
 }
 
 // play returns the finished operation and what its programs did.
 func (o outage) play(f *fixture) (core.Operation, []string) {
-	p, holder, other := &programs{t: f.t}, &link{Store: f.s}, &link{Store: f.s}
+	p, holder, other := &programs{t: f.t}, &link{Store: f.s}, &link{Store: f.s, sessions: o.frozen}
 	f.startPool(worker.Options{Queue: holder, Reader: f.s, Worker: "holder", FastTakeover: true}, p)
 	id := f.put("A.B/things", "a", 24*time.Hour)
 	time.Sleep(time.Second)
@@ -166,6 +173,8 @@ func TestProgramRunsOnceAtATimeAndItsStateIsStoredFirst(t *testing.T) {
 		"after a long outage the holder goes first":            {outage{holder: long, other: long}, resumed},
 		"after a long outage the holder has time to come back": {outage{holder: long + 100*time.Second, other: long}, resumed},
 		"a holder that stays away is taken over":               {outage{holder: long}, takenOver},
+		"a holder with a session is given longer":              {outage{holder: 9 * time.Minute, frozen: true}, resumed},
+		"a session does not block a takeover for ever":         {outage{holder: 11 * time.Minute, frozen: true}, takenOver},
 		"a cancellation waits for the holder's state": {
 			outage{holder: long, other: long, cancel: true}, "holder starts, holder is interrupted, holder stores",
 		},

@@ -28,6 +28,7 @@ var dialect = &rows.Dialect{
 	Name:             `reverse(split_part(reverse(r.key), '/', 1))`,
 	StatusETagPrefix: statusETagPrefix,
 	WithoutInputs:    withoutInputs,
+	HasSession:       hasSession,
 	ExpireBatch:      1, // No operation waits for the locks of another.
 	IsKeysetRace:     isKeysetRace,
 	PutOutputs:       putOutputs,

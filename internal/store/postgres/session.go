@@ -35,6 +35,8 @@ const (
 
 	selectSessions = `SELECT objid FROM pg_locks WHERE locktype = 'advisory' AND classid = ` + sessionLock + ` AND objsubid = 2
 		AND mode = 'ShareLock' AND database = (SELECT oid FROM pg_database WHERE datname = current_database())`
+	// hasSession looks for the session of a program lease's worker.
+	hasSession = `hashtext(substr(worker, length('` + store.ProgramPrefix + `') + 1))::oid IN (` + selectSessions + `)`
 
 	// lockTakeover makes the sessions take turns, so that none mistakes the lock that another one probes for a session.
 	lockTakeover = `SELECT pg_advisory_xact_lock(` + takeoverLock + `, 0)`

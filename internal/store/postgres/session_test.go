@@ -106,3 +106,25 @@ func TestTheEndOfASessionDoesNotShortenAProgramLease(t *testing.T) {
 	s.hold(store.Session{Worker: watcher, First: true})
 	s.wantShortened(false, leaving)
 }
+
+func TestProgramLeaseShowsWhetherItsWorkerHasASession(t *testing.T) {
+	t.Parallel()
+	s := newSessions(t)
+	s.hold(store.Session{Worker: alive})
+	s.hold(store.Session{Worker: watcher})
+	for _, worker := range []string{alive, watcher, leaving} {
+		s.lease(worker)
+		if err := s.s.RenewProgramLease(t.Context(), worker, 1, time.Now().Add(time.Hour)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	leases, err := s.s.ListProgramLeases(t.Context())
+	if err != nil || len(leases) != 3 {
+		t.Fatalf("got %v and error %v, want three leases", leases, err)
+	}
+	for _, l := range leases {
+		if l.HasSession != (l.Operation != leaving) {
+			t.Errorf("%s has a session: %t", l.Operation, l.HasSession)
+		}
+	}
+}

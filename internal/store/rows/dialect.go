@@ -27,6 +27,8 @@ type Dialect struct {
 	StatusETagPrefix string
 	// WithoutInputs is an expression for a resource's secrets without [store.InputsSecret].
 	WithoutInputs string
+	// HasSession is the condition that the worker of a program lease has a session. It is empty if there are no sessions.
+	HasSession string
 
 	// InsertManifest takes the key, the namespace and the manifest. InsertAudit takes a JSON array of records.
 	InsertManifest, InsertAudit string

@@ -1,6 +1,7 @@
 package rows
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/radial-project/radial/internal/store"
@@ -22,10 +23,11 @@ const (
 func (s *Shared) ListProgramLeases(ctx context.Context) ([]store.ProgramLease, error) {
 	return All(s.Reader(ctx), func(sc Scan) (l store.ProgramLease, err error) {
 		var until int64
-		err = sc(&l.Operation, &l.Fence, &until)
+		err = sc(&l.Operation, &l.Fence, &until, &l.HasSession)
 		l.Until = DecodeTime(until)
 		return l, err
-	}, `SELECT id, fence, lease_until FROM operations WHERE ended = 0 AND lease_until > 0 AND worker`+ProgramWorker)
+	}, `SELECT id, fence, lease_until, `+cmp.Or(s.sql.HasSession, `false`)+`
+		FROM operations WHERE ended = 0 AND lease_until > 0 AND worker`+ProgramWorker)
 }
 
 // RevokeProgramLease implements [store.ProgramLeases]. It leaves the fence unchanged, so the worker can still store its
