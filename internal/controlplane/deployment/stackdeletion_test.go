@@ -114,7 +114,8 @@ func TestStackKnowsItsResourcesUnderOtherNames(t *testing.T) {
 	p.applyShop("succeeded", objectWith("core/ConfigMap", "c", "", ""), declaredCache)
 	for _, next := range [][]string{
 		{objectWith("ConfigMap", "c", "", `,"namespace":"`+p.namespace+`"`),
-			`"db":{"import":"radius","type":"` + cacheType + `@2023-10-01-preview","properties":{"name":"db","properties":{` + inEnvironment + `}}}`},
+			`"db":{"import":"radius","type":"` + cacheType + `@2023-10-01-preview",
+				"properties":{"name":"db","properties":{` + inEnvironment + `}}}`},
 		{objectWith("core/ConfigMap", "c", `"@options":{"onlyIfNotExists":[]},`, ""),
 			cacheWith(`"@options":{"onlyIfNotExists":[]},"properties":{` + inEnvironment + `}`)},
 	} {
@@ -295,4 +296,21 @@ func TestCascadeLogsWhyItDeletes(t *testing.T) {
 	if log := p.write("DELETE", group+ucp+"&cascade=true", ""); !strings.Contains(log, cacheID+" because "+string(deletion.Cascaded)) {
 		t.Errorf("log = %s, want the reason for deleting the cache", log)
 	}
+}
+
+func TestStackWaitsForTheUsersOfWhatARecipeCreated(t *testing.T) {
+	t.Parallel()
+	p := newPlane(t, withTemplateRecipes)
+	const extenders, manual = group + "/providers/Applications.Core/extenders/", inEnvironment + `,"resourceProvisioning":"manual"`
+	file := p.file("parts.json", p.templateOf(
+		`"part":{"type":"Applications.Core/extenders","apiVersion":"2023-10-01-preview","name":"part","properties":{`+manual+`}}`))
+	p.must(200, "PUT", group+"/providers/Applications.Core/environments/default"+ucp, `{"properties":{"compute":{"kind":"kubernetes",
+		"namespace":"`+p.namespace+`"},"recipes":{"`+cacheType+`":{"default":{"templateKind":"template","templatePath":"file://`+file+`"}}}}}`)
+	p.applyShop("succeeded", declaredCache)
+	p.write("PUT", extenders+"user"+ucp, `{"properties":{`+manual+`,"connections":{"db":{"source":"`+extenders+`part"}}}}`)
+	if got := p.applyShop("failed"); !strings.Contains(got.raw, extenders+"user still uses it") {
+		t.Errorf("stack = %s, want the user of the part named", got.raw)
+	}
+	p.write("DELETE", cacheID+ucp, "") // A user who names the resource is not stopped.
+	p.must(404, "GET", extenders+"part"+ucp, "")
 }

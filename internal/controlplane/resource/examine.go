@@ -46,7 +46,7 @@ func (a *API) Examine(ctx context.Context, id core.ID, q extension.Inquiry) (f e
 	case q.Cause == deletion.Named, byRecipe && q.Cause == deletion.OwnerDeleted:
 		// A user who names a resource for deletion is not stopped by its users, nor by those of its parts.
 	default:
-		f.UsedBy, err = a.users(ctx, r, q.With)
+		f.UsedBy, err = a.users(ctx, r.ID, q.With)
 	}
 	return f, err
 }
@@ -70,32 +70,48 @@ func (a *API) otherOwner(r core.Resource, cause deletion.Cause) deletion.Keep {
 // maxNamedUsers is the number of users after which the search ends, because one already decides.
 const maxNamedUsers = 3
 
-// users names the resources that depend on r and would outlive it. with is as in [extension.Inquiry].
-func (a *API) users(ctx context.Context, r core.Resource, with map[string]bool) (users []string, err error) {
-	dependents, err := a.provider.opts.Store.Dependents(ctx, store.DependentsQuery{Of: r.ID})
+// users names the resources that would outlive the resource id, and depend on it or on one that its recipe created. with is
+// as in [extension.Inquiry].
+func (a *API) users(ctx context.Context, id core.ID, with map[string]bool) (users []string, err error) {
+	dependents, err := a.dependents(ctx, id, maxRecipeDepth)
 	if err != nil {
 		return nil, err
 	}
-	for _, id := range dependents.IDs {
-		if id.Equal(a.opts.Owner) || len(users) == maxNamedUsers {
+	for _, user := range dependents {
+		name := user.String()
+		if !user.Scope().Equal(id.Scope()) { // The caller may not be allowed to know it.
+			name = "a resource in another group"
+		}
+		if user.Equal(a.opts.Owner) || len(users) == maxNamedUsers || slices.Contains(users, name) {
 			continue
 		}
-		stays, err := a.outlives(ctx, id, with)
+		stays, err := a.outlives(ctx, user, with)
 		if err != nil {
 			return nil, err
 		}
-		if !stays {
-			continue
-		}
-		name := id.String()
-		if !id.Scope().Equal(r.ID.Scope()) { // The caller may not be allowed to know it.
-			name = "a resource in another group"
-		}
-		if !slices.Contains(users, name) {
+		if stays {
 			users = append(users, name)
 		}
 	}
 	return users, nil
+}
+
+// dependents returns the dependents of a resource, and of the resources that are deleted with it, to the given depth.
+func (a *API) dependents(ctx context.Context, id core.ID, depth int) ([]core.ID, error) {
+	direct, err := a.provider.opts.Store.Dependents(ctx, store.DependentsQuery{Of: id})
+	if err != nil || depth == 0 {
+		return direct.IDs, err
+	}
+	outputs, err := a.provider.opts.Store.Outputs(ctx, id)
+	all := direct.IDs
+	for _, o := range outputs {
+		if err == nil && o.Managed && o.ID.Scope().Equal(id.Scope()) { // A recipe writes only in its resource's group.
+			var more []core.ID
+			more, err = a.dependents(ctx, a.provider.canonicalID(o.ID), depth-1)
+			all = append(all, more...)
+		}
+	}
+	return all, err
 }
 
 // outlives reports whether a resource remains when those in with are deleted, along with what their recipes created.

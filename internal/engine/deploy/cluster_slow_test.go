@@ -42,7 +42,9 @@ func TestDeleteRejectsDifferentCluster(t *testing.T) {
 	if err == nil || !core.IsCode(got.Deleted[0].Error, extension.CodeWrongTarget) {
 		t.Errorf("deletedResources: got %v, want a wrong-target error", err)
 	}
-	if _, err := moved.Delete(t.Context(), DeleteRequest{Cause: deletion.OwnerDeleted, Outputs: r.j.previous(), Record: r.j.record}); !core.IsCode(err,
+	if _, err := moved.Delete(t.Context(), DeleteRequest{
+		Cause: deletion.OwnerDeleted, Outputs: r.j.previous(), Record: r.j.record,
+	}); !core.IsCode(err,
 		CodeDeleteFailed) || !core.IsCode(&core.AsError(err).Details[0], extension.CodeWrongTarget) {
 		t.Errorf("Delete: got %v, want a wrong-target error", err)
 	}

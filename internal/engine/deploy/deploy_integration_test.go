@@ -43,7 +43,9 @@ func (b *loggingFixture) run(text string) (*Result, error) {
 
 // delete deletes everything in the inventory.
 func (b *loggingFixture) delete() error {
-	waiting, err := New(EngineOptions{Resolver: b}).Delete(b.Context(), DeleteRequest{Cause: deletion.OwnerDeleted, Outputs: slices.Clone(b.inventory), Record: b.record})
+	waiting, err := New(EngineOptions{Resolver: b}).Delete(b.Context(), DeleteRequest{
+		Cause: deletion.OwnerDeleted, Outputs: slices.Clone(b.inventory), Record: b.record,
+	})
 	if waiting {
 		b.Error("Delete is waiting although there are no control plane resources")
 	}

@@ -297,7 +297,9 @@ func TestExistingIsNeverManaged(t *testing.T) {
 	if !IsOutputsError(err) || !strings.Contains(err.Error(), "absent does not exist") {
 		t.Errorf("got %v, want only the output that reads the missing resource to fail", err)
 	}
-	if _, err := s.e.Delete(t.Context(), DeleteRequest{Cause: deletion.OwnerDeleted, Outputs: s.j.previous(), Record: s.j.record}); err != nil {
+	if _, err := s.e.Delete(t.Context(), DeleteRequest{
+		Cause: deletion.OwnerDeleted, Outputs: s.j.previous(), Record: s.j.record,
+	}); err != nil {
 		t.Fatal(err)
 	}
 	if got := s.backend.names(); got != "main/ns/there" {

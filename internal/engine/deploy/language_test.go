@@ -202,7 +202,9 @@ func TestResourcesWithTargetAssignedIDsAreTracked(t *testing.T) {
 	if _, err := s.e.Deploy(t.Context(), q); err != nil || len(s.j.previous()) != 2 {
 		t.Errorf("got %v and journal %v, want success and 2 entries", err, s.j.previous())
 	}
-	if _, err := s.e.Delete(t.Context(), DeleteRequest{Cause: deletion.OwnerDeleted, Outputs: s.j.previous(), Record: s.j.record}); err != nil || len(target.created) > 0 {
+	if _, err := s.e.Delete(t.Context(), DeleteRequest{
+		Cause: deletion.OwnerDeleted, Outputs: s.j.previous(), Record: s.j.record,
+	}); err != nil || len(target.created) > 0 {
 		t.Errorf("got resources %v, %v; want everything deleted", target.created, err)
 	}
 }
