@@ -33,6 +33,11 @@ type Recipe struct {
 //go:embed */*
 var files embed.FS
 
+// JobScript is the shell script that runs each step of the Jobs that write, list and restore backups.
+//
+//go:embed job.sh
+var JobScript string
+
 // Files returns the folders of all recipes.
 func Files() fs.FS { return files }
 

@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"io/fs"
+	"os"
 	"os/exec"
 	"regexp"
 	"strings"
@@ -58,11 +59,11 @@ func TestServerScriptsAreValidAsContainerCommands(t *testing.T) {
 		if !r.Storage {
 			continue
 		}
-		for _, name := range []string{r.Dir + "/start.sh", r.Dir + "/backup.sh"} {
+		for _, name := range []string{r.Dir + "/start.sh", r.Dir + "/backup.sh", r.Dir + "/restore.sh", "job.sh"} {
 			if out, err := exec.Command("bash", "-n", name).CombinedOutput(); err != nil {
 				t.Errorf("%s: %v: %s", name, err, out)
 			}
-			if script, _ := files.ReadFile(name); expanded.Match(script) {
+			if script, _ := os.ReadFile(name); expanded.Match(script) {
 				t.Errorf("%s contains %s, which Kubernetes would replace", name, expanded.Find(script))
 			}
 		}

@@ -25,13 +25,58 @@ variable "backupClaim" {
 }
 
 variable "backupStorage" {
-  description = "Size of the backup volume that the recipe creates."
+  description = "Size of the backup volume that the recipe creates. With backupBucket, it may be empty."
   type        = string
   default     = "16Gi"
 }
 
+variable "backupBucket" {
+  description = "URL of an S3 bucket for the backups, as https://HOST/BUCKET/PREFIX. If empty, they stay on the volume."
+  type        = string
+  default     = ""
+}
+
+variable "backupSecret" {
+  description = "Secret with the keys accountName, accountKey and region for backupBucket."
+  type        = string
+  default     = ""
+}
+
+variable "backupImage" {
+  description = "Container image with rclone."
+  type        = string
+  default     = "docker.io/rclone/rclone:1.73"
+}
+
+locals {
+  client_image = try(local.server.client_image, local.image)
+  has_bucket   = var.backupBucket != ""
+  # With a bucket, the claim holds a backup during its upload. Setting a bucket thus deletes no earlier backups.
+  has_own_claim = var.backupSchedule != "" && var.backupClaim == "" && var.backupStorage != ""
+  backup_claim  = local.has_own_claim ? "${local.name}-backup" : var.backupClaim
+
+  backup_problems = compact([
+    local.has_bucket && !can(regex("^https?://[^/@?]+/[^/@?][^@?]*$", var.backupBucket)) ?
+    "The parameter backupBucket must have the form https://HOST/BUCKET or https://HOST/BUCKET/PREFIX, without keys." : "",
+    local.has_bucket && var.backupSecret == "" ? "The parameter backupBucket needs backupSecret." : "",
+    strcontains(var.backupBucket, "//${local.host}") ? "A server cannot hold its own backups: set backupBucket to another bucket." : "",
+    var.backupSchedule != "" && !local.has_bucket && local.backup_claim == "" ?
+    "The parameter backupSchedule needs backupBucket, backupClaim or backupStorage." : "",
+  ])
+
+  dump_env = concat(
+    [{ name = "BACKUP_IMAGE", value = local.image }, { name = "BACKUP_RESOURCE", value = replace(var.context.resource.id, "$", "$$") }],
+    [for name, value in local.env : { name = name, value = value }],
+  )
+  store_env = concat(
+    [{ name = "BACKUP_CLAIM", value = local.backup_claim }, { name = "BACKUP_KEEP", value = tostring(var.backupKeep) }],
+    local.has_bucket ? [{ name = "BACKUP_BUCKET", value = replace(var.backupBucket, "$", "$$") }] : [],
+  )
+  bucket_keys = local.has_bucket ? { BUCKET_ACCOUNT = "accountName", BUCKET_KEY = "accountKey", BUCKET_REGION = "region" } : {}
+}
+
 resource "kubernetes_persistent_volume_claim_v1" "backup" {
-  count            = var.backupSchedule != "" && var.backupClaim == "" ? 1 : 0
+  count            = local.has_own_claim ? 1 : 0
   wait_until_bound = false
   metadata {
     name      = "${local.name}-backup"
@@ -42,6 +87,34 @@ resource "kubernetes_persistent_volume_claim_v1" "backup" {
     access_modes       = ["ReadWriteOnce"]
     storage_class_name = local.storage_class
     resources { requests = { storage = var.backupStorage } }
+  }
+}
+
+# radial backup builds its Jobs from this ConfigMap and the StatefulSet. Its backup Job equals that of the CronJob.
+resource "kubernetes_config_map_v1" "backup" {
+  depends_on = [kubernetes_stateful_set_v1.server, kubernetes_persistent_volume_claim_v1.backup]
+  metadata {
+    name      = "${local.name}-backup"
+    namespace = local.namespace
+    labels    = local.labels
+  }
+  data = {
+    server       = local.name
+    image        = local.client_image
+    shell        = local.shell
+    "backup.sh"  = file("${path.module}/backup.sh")
+    "restore.sh" = file("${path.module}/restore.sh")
+    keep         = var.backupKeep
+    claim        = local.backup_claim
+    bucket       = var.backupBucket
+    bucketSecret = var.backupSecret
+    bucketImage  = var.backupImage
+  }
+  lifecycle {
+    precondition {
+      condition     = length(local.backup_problems) == 0
+      error_message = join(" ", local.backup_problems)
+    }
   }
 }
 
@@ -76,21 +149,17 @@ resource "kubernetes_cron_job_v1" "backup" {
               fs_group_change_policy = "OnRootMismatch"
               seccomp_profile { type = "RuntimeDefault" }
             }
-            container {
-              name        = "backup"
-              image       = try(local.server.backup_image, local.image)
-              command     = [local.shell, "-c", local.rotate_script]
-              args        = [local.shell, file("${path.module}/backup.sh")]
+            init_container {
+              name        = "dump"
+              image       = local.client_image
+              command     = ["sh", "-c", local.job_script, "job"]
+              args        = ["dump", local.shell, file("${path.module}/backup.sh")]
               working_dir = "/backup"
-              env {
-                name  = "BACKUP_KEEP"
-                value = var.backupKeep
-              }
               dynamic "env" {
-                for_each = local.env
+                for_each = local.dump_env
                 content {
-                  name  = env.key
-                  value = env.value
+                  name  = env.value.name
+                  value = env.value.value
                 }
               }
               dynamic "env" {
@@ -117,9 +186,54 @@ resource "kubernetes_cron_job_v1" "backup" {
                 sub_path   = local.name # It hides all other data in the claim.
               }
             }
+            container {
+              name        = "store"
+              image       = local.has_bucket ? var.backupImage : local.client_image
+              command     = ["sh", "-c", local.job_script, "job"]
+              args        = ["store"]
+              working_dir = "/backup"
+              dynamic "env" {
+                for_each = local.store_env
+                content {
+                  name  = env.value.name
+                  value = env.value.value
+                }
+              }
+              dynamic "env" {
+                for_each = local.bucket_keys
+                content {
+                  name = env.key
+                  value_from {
+                    secret_key_ref {
+                      name     = var.backupSecret
+                      key      = env.value
+                      optional = env.key != "BUCKET_KEY"
+                    }
+                  }
+                }
+              }
+              security_context {
+                allow_privilege_escalation = false
+                run_as_non_root            = true
+                capabilities { drop = ["ALL"] }
+              }
+              resources { requests = { cpu = "50m", memory = "64Mi" } }
+              volume_mount {
+                name       = "backup"
+                mount_path = "/backup"
+                sub_path   = local.name # It hides all other data in the claim.
+              }
+            }
             volume {
               name = "backup"
-              persistent_volume_claim { claim_name = coalesce(var.backupClaim, "${local.name}-backup") }
+              dynamic "persistent_volume_claim" {
+                for_each = compact([local.backup_claim])
+                content { claim_name = persistent_volume_claim.value }
+              }
+              dynamic "empty_dir" {
+                for_each = local.backup_claim == "" ? [true] : []
+                content {}
+              }
             }
           }
         }
@@ -129,14 +243,103 @@ resource "kubernetes_cron_job_v1" "backup" {
 }
 
 locals {
-  rotate_script = <<EOT
-# Runs the backup script $1 with the shell $0 in a new folder. Only a complete backup displaces an older one.
+  job_script = <<EOT
+# Runs one step of a Job that writes, lists or restores backups. The arguments are the step's name and its own arguments.
+# A backup is the folder SERVER/TIME-OWNER-SUFFIX of a claim or a bucket. OWNER tells apart the resources that have had
+# one id, and SUFFIX the backups of one second. Its file MANIFEST is the line "backup FOLDER KIBIBYTES DIGEST IMAGE RESOURCE".
 set -eu
-rm -rf .partial-*
-mkdir ".partial-$HOSTNAME"
-(cd ".partial-$HOSTNAME" && "$0" -c "$1")
-find ".partial-$HOSTNAME" -type f -exec sync {} +
-mv ".partial-$HOSTNAME" "$(date -u +%Y-%m-%dT%H-%M-%SZ)"
-ls -dr ????-??-??T??-??-??Z | tail -n "+$((BACKUP_KEEP + 1))" | while read -r old; do rm -rf "$old"; done
+partial=.partial-$HOSTNAME
+time='????-??-??T??-??-??Z'
+abandoned=420 # After this many minutes, the Job that began a backup has passed its deadline.
+
+fail() { echo "$*" >&2 && exit 1; }
+digest() { (cd "$1" && find . -type f ! -path ./MANIFEST -exec sha256sum {} + | LC_ALL=C sort | sha256sum | cut -c1-64); }
+size() { du -sk "$1" | cut -f1; }
+
+if [ -n "$${BACKUP_BUCKET:-}" ]; then
+  path=$${BACKUP_BUCKET#*://*/}
+  bucket=:s3:$${path%/}
+  export RCLONE_CONFIG=/dev/null RCLONE_S3_PROVIDER=Other RCLONE_S3_NO_CHECK_BUCKET=true RCLONE_S3_ENDPOINT="$${BACKUP_BUCKET%"/$path"}"
+  export RCLONE_S3_ACCESS_KEY_ID="$${BUCKET_ACCOUNT:-radial}" RCLONE_S3_SECRET_ACCESS_KEY="$BUCKET_KEY"
+  export HOME=/tmp RCLONE_S3_REGION="$${BUCKET_REGION:-us-east-1}" RCLONE_LOW_LEVEL_RETRIES=3 RCLONE_CONTIMEOUT=20s
+fi
+
+# dump runs the script $2 with the shell $1 in a new, hidden folder, and describes the result.
+dump() {
+  find . -maxdepth 1 -name '.partial-*' -mmin "+$abandoned" -exec rm -rf {} + || true
+  mkdir "$partial"
+  trap 'rm -rf "$partial"' EXIT
+  (cd "$partial" && "$1" -c "$2")
+  name=$(date -u +%Y-%m-%dT%H-%M-%SZ)-$(printf %s "$INTERNAL_KEY" | sha256sum | cut -c1-8)-$${HOSTNAME##*-}
+  printf '%s\n' "backup $NAME/$name $(size "$partial") $(digest "$partial") $BACKUP_IMAGE $BACKUP_RESOURCE" >"$partial/MANIFEST"
+  trap - EXIT
+}
+
+# store makes the dump visible as a backup in one step. Only then does it delete older backups.
+store() {
+  trap 'rm -rf "$partial"' EXIT
+  manifest=$(cat "$partial/MANIFEST")
+  folder=$(cut -d ' ' -f 2 "$partial/MANIFEST")
+  server=$${folder%/*} name=$${folder#*/}
+  owner=$(echo "$name" | cut -d - -f 6)
+  own="$time-$owner-*"
+  if [ -n "$${bucket:-}" ]; then
+    rclone copy --exclude /MANIFEST "$partial" "$bucket/$folder/"
+    rclone copyto "$partial/MANIFEST" "$bucket/$folder/MANIFEST"
+    prune=prune_bucket
+  else
+    find "$partial" -type f -exec sync {} +
+    mv -T "$partial" "$name"
+    sync .
+    # Earlier backups name no owner. They are known to be this resource's only in the claim that is deleted with it.
+    [ "$BACKUP_CLAIM" != "$server-backup" ] || own="$time*"
+    prune=prune_claim
+  fi
+  printf '%s\n' "$manifest"
+  [ "$BACKUP_KEEP" = 0 ] || "$prune" || echo "note: The backup is complete, but older ones could not be deleted."
+}
+
+# surplus prints those names of its input that are too old to keep, except for the new backup's.
+surplus() { LC_ALL=C sort -r | tail -n "+$((BACKUP_KEEP + 1))" | grep -Fvx "$name" || true; }
+
+prune_claim() {
+  for old in $(ls -d $own | surplus); do
+    if mv -T "$old" "$partial"; then rm -rf "$partial" || return; elif [ -e "$old" ]; then return 1; fi
+  done
+}
+
+# prune_bucket deletes a backup's manifest first. It also deletes the uploads that were abandoned without one.
+prune_bucket() {
+  all=$(rclone lsf --dirs-only --dir-slash=false --include "/$own/" "$bucket/$server/") || return
+  complete=$(rclone lsf -R --files-only --max-depth 2 --include "/$own/MANIFEST" "$bucket/$server/") || return
+  complete=$(echo "$complete" | cut -d / -f 1)
+  for old in $(echo "$complete" | surplus); do
+    rclone delete --include /MANIFEST "$bucket/$server/$old/" && rclone delete "$bucket/$server/$old/" || return
+  done
+  limit=$(date -u -d "@$(($(date +%s) - abandoned * 60))" +%Y%m%d%H%M%S)
+  for old in $(echo "$all" | grep -Fvx "$complete" | grep -e "Z-$owner-"); do
+    [ "$(echo "$${old%%Z*}" | tr -d T-)" -ge "$limit" ] || rclone delete "$bucket/$server/$old/" || return
+  done
+}
+
+# list prints the manifests of the servers that match the pattern $1, and makes one up for a backup that predates them.
+list() {
+  if [ -n "$${bucket:-}" ]; then
+    rclone cat --max-depth 3 --include "/$1/$time-*/MANIFEST" "$bucket/"
+  else
+    for folder in $1/$time-*; do [ ! -d "$folder" ] || cat "$folder/MANIFEST"; done
+    for folder in $1/$time; do [ ! -d "$folder" ] || echo "backup $folder $(size "$folder") - - -"; done
+  fi
+}
+
+# fetch copies the backup $1 to the folder $2, where pruning cannot delete it during the restore, and verifies the copy.
+fetch() {
+  if [ -n "$${bucket:-}" ]; then rclone copy "$bucket/$1/" "$2"; else cp -R "$1" "$2"; fi
+  case $1 in */$time) return ;; esac
+  [ -f "$2/MANIFEST" ] && [ "$(cut -d ' ' -f 4 "$2/MANIFEST")" = "$(digest "$2")" ] ||
+    fail "The backup $1 is incomplete or damaged. Nothing was changed."
+}
+
+"$@"
 EOT
 }

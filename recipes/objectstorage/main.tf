@@ -6,19 +6,13 @@ variable "image" {
   default     = "docker.io/versity/versitygw:v1.8.0"
 }
 
-variable "backupImage" {
-  description = "Container image with rclone for the backups."
-  type        = string
-  default     = "docker.io/rclone/rclone:1.73"
-}
-
 locals {
   server = {
     product      = "objectstorage"
     port         = 7070
     shell        = "sh"
     memory       = { S = "64Mi" }
-    backup_image = var.backupImage
+    client_image = var.backupImage
     settings     = { BUCKET = local.bucket, USERNAME = "radial" }
     problems = [
       var.replicas > 1 ? "The Versity S3 Gateway cannot replicate: set replicas to 1 and use a replicated storageClass." : "",

@@ -1,2 +1,31 @@
-# Writes a consistent dump of the resource's database.
-PGUSER=$USERNAME PGPASSWORD=$PASSWORD PGDATABASE=$DATABASE exec pg_dump -h "$HOST" --format=custom --file=database.dump
+# Writes a consistent dump of the resource's database, and scripts for what a dump lacks: roles, and the database's settings.
+set -euo pipefail
+export PGHOST=$HOST PGUSER=$USERNAME PGPASSWORD=$PASSWORD PGDATABASE=$DATABASE
+query() { psql -X -q -A -t -v ON_ERROR_STOP=1; }
+pg_dump --format=custom --file=database.dump
+printf %s "$USERNAME" >USERNAME
+
+# A restore changes no role that exists, and gives this resource's user no login to another resource.
+query >roles.sql <<'SQL'
+SELECT format('SELECT %L WHERE NOT EXISTS (SELECT FROM pg_roles WHERE rolname = %L) \gexec',
+  format('CREATE ROLE %I ', rolname) || CASE WHEN rolname = current_user THEN '' ELSE concat_ws(' ',
+    CASE WHEN rolcanlogin THEN 'LOGIN' END, CASE WHEN rolsuper THEN 'SUPERUSER' END, CASE WHEN NOT rolinherit THEN 'NOINHERIT' END,
+    CASE WHEN rolcreatedb THEN 'CREATEDB' END, CASE WHEN rolcreaterole THEN 'CREATEROLE' END,
+    CASE WHEN rolreplication THEN 'REPLICATION' END, CASE WHEN rolbypassrls THEN 'BYPASSRLS' END, 'CONNECTION LIMIT ' || rolconnlimit,
+    'VALID UNTIL ' || quote_literal(rolvaliduntil), 'PASSWORD ' || quote_literal(rolpassword)) END, rolname)
+  FROM pg_authid WHERE rolname !~ '^pg_' AND rolname <> 'radial_replication';
+SELECT format('GRANT %s TO %s%s;', roleid::regrole, member::regrole, CASE WHEN admin_option THEN ' WITH ADMIN OPTION' END)
+  FROM pg_auth_members WHERE member::regrole::text !~ '^pg_';
+SQL
+
+query >settings.sql <<'SQL'
+SELECT format('ALTER %s DATABASE :"new" SET %I = %s;', CASE WHEN setrole <> 0 THEN format('ROLE %s IN', setrole::regrole) END, name,
+  CASE WHEN name ~ '^(search_path|temp_tablespaces|.*_preload_libraries)$' AND value <> '' THEN replace(value, '""', '''''')
+    ELSE quote_literal(value) END)
+  FROM pg_db_role_setting JOIN pg_database d ON d.oid = setdatabase, unnest(setconfig) setting,
+    split_part(setting, '=', 1) name, substr(setting, strpos(setting, '=') + 1) value
+  WHERE datname = current_database();
+SELECT 'REVOKE ALL ON DATABASE :"new" FROM PUBLIC;' FROM pg_database WHERE datname = current_database() AND datacl IS NOT NULL;
+SELECT format('GRANT %s ON DATABASE :"new" TO %s;', privilege_type, CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END)
+  FROM pg_database, aclexplode(datacl) WHERE datname = current_database();
+SQL

@@ -23,13 +23,58 @@ variable "backupClaim" {
 }
 
 variable "backupStorage" {
-  description = "Size of the backup volume that the recipe creates."
+  description = "Size of the backup volume that the recipe creates. With backupBucket, it may be empty."
   type        = string
   default     = "16Gi"
 }
 
+variable "backupBucket" {
+  description = "URL of an S3 bucket for the backups, as https://HOST/BUCKET/PREFIX. If empty, they stay on the volume."
+  type        = string
+  default     = ""
+}
+
+variable "backupSecret" {
+  description = "Secret with the keys accountName, accountKey and region for backupBucket."
+  type        = string
+  default     = ""
+}
+
+variable "backupImage" {
+  description = "Container image with rclone."
+  type        = string
+  default     = "docker.io/rclone/rclone:1.73"
+}
+
+locals {
+  client_image = try(local.server.client_image, local.image)
+  has_bucket   = var.backupBucket != ""
+  # With a bucket, the claim holds a backup during its upload. Setting a bucket thus deletes no earlier backups.
+  has_own_claim = var.backupSchedule != "" && var.backupClaim == "" && var.backupStorage != ""
+  backup_claim  = local.has_own_claim ? "${local.name}-backup" : var.backupClaim
+
+  backup_problems = compact([
+    local.has_bucket && !can(regex("^https?://[^/@?]+/[^/@?][^@?]*$", var.backupBucket)) ?
+    "The parameter backupBucket must have the form https://HOST/BUCKET or https://HOST/BUCKET/PREFIX, without keys." : "",
+    local.has_bucket && var.backupSecret == "" ? "The parameter backupBucket needs backupSecret." : "",
+    strcontains(var.backupBucket, "//${local.host}") ? "A server cannot hold its own backups: set backupBucket to another bucket." : "",
+    var.backupSchedule != "" && !local.has_bucket && local.backup_claim == "" ?
+    "The parameter backupSchedule needs backupBucket, backupClaim or backupStorage." : "",
+  ])
+
+  dump_env = concat(
+    [{ name = "BACKUP_IMAGE", value = local.image }, { name = "BACKUP_RESOURCE", value = replace(var.context.resource.id, "$", "$$") }],
+    [for name, value in local.env : { name = name, value = value }],
+  )
+  store_env = concat(
+    [{ name = "BACKUP_CLAIM", value = local.backup_claim }, { name = "BACKUP_KEEP", value = tostring(var.backupKeep) }],
+    local.has_bucket ? [{ name = "BACKUP_BUCKET", value = replace(var.backupBucket, "$", "$$") }] : [],
+  )
+  bucket_keys = local.has_bucket ? { BUCKET_ACCOUNT = "accountName", BUCKET_KEY = "accountKey", BUCKET_REGION = "region" } : {}
+}
+
 resource "kubernetes_persistent_volume_claim_v1" "backup" {
-  count            = var.backupSchedule != "" && var.backupClaim == "" ? 1 : 0
+  count            = local.has_own_claim ? 1 : 0
   wait_until_bound = false
   metadata {
     name      = "${local.name}-backup"
@@ -40,6 +85,34 @@ resource "kubernetes_persistent_volume_claim_v1" "backup" {
     access_modes       = ["ReadWriteOnce"]
     storage_class_name = local.storage_class
     resources { requests = { storage = var.backupStorage } }
+  }
+}
+
+# radial backup builds its Jobs from this ConfigMap and the StatefulSet. Its backup Job equals that of the CronJob.
+resource "kubernetes_config_map_v1" "backup" {
+  depends_on = [kubernetes_stateful_set_v1.server, kubernetes_persistent_volume_claim_v1.backup]
+  metadata {
+    name      = "${local.name}-backup"
+    namespace = local.namespace
+    labels    = local.labels
+  }
+  data = {
+    server       = local.name
+    image        = local.client_image
+    shell        = local.shell
+    "backup.sh"  = file("${path.module}/backup.sh")
+    "restore.sh" = file("${path.module}/restore.sh")
+    keep         = var.backupKeep
+    claim        = local.backup_claim
+    bucket       = var.backupBucket
+    bucketSecret = var.backupSecret
+    bucketImage  = var.backupImage
+  }
+  lifecycle {
+    precondition {
+      condition     = length(local.backup_problems) == 0
+      error_message = join(" ", local.backup_problems)
+    }
   }
 }
 
@@ -74,21 +147,17 @@ resource "kubernetes_cron_job_v1" "backup" {
               fs_group_change_policy = "OnRootMismatch"
               seccomp_profile { type = "RuntimeDefault" }
             }
-            container {
-              name        = "backup"
-              image       = try(local.server.backup_image, local.image)
-              command     = [local.shell, "-c", local.rotate_script]
-              args        = [local.shell, file("${path.module}/backup.sh")]
+            init_container {
+              name        = "dump"
+              image       = local.client_image
+              command     = ["sh", "-c", local.job_script, "job"]
+              args        = ["dump", local.shell, file("${path.module}/backup.sh")]
               working_dir = "/backup"
-              env {
-                name  = "BACKUP_KEEP"
-                value = var.backupKeep
-              }
               dynamic "env" {
-                for_each = local.env
+                for_each = local.dump_env
                 content {
-                  name  = env.key
-                  value = env.value
+                  name  = env.value.name
+                  value = env.value.value
                 }
               }
               dynamic "env" {
@@ -115,9 +184,54 @@ resource "kubernetes_cron_job_v1" "backup" {
                 sub_path   = local.name # It hides all other data in the claim.
               }
             }
+            container {
+              name        = "store"
+              image       = local.has_bucket ? var.backupImage : local.client_image
+              command     = ["sh", "-c", local.job_script, "job"]
+              args        = ["store"]
+              working_dir = "/backup"
+              dynamic "env" {
+                for_each = local.store_env
+                content {
+                  name  = env.value.name
+                  value = env.value.value
+                }
+              }
+              dynamic "env" {
+                for_each = local.bucket_keys
+                content {
+                  name = env.key
+                  value_from {
+                    secret_key_ref {
+                      name     = var.backupSecret
+                      key      = env.value
+                      optional = env.key != "BUCKET_KEY"
+                    }
+                  }
+                }
+              }
+              security_context {
+                allow_privilege_escalation = false
+                run_as_non_root            = true
+                capabilities { drop = ["ALL"] }
+              }
+              resources { requests = { cpu = "50m", memory = "64Mi" } }
+              volume_mount {
+                name       = "backup"
+                mount_path = "/backup"
+                sub_path   = local.name # It hides all other data in the claim.
+              }
+            }
             volume {
               name = "backup"
-              persistent_volume_claim { claim_name = coalesce(var.backupClaim, "${local.name}-backup") }
+              dynamic "persistent_volume_claim" {
+                for_each = compact([local.backup_claim])
+                content { claim_name = persistent_volume_claim.value }
+              }
+              dynamic "empty_dir" {
+                for_each = local.backup_claim == "" ? [true] : []
+                content {}
+              }
             }
           }
         }

@@ -26,8 +26,6 @@ var (
 	backupTemplate []byte
 	//go:embed backup.tf
 	backupModule string
-	//go:embed rotate.sh
-	rotateScript string
 	//go:embed servers
 	servers embed.FS
 )
@@ -50,8 +48,12 @@ func generate(dir string) error {
 	if err != nil {
 		return err
 	}
-	scripts := map[string]any{"rotate": rotateScript}
-	for _, name := range []string{"start", "backup"} {
+	job, err := os.ReadFile("job.sh")
+	if err != nil {
+		return err
+	}
+	scripts := map[string]any{"job": string(job)}
+	for _, name := range []string{"start", "backup", "restore"} {
 		script, err := os.ReadFile(filepath.Join(dir, name+".sh"))
 		if err != nil {
 			return err
@@ -79,8 +81,8 @@ func generate(dir string) error {
 	if err := os.WriteFile(filepath.Join(dir, "server.tf"), []byte("# "+notice+"\n\n"+sharedModule), 0o644); err != nil {
 		return err
 	}
-	module := fmt.Sprintf("# %s\n\n%s\nlocals {\n  rotate_script = <<EOT\n%sEOT\n}\n",
-		notice, backupModule, strings.NewReplacer("${", "$${", "%{", "%%{").Replace(rotateScript))
+	module := fmt.Sprintf("# %s\n\n%s\nlocals {\n  job_script = <<EOT\n%sEOT\n}\n",
+		notice, backupModule, strings.NewReplacer("${", "$${", "%{", "%%{").Replace(string(job)))
 	return os.WriteFile(filepath.Join(dir, "backup.tf"), []byte(module), 0o644)
 }
 

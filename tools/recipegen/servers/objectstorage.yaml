@@ -1,13 +1,12 @@
 metadata: {description: "An S3 bucket, served by the Versity S3 Gateway."}
 parameters:
   image: {defaultValue: "docker.io/versity/versitygw:v1.8.0"}
-  backupImage: {type: string, defaultValue: "docker.io/rclone/rclone:1.73", metadata: {description: Container image with rclone for the backups.}}
 variables:
   product: objectstorage
   port: 7070
   shell: sh
   memory: {S: 64Mi}
-  backupImage: "[parameters('backupImage')]"
+  clientImage: "[parameters('backupImage')]"
   bucket: "[coalesce(tryGet(variables('properties'), 'containerName'), 'data')]"
   settings: {BUCKET: "[variables('bucket')]", USERNAME: radial}
   serverProblems:

@@ -1,0 +1,43 @@
+# Replaces all databases, and keeps the resource's user. mongorestore cannot leave out or rename anything while it replays
+# the operations in a dump, so the backup is first restored to a server in this pod. That also proves that it is usable.
+set -euo pipefail
+export SOURCE=$DATABASE
+[[ ! -e DATABASE ]] || SOURCE=$(<DATABASE)
+run() { printf '%s\n' "$1" >step.js && mongosh --quiet --nodb --eval 'disableTelemetry()' --file step.js; }
+literal() { printf %s "${1//\*/\\*}"; }
+
+mkdir trial
+mongod --dbpath trial --bind_ip 127.0.0.1 --port 27018 --nounixsocket --wiredTigerCacheSizeGB 0.25 --logpath trial.log &
+trial=$!
+trap 'kill $trial' EXIT
+until (: </dev/tcp/127.0.0.1/27018) 2>/dev/null; do
+  kill -0 $trial
+  sleep 0.2
+done
+mongorestore --port 27018 --stopOnError --oplogReplay --gzip --archive=databases.archive.gz
+run '
+const { SOURCE, DATABASE, USERNAME } = process.env;
+const trial = new Mongo("mongodb://127.0.0.1:27018/").getDB("admin");
+const names = trial.runCommand({ listDatabases: 1 }).databases.map((d) => d.name);
+if (SOURCE !== DATABASE && names.includes(SOURCE) && names.includes(DATABASE)) {
+  throw new Error(`The backup has both ${SOURCE} and ${DATABASE}: restore it to a resource whose database is ${SOURCE}.`);
+}
+if (!names.includes(SOURCE)) {
+  print(`note: The backup has no database ${SOURCE}. Its databases keep their names.`);
+}
+trial.getCollection("system.users").deleteMany({ db: "admin", $or: [{ user: USERNAME }, { "roles.role": "root" }] });'
+mongodump --port 27018 --gzip --archive=checked.archive.gz
+
+run '
+const { NAME, HOST, USERNAME, PASSWORD } = process.env;
+const login = `${encodeURIComponent(USERNAME)}:${encodeURIComponent(PASSWORD)}`;
+const primary = new Mongo(`mongodb://${login}@${HOST}/?authSource=admin&replicaSet=${NAME}`).getDB("admin");
+for (const { name } of primary.runCommand({ listDatabases: 1 }).databases) {
+  if (!["admin", "config", "local"].includes(name) && !primary.getSiblingDB(name).dropDatabase().ok) {
+    throw new Error(`Cannot drop the database ${name}.`);
+  }
+}'
+rename=()
+[[ $SOURCE == "$DATABASE" ]] || rename=(--nsFrom="$(literal "$SOURCE").*" --nsTo="$(literal "$DATABASE").*")
+mongorestore --host="$NAME/$HOST" --username="$USERNAME" --authenticationDatabase=admin --stopOnError --bypassDocumentValidation \
+  --nsExclude='config.*' "${rename[@]}" --gzip --archive=checked.archive.gz <<<"$PASSWORD"

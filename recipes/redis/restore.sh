@@ -1,0 +1,38 @@
+# Replaces all keys. A server in this pod loads the backup, and the primary replicates that server for a moment. The
+# primary keeps its own data until it has received the whole copy.
+set -euo pipefail
+export REDISCLI_AUTH=$PASSWORD
+primary() { redis-cli -e -h "$NAME-0.$DOMAIN" "$@"; }
+trial() { redis-cli -e -h 127.0.0.1 "$@"; }
+
+redis-check-rdb dump.rdb
+redis-server --dir "$PWD" --requirepass "$PASSWORD" --save '' --repl-diskless-sync-delay 0 &
+server=$!
+trap 'kill $server' EXIT
+until [[ $(trial ping 2>/dev/null) == PONG ]]; do
+  kill -0 $server
+  sleep 0.2
+done
+
+address=$(primary client info | sed -E 's/.* addr=\[?([^] ]*)\]?:[0-9]+ .*/\1/')
+trap 'primary replicaof no one; kill $server' EXIT
+trap 'exit 1' TERM
+primary replicaof "$address" 6379
+deadline=$((SECONDS + 60))
+until [[ $(primary info replication) =~ master_link_status:up ]]; do
+  [[ $(trial info replication) =~ connected_slaves:0 ]] || deadline=$((SECONDS + 60))
+  if ((SECONDS > deadline)); then
+    echo "The server cannot connect to this pod at $address: allow it in the namespace's network policies." >&2
+    exit 1
+  fi
+  sleep 0.2
+done
+primary replicaof no one
+trap 'kill $server' EXIT
+
+# The new data survives a restart only once the primary has rewritten its append-only file.
+while [[ $(primary info persistence) =~ aof_rewrite_(in_progress|scheduled):1 ]]; do sleep 0.2; done
+[[ $(primary info persistence) =~ aof_last_bgrewrite_status:ok ]] || {
+  echo "The server has the restored data, but cannot write it to its volume." >&2
+  exit 1
+}
