@@ -167,9 +167,23 @@ func recipeToWire(specified any, s Status) map[string]any {
 func outputsToWire(outputs []core.Output) []any {
 	list := make([]any, len(outputs))
 	for i, o := range outputs {
-		list[i] = map[string]any{"id": o.ID.String(), "localID": o.LocalID, "radiusManaged": o.Managed}
+		fields := map[string]any{"id": o.ID.String(), "localID": o.LocalID, "radiusManaged": o.Managed}
+		if uid := configMapUID(o); uid != "" {
+			fields["uid"] = uid
+		}
+		list[i] = fields
 	}
 	return list
+}
+
+// configMapUID returns the UID of an output that is a ConfigMap. A client that reads settings from one can thus tell whether
+// its kubeconfig leads to the right cluster. Other outputs are skipped, because decoding every handle would slow down lists.
+func configMapUID(o core.Output) string {
+	var handle struct{ Ref struct{ UID string } }
+	if len(o.ID.Types) != 1 || o.ID.Types[0].Type != "ConfigMap" || json.Unmarshal(o.Handle, &handle) != nil {
+		return ""
+	}
+	return handle.Ref.UID
 }
 
 // Secrets implements listSecrets. It returns the sensitive properties of a resource and the secrets of its
