@@ -130,6 +130,7 @@ databases: ## Install the servers of the bundled recipes from conda-forge into b
 	@tools/conda-package.sh $(BIN)/databases/mongo-shell mongodb 5.0.3
 	@tools/conda-package.sh $(BIN)/databases/redis-7.4 redis-server 7.4.7
 	@tools/conda-package.sh $(BIN)/databases/rabbitmq-4.2 rabbitmq-server 4.2.5
+	@tools/conda-package.sh $(BIN)/databases/rclone rclone 1.73.3
 	@[ "$$(id -u)" != 0 ] || tools/install.sh iproute2
 
 .PHONY: real-bicep

@@ -6,6 +6,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/cmd/adopt"
 	"github.com/radial-project/radial/internal/cli/cmd/app"
 	"github.com/radial-project/radial/internal/cli/cmd/audit"
+	"github.com/radial-project/radial/internal/cli/cmd/backup"
 	"github.com/radial-project/radial/internal/cli/cmd/bicep"
 	"github.com/radial-project/radial/internal/cli/cmd/cluster"
 	"github.com/radial-project/radial/internal/cli/cmd/dashboard"
@@ -59,6 +60,7 @@ var sections = []struct {
 		"app":       app.NewCommand,
 		"graph":     graph.NewCommand,
 		"resource":  resource.NewCommand,
+		"backup":    backup.NewCommand,
 		"deploy":    deploy.NewCommand,
 		"validate":  deploy.NewValidateCommand,
 		"bicep":     bicep.NewCommand,

@@ -43,6 +43,7 @@ var images = map[string]image{
 		installed: []string{"databases/rabbitmq-4.2"}, firstInPath: "lib/rabbitmq/sbin",
 		env: []string{"RABBITMQ_LOG_BASE=/tmp", "ERL_AFLAGS=+sbwt none +sbwtdcpu none +sbwtdio none"},
 	},
+	"rclone:1.73":      {installed: []string{"databases/rclone"}},
 	"versitygw:v1.8.0": {installed: []string{"versitygw"}},
 }
 

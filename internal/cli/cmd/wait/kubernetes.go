@@ -70,6 +70,12 @@ func waitObject[T any](ctx context.Context, k *cmdutil.KubernetesFlags, gvr sche
 	return w, err
 }
 
+// ForRecipe waits until a Recipe in the selected namespace is ready, as radial wait does.
+func ForRecipe(ctx context.Context, f *cmdutil.Factory, k *cmdutil.KubernetesFlags, name string) error {
+	_, err := waitRecipe(ctx, f, k, name)
+	return err
+}
+
 func waitRecipe(ctx context.Context, f *cmdutil.Factory, k *cmdutil.KubernetesFlags, name string) (waitResult, error) {
 	log := waitReporter{factory: f}
 	defer log.stop()

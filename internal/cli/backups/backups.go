@@ -1,0 +1,96 @@
+// Package backups writes, lists and restores the backups of the servers that recipes run. Each of these is a Job that runs
+// the steps of recipes/job.sh, and that is created with the user's own credentials.
+package backups
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/radial-project/radial/internal/cli/exit"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/lazyregexp"
+)
+
+// Backup is a complete backup.
+type Backup struct {
+	Name string `json:"name"`
+	// Server is the name of the server's StatefulSet, and of the folder with its backups.
+	Server string    `json:"server"`
+	Time   time.Time `json:"time"`
+	Bytes  int64     `json:"bytes"`
+	// Resource and Image describe the server. They are empty in a backup without a manifest.
+	Resource string `json:"resource,omitempty"`
+	Image    string `json:"image,omitempty"`
+
+	// owner tells apart the resources that have had one id.
+	owner string
+}
+
+// Path returns the backup's folder in its claim or bucket.
+func (b Backup) Path() string { return b.Server + "/" + b.Name }
+
+// Argument implements [ui.Named].
+func (b Backup) Argument() string { return b.Path() }
+
+const serverPattern = `[a-z0-9][a-z0-9-]*`
+
+var (
+	serverName = lazyregexp.New(`^` + serverPattern + `$`)
+	manifest   = lazyregexp.New(`^backup (` + serverPattern + `)/(([0-9T-]{19}Z)(?:-([0-9a-f]+)-[a-z0-9]+)?) (\d+) \S+ (\S+) (.+)$`)
+)
+
+// Parse returns the backups whose manifests are in a log, from the oldest to the newest.
+func Parse(log string) (all []Backup) {
+	for line := range strings.Lines(log) {
+		m := manifest().FindStringSubmatch(strings.TrimSuffix(line, "\n"))
+		if m == nil {
+			continue
+		}
+		b := Backup{Server: m[1], Name: m[2], owner: m[4]}
+		b.Time, _ = time.Parse("2006-01-02T15-04-05Z", m[3]) // A folder with an impossible time sorts first.
+		kibibytes, _ := strconv.ParseInt(m[5], 10, 48)       // An impossible size is cut to the largest one.
+		b.Bytes = kibibytes << 10
+		if b.owner != "" {
+			b.Image, b.Resource = m[6], m[7]
+		}
+		all = append(all, b)
+	}
+	slices.SortFunc(all, func(a, b Backup) int { return cmp.Or(a.Time.Compare(b.Time), cmp.Compare(a.Path(), b.Path())) })
+	return all
+}
+
+// ServerOf returns the server in a backup's path, or "" if the text is only a name.
+func ServerOf(pathOrName string) string {
+	if server, _, found := strings.Cut(pathOrName, "/"); found && serverName().MatchString(server) {
+		return server
+	}
+	return ""
+}
+
+// Select returns the only backup whose name or path starts with prefix. Without a prefix it returns the newest, unless the
+// backups are of several resources: one that was created again after a loss has newer backups, which are empty.
+func Select(all []Backup, prefix string) (Backup, error) {
+	if len(all) == 0 {
+		return Backup{}, core.Errorf(core.CodeNotFound, "there is no backup to restore (see radial backup list)")
+	}
+	if prefix == "" {
+		newest := all[len(all)-1]
+		if slices.ContainsFunc(all, func(b Backup) bool { return b.owner != "" && b.owner != newest.owner }) {
+			return Backup{}, exit.Usagef("several resources of this name have left backups: choose one with --backup (see radial backup list)")
+		}
+		return newest, nil
+	}
+	found := slices.DeleteFunc(slices.Clone(all), func(b Backup) bool {
+		return !strings.HasPrefix(b.Name, prefix) && !strings.HasPrefix(b.Path(), prefix)
+	})
+	switch len(found) {
+	case 0:
+		return Backup{}, core.Errorf(core.CodeNotFound, "backup %q does not exist (see radial backup list)", prefix)
+	case 1:
+		return found[0], nil
+	}
+	return Backup{}, exit.Usagef("%d backups start with %q: use more of the name (see radial backup list)", len(found), prefix)
+}

@@ -1,0 +1,210 @@
+package backups
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	authorizationv1 "k8s.io/api/authorization/v1"
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/dynamic"
+	"k8s.io/client-go/kubernetes"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/cli/kube"
+	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/core"
+)
+
+// Cluster runs the Jobs of backups with the user's credentials, and shows their progress.
+type Cluster struct {
+	// Host is the address of the API server.
+	Host    string
+	typed   kubernetes.Interface
+	dynamic dynamic.Interface
+	term    *ui.Terminal
+	checked map[string]bool // the namespaces in which the user is known to have all rights
+}
+
+// NewCluster returns the cluster of the clients. It sends no request.
+func NewCluster(clients *kube.Clients, term *ui.Terminal) (_ *Cluster, err error) {
+	c := &Cluster{Host: clients.Config.Host, term: term, checked: map[string]bool{}}
+	if c.typed, err = clients.Typed(); err != nil {
+		return nil, err
+	}
+	c.dynamic, err = clients.Dynamic()
+	return c, err
+}
+
+var rights = []authorizationv1.ResourceAttributes{
+	{Verb: "get", Resource: "configmaps"},
+	{Verb: "get", Group: "apps", Resource: "statefulsets"},
+	{Verb: "create", Group: "batch", Resource: "jobs"},
+	{Verb: "get", Group: "batch", Resource: "jobs"},
+	{Verb: "watch", Group: "batch", Resource: "jobs"},
+	{Verb: "delete", Group: "batch", Resource: "jobs"},
+	{Verb: "list", Resource: "pods"},
+	{Verb: "watch", Resource: "pods"},
+	{Verb: "get", Resource: "pods", Subresource: "log"},
+}
+
+// checkRights keeps a user from starting a Job that the command could not follow.
+func (c *Cluster) checkRights(ctx context.Context, namespace string) error {
+	if c.checked[namespace] {
+		return nil
+	}
+	var missing []string
+	for _, right := range rights {
+		right.Namespace = namespace
+		review, err := c.typed.AuthorizationV1().SelfSubjectAccessReviews().Create(ctx, &authorizationv1.SelfSubjectAccessReview{
+			Spec: authorizationv1.SelfSubjectAccessReviewSpec{ResourceAttributes: &right},
+		}, metav1.CreateOptions{})
+		if err != nil {
+			return fmt.Errorf("cannot use the cluster at %s (select another with --kube-context): %w", c.Host, err)
+		}
+		if !review.Status.Allowed {
+			missing = append(missing, strings.TrimSuffix(right.Verb+" "+right.Resource+"/"+right.Subresource, "/"))
+		}
+	}
+	if len(missing) > 0 {
+		return core.Errorf(core.CodeForbidden, "you may not %s in namespace %s of the cluster at %s: "+
+			"ask for the role edit there, or select other credentials with --kube-context", strings.Join(missing, ", "), namespace, c.Host)
+	}
+	c.checked[namespace] = true
+	return nil
+}
+
+// Server returns the server of a resource. It fails if this is not the cluster in which the resource's recipe ran.
+func (c *Cluster) Server(ctx context.Context, r *arm.Resource) (Server, error) {
+	id, err := core.ParseID(r.ID)
+	if err != nil {
+		return Server{}, err
+	}
+	output, uid := settingsOutput(r)
+	if output.IsZero() {
+		return Server{}, unsupported(r)
+	}
+	namespace := output.Scopes[0].Name
+	if err := c.checkRights(ctx, namespace); err != nil {
+		return Server{}, err
+	}
+	settings, err := c.typed.CoreV1().ConfigMaps(namespace).Get(ctx, output.Name(), metav1.GetOptions{})
+	if err != nil && !apierrors.IsNotFound(err) {
+		return Server{}, fmt.Errorf("cannot read the backup settings of %s: %w", r.Name, err)
+	}
+	// Another installation may have a resource with the same id, whose objects then differ only in their UIDs.
+	if err != nil || !strings.EqualFold(settings.Annotations[radapp.AnnotationOwner], r.ID) || uid != "" && uid != string(settings.UID) {
+		return Server{}, core.Errorf(core.CodeNotFound, "the cluster at %s does not have the ConfigMap %s/%s that was created for %s in "+
+			"cluster %q: select that cluster with --kube-context, or change a tag of the resource to run its recipe again",
+			c.Host, namespace, output.Name(), r.Name, output.Plane.Name)
+	}
+	for _, key := range []string{"server", "image", "shell", "keep", "backup.sh", "restore.sh"} {
+		if settings.Data[key] == "" {
+			return Server{}, unsupported(r)
+		}
+	}
+	set, err := c.typed.AppsV1().StatefulSets(namespace).Get(ctx, settings.Data["server"], metav1.GetOptions{})
+	if err != nil {
+		return Server{}, fmt.Errorf("cannot read the server of %s: %w", r.Name, err)
+	}
+	return NewServer(id, settings, set), nil
+}
+
+func unsupported(r *arm.Resource) error {
+	if state := ui.State(*r); state != string(core.StateSucceeded) {
+		return core.Errorf(core.CodeConflict, "%s is not provisioned, but %s (see radial why resource%s)", r.Name, state, r.ID)
+	}
+	return core.Errorf(core.CodeConflict, "the recipe of %s does not support radial backup: use the current version of a bundled "+
+		"recipe for a data service (see radial recipe what-if before you register it)", r.Name)
+}
+
+// settingsOutput returns the id and the UID of the resource's ConfigMap NAME-backup, or the zero id.
+func settingsOutput(r *arm.Resource) (id core.ID, uid string) {
+	status, _ := r.Properties["status"].(map[string]any)
+	outputs, _ := status["outputResources"].([]any)
+	retained, _ := status["retainedOutputs"].([]any)
+	replaced, _ := status["replacedOutputs"].([]any)
+	for _, output := range outputs {
+		fields, _ := output.(map[string]any)
+		text := core.StringAt(fields, "id")
+		former := slices.ContainsFunc(slices.Concat(retained, replaced), func(v any) bool { return strings.EqualFold(fmt.Sprint(v), text) })
+		id, err := core.ParseID(text)
+		if err == nil && !former && len(id.Scopes) == 1 && id.Type() == "core/ConfigMap" && strings.HasSuffix(id.Name(), "-backup") {
+			return id, core.StringAt(fields, "uid")
+		}
+	}
+	return core.ID{}, ""
+}
+
+// Create writes a backup of a server.
+func (c *Cluster) Create(ctx context.Context, s Server, to Location) (Backup, error) {
+	if _, err := c.finishedRestore(ctx, s); err != nil {
+		return Backup{}, err
+	}
+	job := s.newJob(s.BackupPod(to))
+	job.GenerateName, job.Spec.ActiveDeadlineSeconds = s.Name()+"-backup-", new(int64(deadlineSeconds))
+	log, err := c.run(ctx, job, "backing up "+s.Resource.Name())
+	if err != nil {
+		return Backup{}, err
+	}
+	written := Parse(log)
+	if len(written) != 1 {
+		return Backup{}, fmt.Errorf("the Job has ended without naming a backup of %s (see radial backup list)", s.Resource.Name())
+	}
+	return written[0], nil
+}
+
+// List returns the backups of a server, or all backups if server is empty, from the oldest to the newest.
+func (c *Cluster) List(ctx context.Context, namespace string, in Location, server string) ([]Backup, error) {
+	if err := c.checkRights(ctx, namespace); err != nil {
+		return nil, err
+	}
+	job := newJob(namespace, in.ListPod(server))
+	job.GenerateName, job.Spec.ActiveDeadlineSeconds = "radial-backup-list-", new(int64(deadlineSeconds))
+	log, err := c.run(ctx, job, "listing the backups in "+in.String())
+	return Parse(log), err
+}
+
+// Restore restores a backup into a server. Its Job has a fixed name, so a server has one restore at a time.
+func (c *Cluster) Restore(ctx context.Context, s Server, from Location, b Backup) error {
+	earlier, err := c.finishedRestore(ctx, s)
+	if err == nil && earlier != nil {
+		err = c.delete(ctx, earlier)
+	}
+	if err != nil {
+		return err
+	}
+	job := s.newJob(s.RestorePod(from, b))
+	job.Name = s.restoreName()
+	_, err = c.run(ctx, job, "restoring "+s.Resource.Name())
+	return err
+}
+
+// finishedRestore returns the Job that an interrupted command left, if any. It fails if a restore is still running.
+func (c *Cluster) finishedRestore(ctx context.Context, s Server) (*batchv1.Job, error) {
+	job, err := c.typed.BatchV1().Jobs(s.Namespace()).Get(ctx, s.restoreName(), metav1.GetOptions{})
+	switch {
+	case apierrors.IsNotFound(err):
+		return nil, nil
+	case err != nil:
+		return nil, fmt.Errorf("cannot look for a running restore: %w", err)
+	case outcome(job) == nil:
+		return nil, core.Errorf(core.CodeConflict, "%s is being restored: wait for the Job, which you can follow with %s",
+			s.Resource.Name(), logsCommand(job))
+	}
+	return job, nil
+}
+
+func (s Server) restoreName() string { return s.Name() + "-restore" }
+
+// newJob returns a Job that is deleted with the resource, whose claim its pod would otherwise keep in use.
+func (s Server) newJob(pod corev1.PodTemplateSpec) *batchv1.Job {
+	job := newJob(s.Namespace(), pod)
+	job.OwnerReferences = []metav1.OwnerReference{{APIVersion: "v1", Kind: "ConfigMap", Name: s.settings.Name, UID: s.settings.UID}}
+	return job
+}

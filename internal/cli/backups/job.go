@@ -1,0 +1,207 @@
+package backups
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+
+	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/platform/objectwatch"
+)
+
+const (
+	// deadlineSeconds limits a backup as the recipes' CronJob does. Later backups delete what it abandons after that time.
+	deadlineSeconds = 6 * 60 * 60
+	// keptSeconds is how long the Job of an interrupted command remains after it has finished.
+	keptSeconds = 24 * 60 * 60
+	// shownLines is the length of the end of a log that is shown as the reason for a failure.
+	shownLines = 20
+	// patience is how long a pod may take to start before the user is told why it has not.
+	patience = 15 * time.Second
+)
+
+var (
+	errCannotStart = errors.New("its pod cannot start")
+	// hopeless lists the reasons for which a container waits until somebody corrects a name or creates a Secret.
+	hopeless = []string{"CreateContainerConfigError", "ImagePullBackOff", "InvalidImageName", "ErrImageNeverPull"}
+)
+
+func newJob(namespace string, pod corev1.PodTemplateSpec) *batchv1.Job {
+	return &batchv1.Job{
+		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Labels: map[string]string{"app.kubernetes.io/managed-by": "radial"}},
+		Spec:       batchv1.JobSpec{Template: pod, BackoffLimit: new(int32(0)), TTLSecondsAfterFinished: new(int32(keptSeconds))},
+	}
+}
+
+func logsCommand(job *batchv1.Job) string {
+	return fmt.Sprintf("kubectl logs -n %s job/%s --all-containers", job.Namespace, job.Name)
+}
+
+// outcome returns the condition Complete or Failed of a Job, or nil while it has neither.
+func outcome(job *batchv1.Job) *batchv1.JobCondition {
+	for _, c := range job.Status.Conditions {
+		if c.Status == corev1.ConditionTrue && (c.Type == batchv1.JobComplete || c.Type == batchv1.JobFailed) {
+			return &c
+		}
+	}
+	return nil
+}
+
+// run creates a Job, waits until it is complete, and returns the log of its last container. It deletes the Job once its
+// outcome is known. What describes the work, as in "backing up db".
+func (c *Cluster) run(ctx context.Context, job *batchv1.Job, what string) (log string, err error) {
+	job, err = c.typed.BatchV1().Jobs(job.Namespace).Create(ctx, job, metav1.CreateOptions{})
+	if err != nil {
+		return "", fmt.Errorf("cannot start %s: %w", what, err)
+	}
+	continues := fmt.Sprintf("the Job may still be %s; see %s", what, logsCommand(job))
+	c.term.Progress = continues
+	stop := c.term.StartSpinner(what)
+	result, err := c.await(ctx, job)
+	stop()
+	switch {
+	case ctx.Err() != nil:
+		return "", ctx.Err()
+	case errors.Is(err, errCannotStart):
+		return "", errors.Join(fmt.Errorf("%s failed: %w", what, err), c.delete(ctx, job))
+	case err != nil:
+		return "", fmt.Errorf("%s: %w", continues, err)
+	case result == nil:
+		return "", fmt.Errorf("%s did not finish: the Job %s/%s was deleted", what, job.Namespace, job.Name)
+	}
+	log, err = c.readLogs(ctx, job, result.Type == batchv1.JobComplete)
+	if result.Type == batchv1.JobFailed {
+		if err != nil {
+			log = fmt.Sprintf("%s; its log cannot be read: %v", result.Message, err)
+		}
+		log = strings.ReplaceAll(strings.TrimSpace(cmp.Or(log, result.Message)), "\n", "\n  ")
+		return "", errors.Join(fmt.Errorf("%s failed:\n  %s", what, log), c.delete(ctx, job))
+	}
+	if err != nil {
+		return "", fmt.Errorf("the Job has finished %s, but its log cannot be read (try %s): %w", what, logsCommand(job), err)
+	}
+	c.term.Progress = ""
+	_ = c.delete(ctx, job) // The work is done, and the Job expires by itself.
+	return log, nil
+}
+
+// await returns the outcome of a Job, or nil if it was deleted before it had one.
+func (c *Cluster) await(ctx context.Context, job *batchv1.Job) (result *batchv1.JobCondition, err error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	defer ui.Background(ctx, func(ctx context.Context) { cancel(c.watchStart(ctx, job)) })()
+	known := &unstructured.Unstructured{}
+	known.SetUID(job.UID)
+	known.SetResourceVersion(job.ResourceVersion)
+	jobs := c.dynamic.Resource(batchv1.SchemeGroupVersion.WithResource("jobs")).Namespace(job.Namespace)
+	err = objectwatch.Until(ctx, jobs, job.Name, known, func(u *unstructured.Unstructured) bool {
+		if u == nil || u.GetUID() != job.UID {
+			return true
+		}
+		var seen batchv1.Job
+		if runtime.DefaultUnstructuredConverter.FromUnstructured(u.Object, &seen) == nil {
+			result = outcome(&seen)
+		}
+		return result != nil
+	})
+	if err != nil && ctx.Err() != nil {
+		err = context.Cause(ctx)
+	}
+	return result, err
+}
+
+func podsOf(job *batchv1.Job) metav1.ListOptions {
+	return metav1.ListOptions{LabelSelector: batchv1.ControllerUidLabel + "=" + string(job.UID)}
+}
+
+// watchStart returns an error when a container of the Job cannot start, which Kubernetes would retry forever.
+func (c *Cluster) watchStart(ctx context.Context, job *batchv1.Job) error {
+	slow := time.AfterFunc(patience, func() {
+		c.term.PrintLine(fmt.Sprintf("Waiting: the pod has not started; see kubectl describe -n %[1]s job/%[2]s, "+
+			"and kubectl describe -n %[1]s pod -l job-name=%[2]s", job.Namespace, job.Name))
+	})
+	defer slow.Stop()
+	for attempt := 0; ; attempt++ {
+		if w, err := c.typed.CoreV1().Pods(job.Namespace).Watch(ctx, podsOf(job)); err == nil {
+			for event := range w.ResultChan() {
+				pod, ok := event.Object.(*corev1.Pod)
+				if !ok {
+					continue
+				}
+				for _, status := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
+					if waiting := status.State.Waiting; waiting == nil {
+						slow.Stop()
+					} else if slices.Contains(hopeless, waiting.Reason) {
+						w.Stop()
+						return fmt.Errorf("%w: %s", errCannotStart, cmp.Or(waiting.Message, waiting.Reason))
+					}
+				}
+			}
+		}
+		if err := core.Sleep(ctx, core.Backoff{Initial: 100 * time.Millisecond, Max: 5 * time.Second}.Delay(attempt)); err != nil {
+			return err
+		}
+	}
+}
+
+// readLogs prints the notes of a finished Job's scripts. It returns the log of the last container if the Job is complete,
+// and otherwise the end of the log of the container that failed.
+func (c *Cluster) readLogs(ctx context.Context, job *batchv1.Job, complete bool) (log string, err error) {
+	pods := c.typed.CoreV1().Pods(job.Namespace)
+	list, err := pods.List(ctx, podsOf(job))
+	if err != nil {
+		return "", err
+	}
+	if len(list.Items) == 0 {
+		return "", errors.New("its pod was deleted")
+	}
+	pod := list.Items[0]
+	for _, status := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
+		ended := status.State.Terminated
+		if ended == nil || !complete && ended.ExitCode == 0 {
+			continue
+		}
+		options := &corev1.PodLogOptions{Container: status.Name}
+		if !complete {
+			options.TailLines = new(int64(shownLines))
+		}
+		text, err := pods.GetLogs(pod.Name, options).DoRaw(ctx)
+		if err != nil {
+			return "", err
+		}
+		if log = string(text); !complete {
+			return fmt.Sprintf("%s\nThe step %s ended with code %d (%s).", strings.TrimSpace(log), status.Name, ended.ExitCode, ended.Reason), nil
+		}
+		for line := range strings.Lines(log) {
+			if note, ok := strings.CutPrefix(line, "note: "); ok {
+				c.term.PrintLine("Note: " + strings.TrimSpace(note))
+			}
+		}
+	}
+	if !complete {
+		return pod.Status.Message, nil // The pod was evicted or refused by its node.
+	}
+	return log, nil
+}
+
+func (c *Cluster) delete(ctx context.Context, job *batchv1.Job) error {
+	err := c.typed.BatchV1().Jobs(job.Namespace).Delete(ctx, job.Name, metav1.DeleteOptions{
+		Preconditions: metav1.NewUIDPreconditions(string(job.UID)), PropagationPolicy: new(metav1.DeletePropagationBackground),
+	})
+	if err != nil && !apierrors.IsNotFound(err) && !apierrors.IsConflict(err) {
+		return fmt.Errorf("cannot delete the Job %s/%s: %w", job.Namespace, job.Name, err)
+	}
+	return nil
+}

@@ -1,0 +1,174 @@
+package backups
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/recipes"
+)
+
+// DefaultImage is the image with rclone that the bundled recipes use too.
+const DefaultImage = "docker.io/rclone/rclone:1.73"
+
+// Location is where backups are: in a bucket if it has one, and otherwise in its claim.
+type Location struct {
+	// Claim is the name of a PersistentVolumeClaim. With a bucket, it holds a new backup during its upload.
+	Claim string
+	// Bucket is a URL of the form https://HOST/BUCKET/PREFIX, and Secret names the Secret with its keys.
+	Bucket, Secret string
+	// Image has a shell and, for a bucket, rclone.
+	Image string
+}
+
+// IsSet reports whether the location has a bucket or a claim.
+func (l Location) IsSet() bool { return l.Bucket != "" || l.Claim != "" }
+
+// String describes the location for messages.
+func (l Location) String() string { return cmp.Or(l.Bucket, "claim "+l.Claim) }
+
+// Server is the server of a resource, as the ConfigMap NAME-backup of its recipe describes it.
+type Server struct {
+	Resource core.ID
+	settings *corev1.ConfigMap
+	set      *appsv1.StatefulSet
+}
+
+// NewServer returns the server of a resource from its ConfigMap and the StatefulSet that this names.
+func NewServer(id core.ID, settings *corev1.ConfigMap, set *appsv1.StatefulSet) Server {
+	return Server{Resource: id, settings: settings, set: set}
+}
+
+// Name returns the name of the server's StatefulSet.
+func (s Server) Name() string { return s.set.Name }
+
+// Namespace returns the namespace of the server and its Jobs.
+func (s Server) Namespace() string { return s.set.Namespace }
+
+// Location returns chosen if that is set, and otherwise the location in the recipe's parameters. Either gets an image.
+func (s Server) Location(chosen Location) Location {
+	l, data := chosen, s.settings.Data
+	if !l.IsSet() {
+		l.Claim, l.Bucket, l.Secret = data["claim"], data["bucket"], data["bucketSecret"]
+	}
+	if l.Bucket != "" {
+		l.Image = cmp.Or(l.Image, data["bucketImage"])
+	}
+	l.Image = cmp.Or(l.Image, data["image"])
+	return l
+}
+
+// BackupPod returns the pod that writes a backup. It deletes older backups only from the recipe's own location.
+func (s Server) BackupPod(to Location) corev1.PodTemplateSpec {
+	data, server := s.settings.Data, s.set.Spec.Template.Spec.Containers[0]
+	keep := "0"
+	if to.Bucket == data["bucket"] && (to.Bucket != "" || to.Claim == data["claim"]) {
+		keep = data["keep"]
+	}
+	dump := step("dump", data["image"], data["shell"], data["backup.sh"])
+	dump.Env = append([]corev1.EnvVar{variable("BACKUP_IMAGE", server.Image), variable("BACKUP_RESOURCE", s.Resource.String())}, server.Env...)
+	store := step("store", to.Image)
+	store.Env = append([]corev1.EnvVar{variable("BACKUP_CLAIM", to.Claim), variable("BACKUP_KEEP", keep)}, to.bucketEnv()...)
+	dump.VolumeMounts = []corev1.VolumeMount{{Name: "backup", MountPath: "/backup", SubPath: s.Name()}}
+	store.VolumeMounts = dump.VolumeMounts
+	return s.pod(dump, store, volume("backup", to.Claim))
+}
+
+// RestorePod returns the pod that restores a backup into the server. The backup is verified before the server is touched.
+func (s Server) RestorePod(from Location, b Backup) corev1.PodTemplateSpec {
+	data, server := s.settings.Data, s.set.Spec.Template.Spec.Containers[0]
+	work := corev1.VolumeMount{Name: "work", MountPath: "/work"}
+	fetch, source := from.reader(step("fetch", from.Image, b.Path(), "/work/backup"), b.Server)
+	fetch.VolumeMounts = append(fetch.VolumeMounts, work)
+	restore := step("restore", data["image"])
+	restore.Command, restore.Args, restore.WorkingDir = []string{data["shell"], "-c", data["restore.sh"]}, nil, "/work/backup"
+	// Some scripts load the backup into a server of their own.
+	restore.Env, restore.Resources, restore.VolumeMounts = server.Env, server.Resources, []corev1.VolumeMount{work}
+	return s.pod(fetch, restore, source, volume(work.Name, ""))
+}
+
+// ListPod returns the pod that prints the manifests of a server's backups, or of all backups if server is empty.
+func (l Location) ListPod(server string) corev1.PodTemplateSpec {
+	list, source := l.reader(step("list", cmp.Or(l.Image, DefaultImage), cmp.Or(server, "*")), server)
+	user := new(int64(999))
+	return newPod(&corev1.PodSecurityContext{
+		RunAsNonRoot: new(true), RunAsUser: user, RunAsGroup: user, SupplementalGroups: []int64{7474}, // These are the servers' groups.
+		SeccompProfile: &corev1.SeccompProfile{Type: corev1.SeccompProfileTypeRuntimeDefault},
+	}, list, source)
+}
+
+// reader lets a container read the backups of a server, or all backups, and returns the volume that it needs.
+func (l Location) reader(c corev1.Container, server string) (corev1.Container, corev1.Volume) {
+	if l.Bucket != "" {
+		c.Env, c.VolumeMounts = l.bucketEnv(), []corev1.VolumeMount{{Name: "backup", MountPath: "/backup"}}
+		return c, volume("backup", "")
+	}
+	c.VolumeMounts = []corev1.VolumeMount{
+		{Name: "backup", MountPath: strings.TrimSuffix("/backup/"+server, "/"), SubPath: server, ReadOnly: true},
+	}
+	return c, volume("backup", l.Claim)
+}
+
+func (l Location) bucketEnv() []corev1.EnvVar {
+	if l.Bucket == "" {
+		return nil
+	}
+	fromSecret := func(name, key string, optional *bool) corev1.EnvVar {
+		return corev1.EnvVar{Name: name, ValueFrom: &corev1.EnvVarSource{SecretKeyRef: &corev1.SecretKeySelector{
+			LocalObjectReference: corev1.LocalObjectReference{Name: l.Secret}, Key: key, Optional: optional,
+		}}}
+	}
+	return []corev1.EnvVar{
+		variable("BACKUP_BUCKET", l.Bucket), fromSecret("BUCKET_ACCOUNT", "accountName", new(true)),
+		fromSecret("BUCKET_KEY", "accountKey", nil), fromSecret("BUCKET_REGION", "region", new(true)),
+	}
+}
+
+func (s Server) pod(first, second corev1.Container, volumes ...corev1.Volume) corev1.PodTemplateSpec {
+	pod := newPod(s.set.Spec.Template.Spec.SecurityContext, second, volumes...)
+	pod.ObjectMeta = metav1.ObjectMeta{Labels: map[string]string{"app.kubernetes.io/instance": s.settings.Name}}
+	pod.Spec.InitContainers = []corev1.Container{first}
+	return pod
+}
+
+func newPod(security *corev1.PodSecurityContext, c corev1.Container, volumes ...corev1.Volume) corev1.PodTemplateSpec {
+	return corev1.PodTemplateSpec{Spec: corev1.PodSpec{
+		RestartPolicy: corev1.RestartPolicyNever, AutomountServiceAccountToken: new(false), EnableServiceLinks: new(false),
+		SecurityContext: security, Containers: []corev1.Container{c}, Volumes: volumes,
+	}}
+}
+
+// step returns the container that runs a step of the Jobs' script.
+func step(name, image string, args ...string) corev1.Container {
+	return corev1.Container{
+		Name: name, Image: image, WorkingDir: "/backup",
+		Command: []string{"sh", "-c", recipes.JobScript, "job"}, Args: slices.Concat([]string{name}, args),
+		Resources: corev1.ResourceRequirements{Requests: corev1.ResourceList{
+			corev1.ResourceCPU: resource.MustParse("50m"), corev1.ResourceMemory: resource.MustParse("64Mi"),
+		}},
+		SecurityContext: &corev1.SecurityContext{
+			AllowPrivilegeEscalation: new(false), RunAsNonRoot: new(true), Capabilities: &corev1.Capabilities{Drop: []corev1.Capability{"ALL"}},
+		},
+	}
+}
+
+// variable doubles $, so that Kubernetes does not expand $(NAME) in the user's text.
+func variable(name, value string) corev1.EnvVar {
+	return corev1.EnvVar{Name: name, Value: strings.ReplaceAll(value, "$", "$$")}
+}
+
+// volume returns the volume of a claim, or an empty directory if the claim is empty.
+func volume(name, claim string) corev1.Volume {
+	if claim == "" {
+		return corev1.Volume{Name: name, VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}}
+	}
+	return corev1.Volume{Name: name, VolumeSource: corev1.VolumeSource{
+		PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: claim},
+	}}
+}

@@ -1,0 +1,184 @@
+package backup
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/cli/cmd/wait"
+	"github.com/radial-project/radial/internal/cli/cmdutil"
+	"github.com/radial-project/radial/internal/cli/exit"
+	"github.com/radial-project/radial/internal/cli/resolve"
+	"github.com/radial-project/radial/internal/cli/setup"
+	"github.com/radial-project/radial/internal/client"
+	"github.com/radial-project/radial/internal/core"
+)
+
+// createTarget creates the resource that receives a backup, and waits until it is provisioned. It never changes one that exists.
+func (o *restoreOptions) createTarget(ctx context.Context, cp *cmdutil.ControlPlane, from source) (*arm.Resource, error) {
+	name, create := cmp.Or(o.newName, from.name+"-restored"), o.createResource
+	if from.resource == nil {
+		name = cmp.Or(o.newName, from.name)
+	} else if owner := from.resource.Owner; owner != nil && owner.Kind == "Recipe" {
+		create = o.createRecipe
+	}
+	id, err := create(ctx, cp, from, name)
+	if err != nil {
+		return nil, err
+	}
+	r, _, err := cp.API.Get(ctx, id, from.resourceType.Version())
+	return r, err
+}
+
+func nameTaken(name string) error {
+	return core.Errorf(core.CodeConflict, "%s already exists: choose another name with --new, or overwrite its data with --into %[1]s", name)
+}
+
+func notProvisioned(name string, err error) error {
+	return fmt.Errorf("the new resource %s is not provisioned, and nothing was restored (use --into %[1]s once it is): %w", name, err)
+}
+
+func (o *restoreOptions) createResource(ctx context.Context, cp *cmdutil.ControlPlane, from source, name string) (core.ID, error) {
+	id := resolve.GroupOrDefault(from.group).Resource(from.resourceType.Name, name)
+	if from.resource != nil {
+		id = from.server.Resource.Scope().Resource(from.server.Resource.Type(), name)
+	}
+	body, err := o.newResource(ctx, cp, from)
+	if err != nil {
+		return id, err
+	}
+	written, err := cp.API.Put(ctx, id, from.resourceType.Version(), body, client.Precondition{IfNoneMatch: "*"})
+	switch {
+	case core.IsCode(err, core.CodePrecondition):
+		return id, nameTaken(name)
+	case core.IsCode(err, core.CodeInvalidContent):
+		return id, fmt.Errorf("%w (set the properties of the new resource with --set)", err)
+	case err != nil:
+		return id, err
+	}
+	if err := cp.Wait(ctx, "provisioning "+name, written.Token); err != nil {
+		return id, notProvisioned(name, err)
+	}
+	return id, nil
+}
+
+// newResource returns the body of the new resource: the settings of the source, if it exists, with those of the flags.
+func (o *restoreOptions) newResource(ctx context.Context, cp *cmdutil.ControlPlane, from source) (arm.Resource, error) {
+	body := arm.Resource{Properties: map[string]any{}}
+	if from.resource != nil {
+		body = settingsOf(from.resource)
+	}
+	if o.environment != "" || from.resource == nil {
+		environment, err := cp.Names.FindEnvironment(ctx, resolve.AnyGroup, o.environment)
+		if err != nil {
+			return body, err
+		}
+		if id := environment.ParsedID.String(); !strings.EqualFold(id, core.StringAt(body.Properties, "environment")) {
+			body.Properties["environment"] = id
+			delete(body.Properties, "application") // It belongs to the old environment.
+		}
+	}
+	recipe := setup.Object(body.Properties, "recipe")
+	parameters := setup.Object(recipe, "parameters")
+	if err := o.assign(body.Properties, parameters); err != nil {
+		return body, err
+	}
+	for _, name := range slices.Sorted(maps.Keys(parameters)) {
+		if parameters[name] == nil {
+			return body, exit.Usagef("the parameter %s is secret and cannot be copied: set it with --parameter", name)
+		}
+	}
+	if len(parameters) == 0 {
+		if delete(recipe, "parameters"); len(recipe) == 0 {
+			delete(body.Properties, "recipe")
+		}
+	}
+	t, err := cp.API.Type(ctx, from.resourceType.Name)
+	if slices.Contains(t.Required, "password") && body.Properties["password"] == nil {
+		body.Properties["password"] = rand.Text()
+	}
+	return body, err
+}
+
+// echoedProperties are the properties that a recipe both reads and returns as values.
+var echoedProperties = []string{"database", "username", "queue", "containerName"}
+
+// settingsOf returns what was written to a resource, without its secrets and what its recipe returned.
+func settingsOf(r *arm.Resource) arm.Resource {
+	body := arm.Resource{Location: r.Location, Properties: maps.Clone(r.Properties)}
+	if policy := r.Tags[radapp.TagDeletionPolicy]; policy != "" {
+		body.Tags = map[string]string{radapp.TagDeletionPolicy: policy}
+	}
+	status, _ := r.Properties["status"].(map[string]any)
+	computed, _ := status["computedValues"].(map[string]any)
+	maps.DeleteFunc(body.Properties, func(name string, value any) bool {
+		_, returned := computed[name]
+		return value == nil || name == "status" || name == "provisioningState" || returned && !slices.Contains(echoedProperties, name)
+	})
+	if recipe, ok := r.Properties["recipe"].(map[string]any); ok {
+		maps.DeleteFunc(recipe, func(name string, _ any) bool { return name != "name" && name != "parameters" })
+	}
+	return body
+}
+
+// createRecipe creates a Recipe like the one that owns the source, so that the new resource belongs to the same namespace.
+func (o *restoreOptions) createRecipe(ctx context.Context, _ *cmdutil.ControlPlane, from source, name string) (core.ID, error) {
+	owner := from.resource.Owner
+	clients, err := o.kubernetes.Clients("create the Recipe in")
+	if err != nil {
+		return core.ID{}, err
+	}
+	objects, err := clients.Dynamic()
+	if err != nil {
+		return core.ID{}, err
+	}
+	recipes := objects.Resource(cmdutil.RecipesGVR).Namespace(owner.Namespace)
+	recipe, err := recipes.Get(ctx, owner.Name, metav1.GetOptions{})
+	if err == nil {
+		recipe, err = o.newRecipe(recipe, name)
+	}
+	if err == nil {
+		_, err = recipes.Create(ctx, recipe, metav1.CreateOptions{})
+	}
+	if apierrors.IsAlreadyExists(err) {
+		return core.ID{}, nameTaken(name)
+	} else if err != nil {
+		return core.ID{}, fmt.Errorf("cannot copy the Recipe %s/%s (declare a second Recipe, and restore with --into): %w",
+			owner.Namespace, owner.Name, err)
+	}
+	o.factory.Term.PrintLine(fmt.Sprintf("Created the Recipe %s/%s.", owner.Namespace, name))
+	inNamespace := o.kubernetes
+	inNamespace.Namespace = owner.Namespace
+	if err := wait.ForRecipe(ctx, o.factory, &inNamespace, name); err != nil {
+		return core.ID{}, notProvisioned(name, err)
+	}
+	if recipe, err = recipes.Get(ctx, name, metav1.GetOptions{}); err != nil {
+		return core.ID{}, err
+	}
+	return core.ParseID(core.StringAt(recipe.Object, "status", "resource"))
+}
+
+// newRecipe returns a copy of a Recipe with the settings of the flags. Its Secret, if it has one, gets the new name too.
+func (o *restoreOptions) newRecipe(old *unstructured.Unstructured, name string) (*unstructured.Unstructured, error) {
+	spec := setup.Object(old.Object, "spec")
+	if spec["secretName"] != nil {
+		spec["secretName"] = name
+	}
+	if o.environment != "" {
+		spec["environment"] = o.environment
+	}
+	parameters := setup.Object(spec, "parameters")
+	return &unstructured.Unstructured{Object: map[string]any{
+		"apiVersion": old.GetAPIVersion(), "kind": old.GetKind(), "metadata": map[string]any{"name": name}, "spec": spec,
+	}}, o.assign(parameters, parameters)
+}

@@ -1,0 +1,263 @@
+//go:build integration && slow
+
+package e2e
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/watch"
+	"k8s.io/client-go/kubernetes"
+	"k8s.io/client-go/rest"
+
+	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/wait"
+)
+
+// jobNode decides how the pods of Jobs end and serves their logs, because the simulated node runs no programs. The tests of
+// the package recipes run the same pods with real servers.
+type jobNode struct {
+	// kubeconfig leads to the cluster through a proxy that serves the logs.
+	kubeconfig string
+
+	mu        sync.Mutex
+	fates     map[string]string // by the name of the pod's last container; the default is succeed
+	manifests string
+	restored  []corev1.Pod
+}
+
+func startJobNode(t *testing.T, config *rest.Config) *jobNode {
+	n := &jobNode{kubeconfig: filepath.Join(t.TempDir(), "kubeconfig"), fates: map[string]string{}}
+	address, _ := url.Parse(config.Host) // The clients below would fail as well.
+	proxy := httputil.NewSingleHostReverseProxy(address)
+	var err error
+	if proxy.Transport, err = rest.TransportFor(config); err != nil {
+		t.Fatal(err)
+	}
+	front := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if !strings.HasSuffix(r.URL.Path, "/log") {
+			proxy.ServeHTTP(w, r)
+			return
+		}
+		n.mu.Lock()
+		defer n.mu.Unlock()
+		fmt.Fprint(w, map[string]string{
+			"dump": "note: A remark.\n", "store": n.manifests, "list": n.manifests, "restore": "the script's last words\n",
+		}[r.URL.Query().Get("container")])
+	}))
+	t.Cleanup(front.Close)
+	clustertest.WriteKubeconfig(t, n.kubeconfig, &rest.Config{Host: front.URL})
+
+	client := kubernetes.NewForConfigOrDie(config)
+	pods, err := client.CoreV1().Pods("").Watch(t.Context(), metav1.ListOptions{LabelSelector: "job-name"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	go func() {
+		for event := range pods.ResultChan() {
+			if pod, ok := event.Object.(*corev1.Pod); ok && event.Type == watch.Added {
+				patch := fmt.Sprintf(`{"metadata":{"annotations":{"fakenode/fate":%q}}}`, n.start(pod))
+				// A pod that is gone needs no fate.
+				_, _ = client.CoreV1().Pods(pod.Namespace).Patch(context.Background(), pod.Name, types.MergePatchType, []byte(patch),
+					metav1.PatchOptions{})
+			}
+		}
+	}()
+	return n
+}
+
+// start records a new pod and returns its fate.
+func (n *jobNode) start(pod *corev1.Pod) string {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	step := pod.Spec.Containers[0].Name
+	if step == "restore" {
+		n.restored = append(n.restored, *pod)
+	}
+	if fate := n.fates[step]; fate != "" {
+		return fate
+	}
+	return "succeed"
+}
+
+func (n *jobNode) set(step, fate string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.fates[step] = fate
+}
+
+// holds makes the bucket hold one backup of a resource, and forgets earlier restores.
+func (n *jobNode) holds(resourceID string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.manifests, n.restored = "backup db/"+backupName+" 2048 digest image "+resourceID+"\n", nil
+}
+
+// restores returns the restores since the last call, each as the namespace and the backup, with the variable DATABASE.
+func (n *jobNode) restores() (all []string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for _, pod := range n.restored {
+		env := pod.Spec.Containers[0].Env
+		database := env[slices.IndexFunc(env, func(e corev1.EnvVar) bool { return e.Name == "DATABASE" })].Value
+		all = append(all, fmt.Sprint(pod.Namespace, " ", pod.Spec.InitContainers[0].Args[1], " ", database))
+	}
+	n.restored = nil
+	return all
+}
+
+const (
+	backupName  = "2026-01-02T03-04-05Z-aaaaaaaa-bbbbb"
+	bucketFlags = " --bucket https://s3.example.test/backups --bucket-secret keys"
+)
+
+// backupTest runs radial backup against developer mode.
+type backupTest struct {
+	installation
+	node *jobNode
+}
+
+func (b backupTest) args(line string) []string {
+	return append(strings.Fields("backup "+line), "--kubeconfig", b.node.kubeconfig)
+}
+
+func (b backupTest) mustPrint(t *testing.T, line, want string) {
+	t.Helper()
+	if a := b.run(t, b.args(line)...); a.code != 0 || !strings.Contains(a.err+a.out, want) {
+		t.Fatalf("radial backup %s exited with %d, want 0 and %q:\n%s%s", line, a.code, want, a.err, a.out)
+	}
+}
+
+func (b backupTest) mustHaveRestored(t *testing.T, want ...string) {
+	t.Helper()
+	if got := b.node.restores(); !slices.Equal(got, want) {
+		t.Errorf("got the restores %q, want %q", got, want)
+	}
+}
+
+// create creates a MySQL database, and returns its id and namespace.
+func (b backupTest) create(t *testing.T, name string) (id, namespace string) {
+	t.Helper()
+	out := b.mustRun(t, "resource", "create", "mySqlDatabases", name, "-e", "default", "--set", "username=ann", "--set", "password=first",
+		"--set", "database=shop", "-o", "jsonpath={.id} {.properties.host}")
+	id, host, _ := strings.Cut(strings.TrimSpace(out), " ")
+	b.node.holds(id)
+	return id, strings.Split(host, ".")[1]
+}
+
+func TestBackupCommands(t *testing.T) {
+	i := newInstallation(t)
+	b := backupTest{installation: i, node: startJobNode(t, i.cluster(t))}
+	t.Run("a resource is backed up, deleted and restored", b.testLifecycle)
+	t.Run("a Recipe is restored into a new Recipe", b.testRecipe)
+	t.Run("a Job that does not finish is a failure", b.testFailures)
+	t.Run("what is missing is named", b.testRefusals)
+}
+
+func (b backupTest) testLifecycle(t *testing.T) {
+	_, namespace := b.create(t, "orders")
+	restore := namespace + " db/" + backupName
+	b.mustPrint(t, "create mySqlDatabases orders"+bucketFlags, "Note: A remark.\nBackup "+backupName+" of orders written")
+	b.mustPrint(t, "list mySqlDatabases orders"+bucketFlags, "2.0 MiB")
+
+	b.mustPrint(t, "restore mySqlDatabases orders -p image=example.test/mysql:9"+bucketFlags, "into the new resource orders-restored")
+	b.mustHaveRestored(t, restore+" shop")
+	got := b.mustRun(t, "resource", "show", "mySqlDatabases", "orders-restored", "-o",
+		"jsonpath={.properties.username} {.properties.recipe.parameters.image}")
+	if want := "ann example.test/mysql:9"; strings.TrimSpace(got) != want {
+		t.Errorf("the new resource has %q, want %q", got, want)
+	}
+	b.mustFail(t, b.args("restore mySqlDatabases orders"+bucketFlags), "orders-restored already exists", "--into")
+	b.mustFail(t, b.args("restore mySqlDatabases orders --in-place"+bucketFlags), "Overwrite the data of orders", "--yes")
+	b.mustFail(t, b.args("restore mySqlDatabases orders --backup 2025 --new unwanted"+bucketFlags), "does not exist")
+	b.mustFail(t, []string{"resource", "show", "mySqlDatabases", "unwanted"}, "does not exist")
+	b.mustHaveRestored(t)
+	b.mustPrint(t, "restore mySqlDatabases orders --in-place --yes"+bucketFlags, "restored into orders.")
+	b.mustHaveRestored(t, restore+" shop")
+
+	b.mustRun(t, "resource", "delete", "mySqlDatabases", "orders", "--yes")
+	b.mustFail(t, b.args("list mySqlDatabases orders"), "if it was deleted", "--bucket")
+	b.mustPrint(t, "list mySqlDatabases orders -n "+namespace+bucketFlags, backupName)
+	b.mustPrint(t, "list mySqlDatabases other -n "+namespace+bucketFlags, "No backups found")
+	b.mustPrint(t, "restore mySqlDatabases orders --set username=bob --set database=new -n "+namespace+bucketFlags, "new resource orders.")
+	b.mustHaveRestored(t, restore+" new")
+	if jobs := b.kubectl(t, "", "get", "jobs", "-A", "-o", "name"); jobs != "" {
+		t.Errorf("the commands left %s", jobs)
+	}
+}
+
+func (b backupTest) testRecipe(t *testing.T) {
+	b.kubectl(t, `
+apiVersion: v1
+kind: Namespace
+metadata: {name: team}
+---
+apiVersion: radapp.io/v1alpha3
+kind: Recipe
+metadata: {name: carts, namespace: team}
+spec:
+  type: Applications.Datastores/mongoDatabases
+  secretName: carts
+  parameters: {database: shop, backupBucket: "https://s3.example.test/backups", backupSecret: keys}
+`, "apply", "-f", "-")
+	b.mustRun(t, "wait", "recipe/carts", "-n", "team", "--kubeconfig", b.node.kubeconfig)
+	b.node.holds("/any")
+	b.mustPrint(t, "create Applications.Datastores/mongoDatabases carts", "written to https://s3.example.test/backups")
+	b.mustPrint(t, "restore Applications.Datastores/mongoDatabases carts --set database=new", "Created the Recipe team/carts-restored")
+	b.mustHaveRestored(t, "team db/"+backupName+" new")
+	b.kubectl(t, "", "get", "-n", "team", "secret/carts", "secret/carts-restored")
+}
+
+func (b backupTest) testFailures(t *testing.T) {
+	_, namespace := b.create(t, "failing")
+	const restore = "restore mySqlDatabases failing --in-place --yes" + bucketFlags
+	b.node.set("store", "image")
+	b.mustFail(t, b.args("create mySqlDatabases failing"+bucketFlags), "backing up failing failed", "pulling image")
+	b.node.set("store", "fail")
+	b.mustFail(t, b.args("create mySqlDatabases failing"+bucketFlags), "backing up failing failed")
+	b.node.set("restore", "fail")
+	b.mustFail(t, b.args("restore mySqlDatabases failing"+bucketFlags), "the script's last words", "failing-restored remains")
+
+	b.node.set("restore", "never")
+	b.node.restores()
+	interrupted := make(chan commandResult, 1)
+	go func() { interrupted <- b.run(t, b.args(restore)...) }()
+	wait.Until(t, "the restore has a pod", func() bool { return len(b.node.restores()) > 0 })
+	b.mustFail(t, b.args(restore), "failing is being restored", "kubectl logs")
+	b.mustFail(t, b.args("create mySqlDatabases failing"+bucketFlags), "failing is being restored")
+	b.kubectl(t, "", "delete", "jobs", "--all", "-n", namespace)
+	if a := wait.Receive(t, "the first restore ends", interrupted); a.code == 0 || !strings.Contains(a.err, "was deleted") {
+		t.Errorf("a restore whose Job was deleted exited with %d: %s", a.code, a.err)
+	}
+}
+
+func (b backupTest) testRefusals(t *testing.T) {
+	id, namespace := b.create(t, "plain")
+	b.mustFail(t, b.args("create "+id), "no place for backups", "backupBucket")
+	b.mustFail(t, b.args("create "+id+" --bucket https://key:secret@s3.example.test/b --bucket-secret keys"), "without keys")
+	b.mustRun(t, "resource", "create", "Applications.Core/extenders", "manual", "-e", "default", "--set", "resourceProvisioning=manual")
+	b.mustFail(t, b.args("create Applications.Core/extenders manual"), "does not support radial backup")
+
+	b.kubectl(t, "", "create", "serviceaccount", "guest", "-n", namespace)
+	token := strings.TrimSpace(b.kubectl(t, "", "create", "token", "guest", "-n", namespace))
+	guest := filepath.Join(t.TempDir(), "guest")
+	clustertest.WriteKubeconfig(t, guest, clustertest.WithToken(b.cluster(t), token))
+	b.mustFail(t, []string{"backup", "create", id, "--claim", "backups", "--kubeconfig", guest}, "you may not", "create jobs", "role edit")
+
+	// The cluster of another installation has objects that differ only in their UIDs.
+	b.kubectl(t, b.kubectl(t, "", "get", "configmaps", "-n", namespace, "-l", "app.kubernetes.io/name=mysql", "-o", "yaml"),
+		"replace", "--force", "-f", "-")
+	b.mustFail(t, b.args("restore "+id+" --in-place --yes"+bucketFlags), "select that cluster with --kube-context")
+}
