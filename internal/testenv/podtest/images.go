@@ -21,8 +21,8 @@ var mongoshAdapter string
 type image struct {
 	// installed lists conda prefixes and single programs, relative to the directory of the built programs.
 	installed []string
-	// firstInPath is a folder of the first prefix that precedes its bin.
-	firstInPath string
+	// firstInPath lists folders of the first prefix that precede its bin.
+	firstInPath []string
 	env         []string
 	adapters    map[string]string // scripts, by the name of the program that they replace
 	stopSignal  syscall.Signal
@@ -40,7 +40,7 @@ var images = map[string]image{
 	},
 	// The scripts in bin would change to a directory of the prefix. The emulator must not spin while it is idle.
 	"rabbitmq:4.2": {
-		installed: []string{"databases/rabbitmq-4.2"}, firstInPath: "lib/rabbitmq/sbin",
+		installed: []string{"databases/rabbitmq-4.2"}, firstInPath: []string{"lib/rabbitmq/sbin", "lib/erlang/bin"},
 		env: []string{"RABBITMQ_LOG_BASE=/tmp", "ERL_AFLAGS=+sbwt none +sbwtdcpu none +sbwtdio none"},
 	},
 	"rclone:1.73":      {installed: []string{"databases/rclone"}},
@@ -80,8 +80,8 @@ func (i image) mounts() (args []string) {
 
 func (i image) environment() []string {
 	dirs := []string{"/adapters"}
-	if i.firstInPath != "" {
-		dirs = append(dirs, filepath.Join(i.installed[0], i.firstInPath))
+	for _, dir := range i.firstInPath {
+		dirs = append(dirs, filepath.Join(i.installed[0], dir))
 	}
 	for _, installed := range i.installed {
 		if info, err := os.Stat(installed); err == nil && info.IsDir() {
