@@ -59,7 +59,8 @@ func TestServerScriptsAreValidAsContainerCommands(t *testing.T) {
 		if !r.Storage {
 			continue
 		}
-		for _, name := range []string{r.Dir + "/start.sh", r.Dir + "/backup.sh", r.Dir + "/restore.sh", "job.sh"} {
+		scripts, _ := fs.Glob(files, r.Dir+"/*.sh") // The pattern is valid.
+		for _, name := range append(scripts, "job.sh") {
 			if out, err := exec.Command("bash", "-n", name).CombinedOutput(); err != nil {
 				t.Errorf("%s: %v: %s", name, err, out)
 			}

@@ -3,14 +3,24 @@ set -euo pipefail
 mkdir -p mongodb
 (umask 077 && printf %s "$INTERNAL_KEY" >/tmp/keyfile)
 listens() { timeout 5 bash -c ': <"/dev/tcp/$0/27017"' "$1" 2>/dev/null; }
+run() { mongosh --quiet --nodb --eval 'disableTelemetry()' --file "$1"; }
+position() { listens "$1" && MEMBER=$1 run /tmp/position.js; }
+
+# A server has the configuration of the set on its volume from the moment in which it becomes a member.
+cat >/tmp/position.js <<'JS'
+const { INTERNAL_KEY, MEMBER } = process.env;
+const server = new Mongo(`mongodb://__system:${INTERNAL_KEY}@${MEMBER}/?authSource=local&directConnection=true`);
+server.setReadPref("nearest");
+print(server.getDB("local").getCollection("system.replset").findOne() ? 1 : 0);
+JS
 
 cat >/tmp/join.js <<'JS'
-const { NAME, DOMAIN, HOSTNAME, INTERNAL_KEY, USERNAME, PASSWORD, SET_EXISTS } = process.env;
+const { NAME, DOMAIN, HOSTNAME, INTERNAL_KEY, USERNAME, PASSWORD, NEW_SET } = process.env;
 const address = `${HOSTNAME}.${DOMAIN}:27017`;
 const open = (host, option) => new Mongo(`mongodb://__system:${INTERNAL_KEY}@${host}/?authSource=local&${option}`).getDB("admin");
 
 const member = open("127.0.0.1", "directConnection=true");
-if (HOSTNAME === `${NAME}-0` && !SET_EXISTS && !member.hello().setName) {
+if (NEW_SET && !member.hello().setName) {
   member.runCommand({ replSetInitiate: { _id: NAME, members: [{ _id: 0, host: address }] } });
 }
 const primary = open(member.hello().setName ? address : process.env.HOST, `replicaSet=${NAME}`);
@@ -20,7 +30,10 @@ if (!config.members.some((m) => m.host === address)) {
   config.version++;
   primary.runCommand({ replSetReconfig: config });
 }
-if (!primary.getUser(USERNAME)) {
+if (primary.getUser(USERNAME)) {
+  primary.updateUser(USERNAME, { pwd: PASSWORD });
+  primary.grantRolesToUser(USERNAME, ["root"]);
+} else {
   primary.createUser({ user: USERNAME, pwd: PASSWORD, roles: ["root"] });
 }
 while (!member.hello().isWritablePrimary && !member.hello().secondary) {
@@ -28,10 +41,16 @@ while (!member.hello().isWritablePrimary && !member.hello().secondary) {
 }
 JS
 
+server=$BASHPID
 {
-  # A first pod that lost its volume must not create a second set.
-  if listens "$HOST"; then export SET_EXISTS=1; fi
-  until listens 127.0.0.1 && mongosh --quiet --nodb --eval 'disableTelemetry()' --file /tmp/join.js; do sleep 1; done
+  if [[ $HOSTNAME == "$NAME-0" ]]; then
+    until own=$(position 127.0.0.1); do sleep 1; done
+    if [[ $own == 0 ]]; then # A first pod that lost its volume must not create a second set.
+      find_source any || { kill $server && exit; }
+      [[ $source ]] || export NEW_SET=1
+    fi
+  fi
+  until listens 127.0.0.1 && run /tmp/join.js; do sleep 1; done
   touch /tmp/started
 } &
 exec mongod --dbpath mongodb --bind_ip_all --replSet "$NAME" --keyFile /tmp/keyfile --quiet

@@ -14,17 +14,35 @@ locals {
     image             = coalesce(var.image, "docker.io/library/mysql:${local.mysql_version}")
     fixed_primary     = true
     supplied_password = try(local.properties.password, "")
-    settings = {
-      DATABASE = try(coalesce(local.properties.database), "mysql_db")
-      USERNAME = try(coalesce(local.properties.username), "admin")
-    }
+    settings          = { DATABASE = local.database, USERNAME = local.username }
     problems = [
+      can(regex("(?s)^.{33}|^\\s|\\s$|^'(.*')?$|^radial_replication$", local.username)) ? join(" ", [
+        "MySQL refuses this user name: set username to at most 32 characters without spaces or quotes around them,",
+        "and not to radial_replication.",
+      ]) : "",
+      can(regex("(?is)^.{65}|\\s$|^(information|performance)_schema$", local.database)) ?
+      "MySQL refuses this name: set database to 1 to 64 characters that do not end with a space, and not to one of the server's schemas." :
+      "",
       var.replicas > 1 && local.mysql_version == "5.7" ?
       "This recipe cannot replicate MySQL 5.7: set replicas to 1, or use version 8.0 or newer." : ""
     ]
   }
+  database      = try(coalesce(local.properties.database), "mysql_db")
+  username      = try(coalesce(local.properties.username), "admin")
   mysql_version = try(coalesce(local.properties.version), "8.4")
   address       = "mysql://${local.url.USERNAME}:${local.url.PASSWORD}@${local.host}:3306/${local.url.DATABASE}"
-  values        = { database = local.server.settings.DATABASE, username = local.server.settings.USERNAME }
+  values        = { database = local.database, username = local.username }
   secrets       = { password = local.password, url = local.address, connectionString = local.address }
+}
+
+# These describe the versions for volume.tf.
+locals {
+  first_major = 5
+  last_minor  = { 5 = 7, 8 = 4 }
+  opened = {
+    oldest = local.series < 801 ? 50700 : local.major == 8 ? 80000 : local.major == 9 ? 80400 : 90700
+    # Patch releases can be downgraded since 8.0.34.
+    newest = local.series == 800 && local.version < 80034 ? local.version : local.series * 100 + 99
+    rule   = "MySQL cannot be downgraded, and an upgrade cannot skip 8.0, 8.4 or another long-term release"
+  }
 }

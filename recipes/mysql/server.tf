@@ -58,6 +58,10 @@ locals {
   selector   = { "app.kubernetes.io/instance" = local.name }
   labels     = merge(local.selector, { "app.kubernetes.io/name" = local.server.product, "app.kubernetes.io/managed-by" = "radial" })
 
+  # The servers that can have replicas also have a readiness script, peers.sh and volume.tf.
+  has_peers    = fileexists("${path.module}/ready.sh")
+  start_script = "${local.has_peers ? file("${path.module}/peers.sh") : ""}${file("${path.module}/start.sh")}"
+
   has_read_service = local.fixed_primary && var.replicas > 1
   storage_class    = var.storageClass == "" ? null : var.storageClass
   memory           = try(local.server.memory[local.properties.size], local.server.memory.S)
@@ -124,6 +128,18 @@ resource "kubernetes_secret_v1" "connection" {
     labels    = local.labels
   }
   data = local.secrets
+}
+
+# Unlike a value in the pod template, this lets the number change without a restart of the primary.
+resource "kubernetes_config_map_v1" "peers" {
+  count      = local.has_peers ? 1 : 0
+  depends_on = [terraform_data.checks]
+  metadata {
+    name      = "${local.name}-peers"
+    namespace = local.namespace
+    labels    = local.labels
+  }
+  data = { replicas = var.replicas }
 }
 
 resource "kubernetes_service_v1" "service" {
@@ -205,7 +221,7 @@ resource "kubernetes_stateful_set_v1" "server" {
         container {
           name        = local.server.product
           image       = local.image
-          command     = [local.shell, "-c", file("${path.module}/start.sh")]
+          command     = [local.shell, "-c", local.start_script]
           working_dir = "/data"
           dynamic "env" {
             for_each = local.env
@@ -222,6 +238,18 @@ resource "kubernetes_stateful_set_v1" "server" {
                 secret_key_ref {
                   name = env.value.name
                   key  = env.value.key
+                }
+              }
+            }
+          }
+          dynamic "env" {
+            for_each = local.has_peers ? ["REPLICAS"] : []
+            content {
+              name = env.value
+              value_from {
+                config_map_key_ref {
+                  name = kubernetes_config_map_v1.peers[0].metadata[0].name
+                  key  = "replicas"
                 }
               }
             }
@@ -245,8 +273,16 @@ resource "kubernetes_stateful_set_v1" "server" {
             failure_threshold = 86400 # Copying the data to a new replica may take up to a day.
           }
           readiness_probe {
-            tcp_socket { port = local.server.port }
-            period_seconds = 2
+            dynamic "exec" {
+              for_each = local.has_peers ? ["ready.sh"] : []
+              content { command = ["bash", "-c", file("${path.module}/${exec.value}")] }
+            }
+            dynamic "tcp_socket" {
+              for_each = local.has_peers ? [] : [local.server.port]
+              content { port = tcp_socket.value }
+            }
+            period_seconds  = local.has_peers ? 3 : 2
+            timeout_seconds = local.has_peers ? 15 : 1
           }
           volume_mount {
             name       = "data"

@@ -1,6 +1,6 @@
 # Starts MySQL. The first pod is the primary, and the others replicate it by GTID.
 set -euo pipefail
-primary=$NAME-0.$DOMAIN replica=$NAME-1.$DOMAIN
+primary=$NAME-0.$DOMAIN
 data=$PWD/mysql
 new=$data.new # It becomes the data directory only when it is complete.
 socket=--socket=/tmp/mysql.sock
@@ -18,14 +18,33 @@ administrator() {
   echo "GRANT ALL ON *.* TO $1 WITH GRANT OPTION;"
 }
 
+# The position is the number of transactions, once the server has applied those that it received.
+position() {
+  local gtids range count=0
+  gtids=$(as_internal mysql -h "$1" --connect-timeout=5 -N -r -e "SELECT CONCAT(':', @@gtid_executed) WHERE NOT EXISTS (
+    SELECT 1 FROM performance_schema.replication_connection_status JOIN performance_schema.replication_applier_status a USING (channel_name)
+    WHERE a.service_state = 'ON' AND NOT GTID_SUBSET(received_transaction_set, @@gtid_executed))") && [[ $gtids ]] || return 1
+  for range in ${gtids//[:,]/ }; do
+    [[ ! $range =~ ^[0-9]+(-[0-9]+)?$ ]] || count=$((count + ${range#*-} - ${range%-*} + 1))
+  done
+  echo $count
+}
+
+# copy_from waits for the server $1 and copies its data. Until that answers, an empty primary can ask this server for
+# its position, which is 0. Nobody else can log in over the network.
 copy_from() {
-  echo "The volume is empty: copying the data from $1."
-  mysqld "${options[@]}" --datadir="$new" --skip-networking --event-scheduler=OFF --max-allowed-packet=1G &
+  mysqld "${options[@]}" --datadir="$new" --event-scheduler=OFF --max-allowed-packet=1G &
   local server=$!
   until mysql "$socket" -u root -e 'DO 1' 2>/dev/null; do
     kill -0 $server
     sleep 1
   done
+  if [[ $1 == "$primary" ]]; then
+    mysql "$socket" -u root <<<"SET sql_log_bin = 0; $(administrator radial_replication "$INTERNAL_KEY")"
+    until answers "$1"; do sleep 1; done
+    mysql "$socket" -u root <<<"SET sql_log_bin = 0; DROP USER radial_replication;"
+  fi
+  echo "The volume is empty: copying the data from $1."
   as_internal mysqldump -h "$1" --all-databases --single-transaction --routines --events --set-gtid-purged=ON \
     --source-data=2 --max-allowed-packet=1G | mysql "$socket" -u root --max-allowed-packet=1G
   kill $server
@@ -35,12 +54,9 @@ copy_from() {
 if [[ ! -d $data ]]; then
   rm -rf "$new"
   mysqld --initialize-insecure --datadir="$new"
-  if [[ $HOSTNAME != "$NAME-0" ]]; then
-    until answers "$primary"; do sleep 1; done
-    copy_from "$primary"
-  elif answers "$replica"; then
-    copy_from "$replica"
-  fi
+  source=$primary
+  [[ $HOSTNAME != "$NAME-0" ]] || find_source
+  [[ -z $source ]] || copy_from "$source"
   mv "$new" "$data"
 fi
 

@@ -15,18 +15,38 @@ locals {
     started_command   = "pg_isready -q -h 127.0.0.1 -U postgres"
     supplied_password = try(local.properties.password, "")
     settings = {
-      DATABASE = try(coalesce(local.properties.database), "postgres_db")
-      USERNAME = try(coalesce(local.properties.username), "postgres")
+      DATABASE = local.database
+      USERNAME = local.username
       INIT_SQL = local.init_sql
       PGDATA   = "/data/postgresql"
       PGHOST   = "/tmp"
     }
     problems = [
+      can(regex("^(public|none|radial_replication)$|^pg_", local.username)) ?
+      "PostgreSQL reserves this user name: set username to another than public, none, radial_replication or one that starts with pg_." : "",
+      local.database == "template0" ? "PostgreSQL accepts no connections to this database: set database to another name." : "",
+      # The server shortens longer names. If that splits a character, clients no longer find the user or the database.
+      anytrue([
+        for name in [local.username, local.database] : !can(base64decode(substr(base64encode(name), 0, 63 / 3 * 4)))
+      ]) ? "The username or the database is too long for PostgreSQL: use at most 63 bytes." : "",
       length(base64encode(local.init_sql)) > 160000 ? "The property initSql is larger than 120 kB: load the data with a Job instead." : ""
     ]
   }
+  database = try(coalesce(local.properties.database), "postgres_db")
+  username = try(coalesce(local.properties.username), "postgres")
   init_sql = try(coalesce(local.properties.initSql), "")
   address  = "postgresql://${local.url.USERNAME}:${local.url.PASSWORD}@${local.host}:5432/${local.url.DATABASE}?sslmode=disable"
-  values   = { port = "5432", database = local.server.settings.DATABASE, username = local.server.settings.USERNAME }
+  values   = { port = "5432", database = local.database, username = local.username }
   secrets  = { password = local.password, url = local.address, connectionString = local.address }
+}
+
+# These describe the versions for volume.tf.
+locals {
+  first_major = 10
+  last_minor  = {}
+  opened = {
+    oldest = local.major * 10000
+    newest = local.major * 10000 + 9999
+    rule   = "PostgreSQL opens only the data of its own major version"
+  }
 }

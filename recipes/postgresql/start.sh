@@ -1,10 +1,40 @@
 # Starts PostgreSQL. The first pod is the primary, and the others are streaming replicas.
 set -euo pipefail
 export PGPASSWORD=$INTERNAL_KEY
-primary=$NAME-0.$DOMAIN replica=$NAME-1.$DOMAIN
+primary=$NAME-0.$DOMAIN
 new=$PGDATA.new # It becomes PGDATA only when it is complete.
 sql() { psql -X -q -v ON_ERROR_STOP=1 "$@"; }
 copy_from() { pg_basebackup -h "$1" -U radial_replication -D "$new" --checkpoint=fast && touch "$new/standby.signal"; }
+
+# A replica has no received location until it has replayed its own log.
+position() {
+  PGCONNECT_TIMEOUT=5 sql -A -t -h "$1" -U radial_replication -d postgres -c "SELECT CASE
+    WHEN current_setting('cluster_name') = 'radial-empty' THEN 0
+    WHEN NOT pg_is_in_recovery() THEN pg_current_wal_flush_lsn() - '0/0'
+    WHEN pg_last_wal_receive_lsn() IS NOT NULL THEN greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn()) - '0/0' END"
+}
+
+# wait_for_primary runs a temporary server in the meantime, from which an empty primary learns that this pod is empty.
+wait_for_primary() {
+  initdb -D "$new" -U radial_replication --auth=scram-sha-256 --pwfile=<(echo "$INTERNAL_KEY") --no-sync >/dev/null
+  echo "host all all all scram-sha-256" >>"$new/pg_hba.conf"
+  pg_ctl start -D "$new" -t 86400 -o "-c listen_addresses='*' -c unix_socket_directories= -c cluster_name=radial-empty"
+  until pg_isready -q -h "$primary"; do sleep 1; done
+  pg_ctl stop -D "$new" -m immediate -t 86400
+  rm -rf "$new"
+}
+
+# catch_up replicates the server $1 to the copy of it, because a copy of a replica may lack its last transactions.
+catch_up() {
+  local end at
+  pg_ctl start -D "$new" -t 86400 -o "-c listen_addresses= -c primary_conninfo='host=$1 user=radial_replication'"
+  until end=$(position "$1") && at=$(position "$PGHOST") && [[ $end && $at ]] && ((at >= end)); do
+    pg_isready -q -h "$1" # Without that server, the next start begins again.
+    sleep 0.2
+  done
+  pg_ctl promote -D "$new" -t 86400
+  pg_ctl stop -D "$new" -t 86400
+}
 
 initialize() {
   initdb -D "$new" -U postgres -E UTF8 --data-checksums --auth-local=trust --auth-host=scram-sha-256
@@ -37,15 +67,19 @@ if [[ -d $PGDATA ]]; then
   chmod 700 "$PGDATA"
   [[ $HOSTNAME != "$NAME-0" ]] || configure "$PGDATA" ""
 elif [[ $HOSTNAME != "$NAME-0" ]]; then
-  until pg_isready -q -h "$primary"; do sleep 1; done
+  pg_isready -q -h "$primary" || wait_for_primary
   copy_from "$primary"
-elif pg_isready -q -h "$replica"; then
-  echo "The volume is empty: copying the data from $replica."
-  copy_from "$replica"
-  configure "$new" ""
 else
-  initialize
-  configure "$new" "$INIT_SQL"
+  find_source
+  if [[ $source ]]; then
+    echo "The volume is empty: copying the data from $source."
+    copy_from "$source"
+    catch_up "$source"
+    configure "$new" ""
+  else
+    initialize
+    configure "$new" "$INIT_SQL"
+  fi
 fi
 [[ -d $PGDATA ]] || mv "$new" "$PGDATA"
 exec postgres -c 'listen_addresses=*' -c "primary_conninfo=host=$primary user=radial_replication application_name=$HOSTNAME"

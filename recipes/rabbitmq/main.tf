@@ -35,3 +35,13 @@ locals {
     uri      = "amqp://${local.url.USERNAME}:${local.url.PASSWORD}@${local.host}:5672/%2F"
   }
 }
+
+# These describe the versions for volume.tf.
+locals {
+  first_major = 3
+  last_minor  = { 3 = 13 }
+  opened = {
+    oldest = contains([400, 401, 402], local.series) ? 31300 : (local.series - 1) * 100
+    rule   = "RabbitMQ cannot be downgraded, and an upgrade cannot skip a minor version, except from 3.13 up to 4.2"
+  }
+}

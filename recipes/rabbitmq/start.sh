@@ -4,21 +4,34 @@ node=rabbit@$HOSTNAME.$DOMAIN
 listens() { timeout 5 bash -c ': <"/dev/tcp/$0/5672"' "$1" 2>/dev/null; }
 json() { printf '"%s"' "$(printf %s "$1" | sed -z 's/[\\"]/\\&/g; s/\n/\\n/g; s/\r/\\r/g; s/\t/\\t/g')"; }
 
+# A pod that waits for the first one runs an Erlang node called empty, which its port mapper lists.
+position() {
+  if timeout 5 bash -c 'exec 3<>"/dev/tcp/$0/4369" && printf "\0\1n" >&3 && grep -aq "name empty at" <&3' "$1"; then
+    echo 0
+  else
+    listens "$1" && echo 1
+  fi
+}
+
 (umask 077 && printf %s "$INTERNAL_KEY" >"$HOME/.erlang.cookie")
 printf '%s\n' "NODENAME=$node" USE_LONGNAME=true "MNESIA_BASE=$PWD/rabbitmq" CONFIG_FILE=/tmp/rabbitmq.conf >"$RABBITMQ_CONF_ENV_FILE"
 echo "log.console = true" >/tmp/rabbitmq.conf
+[[ $USERNAME != guest ]] || echo "loopback_users.guest = false" >>/tmp/rabbitmq.conf
 until getent hosts "$HOSTNAME.$DOMAIN" >/dev/null; do sleep 1; done
 
-peer=
-if [[ $HOSTNAME != "$NAME-0" ]]; then
-  peer=$NAME-0.$DOMAIN
-elif listens "$NAME-1.$DOMAIN"; then # A first pod that lost its volume must not create a second cluster.
-  peer=$NAME-1.$DOMAIN
+# The file joining names the pod whose cluster this node must join, until it has done so.
+if [[ ! -d rabbitmq ]]; then
+  source=$NAME-0.$DOMAIN
+  if [[ $HOSTNAME == "$NAME-0" ]]; then
+    find_source any # A first pod that lost its volume must not create a second cluster.
+  elif ! listens "$source"; then
+    erl -sname empty -noinput &
+    until listens "$source"; do sleep 1; done
+    kill -KILL $!
+  fi
+  printf %s "$source" >joining
 fi
-if [[ $peer ]]; then
-  until [[ -d rabbitmq ]] || listens "$peer"; do sleep 1; done
-  printf 'cluster_formation.classic_config.nodes.%s\n' "1 = rabbit@$peer" "2 = $node" >>/tmp/rabbitmq.conf
-fi
+[[ ! -s joining ]] || printf 'cluster_formation.classic_config.nodes.%s\n' "1 = rabbit@$(<joining)" "2 = $node" >>/tmp/rabbitmq.conf
 
 if [[ $HOSTNAME == "$NAME-0" ]]; then
   # The default queue type never changes, because clients could then no longer declare their existing queues.
@@ -38,11 +51,24 @@ JSON
   echo "load_definitions = /tmp/definitions.json" >>/tmp/rabbitmq.conf
 fi
 
+# A node that finds no other creates a cluster of its own. No client has used that yet, so the node is reset to try again.
+join() {
+  local status
+  status=$(rabbitmqctl cluster_status --formatter json) || return 1
+  if [[ $status =~ \"disk_nodes\":\[\"[^\"]*\"\] ]]; then
+    listens "$(<joining)" && rabbitmqctl stop_app && rabbitmqctl reset
+    rabbitmqctl start_app
+    return 1
+  fi
+}
+
 {
   until listens 127.0.0.1; do sleep 1; done
-  if [[ $peer ]]; then
+  if [[ -s joining || $HOSTNAME != "$NAME-0" ]]; then
+    until [[ ! -s joining ]] || join; do sleep 2; done
     until rabbitmqctl await_online_nodes 2 && rabbitmq-queues grow "$node" all; do sleep 2; done
   fi
+  rm -f joining
   touch /tmp/started
 } &
 exec rabbitmq-server

@@ -21,3 +21,10 @@ locals {
     connectionString = "${local.host}:6379,password=${local.password},ssl=False,abortConnect=False"
   }
 }
+
+# These describe the versions for volume.tf.
+locals {
+  first_major = 5
+  last_minor  = { 5 = 0, 6 = 2, 7 = 4 }
+  opened      = { oldest = 0, rule = "Redis cannot read the files of a newer version" }
+}

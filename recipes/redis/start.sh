@@ -1,28 +1,38 @@
 # Starts Redis. The first pod is the primary, and the others replicate it.
 set -euo pipefail
 export REDISCLI_AUTH=$PASSWORD
-primary=$NAME-0.$DOMAIN replica=$NAME-1.$DOMAIN
+primary=$NAME-0.$DOMAIN
 options=(--dir "$PWD" --appendonly yes --requirepass "$PASSWORD" --masterauth "$PASSWORD")
-answers() { [[ $(timeout 5 redis-cli -h "$1" ping 2>/dev/null) == PONG ]]; }
-has_data() { [[ -e appendonlydir || -e appendonly.aof ]]; }
+
+# A replica that has restarted has its keys, but has forgotten its offset.
+position() {
+  local info
+  info=$(timeout 5 redis-cli -h "$1" info all) && [[ $info =~ [[:space:]]loading:0 ]] || return 1
+  if [[ $info =~ :keys=|number_of_libraries:[1-9] && $info =~ master_repl_offset:([0-9]+) ]]; then
+    echo $((BASH_REMATCH[1] + 1))
+  else
+    echo 0
+  fi
+}
 
 if [[ $HOSTNAME != "$NAME-0" ]]; then
   options+=(--replicaof "$primary" 6379)
-  until has_data || answers "$primary"; do sleep 1; done
 elif [[ -e restore.rdb ]] && redis-check-rdb restore.rdb; then
   rm -rf appendonlydir
   mv restore.rdb appendonly.aof
-elif ! has_data && answers "$replica"; then
-  # An empty primary would erase its replicas. A disconnected replica sends its data only while it is promoted.
-  echo "The volume is empty: copying the data from $replica."
-  redis-cli -e -h "$replica" replicaof no one
-  redis-cli -h "$replica" --rdb copy.rdb
-  redis-cli -e -h "$replica" replicaof "$primary" 6379
-  mv copy.rdb appendonly.aof
+elif [[ ! -e appendonlydir && ! -e appendonly.aof ]]; then
+  find_source # An empty primary would erase its replicas.
+  if [[ $source ]]; then
+    echo "The volume is empty: copying the data from $source."
+    redis-cli -e -h "$source" replicaof no one # A disconnected replica sends its data only while it is promoted.
+    redis-cli -h "$source" --rdb copy.rdb
+    redis-cli -e -h "$source" replicaof "$primary" 6379
+    mv copy.rdb appendonly.aof
+  fi
 fi
 
 {
-  until answers 127.0.0.1 && [[ $(redis-cli info replication) =~ role:master|master_link_status:up ]]; do sleep 0.2; done
+  until [[ $(redis-cli ping 2>/dev/null) == PONG ]]; do sleep 0.2; done
   touch /tmp/started
 } &
 exec redis-server "${options[@]}"

@@ -67,6 +67,7 @@ resources:
     condition: "[variables('hasOwnClaim')]"
     import: kubernetes
     type: core/PersistentVolumeClaim@v1
+    dependsOn: [peers]
     properties:
       metadata: {name: "[variables('backupName')]", labels: "[variables('labels')]"}
       spec: "[union(variables('claimSpec'), variables('backupSize'))]"

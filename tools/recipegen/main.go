@@ -1,12 +1,15 @@
-// Command recipegen writes template.json, server.tf and backup.tf into the folder of each recipe that runs a server. These
-// recipes share their Kubernetes objects, but each folder must be usable on its own. Run it with go generate ./recipes.
+// Command recipegen writes template.json and the shared files of the module into the folder of each recipe that runs a
+// server. These recipes share their Kubernetes objects, but each folder must be usable on its own. Run it with
+// go generate ./recipes.
 package main
 
 import (
 	"bytes"
 	"embed"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"io/fs"
 	"log"
 	"os"
 	"path/filepath"
@@ -22,6 +25,12 @@ var (
 	sharedTemplate []byte
 	//go:embed server.tf
 	sharedModule string
+	//go:embed volume.yaml
+	volumeTemplate []byte
+	//go:embed volume.tf
+	volumeModule string
+	//go:embed peers.sh
+	peersScript string
 	//go:embed backup.yaml
 	backupTemplate []byte
 	//go:embed backup.tf
@@ -60,8 +69,11 @@ func generate(dir string) error {
 		}
 		scripts[name] = string(script)
 	}
+	if err := addPeers(dir, scripts); err != nil {
+		return err
+	}
 	template := map[string]any{"metadata": map[string]any{"comments": notice}, "variables": map[string]any{"scripts": scripts}}
-	for _, source := range [][]byte{sharedTemplate, backupTemplate, specific} {
+	for _, source := range [][]byte{sharedTemplate, volumeTemplate, backupTemplate, specific} {
 		var part map[string]any
 		if err := yaml.Unmarshal(source, &part); err != nil {
 			return err
@@ -84,6 +96,19 @@ func generate(dir string) error {
 	module := fmt.Sprintf("# %s\n\n%s\nlocals {\n  job_script = <<EOT\n%sEOT\n}\n",
 		notice, backupModule, strings.NewReplacer("${", "$${", "%{", "%%{").Replace(string(job)))
 	return os.WriteFile(filepath.Join(dir, "backup.tf"), []byte(module), 0o644)
+}
+
+// addPeers adds the scripts and writes the files that a server with replicas needs. Such a server has a ready.sh.
+func addPeers(dir string, scripts map[string]any) error {
+	ready, err := os.ReadFile(filepath.Join(dir, "ready.sh"))
+	if scripts["ready"] = string(ready); errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	header := "# " + notice + "\n\n"
+	scripts["start"] = fmt.Sprint(header, peersScript, scripts["start"])
+	return errors.Join(err,
+		os.WriteFile(filepath.Join(dir, "peers.sh"), []byte(header+peersScript), 0o644),
+		os.WriteFile(filepath.Join(dir, "volume.tf"), []byte(header+volumeModule), 0o644))
 }
 
 // merge copies src into dst. Objects are merged, and other values are replaced.

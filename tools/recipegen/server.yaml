@@ -84,6 +84,8 @@ variables:
   size: "[string(coalesce(tryGet(variables('properties'), 'size'), 'S'))]"
   defaultResources:
     requests: {cpu: 50m, memory: "[coalesce(tryGet(variables('memory'), variables('size')), variables('memory').S)]"}
+  portProbe: {tcpSocket: {port: "[variables('port')]"}, periodSeconds: 2}
+  scriptProbe: {exec: {command: [bash, -c, "[variables('scripts').ready]"]}, periodSeconds: 3, timeoutSeconds: 15}
   podSecurity:
     runAsNonRoot: true
     runAsUser: "[variables('user')]"
@@ -104,6 +106,7 @@ resources:
   secret:
     import: kubernetes
     type: core/Secret@v1
+    dependsOn: [peers]
     properties:
       metadata:
         name: "[variables('name')]"
@@ -122,6 +125,7 @@ resources:
   service:
     import: kubernetes
     type: core/Service@v1
+    dependsOn: [peers]
     properties:
       metadata: {name: "[variables('name')]", labels: "[variables('labels')]"}
       spec:
@@ -133,12 +137,14 @@ resources:
     condition: "[variables('hasReadService')]"
     import: kubernetes
     type: core/Service@v1
+    dependsOn: [peers]
     properties:
       metadata: {name: "[concat(variables('name'), '-read')]", labels: "[variables('labels')]"}
       spec: {selector: "[variables('selector')]", ports: "[variables('ports')]"}
   podsService:
     import: kubernetes
     type: core/Service@v1
+    dependsOn: [peers]
     properties:
       metadata: {name: "[concat(variables('name'), '-pods')]", labels: "[variables('labels')]"}
       spec: {clusterIP: None, publishNotReadyAddresses: true, selector: "[variables('selector')]", ports: "[variables('ports')]"}
@@ -180,14 +186,14 @@ resources:
                 image: "[parameters('image')]"
                 command: ["[variables('shell')]", -c, "[variables('scripts').start]"]
                 workingDir: /data
-                env: "[variables('env')]"
+                env: "[concat(variables('env'), if(variables('hasPeers'), variables('peersEnv'), createArray()))]"
                 ports: [{name: "[variables('product')]", containerPort: "[variables('port')]"}]
                 resources: "[if(empty(parameters('resources')), variables('defaultResources'), parameters('resources'))]"
                 startupProbe: # Copying the data to a new replica may take up to a day.
                   exec: {command: [sh, -c, "[variables('startedCommand')]"]}
                   periodSeconds: 1
                   failureThreshold: 86400
-                readinessProbe: {tcpSocket: {port: "[variables('port')]"}, periodSeconds: 2}
+                readinessProbe: "[if(variables('hasPeers'), variables('scriptProbe'), variables('portProbe'))]"
                 securityContext: "[variables('containerSecurity')]"
                 volumeMounts: [{name: data, mountPath: /data}]
             volumes: "[if(empty(parameters('storage')), variables('ephemeralVolumes'), createArray())]"

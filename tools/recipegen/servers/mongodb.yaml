@@ -9,7 +9,16 @@ variables:
   settings:
     DATABASE: "[coalesce(tryGet(variables('properties'), 'database'), 'mongo_db')]"
     USERNAME: "[parameters('username')]"
+  firstMajor: 4
+  lastMinor: {"4": 4, "5": 0, "6": 0, "7": 0}
+  oldestOpened: "[mul(sub(variables('major'), if(equals(variables('minor'), 0), 1, 0)), 10000)]"
+  versionRule: MongoDB cannot be downgraded, and an upgrade cannot skip a release such as 7.0 or 8.0
   serverProblems:
+    - "[if(empty(parameters('username')), 'MongoDB needs a user name: set username.', '')]"
+    - >-
+      [if(or(greater(text.bytes(variables('settings').DATABASE), 63), not(empty(filter(createArray(' ', '.', '/', '\', '"', '$'),
+      lambda('c', contains(variables('settings').DATABASE, lambdaVariables('c'))))))),
+      'MongoDB refuses this name: set database to at most 63 bytes without spaces, dots, slashes, double quotes or $.', '')]
     - "[if(equals(mod(parameters('replicas'), 2), 0), 'The servers need a majority to elect a leader: set replicas to an odd number.', '')]"
   values:
     endpoint: "[concat(variables('host'), ':27017')]"

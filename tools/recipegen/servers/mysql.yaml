@@ -10,7 +10,27 @@ variables:
   settings:
     DATABASE: "[coalesce(tryGet(variables('properties'), 'database'), 'mysql_db')]"
     USERNAME: "[coalesce(tryGet(variables('properties'), 'username'), 'admin')]"
+  firstMajor: 5
+  lastMinor: {"5": 7, "8": 4}
+  oldestOpened: >-
+    [if(less(variables('series'), 801), 50700, if(equals(variables('major'), 8), 80000, if(equals(variables('major'), 9), 80400, 90700)))]
+  # Patch releases can be downgraded since 8.0.34.
+  newestOpened: "[if(contains(range(80000, 34), variables('version')), variables('version'), add(mul(variables('series'), 100), 99))]"
+  versionRule: MySQL cannot be downgraded, and an upgrade cannot skip 8.0, 8.4 or another long-term release
+  username: "[variables('settings').USERNAME]"
+  database: "[variables('settings').DATABASE]"
   serverProblems:
+    - >-
+      [if(or(greater(length(variables('username')), 32), not(equals(trim(variables('username')), variables('username'))),
+      and(startsWith(variables('username'), ''''), endsWith(variables('username'), '''')),
+      equals(variables('username'), 'radial_replication')),
+      'MySQL refuses this user name: set username to at most 32 characters without spaces or quotes around them,
+      and not to radial_replication.', '')]
+    - >-
+      [if(or(greater(length(variables('database')), 64), empty(trim(skip(variables('database'), sub(length(variables('database')), 1)))),
+      contains(createArray('information_schema', 'performance_schema'), toLower(variables('database')))),
+      'MySQL refuses this name: set database to 1 to 64 characters that do not end with a space,
+      and not to one of the server''s schemas.', '')]
     - >-
       [if(and(variables('replicated'), equals(tryGet(variables('properties'), 'version'), '5.7')),
       'This recipe cannot replicate MySQL 5.7: set replicas to 1, or use version 8.0 or newer.', '')]

@@ -14,7 +14,24 @@ variables:
     INIT_SQL: "[coalesce(tryGet(variables('properties'), 'initSql'), '')]"
     PGDATA: /data/postgresql
     PGHOST: /tmp
+  firstMajor: 10
+  oldestOpened: "[mul(variables('major'), 10000)]"
+  newestOpened: "[add(variables('oldestOpened'), 9999)]"
+  versionRule: PostgreSQL opens only the data of its own major version
   serverProblems:
+    - >-
+      [if(or(contains(createArray('', 'public', 'none', 'radial_replication'), variables('settings').USERNAME),
+      equals(take(variables('settings').USERNAME, 3), 'pg_')),
+      'PostgreSQL reserves this user name: set username to another than public, none, radial_replication or one that starts with pg_.', '')]
+    - >-
+      [if(contains(createArray('', 'template0'), variables('settings').DATABASE),
+      'PostgreSQL accepts no connections to this database: set database to another name.', '')]
+    # The server shortens longer names. If that splits a character, clients no longer find the user or the database.
+    - >-
+      [if(empty(filter(createArray(variables('settings').USERNAME, variables('settings').DATABASE), lambda('name',
+      and(greater(text.bytes(lambdaVariables('name')), 63),
+      not(contains(map(range(1, 63), lambda('n', text.bytes(take(lambdaVariables('name'), lambdaVariables('n'))))), 63)))))),
+      '', 'The username or the database is too long for PostgreSQL: use at most 63 bytes.')]
     - >-
       [if(greater(length(base64(variables('settings').INIT_SQL)), 160000),
       'The property initSql is larger than 120 kB: load the data with a Job instead.', '')]

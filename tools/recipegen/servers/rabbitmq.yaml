@@ -17,6 +17,10 @@ variables:
     QUEUE: "[if(equals(toLower(parameters('context').resource.type), 'radius.messaging/rabbitmq'), variables('queue'), '')]"
     QUEUE_TYPE: "[if(variables('replicated'), 'quorum', 'classic')]"
     RABBITMQ_CONF_ENV_FILE: /tmp/rabbitmq-env.conf
+  firstMajor: 3
+  lastMinor: {"3": 13}
+  oldestOpened: "[if(contains(range(400, 3), variables('series')), 31300, mul(sub(variables('series'), 1), 100))]"
+  versionRule: RabbitMQ cannot be downgraded, and an upgrade cannot skip a minor version, except from 3.13 up to 4.2
   serverProblems:
     - "[if(equals(mod(parameters('replicas'), 2), 0), 'The servers need a majority to elect a leader: set replicas to an odd number.', '')]"
   values: {vHost: /, username: "[variables('settings').USERNAME]", queue: "[variables('queue')]", tls: false}

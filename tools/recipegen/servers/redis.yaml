@@ -7,6 +7,10 @@ variables:
   memory: {S: 64Mi, M: 512Mi, L: 1Gi}
   fixedPrimary: true
   settings: {}
+  firstMajor: 5
+  lastMinor: {"5": 0, "6": 2, "7": 4}
+  oldestOpened: 0
+  versionRule: Redis cannot read the files of a newer version
   values: {username: default, tls: false}
 outputs:
   result:

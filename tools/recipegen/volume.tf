@@ -1,0 +1,77 @@
+# The part of the module that refuses an image that cannot open the volumes.
+#
+# A version is the number MAJOR * 10000 + MINOR * 100 + PATCH. A part that the tag leaves out counts as 99, because such a
+# tag names the newest release. The version 0 is unknown. main.tf sets local.first_major, below which a tag is not one of
+# the product's versions, local.last_minor, the last minor version of each finished major version, and local.opened.
+
+# Because of the dependency on the key, the plan of a new server does not read the cluster.
+data "kubernetes_resources" "earlier_server" {
+  depends_on     = [random_password.internal_key]
+  api_version    = "apps/v1"
+  kind           = "StatefulSet"
+  namespace      = local.namespace
+  field_selector = "metadata.name=${local.name}"
+}
+
+data "kubernetes_config_map_v1" "earlier_record" {
+  depends_on = [random_password.internal_key]
+  metadata {
+    name      = "${local.name}-version"
+    namespace = local.namespace
+  }
+}
+
+locals {
+  # writer is the image that wrote the volumes. That is the present image if its rollout is complete, and otherwise the one
+  # that was ready last, so that a failed change can be undone. A StatefulSet without REPLICAS predates that record.
+  earlier   = try(data.kubernetes_resources.earlier_server.objects[0], null)
+  container = try(local.earlier.spec.template.spec.containers[0], null)
+  writer = var.storage == "" || local.earlier == null ? "" : try(
+    local.earlier.status.currentRevision == local.earlier.status.updateRevision &&
+    local.earlier.status.observedGeneration == local.earlier.metadata.generation &&
+    (try(local.earlier.status.readyReplicas > 0, false) || !contains(local.container.env[*].name, "REPLICAS")),
+    false
+  ) ? local.container.image : try(data.kubernetes_config_map_v1.earlier_record.data.image, "")
+
+  # Images with extensions of PostgreSQL have tags such as 0.8.0-pg17.
+  tags = { for key, image in { new = local.image, writer = local.writer } : key => try(regex(":([^:/]*)$", split("@", image)[0])[0], "") }
+  version_parts = {
+    for key, tag in local.tags : key => split(".", try(regex("(?:^|-)pg([^-]*)", tag)[0], split("-", tag)[0]))
+  }
+  versions = {
+    for key, parts in local.version_parts : key => try(
+      (local.first_major + index(range(local.first_major, 100), tonumber(regex("^\\d+", parts[0])))) * 10000 +
+      min(99, try(tonumber(regex("^\\d+", parts[1])), local.last_minor[parts[0]], 99)) * 100 +
+      min(99, try(tonumber(regex("^\\d+", parts[2])), 99)),
+      0
+    )
+  }
+  version = local.versions.new
+  series  = floor(local.version / 100)
+  major   = floor(local.series / 100)
+  minor   = local.series % 100
+}
+
+resource "kubernetes_config_map_v1" "record" {
+  depends_on = [kubernetes_stateful_set_v1.server]
+  metadata {
+    name      = "${local.name}-version"
+    namespace = local.namespace
+    labels    = local.labels
+  }
+  data = { image = local.image }
+  lifecycle {
+    precondition {
+      condition = (
+        local.versions.writer == 0 || local.version == 0 ||
+        local.opened.oldest <= local.versions.writer && local.versions.writer <= try(local.opened.newest, local.series * 100 + 99) ||
+        floor(local.versions.writer / 10000) == local.major && contains([floor(local.versions.writer / 100) % 100, local.minor], 99)
+      )
+      error_message = join(" ", [
+        "The version of ${local.image} cannot open the volumes of the existing StatefulSet, which ${local.writer} wrote:",
+        "${local.opened.rule}.",
+        "Keep the present version, or move the data into a new resource with `radial backup create` and `radial backup restore`.",
+      ])
+    }
+  }
+}
