@@ -272,17 +272,18 @@ func (c *proxyCall) authorizeLive(ctx context.Context, object map[string]any) er
 		return core.Errorf(core.CodeForbidden, "providers cannot use token Secrets or the Secrets in %s", installation.Namespace)
 	}
 	return c.target.authorize(ctx, c.handle,
-		extension.Access{Object: object, Foreign: !isOwner(live, c.Owner) && !createdByRadial(live)})
+		extension.Access{Object: object, Foreign: !isOwner(live, c.Owner) && !c.wasLeft(live) && !createdByRadial(live)})
 }
 
-// unmarked removes the owner's annotation and label from an object.
+// unmarked removes the owner's annotations and label from an object.
 func (c *proxyCall) unmarked(object map[string]any) map[string]any {
-	if !isOwner(&unstructured.Unstructured{Object: object}, c.Owner) {
+	if o := (&unstructured.Unstructured{Object: object}); !isOwner(o, c.Owner) && !c.wasLeft(o) {
 		return object
 	}
 	metadata, _ := object["metadata"].(map[string]any)
 	for _, field := range []string{"annotations", "labels"} {
 		entries, _ := metadata[field].(map[string]any)
+		delete(entries, formerOwnerKey)
 		if delete(entries, OwnerKey); len(entries) == 0 {
 			delete(metadata, field)
 		}

@@ -27,14 +27,15 @@ func Withholds(annotations map[string]string) deletion.Keep {
 	return deletion.KeptBy(annotations)
 }
 
-// KeptByHelm reports whether an object with these annotations outlives its Helm release, for a later one to use.
-func KeptByHelm(annotations map[string]string) bool {
-	return annotations[HelmReleaseKey] != "" && deletion.KeptBy(annotations) != ""
+// wasLeft reports whether the owner once left an object, and may therefore take it over again. The program can read such an
+// object, as a chart must that looks up the password for the data on a kept volume.
+func (c *proxyCall) wasLeft(live *unstructured.Unstructured) bool {
+	return ownerOf(live) == "" && mayTakeOver(live, c.Owner)
 }
 
-// delete passes on the program's deletion of one of the owner's objects, unless the object is hidden or must stay.
+// delete passes on the program's deletion of one of the owner's objects, unless the object is not the program's or must stay.
 func (c *proxyCall) delete(ctx context.Context, live *unstructured.Unstructured) (_ *unstructured.Unstructured, err error) {
-	withheld := c.hidden(live)
+	withheld := c.hidden(live) || c.wasLeft(live)
 	if !withheld {
 		if withheld, err = c.Inventory.Retain(ctx, c.id(), Withholds(live.GetAnnotations())); err != nil {
 			return nil, err
@@ -51,14 +52,10 @@ func (c *proxyCall) delete(ctx context.Context, live *unstructured.Unstructured)
 	return result, err
 }
 
-// unreadable reports whether a read presents an object as missing. A chart must see what an earlier release kept, or it
-// would generate a new password for the data on a kept volume. A program that deletes an object waits for it to go.
+// unreadable reports whether a read presents an object as missing. A program that deletes an object waits for it to go.
 func (c *proxyCall) unreadable(live *unstructured.Unstructured) bool {
-	if !c.hidden(live) {
-		return false
-	}
 	_, deleted := c.withheld.Load(c.id().Key())
-	return deleted || !KeptByHelm(live.GetAnnotations())
+	return c.hidden(live) || deleted && c.wasLeft(live)
 }
 
 // sharedExists turns the refusal to take over a namespace or a definition into the cluster's own response to its creation.

@@ -130,19 +130,21 @@ func (c *proxyCall) record(ctx context.Context, o *unstructured.Unstructured) er
 	return c.Inventory.Add(ctx, c.target.c.ref(o, c.Owner))
 }
 
-// change handles a write to an object that exists. As for templates, the object must belong to the owner.
+// change handles a write to an object that exists. As for templates, the object must belong to the owner, or
+// have been left by it.
 func (c *proxyCall) change(ctx context.Context, desired, live *unstructured.Unstructured) (*unstructured.Unstructured, error) {
-	if !isOwner(live, c.Owner) {
+	left := c.wasLeft(live)
+	if !isOwner(live, c.Owner) && !left {
 		return nil, c.sharedExists(c.target.checkOwnership(ctx, c.handle, live, c.Owner))
 	}
 	if err := c.authorizeLive(ctx, live.Object); err != nil {
 		return nil, err
 	}
-	hidden := c.hidden(live)
+	hidden := left || c.hidden(live)
 	switch {
 	case c.method == http.MethodDelete:
 		return c.delete(ctx, live)
-	case c.method == http.MethodPost && !hidden:
+	case c.method == http.MethodPost && (!hidden || left && isDefinition(c.handle.gvk)): // Others may use that definition by now.
 		return nil, apierrors.NewAlreadyExists(c.resource(), live.GetName())
 	case c.method == http.MethodPost:
 		c.method, c.path, c.contentType = http.MethodPatch, c.path+"/"+live.GetName(), string(types.MergePatchType)

@@ -100,25 +100,26 @@ metadata: {name: things.`+group+`}
 spec: {group: `+group+`, scope: Namespaced, names: {kind: Thing, plural: things},
   versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object}}}]}`)
 	f.write("chart/templates/plain.yaml", "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: plain}")
-	f.write("chart/templates/kept.yaml", `apiVersion: v1
+	const kept = `apiVersion: v1
 kind: ConfigMap
 metadata: {name: kept, annotations: {helm.sh/resource-policy: keep}}
-data: {key: {{ dig "data" "key" (randAlpha 8) (lookup "v1" "ConfigMap" .Release.Namespace "kept") | quote }} }`)
+data: {key: {{ dig "data" "key" (randAlpha 8) (lookup "v1" "ConfigMap" .Release.Namespace "kept") | quote }} }`
+	f.write("chart/templates/kept.yaml", kept)
 	key := func() string {
-		kept, err := client.CoreV1().ConfigMaps(namespace).Get(f.ctx, "kept", metav1.GetOptions{})
+		live, err := client.CoreV1().ConfigMaps(namespace).Get(f.ctx, "kept", metav1.GetOptions{})
 		check(t, err)
-		return kept.Data["key"]
+		return live.Data["key"]
 	}
 	f.apply()
 	first, uninstall := key(), []string{"helm_release.a Delete", "kept Retain", "plain Delete", "sh.helm.release.v1.a.v1 Delete"}
 	wantJSON(t, f.previewDeletion(), append(slices.Clone(uninstall), "things."+group+" Retain", namespace+" Retain"))
 	f.destroy()
 	f.wantLog("/kept because it has the annotation", namespace+" because its module did not destroy it", group+" because its module did not")
-	wantJSON(t, f.configMapsIn(client, namespace), []string{"kept*"})
+	wantJSON(t, f.configMapsIn(client, namespace), []string{"kept"})
 
+	f.write("chart/templates/kept.yaml", kept+"\nimmutable: false") // Helm writes the object only if it differs.
 	f.apply()
 	wantJSON(t, key(), first)
 	f.write("main.tf", `variable "namespace" {}`)
-	got := slices.DeleteFunc(f.previewFates(), func(fate string) bool { return strings.HasPrefix(fate, "kept") })
-	wantJSON(t, got, slices.Delete(uninstall, 1, 2))
+	wantJSON(t, f.previewFates(), uninstall)
 }

@@ -31,6 +31,8 @@ type handle struct {
 	// Token is set in the entry of the workspace itself; see [recipe.TagResetState].
 	Token string `json:"token,omitempty"`
 	tracking
+	// keep is the way in which the request of a deletion keeps the object, if it does.
+	keep deletion.Keep
 }
 
 // tracking is what is known about the relation between an object and the state.
@@ -42,8 +44,6 @@ type tracking struct {
 	Named bool `json:"named,omitempty"`
 	// Released means that the object left the state without being deleted, as with a removed block or `tofu state rm`.
 	Released bool `json:"released,omitempty"`
-	// Keep is the way in which the recipe that replaced the module keeps the object, if it does.
-	Keep deletion.Keep `json:"keep,omitempty"`
 	// Provisional means that the object was created while the state had no resources.
 	Provisional bool `json:"provisional,omitempty"`
 }
@@ -169,7 +169,7 @@ func (s *Session) judgeDeletion(ctx context.Context, id core.ID, keep deletion.K
 		inquiry.With = s.deletable()
 	}
 	s.mu.Unlock()
-	c := deletion.Candidate{Cause: s.cause, Made: true, Keep: cmp.Or(keep, h.Keep)}
+	c := deletion.Candidate{Cause: s.cause, Made: true, Keep: cmp.Or(keep, h.keep)}
 	if c.Keep == "" && s.retain && !h.isDisposable() {
 		c.Keep = deletion.Retained
 	}
@@ -190,7 +190,7 @@ func (s *Session) judgeDeletion(ctx context.Context, id core.ID, keep deletion.K
 func (s *Session) deletable() map[string]bool {
 	uids := map[string]bool{}
 	for _, o := range s.objects {
-		uids[o.Ref.UID] = !o.Released && o.Keep == "" && (o.Named || !o.Tracked || s.hadHelmRelease)
+		uids[o.Ref.UID] = !o.Released && o.keep == "" && (o.Named || !o.Tracked || s.hadHelmRelease)
 	}
 	return uids
 }

@@ -65,7 +65,7 @@ func (h handle) isEnclosing() bool {
 // candidate returns the facts about an object that the program has not deleted. If destroyed is true, its workspace has been
 // destroyed, so an object that the program knew is one that it left on purpose.
 func (o liveObject) candidate(destroyed bool) deletion.Candidate {
-	c := deletion.Candidate{Cause: deletion.Interrupted, Made: o.isMarked(), Keep: cmp.Or(o.Keep, deletion.KeptBy(o.annotations))}
+	c := deletion.Candidate{Cause: deletion.Interrupted, Made: o.isMarked(), Keep: cmp.Or(o.keep, deletion.KeptBy(o.annotations))}
 	if o.Tracked || o.Dropped {
 		c.Cause = deletion.Untracked
 	}
@@ -86,10 +86,6 @@ func (o liveObject) candidate(destroyed bool) deletion.Candidate {
 func (o liveObject) decide(destroyed bool) deletion.Verdict {
 	return deletion.Decide(o.candidate(destroyed))
 }
-
-// staysMarked reports whether an object that is left retains its owner's marks. Helm uses such an object again in a new
-// release of the same name, and a module can change only the objects of its resource.
-func (o liveObject) staysMarked() bool { return o.isHook() || kubernetes.KeptByHelm(o.annotations) }
 
 // rollBackFirstRun deletes the objects of a first run that was killed before it wrote a state. No workload has used them,
 // and they may depend on generated values that are lost, as a database depends on its initial password. The objects that
@@ -121,14 +117,7 @@ func (s *Session) rollsBack(o *object) bool { return o.Provisional && s.isEmpty(
 func (m *Manager) settleLeftovers(ctx context.Context, objects map[string]handle, alive map[string]bool, run recipe.Run) error {
 	var leftovers []liveObject
 	for _, key := range slices.Sorted(maps.Keys(objects)) {
-		h := objects[key]
-		if h.Keep != "" && h.Tracked && alive[h.Workspace] { // The later destroy of its workspace needs the reason.
-			if err := run.Record(ctx, []core.Output{h.output()}, nil); err != nil {
-				return err
-			}
-			continue
-		}
-		o, err := m.inspect(ctx, h)
+		o, err := m.inspect(ctx, objects[key])
 		if err != nil {
 			return err
 		}
@@ -140,24 +129,16 @@ func (m *Manager) settleLeftovers(ctx context.Context, objects map[string]handle
 // settle carries out the verdicts, and drops the objects from the inventory.
 func (m *Manager) settle(ctx context.Context, leftovers []liveObject, alive map[string]bool, run recipe.Run) error {
 	var gone []core.Output
-	var marked []core.ID
 	byCause, keep := map[deletion.Cause][]core.Output{}, map[string]deletion.Keep{}
 	for _, o := range leftovers {
-		switch c := o.candidate(!alive[o.Workspace]); {
-		case !o.exists:
-			gone = append(gone, o.output())
-		case c.Keep != "" && o.staysMarked():
-			run.Progress(deletion.Decide(c).Describe(o.Ref.ID.String()))
-			marked = append(marked, o.Ref.ID)
-		default:
+		if c := o.candidate(!alive[o.Workspace]); o.exists {
 			byCause[c.Cause], keep[o.Ref.ID.Key()] = append(byCause[c.Cause], o.output()), c.Keep
+		} else {
+			gone = append(gone, o.output())
 		}
 	}
 	// This waits for the objects that the program has deleted, and whose deletion the log therefore has.
 	err := m.deleteObjects(ctx, deploy.DeleteRequest{Outputs: gone, Record: run.Record, Cause: deletion.Untracked})
-	if err == nil && len(marked) > 0 {
-		err = run.Record(ctx, nil, marked)
-	}
 	for _, cause := range slices.Sorted(maps.Keys(byCause)) {
 		if err == nil {
 			q := deploy.DeleteRequest{Outputs: byCause[cause], Record: run.Record, Cause: cause, Keep: keep, Log: run.Progress}
@@ -189,7 +170,7 @@ func objectsOf(d recipe.Deletion) (map[string]handle, error) {
 		if err := json.Unmarshal(o.Handle, &h); err != nil {
 			return nil, core.Errorf(core.CodeRecipeDeletion, "the inventory entry of %s is unreadable: %w", o.ID, err)
 		}
-		h.Keep = cmp.Or(d.Keep[o.ID.Key()], h.Keep)
+		h.keep = d.Keep[o.ID.Key()]
 		objects[o.ID.Key()] = h
 	}
 	return objects, nil

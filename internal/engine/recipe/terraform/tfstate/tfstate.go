@@ -76,9 +76,6 @@ func (m *Manager) open(ctx context.Context, run recipe.Run) (_ *Session, err err
 	if err := s.resetOnRequest(ctx, s.load(ctx)); err != nil {
 		return nil, err
 	}
-	for _, o := range s.objects {
-		o.Keep = "" // The recipe that kept it is being replaced.
-	}
 	s.classifyObjects()
 	return s, nil
 }
@@ -141,7 +138,7 @@ func (s *Session) loadForDestroy(ctx context.Context, d recipe.Deletion) error {
 	s.checkEarlierRun()
 	s.run.Scope, s.retain, s.cause = s.record.Scope, false, cmp.Or(d.Cause, deletion.OwnerDeleted)
 	for key, o := range s.objects {
-		o.Keep = cmp.Or(d.Keep[key], o.Keep)
+		o.keep = d.Keep[key]
 	}
 	s.classifyObjects()
 	return nil
