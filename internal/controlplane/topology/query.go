@@ -136,6 +136,9 @@ func trackStored(g store.Graph, root core.ID, hidden map[string]bool) (*tracker,
 		}
 	}
 	t, memberOfNothing := newTracker(), unique.Make(filter{})
+	if len(visible) == 0 {
+		return t, nil
+	}
 	err := graph.Each(g, root, func(id string) bool { return visible[id] }, func(n arm.GraphResource) error {
 		s := &subject{
 			key: n.ID, name: n.Name, kind: n.Type, own: stateHealth(core.State(n.ProvisioningState)), needs: needs[n.ID], memberOf: memberOfNothing,
