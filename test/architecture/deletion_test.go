@@ -23,7 +23,6 @@ var deleters = map[string][]string{
 		"internal/engine/recipe/arm/driver.go",
 		"internal/engine/recipe/engine.go",
 		"internal/engine/recipe/terraform/driver.go",
-		"internal/engine/recipe/terraform/tfstate/tfstate.go",
 	},
 	"carries out a verdict of its caller": {
 		"internal/controlplane/observe/recipe.go",

@@ -116,6 +116,8 @@ func TestStackKnowsItsResourcesUnderOtherNames(t *testing.T) {
 		{objectWith("ConfigMap", "c", "", `,"namespace":"`+p.namespace+`"`),
 			`"db":{"import":"radius","type":"` + cacheType + `@2023-10-01-preview",
 				"properties":{"name":"db","properties":{` + inEnvironment + `}}}`},
+		{objectWith("core/ConfigMap", "c", "", ""), strings.Replace(declaredCache, "Datastores", "Link", 1)}, // This is an alias.
+		{objectWith("core/ConfigMap", "c", "", ""), declaredCache},
 		{objectWith("core/ConfigMap", "c", `"@options":{"onlyIfNotExists":[]},`, ""),
 			cacheWith(`"@options":{"onlyIfNotExists":[]},"properties":{` + inEnvironment + `}`)},
 	} {
@@ -313,4 +315,33 @@ func TestStackWaitsForTheUsersOfWhatARecipeCreated(t *testing.T) {
 	}
 	p.write("DELETE", cacheID+ucp, "") // A user who names the resource is not stopped.
 	p.must(404, "GET", extenders+"part"+ucp, "")
+}
+
+func TestRecipeDeletesAResourceThatItDroppedOnceItIsUnused(t *testing.T) {
+	t.Parallel()
+	p := newPlane(t, withTemplateRecipes)
+	const extenders, manual = group + "/providers/Applications.Core/extenders/", inEnvironment + `,"resourceProvisioning":"manual"`
+	part := func(name, more string) string {
+		return `"` + name + `":{"type":"Applications.Core/extenders","apiVersion":"2023-10-01-preview","name":"` + name + `",` + more + `}`
+	}
+	made := `"properties":{` + manual + `}`
+	recipe := func(name string, resources ...string) string {
+		return `"` + name + `":{"templateKind":"template","templatePath":"file://` + p.file(name+".json", p.templateOf(resources...)) + `"}`
+	}
+	p.must(200, "PUT", group+"/providers/Applications.Core/environments/default"+ucp, `{"properties":{"compute":{"kind":"kubernetes",
+		"namespace":"`+p.namespace+`"},"recipes":{"`+cacheType+`":{`+recipe("first", part("used", made), part("read", made))+`,`+
+		recipe("second", part("read", `"existing":true`))+`,`+recipe("third")+`}}}}`)
+	run := func(name string) string {
+		return p.write("PUT", cacheID+ucp, `{"properties":{`+inEnvironment+`,"recipe":{"name":"`+name+`"}}}`)
+	}
+	run("first")
+	p.write("PUT", extenders+"user"+ucp, `{"properties":{`+manual+`,"connections":{"db":{"source":"`+extenders+`used"}}}}`)
+	if log := run("second"); !strings.Contains(log, "not deleting "+extenders+"used yet because "+extenders+"user still uses it") {
+		t.Errorf("log = %s, want the deletion postponed", log)
+	}
+	p.must(200, "GET", extenders+"used"+ucp, "")
+	p.write("DELETE", extenders+"user"+ucp, "")
+	run("third")
+	p.must(404, "GET", extenders+"used"+ucp, "")
+	p.must(200, "GET", extenders+"read"+ucp, "")
 }

@@ -90,14 +90,19 @@ func TestLocalStackManagesExtensionResources(t *testing.T) {
 		t.Errorf("files after renaming the symbol = %q, want b c", got)
 	}
 
+	// A resource that the template now reads is detached.
+	reading := strings.Replace(string(renamed), `"properties": {"path": "c.txt", "content": "of the stack"}`,
+		`"existing": true, "properties": {"path": "c.txt"}`, 1)
+	l.must(append([]string{"apply", "site", "-f", l.file("e.json", reading), "-p", parameter}, supplied...)...)
+
 	// Deletion requires the passphrase.
 	out, code := l.radial("delete", "site", "--yes")
 	if code == 0 || files() != "b c" {
 		t.Errorf("delete without the passphrase: got exit code %d and files %q, want a failure and b c: %s", code, files(), out)
 	}
 	l.must(append([]string{"delete", "site", "--yes"}, supplied...)...)
-	if got := files(); got != "" {
-		t.Errorf("files = %q, want none", got)
+	if got := files(); got != "c" {
+		t.Errorf("files = %q, want only the detached c", got)
 	}
 	raw, err := os.ReadFile(record)
 	if err != nil {
