@@ -86,9 +86,13 @@ func TestCommandDoesNotStartAfterItsDeadline(t *testing.T) {
 }
 
 func TestCommandEndsWithAKilledLauncher(t *testing.T) {
-	c := shell(t, "echo $PPID; sleep 20; echo survived")
-	c.Stdout = onLine(func(line string) {
-		if launcher, err := strconv.Atoi(line); err != nil || syscall.Kill(launcher, syscall.SIGKILL) != nil {
+	// The interruption shows that the launcher has reported the command's start.
+	p, c := newPermit(time.Hour, time.Hour), shell(t, "trap 'echo $PPID; sleep 20; echo survived; exit' INT; "+
+		"echo ready; while :; do sleep 0.05; done")
+	c.Permit, c.Grace, c.Stdout = p, time.Hour, onLine(func(line string) {
+		if line == "ready" {
+			p.set(0, time.Hour)
+		} else if launcher, err := strconv.Atoi(line); err != nil || syscall.Kill(launcher, syscall.SIGKILL) != nil {
 			t.Errorf("the command printed %q", line)
 		}
 	})

@@ -92,6 +92,7 @@ func (f *fixture) delete() (configuration string, err error) {
 	d := recipe.Deletion{
 		Cause:   deletion.OwnerDeleted,
 		Outputs: r.Previous, Record: r.Record, Owner: r.Owner, State: r.State, Request: r.Request, Config: r.Definition.Config,
+		Progress: r.Progress,
 	}
 	err = f.manager.Delete(f.Context(), d, func(_ context.Context, s *Session) error {
 		configuration = string(s.Configuration())
