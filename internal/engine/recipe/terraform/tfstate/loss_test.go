@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -139,5 +140,13 @@ func TestStateOfAWorkerThatWasTakenOverIsRefusedAndNamed(t *testing.T) {
 	post(s, stateWith(1))
 	if _, err := s.Finish(t.Context(), nil); !core.IsCode(err, core.CodeFenced) || !strings.Contains(err.Error(), "lacks terraform_data.x") {
 		t.Errorf("got %v, want OperationFenced with the resource that is in no state", err)
+	}
+}
+
+func TestFirstApplyStartsFromAnEmptyStateInsteadOfNone(t *testing.T) {
+	w := httptest.NewRecorder()
+	newFixture(t).begin().ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/", nil))
+	if got := summarize(w.Body.Bytes()); got.Lineage == "" || len(got.Resources) > 0 {
+		t.Errorf("got status %d and %q, want an empty state with a lineage", w.Code, w.Body)
 	}
 }

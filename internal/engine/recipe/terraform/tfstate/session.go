@@ -4,9 +4,12 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"fmt"
 	"io"
 	"net/http"
 	"sync"
+
+	"github.com/google/uuid"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
@@ -50,6 +53,8 @@ type Session struct {
 	readErr error
 	// begun is true once the program may change resources, and killed if it ended without writing its last state.
 	begun, killed bool
+	// firstLineage is the lineage of the state if the workspace has none yet.
+	firstLineage string
 	// loss is the warning that the state may lack resources, if there is one.
 	loss string
 	// objects holds the workspace's Kubernetes objects by [core.ID.Key].
@@ -62,7 +67,7 @@ func (m *Manager) newSession(name string, run recipe.Run) *Session {
 	if run.Progress == nil {
 		run.Progress = func(string) {}
 	}
-	s := &Session{manager: m, name: name, run: run, cause: byModule, objects: map[string]*object{}}
+	s := &Session{manager: m, name: name, run: run, cause: byModule, objects: map[string]*object{}, firstLineage: uuid.NewString()}
 	for _, o := range run.Previous {
 		var h handle
 		switch {
@@ -144,6 +149,10 @@ func (s *Session) serveState(w http.ResponseWriter) {
 		s.readErr = core.Errorf(core.CodeRecipeInvalid,
 			"the module is too large to be stored for its deletion (limit: %d MiB): remove files that it does not need", maxConfiguration>>20)
 		w.WriteHeader(http.StatusConflict)
+	case s.state == nil && s.begun:
+		// A program that has found no state reads it again before its first write. If this process is frozen by then, the
+		// write would never be sent.
+		_, _ = fmt.Fprintf(w, `{"version":4,"terraform_version":"1.0.0","serial":0,"lineage":%q,"outputs":{},"resources":[]}`, s.firstLineage)
 	case s.state == nil:
 		w.WriteHeader(http.StatusNoContent)
 	default:
@@ -177,8 +186,11 @@ func (s *Session) Finish(ctx context.Context, runErr error) ([]core.Output, erro
 		err = s.commit(ctx, s.record, nil)
 	}
 	outputs, recordErr := s.recordObjects(ctx, err == nil)
-	if s.begun && !s.killed && writeErr == nil {
-		recordErr = cmp.Or(recordErr, s.setRunning(ctx, false))
+	if s.begun && writeErr == nil {
+		recordErr = cmp.Or(recordErr, s.setRunning(ctx, s.killed))
+	}
+	if core.IsCode(recordErr, core.CodeFenced) { // The worker must learn of a takeover, even if its program has failed.
+		err = cmp.Or(writeErr, recordErr)
 	}
 	if err = cmp.Or(err, recordErr); err != nil && s.loss != "" {
 		err = core.Errorf(core.CodeOf(err), "%w. In addition, %s", err, s.loss).WithTarget(core.AsError(err).Target)
