@@ -43,7 +43,7 @@ var deadEnds = []deadEnd{
 	},
 	{
 		problem: lazyregexp.New(`(doesn't match any of the checksums|does not match any of the checksums)`),
-		advice: "The module's lock file pins other builds of the provider. OpenTofu and Terraform have different builds: run " +
+		advice: "The module's lock file pins other builds of the provider. If you trust this one, run " +
 			"`tofu providers lock` or `terraform providers lock`, whichever program runs recipes, and publish the module again",
 	},
 }

@@ -64,9 +64,18 @@ func TestLockFileOfTerraformPinsTheProvidersOfOpenTofu(t *testing.T) {
 		f.write(module.LockFile, fmt.Sprintf("provider \"registry.terraform.io/%s\" {\nversion = %q\n%s\n}\n",
 			provider, filepath.Base(versions[0]), hashes))
 	}
-	lock("hashicorp/random", `hashes = ["h1:`+strings.Repeat("A", 43)+`="]`)
+	otherBuild := `hashes = ["h1:` + strings.Repeat("A", 43) + `="]`
+	own := fmt.Sprintf("provider \"registry.opentofu.org/hashicorp/random\" {\nversion = %q\n%s\n}\n", filepath.Base(versions[0]), otherBuild)
+	f.write(module.LockFile, own)
 	_, err := f.execute()
 	wantError(t, err, core.CodeRecipeDownload, "`tofu providers lock`")
+	f.write(module.LockFile, "provider \"registry.terraform.io/hashicorp/random\" {\nversion = \"0.0.1\"\n"+otherBuild+"\n}\n")
+	_, err = f.execute()
+	wantError(t, err, core.CodeRecipeDownload, "0.0.1")
+	lock("hashicorp/random", otherBuild)
+	if got := fmt.Sprint(f.apply().Warnings); !strings.Contains(got, "versions of hashicorp/random but not their checksums") {
+		t.Errorf("the warnings are %s, want one about the checksums of the other build", got)
+	}
 	lock("hashicorp/random", "")
 	wantJSON(t, f.apply().Warnings, nil)
 	lock("acme/other", "")

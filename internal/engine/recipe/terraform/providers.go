@@ -8,6 +8,7 @@ import (
 	"os"
 	"path"
 	"slices"
+	"strings"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/document"
@@ -182,6 +183,11 @@ func (w *workspace) lastProviders(ctx context.Context) (root rootModule, configu
 func (w *workspace) warnUnpinned(installed []string) {
 	if w.module == nil || w.module.Lock == nil {
 		return
+	}
+	if unverified := w.module.Unverified; len(unverified) > 0 {
+		w.warnings = append(w.warnings, fmt.Sprintf("the module's %s pins the versions of %s but not their checksums, because "+
+			"OpenTofu and Terraform have different builds: run `providers lock` with the program that runs recipes, and publish "+
+			"the module again", module.LockFile, strings.Join(unverified, ", ")))
 	}
 	pinned, _ := module.ReadLock(w.module.Lock)
 	for _, source := range installed {

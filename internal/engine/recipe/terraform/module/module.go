@@ -31,6 +31,8 @@ type Module struct {
 	Providers map[string]Provider
 	// Lock is the module's LockFile for the program, if it has one.
 	Lock []byte
+	// Unverified names the providers of which Lock pins only the version, because the other program wrote their checksums.
+	Unverified []string
 	// Warnings name the input that a run does not use.
 	Warnings []string
 	// calls holds the sources of the modules that it calls. A source that is computed is empty.
@@ -84,7 +86,7 @@ func (p Program) inspect(t *tree, dir string) (_ *Module, err error) {
 		}
 	}
 	if lock, found := t.files[path.Join(m.Dir, LockFile)]; found {
-		if m.Lock, err = p.adaptLock(lock.data); err != nil {
+		if m.Lock, m.Unverified, err = p.adaptLock(lock.data); err != nil {
 			return nil, err
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/hashicorp/hcl/v2/hclsyntax"
+	"github.com/radial-project/radial/internal/core/lazyregexp"
 )
 
 // LockFile is the name of the file that pins a configuration's providers.
@@ -31,21 +32,29 @@ func ReadLock(lock []byte) (map[string][]byte, error) {
 }
 
 // adaptLock repeats the entries that the other program wrote under the registry of this one. Otherwise the program would
-// install the newest versions of those providers, or check none of their checksums.
-func (p Program) adaptLock(lock []byte) ([]byte, error) {
+// install the newest versions of those providers, or check none of their checksums. The two registries have different builds of
+// HashiCorp's providers, so only their versions are repeated. unverified names those whose checksums were left out.
+func (p Program) adaptLock(lock []byte) (_ []byte, unverified []string, _ error) {
 	entries, err := ReadLock(lock)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	lock = slices.Clone(lock)
 	for _, source := range slices.Sorted(maps.Keys(entries)) {
 		provider, foreign := strings.CutPrefix(source, p.other().Registry()+"/")
-		if own := p.Registry() + "/" + provider; foreign && entries[own] == nil {
-			lock = fmt.Appendf(lock, "\nprovider %q %s\n", own, entries[source])
+		own, entry := p.Registry()+"/"+provider, entries[source]
+		if !foreign || entries[own] != nil {
+			continue
 		}
+		if strings.HasPrefix(provider, "hashicorp/") && lockHashes().Match(entry) {
+			entry, unverified = lockHashes().ReplaceAll(entry, nil), append(unverified, provider)
+		}
+		lock = fmt.Appendf(lock, "\nprovider %q %s\n", own, entry)
 	}
-	return lock, nil
+	return lock, unverified, nil
 }
+
+var lockHashes = lazyregexp.New(`\bhashes\s*=\s*\[[^\]]*\]`)
 
 // LocalNames returns the names under which the modules in an initialized working directory require providers, by the
 // provider's full address. It skips the files that it cannot read.
