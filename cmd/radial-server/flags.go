@@ -29,7 +29,7 @@ type options struct {
 	listen             string
 	store              string
 	storeAddress       address.Address // This is the parsed form of store.
-	storeLock          *os.File        // This is set when the store is open; see store.LockOf.
+	storeLock          *os.File        // This is set when the store is open; see address.LockOf.
 	key                keyOptions
 	kubeconfig         string
 	cluster            string

@@ -111,7 +111,7 @@ func (p *components) openStore(ctx context.Context) error {
 		return err
 	}
 	observed := observe.NewStore(opened, metrics, uuid.NewString())
-	p.store, p.now, p.c.storeLock = observed, store.ClockOf(opened), store.LockOf(opened)
+	p.store, p.now, p.c.storeLock = observed, store.ClockOf(opened), address.LockOf(opened)
 	p.onExit(func() { p.closeErrors = errors.Join(p.closeErrors, observed.Close()) })
 	metrics.Register(observe.NewCollector(observed))
 	p.monitoring.probes.AddReadiness("store", observed.Writable)

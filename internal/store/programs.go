@@ -2,7 +2,6 @@ package store
 
 import (
 	"context"
-	"os"
 	"time"
 )
 
@@ -31,13 +30,4 @@ type ProgramLease struct {
 	Until     time.Time
 	// HasSession is true if the worker's session is open, so its process is probably alive even if it is frozen.
 	HasSession bool
-}
-
-// LockOf returns the open file whose lock keeps other processes out of a store, or nil if the store can be shared. A child
-// process that inherits the file keeps them out even after this process was killed.
-func LockOf(s Store) *os.File {
-	if exclusive, ok := s.(interface{ LockFile() *os.File }); ok {
-		return exclusive.LockFile()
-	}
-	return nil
 }

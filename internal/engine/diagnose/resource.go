@@ -81,7 +81,8 @@ func (q *inquiry) examineParts(ctx context.Context, p path, id core.ID, r *arm.R
 		// The properties were validated when they were written.
 		edges, _ := reference.Edges(id, r.Properties, func(id core.ID) core.ID { return id })
 		edges = slices.DeleteFunc(edges, func(e core.Edge) bool { return !isObject(e.To) && !strings.EqualFold(e.To.Plane.Type, "radius") })
-		all.dependencies = each(afford(q, firstToEachTarget(edges)), func(e core.Edge) *link { return connection(e.Name, q.follow(ctx, p, e.To)) })
+		edges = afford(q, firstToEachTarget(edges))
+		all.dependencies = each(edges, func(e core.Edge) *link { return connection(e.Name, q.follow(ctx, p, e.To)) })
 	}, func() {
 		if r.Owner != nil {
 			all.owner = q.follow(ctx, p, workload.OwnerID(core.Owner(*r.Owner)))

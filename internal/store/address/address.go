@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"os"
 	"strings"
 	"time"
 
@@ -75,4 +76,13 @@ func (a Address) Open(ctx context.Context, o Options) (store.Store, error) {
 		return postgres.Open(ctx, a.URL, postgres.Options{Listener: o.Listener, Hint: o.Hint, Lease: o.Lease, Log: o.Log})
 	}
 	return sqlite.Open(ctx, a.File, sqlite.Options{Listener: o.Listener, Committed: o.Committed, Log: o.Log})
+}
+
+// LockOf returns the open file whose lock keeps other processes out of a store, or nil if the store can be shared. A child
+// process that inherits the file keeps them out even after this process was killed.
+func LockOf(s store.Store) *os.File {
+	if exclusive, ok := s.(*sqlite.Store); ok {
+		return exclusive.LockFile()
+	}
+	return nil
 }

@@ -24,7 +24,7 @@ type lock struct {
 	data *os.File
 }
 
-// LockFile returns the file for [store.LockOf].
+// LockFile returns the open file whose lock keeps other processes out.
 func (s *Store) LockFile() *os.File { return s.lock.f }
 
 // acquire takes the lock for the store at path, and creates the store's file if it

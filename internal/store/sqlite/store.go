@@ -131,7 +131,7 @@ func dsn(path string, pragmas ...string) string {
 }
 
 // recoverOperations clears all leases. This process has locked the file, so no other worker can be alive, and
-// neither can the program of one; see [store.LockOf]. Parked operations remain parked if they have a live child.
+// neither can the program of one; see [Store.LockFile]. Parked operations remain parked if they have a live child.
 func (s *Store) recoverOperations(ctx context.Context) error {
 	return s.writer.do(ctx, func(t *tx) error {
 		t.Exec(`UPDATE operations SET worker = '', lease_until = 0, crashes = crashes + 1 WHERE ended = 0 AND lease_until > 0`)
