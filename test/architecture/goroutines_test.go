@@ -37,7 +37,7 @@ func TestServerStartsGoroutinesOnlyThroughPackageTask(t *testing.T) {
 	}
 	for pkg := range files {
 		if slices.Contains(all[pkg], "golang.org/x/sync/errgroup") {
-			t.Errorf("%s imports errgroup: use task.Group, so that a panic does not end the server", pkg)
+			t.Errorf("%s imports errgroup: use task.WithLimit, so that a panic does not end the server", pkg)
 		}
 		for _, start := range bareGoroutines(files[pkg]) {
 			t.Errorf("%s starts a goroutine: use package task, so that a panic does not end the server", positions.Position(start))

@@ -7,12 +7,11 @@ import (
 	"slices"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
@@ -35,8 +34,7 @@ func (s *Service) Preview(ctx context.Context, proposal resource.Proposal, offse
 	users = users[min(offset, len(users)):]
 	var batch extension.RunCache
 	results := make([]arm.ResourceForecast, min(len(users), pageSize))
-	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(previewParallelism)
+	group, ctx := task.WithLimit(ctx, previewParallelism)
 	count := 0
 	for end := s.Now().Add(pageTime); count < len(results) && (count == 0 || s.Now().Before(end)); count++ {
 		i := count
@@ -59,11 +57,6 @@ func (s *Service) Preview(ctx context.Context, proposal resource.Proposal, offse
 func (s *Service) previewResource(
 	parent context.Context, id core.ID, proposal resource.Proposal, batch *extension.RunCache,
 ) (out arm.ResourceForecast, err error) {
-	defer func() {
-		if recover() != nil { // A template that causes a panic must not crash the server.
-			err = core.Errorf(core.CodeInternal, "the preview of a recipe failed unexpectedly")
-		}
-	}()
 	ctx, cancel := context.WithTimeout(parent, previewTimeout)
 	defer cancel()
 	ctx, secrets := redact.With(ctx)

@@ -8,7 +8,6 @@ import (
 	"sync"
 	"time"
 
-	"golang.org/x/sync/errgroup"
 	"golang.org/x/sync/semaphore"
 
 	"github.com/radial-project/radial/api/arm"
@@ -17,6 +16,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/refresh"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/task"
 )
 
 // Prediction is the state of one what-if. It is safe for concurrent use.
@@ -172,8 +172,7 @@ func (p *Prediction) followRefreshes(ctx context.Context) error {
 				return err
 			}
 		}
-		group, ctx := errgroup.WithContext(ctx)
-		group.SetLimit(parallelism)
+		group, ctx := task.WithLimit(ctx, parallelism)
 		for _, key := range slices.Sorted(maps.Keys(affected)) {
 			c := affected[key]
 			group.Go(func() error {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/tenant"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/platform/telemetry"
 	"github.com/radial-project/radial/internal/store"
 )
@@ -168,7 +169,7 @@ func (p *Pool) watchCancel(ctx context.Context, op *core.Operation, cancel conte
 		return func() {}
 	}
 	requested, stop := p.opts.Canceled(op.ID)
-	go func() {
+	task.Essential(func() {
 		for {
 			select {
 			case <-ctx.Done():
@@ -189,7 +190,7 @@ func (p *Pool) watchCancel(ctx context.Context, op *core.Operation, cancel conte
 				}
 			}
 		}
-	}()
+	})
 	return stop
 }
 

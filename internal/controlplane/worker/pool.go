@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/platform/telemetry"
 	"github.com/radial-project/radial/internal/store"
 )
@@ -126,11 +127,11 @@ func (p *Pool) Run(ctx context.Context) {
 	p.working.Store(true)
 	defer p.working.Store(false)
 	close(p.started)
-	var background sync.WaitGroup
-	background.Go(func() { p.watchPrograms(ctx) })
+	var background task.Group
+	background.Supervise(ctx, p.watchPrograms)
 	held, closeSession := context.WithCancel(context.WithoutCancel(ctx))
 	if p.opts.FastTakeover {
-		background.Go(func() { p.holdSession(held) })
+		background.Essential(func() { p.holdSession(held) })
 	}
 	jobs, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
 	p.jobsCtx = jobs
@@ -250,7 +251,13 @@ func (p *Pool) lease(ctx context.Context, req store.Lease) (n int, limited bool,
 	return len(leased), reachedQuota(req, leased), nil
 }
 
-func (p *Pool) start(job *Job) { p.jobs.Go(func() { p.run(p.jobsCtx, job) }) }
+func (p *Pool) start(job *Job) {
+	p.jobs.Add(1)
+	task.Essential(func() { // runController turns the panic of a controller into its operation's error.
+		defer p.jobs.Done()
+		p.run(p.jobsCtx, job)
+	})
+}
 
 // reachedQuota reports whether any tenant got all that a lease allowed it.
 func reachedQuota(req store.Lease, leased []store.Leased) bool {

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/platform/sandbox"
 )
 
@@ -50,15 +51,15 @@ func relay(buildkit string) (socket string, stop func(), err error) {
 	if err != nil {
 		return "", nil, errors.Join(err, os.Remove(dir))
 	}
-	go func() {
+	task.Go(func() error {
 		for {
 			client, err := listener.Accept()
 			if err != nil {
-				return
+				return err
 			}
-			go forward(client, buildkit)
+			task.Go(func() error { forward(client, buildkit); return nil }, nil)
 		}
-	}()
+	}, nil)
 	return socket, func() { _, _ = listener.Close(), os.RemoveAll(dir) }, nil
 }
 
@@ -69,9 +70,10 @@ func forward(client net.Conn, socket string) {
 	if err != nil {
 		return
 	}
-	go func() {
+	task.Go(func() error {
 		defer server.Close()
-		_, _ = io.Copy(server, client)
-	}()
+		_, err := io.Copy(server, client)
+		return err
+	}, nil)
 	_, _ = io.Copy(client, server)
 }

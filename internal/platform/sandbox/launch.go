@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/platform/sandbox/launcher"
 )
 
@@ -50,7 +51,7 @@ func (s Sandbox) launch(ctx context.Context, c Command, request launcher.Request
 	send(request)
 	ended := make(chan struct{})
 	defer close(ended)
-	go c.extendDeadline(extended, ended, send)
+	task.Essential(func() { c.extendDeadline(extended, ended, send) })
 	defer context.AfterFunc(ctx, func() {
 		if c.Grace > 0 {
 			send(launcher.Order{Interrupt: true})

@@ -18,6 +18,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/lazyregexp"
+	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/recipe/terraform/module"
@@ -157,7 +158,7 @@ func (w *workspace) serve(ctx context.Context) (stop func(), err error) {
 			}
 		}),
 	}
-	go func() { _ = server.Serve(listener) }()
+	task.Go(func() error { return server.Serve(listener) }, nil)
 	return func() { _ = server.Close() }, nil
 }
 

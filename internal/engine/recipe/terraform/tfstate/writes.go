@@ -3,6 +3,8 @@ package tfstate
 import (
 	"sync"
 	"time"
+
+	"github.com/radial-project/radial/internal/core/task"
 )
 
 // writePatience is how long a program waits for its state to be stored before it goes on.
@@ -28,7 +30,7 @@ func (q *writeQueue) add(state []byte, save func([]byte) error) error {
 	behind := q.idle != nil
 	if !behind {
 		q.idle = make(chan struct{})
-		go q.work(save)
+		task.Essential(func() { q.work(save) })
 	}
 	idle := q.idle
 	q.mu.Unlock()
@@ -52,7 +54,7 @@ func (q *writeQueue) work(save func([]byte) error) {
 		state := q.last
 		q.waiting = false
 		q.mu.Unlock()
-		err := save(state)
+		err := task.Catch(func() error { return save(state) })
 		q.mu.Lock()
 		q.err = err
 	}
