@@ -23,6 +23,10 @@ func (p *plane) preview(name, body string) (map[string]map[string]any, response)
 	list, _ := at(a.body, "properties", "changes").([]any)
 	for _, c := range list {
 		id := asString(at(c, "resourceId"))
+		if id == "" {
+			out[asString(at(c, "symbolicName"))] = c.(map[string]any)
+			continue
+		}
 		kind := id[strings.LastIndex(id[:strings.LastIndex(id, "/")], "/")+1:]
 		if strings.HasPrefix(id, "/planes/Kubernetes/") {
 			x, err := template.ParseExtensionID(id)

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	wire "github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/controlplane/confine"
 	"github.com/radial-project/radial/internal/controlplane/server"
 	"github.com/radial-project/radial/internal/controlplane/whatif"
 	"github.com/radial-project/radial/internal/store/seal"
@@ -95,6 +96,20 @@ resource settings 'core/ConfigMap@v1' = { metadata: { name: 'scoped' } }`)
 	w.expect(request)
 }
 
+func TestWhatIfFindsAChangedSecretWithoutShowingIt(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	stack := func(value string) string {
+		return w.stackOf(extender("db", ", resourceProvisioning: 'manual', secrets: { password: '"+value+"' }"))
+	}
+	w.mustRun(stack("first-canary"))
+	for value, want := range map[string]string{"first-canary": "", "second-canary": modified} {
+		if predicted, answer := w.whatIf(stacks, stack(value)); predicted["extenders /db"] != want || strings.Contains(answer.raw, "canary") {
+			t.Errorf("%s: want the fate %q and no value: %s", value, want, answer.raw)
+		}
+	}
+}
+
 func TestWhatIfCallsUnknownWhatAnUnknownNameMayBe(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -171,9 +186,32 @@ func TestWhatIfFollowsAnEnvironmentToItsMembers(t *testing.T) {
 	w.expect(w.environmentStack(0, "b", web), "configmap NS0/db-a deleted", "configmap NS0/db-b created", "environments /main modified")
 	// The container moves with its environment. The recipe's objects stay until their resource is written.
 	w.expect(w.environmentStack(1, "b", web), "containers /web rewritten", "deployment NS0/web deleted", "deployment NS1/web created",
-		"environments /main modified", "serviceaccount NS0/web deleted", "serviceaccount NS1/web created")
+		"environments /main modified")
 	w.expect(w.stackOf(""), "applications /shop deleted", "containers /web deleted", "deployment NS1/web deleted",
-		"environments /main refused", "serviceaccount NS1/web deleted")
+		"environments /main refused")
+}
+
+func TestWhatIfFollowsARecipePackToTheMembersOfItsEnvironments(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	stack := func(suffix string) string {
+		return w.stackOf(fmt.Sprintf(`resource pack 'Radius.Core/recipePacks@2025-08-01-preview' = {
+  name: 'pack'
+  properties: { recipes: { '%s': { kind: 'template', source: '%s', parameters: { suffix: '%s' } } } }
+}
+resource next 'Radius.Core/environments@2025-08-01-preview' = {
+  name: 'next'
+  properties: { recipePacks: [pack.id], providers: { kubernetes: { namespace: 'NS1' } } }
+}
+resource own '%[1]s@2023-10-01-preview' = { name: 'own', properties: { environment: next.id } }`, typeExtender, recipePath("map"), suffix))
+	}
+	w.expect(stack("a"), "configmap NS1/own-a created", "configmap NS1/own-fixed created", "environments /next created",
+		"extenders /own created", "recipepacks /pack created")
+	w.must(201, "PUT", group+"/providers/"+typeExtender+"/db"+ucp,
+		`{"properties":{"environment":"`+group+`/providers/Radius.Core/environments/next"}}`)
+	w.settle()
+	w.expect(stack("b"), "configmap NS1/db-a deleted", "configmap NS1/db-b created", "configmap NS1/own-a deleted",
+		"configmap NS1/own-b created", "extenders /own rewritten", "recipepacks /pack modified")
 }
 
 func TestWhatIfCallsUnknownWhatLiesBeyondItsLimit(t *testing.T) {
@@ -213,9 +251,12 @@ func TestWhatIfHidesTheResourcesOfOthers(t *testing.T) {
 			callers.tokens[name] = p.account(name)
 		}
 		p.token, p.authOptions = callers.tokens["root"], callers.roles
+		p.confine = &confine.Policy{Cluster: "local"}
 	})
 	const bank = "/planes/radius/local/resourceGroups/bank"
-	w.mustRun(w.environmentStack(0, "a", ""))
+	own := "resource own '" + typeExtender + "@2023-10-01-preview' = { name: 'own', properties: { application: shop.id } }"
+	w.expect(w.environmentStack(0, "a", own), "applications /shop created", "configmap NS0/own-a created", "configmap NS0/own-fixed created",
+		"environments /main created", "extenders /own created")
 	w.must(200, "PUT", bank+ucp, `{}`)
 	manual := func(value string) string {
 		return extender("shared", ", resourceProvisioning: 'manual', value: '"+value+"'")

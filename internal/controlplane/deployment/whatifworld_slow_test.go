@@ -110,10 +110,14 @@ func newWorld(t *testing.T, change ...func(*plane)) *world {
 			return r, err
 		}
 		p.resolver.(*scope.Resolver).Type(scope.TypeRadial, scope.ClusterFinder{Load: load})
-		p.engine = recipe.NewEngine(recipe.Options{
+		o := recipe.Options{
 			Drivers:  map[string]recipe.Driver{"template": arm.New(arm.Options{Fetcher: recipes, Resolver: p.resolver, Now: time.Now})},
 			Rendered: container.Drivers(container.NewRenderer(container.RendererOptions{Resolver: p.resolver})), Load: load,
-		})
+		}
+		if p.confine != nil {
+			o.Guard = p.confine.ForRecipe
+		}
+		p.engine = recipe.NewEngine(o)
 	})...)
 	cluster := clustertest.Start(t)
 	w := &world{plane: p, namespaces: [2]string{p.namespace, cluster.Namespace(t, "other")}}
@@ -143,7 +147,10 @@ func (w *world) check(err error) {
 // resources returns the stored resources of the types that tests write.
 func (w *world) resources() (all []core.Resource) {
 	w.Helper()
-	for _, kind := range []string{typeExtender, container.Type, "Applications.Core/applications", "Applications.Core/environments"} {
+	for _, kind := range []string{
+		typeExtender, container.Type, "Applications.Core/applications", "Applications.Core/environments", "Radius.Core/environments",
+		"Radius.Core/recipePacks",
+	} {
 		page, err := w.db.List(w.Context(), store.Query{Scope: core.MustParseID(group), Type: kind})
 		w.check(err)
 		all = append(all, page.Resources...)
@@ -179,16 +186,14 @@ func (w *world) snapshot() map[string]instance {
 		maps.DeleteFunc(tags, func(name, _ string) bool { return name == resource.OwnerTag })
 		all[objectKey(r.ID.String())] = instance{r.SystemData.CreatedAt.String(), fmt.Sprint(string(r.Properties), tags)}
 	}
-	const rbac = "rbac.authorization.k8s.io"
 	for _, kind := range []schema.GroupResource{
-		{Resource: "configmaps"}, {Resource: "secrets"}, {Resource: "services"}, {Resource: "serviceaccounts"},
-		{Group: "apps", Resource: "deployments"}, {Group: rbac, Resource: "roles"}, {Group: rbac, Resource: "rolebindings"},
+		{Resource: "configmaps"}, {Resource: "secrets"}, {Resource: "services"}, {Group: "apps", Resource: "deployments"},
 	} {
 		for _, namespace := range w.namespaces {
 			list, err := w.objects.Resource(kind.WithVersion("v1")).Namespace(namespace).List(w.Context(), metav1.ListOptions{})
 			w.check(err)
 			for _, o := range list.Items {
-				if o.GetName() != "default" && o.GetName() != "kube-root-ca.crt" {
+				if o.GetName() != "kube-root-ca.crt" {
 					all[strings.ToLower(o.GetKind())+" "+namespace+"/"+o.GetName()] = instance{string(o.GetUID()), contentOf(o)}
 				}
 			}
@@ -245,7 +250,8 @@ var fates = map[string]string{
 	"deploy": unknown, "unsupported": unknown, "unknown": unknown,
 }
 
-// forecast holds predicted fates by [objectKey]. A resource whose whole effect is unknown has the key "within NAME".
+// forecast holds predicted fates by [objectKey]. A resource whose whole effect is unknown has the key "within NAME", and
+// one that gets an object whose name is not known has "unnamed in NAME".
 type forecast map[string]string
 
 func (f forecast) add(id, kind string, diff wire.ResourceDiff) {
@@ -268,6 +274,8 @@ func (f forecast) addEffects(effects []wire.ResourceForecast) {
 		for _, o := range e.Objects {
 			if fate := fates[strings.ToLower(o.Action)]; fate != "" && o.ID != "" {
 				f[objectKey(o.ID)] = fate
+			} else if fate == created {
+				f["unnamed in "+filepath.Base(e.ID)] = created
 			} else if fate != "" {
 				f["within "+filepath.Base(e.ID)] = unknown
 			}
@@ -342,14 +350,24 @@ func outcome(before, after map[string]instance) forecast {
 	return f
 }
 
+// ownerOf returns the name of the resource with which the name of an object begins.
+func ownerOf(key string) string {
+	owner, _, _ := strings.Cut(key[strings.LastIndexByte(key, '/')+1:], "-")
+	return owner
+}
+
 // mismatches compares a forecast with the outcome, object for object.
 func (f forecast) mismatches(actual forecast) (wrong []string) {
 	all := maps.Clone(actual)
+	for key, fate := range all {
+		if unnamed := "unnamed in " + ownerOf(key); fate == created && f[key] == "" && f[unnamed] != "" && actual[unnamed] == "" {
+			actual[unnamed], actual[key] = created, ""
+		}
+	}
 	maps.Copy(all, f)
 	for _, key := range slices.Sorted(maps.Keys(all)) {
-		owner, _, _ := strings.Cut(key[strings.LastIndexByte(key, '/')+1:], "-")
 		switch want, got := f[key], actual[key]; {
-		case want == got, want == unknown, want == "" && f["within "+owner] == unknown:
+		case want == got, want == unknown, want == "" && f["within "+ownerOf(key)] == unknown:
 		case want == left && (got == "" || got == modified), (want == rewritten || want == refused) && got == "":
 		default:
 			wrong = append(wrong, fmt.Sprintf("%s: predicted %q, but it was %q", key, want, got))

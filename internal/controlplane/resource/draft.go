@@ -97,21 +97,38 @@ func (d *Draft) InputsOf(ctx context.Context, id core.ID) ([]DraftRow, error) {
 
 // Differs reports whether the draft has changed the properties of a stored resource, or may have.
 func (d *Draft) Differs(ctx context.Context, id core.ID) bool {
-	row, ok := d.Row(id)
-	if !ok || row.Deleted {
+	row, _ := d.Row(id)
+	return d.differsIn(ctx, row, func(_ core.Resource, props map[string]any) any { return props }) || row.Unknown && !row.Deleted
+}
+
+// ChangesSecrets reports whether the draft has changed values of a stored resource that the API hides.
+func (d *Draft) ChangesSecrets(ctx context.Context, id core.ID) bool {
+	row, _ := d.Row(id)
+	return d.differsIn(ctx, row, func(r core.Resource, props map[string]any) any {
+		if tv := d.Provider().storedVersion(r, nil); tv != nil && tv.Schema != nil {
+			return []any{parameterValues(r.ID, props), tv.Schema.Secrets(props)}
+		}
+		return parameterValues(r.ID, props)
+	})
+}
+
+// differsIn compares a part of the properties of a row with the stored ones. It opens both, because equal values differ when
+// they are sealed.
+func (d *Draft) differsIn(ctx context.Context, row DraftRow, part func(core.Resource, map[string]any) any) bool {
+	if row.Resource.ID.IsZero() || row.Deleted {
 		return false
 	}
-	p := d.Provider()
 	stored, _, err := d.rows.Store.Get(ctx, row.Resource.ID)
 	if err != nil {
 		return !core.IsCode(err, core.CodeNotFound)
 	}
-	open := func(r core.Resource) map[string]any { // Equal values differ when they are sealed.
+	p := d.Provider()
+	open := func(r core.Resource) any {
 		r, _ = p.withOpenParameters(ctx, r)
 		props, _ := p.readableProperties(r, p.storedVersion(r, nil))
-		return props
+		return part(r, props)
 	}
-	return row.Unknown || !reflect.DeepEqual(open(stored), open(row.Resource))
+	return !reflect.DeepEqual(open(stored), open(row.Resource))
 }
 
 // Dependents returns the resources that use a resource in the draft.

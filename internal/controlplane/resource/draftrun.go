@@ -124,15 +124,30 @@ func (v *draftRun) predict(ctx context.Context, depth int) (err error) {
 	if err := v.predictRecipe(ctx, engine, r, stale); err != nil {
 		return errors.New(cmp.Or(doubt, "its recipe cannot be previewed: "+err.Error()))
 	}
-	if doubt != "" { // The objects of a rendered resource are known, except for the Secret with its connection data.
-		for i, change := range v.out.Changes {
-			if strings.EqualFold(change.ID.Type(), "core/Secret") && change.Action == recipe.ActionDelete {
-				v.out.Changes[i].Action = recipe.ActionUnknown
-			}
-		}
-		v.out.Changes = append(v.out.Changes, recipe.Change{Action: recipe.ActionUnknown, Reason: doubt})
+	if c.provider.renders(r.ID) {
+		v.qualifyRendering(ctx, doubt)
 	}
 	return nil
+}
+
+// qualifyRendering corrects the changes of a rendered resource. Its objects are known, except for the Secret with its
+// connection data, whose name is a keyed hash of that data.
+func (v *draftRun) qualifyRendering(ctx context.Context, doubt string) {
+	stored, _, _ := v.rows.Store.Get(ctx, v.job.Resource.ID) // A new resource gets another key when it is written.
+	unnamed := doubt != "" || stored.Secrets[hashKeySecret] == nil ||
+		slices.ContainsFunc(v.out.Row.Uses, func(id core.ID) bool { used, _ := v.Row(id); return used.Estimated })
+	for i := range v.out.Changes {
+		switch change := &v.out.Changes[i]; {
+		case !strings.EqualFold(change.ID.Type(), "core/Secret"):
+		case change.Action == recipe.ActionCreate && unnamed:
+			change.ID, change.Reason = core.ID{}, "a Secret whose name may depend on generated values"
+		case change.Action == recipe.ActionDelete && doubt != "":
+			change.Action = recipe.ActionUnknown
+		}
+	}
+	if doubt != "" {
+		v.out.Changes = append(v.out.Changes, recipe.Change{Action: recipe.ActionUnknown, Reason: doubt})
+	}
 }
 
 // doubtAbout says which input of a resource's recipe is not known in the draft, or returns "".

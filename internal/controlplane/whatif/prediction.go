@@ -61,6 +61,11 @@ func (p *Prediction) Known(id core.ID) bool {
 	return !row.Unknown && !row.Estimated && row.Pending == ""
 }
 
+// ChangesSecrets reports whether the template changes values of a stored resource that the API hides.
+func (p *Prediction) ChangesSecrets(ctx context.Context, id core.ID) bool {
+	return p.draft.ChangesSecrets(ctx, id)
+}
+
 // Complete predicts the operation that the last write or deletion of a resource has started.
 func (p *Prediction) Complete(ctx context.Context, id core.ID) error {
 	row, drafted := p.draft.Row(id)

@@ -163,6 +163,11 @@ func (t *fakeTarget) Preview(ctx context.Context, r extension.Resource) (extensi
 			err = done(nil)
 		}
 	}
+	t.w.mu.Lock()
+	defer t.w.mu.Unlock()
+	if o := t.w.objects[key]; o != nil && r.PreviewOnly && len(r.Unevaluated) == 0 {
+		ref.UID = o.uid
+	}
 	return extension.State{Ref: ref, Properties: r.Properties}, err
 }
 

@@ -275,6 +275,9 @@ func (w *previewRun) change(ctx context.Context, n *node) (c *Change, err error)
 	if c.Reason = cmp.Or(c.Reason, n.predicted.refusal); c.Kind != changeIgnore {
 		c.Resource = n.predicted.resource
 	}
+	if draft := w.r.req.Draft; draft != nil && c.Kind == changeNone && !c.Resource.IsZero() && draft.ChangesSecrets(ctx, c.Resource) {
+		c.Kind, c.Reason = changeModify, "a secret value changes"
+	}
 	return c, err
 }
 

@@ -25,6 +25,8 @@ type Draft interface {
 	Invalidate(ctx context.Context, id core.ID) error
 	// Known reports whether reading a resource returns what the deployment would read.
 	Known(id core.ID) bool
+	// ChangesSecrets reports whether the last write of a resource has changed values that reading it does not return.
+	ChangesSecrets(ctx context.Context, id core.ID) bool
 }
 
 // prediction is what a preview has found out about a node.

@@ -3,6 +3,7 @@ package deploy
 import (
 	"context"
 	"errors"
+	"strings"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
@@ -11,6 +12,12 @@ import (
 
 // errStays stops the predicted deletion of the dependencies of a resource that would not be deleted.
 var errStays = errors.New("the resource would not be deleted")
+
+// contentWarnings says what is deleted with an object of a type. Only an object that a template names is deleted despite that.
+var contentWarnings = map[string]string{
+	"core/namespace": "every object in the namespace is deleted with it",
+	"apiextensions.k8s.io/customresourcedefinition": "every object of its kind is deleted with it",
+}
 
 // predictRemovals returns the changes for the deletedResources entries of all deployments. It takes dependents first, and
 // tries a refused deletion again after others have succeeded, as a stack does.
@@ -87,7 +94,9 @@ func (w *previewRun) predictRemoval(ctx context.Context, m *removal) (Change, er
 		w.r.detached.add(m.names)
 		w.r.mu.Unlock()
 	}
-	c.Removal = true
+	if c.Removal = true; c.Kind == changeDelete && m.inquiry.Cause == deletion.Named {
+		c.Reason = contentWarnings[strings.ToLower(m.d.Type)]
+	}
 	return *c, nil
 }
 
