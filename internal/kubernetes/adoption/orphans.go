@@ -3,12 +3,11 @@ package adoption
 import (
 	"cmp"
 	"context"
-	"reflect"
 	"slices"
 
-	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/utils/ptr"
+	"k8s.io/apimachinery/pkg/api/equality"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 )
 
 // matchOrphans gives the variables of a held template the order that they have in the pods of a deleted workload of the
@@ -18,39 +17,39 @@ func (p *pass) matchOrphans(ctx context.Context) error {
 	if !p.session.inheritedSecret || w.kind == cronJobKind {
 		return nil
 	}
+	selection, err := selectedBy(w.object)
+	if err != nil {
+		return err
+	}
 	var ops []op
-	latest := int64(-1)
-	err := eachRevision(ctx, p.r.Reader, w.object, func(s podSource) {
-		var rank int64
-		switch o := s.Object.(type) {
-		case *appsv1.ReplicaSet:
-			rank = int64(ptr.Deref(o.Spec.Replicas, 1))
-		case *appsv1.ControllerRevision:
-			rank = o.Revision
-		}
-		if found, ok := w.orderLike(s.spec); ok && rank > latest {
-			ops, latest = found, rank
+	matched := false
+	err = eachPodSource(ctx, p.r.Reader, &corev1.PodList{}, selection, func(pod podSource) {
+		if !matched && pod.GetDeletionTimestamp() == nil {
+			ops, matched = w.orderLike(pod.spec)
 		}
 	})
-	if err != nil {
+	if err != nil && !apierrors.IsForbidden(err) { // The role of an earlier release must not block the rollout.
 		return err
 	}
 	return p.jsonPatch(ctx, ops)
 }
 
-// orderLike returns the operations that order the variables as another pod has them. It reports false unless the
-// variables differ at most in the positions of the injected ones.
-func (w *Snapshot) orderLike(spec *corev1.PodSpec) (ops []op, ok bool) {
-	others := containersOf(&corev1.PodTemplateSpec{Spec: *spec})
-	if len(others) != len(w.containers) {
-		return nil, false
-	}
-	for i, c := range w.containers {
-		env := others[i].Env
-		if others[i].Name != c.Name || !reflect.DeepEqual(w.injectedLast(env), w.injectedLast(c.Env)) {
+// orderLike returns the operations that order the variables as a pod has them. It reports false unless the variables
+// differ at most in the positions of the injected ones. Containers and variables that admission added to the pod are ignored.
+func (w *Snapshot) orderLike(pod *corev1.PodSpec) (ops []op, ok bool) {
+	running := slices.Concat(pod.InitContainers, pod.Containers)
+	for _, c := range w.containers {
+		i := slices.IndexFunc(running, func(o corev1.Container) bool { return o.Name == c.Name })
+		if i < 0 {
 			return nil, false
 		}
-		if !reflect.DeepEqual(env, c.Env) {
+		env := slices.DeleteFunc(slices.Clone(running[i].Env), func(e corev1.EnvVar) bool {
+			return !slices.ContainsFunc(c.Env, func(own corev1.EnvVar) bool { return own.Name == e.Name })
+		})
+		if !equality.Semantic.DeepEqual(w.injectedLast(env), w.injectedLast(c.Env)) {
+			return nil, false
+		}
+		if !equality.Semantic.DeepEqual(env, c.Env) {
 			ops = append(ops, op{Op: "replace", Path: c.pointer("env"), Value: env})
 		}
 	}

@@ -22,7 +22,7 @@ import (
 )
 
 // This file finds the objects that refer to connection Secrets, whoever owns them. They are read from the API server,
-// and only when something is about to be deleted, so that no pod is ever cached.
+// and only when a decision depends on them, so that no pod is ever cached.
 
 // listPageSize limits the objects that one list request holds in memory.
 const listPageSize = 500
@@ -85,23 +85,36 @@ func eachPodSource(ctx context.Context, c client.Reader, empty client.ObjectList
 	}
 }
 
-// eachRevision visits the ReplicaSets or ControllerRevisions that a workload's selector matches, including orphans. For a
-// CronJob it visits all Jobs in the namespace, because they need not have its labels.
-func eachRevision(ctx context.Context, c client.Reader, workload client.Object, visit func(podSource)) error {
-	list, labels := jobKind.newList(), &metav1.LabelSelector{}
+// selectedBy returns the options that list what a workload's selector matches, including orphans. For a CronJob that is
+// the whole namespace, because its Jobs need not have common labels.
+func selectedBy(workload client.Object) (client.ListOptions, error) {
+	labels := &metav1.LabelSelector{}
 	switch o := workload.(type) {
 	case *appsv1.Deployment:
-		list, labels = &appsv1.ReplicaSetList{}, o.Spec.Selector
+		labels = o.Spec.Selector
 	case *appsv1.StatefulSet:
-		list, labels = &appsv1.ControllerRevisionList{}, o.Spec.Selector
+		labels = o.Spec.Selector
 	case *appsv1.DaemonSet:
-		list, labels = &appsv1.ControllerRevisionList{}, o.Spec.Selector
+		labels = o.Spec.Selector
 	}
 	selector, err := metav1.LabelSelectorAsSelector(labels)
+	return client.ListOptions{Namespace: workload.GetNamespace(), LabelSelector: selector}, err
+}
+
+// eachRevision visits the ReplicaSets, ControllerRevisions or Jobs that store the earlier templates of a workload.
+func eachRevision(ctx context.Context, c client.Reader, w *Snapshot, visit func(podSource)) error {
+	list := jobKind.newList()
+	switch w.kind {
+	case deploymentKind:
+		list = &appsv1.ReplicaSetList{}
+	case statefulSetKind, daemonSetKind:
+		list = &appsv1.ControllerRevisionList{}
+	}
+	selection, err := selectedBy(w.object)
 	if err != nil {
 		return err
 	}
-	return eachPodSource(ctx, c, list, client.ListOptions{Namespace: workload.GetNamespace(), LabelSelector: selector}, visit)
+	return eachPodSource(ctx, c, list, selection, visit)
 }
 
 // connectionSecrets returns the connection Secrets from which the source's pods get their data. A Job's own Secret is

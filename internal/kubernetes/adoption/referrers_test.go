@@ -112,7 +112,9 @@ func TestOnlyInjectedVariablesMoveToMatchOrphans(t *testing.T) {
 		return &spec
 	}
 	w := observe(deployment(func(d *appsv1.Deployment) { d.Spec.Template.Spec = *spec("ABXY") }))
-	for order, want := range map[string]string{"ABXY": "0 true", "AYXB": "1 true", "BAXY": "0 false", "ABX": "0 false", "AXY": "0 false"} {
+	for order, want := range map[string]string{
+		"ABXY": "0 true", "AYXB": "1 true", "AXYBC": "1 true", "BAXY": "0 false", "ABX": "0 false", "AXY": "0 false",
+	} {
 		if ops, ok := w.orderLike(spec(order)); fmt.Sprint(len(ops), ok) != want {
 			t.Errorf("order %s: got %d operations and %t, want %s", order, len(ops), ok, want)
 		}

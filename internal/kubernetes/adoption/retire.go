@@ -107,7 +107,7 @@ func (p *pass) recordUnusedSecrets() {
 // lead to those that an earlier process left.
 func (p *pass) findOldSecrets(ctx context.Context) ([]*corev1.Secret, error) {
 	names := slices.Clone(p.session.unusedSecrets)
-	err := eachRevision(ctx, p.r.Reader, p.current.object, func(s podSource) { names = append(names, s.connectionSecrets()...) })
+	err := eachRevision(ctx, p.r.Reader, p.current, func(s podSource) { names = append(names, s.connectionSecrets()...) })
 	if err != nil {
 		return nil, err
 	}
