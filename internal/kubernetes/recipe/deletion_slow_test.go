@@ -34,7 +34,7 @@ func TestSecretThatIsKeptOnPurposeOutlivesItsRecipe(t *testing.T) {
 		"existing, with Helm's policy": {true, keep, "resource-policy"},
 		"now the source of the values": {false, func(fx *fixture) {
 			fx.merge(fx.get("db"), `{"spec":{"secretName":null,"valuesFrom":{"secretName":"db"}}}`)
-			fx.awaitReady("db")
+			fx.awaitReason("db", radapp.ReasonInvalidSpec) // Deleting the Recipe and creating it again is a way on.
 		}, "reads its values"},
 	} {
 		t.Run(name, func(t *testing.T) {

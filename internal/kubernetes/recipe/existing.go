@@ -70,7 +70,7 @@ func (p *pass) readSource(ctx context.Context) (values map[string]any, version s
 	from := p.recipe.Spec.ValuesFrom
 	if from.SecretName == secretName(p.recipe) {
 		return nil, "", &stalledError{radapp.ReasonInvalidSpec, fmt.Sprintf(
-			"this Recipe wrote Secret %s and would remove its keys; name a copy of it in spec.valuesFrom", from.SecretName)}
+			"this Recipe wrote Secret %s, so it cannot read its values from it; name a copy of it in spec.valuesFrom", from.SecretName)}
 	}
 	var s corev1.Secret
 	if err = p.r.live.Get(ctx, kube.ObjectKey{Namespace: p.recipe.Namespace, Name: from.SecretName}, &s); kube.IgnoreNotFound(err) != nil {

@@ -80,6 +80,7 @@ func stepsFor(recipe *radapp.Recipe) []step {
 // leaveToRadius neither provisions nor deletes anything for a Recipe of Radius. It only lets a deleted one disappear.
 func (p *pass) leaveToRadius(ctx context.Context) error {
 	if p.recipe.DeletionTimestamp.IsZero() {
+		p.record.Operation = nil // Radius' operation has no start time, without which it cannot be written again.
 		return &stalledError{radapp.ReasonProvisionedByRadius, radius.RecipeCause + "; " + radius.RecipeNextStep}
 	}
 	if err := p.removeFinalizer(ctx); err != nil {
