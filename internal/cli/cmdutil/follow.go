@@ -42,9 +42,8 @@ func (l OperationLog) Follow(ctx context.Context, show func([]arm.OperationMessa
 }
 
 // FollowSteps shows the steps of the named deployment or stack, and returns its operation once it has finished.
-func (cp *ControlPlane) FollowSteps(ctx context.Context, operation, what, name string) (arm.Operation, error) {
+func (cp *ControlPlane) FollowSteps(ctx context.Context, operation, what string, steps *ui.StepPrinter) (arm.Operation, error) {
 	defer cp.Term.WaitFor(ctx, operation, what)()
-	steps := &ui.StepPrinter{Term: cp.Term, Name: name}
 	defer cp.Term.Spin(steps.Label)()
 	log := OperationLog{API: cp.API, Operation: operation, waitOutOutages: true}
 	return log.Follow(ctx, func(messages []arm.OperationMessage) error {

@@ -38,6 +38,19 @@ func (l *StepPrinter) isRepeat(e stepEvent) bool {
 	return repeat
 }
 
+// Detached returns the number of resources that the printed steps have detached instead of deleting them.
+func (l *StepPrinter) Detached() int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	ids := map[string]bool{}
+	for e := range l.seen {
+		if e.Operation == "Detach" && e.State == "Succeeded" {
+			ids[e.ID] = true
+		}
+	}
+	return len(ids)
+}
+
 // Label returns the spinner's label, which names the running steps.
 func (l *StepPrinter) Label() string {
 	l.mu.Lock()

@@ -131,7 +131,8 @@ func runDeploy(ctx context.Context, f *cmdutil.Factory, file string, o deployOpt
 		return f.Term.ShowResult(started, "Deployment %s started. To follow it, run: radial operation logs --follow %s",
 			id.Name(), started.Properties.Operation)
 	}
-	if _, err := cp.FollowSteps(ctx, started.Properties.Operation, "deploying "+id.Name(), id.Name()); err != nil {
+	steps := &ui.StepPrinter{Term: cp.Term, Name: id.Name()}
+	if _, err := cp.FollowSteps(ctx, started.Properties.Operation, "deploying "+id.Name(), steps); err != nil {
 		return err
 	}
 	d, err := cp.API.Deployment(ctx, id)

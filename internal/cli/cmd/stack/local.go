@@ -106,11 +106,10 @@ func (l localStacks) id(name string) core.ID {
 }
 
 // watch shows the steps of a run in this process.
-func (l localStacks) watch(name string, in *local.Input) (stop func()) {
-	steps := &ui.StepPrinter{Term: l.term, Name: name}
+func (l localStacks) watch(steps *ui.StepPrinter, in *local.Input) (stop func()) {
 	// No server continues the run if this process is interrupted.
 	l.term.Progress = fmt.Sprintf("resources created so far belong to stack %[1]s: resume with radial stack apply %[1]s --local, "+
-		"or delete them with radial stack delete %[1]s --local", name)
+		"or delete them with radial stack delete %[1]s --local", steps.Name)
 	in.Progress = func(e deploy.Event) {
 		raw, err := json.Marshal(e)
 		if err != nil {
@@ -131,7 +130,7 @@ func inputOf(in stackInput) local.Input {
 
 func (l localStacks) apply(ctx context.Context, name string, in stackInput) (arm.Stack, error) {
 	input := inputOf(in)
-	stop := l.watch(name, &input)
+	stop := l.watch(&ui.StepPrinter{Term: l.term, Name: name}, &input)
 	r, err := l.stacks.Apply(ctx, l.id(name), input)
 	stop()
 	if r.ID.IsZero() {
@@ -160,9 +159,9 @@ func (l localStacks) list(ctx context.Context) ([]arm.Stack, error) {
 	return all, err
 }
 
-func (l localStacks) remove(ctx context.Context, name string, in stackInput) (bool, error) {
+func (l localStacks) remove(ctx context.Context, name string, in stackInput, steps *ui.StepPrinter) (bool, error) {
 	input := inputOf(in)
-	stop := l.watch(name, &input)
+	stop := l.watch(steps, &input)
 	_, err := l.stacks.Remove(ctx, l.id(name), input)
 	stop()
 	return true, err

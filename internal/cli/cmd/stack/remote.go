@@ -57,8 +57,8 @@ func (p remoteStacks) body(in stackInput) (json.RawMessage, error) {
 }
 
 // follow shows the steps of a stack's operation until it finishes, and returns its error.
-func (p remoteStacks) follow(ctx context.Context, token, what, name string) error {
-	op, err := p.cp.FollowSteps(ctx, client.OperationName(token), what, name)
+func (p remoteStacks) follow(ctx context.Context, token, what string, steps *ui.StepPrinter) error {
+	op, err := p.cp.FollowSteps(ctx, client.OperationName(token), what, steps)
 	if core.IsCode(err, core.CodeNotFound) {
 		return nil // The operation was deleted with its stack.
 	}
@@ -80,7 +80,7 @@ func (p remoteStacks) apply(ctx context.Context, name string, in stackInput) (ar
 	if err != nil {
 		return arm.Stack{}, err
 	}
-	opErr := p.follow(ctx, a.Token, "applying stack "+name, name)
+	opErr := p.follow(ctx, a.Token, "applying stack "+name, &ui.StepPrinter{Term: p.cp.Term, Name: name})
 	if ctx.Err() != nil {
 		return arm.Stack{}, opErr
 	}
@@ -124,7 +124,7 @@ func (p remoteStacks) list(ctx context.Context) ([]arm.Stack, error) {
 	return all, err
 }
 
-func (p remoteStacks) remove(ctx context.Context, name string, in stackInput) (bool, error) {
+func (p remoteStacks) remove(ctx context.Context, name string, in stackInput, steps *ui.StepPrinter) (bool, error) {
 	var body json.RawMessage
 	if len(in.credentials) > 0 {
 		var err error
@@ -136,7 +136,7 @@ func (p remoteStacks) remove(ctx context.Context, name string, in stackInput) (b
 	if err != nil || a.Missing {
 		return false, err
 	}
-	return true, p.follow(ctx, a.Token, "deleting stack "+name, name)
+	return true, p.follow(ctx, a.Token, "deleting stack "+name, steps)
 }
 
 func (p remoteStacks) preview(ctx context.Context, name string, in stackInput) ([]arm.StackChange, error) {

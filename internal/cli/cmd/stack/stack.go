@@ -60,8 +60,8 @@ type stackBackend interface {
 	apply(ctx context.Context, name string, in stackInput) (arm.Stack, error)
 	show(ctx context.Context, name string) (arm.Stack, error)
 	list(ctx context.Context) ([]arm.Stack, error)
-	// remove deletes a stack and reports whether it existed.
-	remove(ctx context.Context, name string, in stackInput) (found bool, err error)
+	// remove deletes a stack and reports whether it existed. It prints its progress with steps.
+	remove(ctx context.Context, name string, in stackInput, steps *ui.StepPrinter) (found bool, err error)
 	preview(ctx context.Context, name string, in stackInput) ([]arm.StackChange, error)
 	export(ctx context.Context, name string) (json.RawMessage, error)
 }
@@ -411,7 +411,8 @@ func runStackDelete(ctx context.Context, f *cmdutil.Factory, name string, o stac
 	} else {
 		fmt.Fprintln(f.Term.Err, "Action on unmanage: delete. The stack's resources are deleted.")
 	}
-	found, err := backend.remove(ctx, name, stackInput{unmanage: action, credentials: credentials})
+	steps := &ui.StepPrinter{Term: f.Term, Name: name}
+	found, err := backend.remove(ctx, name, stackInput{unmanage: action, credentials: credentials}, steps)
 	if err != nil {
 		return withCredentialsHint(err)
 	}
@@ -425,6 +426,11 @@ func runStackDelete(ctx context.Context, f *cmdutil.Factory, name string, o stac
 	if action == stack.Detach {
 		return f.Term.ShowResult(cmdutil.DeleteResult{ID: w.ID, Deleted: true}, "Stack %s deleted; %s detached.", w.Name,
 			ui.Pluralize(n, "resource"))
+	}
+	if left := steps.Detached(); left > 0 {
+		n = max(0, n-left)
+		return f.Term.ShowResult(cmdutil.DeleteResult{ID: w.ID, Deleted: true, With: n}, "Stack %s deleted, with %s; %d detached instead.",
+			w.Name, ui.Pluralize(n, "resource"), left)
 	}
 	return f.Term.ShowResult(cmdutil.DeleteResult{ID: w.ID, Deleted: true, With: n}, "Stack %s deleted, with %s.", w.Name,
 		ui.Pluralize(n, "resource"))

@@ -209,3 +209,20 @@ func TestFailedApplyDeletesNothing(t *testing.T) {
 		t.Errorf("ConfigMaps = %q, want b", got)
 	}
 }
+
+func TestLocalDeletionDoesNotCountAKeptObjectAsDeleted(t *testing.T) {
+	l := newLaptop(t)
+	l.record = []string{"--record", "file:" + filepath.Join(t.TempDir(), "stacks.json")}
+	l.must("apply", "shop", "-f", l.template(l.namespace, "", "a", "kept"))
+	if _, err := l.client.CoreV1().ConfigMaps(l.namespace).Patch(t.Context(), "kept", "application/merge-patch+json",
+		[]byte(`{"metadata":{"annotations":{"helm.sh/resource-policy":"keep"}}}`), metav1.PatchOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	out := l.must("delete", "shop", "--yes")
+	if !strings.Contains(out, "leaving kept because it has the annotation") || !strings.Contains(out, "with 1 resource; 1 detached") {
+		t.Errorf("output = %s, want kept reported as left, with the reason", out)
+	}
+	if got := configMaps(t, l.client, l.namespace); got != "kept" {
+		t.Errorf("ConfigMaps = %q, want kept", got)
+	}
+}
