@@ -172,6 +172,7 @@ func (r backedUp) asReleased(b backups.Backup, name string, part float64) backup
 	return backups.Backup{Server: b.Server, Name: name}
 }
 
+// The products run one after another, because servers that start together on a small machine starve each other.
 func TestBackupsRestoreIntoNewAndExistingServers(t *testing.T) {
 	for dir, product := range restoreCases {
 		t.Run(dir, func(t *testing.T) {
@@ -273,7 +274,7 @@ func TestObjectsAreRestoredIntoABucketOfAnotherName(t *testing.T) {
 func TestScheduledBackupsRunThePodOfTheCommand(t *testing.T) {
 	t.Parallel()
 	const resourceType = "Radius.Storage/objectStorage"
-	inBothLanguages(t, "objectstorage", resourceType, func(f *fixture) {
+	inSelectedLanguages(t, "objectstorage", resourceType, func(f *fixture) {
 		scheduled := map[string]any{"storage": "", "backupSchedule": "0 3 29 2 *"}
 		for _, more := range []map[string]any{
 			{}, {"backupBucket": "https://s3.example.test/b/$(HOST)", "backupSecret": "keys"}, {"backupStorage": ""},

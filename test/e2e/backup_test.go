@@ -9,6 +9,7 @@ import (
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -22,8 +23,10 @@ import (
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/wait"
+	bundled "github.com/radial-project/radial/recipes"
 )
 
 // jobNode decides how the pods of Jobs end and serves their logs, because the simulated node runs no programs. The tests of
@@ -162,6 +165,7 @@ func TestBackupCommands(t *testing.T) {
 	b := backupTest{installation: i, node: startJobNode(t, i.cluster(t))}
 	t.Run("a resource is backed up, deleted and restored", b.testLifecycle)
 	t.Run("a Recipe is restored into a new Recipe", b.testRecipe)
+	t.Run("the settings of other types can be copied", b.testOtherTypes)
 	t.Run("a Job that does not finish is a failure", b.testFailures)
 	t.Run("what is missing is named", b.testRefusals)
 }
@@ -218,6 +222,29 @@ spec:
 	b.mustPrint(t, "restore Applications.Datastores/mongoDatabases carts --set database=new", "Created the Recipe team/carts-restored")
 	b.mustHaveRestored(t, "team db/"+backupName+" new")
 	b.kubectl(t, "", "get", "-n", "team", "secret/carts", "secret/carts-restored")
+}
+
+func (b backupTest) testOtherTypes(t *testing.T) {
+	b.node.holds("/any")
+	for _, r := range bundled.Local() {
+		sampled := r.Type == "Applications.Core/extenders" || os.Getenv("RADIAL_FAULT") == "all"
+		if !r.Storage || r.Dir == "mysql" || !sampled {
+			continue
+		}
+		create := []string{"resource", "create", r.Type, "copied", "-e", "default", "--set", "recipe.name=" + r.Name}
+		if r.Dir == "neo4j" {
+			create = append(create, "--set", "secretName=login")
+		}
+		b.mustRun(t, create...)
+		b.mustPrint(t, "restore "+r.Type+" copied"+bucketFlags, "into the new resource copied-restored")
+		address := func(name string) string {
+			properties := decode[arm.Resource](t, b.mustRun(t, "resource", "show", r.Type, name, "-o", "json")).Properties
+			return fmt.Sprint(properties["host"], properties["endpoint"])
+		}
+		if got := address("copied-restored"); got == address("copied") {
+			t.Errorf("the new %s has the address of the old one, %q", r.Type, got)
+		}
+	}
 }
 
 func (b backupTest) testFailures(t *testing.T) {

@@ -166,6 +166,7 @@ func (c *Cluster) List(ctx context.Context, namespace string, in Location, serve
 	}
 	job := newJob(namespace, in.ListPod(server))
 	job.GenerateName, job.Spec.ActiveDeadlineSeconds = "radial-backup-list-", new(int64(deadlineSeconds))
+	job.Spec.TTLSecondsAfterFinished = new(int32(60)) // Only this command needs its log, and its pod keeps a claim in use.
 	log, err := c.run(ctx, job, "listing the backups in "+in.String())
 	return Parse(log), err
 }
