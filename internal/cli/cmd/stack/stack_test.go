@@ -69,7 +69,7 @@ func TestMissingCredentialsErrorMentionsFlag(t *testing.T) {
 func TestInterruptedLocalStackExplainsHowToResume(t *testing.T) {
 	var stderr strings.Builder
 	term := &ui.Terminal{IOStreams: ui.IOStreams{Err: &stderr}}
-	(localStacks{term: term}).watch("shop", new(local.Input))()
+	(localStacks{term: term}).watch(&ui.StepPrinter{Term: term, Name: "shop"}, new(local.Input))()
 	if got := term.InterruptionHint(); !strings.Contains(got, "resume with radial stack apply shop --local") ||
 		strings.Contains(got, "server") {
 		t.Errorf("hint = %q, want the command to resume and no mention of a server", got)
