@@ -76,8 +76,7 @@ func (r running) lose(index int) {
 func (r running) startEmptyFirstPod() {
 	r.Helper()
 	first := r.c.Start(r.podName(0))
-	wait.Until(r.T, "the first pod waits", func() bool { return first.Ready() || strings.Contains(first.Log(), "waiting for "+r.podName(1)) })
-	if first.Probe() == nil {
+	if first.WaitLog("waiting for " + r.podName(1)); first.Probe() == nil {
 		r.Fatal("the first pod serves an empty database, although a pod with data has not answered")
 	}
 }
@@ -126,12 +125,11 @@ func (r running) abandonReplica(reached string) {
 	r.lose(0)
 	r.scale(1)
 	replica := r.c.Start(r.podName(1))
-	wait.Until(r.T, "the replica reaches the primary", func() bool { return strings.Contains(replica.Log(), reached) })
+	if replica.WaitLog(reached); replica.Ready() {
+		r.Fatal("the replica is ready with other data than the primary")
+	}
 	r.mustFailProbe(1, "does not follow")
 	r.mustRead(1, "two")
-	if replica.Ready() {
-		r.Error("the replica is ready with other data than the primary")
-	}
 	r.lose(1)
 }
 
@@ -265,7 +263,9 @@ func TestPostgreSQLCannotOpenTheVolumeWithTheRefusedVersion(t *testing.T) {
 	unchecked := r.c.Recipe(r.dir, serverCases[r.dir].resourceType, "db") // It does not know the earlier objects.
 	unchecked.Deploy(nil, map[string]any{"image": "postgres:18"})
 	pod := r.c.Start(r.podName(0))
-	wait.Until(t, "the server refuses the volume", func() bool { return strings.Contains(pod.Log(), "files are incompatible") })
+	if pod.WaitLog("files are incompatible"); pod.Ready() {
+		t.Error("the server has opened the volume, so the change need not be refused")
+	}
 	pod.Kill()
 	r.scale(1)
 	r.mustRead(0, "one")

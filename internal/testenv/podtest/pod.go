@@ -14,14 +14,17 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/ptr"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 const (
-	// period separates the runs of a probe and of a failed container, whatever the template says.
+	// period separates the runs of a failed container, and of the probes of a pod that is not ready.
 	period = time.Second
+	// startTimeout only stops a test that hangs. It is generous because several servers start at once, beside builds.
+	startTimeout = 8 * time.Minute
 	// gracePeriod is Kubernetes' default for the time between SIGTERM and SIGKILL.
 	gracePeriod = 30 * time.Second
 	// logTail is the number of bytes of each log that a failed test shows.
@@ -147,10 +150,8 @@ func (p *Pod) watchProbes(ctx context.Context, running *container) {
 			return
 		}
 	}
-	threshold, failures := 3, 0
-	if probe := running.spec.ReadinessProbe; probe != nil {
-		threshold = cmp.Or(int(probe.FailureThreshold), threshold)
-	}
+	probe := ptr.Deref(running.spec.ReadinessProbe, corev1.Probe{})
+	threshold, failures := cmp.Or(int(probe.FailureThreshold), 3), 0
 	for {
 		if failures++; running.probe(running.spec.ReadinessProbe) == nil {
 			failures = 0
@@ -158,7 +159,11 @@ func (p *Pod) watchProbes(ctx context.Context, running *container) {
 		if ready := failures == 0; ready != p.Ready() && (ready || failures >= threshold) {
 			p.update(func() { p.ready = ready })
 		}
-		if core.Pause(ctx, period) != nil {
+		pause := period
+		if failures == 0 {
+			pause = time.Duration(cmp.Or(probe.PeriodSeconds, 10)) * time.Second
+		}
+		if core.Pause(ctx, pause) != nil {
 			return
 		}
 	}
@@ -199,13 +204,27 @@ func (p *Pod) Probe() error {
 	return err
 }
 
-// WaitReady waits until the pod is ready. It fails the test at once if the pod keeps restarting.
+// WaitReady waits until the pod is ready.
 func (p *Pod) WaitReady() {
 	p.c.t.Helper()
-	limit := p.Restarts() + 3
-	wait.Until(p.c.t, p.Name+" is ready", func() bool { return p.Ready() || p.Restarts() >= limit })
-	if p.Restarts() >= limit {
-		p.c.t.Fatalf("%s keeps restarting, want it ready", p.Name)
+	p.waitUntil("is ready", p.Ready)
+}
+
+// WaitLog waits until the log of the pod contains a text, or the pod is ready.
+func (p *Pod) WaitLog(text string) {
+	p.c.t.Helper()
+	p.waitUntil("logs "+text, func() bool { return p.Ready() || strings.Contains(p.Log(), text) })
+}
+
+// waitUntil waits for a step of the pod's start. It fails the test at once if the pod keeps restarting.
+func (p *Pod) waitUntil(what string, done func() bool) {
+	p.c.t.Helper()
+	limit, deadline := p.Restarts()+3, time.Now().Add(startTimeout)
+	for !done() {
+		if p.Restarts() >= limit || time.Now().After(deadline) {
+			p.c.t.Fatalf("gave up after %d restarts, waiting until %s %s", p.Restarts(), p.Name, what)
+		}
+		time.Sleep(period / 10)
 	}
 }
 
