@@ -4,14 +4,15 @@ mkdir -p mongodb
 (umask 077 && printf %s "$INTERNAL_KEY" >/tmp/keyfile)
 listens() { timeout 5 bash -c ': <"/dev/tcp/$0/27017"' "$1" 2>/dev/null; }
 run() { mongosh --quiet --nodb --eval 'disableTelemetry()' --file "$1"; }
-position() { listens "$1" && MEMBER=$1 run /tmp/position.js; }
+# The shell also writes its warnings to the standard output.
+position() { listens "$1" && [[ $(MEMBER=$1 run /tmp/position.js) =~ position=([01]) ]] && echo "${BASH_REMATCH[1]}"; }
 
 # A server has the configuration of the set on its volume from the moment in which it becomes a member.
 cat >/tmp/position.js <<'JS'
 const { INTERNAL_KEY, MEMBER } = process.env;
 const server = new Mongo(`mongodb://__system:${INTERNAL_KEY}@${MEMBER}/?authSource=local&directConnection=true`);
 server.setReadPref("nearest");
-print(server.getDB("local").getCollection("system.replset").findOne() ? 1 : 0);
+print(`position=${server.getDB("local").getCollection("system.replset").findOne() ? 1 : 0}`);
 JS
 
 cat >/tmp/join.js <<'JS'
