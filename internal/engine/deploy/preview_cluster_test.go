@@ -168,7 +168,7 @@ func (f *previewFixture) agreedPreview(q Request) ([]Change, error) {
 	want, wantErr := New(EngineOptions{Resolver: alwaysDryRun{f.resolver}}).Preview(f.Context(), q)
 	f.requests.take()
 	got, err := f.preview(q)
-	if diff := cmp.Diff(want, got); diff != "" {
+	if diff := cmp.Diff(want, got, cmp.AllowUnexported(Change{})); diff != "" {
 		f.Errorf("the changes differ from those of full dry runs (-dry runs +got):\n%s", diff)
 	}
 	if err != nil && wantErr != nil {
