@@ -44,6 +44,11 @@ func NewController(p *Provider, recipes Recipes, log *slog.Logger) *Controller {
 // regardless of their origin.
 func (c *Controller) Run(ctx context.Context, job *worker.Job) (worker.Outcome, error) {
 	ctx, secrets := redact.With(ctx)
+	for _, o := range job.Outputs {
+		if o.State == core.OutputCreated { // The resource's status lists it.
+			secrets.Public(o.ID.String())
+		}
+	}
 	outcome, err := c.run(ctx, job)
 	if outcome.Failure != nil {
 		outcome.Failure = core.AsError(secrets.Error(outcome.Failure))

@@ -44,6 +44,8 @@ type Values struct {
 	// byEnd holds the forms by their first and by their last minFragmentLength bytes, or all their bytes if they have
 	// fewer.
 	byEnd map[string][]string
+	// public holds the texts of [Values.Public], one on each line.
+	public strings.Builder
 }
 
 type contextKey struct{}
@@ -80,6 +82,14 @@ func (s *Values) Add(v any) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.walk(v)
+}
+
+// Public registers a text that readers of the run can see anyway, such as the id of an object. A part of it is not taken for
+// the start or the end of a secret, as the host name in a connection string would be. Whole secrets are still redacted.
+func (s *Values) Public(text string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.public.WriteString(text + "\n")
 }
 
 // Has reports whether text is exactly a registered value or one of its encodings.
@@ -205,11 +215,11 @@ func longestFirst(a, b string) int {
 func (s *Values) Text(text string) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return replaceForms(text, s.candidates(text))
+	return s.replaceForms(text, s.candidates(text))
 }
 
 // replaceForms redacts the occurrences of forms, in their order.
-func replaceForms(text string, forms []string) string {
+func (s *Values) replaceForms(text string, forms []string) string {
 	for _, f := range forms {
 		if len(f) < minUnquotedLength {
 			for _, quote := range []string{`"`, "'", "`"} {
@@ -219,38 +229,57 @@ func replaceForms(text string, forms []string) string {
 		}
 		text = strings.ReplaceAll(text, f, Mark)
 	}
+	// All fragments are found before any is replaced. Otherwise a form that matches briefly would hide the start of a longer match.
+	var fragments []span
 	for _, f := range forms {
 		if len(f) > minFragmentLength {
-			text = redactFragments(text, f)
+			fragments = appendFragments(fragments, text, f)
 		}
 	}
-	return text
+	fragments = slices.DeleteFunc(fragments, func(f span) bool { return strings.Contains(s.public.String(), text[f.start:f.end]) })
+	if len(fragments) == 0 {
+		return text
+	}
+	slices.SortFunc(fragments, func(a, b span) int { return a.start - b.start })
+	var out strings.Builder
+	done := 0
+	for _, f := range fragments {
+		if f.start >= done {
+			out.WriteString(text[done:f.start] + Mark)
+		}
+		done = max(done, f.end)
+	}
+	return out.String() + text[done:]
 }
 
-// redactFragments redacts occurrences of form that are truncated at either end.
-func redactFragments(text, form string) string {
-	for {
-		i := strings.Index(text, form[:minFragmentLength])
+// span is a range of bytes in a text.
+type span struct{ start, end int }
+
+// appendFragments finds the occurrences of form that are truncated at either end.
+func appendFragments(found []span, text, form string) []span {
+	for from := 0; ; {
+		i := strings.Index(text[from:], form[:minFragmentLength])
 		if i < 0 {
 			break
 		}
-		n := minFragmentLength
-		for n < len(form) && i+n < len(text) && text[i+n] == form[n] {
+		start, n := from+i, minFragmentLength
+		for n < len(form) && start+n < len(text) && text[start+n] == form[n] {
 			n++
 		}
-		text = text[:i] + Mark + text[i+n:]
+		from = start + n
+		found = append(found, span{start, from})
 	}
-	tail := form[len(form)-minFragmentLength:]
-	for {
-		i := strings.Index(text, tail)
+	for from := 0; ; {
+		i := strings.Index(text[from:], form[len(form)-minFragmentLength:])
 		if i < 0 {
-			return text
+			return found
 		}
-		end, n := i+minFragmentLength, minFragmentLength
-		for n < len(form) && end-n > 0 && text[end-n-1] == form[len(form)-n-1] {
+		end, n := from+i+minFragmentLength, minFragmentLength
+		for n < len(form) && end-n > from && text[end-n-1] == form[len(form)-n-1] {
 			n++
 		}
-		text = text[:end-n] + Mark + text[end:]
+		from = end
+		found = append(found, span{end - n, end})
 	}
 }
 

@@ -111,11 +111,26 @@ func TestManyValuesAreRedactedAsIfEachWereSearchedFor(t *testing.T) {
 			from := rapid.IntRange(0, len(v)).Draw(t, "from")
 			text += rapid.SampledFrom([]string{v, v[from:], v[:from], "'" + v + "'", url.QueryEscape(v), "-"}).Draw(t, "part")
 		}
-		if got, want := s.Text(text), replaceForms(text, slices.SortedFunc(slices.Values(s.forms), longestFirst)); got != want {
+		if got, want := s.Text(text), s.replaceForms(text, slices.SortedFunc(slices.Values(s.forms), longestFirst)); got != want {
 			t.Errorf("Text(%q) = %q, want %q", text, got, want)
 		}
 		if found := s.candidates("nothing hidden"); len(found) > len(values) {
 			t.Errorf("a text without secrets is searched for %q, want at most the short values", found)
 		}
 	})
+}
+
+func TestPublicNameIsNotTakenForTheStartOfASecret(t *testing.T) {
+	var s Values
+	s.Add([]any{"redis-4qo5d3zgfhco4.shop:6379,password=hunter2", "redis-4qo5d3zgfhco4-key"})
+	s.Public("/namespaces/shop/StatefulSet/redis-4qo5d3zgfhco4")
+	for text, want := range map[string]string{
+		"deleting redis-4qo5d3zgfhco4 because":       "deleting redis-4qo5d3zgfhco4 because",
+		"redis-4qo5d3zgfhco4.shop:6379,password=hun": Mark,
+		"redis-4qo5d3zgfhco4-key":                    Mark,
+	} {
+		if got := s.Text(text); got != want {
+			t.Errorf("%q became %q, want %q", text, got, want)
+		}
+	}
 }
