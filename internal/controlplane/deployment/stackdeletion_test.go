@@ -345,3 +345,19 @@ func TestRecipeDeletesAResourceThatItDroppedOnceItIsUnused(t *testing.T) {
 	p.must(404, "GET", extenders+"used"+ucp, "")
 	p.must(200, "GET", extenders+"read"+ucp, "")
 }
+
+func TestStackDeletesASecretOnlyWhenNothingMountsIt(t *testing.T) {
+	t.Parallel()
+	p := newPlane(t)
+	const user, keys = group + "/providers/Applications.Core/extenders/user", group + "/providers/Applications.Core/secretStores/keys"
+	p.applyShop("succeeded", `"keys":{"type":"Applications.Core/secretStores","apiVersion":"2023-10-01-preview","name":"keys",
+		"properties":{`+inEnvironment+`,"data":{}}}`)
+	p.write("PUT", user+ucp, `{"properties":{`+inEnvironment+`,"resourceProvisioning":"manual","mounts":[{"source":"`+keys+`"}]}}`)
+	if got := p.applyShop("failed"); !strings.Contains(got.raw, user+" still uses it") {
+		t.Errorf("stack = %s, want the user of the secret named", got.raw)
+	}
+	p.write("DELETE", user+ucp, "")
+	if got := p.applyShop("succeeded"); resourceNames(got, "deletedResources") != "keys" {
+		t.Errorf("stack = %s, want keys deleted", got.raw)
+	}
+}

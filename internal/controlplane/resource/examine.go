@@ -2,12 +2,14 @@ package resource
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"slices"
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/core/reference"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/store"
 )
@@ -99,6 +101,11 @@ func (a *API) users(ctx context.Context, id core.ID, with map[string]bool) (user
 // dependents returns the dependents of a resource, and of the resources that are deleted with it, to the given depth.
 func (a *API) dependents(ctx context.Context, id core.ID, depth int) ([]core.ID, error) {
 	direct, err := a.provider.opts.Store.Dependents(ctx, store.DependentsQuery{Of: id})
+	if err == nil && reference.IsMounted(id.Type()) {
+		var mounting []core.ID
+		mounting, err = a.mounting(ctx, id)
+		direct.IDs = append(direct.IDs, mounting...)
+	}
 	if err != nil || depth == 0 {
 		return direct.IDs, err
 	}
@@ -112,6 +119,28 @@ func (a *API) dependents(ctx context.Context, id core.ID, depth int) ([]core.ID,
 		}
 	}
 	return all, err
+}
+
+// mounting returns the resources of its environment that use a volume or a secret without a connection.
+func (a *API) mounting(ctx context.Context, id core.ID) (users []core.ID, err error) {
+	target, _, err := a.provider.opts.Store.Get(ctx, id)
+	if core.IsCode(err, core.CodeNotFound) || err == nil && target.Environment.IsZero() {
+		return nil, nil
+	}
+	for q := (store.Query{Environment: target.Environment}); err == nil; {
+		var page store.Page
+		page, err = a.provider.opts.Store.List(ctx, q)
+		for _, r := range page.Resources {
+			var props map[string]any
+			if !r.ID.Equal(id) && json.Unmarshal(r.Properties, &props) == nil && reference.Mounts(props, id) {
+				users = append(users, r.ID)
+			}
+		}
+		if q.After = page.Next; q.After == "" {
+			break
+		}
+	}
+	return users, err
 }
 
 // outlives reports whether a resource remains when those in with are deleted, along with what their recipes created.
