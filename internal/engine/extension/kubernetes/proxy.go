@@ -32,6 +32,8 @@ type Inventory interface {
 	Add(ctx context.Context, ref extension.Ref) error
 	// Remove records that an object does not exist.
 	Remove(id core.ID)
+	// Objects returns the recorded objects, including the hidden ones.
+	Objects() []extension.Ref
 	// Hidden reports whether one of the owner's objects is presented as missing. If the program then creates it,
 	// the existing object is updated. This lets a program resume after it crashed without recording the object.
 	Hidden(id core.ID) bool
@@ -218,6 +220,9 @@ func (c *proxyCall) notFound() error {
 func (c *proxyCall) read(ctx context.Context) (*unstructured.Unstructured, error) {
 	c.query.Del("watch")
 	live, err := c.send(ctx, c.request())
+	if apierrors.IsForbidden(err) && c.listsSecrets() {
+		live, err = c.listOwnSecrets(ctx)
+	}
 	switch {
 	case isNotFound(err):
 		c.Inventory.Remove(c.id())

@@ -4,10 +4,16 @@ package kubernetes
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
+	"maps"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	rbacv1 "k8s.io/api/rbac/v1"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
@@ -16,14 +22,16 @@ import (
 )
 
 // visibleObjects is an Inventory that hides every object that it has not recorded.
-type visibleObjects map[string]bool
+type visibleObjects map[string]extension.Ref
 
 func (v visibleObjects) Add(_ context.Context, ref extension.Ref) error {
-	v[ref.ID.Name()] = true
+	v[ref.ID.Name()] = ref
 	return nil
 }
 func (v visibleObjects) Remove(id core.ID)      { delete(v, id.Name()) }
-func (v visibleObjects) Hidden(id core.ID) bool { return !v[id.Name()] }
+func (v visibleObjects) Hidden(id core.ID) bool { return v[id.Name()].ID.IsZero() }
+
+func (v visibleObjects) Objects() []extension.Ref { return slices.Collect(maps.Values(v)) }
 
 func (v visibleObjects) Retain(context.Context, core.ID, deletion.Keep) (bool, error) {
 	return false, nil
@@ -93,6 +101,70 @@ func TestProxyConfinesAProgramToItsOwnersObjects(t *testing.T) {
 		step.proxy.ServeHTTP(w, r)
 		if got := w.Body.String(); !strings.Contains(got, step.want) || step.not != "" && strings.Contains(got, step.not) {
 			t.Errorf("%s %s: want %q and not %q in %s", step.request, step.body, step.want, step.not, got)
+		}
+	}
+}
+
+// hidingOne is an Inventory that hides the object named "hidden", although it has recorded it.
+type hidingOne struct{ visibleObjects }
+
+func (hidingOne) Hidden(id core.ID) bool { return id.Name() == "hidden" }
+
+func TestProxyListsOnlyOwnSecretsIfTheClusterRefusesTheList(t *testing.T) {
+	c := clustertest.Start(t)
+	t.Parallel()
+	namespace := c.Namespace(t, "proxy")
+	rule := rbacv1.PolicyRule{APIGroups: []string{""}, Resources: []string{"secrets"}, Verbs: []string{"get", "create", "delete"}}
+	cluster, err := New(core.LocalCluster, c.WithRules(t, rule), Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	inventory, secrets := hidingOne{visibleObjects{}}, "namespaces/"+namespace+"/secrets"
+	send := func(owner string, i Inventory, g extension.Guard, method, path, body string) *httptest.ResponseRecorder {
+		r, w := httptest.NewRequestWithContext(t.Context(), method, "/api/v1/"+path, strings.NewReader(body)), httptest.NewRecorder()
+		r.Header.Set("Content-Type", "application/json")
+		(&Proxy{
+			Target: func(context.Context) (*Target, error) { return cluster.Target(namespace).ForRun(nil, g), nil },
+			Owner:  core.GroupID("team").Resource("Test.Resources/things", owner), Inventory: i,
+		}).ServeHTTP(w, r)
+		return w
+	}
+	// The inventory also has a Secret that was deleted, and one that now belongs to another resource.
+	for name, owner := range map[string]string{"one": "a", "two": "a", "refused": "a", "hidden": "a", "gone": "a", "taken": "b"} {
+		body := fmt.Sprintf(`{"metadata":{"name":%[1]q,"labels":{"name":%[1]q}},"stringData":{%[1]q:"x"}}`, name)
+		if w := send(owner, inventory, nil, "POST", secrets, body); w.Code != 200 {
+			t.Fatal(w.Body)
+		}
+	}
+	send("a", maps.Clone(inventory.visibleObjects), nil, "DELETE", secrets+"/gone", "")
+	guard := &contentGuard{namespace}
+	for _, step := range []struct {
+		guard      extension.Guard
+		path, want string
+	}{
+		{nil, secrets, "200 one refused two"},
+		{guard, secrets, "200 one two"},
+		{guard, secrets + "?labelSelector=name+in+(two,taken)", "200 two"},
+		{guard, secrets + "?fieldSelector=type%3DOpaque,metadata.name!%3Dtwo", "200 one"},
+		{guard, secrets + "?fieldSelector=data.one%3Dx", "400"},
+		{guard, secrets + "?labelSelector=(", "400"},
+		{guard, secrets + "?watch=true", "403"},
+		{guard, "namespaces/default/secrets", "403"},
+		{nil, "namespaces/default/secrets", "200"},
+		{nil, "secrets", "403"},
+		{nil, "namespaces/" + namespace + "/configmaps", "403"},
+	} {
+		w := send("a", inventory, step.guard, "GET", step.path, "")
+		var list corev1.SecretList
+		if err := json.Unmarshal(w.Body.Bytes(), &list); err != nil {
+			t.Fatal(err)
+		}
+		got := fmt.Sprint(w.Code)
+		for _, item := range list.Items {
+			got += " " + item.Name + item.Annotations[OwnerKey]
+		}
+		if got != step.want {
+			t.Errorf("%s: got %q, want %q", step.path, got, step.want)
 		}
 	}
 }

@@ -3,11 +3,16 @@
 package terraform
 
 import (
+	"bytes"
 	"context"
+	"os"
 	"testing"
 
+	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/yaml"
 	clientset "k8s.io/client-go/kubernetes"
+	"k8s.io/client-go/rest"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -30,12 +35,25 @@ func (g *namespaceGuard) Check(_ context.Context, a extension.Access) error {
 // withCluster confines the fixture to a new namespace, which it passes as a parameter.
 func (f *fixture) withCluster() *clientset.Clientset {
 	c := clustertest.Start(f.T)
-	f.options.Resolver = scope.NewResolver(map[string]scope.Connect{core.LocalCluster: func(context.Context) (*kubernetes.Cluster, error) {
-		return kubernetes.New(core.LocalCluster, c.Config, kubernetes.Options{})
-	}})
+	f.connect(c.Config)
 	f.run.Scope.Namespace = c.Namespace(f.T, "tofu")
 	f.run.Guard, f.run.Parameters = &namespaceGuard{f.run.Scope.Namespace}, object{"namespace": f.run.Scope.Namespace}
 	return clientset.NewForConfigOrDie(c.Config)
+}
+
+func (f *fixture) connect(config *rest.Config) {
+	f.options.Resolver = scope.NewResolver(map[string]scope.Connect{core.LocalCluster: func(context.Context) (*kubernetes.Cluster, error) {
+		return kubernetes.New(core.LocalCluster, config, kubernetes.Options{})
+	}})
+}
+
+// withShippedRole limits the driver to the server's role, which cannot list Secrets, and to further rules.
+func (f *fixture) withShippedRole(further ...rbacv1.PolicyRule) {
+	manifest, err := os.ReadFile("../../../../installation/server.yaml")
+	check(f.T, err)
+	var role rbacv1.ClusterRole
+	check(f.T, yaml.NewYAMLToJSONDecoder(bytes.NewReader(manifest)).Decode(&role))
+	f.connect(clustertest.Start(f.T).WithRules(f.T, append(role.Rules, further...)...))
 }
 
 const configMaps = `

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	clientset "k8s.io/client-go/kubernetes"
 
@@ -91,6 +92,10 @@ resource "helm_release" "a" {
 func TestWhatHelmLeavesStaysForTheNextRelease(t *testing.T) {
 	f := newFixture(t, helmRelease)
 	client := f.withCluster()
+	f.withShippedRole(rbacv1.PolicyRule{
+		APIGroups: []string{"apiextensions.k8s.io"}, Resources: []string{"customresourcedefinitions"},
+		Verbs: []string{"get", "create", "patch"},
+	})
 	namespace, group := f.run.Scope.Namespace+"-helm", f.run.Scope.Namespace+".example.com"
 	f.run.Guard = nil
 	f.write("chart/Chart.yaml", "{apiVersion: v2, name: a, version: 1.0.0}")
@@ -120,6 +125,19 @@ data: {key: {{ dig "data" "key" (randAlpha 8) (lookup "v1" "ConfigMap" .Release.
 	f.write("chart/templates/kept.yaml", kept+"\nimmutable: false") // Helm writes the object only if it differs.
 	f.apply()
 	wantJSON(t, key(), first)
+	wantJSON(t, f.previewFates(), []string{"helm_release.a NoChange"})
+
+	f.write("chart/templates/added.yaml", "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: added}")
+	f.write("chart/Chart.yaml", "{apiVersion: v2, name: a, version: 1.1.0}")
+	f.write("main.tf", strings.Replace(helmRelease, "wait ", "values = [\"a: 1\"]\nwait ", 1))
+	f.apply()
+	wantJSON(t, f.configMapsIn(client, namespace), []string{"added*", "kept*", "plain*"})
+
 	f.write("main.tf", `variable "namespace" {}`)
-	wantJSON(t, f.previewFates(), uninstall)
+	wantJSON(t, f.previewFates(), slices.Concat([]string{"added Delete"}, uninstall, []string{"sh.helm.release.v1.a.v2 Delete"}))
+	f.apply()
+	secrets, err := client.CoreV1().Secrets(namespace).List(f.ctx, metav1.ListOptions{})
+	check(t, err)
+	wantJSON(t, len(secrets.Items), 0)
+	wantJSON(t, f.configMapsIn(client, namespace), []string{"kept*"})
 }

@@ -133,6 +133,16 @@ func (s *Session) Remove(id core.ID) {
 	}
 }
 
+// Objects implements [kubernetes.Inventory].
+func (s *Session) Objects() (refs []extension.Ref) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, o := range s.objects {
+		refs = append(refs, o.Ref)
+	}
+	return refs
+}
+
 // Hidden implements [kubernetes.Inventory]. It also hides the objects of the resource's other recipes, so that an apply
 // can take them over and a destroy leaves them alone.
 func (s *Session) Hidden(id core.ID) bool {
