@@ -53,7 +53,7 @@ func (c *candidate) judge(ctx context.Context) (v deletion.Verdict, f extension.
 		f.Gone = deletion.Superseded
 	}
 	f.Cause, f.Keep = c.inquiry.Cause, cmp.Or(c.keep, f.Keep)
-	return deletion.Decide(f.Candidate), f, nil
+	return f.Decide(), f, nil
 }
 
 // predict returns the verdict that [candidate.settle] would reach.
@@ -70,7 +70,7 @@ func (c *candidate) predict(ctx context.Context) (deletion.Verdict, error) {
 	case c.ref.UID != "" && live.Ref.UID != c.ref.UID:
 		f.Gone = deletion.Superseded
 	}
-	return deletion.Decide(f.Candidate), nil
+	return f.Decide(), nil
 }
 
 // maxExaminations limits how often a resource is examined that changes before each deletion. The last deletion does not

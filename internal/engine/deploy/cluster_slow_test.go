@@ -4,6 +4,7 @@ package deploy
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
@@ -15,6 +16,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/scope"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // The cluster name is pointed at a second cluster that has an object with the same name. Neither way of
@@ -53,5 +55,33 @@ func TestDeleteRejectsDifferentCluster(t *testing.T) {
 	}
 	if r.configMap("a") == nil || len(r.j.previous()) != 1 {
 		t.Error("the original object or its journal entry was removed")
+	}
+}
+
+func TestPreviewsAndTheLogNameTheClaimsOfAStatefulSet(t *testing.T) {
+	r := newClusterFixture(t)
+	res := r.mustDeploy(r.request(templateJSON(`"resources":{"db":{"import":"k","type":"apps/StatefulSet@v1","properties":{
+		"metadata":{"name":"db","annotations":{"radapp.io/ready-timeout":"0"}},
+		"spec":{"selector":{"matchLabels":{"a":"b"}},"persistentVolumeClaimRetentionPolicy":{"whenDeleted":"Delete"},
+		"template":{"metadata":{"labels":{"a":"b"}},"spec":{"containers":[{"name":"c","image":"example.invalid/x:1"}]}},
+		"volumeClaimTemplates":[{"metadata":{"name":"data"},
+		"spec":{"accessModes":["ReadWriteOnce"],"resources":{"requests":{"storage":"1Gi"}}}}]}}}}`)))
+	wait.Until(t, "the claim", func() bool {
+		c, err := r.client.CoreV1().PersistentVolumeClaims(r.namespace).Get(t.Context(), "data-db-0", metav1.GetOptions{})
+		return err == nil && len(c.OwnerReferences) > 0
+	})
+	const want = "the claim data-db-0 and its data are deleted with it"
+	changes, err := r.e.Preview(t.Context(), r.request(templateJSON(fmt.Sprintf(
+		`"resources":{},"deletedResources":[{"import":"k","id":%q}]`, res.Resources[0].ID))))
+	if err != nil || len(changes) != 1 || changes[0].Reason != want {
+		t.Errorf("Preview: got %d changes and %v, want one with the reason %q", len(changes), err, want)
+	}
+	var log string
+	q := DeleteRequest{Cause: deletion.OwnerDeleted, Outputs: r.j.previous(), Log: func(line string) { log += line }}
+	if fates, err := r.e.PreviewDelete(t.Context(), q); err != nil || extension.EffectOf(fates[0].Verdict) != want {
+		t.Errorf("PreviewDelete: got %+v and %v, want the effect %q", fates, err, want)
+	}
+	if _, err := r.e.Delete(t.Context(), q); err != nil || !strings.Contains(log, "its owner was deleted; "+want) {
+		t.Errorf("Delete: got the log %q and %v, want %q", log, err, want)
 	}
 }

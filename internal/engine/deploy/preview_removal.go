@@ -1,6 +1,7 @@
 package deploy
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"strings"
@@ -95,7 +96,7 @@ func (w *previewRun) predictRemoval(ctx context.Context, m *removal) (Change, er
 		w.r.mu.Unlock()
 	}
 	if c.Removal = true; c.Kind == changeDelete && m.inquiry.Cause == deletion.Named {
-		c.Reason = contentWarnings[strings.ToLower(m.d.Type)]
+		c.Reason = cmp.Or(c.Reason, contentWarnings[strings.ToLower(m.d.Type)])
 	}
 	return *c, nil
 }

@@ -381,7 +381,7 @@ func (m *removal) predict(ctx context.Context) (*Change, error) {
 	change := &Change{Affected: m.out, Kind: changeIgnore, Reason: "it will not be deleted because " + v.Reason, Verdict: v}
 	switch {
 	case v.Action == deletion.Delete:
-		change.Kind, change.Reason = changeDelete, ""
+		change.Kind, change.Reason = changeDelete, extension.EffectOf(v)
 		return change, m.readBefore(ctx, c, change)
 	case v.Action == deletion.Forget && v.Reason != string(deletion.Superseded):
 		change.Kind, change.Reason = changeNone, "already gone: "+v.Reason

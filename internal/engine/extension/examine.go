@@ -3,6 +3,7 @@ package extension
 import (
 	"context"
 	"errors"
+	"strings"
 	"time"
 
 	"github.com/radial-project/radial/internal/core/deletion"
@@ -26,6 +27,23 @@ type Finding struct {
 	Created time.Time
 	// Unread reports that the target has not read the resource, which may therefore not exist.
 	Unread bool
+	// Effect says what the deletion does to other objects, such as the claims of a StatefulSet.
+	Effect string
+}
+
+// Decide asks the rule, and adds the effect to the reason for a deletion. The caller sets the cause first.
+func (f Finding) Decide() deletion.Verdict {
+	v := deletion.Decide(f.Candidate)
+	if v.Action == deletion.Delete && f.Effect != "" {
+		v.Reason += "; " + f.Effect
+	}
+	return v
+}
+
+// EffectOf returns the effect that [Finding.Decide] added to a verdict to delete, or "". Previews show it without the cause.
+func EffectOf(v deletion.Verdict) string {
+	_, effect, _ := strings.Cut(v.Reason, "; ")
+	return effect
 }
 
 // Examiner is implemented by targets that can tell whether a resource may be deleted.

@@ -18,8 +18,8 @@ import (
 
 var _ extension.Detacher = (*Target)(nil)
 
-// Delete implements [extension.Target]. With a UID, it sends a single request. Otherwise it reads the object
-// first to check its owner.
+// Delete implements [extension.Target]. With a UID, it sends a single request, except for a StatefulSet. Otherwise it
+// reads the object first to check its owner.
 func (t *Target) Delete(ctx context.Context, ref extension.Ref) error {
 	a, err := t.handleForRef(ctx, ref, extension.Access{Write: true})
 	if isNotServed(err) {
@@ -49,6 +49,9 @@ func (t *Target) Delete(ctx context.Context, ref extension.Ref) error {
 		}
 		uid = live.GetUID()
 	}
+	if err := t.protectClaims(ctx, a, uid); err != nil {
+		return err
+	}
 	if isDefinition(a.gvk) {
 		_, group, _ := strings.Cut(a.object.GetName(), ".")
 		defer t.c.invalidateGroup(group)
@@ -69,6 +72,18 @@ func (t *Target) Delete(ctx context.Context, ref extension.Ref) error {
 		return nil
 	}
 	return t.waitDeleted(ctx, a, remaining, uid)
+}
+
+// protectClaims lets the kept claims of a StatefulSet survive its deletion. It sends no request for other kinds.
+func (t *Target) protectClaims(ctx context.Context, a objectHandle, uid types.UID) error {
+	if !isStatefulSet(a.gvk) {
+		return nil
+	}
+	live, err := t.getLive(ctx, a)
+	if err != nil || live == nil || live.GetUID() != uid {
+		return err
+	}
+	return t.c.anchorClaims(ctx, live)
 }
 
 // Detach implements [extension.Detacher].

@@ -11,6 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/lazyregexp"
@@ -177,10 +178,21 @@ func (c *Cluster) describeCauses(s metav1.Status, what string) string {
 	}
 	text := strings.Join(parts, "; ")
 	if immutable {
-		text += fmt.Sprintf(". Immutable fields can be set only at creation: restore the previous value, rename the object, "+
-			"or delete %s and deploy again", what)
+		text += ". Immutable fields can be set only at creation: " + immutabilityAdvice(s.Details, what)
 	}
 	return text
+}
+
+// immutabilityAdvice says how to proceed after the change of an immutable field, and warns if a new object loses data.
+func immutabilityAdvice(d *metav1.StatusDetails, what string) string {
+	switch {
+	case isStatefulSet(schema.GroupVersionKind{Group: d.Group, Kind: d.Kind}):
+		return "restore the previous value, or delete " + what + " with kubectl delete --cascade=orphan, which keeps its pods " +
+			"and claims as they are, and deploy again. Renaming it, or deleting it without that flag, can delete its volume claims and their data"
+	case d.Group == "" && d.Kind == claimKind.Kind:
+		return "restore the previous value. Renaming or deleting " + what + " can destroy its data, so copy the data to a new claim first"
+	}
+	return "restore the previous value, rename the object, or delete " + what + " and deploy again"
 }
 
 // mentionsImmutability reports whether a validation message is about an immutable field.

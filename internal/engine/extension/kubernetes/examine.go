@@ -47,6 +47,11 @@ func (t *Target) Examine(ctx context.Context, ref extension.Ref, q extension.Inq
 			return f, err
 		}
 	}
+	if f.Keep == "" {
+		if f.Effect, err = t.c.describeClaims(ctx, live); err != nil {
+			return f, err
+		}
+	}
 	// Whoever names a namespace or a definition for deletion means its content too.
 	if q.Cause != deletion.Named && live.GetDeletionTimestamp() == nil && (f.Keep == "" || f.Keep == deletion.Unmarked) {
 		err = t.examineContent(ctx, a, live, q, &f.Candidate)

@@ -45,6 +45,11 @@ func (c *proxyCall) delete(ctx context.Context, live *unstructured.Unstructured)
 		c.withheld.Store(c.id().Key(), true)
 		return live, nil
 	}
+	if !c.dryRun() {
+		if err := c.target.c.anchorClaims(ctx, live); err != nil {
+			return nil, err
+		}
+	}
 	result, err := c.send(ctx, c.request())
 	if err == nil && !c.dryRun() {
 		c.Inventory.Remove(c.id())

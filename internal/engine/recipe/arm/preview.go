@@ -72,7 +72,7 @@ func PreviewDelete(ctx context.Context, engine *deploy.Engine, q recipe.Deletion
 		case fate.Err != nil:
 			c.Action, c.Reason = recipe.ActionUnknown, fate.Err.Error()
 		case fate.Action == deletion.Delete:
-			c.Action, c.Reason = recipe.ActionDelete, ""
+			c.Action, c.Reason = recipe.ActionDelete, extension.EffectOf(fate.Verdict)
 		case fate.Action == deletion.Forget, q.Keep[c.ID.Key()] == deletion.Declared:
 			continue
 		}

@@ -183,16 +183,21 @@ func (s *Session) judgeDeletion(ctx context.Context, id core.ID, keep deletion.K
 	if c.Keep == "" && s.retain && !h.isDisposable() {
 		c.Keep = deletion.Retained
 	}
-	if c.Keep != "" || !h.isEnclosing() {
+	if c.Keep != "" || !h.isEnclosing() && !h.hasClaims() {
 		return deletion.Decide(c), nil
 	}
-	target, err := kubernetes.Resolve(ctx, s.manager.resolver, h.Scope)
+	return s.manager.judgeContent(ctx, h, c, inquiry)
+}
+
+// judgeContent asks the rule about a candidate after it has found out what its deletion does to other objects.
+func (m *Manager) judgeContent(ctx context.Context, h handle, c deletion.Candidate, q extension.Inquiry) (deletion.Verdict, error) {
+	target, err := kubernetes.Resolve(ctx, m.resolver, h.Scope)
 	if err != nil {
 		return deletion.Verdict{}, err
 	}
-	finding, err := target.Examine(ctx, h.Ref, inquiry)
+	finding, err := target.Examine(ctx, h.Ref, q)
 	c.Holds = finding.Holds
-	return deletion.Decide(c), err
+	return extension.Finding{Candidate: c, Effect: finding.Effect}.Decide(), err
 }
 
 // deletable returns the UIDs of the objects that may go with a namespace or a definition of the module: all but those

@@ -62,6 +62,9 @@ func (h handle) isEnclosing() bool {
 	return h.Ref.Type == "core/Namespace" || h.Ref.Type == "apiextensions.k8s.io/CustomResourceDefinition"
 }
 
+// hasClaims reports whether deleting an object may delete volume claims.
+func (h handle) hasClaims() bool { return h.Ref.Type == "apps/StatefulSet" }
+
 // candidate returns the facts about an object that the program has not deleted. If destroyed is true, its workspace has been
 // destroyed, so an object that the program knew is one that it left on purpose.
 func (o liveObject) candidate(destroyed bool) deletion.Candidate {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
@@ -77,6 +78,8 @@ func (s *Session) withhold(ctx context.Context, o liveObject, keep deletion.Keep
 	verdict, err := s.judgeDeletion(ctx, o.Ref.ID, keep)
 	if err == nil && verdict.Action != deletion.Delete {
 		c.Action, c.Reason = recipe.ActionRetain, verdict.Reason
+	} else if effect := extension.EffectOf(verdict); effect != "" {
+		c.Reason = strings.TrimPrefix(c.Reason+"; "+effect, "; ")
 	}
 	return err
 }
@@ -111,6 +114,11 @@ func (m *Manager) previewLeftover(ctx context.Context, h handle, destroyed bool)
 		return recipe.Change{}, err
 	}
 	verdict := live.decide(destroyed)
+	if facts := live.candidate(destroyed); verdict.Action == deletion.Delete && h.hasClaims() {
+		if verdict, err = m.judgeContent(ctx, h, facts, extension.Inquiry{Cause: facts.Cause}); err != nil {
+			return recipe.Change{}, err
+		}
+	}
 	c := recipe.Change{ID: h.Ref.ID, Action: recipe.ActionRetain, Reason: verdict.Reason}
 	if verdict.Action == deletion.Delete {
 		c.Action = recipe.ActionDelete
