@@ -63,9 +63,9 @@ func (b *fixture) setClaimPolicy(name, policy string) {
 func TestAKeptClaimOutlivesItsStatefulSet(t *testing.T) {
 	for name, remove := range map[string]func(*fixture, extension.Ref) error{
 		"target": func(b *fixture, ref extension.Ref) error { return b.target.Delete(b.Context(), ref) },
-		"proxy": func(b *fixture, _ extension.Ref) error {
+		"proxy": func(b *fixture, ref extension.Ref) error {
 			w, target := httptest.NewRecorder(), func(context.Context) (*Target, error) { return b.target, nil }
-			proxy := &Proxy{Target: target, Owner: ownerA, Inventory: visibleObjects{"db": true}}
+			proxy := &Proxy{Target: target, Owner: ownerA, Inventory: visibleObjects{"db": ref}}
 			proxy.ServeHTTP(w, httptest.NewRequest(http.MethodDelete, "/apis/apps/v1/namespaces/"+b.namespace+"/statefulsets/db", nil))
 			return wait.Unless(w.Code == http.StatusOK, "got %s", w.Body)
 		},
