@@ -75,7 +75,7 @@ released:
 
 # go test starts packages in the order of its arguments. The longest start first, so that none runs alone at the end.
 LONGEST_GATE := ./internal/kubernetes/adoption ./internal/controlplane/deployment ./provider/conformance ./test/e2e
-LONGEST_SLOW := ./test/chart ./internal/kubernetes/adoption ./test/e2e ./test/released ./test/release ./test/install \
+LONGEST_SLOW := ./recipes ./test/chart ./internal/kubernetes/adoption ./test/e2e ./test/released ./test/release ./test/install \
 	./cmd/radial-server ./providers/s3 ./test/why ./test/fault
 
 # These adoption tests run a second time on OLDER_KUBERNETES.
