@@ -103,6 +103,9 @@ type Operation struct {
 	State      State
 	// Error is the reason for a Failed or Canceled state. It never contains a secret.
 	Error *Error
+	// Owner is the namespace whose object owned the resource when the operation was accepted. The store sets it. It is zero
+	// if the resource had no owner, or if a release that stored none accepted the operation.
+	Owner Namespace `json:",omitzero"`
 	// Tenant is the tenant whose share of the workers the operation uses. It is empty if a release without
 	// tenants accepted the operation.
 	Tenant string `json:",omitempty"`
@@ -133,6 +136,12 @@ type Operation struct {
 	Started  time.Time
 	Ended    time.Time
 	Deadline time.Time
+}
+
+// Precedes reports whether the operation had finished before a resource or a group was created. It then concerns an earlier one
+// with the same id.
+func (o Operation) Precedes(r Resource) bool {
+	return !o.Ended.IsZero() && o.Ended.Before(r.SystemData.CreatedAt)
 }
 
 // Failure returns the error of a finished operation, or nil if it succeeded. If no error was recorded, the

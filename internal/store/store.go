@@ -422,6 +422,8 @@ type Change struct {
 	ID        core.ID    `json:"id"`
 	Operation string     `json:"operation,omitempty"`
 	State     core.State `json:"state,omitempty"`
+	// Owner is the namespace that owned the resource, in the changes that accept a write or finish an operation.
+	Owner core.Namespace `json:"owner,omitzero"`
 	// Deleted is true if the resource was deleted.
 	Deleted bool `json:"deleted,omitempty"`
 	// Work is true if an operation has become leasable.

@@ -175,7 +175,7 @@ func (b *acceptBatch) put(a *acceptCall) error {
 	for _, e := range a.put.Edges {
 		b.edges.add(a.key, e.To.Key(), string(e.Kind), e.Name, e.To.String())
 	}
-	b.addChange(a, r.ID, r.State, a.put.Operation)
+	b.addChange(a, r, a.put.Operation)
 	if err := b.resources.addResource(r); err != nil || !c.LeavesApplication(r) {
 		return err
 	}
@@ -195,14 +195,14 @@ func (t *table) addResource(r core.Resource) error {
 }
 
 // addChange records the new state of a write's resource and adds its operation, if it has one.
-func (b *acceptBatch) addChange(a *acceptCall, id core.ID, state core.State, o *core.Operation) {
+func (b *acceptBatch) addChange(a *acceptCall, r core.Resource, o *core.Operation) {
 	if o == nil {
-		b.t.Changed(store.Change{ID: id, State: state})
+		b.t.Changed(store.Change{ID: r.ID, Owner: r.Owner.ClusterNamespace(), State: r.State})
 		return
 	}
-	row := b.t.s.NewOperation(id, o, a.lease)
+	row := b.t.s.NewOperation(r, o, a.lease)
 	b.operations.add(rows.OperationValues(row)...)
-	b.t.Changed(store.Change{ID: id, State: state, Operation: o.ID, Work: a.lease == nil})
+	b.t.Changed(store.Change{ID: r.ID, Owner: row.Owner, State: r.State, Operation: o.ID, Work: a.lease == nil})
 	if a.lease == nil {
 		return
 	}
@@ -228,10 +228,10 @@ func (b *acceptBatch) delete(a *acceptCall) (err error) {
 	}
 	if a.del.Operation != nil {
 		b.deletions.add(a.key, string(a.del.State), t.s.NewETag())
-		b.addChange(a, c.ID, a.del.State, a.del.Operation)
+		b.addChange(a, core.Resource{ID: c.ID, Owner: c.Owner, State: a.del.State}, a.del.Operation)
 		return nil
 	}
-	t.Changed(store.Change{ID: c.ID, Deleted: true})
+	t.Changed(store.Change{ID: c.ID, Owner: c.Owner.ClusterNamespace(), Deleted: true})
 	var implicit []string
 	decode := func(sc scan) (core.Resource, error) { return rows.ScanResource(sc.With(&implicit)) }
 	if a.stored, _, err = rows.One(t, decode, deleteResource, a.key, groupKey(c.ID)); err != nil || len(implicit) == 0 {

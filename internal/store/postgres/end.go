@@ -75,7 +75,8 @@ var (
 	endIndependent = endOperations(`o.parent IS NULL
 		AND NOT (n.removed AND EXISTS (SELECT 1 FROM resources`+implicitParents+` WHERE r.key = o.resource_key))`) + `,
 	published AS (INSERT INTO changes (payload)
-		SELECT json_agg(json_build_object('i', resource_id, 'o', id, 's', state, 'd', removed))::text FROM o HAVING count(*) > 0)
+		SELECT json_agg(json_build_object('i', resource_id, 'n', owner, 'o', id, 's', state, 'd', removed))::text
+		FROM o HAVING count(*) > 0)
 	SELECT ` + rows.OperationColumns + ` FROM o`
 	// endSingle finishes one operation of any kind. If it deletes the resource, it also returns its application
 	// and implicit parents.
@@ -117,7 +118,7 @@ func (t *tx) endAll(all []*endCall) error {
 
 func (t *tx) recordEnd(e *endCall, o core.Operation) {
 	e.err = nil
-	t.Changed(store.Change{ID: o.ResourceID, Operation: o.ID, State: o.State, Deleted: e.Removed})
+	t.Changed(store.Change{ID: o.ResourceID, Owner: o.Owner, Operation: o.ID, State: o.State, Deleted: e.Removed})
 	t.finished = append(t.finished, o)
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/store/rows"
 )
 
 // The feed delivers the commits of all processes to every process.
@@ -52,6 +53,7 @@ const insertChanges = `INSERT INTO changes (payload) VALUES ($1)`
 type feedRow struct {
 	Kind      store.ChangeKind `json:"k,omitempty"`
 	ID        core.ID          `json:"i"`
+	Owner     string           `json:"n,omitempty"`
 	Operation string           `json:"o,omitempty"`
 	State     core.State       `json:"s,omitempty"`
 	Deleted   bool             `json:"d,omitempty"`
@@ -61,7 +63,7 @@ type feedRow struct {
 func feedRows(cs []store.Change) []feedRow {
 	out := make([]feedRow, len(cs))
 	for i, c := range cs {
-		out[i] = feedRow{c.Kind, c.ID, c.Operation, c.State, c.Deleted, c.Work}
+		out[i] = feedRow{c.Kind, c.ID, rows.EncodeOwner(c.Owner), c.Operation, c.State, c.Deleted, c.Work}
 	}
 	return out
 }
@@ -72,7 +74,7 @@ func appendChanges(to []store.Change, xid int64, payload string) ([]store.Change
 	err := json.Unmarshal([]byte(payload), &cs)
 	for i, c := range cs {
 		to = append(to, store.Change{Kind: c.Kind, Seq: xid*seqsPerXID + int64(min(i, seqsPerXID-1)),
-			ID: c.ID, Operation: c.Operation, State: c.State, Deleted: c.Deleted, Work: c.Work})
+			ID: c.ID, Owner: rows.DecodeOwner(c.Owner), Operation: c.Operation, State: c.State, Deleted: c.Deleted, Work: c.Work})
 	}
 	return to, err
 }
@@ -299,7 +301,7 @@ func (f *feed) deliver(ctx context.Context) (more bool, err error) {
 	if err := f.s.databaseClock.sync(callCtx, f.pool); err != nil {
 		return false, err
 	}
-	rows, err := f.pool.Query(callCtx, selectChanges, strconv.FormatInt(f.next, 10))
+	found, err := f.pool.Query(callCtx, selectChanges, strconv.FormatInt(f.next, 10))
 	if err != nil {
 		return false, err
 	}
@@ -307,7 +309,7 @@ func (f *feed) deliver(ctx context.Context) (more bool, err error) {
 	var serverStart time.Time
 	var readOnly bool
 	var changes []store.Change
-	err = eachRow(rows, func(sc scan) error {
+	err = eachRow(found, func(sc scan) error {
 		var xid *int64
 		var payload *string
 		if err := sc(&horizon, &unused, &pruned, &newest, &serverStart, &readOnly, &xid, &payload); err != nil || xid == nil {

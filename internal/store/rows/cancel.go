@@ -60,7 +60,7 @@ func (s *Shared) endUnleased(t Tx, c store.Cancel) (o core.Operation, ended bool
 	}
 	t.Exec(`UPDATE resources SET state = $2, etag = `+s.sql.StatusETagPrefix+`$3, secrets = `+s.sql.WithoutInputs+` WHERE key = $1`,
 		o.ResourceID.Key(), string(o.State), s.NewETag())
-	t.Changed(store.Change{ID: o.ResourceID, Operation: o.ID, State: o.State})
+	t.Changed(store.Change{ID: o.ResourceID, Owner: o.Owner, Operation: o.ID, State: o.State})
 	return o, true, s.sql.Wake(t, o.Parent)
 }
 

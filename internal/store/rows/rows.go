@@ -22,7 +22,7 @@ const (
 		r.implicit, r.system_data, r.keyset`
 	OperationColumns = `o.id, o.resource_id, o.verb, o.api_version, o.state, o.error, o.grp, o.parent, o.parked, o.children,
 		o.worker, o.fence, o.lease_until, o.attempts, o.created, o.started, o.ended, o.deadline, o.cancel_requested, o.trace,
-		o.tenant, o.crashes, o.blame`
+		o.tenant, o.crashes, o.blame, o.owner`
 )
 
 // ReturningOperation lists [OperationColumns] as a RETURNING clause, in which SQLite allows no alias.
@@ -135,14 +135,14 @@ type Operation struct {
 	parked                                                              sql.NullBool
 	children, fence, until, attempts, created, started, ended, deadline sql.NullInt64
 	cancel, crashes, blame                                              sql.NullInt64
-	trace, tenant                                                       sql.NullString
+	trace, tenant, owner                                                sql.NullString
 }
 
 // Columns returns the pointers to pass to a [Scan].
 func (w *Operation) Columns() []any {
 	return []any{&w.id, &w.resource, &w.verb, &w.version, &w.state, &w.failure, &w.group, &w.parent, &w.parked, &w.children,
 		&w.worker, &w.fence, &w.until, &w.attempts, &w.created, &w.started, &w.ended, &w.deadline, &w.cancel, &w.trace,
-		&w.tenant, &w.crashes, &w.blame}
+		&w.tenant, &w.crashes, &w.blame, &w.owner}
 }
 
 // Operation decodes the scanned row.
@@ -154,12 +154,26 @@ func (w *Operation) Operation() (core.Operation, error) {
 		Created: DecodeTime(w.created.Int64), Started: DecodeTime(w.started.Int64), Ended: DecodeTime(w.ended.Int64),
 		Deadline:        DecodeTime(w.deadline.Int64),
 		CancelRequested: DecodeTime(w.cancel.Int64), Trace: w.trace.String,
-		Tenant: w.tenant.String, Crashes: int(w.crashes.Int64), Blame: int(w.blame.Int64),
+		Tenant: w.tenant.String, Crashes: int(w.crashes.Int64), Blame: int(w.blame.Int64), Owner: DecodeOwner(w.owner.String),
 	}
 	if err := cmp.Or(ParseID(w.resource.String, &o.ResourceID), FromJSON(w.failure, &o.Error)); err != nil {
 		return core.Operation{}, fmt.Errorf("decode operation %s: %w", o.ID, err)
 	}
 	return o, nil
+}
+
+// EncodeOwner encodes the namespace that owns a resource, with the empty string for none.
+func EncodeOwner(n core.Namespace) string {
+	if n.IsZero() {
+		return ""
+	}
+	return n.Cluster + "/" + n.Name
+}
+
+// DecodeOwner reverses [EncodeOwner].
+func DecodeOwner(text string) core.Namespace {
+	cluster, name, _ := strings.Cut(text, "/")
+	return core.Namespace{Cluster: cluster, Name: name}
 }
 
 // Keys returns the key of each id.

@@ -19,7 +19,7 @@ const (
 		application, application_key, environment, environment_key,
 		owner_cluster, owner_namespace, owner_kind, owner_name, owner_uid, implicit, system_data, keyset`
 	OperationFields = `id, resource_key, resource_id, verb, api_version, state, grp, parent, created, deadline, trace, tenant,
-		worker, fence, lease_until, attempts, started`
+		worker, fence, lease_until, attempts, started, owner`
 	// ReplaceResource is the conflict clause that replaces all columns of an existing resource except its key,
 	// id and type.
 	ReplaceResource = ` ON CONFLICT (key) DO UPDATE SET api_version = excluded.api_version, location = excluded.location,
@@ -50,10 +50,11 @@ func ResourceValues(r core.Resource) ([]any, error) {
 }
 
 // NewOperation returns the row of an operation that is accepted for a resource. The lease may be nil.
-func (s *Shared) NewOperation(resource core.ID, o *core.Operation, lease *store.FirstLease) core.Operation {
+func (s *Shared) NewOperation(r core.Resource, o *core.Operation, lease *store.FirstLease) core.Operation {
 	row := core.Operation{
-		ID: o.ID, ResourceID: resource, Verb: o.Verb, APIVersion: o.APIVersion, State: o.State, Group: o.Group, Parent: o.Parent,
+		ID: o.ID, ResourceID: r.ID, Verb: o.Verb, APIVersion: o.APIVersion, State: o.State, Group: o.Group, Parent: o.Parent,
 		Created: DecodeTime(s.Nanos(o.Created)), Deadline: o.Deadline.UTC(), Trace: o.Trace, Tenant: o.Tenant,
+		Owner: r.Owner.ClusterNamespace(),
 	}
 	if lease != nil {
 		row.Worker, row.Fence, row.Attempts = lease.Worker, 1, 1
@@ -66,7 +67,7 @@ func (s *Shared) NewOperation(resource core.ID, o *core.Operation, lease *store.
 func OperationValues(o core.Operation) []any {
 	return []any{o.ID, o.ResourceID.Key(), o.ResourceID.String(), string(o.Verb), o.APIVersion, string(o.State), o.Group,
 		nullIfEmpty(o.Parent), EncodeTime(o.Created), EncodeTime(o.Deadline), o.Trace, o.Tenant,
-		o.Worker, o.Fence, EncodeTime(o.LeaseUntil), int64(o.Attempts), EncodeTime(o.Started)}
+		o.Worker, o.Fence, EncodeTime(o.LeaseUntil), int64(o.Attempts), EncodeTime(o.Started), EncodeOwner(o.Owner)}
 }
 
 // AsRead returns a resource that was just written as a read would return it. The copy shares no memory with r

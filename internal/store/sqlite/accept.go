@@ -14,7 +14,7 @@ const (
 	resourceValues  = `(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)`
 	deleteResource  = `DELETE FROM resources WHERE key = ?`
 	insertOperation = `INSERT INTO operations (` + rows.OperationFields + `, parked, children, ended)
-		VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, 0, 0, 0)`
+		VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, 0, 0, 0)`
 )
 
 // selectCurrent starts a query that always returns one row; see readState.
@@ -117,12 +117,12 @@ func (t *tx) putEdges(from core.ID, edges []core.Edge, exists bool) {
 // putOperation adds the operation of a write, if it has one, and records the change.
 func (s *Store) putOperation(t *tx, r core.Resource, o *core.Operation, lease *store.FirstLease, hasOutputs bool) (err error) {
 	if o == nil {
-		t.Changed(store.Change{ID: r.ID, State: r.State})
+		t.Changed(store.Change{ID: r.ID, Owner: r.Owner.ClusterNamespace(), State: r.State})
 		return nil
 	}
-	row := s.NewOperation(r.ID, o, lease)
+	row := s.NewOperation(r, o, lease)
 	t.Exec(insertOperation, rows.OperationValues(row)...)
-	t.Changed(store.Change{ID: r.ID, State: r.State, Operation: o.ID, Work: lease == nil})
+	t.Changed(store.Change{ID: r.ID, Owner: row.Owner, State: r.State, Operation: o.ID, Work: lease == nil})
 	if lease == nil {
 		return nil
 	}
@@ -167,7 +167,7 @@ func (s *Store) acceptDelete(t *tx, d store.Delete) (core.Resource, error) {
 	}
 	if d.Operation == nil {
 		t.Exec(deleteResource, d.ID.Key())
-		t.Changed(store.Change{ID: c.ID, Deleted: true})
+		t.Changed(store.Change{ID: c.ID, Owner: c.Owner.ClusterNamespace(), Deleted: true})
 		return r, t.removeEmptyParents(c.ID, c.Application, false)
 	}
 	r.State, r.ETag = d.State, s.NewETag()

@@ -42,7 +42,7 @@ func (s *Store) end(t *tx, e store.Ending) error {
 	}
 	ended := s.Nanos(e.Now)
 	t.Exec(`UPDATE operations SET state = ?, error = ?, ended = ?, lease_until = 0 WHERE row = ?`, string(e.State), failure, ended, row)
-	t.Changed(store.Change{ID: o.ResourceID, Operation: e.Operation, State: e.State, Deleted: e.Removed})
+	t.Changed(store.Change{ID: o.ResourceID, Owner: o.Owner, Operation: e.Operation, State: e.State, Deleted: e.Removed})
 	if e.Error == nil { // An error is read from the file, because storing it drops its cause.
 		o.State, o.Ended, o.LeaseUntil = e.State, rows.DecodeTime(ended), time.Time{}
 		t.finished = append(t.finished, o)

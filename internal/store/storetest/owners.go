@@ -1,8 +1,11 @@
 package storetest
 
 import (
+	"slices"
+
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 func deployment(namespace, uid string) core.Owner {
@@ -32,6 +35,32 @@ var ownerCases = map[string]func(*fixture){
 		_, err = f.AcceptDelete(f.ctx, store.Delete{ID: id, Expect: "*", OwnerUID: first.UID})
 		f.wantCode(err, "", "delete by the first object")
 		f.write(id, ownedBy(second))
+	},
+	"operations and changes keep the owner of a deleted resource": func(f *fixture) {
+		var r recorder
+		f.start([]string{"g"}, Listener(r.listen))
+		id, owner := ext("g", "web"), deployment("one", "uid-1")
+		created := f.accept(id, ownedBy(owner))
+		f.finish(f.leaseOne(), core.StateSucceeded)
+		deleted := f.remove(id)
+		f.finish(f.leaseOne(), core.StateSucceeded)
+		operations, err := f.Operations(f.ctx, store.OperationQuery{Resource: id})
+		f.wantCode(err, "", "the history")
+		f.wantEqual(2, len(operations.Operations), "number of operations")
+		for _, op := range operations.Operations {
+			f.wantEqual(owner.ClusterNamespace(), op.Owner, "owner of the operation")
+		}
+		var owners []core.Namespace
+		wait.Until(f, "all changes are published", func() bool {
+			owners = nil
+			for _, c := range r.ofKind(store.ChangeState) {
+				if c.Operation == created || c.Operation == deleted {
+					owners = append(owners, c.Owner)
+				}
+			}
+			return len(owners) >= 4
+		})
+		f.wantEqual(slices.Repeat([]core.Namespace{owner.ClusterNamespace()}, 4), owners, "owners of the changes")
 	},
 	"an object can replace a deleted owner": func(f *fixture) {
 		f.start([]string{"g"})
