@@ -204,7 +204,7 @@ chart: $(BIN)/helm ## Package the chart into dist/
 
 .PHONY: check
 check: check-format check-vet check-lint check-modules check-generated check-scripts check-size check-released
-check: check-dashboard ## Run all CI checks
+check: check-architecture check-dashboard ## Run all CI checks
 
 GO_FILES = $(shell git ls-files -co --exclude-standard -- '*.go' | while read -r f; do [ -f "$$f" ] && echo "$$f"; done)
 
@@ -223,6 +223,10 @@ check-vet: ## Run go vet on the main module and devcluster
 check-lint: $(BIN)/staticcheck ## Run staticcheck on the main module and devcluster (exceptions: staticcheck.conf)
 	$(BIN)/staticcheck -tags=$(SLOW_TAGS) ./...
 	cd devcluster && $(BIN)/staticcheck -tags=$(SLOW_TAGS) ./internal/... ./e2e/... ./realnode/...
+
+.PHONY: check-architecture
+check-architecture: ## Check the layers, the links of the docs, and that the server has no bare go statement
+	go test -vet=off ./test/architecture
 
 .PHONY: check-modules
 check-modules: ## Check that go.mod and go.sum are tidy, and verify module checksums
