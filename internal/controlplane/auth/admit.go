@@ -20,9 +20,6 @@ import (
 // server's request slots.
 const maxProxiedWait = 5 * time.Second
 
-// maxStreamDuration limits how long a stream stays open, so that its client has to authenticate again.
-const maxStreamDuration = 30 * time.Minute
-
 var crossOrigin = http.NewCrossOriginProtection()
 
 // Admit authenticates a routed request and checks the permission that its endpoint requires. The decision is
@@ -34,12 +31,15 @@ func (h *Authorizer) Admit(w http.ResponseWriter, r *armhttp.Request, permission
 	c := &Caller{authorizer: h, record: audit.Record{
 		At: time.Now().UTC(), Request: requestID, Method: r.Method, Source: sourceAddress(r.Request), Verb: "authenticate",
 	}}
+	if permission.stream || r.Wait() > readmitInterval {
+		c.lasting.credentials = r.Clone(context.Background())
+	}
 	err := c.authenticate(r.Request)
 	if err == nil {
 		err = c.authorize(w, r, permission)
 	}
 	if err == nil {
-		c.attach(r, permission)
+		c.attach(r)
 		return nil
 	}
 	c.record.Reason = core.AsError(err).Message
@@ -94,6 +94,10 @@ func (c *Caller) authorize(w http.ResponseWriter, r *armhttp.Request, permission
 	if required.Verb == Administer && required.ID.IsZero() {
 		c.record.ID = "/" + strings.Join(r.Segments, "/")
 	}
+	if permission.stream {
+		c.lasting.required = &required
+	}
+	target := required.ID.String()
 	d, err := c.authorizer.decide(r.Context(), c.Identity, &required)
 	if err != nil {
 		return err
@@ -102,8 +106,9 @@ func (c *Caller) authorize(w http.ResponseWriter, r *armhttp.Request, permission
 		c.record.ID = required.ID.String()
 	}
 	if !d.Allowed {
-		return core.Errorf(core.CodeForbidden, "%s", d.Reason).WithTarget(required.ID.String())
+		return core.Errorf(core.CodeForbidden, "%s", d.Reason).WithTarget(target)
 	}
+	c.absent = d.notFound
 	if err := c.authorizer.checkBody(w, r, c.Identity, required, d); err != nil {
 		return err
 	}
@@ -134,12 +139,10 @@ func limitProxied(r *armhttp.Request, permission Permission) error {
 }
 
 // attach adds the caller to a request and removes the credentials from it.
-func (c *Caller) attach(r *armhttp.Request, permission Permission) {
+func (c *Caller) attach(r *armhttp.Request) {
 	ctx := context.WithValue(tenant.WithCaller(r.Context(), c.Name), callerKey{}, c)
-	if permission.stream {
-		limited, cancel := context.WithTimeout(ctx, maxStreamDuration)
-		context.AfterFunc(ctx, cancel)
-		ctx = limited
+	if c.lasting.credentials != nil {
+		ctx = c.whileAdmitted(ctx, c.lasting)
 	}
 	r.Request = r.WithContext(ctx)
 	maps.DeleteFunc(r.Header, func(name string, _ []string) bool {
@@ -155,6 +158,10 @@ type Caller struct {
 	authorizer *Authorizer
 	// record is the template for the audit records of this request.
 	record audit.Record
+	// lasting is set for a stream or a long poll.
+	lasting lasting
+	// absent is the answer to a request that was admitted only because its subject does not exist.
+	absent error
 }
 
 // May decides an access from the caller's roles and the root review, without auditing it. It is for handlers

@@ -48,26 +48,9 @@ func (h *Authorizer) decide(ctx context.Context, identity Identity, w *requireme
 	grants, grantsErr := h.opts.Assignments.Grants(ctx)
 	var d Decision
 	if grantsErr == nil {
-		d = grants.Decide(identity, w.Access)
-		if w.operation != "" && !(d.Allowed && d.Clusters == nil) && grants.Decide(identity, Access{Verb: Discover}).Allowed {
-			op, err := h.opts.Store.Operation(ctx, w.operation)
-			switch {
-			case core.IsCode(err, core.CodeNotFound):
-			case err != nil:
-				return d, err
-			default:
-				w.ID = op.ResourceID
-				d = grants.Decide(identity, w.Access)
-			}
-		}
-		if d.Allowed && d.Clusters != nil && (w.Verb == Read || w.Verb == Secrets) {
-			var err error
-			if d, err = h.decideForNamespaces(ctx, identity, w.Access, d); err != nil {
-				return d, err
-			}
-		}
-		if d.Allowed {
-			return d, nil
+		var err error
+		if d, err = h.decideByRoles(ctx, grants, identity, w); d.Allowed || err != nil {
+			return d, err
 		}
 	}
 	root, reviewErr := h.opts.Root(ctx, identity)
@@ -78,6 +61,17 @@ func (h *Authorizer) decide(ctx context.Context, identity Identity, w *requireme
 		return d, grantsErr
 	case reviewErr != nil:
 		return d, reviewErr
+	}
+	return d, nil
+}
+
+func (h *Authorizer) decideByRoles(ctx context.Context, grants *Grants, identity Identity, w *requirement) (Decision, error) {
+	if w.operation != "" {
+		return h.decideNamedOperation(ctx, grants, identity, w)
+	}
+	d := grants.Decide(identity, w.Access)
+	if d.Allowed && d.Clusters != nil && (w.Verb == Read || w.Verb == Secrets) {
+		return h.decideForNamespaces(ctx, identity, w.Access, d)
 	}
 	return d, nil
 }

@@ -16,6 +16,7 @@ import (
 	"encoding/json"
 	"encoding/pem"
 	"fmt"
+	"io"
 	"math/big"
 	"path/filepath"
 	"strings"
@@ -130,11 +131,15 @@ func TestClusterReviewsBearerTokens(t *testing.T) {
 		gone := createAccount(t, client, ns, "gone", "radial")
 		root.assignRole(shop, "gone", "serviceAccount:"+ns+"/gone", "Reader")
 		f.bearer(gone).want(200, "GET", shop, "")
+		stream := f.bearer(gone).open("/watch/changes")
 		if err := client.CoreV1().ServiceAccounts(ns).Delete(t.Context(), "gone", metav1.DeleteOptions{}); err != nil {
 			t.Fatal(err)
 		}
 		wait.Until(t, "the token of a deleted account is refused", func() bool { return f.bearer(gone).send("GET", shop, "").status == 401 })
 		f.check(f.bearer(gone).send("GET", shop, ""), 401, "deleted", "deleted")
+		if _, err := io.Copy(io.Discard, stream); err != nil {
+			t.Errorf("the server did not end the stream of the deleted account: %v", err)
+		}
 	})
 	t.Run("role revoked", func(t *testing.T) {
 		root.want(200, "DELETE", shop+roles+"reader", "")

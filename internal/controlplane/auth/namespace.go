@@ -91,10 +91,17 @@ func (h *Authorizer) checkNamespaceRead(ctx context.Context, grants *Grants, n c
 	}
 	r, _, err := h.opts.Store.Get(ctx, a.ID)
 	switch {
-	case core.IsCode(err, core.CodeNotFound) && !grants.couldBeReadable(n, a.ID):
+	case core.IsCode(err, core.CodeNotFound) && !grants.mayLearnAbsence(n, a.ID):
 		return namespaceDenied(n, a)
 	case err != nil:
 		return err
+	}
+	return h.checkNamespaceUse(ctx, grants, n, a, r)
+}
+
+// checkNamespaceUse returns Forbidden unless a namespace is allowed an access to a stored resource.
+func (h *Authorizer) checkNamespaceUse(ctx context.Context, grants *Grants, n core.Namespace, a Access, r core.Resource) error {
+	switch {
 	case application.IsEnvironment(r.ID.Type()) && a.Verb == Read:
 		return application.MayUse(r, n)
 	case r.AllowsNamespace(n):
@@ -193,10 +200,9 @@ func deploysInto(app core.Resource, n core.Namespace) bool {
 	return strings.EqualFold(cmp.Or(recipe.NamespaceOf(properties), app.ID.Name()), n.Name)
 }
 
-// couldBeReadable reports, from the id alone, whether a namespace could be allowed to read a resource. It
-// decides for resources that do not exist, and saves the change stream a store read for most changes. It is
-// always true for the local cluster, because the names of its groups have no prefix.
-func (g *Grants) couldBeReadable(n core.Namespace, id core.ID) bool {
+// mayLearnAbsence reports whether a namespace may learn that an id does not exist, because it could be one of its own. This
+// only chooses between 404 and 403, and never allows a read. The groups of the local cluster have no prefix.
+func (g *Grants) mayLearnAbsence(n core.Namespace, id core.ID) bool {
 	return n.IsLocal() || application.IsEnvironment(id.Type()) ||
 		core.HasClusterPrefix(id.Group(), n.Cluster) || g.allowsNamespace(n, Access{Read, id})
 }

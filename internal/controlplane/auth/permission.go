@@ -49,8 +49,26 @@ const (
 
 // To returns an endpoint that serves the callers who have the permission.
 func (permission Permission) To(serve armhttp.Handler) Endpoint {
-	return Endpoint{Permission: permission, Serve: serve}
+	return Endpoint{Permission: permission, Serve: func(w http.ResponseWriter, r *armhttp.Request) error {
+		if c := From(r.Context()); c != nil && c.absent != nil {
+			// The handler may have a more precise error. It succeeds only if another tenant has just created the resource.
+			return cmp.Or(serve(discard{}, r), c.absent)
+		}
+		return serve(w, r)
+	}}
 }
+
+// discard is a response that reaches nobody. It cannot be flushed, so a stream ends at once.
+type discard struct{}
+
+// Header implements [http.ResponseWriter].
+func (discard) Header() http.Header { return http.Header{} }
+
+// Write implements [http.ResponseWriter].
+func (discard) Write(b []byte) (int, error) { return len(b), nil }
+
+// WriteHeader implements [http.ResponseWriter].
+func (discard) WriteHeader(int) {}
 
 // These permissions do not depend on an id.
 var (

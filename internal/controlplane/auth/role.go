@@ -170,6 +170,9 @@ type Decision struct {
 	notFound error
 }
 
+// allowsOutright reports whether the access is allowed without a further check for a controller's namespaces.
+func (d Decision) allowsOutright() bool { return d.Allowed && d.Clusters == nil }
+
 // Root is the role that a [Review] grants. It cannot be assigned.
 const Root Role = "Root"
 
@@ -178,6 +181,8 @@ type Grants struct {
 	byKey map[string][]grant
 	// namespaces holds the grants to namespaces, which never match a caller directly.
 	namespaces []namespaceGrant
+	// ofPlanes holds only the assignments that are not stored in a group, and therefore outlive groups.
+	ofPlanes *Grants
 }
 
 type namespaceGrant struct {
@@ -193,6 +198,12 @@ type grant struct {
 
 // newGrants indexes assignments.
 func newGrants(assignments []Assignment) *Grants {
+	g := indexGrants(assignments)
+	g.ofPlanes = indexGrants(slices.DeleteFunc(slices.Clone(assignments), func(a Assignment) bool { return len(a.ID.Scopes) > 0 }))
+	return g
+}
+
+func indexGrants(assignments []Assignment) *Grants {
 	g := &Grants{byKey: make(map[string][]grant, len(assignments))}
 	for _, a := range assignments {
 		k, as := a.Principal.key(), grant{a, a.Scope.Key()}

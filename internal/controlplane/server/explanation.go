@@ -90,8 +90,11 @@ func (p explainedPlane) Resource(ctx context.Context, id core.ID) (*wire.Resourc
 // Operations implements [diagnose.Plane].
 func (p explainedPlane) Operations(ctx context.Context, id core.ID, limit int) (all []wire.Operation, _ error) {
 	page, err := p.o.Store.Operations(ctx, store.OperationQuery{Resource: p.canonical(id), Limit: limit})
+	visible := auth.OperationViewer(ctx)
 	for _, op := range page.Operations {
-		all = append(all, toWireOperation(op))
+		if visible(op) {
+			all = append(all, toWireOperation(op))
+		}
 	}
 	return all, err
 }

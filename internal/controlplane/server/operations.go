@@ -142,9 +142,9 @@ func (s *operationAPI) listOperations(w http.ResponseWriter, r *armhttp.Request)
 		return err
 	}
 	list := wire.Page[wire.Operation]{Value: []wire.Operation{}, NextLink: r.NextLink(found.Next)}
-	visible := auth.Viewer(r.Context())
+	visible := auth.OperationViewer(r.Context())
 	for _, op := range found.Operations {
-		if visible(op.ResourceID) {
+		if visible(op) {
 			list.Value = append(list.Value, toWireOperation(op))
 		}
 	}

@@ -87,14 +87,14 @@ func (s *changeAPI) next(ctx context.Context, subscription *changefeed.Subscript
 	case batch.Reset:
 		return []wire.Change{{Reset: true, Seq: batch.Seq}}, nil
 	}
-	visible := auth.Watcher(ctx)
+	visible := auth.Watcher(ctx, batch.Changes)
 	changes := make([]wire.Change, 0, len(batch.Changes))
 	for _, c := range batch.Changes {
 		if c.Kind == store.ChangeManifests { // The client may request the new type from this replica next.
 			if err := s.catalog.syncTypes(ctx, c.Seq); err != nil {
 				return nil, err
 			}
-		} else if !visible(c.ID) {
+		} else if !visible(c) {
 			continue
 		}
 		changes = append(changes, wire.Change{Seq: c.Seq, ID: c.ID.String(), Operation: c.Operation, State: string(c.State), Deleted: c.Deleted})
