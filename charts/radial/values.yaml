@@ -101,9 +101,11 @@ workers:
   # radial-worker in image.registry (docs/guides/images.md#the-worker-image).
   image: ""
   sandbox:
-    # Run those programs as another user. The server then runs as root with few capabilities, which the baseline Pod
+    # Give each run of them its own user. The server then runs as root with few capabilities, which the baseline Pod
     # Security Standard allows and the restricted one does not.
     separateUser: true
+    # Refuse to run those programs on nodes without Landlock (Linux 5.19). If false, they can read the server's files there.
+    required: true
   replicas: 2
   resources:
     requests: {cpu: 100m, memory: 128Mi}

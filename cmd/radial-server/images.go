@@ -38,9 +38,12 @@ func (o *imageOptions) validate() error {
 	return nil
 }
 
+// address returns the address of BuildKit, or an empty string.
+func (o *imageOptions) address() string { return cmp.Or(o.host, os.Getenv("BUILDKIT_HOST")) }
+
 // newImageBuilder returns the builder of container images, or nil if builds are disabled.
 func newImageBuilder(c options, resolver extension.Resolver) *imagebuild.Builder {
-	host := cmp.Or(c.images.host, os.Getenv("BUILDKIT_HOST"))
+	host := c.images.address()
 	if host == "" && !c.developerMode {
 		return nil
 	}

@@ -28,6 +28,7 @@ import (
 	"github.com/radial-project/radial/internal/platform/atomicfile"
 	"github.com/radial-project/radial/internal/platform/librarylog"
 	"github.com/radial-project/radial/internal/platform/memory"
+	"github.com/radial-project/radial/internal/platform/sandbox"
 	"github.com/radial-project/radial/internal/platform/serving"
 	"github.com/radial-project/radial/internal/platform/telemetry"
 	"github.com/radial-project/radial/internal/store"
@@ -67,6 +68,7 @@ func run(ctx context.Context, c options, log *slog.Logger) (err error) {
 	if p.installation, err = loadInstallation(c); err != nil {
 		return err
 	}
+	c.checkSandbox(log, sandbox.Check())
 	ctrllog.SetLogger(logr.FromSlogHandler(librarylog.Handler(log)))
 	for _, step := range []func(context.Context) error{p.listen, p.openStore, p.openGateway, p.openServer, p.serve} {
 		if err = step(ctx); err != nil {

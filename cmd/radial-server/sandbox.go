@@ -1,6 +1,7 @@
 package main
 
 import (
+	"log/slog"
 	"os"
 	"runtime"
 	"strings"
@@ -26,5 +27,17 @@ func (c *options) sandbox() sandbox.Sandbox {
 		private = append(private, path)
 	}
 	bestEffort := !c.requireSandbox || c.developerMode && runtime.GOOS != "linux"
-	return sandbox.Sandbox{BestEffort: bestEffort, Private: private, Lock: c.storeLock}
+	return sandbox.Sandbox{BestEffort: bestEffort, Private: private, Lock: c.storeLock, Getenv: os.Getenv}
+}
+
+// checkSandbox logs a missing sandbox if recipes may run programs. It is no reason to stop, because other recipes still work.
+func (c *options) checkSandbox(log *slog.Logger, problem error) {
+	runsPrograms := c.terraform.enabled || c.developerMode || c.images.address() != ""
+	switch {
+	case problem == nil || !runsPrograms:
+	case c.sandbox().BestEffort:
+		log.Warn("there is no sandbox, so Terraform recipes and build scripts can read the server's files")
+	default:
+		log.Error("there is no sandbox, so Terraform recipes and image builds will fail", "error", problem)
+	}
 }

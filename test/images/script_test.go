@@ -58,7 +58,7 @@ func TestScriptGetsFlagsAndCredentialsAndNothingOfTheServer(t *testing.T) {
 	for _, want := range []string{
 		"<--empty><><--list><x><--list><y><--map><a><1><--map><b><2><--on><--registry><r.test/team><--text><a $(b)>",
 		`{"auths":{"r.test":{"auth":"[secret]"}}}`,
-		"variables BUILDKIT_HOST DOCKER_CONFIG HOME PATH RADIUS_EXEC_OUTPUT TMPDIR.",
+		"variables BUILDKIT_HOST BUILDKIT_NO_CLIENT_TOKEN DOCKER_CONFIG HOME PATH RADIUS_EXEC_OUTPUT TMPDIR.",
 		"imageBuild.REGISTRY is ignored",
 	} {
 		if log := i.log(); !strings.Contains(log, want) {
@@ -81,6 +81,8 @@ func TestFailedBuildsSayWhatToDo(t *testing.T) {
 		"failure":                 {script: "seq 9000 >&2; echo " + password + " refused >&2; exit 3", want: "[secret] refused"},
 		"a gigabyte of output":    {script: "head -c 1000000000 /dev/zero" + succeed, want: "too much output"},
 		"no result":               {script: "true", want: "wrote no result"},
+		"link as the result":      {script: "ln -s /etc/passwd $RADIUS_EXEC_OUTPUT", want: "invalid result"},
+		"pipe as the result":      {script: "mkfifo $RADIUS_EXEC_OUTPUT", want: "invalid result"},
 		"unknown key":             {script: `echo '{"imageReference":"a","b":"c"}' >$RADIUS_EXEC_OUTPUT`, want: "invalid result"},
 		"empty reference":         {script: `echo '{"imageReference":""}' >$RADIUS_EXEC_OUTPUT`, want: "invalid result"},
 		"number":                  {fields: `{"a": [1]}`, want: `invalid field "a"`},

@@ -32,10 +32,20 @@ import (
 // user is the image's default UID and GID.
 const user = "65532:65532"
 
-// accounts also lists the user of sandboxed programs, because ssh refuses to run as an unknown user.
-const accounts = `radial:x:65532:65532::/nonexistent:/sbin/nologin
-sandbox:x:65533:65533::/nonexistent:/sbin/nologin
-`
+// These are the users of internal/platform/sandbox.
+const (
+	firstUser = 60736
+	userCount = 448
+)
+
+// accounts returns /etc/passwd. It also lists the users of sandboxed programs, because ssh refuses to run as an unknown user.
+func accounts() []byte {
+	lines := []byte("radial:x:65532:65532::/nonexistent:/sbin/nologin\n")
+	for id := firstUser; id < firstUser+userCount; id++ {
+		lines = fmt.Appendf(lines, "sandbox%d:x:%[1]d:%[1]d::/nonexistent:/sbin/nologin\n", id)
+	}
+	return lines
+}
 
 type options struct {
 	program, from, version, push, layout, name, root string
@@ -173,7 +183,7 @@ func pack(image v1.Image, path, system, arch, program string, labels map[string]
 	// Files that rarely change go into a separate layer.
 	base := []entry{
 		{name: "etc/", mode: 0o755},
-		{name: "etc/passwd", mode: 0o644, content: []byte(accounts)},
+		{name: "etc/passwd", mode: 0o644, content: accounts()},
 		{name: "etc/group", mode: 0o644, content: []byte("radial:x:65532:\n")},
 		{name: "tmp/", mode: 0o1777},
 	}

@@ -132,6 +132,9 @@ spec:
           image: {{ and $worker $root.Values.workers.image | default $image }}
           imagePullPolicy: {{ $root.Values.image.pullPolicy }}
           {{- $args := concat .args (include "radial.workerArgs" $worker | fromYamlArray) }}
+          {{- if and $worker (eq (toString ($root.Values.workers.sandbox).required) "false") }}
+          {{- $args = append $args "--require-sandbox=false" }}
+          {{- end }}
           args: [--config, /etc/radial/config/config.yaml{{ range $args }}, {{ . | quote }}{{ end }}]
           env:
             - name: POD_NAMESPACE

@@ -26,6 +26,7 @@ func newModuleDriver(o Options) *moduleDriver {
 	}
 	t.AllowFiles, t.OCI, t.State = true, o.Fetcher, tfstate.New(tfstate.Options{Resolver: t.Resolver})
 	t.Sandbox.BestEffort = true // Users run their own modules here, also on systems that have no sandbox.
+	t.Sandbox.Getenv = os.Getenv
 	return &moduleDriver{Driver: terraform.New(t), options: t}
 }
 

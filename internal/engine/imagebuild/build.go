@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -26,6 +27,7 @@ const (
 	// ReferenceField names the pushed image in the script's result and in the resource's properties.
 	ReferenceField = "imageReference"
 
+	scriptFile    = "build.sh"
 	resultFile    = "result.json"
 	maxResultSize = 4096
 	errorTailSize = 4096
@@ -65,11 +67,11 @@ func (b *Builder) Build(ctx context.Context, run recipe.Run, script string, fiel
 	if err != nil {
 		return "", err
 	}
-	dir, err := os.MkdirTemp("", "radial-build-")
+	dir, err := sandbox.NewDir(filepath.Join(os.TempDir(), fmt.Sprint("radial-builds-", os.Geteuid())))
 	if err != nil {
 		return "", err
 	}
-	defer os.RemoveAll(dir)
+	defer dir.Close()
 	command, err := prepare(dir, script, args, config)
 	if err != nil {
 		return "", err
@@ -81,16 +83,15 @@ func (b *Builder) Build(ctx context.Context, run recipe.Run, script string, fiel
 }
 
 // prepare writes the files of a build to dir and returns its command. dockerConfig may be nil.
-func prepare(dir, script string, args []string, dockerConfig []byte) (sandbox.Command, error) {
-	path, configDir := filepath.Join(dir, "build.sh"), ""
-	err := os.WriteFile(path, []byte(script), 0o600)
+func prepare(dir *sandbox.Dir, script string, args []string, dockerConfig []byte) (sandbox.Command, error) {
+	configDir, err := "", dir.WriteFile(scriptFile, []byte(script), 0o600)
 	if dockerConfig != nil {
-		configDir = filepath.Join(dir, ".docker")
-		err = errors.Join(err, os.Mkdir(configDir, 0o700), os.WriteFile(filepath.Join(configDir, "config.json"), dockerConfig, 0o600))
+		configDir, err = dir.Path(".docker"), errors.Join(err, dir.WriteFile(".docker/config.json", dockerConfig, 0o600))
 	}
+	home := dir.Path(".")
 	return sandbox.Command{
-		Path: "/bin/sh", Args: append([]string{path}, args...), Dir: dir,
-		Env: []string{"HOME=" + dir, "TMPDIR=" + dir, "DOCKER_CONFIG=" + configDir, "RADIUS_EXEC_OUTPUT=" + filepath.Join(dir, resultFile)},
+		Path: "/bin/sh", Args: append([]string{dir.Path(scriptFile)}, args...), Dir: dir,
+		Env: []string{"HOME=" + home, "TMPDIR=" + home, "DOCKER_CONFIG=" + configDir, "RADIUS_EXEC_OUTPUT=" + dir.Path(resultFile)},
 	}, err
 }
 
@@ -120,9 +121,9 @@ func (b *Builder) execute(ctx context.Context, run recipe.Run, command sandbox.C
 	return core.Errorf(core.CodeRecipeDeployment, "the build script failed: %s", redact.Text(ctx, message))
 }
 
-func readReference(dir string) (string, error) {
+func readReference(dir *sandbox.Dir) (string, error) {
 	const advice = `it must write exactly {"imageReference":"IMAGE"} to the file $RADIUS_EXEC_OUTPUT`
-	content, err := sandbox.ReadFile(dir, resultFile, maxResultSize)
+	content, err := dir.ReadLimited(resultFile, maxResultSize)
 	if errors.Is(err, fs.ErrNotExist) {
 		return "", core.Errorf(core.CodeRecipeOutputs, "the build script wrote no result: %s", advice)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/platform/sandbox"
 )
 
 // expiredPermit is the permit of a worker that was frozen before it could start its program.
@@ -20,7 +21,12 @@ func (expiredPermit) Deadline() (interrupt, kill time.Time, extended <-chan stru
 func (expiredPermit) Expired() {}
 
 func TestBuildObeysThePermitOfItsWorker(t *testing.T) {
-	command, err := prepare(t.TempDir(), "true", nil, nil)
+	dir, err := sandbox.NewDir(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer dir.Close()
+	command, err := prepare(dir, "true", nil, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,14 +1,15 @@
 package imagebuild
 
 import (
-	"errors"
 	"io"
 	"net"
-	"os"
+	"net/url"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"golang.org/x/net/netutil"
 
 	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/platform/sandbox"
@@ -16,6 +17,9 @@ import (
 
 // DefaultContexts is the directory in which scripts expect local build sources.
 const DefaultContexts = "/var/radius/build-contexts"
+
+// maxConnections limits the connections that the server relays for one command. Others wait.
+const maxConnections = 64
 
 // Grant gives a command access to buildctl, BuildKit and the local build sources, and replaces its PATH. The caller
 // must call revoke when the command has ended.
@@ -26,41 +30,34 @@ func (b *Builder) Grant(c *sandbox.Command) (revoke func(), err error) {
 	}
 	host, revoke := b.Host, func() {}
 	if socket, ok := strings.CutPrefix(host, "unix://"); ok {
-		if socket, revoke, err = relay(socket); err != nil {
+		listener, err := c.Listen()
+		if err != nil {
 			return nil, err
 		}
-		host, c.Write = "unix://"+socket, append(slices.Clip(c.Write), filepath.Dir(socket))
+		task.Go(func() error { return relay(netutil.LimitListener(listener, maxConnections), socket) }, nil)
+		host, revoke = "unix://"+listener.Addr().String(), func() { _ = listener.Close() }
+	} else if address, err := url.Parse(host); err == nil && address.Host != "" {
+		c.Direct = append(c.Direct, address.Hostname())
 	}
 	c.Read = slices.Concat(c.Read, read)
 	c.Env = slices.DeleteFunc(slices.Clone(c.Env), func(v string) bool { return strings.HasPrefix(v, "PATH=") })
-	c.Env = append(c.Env, "PATH="+path, "BUILDKIT_HOST="+host)
+	// With the last variable, BuildKit fetches the tokens of registries, so that only it needs a way to reach them.
+	c.Env = append(c.Env, "PATH="+path, "BUILDKIT_HOST="+host, "BUILDKIT_NO_CLIENT_TOKEN=true")
 	if b.Contexts != "" && b.Contexts != DefaultContexts {
 		c.Env = append(c.Env, "RADIUS_CONTAINER_IMAGES_LOCAL_CONTEXT_ROOT="+b.Contexts)
 	}
 	return revoke, nil
 }
 
-// relay forwards a new socket in a private directory to BuildKit's, which the sandbox's user may not open.
-func relay(buildkit string) (socket string, stop func(), err error) {
-	dir, err := os.MkdirTemp("", "radial-buildkit-")
-	if err != nil {
-		return "", nil, err
-	}
-	socket = filepath.Join(dir, "socket")
-	listener, err := net.Listen("unix", socket)
-	if err != nil {
-		return "", nil, errors.Join(err, os.Remove(dir))
-	}
-	task.Go(func() error {
-		for {
-			client, err := listener.Accept()
-			if err != nil {
-				return err
-			}
-			task.Go(func() error { forward(client, buildkit); return nil }, nil)
+// relay forwards connections to BuildKit's socket, which the sandbox's user may not open.
+func relay(listener net.Listener, buildkit string) error {
+	for {
+		client, err := listener.Accept()
+		if err != nil {
+			return err
 		}
-	}, nil)
-	return socket, func() { _, _ = listener.Close(), os.RemoveAll(dir) }, nil
+		task.Go(func() error { forward(client, buildkit); return nil }, nil)
+	}
 }
 
 // forward copies in both directions until either side closes. The client reports a broken connection.

@@ -38,7 +38,8 @@ func (s Sandbox) launch(ctx context.Context, c Command, request launcher.Request
 		// The launcher must survive a signal to the server's process group, so that it can end the command.
 		SysProcAttr: &syscall.SysProcAttr{Setsid: true},
 	}
-	if c.Permit != nil && s.Lock != nil {
+	// The locks outlast a killed server until the command has ended. A nil file is not passed.
+	if cmd.ExtraFiles = append(cmd.ExtraFiles, c.Dir.lock, c.Dir.user.lock); c.Permit != nil {
 		cmd.ExtraFiles = append(cmd.ExtraFiles, s.Lock)
 	}
 	if err := errors.Join(cmd.Start(), controlReader.Close(), reportWriter.Close()); err != nil {

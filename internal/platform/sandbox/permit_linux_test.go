@@ -111,7 +111,7 @@ func TestLockOutlivesItsOwnerUntilTheCommandHasEnded(t *testing.T) {
 	}
 	lock, err := tryLock()
 	must(t, err)
-	p, c := newPermit(time.Hour, time.Hour), shell(t, "echo x 2>/dev/null >&5; echo ready; sleep 60")
+	p, c := newPermit(time.Hour, time.Hour), shell(t, "echo x 2>/dev/null >&7; echo ready; sleep 60")
 	c.Permit, c.Stdout = p, onLine(func(string) {
 		_ = lock.Close() // This is what the end of the server does.
 		if _, err := tryLock(); err == nil {

@@ -1,6 +1,7 @@
 // Package sandbox runs programs that recipes supply, such as build scripts and Terraform providers. A program gets
-// none of the server's environment, sees only the system's programs and the paths that it is granted, runs as another
-// user if the server is root, and ends with the server. Its network access is not restricted.
+// only the proxies and certificates of the server's environment, sees only the system's programs and the paths that it is
+// granted, writes only to its [Dir], has a user of its own if the server is root, and ends with the server. Its network access
+// is not restricted.
 package sandbox
 
 import (
@@ -21,8 +22,6 @@ import (
 const SystemPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 const (
-	// userID is the user and group of commands when the server runs as root.
-	userID           = 65533
 	defaultMaxOutput = 64 << 20
 	// drainTimeout bounds the wait for the end of the output once the launcher has exited.
 	drainTimeout = 30 * time.Second
@@ -48,22 +47,27 @@ type Sandbox struct {
 	// Lock, if not nil, is a locked file that stays open until every command with a permit has ended, even if the server
 	// is killed. The commands have no access to it.
 	Lock *os.File
+	// Getenv, if not nil, reads the server's environment. Commands then get its proxies and its trusted certificates.
+	Getenv func(name string) string
 }
+
+// Check returns an error if this system cannot restrict the access of commands to files.
+func Check() error { return launcher.Check() }
 
 // Command is one run of a program.
 type Command struct {
 	// Path is the program's file, or a name to look up in the server's PATH. Args does not repeat it.
 	Path string
 	Args []string
-	// Env is the complete environment. /tmp is not writable, so TMPDIR should name a directory in Dir.
+	// Env is the environment, apart from what Sandbox.Getenv adds. /tmp is not writable, so TMPDIR should name a directory in Dir.
 	Env []string
-	// Dir is the working directory, which the command may change.
-	Dir string
+	// Dir is the working directory, which the command may change. Only one command at a time may run in it.
+	Dir *Dir
 	// Read lists other paths that the command may read and execute. Their permissions must allow that to every user.
 	Read []string
-	// Write lists other directories that the command may change. Its user becomes the owner of these and of Dir.
-	Write []string
-	Stdin io.Reader
+	// Direct lists hosts that the command must reach without the server's proxy.
+	Direct []string
+	Stdin  io.Reader
 	// Stdout and Stderr may be nil. They are never called concurrently.
 	Stdout, Stderr io.Writer
 	// MaxOutput limits the bytes of both streams combined. The default is 64 MiB.
@@ -91,35 +95,28 @@ func (s Sandbox) Run(ctx context.Context, c Command) error {
 	return err
 }
 
-// prepare checks a command's paths and gives the writable ones to its user.
-func (s Sandbox) prepare(c Command) (launcher.Request, error) {
-	var r launcher.Request
-	if c.Dir == "" {
+// prepare completes a command's environment and checks its paths.
+func (s Sandbox) prepare(c Command) (r launcher.Request, err error) {
+	if c.Dir == nil {
 		return r, errors.New("the command has no working directory")
 	}
 	program, err := exec.LookPath(c.Path)
 	if err != nil {
 		return r, err
 	}
-	write := append([]string{c.Dir}, c.Write...)
-	r = launcher.Request{
-		Args: append([]string{absolute(program)}, c.Args...), Env: c.Env, Dir: absolute(c.Dir), BestEffort: s.BestEffort,
-		Read:  existing(outside(write, slices.Concat(systemFiles, c.Read, []string{program}))),
-		Write: existing(outside(write, write)),
-	}
-	if err := s.checkPrivate(slices.Concat(r.Read, r.Write)); err != nil {
-		return r, err
-	}
-	if os.Geteuid() == 0 {
-		r.User = userID
-		for _, dir := range r.Write {
-			if err := chownTree(dir); err != nil {
-				return r, err
-			}
+	if s.Getenv != nil {
+		c.Env, c.Read = slices.Clip(c.Env), slices.Clip(c.Read)
+		s.shareProxies(&c)
+		if err := s.shareCertificates(&c); err != nil {
+			return r, err
 		}
 	}
-	r.Write = append(r.Write, os.DevNull)
-	return r, nil
+	r = launcher.Request{
+		Args: append([]string{absolute(program)}, c.Args...), Env: append([]string{}, c.Env...), Dir: c.Dir.Path("."),
+		Read:  existing(slices.Concat(systemFiles, c.Read, []string{program})),
+		Write: append(existing([]string{c.Dir.Path(".")}), os.DevNull), User: c.Dir.user.id, BestEffort: s.BestEffort,
+	}
+	return r, s.checkPrivate(slices.Concat(r.Read, r.Write))
 }
 
 func (s Sandbox) checkPrivate(granted []string) error {

@@ -25,8 +25,15 @@ func must(t *testing.T, err error) {
 	}
 }
 
+func newDir(t *testing.T, parent string) *Dir {
+	dir, err := NewDir(parent)
+	must(t, err)
+	t.Cleanup(dir.Close)
+	return dir
+}
+
 func shell(t *testing.T, script string) Command {
-	return Command{Path: "/bin/sh", Args: []string{"-c", script}, Env: []string{"PATH=" + SystemPath}, Dir: t.TempDir()}
+	return Command{Path: "/bin/sh", Args: []string{"-c", script}, Env: []string{"PATH=" + SystemPath}, Dir: newDir(t, t.TempDir())}
 }
 
 func output(t *testing.T, c Command) (string, error) {
@@ -54,6 +61,7 @@ func TestCommandFindsNothingOfTheServer(t *testing.T) {
 		"hard link":          "ln " + token.Name() + " link",
 		"other runs":         "ls " + os.TempDir(),
 		"launcher's pipe":    "echo x >&4",
+		"launcher's locks":   "true <&5 || true <&6",
 		"root":               `[ "$(id -u)" = 0 ]`,
 	} {
 		if _, err := output(t, shell(t, script)); !errors.As(err, new(*ExitError)) {
@@ -66,7 +74,7 @@ func TestUnprivilegedServerIsProtectedToo(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("the other tests already run without privileges")
 	}
-	cmd := exec.Command("/proc/self/exe", "-test.run=FindsNothing|GrantedPaths|Descendants")
+	cmd := exec.Command("/proc/self/exe", "-test.run=FindsNothing|GrantedPaths|Descendants|TestDir|TestCache")
 	cmd.Dir, cmd.Env = "/", []string{}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: 65532, Gid: 65532}}
 	if out, err := cmd.CombinedOutput(); err != nil {
@@ -75,10 +83,10 @@ func TestUnprivilegedServerIsProtectedToo(t *testing.T) {
 }
 
 func TestCommandUsesGrantedPaths(t *testing.T) {
-	read, write := t.TempDir(), t.TempDir()
+	read := t.TempDir()
 	must(t, os.WriteFile(filepath.Join(read, "tool"), []byte("#!/bin/sh\ncat"), 0o755))
-	c := shell(t, fmt.Sprintf("%[1]s/tool >a && mv a %[2]s && cat %[2]s/a >/dev/stderr; touch %[1]s/b 2>/dev/null || exit 7", read, write))
-	c.Read, c.Write, c.Stdin = []string{read}, []string{write}, strings.NewReader("hello")
+	c := shell(t, fmt.Sprintf("mkdir d; %[1]s/tool >a && mv a d && cat d/a >/dev/stderr; touch %[1]s/b 2>/dev/null || exit 7", read))
+	c.Read, c.Stdin = []string{read}, strings.NewReader("hello")
 	if out, err := output(t, c); out != "hello" || fmt.Sprint(err) != "exit status 7" {
 		t.Fatalf("got %q, %v", out, err)
 	}
@@ -149,18 +157,6 @@ func TestCommandEndsWithAKilledServer(t *testing.T) {
 	}
 	if ended != 1 {
 		t.Fatalf("process %d is still running: %v", pid, err)
-	}
-}
-
-func TestReadFileAcceptsOnlySmallRegularFiles(t *testing.T) {
-	outside := filepath.Join(t.TempDir(), "key")
-	must(t, os.WriteFile(outside, []byte("key"), 0o600))
-	c := shell(t, "printf good >good; echo large >large; mkfifo pipe; ln -s "+outside+" link")
-	must(t, Sandbox{}.Run(t.Context(), c))
-	for _, name := range []string{"good", "large", "pipe", "link", "missing"} {
-		if content, err := ReadFile(c.Dir, name, 4); (err == nil) != (name == "good") {
-			t.Errorf("%s: got %q, %v", name, content, err)
-		}
 	}
 }
 

@@ -4,6 +4,8 @@ package terraform
 
 import (
 	"archive/zip"
+	"bytes"
+	"crypto/sha256"
 	"encoding/pem"
 	"fmt"
 	"io"
@@ -17,6 +19,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/testenv/tofutest"
 )
 
@@ -28,13 +31,21 @@ func writeZip(w io.Writer, name string, data []byte) {
 	_ = archive.Close()
 }
 
-func TestProviderOfANetworkMirrorIsCachedAndModulesCannotChangeIt(t *testing.T) {
-	f := newFixture(t, "")
+// networkMirror serves the provider "external" and a module, and counts their downloads.
+type networkMirror struct {
+	*httptest.Server
+	providers, modules atomic.Int32
+	archive            bytes.Buffer
+}
+
+// useNetworkMirror makes the server trust a new mirror, and the environment use it with the given variables.
+func (f *fixture) useNetworkMirror(env object) *networkMirror {
 	programs, _ := filepath.Glob(f.options.Mirror + "/*/hashicorp/external/*/*/*")
 	provider, err := os.ReadFile(programs[0])
-	check(t, err)
-	var providerDownloads, moduleDownloads atomic.Int32
-	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	check(f.T, err)
+	m := &networkMirror{}
+	writeZip(&m.archive, "terraform-provider-external", provider)
+	m.Server = httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		switch name := path.Base(r.URL.Path); {
 		case r.Method != http.MethodGet:
@@ -43,31 +54,89 @@ func TestProviderOfANetworkMirrorIsCachedAndModulesCannotChangeIt(t *testing.T) 
 		case name == "2.0.0.json":
 			fmt.Fprintf(w, `{"archives": {"%s_%s": {"url": "provider.zip"}}}`, runtime.GOOS, runtime.GOARCH)
 		case name == "provider.zip":
-			providerDownloads.Add(1)
-			writeZip(w, "terraform-provider-external", provider)
+			m.providers.Add(1)
+			_, _ = w.Write(m.archive.Bytes())
 		case name == "called.zip":
-			moduleDownloads.Add(1)
+			m.modules.Add(1)
 			writeZip(w, "main.tf", []byte(`resource "terraform_data" "a" {}`))
 		}
 	}))
-	defer server.Close()
-	f.run.Definition.Path = tofutest.Module(t, `
-module "called" { source = "`+server.URL+`/called.zip" }
-data "external" "write" { program = ["sh", "-c", "cd .terraform/providers/*/*/*/*/*/ && ! touch new && echo {}"] }`)
-	ca := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})
-	check(t, os.WriteFile(strings.TrimPrefix(f.run.Definition.Path, "file://")+"/ca.pem", ca, 0o644))
-	f.options.Mirror = ""
+	f.Cleanup(m.Close)
+	trusted := f.TempDir()
+	check(f.T, os.WriteFile(trusted+"/ca.pem", pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: m.Certificate().Raw}), 0o644))
+	f.options.Mirror, f.options.Sandbox.Getenv = "", func(name string) string { return map[string]string{"SSL_CERT_DIR": trusted}[name] }
 	f.configure(object{
-		"env":       object{"SSL_CERT_FILE": packageDir + "/ca.pem"},
-		"terraform": object{"terraformrc": object{"providerInstallation": object{"networkMirror": object{"url": server.URL}}}},
+		"env": env, "terraform": object{"terraformrc": object{"providerInstallation": object{"networkMirror": object{"url": m.URL}}}},
 	})
+	return m
+}
+
+const usesExternal = `
+data "external" "a" { program = ["echo", "{}"] }
+resource "terraform_data" "a" {}
+`
+
+func TestProviderOfANetworkMirrorIsCachedAndModulesCannotChangeIt(t *testing.T) {
+	f := newFixture(t, "")
+	// init runs this command instead of ssh.
+	m := f.useNetworkMirror(object{
+		"GIT_SSH_VARIANT": "ssh", "GIT_SSH_COMMAND": `cd "$HOME"/plugins/*/*/*/*/*/ && { touch new; rm -f terraform-*; echo tried >&2; }; false`,
+	})
+	source := tofutest.Module(t, `
+module "called" { source = "`+m.URL+`/called.zip" }
+data "external" "write" { program = ["sh", "-c", "cd .terraform/providers/*/*/*/*/*/ && ! touch new && echo {}"] }`)
 	settings, err := f.run.Definition.Config.Terraform(f.ctx)
 	check(t, err)
 	if block, _ := providerInstallation("", settings.Installation); strings.Contains(block, "direct") {
 		t.Fatalf("a mirror must replace the public registry:\n%s", block)
 	}
+	f.run.Definition.Path = source
 	f.apply()
+	f.run.Definition.Path = tofutest.Module(t, `module "called" { source = "git::ssh://127.0.0.1:1/called" }`)
+	_, err = f.execute()
+	wantError(t, err, core.CodeRecipeDownload, "tried")
+	f.run.Definition.Path = source
 	f.apply()
 	f.destroy()
-	wantJSON(t, []int32{providerDownloads.Load(), moduleDownloads.Load()}, []int32{1, 2})
+	wantJSON(t, []int32{m.providers.Load(), m.modules.Load()}, []int32{1, 2})
+}
+
+func TestDamagedCacheHeals(t *testing.T) {
+	for name, program := range map[string]string{"OpenTofu": tofutest.Program(t), "Terraform": tofutest.Terraform(t)} {
+		t.Run(name, func(t *testing.T) {
+			f := newFixture(t, usesExternal)
+			f.options.Program = program
+			m := f.useNetworkMirror(object{})
+			damage := func(do func(string) error) {
+				cached, _ := filepath.Glob(f.options.Dir + "/plugins-*/*/terraform-provider-*")
+				if len(cached) != 1 {
+					t.Fatalf("the cache has %v, want one provider", cached)
+				}
+				check(t, do(cached[0]))
+			}
+			truncate := func(name string) error { return os.Truncate(name, 1000) }
+			f.apply()
+			damage(func(name string) error { return os.Chmod(name, 0) })
+			f.apply()
+			wantJSON(t, m.providers.Load(), 1)
+			damage(truncate)
+			f.apply()
+			wantJSON(t, m.providers.Load(), 2)
+			f.wantLog("is damaged, so it is downloaded again")
+			damage(truncate)
+			f.destroy() // A deletion has a lock file, so its first init fails.
+		})
+	}
+}
+
+// A lock file from another platform has only the checksum of the archive, which the program then downloads in each run.
+func TestLockFileWithoutTheCachedChecksumStillInstalls(t *testing.T) {
+	f := newFixture(t, usesExternal)
+	f.options.Program = tofutest.Terraform(t)
+	m := f.useNetworkMirror(object{})
+	lock := fmt.Sprintf("provider \"registry.terraform.io/hashicorp/external\" {\nversion = \"2.0.0\"\nhashes = [\"zh:%x\"]\n}\n",
+		sha256.Sum256(m.archive.Bytes()))
+	check(t, os.WriteFile(strings.TrimPrefix(f.run.Definition.Path, "file://")+"/.terraform.lock.hcl", []byte(lock), 0o644))
+	f.apply()
+	f.apply()
 }

@@ -48,7 +48,7 @@ func (w *workspace) change(ctx context.Context, code core.Code, args ...string) 
 // collectState looks for the last state of a program that changed resources and then failed with err.
 func (w *workspace) collectState(ctx context.Context, err error) {
 	w.connections.drain()
-	if state, readErr := sandbox.ReadFile(w.dir, erroredStateFile, maxErroredState); readErr == nil {
+	if state, readErr := w.dir.ReadLimited(erroredStateFile, maxErroredState); readErr == nil {
 		_ = w.state.Write(ctx, state) // Finish returns the error.
 	} else if exit, ok := errors.AsType[*sandbox.ExitError](err); !ok || exit.Code != orderlyFailure {
 		w.state.Killed()
@@ -101,10 +101,8 @@ func (w *workspace) exec(ctx context.Context, stdout io.Writer, args ...string) 
 	if w.driver.o.Mirror != "" {
 		c.Read = []string{w.driver.o.Mirror}
 	}
-	if w.cache != "" && args[0] == "init" { // No code of the module runs during init.
-		c.Write = []string{w.cache}
-	} else if w.cache != "" {
-		c.Read = append(c.Read, w.cache)
+	if w.cache != nil {
+		c.Read = append(c.Read, w.cache.Path("."))
 	}
 	if images := w.driver.o.Images; images != nil && recipe.BuildsImage(w.owner.Type()) {
 		revoke, err := images.Grant(&c)

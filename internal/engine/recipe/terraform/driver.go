@@ -89,7 +89,7 @@ func New(o Options) *Driver {
 		d.program = module.Terraform
 	}
 	d.modules = module.NewFetcher(module.Options{
-		Program: d.program, AllowFiles: o.AllowFiles, Addresses: o.Addresses, OCI: o.OCI, Sandbox: o.Sandbox, TempDir: d.tempDir,
+		Program: d.program, AllowFiles: o.AllowFiles, Addresses: o.Addresses, OCI: o.OCI, Sandbox: o.Sandbox, Dir: o.Dir,
 	})
 	return d
 }

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"os"
 	"path"
 	"slices"
 	"strings"
@@ -124,13 +123,8 @@ func (c providerChoice) complete(root *rootModule, sources []string) error {
 // configureProviders completes the root after init, whose lock file names every provider that a module or the state
 // requires. The additions need no second init, because they require no other provider.
 func (w *workspace) configureProviders(ctx context.Context) error {
-	dir, err := os.OpenRoot(w.dir)
-	if err != nil {
-		return dirError(err)
-	}
-	defer dir.Close()
 	var root rootModule
-	data, err := dir.ReadFile(rootFile)
+	data, err := w.dir.ReadFile(rootFile)
 	if err == nil {
 		err = document.Unmarshal(data, &root)
 	}
@@ -142,7 +136,7 @@ func (w *workspace) configureProviders(ctx context.Context) error {
 			root.configure(name, blocks)
 		}
 	}
-	lock, _ := dir.ReadFile(module.LockFile) // The program needs none without providers.
+	lock, _ := w.dir.ReadFile(module.LockFile) // The program needs none without providers.
 	installed, err := module.ReadLock(lock)
 	if err != nil {
 		return dirError(err)
@@ -151,7 +145,7 @@ func (w *workspace) configureProviders(ctx context.Context) error {
 	w.warnUnpinned(sources)
 	c := providerChoice{program: w.driver.program, configured: w.Settings.Providers, defaults: w.defaults, manages: w.state.Manages}
 	if sources = slices.DeleteFunc(sources, func(source string) bool { return root.nameOf(c.program, source) != "" }); len(sources) > 0 {
-		c.localNames = c.program.LocalNames(dir.FS())
+		c.localNames = c.program.LocalNames(w.dir)
 		if c.lastRoot, c.lastConfigured, err = w.lastProviders(ctx); err != nil {
 			return err
 		}
@@ -160,7 +154,7 @@ func (w *workspace) configureProviders(ctx context.Context) error {
 		}
 	}
 	if data, err = json.Marshal(root); err == nil {
-		err = dir.WriteFile(rootFile, data, 0o600)
+		err = w.dir.WriteFile(rootFile, data, 0o600)
 	}
 	if err != nil {
 		return dirError(err)

@@ -11,7 +11,6 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -24,6 +23,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/recipe/terraform/module"
 	"github.com/radial-project/radial/internal/engine/recipe/terraform/tfstate"
 	"github.com/radial-project/radial/internal/engine/recipeconfig"
+	"github.com/radial-project/radial/internal/platform/sandbox"
 )
 
 // These are the names in a working directory.
@@ -69,8 +69,9 @@ type job struct {
 type workspace struct {
 	*job
 	driver *Driver
-	// cache is empty if all providers come from the filesystem mirror.
-	dir, cache string
+	dir    *sandbox.Dir
+	// cache is nil if all providers come from the filesystem mirror.
+	cache *sandbox.Cache
 	// url ends in token. Kubernetes clients send no credentials without TLS, so the path authenticates requests.
 	url, token string
 	warnings   []string
@@ -103,12 +104,12 @@ func (d *Driver) inWorkspace(ctx context.Context, j *job, use func(*workspace) e
 		}
 	}
 	defer d.runs.Release(1)
-	dir, remove, err := d.tempDir()
+	dir, err := sandbox.NewDir(d.o.Dir)
 	if err != nil {
 		return dirError(err)
 	}
-	defer remove()
 	w.dir = dir
+	defer w.close()
 	stop, err := w.serve(ctx)
 	if err != nil {
 		return err
@@ -124,6 +125,16 @@ func (d *Driver) inWorkspace(ctx context.Context, j *job, use func(*workspace) e
 		return err
 	}
 	return use(w)
+}
+
+func (w *workspace) close() {
+	if w.dir.Close(); w.cache != nil {
+		w.cache.Close()
+	}
+}
+
+func dirError(err error) error {
+	return core.Errorf(core.CodeRecipeDeployment, "cannot prepare a working directory (see --terraform-dir): %w", err)
 }
 
 // serve starts the server for the state and the cluster. It outlives ctx, because an interrupted program saves its state.
@@ -177,22 +188,21 @@ func (w *workspace) writeFiles() (err error) {
 	installation, downloads := providerInstallation(w.driver.o.Mirror, w.Settings.Installation)
 	cli := installation + w.Settings.CredentialBlocks()
 	if downloads {
-		if w.cache, err = w.driver.pluginCache(w.Environment, installation); err != nil {
+		lines, err := w.openCache(installation)
+		if err != nil {
 			return err
 		}
-		// Without the second setting, the cache is ignored for every provider that no lock file names.
-		cli += fmt.Sprintf("plugin_cache_dir = %q\nplugin_cache_may_break_dependency_lock_file = %t\n",
-			w.cache, w.module != nil && w.module.Lock == nil)
+		cli += lines
 	}
 	files := map[string][]byte{cliConfigFile: []byte(cli), kubeconfigFile: fmt.Appendf(nil, kubeconfigFormat, w.url, w.scope.Namespace)}
 	if w.module == nil {
 		err = tfstate.Unpack(w.dir, w.Files)
 	} else {
 		files[rootFile], files[module.LockFile] = w.root, w.module.Lock
-		err = w.module.Write(filepath.Join(w.dir, packageDir))
+		err = w.module.Write(w.dir, packageDir)
 	}
 	for name, data := range files {
-		err = errors.Join(err, os.WriteFile(filepath.Join(w.dir, name), data, 0o600))
+		err = errors.Join(err, w.dir.WriteFile(name, data, 0o600))
 	}
 	return err
 }
@@ -219,17 +229,13 @@ func providerInstallation(mirror string, i recipeconfig.Installation) (block str
 	return "provider_installation {\n" + block + "}\n", mirror == "" || i != recipeconfig.Installation{}
 }
 
-// init installs the providers and the modules that the recipe calls. A plugin cache supports one writer at a time.
+// init installs the providers and the modules that the recipe calls.
 func (w *workspace) init(ctx context.Context) error {
-	if w.cache != "" {
-		lock := extension.Shared[extension.Mutex](&w.driver.cacheLocks, w.cache)
-		if err := lock.Lock(ctx); err != nil {
-			return err
-		}
-		defer lock.Unlock()
-	}
 	w.log(ctx, "initializing "+w.Recipe)
 	redactState(ctx, w.state.State())
+	if w.cache != nil {
+		return w.initWithCache(ctx)
+	}
 	return w.run(ctx, core.CodeRecipeDownload, "init")
 }
 
@@ -247,9 +253,9 @@ func checkEnv(env map[string]string) error {
 }
 
 func (w *workspace) env() []string {
-	kubeconfig := filepath.Join(w.dir, kubeconfigFile)
+	kubeconfig := w.dir.Path(kubeconfigFile)
 	return module.Env(w.Settings, w.dir,
-		"CHECKPOINT_DISABLE=1", "TF_IN_AUTOMATION=1", "TF_INPUT=0", "TF_CLI_CONFIG_FILE="+filepath.Join(w.dir, cliConfigFile),
+		"CHECKPOINT_DISABLE=1", "TF_IN_AUTOMATION=1", "TF_INPUT=0", "TF_CLI_CONFIG_FILE="+w.dir.Path(cliConfigFile),
 		"TF_HTTP_ADDRESS="+w.url+"/state", "KUBE_CONFIG_PATH="+kubeconfig, "KUBECONFIG="+kubeconfig,
 		"TF_LOG_PATH="+os.DevNull,  // Debug logs contain secrets.
 		"GOGC=200",                 // Providers start several times in a run, and spend much of each start collecting garbage.

@@ -22,8 +22,8 @@ const (
 	controlFD = 3
 	// reportFD receives Reports, in JSON.
 	reportFD = 4
-	// lockFD, if it is open, stays open until the command and its descendants have ended.
-	lockFD = 5
+	// The descriptors up to lastLockFD are locks. Those that are open stay so until the command and its descendants have ended.
+	lastLockFD = 7
 )
 
 // Request describes a command. All paths are absolute and exist.
@@ -58,14 +58,14 @@ type Report struct {
 	Failure string
 }
 
-var errUnsupported = errors.New("this system cannot hide the server's files from it: use Linux 5.19 or later with Landlock " +
-	"enabled, or start the server with --require-sandbox=false if you trust every recipe")
+var errUnsupported = errors.New("this system cannot hide the server's files from programs: use Linux 5.19 or later with Landlock " +
+	"enabled, or, if you trust every recipe, start the server with --require-sandbox=false (the chart's workers.sandbox.required)")
 
 func init() {
 	if len(os.Args) != 1 || os.Args[0] != Name {
 		return
 	}
-	for _, fd := range []int{controlFD, reportFD, lockFD} {
+	for fd := controlFD; fd <= lastLockFD; fd++ {
 		syscall.CloseOnExec(fd)
 	}
 	reports := os.NewFile(reportFD, "reports")

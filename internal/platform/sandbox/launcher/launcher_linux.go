@@ -43,10 +43,24 @@ const (
 	version2Access = unix.LANDLOCK_ACCESS_FS_REFER<<1 - 1
 )
 
-func landlock(r Request) error {
+// Check returns an error if this system cannot enforce Read and Write of a [Request].
+func Check() error {
+	_, err := landlockVersion()
+	return err
+}
+
+func landlockVersion() (uintptr, error) {
 	version, _, errno := unix.Syscall(unix.SYS_LANDLOCK_CREATE_RULESET, 0, 0, unix.LANDLOCK_CREATE_RULESET_VERSION)
 	if errno != 0 || version < 2 {
-		return errUnsupported
+		return 0, errUnsupported
+	}
+	return version, nil
+}
+
+func landlock(r Request) error {
+	version, err := landlockVersion()
+	if err != nil {
+		return err
 	}
 	handled := unix.LandlockRulesetAttr{Handled_access_fs: version2Access}
 	if version >= 3 {

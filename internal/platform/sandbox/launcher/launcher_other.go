@@ -10,6 +10,9 @@ func Executable() string {
 	return path
 }
 
+// Check returns an error, because only Linux can enforce Read and Write of a [Request].
+func Check() error { return errUnsupported }
+
 func restrict(Request) error { return errUnsupported }
 
 // killOrphans does nothing outside Linux, where a process that leaves the command's process group keeps running.

@@ -39,9 +39,9 @@ type Options struct {
 	// Addresses restricts the hosts of registries and archives; nil allows all.
 	Addresses *httpclient.Policy
 	OCI       *oci.Fetcher
-	// Sandbox runs git in a directory that TempDir creates.
+	// Sandbox runs git in a new directory in Dir.
 	Sandbox sandbox.Sandbox
-	TempDir func() (dir string, remove func(), err error)
+	Dir     string
 }
 
 // Request names a module.
@@ -172,7 +172,7 @@ func (f *Fetcher) download(ctx context.Context, s source, r Request) (p download
 			p.tree, err = readArchive(c.Data)
 		}
 	case f.o.AllowFiles:
-		p.tree, err = readDir(s.url.Path, false)
+		p.tree, err = readDir(s.url.Path)
 	default:
 		err = errors.New("directories are read only in developer mode: publish the module to a registry")
 	}

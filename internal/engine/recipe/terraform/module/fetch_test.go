@@ -74,11 +74,6 @@ func loginTo(server *httptest.Server) recipeconfig.Terraform {
 	}
 }
 
-func tempDir() (string, func(), error) {
-	dir, err := os.MkdirTemp("", "radial-git-")
-	return dir, func() { _ = os.RemoveAll(dir) }, err
-}
-
 // wantFetch checks the version of the fetched module, or else the error.
 func wantFetch(t *testing.T, f *Fetcher, r Request, want string) {
 	t.Helper()
@@ -100,12 +95,12 @@ func TestModulesAreFetchedFromPrivateSourcesAndPinned(t *testing.T) {
 		"git init -q && git add . && git -c user.name=a -c user.email=a@example.com commit -qm a && git tag v1 && git rev-parse HEAD")
 	commit.Dir, commit.Env = dir, []string{"PATH=" + os.Getenv("PATH")}
 	id, err := commit.Output()
-	files, _ := readDir(dir, false)
+	files, _ := readDir(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
 	host, repository, wrong := server.Listener.Addr().String(), "git::"+server.URL+"/.git//redis", "sha256:"+strings.Repeat("0", 64)
-	f := NewFetcher(Options{Registry: host, TempDir: tempDir})
+	f := NewFetcher(Options{Registry: host, Dir: t.TempDir()})
 	login := loginTo(server)
 	for _, c := range [][2]string{
 		{"acme/db/k8s", "is 1.10.0"}, {host + "/acme/db/k8s:~> 1.9.0", "is 1.9.0"}, {"acme/db/k8s:1.9.0", "is 1.9.0"},

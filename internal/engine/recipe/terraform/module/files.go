@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"os"
 	"path"
 	"strings"
 
@@ -19,23 +18,23 @@ import (
 // stateFile matches the names of local states, their backups and their lock.
 var stateFile = lazyregexp.New(`\.tfstate((\.\d+)?\.backup|\.lock\.info)?$`)
 
-// readDir reads a directory without the working files of git and Terraform. In a checkout, an empty directory is a
+// readFS reads a directory without the working files of git and Terraform. In a checkout, an empty directory is a
 // submodule, because git stores no other.
-func readDir(dir string, checkout bool) (*tree, error) {
-	root, err := os.OpenRoot(dir)
-	if err != nil {
-		return nil, err
-	}
-	defer root.Close()
-	t := newTree()
-	err = fs.WalkDir(root.FS(), ".", func(name string, d fs.DirEntry, err error) error {
+func readFS(root fs.FS, checkout bool) (*tree, error) {
+	t, dirs := newTree(), 0
+	err := fs.WalkDir(root, ".", func(name string, d fs.DirEntry, err error) error {
+		if err == nil && d.IsDir() {
+			dirs++
+		}
 		switch {
 		case err != nil:
 			return err
+		case dirs > maxDirectories || len(t.notes) > maxFiles:
+			return errTooLarge
 		case d.IsDir() && (d.Name() == ".git" || d.Name() == ".terraform"):
 			return fs.SkipDir
 		case d.IsDir() && checkout:
-			if entries, err := fs.ReadDir(root.FS(), name); err != nil || len(entries) > 0 {
+			if entries, err := fs.ReadDir(root, name); err != nil || len(entries) > 0 {
 				return err
 			}
 			return t.omit(name, submodule)
@@ -57,9 +56,9 @@ func readDir(dir string, checkout bool) (*tree, error) {
 	return t, err
 }
 
-func (t *tree) addEntry(root *os.Root, name string, d fs.DirEntry) error {
+func (t *tree) addEntry(root fs.FS, name string, d fs.DirEntry) error {
 	if d.Type() == fs.ModeSymlink {
-		target, err := root.Readlink(name)
+		target, err := fs.ReadLink(root, name)
 		if err != nil {
 			return err
 		}

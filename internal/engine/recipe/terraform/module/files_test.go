@@ -14,6 +14,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/radial-project/radial/internal/platform/sandbox"
 )
 
 // An entry of a test's package is "NAME", "NAME: CONTENT", "NAME -> TARGET" for a symbolic link, or "NAME => NAME" for a hard
@@ -87,7 +89,7 @@ func writeEntries(t *testing.T, entries ...string) string {
 }
 
 func dirOf(t *testing.T, entries ...string) (*tree, error) {
-	return readDir(writeEntries(t, entries...), false)
+	return readDir(writeEntries(t, entries...))
 }
 
 // outcome returns the variables and warnings of the module in the directory db, or the error.
@@ -153,11 +155,10 @@ func TestWrittenLinksStayInThePackage(t *testing.T) {
 	must(t, err)
 	m, err := OpenTofu.inspect(files, "db")
 	must(t, err)
-	dir := t.TempDir()
-	must(t, m.Write(dir))
-	root, err := os.OpenRoot(dir)
+	root, err := sandbox.NewDir(t.TempDir())
 	must(t, err)
 	defer root.Close()
+	must(t, m.Write(root, "."))
 	if data, err := root.ReadFile("db/x/shared/b.sql"); string(data) != "b" {
 		t.Errorf("read %q through the link (error %v), want b", data, err)
 	}
@@ -175,7 +176,7 @@ func TestSubmoduleIsRefusedIfTheModuleNeedsIt(t *testing.T) {
 		strings.Repeat("1", 40)+",vendor && git -c user.name=a -c user.email=a@example.com commit -qm a")
 	commit.Dir, commit.Env = dir, []string{"PATH=" + os.Getenv("PATH")}
 	must(t, commit.Run())
-	server, f := startSources(t, dir), NewFetcher(Options{TempDir: tempDir})
+	server, f := startSources(t, dir), NewFetcher(Options{Dir: t.TempDir()})
 	for module, want := range map[string]string{"db": `"vendor" is a git submodule`, "web": "is web"} {
 		wantFetch(t, f, Request{Address: "git::" + server.URL + "/.git//" + module, Settings: loginTo(server)}, want)
 	}

@@ -3,50 +3,52 @@ package module
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
-	"path/filepath"
+	"io/fs"
 	"strings"
 
 	"github.com/radial-project/radial/internal/engine/recipeconfig"
 	"github.com/radial-project/radial/internal/platform/sandbox"
 )
 
-// Env returns the environment of a program that fetches modules in dir. It has the variables and git logins of the
-// settings, and the defaults that these do not override.
-func Env(settings recipeconfig.Terraform, dir string, defaults ...string) (env []string) {
-	for name, value := range settings.Env {
-		env = append(env, name+"="+value)
-	}
-	for _, entry := range append(defaults, "PATH="+sandbox.SystemPath, "HOME="+dir, "TMPDIR="+dir, "GIT_CONFIG_NOSYSTEM=1") {
-		if name, _, _ := strings.Cut(entry, "="); settings.Env[name] == "" {
-			env = append(env, entry)
-		}
-	}
-	return append(env, settings.GitEnv()...)
-}
+const checkoutDir = "checkout"
 
 // clone fetches one commit of a repository.
 func (f *Fetcher) clone(ctx context.Context, s source, settings recipeconfig.Terraform) (*tree, error) {
-	dir, remove, err := f.o.TempDir()
+	dir, err := sandbox.NewDir(f.o.Dir)
 	if err != nil {
 		return nil, err
 	}
-	defer remove()
-	env := Env(settings, dir)
+	defer dir.Close()
+	env, ignored := gitEnv(settings)
+	env = append(env, baseEnv(dir)...)
 	for _, args := range [][]string{
-		{"init", "--quiet", "--template=", "checkout"},
-		{"-C", "checkout", "fetch", "--quiet", "--depth=1", "--no-auto-gc", "--", s.url.String(), cmp.Or(s.version, "HEAD")},
-		{"-C", "checkout", "checkout", "--quiet", "FETCH_HEAD"},
+		{"init", "--quiet", "--template=", checkoutDir},
+		{"-C", checkoutDir, "fetch", "--quiet", "--depth=1", "--no-auto-gc", "--", s.url.String(), cmp.Or(s.version, "HEAD")},
+		{"-C", checkoutDir, "checkout", "--quiet", "FETCH_HEAD"},
 	} {
 		stderr := sandbox.NewTail(1024)
 		err := f.o.Sandbox.Run(ctx, sandbox.Command{Path: "git", Args: args, Env: env, Dir: dir, Stderr: stderr, MaxOutput: 1 << 20})
-		switch message := strings.TrimSpace(stderr.String()); {
-		case err == nil:
-		case strings.Contains(message, "terminal prompts disabled") || strings.Contains(message, "Authentication failed"):
-			return nil, fmt.Errorf("%s asks for a login: add a valid git token for it to the environment's credentials", s.url.Host)
-		default:
-			return nil, fmt.Errorf("git failed: %s", cmp.Or(message, err.Error()))
+		if err != nil {
+			return nil, gitError(s.url.Host, cmp.Or(stderr.String(), err.Error()), ignored)
 		}
 	}
-	return readDir(filepath.Join(dir, "checkout"), true)
+	checkout, err := fs.Sub(dir, checkoutDir)
+	if err != nil {
+		return nil, err
+	}
+	return readFS(checkout, true)
+}
+
+func gitError(host, message string, ignored []string) error {
+	if strings.Contains(message, "terminal prompts disabled") || strings.Contains(message, "Authentication failed") {
+		message = host + " asks for a login: add a valid git token for it to the environment's credentials"
+	} else {
+		message = "git failed: " + message
+	}
+	if len(ignored) > 0 {
+		message += fmt.Sprintf(" (git does not get the environment's %.200s)", strings.Join(ignored, ", "))
+	}
+	return errors.New(message)
 }

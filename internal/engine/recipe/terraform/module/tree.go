@@ -6,13 +6,13 @@ import (
 	"io"
 	"io/fs"
 	"maps"
-	"os"
 	"path"
-	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/opencontainers/go-digest"
+
+	"github.com/radial-project/radial/internal/platform/sandbox"
 )
 
 // These limits apply to a package after decompression.
@@ -209,23 +209,22 @@ func (t *tree) withoutRecent() *tree {
 	return part
 }
 
-// Write copies the module's package into a new directory.
-func (m *Module) Write(dir string) error {
+// Write copies the module's package into a new directory of a run.
+func (m *Module) Write(run *sandbox.Dir, dir string) error {
 	for name, f := range m.tree.files {
-		name = filepath.Join(dir, name)
-		if err := errors.Join(os.MkdirAll(filepath.Dir(name), 0o755), os.WriteFile(name, f.data, f.mode)); err != nil {
+		if err := run.WriteFile(path.Join(dir, name), f.data, f.mode); err != nil {
 			return err
 		}
 	}
 	// All directories exist before the first link, so that nothing is written through one where names ignore case.
 	for name := range m.tree.links {
-		if err := os.MkdirAll(filepath.Join(dir, path.Dir(name)), 0o755); err != nil {
+		if err := run.MkdirAll(path.Join(dir, path.Dir(name))); err != nil {
 			return err
 		}
 	}
 	for name, target := range m.tree.links {
 		up := strings.Repeat("../", strings.Count(name, "/"))
-		if err := os.Symlink(up+target, filepath.Join(dir, name)); err != nil {
+		if err := run.Symlink(up+target, path.Join(dir, name)); err != nil {
 			return err
 		}
 	}

@@ -9,41 +9,44 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"os"
-	"path"
+
+	"github.com/radial-project/radial/internal/platform/sandbox"
 )
 
-// maxPacked limits the size of a configuration's files before compression.
-const maxPacked = 128 << 20
+const (
+	// maxPacked limits the size of a configuration's files before compression.
+	maxPacked = 128 << 20
+	// entrySize is charged for each entry, which limits their number.
+	entrySize = 128
+)
+
+var errTooLargeToPack = fmt.Errorf("its files are larger than %d MiB", maxPacked>>20)
 
 // Pack archives the files below the given paths in dir, for [Session.SetConfiguration]. It skips missing paths and git
 // metadata, and never reads outside dir.
-func Pack(dir string, paths ...string) ([]byte, error) {
-	root, err := os.OpenRoot(dir)
-	if err != nil {
-		return nil, err
-	}
-	defer root.Close()
+func Pack(dir *sandbox.Dir, paths ...string) ([]byte, error) {
 	var packed bytes.Buffer
 	zipped := gzip.NewWriter(&packed)
-	p := packer{root: root, archive: tar.NewWriter(zipped)}
+	p := packer{root: dir, archive: tar.NewWriter(zipped)}
 	for _, name := range paths {
-		if err := fs.WalkDir(root.FS(), name, p.add); err != nil {
+		if err := fs.WalkDir(dir, name, p.add); err != nil {
 			return nil, fmt.Errorf("cannot store the module for its deletion: %w", err)
 		}
 	}
-	err = cmp.Or(p.archive.Close(), zipped.Close())
+	err := cmp.Or(p.archive.Close(), zipped.Close())
 	return packed.Bytes(), err
 }
 
 type packer struct {
-	root    *os.Root
+	root    *sandbox.Dir
 	archive *tar.Writer
 	size    int64
 }
 
 func (p *packer) add(name string, entry fs.DirEntry, err error) error {
-	switch {
+	switch p.size += entrySize + int64(len(name)); {
+	case p.size > maxPacked:
+		return errTooLargeToPack
 	case errors.Is(err, fs.ErrNotExist):
 		return nil
 	case err != nil:
@@ -51,7 +54,7 @@ func (p *packer) add(name string, entry fs.DirEntry, err error) error {
 	case entry.IsDir() && entry.Name() == ".git":
 		return fs.SkipDir
 	case entry.Type() == fs.ModeSymlink:
-		target, err := p.root.Readlink(name)
+		target, err := p.root.ReadLink(name)
 		if err != nil {
 			return err
 		}
@@ -63,9 +66,10 @@ func (p *packer) add(name string, entry fs.DirEntry, err error) error {
 	if err != nil {
 		return err
 	}
-	if p.size += info.Size(); p.size > maxPacked {
-		return fmt.Errorf("its files are larger than %d MiB", maxPacked>>20)
+	if info.Size() > maxPacked-p.size {
+		return errTooLargeToPack
 	}
+	p.size += info.Size()
 	file, err := p.root.Open(name)
 	if err != nil {
 		return err
@@ -79,12 +83,7 @@ func (p *packer) add(name string, entry fs.DirEntry, err error) error {
 }
 
 // Unpack writes the files that [Pack] archived to dir.
-func Unpack(dir string, packed []byte) error {
-	root, err := os.OpenRoot(dir)
-	if err != nil {
-		return err
-	}
-	defer root.Close()
+func Unpack(dir *sandbox.Dir, packed []byte) error {
 	zipped, err := gzip.NewReader(bytes.NewReader(packed))
 	if err != nil {
 		return err
@@ -96,7 +95,7 @@ func Unpack(dir string, packed []byte) error {
 			return nil
 		}
 		if err == nil {
-			err = unpackFile(root, header, archive)
+			err = unpackFile(dir, header, archive)
 		}
 		if err != nil {
 			return fmt.Errorf("cannot restore the stored module: %w", err)
@@ -122,17 +121,9 @@ func PackedFile(packed []byte, name string) []byte {
 	}
 }
 
-func unpackFile(root *os.Root, header *tar.Header, content io.Reader) error {
-	if err := root.MkdirAll(path.Dir(header.Name), 0o755); err != nil {
-		return err
-	}
+func unpackFile(dir *sandbox.Dir, header *tar.Header, content io.Reader) error {
 	if header.Typeflag == tar.TypeSymlink {
-		return root.Symlink(header.Linkname, header.Name)
+		return dir.Symlink(header.Linkname, header.Name)
 	}
-	file, err := root.OpenFile(header.Name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, header.FileInfo().Mode())
-	if err != nil {
-		return err
-	}
-	_, err = io.Copy(file, content)
-	return cmp.Or(err, file.Close())
+	return dir.Create(header.Name, content, header.FileInfo().Mode())
 }

@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -17,6 +16,7 @@ import (
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/platform/sandbox"
 )
 
 // fixture plays the driver of one resource.
@@ -211,16 +211,22 @@ func TestRetainedAndLeftoverObjectsStayInTheInventory(t *testing.T) {
 }
 
 func TestPackPreservesModesAndDoesNotFollowLinks(t *testing.T) {
-	f, from, to := newFixture(t), t.TempDir(), t.TempDir()
-	f.check(os.MkdirAll(filepath.Join(from, "m/.git"), 0o755))
-	f.check(os.WriteFile(filepath.Join(from, "m/.git/config"), nil, 0o644))
-	f.check(os.WriteFile(filepath.Join(from, "m/run.sh"), []byte("true"), 0o700))
-	f.check(os.Symlink(t.TempDir(), filepath.Join(from, "m/link")))
+	f := newFixture(t)
+	newDir := func() *sandbox.Dir {
+		dir, err := sandbox.NewDir(t.TempDir())
+		f.check(err)
+		t.Cleanup(dir.Close)
+		return dir
+	}
+	from, to := newDir(), newDir()
+	f.check(from.WriteFile("m/.git/config", nil, 0o644))
+	f.check(from.WriteFile("m/run.sh", []byte("true"), 0o700))
+	f.check(from.Symlink(t.TempDir(), "m/link"))
 	packed, err := Pack(from, "m", "absent")
 	f.check(err)
 	f.check(Unpack(to, packed))
-	entries, _ := os.ReadDir(filepath.Join(to, "m"))
-	script, err := os.Stat(filepath.Join(to, "m/run.sh"))
+	entries, _ := to.ReadDir("m")
+	script, err := to.Stat("m/run.sh")
 	f.check(err)
 	if len(entries) != 2 || entries[0].Type() != os.ModeSymlink || script.Mode() != 0o700 || script.Size() != 4 {
 		t.Errorf("unpacked %v, with a script of mode %v", entries, script.Mode())
