@@ -48,7 +48,23 @@ case /$dockerfile/ in
 esac
 set -- "$@" --opt "filename=$dockerfile" --opt "platform=$platforms"
 
-contents=''
+# checkout URL REF DIRECTORY fetches a repository and prints the path of the directory in it.
+checkout() {
+  umask 022
+  clone=$(mktemp -d) && cd "$clone" && clone=$(pwd -P) || exit
+  export GIT_TERMINAL_PROMPT=0 GIT_ALLOW_PROTOCOL=http:https
+  { git init --quiet --template= && git remote add origin "$1" && git fetch --quiet --depth=1 origin -- "${2:-HEAD}" &&
+    git checkout --quiet FETCH_HEAD && git submodule --quiet update --init --recursive --depth=1; } >&2 ||
+    fail "cannot fetch build.source"
+  find . -name .git -prune -exec rm -rf {} +
+  found=$(cd "./$3" 2>/dev/null && pwd -P) || found=''
+  case $found/ in
+    "$clone"/*) printf '%s' "$found" ;;
+    *) fail "invalid build.source: the repository has no directory $3" ;;
+  esac
+}
+
+contents='' context=''
 case $source in
   git::* | *://*)
     check "$source" 'git::https?://[[:alnum:].:-]+/[[:alnum:]._~%/+-]+(\?ref=[[:alnum:]_][[:alnum:]._/+-]*)?' \
@@ -57,8 +73,11 @@ case $source in
     case $url in *\?ref=*) ref=${url#*\?ref=} url=${url%%\?*} ;; esac
     case $url in *://*//*) directory=${url#*://*//} url=${url%"//$directory"} ;; esac
     url=${url%/}
-    # BuildKit recognizes a repository by the suffix .git.
-    set -- "$@" --opt "context=${url%.git}.git#$ref${directory:+:$directory}"
+    # BuildKit recognizes a repository by the suffix .git, which Azure DevOps takes as part of the name.
+    case $url in
+      */_git/*) contents=$source context=$(checkout "$url" "$ref" "$directory") ;;
+      *) set -- "$@" --opt "context=${url%.git}.git#$ref${directory:+:$directory}" ;;
+    esac
     ;;
   *)
     root=$(cd "${RADIUS_CONTAINER_IMAGES_LOCAL_CONTEXT_ROOT:-/var/radius/build-contexts}" 2>/dev/null && pwd -P) ||
@@ -78,6 +97,9 @@ command -v buildctl >/dev/null && [ -n "${BUILDKIT_HOST:-}" ] ||
   fail "BuildKit is not set up: set dynamicrp.buildkit.enabled, or give the server --buildkit-host and buildctl in its PATH"
 image=$registry/$name:${tag:-sha256-$(printf '%s\0' "$contents" "$@" | sha256sum | cut -c1-16)}
 metadata=$RADIUS_EXEC_OUTPUT.metadata
+# These options are not part of the tag. The last one gives the builds for each registry their own cache mounts.
+[ -z "$context" ] || set -- "$@" --local "context=$context" --local "dockerfile=$context"
+set -- "$@" --opt "build-arg:BUILDKIT_CACHE_MOUNT_NS=$(printf '%s' "$registry" | sha256sum | cut -c1-32)"
 buildctl build --progress plain --frontend dockerfile.v0 "$@" --metadata-file "$metadata" --output "type=image,name=$image,push=true"
 
 # The same inputs give another image when a branch or a base image moves. The digest makes its users roll out.

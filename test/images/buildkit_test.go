@@ -76,11 +76,11 @@ func run(t *testing.T, dir, script string) {
 	}
 }
 
-// serveRepository returns the URL of a Git repository that has the directory app on the branch release.
-func serveRepository(t *testing.T) string {
+// serveRepository returns the URL of a Git repository that has the directory app and the link up on the branch release.
+func serveRepository(t *testing.T, name string) string {
 	root := t.TempDir()
-	writeFile(t, root, "shop.git/app/Dockerfile", dockerfile)
-	run(t, root+"/shop.git", `export GIT_CONFIG_GLOBAL=/dev/null; echo git >app/hello; git init -b release; git add .
+	writeFile(t, root, name+"/app/Dockerfile", dockerfile)
+	run(t, root+"/"+name, `export GIT_CONFIG_GLOBAL=/dev/null; echo git >app/hello; ln -s .. up; git init -b release; git add .
 		git -c user.name=t -c user.email=t@example.test commit -m app; git switch --orphan main`)
 	git, err := exec.LookPath("git")
 	must(t, err)
@@ -88,7 +88,7 @@ func serveRepository(t *testing.T) string {
 		Path: git, Args: []string{"http-backend"}, Env: []string{"GIT_PROJECT_ROOT=" + root, "GIT_HTTP_EXPORT_ALL=1"},
 	})
 	t.Cleanup(s.Close)
-	return s.URL + "/shop.git"
+	return s.URL + "/" + name
 }
 
 // push builds an image and checks that the registry has it.
@@ -133,7 +133,7 @@ func TestBundledRecipePushesToARegistryWithALogin(t *testing.T) {
 			if second := i.push(overriding()); second == first || !strings.HasPrefix(second, prefix+"/app:sha256-") {
 				t.Errorf("got %s and then %s, want two derived tags under %s", first, second, prefix)
 			}
-			build := object{"source": "git::" + serveRepository(t) + "//app?ref=release", "args": object{"GREETING": "it's $(false)"}}
+			build := object{"source": "git::" + serveRepository(t, "shop.git") + "//app?ref=release", "args": object{"GREETING": "it's $(false)"}}
 			if got := i.push(object{"tag": "v1", "build": build}); got != prefix+"/app:v1" {
 				t.Errorf("got %s, want the tag v1", got)
 			}
