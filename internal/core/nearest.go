@@ -32,6 +32,18 @@ func Nearest(name string, candidates []string) []string {
 	return out
 }
 
+// Misspelt returns the known name of which name is almost certainly a misspelling, or "". Readers that ignore unknown names
+// refuse such a one, because its author relies on its effect.
+func Misspelt(name string, known []string) string {
+	for _, near := range Nearest(Truncate(name, 128), known) {
+		limit := 1 + min(1, len(near)/8)
+		if len(near) > 2 && Distance(strings.ToLower(name), strings.ToLower(near), limit) <= limit {
+			return near
+		}
+	}
+	return ""
+}
+
 // Distance returns the edit distance between a and b, counting inserted, deleted, replaced and transposed
 // bytes. If the distance exceeds limit, it may stop early and return limit+1.
 func Distance(a, b string, limit int) int {

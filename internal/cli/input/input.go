@@ -12,7 +12,9 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/exit"
+	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/core/document"
+	"github.com/radial-project/radial/internal/core/schema/outline"
 )
 
 // File reads a text file, or standard input for "-".
@@ -45,24 +47,33 @@ func InvalidFile(file string, err error) error {
 	return exit.Usagef("cannot read %s: %w", file, err)
 }
 
-// Body reads a resource from a file that contains either the whole resource or only its properties.
-func Body(file string, in io.Reader) (*arm.Resource, error) {
+// Body reads a resource from a file that contains either the whole resource or only its properties. The schema decides
+// whether an unquoted YAML value such as yes or 0644 is text.
+func Body(file string, term *ui.Terminal, schema outline.Outline) (*arm.Resource, error) {
 	body := &arm.Resource{Location: "global", Properties: map[string]any{}}
 	if file == "" {
 		return body, nil
 	}
-	raw, err := File(file, in)
+	raw, err := File(file, term.In)
 	if err != nil {
 		return nil, err
 	}
 	if err := decodeResource(raw, body); err != nil {
 		return nil, InvalidFile(file, err)
 	}
+	document.Resolve(body.Properties, func(at document.Place, a document.Ambiguous) bool {
+		typed := schema.AsksFor(at.Path, a.Typed)
+		if typed && a.IsOctal() {
+			fmt.Fprintf(term.Err, "Warning: a number in %.80q is octal because it has a leading zero: write 0o before it, or remove the zero.\n",
+				at.Path[0])
+		}
+		return typed
+	})
 	return body, nil
 }
 
 func decodeResource(raw []byte, body *arm.Resource) error {
-	v, err := document.Read(raw, document.Options{})
+	v, err := document.Read(raw, document.Options{KeepAmbiguous: true})
 	if err != nil {
 		return err
 	}

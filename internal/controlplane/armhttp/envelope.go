@@ -63,24 +63,34 @@ func ReadEnvelope[T any](w http.ResponseWriter, r *Request) (T, error) {
 	if err := Decode(raw, &fields); err != nil {
 		return zero, err
 	}
-	_, invalid := CheckFields(fields)
+	_, invalid := CheckFields(w, r, fields)
 	if err := Decode(raw, &lenient); err != nil {
 		return zero, cmp.Or(invalid, err)
 	}
 	return lenient, invalid
 }
 
-// CheckFields rejects unknown top-level fields and returns those that identify the resource. The values may be
-// decoded or raw JSON.
-func CheckFields[V any](fields map[string]V) (identity Identity, err error) {
+// CheckFields returns the top-level fields that identify the resource, and warns about unknown ones. It rejects those
+// that would make the write lose what its author meant: a misspelt field, and values that stand in place of the
+// properties. The values may be decoded or raw JSON.
+func CheckFields[V any](w http.ResponseWriter, r *Request, fields map[string]V) (identity Identity, err error) {
 	identifying := map[string]V{}
+	id, _ := r.ID()
+	lacksProperties := id.IsResource()
+	for name := range fields {
+		lacksProperties = lacksProperties && !strings.EqualFold(name, "properties")
+	}
 	for _, name := range slices.Sorted(maps.Keys(fields)) {
 		switch strings.ToLower(name) {
 		case "id", "name", "type":
 			identifying[name] = fields[name]
 		}
-		if !slices.ContainsFunc(envelopeFields, func(known string) bool { return strings.EqualFold(known, name) }) {
+		switch {
+		case slices.ContainsFunc(envelopeFields, func(known string) bool { return strings.EqualFold(known, name) }):
+		case lacksProperties || core.Misspelt(name, []string{"properties", "tags", "location", "owner"}) != "":
 			return identity, unknownFieldError(name)
+		default:
+			WarnIgnored(w, name)
 		}
 	}
 	if len(identifying) == 0 {

@@ -1,6 +1,7 @@
 package armhttp
 
 import (
+	"net/http"
 	"strings"
 	"unicode"
 
@@ -14,9 +15,9 @@ type Identity struct {
 	Type string `json:"type"`
 }
 
-// Check rejects a body that identifies a resource other than id, which comes from the request path. sameType
-// reports whether two names refer to the same type.
-func (b Identity) Check(id core.ID, sameType func(a, b string) bool) error {
+// Check warns about a body that identifies a resource other than id, which comes from the request path and decides.
+// sameType reports whether two names refer to the same type.
+func (b Identity) Check(w http.ResponseWriter, id core.ID, sameType func(a, b string) bool) {
 	var field string
 	switch {
 	case b.ID != "" && !sameResource(b.ID, id, sameType):
@@ -26,11 +27,9 @@ func (b Identity) Check(id core.ID, sameType func(a, b string) bool) error {
 	case b.Type != "" && id.IsResource() && !sameType(b.Type, id.Type()):
 		field = "type"
 	default:
-		return nil
+		return
 	}
-	return core.Errorf(core.CodeInvalidContent,
-		"the %s in the body does not match %s: correct the path, or omit id, name and type from the body",
-		field, id).WithTarget(field)
+	Warn(w, "the "+field+" in the body is ignored because it does not match the path")
 }
 
 func sameResource(text string, id core.ID, sameType func(a, b string) bool) bool {

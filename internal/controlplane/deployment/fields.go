@@ -3,9 +3,11 @@ package deployment
 import (
 	"encoding/json"
 	"maps"
+	"net/http"
 	"slices"
 	"strings"
 
+	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/document"
 )
@@ -52,9 +54,12 @@ var (
 	})
 )
 
-// check rejects the first unknown field of the object whose path is prefix. Names are case-insensitive. Other
-// errors are left to the code that reads the value.
-func (set fieldSet) check(raw []byte, prefix string) error {
+// stackSettings decide what a stack deletes and protects. Ignoring one that is misplaced, or anything in one, could lose resources.
+var stackSettings = []string{"actiononunmanage", "denysettings", "credentials"}
+
+// check warns about the unknown fields of the object whose path is prefix, and rejects one that is misspelt or concerns
+// [stackSettings]. Names are case-insensitive. Other errors are left to the code that reads the value.
+func (set fieldSet) check(w http.ResponseWriter, raw []byte, prefix string) error {
 	var given map[string]json.RawMessage
 	if set == nil || document.DecodeJSON(raw, &given) != nil {
 		return nil
@@ -62,6 +67,12 @@ func (set fieldSet) check(raw []byte, prefix string) error {
 	known := slices.Sorted(maps.Keys(set))
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		i := slices.IndexFunc(known, func(k string) bool { return strings.EqualFold(k, name) })
+		path := strings.Split(strings.ToLower(prefix+name), ".")
+		ofStack := slices.ContainsFunc(path, func(s string) bool { return slices.Contains(stackSettings, s) })
+		if i < 0 && !ofStack && core.Misspelt(name, known) == "" {
+			armhttp.WarnIgnored(w, prefix+name)
+			continue
+		}
 		if i < 0 {
 			name, advice := core.Truncate(name, 80), "remove it"
 			if near := core.Nearest(name, known); len(near) > 0 {
@@ -69,7 +80,7 @@ func (set fieldSet) check(raw []byte, prefix string) error {
 			}
 			return core.Errorf(core.CodeInvalidContent, "unknown field %q in the request body: %s", prefix+name, advice).WithTarget(prefix + name)
 		}
-		if err := set[known[i]].check(given[name], prefix+known[i]+"."); err != nil {
+		if err := set[known[i]].check(w, given[name], prefix+known[i]+"."); err != nil {
 			return err
 		}
 	}

@@ -31,7 +31,7 @@ type handler struct {
 	// noun and versions are used in error messages.
 	noun, versions string
 	checkID        func(core.ID) error
-	readBody       func(ctx context.Context, id core.ID, raw []byte) (*request, error)
+	readBody       func(ctx context.Context, w http.ResponseWriter, id core.ID, raw []byte) (*request, error)
 	// checkWrite rejects a write because of a running operation or a failed precondition. Both arguments may be
 	// nil.
 	checkWrite func(id core.ID, live *core.Operation, precondition error) error

@@ -25,7 +25,7 @@ func (h handler) dryRun(evaluate func(context.Context, *request, Actor, deploy.R
 			return err
 		}
 		ctx, _ := redact.With(r.Context())
-		a, err := h.readBody(ctx, id, raw)
+		a, err := h.readBody(ctx, w, id, raw)
 		if err != nil {
 			return err
 		}

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"iter"
 	"maps"
+	"net/http"
 	"regexp"
 	"slices"
 	"strings"
@@ -102,21 +103,19 @@ func badTemplate(err error) error {
 
 // readRequest parses a request body. On success, the template and all required parameters are present and have
 // valid types.
-func (s *Service) readRequest(ctx context.Context, id core.ID, raw []byte, known fieldSet) (*request, error) {
+func (s *Service) readRequest(ctx context.Context, w http.ResponseWriter, id core.ID, raw []byte, known fieldSet) (*request, error) {
 	var b requestBody
 	if err := armhttp.Decode(raw, &b); err != nil {
 		return nil, err
 	}
-	if err := known.check(raw, ""); err != nil {
+	if err := known.check(w, raw, ""); err != nil {
 		return nil, err
 	}
 	p := b.Properties
 	if p == nil {
 		return nil, badContent("properties", "is required: it contains template, parameters and mode")
 	}
-	if err := b.Identity.Check(id, strings.EqualFold); err != nil {
-		return nil, err
-	}
+	b.Identity.Check(w, id, strings.EqualFold)
 	if err := armhttp.CheckPrintable("location", b.Location); err != nil {
 		return nil, err
 	}

@@ -46,8 +46,8 @@ func (s *Service) deploymentHandler() handler {
 	return handler{
 		Service: s, resourceType: Type, noun: "deployment", checkID: checkName, checkWrite: checkDeploymentWrite, filtersByState: true,
 		versions: "those of Azure Resource Manager from '2016-02-01' on, such as '2025-04-01'",
-		readBody: func(ctx context.Context, id core.ID, raw []byte) (*request, error) {
-			return s.readRequest(ctx, id, raw, deploymentFields)
+		readBody: func(ctx context.Context, w http.ResponseWriter, id core.ID, raw []byte) (*request, error) {
+			return s.readRequest(ctx, w, id, raw, deploymentFields)
 		},
 		response: func(ctx context.Context, r core.Resource) (any, error) { return s.deploymentResponse(ctx, r) },
 	}

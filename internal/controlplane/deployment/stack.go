@@ -166,12 +166,12 @@ func checkStack(id core.ID) error {
 // maxDescription limits a stack's description, in bytes.
 const maxDescription = 4096
 
-func (s *Service) readStackRequest(ctx context.Context, id core.ID, raw []byte) (*request, error) {
+func (s *Service) readStackRequest(ctx context.Context, w http.ResponseWriter, id core.ID, raw []byte) (*request, error) {
 	var b stackBody
 	if err := armhttp.Decode(raw, &b); err != nil {
 		return nil, err
 	}
-	a, err := s.readRequest(ctx, id, raw, stackFields)
+	a, err := s.readRequest(ctx, w, id, raw, stackFields)
 	if err != nil {
 		return nil, err
 	}
@@ -306,7 +306,7 @@ func readDeletionBody(w http.ResponseWriter, r *armhttp.Request) (map[string]ext
 	if err != nil || len(bytes.TrimSpace(raw)) == 0 {
 		return nil, err
 	}
-	if err := stackDeletionFields.check(raw, ""); err != nil {
+	if err := stackDeletionFields.check(w, raw, ""); err != nil {
 		return nil, err
 	}
 	var given credentialsBody

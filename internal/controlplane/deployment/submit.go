@@ -24,7 +24,7 @@ func (h handler) submit(w http.ResponseWriter, r *armhttp.Request, id core.ID) e
 		return err
 	}
 	ctx := context.WithoutCancel(r.Context()) // The write finishes even if the client disconnects.
-	a, err := h.readBody(ctx, id, raw)
+	a, err := h.readBody(ctx, w, id, raw)
 	if err != nil {
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/core/schema"
+	"github.com/radial-project/radial/internal/core/schema/outline"
 )
 
 // MaxSize is the maximum size of a manifest in bytes.
@@ -29,14 +30,14 @@ func decode(data []byte) (any, []core.Error) {
 	if errs := checkSize(data); errs != nil {
 		return nil, errs
 	}
-	v, err := document.Read(data, document.Options{MaxValues: maxValues})
+	v, err := document.Read(data, document.Options{MaxValues: maxValues, KeepAmbiguous: true})
 	d := &errorList{}
 	if e, ok := errors.AsType[*document.Error](err); ok {
 		d.errorf(e.Path, "%s", e.Detail())
 	} else if err != nil {
 		d.errorf("", "%v", err)
 	}
-	return v, d.errs
+	return document.Resolve(v, outline.WantsTyped), d.errs
 }
 
 type errorList struct{ errs []core.Error }

@@ -16,7 +16,7 @@ func readPut(w http.ResponseWriter, r *armhttp.Request, types *manifest.Registry
 	if err != nil {
 		return put, err
 	}
-	return put, checkIdentity(r, armhttp.Identity{ID: put.ID, Name: put.Name, Type: put.Type}, types)
+	return put, checkIdentity(w, r, armhttp.Identity{ID: put.ID, Name: put.Name, Type: put.Type}, types)
 }
 
 // readProperties is [readPut] for registrations, whose properties have a fixed shape.
@@ -26,13 +26,13 @@ func readProperties[P any](w http.ResponseWriter, r *armhttp.Request, types *man
 		Properties P `json:"properties"`
 	}](w, r)
 	if err == nil {
-		err = checkIdentity(r, body.Identity, types)
+		err = checkIdentity(w, r, body.Identity, types)
 	}
 	return body.Properties, err
 }
 
-// checkIdentity rejects a body that identifies a different resource than the path. Either may use a type alias.
-func checkIdentity(r *armhttp.Request, identity armhttp.Identity, types *manifest.Registry) error {
+// checkIdentity warns about a body that identifies a different resource than the path. Either may use a type alias.
+func checkIdentity(w http.ResponseWriter, r *armhttp.Request, identity armhttp.Identity, types *manifest.Registry) error {
 	if identity == (armhttp.Identity{}) {
 		return nil
 	}
@@ -40,11 +40,12 @@ func checkIdentity(r *armhttp.Request, identity armhttp.Identity, types *manifes
 	if err != nil {
 		return err
 	}
-	return identity.Check(id, func(a, b string) bool {
+	identity.Check(w, id, func(a, b string) bool {
 		canonicalA, _ := types.Canonical(a)
 		canonicalB, _ := types.Canonical(b)
 		return strings.EqualFold(cmp.Or(canonicalA, a), cmp.Or(canonicalB, b))
 	})
+	return nil
 }
 
 // writeList writes an unpaginated list, encoding one item at a time.

@@ -9,18 +9,41 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-func TestBodyMustMatchItsPath(t *testing.T) {
+func TestPathDecidesAndUnknownFieldsAreIgnoredWithAWarning(t *testing.T) {
+	t.Parallel()
+	a := start(t, Options{})
+	a.succeed(a.send("PUT", inert("x"), `{"tags":{"from":"x"}}`))
+	deployment := version(group+"/providers/Microsoft.Resources/deployments/d/validate", "2025-04-01")
+	const template = `"template":{"contentVersion":"1.0.0.0","resources":[]}`
+	for _, c := range []struct{ method, path, body, want string }{
+		{"PUT", inert("y"), a.send("GET", inert("x"), nil).raw, "the id in the body"},
+		{"PUT", inert("a"), `{"type":"Test.Things/made"}`, "the type in the body"},
+		{"PATCH", inert("x"), `{"name":"z"}`, "the name in the body"},
+		{"PUT", version(group, ucp), `{"name":"z"}`, "the name in the body"},
+		{"PUT", version(group, ucp), `{"comment":"z"}`, "field comment"},
+		{"PUT", inert("b"), `{"comment":"z","properties":{}}`, "field comment"},
+		{"POST", deployment, `{"name":"y","properties":{` + template + `}}`, "the name in the body"},
+		{"POST", deployment, `{"properties":{"ticket":"7",` + template + `}}`, "field properties.ticket"},
+	} {
+		got := a.send(c.method, c.path, c.body)
+		if got.status >= 300 || !strings.Contains(got.header.Get("Warning"), c.want) {
+			t.Errorf("%s %s %s: got %d %s with the warning %q, want %q", c.method, c.path, c.body, got.status, got.raw,
+				got.header.Get("Warning"), c.want)
+		}
+	}
+	if copied := a.send("GET", inert("y"), nil).raw; !strings.Contains(copied, `"name":"y"`) || !strings.Contains(copied, `"from":"x"`) {
+		t.Errorf("got %s, want a copy of x with the name y", copied)
+	}
+}
+
+func TestBodyThatWouldLoseItsMeaningIsRefused(t *testing.T) {
 	t.Parallel()
 	a := start(t, Options{})
 	a.succeed(a.send("PUT", inert("x"), `{}`))
 	deployment := version(group+"/providers/Microsoft.Resources/deployments/d", "2025-04-01")
 	for _, c := range []struct{ method, path, body, want string }{
-		{"PUT", inert("y"), a.send("GET", inert("x"), nil).raw, "the id in the body"},
-		{"PUT", inert("x"), `{"type":"Test.Things/made"}`, "the type in the body"},
-		{"PATCH", inert("x"), `{"name":"y"}`, "the name in the body"},
-		{"PUT", version(group, ucp), `{"name":"y"}`, "the name in the body"},
-		{"PUT", version(registrations+"Test.Things/resourceTypes/made", ucp), `{"name":"inert"}`, "the name in the body"},
-		{"PUT", deployment, `{"name":"y","properties":{}}`, "the name in the body"},
+		{"PUT", inert("x"), `{"size":1}`, `go inside "properties"`},
+		{"PUT", inert("x"), `{"tgas":{},"properties":{}}`, "did you mean tags?"},
 		{"PUT", inert("x"), `null`, "null"},
 		{"PUT", inert("x"), `{"propertis":{}}`, "did you mean properties?"},
 		{"PATCH", inert("x"), `{"tgas":{}}`, "did you mean tags?"},

@@ -111,11 +111,11 @@ func (s *resourceAPI) patch(w http.ResponseWriter, r *armhttp.Request) error {
 	if err != nil {
 		return err
 	}
-	identity, err := armhttp.CheckFields(change)
+	identity, err := armhttp.CheckFields(w, r, change)
 	if err != nil {
 		return err
 	}
-	if err := checkIdentity(r, identity, s.types); err != nil {
+	if err := checkIdentity(w, r, identity, s.types); err != nil {
 		return err
 	}
 	a, err := s.provider.Patch(withoutCancel(r), req, change)

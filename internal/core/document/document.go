@@ -36,6 +36,8 @@ type Options struct {
 	// ExactTypes stops Shape from deciding between strings and numbers, for
 	// callers that report such mismatches themselves.
 	ExactTypes bool
+	// KeepAmbiguous returns an [Ambiguous] instead of text where Shape does not decide. The caller must [Resolve] them.
+	KeepAmbiguous bool
 	// MaxValues limits the values of a file, after YAML aliases are expanded. Zero selects 200,000.
 	MaxValues int
 }
@@ -77,11 +79,18 @@ func read(raw []byte, o Options, single bool) ([]any, error) {
 
 // Decode reads a JSON or YAML file into the pointer v. It refuses unknown fields.
 func Decode(raw []byte, v any) error {
-	value, err := Read(raw, Options{Shape: reflect.TypeOf(v), KnownFields: true})
+	o := Options{Shape: reflect.TypeOf(v), KnownFields: true}
+	value, err := Read(raw, o)
 	if err != nil {
 		return err
 	}
-	return convert(value, v)
+	if err = convert(value, v); err != nil {
+		// JSON is also YAML, in which a text field may hold an unquoted number.
+		if values, yamlErr := readYAML(raw, o, true); yamlErr == nil && convert(values[0], v) == nil {
+			return nil
+		}
+	}
+	return err
 }
 
 // convert copies a value into the pointer to by way of its JSON.

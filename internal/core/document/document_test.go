@@ -71,6 +71,9 @@ func TestDecodeReadsScalarsAsTheirFields(t *testing.T) {
 	if got := compact(t, v); err != nil || got != `{"Args":["1.10","True","0x1F"],"On":true,"Mode":420}` {
 		t.Errorf("got %s, %v", got, err)
 	}
+	if err := Decode([]byte(`{"args": [1.10]}`), &v); err != nil || v.Args[0] != "1.10" {
+		t.Errorf("got %q, %v for a JSON number in a text field", v.Args, err)
+	}
 	for in, want := range map[string]string{"on: no\nON: yes": "repeated", "of: 1": `unknown field "of"`, "on: 2": "true or false"} {
 		if err := Decode([]byte(in), &v); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %v, want %q", in, err, want)

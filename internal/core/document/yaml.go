@@ -183,35 +183,50 @@ func (c *converter) merge(object map[string]any, n *yaml.Node, shape reflect.Typ
 func (c *converter) scalar(n *yaml.Node, want reflect.Kind) (any, *Error) {
 	tag, plain := n.ShortTag(), n.Style == 0
 	var flag bool
-	var integer int64
 	switch {
 	case tag == "!!null":
 		return nil, nil
 	case plain && !c.ExactTypes && want == reflect.String:
 		return n.Value, nil
-	case tag == "!!int" && !c.ExactTypes && want == reflect.Int32 && n.Decode(&integer) == nil:
-		return json.Number(fmt.Sprint(integer)), nil // Kubernetes writes file modes as 0644.
 	case (tag == "!!bool" || plain && want == reflect.Bool) && n.Decode(&flag) == nil:
 		return flag, nil
 	case tag == "!!str" || tag == "!!timestamp" || tag == "!!merge":
-		return n.Value, nil
+		return c.text(n, want), nil
 	case (tag == "!!int" || tag == "!!float") && strings.ContainsAny(n.Value, "0123456789"):
-		return numberOrString(n), nil
+		if number, ok := unambiguousNumber(n); ok {
+			return number, nil
+		}
+		return c.text(n, want), nil
 	}
 	return nil, nodeError(n, "the value has no counterpart in JSON; put it in quotes if it is text")
 }
 
+// text reads a scalar that is text unless something asks for a boolean or a number, as Kubernetes does for the file mode 0644.
+func (c *converter) text(n *yaml.Node, want reflect.Kind) any {
+	numeric := want >= reflect.Int && want <= reflect.Float64
+	if !numeric && (!c.KeepAmbiguous || want == reflect.String) {
+		return n.Value
+	}
+	typed := typedReading(n)
+	if _, isNumber := typed.(json.Number); isNumber && numeric {
+		return typed
+	}
+	if typed == nil || !c.KeepAmbiguous {
+		return n.Value
+	}
+	return Ambiguous{n.Value, typed}
+}
+
 var decimal = lazyregexp.New(`^(?:\+|(-))?(0|[1-9][0-9]*)?(?:(\.[0-9]+)|\.)?([eE][-+]?[0-9]+)?$`)
 
-// numberOrString reads a scalar that looks like a number. Forms on which YAML
-// versions disagree, such as 0042 and 1_000, stay text.
-func numberOrString(n *yaml.Node) any {
+// unambiguousNumber reads a scalar that looks like a number, unless YAML versions disagree on its form, as on 0042 and 1_000.
+func unambiguousNumber(n *yaml.Node) (json.Number, bool) {
 	if m := decimal().FindStringSubmatch(n.Value); m != nil {
-		return json.Number(m[1] + cmp.Or(m[2], "0") + m[3] + m[4])
+		return json.Number(m[1] + cmp.Or(m[2], "0") + m[3] + m[4]), true
 	}
 	var integer uint64
 	if (strings.HasPrefix(n.Value, "0x") || strings.HasPrefix(n.Value, "0o")) && n.Decode(&integer) == nil {
-		return json.Number(fmt.Sprint(integer))
+		return json.Number(fmt.Sprint(integer)), true
 	}
-	return n.Value
+	return "", false
 }

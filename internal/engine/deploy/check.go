@@ -1,6 +1,7 @@
 package deploy
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -24,11 +25,14 @@ func (n *node) check(ctx context.Context) error {
 		}
 		fields = []string{"properties"}
 	}
-	if err := n.res.CheckBodyFields(fields); err != nil {
-		if unknownType := n.checkType(ctx); unknownType != nil {
-			return unknownType // The field may be valid for an Azure type.
+	ignored, err := n.res.CheckBodyFields(fields)
+	if err != nil || len(ignored) > 0 {
+		if err := cmp.Or(n.checkType(ctx), err); err != nil { // The field may be valid for an Azure type.
+			return err
 		}
-		return err
+	}
+	for _, field := range ignored {
+		n.warnIgnored(field)
 	}
 	if _, err := n.f.plan.Options(n.res); err != nil && !template.NeedsRuntime(err) {
 		return err
@@ -36,7 +40,11 @@ func (n *node) check(ctx context.Context) error {
 	return n.claimDeploymentName()
 }
 
-// checkImportedFields rejects fields that the control plane would drop from a resource of the Radius import.
+func (n *node) warnIgnored(field string) {
+	n.f.r.warn("%s: the field %.80q does not apply to this resource, so it is ignored", n.title(), field)
+}
+
+// checkImportedFields reports the fields that the control plane drops from a resource of the Radius import.
 // unknown lists the JSON pointers of fields that have not been evaluated yet.
 func (n *node) checkImportedFields(body map[string]any, unknown []string) error {
 	names := slices.Sorted(maps.Keys(body))
@@ -45,8 +53,13 @@ func (n *node) checkImportedFields(body map[string]any, unknown []string) error 
 			names = append(names, name)
 		}
 	}
+	hasProperties := slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(name, "properties") })
 	for _, name := range names {
-		if lower := strings.ToLower(name); lower != "name" && !slices.Contains(controlPlaneFields, lower) {
+		switch lower := strings.ToLower(name); {
+		case lower == "name" || slices.Contains(controlPlaneFields, lower):
+		case template.MayIgnore(name, controlPlaneFields, hasProperties):
+			n.warnIgnored(name)
+		default:
 			return n.res.Errorf("this resource has no field %q (allowed: name, %s)", name, strings.Join(controlPlaneFields, ", "))
 		}
 	}

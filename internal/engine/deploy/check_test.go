@@ -45,12 +45,12 @@ func TestValidateAndPreviewRejectInvalidTemplates(t *testing.T) {
 		"misplaced option":    {own(`"name":"r","@options":{"nullIfNotFound":[]}`), `no option "nullIfNotFound"`},
 		"patched object":      {template(cm("b", `{}`, `"method":"PATCH"`), "1"), "PATCH is only supported"},
 		"misspelt properties": {own(`"name":"r","proprties":{}`), `did you mean "properties"?`},
-		"sku":                 {own(`"name":"r","sku":` + late), `no field "sku"`},
-		"tags of an object":   {template(cm("b", `{}`, `"tags":{}`), "1"), `no field "tags"`},
-		"imported sku": {template(`"r":{"import":"radius","type":"Test.X/sync@1","properties":{"name":"r","sku":`+late+`}}`, "1"),
-			`no field "sku"`},
-		"field of a loop":   {nested(`"copy":{"name":"m","count":1,"mod":"serial"}`, "1"), `did you mean "mode"?`},
-		"field of a module": {template(module("m", `{},"paramters":{}`, empty, ""), "1"), `did you mean "parameters"?`},
+		"misplaced property":  {own(`"name":"r","size":` + late), `no field "size"`},
+		"imported property": {template(`"r":{"import":"radius","type":"Test.X/sync@1","properties":{"name":"r","size":`+late+`}}`, "1"),
+			`no field "size"`},
+		"module only if it does not exist": {nested(`"@options":{"onlyIfNotExists":[]}`, "1"), `no option "onlyIfNotExists"`},
+		"field of a loop":                  {nested(`"copy":{"name":"m","count":1,"mod":"serial"}`, "1"), `did you mean "mode"?`},
+		"field of a module":                {template(module("m", `{},"paramters":{}`, empty, ""), "1"), `did you mean "parameters"?`},
 		"field of a parameter": {templateJSON(`"resources":{},
 			"parameters":{"p":{"defaultValue":1,"maxValu":0}}`), `did you mean "maxValue"?`},
 		"field of an output": {templateJSON(`"resources":{},
@@ -85,6 +85,32 @@ func TestValidateAndPreviewAcceptRuntimeModuleParameters(t *testing.T) {
 			if err != nil {
 				t.Errorf("%s, %s: unexpected error: %v", name, verb, err)
 			}
+		}
+	}
+}
+
+func TestFieldsWithoutEffectAreIgnoredWithAWarning(t *testing.T) {
+	own := func(members string) string {
+		return `"resources":{"r":{"type":"Test.X/sync","apiVersion":"1","name":"r",` + members + `}}`
+	}
+	imported := withOutput(`"r":{"import":"radius","type":"Test.X/sync@1","properties":{"name":"r","sku":{}}}`, "1")
+	if got := newRadiusFixture(t).mustDeploy(imported).Warnings; len(got) != 1 || !strings.Contains(got[0], `"sku"`) {
+		t.Errorf("got the warnings %q, want one about sku", got)
+	}
+	for field, members := range map[string]string{
+		"kind":             own(`"kind":"basic"`),
+		"ticket":           own(`"ticket":7,"properties":{}`),
+		"tags":             `"resources":{` + cm("b", `{}`, `"tags":{}`) + `}`,
+		"@options.retryOn": `"resources":{` + module("m", `{}`, templateJSON(`"resources":{}`), `"@options":{"retryOn":[["X"],1]}`) + `}`,
+		"displayName":      `"resources":{},"parameters":{"p":{"type":"int","defaultValue":1,"displayName":"P"}}`,
+	} {
+		for verb, err := range errorsByVerb(t, templateJSON(members)) {
+			if err != nil {
+				t.Errorf("%s, %s: %v", field, verb, err)
+			}
+		}
+		if got := newRadiusFixture(t).mustDeploy(templateJSON(members)).Warnings; len(got) != 1 || !strings.Contains(got[0], `"`+field+`"`) {
+			t.Errorf("got the warnings %q, want one about %s", got, field)
 		}
 	}
 }

@@ -110,6 +110,9 @@ func (r *run) newFrame(parent *node, p *template.Plan) (*frame, error) {
 	if parent != nil {
 		f.path = parent.name()
 	}
+	for _, text := range p.Ignored() {
+		r.warn("%s", text)
+	}
 	for i, res := range p.Resources {
 		n := &node{f: f, res: res, index: i}
 		f.nodes = append(f.nodes, n)

@@ -267,6 +267,9 @@ func (p *Plan) Options(r *Resource) (ResourceOptions, error) {
 	e := &evaluator{p: p, loops: r.loops}
 	for _, m := range list.fields {
 		if allowed := r.optionNames(); !containsFold(allowed, m.key) {
+			if containsFold([]string{"retryOn", "waitUntil"}, m.key) || r.Existing && strings.EqualFold(m.key, "onlyIfNotExists") {
+				continue // Ignoring these writes nothing that the author ruled out.
+			}
 			return o, p.publicError(m.errorf("this resource has no option %q (allowed: %s)", m.key, listOr(allowed, "none")))
 		}
 		var err error

@@ -159,7 +159,7 @@ func (t *Template) checkType(def *node, depth int) error {
 	if depth > 16 {
 		return nil // A recursive definition has been checked by now.
 	}
-	if err := checkAllowedFields(def, "a parameter or type", typeFieldNames); err != nil {
+	if err := t.checkAllowedFields(def, "a parameter or type", typeFieldNames); err != nil {
 		return err
 	}
 	if ref := def.get("$ref"); ref != nil {

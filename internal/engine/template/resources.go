@@ -142,7 +142,7 @@ func (t *Template) checkResourceFields(r *node) error {
 			return m.errorf("the method of a resource must be PUT or PATCH")
 		}
 	}
-	return checkAllowedFields(r.get("copy"), "a loop", loopFieldNames)
+	return t.checkAllowedFields(r.get("copy"), "a loop", loopFieldNames)
 }
 
 // checkChildren validates the child resources of a resource.
@@ -186,8 +186,8 @@ func (t *Template) checkDeployment(r *node) error {
 	if err := props.expectKind("the properties of a deployment", kindObject); err != nil {
 		return err
 	}
-	if err := cmp.Or(checkAllowedFields(props, "a nested deployment", deploymentFieldNames),
-		checkAllowedFields(props.get("expressionEvaluationOptions"), "expressionEvaluationOptions", []string{"scope"})); err != nil {
+	if err := cmp.Or(t.checkAllowedFields(props, "a nested deployment", deploymentFieldNames),
+		t.checkAllowedFields(props.get("expressionEvaluationOptions"), "expressionEvaluationOptions", []string{"scope"})); err != nil {
 		return err
 	}
 	if name := r.get("name"); name == nil && r.alias() == nil {

@@ -67,7 +67,9 @@ type Template struct {
 	secureOutputs map[*node]bool
 	// nested are the templates of inner deployments, by their resource.
 	nested map[*node]*Template
-	depth  int // number of enclosing deployments
+	// ignored has a warning for each field without effect.
+	ignored []string
+	depth   int // number of enclosing deployments
 }
 
 // Level returns the kind of scope that the template is deployed to.
@@ -306,7 +308,7 @@ func (t *Template) readOutputs(root *node) error {
 		if err := o.expectKind("an output", kindObject); err != nil {
 			return err
 		}
-		if err := checkAllowedFields(o, "an output", outputFieldNames); err != nil {
+		if err := t.checkAllowedFields(o, "an output", outputFieldNames); err != nil {
 			return err
 		}
 		// Other unknown keywords inside the type are ignored, but a constraint must not be dropped silently.

@@ -18,6 +18,8 @@ type Outline struct {
 	Properties map[string]Property
 	// Required names what every resource must have, whichever branch of a choice it matches. A name need not be declared.
 	Required []string
+
+	root map[string]any
 }
 
 // Property is a top-level property.
@@ -42,6 +44,7 @@ func Read(raw json.RawMessage) (o Outline, ok bool) {
 	if err != nil || root == nil {
 		return o, false
 	}
+	o.root = root
 	declarations := map[string][]any{}
 	for _, branch := range branches(root, root, possibly) {
 		declared, _ := branch["properties"].(map[string]any)
