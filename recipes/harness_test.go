@@ -17,6 +17,7 @@ import (
 	clientset "k8s.io/client-go/kubernetes"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
@@ -79,7 +80,7 @@ func newFixture(t *testing.T, language, dir, resourceType string) *fixture {
 	if language == arm {
 		f.path = filepath.Join(f.path, recipes.TemplateFile)
 	}
-	f.engine = recipe.NewEngine(recipe.Options{Drivers: map[string]recipe.Driver{language: f.driver()}})
+	f.engine = recipe.NewEngine(authority.Unconfined, recipe.Options{Drivers: map[string]recipe.Driver{language: f.driver()}})
 	f.bindClaims()
 	return f
 }

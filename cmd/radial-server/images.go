@@ -49,7 +49,7 @@ func newImageBuilder(c options, resolver extension.Resolver) *imagebuild.Builder
 	}
 	b := &imagebuild.Builder{Sandbox: c.sandbox(), Host: host, Contexts: c.images.contexts, Resolver: resolver, Cluster: c.cluster}
 	if path := os.Getenv(targetKubeconfigVariable); path != "" {
-		target := scope.NewResolver(nil)
+		target := scope.NewSharedResolver()
 		target.Member(c.cluster, scope.File(c.cluster, path, kubernetes.Options{}, configureClient))
 		b.Target = target
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/observe"
 	"github.com/radial-project/radial/internal/controlplane/server"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
@@ -50,10 +51,10 @@ func newRecipeEngine(
 	}
 	o.Drivers[terraform.Kind] = observe.Driver(terraform.Kind, newTerraformDriver(c, fetcher, resolver), m)
 	o.Config = &recipeconfig.Reader{Load: o.Load, Open: sealer.Open, Resolver: resolver}
-	if policy != nil {
-		o.Guard, o.Config.Guard = policy.ForRecipe, policy.ForSecret
+	if c.developerMode {
+		return recipe.NewEngine(authority.Unconfined, o)
 	}
-	return recipe.NewEngine(o)
+	return recipe.NewEngine(policy, o)
 }
 
 // deploymentOptions returns the options for templates that are deployed directly rather than as recipes.

@@ -27,7 +27,7 @@ func newTargetResolver(c options, resources store.Reader) (*scope.Resolver, erro
 			return nil, err
 		}
 	}
-	r := scope.NewResolver(nil)
+	r := scope.NewSharedResolver()
 	if c.hasCluster() {
 		// An empty path selects the in-cluster configuration.
 		r.Member(c.cluster, scope.File(c.cluster, c.kubeconfig, kubernetes.Options{}, configureClient))

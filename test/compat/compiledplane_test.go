@@ -22,6 +22,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/controlplane/server"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/oci"
@@ -94,7 +95,7 @@ func startClusterPlane(t *testing.T, root string) *clusterPlane {
 			res, _, err := o.Store.Get(ctx, id)
 			return res, err
 		}
-		o.Recipes = recipe.NewEngine(recipe.Options{
+		o.Recipes = recipe.NewEngine(authority.Unconfined, recipe.Options{
 			Drivers:  map[string]recipe.Driver{"bicep": driver, "template": driver, terraform.Kind: modules},
 			Rendered: container.Drivers(container.NewRenderer(container.RendererOptions{Resolver: resolver})), Canonical: o.Types.Canonical,
 			Load: load, Config: &recipeconfig.Reader{Load: load, Open: o.Sealer.Open, Resolver: resolver},

@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/recipe/terraform"
@@ -102,7 +103,8 @@ func recordedInputs(name string, recorded rootModule) (module map[string]any, ru
 	}
 	properties, _ := json.Marshal(map[string]any{"recipeConfig": map[string]any{"terraform": map[string]any{"providers": configured}}})
 	environment := core.Resource{ID: core.GroupID("g").Resource("Applications.Core/environments", "e"), Properties: properties}
-	run.Definition.Config = (&recipeconfig.Reader{}).For(environment, extension.Scope{})
+	issuer := authority.Issuer{Policy: authority.Unconfined, Settings: &recipeconfig.Reader{}}
+	run.Definition.Authority = issuer.ForReading(environment, extension.Scope{})
 	variables["optional"] = map[string]any{"default": 1}
 	module = map[string]any{"variable": variables, "terraform": map[string]any{"required_providers": required}}
 	if recorded.Output != nil {

@@ -17,6 +17,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/recipe"
@@ -115,7 +116,7 @@ func (in *instance) engine(source string, parameters map[string]any) *recipe.Eng
 	pack := newResource("Radius.Core/recipePacks", "test", map[string]any{"recipes": map[string]any{f.Type: map[string]any{
 		"kind": f.Kind, "source": source, "parameters": parameters, "plainHttp": f.PlainHTTP, "outputs": f.Outputs,
 	}}})
-	return recipe.NewEngine(recipe.Options{
+	return recipe.NewEngine(authority.Unconfined, recipe.Options{
 		Drivers: map[string]recipe.Driver{f.Kind: in.driver},
 		Config:  &recipeconfig.Reader{},
 		Load:    func(context.Context, core.ID) (core.Resource, error) { return pack, nil },

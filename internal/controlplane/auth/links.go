@@ -14,7 +14,8 @@ type Link struct {
 }
 
 // readOnlyLinks are the properties whose ids only have to be readable, because they name a resource's parents
-// or components. Any other reference may expose the secrets of its target, as a connection does.
+// or components. Any other reference may expose the secrets of its target, as a connection does. A recipe pack does so only
+// if it has sealed parameters, which package confine checks.
 var readOnlyLinks = []string{"environment", "application", "recipepacks", "resources", "scope"}
 
 // Links returns the references in properties to resources of a Radius plane, sorted by property and id.

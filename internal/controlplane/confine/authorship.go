@@ -22,7 +22,8 @@ func (p *Policy) Record(ctx context.Context, c resource.Change) (resource.Author
 	return p.RecordAs(ctx, nil, c)
 }
 
-// RecordAs returns the authorship of a resource after a write by the given identity, which may be nil.
+// RecordAs returns the authorship of a resource after a write by the given identity, which may be nil. It refuses a write
+// that would give its author secrets of others.
 func (p *Policy) RecordAs(ctx context.Context, identity *auth.Identity, c resource.Change) (resource.Authorship, error) {
 	typ := c.Next.ID.Type()
 	if !c.RunsRecipe && !application.IsEnvironment(typ) && !application.IsApplication(typ) && !application.IsRecipePack(typ) &&
@@ -34,13 +35,21 @@ func (p *Policy) RecordAs(ctx context.Context, identity *auth.Identity, c resour
 		return resource.Authorship{}, err
 	}
 	next := resource.Authorship{Writers: resource.WritersOthers}
-	if identity != nil && c.Next.Owner.IsZero() && status.Authorship.Writers != resource.WritersOthers {
-		root, err := p.May(ctx, *identity, rootAccess)
-		if err != nil {
+	root, stillRoot := false, c.Next.Owner.IsZero() && status.Authorship.Writers != resource.WritersOthers
+	if identity != nil && (stillRoot || hasAuthors(typ)) {
+		if root, err = p.May(ctx, *identity, rootAccess); err != nil {
 			return next, err
 		}
+	}
+	if root && stillRoot {
+		next.Writers = resource.WritersRoot
+	} else if hasAuthors(typ) {
+		author := identity
 		if root {
-			next.Writers = resource.WritersRoot
+			author = nil
+		}
+		if next.Authors, err = p.authorsAfter(ctx, author, c); err != nil {
+			return next, err
 		}
 	}
 	if application.IsEnvironment(typ) {

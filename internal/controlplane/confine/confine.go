@@ -1,9 +1,9 @@
 // Package confine restricts deployments, stacks, recipes and containers, which access a cluster with the
 // server's credentials, to the permissions of their caller.
 //
-// A [Policy] creates one [extension.Guard] for each run, which the Kubernetes target consults for every object.
-// Root has no guard, and developer mode has no policy. docs/development/decisions/0024-cluster-access.md gives the reasons
-// for the rules.
+// A [Policy] creates one [extension.Guard] for each run, which the Kubernetes target consults for every object, and decides
+// whose secrets an environment may use. docs/development/decisions/0024-cluster-access.md and 0036-authority.md give the
+// reasons for the rules.
 package confine
 
 import (
@@ -37,12 +37,14 @@ var (
 	planeAccess = auth.Access{Verb: auth.Govern, ID: core.MustParseID("/planes/radius/local")}
 )
 
-// ForCaller returns the guard of a deployment or stack, nil for root. The caller
+// ForCaller returns the guard of a deployment or stack. The caller
 // must be known to govern the given id: a resource group, or the environment or
 // the cluster that a scope of type Radial names.
 func (p *Policy) ForCaller(ctx context.Context, identity auth.Identity, governed core.ID) (extension.Guard, error) {
-	if root, err := p.May(ctx, identity, rootAccess); root || err != nil {
+	if root, err := p.May(ctx, identity, rootAccess); err != nil {
 		return nil, err
+	} else if root {
+		return extension.Unrestricted, nil
 	}
 	governsPlane, err := p.May(ctx, identity, planeAccess)
 	if err != nil {

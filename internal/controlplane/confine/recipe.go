@@ -2,10 +2,11 @@ package confine
 
 import (
 	"context"
-	"encoding/json"
+	"errors"
 
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/recipeconfig"
@@ -14,42 +15,51 @@ import (
 // maxAncestors limits the length of the chain that ancestry returns.
 const maxAncestors = 16
 
-// ForRecipe returns the guard of a recipe or a rendered container. It returns nil if only root has written the
-// inputs of the run.
-func (p *Policy) ForRecipe(ctx context.Context, r recipe.Request) (extension.Guard, error) {
-	if r.Load == nil {
-		r.Load = func(ctx context.Context, id core.ID) (core.Resource, error) {
+var _ authority.Policy = (*Policy)(nil)
+
+// ForRecipe implements [authority.Policy] for recipes and rendered containers. A run is unrestricted if only root has written
+// its inputs.
+func (p *Policy) ForRecipe(ctx context.Context, s authority.Subject) (authority.Rights, error) {
+	if s.Load == nil {
+		s.Load = func(ctx context.Context, id core.ID) (core.Resource, error) {
 			stored, _, err := p.Store.Get(ctx, id)
 			return stored, err
 		}
 	}
-	chain, err := ancestry(ctx, r.Load, r.Resource)
+	chain, err := ancestry(ctx, s.Load, s.Resource)
 	if err != nil {
-		return nil, err
+		return authority.Rights{}, err
 	}
 	origin := chain[len(chain)-1]
-	if writers(origin) == resource.WritersRoot && !r.Confined {
-		if others, err := configuredByOthers(ctx, r.Load, chain); !others || err != nil {
-			return nil, err
+	// The store may have changed since the run read its environment and its pack, so those copies count too.
+	if writers(origin) == resource.WritersRoot && !s.Confined && p.Trusts(s.Environment) && p.Trusts(s.Code.Pack) {
+		others, err := configuredByOthers(ctx, s.Load, chain)
+		switch {
+		case err != nil && !core.IsCode(err, core.CodeNotFound) && !core.IsCode(errors.Unwrap(err), core.CodeNotFound):
+			return authority.Rights{}, err
+		case !others:
+			return authority.Rights{Guard: extension.Unrestricted}, nil
 		}
 	}
-	g := &guard{policy: p, group: r.Environment.ID.Scope()}
-	if err := g.limitTo(ctx, r.Environment); err != nil {
-		return nil, err
+	g := &guard{policy: p, group: s.Environment.ID.Scope()}
+	if err := g.limitTo(ctx, s.Environment); err != nil {
+		return authority.Rights{}, err
 	}
 	if owner := origin.Owner; !owner.IsZero() {
 		// The other entries of allowedNamespaces are the environment's other users.
 		own := namespaceIn(owner.Cluster, owner.Namespace)
 		g.named, g.approved = []core.Namespace{g.named[0], own}, append(g.approved, own)
 	}
-	return g, nil
+	return authority.Rights{Guard: g, Namespaces: g.named}, nil
 }
 
-// ForSecret returns the guard for a Kubernetes Secret that holder names in the recipe settings of an environment.
-// It returns nil if only root has written both.
+// Trusts implements [authority.Policy].
+func (p *Policy) Trusts(r core.Resource) bool { return writers(r) != resource.WritersOthers }
+
+// ForSecret implements [recipeconfig.Policy]. The guard is unrestricted if only root has written the environment and holder.
 func (p *Policy) ForSecret(ctx context.Context, environment, holder core.Resource) (extension.Guard, error) {
 	if writers(environment) == resource.WritersRoot && writers(holder) == resource.WritersRoot {
-		return nil, nil
+		return extension.Unrestricted, nil
 	}
 	// An environment that is being written may name unapproved namespaces, so the stored one decides.
 	stored, _, err := p.Store.Get(ctx, environment.ID)
@@ -101,12 +111,11 @@ func configuredByOthers(ctx context.Context, get loader, resources []core.Resour
 		if err != nil {
 			return true, err
 		}
-		if _, err := recipe.ReadEnvironment(ctx, environment, load); err != nil {
+		// Two recipes for one type fail an apply, but must not fail a deletion.
+		if _, err := recipe.ReadEnvironment(ctx, environment, load); err != nil && !core.IsCode(err, core.CodeConflict) {
 			return true, err
 		}
-		var properties map[string]any
-		_ = json.Unmarshal(environment.Properties, &properties) // ReadEnvironment has decoded them.
-		for _, id := range recipeconfig.SettingsOf(properties) {
+		for _, id := range recipeconfig.SettingsOf(propertiesOf(environment)) {
 			if _, err := load(ctx, id); err != nil && !core.IsCode(err, core.CodeNotFound) {
 				return true, err
 			}

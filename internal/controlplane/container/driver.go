@@ -51,7 +51,7 @@ func (d *Renderer) Execute(ctx context.Context, run recipe.Run) (recipe.Result, 
 	if err != nil {
 		return res, err
 	}
-	deployed, err := d.engine(run.Guard).Deploy(ctx, request)
+	deployed, err := d.engine(run.Guard()).Deploy(ctx, request)
 	if err != nil {
 		e := core.AsError(err)
 		if !core.IsCode(err, deploy.CodeFailed) && !core.IsCode(err, core.CodeInvalidTemplate) {
@@ -73,14 +73,14 @@ func (d *Renderer) Preview(ctx context.Context, run recipe.Run) (recipe.Preview,
 	if err != nil {
 		return recipe.Preview{}, err
 	}
-	preview, _, err := arm.Simulate(ctx, run, d.engineOptions(run.Guard), request)
+	preview, _, err := arm.Simulate(ctx, run, d.engineOptions(run.Guard()), request)
 	preview.Result = &recipe.Result{Resources: rendered.References}
 	return preview, err
 }
 
 // PreviewDelete implements [recipe.DeletionPreviewer].
 func (d *Renderer) PreviewDelete(ctx context.Context, req recipe.Deletion) ([]recipe.Change, error) {
-	return arm.PreviewDelete(ctx, d.engine(nil), req)
+	return arm.PreviewDelete(ctx, d.engine(recipe.InventoryGuard), req)
 }
 
 // deploymentOf renders a container, and returns the deployment of its objects.
@@ -118,7 +118,7 @@ func deploymentOf(ctx context.Context, run recipe.Run) (rendered rendering, q de
 
 // Delete implements [recipe.Driver].
 func (d *Renderer) Delete(ctx context.Context, req recipe.Deletion) error {
-	_, err := d.engine(nil).Delete(ctx, deploy.DeleteRequest{
+	_, err := d.engine(recipe.InventoryGuard).Delete(ctx, deploy.DeleteRequest{
 		Outputs: req.Outputs, Record: req.Record, Cause: req.Cause, Keep: req.Keep, Log: req.Progress,
 	})
 	return err

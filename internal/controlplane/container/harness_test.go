@@ -20,6 +20,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/controlplane/server"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/oci"
@@ -86,7 +87,7 @@ func newFixtureOn(t *testing.T, base *rest.Config, ns string) *fixture {
 		driver := armrecipe.New(armrecipe.Options{
 			Fetcher: oci.New(oci.Options{AllowFiles: true}), Resolver: s.resolver, Now: time.Now, NewGUID: uuid.NewString,
 		})
-		o.Recipes = recipe.NewEngine(recipe.Options{
+		o.Recipes = recipe.NewEngine(authority.Unconfined, recipe.Options{
 			Drivers:   map[string]recipe.Driver{"template": driver},
 			Rendered:  container.Drivers(container.NewRenderer(container.RendererOptions{Resolver: s.resolver})),
 			Canonical: o.Types.Canonical,

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/controlplane/auth"
-	"github.com/radial-project/radial/internal/controlplane/confine"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/document"
@@ -77,19 +76,19 @@ func (s *Service) authorship(actor Actor) resource.AuthorshipFunc {
 // the scope names. In a cluster, the caller is also confined to the granted namespaces. Callers who supply
 // their own credentials (UserOwned) need no such permission.
 func (s *Service) Resolver(actor Actor) extension.Resolver {
-	return authorizingResolver{s, actor, s.o.Confine}
+	return authorizingResolver{s: s, actor: actor}
 }
 
 // policyResolver is [Service.Resolver] without confinement. It is only for the
 // admission policies of deny settings, whose templates the server writes itself.
 func (s *Service) policyResolver(actor Actor) extension.Resolver {
-	return authorizingResolver{s, actor, nil}
+	return authorizingResolver{s: s, actor: actor, unconfined: true}
 }
 
 type authorizingResolver struct {
-	s       *Service
-	actor   Actor
-	confine *confine.Policy
+	s          *Service
+	actor      Actor
+	unconfined bool
 }
 
 // Resolve implements [extension.Resolver].
@@ -109,7 +108,7 @@ func (g authorizingResolver) Resolve(
 	at := g.actor.Group
 	switch {
 	case strings.EqualFold(scope.Type, template.ScopeUserOwned):
-		return g.s.o.Resolver.Resolve(ctx, cache, scope, secrets)
+		return extension.WithGuard(g.s.o.Resolver, extension.Unrestricted).Resolve(ctx, cache, scope, secrets)
 	case strings.EqualFold(scope.Type, template.ScopeRadial):
 		id, err := core.ParseID(scope.ID)
 		if err != nil {
@@ -121,14 +120,23 @@ func (g authorizingResolver) Resolve(
 		return nil, core.Errorf(core.CodeOf(err), "deploying %s resources would use the server's own credentials: %w", scope.Extension, err).
 			WithTarget(at.String())
 	}
-	if g.confine == nil {
-		return g.s.o.Resolver.Resolve(ctx, cache, scope, secrets)
-	}
-	guard, err := g.confine.ForCaller(ctx, *g.actor.Caller, at)
+	guard, err := g.guard(ctx, at)
 	if err != nil {
 		return nil, err
 	}
 	return extension.WithGuard(g.s.o.Resolver, guard).Resolve(ctx, cache, scope, secrets)
+}
+
+// guard returns the guard of a caller who governs at. In developer mode, every caller is root.
+func (g authorizingResolver) guard(ctx context.Context, at core.ID) (extension.Guard, error) {
+	switch o := g.s.o; {
+	case g.unconfined, o.Authorize == nil:
+		return extension.Unrestricted, nil
+	case o.Confine == nil:
+		return nil, nil
+	default:
+		return o.Confine.ForCaller(ctx, *g.actor.Caller, at)
+	}
 }
 
 func (s *Service) allow(ctx context.Context, actor Actor, act auth.Act) error {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/audit"
 	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/confine"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store/changefeed"
 	"github.com/radial-project/radial/internal/store/sqlite"
@@ -46,7 +47,7 @@ func TestDeploymentUsesCallersPermissions(t *testing.T) {
 		for _, name := range []string{"owner", "contributor", "reader"} {
 			tokens[name] = p.account(name)
 		}
-		p.token = tokens["owner"]
+		p.token, p.confine = tokens["owner"], &confine.Policy{Cluster: "local"}
 		p.authOptions = func(db *sqlite.Store, broker *changefeed.Broker) auth.Options {
 			authn, err := auth.NewAuthenticator(auth.AuthenticatorOptions{Cluster: p.client})
 			if err != nil {

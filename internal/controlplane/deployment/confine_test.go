@@ -66,12 +66,12 @@ func newTenants(t *testing.T) *tenants {
 		clusters.Member("east", scope.Member{Connect: func(context.Context) (*kubernetes.Cluster, error) {
 			return kubernetes.New("east", cluster.Config, kubernetes.Options{})
 		}})
-		p.engine = recipe.NewEngine(recipe.Options{
+		p.engine = recipe.NewEngine(p.confine, recipe.Options{
 			Drivers: map[string]recipe.Driver{
 				"template": arm.New(arm.Options{Fetcher: fixedRecipes{}, Resolver: clusters, Now: time.Now}),
 			},
 			Rendered: container.Drivers(container.NewRenderer(container.RendererOptions{Resolver: clusters})),
-			Load:     load, Guard: p.confine.ForRecipe,
+			Load:     load,
 		})
 	})
 	return w

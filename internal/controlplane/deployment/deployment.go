@@ -62,8 +62,7 @@ type Options struct {
 	Link func(ctx context.Context, l template.Link) ([]byte, error)
 	// Authorize checks the caller's permissions. It is nil in developer mode, which has no authentication.
 	Authorize func(ctx context.Context, who auth.Identity, act auth.Act) error
-	// Confine limits what callers do in clusters; nil sets no limit. It requires
-	// Authorize.
+	// Confine limits what callers do in clusters. With Authorize and without Confine, they may do nothing there.
 	Confine *confine.Policy
 	// WhatIf predicts what follows from the changes of a preview.
 	WhatIf *whatif.Service

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/recipe/arm"
@@ -69,7 +70,7 @@ func TestRadiusImportInRecipeCreatesChildResources(t *testing.T) {
 	p := newPlane(t, func(p *plane) {
 		p.workers = 1
 		driver := arm.New(arm.Options{Fetcher: oci.New(oci.Options{AllowFiles: true}), Resolver: p.resolver, Now: time.Now})
-		p.engine = recipe.NewEngine(recipe.Options{
+		p.engine = recipe.NewEngine(authority.Unconfined, recipe.Options{
 			Drivers:   map[string]recipe.Driver{"bicep": driver},
 			Canonical: func(t string) (string, bool) { return t, true },
 			Load: func(ctx context.Context, id core.ID) (core.Resource, error) {

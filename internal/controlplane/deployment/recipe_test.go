@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/recipe/arm"
@@ -104,7 +105,7 @@ func TestRecipeCreatesControlPlaneResources(t *testing.T) {
 // withTemplateRecipes runs recipes from template files.
 func withTemplateRecipes(p *plane) {
 	driver := arm.New(arm.Options{Fetcher: oci.New(oci.Options{AllowFiles: true}), Resolver: p.resolver, Now: time.Now})
-	p.engine = recipe.NewEngine(recipe.Options{
+	p.engine = recipe.NewEngine(authority.Unconfined, recipe.Options{
 		Drivers:   map[string]recipe.Driver{"template": driver},
 		Canonical: func(t string) (string, bool) { return t, true },
 		Load: func(ctx context.Context, id core.ID) (core.Resource, error) {

@@ -25,6 +25,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/bicep"
 	"github.com/radial-project/radial/internal/engine/bicep/typeindex"
 	"github.com/radial-project/radial/internal/engine/oci"
@@ -114,10 +115,11 @@ func newWorld(t *testing.T, change ...func(*plane)) *world {
 			Drivers:  map[string]recipe.Driver{"template": arm.New(arm.Options{Fetcher: recipes, Resolver: p.resolver, Now: time.Now})},
 			Rendered: container.Drivers(container.NewRenderer(container.RendererOptions{Resolver: p.resolver})), Load: load,
 		}
+		policy := authority.Unconfined
 		if p.confine != nil {
-			o.Guard = p.confine.ForRecipe
+			policy = p.confine
 		}
-		p.engine = recipe.NewEngine(o)
+		p.engine = recipe.NewEngine(policy, o)
 	})...)
 	cluster := clustertest.Start(t)
 	w := &world{plane: p, namespaces: [2]string{p.namespace, cluster.Namespace(t, "other")}}

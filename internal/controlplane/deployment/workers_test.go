@@ -13,6 +13,7 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/tenant"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/recipe/arm"
@@ -31,7 +32,7 @@ func TestWaitingOperationsDoNotOccupyWorkers(t *testing.T) {
 	t.Parallel()
 	p := newPlane(t, func(p *plane) {
 		driver := arm.New(arm.Options{Fetcher: oci.New(oci.Options{AllowFiles: true}), Resolver: p.resolver, Now: time.Now})
-		p.workers, p.engine = 1, recipe.NewEngine(recipe.Options{
+		p.workers, p.engine = 1, recipe.NewEngine(authority.Unconfined, recipe.Options{
 			Drivers:   map[string]recipe.Driver{"template": driver},
 			Canonical: func(t string) (string, bool) { return t, true },
 			Load: func(ctx context.Context, id core.ID) (core.Resource, error) {

@@ -41,6 +41,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/observe"
 	"github.com/radial-project/radial/internal/controlplane/server"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
@@ -131,7 +132,7 @@ func startControlPlane(t *testing.T, cluster *rest.Config, m *telemetry.Metrics)
 		Now:      time.Now, NewGUID: uuid.NewString,
 	})
 	types := manifest.NewRegistry(manifest.Builtin()...)
-	engine := recipe.NewEngine(recipe.Options{
+	engine := recipe.NewEngine(authority.Unconfined, recipe.Options{
 		Drivers: map[string]recipe.Driver{"bicep": observe.Driver("bicep", driver, m)}, Canonical: types.Canonical,
 		Load: func(ctx context.Context, id core.ID) (core.Resource, error) {
 			r, _, err := instrumented.Get(ctx, id)

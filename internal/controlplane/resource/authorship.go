@@ -2,8 +2,10 @@ package resource
 
 import (
 	"context"
+	"encoding/json"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/recipe"
 )
 
 // Writers classifies the principals that have written a resource. It is empty if they were not recorded, as in
@@ -25,6 +27,19 @@ type Authorship struct {
 	// Unapproved lists the namespaces, as cluster/namespace, that were added to an environment by a principal
 	// who does not administer the plane.
 	Unapproved []string `json:"unapproved,omitempty"`
+	// Authors lists the principals other than root who have changed an environment or its settings. It is nil for what
+	// earlier releases stored.
+	Authors []Author `json:"authors,omitzero"`
+}
+
+// Author is a principal who has changed an environment or its settings.
+type Author struct {
+	// Identity is the caller as package auth encodes it.
+	Identity json.RawMessage `json:"identity"`
+	// Links lists the linked resources whose secrets the author could read at the time.
+	Links []core.ID `json:"links,omitempty"`
+	// Assumed means that an earlier release recorded only the author's name.
+	Assumed bool `json:"assumed,omitempty"`
 }
 
 // Change is a write that is about to be committed.
@@ -36,6 +51,18 @@ type Change struct {
 
 // AuthorshipFunc returns the authorship that a resource has after a change.
 type AuthorshipFunc func(ctx context.Context, c Change) (Authorship, error)
+
+// checkAuthor asks early whether a caller may write an environment, because sealing it fetches templates with its logins.
+func (p *Provider) checkAuthor(ctx context.Context, req Request, stored core.Resource, s Subject) error {
+	if !recipe.IsEnvironment(s.ID.Type()) {
+		return nil
+	}
+	properties, err := encode(s.Properties)
+	if err != nil {
+		return err
+	}
+	return p.recordAuthorship(ctx, req, stored, &core.Resource{ID: s.ID, Properties: properties, Owner: s.Owner}, false)
+}
 
 // recordAuthorship computes the authorship that results from a write and stores it in the status of next.
 func (p *Provider) recordAuthorship(ctx context.Context, req Request, stored core.Resource, next *core.Resource, runsRecipe bool) error {

@@ -1,6 +1,7 @@
 package resource
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"maps"
@@ -34,6 +35,18 @@ type Proposal struct {
 	Empty bool `json:"empty,omitempty"`
 	// From and To describe the template before and after the change. Only [Catalogs.Propose] sets them.
 	From, To string `json:"-"`
+}
+
+// addsSecret reports whether the change sets a parameter that the catalog would seal.
+func (p Proposal) addsSecret() bool {
+	for _, v := range p.Change.Parameters {
+		given, _ := encode(normalizeNumbers(v))
+		isGiven := func(secret any) bool { text, _ := encode(normalizeNumbers(secret)); return bytes.Equal(text, given) }
+		if v != nil && slices.ContainsFunc(p.Secrets, isGiven) {
+			return true
+		}
+	}
+	return false
 }
 
 // registration is the entry of a recipe in the properties of its catalog.
@@ -191,6 +204,9 @@ func (c Catalogs) withProposal(ctx context.Context, catalog core.Resource, propo
 		return catalog, err
 	}
 	entry.apply(proposal.Change)
+	if recipe.IsPack(catalog.ID.Type()) && proposal.addsSecret() {
+		entry.fields[recipe.SealedField] = true
+	}
 	catalog.Properties, err = encode(props)
 	return catalog, err
 }

@@ -116,6 +116,9 @@ func (c *Controller) runInert(ctx context.Context, job *worker.Job, props map[st
 		return worker.Outcome{}, err
 	}
 	var next Status
+	if status.Authorship.Writers == WritersOthers { // A later write by root must not make it root's.
+		next.Authorship = status.Authorship
+	}
 	if stale.reason != "" {
 		next.Recipe, next.Authorship = status.Recipe, status.Authorship
 		stale.record(job, &next, job.Outputs, nil)

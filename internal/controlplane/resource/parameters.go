@@ -155,7 +155,7 @@ func openParameters(ctx context.Context, id core.ID, props map[string]any, open 
 }
 
 // withOpenParameters returns an environment or a recipe pack with its recipe
-// parameters opened.
+// parameters opened. The result must not be stored.
 func (p *Provider) withOpenParameters(ctx context.Context, r core.Resource) (core.Resource, error) {
 	if !bytes.Contains(r.Properties, []byte(seal.Envelope)) {
 		return r, nil
@@ -164,8 +164,16 @@ func (p *Provider) withOpenParameters(ctx context.Context, r core.Resource) (cor
 	if err != nil {
 		return r, err
 	}
-	if _, err := openParameters(ctx, r.ID, props, p.opts.Sealer.Open); err != nil {
+	opened, err := openParameters(ctx, r.ID, props, p.opts.Sealer.Open)
+	if err != nil {
 		return r, err
+	}
+	for _, set := range recipe.ParameterSets(r.ID.Type(), props) {
+		for name := range set.Values {
+			if _, sealed := opened[parameterPath(set, name)]; sealed && recipe.IsPack(r.ID.Type()) {
+				set.MarkSealed()
+			}
+		}
 	}
 	r.Properties, err = encode(props)
 	return r, err

@@ -244,6 +244,9 @@ func (p *Provider) prepare(
 	if err := p.admit(ctx, &subject, body.Owner); err != nil {
 		return store.Write{}, err
 	}
+	if err := p.checkAuthor(ctx, req, stored, subject); err != nil {
+		return store.Write{}, err
+	}
 	sealed, err := p.seal(ctx, subject, stored)
 	if err != nil {
 		return store.Write{}, err

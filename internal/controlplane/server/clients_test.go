@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/recipe/arm"
@@ -104,7 +105,7 @@ func TestGetMetadataReadsParametersFromTemplate(t *testing.T) {
 	}
 	var a *api
 	driver := arm.New(arm.Options{Fetcher: oci.New(oci.Options{AllowFiles: true})})
-	engine := recipe.NewEngine(recipe.Options{
+	engine := recipe.NewEngine(authority.Unconfined, recipe.Options{
 		Drivers: map[string]recipe.Driver{"bicep": driver},
 		Load: func(ctx context.Context, id core.ID) (core.Resource, error) {
 			r, _, err := a.Store.Get(ctx, id)

@@ -51,11 +51,19 @@ func (s *Server) explain(w http.ResponseWriter, r *armhttp.Request) error {
 	return armhttp.WriteJSON(w, http.StatusOK, explanation)
 }
 
+// observer returns the resolver for diagnoses and the topology, which authorize each object that they show. It is nil without clusters.
+func (s *Server) observer() extension.Resolver {
+	if s.o.Deployments.Resolver == nil {
+		return nil
+	}
+	return extension.WithGuard(s.o.Deployments.Resolver, extension.Unrestricted)
+}
+
 func (s *Server) inspectCluster(ctx context.Context, name string) (diagnose.Cluster, error) {
 	if s.o.Deployments.Resolver == nil {
 		return nil, core.Errorf(core.CodeTarget, "the server has no access to clusters")
 	}
-	return kubernetes.Resolve(ctx, s.o.Deployments.Resolver, extension.Scope{Extension: scope.Kubernetes, Cluster: name})
+	return kubernetes.Resolve(ctx, s.observer(), extension.Scope{Extension: scope.Kubernetes, Cluster: name})
 }
 
 // explainedPlane implements [diagnose.Plane] with the server's store.

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
 
@@ -127,7 +128,7 @@ func TestResourceInsideARecipeFollowsOnlyItsOwner(t *testing.T) {
 		_, _, err := run.Resources.Put(ctx, core.MustParseID(appsPath+"inner"), ucp, body, false)
 		return recipe.Result{Definition: run.Definition}, err
 	}}
-	a := start(t, Options{Recipes: recipe.NewEngine(recipe.Options{Drivers: map[string]recipe.Driver{"bicep": d}})})
+	a := start(t, Options{Recipes: recipe.NewEngine(authority.Unconfined, recipe.Options{Drivers: map[string]recipe.Driver{"bicep": d}})})
 	a.putPolicies(otherEnvID, "Delete", "Delete")
 	wantInner := func(environment string) {
 		t.Helper()

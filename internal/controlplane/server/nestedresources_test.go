@@ -10,6 +10,7 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
@@ -56,7 +57,8 @@ func TestRecipeCreatesAndDeletesControlPlaneResources(t *testing.T) {
 	}})
 	types := manifest.NewRegistry(manifest.Builtin()...)
 	a := start(t, Options{
-		Workers: 1, Recipes: recipe.NewEngine(recipe.Options{Drivers: map[string]recipe.Driver{"bicep": driver}, Canonical: types.Canonical}),
+		Workers: 1, Recipes: recipe.NewEngine(authority.Unconfined,
+			recipe.Options{Drivers: map[string]recipe.Driver{"bicep": driver}, Canonical: types.Canonical}),
 	})
 
 	a.succeed(a.want(a.send("PUT", provisioned("db"), props(map[string]any{"environment": envID})), 201))

@@ -12,6 +12,7 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/server"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/recipe/arm"
@@ -48,7 +49,7 @@ func startEcho(t *testing.T) *echoPlane {
 	p.api = start(t, Options{
 		Log:  slog.New(slog.NewTextHandler(p.log, &slog.HandlerOptions{Level: slog.LevelDebug})),
 		Keys: server.KeyOptions{Beat: 50 * time.Millisecond, Grace: time.Millisecond},
-		Recipes: recipe.NewEngine(recipe.Options{
+		Recipes: recipe.NewEngine(authority.Unconfined, recipe.Options{
 			Drivers: map[string]recipe.Driver{"bicep": driver},
 			Load: func(ctx context.Context, id core.ID) (core.Resource, error) {
 				r, _, err := p.Store.Get(ctx, id)

@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/store"
 )
@@ -234,7 +235,7 @@ func TestMostSpecificRecipeParameterWins(t *testing.T) {
 	a := start(t, Options{})
 	a.Stop()
 	types := a.Server.Types()
-	b := &api{startInstance(t, Options{Dir: a.Dir, Recipes: recipe.NewEngine(recipe.Options{
+	b := &api{startInstance(t, Options{Dir: a.Dir, Recipes: recipe.NewEngine(authority.Unconfined, recipe.Options{
 		Drivers: map[string]recipe.Driver{"bicep": d}, Canonical: types.Canonical,
 		Load: func(ctx context.Context, id core.ID) (core.Resource, error) { return loadPack(ctx, id) },
 	})}), t}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/testenv/wait"
@@ -29,7 +30,7 @@ func startRefresh(t *testing.T) *refreshFixture {
 	t.Parallel()
 	f := &refreshFixture{blocked: make(chan struct{}, 10), release: make(chan struct{})}
 	d := &driver{execute: f.execute, remove: func(context.Context, []core.Output) error { return f.failure() }}
-	f.options.Recipes = recipe.NewEngine(recipe.Options{
+	f.options.Recipes = recipe.NewEngine(authority.Unconfined, recipe.Options{
 		Drivers: map[string]recipe.Driver{"bicep": d},
 		Load: func(ctx context.Context, id core.ID) (core.Resource, error) {
 			r, _, err := f.Store.Get(ctx, id)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
 
@@ -17,7 +18,7 @@ func startWithOutputPerRecipe(t *testing.T) (a *api, deleted func() int) {
 		outputs := []core.Output{output(run.Definition.Name)}
 		return recipe.Result{Definition: run.Definition, Outputs: outputs}, run.Record(ctx, outputs, nil)
 	}}
-	recipes := recipe.NewEngine(recipe.Options{
+	recipes := recipe.NewEngine(authority.Unconfined, recipe.Options{
 		Drivers: map[string]recipe.Driver{"bicep": d},
 		Load: func(ctx context.Context, id core.ID) (core.Resource, error) {
 			r, _, err := a.Store.Get(ctx, id)

@@ -234,7 +234,7 @@ func (s *Server) createServices() (err error) {
 		Workless: o.NoWorkers, Confine: o.Deployments.Confine, WhatIf: s.whatIf(),
 	})
 	s.topology = topology.New(topology.Options{
-		Store: o.Store, Feed: o.Feed, Outline: s.provider.Outline, Resolver: o.Deployments.Resolver, Cluster: o.Deployments.Base.Cluster,
+		Store: o.Store, Feed: o.Feed, Outline: s.provider.Outline, Resolver: s.observer(), Cluster: o.Deployments.Base.Cluster,
 		Log: o.Log, Stopping: s.stopping,
 	})
 	return nil

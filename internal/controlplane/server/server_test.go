@@ -14,6 +14,7 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
 
@@ -287,7 +288,7 @@ func (d *driver) count() int {
 // engine returns a real recipe engine that uses d.
 func engine(d *driver) *recipe.Engine {
 	types := manifest.NewRegistry(manifest.Builtin()...)
-	return recipe.NewEngine(recipe.Options{Drivers: map[string]recipe.Driver{"bicep": d}, Canonical: types.Canonical})
+	return recipe.NewEngine(authority.Unconfined, recipe.Options{Drivers: map[string]recipe.Driver{"bicep": d}, Canonical: types.Canonical})
 }
 
 // output returns a created Deployment as a recipe output.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/recipe/arm"
@@ -36,7 +37,7 @@ func (r *randomRecipe) Fetch(context.Context, oci.Reference) (oci.Content, error
 func TestRecipeRunsAgainOnlyAfterAChange(t *testing.T) {
 	t.Parallel()
 	source := &randomRecipe{}
-	a := start(t, Options{Recipes: recipe.NewEngine(recipe.Options{
+	a := start(t, Options{Recipes: recipe.NewEngine(authority.Unconfined, recipe.Options{
 		Drivers:   map[string]recipe.Driver{"bicep": arm.New(arm.Options{Fetcher: source, Now: time.Now, NewGUID: rand.Text})},
 		Canonical: manifest.NewRegistry(manifest.Builtin()...).Canonical,
 	})})

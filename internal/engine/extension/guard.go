@@ -1,13 +1,16 @@
 package extension
 
 import (
+	"cmp"
 	"context"
 	"strings"
+
+	"github.com/radial-project/radial/internal/core"
 )
 
 // Guard decides which objects of a cluster one run may use with the server's
-// credentials. Implementations are pointers, so that a [Scope] stays comparable,
-// and are safe for concurrent use.
+// credentials. A nil Guard allows nothing. Implementations are comparable, as a
+// [Scope] is, and are safe for concurrent use.
 type Guard interface {
 	// Check returns an error of core.CodeForbidden for an access that is refused.
 	// A target calls it before it touches an object, and again with the live object
@@ -36,14 +39,27 @@ type Access struct {
 // Metadata is the part of an object's metadata that a [Guard] needs.
 type Metadata struct{ Labels, Annotations map[string]string }
 
-// WithGuard returns a resolver whose Kubernetes targets check every access with g. A nil guard allows
-// everything.
-func WithGuard(r Resolver, g Guard) Resolver {
-	if g == nil {
-		return r
-	}
-	return withGuard{r, g}
-}
+// Unrestricted is the guard of root, and of whoever uses their own credentials. It allows everything.
+var Unrestricted Guard = unrestricted{}
+
+type unrestricted struct{}
+
+func (unrestricted) Check(context.Context, Access) error { return nil }
+
+// Refuse returns a guard that refuses every access with err.
+func Refuse(err error) Guard { return &refusal{err} }
+
+type refusal struct{ err error }
+
+func (r *refusal) Check(context.Context, Access) error { return r.err }
+
+var noGuard = Refuse(core.Errorf(core.CodeForbidden, "the run has no authority in clusters"))
+
+// Check checks an access with g. A nil guard refuses it.
+func Check(ctx context.Context, g Guard, a Access) error { return cmp.Or(g, noGuard).Check(ctx, a) }
+
+// WithGuard returns a resolver whose Kubernetes targets check every access with g. A nil guard allows nothing.
+func WithGuard(r Resolver, g Guard) Resolver { return withGuard{r, cmp.Or(g, noGuard)} }
 
 type withGuard struct {
 	resolver Resolver
@@ -54,6 +70,9 @@ type withGuard struct {
 func (w withGuard) Resolve(ctx context.Context, cache *RunCache, s Scope, secrets Secrets) (Target, error) {
 	if s.Extension == "" || strings.EqualFold(s.Extension, "Kubernetes") {
 		s.Guard = w.guard
+	}
+	if w.resolver == nil {
+		return nil, core.Errorf(core.CodeTarget, "cannot use the extension %s: this run has no clusters or extensions", s.Extension)
 	}
 	return w.resolver.Resolve(ctx, cache, s, secrets)
 }

@@ -82,5 +82,5 @@ func (b *Builder) readSecret(ctx context.Context, run recipe.Run, name string) (
 			resolver = b.Target
 		}
 	}
-	return recipeconfig.KubernetesSecret(ctx, extension.WithGuard(resolver, run.Guard), run.Scope, name)
+	return recipeconfig.KubernetesSecret(ctx, extension.WithGuard(resolver, run.Guard()), run.Scope, name)
 }

@@ -53,7 +53,7 @@ func (e *Engine) Check(ctx context.Context, environment core.Resource, resourceT
 	if unsupported != nil {
 		return Finding{Unread: unsupported}, nil
 	}
-	d.Config = e.Config(environment)
+	d.Authority = e.forReading(environment)
 	declared, err := driver.Parameters(ctx, d)
 	if err != nil {
 		return Finding{Unread: err}, nil

@@ -1,32 +1,16 @@
 package recipe
 
 import (
-	"cmp"
 	"context"
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/oci"
-	"github.com/radial-project/radial/internal/engine/recipeconfig"
 )
-
-// Config returns the settings and credentials of an environment for one run.
-func (e *Engine) Config(environment core.Resource) *recipeconfig.Config {
-	// Only the location is needed. Without it, a Secret that lacks a namespace is reported when it is read.
-	env, _ := ReadEnvironment(context.Background(), environment, NoPacks)
-	return e.config(env)
-}
-
-func (e *Engine) config(env Environment) *recipeconfig.Config {
-	return e.o.Config.For(env.resource, extension.Scope{
-		Extension: "Kubernetes", Cluster: cmp.Or(env.Cluster, e.o.Cluster, core.LocalCluster), Namespace: env.Namespace,
-	})
-}
 
 // Reference returns the recipe's location in an OCI registry, with the environment's logins and keys.
 func (d Definition) Reference() oci.Reference {
-	return oci.Reference{Path: d.Path, Version: d.Version, PlainHTTP: d.PlainHTTP, Settings: d.Config}
+	return oci.Reference{Path: d.Path, Version: d.Version, PlainHTTP: d.PlainHTTP, Settings: d.Authority.Settings()}
 }
 
 // Digest returns the current digest of a recipe that [Engine.Parameters] returned, or "" if its driver has none.
@@ -46,7 +30,7 @@ func (e *Engine) Pin(ctx context.Context, environment core.Resource, d Definitio
 	if strings.HasPrefix(strings.ToLower(d.Path), "file:") {
 		return "", core.Errorf(core.CodeBadRequest, "a local file or folder cannot be pinned: publish it to a registry")
 	}
-	d.Config = e.Config(environment)
+	d.Authority = e.forReading(environment)
 	digest, err := e.Digest(ctx, d)
 	switch {
 	case err != nil:
@@ -64,7 +48,7 @@ func (d Definition) driverSettings(ctx context.Context) (any, error) {
 	if !strings.EqualFold(d.Kind, "terraform") {
 		return nil, nil
 	}
-	return d.Config.TerraformInputs(ctx)
+	return d.Authority.Settings().TerraformInputs(ctx)
 }
 
 // settingsFingerprint is like driverSettings, but unreadable settings count as changed, so that the run reports them.

@@ -5,40 +5,53 @@ import (
 	"context"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
 // deletion returns the request to a driver to delete some of a resource's outputs.
-func (e *Engine) deletion(ctx context.Context, outputs []core.Output, r Request) Deletion {
-	d := Deletion{
-		Outputs: outputs, Record: r.Record, Resources: r.Resources, Config: e.Config(r.Environment),
-		Owner: r.Resource.ID, Progress: r.progress, State: r.State, Request: &r,
+func (e *Engine) deletion(outputs []core.Output, r Request) Deletion {
+	return Deletion{
+		Outputs: outputs, Record: r.Record, Resources: r.Resources, Owner: r.Resource.ID, Progress: r.progress, State: r.State, Request: &r,
+		Reissue: func(ctx context.Context, stored authority.Record) (authority.Authority, error) {
+			return e.reissue(ctx, r, stored)
+		},
 	}
-	if e.o.Guard != nil {
-		d.Guard = &outputGuard{d.Owner, outputs, sync.OnceValues(func() (extension.Guard, error) { return e.o.Guard(ctx, r) })}
-	}
-	return d
 }
+
+// AuthorityOf returns the authority for code that was stored with a record.
+func (d Deletion) AuthorityOf(ctx context.Context, stored authority.Record) (authority.Authority, error) {
+	if d.Reissue == nil {
+		return authority.Authority{}, nil
+	}
+	return d.Reissue(ctx, stored)
+}
+
+// InventoryGuard is the guard with which the server itself examines and deletes the objects in an inventory. They were authorized
+// when they were created, and must remain deletable after a grant is revoked. No recipe's code may run with it.
+var InventoryGuard = extension.Unrestricted
+
+// Guard returns the guard of the run's authority.
+func (r Run) Guard() extension.Guard { return r.Definition.Authority.Guard() }
 
 // GuardWithOutputs returns the run's guard, extended for drivers that read and delete their previous outputs during a run.
 func (r Run) GuardWithOutputs() extension.Guard {
-	if r.Guard == nil {
-		return nil
+	if r.Guard() == extension.Unrestricted {
+		return extension.Unrestricted
 	}
-	return &outputGuard{r.Owner, r.Previous, func() (extension.Guard, error) { return r.Guard, nil }}
+	return &outputGuard{r.Owner, r.Previous, r.Guard()}
 }
 
 // outputGuard allows reading and deleting outputs even if the environment no longer grants their namespace. It leaves
-// every other access to the guard of a run, which it builds only when needed.
+// every other access to the guard of a run.
 type outputGuard struct {
 	owner    core.ID
 	outputs  []core.Output
-	runGuard func() (extension.Guard, error)
+	runGuard extension.Guard
 }
 
 func (g *outputGuard) Check(ctx context.Context, a extension.Access) error {
@@ -50,11 +63,7 @@ func (g *outputGuard) Check(ctx context.Context, a extension.Access) error {
 	if created && (a.Object == nil || !a.Write && strings.EqualFold(owner, g.owner.String())) {
 		return nil
 	}
-	guard, err := g.runGuard()
-	if err != nil || guard == nil {
-		return err
-	}
-	return guard.Check(ctx, a)
+	return extension.Check(ctx, g.runGuard, a)
 }
 
 // keepListed keeps the previous outputs that the recipe no longer creates but lists in result.resources.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/authority/authoritytest"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
@@ -16,10 +17,11 @@ func (revokedGrant) Check(context.Context, extension.Access) error {
 }
 
 func TestOutputsStayDeletableAfterTheirNamespaceIsRevoked(t *testing.T) {
-	run := Run{Owner: core.GroupID("g").Resource("Applications.Core/extenders", "db"), Guard: revokedGrant{}, Previous: []core.Output{
+	run := Run{Owner: core.GroupID("g").Resource("Applications.Core/extenders", "db"), Previous: []core.Output{
 		{ID: core.KubernetesID("local", "n", "", "Secret", "created"), Managed: true},
 		{ID: core.KubernetesID("local", "n", "", "Secret", "listed")},
 	}}
+	run.Definition.Authority = authoritytest.For(t, nil, core.Resource{}, extension.Scope{}, revokedGrant{})
 	ownedBy := func(owner string) map[string]any {
 		return map[string]any{"metadata": map[string]any{"annotations": map[string]any{radapp.AnnotationOwner: owner}}}
 	}

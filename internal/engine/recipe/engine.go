@@ -13,6 +13,7 @@ import (
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/core/workload"
+	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipeconfig"
 )
@@ -32,16 +33,17 @@ type Options struct {
 	Canonical func(resourceType string) (string, bool)
 	// Cluster is used for environments that specify none. The default is the local cluster.
 	Cluster string
-	// Guard returns the guard for a run. If nil, runs are unrestricted.
-	Guard func(context.Context, Request) (extension.Guard, error)
 }
 
 // Engine runs recipes. It is stateless and safe for concurrent use.
-type Engine struct{ o Options }
+type Engine struct {
+	o      Options
+	issuer authority.Issuer
+}
 
-// NewEngine returns an Engine.
-func NewEngine(o Options) *Engine {
-	return &Engine{o}
+// NewEngine returns an Engine whose runs have the authority that a policy gives them.
+func NewEngine(policy authority.Policy, o Options) *Engine {
+	return &Engine{o, authority.Issuer{Policy: policy, Settings: o.Config}}
 }
 
 // Request holds the inputs for running the recipe of one resource.
@@ -169,11 +171,8 @@ func (e *Engine) prepare(ctx context.Context, env Environment, r Request) (Drive
 	if err != nil {
 		return nil, partial, err
 	}
-	var guard extension.Guard
-	if e.o.Guard != nil {
-		if guard, err = e.o.Guard(ctx, r); err != nil {
-			return nil, partial, err
-		}
+	if def.Authority, err = e.issuer.ForRun(ctx, e.subject(r, env, def)); err != nil {
+		return nil, partial, err
 	}
 	return driver, Run{
 		Definition: def,
@@ -182,7 +181,6 @@ func (e *Engine) prepare(ctx context.Context, env Environment, r Request) (Drive
 		Supplied:   slices.Collect(maps.Keys(selected.Parameters)),
 		Owner:      r.Resource.ID,
 		Scope:      scope,
-		Guard:      guard,
 		Previous:   r.Previous,
 		Record:     r.Record,
 		Progress:   r.progress,
@@ -214,7 +212,7 @@ func (e *Engine) Parameters(
 	if driverErr != nil {
 		return def, nil, driverErr.WithTarget(env.ID.String())
 	}
-	def.Config = e.Config(environment)
+	def.Authority = e.forReading(environment)
 	params, err := driver.Parameters(ctx, def)
 	return def, params, err
 }
@@ -233,9 +231,7 @@ func (e *Engine) definition(env Environment, resourceType, name string) (Definit
 	if e.renderer(resourceType) != nil {
 		return Definition{Name: DefaultName, Kind: KindRendered}, nil
 	}
-	def, err := env.Lookup(resourceType, name, e.o.Canonical)
-	def.Config = e.config(env)
-	return def, err
+	return env.Lookup(resourceType, name, e.o.Canonical)
 }
 
 func (e *Engine) driver(kind, resourceType string) (Driver, *core.Error) {
@@ -271,7 +267,7 @@ func (e *Engine) delete(ctx context.Context, outputs []core.Output, r Request, c
 		if err != nil {
 			return err.WithTarget(r.Resource.ID.String())
 		}
-		d := e.deletion(ctx, groups[kind], r)
+		d := e.deletion(groups[kind], r)
 		d.Cause, d.Keep = cause, keep
 		if err := driver.Delete(ctx, d); err != nil {
 			return err

@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
@@ -67,7 +68,7 @@ func request() Request {
 }
 
 func engine(d Driver) *Engine {
-	return NewEngine(Options{Drivers: map[string]Driver{"bicep": d, "template": d}, Canonical: canonical})
+	return NewEngine(authority.Unconfined, Options{Drivers: map[string]Driver{"bicep": d, "template": d}, Canonical: canonical})
 }
 
 func TestExecuteBuildsRecipeContext(t *testing.T) {
@@ -152,7 +153,7 @@ func TestParametersMergeByPrecedence(t *testing.T) {
 	 "providers":{"kubernetes":{"namespace":"ns"}},"recipePacks":["pack"],
 	 "recipeParameters":{"Applications.Link/redisCaches":{"b":"environment","c":"environment"}}}`)}
 	r.Properties = map[string]any{"recipe": map[string]any{"parameters": map[string]any{"C": "developer", "d": map[string]any{"x": 1}}}}
-	e := NewEngine(Options{Drivers: map[string]Driver{"bicep": d}, Canonical: canonical,
+	e := NewEngine(authority.Unconfined, Options{Drivers: map[string]Driver{"bicep": d}, Canonical: canonical,
 		Load: func(_ context.Context, id core.ID) (core.Resource, error) {
 			if !id.Equal(group.Resource("Radius.Core/recipePacks", "pack")) {
 				return core.Resource{}, core.Errorf(core.CodeNotFound, "%s does not exist", id)
@@ -292,7 +293,7 @@ func TestExecutePrunesStaleOutputsOnlyOnSuccess(t *testing.T) {
 // The environment now registers another kind of recipe, and the original template is unavailable.
 func TestDeleteUsesOriginalDriver(t *testing.T) {
 	original, current := &fakeDriver{}, &fakeDriver{}
-	e := NewEngine(Options{Drivers: map[string]Driver{"template": original, "terraform": current}, Canonical: canonical})
+	e := NewEngine(authority.Unconfined, Options{Drivers: map[string]Driver{"template": original, "terraform": current}, Canonical: canonical})
 	r := request()
 	r.Environment = environment(`{"recipes":{"Applications.Datastores/redisCaches":{"default":{"templateKind":"terraform",
 		"templatePath":"gone"}}}}`)

@@ -59,6 +59,8 @@ type packRecipe struct {
 	PlainHTTP      bool           `json:"plainHttp"`
 	DeletionPolicy string         `json:"deletionPolicy"`
 	Outputs        map[string]any `json:"outputs"`
+	// Sealed is [SealedField].
+	Sealed bool `json:"$hasSecrets"`
 }
 
 // ReadEnvironment decodes an environment. load reads recipe packs; it is not
@@ -118,6 +120,14 @@ func (e *Environment) readRadius(ctx context.Context, r core.Resource, load func
 	return e.readPacks(ctx, props.RecipePacks, load)
 }
 
+// PackID returns the pack to which an entry of an environment's recipePacks refers. A bare name is in the environment's resource group.
+func PackID(environment core.ID, ref string) core.ID {
+	if id, err := core.ParseID(ref); err == nil {
+		return id
+	}
+	return environment.Resource("Radius.Core/recipePacks", ref)
+}
+
 // readPacks adds the recipes of the packs. After a conflict it reads on and prefers the recipe with the policy Retain,
 // because deletions use the result despite the error.
 func (e *Environment) readPacks(
@@ -126,10 +136,7 @@ func (e *Environment) readPacks(
 	type origin struct{ pack, typ string }
 	from := map[string]origin{} // by lower-case type
 	for _, ref := range packs {
-		id, err := core.ParseID(ref)
-		if err != nil { // A bare name refers to a pack in the environment's resource group.
-			id = e.ID.Resource("Radius.Core/recipePacks", ref)
-		}
+		id := PackID(e.ID, ref)
 		pack, err := load(ctx, id)
 		if err != nil {
 			return core.Errorf(core.CodeRecipeNotFound, "environment %q refers to the recipe pack %s: %w", e.Name, id, err).WithTarget(id.String())
@@ -151,7 +158,7 @@ func (e *Environment) readPacks(
 			}
 			from[strings.ToLower(typ)] = origin{id.Name(), typ}
 			def := Definition{Name: DefaultName, Kind: cmp.Or(d.Kind, d.RecipeKind), Path: cmp.Or(d.Source, d.RecipeLocation),
-				Parameters: d.Parameters, PlainHTTP: d.PlainHTTP, DeletionPolicy: d.DeletionPolicy, Outputs: d.Outputs}
+				Parameters: d.Parameters, PlainHTTP: d.PlainHTTP, DeletionPolicy: d.DeletionPolicy, Outputs: d.Outputs, pack: &pack, sealed: d.Sealed}
 			e.Recipes[typ] = map[string]Definition{DefaultName: def}
 		}
 	}

@@ -37,6 +37,16 @@ type ParameterSet struct {
 	registration       map[string]any
 }
 
+// SealedField is set to true in the registration of a recipe when a pack's sealed parameters for it are opened. It is never stored.
+const SealedField = "$hasSecrets"
+
+// MarkSealed sets [SealedField] in the registration to which the values belong.
+func (s ParameterSet) MarkSealed() {
+	if s.registration != nil {
+		s.registration[SealedField] = true
+	}
+}
+
 // ParameterSets finds all values for recipe parameters in the properties of a
 // resource: those for its own recipe, and those that environments and recipe
 // packs hold for the recipes of others.
@@ -114,7 +124,7 @@ func (e *Engine) declarations(ctx context.Context, environment core.Resource, se
 	}
 	def := Definition{
 		Kind: text("templateKind", "kind", "recipeKind"), Path: text("templatePath", "source", "recipeLocation"),
-		Version: text("templateVersion"), PlainHTTP: set.registration["plainHttp"] == true, Config: e.Config(environment),
+		Version: text("templateVersion"), PlainHTTP: set.registration["plainHttp"] == true, Authority: e.forReading(environment),
 	}
 	driver, err := e.driver(def.Kind, "")
 	if err != nil {

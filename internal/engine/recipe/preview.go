@@ -140,7 +140,7 @@ func (e *Engine) previewDelete(ctx context.Context, outputs []core.Output, r Req
 		if driverErr != nil {
 			return nil, driverErr
 		}
-		d := e.deletion(ctx, groups[kind], r)
+		d := e.deletion(groups[kind], r)
 		d.Cause, d.Keep, d.Record = cmp.Or(r.Cause, deletion.OwnerDeleted), r.Keep, nil
 		more, err := []Change(nil), ErrNoPreview
 		if previewer, ok := driver.(DeletionPreviewer); ok {

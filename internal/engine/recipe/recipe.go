@@ -11,8 +11,8 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/extension"
-	"github.com/radial-project/radial/internal/engine/recipeconfig"
 )
 
 // Definition is a recipe as an operator registered it.
@@ -34,8 +34,12 @@ type Definition struct {
 	DeletionPolicy string `json:"deletionPolicy,omitempty"`
 	// Digest is the content's digest, recorded when a run first read it.
 	Digest string `json:"digest,omitempty"`
-	// Config holds the settings and credentials of the environment. The engine sets it before it calls a driver.
-	Config *recipeconfig.Config `json:"-"`
+	// Authority is all that the recipe may use. The engine sets it before it calls a driver.
+	Authority authority.Authority `json:"-"`
+
+	// pack is the recipe pack that registers the recipe, if one does, and sealed is true if that gives it a sealed parameter.
+	pack   *core.Resource
+	sealed bool
 }
 
 // Context is the value of a recipe's "context" parameter.
@@ -108,8 +112,6 @@ type Run struct {
 	// Owner is the resource's ID, and Scope is where its outputs are created.
 	Owner core.ID
 	Scope extension.Scope
-	// Guard limits what the run does in clusters; nil allows everything.
-	Guard extension.Guard
 	// Previous is the inventory before the run.
 	Previous []core.Output
 	// Record updates the inventory. Drivers call it with all planned outputs before creating the first one, and
@@ -143,11 +145,9 @@ type Deletion struct {
 	// Cause is why the outputs are to be deleted, and Keep is as in [Result].
 	Cause deletion.Cause
 	Keep  map[string]deletion.Keep
-	// Guard is for drivers that run the recipe's code. It allows what a run may do, and access to Outputs.
-	Guard extension.Guard
-	// Config holds the environment's current settings.
-	Config *recipeconfig.Config
-	// The remaining fields are as in [Run]. The environment in Request is zero if it no longer exists.
+	// Reissue returns the authority for code that a driver has stored with a record. Drivers call it through [Deletion.AuthorityOf].
+	Reissue func(context.Context, authority.Record) (authority.Authority, error)
+	// The remaining fields are as in [Run]. The environment in Request need not be the one that created the outputs.
 	Owner     core.ID
 	Progress  func(message string)
 	State     StateStore

@@ -43,6 +43,7 @@ func (e *Engine) Settings(ctx context.Context, r Request) (Settings, error) {
 	}
 	parameters := mergeParameters(def.Parameters, env.parametersFor(resourceType, e.o.Canonical), selected.Parameters)
 	values := []any{def.Kind, def.Path, def.Version, def.PlainHTTP, def.Outputs, parameters, env.Namespace}
+	def.Authority = e.issuer.ForReading(env.resource, e.location(env))
 	driverSettings, err := def.driverSettings(ctx)
 	if driverSettings != nil {
 		values = append(values, driverSettings)

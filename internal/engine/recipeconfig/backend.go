@@ -25,7 +25,7 @@ type Backend struct {
 type BackendAccess struct {
 	Backend
 	Credentials map[string]string `json:"credentials,omitempty"`
-	// Guard limits the Kubernetes Secrets that the authors of the settings may use. It is nil if they may use all.
+	// Guard limits the Kubernetes Secrets that the authors of the settings may use. It is never stored.
 	Guard extension.Guard `json:"-"`
 }
 
@@ -62,8 +62,15 @@ func (c *Config) Backend(ctx context.Context) (b BackendAccess, err error) {
 	}
 	if b.Type != "kubernetes" {
 		b.Credentials, err = c.Secret(ctx, secret)
-	} else if b.Cluster = cmp.Or(b.Cluster, c.scope.Cluster); c.reader.Guard != nil {
-		b.Guard, err = c.reader.Guard(ctx, c.environment, s.holder)
+	} else {
+		b.Cluster = cmp.Or(b.Cluster, c.scope.Cluster)
+		b.Guard, err = c.BackendGuard(ctx)
 	}
 	return b, err
+}
+
+// BackendGuard returns the guard for a state in a Kubernetes Secret. It also applies to a backend that the settings no longer name.
+func (c *Config) BackendGuard(ctx context.Context) (extension.Guard, error) {
+	s, _ := c.section(ctx, "terraform") // If the settings are unreadable, their holder is the environment or has no known author.
+	return c.policy.ForSecret(ctx, c.environment, s.holder)
 }

@@ -8,7 +8,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
+	"sync"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/document"
@@ -37,27 +39,61 @@ type Reader struct {
 	Open func(id core.ID, path string, sealed any) (any, error)
 	// Resolver gives access to Kubernetes Secrets.
 	Resolver extension.Resolver
-	// Guard returns the guard for a Kubernetes Secret that the resource holder names for an environment. If Guard
-	// is nil, every Secret may be read.
-	Guard func(ctx context.Context, environment, holder core.Resource) (extension.Guard, error)
+}
+
+// Policy decides which secrets the settings of an environment may use.
+type Policy interface {
+	// ForSecret returns the guard for a Kubernetes Secret that the resource holder names for an environment.
+	ForSecret(ctx context.Context, environment, holder core.Resource) (extension.Guard, error)
+	// CheckLink returns an error of core.CodeForbidden unless the authors of holder, which is an environment or its
+	// settings, may read the secrets of target.
+	CheckLink(ctx context.Context, holder core.Resource, target core.ID) error
 }
 
 // Config gives access to the settings of one environment. It reads them on demand, so that a mistake in a setting
 // fails only the recipes that need it. A nil Config has no settings. It is safe for concurrent use.
 type Config struct {
 	reader      *Reader
+	policy      Policy
 	environment core.Resource
 	scope       extension.Scope
 	cache       extension.RunCache
+
+	mu sync.Mutex
+	// opened is the result of OpenedLinks.
+	opened []core.ID
 }
 
 // For returns the Config of an environment whose own cluster and namespace are given by scope. The Config caches
-// what it reads, so it must not outlive a run. A nil Reader returns nil.
-func (r *Reader) For(environment core.Resource, scope extension.Scope) *Config {
-	if r == nil {
+// what it reads, so it must not outlive a run. Without a Reader or a policy, it returns nil.
+func (r *Reader) For(policy Policy, environment core.Resource, scope extension.Scope) *Config {
+	if r == nil || policy == nil {
 		return nil
 	}
-	return &Config{reader: r, environment: environment, scope: scope}
+	return &Config{reader: r, policy: policy, environment: environment, scope: scope}
+}
+
+// follow reads a resource with secrets that holder refers to, if the authors of holder may still use them.
+func (c *Config) follow(ctx context.Context, holder core.Resource, id core.ID) (core.Resource, error) {
+	if err := c.policy.CheckLink(ctx, holder, id); err != nil {
+		return core.Resource{}, err
+	}
+	c.mu.Lock()
+	if holder.ID.Equal(c.environment.ID) && !slices.ContainsFunc(c.opened, id.Equal) {
+		c.opened = append(c.opened, id)
+	}
+	c.mu.Unlock()
+	return c.reader.Load(ctx, id)
+}
+
+// OpenedLinks returns the settings and secrets that the environment itself refers to, and that have been read so far.
+func (c *Config) OpenedLinks() []core.ID {
+	if c == nil {
+		return nil
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return slices.Clone(c.opened)
 }
 
 // section is the settings of one driver.
@@ -99,7 +135,7 @@ func (c *Config) loadSection(ctx context.Context, property, ref string) (section
 	if !ok || !strings.EqualFold(id.Type(), "Radius.Core/"+property) {
 		return s, s.invalid("%[1]s must be the ID of a Radius.Core/%[1]s resource", property)
 	}
-	r, err := c.reader.Load(ctx, id)
+	r, err := c.follow(ctx, c.environment, id)
 	if core.IsCode(err, core.CodeNotFound) {
 		return s, s.invalid("%s was not found: create it, or remove %s", id, property)
 	}
@@ -119,8 +155,12 @@ func SettingsOf(properties map[string]any) (ids []core.ID) {
 
 // NamesSecrets reports whether resources of a type can name a Kubernetes Secret on behalf of an environment.
 func NamesSecrets(resourceType string) bool {
-	return strings.EqualFold(resourceType, typeBicepSettings) || strings.EqualFold(resourceType, TypeTerraformSettings) ||
-		strings.EqualFold(resourceType, typeSecretStore)
+	return IsSettings(resourceType) || strings.EqualFold(resourceType, typeSecretStore)
+}
+
+// IsSettings reports whether resources of a type hold the settings of a driver.
+func IsSettings(resourceType string) bool {
+	return strings.EqualFold(resourceType, typeBicepSettings) || strings.EqualFold(resourceType, TypeTerraformSettings)
 }
 
 // parseLink parses the ID of a control plane resource. It accepts only the form for which a write checks the

@@ -29,7 +29,7 @@ func newConfig(environment, settings string) *Config {
 		}
 		return core.Resource{ID: id, Properties: []byte(stored[id.Name()])}, nil
 	}}
-	return reader.For(core.Resource{Properties: []byte(ids.Replace(environment))}, extension.Scope{})
+	return reader.For(anyLink{}, core.Resource{Properties: []byte(ids.Replace(environment))}, extension.Scope{})
 }
 
 func TestBothKindsOfEnvironmentResolveAndRedactSecrets(t *testing.T) {
@@ -102,4 +102,13 @@ func TestGitUsesALoginOnlyForItsServer(t *testing.T) {
 			t.Errorf("%s: got %q, want the password: %t", url, out, want)
 		}
 	}
+}
+
+// anyLink is a policy that allows every link, and no Kubernetes Secret.
+type anyLink struct{}
+
+func (anyLink) CheckLink(context.Context, core.Resource, core.ID) error { return nil }
+
+func (anyLink) ForSecret(context.Context, core.Resource, core.Resource) (extension.Guard, error) {
+	return nil, nil
 }

@@ -51,7 +51,7 @@ func (c *Config) secret(ctx context.Context, s section, ref string) (map[string]
 				typeSecretStore, typeSecret)
 		}
 		if id, ok := parseLink(ref); ok {
-			values, err = c.storedSecret(ctx, id)
+			values, err = c.storedSecret(ctx, s.holder, id)
 		} else {
 			values, err = c.clusterSecret(ctx, s.holder, ref)
 		}
@@ -81,8 +81,8 @@ func (c *Config) value(ctx context.Context, s section, ref string, keys ...strin
 func trimLine(v string) string { return strings.TrimRight(v, "\r\n") }
 
 // storedSecret returns the values of a secret store or a Radius.Security/secrets resource.
-func (c *Config) storedSecret(ctx context.Context, id core.ID) (map[string]string, error) {
-	r, err := c.reader.Load(ctx, id)
+func (c *Config) storedSecret(ctx context.Context, holder core.Resource, id core.ID) (map[string]string, error) {
+	r, err := c.follow(ctx, holder, id)
 	if err != nil {
 		return nil, err
 	}
@@ -145,18 +145,15 @@ func (c *Config) clusterSecret(ctx context.Context, holder core.Resource, ref st
 	if parts == nil {
 		return nil, errors.New("its property resource must be [<namespace>/]<name> of a Kubernetes Secret")
 	}
-	scope, resolver := c.scope, c.reader.Resolver
+	scope := c.scope
 	if scope.Namespace = cmp.Or(parts[1], scope.Namespace); scope.Namespace == "" {
 		return nil, errors.New("the environment has no namespace: refer to the Secret as <namespace>/<name>")
 	}
-	if c.reader.Guard != nil {
-		guard, err := c.reader.Guard(ctx, c.environment, holder)
-		if err != nil {
-			return nil, err
-		}
-		resolver = extension.WithGuard(resolver, guard)
+	guard, err := c.policy.ForSecret(ctx, c.environment, holder)
+	if err != nil {
+		return nil, err
 	}
-	return KubernetesSecret(ctx, resolver, scope, parts[2])
+	return KubernetesSecret(ctx, extension.WithGuard(c.reader.Resolver, guard), scope, parts[2])
 }
 
 // KubernetesSecret returns the decoded data of a Secret in the cluster and namespace of scope.

@@ -119,6 +119,13 @@ func (c *Config) TerraformInputs(ctx context.Context) (any, error) {
 	return []any{settings.Providers, v}, nil
 }
 
+// TerraformVersion identifies the result of [Config.TerraformInputs]. It is stored with a module.
+func (c *Config) TerraformVersion(ctx context.Context) string {
+	settings, _ := c.TerraformInputs(ctx)
+	raw, _ := json.Marshal(settings)
+	return string(raw)
+}
+
 func (c *Config) variables(ctx context.Context, s section) (_ map[string]string, err error) {
 	var v variables
 	if err := s.decode(s.common, &v); err != nil {

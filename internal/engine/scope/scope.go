@@ -63,18 +63,28 @@ type Resolver struct {
 	mu      sync.Mutex
 	members map[string]*member
 	finders map[string]Finder
+	// guard applies to a scope that has none.
+	guard extension.Guard
 }
 
 var _ extension.Resolver = (*Resolver)(nil)
 
-// NewResolver returns a resolver for the given member clusters and for UserOwned scopes. A member's connection
-// is reused until the cluster rejects its credentials.
-func NewResolver(clusters map[string]Connect) *Resolver {
+// NewSharedResolver returns a resolver for a server, whose credentials are not those of its callers. A scope without a
+// guard is refused every object. The resolver knows UserOwned scopes, and no member cluster yet.
+func NewSharedResolver() *Resolver {
 	r := &Resolver{members: map[string]*member{}, finders: map[string]Finder{}}
+	r.Type(TypeUserOwned, UserOwned{})
+	return r
+}
+
+// NewResolver returns a resolver for a program that has its user's own credentials, and so needs no guards. It knows the given
+// member clusters and UserOwned scopes. A member's connection is reused until the cluster rejects its credentials.
+func NewResolver(clusters map[string]Connect) *Resolver {
+	r := NewSharedResolver()
+	r.guard = extension.Unrestricted
 	for name, c := range clusters {
 		r.Member(name, Member{Connect: c})
 	}
-	r.Type(TypeUserOwned, UserOwned{})
 	return r
 }
 
@@ -100,7 +110,7 @@ func (r *Resolver) Resolve(
 	if err != nil {
 		return nil, err
 	}
-	return &target{conn, cmp.Or(s.Namespace, location.Namespace), s.Guard, cache}, nil
+	return &target{conn, cmp.Or(s.Namespace, location.Namespace), cmp.Or(s.Guard, r.guard), cache}, nil
 }
 
 func (r *Resolver) find(ctx context.Context, s extension.Scope, secrets extension.Secrets) (Location, error) {

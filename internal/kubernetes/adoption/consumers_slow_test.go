@@ -17,6 +17,7 @@ import (
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/testenv/servertest"
 )
@@ -57,7 +58,7 @@ func TestReplacedDatabaseRemainsUntilWorkloadsHaveRolledOut(t *testing.T) {
 		t.Run(field, func(t *testing.T) {
 			t.Parallel()
 			s, driver := prepare(t), &databaseDriver{deleted: make(chan string, 10)}
-			engine := recipe.NewEngine(recipe.Options{Drivers: map[string]recipe.Driver{"template": driver}})
+			engine := recipe.NewEngine(authority.Unconfined, recipe.Options{Drivers: map[string]recipe.Driver{"template": driver}})
 			s.server.Recipes.OnExecute(engine.Execute)
 			s.server.Recipes.OnDelete(engine.Delete)
 			s.server.Put(servertest.EnvironmentID("default"), servertest.APIVersion, `{"properties":{"compute":{"kind":"kubernetes"},

@@ -20,6 +20,7 @@ import (
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/recipe/arm"
@@ -31,7 +32,7 @@ import (
 // startWithDatabase provisions the Recipe db with the bundled Redis recipe, and connects a workload of every kind.
 func startWithDatabase(t *testing.T) (s *system, password string) {
 	s = prepare(t)
-	engine := recipe.NewEngine(recipe.Options{Drivers: map[string]recipe.Driver{"template": arm.New(arm.Options{
+	engine := recipe.NewEngine(authority.Unconfined, recipe.Options{Drivers: map[string]recipe.Driver{"template": arm.New(arm.Options{
 		Fetcher: bundledRedis{}, Resolver: s.resolver(), Now: time.Now,
 	})}})
 	s.server.Recipes.OnExecute(engine.Execute)

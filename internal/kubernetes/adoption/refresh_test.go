@@ -13,6 +13,7 @@ import (
 
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/controlplane/server"
+	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/recipe/arm"
@@ -31,7 +32,8 @@ func TestChangedRegistrationReachesAnAdoptedWorkload(t *testing.T) {
 	s := prepare(t)
 	s.server = servertest.StartWith(t, func(o *server.Options) {
 		driver := arm.New(arm.Options{Fetcher: oci.New(oci.Options{AllowFiles: true}), Now: time.Now, NewGUID: uuid.NewString})
-		o.Loopback, o.Recipes = true, recipe.NewEngine(recipe.Options{Drivers: map[string]recipe.Driver{"template": driver}})
+		o.Loopback, o.Recipes = true, recipe.NewEngine(authority.Unconfined,
+			recipe.Options{Drivers: map[string]recipe.Driver{"template": driver}})
 	})
 	s.api = client.New(s.server.URL, client.Options{})
 	register := func(password string) {

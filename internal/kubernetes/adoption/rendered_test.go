@@ -21,6 +21,7 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 	renderer "github.com/radial-project/radial/internal/controlplane/container"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/scope"
@@ -37,7 +38,7 @@ func (s *system) resolver() *scope.Resolver {
 // enableRendering makes the control plane render containers into the cluster. Other types still use the fake
 // cloud.
 func (s *system) enableRendering() {
-	engine := recipe.NewEngine(recipe.Options{
+	engine := recipe.NewEngine(authority.Unconfined, recipe.Options{
 		Rendered: renderer.Drivers(renderer.NewRenderer(renderer.RendererOptions{Resolver: s.resolver()})),
 	})
 	s.server.Recipes.OnExecute(func(ctx context.Context, r recipe.Request) (recipe.Result, error) {

@@ -23,6 +23,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/cloud"
 	"github.com/radial-project/radial/internal/core/identity"
+	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/scope"
@@ -47,7 +48,7 @@ func (s *fixture) startControlPlane() *controlPlane {
 	}})
 	p := servertest.StartWith(s.t, func(o *server.Options) {
 		o.Types = manifest.NewRegistry(manifest.Builtin()...)
-		o.Recipes = recipe.NewEngine(recipe.Options{
+		o.Recipes = recipe.NewEngine(authority.Unconfined, recipe.Options{
 			Canonical: o.Types.Canonical,
 			Rendered:  renderer.Drivers(renderer.NewRenderer(renderer.RendererOptions{Resolver: resolver})),
 		})

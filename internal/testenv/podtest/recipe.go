@@ -15,6 +15,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/oci"
@@ -84,7 +85,7 @@ func (r *Recipe) Try(properties, parameters map[string]any) (recipe.Result, erro
 	if err := errors.Join(err, os.WriteFile(r.path, r.Template, 0o644)); err != nil {
 		r.t.Fatal(err)
 	}
-	engine := recipe.NewEngine(recipe.Options{Drivers: map[string]recipe.Driver{"template": arm.New(arm.Options{
+	engine := recipe.NewEngine(authority.Unconfined, recipe.Options{Drivers: map[string]recipe.Driver{"template": arm.New(arm.Options{
 		Fetcher: oci.New(oci.Options{AllowFiles: true}), Resolver: statusResolver{r}, Now: time.Now, NewGUID: uuid.NewString,
 	})}})
 	result, err := engine.Execute(r.t.Context(), recipe.Request{

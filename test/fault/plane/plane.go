@@ -20,6 +20,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/controlplane/server"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
@@ -149,7 +150,7 @@ func newRecipeEngine(c Config, st store.Reader, types *manifest.Registry) (*reci
 	driver := arm.New(arm.Options{
 		Fetcher: oci.New(oci.Options{AllowFiles: true}), Resolver: resolver, Now: time.Now, NewGUID: uuid.NewString,
 	})
-	return recipe.NewEngine(recipe.Options{
+	return recipe.NewEngine(authority.Unconfined, recipe.Options{
 		Drivers:   map[string]recipe.Driver{"template": driver},
 		Rendered:  container.Drivers(container.NewRenderer(container.RendererOptions{Resolver: resolver})),
 		Canonical: types.Canonical, Cluster: core.LocalCluster,

@@ -108,4 +108,6 @@ func (c *Cluster) WithName(name string) *Cluster {
 }
 
 // Target returns a target for the cluster with the given default namespace.
-func (c *Cluster) Target(namespace string) *Target { return &Target{c: c, namespace: namespace} }
+func (c *Cluster) Target(namespace string) *Target {
+	return &Target{c: c, namespace: namespace, guard: extension.Unrestricted}
+}

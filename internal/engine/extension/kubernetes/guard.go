@@ -13,19 +13,19 @@ import (
 )
 
 // ForRun returns a copy of t that shares state with the other targets of a run and checks each access with g. A
-// nil guard allows everything.
+// nil guard allows nothing.
 func (t *Target) ForRun(cache *extension.RunCache, g extension.Guard) *Target {
 	return &Target{c: t.c, namespace: t.namespace, guard: g, cache: cache}
 }
 
 // authorize adds the object's address to access and checks it with the guard.
 func (t *Target) authorize(ctx context.Context, a objectHandle, access extension.Access) error {
-	if t.guard == nil {
+	if t.guard == extension.Unrestricted {
 		return nil
 	}
 	access.Cluster, access.Group, access.Kind = t.c.name, a.gvk.Group, a.gvk.Kind
 	access.Namespace, access.Name, access.Lookup = a.object.GetNamespace(), a.object.GetName(), t.lookupMetadata
-	if err := t.guard.Check(ctx, access); err != nil {
+	if err := extension.Check(ctx, t.guard, access); err != nil {
 		return core.Errorf(core.CodeOf(err), "cannot use %s in cluster %q: %w", a.description, t.c.name, err)
 	}
 	return nil
@@ -36,7 +36,7 @@ func (t *Target) authorize(ctx context.Context, a objectHandle, access extension
 // the apply replaces their content and may make them acceptable. Secrets are always checked, because their type
 // is immutable.
 func (t *Target) authorizeChange(ctx context.Context, a objectHandle, live *unstructured.Unstructured) error {
-	if t.guard == nil || createdByRadial(live) && !isSecret(live) {
+	if t.guard == extension.Unrestricted || createdByRadial(live) && !isSecret(live) {
 		return nil
 	}
 	return t.authorize(ctx, a, extension.Access{Write: true, Object: live.Object, Foreign: !createdByRadial(live)})

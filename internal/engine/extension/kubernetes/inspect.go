@@ -10,10 +10,10 @@ import (
 	"sigs.k8s.io/cli-utils/pkg/kstatus/status"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extension"
 )
 
-// Inspect reads an object for a diagnosis. It refuses Secrets. It does not ask the guard, so the caller must authorize
-// the access.
+// Inspect reads an object for a diagnosis. It refuses Secrets. Like [Target.ClientForKind], it leaves the authorization to the caller.
 func (t *Target) Inspect(ctx context.Context, gk schema.GroupKind, namespace, name string) (*unstructured.Unstructured, error) {
 	client, err := t.inspector(ctx, gk, namespace)
 	if err != nil {
@@ -53,10 +53,14 @@ func (t *Target) inspector(ctx context.Context, gk schema.GroupKind, namespace s
 }
 
 // ClientForKind returns a client for observing the objects of a kind, in a version that the cluster serves, and
-// whether they are namespaced. It refuses Secrets. The client is not guarded, so the caller decides who sees its results.
+// whether they are namespaced. It refuses Secrets. The client is not guarded, so the target must be unrestricted, and the
+// caller decides who sees its results.
 func (t *Target) ClientForKind(
 	ctx context.Context, gk schema.GroupKind,
 ) (client dynamic.NamespaceableResourceInterface, namespaced bool, err error) {
+	if t.guard != extension.Unrestricted {
+		return nil, false, core.Errorf(core.CodeForbidden, "cannot observe cluster %q with the authority of a confined run", t.c.name)
+	}
 	gvk, k, err := t.c.lookupAny(ctx, gk.WithVersion("v1")) // Most kinds have this version, which saves a request.
 	if err != nil {
 		return nil, false, err

@@ -61,7 +61,8 @@ func TestProxyConfinesAProgramToItsOwnersObjects(t *testing.T) {
 			Owner:  core.GroupID("team").Resource("Test.Resources/things", owner), Inventory: visibleObjects{},
 		}
 	}
-	guarded, other, resumed, plan := proxy("a", &contentGuard{namespace}), proxy("b", nil), proxy("a", nil), proxy("a", nil)
+	root := extension.Unrestricted
+	guarded, other, resumed, plan := proxy("a", &contentGuard{namespace}), proxy("b", root), proxy("a", root), proxy("a", root)
 	plan.ReadOnly = true
 	for _, step := range []struct {
 		proxy         *Proxy
@@ -119,6 +120,7 @@ func TestProxyListsOnlyOwnSecretsIfTheClusterRefusesTheList(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	root := extension.Unrestricted
 	inventory, secrets := hidingOne{visibleObjects{}}, "namespaces/"+namespace+"/secrets"
 	send := func(owner string, i Inventory, g extension.Guard, method, path, body string) *httptest.ResponseRecorder {
 		r, w := httptest.NewRequestWithContext(t.Context(), method, "/api/v1/"+path, strings.NewReader(body)), httptest.NewRecorder()
@@ -132,17 +134,18 @@ func TestProxyListsOnlyOwnSecretsIfTheClusterRefusesTheList(t *testing.T) {
 	// The inventory also has a Secret that was deleted, and one that now belongs to another resource.
 	for name, owner := range map[string]string{"one": "a", "two": "a", "refused": "a", "hidden": "a", "gone": "a", "taken": "b"} {
 		body := fmt.Sprintf(`{"metadata":{"name":%[1]q,"labels":{"name":%[1]q}},"stringData":{%[1]q:"x"}}`, name)
-		if w := send(owner, inventory, nil, "POST", secrets, body); w.Code != 200 {
+		if w := send(owner, inventory, root, "POST", secrets, body); w.Code != 200 {
 			t.Fatal(w.Body)
 		}
 	}
-	send("a", maps.Clone(inventory.visibleObjects), nil, "DELETE", secrets+"/gone", "")
+	send("a", maps.Clone(inventory.visibleObjects), root, "DELETE", secrets+"/gone", "")
 	guard := &contentGuard{namespace}
 	for _, step := range []struct {
 		guard      extension.Guard
 		path, want string
 	}{
-		{nil, secrets, "200 one refused two"},
+		{root, secrets, "200 one refused two"},
+		{nil, secrets, "403"},
 		{guard, secrets, "200 one two"},
 		{guard, secrets + "?labelSelector=name+in+(two,taken)", "200 two"},
 		{guard, secrets + "?fieldSelector=type%3DOpaque,metadata.name!%3Dtwo", "200 one"},
@@ -150,9 +153,9 @@ func TestProxyListsOnlyOwnSecretsIfTheClusterRefusesTheList(t *testing.T) {
 		{guard, secrets + "?labelSelector=(", "400"},
 		{guard, secrets + "?watch=true", "403"},
 		{guard, "namespaces/default/secrets", "403"},
-		{nil, "namespaces/default/secrets", "200"},
-		{nil, "secrets", "403"},
-		{nil, "namespaces/" + namespace + "/configmaps", "403"},
+		{root, "namespaces/default/secrets", "200"},
+		{root, "secrets", "403"},
+		{root, "namespaces/" + namespace + "/configmaps", "403"},
 	} {
 		w := send("a", inventory, step.guard, "GET", step.path, "")
 		var list corev1.SecretList

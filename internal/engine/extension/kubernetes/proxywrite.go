@@ -188,7 +188,7 @@ func (c *proxyCall) prepareUpdate(ctx context.Context, desired, live *unstructur
 		desired.SetResourceVersion(live.GetResourceVersion())
 	}
 	c.body, _ = json.Marshal(desired.Object)
-	if c.target.guard == nil {
+	if c.target.guard == extension.Unrestricted {
 		return nil
 	}
 	effect, err := c.send(ctx, c.request().Param("dryRun", metav1.DryRunAll))

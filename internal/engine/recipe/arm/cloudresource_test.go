@@ -21,6 +21,7 @@ import (
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
@@ -71,7 +72,7 @@ func TestRecipeWaitsForCloudResource(t *testing.T) {
 
 	controlPlane := w.ConfigFor(t, ankkatest.ControlPlane)
 	file := filepath.Join(t.TempDir(), "recipe.json")
-	engine := recipe.NewEngine(recipe.Options{Drivers: map[string]recipe.Driver{"template": arm.New(arm.Options{
+	engine := recipe.NewEngine(authority.Unconfined, recipe.Options{Drivers: map[string]recipe.Driver{"template": arm.New(arm.Options{
 		Fetcher: oci.New(oci.Options{AllowFiles: true}),
 		Resolver: scope.NewResolver(map[string]scope.Connect{"local": func(context.Context) (*kubernetes.Cluster, error) {
 			return kubernetes.New("local", controlPlane, kubernetes.Options{ReadyTimeout: wait.Timeout})

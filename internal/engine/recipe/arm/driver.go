@@ -94,7 +94,7 @@ func (d *Driver) Execute(ctx context.Context, run recipe.Run) (recipe.Result, er
 	if err != nil {
 		return recipe.Result{}, err
 	}
-	deployed, err := d.engine(run.Resources, run.Owner.Scope(), run.Guard).Deploy(ctx, request)
+	deployed, err := d.engine(run.Resources, run.Owner.Scope(), run.Guard()).Deploy(ctx, request)
 	if err != nil {
 		return recipe.Result{}, deploymentError(deployed, err, def)
 	}
@@ -176,7 +176,7 @@ func parameters(t *lang.Template, run recipe.Run) (map[string]any, error) {
 
 // Delete implements recipe.Driver. Each output records its own scope.
 func (d *Driver) Delete(ctx context.Context, q recipe.Deletion) error {
-	waiting, err := d.engine(nil, core.ID{}, nil).Delete(ctx, deploy.DeleteRequest{
+	waiting, err := d.engine(nil, core.ID{}, recipe.InventoryGuard).Delete(ctx, deploy.DeleteRequest{
 		Outputs: q.Outputs, Record: q.Record, Cause: q.Cause, Keep: q.Keep, Log: q.Progress, Resources: q.Resources, Park: q.Resources != nil,
 	})
 	if err == nil && waiting {

@@ -19,6 +19,7 @@ import (
 	clientset "k8s.io/client-go/kubernetes"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
@@ -57,7 +58,7 @@ func newFixture(t *testing.T) *fixture {
 		Now: time.Now, NewGUID: uuid.NewString,
 	})
 	b := &fixture{T: t, namespace: c.Namespace(t, "recipe"), client: client, file: filepath.Join(t.TempDir(), "recipe.json")}
-	b.engine = recipe.NewEngine(recipe.Options{Drivers: map[string]recipe.Driver{"template": driver},
+	b.engine = recipe.NewEngine(authority.Unconfined, recipe.Options{Drivers: map[string]recipe.Driver{"template": driver},
 		Load: func(_ context.Context, id core.ID) (core.Resource, error) {
 			return core.Resource{ID: id, Properties: json.RawMessage(b.pack)}, nil
 		}})

@@ -37,7 +37,8 @@ func (f *fixture) withCluster() *clientset.Clientset {
 	c := clustertest.Start(f.T)
 	f.connect(c.Config)
 	f.run.Scope.Namespace = c.Namespace(f.T, "tofu")
-	f.run.Guard, f.run.Parameters = &namespaceGuard{f.run.Scope.Namespace}, object{"namespace": f.run.Scope.Namespace}
+	f.run.Parameters = object{"namespace": f.run.Scope.Namespace}
+	f.confine(&namespaceGuard{f.run.Scope.Namespace})
 	return clientset.NewForConfigOrDie(c.Config)
 }
 

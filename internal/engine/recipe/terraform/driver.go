@@ -99,11 +99,12 @@ func (d *Driver) load(ctx context.Context, def recipe.Definition) (m *module.Mod
 	if d.o.Disabled != "" {
 		return nil, settings, core.Errorf(core.CodeRecipeInvalid, "%s", d.o.Disabled)
 	}
-	if settings, err = def.Config.Terraform(ctx); err != nil {
+	if settings, err = def.Authority.Settings().Terraform(ctx); err != nil {
 		return nil, settings, err
 	}
-	m, err = d.modules.Fetch(ctx,
-		module.Request{Address: def.Path, Version: def.Version, PlainHTTP: def.PlainHTTP, Settings: settings, Access: def.Config})
+	m, err = d.modules.Fetch(ctx, module.Request{
+		Address: def.Path, Version: def.Version, PlainHTTP: def.PlainHTTP, Settings: settings, Access: def.Authority.Settings(),
+	})
 	return m, settings, err
 }
 
@@ -118,7 +119,7 @@ func (d *Driver) prepare(ctx context.Context, run recipe.Run) (*job, error) {
 		configuration: configuration{Recipe: fmt.Sprintf("recipe %q (%s)", run.Definition.Name, run.Definition.Path), Settings: settings},
 	}
 	j.Environment, j.defaults = strings.ToLower(run.Context.Environment.ID), defaultProviders(run.Context)
-	j.SettingsVersion = settingsVersion(ctx, run.Definition.Config)
+	j.SettingsVersion = run.Definition.Authority.Settings().TerraformVersion(ctx)
 	values, err := inputs(m, run)
 	if err == nil {
 		err = checkEnv(settings.Env)
@@ -187,31 +188,26 @@ func (w *workspace) apply(ctx context.Context, retention string) (err error) {
 	return w.change(ctx, core.CodeRecipeDeployment, args...)
 }
 
-// Delete implements [recipe.Driver]. It destroys with the module, inputs, providers and settings of the last apply.
+// Delete implements [recipe.Driver]. It destroys with the module, inputs, providers, settings and authority of the last apply.
 func (d *Driver) Delete(ctx context.Context, q recipe.Deletion) error {
 	return d.o.State.Delete(ctx, q, func(ctx context.Context, s *tfstate.Session) error {
 		if d.o.Disabled != "" {
 			return core.Errorf(core.CodeRecipeDeletion, "%s", d.o.Disabled)
 		}
-		j := &job{owner: q.Owner, scope: s.Scope(), guard: q.Guard, progress: q.Progress, state: s}
+		j := &job{owner: q.Owner, scope: s.Scope(), guard: s.Guard(), progress: q.Progress, state: s}
 		if json.Unmarshal(s.Configuration(), &j.configuration) != nil {
 			return core.Errorf(core.CodeRecipeDeletion, "the configuration of the last apply is unreadable: deploy the resource again")
 		}
 		redact.Add(ctx, j.Secrets)
-		if j.SettingsVersion == settingsVersion(ctx, q.Config) { // The same settings may refer to rotated secrets.
-			if current, err := q.Config.Terraform(ctx); err == nil {
-				j.Settings = current
-			}
+		settings, advice, err := s.Authority().RenewSettings(ctx, j.Settings, j.SettingsVersion)
+		if err != nil {
+			return err
+		}
+		if j.Settings = settings; advice != "" && q.Progress != nil {
+			q.Progress("warning: " + advice)
 		}
 		return d.inWorkspace(ctx, j, func(w *workspace) error { return w.change(ctx, core.CodeRecipeDeletion, "destroy", "-auto-approve") })
 	})
-}
-
-// settingsVersion identifies an environment's settings without the values of their secrets.
-func settingsVersion(ctx context.Context, c *recipeconfig.Config) string {
-	settings, _ := c.TerraformInputs(ctx)
-	raw, _ := json.Marshal(settings)
-	return string(raw)
 }
 
 // Parameters implements [recipe.Driver]. It omits the context variable.

@@ -14,6 +14,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/engine/authority/authoritytest"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/recipe/terraform/tfstate"
@@ -27,9 +28,11 @@ func TestMain(m *testing.M) { clustertest.Main(m) }
 // fixture runs the recipes of one resource with the real program.
 type fixture struct {
 	*testing.T
-	ctx     context.Context
-	options Options
-	run     recipe.Run
+	ctx         context.Context
+	options     Options
+	run         recipe.Run
+	environment core.Resource
+	guard       extension.Guard
 
 	mu        sync.Mutex
 	inventory map[string]core.Output
@@ -37,7 +40,7 @@ type fixture struct {
 }
 
 func newFixture(t *testing.T, source string) *fixture {
-	f := &fixture{T: t, inventory: map[string]core.Output{}}
+	f := &fixture{T: t, guard: extension.Unrestricted, inventory: map[string]core.Output{}}
 	f.options = Options{Program: tofutest.Program(t), Mirror: tofutest.Mirror(t), AllowFiles: true, Dir: publicDir(t)}
 	t.Parallel()
 	f.ctx, _ = redact.With(t.Context())
@@ -48,6 +51,7 @@ func newFixture(t *testing.T, source string) *fixture {
 		Scope:      extension.Scope{Extension: "Kubernetes", Cluster: core.LocalCluster},
 		State:      recipe.NewMemoryState(), Request: &recipe.Request{}, Record: f.record, Progress: f.progress,
 	}
+	f.authorize(core.Resource{})
 	t.Cleanup(func() {
 		if left, _ := filepath.Glob(filepath.Join(f.options.Dir, "run-*")); len(left) > 0 {
 			t.Errorf("working directories remain: %v", left)
@@ -86,7 +90,19 @@ func (f *fixture) configure(config object) {
 	properties, err := json.Marshal(object{"recipeConfig": config})
 	check(f.T, err)
 	environment := core.Resource{ID: core.GroupID("team").Resource("Applications.Core/environments", "test"), Properties: properties}
-	f.run.Definition.Config = (&recipeconfig.Reader{Resolver: f.options.Resolver}).For(environment, f.run.Scope)
+	f.authorize(environment)
+}
+
+// authorize gives the next runs the settings of an environment.
+func (f *fixture) authorize(environment core.Resource) {
+	f.environment = environment
+	f.run.Definition.Authority = authoritytest.For(f.T, &recipeconfig.Reader{Resolver: f.options.Resolver}, environment, f.run.Scope, f.guard)
+}
+
+// confine sets the guard of the next runs.
+func (f *fixture) confine(guard extension.Guard) {
+	f.guard = guard
+	f.authorize(f.environment)
 }
 
 // next returns a new driver, as on another worker, and the run with the current inventory.
@@ -127,7 +143,7 @@ func (f *fixture) deletion() (*Driver, recipe.Deletion) {
 	d, run := f.next()
 	return d, recipe.Deletion{
 		Outputs: run.Previous, Record: run.Record, Owner: run.Owner, Progress: run.Progress, State: run.State, Request: run.Request,
-		Config: run.Definition.Config, Cause: deletion.OwnerDeleted,
+		Reissue: authoritytest.Reissue(run.Definition.Authority), Cause: deletion.OwnerDeleted,
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	clientset "k8s.io/client-go/kubernetes"
 
+	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
@@ -66,7 +67,7 @@ resource "kubernetes_namespace_v1" "own" {
 	f := newFixture(t, base+configMap("forgotten", "")+configMap("kept", `"helm.sh/resource-policy" = "keep"`)+configMap("plain", ""))
 	client := f.withCluster()
 	own := f.run.Scope.Namespace + "-own"
-	f.run.Guard = nil
+	f.confine(extension.Unrestricted)
 	f.apply()
 
 	f.write("main.tf", base+configMap("plain", "")+"\nremoved {\nfrom = kubernetes_config_map_v1.forgotten\nlifecycle { destroy = false }\n}")
@@ -97,7 +98,7 @@ func TestWhatHelmLeavesStaysForTheNextRelease(t *testing.T) {
 		Verbs: []string{"get", "create", "patch"},
 	})
 	namespace, group := f.run.Scope.Namespace+"-helm", f.run.Scope.Namespace+".example.com"
-	f.run.Guard = nil
+	f.confine(extension.Unrestricted)
 	f.write("chart/Chart.yaml", "{apiVersion: v2, name: a, version: 1.0.0}")
 	f.write("chart/crds/a.yaml", `apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition

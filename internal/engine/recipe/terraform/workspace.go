@@ -41,7 +41,7 @@ type configuration struct {
 	Recipe      string                 `json:"recipe"`
 	Environment string                 `json:"environment"`
 	Settings    recipeconfig.Terraform `json:"settings"`
-	// SettingsVersion is the result of settingsVersion.
+	// SettingsVersion is the result of [recipeconfig.Config.TerraformVersion].
 	SettingsVersion string `json:"settingsVersion"`
 	// Secrets are redacted from messages.
 	Secrets []any `json:"secrets,omitempty"`

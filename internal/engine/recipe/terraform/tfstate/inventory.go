@@ -191,7 +191,7 @@ func (s *Session) judgeDeletion(ctx context.Context, id core.ID, keep deletion.K
 
 // judgeContent asks the rule about a candidate after it has found out what its deletion does to other objects.
 func (m *Manager) judgeContent(ctx context.Context, h handle, c deletion.Candidate, q extension.Inquiry) (deletion.Verdict, error) {
-	target, err := kubernetes.Resolve(ctx, m.resolver, h.Scope)
+	target, err := kubernetes.Resolve(ctx, m.inventory, h.Scope)
 	if err != nil {
 		return deletion.Verdict{}, err
 	}

@@ -31,7 +31,7 @@ type liveObject struct {
 func (m *Manager) inspect(ctx context.Context, h handle) (liveObject, error) {
 	o := liveObject{handle: h}
 	var state extension.State
-	target, err := kubernetes.Resolve(ctx, m.resolver, h.Scope)
+	target, err := kubernetes.Resolve(ctx, m.inventory, h.Scope)
 	if err == nil {
 		state, err = target.Get(ctx, h.Ref)
 	}
@@ -155,7 +155,7 @@ func (m *Manager) deleteObjects(ctx context.Context, q deploy.DeleteRequest) err
 	if len(q.Outputs) == 0 {
 		return nil
 	}
-	_, err := deploy.New(deploy.EngineOptions{Resolver: m.resolver}).Delete(ctx, q)
+	_, err := deploy.New(deploy.EngineOptions{Resolver: m.inventory}).Delete(ctx, q)
 	if core.IsCode(err, deploy.CodeDeleteFailed) {
 		return core.Errorf(core.CodeRecipeDeletion, "%w", err).WithDetails(core.AsError(err).Details...)
 	}

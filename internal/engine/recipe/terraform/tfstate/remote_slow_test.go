@@ -44,7 +44,7 @@ func (f *fixture) editWithOpenTofu(backend string) {
 		f.Errorf("the edit is not in the state: %s", state)
 	}
 	f.apply(5)
-	f.run.Definition.Config = nil
+	f.forgetSettings()
 	f.open() // This moves the state to the control plane.
 	f.wantSerial(5)
 }
@@ -98,14 +98,12 @@ func TestStateInKubernetes(t *testing.T) {
 	f.manager = New(Options{Resolver: scope.NewResolver(map[string]scope.Connect{"local": func(context.Context) (*kubernetes.Cluster, error) {
 		return kubernetes.New("local", cluster.Config, kubernetes.Options{})
 	}})})
-	reader := f.configure(`"type":"kubernetes","namespace":"`+ns+`"`, nil)
-	reader.Guard = func(context.Context, core.Resource, core.Resource) (extension.Guard, error) {
-		return refusingGuard{}, nil
-	}
+	backend := `"type":"kubernetes","namespace":"` + ns + `"`
+	f.configureWithGuard(backend, nil, refusingGuard{})
 	if _, err := f.manager.Open(t.Context(), f.run); err == nil || !strings.Contains(err.Error(), "not granted") {
 		t.Fatalf("in a namespace that is not granted: %v", err)
 	}
-	reader.Guard = nil
+	f.configure(backend, nil)
 	leases, name := clientset.NewForConfigOrDie(cluster.Config).CoordinationV1().Leases(ns), "lock-tfstate-default-"+workspaceName(f.run)
 	f.exerciseBackend(func(locked bool) {
 		if !locked {
@@ -118,4 +116,18 @@ func TestStateInKubernetes(t *testing.T) {
 	})
 	f.editWithOpenTofu(fmt.Sprintf(`{"kubernetes":{"secret_suffix":%q,"namespace":%q,"config_path":%q}}`,
 		workspaceName(f.run), ns, cluster.Kubeconfig))
+
+	f.configure(backend, nil)
+	f.apply(6)
+	// A state that exists is neither continued, moved nor destroyed after its namespace's grant is revoked.
+	for _, settings := range []string{backend, `"type":""`} {
+		f.configureWithGuard(settings, nil, refusingGuard{})
+		_, openErr := f.manager.Open(t.Context(), f.run)
+		_, deleteErr := f.delete()
+		for _, err := range []error{openErr, deleteErr} {
+			if err == nil || !strings.Contains(err.Error(), "not granted") {
+				t.Errorf("with the backend {%s} after the revocation: got %v, want a refusal", settings, err)
+			}
+		}
+	}
 }

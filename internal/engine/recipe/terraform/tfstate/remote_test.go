@@ -16,6 +16,7 @@ import (
 	"testing"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/authority/authoritytest"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/recipeconfig"
@@ -23,7 +24,11 @@ import (
 )
 
 // configure gives the environment a backend with the given JSON fields and secret.
-func (f *fixture) configure(backend string, secret credentials) *recipeconfig.Reader {
+func (f *fixture) configure(backend string, secret credentials) {
+	f.configureWithGuard(backend, secret, extension.Unrestricted)
+}
+
+func (f *fixture) configureWithGuard(backend string, secret credentials, guard extension.Guard) {
 	const providers = "/planes/radius/local/resourceGroups/g/providers/"
 	data := map[string]any{}
 	for key, value := range secret {
@@ -37,14 +42,18 @@ func (f *fixture) configure(backend string, secret credentials) *recipeconfig.Re
 		return r, err
 	}}
 	environment := core.Resource{Properties: fmt.Appendf(nil, `{"terraformSettings":%q}`, providers+recipeconfig.TypeTerraformSettings+"/s")}
-	f.run.Definition.Config = reader.For(environment, extension.Scope{Cluster: core.LocalCluster})
-	return reader
+	f.run.Definition.Authority = authoritytest.For(f.T, reader, environment, extension.Scope{Cluster: core.LocalCluster}, guard)
+}
+
+// forgetSettings gives the next runs root's authority in an environment without settings.
+func (f *fixture) forgetSettings() {
+	f.run.Definition.Authority = authoritytest.For(f.T, nil, core.Resource{}, extension.Scope{}, extension.Unrestricted)
 }
 
 // outsider returns the state in the configured backend, as another program sees it.
 func (f *fixture) outsider() (remote, string) {
 	f.Helper()
-	b, err := f.run.Definition.Config.Backend(f.Context())
+	b, err := f.run.Definition.Authority.Backend(f.Context())
 	f.check(err)
 	r, state, err := f.manager.readRemote(f.Context(), b, workspaceName(f.run))
 	f.check(err)
@@ -60,10 +69,10 @@ func (fencedState) Write(context.Context, map[string][]byte) error {
 
 // exerciseBackend checks the behaviour that all backends share. lock takes or releases the backend's own lock.
 func (f *fixture) exerciseBackend(lock func(bool)) {
-	config := f.run.Definition.Config
-	f.run.Definition.Config = nil
+	config := f.run.Definition.Authority
+	f.forgetSettings()
 	f.apply(1)
-	f.run.Definition.Config = config
+	f.run.Definition.Authority = config
 	f.wantSerial(1)
 	s := f.apply(2)
 	if local, _ := s.readVersion(f.Context(), 2); local != nil {
@@ -98,9 +107,9 @@ func (f *fixture) exerciseBackend(lock func(bool)) {
 	f.acceptLoss(f.wantRefused(CodeMissing))
 	f.apply(4)
 
-	f.run.Definition.Config = nil // A deletion does not need the settings.
+	f.forgetSettings() // A deletion does not need the settings.
 	destroyed, err := f.delete()
-	f.run.Definition.Config = config
+	f.run.Definition.Authority = config
 	if _, left := f.outsider(); destroyed != "configuration 4" || err != nil || left != "" {
 		f.Fatalf("destroyed %q (error %v), and left the state %q", destroyed, err, left)
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/engine/authority/authoritytest"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/platform/sandbox"
@@ -91,8 +92,8 @@ func (f *fixture) delete() (configuration string, err error) {
 	r := f.run
 	d := recipe.Deletion{
 		Cause:   deletion.OwnerDeleted,
-		Outputs: r.Previous, Record: r.Record, Owner: r.Owner, State: r.State, Request: r.Request, Config: r.Definition.Config,
-		Progress: r.Progress,
+		Outputs: r.Previous, Record: r.Record, Owner: r.Owner, State: r.State, Request: r.Request, Progress: r.Progress,
+		Reissue: authoritytest.Reissue(r.Definition.Authority),
 	}
 	err = f.manager.Delete(f.Context(), d, func(_ context.Context, s *Session) error {
 		configuration = string(s.Configuration())

@@ -10,6 +10,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipeconfig"
 )
@@ -30,6 +31,8 @@ type record struct {
 	Edited  bool                       `json:"edited,omitempty"`
 	Scope   extension.Scope            `json:"scope"`
 	Backend recipeconfig.BackendAccess `json:"backend"`
+	// Authority is that of the stored configuration, or of the first run while there is none. Earlier releases did not store it.
+	Authority *authority.Record `json:"authority,omitempty"`
 	// Buffered means that Backend refused the latest state, which is therefore in the control plane's store.
 	Buffered bool `json:"buffered,omitempty"`
 	// Running means that a program has started, and that its last state is not known to be stored.
@@ -82,18 +85,22 @@ func (s *Session) readVersion(ctx context.Context, version int) ([]byte, error) 
 	return decompress(data), err
 }
 
-// load reads the record and the state.
-func (s *Session) load(ctx context.Context) error {
+// load reads the record and the state. It calls authorize before it uses anything that the record names.
+func (s *Session) load(ctx context.Context, authorize func() error) error {
 	data, err := s.read(ctx, s.recordKey())
 	if err != nil {
 		return err
 	}
 	location := "the control plane's store"
-	if json.Unmarshal(data, &s.record) != nil && s.token != "" {
+	unreadable := json.Unmarshal(data, &s.record) != nil
+	if err := authorize(); err != nil {
+		return err
+	}
+	if unreadable && s.token != "" {
 		return s.missingError("is missing from " + location)
 	}
-	if s.record.Backend.Backend == s.configured.Backend {
-		s.record.Backend.Credentials = s.configured.Credentials // They may have been rotated.
+	if s.record.Backend, err = s.Authority().RenewBackend(ctx, s.record.Backend); err != nil {
+		return err
 	}
 	for _, secret := range s.record.Backend.Credentials {
 		redact.Add(ctx, secret)
@@ -164,7 +171,7 @@ func (s *Session) resetOnRequest(ctx context.Context, cause error) error {
 			"and delete the module's resources outside Kubernetes by hand", cause, s.run.Owner, s.token).WithTarget(s.run.Owner.String())
 	}
 	lost := s.record
-	s.record, s.remote, s.state, s.summary = record{Scope: lost.Scope, Foreign: true}, nil, nil, summary{}
+	s.record, s.remote, s.state, s.summary = record{Scope: lost.Scope, Authority: lost.Authority, Foreign: true}, nil, nil, summary{}
 	err := s.loadConfiguration(ctx)
 	for v := lost.Version - 1; err == nil && s.configuration != nil && v > max(0, lost.Version-storedVersions); v-- {
 		if s.state, err = s.readVersion(ctx, v); s.state != nil {
@@ -182,7 +189,7 @@ func (s *Session) resetOnRequest(ctx context.Context, cause error) error {
 func (s *Session) commit(ctx context.Context, next record, others map[string][]byte) error {
 	values := map[string][]byte{}
 	if s.unsaved {
-		values[s.configurationKey()], next.Scope = s.configuration, s.run.Scope
+		values[s.configurationKey()], next.Scope, next.Authority = s.configuration, s.run.Scope, s.authorityRecord()
 	}
 	maps.Copy(values, others)
 	err := s.writeRecord(ctx, next, values)
@@ -293,7 +300,7 @@ func (s *Session) copyToConfigured(ctx context.Context) error {
 func (s *Session) remove(ctx context.Context) error {
 	values, b := s.withoutVersions(), s.record.Backend
 	values[s.configurationKey()] = nil
-	if err := s.commit(ctx, record{Backend: b, Buffered: b.Type != ""}, values); err != nil {
+	if err := s.commit(ctx, record{Backend: b, Authority: s.record.Authority, Buffered: b.Type != ""}, values); err != nil {
 		return err
 	}
 	if b.Type != "" {

@@ -45,13 +45,15 @@ type Options struct {
 
 // Manager opens and deletes workspaces. It is safe for concurrent use.
 type Manager struct {
-	resolver extension.Resolver
-	client   *http.Client
+	// resolver has no guard, and inventory is for the objects that the server itself examines and deletes.
+	resolver, inventory extension.Resolver
+	client              *http.Client
 }
 
 // New returns a Manager.
 func New(o Options) *Manager {
-	return &Manager{o.Resolver, httpclient.New(httpclient.Options{Addresses: o.Addresses, MaxBytes: maxState})}
+	client := httpclient.New(httpclient.Options{Addresses: o.Addresses, MaxBytes: maxState})
+	return &Manager{o.Resolver, extension.WithGuard(o.Resolver, recipe.InventoryGuard), client}
 }
 
 // workspaceName includes the environment, so that the modules and backends of one environment never get the secrets in
@@ -70,10 +72,10 @@ func (m *Manager) OpenReadOnly(ctx context.Context, run recipe.Run) (*Session, e
 
 func (m *Manager) open(ctx context.Context, run recipe.Run) (_ *Session, err error) {
 	s := m.newSession(workspaceName(run), run)
-	if s.configured, err = run.Definition.Config.Backend(ctx); err != nil {
+	if s.configured, err = s.Authority().Backend(ctx); err != nil {
 		return nil, err
 	}
-	if err := s.resetOnRequest(ctx, s.load(ctx)); err != nil {
+	if err := s.resetOnRequest(ctx, s.load(ctx, func() error { return s.inherit(ctx) })); err != nil {
 		return nil, err
 	}
 	s.classifyObjects()
@@ -123,12 +125,9 @@ func (m *Manager) Delete(ctx context.Context, d recipe.Deletion, destroy func(co
 	return m.settleLeftovers(ctx, objects, survivingWorkspaces(d), run)
 }
 
-// loadForDestroy reads the state with the configuration and the scope of its last apply.
+// loadForDestroy reads the state with the configuration, the scope and the authority of its last apply.
 func (s *Session) loadForDestroy(ctx context.Context, d recipe.Deletion) error {
-	if current, err := d.Config.Backend(ctx); err == nil { // Otherwise the stored credentials are used.
-		s.configured = current
-	}
-	err := s.load(ctx)
+	err := s.load(ctx, func() error { return s.reissue(ctx, d) })
 	if err == nil {
 		err = s.loadConfiguration(ctx)
 	}
