@@ -68,7 +68,6 @@ func run(ctx context.Context, c options, log *slog.Logger) (err error) {
 	if p.installation, err = loadInstallation(c); err != nil {
 		return err
 	}
-	c.checkSandbox(log, sandbox.Check())
 	ctrllog.SetLogger(logr.FromSlogHandler(librarylog.Handler(log)))
 	for _, step := range []func(context.Context) error{p.listen, p.openStore, p.openGateway, p.openServer, p.serve} {
 		if err = step(ctx); err != nil {
@@ -173,7 +172,7 @@ func (p *components) openServer(ctx context.Context) error {
 		HealthOnly:  !c.api, NoWorkers: !c.workers, Metrics: metrics, Probes: p.monitoring.probes,
 		Log: p.log, Workers: c.maxOperations, Lease: c.lease, Deadline: c.deadline, Keys: c.key.rotationOptions(),
 		Installation: p.installation, RecipeDeadline: c.recipeDeadline, OperationRetention: c.operationRetention,
-		AuditRetention: c.auditRetention, NoFastTakeover: !c.fastTakeover,
+		AuditRetention: c.auditRetention, NoFastTakeover: !c.fastTakeover, SandboxMissing: c.checkSandbox(p.log, sandbox.Check()),
 	}
 	if generated, ok := p.gatewayDeps.Certificates.(*serving.SelfSigned); ok {
 		o.CABundle = generated.Bundle

@@ -31,7 +31,8 @@ func (c *options) sandbox() sandbox.Sandbox {
 }
 
 // checkSandbox logs a missing sandbox if recipes may run programs. It is no reason to stop, because other recipes still work.
-func (c *options) checkSandbox(log *slog.Logger, problem error) {
+// It reports whether the programs will be refused.
+func (c *options) checkSandbox(log *slog.Logger, problem error) (refused bool) {
 	runsPrograms := c.terraform.enabled || c.developerMode || c.images.address() != ""
 	switch {
 	case problem == nil || !runsPrograms:
@@ -39,5 +40,7 @@ func (c *options) checkSandbox(log *slog.Logger, problem error) {
 		log.Warn("there is no sandbox, so Terraform recipes and build scripts can read the server's files")
 	default:
 		log.Error("there is no sandbox, so Terraform recipes and image builds will fail", "error", problem)
+		return true
 	}
+	return false
 }

@@ -22,7 +22,10 @@ func TestMissingSandboxIsLoggedIfRecipesRunPrograms(t *testing.T) {
 		"not required": {options: options{terraform: terraform}, problem: missing, want: "can read the server's files"},
 	} {
 		var log strings.Builder
-		c.options.checkSandbox(slog.New(slog.NewTextHandler(&log, nil)), c.problem)
+		refused := c.options.checkSandbox(slog.New(slog.NewTextHandler(&log, nil)), c.problem)
+		if refused != strings.Contains(log.String(), "will fail") {
+			t.Errorf("%s: refusal is %t with the log %q", name, refused, log.String())
+		}
 		if got := log.String(); !strings.Contains(got, c.want) || c.want == "" && got != "" {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}

@@ -55,12 +55,18 @@ func (e *examination) checkServer(ctx context.Context) (err error) {
 
 func (e *examination) queryServer(ctx context.Context) error {
 	var info struct {
-		Version string `json:"version"`
+		Version        string `json:"version"`
+		SandboxMissing bool   `json:"sandboxMissing"`
 	}
 	if err := e.api.CallJSON(ctx, http.MethodGet, "/version", nil, nil, &info); err != nil {
 		return err
 	}
-	e.serverVersion = info.Version
+	if e.serverVersion = info.Version; info.SandboxMissing {
+		e.add(Finding{Reason: "SandboxMissing", Object: e.serverObject(),
+			Cause: "the server's kernel has no Landlock, so Terraform recipes and image builds are refused",
+			NextStep: "move the server to nodes with Linux 5.19 or later and Landlock, or, if you trust every recipe, " +
+				"set the chart value workers.sandbox.required=false"})
+	}
 	if err := e.api.CallJSON(ctx, http.MethodGet, "/readyz", nil, nil, nil); err != nil {
 		return err
 	}

@@ -139,7 +139,11 @@ func (s *Server) checkStore(ctx context.Context) error {
 }
 
 func (s *Server) version(w http.ResponseWriter, _ *armhttp.Request) error {
-	return armhttp.WriteJSON(w, http.StatusOK, map[string]string{"version": core.Version, "apiVersion": systemAPIVersion})
+	info := map[string]any{"version": core.Version, "apiVersion": systemAPIVersion}
+	if s.o.SandboxMissing {
+		info["sandboxMissing"] = true
+	}
+	return armhttp.WriteJSON(w, http.StatusOK, info)
 }
 
 // discovery serves the API resource list that the Kubernetes aggregation layer expects at the prefix. The list

@@ -63,6 +63,8 @@ type Options struct {
 	Loopback bool
 	// HealthOnly limits the API to health, version and ExtraRoutes, for a process that only runs workers.
 	HealthOnly bool
+	// SandboxMissing tells clients that this process refuses the programs of recipes, because its system has no sandbox.
+	SandboxMissing bool
 	// NoWorkers indicates that Work will not be called: other processes run the operations that this one
 	// accepts.
 	NoWorkers bool

@@ -8,7 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
+	"regexp"
 	"syscall"
 	"testing"
 	"testing/fstest"
@@ -109,7 +109,7 @@ func TestConcurrentRunsShareNoUser(t *testing.T) {
 	other.Env = append(os.Environ(), "RADIAL_TEST_SERVER=1")
 	out, err := other.Output()
 	must(t, err)
-	for _, id := range strings.Fields(string(out))[:runs] {
+	for _, id := range regexp.MustCompile(`(?m)^\d+$`).FindAllString(string(out), -1) {
 		ids[id] = true
 	}
 	if len(ids) != 2*runs {
