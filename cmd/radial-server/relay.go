@@ -9,7 +9,7 @@ import (
 
 // connectRegistered reaches a registered cluster through its controller. It returns nil for any other name.
 func (p *components) connectRegistered(ctx context.Context, name string) (*kubernetes.Cluster, error) {
-	r := relay.Relay{Store: p.store, Feed: p.feed, Sealer: p.sealer, Now: p.now}
+	r := relay.Relay{Store: p.store, Feed: p.feed, Sealer: p.sealer, Now: p.now, Calls: &relay.Shares{}}
 	if registered, err := r.Registered(ctx, name); !registered {
 		return nil, err
 	}

@@ -23,6 +23,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/project"
 	"github.com/radial-project/radial/internal/controlplane/server"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/share"
 	"github.com/radial-project/radial/internal/core/task"
 	extensions "github.com/radial-project/radial/internal/engine/extension/registry"
 	"github.com/radial-project/radial/internal/platform/atomicfile"
@@ -64,6 +65,7 @@ type components struct {
 // run serves until ctx is done and then waits for in-flight work to stop.
 func run(ctx context.Context, c options, log *slog.Logger) (err error) {
 	task.SetLog(log)
+	share.SetOwnCluster(c.cluster)
 	p := &components{c: c, log: log, feed: changefeed.New(), types: manifest.NewRegistry(manifest.Builtin()...)}
 	if p.installation, err = loadInstallation(c); err != nil {
 		return err

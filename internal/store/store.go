@@ -19,9 +19,11 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"slices"
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/share"
 )
 
 // Store is the complete persistence interface. Implementations are safe for concurrent use.
@@ -334,6 +336,8 @@ type Lease struct {
 	// 0 means no limit.
 	Quotas    map[string]Quota
 	PerTenant int
+	// FullMembers are the member clusters whose namespaces get nothing, unless Quotas has them.
+	FullMembers []string
 }
 
 // Quota limits the operations of one tenant in one call of Lease.
@@ -348,7 +352,15 @@ func (l Lease) QuotaOf(tenant string) Quota {
 	if q, ok := l.Quotas[tenant]; ok {
 		return q
 	}
+	if l.InFullMember(tenant) {
+		return Quota{}
+	}
 	return Quota{Max: cmp.Or(l.PerTenant, l.Max)}
+}
+
+// InFullMember reports whether a tenant is a namespace of one of the [Lease.FullMembers].
+func (l Lease) InFullMember(tenant string) bool {
+	return len(l.FullMembers) > 0 && slices.Contains(l.FullMembers, share.MemberOf(tenant))
 }
 
 // Leased is a leased operation with its current resource and inventory.

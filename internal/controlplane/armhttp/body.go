@@ -2,6 +2,7 @@ package armhttp
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
 	"io"
 	"mime"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/budget"
 )
 
 // maxBodyBytes is the default size limit of a request body.
@@ -44,9 +46,13 @@ func ReadLarge(w http.ResponseWriter, r *Request, maxBytes int64, accepted ...st
 	// Some writers, such as httptest's recorder, do not support deadlines.
 	control := http.NewResponseController(w)
 	_ = control.SetReadDeadline(time.Now().Add(BodyTimeout))
-	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBytes))
+	funds := budget.From(r.Context())
+	source := &chargedBody{Reader: http.MaxBytesReader(w, r.Body, maxBytes), funds: funds, control: control}
+	body, err := io.ReadAll(source)
 	var limit *http.MaxBytesError
 	switch {
+	case source.refusal != nil:
+		return nil, source.refusal
 	case errors.As(err, &limit):
 		return nil, tooLargeError(maxBytes)
 	case err != nil:
@@ -54,7 +60,52 @@ func ReadLarge(w http.ResponseWriter, r *Request, maxBytes int64, accepted ...st
 	}
 	// The deadline is cleared only on success, because net/http drains the rest of the body before it responds.
 	_ = control.SetReadDeadline(time.Time{})
+	if err := funds.Charge(decodedBytes(body, accepted)); err != nil {
+		return nil, err
+	}
 	return body, nil
+}
+
+// chargedBody charges a body to the budget of its request as it arrives, so that a slow client holds no more than it has sent.
+type chargedBody struct {
+	io.Reader
+	funds     *budget.Budget
+	control   *http.ResponseController
+	uncharged int
+	refusal   error
+}
+
+func (b *chargedBody) Read(p []byte) (int, error) {
+	const unit, copies = 64 << 10, 3
+	if b.uncharged >= unit {
+		if errors.Is(b.funds.TryNeed(copies*b.uncharged), budget.ErrMustWait) {
+			// The wait for memory does not count against the client.
+			_ = b.control.SetReadDeadline(time.Time{})
+			defer func() { _ = b.control.SetReadDeadline(time.Now().Add(BodyTimeout)) }()
+		}
+		if b.refusal = b.funds.Charge(copies * b.uncharged); b.refusal != nil {
+			return 0, b.refusal
+		}
+		b.uncharged = 0
+		return 0, nil // The deadline applies again before the next read.
+	}
+	n, err := b.Reader.Read(p)
+	b.uncharged += n
+	return n, err
+}
+
+// decodedBytes estimates the memory of decoding a body. The decoders of JSON stop at a number of values, but YAML is parsed
+// whole before its values are counted.
+func decodedBytes(body []byte, accepted []string) int {
+	if !slices.Contains(accepted, MediaYAML) || json.Valid(body) {
+		return min(budget.OfJSON(body), budget.MaxStructure)
+	}
+	const nodeBytes = 200
+	nodes := 2 * bytes.Count(body, []byte(","))
+	for _, start := range []string{"\n", "\r", ":", "- ", "-\t", "?", "[", "{"} {
+		nodes += bytes.Count(body, []byte(start))
+	}
+	return nodes * nodeBytes
 }
 
 func tooLargeError(maxBytes int64) error {

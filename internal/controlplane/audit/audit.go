@@ -26,6 +26,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/share"
 	"github.com/radial-project/radial/internal/core/task"
 )
 
@@ -95,7 +96,7 @@ type Log struct {
 	mu     sync.Mutex
 	closed bool
 	// queued counts the records in the queue by callerKey.
-	queued map[string]int
+	queued *share.Usage
 
 	dropped, written, failures atomic.Int64
 	// unreported counts the dropped records that no written record has reported yet.
@@ -112,7 +113,7 @@ func New(o Options) *Log {
 		}
 	}
 	l := &Log{opts: o, queue: make(chan Record, o.Queue), closing: make(chan struct{}), done: make(chan struct{})}
-	l.queued = map[string]int{}
+	l.queued = share.NewUsage("queued audit records", o.Queue)
 	l.ctx, l.cancel = context.WithCancel(context.Background())
 	task.Essential(l.run)
 	return l
@@ -132,28 +133,25 @@ func (l *Log) Record(r Record) {
 	}
 }
 
-// enqueue adds a record to the queue unless its caller holds three times as many
-// slots as are free. One caller thus gets at most three quarters of the queue.
+// enqueue adds a record to the queue unless its caller holds its share of the queue.
 func (l *Log) enqueue(r Record) bool {
-	caller := callerKey(r.Principal)
+	caller := cmp.Or(callerKey(r.Principal), share.Anonymous)
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if free := cap(l.queue) - len(l.queue); l.closed || l.queued[caller] >= 3*free {
+	if l.closed || l.queued.Left(caller) == 0 {
 		return false
 	}
-	l.queued[caller]++
+	l.queued.Add(caller, 1)
 	l.queue <- r
 	return true
 }
 
 // releaseSlot stops counting a dequeued record against its caller, and returns the record.
 func (l *Log) releaseSlot(r Record) Record {
-	caller := callerKey(r.Principal)
+	caller := cmp.Or(callerKey(r.Principal), share.Anonymous)
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.queued[caller]--; l.queued[caller] == 0 {
-		delete(l.queued, caller)
-	}
+	l.queued.Add(caller, -1)
 	return r
 }
 

@@ -97,7 +97,7 @@ func TestOneCallerCannotFillTheQueue(t *testing.T) {
 	if err := l.Close(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if !slices.ContainsFunc(s.records, func(r Record) bool { return r.Principal == "user:ann" }) || len(l.queued) != 0 {
+	if !slices.ContainsFunc(s.records, func(r Record) bool { return r.Principal == "user:ann" }) || l.queued.Free() != 40 {
 		t.Errorf("the other caller's record is missing, or records still count as queued: %v", l.queued)
 	}
 }

@@ -7,6 +7,8 @@ import (
 	wire "github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/budget"
+	"github.com/radial-project/radial/internal/core/share"
 )
 
 // checkBody runs the checks that the path alone cannot decide: the owner of the resource, and the other
@@ -16,6 +18,7 @@ func (h *Authorizer) checkBody(w http.ResponseWriter, r *armhttp.Request, identi
 	var put wire.Put
 	if required.body {
 		var err error
+		budget.From(ctx).Assign(share.Caller(identity.Name))
 		if put, err = readBody(w, r); err != nil {
 			return err
 		}

@@ -69,7 +69,7 @@ func (s *Service) predictWrites(ctx context.Context, a *request, group core.ID) 
 	}
 	ctx, cancel := context.WithTimeout(ctx, predictionTimeout)
 	defer cancel()
-	o := s.planOptions(a)
+	o := s.planOptions(ctx, a)
 	o.Redact = func(v any) { redact.Add(ctx, v) }
 	if s.o.Link != nil {
 		o.Link = func(l template.Link) ([]byte, error) { return s.o.Link(ctx, l) }

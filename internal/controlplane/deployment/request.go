@@ -17,6 +17,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/budget"
 	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/template"
@@ -480,7 +481,7 @@ func (s *Service) engineRequest(id core.ID, text []byte, in inputs, f spec) depl
 // plan evaluates the template as far as possible without deploying it, so that errors are reported immediately.
 // It records the plan's providers, dependencies and extensions.
 func (s *Service) plan(ctx context.Context, a *request) error {
-	plan, err := a.template.Plan(s.planOptions(a))
+	plan, err := a.template.Plan(s.planOptions(ctx, a))
 	if err != nil {
 		return badTemplate(err)
 	}
@@ -493,12 +494,12 @@ func (s *Service) plan(ctx context.Context, a *request) error {
 }
 
 // planOptions returns the options for evaluating a request before it runs.
-func (s *Service) planOptions(a *request) template.Options {
+func (s *Service) planOptions(ctx context.Context, a *request) template.Options {
 	n := 0
 	return template.Options{
 		Parameters: a.in.Parameters, ExtensionConfigs: a.in.ExtensionConfigs, ExternalInputs: a.in.ExternalInputs,
 		Deployment: a.id.Name(), Scope: a.spec.scope(a.id), Location: "global", Namespace: s.o.Base.Namespace, Now: a.started,
 		NewGUID: func() string { n++; return fmt.Sprintf("00000000-0000-4000-8000-%012d", n) },
-		URI:     a.in.baseURI(),
+		URI:     a.in.baseURI(), Hold: budget.From(ctx).Charge,
 	}
 }

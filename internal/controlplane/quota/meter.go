@@ -10,6 +10,7 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/tenant"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/share"
 	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/store"
 )
@@ -17,6 +18,8 @@ import (
 const (
 	// unlimited is the value that disables a limit.
 	unlimited = 0
+	// clusterFactor times the quota of a tenant is that of all namespaces of a member cluster.
+	clusterFactor = 4
 	// pageSize is the number of rows that one statement measures.
 	pageSize = 500
 	// cooldownFactor times the duration of a measurement is the minimum delay before the next, so that rejected
@@ -70,22 +73,53 @@ func startMeter(ctx context.Context, s store.Usage, limit int64, log *slog.Logge
 	return m
 }
 
-// used returns the estimated bytes of a tenant.
-func (m *meter) used(name string) int64 {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.measured[name] + m.written[name] + m.reserved[name]
+// clusterAccount returns the key under which the bytes of all namespaces of a tenant's member cluster are counted too, or ""
+// if it has none.
+func clusterAccount(name string) string {
+	if cluster := share.MemberOf(name); cluster != "" {
+		return "cluster " + cluster
+	}
+	return ""
 }
 
-// reserve counts a write that is about to start, unless the tenant would then exceed limit. Call commit after a
-// reserved write, even if it failed.
+// count changes the bytes of a tenant and of its member cluster.
+func count(sizes map[string]int64, name string, size int64) {
+	for _, account := range [...]string{name, clusterAccount(name)} {
+		if account == "" {
+			return
+		}
+		if sizes[account] += size; sizes[account] == 0 {
+			delete(sizes, account)
+		}
+	}
+}
+
+// fullest returns the account that limits a tenant, which is its own or that of its cluster, with its bytes and its quota.
+func (m *meter) fullest(name string) (account string, used, quota int64) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.fullestLocked(name)
+}
+
+func (m *meter) fullestLocked(name string) (account string, used, quota int64) {
+	used = m.measured[name] + m.written[name] + m.reserved[name]
+	if cluster := clusterAccount(name); cluster != "" {
+		if all := m.measured[cluster] + m.written[cluster] + m.reserved[cluster]; clusterFactor*m.limit-all < m.limit-used {
+			return cluster, all, clusterFactor * m.limit
+		}
+	}
+	return name, used, m.limit
+}
+
+// reserve counts a write that is about to start, unless the tenant would then exceed limit, or its cluster would exceed its
+// own quota by more than limit exceeds that of a tenant. Call commit after a reserved write, even if it failed.
 func (m *meter) reserve(name string, size, limit int64) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if limit != unlimited && m.measured[name]+m.written[name]+m.reserved[name]+size > limit {
+	if _, used, quota := m.fullestLocked(name); limit != unlimited && used+size-quota > limit-m.limit {
 		return false
 	}
-	m.reserved[name] += size
+	count(m.reserved, name, size)
 	return true
 }
 
@@ -94,9 +128,7 @@ func (m *meter) commit(name string, size int64) {
 	m.add(name, size)
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.reserved[name] -= size; m.reserved[name] == 0 {
-		delete(m.reserved, name)
-	}
+	count(m.reserved, name, -size)
 }
 
 // add counts a finished write.
@@ -106,7 +138,7 @@ func (m *meter) add(name string, size int64) {
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.written[name] += size; m.written[name] > m.limit/8 || m.now().After(m.expires) {
+	if count(m.written, name, size); max(m.written[name], m.written[clusterAccount(name)]) > m.limit/8 || m.now().After(m.expires) {
 		m.requestMeasurement()
 	}
 }
@@ -197,8 +229,8 @@ func (m *meter) trimHistory(ctx context.Context) (map[string]int64, error) {
 				continue
 			}
 			needed := op.Ended.IsZero() || op.Ended.After(recent) || op.ParentLive
-			if needed || sizes[op.Tenant]+op.Bytes <= m.limit/4 {
-				sizes[op.Tenant] += op.Bytes
+			if needed || sizes[op.Tenant]+op.Bytes <= m.limit/4 && sizes[clusterAccount(op.Tenant)]+op.Bytes <= clusterFactor*m.limit/4 {
+				count(sizes, op.Tenant, op.Bytes)
 			} else {
 				excess = append(excess, op.ID)
 			}
@@ -215,7 +247,7 @@ func (m *meter) addResources(ctx context.Context, sizes map[string]int64) error 
 		resources, err := m.store.ResourceSizes(ctx, after, pageSize)
 		for _, r := range resources {
 			after = r.Key
-			sizes[r.Tenant] += r.Bytes
+			count(sizes, r.Tenant, r.Bytes)
 		}
 		if err != nil || len(resources) < pageSize {
 			return err

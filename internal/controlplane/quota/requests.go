@@ -4,11 +4,13 @@ import (
 	"net/http"
 	"slices"
 	"strings"
-	"sync"
+	"time"
 
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/tenant"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/budget"
+	"github.com/radial-project/radial/internal/core/share"
 )
 
 // DefaultRequests is the default number of ordinary requests that one caller may have in progress in one
@@ -52,22 +54,37 @@ func (c Class) ForActions(actions ...string) Class {
 	})
 }
 
-// Requests limits the number of requests that each authenticated caller has in progress.
+const (
+	// callersPerProcess is how many callers could reach their limits at once if no share had to stay free.
+	callersPerProcess = 32
+	// A page stays in memory until its client has read it. Each caller is therefore served listsPerCaller lists at a time, and
+	// further ones wait for up to listWait.
+	listsPerCaller, maxLists = 8, 128
+	listWait                 = 10 * time.Second
+)
+
+// Requests limits the number of requests that each authenticated caller has in progress, and divides those of the process
+// among the callers.
 type Requests struct {
 	limit int
-	lists listQueues
-
-	mu     sync.Mutex
-	active map[slot]int
+	lists *share.Pool
+	// classes holds the pools by the name of their class. It is empty if there is no limit.
+	classes map[string]*share.Pool
 }
-
-type slot struct{ caller, class string }
 
 // NewRequests allows each caller limit ordinary requests at a time, and requests
 // of the other classes in proportion. A limit of 0 allows any number.
 func NewRequests(limit int) *Requests {
-	return &Requests{limit: limit, active: map[slot]int{}}
+	q := &Requests{limit: limit, lists: share.NewPool("lists", maxLists).AtMost(listsPerCaller), classes: map[string]*share.Pool{}}
+	for _, class := range []Class{ordinary, LongPolls, Streams, Submissions, Evaluations} {
+		if n := q.limitOf(class); limit != unlimited {
+			q.classes[class.name] = share.NewPool(class.name, callersPerProcess*n).AtMost(n)
+		}
+	}
+	return q
 }
+
+func (q *Requests) limitOf(class Class) int { return max(1, class.limit*q.limit/DefaultRequests) }
 
 // Serve calls the handler of a request's route, or returns a TooManyRequests
 // error if the caller has reached its limit.
@@ -75,36 +92,22 @@ func (q *Requests) Serve(class Class, h armhttp.Handler, w http.ResponseWriter, 
 	if class.name == "" || class.applies != nil && !class.applies(r) {
 		class = ordinary
 	}
+	ctx := r.Context()
+	caller := tenant.Of(ctx, core.Namespace{})
+	if pool := q.classes[class.name]; pool != nil && caller != tenant.Anonymous {
+		if !pool.TryAcquire(caller) {
+			return core.Errorf(core.CodeTooManyRequests, "%s has too many %s in progress (the limit is %d): "+
+				"try again when one has finished, or ask an administrator to raise --max-requests-per-caller",
+				caller, class.name, min(q.limitOf(class), max(pool.Held(caller), 1)))
+		}
+		defer pool.Release(caller)
+		budget.From(ctx).Assign(caller)
+	}
 	if class.list {
-		h = q.lists.limit(h)
+		if err := q.lists.AcquireWithin(ctx, caller, listWait); err != nil {
+			return err
+		}
+		defer q.lists.Release(caller)
 	}
-	caller := tenant.Of(r.Context(), core.Namespace{})
-	if q.limit == unlimited || caller == tenant.Anonymous {
-		return h(w, r)
-	}
-	s := slot{caller, class.name}
-	if err := q.acquire(s, max(1, class.limit*q.limit/DefaultRequests)); err != nil {
-		return err
-	}
-	defer q.release(s)
 	return h(w, r)
-}
-
-func (q *Requests) acquire(s slot, limit int) error {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	if q.active[s] >= limit {
-		return core.Errorf(core.CodeTooManyRequests, "%s has too many %s in progress (the limit is %d): "+
-			"try again when one has finished, or ask an administrator to raise --max-requests-per-caller", s.caller, s.class, limit)
-	}
-	q.active[s]++
-	return nil
-}
-
-func (q *Requests) release(s slot) {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	if q.active[s]--; q.active[s] == 0 {
-		delete(q.active, s)
-	}
 }

@@ -34,8 +34,8 @@ func TestRequestsAreAdmittedUpToTheLimitOfTheirClass(t *testing.T) {
 			admitted++
 			return q.Serve(c.class, nested, w, r)
 		}
-		if err := q.Serve(c.class, nested, nil, r); !core.IsCode(err, core.CodeTooManyRequests) || admitted != c.want || len(q.active) != 0 {
-			t.Errorf("%s: %d admitted, want %d; then %v; still active: %v", name, admitted, c.want, err, q.active)
+		if err := q.Serve(c.class, nested, nil, r); !core.IsCode(err, core.CodeTooManyRequests) || admitted != c.want {
+			t.Errorf("%s: %d admitted, want %d; then %v", name, admitted, c.want, err)
 		}
 	}
 }

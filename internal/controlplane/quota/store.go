@@ -88,10 +88,11 @@ func (s *Store) admit(ctx context.Context, name string, w store.Write, size int6
 
 func (s *Store) exceededError(name, what string, needed int64) *core.Error {
 	const mebibyte = 1 << 20
+	account, used, quota := s.meter.fullest(name)
 	return core.Errorf(core.CodeQuotaExceeded,
 		"cannot store %s: it needs %d more bytes, and %s uses %.1f MiB of its storage quota of %.1f MiB. "+
 			"Delete resources or deployments that are no longer needed, or ask an administrator to raise --tenant-storage-quota",
-		what, needed, name, float64(s.meter.used(name))/mebibyte, float64(s.limit)/mebibyte)
+		what, needed, account, float64(used)/mebibyte, float64(quota)/mebibyte)
 }
 
 // End implements [store.Queue]. Small requests can have large results, so a large

@@ -10,6 +10,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/budget"
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -57,10 +58,12 @@ func (s *Service) Preview(ctx context.Context, proposal resource.Proposal, offse
 func (s *Service) previewResource(
 	parent context.Context, id core.ID, proposal resource.Proposal, batch *extension.RunCache,
 ) (out arm.ResourceForecast, err error) {
-	ctx, cancel := context.WithTimeout(parent, previewTimeout)
+	part := budget.Part(parent, budget.Limits{})
+	defer part.End()
+	ctx, cancel := context.WithTimeout(part, previewTimeout)
 	defer cancel()
 	ctx, secrets := redact.With(ctx)
-	preview, err := s.Resources.PreviewRefresh(ctx, id, proposal, batch)
+	preview, err := s.previewRefresh(ctx, id, proposal, batch)
 	if out = Forecast(ctx, preview); err == nil && len(preview.Rows) > 0 {
 		out.Dependents, err = s.Follow(ctx, proposal.Catalog, id, preview.Rows)
 	}
@@ -73,13 +76,24 @@ func (s *Service) previewResource(
 		return out, secrets.Error(err)
 	case ctx.Err() != nil:
 		out = arm.ResourceForecast{Effect: arm.EffectUnknown, Reason: fmt.Sprintf("the preview did not finish within %s", previewTimeout)}
-	case errors.Is(err, recipe.ErrNoPreview):
+	case errors.Is(err, recipe.ErrNoPreview), part.Refusal() != nil:
 		out = arm.ResourceForecast{Effect: arm.EffectUnknown, Reason: err.Error()}
 	default:
 		out = arm.ResourceForecast{Effect: arm.EffectFail, Reason: err.Error()}
 	}
 	out.ID, out.Reason = id.String(), secrets.Text(out.Reason)
 	return out, nil
+}
+
+func (s *Service) previewRefresh(
+	ctx context.Context, id core.ID, proposal resource.Proposal, batch *extension.RunCache,
+) (resource.RefreshPreview, error) {
+	leave, err := s.Previews.Enter(ctx, nil)
+	if err != nil {
+		return resource.RefreshPreview{}, err
+	}
+	defer leave()
+	return s.Resources.PreviewRefresh(ctx, id, proposal, batch)
 }
 
 // Forecast converts a preview, and redacts it with the secrets of ctx. The effect on the resource is that of its most severe change.

@@ -15,6 +15,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/share"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/changefeed"
@@ -48,4 +49,6 @@ type Service struct {
 	Types  *manifest.Registry
 	Log    *slog.Logger
 	Now    func() time.Time
+	// Previews limits the resources that the process previews at a time.
+	Previews *share.Pool
 }

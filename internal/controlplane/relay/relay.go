@@ -25,13 +25,15 @@ import (
 
 const sweepInterval = time.Minute
 
-// Relay is one process's access to the calls in a store. It has no state of its own. All fields are required.
+// Relay is one process's access to the calls in a store. All fields but Calls are required.
 type Relay struct {
 	Store  store.Store
 	Feed   *changefeed.Broker
 	Sealer *seal.Sealer
 	// Now is the clock that the processes of the store share.
 	Now func() time.Time
+	// Calls limits the requests of [Relay.Config].
+	Calls *Shares
 }
 
 // Registered reports whether a cluster is registered.

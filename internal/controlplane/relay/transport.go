@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/http"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -17,6 +18,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/share"
 	"github.com/radial-project/radial/internal/store"
 )
 
@@ -38,6 +40,23 @@ func (r Relay) Config(cluster string, timeout time.Duration) *rest.Config {
 		Transport: &transport{Relay: r, cluster: strings.ToLower(cluster), timeout: timeout, lifetime: callLifetime},
 		Timeout:   timeout + time.Minute, // The transport's own timeout comes first and has the better message.
 	}
+}
+
+// maxCalls limits the calls, other than watches, that one process has in progress in one cluster.
+const maxCalls = 128
+
+// Shares divides the calls to each cluster among tenants. The zero value is ready for use, and nil sets no limit.
+type Shares struct{ pools sync.Map }
+
+func (s *Shares) poolOf(cluster string) *share.Pool {
+	if s == nil {
+		return nil
+	}
+	pool, ok := s.pools.Load(cluster)
+	if !ok {
+		pool, _ = s.pools.LoadOrStore(cluster, share.NewPool("calls to a registered cluster", maxCalls))
+	}
+	return pool.(*share.Pool)
 }
 
 // transport sends HTTP requests as calls.
@@ -102,6 +121,13 @@ func (t *transport) send(ctx context.Context, call arm.Call) (arm.CallAnswer, er
 
 // repeat posts a request until it is answered. The Kubernetes target sends only requests that are safe to repeat.
 func (t *transport) repeat(ctx context.Context, call arm.Call) (answer arm.CallAnswer, err error) {
+	if !call.Watch { // Watches mostly wait. The shares of operations and of the topology limit their number.
+		leave, err := t.Calls.poolOf(t.cluster).Enter(ctx, nil)
+		if err != nil {
+			return answer, err
+		}
+		defer leave()
+	}
 	for lost := 0; ; {
 		stored, err := t.post(ctx, call, t.lifetime.Delay(lost))
 		if err == nil {

@@ -3,18 +3,24 @@ package relay
 import (
 	"context"
 	"log/slog"
+	"strings"
 	"time"
 
 	"github.com/google/uuid"
 
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/budget"
+	"github.com/radial-project/radial/internal/core/share"
 	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/store"
 )
 
 // pickupTimeout is how long a request may wait for a process with workers to lease it.
 const pickupTimeout = 15 * time.Second
+
+// withdrawalCheck is how often a worker checks that the sender of a request still waits.
+const withdrawalCheck = 2 * time.Second
 
 // WorkerQueue carries read-only requests from processes without workers to those with workers, which alone have the
 // programs and permissions that recipes need.
@@ -24,6 +30,8 @@ type WorkerQueue[Request, Response any] struct {
 	Name string
 	// Timeout limits one request.
 	Timeout time.Duration
+	// Memory is shared by the budgets of the requests that the process serves. It may be nil.
+	Memory *budget.Memory
 }
 
 type workerAnswer[Response any] struct {
@@ -39,7 +47,8 @@ func (q WorkerQueue[_, _]) seal(path string, v any) (string, error) {
 // Ask returns the response of one of the processes that call [WorkerQueue.Serve].
 func (q WorkerQueue[Request, Response]) Ask(ctx context.Context, request Request) (none Response, err error) {
 	id := uuid.NewString()
-	call := store.Call{ID: id, Cluster: q.Name, Object: id, Expires: q.Now().Add(q.Timeout)}
+	// The object is unique, so that no call waits for another, and carries the tenant.
+	call := store.Call{ID: id, Cluster: q.Name, Object: id + share.TenantOf(ctx), Expires: q.Now().Add(q.Timeout)}
 	if call.Request, err = q.seal(requestPath+id, request); err != nil {
 		return none, err
 	}
@@ -115,6 +124,8 @@ func (q WorkerQueue[Request, Response]) answer(
 	err := q.open(q.Name, requestPath+call.ID, call.Request, &request)
 	if err == nil {
 		err = task.Catch(func() (err error) {
+			ctx, done := q.contextFor(ctx, call)
+			defer done()
 			answer.Response, err = handle(ctx, request)
 			return err
 		})
@@ -131,4 +142,25 @@ func (q WorkerQueue[Request, Response]) answer(
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), withdrawTimeout)
 	defer cancel()
 	return q.Store.AnswerCall(ctx, q.Name, call.ID, sealed)
+}
+
+// contextFor returns the context in which a call is served. It has the sender's tenant and a budget, and ends when the
+// sender withdraws the call.
+func (q WorkerQueue[_, _]) contextFor(ctx context.Context, call store.Call) (_ context.Context, done func()) {
+	tenant := strings.TrimPrefix(call.Object, call.ID)
+	ctx, cancel := context.WithTimeout(share.WithTenant(ctx, tenant), q.Timeout)
+	task.Go(func() error {
+		for core.Sleep(ctx, withdrawalCheck) == nil {
+			if stored, err := q.Store.Call(ctx, call.ID); err == nil && stored.ID == "" {
+				cancel()
+			}
+		}
+		return nil
+	}, nil)
+	funds := budget.Start(ctx, q.Memory)
+	funds.Assign(tenant)
+	return funds, func() {
+		cancel()
+		funds.End()
+	}
 }

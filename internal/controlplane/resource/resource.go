@@ -192,7 +192,7 @@ func (p *Provider) Get(ctx context.Context, req Request) (Response, error) {
 	if err != nil {
 		return Response{}, err
 	}
-	r, _, err := p.opts.Store.Get(ctx, id)
+	r, err := p.readToDecode(ctx, id)
 	if err != nil {
 		return Response{}, err
 	}
@@ -222,6 +222,9 @@ func (p *Provider) List(ctx context.Context, req ListRequest, visit func(*arm.Re
 	next, err = store.VisitPage(ctx, p.opts.Store, q, func(r core.Resource, outputs []core.Output) error {
 		if empty = false; !req.Visible(r.ID) {
 			return nil
+		}
+		if err := needToDecode(ctx, r); err != nil {
+			return err
 		}
 		wire, err := p.toWireWithOutputs(r, p.storedVersion(r, tv), outputs)
 		if err != nil {

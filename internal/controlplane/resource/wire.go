@@ -193,7 +193,7 @@ func (p *Provider) Secrets(ctx context.Context, req Request) (map[string]any, er
 	if err != nil {
 		return nil, err
 	}
-	r, _, err := p.opts.Store.Get(ctx, id)
+	r, err := p.readToDecode(ctx, id)
 	if err != nil {
 		return nil, err
 	}

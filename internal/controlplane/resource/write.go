@@ -35,6 +35,9 @@ func (p *Provider) Patch(ctx context.Context, req Request, patch map[string]any)
 			return body, core.Errorf(core.CodeNotFound, "cannot patch %s because it does not exist: create it with PUT", req.ID).
 				WithTarget(req.ID.String())
 		}
+		if err := needToDecode(ctx, stored); err != nil {
+			return body, err
+		}
 		props, err := openProperties(stored, tv, p.openOrMark)
 		if err != nil {
 			return body, err

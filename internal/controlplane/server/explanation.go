@@ -12,6 +12,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/quota"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/budget"
 	"github.com/radial-project/radial/internal/engine/diagnose"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
@@ -90,6 +91,12 @@ func (p explainedPlane) Resource(ctx context.Context, id core.ID) (*wire.Resourc
 	version, err := p.o.Types.Default(id.Type())
 	if err != nil {
 		return nil, err
+	}
+	// An explanation retains what it reads, and reads many resources at a time.
+	if stored, _, err := p.o.Store.Get(ctx, p.canonical(id)); err == nil {
+		if err := budget.From(ctx).Charge(resource.DecodedBytes(stored)); err != nil {
+			return nil, err
+		}
 	}
 	response, err := p.provider.Get(ctx, resource.Request{ID: id, APIVersion: version.APIVersion})
 	return &response.Resource, err

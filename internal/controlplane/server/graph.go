@@ -93,8 +93,11 @@ func writeNodes(w http.ResponseWriter, each eachNode) error {
 func (s *resourceAPI) readNodes(ctx context.Context, root core.ID) (eachNode, error) {
 	installation := root.Equal(localPlane)
 	if installation {
-		s.installationGraph.Lock()
-		defer s.installationGraph.Unlock()
+		leave, err := s.installationGraph.Enter(ctx, nil)
+		if err != nil {
+			return nil, err
+		}
+		defer leave()
 	}
 	each, err := s.topology.Graph(ctx, root)
 	if err != nil {

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/budget"
 	"github.com/radial-project/radial/internal/platform/loopback"
 	"github.com/radial-project/radial/internal/platform/telemetry"
 	"github.com/radial-project/radial/internal/store"
@@ -41,8 +43,13 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			armhttp.WriteError(w, core.Errorf(core.CodeInternal, "internal error; see request %s in the server's log", id))
 		}
 	}()
-	req, endpoint := s.Route(r)
+	funds := budget.Start(r.Context(), s.memory)
+	defer funds.End()
+	req, endpoint := s.Route(r.WithContext(funds))
 	err := s.serve(w, req, endpoint, id)
+	if err != nil {
+		err = cmp.Or(funds.Refusal(), err)
+	}
 	switch {
 	case err != nil && len(req.Segments) > 0 && slices.Contains(flatErrorPaths, strings.ToLower(req.Segments[0])):
 		armhttp.WriteFlatError(w, s.publicError(err, r, id))

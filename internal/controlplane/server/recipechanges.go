@@ -31,7 +31,7 @@ type recipeChangeAPI struct {
 func (s *Server) recipeChanges() recipeChangeAPI {
 	return recipeChangeAPI{s, &recipechange.Service{
 		Catalogs: s.provider.Catalogs(), Resources: resource.NewController(s.provider, s.o.Recipes, s.o.Log),
-		Follow: s.whatIf().Follow, Store: s.o.Store, Feed: s.o.Feed, Types: s.o.Types, Log: s.o.Log, Now: s.o.Now,
+		Follow: s.whatIf().Follow, Store: s.o.Store, Feed: s.o.Feed, Types: s.o.Types, Log: s.o.Log, Now: s.o.Now, Previews: s.previews,
 	}}
 }
 
@@ -121,7 +121,9 @@ func (s recipeChangeAPI) previewPage(ctx context.Context, q previewRequest) (wir
 
 // previewQueue carries previews to the workers. Its name is stored, and processes of two releases share it during an upgrade.
 func (s recipeChangeAPI) previewQueue() relay.WorkerQueue[previewRequest, wire.RecipeForecast] {
-	return relay.WorkerQueue[previewRequest, wire.RecipeForecast]{Relay: s.relay(), Name: "_forecasts", Timeout: 11 * time.Minute}
+	return relay.WorkerQueue[previewRequest, wire.RecipeForecast]{
+		Relay: s.relay(), Name: "_forecasts", Timeout: 11 * time.Minute, Memory: s.memory,
+	}
 }
 
 // servePreviews computes the previews of processes without workers until ctx is done.

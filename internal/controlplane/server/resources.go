@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"net/http"
 	"strings"
-	"sync"
 
 	wire "github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/application"
@@ -16,6 +15,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/topology"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/core/share"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/recipeconfig"
 )
@@ -27,7 +27,7 @@ type resourceAPI struct {
 	recipes  resource.Recipes
 	topology *topology.Hub
 	// installationGraph lets one request at a time read the whole store, which a caller with any role can ask for.
-	installationGraph sync.Mutex
+	installationGraph *share.Pool
 }
 
 // resourceRequest converts an HTTP request for a single resource, including its preconditions.

@@ -117,7 +117,7 @@ func (s *resourceAPI) routes(add addRoute) {
 		"DELETE": auth.AtResource(auth.Delete).To(s.delete),
 		"POST": auth.Actions(map[string]auth.Verb{
 			"listSecrets": auth.Secrets, "getGraph": auth.Read, "getMetadata": auth.Read, "pinRecipe": auth.Govern,
-		}).To(s.action).As(quota.Lists.When(hasFormat)),
+		}).To(s.action).As(quota.Lists.ForActions("getGraph", "getMetadata")),
 	}
 	add(planePattern+"/providers/{rest...}", generic)
 	add(groupPattern+"/providers/{rest...}", generic)
@@ -133,9 +133,6 @@ func systemEndpoint(right auth.Permission, h armhttp.Handler) auth.Endpoint {
 		return h(w, r)
 	})
 }
-
-// hasFormat reports whether the request is for a formatted graph, which stays in memory like the page of a list.
-func hasFormat(r *armhttp.Request) bool { return r.Query("format") != "" }
 
 // isCollection reports whether the path ends in a type without a resource name.
 func isCollection(r *armhttp.Request) bool { return strings.Count(r.Vars["rest"], "/")%2 == 1 }

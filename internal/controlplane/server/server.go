@@ -27,6 +27,8 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/whatif"
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/budget"
+	"github.com/radial-project/radial/internal/core/share"
 	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/stack"
@@ -39,6 +41,9 @@ import (
 
 // systemAPIVersion is the API version of planes, resource groups and registrations.
 const systemAPIVersion = "2023-10-01-preview"
+
+// maxPreviews limits the recipes that one process previews at a time.
+const maxPreviews = 32
 
 // Options configures a Server. Store, Feed, Sealer and Recipes are required, and Feed must be the store's
 // listener.
@@ -127,6 +132,10 @@ type Server struct {
 	workers  *worker.Pool
 	routes   armhttp.Routes[auth.Endpoint]
 	requests *quota.Requests
+	// memory is shared by the budgets of all requests. It is nil if requests are not limited.
+	memory *budget.Memory
+	// previews limits the recipes that are being previewed.
+	previews *share.Pool
 	// stopping is closed to make long polls and streams return.
 	stopping chan struct{}
 	stopOnce sync.Once
@@ -154,6 +163,9 @@ func New(ctx context.Context, o Options) (*Server, error) {
 		o.Types = manifest.NewRegistry(manifest.Builtin()...)
 	}
 	s := &Server{o: o, store: worker.NewHandover(o.Store), stopping: make(chan struct{}), requests: quota.NewRequests(o.MaxRequestsPerCaller)}
+	if s.previews = share.NewPool("previews of recipes", maxPreviews); o.MaxRequestsPerCaller > 0 {
+		s.memory = budget.NewMemory()
+	}
 	if err := s.createServices(); err != nil {
 		return nil, err
 	}
@@ -187,7 +199,9 @@ func New(ctx context.Context, o Options) (*Server, error) {
 		s.callRoutes,
 		s.recipeChanges().routes,
 		// These patterns match every type, so they come last.
-		(&resourceAPI{deps: d, cascader: cascades, recipes: o.Recipes, topology: s.topology}).routes,
+		(&resourceAPI{
+			deps: d, cascader: cascades, recipes: o.Recipes, topology: s.topology, installationGraph: share.NewPool("installation graphs", 1),
+		}).routes,
 	)
 	return s, nil
 }
@@ -237,7 +251,7 @@ func (s *Server) createServices() (err error) {
 	})
 	s.topology = topology.New(topology.Options{
 		Store: o.Store, Feed: o.Feed, Outline: s.provider.Outline, Resolver: s.observer(), Cluster: o.Deployments.Base.Cluster,
-		Log: o.Log, Stopping: s.stopping,
+		Log: o.Log, Stopping: s.stopping, Memory: s.memory,
 	})
 	return nil
 }

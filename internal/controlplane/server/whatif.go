@@ -12,6 +12,7 @@ import (
 func (s *Server) whatIf() *whatif.Service {
 	service := &whatif.Service{
 		Resources: resource.NewController(s.provider, s.o.Recipes, s.o.Log), Types: s.o.Types, Auth: s.o.Auth, Limits: s.o.Deployments.WhatIf,
+		Previews: s.previews,
 	}
 	if s.o.NoWorkers {
 		service.Ask = s.whatIfQueue().Ask
@@ -21,5 +22,5 @@ func (s *Server) whatIf() *whatif.Service {
 
 // whatIfQueue carries the questions of a what-if to the workers. Its name is stored.
 func (s *Server) whatIfQueue() relay.WorkerQueue[whatif.Question, whatif.Answer] {
-	return relay.WorkerQueue[whatif.Question, whatif.Answer]{Relay: s.relay(), Name: "_whatif", Timeout: time.Minute}
+	return relay.WorkerQueue[whatif.Question, whatif.Answer]{Relay: s.relay(), Name: "_whatif", Timeout: time.Minute, Memory: s.memory}
 }

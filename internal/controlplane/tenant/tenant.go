@@ -4,20 +4,18 @@
 package tenant
 
 import (
+	"cmp"
 	"context"
-	"strings"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/share"
 )
 
 // Anonymous is the tenant of writes without an owner and without an
 // authenticated caller: those of developer mode and of the server itself.
-const Anonymous = "anonymous"
+const Anonymous = share.Anonymous
 
-type (
-	callerKey    struct{}
-	operationKey struct{}
-)
+type operationKey struct{}
 
 // Of returns the tenant of a write whose owner is in the given namespace. A write by an operation is charged to
 // that operation's tenant. Any other is charged to the owner's namespace or, if the owner is zero, to the
@@ -27,30 +25,20 @@ func Of(ctx context.Context, owner core.Namespace) string {
 		return name
 	}
 	if !owner.IsZero() {
-		return "namespace:" + owner.Cluster + "/" + owner.Name
+		return share.Namespace(owner)
 	}
-	if user, ok := ctx.Value(callerKey{}).(string); ok {
-		return ofCaller(user)
-	}
-	return Anonymous
-}
-
-// ofCaller returns the tenant of an authenticated user name. All ServiceAccounts of a namespace are one tenant,
-// because a user can create any number of them.
-func ofCaller(user string) string {
-	if account, ok := strings.CutPrefix(user, "system:serviceaccount:"); ok {
-		namespace, _, _ := strings.Cut(account, ":")
-		return "serviceaccounts:" + namespace
-	}
-	return "user:" + user
+	return cmp.Or(share.TenantOf(ctx), Anonymous)
 }
 
 // WithCaller returns the context of a request by an authenticated user.
 func WithCaller(ctx context.Context, user string) context.Context {
-	return context.WithValue(ctx, callerKey{}, user)
+	return share.WithTenant(ctx, share.Caller(user))
 }
 
 // WithOperation returns the context in which an operation runs.
 func WithOperation(ctx context.Context, op core.Operation) context.Context {
+	if op.Tenant != "" {
+		ctx = share.WithTenant(ctx, op.Tenant)
+	}
 	return context.WithValue(ctx, operationKey{}, op.Tenant)
 }

@@ -23,9 +23,11 @@ type builder struct {
 func (m *model) build(key string) *node {
 	b := builder{m, &node{key: key}}
 	if r := m.records[key]; r != nil {
+		b.node.tenant = r.tenant.Value()
 		return b.resource(r)
 	}
 	if r := m.records[strings.TrimSuffix(key, recipeSuffix)]; r != nil && r.recipe != nil {
+		b.node.tenant = r.tenant.Value()
 		return b.recipe(r)
 	}
 	id, err := core.ParseID(key)
@@ -33,6 +35,7 @@ func (m *model) build(key string) *node {
 		return nil
 	}
 	if claims := m.claimsOn(key); len(claims) > 0 {
+		b.node.tenant = claims[0].by.tenant.Value()
 		return b.object(claims)
 	}
 	return b.unregistered(id)
@@ -240,6 +243,7 @@ func (b builder) unregistered(id core.ID) *node {
 		return nil
 	}
 	r := o.registration
+	b.node.tenant = o.tenant
 	n := arm.TopologyNode{
 		ID: r.id.String(), Name: r.id.Name(), Type: cmp.Or(r.resourceType, r.id.Type()), Layer: arm.LayerWorkload,
 		Application: r.application, Environment: r.environment, Group: r.group, Cluster: s.cluster, Namespace: s.namespace,

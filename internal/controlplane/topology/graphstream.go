@@ -43,8 +43,8 @@ func (h *Hub) ServeGraph(ctx context.Context, w http.ResponseWriter, root core.I
 		keys[i] = n.key
 	}
 	v.model.awaitClusters(ctx, keys)
-	enc := &graphEncoder{hub: h, root: root, rootKey: root.Key()}
-	defer func() { _ = enc.hold(0) }() // Holding nothing cannot fail.
+	enc := &graphEncoder{hub: h, root: root, rootKey: root.Key(), held: h.graphNodes.holdingFor(ctx)}
+	defer enc.held.set(0)
 	return v.stream(ctx, w, enc)
 }
 
@@ -60,7 +60,7 @@ type graphEncoder struct {
 	// keys of containers by their host.
 	users, hosts index
 	// held is the stream's part of [Hub.graphNodes].
-	held int
+	held *holding
 }
 
 func (g *graphEncoder) snapshot(nodes []sight, n notices) (func(*bufio.Writer), error) {
@@ -186,13 +186,10 @@ func (g *graphEncoder) hold(nodes int) error {
 	if nodes > 0 && g.root.IsResource() {
 		nodes--
 	}
-	more, limit := int64(nodes-g.held), g.hub.o.MaxNodes
-	if g.hub.graphNodes.Add(more) > int64(limit) && more > 0 {
-		g.hub.graphNodes.Add(-more)
-		return core.Errorf(core.CodeQuotaExceeded, "the graph streams of this server would exceed their limit of %d resources: "+
-			"watch a smaller graph, or call getGraph after each change in the change stream", limit)
+	if !g.held.set(nodes) {
+		return core.Errorf(core.CodeQuotaExceeded, "the graph streams of the caller would exceed their share, which is at most %d resources: "+
+			"watch a smaller graph, or call getGraph after each change in the change stream", g.hub.o.MaxNodes)
 	}
-	g.held = nodes
 	return nil
 }
 

@@ -14,6 +14,7 @@
 //     may read the whole plane, or a resource that the object verifiably belongs to.
 //   - The health that a viewer gets depends only on the nodes that it may see, and not on the view that it asks for.
 //   - Secrets are never read, and nodes contain no properties.
+//   - Nodes, watches and watched objects are divided among tenants by the rule of package share.
 //   - A slow viewer delays nobody. It gets a new snapshot instead of the changes that it has missed.
 package topology
 
@@ -24,10 +25,11 @@ import (
 	"log/slog"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/budget"
+	"github.com/radial-project/radial/internal/core/share"
 	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/store"
@@ -53,8 +55,10 @@ type Options struct {
 	Log     *slog.Logger
 	// Stopping is closed to end all streams.
 	Stopping <-chan struct{}
-	// MaxNodes limits the size of the topology, and separately that of all graph streams together. Linger is how long
-	// the model outlives its last user. Zero selects the default.
+	// Memory is shared by the lists of clusters and the server's requests. It may be nil.
+	Memory *budget.Memory
+	// MaxNodes is the share of a lone tenant in the topology, and separately in all graph streams together. Linger is how
+	// long the model outlives its last user. Zero selects the default.
 	MaxNodes int
 	Linger   time.Duration
 }
@@ -66,8 +70,8 @@ type Hub struct {
 	mu      sync.Mutex
 	current *session
 
-	// graphNodes is the number of nodes that the graph streams hold.
-	graphNodes atomic.Int64
+	// graphNodes counts the nodes that graph streams have sent, and viewedNodes those whose health viewers derive themselves.
+	graphNodes, viewedNodes streamNodes
 }
 
 // session is the lifetime of one model.
@@ -86,7 +90,10 @@ type session struct {
 func New(o Options) *Hub {
 	o.Log, o.Cluster = cmp.Or(o.Log, slog.New(slog.DiscardHandler)), strings.ToLower(cmp.Or(o.Cluster, core.LocalCluster))
 	o.MaxNodes, o.Linger = cmp.Or(o.MaxNodes, defaultMaxNodes), cmp.Or(o.Linger, defaultLinger)
-	return &Hub{o: o}
+	h := &Hub{o: o}
+	h.graphNodes.usage = share.NewUsage("nodes of graph streams", share.SizeFor(o.MaxNodes))
+	h.viewedNodes.usage = share.NewUsage("nodes of viewers", share.SizeFor(viewsPerNode*max(o.MaxNodes, defaultMaxNodes)))
+	return h
 }
 
 // acquire returns the model once it has the content of the store. It does not wait for clusters.

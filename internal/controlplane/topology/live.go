@@ -48,6 +48,9 @@ func (b builder) live(s scope, key string, trusted bool) liveState {
 		return liveState{health: unreadHealth(w), warning: w.warning()}
 	}
 	state := liveState{known: true, object: w.objects[key]}
+	if state.object == nil && w.mayLack(s.namespace) {
+		return liveState{health: unknown("It exceeds the limit of watched objects."), warning: overLimitWarning}
+	}
 	if state.object == nil {
 		return state
 	}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/controlplane/graph"
+	"github.com/radial-project/radial/internal/core/share"
 )
 
 // Between the publications of a series, changes accumulate for pausePerViewer times the number of viewers, within these
@@ -51,15 +52,17 @@ type model struct {
 	events map[string]string
 
 	nodes map[string]*node
-	// size is the number of nodes that the topology shows.
-	size int
+	// shown counts the nodes that the topology shows, and objectBytes the objects of the watches.
+	shown, objectBytes *share.Usage
 	// tracker derives the overall health for the readers of the plane.
 	tracker *tracker
 	// readers indexes the keys of nodes by the other keys that they were built from.
 	readers index
 	dirty   keySet
-	// omitted holds the keys of the nodes that exceed the limit.
-	omitted    keySet
+	// omitted holds the tenants of the nodes that exceed their shares, by the keys of the nodes.
+	omitted map[string]string
+	// freed is true if the share of a tenant may have grown since omitted nodes were last considered.
+	freed      bool
 	notices    notices
 	selections map[filter]*selection
 }
@@ -98,7 +101,8 @@ func newModel(o Options) *model {
 	m := &model{
 		o: o, wake: make(chan struct{}, 1), records: map[string]*record{}, owned: index{}, linked: index{}, hosts: index{},
 		watches: map[scope]*watch{}, events: map[string]string{},
-		nodes: map[string]*node{}, readers: index{}, dirty: keySet{}, omitted: keySet{}, selections: map[filter]*selection{},
+		nodes: map[string]*node{}, readers: index{}, dirty: keySet{}, omitted: map[string]string{}, selections: map[filter]*selection{},
+		shown: share.NewUsage("nodes of the topology", share.SizeFor(o.MaxNodes)), objectBytes: newObjectUsage(),
 		tracker: newTracker(), progress: newProgress(),
 	}
 	m.pause.Store(int64(maxReadPause))
@@ -218,7 +222,7 @@ func (m *model) publish(ctx context.Context) (viewers int) {
 			delete(m.events, key)
 		}
 	}
-	if len(m.omitted) > 0 && m.size < m.o.MaxNodes {
+	if m.freed {
 		m.readmit()
 	}
 	if m.watchesChanged {
@@ -258,29 +262,33 @@ func (m *model) updateHealth(changes []change) []change {
 // shows reports whether a node has a key or was built from it.
 func (m *model) shows(key string) bool { return m.nodes[key] != nil || m.readers[key] != nil }
 
-// readmit schedules as many omitted nodes as the limit allows.
+// readmit schedules as many omitted nodes as the shares of their tenants allow.
 func (m *model) readmit() {
-	free := m.o.MaxNodes - m.size
-	for key := range m.omitted {
-		if free--; free < 0 {
-			break
+	m.freed = false
+	scheduled := map[string]int{}
+	for key, tenant := range m.omitted {
+		if scheduled[tenant] < m.shown.Left(tenant) {
+			scheduled[tenant]++
+			m.dirty[key] = struct{}{}
+			m.signal()
 		}
-		m.dirty[key] = struct{}{}
 	}
-	m.signal()
 }
 
 // rebuild replaces the node with a key, and reports whether any viewer would see a difference.
 func (m *model) rebuild(key string) (c change, changed bool) {
 	c = change{m.nodes[key], m.build(key)}
 	delete(m.omitted, key)
-	if !c.before.isCounted() && c.after != nil && m.size >= m.o.MaxNodes {
-		m.omitted[key], c.after = struct{}{}, nil
+	// A node that changes its tenant needs the new tenant's share, or tenants could pool their shares.
+	stays := c.before.isCounted() && c.after != nil && c.before.tenant == c.after.tenant
+	m.indexNode(c.before, false)
+	m.freed = m.freed || c.before.isCounted() && !stays
+	if !stays && c.after != nil && m.shown.Left(c.after.tenant) == 0 {
+		m.omitted[key], c.after = c.after.tenant, nil
 		if r := m.records[key]; r != nil {
 			c.after = m.placeholder(r)
 		}
 	}
-	m.indexNode(c.before, false)
 	m.indexNode(c.after, true)
 	if c.after == nil {
 		delete(m.nodes, key)
@@ -297,9 +305,9 @@ func (m *model) indexNode(n *node, present bool) {
 		return
 	}
 	if n.isCounted() && present {
-		m.size++
+		m.shown.Add(n.tenant, 1)
 	} else if n.isCounted() {
-		m.size--
+		m.shown.Add(n.tenant, -1)
 	}
 	for _, input := range n.inputs {
 		m.readers.set(input, n.key, present)
@@ -318,10 +326,11 @@ func (m *model) currentNotices() (n notices) {
 		n.forAll = append(n.forAll, "The server cannot read its store, so the topology may be out of date. It keeps trying.")
 	}
 	if len(m.omitted) > 0 {
-		n.forAll = append(n.forAll, fmt.Sprintf("The installation has more than %d nodes, and the topology omits the rest.", m.o.MaxNodes))
+		n.forAll = append(n.forAll,
+			fmt.Sprintf("A tenant has more than %d nodes or more than its share, and the topology omits the rest of them.", m.o.MaxNodes))
 	}
 	for _, s := range ownerScopes(m.o.Cluster, "") {
-		if m.watches[s].state == forbidden {
+		if state := m.watches[s].state; state == forbidden || state == overLimit {
 			n.forPlaneReaders = append(n.forPlaneReaders, m.watches[s].warning())
 		}
 	}

@@ -14,6 +14,8 @@ import (
 // node is a published node. It is immutable, so viewers read it without a lock.
 type node struct {
 	key string
+	// tenant is the tenant whose shares the node and its watches use.
+	tenant string
 	// record is set for the node of a resource. omitted is true if only graphs show it.
 	record  *record
 	omitted bool

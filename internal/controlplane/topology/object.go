@@ -24,7 +24,9 @@ import (
 // object is the part of a Kubernetes object that nodes need. It is immutable.
 type object struct {
 	uid, version string
-	health       health
+	// tenant is that of the object's namespace.
+	tenant string
+	health health
 	// createdFor is the key of the resource that the object's annotation names.
 	createdFor string
 	// workload is the key of a pod's workload, and failure says why the pod does not run.
@@ -50,7 +52,7 @@ type connection struct {
 
 // summarize returns the compact state of an object of a scope.
 func summarize(s scope, u *unstructured.Unstructured) *object {
-	o := &object{uid: string(u.GetUID()), version: u.GetResourceVersion()}
+	o := &object{uid: string(u.GetUID()), version: u.GetResourceVersion(), tenant: namespaceTenant(s.cluster, u.GetNamespace())}
 	o.createdFor = strings.ToLower(text(u, "metadata", "annotations", radapp.AnnotationOwner))
 	id := core.KubernetesID(s.cluster, u.GetNamespace(), s.group, u.GetKind(), u.GetName())
 	if w := workload.Of(u); w != nil {

@@ -32,6 +32,7 @@ const (
 type record struct {
 	id                       core.ID
 	key, apiVersion, etag    string
+	tenant                   unique.Handle[string]
 	application, environment unique.Handle[string]
 	layer                    string
 	state                    core.State
@@ -94,7 +95,7 @@ func isShown(id core.ID) bool { return id.IsResource() && !graph.IsAdministrativ
 
 func newRecord(r core.Resource, outputs []core.Output, edges []core.Edge, usesRecipe bool) *record {
 	rec := &record{
-		id: r.ID, key: r.ID.Key(), apiVersion: r.APIVersion, etag: r.ETag, owner: r.Owner,
+		id: r.ID, key: r.ID.Key(), apiVersion: r.APIVersion, etag: r.ETag, owner: r.Owner, tenant: unique.Make(tenantOf(r)),
 		application: unique.Make(r.Application.String()), environment: unique.Make(r.Environment.String()),
 		layer: layerOf(r), state: r.State, status: storedHealth(r),
 	}

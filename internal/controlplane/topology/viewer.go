@@ -2,6 +2,7 @@ package topology
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"net/http"
 	"time"
@@ -38,6 +39,8 @@ type viewer struct {
 	// tracker and seen, which holds the selected nodes by key, are nil for a reader of the plane.
 	tracker *tracker
 	seen    map[string]sight
+	// held counts the nodes of the tracker.
+	held *holding
 }
 
 // newViewer subscribes a request's caller to the model, until done is called.
@@ -47,7 +50,9 @@ func (h *Hub) newViewer(ctx context.Context, f filter, root core.ID) (v *viewer,
 		return nil, nil, err
 	}
 	sub, unsubscribe := m.subscribe(f)
-	return &viewer{model: m, sub: sub, root: root}, func() {
+	v = &viewer{model: m, sub: sub, root: root, held: h.viewedNodes.holdingFor(ctx)}
+	return v, func() {
+		v.held.set(0)
 		unsubscribe()
 		release()
 	}, nil
@@ -59,12 +64,12 @@ func (v *viewer) stream(ctx context.Context, w http.ResponseWriter, enc encoder)
 		return err
 	}
 	write, err := enc.snapshot(v.snapshot())
-	if err != nil {
+	if err = cmp.Or(err, v.hold()); err != nil {
 		return err
 	}
 	out, beat := newOutput(w), time.NewTicker(heartbeat)
 	defer beat.Stop()
-	for err == nil && (write == nil || out.send(write) == nil) {
+	for err == nil && v.hold() == nil && (write == nil || out.send(write) == nil) {
 		select {
 		case b := <-v.sub.batches:
 			write, err = v.continueWith(ctx, b, enc)
@@ -77,6 +82,18 @@ func (v *viewer) stream(ctx context.Context, w http.ResponseWriter, enc encoder)
 		}
 	}
 	return nil // The status has been sent, so the stream just ends and the client reconnects.
+}
+
+// hold counts the nodes that the viewer holds against the share of its caller.
+func (v *viewer) hold() error {
+	nodes := 0
+	if v.tracker != nil {
+		nodes = len(v.tracker.subjects)
+	}
+	if !v.held.set(nodes) {
+		return core.Errorf(core.CodeTooManyRequests, "the streams of the caller hold its share of the server's nodes: close some of them")
+	}
+	return nil
 }
 
 // continueWith encodes a batch, or a heartbeat if b is nil. It encodes a snapshot whenever the rights may have changed.

@@ -9,16 +9,19 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"github.com/radial-project/radial/internal/core/share"
 	"github.com/radial-project/radial/internal/core/task"
 )
 
 const (
-	// maxWatches limits the watches of all clusters. At most maxListedWatches of them serve only objects that
-	// resources merely list, so that made-up ids cannot use them all.
+	// maxWatches is the share of a lone tenant in the watches of all clusters. At most maxListedWatches of them serve only
+	// objects that resources merely list, so that made-up ids cannot use them all.
 	maxWatches       = 2000
 	maxListedWatches = 100
 	// maxLists limits the concurrent lists in one cluster.
 	maxLists = 8
+	// maxIncomplete is the number of incomplete tenants at which a watch counts as incomplete for all.
+	maxIncomplete = 100
 )
 
 // watchState says whether the objects of a watch are known.
@@ -44,6 +47,10 @@ type watch struct {
 	permanent bool
 	// trusted is true if more than a listed id asked for the watch.
 	trusted bool
+	// tenant is the tenant whose share the running watch uses.
+	tenant string
+	// incomplete holds the tenants whose objects the watch lacks in part, because they exceed their shares.
+	incomplete map[string]bool
 	// stop and cluster are nil until the watch has been started.
 	stop    context.CancelFunc
 	cluster *clusterState
@@ -56,6 +63,8 @@ type clusterState struct {
 	// logged is true once a failure has been logged, so that the many watches and their retries do not fill the log.
 	logged atomic.Bool
 }
+
+const overLimitWarning = "The server has reached its limit of watches or of watched objects, so the state of some objects is unknown."
 
 // warning says what a node lacks because of the watch, or returns "" if nothing is wrong.
 func (w *watch) warning() string {
@@ -71,7 +80,7 @@ func (w *watch) warning() string {
 	case unreachable:
 		return fmt.Sprintf("Radial cannot read from cluster %s, so the state of objects there is unknown. It keeps trying.", s.cluster)
 	case overLimit:
-		return "The server has reached its limit of watches, so the state of some objects is unknown."
+		return overLimitWarning
 	}
 	return ""
 }
@@ -80,8 +89,11 @@ func (w *watch) warning() string {
 func (m *model) watchOf(s scope, trusted bool) *watch {
 	w := m.watches[s]
 	if w == nil {
-		w = &watch{scope: s, objects: map[string]*object{}, failing: index{}, users: keySet{}}
+		w = &watch{scope: s, objects: map[string]*object{}, failing: index{}, users: keySet{}, incomplete: map[string]bool{}}
 		m.watches[s], m.watchesChanged = w, true
+	}
+	if w.stop == nil { // The tenant of a new node may be able to afford the watch.
+		m.watchesChanged = true
 	}
 	if trusted && !w.trusted {
 		w.trusted, m.watchesChanged = true, true
@@ -92,32 +104,53 @@ func (m *model) watchOf(s scope, trusted bool) *watch {
 // syncWatches stops the watches that are no longer used, and starts the new ones as far as the limits allow.
 func (m *model) syncWatches(ctx context.Context) {
 	m.watchesChanged = false
-	running, untrusted := 0, 0
+	all := share.NewUsage("watches", share.SizeFor(maxWatches))
+	listed := share.NewUsage("watches of listed objects", share.SizeFor(maxListedWatches))
 	count := func(w *watch) {
-		if running++; !w.trusted {
-			untrusted++
+		if all.Add(w.tenant, 1); !w.trusted {
+			listed.Add(w.tenant, 1)
 		}
 	}
 	for s, w := range m.watches {
 		switch {
 		case len(w.users) == 0 && !w.permanent:
-			if delete(m.watches, s); w.stop != nil {
-				w.stop()
-			}
-		case w.stop != nil:
+			m.endWatch(s, w)
+		case w.stop != nil && !w.permanent:
 			count(w)
 		}
 	}
 	for _, w := range m.watches {
 		switch {
 		case w.stop != nil:
-		case !w.permanent && (running >= maxWatches || !w.trusted && untrusted >= maxListedWatches):
-			m.setState(w, overLimit)
-		default:
+		case w.permanent:
+			m.startWatch(ctx, w)
+		case m.findPayer(w, func(tenant string) bool { return all.Left(tenant) > 0 && (w.trusted || listed.Left(tenant) > 0) }):
 			count(w)
 			m.startWatch(ctx, w)
+		default:
+			m.setState(w, overLimit)
 		}
 	}
+}
+
+// findPayer gives a watch the tenant of one of its nodes that can afford it, and reports whether there is one.
+func (m *model) findPayer(w *watch, affords func(tenant string) bool) bool {
+	for key := range w.users {
+		if w.tenant = m.nodes[key].tenant; affords(w.tenant) {
+			return true
+		}
+	}
+	return false
+}
+
+func (m *model) endWatch(s scope, w *watch) {
+	if delete(m.watches, s); w.stop != nil {
+		w.stop()
+	}
+	for key, o := range w.objects {
+		m.objectBytes.Add(o.tenant, -o.size(key))
+	}
+	w.objects = nil
 }
 
 func (m *model) startWatch(ctx context.Context, w *watch) {
@@ -139,6 +172,10 @@ func (m *model) setState(w *watch, state watchState) {
 		return
 	}
 	w.state = state
+	m.touchUsers(w)
+}
+
+func (m *model) touchUsers(w *watch) {
 	for key := range w.users {
 		m.dirty[key] = struct{}{}
 	}
@@ -147,6 +184,21 @@ func (m *model) setState(w *watch, state watchState) {
 
 // setObject replaces an object of a watch, or removes it if o is nil.
 func (m *model) setObject(w *watch, key string, o *object) {
+	if w.objects == nil {
+		return // The watch has ended.
+	}
+	if old := w.objects[key]; old != nil {
+		m.objectBytes.Add(old.tenant, -old.size(key))
+	}
+	if o != nil && o.size(key) > m.objectBytes.Left(o.tenant) {
+		if !w.incomplete[o.tenant] && len(w.incomplete) < maxIncomplete {
+			w.incomplete[o.tenant] = true
+			m.touchUsers(w)
+		}
+		o = nil
+	} else if o != nil {
+		m.objectBytes.Add(o.tenant, o.size(key))
+	}
 	set := func(o *object, present bool) {
 		if o == nil {
 			return
@@ -175,8 +227,13 @@ func (m *model) addEvent(s scope, event *unstructured.Unstructured) {
 	}
 	for _, key := range keys {
 		if m.shows(key) {
-			m.events[key] = event.GetResourceVersion()
+			m.events[key] = fmt.Sprintf("%.64s", event.GetResourceVersion())
 			m.touch(key)
 		}
 	}
+}
+
+// mayLack reports whether the watch may lack existing objects of a namespace.
+func (w *watch) mayLack(namespace string) bool {
+	return len(w.incomplete) >= maxIncomplete || len(w.incomplete) > 0 && w.incomplete[namespaceTenant(w.scope.cluster, namespace)]
 }

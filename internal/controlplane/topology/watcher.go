@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -14,9 +15,11 @@ import (
 	"k8s.io/client-go/dynamic"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/budget"
 	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
+	"github.com/radial-project/radial/internal/platform/httpclient"
 )
 
 const requestTimeout = 15 * time.Second
@@ -37,6 +40,8 @@ type watcher struct {
 	// objects but not watch them.
 	failures    int
 	mayOnlyList bool
+	// incomplete holds the tenants of the objects that the last list has omitted.
+	incomplete map[string]bool
 }
 
 func (w *watcher) run(ctx context.Context) {
@@ -53,6 +58,9 @@ func (w *watcher) run(ctx context.Context) {
 		case apierrors.IsForbidden(err):
 			backoff = slowBackoff
 			w.replace(nil, forbidden)
+		case errors.Is(err, errEndlessList):
+			backoff = core.Backoff{Initial: slowBackoff.Max, Max: slowBackoff.Max}
+			w.replace(nil, overLimit)
 		default:
 			// The objects remain, so that unregistered ones do not disappear during an outage.
 			w.model.update(func() { w.model.setState(w.watch, unreachable) })
@@ -114,33 +122,74 @@ func (w *watcher) list(ctx context.Context) (client dynamic.ResourceInterface, o
 	if client, err = connect(limited, w.model.o.Resolver, w.scope); err != nil {
 		return nil, nil, "", err
 	}
-	objects, options := map[string]*object{}, metav1.ListOptions{Limit: 100}
-	if w.scope.isEvents() {
+	funds := budget.Start(ctx, w.model.o.Memory)
+	defer funds.End()
+	funds.Assign("the topology of cluster " + w.scope.cluster)
+	objects, version, err = w.readPages(funds, client)
+	return client, objects, version, err
+}
+
+// errEndlessList is the error of a list that has more pages than are read.
+var errEndlessList = errors.New("the list has too many pages")
+
+// readPages omits the objects that exceed the share of their namespace, and notes their tenants in w.incomplete.
+func (w *watcher) readPages(funds *budget.Budget, client dynamic.ResourceInterface) (map[string]*object, string, error) {
+	objects, options, sizes := map[string]*object{}, metav1.ListOptions{Limit: 100}, newObjectUsage()
+	if w.incomplete = map[string]bool{}; w.scope.isEvents() {
 		options.Limit = 1 // Only later events matter.
 	}
-	for {
-		limited, cancel := context.WithTimeout(ctx, requestTimeout)
-		page, err := client.List(limited, options)
-		cancel()
+	for range kubernetes.MaxPages {
+		page, err := readPage(funds, client, options)
+		if tooLarge(err) && options.Limit > 1 { // The large objects of one namespace must not hide those of the others.
+			options.Limit /= 10
+			continue
+		}
 		if err != nil {
-			return nil, nil, "", err
+			return nil, "", err
 		}
 		if w.scope.isEvents() {
-			return client, nil, page.GetResourceVersion(), nil
+			return nil, page.GetResourceVersion(), nil
 		}
+		free := sizes.Free()
 		for i := range page.Items {
 			u := &page.Items[i]
-			objects[w.scope.keyOf(u.GetNamespace(), u.GetName())] = summarize(w.scope, u)
+			if key, o := w.scope.keyOf(u.GetNamespace(), u.GetName()), summarize(w.scope, u); o.size(key) <= sizes.Left(o.tenant) {
+				objects[key] = o
+				sizes.Add(o.tenant, o.size(key))
+			} else if len(w.incomplete) < maxIncomplete {
+				w.incomplete[o.tenant] = true
+			}
 		}
 		if options.Continue = page.GetContinue(); options.Continue == "" {
-			return client, objects, page.GetResourceVersion(), nil
+			return objects, page.GetResourceVersion(), nil
+		}
+		if err := funds.Charge(free - sizes.Free()); err != nil {
+			return nil, "", err
 		}
 	}
+	return nil, "", errEndlessList
+}
+
+func readPage(ctx context.Context, client dynamic.ResourceInterface, options metav1.ListOptions) (*unstructured.UnstructuredList, error) {
+	part := budget.Part(ctx, budget.Limits{})
+	defer part.End()
+	ctx, cancel := context.WithTimeout(part, requestTimeout)
+	defer cancel()
+	return client.List(ctx, options)
+}
+
+func tooLarge(err error) bool {
+	return errors.Is(err, httpclient.ErrRefused) || core.IsCode(err, core.CodeTooLarge)
 }
 
 func (w *watcher) replace(objects map[string]*object, state watchState) {
 	m := w.model
 	m.update(func() {
+		if !maps.Equal(w.watch.incomplete, w.incomplete) {
+			clear(w.watch.incomplete)
+			maps.Copy(w.watch.incomplete, w.incomplete)
+			m.touchUsers(w.watch)
+		}
 		for key := range w.watch.objects {
 			if objects[key] == nil {
 				m.setObject(w.watch, key, nil)

@@ -16,6 +16,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/refresh"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/budget"
 	"github.com/radial-project/radial/internal/core/task"
 )
 
@@ -99,7 +100,7 @@ func (p *Prediction) ask(ctx context.Context, q Question, cause core.ID) (err er
 		return err
 	}
 	defer p.slots.Release(1)
-	reason := p.spend()
+	reason := p.spend(ctx)
 	if reason == "" {
 		if q.Rows, err = p.draft.InputsOf(ctx, q.ID); err != nil {
 			return err
@@ -121,11 +122,14 @@ func (p *Prediction) ask(ctx context.Context, q Question, cause core.ID) (err er
 }
 
 // spend counts a question, or says why it must not be asked.
-func (p *Prediction) spend() string {
+func (p *Prediction) spend(ctx context.Context) string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.asked++; p.asked > p.s.limits().Resources && p.stopped == "" {
 		p.stopped = fmt.Sprintf("a what-if previews the recipes of at most %d resources", p.s.limits().Resources)
+	}
+	if p.stopped == "" && budget.From(ctx).Take(1) == 0 {
+		p.stopped = fmt.Sprintf("a request does at most %d units of work", budget.Request.Items)
 	}
 	return p.stopped
 }
@@ -139,6 +143,9 @@ func (p *Prediction) send(ctx context.Context, q Question) (Answer, string) {
 		answer = p.s.Ask
 	}
 	a, err := answer(ctx, q)
+	for i := 0; err == nil && i < len(a.Results); i++ { // The draft retains the rows.
+		err = budget.From(ctx).Charge(len(a.Results[i].Row.Resource.Properties) + len(a.Results[i].Row.Resource.Status))
+	}
 	if err == nil {
 		return a, ""
 	}

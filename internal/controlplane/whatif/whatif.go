@@ -13,7 +13,9 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/recipechange"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/budget"
 	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/core/share"
 )
 
 // Service starts predictions. It is safe for concurrent use.
@@ -26,6 +28,8 @@ type Service struct {
 	Ask func(context.Context, Question) (Answer, error)
 	// Limits are the defaults if they are zero.
 	Limits Limits
+	// Previews limits the operations that the process predicts at a time.
+	Previews *share.Pool
 }
 
 // Limits bound the work for one what-if. What lies beyond them is reported as unknown.
@@ -66,7 +70,14 @@ type Result struct {
 func (s *Service) Answer(ctx context.Context, q Question) (a Answer, err error) {
 	ctx, cancel := context.WithTimeout(ctx, s.limits().Time)
 	defer cancel()
-	ctx, secrets := redact.With(ctx)
+	leave, err := s.Previews.Enter(ctx, nil)
+	if err != nil {
+		return a, err
+	}
+	defer leave()
+	part := budget.Part(ctx, budget.Limits{})
+	defer part.End()
+	ctx, secrets := redact.With(part)
 	defer func() {
 		if recover() != nil { // A template that causes a panic must not crash the server.
 			err = core.Errorf(core.CodeInternal, "the preview of a recipe failed unexpectedly")

@@ -261,6 +261,9 @@ func (p *Pool) start(job *Job) {
 
 // reachedQuota reports whether any tenant got all that a lease allowed it.
 func reachedQuota(req store.Lease, leased []store.Leased) bool {
+	if len(req.FullMembers) > 0 {
+		return true
+	}
 	for _, q := range req.Quotas {
 		if q.Max == 0 || q.ChildrenOnly {
 			return true

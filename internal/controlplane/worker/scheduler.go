@@ -6,13 +6,12 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/share"
 	"github.com/radial-project/radial/internal/platform/telemetry"
 	"github.com/radial-project/radial/internal/store"
 )
 
 const (
-	// workerRatio is how many workers a tenant may use for each worker that stays free.
-	workerRatio = 3
 	// leasesPerWorker and minLeases determine the limit on operations in memory, including those that wait
 	// without a worker.
 	leasesPerWorker = 16
@@ -20,28 +19,6 @@ const (
 	// cooldownFactor is the number of isolation periods for which isolation is suspended after one times out.
 	cooldownFactor = 6
 )
-
-// usage tracks each tenant's use of a limited capacity.
-type usage struct {
-	free     int
-	byTenant map[string]int
-}
-
-func newUsage(size int) usage { return usage{free: size, byTenant: map[string]int{}} }
-
-func (u *usage) add(tenant string, n int) {
-	u.free -= n
-	if u.byTenant[tenant] += n; u.byTenant[tenant] == 0 {
-		delete(u.byTenant, tenant)
-	}
-}
-
-// share returns how many more units a tenant may take so that it has at most ratio times the free capacity.
-// Unlike a fixed fraction, this leaves capacity free when several tenants take their maximum. A tenant with no
-// units may take one.
-func (u *usage) share(held, ratio int) int {
-	return max((ratio*u.free-held)/(ratio+1), 1-held, 0)
-}
 
 // ticket is the request of an operation for a worker.
 type ticket struct {
@@ -62,10 +39,10 @@ type scheduler struct {
 	changed chan struct{}
 
 	mu      sync.Mutex
-	workers usage
+	workers *share.Usage
 	// roots and children count leases separately, so that waiting parents cannot use up the leases that their
 	// children need.
-	roots, children usage
+	roots, children *share.Usage
 	queue           []*ticket
 	// suspect is the only suspect ticket that has a worker or is next to get one.
 	suspect *ticket
@@ -78,7 +55,8 @@ type scheduler struct {
 func newScheduler(o Options) *scheduler {
 	leases := max(leasesPerWorker*o.Concurrency, minLeases)
 	return &scheduler{size: o.Concurrency, isolation: o.Isolation, metrics: o.Metrics, changed: make(chan struct{}, 1),
-		workers: newUsage(o.Concurrency), roots: newUsage(leases), children: newUsage(leases)}
+		workers: share.NewUsage("workers", o.Concurrency), roots: share.NewUsage("leases", leases).WithRatio(1),
+		children: share.NewUsage("leases of child operations", leases).WithRatio(1)}
 }
 
 // demand returns the limits for the next Lease call, in total and per tenant.
@@ -95,12 +73,13 @@ func (s *scheduler) demand() store.Lease {
 			queued[t.tenant]++
 		}
 	}
-	l := store.Lease{Max: s.workers.free, Quotas: map[string]store.Quota{},
-		PerTenant: min(s.workers.share(0, workerRatio), s.roots.share(0, 1), s.children.share(0, 1))}
-	for _, leases := range []usage{s.roots, s.children} {
-		for tenant := range leases.byTenant {
-			limit := min(max(s.workersFor(tenant)-queued[tenant], 0), s.children.share(s.children.byTenant[tenant], 1))
-			roots := s.roots.share(s.roots.byTenant[tenant], 1)
+	l := store.Lease{Max: s.workers.Free(), Quotas: map[string]store.Quota{},
+		PerTenant:   min(s.workers.FirstShare(), s.roots.FirstShare(), s.children.FirstShare()),
+		FullMembers: append(s.roots.FullMembers(), s.children.FullMembers()...)}
+	for _, leases := range []*share.Usage{s.roots, s.children} {
+		for tenant := range leases.Tenants() {
+			limit := min(max(s.workers.Left(tenant)-queued[tenant], 0), s.children.Share(tenant))
+			roots := s.roots.Share(tenant)
 			if roots > 0 {
 				limit = min(limit, roots)
 			}
@@ -110,28 +89,19 @@ func (s *scheduler) demand() store.Lease {
 	return l
 }
 
-// workersFor returns how many more workers a tenant may have. Operations without a tenant may come from any
-// user, so they are not limited to one share.
-func (s *scheduler) workersFor(tenant string) int {
-	if tenant == "" {
-		return s.workers.free
-	}
-	return min(s.workers.free, s.workers.share(s.workers.byTenant[tenant], workerRatio))
-}
-
 // countLease counts the lease of an operation: n is 1 at its start, -1 at its end.
 func (s *scheduler) countLease(op *core.Operation, n int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.leasesOf(op).add(op.Tenant, n)
+	s.leasesOf(op).Add(op.Tenant, n)
 	signal(s.changed)
 }
 
-func (s *scheduler) leasesOf(op *core.Operation) *usage {
+func (s *scheduler) leasesOf(op *core.Operation) *share.Usage {
 	if op.Parent == "" {
-		return &s.roots
+		return s.roots
 	}
-	return &s.children
+	return s.children
 }
 
 // reserve counts the lease of a new operation and grants it a worker, if its tenant may have both at once.
@@ -141,11 +111,11 @@ func (s *scheduler) reserve(op *core.Operation) *ticket {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	leases := s.leasesOf(op)
-	if leases.share(leases.byTenant[op.Tenant], 1) == 0 || !s.grant(t) {
+	if leases.Share(op.Tenant) == 0 || !s.grant(t) {
 		return nil
 	}
-	leases.add(op.Tenant, 1)
-	s.metrics.SetRunning(s.size - s.workers.free)
+	leases.Add(op.Tenant, 1)
+	s.metrics.SetRunning(s.size - s.workers.Free())
 	return t
 }
 
@@ -166,7 +136,7 @@ func (s *scheduler) release(t *ticket) {
 	if i := slices.Index(s.queue, t); i >= 0 {
 		s.queue = slices.Delete(s.queue, i, i+1)
 	} else {
-		s.workers.add(t.tenant, -1)
+		s.workers.Add(t.tenant, -1)
 	}
 	if s.suspect == t {
 		if s.exclusive != nil {
@@ -186,7 +156,7 @@ func (s *scheduler) dispatch() {
 			s.queue = slices.DeleteFunc(s.queue, s.grant)
 		}
 	}
-	s.metrics.SetRunning(s.size - s.workers.free)
+	s.metrics.SetRunning(s.size - s.workers.Free())
 	signal(s.changed)
 }
 
@@ -194,10 +164,10 @@ func (s *scheduler) dispatch() {
 func (s *scheduler) grant(t *ticket) bool {
 	exclusive := s.exclusive != nil
 	switch {
-	case (t.suspect || exclusive) && t != s.suspect, exclusive && s.workers.free < s.size, s.workersFor(t.tenant) == 0:
+	case (t.suspect || exclusive) && t != s.suspect, exclusive && s.workers.Free() < s.size, s.workers.Left(t.tenant) == 0:
 		return false
 	}
-	s.workers.add(t.tenant, 1)
+	s.workers.Add(t.tenant, 1)
 	t.isolated = exclusive
 	close(t.ready)
 	return true

@@ -13,6 +13,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/budget"
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/template"
@@ -129,6 +130,11 @@ func (e *Engine) plan(ctx context.Context, q Request) (*template.Plan, error) {
 	t := q.Parsed
 	if t == nil {
 		var err error
+		if b := budget.From(ctx); b != nil && q.Kind != "" { // Other templates were charged as the body of their request.
+			if err := b.Charge(min(budget.OfJSON(q.Template), budget.MaxStructure)); err != nil {
+				return nil, err
+			}
+		}
 		if t, err = template.Parse(q.Template); err != nil {
 			return nil, err
 		}
@@ -137,7 +143,7 @@ func (e *Engine) plan(ctx context.Context, q Request) (*template.Plan, error) {
 		Parameters: q.Parameters, ExtensionConfigs: q.ExtensionConfigs, ExternalInputs: q.ExternalInputs,
 		Deployment: q.deploymentName(), Scope: q.Scope, At: q.At, Location: q.Location, Namespace: q.Base.Namespace,
 		Now: q.Started, URI: q.URI, Secret: q.Secret, CheckQuery: checkQuery,
-		Redact: func(v any) { redact.Add(ctx, v) },
+		Redact: func(v any) { redact.Add(ctx, v) }, Hold: budget.From(ctx).Charge,
 	}
 	if q.Kind != "" { // The context of a recipe carries secrets in a plain parameter.
 		o.IsSecret = redact.From(ctx).Has

@@ -53,7 +53,7 @@ func (q *inquiry) examineOperated(ctx context.Context, p path, l link) *link {
 	}
 	var causes []*link
 	var instances *link
-	parallel(func() {
+	q.parallel(func() {
 		requests := q.list(ctx, o, v1alpha1.Group, v1alpha1.CloudResourceKind, metav1.ListOptions{})
 		for _, r := range slices.DeleteFunc(requests, func(r *object) bool { return !metav1.IsControlledBy(r, o) }) {
 			request := q.linkTo(r.id)

@@ -146,7 +146,7 @@ func (q *inquiry) list(ctx context.Context, near *object, group, kind string, op
 	} else if err != nil {
 		q.skip(what + err.Error())
 	}
-	for i := range items {
+	for i := range items[:min(len(items), maxListed)] { // A cluster may ignore the limit.
 		all = append(all, &object{&items[i], near.sibling(group, kind, items[i].GetName())})
 	}
 	return all

@@ -23,7 +23,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/task"
+	"github.com/radial-project/radial/internal/core/budget"
 )
 
 const (
@@ -33,8 +33,10 @@ const (
 	parallelReads = 16
 	// maxVisits limits the resources and objects that one explanation examines.
 	maxVisits = 500
-	// maxReferences limits the connections and outputs that it follows, and thus its goroutines.
+	// maxReferences limits the connections and outputs that it follows.
 	maxReferences = 2 * maxVisits
+	// maxGoroutines limits the goroutines that it starts.
+	maxGoroutines = 2 * parallelReads
 	// maxSkipped limits the entries of [arm.Explanation.Skipped].
 	maxSkipped = 10
 )
@@ -138,27 +140,33 @@ type inquiry struct {
 	// timeout limits each request.
 	timeout time.Duration
 	slots   chan struct{}
-	visits  atomic.Int32
-	// references counts those that were charged by afford.
-	references atomic.Int64
+	// budget is the part of the request's budget that references and reads are charged to.
+	budget     *budget.Budget
+	goroutines atomic.Int32
 
 	mu sync.Mutex // guards the fields below
 	// reads holds a function that returns the result of each request, so that no request is sent twice.
 	reads   map[string]func() (any, error)
 	skipped []string
+	// visits holds the examinations by key, and visited counts them.
+	visits  map[string][]*visit
+	visited int
 	// kubeconfigCluster is the name of the cluster of Kubeconfig, once it is known.
 	kubeconfigCluster string
 }
 
-func newInquiry(s Sources, timeout time.Duration) *inquiry {
-	return &inquiry{Sources: s, timeout: timeout, slots: make(chan struct{}, parallelReads), reads: map[string]func() (any, error){}}
+func newInquiry(ctx context.Context, s Sources, timeout time.Duration) *inquiry {
+	return &inquiry{
+		Sources: s, timeout: timeout, slots: make(chan struct{}, parallelReads), budget: budget.Part(ctx, budget.Limits{Items: maxReferences}),
+		reads: map[string]func() (any, error){}, visits: map[string][]*visit{},
+	}
 }
 
 // Explain explains a resource, the recipe of a resource or a Kubernetes object. The id of an object in the cluster of
 // [Sources.Kubeconfig] has an empty cluster name. Explain fails only if the subject cannot be read, or is a resource
 // that does not exist. A missing object has [ReasonNotFound], because a resource may still list it.
 func Explain(ctx context.Context, s Sources, subject core.ID) (arm.Explanation, error) {
-	q := newInquiry(s, readTimeout)
+	q := newInquiry(ctx, s, readTimeout)
 	if n := len(subject.Types); n > 1 && strings.EqualFold(subject.Types[n-1].Type, "recipes") {
 		subject.Types = subject.Types[:n-1] // A recipe has the state of its resource.
 	}
@@ -182,15 +190,12 @@ func Explain(ctx context.Context, s Sources, subject core.ID) (arm.Explanation, 
 		out.Chain, out.NextStep, out.Operation = append(out.Chain, c), bound(l.nextStep), cmp.Or(l.operation, out.Operation)
 	}
 	slices.Sort(q.skipped)
-	out.Skipped = slices.Compact(q.skipped)
+	out.Skipped = q.skipped
 	if more := len(out.Skipped) - maxSkipped; more > 0 {
 		out.Skipped = append(out.Skipped[:maxSkipped], fmt.Sprintf("and %d more", more))
 	}
 	return out, nil
 }
-
-// path lists the keys of the resources and objects between the subject and the one being examined.
-type path []string
 
 // follow examines what a reference leads to, if the caller may see it.
 func (q *inquiry) follow(ctx context.Context, p path, id core.ID) *link {
@@ -212,15 +217,14 @@ func (q *inquiry) follow(ctx context.Context, p path, id core.ID) *link {
 // examine returns the state of a resource or an object. A reference back into the path counts as ready, because the
 // examination in progress reports its problems.
 func (q *inquiry) examine(ctx context.Context, p path, id core.ID) *link {
-	l, key := q.linkTo(id), q.key(id)
-	if slices.Contains(p, key) {
-		return l.isReady("")
+	l := q.linkTo(id)
+	if result := q.once(ctx, p, q.key(id), func(p path) *link { return q.examineAnew(ctx, p, l, id) }); result != nil {
+		return result
 	}
-	if q.visits.Add(1) > maxVisits {
-		q.skip(fmt.Sprintf("everything after the first %d resources and objects", maxVisits))
-		return l.isReady("")
-	}
-	p = append(slices.Clip(p), key)
+	return l.isReady("")
+}
+
+func (q *inquiry) examineAnew(ctx context.Context, p path, l link, id core.ID) *link {
 	switch {
 	case isObject(id):
 		return q.examineObject(ctx, p, l, id)
@@ -232,12 +236,11 @@ func (q *inquiry) examine(ctx context.Context, p path, id core.ID) *link {
 
 // afford charges references before work on them starts, and returns those that the explanation may still follow.
 func afford[T any](q *inquiry, references []T) []T {
-	excess := int(q.references.Add(int64(len(references))) - maxReferences)
-	if excess <= 0 || len(references) == 0 {
-		return references
+	n := q.budget.Take(len(references))
+	if n < len(references) {
+		q.skip(fmt.Sprintf("everything after the first %d connections and outputs", maxReferences))
 	}
-	q.skip(fmt.Sprintf("everything after the first %d connections and outputs", maxReferences))
-	return references[:max(len(references)-excess, 0)]
+	return references[:n]
 }
 
 // linkTo returns a link that names a resource or an object.
@@ -270,7 +273,9 @@ func (q *inquiry) unknown(l link, err error) *link {
 func (q *inquiry) skip(what string) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.skipped = append(q.skipped, bound(what))
+	if what = bound(what); !slices.Contains(q.skipped, what) {
+		q.skipped = append(q.skipped, what)
+	}
 }
 
 // errNoResponse is the error of a request that takes too long.
@@ -282,6 +287,9 @@ func read[T any](ctx context.Context, q *inquiry, key string, request func(conte
 	result := q.reads[key]
 	if result == nil {
 		result = sync.OnceValues(func() (any, error) {
+			if err := cmp.Or(ctx.Err(), q.budget.Charge(budget.SmallAnswer)); err != nil {
+				return nil, err
+			}
 			q.slots <- struct{}{}
 			defer func() { <-q.slots }()
 			ctx, cancel := context.WithTimeoutCause(ctx, q.timeout, errNoResponse)
@@ -298,24 +306,4 @@ func read[T any](ctx context.Context, q *inquiry, key string, request func(conte
 	value, err := result()
 	typed, _ := value.(T) // A nil interface has no type.
 	return typed, err
-}
-
-// each calls do with every item in parallel, and returns the results in the order of the items.
-func each[T, R any](items []T, do func(T) R) []R {
-	results := make([]R, len(items))
-	var wg task.Group
-	for i, item := range items {
-		wg.Go(func() { results[i] = do(item) })
-	}
-	wg.Wait()
-	return results
-}
-
-// parallel runs functions at the same time and waits for them.
-func parallel(functions ...func()) {
-	var wg task.Group
-	for _, f := range functions {
-		wg.Go(f)
-	}
-	wg.Wait()
 }

@@ -110,7 +110,7 @@ func (q *inquiry) chainEvents(ctx context.Context, first *link) []arm.Event {
 	for l := first; l != nil; l = l.cause {
 		links = append(links, l)
 	}
-	all := slices.Concat(each(links, func(l *link) []arm.Event {
+	all := slices.Concat(each(q, links, func(l *link) []arm.Event {
 		if l.object == nil {
 			return l.events
 		}

@@ -64,7 +64,7 @@ func (q *inquiry) worstPod(ctx context.Context, w *workload.Workload, pods []*ob
 		return cmp.Or(cmp.Compare(a.rank, b.rank), b.GetCreationTimestamp().Compare(a.GetCreationTimestamp().Time),
 			cmp.Compare(a.GetName(), b.GetName()))
 	})
-	links := each(candidates[:min(len(candidates), examinedPods)], func(c candidate) *link { return q.examinePod(ctx, c.object) })
+	links := each(q, candidates[:min(len(candidates), examinedPods)], func(c candidate) *link { return q.examinePod(ctx, c.object) })
 	for i, l := range links {
 		if l.failing() && l.root().Reason != reasonStarting && candidates[i].rank < 2 {
 			return l
@@ -144,7 +144,7 @@ func failedProbe(o *object, pod *corev1.Pod, message string) *link {
 // unschedulable leads to a claim that is not bound, if the pod has one.
 func (q *inquiry) unschedulable(ctx context.Context, l link, pod *corev1.Pod, p *workload.PodProblem) *link {
 	reason, message := string(p.Reason), "it cannot be scheduled"
-	claims := each(pod.Spec.Volumes, func(v corev1.Volume) *link {
+	claims := each(q, pod.Spec.Volumes, func(v corev1.Volume) *link {
 		if v.PersistentVolumeClaim == nil {
 			return nil
 		}

@@ -44,7 +44,7 @@ func (q *inquiry) examineResource(ctx context.Context, p path, l link, id core.I
 	var r *arm.Resource
 	var operations []arm.Operation
 	var err, operationsErr error
-	parallel(func() {
+	q.parallel(func() {
 		r, err = read(ctx, q, "get "+id.Key(), func(ctx context.Context) (*arm.Resource, error) { return q.Plane.Resource(ctx, id) })
 	}, func() {
 		operations, operationsErr = read(ctx, q, "operations "+id.Key(), func(ctx context.Context) ([]arm.Operation, error) {
@@ -77,12 +77,12 @@ func (q *inquiry) examineParts(ctx context.Context, p path, id core.ID, r *arm.R
 	if r.Owner != nil {
 		q.identifyKubeconfig(ctx, *r.Owner)
 	}
-	parallel(func() { all.outputs, all.byName = q.examineOutputs(ctx, p, r) }, func() {
+	q.parallel(func() { all.outputs, all.byName = q.examineOutputs(ctx, p, r) }, func() {
 		// The properties were validated when they were written.
 		edges, _ := reference.Edges(id, r.Properties, func(id core.ID) core.ID { return id })
 		edges = slices.DeleteFunc(edges, func(e core.Edge) bool { return !isObject(e.To) && !strings.EqualFold(e.To.Plane.Type, "radius") })
 		edges = afford(q, firstToEachTarget(edges))
-		all.dependencies = each(edges, func(e core.Edge) *link { return connection(e.Name, q.follow(ctx, p, e.To)) })
+		all.dependencies = each(q, edges, func(e core.Edge) *link { return connection(e.Name, q.follow(ctx, p, e.To)) })
 	}, func() {
 		if r.Owner != nil {
 			all.owner = q.follow(ctx, p, workload.OwnerID(core.Owner(*r.Owner)))
@@ -105,7 +105,7 @@ func (q *inquiry) examineOutputs(ctx context.Context, p path, r *arm.Resource) (
 	field, _, _ := unstructured.NestedFieldNoCopy(r.Properties, "status", "outputResources")
 	outputs, _ := field.([]any)
 	outputs = afford(q, outputs)
-	links := each(outputs, func(output any) *link {
+	links := each(q, outputs, func(output any) *link {
 		fields, _ := output.(map[string]any)
 		id, err := core.ParseID(core.StringAt(fields, "id"))
 		if err != nil || !id.IsResource() || !isObject(id) && !strings.EqualFold(id.Plane.Type, "radius") || isKind(id, "", "Secret") {

@@ -17,7 +17,7 @@ type Survey struct{ q *inquiry }
 // NewSurvey returns a survey in which each request may take as long as timeout. It carries on without what the
 // cluster fails to read, so a caller that reports such failures must observe them in the cluster's methods.
 func NewSurvey(c Cluster, timeout time.Duration) *Survey {
-	return &Survey{newInquiry(Sources{Kubeconfig: func() (Cluster, error) { return c, nil }}, timeout)}
+	return &Survey{newInquiry(context.Background(), Sources{Kubeconfig: func() (Cluster, error) { return c, nil }}, timeout)}
 }
 
 // RolloutProblem is why the pods of a workload do not run.

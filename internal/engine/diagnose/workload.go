@@ -33,8 +33,8 @@ func (q *inquiry) examineWorkload(ctx context.Context, p path, l link, w *worklo
 	var connections []*link
 	var paired, rollout *link
 	own := l // The parallel steps must not share l, which followPaired changes.
-	parallel(func() { rollout = q.examineRollout(ctx, own, w) }, func() {
-		connections = each(afford(q, w.Intent.Connections), func(c workload.Connection) *link {
+	q.parallel(func() { rollout = q.examineRollout(ctx, own, w) }, func() {
+		connections = each(q, afford(q, w.Intent.Connections), func(c workload.Connection) *link {
 			return q.examineConnection(ctx, p, own.object, c, a)
 		})
 	}, func() {
@@ -140,7 +140,7 @@ func (q *inquiry) examineRollout(ctx context.Context, l link, w *workload.Worklo
 	}
 	var pods []*unstructured.Unstructured
 	var pod, refusal *link
-	parallel(func() {
+	q.parallel(func() {
 		owned := q.podsOf(ctx, l.object)
 		for _, o := range owned {
 			pods = append(pods, o.Unstructured)

@@ -12,10 +12,12 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/core/share"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/platform/sandbox"
@@ -31,6 +33,8 @@ const (
 	resultFile    = "result.json"
 	maxResultSize = 4096
 	errorTailSize = 4096
+	// maxBuilds limits the builds at one time.
+	maxBuilds = 8
 )
 
 var referencePattern = lazyregexp.New(`^[\w\[][\w\]./:@-]*$`)
@@ -47,6 +51,15 @@ type Builder struct {
 	// Target, if set, replaces Resolver for runs in Cluster, the server's own, whose environment names no cluster.
 	Target  extension.Resolver
 	Cluster string
+
+	init   sync.Once
+	builds *share.Pool
+}
+
+// enter waits for the turn of a build.
+func (b *Builder) enter(ctx context.Context, progress func(string)) (leave func(), err error) {
+	b.init.Do(func() { b.builds = share.NewPool("image builds", maxBuilds) })
+	return b.builds.Enter(ctx, func() { progress("waiting for other image builds to finish") })
 }
 
 // Build runs a script with the fields of a recipe's imageBuild output, and returns the reference of the pushed image.
@@ -63,6 +76,11 @@ func (b *Builder) Build(ctx context.Context, run recipe.Run, script string, fiel
 	if err != nil {
 		return "", err
 	}
+	leave, err := b.enter(ctx, run.Progress)
+	if err != nil {
+		return "", err
+	}
+	defer leave()
 	config, err := b.dockerConfig(ctx, run, registry)
 	if err != nil {
 		return "", err

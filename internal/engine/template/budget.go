@@ -26,6 +26,10 @@ type budget struct {
 	limits       Limits
 	steps, bytes atomic.Int64
 	outOfMemory  atomic.Bool
+	// hold is [Options.Hold], held is the sum of what it was called with, and refusal is its error.
+	hold    func(bytes int) error
+	held    atomic.Int64
+	refusal atomic.Pointer[error]
 }
 
 // step charges n steps.
@@ -37,6 +41,9 @@ func (b *budget) step(n int) error {
 }
 
 func (b *budget) exceeded() error {
+	if refusal := b.refusal.Load(); refusal != nil {
+		return *refusal
+	}
 	if b.outOfMemory.Load() {
 		return core.Errorf(core.CodeInvalidTemplate,
 			"the template produces more than %d bytes of values: use smaller values or loops, or split the deployment", b.limits.Bytes)
@@ -56,7 +63,7 @@ func (b *budget) require(n int) error {
 
 // allocate charges n bytes and the steps to write them.
 func (b *budget) allocate(n int) error {
-	if b.bytes.Add(int64(n)) > int64(b.limits.Bytes) {
+	if total := b.bytes.Add(int64(n)); total > int64(b.limits.Bytes) || !b.holdUpTo(total) {
 		b.outOfMemory.Store(true)
 		return b.exceeded()
 	}
@@ -64,6 +71,21 @@ func (b *budget) allocate(n int) error {
 		return nil
 	}
 	return b.step(n / bytesPerStep)
+}
+
+// holdBytes is the unit in which a run reports its memory to [Options.Hold].
+const holdBytes = 256 << 10
+
+// holdUpTo reports a new peak of the run's memory, and whether the run may go on.
+func (b *budget) holdUpTo(total int64) bool {
+	for b.hold != nil && total >= b.held.Load()+holdBytes {
+		b.held.Add(holdBytes)
+		if err := b.hold(holdBytes); err != nil {
+			b.refusal.Store(&err)
+			return false
+		}
+	}
+	return true
 }
 
 func (e *evaluator) step(n int) error { return e.p.budget.step(n) }

@@ -64,6 +64,9 @@ type Options struct {
 	// Partial is for previews of nested deployments. If it is set, an [Unknown] parameter in a condition, count
 	// or name marks the resource as [Resource.Uncertain] instead of causing an error.
 	Partial bool
+	// Hold, if not nil, is called whenever the memory of the run, with its nested deployments, has reached a new peak. Its
+	// error ends the run.
+	Hold func(moreBytes int) error
 }
 
 // Runtime provides the state of a running deployment.
@@ -198,7 +201,9 @@ func (r *Resource) Errorf(format string, args ...any) *core.Error {
 // Plan evaluates the parameters, conditions, loops and dependencies, which must be known before the deployment
 // starts.
 func (t *Template) Plan(o Options) (*Plan, error) {
-	return t.plan(o, newShared(t.limits), nil)
+	s := newShared(t.limits)
+	s.budget.hold = o.Hold
+	return t.plan(o, s, nil)
 }
 
 func (t *Template) plan(o Options, s *shared, secure map[string]secrecy) (*Plan, error) {

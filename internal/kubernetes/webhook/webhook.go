@@ -21,6 +21,10 @@ import (
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/utils/ptr"
 
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/budget"
+	"github.com/radial-project/radial/internal/core/share"
+	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/platform/serving"
 )
 
@@ -31,6 +35,8 @@ const (
 	maxValues = 100_000
 	// requestTimeout is longer than the API server waits for the webhook.
 	requestTimeout = 10 * time.Second
+	// maxReviews limits the reviews that are decided at a time.
+	maxReviews = 8
 )
 
 // Options configure a [Server]. Now is optional.
@@ -51,12 +57,19 @@ type Server struct {
 	certificates atomic.Pointer[serving.SelfSigned]
 	ready        chan struct{}
 	setReady     func()
+	// bodies is divided among the addresses of senders, because a namespace is known only from the body. objects and reviews
+	// are divided among namespaces.
+	bodies, objects *budget.Memory
+	reviews         *share.Pool
 }
 
 // New returns a Server that does nothing until [Server.Serve] is called.
 func New(o Options) *Server {
 	ready := make(chan struct{})
-	return &Server{opts: o, ready: ready, setReady: sync.OnceFunc(func() { close(ready) })}
+	return &Server{
+		opts: o, ready: ready, setReady: sync.OnceFunc(func() { close(ready) }),
+		bodies: budget.NewMemory(), objects: budget.NewMemory(), reviews: share.NewPool("admission reviews", maxReviews),
+	}
 }
 
 // Ready is closed once the server has a certificate and has published its CA.
@@ -88,8 +101,17 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 
 // review responds to one AdmissionReview. It logs nothing, because workloads can contain secrets.
 func (s *Server) review(w http.ResponseWriter, r *http.Request) {
+	ctx, cancel := context.WithTimeout(r.Context(), requestTimeout)
+	defer cancel()
+	received := budget.Start(ctx, s.bodies)
+	defer received.End()
+	if chargeBody(received, r) != nil {
+		http.Error(w, "the sender has too many large reviews in progress; try again", http.StatusTooManyRequests)
+		return
+	}
 	body, err := io.ReadAll(io.LimitReader(r.Body, maxBytes+1))
-	if len(body) > maxBytes || bytes.Count(body, []byte(",")) > maxValues {
+	decoded := budget.OfJSON(body)
+	if len(body) > maxBytes || bytes.Count(body, []byte(",")) > maxValues || decoded > budget.MaxStructure {
 		http.Error(w, fmt.Sprintf("the old and the new workload together exceed %d MiB or %d values; make the workload smaller",
 			maxBytes>>20, maxValues), http.StatusRequestEntityTooLarge)
 		return
@@ -100,7 +122,7 @@ func (s *Server) review(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	request := review.Request
-	patch, err := s.opts.Mutate(request.Kind.Kind, request.OldObject.Raw, request.Object.Raw)
+	patch, err := s.mutate(ctx, request, decoded)
 	response := &admissionv1.AdmissionResponse{UID: request.UID, Allowed: err == nil}
 	if err != nil {
 		response.Result = &metav1.Status{Code: http.StatusBadRequest, Message: "cannot decide whether to hold the rollout: " + err.Error()}
@@ -110,4 +132,35 @@ func (s *Server) review(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "application/json")
 	// The API server reports a response that does not arrive.
 	_ = json.NewEncoder(w).Encode(admissionv1.AdmissionReview{TypeMeta: review.TypeMeta, Response: response})
+}
+
+// chargeBody charges the copies of a body that a review makes to the share of the sender's address.
+func chargeBody(funds *budget.Budget, r *http.Request) error {
+	const copies = 3
+	host, _, _ := net.SplitHostPort(r.RemoteAddr)
+	funds.Assign("address " + host)
+	if r.ContentLength < 0 || r.ContentLength > maxBytes {
+		return funds.Charge(copies * maxBytes)
+	}
+	return funds.Charge(copies * int(r.ContentLength))
+}
+
+// mutate calls Mutate within the shares of the request's namespace. decoded estimates the memory of the decoded objects.
+func (s *Server) mutate(ctx context.Context, request *admissionv1.AdmissionRequest, decoded int) (patch []byte, err error) {
+	tenant := share.Namespace(core.Namespace{Name: request.Namespace})
+	funds := budget.Start(ctx, s.objects)
+	defer funds.End()
+	funds.Assign(tenant)
+	if err := funds.Charge(decoded); err != nil {
+		return nil, err
+	}
+	if err := s.reviews.AcquireWithin(ctx, tenant, requestTimeout); err != nil {
+		return nil, err
+	}
+	defer s.reviews.Release(tenant)
+	err = task.Catch(func() (err error) { // The HTTP server would log the value of a panic.
+		patch, err = s.opts.Mutate(request.Kind.Kind, request.OldObject.Raw, request.Object.Raw)
+		return err
+	})
+	return patch, err
 }

@@ -56,10 +56,10 @@ type timeLimit struct {
 }
 
 func (t timeLimit) RoundTrip(r *http.Request) (*http.Response, error) {
-	cancel := func() {}
+	cancel, payer := func() {}, context.Background() // The events of a watch do not accumulate, so it has no budget.
 	if r.Method != http.MethodGet || r.URL.Query().Get("watch") != "true" {
 		ctx, stop := context.WithTimeout(r.Context(), t.timeout)
-		r, cancel = r.WithContext(ctx), stop
+		r, cancel, payer = r.WithContext(ctx), stop, ctx
 	}
 	response, err := t.next.RoundTrip(r)
 	if err != nil {
@@ -71,7 +71,7 @@ func (t timeLimit) RoundTrip(r *http.Request) (*http.Response, error) {
 			response.Header.Set("Retry-After", strconv.Itoa(min(max(seconds, 0), maxRetryAfter)))
 		}
 	}
-	response.Body = cancelOnClose{response.Body, cancel}
+	response.Body = cancelOnClose{BoundJSON(payer, response.Body), cancel}
 	return response, nil
 }
 

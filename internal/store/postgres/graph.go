@@ -21,12 +21,12 @@ func (s *Store) Graph(ctx context.Context, root core.ID) (store.Graph, error) {
 		members = keysWhere + `r.key > $1 AND r.key < $2 AND r.type NOT IN ($3, $4)`
 		args = []any{from, to, strings.ToLower(store.TypeGroup), strings.ToLower(store.TypePlane)}
 	}
-	return s.readGraph(ctx, members+` UNION SELECT e.to_key FROM reached JOIN edges e ON e.from_key = reached.key`, args)
+	keys := members + ` UNION SELECT e.to_key FROM reached JOIN edges e ON e.from_key = reached.key`
+	return rules.BuildGraph(ctx, func(gb *rules.GraphBuilder) error { return s.readGraph(ctx, gb, keys, args) })
 }
 
 // readGraph reads the resources whose keys a query selects.
-func (s *Store) readGraph(ctx context.Context, keys string, args []any) (store.Graph, error) {
-	gb := rules.NewGraphBuilder()
+func (s *Store) readGraph(ctx context.Context, gb *rules.GraphBuilder, keys string, args []any) error {
 	type edge struct {
 		from             int32
 		toID, kind, name string
@@ -48,17 +48,18 @@ func (s *Store) readGraph(ctx context.Context, keys string, args []any) (store.G
 		at, _ := gb.AddNode(n)
 		for _, e := range outgoing {
 			edges = append(edges, edge{at, e[0], e[1], e[2]})
+			gb.CountEdge(e[0], e[2])
 		}
 		for _, o := range outputs {
 			gb.AddOutput(at, o)
 		}
-		return nil
+		return gb.Err()
 	})
 	if err != nil {
-		return store.Graph{}, err
+		return err
 	}
 	for _, e := range edges {
 		gb.AddEdge(e.from, e.toID, e.kind, e.name)
 	}
-	return gb.Graph(), nil
+	return nil
 }

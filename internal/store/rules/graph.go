@@ -2,12 +2,15 @@ package rules
 
 import (
 	"cmp"
+	"context"
+	"errors"
 	"hash/maphash"
 	"slices"
 	"strings"
 	"unicode/utf8"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/budget"
 	"github.com/radial-project/radial/internal/store"
 )
 
@@ -20,12 +23,59 @@ type GraphBuilder struct {
 	index     map[uint64]int32
 	interned  map[string]string
 	keyBuffer []byte // keyBuffer is reused so that lookups do not allocate.
+	// bytes estimates the memory of the graph, of which funds has allowed some. err is its refusal of more.
+	funds          *budget.Budget
+	bytes, allowed int
+	err            error
 }
 
 var keySeed = maphash.MakeSeed()
 
-// NewGraphBuilder returns an empty builder.
-func NewGraphBuilder() *GraphBuilder { return &GraphBuilder{interned: map[string]string{}} }
+// NewGraphBuilder returns an empty builder without a budget.
+func NewGraphBuilder() *GraphBuilder {
+	return &GraphBuilder{interned: map[string]string{}, allowed: graphUnit}
+}
+
+// These estimate the bytes of the parts of a graph without their strings. The budget is asked once for every graphUnit bytes.
+const (
+	nodeBytes, edgeBytes, outputBytes = 128, 96, 32
+	graphUnit                         = 256 << 10
+)
+
+// BuildGraph returns the graph that read adds to a builder, and charges it to the budget of ctx. read stops at
+// [GraphBuilder.Err]. It holds a connection of the store, so a request that must wait for memory does that afterwards, and
+// reads again.
+func BuildGraph(ctx context.Context, read func(*GraphBuilder) error) (store.Graph, error) {
+	for funds := budget.From(ctx); ; {
+		gb := NewGraphBuilder()
+		gb.funds = funds
+		err := read(gb)
+		if errors.Is(gb.err, budget.ErrMustWait) {
+			if err = funds.Need(gb.allowed); err == nil {
+				continue
+			}
+		} else if err = cmp.Or(gb.err, err); err == nil {
+			err = funds.Charge(gb.bytes)
+		}
+		if err != nil {
+			return store.Graph{}, err
+		}
+		return gb.Graph(), nil
+	}
+}
+
+// Err returns an error once the graph has outgrown its budget.
+func (gb *GraphBuilder) Err() error { return gb.err }
+
+func (gb *GraphBuilder) count(bytes int) {
+	if gb.bytes += bytes; gb.bytes > gb.allowed && gb.err == nil {
+		gb.allowed = gb.bytes + graphUnit
+		gb.err = gb.funds.TryNeed(gb.allowed)
+	}
+}
+
+// CountEdge counts an edge that the caller holds until all nodes are added.
+func (gb *GraphBuilder) CountEdge(toID, name string) { gb.count(edgeBytes + len(toID) + len(name)) }
 
 // intern returns a shared copy of s.
 func (gb *GraphBuilder) intern(s string) string {
@@ -50,6 +100,7 @@ func (gb *GraphBuilder) AddNode(n store.Node) (index int32, added bool) {
 	}
 	n.State = core.State(gb.intern(string(n.State)))
 	gb.g.Nodes = append(gb.g.Nodes, n)
+	gb.count(nodeBytes + len(n.ID) + len(n.Properties))
 	return int32(gb.Len() - 1), true
 }
 
@@ -61,6 +112,7 @@ func (gb *GraphBuilder) AddEdge(from int32, toID, kind, name string) {
 	e := store.GraphEdge{From: from, ToID: toID, Kind: core.EdgeKind(gb.intern(kind)), Name: gb.intern(name)}
 	gb.resolve(&e)
 	gb.g.Edges = append(gb.g.Edges, e)
+	gb.CountEdge(e.ToID, name)
 }
 
 // resolve sets the target of an edge from its ToID, and drops that if the target has the same text.
@@ -74,6 +126,7 @@ func (gb *GraphBuilder) resolve(e *store.GraphEdge) {
 func (gb *GraphBuilder) AddOutput(node int32, id string) {
 	n := &gb.g.Nodes[node]
 	n.Outputs = append(n.Outputs, id)
+	gb.count(outputBytes + len(id))
 }
 
 // indexOf returns the index of the node with the given id, or -1.

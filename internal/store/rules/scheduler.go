@@ -2,6 +2,7 @@ package rules
 
 import (
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/radial-project/radial/internal/store"
@@ -48,7 +49,7 @@ func (s *Scheduler) Lease(l store.Lease, b Backlog) ([]store.Leased, error) {
 	s.mu.Lock()
 	after := s.tenant
 	s.mu.Unlock()
-	tenants, err := b.Tenants(after, l.Max+len(l.Quotas)+spareTenants)
+	tenants, err := candidates(l, b, after)
 	if err != nil {
 		return nil, err
 	}
@@ -74,6 +75,38 @@ func (s *Scheduler) Lease(l store.Lease, b Backlog) ([]store.Leased, error) {
 			}
 		}
 	}
+}
+
+// candidates lists the tenants whose turn is next. It skips the namespaces of full member clusters, which may be so many
+// that they would hide all other tenants.
+func candidates(l store.Lease, b Backlog, after string) ([]string, error) {
+	limit := l.Max + len(l.Quotas) + spareTenants
+	page, err := b.Tenants(after, limit)
+	tenants := page
+	add := func(name string) {
+		if l.QuotaOf(name).Max > 0 && !slices.Contains(tenants, name) {
+			tenants = append(tenants, name)
+		}
+	}
+	for range l.FullMembers {
+		if err != nil || len(page) < limit {
+			break
+		}
+		if after = page[len(page)-1]; l.InFullMember(after) {
+			cluster, _, _ := strings.Cut(after, "/")
+			after = cluster + "0" // This character follows the slash.
+			for name := range l.Quotas {
+				if strings.HasPrefix(name, cluster+"/") {
+					add(name)
+				}
+			}
+		}
+		page, err = b.Tenants(after, limit)
+		for _, name := range page {
+			add(name)
+		}
+	}
+	return tenants, err
 }
 
 // divide splits n operations evenly among tenants, within their quotas.

@@ -93,21 +93,20 @@ func (s *Store) Graph(ctx context.Context, root core.ID) (store.Graph, error) {
 	if err := cmp.Or(err1, err2); err != nil {
 		return store.Graph{}, err
 	}
-	snapshot, release, err := s.snapshot(ctx)
-	if err != nil {
-		return store.Graph{}, err
-	}
-	defer release()
-	gb := rules.NewGraphBuilder()
-	if err := s.readSubgraph(ctx, snapshot, gb, members, args); err != nil {
-		return store.Graph{}, err
-	}
-	if keys := gb.MissingTargets(); len(keys) > 0 {
-		if err := s.readSubgraph(ctx, snapshot, gb, reachable, []any{jsonList(keys)}); err != nil {
-			return store.Graph{}, err
+	return rules.BuildGraph(ctx, func(gb *rules.GraphBuilder) error {
+		snapshot, release, err := s.snapshot(ctx)
+		if err != nil {
+			return err
 		}
-	}
-	return gb.Graph(), nil
+		defer release()
+		if err := cmp.Or(s.readSubgraph(ctx, snapshot, gb, members, args), gb.Err()); err != nil {
+			return err
+		}
+		if keys := gb.MissingTargets(); len(keys) > 0 {
+			return s.readSubgraph(ctx, snapshot, gb, reachable, []any{jsonList(keys)})
+		}
+		return nil
+	})
 }
 
 // snapshot begins two read transactions that see the same commits, so that two statements can run in parallel.
@@ -205,7 +204,7 @@ func addNodes(gb *rules.GraphBuilder, read graphQuery) (map[int64]int32, error) 
 		if _, ok := gb.AddNode(n); ok {
 			added = append(added, row)
 		}
-		return nil
+		return gb.Err()
 	})
 	indexes := make(map[int64]int32, len(added))
 	for i, row := range added {
@@ -259,7 +258,7 @@ func readDetails(edges, outputs graphQuery, emit func([]detail)) error {
 func addDetails(gb *rules.GraphBuilder, indexes map[int64]int32, chunk []detail) {
 	for _, d := range chunk {
 		switch at, isNew := indexes[d.row]; {
-		case !isNew:
+		case !isNew, gb.Err() != nil:
 		case d.isOutput:
 			gb.AddOutput(at, d.id)
 		default:

@@ -50,7 +50,7 @@ func (t *Target) readForPreview(ctx context.Context, a objectHandle) (*unstructu
 func (t *Target) listOwned(ctx context.Context, a objectHandle) map[string]json.RawMessage {
 	objects := map[string]json.RawMessage{}
 	size := extension.Shared[atomic.Int64](t.batch, batchKey{})
-	for next := ""; size.Load() < maxPrefetchBytes; {
+	for next, pages := "", 0; size.Load() < maxPrefetchBytes && pages < MaxPages; pages++ {
 		var list struct {
 			Metadata struct{ Continue string }
 			Items    []json.RawMessage

@@ -135,6 +135,9 @@ func (c *Cluster) collectionsIn(ctx context.Context, namespace string) (all []co
 			versions = append(versions, schema.GroupVersion{Group: g.Name, Version: v.Version})
 		}
 	}
+	if len(versions) > maxDiscovered {
+		return nil, c.tooManyError("API versions")
+	}
 	seen := slices.Clone(derivedResources)
 	for _, gv := range versions {
 		var list metav1.APIResourceList
@@ -145,6 +148,9 @@ func (c *Cluster) collectionsIn(ctx context.Context, namespace string) (all []co
 			name := schema.GroupResource{Group: gv.Group, Resource: r.Name}
 			if r.Namespaced && slices.Contains(r.Verbs, "list") && slices.Contains(r.Verbs, "delete") && !slices.Contains(seen, name) {
 				seen, all = append(seen, name), append(all, collectionOf{gv.WithKind(r.Kind), r.Name, namespace})
+			}
+			if len(all) > 2*maxDiscovered {
+				return nil, c.tooManyError("resources")
 			}
 		}
 	}
@@ -157,7 +163,8 @@ const metadataOnly = "application/json;as=PartialObjectMetadataList;g=meta.k8s.i
 // eachMetadata calls visit for the objects of a collection until it returns false. A collection that Radial may not list
 // has no known objects.
 func (c *Cluster) eachMetadata(ctx context.Context, in collectionOf, visit func(metav1.ObjectMeta) bool) error {
-	for next := ""; ; {
+	next := ""
+	for range MaxPages {
 		r := c.rest.Get().AbsPath(pathOf(in.gvk.GroupVersion())).NamespaceIfScoped(in.namespace, in.namespace != "").Resource(in.resource)
 		resp := r.SetHeader("Accept", metadataOnly).Param("limit", "200").Param("continue", next).Do(ctx)
 		raw, err := resp.Raw()
@@ -180,4 +187,5 @@ func (c *Cluster) eachMetadata(ctx context.Context, in collectionOf, visit func(
 			return nil
 		}
 	}
+	return core.Errorf(core.CodeTarget, "cluster %q returned a list of %s objects with more than %d pages", c.name, in.gvk.Kind, MaxPages)
 }

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/budget"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
@@ -61,7 +62,9 @@ func (c *Cluster) lookup(ctx context.Context, gvk schema.GroupVersionKind) (sche
 		return gvk, kind{}, err
 	}
 	c.mu.Lock()
-	c.kinds[gv] = known
+	if c.kinds[gv] = known; len(known) == 0 { // Made-up groups must not fill the cache.
+		delete(c.kinds, gv)
+	}
 	c.mu.Unlock()
 	if found, k, ok := findKind(known, gvk); ok {
 		return found, k, nil
@@ -117,7 +120,7 @@ func (c *Cluster) versions(ctx context.Context, group string) ([]string, error) 
 			versions = append(versions, v.Version)
 		}
 	}
-	return versions, nil
+	return versions[:min(len(versions), maxVersions)], nil
 }
 
 // notServedError returns the error for a kind that the cluster does not serve.
@@ -177,6 +180,9 @@ func (c *Cluster) discover(ctx context.Context, gv schema.GroupVersion) (map[str
 	if err := c.readDiscovery(ctx, pathOf(gv), gv.String(), "a list of resources", &list); err != nil {
 		return nil, err
 	}
+	if len(list.APIResources) > maxDiscovered {
+		return nil, c.tooManyError("resources in " + gv.String())
+	}
 	kinds := map[string]kind{}
 	for _, r := range list.APIResources {
 		if !strings.Contains(r.Name, "/") { // Skip subresources.
@@ -186,8 +192,13 @@ func (c *Cluster) discover(ctx context.Context, gv schema.GroupVersion) (map[str
 	return kinds, nil
 }
 
+func (c *Cluster) tooManyError(what string) error {
+	return core.Errorf(core.CodeTarget, "cluster %q reports more than %d %s, which Radial does not read", c.name, maxDiscovered, what)
+}
+
 // readDiscovery decodes a discovery document. If there is none, into stays empty.
 func (c *Cluster) readDiscovery(ctx context.Context, path, name, expected string, into any) error {
+	ctx = budget.Start(ctx, nil) // Other tenants may wait for the answer, so it must not wait for the memory of one.
 	raw, err := c.rest.Get().AbsPath(path).Do(ctx).Raw()
 	switch {
 	case isNotFound(err):

@@ -68,7 +68,7 @@ func (t *Target) ClientForKind(
 	if gvk.Group == "" && k.resource == "secrets" {
 		return nil, false, core.Errorf(core.CodeForbidden, "cannot observe Secrets in cluster %q: a diagnosis never reads them", t.c.name)
 	}
-	return t.c.dynamic.Resource(gvk.GroupVersion().WithResource(k.resource)), k.namespaced, nil
+	return t.c.clientOf(gvk, k.resource), k.namespaced, nil
 }
 
 // ObjectStatus returns the readiness of an object, by the rules with which a deployment waits for it.

@@ -52,7 +52,7 @@ func (t *Target) watchPods(ctx context.Context, o *unstructured.Unstructured, re
 	wg.Go(func() {
 		backoff := core.Backoff{Initial: podWatchDelay, Max: 10 * time.Second}
 		for attempt := 0; core.Pause(ctx, backoff.Delay(attempt)) == nil; attempt++ {
-			w, err := t.c.dynamic.Resource(podResource).Namespace(o.GetNamespace()).Watch(ctx, options)
+			w, err := t.c.clientOf(podResource.GroupVersion().WithKind("Pod"), podResource.Resource).Namespace(o.GetNamespace()).Watch(ctx, options)
 			if apierrors.IsForbidden(err) {
 				return
 			}

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	utiljson "k8s.io/apimachinery/pkg/util/json"
 
+	"github.com/radial-project/radial/internal/core/budget"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
@@ -98,7 +99,8 @@ func (c *Cluster) listForPrefetch(
 ) (objects map[string]*unstructured.Unstructured, complete bool) {
 	objects = map[string]*unstructured.Unstructured{}
 	size, page, next := 0, 100, ""
-	for {
+	var decoded budget.Scanner
+	for pages, memory := 1, 0; ; pages++ {
 		r := c.collection(c.rest.Get(), a).Param("limit", strconv.Itoa(page))
 		if !a.owner.IsZero() {
 			r = r.Param("labelSelector", OwnerKey+"="+ownerHash(a.owner))
@@ -120,9 +122,10 @@ func (c *Cluster) listForPrefetch(
 			objects[o.GetName()] = o
 		}
 		next = list.Metadata.Continue
-		size += len(raw)
+		size, memory = size+len(raw), memory+decoded.Scan(raw)
 		switch {
-		case next == "", size >= maxPrefetchBytes, a.owner.IsZero() && len(objects) >= max(maxPrefetchObjects, 4*wanted):
+		case next == "", pages == MaxPages, size >= maxPrefetchBytes, memory >= budget.MaxStructure,
+			a.owner.IsZero() && len(objects) >= max(maxPrefetchObjects, 4*wanted):
 			return objects, next == ""
 		case size < len(objects)<<14: // The objects average less than 16 KiB.
 			page = 500

@@ -54,7 +54,9 @@ func (c *Cluster) apply(
 	if err != nil {
 		return nil, false, cmp.Or(resp.Error(), err)
 	}
-	result, err = decode(raw)
+	if result, err = decode(raw); err == nil {
+		err = checkKind(result, a.gvk.GroupKind())
+	}
 	return result, status == http.StatusCreated, err
 }
 
@@ -80,7 +82,7 @@ func (c *Cluster) remove(ctx context.Context, a objectHandle, uid types.UID, ver
 	if err != nil || o2.GetKind() == "Status" {
 		return nil, err // The object was deleted immediately.
 	}
-	return o2, nil
+	return o2, checkKind(o2, a.gvk.GroupKind())
 }
 
 func decode(raw []byte) (*unstructured.Unstructured, error) {

@@ -141,9 +141,9 @@ func (t *Target) object(gvk schema.GroupVersionKind, k kind, properties map[stri
 }
 
 func (t *Target) newHandle(gvk schema.GroupVersionKind, k kind, o *unstructured.Unstructured) objectHandle {
-	client := dynamic.ResourceInterface(t.c.dynamic.Resource(gvk.GroupVersion().WithResource(k.resource)))
+	client := dynamic.ResourceInterface(t.c.clientOf(gvk, k.resource))
 	if k.namespaced {
-		client = t.c.dynamic.Resource(gvk.GroupVersion().WithResource(k.resource)).Namespace(o.GetNamespace())
+		client = t.c.clientOf(gvk, k.resource).Namespace(o.GetNamespace())
 	}
 	return objectHandle{gvk: gvk, kind: k, client: client, object: o, description: describe(gvk, o.GetNamespace(), o.GetName())}
 }

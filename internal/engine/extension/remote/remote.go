@@ -279,8 +279,10 @@ func (c transport) postOnce(ctx context.Context, path, id string, raw []byte) (r
 		return nil, c.retryDelay(err), c.networkError(ctx, err)
 	}
 	defer response.Body.Close()
-	body, err := io.ReadAll(response.Body)
+	body, err := io.ReadAll(httpclient.BoundJSON(ctx, response.Body))
 	switch {
+	case errors.Is(err, httpclient.ErrTooManyValues):
+		return nil, -1, c.c.errorf("responded to %s with too many values; the response was discarded", path)
 	case errors.Is(err, httpclient.ErrRefused):
 		return nil, -1, c.c.errorf("responded to %s with more than 20 MB; the response was discarded", path)
 	case err != nil:

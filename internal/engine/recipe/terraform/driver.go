@@ -13,10 +13,9 @@ import (
 	"slices"
 	"strings"
 
-	"golang.org/x/sync/semaphore"
-
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/core/share"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/imagebuild"
 	"github.com/radial-project/radial/internal/engine/oci"
@@ -47,7 +46,7 @@ type Options struct {
 	Dir string
 	// Mirror is a filesystem mirror of providers. If it is set, other sources are used only if an environment names them.
 	Mirror string
-	// Concurrency limits the runs at one time. Plans take at most half of them.
+	// Concurrency limits the runs at one time. Plans take at most half of them, or two.
 	Concurrency int
 	Sandbox     sandbox.Sandbox
 	State       *tfstate.Manager
@@ -66,7 +65,7 @@ type Driver struct {
 	o           Options
 	program     module.Program
 	modules     *module.Fetcher
-	runs, plans *semaphore.Weighted
+	runs, plans *share.Pool
 	// cacheLocks holds an [extension.Mutex] for each plugin cache.
 	cacheLocks extension.RunCache
 }
@@ -84,7 +83,8 @@ func New(o Options) *Driver {
 	if o.OCI == nil {
 		o.OCI = oci.New(oci.Options{Addresses: o.Addresses})
 	}
-	d := &Driver{o: o, runs: semaphore.NewWeighted(int64(o.Concurrency)), plans: semaphore.NewWeighted(int64(o.Concurrency+1) / 2)}
+	plans := max((o.Concurrency+1)/2, 2) // Tenants cannot share a single slot.
+	d := &Driver{o: o, runs: share.NewPool("Terraform runs", o.Concurrency), plans: share.NewPool("Terraform plans", plans)}
 	if strings.HasPrefix(filepath.Base(o.Program), "terraform") {
 		d.program = module.Terraform
 	}

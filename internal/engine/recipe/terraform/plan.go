@@ -67,10 +67,11 @@ func (d *Driver) PreviewDelete(ctx context.Context, q recipe.Deletion) ([]recipe
 }
 
 func (d *Driver) plan(ctx context.Context, run recipe.Run) (j *job, plan []byte, err error) {
-	if d.plans.Acquire(ctx, 1) != nil {
-		return nil, nil, context.Cause(ctx)
+	leave, err := d.plans.Enter(ctx, nil)
+	if err != nil {
+		return nil, nil, err
 	}
-	defer d.plans.Release(1)
+	defer leave()
 	if j, err = d.prepare(ctx, run); err != nil {
 		return nil, nil, err
 	}

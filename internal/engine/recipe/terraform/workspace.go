@@ -97,13 +97,11 @@ func (d *Driver) inWorkspace(ctx context.Context, j *job, use func(*workspace) e
 			"or set --terraform-program", j.Recipe, d.o.Program)
 	}
 	w := &workspace{job: j, driver: d, token: rand.Text()}
-	if !d.runs.TryAcquire(1) {
-		w.log(ctx, "waiting for other Terraform recipes to finish")
-		if d.runs.Acquire(ctx, 1) != nil {
-			return context.Cause(ctx)
-		}
+	leave, err := d.runs.Enter(ctx, func() { w.log(ctx, "waiting for other Terraform recipes to finish") })
+	if err != nil {
+		return err
 	}
-	defer d.runs.Release(1)
+	defer leave()
 	dir, err := sandbox.NewDir(d.o.Dir)
 	if err != nil {
 		return dirError(err)

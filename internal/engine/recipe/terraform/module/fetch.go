@@ -18,6 +18,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/lazyregexp"
+	"github.com/radial-project/radial/internal/core/share"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipeconfig"
 	"github.com/radial-project/radial/internal/platform/httpclient"
@@ -27,6 +28,8 @@ import (
 const (
 	fetchTimeout = 2 * time.Minute
 	cacheBytes   = maxBytes
+	// maxDownloads limits the clones and downloads at one time, each of which may hold twice maxBytes.
+	maxDownloads = 6
 )
 
 // Options configures a Fetcher.
@@ -56,8 +59,9 @@ type Request struct {
 
 // Fetcher fetches modules. It is safe for concurrent use.
 type Fetcher struct {
-	o      Options
-	client *http.Client
+	o         Options
+	client    *http.Client
+	downloads *share.Pool
 
 	mu sync.Mutex
 	// cache holds the modules whose address always means the same content. The key covers the credentials.
@@ -68,7 +72,8 @@ type Fetcher struct {
 // NewFetcher returns a Fetcher.
 func NewFetcher(o Options) *Fetcher {
 	o.Registry = cmp.Or(o.Registry, o.Program.Registry())
-	return &Fetcher{o: o, cache: map[[sha256.Size]byte]*Module{}, client: httpclient.New(httpclient.Options{
+	downloads := share.NewPool("downloads of modules", maxDownloads)
+	return &Fetcher{o: o, downloads: downloads, cache: map[[sha256.Size]byte]*Module{}, client: httpclient.New(httpclient.Options{
 		Addresses: o.Addresses, Timeout: fetchTimeout, MaxBytes: maxBytes, Redirects: func(_, _ *url.URL) error { return nil },
 	})}
 }
@@ -81,10 +86,16 @@ func (f *Fetcher) Fetch(ctx context.Context, r Request) (*Module, error) {
 	}
 	key := sha256.Sum256(fmt.Appendf(nil, "%q %q %t %q %q %q",
 		r.Address, r.Version, r.PlainHTTP, r.Settings.Tokens, r.Settings.Git, r.Settings.Env))
-	f.mu.Lock()
-	m := f.cache[key]
-	f.mu.Unlock()
+	m := f.cached(key)
 	if m != nil {
+		return m, nil
+	}
+	leave, err := f.downloads.Enter(ctx, nil)
+	if err != nil {
+		return nil, err
+	}
+	defer leave()
+	if m = f.cached(key); m != nil { // An earlier waiter may have fetched it.
 		return m, nil
 	}
 	p, err := f.download(ctx, s, r)
@@ -117,6 +128,12 @@ var (
 func (s source) cacheable() bool {
 	return s.kind != local && (s.digest != "" || s.checksum != "" ||
 		s.kind == git && commitID().MatchString(s.version) || s.kind == registry && exactVersion().MatchString(s.version))
+}
+
+func (f *Fetcher) cached(key [sha256.Size]byte) *Module {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.cache[key]
 }
 
 func (f *Fetcher) remember(key [sha256.Size]byte, m *Module) {
