@@ -20,7 +20,10 @@ func TestReleasedConfigurationKeysStillExist(t *testing.T) {
 	wantReleased(t, "keys.txt", newSettings(newCommand().Flags()).Keys())
 }
 
-func TestReleasedRoutesStillExist(t *testing.T) {
+func TestReleasedRoutesStillExist(t *testing.T) { wantReleased(t, "routes.txt", allRoutes(t)) }
+
+// allRoutes returns the route table of the server.
+func allRoutes(t *testing.T) []string {
 	must := func(err error) {
 		t.Helper()
 		if err != nil {
@@ -37,7 +40,7 @@ func TestReleasedRoutesStillExist(t *testing.T) {
 	must(err)
 	s, err := server.New(t.Context(), server.Options{Store: db, Feed: changefeed.New(), Sealer: sealer})
 	must(err)
-	wantReleased(t, "routes.txt", s.Routes())
+	return s.Routes()
 }
 
 func wantReleased(t *testing.T, name string, present []string) {

@@ -74,7 +74,7 @@ func TestFullQueueReportsLossesWithoutBlocking(t *testing.T) {
 	t.Parallel()
 	var logged bytes.Buffer
 	s := &fakeSink{entered: make(chan struct{}, 1), gate: make(chan struct{})}
-	l := New(Options{Sink: s, Queue: 13, Batch: 1, Log: slog.New(slog.NewTextHandler(&logged, nil))})
+	l := New(Options{Sink: s, Queue: 14, Batch: 1, Log: slog.New(slog.NewTextHandler(&logged, nil))})
 	l.Record(Record{Verb: "first"})
 	<-s.entered // The sink blocks on the first record, so the queue is empty.
 	s.entered = nil

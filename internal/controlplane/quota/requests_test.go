@@ -1,6 +1,7 @@
 package quota
 
 import (
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"testing"
@@ -8,6 +9,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/tenant"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/share"
 )
 
 func TestRequestsAreAdmittedUpToTheLimitOfTheirClass(t *testing.T) {
@@ -36,6 +38,18 @@ func TestRequestsAreAdmittedUpToTheLimitOfTheirClass(t *testing.T) {
 		}
 		if err := q.Serve(c.class, nested, nil, r); !core.IsCode(err, core.CodeTooManyRequests) || admitted != c.want {
 			t.Errorf("%s: %d admitted, want %d; then %v", name, admitted, c.want, err)
+		}
+	}
+}
+
+func TestAccountsOfManyNamespacesLeaveRequestsOfEveryClass(t *testing.T) {
+	t.Parallel()
+	for name, pool := range NewRequests(DefaultRequests).classes {
+		for i := 0; pool.TryAcquire(share.Caller(fmt.Sprint("system:serviceaccount:n", i, ":a"))); {
+			i++
+		}
+		if !pool.TryAcquire(share.Caller("bob")) {
+			t.Errorf("%s: nothing is left for another caller", name)
 		}
 	}
 }

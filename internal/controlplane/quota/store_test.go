@@ -2,6 +2,7 @@ package quota
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"path/filepath"
@@ -154,4 +155,20 @@ func TestOldHistoryIsTrimmedPerTenant(t *testing.T) {
 		_, err := s.Operation(ann, fmt.Sprint(i))
 		wantCode(t, err, h.want)
 	}
+}
+
+func TestNamespacesOfAMemberClusterShareAQuota(t *testing.T) {
+	s, controller := openStore(t)
+	write := func(cluster string, i int) error {
+		r := resourceOfSize(cluster+strconv.Itoa(i), testQuota*9/10)
+		r.Owner = core.Owner{Cluster: cluster, Namespace: "n" + strconv.Itoa(i), Kind: "Recipe", Name: "a", UID: "1"}
+		return put(controller, s, r)
+	}
+	for i := range clusterFactor {
+		wantCode(t, errors.Join(write("east", i), write(core.LocalCluster, i)), "")
+	}
+	if err := write("east", clusterFactor); !core.IsCode(err, core.CodeQuotaExceeded) || !strings.Contains(err.Error(), "cluster east uses") {
+		t.Errorf("got %v, want the quota of the cluster exceeded", err)
+	}
+	wantCode(t, errors.Join(write("west", 0), write(core.LocalCluster, clusterFactor)), "")
 }

@@ -42,7 +42,8 @@ func newWorld(t *testing.T, root core.ID, r rights, maxNodes int) *world {
 	}
 	sub, _ := w.subscribe(f)
 	w.viewer = &viewer{model: w.model, sub: sub, rights: r}
-	w.encoder = &graphEncoder{hub: New(Options{}), root: root, rootKey: root.Key()}
+	hub := New(Options{})
+	w.encoder = &graphEncoder{hub: hub, root: root, rootKey: root.Key(), held: hub.graphNodes.holdingFor(t.Context())}
 	w.receive(w.encoder.snapshot(w.viewer.snapshot()))
 	w.replica.Changes()
 	return w

@@ -1,6 +1,7 @@
 package worker
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -57,4 +58,22 @@ func TestSuspectRunsAloneForALimitedTime(t *testing.T) {
 			t.Errorf("alone: first %v, second %v; want only the first", first.isolated, second.isolated)
 		}
 	})
+}
+
+func TestMemberClusterIsOneTenantOfWorkersAndLeases(t *testing.T) {
+	for _, parent := range []string{"", "parent"} {
+		s, workers, leases := newScheduler(Options{Concurrency: 8}), 0, 0
+		for i := range 1000 {
+			op := &core.Operation{Tenant: fmt.Sprint("namespace:east/n", i), Parent: parent}
+			if s.demand().QuotaOf(op.Tenant).Max > 0 {
+				leases++
+				if s.countLease(op, 1); granted(s.request(op)) {
+					workers++
+				}
+			}
+		}
+		if workers != 6 || leases != minLeases/2 || s.reserve(&core.Operation{Tenant: "user:bob", Parent: parent}) == nil {
+			t.Errorf("the cluster has %d workers and %d leases, want 6 and %d, and a worker for another tenant", workers, leases, minLeases/2)
+		}
+	}
 }

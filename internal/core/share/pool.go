@@ -84,6 +84,13 @@ func (p *Pool) Held(tenant string) int {
 	return p.usage.Held(tenant)
 }
 
+// Waiting returns the number of tenants that wait for a slot.
+func (p *Pool) Waiting() int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return len(p.queues)
+}
+
 // Release returns a slot of a tenant.
 func (p *Pool) Release(tenant string) {
 	p.mu.Lock()

@@ -287,11 +287,11 @@ func read[T any](ctx context.Context, q *inquiry, key string, request func(conte
 	result := q.reads[key]
 	if result == nil {
 		result = sync.OnceValues(func() (any, error) {
+			q.slots <- struct{}{}
+			defer func() { <-q.slots }()
 			if err := cmp.Or(ctx.Err(), q.budget.Charge(budget.SmallAnswer)); err != nil {
 				return nil, err
 			}
-			q.slots <- struct{}{}
-			defer func() { <-q.slots }()
 			ctx, cancel := context.WithTimeoutCause(ctx, q.timeout, errNoResponse)
 			defer cancel()
 			value, err := request(ctx)

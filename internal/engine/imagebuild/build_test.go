@@ -9,6 +9,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/platform/sandbox"
+	"github.com/radial-project/radial/internal/testenv/sharetest"
 )
 
 // expiredPermit is the permit of a worker that was frozen before it could start its program.
@@ -35,4 +36,15 @@ func TestBuildObeysThePermitOfItsWorker(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "deadline has passed") {
 		t.Errorf("got %v, want the script refused", err)
 	}
+}
+
+func TestGreedyTenantLeavesImageBuilds(t *testing.T) {
+	b := &Builder{}
+	enter := func(ctx context.Context) {
+		if leave, err := b.enter(ctx, func(string) {}); err == nil {
+			leave()
+		}
+	}
+	enter(t.Context())
+	sharetest.Greedy(t, b.builds, enter)
 }

@@ -90,6 +90,7 @@ var (
 // verifySignature returns an error unless one of the keys has signed the artifact.
 func verifySignature(ctx context.Context, repo *remote.Repository, artifact ocispec.Descriptor, keys []PublicKey) error {
 	v := &verifier{repo: repo, keys: keys, subject: artifact.Digest}
+	repo.ReferrerListMaxPages, repo.MaxMetadataBytes = maxSignatureReads, maxManifest
 	tagged, err := repo.Resolve(ctx, strings.Replace(artifact.Digest.String(), ":", "-", 1)+".sig")
 	if err == nil {
 		err = v.search(ctx, tagged)

@@ -3,6 +3,7 @@ package local
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 
 	"google.golang.org/grpc"
@@ -13,6 +14,7 @@ import (
 	sdk "github.com/radial-project/radial/extensionsdk"
 	"github.com/radial-project/radial/extensionsdk/rpc"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/budget"
 	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/engine/extension/contract"
 )
@@ -193,13 +195,22 @@ func (c transport) convert(name string, a *response) (sdk.Resource, error) {
 	r := a.GetResource()
 	out := sdk.Resource{Type: r.GetType(), APIVersion: r.GetApiVersion(), Status: r.GetStatus()}
 	out.Identifiers, out.Properties = map[string]any{}, map[string]any{}
-	if text := r.GetIdentifiers(); text != "" && sdk.Unmarshal([]byte(text), &out.Identifiers) != nil {
+	if text := r.GetIdentifiers(); text != "" && unmarshal(text, &out.Identifiers) != nil {
 		return sdk.Resource{}, c.p.errorf("responded to %s with identifiers that are not a JSON object", name)
 	}
-	if text := r.GetProperties(); text != "" && sdk.Unmarshal([]byte(text), &out.Properties) != nil {
+	if text := r.GetProperties(); text != "" && unmarshal(text, &out.Properties) != nil {
 		return sdk.Resource{}, c.p.errorf("responded to %s with properties that are not a JSON object", name)
 	}
 	return out, nil
+}
+
+// unmarshal decodes JSON of an extension, unless it has too many values.
+func unmarshal(text string, into any) error {
+	raw := []byte(text)
+	if new(budget.Scanner).Scan(raw) > budget.MaxStructure {
+		return errors.New("it has too many values")
+	}
+	return sdk.Unmarshal(raw, into)
 }
 
 func convertError(e *rpc.Error) *sdk.Error {
@@ -209,7 +220,7 @@ func convertError(e *rpc.Error) *sdk.Error {
 	}
 	if inner := e.GetInnerError(); inner != "" {
 		m := map[string]any{}
-		if sdk.Unmarshal([]byte(inner), &m) == nil {
+		if unmarshal(inner, &m) == nil {
 			out.Inner = m
 		}
 	}

@@ -22,6 +22,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/contract"
+	"github.com/radial-project/radial/internal/testenv/fuzztest"
 )
 
 // fixture serves a test's handler as an extension and records the client's retry delays.
@@ -314,4 +315,32 @@ func TestUntracedRequestsCarryValidTraceHeaders(t *testing.T) {
 	if _, err := b.transport().Get(t.Context(), file); err != nil {
 		t.Fatal(err)
 	}
+}
+
+func TestResponseWithTooManyValuesIsDiscarded(t *testing.T) {
+	b := newFixture(t, func(w http.ResponseWriter, _ *http.Request) {
+		respond(w, http.StatusOK, `{"properties":{"a":[`+strings.Repeat(`{"":0},`, 1<<20)+`0]}}`)
+	})
+	if _, err := b.transport().Get(t.Context(), file); err == nil || !strings.Contains(err.Error(), "too many values") {
+		t.Errorf("got %v, want a refusal", err)
+	}
+}
+
+func FuzzAnswersOfExtensions(f *testing.F) {
+	f.Add(200, []byte(`{"type":"File","identifiers":{"path":"a"},"properties":{"a":[1e999]},"status":"Running"}`))
+	f.Add(202, []byte(`{"status":"Running","retryAfterSeconds":-1,"operationHandle":{"a":null}}`))
+	f.Add(400, []byte(`{"error":{"code":"Bad","message":"no","details":[{}],"innererror":{"a":1}}}`))
+	client, err := New(Options{Name: "Hand", URL: "http://127.0.0.1:1"})
+	if err != nil {
+		f.Fatal(err)
+	}
+	f.Fuzz(func(t *testing.T, status int, body []byte) {
+		c, resp := client.Version("1").(transport), &rawResponse{status: status, body: body}
+		fuzztest.LimitAllocations(t, len(body), func() {
+			_, _ = c.decodeResult(resp)
+			if _, err := c.statusError(&http.Response{Header: http.Header{}}, resp); err == nil || err.Error() == "" {
+				t.Error("a failure has no message")
+			}
+		})
+	})
 }

@@ -11,6 +11,8 @@ import (
 	"strings"
 
 	"github.com/hashicorp/go-version"
+
+	"github.com/radial-project/radial/internal/core/budget"
 )
 
 // locate asks a module registry where the newest matching version is stored.
@@ -66,7 +68,7 @@ func selectVersion(list []byte, constraint string) (string, error) {
 	var body struct {
 		Modules []struct{ Versions []struct{ Version string } }
 	}
-	if json.Unmarshal(list, &body) != nil || len(body.Modules) == 0 {
+	if budget.OfJSON(list) > budget.MaxStructure || json.Unmarshal(list, &body) != nil || len(body.Modules) == 0 {
 		return "", errors.New("the registry did not return a list of versions")
 	}
 	var newest *version.Version
