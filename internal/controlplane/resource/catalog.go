@@ -194,7 +194,7 @@ func (c Catalogs) prepareRegistration(
 
 // withProposal returns an opened catalog with a proposal applied.
 func (c Catalogs) withProposal(ctx context.Context, catalog core.Resource, proposal Proposal) (core.Resource, error) {
-	redact.Add(ctx, proposal.Secrets)
+	redact.Mask(ctx, proposal.Secrets)
 	props, err := decode(catalog.Properties)
 	if err != nil {
 		return catalog, err

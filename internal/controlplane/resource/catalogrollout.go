@@ -161,7 +161,7 @@ func (c Catalogs) CompleteRollout(ctx context.Context, r *LoadedRollout) (refusa
 	var w store.Write
 	proposal, err := c.openProposal(r.row.Resource, r.Rollout)
 	if err == nil {
-		redact.Add(ctx, proposal.Secrets)
+		redact.Mask(ctx, proposal.Secrets)
 		w, _, err = c.prepareRegistration(ctx, r.row.Resource, proposal.Change, Request{SystemData: r.Author})
 	}
 	if ctx.Err() != nil || core.IsCode(err, core.CodeUnavailable) {

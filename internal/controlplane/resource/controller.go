@@ -99,7 +99,7 @@ func (c *Controller) registerSecrets(ctx context.Context, r core.Resource, tv *m
 	}
 	for name, sealed := range r.Secrets {
 		if v, err := c.provider.openSecret(r.ID, name, sealed); err == nil {
-			redact.Add(ctx, v)
+			redact.Mask(ctx, v) // The recipe decides again which of its results are secrets.
 		}
 	}
 }

@@ -147,7 +147,7 @@ func openParameters(ctx context.Context, id core.ID, props map[string]any, open 
 			if err != nil {
 				return nil, err
 			}
-			redact.Add(ctx, v)
+			redact.Mask(ctx, v) // It may be sealed only because its template was unavailable. The driver registers secure ones.
 			set.Values[name], opened[path] = v, clone(v)
 		}
 	}

@@ -173,7 +173,7 @@ func (v *previewRun) openCatalog(ctx context.Context, r core.Resource) (core.Res
 	if err != nil || !r.ID.Equal(v.proposal.Catalog) {
 		return r, err
 	}
-	redact.Add(ctx, v.proposal.Secrets)
+	redact.Mask(ctx, v.proposal.Secrets)
 	return extension.Once(ctx, v.batch, r.ETag, func() (core.Resource, error) {
 		// Guards read the authorship to decide which credentials the proposed recipe may receive.
 		if r.Status, err = (Status{Authorship: v.proposal.Authorship}).encode(); err != nil {

@@ -3,7 +3,7 @@
 // Code that passes a secret on registers it with the run's context, and all output of the run goes through
 // [Values.Text] before it is stored or displayed. A template, API server or tool may quote any input in its own
 // encoding, so each value is matched in its common forms: plain, quoted, JSON, base64, percent-encoded and
-// truncated.
+// truncated. The results of the run are checked with [Values.Reveals] before they are stored unsealed.
 package redact
 
 import (
@@ -46,6 +46,8 @@ type Values struct {
 	byEnd map[string][]string
 	// public holds the texts of [Values.Public], one on each line.
 	public strings.Builder
+	// secrets holds the values of [Values.Add], without those of [Values.Mask].
+	secrets index
 }
 
 type contextKey struct{}
@@ -60,6 +62,13 @@ func With(ctx context.Context) (context.Context, *Values) {
 func Add(ctx context.Context, v any) {
 	if values, ok := ctx.Value(contextKey{}).(*Values); ok {
 		values.Add(v)
+	}
+}
+
+// Mask calls [Values.Mask] on the values in ctx. It does nothing if ctx has none.
+func Mask(ctx context.Context, v any) {
+	if values := From(ctx); values != nil {
+		values.Mask(v)
 	}
 }
 
@@ -81,7 +90,15 @@ func Text(ctx context.Context, text string) string {
 func (s *Values) Add(v any) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.walk(v)
+	s.walk(v, s.secrets.add)
+}
+
+// Mask is like Add for a value of which only some parts may be secrets, such as the data of a Kubernetes Secret that also has a
+// host name. It is redacted from messages, but [Values.Reveals] ignores it.
+func (s *Values) Mask(v any) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.walk(v, func(string) {})
 }
 
 // Public registers a text that readers of the run can see anyway, such as the id of an object. A part of it is not taken for
@@ -90,6 +107,7 @@ func (s *Values) Public(text string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.public.WriteString(text + "\n")
+	clear(s.secrets.isPublic)
 }
 
 // Has reports whether text is exactly a registered value or one of its encodings.
@@ -99,53 +117,59 @@ func (s *Values) Has(text string) bool {
 	return s.known[text]
 }
 
-func (s *Values) walk(v any) {
+// walk registers the forms of every string and number in v, and passes each secret to found.
+func (s *Values) walk(v any, found func(secret string)) {
 	switch v := v.(type) {
 	case string:
-		s.addString(v)
+		s.addString(v, found)
 	case json.Number, int, int32, int64, uint64, float64:
 		if text := fmt.Sprint(v); len(text) >= minUnquotedLength {
 			s.addForm(text)
+			found(text)
 		}
 	case []byte:
-		s.addString(string(v))
+		s.addString(string(v), found)
 	case json.RawMessage:
 		var decoded any
 		if document.Unmarshal(v, &decoded) == nil {
-			s.walk(decoded)
+			s.walk(decoded, found)
 		}
 	case map[string]any:
 		for _, e := range v {
-			s.walk(e)
+			s.walk(e, found)
 		}
 	case map[string]string:
 		for _, e := range v {
-			s.addString(e)
+			s.addString(e, found)
 		}
 	case []any:
 		for _, e := range v {
-			s.walk(e)
+			s.walk(e, found)
 		}
 	}
 }
 
 // addString registers a string and the parts of it that are secrets on their own: the lines of a key or
 // certificate, and the password in a URL.
-func (s *Values) addString(text string) {
+func (s *Values) addString(text string, found func(secret string)) {
 	if strings.TrimSpace(text) == "" {
 		return
 	}
 	s.addEncodings(text)
+	found(text)
 	if strings.Contains(text, "\n") {
 		for line := range strings.Lines(text) {
 			if line = strings.TrimSpace(line); len(line) >= minFragmentLength {
-				s.addEncodings(line)
+				if s.addEncodings(line); !strings.Contains(line, " ") { // Public certificates have the same headers.
+					found(line)
+				}
 			}
 		}
 	}
 	if u, err := url.Parse(text); err == nil && u.User != nil {
 		if password, ok := u.User.Password(); ok && len(password) >= minUnquotedLength {
 			s.addEncodings(password)
+			found(password)
 		}
 	}
 }

@@ -143,10 +143,10 @@ func (e *Engine) plan(ctx context.Context, q Request) (*template.Plan, error) {
 		Parameters: q.Parameters, ExtensionConfigs: q.ExtensionConfigs, ExternalInputs: q.ExternalInputs,
 		Deployment: q.deploymentName(), Scope: q.Scope, At: q.At, Location: q.Location, Namespace: q.Base.Namespace,
 		Now: q.Started, URI: q.URI, Secret: q.Secret, CheckQuery: checkQuery,
-		Redact: func(v any) { redact.Add(ctx, v) }, Hold: budget.From(ctx).Charge,
+		Redact: func(v any) { redact.Mask(ctx, v) }, Hold: budget.From(ctx).Charge,
 	}
 	if q.Kind != "" { // The context of a recipe carries secrets in a plain parameter.
-		o.IsSecret = redact.From(ctx).Has
+		o.IsSecret = func(text string) bool { return redact.From(ctx).Reveals(text) }
 	}
 	if e.opts.Link != nil {
 		o.Link = func(l template.Link) ([]byte, error) { return e.opts.Link(ctx, l) }

@@ -511,13 +511,13 @@ func registerSecretData(ctx context.Context, kind string, props map[string]any) 
 	if !strings.EqualFold(kind, "core/Secret") {
 		return
 	}
-	redact.Add(ctx, props["stringData"])
+	redact.Mask(ctx, props["stringData"])
 	data, _ := props["data"].(map[string]any)
 	for _, v := range data {
-		redact.Add(ctx, v)
+		redact.Mask(ctx, v)
 		if text, ok := v.(string); ok {
 			if plain, err := base64.StdEncoding.DecodeString(text); err == nil {
-				redact.Add(ctx, string(plain))
+				redact.Mask(ctx, string(plain))
 			}
 		}
 	}
