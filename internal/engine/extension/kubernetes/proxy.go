@@ -112,16 +112,20 @@ func (p *Proxy) serve(w http.ResponseWriter, r *http.Request) error {
 		}
 		return err
 	}
+	if c.method != http.MethodGet {
+		if c.body, err = io.ReadAll(http.MaxBytesReader(w, r.Body, maxProxyBody)); err != nil {
+			return apierrors.NewRequestEntityTooLargeError(err.Error())
+		}
+	}
 	if err := c.resolve(ctx); err != nil {
-		return err
+		return c.sharedExists(ctx, err)
 	}
 	var result *unstructured.Unstructured
 	switch {
 	case c.method != http.MethodGet:
-		if c.body, err = io.ReadAll(http.MaxBytesReader(w, r.Body, maxProxyBody)); err != nil {
-			return apierrors.NewRequestEntityTooLargeError(err.Error())
+		if result, err = c.write(ctx); err != nil {
+			err = c.sharedExists(ctx, err)
 		}
-		result, err = c.write(ctx)
 	case c.query.Get("watch") == "true":
 		return c.watch(ctx, w)
 	default:

@@ -5,10 +5,12 @@ import (
 	"net/http"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/fields"
 
-	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/engine/extension"
 )
 
 // Helm puts these annotations on the objects of a release, and charts put HelmHookKey on hooks.
@@ -63,13 +65,30 @@ func (c *proxyCall) unreadable(live *unstructured.Unstructured) bool {
 	return c.hidden(live) || deleted && c.wasLeft(live)
 }
 
-// sharedExists turns the refusal to take over a namespace or a definition into the cluster's own response to its creation.
-// Helm creates both outside its release, leaves them behind, and uses those that exist.
-func (c *proxyCall) sharedExists(refusal error) error {
-	if c.method != http.MethodPost || !core.IsCode(refusal, core.CodeConflict) || !isNamespace(c.handle.gvk) && !isDefinition(c.handle.gvk) {
+// sharedExists turns the refusal to create a namespace or a definition that exists into the cluster's own response. Helm creates
+// both outside its release, leaves them behind, and uses those that exist. It does so even where it may not create them.
+func (c *proxyCall) sharedExists(ctx context.Context, refusal error) error {
+	if c.method != http.MethodPost || !isNamespace(c.handle.gvk) && !isDefinition(c.handle.gvk) || apierrors.IsAlreadyExists(refusal) {
+		return refusal
+	}
+	if _, err := c.desired(); err != nil || c.handle.object.GetName() == "" || !c.mayKnowShared(ctx) {
 		return refusal
 	}
 	exists := apierrors.NewAlreadyExists(c.resource(), c.handle.object.GetName())
 	exists.ErrStatus.Message = refusal.Error()
 	return exists
+}
+
+// mayKnowShared reports whether a namespace or a definition exists, and the program could read that in another way.
+func (c *proxyCall) mayKnowShared(ctx context.Context) bool {
+	if isDefinition(c.handle.gvk) { // The server's role can only list them.
+		named := fields.OneTermEqualSelector("metadata.name", c.handle.object.GetName())
+		list, err := c.handle.client.List(ctx, metav1.ListOptions{FieldSelector: named.String()})
+		return err == nil && len(list.Items) > 0
+	}
+	if c.target.authorize(ctx, c.handle, extension.Access{}) != nil {
+		return false
+	}
+	live, _ := c.target.getLive(ctx, c.handle)
+	return live != nil
 }

@@ -135,7 +135,7 @@ func (c *proxyCall) record(ctx context.Context, o *unstructured.Unstructured) er
 func (c *proxyCall) change(ctx context.Context, desired, live *unstructured.Unstructured) (*unstructured.Unstructured, error) {
 	left := c.wasLeft(live)
 	if !isOwner(live, c.Owner) && !left {
-		return nil, c.sharedExists(c.target.checkOwnership(ctx, c.handle, live, c.Owner))
+		return nil, c.target.checkOwnership(ctx, c.handle, live, c.Owner)
 	}
 	if err := c.authorizeLive(ctx, live.Object); err != nil {
 		return nil, err
