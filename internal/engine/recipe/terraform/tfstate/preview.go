@@ -25,6 +25,9 @@ type Plan struct {
 
 // Preview completes the changes of a plan with what the proxy and the deletion of leftovers do to the workspace's objects.
 func (s *Session) Preview(ctx context.Context, p Plan) (recipe.Preview, error) {
+	if s.hadHelmRelease && s.lookupFailed.Load() {
+		return recipe.Preview{}, core.Errorf(core.CodeRecipeDeployment, lookupFailure)
+	}
 	preview := recipe.Preview{Changes: slices.Clone(p.Changes), Internal: []core.ID{s.ID()}}
 	for _, key := range slices.Sorted(maps.Keys(s.objects)) {
 		o := s.objects[key]

@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/http"
 	"sync"
+	"sync/atomic"
 
 	"github.com/google/uuid"
 
@@ -39,6 +40,8 @@ type Session struct {
 
 	// writes has a lock of its own, because mu is held while a write waits for the store.
 	writes writeQueue
+	// lookupFailed is true once a request for a Helm release has failed, and keptRelease if the program then dropped one.
+	lookupFailed, keptRelease atomic.Bool
 
 	mu      sync.Mutex
 	record  record
@@ -163,7 +166,7 @@ func (s *Session) serveState(w http.ResponseWriter) {
 // Write stores a state of the program, even if ctx is canceled. If the store is slow or unavailable, it returns nil early so
 // that the program can go on, and the write continues until Finish.
 func (s *Session) Write(ctx context.Context, state []byte) error {
-	return s.writes.add(state, func(state []byte) error {
+	return s.writes.add(s.keepReleases(state), func(state []byte) error {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		return s.save(context.WithoutCancel(ctx), state)
@@ -181,7 +184,7 @@ func (s *Session) Finish(ctx context.Context, runErr error) ([]core.Output, erro
 	if writeErr != nil {
 		writeErr = s.notStoredError(last, writeErr)
 	}
-	err := cmp.Or(writeErr, s.readErr, runErr)
+	err := cmp.Or(writeErr, s.readErr, s.lookupError(runErr))
 	if err == nil && s.unsaved {
 		err = s.commit(ctx, s.record, nil)
 	}
