@@ -119,6 +119,12 @@ opentofu: ## Install OpenTofu, Terraform and providers from conda-forge into bin
 	@tools/conda-package.sh $(BIN)/opentofu $(OPENTOFU_PACKAGES)
 	@cd $(BIN)/opentofu/plugins 2>/dev/null || exit 0; [ -d registry.opentofu.org ] || cp -al registry.terraform.io registry.opentofu.org
 
+# Only the comparison with public modules needs these; see docs/development/comparisons.md.
+.PHONY: aws
+aws: ## Install the AWS provider and moto from conda-forge into bin/ (2 GB), if micromamba is available
+	@tools/conda-package.sh $(BIN)/aws terraform-provider-aws 6.46.0 moto 5.1.22
+	@cd $(BIN)/aws/plugins 2>/dev/null || exit 0; [ -d registry.opentofu.org ] || cp -al registry.terraform.io registry.opentofu.org
+
 # internal/testenv/podtest runs the pods of the bundled recipes with these. Only MongoDB 5.0 comes with a shell.
 .PHONY: databases
 databases: ## Install the servers of the bundled recipes from conda-forge into bin/ (1.5 GB), if micromamba is available

@@ -46,6 +46,11 @@ func NewEngine(policy authority.Policy, o Options) *Engine {
 	return &Engine{o, authority.Issuer{Policy: policy, Settings: o.Config}}
 }
 
+// Drivers returns the kinds of recipes that the engine runs, and then the types that it renders.
+func (e *Engine) Drivers() []string {
+	return slices.Concat(slices.Sorted(maps.Keys(e.o.Drivers)), slices.Sorted(maps.Keys(e.o.Rendered)))
+}
+
 // Request holds the inputs for running the recipe of one resource.
 type Request struct {
 	// Resource is the stored resource, and Properties are its properties in plain text.
@@ -143,6 +148,9 @@ func (e *Engine) Execute(ctx context.Context, r Request) (Result, error) {
 	if err != nil {
 		return partial, err
 	}
+	if err := res.sealRevealing(ctx, def); err != nil {
+		return partial, err
+	}
 	res.keepListed(r.Previous)
 	if err := e.prune(ctx, r, res); err != nil {
 		return partial, err
@@ -174,9 +182,11 @@ func (e *Engine) prepare(ctx context.Context, env Environment, r Request) (Drive
 	if def.Authority, err = e.issuer.ForRun(ctx, e.subject(r, env, def)); err != nil {
 		return nil, partial, err
 	}
+	c := buildContext(env, scope, r)
+	c.registerPublic(ctx)
 	return driver, Run{
 		Definition: def,
-		Context:    buildContext(env, scope, r),
+		Context:    c,
 		Parameters: mergeParameters(def.Parameters, env.parametersFor(r.Resource.ID.Type(), e.o.Canonical), selected.Parameters),
 		Supplied:   slices.Collect(maps.Keys(selected.Parameters)),
 		Owner:      r.Resource.ID,

@@ -2,12 +2,14 @@ package recipe
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/lazyregexp"
 )
 
 // ExpandParameters evaluates the expressions in the parameters of a direct module, which is a module without a
@@ -17,9 +19,18 @@ import (
 //
 // A missing resource property evaluates to null, which omits the parameter so that the module's default
 // applies. Any other unknown name is a [core.CodeRecipeInvalid] error. The parameters named in literal are
-// passed through unchanged.
+// passed through unchanged, and so are braces that do not refer to the context.
 func ExpandParameters(params map[string]any, c Context, literal ...string) (map[string]any, error) {
-	root := &expansion{values: map[string]any{"context": c.toMap()}}
+	return (&expansion{values: map[string]any{"context": c.toMap()}}).expand(params, literal)
+}
+
+// ExpandValid is like [ExpandParameters] for a recipe that receives the context too. Such a recipe may have placeholders of its
+// own, so whatever is not a valid reference to the context remains text.
+func ExpandValid(params map[string]any, c Context, literal ...string) (map[string]any, error) {
+	return (&expansion{values: map[string]any{"context": c.toMap()}, lenient: true}).expand(params, literal)
+}
+
+func (x *expansion) expand(params map[string]any, literal []string) (map[string]any, error) {
 	out := make(map[string]any, len(params))
 	for _, name := range literal {
 		out[name] = params[name]
@@ -28,7 +39,7 @@ func ExpandParameters(params map[string]any, c Context, literal ...string) (map[
 		if _, done := out[name]; done {
 			continue
 		}
-		v, err := expandValue(params[name], root)
+		v, err := expandValue(params[name], x)
 		if err != nil {
 			return nil, core.Errorf(core.CodeRecipeInvalid, "the parameter %q: %w", name, err).WithTarget("parameters." + name)
 		}
@@ -46,6 +57,8 @@ const maxExpansion = 4 << 20
 type expansion struct {
 	values map[string]any
 	read   int // bytes
+	// lenient leaves invalid placeholders as text.
+	lenient bool
 }
 
 // toMap returns the context keyed by its JSON field names, without converting the values.
@@ -61,9 +74,26 @@ func (c Context) toMap() map[string]any {
 	resource["connections"] = connections
 	runtime := map[string]any{}
 	if k := c.Runtime.Kubernetes; k != nil {
-		runtime["kubernetes"] = map[string]any{"namespace": k.Namespace, "environmentNamespace": k.EnvironmentNamespace}
+		kubernetes := map[string]any{"namespace": k.Namespace, "environmentNamespace": k.EnvironmentNamespace}
+		if k.Owner != nil {
+			kubernetes["owner"] = asJSON(k.Owner)
+		}
+		runtime["kubernetes"] = kubernetes
 	}
-	return map[string]any{"resource": resource, "application": ref(c.Application), "environment": ref(c.Environment), "runtime": runtime}
+	all := map[string]any{"resource": resource, "application": ref(c.Application), "environment": ref(c.Environment), "runtime": runtime}
+	if c.Azure != nil {
+		all["azure"] = asJSON(c.Azure)
+	}
+	if c.AWS != nil {
+		all["aws"] = asJSON(c.AWS)
+	}
+	return all
+}
+
+func asJSON(v any) (fields map[string]any) {
+	raw, _ := json.Marshal(v) // The callers pass structs of strings and booleans.
+	_ = json.Unmarshal(raw, &fields)
+	return fields
 }
 
 // optionalProperties is an object whose missing properties evaluate to null.
@@ -95,29 +125,63 @@ func expandValue(v any, root *expansion) (any, error) {
 	return v, nil
 }
 
+// placeholderStart matches the start of what is meant to be a placeholder, also with a mistake in its first word.
+var placeholderStart = lazyregexp.New(`^(?i:context)(\W|$)|^\w+\.(resource|application|environment|runtime|azure|aws)\.\w`)
+
+// errText means that a pair of braces belongs to another language, such as Helm's.
+var errText = errors.New("the braces are no placeholder")
+
 func expandString(text string, root *expansion) (any, error) {
 	var out strings.Builder
-	for rest := text; ; {
-		before, after, opens := strings.Cut(rest, "{{")
-		inner, suffix, closes := strings.Cut(after, "}}")
-		if !opens || !closes {
-			out.WriteString(rest)
-			return out.String(), nil
+	// done is the end of the text that is in out, and end the position of the next closing braces.
+	done, end, length := 0, 0, len(strings.TrimSpace(text))
+	for at := 0; ; {
+		i := strings.Index(text[at:], "{{")
+		if i < 0 {
+			break
 		}
-		v, err := evaluate(inner, root)
-		if err != nil {
-			return nil, fmt.Errorf("{{%s}}: %w", inner, err)
+		start := at + i
+		if end < start+2 {
+			if i = strings.Index(text[start+2:], "}}"); i < 0 {
+				break
+			}
+			end = start + 2 + i
 		}
-		if out.Len() == 0 && strings.TrimSpace(before) == "" && strings.TrimSpace(suffix) == "" && rest == text {
+		inner := strings.TrimLeft(text[start+2:end], " \t\r\n")
+		if !strings.HasPrefix(inner, `"`) && !placeholderStart().MatchString(inner[:min(len(inner), 64)]) {
+			at = start + 1 // Such braces may still enclose a placeholder.
+			continue
+		}
+		at = end + 2
+		alone := at-start == length
+		switch v, err := root.placeholder(inner, alone); {
+		case errors.Is(err, errText):
+		case err != nil:
+			return nil, fmt.Errorf(`{{%s}}: %w; to pass the braces as text, write {{"{{"}}`, text[start+2:end], err)
+		case alone:
 			return v, nil
+		default:
+			out.WriteString(text[done:start] + stringify(v))
+			done = at
 		}
-		if v == nil {
-			return nil, fmt.Errorf("{{%s}}: cannot interpolate a null value into a string", inner)
-		}
-		out.WriteString(before)
-		out.WriteString(stringify(v))
-		rest = suffix
 	}
+	return out.String() + text[done:], nil
+}
+
+// placeholder returns the value of an expression, which may be null only if it is alone in its string.
+func (x *expansion) placeholder(expression string, alone bool) (any, error) {
+	readsContext := !strings.HasPrefix(expression, `"`) || strings.Contains(expression, "context.")
+	if x.lenient && !readsContext {
+		return nil, errText
+	}
+	v, err := evaluate(expression, x)
+	if err == nil && v == nil && !alone {
+		err = errors.New("cannot interpolate a null value into a string")
+	}
+	if err != nil && x.read <= maxExpansion && (x.lenient || !readsContext) {
+		return nil, errText
+	}
+	return v, err
 }
 
 // stringify returns a string unchanged and any other value as JSON.

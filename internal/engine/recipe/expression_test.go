@@ -2,6 +2,7 @@ package recipe
 
 import (
 	"encoding/json"
+	"math/rand/v2"
 	"strings"
 	"testing"
 
@@ -27,11 +28,16 @@ func TestExpandEvaluatesContextExpressions(t *testing.T) {
 		"connection property": {value: `"{{context.resource.connections.cache.properties.host}}"`, want: `"h"`},
 		"nested conditional": {value: `"{{context.resource.properties.size == \"S\" ? \"small\" : ` +
 			`context.resource.properties.size == \"M\" ? \"medium\" : \"large\"}}"`, want: `"medium"`},
-		"condition on null": {value: `"{{context.resource.properties.tier == \"S\" ? \"small\" : \"large\"}}"`, want: `"large"`},
-		"missing property":  {value: `"{{context.resource.properties.tier}}"`},
-		"null property":     {value: `"{{context.resource.properties.none}}"`},
-		"missing parent":    {value: `"{{context.resource.properties.tier.name}}"`},
-		"no expression":     {value: `"{{ is text"`, want: `"{{ is text"`},
+		"condition on null":   {value: `"{{context.resource.properties.tier == \"S\" ? \"small\" : \"large\"}}"`, want: `"large"`},
+		"missing property":    {value: `"{{context.resource.properties.tier}}"`},
+		"null property":       {value: `"{{context.resource.properties.none}}"`},
+		"missing parent":      {value: `"{{context.resource.properties.tier.name}}"`},
+		"no expression":       {value: `"{{ is text"`, want: `"{{ is text"`},
+		"Helm's braces":       {value: `"{{ .Release.Name }}-{{- include \"a\" . }}"`, want: `"{{ .Release.Name }}-{{- include \"a\" . }}"`},
+		"Helm's quoted text":  {value: `"{{ \"a\" | quote }}{{context.resource.name}}"`, want: `"{{ \"a\" | quote }}db"`},
+		"inside other braces": {value: `"{{ f {{context.resource.name}} }} {{{context.resource.name}}}"`, want: `"{{ f db }} {db}"`},
+		"escaped braces":      {value: `"{{\"{{\"}}context.a}}"`, want: `"{{context.a}}"`},
+		"misspelt context":    {value: `"{{contxt.resource.name}}"`, wantErr: `unknown field "contxt"`},
 		"unknown field": {value: `"{{context.resource.nam}}"`,
 			wantErr: `the parameter "p": {{context.resource.nam}}: unknown field "nam" in "context.resource.nam" ` +
 				`(available: connections, id, name, properties, type)`},
@@ -63,6 +69,56 @@ func TestExpandEvaluatesContextExpressions(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestEveryPartOfTheContextIsAPlaceholder(t *testing.T) {
+	c := Context{
+		Resource: ContextResource{Properties: map[string]any{"a": "b"}, Connections: map[string]ContextConnection{"db": {}}},
+		Runtime:  ContextRuntime{Kubernetes: &ContextKubernetes{Owner: &ContextOwner{UID: "1"}}},
+		Azure:    &ContextAzure{ResourceNameHash: "2"}, AWS: &ContextAWS{Region: "north"},
+	}
+	var visit func(path string, want any)
+	visit = func(path string, want any) {
+		if fields, ok := want.(map[string]any); ok {
+			for name, inner := range fields {
+				visit(path+"."+name, inner)
+			}
+		} else if got, err := ExpandParameters(map[string]any{"p": "{{" + path + "}}"}, c); err != nil || got["p"] != want {
+			t.Errorf("%s: got %v, %v; want %v", path, got, err, want)
+		}
+	}
+	visit("context", asJSON(c))
+}
+
+func TestRecipeWithAContextKeepsBracesThatAreNoValidPlaceholder(t *testing.T) {
+	got, err := ExpandValid(map[string]any{"p": `{{context.resource.name}} {{context.user}} {{"a"}}`},
+		Context{Resource: ContextResource{Name: "db"}})
+	if want := `db {{context.user}} {{"a"}}`; err != nil || got["p"] != want {
+		t.Errorf("got %v, %v; want %s", got, err, want)
+	}
+}
+
+func checkBraces(t *testing.T, text string) {
+	got, err := ExpandParameters(map[string]any{"p": text}, Context{})
+	if !strings.ContainsAny(text, `"cC.`) && (err != nil || got["p"] != text) {
+		t.Errorf("%q became %v, %v", text, got, err)
+	}
+}
+
+func TestTextWithoutPlaceholdersIsUnchanged(t *testing.T) {
+	pieces, random := []string{"{", "{{", "}", "}}", " ", "a", `"`, "context.resource.name"}, rand.New(rand.NewPCG(1, 2))
+	for range 5000 {
+		text := ""
+		for range random.IntN(8) {
+			text += pieces[random.IntN(len(pieces))]
+		}
+		checkBraces(t, text)
+	}
+}
+
+func FuzzPlaceholders(f *testing.F) {
+	f.Add(`{{ a {{"{{"}} {{context.resource.name}}`)
+	f.Fuzz(checkBraces)
 }
 
 func TestExpandLeavesSuppliedParametersUnchanged(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
@@ -17,6 +18,8 @@ type OutputValue struct {
 	Name   string
 	Value  any
 	Secure bool
+	// Fields says for some parts of the value whether they are computed from a secret, by their path, such as values.url.
+	Fields map[string]bool
 }
 
 // ResultFromOutputs converts a template's outputs to a recipe result. It uses the definition's output mapping
@@ -65,9 +68,9 @@ func readResult(res *Result, o OutputValue, def Definition) error {
 				return invalid("has %s that are not an object", name)
 			}
 			if name == "values" {
-				res.Values = m
+				res.Values = maps.Clone(m)
 			} else {
-				res.Secrets = m
+				res.Secrets = maps.Clone(m)
 			}
 		case "resources":
 			list, ok := v.([]any)
@@ -93,41 +96,99 @@ func readResult(res *Result, o OutputValue, def Definition) error {
 			return invalid("has %q both as a value and as a secret", name)
 		}
 	}
+	for _, name := range slices.Sorted(maps.Keys(res.Values)) {
+		if o.Fields["values."+name] {
+			res.seal(name)
+		}
+	}
 	return nil
+}
+
+// Mapping is an entry of [Definition].Outputs.
+type Mapping struct {
+	// Name is that of the value or secret, and From that of an output, which may be followed by .FIELD or .INDEX repeatedly.
+	Name, From string
+	Secret     bool
+}
+
+// Mappings returns the entries of the definition's output mapping.
+func (d Definition) Mappings() (all []Mapping) {
+	for _, name := range slices.Sorted(maps.Keys(d.Outputs)) {
+		secrets, nested := d.Outputs[name].(map[string]any)
+		if !nested || name != "secrets" {
+			all = append(all, Mapping{Name: name, From: fmt.Sprint(d.Outputs[name])})
+			continue
+		}
+		for _, name := range slices.Sorted(maps.Keys(secrets)) {
+			all = append(all, Mapping{Name: name, From: fmt.Sprint(secrets[name]), Secret: true})
+		}
+	}
+	return all
+}
+
+// Resolve returns the one of a template's outputs that the mapping reads, and the path of the field in it, which may be empty.
+func (m Mapping) Resolve(outputs []string, def Definition) (output, path string, err error) {
+	first, rest, _ := strings.Cut(m.From, ".")
+	for _, c := range [][2]string{{m.From, ""}, {first, rest}} { // The name of an ARM output may have a dot.
+		if slices.Contains(outputs, c[0]) {
+			return c[0], c[1], nil
+		}
+		if i := slices.IndexFunc(outputs, func(name string) bool { return strings.EqualFold(name, c[0]) }); i >= 0 {
+			return outputs[i], c[1], nil
+		}
+	}
+	return "", "", m.missing(def)
+}
+
+func (m Mapping) missing(def Definition) error {
+	return core.Errorf(core.CodeRecipeOutputs, "recipe %q (%s): the pack maps %q to the output %s, which the template does not have",
+		def.Name, def.Path, m.Name, m.From).WithTarget("outputs." + m.Name)
 }
 
 // mapOutputs copies outputs to res according to the definition's mapping. A secure output always becomes a
 // secret, even if it is mapped to a value.
 func mapOutputs(res *Result, outputs []OutputValue, def Definition) error {
-	copyOutput := func(name string, from any, secret bool) error {
-		text, ok := from.(string)
-		for _, o := range outputs {
-			if !ok || !strings.EqualFold(o.Name, text) {
-				continue
-			}
-			if secret || o.Secure {
-				res.Secrets[name] = o.Value
-			} else {
-				res.Values[name] = o.Value
-			}
-			return nil
-		}
-		return core.Errorf(core.CodeRecipeOutputs, "recipe %q (%s): the pack maps %q to the output %v, which the template does not have",
-			def.Name, def.Path, name, from).WithTarget("outputs." + name)
+	names := make([]string, len(outputs))
+	for i, o := range outputs {
+		names[i] = o.Name
 	}
-	for name, from := range def.Outputs {
-		secrets, nested := from.(map[string]any)
-		if !nested || name != "secrets" {
-			if err := copyOutput(name, from, false); err != nil {
-				return err
-			}
-			continue
+	for _, m := range def.Mappings() {
+		name, path, err := m.Resolve(names, def)
+		if err != nil {
+			return err
 		}
-		for name, from := range secrets {
-			if err := copyOutput(name, from, true); err != nil {
-				return err
-			}
+		o := outputs[slices.Index(names, name)]
+		value, found := field(o.Value, path)
+		secure, known := o.Fields[path]
+		switch {
+		case !found:
+			return m.missing(def)
+		case m.Secret || secure || o.Secure && !known:
+			res.Secrets[m.Name] = value
+		default:
+			res.Values[m.Name] = value
 		}
 	}
 	return nil
+}
+
+// field returns the part of a value at a path. Every part of null is null, as for a resource that a module did not create.
+func field(v any, path string) (_ any, found bool) {
+	if path == "" {
+		return v, true
+	}
+	step, rest, _ := strings.Cut(path, ".")
+	switch v := v.(type) {
+	case nil:
+		return nil, true
+	case map[string]any:
+		if inner, ok := v[step]; ok {
+			return field(inner, rest)
+		}
+	case []any:
+		if i, err := strconv.Atoi(step); err == nil && i >= 0 && i < len(v) {
+			return field(v[i], rest)
+		}
+	}
+	return nil, false
 }

@@ -96,6 +96,9 @@ func (e *Engine) Preview(ctx context.Context, r Request) (Preview, error) {
 		return Preview{}, ErrNoPreview
 	}
 	preview, err := previewer.Preview(ctx, run)
+	if err == nil && preview.Result != nil {
+		err = preview.Result.sealRevealing(ctx, run.Definition)
+	}
 	if err != nil {
 		return Preview{}, err
 	}

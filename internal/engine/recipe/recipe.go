@@ -180,7 +180,8 @@ type Result struct {
 // Driver runs recipes of one kind.
 type Driver interface {
 	// Execute runs the recipe to completion, or returns [ErrWaiting] if it must be called again. Other errors
-	// have one of the recipe error codes and name the template and the failing resource.
+	// have one of the recipe error codes and name the template and the failing resource. It registers the values of
+	// secure parameters with [redact.Add], after which the engine seals every value of the result that contains one.
 	Execute(ctx context.Context, run Run) (Result, error)
 	// Delete deletes outputs, dependents first, and drops each from the inventory. It does not need the
 	// template. It returns [ErrWaiting] if it must be called again.

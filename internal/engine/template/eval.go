@@ -224,9 +224,13 @@ func (e *evaluator) object(n *node, pointer string) (any, error) {
 		if err != nil {
 			return nil, err
 		}
+		reads := e.p.secretReads
 		v, err := e.node(m, e.join(pointer, key))
 		if err != nil {
 			return nil, err
+		}
+		if e.p.secretReads > reads {
+			o.markSecret(key)
 		}
 		if _, isUnresolved := v.(unresolved); isUnresolved {
 			continue

@@ -71,6 +71,8 @@ type Output struct {
 	// Derived outputs have a plain type and were computed from a secret. The
 	// parent deployment reads them like any other plain output.
 	Derived bool `json:"-"`
+	// SecretFields holds the paths, such as values.url, of the fields of the output's fields that were computed from a secret.
+	SecretFields []string `json:"-"`
 	// IsNull distinguishes a plain output that is null from one whose value was removed before it was stored.
 	IsNull bool `json:",omitempty"`
 }
@@ -151,6 +153,7 @@ func (p *Plan) outputs(e *evaluator) (outs []Output, unknown []string, err error
 		}
 		outs = append(outs, Output{
 			Name: n.key, Type: p.t.declaredType(n), Value: Export(v), Secure: secure, Derived: secure && !declared, IsNull: v == nil && !secure,
+			SecretFields: secretFields(v),
 		})
 	}
 	return outs, unknown, nil

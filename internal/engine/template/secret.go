@@ -32,6 +32,24 @@ func (o *orderedMap) markSecret(key string) {
 
 func (o *orderedMap) isSecret(key string) bool { return o.secret != nil && o.secret[foldCase(key)] }
 
+// secretFields returns the paths of the marked fields of an object's fields.
+func secretFields(v any) (paths []string) {
+	outer, ok := v.(*orderedMap)
+	if !ok {
+		return nil
+	}
+	for _, name := range outer.keys {
+		if inner, ok := outer.values[name].(*orderedMap); ok {
+			for _, key := range inner.keys {
+				if inner.isSecret(key) {
+					paths = append(paths, name+"."+key)
+				}
+			}
+		}
+	}
+	return paths
+}
+
 // foldCase maps all spellings that orderedMap.Get treats as equal to one.
 func foldCase(key string) string { return strings.ToLower(strings.ToUpper(key)) }
 

@@ -35,6 +35,17 @@ func Module(tb testing.TB, source string) string {
 	return "file://" + dir
 }
 
+// AWS returns a filesystem mirror with the provider aws, and the path of moto's server. `make aws` installs both.
+func AWS(tb testing.TB) (mirror, moto string) {
+	tb.Helper()
+	tier.RequireSlow(tb, "the AWS provider")
+	moto, err := proctest.FindProgram("aws/bin/moto_server")
+	if err != nil {
+		tb.Skip("the AWS provider and moto are not installed: run `make aws`, which needs micromamba")
+	}
+	return filepath.Join(moto, "..", "..", "plugins"), moto
+}
+
 func installed(tb testing.TB, name string) string {
 	tb.Helper()
 	tier.RequireSlow(tb, "OpenTofu")

@@ -22,7 +22,7 @@ func (d *Driver) CheckValues(ctx context.Context, def recipe.Definition) error {
 	}
 	for _, name := range slices.Sorted(maps.Keys(def.Parameters)) {
 		value := def.Parameters[name]
-		if text, _ := json.Marshal(value); value == nil || !t.Declares(contextParameter) && bytes.Contains(text, []byte("{{")) {
+		if text, _ := json.Marshal(value); value == nil || bytes.Contains(text, []byte("{{")) {
 			continue
 		}
 		if err := t.CheckValue(name, value); err != nil {

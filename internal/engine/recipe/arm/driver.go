@@ -12,6 +12,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/document"
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/imagebuild"
@@ -90,7 +91,7 @@ func (d *Driver) Execute(ctx context.Context, run recipe.Run) (recipe.Result, er
 	if err != nil {
 		return recipe.Result{}, err
 	}
-	request, err := d.request(t, run)
+	request, err := d.request(ctx, t, run)
 	if err != nil {
 		return recipe.Result{}, err
 	}
@@ -112,11 +113,18 @@ func (d *Driver) Execute(ctx context.Context, run recipe.Run) (recipe.Result, er
 }
 
 // request returns the deployment that runs a recipe.
-func (d *Driver) request(t *lang.Template, run recipe.Run) (deploy.Request, error) {
+func (d *Driver) request(ctx context.Context, t *lang.Template, run recipe.Run) (deploy.Request, error) {
 	def := run.Definition
 	params, err := parameters(t, run)
 	if err != nil {
 		return deploy.Request{}, wrapRecipeError(err, core.CodeRecipeInvalid, def)
+	}
+	for _, p := range t.Parameters() {
+		for name, value := range params {
+			if p.Secure && strings.EqualFold(name, p.Name) && !strings.EqualFold(name, contextParameter) {
+				redact.Add(ctx, value)
+			}
+		}
 	}
 	if run.Started.IsZero() {
 		run.Started = d.o.Now()
@@ -148,13 +156,16 @@ func deploymentError(deployed *deploy.Result, err error, def recipe.Definition) 
 func outputValues(deployed *deploy.Result) []recipe.OutputValue {
 	outputs := make([]recipe.OutputValue, len(deployed.Outputs))
 	for i, o := range deployed.Outputs {
-		outputs[i] = recipe.OutputValue{Name: o.Name, Value: o.Value, Secure: o.Secure}
+		outputs[i] = recipe.OutputValue{Name: o.Name, Value: o.Value, Secure: o.Secure, Fields: map[string]bool{}}
+		for _, path := range o.SecretFields {
+			outputs[i].Fields[path] = true
+		}
 	}
 	return outputs
 }
 
-// parameters returns the template's parameter values. It adds the context if the template declares that
-// parameter, and otherwise expands context expressions in the values. Users cannot set the context parameter.
+// parameters returns the template's parameter values, with their placeholders expanded. It adds the context if the template
+// declares that parameter, which users cannot set.
 func parameters(t *lang.Template, run recipe.Run) (map[string]any, error) {
 	params := make(map[string]any, len(run.Parameters)+1)
 	maps.Copy(params, run.Parameters)
@@ -167,11 +178,14 @@ func parameters(t *lang.Template, run recipe.Run) (map[string]any, error) {
 				WithTarget("parameters." + name)
 		}
 	}
-	if t.Declares(contextParameter) {
-		params[contextParameter] = run.Context
-		return params, nil
+	if !t.Declares(contextParameter) {
+		return recipe.ExpandParameters(params, run.Context, run.Supplied...)
 	}
-	return recipe.ExpandParameters(params, run.Context, run.Supplied...)
+	params, err := recipe.ExpandValid(params, run.Context, run.Supplied...)
+	if err == nil {
+		params[contextParameter] = run.Context
+	}
+	return params, err
 }
 
 // Delete implements recipe.Driver. Each output records its own scope.

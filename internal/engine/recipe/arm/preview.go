@@ -35,7 +35,7 @@ func (d *Driver) Preview(ctx context.Context, run recipe.Run) (recipe.Preview, e
 	if err != nil || source.err != nil {
 		return recipe.Preview{}, cmp.Or(err, source.err)
 	}
-	request, err := d.request(source.template, run)
+	request, err := d.request(ctx, source.template, run)
 	if err != nil {
 		return recipe.Preview{}, err
 	}

@@ -37,6 +37,10 @@ var deadEnds = []deadEnd{
 		advice:  "Undo the change, or remove prevent_destroy from the module to let Radial destroy it",
 	},
 	{
+		problem: lazyregexp.New(`(Import blocks are only allowed in the root module)`),
+		advice:  "Radial carries out the import blocks in the .tf and .tofu files of the recipe's own directory: move the block there",
+	},
+	{
 		problem: lazyregexp.New(`(Unsupported state file format)`),
 		advice: "A newer program wrote the state, which is unchanged. Install that version where recipes run, " +
 			"or set --terraform-program",

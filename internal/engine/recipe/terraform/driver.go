@@ -120,12 +120,16 @@ func (d *Driver) prepare(ctx context.Context, run recipe.Run) (*job, error) {
 	}
 	j.Environment, j.defaults = strings.ToLower(run.Context.Environment.ID), defaultProviders(run.Context)
 	j.SettingsVersion = run.Definition.Authority.Settings().TerraformVersion(ctx)
+	outputs, err := rootOutputs(m, run.Definition)
+	if err != nil {
+		return nil, err
+	}
 	values, err := inputs(m, run)
 	if err == nil {
 		err = checkEnv(settings.Env)
 	}
 	if err == nil {
-		j.root, err = rootConfiguration(m, values, ownProviders(m, settings.Providers, j.defaults))
+		j.root, err = rootConfiguration(m, j.markSecrets(ctx, values), outputs, ownProviders(m, settings.Providers, j.defaults))
 	}
 	if err != nil {
 		return nil, core.Errorf(core.CodeRecipeInvalid, "%s: %w", j.Recipe, err).WithTarget(core.AsError(err).Target)
@@ -163,11 +167,11 @@ func (d *Driver) Execute(ctx context.Context, run recipe.Run) (recipe.Result, er
 	return result, nil
 }
 
-// apply stores the configuration for a later destroy, and applies it. If the resource's data is retained, it first
-// checks the plan, and then applies exactly that plan.
+// apply stores the configuration for a later destroy, and applies it. If the resource's data is retained or the module
+// imports resources, it first checks the plan, and then applies exactly that plan.
 func (w *workspace) apply(ctx context.Context, retention string) (err error) {
 	args := []string{"apply", "-auto-approve"}
-	if retention != "" && len(w.state.State()) > 0 {
+	if retention != "" && len(w.state.State()) > 0 || len(w.module.Imports) > 0 {
 		plan, err := w.plan(ctx)
 		if err != nil {
 			return err
@@ -210,7 +214,7 @@ func (d *Driver) Delete(ctx context.Context, q recipe.Deletion) error {
 	})
 }
 
-// Parameters implements [recipe.Driver]. It omits the context variable.
+// Parameters implements [recipe.Driver]. It omits the variable for the recipe's context.
 func (d *Driver) Parameters(ctx context.Context, def recipe.Definition) (map[string]json.RawMessage, error) {
 	m, _, err := d.load(ctx, def)
 	if err != nil {
@@ -222,7 +226,9 @@ func (d *Driver) Parameters(ctx context.Context, def recipe.Definition) (map[str
 			return nil, err
 		}
 	}
-	delete(declared, contextVariable)
+	if m.TakesContext {
+		delete(declared, contextVariable)
+	}
 	return declared, nil
 }
 

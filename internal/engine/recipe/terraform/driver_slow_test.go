@@ -102,8 +102,6 @@ func TestBadModulesAndInputsAreExplained(t *testing.T) {
 		"wrong shape":       {source: `output "result" { value = ["a"] }`, code: core.CodeRecipeOutputs, want: "must be an object"},
 		"wrong type": {source: `variable "size" { type = number }`, parameters: object{"size": "L"},
 			code: core.CodeRecipeDeployment, want: "a number is required"},
-		"secret among the values": {source: `output "result" { value = { values = { url = "a:${sensitive("b")}" } } }`,
-			code: core.CodeRecipeOutputs, want: "result.values.url is derived from a sensitive value"},
 		"provider that crashes": {source: `data "external" "crash" { program = ["sh", "-c", "kill -9 $PPID"] }`,
 			code: core.CodeRecipeDeployment, want: "Plugin did not respond"},
 		"error that quotes a generated secret": {source: `

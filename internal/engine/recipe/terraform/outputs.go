@@ -15,25 +15,44 @@ import (
 
 const (
 	resultOutput = "result"
-	// derivedOutput reports which outputs, and under resultValues which entries of result.values, are derived from a
-	// sensitive value. Only a root module must declare such outputs as sensitive.
+	// derivedOutput reports which outputs are derived from a sensitive value, and under derivedFields which of their fields are, by
+	// output and path. Only a root module must declare such outputs as sensitive.
 	derivedOutput = "_radial_sensitive"
-	resultValues  = "result.values"
+	derivedFields = ".fields"
 )
 
-// rootOutputs passes on the module's outputs. All are sensitive, so that the program never prints them.
-func rootOutputs(m *module.Module) object {
-	outputs, derived := object{}, object{}
+// rootOutputs passes on the module's outputs. All are sensitive, so that the program never prints them. It refuses a mapping of
+// an output that the module does not have.
+func rootOutputs(m *module.Module, def recipe.Definition) (object, error) {
+	outputs, derived, fields := object{}, object{}, object{}
 	for name := range m.Outputs {
 		outputs[name] = object{"value": "${" + modulePrefix + name + "}", "sensitive": true}
 		derived[name] = "${issensitive(jsonencode(" + modulePrefix + name + "))}"
 	}
-	if _, ok := m.Outputs[resultOutput]; ok {
-		derived[resultValues] = "${try({for k, v in nonsensitive(sensitive(" + modulePrefix + resultOutput + ")).values : " +
-			"k => issensitive(jsonencode(v))}, {})}"
+	for _, mapping := range def.Mappings() {
+		name, path, err := mapping.Resolve(slices.Sorted(maps.Keys(m.Outputs)), def)
+		if err != nil {
+			return nil, err
+		} else if path == "" {
+			continue
+		}
+		field := modulePrefix + name
+		for step := range strings.SplitSeq(path, ".") {
+			field += "[" + quote(step) + "]"
+		}
+		if fields[name] == nil {
+			fields[name] = object{}
+		}
+		fields[name].(object)[literal(path).(string)] = "${try(issensitive(jsonencode(" + field + ")), true)}"
 	}
+	if _, ok := m.Outputs[resultOutput]; ok && len(def.Outputs) == 0 {
+		const result = "nonsensitive(sensitive(" + modulePrefix + resultOutput + "))" // The output as a whole is usually sensitive.
+		fields[resultOutput] = fmt.Sprintf(`${try({for k, v in %[1]s.values : "values.${k}" => issensitive(jsonencode(%[1]s.values[k]))}, {})}`,
+			result)
+	}
+	derived[derivedFields] = fields
 	outputs[derivedOutput] = object{"value": derived, "sensitive": true}
-	return outputs
+	return outputs, nil
 }
 
 // readResult converts the outputs in a state to the recipe's result.
@@ -47,26 +66,29 @@ func readResult(state []byte, m *module.Module, def recipe.Definition) (recipe.R
 		return recipe.Result{}, core.Errorf(core.CodeRecipeOutputs, "recipe %q (%s) wrote no readable state", def.Name, def.Path)
 	}
 	derived, _ := s.Outputs[derivedOutput].Value.(object)
+	fieldsByOutput, _ := derived[derivedFields].(object)
 	var outputs []recipe.OutputValue
 	for _, name := range slices.Sorted(maps.Keys(m.Outputs)) {
-		outputs = append(outputs, recipe.OutputValue{Name: name, Value: s.Outputs[name].Value, Secure: m.Outputs[name] || derived[name] == true})
+		o := recipe.OutputValue{
+			Name: name, Value: s.Outputs[name].Value, Secure: m.Outputs[name] || derived[name] == true, Fields: map[string]bool{},
+		}
+		fields, _ := fieldsByOutput[name].(object)
+		for path, secret := range fields {
+			if secret, known := secret.(bool); known { // A plan may not know it.
+				o.Fields[path] = secret || m.Outputs[name] && len(def.Outputs) > 0
+			}
+		}
+		outputs = append(outputs, o)
 	}
 	result, err := recipe.ResultFromOutputs(outputs, def)
 	sensitive, hasResult := m.Outputs[resultOutput]
 	if err != nil || !hasResult || len(def.Outputs) > 0 {
 		return result, err
 	}
-	values, _ := derived[resultValues].(object)
-	for _, name := range slices.Sorted(maps.Keys(result.Values)) {
-		if values[name] == true {
-			return recipe.Result{}, core.Errorf(core.CodeRecipeOutputs, "recipe %q (%s): result.values.%s is derived from a sensitive value "+
-				"and would be shown in plain text: move it to result.secrets, or wrap it in nonsensitive()", def.Name, def.Path, name).
-				WithTarget("outputs." + resultOutput)
-		}
-	}
-	if !sensitive && len(result.Secrets) > 0 {
-		result.Warnings = []string{fmt.Sprintf(`the output "result" has secrets (%s): Radial seals them, but other users of the module `+
-			"will see them unless it sets sensitive = true", strings.Join(slices.Sorted(maps.Keys(result.Secrets)), ", "))}
+	returned, _ := s.Outputs[resultOutput].Value.(object)
+	if secrets, _ := returned["secrets"].(object); !sensitive && len(secrets) > 0 {
+		result.Warnings = append(result.Warnings, fmt.Sprintf(`the output "result" has secrets (%s): Radial seals them, but other users `+
+			"of the module will see them unless it sets sensitive = true", strings.Join(slices.Sorted(maps.Keys(secrets)), ", ")))
 	}
 	return result, nil
 }

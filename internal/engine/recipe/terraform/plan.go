@@ -114,6 +114,8 @@ type resourceChange struct {
 		Actions       []string
 		Before, After object
 		ReplacePaths  [][]any `json:"replace_paths"`
+		// Importing is not nil if the run takes over an existing resource.
+		Importing *struct{}
 	}
 }
 
@@ -126,6 +128,7 @@ var actions = map[string]recipe.Action{
 var disposable = lazyregexp.New(`^(terraform_data|null_resource|kubernetes_(job|pod)(_v1)?)$`)
 
 // readPlan returns the changes in a plan. If there is a reason for retention, a plan that loses data is an error.
+// So is a plan that replaces what it imports.
 func readPlan(raw []byte, cluster, retention string) (tfstate.Plan, error) {
 	var plan struct {
 		Changes []resourceChange `json:"resource_changes"`
@@ -141,6 +144,10 @@ func readPlan(raw []byte, cluster, retention string) (tfstate.Plan, error) {
 		c := r.change(cluster)
 		deletes := c.Action == recipe.ActionDelete || c.Action == recipe.ActionReplace
 		switch {
+		case deletes && r.Change.Importing != nil:
+			return tfstate.Plan{}, core.Errorf(core.CodeRecipeDeployment, "the recipe would import %s and then destroy it, because it "+
+				"differs in %s: make the module or its parameters match the existing resource", c.Address, strings.Join(c.Paths, ", ")).
+				WithTarget(c.Address)
 		case retention == "" || !deletes || disposable().MatchString(r.Type):
 		case c.Action == recipe.ActionDelete && !c.ID.IsZero(): // The proxy does not pass on the deletion.
 			c.Action, c.Reason = recipe.ActionRetain, retention
@@ -171,6 +178,10 @@ func (r resourceChange) change(cluster string) recipe.Change {
 	}
 	c := recipe.Change{ID: r.id(cluster), Address: strings.TrimPrefix(r.Address, modulePrefix), Action: action, Paths: r.paths(action)}
 	switch {
+	case r.Change.Importing != nil:
+		if c.Reason = "it exists and is imported"; action == recipe.ActionNone {
+			c.Action = recipe.ActionUpdate
+		}
 	case r.Reason == replacedAsTainted:
 		c.Reason = "its creation failed in an earlier run"
 	case action == recipe.ActionRetain:

@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/recipe/terraform/module"
@@ -115,22 +114,29 @@ func (c providerChoice) complete(root *rootModule, sources []string) error {
 				"has its resources: configure %q in the environment again until a run has destroyed them", source, last)
 		case hadBlocks && c.defaults[last] != nil:
 			root.add(last, source, c.defaults[last])
+		case c.localNames[source] != nil && c.defaults[path.Base(source)] != nil && !c.manages(source):
+			// Resources that were created without the defaults may be in another region.
+			root.add(path.Base(source), source, c.defaults[path.Base(source)])
 		}
 	}
 	return nil
 }
 
+// completeRoot adds what init does not need to the root.
+func (w *workspace) completeRoot(ctx context.Context) error {
+	return w.editRoot(func(root *rootModule) error {
+		if w.module != nil && len(w.module.Imports) > 0 {
+			if err := w.dir.WriteFile(importsFile, rootImports(w.module), 0o600); err != nil {
+				return dirError(err)
+			}
+		}
+		return w.configureProviders(ctx, root)
+	})
+}
+
 // configureProviders completes the root after init, whose lock file names every provider that a module or the state
 // requires. The additions need no second init, because they require no other provider.
-func (w *workspace) configureProviders(ctx context.Context) error {
-	var root rootModule
-	data, err := w.dir.ReadFile(rootFile)
-	if err == nil {
-		err = document.Unmarshal(data, &root)
-	}
-	if err != nil {
-		return dirError(err)
-	}
+func (w *workspace) configureProviders(ctx context.Context, root *rootModule) error {
 	for name := range root.Provider { // A deletion may have newer secrets than the stored root.
 		if blocks := w.Settings.Providers[settingsName(name)]; len(blocks) > 0 {
 			root.configure(name, blocks)
@@ -149,15 +155,9 @@ func (w *workspace) configureProviders(ctx context.Context) error {
 		if c.lastRoot, c.lastConfigured, err = w.lastProviders(ctx); err != nil {
 			return err
 		}
-		if err := c.complete(&root, sources); err != nil {
+		if err := c.complete(root, sources); err != nil {
 			return core.Errorf(core.CodeRecipeInvalid, "%s: %w", w.Recipe, err)
 		}
-	}
-	if data, err = json.Marshal(root); err == nil {
-		err = w.dir.WriteFile(rootFile, data, 0o600)
-	}
-	if err != nil {
-		return dirError(err)
 	}
 	return nil
 }

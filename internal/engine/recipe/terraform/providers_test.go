@@ -16,11 +16,19 @@ func TestProvidersOfCalledModulesAndOfTheStateAreConfigured(t *testing.T) {
 		choice         providerChoice
 		root, lastRoot string
 		want           string
+		isNew          bool
 	}{
 		"by its type":           {choice: providerChoice{configured: blocks("postgresql")}, want: `{"postgresql":[{"host":"postgresql"}]}`},
 		"not under other names": {choice: providerChoice{configured: blocks("mysql"), defaults: blocks("postgresql")}, want: "null"},
 		"by a child's name": {
 			choice: providerChoice{configured: blocks("db"), localNames: map[string][]string{source: {"db"}}}, want: `{"db":[{"host":"db"}]}`,
+		},
+		"with defaults for a child": {
+			choice: providerChoice{defaults: blocks("postgresql"), localNames: map[string][]string{source: {"db"}}}, isNew: true,
+			want: `{"postgresql":[{"host":"postgresql"}]}`,
+		},
+		"without new defaults for existing resources": {
+			choice: providerChoice{defaults: blocks("postgresql"), localNames: map[string][]string{source: {"db"}}}, want: "null",
 		},
 		"by its last name":       {choice: providerChoice{configured: blocks("pg")}, lastRoot: lastPG, want: `{"pg":[{"host":"pg"}]}`},
 		"with its last defaults": {choice: providerChoice{defaults: blocks("pg")}, lastRoot: lastPG, want: `{"pg":[{"host":"pg"}]}`},
@@ -32,7 +40,7 @@ func TestProvidersOfCalledModulesAndOfTheStateAreConfigured(t *testing.T) {
 	} {
 		var root rootModule
 		_, _ = json.Unmarshal([]byte(c.root), &root), json.Unmarshal([]byte(c.lastRoot), &c.choice.lastRoot)
-		c.choice.manages = func(string) bool { return true }
+		c.choice.manages = func(string) bool { return !c.isNew }
 		err := c.choice.complete(&root, []string{source})
 		got, _ := json.Marshal(root.Provider)
 		if err != nil {

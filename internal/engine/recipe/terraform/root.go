@@ -11,12 +11,13 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/document"
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/recipe/terraform/module"
 )
 
 const (
-	contextVariable = "context"
+	contextVariable = module.ContextVariable
 	// moduleName does not depend on the recipe's name, because renaming a module replaces all its resources.
 	moduleName   = "recipe"
 	modulePrefix = "module." + moduleName + "."
@@ -24,26 +25,28 @@ const (
 
 type object = map[string]any
 
-// inputs returns the module's arguments as plain JSON values. It adds the context if the module declares that
-// variable, and otherwise expands the context expressions in the parameters.
+// inputs returns the module's arguments as plain JSON values, with their placeholders expanded. It adds the context if the module
+// takes it.
 func inputs(m *module.Module, run recipe.Run) (values object, err error) {
 	invalid := func(name, problem string) error {
 		return core.Errorf(core.CodeRecipeInvalid, "the parameter %q %s", name, problem).WithTarget("parameters." + name)
 	}
-	parameters, arguments := run.Parameters, object{}
-	if _, declared := m.Variables[contextVariable]; declared {
-		arguments[contextVariable] = run.Context
-	} else if parameters, err = recipe.ExpandParameters(parameters, run.Context, run.Supplied...); err != nil {
+	expand, arguments := recipe.ExpandParameters, object{}
+	if m.TakesContext {
+		expand, arguments[contextVariable] = recipe.ExpandValid, run.Context
+	}
+	parameters, err := expand(run.Parameters, run.Context, run.Supplied...)
+	if err != nil {
 		return nil, err
 	}
-	variables := slices.DeleteFunc(slices.Sorted(maps.Keys(m.Variables)), func(name string) bool { return name == contextVariable })
+	variables := slices.DeleteFunc(slices.Sorted(maps.Keys(m.Variables)), func(name string) bool { return isContext(m, name) })
 	for _, name := range slices.Sorted(maps.Keys(parameters)) {
 		i := slices.Index(variables, name)
 		if i < 0 { // The layers of parameters override each other in any case.
 			i = slices.IndexFunc(variables, func(v string) bool { return strings.EqualFold(v, name) })
 		}
 		switch {
-		case strings.EqualFold(name, contextVariable):
+		case i < 0 && strings.EqualFold(name, contextVariable):
 			return nil, invalid(name, "is set by Radial: remove it from the recipe's parameters")
 		case i < 0:
 			return nil, invalid(name, fmt.Sprintf("is not a variable of the module, which has %q", variables))
@@ -61,6 +64,11 @@ func inputs(m *module.Module, run recipe.Run) (values object, err error) {
 	}
 	err = document.Unmarshal(raw, &values)
 	return values, err
+}
+
+// isContext reports whether a variable receives the recipe's context.
+func isContext(m *module.Module, variable string) bool {
+	return m.TakesContext && variable == contextVariable
 }
 
 // rootModule is the content of rootFile.
@@ -85,14 +93,36 @@ func (r *rootModule) configure(name string, blocks []object) {
 	}
 }
 
-// rootConfiguration returns the main.tf.json that calls the module.
-func rootConfiguration(m *module.Module, inputs object, providers providerBlocks) ([]byte, error) {
-	call := literal(inputs).(object)
+// editRoot changes rootFile.
+func (w *workspace) editRoot(edit func(root *rootModule) error) error {
+	var root rootModule
+	data, err := w.dir.ReadFile(rootFile)
+	if err == nil {
+		err = document.Unmarshal(data, &root)
+	}
+	if err != nil {
+		return dirError(err)
+	}
+	if err := edit(&root); err != nil {
+		return err
+	}
+	if data, err = json.Marshal(root); err == nil {
+		err = w.dir.WriteFile(rootFile, data, 0o600)
+	}
+	if err != nil {
+		return dirError(err)
+	}
+	return nil
+}
+
+// rootConfiguration returns the main.tf.json that calls the module with arguments that are the result of literal.
+func rootConfiguration(m *module.Module, arguments, outputs object, providers providerBlocks) ([]byte, error) {
+	call := maps.Clone(arguments)
 	call["source"] = "./" + path.Join(packageDir, m.Dir)
 	if passed := passedProviders(m, providers); len(passed) > 0 {
 		call["providers"] = passed
 	}
-	root := rootModule{Module: object{moduleName: call}, Output: rootOutputs(m)}
+	root := rootModule{Module: object{moduleName: call}, Output: outputs}
 	root.Terraform.Backend, root.Terraform.Required = object{"http": object{}}, m.Providers
 	for name, blocks := range providers {
 		root.configure(name, blocks)
@@ -121,24 +151,38 @@ func passedProviders(m *module.Module, providers providerBlocks) map[string]stri
 
 // literal returns a JSON value that evaluates to v. In a configuration every string and key is a template, in which
 // a user could otherwise call file().
-func literal(v any) any {
+func literal(v any) any { return markedLiteral(v, nil) }
+
+// markedLiteral is like literal, and marks the strings and numbers that reveal one of the secrets as sensitive.
+func markedLiteral(v any, secrets *redact.Values) any {
 	switch v := v.(type) {
 	case string:
-		if strings.Contains(v, "${") || strings.Contains(v, "%{") {
-			return `${base64decode("` + base64.StdEncoding.EncodeToString([]byte(v)) + `")}`
+		if secrets.Reveals(v) {
+			return "${sensitive(" + quote(v) + ")}"
+		} else if strings.Contains(v, "${") || strings.Contains(v, "%{") {
+			return "${" + quote(v) + "}"
+		}
+	case json.Number:
+		if secrets.Reveals(v) {
+			return "${sensitive(" + v.String() + ")}"
 		}
 	case []any:
 		items := make([]any, len(v))
 		for i, item := range v {
-			items[i] = literal(item)
+			items[i] = markedLiteral(item, secrets)
 		}
 		return items
 	case object:
 		fields := make(object, len(v))
 		for key, field := range v {
-			fields[literal(key).(string)] = literal(field)
+			fields[literal(key).(string)] = markedLiteral(field, secrets)
 		}
 		return fields
 	}
 	return v
+}
+
+// quote returns an expression that evaluates to a text.
+func quote(text string) string {
+	return `base64decode("` + base64.StdEncoding.EncodeToString([]byte(text)) + `")`
 }

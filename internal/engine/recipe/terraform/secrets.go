@@ -1,25 +1,74 @@
 package terraform
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
+	"maps"
+	"reflect"
+	"strings"
 
+	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/core/redact"
 )
 
-// findSecrets registers the values of sensitive variables for redaction. It also lists every input and setting that
-// is being redacted, because a destroy uses them without reading them from where they came.
-func (j *job) findSecrets(ctx context.Context, inputs object) {
+// markSecrets returns the arguments of the module block with the known secrets marked as sensitive, so that the program follows
+// them into the outputs. It also registers the values of sensitive variables, which the program marks itself.
+func (j *job) markSecrets(ctx context.Context, inputs object) object {
+	marked := markedLiteral(inputs, redact.From(ctx)).(object)
 	for name, value := range inputs {
-		if j.module.Variables[name].Sensitive && name != contextVariable {
+		if j.module.Variables[name].Sensitive && !isContext(j.module, name) {
 			redact.Add(ctx, value)
 		}
 	}
+	if j.module.TakesContext { // The context repeats the parameters of the resource.
+		marked[contextVariable] = markedLiteral(inputs[contextVariable], redact.From(ctx))
+	}
+	if plain := literal(inputs).(object); !reflect.DeepEqual(plain, marked) {
+		j.unmarked = plain
+	}
+	return marked
+}
+
+// refusedMark matches the errors of a module that uses a sensitive value where the language allows none, and those whose own
+// message the program withholds.
+var refusedMark = lazyregexp.New(`(?i)\bsensitive\b|\bmarked\b|\bfor_each\b`)
+
+const unmarkedWarning = "the module cannot take its secret inputs as sensitive values, probably because for_each depends on one. " +
+	"Outputs that contain a secret are still stored as secrets, but declare those sensitive that are computed from one in other ways"
+
+// withMarksIfPossible calls use, and calls it again without the marks of markSecrets if they made it fail before any change.
+func (w *workspace) withMarksIfPossible(use func(*workspace) error) error {
+	state, warnings := w.state.State(), w.warnings
+	err := use(w)
+	if err == nil || w.unmarked == nil || !bytes.Equal(state, w.state.State()) ||
+		!refusedMark().MatchString(strings.ReplaceAll(err.Error(), w.Recipe, "")) {
+		return err
+	}
+	err = w.editRoot(func(root *rootModule) error {
+		call, _ := root.Module[moduleName].(object)
+		if call == nil {
+			return dirError(errors.New("the module has changed its root configuration"))
+		}
+		maps.Copy(call, w.unmarked)
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	w.warnings = append(warnings, unmarkedWarning)
+	return use(w)
+}
+
+// findSecrets lists every input and setting that is being redacted, because a destroy uses them without reading them from where
+// they came.
+func (j *job) findSecrets(ctx context.Context, inputs object) {
 	var walk func(any)
 	walk = func(v any) {
 		switch v := v.(type) {
 		case string:
-			if known := redact.From(ctx); known != nil && known.Has(v) {
+			if known := redact.From(ctx); known != nil && (known.Has(v) || known.Reveals(v)) {
 				j.Secrets = append(j.Secrets, v)
 			}
 		case []any:
@@ -57,7 +106,7 @@ func redactState(ctx context.Context, state []byte) {
 				for _, step := range path {
 					v = child(v, step.Value)
 				}
-				redact.Add(ctx, v)
+				redact.Mask(ctx, v)
 			}
 		}
 	}

@@ -55,6 +55,8 @@ type job struct {
 	// module and root are nil for a destroy, which has Files instead.
 	module *module.Module
 	root   []byte
+	// unmarked is the root's module block without the marks of secrets. It is nil if there are none.
+	unmarked object
 	// defaults is the result of defaultProviders.
 	defaults providerBlocks
 	owner    core.ID
@@ -119,10 +121,10 @@ func (d *Driver) inWorkspace(ctx context.Context, j *job, use func(*workspace) e
 	if err := w.init(ctx); err != nil {
 		return err
 	}
-	if err := w.configureProviders(ctx); err != nil {
+	if err := w.completeRoot(ctx); err != nil {
 		return err
 	}
-	return use(w)
+	return w.withMarksIfPossible(use)
 }
 
 func (w *workspace) close() {
@@ -154,7 +156,7 @@ func (w *workspace) serve(ctx context.Context) (stop func(), err error) {
 		ReadHeaderTimeout: time.Minute,
 		ConnState:         w.connections.track,
 		BaseContext:       func(net.Listener) context.Context { return context.WithoutCancel(ctx) },
-		Handler: http.HandlerFunc(func(response http.ResponseWriter, r *http.Request) {
+		Handler: w.state.WatchLookups(http.HandlerFunc(func(response http.ResponseWriter, r *http.Request) {
 			switch token, rest, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, "/"), "/"); {
 			case subtle.ConstantTimeCompare([]byte(token), []byte(w.token)) != 1:
 				response.WriteHeader(http.StatusUnauthorized)
@@ -165,7 +167,7 @@ func (w *workspace) serve(ctx context.Context) (stop func(), err error) {
 			default:
 				cluster.ServeHTTP(response, r)
 			}
-		}),
+		})),
 	}
 	task.Go(func() error { return server.Serve(listener) }, nil)
 	return func() { _ = server.Close() }, nil

@@ -10,11 +10,10 @@ import (
 	"net/http"
 	"net/url"
 	"path"
+	"slices"
 	"strings"
 	"sync"
 	"time"
-
-	"github.com/opencontainers/go-digest"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/lazyregexp"
@@ -110,6 +109,9 @@ func (f *Fetcher) Fetch(ctx context.Context, r Request) (*Module, error) {
 	if unused := s.unusedVersion(r.Version); unused != "" {
 		p.tree.notes = append(p.tree.notes, unused)
 	}
+	if s.wasSSH {
+		p.tree.notes = append(p.tree.notes, "the module was fetched over HTTPS, because Radial has no SSH keys")
+	}
 	if m, err = f.o.Program.inspect(p.tree, p.dir); err != nil {
 		return nil, core.Errorf(core.CodeRecipeInvalid, "the module %s is invalid: %w", r.Address, err).WithTarget(r.Address)
 	}
@@ -176,11 +178,21 @@ func (f *Fetcher) download(ctx context.Context, s source, r Request) (p download
 			return p, err
 		}
 	}
+	for forwards := 0; s.kind == archive && p.tree == nil; forwards++ {
+		var next source
+		if forwards > maxForwards {
+			return p, errors.New("its address leads to another one too many times: register the final address")
+		}
+		if p.tree, next, err = f.downloadArchive(ctx, s, r); err != nil {
+			return p, err
+		} else if p.tree == nil {
+			s = next
+		}
+	}
 	switch p.dir = s.dir; {
+	case s.kind == archive:
 	case s.kind == git:
 		p.tree, err = f.clone(ctx, s, r.Settings)
-	case s.kind == archive:
-		p.tree, err = f.downloadArchive(ctx, s, r)
 	case s.kind == artifact:
 		var c oci.Content
 		c, err = f.o.OCI.FetchModule(ctx, oci.Reference{Path: s.reference, Version: s.version, PlainHTTP: r.PlainHTTP, Settings: r.Access})
@@ -199,17 +211,6 @@ func (f *Fetcher) download(ctx context.Context, s source, r Request) (p download
 	return p, err
 }
 
-func (f *Fetcher) downloadArchive(ctx context.Context, s source, r Request) (*tree, error) {
-	data, _, err := f.get(ctx, &s.url, r, s.url.Host)
-	if err != nil {
-		return nil, err
-	}
-	if sum := digest.FromBytes(data).String(); s.checksum != "" && !strings.EqualFold(s.checksum, sum) {
-		return nil, fmt.Errorf("its checksum is %s: restore the archive, or correct the address", sum)
-	}
-	return readArchive(data)
-}
-
 func (r Request) token(host string) string {
 	for name, token := range r.Settings.Tokens {
 		if strings.EqualFold(name, host) {
@@ -219,7 +220,10 @@ func (r Request) token(host string) string {
 	return ""
 }
 
-// get reads a URL with the token of a host. A token is sent without TLS only if the recipe asks for plain HTTP.
+var errNotFound = errors.New("it was not found")
+
+// get reads a URL with the token of a host, or else with its git login. A token is sent without TLS only if the recipe asks for
+// plain HTTP.
 func (f *Fetcher) get(ctx context.Context, u *url.URL, r Request, tokenHost string) ([]byte, http.Header, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, u.String(), nil)
 	if err != nil {
@@ -229,6 +233,13 @@ func (f *Fetcher) get(ctx context.Context, u *url.URL, r Request, tokenHost stri
 		request.Header.Set("Authorization", "Bearer "+token)
 	}
 	response, err := f.client.Do(request)
+	// GitLab's packages take only basic authentication. It hides private ones behind 404.
+	if login, found := r.Settings.Git[u.Scheme+"://"+u.Host]; found && err == nil &&
+		slices.Contains([]int{http.StatusUnauthorized, http.StatusForbidden, http.StatusNotFound}, response.StatusCode) {
+		_ = response.Body.Close()
+		request.SetBasicAuth(login.Username, login.Password)
+		response, err = f.client.Do(request)
+	}
 	if err != nil {
 		return nil, nil, fmt.Errorf("cannot reach %s: %w", u.Host, httpclient.Explain(err))
 	}
@@ -240,7 +251,7 @@ func (f *Fetcher) get(ctx context.Context, u *url.URL, r Request, tokenHost stri
 	case http.StatusUnauthorized, http.StatusForbidden:
 		return nil, nil, fmt.Errorf("%s asks for a login: add a valid token for %s to the environment's credentials", u.Host, tokenHost)
 	case http.StatusNotFound:
-		return nil, nil, fmt.Errorf("it was not found at %s: publish it, or correct the recipe's template path", u.Host)
+		return nil, nil, fmt.Errorf("%w at %s: publish it, or correct the recipe's template path", errNotFound, u.Host)
 	}
 	return nil, nil, fmt.Errorf("%s returned %s", u.Host, httpclient.Status(response.StatusCode))
 }

@@ -48,6 +48,19 @@ func startSources(t *testing.T, dir string) *httptest.Server {
 		files := tar.NewWriter(compressed)
 		_, _, _ = files.AddFS(packageOf(r.PathValue("version"))), files.Close(), compressed.Close()
 	})
+	mux.HandleFunc("/plain", func(w http.ResponseWriter, _ *http.Request) {
+		files := tar.NewWriter(w)
+		_, _ = files.AddFS(packageOf("plain")), files.Close()
+	})
+	mux.HandleFunc("/forward", func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Query().Has("terraform-get") {
+			w.Header().Set("X-Terraform-Get", "./page")
+		}
+	})
+	mux.HandleFunc("/page", func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprint(w, `<meta name="terraform-get" content="/zip">`)
+	})
+	mux.HandleFunc("/loop", func(w http.ResponseWriter, _ *http.Request) { w.Header().Set("X-Terraform-Get", "/loop") })
 	mux.HandleFunc("/zip", func(w http.ResponseWriter, r *http.Request) {
 		files := zip.NewWriter(w)
 		if extra, _ := files.Create(r.URL.RawQuery + "x"); r.URL.RawQuery == "large" {
@@ -110,11 +123,14 @@ func TestModulesAreFetchedFromPrivateSourcesAndPinned(t *testing.T) {
 		{server.URL + "/zip?checksum=" + wrong, "its checksum is"}, {server.URL + "/.well-known/terraform.json", "neither a zip"},
 		{repository + "?ref=v1@" + files.digest(), "is git"}, {repository + "?ref=" + string(id[:40]), "is git"},
 		{repository + "?ref=v2", "remote ref v2"}, {repository + "@" + wrong, "its digest is " + files.digest()},
+		{server.URL + "/plain//redis", "is plain"}, {server.URL + "/forward//redis", "is zip"}, {server.URL + "/loop", "too many times"},
+		{server.URL + "/page?checksum=" + wrong, "its checksum is"},
 		{"file://" + dir, "only in developer mode"},
 	} {
 		wantFetch(t, f, Request{Address: c[0], PlainHTTP: true, Settings: login}, c[1])
 	}
 	wantFetch(t, f, Request{Address: "acme/db/k8s:1.9.0", PlainHTTP: true}, "asks for a login")
+	wantFetch(t, f, Request{Address: server.URL + "/zip//redis", Settings: recipeconfig.Terraform{Git: login.Git}}, "is zip")
 	wantFetch(t, f, Request{Address: repository}, "asks for a login")
 	wantFetch(t, NewFetcher(Options{Addresses: &httpclient.Policy{}}), Request{Address: server.URL + "/zip"}, httpclient.AllowFlag)
 	server.Close()

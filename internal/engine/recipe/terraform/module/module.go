@@ -25,8 +25,11 @@ type Module struct {
 	// Digest is the digest of the manifest for an OCI artifact, and of the package's files otherwise.
 	Digest    string
 	Variables map[string]Variable
-	// Outputs reports for each output whether it is declared sensitive.
+	// Outputs reports for each output whether it is declared sensitive. It omits the ephemeral ones, which a root cannot store.
 	Outputs map[string]bool
+	// TakesContext is true if the module has [ContextVariable], and not for a purpose of its own.
+	TakesContext bool
+	Imports      []Import
 	// Providers holds the providers that the module requires or uses, by local name.
 	Providers map[string]Provider
 	// Lock is the module's LockFile for the program, if it has one.
@@ -37,7 +40,9 @@ type Module struct {
 	Warnings []string
 	// calls holds the sources of the modules that it calls. A source that is computed is empty.
 	calls []string
-	tree  *tree
+	// ephemeral names the ephemeral outputs.
+	ephemeral []string
+	tree      *tree
 }
 
 func newModule(t *tree) *Module {
@@ -84,7 +89,12 @@ func (p Program) inspect(t *tree, dir string) (_ *Module, err error) {
 		if err := m.readFile(name, t.files[name].data); err != nil {
 			return nil, err
 		}
+		m.liftImports(name)
 	}
+	for _, name := range m.ephemeral {
+		delete(m.Outputs, name)
+	}
+	m.TakesContext = m.takesContext(configurations[m.Dir])
 	if lock, found := t.files[path.Join(m.Dir, LockFile)]; found {
 		if m.Lock, m.Unverified, err = p.adaptLock(lock.data); err != nil {
 			return nil, err
@@ -130,6 +140,9 @@ func (m *Module) readFile(name string, data []byte) error {
 			m.readVariable(block.Labels[0], block.Body, data)
 		case "output":
 			m.Outputs[block.Labels[0]] = m.Outputs[block.Labels[0]] || isTrue(attribute(block.Body, "sensitive"))
+			if isTrue(attribute(block.Body, "ephemeral")) {
+				m.ephemeral = append(m.ephemeral, block.Labels[0])
+			}
 		default:
 			provider := providerOf(block)
 			if _, known := m.Providers[provider]; !known && provider != "terraform" && provider != "" {

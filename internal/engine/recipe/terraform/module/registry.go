@@ -7,8 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
-	"path"
-	"strings"
 
 	"github.com/hashicorp/go-version"
 
@@ -47,16 +45,7 @@ func (f *Fetcher) locate(ctx context.Context, s source, r Request) (source, erro
 	}
 	var body struct{ Location string }
 	_ = json.Unmarshal(data, &body)
-	location := cmp.Or(body.Location, header.Get("X-Terraform-Get"))
-	if absolute, err := u.Parse(location); err == nil && strings.IndexAny(location, "/.") == 0 {
-		location = absolute.String()
-	}
-	stored, err := parseSource(location, "")
-	if err != nil || stored.kind == local || stored.kind == registry {
-		return s, errors.New("the registry stores it at an address that is not git over HTTP, an archive or an OCI artifact")
-	}
-	stored.dir = path.Join(stored.dir, s.dir)
-	return stored, nil
+	return forwarded(u, cmp.Or(body.Location, header.Get("X-Terraform-Get")), s.dir)
 }
 
 // selectVersion returns the newest version in a registry's list that meets a constraint.

@@ -35,12 +35,18 @@ type source struct {
 	version string
 	// digest is the expected [Module].Digest, and checksum that of an archive's bytes.
 	digest, checksum string
+	// wasSSH is true if url replaces an address of git over SSH.
+	wasSSH bool
 }
 
 var (
 	pinnedAddress   = lazyregexp.New(`^(.*)@(sha256:[0-9a-f]{64})$`)
 	registryAddress = lazyregexp.New(`^(?:([\w.:-]+)/)?([\w-]+/[\w-]+/[a-z0-9]+)(?://([^:]*))?(?::(.+))?$`)
-	gitRef          = lazyregexp.New(`^(\w[\w./+@-]*)?$`)
+	// hostedAddress captures the repository, the directory and the query of the hosts that need no git:: prefix.
+	hostedAddress = lazyregexp.New(`^((?:github\.com|bitbucket\.org)/[^/?]+/[^/?]+)/*([^?]*)(\?.*)?$`)
+	// sshAddress captures the host and the rest of a git address over SSH, in the form of a URL or of scp.
+	sshAddress = lazyregexp.New(`^(?:git::ssh://(?:[\w.-]+@)?([\w.-]+)(?::22)?/|(?:git::)?[\w.-]+@([\w.-]+):/?)(.+)$`)
+	gitRef     = lazyregexp.New(`^(\w[\w./+@-]*)?$`)
 
 	errAddress = errors.New("the address is invalid: use [HOST/]NAMESPACE/NAME/SYSTEM, git::https://HOST/REPOSITORY?ref=REF, " +
 		"https://HOST/ARCHIVE, oci://HOST/REPOSITORY:TAG or file:///DIRECTORY")
@@ -55,8 +61,15 @@ func parseSource(address, version string) (source, error) {
 	if m := pinnedAddress().FindStringSubmatch(address); m != nil {
 		address, s.digest = m[1], m[2]
 	}
-	if strings.HasPrefix(address, "github.com/") || strings.HasPrefix(address, "bitbucket.org/") {
-		address = "git::https://" + address
+	if m := hostedAddress().FindStringSubmatch(strings.TrimPrefix(address, "git::")); m != nil {
+		address = "git::https://" + m[1] + "//" + m[2] + m[3]
+	} else if m := sshAddress().FindStringSubmatch(address); m != nil {
+		address, s.wasSSH = "git::https://"+m[1]+m[2]+"/"+m[3], true
+	} else if getter, rest, _ := strings.Cut(address, "::"); getter == "http" || getter == "https" {
+		address = rest
+	} else if getter == "s3" || getter == "gcs" || getter == "hg" {
+		return s, fmt.Errorf("%s:: addresses are not supported: use the https:// address of an archive, or publish the module with "+
+			"`radial recipe publish`", getter)
 	}
 	if m := registryAddress().FindStringSubmatch(address); m != nil {
 		s.kind, s.url, s.dir, s.version = registry, url.URL{Host: m[1], Path: "/" + m[2]}, m[3], cmp.Or(m[4], version)

@@ -1,0 +1,68 @@
+package recipe
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/redact"
+)
+
+// registerPublic names the parts of a context that are no secrets, even if a weak secret equals one of them.
+func (c Context) registerPublic(ctx context.Context) {
+	known := redact.From(ctx)
+	if known == nil {
+		return
+	}
+	texts := []string{c.Resource.ID, c.Application.Name, c.Environment.Name}
+	if k := c.Runtime.Kubernetes; k != nil {
+		texts = append(texts, k.Namespace)
+	}
+	if c.Azure != nil {
+		texts = append(texts, c.Azure.Subscription.ID, c.Azure.ResourceGroup.ID)
+	}
+	if c.AWS != nil {
+		texts = append(texts, c.AWS.Account, c.AWS.Region)
+	}
+	for _, text := range texts {
+		known.Public(text)
+	}
+}
+
+// sealRevealing turns the values that contain a secret of the run, or one that the recipe returns, into secrets. It is the last
+// defence for every driver: none can follow a secret through a cluster, a provider, an extension or a script.
+func (r *Result) sealRevealing(ctx context.Context, def Definition) error {
+	var returned redact.Values
+	for _, v := range r.Secrets {
+		// A secret object often repeats public values, and a secret user name often is the name of the database too.
+		if text, ok := v.(string); ok && !redact.IsWord(text) {
+			returned.Add(text)
+		}
+	}
+	reveals := func(v any) bool { return redact.From(ctx).Reveals(v) || returned.Reveals(v) }
+	for _, name := range slices.Concat(slices.Sorted(maps.Keys(r.Values)), slices.Sorted(maps.Keys(r.Secrets))) {
+		if reveals(map[string]any{name: nil}) {
+			return core.Errorf(core.CodeRecipeOutputs, "recipe %q (%s): the name of an output contains a secret: use a constant name",
+				def.Name, def.Path)
+		}
+		if v, public := r.Values[name]; public && reveals(v) {
+			r.seal(name)
+		}
+	}
+	return nil
+}
+
+// seal turns a value into a secret. Connections pass on both in the same way.
+func (r *Result) seal(name string) {
+	if r.Secrets == nil {
+		r.Secrets = map[string]any{}
+	}
+	if _, taken := r.Secrets[name]; !taken {
+		r.Secrets[name] = r.Values[name]
+	}
+	delete(r.Values, name)
+	r.Warnings = append(r.Warnings, fmt.Sprintf("the value %q is computed from a secret or contains one, so it is stored as a secret: "+
+		"connections and listSecrets have it, and GET does not", name))
+}
