@@ -114,6 +114,8 @@ spec:
             status:
               description: The observed state of the Recipe. The controller rebuilds it if it is lost.
               type: object
+              # Flux and Helm take an object without an observed generation for ready.
+              default: {observedGeneration: -1}
               properties:
                 observedGeneration: {type: integer, format: int64}
                 conditions:
