@@ -73,7 +73,7 @@ func TestAdmissionRulesAndRolesCoverEveryKindOfWorkload(t *testing.T) {
 		}
 		for _, r := range rules {
 			for _, resource := range r.Resources {
-				if len(r.Operations) > 0 && workload.ParseKind(resource) == nil {
+				if len(r.Operations) > 0 && workload.ParseKind(strings.TrimSuffix(resource, "/status")) == nil {
 					t.Errorf("%s in %s admits %s, which are not workloads", c.name, c.file, resource)
 				}
 			}

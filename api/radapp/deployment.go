@@ -98,6 +98,8 @@ const (
 	ConditionVariablesNotExpanded = "VariablesNotExpanded"
 	// ConditionUnknownContainer means that radapp.io/containers names a container that does not exist.
 	ConditionUnknownContainer = "UnknownContainer"
+	// ConditionContainersNotConnected means that some containers of a Job lack the reference to its connection Secret.
+	ConditionContainersNotConnected = "ContainersNotConnected"
 	// ConditionUnknownAnnotation means that a radapp.io annotation is unknown or invalid.
 	ConditionUnknownAnnotation = "UnknownAnnotation"
 	// ConditionUnresolvedConnection means that the Recipe of a radapp.io/uses- annotation is missing or not Ready.

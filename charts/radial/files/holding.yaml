@@ -80,10 +80,11 @@ spec:
     - name: noPartition
       expression: variables.kind == 'StatefulSet' && object.spec.updateStrategy.type != 'RollingUpdate'
     # An invalid update strategy is left for Kubernetes to reject. A strategy cannot stop the first pods, but a new workload
-    # is held all the same, so that it does not replace the orphaned pods that it adopts.
+    # is held all the same, so that it does not replace the orphaned pods that it adopts. A Job's queue owns its suspension.
     - name: cannotHold
       expression: >-
         variables.noPartition || variables.partition < 0 ||
+        variables.kind == 'Job' && object.metadata.?labels[?'kueue.x-k8s.io/queue-name'].orValue('') != '' ||
         variables.kind == 'DaemonSet' && !variables.paused && object.spec.updateStrategy.type != 'RollingUpdate'
     - name: marked
       expression: "'radapp.io/held' in variables.annotations"
@@ -91,11 +92,28 @@ spec:
       expression: "'radapp.io/held' in variables.oldAnnotations"
     - name: settings
       expression: "['radapp.io/enabled', 'radapp.io/application', 'radapp.io/environment', 'radapp.io/containers']"
+    # For the new and the old template: what decides whether each container has its connection data.
+    - name: connections
+      expression: >-
+        [object, oldObject].map(o, (o.spec.template.spec.?initContainers.orValue([]) + o.spec.template.spec.containers).map(c,
+          [dyn(c.?name.orValue('')), dyn(has(c.image)), dyn(c.?env.orValue([]).filter(e,
+            e.?name.orValue('').startsWith('CONNECTION_') || e.?value.orValue('').contains('$(CONNECTION_')))]))
+    - name: hashes
+      expression: "[object, oldObject].map(o, o.spec.template.?metadata.?annotations[?'radapp.io/connections-hash'].orValue(''))"
+    # Helm does not wait for a Deployment that its write left paused. So a new template of a Ready Deployment in a release
+    # is not held if it has the same connection data as the old one.
+    - name: connectedHelmUpgrade
+      expression: >-
+        variables.kind == 'Deployment' && !variables.oldMarked &&
+        object.metadata.?annotations[?'meta.helm.sh/release-name'].orValue('') != '' &&
+        oldObject.metadata.?annotations[?'radapp.io/status'].orValue('').contains('"phrase":"Ready"') &&
+        has(object.spec.template.spec.containers) && object.spec.template.spec.containers != null &&
+        variables.hashes[0] != '' && variables.hashes[0] == variables.hashes[1] && variables.connections[0] == variables.connections[1]
     - name: changed
       expression: >-
         oldObject == null || (variables.kind == 'CronJob' ?
         object.spec.jobTemplate.spec.template != oldObject.spec.jobTemplate.spec.template :
-        object.spec.template != oldObject.spec.template) ||
+        object.spec.template != oldObject.spec.template && !variables.connectedHelmUpgrade) ||
         variables.annotations.exists(k, (k.startsWith('radapp.io/connection-') || k in variables.settings) &&
         (!(k in variables.oldAnnotations) || variables.oldAnnotations[k] != variables.annotations[k])) ||
         variables.oldAnnotations.exists(k, (k.startsWith('radapp.io/connection-') || k in variables.settings) &&
@@ -159,6 +177,65 @@ metadata:
     app.kubernetes.io/part-of: radial
 spec:
   policyName: holding.radapp.io
+---
+# Argo CD, Flux, Helm and kubectl take a partition or OnDelete for a finished rollout, but they all wait until the status has
+# the workload's generation. So the status of a held StatefulSet or DaemonSet stays one generation behind. Argo CD takes a
+# Job that was once suspended for completed, so the status of a Job does not record a hold. Kubernetes corrects both at the release.
+apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingAdmissionPolicy
+metadata:
+  name: held-status.radapp.io
+  labels:
+    app.kubernetes.io/part-of: radial
+spec:
+  # An evaluation error must not keep Kubernetes from reporting a status.
+  failurePolicy: Ignore
+  reinvocationPolicy: Never
+  matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
+    resourceRules:
+      - apiGroups: [apps]
+        apiVersions: [v1]
+        resources: [statefulsets/status, daemonsets/status]
+        operations: [UPDATE]
+        scope: '*'
+      - apiGroups: [batch]
+        apiVersions: [v1]
+        resources: [jobs/status]
+        operations: [UPDATE]
+        scope: '*'
+  matchConditions:
+    - name: hides-a-hold
+      expression: >-
+        has(oldObject.metadata.annotations) && 'radapp.io/held' in oldObject.metadata.annotations && (request.kind.kind == 'Job' ?
+          oldObject.spec.?suspend.orValue(false) && oldObject.metadata.?labels[?'kueue.x-k8s.io/queue-name'].orValue('') == '' &&
+          [oldObject, object].map(o, o.?status.?conditions.orValue([]).exists(c, c.type == 'Suspended')) == [false, true] :
+          object.?status.?observedGeneration.orValue(0) >= oldObject.metadata.generation && (request.kind.kind == 'DaemonSet' ?
+            oldObject.spec.updateStrategy.type == 'OnDelete' :
+            oldObject.spec.updateStrategy.?rollingUpdate.?partition.orValue(0) == 2147483647))
+  mutations:
+    # The generation 0 is omitted, and then Flux and Helm 4 judge a StatefulSet only by its ready pods.
+    - patchType: JSONPatch
+      jsonPatch:
+        expression: >-
+          request.kind.kind == 'Job' ?
+            object.status.conditions.transformList(i, c, c.type == 'Suspended',
+              JSONPatch{op: 'remove', path: '/status/conditions/' + string(i)}) :
+            [JSONPatch{op: 'add', path: '/status/observedGeneration', value: oldObject.metadata.generation - 1}] +
+            (request.kind.kind == 'StatefulSet' && oldObject.metadata.generation == 1 ? [
+              JSONPatch{op: 'add', path: '/status/readyReplicas', value: 0},
+              JSONPatch{op: 'add', path: '/status/availableReplicas', value: 0}] : [])
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingAdmissionPolicyBinding
+metadata:
+  name: held-status.radapp.io
+  labels:
+    app.kubernetes.io/part-of: radial
+spec:
+  policyName: held-status.radapp.io
 ---
 # Injected variables can make a user's write invalid. A container that is renamed, removed or moved by server-side
 # apply leaves a stub with only these variables, and an overridden variable retains the injected secretKeyRef next to

@@ -59,6 +59,8 @@ var nextSteps = map[string]string{
 	radapp.ConditionVariableCollision:    "rename one of the connections (docs/reference/connections.md)",
 	radapp.ConditionVariablesSkipped:     "mount the value from the Secret in the Recipe's spec.secretName instead",
 	radapp.ConditionVariablesNotExpanded: "start a new rollout, which corrects the order of the variables",
+
+	radapp.ConditionContainersNotConnected: "list the containers that need the data in " + radapp.AnnotationContainers + " of the next Job",
 }
 
 // NextStep returns what to do about a condition of a Recipe or a workload.

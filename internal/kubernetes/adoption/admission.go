@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
@@ -23,7 +24,9 @@ import (
 
 // Mutate returns the JSON patch that the admission policies apply to a write by anyone but the controller, or nil if
 // they change nothing. old and object are the JSON of a workload of the given kind. old is empty for a create.
+// For an update of the status, kind ends in "/status".
 func Mutate(kind string, old, object []byte) (jsonPatch []byte, err error) {
+	kind, isStatus := strings.CutSuffix(kind, "/status")
 	k := kindNamed(kind)
 	if k == nil {
 		return nil, nil
@@ -36,7 +39,18 @@ func Mutate(kind string, old, object []byte) (jsonPatch []byte, err error) {
 	if err != nil {
 		return nil, err
 	}
-	var ops []op
+	mutate := mutateWorkload
+	if isStatus {
+		mutate = mutateStatus
+	}
+	if ops := mutate(before, w); len(ops) > 0 {
+		return marshal(ops), nil
+	}
+	return nil, nil
+}
+
+// mutateWorkload combines the policies that admit a write of the workload itself. before is nil for a create.
+func mutateWorkload(before, w *Snapshot) (ops []op) {
 	switch Admit(false, before, w) {
 	case Hold:
 		ops = holdOps(before, w)
@@ -46,15 +60,42 @@ func Mutate(kind string, old, object []byte) (jsonPatch []byte, err error) {
 			ops = append(ops, op{Op: "remove", Path: rollingUpdatePath.pointer()})
 		}
 	}
-	if k == jobKind {
+	if w.kind == jobKind {
 		ops = append(ops, connectJob(before, w)...)
 	} else if before != nil {
 		ops = append(ops, giveWay(before, w)...)
 	}
-	if len(ops) == 0 {
-		return nil, nil
+	return ops
+}
+
+// mutateStatus implements the policy held-status.radapp.io, which keeps a held workload from looking finished.
+func mutateStatus(old, w *Snapshot) (ops []op) {
+	if old == nil || old.pause != pausedByHold {
+		return nil
 	}
-	return marshal(ops), nil
+	set := func(field string, value int64) {
+		ops = append(ops, op{Op: "add", Path: "/status/" + field, Value: value})
+	}
+	switch o := w.object.(type) {
+	case *appsv1.DaemonSet:
+		if o.Status.ObservedGeneration >= old.Generation {
+			set("observedGeneration", old.Generation-1)
+		}
+	case *appsv1.StatefulSet:
+		if o.Status.ObservedGeneration >= old.Generation {
+			if set("observedGeneration", old.Generation-1); old.Generation == 1 {
+				set("readyReplicas", 0)
+				set("availableReplicas", 0)
+			}
+		}
+	case *batchv1.Job:
+		suspended := func(c batchv1.JobCondition) bool { return c.Type == batchv1.JobSuspended }
+		i := slices.IndexFunc(o.Status.Conditions, suspended)
+		if i >= 0 && !slices.ContainsFunc(old.object.(*batchv1.Job).Status.Conditions, suspended) {
+			ops = append(ops, op{Op: "remove", Path: fieldPath{"status"}.pointer("conditions", i)})
+		}
+	}
+	return ops
 }
 
 func (k *workloadKind) decode(raw []byte) (*Snapshot, error) {
@@ -123,7 +164,7 @@ func Admit(byController bool, old, object *Snapshot) Verdict {
 		return Unmark // The user pauses it, and the annotation is stale.
 	case paused:
 		return Hold // It is a copy of a held object.
-	case object.kind != jobKind && affectsRollout(old, object): // Suspending a running Job would delete its pods.
+	case object.kind != jobKind && needsHold(old, object): // Suspending a running Job would delete its pods.
 		return Hold
 	case marked:
 		return Unmark
@@ -145,10 +186,9 @@ func hasConnections(annotations map[string]string) bool {
 	return !workload.OptedOut(annotations) && hasPrefix(annotations, radapp.AnnotationConnection)
 }
 
-// affectsRollout reports whether a write changes the pod template or an annotation that the injection depends
-// on.
-func affectsRollout(old, object *Snapshot) bool {
-	if !reflect.DeepEqual(old.template, object.template) {
+// needsHold reports whether a write changes the pod template or an annotation that the injection depends on.
+func needsHold(old, object *Snapshot) bool {
+	if !reflect.DeepEqual(old.template, object.template) && !isConnectedHelmUpgrade(old, object) {
 		return true
 	}
 	relevant := func(annotations map[string]string) map[string]string {
@@ -161,6 +201,26 @@ func affectsRollout(old, object *Snapshot) bool {
 		return c
 	}
 	return !maps.Equal(relevant(old.Annotations), relevant(object.Annotations))
+}
+
+// annotationHelmRelease is on every object that Helm installs, except for hooks.
+const annotationHelmRelease = "meta.helm.sh/release-name"
+
+// isConnectedHelmUpgrade reports whether a new template of a Ready Deployment in a Helm release has the same connection
+// data as the old one. It rolls out without a hold, because Helm does not wait for a Deployment that its write left paused.
+func isConnectedHelmUpgrade(old, w *Snapshot) bool {
+	if w.kind != deploymentKind || w.Annotations[annotationHelmRelease] == "" || old.marked ||
+		w.dataHash == "" || w.dataHash != old.dataHash || parseStatus(old).Phrase != radapp.PhraseReady {
+		return false
+	}
+	connected := func(c podContainer) []corev1.EnvVar {
+		return slices.DeleteFunc(append([]corev1.EnvVar{}, c.Env...), func(e corev1.EnvVar) bool {
+			return !strings.HasPrefix(e.Name, "CONNECTION_") && !strings.Contains(e.Value, "$(CONNECTION_")
+		})
+	}
+	return slices.EqualFunc(old.containers, w.containers, func(a, b podContainer) bool {
+		return a.Name == b.Name && (a.Image == "") == (b.Image == "") && reflect.DeepEqual(connected(a), connected(b))
+	})
 }
 
 // giveWay implements the policy giving-way.radapp.io. It removes injected fields that would make a user's write

@@ -33,6 +33,10 @@ const (
 	jobSecretLabel = "radapp.io/job-connections"
 )
 
+// queueLabel names the queue with which Kueue decides when a Job runs. The queue owns spec.suspend, so admission never
+// holds such a Job, and the controller never resumes it. Its containers cannot start before their Secret exists.
+const queueLabel = "kueue.x-k8s.io/queue-name"
+
 var errSecretInUse = errors.New("the Secret is in use")
 
 // jobFinished converts only the status, because every event of a Job needs the answer.
@@ -94,13 +98,29 @@ func connectJob(old, w *Snapshot) (ops []op) {
 	return ops
 }
 
-// checkJobContainers reports a container that can never receive the connection data.
+// checkJobContainers reports the containers that can never receive the connection data. They block the Job only if
+// no selected container has it, because a sidecar that a later webhook adds would be added to the next Job too.
 func (p *pass) checkJobContainers(context.Context) error {
+	var names []string
+	connected := false
 	for _, c := range p.current.containers {
-		if len(p.intent.Connections) > 0 && p.intent.Selects(c.Name) && p.current.ownJobSecret(c) == "" {
-			p.report.block(radapp.PhraseFailed, radapp.ReasonJobImmutable, "container "+c.Name+" was created without connections, "+
-				"and Kubernetes does not allow changing a Job's containers; delete the Job and create it again with its annotations")
+		switch {
+		case len(p.intent.Connections) == 0 || !p.intent.Selects(c.Name):
+		case p.current.ownJobSecret(c) == "":
+			names = append(names, c.Name)
+		default:
+			connected = true
 		}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	cause := "container " + strings.Join(names, ", ") + " was created without connections, " +
+		"and Kubernetes does not allow changing a Job's containers"
+	if !connected {
+		p.report.block(radapp.PhraseFailed, radapp.ReasonJobImmutable, cause+"; delete the Job and create it again with its annotations")
+	} else {
+		p.report.warn(radapp.ConditionContainersNotConnected, cause+"; the Job runs with the data in its other containers")
 	}
 	return nil
 }

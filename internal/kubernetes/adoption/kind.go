@@ -54,7 +54,7 @@ var (
 	})
 	jobKind = newKind(workload.Job, workloadKind{
 		object: &batchv1.Job{}, list: &batchv1.JobList{}, held: true,
-		userPause: "a user suspended the Job; set spec.suspend to false to run it",
+		userPause: "the Job is suspended; wait for its queue, or set spec.suspend to false if it has none",
 	})
 	cronJobKind = newKind(workload.CronJob, workloadKind{
 		object: &batchv1.CronJob{}, list: &batchv1.CronJobList{}, held: true,
@@ -127,6 +127,10 @@ func observe(o client.Object) (w *Snapshot) {
 		w = newSnapshot(o, ptr.Deref(o.Spec.Suspend, false))
 		w.dataHash, w.injected, w.secrets = "", nil, nil // Injected variables in a Job belong to its CronJob.
 		w.finished = jobFinished(o)
+		// A queue's webhook may add its label after admission has held the Job, and then the hold passes to the queue.
+		if w.cannotHold = o.Labels[queueLabel] != ""; w.cannotHold && w.pause == pausedByHold {
+			w.pause = pausedByUser
+		}
 	}
 	return w
 }

@@ -87,6 +87,25 @@ func userPaused(more ...change) []change {
 }
 func unpaused(more ...change) []change { return append([]change{connect("redis", "db")}, more...) }
 
+func variable(name, value string) change {
+	return func(d *appsv1.Deployment) {
+		web := &d.Spec.Template.Spec.Containers[0]
+		web.Env = append(web.Env, corev1.EnvVar{Name: name, Value: value})
+	}
+}
+
+// inHelmRelease describes a Deployment of Helm that is connected and Ready.
+func inHelmRelease(more ...change) []change {
+	injected := func(d *appsv1.Deployment) {
+		env := containerEnv{}
+		env.add("web", "CONNECTION_REDIS_HOST", connection.SecretName("web", connection.EmptyHash))
+		d.Spec.Template.Spec.Containers[0].Env = env["web"]
+		d.Spec.Template.Annotations = map[string]string{connection.HashAnnotation: connection.EmptyHash}
+	}
+	ready := set(radapp.AnnotationStatus, workloadStatus{Phrase: radapp.PhraseReady}.encode())
+	return append(unpaused(set(annotationHelmRelease, "app"), ready, injected), more...)
+}
+
 // admissionCases is the table in docs/concepts/holding.md. Tests run it against both Admit and the admission policy.
 var admissionCases = []admissionCase{
 	{name: "create with a connection", write: unpaused(), want: Hold,
@@ -177,6 +196,23 @@ var admissionCases = []admissionCase{
 		reason: "a pause that arrives with the mark is a hold"},
 	{name: "rolled back to a template and a mark", old: unpaused(), write: []change{image("0"), mark}, want: Hold,
 		reason: "kubectl rollout undo brings annotations back"},
+
+	{name: "Helm changes the image", old: inHelmRelease(), write: []change{image("2"), variable("MODE", "fast")}, want: Leave,
+		reason: "Helm would not wait for a paused Deployment, and the data is the same"},
+	{name: "Helm changes the image while a Recipe is not ready", old: inHelmRelease(set(radapp.AnnotationStatus, `{"phrase":"Waiting"}`)),
+		write: []change{image("2")}, want: Hold, reason: "the data may be invalid"},
+	{name: "Helm changes a connection", old: inHelmRelease(), write: []change{image("2"), connect("redis", "cache")}, want: Hold,
+		reason: "the data changes"},
+	{name: "Helm adds a container", old: inHelmRelease(), write: []change{func(d *appsv1.Deployment) {
+		d.Spec.Template.Spec.InitContainers = []corev1.Container{{Name: "init", Image: "app:1"}}
+	}}, want: Hold, reason: "it has no data yet"},
+	{name: "Helm refers to an injected variable", old: inHelmRelease(), write: []change{variable("URL", "$(CONNECTION_REDIS_HOST)")},
+		want: Hold, reason: "the order of the variables may have to change"},
+	{name: "Helm replaces the variables", old: inHelmRelease(), write: []change{func(d *appsv1.Deployment) {
+		d.Spec.Template.Spec.Containers[0].Env = nil
+	}}, want: Hold, reason: "the data is gone"},
+	{name: "Helm replaces the hash", old: inHelmRelease(), write: []change{func(d *appsv1.Deployment) { d.Spec.Template.Annotations = nil }},
+		want: Hold, reason: "the data is unknown"},
 
 	{name: "a user's pause, new image", old: userPaused(), write: []change{image("2")}, want: Leave, reason: "the user's pause is respected"},
 	{name: "a user's pause, connection added", old: userPaused(), write: []change{connect("queue", "mq")}, want: Leave,

@@ -108,7 +108,7 @@ func (p *pass) writeStatusAndRelease(ctx context.Context, release bool) (workloa
 		annotations[radapp.AnnotationStatus] = text
 	}
 	metadata := map[string]any{"uid": w.UID, "annotations": annotations}
-	if release || w.marked && w.pause == notPaused {
+	if release || w.marked && w.pause != pausedByHold {
 		annotations[radapp.AnnotationHeld] = nil
 		metadata["resourceVersion"] = w.ResourceVersion // A newer hold must keep its annotation.
 	}

@@ -34,11 +34,12 @@ type Snapshot struct {
 	containers []podContainer
 
 	pause pauseState
-	// marked means that the held annotation is set. Without a pause it is left over from an earlier hold.
+	// marked means that the held annotation is set. Without a hold it is left over from an earlier hold.
 	marked bool
-	// rollingUpdate is the strategy of a StatefulSet. cannotHold means that it uses another one, which has no partition.
+	// rollingUpdate is the strategy of a StatefulSet.
 	rollingUpdate *appsv1.RollingUpdateStatefulSetStrategy
-	cannotHold    bool
+	// cannotHold means that a StatefulSet has a strategy without a partition, or that a queue is in charge of a Job.
+	cannotHold bool
 	// finished means that the workload is a Job that starts no more pods.
 	finished bool
 	// revisionsComplete means that Kubernetes will create no more revisions of this template or of earlier

@@ -12,6 +12,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"path"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -44,8 +45,8 @@ type Options struct {
 	Client kubernetes.Interface
 	// Namespace contains the Secret with the certificates.
 	Namespace string
-	// Mutate returns the JSON patch for a write, or nil. old is empty for a create. Callers of the webhook are not
-	// authenticated, so Mutate must use nothing but its arguments.
+	// Mutate returns the JSON patch for a write, or nil. old is empty for a create, and a subresource follows the kind
+	// after a slash. Callers of the webhook are not authenticated, so Mutate must use nothing but its arguments.
 	Mutate func(kind string, old, object []byte) ([]byte, error)
 	Log    *slog.Logger
 	Now    func() time.Time
@@ -159,7 +160,7 @@ func (s *Server) mutate(ctx context.Context, request *admissionv1.AdmissionReque
 	}
 	defer s.reviews.Release(tenant)
 	err = task.Catch(func() (err error) { // The HTTP server would log the value of a panic.
-		patch, err = s.opts.Mutate(request.Kind.Kind, request.OldObject.Raw, request.Object.Raw)
+		patch, err = s.opts.Mutate(path.Join(request.Kind.Kind, request.SubResource), request.OldObject.Raw, request.Object.Raw)
 		return err
 	})
 	return patch, err

@@ -16,16 +16,16 @@ webhooks:
     reinvocationPolicy: Never
     clientConfig:
       service: {namespace: radial-system, name: radial-controller-webhook, port: 443}
-    # Deletion is not matched, nor are the subresources used for scaling, autoscaling and status.
+    # Deletion is not matched, nor is the subresource used for scaling and autoscaling.
     rules:
       - apiGroups: [apps]
         apiVersions: [v1]
-        resources: [deployments, statefulsets, daemonsets]
+        resources: [deployments, statefulsets, daemonsets, statefulsets/status, daemonsets/status]
         operations: [CREATE, UPDATE]
         scope: '*'
       - apiGroups: [batch]
         apiVersions: [v1]
-        resources: [jobs, cronjobs]
+        resources: [jobs, cronjobs, jobs/status]
         operations: [CREATE, UPDATE]
         scope: '*'
     # A write that fails one of these conditions succeeds even when the webhook is down.
@@ -47,10 +47,21 @@ webhooks:
           request.kind.kind == 'Job' && oldObject != null && object.spec.template != oldObject.spec.template &&
           (oldObject.spec.template.spec.containers + oldObject.spec.template.spec.?initContainers.orValue([])).exists(c,
             has(c.envFrom) && c.envFrom[0].?secretRef.?name.orValue('').endsWith('-job.connections.radapp.io'))
+      # A status is matched only if it would hide a hold, as in the policy held-status.radapp.io.
+      - name: no-other-status
+        expression: >-
+          request.?subResource.orValue('') == '' ||
+          has(oldObject.metadata.annotations) && 'radapp.io/held' in oldObject.metadata.annotations && (request.kind.kind == 'Job' ?
+            oldObject.spec.?suspend.orValue(false) &&
+            [oldObject, object].map(o, o.?status.?conditions.orValue([]).exists(c, c.type == 'Suspended')) == [false, true] :
+            object.?status.?observedGeneration.orValue(0) >= oldObject.metadata.generation && (request.kind.kind == 'DaemonSet' ?
+              oldObject.spec.updateStrategy.type == 'OnDelete' :
+              oldObject.spec.updateStrategy.?rollingUpdate.?partition.orValue(0) == 2147483647))
       # Scaling by a patch or an apply is skipped, as are changes to labels and other tools' annotations. The last two
       # terms match an apply that declares a field without changing its value, and a stale radapp.io/held.
       - name: may-affect-the-rollout
         expression: >-
+          request.?subResource.orValue('') != '' ||
           oldObject == null || !has(object.metadata.annotations) || !has(oldObject.metadata.annotations) ||
           [[object, oldObject], [oldObject, object]].exists(p,
             p[0].spec.exists(k, k != 'replicas' && (!(k in p[1].spec) || p[0].spec[k] != p[1].spec[k])) ||
