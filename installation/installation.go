@@ -30,6 +30,11 @@ var WebhookFiles embed.FS
 //go:embed member/*.yaml
 var MemberFiles embed.FS
 
+// GitOpsFiles contains the health checks that users add to Argo CD and Flux.
+//
+//go:embed gitops/*.yaml
+var GitOpsFiles embed.FS
+
 // Names used in the manifests.
 const (
 	// Namespace is the namespace of Radial's own objects.

@@ -94,6 +94,7 @@ func Run(ctx context.Context, o Options) (Report, error) {
 		e.start(ctx, "namespace", e.checkNamespace)
 		e.start(ctx, "Recipes", e.checkRecipes)
 		e.startWorkloadChecks(ctx)
+		e.startGitOpsChecks(ctx)
 	}
 	e.checks.Wait()
 	e.checkVersions()
