@@ -25,6 +25,9 @@ OLDER_KUBERNETES ?= 1.34.3
 # The GitOps tests run this release beside the Helm 4 of tools/helm.
 HELM3 ?= 3.19.0
 
+# They also run this Argo CD with its Redis. Flux is built from tools/flux.
+ARGOCD_PACKAGES ?= argocd-cli 3.4.3 redis-server 7.4.7
+
 # Terraform recipes are tested with these programs and providers.
 OPENTOFU          ?= 1.11.5
 OPENTOFU_PACKAGES ?= opentofu $(OPENTOFU) terraform 1.15.5 terraform-provider-helm 3.1.2 \
@@ -103,7 +106,7 @@ $(BIN)/buildkit/buildkitd: tools/buildkit/go.mod tools/buildkit/go.sum
 
 .PHONY: tools
 tools: $(if $(filter 1,$(CONTAINERS)),buildkit)
-tools: $(TOOLS) postgresql older-kubernetes helm3 opentofu ## Build or install the test tools, such as helm, registry and PostgreSQL
+tools: $(TOOLS) postgresql older-kubernetes helm3 argocd opentofu ## Build or install the test tools, such as helm, registry and PostgreSQL
 
 .PHONY: older-kubernetes
 older-kubernetes: ## Install Kubernetes OLDER_KUBERNETES from conda-forge into bin/, if micromamba is available
@@ -112,6 +115,19 @@ older-kubernetes: ## Install Kubernetes OLDER_KUBERNETES from conda-forge into b
 .PHONY: helm3
 helm3: ## Install Helm 3 from conda-forge into bin/, if micromamba is available
 	@tools/conda-package.sh $(BIN)/helm3 kubernetes-helm $(HELM3)
+
+.PHONY: argocd
+argocd: ## Install Argo CD from conda-forge into bin/, if micromamba is available
+	@tools/conda-package.sh $(BIN)/argocd $(ARGOCD_PACKAGES)
+
+.PHONY: flux
+flux: $(BIN)/flux/kustomize-controller ## Build Flux's kustomize-controller and helm-controller into bin/flux/ (minutes)
+
+# The definition of each controller's kind comes from its module.
+$(BIN)/flux/kustomize-controller: tools/flux/go.mod tools/flux/go.sum
+	cd tools/flux && $(BUILD) -ldflags "-s -w" -o $(@D)/ tool && for name in kustomize-controller helm-controller; do \
+	  cat "$$(go list -m -f '{{.Dir}}' github.com/fluxcd/$$name)"/config/crd/bases/*.yaml >$(@D)/$$name.crd.yaml || exit 1; done
+	@touch $@
 
 # The two programs look for the same provider under different host names.
 .PHONY: opentofu

@@ -79,7 +79,7 @@ LONGEST_SLOW := ./recipes ./test/chart ./internal/kubernetes/adoption ./test/e2e
 	./cmd/radial-server ./providers/s3 ./test/why ./test/fault
 
 # These adoption tests run a second time on OLDER_KUBERNETES.
-OLDER_TESTS ?= MatchesModel|MatchesMutate|EveryKindIsHeld|HoldReleases|RollsOutOnce|ServerSideApply|GitOps|EveryKindSurvives|RecoveryFrom
+OLDER_TESTS ?= MatchesModel|MatchesMutate|EveryKindIsHeld|HoldReleases|RollsOutOnce|ServerSideApply|GitOps|QueueStays|EveryKindSurvives|RecoveryFrom
 
 # These packages run a second time on PostgreSQL.
 EITHER_STORE := ./internal/controlplane/server ./internal/store/seal
@@ -123,6 +123,11 @@ test-realnode: core-programs $(BIN)/registry buildkit testrun
 test-realnode: realnode ## Test real pods on this machine (needs root; modifies the host and restores it afterwards)
 	cd devcluster && RADIAL_REAL_NODE=1 $(TESTRUN) -tags=$(SLOW_TAGS) ./e2e -- $(REAL_NODE_FLAGS)
 	RADIAL_REAL_NODE=1 $(TESTRUN) $(REAL_NODE_TESTS)
+
+.PHONY: test-flux
+test-flux: $(BIN)/devcluster flux testrun ## Test with the real controllers of Flux (needs root for a network namespace)
+	@tools/install.sh iproute2
+	$(TESTRUN) -tags=$(SLOW_TAGS) ./internal/kubernetes/adoption -- $(GO_TEST_FLAGS) -count=1 -run='^TestFlux$$' $(TESTFLAGS)
 
 .PHONY: test-dashboard
 test-dashboard: build $(BIN)/helm browser ## Run all tests of the dashboard, in Chromium

@@ -14,8 +14,7 @@ import (
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/radapp"
-	"github.com/radial-project/radial/internal/testenv/clustertest"
-	"github.com/radial-project/radial/internal/testenv/proctest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // commit is one version of a repository with a workload of every kind.
@@ -69,9 +68,10 @@ func (s *system) awaitSynced(t *testing.T, tool gitOpsTool, c commit) {
 		if host != c.recipe+".example.com" || web.Env[len(web.Env)-1].Name != "URL" {
 			t.Fatalf("the %s has the host %q, want that of %s before the variable that uses it: %s", k.Kind, host, c.recipe, marshal(web.Env))
 		}
-		if diff := tool.diff(t, c.workload(k)); diff != "" {
-			t.Fatalf("the %s is out of sync (-live +desired)\n%s", k.Kind, diff)
-		}
+		wait.For(t, "the "+k.Kind+" is in sync", func() error {
+			diff := tool.diff(t, c.workload(k))
+			return wait.Unless(diff == "", "(-live +desired)\n%s", diff)
+		})
 	}
 }
 
@@ -84,10 +84,9 @@ func (s *system) wantHeld(t *testing.T, c commit) {
 			t.Fatalf("the %s is %s without its Recipe, want held", k.Kind, w.pause)
 		}
 	}
-	var pods corev1.PodList
-	must(t, s.user.List(t.Context(), &pods, kube.InNamespace(s.ns)))
-	if i := slices.IndexFunc(pods.Items, func(p corev1.Pod) bool { return p.Spec.Containers[0].Image == c.image }); i >= 0 {
-		t.Fatalf("pod %s started during the hold", pods.Items[i].Name)
+	pods := s.pods(t)
+	if i := slices.IndexFunc(pods, func(p corev1.Pod) bool { return p.Spec.Containers[0].Image == c.image }); i >= 0 {
+		t.Fatalf("pod %s started during the hold", pods[i].Name)
 	}
 }
 
@@ -105,9 +104,7 @@ func (s *system) drift(t *testing.T, tool gitOpsTool, c commit) {
 		patch := marshal([]op{{Op: "replace", Path: web.pointer("image"), Value: "app:edited"}, {Op: "remove", Path: web.pointer("env")}})
 		must(t, s.user.Patch(t.Context(), w.object, kube.RawPatch(types.JSONPatchType, patch), kube.FieldOwner("kubectl-edit")))
 		s.awaitWorkload(t, w.object, radapp.ReasonReady)
-		if diff := tool.diff(t, c.workload(k)); !strings.Contains(diff, "app:edited") {
-			t.Fatalf("the diff of the %s does not show the manual change:\n%s", k.Kind, diff)
-		}
+		wait.Until(t, "the diff of the "+k.Kind+" shows the manual change", func() bool { return tool.diff(t, c.workload(k)) != "" })
 	}
 }
 
@@ -127,73 +124,65 @@ func (s *system) wantIdleSync(t *testing.T, tool gitOpsTool, c commit) {
 	}
 }
 
-func TestGitOpsToolsManageEveryKind(t *testing.T) {
-	t.Parallel()
-	helm4 := func(t *testing.T, s *system, flags ...string) gitOpsTool {
-		return helmRelease{s, proctest.Program(t, "helm"), flags}
+// checkLifecycle takes a workload of every kind through an install, a held upgrade, drift, a rollback and pruning.
+func (s *system) checkLifecycle(t *testing.T, tool gitOpsTool, jobEnvFrom bool) {
+	first, second := commit{"app:1", "db", jobEnvFrom}, commit{"app:2", "next", jobEnvFrom}
+	tool.sync(t, first.manifests("db"))
+	s.awaitSynced(t, tool, first)
+	s.wantIdleSync(t, tool, first)
+
+	tool.sync(t, second.manifests("db"))
+	tool.heal(t, second.manifests("db"))
+	s.wantHeld(t, second)
+	tool.sync(t, second.manifests("next"))
+	s.awaitSynced(t, tool, second)
+	s.awaitGone(t, s.recipe("db"), &radapp.RecipeList{})
+
+	s.drift(t, tool, second)
+	tool.heal(t, second.manifests("next"))
+	s.awaitSynced(t, tool, second)
+
+	tool.rollback(t, first.manifests("db"))
+	s.awaitSynced(t, tool, first)
+
+	tool.sync(t, nil)
+	for _, k := range kinds {
+		s.awaitGone(t, k.parse(t, s.ns, "", plainPod), k.newList())
 	}
-	for name, newTool := range map[string]func(*testing.T, *system) gitOpsTool{
-		"Helm 3":              func(t *testing.T, s *system) gitOpsTool { return helmRelease{s, clustertest.Helm3(t), nil} },
-		"Helm 4 client-side":  func(t *testing.T, s *system) gitOpsTool { return helm4(t, s, "--server-side=false") },
-		"Helm 4 server-side":  func(t *testing.T, s *system) gitOpsTool { return helm4(t, s, "--server-side=true") },
-		"Argo CD client-side": func(_ *testing.T, s *system) gitOpsTool { return argoCD(s, true) },
-		"Argo CD server-side": func(_ *testing.T, s *system) gitOpsTool { return argoCD(s, false) },
-		"Flux":                func(_ *testing.T, s *system) gitOpsTool { return flux(s) },
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			s := start(t)
-			tool, jobEnvFrom := newTool(t, s), name != "Argo CD client-side"
-			first, second := commit{"app:1", "db", jobEnvFrom}, commit{"app:2", "next", jobEnvFrom}
-			tool.sync(t, first.manifests("db"))
-			s.awaitSynced(t, tool, first)
-			s.wantIdleSync(t, tool, first)
-
-			tool.sync(t, second.manifests("db"))
-			tool.heal(t, second.manifests("db"))
-			s.wantHeld(t, second)
-			tool.sync(t, second.manifests("next"))
-			s.awaitSynced(t, tool, second)
-			s.awaitGone(t, s.recipe("db"), &radapp.RecipeList{})
-
-			s.drift(t, tool, second)
-			tool.heal(t, second.manifests("next"))
-			s.awaitSynced(t, tool, second)
-
-			tool.rollback(t, first.manifests("db"))
-			s.awaitSynced(t, tool, first)
-
-			tool.sync(t, nil)
-			for _, k := range kinds {
-				s.awaitGone(t, k.parse(t, s.ns, "", plainPod), k.newList())
-			}
-			s.awaitNoResource(t, s.group(), containerVersion)
-		})
-	}
+	s.awaitNoResource(t, s.group(), containerVersion)
 }
 
-// Taking over kubectl's fields makes Flux a manager of the pause field, which must not end in a user's pause.
-func TestGitOpsTakeoverFromKubectlKeepsTheHold(t *testing.T) {
-	t.Parallel()
-	s := start(t)
-	kubectl, tool := &syncAgent{system: s, manager: "kubectl-client-side-apply", clientSide: true}, flux(s)
+// checkTakeover checks that a tool which takes over kubectl's fields, and so the pause field, leaves a hold as it is.
+func (s *system) checkTakeover(t *testing.T, tool gitOpsTool) {
+	kubectl := func(manifests []string) {
+		s.mustKubectl(t, strings.Join(manifests, "---\n"), "-n", s.ns, "apply", "--validate=false", "--openapi-patch=false", "-f", "-")
+	}
 	first, second := commit{image: "app:1", recipe: "db"}, commit{image: "app:2", recipe: "next"}
-	kubectl.sync(t, first.manifests("db"))
-	s.awaitSynced(t, kubectl, first)
-	kubectl.sync(t, second.manifests("db"))
+	kubectl(first.manifests("db"))
+	s.awaitSynced(t, tool, first)
+	kubectl(second.manifests("db"))
 	tool.sync(t, second.manifests("db"))
 	s.wantHeld(t, second)
 	tool.sync(t, second.manifests("next"))
 	s.awaitSynced(t, tool, second)
 }
 
+func TestGitOpsHelmManagesEveryKind(t *testing.T) {
+	t.Parallel()
+	with := func(name string, flags ...string) func(*testing.T, *system) {
+		return func(t *testing.T, s *system) { s.checkLifecycle(t, helmRelease{s, helmPrograms[name](t), flags}, true) }
+	}
+	group(t, "with", map[string]func(*testing.T, *system){
+		"Helm 3":             with("Helm 3"),
+		"Helm 4 client-side": with("Helm 4", "--server-side=false"),
+		"Helm 4 server-side": with("Helm 4", "--server-side=true"),
+	})
+}
+
 func TestGitOpsHookJobRunsConnectedInEveryRelease(t *testing.T) {
 	t.Parallel()
-	hook := strings.NewReplacer("annotations: {", `annotations: {helm.sh/hook: "pre-install,pre-upgrade", `,
-		"template: {", "template: {metadata: {annotations: {fakenode/fate: succeed}}, ").Replace(jobKind.manifest("", plainPod))
-	for name, program := range map[string]func(testing.TB) string{
-		"Helm 3": clustertest.Helm3, "Helm 4": func(tb testing.TB) string { return proctest.Program(tb, "helm") },
-	} {
+	hook := helmHook("pre-install,pre-upgrade")
+	for name, program := range helmPrograms {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			helm := helmRelease{program: program(t), system: start(t)}

@@ -7,22 +7,19 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/apimachinery/pkg/util/sets"
-	"k8s.io/apimachinery/pkg/util/strategicpatch"
-	"k8s.io/client-go/util/csaupgrade"
-	"k8s.io/client-go/util/retry"
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
+	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/gitopstest"
 	"github.com/radial-project/radial/internal/testenv/proctest"
 )
 
@@ -45,26 +42,41 @@ type helmRelease struct {
 	flags   []string
 }
 
+// helmPrograms finds each release of Helm, or skips the test.
+var helmPrograms = map[string]func(testing.TB) string{
+	"Helm 3": clustertest.Helm3, "Helm 4": func(tb testing.TB) string { return proctest.Program(tb, "helm") },
+}
+
+func (h helmRelease) try(t *testing.T, args ...string) (string, error) {
+	cmd := exec.CommandContext(t.Context(), h.program, append(args, "-n", h.ns, "--kubeconfig", h.Kubeconfig)...)
+	cmd.Env = []string{"HOME=" + filepath.Join(h.Dir, "home"), proctest.FewerCollections}
+	out, err := cmd.CombinedOutput()
+	return string(out), err
+}
+
 func (h helmRelease) run(t *testing.T, args ...string) {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), h.program, append(args, "-n", h.ns, "--kubeconfig", h.Kubeconfig, "--timeout=1m")...)
-	cmd.Env = []string{"HOME=" + filepath.Join(h.Dir, "home"), proctest.FewerCollections}
-	if out, err := cmd.CombinedOutput(); err != nil {
+	if out, err := h.try(t, append(args, "--timeout=1m")...); err != nil {
 		t.Fatalf("helm %v: %v\n%s", args, err, out)
 	}
+}
+
+// upgrade writes a chart and returns the arguments that install or upgrade it.
+func (h helmRelease) upgrade(t *testing.T, manifests []string) []string {
+	dir := t.TempDir()
+	must(t, os.Mkdir(filepath.Join(dir, "templates"), 0o700))
+	must(t, os.WriteFile(filepath.Join(dir, "Chart.yaml"), []byte("{apiVersion: v2, name: app, version: 1.0.0}"), 0o600))
+	must(t, os.WriteFile(filepath.Join(dir, "templates", "all.yaml"), []byte(strings.Join(manifests, "---\n")), 0o600))
+	return append([]string{"upgrade", "--install", "app", dir, "--disable-openapi-validation"}, h.flags...)
 }
 
 func (h helmRelease) sync(t *testing.T, manifests []string) {
 	t.Helper()
 	if len(manifests) == 0 {
 		h.run(t, "uninstall", "app")
-		return
+	} else {
+		h.run(t, h.upgrade(t, manifests)...)
 	}
-	dir := t.TempDir()
-	must(t, os.Mkdir(filepath.Join(dir, "templates"), 0o700))
-	must(t, os.WriteFile(filepath.Join(dir, "Chart.yaml"), []byte("{apiVersion: v2, name: app, version: 1.0.0}"), 0o600))
-	must(t, os.WriteFile(filepath.Join(dir, "templates", "all.yaml"), []byte(strings.Join(manifests, "---\n")), 0o600))
-	h.run(t, append([]string{"upgrade", "--install", "app", dir, "--disable-openapi-validation"}, h.flags...)...)
 }
 
 func (h helmRelease) heal(t *testing.T, manifests []string) {
@@ -78,89 +90,97 @@ func (h helmRelease) rollback(t *testing.T, _ []string) {
 	h.run(t, append([]string{"rollback", "app", "1"}, h.flags...)...)
 }
 
-// diff detects drift as Flux does for a HelmRelease.
-func (h helmRelease) diff(t *testing.T, manifest string) string {
-	return h.serverSideDiff(t, "helm-controller", manifest)
+func (h helmRelease) diff(t *testing.T, manifest string) string { return h.serverSideDiff(t, manifest) }
+
+// healthJudge is a tool that says which objects are not done.
+type healthJudge interface {
+	gitOpsTool
+	// unfinished makes the tool judge the objects of the last sync, and returns the sorted kinds of those that it waits for.
+	unfinished(t *testing.T) []string
 }
 
-// syncAgent sends the requests with which Argo CD and Flux apply, compare and prune.
-type syncAgent struct {
-	*system
-	manager     string
-	clientSide  bool
-	propagation metav1.DeletionPropagation
-	// replaces names the field managers whose fields the agent takes over before a server-side apply.
-	replaces  []string
-	inventory map[string]kube.Object
+// argoApplication is an application of a real Argo CD.
+type argoApplication struct {
+	*gitopstest.Application
+	system *system
 }
 
-func argoCD(s *system, clientSide bool) gitOpsTool {
-	return &syncAgent{system: s, manager: "argocd-controller", clientSide: clientSide, propagation: metav1.DeletePropagationForeground}
-}
-
-func flux(s *system) gitOpsTool {
-	return &syncAgent{system: s, manager: "kustomize-controller", propagation: metav1.DeletePropagationBackground,
-		replaces: []string{"kubectl-client-side-apply", "kubectl-edit"}}
-}
-
-func (a *syncAgent) sync(t *testing.T, manifests []string) {
+func (a argoApplication) sync(t *testing.T, manifests []string) {
 	t.Helper()
-	if a.clientSide && len(manifests) > 0 {
-		a.mustKubectl(t, strings.Join(manifests, "---\n"), "-n", a.ns, "apply", "--field-manager", a.manager,
-			"--validate=false", "--openapi-patch=false", "-f", "-")
-	}
-	previous := a.inventory
-	a.inventory = map[string]kube.Object{}
-	for _, manifest := range manifests {
-		o := a.objectOf(t, manifest)
-		a.inventory[o.GetName()] = o
-		if !a.clientSide {
-			a.takeOverFields(t, o.DeepCopy())
-			must(t, a.user.Apply(t.Context(), kube.ApplyConfigurationFromUnstructured(o), kube.FieldOwner(a.manager), kube.ForceOwnership))
-		}
-	}
-	for name, o := range previous {
-		if a.inventory[name] == nil {
-			must(t, a.user.Delete(t.Context(), o, kube.PropagationPolicy(a.propagation)))
-		}
+	a.StartSync(t, manifests)
+	if phase, message := a.AwaitSync(t); phase != "Succeeded" {
+		t.Fatalf("the sync has %s: %s", phase, message)
 	}
 }
 
-func (a *syncAgent) takeOverFields(t *testing.T, o kube.Object) {
-	must(t, retry.RetryOnConflict(conflictBackoff, func() error {
-		if err := a.user.Get(t.Context(), kube.ObjectKeyFromObject(o), o); err != nil {
-			return kube.IgnoreNotFound(err)
-		}
-		patch, err := csaupgrade.UpgradeManagedFieldsPatch(o, sets.New(a.replaces...), a.manager)
-		if patch == nil {
-			return err
-		}
-		return a.user.Patch(t.Context(), o, kube.RawPatch(types.JSONPatchType, patch), kube.FieldOwner(a.manager))
-	}))
-}
+func (a argoApplication) heal(t *testing.T, manifests []string) { a.sync(t, manifests) }
+func (a argoApplication) rollback(t *testing.T, first []string) { a.sync(t, first) }
 
-func (a *syncAgent) heal(t *testing.T, manifests []string) { a.sync(t, manifests) }
-func (a *syncAgent) rollback(t *testing.T, first []string) { a.sync(t, first) }
-
-func (a *syncAgent) diff(t *testing.T, manifest string) string {
-	if !a.clientSide {
-		return a.serverSideDiff(t, a.manager, manifest)
+func (a argoApplication) diff(t *testing.T, manifest string) string {
+	for _, r := range a.Refresh(t).Resources {
+		if r.Kind == a.system.objectOf(t, manifest).GetKind() && r.Status == "Synced" {
+			return ""
+		}
 	}
-	// Argo CD applies the three-way patch in memory, so admission does not see it.
-	live := a.liveWorkload(t, manifest)
-	schema, err := strategicpatch.NewPatchMetaFromStruct(live.object)
-	must(t, err)
-	patch, err := strategicpatch.CreateThreeWayMergePatch([]byte(live.Annotations[corev1.LastAppliedConfigAnnotation]),
-		marshal(a.objectOf(t, manifest)), marshal(live.object), schema, true)
-	must(t, err)
-	predicted, err := strategicpatch.StrategicMergePatch(marshal(live.object), patch, live.object)
-	must(t, err)
-	return workloadDiff(t, live, predicted)
+	return "Argo CD does not report it as Synced"
 }
 
-func (s *system) serverSideDiff(t *testing.T, manager, manifest string) string {
+func (a argoApplication) unfinished(t *testing.T) (kinds []string) {
+	for _, r := range a.Refresh(t).Resources {
+		if r.Health != nil && r.Health.Status == "Unknown" {
+			t.Fatalf("Argo CD cannot judge the %s: %s", r.Kind, r.Health.Message)
+		} else if r.Health != nil && r.Health.Status != "Healthy" {
+			kinds = append(kinds, r.Kind)
+		}
+	}
+	slices.Sort(kinds)
+	return kinds
+}
+
+// fluxRelease is a Kustomization or a HelmRelease of a real Flux.
+type fluxRelease struct {
+	*gitopstest.Release
+	system    *system
+	manifests []string
+}
+
+func (f *fluxRelease) sync(t *testing.T, manifests []string) {
+	t.Helper()
+	if f.manifests = manifests; len(manifests) == 0 { // Flux takes no empty source.
+		manifests = []string{"apiVersion: v1\nkind: ConfigMap\nmetadata: {name: empty}\n"}
+	}
+	if ready := f.Sync(t, manifests, false); ready.Status != metav1.ConditionTrue {
+		t.Fatalf("Flux reports %s: %s", ready.Reason, ready.Message)
+	}
+}
+
+func (f *fluxRelease) heal(t *testing.T, _ []string)         { f.Reconcile(t) }
+func (f *fluxRelease) rollback(t *testing.T, first []string) { f.sync(t, first) }
+func (f *fluxRelease) diff(t *testing.T, manifest string) string {
+	return f.system.serverSideDiff(t, manifest)
+}
+
+func (f *fluxRelease) unfinished(t *testing.T) []string {
+	ready := f.Sync(t, f.manifests, true)
+	if ready.Status != metav1.ConditionTrue && ready.Reason != "HealthCheckFailed" || strings.Contains(ready.Message, "Unknown") {
+		t.Fatalf("Flux reports %s: %s", ready.Reason, ready.Message)
+	}
+	return kindsIn(ready.Message)
+}
+
+// kindsIn returns the sorted kinds of the objects that a message of Flux names.
+func kindsIn(message string) (kinds []string) {
+	for _, match := range regexp.MustCompile(`(\w+)/\S+ status:`).FindAllStringSubmatch(message, -1) {
+		kinds = append(kinds, match[1])
+	}
+	slices.Sort(kinds)
+	return kinds
+}
+
+// serverSideDiff returns what a server-side apply of the manifest would change.
+func (s *system) serverSideDiff(t *testing.T, manifest string) string {
 	live, o := s.liveWorkload(t, manifest), s.objectOf(t, manifest)
-	must(t, s.user.Apply(t.Context(), kube.ApplyConfigurationFromUnstructured(o), kube.FieldOwner(manager), kube.ForceOwnership,
+	must(t, s.user.Apply(t.Context(), kube.ApplyConfigurationFromUnstructured(o), kube.FieldOwner("diff"), kube.ForceOwnership,
 		kube.DryRunAll))
 	return workloadDiff(t, live, marshal(o))
 }

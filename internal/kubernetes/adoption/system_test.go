@@ -5,6 +5,7 @@ package adoption
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -60,6 +61,9 @@ type system struct {
 	stop            func()
 }
 
+// brokenRecipe is the name of a Recipe that always fails.
+const brokenRecipe = "broken"
+
 // fakeCloud runs the recipes of a test. It returns fixed values and can block a recipe.
 type fakeCloud struct {
 	mu       sync.Mutex
@@ -84,6 +88,9 @@ func (c *fakeCloud) rotate(password string) {
 
 func (c *fakeCloud) Execute(ctx context.Context, r recipe.Request) (recipe.Result, error) {
 	name := r.Resource.ID.Name()
+	if name == brokenRecipe {
+		return recipe.Result{}, errors.New("the cloud refuses it")
+	}
 	c.mu.Lock()
 	gate := c.gates[name]
 	c.mu.Unlock()

@@ -31,8 +31,8 @@ var tools = []tool{
 	{"Helm's server-side apply", func(t *testing.T, s *system, _, now string) {
 		s.mustKubectl(t, now, "-n", s.ns, "apply", "--server-side", "--field-manager=helm", "-f", "-")
 	}},
-	{"Argo CD's forced server-side apply", func(t *testing.T, s *system, _, now string) {
-		s.mustKubectl(t, now, "-n", s.ns, "apply", "--server-side", "--force-conflicts", "--field-manager=argocd-controller", "-f", "-")
+	{"kubectl apply --force-conflicts", func(t *testing.T, s *system, _, now string) {
+		s.mustKubectl(t, now, "-n", s.ns, "apply", "--server-side", "--force-conflicts", "-f", "-")
 	}},
 	{"Helm's three-way merge", threeWay},
 	{"kubectl replace", func(t *testing.T, s *system, before, now string) {

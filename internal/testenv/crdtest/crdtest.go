@@ -36,6 +36,16 @@ func GatewayAPI(tb testing.TB, config *rest.Config) {
 	}
 }
 
+// FromFile installs the one definition in a file.
+func FromFile(tb testing.TB, config *rest.Config, path string) {
+	tb.Helper()
+	manifest, err := os.ReadFile(path)
+	if err != nil {
+		tb.Fatal(err)
+	}
+	install(tb, config, manifest)
+}
+
 // Schemaless installs a namespaced kind that accepts any field.
 func Schemaless(tb testing.TB, config *rest.Config, group, version, kind string) {
 	tb.Helper()

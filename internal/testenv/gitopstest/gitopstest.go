@@ -1,0 +1,141 @@
+// Package gitopstest runs the real controllers of Argo CD and Flux against a test cluster. They listen on fixed ports
+// and on all addresses, so a test that uses them runs in a network namespace of its own: see [Isolated].
+package gitopstest
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"syscall"
+	"testing"
+	"time"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/yaml"
+
+	"github.com/radial-project/radial/installation"
+	"github.com/radial-project/radial/internal/platform/process"
+	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/proctest"
+	"github.com/radial-project/radial/internal/testenv/tier"
+)
+
+// Tool is one of the programs that the Makefile provides.
+type Tool struct{ name, program, install string }
+
+// The tools.
+var (
+	ArgoCDTool = Tool{"Argo CD", "argocd/bin/argocd", "`make argocd`, which needs micromamba"}
+	FluxTool   = Tool{"Flux", "flux/kustomize-controller", "`make test-flux`"}
+)
+
+// isolatedVariable is set in the process that [Isolated] starts.
+const isolatedVariable = "RADIAL_TEST_ISOLATED"
+
+// Isolated reports whether the process has a network with nothing but loopback. If not, it runs the top-level test t in
+// a new process that has, and the caller must return. It skips the test if the tool or the namespace is unavailable.
+func Isolated(t *testing.T, tool Tool) bool {
+	t.Helper()
+	if os.Getenv(isolatedVariable) != "" {
+		return true
+	}
+	tier.RequireSlow(t, tool.name)
+	if _, err := proctest.FindProgram(tool.program); err != nil {
+		t.Skipf("%s is not installed: run %s", tool.name, tool.install)
+	}
+	isolate := func(args ...string) *exec.Cmd {
+		return exec.Command("unshare", append([]string{"--net", "sh", "-c", `ip link set dev lo up && exec "$@"`, "sh"}, args...)...)
+	}
+	if out, err := isolate("true").CombinedOutput(); err != nil {
+		t.Skipf("%s needs a network namespace, and so root on Linux, util-linux and iproute2: %v: %s", tool.name, err, out)
+	}
+	cmd := isolate(os.Args[0], "-test.run=^"+t.Name()+"$", fmt.Sprint("-test.v=", testing.Verbose()), "-test.timeout=15m")
+	cmd.Env = append(os.Environ(), isolatedVariable+"=1")
+	log := filepath.Join(t.TempDir(), "log")
+	child, err := proctest.Start(cmd, log)
+	must(t, err)
+	state := child.Wait()
+	out, err := os.ReadFile(log)
+	must(t, err)
+	if t.Logf("%s", out); !state.Success() {
+		t.Errorf("the test's process ended with %s", state)
+	}
+	return false
+}
+
+// host is a cluster in which a tool runs.
+type host struct {
+	*clustertest.Cluster
+	client client.Client
+	dir    string
+}
+
+func newHost(t *testing.T, c *clustertest.Cluster) host {
+	t.Helper()
+	if os.Getenv(isolatedVariable) == "" {
+		t.Fatal("the test must call gitopstest.Isolated first")
+	}
+	kube, err := client.New(c.Config, client.Options{})
+	must(t, err)
+	return host{c, kube, t.TempDir()}
+}
+
+// start runs a program until the test ends, and shows the end of its log if the test has failed.
+func (h host) start(t *testing.T, name string, env []string, program string, args ...string) {
+	t.Helper()
+	cmd, log := exec.Command(proctest.Program(t, program), args...), filepath.Join(h.dir, name+".log")
+	cmd.Dir = h.dir
+	cmd.Env = append(env, "PATH="+os.Getenv("PATH"), "HOME="+h.dir, "TMPDIR="+h.dir, "KUBECONFIG="+h.Kubeconfig, proctest.FewerCollections)
+	p, err := proctest.Start(cmd, log)
+	must(t, err)
+	t.Cleanup(func() {
+		if p.Stop(syscall.SIGKILL, time.Minute); t.Failed() {
+			t.Logf("%s: %s", name, process.LogTail(log))
+		}
+	})
+}
+
+// create creates an object from YAML.
+func (h host) create(t *testing.T, format string, args ...any) *unstructured.Unstructured {
+	t.Helper()
+	o := new(unstructured.Unstructured)
+	must(t, yaml.Unmarshal(fmt.Appendf(nil, format, args...), o))
+	must(t, h.client.Create(t.Context(), o))
+	return o
+}
+
+// merge applies a merge patch that is written in YAML.
+func (h host) merge(t *testing.T, o client.Object, format string, args ...any) {
+	t.Helper()
+	patch, err := yaml.YAMLToJSON(fmt.Appendf(nil, format, args...))
+	must(t, err)
+	must(t, h.client.Patch(t.Context(), o, client.RawPatch(types.MergePatchType, patch)))
+}
+
+// addHealthChecks merges one of the files that Radial ships into an object.
+func (h host) addHealthChecks(t *testing.T, o client.Object, file string) {
+	t.Helper()
+	patch, err := installation.GitOpsFiles.ReadFile("gitops/" + file)
+	must(t, err)
+	h.merge(t, o, "%s", patch)
+}
+
+// read updates an object and decodes its status.
+func (h host) read(t *testing.T, o *unstructured.Unstructured, status any) {
+	t.Helper()
+	must(t, h.client.Get(t.Context(), client.ObjectKeyFromObject(o), o))
+	raw, err := json.Marshal(o.Object["status"])
+	must(t, err)
+	must(t, json.Unmarshal(raw, status))
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
