@@ -15,10 +15,10 @@ import (
 )
 
 // Validate checks plaintext properties. It returns a core.Error with one detail per violation. Each detail
-// names the rule and the declared top-level property, which is also its Target. It never includes a submitted
-// value or a nested name, because either may be a secret.
+// names the rule and the path of the property, whose first name is its Target. It never includes a submitted
+// value or a nested name that the schema does not declare, because either may be a secret.
 func (s *Schema) Validate(props map[string]any) error {
-	c := &collector{schema: s, seen: map[string]bool{}}
+	c := &collector{schema: s, props: props, seen: map[string]bool{}}
 	// Check the size of numbers first, because numeric rules use arbitrary precision.
 	if c.checkNumbers(nil, props); len(c.errs) > 0 {
 		return c.err()
@@ -98,6 +98,7 @@ func (c *collector) err() error {
 // collector flattens the validator's error tree into a list of violations.
 type collector struct {
 	schema *Schema
+	props  map[string]any
 	seen   map[string]bool
 	errs   []core.Error
 	// secondary errors are usually caused by other errors, and are reported only if there are no others.
@@ -135,12 +136,13 @@ func (c *collector) collect(e *jsonschema.ValidationError) {
 			c.addUnknown(e.InstanceLocation, name)
 		}
 	case *kind.Required:
-		if len(e.InstanceLocation) > 0 {
-			c.add(e.InstanceLocation, "is missing a required property (required)")
-			return
-		}
 		for _, name := range k.Missing {
-			c.addTo(name, fmt.Sprintf("%s: is required", name))
+			if len(e.InstanceLocation) == 0 {
+				c.addTo(name, name+": is required")
+			} else {
+				target, path := c.describe(e.InstanceLocation)
+				c.addTo(target, path+"."+name+": is required")
+			}
 		}
 	default:
 		c.add(e.InstanceLocation, ruleMessage(e.ErrorKind))
@@ -193,20 +195,34 @@ func (c *collector) add(loc []string, problem string) {
 		c.addTo("", "properties: "+problem)
 		return
 	}
-	top := loc[0]
-	if !c.schema.Declares(top) {
-		// The client chose the name of this additional property, so it is not reported.
-		c.addTo("", "an additional property: "+problem+nestedSuffix(loc))
-		return
-	}
-	c.addTo(top, top+": "+problem+nestedSuffix(loc))
+	target, path := c.describe(loc)
+	c.addTo(target, path+": "+problem)
 }
 
-func nestedSuffix(loc []string) string {
-	if len(loc) > 1 {
-		return " (in a nested value)"
+// describe returns the declared top-level property that contains the value at loc, if any, and the path of the value. A
+// name that the client has chosen, such as the key of a map, is written as *.
+func (c *collector) describe(loc []string) (target, path string) {
+	path = "an additional property"
+	if c.schema.Declares(loc[0]) {
+		target, path = loc[0], loc[0]
 	}
-	return ""
+	st, value := c.schema.state.child(loc[0]), c.props[loc[0]]
+	for _, name := range loc[1:] {
+		st = cmp.Or(st, &state{})
+		if items, ok := value.([]any); ok {
+			i, _ := strconv.Atoi(name) // The validator has found the item.
+			path, st, value = path+"["+name+"]", st.items, items[i]
+			continue
+		}
+		if st.props[name] == nil {
+			path += ".*"
+		} else {
+			path += "." + name
+		}
+		object, _ := value.(map[string]any)
+		st, value = st.child(name), object[name]
+	}
+	return target, path
 }
 
 func (c *collector) addTo(target, message string) {
