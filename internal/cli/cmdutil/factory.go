@@ -30,6 +30,8 @@ type Factory struct {
 	Getenv func(string) string
 	// Server, context and dir are the values of the global flags with these names.
 	Server, Context, Dir string
+	// Locked is the value of [Factory.LockedFlag].
+	Locked bool
 
 	Connection *ControlPlane // cached by connect
 	cleanups   []func()

@@ -32,6 +32,11 @@ func (f *Factory) DeletionPolicyFlag(c *cobra.Command, policy *string) {
 	f.CompleteFlag(c, "deletion-policy", OneOf("Delete", "Retain"))
 }
 
+// LockedFlag adds --locked to a command that may compile Bicep.
+func (f *Factory) LockedFlag(c *cobra.Command) {
+	c.Flags().BoolVar(&f.Locked, "locked", false, "fail if a module or an extension is not pinned in bicep.lock.json")
+}
+
 // RequireFlags makes the command fail with a usage error unless all of the flags are set.
 func RequireFlags(c *cobra.Command, flags ...string) {
 	c.PreRunE = func(c *cobra.Command, _ []string) error {

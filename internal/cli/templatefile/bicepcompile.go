@@ -18,6 +18,9 @@ import (
 func BicepOptions(ctx context.Context, f *cmdutil.Factory) workspace.Options {
 	o := workspace.FromEnvironment(f.Getenv)
 	o.WorkDir, _ = os.Getwd() // Without it, files are named by absolute paths.
+	if f.Locked {
+		o.Lock = workspace.LockRequire
+	}
 	o.Registry = oci.New(oci.Options{DockerLogin: true})
 	o.Extension = (&bicepTypes{f: f, ctx: ctx}).extension
 	o.Overridden = func(name string) bool { return typesFile(f, name) != "" }

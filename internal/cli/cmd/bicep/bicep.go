@@ -41,18 +41,14 @@ These environment variables apply wherever Bicep is compiled:
 
 // compileOptions are the flags of the commands that compile a list of files.
 type compileOptions struct {
-	noRestore, locked bool
-	lock              workspace.LockMode
+	noRestore bool
+	lock      workspace.LockMode
 }
 
-func (o *compileOptions) addFlags(c *cobra.Command) {
+func (o *compileOptions) addFlags(f *cmdutil.Factory, c *cobra.Command) {
 	c.Annotations = cmdutil.Formats("sarif")
 	c.Flags().BoolVar(&o.noRestore, "no-restore", false, "contact no registry, and use only what is pinned and cached")
-	o.addLockedFlag(c)
-}
-
-func (o *compileOptions) addLockedFlag(c *cobra.Command) {
-	c.Flags().BoolVar(&o.locked, "locked", false, "fail if a module or an extension is not pinned in bicep.lock.json")
+	f.LockedFlag(c)
 }
 
 // compilation holds the results of a list of files, in the same order, and the findings and inputs of all of them.
@@ -65,8 +61,8 @@ type compilation struct {
 func (o compileOptions) compile(ctx context.Context, f *cmdutil.Factory, files []string) (all compilation, _ error) {
 	f.Term.Progress = "the compilation did not finish"
 	options := templatefile.BicepOptions(ctx, f)
-	if options.Lock = o.lock; o.locked {
-		options.Lock = workspace.LockRequire
+	if !f.Locked {
+		options.Lock = o.lock
 	}
 	if o.noRestore {
 		options.Registry = nil
@@ -142,7 +138,7 @@ NAME.parameters.json. Only you can read that file, because it may contain secret
 // withBuildFlags makes c a command that builds its arguments.
 func withBuildFlags(f *cmdutil.Factory, c *cobra.Command) *cobra.Command {
 	o := &buildOptions{compileOptions: compileOptions{lock: workspace.LockAdd}}
-	o.addFlags(c)
+	o.addFlags(f, c)
 	c.Flags().BoolVar(&o.stdout, "stdout", false, "print the JSON instead of writing a file")
 	c.Flags().StringVar(&o.outfile, "outfile", "", "`file` to write")
 	c.Flags().StringVar(&o.outdir, "outdir", "", "`directory` to write to (default: that of each source file)")
@@ -288,7 +284,7 @@ is 1 if there is an error. The levels of linter rules are set in bicepconfig.jso
 			return err
 		},
 	}
-	o.addFlags(c)
+	o.addFlags(f, c)
 	c.Flags().BoolVar(&strict, "strict", false, "exit with 1 after any diagnostic, not only after an error")
 	return c
 }

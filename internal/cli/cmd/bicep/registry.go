@@ -31,7 +31,7 @@ bicep.lock.json. Later compilations use those digests, even if a tag has moved, 
 
 The command uses your Docker credentials (see docker login and DOCKER_CONFIG).`,
 		RunE: func(c *cobra.Command, files []string) error {
-			if force && o.locked {
+			if force && f.Locked {
 				return exit.Usagef("--force and --locked cannot be used together")
 			}
 			if force {
@@ -44,7 +44,7 @@ The command uses your Docker credentials (see docker login and DOCKER_CONFIG).`,
 			return showRestored(f.Term, all)
 		},
 	}
-	o.addLockedFlag(c)
+	f.LockedFlag(c)
 	c.Flags().BoolVar(&force, "force", false, "pin the digests that the tags have now")
 	return c
 }
@@ -118,6 +118,7 @@ credentials. The result can be used as a module and as a recipe.`,
 		},
 	}
 	o.addFlags(c, "br:HOST/REPOSITORY:TAG or br/ALIAS:REPOSITORY:TAG")
+	f.LockedFlag(c)
 	return c
 }
 

@@ -70,6 +70,7 @@ Set parameters with -p. Later values override earlier ones.
 func (o *deployOptions) addTargetFlags(f *cmdutil.Factory, c *cobra.Command) {
 	flags := c.Flags()
 	o.AddFlags(c)
+	f.LockedFlag(c)
 	f.GroupFlag(c, &o.group, "resource group (default \"default\")")
 	flags.StringVar(&o.name, "name", "", "name of the deployment (default: the file name without its extension)")
 	o.AddMembershipFlags(f, c)

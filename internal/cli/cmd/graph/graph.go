@@ -89,6 +89,7 @@ func NewApplicationCommand(f *cmdutil.Factory, group *string) *cobra.Command {
 With a .bicep, .bicepparam or .json file, show the graph that deploying it to the group (by default,
 "default") would produce. This needs no server. With --diff, compare it with the deployed graph.`
 	o.AddFlags(c)
+	f.LockedFlag(c)
 	o.AddMembershipFlags(f, c)
 	c.Flags().BoolVar(&diff, "diff", false, "show how the graph of FILE differs from the deployed one")
 	preview.ExitCodeFlag(c, &exitCode)

@@ -43,7 +43,7 @@ func ResolveBicepRecipe(ctx context.Context, f *cmdutil.Factory, t *setup.Templa
 	if compiled.Template == nil {
 		return templatefile.NoTemplateError(file)
 	}
-	t.Path = strings.TrimPrefix(compiled.TemplatePath, "br:")
+	t.Path = strings.TrimPrefix(compiled.PinnedTemplatePath(), "br:")
 	if filepath.IsAbs(t.Path) {
 		t.Path = (&url.URL{Scheme: "file", Path: t.Path}).String()
 		fmt.Fprintln(f.Term.Err, "Note: only developer mode reads recipes from files. For another server, use radial recipe publish.")

@@ -128,6 +128,7 @@ func (o *changeOptions) addFlags(f *cmdutil.Factory, c *cobra.Command) {
 	flags.StringVar(&o.template.Version, "template-version", "", "new version of the template")
 	flags.BoolVar(&o.template.PlainHTTP, "plain-http", false, "connect to the registry without TLS")
 	flags.StringArrayVarP(&o.parameters, "parameter", "p", nil, "parameter to set as name=value, or to remove as name=null (may be repeated)")
+	f.LockedFlag(c)
 	o.changed = flags.Changed
 }
 

@@ -43,6 +43,7 @@ the control plane, which pulls the recipe when it runs.`,
 	c.Flags().StringVar(&ref.Path, "target", "", "destination, as HOST/REPOSITORY:TAG")
 	c.Flags().BoolVar(&ref.PlainHTTP, "plain-http", false, "connect to the registry without TLS")
 	c.Flags().BoolVar(&force, "force", false, "overwrite a tag that points to different content")
+	f.LockedFlag(c)
 	cmdutil.RequireFlags(c, "file", "target")
 	return c
 }

@@ -257,6 +257,7 @@ func recipeRegister(f *cmdutil.Factory, o *recipeOptions) *cobra.Command {
 	c.Flags().StringArrayVarP(&parameters, "parameter", "p", nil, "recipe parameter as name=value; the value may be JSON (may be repeated)")
 	c.Flags().BoolVar(&pin, "pin", false, "add the current digest to the path, so that no other content can run")
 	f.DeletionPolicyFlag(c, &t.DeletionPolicy)
+	f.LockedFlag(c)
 	cmdutil.RequireFlags(c, "resource-type", "template-path")
 	return c
 }

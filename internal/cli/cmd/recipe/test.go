@@ -56,6 +56,7 @@ The exit code is 1 if a case fails, and 2 if a test file is invalid or no case i
 		},
 	}
 	o.kubernetes.Add(f, c)
+	f.LockedFlag(c)
 	c.Flags().Lookup("kubeconfig").Usage = "with --cluster, path to the kubeconfig file (default: that of the development cluster)"
 	c.Flags().BoolVar(&o.cluster, "cluster", false, "deploy the cases to the development cluster")
 	c.Flags().BoolVar(&o.update, "update", false, "write the snapshots instead of comparing them")

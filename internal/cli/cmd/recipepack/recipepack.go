@@ -127,6 +127,7 @@ To use the pack, add it to the recipePacks property of a Radius.Core environment
 	c.Flags().StringVar(&kind, "template-kind", "template", "kind of the templates in --recipe: template, bicep or terraform")
 	f.CompleteFlag(c, "template-kind", cmdutil.OneOf("bicep", "template", "terraform"))
 	c.Flags().BoolVar(&plain, "plain-http", false, "connect to the registries in --recipe without TLS")
+	f.LockedFlag(c)
 	return c
 }
 

@@ -93,6 +93,7 @@ func (o *stackOptions) addInputFlags(f *cmdutil.Factory, c *cobra.Command) {
 	flags := c.Flags()
 	flags.StringVarP(&o.file, "file", "f", "", ".bicep, .bicepparam or ARM JSON file, or - for JSON on standard input")
 	o.deploy.AddFlags(c)
+	f.LockedFlag(c)
 	o.deploy.AddMembershipFlags(f, c)
 	cmdutil.MoveFlag(c, &o.move)
 	o.unmanageFlag(f, c, "delete")

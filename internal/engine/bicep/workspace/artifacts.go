@@ -28,6 +28,8 @@ type Registry interface {
 type Artifact struct {
 	Reference string `json:"reference"`
 	Digest    string `json:"digest"`
+	// Pinned is set if a lock file has chosen the digest.
+	Pinned bool `json:"-"`
 }
 
 type artifactKind string
@@ -40,13 +42,13 @@ const (
 // artifacts provides the modules and extensions of one compilation. The lock file maps a reference to the digest of
 // its content, and the cache stores content by digest, so a pinned reference needs no request.
 type artifacts struct {
-	o        Options
-	findLock func() string
-	// lockPath and locked are set on first use.
-	lockPath string
-	locked   map[string]pin
-	used     map[string]pin
-	loaded   memo[[]byte]
+	o         Options
+	findLocks func() []string
+	// lockPaths, locked and saved are set on first use. locked holds the pins of all lock files, and saved those of the first.
+	lockPaths     []string
+	locked, saved map[string]pin
+	used          map[string]pin
+	loaded        memo[[]byte]
 }
 
 // load returns the template of a module or the archive of an extension.
@@ -103,10 +105,15 @@ func (a *artifacts) restore(ctx context.Context, kind artifactKind, reference st
 // pinOf returns the entry of the lock file that applies to a reference.
 func (a *artifacts) pinOf(reference string) (p pin, pinned bool, err error) {
 	if a.locked == nil {
-		a.lockPath = a.findLock()
-		if a.locked, err = readLock(a.lockPath); err != nil {
-			return p, false, err
+		a.lockPaths = a.findLocks()
+		all := map[string]pin{}
+		for _, path := range slices.Backward(a.lockPaths) {
+			if a.saved, err = readLock(path); err != nil {
+				return p, false, err
+			}
+			maps.Copy(all, a.saved)
 		}
+		a.locked = all
 	}
 	p, pinned = a.locked[reference]
 	if _, named, ok := strings.Cut(reference, "@"); ok && named != p.Digest.String() {
@@ -159,19 +166,19 @@ func (a *artifacts) writeCache(d digest.Digest, content []byte) error {
 // saveLock records the references that are new or have changed.
 func (a *artifacts) saveLock() error {
 	changes := maps.Clone(a.used)
-	maps.DeleteFunc(changes, func(reference string, p pin) bool { return a.locked[reference] == p })
+	maps.DeleteFunc(changes, func(reference string, p pin) bool { return a.saved[reference] == p })
 	if len(changes) == 0 || a.o.Lock == LockRead {
 		return nil
 	}
-	if err := updateLock(a.lockPath, changes); err != nil {
-		return fmt.Errorf("cannot write %s: %w; run radial bicep restore where the project is writable", a.lockPath, err)
+	if err := updateLock(a.lockPaths[0], changes); err != nil {
+		return fmt.Errorf("cannot write %s: %w; run radial bicep restore where the project is writable", a.lockPaths[0], err)
 	}
 	return nil
 }
 
 func (a *artifacts) list() (all []Artifact) {
 	for _, reference := range slices.Sorted(maps.Keys(a.used)) {
-		all = append(all, Artifact{reference, a.used[reference].Digest.String()})
+		all = append(all, Artifact{reference, a.used[reference].Digest.String(), a.locked[reference] == a.used[reference]})
 	}
 	return all
 }

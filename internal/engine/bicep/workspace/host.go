@@ -7,11 +7,13 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/bicep"
 	"github.com/radial-project/radial/internal/engine/bicep/diag"
+	"github.com/radial-project/radial/internal/engine/bicep/syntax"
 	"github.com/radial-project/radial/internal/engine/bicep/typeindex"
 )
 
@@ -66,7 +68,7 @@ func newHost(ctx context.Context, path string, o Options) (*host, error) {
 		inputs: map[string]bool{}, configs: memo[*config]{}, extensions: memo[*typeindex.Extension]{},
 	}
 	h.entry = h.canonical(entry)
-	h.artifacts = &artifacts{o: o, findLock: h.lockPath, loaded: memo[[]byte]{}, used: map[string]pin{}}
+	h.artifacts = &artifacts{o: o, findLocks: h.lockPaths, loaded: memo[[]byte]{}, used: map[string]pin{}}
 	if o.Root == "" {
 		h.root = findRoot(filepath.Dir(h.entry), o.WorkDir)
 		return h, nil
@@ -328,10 +330,38 @@ func (f filesBeside) Open(name string) (fs.File, error) {
 	return os.Open(path)
 }
 
-// lockPath returns the lock file. It is beside the entry file's bicepconfig.json if the project has one, and
-// otherwise beside the entry file.
-func (h *host) lockPath() string {
-	dir := filepath.Dir(h.entry)
+// lockPaths returns the lock files, of which the first has precedence and is the one that is written. That of a template
+// also applies when a parameters file in another folder uses the template.
+func (h *host) lockPaths() []string {
+	paths := []string{h.lockOf(h.entry)}
+	if template := h.usedTemplate(); template != "" {
+		paths = slices.Insert(paths, 0, h.lockOf(template))
+	}
+	return slices.Compact(paths)
+}
+
+// usedTemplate returns the local Bicep file that the entry file uses, or "". The compiler reports why there is none.
+func (h *host) usedTemplate() string {
+	if !IsParameters(h.entry) {
+		return ""
+	}
+	source, _ := readRegular(h.entry, h.entry)
+	for _, d := range syntax.Parse(h.entry, source).Decls {
+		if using, ok := d.(*syntax.UsingDecl); ok {
+			if name, _ := syntax.StringValue(using.Path); IsSource(name) && !hasScheme(name) {
+				path, _ := h.localPath(h.entry, name)
+				return path
+			}
+			break
+		}
+	}
+	return ""
+}
+
+// lockOf returns the lock file of a source file. It is beside the file's bicepconfig.json if the project has one, and
+// otherwise beside the file.
+func (h *host) lockOf(source string) string {
+	dir := filepath.Dir(source)
 	if c, err := h.config(dir); err == nil && within(h.root, c.path) {
 		dir = filepath.Dir(c.path)
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/radial-project/radial/internal/engine/bicep"
 	"github.com/radial-project/radial/internal/engine/bicep/typeindex"
+	"github.com/radial-project/radial/internal/engine/oci"
 )
 
 // Options configures a compilation. The zero value compiles local files and contacts nothing.
@@ -68,6 +69,16 @@ type Result struct {
 	Inputs []string
 }
 
+// PinnedTemplatePath returns TemplatePath, with its digest if it is a reference that a lock file pins.
+func (r *Result) PinnedTemplatePath() string {
+	for _, a := range r.Artifacts {
+		if a.Reference == r.TemplatePath && a.Pinned {
+			return oci.Pin(a.Reference, a.Digest)
+		}
+	}
+	return r.TemplatePath
+}
+
 // IsSource reports whether a path names a .bicep or a .bicepparam file.
 func IsSource(path string) bool {
 	return strings.EqualFold(filepath.Ext(path), ".bicep") || IsParameters(path)
@@ -94,8 +105,8 @@ func Compile(ctx context.Context, path string, o Options) (*Result, error) {
 	if err := h.artifacts.saveLock(); err != nil {
 		return nil, err
 	}
-	if h.artifacts.lockPath != "" {
-		h.inputs[h.artifacts.lockPath] = true
+	for _, lock := range h.artifacts.lockPaths {
+		h.inputs[lock] = true
 	}
 	return &Result{
 		Template: compiled.Template, Parameters: compiled.Parameters, TemplatePath: compiled.TemplatePath,
