@@ -114,3 +114,32 @@ func TestLaterRulesOfBicepApply(t *testing.T) {
 		"call that is never closed": {"var a = toLower(zz", "BCP057 zz; BCP018 "},
 	}.run(t)
 }
+
+func TestPartsOfUntypedResourcesCanBeSelectedThroughNames(t *testing.T) {
+	const site = "@export()\ntype site = resourceInput<'Microsoft.Web/sites@2023-12-01'>.properties\n"
+	errorCases{
+		"named type":       {site + "param p site.siteConfig", ""},
+		"deeper":           {site + "type c = site.siteConfig?\nparam p c.rules[*].tags.*", ""},
+		"part of a part":   {site + "type t = {list: site[]}\nparam p t.list[*].siteConfig.name", ""},
+		"beside such part": {site + "type t = {s: site, o: object}\nparam p t.o.name", "BCP052 name"},
+	}.run(t)
+	for _, source := range []string{"import {site} from 's.bicep'\nparam p site.a.b", "import * as s from 's.bicep'\nparam p s.site.a.b"} {
+		if result := compile(source, files{"s.bicep": site}); result.Template == nil {
+			t.Errorf("%s: got %v, want no error", source, result.Diagnostics)
+		}
+	}
+}
+
+func TestLargeUnionKeepsItsType(t *testing.T) {
+	zones := "type zone = 'z'"
+	for i := range 300 {
+		zones += fmt.Sprintf(" | 'z%d'", i)
+	}
+	zones += "\nparam wanted zone?\nparam b bool\n"
+	errorCases{
+		"default":     {zones + "output o zone = wanted ?? 'z1'", ""},
+		"condition":   {zones + "output o zone? = b ? wanted : 'z1'", ""},
+		"a new value": {zones + "output o zone | 'none' = wanted ?? 'none'", ""},
+		"other kind":  {zones + "output o int = wanted ?? 'z1'", "BCP033 wanted ?? 'z1'"},
+	}.run(t)
+}

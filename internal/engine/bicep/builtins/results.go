@@ -249,11 +249,20 @@ func objectKeysResult(args []types.Type) types.Type {
 // maxUnionMembers bounds inferred unions, which a chain of variables could otherwise grow at every step.
 const maxUnionMembers = 256
 
-// Either returns the union of the given types, or only their common kind if the union would be very large.
+// Either returns the union of the given types, or a wider type if the union is very large and larger than each of them.
 func Either(members ...types.Type) types.Type {
 	t := types.Union(members...)
-	if union, ok := t.(*types.UnionType); ok && len(union.Members) > maxUnionMembers {
-		return kindOf(t)
+	size := len(types.Members(t))
+	if size <= maxUnionMembers {
+		return t
 	}
-	return t
+	for _, member := range members {
+		if len(types.Members(member)) == size {
+			return member
+		}
+	}
+	if kind := kindOf(t); kind != types.String && kind != types.Int && !types.IsNullable(t) {
+		return kind
+	}
+	return types.Any // A string or an int would not fit a declared union of the same values.
 }

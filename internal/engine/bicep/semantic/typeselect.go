@@ -61,11 +61,9 @@ func (c *checker) selectedType(n syntax.Type) types.Type {
 	if base == types.Error {
 		return base
 	}
-	switch root := selectionRoot(n).(type) {
-	case *syntax.Ref:
-	case *syntax.GenericType:
-		object, _ := base.(*types.ObjectType)
-		if c.derived[root].Untyped && (object == nil || object.Property(name) == nil) {
+	switch selectionRoot(n).(type) {
+	case *syntax.Ref, *syntax.GenericType:
+		if object, _ := base.(*types.ObjectType); (object == nil || object.Property(name) == nil) && c.isUntypedPart(selectionBase(n)) {
 			return types.Any
 		}
 	default:
