@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
@@ -15,6 +16,7 @@ import (
 	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/recipe"
 )
 
 // Access is the kind of access that an operation needs to a resource.
@@ -130,6 +132,11 @@ func resourceToObject(r arm.Resource) (map[string]any, error) {
 // operation never acts on behalf of a Kubernetes object.
 func decodePut(id core.ID, body map[string]any) (arm.Put, error) {
 	body = maps.Clone(body)
+	if tags, ok := body["tags"].(map[string]any); ok {
+		tags = maps.Clone(tags)
+		maps.DeleteFunc(tags, func(_ string, value any) bool { return value == nil }) // The decoder would read a null as "".
+		body["tags"] = tags
+	}
 	for _, name := range []string{"owner", "implicitParents", "replaces", "existing", "prune", "id", "name", "type", "systemData"} {
 		delete(body, name)
 	}
@@ -150,6 +157,30 @@ func decodePut(id core.ID, body map[string]any) (arm.Put, error) {
 	return put, nil
 }
 
+// withoutNulls removes the nulls with which a template leaves out properties. Among the parameters that an environment or a
+// pack holds for recipes, a null remains, because it stands for the sealed value that a GET does not show.
+func withoutNulls(tv *manifest.TypeVersion, props map[string]any) map[string]any {
+	if tv.Schema == nil {
+		return props
+	}
+	out := tv.Schema.WithoutNulls(props)
+	for _, set := range recipe.ParameterSets(tv.Type, props) {
+		if strings.EqualFold(set.Path[0], "recipe") {
+			continue
+		}
+		values := out
+		for _, name := range set.Path {
+			values = values[name].(map[string]any) // Only nulls were removed.
+		}
+		for name, v := range set.Values {
+			if v == nil {
+				values[name] = nil
+			}
+		}
+	}
+	return out
+}
+
 // Preview implements [extension.ResourceAPI]. The resource's application and environment need not exist yet,
 // because the same template may create them.
 func (a *API) Preview(ctx context.Context, id core.ID, apiVersion string, body map[string]any) (map[string]any, error) {
@@ -165,6 +196,7 @@ func (a *API) Preview(ctx context.Context, id core.ID, apiVersion string, body m
 	if err != nil {
 		return nil, err
 	}
+	put.Properties = withoutNulls(tv, put.Properties)
 	if err := a.opts.Allow(ctx, AccessWrite, id, put.Properties); err != nil {
 		return nil, err
 	}
@@ -224,6 +256,10 @@ func (a *API) Put(ctx context.Context, id core.ID, apiVersion string, body map[s
 	if err != nil {
 		return nil, "", err
 	}
+	// In a patch, a null removes a property. An unknown type is reported below, to a caller who may write it.
+	if _, tv, err := a.provider.resolve(id, apiVersion); err == nil && !patch {
+		put.Properties = withoutNulls(tv, put.Properties)
+	}
 	if err := a.opts.Allow(ctx, AccessWrite, a.provider.canonicalID(id), put.Properties); err != nil {
 		return nil, "", err
 	}
@@ -240,15 +276,7 @@ func (a *API) Put(ctx context.Context, id core.ID, apiVersion string, body map[s
 	req := a.request(ctx, id, apiVersion)
 	var resp Response
 	if patch {
-		change := map[string]any{"properties": put.Properties}
-		if put.Tags != nil {
-			tags := map[string]any{}
-			for k, v := range put.Tags {
-				tags[k] = v
-			}
-			change["tags"] = tags
-		}
-		resp, err = a.provider.Patch(ctx, req, change)
+		resp, err = a.provider.Patch(ctx, req, patchOf(put, body))
 	} else {
 		resp, err = a.provider.Put(ctx, req, put)
 	}
@@ -262,6 +290,26 @@ func (a *API) Put(ctx context.Context, id core.ID, apiVersion string, body map[s
 	}
 	object, err := resourceToObject(resp.Resource)
 	return object, resp.Operation, err
+}
+
+// patchOf returns the merge patch for a body and its decoded form. A tag that is null in the body is removed.
+func patchOf(put arm.Put, body map[string]any) map[string]any {
+	change := map[string]any{"properties": put.Properties}
+	if put.Tags == nil {
+		return change
+	}
+	tags := map[string]any{}
+	written, _ := body["tags"].(map[string]any)
+	for name, value := range written {
+		if value == nil && name != OwnerTag {
+			tags[name] = nil
+		}
+	}
+	for name, value := range put.Tags {
+		tags[name] = value
+	}
+	change["tags"] = tags
+	return change
 }
 
 // findChildOperation finds an operation on the resource that an earlier attempt of this operation started but

@@ -283,8 +283,8 @@ func TestConstraintsApplyToSensitiveValues(t *testing.T) {
 		`{"p":"CANARYCANARY"}`:         "p: must match the pattern ^[a-z]+$",
 		`{"e":"canary"}`:               "e: must be one of gold, silver (enum)",
 		`{"n":7}`:                      "n: must be at least 10 (minimum)",
-		`{"o":{}}`:                     "o: is missing a required property (required)",
-		`{"o":{"k":7}}`:                "o: must be string, not number (type) (in a nested value)",
+		`{"o":{}}`:                     "o.k: is required",
+		`{"o":{"k":7}}`:                "o.k: must be string, not number (type)",
 		`{"o":{"k":"v","canary":"x"}}`: "o: has a property that the schema does not declare",
 	}
 	for v, want := range bad {
@@ -326,20 +326,20 @@ func TestValidationErrorsOmitValuesAndNestedKeys(t *testing.T) {
 			"x-radius-sensitive":true,"maxLength":3}},"required":["value"]}},
 		"list":{"type":"array","items":{"type":"object","properties":{"n":{"type":"integer"}}}},
 		"shape":{"oneOf":[{"type":"object","properties":{"kind":{"type":"string","enum":["x"]},
-			"canaryDeclared":{"type":"integer"}},"required":["kind"]},{"type":"string","maxLength":2}]}},
+			"depth":{"type":"integer"}},"required":["kind"]},{"type":"string","maxLength":2}]}},
 		"required":["size"]}`)
 	err := s.Validate(object(t, `{"siz":"S","port":70000,"list":[{"n":"canaryA"},{"canaryB":1}],
 		"data":{"canaryC":{"value":"canaryD"},"canaryE":{"canaryF":"canaryG"}},
-		"shape":{"kind":"x","canaryDeclared":"canaryH"}}`))
+		"shape":{"kind":"x","depth":"canaryH"}}`))
 	want := []string{
 		`: siz: is not a property of this type; did you mean size?`,
-		`data: data: has a property that the schema does not declare (in a nested value)`,
-		`data: data: is missing a required property (required) (in a nested value)`,
-		`data: data: must have at most 3 characters (maxLength) (in a nested value)`,
-		`list: list: has a property that the schema does not declare (in a nested value)`,
-		`list: list: must be integer, not string (type) (in a nested value)`,
+		`data: data.*.value: is required`,
+		`data: data.*.value: must have at most 3 characters (maxLength)`,
+		`data: data.*: has a property that the schema does not declare`,
+		`list: list[0].n: must be integer, not string (type)`,
+		`list: list[1]: has a property that the schema does not declare`,
 		`port: port: must be at most 65535 (maximum)`,
-		`shape: shape: must be integer, not string (type) (in a nested value)`,
+		`shape: shape.depth: must be integer, not string (type)`,
 		`size: size: is required`,
 	}
 	if diff := cmp.Diff(want, errorDetails(t, err)); diff != "" {
@@ -523,5 +523,15 @@ func TestKeywordsAndFormatsAreDocumented(t *testing.T) {
 		if !strings.Contains(string(page), "`"+f+"`") || s.Validate(map[string]any{"v": "%(not a value of any format"}) == nil {
 			t.Errorf("format %s is not validated or not documented", f)
 		}
+	}
+}
+
+func TestNullIsAValueOnlyWhereTheSchemaSaysNullable(t *testing.T) {
+	s := mustCompile(t, `{"type":"object","properties":{"a":{"type":"string"},"n":{"type":"string","nullable":true},"free":{"type":"object"},
+		"map":{"type":"object","additionalProperties":{"type":"string"}},
+		"list":{"type":"array","items":{"type":"object","properties":{"a":{"type":"string"},"n":{"type":"string","nullable":true}}}}}}`)
+	props := object(t, `{"a":null,"n":null,"free":{"a":{"b":null}},"map":{"a":null},"list":[{"a":null,"n":null},null]}`)
+	if diff := cmp.Diff(object(t, `{"n":null,"free":{"a":{}},"map":{},"list":[{"n":null},null]}`), s.WithoutNulls(props)); diff != "" {
+		t.Errorf("properties (-want +got):\n%s", diff)
 	}
 }

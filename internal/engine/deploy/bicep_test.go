@@ -12,11 +12,12 @@ import (
 func compileBicep(t *testing.T, source string) string {
 	t.Helper()
 	host := &bicep.MemoryHost{Files: map[string]string{
-		"main.bicep": strings.ReplaceAll(source, "; ", "\n"),
-		"echo.bicep": "param v any = 1\nparam copy int?\noutput v any = v\noutput c int? = copy",
-		"key.bicep":  "@secure()\nparam v string = 'k'\n@secure()\noutput v string = v\noutput n int = 1",
-		"lib.bicep":  "@export()\nvar u = [for i in [1]: i]\n@export()\ntype n = int\n@export()\nfunc f(x n) n => x + u[0]",
-		"data.json":  `{"copy": ["[x]", 1.5]}`,
+		"main.bicep":  strings.ReplaceAll(source, "; ", "\n"),
+		"echo.bicep":  "param v any = 1\nparam copy int?\noutput v any = v\noutput c int? = copy",
+		"key.bicep":   "@secure()\nparam v string = 'k'\n@secure()\noutput v string = v\noutput n int = 1",
+		"lib.bicep":   "@export()\nvar u = [for i in [1]: i]\n@export()\ntype n = int\n@export()\nfunc f(x n) n => x + u[0]",
+		"group.bicep": "output name string = resourceGroup().name",
+		"data.json":   `{"copy": ["[x]", 1.5]}`,
 	}}
 	host.Settings.Features = map[string]bool{"userDefinedConstraints": strings.Contains(source, "@validate")}
 	result := bicep.Compile(host, "main.bicep")
@@ -30,6 +31,8 @@ const (
 	bicepData    = "param t object = {l: [1, 2, 3], m: [{k: [4, 5]}], n: null}"
 	bicepThing   = "resource r 'Test.X/sync@2025-01-01' "
 	bicepMissing = "@nullIfNotFound(); " + bicepThing + "existing = {name: 'none'}"
+	bicepSkipped = "extension kubernetes with {namespace: 'ns'}; param on bool = false; " +
+		"resource c 'core/ConfigMap@v1' = if (on) {metadata: {name: 'c'}}"
 )
 
 // bicepValues lists declarations, the items of an array that uses them, and the values of the items as JSON.
@@ -63,6 +66,9 @@ var bicepValues = []struct{ declarations, items, want string }{
 	{bicepThing + "= {name: 'a'; resource k 'kids' = {name: 'b', properties: {v: 1}}; }", "r::k.properties.v", "1"},
 	{bicepThing + "= {name: 'a', properties: {v: this.exists()}}", "r.properties.v", "false"},
 	{bicepMissing, "r.?properties.v", "null"},
+	{bicepSkipped, "c.?data.a ?? 'none', c.?metadata.?name, c == null, (c ?? {}).?data, (1 > 0 ? c : null).?data", `"none",null,true,null,null`},
+	{"module m 'group.bicep' = {name: 'm', scope: resourceGroup('x')}; module n 'group.bicep' = {name: 'n', dependsOn: [m]}", "1", "1"},
+	{"module m 'group.bicep' = {name: 'm', scope: resourceGroup('other')}", "m.outputs.name", `"other"`},
 	{"", "base64('a'), base64ToString('YQ=='), base64ToJson('MQ=='), dataUriToString(dataUri('a'))", `"YQ==","a",1,"a"`},
 	{"", "padLeft(1, 2, '0'), join([1, 'a'], '-'), split('a,b', [',']), concat('a', 1), trim(' a')", `"01","1-a",["a","b"],"a1","a"`},
 	{"", "buildUri(parseUri('https://a.example:8/b?c')), uri('https://a.example/', 'b')", `"https://a.example:8/b?c","https://a.example/b"`},
@@ -86,6 +92,7 @@ func TestCompiledBicepIsRefusedWithTheReason(t *testing.T) {
 	const vault = "resource v 'Microsoft.KeyVault/vaults@2023-07-01' existing = {name: 'v'}; "
 	for source, want := range map[string]string{
 		"type a = int?; param p a! = any(null)":                          "is null",
+		bicepSkipped + "; output o object = c!.data":                     "its condition is false",
 		"param p [int, int] = any([1])":                                  "at least 2 items",
 		"@validate(x => x == 'a'); param p string = 'a'":                 "(@validate in Bicep) is not supported",
 		"output o {@validate(x => x == 'a'); p: string} = {p: 'b'}":      "(@validate in Bicep) is not supported",

@@ -96,11 +96,11 @@ func (e *evaluator) callBuiltin(c *call) (v any, err error) {
 func (e *evaluator) arguments(c *call) ([]any, error) {
 	args := make([]any, len(c.args))
 	bytes := 0
-	for i, a := range c.args {
+	for i := range c.args {
 		reads := e.p.secretReads
-		v, err := e.expr(a)
+		v, err := e.argument(c, i)
 		if err != nil {
-			return nil, e.checkRemaining(c.args[i+1:], err)
+			return nil, e.checkRemaining(c, i+1, err)
 		}
 		args[i] = v
 		s, err := e.sizeOf(v, c.fn.cost.reads)
@@ -126,14 +126,21 @@ func (e *evaluator) arguments(c *call) ([]any, error) {
 	return args, nil
 }
 
+func (e *evaluator) argument(c *call, i int) (any, error) {
+	switch {
+	case c.fn.nullable:
+		return e.optional(c.args[i])
+	case c.fn.first != nil && i == 0:
+		return c.fn.first(e, c.args[i])
+	}
+	return e.expr(c.args[i])
+}
+
 // checkRemaining evaluates the arguments after one that failed with err. If that argument is merely not known
 // yet, an error in a later one is returned instead, because the deployment would fail on it.
-func (e *evaluator) checkRemaining(args []expression, err error) error {
-	for _, a := range args {
-		if !errors.Is(err, errRuntime) {
-			break
-		}
-		if _, next := e.expr(a); next != nil && !e.p.awaitsParent(next) {
+func (e *evaluator) checkRemaining(c *call, from int, err error) error {
+	for i := from; i < len(c.args) && errors.Is(err, errRuntime); i++ {
+		if _, next := e.argument(c, i); next != nil && !e.p.awaitsParent(next) {
 			err = next
 		}
 	}

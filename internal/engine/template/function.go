@@ -15,6 +15,10 @@ type function struct {
 	min, max int // number of arguments; a max of -1 means unlimited
 	eval     evalFunc
 	lazy     lazyFunc
+	// first, if set, evaluates the first argument of eval.
+	first func(e *evaluator, x expression) (any, error)
+	// nullable is set if the arguments of eval are [evaluator.optional].
+	nullable bool
 	cost     cost
 }
 

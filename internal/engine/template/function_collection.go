@@ -22,7 +22,7 @@ func collectionFunctions() []function {
 		{name: "createArray", max: -1, eval: func(_ *evaluator, args []any) (any, error) { return args, nil }},
 		{name: "createObject", max: -1, eval: createObject},
 		{name: "length", min: 1, max: 1, eval: lengthOf},
-		{name: "empty", min: 1, max: 1, eval: isEmpty},
+		{name: "empty", min: 1, max: 1, nullable: true, eval: isEmpty},
 		{name: "contains", min: 2, max: 2, eval: contains},
 		{name: "first", min: 1, max: 1, eval: firstOrLast(func(n int) int { return 0 })},
 		{name: "last", min: 1, max: 1, eval: firstOrLast(func(n int) int { return n - 1 })},
@@ -42,7 +42,7 @@ func collectionFunctions() []function {
 		{name: "shallowMerge", min: 1, max: 1, eval: oneArg(shallowMerge)},
 		{name: "union", min: 1, max: -1, eval: union},
 		{name: "intersection", min: 1, max: -1, eval: intersection},
-		{name: "tryGet", min: 2, max: -1, eval: tryGet},
+		{name: "tryGet", min: 2, max: -1, nullable: true, eval: tryGet},
 	}
 }
 
@@ -164,12 +164,12 @@ func tryGet(e *evaluator, args []any) (any, error) {
 // budget.
 func argumentBytes(v any) int { return measure(v, math.MaxInt32).bytes }
 
-// keysInARMOrder sorts keys case-insensitively, with lower case first where only the case differs: 123, abc, ABC,
+// keysInARMOrder sorts keys by their upper case, with lower case first where only the case differs: 123, abc, ABC,
 // def, DEF.
 func keysInARMOrder(o *orderedMap) []string {
 	keys := append([]string(nil), o.Keys()...)
 	sort.SliceStable(keys, func(i, j int) bool {
-		a, b := strings.ToLower(keys[i]), strings.ToLower(keys[j])
+		a, b := toUpper(keys[i]), toUpper(keys[j])
 		if a != b {
 			return a < b
 		}
@@ -251,13 +251,16 @@ func search(fromStart bool) evalFunc {
 			if err != nil {
 				return nil, err
 			}
-			text, part := strings.ToLower(v), strings.ToLower(s)
+			text, part := toLower(v), toLower(s)
 			i := strings.LastIndex(text, part)
 			if fromStart {
 				i = strings.Index(text, part)
 			}
 			if i < 0 {
 				return int64(-1), nil
+			}
+			if part == "" && i > 0 { // ARM finds the empty string last at the last character.
+				return int64(utf8.RuneCountInString(text) - 1), nil
 			}
 			return int64(utf8.RuneCountInString(text[:i])), nil
 		case []any:
@@ -343,19 +346,23 @@ func union(e *evaluator, args []any) (any, error) {
 	return distinct(e, slices.Concat(lists...))
 }
 
-// merge merges two objects at every depth and charges for the inner objects that
-// this creates.
+// merge merges two objects at every depth and charges for the inner objects that this creates. A null adds a field, but
+// replaces no value. The fields of b come last.
 func (e *evaluator) merge(a, b *orderedMap) (*orderedMap, error) {
 	if err := e.step(a.Len()); err != nil {
 		return nil, err
 	}
 	out := newOrderedMap()
 	for _, k := range a.Keys() {
-		out.Set(k, a.values[k])
+		if _, replaced := b.values[k]; !replaced {
+			out.Set(k, a.values[k])
+		}
 	}
 	for _, k := range b.Keys() {
 		v := b.values[k]
-		if x, ok := out.values[k].(*orderedMap); ok {
+		if v == nil {
+			v = a.values[k]
+		} else if x, ok := a.values[k].(*orderedMap); ok {
 			if y, ok := v.(*orderedMap); ok {
 				inner, err := e.merge(x, y)
 				if err == nil {

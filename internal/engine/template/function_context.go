@@ -42,7 +42,7 @@ func contextFunctions() []function {
 		{name: "managementGroupResourceId", min: 2, max: -1, eval: scopedResourceID(managementGroups, scopeID.managementGroup,
 			"the deployment is not in a management group: pass a management group name as the first argument")},
 		{name: "tenantResourceId", min: 2, max: -1, eval: func(_ *evaluator, args []any) (any, error) { return buildResourceID("", args) }},
-		{name: "extensionResourceId", min: 3, max: -1, eval: func(_ *evaluator, args []any) (any, error) {
+		{name: "extensionResourceId", min: 3, max: -1, first: scopeOfResource, eval: func(_ *evaluator, args []any) (any, error) {
 			base, err := arg[string](args, 0)
 			if err != nil {
 				return nil, err
@@ -50,6 +50,30 @@ func contextFunctions() []function {
 			return buildResourceID(strings.TrimRight(base, "/"), args[1:])
 		}},
 	}
+}
+
+// scopeOfResource evaluates the first argument of extensionResourceId. Bicep writes `resourceGroup('name')` there as the id of a
+// group in the current subscription. A deployment in a plane has none, and means the group in that plane.
+func scopeOfResource(e *evaluator, x expression) (any, error) {
+	c, ok := x.(*call)
+	if !ok || c.fn == nil || c.fn.name != "format" || len(c.args) != 3 || e.p.scope.group() == "" || e.p.hasSubscription() {
+		return e.expr(x)
+	}
+	pattern, _ := literalArg(c, 0)
+	id, _ := c.args[1].(*property)
+	if pattern != "/subscriptions/{0}/resourceGroups/{1}" || id == nil || id.name != "subscriptionId" {
+		return e.expr(x)
+	}
+	if source, ok := id.base.(*call); !ok || source.fn == nil || source.fn.name != "subscription" {
+		return e.expr(x)
+	}
+	group, err := e.expr(c.args[2])
+	return string(e.p.scope.withGroup(toString(group))), err
+}
+
+// hasSubscription reports whether subscription() has a value.
+func (p *Plan) hasSubscription() bool {
+	return p.scope.subscription() != "" || containsFold(slices.Collect(maps.Keys(p.options.ContextOverrides)), "subscription")
 }
 
 // isGeneratedVariable reports whether Bicep made up a variable's name: "$fxv#0" for the content of a loaded file, or

@@ -37,15 +37,17 @@ func dateFunctions() []function {
 			if y := t.Year(); y < 1 || y > 9999 {
 				return nil, failf("the result is outside of the years 1 to 9999")
 			}
-			form, err := optionalArg(args, 2, "")
+			form, err := optionalArg(args, 2, "yyyy-MM-ddTHH:mm:ssZ")
 			if err != nil {
 				return nil, err
 			}
-			form = cmp.Or(form, "yyyy-MM-ddTHH:mm:ssK")
-			return formatTime(t, form)
+			return formatTime(t.In(zeroOffset), cmp.Or(form, "MM/dd/yyyy HH:mm:ss zzz"))
 		}},
 	}
 }
+
+// zeroOffset is the zone of the results of dateTimeAdd. The format K writes it as +00:00, and UTC as Z.
+var zeroOffset = time.FixedZone("", 0)
 
 // argTime parses argument i as a time in the extended or basic ISO 8601 format or another common format. The
 // zone defaults to UTC.
@@ -68,7 +70,7 @@ func argTime(args []any, i int) (time.Time, error) {
 	return time.Time{}, failf("argument %d is not a date and time in ISO 8601 format", i+1)
 }
 
-// duration is an ISO 8601 duration. As in ARM, a year has 365 days and a month 30.
+// duration is an ISO 8601 duration. As in ARM, a year or 12 months have 365 days, and another month 30.
 type duration struct {
 	days int
 	rest time.Duration
@@ -110,6 +112,9 @@ func parseDuration(s string) (d duration, ok bool) {
 	}
 	ok = units(date, "YMWD", func(unit byte, n float64) {
 		d.days += int(n) * map[byte]int{'Y': 365, 'M': 30, 'W': 7, 'D': 1}[unit]
+		if unit == 'M' {
+			d.days += int(n) / 12 * (365 - 12*30)
+		}
 	}) && units(clock, "HMS", func(unit byte, n float64) {
 		// Whole days are counted separately, since a time.Duration overflows at 292 years.
 		length := map[byte]time.Duration{'H': time.Hour, 'M': time.Minute, 'S': time.Second}[unit]
@@ -179,6 +184,9 @@ func formatTime(t time.Time, form string) (string, error) {
 }
 
 func timePart(t time.Time, c byte, n int) string {
+	if strings.IndexByte("Hhms", c) >= 0 {
+		n = min(n, 2)
+	}
 	pad := func(v int) string {
 		if n > 1 {
 			return fmt.Sprintf("%0*d", n, v)
@@ -224,15 +232,9 @@ func timePart(t time.Time, c byte, n int) string {
 	case 't':
 		return map[bool]string{true: "AM", false: "PM"}[t.Hour() < 12][:min(n, 2)]
 	case 'z':
-		switch n {
-		case 1:
-			return "+0"
-		case 2:
-			return "+00"
-		}
-		return "+00:00"
+		return []string{"+0", "+00", "+00:00"}[min(n, 3)-1]
 	case 'K':
-		return "Z"
+		return map[bool]string{true: "+00:00", false: "Z"}[t.Location() == zeroOffset]
 	}
 	return "A.D."
 }

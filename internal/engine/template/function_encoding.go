@@ -1,12 +1,9 @@
 package template
 
 import (
-	"cmp"
 	"encoding/base64"
 	"encoding/binary"
 	"math/bits"
-	"net/url"
-	"strconv"
 	"strings"
 
 	"github.com/google/uuid"
@@ -27,35 +24,19 @@ func encodingFunctions() []function {
 		{name: "uniqueString", min: 1, max: -1, eval: hashFunction(uniqueString)},
 		{name: "guid", min: 1, max: -1, eval: hashFunction(nameGUID)},
 		{name: "uriComponent", min: 1, max: 1, eval: onString(escapeURI)},
-		{name: "uriComponentToString", min: 1, max: 1, eval: oneArg(func(_ *evaluator, s string) (any, error) {
-			v, err := url.PathUnescape(s)
-			if err != nil {
-				return nil, failf("the string is not percent-encoded")
-			}
-			return v, nil
-		})},
+		{name: "uriComponentToString", min: 1, max: 1, eval: onString(decodeURIComponent)},
 		{name: "uri", min: 2, max: 2, eval: twoArgs(resolveURI)},
 		{name: "parseUri", min: 1, max: 1, eval: oneArg(parseURI)},
 		{name: "buildUri", min: 1, max: 1, eval: oneArg(buildURI)},
 		{name: "dataUri", min: 1, max: 1, eval: func(e *evaluator, args []any) (any, error) {
-			s := toString(args[0])
-			return "data:text/plain;charset=utf-8;base64," + base64.StdEncoding.EncodeToString([]byte(s)), nil
+			mediaType := "application/json"
+			if _, isString := args[0].(string); isString || args[0] == nil {
+				mediaType = "text/plain"
+			}
+			return "data:" + mediaType + ";charset=utf-8;base64," + base64.StdEncoding.EncodeToString([]byte(toString(args[0]))), nil
 		}},
 		{name: "dataUriToString", min: 1, max: 1, eval: oneArg(decodeDataURI)},
 	}
-}
-
-func resolveURI(base, relative string) (any, error) {
-	b, err := url.Parse(base)
-	if err != nil || !b.IsAbs() {
-		return nil, failf("argument 1 is not an absolute URI")
-	}
-	r, err := url.Parse(relative)
-	if err != nil {
-		return nil, failf("argument 2 is not a URI")
-	}
-	b.Path = cmp.Or(b.Path, "/")
-	return b.ResolveReference(r).String(), nil
 }
 
 func decodeDataURI(_ *evaluator, s string) (any, error) {
@@ -66,19 +47,18 @@ func decodeDataURI(_ *evaluator, s string) (any, error) {
 	if hasSuffixFold(head, ";base64") {
 		return decodeBase64([]any{data})
 	}
-	v, err := url.PathUnescape(data)
-	if err != nil {
-		return nil, failf("the string is not a data URI")
-	}
-	return v, nil
+	return decodeURIComponent(data), nil
 }
+
+// withoutBlanks removes the white space that the base64 decoder does not skip itself.
+var withoutBlanks = strings.NewReplacer(" ", "", "\t", "")
 
 func decodeBase64(args []any) (string, error) {
 	s, err := arg[string](args, 0)
 	if err != nil {
 		return "", err
 	}
-	b, err := base64.StdEncoding.DecodeString(s)
+	b, err := base64.StdEncoding.DecodeString(withoutBlanks.Replace(s))
 	if err != nil {
 		return "", failf("the string is not base64")
 	}
@@ -89,104 +69,11 @@ func fromJSON(e *evaluator, s string) (any, error) {
 	if err := e.checkBudget(parsedBytes(s), parsedBytes(s)/bytesPerStep); err != nil {
 		return nil, err
 	}
-	n, err := parseJSON(normalizeQuotes(s), e.p.t.limits)
+	v, err := parseLenientJSON(s, e.p.t.limits)
 	if err != nil {
 		return nil, failf("the string is not JSON")
 	}
-	return n.raw(), nil
-}
-
-// escapeURI escapes everything but letters, digits and - . _ ~.
-func escapeURI(s string) string {
-	var b strings.Builder
-	b.Grow(len(s))
-	for i := range len(s) {
-		if c := s[i]; isUnreserved(c) {
-			b.WriteByte(c)
-		} else {
-			b.Write([]byte{'%', upperHex[c>>4], upperHex[c&15]})
-		}
-	}
-	return b.String()
-}
-
-const upperHex = "0123456789ABCDEF"
-
-// isUnreserved reports whether a byte needs no escaping in a URI.
-func isUnreserved(c byte) bool {
-	return c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' || c == '-' || c == '.' || c == '_' || c == '~'
-}
-
-// unescapeURI undoes escapeURI.
-func unescapeURI(s string) (string, bool) {
-	v, err := url.PathUnescape(s)
-	return v, err == nil
-}
-
-var defaultPorts = map[string]int64{"http": 80, "https": 443, "ftp": 21, "ws": 80, "wss": 443}
-
-// parseURI returns the components of a URI.
-func parseURI(_ *evaluator, s string) (any, error) {
-	u, err := url.Parse(s)
-	if err != nil || !u.IsAbs() || u.Host == "" {
-		return nil, failf("the string is not an absolute URI")
-	}
-	o := objectOf("scheme", strings.ToLower(u.Scheme), "host", strings.ToLower(u.Hostname()))
-	port := defaultPorts[strings.ToLower(u.Scheme)]
-	if u.Port() != "" {
-		if port, err = strconv.ParseInt(u.Port(), 10, 64); err != nil || port > 65535 {
-			return nil, failf("the port of the URI is not a number up to 65535")
-		}
-	}
-	if port != 0 {
-		o.Set("port", port)
-	}
-	o.Set("path", cmp.Or(u.EscapedPath(), "/"))
-	query := ""
-	if u.RawQuery != "" {
-		query = "?" + u.RawQuery
-	}
-	o.Set("query", query)
-	return o, nil
-}
-
-// buildURI is the inverse of parseURI. It omits the default port of the scheme.
-func buildURI(_ *evaluator, o *orderedMap) (any, error) {
-	text := map[string]string{}
-	for _, k := range []string{"scheme", "host", "path", "query"} {
-		v, ok := o.Get(k)
-		if !ok || v == nil {
-			continue
-		}
-		s, ok := v.(string)
-		if !ok {
-			return nil, failf("the part %q must be a string, got %s", k, typeName(v))
-		}
-		text[k] = s
-	}
-	if text["scheme"] == "" || text["host"] == "" {
-		return nil, failf("a URI must have a scheme and a host")
-	}
-	host := text["host"]
-	if strings.Contains(host, ":") && !strings.HasPrefix(host, "[") {
-		host = "[" + host + "]"
-	}
-	if v, ok := o.Get("port"); ok && v != nil {
-		port, ok := v.(int64)
-		if !ok || port < -1 || port > 65535 {
-			return nil, failf("the port must be an int up to 65535")
-		}
-		implied := defaultPorts[strings.ToLower(text["scheme"])]
-		if port > 0 && port != implied {
-			host += ":" + strconv.FormatInt(port, 10)
-		}
-	}
-	path := "/" + strings.TrimPrefix(text["path"], "/")
-	query := text["query"]
-	if query != "" && !strings.HasPrefix(query, "?") {
-		query = "?" + query
-	}
-	return strings.ToLower(text["scheme"]) + "://" + host + path + query, nil
+	return v, nil
 }
 
 // hashFunction returns a function that hashes its arguments, joined by hyphens.

@@ -32,29 +32,39 @@ func lambdaFunctions() []function {
 			})
 			return out, err
 		})},
-		{name: "sort", min: 2, max: 2, lazy: overArray(2, 2, func(a []any, f lambdaCall) (any, error) {
-			out := append([]any{}, a...)
-			var err error
-			sort.SliceStable(out, func(i, j int) (less bool) {
-				if err != nil {
-					return false
-				}
-				var r any
-				if r, err = f(out[i], out[j]); err == nil {
-					less, err = predicateResult(r)
-				}
-				return less
-			})
-			return out, err
-		})},
+		{name: "sort", min: 2, max: 2, lazy: overArray(2, 2, sortStably)},
 		{name: "mapValues", min: 2, max: 2, lazy: mapValues},
 		{name: "reduce", min: 3, max: 3, lazy: reduce},
-		{name: "toObject", min: 2, max: 3, lazy: collectByKey(func(o *orderedMap, k string, v any) { o.Set(k, v) })},
-		{name: "groupBy", min: 2, max: 3, lazy: collectByKey(func(o *orderedMap, k string, v any) {
+		{name: "toObject", min: 2, max: 3, lazy: collectByKey(func(o *orderedMap, k string, v any) error {
+			if _, repeated := o.values[k]; repeated {
+				return failf("several items have the key %q: make the keys unique, or use groupBy", k)
+			}
+			o.Set(k, v)
+			return nil
+		})},
+		{name: "groupBy", min: 2, max: 3, lazy: collectByKey(func(o *orderedMap, k string, v any) error {
 			list, _ := o.values[k].([]any)
 			o.Set(k, append(list, v))
+			return nil
 		})},
 	}
+}
+
+// sortStably keeps the order of equal items, whether the lambda says < or <=.
+func sortStably(a []any, f lambdaCall) (_ any, err error) {
+	precedes := func(x, y any) (answer bool) {
+		if err != nil {
+			return false
+		}
+		var r any
+		if r, err = f(x, y); err == nil {
+			answer, err = predicateResult(r)
+		}
+		return answer
+	}
+	out := append([]any{}, a...)
+	sort.SliceStable(out, func(i, j int) bool { return precedes(out[i], out[j]) && !precedes(out[j], out[i]) })
+	return out, err
 }
 
 func lambdaVariable(e *evaluator, name string) (any, error) {
@@ -188,7 +198,7 @@ func overArray(minVars, maxVars int, op func([]any, lambdaCall) (any, error)) la
 }
 
 // collectByKey implements toObject and groupBy, which take a key lambda and an optional value lambda.
-func collectByKey(put func(o *orderedMap, k string, v any)) lazyFunc {
+func collectByKey(put func(o *orderedMap, k string, v any) error) lazyFunc {
 	return func(e *evaluator, c *call) (any, error) {
 		a, err := firstArg[[]any](e, c)
 		if err != nil {
@@ -221,10 +231,12 @@ func collectByKey(put func(o *orderedMap, k string, v any)) lazyFunc {
 				return nil, err
 			}
 			r, err := value(v)
+			if err == nil {
+				err = put(out, name, r)
+			}
 			if err != nil {
 				return nil, err
 			}
-			put(out, name, r)
 		}
 		return out, nil
 	}

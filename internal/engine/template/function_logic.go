@@ -3,7 +3,6 @@ package template
 import (
 	"cmp"
 	"math"
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -18,14 +17,11 @@ func logicFunctions() []function {
 		{name: "false", eval: func(*evaluator, []any) (any, error) { return false, nil }},
 		{name: "null", eval: func(*evaluator, []any) (any, error) { return nil, nil }},
 		{name: "if", min: 3, max: 3, lazy: func(e *evaluator, c *call) (any, error) {
-			b, err := firstArg[bool](e, c)
+			chosen, err := e.branch(c)
 			if err != nil {
 				return nil, err
 			}
-			if b {
-				return e.expr(c.args[1])
-			}
-			return e.expr(c.args[2])
+			return e.expr(chosen)
 		}},
 		{name: "and", min: 2, max: -1, lazy: shortCircuit(false)},
 		{name: "or", min: 2, max: -1, lazy: shortCircuit(true)},
@@ -36,14 +32,14 @@ func logicFunctions() []function {
 		{name: "bool", min: 1, max: 1, eval: toBool},
 		{name: "coalesce", min: 1, max: -1, lazy: func(e *evaluator, c *call) (any, error) {
 			for _, a := range c.args {
-				v, err := e.expr(a)
+				v, err := e.optional(a)
 				if err != nil || v != nil {
 					return v, err
 				}
 			}
 			return nil, nil
 		}},
-		{name: "equals", min: 2, max: 2, eval: func(e *evaluator, args []any) (any, error) {
+		{name: "equals", min: 2, max: 2, nullable: true, eval: func(e *evaluator, args []any) (any, error) {
 			return equal(args[0], args[1]), nil
 		}},
 		{name: "less", min: 2, max: 2, eval: ordering(func(c int) bool { return c < 0 })},
@@ -53,14 +49,25 @@ func logicFunctions() []function {
 	}
 }
 
+// branch returns the argument of a call of if that its condition selects.
+func (e *evaluator) branch(c *call) (expression, error) {
+	condition, err := firstArg[bool](e, c)
+	if condition {
+		return c.args[1], err
+	}
+	return c.args[2], err
+}
+
 func toBool(_ *evaluator, args []any) (any, error) {
 	switch v := args[0].(type) {
 	case bool:
 		return v, nil
 	case int64:
 		return v != 0, nil
+	case float64:
+		return v != 0, nil
 	case string:
-		switch strings.ToLower(v) {
+		switch strings.ToLower(strings.TrimSpace(v)) {
 		case "true", "1":
 			return true, nil
 		case "false", "0":
@@ -151,8 +158,8 @@ func numberFunctions() []function {
 		})},
 		{name: "div", min: 2, max: 2, eval: division(func(a, b int64) int64 { return a / b })},
 		{name: "mod", min: 2, max: 2, eval: division(func(a, b int64) int64 { return a % b })},
-		{name: "min", min: 1, max: -1, eval: minOrMax(slices.Min)},
-		{name: "max", min: 1, max: -1, eval: minOrMax(slices.Max)},
+		{name: "min", min: 1, max: -1, eval: minOrMax(-1)},
+		{name: "max", min: 1, max: -1, eval: minOrMax(1)},
 		{name: "int", min: 1, max: 1, eval: func(_ *evaluator, args []any) (any, error) {
 			switch v := args[0].(type) {
 			case int64:
@@ -208,8 +215,9 @@ func division(op func(a, b int64) int64) evalFunc {
 	})
 }
 
-// minOrMax implements min and max, over a single array or over all arguments.
-func minOrMax(pick func([]int64) int64) evalFunc {
+// minOrMax implements min and max, over a single array or over all arguments. A number is better than another
+// if comparing them gives sign.
+func minOrMax(sign int) evalFunc {
 	return func(_ *evaluator, args []any) (any, error) {
 		if a, ok := args[0].([]any); ok && len(args) == 1 {
 			args = a
@@ -217,10 +225,15 @@ func minOrMax(pick func([]int64) int64) evalFunc {
 		if len(args) == 0 {
 			return nil, failf("the array is empty")
 		}
-		numbers, err := allArgs[int64](args)
-		if err != nil {
-			return nil, err
+		best := args[0]
+		for i, v := range args {
+			if _, ok := number(v); !ok {
+				return nil, wrongType(args, i, "an int")
+			}
+			if order, _ := compare([]any{v, best}); order == sign {
+				best = v
+			}
 		}
-		return pick(numbers), nil
+		return best, nil
 	}
 }

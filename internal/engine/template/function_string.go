@@ -1,11 +1,11 @@
 package template
 
 import (
-	"bytes"
 	"encoding/json"
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
 	"unicode/utf8"
 )
 
@@ -16,8 +16,8 @@ func stringFunctions() []function {
 		}},
 		{name: "concat", min: 1, max: -1, eval: concat},
 		{name: "format", min: 1, max: -1, eval: format},
-		{name: "toLower", min: 1, max: 1, eval: onString(strings.ToLower)},
-		{name: "toUpper", min: 1, max: 1, eval: onString(strings.ToUpper)},
+		{name: "toLower", min: 1, max: 1, eval: onString(toLower)},
+		{name: "toUpper", min: 1, max: 1, eval: onString(toUpper)},
 		{name: "trim", min: 1, max: 1, eval: onString(strings.TrimSpace)},
 		{name: "substring", min: 2, max: 3, eval: substring},
 		{name: "replace", min: 3, max: 3, eval: replace},
@@ -31,6 +31,19 @@ func stringFunctions() []function {
 			return nil, failf("%s", s)
 		})},
 	}
+}
+
+// toLower and toUpper change the case as the invariant culture of .NET does, which maps no other letter to an ASCII i or s.
+func toLower(s string) string { return mapExcept(s, unicode.ToLower, "İ") }
+func toUpper(s string) string { return mapExcept(s, unicode.ToUpper, "ıſ") }
+
+func mapExcept(s string, change func(rune) rune, unchanged string) string {
+	return strings.Map(func(c rune) rune {
+		if c >= utf8.RuneSelf && strings.ContainsRune(unchanged, c) {
+			return c
+		}
+		return change(c)
+	}, s)
 }
 
 func onString(op func(string) string) evalFunc {
@@ -123,26 +136,13 @@ func formatItem(e *evaluator, b *strings.Builder, item string, args []any) error
 func formatValue(v any, form string) (string, error) {
 	switch v := v.(type) {
 	case *orderedMap, []any:
-		var b bytes.Buffer
-		err := writeJSON(&b, v, writeQuoted)
-		return b.String(), err
+		return strings.ReplaceAll(toString(v), `"`, "'"), nil
 	case int64, float64, json.Number:
 		if form != "" {
 			return formatNumber(v, form)
 		}
 	}
 	return toString(v), nil
-}
-
-var quoteEscape = strings.NewReplacer(`\`, `\\`, `'`, `\'`, "\n", `\n`, "\r", `\r`, "\t", `\t`)
-
-// writeQuoted writes a scalar as format does inside arrays and objects: as JSON with single quotes.
-func writeQuoted(b *bytes.Buffer, v any) error {
-	if s, ok := v.(string); ok {
-		b.WriteString("'" + quoteEscape.Replace(s) + "'")
-		return nil
-	}
-	return writeScalar(b, v)
 }
 
 func substring(_ *evaluator, args []any) (any, error) {
@@ -179,7 +179,8 @@ func replace(e *evaluator, args []any) (any, error) {
 	return strings.ReplaceAll(s[0], s[1], s[2]), nil
 }
 
-// split splits a string at a delimiter, or at any of an array of delimiters.
+// split splits a string at a delimiter, or at the first of an array of delimiters that matches. An empty array
+// means white space.
 func split(e *evaluator, args []any) (any, error) {
 	s, err := arg[string](args, 0)
 	if err != nil {
@@ -197,21 +198,29 @@ func split(e *evaluator, args []any) (any, error) {
 	var parts []any
 	start := 0
 	for i := 0; i < len(s); {
-		longest := 0
-		for _, d := range delims {
-			if strings.HasPrefix(s[i:], d) {
-				longest = max(longest, len(d))
-			}
-		}
-		if longest > 0 {
+		size := delimiterLength(s[i:], delims)
+		if size > 0 {
 			if err := e.checkBudget(4*elementBytes*len(parts), 1); err != nil {
 				return nil, err
 			}
-			parts, start = append(parts, s[start:i]), i+longest
+			parts, start = append(parts, s[start:i]), i+size
 		}
-		i += max(longest, 1)
+		i += max(size, 1)
 	}
 	return append(parts, s[start:]), nil
+}
+
+// delimiterLength returns the length of the delimiter at the start of s, or zero.
+func delimiterLength(s string, delimiters []string) int {
+	if c, size := utf8.DecodeRuneInString(s); len(delimiters) == 0 && unicode.IsSpace(c) {
+		return size
+	}
+	for _, d := range delimiters {
+		if d != "" && strings.HasPrefix(s, d) {
+			return len(d)
+		}
+	}
+	return 0
 }
 
 func join(a []any, sep string) (any, error) {
@@ -228,15 +237,15 @@ func stringPredicate(op func(s, a string) bool) evalFunc {
 
 // hasPrefixFold and hasSuffixFold ignore case, as the template language does.
 func hasPrefixFold(s, p string) bool {
-	return strings.HasPrefix(strings.ToLower(s), strings.ToLower(p))
+	return strings.HasPrefix(toLower(s), toLower(p))
 }
 func hasSuffixFold(s, p string) bool {
-	return strings.HasSuffix(strings.ToLower(s), strings.ToLower(p))
+	return strings.HasSuffix(toLower(s), toLower(p))
 }
 
 // like matches a pattern, ignoring case. * matches any string and ? matches one character.
 func like(s, pattern string) bool {
-	text, pat := []rune(strings.ToLower(s)), []rune(strings.ToLower(pattern))
+	text, pat := []rune(toLower(s)), []rune(toLower(pattern))
 	i, j, star, mark := 0, 0, -1, 0
 	for i < len(text) {
 		switch {

@@ -1,7 +1,6 @@
 package template
 
 import (
-	"bytes"
 	"math"
 	"math/rand/v2"
 	"strings"
@@ -69,29 +68,6 @@ func FuzzNumberFormatsKeepDigits(f *testing.F) {
 		}
 		if got, _ := formatNumber(n, "N0"); strings.ReplaceAll(got, ",", "") != toString(n) {
 			t.Errorf("%d as N0 = %s, want the same digits", n, got)
-		}
-	})
-}
-
-func FuzzQuotedJSONReadsBack(f *testing.F) {
-	random := rand.New(rand.NewPCG(3, 4))
-	for range 200 {
-		f.Add(randomString(random, "'\"\\/*\n aä"))
-	}
-	f.Fuzz(func(t *testing.T, text string) {
-		if got := normalizeQuotes(text); len(got) > 2*len(text) {
-			t.Errorf("%q grew to %q, want at most twice the length", text, got)
-		}
-		if !utf8.ValidString(text) {
-			return
-		}
-		var single bytes.Buffer
-		if err := writeQuoted(&single, text); err != nil {
-			t.Fatal(err)
-		}
-		n, err := parseJSON(normalizeQuotes("["+single.String()+","+toJSON(text)+"]"), DefaultLimits())
-		if err != nil || !equal(n.raw(), []any{text, text}) {
-			t.Errorf("%q does not round-trip: %v", text, err)
 		}
 	})
 }

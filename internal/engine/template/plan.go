@@ -367,8 +367,8 @@ func (p *Plan) Known(r *Resource) (props map[string]any, unknown []string, err e
 	return props, unknown, err
 }
 
-// Properties evaluates the properties of a resource whose dependencies have been deployed. The caller owns the
-// returned map.
+// Properties evaluates the properties of a resource whose dependencies have been deployed. Those that are null
+// are absent. The caller owns the returned map.
 func (p *Plan) Properties(r *Resource, rt Runtime) (map[string]any, error) {
 	p.beginEvaluation(&r.charged.body)
 	defer p.endEvaluation(&r.charged.body)
@@ -378,6 +378,7 @@ func (p *Plan) Properties(r *Resource, rt Runtime) (map[string]any, error) {
 func (p *Plan) properties(e *evaluator, r *Resource) (map[string]any, error) {
 	e.resource = r
 	props, err := p.object(e, r.n.get("properties"))
+	omitNulls(r, props, e.unknown)
 	return props, p.publicError(err)
 }
 

@@ -41,11 +41,5 @@ func (c *Calculator) Call(name string, args ...any) (any, error) {
 	return v, nil
 }
 
-// ParseValue reads JSON as the function json does, which allows comments and single quotes.
-func ParseValue(text string) (any, error) {
-	n, err := parseJSON(normalizeQuotes(text), DefaultLimits())
-	if err != nil {
-		return nil, err
-	}
-	return n.raw(), nil
-}
+// ParseValue reads JSON as leniently as the function json does.
+func ParseValue(text string) (any, error) { return parseLenientJSON(text, DefaultLimits()) }

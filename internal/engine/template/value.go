@@ -281,7 +281,30 @@ func toString(v any) string {
 	case int64:
 		return strconv.FormatInt(v, 10)
 	case float64:
-		return strconv.FormatFloat(v, 'g', -1, 64)
+		return floatText(v)
 	}
-	return toJSON(v)
+	var b bytes.Buffer
+	_ = writeJSON(&b, v, writeTypedScalar) // Only infinities fail to encode, and templates cannot produce them.
+	return b.String()
+}
+
+// floatText writes a number as .NET does: 1234567.5, 0.0001, 1E-05 and 1E+15.
+func floatText(f float64) string {
+	if size := math.Abs(f); size >= 1e15 || size != 0 && size < 1e-4 {
+		return strconv.FormatFloat(f, 'E', -1, 64)
+	}
+	return strconv.FormatFloat(f, 'f', -1, 64)
+}
+
+// writeTypedScalar is like writeScalar, but writes a whole number of the type float as 1.0.
+func writeTypedScalar(b *bytes.Buffer, v any) error {
+	f, ok := v.(float64)
+	if !ok {
+		return writeScalar(b, v)
+	}
+	text := floatText(f)
+	if b.WriteString(text); !strings.ContainsAny(text, ".E") {
+		b.WriteString(".0")
+	}
+	return nil
 }

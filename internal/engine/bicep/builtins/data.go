@@ -6,13 +6,15 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
+	"strconv"
+	"strings"
 	"unicode/utf16"
 	"unicode/utf8"
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/engine/template"
 )
 
@@ -95,21 +97,38 @@ func (r *yamlReader) value(n *yaml.Node, depth int) any {
 		}
 		return items
 	}
-	var scalar any
-	if n.ShortTag() == "!!str" || n.Decode(&scalar) != nil {
+	return yamlScalar(n)
+}
+
+// These are the numbers of YAML 1.2. The YAML library also reads those of 1.1, where a leading zero means octal.
+var (
+	yamlDecimal  = lazyregexp.New(`^[-+]?[0-9][0-9_]*$`)
+	yamlPrefixed = lazyregexp.New(`^0(x[0-9a-fA-F_]+|o[0-7_]+)$`)
+	yamlFloat    = lazyregexp.New(`^[-+]?(\.[0-9]+|[0-9]+(\.[0-9]*)?)([eE][-+]?[0-9]+)?$`)
+)
+
+// yamlScalar returns the value of a scalar. A number that a template cannot hold remains text.
+func yamlScalar(n *yaml.Node) any {
+	var v any
+	var err error
+	switch tag, digits := n.ShortTag(), strings.ReplaceAll(n.Value, "_", ""); {
+	case tag == "!!null" || tag == "!!bool":
+		err = n.Decode(&v)
+	case tag != "!!int" && tag != "!!float":
+		return n.Value
+	case yamlDecimal().MatchString(n.Value):
+		v, err = strconv.ParseInt(digits, 10, 64)
+	case yamlPrefixed().MatchString(n.Value):
+		v, err = strconv.ParseInt(digits, 0, 64)
+	case yamlFloat().MatchString(n.Value):
+		v, err = strconv.ParseFloat(n.Value, 64)
+	default:
 		return n.Value
 	}
-	switch v := scalar.(type) {
-	case nil, bool, int64:
-		return v
-	case int:
-		return int64(v)
-	case float64:
-		if !math.IsInf(v, 0) && !math.IsNaN(v) {
-			return v
-		}
+	if err != nil {
+		return n.Value
 	}
-	return n.Value
+	return v
 }
 
 func (r *yamlReader) mapping(n *yaml.Node, depth int) any {
