@@ -143,3 +143,7 @@ func TestLargeUnionKeepsItsType(t *testing.T) {
 		"other kind":  {zones + "output o int = wanted ?? 'z1'", "BCP033 wanted ?? 'z1'"},
 	}.run(t)
 }
+
+func TestReduceOfNoItemsIsNotTakenForAString(t *testing.T) {
+	errorCases{"sum of sums": {"var a = reduce([1, 2], reduce([], 1, (a, x) => a + x), (a, x) => a + x)", ""}}.run(t)
+}

@@ -27,6 +27,7 @@ func TestFunctionsMatchMicrosoftsEvaluator(t *testing.T) {
 		`createArray(max(json('[1,2.5]')),min(json('1e21'),7))`:  `[2.5,7]`,
 		`json('[1.0,1.5e+2]')`:                                   `[1.0,150.0]`,
 		`format('{0} {1}',json('1234567.891'),json('1e21'))`:     `1234567.891 1E+21`,
+		`format('{0:E2}',json('1e21'))`:                          `1.00E+021`,
 		`format('{0}',json('0.00001'))`:                          `1E-05`,
 		`format('{0}',createObject('it''s','"'))`:                `{'it's':'\''}`,
 		`base64ToString('YW Jj')`:                                `abc`,

@@ -23,7 +23,7 @@ type decimal struct {
 // decimalOf converts a number.
 func decimalOf(v any) decimal {
 	text, negative := strings.CutPrefix(toString(v), "-")
-	text, exponent, _ := strings.Cut(text, "e")
+	text, exponent, _ := strings.Cut(text, "E")
 	whole, fraction, _ := strings.Cut(text, ".")
 	power, _ := strconv.Atoi(exponent) // A missing exponent is zero.
 	digits := strings.TrimLeft(whole+fraction, "0")

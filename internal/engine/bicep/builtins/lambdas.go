@@ -65,7 +65,7 @@ func reducer(before []types.Type) types.Type {
 
 // kindOf returns string, int, bool, array or object if all values of t are of that kind, and otherwise any.
 func kindOf(t types.Type) types.Type {
-	if t != types.Any {
+	if t != types.Any && t != types.Never {
 		for _, kind := range []types.Type{types.String, types.Int, types.Bool, types.Array, types.Object} {
 			if types.Assignable(types.NonNull(t), kind) {
 				return kind
