@@ -39,6 +39,7 @@ var suites = []suite{
 	{"lint", 0, annotated{azureTypes: true, linter: true}.run},
 	{"edits", 95, singleEdits},
 	{"generated", 95, generatedPrograms},
+	{"expressions", 100, generatedExpressions},
 }
 
 // session holds the options of a run and what its suites share.
@@ -48,6 +49,7 @@ type session struct {
 	verbose      bool
 	record       string
 	programs     int
+	expressions  int
 	seed         uint64
 	real         *realbicep.Compiler
 	azure        *typeindex.Extension
@@ -65,9 +67,10 @@ func main() {
 	flag.IntVar(&s.show, "show", 25, "print at most this many differences per suite")
 	flag.IntVar(&s.edits, "edits", 2000, "make this many single edits")
 	flag.IntVar(&s.programs, "programs", 10_000, "generate this many programs")
+	flag.IntVar(&s.expressions, "expressions", 20_000, "evaluate this many expressions")
 	flag.StringVar(&s.record, "record", "", "write the outcomes of the generated programs that agree to this `file`")
 	flag.Uint64Var(&s.seed, "seed", 1, "seed of the random inputs")
-	flag.BoolVar(&s.verbose, "v", false, "also print the differences that Azure's types remove")
+	flag.BoolVar(&s.verbose, "v", false, "also print the differences that Azure's types remove, or that are on purpose")
 	flag.Parse()
 	if err := s.run(*only); err != nil {
 		fmt.Fprintln(os.Stderr, err)

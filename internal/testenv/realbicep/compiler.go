@@ -127,7 +127,11 @@ func (c *Compiler) build(path string, keepCaches bool) (Answer, error) {
 		Output, Log, Crash string
 		Elapsed            time.Duration
 	}
-	request := map[string]any{"Args": []string{"build", path, "--stdout", "--no-restore"}, "KeepCaches": keepCaches}
+	command := "build"
+	if filepath.Ext(path) == ".bicepparam" {
+		command = "build-params"
+	}
+	request := map[string]any{"Args": []string{command, path, "--stdout", "--no-restore"}, "KeepCaches": keepCaches}
 	if err := errors.Join(json.NewEncoder(c.requests).Encode(request), c.answers.Decode(&reply)); err != nil {
 		return Answer{}, fmt.Errorf("the real Bicep compiler stopped while building %s: %w", path, errors.Join(err, c.Close()))
 	}
@@ -146,6 +150,10 @@ func (c *Compiler) build(path string, keepCaches bool) (Answer, error) {
 
 // BuildFiles compiles "main.bicep" among the given files. The answer is cached on disk by their content.
 func (c *Compiler) BuildFiles(files map[string]string) (Answer, error) {
+	return c.buildAmong(files, "main.bicep")
+}
+
+func (c *Compiler) buildAmong(files map[string]string, entry string) (Answer, error) {
 	return c.cached(fmt.Sprintf("%q", files), func() (Answer, error) {
 		dir, err := os.MkdirTemp("", "real-bicep-")
 		if err != nil {
@@ -155,7 +163,7 @@ func (c *Compiler) BuildFiles(files map[string]string) (Answer, error) {
 		if err := writeFiles(dir, files); err != nil {
 			return Answer{}, err
 		}
-		return c.build(filepath.Join(dir, "main.bicep"), true)
+		return c.build(filepath.Join(dir, entry), true)
 	})
 }
 
