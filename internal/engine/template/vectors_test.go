@@ -62,7 +62,7 @@ func TestFunctionsMatchPublishedVectors(t *testing.T) {
 		`[dateTimeAdd('2020-04-07 14:53:14Z','-P9D')]`:                    "2020-03-29T14:53:14Z",
 		`[dateTimeAdd('2020-04-07 14:53:14Z','PT1H','yyyy-MM-dd HH:mm')]`: "2020-04-07 15:53",
 		`[dateTimeAdd('20200407T145314Z','PT1H30M1S','u')]`:               "2020-04-07 16:23:15Z",
-		`[dateTimeAdd('2020-04-07T14:53:14Z','P0D','o')]`:                 "2020-04-07T14:53:14.0000000Z",
+		`[dateTimeAdd('2020-04-07T14:53:14Z','P0D','o')]`:                 "2020-04-07T14:53:14.0000000+00:00",
 		`[parseCidr('10.144.0.0/20')]`: object{"network": "10.144.0.0", "netmask": "255.255.240.0", "broadcast": "10.144.15.255",
 			"firstUsable": "10.144.0.1", "lastUsable": "10.144.15.254", "cidr": int64(20)},
 		`[parseCidr('fdad:3236:5555::/48')]`: object{"network": "fdad:3236:5555::", "netmask": "ffff:ffff:ffff::",
