@@ -100,6 +100,8 @@ func (p *Publisher) push(ctx context.Context, r Reference, format artifactFormat
 		return "", err
 	}
 	desc := content.NewDescriptorFromBytes(ocispec.MediaTypeImageManifest, raw)
+	// Quay creates a repository when it issues a token for pushing, and until then refuses to say that a tag is missing.
+	ctx = auth.AppendRepositoryScope(ctx, ref, auth.ActionPull, auth.ActionPush)
 	existing, err := repo.Resolve(ctx, ref.Reference)
 	switch {
 	case err == nil && existing.Digest == desc.Digest:

@@ -24,6 +24,7 @@ import (
 	"oras.land/oras-go/v2/registry/remote"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/platform/httpclient"
 )
 
 // Cosign has two formats. Version 2 stores a signed payload under the tag sha256-<digest>.sig. Version 3 stores a
@@ -96,8 +97,7 @@ func verifySignature(ctx context.Context, repo *remote.Repository, artifact ocis
 		err = v.search(ctx, tagged)
 	}
 	if err == nil || errors.Is(err, errdef.ErrNotFound) {
-		// Not every registry reports the artifact type of a referrer, so the list is not filtered.
-		err = repo.Referrers(ctx, artifact, "", func(referrers []ocispec.Descriptor) error { return v.search(ctx, referrers...) })
+		err = v.searchReferrers(ctx, artifact)
 	}
 	problem := "has no signature"
 	switch {
@@ -113,6 +113,25 @@ func verifySignature(ctx context.Context, repo *remote.Repository, artifact ocis
 	ref := repo.Reference
 	return core.Errorf(core.CodeRecipeDownload, "%s %s: if you trust its content, sign it with `cosign sign --key <key> %s/%s@%s`",
 		ref, problem, ref.Registry, ref.Repository, artifact.Digest).WithTarget(ref.String())
+}
+
+// searchReferrers searches the artifacts that refer to the signed one. Some registries without the referrers API answer
+// with something other than 404, such as GHCR with a redirect to a web page, so any failure leads to the fallback tag.
+func (v *verifier) searchReferrers(ctx context.Context, artifact ocispec.Descriptor) error {
+	listed := false
+	search := func(referrers []ocispec.Descriptor) error {
+		listed = true
+		return v.search(ctx, referrers...)
+	}
+	// Not every registry reports the artifact type of a referrer, so the list is not filtered.
+	err := v.repo.Referrers(ctx, artifact, "", search)
+	if err == nil || listed || v.repo.SetReferrersCapability(false) != nil {
+		return err
+	}
+	if tagErr := v.repo.Referrers(ctx, artifact, "", search); listed || errors.Is(err, httpclient.ErrRefused) {
+		return tagErr
+	}
+	return err // The artifact may have a signature that only the API lists.
 }
 
 // search returns errVerified if a layer of one of the manifests is a valid signature.
