@@ -21,9 +21,17 @@ type Backend struct {
 	Namespace      string `json:"namespace,omitempty"`
 }
 
+// Encryption says how S3 must encrypt the state. It is not part of a [Backend], because a change does not move the state.
+type Encryption struct {
+	// Encrypt asks for a key that S3 manages, unless KMSKeyID names one.
+	Encrypt  bool   `json:"encrypt,omitempty"`
+	KMSKeyID string `json:"kmsKeyId,omitempty"`
+}
+
 // BackendAccess is a backend with the means to use it. It must not be logged, or stored unsealed.
 type BackendAccess struct {
 	Backend
+	Encryption
 	Credentials map[string]string `json:"credentials,omitempty"`
 	// Guard limits the Kubernetes Secrets that the authors of the settings may use. It is never stored.
 	Guard extension.Guard `json:"-"`
@@ -38,13 +46,14 @@ func (c *Config) Backend(ctx context.Context) (b BackendAccess, err error) {
 	var settings struct {
 		Backend struct {
 			Backend
+			Encryption
 			Secret string `json:"secret"`
 		} `json:"backend"`
 	}
 	if err := s.decode(s.settings, &settings); err != nil || settings.Backend.Backend == (Backend{}) {
 		return b, err
 	}
-	b.Backend = settings.Backend.Backend
+	b.Backend, b.Encryption = settings.Backend.Backend, settings.Backend.Encryption
 	secret := settings.Backend.Secret
 	required, known := map[string][][2]string{
 		"s3":         {{"bucket", b.Bucket}, {"region", b.Region}, {"secret", secret}},
@@ -54,6 +63,9 @@ func (c *Config) Backend(ctx context.Context) (b BackendAccess, err error) {
 	}[b.Type]
 	if !known {
 		return b, s.invalid("backend.type must be s3, azurerm, gcs or kubernetes")
+	}
+	if b.Type != "s3" && b.Encryption != (Encryption{}) {
+		return b, s.invalid("backend.encrypt and backend.kmsKeyId apply only to a backend of type s3")
 	}
 	for _, field := range required {
 		if field[1] == "" {

@@ -143,6 +143,8 @@ types:
                 storageAccountName: {type: string}
                 containerName: {type: string}
                 keyPrefix: {type: string}
+                encrypt: {type: boolean, description: Ask S3 to encrypt the state with a key that it manages.}
+                kmsKeyId: {type: string, description: Ask S3 to encrypt the state with this KMS key.}
                 cluster: {type: string}
                 namespace: {type: string}
               required: [type]

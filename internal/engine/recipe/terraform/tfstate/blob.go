@@ -38,6 +38,7 @@ type blob struct {
 	backend      string
 	url, lockURL string
 	authorize    authorizer
+	encryption   recipeconfig.Encryption
 	// current holds the headers that describe the object, or nil if it does not exist.
 	current http.Header
 }
@@ -51,7 +52,7 @@ type credentials map[string]string
 func (c credentials) get(key string) string { return strings.TrimSpace(c[key]) }
 
 func (m *Manager) openBlob(ctx context.Context, b recipeconfig.BackendAccess, workspace string) (_ *blob, err error) {
-	o := &blob{client: m.client, backend: b.Type}
+	o := &blob{client: m.client, backend: b.Type, encryption: b.Encryption}
 	locate := func(defaultEndpoint, bucket string) string {
 		return strings.TrimRight(cmp.Or(b.Endpoint, defaultEndpoint), "/") +
 			httpbinding.EscapePath("/"+bucket+"/"+objectKey(b.Backend, workspace), false)
@@ -152,13 +153,20 @@ func (o *blob) request(ctx context.Context, method, address string, body []byte)
 	if o.backend == "azurerm" {
 		r.Header.Set("X-Ms-Blob-Type", "BlockBlob")
 	}
+	if key := o.encryption.KMSKeyID; key != "" {
+		r.Header.Set("X-Amz-Server-Side-Encryption", "aws:kms")
+		r.Header.Set("X-Amz-Server-Side-Encryption-Aws-Kms-Key-Id", key)
+	} else if o.encryption.Encrypt {
+		r.Header.Set("X-Amz-Server-Side-Encryption", "AES256")
+	}
 	switch {
 	case o.backend == "gcs":
 		r.Header.Set("X-Goog-If-Generation-Match", cmp.Or(o.current.Get("X-Goog-Generation"), "0"))
 	case o.current == nil:
 		r.Header.Set("If-None-Match", "*")
 	default:
-		r.Header.Set("If-Match", o.current.Get("ETag"))
+		// A proxy that compresses a response marks its ETag as weak, and a weak one never satisfies If-Match.
+		r.Header.Set("If-Match", strings.TrimPrefix(o.current.Get("ETag"), "W/"))
 	}
 	return r, o.authorize(r, body)
 }
@@ -171,6 +179,7 @@ func (o *blob) send(ctx context.Context, method, address string, body []byte) (h
 		if err != nil {
 			return nil, nil, err
 		}
+		r.Header.Set("Accept-Encoding", "identity") // It is not signed, because proxies change it.
 		response, err := o.client.Do(r)
 		if err != nil {
 			return nil, nil, httpclient.Explain(err)
@@ -188,6 +197,9 @@ func (o *blob) send(ctx context.Context, method, address string, body []byte) (h
 			return nil, nil, nil
 		case status == http.StatusPreconditionFailed, status == http.StatusConflict:
 			return nil, nil, errors.New("another program has changed or locked it")
+		case status == http.StatusForbidden && method == http.MethodPut && o.backend == "s3":
+			return nil, nil, fmt.Errorf("the service responded with %s: allow the key to write, and set backend.encrypt or "+
+				"backend.kmsKeyId as the bucket's policy demands", httpclient.Status(status))
 		case status < http.StatusInternalServerError && status != http.StatusTooManyRequests,
 			attempt == blobAttempts, core.Sleep(ctx, backoff.Delay(attempt-1)) != nil:
 			return nil, nil, fmt.Errorf("the service responded with %s", httpclient.Status(status))

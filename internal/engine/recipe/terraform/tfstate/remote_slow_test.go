@@ -66,7 +66,7 @@ func TestStateInS3(t *testing.T) {
 		}
 		return conn.Close()
 	})
-	settings := `"type":"s3","bucket":"states","region":"us-east-1","keyPrefix":"team a+b","endpoint":"http://` + address + `"`
+	settings := `"type":"s3","bucket":"states","region":"us-east-1","keyPrefix":"team a+b","kmsKeyId":"k","endpoint":"http://` + address + `"`
 	f.configure(settings, credentials{"accessKeyId": "user", "secretAccessKey": "wrong"})
 	if _, err := f.manager.Open(t.Context(), f.run); !core.IsCode(err, CodeBackend) || len(f.run.Previous) > 0 {
 		t.Fatalf("with a wrong key: %v", err)
