@@ -43,8 +43,15 @@ variable "storageClass" {
   default     = ""
 }
 
+variable "openShift" {
+  description = "Whether the cluster assigns the user and group ids of the pods."
+  type        = bool
+  default     = false
+}
+
 locals {
-  user              = try(local.server.user, 999)
+  user              = var.openShift ? null : try(local.server.user, 999)
+  memory_volumes    = try(local.server.shared_memory, false) ? ["shm"] : []
   shell             = try(local.server.shell, "bash")
   image             = try(local.server.image, var.image)
   fixed_primary     = try(local.server.fixed_primary, false)
@@ -288,12 +295,26 @@ resource "kubernetes_stateful_set_v1" "server" {
             name       = "data"
             mount_path = "/data"
           }
+          dynamic "volume_mount" {
+            for_each = local.memory_volumes
+            content {
+              name       = volume_mount.value
+              mount_path = "/dev/shm"
+            }
+          }
         }
         dynamic "volume" {
           for_each = var.storage == "" ? ["data"] : []
           content {
             name = volume.value
             empty_dir {}
+          }
+        }
+        dynamic "volume" {
+          for_each = local.memory_volumes
+          content {
+            name = volume.value
+            empty_dir { medium = "Memory" }
           }
         }
       }

@@ -12,6 +12,7 @@ locals {
     port              = 5432
     memory            = { S = "256Mi", M = "1Gi", L = "2Gi" }
     fixed_primary     = true
+    shared_memory     = true
     started_command   = "pg_isready -q -h 127.0.0.1 -U postgres"
     supplied_password = try(local.properties.password, "")
     settings = {

@@ -19,6 +19,10 @@ parameters:
     type: string
     defaultValue: ""
     metadata: {description: "Storage class of the volumes. If empty, the cluster's default is used."}
+  openShift:
+    type: bool
+    defaultValue: false
+    metadata: {description: Whether the cluster assigns the user and group ids of the pods.}
   generated:
     type: securestring
     defaultValue: "[concat(newGuid(), newGuid())]"
@@ -38,6 +42,7 @@ variables:
   user: 999
   shell: bash
   fixedPrimary: false # whether only the first pod accepts writes
+  sharedMemory: false # whether it needs more than the 64 MB that a container has in /dev/shm
   startedCommand: test -e /tmp/started
   suppliedPassword: ""
   suppliedSecrets: {} # environment variables from the user's Secrets
@@ -86,13 +91,9 @@ variables:
     requests: {cpu: 50m, memory: "[coalesce(tryGet(variables('memory'), variables('size')), variables('memory').S)]"}
   portProbe: {tcpSocket: {port: "[variables('port')]"}, periodSeconds: 2}
   scriptProbe: {exec: {command: [bash, -c, "[variables('scripts').ready]"]}, periodSeconds: 3, timeoutSeconds: 15}
-  podSecurity:
-    runAsNonRoot: true
-    runAsUser: "[variables('user')]"
-    runAsGroup: "[variables('user')]"
-    fsGroup: "[variables('user')]"
-    fsGroupChangePolicy: OnRootMismatch
-    seccompProfile: {type: RuntimeDefault}
+  podIds: {runAsUser: "[variables('user')]", runAsGroup: "[variables('user')]", fsGroup: "[variables('user')]"}
+  podLimits: {runAsNonRoot: true, fsGroupChangePolicy: OnRootMismatch, seccompProfile: {type: RuntimeDefault}}
+  podSecurity: "[union(variables('podLimits'), if(parameters('openShift'), createObject(), variables('podIds')))]"
   containerSecurity: {allowPrivilegeEscalation: false, runAsNonRoot: true, capabilities: {drop: [ALL]}}
   claimSpec: >-
     [union(createObject('accessModes', createArray('ReadWriteOnce')),
@@ -102,6 +103,9 @@ variables:
     - metadata: {name: data, namespace: "[parameters('context').runtime.kubernetes.namespace]"}
       spec: "[union(variables('claimSpec'), variables('dataSize'))]"
   ephemeralVolumes: [{name: data, emptyDir: {}}]
+  memoryVolumes: [{name: shm, emptyDir: {medium: Memory}}]
+  dataMounts: [{name: data, mountPath: /data}]
+  memoryMounts: [{name: shm, mountPath: /dev/shm}]
 resources:
   secret:
     import: kubernetes
@@ -195,8 +199,10 @@ resources:
                   failureThreshold: 86400
                 readinessProbe: "[if(variables('hasPeers'), variables('scriptProbe'), variables('portProbe'))]"
                 securityContext: "[variables('containerSecurity')]"
-                volumeMounts: [{name: data, mountPath: /data}]
-            volumes: "[if(empty(parameters('storage')), variables('ephemeralVolumes'), createArray())]"
+                volumeMounts: "[concat(variables('dataMounts'), if(variables('sharedMemory'), variables('memoryMounts'), createArray()))]"
+            volumes: >-
+              [concat(if(empty(parameters('storage')), variables('ephemeralVolumes'), createArray()),
+              if(variables('sharedMemory'), variables('memoryVolumes'), createArray()))]
 outputs:
   result:
     type: secureObject

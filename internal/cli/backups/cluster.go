@@ -164,7 +164,12 @@ func (c *Cluster) List(ctx context.Context, namespace string, in Location, serve
 	if err := c.checkRights(ctx, namespace); err != nil {
 		return nil, err
 	}
-	job := newJob(namespace, in.ListPod(server))
+	pod := in.ListPod(server)
+	if _, err := c.typed.Discovery().ServerResourcesForGroupVersion("security.openshift.io/v1"); err == nil {
+		security := pod.Spec.SecurityContext // OpenShift refuses ids that it has not assigned.
+		security.RunAsUser, security.RunAsGroup, security.SupplementalGroups = nil, nil, nil
+	}
+	job := newJob(namespace, pod)
 	job.GenerateName, job.Spec.ActiveDeadlineSeconds = "radial-backup-list-", new(int64(deadlineSeconds))
 	job.Spec.TTLSecondsAfterFinished = new(int32(60)) // Only this command needs its log, and its pod keeps a claim in use.
 	log, err := c.run(ctx, job, "listing the backups in "+in.String())

@@ -6,6 +6,7 @@ variables:
   port: 5432
   memory: {S: 256Mi, M: 1Gi, L: 2Gi}
   fixedPrimary: true
+  sharedMemory: true
   startedCommand: pg_isready -q -h 127.0.0.1 -U postgres
   suppliedPassword: "[coalesce(tryGet(variables('properties'), 'password'), '')]"
   settings:
