@@ -12,6 +12,20 @@ image:
 # Name of this cluster in resource IDs and environments.
 cluster: local
 
+# Certificates of private CAs, in PEM format, that all programs trust in addition to the public ones. Pass the file with
+# --set-file privateCA=FILE. See docs/operate/company-clusters.md for this value and the next two.
+privateCA: ""
+
+# The proxy through which all programs make requests to hosts outside the cluster.
+proxy:
+  # For example, http://proxy.example.com:3128.
+  url: ""
+  # Further hosts, .domains and CIDRs that are reached directly.
+  noProxy: []
+
+# Let OpenShift assign the user and group ids of the pods. This turns off workers.sandbox.separateUser.
+openShift: false
+
 # The Recipe CRD. Uninstalling the release deletes neither the CRD nor existing Recipes.
 crds:
   install: true
@@ -51,7 +65,8 @@ server:
     enabled: false
   resources:
     requests: {cpu: 100m, memory: 128Mi}
-    limits: {memory: 512Mi}
+    # auto is 512Mi, plus 1Gi for each of terraform.concurrency if Terraform is enabled.
+    limits: {memory: auto}
   podDisruptionBudget:
     # Applies only with more than one replica.
     maxUnavailable: 1
@@ -109,7 +124,8 @@ workers:
   replicas: 2
   resources:
     requests: {cpu: 100m, memory: 128Mi}
-    limits: {memory: 512Mi}
+    # auto is 512Mi, plus 1Gi for each of terraform.concurrency if Terraform is enabled.
+    limits: {memory: auto}
   podDisruptionBudget:
     maxUnavailable: 1
   nodeSelector: {}
@@ -123,7 +139,7 @@ terraform:
   enabled: false
   # Name or path of the program. To use Terraform instead of OpenTofu, add it to workers.image.
   program: tofu
-  # Maximum number of concurrent runs per pod. Providers use the server container's memory, so raise its limit with this.
+  # Maximum number of concurrent runs per pod. They use the memory of the server's container.
   concurrency: 2
   # Size limit of the volume for downloaded providers and working directories.
   cacheSize: 10Gi
@@ -149,7 +165,7 @@ dynamicrp:
       existingClaim: ""
     # Registries that have no TLS, each HOST[:PORT].
     plainHTTPRegistries: []
-    # Additional environment variables, such as HTTPS_PROXY.
+    # Additional environment variables.
     env: []
 
 # The control plane's database.
@@ -178,6 +194,10 @@ keys:
 controller:
   enabled: true
   replicas: 2
+  # Use the network of the nodes, if the API server cannot reach the webhook at the addresses of pods. Each replica then
+  # needs a node of its own on which the ports are free, and the namespace must allow the privileged Pod Security Standard.
+  hostNetwork: false
+  ports: {webhook: 9443, health: 8081, metrics: 9090}
   log:
     level: info
     format: json
@@ -268,6 +288,9 @@ networkPolicy:
   metrics: []
   # Peers that may reach the controller's webhook, which must include the API server. Empty allows all.
   webhook: []
+  # Keep the server, the workers and the programs of recipes from the metadata services of clouds. It applies even if
+  # enabled is false.
+  blockMetadata: false
 
 monitoring:
   # serviceMonitor and rules require the Prometheus Operator.

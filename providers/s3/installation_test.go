@@ -61,8 +61,9 @@ func TestManifestsConfigureUnprivilegedProvider(t *testing.T) {
 		}
 		from = append(from, e.ConfigMapRef.Name)
 	}
-	if !slices.Equal(from, []string{v1alpha1.ProviderConfigMap, settings.Name}) || len(c.Env) != 0 {
-		t.Errorf("got envFrom %v and env %v, want only the two ConfigMaps", from, c.Env)
+	if !slices.Equal(from, []string{v1alpha1.ProviderConfigMap, settings.Name, "radial-network"}) ||
+		len(c.Env) != 1 || c.Env[0].Name != "NO_PROXY" {
+		t.Errorf("got envFrom %v and env %v, want only the three ConfigMaps and NO_PROXY", from, c.Env)
 	}
 	flags := flag.NewFlagSet("", flag.ContinueOnError)
 	new(Config).flags(flags)

@@ -36,11 +36,18 @@ Kubernetes version decides.
 {{- end -}}
 {{- end -}}
 
+{{- /* radial.controllerPorts returns the controller's ports as YAML. The values lack them after an upgrade with --reuse-values. */ -}}
+{{- define "radial.controllerPorts" -}}
+{{- toYaml (merge (deepCopy (.Values.controller.ports | default dict)) (dict "webhook" 9443 "health" 8081 "metrics" 9090)) -}}
+{{- end -}}
+
 {{- define "radial.podSecurity" -}}
 runAsNonRoot: true
+{{- if not .Values.openShift }}
 runAsUser: 65532
 runAsGroup: 65532
 fsGroup: 65532
+{{- end }}
 seccompProfile: {type: RuntimeDefault}
 {{- end -}}
 

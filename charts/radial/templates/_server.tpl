@@ -61,6 +61,20 @@
 {{ toYaml $config }}
 {{- end -}}
 
+{{- /* radial.neededMemory is the memory in MiB for the server and its concurrent Terraform runs. */ -}}
+{{- define "radial.neededMemory" -}}
+{{- if (.Values.terraform).enabled }}{{ add 512 (mul 1024 (int .Values.terraform.concurrency)) }}{{ else }}512{{ end -}}
+{{- end -}}
+
+{{- /* radial.serverResources renders the resources of a server container, with the memory limit "auto" replaced. */ -}}
+{{- define "radial.serverResources" -}}
+{{- $resources := deepCopy (.resources | default dict) -}}
+{{- if eq (toString ($resources.limits).memory) "auto" -}}
+{{- $_ := set $resources.limits "memory" (print (include "radial.neededMemory" .root) "Mi") -}}
+{{- end -}}
+{{- toYaml $resources -}}
+{{- end -}}
+
 {{- /* radial.serverDeployment renders a server Deployment from a name, replicas, args and scheduling values. */ -}}
 {{- define "radial.serverDeployment" -}}
 {{- $root := .root -}}
@@ -113,8 +127,8 @@ spec:
         azure.workload.identity/skip-containers: buildkit
         eks.amazonaws.com/skip-containers: buildkit
         {{- end }}
-        {{- with $root.Values.server.podAnnotations }}
-        {{- toYaml . | nindent 8 }}
+        {{- with include "radial.podAnnotations" (dict "root" $root "annotations" $root.Values.server.podAnnotations) }}
+        {{- . | nindent 8 }}
         {{- end }}
     spec:
       serviceAccountName: radial-server
@@ -144,8 +158,8 @@ spec:
               valueFrom:
                 secretKeyRef: {name: {{ $root.Values.store.postgres.existingSecret }}, key: {{ $root.Values.store.postgres.key }}}
             {{- end }}
-            {{- with $root.Values.server.env }}
-            {{- toYaml . | nindent 12 }}
+            {{- with include "radial.env" (dict "root" $root "env" $root.Values.server.env) | trim }}
+            {{- . | nindent 12 }}
             {{- end }}
             {{- if $root.Values.services.enabled }}
             {{- include "radial.platformEnv" $root | nindent 12 }}
@@ -157,8 +171,8 @@ spec:
           lifecycle:
             # Allow time for the pod to be removed from the Service's endpoints.
             preStop: {sleep: {seconds: 5}}
-          resources: {{- toYaml .resources | nindent 12 }}
-          {{- if and $worker $root.Values.workers.sandbox.separateUser }}
+          resources: {{- include "radial.serverResources" . | nindent 12 }}
+          {{- if and $worker $root.Values.workers.sandbox.separateUser (not $root.Values.openShift) }}
           securityContext: {{- include "radial.workerSecurity" $root | nindent 12 }}
           {{- else }}
           securityContext: {{- include "radial.containerSecurity" $root | nindent 12 }}
@@ -166,6 +180,7 @@ spec:
           volumeMounts:
             - {name: config, mountPath: /etc/radial/config, readOnly: true}
             - {name: tmp, mountPath: /tmp}
+            {{- if $root.Values.privateCA }}{{ include "radial.privateCAMount" . | nindent 12 }}{{ end }}
             {{- if $sqlite }}
             - {name: store, mountPath: /var/lib/radial}
             {{- end }}
@@ -187,9 +202,10 @@ spec:
             - {name: cluster-{{ .name }}, mountPath: /etc/radial/clusters/{{ .name }}, readOnly: true}
             {{- end }}
             {{- with $worker }}{{ include "radial.workerMounts" . | trim | nindent 12 }}{{ end }}
-        {{- with $worker.buildkit }}{{ include "radial.buildkitContainer" . | nindent 8 }}{{ end }}
+        {{- with $worker.buildkit }}{{ include "radial.buildkitContainer" (dict "root" $root "buildkit" .) | nindent 8 }}{{ end }}
       volumes:
         {{- with $worker }}{{ include "radial.workerVolumes" . | trim | nindent 8 }}{{ end }}
+        {{- if $root.Values.privateCA }}{{ include "radial.privateCAVolume" . | nindent 8 }}{{ end }}
         - name: config
           configMap: {name: radial-server}
         {{- range $root.Values.server.memberClusters }}

@@ -70,7 +70,7 @@ capabilities: {drop: [ALL], add: [CHOWN, DAC_OVERRIDE, FOWNER, KILL, SETGID, SET
 {{- end }}
 {{- end -}}
 
-{{- /* The following templates take dynamicrp.buildkit. */ -}}
+{{- /* radial.buildkitConfig takes dynamicrp.buildkit. */ -}}
 {{- define "radial.buildkitConfig" -}}
 [worker.oci]
   enabled = true
@@ -86,6 +86,8 @@ capabilities: {drop: [ALL], add: [CHOWN, DAC_OVERRIDE, FOWNER, KILL, SETGID, SET
 {{- end -}}
 
 {{- define "radial.buildkitContainer" -}}
+{{- $root := .root -}}
+{{- with .buildkit -}}
 - name: buildkit
   image: {{ quote .image }}
   args:
@@ -93,8 +95,8 @@ capabilities: {drop: [ALL], add: [CHOWN, DAC_OVERRIDE, FOWNER, KILL, SETGID, SET
     - --config=/etc/buildkit/buildkitd.toml
     # An unprivileged container cannot mount a separate /proc for each build step.
     - --oci-worker-no-process-sandbox
-  {{- with .env }}
-  env: {{- toYaml . | nindent 4 }}
+  {{- with include "radial.env" (dict "root" $root "env" .env) | trim }}
+  env: {{- . | nindent 4 }}
   {{- end }}
   startupProbe:
     exec: {command: [buildctl, "--addr=unix:///run/radial-buildkit/socket", debug, workers]}
@@ -117,4 +119,6 @@ capabilities: {drop: [ALL], add: [CHOWN, DAC_OVERRIDE, FOWNER, KILL, SETGID, SET
     - {name: buildkit-cache, mountPath: /home/user/.local/share/buildkit}
     # Kubernetes gives no ServiceAccount token to a container that already uses this path.
     - {name: no-token, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true}
+    {{- if $root.Values.privateCA }}{{ include "radial.privateCAMount" . | nindent 4 }}{{ end }}
+{{- end -}}
 {{- end -}}

@@ -1,6 +1,7 @@
 {{- if .Values.controller.enabled }}
 {{- $meta := dict "root" . "name" "radial-controller" }}
 {{- $webhook := eq (include "radial.holding" .) "webhook" }}
+{{- $ports := include "radial.controllerPorts" . | fromYaml }}
 {{- $own := not .Values.controller.server.url }}
 {{- $ca := .Values.controller.server.caConfigMap }}
 {{- if and $own (not $ca) }}{{ $ca = include "radial.caConfigMap" . }}{{ end }}
@@ -17,17 +18,26 @@ spec:
     matchLabels: {{- include "radial.selector" $meta | nindent 6 }}
   strategy:
     type: RollingUpdate
+    {{- if .Values.controller.hostNetwork }}
+    # A new pod may need the ports of a node that an old one uses.
+    rollingUpdate: {maxUnavailable: 1, maxSurge: 0}
+    {{- else }}
     rollingUpdate: {maxUnavailable: 0, maxSurge: 1}
+    {{- end }}
   template:
     metadata:
       labels: {{- include "radial.labels" $meta | nindent 8 }}
-      {{- with .Values.controller.podAnnotations }}
-      annotations: {{- toYaml . | nindent 8 }}
+      {{- with include "radial.podAnnotations" (dict "root" . "annotations" .Values.controller.podAnnotations) }}
+      annotations: {{- . | nindent 8 }}
       {{- end }}
     spec:
       serviceAccountName: radial-controller
       automountServiceAccountToken: true
       enableServiceLinks: false
+      {{- if .Values.controller.hostNetwork }}
+      hostNetwork: true
+      dnsPolicy: ClusterFirstWithHostNet
+      {{- end }}
       securityContext: {{- include "radial.podSecurity" . | nindent 8 }}
       {{- include "radial.pullSecrets" . | nindent 6 }}
       {{- include "radial.placement" .Values.controller | nindent 6 }}
@@ -40,10 +50,10 @@ spec:
             - --cluster={{ .Values.cluster }}
             - --namespace={{ .Release.Namespace }}
             - --leader-elect
-            - --health-listen=:8081
-            - --metrics-listen=:9090
+            - --health-listen=:{{ int $ports.health }}
+            - --metrics-listen=:{{ int $ports.metrics }}
             {{- if $webhook }}
-            - --webhook-listen=:9443
+            - --webhook-listen=:{{ int $ports.webhook }}
             {{- end }}
             - --log-level={{ .Values.controller.log.level }}
             - --log-format={{ .Values.controller.log.format }}
@@ -56,14 +66,14 @@ spec:
             {{- if $ca }}
             - --server-ca-file=/etc/radial/ca/ca.crt
             {{- end }}
-          {{- with .Values.controller.env }}
-          env: {{- toYaml . | nindent 12 }}
+          {{- with include "radial.env" (dict "root" . "env" .Values.controller.env) | trim }}
+          env: {{- . | nindent 12 }}
           {{- end }}
           ports:
-            - {name: health, containerPort: 8081}
-            - {name: metrics, containerPort: 9090}
+            - {name: health, containerPort: {{ int $ports.health }}}
+            - {name: metrics, containerPort: {{ int $ports.metrics }}}
             {{- if $webhook }}
-            - {name: webhook, containerPort: 9443}
+            - {name: webhook, containerPort: {{ int $ports.webhook }}}
             {{- end }}
           {{- /* An outage of the control plane must not remove the pod from the webhook's Service. */}}
           {{- include "radial.probes" (dict "port" "health" "scheme" "HTTP" "ready" (ternary "/readyz/webhook" "" $webhook)) | nindent 10 }}
@@ -71,10 +81,12 @@ spec:
           securityContext: {{- include "radial.containerSecurity" . | nindent 12 }}
           volumeMounts:
             - {name: token, mountPath: /var/run/secrets/radial, readOnly: true}
+            {{- if .Values.privateCA }}{{ include "radial.privateCAMount" . | nindent 12 }}{{ end }}
             {{- if $ca }}
             - {name: ca, mountPath: /etc/radial/ca, readOnly: true}
             {{- end }}
       volumes:
+        {{- if .Values.privateCA }}{{ include "radial.privateCAVolume" . | nindent 8 }}{{ end }}
         - name: token
           projected:
             sources:

@@ -24,8 +24,8 @@ spec:
 {{- end }}
 {{- if and .on $.Values.networkPolicy.enabled }}
 ---
-# Ingress is limited to the API, webhook, metrics and probes. Egress is unrestricted, because recipes, registries, databases and
-# OIDC issuers may be anywhere.
+# Ingress is limited to the API, webhook, metrics and probes. This policy leaves egress open, because recipes, registries,
+# databases and OIDC issuers may be anywhere.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

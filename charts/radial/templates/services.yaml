@@ -52,8 +52,8 @@ spec:
   template:
     metadata:
       labels: {{- include "radial.labels" $meta | nindent 8 }}
-      {{- with $operator.podAnnotations }}
-      annotations: {{- toYaml . | nindent 8 }}
+      {{- with include "radial.podAnnotations" (dict "root" . "annotations" $operator.podAnnotations) }}
+      annotations: {{- . | nindent 8 }}
       {{- end }}
     spec:
       serviceAccountName: ankka-operator
@@ -75,8 +75,8 @@ spec:
             - --log-format={{ $operator.log.format }}
           env:
             {{- include "radial.platformEnv" . | nindent 12 }}
-            {{- with $operator.env }}
-            {{- toYaml . | nindent 12 }}
+            {{- with include "radial.env" (dict "root" . "env" $operator.env) | trim }}
+            {{- . | nindent 12 }}
             {{- end }}
           ports:
             - {name: health, containerPort: 8081}
@@ -84,6 +84,10 @@ spec:
           {{- include "radial.probes" (dict "port" "health" "scheme" "HTTP") | nindent 10 }}
           resources: {{- toYaml $operator.resources | nindent 12 }}
           securityContext: {{- include "radial.containerSecurity" . | nindent 12 }}
+          {{- if .Values.privateCA }}
+          volumeMounts: {{- include "radial.privateCAMount" . | nindent 12 }}
+      volumes: {{- include "radial.privateCAVolume" . | nindent 8 }}
+          {{- end }}
 {{- if $provider }}
 ---
 {{ include "radial.file" (dict "root" . "file" "files/ankka/components/cloud-provider/namespace.yaml") }}

@@ -28,9 +28,12 @@ spec:
           image: ghcr.io/radial-project/radial-provider-gcp
           envFrom:
             - configMapRef: {name: ankka-cloud}
+            # The chart publishes its values proxy and privateCA in this ConfigMap and in radial-private-ca.
+            - configMapRef: {name: radial-network, optional: true}
           env:
             # The ID of this installation. Never change it: it marks every resource that the provider creates.
             - {name: RADIAL_PROVIDER_INSTALLATION, value: my-installation}
+            - {name: NO_PROXY, value: "$(KUBERNETES_SERVICE_HOST),$(NO_PROXY)"}
           ports:
             - {name: metrics, containerPort: 8080}
             - {name: health, containerPort: 8081}
@@ -44,3 +47,8 @@ spec:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: private-ca, mountPath: /etc/ssl/certs, readOnly: true}
+      volumes:
+        - name: private-ca
+          configMap: {name: radial-private-ca, optional: true}

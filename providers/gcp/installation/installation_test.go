@@ -128,12 +128,12 @@ func TestComponentAddsOnlyDeploymentAndAnnotation(t *testing.T) {
 		t.Fatalf("got %+v, want one replica with one container, strategy Recreate and the provider's ServiceAccount", d.Spec)
 	}
 	c := pod.Containers[0]
-	if len(c.EnvFrom) != 1 || c.EnvFrom[0].ConfigMapRef == nil || c.EnvFrom[0].ConfigMapRef.Name != "ankka-cloud" {
-		t.Errorf("got envFrom %+v, want only ConfigMap ankka-cloud", c.EnvFrom)
+	if len(c.EnvFrom) != 2 || c.EnvFrom[0].ConfigMapRef == nil || c.EnvFrom[0].ConfigMapRef.Name != "ankka-cloud" {
+		t.Errorf("got envFrom %+v, want ConfigMap ankka-cloud and that of the network", c.EnvFrom)
 	}
-	if len(pod.Volumes) != 0 || len(c.VolumeMounts) != 0 || strings.Contains(with[deployment], "ecretKeyRef") ||
+	if len(pod.Volumes) != 1 || pod.Volumes[0].ConfigMap == nil || strings.Contains(with[deployment], "ecretKeyRef") ||
 		strings.Contains(with[deployment], "secretRef") {
-		t.Error("the Deployment has a volume or a Secret")
+		t.Error("the Deployment has a Secret, or a volume other than that of the private CA")
 	}
 	// The Deployment's environment is sufficient to start the provider.
 	env := read[corev1.ConfigMap](t, with["ConfigMap ankka-cloud-provider/ankka-cloud"]).Data

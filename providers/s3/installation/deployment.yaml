@@ -29,6 +29,10 @@ spec:
           envFrom:
             - configMapRef: {name: ankka-cloud}
             - configMapRef: {name: radial-provider-s3}
+            # The chart publishes its values proxy and privateCA in this ConfigMap and in radial-private-ca.
+            - configMapRef: {name: radial-network, optional: true}
+          env:
+            - {name: NO_PROXY, value: "$(KUBERNETES_SERVICE_HOST),$(NO_PROXY)"}
           ports:
             - {name: metrics, containerPort: 8080}
             - {name: health, containerPort: 8081}
@@ -43,7 +47,10 @@ spec:
             capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: store, mountPath: /etc/radial-provider-s3, readOnly: true}
+            - {name: private-ca, mountPath: /etc/ssl/certs, readOnly: true}
       volumes:
         # The provider's access key and the store's CA certificate are files, to keep the key out of environment dumps.
         - name: store
           secret: {secretName: radial-provider-s3, defaultMode: 0440}
+        - name: private-ca
+          configMap: {name: radial-private-ca, optional: true}
