@@ -278,3 +278,19 @@ spec:
 		f.wantMessage(err, "set the recipe parameter gatewayName")
 	})
 }
+
+func TestRouteUsesTheVersionThatTheClusterServes(t *testing.T) {
+	t.Parallel()
+	crdtest.GatewayAPI(t, clustertest.Start(t).Config)
+	inBothLanguages(t, "routes", "Radius.Compute/routes", func(f *fixture) {
+		const rules = `rules: [{matches: [], destinationContainer: {resourceId: /containers/shop, containerName: web, containerPort: 80}}]`
+		for _, kind := range []string{"TCP", "UDP"} {
+			f.deploy(input{Parameters: f.parse(`gatewayName: public`), Properties: f.parse(`{kind: ` + kind + `, ` + rules + `}`)})
+			f.wantFields(kind+"Route", "routes-HASH", `spec: {rules: [{backendRefs: [{name: shop-web}]}]}`)
+		}
+		if f.language == arm {
+			_, err := f.try(input{Parameters: f.parse(`{gatewayName: public, apiVersion: v0}`), Properties: f.last.Properties})
+			f.wantMessage(err, "use a version that it serves (v1")
+		}
+	})
+}

@@ -31,6 +31,8 @@ var kinds = []string{
 	"deployments.v1.apps", "statefulsets.v1.apps", "cronjobs.v1.batch", "horizontalpodautoscalers.v2.autoscaling",
 	"httproutes.v1.gateway.networking.k8s.io", "tlsroutes.v1alpha2.gateway.networking.k8s.io",
 	"tcproutes.v1alpha2.gateway.networking.k8s.io", "udproutes.v1alpha2.gateway.networking.k8s.io",
+	"tlsroutes.v1.gateway.networking.k8s.io", "tcproutes.v1.gateway.networking.k8s.io", "udproutes.v1.gateway.networking.k8s.io",
+	"components.v1alpha1.dapr.io",
 }
 
 // snapshot holds the objects and outputs after a run.

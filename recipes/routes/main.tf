@@ -25,7 +25,7 @@ variable "gatewayNamespace" {
 }
 
 variable "apiVersion" {
-  description = "Version of the Gateway API. If empty, it is v1 for HTTP and v1alpha2 for the other kinds."
+  description = "Version of the Gateway API. If empty, it is the newest that the cluster serves."
   type        = string
   default     = ""
 }
@@ -41,7 +41,8 @@ locals {
   }
 
   kind    = try(local.properties.kind, "HTTP")
-  version = coalesce(var.apiVersion, local.kind == "HTTP" ? "v1" : "v1alpha2")
+  served  = try([for v in data.kubernetes_resources.definition[0].objects[0].spec.versions : v.name if v.served], [])
+  version = coalesce(var.apiVersion, contains(local.served, "v1alpha2") && !contains(local.served, "v1") ? "v1alpha2" : "v1")
 
   match_fields = { httpMethod = "method", httpHeaders = "headers", httpQueryParams = "queryParams" }
   rules = [for rule in local.properties.rules : {
@@ -54,6 +55,14 @@ locals {
       port = rule.destinationContainer.containerPort
     }]
   }]
+}
+
+# Older releases of the Gateway API serve the kinds other than HTTPRoute only as v1alpha2.
+data "kubernetes_resources" "definition" {
+  count          = var.apiVersion == "" && local.kind != "HTTP" ? 1 : 0
+  api_version    = "apiextensions.k8s.io/v1"
+  kind           = "CustomResourceDefinition"
+  field_selector = "metadata.name=${lower(local.kind)}routes.gateway.networking.k8s.io"
 }
 
 resource "kubernetes_manifest" "route" {

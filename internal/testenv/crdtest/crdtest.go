@@ -18,22 +18,33 @@ import (
 )
 
 // GatewayAPI installs the four kinds of routes. They have their real schemas if GATEWAY_API_CHECKOUT names a
-// checkout of the Gateway API, and accept any field otherwise.
+// checkout of the Gateway API. Otherwise they accept any field, and only some are served in their current version.
 func GatewayAPI(tb testing.TB, config *rest.Config) {
 	tb.Helper()
 	const group = "gateway.networking.k8s.io"
 	checkout := os.Getenv("GATEWAY_API_CHECKOUT")
-	for kind, version := range map[string]string{"HTTPRoute": "v1", "TLSRoute": "v1alpha2", "TCPRoute": "v1alpha2", "UDPRoute": "v1alpha2"} {
+	for kind, version := range map[string]string{"HTTPRoute": "v1", "TLSRoute": "v1alpha2", "TCPRoute": "v1alpha2", "UDPRoute": "v1"} {
 		if checkout == "" {
 			Schemaless(tb, config, group, version, kind)
 			continue
 		}
-		manifest, err := os.ReadFile(filepath.Join(checkout, "config", "crd", "experimental", group+"_"+strings.ToLower(kind)+"s.yaml"))
-		if err != nil {
-			tb.Fatal(err)
+		file := group + "_" + strings.ToLower(kind) + "s.yaml"
+		path := filepath.Join(checkout, "config", "crd", "standard", file)
+		if _, err := os.Stat(path); err != nil {
+			path = filepath.Join(checkout, "config", "crd", "experimental", file)
 		}
-		install(tb, config, manifest)
+		FromFile(tb, config, path)
 	}
+}
+
+// Dapr installs the kind Component. It has its real schema if DAPR_CHECKOUT names a checkout of Dapr.
+func Dapr(tb testing.TB, config *rest.Config) {
+	tb.Helper()
+	if checkout := os.Getenv("DAPR_CHECKOUT"); checkout != "" {
+		FromFile(tb, config, filepath.Join(checkout, "charts", "dapr", "crds", "components.yaml"))
+		return
+	}
+	Schemaless(tb, config, "dapr.io", "v1alpha1", "Component")
 }
 
 // FromFile installs the one definition in a file.

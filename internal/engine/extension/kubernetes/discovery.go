@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -100,6 +101,39 @@ func (c *Cluster) lookupAny(ctx context.Context, gvk schema.GroupVersionKind) (s
 		}
 	}
 	return gvk, kind{}, c.notServed(gvk)
+}
+
+// preferredVersion takes the place of a version in a template, and selects the first in which the cluster serves the kind.
+const preferredVersion = "preferred"
+
+// lookupDeclared is like lookup, for a kind that a template declares. If only its version is wrong, the error names the
+// versions that are served.
+func (c *Cluster) lookupDeclared(ctx context.Context, gvk schema.GroupVersionKind) (schema.GroupVersionKind, kind, error) {
+	if gvk.Version == preferredVersion {
+		found, k, err := c.lookupAny(ctx, gvk.GroupKind().WithVersion(""))
+		if err != nil {
+			return gvk, k, err
+		}
+		return found, k, nil
+	}
+	found, k, err := c.lookup(ctx, gvk)
+	if !isNotServed(err) {
+		return found, k, err
+	}
+	versions, _ := c.versions(ctx, gvk.Group) // They only improve the message.
+	versions = slices.DeleteFunc(versions, func(v string) bool {
+		if v == gvk.Version {
+			return true
+		}
+		_, _, err := c.lookup(ctx, gvk.GroupKind().WithVersion(v))
+		return err != nil
+	})
+	if len(versions) > 0 {
+		err = core.Errorf(core.CodeInvalidTemplate, "%w", &notServedError{fmt.Sprintf(
+			"cluster %q does not serve kind %s of %s: use a version that it serves (%s)",
+			c.name, gvk.Kind, gvk.GroupVersion(), strings.Join(versions, ", "))})
+	}
+	return found, k, err
 }
 
 // versions returns the served versions of a group, with the preferred version first.

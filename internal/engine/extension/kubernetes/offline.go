@@ -53,6 +53,9 @@ func (t offlineTarget) Preview(_ context.Context, r extension.Resource) (extensi
 	if err != nil {
 		return extension.State{}, err
 	}
+	if gvk.Version == preferredVersion {
+		gvk.Version = "v1"
+	}
 	o, err := t.target.object(gvk, kind{namespaced: !clusterScoped.Has(gvk.Kind)}, r.Properties)
 	if err != nil {
 		return extension.State{}, err

@@ -100,7 +100,7 @@ func (t *Target) awaitKind(
 	err = hooks.Idle(func() error {
 		for retry := 0; ; retry++ {
 			var err error
-			if found, k, err = c.lookup(ctx, gvk); err == nil || !isNotServed(err) {
+			if found, k, err = c.lookupDeclared(ctx, gvk); err == nil || !isNotServed(err) {
 				return err
 			}
 			if _, ok := t.pendingKind(gvk); !ok {

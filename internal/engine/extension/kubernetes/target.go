@@ -94,14 +94,16 @@ func (t *Target) handleForResource(ctx context.Context, r extension.Resource, wa
 // lookupKind resolves a kind. A run that only previews installs no kinds, so it remembers those that the cluster does not serve.
 func (t *Target) lookupKind(ctx context.Context, gvk schema.GroupVersionKind, previewOnly bool) (schema.GroupVersionKind, kind, error) {
 	if !previewOnly {
-		return t.c.lookup(ctx, gvk)
+		return t.c.lookupDeclared(ctx, gvk)
 	}
-	notServed := extension.Shared[atomic.Bool](t.cache, [...]any{t.c, gvk})
-	if notServed.Load() {
-		return gvk, kind{}, t.c.notServed(gvk)
+	notServed := extension.Shared[atomic.Pointer[error]](t.cache, [...]any{t.c, gvk})
+	if err := notServed.Load(); err != nil {
+		return gvk, kind{}, *err
 	}
-	found, k, err := t.c.lookup(ctx, gvk)
-	notServed.Store(isNotServed(err))
+	found, k, err := t.c.lookupDeclared(ctx, gvk)
+	if isNotServed(err) {
+		notServed.Store(&err)
+	}
 	return found, k, err
 }
 
