@@ -34,6 +34,9 @@ rules:
   - apiGroups: [gateway.networking.k8s.io]
     resources: [httproutes, tlsroutes, tcproutes, udproutes]
     verbs: [get, list, watch, create, patch, delete]
+  - apiGroups: [dapr.io]
+    resources: [components]
+    verbs: [get, list, watch, create, patch, delete]
   # Required to recognize a claim that is bound only when a pod uses it.
   - apiGroups: [storage.k8s.io]
     resources: [storageclasses]

@@ -1,11 +1,12 @@
 // Package recipes embeds the recipes that come with Radial. Each has a folder with an ARM template, template.json,
-// and a Terraform module. docs/guides/bundled-recipes.md describes their parameters and outputs.
+// and most have a Terraform module. docs/guides/bundled-recipes.md describes their parameters and outputs.
 package recipes
 
 import (
 	"embed"
 	"fmt"
 	"io/fs"
+	"strings"
 )
 
 const (
@@ -15,6 +16,23 @@ const (
 	// pod template would restart servers that have no volume.
 	LegacyDir = "legacy"
 )
+
+// BuiltinPrefix begins the path of a template that the server has itself. Such a recipe needs no registry, and has no module.
+const BuiltinPrefix = "builtin:"
+
+// The paths of the built-in templates.
+const (
+	Gateway       = BuiltinPrefix + "gateways"
+	DaprComponent = BuiltinPrefix + "daprcomponent"
+)
+
+// Builtin returns the built-in template with a path, or false if there is none.
+func Builtin(path string) ([]byte, bool) {
+	if path != Gateway && path != DaprComponent {
+		return nil, false
+	}
+	return Recipe{Dir: strings.TrimPrefix(path, BuiltinPrefix)}.Template(), true
+}
 
 // Recipe is an embedded recipe for one resource type.
 type Recipe struct {

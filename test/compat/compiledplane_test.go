@@ -102,7 +102,7 @@ func startClusterPlane(t *testing.T, root string) *clusterPlane {
 		})
 		o.Deployments = server.DeploymentOptions{Resolver: resolver, Base: extension.Scope{Cluster: core.LocalCluster}}
 	})}
-	crdtest.Schemaless(t, &config, "dapr.io", "v1alpha1", "Component")
+	crdtest.Dapr(t, &config)
 	crdtest.GatewayAPI(t, &config)
 	r.createStorage()
 	r.registerTypes(root)

@@ -129,6 +129,13 @@ func (term *Terminal) ShowResource(r *arm.Resource) error {
 	for _, k := range []string{"application", "environment", "provisioningState"} {
 		delete(rest, k)
 	}
+	warning := core.StringAt(r.Properties, "status", "warning")
+	if warning != "" {
+		fmt.Fprintln(term.Err, Printable("Warning: "+warning))
+	}
+	if status, _ := rest["status"].(map[string]any); warning != "" && len(status) == 1 {
+		delete(rest, "status")
+	}
 	out := Fields(
 		"Name", r.Name,
 		"Type", r.Type,

@@ -57,7 +57,7 @@ func RegistersRecipes(resourceType string) bool {
 const typePack = "Radius.Core/recipePacks"
 
 // Kinds returns the behavior of applications, environments and recipe packs, keyed by lowercase type name. None
-// of them can be deleted while in use.
+// of them can be deleted while in use. It also has the warnings of the types in their namespace that are only stored.
 func (r *Rules) Kinds() map[string]resource.Kind {
 	return map[string]resource.Kind{
 		strings.ToLower(TypeEnvironment):     {Check: checkEnvironment, RefusesDeleteInUse: true},
@@ -65,6 +65,10 @@ func (r *Rules) Kinds() map[string]resource.Kind {
 		strings.ToLower(TypeApplication):     {RefusesDeleteInUse: true},
 		strings.ToLower(TypeApplicationNext): {RefusesDeleteInUse: true},
 		strings.ToLower(typePack):            {RefusesDeleteInUse: true},
+
+		"applications.core/secretstores": {Warning: "this resource is only stored: containers and recipe settings can refer to its values, " +
+			"but no Kubernetes Secret is created for it"},
+		"applications.core/volumes": {Warning: "this resource is only stored, and no volume is created: use Radius.Compute/persistentVolumes"},
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/redact"
+	stepreason "github.com/radial-project/radial/internal/core/step"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/store"
 )
@@ -29,7 +30,11 @@ const maxEventBytes = 1500
 
 // eventLine formats an event as a log line.
 func eventLine(ctx context.Context, e deploy.Event) string {
-	e.Text = core.Truncate(redact.Text(ctx, e.Text), 200)
+	limit := 200
+	if e.Reason == stepreason.Warning { // It ends with what the user should do.
+		limit = 600
+	}
+	e.Text = core.Truncate(redact.Text(ctx, e.Text), limit)
 	if e.Error != nil {
 		e.Error = redactError(ctx, e.Error)
 	}
@@ -38,7 +43,7 @@ func eventLine(ctx context.Context, e deploy.Event) string {
 		e.Error = core.Errorf(e.Error.Code, "%s", core.Truncate(e.Error.Message, 600)).WithTarget(core.Truncate(e.Error.Target, 200))
 		raw, err = json.Marshal(e)
 	}
-	text := core.Truncate(deploy.EventText(e), 400)
+	text := core.Truncate(deploy.EventText(e), limit+200)
 	if err != nil || len(raw) > maxEventBytes {
 		return text
 	}

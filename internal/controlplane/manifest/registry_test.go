@@ -140,7 +140,7 @@ func TestBuiltinTypesHaveExpectedCapabilities(t *testing.T) {
 		"Radius.Core/applications", "Radius.Core/bicepSettings", "Radius.Core/environments", "Radius.Core/recipePacks",
 		"Radius.Core/terraformSettings", "System.Authorization/roleAssignments",
 	}
-	inert := append([]string{"Microsoft.Resources/deploymentStacks", "Applications.Core/gateways", "Applications.Core/secretStores",
+	inert := append([]string{"Microsoft.Resources/deploymentStacks", "Applications.Core/secretStores",
 		"Applications.Core/volumes",
 		"Radial.Services/organizations", "Radial.Services/projects", "Radial.Services/services"}, synchronous...)
 	var gotSync, gotInert []string

@@ -250,8 +250,8 @@ func (c Catalogs) visitUsers(ctx context.Context, catalog core.ID, ref arm.Recip
 // usesRecipe reports whether r is provisioned by the recipe of its type that has the given name.
 func (c Catalogs) usesRecipe(r core.Resource, name string) bool {
 	props, err := decode(r.Properties)
-	selected, _ := stringField(props[propRecipe], "name")
+	status, _ := ReadStatus(r) // A run reports a status that cannot be read.
 	tv := c.provider.storedVersion(r, nil)
 	return err == nil && tv != nil && runsRecipe(tv, props) && !c.provider.renders(r.ID) &&
-		cmp.Or(selected, recipe.DefaultName) == name
+		props[propProvisioning] != provisioningManual && !skippedRecipe(r, props, status) && selectedRecipe(props) == name
 }

@@ -83,7 +83,7 @@ func (c *Controller) run(ctx context.Context, job *worker.Job) (worker.Outcome, 
 	if err != nil {
 		return worker.Outcome{}, err
 	}
-	if !runsRecipe(tv, props) {
+	if !runsRecipe(tv, props) || isExisting(job.Resource) {
 		return c.runInert(ctx, job, props, stale)
 	}
 	return c.runRecipe(ctx, job, tv, props, stale)
@@ -175,9 +175,15 @@ func (c *Controller) runRecipe(
 		return worker.Outcome{}, err
 	}
 	inventory := worker.NewInventory(job)
+	fail := func(result recipe.Result, err error) (worker.Outcome, error) {
+		if reason := skipReason(job, props, err); reason != "" {
+			return c.skipRecipe(ctx, job, inventory, props, status, reason)
+		}
+		return c.failureOutcome(job, tv, status, result, err)
+	}
 	req, err := c.buildRequest(ctx, job, tv, props, &status)
 	if err != nil {
-		return c.failureOutcome(job, tv, status, recipe.Result{}, err)
+		return fail(recipe.Result{}, err)
 	}
 	req.Record, req.Preserve, req.Retention = inventory.Record, stale.preserves, stale.reason
 	result, err := runWithDeadline(ctx, c.provider.opts.RecipeDeadline, core.CodeRecipeDeployment,
@@ -193,15 +199,10 @@ func (c *Controller) runRecipe(
 		if ctx.Err() != nil || core.IsCode(err, core.CodeFenced) {
 			return worker.Outcome{}, err
 		}
-		return c.failureOutcome(job, tv, status, result, err)
+		return fail(result, err)
 	}
-	for _, warning := range result.Warnings {
-		c.log.Warn("provisioning reported a warning", "resource", job.Resource.ID.String(), "warning", redact.Text(ctx, warning))
-		job.Log("warning: " + redact.Text(ctx, warning))
-	}
-	if status.Warning = result.StateLoss; status.Warning != "" {
-		c.log.Warn("the state of a recipe may be incomplete", "resource", job.Resource.ID.String(), "warning", status.Warning)
-	}
+	c.logWarnings(ctx, job, result)
+	status.Warning = result.StateLoss
 	if err := c.provider.updateInventory(ctx, inventory, result); err != nil {
 		return worker.Outcome{}, err
 	}
@@ -215,6 +216,16 @@ func (c *Controller) runRecipe(
 		return worker.Outcome{}, err
 	}
 	return worker.Outcome{Resource: &r}, nil
+}
+
+func (c *Controller) logWarnings(ctx context.Context, job *worker.Job, result recipe.Result) {
+	for _, warning := range result.Warnings {
+		c.log.Warn("provisioning reported a warning", "resource", job.Resource.ID.String(), "warning", redact.Text(ctx, warning))
+		job.Log("warning: " + redact.Text(ctx, warning))
+	}
+	if result.StateLoss != "" {
+		c.log.Warn("the state of a recipe may be incomplete", "resource", job.Resource.ID.String(), "warning", result.StateLoss)
+	}
 }
 
 // buildRequest returns the recipe engine's request for provisioning the resource, and records its inputs in status.
@@ -367,7 +378,7 @@ func (c *Controller) loadConnected(ctx context.Context, from core.Resource, id c
 		out.data = connection.Values(props, status.ComputedValues, secrets)
 		maps.Copy(props, status.ComputedValues)
 		maps.Copy(props, secrets)
-		hasRecipe := tv != nil && !c.provider.kind(tv).Renders && runsRecipe(tv, props)
+		hasRecipe := tv != nil && !c.provider.kind(tv).Renders && runsRecipe(tv, props) && !hasOptionalRecipe(tv.Type, props)
 		out.provisioned = !hasRecipe || r.State == core.StateSucceeded || Refreshing(r)
 	} else {
 		if props, err = decode(r.Properties); err != nil {
@@ -405,6 +416,9 @@ func (c *Controller) failureOutcome(
 	e := core.AsError(err)
 	if c.provider.kind(tv).Renders { // A rendered resource has no recipe status.
 		return worker.Outcome{Failure: e}, nil
+	}
+	if status.Recipe == nil {
+		status.Warning = "" // It said why an optional recipe was skipped.
 	}
 	status.RecipeStatus = recipeExecutionError
 	switch e.Code {

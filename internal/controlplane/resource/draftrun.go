@@ -122,6 +122,9 @@ func (v *draftRun) predict(ctx context.Context, depth int) (err error) {
 		return errors.New(cmp.Or(doubt, "an operation on it is in progress"))
 	}
 	if err := v.predictRecipe(ctx, engine, r, stale); err != nil {
+		if skipReason(&v.job, r.props, err) != "" {
+			return v.clearResults()
+		}
 		return errors.New(cmp.Or(doubt, "its recipe cannot be previewed: "+err.Error()))
 	}
 	if c.provider.renders(r.ID) {

@@ -40,6 +40,12 @@ func (p *Provider) storeExisting(r *core.Resource, tv *manifest.TypeVersion, ver
 	return err
 }
 
+// isExisting reports whether the connection data of a resource came from a request.
+func isExisting(r core.Resource) bool {
+	status, err := ReadStatus(r)
+	return err == nil && status.Existing
+}
+
 // checkValueNames rejects the names of management properties and of the server's own secrets, which begin with $.
 func checkValueNames(sets ...map[string]any) error {
 	for _, set := range sets {

@@ -86,7 +86,8 @@ func (a *API) checkPlannedMove(ctx context.Context, plan movePlan, r *plannedRes
 	if err != nil {
 		return "", err
 	}
-	runs := r.knows(propProvisioning) && r.properties[propProvisioning] != provisioningManual
+	_, builtin := recipe.ForManual(r.stored.ID.Type(), r.properties)
+	runs := builtin || r.knows(propProvisioning) && r.properties[propProvisioning] != provisioningManual
 	m, err := a.provider.findMove(ctx, r.stored, to, runs, plan.parent)
 	if err != nil || !m.changesMembership() && !m.changesLocation() {
 		return "", err

@@ -1,6 +1,7 @@
 package resource
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"strings"
@@ -9,6 +10,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/core/reference"
+	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/store/seal"
 )
 
@@ -55,7 +57,14 @@ func checkProvisioning(props map[string]any) error {
 
 // runsRecipe reports whether a resource is provisioned by a recipe.
 func runsRecipe(tv *manifest.TypeVersion, props map[string]any) bool {
-	return !tv.Inert() && !tv.Synchronous() && props[propProvisioning] != provisioningManual
+	_, builtin := recipe.ForManual(tv.Type, props)
+	return !tv.Inert() && (props[propProvisioning] != provisioningManual || builtin)
+}
+
+// selectedRecipe returns the name of the registered recipe that a resource asks for.
+func selectedRecipe(props map[string]any) string {
+	name, _ := stringField(props[propRecipe], "name")
+	return cmp.Or(name, recipe.DefaultName)
 }
 
 // edges returns the declared dependencies of a resource and those that its kind adds.

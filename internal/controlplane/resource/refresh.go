@@ -102,7 +102,7 @@ func (c *Controller) loadCandidate(ctx context.Context, id core.ID) (*candidate,
 	return c.openCandidate(ctx, stored)
 }
 
-// openCandidate opens the properties of a resource. It returns nil if the resource has no recipe.
+// openCandidate opens the properties of a resource. It returns nil if the resource has no recipe, or has skipped it.
 func (c *Controller) openCandidate(ctx context.Context, stored core.Resource) (_ *candidate, err error) {
 	p, r := c.provider, &candidate{Resource: stored}
 	if r.tv, err = p.opts.Types.Lookup(r.ID.Type(), r.APIVersion); err != nil {
@@ -115,7 +115,7 @@ func (c *Controller) openCandidate(ctx context.Context, stored core.Resource) (_
 		return nil, err
 	}
 	c.registerSecrets(ctx, stored, r.tv)
-	if r.status, err = ReadStatus(stored); err != nil {
+	if r.status, err = ReadStatus(stored); err != nil || r.status.Existing || skippedRecipe(stored, r.props, r.status) {
 		return nil, err
 	}
 	r.edges, err = p.edges(r.ID, r.tv, r.props)

@@ -73,6 +73,8 @@ type Kind struct {
 	// Renders is true if Radial provisions non-manual resources of this type itself instead of running a user's
 	// recipe. The run receives the connection data, the targets of Edges, and a per-resource hash key.
 	Renders bool
+	// Warning says what is not created for a resource of a built-in inert type. It is empty if Radial itself acts on them.
+	Warning string
 }
 
 // Options configures a [Provider]. Store, Types, Sealer and Members are required.

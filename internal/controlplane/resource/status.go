@@ -20,7 +20,7 @@ type Status struct {
 	RecipeStatus string `json:"recipeStatus,omitempty"`
 	// Recipe is the definition that ran, including its digest. DELETE uses it.
 	Recipe *recipe.Definition `json:"recipe,omitempty"`
-	// Warning is the [recipe.Result].StateLoss of the last successful run.
+	// Warning is the [recipe.Result].StateLoss of the last successful run, or says why an optional recipe was skipped.
 	Warning string `json:"warning,omitempty"`
 	// LastRun is nil when the next write must run the recipe.
 	LastRun *LastRun `json:"lastRun,omitempty"`

@@ -54,6 +54,7 @@ func (p *Provider) toWireWithOutputs(r core.Resource, tv *manifest.TypeVersion, 
 	if status.RecipeStatus != "" && !manual {
 		props[propRecipe] = recipeToWire(props[propRecipe], status)
 	}
+	status.Warning = p.warningOf(r, tv, props, status)
 	if wire := statusToWire(status, computed, outputs); len(wire) > 0 {
 		props[propStatus] = wire
 	}

@@ -288,7 +288,7 @@ func (p *Provider) admit(ctx context.Context, s *Subject, owner *arm.Owner) (err
 	if s.Placement, err = p.opts.Members.Place(ctx, *s); err != nil {
 		return err
 	}
-	if runsRecipe(s.Type, s.Properties) && s.Placement.Environment.IsZero() {
+	if runsRecipe(s.Type, s.Properties) && !hasOptionalRecipe(s.Type.Type, s.Properties) && s.Placement.Environment.IsZero() {
 		return core.Errorf(core.CodeInvalidContent, "%s has no environment, so no recipe can be found for it: "+
 			"set properties.environment or properties.application, or properties.resourceProvisioning to %q", s.ID, provisioningManual).
 			WithTarget("properties.environment")

@@ -31,7 +31,7 @@ func TestSecretsAreRedactedExceptInListSecrets(t *testing.T) {
 	}
 	a.succeed(a.want(a.send("PUT", inert("s"), props(shapes)), 201))
 	redacted := map[string]any{
-		"password": nil, "size": "M", "provisioningState": "Succeeded",
+		"password": nil, "size": "M", "provisioningState": "Succeeded", "status": inertStatus,
 		"deep":  map[string]any{"pin": nil, "label": "open"},
 		"keys":  map[string]any{"one": nil, "two": nil},
 		"list":  []any{[]any{map[string]any{"token": nil, "open": "o"}}},

@@ -161,6 +161,9 @@ const (
 	provisionedType = "Test.Things/made"
 )
 
+// inertStatus is the status of every resource of a registered inert type.
+var inertStatus = map[string]any{"warning": "this resource is only stored, and nothing is created for it, because its type runs no recipes"}
+
 const testManifest = `
 namespace: Test.Things
 types:

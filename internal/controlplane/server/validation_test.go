@@ -139,9 +139,9 @@ func TestNullAndOmittedSecretsFollowPutAndPatchSemantics(t *testing.T) {
 				t.Errorf("secrets after the request (-want +got):\n%s", diff)
 			}
 			now := a.want(a.send("GET", one, nil), 200)
-			if now.prop("host") != nil || now.prop("provisioningState") != "Succeeded" || now.prop("status") != nil ||
+			if now.prop("host") != nil || now.prop("provisioningState") != "Succeeded" || now.prop("status", "computedValues") != nil ||
 				strings.Contains(now.raw, "secret-") {
-				t.Errorf("resource = %s, want Succeeded without host, status or secrets", now.raw)
+				t.Errorf("resource = %s, want Succeeded without host, computed values or secrets", now.raw)
 			}
 		})
 	}
@@ -188,7 +188,7 @@ func TestDefaultsAndCommonPropertiesAreApplied(t *testing.T) {
 	got := a.want(a.send("GET", language("d"), nil), 200)
 	want := map[string]any{
 		"nested": map[string]any{"level": "info", "deeper": map[string]any{"on": true}},
-		"size":   map[string]any{"cpu": 2.0, "unit": "m"}, "provisioningState": "Succeeded",
+		"size":   map[string]any{"cpu": 2.0, "unit": "m"}, "provisioningState": "Succeeded", "status": inertStatus,
 	}
 	if diff := cmp.Diff(want, got.body["properties"]); diff != "" {
 		t.Errorf("defaults fill nested objects (-want +got):\n%s", diff)

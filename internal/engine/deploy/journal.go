@@ -26,6 +26,8 @@ type Handle struct {
 	Run   string      `json:"run,omitempty"`
 	Done  bool        `json:"done,omitempty"`
 	Error *core.Error `json:"error,omitempty"`
+	// Warning is the one that a control plane resource showed after this run had deployed it.
+	Warning string `json:"warning,omitempty"`
 	// Operation is the control plane operation that this run started.
 	Operation string `json:"operation,omitempty"`
 	// ReadBy identifies the last run that read the resource without declaring it.
@@ -130,6 +132,7 @@ func (r *run) planEntry(id core.ID, localID string, h Handle, needs []core.ID) *
 	w.handle.Ref.UID, w.handle.Ref.Created = cmp.Or(w.handle.Ref.UID, old.Ref.UID), old.Ref.Created
 	if sameRun {
 		w.handle.Done, w.handle.Error, w.handle.Operation = old.Done, old.Error, old.Operation
+		w.handle.Warning = old.Warning
 		if old.Ref.ConfigID != "" {
 			w.handle.Ref, w.handle.Scope = old.Ref, old.Scope
 		}

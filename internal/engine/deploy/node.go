@@ -58,6 +58,8 @@ type node struct {
 
 	err    error
 	notRun bool
+	// warning is properties.status.warning of a control plane resource that this attempt has written.
+	warning string
 }
 
 // writesResource reports whether the node is neither an existing resource nor a nested deployment.
@@ -168,6 +170,7 @@ func (n *node) deployResource(ctx context.Context) error {
 		return before.Error // An earlier attempt failed; report its error without retrying.
 	}
 	if completed {
+		n.warn(before.Warning)
 		return nil
 	}
 	options, err := n.f.plan.Options(n.res)
@@ -180,18 +183,30 @@ func (n *node) deployResource(ctx context.Context) error {
 		err = n.waitUntil(ctx, options)
 	}
 	if err != errWaiting && ctx.Err() == nil {
-		// The outcome is final.
-		r.mu.Lock()
-		n.entry.handle.Done, n.entry.handle.Error = err == nil, nil
-		if err != nil {
-			n.entry.handle.Error = core.AsError(redact.From(ctx).Error(err))
-		}
-		r.mu.Unlock()
+		n.settle(ctx, err)
 	}
 	if err != nil || !n.unchanged || !n.entry.isStored() {
 		n.record()
 	}
 	return err
+}
+
+// settle stores the final outcome of the node's write in its journal entry.
+func (n *node) settle(ctx context.Context, err error) {
+	n.warn(n.warning)
+	n.f.r.mu.Lock()
+	defer n.f.r.mu.Unlock()
+	n.entry.handle.Done, n.entry.handle.Error, n.entry.handle.Warning = err == nil, nil, n.warning
+	if err != nil {
+		n.entry.handle.Error = core.AsError(redact.From(ctx).Error(err))
+	}
+}
+
+// warn adds the warning of the node's resource, if it has one, to those of the run.
+func (n *node) warn(warning string) {
+	if warning != "" {
+		n.f.r.warn("%s: %s", n.title(), warning)
+	}
 }
 
 // writeWithRetries writes the resource and retries according to its retryOn option.

@@ -56,6 +56,7 @@ func (n *node) startWrite(ctx context.Context, id core.ID, body map[string]any, 
 	ref.Created, _ = time.Parse(time.RFC3339Nano, core.StringAt(full, "systemData", "createdAt")) // The zero time means unknown.
 	n.markCreated(ref)
 	if operation == "" {
+		n.warning = warningOf(full)
 		n.cacheState(full, false)
 	}
 	return operation, nil
@@ -83,7 +84,16 @@ func (n *node) awaitWrite(ctx context.Context, operation string, releaseSlot fun
 	case err != nil: // The operation has expired, so read the outcome from the resource.
 		return n.checkProvisioningState(ctx)
 	}
-	return op.Failure("its operation")
+	if err := op.Failure("its operation"); err != nil {
+		return err
+	}
+	full, _ := r.api.Get(ctx, op.ResourceID, op.APIVersion) // The write has succeeded even if its caller may not read the result.
+	n.warning = warningOf(full)
+	return nil
+}
+
+func warningOf(resource map[string]any) string {
+	return core.StringAt(resource, "properties", "status", "warning")
 }
 
 // putImported is like put for a resource declared through the Radius import.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/oci"
+	"github.com/radial-project/radial/recipes"
 )
 
 // Reference returns the recipe's location in an OCI registry, with the environment's logins and keys.
@@ -29,6 +30,9 @@ func (e *Engine) Pin(ctx context.Context, environment core.Resource, d Definitio
 	}
 	if strings.HasPrefix(strings.ToLower(d.Path), "file:") {
 		return "", core.Errorf(core.CodeBadRequest, "a local file or folder cannot be pinned: publish it to a registry")
+	}
+	if _, ok := recipes.Builtin(d.Path); ok {
+		return "", core.Errorf(core.CodeBadRequest, "a built-in template changes with the server and cannot be pinned: publish a copy of it")
 	}
 	d.Authority = e.forReading(environment)
 	digest, err := e.Digest(ctx, d)

@@ -163,7 +163,7 @@ func (e *Engine) Execute(ctx context.Context, r Request) (Result, error) {
 // driver and the run has at most its definition.
 func (e *Engine) prepare(ctx context.Context, env Environment, r Request) (Driver, Run, error) {
 	selected := r.selection()
-	def, err := e.definition(env, r.Resource.ID.Type(), selected.Name)
+	def, err := e.definition(env, r)
 	partial := Run{Definition: def}
 	if env.Simulated { // Nothing runs, so no recipe has to be registered.
 		return nil, partial, nil
@@ -187,7 +187,7 @@ func (e *Engine) prepare(ctx context.Context, env Environment, r Request) (Drive
 	return driver, Run{
 		Definition: def,
 		Context:    c,
-		Parameters: mergeParameters(def.Parameters, env.parametersFor(r.Resource.ID.Type(), e.o.Canonical), selected.Parameters),
+		Parameters: e.parameters(env, def, r),
 		Supplied:   slices.Collect(maps.Keys(selected.Parameters)),
 		Owner:      r.Resource.ID,
 		Scope:      scope,
@@ -236,12 +236,16 @@ func (e *Engine) renderer(resourceType string) Driver {
 	return e.o.Rendered[strings.ToLower(resourceType)]
 }
 
-// definition returns the named recipe of a type, or the built-in definition if Radial renders the type itself.
-func (e *Engine) definition(env Environment, resourceType, name string) (Definition, error) {
+// definition returns the recipe that a resource has chosen, or the built-in definition if it has no choice.
+func (e *Engine) definition(env Environment, r Request) (Definition, error) {
+	resourceType := r.Resource.ID.Type()
 	if e.renderer(resourceType) != nil {
 		return Definition{Name: DefaultName, Kind: KindRendered}, nil
 	}
-	return env.Lookup(resourceType, name, e.o.Canonical)
+	if def, ok := ForManual(resourceType, r.Properties); ok {
+		return def, nil
+	}
+	return env.Lookup(resourceType, r.selection().Name, e.o.Canonical)
 }
 
 func (e *Engine) driver(kind, resourceType string) (Driver, *core.Error) {

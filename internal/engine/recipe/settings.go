@@ -28,8 +28,7 @@ func (e *Engine) Settings(ctx context.Context, r Request) (Settings, error) {
 	if env.Simulated {
 		return Settings{}, core.Errorf(core.CodeRecipeNotFound, "environment %q is simulated and runs no recipes", env.Name)
 	}
-	resourceType, selected := r.Resource.ID.Type(), r.selection()
-	def, err := e.definition(env, resourceType, selected.Name)
+	def, err := e.definition(env, r)
 	if err != nil {
 		return Settings{}, err
 	}
@@ -38,11 +37,10 @@ func (e *Engine) Settings(ctx context.Context, r Request) (Settings, error) {
 		return Settings{}, err
 	}
 	location := Location(scope)
-	if e.renderer(resourceType) != nil {
+	if e.renderer(r.Resource.ID.Type()) != nil {
 		return Settings{location, []any{location, extensionsOf(&r.Environment), extensionsOf(r.Application)}}, nil
 	}
-	parameters := mergeParameters(def.Parameters, env.parametersFor(resourceType, e.o.Canonical), selected.Parameters)
-	values := []any{def.Kind, def.Path, def.Version, def.PlainHTTP, def.Outputs, parameters, env.Namespace}
+	values := []any{def.Kind, def.Path, def.Version, def.PlainHTTP, def.Outputs, e.parameters(env, def, r), env.Namespace}
 	def.Authority = e.issuer.ForReading(env.resource, e.location(env))
 	driverSettings, err := def.driverSettings(ctx)
 	if driverSettings != nil {

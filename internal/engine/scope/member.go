@@ -2,6 +2,7 @@ package scope
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -17,6 +18,9 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/platform/kubeconfig"
 )
+
+// ErrUnknownCluster is wrapped by the error for a cluster that is neither a member nor registered.
+var ErrUnknownCluster = errors.New("there is no cluster")
 
 // Member is a cluster whose credentials the server has.
 type Member struct {
@@ -83,8 +87,8 @@ func (r *Resolver) registered(ctx context.Context, name string) (*connection, er
 	if names := r.Members(); len(names) > 0 {
 		known = "known: " + strings.Join(names, ", ")
 	}
-	return nil, core.Errorf(core.CodeTarget, "there is no cluster %q (%s): see the registered clusters with radial cluster list, "+
-		"or add it with radial cluster register (docs/guides/member-clusters.md)", name, known).WithTarget(name)
+	return nil, core.Errorf(core.CodeTarget, "%w %q (%s): see the registered clusters with radial cluster list, "+
+		"or add it with radial cluster register (docs/guides/member-clusters.md)", ErrUnknownCluster, name, known).WithTarget(name)
 }
 
 // File returns a member that uses a trusted kubeconfig file, or the pod's credentials if path is empty. The

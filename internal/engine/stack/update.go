@@ -192,6 +192,7 @@ func (m *Manager) Update(ctx context.Context, s Session, u Update) (Outcome, err
 		return Outcome{Record: r.next, Waiting: true}, nil
 	}
 	r.next.Deployment = q.ID.String()
+	r.reportWarnings(res)
 	if err != nil {
 		// After a failure, the created resources become managed and nothing is deleted.
 		if res != nil {
@@ -201,6 +202,16 @@ func (m *Manager) Update(ctx context.Context, s Session, u Update) (Outcome, err
 		return r.saveResult(ctx, core.AsError(err))
 	}
 	return r.finishUpdate(ctx, u, res)
+}
+
+// reportWarnings passes on the warnings of a deployment, whose result may be nil.
+func (r *run) reportWarnings(res *deploy.Result) {
+	if res == nil {
+		return
+	}
+	for _, warning := range res.Warnings {
+		r.phase(Phase{State: StateDeploying, Reason: step.Warning, Text: "warning: " + warning})
+	}
 }
 
 // finishUpdate follows a successful deployment: it removes obsolete resources and applies the deny settings.

@@ -191,7 +191,7 @@ scenarios:
 - steps: [{file: T/corerp/noncloud/resources/testdata/corerp-resources-container-multiple-containers-multiple-ports-dns, fails: at most 63,
     why: 'uses an invalid namespace name of 65 characters; no Radius test deploys it'}]
 - steps: [{file: T/corerp/noncloud/resources/testdata/corerp-resources-gateway-kubernetesmetadata, fails: no property "url",
-    why: 'reads the URL of a gateway, which Radial does not provision'}]
+    why: 'reads the URL of a gateway in an environment without a recipe for gateways'}]
 - steps: [{file: T/corerp/noncloud/resources/testdata/corerp-resources-kubemetadata-cascade, fails: is reserved for Radial,
     why: 'sets labels with the reserved prefix radapp.io/'}]
 - steps: [{file: T/datastoresrp/noncloud/resources/testdata/datastoresrp-resources-simulatedenv-recipe,

@@ -38,6 +38,9 @@ rules:
   - apiGroups: [gateway.networking.k8s.io]
     resources: [httproutes, tlsroutes, tcproutes, udproutes]
     verbs: [get, list, watch, create, patch, delete]
+  - apiGroups: [dapr.io]
+    resources: [components]
+    verbs: [get, list, watch, create, patch, delete]
   # Required to explain why a workload is not ready.
   - apiGroups: [""]
     resources: [pods]

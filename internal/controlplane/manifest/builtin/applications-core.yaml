@@ -282,8 +282,7 @@ types:
                 - {type: array, items: {$ref: '#/$defs/anyValue'}}
 
   gateways:
-    description: An entry point for external requests to an application.
-    capabilities: [ManualResourceProvisioning]
+    description: An entry point for external requests to an application. The environment's recipe makes it a route of a Gateway.
     apiVersions:
       2023-10-01-preview:
         schema:

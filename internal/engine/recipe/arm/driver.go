@@ -10,6 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/opencontainers/go-digest"
+
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/core/redact"
@@ -19,6 +21,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	lang "github.com/radial-project/radial/internal/engine/template"
+	"github.com/radial-project/radial/recipes"
 )
 
 // contextParameter is the parameter through which a template receives the recipe context.
@@ -62,12 +65,19 @@ func (d *Driver) engine(resources extension.ResourceAPI, group core.ID, guard ex
 }
 
 func (d *Driver) load(ctx context.Context, def recipe.Definition) (*lang.Template, string, error) {
-	c, err := d.o.Fetcher.Fetch(ctx, def.Reference())
+	c, err := d.fetch(ctx, def)
 	if err != nil {
 		return nil, "", err
 	}
 	t, err := lang.Parse(c.Data)
 	return t, c.Digest, wrapRecipeError(err, core.CodeRecipeInvalid, def)
+}
+
+func (d *Driver) fetch(ctx context.Context, def recipe.Definition) (oci.Content, error) {
+	if data, ok := recipes.Builtin(def.Path); ok {
+		return oci.Content{Data: data, Digest: digest.FromBytes(data).String()}, nil
+	}
+	return d.o.Fetcher.Fetch(ctx, def.Reference())
 }
 
 // wrapRecipeError adds the recipe's name and path to a template or deployment error and sets its code.

@@ -1,0 +1,40 @@
+package recipe
+
+import (
+	"strings"
+
+	"github.com/radial-project/radial/recipes"
+)
+
+// ForManual returns the built-in recipe that runs for a resource although its provisioning is manual. For a Dapr resource,
+// manual means that the user provides the service behind it and describes the Component, which must still be created.
+func ForManual(resourceType string, properties map[string]any) (Definition, bool) {
+	componentType, _ := properties["type"].(string)
+	if properties["resourceProvisioning"] != "manual" || componentType == "" || !IsDapr(resourceType) {
+		return Definition{}, false
+	}
+	return Definition{Name: "manual", Kind: "template", Path: recipes.DaprComponent}, true
+}
+
+// IsGateway reports whether a type is the one for which [recipes.Gateway] can be registered.
+func IsGateway(resourceType string) bool {
+	return strings.EqualFold(resourceType, "Applications.Core/gateways")
+}
+
+// IsDapr reports whether the resources of a type stand for Dapr Components.
+func IsDapr(resourceType string) bool {
+	switch strings.ToLower(resourceType) {
+	case "applications.dapr/statestores", "applications.dapr/pubsubbrokers", "applications.dapr/secretstores",
+		"applications.dapr/configurationstores":
+		return true
+	}
+	return false
+}
+
+// parameters returns the merged parameters of a run. The environment's and the resource's are meant for a registered recipe.
+func (e *Engine) parameters(env Environment, def Definition, r Request) map[string]any {
+	if _, manual := ForManual(r.Resource.ID.Type(), r.Properties); manual {
+		return nil
+	}
+	return mergeParameters(def.Parameters, env.parametersFor(r.Resource.ID.Type(), e.o.Canonical), r.selection().Parameters)
+}
