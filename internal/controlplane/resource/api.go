@@ -213,7 +213,7 @@ func (a *API) Preview(ctx context.Context, id core.ID, apiVersion string, body m
 	if err != nil {
 		return nil, err
 	}
-	r, err := a.provider.toWireWithOutputs(w.Resource, tv, nil)
+	r, err := a.provider.toWireWithOutputs(w.Resource, tv, nil, storedWarning)
 	if err != nil {
 		return nil, err
 	}

@@ -228,7 +228,7 @@ func (p *Provider) List(ctx context.Context, req ListRequest, visit func(*arm.Re
 		if err := needToDecode(ctx, r); err != nil {
 			return err
 		}
-		wire, err := p.toWireWithOutputs(r, p.storedVersion(r, tv), outputs)
+		wire, err := p.toWireWithOutputs(r, p.storedVersion(r, tv), outputs, storedWarning)
 		if err != nil {
 			return err
 		}

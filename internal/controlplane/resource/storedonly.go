@@ -41,7 +41,15 @@ func skippedRecipe(r core.Resource, props map[string]any, status Status) bool {
 	return r.State == core.StateSucceeded && status.Recipe == nil && !status.Existing && hasOptionalRecipe(r.ID.Type(), props)
 }
 
-// warningOf returns the warning that a resource shows, or "".
+// warningFunc returns the warning that a response shows for a resource, or "".
+type warningFunc func(r core.Resource, tv *manifest.TypeVersion, props map[string]any, status Status) string
+
+// storedWarning is the [warningFunc] of lists, which do not repeat for each entry what is true of its type.
+func storedWarning(_ core.Resource, _ *manifest.TypeVersion, _ map[string]any, status Status) string {
+	return status.Warning
+}
+
+// warningOf is the [warningFunc] of a response with one resource.
 func (p *Provider) warningOf(r core.Resource, tv *manifest.TypeVersion, props map[string]any, status Status) string {
 	switch {
 	case status.Warning != "" || tv == nil || status.Existing:

@@ -17,18 +17,20 @@ import (
 func (p *Provider) toWire(ctx context.Context, r core.Resource, tv *manifest.TypeVersion) (arm.Resource, error) {
 	tv = p.storedVersion(r, tv)
 	if tv != nil && tv.Synchronous() {
-		return p.toWireWithOutputs(r, tv, nil) // Synchronous types have no operations and therefore no outputs.
+		return p.toWireWithOutputs(r, tv, nil, p.warningOf) // Synchronous types have no operations, and so no outputs.
 	}
 	outputs, err := p.opts.Store.Outputs(ctx, r.ID)
 	if err != nil {
 		return arm.Resource{}, err
 	}
-	return p.toWireWithOutputs(r, tv, outputs)
+	return p.toWireWithOutputs(r, tv, outputs, p.warningOf)
 }
 
 // toWireWithOutputs is like toWire for a caller that already has the outputs and the type version that r was
 // written with.
-func (p *Provider) toWireWithOutputs(r core.Resource, tv *manifest.TypeVersion, outputs []core.Output) (arm.Resource, error) {
+func (p *Provider) toWireWithOutputs(
+	r core.Resource, tv *manifest.TypeVersion, outputs []core.Output, warning warningFunc,
+) (arm.Resource, error) {
 	props, err := decode(r.Properties)
 	if err != nil {
 		return arm.Resource{}, err
@@ -54,7 +56,7 @@ func (p *Provider) toWireWithOutputs(r core.Resource, tv *manifest.TypeVersion, 
 	if status.RecipeStatus != "" && !manual {
 		props[propRecipe] = recipeToWire(props[propRecipe], status)
 	}
-	status.Warning = p.warningOf(r, tv, props, status)
+	status.Warning = warning(r, tv, props, status)
 	if wire := statusToWire(status, computed, outputs); len(wire) > 0 {
 		props[propStatus] = wire
 	}

@@ -160,7 +160,7 @@ func (p *Provider) writeOnce(
 	if exists {
 		a.Resource, err = p.toWire(ctx, r, tv)
 	} else {
-		a.Resource, err = p.toWireWithOutputs(r, tv, nil) // A new resource has no outputs.
+		a.Resource, err = p.toWireWithOutputs(r, tv, nil, p.warningOf) // A new resource has no outputs.
 	}
 	return a, err
 }
