@@ -17,6 +17,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	controlplane "github.com/radial-project/radial/internal/controlplane/server"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/crdtest"
@@ -42,7 +43,8 @@ func newPlane(t *testing.T) plane {
 	f := &fixture{T: t, language: arm, cluster: c, namespace: c.Namespace(t, "builtin")}
 	s := servertest.StartWith(t, func(o *controlplane.Options) {
 		o.Types = manifest.NewRegistry(manifest.Builtin()...)
-		o.Recipes = recipe.NewEngine(recipe.Options{Drivers: map[string]recipe.Driver{arm: f.driver()}, Canonical: o.Types.Canonical})
+		o.Recipes = recipe.NewEngine(authority.Unconfined,
+			recipe.Options{Drivers: map[string]recipe.Driver{arm: f.driver()}, Canonical: o.Types.Canonical})
 	})
 	p := plane{f, client.New(s.URL, client.Options{})}
 	p.register(`{}`)
