@@ -6,6 +6,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/setup"
+	"github.com/radial-project/radial/internal/core/schema/outline"
 )
 
 // Type is a type that is registered in the control plane.
@@ -29,6 +30,12 @@ func (t Type) Version() string {
 		return all[len(all)-1]
 	}
 	return setup.CoreVersion
+}
+
+// Outline returns the outline of the schema of [Type.Version]. It is zero if the server returns no schema.
+func (t Type) Outline() outline.Outline {
+	o, _ := outline.Read(t.APIVersions[t.Version()].Schema)
+	return o
 }
 
 // TypesOf returns the types of a resource provider, sorted by name.

@@ -101,7 +101,7 @@ To use the pack, add it to the recipePacks property of a Radius.Core environment
 			if err != nil {
 				return err
 			}
-			body, err := input.Body(file, f.Term, t.Outline)
+			body, err := input.Body(file, f.Term, t.Outline())
 			if err != nil {
 				return err
 			}

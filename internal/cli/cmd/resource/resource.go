@@ -171,7 +171,7 @@ properties alone or a whole resource. Values from --set override the file. Use -
 			if err != nil {
 				return err
 			}
-			body, err := input.Body(file, f.Term, t.Outline)
+			body, err := input.Body(file, f.Term, t.Outline())
 			if err != nil {
 				return err
 			}
