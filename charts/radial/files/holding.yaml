@@ -64,6 +64,18 @@ spec:
     # A StatefulSet is held by a partition above every ordinal.
     - name: partition
       expression: "variables.kind == 'StatefulSet' ? int(object.spec.updateStrategy.?rollingUpdate.?partition.orValue(0)) : 0"
+    # Flux takes a suspended Job for done. A Job that it creates is held by a parallelism of zero, and its mark records the
+    # user's parallelism. These lists say whether the new and the old object have such a mark, and such a hold.
+    - name: savesParallelism
+      expression: >-
+        [object, oldObject].map(o, variables.kind == 'Job' && o != null &&
+          o.metadata.?annotations[?'radapp.io/held'].orValue('').matches('^[0-9]+$'))
+    - name: zeroParallelism
+      expression: >-
+        [variables.savesParallelism[0] && object.spec.?parallelism.orValue(1) == 0,
+          variables.savesParallelism[1] && oldObject.spec.?parallelism.orValue(1) == 0]
+    - name: parallelism
+      expression: "variables.kind == 'Job' ? int(object.spec.?parallelism.orValue(1)) : 0"
     # Whether the new and the old object are paused, by the means of their kind.
     - name: pauses
       expression: >-
@@ -73,9 +85,14 @@ spec:
           o.spec.updateStrategy.type == 'OnDelete' ||
           variables.kind == 'StatefulSet' && o.spec.updateStrategy.?rollingUpdate.?partition.orValue(0) == 2147483647))
     - name: paused
-      expression: variables.pauses[0]
+      expression: variables.pauses[0] || variables.zeroParallelism[0]
     - name: oldPaused
       expression: variables.pauses[1]
+    - name: byParallelism
+      expression: >-
+        variables.zeroParallelism[0] || variables.zeroParallelism[1] ||
+        oldObject == null && !variables.paused && variables.parallelism > 0 &&
+        object.metadata.?managedFields.orValue([]).exists(m, m.?manager.orValue('') in ['kustomize-controller', 'helm-controller'])
     # The other strategies of a StatefulSet have no partition.
     - name: noPartition
       expression: variables.kind == 'StatefulSet' && object.spec.updateStrategy.type != 'RollingUpdate'
@@ -83,8 +100,9 @@ spec:
     # is held all the same, so that it does not replace the orphaned pods that it adopts. A Job's queue owns its suspension.
     - name: cannotHold
       expression: >-
-        variables.noPartition || variables.partition < 0 ||
-        variables.kind == 'Job' && object.metadata.?labels[?'kueue.x-k8s.io/queue-name'].orValue('') != '' ||
+        variables.noPartition || variables.partition < 0 || variables.parallelism < 0 ||
+        variables.kind == 'Job' && !variables.zeroParallelism[0] && !variables.zeroParallelism[1] &&
+        object.metadata.?labels[?'kueue.x-k8s.io/queue-name'].orValue('') != '' ||
         variables.kind == 'DaemonSet' && !variables.paused && object.spec.updateStrategy.type != 'RollingUpdate'
     - name: marked
       expression: "'radapp.io/held' in variables.annotations"
@@ -136,15 +154,19 @@ spec:
       expression: >-
         variables.cannotHold ? (variables.marked ? 'unmark' : 'leave') :
         oldObject == null ? (variables.paused && !variables.marked ? 'leave' : 'hold') :
-        variables.oldPaused && variables.oldMarked ? (variables.declaresPause && variables.marked ? 'unmark' : 'hold') :
+        variables.zeroParallelism[1] ? 'hold' :
+        variables.oldPaused && variables.oldMarked && !variables.savesParallelism[1] ?
+          (variables.declaresPause && variables.marked ? 'unmark' : 'hold') :
         variables.oldPaused && variables.paused ? (variables.marked ? 'unmark' : 'leave') :
         variables.oldPaused ? 'hold' :
         variables.paused ? (!variables.marked ? 'leave' : variables.oldMarked ? 'unmark' : 'hold') :
         variables.kind != 'Job' && variables.changed ? 'hold' :
         variables.marked ? 'unmark' : 'leave'
-    # The mark of a StatefulSet records the user's partition, which the release restores.
+    # The mark records the user's partition or parallelism, which the release restores.
     - name: mark
       expression: >-
+        variables.byParallelism ? (variables.parallelism > 0 ? string(variables.parallelism) :
+          string(variables.zeroParallelism[1] ? variables.oldAnnotations['radapp.io/held'] : variables.annotations['radapp.io/held'])) :
         variables.kind != 'StatefulSet' || !has(object.spec.updateStrategy.rollingUpdate) ? 'true' :
         !variables.paused ? string(variables.partition) :
         string(variables.oldMarked ? variables.oldAnnotations['radapp.io/held'] : variables.annotations['radapp.io/held'])
@@ -157,6 +179,7 @@ spec:
             has(object.metadata.annotations) ?
               JSONPatch{op: 'add', path: '/metadata/annotations/' + jsonpatch.escapeKey('radapp.io/held'), value: variables.mark} :
               JSONPatch{op: 'add', path: '/metadata/annotations', value: {'radapp.io/held': variables.mark}},
+            variables.byParallelism ? JSONPatch{op: 'add', path: '/spec/parallelism', value: 0} :
             variables.kind == 'Deployment' ? JSONPatch{op: 'add', path: '/spec/paused', value: true} :
             variables.kind == 'DaemonSet' ? JSONPatch{op: 'add', path: '/spec/updateStrategy/type', value: 'OnDelete'} :
             variables.kind != 'StatefulSet' ? JSONPatch{op: 'add', path: '/spec/suspend', value: true} :

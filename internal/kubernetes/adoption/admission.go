@@ -126,6 +126,8 @@ func Admit(byController bool, old, object *Snapshot) Verdict {
 		return Leave
 	case !hasConnections(object.Annotations) && (old == nil || !hasConnections(old.Annotations)):
 		return Leave
+	case old != nil && old.zeroParallelism && !invalidStrategy(object):
+		return Hold // The user remains in charge of spec.suspend.
 	case object.cannotHold, invalidStrategy(object):
 		if object.marked {
 			return Unmark
@@ -263,7 +265,7 @@ func invalidStrategy(w *Snapshot) bool {
 	if d, ok := w.object.(*appsv1.DaemonSet); ok {
 		return w.pause == notPaused && d.Spec.UpdateStrategy.Type != appsv1.RollingUpdateDaemonSetStrategyType
 	}
-	return w.rollingUpdate != nil && ptr.Deref(w.rollingUpdate.Partition, 0) < 0
+	return w.parallelism() < 0 || w.rollingUpdate != nil && ptr.Deref(w.rollingUpdate.Partition, 0) < 0
 }
 
 // appliers returns the managers whose server-side apply declares a field.

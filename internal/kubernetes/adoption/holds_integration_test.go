@@ -8,11 +8,14 @@ import (
 	"testing"
 
 	jsonpatch "github.com/evanphx/json-patch/v5"
+	batchv1 "k8s.io/api/batch/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/util/retry"
 	"sigs.k8s.io/cli-utils/pkg/kstatus/status"
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/yaml"
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/testenv/wait"
@@ -81,6 +84,35 @@ func TestStatusOfAHoldMatchesMutate(t *testing.T) {
 				stored, modelled, c.want)
 		})
 	}
+}
+
+func TestJobOfFluxIsHeldByItsParallelismAndMatchesMutate(t *testing.T) {
+	t.Parallel()
+	s := start(t)
+	describe := func(w *Snapshot) string {
+		return fmt.Sprint(w.parallelism(), " ", w.Annotations[radapp.AnnotationHeld], " ", *w.object.(*batchv1.Job).Spec.Suspend)
+	}
+	var stored kube.Object
+	apply := func(spec, want string) {
+		t.Helper()
+		manifest, written := new(unstructured.Unstructured), jobKind.parse(t, s.ns, spec, plainPod)
+		must(t, yaml.Unmarshal([]byte(jobKind.manifest(spec, plainPod)), manifest))
+		manifest.SetNamespace(s.ns)
+		written.SetManagedFields([]metav1.ManagedFieldsEntry{{Manager: fluxManagers[0]}})
+		modelled := describe(mutated(t, stored, written))
+		must(t, s.user.Apply(t.Context(), kube.ApplyConfigurationFromUnstructured(manifest), kube.FieldOwner(fluxManagers[0])))
+		w, err := jobKind.decode(marshal(manifest))
+		if must(t, err); describe(w) != want || modelled != want {
+			t.Fatalf("with %s the API server stores %q and Mutate gives %q, want %q", spec, describe(w), modelled, want)
+		}
+		stored = w.object
+	}
+	apply("parallelism: 2, suspend: false,", "0 2 false")
+	apply("parallelism: 3, suspend: false,", "0 3 false")
+	apply("parallelism: 3, suspend: true,", "0 3 true")
+	s.create(t, s.recipe("db"))
+	stored = s.awaitWorkload(t, stored, radapp.ReasonPausedByUser).object
+	apply("parallelism: 4, suspend: true,", "4  true") // Flux is the field's manager again, so this is no conflict.
 }
 
 func TestNewRecipeDoesNotLookReady(t *testing.T) {

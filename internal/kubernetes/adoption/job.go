@@ -33,10 +33,6 @@ const (
 	jobSecretLabel = "radapp.io/job-connections"
 )
 
-// queueLabel names the queue with which Kueue decides when a Job runs. The queue owns spec.suspend, so admission never
-// holds such a Job, and the controller never resumes it. Its containers cannot start before their Secret exists.
-const queueLabel = "kueue.x-k8s.io/queue-name"
-
 var errSecretInUse = errors.New("the Secret is in use")
 
 // jobFinished converts only the status, because every event of a Job needs the answer.

@@ -127,10 +127,7 @@ func observe(o client.Object) (w *Snapshot) {
 		w = newSnapshot(o, ptr.Deref(o.Spec.Suspend, false))
 		w.dataHash, w.injected, w.secrets = "", nil, nil // Injected variables in a Job belong to its CronJob.
 		w.finished = jobFinished(o)
-		// A queue's webhook may add its label after admission has held the Job, and then the hold passes to the queue.
-		if w.cannotHold = o.Labels[queueLabel] != ""; w.cannotHold && w.pause == pausedByHold {
-			w.pause = pausedByUser
-		}
+		w.observeJobHold()
 	}
 	return w
 }

@@ -29,11 +29,21 @@ func hasHeldPartition(r *appsv1.RollingUpdateStatefulSetStrategy) bool {
 	return r != nil && ptr.Deref(r.Partition, 0) == heldPartition
 }
 
-// holdOps returns the operations that hold a workload. The held annotation of a StatefulSet records the user's
-// partition. old is the version before the write, or nil.
+// holdOps returns the operations that hold a workload. The held annotation records the user's
+// partition or parallelism. old is the version before the write, or nil.
 func holdOps(old, w *Snapshot) []op {
 	mark, pause := "true", op{Op: "add", Path: w.kind.pause.pointer(), Value: w.kind.held}
+	byParallelism := holdsByParallelism(old, w)
+	if byParallelism {
+		pause.Path, pause.Value = parallelismPath.pointer(), 0
+	}
 	switch {
+	case byParallelism && w.parallelism() > 0:
+		mark = strconv.Itoa(int(w.parallelism()))
+	case byParallelism && old != nil && old.zeroParallelism:
+		mark = old.Annotations[radapp.AnnotationHeld]
+	case byParallelism:
+		mark = w.Annotations[radapp.AnnotationHeld]
 	case w.kind != statefulSetKind:
 	case w.rollingUpdate == nil:
 		pause.Path, pause.Value = rollingUpdatePath.pointer(), map[string]any{"partition": heldPartition}
@@ -52,6 +62,9 @@ func holdOps(old, w *Snapshot) []op {
 
 // resumeOp returns the operation that gives the pause field of a held workload the value that its user wrote.
 func resumeOp(w *Snapshot) op {
+	if parallelism, saved := w.savedParallelism(); saved {
+		return op{Op: "add", Path: parallelismPath.pointer(), Value: parallelism}
+	}
 	if w.kind == statefulSetKind {
 		if partition, err := strconv.ParseUint(w.Annotations[radapp.AnnotationHeld], 10, 31); err == nil {
 			return op{Op: "add", Path: w.kind.pause.pointer(), Value: partition}
@@ -81,7 +94,7 @@ func (p *pass) patchPause(ctx context.Context, ops ...op) error {
 			}
 		}
 		stale = true
-		ops, err := returnPauseField(p.current, before.appliers(before.kind.pause.managed()))
+		ops, err := returnPauseField(p.current, before)
 		if err != nil {
 			return err
 		}
@@ -96,9 +109,11 @@ func (p *pass) patchPause(ctx context.Context, ops ...op) error {
 	return err
 }
 
-// returnPauseField returns the operations that move the pause field from the controller to the given managers.
-func returnPauseField(w *Snapshot, appliers []string) ([]op, error) {
-	path, entries, owned := w.kind.pause.managed(), slices.Clone(w.ManagedFields), false
+// returnPauseField returns the operations that move the pause field from the controller to the managers that
+// had applied it before.
+func returnPauseField(w, before *Snapshot) ([]op, error) {
+	path, entries, owned := before.pauseField().managed(), slices.Clone(w.ManagedFields), false
+	appliers := before.appliers(path)
 	for i, m := range entries {
 		fields := managedFields(m)
 		switch {

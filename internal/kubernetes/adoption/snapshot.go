@@ -40,6 +40,8 @@ type Snapshot struct {
 	rollingUpdate *appsv1.RollingUpdateStatefulSetStrategy
 	// cannotHold means that a StatefulSet has a strategy without a partition, or that a queue is in charge of a Job.
 	cannotHold bool
+	// zeroParallelism means that a Job is held by its parallelism instead of a suspension.
+	zeroParallelism bool
 	// finished means that the workload is a Job that starts no more pods.
 	finished bool
 	// revisionsComplete means that Kubernetes will create no more revisions of this template or of earlier
