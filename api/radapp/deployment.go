@@ -25,7 +25,7 @@ const (
 	// AnnotationUses adds a connection to the graph and injects nothing. Its value is a Recipe or workload:name, and the
 	// rest of the key is the name of the connection.
 	//
-	//radial:annotation on workloads; by users
+	//radial:annotation on workloads and Recipes; by users
 	AnnotationUses = "radapp.io/uses-"
 	// AnnotationApplication holds the name or id of the workload's application. The default is the namespace's name.
 	//

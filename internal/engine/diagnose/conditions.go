@@ -40,7 +40,7 @@ var nextSteps = map[string]string{
 	radapp.ReasonEnvironmentRefused:      "ask an administrator of Radial to grant the access that the message names",
 	radapp.ReasonRecipeNotFound:          "register the recipe with radial recipe register, or set spec.recipe to one of radial recipe list",
 	radapp.ReasonNameConflict:            "rename one of the two objects, or move it to another application",
-	radapp.ReasonSecretConflict:          "give each Recipe its own spec.secretName",
+	radapp.ReasonSecretConflict:          "give the Recipe a spec.secretName that nothing else writes",
 	radapp.ReasonSecretFailed:            "remove what prevents the write, or choose another spec.secretName",
 	radapp.ReasonValuesUnavailable:       "create or correct the Secret that spec.valuesFrom names",
 	radapp.ReasonProvisionedByRadius:     radius.RecipeNextStep,

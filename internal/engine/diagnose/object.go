@@ -112,6 +112,9 @@ func (q *inquiry) examineRecipe(ctx context.Context, p path, l link) *link {
 	case resource.failing():
 		return l.because("ResourceNotReady", "it was provisioned, but its resource is not ready now", resource)
 	}
+	if server := q.examineServers(ctx, p, l.object, r); server != nil {
+		return l.because("DependencyNotReady", "the workload that serves it is not ready", server)
+	}
 	return l.isReady(ready.Message)
 }
 

@@ -83,6 +83,7 @@ func (q *inquiry) examineParts(ctx context.Context, p path, id core.ID, r *arm.R
 		edges = slices.DeleteFunc(edges, func(e core.Edge) bool { return !isObject(e.To) && !strings.EqualFold(e.To.Plane.Type, "radius") })
 		edges = afford(q, firstToEachTarget(edges))
 		all.dependencies = each(q, edges, func(e core.Edge) *link { return connection(e.Name, q.follow(ctx, p, e.To)) })
+		all.dependencies = append(all.dependencies, q.examineURLs(ctx, p, id, r)...)
 	}, func() {
 		if r.Owner != nil {
 			all.owner = q.follow(ctx, p, workload.OwnerID(core.Owner(*r.Owner)))

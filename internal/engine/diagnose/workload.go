@@ -31,19 +31,23 @@ func ObjectOf(w *workload.Workload) Object {
 func (q *inquiry) examineWorkload(ctx context.Context, p path, l link, w *workload.Workload) *link {
 	a := w.Assess()
 	var connections []*link
-	var paired, rollout *link
+	var paired, rollout, used *link
 	own := l // The parallel steps must not share l, which followPaired changes.
 	q.parallel(func() { rollout = q.examineRollout(ctx, own, w) }, func() {
 		connections = each(q, afford(q, w.Intent.Connections), func(c workload.Connection) *link {
 			return q.examineConnection(ctx, p, own.object, c, a)
 		})
 	}, func() {
+		if w.Intent.Adopted {
+			used = q.examineUses(ctx, p, own.object, w.Intent.Uses)
+		}
+	}, func() {
 		if w.Intent.Adopted && a.Status.Container != "" {
 			paired = q.followPaired(ctx, p, &l, a.Status.Container)
 		}
 	})
 	rollout.ID, rollout.operation = l.ID, l.operation
-	dependency := firstFailing(connections...)
+	dependency := cmp.Or(firstFailing(connections...), used)
 	switch {
 	case a.State == workload.Deleting:
 		return deleting(l, w)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 	"unicode/utf8"
 
@@ -15,6 +16,7 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core/document"
+	"github.com/radial-project/radial/internal/core/workload"
 )
 
 // sourceInterval is how often a Secret in spec.valuesFrom is checked. It is short because a rotation waits for it.
@@ -36,6 +38,7 @@ func (p *pass) addExistingValues(ctx context.Context, t client.Type) error {
 		return &stalledError{radapp.ReasonInvalidSpec, "spec.values is not a JSON object"}
 	}
 	body.Properties["resourceProvisioning"], body.Existing = "manual", &arm.Existing{Values: values}
+	addServers(body.Properties, p.recipe)
 	for _, name := range t.Required {
 		if body.Properties[name] == nil && values[name] != nil {
 			body.Properties[name] = values[name]
@@ -62,6 +65,22 @@ func (p *pass) addExistingValues(ctx context.Context, t client.Type) error {
 	}
 	p.desired.WithSecrets, p.desired.SecretsVersion = &full, version
 	return nil
+}
+
+// addServers connects the resource to the workloads that the Recipe's radapp.io/uses- annotations name. The graph resolves
+// such a URL by the container's name. Connections in spec.parameters take precedence.
+func addServers(properties map[string]any, recipe *radapp.Recipe) {
+	connections := map[string]any{}
+	for _, c := range workload.ParseIntent(recipe.Annotations).Uses {
+		if name, ok := strings.CutPrefix(c.Recipe, workload.UsesWorkload); ok {
+			connections[c.Name] = map[string]any{"source": "http://" + name}
+		}
+	}
+	declared, isMap := properties["connections"].(map[string]any)
+	if len(connections) > 0 && (isMap || properties["connections"] == nil) {
+		maps.Copy(connections, declared)
+		properties["connections"] = connections
+	}
 }
 
 // readSource returns the values that spec.valuesFrom selects and a version that changes with them. The Recipe is

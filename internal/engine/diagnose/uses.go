@@ -1,0 +1,108 @@
+package diagnose
+
+import (
+	"context"
+	"maps"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/workload"
+)
+
+// This file follows the connections that name their target without an id. Such a target need not exist, and then the
+// connection has no edge in the graph either.
+
+// containerTypes are the types whose resources the host of a URL can name.
+var containerTypes = []string{"Applications.Core/containers", "Radius.Compute/containers"}
+
+// examineUses returns the first failing target of the radapp.io/uses- annotations of a workload or a Recipe, or nil.
+// A Recipe of another namespace is reached only through the paired resource, for which the controller has checked access.
+func (q *inquiry) examineUses(ctx context.Context, p path, o *object, uses []workload.Connection) *link {
+	return firstFailing(each(q, afford(q, uses), func(c workload.Connection) *link {
+		var candidates []core.ID
+		if name, ok := strings.CutPrefix(c.Recipe, workload.UsesWorkload); ok {
+			for _, k := range workload.Kinds {
+				candidates = append(candidates, o.sibling(k.Group, k.Name, name))
+			}
+		} else if key := c.Key(o.GetNamespace()); key.Namespace == o.GetNamespace() {
+			candidates = append(candidates, o.sibling(radapp.GroupVersion.Group, "Recipe", key.Name))
+		}
+		return q.followFirst(ctx, p, c.Name, candidates)
+	})...)
+}
+
+// examineServers returns the first failing workload that serves a Recipe for an existing server, or nil.
+func (q *inquiry) examineServers(ctx context.Context, p path, o *object, r *radapp.Recipe) *link {
+	if r.Spec.Values == nil && r.Spec.ValuesFrom == nil {
+		return nil
+	}
+	return q.examineUses(ctx, p, o, slices.DeleteFunc(workload.ParseIntent(r.Annotations).Uses, func(c workload.Connection) bool {
+		return !strings.HasPrefix(c.Recipe, workload.UsesWorkload)
+	}))
+}
+
+// examineURLs examines the containers in a resource's group that the URLs of its connections name. The annotations
+// of an owner lead to the same workloads.
+func (q *inquiry) examineURLs(ctx context.Context, p path, id core.ID, r *arm.Resource) []*link {
+	connections, _ := r.Properties["connections"].(map[string]any)
+	if r.Owner != nil {
+		return nil
+	}
+	hosts := map[string]string{}
+	for name, c := range connections {
+		fields, _ := c.(map[string]any)
+		if u, err := url.Parse(core.StringAt(fields, "source")); err == nil && u.Hostname() != "" && !strings.ContainsAny(u.Hostname(), ".:") {
+			hosts[name] = u.Hostname()
+		}
+	}
+	return slices.DeleteFunc(each(q, afford(q, slices.Sorted(maps.Keys(hosts))), func(name string) *link {
+		var candidates []core.ID
+		for _, t := range containerTypes {
+			candidates = append(candidates, id.Scope().Resource(t, hosts[name]))
+		}
+		return q.followFirst(ctx, p, name, candidates)
+	}), func(l *link) bool { return l == nil })
+}
+
+// followFirst examines the first of a connection's possible targets that exists and that the caller may see. It returns
+// nil if there is none. What it records then does not tell whether a hidden target exists.
+func (q *inquiry) followFirst(ctx context.Context, p path, name string, candidates []core.ID) *link {
+	var problem string
+	for _, id := range candidates {
+		switch err := q.probe(ctx, id); {
+		case err == nil:
+			return connection(name, q.follow(ctx, p, id))
+		case isNotFound(err) || core.IsCode(err, core.CodeInvalidResourceType):
+		case isForbidden(err):
+			problem = "it does not exist, or permission to read it is missing"
+		default:
+			problem = err.Error()
+		}
+	}
+	if problem != "" {
+		q.skip("the target of connection " + name + ": " + problem)
+	}
+	return nil
+}
+
+// probe reads a resource or an object if the caller may see it. The examination that follows sends no further request.
+func (q *inquiry) probe(ctx context.Context, id core.ID) (err error) {
+	if q.MayRead != nil {
+		allowed, err := read(ctx, q, "authorize "+id.Key(), func(ctx context.Context) (bool, error) { return q.MayRead(ctx, id) })
+		if err != nil {
+			return err
+		} else if !allowed {
+			return core.Errorf(core.CodeForbidden, "you do not have permission to read it")
+		}
+	}
+	if isObject(id) {
+		_, err = q.get(ctx, id)
+		return err
+	}
+	_, err = read(ctx, q, "get "+id.Key(), func(ctx context.Context) (*arm.Resource, error) { return q.Plane.Resource(ctx, id) })
+	return err
+}
