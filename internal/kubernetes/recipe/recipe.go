@@ -20,6 +20,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"maps"
 	"sync"
 	"time"
 
@@ -129,6 +130,8 @@ type reconciler struct {
 	verified sync.Map
 	// outageRetries counts, by UID, consecutive reconciles that could not reach the control plane.
 	outageRetries sync.Map
+	// histories maps a Recipe's UID to its *secretHistory.
+	histories sync.Map
 }
 
 // needsReconcile filters out update events caused by the controller's own last write. The change stream
@@ -141,7 +144,7 @@ func (r *reconciler) needsReconcile(e event.UpdateEvent) bool {
 	}
 	last, written := r.written.Load(after.UID)
 	return !written || last != after.ResourceVersion || after.Status.ObservedGeneration != after.Generation ||
-		before.DeletionTimestamp.IsZero() != after.DeletionTimestamp.IsZero() || isProtected(before) != isProtected(after)
+		before.DeletionTimestamp.IsZero() != after.DeletionTimestamp.IsZero() || !maps.Equal(before.Annotations, after.Annotations)
 }
 
 // nextOutageDelay counts a reconcile that could not reach the control plane and returns the delay before the
@@ -159,6 +162,7 @@ func (r *reconciler) forget(o pairing.Object, uid types.UID) {
 	r.written.Delete(uid)
 	r.verified.Delete(uid)
 	r.outageRetries.Delete(uid)
+	r.histories.Delete(uid)
 }
 
 // secretConflictHandler requeues Recipes with a SecretConflict when another Recipe in their namespace stops

@@ -150,7 +150,12 @@ func (p *pass) writeSecret(ctx context.Context, name string, data map[string][]b
 			return err
 		}
 	}
-	w := planSecret(s, p.recipe, data)
+	w, history := planSecret(s, p.recipe, data), p.historyOf(name)
+	if w.create || w.apply {
+		if err := p.admitWrite(history, s, data); err != nil {
+			return err
+		}
+	}
 	switch {
 	case w.create:
 		s = p.newSecret(name, data)
@@ -173,10 +178,14 @@ func (p *pass) writeSecret(ctx context.Context, name string, data map[string][]b
 		err = p.r.cache.Apply(ctx, apply, kube.ForceOwnership, kube.FieldOwner(fieldManager))
 		version = ptr.Deref(apply.ResourceVersion, "")
 	}
-	if err == nil {
-		p.r.secrets.Track(kube.ObjectKeyFromObject(p.recipe), name, version)
+	if err != nil {
+		return p.secretError(name, err)
 	}
-	return p.secretError(name, err)
+	p.r.secrets.Track(kube.ObjectKeyFromObject(p.recipe), name, version)
+	if history.digest, history.lost = digestOf(data), false; w.create || w.apply {
+		history.written = p.r.Now()
+	}
+	return history.conflict(p.r.Now())
 }
 
 func (p *pass) newSecret(name string, data map[string][]byte) *corev1.Secret {
