@@ -165,6 +165,10 @@ func (r *Runner) put(ctx context.Context, desired Desired, hash string, live *ar
 	a, err := r.API.Put(ctx, desired.ID, desired.APIVersion, desired.request(), client.Precondition{Rerun: desired.rerun})
 	switch core.CodeOf(err) {
 	case "":
+		// Only the repetition of a failed operation continues a failure. A refusal has ended, and so has the failure of other input.
+		if f := rec.Failure; f != nil && (live == nil || succeeded(live) || f.Hash != hash || f.RetryOn != desired.RetryOn) {
+			rec.Failure = nil
+		}
 		return r.recordPut(desired, hash, a, rec), nil
 	case core.CodeUnavailable, core.CodeUnauthorized:
 		return Outcome{}, err

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -152,6 +153,26 @@ func TestApplyCompletesSynchronousTypeInOneCall(t *testing.T) {
 	delete(f.desired.Body.Properties, "application")
 	if out := f.apply(); out.State != pairing.Done || f.record.Operation != nil {
 		t.Errorf("Apply = %+v with record %+v, want Done and no operation", out, f.record)
+	}
+}
+
+func TestRefusalEndsWhenTheWriteIsAccepted(t *testing.T) {
+	f := setup(t)
+	var allowed atomic.Bool
+	f.plane.Intercept(func(w http.ResponseWriter, r *http.Request) bool {
+		refused := r.Method == http.MethodPut && !allowed.Load()
+		if refused {
+			w.WriteHeader(http.StatusForbidden)
+		}
+		return refused
+	})
+	if out := f.apply(); out.State != pairing.Failed {
+		t.Fatalf("Apply of a refused write = %+v, want Failed", out)
+	}
+	allowed.Store(true)
+	f.now = f.now.Add(time.Hour)
+	if out := f.apply(); out.State != pairing.InProgress || f.record.Failure != nil {
+		t.Errorf("Apply = %+v with the failure %+v, want InProgress without one", out, f.record.Failure)
 	}
 }
 
