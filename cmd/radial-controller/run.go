@@ -12,6 +12,7 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/client-go/metadata"
 	"k8s.io/client-go/rest"
 	"k8s.io/utils/ptr"
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -28,6 +29,7 @@ import (
 	"github.com/radial-project/radial/internal/kubernetes/recipe"
 	"github.com/radial-project/radial/internal/platform/loopback"
 	"github.com/radial-project/radial/internal/platform/telemetry"
+	"github.com/radial-project/radial/internal/platform/unsupported"
 )
 
 // run sets up the controllers and runs them until ctx is canceled.
@@ -73,6 +75,9 @@ func (c config) run(ctx context.Context, cfg *rest.Config, log *slog.Logger) err
 	}
 	if err := deployments.Setup(ctx, mgr); err != nil {
 		return fmt.Errorf("cannot set up the Deployment controller: %w", err)
+	}
+	if err := addUnsupportedReporter(mgr, log); err != nil {
+		return err
 	}
 	if err := c.addAgent(mgr, server, log); err != nil {
 		return err
@@ -131,4 +136,13 @@ func metricsOptions(c config) metricsserver.Options {
 		}
 	}
 	return o
+}
+
+// addUnsupportedReporter has the leader record events on annotated objects of kinds that it does not adopt.
+func addUnsupportedReporter(mgr manager.Manager, log *slog.Logger) error {
+	client, err := metadata.NewForConfigAndClient(mgr.GetConfig(), mgr.GetHTTPClient())
+	if err != nil {
+		return err
+	}
+	return mgr.Add(&unsupported.Reporter{Client: client, Events: mgr.GetEventRecorder(adoption.FieldManager), Log: log})
 }

@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/version"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/kubernetes"
+	"k8s.io/client-go/metadata"
 	"k8s.io/client-go/rest"
 
 	"github.com/radial-project/radial/internal/cli/kube"
@@ -65,12 +66,13 @@ type Skipped struct {
 // examination is the state of one run.
 type examination struct {
 	Options
-	kube    kubernetes.Interface
-	dynamic dynamic.Interface
-	survey  *diagnose.Survey
-	clock   *apitime.Clock
-	api     *client.Client
-	layout  layout
+	kube     kubernetes.Interface
+	dynamic  dynamic.Interface
+	metadata metadata.Interface
+	survey   *diagnose.Survey
+	clock    *apitime.Clock
+	api      *client.Client
+	layout   layout
 	// The parallel checks set these fields if they can. member is the name of the cluster if it joins a control plane.
 	serverVersion, controllerVersion, member string
 	serverUsable                             bool
@@ -95,6 +97,7 @@ func Run(ctx context.Context, o Options) (Report, error) {
 		e.start(ctx, "Recipes", e.checkRecipes)
 		e.startWorkloadChecks(ctx)
 		e.startGitOpsChecks(ctx)
+		e.start(ctx, "unsupported kinds", e.checkUnsupported)
 	}
 	e.checks.Wait()
 	e.checkVersions()
@@ -179,6 +182,9 @@ func (e *examination) connect(ctx context.Context) (info version.Info, err error
 		return info, err
 	}
 	if e.dynamic, err = clients.Dynamic(); err != nil {
+		return info, err
+	}
+	if e.metadata, err = clients.Metadata(); err != nil {
 		return info, err
 	}
 	cluster, err := extension.New(e.report.Cluster, clients.Config, extension.Options{})

@@ -11,6 +11,7 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core/workload"
 	"github.com/radial-project/radial/internal/engine/diagnose"
+	"github.com/radial-project/radial/internal/platform/unsupported"
 )
 
 func (e *examination) startWorkloadChecks(ctx context.Context) {
@@ -29,6 +30,18 @@ func (e *examination) startWorkloadChecks(ctx context.Context) {
 			return err
 		})
 	}
+}
+
+// checkUnsupported reports the annotations on kinds that Radial does not adopt.
+func (e *examination) checkUnsupported(ctx context.Context) error {
+	found, err := unsupported.Find(ctx, e.metadata, e.Namespace)
+	for _, o := range found {
+		if o.Annotated {
+			e.add(Finding{Severity: Warning, Reason: unsupported.Reason, Object: Object{Kind: o.Kind, Namespace: o.Namespace, Name: o.Name},
+				Cause: o.Cause(), NextStep: o.NextStep()})
+		}
+	}
+	return err
 }
 
 // checkWorkload examines a workload that Radial has adopted or created, or that a user has tried to annotate.

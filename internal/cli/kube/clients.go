@@ -7,6 +7,7 @@ import (
 	"k8s.io/client-go/discovery"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/kubernetes"
+	"k8s.io/client-go/metadata"
 	"k8s.io/client-go/rest"
 )
 
@@ -17,6 +18,7 @@ type Clients struct {
 	Config    *rest.Config
 	Typed     func() (*kubernetes.Clientset, error)
 	Dynamic   func() (*dynamic.DynamicClient, error)
+	Metadata  func() (metadata.Interface, error)
 	Discovery func() (*discovery.DiscoveryClient, error)
 }
 
@@ -26,6 +28,7 @@ func NewClients(config *rest.Config) *Clients {
 		Config:    config,
 		Typed:     lazily(config, kubernetes.NewForConfig),
 		Dynamic:   lazily(config, dynamic.NewForConfig),
+		Metadata:  lazily(config, metadata.NewForConfig),
 		Discovery: lazily(config, discovery.NewDiscoveryClientForConfig),
 	}
 }
