@@ -11,6 +11,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/testenv/crdtest"
 )
 
 // release is an installed copy of the chart testdata/store. It has the name of its namespace with the suffix -app.
@@ -74,8 +75,8 @@ func (r release) wantAdopted(before string) {
 			return "want five ready workloads with ready Recipes, got " + statuses
 		}
 		graph := r.mustRun(r.t, "app", "graph", r.name, "-o", "json")
-		if len(decode[arm.Graph](r.t, graph).Resources) != 14 || strings.Count(graph, "Outbound") != 11 {
-			return "want 14 resources with 11 connections, got " + graph
+		if len(decode[arm.Graph](r.t, graph).Resources) != 14 || strings.Count(graph, "Outbound") != 12 {
+			return "want 14 resources with 12 connections, got " + graph
 		}
 		return ""
 	})
@@ -105,6 +106,36 @@ func TestAdoptRestartsNothingAndPrintsNoSecret(t *testing.T) {
 		if images := r.get("replicasets", "{..image}"); strings.Count(images, "\n") != 2 || !strings.Contains(images, "web:2") {
 			t.Errorf("the ReplicaSets have the images %q, want one rollout of web:2", images)
 		}
+	})
+
+	t.Run("with a failing database and an unsupported kind", func(t *testing.T) {
+		t.Parallel()
+		r := i.installStore(t, "failing")
+		config, err := clientcmd.BuildConfigFromFlags("", i.dir+"/kubeconfig")
+		if err != nil {
+			t.Fatal(err)
+		}
+		crdtest.Schemaless(t, config, "argoproj.io", "v1alpha1", "Rollout")
+		i.kubectl(t, "{apiVersion: argoproj.io/v1alpha1, kind: Rollout, metadata: {name: canary, annotations: {radapp.io/connection-db: cache}}}",
+			"-n", "failing", "create", "-f", "-")
+		r.adopt(0, nil, "Rollout canary is skipped because Radial does not support", "spec.workloadRef")
+		i.kubectl(t, "", "-n", "failing", "annotate", "pods", "-l", "app in (web, cache)", "fakenode/fate=crash")
+		says := func(text string, args ...string) {
+			waitFor(t, func() string {
+				if a := i.run(t, append(args, "-n", "failing", "--kubeconfig", i.dir+"/kubeconfig")...); !strings.Contains(a.out, text) {
+					return "want " + text + ", got " + a.out + a.err
+				}
+				return ""
+			})
+		}
+		says("Pod failing/failing-app-cache-0", "why", "daemonset/failing-app-agent")
+		says("Rollout failing/canary", "doctor")
+		waitFor(t, func() string {
+			if events := r.get("events", "{.reason} {.involvedObject.kind}"); !strings.Contains(events, "UnsupportedKind Rollout") {
+				return "want an event about the Rollout, got " + events
+			}
+			return ""
+		})
 	})
 
 	t.Run("as a patch of the chart", func(t *testing.T) {

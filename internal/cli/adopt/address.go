@@ -1,6 +1,7 @@
 package adopt
 
 import (
+	"cmp"
 	"net/netip"
 	"slices"
 	"strconv"
@@ -35,6 +36,11 @@ var technologies = []*technology{
 	{"Kafka", "Radius.Messaging/kafka", 9092, "connectionString", []string{"kafka"}},
 	{"Memcached", typeExtender, 11211, "url", []string{"memcached", "memcache"}},
 	{"NATS", typeExtender, 4222, "url", []string{"nats"}},
+}
+
+// hasDatabases reports whether one server has several databases. t may be nil.
+func (t *technology) hasDatabases() bool {
+	return t != nil && strings.HasSuffix(t.resourceType, "Databases")
 }
 
 // technologyNamed returns the technology that one of the names indicates, or nil.
@@ -87,19 +93,13 @@ func parseAddress(text string) (a address) {
 			return a // A password with an unescaped delimiter may have been split.
 		}
 		server, a.database = m[2][strings.LastIndex(m[2], "@")+1:], m[3]
+		if a.database == "" && strings.HasPrefix(m[4], ";") {
+			a.readKeywords(m[4])
+		}
 	} else if m := driverForm().FindStringSubmatch(text); m != nil {
 		a.scheme, server, a.database = "mysql", m[1], m[2]
 	} else {
-		for _, m := range keywordForm().FindAllStringSubmatch(text, -1) {
-			switch strings.ToLower(m[1]) {
-			case "host", "server", "data source":
-				server = strings.TrimPrefix(m[2], "tcp:")
-			case "port":
-				a.port = parsePort(m[2])
-			case "database", "dbname", "initial catalog":
-				a.database = plainValue().FindString(m[2])
-			}
-		}
+		server = cmp.Or(a.readKeywords(text), text)
 	}
 	if m := hostAndPort().FindStringSubmatch(strings.ToLower(server)); m != nil && !strings.Contains(server, "@") {
 		a.host, a.bare = strings.Trim(m[1], "[]."), strings.EqualFold(m[1], text)
@@ -108,6 +108,21 @@ func parseAddress(text string) (a address) {
 		}
 	}
 	return a
+}
+
+// readKeywords takes the port and the database from pairs such as Port=1, and returns the server among them.
+func (a *address) readKeywords(text string) (server string) {
+	for _, m := range keywordForm().FindAllStringSubmatch(text, -1) {
+		switch strings.ToLower(m[1]) {
+		case "host", "server", "data source":
+			server = strings.TrimPrefix(m[2], "tcp:")
+		case "port":
+			a.port = parsePort(m[2])
+		case "database", "databasename", "dbname", "initial catalog":
+			a.database = plainValue().FindString(m[2])
+		}
+	}
+	return server
 }
 
 // parsePort returns 0 for text that is not a port.

@@ -113,9 +113,13 @@ type Plan struct {
 	Recipes   []*Recipe   `json:"recipes"`
 	// Notes describe what was skipped or needs attention.
 	Notes []string `json:"notes"`
+	// UnusedServices names the Services of the selected workloads that nothing was seen to use.
+	UnusedServices []string `json:"unusedServices"`
 
 	// all also has the workloads of the release that are skipped or not selected.
 	all []Object
+	// used has the Services that an address names, and the workloads behind them.
+	used map[Object]bool
 }
 
 // Disconnect withdraws the missing annotations for a Recipe that could not be created.
@@ -151,9 +155,9 @@ type Connection struct {
 	Reason string `json:"reason"`
 }
 
-// Propose returns the plan for a namespace. It only adds: existing annotations and Recipes are never changed.
+// Propose returns the plan for a namespace. It only adds: existing annotations and the specs of Recipes are never changed.
 func Propose(ns Namespace, o Options) *Plan {
-	p := &Plan{Namespace: ns.Name, Workloads: []*Adoption{}, Recipes: []*Recipe{}, Notes: []string{}}
+	p := &Plan{Namespace: ns.Name, Workloads: []*Adoption{}, Recipes: []*Recipe{}, Notes: []string{}, used: map[Object]bool{}}
 	owners := map[[3]string]Object{}
 	for _, w := range ns.Workloads {
 		if o.Release == "" || o.Release == w.Release() {
@@ -181,7 +185,33 @@ func Propose(ns Namespace, o Options) *Plan {
 		dependencies = append(dependencies, p.discover(ns, a)...)
 	}
 	p.addRecipes(ns, dependencies)
+	p.UnusedServices = p.unusedServices(ns, o)
 	return p
+}
+
+func (p *Plan) markUsed(service *corev1.Service, backends []Workload) {
+	if service != nil {
+		p.used[Object{kindService, service.Name}] = true
+	}
+	for _, w := range backends {
+		p.used[w.object()] = true
+	}
+}
+
+// unusedServices omits a Service whose workloads are all used through another, and those that Radial or Kubernetes made.
+func (p *Plan) unusedServices(ns Namespace, o Options) []string {
+	names := []string{}
+	for _, s := range ns.Services {
+		_, backends := ns.resolve(s.Name)
+		unused := slices.ContainsFunc(backends, func(w Workload) bool { return o.Selects(w) && !p.used[w.object()] })
+		if len(backends) == 0 {
+			unused = o.Selects(Workload{ObjectMeta: s.ObjectMeta}) && s.Labels["provider"] != "kubernetes"
+		}
+		if unused && !p.used[Object{kindService, s.Name}] && s.Annotations[radapp.AnnotationOwner] == "" {
+			names = append(names, s.Name)
+		}
+	}
+	return names
 }
 
 func newAdoption(namespace string, w Workload, o Options) *Adoption {

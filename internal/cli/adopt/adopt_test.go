@@ -34,13 +34,16 @@ func shop(t testing.TB, container string) Namespace {
 		Workloads: []Workload{deployment(t, "web", container), deployment(t, "api", "image: api"), deployment(t, "cache", "image: 'a/redis:7'")},
 		Data: map[Object]map[string]string{
 			{kindSecret, "db"}:        {"DB_URL": "postgres://s3cret:s3cret@s3cret.example/s3cret", "pw": "s3cret", "h": "s3cret.example"},
+			{kindSecret, "file"}:      {"a.ini": "a=redis://s3cret:s3cret@cache/s3cret\nb=postgres://s3cret.example\nc=s3cret.example:5432"},
 			{kindSecret, "absent"}:    nil,
 			{kindConfigMap, "config"}: {"HOST": "api"},
 			{kindConfigMap, "files"}:  {"proxy.conf": "# redis://cache\nproxy_pass http://api:80;"},
 		},
 	}
 	for _, w := range ns.Workloads {
-		ns.Services = append(ns.Services, corev1.Service{ObjectMeta: w.ObjectMeta, Spec: corev1.ServiceSpec{Selector: w.Template.Labels}})
+		ns.Services = append(ns.Services, corev1.Service{ObjectMeta: w.ObjectMeta, Spec: corev1.ServiceSpec{
+			Selector: w.Template.Labels, Ports: []corev1.ServicePort{{Port: map[bool]int32{false: 80, true: 6379}[w.Name == "cache"]}},
+		}})
 	}
 	return ns
 }
@@ -80,15 +83,31 @@ func TestConnectionsAreFoundOnceAndWithoutSecretValues(t *testing.T) {
 			env("DB_HOST=db.example", "DB_PORT=3306", "DB_USER=shop", "DB_PASSWORD<db/pw"), "mysql",
 			`mySqlDatabases","values":{"host":"db.example","port":3306,"username":"shop"},"valuesFrom":{"secretName":"db","keys":{"password":"pw"}}`,
 		},
-		"literal password":     {env("MYSQL_HOST=db.example", "MYSQL_PASSWORD=s3cret"), "mysql", "omits the credentials"},
-		"password in a URL":    {env("X=mongodb://a:s3cret@a.example:1,b.example/shop?w=1"), "mongodb", `"host":"a.example","port":1`},
-		"ambiguous password":   {env("X=redis://s3cret:1/s3cret@a.example"), "", "not recognized"},
-		"keywords":             {env("X=Server=tcp:a.example,1433;Database=shop;Password=s3cret"), "sqlserver", `"database":"shop"`},
-		"driver syntax":        {env("DSN=a:s3cret@tcp(a.example:3306)/shop"), "mysql", typeSQL},
-		"one server":           {env("A=redis://cache.shop:6379/1", "B_HOST=cache"), "cache", ""},
-		"two databases":        {env("A=postgres://a.example/a", "B=jdbc:postgresql://a.example/b"), "postgres postgres-2", ""},
-		"unreadable Secret":    {env("REDIS_URL<other/url", "REDIS_TOKEN<other/token"), "redis", "its name only"},
-		"missing Secret":       {env("REDIS_URL<absent/url"), "", ""},
+		"literal password":           {env("MYSQL_HOST=db.example", "MYSQL_PASSWORD=s3cret"), "mysql", "omits the credentials"},
+		"password in a URL":          {env("X=mongodb://a:s3cret@a.example:1,b.example/shop?w=1"), "mongodb", `"host":"a.example","port":1`},
+		"ambiguous password":         {env("X=redis://s3cret:1/s3cret@a.example"), "", "not recognized"},
+		"keywords":                   {env("X=Server=tcp:a.example,1433;Database=shop;Password=s3cret"), "sqlserver", `"database":"shop"`},
+		"driver syntax":              {env("DSN=a:s3cret@tcp(a.example:3306)/shop"), "mysql", typeSQL},
+		"one server":                 {env("A=redis://cache.shop:6379/1", "B_HOST=cache"), "cache", ""},
+		"two databases":              {env("A=postgres://a.example/a", "B=jdbc:postgresql://a.example/b"), "postgres postgres-2", ""},
+		"unreadable Secret":          {env("REDIS_URL<other/url", "REDIS_TOKEN<other/token"), "redis", "its name only"},
+		"missing Secret":             {env("REDIS_URL<absent/url"), "", ""},
+		"misleading words":           {env("IMAGE_SERVER_HOST=api", "IMAGE_DB_URL=postgres://a.example/a"), "api postgres", ""},
+		"name of a secret":           {env("SERVICE_AUTH=http://api", "CACHE_PASSWORD=redis://:s3cret@cache/s3cret"), "api cache", ""},
+		"images and clients":         {env("SIDECAR_IMAGE=cache:7", "TOOL=cache:7", "CORS_ORIGIN=http://api", "NO_PROXY=a,api.shop.svc"), "", ""},
+		"weaker names":               {env("ENDPOINTS_STOCK=api", "REDIS=cache"), "api cache", ""},
+		"list":                       {env("HOSTS=web,api", "OPTS=-Da=1 -Db=cache:6379"), "api cache", ""},
+		"Kubernetes' variable":       {env("X=http://$(API_SERVICE_HOST)/"), "api", ""},
+		"command":                    {"command: [nc, -z, api, '80']", "api", "an argument"},
+		"script":                     {"args: [-c, 'redis-cli -h $C ping; echo waiting for api'], " + env("C=cache"), "cache", ""},
+		"subcommand":                 {"args: [server, api]", "", ""},
+		"SRV record":                 {"args: ['--store=dnssrv+_grpc._tcp.api.shop.svc.cluster.local']", "api", ""},
+		"mounted Secret":             {"image: a}], volumes: [{projected: {sources: [{secret: {name: file}}]}", "cache", `"host":"cache"`},
+		"database in a flag":         {"args: [--store=a.example:5432, --store-db-name=shop]", "postgres", `"database":"shop"`},
+		"database by another prefix": {env("DB_HOST=a.example", "DB_PORT=5432", "POSTGRES_DB=shop"), "postgres", `"database":"shop"`},
+		"database of another server": {env("PGHOST=a.example", "DB_HOST=api", "DB_NAME=s3cret"), "api postgres", ""},
+		"database of JDBC":           {env("X=jdbc:sqlserver://a.example;databaseName=shop;password=s3cret"), "sqlserver", `"database":"shop"`},
+
 		"words are not hosts":  {env("MODE=api", "USE_REDIS_SERVER=true", "ALLOWED_HOSTS=api", "API_TOKEN=api:1"), "", ""},
 		"own and other places": {env("A=http://web", "B=redis://localhost", "C=http://api.other", "REDIS_DOCS_URL=https://a.example"), "", ""},
 	} {
@@ -125,6 +144,45 @@ func TestExistingRecipesAreReusedOnlyForTheSameServer(t *testing.T) {
 		if p := Propose(ns, Options{}); targets(p.Workloads[0]) != want || strings.Contains(string(marshal(p)), "s3cret") {
 			t.Errorf("with %s, got %s, want a connection to %s", recipe, marshal(p), want)
 		}
+	}
+}
+
+func TestEachDatabaseOfAServerHasItsRecipe(t *testing.T) {
+	ns := shop(t, env("STORE_ENDPOINT=cache:5432", "STORE_DB_NAME=a"))
+	ns.Workloads[1] = deployment(t, "api", "args: [nc, cache:5432], "+env("STORE_ENDPOINT=cache:5432", "STORE_DB_NAME=b"))
+	ns.Workloads[2] = deployment(t, "cache", "image: postgres")
+	ns.Workloads = append(ns.Workloads, deployment(t, "backup", env("PGHOST=cache", "PGPORT=5432")))
+	for range 2 { // The second run finds the Recipes of the first.
+		p := Propose(ns, Options{})
+		if got := targets(p.Workloads[0]) + "," + targets(p.Workloads[1]) + "," + targets(p.Workloads[3]); got != "cache,cache-2,cache-3" {
+			t.Fatalf("got %s, want a Recipe for each database and one for the server", marshal(p))
+		}
+		for _, r := range p.Recipes {
+			ns.Recipes = append(ns.Recipes, parse[radapp.Recipe](t, string(marshal(r.Manifest(ns.Name)))))
+		}
+	}
+}
+
+func TestRecipeLeadsToTheWorkloadBehindItsService(t *testing.T) {
+	ns := shop(t, env("X=redis://cache"))
+	ns.Workloads[2].Annotations[annotationRelease] = "data"
+	want := map[string]string{"radapp.io/uses-cache": "workload:cache"}
+	r := parse[radapp.Recipe](t, string(marshal(Propose(ns, Options{}).Recipes[0].Manifest(""))))
+	if r.Annotations["radapp.io/uses-cache"] != "workload:cache" || r.Spec.Application != "data" {
+		t.Errorf("got %s, want %v and the application of that workload", marshal(r), want)
+	}
+	delete(r.Annotations, "radapp.io/uses-cache") // An earlier release has written the Recipe.
+	ns.Recipes = []radapp.Recipe{r}
+	if got := Propose(ns, Options{}).Recipes[0]; !got.Exists || !maps.Equal(got.Missing, want) {
+		t.Errorf("got %s, want only the annotation %v added", marshal(got), want)
+	}
+}
+
+func TestServicesThatNothingUsesAreListed(t *testing.T) {
+	ns := shop(t, env("A=http://api", "OWN_URL=http://web"))
+	ns.Services = append(ns.Services, parse[corev1.Service](t, "{metadata: {name: api-headless}, spec: {selector: {app: api}}}"))
+	if got := fmt.Sprint(Propose(ns, Options{}).UnusedServices); got != "[web cache]" {
+		t.Errorf("got %s, want web and cache", got)
 	}
 }
 

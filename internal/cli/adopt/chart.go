@@ -23,6 +23,8 @@ type Chart struct {
 	Name string
 	// Files has the templates by their slash-separated path in the chart.
 	Files map[string]string
+	// Metadata has each Chart.yaml and requirements.yaml, also of unpacked dependencies, by the same kind of path.
+	Metadata map[string]string
 	// Sources is the result of [ReleaseSources]. Without it, templates are matched by kind and name alone.
 	Sources map[Object]string
 }
@@ -115,9 +117,9 @@ func (c Chart) addRecipe(r *Recipe, changed map[string]string) {
 
 // match returns the manifests that may render an object. Those whose names have the most fixed text are preferred.
 func (c Chart) match(all []*manifest, o Object) (best []*manifest) {
-	most := 0
+	most, file := 0, c.fileOf(c.Sources[o])
 	for _, m := range all {
-		if c.Sources != nil && c.Sources[o] != c.Name+"/"+m.path || !mayRender(m.kind, o.Kind) || !mayRender(m.name, o.Name) {
+		if c.Sources != nil && file != m.path || !mayRender(m.kind, o.Kind) || !mayRender(m.name, o.Name) {
 			continue
 		}
 		if fixed := len(action().ReplaceAllString(m.name, "")); fixed > most {
@@ -127,6 +129,43 @@ func (c Chart) match(all []*manifest, o Object) (best []*manifest) {
 		}
 	}
 	return best
+}
+
+// fileOf returns the path of a template that Helm's record names. The record calls a dependency by its alias or its
+// name, and its directory may have neither.
+func (c Chart) fileOf(source string) string {
+	type chartFile struct {
+		Name         string
+		Dependencies []struct{ Name, Alias string }
+	}
+	read := func(path string) (f chartFile) {
+		_ = yaml.Unmarshal([]byte(c.Metadata[path]), &f) // An invalid file names nothing.
+		return f
+	}
+	rest, ok := strings.CutPrefix(source, c.Name+"/")
+	dir := ""
+	for ok && strings.HasPrefix(rest, "charts/") {
+		var name string
+		name, rest, _ = strings.Cut(strings.TrimPrefix(rest, "charts/"), "/")
+		for _, d := range slices.Concat(read(dir+"Chart.yaml").Dependencies, read(dir+"requirements.yaml").Dependencies) {
+			if d.Alias == name {
+				name = d.Name
+				break
+			}
+		}
+		parent := dir + "charts/"
+		ok = false
+		for _, path := range slices.Sorted(maps.Keys(c.Metadata)) {
+			if below, found := strings.CutPrefix(path, parent); found && strings.Count(below, "/") == 1 && read(path).Name == name {
+				dir, ok = strings.TrimSuffix(path, "Chart.yaml"), true
+				break
+			}
+		}
+	}
+	if !ok {
+		return ""
+	}
+	return dir + rest
 }
 
 // Diff returns the changes as a unified diff. It has no context lines, because a template may contain passwords.

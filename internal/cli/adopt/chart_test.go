@@ -47,6 +47,25 @@ func TestTemplatesThatCannotBeEditedSafelyAreReported(t *testing.T) {
 	}
 }
 
+func TestDependencyIsFoundByItsAliasAndName(t *testing.T) {
+	c := Chart{Name: "shop", Metadata: map[string]string{
+		"Chart.yaml":                         "dependencies: [{name: service, alias: web}, {name: service, alias: api}]",
+		"charts/dir/Chart.yaml":              "name: service",
+		"charts/dir/requirements.yaml":       "dependencies: [{name: redis, alias: cache}]",
+		"charts/dir/charts/redis/Chart.yaml": "name: redis",
+	}, Files: map[string]string{
+		"charts/dir/templates/a.yaml": template("{{ .Chart.Name }}", ""), "charts/dir/charts/redis/templates/a.yaml": template("cache", ""),
+	}, Sources: map[Object]string{
+		{"Deployment", "web"}: "shop/charts/web/templates/a.yaml", {"Deployment", "api"}: "shop/charts/api/templates/a.yaml",
+		{"Deployment", "cache"}: "shop/charts/web/charts/cache/templates/a.yaml", {"Deployment", "packed"}: "shop/charts/b/templates/a.yaml",
+	}}
+	changed, problems := c.Edit(planFor(t, "web", "api", "cache", "packed"))
+	conditions := strings.Count(c.Diff(changed), "{{- if eq")
+	if len(changed) != 2 || conditions != 2 || len(problems) != 1 || !strings.Contains(problems[0], "packed") {
+		t.Errorf("got the problems %q, want one about packed, and conditions for the aliases in:\n%s", problems, c.Diff(changed))
+	}
+}
+
 func checkEditLosesNoLine(t *testing.T, text string) {
 	changed, _ := Chart{Files: map[string]string{"a": text}}.Edit(planFor(t, "web"))
 	rest, edited := changed["a"]

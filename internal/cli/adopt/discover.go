@@ -11,21 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/radial-project/radial/api/radapp"
-	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/core/workload"
-)
-
-var (
-	// addressName matches the name of a setting that has an address. Related settings start with the same prefix.
-	addressName = lazyregexp.New(
-		`(?i)^(.*?)(host(?:name)?|server|service|addr(?:ess)?|ur[li]|endpoint|dsn|broker|connection(?:_?string)?)s?$`)
-	// inboundName matches the names of settings whose addresses the workload does not connect to.
-	inboundName = lazyregexp.New(`(?i)(^|[_.-])(no_proxy|allowed|origins?|listen|bind|advertised?|image)($|[_.-])`)
-	// relatedProperties maps the end of a related setting's name to the property that it provides.
-	relatedProperties = map[string]string{
-		"port": "port", "port-number": "port", "user": "username", "username": "username", "password": "password", "pass": "password",
-		"pwd": "password", "database": "database", "db": "database", "dbname": "database", "name": "database",
-	}
 )
 
 // dependency is a setting that refers to a server.
@@ -57,73 +43,122 @@ func (p *Plan) discover(ns Namespace, a *Adoption) (found []dependency) {
 		data, known := ns.Data[o]
 		return data, known
 	})
+	var mentions []mention
+	seen := map[*corev1.Service]bool{}
+	add := func(s setting, group []setting) {
+		d, ok := ns.examine(a, s, group)
+		// A wait for a server, for example, says less about it than the setting that has its address.
+		if repeated := s.embedded && d.service != nil && seen[d.service] && d.databaseName() == ""; ok && !repeated {
+			if seen[d.service] = true; p.place(ns, d) {
+				found = append(found, d)
+			}
+		}
+	}
 	for _, group := range groups {
 		for _, s := range group {
 			if name := ns.recipeThatWrites(s); name != "" {
 				a.connect(Object{kindRecipe, name}, "the Recipe provides "+s.place)
 				continue
 			}
-			d, ok := ns.examine(a, s, group)
-			switch name := ns.recipeThatCreated(d.service); {
-			case !ok:
-			case name != "":
-				a.connect(Object{kindRecipe, name}, d.reason()+", which the Recipe created")
-			case d.technology != nil && (d.host != "" || s.secret()):
-				found = append(found, d)
-			case len(d.backends) > 0:
-				for _, w := range d.backends {
-					if w.skipReason() == "" {
-						a.connect(w.object(), d.reason())
-					}
-				}
-			case d.technology != nil || d.service != nil || s.unread || d.related["password"].name != "":
-				p.note("%s: %s may be an address, but its target was not recognized", a.Object, s.place)
+			if mentions = append(mentions, ns.mentions(s)...); s.name != "" {
+				add(s, group)
 			}
 		}
 	}
+	for _, m := range mentions {
+		add(m.setting, m.beside)
+	}
 	return found
+}
+
+// place connects the user of a dependency, or reports that the dependency needs a Recipe.
+func (p *Plan) place(ns Namespace, d dependency) (needsRecipe bool) {
+	a, s := d.user, d.setting
+	p.markUsed(d.service, d.backends)
+	switch name := ns.recipeThatCreated(d.service); {
+	case name != "":
+		a.connect(Object{kindRecipe, name}, d.reason()+", which the Recipe created")
+	case d.technology != nil && (d.host != "" || s.secret()):
+		return true
+	case len(d.backends) > 0:
+		for _, w := range d.backends {
+			if w.skipReason() == "" {
+				a.connect(w.object(), d.reason())
+			}
+		}
+	case d.service != nil:
+		p.note("%s: %s, which selects no workload that Radial supports", a.Object, d.reason())
+	case d.technology != nil || s.unread || d.related["password"].name != "":
+		p.note("%s: %s may be an address, but its target was not recognized", a.Object, s.place)
+	}
+	return false
 }
 
 // examine reports whether a setting may be the address of something other than the workload itself.
 func (ns Namespace) examine(a *Adoption, s setting, group []setting) (dependency, bool) {
 	d := dependency{address: parseAddress(s.value), user: a, setting: s, related: map[string]setting{}}
-	named := addressName().FindStringSubmatch(s.name)
-	switch {
-	case sensitiveName().MatchString(s.name), inboundName().MatchString(s.name), d.local(),
-		d.host == "" && d.scheme == "" && !s.unread,
-		named == nil && d.scheme == "" && d.port == 0 && d.database == "":
-		return d, false
-	case named != nil:
-		d.bare = d.bare || s.unread && strings.HasPrefix(strings.ToLower(named[2]), "host")
-		for _, other := range group {
-			if rest, ok := strings.CutPrefix(other.name, named[1]); ok && named[1] != "" && relatedProperties[toName(rest)] != "" {
-				d.related[relatedProperties[toName(rest)]] = other
-			}
-		}
-	}
 	d.service, d.backends = ns.resolve(d.host)
-	if slices.ContainsFunc(d.backends, func(w Workload) bool { return w.object() == a.Object }) {
+	if !d.plausible(len(ns.Services) > 0) {
 		return d, false
 	}
-	if d.bare && d.service == nil && len(ns.Services) > 0 && !s.unread && !strings.Contains(d.host, ".") {
-		return d, false // A single word that names no Service, such as "true", is not a host.
+	if s.confined || sensitiveName().MatchString(s.name) {
+		// Only the Service's own name and port remain, which are no secret.
+		if !hasServicePort(d.service, d.port) {
+			d.port = 0
+		}
+		d.address = address{scheme: d.scheme, host: d.service.Name, port: d.port}
+		d.setting, group = setting{place: s.place, embedded: true}, nil
+	} else if named := addressName().FindStringSubmatch(s.name); named != nil {
+		d.bare = d.bare || s.unread && strings.HasPrefix(strings.ToLower(named[2]), "host")
+		d.addRelated(named[1], group)
 	}
 	d.technology, d.evidence = d.recognize()
+	d.addDatabaseDetails(group)
 	return d, true
+}
+
+// plausible weighs the name of a setting against its value. A value that names a Service needs the least support.
+func (d dependency) plausible(servicesKnown bool) bool {
+	s := d.setting
+	named, doubtful := addressName().MatchString(s.name), doubtfulName().MatchString(s.name) || sensitiveName().MatchString(s.name)
+	switch {
+	case d.isInbound(), d.local(), d.host == "" && d.scheme == "" && !s.unread,
+		slices.ContainsFunc(d.backends, func(w Workload) bool { return w.object() == d.user.Object }):
+		return false
+	case d.service == nil && (doubtful || s.confined):
+		return false
+	case d.service == nil && d.bare && servicesKnown && !strings.Contains(d.host, "."):
+		return false // A single word that names no Service, such as "true", is not a host.
+	case d.scheme != "" || d.database != "" || named && !doubtful:
+		return true
+	case d.service == nil || d.port == 0:
+		return d.port != 0 || d.service != nil && (named || s.embedded || d.host != d.service.Name || mayNameService(s.name))
+	}
+	// A number that is no port of the Service is more likely the tag of an image.
+	anyPort := len(d.service.Spec.Ports) == 0 || d.service.Spec.ClusterIP == corev1.ClusterIPNone
+	return hasServicePort(d.service, d.port) || anyPort && !doubtful
+}
+
+// service returns the Service that a host names, or nil.
+func (ns Namespace) service(host string) *corev1.Service {
+	if strings.Contains(host, ".") {
+		host = shortHost(host, ns.Name)
+	}
+	pod, domain, _ := strings.Cut(host, ".")
+	for i := range ns.Services {
+		if s := &ns.Services[i]; host != "" && (s.Name == host || s.Spec.ClusterIP == host && host != corev1.ClusterIPNone) ||
+			s.Name == domain && s.Spec.ClusterIP == corev1.ClusterIPNone && strings.Contains(pod, "-") {
+			return s
+		}
+	}
+	return nil
 }
 
 // resolve returns the Service that a host names and the workloads behind it.
 func (ns Namespace) resolve(host string) (service *corev1.Service, backends []Workload) {
-	host = shortHost(host, ns.Name)
-	pod, domain, _ := strings.Cut(host, ".")
-	i := slices.IndexFunc(ns.Services, func(s corev1.Service) bool {
-		return host != "" && (s.Name == host || s.Spec.ClusterIP == host) ||
-			s.Name == domain && s.Spec.ClusterIP == corev1.ClusterIPNone && strings.Contains(pod, "-")
-	})
-	if i < 0 {
+	if service = ns.service(host); service == nil {
 		return nil, nil
 	}
-	service = &ns.Services[i]
 	selector := labels.SelectorFromSet(service.Spec.Selector)
 	for _, w := range ns.Workloads {
 		// Jobs often share the labels of a server without serving anything.
@@ -151,13 +186,16 @@ func (d dependency) recognize() (*technology, string) {
 	for _, w := range d.backends {
 		image, _, _ := strings.Cut(path.Base(w.Template.Spec.Containers[0].Image), ":")
 		if t := technologyNamed(strings.TrimSuffix(image, "@sha256")); t != nil {
+			if d.setting.embedded && d.port != 0 && d.port != t.port && hasServicePort(d.service, t.port) {
+				return nil, "" // It is another port of the server, such as that of its metrics.
+			}
 			return t, "the image of " + w.object().String()
 		}
 	}
 	if t := technologyOnPort(d.effectivePort()); t != nil {
 		return t, "its port"
 	}
-	if len(d.backends) > 0 || !addressName().MatchString(d.setting.name) {
+	if len(d.backends) > 0 || d.setting.embedded || !addressName().MatchString(d.setting.name) {
 		return nil, ""
 	}
 	names := d.setting.name + " " + d.setting.key + " " + d.host
@@ -192,12 +230,16 @@ func (d dependency) server(namespace string) string {
 	if d.host == "" {
 		return d.origin(namespace)
 	}
-	return fmt.Sprint(shortHost(d.host, namespace), " ", cmp.Or(d.effectivePort(), d.technology.port))
+	server := shortHost(d.host, namespace)
+	if len(d.backends) > 0 { // A server often has several Services, and a name for each of its pods.
+		server = d.backends[0].object().String()
+	}
+	return fmt.Sprint(server, " ", cmp.Or(d.effectivePort(), d.technology.port))
 }
 
 // databaseName returns the database on the server, if the technology has such. It may come from a Secret.
 func (d dependency) databaseName() string {
-	if !strings.HasSuffix(d.technology.resourceType, "Databases") {
+	if !d.technology.hasDatabases() {
 		return ""
 	}
 	return cmp.Or(d.database, d.related["database"].value)

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/core/workload"
 )
 
 // annotationOrigin records what a Recipe was proposed for, so that a later run finds it after its spec was edited.
@@ -25,16 +26,20 @@ type Recipe struct {
 	// Exists is set if the cluster already has the Recipe. Spec then has only its type.
 	Exists bool              `json:"exists"`
 	Spec   radapp.RecipeSpec `json:"spec"`
+	// Missing has the annotations that lead to the workloads behind the server, and that the Recipe does not have yet.
+	Missing map[string]string `json:"missingAnnotations"`
 
 	// proposed is the spec that the namespace suggests. origin is empty if a user wrote or edited the Recipe.
 	proposed        radapp.RecipeSpec
 	origin, release string
+	servers         map[string]string
 }
 
 // Manifest returns the Recipe as a Kubernetes object. If it is for a namespace rather than a chart, it has the
 // metadata that allows the Helm release of its workload to take it over later.
 func (r *Recipe) Manifest(namespace string) map[string]any {
 	annotations := map[string]string{annotationOrigin: r.origin}
+	maps.Copy(annotations, r.servers)
 	metadata := map[string]any{"name": r.Name, "annotations": annotations}
 	if namespace != "" && r.release != "" {
 		annotations[annotationRelease], annotations["meta.helm.sh/release-namespace"] = r.release, namespace
@@ -49,10 +54,7 @@ func (p *Plan) addRecipes(ns Namespace, all []dependency) {
 	slices.SortStableFunc(all, func(a, b dependency) int { return b.completeness() - a.completeness() })
 	var groups [][]dependency
 	for _, d := range all {
-		i := slices.IndexFunc(groups, func(g []dependency) bool {
-			return g[0].user.environment() == d.user.environment() && g[0].server(ns.Name) == d.server(ns.Name) &&
-				(d.databaseName() == "" || d.databaseName() == g[0].databaseName())
-		})
+		i := d.groupIn(groups, ns.Name)
 		if i < 0 {
 			i, groups = len(groups), append(groups, nil)
 		}
@@ -67,6 +69,26 @@ func (p *Plan) addRecipes(ns Namespace, all []dependency) {
 			d.user.connect(Object{kindRecipe, r.Name}, d.reason())
 		}
 	}
+}
+
+// groupIn returns the index of the group that has the dependency's database, or -1. One that names no database joins
+// another of the same workload, or else the only database on its server.
+func (d dependency) groupIn(groups [][]dependency, namespace string) int {
+	var onServer []int
+	for i, g := range groups {
+		if g[0].user.environment() != d.user.environment() || g[0].server(namespace) != d.server(namespace) {
+			continue
+		}
+		if d.databaseName() == g[0].databaseName() ||
+			d.databaseName() == "" && slices.ContainsFunc(g, func(other dependency) bool { return other.user == d.user }) {
+			return i
+		}
+		onServer = append(onServer, i)
+	}
+	if len(onServer) == 1 && d.databaseName() == "" {
+		return onServer[0]
+	}
+	return -1
 }
 
 func (p *Plan) hasRecipe(name string) bool {
@@ -89,16 +111,26 @@ func (d dependency) completeness() int {
 func (p *Plan) recipeFor(ns Namespace, group []dependency) *Recipe {
 	d := group[0]
 	spec, omitted := d.spec()
+	// The graph connects a Recipe to the workloads behind it only within one application.
+	for _, a := range p.Workloads {
+		if len(d.backends) > 0 && a.Object == d.backends[0].object() && a.environment() == d.user.environment() {
+			spec.Application = a.Annotations[radapp.AnnotationApplication]
+		}
+	}
 	r := &Recipe{
 		Spec: spec, proposed: spec, origin: d.origin(ns.Name), release: d.user.workload.Release(),
-		Reason: fmt.Sprintf("%s uses %s, recognized by %s", d.user.Object, d.technology.title, d.evidence),
+		Reason: fmt.Sprintf("%s uses %s, recognized by %s", d.user.Object, d.technology.title, d.evidence), servers: map[string]string{},
 	}
-	for _, member := range group {
-		i := slices.IndexFunc(ns.Recipes, func(old radapp.Recipe) bool { return member.representedBy(old, ns.Name) })
-		if i < 0 {
-			continue
-		}
-		old := ns.Recipes[i]
+	for _, w := range d.backends {
+		name := freeName(w.Name, func(name string) bool { return r.servers[radapp.AnnotationUses+name] != "" })
+		r.servers[radapp.AnnotationUses+name] = workload.UsesWorkload + w.Name
+	}
+	r.Missing = maps.Clone(r.servers)
+	if old := ns.existingRecipe(group); old != nil {
+		maps.DeleteFunc(r.Missing, func(key, value string) bool {
+			return old.Spec.Values == nil && old.Spec.ValuesFrom == nil || old.Annotations[key] != "" ||
+				slices.Contains(slices.Collect(maps.Values(old.Annotations)), value)
+		})
 		r.Name, r.Exists, r.Spec = old.Name, true, radapp.RecipeSpec{Type: old.Spec.Type}
 		r.origin, r.release = old.Annotations[annotationOrigin], old.Annotations[annotationRelease]
 		if string(marshal(old.Spec)) != string(marshal(spec)) {
@@ -119,6 +151,21 @@ func (p *Plan) recipeFor(ns Namespace, group []dependency) *Recipe {
 			"put its secret values into one Secret and name that in spec.valuesFrom", r.Name, s.place, d.user.Object)
 	}
 	return r
+}
+
+// existingRecipe returns the Recipe that was proposed for a group's database or else represents it, or nil.
+func (ns Namespace) existingRecipe(group []dependency) *radapp.Recipe {
+	for _, proposed := range []bool{true, false} {
+		for _, d := range group {
+			for i, r := range ns.Recipes {
+				if d.databaseName() == group[0].databaseName() && cmp.Or(r.Spec.Environment, defaultEnvironment) == d.user.environment() &&
+					(r.Annotations[annotationOrigin] == d.origin(ns.Name) || !proposed && d.representedBy(r, ns)) {
+					return &ns.Recipes[i]
+				}
+			}
+		}
+	}
+	return nil
 }
 
 // awaitsRecipe reports whether a connection names a Recipe. Creating that Recipe would start a rollout.
@@ -151,14 +198,8 @@ func (d dependency) origin(namespace string) string {
 	return origin
 }
 
-// representedBy reports whether an existing Recipe represents the dependency.
-func (d dependency) representedBy(r radapp.Recipe, namespace string) bool {
-	if cmp.Or(r.Spec.Environment, defaultEnvironment) != d.user.environment() {
-		return false
-	}
-	if r.Annotations[annotationOrigin] == d.origin(namespace) {
-		return true
-	}
+// representedBy reports whether the values of an existing Recipe describe the dependency.
+func (d dependency) representedBy(r radapp.Recipe, ns Namespace) bool {
 	var values struct {
 		Host, Database string
 		Port           json.Number
@@ -174,7 +215,8 @@ func (d dependency) representedBy(r radapp.Recipe, namespace string) bool {
 		}
 	}
 	other := dependency{address: address{host: values.Host, port: parsePort(values.Port.String())}, technology: d.technology}
-	return values.Host != "" && other.server(namespace) == d.server(namespace)
+	_, other.backends = ns.resolve(values.Host)
+	return values.Host != "" && other.server(ns.Name) == d.server(ns.Name)
 }
 
 // values divides the connection data into public values, references to one Secret, and the settings that fit neither.

@@ -2,6 +2,7 @@ package adopt
 
 import (
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -15,20 +16,20 @@ const (
 	kindSecret    = "Secret"
 	kindConfigMap = "ConfigMap"
 	kindRecipe    = "Recipe"
+	kindService   = "Service"
 	// maxValue is the length in bytes above which a value is not taken for an address.
 	maxValue = 4096
 )
 
 var (
-	sensitiveName = lazyregexp.New(`(?i)(pass(word|wd|phrase)?|pwd?|secret|token|key|auth|credentials?)[_\d]*$`)
-	variableUse   = lazyregexp.New(`\$\([\w.-]+\)`)
-	flagArgument  = lazyregexp.New(`^(--?[a-zA-Z][\w.-]*)(?:=(.*))?$`)
-	urlInText     = lazyregexp.New(`\b[a-z][a-z0-9+]*://\S+`)
+	variableUse  = lazyregexp.New(`\$\([\w.-]+\)`)
+	shellUse     = lazyregexp.New(`\$\([\w.-]+\)|\$\{\w+\}|\$\w+`)
+	flagArgument = lazyregexp.New(`^(--?[a-zA-Z][\w.-]*)(?:=(.*))?$`)
 )
 
 // setting is a value that a container is configured with.
 type setting struct {
-	// name is that of a variable or a flag. It is empty for a URL inside a longer text.
+	// name is that of a variable or a flag. It is empty for a whole command line or file.
 	name, value string
 	// place describes the setting to the user.
 	place string
@@ -36,6 +37,8 @@ type setting struct {
 	from   Object
 	key    string
 	unread bool
+	// embedded is set for a part of a longer text, and confined if only the name of a Service may be taken from it.
+	embedded, confined bool
 }
 
 func (s setting) secret() bool { return s.from.Kind == kindSecret }
@@ -54,7 +57,7 @@ func (w Workload) References() (objects []Object) {
 	return objects
 }
 
-// settings returns the settings of each container, followed by the URLs in the mounted ConfigMaps.
+// settings returns the settings of each container, followed by the files of the mounted ConfigMaps and Secrets.
 func (w Workload) settings(read dataReader) (groups [][]setting) {
 	pod := w.Template.Spec
 	for _, c := range slices.Concat(pod.Containers, pod.InitContainers) {
@@ -66,13 +69,26 @@ func (w Workload) settings(read dataReader) (groups [][]setting) {
 		groups = append(groups, append(all, arguments(c, variables)...))
 	}
 	for _, v := range pod.Volumes {
-		if v.ConfigMap == nil {
-			continue
+		mount := func(from Object, items []corev1.KeyToPath) {
+			files, _ := read(from)
+			for _, key := range slices.Sorted(maps.Keys(files)) {
+				if len(items) == 0 || slices.ContainsFunc(items, func(i corev1.KeyToPath) bool { return i.Key == key }) {
+					groups = append(groups, []setting{{value: files[key], place: "file " + key + " of " + from.String(), from: from, key: key}})
+				}
+			}
 		}
-		files, _ := read(Object{kindConfigMap, v.ConfigMap.Name})
-		for _, key := range slices.Sorted(maps.Keys(files)) {
-			if items := v.ConfigMap.Items; len(items) == 0 || slices.ContainsFunc(items, func(i corev1.KeyToPath) bool { return i.Key == key }) {
-				groups = append(groups, urlsIn(files[key], "file "+key+" of ConfigMap "+v.ConfigMap.Name))
+		switch {
+		case v.ConfigMap != nil:
+			mount(Object{kindConfigMap, v.ConfigMap.Name}, v.ConfigMap.Items)
+		case v.Secret != nil:
+			mount(Object{kindSecret, v.Secret.SecretName}, v.Secret.Items)
+		case v.Projected != nil:
+			for _, part := range v.Projected.Sources {
+				if part.ConfigMap != nil {
+					mount(Object{kindConfigMap, part.ConfigMap.Name}, part.ConfigMap.Items)
+				} else if part.Secret != nil {
+					mount(Object{kindSecret, part.Secret.Name}, part.Secret.Items)
+				}
 			}
 		}
 	}
@@ -106,7 +122,7 @@ func (w Workload) variables(c corev1.Container, read dataReader) map[string]sett
 	for _, e := range c.Env {
 		switch from := e.ValueFrom; {
 		case from == nil:
-			all[e.Name] = setting{name: e.Name, value: expand(e.Value, all), place: "variable " + e.Name}
+			all[e.Name] = setting{name: e.Name, value: expand(e.Value, variableUse(), all), place: "variable " + e.Name}
 		case from.ConfigMapKeyRef != nil:
 			add(e.Name, Object{kindConfigMap, from.ConfigMapKeyRef.Name}, from.ConfigMapKeyRef.Key)
 		case from.SecretKeyRef != nil && !connection.IsSecretName(w.Name, from.SecretKeyRef.Name):
@@ -120,13 +136,18 @@ func (w Workload) variables(c corev1.Container, read dataReader) map[string]sett
 	return all
 }
 
-// expand replaces $(NAME) with the values of public variables, so that the result is no more secret than text.
-func expand(text string, variables map[string]setting) string {
+// expand replaces the uses of public variables with their values, so that the result is no more secret than text. It
+// also knows the variables with the host of each Service, which Kubernetes sets.
+func expand(text string, uses *regexp.Regexp, variables map[string]setting) string {
 	if len(text) > maxValue {
 		return text
 	}
-	return variableUse().ReplaceAllStringFunc(text, func(use string) string {
-		s, ok := variables[use[2:len(use)-1]]
+	return uses.ReplaceAllStringFunc(text, func(use string) string {
+		name := strings.Trim(use, "$(){}")
+		s, ok := variables[name]
+		if service, isHost := strings.CutSuffix(name, "_SERVICE_HOST"); isHost && !ok {
+			return toName(service)
+		}
 		if !ok || s.unread || s.secret() || sensitiveName().MatchString(s.name) || len(s.value) > maxValue {
 			return use
 		}
@@ -134,35 +155,24 @@ func expand(text string, variables map[string]setting) string {
 	})
 }
 
-// arguments returns the flags of a container's command line, and the URLs in its other arguments.
+// arguments returns the flags of a container's command line, followed by the whole line.
 func arguments(c corev1.Container, variables map[string]setting) (all []setting) {
 	args := slices.Concat(c.Command, c.Args)
+	// A flag's name is not shown, because it may contain a value, as in -pPASSWORD.
+	place := "an argument of container " + c.Name
+	for i, arg := range args {
+		args[i] = expand(arg, shellUse(), variables)
+	}
 	for i := 0; i < len(args); i++ {
-		// A flag's name is not shown, because it may contain a value, as in -pPASSWORD.
-		place := "an argument of container " + c.Name
 		m := flagArgument().FindStringSubmatch(args[i])
 		if m == nil {
-			all = append(all, urlsIn(expand(args[i], variables), place)...)
 			continue
 		}
 		if m[0] == m[1] && i+1 < len(args) && !strings.HasPrefix(args[i+1], "-") && !strings.Contains(args[i+1], " ") {
 			i++
 			m[2] = args[i]
 		}
-		all = append(all, setting{name: m[1], value: expand(m[2], variables), place: place})
+		all = append(all, setting{name: m[1], value: m[2], place: place})
 	}
-	return all
-}
-
-// urlsIn returns the URLs in a script or a configuration file, except for those in comment lines.
-func urlsIn(text, place string) (all []setting) {
-	for line := range strings.Lines(text) {
-		if line = strings.TrimSpace(line); strings.HasPrefix(line, "#") || strings.HasPrefix(line, "//") {
-			continue
-		}
-		for _, url := range urlInText().FindAllString(line, -1) {
-			all = append(all, setting{value: strings.TrimRight(url, `"',;)]}`), place: place})
-		}
-	}
-	return all
+	return append(all, setting{value: strings.Join(args, " "), place: place})
 }

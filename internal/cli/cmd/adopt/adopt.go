@@ -111,6 +111,7 @@ func (o *adoptOptions) run(ctx context.Context) (*adoptResult, error) {
 		return nil, err
 	}
 	result := &adoptResult{Plan: adopt.Propose(ns, o.Options), DryRun: o.dryRun}
+	result.Notes = append(result.Notes, cluster.unsupportedNotes(ctx)...)
 	switch {
 	case o.chart != "":
 		err = o.editChart(ctx, cluster, result)
@@ -128,7 +129,9 @@ func (o *adoptOptions) run(ctx context.Context) (*adoptResult, error) {
 
 // show prints the result, and returns an error if a part of it could not be written.
 func (o *adoptOptions) show(term *ui.Terminal, r *adoptResult) (err error) {
-	remarks := bulletSection("Notes", r.Notes) + bulletSection("Could not read", r.Unread)
+	remarks := bulletSection("Notes", r.Notes) +
+		bulletSection("Services that nothing was seen to use (their clients may be elsewhere, or have the address in their images)",
+			r.UnusedServices) + bulletSection("Could not read", r.Unread)
 	if term.Output == "patch" {
 		fmt.Fprint(term.Err, remarks)
 		_, err = io.WriteString(term.Out, r.Patch)
@@ -172,6 +175,9 @@ func proposalText(p *adopt.Plan) string {
 	}
 	for _, r := range p.Recipes {
 		fmt.Fprintf(&b, "Recipe %s (%s)\n  %s\n", r.Name, r.Spec.Type, r.Reason)
+		for _, key := range slices.Sorted(maps.Keys(r.Missing)) {
+			fmt.Fprintf(&b, "  + %s: %s\n", key, r.Missing[key])
+		}
 		if r.Spec.Values != nil {
 			fmt.Fprintf(&b, "  + values: %s\n", r.Spec.Values.Raw)
 		}

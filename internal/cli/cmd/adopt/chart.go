@@ -30,12 +30,17 @@ func readChartTemplates(dir string) (adopt.Chart, error) {
 	if err != nil {
 		return adopt.Chart{}, exit.Usagef("--chart %s is not the directory of a Helm chart: %w", dir, err)
 	}
-	chart := adopt.Chart{Name: metadata.Name, Files: map[string]string{}}
+	chart := adopt.Chart{Name: metadata.Name, Files: map[string]string{}, Metadata: map[string]string{}}
 	return chart, fs.WalkDir(files, ".", func(name string, entry fs.DirEntry, err error) error {
 		isTemplate := strings.HasPrefix(name, "templates/") || strings.HasPrefix(name, "charts/") && strings.Contains(name, "/templates/")
-		if ext := path.Ext(name); err == nil && isTemplate && entry.Type().IsRegular() && (ext == ".yaml" || ext == ".yml") {
+		switch base, ext := path.Base(name), path.Ext(name); {
+		case err != nil || !entry.Type().IsRegular():
+		case isTemplate && (ext == ".yaml" || ext == ".yml"):
 			raw, err = fs.ReadFile(files, name)
 			chart.Files[name] = string(raw)
+		case base == "Chart.yaml" || base == "requirements.yaml":
+			raw, err = fs.ReadFile(files, name)
+			chart.Metadata[name] = string(raw)
 		}
 		return err
 	})

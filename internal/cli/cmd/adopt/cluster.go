@@ -17,12 +17,14 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/dynamic"
+	"k8s.io/client-go/metadata"
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/cli/adopt"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/workload"
+	"github.com/radial-project/radial/internal/platform/unsupported"
 )
 
 const (
@@ -34,6 +36,7 @@ const (
 // adoptCluster reads and writes one namespace with the user's permissions.
 type adoptCluster struct {
 	client    dynamic.Interface
+	metadata  metadata.Interface
 	namespace string
 	// unread describes what could not be read. notInstalled is set if the cluster does not serve Recipes.
 	unread       []string
@@ -47,6 +50,9 @@ func newAdoptCluster(k *cmdutil.KubernetesFlags) (*adoptCluster, error) {
 	}
 	c := &adoptCluster{}
 	if c.namespace, err = k.SelectedNamespace(); err != nil {
+		return nil, err
+	}
+	if c.metadata, err = clients.Metadata(); err != nil {
 		return nil, err
 	}
 	c.client, err = clients.Dynamic()
@@ -120,6 +126,24 @@ func (c *adoptCluster) readWorkloads(ctx context.Context) (all []adopt.Workload,
 		return nil, fmt.Errorf("you may not list any workloads in namespace %s: ask for that permission, or select another with -n", c.namespace)
 	}
 	return all, nil
+}
+
+// unsupportedNotes describes the objects that run pods but cannot be adopted. Failing to read them stops nothing.
+func (c *adoptCluster) unsupportedNotes(ctx context.Context) (notes []string) {
+	found, err := unsupported.Find(ctx, c.metadata, c.namespace)
+	if apierrors.IsForbidden(err) {
+		c.unread = append(c.unread, "you may not list Pods or ReplicaSets, so workloads of unsupported kinds may go unmentioned")
+	} else if err != nil {
+		c.unread = append(c.unread, "workloads of unsupported kinds may go unmentioned: "+err.Error())
+	}
+	for _, o := range found {
+		note := fmt.Sprintf("%s %s is skipped because Radial does not support the kind %s", o.Kind, o.Name, o.GroupVersionKind().GroupKind())
+		if o.Annotated {
+			note += ", and its radapp.io annotations have no effect; " + o.NextStep()
+		}
+		notes = append(notes, note)
+	}
+	return notes
 }
 
 // readData reads, by name, the Secrets and ConfigMaps that the selected workloads refer to.
@@ -204,6 +228,8 @@ func (c *adoptCluster) write(ctx context.Context, p *adopt.Plan) (changed int, f
 			if record("create Recipe "+r.Name, err); err != nil {
 				p.Disconnect(r)
 			}
+		} else if object := (adopt.Object{Kind: "Recipe", Name: r.Name}); len(r.Missing) > 0 {
+			record("annotate "+object.String(), c.annotate(ctx, object, r.Missing))
 		}
 	}
 	var requests errgroup.Group
@@ -211,7 +237,7 @@ func (c *adoptCluster) write(ctx context.Context, p *adopt.Plan) (changed int, f
 	for _, a := range p.Workloads {
 		if len(a.Missing) > 0 {
 			requests.Go(func() error {
-				record("annotate "+a.Object.String(), c.annotate(ctx, a))
+				record("annotate "+a.Object.String(), c.annotate(ctx, a.Object, a.Missing))
 				return nil
 			})
 		}
@@ -221,10 +247,10 @@ func (c *adoptCluster) write(ctx context.Context, p *adopt.Plan) (changed int, f
 	return changed, failures
 }
 
-func (c *adoptCluster) annotate(ctx context.Context, a *adopt.Adoption) error {
-	patch, err := json.Marshal(map[string]any{"metadata": map[string]any{"annotations": a.Missing}})
+func (c *adoptCluster) annotate(ctx context.Context, o adopt.Object, annotations map[string]string) error {
+	patch, err := json.Marshal(map[string]any{"metadata": map[string]any{"annotations": annotations}})
 	if err == nil {
-		_, err = c.objects(a.Kind).Patch(ctx, a.Name, types.MergePatchType, patch, metav1.PatchOptions{FieldManager: adoptFieldManager})
+		_, err = c.objects(o.Kind).Patch(ctx, o.Name, types.MergePatchType, patch, metav1.PatchOptions{FieldManager: adoptFieldManager})
 	}
 	return err
 }
