@@ -302,6 +302,26 @@ func TestSealedParametersOfAPackNeedTheRightOfEveryAuthor(t *testing.T) {
 	}
 }
 
+func TestModuleOfATeamsPackGetsNoLoginThatItsAuthorMayNotRead(t *testing.T) {
+	pack := core.GroupID("team").Resource("Radius.Core/recipePacks", "p")
+	settings := core.GroupID("platform").Resource("Radius.Core/terraformSettings", "s")
+	login := fmt.Sprintf(`{"authentication":{"git":{"pat":{"git.example":{"secret":%q}}}}}`, platformSecret)
+	for _, c := range []struct {
+		author, settings string
+		allowed          bool
+	}{{"root", login, true}, {"ann", `{}`, true}, {"ann", login, false}} {
+		w := newWorld(t)
+		w.must(w.write("root", settings, c.settings))
+		w.must(w.write("root", packEnvironment,
+			fmt.Sprintf(`{"providers":{"kubernetes":{"namespace":"team"}},"recipePacks":["p"],"terraformSettings":%q}`, settings)))
+		w.must(w.write(c.author, pack, `{"recipes":{"Applications.Core/extenders":{"kind":"terraform","source":"m"}}}`))
+		w.place("ann", packEnvironment)
+		if err := w.apply(); (err == nil) != c.allowed {
+			t.Errorf("a pack by %s with the settings %s: got %v, want allowed = %t", c.author, c.settings, err, c.allowed)
+		}
+	}
+}
+
 func TestZeroAuthorityAllowsNothing(t *testing.T) {
 	var a authority.Authority
 	if err := extension.Check(t.Context(), a.Guard(), extension.Access{}); !core.IsCode(err, core.CodeForbidden) || a.Settings() != nil {

@@ -16,7 +16,7 @@ import (
 	"github.com/radial-project/radial/internal/store/seal"
 )
 
-// Whoever writes an environment or its settings decides which code gets the secrets that they link to, and where that code
+// Whoever writes an environment, its settings or its packs decides which code gets the secrets that they link to, and where that code
 // stores its state. Each of these authors therefore needs the right to those secrets, at the write and at every run.
 
 // maxAuthors limits the authors that are recorded for one resource.
@@ -24,12 +24,13 @@ const maxAuthors = 32
 
 // hasAuthors reports whether the authors of a type's resources are recorded.
 func hasAuthors(resourceType string) bool {
-	return application.IsEnvironment(resourceType) || recipeconfig.IsSettings(resourceType)
+	return application.IsEnvironment(resourceType) || application.IsRecipePack(resourceType) || recipeconfig.IsSettings(resourceType)
 }
 
 // CheckLink implements [recipeconfig.Policy]. The authors of an environment include those of the Terraform settings in its own group.
 func (p *Policy) CheckLink(ctx context.Context, holder core.Resource, target core.ID) error {
-	if err := p.checkAuthors(ctx, holder, target, true); err != nil || !application.IsEnvironment(holder.ID.Type()) {
+	own := !application.IsRecipePack(holder.ID.Type())
+	if err := p.checkAuthors(ctx, holder, target, own); err != nil || !application.IsEnvironment(holder.ID.Type()) {
 		return err
 	}
 	for _, id := range recipeconfig.SettingsOf(propertiesOf(holder)) {
@@ -94,8 +95,8 @@ func identityOf(author resource.Author) (identity auth.Identity, err error) {
 	return identity, err
 }
 
-// authorsAfter returns the authors of an environment or of settings after a write. The writer is nil for root and for the
-// server itself. Earlier authors remain while they can change the resource, since a later writer may not have looked at their work.
+// authorsAfter returns the authors of a resource after a write. The writer is nil for root and for the server itself.
+// Earlier authors remain while they can change the resource, since a later writer may not have looked at their work.
 func (p *Policy) authorsAfter(ctx context.Context, writer *auth.Identity, c resource.Change) ([]resource.Author, error) {
 	before, err := authorsOf(c.Stored)
 	if err != nil {
@@ -165,6 +166,9 @@ func (p *Policy) refuseSealed(ctx context.Context, writer auth.Identity, holder,
 
 // linksOf returns the resources whose secrets an environment or settings may open.
 func linksOf(r core.Resource) (ids []core.ID) {
+	if application.IsRecipePack(r.ID.Type()) {
+		return nil
+	}
 	properties := propertiesOf(r)
 	for _, link := range auth.Links(properties) {
 		if link.Verb == auth.Secrets {

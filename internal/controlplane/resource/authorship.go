@@ -27,12 +27,12 @@ type Authorship struct {
 	// Unapproved lists the namespaces, as cluster/namespace, that were added to an environment by a principal
 	// who does not administer the plane.
 	Unapproved []string `json:"unapproved,omitempty"`
-	// Authors lists the principals other than root who have changed an environment or its settings. It is nil for what
-	// earlier releases stored.
+	// Authors lists the principals other than root who have changed an environment, settings or a recipe pack. It is nil
+	// for what earlier releases stored.
 	Authors []Author `json:"authors,omitzero"`
 }
 
-// Author is a principal who has changed an environment or its settings.
+// Author is a principal who has changed an environment, settings or a recipe pack.
 type Author struct {
 	// Identity is the caller as package auth encodes it.
 	Identity json.RawMessage `json:"identity"`

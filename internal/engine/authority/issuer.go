@@ -61,7 +61,7 @@ func (i Issuer) ForRun(ctx context.Context, s Subject) (Authority, error) {
 		Trusted: i.Policy.Trusts(s.Environment) && i.Policy.Trusts(s.Code.Pack),
 		Root:    rights.Guard == extension.Unrestricted, Namespaces: rights.Namespaces,
 	}
-	if s.Code.Sealed {
+	if a.config.SetPack(s.Code.Pack); s.Code.Sealed {
 		a.record.Links = []core.ID{s.Code.Pack.ID}
 	}
 	if err := a.checkLinks(ctx, a.record); err != nil {
@@ -79,6 +79,9 @@ func (i Issuer) ForStored(ctx context.Context, s Subject, r Record) (Authority, 
 	}
 	a := i.ForReading(s.Environment, s.Location)
 	registered := s.Code.Source != "" && s.Code.Source == r.Source
+	if registered {
+		a.config.SetPack(s.Code.Pack)
+	}
 	if r.Assumed {
 		r = r.assume(i.Policy, s, registered)
 	}

@@ -45,8 +45,8 @@ type Reader struct {
 type Policy interface {
 	// ForSecret returns the guard for a Kubernetes Secret that the resource holder names for an environment.
 	ForSecret(ctx context.Context, environment, holder core.Resource) (extension.Guard, error)
-	// CheckLink returns an error of core.CodeForbidden unless the authors of holder, which is an environment or its
-	// settings, may read the secrets of target.
+	// CheckLink returns an error of core.CodeForbidden unless the authors of holder, which is an environment, its
+	// settings or one of its packs, may read the secrets of target.
 	CheckLink(ctx context.Context, holder core.Resource, target core.ID) error
 }
 
@@ -56,8 +56,10 @@ type Config struct {
 	reader      *Reader
 	policy      Policy
 	environment core.Resource
-	scope       extension.Scope
-	cache       extension.RunCache
+	// pack supplies the code that gets the settings. It may be zero.
+	pack  core.Resource
+	scope extension.Scope
+	cache extension.RunCache
 
 	mu sync.Mutex
 	// opened is the result of OpenedLinks.
@@ -71,6 +73,13 @@ func (r *Reader) For(policy Policy, environment core.Resource, scope extension.S
 		return nil
 	}
 	return &Config{reader: r, policy: policy, environment: environment, scope: scope}
+}
+
+// SetPack names the recipe pack that supplies the code of the run. It must be called before the first use of c.
+func (c *Config) SetPack(pack core.Resource) {
+	if c != nil {
+		c.pack = pack
+	}
 }
 
 // follow reads a resource with secrets that holder refers to, if the authors of holder may still use them.
@@ -102,6 +111,8 @@ type section struct {
 	holder core.Resource
 	// settings is specific to the driver. common is the object that has env and envSecrets. Both may be empty.
 	settings, common json.RawMessage
+	// forModule is true if a recipe's code can read the secrets of the settings.
+	forModule bool
 }
 
 // section returns the settings of the driver "bicep" or "terraform".

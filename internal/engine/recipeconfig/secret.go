@@ -64,6 +64,12 @@ func (c *Config) secret(ctx context.Context, s section, ref string) (map[string]
 
 // value returns the value of the first of the keys that a secret has.
 func (c *Config) value(ctx context.Context, s section, ref string, keys ...string) (string, error) {
+	// A pack of another group was chosen by the environment's authors. One of its own group can be changed by every Owner of that.
+	if s.forModule && !c.pack.ID.IsZero() && c.pack.ID.Scope().Equal(c.environment.ID.Scope()) {
+		if err := c.policy.CheckLink(ctx, c.pack, s.holder.ID); err != nil {
+			return "", err
+		}
+	}
 	values, err := c.secret(ctx, s, ref)
 	if err != nil {
 		return "", err

@@ -90,6 +90,7 @@ func (c *Config) Terraform(ctx context.Context) (Terraform, error) {
 	if err := s.decode(s.settings, &settings); err != nil {
 		return Terraform{}, err
 	}
+	s.forModule = true
 	t := Terraform{Providers: settings.Providers, Installation: settings.RC.Installation, Settings: s.settings}
 	if t.Env, err = c.variables(ctx, s); err != nil {
 		return Terraform{}, err

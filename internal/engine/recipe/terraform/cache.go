@@ -12,6 +12,7 @@ import (
 	"net/url"
 	"path"
 	"strings"
+	"time"
 
 	"golang.org/x/mod/sumdb/dirhash"
 
@@ -205,7 +206,11 @@ func hashProvider(ctx context.Context, files fs.FS) (hash string, names []string
 
 // openCache opens the environment's cache, and returns the lines of the CLI configuration for it.
 func (w *workspace) openCache(installation string) (cli string, err error) {
-	w.cache, err = sandbox.OpenCache(w.driver.o.Dir, cacheName(w.Environment, installation))
+	environment := w.Environment
+	if created := w.state.Authority().Record().Created; !created.IsZero() { // A later environment of this name may be another tenant's.
+		environment += "@" + created.UTC().Format(time.RFC3339Nano)
+	}
+	w.cache, err = sandbox.OpenCache(w.driver.o.Dir, cacheName(environment, installation))
 	// Without the second setting, the cache is ignored for every provider that no lock file names.
 	return fmt.Sprintf("plugin_cache_dir = %q\nplugin_cache_may_break_dependency_lock_file = %t\n",
 		w.dir.Path(pluginsDir), w.trustsCache()), err
