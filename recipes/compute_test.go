@@ -205,7 +205,9 @@ func TestContainersRunWithConnectionsVolumesAndAutoscaler(t *testing.T) {
 	connections := map[string]core.Resource{"db": database, "quiet": database, "keys": {ID: group.Resource("Radius.Security/secrets", "Keys")}}
 	inBothLanguages(t, "containers", "Radius.Compute/containers", func(f *fixture) {
 		f.createMountedObjects()
-		result := f.deploy(input{Name: "Shop", Properties: f.parse(containersProperties), Connections: connections})
+		result := f.deploy(input{
+			Name: "Shop", Properties: f.parse(containersProperties), Connections: connections, ConnectionSecrets: []any{"$(orders)"},
+		})
 		if diff := cmp.Diff(f.parse(`hosts: {Web: shop-web.`+f.namespace+`}`), result.Values); diff != "" {
 			f.Errorf("the values differ (-want +got):\n%s", diff)
 		}

@@ -17,6 +17,7 @@ import (
 	clientset "k8s.io/client-go/kubernetes"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/oci"
@@ -47,6 +48,8 @@ type input struct {
 	Name                   string
 	Properties, Parameters map[string]any
 	Connections            map[string]core.Resource
+	// ConnectionSecrets are the secrets among the properties of Connections.
+	ConnectionSecrets []any
 }
 
 // fixture runs one recipe for one resource of the application "shop", in a namespace of its own.
@@ -138,7 +141,9 @@ func (f *fixture) request(in input) recipe.Request {
 // try runs the recipe and returns its error.
 func (f *fixture) try(in input) (recipe.Result, error) {
 	f.last = in
-	result, err := f.engine.Execute(f.Context(), f.request(in))
+	ctx, secrets := redact.With(f.Context()) // As in a server, a value that depends on these would be sealed.
+	secrets.Add([]any{in.Properties["password"], in.ConnectionSecrets})
+	result, err := f.engine.Execute(ctx, f.request(in))
 	if err == nil || f.recorded == nil {
 		f.recorded = &result.Definition
 	}
