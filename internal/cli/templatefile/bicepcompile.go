@@ -18,6 +18,7 @@ import (
 func BicepOptions(ctx context.Context, f *cmdutil.Factory) workspace.Options {
 	o := workspace.FromEnvironment(f.Getenv)
 	o.WorkDir, _ = os.Getwd() // Without it, files are named by absolute paths.
+	o.SourceMap = true
 	if f.Locked {
 		o.Lock = workspace.LockRequire
 	}

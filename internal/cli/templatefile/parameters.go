@@ -87,6 +87,9 @@ func Read(ctx context.Context, f *cmdutil.Factory, file string, o ParameterOptio
 		return nil, g, err
 	}
 	t, err := template.Parse(text)
+	if err != nil && workspace.IsSource(file) {
+		return nil, g, fmt.Errorf("the template that %s compiles to cannot be deployed: %w", file, err)
+	}
 	if err != nil {
 		return nil, g, fmt.Errorf("%s: %w", file, err)
 	}

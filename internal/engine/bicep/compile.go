@@ -11,6 +11,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/bicep/rules"
 	"github.com/radial-project/radial/internal/engine/bicep/semantic"
 	"github.com/radial-project/radial/internal/engine/bicep/syntax"
+	"github.com/radial-project/radial/internal/engine/template"
 )
 
 type (
@@ -37,12 +38,18 @@ type Result struct {
 }
 
 // Compile compiles the .bicep or .bicepparam file at path.
-func Compile(host Host, path string) *Result { return compile(host, path, false) }
+func Compile(host Host, path string) *Result { return Options{}.Compile(host, path) }
 
-// CompilePartial is like Compile, but lets a .bicepparam file leave out required parameters that the caller supplies.
-func CompilePartial(host Host, path string) *Result { return compile(host, path, true) }
+// Options change a compilation. With the zero value, the result is what Microsoft's compiler writes.
+type Options struct {
+	// PartialParameters lets a .bicepparam file leave out required parameters that the caller supplies.
+	PartialParameters bool
+	// SourceMap adds a [template.SourceMap] to the template's metadata, so that errors of a deployment name Bicep lines.
+	SourceMap bool
+}
 
-func compile(host Host, path string, partial bool) (result *Result) {
+// Compile is like the function [Compile] with these options.
+func (o Options) Compile(host Host, path string) (result *Result) {
 	defer reportPanic(path, &result)
 	models := semantic.Load(host, path, check)
 	result = &Result{Files: make(map[string]*syntax.File, len(models))}
@@ -54,12 +61,14 @@ func compile(host Host, path string, partial bool) (result *Result) {
 	}
 	entry := models[len(models)-1]
 	if entry.File != nil && entry.File.IsParams {
-		result.Diagnostics = slices.DeleteFunc(result.Diagnostics, func(d diag.Diagnostic) bool { return partial && d.Code == "BCP258" })
+		result.Diagnostics = slices.DeleteFunc(result.Diagnostics, func(d diag.Diagnostic) bool {
+			return o.PartialParameters && d.Code == "BCP258"
+		})
 		document, diagnostics := emit.Parameters(entry)
 		result.Parameters, entry = result.marshal(entry, document, diagnostics), entry.Using
 	}
 	if !result.Diagnostics.HasErrors() {
-		result.Template = result.template(entry)
+		result.Template = result.template(entry, o.SourceMap)
 	}
 	if result.Diagnostics.HasErrors() {
 		result.Parameters = nil
@@ -69,7 +78,7 @@ func compile(host Host, path string, partial bool) (result *Result) {
 }
 
 // template returns the ARM template of a file without errors. The model is nil for `using none`.
-func (r *Result) template(model *semantic.Model) []byte {
+func (r *Result) template(model *semantic.Model, mapped bool) []byte {
 	if model == nil {
 		return nil
 	}
@@ -77,8 +86,17 @@ func (r *Result) template(model *semantic.Model) []byte {
 	if model.File == nil {
 		return model.JSON
 	}
-	document, diagnostics := emit.Template(model)
-	return r.marshal(model, document, diagnostics)
+	if !mapped {
+		document, diagnostics := emit.Template(model)
+		return r.marshal(model, document, diagnostics)
+	}
+	document, sourceMap, diagnostics := emit.MappedTemplate(model)
+	text := r.marshal(model, document, diagnostics)
+	if text == nil || len(text)+len(sourceMap) > template.DefaultLimits().TextBytes {
+		return text // The map must not push a template over the limit.
+	}
+	document.Get("metadata").(*emit.Object).Set(template.SourceMapKey, emit.Text(sourceMap))
+	return r.marshal(model, document, nil)
 }
 
 // marshal records the emitter's diagnostics and, unless there is an error, returns its document as JSON.

@@ -81,9 +81,9 @@ func (f *frame) failure() error {
 			skipped = append(skipped, n.name())
 		case n.err == nil, errors.Is(n.err, errChildFailed), errors.Is(n.err, errWaiting):
 		case n.res.Deployment:
-			failed.add(n.name(), "deployment "+n.title()+": ", n.err)
+			failed.add(n.name(), n.source()+"deployment "+n.title()+": ", n.err)
 		default:
-			failed.add(n.name(), "resource "+n.title()+": ", n.err)
+			failed.add(n.name(), n.source()+"resource "+n.title()+": ", n.err)
 		}
 	})
 	if len(failed.details) == 0 {
@@ -94,6 +94,14 @@ func (f *frame) failure() error {
 		message += "; skipped as a result: " + strings.Join(skipped, ", ")
 	}
 	return failed.summary(CodeFailed, total, "resources failed", message)
+}
+
+// source returns the prefix that says where a failed resource is declared, unless its error has a more exact position.
+func (n *node) source() string {
+	if at := n.res.Source(); at != "" && !core.IsCode(n.err, core.CodeInvalidTemplate) {
+		return at + ": "
+	}
+	return ""
 }
 
 // result builds the run's result and final error.

@@ -46,7 +46,7 @@ func (d *Deletion) Text() string {
 
 // Errorf returns an error located at the entry.
 func (d *Deletion) Errorf(format string, args ...any) *core.Error {
-	return errorAt(d.n.path(), d.n.line, d.n.col, format, args...)
+	return d.n.errorAt(d.n.col, format, args...)
 }
 
 func (p *Plan) readDeleted(e *evaluator) error {

@@ -14,6 +14,15 @@ func errorAt(path string, line, col int, format string, args ...any) *core.Error
 		path, line, col, reason(messagef(format, args))).WithTarget(path)
 }
 
+// errorAt returns an InvalidTemplate error at a column of a node. It names the source of a compiled template, whose JSON the
+// user has not seen.
+func (n *node) errorAt(col int, format string, args ...any) *core.Error {
+	if source := n.source(); source != "" {
+		return core.Errorf(core.CodeInvalidTemplate, "%s: %w", source, reason(messagef(format, args))).WithTarget(n.path())
+	}
+	return errorAt(n.path(), n.line, col, format, args...)
+}
+
 // reason is the message of an error of errorAt without the position.
 type reason string
 
@@ -57,7 +66,7 @@ func (n *node) locate(err error) error {
 	// Add the opening quote and the offset in characters to the column of the string. If the string contains
 	// escapes, the result is a few characters too low.
 	col := n.col + 1 + len([]rune(n.text[:min(e.off, len(n.text))]))
-	return errorAt(n.path(), n.line, col, "%s", e.msg)
+	return n.errorAt(col, "%s", e.msg)
 }
 
 // errRuntime indicates that a value is known only while the deployment runs.

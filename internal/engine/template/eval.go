@@ -183,7 +183,7 @@ type nodeRuntimeError struct {
 }
 
 func (e *nodeRuntimeError) Error() string {
-	return errorAt(e.n.path(), e.n.line, e.n.col, "%s", e.err).Error()
+	return e.n.errorf("%s", e.err).Error()
 }
 func (e *nodeRuntimeError) Unwrap() error { return e.err }
 

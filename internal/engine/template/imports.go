@@ -112,7 +112,7 @@ type Extension struct {
 
 // Errorf returns an error located at the import.
 func (x *Extension) Errorf(format string, args ...any) *core.Error {
-	return errorAt(x.d.n.path(), x.d.n.line, x.d.n.col, format, args...)
+	return x.d.n.errorAt(x.d.n.col, format, args...)
 }
 
 // These are the values of [Scope.Type].
@@ -248,7 +248,7 @@ func (x *Extension) isSecure(name string) bool { return containsFold(x.Secure, n
 // configErrorf returns an error located at an entry of the configuration.
 func (x *Extension) configErrorf(name, format string, args ...any) *core.Error {
 	at := cmp.Or(x.d.config.get(name), x.d.n)
-	return errorAt(at.path(), at.line, at.col, format, args...)
+	return at.errorAt(at.col, format, args...)
 }
 
 // readExtensions adds the imports to the plan and evaluates the known parts of their configurations.

@@ -50,6 +50,8 @@ type node struct {
 	// loopNames holds the names of the loop that produced this resource, if the parent deployment expanded the
 	// loop.
 	loopNames []string
+	// sourceMap is set for the root of a template that has one.
+	sourceMap func() SourceMap
 
 	kind kind
 	// innerScope marks the template of a nested deployment with inner scope. The parent does not evaluate its
@@ -432,7 +434,7 @@ func (r *jsonReader) hex(at int) (rune, bool) {
 }
 
 func (n *node) errorf(format string, args ...any) error {
-	return errorAt(n.path(), n.line, n.col, format, args...)
+	return n.errorAt(n.col, format, args...)
 }
 
 // expectKind returns an error if the node exists and is of another kind.

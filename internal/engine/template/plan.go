@@ -195,7 +195,7 @@ type Resource struct {
 
 // Errorf returns an error located at the resource.
 func (r *Resource) Errorf(format string, args ...any) *core.Error {
-	return errorAt(r.n.path(), r.n.line, r.n.col, format, args...)
+	return r.n.errorAt(r.n.col, format, args...)
 }
 
 // Plan evaluates the parameters, conditions, loops and dependencies, which must be known before the deployment

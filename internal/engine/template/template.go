@@ -130,6 +130,7 @@ func parseDocument(text []byte, limits Limits, dataSections []string) (*Template
 
 // load builds and validates a template from parsed JSON. depth is the number of enclosing deployments.
 func load(root *node, limits Limits, depth int) (*Template, error) {
+	attachSourceMap(root)
 	if depth > limits.Nested {
 		return nil, root.errorf("deployments nest deeper than %d levels", limits.Nested)
 	}

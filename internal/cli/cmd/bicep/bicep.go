@@ -61,6 +61,7 @@ type compilation struct {
 func (o compileOptions) compile(ctx context.Context, f *cmdutil.Factory, files []string) (all compilation, _ error) {
 	f.Term.Progress = "the compilation did not finish"
 	options := templatefile.BicepOptions(ctx, f)
+	options.SourceMap = false // The user sees this JSON, and it should equal that of Microsoft's compiler.
 	if !f.Locked {
 		options.Lock = o.lock
 	}

@@ -21,6 +21,8 @@ type build struct {
 	templates   map[*semantic.Model]*Object
 	interfaces  map[*semantic.Model]moduleInterface
 	diagnostics diag.List
+	// origins is nil unless a source map is wanted.
+	origins map[Value]origin
 	// steps is the remaining number of nodes to visit, and depth the current nesting of visits.
 	steps, depth int
 	exhausted    bool

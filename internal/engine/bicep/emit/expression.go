@@ -12,7 +12,11 @@ import (
 )
 
 // expr lowers an expression.
-func (e *emitter) expr(x syntax.Expr) Value { return e.read(e.operand(x)) }
+func (e *emitter) expr(x syntax.Expr) Value {
+	v := e.read(e.operand(x))
+	e.mark(v, x.Span())
+	return v
+}
 
 func (e *emitter) exprs(xs []syntax.Expr) []Value {
 	values := make([]Value, len(xs))
@@ -172,7 +176,9 @@ func (e *emitter) copyLoop(name Value, loop *syntax.For) *Object {
 	if plain := isObject && loop != e.valueLoop || isString && !isProperty; !plain {
 		input = computed{input}
 	}
-	return sizedObject(3).Add("name", name).Add("count", call("length", e.expr(loop.Source))).Add("input", input)
+	out := sizedObject(3).Add("name", name).Add("count", call("length", e.expr(loop.Source))).Add("input", input)
+	e.mark(out, loop.Span())
+	return out
 }
 
 // withoutAny returns x without the parentheses and calls of any around it.

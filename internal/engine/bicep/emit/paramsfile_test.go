@@ -130,7 +130,7 @@ func TestParametersFileDiagnosticsHoldNoSecret(t *testing.T) {
 		sources = append(sources, "using 'main.bicep'\n"+head+"param "+assignment)
 	}
 	for _, source := range sources {
-		result := bicep.CompilePartial(paramsHost(source), "main.bicepparam")
+		result := bicep.Options{PartialParameters: true}.Compile(paramsHost(source), "main.bicepparam")
 		got := strings.ToLower(fmt.Sprint(result.Diagnostics))
 		if len(result.Diagnostics) == 0 || strings.Contains(got, paramsSecret) || strings.Contains(got, "4711") {
 			t.Errorf("%s: got %s, want a diagnostic without the secret", source[strings.LastIndexByte(source, '\n')+1:], got)

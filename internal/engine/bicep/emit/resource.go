@@ -54,6 +54,7 @@ func nestedFirst(resources []*semantic.Symbol) []*semantic.Symbol {
 // declaration writes what resources and modules have in common around the members that addBody adds.
 func (e *emitter) declaration(s *semantic.Symbol, addBody func(*Object, instance)) *Object {
 	out, r := sizedObject(len(s.Body.Items)+4), instance{Symbol: s}
+	e.mark(out, s.NameSpan)
 	if s.Loop != nil {
 		r.at = call("copyIndex")
 		loop := sizedObject(2).Add("name", String(s.QualifiedName())).Add("count", call("length", e.expr(s.Loop.Source)))

@@ -21,7 +21,9 @@ func (e *emitter) parameters() *Object {
 		if s.Value != nil {
 			schema.Add("defaultValue", e.expr(s.Value))
 		}
-		section.Add(s.Name, e.decorateSchema(schema, s.Decl))
+		schema = e.decorateSchema(schema, s.Decl)
+		e.mark(schema, s.NameSpan)
+		section.Add(s.Name, schema)
 	}
 	return section
 }

@@ -181,6 +181,7 @@ func (e *emitter) outputs() *Object {
 	out := sizedObject(len(e.model.Outputs))
 	for _, s := range e.model.Outputs {
 		output := e.outputSchema(s)
+		e.mark(output, s.NameSpan)
 		if loop, ok := syntax.Unparen(s.Value).(*syntax.For); ok {
 			output.Add("copy", e.copyLoop(nil, loop))
 		} else {

@@ -19,6 +19,7 @@ import (
 
 // Options configures a compilation. The zero value compiles local files and contacts nothing.
 type Options struct {
+	bicep.Options
 	// Root is the directory outside of which a file may refer to nothing. If it is empty, it is the Git repository of
 	// the entry file, or else the outermost of its parents that has a bicepconfig.json or is WorkDir.
 	Root string
@@ -31,8 +32,6 @@ type Options struct {
 	// CacheDir holds downloads. If it is empty, nothing is cached.
 	CacheDir string
 	Lock     LockMode
-	// PartialParameters lets a .bicepparam file omit required parameters, which the caller supplies.
-	PartialParameters bool
 	// LookupEnv gives a .bicepparam file its environment variables. It may be nil.
 	LookupEnv func(name string) (string, bool)
 	// Extension returns a built-in extension, or nil for an unknown name. It may be nil.
@@ -94,11 +93,7 @@ func Compile(ctx context.Context, path string, o Options) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	run := bicep.Compile
-	if o.PartialParameters {
-		run = bicep.CompilePartial
-	}
-	compiled := run(h, h.entry)
+	compiled := o.Options.Compile(h, h.entry)
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
@@ -128,6 +123,7 @@ func NewHost(ctx context.Context, path string, o Options) (bicep.Host, error) {
 // without their source lines.
 func (o Options) Template(ctx context.Context, path string) ([]byte, error) {
 	const maxListed = 10
+	o.SourceMap = true
 	result, err := Compile(ctx, path, o)
 	if err != nil {
 		return nil, err

@@ -1,0 +1,80 @@
+package template
+
+import (
+	"encoding/json"
+	"slices"
+	"strconv"
+	"sync"
+
+	"github.com/radial-project/radial/internal/core"
+)
+
+// SourceMapKey is the member of a template's metadata that holds a [SourceMap] as JSON text. As one string, the map costs
+// nothing until there is an error, and does not count as values of the template.
+const SourceMapKey = "_sourceMap"
+
+// SourceMap says from which lines a compiler made the parts of a template.
+type SourceMap struct {
+	// Entry is the file of the template itself. Files has that and the file of each nested template.
+	Entry string             `json:"entry"`
+	Files map[string]*Source `json:"files"`
+}
+
+// Source is the origin of a JSON value. What it does not state is the same as for the enclosing value.
+type Source struct {
+	Line int    `json:"l,omitempty"`
+	File string `json:"f,omitempty"`
+	// Template names the file from which this nested template was compiled.
+	Template string `json:"t,omitempty"`
+	// Members are keyed by name or index.
+	Members map[string]*Source `json:"m,omitempty"`
+}
+
+// attachSourceMap prepares the source map of a template's root, if it has one.
+func attachSourceMap(root *node) {
+	if text := root.get("metadata").get(SourceMapKey); text != nil && root.sourceMap == nil {
+		root.sourceMap = sync.OnceValue(func() (m SourceMap) {
+			if json.Unmarshal([]byte(text.text), &m) != nil {
+				return SourceMap{}
+			}
+			return m
+		})
+	}
+}
+
+// source returns the file and the line that a node was compiled from, or "" if no enclosing template says so.
+func (n *node) source() string {
+	var path []string
+	for ; n != nil && n.sourceMap == nil; n = n.parent {
+		if n.parent != nil && n.parent.kind == kindArray {
+			path = append(path, strconv.Itoa(n.arrayIndex))
+		} else {
+			path = append(path, n.key)
+		}
+	}
+	if n == nil {
+		return ""
+	}
+	m := n.sourceMap()
+	file, line, at := m.Entry, 0, m.Files[m.Entry]
+	for _, step := range slices.Backward(path) {
+		if at == nil || at.Members[step] == nil {
+			break
+		}
+		switch at = at.Members[step]; {
+		case at.Template != "":
+			file, line, at = at.Template, 0, m.Files[at.Template]
+		case at.File != "":
+			file, line = at.File, at.Line
+		case at.Line > 0:
+			line = at.Line
+		}
+	}
+	if file = core.Truncate(file, maxSuggested); file == "" || line <= 0 {
+		return file
+	}
+	return file + ":" + strconv.Itoa(line)
+}
+
+// Source returns the file and the line of the resource's declaration, or "" if the template was not compiled with them.
+func (r *Resource) Source() string { return r.n.source() }
