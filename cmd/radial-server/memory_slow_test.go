@@ -21,6 +21,8 @@ import (
 const (
 	// memoryLimit is the chart's limit for the server, in MiB.
 	memoryLimit = 512
+	// denseBytes is about the longest result of dense that the budget of a request allows in a resource.
+	denseBytes  = 600_000
 	extenderIDs = group + "/providers/Applications.Core/extenders/"
 )
 
@@ -28,7 +30,7 @@ const (
 var pathValues = strings.NewReplacer(
 	"{planeType}", "radius", "{plane}", "local", "{group}", "g", "{call}", "00000000-0000-4000-8000-000000000000",
 	"{namespace}/{type}/{name}", "Applications.Core/environments/e", "{namespace}", "Test.Things", "{location}", "global",
-	"{version}", "2025-01-01", "providers/{rest...}", "providers/Applications.Core/extenders/dense0",
+	"{version}", "2025-01-01", "providers/{rest...}", "providers/Applications.Core/extenders/dense",
 )
 
 // pathsOf returns the paths with which a route is tried.
@@ -54,8 +56,8 @@ func pathsOf(method, pattern string) (paths []string) {
 // dense returns a JSON list of about the given length that takes as much memory as possible once it is decoded.
 func dense(bytes int) string { return "[" + strings.Repeat(`{"":0},`, bytes/7) + "0]" }
 
-// largestBodies returns bodies just below a limit: one with as many values as fit, one with as many as decoders accept, and
-// one that only a parser of YAML reads.
+// largestBodies returns bodies just below a limit: one with as many values as fit, one that only a parser of YAML reads, and
+// for a large limit one with as many values as a template may have.
 func largestBodies(path string, limit int) []string {
 	wrap := func(value string) string {
 		body := strings.Replace(extenderBody(0), `""`, value+`,"url":"http://`, 1)
@@ -66,7 +68,11 @@ func largestBodies(path string, limit int) []string {
 		return body[:i] + strings.Repeat("x", max(min(limit-len(body)-1, 3<<20), 0)) + `"` + body[i:]
 	}
 	size := max(limit-500, 0)
-	return []string{wrap(dense(size)), wrap(dense(min(size, 690_000))), "a: [" + strings.Repeat("0,", size/2) + "0]"}
+	bodies := []string{wrap(dense(size)), "a: [" + strings.Repeat("0,", size/2) + "0]"}
+	if limit > 1<<20 {
+		bodies = append(bodies, wrap(dense(690_000)))
+	}
+	return bodies
 }
 
 // try returns the status and the start of the response. It leaves a stream after its first line.
@@ -123,10 +129,9 @@ func launchWithLargeData(t *testing.T) user {
 	ann.client.Transport.(*http.Transport).ExpectContinueTimeout = time.Hour
 	ann.expect(200, "", "PUT", group+ucp, `{}`)
 	ann.expect(200, "", "PUT", environmentPath, environmentBody)
-	for i := range 4 {
-		ann.expect(201, "", "PUT", extender(fmt.Sprint("dense", i)), largestBodies("", 1<<20)[1])
-	}
-	for _, link := range [][2]string{{"b", "dense0"}, {"a", "b"}} {
+	ann.expect(413, "memory", "PUT", extender("dense"), largestBodies("", 1<<20)[0])
+	ann.expect(201, "", "PUT", extender("dense"), largestBodies("", denseBytes)[0])
+	for _, link := range [][2]string{{"b", "dense"}, {"a", "b"}} {
 		var connections []string
 		for i := range 5000 {
 			connections = append(connections, fmt.Sprintf(`"c%d":{"source":"%s%s"}`, i, extenderIDs, link[1]))
@@ -137,6 +142,7 @@ func launchWithLargeData(t *testing.T) user {
 	return ann
 }
 
+// The routes of projects and of a member's controller refuse this caller before they read a body, so only that is tried.
 func TestEveryRouteTakesItsLargestInputWithinTheMemoryLimit(t *testing.T) {
 	t.Parallel()
 	ann, limits := launchWithLargeData(t), 0
@@ -150,7 +156,7 @@ func TestEveryRouteTakesItsLargestInputWithinTheMemoryLimit(t *testing.T) {
 				bodies := []string{""}
 				if method != http.MethodGet && method != http.MethodHead {
 					if limit := ann.limitOf(method, path); limit > 0 {
-						bodies, limits = append(largestBodies(path, limit), "{}"), limits+1
+						bodies, limits = largestBodies(path, limit), limits+1
 					}
 				}
 				for _, body := range bodies {
@@ -176,9 +182,9 @@ func TestManyLargeRequestsOfOneCallerStayWithinTheMemoryLimit(t *testing.T) {
 		method, path, body string
 		copies             int
 	}{
-		{"GET", extender("dense0"), "", 32},
-		{"PUT", extender("new"), largestBodies("", 1<<20)[0], 32},
-		{"POST", validate, largestBodies(validate, 4<<20)[1], 8},
+		{"GET", extender("dense"), "", 24},
+		{"POST", extenderIDs + "b/listSecrets" + ucp, largestBodies("", 1<<20)[0], 16},
+		{"POST", validate, largestBodies(validate, 4<<20)[2], 8},
 	} {
 		var all sync.WaitGroup
 		for range c.copies {

@@ -125,7 +125,11 @@ func checkMedia(header string, accepted []string) error {
 
 // ReadObject reads a JSON object; an empty body is an empty object.
 func ReadObject(w http.ResponseWriter, r *Request, accepted ...string) (map[string]any, error) {
-	body, err := ReadBody(w, r, accepted...)
+	read := ReadBody
+	if r.Method == http.MethodPatch {
+		read = readResource
+	}
+	body, err := read(w, r, accepted...)
 	if err != nil {
 		return nil, err
 	}

@@ -10,6 +10,7 @@ import (
 
 	wire "github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/budget"
 	"github.com/radial-project/radial/internal/core/document"
 )
 
@@ -50,11 +51,23 @@ func ReadPatch(w http.ResponseWriter, r *Request) (map[string]any, error) {
 	return r.body.patch, r.body.err
 }
 
+// ResourceCopies is how many decoded copies of a resource's properties a write and its operation hold at their peak.
+const ResourceCopies = 8
+
+// readResource is [ReadBody] for a body that is written to a resource. It charges all copies to the request's budget.
+func readResource(w http.ResponseWriter, r *Request, accepted ...string) ([]byte, error) {
+	raw, err := ReadBody(w, r, accepted...)
+	if err == nil {
+		err = budget.From(r.Context()).Charge((ResourceCopies - 1) * budget.OfJSON(raw))
+	}
+	return raw, err
+}
+
 // ReadEnvelope decodes a resource body into a struct that has some of a resource's top-level fields. If the
 // only problem is an unknown field, it returns both the body and the error.
 func ReadEnvelope[T any](w http.ResponseWriter, r *Request) (T, error) {
 	var exact, lenient, zero T
-	raw, err := ReadBody(w, r, MediaJSON)
+	raw, err := readResource(w, r, MediaJSON)
 	if err != nil || document.DecodeKnownJSON(raw, &exact) == nil {
 		return exact, err
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/controlplane/tenant"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/budget"
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/store"
 )
@@ -35,7 +36,11 @@ func (p *Provider) Patch(ctx context.Context, req Request, patch map[string]any)
 			return body, core.Errorf(core.CodeNotFound, "cannot patch %s because it does not exist: create it with PUT", req.ID).
 				WithTarget(req.ID.String())
 		}
-		if err := needToDecode(ctx, stored); err != nil {
+		copies := 1
+		if _, grows := patch["properties"]; grows { // Many patches must not add up to more than one body may hold.
+			copies = armhttp.ResourceCopies
+		}
+		if err := budget.From(ctx).Need(copies * DecodedBytes(stored)); err != nil {
 			return body, err
 		}
 		props, err := openProperties(stored, tv, p.openOrMark)

@@ -48,6 +48,13 @@ func ForCluster(config *rest.Config, addresses *Policy) (*http.Client, error) {
 	}, nil
 }
 
+type undecodedKey struct{}
+
+// Undecoded returns the context of a request to a cluster whose response is only passed on, so that only its size is limited.
+func Undecoded(ctx context.Context) context.Context {
+	return context.WithValue(ctx, undecodedKey{}, true)
+}
+
 // timeLimit is a transport that limits requests to a Kubernetes API. Watches are
 // exempt: they end with the deadline of the wait that opened them.
 type timeLimit struct {
@@ -71,7 +78,10 @@ func (t timeLimit) RoundTrip(r *http.Request) (*http.Response, error) {
 			response.Header.Set("Retry-After", strconv.Itoa(min(max(seconds, 0), maxRetryAfter)))
 		}
 	}
-	response.Body = cancelOnClose{BoundJSON(payer, response.Body), cancel}
+	if r.Context().Value(undecodedKey{}) == nil {
+		response.Body = BoundJSON(payer, response.Body)
+	}
+	response.Body = cancelOnClose{response.Body, cancel}
 	return response, nil
 }
 

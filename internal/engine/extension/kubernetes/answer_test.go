@@ -1,9 +1,11 @@
 package kubernetes
 
 import (
+	"context"
 	"errors"
 	"io"
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 
@@ -80,6 +82,23 @@ func TestAnswersAreLimitedInCount(t *testing.T) {
 	funds := budget.Part(t.Context(), budget.Limits{Bytes: 1 << 20})
 	if _, err := withValues(10_000).client.Get(funds, "a", metav1.GetOptions{}); !core.IsCode(err, core.CodeTooLarge) {
 		t.Errorf("an answer beyond the budget: got %v, want a refusal", err)
+	}
+}
+
+func TestProxyPassesOnLargeSchemasAndRefusesWritesBeyondItsBudget(t *testing.T) {
+	many := `[` + strings.Repeat(`{"":0},`, 400_000) + `0]`
+	send := func(answer, method, path, body string) int {
+		c, _ := answering(t, answer)
+		w, proxy := httptest.NewRecorder(), &Proxy{Target: func(context.Context) (*Target, error) { return c.Target("n"), nil }}
+		proxy.ServeHTTP(w, httptest.NewRequest(method, path, strings.NewReader(body)))
+		return w.Code
+	}
+	if status := send(many, "GET", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", ""); status != http.StatusOK {
+		t.Errorf("many definitions: got status %d, want them passed on", status)
+	}
+	const discovery = `{"resources":[{"name":"configmaps","kind":"ConfigMap","namespaced":true}]}`
+	if status := send(discovery, "POST", "/api/v1/namespaces/n/configmaps", many); status != http.StatusRequestEntityTooLarge {
+		t.Errorf("a write with too many values: got status %d, want it refused", status)
 	}
 }
 

@@ -21,9 +21,12 @@ import (
 
 	"github.com/radial-project/radial/installation"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/budget"
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/core/lazyregexp"
+	"github.com/radial-project/radial/internal/core/share"
 	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/platform/httpclient"
 )
 
 // Inventory tracks the objects that a program creates through a [Proxy]. Its methods are called concurrently.
@@ -52,9 +55,13 @@ type Proxy struct {
 	Inventory Inventory
 	// ReadOnly refuses all writes except dry runs.
 	ReadOnly bool
+	// Memory is shared by the budgets of the program's requests and those of other programs. It may be nil.
+	Memory *budget.Memory
 
 	// withheld holds the keys of the objects whose deletion was not passed on.
 	withheld sync.Map
+	// schemas is held while a document with schemas, which may be very large, is passed on.
+	schemas extension.Mutex
 }
 
 // proxyCall is one request to a [Proxy].
@@ -80,7 +87,10 @@ var (
 // ServeHTTP implements [http.Handler].
 func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "application/json")
-	err := p.serve(w, r)
+	funds := budget.Start(r.Context(), p.Memory)
+	defer funds.End()
+	funds.Assign(share.TenantOf(funds))
+	err := p.serve(w, r.WithContext(funds))
 	if err == nil {
 		return
 	}
@@ -104,16 +114,10 @@ func (p *Proxy) serve(w http.ResponseWriter, r *http.Request) error {
 	c := &proxyCall{Proxy: p, target: target, method: r.Method, path: path.Clean(r.URL.Path), query: r.URL.Query()}
 	c.contentType, _, _ = strings.Cut(r.Header.Get("Content-Type"), ";")
 	if c.method == http.MethodGet && schemaPath().MatchString(c.path) {
-		var contentType string
-		raw, err := c.request().SetHeader("Accept", cmp.Or(r.Header.Get("Accept"), "*/*")).Do(ctx).ContentType(&contentType).Raw()
-		if err == nil {
-			w.Header().Set("Content-Type", contentType)
-			_, _ = w.Write(raw)
-		}
-		return err
+		return c.passSchema(w, r)
 	}
 	if c.method != http.MethodGet {
-		if c.body, err = io.ReadAll(http.MaxBytesReader(w, r.Body, maxProxyBody)); err != nil {
+		if err := c.readBody(w, r); err != nil {
 			return apierrors.NewRequestEntityTooLargeError(err.Error())
 		}
 	}
@@ -136,6 +140,44 @@ func (p *Proxy) serve(w http.ResponseWriter, r *http.Request) error {
 	}
 	_ = json.NewEncoder(w).Encode(c.unmarked(result.Object))
 	return nil
+}
+
+// passSchema passes on a document that describes the API.
+func (c *proxyCall) passSchema(w http.ResponseWriter, r *http.Request) error {
+	ctx := r.Context()
+	if strings.HasPrefix(c.path, "/openapi/") || strings.HasSuffix(c.path, "/customresourcedefinitions") {
+		if err := c.schemas.Lock(ctx); err != nil {
+			return err
+		}
+		defer c.schemas.Unlock()
+		ctx = httpclient.Undecoded(ctx)
+	}
+	var contentType string
+	raw, err := c.request().SetHeader("Accept", cmp.Or(r.Header.Get("Accept"), "*/*")).Do(ctx).ContentType(&contentType).Raw()
+	if err == nil {
+		w.Header().Set("Content-Type", contentType)
+		_, _ = w.Write(raw)
+	}
+	return err
+}
+
+// readBody reads the body of a write, and charges it to the budget of the request before it is read and before it is decoded.
+func (c *proxyCall) readBody(w http.ResponseWriter, r *http.Request) (err error) {
+	const copies, yamlFactor = 3, 100
+	funds, length := budget.From(r.Context()), r.ContentLength
+	if length < 0 || length > maxProxyBody {
+		length = maxProxyBody
+	}
+	if err := funds.Charge(copies * int(length)); err != nil {
+		return err
+	}
+	if c.body, err = io.ReadAll(http.MaxBytesReader(w, r.Body, maxProxyBody)); err != nil {
+		return err
+	}
+	if strings.HasSuffix(c.contentType, "yaml") && !json.Valid(c.body) {
+		return funds.Charge(yamlFactor * len(c.body))
+	}
+	return funds.Charge(copies * budget.OfJSON(c.body))
 }
 
 // resolve finds the kind that the path addresses, and checks the address with the guard.

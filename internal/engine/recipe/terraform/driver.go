@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/budget"
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/core/share"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -66,6 +67,8 @@ type Driver struct {
 	program     module.Program
 	modules     *module.Fetcher
 	runs, plans *share.Pool
+	// memory is shared by the requests of all programs to their clusters.
+	memory *budget.Memory
 	// cacheLocks holds an [extension.Mutex] for each plugin cache.
 	cacheLocks extension.RunCache
 }
@@ -85,6 +88,7 @@ func New(o Options) *Driver {
 	}
 	plans := max((o.Concurrency+1)/2, 2) // Tenants cannot share a single slot.
 	d := &Driver{o: o, runs: share.NewPool("Terraform runs", o.Concurrency), plans: share.NewPool("Terraform plans", plans)}
+	d.memory = budget.NewMemory()
 	if strings.HasPrefix(filepath.Base(o.Program), "terraform") {
 		d.program = module.Terraform
 	}

@@ -147,7 +147,7 @@ func (w *workspace) serve(ctx context.Context) (stop func(), err error) {
 	w.url = "http://" + w.connections.address + "/" + w.token
 	cache := &extension.RunCache{}
 	cluster := http.StripPrefix("/"+w.token, &kubernetes.Proxy{
-		Owner: w.owner, Inventory: w.state, ReadOnly: w.readOnly,
+		Owner: w.owner, Inventory: w.state, ReadOnly: w.readOnly, Memory: w.driver.memory,
 		Target: func(context.Context) (*kubernetes.Target, error) {
 			return extension.Once(ctx, cache, w.scope.Cluster, func() (*kubernetes.Target, error) { return w.connect(ctx) })
 		},
