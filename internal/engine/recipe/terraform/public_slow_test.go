@@ -3,14 +3,18 @@
 package terraform
 
 import (
+	"archive/tar"
+	"compress/gzip"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"strings"
 	"testing"
+	"testing/fstest"
 
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/testenv/tofutest"
@@ -103,4 +107,31 @@ func TestPublicModuleForLabels(t *testing.T) {
 	f.run.Parameters = object{"namespace": "acme", "name": "{{context.resource.name}}"}
 	f.run.Definition.Outputs = object{"name": "id", "namespace": "tags.Namespace"}
 	wantJSON(t, f.apply().Values, object{"name": "acme-thing", "namespace": "acme"})
+}
+
+func TestPublicModuleForHelm(t *testing.T) {
+	f := publicModule(t, "HELM_MODULE_CHECKOUT", ".")
+	client := f.withCluster()
+	f.withShippedRole()
+	namespace := f.run.Scope.Namespace
+	f.confine(&tenantGuard{namespaceGuard{namespace}})
+	charts := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		compressed := gzip.NewWriter(w)
+		files := tar.NewWriter(compressed)
+		_, _, _ = files.AddFS(fstest.MapFS{
+			"a/Chart.yaml":       {Data: []byte("{apiVersion: v2, name: a, version: 1.0.0}")},
+			"a/templates/a.yaml": {Data: []byte("apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: {{ tpl .Values.name . }}")},
+		}), files.Close(), compressed.Close()
+	}))
+	defer charts.Close()
+	f.run.Parameters["repository"], f.run.Parameters["app"] = "", object{
+		"deploy": true, "name": "{{context.resource.name}}", "chart": charts.URL + "/a-1.0.0.tgz", "version": "1.0.0", "create_namespace": true,
+	}
+	for _, suffix := range []string{"one", "two"} {
+		f.run.Parameters["values"] = []any{`name: "{{ .Release.Name }}-` + suffix + `"`}
+		f.apply()
+		wantJSON(t, f.configMapsIn(client, namespace), []string{"thing-" + suffix + "*"})
+	}
+	f.destroy()
+	wantJSON(t, f.configMapsIn(client, namespace), nil)
 }
