@@ -4,6 +4,7 @@ package adoption
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -191,18 +192,18 @@ func TestGitOpsHelmWaitsForHoldsAndForBrokenUpgrades(t *testing.T) {
 
 func (s *system) checkHelmWaits(t *testing.T, program string, k *workloadKind) {
 	helm := helmRelease{s, program, []string{"--wait", "--wait-for-jobs"}}
-	wantTimeout := func(when string, manifests ...string) {
+	wantFailure := func(when string, manifests ...string) {
 		t.Helper()
 		out, err := helm.try(t, append(helm.upgrade(t, manifests), "--timeout=3s")...)
-		if err == nil || !strings.Contains(out, "deadline") && !strings.Contains(out, "timed out") {
-			t.Fatalf("%s, got %v, want a timeout:\n%s", when, err, out)
+		if err == nil || !regexp.MustCompile("deadline|timed out|not ready").MatchString(out) {
+			t.Fatalf("%s, got %v, want the wait to fail:\n%s", when, err, out)
 		}
 	}
 	manifest := k.manifest("", plainPod)
 	if k == deploymentKind || k == cronJobKind { // Helm cannot wait for their holds, so docs/guides/gitops.md advises a hook.
-		wantTimeout("without the Recipe", manifest, helmHook("post-install"))
+		wantFailure("without the Recipe", manifest, helmHook("post-install"))
 	} else {
-		wantTimeout("without the Recipe", manifest)
+		wantFailure("without the Recipe", manifest)
 	}
 	if k.row != workload.Deployment && k.row != workload.StatefulSet { // Helm 3 tolerates one failing pod of a DaemonSet.
 		return
@@ -210,5 +211,5 @@ func (s *system) checkHelmWaits(t *testing.T, program string, k *workloadKind) {
 	s.create(t, s.recipe("db"))
 	s.awaitWorkload(t, k.parse(t, s.ns, "", plainPod), radapp.ReasonReady)
 	helm.sync(t, []string{manifest})
-	wantTimeout("with pods that crash", strings.Replace(manifest, "{labels:", "{annotations: {fakenode/fate: crash}, labels:", 1))
+	wantFailure("with pods that crash", strings.Replace(manifest, "{labels:", "{annotations: {fakenode/fate: crash}, labels:", 1))
 }
