@@ -99,7 +99,8 @@ func (e *examination) checkFlux(ctx context.Context, kind fluxKind) error {
 
 // appliedByFlux returns the kinds of connected workloads that each object of a kind has applied.
 func (e *examination) appliedByFlux(ctx context.Context, kind fluxKind) (map[Object]map[string]bool, error) {
-	applied, name, namespace := map[Object]map[string]bool{}, kind.resource.Group+"/name", kind.resource.Group+"/namespace"
+	applied, prefix := map[Object]map[string]bool{}, kind.resource.Group+"/"
+	name, namespace := prefix+"name", prefix+"namespace"
 	for _, k := range workload.Kinds {
 		list := func(ctx context.Context, o metav1.ListOptions) (*unstructured.UnstructuredList, error) {
 			o.LabelSelector = name + "," + namespace

@@ -33,7 +33,9 @@ func (w *testCluster) admitStatus(t *testing.T, o *unstructured.Unstructured, st
 	must(t, retry.RetryOnConflict(conflictBackoff, func() error {
 		must(t, w.user.Get(t.Context(), kube.ObjectKeyFromObject(o), o))
 		written := o.DeepCopy()
-		written.Object["status"] = status
+		for field, value := range status {
+			must(t, unstructured.SetNestedField(written.Object, value, "status", field))
+		}
 		raw := marshal(written)
 		ops, err := Mutate(o.GetKind()+"/status", marshal(o), raw)
 		if must(t, err); ops != nil {
