@@ -182,7 +182,8 @@ func TestWorkloadCreatedAgainKeepsItsOrphanedPods(t *testing.T) {
 			pod := `containers: [{name: web, image: a, env: [{name: A, value: a}, {name: B, value: b}]}]`
 			s.applyYAML(t, s.ns, k.manifest("", pod))
 			await(t, s.user, k.newList(), kube.ObjectKeyFromObject(w.object), "adopted pods", func(o kube.Object) bool {
-				return k.row.FromTyped(o).Rollout.Available == 1
+				pods := k.row.FromTyped(o).Rollout.Counts
+				return pods.Available == 1 || k == statefulSetKind && pods.Existing == 1 // A new StatefulSet reports none while it is held.
 			})
 			s.startControllers(t)
 			w = s.awaitWorkload(t, w.object, radapp.ReasonReady)
