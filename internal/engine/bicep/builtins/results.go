@@ -2,6 +2,7 @@ package builtins
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/radial-project/radial/internal/engine/bicep/types"
 )
@@ -251,18 +252,35 @@ const maxUnionMembers = 256
 
 // Either returns the union of the given types, or a wider type if the union is very large and larger than each of them.
 func Either(members ...types.Type) types.Type {
-	t := types.Union(members...)
-	size := len(types.Members(t))
-	if size <= maxUnionMembers {
-		return t
+	if large := largeUnionOfAll(members); large != nil {
+		return large
 	}
-	for _, member := range members {
-		if len(types.Members(member)) == size {
-			return member
-		}
+	t := types.Union(members...)
+	if len(types.Members(t)) <= maxUnionMembers {
+		return t
 	}
 	if kind := kindOf(t); kind != types.String && kind != types.Int && !types.IsNullable(t) {
 		return kind
 	}
 	return types.Any // A string or an int would not fit a declared union of the same values.
+}
+
+// largeUnionOfAll returns the largest of the types if it is a very large union that includes the others, and otherwise nil.
+func largeUnionOfAll(all []types.Type) types.Type {
+	var largest *types.UnionType
+	size := maxUnionMembers
+	for _, t := range all {
+		if union, ok := t.(*types.UnionType); ok && len(union.Members) > size {
+			largest, size = union, len(union.Members)
+		}
+	}
+	if largest == nil {
+		return nil
+	}
+	for _, t := range all {
+		if t != largest && slices.ContainsFunc(types.Members(t), func(member types.Type) bool { return !largest.Has(member) }) {
+			return nil
+		}
+	}
+	return largest
 }
