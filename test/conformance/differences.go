@@ -38,8 +38,10 @@ var knownDifferences = []struct {
 	{"numbers", regexp.MustCompile(`^(min|max)\(.*\d{16}.*\n.*json\(|^format\(.*, want " *[-(]0+\)?"\n`)},
 
 	{"broken-json", regexp.MustCompile(readsJSON + `.*(Infinity|NaN|1e400|undefined|,,|\[,\])` + onlyRadialRefuses)},
-	{"broken-json", regexp.MustCompile(readsJSON + `'(\S+ \S+|.+,|[^\[].*\]|\[\w*\]\])'\)` + onlyRadialRefuses)},       // Text follows the value.
-	{"broken-json", regexp.MustCompile(readsJSON + `'(\[.*[^\]]|\{.*[^}]|\[\[\w*\]|.*: \{\})'\)` + onlyRadialRefuses)}, // It is cut off.
+	// Text follows the value.
+	{"broken-json", regexp.MustCompile(readsJSON + `'(\S+ \S+|.+,|[^\[].*\]|\[\w*\]\])'\)` + onlyRadialRefuses)},
+	// The text is cut off.
+	{"broken-json", regexp.MustCompile(readsJSON + `'(\[.*[^\]]|\{.*[^}]|\[\[\w*\]|.*: \{\})'\)` + onlyRadialRefuses)},
 	{"broken-json", regexp.MustCompile(`^string\(json\(.*, want ".*/\* c \*/`)},
 	{"yaml", regexp.MustCompile(`^loadYamlContent\('(v: \||v: !!str|.*<<: |\S*: 1'\)|(v: |- |v: &x |v: \[)('\)|\\n|,))`)},
 	{"yaml", regexp.MustCompile(`^loadYamlContent\(.*, want .*(Infinity|NaN)|^loadYamlContent\('v: \\'.*, want \{ "v" null`)},

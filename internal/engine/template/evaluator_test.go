@@ -63,8 +63,9 @@ func TestToObjectRefusesARepeatedKey(t *testing.T) {
 
 func TestLenientJSONRefusesWhatLosesData(t *testing.T) {
 	for _, text := range []string{
-		"", "[1", `{"a":1`, `"a`, "1 2", "1]", "[1,,2]", "[,]", "{,}", "{a}", "{a-b:1}", "NaN", "1e400", "undefined", "+1", ".", "-", "0b1", "0o7",
-		"1_0", `"\q"`, `"\u12"`, "/* a", strings.Repeat("[", 200) + strings.Repeat("]", 200),
+		"", "[1", `{"a":1`, `"a`, "1 2", "1]", "[1,,2]", "[,]", "{,}", "{a}", "{a-b:1}", "NaN", "1e400", "undefined", "+1", ".", "-", "0b1",
+		"0o7", "1_0", `"\q"`, `"\u12"`, "/* a",
+		strings.Repeat("[", 200) + strings.Repeat("]", 200),
 	} {
 		if v, err := ParseValue(text); err == nil {
 			t.Errorf("%q was read as %v, want an error", text, v)

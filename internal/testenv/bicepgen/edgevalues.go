@@ -70,7 +70,8 @@ var edgeValues = map[kind][]string{
 	'z': quoteAll("0", "1", "2", "-5", "+5", "007", " 12 ", "1.0", "1e3", "0x10", "1,000", "", "9223372036854775807", "9223372036854775808",
 		"true", "TRUE", " False ", "yes"),
 	texts: {
-		"[]", "['']", "['a']", "['a', 'A', 'a']", "['b', 'a', 'B', 'ab']", "['ab', 'a']", "['a', 'ab']", "[',', ' ']", "['10', '9', '_', '-', 'é', 'z']",
+		"[]", "['']", "['a']", "['a', 'A', 'a']", "['b', 'a', 'B', 'ab']", "['ab', 'a']", "['a', 'ab']", "[',', ' ']",
+		"['10', '9', '_', '-', 'é', 'z']",
 		"['web', 'db', 'worker', 'dns']", "split('q,w,e,r,t,y,u,i,o,p,aa,s,d,f,gg,h,j,k,l,zz,x,c', ',')",
 	},
 	numbers: {"[]", "[0]", "[3, 1, 2]", "[1, 1, -1]", "[4, 2, 6, 3]", "[2147483648, 5]", "range(0, 20)"},
@@ -88,10 +89,13 @@ var edgeValues = map[kind][]string{
 		"{0:000}", "{0:#,##0.00}", "{0:0.#}", "{0:0;(0);z}", "{0:0%}", "{0,8:0.0e0}", "{0:Q}", "{0:R}"),
 	'6': quoteAll("", "YQ==", "YQ", "YQ=", "YWJj", " YW\nJj ", "YW Jj", "w6k=", "/w==", "77u/YQ==", "-_8=", "YR==", "!"),
 	'e': quoteAll("", "a+b", "a%20b", "a%2Bb", "%", "100%", "%zz", "%4", "%C3%A9", "%c3%a9", "%E9", "%u00e9", "é", "%25%32%30", "%00"),
-	'u': quoteAll("https://example.com", "https://example.com/", "https://example.com/a/b", "https://example.com/a/b/", "HTTP://Example.COM:80/A",
-		"https://example.com:8443/a?x=1#f", "https://u:p@example.com/a b/", "redis://cache:6379", "example.com/a", "", "https://[::1]:443/a/../b/"),
-	'r': quoteAll("", "c", "c/", "/c", "//other.example/c", "../c", "../../../c", "./c", "?y=2", "#g", "c d", "c%20d", "é", "c?y=a b&z=é", "a:b",
-		"https://other.example", "c//d", `c\d`, "%", "%41%2F", "{c}|[d]"),
+	'u': quoteAll("https://example.com", "https://example.com/", "https://example.com/a/b", "https://example.com/a/b/",
+		"HTTP://Example.COM:80/A", "https://example.com:8443/a?x=1#f", "https://u:p@example.com/a b/", "redis://cache:6379",
+		"example.com/a", "",
+		"https://[::1]:443/a/../b/"),
+	'r': quoteAll("", "c", "c/", "/c", "//other.example/c", "../c", "../../../c", "./c", "?y=2", "#g", "c d", "c%20d", "é",
+		"c?y=a b&z=é", "a:b", "https://other.example", "c//d", `c\d`, "%", "%41%2F",
+		"{c}|[d]"),
 	'D': quoteAll("data:text/plain;charset=utf8;base64,YQ==", "data:;base64,w6k=", "data:,a%20b+c", "data:text/plain,a,b", "DATA:;BASE64,YQ==",
 		"data:application/json;base64,e30=", "data:text/plain;charset=utf-8;base64,YQ==", "data:;base64,!", "data:", "a", ""),
 	't': quoteAll("2024-01-31T10:20:30Z", "2024-02-29T23:59:59.1234567Z", "2024-01-31T10:20:30+02:00", "2024-01-31T10:20:30", "2024-01-31",
@@ -99,24 +103,27 @@ var edgeValues = map[kind][]string{
 		"2024-01-31T10:20Z", "1969-12-31T23:59:59Z", "0001-01-01T00:00:00Z", "9999-12-31T23:59:59Z", "2023-02-29", "", "soon"),
 	'd': quoteAll("P1D", "-P1D", "P1M", "P1Y", "P1Y2M3DT4H5M6S", "P13M", "P2W", "PT36H", "PT0.5S", "PT90M", "-PT1S", "P0D", "P", "PT", "p1d",
 		"P1.5D", "+P1D", "P-1D", "1.00:00:00", ""),
-	'f': quoteAll("", "u", "o", "s", "r", "d", "D", "g", "G", "t", "T", "f", "F", "m", "y", "U", "q", "yyyy-MM-dd", "yyyyMMddTHHmmssZ", "yy M d h m s",
-		"ddd MMM dddd MMMM", "hh:mm tt", "ss.fff", "ss.FFFFFF", "zzz K", `'at' H\h`, "%d", "HHH", "yyyyy/MM"),
+	'f': quoteAll("", "u", "o", "s", "r", "d", "D", "g", "G", "t", "T", "f", "F", "m", "y", "U", "q", "yyyy-MM-dd", "yyyyMMddTHHmmssZ",
+		"yy M d h m s", "ddd MMM dddd MMMM", "hh:mm tt", "ss.fff", "ss.FFFFFF", "zzz K", `'at' H\h`, "%d", "HHH",
+		"yyyyy/MM"),
 	'c': quoteAll("10.0.0.0/16", "10.0.0.0/8", "10.1.2.3/24", "192.168.0.0/30", "192.168.0.0/31", "192.168.0.1/32", "0.0.0.0/0", "10.0.0.0",
 		"10.0.0.0/33", "010.0.0.0/8", "10.0/16", "fdad:3236:5555::/48", "FD00::1/127", "::/0", "fd00::/128", "", "a/8"),
 }
 
 // jsonDocuments are the shapes of JSON texts, where # is one of jsonScalars.
 var jsonDocuments = []string{
-	"#", "#", "#", "#", "[#]", `{"a": #}`, `{"a": #}`, " # \n", "[#, #,]", "[#,,#]", "[,]", "[# #]", `{"a": #,}`, `{"a": #,,}`, "{,}", `{a: #}`,
-	`{'a': #}`, `{$a_1: #, 2: #}`, `{a-b: #}`, `{é: #}`, `{"a": #, "b": 1, "a": #}`, `{"a": #, "A": #}`, `{"a": {"b": #}, "a": {"c": 1}}`,
-	"/* c */ #", "// c\n#", "# // c", "[#, /* c */ #]", "[# /* c */, // d\n]", `{/* c */ "a": /* d */ #}`, `{"a" /* c */ : #}`, "# #", "#,", "#]",
-	"[#", `{"a": #`, `{"a"}`, `{"a":}`, `{"a" = #}`, "", " ", "\ufeff#", "\u00a0#", "[\v#\f]", `{"$type": #}`,
+	"#", "#", "#", "#", "[#]", `{"a": #}`, `{"a": #}`, " # \n", "[#, #,]", "[#,,#]", "[,]", "[# #]", `{"a": #,}`, `{"a": #,,}`, "{,}",
+	`{a: #}`, `{'a': #}`, `{$a_1: #, 2: #}`, `{a-b: #}`, `{é: #}`, `{"a": #, "b": 1, "a": #}`, `{"a": #, "A": #}`,
+	`{"a": {"b": #}, "a": {"c": 1}}`, "/* c */ #", "// c\n#", "# // c", "[#, /* c */ #]", "[# /* c */, // d\n]",
+	`{/* c */ "a": /* d */ #}`, `{"a" /* c */ : #}`, "# #", "#,", "#]", "[#", `{"a": #`, `{"a"}`, `{"a":}`, `{"a" = #}`, "", " ",
+	"\ufeff#", "\u00a0#", "[\v#\f]", `{"$type": #}`,
 }
 
-var jsonScalars = append(strings.Fields(`0 1 -1 1 2 .5 -.5 5. 0.5 1.0 1.50 +1 -0 -0.0 1e3 1E-2 1.5e+2 1e400 1e 010 08 -010 00.5 0x1F 0XfF -0x1 1_000
-	- . 9223372036854775807 9223372036854775808 123456789012345678901234567890 0.1234567890123456789 NaN Infinity -Infinity true false null
-	True NULL undefined nul abc "" "a" "a" 'a' 'it\'s' "it\'s" 'q"' "\u00e9" "\ud83d\ude00" "\ud83d" "\u12" "\x41" "\/\b\f" "\q" "[x]" "a
-	"2024-01-02T03:04:05Z" "2024-01-02T03:04:05.000+02:00" "/Date(0)/" [] {} [null]`), "\"a\nb\"", "\"a\tb\"")
+var jsonScalars = append(strings.Fields(`0 1 -1 1 2 .5 -.5 5. 0.5 1.0 1.50 +1 -0 -0.0 1e3 1E-2 1.5e+2 1e400 1e 010 08 -010 00.5 0x1F
+	0XfF -0x1 1_000 - . 9223372036854775807 9223372036854775808 123456789012345678901234567890 0.1234567890123456789 NaN Infinity
+	-Infinity true false null True NULL undefined nul abc "" "a" "a" 'a' 'it\'s' "it\'s" 'q"' "\u00e9" "\ud83d\ude00" "\ud83d" "\u12"
+	"\x41" "\/\b\f" "\q" "[x]" "a "2024-01-02T03:04:05Z" "2024-01-02T03:04:05.000+02:00" "/Date(0)/" [] {}
+	[null]`), "\"a\nb\"", "\"a\tb\"")
 
 // yamlDocuments are the shapes of YAML files, where # is one of yamlScalars.
 var yamlDocuments = []string{
@@ -124,6 +131,7 @@ var yamlDocuments = []string{
 	"v: #\n---\nw: 1", "v: #\nv: 2", "v: #\nV: 2", "a: &x {v: #}\nb:\n  <<: *x\n  w: 1",
 }
 
-var yamlScalars = append(strings.Fields(`0 -0 7 -7 +7 007 010 0644 089 -010 012345670123 0o17 0x1F 0X1F -0x1F 0b101 1_000 1_0.5 1,000 1:30 1.0 1.10 1. .5 -.5
-	+.5 01.5 1e3 1E3 1.5e-3 12e03 1e400 2147483648 9223372036854775807 9223372036854775808 123456789012345678901234567890 3.141592653589793 1.2.3
-	.inf -.inf .Inf .nan NaN true True TRUE tRue false yes No on off y n null Null NULL ~ 2024-01-02 2024-01-02T03:04:05Z abc é`), "")
+var yamlScalars = append(strings.Fields(`0 -0 7 -7 +7 007 010 0644 089 -010 012345670123 0o17 0x1F 0X1F -0x1F 0b101 1_000 1_0.5 1,000
+	1:30 1.0 1.10 1. .5 -.5 +.5 01.5 1e3 1E3 1.5e-3 12e03 1e400 2147483648 9223372036854775807 9223372036854775808
+	123456789012345678901234567890 3.141592653589793 1.2.3 .inf -.inf .Inf .nan NaN true True TRUE tRue false yes No on off y n null Null
+	NULL ~ 2024-01-02 2024-01-02T03:04:05Z abc é`), "")
