@@ -24,6 +24,9 @@ func IsRegistryParameter(resourceType, name string) bool {
 
 // selection returns the developer's choice of recipe, without the parameters that only operators can set.
 func (r *Request) selection() selection {
+	if _, manual := ForManual(r.Resource.ID.Type(), r.Properties); manual {
+		return selection{}
+	}
 	selected := readSelection(r.Properties)
 	selected.Parameters = maps.Clone(selected.Parameters)
 	maps.DeleteFunc(selected.Parameters, func(name string, _ any) bool { return IsRegistryParameter(r.Resource.ID.Type(), name) })
