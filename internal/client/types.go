@@ -32,8 +32,6 @@ type Type struct {
 	// Required lists the properties that a resource must have, and Sensitive is the set of those that are sealed.
 	Required  []string
 	Sensitive map[string]bool
-	// Outline is that of the schema. It is zero if the server returns no schema.
-	Outline outline.Outline
 }
 
 // capabilityInert is the capability of types that run no recipe.
@@ -91,7 +89,7 @@ func describeType(t arm.ResourceType, name string) (Type, error) {
 		return Type{}, core.Errorf(core.CodeInvalidAPIVersion, "resource type %s has no API version; register one", name)
 	}
 	if o, ok := outline.Read(t.APIVersions[d.APIVersion].Schema); ok {
-		d.Outline, d.Declared, d.Required, d.Sensitive = o, map[string]bool{}, o.Required, map[string]bool{}
+		d.Declared, d.Required, d.Sensitive = map[string]bool{}, o.Required, map[string]bool{}
 		for name, p := range o.Properties {
 			d.Declared[name], d.Sensitive[name] = true, p.Sensitive
 			if p.Composed {

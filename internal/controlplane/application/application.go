@@ -24,16 +24,6 @@ const (
 	TypeEnvironmentNext = "Radius.Core/environments"
 )
 
-// IsApplication reports whether resourceType is an application type.
-func IsApplication(resourceType string) bool {
-	return strings.EqualFold(resourceType, TypeApplication) || strings.EqualFold(resourceType, TypeApplicationNext)
-}
-
-// IsEnvironment reports whether resourceType is an environment type.
-func IsEnvironment(resourceType string) bool {
-	return strings.EqualFold(resourceType, TypeEnvironment) || strings.EqualFold(resourceType, TypeEnvironmentNext)
-}
-
 // Rules implements [resource.Membership] and provides the [resource.Kind] of applications and environments.
 type Rules struct {
 	store store.Reader
@@ -48,11 +38,11 @@ func New(s store.Reader, types *manifest.Registry) *Rules { return &Rules{store:
 // object's namespace.
 func (r *Rules) Place(ctx context.Context, s resource.Subject) (resource.Placement, error) {
 	var placement resource.Placement
-	environment, err := r.parseReference(s, "environment", IsEnvironment)
+	environment, err := r.parseReference(s, "environment", core.IsEnvironment)
 	if err != nil {
 		return placement, err
 	}
-	application, err := r.parseReference(s, "application", IsApplication)
+	application, err := r.parseReference(s, "application", core.IsApplication)
 	if err != nil {
 		return placement, err
 	}

@@ -102,7 +102,7 @@ func (h *Authorizer) checkNamespaceRead(ctx context.Context, grants *Grants, n c
 // checkNamespaceUse returns Forbidden unless a namespace is allowed an access to a stored resource.
 func (h *Authorizer) checkNamespaceUse(ctx context.Context, grants *Grants, n core.Namespace, a Access, r core.Resource) error {
 	switch {
-	case application.IsEnvironment(r.ID.Type()) && a.Verb == Read:
+	case core.IsEnvironment(r.ID.Type()) && a.Verb == Read:
 		return application.MayUse(r, n)
 	case r.AllowsNamespace(n):
 		return nil
@@ -114,7 +114,7 @@ func (h *Authorizer) checkNamespaceUse(ctx context.Context, grants *Grants, n co
 		return nil
 	case r.Owner.IsZero() && !Governs(r.ID.Type()):
 		app, claims := r.Application, ownsApplication
-		if application.IsApplication(r.ID.Type()) {
+		if core.IsApplication(r.ID.Type()) {
 			app, claims = r.ID, mayJoin
 		}
 		belongs, err := h.isGroupOfNamespace(ctx, n, r.ID.Scope(), r.Environment, app, claims)
@@ -203,7 +203,7 @@ func deploysInto(app core.Resource, n core.Namespace) bool {
 // mayLearnAbsence reports whether a namespace may learn that an id does not exist, because it could be one of its own. This
 // only chooses between 404 and 403, and never allows a read. The groups of the local cluster have no prefix.
 func (g *Grants) mayLearnAbsence(n core.Namespace, id core.ID) bool {
-	return n.IsLocal() || application.IsEnvironment(id.Type()) ||
+	return n.IsLocal() || core.IsEnvironment(id.Type()) ||
 		core.HasClusterPrefix(id.Group(), n.Cluster) || g.allowsNamespace(n, Access{Read, id})
 }
 

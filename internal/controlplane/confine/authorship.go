@@ -26,7 +26,7 @@ func (p *Policy) Record(ctx context.Context, c resource.Change) (resource.Author
 // that would give its author secrets of others.
 func (p *Policy) RecordAs(ctx context.Context, identity *auth.Identity, c resource.Change) (resource.Authorship, error) {
 	typ := c.Next.ID.Type()
-	if !c.RunsRecipe && !application.IsEnvironment(typ) && !application.IsApplication(typ) && !application.IsRecipePack(typ) &&
+	if !c.RunsRecipe && !core.IsEnvironment(typ) && !core.IsApplication(typ) && !application.IsRecipePack(typ) &&
 		!recipeconfig.NamesSecrets(typ) {
 		return resource.Authorship{}, nil
 	}
@@ -52,7 +52,7 @@ func (p *Policy) RecordAs(ctx context.Context, identity *auth.Identity, c resour
 			return next, err
 		}
 	}
-	if application.IsEnvironment(typ) {
+	if core.IsEnvironment(typ) {
 		next.Unapproved, err = p.unapprovedNamespaces(ctx, identity, c)
 	}
 	return next, err

@@ -24,13 +24,13 @@ const maxAuthors = 32
 
 // hasAuthors reports whether the authors of a type's resources are recorded.
 func hasAuthors(resourceType string) bool {
-	return application.IsEnvironment(resourceType) || application.IsRecipePack(resourceType) || recipeconfig.IsSettings(resourceType)
+	return core.IsEnvironment(resourceType) || application.IsRecipePack(resourceType) || recipeconfig.IsSettings(resourceType)
 }
 
 // CheckLink implements [recipeconfig.Policy]. The authors of an environment include those of the Terraform settings in its own group.
 func (p *Policy) CheckLink(ctx context.Context, holder core.Resource, target core.ID) error {
 	own := !application.IsRecipePack(holder.ID.Type())
-	if err := p.checkAuthors(ctx, holder, target, own); err != nil || !application.IsEnvironment(holder.ID.Type()) {
+	if err := p.checkAuthors(ctx, holder, target, own); err != nil || !core.IsEnvironment(holder.ID.Type()) {
 		return err
 	}
 	for _, id := range recipeconfig.SettingsOf(propertiesOf(holder)) {

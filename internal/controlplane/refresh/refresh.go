@@ -168,7 +168,7 @@ func (w *watcher) expand(ctx context.Context, query store.DependentsQuery) error
 	for _, id := range dependents.IDs {
 		if w.Types.Provisioned(id.Type()) {
 			w.queue.Add(request{resource: id.String()})
-		} else if AffectsEnvironments(query.Of.Type()) && application.IsEnvironment(id.Type()) {
+		} else if AffectsEnvironments(query.Of.Type()) && core.IsEnvironment(id.Type()) {
 			w.queue.Add(request{dependentsOf: id.String()})
 		}
 	}

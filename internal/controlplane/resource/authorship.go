@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/recipe"
 )
 
 // Writers classifies the principals that have written a resource. It is empty if they were not recorded, as in
@@ -54,7 +53,7 @@ type AuthorshipFunc func(ctx context.Context, c Change) (Authorship, error)
 
 // checkAuthor asks early whether a caller may write an environment, because sealing it fetches templates with its logins.
 func (p *Provider) checkAuthor(ctx context.Context, req Request, stored core.Resource, s Subject) error {
-	if !recipe.IsEnvironment(s.ID.Type()) {
+	if !core.IsEnvironment(s.ID.Type()) {
 		return nil
 	}
 	properties, err := encode(s.Properties)

@@ -61,7 +61,7 @@ func (c Catalogs) Check(ctx context.Context, catalog core.ID, recipes map[string
 // checkWrite rejects the write of an environment or a recipe pack that would run a recipe again with a parameter that
 // its template refuses. It does nothing for other resources.
 func (c Catalogs) checkWrite(ctx context.Context, stored, next core.Resource) error {
-	if t := stored.ID.Type(); !recipe.IsPack(t) && !recipe.IsEnvironment(t) {
+	if t := stored.ID.Type(); !recipe.IsPack(t) && !core.IsEnvironment(t) {
 		return nil
 	}
 	ctx, secrets := redact.With(ctx)

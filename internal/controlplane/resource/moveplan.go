@@ -184,7 +184,7 @@ func (plan movePlan) parent(ctx context.Context, id core.ID) (*core.Resource, er
 	if r == nil {
 		return plan.provider.storedParent(ctx, id)
 	}
-	if recipe.IsEnvironment(id.Type()) && !r.knows("compute", "providers", "simulated") || !r.knows("extensions") {
+	if core.IsEnvironment(id.Type()) && !r.knows("compute", "providers", "simulated") || !r.knows("extensions") {
 		return nil, nil
 	}
 	raw, err := encode(r.properties)

@@ -119,7 +119,7 @@ func (p *Provider) publicParameters(ctx context.Context, s Subject, sets []recip
 // recipeEnvironment returns the environment in which the recipes of a write are looked up, or the zero value if
 // there is none. For an environment, this is the written resource itself.
 func (p *Provider) recipeEnvironment(ctx context.Context, s Subject) (core.Resource, error) {
-	if recipe.IsEnvironment(s.ID.Type()) {
+	if core.IsEnvironment(s.ID.Type()) {
 		raw, err := encode(s.Properties)
 		return core.Resource{ID: s.ID, Properties: raw}, err
 	}

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	wire "github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/controlplane/application"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/project"
@@ -200,11 +199,11 @@ func (s *resourceAPI) action(w http.ResponseWriter, r *armhttp.Request) error {
 		return err
 	case getGraph && tv.Type == project.TypeProject: // A project's services are in its resource group.
 		return s.getGraph(w, r, id.Scope())
-	case getGraph && (application.IsApplication(tv.Type) || application.IsEnvironment(tv.Type)):
+	case getGraph && (core.IsApplication(tv.Type) || core.IsEnvironment(tv.Type)):
 		return s.getGraph(w, r, id.WithType(tv.Type))
-	case pin && application.IsEnvironment(tv.Type):
+	case pin && core.IsEnvironment(tv.Type):
 		return s.pinRecipe(w, r, id.WithType(tv.Type), body)
-	case application.IsEnvironment(tv.Type):
+	case core.IsEnvironment(tv.Type):
 		return s.getRecipeMetadata(w, r, id.WithType(tv.Type), body)
 	}
 	return unknown

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	wire "github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/controlplane/application"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/quota"
@@ -27,7 +26,7 @@ func (s *Server) watchGraph(w http.ResponseWriter, r *armhttp.Request) error {
 	if text := r.Query("root"); text != "" {
 		id, err := core.ParseID(text)
 		kind, _ := s.o.Types.Canonical(id.Type())
-		if err != nil || !id.IsResource() || !application.IsApplication(kind) && !application.IsEnvironment(kind) {
+		if err != nil || !id.IsResource() || !core.IsApplication(kind) && !core.IsEnvironment(kind) {
 			return core.Errorf(core.CodeBadRequest, "invalid value %.80q for root: must be the id of an application or an environment", text).
 				WithTarget("root")
 		}

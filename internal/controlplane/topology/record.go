@@ -9,7 +9,6 @@ import (
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/controlplane/application"
 	"github.com/radial-project/radial/internal/controlplane/graph"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/workload"
@@ -182,9 +181,9 @@ func (r *record) addLinks(outputs []core.Output, edges []core.Edge) {
 
 func layerOf(r core.Resource) string {
 	switch t := strings.ToLower(r.ID.Type()); {
-	case application.IsApplication(t):
+	case core.IsApplication(t):
 		return arm.LayerApplication
-	case application.IsEnvironment(t):
+	case core.IsEnvironment(t):
 		return arm.LayerEnvironment
 	case graph.IsContainer(t), t == typeService:
 		return arm.LayerWorkload

@@ -11,7 +11,6 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/controlplane/application"
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/refresh"
 	"github.com/radial-project/radial/internal/controlplane/resource"
@@ -211,7 +210,7 @@ func (p *Prediction) addDependents(ctx context.Context, c change, affected map[s
 		case found || row.Unknown:
 		case p.s.Types.Provisioned(id.Type()):
 			affected[id.Key()] = change{id, c.cause}
-		case refresh.AffectsEnvironments(c.id.Type()) && application.IsEnvironment(id.Type()):
+		case refresh.AffectsEnvironments(c.id.Type()) && core.IsEnvironment(id.Type()):
 			if err := p.addDependents(ctx, change{id, c.cause}, affected); err != nil {
 				return err
 			}

@@ -16,6 +16,7 @@ import (
 	"github.com/radial-project/radial/internal/core/budget"
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/core/share"
+	"github.com/radial-project/radial/internal/core/task"
 )
 
 // Service starts predictions. It is safe for concurrent use.
@@ -78,12 +79,14 @@ func (s *Service) Answer(ctx context.Context, q Question) (a Answer, err error) 
 	part := budget.Part(ctx, budget.Limits{})
 	defer part.End()
 	ctx, secrets := redact.With(part)
-	defer func() {
-		if recover() != nil { // A template that causes a panic must not crash the server.
-			err = core.Errorf(core.CodeInternal, "the preview of a recipe failed unexpectedly")
-		}
-		err = secrets.Error(err)
-	}()
+	err = task.Catch(func() (err error) {
+		a, err = s.answer(ctx, q)
+		return err
+	})
+	return a, secrets.Error(err)
+}
+
+func (s *Service) answer(ctx context.Context, q Question) (a Answer, err error) {
 	draft := s.Resources.NewDraft(q.Rows)
 	if q.Refresh {
 		if starts, err := draft.Refresh(ctx, q.ID); err != nil || !starts {

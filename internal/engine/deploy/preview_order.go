@@ -54,7 +54,7 @@ func (w *previewRun) follow(ctx context.Context, f *frame) error {
 	return cmp.Or(cmp.Or(errs...), context.Cause(ctx))
 }
 
-// predict finds the change and the state of a node whose dependencies have theirs.
+// predict finds the change and the state of a node whose dependencies are predicted.
 func (w *previewRun) predict(ctx context.Context, n *node) (err error) {
 	p := &n.predicted
 	if n.res.Deployment && !n.res.Existing && p.unknown == "" && n.err == nil {

@@ -19,11 +19,6 @@ func IsPack(resourceType string) bool {
 // UsesPacks reports whether resourceType is the environment type that uses recipe packs and recipeParameters.
 func UsesPacks(resourceType string) bool { return strings.EqualFold(resourceType, packEnvironmentType) }
 
-// IsEnvironment reports whether resourceType is one of the types that [ReadEnvironment] reads.
-func IsEnvironment(resourceType string) bool {
-	return UsesPacks(resourceType) || strings.EqualFold(resourceType, "applications.core/environments")
-}
-
 // ParameterSet is an object in a resource's properties that holds parameter values for one recipe.
 type ParameterSet struct {
 	// Path lists the property names that lead to the object.

@@ -103,7 +103,7 @@ func (c *Cluster) describeClaims(ctx context.Context, set *unstructured.Unstruct
 }
 
 // anchorClaims prepares the deletion of a StatefulSet: its kept claims get an anchor, and those that are no longer kept lose
-// theirs. It does nothing for other objects.
+// the anchor. It does nothing for other objects.
 func (c *Cluster) anchorClaims(ctx context.Context, set *unstructured.Unstructured) error {
 	for attempt := 1; ; attempt++ {
 		claims, err := c.claimsOf(ctx, set)
