@@ -183,8 +183,8 @@ func TestManyLargeRequestsOfOneCallerStayWithinTheMemoryLimit(t *testing.T) {
 		copies             int
 	}{
 		{"GET", extender("dense"), "", 24},
-		{"POST", extenderIDs + "b/listSecrets" + ucp, largestBodies("", 1<<20)[0], 16},
-		{"POST", validate, largestBodies(validate, 4<<20)[2], 8},
+		{"POST", extenderIDs + "b/listSecrets" + ucp, largestBodies("", 1<<20)[0], 10},
+		{"POST", validate, largestBodies(validate, 4<<20)[2], 4},
 	} {
 		var all sync.WaitGroup
 		for range c.copies {

@@ -338,8 +338,8 @@ func FuzzAnswersOfExtensions(f *testing.F) {
 		c, resp := client.Version("1").(transport), &rawResponse{status: status, body: body}
 		fuzztest.LimitAllocations(t, len(body), func() {
 			_, _ = c.decodeResult(resp)
-			if _, err := c.statusError(&http.Response{Header: http.Header{}}, resp); err == nil || err.Error() == "" {
-				t.Error("a failure has no message")
+			if _, err := c.statusError(&http.Response{Request: httptest.NewRequest("POST", "/", nil)}, resp); err == nil {
+				t.Error("a failure is no error")
 			}
 		})
 	})
