@@ -54,10 +54,14 @@ func TestUninstallLeavesEverythingDeletable(t *testing.T) {
 	set := &appsv1.StatefulSet{ObjectMeta: *held.DeepCopy()}
 	set.Spec.Selector, set.Spec.Template = web.Spec.Selector, web.Spec.Template
 	set.Spec.UpdateStrategy.RollingUpdate = &appsv1.RollingUpdateStatefulSetStrategy{Partition: ptr.To[int32](math.MaxInt32)}
+	withoutPods := &batchv1.Job{ObjectMeta: *held.DeepCopy(), Spec: batchv1.JobSpec{Parallelism: ptr.To[int32](0)}}
+	held.Annotations[radapp.AnnotationHeld] = "true"
 	job := &batchv1.Job{ObjectMeta: held, Spec: batchv1.JobSpec{Suspend: ptr.To(true), Template: *web.Spec.Template.DeepCopy()}}
 	job.Finalizers, job.Spec.Template.Spec.RestartPolicy = []string{adoption.Finalizer}, corev1.RestartPolicyNever
 	must(t, install.admin.Create(t.Context(), set))
+	withoutPods.Name, withoutPods.Spec.Template = "without-pods", *job.Spec.Template.DeepCopy()
 	must(t, install.admin.Create(t.Context(), job))
+	must(t, install.admin.Create(t.Context(), withoutPods))
 	recipe := &radapp.Recipe{
 		ObjectMeta: metav1.ObjectMeta{Namespace: ns, Name: "db", Finalizers: []string{radapp.RecipeFinalizer}},
 		Spec:       radapp.RecipeSpec{Type: "Applications.Datastores/redisCaches"},
@@ -79,6 +83,9 @@ func TestUninstallLeavesEverythingDeletable(t *testing.T) {
 	must(t, read(job))
 	if partition := *set.Spec.UpdateStrategy.RollingUpdate.Partition; partition != 2 || *job.Spec.Suspend || len(job.Finalizers) > 0 {
 		t.Errorf("partition %d, suspend %t, finalizers %v; want 2, false and none", partition, *job.Spec.Suspend, job.Finalizers)
+	}
+	if must(t, read(withoutPods)); *withoutPods.Spec.Parallelism != 2 {
+		t.Errorf("got the parallelism %d, want the user's 2", *withoutPods.Spec.Parallelism)
 	}
 	if err := read(recipe); !apierrors.IsNotFound(err) {
 		t.Errorf("the deleted Recipe is still there: %v", err)
