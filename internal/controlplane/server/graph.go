@@ -11,6 +11,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/graph"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/budget"
 )
 
 // getInstallationGraph serves POST {plane}/getGraph.
@@ -93,7 +94,7 @@ func writeNodes(w http.ResponseWriter, each eachNode) error {
 func (s *resourceAPI) readNodes(ctx context.Context, root core.ID) (eachNode, error) {
 	installation := root.Equal(localPlane)
 	if installation {
-		leave, err := s.installationGraph.Enter(ctx, nil)
+		leave, err := budget.Enter(ctx, s.installationGraph)
 		if err != nil {
 			return nil, err
 		}

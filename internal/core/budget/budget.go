@@ -40,9 +40,10 @@ type Budget struct {
 	memory *Memory
 	// level is the number of the size classes in which the request has a slot.
 	level atomic.Int32
-	// mu guards tenant and the changes of level.
+	// mu guards tenant, turn and the changes of level.
 	mu     sync.Mutex
 	tenant string
+	turn   *turn
 }
 
 type key struct{}

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/share"
 )
 
 func TestPartsChargeTheirRequestAndGiveBytesBack(t *testing.T) {
@@ -82,6 +83,37 @@ func FuzzScannerIgnoresHowTheStreamIsSplit(f *testing.F) {
 		at %= uint(len(text) + 1)
 		if want := whole.Scan(text); split.Scan(text[:at])+split.Scan(text[at:]) != want || split != whole || whole.Structure() > want {
 			t.Errorf("got %+v, want %+v", split, whole)
+		}
+	})
+}
+
+func TestRequestThatWaitsForMemoryGivesUpItsTurn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m, single := NewMemory(), share.NewPool("graphs", 1)
+		start := func() *Budget {
+			b := Start(t.Context(), m)
+			b.Assign("user:greedy")
+			return b
+		}
+		const veryLarge = 25 << 20
+		first, second := start(), start()
+		leave, err := Enter(second, single)
+		if err := errors.Join(err, first.Charge(veryLarge)); err != nil {
+			t.Fatal(err)
+		}
+		charged := make(chan error)
+		go func() { charged <- second.Charge(veryLarge) }()
+		synctest.Wait()
+		if !single.TryAcquire("user:other") {
+			t.Fatal("the waiting request holds the pool")
+		}
+		single.Release("user:other")
+		first.End()
+		if err := <-charged; err != nil || single.TryAcquire("user:other") {
+			t.Errorf("got %v, want the request to continue with its turn", err)
+		}
+		if leave(); !single.TryAcquire("user:other") {
+			t.Error("the turn was not given back")
 		}
 	})
 }

@@ -1,6 +1,7 @@
 package budget
 
 import (
+	"context"
 	"time"
 
 	"github.com/radial-project/radial/internal/core/share"
@@ -48,15 +49,64 @@ func (b *Budget) acquireSlots(total int64, wait bool) error {
 	defer b.mu.Unlock()
 	for ; b.tenant != "" && !b.ended.Load() && b.needsSlot(total); b.level.Add(1) {
 		slots := b.memory.classes[b.level.Load()].slots
-		if wait {
-			if err := slots.AcquireWithin(b.Context, b.tenant, patience); err != nil {
-				return err
-			}
-		} else if !slots.TryAcquire(b.tenant) {
+		if slots.TryAcquire(b.tenant) {
+			continue
+		}
+		if !wait {
 			return ErrMustWait
 		}
+		b.turn.leave()
+		if err := slots.AcquireWithin(b.Context, b.tenant, patience); err != nil {
+			return err
+		}
 	}
-	return nil
+	return b.turn.enter()
+}
+
+// turn is a request's slot in a pool that others need while it waits for memory. The methods of a nil turn do nothing.
+type turn struct {
+	ctx     context.Context
+	pool    *share.Pool
+	release func()
+}
+
+func (t *turn) enter() (err error) {
+	if t != nil && t.release == nil {
+		t.release, err = t.pool.Enter(t.ctx, nil)
+	}
+	return err
+}
+
+func (t *turn) leave() {
+	if t != nil && t.release != nil {
+		t.release()
+		t.release = nil
+	}
+}
+
+// Enter is like [share.Pool.Enter] for a pool that is too small to be divided. The request of ctx steps out of it whenever it
+// waits for memory, because a tenant can make its own requests wait.
+func Enter(ctx context.Context, pool *share.Pool) (leave func(), err error) {
+	b := From(ctx)
+	for b != nil && b.parent != nil {
+		b = b.parent
+	}
+	if b == nil {
+		return pool.Enter(ctx, nil)
+	}
+	t := &turn{ctx: ctx, pool: pool}
+	if err := t.enter(); err != nil {
+		return nil, err
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.turn = t
+	return func() {
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		t.leave()
+		b.turn = nil
+	}, nil
 }
 
 func (b *Budget) releaseSlots() {
