@@ -2,13 +2,19 @@ package sandbox
 
 import (
 	"cmp"
+	"crypto/rand"
 	"errors"
 	"io"
 	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"syscall"
+	"time"
+
+	"github.com/radial-project/radial/internal/core/lazyregexp"
 )
 
 // cacheMode is the mode of all files and directories in a cache.
@@ -19,6 +25,8 @@ const cacheMode = 0o755
 type Cache struct {
 	parent string
 	root   *os.Root
+	// inUse has a shared lock on the directory, whose modification time is that of its last use.
+	inUse *os.File
 }
 
 // OpenCache creates or opens the cache with a name in parent, and repairs its owner and mode. The caller must close it.
@@ -28,6 +36,11 @@ func OpenCache(parent, name string) (*Cache, error) {
 		return nil, err
 	}
 	defer dir.Close()
+	turn, err := lockDir(dir, ".", 0) // No process may remove the cache before it is locked.
+	if err != nil {
+		return nil, err
+	}
+	defer turn.Close()
 	if err := dir.Mkdir(name, cacheMode); err != nil && !errors.Is(err, fs.ErrExist) {
 		return nil, err
 	}
@@ -45,7 +58,63 @@ func OpenCache(parent, name string) (*Cache, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Cache{parent: parent, root: root}, nil
+	c := &Cache{parent: parent, root: root}
+	if c.inUse, err = openDir(root, "."); err == nil {
+		err = syscall.Flock(int(c.inUse.Fd()), syscall.LOCK_SH|syscall.LOCK_NB)
+	}
+	if err = cmp.Or(err, dir.Chtimes(name, time.Time{}, time.Now())); err != nil {
+		c.Close()
+		return nil, err
+	}
+	return c, nil
+}
+
+// earlierScratch matches the working directories of earlier releases, whose runs do not lock their caches.
+var earlierScratch = lazyregexp.New(`^` + scratchPrefix + `[0-9]{1,10}$`)
+
+// RemoveUnusedCaches removes the caches in parent with matching names that no process has open, or has opened within lifetime.
+// After a failure, the next call tries again.
+func RemoveUnusedCaches(parent string, names *regexp.Regexp, lifetime time.Duration) {
+	root, err := openParent(parent)
+	if err != nil {
+		return
+	}
+	defer root.Close()
+	for name, lock := range retireCaches(root, names, lifetime) {
+		_, _ = removeAll(root, name), lock.Close()
+	}
+}
+
+// retireCaches renames the unused caches to scratch directories, so that none is ever found half removed. It returns their locks.
+func retireCaches(root *os.Root, names *regexp.Regexp, lifetime time.Duration) map[string]*os.File {
+	parent, err := lockDir(root, ".", 0)
+	if err != nil {
+		return nil
+	}
+	defer parent.Close()
+	entries, _ := parent.Readdirnames(-1)
+	if slices.ContainsFunc(entries, earlierScratch().MatchString) {
+		return nil
+	}
+	retired := map[string]*os.File{}
+	for _, name := range entries {
+		if !names.MatchString(name) {
+			continue
+		}
+		if info, err := root.Lstat(name); err != nil || time.Since(info.ModTime()) < lifetime || !openUp(root, name) {
+			continue
+		}
+		lock, err := lockDir(root, name, syscall.LOCK_NB)
+		if err != nil {
+			continue
+		}
+		if to := scratchPrefix + rand.Text(); root.Rename(name, to) == nil {
+			retired[to] = lock
+		} else {
+			_ = lock.Close()
+		}
+	}
+	return retired
 }
 
 func repairMode(root *os.Root, name string, info fs.FileInfo) error {
@@ -55,8 +124,8 @@ func repairMode(root *os.Root, name string, info fs.FileInfo) error {
 	return root.Chmod(name, cacheMode)
 }
 
-// Close releases the cache's handle.
-func (c *Cache) Close() { _ = c.root.Close() }
+// Close ends this use of the cache.
+func (c *Cache) Close() { _, _ = c.inUse.Close(), c.root.Close() }
 
 // Path returns the absolute path under which commands find an entry.
 func (c *Cache) Path(name string) string { return filepath.Join(c.root.Name(), name) }

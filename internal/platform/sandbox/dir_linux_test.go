@@ -160,3 +160,16 @@ func TestCacheIsReadOnlyAndItsModesAreRepaired(t *testing.T) {
 		t.Errorf("got %q, %v, want the unchanged program to run", out, err)
 	}
 }
+
+func TestCachesAreKeptWhileAnEarlierReleaseRuns(t *testing.T) {
+	parent := t.TempDir()
+	cache, run := filepath.Join(parent, "cache"), filepath.Join(parent, "run-1234567890")
+	must(t, errors.Join(os.Mkdir(cache, 0), os.Mkdir(run, 0o700)))
+	RemoveUnusedCaches(parent, regexp.MustCompile("^cache$"), 0)
+	_, err := os.Stat(cache)
+	must(t, errors.Join(err, os.Remove(run)))
+	RemoveUnusedCaches(parent, regexp.MustCompile("^cache$"), 0)
+	if left, _ := os.ReadDir(parent); len(left) > 0 {
+		t.Errorf("got %v, want an empty directory", left)
+	}
+}

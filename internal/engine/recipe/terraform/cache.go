@@ -17,6 +17,7 @@ import (
 	"golang.org/x/mod/sumdb/dirhash"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe/terraform/module"
 	"github.com/radial-project/radial/internal/platform/sandbox"
@@ -32,6 +33,8 @@ const (
 	// A provider beyond these limits is not cached.
 	maxProviderBytes   = 2 << 30
 	maxProviderEntries = 1000
+	// cacheLifetime is how long a cache is kept after its last use.
+	cacheLifetime = 7 * 24 * time.Hour
 )
 
 // cachedProvider is an entry of an environment's cache.
@@ -50,6 +53,9 @@ func parseCachedProvider(name string) (p cachedProvider, ok bool) {
 }
 
 func (p cachedProvider) isIn(lock []byte) bool { return bytes.Contains(lock, []byte(`"`+p.hash+`"`)) }
+
+// cacheNames matches the results of cacheName, also those of earlier releases.
+var cacheNames = lazyregexp.New(`^plugins-[0-9a-f]{32}$`)
 
 // cacheName names the cache of an environment. Each has its own, because its settings decide what is downloaded under a
 // provider's name.

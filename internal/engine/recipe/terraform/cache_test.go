@@ -18,8 +18,10 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/platform/sandbox"
 	"github.com/radial-project/radial/internal/testenv/tofutest"
 )
 
@@ -139,4 +141,33 @@ func TestLockFileWithoutTheCachedChecksumStillInstalls(t *testing.T) {
 	check(t, os.WriteFile(strings.TrimPrefix(f.run.Definition.Path, "file://")+"/.terraform.lock.hcl", []byte(lock), 0o644))
 	f.apply()
 	f.apply()
+}
+
+func TestRunRemovesOnlyTheCachesThatNobodyUses(t *testing.T) {
+	f := newFixture(t, "")
+	at := func(name string) string { return filepath.Join(f.options.Dir, name) }
+	age := func(name string, days time.Duration) {
+		check(t, os.MkdirAll(at(name+"/provider"), 0o700))
+		check(t, os.Chtimes(at(name), time.Time{}, time.Now().Add(-days*24*time.Hour)))
+	}
+	unused, recent, reopened, open := cacheName("a", ""), cacheName("b", ""), cacheName("c", ""), cacheName("d", "")
+	age(unused, 8)
+	age(recent, 6)
+	age(reopened, 8)
+	age("plugins-mirror", 8)
+	for _, name := range []string{reopened, open} {
+		cache, err := sandbox.OpenCache(f.options.Dir, name)
+		check(t, err)
+		cache.Close()
+	}
+	cache, err := sandbox.OpenCache(f.options.Dir, open)
+	check(t, err)
+	defer cache.Close()
+	age(open, 8)
+	f.apply()
+	for name, kept := range map[string]bool{unused: false, recent: true, reopened: true, open: true, "plugins-mirror": true} {
+		if _, err := os.Stat(at(name + "/provider")); (err == nil) != kept {
+			t.Errorf("%s: got %v, want it kept: %t", name, err, kept)
+		}
+	}
 }

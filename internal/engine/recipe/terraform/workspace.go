@@ -110,6 +110,7 @@ func (d *Driver) inWorkspace(ctx context.Context, j *job, use func(*workspace) e
 	}
 	w.dir = dir
 	defer w.close()
+	sandbox.RemoveUnusedCaches(d.o.Dir, cacheNames(), cacheLifetime)
 	stop, err := w.serve(ctx)
 	if err != nil {
 		return err
