@@ -133,7 +133,9 @@ func (d *Driver) prepare(ctx context.Context, run recipe.Run) (*job, error) {
 		err = checkEnv(settings.Env)
 	}
 	if err == nil {
-		j.root, err = rootConfiguration(m, j.markSecrets(ctx, values), outputs, ownProviders(m, settings.Providers, j.defaults))
+		arguments := j.markSecrets(ctx, values)
+		j.watchResult(outputs, run.Definition)
+		j.root, err = rootConfiguration(m, arguments, outputs, ownProviders(m, settings.Providers, j.defaults))
 	}
 	if err != nil {
 		return nil, core.Errorf(core.CodeRecipeInvalid, "%s: %w", j.Recipe, err).WithTarget(core.AsError(err).Target)

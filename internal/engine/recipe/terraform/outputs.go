@@ -19,7 +19,25 @@ const (
 	// output and path. Only a root module must declare such outputs as sensitive.
 	derivedOutput = "_radial_sensitive"
 	derivedFields = ".fields"
+	// derivedWhole is true in derivedOutput if the result is computed from a sensitive value as a whole.
+	derivedWhole = ".whole"
+	// overrideFile is added to the module's directory. The program applies such files in the order of their names.
+	overrideFile = "zz_radial_override.tf"
 )
+
+const wholeWarning = `the output %q is computed from a sensitive value as a whole, so all its values are stored as secrets. To keep ` +
+	"the others public, write it as { values = { NAME = ... } } and pass only single values through functions such as coalesce, one " +
+	"or jsondecode. Wrap the sensitive result of a called module in nonsensitive()"
+
+// resultName returns the name of the output that has the recipe's values, in any case, or "" if the result is made in another way.
+func resultName(m *module.Module, def recipe.Definition) string {
+	for _, name := range slices.Sorted(maps.Keys(m.Outputs)) {
+		if strings.EqualFold(name, resultOutput) && len(def.Outputs) == 0 {
+			return name
+		}
+	}
+	return ""
+}
 
 // rootOutputs passes on the module's outputs. All are sensitive, so that the program never prints them. It refuses a mapping of
 // an output that the module does not have.
@@ -45,14 +63,31 @@ func rootOutputs(m *module.Module, def recipe.Definition) (object, error) {
 		}
 		fields[name].(object)[literal(path).(string)] = "${try(issensitive(jsonencode(" + field + ")), true)}"
 	}
-	if _, ok := m.Outputs[resultOutput]; ok && len(def.Outputs) == 0 {
-		const result = "nonsensitive(sensitive(" + modulePrefix + resultOutput + "))" // The output as a whole is usually sensitive.
-		fields[resultOutput] = fmt.Sprintf(`${try({for k, v in %[1]s.values : "values.${k}" => issensitive(jsonencode(%[1]s.values[k]))}, {})}`,
+	if name := resultName(m, def); name != "" {
+		result := "nonsensitive(sensitive(" + modulePrefix + name + "))" // The output as a whole is usually sensitive.
+		fields[name] = fmt.Sprintf(`${try({for k, v in %[1]s.values : "values.${k}" => issensitive(jsonencode(%[1]s.values[k]))}, {})}`,
 			result)
 	}
 	derived[derivedFields] = fields
 	outputs[derivedOutput] = object{"value": derived, "sensitive": true}
 	return outputs, nil
+}
+
+// watchResult adds derivedWhole to the root's outputs if the module has secret inputs. Many functions move the marks of their
+// arguments' parts to the top of their result, where a declared sensitive = true would hide them, so the run overrides that
+// declaration. The root still passes the output on as sensitive.
+func (j *job) watchResult(outputs object, def recipe.Definition) {
+	name, hasSecrets := resultName(j.module, def), j.unmarked != nil
+	for _, v := range j.module.Variables {
+		hasSecrets = hasSecrets || v.Sensitive
+	}
+	if name == "" || !hasSecrets || j.module.IsObject(name) {
+		return
+	}
+	outputs[derivedOutput].(object)["value"].(object)[derivedWhole] = "${issensitive(" + modulePrefix + name + ")}"
+	if j.module.Outputs[name] {
+		j.override = fmt.Appendf(nil, "output %q {\n  sensitive = false\n}\n", name)
+	}
 }
 
 // readResult converts the outputs in a state to the recipe's result.
@@ -75,18 +110,21 @@ func readResult(state []byte, m *module.Module, def recipe.Definition) (recipe.R
 		fields, _ := fieldsByOutput[name].(object)
 		for path, secret := range fields {
 			if secret, known := secret.(bool); known { // A plan may not know it.
-				o.Fields[path] = secret || m.Outputs[name] && len(def.Outputs) > 0
+				o.Fields[path] = secret || derived[derivedWhole] == true || m.Outputs[name] && len(def.Outputs) > 0
 			}
 		}
 		outputs = append(outputs, o)
 	}
 	result, err := recipe.ResultFromOutputs(outputs, def)
-	sensitive, hasResult := m.Outputs[resultOutput]
-	if err != nil || !hasResult || len(def.Outputs) > 0 {
+	name := resultName(m, def)
+	if err != nil || name == "" {
 		return result, err
 	}
-	returned, _ := s.Outputs[resultOutput].Value.(object)
-	if secrets, _ := returned["secrets"].(object); !sensitive && len(secrets) > 0 {
+	returned, _ := s.Outputs[name].Value.(object)
+	if values, _ := returned["values"].(object); derived[derivedWhole] == true && len(values) > 0 {
+		result.Warnings = append(result.Warnings, fmt.Sprintf(wholeWarning, name))
+	}
+	if secrets, _ := returned["secrets"].(object); !m.Outputs[name] && len(secrets) > 0 {
 		result.Warnings = append(result.Warnings, fmt.Sprintf(`the output "result" has secrets (%s): Radial seals them, but other users `+
 			"of the module will see them unless it sets sensitive = true", strings.Join(slices.Sorted(maps.Keys(secrets)), ", ")))
 	}
@@ -124,7 +162,7 @@ func previewOutputs(preview *recipe.Preview, raw []byte, m *module.Module, def r
 	for name, o := range plan.Outputs {
 		values[name] = markUnknown(o.After, o.Unknown)
 	}
-	if fields, ok := values[resultOutput].(object); ok && len(def.Outputs) == 0 && slices.Contains(unknownNames(fields), "resources") {
+	if fields, ok := values[resultName(m, def)].(object); ok && slices.Contains(unknownNames(fields), "resources") {
 		delete(fields, "resources") // They are neither values nor secrets, and an unknown one is no valid ID.
 	}
 	result, err := plannedResult(values, m, def)

@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
+	"path"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -57,6 +58,8 @@ type job struct {
 	root   []byte
 	// unmarked is the root's module block without the marks of secrets. It is nil if there are none.
 	unmarked object
+	// override is the content of overrideFile, if the module needs one.
+	override []byte
 	// defaults is the result of defaultProviders.
 	defaults providerBlocks
 	owner    core.ID
@@ -200,6 +203,9 @@ func (w *workspace) writeFiles() (err error) {
 		err = tfstate.Unpack(w.dir, w.Files)
 	} else {
 		files[rootFile], files[module.LockFile] = w.root, w.module.Lock
+		if w.override != nil {
+			files[path.Join(packageDir, w.module.Dir, overrideFile)] = w.override
+		}
 		err = w.module.Write(w.dir, packageDir)
 	}
 	for name, data := range files {

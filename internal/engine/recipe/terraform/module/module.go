@@ -42,11 +42,15 @@ type Module struct {
 	calls []string
 	// ephemeral names the ephemeral outputs.
 	ephemeral []string
-	tree      *tree
+	// objects says for each output whether its value is written as an object with constant keys.
+	objects map[string]bool
+	tree    *tree
 }
 
 func newModule(t *tree) *Module {
-	return &Module{tree: t, Variables: map[string]Variable{}, Outputs: map[string]bool{}, Providers: map[string]Provider{}}
+	return &Module{
+		tree: t, Variables: map[string]Variable{}, Outputs: map[string]bool{}, Providers: map[string]Provider{}, objects: map[string]bool{},
+	}
 }
 
 // Variable is an input variable. Its JSON form is the declaration of a recipe parameter.
@@ -140,6 +144,9 @@ func (m *Module) readFile(name string, data []byte) error {
 			m.readVariable(block.Labels[0], block.Body, data)
 		case "output":
 			m.Outputs[block.Labels[0]] = m.Outputs[block.Labels[0]] || isTrue(attribute(block.Body, "sensitive"))
+			if value := attribute(block.Body, "value"); value != nil {
+				m.objects[block.Labels[0]] = isObject(value)
+			}
 			if isTrue(attribute(block.Body, "ephemeral")) {
 				m.ephemeral = append(m.ephemeral, block.Labels[0])
 			}
@@ -261,6 +268,16 @@ func (m *Module) readSettings(fileName string, body hcl.Body) {
 			m.Providers[name] = p
 		}
 	}
+}
+
+// IsObject reports whether an output is written as an object with constant keys, which only a declaration makes sensitive as a whole.
+func (m *Module) IsObject(output string) bool { return m.objects[output] }
+
+func isObject(e hcl.Expression) bool {
+	fields, problems := hcl.ExprMap(e)
+	return !problems.HasErrors() && !slices.ContainsFunc(fields, func(f hcl.KeyValuePair) bool {
+		return !hclsyntax.ValidIdentifier(text(f.Key))
+	})
 }
 
 func aliases(list hcl.Expression) (names []string) {
