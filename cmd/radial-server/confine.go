@@ -16,7 +16,9 @@ func newConfinePolicy(c options, resources store.Reader, authorizer *auth.Author
 	if c.developerMode {
 		return nil
 	}
-	p := &confine.Policy{Store: resources, May: authorizer.May, Cluster: c.cluster, Namespace: os.Getenv("POD_NAMESPACE")}
+	p := &confine.Policy{
+		Store: resources, May: authorizer.May, AnyGroupMay: authorizer.AnyGroupMay, Cluster: c.cluster, Namespace: os.Getenv("POD_NAMESPACE"),
+	}
 	for _, principal := range slices.Concat(c.gateway.Roots, c.gateway.Controllers) {
 		if _, account, ok := strings.Cut(principal, string(auth.KindServiceAccount)+":"); ok {
 			p.Accounts = append(p.Accounts, account)

@@ -83,6 +83,12 @@ func (h *Authorizer) May(ctx context.Context, identity Identity, access Access) 
 	return d.Allowed, err
 }
 
+// AnyGroupMay reports whether the roles of at least one group of users allow an access.
+func (h *Authorizer) AnyGroupMay(ctx context.Context, access Access) (bool, error) {
+	grants, err := h.opts.Assignments.Grants(ctx)
+	return err == nil && grants.allowsAnyGroup(access), err
+}
+
 // Act is one action that an operation performs on behalf of its caller.
 type Act struct {
 	// Verb is required at ID. Writing or deleting a governed type requires Govern instead; see [Governs].

@@ -242,6 +242,17 @@ func (g *Grants) Decide(identity Identity, a Access) Decision {
 	return deny(identity, a)
 }
 
+// allowsAnyGroup reports whether a member of every group of users would be allowed an access.
+func (g *Grants) allowsAnyGroup(a Access) bool {
+	var member Identity
+	for key := range g.byKey {
+		if group, ok := strings.CutPrefix(key, string(KindGroup)+":"); ok {
+			member.Groups = append(member.Groups, group)
+		}
+	}
+	return g.Decide(member, a).allowsOutright()
+}
+
 // appliesTo reports whether a role at scope applies to a verb at id. Discover also applies to the ancestors of
 // scope: a caller with a role in one group can see that the plane exists.
 func appliesTo(scope, id string, v Verb) bool {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -41,7 +42,9 @@ type world struct {
 	rows   map[string]core.Resource
 	// roles holds the role of each "USER GROUP".
 	roles map[string]auth.Role
-	now   time.Time
+	// groups holds the group of users that each user is in. Its roles are in roles too.
+	groups map[string][]string
+	now    time.Time
 
 	record   authority.Record
 	settings recipeconfig.Terraform
@@ -52,8 +55,9 @@ type world struct {
 func newWorld(t *testing.T) *world {
 	w := &world{t: t, rows: map[string]core.Resource{}, roles: map[string]auth.Role{"ann team": auth.Owner, "bob team": auth.Owner}}
 	w.policy = &Policy{Store: w, Cluster: "local", May: func(_ context.Context, who auth.Identity, a auth.Access) (bool, error) {
-		return who.Name == "root" || a.Verb != auth.Administer && w.roles[who.Name+" "+a.ID.Group()].Allows(a.Verb), nil
+		return who.Name == "root" || a.Verb != auth.Administer && w.allows(a, append(who.Groups, who.Name)...), nil
 	}}
+	w.policy.AnyGroupMay = func(_ context.Context, a auth.Access) (bool, error) { return w.allows(a, "devs", "admins"), nil }
 	load := func(ctx context.Context, id core.ID) (core.Resource, error) {
 		r, _, err := w.Get(ctx, id)
 		return r, err
@@ -64,6 +68,17 @@ func newWorld(t *testing.T) *world {
 	w.secret(teamSecret, "first")
 	w.secret(platformSecret, "platform")
 	return w
+}
+
+func (w *world) allows(a auth.Access, names ...string) bool {
+	return slices.ContainsFunc(names, func(name string) bool { return w.roles[name+" "+a.ID.Group()].Allows(a.Verb) })
+}
+
+// release makes a resource look as if an earlier release had stored it.
+func (w *world) release(id core.ID) {
+	r := w.rows[id.Key()]
+	r.Status = []byte(`{"authorship":{"writers":"others"}}`)
+	w.rows[id.Key()] = r
 }
 
 func (w *world) Get(_ context.Context, id core.ID) (core.Resource, *core.Operation, error) {
@@ -115,7 +130,7 @@ func (w *world) write(who string, id core.ID, properties string) error {
 	}
 	next.ID, next.Properties, next.SystemData.LastModifiedBy = id, []byte(properties), who
 	change := resource.Change{Stored: stored, Next: next, RunsRecipe: id.Equal(thing)}
-	authorship, err := w.policy.RecordAs(w.t.Context(), &auth.Identity{Name: who}, change)
+	authorship, err := w.policy.RecordAs(w.t.Context(), &auth.Identity{Name: who, Groups: w.groups[who]}, change)
 	if err == nil {
 		next.Status, err = json.Marshal(resource.Status{Authorship: authorship})
 		w.rows[id.Key()] = next
@@ -262,11 +277,12 @@ func TestSealedParametersOfAPackNeedTheRightOfEveryAuthor(t *testing.T) {
 			w.must(w.write("root", platformPack, `{"recipes":{"Applications.Core/extenders":{"kind":"terraform","source":"m"`+fields+`}}}`))
 		}
 	}
-	released := func(w *world) {
-		r := w.rows[packEnvironment.Key()]
-		r.Status = []byte(`{"authorship":{"writers":"others"}}`)
-		w.rows[r.ID.Key()] = r
+	released := func(w *world) { w.release(packEnvironment) }
+	releasedSettings := func(w *world) { w.release(teamSettings) }
+	byGroup := func(w *world) {
+		w.groups, w.roles["ann team"], w.roles["devs team"] = map[string][]string{"ann": {"devs"}}, "", auth.Owner
 	}
+	bob, entitled := write("bob", "false"), role("devs platform", auth.Contributor)
 	sealed := pack(`,"` + recipe.SealedField + `":true,"parameters":{"password":{"` + seal.Envelope + `":""}}`)
 	ann, root := write("ann", "false"), write("root", "null")
 	contributor, leaves := role("ann platform", auth.Contributor), role("ann team", "")
@@ -286,6 +302,15 @@ func TestSealedParametersOfAPackNeedTheRightOfEveryAuthor(t *testing.T) {
 		"a Contributor":                        {steps{contributor, sealed, ann}, true},
 		"a Contributor becomes a Reader":       {steps{contributor, sealed, ann, role("ann platform", auth.Reader)}, false},
 		"a Contributor leaves":                 {steps{contributor, sealed, ann, leaves, role("ann platform", "")}, true},
+		"a Reader's write replaces nobody":     {steps{ann, leaves, sealed, bob}, false},
+		"a Reader takes a Reader's place":      {steps{ann, leaves, bob, sealed}, false},
+		"a Contributor takes the place":        {steps{ann, leaves, sealed, role("bob platform", auth.Contributor), bob}, true},
+		"no change before the pack gains one":  {steps{root, write("ann", "null"), sealed}, true},
+		"released, Owner by group":             {steps{byGroup, role("admins platform", auth.Owner), ann, released, sealed}, false},
+		"released settings, Owner by group":    {steps{byGroup, root, settings, releasedSettings, sealed}, false},
+		"released, and a Reader writes":        {steps{byGroup, ann, released, sealed, bob, ann}, false},
+		"released, and a Contributor writes":   {steps{byGroup, entitled, ann, released, sealed, ann}, true},
+		"released, and root writes":            {steps{byGroup, ann, released, sealed, root}, true},
 		"a Reader's write changes no property": {steps{sealed, root, write("ann", "null")}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -299,6 +324,74 @@ func TestSealedParametersOfAPackNeedTheRightOfEveryAuthor(t *testing.T) {
 				t.Errorf("got %v, want allowed = %t", err, c.allowed)
 			}
 		})
+	}
+}
+
+func TestLinkedLoginNeedsTheRightOfEveryAuthor(t *testing.T) {
+	write := func(who string, login core.ID) func(*world) {
+		return func(w *world) { w.must(w.write(who, teamEnvironment, environmentWith("own", login, "team"))) }
+	}
+	role := func(who string, role auth.Role) func(*world) { return func(w *world) { w.roles[who] = role } }
+	member := func(groups ...string) func(*world) {
+		return func(w *world) { w.groups = map[string][]string{"ann": groups} }
+	}
+	server := func(w *world) {
+		r := w.rows[teamEnvironment.Key()]
+		authorship, err := w.policy.RecordAs(t.Context(), nil, resource.Change{Stored: r, Next: r})
+		w.must(err)
+		r.Status, _ = json.Marshal(resource.Status{Authorship: authorship})
+		w.rows[r.ID.Key()] = r
+	}
+	released := func(w *world) { w.release(teamEnvironment) }
+	own, ann, bob, root := write("ann", teamSecret), write("ann", platformSecret), write("bob", platformSecret), write("root", platformSecret)
+	leaves, returns, joins := role("ann team", ""), role("ann team", auth.Owner), member("devs")
+	entitled, revoked, owners := role("devs platform", auth.Contributor), role("devs platform", ""), role("devs team", auth.Owner)
+	type steps = []func(*world)
+	for name, c := range map[string]struct {
+		steps   steps
+		allowed bool
+	}{
+		"an Owner without the right changes nothing": {steps{own, root, leaves, bob, returns}, false},
+		"the server writes":                          {steps{own, root, leaves, server, returns}, false},
+		"an Owner with the right changes nothing":    {steps{own, root, leaves, role("bob platform", auth.Contributor), bob}, true},
+		"root changes nothing":                       {steps{own, root, leaves, root}, true},
+		"the author joins a group and writes":        {steps{own, root, entitled, joins, ann}, true},
+		"the author leaves a group and writes":       {steps{entitled, joins, ann, member(), ann}, false},
+		"released, entitled by group":                {steps{entitled, joins, ann, released}, true},
+		"released, entitled, and root writes":        {steps{entitled, joins, ann, released, root}, true},
+		"released, entitled and Owner by group":      {steps{entitled, owners, joins, leaves, ann, released}, true},
+		"released, and revoked":                      {steps{entitled, joins, ann, released, revoked}, false},
+		"released, and the author has left":          {steps{entitled, joins, ann, released, revoked, leaves}, true},
+		"released, and root adds the link":           {steps{entitled, own, released, root}, false},
+		"released by group, and root adds the link":  {steps{owners, joins, leaves, own, released, root}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t)
+			for _, step := range c.steps {
+				step(w)
+			}
+			w.place("bob", teamEnvironment)
+			if err := w.apply(); (err == nil) != c.allowed || err != nil && !strings.Contains(err.Error(), "the role Contributor at") {
+				t.Errorf("got %v, want allowed = %t", err, c.allowed)
+			}
+		})
+	}
+}
+
+func TestReleasedPackOfAnOwnerByGroupGetsOnlySecretsThatAGroupMayRead(t *testing.T) {
+	pack := core.GroupID("team").Resource("Radius.Core/recipePacks", "p")
+	for _, c := range []struct {
+		role    auth.Role
+		target  core.ID
+		allowed bool
+	}{{auth.Reader, teamSecret, true}, {auth.Contributor, platformSecret, true}, {auth.Reader, platformSecret, false}} {
+		w := newWorld(t)
+		w.roles["devs team"], w.roles["devs platform"] = auth.Owner, c.role
+		w.must(w.write("cat", pack, `{}`))
+		w.release(pack)
+		if err := w.policy.CheckLink(t.Context(), w.rows[pack.Key()], c.target); (err == nil) != c.allowed {
+			t.Errorf("%s for a %s of platform: got %v, want allowed = %t", c.target, c.role, err, c.allowed)
+		}
 	}
 }
 

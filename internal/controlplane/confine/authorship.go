@@ -44,11 +44,7 @@ func (p *Policy) RecordAs(ctx context.Context, identity *auth.Identity, c resour
 	if root && stillRoot {
 		next.Writers = resource.WritersRoot
 	} else if hasAuthors(typ) {
-		author := identity
-		if root {
-			author = nil
-		}
-		if next.Authors, err = p.authorsAfter(ctx, author, c); err != nil {
+		if next.Authors, err = p.authorsAfter(ctx, identity, root, c); err != nil {
 			return next, err
 		}
 	}

@@ -23,6 +23,8 @@ type Policy struct {
 	Store store.Reader
 	// May reports whether a caller is allowed an access.
 	May func(ctx context.Context, identity auth.Identity, a auth.Access) (bool, error)
+	// AnyGroupMay reports whether any group of users is allowed an access. If it is nil, no group has a role.
+	AnyGroupMay func(ctx context.Context, a auth.Access) (bool, error)
 	// Cluster is the name of the server's own cluster.
 	Cluster string
 	// Namespace is the namespace that the server runs in, "" outside a cluster.

@@ -48,9 +48,8 @@ func (p *Policy) CheckLink(ctx context.Context, holder core.Resource, target cor
 	return nil
 }
 
-// checkAuthors refuses a link if an author of holder may not read the secrets of its target. The runs of a team must not fail
-// when one of its members leaves, so an author who can no longer change holder needs the right only to have had it. With
-// own false, the link is not holder's own, and such an author does not count.
+// checkAuthors refuses a link if an author of holder may not read the secrets of its target. With own false, the link is not
+// holder's own.
 func (p *Policy) checkAuthors(ctx context.Context, holder core.Resource, target core.ID, own bool) error {
 	authors, err := authorsOf(holder)
 	if err != nil {
@@ -62,24 +61,66 @@ func (p *Policy) checkAuthors(ctx context.Context, holder core.Resource, target 
 			return err
 		}
 		allowed, err := p.May(ctx, identity, auth.Access{Verb: auth.Secrets, ID: target})
-		if err == nil && !allowed && (!own || author.Assumed || slices.ContainsFunc(author.Links, target.Equal)) {
-			var governs bool
-			governs, err = p.May(ctx, identity, auth.Access{Verb: auth.Govern, ID: holder.ID})
-			allowed = !governs
+		if err == nil && !allowed {
+			allowed, err = p.excuses(ctx, author, identity, holder.ID, target, own)
 		}
-		if err != nil {
+		switch {
+		case err != nil:
 			return err
-		}
-		if !allowed {
+		case !allowed && author.Assumed:
+			return core.Errorf(core.CodeForbidden, "%[1]s wrote %[2]s with an earlier release, and is not known to have the right to the "+
+				"secrets of %[3]s that the recipe gets: give %[1]s the role Contributor at %[3]s and have them write %[4]s again, "+
+				"or have root review and write it when %[1]s is no Owner by name",
+				identity.Principal(), holder.ID, target, holder.ID.Name()).WithTarget(target.String())
+		case !allowed:
 			return core.Errorf(core.CodeForbidden, "%[1]s has written %[2]s, and may not read the secrets of %[3]s that the recipe gets: "+
-				"give %[1]s the role Contributor at %[3]s, or remove their role Owner and write %[4]s again",
+				"give %[1]s the role Contributor at %[3]s, or remove their role Owner and have root or an Owner with that role write %[4]s again",
 				identity.Principal(), holder.ID, target, holder.ID.Name()).WithTarget(target.String())
 		}
 	}
 	return nil
 }
 
+// excuses reports whether a link holds although the stored identity of an author may not read the secrets of its target. The
+// runs of a team must not fail when one of its members leaves, so an author who can no longer change holder needs the right
+// only to have had it, and does not count for a link that is not holder's own.
+func (p *Policy) excuses(ctx context.Context, author resource.Author, who auth.Identity, holder, target core.ID, own bool) (bool, error) {
+	secrets, govern := auth.Access{Verb: auth.Secrets, ID: target}, auth.Access{Verb: auth.Govern, ID: holder}
+	had := slices.ContainsFunc(author.Links, target.Equal)
+	governs, err := p.May(ctx, who, govern)
+	switch {
+	case err != nil:
+		return false, err
+	case !author.Assumed:
+		return !governs && (had || !own), nil
+	// The groups of an assumed author are unknown. They may give the right, and they may make an Owner of one who seems to have left.
+	case had && governs:
+		return p.anyGroupMay(ctx, secrets)
+	case had:
+		return true, nil
+	case governs:
+		return false, nil
+	case target.Scope().Equal(holder.Scope()):
+		return true, nil
+	case own, application.IsRecipePack(target.Type()):
+		return false, nil
+	}
+	if allowed, err := p.anyGroupMay(ctx, secrets); allowed || err != nil {
+		return allowed, err
+	}
+	governs, err = p.anyGroupMay(ctx, govern)
+	return !governs, err
+}
+
+func (p *Policy) anyGroupMay(ctx context.Context, a auth.Access) (bool, error) {
+	if p.AnyGroupMay == nil {
+		return false, nil
+	}
+	return p.AnyGroupMay(ctx, a)
+}
+
 // authorsOf returns the authors of a resource. For one that an earlier release stored, only its last writer's name is known.
+// That release required the right to the secrets of every link in a request, except for recipe packs.
 func authorsOf(r core.Resource) ([]resource.Author, error) {
 	status, err := resource.ReadStatus(r)
 	name := r.SystemData.LastModifiedBy
@@ -87,7 +128,8 @@ func authorsOf(r core.Resource) ([]resource.Author, error) {
 		return a.Authors, err
 	}
 	identity, err := json.Marshal(auth.Identity{Name: name})
-	return []resource.Author{{Identity: identity, Assumed: true}}, err
+	links := slices.DeleteFunc(linksOf(r), func(id core.ID) bool { return application.IsRecipePack(id.Type()) })
+	return []resource.Author{{Identity: identity, Links: links, Assumed: true}}, err
 }
 
 func identityOf(author resource.Author) (identity auth.Identity, err error) {
@@ -95,56 +137,87 @@ func identityOf(author resource.Author) (identity auth.Identity, err error) {
 	return identity, err
 }
 
-// authorsAfter returns the authors of a resource after a write. The writer is nil for root and for the server itself.
-// Earlier authors remain while they can change the resource, since a later writer may not have looked at their work.
-func (p *Policy) authorsAfter(ctx context.Context, writer *auth.Identity, c resource.Change) ([]resource.Author, error) {
+// authorsAfter returns the authors of a resource after a write. The writer is nil for the server itself. Only root, or a
+// writer who may be an author and takes their place, removes authors.
+func (p *Policy) authorsAfter(ctx context.Context, writer *auth.Identity, root bool, c resource.Change) ([]resource.Author, error) {
 	before, err := authorsOf(c.Stored)
+	if err != nil || writer == nil {
+		return append([]resource.Author{}, before...), err
+	}
+	others, remaining, err := p.otherAuthors(ctx, before, writer.Name, c)
+	if err != nil || root {
+		return remaining, err
+	}
+	author, err := p.newAuthor(ctx, *writer, c)
 	if err != nil {
 		return nil, err
 	}
-	if !c.Stored.ID.IsZero() && bytes.Equal(c.Stored.Properties, c.Next.Properties) {
-		writer = nil
+	err = p.checkWriter(ctx, *writer, author, c.Next)
+	unchanged := !c.Stored.ID.IsZero() && bytes.Equal(c.Stored.Properties, c.Next.Properties)
+	if unchanged && core.IsCode(err, core.CodeForbidden) {
+		remaining, err = others, nil
 	}
-	authors := []resource.Author{}
-	for _, author := range before {
+	if err != nil || unchanged && len(remaining) == len(before) {
+		return remaining, err // A write that neither changes the properties nor replaces an author makes no author.
+	}
+	return append(remaining[max(0, len(remaining)+1-maxAuthors):], author), nil
+}
+
+// otherAuthors returns the authors other than the writer, and those of them who remain after the write. They remain while they can
+// change the resource, since the writer may not have looked at their work. An assumed author may do so through a group, and
+// therefore also remains if the write adds a link.
+func (p *Policy) otherAuthors(ctx context.Context, authors []resource.Author, writer string, c resource.Change) (
+	others, remaining []resource.Author, err error,
+) {
+	stored := linksOf(c.Stored)
+	addsLink := slices.ContainsFunc(linksOf(c.Next), func(id core.ID) bool { return !slices.ContainsFunc(stored, id.Equal) })
+	others, remaining = []resource.Author{}, []resource.Author{}
+	for _, author := range authors {
 		identity, err := identityOf(author)
 		if err != nil {
-			return nil, err
+			return nil, nil, err
+		}
+		if identity.Name == writer {
+			continue
 		}
 		governs, err := p.May(ctx, identity, auth.Access{Verb: auth.Govern, ID: c.Next.ID})
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
-		if governs && (writer == nil || writer.Name != identity.Name) {
-			authors = append(authors, author)
+		if others = append(others, author); governs || author.Assumed && addsLink {
+			remaining = append(remaining, author)
 		}
 	}
-	if writer == nil {
-		return authors, nil
-	}
-	author, err := p.newAuthor(ctx, *writer, c)
-	return append(authors[max(0, len(authors)+1-maxAuthors):], author), err
+	return others, remaining, nil
 }
 
-// newAuthor refuses a write that leaves a link to secrets which the writer may not read. Unlike the check of a request's
-// body, it also covers the links that a patch, a preview or a rollout does not mention.
+// newAuthor returns the record of a writer, with the old and new links whose secrets they may read.
 func (p *Policy) newAuthor(ctx context.Context, writer auth.Identity, c resource.Change) (author resource.Author, err error) {
-	links := linksOf(c.Next)
-	for i, id := range append(links, linksOf(c.Stored)...) {
+	for _, id := range append(linksOf(c.Next), linksOf(c.Stored)...) {
 		allowed, err := p.May(ctx, writer, auth.Access{Verb: auth.Secrets, ID: id})
-		switch {
-		case err != nil:
+		if err != nil {
 			return author, err
-		case allowed && !slices.ContainsFunc(author.Links, id.Equal):
+		}
+		if allowed && !slices.ContainsFunc(author.Links, id.Equal) {
 			author.Links = append(author.Links, id)
-		case !allowed && i < len(links):
-			if err := p.refuseSealed(ctx, writer, c.Next.ID, id); err != nil {
-				return author, err
-			}
 		}
 	}
 	author.Identity, err = json.Marshal(writer)
 	return author, err
+}
+
+// checkWriter refuses a write that leaves a link to secrets which the writer may not read. Unlike the check of a request's
+// body, it also covers the links that a patch, a preview or a rollout does not mention.
+func (p *Policy) checkWriter(ctx context.Context, writer auth.Identity, author resource.Author, next core.Resource) error {
+	for _, id := range linksOf(next) {
+		if slices.ContainsFunc(author.Links, id.Equal) {
+			continue
+		}
+		if err := p.refuseSealed(ctx, writer, next.ID, id); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // refuseSealed returns the error for a link by a writer who may not read the secrets of its target. It returns nil for a

@@ -37,7 +37,7 @@ type Author struct {
 	Identity json.RawMessage `json:"identity"`
 	// Links lists the linked resources whose secrets the author could read at the time.
 	Links []core.ID `json:"links,omitempty"`
-	// Assumed means that an earlier release recorded only the author's name.
+	// Assumed means that an earlier release recorded only the author's name. Links then lists those that it checked in a request.
 	Assumed bool `json:"assumed,omitempty"`
 }
 
