@@ -28,9 +28,9 @@ const (
 
 var technologies = []*technology{
 	{"Redis", "Applications.Datastores/redisCaches", 6379, "url", []string{"redis", "rediss", "valkey"}},
-	{"PostgreSQL", "Radius.Data/postgreSqlDatabases", 5432, "url", []string{"postgres", "postgresql", "pg", "pghost", "postgis"}},
+	{"PostgreSQL", "Radius.Data/postgreSqlDatabases", 5432, "url", []string{"postgres", "postgresql", "pg", "pghost", "postgis", "pgsql"}},
 	{"MySQL", typeMySQL, 3306, "connectionString", []string{"mysql", "mysql2", "mariadb"}},
-	{"SQL Server", typeSQL, 1433, "connectionString", []string{"sqlserver", "mssql"}},
+	{"SQL Server", typeSQL, 1433, "connectionString", []string{"sqlserver", "mssql", "sqlsrv"}},
 	{"MongoDB", "Applications.Datastores/mongoDatabases", 27017, "connectionString", []string{"mongodb", "mongo"}},
 	{"RabbitMQ", "Applications.Messaging/rabbitMQQueues", 5672, "uri", []string{"rabbitmq", "amqp", "amqps"}},
 	{"Kafka", "Radius.Messaging/kafka", 9092, "connectionString", []string{"kafka"}},

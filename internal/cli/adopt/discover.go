@@ -75,7 +75,7 @@ func (p *Plan) discover(ns Namespace, a *Adoption) (found []dependency) {
 func (p *Plan) place(ns Namespace, d dependency) (needsRecipe bool) {
 	a, s := d.user, d.setting
 	p.markUsed(d.service, d.backends)
-	switch name := ns.recipeThatCreated(d.service); {
+	switch name := ns.recipeThatCreated(ns.target(d.service)); {
 	case name != "":
 		a.connect(Object{kindRecipe, name}, d.reason()+", which the Recipe created")
 	case d.technology != nil && (d.host != "" || s.secret()):
@@ -98,7 +98,7 @@ func (p *Plan) place(ns Namespace, d dependency) (needsRecipe bool) {
 func (ns Namespace) examine(a *Adoption, s setting, group []setting) (dependency, bool) {
 	d := dependency{address: parseAddress(s.value), user: a, setting: s, related: map[string]setting{}}
 	d.service, d.backends = ns.resolve(d.host)
-	if !d.plausible(len(ns.Services) > 0) {
+	if !d.plausible(len(ns.Services) > 0) || d.namesDriver(group) {
 		return d, false
 	}
 	if s.confined || sensitiveName().MatchString(s.name) {
@@ -112,7 +112,7 @@ func (ns Namespace) examine(a *Adoption, s setting, group []setting) (dependency
 		d.bare = d.bare || s.unread && strings.HasPrefix(strings.ToLower(named[2]), "host")
 		d.addRelated(named[1], group)
 	}
-	d.technology, d.evidence = d.recognize()
+	d.technology, d.evidence = d.recognize(group)
 	d.addDatabaseDetails(group)
 	return d, true
 }
@@ -154,12 +154,23 @@ func (ns Namespace) service(host string) *corev1.Service {
 	return nil
 }
 
+// target follows Services of type ExternalName as long as they point to a Service of the namespace. s may be nil.
+func (ns Namespace) target(s *corev1.Service) *corev1.Service {
+	for range ns.Services { // The names may form a cycle.
+		if s == nil || !strings.Contains(s.Spec.ExternalName+".", "."+ns.Name+".svc.") {
+			break
+		}
+		s = cmp.Or(ns.service(s.Spec.ExternalName), s)
+	}
+	return s
+}
+
 // resolve returns the Service that a host names and the workloads behind it.
 func (ns Namespace) resolve(host string) (service *corev1.Service, backends []Workload) {
 	if service = ns.service(host); service == nil {
 		return nil, nil
 	}
-	selector := labels.SelectorFromSet(service.Spec.Selector)
+	selector := labels.SelectorFromSet(ns.target(service).Spec.Selector)
 	for _, w := range ns.Workloads {
 		// Jobs often share the labels of a server without serving anything.
 		if !selector.Empty() && workload.KindNamed(w.Kind).Runs == workload.Continuously && selector.Matches(labels.Set(w.Template.Labels)) {
@@ -179,7 +190,7 @@ func (d dependency) effectivePort() int {
 }
 
 // recognize identifies the server's technology by the strongest evidence.
-func (d dependency) recognize() (*technology, string) {
+func (d dependency) recognize(group []setting) (*technology, string) {
 	if d.scheme != "" && d.scheme != "tcp" && d.scheme != "plaintext" {
 		return technologyNamed(d.scheme), "the URL's scheme"
 	}
@@ -194,6 +205,9 @@ func (d dependency) recognize() (*technology, string) {
 	}
 	if t := technologyOnPort(d.effectivePort()); t != nil {
 		return t, "its port"
+	}
+	if t := d.driver(group); t != nil && len(d.backends) == 0 {
+		return t, "its driver"
 	}
 	if len(d.backends) > 0 || d.setting.embedded || !addressName().MatchString(d.setting.name) {
 		return nil, ""

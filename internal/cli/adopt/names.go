@@ -9,6 +9,8 @@ import (
 
 // This file says what the name of a variable, a flag or a key in a file means.
 
+const driverWords = `driver|dialect|adapter|type|engine|vendor|provider|scheme|protocol`
+
 var (
 	// addressName matches the name of a setting that has an address. Related settings start with the same prefix.
 	addressName = lazyregexp.New(
@@ -17,7 +19,11 @@ var (
 	serviceName = lazyregexp.New(`(?i)^-h$|(^|[_.-])((host(name)?|addr(ess)?|ur[li]|endpoint|upstream|seed|peer)s?($|[_.-])|` +
 		`(svc|backend|target|master|primary|nodes|contact[_.-]?point)s?$)`)
 	// detailName matches the names of other details of an address, as in DB_HOST_USER.
-	detailName = lazyregexp.New(`(?i)[_.-](user(name)?|db|database|type|label|header|prefix|path)$`)
+	detailName = lazyregexp.New(`(?i)[_.-](user(name)?|db|database|label|header|prefix|path|` + driverWords + `)$`)
+	// driverName matches the name of a setting that may choose a kind of server. Its groups are the prefix and the last word.
+	driverName = lazyregexp.New(`(?i)^(.*?)(` + driverWords + `|connection|backend|broker)$`)
+	// hostName matches the name of a setting that has nothing but an address. Its group is the prefix.
+	hostName = lazyregexp.New(`(?i)^(.*?)(?:host(?:name)?|server|addr(?:ess)?|ur[li]|endpoint|dsn)s?$`)
 	// inboundName matches the word of a name that makes its addresses those of the workload or of its clients.
 	inboundName = lazyregexp.New(
 		`(?i)(?:^|[_.-])(no_proxy|nonproxyhosts|dd_service|allow(?:ed)?|cors|trusted|whitelist|origins|advertised?)(?:$|[_.-])`)
@@ -44,6 +50,44 @@ func mayNameService(name string) bool {
 func (d dependency) isInbound() bool {
 	m := inboundName().FindStringSubmatch(d.setting.name)
 	return m != nil && (d.service == nil || !slices.Contains(words(d.service.Name), strings.ToLower(m[1])))
+}
+
+// namesDriver reports whether the value is a word that only chooses a kind of server, because another setting has the host.
+// DB_CONNECTION=mysql loses against DB_HOST, and QUEUE_CONNECTION=redis also against REDIS_HOST.
+func (d dependency) namesDriver(group []setting) bool {
+	m := driverName().FindStringSubmatch(d.setting.name)
+	if m == nil || !d.bare || strings.Contains(d.host, ".") {
+		return false
+	}
+	// APP_BACKEND=api is an address even beside APP_URL.
+	if technologyNamed(d.host) == nil && (subject(m[1]) == "" || !strings.EqualFold(m[2], "connection")) {
+		return false
+	}
+	return slices.ContainsFunc(group, func(s setting) bool {
+		other := hostName().FindStringSubmatch(s.name)
+		return other != nil && (s.value != "" || s.unread) && s.value != "0.0.0.0" && !strings.HasPrefix(s.value, "http") &&
+			slices.Contains([]string{subject(m[1]), subject(d.setting.name), subject(d.host)}, subject(other[1]))
+	})
+}
+
+// driver returns the technology that a setting such as DB_DRIVER chooses for the address, or nil.
+func (d dependency) driver(group []setting) *technology {
+	host := hostName().FindStringSubmatch(d.setting.name)
+	for _, s := range group {
+		m := driverName().FindStringSubmatch(s.name)
+		if m == nil || host == nil || subject(m[1]) != subject(host[1]) || subject(m[1]) == "" && !d.setting.embedded {
+			continue
+		}
+		if t := technologyNamed(strings.ToLower(s.value)); t != nil {
+			return t
+		}
+	}
+	return nil
+}
+
+// subject returns a prefix in a form that is the same for DB_ and database.
+func subject(prefix string) string {
+	return strings.ReplaceAll(strings.Join(words(prefix), ""), "database", "db")
 }
 
 // addRelated finds the settings whose names have the same prefix as that of the address.

@@ -24,6 +24,7 @@ const (
 var (
 	variableUse  = lazyregexp.New(`\$\([\w.-]+\)`)
 	shellUse     = lazyregexp.New(`\$\([\w.-]+\)|\$\{\w+\}|\$\w+`)
+	shellName    = lazyregexp.New(`(^|/)(ba)?sh$`)
 	flagArgument = lazyregexp.New(`^(--?[a-zA-Z][\w.-]*)(?:=(.*))?$`)
 )
 
@@ -163,6 +164,9 @@ func arguments(c corev1.Container, variables map[string]setting) (all []setting)
 	for i, arg := range args {
 		args[i] = expand(arg, shellUse(), variables)
 	}
+	if len(args) > 0 && isClient(args[0]) { // Its flags are read from the whole line.
+		return []setting{{value: commandLine(args), place: place}}
+	}
 	for i := 0; i < len(args); i++ {
 		m := flagArgument().FindStringSubmatch(args[i])
 		if m == nil {
@@ -174,5 +178,16 @@ func arguments(c corev1.Container, variables map[string]setting) (all []setting)
 		}
 		all = append(all, setting{name: m[1], value: m[2], place: place})
 	}
-	return append(all, setting{value: strings.Join(args, " "), place: place})
+	return append(all, setting{value: commandLine(args), place: place})
+}
+
+// commandLine joins arguments. Those of a database client are quoted if they would otherwise become several words.
+func commandLine(args []string) string {
+	args = slices.Clone(args)
+	for i := slices.IndexFunc(args, isClient); i >= 0 && i < len(args) && !shellName().MatchString(args[i]); i++ {
+		if fields := strings.Fields(args[i]); len(fields) > 1 {
+			args[i] = "'" + strings.ReplaceAll(strings.Join(fields, " "), "'", " ") + "'"
+		}
+	}
+	return strings.Join(args, " ")
 }

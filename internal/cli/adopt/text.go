@@ -1,7 +1,6 @@
 package adopt
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -12,12 +11,8 @@ import (
 
 // This file finds addresses inside a text of any syntax: a command line, a script, a configuration file or a list.
 
-const (
-	// maxContext is the number of bytes before an address in which its key is looked for.
-	maxContext = 300
-	// maxNeighbors is the number of lines before and after an address in which its port and database are looked for.
-	maxNeighbors = 8
-)
+// maxContext is the number of bytes before an address in which its key is looked for.
+const maxContext = 300
 
 var (
 	urlInText = lazyregexp.New(`\b[a-z][a-z0-9+]*://[^\s"'<>]+`)
@@ -33,7 +28,10 @@ var (
 	listStart   = lazyregexp.New(`([\w.-]+)["']?\s*[:=][\s\[]*$`)
 	// commandBefore matches a command whose first operand is a host.
 	commandBefore = lazyregexp.New(`(?:^|[\s;(|&])(?:nslookup|dig|ping|getent hosts|curl|wget|nc|telnet)(?: +-[\w-]+(?: \d+)?)* +["']?$`)
-	detailInText  = lazyregexp.New(`(?i)([\w.-]*(?:port|(?:database|db)(?:[_.-]?name)?))["']?(\s*[:=]\s*| +)["']?([\w.-]+)`)
+	xmlComment    = lazyregexp.New(`(?s)<!--.*?-->`)
+	xmlElement    = lazyregexp.New(`<([\w.:-]+)([^<>]*)>\s*([^<>\s]+)\s*</[\w.:-]+>`)
+	xmlProperty   = lazyregexp.New(`\b(?:name|key)="([\w.:-]+)"\s+value=`)
+	unescaper     = strings.NewReplacer(`\:`, ":", `\=`, "=", `\/`, "/")
 )
 
 // mention is an address in a text, with the settings beside it.
@@ -45,17 +43,26 @@ type mention struct {
 // mentions returns the possible addresses inside the value of a setting, except for those in comment lines.
 func (ns Namespace) mentions(s setting) (all []mention) {
 	whole := parseAddress(s.value)
+	if s.name != "" && whole.bare && !strings.Contains(whole.host, ".") {
+		return nil // A single word has no parts.
+	}
 	// The parts of a secret count only if they name a Service. So do those of an address, which may contain a password.
 	confined := s.secret() || sensitiveName().MatchString(s.name) || s.name != "" && (whole.scheme != "" || whole.host != "")
-	lines, listKey := strings.Split(s.value, "\n"), s.name
+	for _, m := range clientCalls(s.value) {
+		m.place, m.embedded, m.confined = s.place, true, confined
+		all = append(all, m)
+	}
+	var hosts []setting
+	lines, listKey := strings.Split(plainText(s.value), "\n"), s.name
 	for i, line := range lines {
-		if text := strings.TrimSpace(line); strings.HasPrefix(text, "#") || strings.HasPrefix(text, "//") {
+		if isComment(line) {
 			continue
 		}
 		add := func(key, value string) {
 			m := mention{setting: setting{name: key, value: value, place: s.place, embedded: true, confined: confined}}
-			if !confined {
-				m.beside = details(lines, i)
+			m.beside = details(lines, i, value)
+			if host := hostName().FindStringSubmatch(key); host != nil && subject(host[1]) != "" {
+				hosts = append(hosts, m.setting)
 			}
 			all = append(all, m)
 		}
@@ -72,7 +79,26 @@ func (ns Namespace) mentions(s setting) (all []mention) {
 			listKey = m[1]
 		}
 	}
+	for i, m := range all {
+		if driverName().MatchString(m.name) { // A key such as REDIS_HOST means the same anywhere in the text.
+			all[i].beside = append(m.beside, hosts...)
+		}
+	}
 	return all
+}
+
+// plainText removes the escapes of Java's properties and of JSON, and rewrites the elements of XML as key="value".
+func plainText(text string) string {
+	if strings.Contains(text, "</") || strings.Contains(text, "/>") {
+		text = xmlElement().ReplaceAllString(xmlComment().ReplaceAllString(text, ""), `${1}="${3}"${2} `)
+		text = xmlProperty().ReplaceAllString(text, "${1}=")
+	}
+	return unescaper.Replace(text)
+}
+
+func isComment(line string) bool {
+	line = strings.TrimSpace(line)
+	return strings.HasPrefix(line, "#") || strings.HasPrefix(line, "//") || strings.HasPrefix(line, ";")
 }
 
 // keyOf returns the key of the value that follows a text, and whether an equals sign or a colon assigns the value to it.
@@ -122,40 +148,4 @@ func (ns Namespace) hostAt(line string, at []int, listKey string) (key, value st
 
 func hasServicePort(s *corev1.Service, port int) bool {
 	return slices.ContainsFunc(s.Spec.Ports, func(p corev1.ServicePort) bool { return int(p.Port) == port })
-}
-
-// details returns the ports and databases in the block of equally indented lines around one. It omits a key that has
-// several values, because they belong to several addresses.
-func details(lines []string, at int) (all []setting) {
-	indent := func(i int) int {
-		return len(lines[i]) - len(strings.TrimPrefix(strings.TrimLeft(lines[i], " \t"), "- "))
-	}
-	continues := func(i int) bool { // The line is not the start of a list item or a section.
-		text := strings.TrimSpace(lines[i])
-		return text != "" && !strings.HasPrefix(text, "- ") && !strings.HasPrefix(text, "[") && indent(i) == indent(i-1)
-	}
-	first, last := at, at
-	for first > max(at-maxNeighbors, 0) && continues(first) {
-		first--
-	}
-	for last < min(at+maxNeighbors, len(lines)-1) && continues(last+1) {
-		last++
-	}
-	values := map[string]string{}
-	for _, line := range lines[first : last+1] {
-		if len(line) > maxValue || strings.HasPrefix(strings.TrimSpace(line), "#") {
-			continue
-		}
-		for _, m := range detailInText().FindAllStringSubmatch(line, -1) {
-			if strings.TrimSpace(m[2]) != "" || strings.HasPrefix(m[1], "-") {
-				all = append(all, setting{name: m[1], value: m[3]})
-				values[m[1]] = cmp.Or(values[m[1]], m[3])
-			}
-		}
-	}
-	ambiguous := map[string]bool{}
-	for _, s := range all {
-		ambiguous[s.name] = ambiguous[s.name] || s.value != values[s.name]
-	}
-	return slices.DeleteFunc(all, func(s setting) bool { return ambiguous[s.name] })
 }

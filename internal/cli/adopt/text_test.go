@@ -6,25 +6,33 @@ import (
 	"testing"
 )
 
-// withFile returns the plan for a workload that mounts a file from a ConfigMap or a Secret.
-func withFile(t testing.TB, kind, text string) *Plan {
+// mounting returns a namespace whose first workload mounts a file from a ConfigMap or a Secret.
+func mounting(t testing.TB, kind, text string) Namespace {
 	ns := shop(t, "image: a}], volumes: [{projected: {sources: [{"+strings.ToLower(kind[:1])+kind[1:]+": {name: a}}]}")
 	ns.Data[Object{kind, "a"}] = map[string]string{"a": text}
-	return Propose(ns, Options{})
+	return ns
+}
+
+func withFile(t testing.TB, kind, text string) *Plan {
+	return Propose(mounting(t, kind, text), Options{})
 }
 
 func TestAddressesAreFoundInFilesButProseIsNot(t *testing.T) {
 	for text, want := range map[string]struct{ targets, contains string }{
-		"endpoint: api:80":                     {targets: "api"},
-		`{"stock": {"host": "api"}}`:           {targets: "api"},
-		"hosts:\n  - api\n  - 'cache'":         {targets: "api cache"},
-		"upstream a {\n  server api;\n}":       {targets: "api"},
-		"proxy_pass http://api$request_uri;":   {targets: "api"},
-		"replicaof cache 6379":                 {targets: "cache"},
-		"until nslookup api; do sleep 1; done": {targets: "api"},
-		"addresses: dns+cache.shop:6379":       {targets: "cache"},
-		"url=redis://api:80@cache/api":         {targets: "cache"},
-		"brokers = a.example:9092":             {targets: "kafka"},
+		"endpoint: api:80":                        {targets: "api"},
+		`{"stock": {"host": "api"}}`:              {targets: "api"},
+		"hosts:\n  - api\n  - 'cache'":            {targets: "api cache"},
+		"upstream a {\n  server api;\n}":          {targets: "api"},
+		"proxy_pass http://api$request_uri;":      {targets: "api"},
+		"<c><host>api</host></c>":                 {targets: "api"},
+		`<add key="Host" value="api"/>`:           {targets: "api"},
+		"<name>a.host</name>\n<value>api</value>": {targets: "api"},
+		"<b>api</b><!--\n<host>api</host> -->":    {},
+		"replicaof cache 6379":                    {targets: "cache"},
+		"until nslookup api; do sleep 1; done":    {targets: "api"},
+		"addresses: dns+cache.shop:6379":          {targets: "cache"},
+		"url=redis://api:80@cache/api":            {targets: "cache"},
+		"brokers = a.example:9092":                {targets: "kafka"},
 		"a:\n  host: a.example\n  port: 5432\n  database: shop\nb:\n  database: other":   {"postgres", `"database":"shop"`},
 		"- host: a.example\n  port: 80\n- host: web\n  port: 5432":                       {},
 		"url: postgres://a:b.c:5432/d@e":                                                 {},
@@ -52,7 +60,10 @@ func checkSecretFileIsNotCopied(t *testing.T, text string) {
 
 func TestOnlyNamesOfServicesAreTakenFromSecretFiles(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
-	parts := []string{"postgres://", "cache", "a.example", ":5432", ":1", "@", "/a", " ", "\n", "host: ", "database=a", "- ", ",", ".shop.svc"}
+	parts := []string{
+		"postgres://", "cache", "a.example", ":5432", ":1", "@", "/a", " ", "\n", "host: ", "database=a", "- ", ",", ".shop.svc",
+		"psql -h", " -d a", "[db]\n", "name=a", "<host>", "</host>", `\`,
+	}
 	for range 300 {
 		text := ""
 		for range random.IntN(10) {
