@@ -115,9 +115,9 @@ func TestBuiltinRecipesCreateTheirObjectsOrSayWhyNot(t *testing.T) {
 }
 
 func (p plane) checkGateway() {
-	const routes = inShop + `routes:
+	routes := inShop + `routes:
   - {path: /api, destination: "http://API:8080/ignored", replacePrefix: /, timeoutPolicy: {request: 30s}}
-  - {destination: "http://web"}
+  - {destination: "http://web.` + p.namespace + `.svc.cluster.local"}
 `
 	p.wantWarning(p.put(gateways, "Public", routes), "nothing is exposed, and the gateway has no url, because environment test has no recipe")
 	p.register(`{` + gateways + `: {default: {templateKind: template, templatePath: "builtin:gateways",
