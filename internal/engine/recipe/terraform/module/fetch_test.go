@@ -124,7 +124,7 @@ func TestModulesAreFetchedFromPrivateSourcesAndPinned(t *testing.T) {
 		{repository + "?ref=v1@" + files.digest(), "is git"}, {repository + "?ref=" + string(id[:40]), "is git"},
 		{repository + "?ref=v2", "remote ref v2"}, {repository + "@" + wrong, "its digest is " + files.digest()},
 		{server.URL + "/plain//redis", "is plain"}, {server.URL + "/forward//redis", "is zip"}, {server.URL + "/loop", "too many times"},
-		{server.URL + "/page?checksum=" + wrong, "its checksum is"},
+		{server.URL + "/page?checksum=" + wrong, "its checksum is"}, {server.URL + "/zip?checksum=md5:00", "sha256:HEX"},
 		{"file://" + dir, "only in developer mode"},
 	} {
 		wantFetch(t, f, Request{Address: c[0], PlainHTTP: true, Settings: login}, c[1])

@@ -104,6 +104,9 @@ func (s *source) parseURL(address string) error {
 		return errAddress
 	case web:
 		s.kind, s.checksum = archive, query.Get("checksum")
+		if s.checksum != "" && !strings.HasPrefix(strings.ToLower(s.checksum), "sha256:") {
+			return errors.New("only checksums of the form sha256:HEX are supported")
+		}
 		if query.Has("checksum") || query.Has("archive") { // Other queries may be signed and must not be reordered.
 			query.Del("checksum")
 			query.Del("archive")
