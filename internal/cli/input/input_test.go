@@ -34,6 +34,7 @@ func TestSchemaDecidesHowAnUnquotedValueIsRead(t *testing.T) {
 		{file: "flag: yes", want: `{"flag":true}`},
 		{file: "properties: {flag: OFF}\ntags: {a: yes}", want: `{"flag":false}`},
 		{file: `flag: "yes"`, want: `{"flag":"yes"}`},
+		{file: "undeclared: !!bool yes", want: `{"undeclared":true}`},
 		{file: "count: 1_000", want: `{"count":1000}`},
 		{file: "count: 007", want: `{"count":7}`},
 		{file: "count: no", want: `{"count":"no"}`},

@@ -190,6 +190,8 @@ func (c *converter) scalar(n *yaml.Node, want reflect.Kind) (any, *Error) {
 		return n.Value, nil
 	case (tag == "!!bool" || plain && want == reflect.Bool) && n.Decode(&flag) == nil:
 		return flag, nil
+	case tag == "!!bool" && (&yaml.Node{Kind: n.Kind, Value: n.Value}).Decode(&flag) == nil: // Only the tag makes yes a boolean.
+		return flag, nil
 	case tag == "!!str" || tag == "!!timestamp" || tag == "!!merge":
 		return c.text(n, want), nil
 	case (tag == "!!int" || tag == "!!float") && strings.ContainsAny(n.Value, "0123456789"):
