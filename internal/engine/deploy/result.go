@@ -81,9 +81,9 @@ func (f *frame) failure() error {
 			skipped = append(skipped, n.name())
 		case n.err == nil, errors.Is(n.err, errChildFailed), errors.Is(n.err, errWaiting):
 		case n.res.Deployment:
-			failed.add(n.name(), n.source()+"deployment "+n.title()+": ", n.err)
+			failed.add(n.name(), n.source(n.err)+"deployment "+n.title()+": ", n.err)
 		default:
-			failed.add(n.name(), n.source()+"resource "+n.title()+": ", n.err)
+			failed.add(n.name(), n.source(n.err)+"resource "+n.title()+": ", n.err)
 		}
 	})
 	if len(failed.details) == 0 {
@@ -96,12 +96,13 @@ func (f *frame) failure() error {
 	return failed.summary(CodeFailed, total, "resources failed", message)
 }
 
-// source returns the prefix that says where a failed resource is declared, unless its error has a more exact position.
-func (n *node) source() string {
-	if at := n.res.Source(); at != "" && !core.IsCode(n.err, core.CodeInvalidTemplate) {
-		return at + ": "
+// source returns the prefix that says where a failed resource is declared, unless err has a position in that file.
+func (n *node) source(err error) string {
+	at := n.res.Source()
+	if file, _, _ := strings.Cut(at, ":"); at == "" || strings.Contains(err.Error(), file+":") {
+		return ""
 	}
-	return ""
+	return at + ": "
 }
 
 // result builds the run's result and final error.

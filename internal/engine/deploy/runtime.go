@@ -277,6 +277,9 @@ func (n *node) loadState(ctx context.Context) error {
 		r.emit(e)
 	}
 	if n.res.Existing && core.IsCode(err, core.CodeNotFound) {
+		if at := n.source(err); at != "" {
+			err = core.Errorf(core.CodeNotFound, "%s%w", at, err).WithTarget(core.AsError(err).Target)
+		}
 		r.mu.Lock()
 		n.notFound = err // Only expressions that read the resource fail.
 		r.mu.Unlock()

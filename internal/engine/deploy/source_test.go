@@ -44,11 +44,29 @@ func TestErrorsOfACompiledTemplateNameTheBicepLine(t *testing.T) {
 func TestFailedResourceIsNamedWithItsDeclaration(t *testing.T) {
 	const source = "\n@description('d')\nresource r 'Test.X/things@2020-01-01' = {\n  name: 'r'\n}"
 	compiled := bicep.Options{SourceMap: true}.Compile(&bicep.MemoryHost{Files: map[string]string{"main.bicep": source}}, "main.bicep")
-	s := newRadiusFixture(t)
-	s.backend.operationErrors = map[string]*core.Error{"r": core.Errorf(core.CodeTarget, "the disk is full")}
-	_, err := s.deployUntilDone(s.request(string(compiled.Template)))
-	if err == nil || !strings.Contains(err.Error(), "main.bicep:3: resource ") || !strings.Contains(err.Error(), "the disk is full") {
-		t.Errorf("got %v, want the failure with the line of the declaration", err)
+	for _, code := range []core.Code{core.CodeTarget, core.CodeInvalidTemplate} {
+		s := newRadiusFixture(t)
+		s.backend.operationErrors = map[string]*core.Error{"r": core.Errorf(code, "the port is invalid")}
+		_, err := s.deployUntilDone(s.request(string(compiled.Template)))
+		if err == nil || !strings.Contains(err.Error(), "main.bicep:3: resource ") || !strings.Contains(err.Error(), "the port is invalid") {
+			t.Errorf("%s: got %v, want the failure with the line of the declaration", code, err)
+		}
+	}
+}
+
+func TestMissingResourceAndPublishedModuleAreLocated(t *testing.T) {
+	compile := func(files map[string]string) string {
+		return string(bicep.Options{SourceMap: true}.Compile(&bicep.MemoryHost{Files: files}, "main.bicep").Template)
+	}
+	published := compile(map[string]string{"main.bicep": "param config object = {}\n\noutput o int = config.missing"})
+	for source, want := range map[string]string{
+		"\nresource r 'Test.X/things@2020-01-01' existing = { name: 'r' }\noutput o int = r.properties.size": "main.bicep:2: ",
+		"module m 'br:registry.example/m:1' = {}":                                                            "main.bicep:3 (the module of main.bicep:1): ",
+	} {
+		text := compile(map[string]string{"main.bicep": source, "br:registry.example/m:1": published})
+		if _, err := newRadiusFixture(t).deploy(text); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
 	}
 }
 

@@ -70,11 +70,17 @@ func (n *node) source() string {
 			line = at.Line
 		}
 	}
-	if file = core.Truncate(file, maxSuggested); file == "" || line <= 0 {
-		return file
+	if file = core.Truncate(file, maxSuggested); file != "" && line > 0 {
+		file += ":" + strconv.Itoa(line)
 	}
-	return file + ":" + strconv.Itoa(line)
+	if user := n.parent.source(); file != "" && user != "" { // The file is that of a module from a registry.
+		file += " (the module of " + user + ")"
+	}
+	return file
 }
+
+// OutputSource is like [Resource.Source] for an output.
+func (t *Template) OutputSource(name string) string { return t.root.get("outputs").get(name).source() }
 
 // Source returns the file and the line of the resource's declaration, or "" if the template was not compiled with them.
 func (r *Resource) Source() string { return r.n.source() }

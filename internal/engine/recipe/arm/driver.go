@@ -114,12 +114,24 @@ func (d *Driver) Execute(ctx context.Context, run recipe.Run) (recipe.Result, er
 	}
 	res, err := d.result(ctx, request.Parsed, run, outputValues(deployed))
 	if err != nil {
-		return recipe.Result{}, err
+		return recipe.Result{}, locateOutput(request.Parsed, err)
 	}
 	res.Outputs, res.Keep, res.Warnings = deployed.Journal, deployed.Kept, deployed.Warnings
 	res.Definition = def
 	res.Definition.Digest = digest
 	return res, nil
+}
+
+// locateOutput adds the Bicep file and line to an error about an output.
+func locateOutput(t *lang.Template, err error) error {
+	if !core.IsCode(err, core.CodeRecipeOutputs) {
+		return err
+	}
+	target := core.AsError(err).Target
+	if at := t.OutputSource(strings.TrimPrefix(target, "outputs.")); at != "" {
+		return core.Errorf(core.CodeRecipeOutputs, "%s: %w", at, err).WithTarget(target)
+	}
+	return err
 }
 
 // request returns the deployment that runs a recipe.
