@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"fmt"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -16,7 +17,7 @@ import (
 	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
-// refreshFixture is a control plane whose recipes return their path and their connection's password as the host.
+// refreshFixture is a control plane whose recipes return their path and a word made from their connection's password as the host.
 type refreshFixture struct {
 	*api
 	options Options
@@ -54,6 +55,7 @@ func (f *refreshFixture) failure() error {
 
 func (f *refreshFixture) execute(ctx context.Context, run recipe.Run) (recipe.Result, error) {
 	host := fmt.Sprint(run.Definition.Path, " ", run.Context.Resource.Connections["c"].Properties["password"])
+	host = strings.Replace(host, "password-", "key-", 1) // A host that contains the password would be sealed.
 	switch {
 	case run.Definition.Path == "random":
 		host = rand.Text()
@@ -154,12 +156,12 @@ func TestRefreshRunsOncePerChangeWithTwoReplicas(t *testing.T) {
 	startInstance(t, Options{ReplicaOf: f.Instance, Recipes: f.options.Recipes})
 	etag := f.send("GET", provisioned("x"), nil).header.Get("ETag")
 	f.rotate("password-2")
-	f.awaitHost("x", "v1 password-2")
+	f.awaitHost("x", "v1 key-2")
 	f.register("v2")
-	f.awaitHost("x", "v2 password-2")
+	f.awaitHost("x", "v2 key-2")
 	f.succeed(f.send("DELETE", inert("secret"), nil))
 	f.rotate("password-3")
-	f.awaitHost("x", "v2 password-3")
+	f.awaitHost("x", "v2 key-3")
 	f.wantOperations("x", 4)
 	f.succeed(f.send("PATCH", provisioned("x"), `{}`, "If-Match", etag))
 }
@@ -189,7 +191,7 @@ func TestRefreshSkipsFailedDeletionsAndRevokedNamespaces(t *testing.T) {
 	body["owner"] = core.Owner{Cluster: "local", Namespace: "shop", Kind: "Recipe", Name: "owned", UID: "1"}
 	f.succeed(f.send("PUT", provisioned("owned"), body))
 	f.register("v2")
-	f.awaitHost("x", "v2 password-1")
+	f.awaitHost("x", "v2 key-1")
 	f.awaitHost("owned", "v2 <nil>")
 	f.failures.Store(1)
 	f.await(f.send("DELETE", provisioned("x"), nil))
@@ -205,7 +207,7 @@ func TestRefreshCatchesUpAfterRestartAndRetries(t *testing.T) {
 	f.register("v2")
 	f.failures.Store(1)
 	f.restart(true)
-	f.awaitHost("x", "v2 password-1")
+	f.awaitHost("x", "v2 key-1")
 	f.wantOperations("x", 3)
 }
 
@@ -230,7 +232,7 @@ func TestRefreshStartsWithTheFirstChangeAfterAnUpgrade(t *testing.T) {
 	f.restart(true)
 	f.wantOperations("x", 1)
 	f.rotate("password-2")
-	f.awaitHost("x", "v2 password-2")
+	f.awaitHost("x", "v2 key-2")
 }
 
 func TestRefreshMovesNothingAfterAnUpgrade(t *testing.T) {
@@ -243,7 +245,7 @@ func TestRefreshMovesNothingAfterAnUpgrade(t *testing.T) {
 	f.rotate("password-2")
 	f.wantOperations("x", 1) // Its outputs are still in the former namespace.
 	f.patchEnvironment(`{"compute":{"namespace":"default"}}`)
-	f.awaitHost("x", "v2 password-2")
+	f.awaitHost("x", "v2 key-2")
 }
 
 func TestRefreshFollowsAChangeDuringTheRun(t *testing.T) {
@@ -253,7 +255,7 @@ func TestRefreshFollowsAChangeDuringTheRun(t *testing.T) {
 	f.rotate("password-2")
 	f.flush()
 	close(f.release)
-	f.awaitHost("x", "slow password-2")
+	f.awaitHost("x", "slow key-2")
 }
 
 func TestRefreshIsInterruptedByRequests(t *testing.T) {

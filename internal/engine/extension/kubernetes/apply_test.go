@@ -433,7 +433,7 @@ func TestApplyWaitsForNamespacesAndKindsOfSameRun(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	target, ctx := c.Target(b.namespace).ForRun(&extension.RunCache{}, nil), t.Context()
+	target, ctx := c.Target(b.namespace).ForRun(&extension.RunCache{}, extension.Unrestricted), t.Context()
 	ns, group := b.namespace+"-new", b.namespace+".run.example.com"
 	object := func(typ, version string, properties string) extension.Resource {
 		r := extension.Resource{Type: typ, APIVersion: version, Owner: ownerA, Properties: map[string]any{}}
@@ -533,7 +533,7 @@ func TestApplyWaitsForNamespacesAndKindsOfSameRun(t *testing.T) {
 	if _, err := target.Preview(ctx, nameOnly); err != nil {
 		t.Fatal(err)
 	}
-	read := target.ForRun(&extension.RunCache{}, nil)
+	read := target.ForRun(&extension.RunCache{}, extension.Unrestricted)
 	nameOnly.Existing = true // The run only reads the namespace.
 	if _, err := read.Preview(t.Context(), nameOnly); err != nil {
 		t.Fatal(err)

@@ -29,7 +29,7 @@ func TestDefinitionThatIsCreatedAgainIsWaitedFor(t *testing.T) {
 			break // The API server has noticed the deletion.
 		}
 	}
-	run := b.target.ForRun(&extension.RunCache{}, nil)
+	run := b.target.ForRun(&extension.RunCache{}, extension.Unrestricted)
 	if _, err := run.Preview(t.Context(), definition); err != nil {
 		t.Fatal(err)
 	}

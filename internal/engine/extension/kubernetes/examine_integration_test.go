@@ -61,7 +61,7 @@ func TestOnlyItsFormerOwnerTakesALeftObjectBack(t *testing.T) {
 func TestManyObjectsAreExaminedWithOneList(t *testing.T) {
 	b := newFixture(t, Options{})
 	target, w := b.recordedTarget(Options{})
-	target = target.ForRun(&extension.RunCache{}, nil)
+	target = target.ForRun(&extension.RunCache{}, extension.Unrestricted)
 	var refs []extension.Ref
 	for i := range 3 * prefetchThreshold {
 		refs = append(refs, b.apply(configMap(fmt.Sprint("c", i), nil)).Ref)

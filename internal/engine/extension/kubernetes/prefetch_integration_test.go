@@ -35,7 +35,7 @@ func TestReapplyListsOnceAndWritesOnlyChanges(t *testing.T) {
 	reapply := func(target *Target, w *recorder, value func(i int) extension.Resource) []string {
 		t.Helper()
 		ctx := t.Context()
-		target = target.ForRun(&extension.RunCache{}, nil)
+		target = target.ForRun(&extension.RunCache{}, extension.Unrestricted)
 		resources := make([]extension.Resource, many)
 		for i := range many {
 			resources[i] = value(i)
