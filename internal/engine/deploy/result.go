@@ -81,9 +81,9 @@ func (f *frame) failure() error {
 			skipped = append(skipped, n.name())
 		case n.err == nil, errors.Is(n.err, errChildFailed), errors.Is(n.err, errWaiting):
 		case n.res.Deployment:
-			failed.add(n.name(), n.source(n.err)+"deployment "+n.title()+": ", n.err)
+			failed.add(n.name(), n.source()+"deployment "+n.title()+": ", n.err)
 		default:
-			failed.add(n.name(), n.source(n.err)+"resource "+n.title()+": ", n.err)
+			failed.add(n.name(), n.source()+"resource "+n.title()+": ", n.err)
 		}
 	})
 	if len(failed.details) == 0 {
@@ -96,10 +96,10 @@ func (f *frame) failure() error {
 	return failed.summary(CodeFailed, total, "resources failed", message)
 }
 
-// source returns the prefix that says where a failed resource is declared, unless err has a position in that file.
-func (n *node) source(err error) string {
+// source returns the prefix that says where a failed resource is declared, unless its error has a position in that file.
+func (n *node) source() string {
 	at := n.res.Source()
-	if file, _, _ := strings.Cut(at, ":"); at == "" || strings.Contains(err.Error(), file+":") {
+	if file, _, _ := strings.Cut(at, ":"); at == "" || strings.Contains(n.err.Error(), file+":") {
 		return ""
 	}
 	return at + ": "

@@ -39,8 +39,8 @@ func evaluate[T any](ctx context.Context, f *frame, do func(template.Runtime) (T
 		if rt.pendingFetch == nil {
 			return v, err
 		}
-		if err := rt.pendingFetch(ctx); err != nil {
-			return v, err
+		if failure := rt.pendingFetch(ctx); failure != nil {
+			return v, template.Locate(failure, err)
 		}
 	}
 }
@@ -277,9 +277,6 @@ func (n *node) loadState(ctx context.Context) error {
 		r.emit(e)
 	}
 	if n.res.Existing && core.IsCode(err, core.CodeNotFound) {
-		if at := n.source(err); at != "" {
-			err = core.Errorf(core.CodeNotFound, "%s%w", at, err).WithTarget(core.AsError(err).Target)
-		}
 		r.mu.Lock()
 		n.notFound = err // Only expressions that read the resource fail.
 		r.mu.Unlock()

@@ -57,11 +57,11 @@ func exprErrorf(off int, format string, args ...any) error {
 	return &exprError{off, messagef(format, args), redactedMessage(format, args)}
 }
 
-// locate adds the position of n to an exprError. Other errors are returned unchanged.
+// locate adds the position of n to an exprError. For other errors, see interrupt.
 func (n *node) locate(err error) error {
 	var e *exprError
 	if !errors.As(err, &e) {
-		return err
+		return n.interrupt(err)
 	}
 	// Add the opening quote and the offset in characters to the column of the string. If the string contains
 	// escapes, the result is a few characters too low.

@@ -2,6 +2,7 @@ package template
 
 import (
 	"encoding/json"
+	"errors"
 	"slices"
 	"strconv"
 	"sync"
@@ -84,3 +85,40 @@ func (t *Template) OutputSource(name string) string { return t.root.get("outputs
 
 // Source returns the file and the line of the resource's declaration, or "" if the template was not compiled with them.
 func (r *Resource) Source() string { return r.n.source() }
+
+// interruption is an error of the [Runtime], with the expression that called it.
+type interruption struct {
+	error
+	at *node
+}
+
+func (i interruption) Unwrap() error { return i.error }
+
+// interrupt records the innermost expression of a compiled template that an error has ended. An error that the user will see
+// gets the expression's file and line, unless it has a position.
+func (n *node) interrupt(err error) error {
+	root := n
+	for root != nil && root.sourceMap == nil {
+		root = root.parent
+	}
+	if err == nil || root == nil {
+		return err
+	}
+	_, recorded := errors.AsType[interruption](err)
+	if _, located := errors.AsType[reason](err); recorded || located {
+		return err
+	}
+	return Locate(interruption{err, n}, interruption{err, n})
+}
+
+// Locate puts the file and the line of the expression that the [Runtime] has interrupted before the message of a failure.
+// interrupted is the error of that evaluation.
+func Locate(failure, interrupted error) error {
+	e, shown := errors.AsType[*core.Error](failure)
+	if i, ok := errors.AsType[interruption](interrupted); ok && shown {
+		if at := i.at.source(); at != "" {
+			return core.Errorf(e.Code, "%s: %w", at, failure).WithTarget(e.Target).WithDetails(e.Details...)
+		}
+	}
+	return failure
+}
