@@ -100,7 +100,7 @@ func TestRecipeTestChecksTheOutputsOfAPlan(t *testing.T) {
 		output "key" { value = sensitive("k") }`)
 	e.run(0, "known only with --cluster: values.id\n")
 	e.write("module/main.tf", `output "result" { value = { values = { key = sensitive("k") } } }`)
-	e.run(1, "move it to result.secrets")
+	e.run(1, `the value "key" is computed from a secret`)
 	e.write("module/main.tf", `output "result" { value = { values = { port = 1, id = "x" }, secrets = { key = "k" } } }`)
 	e.run(0, `warning: the output "result" has secrets`)
 	e.run(1, "install OpenTofu", "--terraform-program", "missing-program")

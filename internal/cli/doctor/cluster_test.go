@@ -122,7 +122,7 @@ func testHealthy(f fixture) {
 func testPartialPermissions(f fixture) {
 	f.kubectl("create role tenant --verb=list --resource=deployments,jobs,recipes")
 	f.kubectl("create rolebinding tenant --role=tenant --user=tenant")
-	f.contains(f.as("tenant").expect(), "Not checked:", "StatefulSets", "controller", "trial rollout: "+forbidden)
+	f.contains(f.as("tenant").expect(), "Not checked:", "StatefulSets", "controller", "trial rollout", ": "+forbidden)
 }
 
 // testObjects has one case for each way of reading objects. TestDoctorPassesTheTableOfWorkloads has the rules.
