@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	clientset "k8s.io/client-go/kubernetes"
@@ -56,6 +57,8 @@ type plane struct {
 	db        *sqlite.Store
 	feed      *changefeed.Broker
 	recipes   *fakeRecipes
+	// unanswered counts the writes in flight. An operation starts before its request is answered, and a kill must not cut that.
+	unanswered atomic.Int32
 	// engine, if set, replaces the fake recipes.
 	engine resource.Recipes
 	stop   func()
@@ -210,6 +213,10 @@ type response struct {
 
 func (p *plane) send(method, path, body string, header ...string) response {
 	p.Helper()
+	if method != http.MethodGet {
+		p.unanswered.Add(1)
+		defer p.unanswered.Add(-1)
+	}
 	target := path
 	if strings.HasPrefix(path, "/") {
 		target = p.url + path

@@ -158,6 +158,9 @@ func (p *plane) launch(kubeconfig string) *process {
 
 // kill sends SIGKILL and waits for the process to exit.
 func (x *process) kill() {
+	for deadline := time.Now().Add(wait.Timeout); x.unanswered.Load() > 0 && time.Now().Before(deadline); {
+		time.Sleep(time.Millisecond)
+	}
 	_ = x.cmd.Process.Signal(syscall.SIGKILL)
 	<-x.exited
 }
