@@ -67,16 +67,16 @@ func (g *outputGuard) Check(ctx context.Context, a extension.Access) error {
 }
 
 // keepListed keeps the previous outputs that the recipe no longer creates but lists in result.resources.
-func (res *Result) keepListed(previous []core.Output) {
-	for _, text := range res.Resources {
+func (r *Result) keepListed(previous []core.Output) {
+	for _, text := range r.Resources {
 		id, err := core.ParseID(text)
 		isListed := func(o core.Output) bool { return o.Managed && o.ID.Equal(id) }
-		if err != nil || !slices.ContainsFunc(previous, isListed) || slices.ContainsFunc(res.Outputs, isListed) {
+		if err != nil || !slices.ContainsFunc(previous, isListed) || slices.ContainsFunc(r.Outputs, isListed) {
 			continue
 		}
-		if res.Keep == nil {
-			res.Keep = map[string]deletion.Keep{}
+		if r.Keep == nil {
+			r.Keep = map[string]deletion.Keep{}
 		}
-		res.Keep[id.Key()] = cmp.Or(res.Keep[id.Key()], deletion.Listed)
+		r.Keep[id.Key()] = cmp.Or(r.Keep[id.Key()], deletion.Listed)
 	}
 }
