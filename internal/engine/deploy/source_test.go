@@ -59,10 +59,11 @@ func TestMissingResourceAndPublishedModuleAreLocated(t *testing.T) {
 		return string(bicep.Options{SourceMap: true}.Compile(&bicep.MemoryHost{Files: files}, "main.bicep").Template)
 	}
 	published := compile(map[string]string{"main.bicep": "param config object = {}\n\noutput o int = config.missing"})
+	const existing = "\nresource r 'Test.X/things@2020-01-01' existing = { name: 'r' }\n"
 	for source, want := range map[string]string{
-		"\nresource r 'Test.X/things@2020-01-01' existing = { name: 'r' }\noutput o int = r.properties.size":  "main.bicep:3: ",
-		"\nresource r 'Test.X/things@2020-01-01' existing = { name: 'r' }\noutput o int? = r.properties.size": "main.bicep:3: ",
-		"module m 'br:registry.example/m:1' = {}":                                                             "main.bicep:3 (the module of main.bicep:1): ",
+		existing + "output o int = r.properties.size":  "main.bicep:3: ",
+		existing + "output o int? = r.properties.size": "main.bicep:3: ",
+		"module m 'br:registry.example/m:1' = {}":      "main.bicep:3 (the module of main.bicep:1): ",
 	} {
 		text := compile(map[string]string{"main.bicep": source, "br:registry.example/m:1": published})
 		if _, err := newRadiusFixture(t).deploy(text); err == nil || !strings.Contains(err.Error(), want) {
