@@ -90,14 +90,22 @@ func (f *fixture) put(resourceType, name string, deadline time.Duration) string 
 func (f *fixture) await(id string) core.Operation {
 	f.t.Helper()
 	ctx := wait.Context(f.t)
-	if err := f.feed.WaitOperation(ctx, id); err != nil {
-		f.t.Fatalf("operation %s did not finish: %v", id, err)
+	for { // A reset of the feed, as after a restart of the database, also ends the wait.
+		ended, stop := f.feed.Operation(id)
+		defer stop()
+		op, err := f.s.Operation(ctx, id)
+		if err == nil && op.State.Terminal() {
+			return op
+		}
+		if err != nil && !core.IsCode(err, core.CodeUnavailable) {
+			f.t.Fatal(err)
+		}
+		select {
+		case <-ended:
+		case <-ctx.Done():
+			f.t.Fatalf("operation %s did not finish: %v", id, ctx.Err())
+		}
 	}
-	op, err := f.s.Operation(ctx, id)
-	if err != nil {
-		f.t.Fatal(err)
-	}
-	return op
 }
 
 // startPool runs workers until the returned function is called or the test ends.
