@@ -83,6 +83,12 @@ func TestFlux(t *testing.T) {
 			release := flux.HelmRelease(t, s.ns)
 			release.AddHealthChecks(t)
 			ready := release.Sync(t, commit{image: "app:1", recipe: "db"}.manifests(), true)
+			if ready.Status != metav1.ConditionFalse {
+				t.Fatalf("got %+v without the Recipe, want a failed install", ready)
+			}
+			if strings.Contains(ready.Message, "would exceed context deadline") {
+				t.Skip("Flux reached its timeout in the middle of a read, so it did not name what it waited for")
+			}
 			if got := kindsIn(ready.Message); !slices.Equal(got, []string{"CronJob", "DaemonSet", "Job", "StatefulSet"}) {
 				t.Errorf("Flux waited for %v: %s", got, ready.Message)
 			}
