@@ -141,7 +141,7 @@ func (b *bench) bicepSamples(root string) error {
 		return fmt.Errorf("cannot compile Bicep's samples: %w", cmp.Or(err, scanErr))
 	}
 	name := fmt.Sprintf("Bicep's stress file and examples (%d of %d compile), ", compiled, total)
-	b.add(result{Name: name + "one core", Value: milliseconds(took), Unit: "ms"}.atMost(1000))
+	b.add(result{Name: name + "one core", Value: milliseconds(took), Unit: "ms"})
 	b.add(result{Name: name + "peak memory", Value: peak, Unit: "MB"}.atMost(150))
 
 	stress, err := os.ReadFile(filepath.Join(root, stressFile))

@@ -92,7 +92,7 @@ func (b *bench) cloudServices(c client.WithWatch, config *rest.Config, writes fl
 			propagations, services = append(propagations, propagation), append(services, total)
 		}
 	}
-	b.add(result{Name: "last provider response to service status, max", Value: slices.Max(propagations), Unit: "ms"}.atMost(1000))
+	b.add(result{Name: "last provider response to service status, max", Value: slices.Max(propagations), Unit: "ms"})
 	b.add(result{Name: "last provider response to service status, median", Value: quantile(propagations, .5), Unit: "ms"})
 	b.add(result{Name: "service creation to provisioned object storage, median", Value: quantile(services, .5), Unit: "ms",
 		Baseline: 3 * writes, BaselineName: "nine direct API writes, for its three requests"})

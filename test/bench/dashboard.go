@@ -35,19 +35,13 @@ func (b *bench) dashboard() error {
 	}
 	for line := range bytes.Lines(lines) {
 		var figure struct {
-			Name, Unit             string
-			Value, AtMost, AtLeast float64
+			Name, Unit string
+			Value      float64
 		}
 		if err := json.Unmarshal(line, &figure); err != nil {
 			return fmt.Errorf("reading %s: %w", file, err)
 		}
-		r := result{Name: figure.Name, Value: figure.Value, Unit: figure.Unit}
-		if figure.AtMost > 0 {
-			r = r.atMost(figure.AtMost)
-		} else if figure.AtLeast > 0 {
-			r = r.atLeast(figure.AtLeast)
-		}
-		b.add(r)
+		b.add(result{Name: figure.Name, Value: figure.Value, Unit: figure.Unit})
 	}
 	return nil
 }

@@ -36,7 +36,7 @@ func (b *bench) devStart() error {
 		rolledOut = append(rolledOut, time.Since(began).Seconds())
 	}
 	b.add(result{Name: "radial dev start on an existing directory, p50", Value: quantile(ready, .5), Unit: "s",
-		Baseline: first, BaselineName: "on a new one"}.atMost(2))
+		Baseline: first, BaselineName: "on a new one"})
 	b.add(result{Name: "the same until a new connected Deployment is available, p50", Value: quantile(rolledOut, .5), Unit: "s"})
 	return nil
 }

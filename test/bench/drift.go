@@ -60,7 +60,7 @@ func (b *bench) drift() error {
 		reported, seen = append(reported, report), append(seen, event)
 	}
 	b.add(result{Name: "changed object to its drift report among 10,000, slowest", Value: slices.Max(reported), Unit: "ms",
-		Baseline: slices.Max(seen), BaselineName: "event of a watch"}.atMost(2000))
+		Baseline: slices.Max(seen), BaselineName: "event of a watch"})
 	b.add(result{Name: "requests for 10,000 unchanged objects in 30 s", Value: requests[1],
 		Baseline: requests[0], BaselineName: "1,000 objects"}.atMost(requests[0]))
 	b.add(result{Name: "changes in the store for 10,000 unchanged objects in 30 s", Value: writes[1],

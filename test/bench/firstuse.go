@@ -51,7 +51,7 @@ func (b *bench) firstUse() (err error) {
 	if err := radial(b.ctx, "wait", "deployment/web", "--namespace", "example", "--timeout", "3m"); err != nil {
 		return err
 	}
-	b.add(result{Name: "first use: archive to the first adopted Deployment", Value: time.Since(began).Seconds(), Unit: "s"}.atMost(60))
+	b.add(result{Name: "first use: archive to the first adopted Deployment", Value: time.Since(began).Seconds(), Unit: "s"})
 	b.add(result{Name: "first use: unpacking the archive", Value: unpacked.Seconds(), Unit: "s"})
 	return nil
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/radial-project/radial/test/fault/plane"
 )
 
-// graphGoalSize is the size of the graph that has goals for its latency.
+// graphGoalSize is the size of the graph whose latency is measured.
 const graphGoalSize = 10_000
 
 // graph measures how long a large graph takes to draw, how soon a change of it arrives, and the server's memory.
@@ -58,7 +58,7 @@ func (b *bench) graphChanges(p *process) error {
 	if err != nil {
 		return err
 	}
-	b.add(drawn.atMost(100))
+	b.add(drawn)
 	ctx, cancel := context.WithTimeout(b.ctx, 5*time.Minute)
 	defer cancel()
 	start := time.Now()
@@ -77,7 +77,7 @@ func (b *bench) graphChanges(p *process) error {
 	}
 	name := fmt.Sprintf("graph of %d: ", graphGoalSize)
 	b.add(result{Name: name + "response of a write to its change in the stream, p50", Value: quantile(delays, .5), Unit: "ms",
-		Baseline: drawn.Value, BaselineName: "drawn again"}.atMost(2))
+		Baseline: drawn.Value, BaselineName: "drawn again"}.ratioAtMost(.02))
 	b.add(result{Name: name + "the same, p95", Value: quantile(delays, .95), Unit: "ms"})
 	b.add(result{Name: name + "request of a write to its change in the stream, p50", Value: quantile(changes, .5), Unit: "ms",
 		Baseline: quantile(responses, .5), BaselineName: "to its response"})

@@ -209,7 +209,7 @@ func printResults(fs []result, asJSON bool) {
 
 func (b *bench) add(f result) { b.results = append(b.results, f) }
 
-// atMost, atLeast and ratioAtMost set the goal of a result and evaluate it.
+// atMost and atLeast set the goal of a count or a size, and evaluate it. A time or a rate depends on the machine, so its goal is a ratio.
 func (f result) atMost(limit float64) result {
 	f.Goal, f.Met = strings.TrimSpace(fmt.Sprintf("≤ %.4g %s", limit, f.Unit)), f.Value <= limit
 	return f
@@ -220,8 +220,14 @@ func (f result) atLeast(limit float64) result {
 	return f
 }
 
+// ratioAtMost and ratioAtLeast set the goal of a result as a multiple of its baseline, and evaluate it.
 func (f result) ratioAtMost(limit float64) result {
 	f.Goal, f.Met = fmt.Sprintf("≤ %.4g×", limit), f.Value <= limit*f.Baseline
+	return f
+}
+
+func (f result) ratioAtLeast(limit float64) result {
+	f.Goal, f.Met = fmt.Sprintf("≥ %.4g×", limit), f.Value >= limit*f.Baseline
 	return f
 }
 

@@ -25,7 +25,7 @@ func (b *bench) postgres() error {
 	if err != nil {
 		return err
 	}
-	return b.measurePostgresWrites(b.pg, url, goals{name: "PostgreSQL", rate16: 1600, hasRatioGoal: true,
+	return b.measurePostgresWrites(b.pg, url, goals{name: "PostgreSQL", hasRatioGoal: true,
 		baseline: "two commits of the same rows, synchronous_commit=on, and two loopback requests"})
 }
 
@@ -61,7 +61,7 @@ func (b *bench) slowDisk() error {
 	if err != nil {
 		return err
 	}
-	return b.measurePostgresWrites(pg, url, goals{name: "PostgreSQL, " + slowDelay.String() + " fsync delay", rate16: 600,
+	return b.measurePostgresWrites(pg, url, goals{name: "PostgreSQL, " + slowDelay.String() + " fsync delay",
 		baseline: "two commits on the same disk and two loopback requests"})
 }
 

@@ -66,7 +66,7 @@ func (b *bench) measureFind(store string, p *process) error {
 		}
 	}
 	b.add(result{Name: fmt.Sprintf("%s: find one of %d resources by name, p50", store, large), Value: quantile(times[0], .5), Unit: "ms",
-		Baseline: quantile(times[1], .5), BaselineName: "GET by id"}.atMost(10))
+		Baseline: quantile(times[1], .5), BaselineName: "GET by id"}.ratioAtMost(2))
 	return nil
 }
 
@@ -119,7 +119,7 @@ func (b *bench) measureList(store string, p *process) error {
 	}
 	after, err2 := p.cpuTime()
 	b.add(result{Name: fmt.Sprintf("%s: list and decode %d resources, p50", store, large), Value: quantile(times[0], .5), Unit: "ms",
-		Baseline: quantile(times[1], .5), BaselineName: "recorded pages"}.atMost(2000))
+		Baseline: quantile(times[1], .5), BaselineName: "recorded pages"}.ratioAtMost(2))
 	b.add(result{Name: store + ": server CPU time of that list", Value: (after - before) / turns, Unit: "ms"})
 	return errors.Join(err1, err2)
 }

@@ -56,10 +56,8 @@ func (b *bench) recovery() error {
 	if err != nil {
 		return err
 	}
-	f := result{Name: fmt.Sprintf("SQLite: complete %d in-flight operations after a kill and restart", inFlight), Value: killed, Unit: "ms",
-		Baseline: plain, BaselineName: fmt.Sprintf("without a kill; %s per operation", gateTime), Goal: "≤ 1.3× + 1 s"}
-	f.Met = killed <= 1.3*plain+1000
-	b.add(f)
+	b.add(result{Name: fmt.Sprintf("SQLite: complete %d in-flight operations after a kill and restart", inFlight), Value: killed, Unit: "ms",
+		Baseline: plain, BaselineName: fmt.Sprintf("without a kill; %s per operation", gateTime)})
 	url, err := b.database("recovery")
 	if err != nil {
 		return err
@@ -71,7 +69,7 @@ func (b *bench) recovery() error {
 	b.add(result{
 		Name:  fmt.Sprintf("PostgreSQL: complete %d in-flight operations after a kill and failover", inFlight),
 		Value: killed, Unit: "ms",
-	}.atMost(3000))
+	})
 	return nil
 }
 

@@ -39,9 +39,9 @@ func (b *bench) explain() (err error) {
 		return err
 	}
 	b.add(result{Name: "injected faults whose root cause radial why names", Value: float64(len(faults))}.atLeast(40))
-	b.add(result{Name: "radial why, slowest answer", Value: slices.Max(commands), Unit: "ms"}.atMost(2000))
+	b.add(result{Name: "radial why, slowest answer", Value: slices.Max(commands), Unit: "ms"})
 	b.add(result{Name: "radial why, median", Value: quantile(commands, .5), Unit: "ms"})
-	b.add(result{Name: "explanation route, slowest answer", Value: slices.Max(routes), Unit: "ms"}.atMost(2000))
+	b.add(result{Name: "explanation route, slowest answer", Value: slices.Max(routes), Unit: "ms"})
 	return nil
 }
 

@@ -124,8 +124,6 @@ func (p *process) load(ctx context.Context, prefix string, n, clients int) ([]fl
 // goals holds the performance targets of one kind of store.
 type goals struct {
 	name         string
-	rate16       float64 // operations per second with 16 clients
-	rate8        float64 // operations per second with 8 clients; 0 skips the measurement
 	baseline     string
 	hasRatioGoal bool // whether the ratio to the baseline has a goal
 }
@@ -169,15 +167,8 @@ func (b *bench) measureWrites(store string, f *writeBaseline, g goals) error {
 	return b.throughput(p, g)
 }
 
-// throughput measures a server under eight and sixteen clients.
+// throughput measures a server under sixteen clients.
 func (b *bench) throughput(p *process, g goals) error {
-	if g.rate8 > 0 {
-		_, rate, err := p.load(b.ctx, "eight", b.n*6, 8)
-		if err != nil {
-			return err
-		}
-		b.add(result{Name: g.name + ": throughput, 8 clients", Value: rate, Unit: "/s"}.atLeast(g.rate8))
-	}
 	before, err := p.cpuTime()
 	if err != nil {
 		return err
@@ -190,7 +181,7 @@ func (b *bench) throughput(p *process, g goals) error {
 	if err != nil {
 		return err
 	}
-	b.add(result{Name: g.name + ": throughput, 16 clients", Value: rate, Unit: "/s"}.atLeast(g.rate16))
+	b.add(result{Name: g.name + ": throughput, 16 clients", Value: rate, Unit: "/s"})
 	b.add(result{Name: g.name + ": PUT to Succeeded, 16 clients, p50", Value: quantile(sixteen, .5), Unit: "ms"})
 	// Unlike elapsed time, CPU time does not depend on other load on the machine.
 	b.add(result{Name: g.name + ": server CPU time per operation", Value: (after - before) / float64(b.n*12), Unit: "ms"})
@@ -203,6 +194,6 @@ func (b *bench) sqlite() error {
 		return err
 	}
 	defer f.close()
-	return b.measureWrites(filepath.Join(b.dir, "wire.db"), f, goals{name: "SQLite", rate16: 3000, rate8: 1000, hasRatioGoal: true,
+	return b.measureWrites(filepath.Join(b.dir, "wire.db"), f, goals{name: "SQLite", hasRatioGoal: true,
 		baseline: "two commits of the same rows, synchronous=FULL, and two loopback requests"})
 }

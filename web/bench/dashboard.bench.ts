@@ -1,4 +1,4 @@
-// These benchmarks print each figure beside its goal, and do not fail if one is missed. If BENCH_FIGURES names a
+// These benchmarks print times and frame rates, which depend on the machine and have no goals. If BENCH_FIGURES names a
 // file, they also append the figures to it as lines of JSON, which test/bench reads.
 import type { Page } from '@playwright/test';
 import { appendFileSync } from 'node:fs';
@@ -9,13 +9,10 @@ import { applicationOf, box, expectFinalLayout, installWalkthrough, test } from 
 import { ROOT } from '../e2e/stack.ts';
 import { installation, tangle } from '../src/graph/samples.ts';
 
-function report(name: string, value: number, unit: string, goal: { atMost?: number; atLeast?: number } = {}) {
-  const { atMost = Infinity, atLeast = 0 } = goal;
-  const limit = goal.atMost ? `≤ ${atMost}` : goal.atLeast && `≥ ${atLeast}`;
-  const verdict = limit ? `goal ${limit} ${unit}: ${value <= atMost && value >= atLeast ? 'met' : 'MISSED'}` : '';
-  console.log(`${name.padEnd(66)} ${value.toFixed(1).padStart(8)} ${unit.padEnd(3)}  ${verdict}`);
+function report(name: string, value: number, unit: string) {
+  console.log(`${name.padEnd(66)} ${value.toFixed(1).padStart(8)} ${unit}`);
   const file = process.env.BENCH_FIGURES;
-  if (file) appendFileSync(file, JSON.stringify({ name, value, unit, ...goal }) + '\n');
+  if (file) appendFileSync(file, JSON.stringify({ name, value, unit }) + '\n');
 }
 
 const median = (values: number[]) => values.toSorted((a, b) => a - b)[values.length >> 1]!;
@@ -83,7 +80,7 @@ test('walkthrough', async ({ browser, page, stack }) => {
     final.push(await cold.evaluate(painted, { selector: '[data-layout=final]' }));
     await cold.close();
   }
-  report('dashboard: first paint of the walkthrough, empty cache', median(first), 'ms', { atMost: 1000 });
+  report('dashboard: first paint of the walkthrough, empty cache', median(first), 'ms');
   report('dashboard: final layout of the walkthrough, empty cache', median(final), 'ms');
 
   const delays: number[] = [];
@@ -94,7 +91,7 @@ test('walkthrough', async ({ browser, page, stack }) => {
     await stack.kubectl('-n', 'bench', 'scale', 'deployment/demo', `--replicas=${replicas}`);
     delays.push((await shown) - start);
   }
-  report('dashboard: from the start of kubectl scale to the screen', median(delays), 'ms', { atMost: 1000 });
+  report('dashboard: from the start of kubectl scale to the screen', median(delays), 'ms');
   await stack.helm('uninstall', 'demo', '-n', 'bench');
 });
 
@@ -108,7 +105,7 @@ test('first page', async ({ browser, host }) => {
     times.push(await load(cold, `${host.url}/dashboard/`, 'tbody tr'));
     await cold.close();
   }
-  report('dashboard: first paint of 300 applications, empty cache', median(times), 'ms', { atMost: 1000 });
+  report('dashboard: first paint of 300 applications, empty cache', median(times), 'ms');
 });
 
 test('folding', async ({ page, host }) => {
@@ -125,7 +122,7 @@ test('folding', async ({ page, host }) => {
     steps.push(await page.evaluate(painted, { click, selector: `[data-layout]:not(:has(${click}))` }));
     await expectFinalLayout(page);
   }
-  report('dashboard: slowest step of unfolding 10,000 nodes', Math.max(...steps), 'ms', { atMost: 1000 });
+  report('dashboard: slowest step of unfolding 10,000 nodes', Math.max(...steps), 'ms');
 });
 
 for (const [name, nodes] of [
@@ -139,7 +136,7 @@ for (const [name, nodes] of [
       click: '.graph-controls > button:last-of-type',
       selector: '[data-boxes="5000"][data-layout=final]',
     };
-    report(`dashboard: final layout of ${name}`, await page.evaluate(painted, unfold), 'ms', { atMost: 3000 });
+    report(`dashboard: final layout of ${name}`, await page.evaluate(painted, unfold), 'ms');
     // The rate is measured at each step of the zoom, from the whole picture to its original size.
     await page.getByRole('button', { name: 'Fit', exact: true }).click();
     const rates = [await page.evaluate(panRate)];
@@ -148,6 +145,6 @@ for (const [name, nodes] of [
       await page.getByRole('button', { name: 'Zoom in' }).click();
       rates.push(await page.evaluate(panRate));
     }
-    report(`dashboard: panning ${name}, slowest zoom`, Math.min(...rates), 'fps', { atLeast: 30 });
+    report(`dashboard: panning ${name}, slowest zoom`, Math.min(...rates), 'fps');
   });
 }
