@@ -84,40 +84,12 @@ func (t *T) scriptedOrSkip(step string) (*Scripted, bool) {
 	return t.Scripted, true
 }
 
-// history records every observed state of the requests in a namespace.
-type history struct {
-	namespace string
-	mu        sync.Mutex
-	changed   chan struct{}
-	states    map[string][]*v1alpha1.CloudResource
-	stop      func()
-}
-
-func (h *history) add(r *v1alpha1.CloudResource) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.states[r.Name] = append(h.states[r.Name], r)
-	close(h.changed)
-	h.changed = make(chan struct{})
-}
-
 // project creates a project with a unique id.
 func (t *T) project() string {
 	id := "c" + strings.ToLower(rand.Text()[:9])
 	ns := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: v1alpha1.Namespace(id)}}
 	t.must(t.Client.Create(t.ctx, ns))
-	h := &history{namespace: ns.Name, changed: make(chan struct{}), states: map[string][]*v1alpha1.CloudResource{}}
-	w, err := t.Client.Watch(t.ctx, &v1alpha1.CloudResourceList{}, client.InNamespace(ns.Name))
-	t.must(err)
-	h.stop = w.Stop
-	go func() {
-		for e := range w.ResultChan() {
-			if r, ok := e.Object.(*v1alpha1.CloudResource); ok && e.Type != "DELETED" {
-				h.add(r)
-			}
-		}
-	}()
-	t.namespaces = append(t.namespaces, h)
+	t.namespaces = append(t.namespaces, t.observe(ns.Name))
 	t.must(t.Client.Create(t.ctx, &v1alpha1.AnkkaProject{
 		ObjectMeta: metav1.ObjectMeta{Name: id, Namespace: ns.Name}, Spec: v1alpha1.AnkkaProjectSpec{ProjectID: id},
 	}))
