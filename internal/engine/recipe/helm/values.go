@@ -7,6 +7,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
@@ -77,7 +78,6 @@ func valuesOf(ctx context.Context, run recipe.Run, archive []byte) (json.RawMess
 		known.Public(options.Name)
 	}
 	registerSecrets(ctx, "", values)
-	redact.Add(ctx, values["key"]) // Only within an object does this name belong to a label.
 	if wantsContext(archive) {
 		if _, set := values["context"]; set {
 			return nil, options, invalid("the parameter \"context\" is set by Radial: remove it from the recipe's parameters")
@@ -117,17 +117,28 @@ func registerSecrets(ctx context.Context, name string, v any) {
 	switch v := v.(type) {
 	case map[string]any:
 		for inner, e := range v {
-			registerSecrets(ctx, inner, e)
+			if _, text := e.(string); !text || !strings.EqualFold(inner, "key") || !selectsByKey(name, v) {
+				registerSecrets(ctx, inner, e)
+			}
 		}
 	case []any:
 		for _, e := range v {
 			registerSecrets(ctx, name, e)
 		}
 	case string:
-		if wire.NamesSecret(name) && !strings.EqualFold(name, "key") && !strings.HasSuffix(name, "ologyKey") { // These name labels.
+		if wire.NamesSecret(name) && !strings.HasSuffix(name, "ologyKey") { // A topology key names a label.
 			redact.Add(ctx, v)
 		}
 	}
+}
+
+// selectorFields stand beside the field key in Kubernetes' tolerations, label selectors and references to the data of a Secret.
+var selectorFields = []string{"operator", "effect", "value", "values", "name", "secretName", "path"}
+
+// selectsByKey reports whether the field key of a named object is the name of a label or of a Secret's entry, rather than a secret.
+func selectsByKey(name string, object map[string]any) bool {
+	has := func(field string) bool { return object[field] != nil }
+	return name != "" && (wire.NamesReference(name) || slices.ContainsFunc(selectorFields, has))
 }
 
 // secretData returns the decoded data of a Secret.

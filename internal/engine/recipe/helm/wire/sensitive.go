@@ -11,7 +11,10 @@ var (
 // MayHoldSecret reports whether the name of a value suggests a secret or a reference to one. Charts do not declare their secrets.
 func MayHoldSecret(name string) bool { return secretName().MatchString(name) }
 
-// NamesSecret reports whether the name of a value suggests that it is the secret itself.
-func NamesSecret(name string) bool {
-	return MayHoldSecret(name) && (!referenceName().MatchString(name) || accessKey().MatchString(name))
+// NamesReference reports whether the name of a value suggests that it only says where to find something.
+func NamesReference(name string) bool {
+	return referenceName().MatchString(name) && !accessKey().MatchString(name)
 }
+
+// NamesSecret reports whether the name of a value suggests that it is the secret itself.
+func NamesSecret(name string) bool { return MayHoldSecret(name) && !NamesReference(name) }
