@@ -44,7 +44,7 @@ type StackProperties struct {
 // UnmanageAction is "delete" or "detach".
 type UnmanageAction string
 
-// ActionOnUnmanage says what happens to resources that leave a stack. Groups are always detached.
+// ActionOnUnmanage says what happens to the resources and groups that leave a stack. Only groups in Azure are ever deleted.
 type ActionOnUnmanage struct {
 	Resources        UnmanageAction `json:"resources"`
 	ResourceGroups   UnmanageAction `json:"resourceGroups"`

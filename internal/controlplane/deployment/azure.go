@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/lazyregexp"
@@ -23,8 +24,29 @@ import (
 type azureSpec struct {
 	Environment core.ID `json:"environment,omitzero"`
 	Scope       string  `json:"scope,omitempty"`
-	// KeepGroups means that the request for a stack has set the action for resource groups, which can only be detach.
+	// KeepGroups means that the request for a stack has set the action for resource groups to detach.
 	KeepGroups bool `json:"keepGroups,omitempty"`
+}
+
+const refusedGroupAction = "is %q, but a stack can only delete resources, and with them the groups that it has created in Azure: " +
+	"omit it or use detach"
+
+// setGroupAction applies a request's action for resource groups, if it has one. It returns false if the stack would do something else.
+func (a *azureSpec) setGroupAction(text string, resources stack.Action) bool {
+	if text == "" {
+		return true
+	}
+	a.KeepGroups = !strings.EqualFold(text, string(stack.Delete))
+	return strings.EqualFold(text, string(a.onUnmanage(resources).ResourceGroups))
+}
+
+// onUnmanage returns what a stack does with the resources and the groups that leave it.
+func (a azureSpec) onUnmanage(resources stack.Action) arm.ActionOnUnmanage {
+	actions := stack.OnUnmanage(resources)
+	if a.Scope != "" && !a.KeepGroups {
+		actions.ResourceGroups = resources
+	}
+	return actions
 }
 
 // azureScopePattern matches the ID of a subscription or of a resource group in it.

@@ -209,7 +209,7 @@ func (s *Service) previewStack(ctx context.Context, a *request, actor Actor, req
 		Status: string(core.StateSucceeded),
 		Properties: arm.StackWhatIfProperties{
 			CorrelationID: a.spec.Correlation, ProvisioningState: string(stack.StateSucceeded), StackID: a.id.String(),
-			Unmanage: stack.OnUnmanage(a.stack.Unmanage), Changes: arm.StackChanges{ResourceChanges: list},
+			Unmanage: a.spec.Azure.onUnmanage(a.stack.Unmanage), Changes: arm.StackChanges{ResourceChanges: list},
 		},
 	}, nil
 }

@@ -77,7 +77,7 @@ type stackBody struct {
 }
 
 // unmanageBody is the actionOnUnmanage field. Its action for resources also applies to the resource groups that the
-// stack has created in Azure, unless resourceGroups is set.
+// stack has created in Azure, unless resourceGroups is detach.
 type unmanageBody struct {
 	Resources        string `json:"resources"`
 	ResourceGroups   string `json:"resourceGroups"`
@@ -131,9 +131,7 @@ func readAction(at, text string, fallback stack.Action) (stack.Action, error) {
 }
 
 func (b unmanageBody) check() error {
-	for at, text := range map[string]string{
-		"resourceGroups": b.ResourceGroups, "managementGroups": b.ManagementGroups, "resourcesWithoutDeleteSupport": b.Without,
-	} {
+	for at, text := range map[string]string{"managementGroups": b.ManagementGroups, "resourcesWithoutDeleteSupport": b.Without} {
 		switch strings.ToLower(text) {
 		case "", "detach":
 		case "fail":
@@ -189,9 +187,11 @@ func (s *Service) readStackRequest(ctx context.Context, w http.ResponseWriter, i
 		if err := p.Unmanage.check(); err != nil {
 			return nil, err
 		}
-		a.spec.Azure.KeepGroups = p.Unmanage.ResourceGroups != ""
 		if f.Unmanage, err = readAction("properties.actionOnUnmanage.resources", p.Unmanage.Resources, stack.Delete); err != nil {
 			return nil, err
+		}
+		if !a.spec.Azure.setGroupAction(p.Unmanage.ResourceGroups, f.Unmanage) {
+			return nil, badContent("properties.actionOnUnmanage.resourceGroups", refusedGroupAction, p.Unmanage.ResourceGroups)
 		}
 	}
 	if p.Scope != "" {
@@ -254,11 +254,10 @@ func stackDeploymentID(id core.ID, at time.Time) core.ID {
 // deleteStack starts the deletion of a stack. The query parameter unmanageAction.Resources decides whether its
 // resources are deleted or detached, and defaults to the stack's own setting.
 func (s *Service) deleteStack(w http.ResponseWriter, r *armhttp.Request, id core.ID) error {
-	for _, at := range []string{"ResourceGroups", "ManagementGroups"} {
-		if v := r.Query("unmanageAction." + at); v != "" && !strings.EqualFold(v, string(stack.Detach)) {
-			return core.Errorf(core.CodeBadRequest, "unmanageAction.%s is %q, but a stack can only delete resources: omit it or use detach", at, v).
-				WithTarget("unmanageAction." + at)
-		}
+	const groups, managementGroups = "unmanageAction.ResourceGroups", "unmanageAction.ManagementGroups"
+	if v := r.Query(managementGroups); v != "" && !strings.EqualFold(v, string(stack.Detach)) {
+		return core.Errorf(core.CodeBadRequest, "%s is %q, but a stack can only delete resources: omit it or use detach", managementGroups, v).
+			WithTarget(managementGroups)
 	}
 	credentials, err := readDeletionBody(w, r)
 	if err == nil {
@@ -294,7 +293,10 @@ func (s *Service) deleteStack(w http.ResponseWriter, r *armhttp.Request, id core
 	if deletion.Unmanage, err = readAction("unmanageAction.Resources", r.Query("unmanageAction.Resources"), fallback); err != nil {
 		return err
 	}
-	f.Removal, f.Azure.KeepGroups = &deletion, f.Azure.KeepGroups || r.Query("unmanageAction.ResourceGroups") != ""
+	if !f.Azure.setGroupAction(r.Query(groups), deletion.Unmanage) {
+		return core.Errorf(core.CodeBadRequest, groups+" "+refusedGroupAction, r.Query(groups)).WithTarget(groups)
+	}
+	f.Removal = &deletion
 	return s.startStackDeletion(w, r, stored, f, credentials)
 }
 

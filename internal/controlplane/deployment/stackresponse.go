@@ -66,6 +66,6 @@ func (s *Service) stackResponse(ctx context.Context, r core.Resource) (arm.Stack
 // setStackSettings copies the settings of the last request to p.
 func (s *Service) setStackSettings(p *arm.StackProperties, id core.ID, f stackSpec) {
 	p.Description, p.CorrelationID, p.DeploymentScope = f.Description, f.Correlation, id.Scope().String()
-	p.Unmanage, p.Deny = stack.OnUnmanage(f.Unmanage), arm.DenySettings(f.Deny)
+	p.Unmanage, p.Deny = f.Azure.onUnmanage(f.Unmanage), arm.DenySettings(f.Deny)
 	p.Parameters, p.TemplateLink, p.ParametersLink = f.Parameters, f.TemplateLink, f.ParametersLink
 }

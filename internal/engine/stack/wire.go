@@ -74,7 +74,7 @@ func WireChanges(changes []Change) []arm.StackChange {
 	return list
 }
 
-// OnUnmanage returns the API's form of an action. Groups are always detached.
+// OnUnmanage returns the API's form of an action, for a stack that deletes no groups.
 func OnUnmanage(resources Action) arm.ActionOnUnmanage {
 	return arm.ActionOnUnmanage{Resources: resources, ResourceGroups: Detach, ManagementGroups: Detach}
 }
