@@ -6,7 +6,7 @@ const (
 	DeletionPolicyRetain = "Retain"
 )
 
-// Names that control the deletion of resources. docs/guides/change-a-recipe.md describes them.
+// Names that control the deletion of resources. docs/concepts/deletion.md describes them.
 const (
 	// AnnotationProtect retains a resource and refuses even a forced deletion. It takes effect as a tag with the value
 	// "true", or as the annotation of a Recipe with any value but "false".

@@ -39,7 +39,7 @@ func (c *options) checkSandbox(log *slog.Logger, problem error) (refused bool) {
 	case c.sandbox().BestEffort:
 		log.Warn("there is no sandbox, so Terraform recipes and build scripts can read the server's files")
 	default:
-		log.Error("there is no sandbox, so Terraform recipes and image builds will fail", "error", problem)
+		log.Error("there is no sandbox, so Terraform recipes, Helm recipes and image builds will fail", "error", problem)
 		return true
 	}
 	return false

@@ -63,7 +63,7 @@ func (e *examination) queryServer(ctx context.Context) error {
 	}
 	if e.serverVersion = info.Version; info.SandboxMissing {
 		e.add(Finding{Reason: "SandboxMissing", Object: e.serverObject(),
-			Cause: "the server's kernel has no Landlock, so Terraform recipes and image builds are refused",
+			Cause: "the server's kernel has no Landlock, so Terraform recipes, Helm recipes and image builds are refused",
 			NextStep: "move the server to nodes with Linux 5.19 or later and Landlock, or, if you trust every recipe, " +
 				"set the chart value workers.sandbox.required=false"})
 	}

@@ -149,7 +149,7 @@ command says what the type cannot express. It overwrites no file and registers n
 				return exit.Usagef("cannot derive a type from %s: %w", crd.Metadata.Name, err)
 			}
 			files.Notes = append(files.Notes, fmt.Sprintf(
-				"Outside developer mode, the server needs permissions for %s.%s (docs/guides/offer-a-type.md).", crd.Spec.Names.Plural, crd.Spec.Group))
+				"The server needs permissions for %s.%s (docs/guides/offer-a-type.md).", crd.Spec.Names.Plural, crd.Spec.Group))
 			return flags.write(f, o, files)
 		},
 	}
