@@ -42,6 +42,34 @@ func (h *Authorizer) Admit(w http.ResponseWriter, r *armhttp.Request, permission
 		c.attach(r)
 		return nil
 	}
+	return c.deny(w, err)
+}
+
+// AdmitPart is [Authorizer.Admit] for one read of the caller's batch. The read may name its own namespace, unless the batch has another.
+func (c *Caller) AdmitPart(w http.ResponseWriter, r *armhttp.Request, permission Permission) error {
+	part := &Caller{Identity: c.Identity, authorizer: c.authorizer, record: c.record}
+	part.record.Method, part.record.Verb, part.record.ID = r.Method, "authenticate", ""
+	n, err := ownerNamespace(r.Header)
+	switch {
+	case err != nil || n.IsZero():
+	case c.For.IsZero() || c.For == n:
+		part.For = n
+	default:
+		err = core.Errorf(core.CodeBadRequest, "the read is for namespace %s, but its batch is for namespace %s", n, c.For)
+	}
+	if err == nil {
+		err = part.authorize(w, r, permission)
+	}
+	if err != nil {
+		return part.deny(w, err)
+	}
+	part.attach(r)
+	return nil
+}
+
+// deny audits a request that is not admitted, and returns the error for its response.
+func (c *Caller) deny(w http.ResponseWriter, err error) error {
+	h, requestID := c.authorizer, c.record.Request
 	c.record.Reason = core.AsError(err).Message
 	h.opts.Audit(c.record)
 	if core.IsCode(err, core.CodeUnauthorized) {

@@ -66,6 +66,7 @@ func routeCases(operation string) []routeCase {
 	add("GET", withAnyRole, "/watch/topology?application=none")
 	add("GET", shopReaders, "/watch/graph?root="+shop+apps+"missing")
 	add("POST", withAnyRole, plane+"/getGraph")
+	add("POST", withAnyRole, system+"/batch")      // Each of its reads has the permission of its own route.
 	add("GET", withAnyRole, system+"/explanation") // Its handler authorizes the subject.
 	add("GET", withAnyRole, system+"/health", system+"/drift")
 	add("GET", shopReaders, system+"/drift?id="+shop+extenders+"db")

@@ -22,6 +22,10 @@ const (
 	planePattern  = "planes/{planeType}/{plane}"
 	groupPattern  = planePattern + "/resourcegroups/{group}"
 	systemPattern = planePattern + "/providers/System.Resources"
+
+	summaryPattern       = planePattern + "/providers/{namespace}"
+	planeResourcePattern = planePattern + "/providers/{rest...}"
+	groupResourcePattern = groupPattern + "/providers/{rest...}"
 )
 
 var discover, govern = auth.AtScope(auth.Discover), auth.AtScope(auth.Govern)
@@ -70,7 +74,7 @@ func (s *registrationAPI) routes(add addRoute) {
 	register := func(h armhttp.Handler) auth.Endpoint { return systemEndpoint(govern, s.withPreconditions(h)) }
 	add("openapi/v3", methods{"GET": auth.AnyRole.To(s.openAPIIndex)})
 	add(strings.TrimPrefix(openAPIPath, "/"), methods{"GET": auth.AnyRole.To(s.openAPIDocument)})
-	add(planePattern+"/providers/{namespace}", methods{"GET": systemEndpoint(discover, s.getSummary)})
+	add(summaryPattern, methods{"GET": systemEndpoint(discover, s.getSummary)})
 	add(planePattern+"/providers", methods{"GET": systemEndpoint(discover, s.listSummaries).As(quota.Lists)})
 	add(registered, methods{"GET": systemEndpoint(discover, s.listProviders).As(quota.Lists)})
 	add(registered+"/{namespace}",
@@ -119,8 +123,8 @@ func (s *resourceAPI) routes(add addRoute) {
 			"listSecrets": auth.Secrets, "getGraph": auth.Read, "getMetadata": auth.Read, "pinRecipe": auth.Govern,
 		}).To(s.action).As(quota.Lists.ForActions("getGraph", "getMetadata")),
 	}
-	add(planePattern+"/providers/{rest...}", generic)
-	add(groupPattern+"/providers/{rest...}", generic)
+	add(planeResourcePattern, generic)
+	add(groupResourcePattern, generic)
 }
 
 // ucp returns an endpoint of the control plane's own types, which requires [systemAPIVersion].

@@ -212,6 +212,7 @@ func New(ctx context.Context, o Options) (*Server, error) {
 		s.driftRoutes,
 		s.offerRoutes,
 		s.ruleRoutes,
+		s.batchRoutes,
 		plan.API{Service: s.plans, Send: s.sendStored}.Routes,
 		(&registrationAPI{types: o.Types, catalog: types, cascader: cascades}).routes,
 		(&adminAPI{o.Store, rotator}).routes,
