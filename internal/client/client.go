@@ -141,6 +141,9 @@ func WithNamespace(ctx context.Context, n core.Namespace) context.Context {
 
 // send adds the client's headers to a request, sends it and converts transport errors.
 func (c *Client) send(r *http.Request) (*http.Response, error) {
+	if p := PrefetchedFrom(r.Context()); p != nil {
+		return p.respond(r, c.base.Path)
+	}
 	r.Header.Set("User-Agent", c.agent)
 	if n, ok := r.Context().Value(namespaceKey{}).(core.Namespace); ok && n.Name != "" {
 		r.Header.Set(arm.HeaderOwnerNamespace, n.String())

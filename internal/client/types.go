@@ -42,9 +42,11 @@ func (c *Client) Providers(ctx context.Context) ([]arm.Provider, error) {
 	return collect[arm.Provider](ctx, c, "/planes/radius/local/providers", versionQuery(apiVersionUCP), 0)
 }
 
+const summariesPath = "/planes/radius/local/providers/"
+
 // Provider returns one namespace of resource types.
 func (c *Client) Provider(ctx context.Context, namespace string) (arm.Provider, error) {
-	path := "/planes/radius/local/providers/" + namespace
+	path := summariesPath + namespace
 	return fetch[arm.Provider](ctx, c, "the summary of namespace "+namespace, http.MethodGet, path, apiVersionUCP, nil)
 }
 

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"maps"
 	"reflect"
+	"slices"
 	"time"
 
 	"github.com/radial-project/radial/api/arm"
@@ -79,6 +80,9 @@ func (p *pass) pair(ctx context.Context) (pairing.Outcome, error) {
 	desired, ok := desiredContainer(p.current, p.r.Cluster, parents, p.recipes, p.uses, s.record.Resource != "")
 	if !ok || !p.requestAccess(desired) {
 		return pairing.Outcome{State: pairing.InProgress}, nil
+	}
+	if s.record.Resource == "" && !slices.Contains(p.initial.Finalizers, Finalizer) {
+		s.liveChecked = true // The finalizer precedes the first PUT, so a new workload has no resource to recognize.
 	}
 	pairing.RecordIntent(desired, &s.record)
 	if !s.liveChecked && s.record.AppliedHash == "" {

@@ -206,7 +206,7 @@ const indexRecipes = "radapp.io/recipes"
 // Setup registers a controller for each kind of workload, and one for tombstones. The manager's scheme must include
 // apps/v1, batch/v1 and radapp.io.
 func (r *Reconciler) Setup(ctx context.Context, mgr manager.Manager) error {
-	r.kind = deploymentKind
+	r.kind, r.Client = deploymentKind, pairing.Guard(r.Client)
 	for _, kind := range kinds {
 		if kind == r.kind {
 			continue

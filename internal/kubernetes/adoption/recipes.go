@@ -125,7 +125,7 @@ func (r *Reconciler) readConnection(ctx context.Context, v recipeView) (map[stri
 	if s := radial.State(res); s != "" && s != core.StateSucceeded { // A failed resource may have no values.
 		return nil, nil, core.Errorf(core.CodeConflict, "%s is %s", v.id, s)
 	}
-	if v.etag != "" && v.etag != etag { // After a restore, the values may not match the objects in the cluster.
+	if v.etag != "" && v.etag != pairing.ETagBeforeDrift(res, etag) { // After a restore, the values may not match the cluster.
 		r.requeueRecipe(v.key)
 		return nil, nil, core.Errorf(core.CodeConflict, "%s has changed; waiting for Recipe %s to report it", v.id, v.key)
 	}

@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
 	radial "github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
@@ -121,17 +122,40 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	}
 	w := observe(o)
 	p := &pass{r: r, key: req.NamespacedName, session: r.session(o), intent: workload.ParseIntent(w.Annotations), initial: w, current: w}
-	switch {
+	return r.Waker.Reconcile(ctx, r.wakerKey(p.key), func() []arm.BatchRead { return p.plannedReads(ctx) }, p.reconcile)
+}
+
+// plannedReads returns the requests that confirm a Ready workload, and none for a workload that is known to need work.
+func (p *pass) plannedReads(ctx context.Context) []arm.BatchRead {
+	w, trial := p.current, *p
+	if w.DeletionTimestamp != nil || !p.intent.Adopted || w.pause == pausedByHold || !w.reportedReady() ||
+		p.session.record.Operation != nil || p.containerID().IsZero() || trial.findRecipes(ctx) != nil {
+		return nil
+	}
+	namespace := core.Namespace{Cluster: p.r.Cluster, Name: p.key.Namespace}
+	reads := append(p.reference().Reads(), radial.GetRead(namespace, p.containerID(), containerVersion))
+	for _, v := range trial.recipes {
+		if v.cause != "" {
+			return nil
+		}
+		reads = append(reads, radial.GetRead(namespace, v.id, v.version), radial.SecretsRead(namespace, v.id, v.version))
+	}
+	return reads
+}
+
+// reconcile runs the steps that the workload needs.
+func (p *pass) reconcile(ctx context.Context) (_ reconcile.Result, err error) {
+	switch w := p.current; {
 	case w.DeletionTimestamp != nil:
 		err = p.stopManaging(ctx, stopDeleted)
 	case p.intent.Adopted && w.kind == jobKind:
 		err = p.run(ctx, jobSteps)
 	case p.intent.Adopted:
 		err = p.run(ctx, manageSteps)
-	case isRelevant(o) || p.session.paired() || len(p.session.unusedSecrets) > 0:
+	case isRelevant(w.object) || p.session.paired() || len(p.session.unusedSecrets) > 0:
 		err = p.stopManaging(ctx, stopOptedOut)
 	default:
-		r.forget(p.key)
+		p.r.forget(p.key)
 	}
 	switch {
 	case err == nil, errors.Is(err, errWaiting):

@@ -55,6 +55,8 @@ type system struct {
 	// writes records the controller's writes to the API server, and calls its requests to the control plane.
 	writes recorder
 	calls  recorder
+	// onRequest, if set before the controllers start, sees each of their requests to the API server.
+	onRequest func(*http.Request)
 	// now and deletionTimeout are settings of the controller.
 	now             func() time.Time
 	deletionTimeout time.Duration
@@ -198,8 +200,12 @@ func (s *system) startControllers(t *testing.T, others ...string) {
 	config := rest.CopyConfig(s.Config)
 	config.Impersonate = rest.ImpersonationConfig{UserName: controllerUser, Groups: []string{
 		"system:serviceaccounts", "system:serviceaccounts:" + installation.Namespace, "system:authenticated"}}
+	onRequest := s.onRequest
 	config.Wrap(func(next http.RoundTripper) http.RoundTripper {
 		return s.writes.wrap(next, func(r *http.Request) bool {
+			if onRequest != nil {
+				onRequest(r)
+			}
 			return r.Method != http.MethodGet && !strings.Contains(r.URL.Path, "/events")
 		})
 	})

@@ -140,10 +140,7 @@ func (r *Runner) Apply(ctx context.Context, desired Desired, rec *Record) (Outco
 	}
 	if err == nil && live.ID != "" {
 		rec.Resource = live.ID
-		// A report of drift is no reason to run the recipe again, which would recreate what held data.
-		if previous := core.StringAt(live.Properties, "status", "drift", "previousETag"); previous != "" {
-			etag = `"` + previous + `"`
-		}
+		etag = ETagBeforeDrift(live, etag)
 	}
 	recorded := ETagOf(rec.LiveHash)
 	desired.rerun = rec.Unverified && live != nil && recorded != "" && recorded != etag
@@ -168,6 +165,15 @@ func (r *Runner) Apply(ctx context.Context, desired Desired, rec *Record) (Outco
 		return Outcome{State: InProgress, Resource: live}, nil
 	}
 	return r.put(ctx, desired, hash, live, rec)
+}
+
+// ETagBeforeDrift returns the ETag that a [Record] has for a resource. A report of drift changes no value. It is no reason to hold a
+// rollout, or to run the recipe again, which would recreate what held data.
+func ETagBeforeDrift(live *arm.Resource, etag string) string {
+	if previous := core.StringAt(live.Properties, "status", "drift", "previousETag"); previous != "" {
+		return `"` + previous + `"`
+	}
+	return etag
 }
 
 // complete records that the live resource matches the desired state.

@@ -5,6 +5,8 @@ import (
 	"context"
 	"strings"
 
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
 )
 
@@ -128,6 +130,14 @@ func FindParents(ctx context.Context, api API, r Reference) (Parents, error) {
 		p.Application = group.Resource(p.Environment.Provider+"/applications", r.application())
 	}
 	return p, err
+}
+
+// Reads returns the reads that [FindParents] sends.
+func (r Reference) Reads() (reads []arm.BatchRead) {
+	for _, id := range r.Candidates() {
+		reads = append(reads, client.GetRead(core.Namespace{Cluster: r.Cluster, Name: r.Namespace}, id, environmentVersion(id)))
+	}
+	return reads
 }
 
 // environmentVersion returns the API version in which to read an environment, or "" for another type of resource.

@@ -18,8 +18,9 @@ import (
 // Object identifies a Kubernetes object that is paired with a resource.
 type Object struct{ Kind, Namespace, Name string }
 
-// Streamer watches the control plane's change stream; *client.Client implements it.
-type Streamer interface {
+// Server is the part of the control plane's API that a Waker uses; *client.Client implements it.
+type Server interface {
+	Prefetch(ctx context.Context, lists [][]arm.BatchRead) ([]*client.Prefetched, error)
 	Watch(ctx context.Context, f func(arm.Change), o client.WatchOptions) error
 }
 
@@ -27,9 +28,10 @@ type Streamer interface {
 // track a changed resource. A controller calls Track before it reads from the control plane, so that it misses
 // no change that happens during the read.
 //
-// After a reconnect all objects are requeued, pending ones first, because changes may have been missed.
+// After a reconnect all objects are requeued, pending ones first, because changes may have been missed. [Waker.Reconcile] batches
+// the reads that follow.
 type Waker struct {
-	stream Streamer
+	server Server
 	log    *slog.Logger
 
 	mu        sync.Mutex
@@ -40,6 +42,11 @@ type Waker struct {
 	lastErr   error
 	first     chan struct{} // It is closed when the stream first connects.
 	once      sync.Once
+
+	// compared has the objects that need no batch, because they were reconciled or have changed since the last reset.
+	compared   map[Object]bool
+	prefetches map[Object]*prefetch
+	signals    chan struct{}
 }
 
 type tracked struct {
@@ -48,10 +55,10 @@ type tracked struct {
 }
 
 // NewWaker returns a Waker that watches s.
-func NewWaker(s Streamer, log *slog.Logger) *Waker {
-	return &Waker{stream: s, log: log, handlers: map[string]func(Object){}, objects: map[Object]tracked{},
-		byID:  map[string]map[Object]struct{}{},
-		first: make(chan struct{})}
+func NewWaker(s Server, log *slog.Logger) *Waker {
+	return &Waker{server: s, log: log, handlers: map[string]func(Object){}, objects: map[Object]tracked{},
+		byID: map[string]map[Object]struct{}{}, compared: map[Object]bool{}, prefetches: map[Object]*prefetch{},
+		first: make(chan struct{}), signals: make(chan struct{}, 1)}
 }
 
 // Handle sets the function that is called to requeue objects of a kind. f must not block and may be called when
@@ -98,12 +105,10 @@ func (w *Waker) Track(o Object, pending bool, ids ...core.ID) {
 
 // Wake requeues an object for a reason other than a change of its resources.
 func (w *Waker) Wake(o Object) {
-	w.mu.Lock()
-	requeue := w.handlers[o.Kind]
-	w.mu.Unlock()
-	if requeue != nil {
-		requeue(o)
-	}
+	w.requeue(func() []Object {
+		w.readDirectly(o)
+		return []Object{o}
+	})
 }
 
 // Forget stops tracking an object.
@@ -111,6 +116,8 @@ func (w *Waker) Forget(o Object) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.untrack(o)
+	w.dropPrefetch(o)
+	delete(w.compared, o)
 }
 
 func (w *Waker) untrack(o Object) {
@@ -134,9 +141,14 @@ func (w *Waker) Connected() (bool, error) {
 // current state.
 func (w *Waker) FirstConnected() <-chan struct{} { return w.first }
 
-// Start watches the change stream until ctx is canceled. It implements manager.Runnable.
+// Start watches the change stream and sends the batches until ctx is canceled. It implements manager.Runnable.
 func (w *Waker) Start(ctx context.Context) error {
-	_ = w.stream.Watch(ctx, w.onChange, client.WatchOptions{OnDisconnect: w.onDisconnect})
+	ctx, cancel := context.WithCancel(ctx)
+	var batches sync.WaitGroup
+	defer batches.Wait()
+	defer cancel()
+	batches.Go(func() { w.sendBatches(ctx) })
+	_ = w.server.Watch(ctx, w.onChange, client.WatchOptions{OnDisconnect: w.onDisconnect})
 	return nil // Watch returns only when ctx is canceled.
 }
 
@@ -144,28 +156,43 @@ func (w *Waker) Start(ctx context.Context) error {
 func (w *Waker) NeedLeaderElection() bool { return true }
 
 func (w *Waker) onChange(ch arm.Change) {
-	w.mu.Lock()
-	var objects []Object
-	if ch.Reset {
-		if !w.connected {
-			w.log.Info("watching the control plane for changes")
+	w.requeue(func() (objects []Object) {
+		if ch.Reset {
+			return w.reset()
 		}
-		w.connected, w.lastErr = true, nil
-		w.once.Do(func() { close(w.first) })
-		for _, pending := range []bool{true, false} {
-			for o, t := range w.objects {
-				if t.pending == pending {
-					objects = append(objects, o)
-				}
+		if id, err := core.ParseID(ch.ID); err == nil {
+			for o := range w.byID[id.Key()] {
+				w.readDirectly(o)
+				objects = append(objects, o)
 			}
 		}
-	} else if id, err := core.ParseID(ch.ID); err == nil {
-		for o := range w.byID[id.Key()] {
-			objects = append(objects, o)
+		return objects
+	})
+}
+
+// reset returns all objects, pending ones first. The caller holds the lock.
+func (w *Waker) reset() (objects []Object) {
+	if !w.connected {
+		w.log.Info("watching the control plane for changes")
+	}
+	w.connected, w.lastErr = true, nil
+	w.once.Do(func() { close(w.first) })
+	w.resetPrefetches()
+	for _, pending := range []bool{true, false} {
+		for o, t := range w.objects {
+			if t.pending == pending {
+				objects = append(objects, o)
+			}
 		}
 	}
-	calls := make([]func(), 0, len(objects))
-	for _, o := range objects {
+	return objects
+}
+
+// requeue calls choose under the lock, and then requeues the objects that it returns.
+func (w *Waker) requeue(choose func() []Object) {
+	w.mu.Lock()
+	var calls []func()
+	for _, o := range choose() {
 		if f := w.handlers[o.Kind]; f != nil {
 			calls = append(calls, func() { f(o) })
 		}

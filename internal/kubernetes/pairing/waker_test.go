@@ -30,6 +30,10 @@ func (s script) Watch(_ context.Context, f func(arm.Change), o client.WatchOptio
 	return context.Canceled
 }
 
+func (script) Prefetch(context.Context, [][]arm.BatchRead) ([]*client.Prefetched, error) {
+	return nil, errors.New("the script has no batches")
+}
+
 func TestWakerRequeuesObjectsThatTrackChange(t *testing.T) {
 	t.Parallel()
 	a, b := pairing.Object{Kind: "Recipe", Namespace: "n", Name: "a"}, pairing.Object{Kind: "Recipe", Namespace: "n", Name: "b"}

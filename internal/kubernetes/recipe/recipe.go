@@ -94,7 +94,7 @@ func Setup(mgr manager.Manager, o Options) error {
 	}
 	r := &reconciler{
 		Options: o,
-		cache:   mgr.GetClient(),
+		cache:   pairing.Guard(mgr.GetClient()),
 		live:    mgr.GetAPIReader(),
 		events:  mgr.GetEventRecorder(fieldManager),
 	}
@@ -234,6 +234,12 @@ func (r *reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 		return reconcile.Result{}, nil
 	}
 	r.Waker.Track(object, true, p.trackedIDs()...)
+	return r.Waker.Reconcile(ctx, object, p.plannedReads, func(ctx context.Context) (reconcile.Result, error) { return r.run(ctx, object, p) })
+}
+
+// run runs the steps of a pass and writes the status.
+func (r *reconciler) run(ctx context.Context, object pairing.Object, p *pass) (_ reconcile.Result, err error) {
+	recipe := p.recipe
 	for _, s := range stepsFor(recipe) {
 		if err = s.do(p, ctx); err != nil {
 			p.log.Debug("step stopped the reconcile", "step", s.name, "error", err)

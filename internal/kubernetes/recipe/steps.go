@@ -13,6 +13,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
@@ -103,6 +104,21 @@ func (p *pass) trackedIDs() []core.ID {
 	ref := reference(p.recipe, p.r.Cluster)
 	ids := append(ref.Candidates(), providerID(p.recipe.Spec.Type))
 	return append(ids, p.record.IDs(ref.ResourceID(p.recipe.Spec.Type, p.recipe.Name))...)
+}
+
+// plannedReads returns the requests that confirm a Ready Recipe, and none for a Recipe that is known to need work.
+func (p *pass) plannedReads() []arm.BatchRead {
+	spec, ref := p.recipe.Spec, reference(p.recipe, p.r.Cluster)
+	id := ref.ResourceID(spec.Type, p.recipe.Name)
+	if !p.wasReady() || p.record.Operation != nil || len(p.record.Previous) > 0 || id.IsZero() || radius.Provisioned(p.recipe) {
+		return nil
+	}
+	namespace := core.Namespace{Cluster: p.r.Cluster, Name: p.recipe.Namespace}
+	reads := append(ref.Reads(), client.TypeRead(spec.Type), client.GetRead(namespace, id, p.record.APIVersion))
+	if spec.SecretName != "" {
+		reads = append(reads, client.SecretsRead(namespace, id, p.record.APIVersion))
+	}
+	return reads
 }
 
 func hasFinalizer(r *radapp.Recipe) bool {
@@ -224,7 +240,7 @@ func (p *pass) applyResource(ctx context.Context) error {
 	p.record.Unverified = verified != p.record.LiveHash
 	out, err := p.r.runner.Apply(ctx, p.desired, &p.record)
 	p.outcome = out
-	p.reportDrift(out.Resource)
+	p.reportDrift(ctx, out.Resource)
 	if out.Diverged {
 		p.r.events.Eventf(p.recipe, nil, corev1.EventTypeWarning, "ResourceDiverged", "Provision",
 			"the resource changed while the controller was stopped, or a backup was restored; the recipe runs again to match the cluster")

@@ -1,0 +1,68 @@
+//go:build integration && slow
+
+package adoption
+
+import (
+	"fmt"
+	"net/http"
+	"path"
+	"strings"
+	"sync"
+	"testing"
+
+	appsv1 "k8s.io/api/apps/v1"
+	"k8s.io/utils/ptr"
+
+	"github.com/radial-project/radial/internal/testenv/wait"
+)
+
+func TestRestartSendsOneRequestFor20WorkloadsAndWritesNothing(t *testing.T) {
+	t.Parallel()
+	const workloads, recipes = 120, 24
+	s := start(t)
+	for i := range recipes {
+		r := s.recipe(fmt.Sprint("db-", i))
+		r.Spec.SecretName = r.Name
+		s.create(t, r)
+		s.awaitRecipe(t, r)
+	}
+	var all []*appsv1.Deployment
+	for i := range workloads {
+		d := s.deployment(connect("redis", fmt.Sprint("db-", i%recipes)))
+		d.Name, d.Spec.Replicas = fmt.Sprint("web-", i), ptr.To[int32](0)
+		d.Spec.Selector.MatchLabels["app"] = d.Name
+		s.create(t, d)
+		all = append(all, d)
+	}
+	for _, d := range all {
+		s.awaitReady(t, d)
+	}
+	s.stop()
+
+	// A reconcile reads its Secret after it has compared its object with the control plane.
+	var mu sync.Mutex
+	secrets := map[string]bool{}
+	s.onRequest = func(r *http.Request) {
+		mu.Lock()
+		defer mu.Unlock()
+		if strings.Contains(r.URL.Path, s.ns+"/secrets/") {
+			secrets[path.Base(r.URL.Path)] = true
+		}
+	}
+	requests := func() int { return s.server.Requests("GET", "") + s.server.Requests("POST", "") }
+	s.writes.reset()
+	before, writes := requests(), s.server.Writes()
+	s.startControllers(t)
+	wait.For(t, "every object is reconciled", func() error {
+		mu.Lock()
+		defer mu.Unlock()
+		return wait.Unless(len(secrets) == workloads+recipes, "%d Secrets were read", len(secrets))
+	})
+	s.stop()
+	if n := requests() - before; n > workloads/20 {
+		t.Errorf("the restart sent %d requests for %d workloads, want at most one for 20", n, workloads)
+	}
+	if n, sent := s.server.Writes()-writes, s.writes.matching(); n > 0 || len(sent) > 0 {
+		t.Errorf("the restart sent %d writes to the control plane, and to the cluster %q", n, sent)
+	}
+}
