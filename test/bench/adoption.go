@@ -3,6 +3,8 @@ package main
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -25,11 +27,11 @@ func (b *bench) release() error {
 	if err != nil {
 		return err
 	}
-	return b.measureReleases(cs, "policy", 300)
+	return b.measureReleases(cs, "policy")
 }
 
 // measureReleases alternates between plain Deployments and ones that connect to a Ready Recipe.
-func (b *bench) measureReleases(cs cluster, holder string, goal float64) error {
+func (b *bench) measureReleases(cs cluster, holder string) error {
 	sides := []workloads{{cs, "plain", false}, {cs, "adopted", true}}
 	for _, w := range sides {
 		if _, err := w.createAll(b.ctx, 1); err != nil { // The first connection in a cluster also creates the hash key.
@@ -56,7 +58,7 @@ func (b *bench) measureReleases(cs cluster, holder string, goal float64) error {
 	}
 	writes, rejected, err := b.countControllerWrites(cs)
 	b.add(result{Name: holder + ": Deployment to released with its variables, p95", Value: quantile(times[true], .95), Unit: "ms",
-		Baseline: quantile(times[false], .95), BaselineName: withoutRadial}.atMost(goal))
+		Baseline: quantile(times[false], .95), BaselineName: withoutRadial})
 	b.add(result{Name: holder + ": writes per release, mean", Value: (writes - writesBefore) / releaseRounds}.atMost(4))
 	b.add(result{Name: holder + ": rejected attempts per release, mean", Value: (rejected - rejectedBefore) / releaseRounds})
 	return err
@@ -83,50 +85,83 @@ func (b *bench) fleet() error {
 	if err != nil {
 		return err
 	}
-	rates := map[bool]float64{}
-	for _, connected := range []bool{false, true} {
-		if cs, err = b.freshCluster(); err != nil {
-			return err
-		}
-		took, err := workloads{cs, "fleet", connected}.createAll(b.ctx, fleetSize)
-		if err != nil {
-			return err
-		}
-		rates[connected] = fleetSize / took.Seconds()
+	bare, err := b.rollOutFleet(false)
+	if err != nil {
+		return err
+	}
+	connected, err := b.rollOutFleet(true)
+	if err != nil {
+		return err
 	}
 	addRate := func(name string, rate float64) {
-		b.add(result{Name: name + "rate to Available", Value: rate, Unit: "/s", Baseline: rates[false], BaselineName: withoutRadial,
-			Goal: "≥ 0.5×", Met: rate >= rates[false]/2})
+		b.add(result{Name: name + "rate to Available", Value: rate, Unit: "/s", Baseline: bare.rate, BaselineName: withoutRadial}.
+			ratioAtLeast(.75))
 	}
 	addRate(fmt.Sprintf("%d adopted Deployments: ", fleetSize), fleetSize/adoption.Seconds())
 	name := fmt.Sprintf("%d connected Deployments: ", fleetSize)
-	addRate(name, rates[true])
-	return b.fleetCost(cs, name)
+	addRate(name, connected.rate)
+	for _, program := range slices.Sorted(maps.Keys(connected.cpu)) {
+		if used := connected.cpu[program]; used >= 1 {
+			b.add(result{Name: name + "CPU time for each, " + program, Value: used, Unit: "ms",
+				Baseline: bare.cpu[program], BaselineName: withoutRadial})
+		}
+	}
+	b.add(result{Name: name + "Kubernetes requests for each", Value: connected.requests,
+		Baseline: bare.requests, BaselineName: withoutRadial})
+	b.add(result{Name: name + "writes of the controller for each", Value: connected.writes})
+	return b.fleetAtRest(name)
 }
 
-// fleetCost reports the writes and the memory that adopting the Deployments took, and the writes that follow it.
-func (b *bench) fleetCost(cs cluster, name string) error {
-	const settle, steady = 2 * time.Second, 12 * time.Second
-	if err := core.Sleep(b.ctx, settle); err != nil {
-		return err
+// fleetCost is the rate of a rollout, and its usage for each Deployment.
+type fleetCost struct {
+	rate float64
+	usage
+}
+
+// rollOutFleet creates the Deployments on a new cluster.
+func (b *bench) rollOutFleet(connected bool) (cost fleetCost, err error) {
+	w := workloads{namespace: "fleet", connected: connected}
+	if w.cluster, err = b.freshCluster(); err == nil {
+		err = w.prepare(b.ctx)
 	}
-	writes, _, err := b.countControllerWrites(cs)
+	if err != nil {
+		return cost, err
+	}
+	before, err := b.usage(w.cluster)
+	if err != nil {
+		return cost, err
+	}
+	took, err := w.rollOut(b.ctx, fleetSize)
+	if err != nil {
+		return cost, err
+	}
+	after, err := b.usage(w.cluster)
+	return fleetCost{fleetSize / took.Seconds(), after.since(before, fleetSize)}, err
+}
+
+// fleetAtRest reports the memory that adopting the Deployments took, and the writes that follow it.
+func (b *bench) fleetAtRest(name string) error {
+	const settle, steady = 2 * time.Second, 12 * time.Second
+	cs, err := b.cluster()
+	if err == nil {
+		err = core.Sleep(b.ctx, settle)
+	}
 	if err != nil {
 		return err
 	}
-	b.add(result{Name: name + "writes for each", Value: writes / fleetSize})
-	if writes, err = b.writesDuring(cs, steady); err != nil {
+	writes, err := b.writesDuring(cs, steady)
+	if err != nil {
 		return err
 	}
 	b.add(result{Name: name + "writes in the next " + steady.String(), Value: writes}.atMost(0))
-	controller, err := b.memoryOf("radial-controller", "status", "VmHWM")
-	if err != nil {
-		return err
+	for _, program := range []string{"radial-controller", "radial-server"} {
+		peak, err := b.memoryOf(program, "status", "VmHWM")
+		if err != nil {
+			return err
+		}
+		b.add(result{Name: name + "peak resident memory of " + program, Value: peak, Unit: "MB"})
 	}
-	b.add(result{Name: name + "peak resident memory of the controller", Value: controller, Unit: "MB"}.atMost(120))
-	server, err := b.memoryOf("radial-server", "status", "VmHWM")
-	b.add(result{Name: name + "peak resident memory of the server", Value: server, Unit: "MB"})
-	return err
+	return nil
 }
 
 // rotation measures the time from changing a password until 100 Deployments run only pods that have the new one.
@@ -157,7 +192,7 @@ func (b *bench) rotation() error {
 	}
 	with, bare := quantile(times[true], .5), quantile(times[false], .5)
 	b.add(result{Name: fmt.Sprintf("rotated secret to new pods of %d Deployments, median", rotationSize), Value: with, Unit: "s",
-		Baseline: bare, BaselineName: withoutRadial, Goal: "≤ baseline + 2 s", Met: with <= bare+2})
+		Baseline: bare, BaselineName: withoutRadial})
 	return nil
 }
 

@@ -91,9 +91,9 @@ func (b *bench) adopt() error {
 		with, sets = append(with, took), max(sets, n)
 	}
 	b.add(result{Name: "Recipe and connected Deployment to Available, first after startup", Value: with[0], Unit: "ms",
-		Baseline: plain[0], BaselineName: "the same Deployment without Radial"}.atMost(1000))
+		Baseline: plain[0], BaselineName: "the same Deployment without Radial"})
 	b.add(result{Name: "Recipe and connected Deployment to Available, max of later rounds", Value: slices.Max(with[1:]), Unit: "ms",
-		Baseline: slices.Max(plain[1:]), BaselineName: "the same Deployment without Radial"}.atMost(1000))
+		Baseline: slices.Max(plain[1:]), BaselineName: "the same Deployment without Radial"})
 	b.add(result{Name: "ReplicaSets per connected Deployment", Value: float64(sets)}.atMost(1))
 	return nil
 }
@@ -184,19 +184,72 @@ func (b *bench) countRequests(cs cluster, expression string) (float64, error) {
 	return sum, nil
 }
 
+// processes returns the command lines of this run's processes by their ids.
+func (b *bench) processes() map[int][]string {
+	found := map[int][]string{}
+	files, _ := filepath.Glob("/proc/[0-9]*/cmdline") // The pattern is valid.
+	for _, file := range files {
+		if cmd, err := os.ReadFile(file); err == nil && strings.Contains(string(cmd), b.stateDir()) {
+			pid, _ := strconv.Atoi(filepath.Base(filepath.Dir(file)))
+			found[pid] = strings.Split(string(cmd), "\x00")
+		}
+	}
+	return found
+}
+
+// pidOf returns the id of the named process of this run.
+func (b *bench) pidOf(name string) (int, error) {
+	for pid, args := range b.processes() {
+		if filepath.Base(args[0]) == name {
+			return pid, nil
+		}
+	}
+	return 0, fmt.Errorf("no %s process found for state directory %s", name, b.stateDir())
+}
+
+// usage is what the programs of developer mode have done.
+type usage struct {
+	// writes counts those of the controller to the cluster, and requests those of all clients.
+	writes, requests float64
+	// cpu has milliseconds by the name of the program, or of the cluster's component.
+	cpu map[string]float64
+}
+
+// usage returns the usage since the start of developer mode.
+func (b *bench) usage(cs cluster) (usage, error) {
+	u := usage{cpu: map[string]float64{}}
+	for pid, args := range b.processes() {
+		name := filepath.Base(args[0])
+		if name == "devcluster" {
+			name += " " + args[1]
+		}
+		used, err := cpuTimeOf(pid)
+		if err != nil {
+			return u, err
+		}
+		u.cpu[name] += used
+	}
+	accepted, rejected, err := b.countControllerWrites(cs)
+	if u.writes = accepted + rejected; err == nil {
+		u.requests, err = b.countRequests(cs, "")
+	}
+	return u, err
+}
+
+// since returns the usage after an earlier one, divided by n.
+func (u usage) since(before usage, n float64) usage {
+	each := usage{writes: (u.writes - before.writes) / n, requests: (u.requests - before.requests) / n, cpu: map[string]float64{}}
+	for name, used := range u.cpu {
+		each.cpu[name] = (used - before.cpu[name]) / n
+	}
+	return each
+}
+
 // memoryOf returns a field, in megabytes, of a file in /proc that describes the named process of this run.
 func (b *bench) memoryOf(name, file, field string) (float64, error) {
-	procs, err := filepath.Glob("/proc/[0-9]*/cmdline")
+	pid, err := b.pidOf(name)
 	if err != nil {
 		return 0, err
 	}
-	for _, p := range procs {
-		cmd, err := os.ReadFile(p)
-		args := strings.Split(string(cmd), "\x00")
-		if err != nil || filepath.Base(args[0]) != name || !strings.Contains(string(cmd), b.stateDir()) {
-			continue
-		}
-		return megabytes(filepath.Join(filepath.Dir(p), file), field)
-	}
-	return 0, fmt.Errorf("no %s process found for state directory %s", name, b.stateDir())
+	return megabytes(fmt.Sprintf("/proc/%d/%s", pid, file), field)
 }

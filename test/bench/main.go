@@ -11,7 +11,7 @@
 //   - types measures a manifest of 4,000 resource types.
 //   - adopt and idle measure the controller. idle runs before later parts add workloads that need time to settle.
 //   - template, deploy, stack, azure, cloud, terraform and helm measure the features of the same names.
-//   - release, fleet, rotation and webhook measure adopted Deployments, each on a new cluster.
+//   - release, fleet, restart, rotation and webhook measure adopted Deployments, each on a new cluster.
 //   - preview measures the preview of a recipe change, on a new cluster.
 //   - why measures radial why for each fault of test/why, on a new cluster.
 //   - topology measures the topology stream, on a new cluster.
@@ -87,7 +87,8 @@ func parts() []part {
 		{"adopt", (*bench).adopt}, {"idle", (*bench).idle}, {"template", (*bench).evaluate}, {"deploy", (*bench).deploy},
 		{"stack", (*bench).stack}, {"azure", (*bench).azure}, {"cloud", (*bench).cloud}, {"terraform", (*bench).terraform},
 		{"helm", (*bench).helm},
-		{"release", (*bench).release}, {"fleet", (*bench).fleet}, {"rotation", (*bench).rotation}, {"webhook", (*bench).webhook},
+		{"release", (*bench).release}, {"fleet", (*bench).fleet}, {"restart", (*bench).restart},
+		{"rotation", (*bench).rotation}, {"webhook", (*bench).webhook},
 		{"preview", (*bench).preview}, {"why", (*bench).explain}, {"topology", (*bench).topology}, {"firstuse", (*bench).firstUse},
 		{"drift", (*bench).drift},
 		{"gitops", (*bench).gitOps}, {"devstart", (*bench).devStart}, {"dashboard", (*bench).dashboard},

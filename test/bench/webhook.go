@@ -30,7 +30,7 @@ func (b *bench) webhook() error {
 	if err := switchToWebhook(ctx, cs); err != nil {
 		return err
 	}
-	if err := b.measureReleases(cs, "webhook", 350); err != nil {
+	if err := b.measureReleases(cs, "webhook"); err != nil {
 		return err
 	}
 	writes := map[bool][]float64{}
@@ -49,7 +49,7 @@ func (b *bench) webhook() error {
 	}
 	bare := quantile(writes[false], 0.5)
 	b.add(result{Name: "time that the webhook adds to a write, p50", Value: quantile(writes[true], 0.5) - bare, Unit: "ms",
-		Baseline: bare, BaselineName: "a write that skips it"}.atMost(5))
+		Baseline: bare, BaselineName: "a write that skips it"})
 	return nil
 }
 

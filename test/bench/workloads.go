@@ -92,6 +92,11 @@ func (w workloads) createAll(ctx context.Context, n int) (time.Duration, error) 
 	if err := w.prepare(ctx); err != nil {
 		return 0, err
 	}
+	return w.rollOut(ctx, n)
+}
+
+// rollOut is createAll in a prepared namespace.
+func (w workloads) rollOut(ctx context.Context, n int) (time.Duration, error) {
 	return w.timeUntil(ctx, n, atRevision(1), func() error {
 		return parallel(n, workloadClients, func(i int) error { return w.create(ctx, i) })
 	})
@@ -102,10 +107,7 @@ func (w workloads) adoptAll(ctx context.Context, n int) (time.Duration, error) {
 	if err := w.prepare(ctx); err != nil {
 		return 0, err
 	}
-	adopted := func(d *appsv1.Deployment) bool {
-		return atRevision(1)(d) && meta.IsStatusConditionTrue(radapp.ParseDeploymentStatus(d.Annotations).Conditions, radapp.ConditionReady)
-	}
-	return w.timeUntil(ctx, n, adopted, func() error {
+	return w.timeUntil(ctx, n, func(d *appsv1.Deployment) bool { return atRevision(1)(d) && isReady(d) }, func() error {
 		return parallel(n, workloadClients, func(i int) error {
 			d := w.deployment(i)
 			metav1.SetMetaDataAnnotation(&d.ObjectMeta, radapp.AnnotationEnabled, "true")
@@ -141,6 +143,11 @@ func (w workloads) timeUntil(ctx context.Context, n int, done func(*appsv1.Deplo
 		return 0, fmt.Errorf("%d of %d Deployments in namespace %s finished: %w", len(finished), n, w.namespace, err)
 	}
 	return time.Since(start), nil
+}
+
+// isReady reports whether the controller has reported a Deployment as Ready.
+func isReady(d *appsv1.Deployment) bool {
+	return meta.IsStatusConditionTrue(radapp.ParseDeploymentStatus(d.Annotations).Conditions, radapp.ConditionReady)
 }
 
 // released reports whether Kubernetes has started to roll out a Deployment that has its variables.

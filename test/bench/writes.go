@@ -84,8 +84,10 @@ func megabytes(path, name string) (float64, error) {
 }
 
 // cpuTime returns the CPU time that the process has used, in milliseconds.
-func (p *process) cpuTime() (float64, error) {
-	raw, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.PID()))
+func (p *process) cpuTime() (float64, error) { return cpuTimeOf(p.PID()) }
+
+func cpuTimeOf(pid int) (float64, error) {
+	raw, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
 		return 0, err
 	}
@@ -93,7 +95,7 @@ func (p *process) cpuTime() (float64, error) {
 	// which may contain spaces.
 	fields := strings.Fields(string(raw[bytes.LastIndexByte(raw, ')')+1:]))
 	if len(fields) < 13 {
-		return 0, fmt.Errorf("/proc/%d/stat has %d fields", p.PID(), len(fields))
+		return 0, fmt.Errorf("/proc/%d/stat has %d fields", pid, len(fields))
 	}
 	user, err1 := strconv.ParseFloat(fields[11], 64)
 	system, err2 := strconv.ParseFloat(fields[12], 64)
