@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"path"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -41,17 +42,18 @@ func TestRestartSendsOneRequestFor20WorkloadsAndWritesNothing(t *testing.T) {
 
 	// A reconcile reads its Secret after it has compared its object with the control plane.
 	var mu sync.Mutex
-	secrets := map[string]bool{}
+	secrets, requests := map[string]bool{}, 0
 	s.onRequest = func(r *http.Request) {
 		mu.Lock()
 		defer mu.Unlock()
-		if strings.Contains(r.URL.Path, s.ns+"/secrets/") {
+		if strings.HasSuffix(s.server.URL, "/"+r.URL.Host) {
+			requests++
+		} else if strings.Contains(r.URL.Path, s.ns+"/secrets/") {
 			secrets[path.Base(r.URL.Path)] = true
 		}
 	}
-	requests := func() int { return s.server.Requests("GET", "") + s.server.Requests("POST", "") }
 	s.writes.reset()
-	before, writes := requests(), s.server.Writes()
+	s.calls.reset()
 	s.startControllers(t)
 	wait.For(t, "every object is reconciled", func() error {
 		mu.Lock()
@@ -59,10 +61,10 @@ func TestRestartSendsOneRequestFor20WorkloadsAndWritesNothing(t *testing.T) {
 		return wait.Unless(len(secrets) == workloads+recipes, "%d Secrets were read", len(secrets))
 	})
 	s.stop()
-	if n := requests() - before; n > workloads/20 {
-		t.Errorf("the restart sent %d requests for %d workloads, want at most one for 20", n, workloads)
+	if requests == 0 || requests > workloads/20 {
+		t.Errorf("the restart sent %d requests for %d workloads, want at most one for 20", requests, workloads)
 	}
-	if n, sent := s.server.Writes()-writes, s.writes.matching(); n > 0 || len(sent) > 0 {
-		t.Errorf("the restart sent %d writes to the control plane, and to the cluster %q", n, sent)
+	if sent := slices.Concat(s.calls.matching("PUT /"), s.calls.matching("DELETE /"), s.writes.matching()); len(sent) > 0 {
+		t.Errorf("the restart sent the writes %q", sent)
 	}
 }

@@ -55,7 +55,7 @@ type system struct {
 	// writes records the controller's writes to the API server, and calls its requests to the control plane.
 	writes recorder
 	calls  recorder
-	// onRequest, if set before the controllers start, sees each of their requests to the API server.
+	// onRequest, if set before the controllers start, sees each of their requests to the API server and to the control plane.
 	onRequest func(*http.Request)
 	// now and deletionTimeout are settings of the controller.
 	now             func() time.Time
@@ -201,11 +201,12 @@ func (s *system) startControllers(t *testing.T, others ...string) {
 	config.Impersonate = rest.ImpersonationConfig{UserName: controllerUser, Groups: []string{
 		"system:serviceaccounts", "system:serviceaccounts:" + installation.Namespace, "system:authenticated"}}
 	onRequest := s.onRequest
+	if onRequest == nil {
+		onRequest = func(*http.Request) {}
+	}
 	config.Wrap(func(next http.RoundTripper) http.RoundTripper {
 		return s.writes.wrap(next, func(r *http.Request) bool {
-			if onRequest != nil {
-				onRequest(r)
-			}
+			onRequest(r)
 			return r.Method != http.MethodGet && !strings.Contains(r.URL.Path, "/events")
 		})
 	})
@@ -227,6 +228,7 @@ func (s *system) startControllers(t *testing.T, others ...string) {
 		t.Fatal(err)
 	}
 	api := client.New(s.server.URL, client.Options{Transport: s.calls.wrap(http.DefaultTransport, func(r *http.Request) bool {
+		onRequest(r)
 		return !strings.Contains(r.URL.Path, "/watch/changes")
 	})})
 	waker := pairing.NewWaker(api, log)
