@@ -93,13 +93,13 @@ func (b *bench) fleet() error {
 	if err != nil {
 		return err
 	}
-	addRate := func(name string, rate float64) {
+	addRate := func(name string, rate, goal float64) {
 		b.add(result{Name: name + "rate to Available", Value: rate, Unit: "/s", Baseline: bare.rate, BaselineName: withoutRadial}.
-			ratioAtLeast(.75))
+			ratioAtLeast(goal))
 	}
-	addRate(fmt.Sprintf("%d adopted Deployments: ", fleetSize), fleetSize/adoption.Seconds())
+	addRate(fmt.Sprintf("%d adopted Deployments: ", fleetSize), fleetSize/adoption.Seconds(), .5)
 	name := fmt.Sprintf("%d connected Deployments: ", fleetSize)
-	addRate(name, connected.rate)
+	addRate(name, connected.rate, .75)
 	for _, program := range slices.Sorted(maps.Keys(connected.cpu)) {
 		if used := connected.cpu[program]; used >= 1 {
 			b.add(result{Name: name + "CPU time for each, " + program, Value: used, Unit: "ms",

@@ -189,7 +189,8 @@ func (b *bench) processes() map[int][]string {
 	found := map[int][]string{}
 	files, _ := filepath.Glob("/proc/[0-9]*/cmdline") // The pattern is valid.
 	for _, file := range files {
-		if cmd, err := os.ReadFile(file); err == nil && strings.Contains(string(cmd), b.stateDir()) {
+		dir, _ := os.Readlink(filepath.Join(filepath.Dir(file), "cwd")) // The arguments of etcd have only relative paths.
+		if cmd, err := os.ReadFile(file); err == nil && strings.Contains(string(cmd)+dir, b.stateDir()) {
 			pid, _ := strconv.Atoi(filepath.Base(filepath.Dir(file)))
 			found[pid] = strings.Split(string(cmd), "\x00")
 		}
@@ -220,7 +221,7 @@ func (b *bench) usage(cs cluster) (usage, error) {
 	u := usage{cpu: map[string]float64{}}
 	for pid, args := range b.processes() {
 		name := filepath.Base(args[0])
-		if name == "devcluster" {
+		if name == "devcluster" && len(args) > 1 {
 			name += " " + args[1]
 		}
 		used, err := cpuTimeOf(pid)
