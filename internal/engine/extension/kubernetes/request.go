@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
+	utiljson "k8s.io/apimachinery/pkg/util/json"
 	"k8s.io/client-go/rest"
 )
 
@@ -88,13 +89,14 @@ func (c *Cluster) remove(ctx context.Context, a objectHandle, uid types.UID, ver
 	return o2, checkKind(o2, a.gvk.GroupKind())
 }
 
+// decode reads an answer in one pass, where the decoder of unstructured objects takes two. A list counts as a status.
 func decode(raw []byte) (*unstructured.Unstructured, error) {
-	o, _, err := unstructured.UnstructuredJSONScheme.Decode(raw, nil, nil)
-	if err != nil {
+	o := &unstructured.Unstructured{}
+	if err := utiljson.Unmarshal(raw, &o.Object); err != nil {
 		return nil, err
 	}
-	if u, ok := o.(*unstructured.Unstructured); ok {
-		return u, nil
+	if o.IsList() {
+		o.Object = map[string]any{"kind": "Status"}
 	}
-	return &unstructured.Unstructured{Object: map[string]any{"kind": "Status"}}, nil
+	return o, nil
 }
