@@ -27,7 +27,7 @@ const (
 	// pluginsDir is the program's plugin cache in a working directory. It has links to the providers that the server has cached,
 	// and receives the downloads. installedDir has links to the providers that the run uses.
 	pluginsDir   = "plugins"
-	installedDir = ".terraform/providers"
+	installedDir = dataDir + "/providers"
 	// providerPattern matches HOST/NAMESPACE/TYPE/VERSION/PLATFORM in both.
 	providerPattern = "*/*/*/*/*"
 	// A provider beyond these limits is not cached.
@@ -131,13 +131,19 @@ func (w *workspace) evictDamaged(ctx context.Context, linked []cachedProvider, l
 		if _, err := w.dir.Lstat(path.Join(installedDir, p.dir)); !initFailed && (err != nil || p.isIn(lock)) {
 			continue
 		}
-		files, _ := fs.Sub(w.cache.FS(), p.name())
-		if hash, _, _ := hashProvider(ctx, files); hash != p.hash && ctx.Err() == nil {
-			w.log(ctx, "the cached provider "+p.dir+" is damaged, so it is downloaded again")
-			_, evicted = w.cache.Remove(p.name()), true
-		}
+		evicted = w.evictIfDamaged(ctx, p) || evicted
 	}
 	return evicted
+}
+
+func (w *workspace) evictIfDamaged(ctx context.Context, p cachedProvider) bool {
+	files, _ := fs.Sub(w.cache.FS(), p.name())
+	if hash, _, _ := hashProvider(ctx, files); hash == p.hash || ctx.Err() != nil {
+		return false
+	}
+	w.log(ctx, "the cached provider "+p.dir+" is damaged, so it is downloaded again")
+	_ = w.cache.Remove(p.name()) // The next run finds the damage again.
+	return true
 }
 
 // cacheDownloads moves the providers that init has downloaded to the cache. A run does not depend on that.
@@ -160,10 +166,9 @@ func (w *workspace) cacheDownloads(ctx context.Context, lock []byte) {
 
 func (w *workspace) cacheDownload(ctx context.Context, dir string, lock []byte) error {
 	files, _ := fs.Sub(w.dir, path.Join(pluginsDir, dir))
-	hash, names, err := hashProvider(ctx, files)
-	p := cachedProvider{dir: dir, hash: hash}
-	if err != nil || !p.isIn(lock) {
-		return cmp.Or(err, errors.New("its checksum is not in the lock file"))
+	p, names, err := identifyProvider(ctx, dir, files, lock)
+	if err != nil {
+		return err
 	}
 	if _, err := fs.Stat(w.cache.FS(), p.name()); err == nil {
 		return nil // The run keeps its own copy, which has been verified.
@@ -175,6 +180,16 @@ func (w *workspace) cacheDownload(ctx context.Context, dir string, lock []byte) 
 		return err
 	}
 	return w.link(p)
+}
+
+// identifyProvider returns the cache entry for a provider's files, and their names. The lock file must have their checksum.
+func identifyProvider(ctx context.Context, dir string, files fs.FS, lock []byte) (cachedProvider, []string, error) {
+	hash, names, err := hashProvider(ctx, files)
+	p := cachedProvider{dir: dir, hash: hash}
+	if err != nil || !p.isIn(lock) {
+		return p, nil, cmp.Or(err, errors.New("its checksum is not in the lock file"))
+	}
+	return p, names, nil
 }
 
 // hashProvider returns the checksum and the names of a provider's files.
@@ -210,14 +225,52 @@ func hashProvider(ctx context.Context, files fs.FS) (hash string, names []string
 	return hash, names, err
 }
 
-// openCache opens the environment's cache, and returns the lines of the CLI configuration for it.
-func (w *workspace) openCache(installation string) (cli string, err error) {
+// cacheInstalled returns the path of an installed provider in the cache. It adds one that init has unpacked into the working
+// directory, as it does with the archives of a filesystem mirror.
+func (w *workspace) cacheInstalled(ctx context.Context, dir string, lock []byte) (string, error) {
+	if err := w.openCache(); err != nil {
+		return "", err
+	}
+	entries, err := fs.ReadDir(w.cache.FS(), ".")
+	if err != nil {
+		return "", err
+	}
+	linked, _ := w.dir.ReadLink(path.Join(pluginsDir, dir))
+	for _, entry := range entries {
+		p, ok := parseCachedProvider(entry.Name())
+		if !ok || p.dir != dir || !p.isIn(lock) {
+			continue
+		}
+		// init has verified the entry if it was offered to it.
+		if location := w.cache.Path(p.name()); linked == location || w.cache.Repair(p.name()) == nil && !w.evictIfDamaged(ctx, p) {
+			return location, ctx.Err()
+		}
+	}
+	files, _ := fs.Sub(w.dir, path.Join(installedDir, dir))
+	p, names, err := identifyProvider(ctx, dir, files, lock)
+	if err == nil {
+		err = w.cache.Add(p.name(), files, names)
+	}
+	return w.cache.Path(p.name()), err
+}
+
+// openCache opens the environment's cache, unless it is open.
+func (w *workspace) openCache() (err error) {
+	if w.cache != nil {
+		return nil
+	}
+	installation, _ := providerInstallation(w.driver.o.Mirror, w.Settings.Installation)
 	environment := w.Environment
 	if created := w.state.Authority().Record().Created; !created.IsZero() { // A later environment of this name may be another tenant's.
 		environment += "@" + created.UTC().Format(time.RFC3339Nano)
 	}
 	w.cache, err = sandbox.OpenCache(w.driver.o.Dir, cacheName(environment, installation))
+	return err
+}
+
+// cacheSettings returns the lines of the CLI configuration for the cache.
+func (w *workspace) cacheSettings() string {
 	// Without the second setting, the cache is ignored for every provider that no lock file names.
 	return fmt.Sprintf("plugin_cache_dir = %q\nplugin_cache_may_break_dependency_lock_file = %t\n",
-		w.dir.Path(pluginsDir), w.trustsCache()), err
+		w.dir.Path(pluginsDir), w.trustsCache())
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/engine/recipe/terraform/tfstate"
 	"github.com/radial-project/radial/internal/platform/sandbox"
 )
 
@@ -63,7 +64,8 @@ func (w *workspace) run(ctx context.Context, code core.Code, args ...string) err
 		w.collectState(ctx, err)
 	}
 	if err != nil || len(events.warnings) > 0 {
-		redactState(ctx, w.state.State())
+		state, _ := tfstate.Parse(w.state.State()) // There may be none.
+		redactState(ctx, state)
 	}
 	for _, warning := range events.warnings {
 		w.warnings = append(w.warnings, w.clean(ctx, warning))

@@ -105,23 +105,36 @@ func New(o Options) *Driver {
 	return d
 }
 
-// load reads the environment's settings and fetches the module with them.
-func (d *Driver) load(ctx context.Context, def recipe.Definition) (m *module.Module, settings recipeconfig.Terraform, err error) {
+// settings reads the environment's settings, unless the driver is disabled.
+func (d *Driver) settings(ctx context.Context, def recipe.Definition) (recipeconfig.Terraform, error) {
 	if d.o.Disabled != "" {
-		return nil, settings, core.Errorf(core.CodeRecipeInvalid, "%s", d.o.Disabled)
+		return recipeconfig.Terraform{}, core.Errorf(core.CodeRecipeInvalid, "%s", d.o.Disabled)
 	}
-	if settings, err = def.Authority.Settings().Terraform(ctx); err != nil {
-		return nil, settings, err
-	}
-	m, err = d.modules.Fetch(ctx, module.Request{
+	return def.Authority.Settings().Terraform(ctx)
+}
+
+func (d *Driver) fetch(ctx context.Context, def recipe.Definition, settings recipeconfig.Terraform) (*module.Module, error) {
+	return d.modules.Fetch(ctx, module.Request{
 		Address: def.Path, Version: def.Version, PlainHTTP: def.PlainHTTP, Settings: settings, Access: def.Authority.Settings(),
 	})
-	return m, settings, err
+}
+
+// load fetches a module with the environment's settings.
+func (d *Driver) load(ctx context.Context, def recipe.Definition) (*module.Module, error) {
+	settings, err := d.settings(ctx, def)
+	if err != nil {
+		return nil, err
+	}
+	return d.fetch(ctx, def, settings)
 }
 
 // prepare returns the job for a run, without its state.
 func (d *Driver) prepare(ctx context.Context, run recipe.Run) (*job, error) {
-	m, settings, err := d.load(ctx, run.Definition)
+	settings, err := d.settings(ctx, run.Definition)
+	if err != nil {
+		return nil, err
+	}
+	m, err := d.fetchShared(ctx, run, settings)
 	if err != nil {
 		return nil, err
 	}
@@ -173,13 +186,18 @@ func (d *Driver) Execute(ctx context.Context, run recipe.Run) (recipe.Result, er
 	if err != nil {
 		return recipe.Result{}, err
 	}
-	result, err := readResult(j.state.State(), j.module, run.Definition)
+	state, err := tfstate.Parse(j.state.State())
+	if err != nil {
+		return recipe.Result{}, core.Errorf(core.CodeRecipeOutputs, "%s wrote no readable state", j.Recipe)
+	}
+	result, err := readResult(outputValues(state), j.module, run.Definition)
 	if err != nil {
 		return recipe.Result{}, err
 	}
-	redactState(ctx, j.state.State())
+	redactState(ctx, state)
 	isSecret := func(text string) bool { return redact.Text(ctx, text) != text }
-	result.Resources = append(result.Resources, tfstate.CloudResources(j.state.State(), isSecret)...)
+	result.Resources = append(result.Resources, state.CloudResources(isSecret)...)
+	result.AzureResources = recipe.Outermost(state.AzureResources())
 	result.Outputs, result.Warnings = inventory, slices.Concat(result.Warnings, j.module.Warnings, warnings)
 	result.Definition, result.StateLoss = run.Definition, j.state.Loss()
 	result.Definition.Digest = j.module.Digest
@@ -253,7 +271,7 @@ func (d *Driver) Delete(ctx context.Context, q recipe.Deletion) error {
 
 // Parameters implements [recipe.Driver]. It omits the variable for the recipe's context.
 func (d *Driver) Parameters(ctx context.Context, def recipe.Definition) (map[string]json.RawMessage, error) {
-	m, _, err := d.load(ctx, def)
+	m, err := d.load(ctx, def)
 	if err != nil {
 		return nil, err
 	}
@@ -271,7 +289,7 @@ func (d *Driver) Parameters(ctx context.Context, def recipe.Definition) (map[str
 
 // Digest implements [recipe.Digester].
 func (d *Driver) Digest(ctx context.Context, def recipe.Definition) (string, error) {
-	m, _, err := d.load(ctx, def)
+	m, err := d.load(ctx, def)
 	if err != nil {
 		return "", err
 	}

@@ -91,22 +91,25 @@ func (j *job) watchResult(outputs object, def recipe.Definition) {
 	}
 }
 
-// readResult converts the outputs in a state to the recipe's result.
-func readResult(state []byte, m *module.Module, def recipe.Definition) (recipe.Result, error) {
-	var s struct {
-		Outputs map[string]struct {
-			Value any `json:"value"`
-		} `json:"outputs"`
+// outputValues decodes the outputs in a state.
+func outputValues(state tfstate.Content) object {
+	values := object{}
+	for name, output := range state.Outputs {
+		var value any
+		_ = document.Unmarshal(output.Value, &value) // It is valid JSON, or missing.
+		values[name] = value
 	}
-	if document.Unmarshal(state, &s) != nil {
-		return recipe.Result{}, core.Errorf(core.CodeRecipeOutputs, "recipe %q (%s) wrote no readable state", def.Name, def.Path)
-	}
-	derived, _ := s.Outputs[derivedOutput].Value.(object)
+	return values
+}
+
+// readResult converts the values of the root's outputs to the recipe's result.
+func readResult(root object, m *module.Module, def recipe.Definition) (recipe.Result, error) {
+	derived, _ := root[derivedOutput].(object)
 	fieldsByOutput, _ := derived[derivedFields].(object)
 	var outputs []recipe.OutputValue
 	for _, name := range slices.Sorted(maps.Keys(m.Outputs)) {
 		o := recipe.OutputValue{
-			Name: name, Value: s.Outputs[name].Value, Secure: m.Outputs[name] || derived[name] == true, Fields: map[string]bool{},
+			Name: name, Value: root[name], Secure: m.Outputs[name] || derived[name] == true, Fields: map[string]bool{},
 		}
 		fields, _ := fieldsByOutput[name].(object)
 		for path, secret := range fields {
@@ -117,12 +120,11 @@ func readResult(state []byte, m *module.Module, def recipe.Definition) (recipe.R
 		outputs = append(outputs, o)
 	}
 	result, err := recipe.ResultFromOutputs(outputs, def)
-	result.AzureResources = recipe.Outermost(tfstate.AzureResources(state))
 	name := resultName(m, def)
 	if err != nil || name == "" {
 		return result, err
 	}
-	returned, _ := s.Outputs[name].Value.(object)
+	returned, _ := root[name].(object)
 	if values, _ := returned["values"].(object); derived[derivedWhole] == true && len(values) > 0 {
 		result.Warnings = append(result.Warnings, fmt.Sprintf(wholeWarning, name))
 	}
@@ -133,17 +135,17 @@ func readResult(state []byte, m *module.Module, def recipe.Definition) (recipe.R
 	return result, nil
 }
 
-// plannedResult is like readResult for the values of a plan's outputs.
+// plannedResult is like readResult for the values of a plan's outputs. It first gives them the types of decoded JSON.
 func plannedResult(values object, m *module.Module, def recipe.Definition) (recipe.Result, error) {
-	outputs := object{}
-	for name, v := range values {
-		outputs[name] = object{"value": v}
+	var root object
+	encoded, err := json.Marshal(values)
+	if err == nil {
+		err = document.Unmarshal(encoded, &root)
 	}
-	state, err := json.Marshal(object{"outputs": outputs})
 	if err != nil {
 		return recipe.Result{}, err
 	}
-	return readResult(state, m, def)
+	return readResult(root, m, def)
 }
 
 // unknownValue stands for a value that only the apply computes.

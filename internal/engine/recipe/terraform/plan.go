@@ -75,7 +75,7 @@ func (d *Driver) plan(ctx context.Context, run recipe.Run) (j *job, plan []byte,
 	if j, err = d.prepare(ctx, run); err != nil {
 		return nil, nil, err
 	}
-	j.readOnly = true
+	j.readOnly, j.batch = true, run.Batch()
 	if j.state, err = d.o.State.OpenReadOnly(ctx, run); err != nil {
 		return nil, nil, err
 	}

@@ -10,7 +10,7 @@ import (
 
 // ResultNames implements [recipe.ResultNamer].
 func (d *Driver) ResultNames(ctx context.Context, def recipe.Definition) (recipe.ResultNames, error) {
-	m, _, err := d.load(ctx, def)
+	m, err := d.load(ctx, def)
 	if err != nil {
 		return recipe.ResultNames{}, err
 	}

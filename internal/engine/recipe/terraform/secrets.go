@@ -11,6 +11,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/engine/recipe/terraform/tfstate"
 )
 
 // markSecrets returns the arguments of the module block with the known secrets marked as sensitive, so that the program follows
@@ -89,20 +90,15 @@ func (j *job) findSecrets(ctx context.Context, inputs object) {
 
 // redactState registers the sensitive attributes in a state, such as generated passwords, which a provider's error
 // may quote.
-func redactState(ctx context.Context, state []byte) {
-	var s struct {
-		Resources []struct {
-			Instances []struct {
-				Attributes any
-				Paths      [][]struct{ Value any } `json:"sensitive_attributes"`
-			}
-		}
-	}
-	_ = json.Unmarshal(state, &s)
-	for _, resource := range s.Resources {
+func redactState(ctx context.Context, state tfstate.Content) {
+	for _, resource := range state.Resources {
 		for _, instance := range resource.Instances {
-			for _, path := range instance.Paths {
-				v := instance.Attributes
+			var attributes any
+			if len(instance.SensitivePaths) > 0 {
+				_ = json.Unmarshal(instance.Attributes, &attributes) // They are valid JSON, or missing.
+			}
+			for _, path := range instance.SensitivePaths {
+				v := attributes
 				for _, step := range path {
 					v = child(v, step.Value)
 				}

@@ -70,6 +70,8 @@ type job struct {
 	progress func(string)
 	state    *tfstate.Session
 	readOnly bool
+	// batch is shared by the plans of one change. It may be nil.
+	batch *extension.RunCache
 }
 
 // workspace is the working directory and the loopback server of a job.
@@ -77,7 +79,7 @@ type workspace struct {
 	*job
 	driver *Driver
 	dir    *sandbox.Dir
-	// cache is nil if all providers come from the filesystem mirror.
+	// cache is nil if the run takes all providers from the filesystem mirror.
 	cache *sandbox.Cache
 	// url ends in token. Kubernetes clients send no credentials without TLS, so the path authenticates requests.
 	url, token string
@@ -127,7 +129,13 @@ func (d *Driver) inWorkspace(ctx context.Context, j *job, use func(*workspace) e
 	if err := w.writeFiles(); err != nil {
 		return dirError(err)
 	}
-	if err := w.init(ctx); err != nil {
+	state, _ := tfstate.Parse(w.state.State()) // The program reports an unreadable state.
+	if redactState(ctx, state); w.readOnly {
+		err = w.initForPlan(ctx, state)
+	} else {
+		err = w.init(ctx)
+	}
+	if err != nil {
 		return err
 	}
 	if err := w.completeRoot(ctx); err != nil {
@@ -200,11 +208,10 @@ func (w *workspace) writeFiles() (err error) {
 	installation, downloads := providerInstallation(w.driver.o.Mirror, w.Settings.Installation)
 	cli := installation + w.Settings.CredentialBlocks()
 	if downloads {
-		lines, err := w.openCache(installation)
-		if err != nil {
+		if err := w.openCache(); err != nil {
 			return err
 		}
-		cli += lines
+		cli += w.cacheSettings()
 	}
 	files := map[string][]byte{cliConfigFile: []byte(cli), kubeconfigFile: fmt.Appendf(nil, kubeconfigFormat, w.url, w.scope.Namespace)}
 	if w.module == nil {
@@ -247,7 +254,6 @@ func providerInstallation(mirror string, i recipeconfig.Installation) (block str
 // init installs the providers and the modules that the recipe calls.
 func (w *workspace) init(ctx context.Context) error {
 	w.log(ctx, "initializing "+w.Recipe)
-	redactState(ctx, w.state.State())
 	if w.cache != nil {
 		return w.initWithCache(ctx)
 	}

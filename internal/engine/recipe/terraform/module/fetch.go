@@ -141,7 +141,7 @@ func (f *Fetcher) cached(key [sha256.Size]byte) *Module {
 func (f *Fetcher) remember(key [sha256.Size]byte, m *Module) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	size := m.tree.size + 1024*int64(len(m.tree.files))
+	size := m.Size()
 	if f.size += size; f.size > cacheBytes {
 		clear(f.cache)
 		f.size = size

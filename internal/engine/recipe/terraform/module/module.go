@@ -42,6 +42,8 @@ type Module struct {
 	Warnings []string
 	// calls holds the sources of the modules that it calls. A source that is computed is empty.
 	calls []string
+	// computesSources is true if the source or the version of a module or of a provider is not a constant.
+	computesSources bool
 	// ephemeral names the ephemeral outputs.
 	ephemeral []string
 	// objects says for each output whether its value is written as an object with constant keys.
@@ -142,6 +144,8 @@ func (m *Module) readFile(name string, data []byte) error {
 			if source := attribute(block.Body, "source"); source != nil {
 				m.calls = append(m.calls, text(source))
 			}
+			m.noteSource(attribute(block.Body, "source"))
+			m.noteSource(attribute(block.Body, "version"))
 		case "variable":
 			m.readVariable(block.Labels[0], block.Body, data)
 		case "output":
@@ -257,13 +261,18 @@ func (m *Module) readSettings(fileName string, body hcl.Body) {
 		entries, _ := block.Body.JustAttributes()
 		for name, entry := range entries {
 			p := Provider{Version: text(entry.Expr)}
-			fields, _ := hcl.ExprMap(entry.Expr)
+			fields, problems := hcl.ExprMap(entry.Expr)
+			if problems.HasErrors() {
+				m.noteSource(entry.Expr)
+			}
 			for _, field := range fields {
 				switch text(field.Key) {
 				case "source":
 					p.Source = text(field.Value)
+					m.noteSource(field.Value)
 				case "version":
 					p.Version = text(field.Value)
+					m.noteSource(field.Value)
 				case "configuration_aliases":
 					p.Aliases = aliases(field.Value)
 				}
@@ -272,6 +281,16 @@ func (m *Module) readSettings(fileName string, body hcl.Body) {
 		}
 	}
 }
+
+// noteSource records whether a source or a version, which may be nil, is computed. In JSON, a template looks like a constant.
+func (m *Module) noteSource(e hcl.Expression) {
+	if value := text(e); e != nil && (value == "" || strings.Contains(value, "${") || strings.Contains(value, "%{")) {
+		m.computesSources = true
+	}
+}
+
+// Size estimates the bytes of memory that the module holds.
+func (m *Module) Size() int64 { return m.tree.size + 1024*int64(len(m.tree.files)) }
 
 // IsObject reports whether an output is written as an object with constant keys, which only a declaration makes sensitive as a whole.
 func (m *Module) IsObject(output string) bool { return m.objects[output] }

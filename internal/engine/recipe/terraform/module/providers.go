@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/hashicorp/hcl/v2/hclsyntax"
+
 	"github.com/radial-project/radial/internal/core/lazyregexp"
 )
 
@@ -56,19 +57,28 @@ func (p Program) adaptLock(lock []byte) (_ []byte, unverified []string, _ error)
 
 var lockHashes = lazyregexp.New(`\bhashes\s*=\s*\[[^\]]*\]`)
 
+// WithoutChecksums returns a lock file that pins only versions. It returns an invalid one unchanged.
+func WithoutChecksums(lock []byte) []byte {
+	f, err := parse(LockFile, lock)
+	if err != nil {
+		return lock
+	}
+	lock = slices.Clone(lock)
+	for _, block := range slices.Backward(f.Body.(*hclsyntax.Body).Blocks) {
+		if hashes := block.Body.Attributes["hashes"]; hashes != nil && block.Type == "provider" {
+			lock = slices.Delete(lock, hashes.SrcRange.Start.Byte, hashes.SrcRange.End.Byte)
+		}
+	}
+	return lock
+}
+
 // LocalNames returns the names under which the modules in an initialized working directory require providers, by the
 // provider's full address. It skips the files that it cannot read.
 func (p Program) LocalNames(dir fs.FS) map[string][]string {
-	var manifest struct{ Modules []struct{ Key, Dir string } }
-	data, _ := fs.ReadFile(dir, ".terraform/modules/modules.json")
-	_ = json.Unmarshal(data, &manifest)
-	names, seen := map[string][]string{}, map[string]bool{}
-	for _, installed := range manifest.Modules {
-		if installed.Key == "" || seen[installed.Dir] { // The root module has no key.
-			continue
-		}
-		seen[installed.Dir] = true
-		for name, required := range p.readInstalled(dir, path.Clean(installed.Dir)).Providers {
+	names := map[string][]string{}
+	for _, installed := range installedModules(dir) {
+		m, _ := p.readInstalled(dir, installed)
+		for name, required := range m.Providers {
 			source := p.Source(name, required)
 			names[source] = append(names[source], name)
 			slices.Sort(names[source])
@@ -77,17 +87,44 @@ func (p Program) LocalNames(dir fs.FS) map[string][]string {
 	return names
 }
 
-func (p Program) readInstalled(dir fs.FS, name string) *Module {
+// HasConstantSources reports whether the modules in an initialized working directory are known to name their modules and
+// providers with constants. Otherwise the inputs of a run can decide what init installs.
+func (p Program) HasConstantSources(dir fs.FS) bool {
+	all := installedModules(dir)
+	return len(all) > 0 && !slices.ContainsFunc(all, func(installed string) bool {
+		m, complete := p.readInstalled(dir, installed)
+		return !complete || m.computesSources
+	})
+}
+
+// installedModules returns the directories of the modules that the root of an initialized working directory calls, at any depth.
+func installedModules(dir fs.FS) (names []string) {
+	var manifest struct{ Modules []struct{ Key, Dir string } }
+	data, _ := fs.ReadFile(dir, ".terraform/modules/modules.json")
+	_ = json.Unmarshal(data, &manifest)
+	for _, installed := range manifest.Modules {
+		if installed.Key != "" { // The root module has no key.
+			names = append(names, path.Clean(installed.Dir))
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// readInstalled reads the declarations of a module, and reports whether it could read all its files.
+func (p Program) readInstalled(dir fs.FS, name string) (m *Module, complete bool) {
 	m, files := newModule(nil), map[string]file{}
-	entries, _ := fs.ReadDir(dir, name)
+	entries, err := fs.ReadDir(dir, name)
 	for _, entry := range entries {
 		files[entry.Name()] = file{}
 	}
+	complete = err == nil
 	for _, base := range p.configurations(files)["."] {
-		if info, err := fs.Stat(dir, path.Join(name, base)); err == nil && info.Mode().IsRegular() && info.Size() <= maxFileBytes {
-			data, _ := fs.ReadFile(dir, path.Join(name, base))
-			_ = m.readFile(base, data)
+		if info, err := fs.Stat(dir, path.Join(name, base)); err != nil || !info.Mode().IsRegular() || info.Size() > maxFileBytes {
+			complete = false
+		} else if data, err := fs.ReadFile(dir, path.Join(name, base)); err != nil || m.readFile(base, data) != nil {
+			complete = false
 		}
 	}
-	return m
+	return m, complete
 }

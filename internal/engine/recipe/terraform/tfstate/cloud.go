@@ -5,39 +5,36 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
-// These limit the number and the length of the IDs that [CloudResources] returns.
+// These limit the number and the length of the IDs that [Content.CloudResources] returns.
 const maxCloudResources, maxCloudID = 1000, 1024
 
 // cloudAttributes are the attributes of a resource that identify it in a cloud.
 type cloudAttributes struct{ ID, Name, ARN, Project string }
 
-// eachManaged calls f for every instance that a state's module manages.
-func eachManaged(state []byte, f func(resourceType string, a cloudAttributes)) {
-	var s struct {
-		Resources []struct {
-			Mode, Type string
-			Instances  []struct{ Attributes cloudAttributes }
+// eachManaged calls f for every instance that a state's module manages with one of the providers.
+func (c Content) eachManaged(providers []string, f func(resourceType string, a cloudAttributes)) {
+	for _, r := range c.Resources {
+		if provider, _, _ := strings.Cut(r.Type, "_"); r.Mode != "managed" || !slices.Contains(providers, provider) {
+			continue
 		}
-	}
-	_ = json.Unmarshal(state, &s) // An attribute of another type is skipped.
-	for _, r := range s.Resources {
 		for _, i := range r.Instances {
-			if r.Mode == "managed" {
-				f(r.Type, i.Attributes)
-			}
+			var a cloudAttributes
+			_ = json.Unmarshal(i.Attributes, &a) // An attribute of another type is skipped.
+			f(r.Type, a)
 		}
 	}
 }
 
 // AzureResources returns the IDs of the Azure resources that a state's module has created. It omits the resources that only
 // change or attach something, whose ID is that of a resource that somebody else has made.
-func AzureResources(state []byte) (ids []string) {
-	eachManaged(state, func(resourceType string, a cloudAttributes) {
+func (c Content) AzureResources() (ids []string) {
+	c.eachManaged([]string{"azurerm", "azapi"}, func(resourceType string, a cloudAttributes) {
 		if isAzureResource(resourceType, a) {
 			ids = append(ids, a.ID)
 		}
@@ -52,8 +49,8 @@ func isAzureResource(resourceType string, a cloudAttributes) bool {
 
 // CloudResources returns IDs for what a state's module manages in Azure, AWS and Google Cloud, so that graphs can show it. Those
 // of AWS have the form that Radius uses. It omits a resource if isSecret reports one of the attributes that name it.
-func CloudResources(state []byte, isSecret func(string) bool) (ids []string) {
-	eachManaged(state, func(resourceType string, a cloudAttributes) {
+func (c Content) CloudResources(isSecret func(string) bool) (ids []string) {
+	c.eachManaged([]string{"azurerm", "azapi", "aws", "google"}, func(resourceType string, a cloudAttributes) {
 		id := cloudID(resourceType, a)
 		if _, err := extension.ParsePublicID(id); err == nil && len(ids) < maxCloudResources && len(id) <= maxCloudID &&
 			!isSecret(a.ID) && !isSecret(a.Name) && !isSecret(a.ARN) && !isSecret(a.Project) {

@@ -7,13 +7,13 @@ import (
 )
 
 func TestAzureResourcesAreOnlyThoseThatTheModuleCreated(t *testing.T) {
-	got := AzureResources([]byte(`{"resources":[
+	got := parsed(t, `{"resources":[
 		{"mode":"managed","type":"random_integer","instances":[{"attributes":{"id":1}}]},
 		{"mode":"managed","type":"azurerm_storage_account","instances":[{"attributes":{"id":"/s/made","name":"made"}}]},
 		{"mode":"managed","type":"azapi_resource","instances":[{"attributes":{"id":"/s/generic","name":"generic"}}]},
 		{"mode":"data","type":"azurerm_storage_account","instances":[{"attributes":{"id":"/s/read","name":"read"}}]},
 		{"mode":"managed","type":"azapi_update_resource","instances":[{"attributes":{"id":"/s/changed","name":"changed"}}]},
-		{"mode":"managed","type":"azurerm_storage_account_network_rules","instances":[{"attributes":{"id":"/s/attached"}}]}]}`))
+		{"mode":"managed","type":"azurerm_storage_account_network_rules","instances":[{"attributes":{"id":"/s/attached"}}]}]}`).AzureResources()
 	if want := []string{"/s/made", "/s/generic"}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
@@ -37,7 +37,7 @@ func TestCloudResourcesAreListedWithoutSecrets(t *testing.T) {
 		"/planes/gcp/gcp/projects/acme/providers/Terraform.Google/google_storage_bucket/logs",
 		"/subscriptions/1/resourceGroups/shop",
 	}
-	if got := CloudResources([]byte(state), func(s string) bool { return strings.Contains(s, "hunter2") }); !slices.Equal(got, want) {
+	if got := parsed(t, state).CloudResources(func(s string) bool { return strings.Contains(s, "hunter2") }); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
