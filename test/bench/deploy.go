@@ -4,6 +4,8 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"strconv"
+	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -42,8 +44,9 @@ func deployTemplate(ns string, changed int) []byte {
 // deployStep is one timed step of a round, with its results from all rounds.
 type deployStep struct {
 	run func(ns string) error
-	// times are in milliseconds. requests is the most requests for ConfigMaps that the API server received in a round.
-	times    []float64
+	// times and the API server's CPU times are in milliseconds.
+	times, cpu []float64
+	// requests is the most requests for ConfigMaps that the API server received in a round.
 	requests float64
 }
 
@@ -55,8 +58,8 @@ func (s *deployStep) beside(name string, baseline *deployStep, baselineName stri
 
 // deploy measures a template of 800 ConfigMaps: its deployment and an unchanged redeployment, by the engine alone and
 // through the server, and its preview. The baseline of a deployment is a plain client that applies the objects with the
-// same concurrency. The baseline of a preview is the deployment that creates them. The three sides alternate and use
-// separate namespaces.
+// same concurrency. The baseline of a preview is the deployment that creates them. A preview of new objects needs a
+// dry run for each, so the plain client's dry runs are its floor. The three sides alternate and use separate namespaces.
 func (b *bench) deploy() error {
 	cs, err := b.cluster()
 	if err != nil {
@@ -67,18 +70,19 @@ func (b *bench) deploy() error {
 		return err
 	}
 	api := client.New(url, client.Options{})
-	bare, engine := func(ns string) error { return applyAll(b.ctx, cs.dynamic, ns) }, b.deployInProcess(cs)
+	bare, engine := func(ns string) error { return applyAll(b.ctx, cs.dynamic, ns, nil) }, b.deployInProcess(cs)
 	server := func(ns string) error { return b.deployThroughServer(api, ns) }
 	preview := func(changed int, kind string, count int) *deployStep {
 		return &deployStep{run: func(ns string) error { return b.previewDeployment(api, ns, changed, kind, count) }}
 	}
 	applied, reapplied := &deployStep{run: bare}, &deployStep{run: bare}
+	dryRuns := &deployStep{run: func(ns string) error { return applyAll(b.ctx, cs.dynamic, ns, []string{metav1.DryRunAll}) }}
 	created, kept := &deployStep{run: engine}, &deployStep{run: engine}
 	served, servedAgain := &deployStep{run: server}, &deployStep{run: server}
 	allNew, same := preview(0, "Create", deployCount), preview(0, "NoChange", deployCount)
 	some := preview(deployChanged, "Modify", deployChanged)
 	for round := range deployRounds {
-		for side, steps := range [][]*deployStep{{applied, reapplied}, {created, kept}, {allNew, served, same, some, servedAgain}} {
+		for side, steps := range [][]*deployStep{{dryRuns, applied, reapplied}, {created, kept}, {allNew, served, same, some, servedAgain}} {
 			if err := b.timeSteps(cs, fmt.Sprintf("deploy-%d-%d", round, side), steps); err != nil {
 				return err
 			}
@@ -92,6 +96,9 @@ func (b *bench) deploy() error {
 	b.add(same.beside(fmt.Sprintf("preview of %d unchanged ConfigMaps", deployCount), served, deployment).ratioAtMost(0.3))
 	b.add(some.beside(fmt.Sprintf("preview with %d of them changed", deployChanged), served, deployment).ratioAtMost(0.3))
 	b.add(allNew.beside("preview before any of them exists", served, deployment).ratioAtMost(0.3))
+	b.add(dryRuns.beside("its floor: direct dry runs of them", served, deployment))
+	b.add(result{Name: "API server's CPU time for that preview, median", Value: quantile(allNew.cpu, 0.5), Unit: "ms",
+		Baseline: quantile(dryRuns.cpu, 0.5), BaselineName: "direct dry runs"})
 	b.add(result{Name: "API requests of the unchanged redeployment", Value: servedAgain.requests})
 	b.add(result{Name: "API requests of the preview of unchanged ConfigMaps", Value: same.requests})
 	b.add(result{Name: fmt.Sprintf("API requests of the preview with %d changed", deployChanged), Value: some.requests})
@@ -110,11 +117,20 @@ func (b *bench) timeSteps(cs cluster, ns string, steps []*deployStep) error {
 		return err
 	}
 	for i, s := range steps {
+		cpuBefore, err := b.apiServerCPU(cs)
+		if err != nil {
+			return err
+		}
 		start := time.Now()
 		if err := s.run(ns); err != nil {
 			return fmt.Errorf("step %d in namespace %s: %w", i+1, ns, err)
 		}
 		s.times = append(s.times, milliseconds(time.Since(start)))
+		cpuAfter, err := b.apiServerCPU(cs)
+		if err != nil {
+			return err
+		}
+		s.cpu = append(s.cpu, cpuAfter-cpuBefore)
 		after, err := b.countRequests(cs, requests)
 		if err != nil {
 			return err
@@ -122,6 +138,18 @@ func (b *bench) timeSteps(cs cluster, ns string, steps []*deployStep) error {
 		s.requests, before = max(s.requests, after-before), after
 	}
 	return nil
+}
+
+// apiServerCPU returns the CPU time that the API server's process has used, in milliseconds.
+func (b *bench) apiServerCPU(cs cluster) (float64, error) {
+	raw, err := cs.Discovery().RESTClient().Get().AbsPath("/metrics").DoRaw(b.ctx)
+	if err != nil {
+		return 0, err
+	}
+	_, rest, _ := strings.Cut(string(raw), "\nprocess_cpu_seconds_total ")
+	value, _, _ := strings.Cut(rest, "\n")
+	seconds, err := strconv.ParseFloat(value, 64)
+	return 1000 * seconds, err
 }
 
 // deployInProcess returns a function that deploys the template with an engine whose journal stays in memory.
@@ -185,12 +213,12 @@ func (b *bench) previewDeployment(api *client.Client, ns string, changed int, ki
 }
 
 // applyAll creates the ConfigMaps of deployTemplate with server-side apply.
-func applyAll(ctx context.Context, client dynamic.Interface, ns string) error {
+func applyAll(ctx context.Context, client dynamic.Interface, ns string, dryRun []string) error {
 	return parallel(deployCount, deployConcurrency, func(i int) error {
 		o := &unstructured.Unstructured{Object: map[string]any{"apiVersion": "v1", "kind": "ConfigMap",
 			"metadata": map[string]any{"name": fmt.Sprintf("m-%d", i), "namespace": ns, "labels": map[string]any{"n": fmt.Sprint(i)}},
 			"data":     map[string]any{"text": fmt.Sprintf("value %d", i)}}}
-		_, err := client.Resource(configMaps).Namespace(ns).Apply(ctx, o.GetName(), o, metav1.ApplyOptions{FieldManager: "bench"})
+		_, err := client.Resource(configMaps).Namespace(ns).Apply(ctx, o.GetName(), o, metav1.ApplyOptions{FieldManager: "bench", DryRun: dryRun})
 		return err
 	})
 }

@@ -11,6 +11,7 @@
 //   - types measures a manifest of 4,000 resource types.
 //   - adopt and idle measure the controller. idle runs before later parts add workloads that need time to settle.
 //   - template, deploy, stack, azure, cloud, terraform and helm measure the features of the same names.
+//   - forecast measures the preview of a change to a Terraform recipe that many resources use.
 //   - release, fleet, restart, rotation and webhook measure adopted Deployments, each on a new cluster.
 //   - preview measures the preview of a recipe change, on a new cluster.
 //   - why measures radial why for each fault of test/why, on a new cluster.
@@ -86,7 +87,7 @@ func parts() []part {
 		{"types", (*bench).types}, {"rules", (*bench).rules},
 		{"adopt", (*bench).adopt}, {"idle", (*bench).idle}, {"template", (*bench).evaluate}, {"deploy", (*bench).deploy},
 		{"stack", (*bench).stack}, {"azure", (*bench).azure}, {"cloud", (*bench).cloud}, {"terraform", (*bench).terraform},
-		{"helm", (*bench).helm},
+		{"forecast", (*bench).forecast}, {"helm", (*bench).helm},
 		{"release", (*bench).release}, {"fleet", (*bench).fleet}, {"restart", (*bench).restart},
 		{"rotation", (*bench).rotation}, {"webhook", (*bench).webhook},
 		{"preview", (*bench).preview}, {"why", (*bench).explain}, {"topology", (*bench).topology}, {"firstuse", (*bench).firstUse},

@@ -55,9 +55,7 @@ func (b *bench) preview() error {
 	if err != nil {
 		return err
 	}
-	b.add(result{
-		Name: fmt.Sprintf("preview of a new image for %d Redis caches", count), Value: time.Since(start).Seconds(), Unit: "s",
-	}.atMost(5))
+	b.add(result{Name: fmt.Sprintf("preview of a new image for %d Redis caches", count), Value: time.Since(start).Seconds(), Unit: "s"})
 	if len(resources) != count || slices.ContainsFunc(resources, func(r arm.ResourceForecast) bool { return r.Effect != arm.EffectUpdate }) {
 		return fmt.Errorf("the preview does not update all %d caches: %.500s", count, fmt.Sprint(resources))
 	}

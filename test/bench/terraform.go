@@ -17,8 +17,9 @@ import (
 // tofuModule pauses if asked to, so that concurrent runs overlap.
 const tofuModule = `
 variable "pause" { default = 0 }
+variable "length" { default = 20 }
 resource "random_password" "main" {
-  length = 20
+  length = var.length
   provisioner "local-exec" { command = "sleep ${var.pause}" }
 }
 output "result" {
@@ -34,20 +35,27 @@ type tofuBench struct {
 	program, mirror, work string
 }
 
-// terraform measures the first recipe of a new server, a later one, and the memory of ten at once.
-func (b *bench) terraform() error {
+// withTofu writes the module and calls measure, unless OpenTofu is not installed.
+func (b *bench) withTofu(name string, measure func(tofuBench) error) error {
 	installed, err := filepath.EvalSymlinks(filepath.Join(b.bin, "opentofu"))
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "  skipped: run 'make opentofu' first")
 		return nil
 	}
-	t := tofuBench{b, filepath.Join(installed, "bin", "tofu"), filepath.Join(installed, "plugins"), filepath.Join(b.dir, "tofu")}
+	t := tofuBench{b, filepath.Join(installed, "bin", "tofu"), filepath.Join(installed, "plugins"), filepath.Join(b.dir, name)}
 	cli := fmt.Appendf(nil, "provider_installation {\nfilesystem_mirror { path = %q }\n}\n", t.mirror)
 	if err := errors.Join(writeTofuModule(t.work+"/module"), os.WriteFile(t.work+"/cli.tfrc", cli, 0o600)); err != nil {
 		return err
 	}
+	return measure(t)
+}
+
+// terraform measures the first recipe of a new server, a later one, and the memory of ten at once.
+func (b *bench) terraform() error { return b.withTofu("tofu", tofuBench.recipes) }
+
+func (t tofuBench) recipes() error {
 	times := map[string][]float64{}
-	for round := range max(1, b.n/40) {
+	for round := range max(1, t.n/40) {
 		p, err := t.start(fmt.Sprint(round))
 		if err != nil {
 			return err
@@ -65,13 +73,12 @@ func (b *bench) terraform() error {
 			return err
 		}
 	}
-	report := func(name string, allowance float64) {
-		plain := quantile(times["plain"], .5)
-		b.add(result{Name: "Terraform recipe: PUT to Succeeded, " + name + ", p50", Value: quantile(times[name], .5), Unit: "ms",
-			Baseline: plain, BaselineName: "tofu init and tofu apply"}.atMost(plain + allowance))
+	report := func(name string, goal float64) {
+		t.add(result{Name: "Terraform recipe: PUT to Succeeded, " + name + ", p50", Value: quantile(times[name], .5), Unit: "ms",
+			Baseline: quantile(times["plain"], .5), BaselineName: "tofu init and tofu apply"}.ratioAtMost(goal))
 	}
-	report("cold", 150)
-	report("warm", 100)
+	report("cold", 1.3)
+	report("warm", 1.2)
 	return t.tenAtOnce()
 }
 
@@ -89,7 +96,7 @@ func (t tofuBench) tenAtOnce() error {
 		return parallel(10, 10, func(i int) error { return t.recipe(p, fmt.Sprint("r", i), 3) })
 	})
 	t.add(result{Name: "Terraform recipe: added memory, ten at once", Value: peak, Unit: "MB",
-		Baseline: plain, BaselineName: "one plain run"}.atMost(10*plain + 100))
+		Baseline: 10 * plain, BaselineName: "ten times one plain run"}.ratioAtMost(1))
 	t.add(result{Name: "Terraform recipe: tofu processes per run", Value: float64(processes) / 10}.atMost(2))
 	return err
 }
@@ -113,11 +120,16 @@ func (t tofuBench) recipe(p *process, name string, pause int) error {
 }
 
 func (t tofuBench) plain(name string, pause int) error {
+	return t.initAnd(name, "apply", "-auto-approve", fmt.Sprint("-var=pause=", pause))
+}
+
+// initAnd writes the module to a directory, and runs init and another command there.
+func (t tofuBench) initAnd(name string, command ...string) error {
 	dir := filepath.Join(t.work, name)
 	if err := writeTofuModule(dir); err != nil {
 		return err
 	}
-	for _, args := range [][]string{{"init"}, {"apply", "-auto-approve", fmt.Sprint("-var=pause=", pause)}} {
+	for _, args := range [][]string{{"init"}, command} {
 		cmd := exec.CommandContext(t.ctx, t.program, args...)
 		cmd.Dir = dir
 		cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + dir, "CHECKPOINT_DISABLE=1", "TF_CLI_CONFIG_FILE=" + t.work + "/cli.tfrc"}
