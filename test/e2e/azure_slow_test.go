@@ -3,16 +3,10 @@
 package e2e
 
 import (
-	"bytes"
-	"context"
 	"errors"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/jackc/pgx/v5"
 
 	"github.com/radial-project/radial/internal/engine/scope/armtest"
 	"github.com/radial-project/radial/internal/testenv/granttest"
@@ -22,7 +16,7 @@ import (
 
 // azureStory is an installation whose environment prod signs in to a simulated Azure with a token of the cluster.
 type azureStory struct {
-	*replicated
+	twoReplicas
 	azure *armtest.Server
 	// printed has the output of all commands.
 	printed strings.Builder
@@ -63,7 +57,7 @@ const applyFiles = "stack apply files -f files.bicep -e prod -p reader=" + armte
 
 func TestAzureWithTwoReplicasAndAWorkloadIdentity(t *testing.T) {
 	azure, registry := armtest.Start(t), ocitest.Registry(t, "")
-	s := &azureStory{azure: azure, replicated: startReplicated(t,
+	s := &azureStory{azure: azure, twoReplicas: startTwoReplicas(t,
 		[]string{"SSL_CERT_FILE=" + azure.CAFile(t), "AZURE_AUTHORITY_HOST=" + azure.URL + "/"},
 		"--azure-endpoint", azure.URL, "--allow-private-addresses", registry)}
 	t.Chdir("testdata/azure")
@@ -89,7 +83,7 @@ func (s *azureStory) prepare(t *testing.T, registry string) {
 	s.radial(t, 1, applyFiles, "radial credential grant azure")
 	words := strings.Fields(s.radial(t, 0, "credential grant azure -e prod"))
 	issuer, subject := words[slices.Index(words, "Issuer:")+1], words[len(words)-1]
-	keys, err := s.admin.Discovery().RESTClient().Get().AbsPath("/openid/v1/jwks").DoRaw(t.Context())
+	keys, err := s.Admin.Discovery().RESTClient().Get().AbsPath("/openid/v1/jwks").DoRaw(t.Context())
 	if err = errors.Join(err, s.azure.TrustKeys(issuer, keys)); err != nil {
 		t.Fatal(err)
 	}
@@ -105,10 +99,10 @@ func (s *azureStory) finishAfterKill(t *testing.T) {
 	go func() { applied <- s.run(t, strings.Fields(applyFiles)...) }()
 	s.kubectl(t, "", "apply", "-n", "shop", "-f", "shop.yaml")
 	s.awaitResources(t, 2)
-	s.addReplica(t)
+	s.AddReplica(t)
 	s.killOldest()
 	s.azure.Heal()
-	s.addReplica(t)
+	s.AddReplica(t)
 	if got := wait.Receive(t, "the stack is applied", applied); got.code != 0 {
 		t.Fatalf("the stack failed after the kill: %s%s%s", got.out, got.err, s.logs())
 	}
@@ -197,13 +191,12 @@ func (s *azureStory) deleteDespiteLock(t *testing.T) {
 
 // wantNoSecret looks for the tokens and keys that Azure has seen or issued in the logs, the events, the output and the store.
 func (s *azureStory) wantNoSecret(t *testing.T) {
-	places := map[string]string{"the output": s.printed.String(), "the events": s.kubectl(t, "", "get", "events", "-A", "-o", "yaml")}
-	logs, _ := filepath.Glob(s.file("logs/*"))
-	for _, name := range logs {
-		text, _ := os.ReadFile(name)
-		places[name] = string(text)
+	places, err := s.Logs()
+	if err != nil {
+		t.Fatal(err)
 	}
-	store, err := dump(t.Context(), s.store)
+	places["the output"], places["the events"] = s.printed.String(), s.kubectl(t, "", "get", "events", "-A", "-o", "yaml")
+	store, err := s.Dump(t.Context())
 	if places["the store"] = store; err != nil || !strings.Contains(store, "AADSTS700213") {
 		t.Fatalf("the store's errors were not read: %v", err)
 	}
@@ -212,24 +205,4 @@ func (s *azureStory) wantNoSecret(t *testing.T) {
 			t.Errorf("there is a token or a key in %s", name)
 		}
 	}
-}
-
-// dump returns the values of all tables of a PostgreSQL database.
-func dump(ctx context.Context, url string) (string, error) {
-	conn, err := pgx.Connect(ctx, url)
-	if err != nil {
-		return "", err
-	}
-	defer conn.Close(ctx)
-	rows, _ := conn.Query(ctx, "SELECT relid::regclass::text FROM pg_stat_user_tables")
-	tables, err := pgx.CollectRows(rows, pgx.RowTo[string])
-	var all []byte
-	for _, table := range tables {
-		rows, _ := conn.Query(ctx, "SELECT * FROM "+table)
-		for rows.Next() {
-			all = append(all, bytes.Join(rows.RawValues(), []byte("\n"))...)
-		}
-		err = errors.Join(err, rows.Err())
-	}
-	return string(all), err
 }

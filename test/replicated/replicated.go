@@ -1,0 +1,205 @@
+// Package replicated runs an installation as the chart makes it: servers with authentication on one PostgreSQL database, behind one
+// address, and a controller. Each program is a process with the rights of its own ServiceAccount, which a test can kill or replace.
+package replicated
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	authenticationv1 "k8s.io/api/authentication/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/kubernetes"
+
+	"github.com/radial-project/radial/installation"
+	"github.com/radial-project/radial/internal/cli/setup"
+	"github.com/radial-project/radial/internal/platform/process"
+	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/pgtest"
+	"github.com/radial-project/radial/internal/testenv/proctest"
+)
+
+// tokenSeconds is the lifetime of a token, which outlasts the longest test.
+const tokenSeconds = 7 * 24 * 60 * 60
+
+// Options configure an installation.
+type Options struct {
+	// Dir receives the administrator's kubeconfig, the other files of the programs, and the folder logs.
+	Dir      string
+	Replicas int
+	LogLevel string
+	// Env and Flags are added to each server's.
+	Env, Flags []string
+}
+
+// Installation is a running installation with a cluster and a database of its own.
+type Installation struct {
+	Cluster *clustertest.Cluster
+	Admin   kubernetes.Interface
+	// Database has the store. The servers reach it through Address, and Store is its direct URL.
+	Database *pgtest.Server
+	Address  *pgtest.Address
+	Store    string
+	// URL leads each connection to the next replica, as a Service does.
+	URL        string
+	Controller *Program
+
+	options     Options
+	started     int
+	connections sync.Map
+	mu          sync.Mutex
+	replicas    []*Program
+}
+
+// Program is a running server or controller.
+type Program struct {
+	*proctest.Process
+	// Name is that of its log. URL is the address of a server's API, and Metrics that of the program's metrics.
+	Name, URL, Metrics string
+}
+
+// Start runs an installation until the test ends.
+func Start(t *testing.T, o Options) *Installation {
+	t.Helper()
+	i := &Installation{options: o, Cluster: clustertest.Dedicated(t, 1)[0], Database: pgtest.Start(t)}
+	i.Admin, i.Address = kubernetes.NewForConfigOrDie(i.Cluster.Config), pgtest.NewAddress(t, i.Database)
+	clustertest.WriteKubeconfig(t, i.File("kubeconfig"), i.Cluster.Config)
+	_, installErr := setup.Install(t.Context(), i.Cluster.Config, installation.Files)
+	store, storeErr := i.Database.CreateDatabase("radial")
+	listener, listenErr := net.Listen("tcp", "127.0.0.1:0")
+	if err := errors.Join(installErr, storeErr, listenErr, os.Mkdir(i.File("logs"), 0o700)); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = listener.Close() })
+	i.URL, i.Store = "https://"+listener.Addr().String(), store
+	for _, account := range []string{installation.ServerAccount, installation.ControllerAccount} {
+		clustertest.WriteKubeconfig(t, i.File(account), clustertest.WithToken(i.Cluster.Config, i.Token(t, installation.Namespace, account)))
+	}
+	for range o.Replicas {
+		i.AddReplica(t)
+	}
+	go i.balance(listener)
+	token := i.Token(t, installation.Namespace, installation.ControllerAccount, "radial")
+	if err := os.WriteFile(i.File("token"), []byte(token), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	i.StartController(t)
+	return i
+}
+
+// File returns the path of a file in the installation's directory.
+func (i *Installation) File(name string) string { return filepath.Join(i.options.Dir, name) }
+
+// CAFile returns the path of the certificate that clients of the servers must trust.
+func (i *Installation) CAFile() string { return i.File("tls/ca.crt") }
+
+// Token returns a token of a ServiceAccount.
+func (i *Installation) Token(t *testing.T, namespace, account string, audiences ...string) string {
+	t.Helper()
+	spec := authenticationv1.TokenRequestSpec{Audiences: audiences, ExpirationSeconds: new(int64(tokenSeconds))}
+	token, err := i.Admin.CoreV1().ServiceAccounts(namespace).CreateToken(t.Context(), account, &authenticationv1.TokenRequest{Spec: spec},
+		metav1.CreateOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return token.Status.Token
+}
+
+// start runs a program until the test ends. It returns when the program is ready, with the content of its ready file.
+func (i *Installation) start(t *testing.T, role string, env []string, args ...string) (*Program, string) {
+	t.Helper()
+	port, err := process.FreePort()
+	if err != nil {
+		t.Fatal(err)
+	}
+	i.started++
+	name, metrics := fmt.Sprint(role, "-", i.started), fmt.Sprint("127.0.0.1:", port)
+	ready := i.File(name + ".ready")
+	cmd := exec.Command(proctest.Program(t, "radial-"+role),
+		append(args, "--ready-file", ready, "--metrics-listen", metrics, "--log-level", i.options.LogLevel)...)
+	cmd.Env = append([]string{"HOME=" + i.options.Dir}, env...)
+	p, err := proctest.Start(cmd, i.File("logs/"+name+".log"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(p.Kill)
+	content, err := p.WaitFor(ready, `(.+)`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return &Program{Process: p, Name: name, Metrics: "http://" + metrics + "/metrics"}, content
+}
+
+// StartController starts a controller. The caller has ended the previous one.
+func (i *Installation) StartController(t *testing.T) {
+	t.Helper()
+	i.Controller, _ = i.start(t, "controller", nil, "--kubeconfig", i.File(installation.ControllerAccount), "--server", i.URL,
+		"--server-ca-file", i.CAFile(), "--server-token-file", i.File("token"), "--health-listen", "127.0.0.1:0")
+}
+
+// AddReplica starts a server, which gets connections as soon as it is ready.
+func (i *Installation) AddReplica(t *testing.T) {
+	t.Helper()
+	p, url := i.start(t, "server", i.options.Env, slices.Concat(i.options.Flags, []string{
+		"--listen", "127.0.0.1:0", "--store", pgtest.URL(i.Address.DSN("radial")), "--key-file", i.File("key"),
+		"--tls-self-made", i.File("tls"), "--kubeconfig", i.File(installation.ServerAccount),
+		"--controllers", "local=serviceAccount:" + installation.Namespace + "/" + installation.ControllerAccount,
+	})...)
+	p.URL = url
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	i.replicas = append(i.replicas, p)
+}
+
+// Replicas returns the servers that get connections, the oldest first.
+func (i *Installation) Replicas() []*Program {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	return slices.Clone(i.replicas)
+}
+
+// Remove gives a replica no more connections, and returns it. At least one must remain.
+func (i *Installation) Remove(replica *Program) *Program {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	i.replicas = slices.DeleteFunc(i.replicas, func(p *Program) bool { return p == replica })
+	return replica
+}
+
+// Disconnect closes the open connections to the installation's URL.
+func (i *Installation) Disconnect() {
+	for conn := range i.connections.Range {
+		_ = conn.(net.Conn).Close()
+	}
+}
+
+func (i *Installation) balance(listener net.Listener) {
+	for n := 0; ; n++ {
+		client, err := listener.Accept()
+		if err != nil {
+			return
+		}
+		replicas := i.Replicas()
+		go i.forward(client, strings.TrimPrefix(replicas[n%len(replicas)].URL, "https://"))
+	}
+}
+
+func (i *Installation) forward(client net.Conn, address string) {
+	defer client.Close()
+	server, err := net.Dial("tcp", address)
+	if err != nil {
+		return
+	}
+	i.connections.Store(client, nil)
+	defer i.connections.Delete(client)
+	go func() { _, _ = io.Copy(server, client); _ = server.Close() }()
+	_, _ = io.Copy(client, server)
+}
