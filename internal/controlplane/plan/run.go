@@ -13,6 +13,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/binding"
+	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/core/redact"
 )
 
@@ -254,6 +255,10 @@ func (s *Service) checkRun(ctx context.Context, r *run, job *worker.Job, concern
 	now, err := s.forecast(ctx, pending)
 	if err != nil {
 		return err
+	}
+	if resumed {
+		// Only the driver knows whether this operation has left these objects. It asks before it deletes those of another.
+		now.Objects = slices.DeleteFunc(now.Objects, func(o arm.ObjectForecast) bool { return o.Reason == string(deletion.Interrupted) })
 	}
 	harm := r.row.harmOf(now) // The row has no earlier state, so only certain deletions count. Each is checked again.
 	err = r.checkApproved(concerned, changesObjects(now) && !resumed, harm, "changes objects of "+nameOf(r.row.ID))

@@ -31,6 +31,8 @@ type handle struct {
 	Workspace string `json:"workspace"`
 	// Token is set in the entry of the workspace itself; see [recipe.TagResetState].
 	Token string `json:"token,omitempty"`
+	// CreatedBy is the ID of the run that created a provisional object.
+	CreatedBy string `json:"createdBy,omitempty"`
 	tracking
 	// keep is the way in which the request of a deletion keeps the object, if it does.
 	keep deletion.Keep
@@ -117,6 +119,9 @@ func (s *Session) Add(ctx context.Context, ref extension.Ref) error {
 	h := handle{Handle: deploy.Handle{Kind: recipeKind, Scope: s.run.Scope, Ref: ref}, Workspace: s.name}
 	planned := s.objects[ref.ID.Key()]
 	h.Provisional = s.isEmpty() && (ref.UID == "" || planned != nil && planned.Provisional)
+	if h.Provisional && (planned == nil || planned.CreatedBy == s.run.RunID) {
+		h.CreatedBy = s.run.RunID
+	}
 	if err := outlastOutage(ctx, func() error { return s.run.Record(ctx, []core.Output{h.output()}, nil) }); err != nil {
 		return err
 	}

@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/binding"
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -94,7 +95,7 @@ func (o liveObject) decide(destroyed bool) deletion.Verdict {
 // and they may depend on generated values that are lost, as a database depends on its initial password. The objects that
 // must stay remain in the inventory, for the run to take over.
 func (s *Session) rollBackFirstRun(ctx context.Context) error {
-	var leftovers []liveObject
+	var earlier, own []liveObject
 	for _, key := range slices.Sorted(maps.Keys(s.objects)) {
 		if !s.rollsBack(s.objects[key]) {
 			continue
@@ -107,10 +108,19 @@ func (s *Session) rollBackFirstRun(ctx context.Context) error {
 			s.run.Progress(verdict.Describe(o.Ref.ID.String()))
 			continue
 		}
-		leftovers = append(leftovers, o)
+		if o.CreatedBy != "" && o.CreatedBy == s.run.RunID {
+			own = append(own, o)
+		} else {
+			earlier = append(earlier, o)
+		}
 		delete(s.objects, key)
 	}
-	return s.manager.settle(ctx, leftovers, map[string]bool{s.name: true}, s.run)
+	alive := map[string]bool{s.name: true}
+	if err := s.manager.settle(ctx, earlier, alive, s.run); err != nil {
+		return err
+	}
+	// A plan cannot list what its own run has created, and starting again is part of that creation.
+	return s.manager.settle(binding.With(ctx, nil), own, alive, s.run)
 }
 
 func (s *Session) rollsBack(o *object) bool { return o.Provisional && s.isEmpty() && !s.retain }
