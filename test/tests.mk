@@ -9,6 +9,7 @@ RELEASES  := $(notdir $(wildcard cmd/radial-server/testdata/released/*))
 TEST_ENV     := RADIAL_BIN=$(BIN)
 TEST_TIMEOUT ?= 25m
 FUZZTIME     ?= 30s
+SOAKTIME     ?= 20m
 
 # Many tests wait for servers, so more packages run at once than there are cores. `make check` runs go vet.
 # The linker, the tests and the programs that they start are short-lived, so they trade memory for speed.
@@ -157,6 +158,12 @@ FAULT_PACKAGES = $(shell git grep -lE 'RADIAL_FAULT|storetest\.Run\(' -- '*_test
 fault: slow-programs ## Run the crash and race tests at every fault injection point
 	RADIAL_FAULT=all $(TESTRUN) -tags=$(SLOW_TAGS) $(FAULT_PACKAGES) -- $(GO_TEST_FLAGS) -count=1 $(TESTFLAGS)
 	RADIAL_FAULT=all RADIAL_TEST_STORE=postgres $(TESTRUN) -tags=$(SLOW_TAGS) $(EITHER_STORE) -- $(GO_TEST_FLAGS) -count=1 $(TESTFLAGS)
+
+.PHONY: soak
+soak: core-programs $(BIN)/devcluster $(BIN)/registry postgresql
+soak: opentofu ## Run mixed work on three replicas with faults for SOAKTIME (20m); its logs stay in bin/soak
+	rm -rf $(BIN)/soak && mkdir $(BIN)/soak
+	$(TEST_ENV) RADIAL_SOAK=$(SOAKTIME) go test -tags=$(SLOW_TAGS) -vet=off -v -count=1 -timeout=0 -artifacts -outputdir=$(BIN)/soak ./test/soak
 
 .PHONY: fuzz
 fuzz: ## Run every fuzz target for FUZZTIME (30s)

@@ -1,0 +1,191 @@
+//go:build integration && slow
+
+package soak
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/jackc/pgx/v5"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	kube "sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/radial-project/radial/internal/testenv/wait"
+	"github.com/radial-project/radial/test/replicated"
+)
+
+// query returns the first column of a statement's rows.
+func (s *system) query(statement string, args ...any) ([]string, error) {
+	conn, err := pgx.Connect(s.t.Context(), s.Store)
+	if err != nil {
+		return nil, err
+	}
+	defer conn.Close(s.t.Context())
+	rows, _ := conn.Query(s.t.Context(), statement, args...)
+	return pgx.CollectRows(rows, pgx.RowTo[string])
+}
+
+func (s *system) checkOperationsEnded(t *testing.T) {
+	err := eventually(t.Context(), func() error {
+		active, err := s.query("SELECT concat_ws(' ', id, verb, resource_id, state, worker) FROM operations WHERE ended = 0")
+		return errors.Join(err, wait.Unless(len(active) == 0, "%q", active))
+	})
+	if err != nil {
+		t.Errorf("operations have not ended: %v", err)
+	}
+}
+
+func (s *system) checkStore(t *testing.T) { s.radial(t, "server check --store %s", s.Store) }
+
+// inventory lists what work could leave behind.
+func (s *system) inventory(t *testing.T) facts {
+	// Kubernetes fills a new namespace by itself.
+	for _, n := range s.tenants {
+		for kind, name := range map[string]string{"ServiceAccount": "default", "ConfigMap": "kube-root-ca.crt"} {
+			o := object("v1", kind, n.name, name)
+			wait.For(t, kind+" "+name, func() error { return s.kube.Get(t.Context(), kube.ObjectKeyFromObject(o), o) })
+		}
+	}
+	f, err := s.remains()
+	must(t, err)
+	return f
+}
+
+func (s *system) remains() (facts, error) {
+	f := facts{}
+	return f, errors.Join(s.listRows(f), s.listObjects(f), s.listFiles(f), s.listProcesses(f))
+}
+
+func (s *system) checkNoOrphans(t *testing.T, empty facts) {
+	err := eventually(t.Context(), func() error {
+		now, err := s.remains()
+		return errors.Join(err, now.equal(empty))
+	})
+	if err != nil {
+		t.Errorf("after everything was deleted: %v", err)
+	}
+}
+
+// listRows leaves out the history, which is retained on purpose: operations with their logs, deployments, plans and the audit log.
+// Terraform's states and Helm's revisions are attachments.
+func (s *system) listRows(f facts) error {
+	rows, err := s.query(`WITH all_rows (name, key, detail) AS (
+		SELECT 'resource', key, '' FROM resources UNION ALL SELECT 'output', resource_key, key FROM outputs UNION ALL
+		SELECT 'edge', from_key, to_key FROM edges UNION ALL SELECT 'attachment', resource_key, name FROM attachments UNION ALL
+		SELECT 'call', id, '' FROM calls)
+		SELECT concat_ws(' ', name, key, detail) FROM all_rows WHERE key !~ '/(system.resources/plans|microsoft.resources/deployments)/'`)
+	for _, row := range rows {
+		f[row] = "a row"
+	}
+	return err
+}
+
+// listObjects lists the objects of all kinds and namespaces but events, which expire.
+func (s *system) listObjects(f facts) error {
+	groups, failures := s.Admin.Discovery().ServerPreferredResources()
+	for _, group := range groups {
+		for _, resource := range group.APIResources {
+			if !slices.Contains(resource.Verbs, "watch") || resource.Kind == "Event" {
+				continue
+			}
+			var list metav1.PartialObjectMetadataList
+			list.SetGroupVersionKind(schema.FromAPIVersionAndKind(group.GroupVersion, resource.Kind+"List"))
+			failures = errors.Join(failures, s.kube.List(s.t.Context(), &list))
+			for _, o := range list.Items {
+				f[fmt.Sprint(resource.Kind, " ", o.Namespace, "/", o.Name)] = fmt.Sprint("an object with the finalizers ", o.Finalizers)
+			}
+		}
+	}
+	delete(f, "Secret radial-system/radial-controller-hash-key") // The controller creates it for the first connection.
+	return failures
+}
+
+// lastingFiles matches the directories that the servers create once, in their temporary directory.
+var lastingFiles = regexp.MustCompile(`^(\.|radial-[a-z]+-\d{1,5}(/plugins-.*)?|radial-sandbox-users.*)$`)
+
+func (s *system) listFiles(f facts) error {
+	return fs.WalkDir(os.DirFS(s.temp), ".", func(name string, entry fs.DirEntry, err error) error {
+		if err != nil || lastingFiles.MatchString(name) {
+			return err
+		}
+		if f["file "+name] = "in the temporary directory"; entry.IsDir() {
+			return fs.SkipDir
+		}
+		return nil
+	})
+}
+
+// listProcesses finds the children of the servers, and by their working directories those of killed ones. It needs Linux.
+func (s *system) listProcesses(f facts) error {
+	processes, err := filepath.Glob("/proc/[0-9]*")
+	for _, dir := range processes {
+		status, _ := os.ReadFile(dir + "/status") // The process may have ended.
+		isParent := func(p *replicated.Program) bool {
+			return strings.Contains(string(status), "\nPPid:\t"+strconv.Itoa(p.PID())+"\n")
+		}
+		if cwd, _ := os.Readlink(dir + "/cwd"); strings.HasPrefix(cwd, s.temp+"/") || slices.ContainsFunc(s.Replicas(), isParent) {
+			f["process "+filepath.Base(dir)], _, _ = strings.Cut(string(status), "\n")
+		}
+	}
+	return err
+}
+
+func (s *system) checkNoSecretIsShown(t *testing.T) {
+	dump, err := s.Dump(t.Context())
+	must(t, err)
+	events, err := s.Admin.CoreV1().Events("").List(t.Context(), metav1.ListOptions{})
+	must(t, err)
+	for name, text := range map[string]string{"the store": dump, "the events": events.String()} {
+		if i := strings.Index(text, secretPrefix); i >= 0 {
+			t.Errorf("there is a secret in %s: %q", name, text[max(i-200, 0):min(i+50, len(text))])
+		}
+	}
+}
+
+func (s *system) checkLogs(t *testing.T) {
+	s.checkProgramsRun(t)
+	logs, err := s.Logs()
+	must(t, err)
+	forbidden := regexp.MustCompile(`.*(` + secretPrefix + `|panic).*`)
+	for name, text := range logs {
+		if line := forbidden.FindString(text); line != "" {
+			t.Errorf("there is a secret or a panic in %s: %s", name, line)
+		}
+	}
+}
+
+// report logs what the run has covered.
+func (s *system) report(t *testing.T, lanes []*lane) {
+	counts := maps.Clone(s.faults)
+	for _, l := range lanes {
+		for name, n := range l.counts {
+			counts[name] += n
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(counts)) {
+		t.Logf("%5d %s", counts[name], name)
+	}
+	lines, err := s.query(`SELECT format('%5s operations of %s: %s were resumed, and %s have failed', count(*), kind,
+		count(*) FILTER (WHERE attempts > 1), count(*) FILTER (WHERE state = 'Failed'))
+		FROM (SELECT substring(resource_id FROM '[/-](?:red|blue)([a-z]+)\d') AS kind, * FROM operations) o
+		WHERE kind IS NOT NULL GROUP BY kind ORDER BY kind`)
+	must(t, err)
+	failed, err := s.query(`SELECT concat_ws(' ', verb, resource_id, error) FROM operations WHERE state = 'Failed' ORDER BY seq`)
+	must(t, err)
+	for _, line := range lines {
+		t.Log(line)
+	}
+	for _, line := range failed {
+		t.Errorf("an operation has failed: %s", line)
+	}
+}
