@@ -19,6 +19,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/rule"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/store/changefeed"
 )
 
 // catalog edits the stored manifests and keeps this process's type registry in sync with them.
@@ -28,8 +29,9 @@ type catalog struct {
 	mu    sync.Mutex
 	// loaded holds the stored manifests, keyed by lower-case namespace.
 	loaded map[string]loadedManifest
-	// seq is the sequence number of the last loaded change.
-	seq int64
+	// changes holds the changes that are not loaded yet. stale means that some were lost, or that their load failed.
+	changes *changefeed.Subscription
+	stale   bool
 }
 
 // loadedManifest is the result of reading a stored manifest.
@@ -55,43 +57,34 @@ func (s *catalog) watchTypes(ctx context.Context) {
 		case <-retry:
 		}
 		retry = nil
-		if err := s.syncTypes(ctx, s.feed.Seq()); err != nil && ctx.Err() == nil {
+		if err := s.syncTypes(ctx); err != nil && ctx.Err() == nil {
 			s.log.Warn("failed to reload the registered types", "error", err.Error())
 			retry = time.After(time.Second)
 		}
 	}
 }
 
-// syncTypes reloads the registered types unless the change with sequence number seq is already loaded.
-func (s *catalog) syncTypes(ctx context.Context, seq int64) error {
+// syncTypes reloads the registered types whose changes the feed has published since the last call.
+func (s *catalog) syncTypes(ctx context.Context) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.seq >= seq {
-		return nil
-	}
-	namespaces, latest, complete := s.changedNamespaces()
-	if !complete || len(namespaces) > 0 { // A reset has no namespaces, so all are loaded.
-		if _, err := s.loadTypes(ctx, namespaces...); err != nil {
-			return err
-		}
-	}
-	s.seq = max(latest, seq)
-	return nil
-}
-
-// changedNamespaces returns the namespaces whose manifests have changed since the last load, and the sequence number of
-// the latest change. complete is false if the feed has lost some of these changes.
-func (s *catalog) changedNamespaces() (namespaces []string, latest int64, complete bool) {
-	changes := s.feed.Subscribe(s.seq)
-	done, cancel := context.WithCancel(context.Background())
+	done, cancel := context.WithCancel(ctx)
 	cancel()
-	batch, _ := changes.Next(done) // The batch is empty if nothing has changed.
+	batch, _ := s.changes.Next(done) // The batch is empty if nothing has changed.
+	var namespaces []string
 	for _, c := range batch.Changes {
 		if c.Kind == store.ChangeManifests && !slices.Contains(namespaces, c.ID.Name()) {
 			namespaces = append(namespaces, c.ID.Name())
 		}
 	}
-	return namespaces, changes.Seq(), !batch.Reset
+	if s.stale || batch.Reset {
+		namespaces = nil // All are loaded.
+	} else if namespaces == nil {
+		return nil
+	}
+	_, err := s.loadTypes(ctx, namespaces...)
+	s.stale = err != nil
+	return err
 }
 
 // loadTypes makes the registry match the stored manifests of some namespaces, or of all if none is given, and returns

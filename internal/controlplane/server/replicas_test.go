@@ -1,12 +1,16 @@
 package server_test
 
 import (
+	"context"
+	"encoding/json"
 	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	wire "github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/store"
 )
 
 // A client that sees a registration in a replica's change stream must find the type on that replica.
@@ -34,6 +38,40 @@ func TestRegistrationReachesEveryReplica(t *testing.T) {
 		}
 		cancel()
 	}
+}
+
+// laggingManifests is a store that has no manifests while lags is set.
+type laggingManifests struct {
+	store.Store
+	lags *atomic.Bool
+}
+
+func (s laggingManifests) Manifests(ctx context.Context, namespaces ...string) (map[string]json.RawMessage, error) {
+	if s.lags.Load() {
+		return nil, nil
+	}
+	return s.Store.Manifests(ctx, namespaces...)
+}
+
+// All changes of a stalled feed share a sequence number.
+func TestRegistrationIsLoadedIfItsChangeRepeatsASequenceNumber(t *testing.T) {
+	t.Parallel()
+	var lags atomic.Bool
+	a := start(t, Options{NoWorkers: true, Wrap: func(s store.Store) store.Store { return laggingManifests{s, &lags} }})
+	lines, cancel := openStream(t, a.URL+"/watch/changes")
+	defer cancel()
+	nextChange(t, lines, "the first line", func(c wire.Change) bool { return c.Reset })
+	provider := store.ProviderID("Late.Things")
+	isProvider := func(c wire.Change) bool { return c.ID == provider.String() }
+	lags.Store(true)
+	if err := a.Store.PutManifest(t.Context(), provider.Name(), []byte(manifestIn(provider.Name())), nil); err != nil {
+		t.Fatal(err)
+	}
+	nextChange(t, lines, "the first change", isProvider)
+	lags.Store(false)
+	a.Feed.Publish([]store.Change{{Kind: store.ChangeManifests, ID: provider, Seq: a.Feed.Seq()}})
+	nextChange(t, lines, "the second change", isProvider)
+	a.want(a.send("GET", version(provider.String()+"/resourceTypes/one", ucp), nil), 200)
 }
 
 // Two servers on one store edit the same namespace concurrently.

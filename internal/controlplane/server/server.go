@@ -187,7 +187,7 @@ func New(ctx context.Context, o Options) (*Server, error) {
 		return nil, err
 	}
 	d := deps{store: s.store, feed: o.Feed, types: o.Types, provider: s.provider, plans: s.plans, log: o.Log, now: o.Now, stopping: s.stopping}
-	types := &catalog{deps: d, rules: s.rules, loaded: map[string]loadedManifest{}}
+	types := &catalog{deps: d, rules: s.rules, loaded: map[string]loadedManifest{}, changes: o.Feed.Subscribe(0)}
 	cascades := &cascader{d, types, s.deployments, s.whatIf(), cmp.Or(o.Deadline, resource.DefaultDeadline)}
 	scopes := &scopeAPI{d, cascades, s.deployments}
 	if _, err := types.loadTypes(ctx); err != nil {

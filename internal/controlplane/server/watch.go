@@ -94,7 +94,7 @@ func (s *changeAPI) next(ctx context.Context, subscription *changefeed.Subscript
 			changes = append(changes, wire.Change{Seq: c.Seq, ID: target.ID.String()})
 		}
 		if c.Kind == store.ChangeManifests { // The client may request the new type from this replica next.
-			if err := s.catalog.syncTypes(ctx, c.Seq); err != nil {
+			if err := s.catalog.syncTypes(ctx); err != nil {
 				return nil, err
 			}
 		} else if !visible(c) {
