@@ -116,7 +116,10 @@ type Options struct {
 }
 
 // Provider serves reads and writes of resources. It is safe for concurrent use.
-type Provider struct{ opts Options }
+type Provider struct {
+	opts        Options
+	constraints constraintCache
+}
 
 // New returns a provider.
 func New(o Options) *Provider {

@@ -70,14 +70,21 @@ func (p *Provider) readConstraints(ctx context.Context, environment core.Resourc
 	if failure != nil {
 		return recipe.Environment{}, failure
 	}
+	environment = core.Resource{ID: environment.ID, Properties: environment.Properties} // The cache retains no more than its key.
+	key := constraintKey(environment)
+	if settings, ok := p.constraints.get(key); ok {
+		return settings, nil
+	}
 	// No recipe runs in an environment whose packs are missing or in conflict, and the run reports that.
 	settings, _ := recipe.ReadEnvironment(ctx, environment, func(ctx context.Context, id core.ID) (core.Resource, error) {
+		key = "" // A pack may change without its environment.
 		pack, err := p.readToDecode(ctx, id)
 		if err != nil && !core.IsCode(err, core.CodeNotFound) {
 			failure = err
 		}
 		return pack, err
 	})
+	p.constraints.put(key, settings)
 	return settings, failure
 }
 
