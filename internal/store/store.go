@@ -429,7 +429,8 @@ const (
 // Change describes one effect of a commit.
 type Change struct {
 	Kind ChangeKind `json:"kind,omitempty"`
-	// Seq increases with every change that a process receives.
+	// Seq is the position from which a reader resumes. It never decreases, but changes may share one. A stalled feed delivers its
+	// waiting changes early with the Seq of its position, and later again with their own.
 	Seq       int64      `json:"seq"`
 	ID        core.ID    `json:"id"`
 	Operation string     `json:"operation,omitempty"`

@@ -6,7 +6,7 @@
 //
 // # Guarantees
 //
-//   - A subscription sees every change after its starting point once and in order, or a Reset instead of the
+//   - A subscription sees every published change after its starting point once and in order, or a Reset instead of the
 //     changes that are no longer available. If several changes share the sequence number at which it starts, it also
 //     sees all but the first of those, because its reader may have stopped among them.
 //   - A waiter that registers before it reads the store cannot miss the completion of its operation. A change

@@ -49,12 +49,16 @@ func (s *Store) End(ctx context.Context, e store.Ending) error {
 	return err
 }
 
+// isLive is [rows.IsLive] for the operation o.
+const isLive = `o.` + rows.IsLive
+
 // endOperations returns a WITH clause that finishes the operations o and updates or deletes their resources. It
-// skips operations that are fenced or fail the condition. The deleted resources are in the table "gone".
+// skips operations that are fenced or fail the condition. The deleted resources are in the table "gone". The second
+// condition on the id limits every plan to the operations of the batch.
 func endOperations(condition string) string {
 	return `WITH n AS (SELECT * FROM ` + unnest(1, endFields) + `),
 	o AS (UPDATE operations o SET state = n.state, error = n.error, ended = n.ended, lease_until = 0 FROM n
-		WHERE o.id = n.id AND o.fence = n.fence AND o.ended = 0 AND NOT o.parked AND ` + condition + `
+		WHERE o.id = n.id AND o.id = ANY ($1::text[]) AND o.fence = n.fence AND ` + isLive + ` AND NOT o.parked AND ` + condition + `
 		RETURNING o.*, n.removed, n.new_etag, n.replaced, n.new_properties, n.new_status, n.new_secrets, n.new_keyset),
 	gone AS (DELETE FROM resources r USING o WHERE o.removed AND r.key = o.resource_key RETURNING r.key, r.application_key),
 	kept AS (UPDATE resources r SET state = o.state, etag = ` + statusETagPrefix + `new_etag,

@@ -3,6 +3,8 @@ package postgres
 import (
 	"context"
 	"net"
+
+	"github.com/radial-project/radial/internal/core"
 )
 
 // WithDial returns options that open connections with dial.
@@ -22,4 +24,22 @@ func (s *Store) Transact(ctx context.Context, fn func(exec func(string, ...any),
 	return s.write(ctx, func(t *tx) error { return fn(t.Exec, t.Flush) })
 }
 
-const StallTimeout = stallTimeout
+const SeqsPerXID = seqsPerXID
+
+// HoldGets makes calls of Get wait as if another were in progress.
+func (s *Store) HoldGets() { s.gets.join(core.ID{}) }
+
+// GetBatch queues calls of Get behind another, and returns the results of their batches.
+func (s *Store) GetBatch(ids []core.ID) (resources []core.Resource, live []*core.Operation) {
+	s.HoldGets()
+	var calls []*getCall
+	for _, id := range ids {
+		calls = append(calls, s.gets.join(id))
+	}
+	s.startGets()
+	for _, c := range calls {
+		<-c.done
+		resources, live = append(resources, c.resource), append(live, c.live)
+	}
+	return resources, live
+}

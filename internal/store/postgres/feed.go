@@ -23,7 +23,8 @@ import (
 // Changes are ordered by transaction id (xid). PostgreSQL assigns the id at the first write, but transactions
 // commit in any order. A reader therefore consumes only changes below the horizon, which is the id of the
 // oldest running transaction of this database; no new changes can appear there. Every process sees the same
-// changes in the same order with the same sequence numbers, so a client can resume at another replica.
+// changes in the same order with the same sequence numbers, so a client can resume at another replica. Changes
+// that wait for long are also delivered early; see stall.go.
 //
 // A NOTIFY signals that there are new changes. It is sent outside the transactions, because it would otherwise
 // serialize their commits, and it covers all commits of a few milliseconds. It has no payload, so if it is
@@ -139,15 +140,14 @@ const discardForeign = `WITH gone AS (DELETE FROM changes WHERE xid >= ` + nextX
 
 // seekEnd positions the reader after the last change, repairing a restored feed first.
 func (f *feed) seekEnd(ctx context.Context) error {
+	q := `WITH h AS (` + selectHorizon(inThisDatabase) + `) ` + feedPosition + `, pg_postmaster_start_time() FROM h`
 	for {
-		var horizon, unused, newest, pruned int64
-		if err := f.pool.QueryRow(ctx, `SELECT pg_snapshot_xmin(pg_current_snapshot())::text::bigint, `+nextXID+`::text::bigint, `+
-			newestChange+`, (SELECT pruned FROM feed), pg_postmaster_start_time()`).
-			Scan(&horizon, &unused, &newest, &pruned, &f.serverStart); err != nil {
+		var horizon, unused, pruned, newest int64
+		if err := f.pool.QueryRow(ctx, q, "0", nil).Scan(&horizon, &unused, &pruned, &newest, &f.serverStart); err != nil {
 			return err
 		}
 		if max(newest, pruned) < unused {
-			f.next, f.horizon = resumePosition(horizon, newest, pruned), horizon
+			f.next, f.horizon, f.stall = resumePosition(horizon, newest, pruned), horizon, stall{}
 			return nil
 		}
 		if _, err := f.pool.Exec(ctx, discardForeign); err != nil {
@@ -195,7 +195,7 @@ func (f *feed) notifyLoop(ctx context.Context) {
 		}
 		signal(f.wake)
 		callCtx, cancel := context.WithTimeout(ctx, callTimeout)
-		_, err := f.pool.Exec(callCtx, `SELECT pg_notify('`+channel+`', '')`)
+		_, err := f.pool.Exec(callCtx, `NOTIFY `+channel)
 		cancel()
 		if err != nil && core.Sleep(ctx, f.pollInterval) != nil { // The other processes find the rows by polling.
 			return
@@ -278,84 +278,108 @@ func (f *feed) readLoop(ctx context.Context) {
 // of all changes.
 const newestChange = `coalesce((SELECT late.xid::text::bigint FROM changes late ORDER BY late.xid DESC LIMIT 1), 0)`
 
-// selectHorizon selects the id of the oldest running transaction that may add changes from $1 on. Ids are shared by all
-// databases of a server. To find out which belong to others takes a copy of every session's state, so that happens only
-// if $2 is true. Every transaction counts on a standby, whose snapshots do not list them, and on a server that has not
-// started at $3, which may reuse ids below $1.
-const selectHorizon = `SELECT CASE WHEN pg_is_in_recovery() OR pg_postmaster_start_time() <> $3 THEN pg_snapshot_xmin(s) ELSE coalesce((
-		SELECT running FROM pg_snapshot_xip(s) running WHERE running >= $1::text::xid8 AND NOT CASE WHEN $2 THEN running::xid IN (
-			SELECT backend_xid FROM pg_stat_activity WHERE backend_xid IS NOT NULL AND datname <> current_database()
-			UNION ALL SELECT transaction FROM pg_prepared_xacts WHERE database <> current_database()) ELSE false END
+// selectHorizon returns a query for the id of the oldest running transaction from $1 on that meets a condition. Every transaction
+// counts on a standby, whose snapshots do not list them, and on a server that has not started at $2, which may reuse ids below $1.
+// A null $2 stands for any start.
+func selectHorizon(condition string) string {
+	return `SELECT CASE WHEN pg_is_in_recovery() OR pg_postmaster_start_time() <> $2 THEN pg_snapshot_xmin(s) ELSE coalesce((
+		SELECT running FROM pg_snapshot_xip(s) running WHERE running >= $1::text::xid8 AND ` + condition + `
 		ORDER BY running LIMIT 1), pg_snapshot_xmax(s)) END AS xmin FROM pg_current_snapshot() s`
+}
 
-// selectChanges returns the changes from $1 up to the horizon, and at least one row. Every row starts with the
-// horizon, nextXID, the highest pruned id, newestChange, the start of the server and whether it is read-only.
-const selectChanges = `WITH h AS MATERIALIZED (` + selectHorizon + `)
-	SELECT h.xmin::text::bigint, ` + nextXID + `::text::bigint, (SELECT pruned FROM feed), ` + newestChange + `,
+// inThisDatabase is the condition that leaves out the transactions of the server's other databases, which share the ids. It
+// copies the state of every session, so it is used only while changes wait.
+const inThisDatabase = `running::xid NOT IN (
+	SELECT backend_xid FROM pg_stat_activity WHERE backend_xid IS NOT NULL AND datname <> current_database()
+	UNION ALL SELECT transaction FROM pg_prepared_xacts WHERE database <> current_database())`
+
+// feedPosition selects the horizon h, nextXID, the highest pruned id and newestChange.
+const feedPosition = `SELECT h.xmin::text::bigint, ` + nextXID + `::text::bigint, (SELECT pruned FROM feed), ` + newestChange
+
+// selectChanges returns a query for the changes from $1 up to the horizon, with at least one row. Every row starts with
+// feedPosition, the start of the server and whether it is read-only.
+func selectChanges(condition string) string {
+	return `WITH h AS MATERIALIZED (` + selectHorizon(condition) + `) ` + feedPosition + `,
 		pg_postmaster_start_time(), ` + isReadOnly + `, c.xid::text::bigint, c.payload
 	FROM h LEFT JOIN changes c ON c.xid >= $1::text::xid8 AND c.xid < h.xmin ORDER BY c.xid`
+}
+
+var selectNewChanges, selectWaitingChanges = selectChanges(`true`), selectChanges(inThisDatabase)
 
 // resumePosition returns where to continue after reading all changes below the horizon. The horizon itself is
 // not safe: after a crash, PostgreSQL reuses the ids of transactions that never reached the disk, such as those
 // of notifications.
 func resumePosition(horizon, newest, pruned int64) int64 { return min(horizon, max(newest, pruned)+1) }
 
-// deliver passes new changes to the listener. It reports whether more changes are waiting at or above the
-// horizon.
-func (f *feed) deliver(ctx context.Context) (more bool, err error) {
-	callCtx, cancel := context.WithTimeout(ctx, callTimeout)
-	defer cancel()
-	if err := f.s.databaseClock.sync(callCtx, f.pool); err != nil {
-		return false, err
+// reading is the result of one read of the feed.
+type reading struct {
+	horizon, unused, pruned, newest int64
+	serverStart                     time.Time
+	readOnly                        bool
+	changes                         []store.Change
+}
+
+func (f *feed) read(ctx context.Context) (r reading, err error) {
+	q := selectNewChanges
+	if !f.stall.since.IsZero() {
+		q = selectWaitingChanges
 	}
-	found, err := f.pool.Query(callCtx, selectChanges, strconv.FormatInt(f.next, 10), !f.stall.since.IsZero(), f.serverStart)
+	found, err := f.pool.Query(ctx, q, strconv.FormatInt(f.next, 10), f.serverStart)
 	if err != nil {
-		return false, err
+		return r, err
 	}
-	var horizon, unused, pruned, newest int64
-	var serverStart time.Time
-	var readOnly bool
-	var changes []store.Change
 	err = eachRow(found, func(sc scan) error {
 		var xid *int64
 		var payload *string
-		if err := sc(&horizon, &unused, &pruned, &newest, &serverStart, &readOnly, &xid, &payload); err != nil || xid == nil {
+		if err := sc(&r.horizon, &r.unused, &r.pruned, &r.newest, &r.serverStart, &r.readOnly, &xid, &payload); err != nil || xid == nil {
 			return err
 		}
-		changes, err = appendChanges(changes, *xid, *payload)
+		r.changes, err = appendChanges(r.changes, *xid, *payload)
 		return err
 	})
+	return r, err
+}
+
+// deliver passes new changes to the listener. It reports whether more changes are waiting at or above the
+// horizon.
+func (f *feed) deliver(ctx context.Context) (more bool, err error) {
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	if err := f.s.databaseClock.sync(ctx, f.pool); err != nil {
+		return false, err
+	}
+	r, err := f.read(ctx)
 	if err != nil {
 		return false, err
 	}
-	if readOnly {
+	if r.readOnly {
 		f.s.primary.lost.Store(true)
 	}
-	if max(newest, pruned) >= unused { // A dump was restored while this process ran.
-		if err = f.seekEnd(callCtx); err == nil {
+	if max(r.newest, r.pruned) >= r.unused { // A dump was restored while this process ran.
+		if err = f.seekEnd(ctx); err == nil {
 			f.listen([]store.Change{f.reset(f.horizon)})
 		}
 		return false, err
 	}
-	more = newest >= horizon
 	switch {
-	case horizon < f.next: // The address now points to a different server.
-		changes = []store.Change{f.reset(horizon)}
-	case pruned >= f.next: // Unread changes were pruned.
-		changes = append([]store.Change{f.reset(horizon)}, changes...)
-	case !serverStart.Equal(f.serverStart): // A failover may have lost the last commits, and reused their ids.
-		changes = append([]store.Change{f.reset(f.next)}, changes...)
-	case f.isStalled(more && horizon <= f.horizon):
-		if f.hasUnannounced(callCtx, horizon) {
-			changes = append(changes, f.reset(f.next))
+	case r.horizon < f.next: // The address now points to a different server.
+		r.changes = []store.Change{f.reset(r.horizon)}
+	case r.pruned >= f.next: // Unread changes were pruned.
+		r.changes = append([]store.Change{f.reset(r.horizon)}, r.changes...)
+	case !r.serverStart.Equal(f.serverStart): // A failover may have lost the last commits, and reused their ids.
+		r.changes = append([]store.Change{f.reset(f.next)}, r.changes...)
+	}
+	if len(r.changes) > 0 {
+		if r.changes[0].Kind == store.ChangeReset {
+			f.stall = stall{} // It may describe the ids of another server.
 		}
-		f.endAbandoned(callCtx)
+		f.listen(r.changes)
 	}
-	f.next, f.horizon, f.serverStart = resumePosition(horizon, newest, pruned), horizon, serverStart
-	if len(changes) > 0 {
-		f.listen(changes)
+	f.next, f.horizon, f.serverStart = resumePosition(r.horizon, r.newest, r.pruned), r.horizon, r.serverStart
+	if f.stall.observe(r.horizon, r.newest, time.Now()) {
+		err = f.bypass(ctx)
 	}
-	return more, nil
+	return r.newest >= r.horizon, err
 }
 
 // reconnect replaces all connections of the store, because some lead to a read-only server.
@@ -367,15 +391,19 @@ func (f *feed) reconnect() {
 
 // reset returns a change that signals that changes below xid may have been missed.
 func (f *feed) reset(xid int64) store.Change {
-	return store.Change{Kind: store.ChangeReset, Seq: xid*seqsPerXID - 1}
+	return store.Change{Kind: store.ChangeReset, Seq: seqBefore(xid)}
 }
 
-// prune deletes changes older than changeRetention. It is cheap enough for all replicas to run it concurrently.
+// seqBefore returns the sequence number from which a reader resumes with the changes of a transaction.
+func seqBefore(xid int64) int64 { return xid*seqsPerXID - 1 }
+
+// prune deletes the delivered changes that are older than changeRetention. It is cheap enough for all replicas to run it concurrently.
 func (f *feed) prune(ctx context.Context) {
 	callCtx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	// If this fails, the next run deletes the rows.
 	_, _ = f.pool.Exec(callCtx, `WITH gone AS (DELETE FROM changes WHERE at < now() - make_interval(secs => $1)
-			AND xid < pg_snapshot_xmin(pg_current_snapshot()) RETURNING xid::text::bigint AS xid)
-		UPDATE feed SET pruned = greatest(pruned, (SELECT max(xid) FROM gone)) WHERE EXISTS (SELECT 1 FROM gone)`, changeRetention.Seconds())
+			AND xid < $2::text::xid8 RETURNING xid::text::bigint AS xid)
+		UPDATE feed SET pruned = greatest(pruned, (SELECT max(xid) FROM gone)) WHERE EXISTS (SELECT 1 FROM gone)`,
+		changeRetention.Seconds(), strconv.FormatInt(f.next, 10))
 }

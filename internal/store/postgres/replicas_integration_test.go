@@ -142,47 +142,78 @@ func TestReplicasReceiveIdenticalFeeds(t *testing.T) {
 	}
 }
 
-// TestFeedWaitsForSlowTransaction checks that a transaction that starts early and commits late is not skipped,
-// and that the listener receives a reset while it blocks the feed.
-func TestFeedWaitsForSlowTransaction(t *testing.T) {
+// begin opens a write transaction on a connection of its own.
+func begin(t *testing.T, dsn string) pgx.Tx {
+	t.Helper()
+	conn, err := pgx.Connect(t.Context(), dsn)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = conn.Close(context.Background()) })
+	tx, err := conn.Begin(t.Context())
+	if err == nil {
+		_, err = tx.Exec(t.Context(), "SELECT pg_current_xact_id()")
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return tx
+}
+
+// commitChange commits a transaction with a change of a group.
+func commitChange(t *testing.T, tx pgx.Tx, group string) {
+	t.Helper()
+	if _, err := tx.Exec(t.Context(), postgres.InsertChanges, `[{"i":"`+core.GroupID(group).String()+`"}]`); err != nil {
+		t.Fatal(err)
+	}
+	if err := tx.Commit(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func namesOf(changes []store.Change) string {
+	var names []string
+	for _, c := range changes {
+		names = append(names, string(c.Kind)+c.ID.Name())
+	}
+	return strings.Join(names, " ")
+}
+
+func TestStalledFeedDeliversEachWaitingChangeEarlyAndSkipsNone(t *testing.T) {
 	t.Parallel()
-	ctx := t.Context()
 	dsn := pgtest.Database(t)
 	recorder := newChangeRecorder()
 	s := openAt(t, dsn, storetest.Listener(recorder.listen))
 	write(t, s, planeID)
 	recorder.waitFor(t, "the plane", changeOf(planeID))
-	conn, err := pgx.Connect(ctx, dsn)
-	if err != nil {
-		t.Fatal(err)
+	blocker, slow := begin(t, dsn), begin(t, dsn)
+	arrival := func(group string) []store.Change {
+		return recorder.waitFor(t, group, func(c store.Change) bool { return c.ID.Name() == group || c.Kind == store.ChangeReset })
 	}
-	defer conn.Close(context.Background())
-	tx, err := conn.Begin(ctx)
-	if err != nil {
-		t.Fatal(err)
+	for _, group := range []string{"first", "second"} {
+		write(t, s, core.GroupID(group))
+		arrival(group)
 	}
-	late := core.GroupID("late")
-	if _, err := tx.Exec(ctx, postgres.InsertChanges, `[{"i":"`+late.String()+`"}]`); err != nil {
-		t.Fatal(err)
+	commitChange(t, slow, "slow") // Its id is below those that were delivered early.
+	early := arrival("slow")
+	if got, want := namesOf(early), "local first second slow"; got != want {
+		t.Fatalf("during the stall, got the changes %q, want %q", got, want)
 	}
-	early := core.GroupID("early")
-	write(t, s, early) // This commit has a higher id than the open transaction.
-	changes := recorder.waitFor(t, "a reset of the stalled feed", func(c store.Change) bool { return c.Kind == store.ChangeReset })
-	for _, c := range changes {
-		if changeOf(early)(c) {
-			t.Errorf("a change was delivered ahead of an older running transaction, whose changes would be lost")
-		}
+	commitChange(t, blocker, "blocker")
+	write(t, s, core.GroupID("last"))
+	isEarly := func(c store.Change) bool { return c.Seq%postgres.SeqsPerXID != 0 } // Each transaction here has one change.
+	all := recorder.waitFor(t, "the last write", func(c store.Change) bool { return c.ID.Name() == "last" && !isEarly(c) })
+	all = slices.DeleteFunc(all, isEarly)
+	const ordered = "blocker slow first second last"
+	if got := namesOf(all[1:]); got != ordered {
+		t.Fatalf("after the stall, got the changes %q, want %q", got, ordered)
 	}
-	time.Sleep(postgres.StallTimeout * 3 / 2) // Nothing is written, so no second reset is due.
-	if err := tx.Commit(ctx); err != nil {
-		t.Fatal(err)
-	}
-	changes = recorder.waitFor(t, "the early write", changeOf(early))
-	if n := countResets(changes); n != 1 {
-		t.Errorf("got %d resets for one waiting commit, want 1", n)
-	}
-	if before := changes[len(changes)-2]; !changeOf(late)(before) {
-		t.Errorf("%+v was preceded by %+v, want the late commit's change", changes[len(changes)-1], before)
+	// A client resumes from an early change, at a replica that has delivered none early.
+	other := changefeed.New()
+	other.Publish(all)
+	batch, err := other.Subscribe(early[len(early)-1].Seq).Next(wait.Context(t))
+	if got := namesOf(batch.Changes); err != nil || got != ordered {
+		t.Errorf("the stream resumed with %q (%v), want %q", got, err, ordered)
 	}
 }
 
@@ -198,19 +229,19 @@ func TestTransactionInAnotherDatabaseDoesNotStallTheFeed(t *testing.T) {
 	server.Exec(t, "postgres", "CREATE DATABASE own OWNER plain")
 	recorder := newChangeRecorder()
 	s := openAt(t, server.DSN("own")+" user=plain", storetest.Listener(recorder.listen))
-	conn, err := pgx.Connect(t.Context(), server.DSN("postgres"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer conn.Close(context.Background())
-	if _, err := conn.Exec(t.Context(), "BEGIN; SELECT pg_current_xact_id()"); err != nil {
-		t.Fatal(err)
-	}
+	begin(t, server.DSN("postgres"))
 	for _, id := range []core.ID{planeID, core.GroupID("first"), core.GroupID("second")} {
 		write(t, s, id)
-		if n := countResets(recorder.waitFor(t, "a write behind the other transaction", changeOf(id))); n != 0 {
-			t.Fatalf("got %d resets, want none", n)
-		}
+		recorder.waitFor(t, "a write behind the other transaction", changeOf(id))
+	}
+	changes := recorder.all()
+	if n := countResets(changes); n != 0 || changes[0].Seq >= changes[1].Seq || changes[1].Seq >= changes[2].Seq {
+		t.Fatalf("got the changes %+v, want each with a position of its own, and no reset", changes)
+	}
+	recorder = newChangeRecorder()
+	write(t, openAt(t, server.DSN("own")+" user=plain", storetest.Listener(recorder.listen)), core.GroupID("third"))
+	if got := namesOf(recorder.waitFor(t, "the third group", changeOf(core.GroupID("third")))); got != "third" {
+		t.Errorf("a replica that started during the transaction got the changes %q, want only the later one", got)
 	}
 }
 

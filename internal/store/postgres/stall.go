@@ -1,50 +1,88 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"strconv"
 	"time"
+
+	"github.com/radial-project/radial/internal/store"
 )
 
-// stallTimeout is how long a running transaction of the store's database may block the delivery of changes before the
-// listener receives a reset.
+// stallTimeout is how long a change may wait behind a running transaction of the store's database before it is delivered early.
 const stallTimeout = 2 * time.Second
 
-// stall is the state of a feed whose changes wait above an unmoving horizon.
+// stall is the state of a feed whose changes wait above the horizon. It is zero while none wait.
 type stall struct {
-	// since is when that was first seen, or last examined.
+	// The commit of the transaction xid was first seen to wait at since.
+	xid   int64
 	since time.Time
-	// announced is the number of waiting commits that a reset has covered.
-	announced int64
+	// snapshot is the snapshot whose commits were delivered early, or empty.
+	snapshot string
+	// examined is when abandoned transactions were last ended.
+	examined time.Time
 }
 
-// isStalled records whether changes wait above an unmoving horizon. It returns true each time that has lasted stallTimeout.
-func (f *feed) isStalled(waiting bool) bool {
-	switch now := time.Now(); {
-	case !waiting:
-		f.stall = stall{}
-	case f.stall.since.IsZero():
-		f.stall.since = now
-	case now.Sub(f.stall.since) > stallTimeout:
-		f.stall.since = now
-		return true
+// observe records the horizon and the newest commit of a read. It reports whether a commit has waited for stallTimeout, which
+// can happen even though the horizon moves.
+func (s *stall) observe(horizon, newest int64, now time.Time) bool {
+	switch {
+	case newest < horizon:
+		*s = stall{}
+		return false
+	case s.xid < horizon:
+		s.xid, s.since = newest, now
 	}
-	return false
+	return now.Sub(s.since) > stallTimeout
 }
 
-// hasUnannounced reports whether more commits wait than at its last call during this stall. Only then do readers learn
-// anything from a reset, after which they read all that they follow.
-func (f *feed) hasUnannounced(ctx context.Context, horizon int64) bool {
-	announced := f.stall.announced
-	err := f.pool.QueryRow(ctx, `SELECT count(*) FROM changes WHERE xid >= $1::text::xid8`, strconv.FormatInt(horizon, 10)).
-		Scan(&f.stall.announced)
-	return err != nil || f.stall.announced != announced
+// emptySnapshot is a snapshot in which no commit is visible.
+const emptySnapshot = "3:3:"
+
+// selectCommitted returns the current snapshot with each commit from $1 on that is not visible in the snapshot $2. It visits no
+// other commits.
+const selectCommitted = `SELECT pg_current_snapshot()::text, c.payload FROM (
+	SELECT xid, payload FROM changes WHERE xid >= greatest($1::text::xid8, pg_snapshot_xmax($2::text::pg_snapshot))
+	UNION ALL SELECT xid, payload FROM changes
+		WHERE xid = ANY (ARRAY(SELECT running FROM pg_snapshot_xip($2::text::pg_snapshot) running WHERE running >= $1::text::xid8))
+	) c ORDER BY c.xid`
+
+// bypass delivers the waiting changes early, each once. They have the sequence number of the feed's position, and are delivered
+// again with their own when the horizon has passed them. A reader that resumes, on any replica, therefore skips nothing.
+func (f *feed) bypass(ctx context.Context) error {
+	snapshot := cmp.Or(f.stall.snapshot, emptySnapshot)
+	found, err := f.pool.Query(ctx, selectCommitted, strconv.FormatInt(f.next, 10), snapshot)
+	if err != nil {
+		return err
+	}
+	var changes []store.Change
+	err = eachRow(found, func(sc scan) (err error) {
+		var payload string
+		if err = sc(&snapshot, &payload); err == nil {
+			changes, err = appendChanges(changes, 0, payload)
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	for i := range changes {
+		changes[i].Seq = seqBefore(f.next)
+	}
+	if f.stall.snapshot = snapshot; len(changes) > 0 {
+		f.listen(changes)
+	}
+	if time.Since(f.stall.examined) > stallTimeout {
+		f.stall.examined = time.Now()
+		f.endAbandoned(ctx)
+	}
+	return nil
 }
 
 // endAbandoned ends the transactions of other replicas that wait for their client although PostgreSQL's own limit has not ended
 // them: those that were lost in the middle of a request, and those of a release that sets no limit.
 func (f *feed) endAbandoned(ctx context.Context) {
-	// If this fails, the feed stalls again and retries.
+	// If this fails, a later read of the stalled feed retries.
 	_, _ = f.pool.Exec(ctx, `SELECT pg_terminate_backend(pid) FROM pg_stat_activity
 		WHERE datname = current_database() AND usename = current_user AND application_name = 'radial' AND backend_xid IS NOT NULL
 			AND wait_event_type = 'Client' AND query_start < clock_timestamp() - make_interval(secs => $1)`, abandonAfter(f.lease).Seconds())

@@ -71,9 +71,10 @@ type Store struct {
 	// soleTenant is set if only that tenant had work when tenants were last listed.
 	soleTenant atomic.Pointer[string]
 
-	// accepts batches the calls of Accept and AcceptDelete, and ends those of End.
+	// accepts batches the calls of Accept and AcceptDelete, ends those of End, and gets those of Get.
 	accepts *batcher[*acceptCall]
 	ends    *batcher[*endCall]
+	gets    getQueue
 
 	feed   *feed
 	hint   store.Listener

@@ -29,7 +29,7 @@ func (s *Shared) Cancel(ctx context.Context, c store.Cancel) (o core.Operation, 
 // updated operation, and false if the operation had already finished.
 func (s *Shared) cancel(t Tx, c store.Cancel) (o core.Operation, canceled bool, err error) {
 	const request = `UPDATE operations SET cancel_requested = CASE cancel_requested WHEN 0 THEN $2 ELSE cancel_requested END
-		WHERE id = $1 AND ended = 0 AND worker <> '' AND (lease_until > $2 OR worker` + ProgramWorker + `)`
+		WHERE id = $1 AND ` + IsLive + ` AND worker <> '' AND (lease_until > $2 OR worker` + ProgramWorker + `)`
 	for {
 		if o, canceled, err = One(t, ScanOperation, request+ReturningOperation, c.Operation, s.Nanos(c.Now)); err != nil || canceled {
 			t.Changed(store.Change{Kind: store.ChangeCancel, ID: o.ResourceID, Operation: o.ID, State: o.State})
@@ -49,7 +49,7 @@ func (s *Shared) cancel(t Tx, c store.Cancel) (o core.Operation, canceled bool, 
 // fence, which stops a worker whose lease has expired.
 func (s *Shared) endUnleased(t Tx, c store.Cancel) (o core.Operation, ended bool, err error) {
 	const end = `UPDATE operations SET state = $2, error = $3, ended = $4, worker = '', lease_until = 0, fence = fence + 1,
-		parked = false, children = 0 WHERE id = $1 AND ended = 0 AND lease_until <= $4 AND worker NOT` + ProgramWorker
+		parked = false, children = 0 WHERE id = $1 AND ` + IsLive + ` AND lease_until <= $4 AND worker NOT` + ProgramWorker
 	failure, err := ToJSON(c.Error, c.Error == nil)
 	if err != nil {
 		return o, false, core.Errorf(core.CodeInternal, "cancel operation %s: %w", c.Operation, err)

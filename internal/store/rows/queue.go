@@ -10,13 +10,16 @@ import (
 )
 
 const (
+	// IsLive is the condition that an operation which is selected by its id has not ended. The sum keeps a planner from reading an
+	// index of all live operations instead, which its statistics usually show as empty.
+	IsLive = `ended + 0 = 0`
 	// WhereLeased selects the operation $1 while the worker with the fence $2 may still change it.
-	WhereLeased = ` WHERE id = $1 AND fence = $2 AND ended = 0 AND NOT parked`
+	WhereLeased = ` WHERE id = $1 AND fence = $2 AND ` + IsLive + ` AND NOT parked`
 	// RecountChildren starts an UPDATE that parks operations with live children and unparks the others.
 	RecountChildren = `UPDATE operations SET (children, parked) =
 		(SELECT count(*), count(*) > 0 FROM operations c WHERE c.parent = operations.id AND c.ended = 0)`
 	// WakeParent unparks the operation $1 if its last child has finished. [ScanChange] decodes its result.
-	WakeParent = RecountChildren + ` WHERE id = $1 AND ended = 0 AND parked RETURNING resource_id, id, state, NOT parked`
+	WakeParent = RecountChildren + ` WHERE id = $1 AND ` + IsLive + ` AND parked RETURNING resource_id, id, state, NOT parked`
 )
 
 // ScanChange decodes a row of a resource's id, an operation's id and state, and whether the operation can be leased.

@@ -10,19 +10,27 @@ import (
 	"github.com/radial-project/radial/internal/store/rules"
 )
 
+// SelectResource selects a resource and its live operation. It is followed by the key.
+const SelectResource = `SELECT ` + ResourceColumns + `, ` + OperationColumns + `
+	FROM resources r LEFT JOIN operations o ON o.resource_key = r.key AND o.ended = 0 WHERE r.key = `
+
+// ScanResourceWithOperation decodes a row of [SelectResource].
+func ScanResourceWithOperation(sc Scan) (r core.Resource, live *core.Operation, err error) {
+	var row Operation
+	if r, err = ScanResource(sc.With(row.Columns()...)); err == nil && row.id.Valid {
+		live = new(core.Operation)
+		*live, err = row.Operation()
+	}
+	return r, live, err
+}
+
 // Get implements [store.Reader].
 func (s *Shared) Get(ctx context.Context, id core.ID) (core.Resource, *core.Operation, error) {
 	var live *core.Operation
-	r, found, err := One(s.Reader(ctx), func(sc Scan) (core.Resource, error) {
-		var row Operation
-		r, err := ScanResource(sc.With(row.Columns()...))
-		if err == nil && row.id.Valid {
-			live = new(core.Operation)
-			*live, err = row.Operation()
-		}
+	r, found, err := One(s.Reader(ctx), func(sc Scan) (r core.Resource, err error) {
+		r, live, err = ScanResourceWithOperation(sc)
 		return r, err
-	}, `SELECT `+ResourceColumns+`, `+OperationColumns+`
-		FROM resources r LEFT JOIN operations o ON o.resource_key = r.key AND o.ended = 0 WHERE r.key = $1`, id.Key())
+	}, SelectResource+`$1`, id.Key())
 	if err == nil && !found {
 		err = rules.NotFound(id)
 	}

@@ -86,11 +86,12 @@ func cloneUnlessEmpty[V any](m map[string]V) map[string]V {
 }
 
 // StateColumns returns the columns of a [rules.RowState] for a version of the data keyset and the resource r,
-// which may come from an outer join.
+// which may come from an outer join. The offsets keep PostgreSQL from hashing all live operations and all outputs instead of
+// looking up those of r.
 func StateColumns(version string) string {
 	return `r.id, r.etag, r.state, r.owner_cluster, r.owner_namespace, r.owner_kind, r.owner_name, r.owner_uid,
-		r.application_key, r.system_data, EXISTS (SELECT 1 FROM operations o WHERE o.resource_key = r.key AND o.ended = 0),
-		EXISTS (SELECT 1 FROM outputs u WHERE u.resource_key = r.key),
+		r.application_key, r.system_data, EXISTS (SELECT 1 FROM operations o WHERE o.resource_key = r.key AND o.ended = 0 LIMIT 1 OFFSET 0),
+		EXISTS (SELECT 1 FROM outputs u WHERE u.resource_key = r.key LIMIT 1 OFFSET 0),
 		(SELECT min(version) FROM open_versions), EXISTS (SELECT 1 FROM open_versions WHERE version = ` + version + `)`
 }
 
@@ -105,8 +106,9 @@ func ScanState(sc Scan) (c rules.RowState, err error) {
 	c.Exists, c.ETag, c.State = id.Valid, etag.String, core.State(state.String)
 	c.Application, c.OldestKeyset = application.String, oldest.Int64
 	c.Owner = core.Owner{Cluster: cluster.String, Namespace: namespace.String, Kind: kind.String, Name: name.String, UID: uid.String}
-	err = cmp.Or(ParseID(id.String, &c.ID), FromJSON(system, &c.System))
-	return c, err
+	column, err := parseSystemColumn(system.String)
+	c.System = column.SystemData
+	return c, cmp.Or(ParseID(id.String, &c.ID), err)
 }
 
 // outputRow is the encoding of an output for [Dialect.PutOutputs]. Depends and Handle are nil or strings that
