@@ -6,6 +6,7 @@
 // The parts run in this order:
 //   - bicep and lsp measure the Bicep compiler and its language server, before other parts start servers.
 //   - sqlite, postgres, slowdisk, river and statements measure writes through the HTTP API.
+//   - feed measures the change feed beside an open transaction of another application.
 //   - scale and graph measure a store of 100,000 resources.
 //   - recovery measures a killed server.
 //   - types measures a manifest of 4,000 resource types.
@@ -82,7 +83,7 @@ func parts() []part {
 	return []part{
 		{"bicep", (*bench).bicep}, {"lsp", (*bench).languageServer},
 		{"sqlite", (*bench).sqlite}, {"postgres", (*bench).postgres}, {"slowdisk", (*bench).slowDisk}, {"river", (*bench).river},
-		{"statements", (*bench).statements},
+		{"statements", (*bench).statements}, {"feed", (*bench).feed},
 		{"scale", (*bench).scale}, {"graph", (*bench).graph}, {"recovery", (*bench).recovery},
 		{"types", (*bench).types}, {"rules", (*bench).rules},
 		{"adopt", (*bench).adopt}, {"idle", (*bench).idle}, {"template", (*bench).evaluate}, {"deploy", (*bench).deploy},

@@ -65,42 +65,63 @@ func (b *bench) slowDisk() error {
 		baseline: "two commits on the same disk and two loopback requests"})
 }
 
-// river measures no-op jobs of the River job queue on the same PostgreSQL server, for comparison.
+// river compares operations with no-op jobs of the River job queue on the same PostgreSQL server.
 func (b *bench) river() error {
-	url, err := b.database("river")
-	if err != nil {
-		return err
-	}
 	program := filepath.Join(b.bin, "bench-river")
 	if _, err := os.Stat(program); err != nil {
 		fmt.Fprintln(os.Stderr, "  skipped: run 'make bench' to build", program)
 		return nil
 	}
-	measure := func(url, where string) error {
-		out, err := exec.CommandContext(b.ctx, program, "-url", url, "-n", strconv.Itoa(b.n*6), "-clients", "16").Output()
-		if err != nil {
-			return fmt.Errorf("bench-river: %w", err)
-		}
-		var got struct{ Rate, P50 float64 }
-		if err := json.Unmarshal(out, &got); err != nil {
-			return err
-		}
-		b.add(result{Name: "River, no-op jobs, 16 asynchronous clients" + where, Value: got.Rate, Unit: "/s"})
-		b.add(result{Name: "River, insert to completed, one client, p50" + where, Value: got.P50, Unit: "ms"})
-		return nil
-	}
-	if err := measure(url, ""); err != nil {
+	if err := b.startSharedPostgres(); err != nil {
 		return err
 	}
+	rate, err := b.compareWithRiver(program, b.pg, "PostgreSQL", 3)
+	if err != nil {
+		return err
+	}
+	b.add(rate.ratioAtLeast(1.25))
 	slow, err := b.startPostgres(slowDelay)
 	if err != nil {
 		return err
 	}
 	defer slow.Shutdown()
-	if url, err = slow.CreateDatabase("river"); err != nil {
+	if rate, err = b.compareWithRiver(program, slow, "PostgreSQL, "+slowDelay.String()+" fsync delay", 1); err != nil {
 		return err
 	}
-	return measure(url, ", "+slowDelay.String()+" fsync delay")
+	b.add(rate)
+	return nil
+}
+
+// compareWithRiver returns the medians of some rounds, in which the two sides take turns with the same number of jobs and operations.
+func (b *bench) compareWithRiver(program string, pg *pgtest.Server, name string, rounds int) (rate result, err error) {
+	riverURL, err1 := pg.CreateDatabase("river")
+	url, err2 := pg.CreateDatabase("operations")
+	if err := errors.Join(err1, err2); err != nil {
+		return rate, err
+	}
+	p, err := b.startServer(url)
+	if err != nil {
+		return rate, err
+	}
+	defer p.Terminate()
+	var rates [2][]float64
+	for i := range rounds {
+		out, err := exec.CommandContext(b.ctx, program, "-url", riverURL, "-n", strconv.Itoa(b.n*6), "-clients", "16").Output()
+		if err != nil {
+			return rate, fmt.Errorf("bench-river: %w", err)
+		}
+		var river struct{ Rate float64 }
+		err1 := json.Unmarshal(out, &river)
+		_, _, err2 := p.load(b.ctx, fmt.Sprintf("warm%d-", i), 60, 16)
+		_, together, err3 := p.load(b.ctx, fmt.Sprintf("sixteen%d-", i), b.n*3, 16)
+		if err := errors.Join(err1, err2, err3); err != nil {
+			return rate, err
+		}
+		rates[0], rates[1] = append(rates[0], together), append(rates[1], river.Rate)
+	}
+	rate = result{Name: name + ": operations of 16 waiting clients", Value: quantile(rates[0], .5), Unit: "/s",
+		Baseline: quantile(rates[1], .5), BaselineName: "River's no-op jobs, from 16 clients that do not wait"}
+	return rate, nil
 }
 
 // statements counts the transactions and statements of one PUT in PostgreSQL's statement log.

@@ -51,14 +51,18 @@ int fdatasync(int fd) { static int (*next)(int); if (!next) next = dlsym(RTLD_NE
 	return library, os.Chmod(library, 0o755)
 }
 
-// database creates a database on the shared PostgreSQL server, which it starts on first use.
-func (b *bench) database(name string) (string, error) {
+// startSharedPostgres starts the server b.pg unless it is running.
+func (b *bench) startSharedPostgres() (err error) {
 	if b.pg == nil {
-		pg, err := b.startPostgres(0)
-		if err != nil {
-			return "", err
-		}
-		b.pg = pg
+		b.pg, err = b.startPostgres(0)
+	}
+	return err
+}
+
+// database creates a database on the shared PostgreSQL server.
+func (b *bench) database(name string) (string, error) {
+	if err := b.startSharedPostgres(); err != nil {
+		return "", err
 	}
 	return b.pg.CreateDatabase(name)
 }

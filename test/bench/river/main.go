@@ -1,11 +1,10 @@
 // Command river benchmarks the River job queue (riverqueue.com) on PostgreSQL as a reference for bench. It runs no-op
 // jobs, each inserted in its own transaction, which is the queueing work of a PUT without the rest of a control plane.
-// Latency is measured with one client that waits for each job, and throughput with clients that do not wait.
+// Its clients do not wait for their jobs.
 //
 //	river -url postgres://… -n 2000 -clients 16
 //
-// It prints one JSON object: {"rate": jobs per second, "p50": milliseconds from
-// insert to completed}.
+// It prints one JSON object: {"rate": jobs per second}.
 package main
 
 import (
@@ -15,7 +14,6 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -83,28 +81,21 @@ func run(ctx context.Context, url string, n, clients int) error {
 	if err := client.Start(ctx); err != nil {
 		return err
 	}
-	if err := measure(ctx, client, events, n, clients); err != nil {
+	if _, err := measure(ctx, client, events, 120, clients); err != nil { // The first jobs warm up connections and query plans.
+		return err
+	}
+	rate, err := measure(ctx, client, events, n, clients)
+	if err != nil {
+		return err
+	}
+	if err := json.NewEncoder(os.Stdout).Encode(map[string]float64{"rate": rate}); err != nil {
 		return err
 	}
 	return client.Stop(ctx)
 }
 
-// measure prints the latency and the throughput. events reports each completed job.
-func measure(ctx context.Context, client *river.Client[pgx.Tx], events <-chan *river.Event, n, clients int) error {
-	// Measure latency with one client that waits for each job.
-	var times []float64
-	for i := range 120 {
-		t := time.Now()
-		if _, err := client.Insert(ctx, noop{N: i}, nil); err != nil {
-			return err
-		}
-		<-events
-		if i >= 20 { // The first jobs warm up connections and query plans.
-			times = append(times, float64(time.Since(t).Microseconds())/1000)
-		}
-	}
-	// Measure throughput with clients that do not wait, from the first insert to the
-	// last completion.
+// measure returns the jobs per second, from the first insert to the last completion. events reports each completed job.
+func measure(ctx context.Context, client *river.Client[pgx.Tx], events <-chan *river.Event, n, clients int) (float64, error) {
 	var next atomic.Int64
 	var running sync.WaitGroup
 	failed := make(chan error, clients)
@@ -122,13 +113,11 @@ func measure(ctx context.Context, client *river.Client[pgx.Tx], events <-chan *r
 	running.Wait()
 	select {
 	case err := <-failed:
-		return err
+		return 0, err
 	default:
 	}
 	for range n {
 		<-events
 	}
-	took := time.Since(start).Seconds()
-	slices.Sort(times)
-	return json.NewEncoder(os.Stdout).Encode(map[string]float64{"rate": float64(n) / took, "p50": times[len(times)/2]})
+	return float64(n) / time.Since(start).Seconds(), nil
 }
