@@ -21,6 +21,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/controlplane/observe"
 	"github.com/radial-project/radial/internal/controlplane/project"
+	"github.com/radial-project/radial/internal/controlplane/relay"
 	"github.com/radial-project/radial/internal/controlplane/server"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/share"
@@ -56,6 +57,9 @@ type components struct {
 	gateway    *gateway.Gateway
 	authorizer *auth.Authorizer
 	server     *server.Server
+	// calls and watches are shared by all connections to registered clusters.
+	calls   relay.Shares
+	watches relay.Watches
 
 	// cleanups run in reverse order on exit and add their errors to closeErrors.
 	cleanups    []func()

@@ -64,17 +64,17 @@ type Options struct {
 type Service struct {
 	o            Options
 	checks, slow *share.Pool
-	// direct and relayed limit the watches.
-	direct, relayed *share.Pool
-	index           index
+	// streamed and polled limit the watches.
+	streamed, polled *share.Pool
+	index            index
 }
 
 // New returns a service, which does nothing until it is used.
 func New(o Options) *Service {
 	return &Service{
 		o: o, checks: share.NewPool("drift checks", maxChecks), slow: share.NewPool("scheduled drift checks", maxSlowChecks),
-		direct:  share.NewPool("drift watches", share.SizeFor(maxWatches)),
-		relayed: share.NewPool("relayed drift watches", share.SizeFor(maxRelayedWatches)),
+		streamed: share.NewPool("drift watches", share.SizeFor(maxWatches)),
+		polled:   share.NewPool("polled drift watches", share.SizeFor(maxPolledWatches)),
 	}
 }
 

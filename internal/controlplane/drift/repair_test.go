@@ -80,12 +80,12 @@ func TestGreedyTenantLeavesChecks(t *testing.T) {
 }
 
 func TestGreedyTenantLeavesWatches(t *testing.T) {
-	for _, relayed := range []bool{false, true} {
-		pool := New(Options{}).watchPool(relayed)
+	for _, polled := range []bool{false, true} {
+		pool := New(Options{}).watchPool(polled)
 		for pool.TryAcquire(payerOf(source{cluster: "east", namespace: "greedy"})) {
 		}
 		if !pool.TryAcquire(payerOf(source{cluster: "west"})) {
-			t.Errorf("another cluster gets no watch (relayed: %v), want one", relayed)
+			t.Errorf("another cluster gets no watch (polled: %v), want one", polled)
 		}
 	}
 }

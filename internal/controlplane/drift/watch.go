@@ -19,13 +19,15 @@ import (
 )
 
 const (
-	// maxWatches is the share of a lone tenant in the watches. maxRelayedWatches is that in the watches of registered clusters, each
-	// of which writes to the store every few seconds.
-	maxWatches, maxRelayedWatches = 1000, 32
+	// maxWatches is the share of a lone tenant in the watches. maxPolledWatches is that in the watches of registered clusters
+	// with the controller of an earlier version, each of which writes to the store every few seconds.
+	maxWatches, maxPolledWatches = 1000, 32
 	// maxSightings limits the objects of one watch.
 	maxSightings = 200_000
 	// maxFailedLists is the number of failures in a row after which the objects of a watch are checked on the schedule.
 	maxFailedLists = 5
+	// trialWatch is how long a watch lasts that only tests a permission. Opening one in a registered cluster can take seconds.
+	trialWatch = 15 * time.Second
 )
 
 var (
@@ -58,7 +60,7 @@ type watch struct {
 	state  watchState
 	// failures counts the failures since the last list.
 	failures int
-	// divided is true for a whole cluster's watch that was refused. It has no goroutine, and its namespaces are watched instead.
+	// divided is true for a whole cluster's watch that was refused. Its namespaces are watched instead.
 	divided   bool
 	sightings map[types.NamespacedName]kubernetes.Sighting
 	// users holds the objects that are followed. One of them is there twice while its owner is read again.
@@ -134,6 +136,9 @@ func (t *tracker) runWatch(ctx context.Context, w *watch) {
 		case errors.Is(err, extension.ErrNotServed), apierrors.IsNotFound(err):
 			t.replace(w, nil, synced)
 		case refused && t.divide(w):
+			if apierrors.IsForbidden(err) {
+				t.reunite(ctx, w, refusedBackoff, t.mayWatch)
+			}
 			return
 		case refused, errors.Is(err, errNoShare):
 			backoff = refusedBackoff
@@ -180,16 +185,15 @@ func (t *tracker) listAndWatch(ctx context.Context, w *watch) error {
 	s := w.source
 	payer := payerOf(s)
 	ctx = share.WithTenant(ctx, payer)
-	observer := extension.WithGuard(t.o.Resolver, extension.Unrestricted) // No report quotes what a watch has seen.
-	target, err := kubernetes.Resolve(ctx, observer, extension.Scope{Extension: "Kubernetes", Cluster: s.cluster})
+	objects, err := t.objectsOf(ctx, s)
 	if err != nil {
 		return err
 	}
-	objects, err := target.OwnedObjects(ctx, s.kind, s.namespace)
+	polled, err := objects.Polled(ctx)
 	if err != nil {
 		return err
 	}
-	pool := t.watchPool(objects.Relayed())
+	pool := t.watchPool(polled)
 	if !pool.TryAcquire(payer) {
 		return errNoShare
 	}
@@ -216,16 +220,25 @@ func (t *tracker) listAndWatch(ctx context.Context, w *watch) error {
 	}
 }
 
+func (t *tracker) objectsOf(ctx context.Context, s source) (kubernetes.OwnedObjects, error) {
+	observer := extension.WithGuard(t.o.Resolver, extension.Unrestricted) // No report quotes what a watch has seen.
+	target, err := kubernetes.Resolve(ctx, observer, extension.Scope{Extension: "Kubernetes", Cluster: s.cluster})
+	if err != nil {
+		return kubernetes.OwnedObjects{}, err
+	}
+	return target.OwnedObjects(ctx, s.kind, s.namespace)
+}
+
 // payerOf returns the tenant whose share a watch uses.
 func payerOf(s source) string {
 	return share.Namespace(core.Namespace{Cluster: s.cluster, Name: s.namespace})
 }
 
-func (s *Service) watchPool(relayed bool) *share.Pool {
-	if relayed {
-		return s.relayed
+func (s *Service) watchPool(polled bool) *share.Pool {
+	if polled {
+		return s.polled
 	}
-	return s.direct
+	return s.streamed
 }
 
 // divide gives up the watch of a whole cluster for those of its namespaces, and reports whether that is possible.
@@ -244,6 +257,49 @@ func (t *tracker) divide(w *watch) bool {
 		}
 	}
 	return true
+}
+
+// reunite waits until a divided watch is allowed, and then has the objects of its namespaces followed by a new one.
+func (t *tracker) reunite(ctx context.Context, w *watch, backoff core.Backoff, allowed func(context.Context, source) error) {
+	for attempt := 0; ; attempt++ {
+		if core.Sleep(ctx, backoff.Delay(attempt)) != nil {
+			return
+		}
+		if task.Catch(func() error { return allowed(ctx, w.source) }) == nil {
+			break
+		}
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	w.stop()
+	delete(t.watches, w.source)
+	for s, part := range t.watches {
+		if s.cluster != w.source.cluster || s.kind != w.source.kind {
+			continue
+		}
+		for _, users := range part.users {
+			for _, o := range users {
+				t.wake(o.owner.id)
+			}
+		}
+	}
+}
+
+// mayWatch returns nil if the objects of a source can be listed and watched.
+func (t *tracker) mayWatch(ctx context.Context, s source) error {
+	ctx = share.WithTenant(ctx, payerOf(s))
+	objects, err := t.objectsOf(ctx, s)
+	if err != nil {
+		return err
+	}
+	_, version, err := objects.List(ctx)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, trialWatch)
+	defer cancel()
+	_, err = objects.Watch(ctx, version, func(kubernetes.Sighting, bool) {})
+	return err
 }
 
 // replace stores the result of a list, and queues the owners for which that is news.

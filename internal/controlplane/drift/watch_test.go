@@ -1,12 +1,16 @@
 package drift
 
 import (
+	"context"
+	"errors"
 	"testing"
 
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/util/workqueue"
 
+	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 func TestDeletionIsNoticedAfterACheckThatWasAheadOfTheWatch(t *testing.T) {
@@ -32,4 +36,22 @@ func TestDeletionIsNoticedAfterACheckThatWasAheadOfTheWatch(t *testing.T) {
 			t.Errorf("the deletion is not noticed %s, want another check", how)
 		}
 	}
+}
+
+func TestDividedWatchIsReplacedOnceItIsAllowed(t *testing.T) {
+	whole, owner := &watch{source: source{cluster: "east"}, divided: true, stop: func() {}}, &tracked{id: core.GroupID("g")}
+	part := &watch{source: source{cluster: "east", namespace: "shop"}, users: map[types.NamespacedName][]*object{{}: {{owner: owner}}}}
+	tr := &tracker{queue: workqueue.NewTypedDelayingQueue[string](), watches: map[source]*watch{whole.source: whole, part.source: part}}
+	t.Cleanup(tr.queue.ShutDown)
+	refusals := 2
+	tr.reunite(t.Context(), whole, core.Backoff{}, func(context.Context, source) error {
+		if refusals--; refusals >= 0 {
+			return errors.New("forbidden")
+		}
+		return nil
+	})
+	if refusals >= 0 || tr.watches[whole.source] != nil {
+		t.Errorf("got the watches %v with %d refusals to come, want the divided one gone after the last", tr.watches, refusals)
+	}
+	wait.Until(t, "the owner in the namespace is examined again", func() bool { return tr.queue.Len() == 1 })
 }

@@ -7,6 +7,8 @@
 //   - A call is leased once and never runs after its expiry. Its sender repeats an unanswered request as a new call.
 //   - A call is not leased while an earlier write to the same object is neither answered nor expired.
 //   - Requests and answers are stored sealed.
+//   - The watches of a cluster share one call. Each gets its events in order and without gaps, or ends.
+//   - A client that does not read its watch delays no other.
 package relay
 
 import (
@@ -25,15 +27,16 @@ import (
 
 const sweepInterval = time.Minute
 
-// Relay is one process's access to the calls in a store. All fields but Calls are required.
+// Relay is one process's access to the calls in a store. All fields but Calls and Watches are required.
 type Relay struct {
 	Store  store.Store
 	Feed   *changefeed.Broker
 	Sealer *seal.Sealer
 	// Now is the clock that the processes of the store share.
 	Now func() time.Time
-	// Calls limits the requests of [Relay.Config].
-	Calls *Shares
+	// Calls limits the requests of [Relay.Config], and Watches combines its watches. A process has one of each.
+	Calls   *Shares
+	Watches *Watches
 }
 
 // Registered reports whether a cluster is registered.

@@ -82,14 +82,19 @@ func (f *fixture) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_, _ = response.Body.WriteTo(w)
 }
 
-// startAgent runs an agent whose API server is the handler.
-func (f *fixture) startAgent(kube http.HandlerFunc) {
+// startAgent runs an agent whose API server is the handler, and returns a function that stops it.
+func (f *fixture) startAgent(kube http.HandlerFunc) (kill func()) {
 	server := httptest.NewServer(kube)
 	f.t.Cleanup(server.Close)
 	a := must(member.NewAgent("east", f.client, &rest.Config{Host: server.URL}, slog.New(slog.DiscardHandler)))
 	var running sync.WaitGroup
-	running.Go(func() { _ = a.Start(f.t.Context()) })
+	ctx, cancel := context.WithCancel(f.t.Context())
+	running.Go(func() { _ = a.Start(ctx) })
 	f.t.Cleanup(running.Wait)
+	return func() {
+		cancel()
+		running.Wait()
+	}
 }
 
 // write sends a write in the background and returns when it is stored.

@@ -37,9 +37,13 @@ var callLifetime = core.Backoff{Initial: 10 * time.Second, Max: 40 * time.Second
 func (r Relay) Config(cluster string, timeout time.Duration) *rest.Config {
 	return &rest.Config{
 		Host:      "http://cluster.invalid", // The transport dials nothing.
-		Transport: &transport{Relay: r, cluster: strings.ToLower(cluster), timeout: timeout, lifetime: callLifetime},
+		Transport: r.newTransport(cluster, timeout),
 		Timeout:   timeout + time.Minute, // The transport's own timeout comes first and has the better message.
 	}
+}
+
+func (r Relay) newTransport(cluster string, timeout time.Duration) *transport {
+	return &transport{Relay: r, cluster: strings.ToLower(cluster), timeout: timeout, lifetime: callLifetime}
 }
 
 // maxCalls limits the calls, other than watches, that one process has in progress in one cluster.
@@ -115,7 +119,15 @@ func (t *transport) send(ctx context.Context, call arm.Call) (arm.CallAnswer, er
 		}
 		t.timedOut.Store(true)
 	}
-	return arm.CallAnswer{}, core.Errorf(core.CodeTarget, "the cluster's controller has not answered for %s: check that radial-controller "+
+	return arm.CallAnswer{}, t.timeoutError()
+}
+
+func controllerError(text string) error {
+	return core.Errorf(core.CodeTarget, "the cluster's controller reports: %s", text)
+}
+
+func (t *transport) timeoutError() error {
+	return core.Errorf(core.CodeTarget, "the cluster's controller has not answered for %s: check that radial-controller "+
 		"runs there and reaches this server (radial cluster show %s), then try again", t.timeout, t.cluster)
 }
 
@@ -138,7 +150,7 @@ func (t *transport) repeat(ctx context.Context, call arm.Call) (answer arm.CallA
 			return answer, err
 		case stored.Answer != "":
 			if err = t.open(t.cluster, answerPath+stored.ID, stored.Answer, &answer); answer.Error != "" {
-				err = core.Errorf(core.CodeTarget, "the cluster's controller reports: %s", answer.Error)
+				err = controllerError(answer.Error)
 			}
 			return answer, err
 		case stored.Lease != "":

@@ -3,81 +3,145 @@ package relay
 import (
 	"bytes"
 	"context"
-	"encoding/json"
+	"errors"
+	"io"
 	"net/http"
-	"net/url"
-	"strconv"
-	"time"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/core/multiplex"
 )
 
-// watchSeconds is how long one call of a watch waits for an event. It is less than the lifetime of a call.
-const watchSeconds = 8
-
-// watchBody is the stream of a watch. It consists of calls, each of which resumes after the last event of the previous one.
-type watchBody struct {
+// stream is one watch of a [session], and the body of its response. The mutex of the session guards it.
+type stream struct {
+	session   *session
 	transport *transport
 	ctx       context.Context
-	cancel    context.CancelFunc
-	call      arm.Call
-	path      string
-	query     url.Values
-	events    bytes.Reader
-	// ended is true if the watch cannot be resumed. The client then reads the object and starts another.
-	ended bool
+	request   multiplex.Watch
+	// sent is true if the agent has the request.
+	sent bool
+	// answered is closed when answer or err has been set.
+	answered chan struct{}
+	answer   arm.CallAnswer
+	err      error
+	unread   bytes.Buffer
+	ended    bool
+	// changed signals that there is more to read, or that the stream has ended.
+	changed chan struct{}
 }
 
-// watch returns when the first call of a watch has been answered.
+// watch returns when the cluster has responded to a watch.
 func (t *transport) watch(r *http.Request, call arm.Call) (*http.Response, error) {
-	call.Watch = true
-	w := &watchBody{transport: t, call: call, path: r.URL.EscapedPath(), query: r.URL.Query()}
-	w.query.Set("timeoutSeconds", strconv.Itoa(watchSeconds))
-	w.query.Set("allowWatchBookmarks", "true") // Without them, the version of an unchanged object becomes too old.
-	answer, err := w.fetch(r.Context())
+	if t.timedOut.Load() {
+		return nil, t.timeoutError()
+	}
+	s := t.Watches.sessionOf(t.cluster)
+	if s == nil {
+		return t.poll(r, call)
+	}
+	w := s.open(r.Context(), t, call)
+	if w == nil {
+		return t.poll(r, call)
+	}
+	var err error
+	select {
+	case <-w.answered:
+		if err = w.err; err == nil {
+			err = t.checkRegistration(r.Context(), true)
+		}
+	case <-r.Context().Done():
+		err = r.Context().Err()
+	}
 	if err != nil {
+		if w.Close(); errors.Is(err, errNoSessions) {
+			return t.poll(r, call)
+		}
 		return nil, err
 	}
-	response := newResponse(r, answer)
-	if answer.Status == http.StatusOK {
-		w.ctx, w.cancel = context.WithCancel(r.Context())
-		response.Body = w
-	}
+	response := newResponse(r, w.answer)
+	response.Body = w
 	return response, nil
 }
 
-// fetch sends one call, buffers its events and records where the next one resumes.
-func (w *watchBody) fetch(ctx context.Context) (arm.CallAnswer, error) {
-	w.call.URI = w.path + "?" + w.query.Encode()
-	start := time.Now()
-	answer, err := w.transport.send(ctx, w.call)
-	if w.ended = err != nil || answer.Status != http.StatusOK; w.ended {
-		return answer, err
+func (w *stream) isAnswered() bool { return w.answer.Status != 0 || w.err != nil }
+
+// receive adds a part of a report.
+func (w *stream) receive(p multiplex.Part) {
+	if !w.isAnswered() {
+		if p.Status == 0 {
+			w.end(controllerError(p.Error))
+			return
+		}
+		w.answer = arm.CallAnswer{Status: p.Status, ContentType: p.ContentType, RetryAfter: p.RetryAfter}
+		close(w.answered)
 	}
-	w.events.Reset(answer.Body)
-	lines := bytes.TrimSpace(answer.Body)
-	if len(lines) == 0 {
-		w.ended = time.Since(start) < time.Second // The client backs off from a cluster that closes watches immediately.
-		return answer, nil
+	w.unread.Write(p.Data)
+	w.session.unread += len(p.Data)
+	w.ended = p.End
+	w.signal()
+}
+
+// end ends the stream after its unread data, or with err if it has no response yet. Its client then resumes from the last event
+// that it has, as it does when an API server ends a watch.
+func (w *stream) end(err error) {
+	if !w.isAnswered() {
+		w.err = err
+		close(w.answered)
 	}
-	var last struct {
-		Object struct {
-			Metadata struct{ ResourceVersion string }
+	if !w.ended {
+		w.ended, w.session.closed = true, append(w.session.closed, w.request.ID)
+	}
+	w.signal()
+}
+
+// discard ends the stream at once.
+func (w *stream) discard() {
+	w.session.unread -= w.unread.Len()
+	w.unread = bytes.Buffer{}
+	w.end(context.Canceled)
+}
+
+func (w *stream) signal() {
+	select {
+	case w.changed <- struct{}{}:
+	default:
+	}
+}
+
+// Read implements [io.Reader].
+func (w *stream) Read(p []byte) (int, error) {
+	for {
+		if n, err := w.readUnread(p); n > 0 || err != nil || len(p) == 0 {
+			return n, err
+		}
+		select {
+		case <-w.changed:
+		case <-w.ctx.Done():
+			return 0, io.EOF
 		}
 	}
-	w.ended = json.Unmarshal(lines[bytes.LastIndexByte(lines, '\n')+1:], &last) != nil || last.Object.Metadata.ResourceVersion == ""
-	w.query.Set("resourceVersion", last.Object.Metadata.ResourceVersion)
-	return answer, nil
 }
 
-func (w *watchBody) Read(p []byte) (int, error) {
-	for w.events.Len() == 0 && !w.ended {
-		_, _ = w.fetch(w.ctx) // An error ends the watch, and the client's next request reports it.
+func (w *stream) readUnread(p []byte) (int, error) {
+	w.session.mu.Lock()
+	defer w.session.mu.Unlock()
+	n, _ := w.unread.Read(p) // Its only error says that it is empty.
+	if w.session.unread -= n; w.unread.Len() > 0 {
+		return n, nil
 	}
-	return w.events.Read(p)
+	if w.unread = (bytes.Buffer{}); w.ended && n == 0 { // An idle stream keeps no memory.
+		return 0, io.EOF
+	}
+	return n, nil
 }
 
-func (w *watchBody) Close() error {
-	w.cancel()
+// Close implements [io.Closer]. The agent learns of it with the next round.
+func (w *stream) Close() error {
+	s := w.session
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	w.discard()
+	if delete(s.streams, w.request.ID); len(s.streams) == 0 {
+		s.cancel()
+	}
 	return nil
 }

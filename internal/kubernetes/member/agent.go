@@ -21,6 +21,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/multiplex"
 	"github.com/radial-project/radial/internal/platform/httpclient"
 )
 
@@ -34,7 +35,8 @@ const (
 var retryBackoff = core.Backoff{Initial: 50 * time.Millisecond, Max: 3 * time.Second}
 
 // Agent runs the server's calls in a registered cluster. It leases them from the server, sends them to the cluster's
-// API server and returns the responses. It stores nothing, and any number of agents may serve one cluster.
+// API server and returns the responses. It stores nothing, but keeps watches open between calls. Any number of
+// agents may serve one cluster, though only a single one lets the watches share their calls.
 type Agent struct {
 	cluster string
 	server  *client.Client
@@ -60,6 +62,7 @@ func NewAgent(cluster string, server *client.Client, config *rest.Config, log *s
 func (a *Agent) Start(ctx context.Context) error {
 	var running sync.WaitGroup
 	defer running.Wait()
+	watches := newSessions(ctx, a, &running)
 	lease, failures := uuid.NewString(), 0
 	var reported core.Code
 	for ctx.Err() == nil {
@@ -76,21 +79,27 @@ func (a *Agent) Start(ctx context.Context) error {
 		}
 		lease, failures, reported = uuid.NewString(), 0, ""
 		for _, call := range calls {
-			running.Go(func() { a.serve(ctx, call, asked.Add(time.Duration(call.ExpiresInMillis)*time.Millisecond)) })
+			running.Go(func() { a.serve(ctx, watches, call, asked.Add(time.Duration(call.ExpiresInMillis)*time.Millisecond)) })
 		}
 	}
 	return nil
 }
 
 // serve runs a call and delivers its answer. It gives up when the call expires, because the server then repeats it.
-func (a *Agent) serve(ctx context.Context, call arm.Call, expires time.Time) {
+func (a *Agent) serve(ctx context.Context, watches *sessions, call arm.Call, expires time.Time) {
 	ctx, cancel := context.WithDeadline(ctx, expires.Add(-expiryMargin))
 	defer cancel()
 	if ctx.Err() != nil {
 		return
 	}
-	answer, err := a.run(ctx, call)
-	if err != nil {
+	run := a.run
+	if call.ContentType == multiplex.MediaType && call.URI == multiplex.URI {
+		run = watches.run
+	}
+	answer, err := run(ctx, call)
+	if errors.Is(err, errSuperseded) {
+		return
+	} else if err != nil {
 		answer = arm.CallAnswer{Error: err.Error()}
 	}
 	for retry := 0; ctx.Err() == nil; retry++ {
@@ -108,14 +117,9 @@ func (a *Agent) serve(ctx context.Context, call arm.Call, expires time.Time) {
 func (a *Agent) run(ctx context.Context, call arm.Call) (answer arm.CallAnswer, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	request, err := http.NewRequestWithContext(ctx, call.Method, a.kubeURL+call.URI, bytes.NewReader(call.Body))
-	if err != nil || !isAPIPath(call.URI) {
-		return answer, errors.New("the call is not a request to the Kubernetes API")
-	}
-	request.Header = http.Header{"Accept": {call.Accept}, "Content-Type": {call.ContentType}}
-	response, err := a.kube.Do(request)
+	response, err := a.send(ctx, call)
 	if err != nil {
-		return answer, unreachable(err)
+		return answer, err
 	}
 	defer response.Body.Close()
 	answer = arm.CallAnswer{
@@ -130,6 +134,21 @@ func (a *Agent) run(ctx context.Context, call arm.Call) (answer arm.CallAnswer, 
 		return answer, fmt.Errorf("the response of its API server is larger than %d MiB", arm.MaxCallBytes>>20)
 	}
 	return answer, nil
+}
+
+var errNotAPI = errors.New("the call is not a request to the Kubernetes API")
+
+func (a *Agent) send(ctx context.Context, call arm.Call) (*http.Response, error) {
+	request, err := http.NewRequestWithContext(ctx, call.Method, a.kubeURL+call.URI, bytes.NewReader(call.Body))
+	if err != nil || !isAPIPath(call.URI) {
+		return nil, errNotAPI
+	}
+	request.Header = http.Header{"Accept": {call.Accept}, "Content-Type": {call.ContentType}}
+	response, err := a.kube.Do(request)
+	if err != nil {
+		return nil, unreachable(err)
+	}
+	return response, nil
 }
 
 func unreachable(err error) error {

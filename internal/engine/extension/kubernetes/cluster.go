@@ -12,6 +12,7 @@ package kubernetes
 
 import (
 	"cmp"
+	"context"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -45,6 +46,8 @@ type Options struct {
 	Addresses *httpclient.Policy
 	// Relayed is true if requests go through the cluster's controller, so that the cluster has no address.
 	Relayed bool
+	// PollsWatches, if set, reports whether each watch costs regular writes to the store.
+	PollsWatches func(context.Context) (bool, error)
 }
 
 // Cluster is a connection to one API server. It is safe for concurrent use.

@@ -74,8 +74,13 @@ func (t *Target) OwnedObjects(ctx context.Context, gk schema.GroupKind, namespac
 	return OwnedObjects{t.c, collectionOf{gvk, k.resource, namespace}}, err
 }
 
-// Relayed reports whether a watch consists of calls in the store.
-func (o OwnedObjects) Relayed() bool { return o.c.o.Relayed }
+// Polled reports whether a watch would consist of calls of its own in the store.
+func (o OwnedObjects) Polled(ctx context.Context) (bool, error) {
+	if o.c.o.PollsWatches == nil {
+		return false, nil
+	}
+	return o.c.o.PollsWatches(ctx)
+}
 
 func (o OwnedObjects) request() *rest.Request {
 	return o.c.rest.Get().AbsPath(pathOf(o.in.gvk.GroupVersion())).NamespaceIfScoped(o.in.namespace, o.in.namespace != "").

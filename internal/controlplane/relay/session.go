@@ -1,0 +1,235 @@
+package relay
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"maps"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/google/uuid"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/multiplex"
+	"github.com/radial-project/radial/internal/core/task"
+)
+
+const (
+	// maxUnread limits the events that the clients of one session have not read yet. Beyond it, the slowest loses its watch.
+	maxUnread = 2 * arm.MaxCallBytes
+	// maxOpenBytes limits the requests of one round. Its last one may exceed the size.
+	maxOpenBytes = 256 << 10
+	// verdictLifetime is how long a process remembers whether a cluster's agent has sessions.
+	verdictLifetime = time.Minute
+	// maxLosses is how often a session may be lost within verdictLifetime. More losses mean that several agents take turns.
+	maxLosses = 3
+)
+
+// errNoSessions says that each watch needs calls of its own.
+var errNoSessions = errors.New("the cluster's agent keeps no watches open")
+
+// Watches makes all watches that a process has in one cluster share one call at a time. The zero value is ready for use. With
+// nil, each watch has calls of its own.
+type Watches struct{ sessions sync.Map }
+
+func (w *Watches) sessionOf(cluster string) *session {
+	if w == nil {
+		return nil
+	}
+	s, ok := w.sessions.Load(cluster)
+	if !ok {
+		s, _ = w.sessions.LoadOrStore(cluster,
+			&session{id: uuid.NewString(), asking: make(chan struct{}, 1), streams: map[int64]*stream{}, cancel: func() {}})
+	}
+	return s.(*session)
+}
+
+// session is the server's side of the watches that a cluster's agent keeps open. It sends rounds while it has any.
+type session struct {
+	id string
+	// asking is held by the caller of [Relay.PollsWatches] that asks the agent.
+	asking chan struct{}
+
+	mu      sync.Mutex
+	streams map[int64]*stream
+	// closed holds the ids of the watches that the agent has yet to close, and unread counts the bytes in all streams.
+	closed         []int64
+	unread         int
+	lastID, rounds int64
+	running        bool
+	// receipt is that of the last report.
+	receipt string
+	// cancel withdraws the current round, and waiting is true if that only waits for events.
+	cancel  context.CancelFunc
+	waiting bool
+	// polls is true if each watch needed calls of its own at the time in checked.
+	polls   bool
+	checked time.Time
+	losses  []time.Time
+}
+
+// PollsWatches reports whether each watch in a cluster needs calls of its own, as it does with the agent of an earlier version.
+func (r Relay) PollsWatches(ctx context.Context, cluster string, timeout time.Duration) (bool, error) {
+	t := r.newTransport(cluster, timeout)
+	s := r.Watches.sessionOf(t.cluster)
+	if s == nil {
+		return true, nil
+	}
+	select {
+	case s.asking <- struct{}{}:
+		defer func() { <-s.asking }()
+	case <-ctx.Done():
+		return false, ctx.Err()
+	}
+	s.mu.Lock()
+	polls, known := s.polls, time.Since(s.checked) < verdictLifetime
+	s.mu.Unlock()
+	if known {
+		return polls, nil
+	}
+	_, err := t.exchange(ctx, multiplex.Round{})
+	if polls = errors.Is(err, errNoSessions); err != nil && !polls {
+		return false, err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.polls, s.checked = polls, time.Now()
+	return polls, nil
+}
+
+// open adds a watch to the session. It returns nil if the agent is known to have no sessions.
+func (s *session) open(ctx context.Context, t *transport, call arm.Call) *stream {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.polls && time.Since(s.checked) < verdictLifetime {
+		return nil
+	}
+	s.lastID++
+	w := &stream{
+		session: s, transport: t, ctx: ctx, request: multiplex.Watch{ID: s.lastID, URI: call.URI, Accept: call.Accept},
+		answered: make(chan struct{}), changed: make(chan struct{}, 1),
+	}
+	// A round that opens watches is never withdrawn for another, so a series of new watches cannot hold back the events.
+	if s.streams[s.lastID] = w; s.waiting {
+		s.cancel()
+	}
+	if !s.running {
+		s.running = true
+		task.Go(func() error { s.run(t); return nil }, nil)
+	}
+	return w
+}
+
+// run sends rounds with the settings of a transport until no watch is left.
+func (s *session) run(like *transport) {
+	for {
+		ctx, round := s.nextRound()
+		if ctx == nil {
+			return
+		}
+		// The session outlives the run of any transport, so it shares neither its failure nor its cluster's fingerprint.
+		t := &transport{Relay: like.Relay, cluster: like.cluster, timeout: like.timeout, lifetime: like.lifetime}
+		t.lifetime.Initial += t.lifetime.Initial / 2 // A round waits before it is answered.
+		var report multiplex.Report
+		err := task.Catch(func() (err error) {
+			report, err = t.exchange(ctx, round)
+			return err
+		})
+		if err == nil || ctx.Err() == nil {
+			s.endRound(round, report, err, t.timedOut.Load())
+		}
+	}
+}
+
+// nextRound returns a round and its context, which is nil if the session has stopped.
+func (s *session) nextRound() (context.Context, multiplex.Round) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.cancel()
+	s.rounds++
+	round := multiplex.Round{Session: s.id, Number: s.rounds, Receipt: s.receipt, Close: slices.Clone(s.closed)}
+	s.running = false
+	for _, w := range s.streams {
+		if s.running = s.running || !w.ended; !w.ended && !w.sent {
+			round.Open = append(round.Open, w.request)
+		}
+	}
+	if !s.running { // The agent closes the remaining watches when the session expires or starts anew.
+		s.receipt, s.closed = "", nil
+		return nil, round
+	}
+	slices.SortFunc(round.Open, func(a, b multiplex.Watch) int { return cmp.Compare(a.ID, b.ID) })
+	size := 0
+	round.Open = slices.DeleteFunc(round.Open, func(w multiplex.Watch) bool {
+		full := size >= maxOpenBytes
+		size += len(w.URI) + len(w.Accept)
+		return full
+	})
+	ctx, cancel := context.WithCancel(context.Background())
+	s.cancel, s.waiting = cancel, len(round.Open) == 0
+	return ctx, round
+}
+
+// exchange sends a round and returns its report.
+func (t *transport) exchange(ctx context.Context, round multiplex.Round) (report multiplex.Report, err error) {
+	call := arm.Call{Method: http.MethodGet, URI: multiplex.URI, ContentType: multiplex.MediaType, Watch: true}
+	if call.Body, err = json.Marshal(round); err != nil {
+		return report, err
+	}
+	answer, err := t.send(ctx, call)
+	if err != nil {
+		return report, err
+	}
+	if answer.ContentType != multiplex.MediaType {
+		return report, errNoSessions
+	}
+	if report, err = multiplex.DecodeReport(answer.Body); err != nil {
+		err = core.Errorf(core.CodeTarget, "cannot watch the cluster: %w", err)
+	}
+	return report, err
+}
+
+// endRound passes the result of a round on to the streams.
+func (s *session) endRound(round multiplex.Round, report multiplex.Report, err error, timedOut bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if err == nil && report.Receipt == "" {
+		s.losses = append(slices.DeleteFunc(s.losses, func(at time.Time) bool { return time.Since(at) > verdictLifetime }), time.Now())
+		if len(s.losses) > maxLosses {
+			err = errNoSessions
+		}
+	}
+	if polls := errors.Is(err, errNoSessions); polls || err == nil {
+		s.polls, s.checked = polls, time.Now()
+	}
+	if s.receipt = report.Receipt; s.receipt == "" {
+		for _, w := range s.streams {
+			// A watch without a response is simply requested again from an agent that has lost the session.
+			if w.sent = false; err != nil || w.isAnswered() {
+				w.transport.timedOut.CompareAndSwap(false, timedOut)
+				w.end(err)
+			}
+		}
+		s.closed = nil
+		return
+	}
+	s.closed = s.closed[len(round.Close):]
+	for _, request := range round.Open {
+		if w := s.streams[request.ID]; w != nil {
+			w.sent = true
+		}
+	}
+	for _, p := range report.Parts {
+		if w := s.streams[p.ID]; w != nil && !w.ended {
+			w.receive(p)
+		}
+	}
+	for s.unread > maxUnread {
+		slices.MaxFunc(slices.Collect(maps.Values(s.streams)), func(a, b *stream) int { return a.unread.Len() - b.unread.Len() }).discard()
+	}
+}
