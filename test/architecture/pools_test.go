@@ -40,18 +40,19 @@ var pools = map[string]string{
 	"drift checks":                  "TestGreedyTenantLeavesChecks",
 	"scheduled drift checks":        "TestGreedyTenantLeavesChecks",
 	"drift watches":                 "TestGreedyTenantLeavesWatches",
-	"relayed drift watches":         "TestGreedyTenantLeavesWatches",
+	"polled drift watches":          "TestGreedyTenantLeavesWatches",
 	"builds of templates":           "TestGreedyNamespaceLeavesBuilds",
 	"admission reviews":             "TestGreedyNamespaceLeavesReviews",
 }
 
 // unshared lists the files with a semaphore that tenants do not compete for, and says whose it is.
 var unshared = map[string]string{
-	"internal/engine/deploy/run.go":              "one run",
-	"internal/engine/diagnose/diagnose.go":       "one explanation",
-	"internal/controlplane/whatif/prediction.go": "one what-if",
-	"internal/controlplane/topology/watch.go":    "the server's own lists in one cluster",
-	"internal/store/seal/rotator.go":             "the server's own resealing",
+	"internal/engine/deploy/run.go":               "one run",
+	"internal/engine/diagnose/diagnose.go":        "one explanation",
+	"internal/controlplane/whatif/prediction.go":  "one what-if",
+	"internal/kubernetes/member/session.go":       "the agent's own requests, each for at most a second",
+	"internal/controlplane/topology/admission.go": "the server's own lists in one cluster",
+	"internal/store/seal/rotator.go":              "the server's own resealing",
 }
 
 func TestEveryPoolIsSharedAndTestedWithAGreedyTenant(t *testing.T) {

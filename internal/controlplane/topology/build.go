@@ -98,7 +98,7 @@ func (b builder) ownerState(r *record) liveState {
 	}
 	// The objects that are not registered yet are likely to be near those that are.
 	for _, other := range ownerScopes(s.cluster, s.namespace) {
-		b.use(other, true)
+		b.discover(other)
 	}
 	b.read(r.ownerKey)
 	state := b.live(s, r.ownerKey, true)
@@ -239,14 +239,7 @@ func (b builder) unregistered(id core.ID) *node {
 	if !ok || !s.isOwners() {
 		return nil
 	}
-	w := b.m.watches[s.acrossCluster()]
-	if w != nil && w.state == forbidden {
-		w = b.m.watches[s]
-	}
-	if w == nil {
-		return nil
-	}
-	o := w.objects[b.node.key]
+	o := b.m.owner(s, b.node.key)
 	if o == nil || o.registration == nil ||
 		slices.ContainsFunc(b.m.owned[b.node.key], func(key string) bool { return b.m.records[key].owner.UID == o.uid }) {
 		return nil

@@ -17,6 +17,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/client-go/rest"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
@@ -189,14 +190,30 @@ func TestUnreachableClusterAndMissingPermissionWarnAndHeal(t *testing.T) {
 	}
 }
 
-func TestRegisteredClusterIsWatchedThroughTheRelay(t *testing.T) {
-	f, c := startWithCluster(t)
-	_, err := f.options.Store.Accept(t.Context(), store.Write{Resource: core.Resource{ID: auth.ClusterID("east"), Properties: []byte(`{}`)}})
+// register makes a cluster available to the control plane through its agent.
+func (f *fixture) register(name string) {
+	_, err := f.options.Store.Accept(f.t.Context(), store.Write{Resource: core.Resource{ID: auth.ClusterID(name), Properties: []byte(`{}`)}})
 	f.must(err)
-	calls := relay.Relay{Store: f.options.Store, Feed: f.options.Feed, Sealer: f.options.Sealer, Now: time.Now}
-	f.resolver.Registered = func(_ context.Context, name string) (*kubernetes.Cluster, error) {
+	calls := relay.Relay{Store: f.options.Store, Feed: f.options.Feed, Sealer: f.options.Sealer, Now: time.Now, Watches: &relay.Watches{}}
+	f.resolver.Registered = func(_ context.Context, wanted string) (*kubernetes.Cluster, error) {
+		if wanted != name {
+			return nil, nil
+		}
 		return kubernetes.New(name, calls.Config(name, wait.Timeout), kubernetes.Options{Relayed: true})
 	}
+}
+
+func (f *fixture) startAgent(name string, account *rest.Config) {
+	a, err := member.NewAgent(name, client.New(f.URL, client.Options{}), account, slog.New(slog.DiscardHandler))
+	f.must(err)
+	var running sync.WaitGroup
+	running.Go(func() { _ = a.Start(f.t.Context()) })
+	f.t.Cleanup(running.Wait)
+}
+
+func TestRegisteredClusterIsWatchedThroughTheRelay(t *testing.T) {
+	f, c := startWithCluster(t)
+	f.register("east")
 	c.kubectl("", "create", "rolebinding", "calls", "--clusterrole=radial-calls", "--serviceaccount=radial-system:radial-calls")
 	owner := c.deploy("web", "", nil)
 	owner.Cluster = "east"
@@ -205,12 +222,7 @@ func TestRegisteredClusterIsWatchedThroughTheRelay(t *testing.T) {
 	v := f.watch("") // The snapshot does not wait for the cluster, whose agent is not running yet.
 	v.awaitHealth(web, arm.HealthUnknown, "")
 
-	account := c.as("radial-system", "radial-calls")
-	a, err := member.NewAgent("east", client.New(f.URL, client.Options{}), account, slog.New(slog.DiscardHandler))
-	f.must(err)
-	var running sync.WaitGroup
-	running.Go(func() { _ = a.Start(t.Context()) })
-	t.Cleanup(running.Wait)
+	f.startAgent("east", c.as("radial-system", "radial-calls"))
 	v.awaitHealth(web, arm.HealthReady, "")
 	c.kubectl("", "annotate", "pods", "--all", "--overwrite", "fakenode/fate=crash")
 	v.awaitHealth(web, arm.HealthFailed, "CrashLoopBackOff")

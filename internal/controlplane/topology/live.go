@@ -16,27 +16,39 @@ type liveState struct {
 // read records that the node depends on another key.
 func (b builder) read(key string) { b.node.inputs = append(b.node.inputs, key) }
 
-// use records that the node depends on the objects of a scope, and returns their watch. The kinds of owners are
-// watched across the cluster where that is allowed, in order to find the objects that are not registered.
+// use records that the node depends on the objects of a scope, and returns their watch.
 func (b builder) use(s scope, trusted bool) *watch {
-	use := func(s scope) *watch {
-		w := b.m.watchOf(s, trusted)
-		if !slices.Contains(b.node.watches, w) {
-			b.node.watches = append(b.node.watches, w)
-		}
+	w := b.m.watchOf(s, trusted)
+	if !slices.Contains(b.node.watches, w) {
+		b.node.watches = append(b.node.watches, w)
+	}
+	return w
+}
+
+// discover has the owners of a scope's kind watched, in order to find those that are not registered: across the cluster where
+// that is allowed, and otherwise in the scope.
+func (b builder) discover(s scope) {
+	if b.use(s.acrossCluster(), true).isRefused() {
+		b.use(s, true)
+	}
+}
+
+// holderOf records that the node depends on an object, and returns the watch that knows about it.
+func (b builder) holderOf(s scope, key string, trusted bool) *watch {
+	w := b.use(s, trusted)
+	if !s.isOwners() || s.namespace == "" {
 		return w
 	}
-	if s.isOwners() {
-		if w := use(s.acrossCluster()); w.state != forbidden {
-			return w
-		}
+	across := b.use(s.acrossCluster(), trusted)
+	if across.objects[key] != nil || w.state == synced && w.objects[key] == nil && across.mayLack(s.namespace) {
+		return across
 	}
-	return use(s)
+	return w
 }
 
 // live returns the state of an object, with that of its pods.
 func (b builder) live(s scope, key string, trusted bool) liveState {
-	w := b.use(s, trusted)
+	w := b.holderOf(s, key, trusted)
 	var pods *watch
 	if s.namespace != "" && s.hasPods() {
 		pods = b.use(s.pods(), trusted)

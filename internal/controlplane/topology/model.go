@@ -290,6 +290,9 @@ func (m *model) rebuild(key string) (c change, changed bool) {
 		}
 	}
 	m.indexNode(c.after, true)
+	if c.before != nil && slices.ContainsFunc(c.before.watches, func(w *watch) bool { return len(w.users) == 0 }) {
+		m.watchesChanged = true
+	}
 	if c.after == nil {
 		delete(m.nodes, key)
 		m.tracker.set(key, nil)
@@ -315,8 +318,8 @@ func (m *model) indexNode(n *node, present bool) {
 	for _, w := range n.watches {
 		if present {
 			w.users[n.key] = struct{}{}
-		} else if delete(w.users, n.key); len(w.users) == 0 {
-			m.watchesChanged = true
+		} else {
+			delete(w.users, n.key)
 		}
 	}
 }
@@ -330,7 +333,7 @@ func (m *model) currentNotices() (n notices) {
 			fmt.Sprintf("A tenant has more than %d nodes or more than its share, and the topology omits the rest of them.", m.o.MaxNodes))
 	}
 	for _, s := range ownerScopes(m.o.Cluster, "") {
-		if state := m.watches[s].state; state == forbidden || state == overLimit {
+		if m.watches[s].isRefused() {
 			n.forPlaneReaders = append(n.forPlaneReaders, m.watches[s].warning())
 		}
 	}

@@ -119,10 +119,5 @@ func (m *model) isBehind(ctx context.Context, s scope, application declaration) 
 func (m *model) watched(s scope, key string) *object {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	for _, w := range []*watch{m.watches[s.acrossCluster()], m.watches[s]} {
-		if w != nil && w.state != forbidden {
-			return w.objects[key]
-		}
-	}
-	return nil
+	return m.owner(s, key)
 }

@@ -12,8 +12,12 @@ import (
 )
 
 // scope identifies the objects of one watch. Its fields are in lower case. The group of the core kinds is empty, and
-// so is the namespace of a watch across the cluster.
-type scope struct{ cluster, group, kind, namespace string }
+// so is the namespace of a kind that has none.
+type scope struct {
+	cluster, group, kind, namespace string
+	// across is true for a watch of all namespaces, whose own namespace is empty.
+	across bool
+}
 
 // ownerKinds are the kinds that can own a resource.
 var ownerKinds = func() (all []scope) {
@@ -23,10 +27,11 @@ var ownerKinds = func() (all []scope) {
 	return append(all, scope{group: "radapp.io", kind: "recipe"})
 }()
 
+// ownerScopes returns the scopes of the owners in a namespace, or across the cluster if that is empty.
 func ownerScopes(cluster, namespace string) []scope {
 	scopes := slices.Clone(ownerKinds)
 	for i := range scopes {
-		scopes[i].cluster, scopes[i].namespace = cluster, namespace
+		scopes[i].cluster, scopes[i].namespace, scopes[i].across = cluster, namespace, namespace == ""
 	}
 	return scopes
 }
@@ -60,8 +65,8 @@ func (s scope) isOwners() bool {
 }
 func (s scope) isRecipes() bool { return s.group == "radapp.io" && s.kind == "recipe" }
 func (s scope) isSecrets() bool { return s.group == "" && s.kind == "secret" }
-func (s scope) isPods() bool    { return s == s.pods() }
-func (s scope) isEvents() bool  { return s == s.events() }
+func (s scope) isPods() bool    { return s.group == "" && s.kind == "pod" }
+func (s scope) isEvents() bool  { return s.group == "" && s.kind == "event" }
 
 // hasPods reports whether the objects control pods.
 func (s scope) hasPods() bool {
@@ -75,7 +80,12 @@ func (s scope) events() scope {
 }
 
 func (s scope) acrossCluster() scope {
-	s.namespace = ""
+	s.namespace, s.across = "", true
+	return s
+}
+
+func (s scope) in(namespace string) scope {
+	s.namespace, s.across = namespace, false
 	return s
 }
 

@@ -49,6 +49,12 @@ func TestGreedyTenantDisplacesNoNodesOrWatches(t *testing.T) {
 			addResource(m, c.tenant(i), fmt.Sprint("z", i), c.created)
 		}
 		publish()
+		for s, w := range m.watches { // The cluster allows watches only in namespaces.
+			if s.across {
+				m.refuse(w, forbidden)
+			}
+		}
+		publish()
 		resource, object := addResource(m, "user:bob", "a", c.created)
 		publish()
 		if !m.nodes[resource].isCounted() || !m.nodes[object].isCounted() || m.nodes[object].watches[0].stop == nil {
@@ -56,7 +62,7 @@ func TestGreedyTenantDisplacesNoNodesOrWatches(t *testing.T) {
 		}
 		refused := len(m.omitted)
 		for _, w := range m.watches {
-			if w.stop == nil {
+			if !w.isActive() {
 				refused++
 			}
 		}
@@ -97,22 +103,25 @@ func (p pages) List(context.Context, metav1.ListOptions) (*unstructured.Unstruct
 func TestWatchedObjectsAreLimitedByNamespaceAndListsByPages(t *testing.T) {
 	m, _ := offlineModel(t, 10)
 	s, n := ownerScopes("local", "")[0], 0
-	w := &watcher{model: m, watch: m.watches[s], scope: s}
-	objects, _, err := w.readPages(budget.Start(t.Context(), nil), pages{next: func() (string, string, bool) {
+	w := m.watches[s]
+	parts := map[string]*watch{"shop": m.watchOf(s.in("shop"), true), "greedy": m.watchOf(s.in("greedy"), true)}
+	l := newListing(w, parts)
+	err := l.read(budget.Start(t.Context(), nil), pages{next: func() (string, string, bool) {
 		if n++; n > maxObjectBytes>>20 {
 			return "shop", "web", false
 		}
 		return "greedy", fmt.Sprint(n, strings.Repeat("x", 1<<20)), true
 	}})
-	w.replace(objects, synced)
-	if err != nil || w.watch.objects[s.keyOf("shop", "web")] == nil || w.watch.mayLack("shop") || !w.watch.mayLack("greedy") {
-		t.Errorf("the watch lacks objects of %v (%v), want only some of the greedy namespace", w.watch.incomplete, err)
+	m.replace(l)
+	if err != nil || parts["shop"].objects[s.keyOf("shop", "web")] == nil || parts["shop"].mayLack("shop") || w.mayLack("shop") ||
+		!parts["greedy"].mayLack("greedy") {
+		t.Errorf("the watch lacks objects of %v (%v), want only some of the greedy namespace", w.incomplete, err)
 	}
-	if m.endWatch(s, w.watch); m.objectBytes.Free() != maxObjectBytes {
+	if m.endUnusedWatches(); m.objectBytes.Free() != maxObjectBytes {
 		t.Error("the objects of an ended watch still count")
 	}
 	endless := pages{next: func() (string, string, bool) { return "a", "a", true }}
-	if _, _, err := w.readPages(budget.Start(t.Context(), nil), endless); !errors.Is(err, errEndlessList) {
+	if err := newListing(w, nil).read(budget.Start(t.Context(), nil), endless); !errors.Is(err, errEndlessList) {
 		t.Errorf("an endless list: got %v, want a refusal", err)
 	}
 }

@@ -3,14 +3,12 @@ package topology
 import (
 	"context"
 	"fmt"
+	"maps"
 	"strings"
 	"sync/atomic"
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-
-	"github.com/radial-project/radial/internal/core/share"
-	"github.com/radial-project/radial/internal/core/task"
 )
 
 const (
@@ -18,8 +16,8 @@ const (
 	// objects that resources merely list, so that made-up ids cannot use them all.
 	maxWatches       = 2000
 	maxListedWatches = 100
-	// maxLists limits the concurrent lists in one cluster.
-	maxLists = 8
+	// maxLists limits the concurrent lists of namespaces in one cluster, and maxListsAcross those of the watches across it.
+	maxLists, maxListsAcross = 8, 16
 	// maxIncomplete is the number of incomplete tenants at which a watch counts as incomplete for all.
 	maxIncomplete = 100
 )
@@ -50,16 +48,34 @@ type watch struct {
 	// tenant is the tenant whose share the running watch uses.
 	tenant string
 	// incomplete holds the tenants whose objects the watch lacks in part, because they exceed their shares.
-	incomplete map[string]bool
-	// stop and cluster are nil until the watch has been started.
+	incomplete tenants
+	// stop and cluster are set while the watch has a watcher of its own.
 	stop    context.CancelFunc
 	cluster *clusterState
+	// fed is true if the watch across the cluster provides the objects instead, and filled if that has listed them.
+	fed, filled bool
+	// newParts signals to a watch across the cluster that it has more to feed.
+	newParts chan struct{}
+}
+
+// isActive reports whether the watch gets its objects in either way.
+func (w *watch) isActive() bool { return w.stop != nil || w.fed }
+
+// tenants is a set of tenants that counts as all once it has maxIncomplete.
+type tenants map[string]bool
+
+func (t tenants) has(tenant string) bool { return len(t) >= maxIncomplete || t[tenant] }
+
+func (t tenants) add(tenant string) {
+	if !t.has(tenant) {
+		t[tenant] = true
+	}
 }
 
 // clusterState is shared by the running watches of one cluster.
 type clusterState struct {
-	// slots limits the concurrent lists.
-	slots chan struct{}
+	// slots and slotsAcross limit the concurrent lists.
+	slots, slotsAcross chan struct{}
 	// logged is true once a failure has been logged, so that the many watches and their retries do not fill the log.
 	logged atomic.Bool
 }
@@ -89,10 +105,13 @@ func (w *watch) warning() string {
 func (m *model) watchOf(s scope, trusted bool) *watch {
 	w := m.watches[s]
 	if w == nil {
-		w = &watch{scope: s, objects: map[string]*object{}, failing: index{}, users: keySet{}, incomplete: map[string]bool{}}
+		w = &watch{scope: s, objects: map[string]*object{}, failing: index{}, users: keySet{}, incomplete: tenants{}}
+		if s.across {
+			w.newParts = make(chan struct{}, 1)
+		}
 		m.watches[s], m.watchesChanged = w, true
 	}
-	if w.stop == nil { // The tenant of a new node may be able to afford the watch.
+	if !w.isActive() { // The tenant of a new node may be able to afford the watch.
 		m.watchesChanged = true
 	}
 	if trusted && !w.trusted {
@@ -101,70 +120,29 @@ func (m *model) watchOf(s scope, trusted bool) *watch {
 	return w
 }
 
-// syncWatches stops the watches that are no longer used, and starts the new ones as far as the limits allow.
-func (m *model) syncWatches(ctx context.Context) {
-	m.watchesChanged = false
-	all := share.NewUsage("watches", share.SizeFor(maxWatches))
-	listed := share.NewUsage("watches of listed objects", share.SizeFor(maxListedWatches))
-	count := func(w *watch) {
-		if all.Add(w.tenant, 1); !w.trusted {
-			listed.Add(w.tenant, 1)
-		}
-	}
-	for s, w := range m.watches {
-		switch {
-		case len(w.users) == 0 && !w.permanent:
-			m.endWatch(s, w)
-		case w.stop != nil && !w.permanent:
-			count(w)
-		}
-	}
-	for _, w := range m.watches {
-		switch {
-		case w.stop != nil:
-		case w.permanent:
-			m.startWatch(ctx, w)
-		case m.findPayer(w, func(tenant string) bool { return all.Left(tenant) > 0 && (w.trusted || listed.Left(tenant) > 0) }):
-			count(w)
-			m.startWatch(ctx, w)
-		default:
-			m.setState(w, overLimit)
-		}
-	}
-}
-
-// findPayer gives a watch the tenant of one of its nodes that can afford it, and reports whether there is one.
-func (m *model) findPayer(w *watch, affords func(tenant string) bool) bool {
-	for key := range w.users {
-		if w.tenant = m.nodes[key].tenant; affords(w.tenant) {
-			return true
-		}
-	}
-	return false
-}
-
-func (m *model) endWatch(s scope, w *watch) {
-	if delete(m.watches, s); w.stop != nil {
-		w.stop()
-	}
-	for key, o := range w.objects {
-		m.objectBytes.Add(o.tenant, -o.size(key))
-	}
-	w.objects = nil
-}
-
-func (m *model) startWatch(ctx context.Context, w *watch) {
-	w.cluster = &clusterState{slots: make(chan struct{}, maxLists)}
-	for s, other := range m.watches {
-		if s.cluster == w.scope.cluster && other.stop != nil {
-			w.cluster = other.cluster
-			break
-		}
-	}
-	ctx, w.stop = context.WithCancel(ctx)
+// markStarting makes requests wait for the first result of a watch.
+func (m *model) markStarting(w *watch) {
 	m.setState(w, starting)
 	m.progress.starting[w] = time.Now()
-	new(task.Group).Supervise(ctx, (&watcher{model: m, watch: w, scope: w.scope, cluster: w.cluster}).run)
+}
+
+// refuse empties a watch that cannot read its objects although the cluster works.
+func (m *model) refuse(w *watch, state watchState) {
+	if w.state != state {
+		m.releaseParts(w)
+		m.setObjects(w, nil, nil)
+		m.setState(w, state)
+	}
+}
+
+// markUnreachable leaves the objects in a watch, so that unregistered ones do not disappear during an outage.
+func (m *model) markUnreachable(w *watch) {
+	m.setState(w, unreachable)
+	for _, part := range m.partsOf(w) {
+		if part.fed {
+			m.setState(part, unreachable)
+		}
+	}
 }
 
 func (m *model) setState(w *watch, state watchState) {
@@ -182,6 +160,23 @@ func (m *model) touchUsers(w *watch) {
 	m.signal()
 }
 
+// setObjects replaces all objects of a watch.
+func (m *model) setObjects(w *watch, objects map[string]*object, incomplete tenants) {
+	if !maps.Equal(w.incomplete, incomplete) {
+		clear(w.incomplete)
+		maps.Copy(w.incomplete, incomplete)
+		m.touchUsers(w)
+	}
+	for key := range w.objects {
+		if objects[key] == nil {
+			m.setObject(w, key, nil)
+		}
+	}
+	for key, o := range objects {
+		m.setObject(w, key, o)
+	}
+}
+
 // setObject replaces an object of a watch, or removes it if o is nil.
 func (m *model) setObject(w *watch, key string, o *object) {
 	if w.objects == nil {
@@ -191,8 +186,8 @@ func (m *model) setObject(w *watch, key string, o *object) {
 		m.objectBytes.Add(old.tenant, -old.size(key))
 	}
 	if o != nil && o.size(key) > m.objectBytes.Left(o.tenant) {
-		if !w.incomplete[o.tenant] && len(w.incomplete) < maxIncomplete {
-			w.incomplete[o.tenant] = true
+		if !w.incomplete.has(o.tenant) {
+			w.incomplete.add(o.tenant)
 			m.touchUsers(w)
 		}
 		o = nil
@@ -235,5 +230,5 @@ func (m *model) addEvent(s scope, event *unstructured.Unstructured) {
 
 // mayLack reports whether the watch may lack existing objects of a namespace.
 func (w *watch) mayLack(namespace string) bool {
-	return len(w.incomplete) >= maxIncomplete || len(w.incomplete) > 0 && w.incomplete[namespaceTenant(w.scope.cluster, namespace)]
+	return len(w.incomplete) > 0 && w.incomplete.has(namespaceTenant(w.scope.cluster, namespace))
 }

@@ -1,6 +1,7 @@
 package topology
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,10 +20,15 @@ import (
 	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
-	"github.com/radial-project/radial/internal/platform/httpclient"
 )
 
-const requestTimeout = 15 * time.Second
+const (
+	requestTimeout = 15 * time.Second
+	// watchSeconds limits one request of a watch, because an API server checks permissions only when a request begins.
+	watchSeconds int64 = 300
+	// endlessListPause is the time until a list with too many pages is tried again.
+	endlessListPause = 5 * time.Minute
+)
 
 var (
 	watchBackoff = core.Backoff{Initial: 100 * time.Millisecond, Max: 5 * time.Second}
@@ -36,216 +42,255 @@ type watcher struct {
 	watch   *watch
 	scope   scope
 	cluster *clusterState
-	// failures counts the attempts since the watch last worked. mayOnlyList is true if the last one could list the
-	// objects but not watch them.
-	failures    int
-	mayOnlyList bool
-	// incomplete holds the tenants of the objects that the last list has omitted.
-	incomplete map[string]bool
+	// client is that of the last attempt, and refused is true if the cluster has forbidden that.
+	client  kindClient
+	refused bool
+	// failures counts the attempts since the watch last worked, and pages those of its last list.
+	failures, pages int
 }
 
 func (w *watcher) run(ctx context.Context) {
 	for ; ; w.failures++ {
 		err := task.Catch(func() error { return w.listAndWatch(ctx) })
-		backoff := watchBackoff
-		switch {
-		case ctx.Err() != nil:
+		if ctx.Err() != nil {
 			return
+		}
+		w.refused = apierrors.IsForbidden(err) && w.client.all != nil
+		delay := watchBackoff.Delay(w.failures)
+		var newParts <-chan struct{}
+		switch m := w.model; {
 		case err == nil:
 		case errors.Is(err, extension.ErrNotServed), apierrors.IsNotFound(err), apierrors.IsMethodNotSupported(err):
-			backoff = slowBackoff
-			w.replace(nil, synced)
+			delay, newParts = slowBackoff.Delay(w.failures), w.watch.newParts
+			w.update(ctx, func() { m.replace(newListing(w.watch, m.partsOf(w.watch))) })
 		case apierrors.IsForbidden(err):
-			backoff = slowBackoff
-			w.replace(nil, forbidden)
+			// All watchers try again at the same moments, so that they share the calls to a registered cluster.
+			period := slowBackoff.Delay(w.failures)
+			delay = time.Until(time.Now().Truncate(period).Add(period))
+			w.update(ctx, func() { m.refuse(w.watch, forbidden) })
 		case errors.Is(err, errEndlessList):
-			backoff = core.Backoff{Initial: slowBackoff.Max, Max: slowBackoff.Max}
-			w.replace(nil, overLimit)
+			delay = endlessListPause
+			w.update(ctx, func() { m.refuse(w.watch, overLimit) })
 		default:
-			// The objects remain, so that unregistered ones do not disappear during an outage.
-			w.model.update(func() { w.model.setState(w.watch, unreachable) })
+			w.update(ctx, func() { m.markUnreachable(w.watch) })
 			if !w.cluster.logged.Swap(true) {
-				w.model.o.Log.Warn("cannot watch a cluster for the topology; will retry", "cluster", w.scope.cluster, "kind", w.scope.kind,
+				m.o.Log.Warn("cannot watch a cluster for the topology; will retry", "cluster", w.scope.cluster, "kind", w.scope.kind,
 					"error", err.Error())
 			}
 		}
-		if core.Sleep(ctx, backoff.Delay(w.failures)) != nil {
+		select {
+		case <-time.After(delay):
+		case <-newParts:
+		case <-ctx.Done():
 			return
 		}
 	}
+}
+
+// update changes the model unless the watcher has been stopped, because another may feed its watch by then.
+func (w *watcher) update(ctx context.Context, change func()) {
+	w.model.update(func() {
+		if ctx.Err() == nil {
+			change()
+		}
+	})
 }
 
 // listAndWatch returns nil if the watch has ended in a way that only requires another list.
 func (w *watcher) listAndWatch(ctx context.Context) error {
-	client, objects, version, err := w.list(ctx)
-	if err != nil {
-		return err
-	}
-	// Opening a watch through the relay can take seconds, so the list does not wait for that without a reason.
-	if !w.mayOnlyList {
-		w.replace(objects, synced)
-	}
-	for {
-		opened := time.Now()
-		events, err := client.Watch(ctx, metav1.ListOptions{ResourceVersion: version, AllowWatchBookmarks: true})
-		if apierrors.IsResourceExpired(err) || apierrors.IsGone(err) {
-			return nil
-		}
-		if err != nil {
-			w.mayOnlyList = apierrors.IsForbidden(err)
+	if w.refused {
+		if err := w.tryWatch(ctx); apierrors.IsForbidden(err) {
 			return err
 		}
-		if w.mayOnlyList {
-			w.mayOnlyList = false
-			w.replace(objects, synced)
-		}
-		objects = nil
-		if version = w.consume(events, version); time.Since(opened) < time.Second {
-			return nil
-		}
-		if w.failures = 0; version == "" {
-			return nil
+	}
+	version, err := w.listAll(ctx)
+	for err == nil && version != "" {
+		opened := time.Now()
+		if version, err = w.watchFrom(ctx, version); time.Since(opened) < time.Second {
+			break
+		} else if err == nil {
+			w.failures = 0
 		}
 	}
+	return err
 }
 
-// list reads the objects page by page, so that only their summaries accumulate. It returns the version to watch from.
-func (w *watcher) list(ctx context.Context) (client dynamic.ResourceInterface, objects map[string]*object, version string, err error) {
-	select {
-	case w.cluster.slots <- struct{}{}:
-		defer func() { <-w.cluster.slots }()
-	case <-ctx.Done():
-		return nil, nil, "", ctx.Err()
-	}
-	limited, cancel := context.WithTimeout(ctx, requestTimeout)
+// tryWatch opens and closes a watch. Unlike a list, that needs no call of its own in a registered cluster, and it does not
+// make the objects appear for a moment if they may only be listed.
+func (w *watcher) tryWatch(ctx context.Context) error {
+	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	if client, err = connect(limited, w.model.o.Resolver, w.scope); err != nil {
-		return nil, nil, "", err
+	events, err := w.client.Watch(ctx, metav1.ListOptions{FieldSelector: "metadata.name=radial-permission-check"})
+	if err == nil {
+		events.Stop()
+	}
+	return err
+}
+
+// listAll replaces all objects, and returns the version to watch from.
+func (w *watcher) listAll(ctx context.Context) (version string, err error) {
+	err = w.withSlot(ctx, func(funds *budget.Budget) (err error) {
+		limited, cancel := context.WithTimeout(ctx, requestTimeout)
+		defer cancel()
+		if w.client, err = connect(limited, w.model.o.Resolver, w.scope); err != nil {
+			return err
+		}
+		l := newListing(w.watch, w.parts(func(*watch) bool { return true }))
+		if err := l.read(funds, w.client); err != nil {
+			return err
+		}
+		w.update(ctx, func() { w.model.replace(l) })
+		w.watch.signalParts() // Some may have started watchers of their own during the list.
+		version, w.pages = l.version, l.pages
+		return nil
+	})
+	return version, err
+}
+
+// withSlot runs a list when the cluster has a slot for it. The few lists across the cluster have slots of their own, so that
+// they never wait behind those of many namespaces.
+func (w *watcher) withSlot(ctx context.Context, list func(*budget.Budget) error) error {
+	slots := w.cluster.slots
+	if w.scope.across {
+		slots = w.cluster.slotsAcross
+	}
+	select {
+	case slots <- struct{}{}:
+		defer func() { <-slots }()
+	case <-ctx.Done():
+		return ctx.Err()
 	}
 	funds := budget.Start(ctx, w.model.o.Memory)
 	defer funds.End()
 	funds.Assign("the topology of cluster " + w.scope.cluster)
-	objects, version, err = w.readPages(funds, client)
-	return client, objects, version, err
+	return list(funds)
 }
 
-// errEndlessList is the error of a list that has more pages than are read.
-var errEndlessList = errors.New("the list has too many pages")
+// parts returns some of the parts of the watch.
+func (w *watcher) parts(wanted func(*watch) bool) map[string]*watch {
+	w.model.mu.Lock()
+	defer w.model.mu.Unlock()
+	parts := w.model.partsOf(w.watch)
+	maps.DeleteFunc(parts, func(_ string, part *watch) bool { return !wanted(part) })
+	return parts
+}
 
-// readPages omits the objects that exceed the share of their namespace, and notes their tenants in w.incomplete.
-func (w *watcher) readPages(funds *budget.Budget, client dynamic.ResourceInterface) (map[string]*object, string, error) {
-	objects, options, sizes := map[string]*object{}, metav1.ListOptions{Limit: 100}, newObjectUsage()
-	if w.incomplete = map[string]bool{}; w.scope.isEvents() {
-		options.Limit = 1 // Only later events matter.
+// fillNewParts lists the namespaces that have come into use, unless it reports that a list of all takes fewer requests. No event
+// is read meanwhile, so each change after such a list still arrives.
+func (w *watcher) fillNewParts(ctx context.Context) (relist bool, err error) {
+	parts := w.parts(func(part *watch) bool { return !part.filled })
+	if w.scope.isEvents() {
+		w.update(ctx, func() { w.model.extend(newListing(w.watch, parts)) })
+		return false, nil
 	}
-	for range kubernetes.MaxPages {
-		page, err := readPage(funds, client, options)
-		if tooLarge(err) && options.Limit > 1 { // The large objects of one namespace must not hide those of the others.
-			options.Limit /= 10
-			continue
-		}
-		if err != nil {
-			return nil, "", err
-		}
-		if w.scope.isEvents() {
-			return nil, page.GetResourceVersion(), nil
-		}
-		free := sizes.Free()
-		for i := range page.Items {
-			u := &page.Items[i]
-			if key, o := w.scope.keyOf(u.GetNamespace(), u.GetName()), summarize(w.scope, u); o.size(key) <= sizes.Left(o.tenant) {
-				objects[key] = o
-				sizes.Add(o.tenant, o.size(key))
-			} else if len(w.incomplete) < maxIncomplete {
-				w.incomplete[o.tenant] = true
-			}
-		}
-		if options.Continue = page.GetContinue(); options.Continue == "" {
-			return objects, page.GetResourceVersion(), nil
-		}
-		if err := funds.Charge(free - sizes.Free()); err != nil {
-			return nil, "", err
-		}
+	if len(parts) > max(w.pages, minParts) {
+		return true, nil
 	}
-	return nil, "", errEndlessList
-}
-
-func readPage(ctx context.Context, client dynamic.ResourceInterface, options metav1.ListOptions) (*unstructured.UnstructuredList, error) {
-	part := budget.Part(ctx, budget.Limits{})
-	defer part.End()
-	ctx, cancel := context.WithTimeout(part, requestTimeout)
-	defer cancel()
-	return client.List(ctx, options)
-}
-
-func tooLarge(err error) bool {
-	return errors.Is(err, httpclient.ErrRefused) || core.IsCode(err, core.CodeTooLarge)
-}
-
-func (w *watcher) replace(objects map[string]*object, state watchState) {
-	m := w.model
-	m.update(func() {
-		if !maps.Equal(w.watch.incomplete, w.incomplete) {
-			clear(w.watch.incomplete)
-			maps.Copy(w.watch.incomplete, w.incomplete)
-			m.touchUsers(w.watch)
+	for namespace, part := range parts {
+		l := newListing(w.watch, map[string]*watch{namespace: part})
+		if err := w.withSlot(ctx, func(funds *budget.Budget) error { return l.read(funds, w.client.all.Namespace(namespace)) }); err != nil {
+			return false, err
 		}
-		for key := range w.watch.objects {
-			if objects[key] == nil {
-				m.setObject(w.watch, key, nil)
-			}
-		}
-		for key, o := range objects {
-			m.setObject(w.watch, key, o)
-		}
-		m.setState(w.watch, state)
-	})
+		w.update(ctx, func() { w.model.extend(l) })
+	}
+	return false, nil
 }
 
-// consume reports events until the watch ends. It returns the version to resume from, or "" if there is none.
-func (w *watcher) consume(events kubewatch.Interface, version string) string {
+// watchFrom reports events until one request ends. It returns the version to resume from, or "" if a list is needed.
+func (w *watcher) watchFrom(ctx context.Context, version string) (string, error) {
+	events, err := w.client.Watch(ctx,
+		metav1.ListOptions{ResourceVersion: version, AllowWatchBookmarks: true, TimeoutSeconds: new(watchSeconds)})
+	if apierrors.IsResourceExpired(err) || apierrors.IsGone(err) {
+		return "", nil
+	} else if err != nil {
+		return "", err
+	}
 	defer events.Stop()
-	m := w.model
-	for event := range events.ResultChan() {
-		u, ok := event.Object.(*unstructured.Unstructured)
-		if !ok || event.Type == kubewatch.Error {
-			return ""
-		}
-		version = u.GetResourceVersion()
-		deleted := event.Type == kubewatch.Deleted
-		switch {
-		case event.Type == kubewatch.Bookmark, w.scope.isEvents() && deleted:
-		case w.scope.isEvents():
-			m.update(func() { m.addEvent(w.scope, u) })
-		default:
-			var o *object
-			if !deleted {
-				o = summarize(w.scope, u)
+	for {
+		select {
+		case <-w.watch.newParts:
+			if relist, err := w.fillNewParts(ctx); err != nil {
+				return "", err
+			} else if relist {
+				w.failures = 0 // The request has worked, however short it was.
+				return "", nil
 			}
-			m.update(func() { m.setObject(w.watch, w.scope.keyOf(u.GetNamespace(), u.GetName()), o) })
+		case event, open := <-events.ResultChan():
+			if !open {
+				return version, nil
+			}
+			u, ok := event.Object.(*unstructured.Unstructured)
+			if !ok || event.Type == kubewatch.Error {
+				return "", nil
+			}
+			if version = u.GetResourceVersion(); event.Type != kubewatch.Bookmark {
+				w.report(ctx, u, event.Type == kubewatch.Deleted)
+			}
 		}
 	}
-	return version
+}
+
+// report passes the change of an object on to the watch that holds it.
+func (w *watcher) report(ctx context.Context, u *unstructured.Unstructured, deleted bool) {
+	m, part := w.model, w.filledPart(u.GetNamespace())
+	switch {
+	case w.scope.across && part == nil && !w.scope.isOwners(), w.scope.isEvents() && deleted:
+	case w.scope.isEvents():
+		w.update(ctx, func() { m.addEvent(cmp.Or(part, w.watch).scope, u) })
+	default:
+		holder, key, o := w.watch.place(u, part)
+		w.update(ctx, func() {
+			for _, other := range []*watch{w.watch, part} {
+				if other != nil && (other != holder || deleted) {
+					m.setObject(other, key, nil)
+				}
+			}
+			if holder != nil && !deleted {
+				m.setObject(holder, key, o)
+			}
+		})
+	}
+}
+
+// filledPart returns the part that gets the changes in a namespace, or nil.
+func (w *watcher) filledPart(namespace string) *watch {
+	if !w.scope.across {
+		return nil
+	}
+	w.model.mu.Lock()
+	defer w.model.mu.Unlock()
+	if part := w.model.watches[w.scope.in(namespace)]; part != nil && part.filled {
+		return part
+	}
+	return nil
+}
+
+// kindClient reads the objects of a scope, and through all those of its kind in any namespace.
+type kindClient struct {
+	dynamic.ResourceInterface
+	all dynamic.NamespaceableResourceInterface
 }
 
 // connect returns a client for the objects of a scope.
-func connect(ctx context.Context, resolver extension.Resolver, s scope) (dynamic.ResourceInterface, error) {
+func connect(ctx context.Context, resolver extension.Resolver, s scope) (none kindClient, _ error) {
 	if resolver == nil {
-		return nil, core.Errorf(core.CodeTarget, "cannot reach cluster %q: the server has no clusters", s.cluster)
+		return none, core.Errorf(core.CodeTarget, "cannot reach cluster %q: the server has no clusters", s.cluster)
 	}
 	target, err := kubernetes.Resolve(ctx, resolver, extension.Scope{Extension: "Kubernetes", Cluster: s.cluster})
 	if err != nil {
-		return nil, err
+		return none, err
 	}
 	client, namespaced, err := target.ClientForKind(ctx, schema.GroupKind{Group: s.group, Kind: s.kind})
 	switch {
 	case err != nil:
-		return nil, err
+		return none, err
+	case !namespaced && s.across:
+		return none, fmt.Errorf("a %s has no namespace: %w", s.kind, extension.ErrNotServed)
 	case !namespaced:
-		return client, nil
-	case s.namespace == "" && !s.isOwners():
+		return kindClient{client, client}, nil
+	case s.namespace == "" && !s.across:
 		// No object has an id without its namespace, and such an id must not start a watch across the cluster.
-		return nil, fmt.Errorf("a %s needs a namespace: %w", s.kind, extension.ErrNotServed)
+		return none, fmt.Errorf("a %s needs a namespace: %w", s.kind, extension.ErrNotServed)
 	}
-	return client.Namespace(s.namespace), nil
+	return kindClient{client.Namespace(s.namespace), client}, nil
 }

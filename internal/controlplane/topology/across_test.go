@@ -1,0 +1,111 @@
+package topology
+
+import (
+	"context"
+	"fmt"
+	"testing"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/core/budget"
+	"github.com/radial-project/radial/internal/testenv/wait"
+)
+
+var configMaps = scope{cluster: "local", kind: "configmap", across: true}
+
+// usedNamespaces returns a model with a ConfigMap in each of the namespaces n0, n1 and so on.
+func usedNamespaces(t *testing.T, n int, created bool) (*model, func()) {
+	m, publish := offlineModel(t, defaultMaxNodes)
+	for i := range n {
+		addResource(m, "user:bob", fmt.Sprint("n", i), created)
+	}
+	publish()
+	return m, publish
+}
+
+func countWatches(m *model) (watchers, beyondLimit int) {
+	for _, w := range m.watches {
+		if w.stop != nil && !w.permanent {
+			watchers++
+		} else if !w.isActive() {
+			beyondLimit++
+		}
+	}
+	return watchers, beyondLimit
+}
+
+func TestWatchersDoNotGrowWithTheNamespaces(t *testing.T) {
+	for name, c := range map[string]struct {
+		namespaces            int
+		listed, forbidden     bool
+		watchers, beyondLimit int
+	}{
+		"a few namespaces":      {namespaces: minParts - 1, watchers: 2 * (minParts - 1)},
+		"20 namespaces":         {namespaces: 20, watchers: 2},
+		"2,000 namespaces":      {namespaces: 2000, watchers: 2},
+		"a role for namespaces": {namespaces: 20, forbidden: true, watchers: 2 + 20},
+		"listed ids":            {namespaces: maxListedWatches + 5, listed: true, watchers: maxListedWatches, beyondLimit: 5},
+	} {
+		m, publish := usedNamespaces(t, c.namespaces, !c.listed)
+		if c.forbidden {
+			m.refuse(m.watches[configMaps], forbidden)
+			publish()
+		}
+		if watchers, beyondLimit := countWatches(m); watchers != c.watchers || beyondLimit != c.beyondLimit {
+			t.Errorf("%s: got %d watchers and %d watches beyond the limit, want %d and %d",
+				name, watchers, beyondLimit, c.watchers, c.beyondLimit)
+		}
+		for key := range m.records {
+			m.setRecord(key, nil)
+		}
+		if publish(); len(m.watches) != len(ownerKinds) {
+			t.Errorf("%s: %d watches are left without resources, want only those of the owners", name, len(m.watches))
+		}
+	}
+}
+
+func TestWatchAcrossTheClusterKeepsOnlyWhatIsInUse(t *testing.T) {
+	m, _ := usedNamespaces(t, minParts, true)
+	deployments := scope{cluster: "local", group: "apps", kind: "deployment", across: true}
+	for _, s := range []scope{configMaps, deployments} {
+		w, n := &watcher{model: m, watch: m.watches[s], scope: s}, 0
+		l := newListing(w.watch, m.partsOf(w.watch))
+		err := l.read(budget.Start(t.Context(), nil), pages{next: func() (string, string, bool) {
+			n++
+			return fmt.Sprint("n", n-1), "a", n < 50
+		}})
+		if m.replace(l); err != nil {
+			t.Fatal(err)
+		}
+		for _, namespace := range []string{"n0", "foreign"} {
+			u := &unstructured.Unstructured{Object: map[string]any{"apiVersion": "v1", "kind": "ConfigMap"}}
+			u.SetNamespace(namespace)
+			u.SetName("b")
+			w.report(t.Context(), u, false)
+		}
+	}
+	adopted := &unstructured.Unstructured{Object: map[string]any{"apiVersion": "apps/v1", "kind": "Deployment"}}
+	adopted.SetNamespace("foreign")
+	adopted.SetName("web")
+	adopted.SetAnnotations(map[string]string{radapp.AnnotationEnabled: "true"})
+	(&watcher{model: m, watch: m.watches[deployments], scope: deployments}).report(t.Context(), adopted, false)
+	kept := 0
+	for _, w := range m.watches {
+		kept += len(w.objects)
+	}
+	if want := minParts + 2; kept != want || m.owner(deployments.in("foreign"), deployments.keyOf("foreign", "web")) == nil {
+		t.Errorf("the watches hold %d objects, want %d: those of the namespaces in use, and the annotated Deployment", kept, want)
+	}
+}
+
+func TestListAcrossTheClusterDoesNotWaitForThoseOfNamespaces(t *testing.T) {
+	cluster := &clusterState{slots: make(chan struct{}), slotsAcross: make(chan struct{}, 1)}
+	m, _ := offlineModel(t, 10)
+	ctx, cancel := context.WithCancel(wait.Context(t))
+	defer cancel()
+	w := &watcher{model: m, scope: configMaps, cluster: cluster}
+	if err := w.withSlot(ctx, func(*budget.Budget) error { return nil }); err != nil {
+		t.Errorf("got %v while the namespaces have no free slot, want the list to run", err)
+	}
+}
