@@ -17,6 +17,7 @@
 //   - preview measures the preview of a recipe change, on a new cluster.
 //   - why measures radial why for each fault of test/why, on a new cluster.
 //   - topology measures the topology stream, on a new cluster.
+//   - namespaces measures an idle installation with a dashboard and 20 or 2,000 namespaces, on a new cluster.
 //   - firstuse measures the time from a release archive to the first adopted Deployment.
 //   - drift measures how soon a change is reported, and what unchanged objects cost, on a new cluster.
 //   - gitops measures a DeploymentTemplate beside Flux's kustomize-controller (make flux), on a new cluster.
@@ -92,7 +93,7 @@ func parts() []part {
 		{"release", (*bench).release}, {"fleet", (*bench).fleet}, {"restart", (*bench).restart},
 		{"rotation", (*bench).rotation}, {"webhook", (*bench).webhook},
 		{"preview", (*bench).preview}, {"why", (*bench).explain}, {"topology", (*bench).topology}, {"firstuse", (*bench).firstUse},
-		{"drift", (*bench).drift},
+		{"namespaces", (*bench).namespaces}, {"drift", (*bench).drift},
 		{"gitops", (*bench).gitOps}, {"devstart", (*bench).devStart}, {"dashboard", (*bench).dashboard},
 	}
 }

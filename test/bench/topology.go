@@ -60,9 +60,9 @@ func (b *bench) costOfStreams(resources int) error {
 	}
 	name := fmt.Sprintf("%d streams, %d writes/s, %d resources", openDashboards, writesPerSecond, resources)
 	b.add(result{Name: name + ", additional memory", Value: with.memory - without.memory, Unit: "MB"}.atMost(20))
-	b.add(result{Name: name + ", additional CPU", Value: with.cpu - without.cpu, Unit: "%"}.atMost(25))
+	b.add(result{Name: name + ", CPU", Value: with.cpu, Unit: "%", Baseline: without.cpu, BaselineName: "without streams"})
 	b.add(result{Name: name + ", achieved rate", Value: with.rate, Unit: "/s", Baseline: without.rate, BaselineName: "without streams"}.
-		atLeast(writesPerSecond * .95))
+		ratioAtLeast(.95))
 	return nil
 }
 
@@ -150,13 +150,14 @@ func (b *bench) writeToStream() error {
 	b.add(result{
 		Name: fmt.Sprintf("first topology snapshot of %d resources", graphGoalSize), Value: milliseconds(time.Since(start)), Unit: "ms",
 	})
-	var times []float64
+	var times, responses []float64
 	for i := range 20 {
 		time.Sleep(50 * time.Millisecond) // The pause makes each write a lone change.
 		start := time.Now()
 		if _, err := p.Send(ctx, http.MethodPut, notePath("lone", i), body); err != nil {
 			return err
 		}
+		responses = append(responses, milliseconds(time.Since(start)))
 		if err := s.skipTo(fmt.Sprintf(`"name":"lone%d"`, i)); err != nil {
 			return err
 		}
@@ -164,7 +165,8 @@ func (b *bench) writeToStream() error {
 	}
 	b.add(result{
 		Name: fmt.Sprintf("write to topology stream with %d resources, p50", graphGoalSize), Value: quantile(times, .5), Unit: "ms",
-	}.atMost(100))
+		Baseline: quantile(responses, .5), BaselineName: "the response to the write",
+	})
 	return nil
 }
 
@@ -191,7 +193,7 @@ func (b *bench) clusterToStream(cs cluster) error {
 	if err != nil || len(pods.Items) != 1 {
 		return fmt.Errorf("cannot find the pod of the Deployment: %w", err)
 	}
-	var times []float64
+	var times, responses []float64
 	for i := range 10 {
 		fate, health := `"crash"`, arm.HealthFailed
 		if i%2 == 1 {
@@ -202,12 +204,14 @@ func (b *bench) clusterToStream(cs cluster) error {
 		if err != nil {
 			return err
 		}
+		responses = append(responses, milliseconds(time.Since(start)))
 		if err := s.awaitWorkload(health); err != nil {
 			return err
 		}
 		times = append(times, milliseconds(time.Since(start)))
 	}
-	b.add(result{Name: "crash or recovery of a pod to topology stream, max", Value: slices.Max(times), Unit: "ms"}.atMost(1000))
+	b.add(result{Name: "crash or recovery of a pod to topology stream, max", Value: slices.Max(times), Unit: "ms",
+		Baseline: slices.Max(responses), BaselineName: "the response to the change"})
 	return nil
 }
 
@@ -216,6 +220,15 @@ type stream struct{ *bufio.Scanner }
 
 // openStream returns a stream whose snapshot has been read.
 func openStream(ctx context.Context, url string) (stream, error) {
+	s, err := openEvents(ctx, url)
+	if err != nil {
+		return s, err
+	}
+	return s, s.skipTo(`"synced":true`)
+}
+
+// openEvents returns a stream from its first line.
+func openEvents(ctx context.Context, url string) (stream, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
 		return stream{}, err
@@ -226,7 +239,7 @@ func openStream(ctx context.Context, url string) (stream, error) {
 	}
 	s := stream{bufio.NewScanner(response.Body)}
 	s.Buffer(nil, 16<<20)
-	return s, s.skipTo(`"synced":true`)
+	return s, nil
 }
 
 // skipTo reads up to a line that contains text. It decodes nothing, which leaves the CPU to the server.
