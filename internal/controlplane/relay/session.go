@@ -43,15 +43,17 @@ func (w *Watches) sessionOf(cluster string) *session {
 	}
 	s, ok := w.sessions.Load(cluster)
 	if !ok {
-		s, _ = w.sessions.LoadOrStore(cluster,
-			&session{id: uuid.NewString(), asking: make(chan struct{}, 1), streams: map[int64]*stream{}, cancel: func() {}})
+		s, _ = w.sessions.LoadOrStore(cluster, &session{
+			id: uuid.NewString(), maxUnread: maxUnread, asking: make(chan struct{}, 1), streams: map[int64]*stream{}, cancel: func() {},
+		})
 	}
 	return s.(*session)
 }
 
 // session is the server's side of the watches that a cluster's agent keeps open. It sends rounds while it has any.
 type session struct {
-	id string
+	id        string
+	maxUnread int
 	// asking is held by the caller of [Relay.PollsWatches] that asks the agent.
 	asking chan struct{}
 
@@ -229,7 +231,7 @@ func (s *session) endRound(round multiplex.Round, report multiplex.Report, err e
 			w.receive(p)
 		}
 	}
-	for s.unread > maxUnread {
+	for s.unread > s.maxUnread {
 		slices.MaxFunc(slices.Collect(maps.Values(s.streams)), func(a, b *stream) int { return a.unread.Len() - b.unread.Len() }).discard()
 	}
 }

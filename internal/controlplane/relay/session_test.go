@@ -193,7 +193,8 @@ func TestAgentResumesAWatchUntilItsVersionIsGone(t *testing.T) {
 
 func TestSlowClientLosesOnlyItsOwnWatch(t *testing.T) {
 	f := startShared(t)
-	large, ended := `{"padding":"`+strings.Repeat("x", maxUnread/3)+`"}`+"\n", make(chan struct{})
+	f.Watches.sessionOf("east").maxUnread = 600 << 10
+	large, ended := `{"padding":"`+strings.Repeat("x", 300<<10)+`"}`+"\n", make(chan struct{})
 	events := make(chan string, 1)
 	f.startAgent(func(w http.ResponseWriter, r *http.Request) {
 		if !strings.HasSuffix(r.URL.Path, "unread") {
@@ -208,7 +209,7 @@ func TestSlowClientLosesOnlyItsOwnWatch(t *testing.T) {
 	pods := f.openWatch("pods")
 	f.openWatch("unread")
 	wait.Receive(t, "the end of the watch that nobody reads", ended)
-	events <- large // It is larger than a report.
+	events <- large
 	f.wantEvent(pods, large)
 }
 

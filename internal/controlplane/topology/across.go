@@ -80,7 +80,8 @@ func (m *model) releaseParts(across *watch) {
 }
 
 // place returns the watch that is to hold an object which w has read, or nil if none needs it, with its key and its summary.
-// part is the part for the object's namespace, or nil. A watch across the cluster holds only the objects that ask to be registered.
+// The key is empty if no watch can have the object. part is the part for the object's namespace, or nil. A watch across the
+// cluster holds only the objects that ask to be registered.
 func (w *watch) place(u *unstructured.Unstructured, part *watch) (holder *watch, key string, o *object) {
 	s := w.scope
 	if s.across {

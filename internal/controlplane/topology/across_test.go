@@ -1,11 +1,15 @@
 package topology
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"testing"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	kubewatch "k8s.io/apimachinery/pkg/watch"
+	"k8s.io/client-go/dynamic"
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core/budget"
@@ -108,4 +112,52 @@ func TestListAcrossTheClusterDoesNotWaitForThoseOfNamespaces(t *testing.T) {
 	if err := w.withSlot(ctx, func(*budget.Budget) error { return nil }); err != nil {
 		t.Errorf("got %v while the namespaces have no free slot, want the list to run", err)
 	}
+}
+
+// heldList is a cluster whose list of a namespace signals its beginning, and then returns what it receives.
+type heldList struct {
+	dynamic.NamespaceableResourceInterface
+	items chan []unstructured.Unstructured
+}
+
+func (h heldList) Namespace(string) dynamic.ResourceInterface { return h }
+
+func (h heldList) List(context.Context, metav1.ListOptions) (*unstructured.UnstructuredList, error) {
+	h.items <- nil
+	return &unstructured.UnstructuredList{Items: <-h.items}, nil
+}
+
+func TestChangesOvertakeTheListOfANewNamespace(t *testing.T) {
+	m, publish := usedNamespaces(t, minParts, true)
+	m.update(func() { m.replace(newListing(m.watches[configMaps], m.partsOf(m.watches[configMaps]))) })
+	addResource(m, "user:bob", "new", true)
+	publish()
+	list, events := heldList{items: make(chan []unstructured.Unstructured)}, kubewatch.NewFake()
+	defer events.Stop()
+	w := &watcher{model: m, watch: m.watches[configMaps], scope: configMaps, cluster: m.watches[configMaps].cluster}
+	w.client.all = list
+	go func() { _, _ = w.consume(t.Context(), events, "1") }()
+	configMap := func(namespace, name, version string) *unstructured.Unstructured {
+		metadata := map[string]any{"namespace": namespace, "name": name, "resourceVersion": version}
+		return &unstructured.Unstructured{Object: map[string]any{"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata}}
+	}
+	want := func(namespace, name, version string) {
+		wait.Until(t, fmt.Sprintf("%s has the version %q", name, version), func() bool {
+			m.mu.Lock()
+			defer m.mu.Unlock()
+			part := m.watches[configMaps.in(namespace)]
+			return part.state == synced && cmp.Or(part.objects[configMaps.keyOf(namespace, name)], &object{}).version == version
+		})
+	}
+	wait.Receive(t, "the list", list.items)
+	events.Modify(configMap("new", "changed", "3"))
+	events.Delete(configMap("new", "deleted", "4"))
+	events.Add(configMap("n0", "other", "5"))
+	want("n0", "other", "5")
+	list.items <- []unstructured.Unstructured{
+		*configMap("new", "changed", "2"), *configMap("new", "deleted", "2"), *configMap("new", "unchanged", "2"),
+	}
+	want("new", "changed", "3")
+	want("new", "deleted", "")
+	want("new", "unchanged", "2")
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/budget"
+	"github.com/radial-project/radial/internal/core/share"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/platform/httpclient"
 )
@@ -26,22 +27,31 @@ type listing struct {
 	objects map[*watch]map[string]*object
 	// incomplete holds the tenants of the objects that exceed their shares.
 	incomplete tenants
+	sizes      *share.Usage
 	// version is the one to watch from.
 	version string
 	pages   int
 }
 
 func newListing(w *watch, parts map[string]*watch) *listing {
-	return &listing{watch: w, parts: parts, objects: map[*watch]map[string]*object{}, incomplete: tenants{}}
+	return &listing{watch: w, parts: parts, objects: map[*watch]map[string]*object{}, incomplete: tenants{}, sizes: newObjectUsage()}
+}
+
+func (l *listing) add(holder *watch, key string, o *object) {
+	if l.objects[holder] == nil {
+		l.objects[holder] = map[string]*object{}
+	}
+	l.objects[holder][key] = o
 }
 
 // read reads the objects page by page, so that only the summaries of those that are needed accumulate.
 func (l *listing) read(funds *budget.Budget, client dynamic.ResourceInterface) error {
-	options, sizes := metav1.ListOptions{Limit: 100}, newObjectUsage()
+	options, sizes := metav1.ListOptions{Limit: 100}, l.sizes
 	if l.watch.scope.isEvents() {
 		options.Limit = 1 // Only later events matter.
 	}
-	for ; l.pages < kubernetes.MaxPages; l.pages++ {
+	for range kubernetes.MaxPages {
+		l.pages++
 		page, err := readPage(funds, client, options)
 		if tooLarge(err) && options.Limit > 1 { // The large objects of one namespace must not hide those of the others.
 			options.Limit /= 10
@@ -60,10 +70,7 @@ func (l *listing) read(funds *budget.Budget, client dynamic.ResourceInterface) e
 			case o.size(key) > sizes.Left(o.tenant):
 				l.incomplete.add(o.tenant)
 			default:
-				if l.objects[holder] == nil {
-					l.objects[holder] = map[string]*object{}
-				}
-				l.objects[holder][key] = o
+				l.add(holder, key, o)
 				sizes.Add(o.tenant, o.size(key))
 			}
 		}
@@ -94,12 +101,4 @@ func (m *model) replace(l *listing) {
 	m.fillParts(l)
 	m.setObjects(l.watch, l.objects[l.watch], l.incomplete)
 	m.setState(l.watch, synced)
-}
-
-// extend sets the result of a list of one namespace for a watch across the cluster.
-func (m *model) extend(l *listing) {
-	m.fillParts(l)
-	for key, o := range l.objects[l.watch] {
-		m.setObject(l.watch, key, o)
-	}
 }

@@ -84,7 +84,7 @@ func (m *model) confirmedAnswer(ctx context.Context, q Question) (answer, error)
 	if err := m.catchUp(ctx, nil); err != nil {
 		return a, err
 	}
-	if a, err = m.answer(ctx, q); behind {
+	if a, err = m.answer(ctx, q); behind && len(a.Pending) == 0 {
 		a.addPending("a workload or a Recipe of the application has just changed")
 	}
 	return a, err

@@ -47,6 +47,8 @@ type watcher struct {
 	refused bool
 	// failures counts the attempts since the watch last worked, and pages those of its last list.
 	failures, pages int
+	// filling is nil unless new parts are being listed.
+	filling *filling
 }
 
 func (w *watcher) run(ctx context.Context) {
@@ -140,7 +142,6 @@ func (w *watcher) listAll(ctx context.Context) (version string, err error) {
 			return err
 		}
 		w.update(ctx, func() { w.model.replace(l) })
-		w.watch.signalParts() // Some may have started watchers of their own during the list.
 		version, w.pages = l.version, l.pages
 		return nil
 	})
@@ -175,27 +176,6 @@ func (w *watcher) parts(wanted func(*watch) bool) map[string]*watch {
 	return parts
 }
 
-// fillNewParts lists the namespaces that have come into use, unless it reports that a list of all takes fewer requests. No event
-// is read meanwhile, so each change after such a list still arrives.
-func (w *watcher) fillNewParts(ctx context.Context) (relist bool, err error) {
-	parts := w.parts(func(part *watch) bool { return !part.filled })
-	if w.scope.isEvents() {
-		w.update(ctx, func() { w.model.extend(newListing(w.watch, parts)) })
-		return false, nil
-	}
-	if len(parts) > max(w.pages, minParts) {
-		return true, nil
-	}
-	for namespace, part := range parts {
-		l := newListing(w.watch, map[string]*watch{namespace: part})
-		if err := w.withSlot(ctx, func(funds *budget.Budget) error { return l.read(funds, w.client.all.Namespace(namespace)) }); err != nil {
-			return false, err
-		}
-		w.update(ctx, func() { w.model.extend(l) })
-	}
-	return false, nil
-}
-
 // watchFrom reports events until one request ends. It returns the version to resume from, or "" if a list is needed.
 func (w *watcher) watchFrom(ctx context.Context, version string) (string, error) {
 	events, err := w.client.Watch(ctx,
@@ -206,15 +186,31 @@ func (w *watcher) watchFrom(ctx context.Context, version string) (string, error)
 		return "", err
 	}
 	defer events.Stop()
-	for {
+	return w.consume(ctx, events, version)
+}
+
+// consume is the part of [watcher.watchFrom] that reads the events, and fills the new parts meanwhile.
+func (w *watcher) consume(ctx context.Context, events kubewatch.Interface, version string) (string, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	w.filling = nil
+	w.watch.signalParts() // Parts may have appeared during the list, or the previous request may have ended during a filling.
+	for w.filling == nil || len(w.filling.overtaken) <= maxOvertaken {
+		newParts, listed := w.watch.newParts, (<-chan error)(nil)
+		if w.filling != nil {
+			newParts, listed = nil, w.filling.done
+		}
 		select {
-		case <-w.watch.newParts:
-			if relist, err := w.fillNewParts(ctx); err != nil {
-				return "", err
-			} else if relist {
+		case <-newParts:
+			if !w.startFilling(ctx) {
 				w.failures = 0 // The request has worked, however short it was.
 				return "", nil
 			}
+		case err := <-listed:
+			if err != nil {
+				return "", err
+			}
+			w.endFilling(ctx)
 		case event, open := <-events.ResultChan():
 			if !open {
 				return version, nil
@@ -228,28 +224,38 @@ func (w *watcher) watchFrom(ctx context.Context, version string) (string, error)
 			}
 		}
 	}
+	return "", nil
 }
 
 // report passes the change of an object on to the watch that holds it.
 func (w *watcher) report(ctx context.Context, u *unstructured.Unstructured, deleted bool) {
-	m, part := w.model, w.filledPart(u.GetNamespace())
-	switch {
-	case w.scope.across && part == nil && !w.scope.isOwners(), w.scope.isEvents() && deleted:
-	case w.scope.isEvents():
-		w.update(ctx, func() { m.addEvent(cmp.Or(part, w.watch).scope, u) })
-	default:
-		holder, key, o := w.watch.place(u, part)
-		w.update(ctx, func() {
-			for _, other := range []*watch{w.watch, part} {
-				if other != nil && (other != holder || deleted) {
-					m.setObject(other, key, nil)
-				}
-			}
-			if holder != nil && !deleted {
-				m.setObject(holder, key, o)
-			}
-		})
+	m, part, coming := w.model, w.filledPart(u.GetNamespace()), w.filling.partIn(u.GetNamespace())
+	if w.scope.isEvents() {
+		if !deleted && (part != nil || !w.scope.across) {
+			w.update(ctx, func() { m.addEvent(cmp.Or(part, w.watch).scope, u) })
+		}
+		return
 	}
+	holder, key, o := w.watch.place(u, cmp.Or(part, coming))
+	if key == "" {
+		return
+	}
+	if deleted {
+		holder, o = nil, nil
+	}
+	if coming != nil {
+		w.filling.overtaken[key] = placed{holder, o}
+	}
+	w.update(ctx, func() {
+		for _, other := range []*watch{w.watch, part} {
+			if other != nil && other != holder {
+				m.setObject(other, key, nil)
+			}
+		}
+		if holder != nil && holder != coming {
+			m.setObject(holder, key, o)
+		}
+	})
 }
 
 // filledPart returns the part that gets the changes in a namespace, or nil.

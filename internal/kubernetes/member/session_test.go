@@ -6,6 +6,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core/multiplex"
 )
 
@@ -58,5 +59,14 @@ func TestReportIsRepeatedUntilItsReceiptArrives(t *testing.T) {
 	}
 	if _, other := round("a", 6, "of another agent"); other == nil || other.Receipt != "" {
 		t.Errorf("got %v for an unknown receipt, want a report without a receipt", other)
+	}
+}
+
+func TestEventThatExceedsAReportContinuesInTheNext(t *testing.T) {
+	all, w, _ := startSession(t)
+	w.add(true, func(p *multiplex.Part) { p.Data, p.End = make([]byte, maxReportBytes+1), true })
+	first, second := all.report(t.Context(), w.session), all.report(t.Context(), w.session)
+	if size := len(first.Encode()); size > arm.MaxCallBytes || first.Parts[0].End || len(second.Parts[0].Data) != 1 || !second.Parts[0].End {
+		t.Errorf("got %d bytes and then %+v, want what fits into an answer, and then the last byte with the end", size, second)
 	}
 }
