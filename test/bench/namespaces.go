@@ -20,6 +20,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
@@ -125,6 +126,11 @@ func (b *bench) addIdleCost(name string, sides [2]*viewed, wide bool) {
 }
 
 func measureWindow(ctx context.Context, all []*viewed, after time.Duration) error {
+	for _, v := range all {
+		if err := v.awaitStartup(ctx); err != nil {
+			return fmt.Errorf("waiting for the writes of the start to end: %w", err)
+		}
+	}
 	for _, pause := range []time.Duration{after, viewedWindow} {
 		if err := core.Sleep(ctx, pause); err != nil {
 			return err
@@ -137,6 +143,16 @@ func measureWindow(ctx context.Context, all []*viewed, after time.Duration) erro
 		}
 	}
 	return nil
+}
+
+// awaitStartup waits until the server has completed the imported resources. Writes that never end make it fail.
+func (v *viewed) awaitStartup(ctx context.Context) error {
+	const busy = `SELECT count(DISTINCT tx) > 3 FROM bench.writes WHERE relation <> 'calls' AND at > now() - interval '3 seconds'`
+	return wait.PollUntilContextTimeout(ctx, time.Second, 3*time.Minute, true, func(ctx context.Context) (bool, error) {
+		var writing bool
+		err := v.db.QueryRow(ctx, busy).Scan(&writing)
+		return !writing, err
+	})
 }
 
 // viewedRun holds what the servers of one run share.
@@ -206,9 +222,9 @@ func (r *viewedRun) fillNamespace(cs cluster, i int) error {
 }
 
 // countWrites makes a database record the transactions that write to it.
-const countWrites = `CREATE SCHEMA bench; CREATE TABLE bench.writes (tx bigint);
+const countWrites = `CREATE SCHEMA bench; CREATE TABLE bench.writes (tx bigint, relation text, at timestamptz DEFAULT now());
 CREATE FUNCTION bench.note() RETURNS trigger LANGUAGE plpgsql AS
-	'BEGIN INSERT INTO bench.writes SELECT tx FROM txid_current_if_assigned() tx WHERE tx IS NOT NULL; RETURN NULL; END';
+	'BEGIN INSERT INTO bench.writes SELECT tx, TG_TABLE_NAME FROM txid_current_if_assigned() tx WHERE tx IS NOT NULL; RETURN NULL; END';
 DO $$ DECLARE t record; BEGIN
 	FOR t IN SELECT * FROM pg_tables WHERE schemaname NOT IN ('pg_catalog', 'information_schema', 'bench') LOOP
 		EXECUTE format('CREATE TRIGGER bench AFTER INSERT OR UPDATE OR DELETE ON %I.%I EXECUTE FUNCTION bench.note()',
