@@ -6,12 +6,16 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	clientset "k8s.io/client-go/kubernetes"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/pgtest"
 	"github.com/radial-project/radial/internal/testenv/tofutest"
 	"github.com/radial-project/radial/internal/testenv/wait"
 )
@@ -82,4 +86,34 @@ resource "kubernetes_config_map_v1" "a" {
 			launch(t, dir, flags...).wantSuccess(operation)
 		})
 	}
+}
+
+// After an outage the run continues under its first lease, and finds the hook that the plan lists as new.
+func TestPlannedRunContinuesAfterAnOutageOfTheStore(t *testing.T) {
+	cluster := clustertest.Start(t)
+	t.Parallel()
+	ns, database := cluster.Namespace(t, "bound"), pgtest.Start(t)
+	database.Exec(t, "postgres", "CREATE DATABASE radial")
+	address, pods := pgtest.NewAddress(t, database), clientset.NewForConfigOrDie(cluster.Config).CoreV1().Pods(ns)
+	p := launchWithEnv(t, t.TempDir(), withHelm(t), "--kubeconfig", cluster.Kubeconfig, "--store", pgtest.URL(address.DSN("radial")))
+	p.putBoundEnvironment(ns, arm.ApprovalNone, "helm", chartFolder(t, `{name: "ConfigMap:metadata.name"}`, `
+{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}
+---
+{apiVersion: v1, kind: Pod, metadata: {name: hook, annotations: {helm.sh/hook: pre-install}},
+  spec: {restartPolicy: Never, containers: [{name: c, image: any}]}}`))
+	operation := p.applyNewPlan()
+	wait.For(t, "the hook", func() error {
+		_, err := pods.Get(t.Context(), "hook", metav1.GetOptions{})
+		return wait.Unless(err == nil, "%v; the operation is %s", err, p.must(200, "GET", operation, "").raw)
+	})
+	address.LeadTo(nil)
+	address.Disconnect()
+	time.Sleep(worker.DefaultLease / 5) // The work stops after a second without a session, and the lease goes on.
+	address.LeadTo(database)
+	_, err := pods.Patch(t.Context(), "hook", types.MergePatchType, []byte(`{"metadata":{"annotations":{"fakenode/fate":"succeed"}}}`),
+		metav1.PatchOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	p.wantSuccess(operation)
 }

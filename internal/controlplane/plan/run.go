@@ -250,7 +250,7 @@ func (s *Service) applied(ctx context.Context, name string) (*record, error) {
 
 // checkRun previews the operation of a resource, and refuses one that exceeds its plan or needs an approval that it lacks.
 func (s *Service) checkRun(ctx context.Context, r *run, job *worker.Job, concerned []policy) error {
-	verb, resumed := job.Operation.Verb, job.Operation.Fence > 1
+	verb, resumed := job.Operation.Verb, job.Resumed()
 	pending := resource.DraftRow{Resource: job.Resource, Uses: usesOf(s.o, job.Resource), Pending: verb, Deleted: verb == core.VerbDelete}
 	now, err := s.forecast(ctx, pending)
 	if err != nil {

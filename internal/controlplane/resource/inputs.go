@@ -124,8 +124,8 @@ func (c *Controller) recordInputs(ctx context.Context, job *worker.Job, kind Kin
 	if changed && status.Drift != nil && status.Drift.Repairs(job.Operation.ID) {
 		return recipe.ErrOutdated
 	}
-	if changed && job.Operation.Fence > 1 {
-		// An earlier lease used other inputs. The old hashes cause another refresh, which must not be skipped.
+	if changed && job.Resumed() {
+		// An earlier attempt used other inputs. The old hashes cause another refresh, which must not be skipped.
 		req.Inputs = nil
 		return nil
 	}

@@ -44,7 +44,12 @@ type Job struct {
 	attempt  atomic.Pointer[attempt]
 	activity *activity
 	log      messageBuffer
+	// rerun is true once an outage has interrupted the controller under this lease.
+	rerun bool
 }
+
+// Resumed reports whether an earlier attempt may have done a part of the work, under this lease or another.
+func (j *Job) Resumed() bool { return j.Operation.Fence > 1 || j.rerun }
 
 // Progress sets the state of the operation and its resource, to show that external work has started.
 func (j *Job) Progress(ctx context.Context, s core.State) error {
