@@ -35,6 +35,7 @@ var deleters = map[string][]string{
 		"internal/engine/extension/kubernetes/request.go",
 		"internal/engine/scope/connection.go",
 		"internal/kubernetes/adoption/tombstone.go",
+		"internal/kubernetes/pairing/guard.go",
 	},
 	"deletes only Radial's own records and policies": {
 		"cmd/radial-controller/denypolicies.go",
