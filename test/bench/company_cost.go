@@ -1,0 +1,120 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/radial-project/radial/internal/testenv/proctest"
+)
+
+const megabyte = 1 << 20
+
+// measuredPrograms names the programs in the order of [phaseCost.programs].
+var measuredPrograms = [...]string{"the server", "the controller", "PostgreSQL"}
+
+// usage holds CPU seconds and megabytes of memory. The memory of Radial's programs is the peak of their resident set, and that of
+// PostgreSQL the sum of the proportional sets of its processes.
+type usage struct{ cpu, memory float64 }
+
+// phaseCost is what a phase has used, or what has been used until a moment.
+type phaseCost struct {
+	programs [len(measuredPrograms)]usage
+	// transactions counts those that write, and wal the megabytes of the write-ahead log.
+	transactions, wal float64
+	took              time.Duration
+}
+
+func (p phaseCost) String() string {
+	text := p.took.Round(time.Second).String()
+	for i, u := range p.programs {
+		text += fmt.Sprintf("; %s %.2f CPU s, %.0f MB", measuredPrograms[i], u.cpu, u.memory)
+	}
+	return fmt.Sprintf("%s; %.0f write transactions, %.2f MB of WAL", text, p.transactions, p.wal)
+}
+
+// figures divides the cost by the workloads of the server's own cluster. The members grow in proportion to those.
+func (p phaseCost) figures(phase string, workloads int) (all []figure) {
+	add := func(name string, total float64, unit string) {
+		all = append(all, figure{result{Name: phase + ": " + name + " for each workload", Value: total / float64(workloads), Unit: unit}, true})
+	}
+	for i, u := range p.programs {
+		add("CPU time of "+measuredPrograms[i], u.cpu*1e6, "µs")
+		add("memory of "+measuredPrograms[i], u.memory*1024, "kB")
+	}
+	return append(all, figure{result: result{Name: phase + ": write transactions", Value: p.transactions}},
+		figure{result: result{Name: phase + ": WAL", Value: p.wal, Unit: "MB"}})
+}
+
+// costOf runs a phase. If that replaces the controller, only the new one is counted.
+func (c *company) costOf(ctx context.Context, phase func(context.Context) error) (phaseCost, error) {
+	controller, start := c.controller, time.Now()
+	for _, p := range []*proctest.Process{c.server, controller} {
+		const resetPeak = "5"
+		if err := os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", p.PID()), []byte(resetPeak), 0); err != nil {
+			return phaseCost{}, err
+		}
+	}
+	before, err := c.used(ctx)
+	if err == nil {
+		err = phase(ctx)
+	}
+	if err = errors.Join(err, c.failure()); err != nil {
+		return before, err
+	}
+	cost, err := c.used(ctx)
+	if controller != c.controller {
+		before.programs[1] = usage{}
+	}
+	for i, u := range before.programs {
+		cost.programs[i].cpu -= u.cpu
+	}
+	cost.transactions, cost.wal, cost.took = cost.transactions-before.transactions, cost.wal-before.wal, time.Since(start)
+	return cost, err
+}
+
+func (c *company) used(ctx context.Context) (cost phaseCost, _ error) {
+	for i, p := range []*proctest.Process{c.server, c.controller} {
+		var err error
+		if cost.programs[i], err = usageOf(strconv.Itoa(p.PID()), "status", "VmHWM"); err != nil {
+			return cost, err
+		}
+	}
+	postgres, err := c.postgresProcesses()
+	if err != nil {
+		return cost, err
+	}
+	for i, pid := range postgres {
+		u, err := usageOf(pid, "smaps_rollup", "Pss")
+		if err != nil && i == 0 { // A child may have exited.
+			return cost, err
+		}
+		cost.programs[2].cpu += u.cpu
+		cost.programs[2].memory += u.memory
+	}
+	return cost, c.db.QueryRowContext(ctx, `SELECT pg_snapshot_xmax(pg_current_snapshot())::text::float8,
+		(pg_current_wal_insert_lsn() - '0/0')::float8 / $1`, megabyte).Scan(&cost.transactions, &cost.wal)
+}
+
+// usageOf returns the CPU time of a process and of its children that have exited, and a field of one of its files in /proc.
+func usageOf(pid, file, field string) (u usage, _ error) {
+	stat, err := os.ReadFile("/proc/" + pid + "/stat")
+	if err != nil {
+		return u, err
+	}
+	// The four times are fields 14 to 17, in hundredths of a second. Field 2 is the name in parentheses.
+	for _, text := range strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))[11:15] {
+		ticks, err := strconv.ParseFloat(text, 64)
+		if err != nil {
+			return u, err
+		}
+		u.cpu += ticks / 100
+	}
+	u.memory, err = megabytes("/proc/"+pid+"/"+file, field)
+	return u, err
+}
