@@ -3,6 +3,7 @@ package auth
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
@@ -64,6 +65,33 @@ func Watcher(ctx context.Context, batch []store.Change) func(store.Change) bool 
 			ok, err := c.authorizer.namespaceMayRecall(ctx, grants, n, core.Operation{ResourceID: change.ID, Owner: change.Owner})
 			return ok && err == nil
 		}))
+	}
+}
+
+// Concerns returns a quick test that spares the stream of a registered cluster the changes of all other clusters, or nil for any
+// other caller. It allows nothing, but passes every change that [Watcher] may show. It also passes changes of roles, after which it
+// must be called again, and those of the plane's own resources, such as plans and types.
+func Concerns(ctx context.Context) func(store.Change) bool {
+	c := From(ctx)
+	if c == nil || c.Method != MethodCluster || c.planeReader(ctx)(memberPlane) {
+		return nil
+	}
+	grants, err := c.authorizer.opts.Assignments.Grants(ctx)
+	if err != nil {
+		return nil
+	}
+	cluster := core.Namespace{Cluster: c.member.cluster}
+	hasRoles := slices.ContainsFunc(grants.namespaces, func(g namespaceGrant) bool { return cluster.Contains(g.namespace) })
+	return func(change store.Change) bool {
+		id, resourceType := change.ID, change.ID.Type()
+		switch {
+		case hasRoles && grants.allowsNamespace(cluster, Access{Read, id}):
+			return true
+		case len(id.Scopes) == 0:
+			return !strings.EqualFold(resourceType, TypeCluster) // Each heartbeat changes a registration.
+		}
+		return cluster.Contains(change.Owner) || core.HasClusterPrefix(id.Group(), cluster.Cluster) ||
+			core.IsEnvironment(resourceType) || strings.EqualFold(resourceType, TypeRoleAssignment)
 	}
 }
 

@@ -99,9 +99,10 @@ func TestControllerLearnsThatItsPlanWasDeleted(t *testing.T) {
 	_, root, east := startWithApproval(t)
 	id := groupOf("east", "n") + extenders + "r"
 	plan := east.waitingPlan("PUT", id, recipeBody("east", "n", "u", manual))
-	stream := east.open("/watch/changes")
+	stream, registered := east.open("/watch/changes"), root.join("east").open("/watch/changes")
 	root.want(200, "DELETE", plan, "")
 	readUntil(t, stream, id)
+	readUntil(t, registered, id)
 	root.want(404, "GET", plan, "")
 	if again := east.waitingPlan("PUT", id, recipeBody("east", "n", "u", manual)); again == plan {
 		t.Error("the request got its deleted plan")

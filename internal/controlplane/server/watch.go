@@ -65,7 +65,7 @@ func (s *changeAPI) watch(w http.ResponseWriter, r *armhttp.Request) error {
 	}
 	for {
 		changes, err := s.next(ctx, subscription)
-		if len(changes) > 0 {
+		if err == nil {
 			err = auth.CheckRevoked(ctx)
 		}
 		if err != nil || sendChanges(w, events, changes...) != nil {
@@ -74,17 +74,21 @@ func (s *changeAPI) watch(w http.ResponseWriter, r *armhttp.Request) error {
 	}
 }
 
-// next waits for changes and returns those that the caller may see, or a heartbeat.
+// next waits for changes that the caller may see, and returns them or a heartbeat. Other changes do not postpone the heartbeat.
 func (s *changeAPI) next(ctx context.Context, subscription *changefeed.Subscription) ([]wire.Change, error) {
 	wait, cancel := context.WithTimeout(ctx, heartbeat)
 	defer cancel()
-	batch, err := subscription.Next(wait)
-	switch {
-	case ctx.Err() != nil:
-		return nil, ctx.Err()
-	case err != nil:
-		return []wire.Change{{Seq: subscription.Seq()}}, nil
-	case batch.Reset:
+	for wait.Err() == nil {
+		batch, _ := subscription.NextMatch(wait, auth.Concerns(ctx)) // The batch is empty if the wait is over.
+		if changes, err := s.visibleChanges(ctx, batch); len(changes) > 0 || err != nil {
+			return changes, err
+		}
+	}
+	return []wire.Change{{Seq: subscription.Seq()}}, ctx.Err()
+}
+
+func (s *changeAPI) visibleChanges(ctx context.Context, batch changefeed.Batch) ([]wire.Change, error) {
+	if batch.Reset {
 		return []wire.Change{{Reset: true, Seq: batch.Seq}}, nil
 	}
 	visible := auth.Watcher(ctx, batch.Changes)

@@ -48,7 +48,9 @@ type Broker struct {
 	dropped int64
 	// changed is closed by the next Publish. It is nil while no reader is waiting.
 	changed chan struct{}
-	waiters map[string]map[chan struct{}]struct{}
+	// filtered holds the subscriptions that wait in NextMatch.
+	filtered map[*Subscription]filter
+	waiters  map[string]map[chan struct{}]struct{}
 	// alerts contains the watchers that were registered with Watch.
 	alerts map[alertKey]map[chan struct{}]struct{}
 	// completed maps each operation whose completion is still in the ring to that position.
@@ -66,7 +68,7 @@ func newBroker(size int) *Broker {
 	return &Broker{
 		work: make(chan struct{}, 1), size: size,
 		waiters: map[string]map[chan struct{}]struct{}{}, completed: map[string]int64{},
-		alerts:   map[alertKey]map[chan struct{}]struct{}{},
+		alerts: map[alertKey]map[chan struct{}]struct{}{}, filtered: map[*Subscription]filter{},
 		finished: recent.NewMap[bool](recentOperations), canceled: recent.NewMap[struct{}](recentOperations),
 	}
 }
@@ -106,6 +108,7 @@ func (b *Broker) Publish(changes []store.Change) {
 		close(b.changed)
 		b.changed = nil
 	}
+	b.wakeFiltered()
 	b.mu.Unlock()
 	if work {
 		b.Signal()
