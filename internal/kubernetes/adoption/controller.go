@@ -263,6 +263,7 @@ func (r *Reconciler) setupKind(ctx context.Context, mgr manager.Manager) error {
 	return builder.ControllerManagedBy(mgr).Named(strings.ToLower(r.kind.Kind)).
 		For(r.kind.newObject(), builder.WithPredicates(r.workloadPredicate())).
 		Watches(r.kind.newObject(), handler.EnqueueRequestsFromMapFunc(r.notifyRecipes)).
+		Watches(r.kind.newObject(), r.secretUrgency()).
 		Watches(&radapp.Recipe{}, handler.EnqueueRequestsFromMapFunc(r.connectedTo), builder.WithPredicates(recipePredicate())).
 		WatchesRawSource(r.Waker.Source(r.kind.Kind)).
 		WatchesRawSource(r.secrets.Source(r.Reader)).

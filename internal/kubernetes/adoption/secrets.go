@@ -15,9 +15,12 @@ import (
 	corev1ac "k8s.io/client-go/applyconfigurations/core/v1"
 	metav1ac "k8s.io/client-go/applyconfigurations/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/event"
+	"sigs.k8s.io/controller-runtime/pkg/handler"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/kubernetes/pairing"
 )
 
 // A connection Secret is immutable and named by a hash of its content, so that an old revision, or a rollback
@@ -65,6 +68,25 @@ func (p *pass) applySecret(ctx context.Context) error {
 		p.r.secrets.Track(p.key, s.Name, s.ResourceVersion)
 	}
 	return p.reportSecretFailure(ctx, err)
+}
+
+// secretUrgency has the Secret of a workload checked first while the workload is not rolled out, because pods cannot start without it.
+func (r *Reconciler) secretUrgency() handler.EventHandler {
+	update := func(o client.Object) {
+		urgent := isRelevant(o)
+		if urgent {
+			rollout := r.kind.row.FromTyped(o).Rollout
+			urgent = !rollout.AllUpdated || !rollout.AllAvailable()
+		}
+		r.secrets.SetUrgent(client.ObjectKeyFromObject(o), urgent)
+	}
+	return handler.Funcs{
+		CreateFunc: func(_ context.Context, e event.CreateEvent, _ pairing.Queue) { update(e.Object) },
+		UpdateFunc: func(_ context.Context, e event.UpdateEvent, _ pairing.Queue) { update(e.ObjectNew) },
+		DeleteFunc: func(_ context.Context, e event.DeleteEvent, _ pairing.Queue) {
+			r.secrets.SetUrgent(client.ObjectKeyFromObject(e.Object), false)
+		},
+	}
 }
 
 // reportSecretFailure is reportFailure for a write of the connection data.

@@ -36,6 +36,7 @@ type SecretMonitor struct {
 	Interval time.Duration
 
 	tracked sync.Map // It maps an object's types.NamespacedName to its *secretVersions.
+	urgent  sync.Map // It is a set of such names.
 }
 
 // secretVersions holds resource versions by the name of their Secret.
@@ -55,27 +56,50 @@ func (m *SecretMonitor) TrackAll(object types.NamespacedName, versions map[strin
 // Forget stops checking an object's Secret.
 func (m *SecretMonitor) Forget(object types.NamespacedName) { m.tracked.Delete(object) }
 
+// SetUrgent says whether somebody may be waiting for an object's Secret. Urgent Secrets are checked in rounds of their own, which
+// get at least half of the reads, so that they need not wait for thousands of others. [SecretMonitor.Forget] does not reset it.
+func (m *SecretMonitor) SetUrgent(object types.NamespacedName, urgent bool) {
+	if urgent {
+		m.urgent.Store(object, nil)
+	} else {
+		m.urgent.Delete(object)
+	}
+}
+
 // Source runs the monitor as long as the controller that watches it runs. live
 // must read from the API server, not from a cache.
 func (m *SecretMonitor) Source(live kube.Reader) source.Source {
 	return source.Func(func(ctx context.Context, q Queue) error {
 		limiter := flowcontrol.NewTokenBucketRateLimiter(secretReadsPerSecond, secretReadsPerSecond)
-		go wait.NonSlidingUntilWithContext(ctx, func(ctx context.Context) {
-			for key, known := range m.tracked.Range {
-				object := key.(types.NamespacedName)
-				for name, version := range *known.(*secretVersions) {
-					if limiter.Wait(ctx) != nil {
-						return
-					}
-					secret := types.NamespacedName{Namespace: object.Namespace, Name: name}
-					if outdated(ctx, live, secret, version) && m.tracked.CompareAndDelete(key, known) {
+		for urgent, objects := range map[bool]*sync.Map{false: &m.tracked, true: &m.urgent} {
+			go wait.NonSlidingUntilWithContext(ctx, func(ctx context.Context) {
+				for key := range objects.Range {
+					object := key.(types.NamespacedName)
+					if _, is := m.urgent.Load(key); is == urgent && m.check(ctx, live, limiter, object) {
 						q.Add(reconcile.Request{NamespacedName: object})
 					}
 				}
-			}
-		}, cmp.Or(m.Interval, secretInterval))
+			}, cmp.Or(m.Interval, secretInterval))
+		}
 		return nil
 	})
+}
+
+// check reads the Secrets of an object. If one is outdated, it stops tracking the object and reports true.
+func (m *SecretMonitor) check(ctx context.Context, live kube.Reader, limiter flowcontrol.RateLimiter, object types.NamespacedName) bool {
+	known, ok := m.tracked.Load(object)
+	if !ok {
+		return false
+	}
+	for name, version := range *known.(*secretVersions) {
+		if limiter.Wait(ctx) != nil {
+			return false
+		}
+		if outdated(ctx, live, types.NamespacedName{Namespace: object.Namespace, Name: name}, version) {
+			return m.tracked.CompareAndDelete(object, known)
+		}
+	}
+	return false
 }
 
 // outdated reports whether a Secret was created, changed or deleted. If the read fails, it reports false and the next
