@@ -18,13 +18,13 @@ const megabyte = 1 << 20
 // measuredPrograms names the programs in the order of [phaseCost.programs].
 var measuredPrograms = [...]string{"the server", "the controller", "PostgreSQL"}
 
-// usage holds CPU seconds and megabytes of memory. The memory of Radial's programs is the peak of their resident set, and that of
-// PostgreSQL the sum of the proportional sets of its processes.
-type usage struct{ cpu, memory float64 }
+// programCost holds CPU seconds and megabytes of memory. The memory of Radial's programs is the peak of their resident set,
+// and that of PostgreSQL the sum of the proportional sets of its processes.
+type programCost struct{ cpu, memory float64 }
 
 // phaseCost is what a phase has used, or what has been used until a moment.
 type phaseCost struct {
-	programs [len(measuredPrograms)]usage
+	programs [len(measuredPrograms)]programCost
 	// transactions counts those that write, and wal the megabytes of the write-ahead log.
 	transactions, wal float64
 	took              time.Duration
@@ -69,7 +69,7 @@ func (c *company) costOf(ctx context.Context, phase func(context.Context) error)
 	}
 	cost, err := c.used(ctx)
 	if controller != c.controller {
-		before.programs[1] = usage{}
+		before.programs[1] = programCost{}
 	}
 	for i, u := range before.programs {
 		cost.programs[i].cpu -= u.cpu
@@ -81,7 +81,7 @@ func (c *company) costOf(ctx context.Context, phase func(context.Context) error)
 func (c *company) used(ctx context.Context) (cost phaseCost, _ error) {
 	for i, p := range []*proctest.Process{c.server, c.controller} {
 		var err error
-		if cost.programs[i], err = usageOf(strconv.Itoa(p.PID()), "status", "VmHWM"); err != nil {
+		if cost.programs[i], err = costOfProcess(strconv.Itoa(p.PID()), "status", "VmHWM"); err != nil {
 			return cost, err
 		}
 	}
@@ -90,7 +90,7 @@ func (c *company) used(ctx context.Context) (cost phaseCost, _ error) {
 		return cost, err
 	}
 	for i, pid := range postgres {
-		u, err := usageOf(pid, "smaps_rollup", "Pss")
+		u, err := costOfProcess(pid, "smaps_rollup", "Pss")
 		if err != nil && i == 0 { // A child may have exited.
 			return cost, err
 		}
@@ -101,8 +101,8 @@ func (c *company) used(ctx context.Context) (cost phaseCost, _ error) {
 		(pg_current_wal_insert_lsn() - '0/0')::float8 / $1`, megabyte).Scan(&cost.transactions, &cost.wal)
 }
 
-// usageOf returns the CPU time of a process and of its children that have exited, and a field of one of its files in /proc.
-func usageOf(pid, file, field string) (u usage, _ error) {
+// costOfProcess returns the CPU time of a process and of its children that have exited, and a field of one of its files in /proc.
+func costOfProcess(pid, file, field string) (u programCost, _ error) {
 	stat, err := os.ReadFile("/proc/" + pid + "/stat")
 	if err != nil {
 		return u, err

@@ -68,12 +68,12 @@ func (c *company) addMember(ctx context.Context, name string, discovery map[stri
 
 // countedStream is a change stream that counts its disconnections.
 type countedStream struct {
-	server  *client.Client
+	*client.Client
 	company *company
 }
 
 func (s countedStream) Watch(ctx context.Context, f func(arm.Change), _ client.WatchOptions) error {
-	return s.server.Watch(ctx, f, client.WatchOptions{OnDisconnect: func(error) { s.company.lostStreams.Add(1) }})
+	return s.Client.Watch(ctx, f, client.WatchOptions{OnDisconnect: func(error) { s.company.lostStreams.Add(1) }})
 }
 
 // adopter stands in for the workload controller of a member. Like that, it pairs each workload with a container resource, and
