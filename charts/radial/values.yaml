@@ -1,5 +1,5 @@
 # Default values for the Radial chart. values.schema.json validates them and rejects unknown keys. See docs/operate/chart.md
-# for sizing and operating procedures.
+# for operating procedures, and docs/operate/sizing.md for resources.
 
 image:
   # Registry that hosts Radial's images.
