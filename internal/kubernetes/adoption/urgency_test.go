@@ -39,7 +39,7 @@ func TestSecretsOfUnavailableWorkloadsDoNotWaitForTheOthers(t *testing.T) {
 			d := &appsv1.Deployment{
 				ObjectMeta: metav1.ObjectMeta{Name: fmt.Sprint("web-", i), Annotations: map[string]string{radapp.AnnotationEnabled: "true"}},
 				Spec:       appsv1.DeploymentSpec{Replicas: new(int32(1))},
-				Status:     appsv1.DeploymentStatus{Replicas: 1, UpdatedReplicas: 1},
+				Status:     appsv1.DeploymentStatus{ObservedGeneration: 1, Replicas: 1, UpdatedReplicas: 1},
 			}
 			r.secretUrgency().Create(t.Context(), event.CreateEvent{Object: d}, queue)
 			version := "outdated"
