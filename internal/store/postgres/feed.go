@@ -373,7 +373,7 @@ func (f *feed) deliver(ctx context.Context) (more bool, err error) {
 		if r.changes[0].Kind == store.ChangeReset {
 			f.stall = stall{} // It may describe the ids of another server.
 		}
-		f.listen(r.changes)
+		f.listen(f.stall.withDeletions(r.changes, r.horizon))
 	}
 	f.next, f.horizon, f.serverStart = resumePosition(r.horizon, r.newest, r.pruned), r.horizon, r.serverStart
 	if f.stall.observe(r.horizon, r.newest, time.Now()) {

@@ -217,6 +217,37 @@ func TestStalledFeedDeliversEachWaitingChangeEarlyAndSkipsNone(t *testing.T) {
 	}
 }
 
+// The change stream hides the changes of a deleted group from its next tenant only if the deletion follows in the same batch.
+func TestStalledFeedRepeatsNoChangeOfADeletedGroupWithoutItsDeletion(t *testing.T) {
+	t.Parallel()
+	dsn, group, private := pgtest.Database(t), core.GroupID("vault"), resource("vault", "private")
+	batches := make(chan []store.Change, 100)
+	s := openAt(t, dsn, storetest.Listener(func(changes []store.Change) { batches <- slices.Clone(changes) }))
+	batchWith := func(what string, matches func(store.Change) bool) []store.Change {
+		for {
+			if batch := wait.Receive(t, what, batches); slices.ContainsFunc(batch, matches) {
+				return batch
+			}
+		}
+	}
+	isDeletion := func(c store.Change) bool { return c.Deleted && c.ID.Equal(group) }
+	write(t, s, planeID, group)
+	first := begin(t, dsn)
+	write(t, s, private)
+	begin(t, dsn)
+	deletion := begin(t, dsn)
+	_, err := deletion.Exec(t.Context(), postgres.InsertChanges, `[{"i":"`+group.String()+`","d":true}]`)
+	if err = errors.Join(err, deletion.Commit(t.Context())); err != nil {
+		t.Fatal(err)
+	}
+	batchWith("the early deletion", isDeletion)
+	commitChange(t, first, "first")
+	batch := batchWith("the change in order", func(c store.Change) bool { return c.ID.Equal(private) && c.Seq%postgres.SeqsPerXID == 0 })
+	if last := batch[len(batch)-1]; !isDeletion(last) || last.Seq < batch[len(batch)-2].Seq {
+		t.Errorf("got the changes %+v, want the deletion of the group after them", batch)
+	}
+}
+
 func countResets(changes []store.Change) int {
 	return len(slices.DeleteFunc(slices.Clone(changes), func(c store.Change) bool { return c.Kind != store.ChangeReset }))
 }

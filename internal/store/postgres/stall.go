@@ -3,6 +3,7 @@ package postgres
 import (
 	"cmp"
 	"context"
+	"slices"
 	"strconv"
 	"time"
 
@@ -19,6 +20,8 @@ type stall struct {
 	since time.Time
 	// snapshot is the snapshot whose commits were delivered early, or empty.
 	snapshot string
+	// deletions holds the deletions of scopes that were delivered early and still wait, with their own sequence numbers.
+	deletions []store.Change
 	// examined is when abandoned transactions were last ended.
 	examined time.Time
 }
@@ -36,12 +39,32 @@ func (s *stall) observe(horizon, newest int64, now time.Time) bool {
 	return now.Sub(s.since) > stallTimeout
 }
 
+// withDeletions returns the changes below the horizon, followed by the waiting deletions of their scopes. A reader may already know
+// the roles in a later scope of the same name, and only the deletion tells it that these changes belong to an earlier one.
+func (s *stall) withDeletions(changes []store.Change, horizon int64) []store.Change {
+	s.deletions = slices.DeleteFunc(s.deletions, func(c store.Change) bool { return c.Seq <= seqBefore(horizon) })
+	if len(s.deletions) == 0 {
+		return changes
+	}
+	scopes := map[string]bool{}
+	for _, c := range changes {
+		scopes[c.ID.Scope().Key()] = true
+	}
+	for _, deletion := range s.deletions {
+		if scopes[deletion.ID.Key()] {
+			deletion.Seq = seqBefore(horizon)
+			changes = append(changes, deletion)
+		}
+	}
+	return changes
+}
+
 // emptySnapshot is a snapshot in which no commit is visible.
 const emptySnapshot = "3:3:"
 
 // selectCommitted returns the current snapshot with each commit from $1 on that is not visible in the snapshot $2. It visits no
 // other commits.
-const selectCommitted = `SELECT pg_current_snapshot()::text, c.payload FROM (
+const selectCommitted = `SELECT pg_current_snapshot()::text, c.xid::text::bigint, c.payload FROM (
 	SELECT xid, payload FROM changes WHERE xid >= greatest($1::text::xid8, pg_snapshot_xmax($2::text::pg_snapshot))
 	UNION ALL SELECT xid, payload FROM changes
 		WHERE xid = ANY (ARRAY(SELECT running FROM pg_snapshot_xip($2::text::pg_snapshot) running WHERE running >= $1::text::xid8))
@@ -57,16 +80,20 @@ func (f *feed) bypass(ctx context.Context) error {
 	}
 	var changes []store.Change
 	err = eachRow(found, func(sc scan) (err error) {
+		var xid int64
 		var payload string
-		if err = sc(&snapshot, &payload); err == nil {
-			changes, err = appendChanges(changes, 0, payload)
+		if err = sc(&snapshot, &xid, &payload); err == nil {
+			changes, err = appendChanges(changes, xid, payload)
 		}
 		return err
 	})
 	if err != nil {
 		return err
 	}
-	for i := range changes {
+	for i, c := range changes {
+		if c.Deleted && c.ID.IsScope() {
+			f.stall.deletions = append(f.stall.deletions, c)
+		}
 		changes[i].Seq = seqBefore(f.next)
 	}
 	if f.stall.snapshot = snapshot; len(changes) > 0 {
