@@ -66,7 +66,7 @@ func (s *Service) List(ctx context.Context, q Question) (arm.DriftList, error) {
 	waiting, cancel := context.WithTimeout(ctx, q.Wait)
 	defer cancel()
 	task.CancelOn(waiting, q.Stopping, cancel)
-	for changes := s.subscribe(); ; {
+	for changes := s.o.Feed.SubscribeFromNow(); ; {
 		began := time.Now()
 		all, err := s.current(ctx)
 		if err != nil {
@@ -91,13 +91,6 @@ func (s *Service) List(ctx context.Context, q Question) (arm.DriftList, error) {
 			return list, nil
 		}
 	}
-}
-
-// subscribe returns a subscription to the changes from now on.
-func (s *Service) subscribe() *changefeed.Subscription {
-	changes := s.o.Feed.Subscribe(0)
-	_, _ = changes.Next(expired()) // The first batch is a reset.
-	return changes
 }
 
 // expired returns a context with which a subscription does not block.
@@ -158,7 +151,7 @@ func (s *Service) catchUp(ctx context.Context) error {
 
 func (s *Service) readAll(ctx context.Context) error {
 	x := &s.index
-	x.changes, x.reports = s.subscribe(), map[string]indexed{}
+	x.changes, x.reports = s.o.Feed.SubscribeFromNow(), map[string]indexed{}
 	for _, name := range s.ownerTypes() {
 		for q := (store.Query{Type: name, Limit: 500}); ; {
 			page, err := s.o.Store.List(ctx, q)

@@ -51,7 +51,7 @@ func (s API) poll(r *armhttp.Request, read func() (news bool, _ error)) error {
 	wait, cancel := context.WithTimeout(r.Context(), r.Wait())
 	defer cancel()
 	task.CancelOn(wait, s.o.Stopping, cancel)
-	changes := s.o.Feed.Subscribe(s.o.Feed.Seq())
+	changes := s.o.Feed.SubscribeFromNow()
 	for {
 		if news, err := read(); news || err != nil || wait.Err() != nil {
 			return err

@@ -112,7 +112,7 @@ func (s *Service) awaitChange(r *armhttp.Request, id core.ID, project, name, kno
 	defer cancel()
 	task.CancelOn(ctx, s.opts.Stopping, cancel)
 	// Subscribe before the first read so that no change is missed.
-	changes := s.opts.Feed.Subscribe(s.opts.Feed.Seq())
+	changes := s.opts.Feed.SubscribeFromNow()
 	for {
 		stored, err := s.loadService(context.WithoutCancel(ctx), project, name)
 		if err != nil || stored.ETag != known {

@@ -56,7 +56,7 @@ func TestStatusSyncDetectsDeletionsMissedWhileStopped(t *testing.T) {
 	}
 	never := row("never", map[string]any{})
 	gone := row("gone", map[string]any{"generation": 1, "observed": map[string]any{"lifecycle": "Ready"}})
-	changes := broker.Subscribe(broker.Seq())
+	changes := broker.SubscribeFromNow()
 	s, err := project.New(project.Options{
 		Store: db, Feed: broker,
 		Installation: &project.Installation{Settings: settings(), Config: w.ConfigFor(t, ankkatest.ControlPlane), Cluster: "local"},

@@ -31,7 +31,7 @@ func (s *resourceAPI) deleteAfterDependents(r *armhttp.Request, req resource.Req
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), deleteWait)
 	defer cancel()
-	changes := s.feed.Subscribe(s.feed.Seq())
+	changes := s.feed.SubscribeFromNow()
 	var until time.Time
 	for {
 		a, err := s.provider.Delete(forChange(r, nil), req, owner)

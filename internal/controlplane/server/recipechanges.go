@@ -212,7 +212,7 @@ func (s recipeChangeAPI) get(w http.ResponseWriter, r *armhttp.Request) error {
 	wait, cancel := context.WithTimeout(r.Context(), r.Wait())
 	defer cancel()
 	task.CancelOn(wait, s.stopping, cancel)
-	changes := s.o.Feed.Subscribe(s.o.Feed.Seq())
+	changes := s.o.Feed.SubscribeFromNow()
 	for {
 		rollout, err := s.changes.Rollout(r.Context(), catalog, q)
 		if err != nil {

@@ -24,11 +24,8 @@ var storeBackoff = core.Backoff{Initial: 100 * time.Millisecond, Max: 5 * time.S
 
 // start loads the model from the store and keeps it up to date until ctx is done, and then calls ended.
 func (m *model) start(ctx context.Context, ended func(error)) error {
-	feed := m.o.Feed.Subscribe(0)
-	if _, err := feed.Next(ctx); err != nil { // The first batch is a reset.
-		return err
-	}
-	m.progress.seq, m.ended = feed.Seq(), ctx.Done()
+	feed := m.o.Feed.SubscribeFromNow()
+	m.progress.position, m.ended = feed.Position(), ctx.Done()
 	if err := m.readAll(ctx); err != nil {
 		return err
 	}
@@ -65,7 +62,7 @@ func (m *model) followStore(ctx context.Context, feed *changefeed.Subscription) 
 			}
 			_ = core.Sleep(ctx, storeBackoff.Delay(attempt)) // The next read checks the context.
 		}
-		m.update(func() { m.progress.seq = batch.Seq })
+		m.update(func() { m.progress.position = feed.Position() })
 	}
 }
 

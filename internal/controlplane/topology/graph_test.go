@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/client"
@@ -191,4 +192,38 @@ func TestHealthIsAsNewAsTheCallersReadOfTheStore(t *testing.T) {
 	})
 	f.put(db, nil)
 	wantHealth(arm.HealthFailed, core.StateFailed)
+}
+
+// lateStore reads single resources late, so that a request which does not wait for the feed overtakes it.
+type lateStore struct{ store.Store }
+
+func (s lateStore) Get(ctx context.Context, id core.ID) (core.Resource, *core.Operation, error) {
+	_ = core.Sleep(ctx, 100*time.Millisecond) // The read checks the context.
+	return s.Store.Get(ctx, id)
+}
+
+func TestHealthAwaitsTheChangesOfAStalledFeed(t *testing.T) {
+	f, feed := start(t), changefeed.New()
+	hub := topology.New(topology.Options{
+		Store: lateStore{f.options.Store}, Feed: feed, Stopping: t.Context().Done(),
+		Outline: func(core.Resource) ([]core.Edge, bool) { return nil, false },
+	})
+	const db = shop + extenders + "db"
+	id, err := core.ParseID(db)
+	f.must(err)
+	wantHealth := func(want string) {
+		t.Helper()
+		feed.Publish([]store.Change{{Seq: 255, ID: id}}) // All changes of a stall have one sequence number.
+		got, err := hub.Health(t.Context(), store.Node{ID: shopApp, State: core.StateSucceeded})
+		if err != nil || got[0].Value != want {
+			t.Fatalf("the application is %+v (error: %v), want %s", got, err, want)
+		}
+	}
+	f.put(db, manual())
+	wantHealth(arm.HealthReady)
+	f.Recipes.OnExecute(func(context.Context, recipe.Request) (recipe.Result, error) {
+		return recipe.Result{}, io.ErrUnexpectedEOF
+	})
+	f.put(db, nil)
+	wantHealth(arm.HealthFailed)
 }

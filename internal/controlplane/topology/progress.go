@@ -16,8 +16,8 @@ const maxCatchUp = 5 * time.Second
 
 // progress says how current the nodes are, for the requests that ask only once. The mutex of the model guards it.
 type progress struct {
-	// seq is the position in the change feed up to which the records have been read.
-	seq int64
+	// position is the position in the change feed up to which the records have been read.
+	position int64
 	// updates counts the changes of the model, and published those that the nodes reflect.
 	updates, published int64
 	// starting holds the start times of the watches whose first result the nodes do not reflect yet.
@@ -41,8 +41,8 @@ func (m *model) markPublished() {
 
 // catchUp waits until the nodes reflect the earlier writes, including the states in which the caller has read resources.
 func (m *model) catchUp(ctx context.Context, resources []store.Node) error {
-	seq := m.o.Feed.Seq()
-	m.await(ctx, func() bool { return m.progress.seq >= seq })
+	position := m.o.Feed.Position()
+	m.await(ctx, func() bool { return m.progress.position >= position })
 	// A commit is visible in the store before the feed has it, above all if another process has made it.
 	if err := m.readChanged(ctx, m.differences(resources)); err != nil {
 		return err

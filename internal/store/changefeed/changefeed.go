@@ -309,6 +309,13 @@ func (b *Broker) Seq() int64 {
 	return b.newest()
 }
 
+// Position returns the number of changes that have been published. Unlike a sequence number, it grows with each of them.
+func (b *Broker) Position() int64 {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.next
+}
+
 // Batch is the result of one read from a subscription.
 type Batch struct {
 	// Reset means that changes may have been lost, so data read earlier may be stale. Changes is then empty.
@@ -345,6 +352,13 @@ func (b *Broker) Subscribe(since int64) *Subscription {
 	return s
 }
 
+// SubscribeFromNow starts reading with the next change that is published.
+func (b *Broker) SubscribeFromNow() *Subscription {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return &Subscription{b: b, pos: b.next, seq: b.newest()}
+}
+
 // newest returns the sequence number of the last change, or 0 if there is none.
 func (b *Broker) newest() int64 {
 	if b.next == 0 {
@@ -371,6 +385,9 @@ func (s *Subscription) Next(ctx context.Context) (Batch, error) {
 
 // Seq returns the sequence number of the last change that was returned or skipped by a Reset.
 func (s *Subscription) Seq() int64 { return s.seq }
+
+// Position returns the [Broker.Position] up to which the changes were returned or skipped by a Reset.
+func (s *Subscription) Position() int64 { return s.pos }
 
 // poll returns the pending batch or, if there is none, a channel that is closed by the next Publish.
 func (s *Subscription) poll() (Batch, <-chan struct{}) {

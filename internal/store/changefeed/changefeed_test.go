@@ -316,3 +316,17 @@ func TestResumingAmongChangesThatShareANumberMissesNone(t *testing.T) {
 		t.Errorf("resumed with %v after some of those changes were dropped, want a reset", seqs(batch))
 	}
 }
+
+func TestSubscribingFromNowRepeatsNoChangeThatSharesTheNewestNumber(t *testing.T) {
+	b := New()
+	b.Publish([]store.Change{change(2), change(2), change(2)})
+	s := b.SubscribeFromNow()
+	wantNoBatch(t, s)
+	b.Publish([]store.Change{change(2)})
+	if s.Position() >= b.Position() {
+		t.Errorf("a reader with an unread change is at position %d of %d", s.Position(), b.Position())
+	}
+	if got := seqs(nextBatch(t, s)); !slices.Equal(got, []int64{2}) || s.Position() != b.Position() {
+		t.Errorf("read %v up to position %d of %d, want only the later change", got, s.Position(), b.Position())
+	}
+}
