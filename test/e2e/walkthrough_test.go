@@ -10,13 +10,6 @@ import (
 	"github.com/radial-project/radial/test/e2e/walkthrough"
 )
 
-// testReporter writes the walkthrough's progress to the test log.
-type testReporter struct{ t *testing.T }
-
-func (l testReporter) Do(command string)    { l.t.Log("$ " + command) }
-func (l testReporter) Output(text string)   { l.t.Log(text) }
-func (l testReporter) Verified(fact string) { l.t.Log("verified: " + fact) }
-
 // TestWalkthrough runs the same steps as the demo and checks the result of each.
 func TestWalkthrough(t *testing.T) {
 	i := newInstallation(t)
@@ -24,13 +17,13 @@ func TestWalkthrough(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w := &walkthrough.Walk{Bin: i.bin, Dir: i.dir, Charts: charts, Namespace: "demo", Reporter: testReporter{t}}
+	w := &walkthrough.Walk{Bin: i.bin, Dir: i.dir, Charts: charts, Namespace: "demo", Reporter: walkthrough.Log(t.Log)}
 	if err := w.Connect(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	for n, s := range walkthrough.Steps() {
 		ok := t.Run(fmt.Sprintf("%d %s", n+1, s.Title), func(t *testing.T) {
-			w.Reporter = testReporter{t}
+			w.Reporter = walkthrough.Log(t.Log)
 			if err := s.Do(t.Context(), w); err != nil {
 				t.Fatalf("walkthrough failed: %v%s", err, i.logs())
 			}
@@ -41,7 +34,7 @@ func TestWalkthrough(t *testing.T) {
 	}
 
 	t.Run("also works in the default namespace", func(t *testing.T) {
-		w := &walkthrough.Walk{Bin: i.bin, Dir: i.dir, Charts: charts, Namespace: "default", Reporter: testReporter{t}}
+		w := &walkthrough.Walk{Bin: i.bin, Dir: i.dir, Charts: charts, Namespace: "default", Reporter: walkthrough.Log(t.Log)}
 		if err := w.Connect(t.Context()); err != nil {
 			t.Fatal(err)
 		}

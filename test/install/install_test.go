@@ -5,6 +5,7 @@ package install
 
 import (
 	"bytes"
+	"context"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -13,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/radial-project/radial/internal/testenv/proctest"
+	"github.com/radial-project/radial/test/e2e/walkthrough"
 )
 
 const module = "github.com/radial-project/radial"
@@ -71,6 +73,22 @@ func TestModuleIsUsableFromABareRepository(t *testing.T) {
 				t.Errorf("got the error %v and the output %q, want a failure with %q", err, out, want)
 			}
 		}
+	})
+
+	t.Run("with the development cluster beside them, the programs run the walkthrough", func(t *testing.T) {
+		for _, name := range []string{"devcluster", "helm"} {
+			check(t, os.Symlink(proctest.Program(t, name), filepath.Join(bin, name)))
+		}
+		outside, radial := t.TempDir(), filepath.Join(bin, "radial")
+		charts, state := filepath.Join(outside, "demo"), filepath.Join(outside, "state")
+		check(t, os.CopyFS(charts, os.DirFS(filepath.Join(root, "examples", "demo"))))
+		t.Chdir(outside)
+		defer run(t, outside, radial, "dev", "stop", "--dir", state)
+		run(t, outside, radial, "dev", "start", "--dir", state, "--detach")
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		w := &walkthrough.Walk{Bin: bin, Dir: state, Charts: charts, Namespace: "demo", Reporter: walkthrough.Log(t.Log)}
+		check(t, w.Run(ctx, func(number int, s walkthrough.Step) { t.Logf("step %d: %s", number, s.Title) }))
 	})
 
 	t.Run("another module imports the public packages", func(t *testing.T) {

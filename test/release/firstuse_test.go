@@ -18,13 +18,6 @@ import (
 	"github.com/radial-project/radial/test/e2e/walkthrough"
 )
 
-// testReporter writes the walkthrough's progress to the test log.
-type testReporter struct{ t *testing.T }
-
-func (r testReporter) Do(command string)    { r.t.Log("$ " + command) }
-func (r testReporter) Output(text string)   { r.t.Log(text) }
-func (r testReporter) Verified(fact string) { r.t.Log("verified: " + fact) }
-
 // unpack unpacks the archive that RELEASE_ARCHIVE names, or one with the built programs, into an empty folder.
 func unpack(t *testing.T) string {
 	archive := os.Getenv("RELEASE_ARCHIVE")
@@ -100,7 +93,7 @@ func TestArchiveRunsTheExampleAndTheWalkthroughOnAnEmptyMachine(t *testing.T) {
 	wantText(t, "the example's graph", radial("app", "graph", "example"), "web -> db")
 
 	w := &walkthrough.Walk{
-		Bin: folder, Dir: state, Charts: filepath.Join(folder, "examples", "demo"), Namespace: "demo", Reporter: testReporter{t},
+		Bin: folder, Dir: state, Charts: filepath.Join(folder, "examples", "demo"), Namespace: "demo", Reporter: walkthrough.Log(t.Log),
 	}
 	check(t, w.Run(ctx, func(number int, s walkthrough.Step) { t.Logf("step %d: %s", number, s.Title) }))
 }

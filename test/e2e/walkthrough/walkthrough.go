@@ -67,6 +67,18 @@ type Reporter interface {
 	Verified(fact string)
 }
 
+// Log is a [Reporter] that writes to a log, such as that of a test.
+type Log func(args ...any)
+
+// Do implements [Reporter].
+func (l Log) Do(command string) { l("$ " + command) }
+
+// Output implements [Reporter].
+func (l Log) Output(text string) { l(text) }
+
+// Verified implements [Reporter].
+func (l Log) Verified(fact string) { l("verified: " + fact) }
+
 // baseline is the state after the first step, which later steps compare against.
 type baseline struct {
 	template    string   // the Deployment's pod template, as JSON
