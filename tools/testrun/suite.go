@@ -39,7 +39,11 @@ func (s *suite) prepare(ctx context.Context) error {
 		}
 		s.packages, s.flags = packages, append([]string{"-run=^(" + strings.Join(tests, "|") + ")$"}, s.flags...)
 	}
-	if err := s.command(ctx, "list", append([]string{"-test", "-export"}, s.packages...)...).Run(); err != nil {
+	flags := []string{"-test", "-export"}
+	if slices.Contains(s.flags, "-race") {
+		flags = append(flags, "-race")
+	}
+	if err := s.command(ctx, "list", append(flags, s.packages...)...).Run(); err != nil {
 		return fmt.Errorf("compile the tests: %w", err)
 	}
 	return nil
