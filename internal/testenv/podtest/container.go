@@ -57,7 +57,8 @@ func (p *Pod) startContainer(spec corev1.Container) (*container, error) {
 		c.prefix = append(c.prefix, name+"="+value)
 	}
 	args := []string{"unshare", "--mount", "--pid", "--uts", "--ipc", "--kill-child", "sh", "-c", enterScript, "sh", root, p.Name}
-	args = slices.Concat(args, programs.mounts(), mounts, []string{"--"}, c.prefix)
+	// The programs are mounted last, because a volume may cover the path of the checkout.
+	args = slices.Concat(args, mounts, programs.mounts(), []string{"--"}, c.prefix)
 	for _, arg := range slices.Concat(spec.Command, spec.Args) {
 		args = append(args, expand(arg, env))
 	}
