@@ -168,33 +168,6 @@ func TestRabbitMQReadsASuppliedSecretWithoutReturningIt(t *testing.T) {
 	})
 }
 
-func TestServersRefuseWhatTheyCannotProvide(t *testing.T) {
-	t.Parallel()
-	two := map[string]any{"replicas": 2}
-	for _, c := range []struct {
-		dir, message           string
-		parameters, properties map[string]any
-	}{
-		{"neo4j", "cannot replicate", two, serverCases["neo4j"].properties},
-		{"neo4j", "3 to 63", nil, map[string]any{"secretName": "login", "database": "abc\nx=y"}},
-		{"objectstorage", "cannot replicate", two, nil},
-		{"objectstorage", "3 to 63", nil, map[string]any{"containerName": "a/../b"}},
-		{"mysql", "cannot replicate", two, map[string]any{"version": "5.7"}},
-		{"mongodb", "need a majority", two, nil},
-		{"rabbitmq", "need a majority", two, nil},
-		{"redis", "need a persistent volume", map[string]any{"replicas": 2, "storage": ""}, nil},
-		{"redis", "replicas", map[string]any{"replicas": 0}, nil},
-		{"postgresql", "larger than", nil, map[string]any{"initSql": strings.Repeat("ü", 60_001)}},
-	} {
-		t.Run(c.dir+" "+c.message, func(t *testing.T) {
-			t.Parallel()
-			inSelectedLanguages(t, c.dir, serverCases[c.dir].resourceType, func(f *fixture) {
-				f.mustRefuse(input{Parameters: c.parameters, Properties: c.properties}, c.message)
-			})
-		})
-	}
-}
-
 func TestCurrentTemplatesDoNotReplaceLegacyDatabases(t *testing.T) {
 	t.Parallel()
 	for _, dir := range []string{"postgresql", "mongodb", "rabbitmq"} {

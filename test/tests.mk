@@ -38,7 +38,7 @@ test-short: testrun ## Run go test ./..., which starts no cluster and no server,
 
 .PHONY: test
 test: test-programs ## Run the gate: also PostgreSQL, clusters, the walkthrough and a browser
-	@$(start); $(call run-parts,1,gate-main gate-devcluster gate-dashboard); $(summary)
+	@$(start); $(call run-parts,1,gate-main); $(call run-parts,2,gate-browser gate-dashboard gate-devcluster); $(summary)
 
 .PHONY: test-all
 test-all: ## Run make test and make test-slow
@@ -75,7 +75,7 @@ released:
 	@for commit in $(RELEASES); do tools/build-release.sh $$commit $(BIN)/released/$$commit || exit 1; done
 
 # go test starts packages in the order of its arguments. The longest start first, so that none runs alone at the end.
-LONGEST_GATE := ./internal/kubernetes/adoption ./internal/controlplane/deployment ./provider/conformance ./test/e2e
+LONGEST_GATE := ./internal/cli ./internal/kubernetes/adoption ./internal/controlplane/deployment ./provider/conformance ./test/e2e
 LONGEST_SLOW := ./recipes ./test/chart ./internal/kubernetes/adoption ./test/e2e ./test/released ./test/release ./test/install \
 	./cmd/radial-server ./providers/s3 ./test/why ./test/fault
 
@@ -89,13 +89,15 @@ EITHER_STORE := ./internal/controlplane/server ./internal/store/seal
 in-browser = if $(HAS_NODE); then cd web && export $(TEST_ENV) GOGC=$(TEST_GOGC) && $(1); \
 	else echo "NOT TESTED: the dashboard, which needs a newer Node.js or micromamba."; fi
 
-.PHONY: gate-main gate-devcluster gate-dashboard
+.PHONY: gate-main gate-devcluster gate-dashboard gate-browser
 gate-main:
 	@$(call part,main) -shared-clusters -tags=$(GATE_TAGS) $(LONGEST_GATE) ./... -- $(GO_TEST_FLAGS) $(TESTFLAGS)
 gate-devcluster:
 	@cd devcluster && $(call part,devcluster) -tags=$(GATE_TAGS) ./internal/... -- $(GO_TEST_FLAGS) $(TESTFLAGS)
 gate-dashboard:
-	@$(call in-browser,npm test && npx playwright test --grep @gate)
+	@$(call in-browser,npm test)
+gate-browser:
+	@$(call in-browser,npx playwright test --grep @gate)
 
 .PHONY: slow-main slow-older-kubernetes slow-postgresql slow-devcluster slow-dashboard slow-real-node
 slow-main:
@@ -135,7 +137,9 @@ test-flux: $(BIN)/devcluster $(BIN)/registry $(BIN)/versitygw flux testrun ## Te
 test-dashboard: build $(BIN)/helm browser ## Run all tests of the dashboard, in Chromium
 	@$(call in-browser,npm test && npx playwright test)
 
+# By default each process waits a second at its exit, and the tests of the command line start more than a thousand.
 .PHONY: race
+race: export GORACE := atexit_sleep_ms=0
 race: slow-programs ## Run the Go tests of all tiers with the race detector
 	CGO_ENABLED=1 $(TESTRUN) -tags=$(SLOW_TAGS) ./... -- $(GO_TEST_FLAGS) -race $(TESTFLAGS)
 	CGO_ENABLED=1 RADIAL_TEST_STORE=postgres $(TESTRUN) -tags=$(SLOW_TAGS) $(EITHER_STORE) -- $(GO_TEST_FLAGS) -race $(TESTFLAGS)

@@ -16,6 +16,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/radial-project/radial/internal/cli"
+	_ "github.com/radial-project/radial/internal/cli/delaygc" // The scripts start this binary for each command.
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/wait"
 )

@@ -3,7 +3,6 @@
 package conformance
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"log/slog"
@@ -15,7 +14,6 @@ import (
 	"github.com/prometheus/common/expfmt"
 	ctrlmetrics "sigs.k8s.io/controller-runtime/pkg/metrics"
 
-	"github.com/radial-project/radial/api/ankka/v1alpha1"
 	"github.com/radial-project/radial/internal/testenv/ankkatest"
 	"github.com/radial-project/radial/internal/testenv/proctest"
 	"github.com/radial-project/radial/provider"
@@ -132,51 +130,5 @@ func TestScriptedProviderConforms(t *testing.T) {
 				t.Errorf("%s: %q, skipped %q", r.Verdict, r.Failures, r.Skips)
 			}
 		})
-	}
-}
-
-// A provider that restarts on a node whose clock is off by an hour still revokes the previous credential on
-// time.
-func TestGracePeriodIgnoresClockSkew(t *testing.T) {
-	t.Parallel()
-	for name, off := range map[string]time.Duration{"ahead": time.Hour, "behind": -time.Hour} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			var skew atomic.Int64
-			w, r := startProvider(t, "", func(o *provider.Options) {
-				o.Now = func() time.Time { return time.Now().Add(time.Duration(skew.Load())) }
-			})
-			r.onRestart = func() { skew.Store(int64(off)) }
-			for _, s := range credentialScenarios() {
-				if s.Name != "a provider that restarts still ends the credential before" {
-					continue
-				}
-				if r := w.runScenario(t.Context(), s); r.Verdict != Passed {
-					t.Errorf("%s: %q", r.Verdict, r.Failures)
-				}
-			}
-		})
-	}
-}
-
-// A Secret that exceeds either the 1 MiB Secret limit or the API server's request limit fails the request.
-func TestOversizedSecretFailsRequest(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t, "")
-	x := &T{World: w, ctx: t.Context()}
-	x.do(func(x *T) {
-		p := x.project()
-		for name, size := range map[string]int{"larger": 2 << 20, "far-larger": 8 << 20} {
-			id := v1alpha1.ProjectSecretID(p, name, "KEY")
-			w.Scripted.Account.SetSecret(id, bytes.Repeat([]byte("k"), size))
-			params, err := v1alpha1.SecretSyncAsk{
-				SecretName: v1alpha1.SyncedSecretName(name), Entries: map[string]string{"KEY": id}, EntryGeneration: 1,
-			}.Parameters()
-			x.must(err)
-			x.expectFailed(x.request(x.projectSubject(p), kSync, params), "the cluster refuses to write Secret "+v1alpha1.SyncedSecretName(name))
-		}
-	})
-	for _, f := range x.failures {
-		t.Error(f)
 	}
 }

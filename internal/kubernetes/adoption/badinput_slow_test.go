@@ -3,11 +3,13 @@
 package adoption
 
 import (
+	"context"
 	"slices"
 	"strings"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/kubernetes"
@@ -15,6 +17,7 @@ import (
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/installation"
+	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/wait"
 )
@@ -111,6 +114,61 @@ func TestEveryKindSurvivesAWebhookOutage(t *testing.T) {
 			s.awaitWorkload(t, o, radapp.ReasonJobImmutable)
 		} else {
 			s.wantConnected(t, s.awaitWorkload(t, o, radapp.ReasonReady))
+		}
+	}
+}
+
+func TestEveryKindSurvivesAnnotationsNearTheLimit(t *testing.T) {
+	t.Parallel()
+	s := start(t)
+	s.create(t, s.recipe("db"))
+	for _, o := range s.everyKind(t) {
+		o.GetAnnotations()["notes"] = strings.Repeat("x", 256<<10-240)
+		s.create(t, o)
+		o = await(t, s.user, observe(o).kind.newList(), kube.ObjectKeyFromObject(o), "a release", func(o kube.Object) bool {
+			w := observe(o)
+			return !w.marked && (w.kind == jobKind || w.dataHash != "")
+		})
+		s.wantConnected(t, observe(o))
+		must(t, s.user.Delete(t.Context(), o))
+		s.awaitNoResource(t, containerID(s.group(), o.GetName()), containerVersion)
+	}
+}
+
+func TestEveryKindSurvivesAMutatorOfSecretReferences(t *testing.T) {
+	t.Parallel()
+	s := start(t)
+	configuration := s.completeSecretReferences(t)
+	s.create(t, s.recipe("db"))
+	for range 2 {
+		s.writes.reset()
+		for _, k := range kinds {
+			w := s.applyWorkload(t, k, "", plainPod, radapp.ReasonReady)
+			s.wantConnected(t, w)
+			if template := string(marshal(w.template)); !strings.Contains(template, `"optional":false`) {
+				t.Errorf("%s lacks the mutation: %s", w.Name, template)
+			}
+		}
+	}
+	s.wantNoRollout(t)
+	must(t, s.user.Delete(t.Context(), configuration))
+}
+
+func TestEveryKindSurvivesAValueThatNoProcessAccepts(t *testing.T) {
+	t.Parallel()
+	s := start(t)
+	s.server.Recipes.OnExecute(func(ctx context.Context, r recipe.Request) (recipe.Result, error) {
+		result, err := s.recipes.Execute(ctx, r)
+		result.Secrets["blob"] = strings.Repeat("x", 200<<10)
+		return result, err
+	})
+	s.create(t, append(s.everyKind(t), s.recipe("db"))...)
+	for _, o := range s.everyKind(t) {
+		w := s.awaitWorkload(t, o, radapp.ReasonReady)
+		s.wantConnected(t, w)
+		c := meta.FindStatusCondition(parseStatus(w).Conditions, radapp.ConditionVariablesSkipped)
+		if c == nil || !strings.Contains(c.Message, "REDIS_BLOB") {
+			t.Errorf("%s has the condition %v, want one that names the variable", w.Name, c)
 		}
 	}
 }

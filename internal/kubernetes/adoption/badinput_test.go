@@ -8,16 +8,13 @@ import (
 	"fmt"
 	"net/http/httptest"
 	"regexp"
-	"strings"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/meta"
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
 	review "sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	"github.com/radial-project/radial/api/radapp"
-	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
@@ -27,42 +24,6 @@ func (s *system) everyKind(t *testing.T) (all []kube.Object) {
 		all = append(all, k.parse(t, s.ns, "", plainPod))
 	}
 	return all
-}
-
-func TestEveryKindSurvivesAnnotationsNearTheLimit(t *testing.T) {
-	t.Parallel()
-	s := start(t)
-	s.create(t, s.recipe("db"))
-	for _, o := range s.everyKind(t) {
-		o.GetAnnotations()["notes"] = strings.Repeat("x", 256<<10-240)
-		s.create(t, o)
-		o = await(t, s.user, observe(o).kind.newList(), kube.ObjectKeyFromObject(o), "a release", func(o kube.Object) bool {
-			w := observe(o)
-			return !w.marked && (w.kind == jobKind || w.dataHash != "")
-		})
-		s.wantConnected(t, observe(o))
-		must(t, s.user.Delete(t.Context(), o))
-		s.awaitNoResource(t, containerID(s.group(), o.GetName()), containerVersion)
-	}
-}
-
-func TestEveryKindSurvivesAValueThatNoProcessAccepts(t *testing.T) {
-	t.Parallel()
-	s := start(t)
-	s.server.Recipes.OnExecute(func(ctx context.Context, r recipe.Request) (recipe.Result, error) {
-		result, err := s.recipes.Execute(ctx, r)
-		result.Secrets["blob"] = strings.Repeat("x", 200<<10)
-		return result, err
-	})
-	s.create(t, append(s.everyKind(t), s.recipe("db"))...)
-	for _, o := range s.everyKind(t) {
-		w := s.awaitWorkload(t, o, radapp.ReasonReady)
-		s.wantConnected(t, w)
-		c := meta.FindStatusCondition(parseStatus(w).Conditions, radapp.ConditionVariablesSkipped)
-		if c == nil || !strings.Contains(c.Message, "REDIS_BLOB") {
-			t.Errorf("%s has the condition %v, want one that names the variable", w.Name, c)
-		}
-	}
 }
 
 func TestEveryKindSurvivesAdoptionWithALookalikeSecret(t *testing.T) {
@@ -98,23 +59,4 @@ func (s *system) completeSecretReferences(t *testing.T) (configuration kube.Obje
 		return observe(job).containers[0].EnvFrom[0].SecretRef.Optional != nil
 	})
 	return configuration
-}
-
-func TestEveryKindSurvivesAMutatorOfSecretReferences(t *testing.T) {
-	t.Parallel()
-	s := start(t)
-	configuration := s.completeSecretReferences(t)
-	s.create(t, s.recipe("db"))
-	for range 2 {
-		s.writes.reset()
-		for _, k := range kinds {
-			w := s.applyWorkload(t, k, "", plainPod, radapp.ReasonReady)
-			s.wantConnected(t, w)
-			if template := string(marshal(w.template)); !strings.Contains(template, `"optional":false`) {
-				t.Errorf("%s lacks the mutation: %s", w.Name, template)
-			}
-		}
-	}
-	s.wantNoRollout(t)
-	must(t, s.user.Delete(t.Context(), configuration))
 }

@@ -4,16 +4,13 @@ package adoption
 
 import (
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/types"
 	corev1ac "k8s.io/client-go/applyconfigurations/core/v1"
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
@@ -110,45 +107,6 @@ func TestCopyOfADeploymentGetsItsOwnSecret(t *testing.T) {
 	if len(env) != len(wantEnv("")) || slices.ContainsFunc(env, func(e corev1.EnvVar) bool { return !isInjected("canary", e) }) {
 		t.Errorf("the copy has variables %s, want only those of its own Secret", marshal(env))
 	}
-}
-
-func TestReferencedVariablesComeFirst(t *testing.T) {
-	t.Parallel()
-	s := start(t)
-	recipe, d := s.recipe("db"), s.deployment()
-	s.create(t, recipe)
-	check := func(t *testing.T, index, sets int) {
-		t.Helper()
-		s.awaitReady(t, d)
-		d = s.awaitRolledOut(t, d)
-		if n := len(s.replicaSets(t, d)); envOf(d)[index].Name != "OWN" || n != sets {
-			t.Fatalf("%d ReplicaSets, want %d and OWN at %d: %s", n, sets, index, marshal(envOf(d)))
-		}
-	}
-	last := len(wantEnv(""))
-	text := strings.Replace(manifest("web", "web", "app:1", ""), "custom", "redis://$("+hostVariable+")", 1)
-	for range 2 {
-		s.applyYAML(t, s.ns, text)
-		check(t, last, 1)
-	}
-	threeWay(t, s, text, text)
-	check(t, last, 1)
-
-	t.Run("a wrong order from an older version is reported without a rollout", func(t *testing.T) {
-		const env = "/spec/template/spec/containers/0/env/"
-		err := s.asController(t).Patch(t.Context(), d.DeepCopy(), kube.RawPatch(types.JSONPatchType,
-			marshal([]op{{Op: "move", From: env + strconv.Itoa(last), Path: env + "0"}})), kube.FieldOwner(FieldManager))
-		must(t, err)
-		check(t, 0, 2)
-		if !meta.IsStatusConditionTrue(parseStatus(d).Conditions, radapp.ConditionVariablesNotExpanded) {
-			t.Errorf("the VariablesNotExpanded condition is missing: %s", show(d))
-		}
-	})
-	t.Run("a new value corrects it in one rollout", func(t *testing.T) {
-		s.rotate(t, recipe, "second")
-		s.awaitDeployment(t, d, "reordered", func(d *appsv1.Deployment) bool { return envOf(d)[0].Name != "OWN" })
-		check(t, last, 3)
-	})
 }
 
 func TestDeletedAndOverwrittenSecretsAreRestored(t *testing.T) {

@@ -28,7 +28,7 @@ import (
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
-func TestMain(m *testing.M) { clustertest.Main(m) }
+func TestMain(m *testing.M) { clustertest.Engine.Main(m) }
 
 // fixture runs recipes from files against a real cluster, with an in-memory inventory.
 type fixture struct {
