@@ -3,6 +3,7 @@ package store
 import (
 	"context"
 	"errors"
+	"sync/atomic"
 
 	"github.com/radial-project/radial/internal/core"
 )
@@ -54,6 +55,25 @@ func ReportOutage(ctx context.Context, err error) error {
 		}
 	}
 	return err
+}
+
+// WatchOutages returns a context, and a function that returns the first [Outage] of a store call in it, or nil. The
+// [OnOutage] callback of parent is still called.
+//
+// A preview or a check turns many errors into findings. After an outage these say nothing about its subject, so it
+// must return the outage instead.
+func WatchOutages(parent context.Context) (ctx context.Context, outage func() error) {
+	var first atomic.Pointer[error]
+	ctx = OnOutage(parent, func(err error) {
+		first.CompareAndSwap(nil, &err)
+		_ = ReportOutage(parent, err)
+	})
+	return ctx, func() error {
+		if err := first.Load(); err != nil {
+			return *err
+		}
+		return nil
+	}
 }
 
 // ErrLocked indicates that another process has locked the store.

@@ -1,6 +1,7 @@
 package deployment
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"slices"
@@ -13,6 +14,7 @@ import (
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/stack"
+	"github.com/radial-project/radial/internal/store"
 )
 
 // formatIDs is the resultFormat that omits payloads.
@@ -27,7 +29,9 @@ func (s *Service) evaluate(ctx context.Context, a *request, evaluate evaluator) 
 	if a.stack != nil {
 		a.stack.spec, req.Owner = a.spec, a.id
 	}
-	return evaluate(redactInputs(ctx, a.template, a.in), a, a.actor(ctx), req)
+	ctx, outage := store.WatchOutages(ctx)
+	out, err := evaluate(redactInputs(ctx, a.template, a.in), a, a.actor(ctx), req)
+	return out, cmp.Or(outage(), err)
 }
 
 // dryRun serves validate and whatIf: it reads a request as PUT does, and responds with the result of evaluate.

@@ -23,6 +23,7 @@ import (
 	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/template"
+	"github.com/radial-project/radial/internal/store"
 )
 
 // The change types of a plan are those of a deployment's preview, and Detach.
@@ -178,8 +179,9 @@ func (s *Service) preview(ctx context.Context, p Proposal, key []byte, at time.T
 	links := &linkRecorder{links: map[string][]string{}}
 	c := &content{Key: key, Time: at, Links: links.links, Inputs: map[string]hashes{}, Rows: map[string]row{}}
 	ctx, secrets := redact.With(binding.With(ctx, links))
+	ctx, outage := store.WatchOutages(ctx)
 	v, err := p.Preview(ctx, c.start())
-	if err != nil {
+	if err = cmp.Or(outage(), err); err != nil {
 		return nil, secrets.Error(err)
 	}
 	c.Request, c.Recipe, c.concerned = c.hash(p.Parts), v.Recipe, v.Environments

@@ -37,6 +37,8 @@ type plane struct {
 	store store.Store
 	// ahead is added to the server's clock.
 	ahead atomic.Int64
+	// faulty is the store as the server sees it.
+	faulty faultyStore
 }
 
 func start(t *testing.T, approval string) *plane {
@@ -44,6 +46,7 @@ func start(t *testing.T, approval string) *plane {
 	p := &plane{T: t}
 	p.Plane = servertest.StartWith(t, func(o *server.Options) {
 		p.store, o.Now = o.Store, func() time.Time { return time.Now().Add(time.Duration(p.ahead.Load())) }
+		p.faulty.Store, o.Store = o.Store, &p.faulty
 	})
 	p.succeed("PUT", pack, packBody("one"))
 	p.succeed("PUT", prod, environment(""))

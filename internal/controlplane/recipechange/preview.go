@@ -1,6 +1,7 @@
 package recipechange
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,6 +16,7 @@ import (
 	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/store"
 )
 
 const (
@@ -63,11 +65,12 @@ func (s *Service) previewResource(
 	ctx, cancel := context.WithTimeout(part, previewTimeout)
 	defer cancel()
 	ctx, secrets := redact.With(ctx)
+	ctx, outage := store.WatchOutages(ctx)
 	preview, err := s.previewRefresh(ctx, id, proposal, batch)
 	if out = Forecast(ctx, preview); err == nil && len(preview.Rows) > 0 {
 		out.Dependents, err = s.Follow(ctx, proposal.Catalog, id, preview.Rows)
 	}
-	switch {
+	switch err = cmp.Or(outage(), err); {
 	case err == nil:
 		if slices.ContainsFunc(out.Dependents, func(f arm.ResourceForecast) bool { return f.DataLoss }) {
 			out.Effect, out.DataLoss = arm.EffectReplace, true

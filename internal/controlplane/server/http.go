@@ -43,10 +43,14 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			armhttp.WriteError(w, core.Errorf(core.CodeInternal, "internal error; see request %s in the server's log", id))
 		}
 	}()
-	funds := budget.Start(r.Context(), s.memory)
+	ctx, outage := store.WatchOutages(r.Context())
+	funds := budget.Start(ctx, s.memory)
 	defer funds.End()
 	req, endpoint := s.Route(r.WithContext(funds))
 	err := s.serve(w, req, endpoint, id)
+	if err != nil && !core.IsCode(err, core.CodeUnavailable) {
+		err = cmp.Or(outage(), err)
+	}
 	if err != nil {
 		err = cmp.Or(funds.Refusal(), err)
 	}

@@ -4,6 +4,7 @@
 package whatif
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -17,6 +18,7 @@ import (
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/core/share"
 	"github.com/radial-project/radial/internal/core/task"
+	"github.com/radial-project/radial/internal/store"
 )
 
 // Service starts predictions. It is safe for concurrent use.
@@ -79,11 +81,12 @@ func (s *Service) Answer(ctx context.Context, q Question) (a Answer, err error) 
 	part := budget.Part(ctx, budget.Limits{})
 	defer part.End()
 	ctx, secrets := redact.With(part)
+	ctx, outage := store.WatchOutages(ctx)
 	err = task.Catch(func() (err error) {
 		a, err = s.answer(ctx, q)
 		return err
 	})
-	return a, secrets.Error(err)
+	return a, secrets.Error(cmp.Or(outage(), err))
 }
 
 func (s *Service) answer(ctx context.Context, q Question) (a Answer, err error) {
