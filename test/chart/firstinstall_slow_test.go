@@ -21,12 +21,12 @@ import (
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/ocitest"
 	"github.com/radial-project/radial/internal/testenv/proctest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // terminal is an administrator's shell, with the kubeconfig contexts central (the current one) and east.
 type terminal struct {
 	*testing.T
-	ctx           context.Context
 	dir           string
 	central, east *clustertest.Cluster
 	listen        string // the server's address
@@ -52,9 +52,6 @@ func newTerminal(t *testing.T) terminal {
 // newShell returns a terminal without clusters.
 func newShell(t *testing.T) terminal {
 	s := terminal{T: t, dir: t.TempDir(), listen: freeAddress(t)}
-	var cancel context.CancelFunc
-	s.ctx, cancel = context.WithTimeout(t.Context(), 5*time.Minute)
-	t.Cleanup(cancel)
 	for name, target := range map[string]string{
 		"charts": filepath.Dir(chartDir), "kubectl": proctest.Program(t, "devcluster"),
 		"helm": proctest.Program(t, "helm"), "radial": proctest.Program(t, "radial"),
@@ -78,7 +75,9 @@ func (s terminal) must(err error) {
 // run runs a script, which must succeed and print each of the wanted strings.
 func (s terminal) run(script string, wanted ...string) string {
 	s.Helper()
-	cmd := exec.CommandContext(s.ctx, "sh", "-ec", script)
+	ctx, cancel := context.WithTimeout(s.Context(), 2*wait.Timeout) // A script's own timeouts end first, and explain more.
+	defer cancel()
+	cmd := exec.CommandContext(ctx, "sh", "-ec", script)
 	cmd.Dir, cmd.WaitDelay = s.dir, time.Second
 	cmd.Env = []string{
 		"HOME=" + s.dir, "KUBECONFIG=" + s.path("kubeconfig"), "PATH=" + s.dir + ":" + os.Getenv("PATH"), proctest.FewerCollections,
@@ -98,7 +97,7 @@ func (s terminal) run(script string, wanted ...string) string {
 // start runs a program under its ServiceAccount, in place of the pod that the simulated node does not run.
 func (s terminal) start(c *clustertest.Cluster, program, healthFlag string, args ...string) {
 	health := freeAddress(s.T)
-	account := kubeconfig(s.ctx, s.T, kubernetes.NewForConfigOrDie(c.Config), c.Config, "radial-system", program)
+	account := kubeconfig(s.Context(), s.T, kubernetes.NewForConfigOrDie(c.Config), c.Config, "radial-system", program)
 	p := launch(s.T, proctest.Program(s.T, program), nil, append(args, healthFlag, health, "--kubeconfig", account)...)
 	p.waitForOK(s.T, http.DefaultClient, "http://"+health+"/readyz")
 }
@@ -112,7 +111,7 @@ func TestFirstInstallationAsDocumented(t *testing.T) {
 		return regexp.MustCompile("(?s)```"+language+"\n(.*?)```").FindAllStringSubmatch(string(page), -1)
 	}
 	s.run("kubectl delete crd --ignore-not-found " + definitionNames) // Other tests' releases leave them.
-	_, _, err = setup.Prepare(s.ctx, s.central.Config, "")            // This is radial init before the chart.
+	_, _, err = setup.Prepare(s.Context(), s.central.Config, "")      // This is radial init before the chart.
 	s.must(err)
 	registry := ocitest.Registry(t, "")
 	defer s.run("helm -n radial-system uninstall radial --no-hooks --ignore-not-found; kubectl delete crd " + definitionNames)
@@ -166,7 +165,7 @@ func TestInitLeavesAChartInAnotherNamespaceAlone(t *testing.T) {
 	defer s.run("helm -n platform uninstall custom --no-hooks; kubectl delete crd " + definitionNames)
 	const objects = "kubectl get clusterrolebindings,mutatingadmissionpolicies -l app.kubernetes.io/part-of=radial -o yaml"
 	before := s.run(objects, "namespace: platform")
-	chart, _, err := setup.Prepare(s.ctx, s.central.Config, "")
+	chart, _, err := setup.Prepare(s.Context(), s.central.Config, "")
 	s.must(err)
 	if after := s.run(objects); after != before || chart.Release != "custom" {
 		t.Errorf("want init to find release custom and change nothing; it found %+v and left:\n%s", chart, after)

@@ -43,7 +43,7 @@ func (s terminal) applyChart(namespace, args string) {
 func (s terminal) wantRefusal(words, nextStep string) {
 	s.Helper()
 	s.run("! "+dryRunInstall, words, nextStep)
-	if _, applied, err := setup.Prepare(s.ctx, s.central.Config, ""); err == nil || len(applied) > 0 ||
+	if _, applied, err := setup.Prepare(s.Context(), s.central.Config, ""); err == nil || len(applied) > 0 ||
 		!strings.Contains(err.Error(), words) || !strings.Contains(err.Error(), nextStep) {
 		s.Errorf("init applied %d objects and returned %v, want none and %q", len(applied), err, words)
 	}
@@ -64,7 +64,7 @@ func TestRadialIsNotMistakenForRadiusButItsRecipesAre(t *testing.T) {
 	s := newOwnCluster(t)
 	s.applyChart("radius-system", "radial charts/radial --set server.aggregation.enabled=true")
 	s.run("kubectl get apiservice v1alpha3.api.ucp.dev; kubectl -n radius-system create deployment controller --image a")
-	s.must(radius.Check(s.ctx, dynamic.NewForConfigOrDie(s.central.Config)))
+	s.must(radius.Check(s.Context(), dynamic.NewForConfigOrDie(s.central.Config)))
 	s.run(dryRunInstall)
 
 	s.createRadiusRecipe()
@@ -96,7 +96,7 @@ func TestEachSignOfRadiusChartStopsRadial(t *testing.T) {
 		s.run(controller, words, radius.InstalledNextStep)
 		s.run("kubectl -n radius-system delete " + strings.Replace(sign, "radius-system/", "", 1))
 	}
-	s.must(radius.Check(s.ctx, dynamic.NewForConfigOrDie(s.central.Config))) // Radius' CRDs alone are no obstacle.
+	s.must(radius.Check(s.Context(), dynamic.NewForConfigOrDie(s.central.Config))) // Radius' CRDs alone are no obstacle.
 	s.run(dryRunInstall)
 	s.createRadiusRecipe()
 	s.wantRefusal(radius.RecipeCause, radius.RecipeNextStep)

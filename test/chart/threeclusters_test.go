@@ -49,7 +49,7 @@ func (s terminal) startController(c *clustertest.Cluster) *process {
 		redirectWebhook(s.T, c, listen)
 		args += " --webhook-listen=" + listen
 	}
-	account := kubeconfig(s.ctx, s.T, kubernetes.NewForConfigOrDie(c.Config), c.Config, "radial-system", "radial-controller")
+	account := kubeconfig(s.Context(), s.T, kubernetes.NewForConfigOrDie(c.Config), c.Config, "radial-system", "radial-controller")
 	return launch(s.T, proctest.Program(s.T, "radial-controller"), nil, append(strings.Fields(args),
 		"--kubeconfig", account, "--health-listen=0", "--metrics-listen=0", "--leader-elect=false", "--log-level=debug")...)
 }
