@@ -3,11 +3,13 @@
 package soak
 
 import (
+	"errors"
 	"math/rand/v2"
 	"syscall"
 	"testing"
 	"time"
 
+	"github.com/radial-project/radial/internal/testenv/wait"
 	"github.com/radial-project/radial/test/replicated"
 )
 
@@ -75,7 +77,16 @@ func (s *system) victim(t *testing.T) (victim *replicated.Program) {
 	return victim
 }
 
+// spareSuspects waits for the operations that have lost two workers. Radial fails one that loses two more, as their likely cause.
+func (s *system) spareSuspects(t *testing.T) {
+	must(t, eventually(t.Context(), func() error {
+		suspects, err := s.query("SELECT resource_id FROM operations WHERE ended = 0 AND crashes >= 2")
+		return errors.Join(err, wait.Unless(len(suspects) == 0, "the operations %q have not ended", suspects))
+	}))
+}
+
 func (s *system) killReplica(t *testing.T, _ *rand.Rand) {
+	s.spareSuspects(t)
 	s.Remove(s.victim(t)).Kill()
 	s.AddReplica(t)
 }
@@ -90,6 +101,7 @@ func (s *system) stopReplica(t *testing.T, _ *rand.Rand) {
 
 // freezeReplica outlasts the lease. The replica still gets connections, as it does until its probe fails.
 func (s *system) freezeReplica(t *testing.T, random *rand.Rand) {
+	s.spareSuspects(t)
 	p := s.victim(t)
 	must(t, syscall.Kill(p.PID(), syscall.SIGSTOP))
 	time.Sleep(lease + around(random, 2*lease))

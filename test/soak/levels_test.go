@@ -66,9 +66,15 @@ func scrape(ctx context.Context, p *replicated.Program) (map[string]float64, err
 }
 
 // saveProfile writes a profile of the survivor beside the logs, and returns it. One of the heap begins with a collection.
+// As text it outgrows the responses that Radial's client accepts.
 func (s *system) saveProfile(t *testing.T, file, name, debug string) []byte {
 	query := url.Values{"gc": {"1"}, "debug": {debug}}
-	profile, err := s.root.at(s.survivor.URL).Raw(t.Context(), http.MethodGet, "/debug/pprof/"+name, query, nil)
+	client := http.Client{Transport: s.root.transport, Timeout: patience}
+	response, err := client.Get(s.survivor.URL + "/debug/pprof/" + name + "?" + query.Encode())
+	must(t, err)
+	defer response.Body.Close()
+	must(t, wait.Unless(response.StatusCode == http.StatusOK, "the profile %s has the status %s", name, response.Status))
+	profile, err := io.ReadAll(response.Body)
 	must(t, errors.Join(err, os.WriteFile(s.File(file), profile, 0o600)))
 	return profile
 }
