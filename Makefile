@@ -284,8 +284,9 @@ check-dashboard: web/node_modules/.package-lock.json ## Check the dashboard's ty
 	tools/check-dashboard.sh
 
 .PHONY: check-scripts
-check-scripts: ## Check the syntax of shell scripts
+check-scripts: ## Check the syntax of shell scripts, and of the targets that CI does not run
 	@git ls-files -co --exclude-standard -- '*.sh' .ci/run | while read -r f; do [ ! -f "$$f" ] || bash -n "$$f" || exit 1; done
+	@$(MAKE) --dry-run --old-file=slow-programs race fault soak fuzz conformance compat bench test-flux test-realnode release >/dev/null
 
 .PHONY: check-size
 check-size: ## Check that no Go file exceeds 800 lines (warns above 700)

@@ -155,7 +155,7 @@ conformance: real-bicep ## Compare the Bicep compiler with Microsoft's (BICEP_CH
 
 # Packages with crash or race tests read RADIAL_FAULT. A normal run samples their fault injection points, and `make
 # fault` runs all of them.
-FAULT_PACKAGES = $(shell git grep -lE 'RADIAL_FAULT|storetest\.Run\(' -- '*_test.go' ':!devcluster' | \
+FAULT_PACKAGES = $(shell git grep -lwE 'RADIAL_FAULT|storetest\.Run' -- '*_test.go' ':!devcluster' | \
 	xargs -n1 dirname | sort -u | sed 's|^|./|')
 
 .PHONY: fault
