@@ -109,7 +109,7 @@ func startClusterPlane(t *testing.T, root string) *clusterPlane {
 		o.Deployments.Clouds = func(*auth.Identity) cloudauth.Source { return clouds }
 	})}
 	crdtest.Dapr(t, &config)
-	crdtest.GatewayAPI(t, &config)
+	crdtest.ExperimentalGatewayAPI(t, &config) // The contributed recipe for routes writes v1alpha2.
 	r.createStorage()
 	r.registerTypes(root)
 	return r

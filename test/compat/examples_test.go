@@ -271,7 +271,7 @@ func (p *plane) seed(e example, r map[string]any, version string) (response, boo
 			body[name] = v
 		}
 	}
-	a := p.request("PUT", id+"?api-version="+version, body)
+	a := p.request("PUT", id+"?move=true&api-version="+version, body) // prepare puts every application into the first environment.
 	if a.status >= 300 {
 		return a, false
 	}

@@ -23,6 +23,17 @@ import (
 // checkout of the Gateway API. Otherwise they accept any field, and only some are served in their current version.
 func GatewayAPI(tb testing.TB, config *rest.Config) {
 	tb.Helper()
+	installRoutes(tb, config, "standard")
+}
+
+// ExperimentalGatewayAPI is like [GatewayAPI], but a checkout's kinds are also served in their alpha versions.
+func ExperimentalGatewayAPI(tb testing.TB, config *rest.Config) {
+	tb.Helper()
+	installRoutes(tb, config, "experimental")
+}
+
+func installRoutes(tb testing.TB, config *rest.Config, channel string) {
+	tb.Helper()
 	const group = "gateway.networking.k8s.io"
 	checkout := os.Getenv("GATEWAY_API_CHECKOUT")
 	for kind, version := range map[string]string{"HTTPRoute": "v1", "TLSRoute": "v1alpha2", "TCPRoute": "v1alpha2", "UDPRoute": "v1"} {
@@ -31,7 +42,7 @@ func GatewayAPI(tb testing.TB, config *rest.Config) {
 			continue
 		}
 		file := group + "_" + strings.ToLower(kind) + "s.yaml"
-		path := filepath.Join(checkout, "config", "crd", "standard", file)
+		path := filepath.Join(checkout, "config", "crd", channel, file)
 		if _, err := os.Stat(path); err != nil {
 			path = filepath.Join(checkout, "config", "crd", "experimental", file)
 		}

@@ -34,7 +34,8 @@ recipes:
   radius/test/testrecipes/test-bicep-recipes/dapr-secret-store: {type: Applications.Dapr/secretStores, objects: 1}
   radius/test/testrecipes/test-bicep-recipes/dapr-state-store: {type: Applications.Dapr/stateStores, objects: 3}
   radius/test/testrecipes/test-bicep-recipes/dynamicrp_postgress_recipe:
-      {type: Test.Resources/postgres, apiVersion: 2025-01-01-preview, objects: 2, properties: {password: p}}
+      {type: Test.Resources/postgres, apiVersion: 2025-01-01-preview, objects: 2, properties: {password: p},
+      values: [database, host, port, username], secrets: [password]}
   radius/test/testrecipes/test-bicep-recipes/dynamicrp_recipe: {type: Test.Resources/userTypeAlpha, parameters: {port: 3000}, objects: 1}
   radius/test/testrecipes/test-bicep-recipes/dynamicrp_sensitive_recipe:
       {type: Test.Resources/sensitiveResource, objects: 1, properties: {username: u, password: p, apiKey: k,
@@ -47,7 +48,8 @@ recipes:
   radius/test/testrecipes/test-bicep-recipes/parameters-outputs:
       {type: Applications.Core/extenders, parameters: {a: from the operator, c: 42}}
   radius/test/testrecipes/test-bicep-recipes/rabbitmq-recipe:
-      {type: Applications.Messaging/rabbitMQQueues, parameters: {password: guest}, objects: 2}
+      {type: Applications.Messaging/rabbitMQQueues, parameters: {password: guest}, objects: 2,
+      values: [host, port, queue], secrets: [password, username]} # The user name equals the password.
   radius/test/testrecipes/test-bicep-recipes/redis-recipe-value-backed: {type: Applications.Datastores/redisCaches, objects: 2}
   radius/test/testrecipes/test-bicep-recipes/resource-creation-failure: {type: Applications.Core/extenders, fails: not an id}
   radius/test/testrecipes/test-bicep-recipes/resource-creation: {type: Applications.Core/extenders, objects: 0}

@@ -47,6 +47,10 @@
 - reason: plaintext-validation
   pairs: [dynamic/Test_Dynamic_Resource_Inert_Schema_Validation_Failure]
   at: [status]
+- reason: only-stored
+  pairs: [dynamic/Test_Dynamic_Resource_Inert_Lifecycle]
+  at: [$.properties.status]
+  what: extra
 - reason: async-status
   pairs: [examples/Applications.Core/*/SecretStores_CreateOrUpdate*, examples/Applications.Core/*/SecretStores_Update,
     examples/Applications.Datastores/*_Update, examples/Test.Resource/*/TestAsyncResource_CreateOrUpdate]
