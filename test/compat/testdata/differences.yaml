@@ -92,7 +92,7 @@
   what: missing
 - reason: location-is-optional
   pairs: [ucp/resourcegroups/PUT_APIValidation]
-  at: ['$.error*']
+  at: [status]
 - reason: operations-list
   pairs: [examples/Applications.Core/*/Operations_List]
   at: [status]
