@@ -98,4 +98,9 @@ func TestABatchOnlyReadsSingleThingsAndIsLimited(t *testing.T) {
 		t.Errorf("20 MB of results begin with %d and end with %d, want 200 and 413", first, last)
 	}
 	root.want(413, "POST", arm.BatchPath, `{"reads":[{}`+strings.Repeat(",{}", arm.MaxBatchReads)+`]}`, "split it")
+	root.want(400, "POST", arm.BatchPath, `{"raeds":[{}]}`, "the batch lacks")
+	results, _ = root.batch([]arm.BatchRead{read("GET", id+"?api-version=1", "")})
+	if got := string(results[0].Body); !strings.Contains(got, "without a query") {
+		t.Errorf("a path with a query got %s, want an error that names the query", got)
+	}
 }

@@ -32,6 +32,9 @@ func (s *Server) serveBatch(w http.ResponseWriter, r *armhttp.Request) error {
 	if err := armhttp.Decode(body, &batch); err != nil {
 		return err
 	}
+	if batch.Reads == nil {
+		return core.Errorf(core.CodeInvalidContent, `the batch lacks "reads": send a list of objects with a method, a path and an apiVersion`)
+	}
 	if len(batch.Reads) > wire.MaxBatchReads {
 		return core.Errorf(core.CodeTooLarge, "the batch has %d reads, and the limit is %d: split it", len(batch.Reads), wire.MaxBatchReads)
 	}
@@ -60,6 +63,9 @@ func (s *Server) serveBatch(w http.ResponseWriter, r *armhttp.Request) error {
 
 // serveRead serves one read of a batch.
 func (s *Server) serveRead(w http.ResponseWriter, batch *armhttp.Request, read wire.BatchRead) error {
+	if read.Method != http.MethodGet && read.Method != http.MethodPost || read.Path == "" || strings.Contains(read.Path, "?") {
+		return core.Errorf(core.CodeBadRequest, `a read needs the "method" GET or POST, and a "path" without a query`)
+	}
 	funds := budget.Part(batch.Context(), budget.Limits{})
 	defer funds.End()
 	inner := &http.Request{
