@@ -2,10 +2,12 @@ package plan
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/controlplane/whatif"
 	"github.com/radial-project/radial/internal/core"
@@ -164,6 +166,10 @@ func (s *Service) changeOf(ctx context.Context, c resource.Pending) (Change, err
 	change.ResourceID, change.ID, change.ChangeType = next.ID.String(), next.ID.String(), changeDelete
 	if c.Delete != nil {
 		return change, nil
+	}
+	if next.Tags[radapp.TagRetained] != "" && c.Stored.Tags[radapp.TagRetained] == "" {
+		next.Tags = maps.Clone(next.Tags)
+		next.Tags[radapp.TagRetained] = "(the time of the change)" // The time of the preview would make the plan stale.
 	}
 	var before map[string]any
 	after, err := s.o.Provider.Shown(next)

@@ -237,6 +237,7 @@ func TestEveryPathWaitsForTheApprovalThatItsEnvironmentDemands(t *testing.T) {
 				if after := p.versions(); after != before {
 					t.Fatalf("something changed before the plan was applied:\n%s\n%s", before, after)
 				}
+				p.ahead.Store(int64(time.Minute))
 				if strictness == 0 { // The repeated request and the action apply are the same.
 					p.succeed(c.method, c.path, c.body)
 				} else {
