@@ -3,7 +3,6 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -19,6 +18,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/radial-project/radial/internal/testenv/proctest"
 	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
@@ -34,7 +34,7 @@ type process struct {
 	t   *testing.T
 	cmd *exec.Cmd
 	url string
-	log bytes.Buffer
+	log proctest.Buffer
 	// exited is closed after the process has exited and err is set.
 	exited chan struct{}
 	err    error

@@ -194,6 +194,8 @@ func TestIssueCredentialDoesNotRetry(t *testing.T) {
 	if _, err := c.IssueCredential(t.Context(), r, ask); err == nil {
 		t.Fatal("IssueCredential succeeded, want an error")
 	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
 	n := 0
 	for _, call := range f.calls {
 		if call == "CreateAccessKey" {
