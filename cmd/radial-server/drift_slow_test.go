@@ -7,13 +7,19 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	clientset "k8s.io/client-go/kubernetes"
+	"k8s.io/client-go/rest"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/confine"
@@ -60,6 +66,81 @@ resource "kubernetes_config_map_v1" "a" {
 	if err != nil || live.Data["key"] != "one" || !strings.Contains(got, arm.RepairRepaired) {
 		t.Errorf("got %v, %v and the report %s, want the applied value", live.Data, err, got)
 	}
+}
+
+func TestTerraformRepairThatDidNotFinishIsCompleted(t *testing.T) {
+	cluster, flags := clustertest.Start(t), tofutest.ServerFlags(t)
+	t.Parallel()
+	kube, namespace, dir := clientset.NewForConfigOrDie(cluster.Config), cluster.Namespace(t, "drift"), t.TempDir()
+	var refuse atomic.Bool
+	flags = append(flags, "--kubeconfig", refusingCreations(t, cluster.Config, &refuse))
+	module := tofutest.Module(t, `
+variable "context" {}
+resource "kubernetes_config_map_v1" "a" {
+  metadata {
+    name      = "a"
+    namespace = var.context.runtime.kubernetes.namespace
+  }
+}`)
+	p := launch(t, dir, flags...)
+	environment, id := group+"/providers/Applications.Core/environments/e", group+"/providers/Applications.Core/extenders/db"
+	p.must(200, "PUT", group+ucp, `{}`)
+	p.must(200, "PUT", environment+ucp, fmt.Sprintf(`{"properties":{"compute":{"kind":"kubernetes","namespace":%q},
+		"recipes":{"Applications.Core/extenders":{"default":{"templateKind":"terraform","templatePath":%q}}}}}`, namespace, module))
+	p.must(201, "PUT", id+ucp, fmt.Sprintf(`{"properties":{"environment":%q}}`, environment))
+	p.until("the module is applied", func() bool { return strings.Contains(p.must(200, "GET", id+ucp, "").raw, `"Succeeded"`) })
+	configMaps := kube.CoreV1().ConfigMaps(namespace)
+	remove := func() {
+		if err := configMaps.Delete(t.Context(), "a", metav1.DeleteOptions{}); err != nil {
+			t.Fatal(err)
+		}
+		p.until("the deletion is reported", func() bool { return strings.Contains(p.must(200, "GET", arm.DriftPath, "").raw, "was deleted") })
+	}
+	repair := func(want string) {
+		if got := p.must(200, "POST", arm.DriftRepairPath+"?id="+id, "").raw; !strings.Contains(got, `"state":"`+want+`"`) {
+			t.Fatalf("got the report %s, want a repair that is %s", got, want)
+		}
+	}
+	remove()
+	refuse.Store(true)
+	repair(arm.RepairIncomplete) // The run removes the object from the state.
+	refuse.Store(false)
+	repair(arm.RepairRepaired)
+
+	remove()
+	go func(p *process) { _, _ = p.send("POST", arm.DriftRepairPath+"?id="+id, "") }(p)
+	p.until("the object is back", func() bool {
+		_, err := configMaps.Get(t.Context(), "a", metav1.GetOptions{})
+		return err == nil
+	})
+	p.kill()
+	p = launch(t, dir, flags...)
+	wait.For(t, "the resumed repair has ended", func() error {
+		got := p.must(200, "GET", id+ucp, "").raw
+		return wait.Unless(strings.Contains(got, `"Succeeded"`) && !strings.Contains(got, "was deleted"), "got %s", got)
+	})
+	remove() // The new object is watched too.
+}
+
+// refusingCreations returns a kubeconfig for a cluster in which no ConfigMap can be created while refuse is set.
+func refusingCreations(t *testing.T, config *rest.Config, refuse *atomic.Bool) string {
+	target, err1 := url.Parse(config.Host)
+	transport, err2 := rest.TransportFor(config)
+	if err := errors.Join(err1, err2); err != nil {
+		t.Fatal(err)
+	}
+	proxy := &httputil.ReverseProxy{Transport: transport, Rewrite: func(r *httputil.ProxyRequest) { r.SetURL(target) }}
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if refuse.Load() && r.Method == http.MethodPost && strings.HasSuffix(r.URL.Path, "/configmaps") {
+			http.Error(w, "exceeded quota", http.StatusForbidden)
+			return
+		}
+		proxy.ServeHTTP(w, r)
+	}))
+	t.Cleanup(server.Close)
+	file := filepath.Join(t.TempDir(), "kubeconfig")
+	clustertest.WriteKubeconfig(t, file, &rest.Config{Host: server.URL})
+	return file
 }
 
 func TestDriftOfAChartIsRepairedWithItsGeneratedValuesAndWithoutItsHooks(t *testing.T) {

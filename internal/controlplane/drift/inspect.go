@@ -44,8 +44,8 @@ type inspection struct {
 	findings []finding
 	// failures say what could not be compared this time, and skipped what never can.
 	failures, skipped []string
-	// module is true if the findings come from the plan of a Terraform module.
-	module bool
+	// module is true if the findings come from the plan of a Terraform module, and restored if that plan changes no resource.
+	module, restored bool
 }
 
 // inspect compares the objects of an owner that only selects or that its report lists. With a nil selection it compares all.

@@ -58,6 +58,21 @@ func itemsOf(r core.Resource, outputs []core.Output) (items []item) {
 	return items
 }
 
+// formerItem returns as much of the item of a Kubernetes object as its [core.KubernetesID] tells. The ID may be zero.
+func formerItem(id core.ID) (it item) {
+	if id.IsZero() {
+		return it
+	}
+	it.ID, it.kind.Kind, it.name.Name = id, id.Types[0].Type, id.Name()
+	if id.Provider != "core" {
+		it.kind.Group = id.Provider
+	}
+	if len(id.Scopes) > 0 {
+		it.name.Namespace = id.Scopes[0].Name
+	}
+	return it
+}
+
 func (it item) isObject() bool { return it.name.Name != "" }
 
 // watchable reports whether the item is an object in one of the server's clusters.

@@ -23,7 +23,9 @@ func (in *inspection) inspectModule(ctx context.Context) error {
 	} else if err != nil {
 		return err
 	}
+	preview.Drift = append(preview.Drift, stillDeleted(preview, in.owner.state.Report)...)
 	obstacle := obstacleIn(preview)
+	in.restored = obstacle == "" && len(preview.Drift) == 0
 	for _, d := range preview.Drift {
 		f, tolerated, err := in.moduleFinding(ctx, d)
 		if err != nil {
@@ -41,6 +43,22 @@ func (in *inspection) inspectModule(ctx context.Context) error {
 		in.findings[i].Unrepairable = obstacle
 	}
 	return nil
+}
+
+// stillDeleted returns the deleted objects of the last report that a plan creates without calling them drift. A repair that fails
+// or is interrupted may have removed them from the state.
+func stillDeleted(p recipe.Preview, last arm.DriftReport) (deleted []recipe.Drifted) {
+	for _, c := range p.Changes {
+		if c.Action != recipe.ActionCreate || slices.ContainsFunc(p.Drift, func(d recipe.Drifted) bool { return d.Address == c.Address }) {
+			continue
+		}
+		if i := slices.IndexFunc(last.Objects, func(o arm.DriftedObject) bool {
+			return o.Change == arm.DriftDeleted && (o.ID == c.Address || strings.EqualFold(o.ID, c.ID.String()))
+		}); i >= 0 {
+			deleted = append(deleted, recipe.Drifted{ID: c.ID, Address: c.Address, Type: last.Objects[i].Kind, Deleted: true})
+		}
+	}
+	return deleted
 }
 
 // obstacleIn says why applying a plan would be more than a repair, or returns "".
@@ -72,6 +90,8 @@ func (in *inspection) moduleFinding(ctx context.Context, d recipe.Drifted) (f *f
 		if err != nil {
 			return nil, false, err
 		}
+	} else if it := formerItem(d.ID); it.isObject() && lists(in.owner.state.Report, it) { // An unfinished repair has dropped its entry.
+		object, target, holdsData = it.describe(arm.DriftModified), it.target(), kubernetes.HoldsData(it.kind, nil)
 	}
 	if d.Deleted {
 		if object.Change, object.HoldsData = arm.DriftDeleted, holdsData; in.owner.policy.Ignores(target, "") {

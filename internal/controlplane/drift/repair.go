@@ -157,7 +157,7 @@ func (in *inspection) conclude(ctx context.Context, operation string, failure er
 	next, now := o.state, in.o.Now().UTC()
 	next.Report, next.Recreate, next.Failed = in.report(o, now), false, failure != nil
 	result := &arm.DriftRepair{State: arm.RepairRepaired, Operation: operation, Time: now}
-	if _, reason := in.repairable(o.state.Recreate); len(in.findings)+len(in.failures) > 0 {
+	if _, reason := in.repairable(o.state.Recreate); failure != nil || len(in.findings)+len(in.failures) > 0 {
 		if failure != nil {
 			reason = core.Truncate(redact.Text(ctx, failure.Error()), maxReason)
 		}
@@ -173,7 +173,8 @@ func (in *inspection) restore(ctx context.Context, job *worker.Job, inventory *w
 	for _, f := range todo {
 		job.Log("repairing " + summarize(arm.DriftReport{Objects: []arm.DriftedObject{f.DriftedObject}}))
 	}
-	if !in.module || len(todo) == 0 {
+	// An earlier attempt may have restored a module's resources without storing its state and its inventory.
+	if !in.module || len(todo) == 0 && !in.restored {
 		return in.restoreObjects(ctx, todo, inventory)
 	}
 	if *stored, failure = in.o.Resources.RepeatLastRun(ctx, job); failure == nil {

@@ -2,12 +2,14 @@ package drift
 
 import (
 	"context"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/drift/baseline"
+	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/share"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/testenv/sharetest"
@@ -65,6 +67,28 @@ func TestModuleIsRepairedOnlyIfItsPlanChangesNothingButWhatHasDrifted(t *testing
 		if (why == "") != repairs {
 			t.Errorf("got the obstacle %q for %s, want a repair: %v", why, action, repairs)
 		}
+	}
+}
+
+func TestOnlyReportedDeletionsAreDriftOnceTheStateLacksThem(t *testing.T) {
+	id := core.KubernetesID("local", "shop", "apps", "Deployment", "web")
+	got := stillDeleted(recipe.Preview{
+		Drift: []recipe.Drifted{{Address: "bucket.in_state", Deleted: true}},
+		Changes: []recipe.Change{
+			{Address: "bucket.in_state", Action: recipe.ActionCreate}, {Address: "bucket.new", Action: recipe.ActionCreate},
+			{Address: "bucket.back", Action: recipe.ActionNone}, {Address: "bucket.lost", Action: recipe.ActionCreate},
+			{Address: "kubernetes_deployment.web", ID: id, Action: recipe.ActionCreate},
+		},
+	}, arm.DriftReport{Objects: []arm.DriftedObject{
+		{ID: "bucket.in_state", Change: arm.DriftDeleted}, {ID: "bucket.back", Change: arm.DriftDeleted},
+		{ID: "bucket.lost", Kind: "bucket", Change: arm.DriftDeleted}, formerItem(id).describe(arm.DriftDeleted),
+	}})
+	want := []recipe.Drifted{
+		{Address: "bucket.lost", Type: "bucket", Deleted: true},
+		{Address: "kubernetes_deployment.web", ID: id, Type: "Deployment", Deleted: true},
+	}
+	if !reflect.DeepEqual(got, want) {
+		t.Errorf("got %+v, want %+v", got, want)
 	}
 }
 
