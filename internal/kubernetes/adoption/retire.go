@@ -166,7 +166,7 @@ func (p *pass) giveUpSecret(ctx context.Context, s *corev1.Secret, verdict delet
 // away from the workload, so that the garbage collector does not delete them with it. A failure never blocks the deletion.
 func (p *pass) shareSecrets(ctx context.Context) error {
 	w := p.current
-	if p.stopReason != stopDeleted || slices.Contains(w.Finalizers, metav1.FinalizerOrphanDependents) {
+	if p.stopReason != stopDeleted {
 		return nil
 	}
 	owned, err := p.ownedSecrets(ctx, slices.Compact(slices.Sorted(slices.Values(slices.Concat(w.secrets, p.session.unusedSecrets)))))
@@ -176,7 +176,12 @@ func (p *pass) shareSecrets(ctx context.Context) error {
 	}
 	for _, s := range owned {
 		users := slices.DeleteFunc(usersOf(s.Name, all), func(r referrer) bool { return r.uid == w.UID || w.controls(r) })
-		if verdict := deletion.Decide(secretCandidate(s, deletion.OwnerDeleted, users)); verdict.Action != deletion.Delete {
+		candidate := secretCandidate(s, deletion.OwnerDeleted, users)
+		// A pass that had not seen the deletion yet may have taken the Secret back after the garbage collector orphaned it.
+		if slices.Contains(w.Finalizers, metav1.FinalizerOrphanDependents) {
+			candidate.Keep = deletion.Detached
+		}
+		if verdict := deletion.Decide(candidate); verdict.Action != deletion.Delete {
 			err = errors.Join(err, p.giveUpSecret(ctx, s, verdict, users))
 		}
 	}

@@ -4,10 +4,13 @@ package adoption
 
 import (
 	"errors"
+	"log/slog"
 	"slices"
 	"testing"
 
 	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -45,4 +48,24 @@ func TestWritesTolerateStatusUpdatesButNotEdits(t *testing.T) {
 		t.Errorf("want a released Deployment with both finalizers: %s", marshal(w.object))
 	}
 	must(t, s.user.Patch(t.Context(), edited, patch(`{"metadata":{"finalizers":null}}`)))
+}
+
+// The garbage collector orphans only the dependents that it knows at that moment, and a late pass may own the Secret again.
+func TestDeletionThatOrphansGivesUpTheSecret(t *testing.T) {
+	t.Parallel()
+	s := prepare(t)
+	d := s.deployment()
+	s.create(t, d)
+	d.Finalizers = []string{metav1.FinalizerOrphanDependents}
+	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: s.ns, Name: "connections"}}
+	p := &pass{
+		r:   &Reconciler{Client: s.user, Reader: s.user, Log: slog.New(slog.DiscardHandler), kind: deploymentKind},
+		key: kube.ObjectKeyFromObject(d), session: &session{}, current: observe(d), stopReason: stopDeleted,
+	}
+	p.current.secrets = []string{secret.Name}
+	must(t, p.ensureSecret(t.Context(), secret))
+	must(t, p.shareSecrets(t.Context()))
+	if owners := s.secret(t, secret.Name).OwnerReferences; len(owners) > 0 {
+		t.Errorf("the Secret has the owners %v, want none", owners)
+	}
 }
