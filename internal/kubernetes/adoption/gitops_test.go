@@ -186,6 +186,9 @@ func TestGitOpsHookJobRunsConnectedInEveryRelease(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			helm := helmRelease{program: program(t), system: start(t)}
+			if name == "Helm 4" { // Its default may not wait until the earlier hook is gone; see docs/guides/gitops.md.
+				helm.flags = []string{"--wait=legacy"}
+			}
 			helm.create(t, helm.recipe("db"))
 			for range 2 {
 				helm.sync(t, []string{hook})
