@@ -24,7 +24,7 @@ var (
 
 // scrubObvious redacts only unmistakable secrets. It is used for messages written for project members.
 func scrubObvious(text string) string {
-	text = privateKey.ReplaceAllString(text, redact.Mark)
+	text = privateKey.ReplaceAllString(head(text), redact.Mark)
 	text = scheme.ReplaceAllString(text, "$1 "+redact.Mark)
 	text = userinfo.ReplaceAllString(text, "://"+redact.Mark+"@")
 	text = accessKey.ReplaceAllString(text, redact.Mark)
@@ -38,10 +38,8 @@ func scrubObvious(text string) string {
 
 // scrub also redacts possible secrets. It is used for all other messages.
 func scrub(text string) string {
-	// Truncation limits the cost of matching a very long message.
-	const limit = 16 << 10
-	if len(text) > limit {
-		text = text[:limit]
-	}
-	return scrubObvious(assignment.ReplaceAllString(text, "${1}${2}"+redact.Mark))
+	return scrubObvious(assignment.ReplaceAllString(head(text), "${1}${2}"+redact.Mark))
 }
+
+// head returns the start of a message, to limit the cost of matching a very long one.
+func head(text string) string { return text[:min(len(text), 16<<10)] }
