@@ -206,7 +206,7 @@ func (s *Service) preview(ctx context.Context, p Proposal, key []byte, at time.T
 	if err == nil {
 		err = s.addRows(ctx, c, v)
 	}
-	return c, secrets.Error(err)
+	return c, secrets.Error(cmp.Or(outage(), err))
 }
 
 // keyOf returns the [core.ID.Key] of an id in text form.
