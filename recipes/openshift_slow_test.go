@@ -16,7 +16,11 @@ func TestServersRunWithTheIDsThatOpenShiftAssigns(t *testing.T) {
 	for _, dir := range sampled("postgresql", "redis", "mysql", "mongodb", "rabbitmq") {
 		t.Run(dir, func(t *testing.T) {
 			r := newRunning(t, dir)
-			r.Deploy(nil, map[string]any{"openShift": true})
+			parameters := map[string]any{"openShift": true}
+			if dir == "mongodb" || dir == "rabbitmq" { // Their programs write to three members, and read a quorum queue.
+				parameters["replicas"] = serverCases[dir].replicas
+			}
+			r.Deploy(nil, parameters)
 			var set appsv1.StatefulSet
 			r.c.Get("StatefulSet", r.Recipe.Name, &set)
 			s := set.Spec.Template.Spec.SecurityContext

@@ -41,7 +41,8 @@ var images = map[string]image{
 	// The scripts in bin would change to a directory of the prefix. The emulator must not spin while it is idle.
 	"rabbitmq:4.2": {
 		installed: []string{"databases/rabbitmq-4.2"}, firstInPath: []string{"lib/rabbitmq/sbin", "lib/erlang/bin"},
-		env: []string{"RABBITMQ_LOG_BASE=/tmp", "ERL_AFLAGS=+sbwt none +sbwtdcpu none +sbwtdio none"},
+		// Schedulers that spin or wait for each other make a start take minutes on a busy machine.
+		env: []string{"RABBITMQ_LOG_BASE=/tmp", "ERL_AFLAGS=+S 1:1 +sbwt none +sbwtdcpu none +sbwtdio none"},
 	},
 	"rclone:1.73":      {installed: []string{"databases/rclone"}},
 	"versitygw:v1.8.0": {installed: []string{"versitygw"}},
