@@ -7,7 +7,7 @@ SLOW_TAGS := $(GATE_TAGS),slow
 RELEASES  := $(notdir $(wildcard cmd/radial-server/testdata/released/*))
 
 TEST_ENV     := RADIAL_BIN=$(BIN)
-TEST_TIMEOUT ?= 25m
+TEST_TIMEOUT ?= $(if $(filter race fault,$@),90m,25m)
 FUZZTIME     ?= 30s
 SOAKTIME     ?= 20m
 
@@ -137,11 +137,11 @@ test-flux: $(BIN)/devcluster $(BIN)/registry $(BIN)/versitygw flux testrun ## Te
 test-dashboard: build $(BIN)/helm browser ## Run all tests of the dashboard, in Chromium
 	@$(call in-browser,npm test && npx playwright test)
 
-# By default each process waits a second at its exit, and the tests of the command line start more than a thousand.
+# By default each process waits a second at its exit, and the tests of the command line start hundreds.
 .PHONY: race
 race: export GORACE := atexit_sleep_ms=0
 race: slow-programs ## Run the Go tests of all tiers with the race detector
-	CGO_ENABLED=1 $(TESTRUN) -tags=$(SLOW_TAGS) ./... -- $(GO_TEST_FLAGS) -race $(TESTFLAGS)
+	CGO_ENABLED=1 $(TESTRUN) -tags=$(SLOW_TAGS) $(LONGEST_SLOW) ./... -- $(GO_TEST_FLAGS) -race $(TESTFLAGS)
 	CGO_ENABLED=1 RADIAL_TEST_STORE=postgres $(TESTRUN) -tags=$(SLOW_TAGS) $(EITHER_STORE) -- $(GO_TEST_FLAGS) -race $(TESTFLAGS)
 
 .PHONY: compat

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
+	"github.com/radial-project/radial/internal/testenv/race"
 )
 
 const (
@@ -125,6 +126,7 @@ func (p *process) checkMemory(after string) {
 
 // launchWithLargeData starts a server with resources that are as large and as connected as a request allows.
 func launchWithLargeData(t *testing.T) user {
+	race.SkipMemoryTest(t)
 	ann, _ := launchForUsers(t)
 	ann.client.Transport.(*http.Transport).ExpectContinueTimeout = time.Hour
 	ann.expect(200, "", "PUT", group+ucp, `{}`)

@@ -61,7 +61,12 @@ func launchWithEnv(t *testing.T, dir string, environment []string, args ...strin
 		t.Fatal(err)
 	}
 	go func() { p.err = p.cmd.Wait(); close(p.exited) }()
-	t.Cleanup(p.kill)
+	t.Cleanup(func() {
+		p.kill()
+		if _, report, found := strings.Cut(p.log.String(), "WARNING: DATA RACE"); found {
+			t.Errorf("radial-server has a data race:%s", report)
+		}
+	})
 	p.awaitReady(ready)
 	return p
 }

@@ -131,7 +131,9 @@ func TestSuiteDetectsInjectedFaults(t *testing.T) {
 		t.Run(lie, func(t *testing.T) {
 			t.Parallel()
 			w := newWorld(t, lie)
-			w.Limit = 15 * time.Second
+			if lie == scripted.LieNeverEnds || lie == scripted.LieOverwritesSecret { // Their scenario waits until the limit.
+				w.Limit = 30 * time.Second
+			}
 			var one []Scenario
 			for _, s := range Scenarios() {
 				if s.Name == caught.scenario {
@@ -186,7 +188,7 @@ func TestOversizedSecretFailsRequest(t *testing.T) {
 	x := &T{World: w, ctx: t.Context()}
 	x.do(func(x *T) {
 		p := x.project()
-		for name, size := range map[string]int{"larger": 2 << 20, "far-larger": 8 << 20} {
+		for name, size := range map[string]int{"larger": 1<<20 + 1, "far-larger": 3 << 20} {
 			id := v1alpha1.ProjectSecretID(p, name, "KEY")
 			w.Scripted.Account.SetSecret(id, bytes.Repeat([]byte("k"), size))
 			params, err := v1alpha1.SecretSyncAsk{

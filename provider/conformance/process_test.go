@@ -1,26 +1,31 @@
 package conformance
 
 import (
-	"context"
-	"io"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
-	"github.com/radial-project/radial/internal/testenv/proctest"
 	"github.com/radial-project/radial/internal/testenv/wait"
 	"github.com/radial-project/radial/provider"
 	"github.com/radial-project/radial/provider/scripted"
 )
 
-func runCommand(args []string, env map[string]string) (int, string) {
-	var out proctest.Buffer
-	ctx, cancel := context.WithTimeout(context.Background(), wait.Timeout)
-	defer cancel()
-	code := scripted.Main(ctx, args, func(n string) (string, bool) { v, ok := env[n]; return v, ok }, io.Discard, &out)
-	return code, out.String()
+// runCommand returns the exit code and the errors of the scripted provider. It needs a process, because it sets global loggers.
+func runCommand(t *testing.T, args []string, env map[string]string) (int, string) {
+	t.Helper()
+	var out strings.Builder
+	cmd := exec.CommandContext(wait.Context(t), os.Args[0], args...)
+	cmd.Env, cmd.Stderr = []string{runMain + "=1", "HOME=" + t.TempDir()}, &out
+	for name, value := range env {
+		cmd.Env = append(cmd.Env, name+"="+value)
+	}
+	if err := cmd.Run(); cmd.ProcessState == nil {
+		t.Fatal(err)
+	}
+	return cmd.ProcessState.ExitCode(), out.String()
 }
 
 func validEnv() map[string]string {
@@ -33,7 +38,7 @@ func TestInvalidSettingsStopProvider(t *testing.T) {
 	for name := range validEnv() {
 		env := validEnv()
 		delete(env, name)
-		if code, text := runCommand(nil, env); code != 2 || !strings.Contains(text, name) {
+		if code, text := runCommand(t, nil, env); code != 2 || !strings.Contains(text, name) {
 			t.Errorf("without %s: got exit code %d and %q, want 2 and the variable's name", name, code, text)
 		}
 	}
@@ -42,7 +47,7 @@ func TestInvalidSettingsStopProvider(t *testing.T) {
 	} {
 		env := validEnv()
 		env[name] = value
-		if code, text := runCommand(nil, env); code != 2 || !strings.Contains(text, name) {
+		if code, text := runCommand(t, nil, env); code != 2 || !strings.Contains(text, name) {
 			t.Errorf("%s=%s: got exit code %d and %q, want 2 and the variable's name", name, value, code, text)
 		}
 	}
@@ -50,7 +55,7 @@ func TestInvalidSettingsStopProvider(t *testing.T) {
 	if _, err := provider.LoadSettings("gcp", func(n string) (string, bool) { v, ok := env[n]; return v, ok }); err == nil {
 		t.Error("settings for another provider were accepted")
 	}
-	if code, text := runCommand([]string{"--lie", "nothing"}, env); code == 0 {
+	if code, text := runCommand(t, []string{"--lie", "nothing"}, env); code == 0 {
 		t.Errorf("unknown --lie: got exit code %d and %q, want a failure", code, text)
 	}
 }
@@ -72,7 +77,7 @@ func TestScriptedReachesNoCloud(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if code, text := runCommand([]string{"--kubeconfig", file, "--account-listen", "0.0.0.0:0"}, validEnv()); code != 1 ||
+	if code, text := runCommand(t, []string{"--kubeconfig", file, "--account-listen", "0.0.0.0:0"}, validEnv()); code != 1 ||
 		!strings.Contains(text, "loopback") {
 		t.Errorf("--account-listen 0.0.0.0:0: got exit code %d and %q, want a loopback error", code, text)
 	}

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -171,7 +170,7 @@ func TestChartInstallsUpgradesAndUninstalls(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 4*time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), 5*wait.Timeout) // It covers several steps, and only stops a test that hangs.
 	defer cancel()
 	const namespace = "chart-install"
 	run := func(args ...string) {

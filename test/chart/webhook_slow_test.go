@@ -9,7 +9,6 @@ import (
 	"net/http"
 	"strings"
 	"testing"
-	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -29,7 +28,7 @@ func TestWebhookHoldsRolloutsUntilTheClusterIsUpgraded(t *testing.T) {
 	controller, c := proctest.Program(t, "radial-controller"), clustertest.Older(t)
 	clients := kubernetes.NewForConfigOrDie(c.Config)
 	configurations := clients.AdmissionregistrationV1().MutatingWebhookConfigurations()
-	ctx, cancel := context.WithTimeout(t.Context(), 4*time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), 5*wait.Timeout) // It covers several steps, and only stops a test that hangs.
 	defer cancel()
 	must := func(_ any, err error) {
 		t.Helper()

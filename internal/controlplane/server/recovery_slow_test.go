@@ -86,8 +86,8 @@ func crashAndRecover(t *testing.T, kind string, at int64, after bool) bool {
 			}
 		}
 	}
+	a.Stop() // A client sees the last write before the crash that follows it.
 	died := crashing.dead.Load()
-	a.Stop()
 	b := &api{startInstance(t, Options{Dir: a.Dir, Recipes: engine(d), Lease: 500 * time.Millisecond, FakeClock: !pgtest.Selected()}), t}
 	where := fmt.Sprintf("%s killed at write %d (after %v)", kind, at, after)
 	// Every accepted operation must finish.

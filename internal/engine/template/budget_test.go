@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/radial-project/radial/internal/testenv/race"
 )
 
 // allocatedBytes returns the bytes that the process has allocated so far.
@@ -51,6 +53,7 @@ func argumentLists(choices []string, n int) []string {
 }
 
 func TestEveryFunctionIsChargedForLargeInput(t *testing.T) {
+	race.SkipMemoryTest(t)
 	inputs := largeInputs()
 	choices := []string{"1", "'e'", "lambda('x',parameters('text'))", "lambda('x','y',true())"}
 	var declared []string
