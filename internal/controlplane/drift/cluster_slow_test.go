@@ -73,8 +73,20 @@ func TestTwoReplicasRepairOnceAndOneWithoutWorkersAsksThem(t *testing.T) {
 }
 
 func TestObjectThatAnInterruptedRepairCreatedIsNotLost(t *testing.T) {
-	f := start(t, `{"mode":"repair"}`)
-	f.provision(configMap("a", "one"))
+	t.Run("resource", func(t *testing.T) {
+		f := start(t, `{"mode":"repair"}`)
+		f.provision(configMap("a", "one"))
+		f.interruptRepairAndRemove(db, version)
+	})
+	t.Run("stack", func(t *testing.T) {
+		f, id := start(t, `{}`), group.Resource(stack.Type, "s")
+		f.put(id, "2025-07-01", `{"tags":{"radapp.io/drift":"repair"},"properties":{"template":`+f.template(configMap("a", "one"))+`}}`)
+		f.interruptRepairAndRemove(id, "2025-07-01")
+	})
+}
+
+func (f *fixture) interruptRepairAndRemove(owner core.ID, version string) {
+	t := f.T
 	created, done := context.WithCancel(t.Context())
 	var once sync.Once
 	f.intercept.Store(new(func(r *http.Request, next http.RoundTripper) (*http.Response, error) {
@@ -92,9 +104,9 @@ func TestObjectThatAnInterruptedRepairCreatedIsNotLost(t *testing.T) {
 	wait.Receive(t, "the repair creates the object", created.Done())
 	f.Stop()
 	f.Start()
-	f.await(db)
-	if f.remove(db, version); f.value(configMaps, "a", "/kind") != "" {
-		t.Error("the recreated object has outlived its resource")
+	f.await(owner)
+	if f.remove(owner, version); f.value(configMaps, "a", "/kind") != "" {
+		t.Error("the recreated object has outlived its owner")
 	}
 }
 

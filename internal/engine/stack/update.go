@@ -125,7 +125,8 @@ func (r *run) request(name string, text []byte) (q deploy.Request, err error) {
 }
 
 // knownResources returns all resources that a stack may have created, from its record and the engine's journal.
-// If both have a resource, the journal's identity wins, because a recreated object has a new uid.
+// If both have a resource, the journal's identity wins, because a recreated object has a new uid. A repair removes the
+// uid from the entry before it recreates the object, which is then known by the mark of its owner.
 func knownResources(record Record, journal []core.Output) []Managed {
 	list := append([]Managed(nil), record.Resources...)
 	have := setOf(list, fromManaged)
@@ -143,7 +144,7 @@ func knownResources(record Record, journal []core.Output) []Managed {
 		case !ok:
 			have.add(a, len(list))
 			list = append(list, Managed{Affected: a, Status: StatusManaged})
-		case a.Identity != nil && a.Identity.UID != "":
+		case a.Identity != nil && (a.Identity.UID != "" || journal[n].State == core.OutputCreated):
 			list[i].Identity = a.Identity
 		}
 	}
