@@ -98,6 +98,9 @@ func (p *Pool) run(ctx context.Context, job *Job) {
 		if job.lease.isProgram() && core.IsCode(err, core.CodeFenced) {
 			log().Error("the operation was taken over before the results of its program were stored", "error", err.Error())
 		}
+		if err == nil && outcome.Failure != nil && errors.Is(context.Cause(ctx), errShutdown) {
+			err = errShutdown // The shutdown may have caused the failure.
+		}
 		switch cause := context.Cause(ctx); {
 		case err == nil && outcome.Park:
 			p.park(ctx, op, log)

@@ -285,6 +285,23 @@ func TestShutdownRequeuesRunningOperations(t *testing.T) {
 	}
 }
 
+func TestShutdownRequeuesAnOperationThatItHasMadeFail(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	running := make(chan struct{})
+	stop := f.startPool(worker.Options{}, worker.ControllerFunc(func(ctx context.Context, _ *worker.Job) (worker.Outcome, error) {
+		close(running)
+		<-ctx.Done()
+		return worker.Outcome{Failure: core.AsError(ctx.Err())}, nil
+	}))
+	id := f.put("Test.Things/t", "a", time.Hour)
+	<-running
+	stop()
+	if op, err := f.s.Operation(t.Context(), id); err != nil || op.State.Terminal() {
+		t.Errorf("after the shutdown the operation is %s (%v), want it unfinished", op.State, err)
+	}
+}
+
 // faultyQueue fails renewals unless allowRenew is set, and fails the first endFailures calls of End.
 type faultyQueue struct {
 	store.Queue
