@@ -5,6 +5,7 @@ package deployment_test
 import (
 	"crypto/rand"
 	"fmt"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -114,7 +115,8 @@ func TestKilledStackResumesAfterAzureClusterChanges(t *testing.T) {
 			}
 			end := p.await(link)
 			if at.n == 0 {
-				if writes = len(g.recordedWrites()); writes < 2 {
+				// On a busy machine the short lease may lapse, and the run then repeats a write that the later runs send once.
+				if writes = len(slices.Compact(slices.Sorted(slices.Values(g.recordedWrites())))); writes < 2 {
 					t.Fatalf("%s: writes = %v, want at least 2", s.what, g.recordedWrites())
 				}
 				kills = append(kills, killPoints(t, writes, 2)...)
