@@ -138,6 +138,7 @@ func isolateModuleCache(t *testing.T) {
 	}
 	t.Setenv("GOMODCACHE", own)
 	t.Setenv("GONOSUMDB", module)
+	t.Setenv("CGO_ENABLED", "0") // make race turns it on, for which every dependency would be compiled again.
 	t.Setenv("GOFLAGS", "-trimpath -modcacherw '"+proctest.QuickCompile+"'")
 }
 

@@ -21,7 +21,8 @@ func comparePackages(t *testing.T, old, now version) {
 	load := func(v version) *apidiff.Module {
 		const module = "github.com/radial-project/radial"
 		config := &packages.Config{
-			Dir: v.source, Mode: packages.NeedName | packages.NeedTypes, BuildFlags: []string{"-trimpath"}, Env: environment("GOWORK=off"),
+			Dir: v.source, Mode: packages.NeedName | packages.NeedTypes, BuildFlags: []string{"-trimpath"},
+			Env: environment("GOWORK=off", "CGO_ENABLED=0"), // Also under make race, so that the build cache is used.
 		}
 		loaded, err := packages.Load(config, module+"/api/...", module+"/provider/...", module+"/extensionsdk/...")
 		check(t, err)
