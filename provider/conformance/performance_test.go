@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
+	"github.com/radial-project/radial/internal/testenv/wait"
 	"github.com/radial-project/radial/provider"
 )
 
@@ -31,8 +32,10 @@ func TestRequestsStayWithinCallLimit(t *testing.T) {
 	x.do(func(x *T) {
 		p := x.project()
 		ns := v1alpha1.Namespace(p)
-		// Every provider that a later test starts would list these requests.
-		defer func() { x.must(w.Client.DeleteAllOf(t.Context(), &v1alpha1.CloudResource{}, client.InNamespace(ns))) }()
+		// Every provider that a later test starts would list these requests. The API server may end a long deletion halfway.
+		defer wait.For(t, "the requests are deleted", func() error {
+			return w.Client.DeleteAllOf(t.Context(), &v1alpha1.CloudResource{}, client.InNamespace(ns))
+		})
 		all := make([]subject, services)
 		each := func(f func(x *T, s *subject, i int)) {
 			var wg sync.WaitGroup
