@@ -159,6 +159,9 @@ func (s *subject) applyPlan(ctx context.Context, want state) (string, error) {
 	if err == nil {
 		plan, err = s.tenant.ApplyPlan(ctx, plan.Name)
 	}
+	if _, certain := s.certain(); !certain && core.IsCode(err, core.CodePlanStale) {
+		return "", core.Errorf(core.CodeConflict, "an unacknowledged change went on after the plan was made: %v", err)
+	}
 	return plan.Operation, err
 }
 
