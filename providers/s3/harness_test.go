@@ -103,10 +103,9 @@ func (s *harness) startProxy(target string) string {
 				defer panic(http.ErrAbortHandler)
 			}
 			switch {
-			case rec.Code != http.StatusOK:
-			case action == "CreateAccessKey":
+			case action == "CreateAccessKey" && rec.Code == http.StatusOK:
 				s.keysCreated++
-			case action == "DeleteAccessKey":
+			case action == "DeleteAccessKey" && s.revokedAt[form.Get("UserName")].IsZero(): // A provider that stops gets no response.
 				s.revokedAt[form.Get("UserName")] = time.Now()
 			}
 		})
