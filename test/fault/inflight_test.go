@@ -3,7 +3,6 @@
 package fault
 
 import (
-	"context"
 	"fmt"
 	"net/http"
 	"sync"
@@ -19,7 +18,7 @@ import (
 const inFlight = 1000
 
 // startOperations starts n operations and returns their status paths.
-func startOperations(ctx context.Context, client *plane.Client, n int) ([]string, error) {
+func startOperations(t *testing.T, client *plane.Client, n int) ([]string, error) {
 	links := make([]string, n)
 	work := make(chan int)
 	failed := make(chan error, 16)
@@ -27,7 +26,8 @@ func startOperations(ctx context.Context, client *plane.Client, n int) ([]string
 	for range cap(failed) {
 		running.Go(func() {
 			for i := range work {
-				r, err := client.Send(ctx, http.MethodPut, fmt.Sprintf("%sr%d%s", plane.Provisioned, i, plane.Version), recipeBody(i, "round"))
+				path := fmt.Sprintf("%sr%d%s", plane.Provisioned, i, plane.Version)
+				r, err := client.Send(wait.Context(t), http.MethodPut, path, recipeBody(i, "round"))
 				if err == nil && r.Operation() == "" {
 					err = fmt.Errorf("PUT %d returned %d: %s", i, r.Status, r.Raw)
 				}
@@ -64,11 +64,10 @@ func TestInFlightOperationsSurviveKill(t *testing.T) {
 	for _, k := range storeKinds() {
 		t.Run(k.name, func(t *testing.T) {
 			t.Parallel()
-			ctx := wait.Context(t)
 			h := prepareStore(t, k.fresh(t), "", "")
 			h.config.Lease = time.Hour // Recovery must not wait for the leases to expire.
 			first, client := launch(t, h.config)
-			links, err := startOperations(ctx, client, inFlight)
+			links, err := startOperations(t, client, inFlight)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -84,7 +83,7 @@ func TestInFlightOperationsSurviveKill(t *testing.T) {
 				t.Fatal(err)
 			}
 			for i, link := range links {
-				got, err := client.Await(ctx, link)
+				got, err := client.Await(wait.Context(t), link)
 				if err != nil || got.Body.Status != "Succeeded" {
 					t.Fatalf("operation %d of %d: got %v %s, want Succeeded", i, len(links), err, got.Raw)
 				}

@@ -2,7 +2,6 @@ package plane
 
 import (
 	"bufio"
-	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -17,6 +16,7 @@ import (
 
 	"github.com/radial-project/radial/internal/platform/process"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/testenv/proctest"
 )
 
 // configEnv is the environment variable that makes the program run as a control plane. Its value is a [Config]
@@ -86,7 +86,7 @@ type Process struct {
 
 	in     io.WriteCloser
 	out    *bufio.Reader
-	stderr bytes.Buffer
+	stderr proctest.Buffer
 	mu     sync.Mutex
 }
 
