@@ -44,6 +44,7 @@ func TestUpstreamBicepTemplatesDeploy(t *testing.T) {
 		s.e.bodyFields = append([]string{"sku", "kind", "identity", "zones", "plan"}, controlPlaneFields...)
 		q := s.request(string(text))
 		q.Parameters = sampleParameters(parsed)
+		q.Azure.Registered = func(string) bool { return true } // Otherwise the types of Azure do not reach the control plane.
 		v, validateErr := s.e.Validate(t.Context(), q)
 		res, err := s.e.Deploy(t.Context(), q)
 		if err != nil {
