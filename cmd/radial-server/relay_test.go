@@ -76,7 +76,12 @@ func (c registeredCluster) startAgent() {
 // await waits for the operation of a write, whose result must contain want.
 func (c registeredCluster) await(write reply, want string) {
 	c.t.Helper()
-	if got := c.must(200, "GET", write.header.Get("Azure-AsyncOperation"), "", "Prefer", "wait=60"); !strings.Contains(got.raw, want) {
+	var got reply
+	c.until("the operation ends", func() bool {
+		got = c.must(200, "GET", write.header.Get("Azure-AsyncOperation"), "", "Prefer", "wait=30")
+		return got.body["endTime"] != nil
+	})
+	if !strings.Contains(got.raw, want) {
 		c.t.Fatalf("operation = %s, want %q", got.raw, want)
 	}
 }
