@@ -24,6 +24,9 @@ func (in *inspection) inspectModule(ctx context.Context) error {
 		return err
 	}
 	preview.Drift = append(preview.Drift, stillDeleted(preview, in.owner.state.Report)...)
+	if mayLackOmitted(preview, in.owner.state.Report) {
+		in.failures = append(in.failures, lacksOmitted)
+	}
 	obstacle := obstacleIn(preview)
 	in.restored = obstacle == "" && len(preview.Drift) == 0
 	for _, d := range preview.Drift {
@@ -49,7 +52,7 @@ func (in *inspection) inspectModule(ctx context.Context) error {
 // or is interrupted may have removed them from the state.
 func stillDeleted(p recipe.Preview, last arm.DriftReport) (deleted []recipe.Drifted) {
 	for _, c := range p.Changes {
-		if c.Action != recipe.ActionCreate || slices.ContainsFunc(p.Drift, func(d recipe.Drifted) bool { return d.Address == c.Address }) {
+		if !createsWithoutDrift(p, c) {
 			continue
 		}
 		if i := slices.IndexFunc(last.Objects, func(o arm.DriftedObject) bool {
@@ -59,6 +62,19 @@ func stillDeleted(p recipe.Preview, last arm.DriftReport) (deleted []recipe.Drif
 		}
 	}
 	return deleted
+}
+
+func createsWithoutDrift(p recipe.Preview, c recipe.Change) bool {
+	return c.Action == recipe.ActionCreate && !slices.ContainsFunc(p.Drift, func(d recipe.Drifted) bool { return d.Address == c.Address })
+}
+
+const lacksOmitted = "resources that the module's state lacks after an unfinished repair: preview the recipe, and run it again"
+
+// mayLackOmitted reports whether a plan may create deleted objects that [stillDeleted] cannot know, because a report has omitted them.
+func mayLackOmitted(p recipe.Preview, last arm.DriftReport) bool {
+	unfinished := last.Omitted > 0 && last.Repair != nil && last.Repair.State != arm.RepairRepaired
+	return (unfinished || slices.Contains(last.Unchecked, lacksOmitted)) &&
+		slices.ContainsFunc(p.Changes, func(c recipe.Change) bool { return createsWithoutDrift(p, c) })
 }
 
 // obstacleIn says why applying a plan would be more than a repair, or returns "".

@@ -92,6 +92,25 @@ func TestOnlyReportedDeletionsAreDriftOnceTheStateLacksThem(t *testing.T) {
 	}
 }
 
+func TestOmittedDeletionsAreUncheckedOnceTheStateLacksThem(t *testing.T) {
+	failed := &arm.DriftRepair{State: arm.RepairIncomplete}
+	for name, c := range map[string]struct {
+		last   arm.DriftReport
+		action recipe.Action
+		want   bool
+	}{
+		"after a failed repair":   {arm.DriftReport{Omitted: 1, Repair: failed}, recipe.ActionCreate, true},
+		"in later checks":         {arm.DriftReport{Unchecked: []string{lacksOmitted}}, recipe.ActionCreate, true},
+		"once they are back":      {arm.DriftReport{Unchecked: []string{lacksOmitted}}, recipe.ActionNone, false},
+		"without a repair":        {arm.DriftReport{Omitted: 1}, recipe.ActionCreate, false},
+		"after a complete report": {arm.DriftReport{Repair: failed}, recipe.ActionCreate, false},
+	} {
+		if got := mayLackOmitted(recipe.Preview{Changes: []recipe.Change{{Address: "bucket.a", Action: c.action}}}, c.last); got != c.want {
+			t.Errorf("%s: got %v, want %v", name, got, c.want)
+		}
+	}
+}
+
 func TestGreedyTenantLeavesChecks(t *testing.T) {
 	s := New(Options{})
 	for _, pool := range []*share.Pool{s.checks, s.slow} {
