@@ -28,6 +28,16 @@ import (
 	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
+const driftingModule = `
+variable "context" {}
+resource "kubernetes_config_map_v1" "a" {
+  metadata {
+    name      = "a"
+    namespace = var.context.runtime.kubernetes.namespace
+  }
+  data = { key = "one" }
+}`
+
 func editConfigMap(t *testing.T, kube *clientset.Clientset, namespace, patch string) {
 	t.Helper()
 	options := metav1.PatchOptions{FieldManager: "editor"}
@@ -41,15 +51,7 @@ func TestTerraformDriftInARegisteredClusterIsReportedAndRepaired(t *testing.T) {
 	c := startRegisteredCluster(t)
 	c.startWorkers(flags...)
 	c.startAgent()
-	module := tofutest.Module(t, `
-variable "context" {}
-resource "kubernetes_config_map_v1" "a" {
-  metadata {
-    name      = "a"
-    namespace = var.context.runtime.kubernetes.namespace
-  }
-  data = { key = "one" }
-}`)
+	module := tofutest.Module(t, driftingModule)
 	properties := `"compute":{"kind":"kubernetes","cluster":"east","namespace":"` + c.namespace + `"},
 		"recipes":{"Applications.Core/extenders":{"default":{"templateKind":"terraform","templatePath":"` + module + `"}}}`
 	c.must(200, "PUT", eastEnvironment+ucp, `{"properties":{`+properties+`}}`)
@@ -74,14 +76,7 @@ func TestTerraformRepairThatDidNotFinishIsCompleted(t *testing.T) {
 	kube, namespace, dir := clientset.NewForConfigOrDie(cluster.Config), cluster.Namespace(t, "drift"), t.TempDir()
 	var refuse atomic.Bool
 	flags = append(flags, "--kubeconfig", refusingCreations(t, cluster.Config, &refuse))
-	module := tofutest.Module(t, `
-variable "context" {}
-resource "kubernetes_config_map_v1" "a" {
-  metadata {
-    name      = "a"
-    namespace = var.context.runtime.kubernetes.namespace
-  }
-}`)
+	module := tofutest.Module(t, driftingModule)
 	p := launch(t, dir, flags...)
 	environment, id := group+"/providers/Applications.Core/environments/e", group+"/providers/Applications.Core/extenders/db"
 	p.must(200, "PUT", group+ucp, `{}`)

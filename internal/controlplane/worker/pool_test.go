@@ -259,46 +259,35 @@ func TestPoolRespectsConcurrencyLimit(t *testing.T) {
 
 func TestShutdownRequeuesRunningOperations(t *testing.T) {
 	t.Parallel()
-	f := newFixture(t)
-	running := make(chan struct{})
-	stop := f.startPool(worker.Options{Worker: "first", Lease: time.Hour},
-		worker.ControllerFunc(func(ctx context.Context, _ *worker.Job) (worker.Outcome, error) {
-			close(running)
-			<-ctx.Done()
-			return worker.Outcome{}, ctx.Err()
-		}))
-	id := f.put("Test.Things/t", "a", time.Hour)
-	<-running
-	stop()
-	if op, err := f.s.Operation(t.Context(), id); err != nil || op.State.Terminal() {
-		t.Fatalf("after the shutdown the operation is %s (%v), want it unfinished", op.State, err)
-	}
-	// The operation was requeued, so the next worker does not wait for the one-hour lease.
-	f.startPool(worker.Options{Worker: "second"}, worker.ControllerFunc(func(_ context.Context, job *worker.Job) (worker.Outcome, error) {
-		if job.Operation.Worker != "second" || job.Operation.Fence != 2 {
-			t.Errorf("leased by %s with fence %d, want second and 2", job.Operation.Worker, job.Operation.Fence)
-		}
-		return worker.Outcome{}, nil
-	}))
-	if op := f.await(id); op.State != core.StateSucceeded {
-		t.Errorf("state = %s, want Succeeded", op.State)
-	}
-}
-
-func TestShutdownRequeuesAnOperationThatItHasMadeFail(t *testing.T) {
-	t.Parallel()
-	f := newFixture(t)
-	running := make(chan struct{})
-	stop := f.startPool(worker.Options{}, worker.ControllerFunc(func(ctx context.Context, _ *worker.Job) (worker.Outcome, error) {
-		close(running)
-		<-ctx.Done()
-		return worker.Outcome{Failure: core.AsError(ctx.Err())}, nil
-	}))
-	id := f.put("Test.Things/t", "a", time.Hour)
-	<-running
-	stop()
-	if op, err := f.s.Operation(t.Context(), id); err != nil || op.State.Terminal() {
-		t.Errorf("after the shutdown the operation is %s (%v), want it unfinished", op.State, err)
+	for name, fails := range map[string]bool{"that stop": false, "that it makes fail": true} {
+		t.Run(name, func(t *testing.T) {
+			f := newFixture(t)
+			running := make(chan struct{})
+			stop := f.startPool(worker.Options{Worker: "first", Lease: time.Hour},
+				worker.ControllerFunc(func(ctx context.Context, _ *worker.Job) (worker.Outcome, error) {
+					close(running)
+					if <-ctx.Done(); fails {
+						return worker.Outcome{Failure: core.AsError(ctx.Err())}, nil
+					}
+					return worker.Outcome{}, ctx.Err()
+				}))
+			id := f.put("Test.Things/t", "a", time.Hour)
+			<-running
+			stop()
+			if op, err := f.s.Operation(t.Context(), id); err != nil || op.State.Terminal() {
+				t.Fatalf("after the shutdown the operation is %s (%v), want it unfinished", op.State, err)
+			}
+			// The operation was requeued, so the next worker does not wait for the one-hour lease.
+			f.startPool(worker.Options{Worker: "second"}, worker.ControllerFunc(func(_ context.Context, job *worker.Job) (worker.Outcome, error) {
+				if job.Operation.Worker != "second" || job.Operation.Fence != 2 {
+					t.Errorf("leased by %s with fence %d, want second and 2", job.Operation.Worker, job.Operation.Fence)
+				}
+				return worker.Outcome{}, nil
+			}))
+			if op := f.await(id); op.State != core.StateSucceeded {
+				t.Errorf("state = %s, want Succeeded", op.State)
+			}
+		})
 	}
 }
 
