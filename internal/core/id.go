@@ -278,6 +278,14 @@ func KubernetesID(cluster, namespace, group, kind, name string) ID {
 	return id
 }
 
+// APIGroup returns the group of a [KubernetesID] as Kubernetes spells it: in lower case, and "" for the legacy one.
+func (id ID) APIGroup() string {
+	if group := strings.ToLower(id.Provider); group != "core" {
+		return group
+	}
+	return ""
+}
+
 // MarshalText encodes the id as [ID.String] does. The zero ID is the empty string.
 func (id ID) MarshalText() ([]byte, error) { return []byte(id.String()), nil }
 

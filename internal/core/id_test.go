@@ -128,6 +128,14 @@ func TestKubernetesIDIncludesCluster(t *testing.T) {
 	}
 }
 
+func TestAPIGroup(t *testing.T) {
+	for group, want := range map[string]string{"": "", "Core": "", "Apps": "apps", "core.oam.dev": "core.oam.dev"} {
+		if got := KubernetesID(LocalCluster, "demo", group, "Thing", "a").APIGroup(); got != want {
+			t.Errorf("got %q for the group %q, want %q", got, group, want)
+		}
+	}
+}
+
 func TestWithTypePreservesNames(t *testing.T) {
 	id := MustParseID("/planes/radius/local/resourceGroups/g/providers/Applications.Link/redisCaches/db")
 	got := id.WithType("Applications.Datastores/redisCaches").String()

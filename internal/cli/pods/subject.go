@@ -114,14 +114,7 @@ func ResourceOf(o *unstructured.Unstructured) core.ID {
 
 // Read reads the namespaced object with an id, whichever cluster the id names.
 func (c *Cluster) Read(ctx context.Context, id core.ID) (*unstructured.Unstructured, error) {
-	return c.Inspect(ctx, groupKind(id), id.Scopes[0].Name, id.Name())
-}
-
-func groupKind(id core.ID) schema.GroupKind {
-	if strings.EqualFold(id.Provider, "core") {
-		return schema.GroupKind{Kind: id.Types[0].Type}
-	}
-	return schema.GroupKind{Group: strings.ToLower(id.Provider), Kind: id.Types[0].Type}
+	return c.Inspect(ctx, schema.GroupKind{Group: id.APIGroup(), Kind: id.Types[0].Type}, id.Scopes[0].Name, id.Name())
 }
 
 // findOwners reads the objects that the server lists. Only one with the same uid counts, because the clusters of staging and
@@ -162,7 +155,7 @@ func withPods(objects []arm.ClusterObject) []arm.ClusterObject {
 	return slices.DeleteFunc(objects, func(o arm.ClusterObject) bool {
 		id, err := core.ParseID(o.ID)
 		return err != nil || len(id.Scopes) != 1 || len(id.Types) != 1 || o.Pod != nil && o.Pod.Workload != o.ID ||
-			!ownership.MayHavePods(groupKind(id).Group, o.Kind)
+			!ownership.MayHavePods(id.APIGroup(), o.Kind)
 	})
 }
 

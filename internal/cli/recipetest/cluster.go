@@ -97,10 +97,7 @@ func (c *Cluster) createNamespace(ctx context.Context) (string, error) {
 
 // get returns an object, or nil if it does not exist. If ready is set, it waits until the object is ready.
 func (c *Cluster) get(ctx context.Context, id core.ID, ready bool) (*object, error) {
-	kind := schema.GroupKind{Group: id.Provider, Kind: id.Types[0].Type}
-	if kind.Group == "core" {
-		kind.Group = ""
-	}
+	kind := schema.GroupKind{Group: id.APIGroup(), Kind: id.Types[0].Type}
 	mapping, err := c.mapper.RESTMapping(kind)
 	if meta.IsNoMatchError(err) { // The recipe may have defined the kind.
 		c.mapper.Reset()

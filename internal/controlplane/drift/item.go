@@ -63,10 +63,7 @@ func formerItem(id core.ID) (it item) {
 	if id.IsZero() {
 		return it
 	}
-	it.ID, it.kind.Kind, it.name.Name = id, id.Types[0].Type, id.Name()
-	if id.Provider != "core" {
-		it.kind.Group = id.Provider
-	}
+	it.ID, it.kind, it.name.Name = id, schema.GroupKind{Group: id.APIGroup(), Kind: id.Types[0].Type}, id.Name()
 	if len(id.Scopes) > 0 {
 		it.name.Namespace = id.Scopes[0].Name
 	}

@@ -41,11 +41,8 @@ func scopeOf(id core.ID) (s scope, ok bool) {
 	if !strings.EqualFold(id.Plane.Type, "kubernetes") || !id.IsResource() || len(id.Types) != 1 || len(id.Scopes) > 1 {
 		return s, false
 	}
-	s = scope{cluster: strings.ToLower(id.Plane.Name), group: strings.ToLower(id.Provider), kind: strings.ToLower(id.Types[0].Type)}
-	ok = isName(s.group) && isName(s.kind)
-	if s.group == "core" {
-		s.group = ""
-	}
+	s = scope{cluster: strings.ToLower(id.Plane.Name), group: id.APIGroup(), kind: strings.ToLower(id.Types[0].Type)}
+	ok = (s.group == "" || isName(s.group)) && isName(s.kind)
 	if len(id.Scopes) == 0 {
 		return s, ok
 	}

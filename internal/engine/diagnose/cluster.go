@@ -54,11 +54,7 @@ func namespaceOf(id core.ID) string {
 }
 
 func groupKind(id core.ID) schema.GroupKind {
-	gk := schema.GroupKind{Group: strings.ToLower(id.Provider), Kind: id.Types[0].Type}
-	if gk.Group == "core" {
-		gk.Group = ""
-	}
-	return gk
+	return schema.GroupKind{Group: id.APIGroup(), Kind: id.Types[0].Type}
 }
 
 func isForbidden(err error) bool {

@@ -85,7 +85,7 @@ func Explain(ctx context.Context, f *cmdutil.Factory, k *cmdutil.KubernetesFlags
 func suggestSubject(ctx context.Context, f *cmdutil.Factory, sources diagnose.Sources, id core.ID, err error) error {
 	var known []string
 	if id.Plane.Name == "" {
-		namespace, gk := id.Scopes[0].Name, schema.GroupKind{Group: strings.TrimPrefix(id.Provider, "core"), Kind: id.Types[0].Type}
+		namespace, gk := id.Scopes[0].Name, schema.GroupKind{Group: id.APIGroup(), Kind: id.Types[0].Type}
 		if cluster, err := sources.Kubeconfig(); err == nil {
 			objects, _ := cluster.InspectAll(ctx, gk, namespace, metav1.ListOptions{Limit: 500})
 			for _, o := range objects {
