@@ -76,7 +76,15 @@ func TestTerraformRepairThatDidNotFinishIsCompleted(t *testing.T) {
 	kube, namespace, dir := clientset.NewForConfigOrDie(cluster.Config), cluster.Namespace(t, "drift"), t.TempDir()
 	var refuse atomic.Bool
 	flags = append(flags, "--kubeconfig", refusingCreations(t, cluster.Config, &refuse))
-	module := tofutest.Module(t, driftingModule)
+	const objects = 22 // A report lists fewer.
+	module := tofutest.Module(t, driftingModule+fmt.Sprintf(`
+resource "kubernetes_config_map_v1" "more" {
+  count = %d
+  metadata {
+    name      = "more-${count.index}"
+    namespace = var.context.runtime.kubernetes.namespace
+  }
+}`, objects-1))
 	p := launch(t, dir, flags...)
 	environment, id := group+"/providers/Applications.Core/environments/e", group+"/providers/Applications.Core/extenders/db"
 	p.must(200, "PUT", group+ucp, `{}`)
@@ -96,11 +104,17 @@ func TestTerraformRepairThatDidNotFinishIsCompleted(t *testing.T) {
 			t.Fatalf("got the report %s, want a repair that is %s", got, want)
 		}
 	}
-	remove()
+	ofModule := metav1.ListOptions{FieldSelector: "metadata.name!=kube-root-ca.crt"}
+	if err := configMaps.DeleteCollection(t.Context(), metav1.DeleteOptions{}, ofModule); err != nil {
+		t.Fatal(err)
+	}
 	refuse.Store(true)
-	repair(arm.RepairIncomplete) // The run removes the object from the state.
+	repair(arm.RepairIncomplete) // The run removes the objects from the state.
 	refuse.Store(false)
 	repair(arm.RepairRepaired)
+	if back, err := configMaps.List(t.Context(), ofModule); err != nil || len(back.Items) != objects {
+		t.Fatalf("got %d objects and %v, want %d", len(back.Items), err, objects)
+	}
 
 	remove()
 	go func(p *process) { _, _ = p.send("POST", arm.DriftRepairPath+"?id="+id, "") }(p)

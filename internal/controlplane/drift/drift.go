@@ -186,7 +186,7 @@ func (s *Service) check(ctx context.Context, o *owner, only map[string]bool, q R
 		return c, ctx.Err()
 	}
 	now, next := s.o.Now().UTC(), o.state
-	next.Report = found.report(o, now)
+	next.Report, next.Deleted = found.report(o, now), found.deleted
 	var repair bool
 	if q.Repair {
 		repair = next.Report.Summary != "" && startRequested(&next, found, q.Recreate, now)

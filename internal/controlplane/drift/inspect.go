@@ -46,11 +46,13 @@ type inspection struct {
 	failures, skipped []string
 	// module is true if the findings come from the plan of a Terraform module, and restored if that plan changes no resource.
 	module, restored bool
+	// deleted is the next value of [baseline.State].Deleted. It stays as it was if the module cannot be compared.
+	deleted map[string]baseline.Deletion
 }
 
 // inspect compares the objects of an owner that only selects or that its report lists. With a nil selection it compares all.
 func (s *Service) inspect(ctx context.Context, o *owner, only map[string]bool) *inspection {
-	in := &inspection{Service: s, owner: o}
+	in := &inspection{Service: s, owner: o, deleted: o.state.Deleted}
 	last := o.state.Report
 	items := slices.DeleteFunc(slices.Clone(o.items), func(it item) bool {
 		return only != nil && !only[it.ID.Key()] && last.Omitted == 0 && len(last.Unchecked) == 0 && !lists(last, it)

@@ -8,7 +8,9 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/controlplane/drift/baseline"
 	"github.com/radial-project/radial/internal/controlplane/drift/policy"
+	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/recipe"
@@ -23,10 +25,8 @@ func (in *inspection) inspectModule(ctx context.Context) error {
 	} else if err != nil {
 		return err
 	}
-	preview.Drift = append(preview.Drift, stillDeleted(preview, in.owner.state.Report)...)
-	if mayLackOmitted(preview, in.owner.state.Report) {
-		in.failures = append(in.failures, lacksOmitted)
-	}
+	preview.Drift = append(preview.Drift, stillDeleted(preview, in.deleted)...)
+	in.deleted = in.deletionsIn(preview)
 	obstacle := obstacleIn(preview)
 	in.restored = obstacle == "" && len(preview.Drift) == 0
 	for _, d := range preview.Drift {
@@ -48,33 +48,31 @@ func (in *inspection) inspectModule(ctx context.Context) error {
 	return nil
 }
 
-// stillDeleted returns the deleted objects of the last report that a plan creates without calling them drift. A repair that fails
-// or is interrupted may have removed them from the state.
-func stillDeleted(p recipe.Preview, last arm.DriftReport) (deleted []recipe.Drifted) {
+// stillDeleted returns the resources that are known as deleted, and that a plan creates without calling them drift.
+func stillDeleted(p recipe.Preview, known map[string]baseline.Deletion) (deleted []recipe.Drifted) {
 	for _, c := range p.Changes {
-		if !createsWithoutDrift(p, c) {
-			continue
-		}
-		if i := slices.IndexFunc(last.Objects, func(o arm.DriftedObject) bool {
-			return o.Change == arm.DriftDeleted && (o.ID == c.Address || strings.EqualFold(o.ID, c.ID.String()))
-		}); i >= 0 {
-			deleted = append(deleted, recipe.Drifted{ID: c.ID, Address: c.Address, Type: last.Objects[i].Kind, Deleted: true})
+		if was, ok := known[c.Address]; ok && c.Action == recipe.ActionCreate &&
+			!slices.ContainsFunc(p.Drift, func(d recipe.Drifted) bool { return d.Address == c.Address }) {
+			deleted = append(deleted, recipe.Drifted{ID: c.ID, Address: c.Address, Type: was.Type, Deleted: true})
 		}
 	}
 	return deleted
 }
 
-func createsWithoutDrift(p recipe.Preview, c recipe.Change) bool {
-	return c.Action == recipe.ActionCreate && !slices.ContainsFunc(p.Drift, func(d recipe.Drifted) bool { return d.Address == c.Address })
+// deletionsIn returns the deleted resources of a plan, as later checks need them.
+func (in *inspection) deletionsIn(p recipe.Preview) map[string]baseline.Deletion {
+	deleted := map[string]baseline.Deletion{}
+	for _, d := range p.Drift {
+		if d.Deleted {
+			deleted[d.Address] = baseline.Deletion{Type: d.Type, Object: in.deleted[d.Address].Object || in.owner.indexOfObject(d.ID) >= 0}
+		}
+	}
+	return deleted
 }
 
-const lacksOmitted = "resources that the module's state lacks after an unfinished repair: preview the recipe, and run it again"
-
-// mayLackOmitted reports whether a plan may create deleted objects that [stillDeleted] cannot know, because a report has omitted them.
-func mayLackOmitted(p recipe.Preview, last arm.DriftReport) bool {
-	unfinished := last.Omitted > 0 && last.Repair != nil && last.Repair.State != arm.RepairRepaired
-	return (unfinished || slices.Contains(last.Unchecked, lacksOmitted)) &&
-		slices.ContainsFunc(p.Changes, func(c recipe.Change) bool { return createsWithoutDrift(p, c) })
+// indexOfObject returns the index of a Kubernetes object in the owner's items, or -1.
+func (o *owner) indexOfObject(id core.ID) int {
+	return slices.IndexFunc(o.items, func(it item) bool { return it.isObject() && it.ID.Equal(id) })
 }
 
 // obstacleIn says why applying a plan would be more than a repair, or returns "".
@@ -95,7 +93,7 @@ func (in *inspection) moduleFinding(ctx context.Context, d recipe.Drifted) (f *f
 	object := arm.DriftedObject{ID: d.Address, Kind: d.Type, Name: strings.TrimPrefix(d.Address, d.Type+"."), Change: arm.DriftModified}
 	target, holdsData := policy.Target{Kind: object.Kind, Name: object.Name}, true
 	var live kubernetes.Live
-	if i := slices.IndexFunc(in.owner.items, func(it item) bool { return it.isObject() && it.ID.Equal(d.ID) }); i >= 0 {
+	if i := in.owner.indexOfObject(d.ID); i >= 0 {
 		it := in.owner.items[i]
 		object, target, holdsData = it.describe(arm.DriftModified), it.target(), kubernetes.HoldsData(it.kind, nil)
 		// The plan has read the object with the authority of the run. This only adds who has changed it.
@@ -106,7 +104,7 @@ func (in *inspection) moduleFinding(ctx context.Context, d recipe.Drifted) (f *f
 		if err != nil {
 			return nil, false, err
 		}
-	} else if it := formerItem(d.ID); it.isObject() && lists(in.owner.state.Report, it) { // An unfinished repair has dropped its entry.
+	} else if it := formerItem(d.ID); it.isObject() && in.deleted[d.Address].Object { // An unfinished repair has dropped its entry.
 		object, target, holdsData = it.describe(arm.DriftModified), it.target(), kubernetes.HoldsData(it.kind, nil)
 	}
 	if d.Deleted {

@@ -155,7 +155,7 @@ func (s *Service) repairFailed(ctx context.Context, o *owner) (arm.DriftReport, 
 func (in *inspection) conclude(ctx context.Context, operation string, failure error) baseline.State {
 	o := in.owner
 	next, now := o.state, in.o.Now().UTC()
-	next.Report, next.Recreate, next.Failed = in.report(o, now), false, failure != nil
+	next.Report, next.Deleted, next.Recreate, next.Failed = in.report(o, now), in.deleted, false, failure != nil
 	result := &arm.DriftRepair{State: arm.RepairRepaired, Operation: operation, Time: now}
 	if _, reason := in.repairable(o.state.Recreate); failure != nil || len(in.findings)+len(in.failures) > 0 {
 		if failure != nil {
@@ -178,7 +178,7 @@ func (in *inspection) restore(ctx context.Context, job *worker.Job, inventory *w
 		return in.restoreObjects(ctx, todo, inventory)
 	}
 	if *stored, failure = in.o.Resources.RepeatLastRun(ctx, job); failure == nil {
-		in.findings = nil
+		in.findings, in.deleted = nil, nil
 	}
 	return failure
 }

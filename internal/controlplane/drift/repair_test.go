@@ -70,7 +70,7 @@ func TestModuleIsRepairedOnlyIfItsPlanChangesNothingButWhatHasDrifted(t *testing
 	}
 }
 
-func TestOnlyReportedDeletionsAreDriftOnceTheStateLacksThem(t *testing.T) {
+func TestOnlyKnownDeletionsAreDriftOnceTheStateLacksThem(t *testing.T) {
 	id := core.KubernetesID("local", "shop", "apps", "Deployment", "web")
 	got := stillDeleted(recipe.Preview{
 		Drift: []recipe.Drifted{{Address: "bucket.in_state", Deleted: true}},
@@ -79,35 +79,16 @@ func TestOnlyReportedDeletionsAreDriftOnceTheStateLacksThem(t *testing.T) {
 			{Address: "bucket.back", Action: recipe.ActionNone}, {Address: "bucket.lost", Action: recipe.ActionCreate},
 			{Address: "kubernetes_deployment.web", ID: id, Action: recipe.ActionCreate},
 		},
-	}, arm.DriftReport{Objects: []arm.DriftedObject{
-		{ID: "bucket.in_state", Change: arm.DriftDeleted}, {ID: "bucket.back", Change: arm.DriftDeleted},
-		{ID: "bucket.lost", Kind: "bucket", Change: arm.DriftDeleted}, formerItem(id).describe(arm.DriftDeleted),
-	}})
+	}, map[string]baseline.Deletion{
+		"bucket.in_state": {Type: "bucket"}, "bucket.back": {Type: "bucket"}, "bucket.lost": {Type: "bucket"},
+		"kubernetes_deployment.web": {Type: "kubernetes_deployment", Object: true},
+	})
 	want := []recipe.Drifted{
 		{Address: "bucket.lost", Type: "bucket", Deleted: true},
-		{Address: "kubernetes_deployment.web", ID: id, Type: "Deployment", Deleted: true},
+		{Address: "kubernetes_deployment.web", ID: id, Type: "kubernetes_deployment", Deleted: true},
 	}
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, want %+v", got, want)
-	}
-}
-
-func TestOmittedDeletionsAreUncheckedOnceTheStateLacksThem(t *testing.T) {
-	failed := &arm.DriftRepair{State: arm.RepairIncomplete}
-	for name, c := range map[string]struct {
-		last   arm.DriftReport
-		action recipe.Action
-		want   bool
-	}{
-		"after a failed repair":   {arm.DriftReport{Omitted: 1, Repair: failed}, recipe.ActionCreate, true},
-		"in later checks":         {arm.DriftReport{Unchecked: []string{lacksOmitted}}, recipe.ActionCreate, true},
-		"once they are back":      {arm.DriftReport{Unchecked: []string{lacksOmitted}}, recipe.ActionNone, false},
-		"without a repair":        {arm.DriftReport{Omitted: 1}, recipe.ActionCreate, false},
-		"after a complete report": {arm.DriftReport{Repair: failed}, recipe.ActionCreate, false},
-	} {
-		if got := mayLackOmitted(recipe.Preview{Changes: []recipe.Change{{Address: "bucket.a", Action: c.action}}}, c.last); got != c.want {
-			t.Errorf("%s: got %v, want %v", name, got, c.want)
-		}
 	}
 }
 

@@ -24,6 +24,9 @@ type State struct {
 	Failed bool `json:"failed,omitempty"`
 	// Attempts are the recent repairs that nobody requested.
 	Attempts []Attempt `json:"attempts,omitempty"`
+	// Deleted has the deleted resources of a Terraform module by their addresses. A repair that fails or is interrupted may remove
+	// them from the module's state and from the inventory, and Report lists only the first.
+	Deleted map[string]Deletion `json:"deleted,omitempty"`
 	// ETag is the entity tag that the resource had before its reports and repairs changed it.
 	ETag string `json:"etag,omitempty"`
 }
@@ -32,6 +35,13 @@ type State struct {
 type Attempt struct {
 	Object string    `json:"object"`
 	Time   time.Time `json:"time"`
+}
+
+// Deletion describes a deleted resource of a Terraform module.
+type Deletion struct {
+	Type string `json:"type"`
+	// Object is true if the inventory knew the resource as a Kubernetes object.
+	Object bool `json:"object,omitempty"`
 }
 
 // StateOf returns the state of a stored resource or stack. An unreadable one counts as absent.
