@@ -11,6 +11,7 @@ import (
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
+	"os"
 	"path/filepath"
 	"strings"
 	"sync/atomic"
@@ -111,6 +112,15 @@ resource "kubernetes_config_map_v1" "more" {
 	refuse.Store(true)
 	repair(arm.RepairIncomplete) // The run removes the objects from the state.
 	refuse.Store(false)
+	source := strings.TrimPrefix(module, "file://")
+	moved := os.Rename(source, source+".moved")
+	got := p.must(200, "POST", arm.DriftCheckPath+"?id="+id, "").raw
+	if err := errors.Join(moved, os.Rename(source+".moved", source)); err != nil {
+		t.Fatal(err)
+	}
+	if !strings.Contains(got, `"unchecked"`) || !strings.Contains(got, fmt.Sprintf("(and %d more)", objects-1)) {
+		t.Errorf("got the report %s without the module's source, want a failed check that counts all deletions", got)
+	}
 	repair(arm.RepairRepaired)
 	if back, err := configMaps.List(t.Context(), ofModule); err != nil || len(back.Items) != objects {
 		t.Fatalf("got %d objects and %v, want %d", len(back.Items), err, objects)

@@ -42,6 +42,8 @@ type inspection struct {
 
 	mu       sync.Mutex
 	findings []finding
+	// omitted counts the objects that the last report left out, if none can be compared now.
+	omitted int
 	// failures say what could not be compared this time, and skipped what never can.
 	failures, skipped []string
 	// module is true if the findings come from the plan of a Terraform module, and restored if that plan changes no resource.
@@ -72,6 +74,7 @@ func (s *Service) inspect(ctx context.Context, o *owner, only map[string]bool) *
 		for _, object := range last.Objects {
 			in.findings = append(in.findings, unconfirmed(object))
 		}
+		in.omitted = last.Omitted
 	}
 	slices.Sort(in.failures)
 	slices.Sort(in.skipped)

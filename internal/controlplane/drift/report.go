@@ -60,9 +60,9 @@ func firstOf(notes []string) []string {
 
 // report returns the report to store for the findings.
 func (in *inspection) report(o *owner, now time.Time) arm.DriftReport {
-	last := o.state.Report
-	r := arm.DriftReport{Unchecked: firstOf(in.failures), Repair: last.Repair, Omitted: max(len(in.findings)-maxObjects, 0)}
-	for _, f := range in.findings[:len(in.findings)-r.Omitted] {
+	last, listed := o.state.Report, min(len(in.findings), maxObjects)
+	r := arm.DriftReport{Unchecked: firstOf(in.failures), Repair: last.Repair, Omitted: len(in.findings) - listed + in.omitted}
+	for _, f := range in.findings[:listed] {
 		r.Objects = append(r.Objects, f.DriftedObject)
 	}
 	if len(r.Objects) > 0 {
