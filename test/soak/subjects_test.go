@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/opencontainers/go-digest"
@@ -162,7 +163,18 @@ func (s *subject) applyPlan(ctx context.Context, want state) (string, error) {
 	if _, certain := s.certain(); !certain && core.IsCode(err, core.CodePlanStale) {
 		return "", core.Errorf(core.CodeConflict, "an unacknowledged change went on after the plan was made: %v", err)
 	}
+	if staleForLackOfTime(err) {
+		return "", core.Errorf(core.CodeConflict, "a new plan is needed: %v", err)
+	}
 	return plan.Operation, err
+}
+
+// staleForLackOfTime reports whether a plan was refused because one of its two previews ran out of time, as it may on a frozen replica.
+func staleForLackOfTime(err error) bool {
+	var e *core.Error
+	return errors.As(err, &e) && e.Code == core.CodePlanStale && slices.ContainsFunc(append(e.Details, *e), func(cause core.Error) bool {
+		return strings.Contains(cause.Message, "a what-if previews recipes for at most")
+	})
 }
 
 func (s *subject) deleteStack(ctx context.Context) (string, error) {

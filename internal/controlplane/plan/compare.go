@@ -193,6 +193,9 @@ func (r row) compareObjects(then, now arm.ResourceForecast) (found []difference)
 			found = append(found, r.objectDiffers(a, b))
 		}
 	}
+	if len(found) > 0 && isIncomplete(then) && !isIncomplete(now) {
+		return []difference{differs(r.ID, "the changes of %s are known now, but were unknown when the plan was made (%s)", nameOf(r.ID), then.Reason)}
+	}
 	return found
 }
 

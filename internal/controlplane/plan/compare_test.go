@@ -55,3 +55,19 @@ func TestOnlyADeletedResourceLosesObjectsThatItsPlanCouldNotList(t *testing.T) {
 		}
 	}
 }
+
+func TestStalePlanNamesTheForecastThatIsMissing(t *testing.T) {
+	unknown := arm.ResourceForecast{Effect: arm.EffectUnknown, Reason: "no time"}
+	known := arm.ResourceForecast{Objects: []arm.ObjectForecast{{Address: "a", Action: "Create"}, {Address: "b", Action: "Update"}}}
+	for want, found := range map[string][]difference{
+		"can no longer be predicted (no time)":          row{}.compareObjects(known, unknown),
+		"were unknown when the plan was made (no time)": row{}.compareObjects(unknown, known),
+	} {
+		if len(found) != 1 || !strings.Contains(found[0].text, want) {
+			t.Errorf("got %v, want one difference with %q", found, want)
+		}
+	}
+	if found := (row{}).compareObjects(unknown, arm.ResourceForecast{Effect: arm.EffectNone}); len(found) > 0 {
+		t.Errorf("got %v for a recipe that turns out to change nothing, want no difference", found)
+	}
+}
