@@ -194,7 +194,8 @@ func (r row) compareObjects(then, now arm.ResourceForecast) (found []difference)
 		}
 	}
 	if len(found) > 0 && isIncomplete(then) && !isIncomplete(now) {
-		return []difference{differs(r.ID, "the changes of %s are known now, but were unknown when the plan was made (%s)", nameOf(r.ID), then.Reason)}
+		return []difference{differs(r.ID, "the changes of %s are known now, but were unknown when the plan was made (%s)",
+			nameOf(r.ID), then.Reason)}
 	}
 	return found
 }
