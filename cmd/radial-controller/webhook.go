@@ -54,6 +54,10 @@ func (c config) runManager(ctx context.Context, mgr manager.Manager, log *slog.L
 	if err := mgr.Start(managerCtx); err != nil {
 		return err // A replica that has lost the leader election must exit immediately.
 	}
-	time.AfterFunc(webhookDrain, stopWebhook)
+	if address, ok := l.Addr().(*net.TCPAddr); ok && address.IP.IsLoopback() {
+		stopWebhook() // No Service routes to a loopback address.
+	} else {
+		time.AfterFunc(webhookDrain, stopWebhook)
+	}
 	return <-served
 }

@@ -133,8 +133,10 @@ type supervisor struct {
 	report   func(Event)
 	note     func(string)
 	admin    *rest.Config
-	// installation is the step that creates the ServiceAccounts.
-	installation *step
+	// installation is the step that creates the ServiceAccounts, and controller the one that starts the controller.
+	installation, controller *step
+	// webhook is the address at which the controller holds rollouts. It is empty if an admission policy does that.
+	webhook string
 }
 
 func (s *supervisor) url() string { return "http://" + s.address() }
@@ -147,11 +149,11 @@ func (s *supervisor) start(ctx, backgroundCtx context.Context) error {
 	s.installation = newStep("installation", s.install, cluster)
 	server := newStep("control plane", s.startServer, cluster)
 	defaults := newStep("defaults", s.ensureDefaults, server)
-	controller := newStep("controller", s.startController, s.installation, defaults)
+	s.controller = newStep("controller", s.startController, s.installation, defaults)
 	admission := newStep("admission", s.awaitUse, s.installation)
-	steps := []*step{cluster, s.installation, server, defaults, controller, admission}
+	steps := []*step{cluster, s.installation, server, defaults, s.controller, admission}
 	if s.Example {
-		steps = append(steps, newStep("example", s.applyExample, controller, admission))
+		steps = append(steps, newStep("example", s.applyExample, s.controller, admission))
 	}
 	return runSteps(ctx, backgroundCtx, steps, s.report)
 }
@@ -208,9 +210,17 @@ func (s *supervisor) startCluster(ctx, _ context.Context) (string, error) {
 
 // install applies the CRDs, policies and RBAC rules.
 func (s *supervisor) install(ctx, _ context.Context) (string, error) {
-	applied, err := setup.Install(ctx, s.admin, installation.DeveloperFiles)
+	port, err := process.FreePort()
 	if err != nil {
 		return "", err
+	}
+	webhook := net.JoinHostPort("127.0.0.1", strconv.Itoa(port))
+	applied, err := setup.InstallDeveloperMode(ctx, s.admin, "https://"+webhook)
+	if err != nil {
+		return "", err
+	}
+	if setup.UsesWebhook(applied) {
+		s.webhook = webhook
 	}
 	changed := 0
 	for _, a := range applied {
@@ -304,6 +314,9 @@ func (s *supervisor) startController(ctx, backgroundCtx context.Context) (string
 			"--metrics-listen", "127.0.0.1:0",
 		},
 	}
+	if s.webhook != "" {
+		spec.Args = append(spec.Args, "--webhook-listen", s.webhook)
+	}
 	if err := s.startProgram(ctx, spec, serverTimeout); err != nil {
 		return "", err
 	}
@@ -312,5 +325,10 @@ func (s *supervisor) startController(ctx, backgroundCtx context.Context) (string
 
 // awaitUse waits until the CRDs and policies have taken effect, which takes two seconds if they are new.
 func (s *supervisor) awaitUse(ctx, _ context.Context) (string, error) {
+	if s.webhook != "" {
+		if err := s.controller.wait(ctx); err != nil {
+			return "", err
+		}
+	}
 	return "Recipes are accepted and the rollout policy is active", setup.WaitUntilUsable(ctx, s.admin)
 }

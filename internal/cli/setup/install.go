@@ -58,6 +58,18 @@ func Install(ctx context.Context, cfg *rest.Config, root fs.FS) ([]Applied, erro
 	})
 }
 
+// InstallDeveloperMode is [Install] for the manifests of developer mode. If the cluster needs the webhook, the API server
+// calls it at webhookURL.
+func InstallDeveloperMode(ctx context.Context, cfg *rest.Config, webhookURL string) ([]Applied, error) {
+	return install(ctx, kube.NewClients(cfg), installation.DeveloperFiles,
+		func(ctx context.Context, in installer, o *unstructured.Unstructured) (Applied, error) {
+			if o.GetKind() == webhookKind {
+				setWebhookURL(o, webhookURL)
+			}
+			return in.apply(ctx, o)
+		})
+}
+
 type applyFunc func(context.Context, installer, *unstructured.Unstructured) (Applied, error)
 
 func install(ctx context.Context, clients *kube.Clients, root fs.FS, apply applyFunc) ([]Applied, error) {
@@ -228,10 +240,22 @@ func awaitRecipesAccepted(ctx context.Context, dyn dynamic.Interface, namespace 
 }
 
 // awaitRolloutsHeld waits until the API server holds rollouts. A new policy does not take effect immediately,
-// and a workload applied before then would start without its environment variables.
+// and a workload applied before then would start without its environment variables. A new webhook fails its calls
+// until the API server has seen its certificate.
 func awaitRolloutsHeld(ctx context.Context, dyn dynamic.Interface, namespace string) error {
-	return pollUntil(ctx, func() (bool, error) { return HoldsRollouts(ctx, dyn, namespace) },
-		"hold rollouts", "the policy was applied: is MutatingAdmissionPolicy disabled?")
+	var failedCall error
+	err := pollUntil(ctx, func() (bool, error) {
+		held, err := HoldsRollouts(ctx, dyn, namespace)
+		if apierrors.IsInternalError(err) {
+			failedCall = err
+			return false, nil
+		}
+		return held, err
+	}, "hold rollouts", "the policy was applied: is MutatingAdmissionPolicy disabled?")
+	if err != nil && failedCall != nil {
+		return fmt.Errorf("the API server cannot hold rollouts: %w", failedCall)
+	}
+	return err
 }
 
 // HoldsRollouts reports whether the API server pauses a new Deployment that has a connection. It sends a dry run.

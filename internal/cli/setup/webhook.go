@@ -29,6 +29,9 @@ func isPolicy(o *unstructured.Unstructured) bool { return strings.HasPrefix(o.Ge
 
 // substituteWebhook replaces the mutating admission policies with the webhook if the API server does not serve them.
 func (in installer) substituteWebhook(objects []*unstructured.Unstructured) ([]*unstructured.Unstructured, error) {
+	if !slices.ContainsFunc(objects, isPolicy) {
+		return objects, nil
+	}
 	_, err := in.mapper.RESTMapping(registrationv1.SchemeGroupVersion.WithKind(policyKind).GroupKind(), "v1")
 	if !meta.IsNoMatchError(err) {
 		return objects, err
