@@ -1,6 +1,8 @@
 // Command devcluster is a real Kubernetes control plane in one binary, for tests, demos and development.
 // `devcluster up` supervises etcd, kube-apiserver, kube-controller-manager, kube-scheduler and a fake node.
 // Each component runs as a subcommand of this binary, and the code of the upstream ones is unmodified.
+//
+// With the build tag prebuilt, Kubernetes is not compiled in, and the program runs the binaries beside it instead.
 package main
 
 import (
@@ -18,7 +20,7 @@ import (
 
 	"github.com/spf13/pflag"
 	etcdversion "go.etcd.io/etcd/api/v3/version"
-	"k8s.io/component-base/version"
+	"go.etcd.io/etcd/server/v3/etcdmain"
 
 	"github.com/radial-project/radial/devcluster/internal/cluster"
 	"github.com/radial-project/radial/devcluster/internal/state"
@@ -124,7 +126,7 @@ func up(args []string) error {
 		"extra space-separated flags for kube-controller-manager; may be repeated")
 	fs.Func("kubernetes-dir", "`directory` with the kube-apiserver, kube-controller-manager and kube-scheduler of another release",
 		func(dir string) (err error) {
-			opts.KubernetesDir, err = filepath.Abs(dir)
+			opts.Kubernetes.Dir, err = filepath.Abs(dir)
 			return err
 		})
 	fs.StringVar(&opts.ReadyFile, "ready-file", "",
@@ -139,14 +141,12 @@ nodes are Ready and untainted. Components that exit are restarted.`); err != nil
 		return err
 	}
 	opts.APIServerArgs, opts.ControllerArgs = splitAll(apiserverArgs), splitAll(controllerArgs)
+	if err := findPrograms(&opts); err != nil {
+		return err
+	}
 	if err := opts.Validate(); err != nil {
 		return &usageError{err}
 	}
-	self, err := os.Executable()
-	if err != nil {
-		return err
-	}
-	opts.Executable, opts.RealNodePrograms = self, filepath.Join(filepath.Dir(self), "realnode")
 	signal.Ignore(syscall.SIGPIPE) // Keep running if the caller closes stdout after the KUBECONFIG line.
 	ctx, cancel := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM, syscall.SIGQUIT)
 	defer cancel()
@@ -154,6 +154,23 @@ nodes are Ready and untainted. Components that exit are restarted.`); err != nil
 	defer cancelKill()
 	opts.Kill = kill.Done()
 	return cluster.Up(ctx, opts)
+}
+
+// findPrograms sets the programs that the cluster runs, unless a flag has chosen them.
+func findPrograms(opts *cluster.Options) (err error) {
+	if opts.Executable, err = os.Executable(); err != nil {
+		return err
+	}
+	opts.RealNodePrograms = filepath.Join(filepath.Dir(opts.Executable), "realnode")
+	if opts.Kubernetes.Dir == "" {
+		opts.Kubernetes, err = kubernetesRelease()
+	}
+	return err
+}
+
+func etcd(args []string) int {
+	etcdmain.Main(args) // Main exits the process on failure.
+	return exitOK
 }
 
 func stop(args []string) error {
@@ -215,7 +232,11 @@ func printVersion(args []string) error {
 	if _, err := parse(pflag.NewFlagSet("version", pflag.ContinueOnError), args, "Prints the versions of Kubernetes and etcd."); err != nil {
 		return err
 	}
-	fmt.Printf("kubernetes %s\netcd v%s\n", version.Get().GitVersion, etcdversion.Version)
+	kubernetes, err := kubernetesRelease()
+	if err != nil {
+		return err
+	}
+	fmt.Printf("kubernetes %s\netcd v%s\n", kubernetes.Version, etcdversion.Version)
 	return nil
 }
 

@@ -1,3 +1,5 @@
+//go:build !prebuilt
+
 package main
 
 import (
@@ -7,11 +9,11 @@ import (
 	_ "time/tzdata" // CronJobs name time zones, and the machine may have none
 
 	"github.com/spf13/cobra"
-	"go.etcd.io/etcd/server/v3/etcdmain"
 	"k8s.io/component-base/cli"
 	_ "k8s.io/component-base/logs/json/register"          // --logging-format=json
 	_ "k8s.io/component-base/metrics/prometheus/clientgo" // as the upstream mains do
 	_ "k8s.io/component-base/metrics/prometheus/version"
+	"k8s.io/component-base/version"
 	kubectl "k8s.io/kubectl/pkg/cmd"
 	apiserver "k8s.io/kubernetes/cmd/kube-apiserver/app"
 	controllermanager "k8s.io/kubernetes/cmd/kube-controller-manager/app"
@@ -24,14 +26,16 @@ import (
 // upstream maps a program's name to its main. Each takes its arguments from os.Args, as it does
 // upstream, with the program's own name first.
 var upstream = map[string]func(args []string) int{
-	"etcd": func(args []string) int {
-		etcdmain.Main(args) // Main exits the process on failure.
-		return 0
-	},
+	"etcd":                    etcd,
 	"kube-apiserver":          component(apiServerCommand),
 	"kube-controller-manager": component(controllermanager.NewControllerManagerCommand),
 	"kube-scheduler":          component(func() *cobra.Command { return scheduler.NewSchedulerCommand() }),
 	"kubectl":                 component(kubectl.NewDefaultKubectlCommand),
+}
+
+// kubernetesRelease returns the version of the Kubernetes that is compiled into this program.
+func kubernetesRelease() (cluster.Release, error) {
+	return cluster.Release{Version: version.Get().GitVersion}, nil
 }
 
 // startupPeriod is how long the API server keeps the GOGC that it was started with, if it is asked to reset that.

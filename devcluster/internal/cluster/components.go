@@ -53,8 +53,8 @@ func (c components) spec(name string, args ...string) process.Spec {
 		Name: name, Path: c.opts.Executable, Args: append([]string{name}, args...),
 		Dir: c.dir.Path(), Inherit: c.dir.LockFile(),
 	}
-	if c.opts.KubernetesDir != "" && strings.HasPrefix(name, "kube-") {
-		s.Path, s.Args = filepath.Join(c.opts.KubernetesDir, name), args
+	if c.opts.Kubernetes.Dir != "" && strings.HasPrefix(name, "kube-") {
+		s.Path, s.Args = filepath.Join(c.opts.Kubernetes.Dir, name), args
 	}
 	return s
 }
@@ -107,7 +107,7 @@ func (c components) apiServer(resumed bool) process.Spec {
 	if s.Env = os.Environ(); resumed {
 		s.Env = append(s.Env, ResumedVariable+"=1")
 	}
-	if c.opts.KubernetesDir == "" && os.Getenv("GOGC") == "" {
+	if c.opts.Kubernetes.Dir == "" && os.Getenv("GOGC") == "" {
 		s.Env = append(s.Env, "GOGC=400", StartupGCVariable+"=1") // Collections take a quarter of the CPU time of its start.
 	}
 	return s

@@ -30,7 +30,7 @@ type Options struct {
 	ControllerArgs    []string // appended to the controller manager's command line
 	ReadyFile         string   // written when the cluster is ready, removed when it stops
 	Executable        string   // path of this binary, which also runs each component
-	KubernetesDir     string   // absolute path of a directory with another release's kube-* programs
+	Kubernetes        Release  // the API server, the controller manager and the scheduler
 	RealNodePrograms  string   // directory with the binaries for NodeReal
 	RegistryMirrors   []string // REGISTRY=URL, for NodeReal
 	Out               io.Writer
@@ -58,8 +58,9 @@ func (o *Options) Validate() error {
 		return errors.New("--node real needs Linux: use the fake node on this system")
 	case o.Node == NodeReal && (o.NoScheduler || o.NoController):
 		return errors.New("--node real needs the scheduler and the controller manager")
-	case o.Node == NodeReal && o.KubernetesDir != "":
-		return errors.New("--node real cannot be used with --kubernetes-dir: the kubelet must not be newer than the API server")
+	case o.Node == NodeReal && o.Kubernetes.Dir != "":
+		return errors.New("--node real cannot be used with --kubernetes-dir or a prebuilt Kubernetes: " +
+			"the kubelet must not be newer than the API server; use the programs of make build realnode")
 	case o.Node != NodeReal && len(o.RegistryMirrors) > 0:
 		return errors.New("--registry-mirror needs --node real: the fake node pulls no images")
 	}

@@ -11,7 +11,6 @@ import (
 
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/tools/clientcmd"
-	"k8s.io/component-base/version"
 
 	"github.com/radial-project/radial/devcluster/internal/fakenode"
 	"github.com/radial-project/radial/devcluster/internal/realnode"
@@ -30,6 +29,9 @@ func Up(ctx context.Context, opts Options) error {
 		return err
 	}
 	defer dir.Close()
+	if err := recordRelease(dir, opts.Kubernetes); err != nil {
+		return err
+	}
 	port, err := dir.Port(opts.Port)
 	if err != nil {
 		return err
@@ -143,10 +145,10 @@ func (r *runner) start(ctx context.Context) error {
 
 // startAPIServer starts etcd and the API server together, and waits until both are ready.
 func (r *runner) startAPIServer(ctx context.Context) error {
-	// The default roles depend on the release and its feature gates. The version of another release is unknown.
-	defaults := fmt.Sprintf("%s %q %q\n", version.Get().GitVersion, r.opts.KubernetesDir, r.opts.APIServerArgs)
+	// The default roles depend on the release and its feature gates. Only the compiled API server can skip them.
+	defaults := fmt.Sprintf("%s %q %q\n", r.opts.Kubernetes.Version, r.opts.Kubernetes.Dir, r.opts.APIServerArgs)
 	stored, _ := os.ReadFile(r.dir.Defaults()) // Without the file, the start only takes longer.
-	resumed := string(stored) == defaults && r.opts.KubernetesDir == ""
+	resumed := string(stored) == defaults && r.opts.Kubernetes.Dir == ""
 	etcd, err := r.sup.Start(r.components.etcd())
 	if err != nil {
 		return err

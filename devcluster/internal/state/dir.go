@@ -20,7 +20,7 @@ import (
 //	admin.kubeconfig   for users and tests (system:masters)
 //	identities/        one kubeconfig per component
 //	pki/               CAs, serving certificate, service account keys
-//	etcd/              data, and the file of [Dir.Defaults]
+//	etcd/              data, and the files of [Dir.Defaults] and [Dir.Release]
 //	logs/              one file per component, and NAME.log.old from the previous run
 type Dir struct {
 	path string
@@ -77,9 +77,15 @@ func (d *Dir) Logs() string { return filepath.Join(d.path, "logs") }
 // AdminKubeconfig returns the path of the administrator's kubeconfig.
 func (d *Dir) AdminKubeconfig() string { return filepath.Join(d.path, "admin.kubeconfig") }
 
+// Data returns the directory of etcd's data.
+func (d *Dir) Data() string { return filepath.Join(d.path, "etcd") }
+
+// Release returns the path of the file that names the Kubernetes release which last ran on the data.
+func (d *Dir) Release() string { return filepath.Join(d.Data(), "release") }
+
 // Defaults returns the path of the file that names the API server whose default objects are stored. It is beside the
 // data, so that it is deleted with them.
-func (d *Dir) Defaults() string { return filepath.Join(d.path, "etcd", "defaults") }
+func (d *Dir) Defaults() string { return filepath.Join(d.Data(), "defaults") }
 
 func (d *Dir) lockPath() string { return filepath.Join(d.path, "lock") }
 func (d *Dir) portPath() string { return filepath.Join(d.path, "port") }
