@@ -107,6 +107,8 @@ func (q *inquiry) examineRecipe(ctx context.Context, p path, l link) *link {
 	switch {
 	case failing && resource.failing() && resource.Reason != ReasonNotFound:
 		return l.because(ready.Reason, "its resource is not ready", resource)
+	case reason == radapp.ReasonProvisioningFailed && refusedAsInvalid(r):
+		return l.fails(reason, ready.Message, "correct the Recipe; radial resource-type show TYPE lists its valid parameters")
 	case failing:
 		return conditionProblem(l, *ready, r.Spec.Environment)
 	case resource.failing():
@@ -116,6 +118,12 @@ func (q *inquiry) examineRecipe(ctx context.Context, p path, l link) *link {
 		return l.because("DependencyNotReady", "the workload that serves it is not ready", server)
 	}
 	return l.isReady(ready.Message)
+}
+
+// refusedAsInvalid reports whether the server has rejected the content of a Recipe's request, which starts no operation.
+func refusedAsInvalid(r *radapp.Recipe) bool {
+	p := r.Status.Pairing
+	return p != nil && p.Failure != nil && core.Code(p.Failure.Code) == core.CodeInvalidContent
 }
 
 // provisioningReasons are the reasons of a Ready condition that the state of the paired resource explains.

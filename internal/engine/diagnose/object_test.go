@@ -1,0 +1,20 @@
+package diagnose
+
+import (
+	"testing"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/testenv/workloadtest"
+)
+
+// A request that the server refuses as invalid starts no operation, so the next step must not send the user to one.
+func TestRefusedRecipeIsToBeCorrected(t *testing.T) {
+	steps := map[core.Code]string{core.CodeInvalidContent: "correct the Recipe", core.CodeUnavailable: "radial operation logs"}
+	for code, next := range steps {
+		objects := workloadtest.Objects(t, `{apiVersion: radapp.io/v1, kind: Recipe, metadata: {name: db},
+			spec: {type: Radius.Data/redisCaches}, status: {pairing: {failure: {code: `+string(code)+`}},
+			conditions: [{type: Ready, status: 'False', reason: ProvisioningFailed, message: the size is wrong}]}}`)
+		wantRoot(t, sourcesOf(objects, plane{}), objectID("radapp.io", "Recipe", "db"),
+			workloadtest.Root{Reason: "ProvisioningFailed", Object: "Recipe shop/db", Says: "the size is wrong", Next: next})
+	}
+}
