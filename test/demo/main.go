@@ -1,8 +1,8 @@
-// Command demo starts Radial in developer mode and adopts a Helm chart (examples/demo) step by step with Helm.
-// It prints each command and each check, and exits with an error if a check fails.
+// Command demo starts Radial in developer mode and tells the story of a Helm chart (examples/demo) that adopts it.
+// It checks each step, and exits with an error if a check fails.
 //
-//	make demo            run the demo and clean up; in a terminal, open the dashboard and wait for Enter first
-//	make demo KEEP=1     leave Radial running and suggest commands to try
+//	make demo            run the demo and clean up; in a terminal, open the dashboard and pause for it
+//	make demo KEEP=1     install the chart again at the end, and leave Radial running
 //	make demo NODE=real  run real pods from locally built programs (needs root; see docs/development/cluster.md)
 package main
 
@@ -23,85 +23,109 @@ import (
 	"github.com/radial-project/radial/test/e2e/walkthrough"
 )
 
-const namespace = "demo"
+const namespace = "shop"
+
+// pauses are the questions before some steps, by their numbers, which leave a person time to look at the dashboard.
+var pauses = map[int]string{
+	4: "The dashboard shows the same cause. Press Enter to correct the mistake.",
+	6: "The dashboard draws the same graph. Press Enter to uninstall.",
+}
+
+// demo is one run of the demo.
+type demo struct {
+	// bin has the programs, and dir is the state directory.
+	root, bin, dir string
+	node           string
+	keep, attended bool
+}
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
-	if err := run(ctx); err != nil {
-		fmt.Fprintf(os.Stderr, "\nDemo failed: %v\n", err)
+	d, err := newDemo()
+	if err == nil {
+		err = d.run(ctx)
+	}
+	if err != nil && ctx.Err() != nil {
+		fmt.Fprintln(os.Stderr, "\nThe demo was interrupted.")
+		os.Exit(1)
+	}
+	if err != nil {
+		fmt.Fprintf(os.Stderr, "\nThe demo failed: %v\n", err)
 		os.Exit(1)
 	}
 }
 
-func run(ctx context.Context) (err error) {
-	root, err := os.Getwd()
-	if err != nil {
+func newDemo() (d demo, err error) {
+	if d.root, err = os.Getwd(); err != nil {
+		return d, err
+	}
+	if _, err := os.Stat(d.charts()); err != nil {
+		return d, fmt.Errorf("run the demo from the root of the repository: %w", err)
+	}
+	d.bin = cmp.Or(os.Getenv("RADIAL_BIN"), filepath.Join(d.root, "bin", "demo"))
+	d.keep = os.Getenv("KEEP") != "" && os.Getenv("KEEP") != "0"
+	d.node = cmp.Or(os.Getenv("NODE"), "fake")
+	d.attended = term.IsTerminal(int(os.Stdin.Fd())) && term.IsTerminal(int(os.Stdout.Fd()))
+	d.dir, err = stateDir(d.root, d.keep)
+	return d, err
+}
+
+func (d demo) charts() string { return filepath.Join(d.root, "examples", "demo") }
+
+func (d demo) run(ctx context.Context) error {
+	err := d.tell(ctx)
+	if err != nil || !d.keep {
+		err = d.cleanUp(ctx, err)
+	}
+	if err == nil {
+		d.printNextSteps()
+	}
+	return err
+}
+
+// tell starts Radial and runs the story.
+func (d demo) tell(ctx context.Context) error {
+	fmt.Println("\nStarting Radial and a Kubernetes cluster on this machine. Your kubeconfig is not used.")
+	if d.node == "fake" {
+		fmt.Println("Its pods become Ready on a simulated node, but run no containers. Everything else is real.")
+	}
+	if _, err := d.radial(ctx, "dev", "start", "--detach", "--node", d.node); err != nil {
 		return err
 	}
-	bin := cmp.Or(os.Getenv("RADIAL_BIN"), filepath.Join(root, "bin"))
-	charts := filepath.Join(root, "examples", "demo")
-	if _, err := os.Stat(charts); err != nil {
-		return fmt.Errorf("run the demo from the root of the repository: %w", err)
-	}
-	keep := os.Getenv("KEEP") != "" && os.Getenv("KEEP") != "0"
-	node := cmp.Or(os.Getenv("NODE"), "fake")
-	dir, err := stateDir(root, keep)
-	if err != nil {
-		return err
-	}
-	start, out := time.Now(), printer{}
-	if err := startRadial(ctx, bin, dir, node); err != nil {
-		return err
-	}
-	defer func() {
-		if !keep || err != nil {
-			err = cleanUp(ctx, bin, dir, err)
-		}
-	}()
-	attended := term.IsTerminal(int(os.Stdin.Fd())) && term.IsTerminal(int(os.Stdout.Fd()))
-	if attended {
-		out.line("\nThe dashboard shows each step as it happens.")
-		if err := radial(ctx, bin, dir, "dashboard"); err != nil {
+	if d.attended {
+		out, err := d.radial(ctx, "dashboard")
+		if err != nil {
 			return err
 		}
+		fmt.Print(out)
 	}
-	w := &walkthrough.Walk{Bin: bin, Dir: dir, Charts: charts, Namespace: namespace, Reporter: out, Keep: keep || attended}
-	if node == "real" {
-		out.line("\nThe real node does not pull images, so the demo builds two static programs: the website and a Redis stub.")
-		if err := loadImages(ctx, bin, dir); err != nil {
+	w := &walkthrough.Walk{Bin: d.bin, Dir: d.dir, Charts: d.charts(), Namespace: namespace, Reporter: printer{}}
+	if d.node == "real" {
+		fmt.Println("The real node does not pull images, so the demo builds two static programs: the web site and a Redis stub.")
+		if err := d.loadImages(ctx); err != nil {
 			return err
 		}
 		w.Image, w.RealPods = siteImage, true
 	}
-	err = w.Run(ctx, func(number int, s walkthrough.Step) {
-		out.title(fmt.Sprintf("%d. %s", number, s.Title))
-		out.line(s.Why)
+	err := w.Run(ctx, walkthrough.Story(), func(number int, s walkthrough.Step) {
+		if question := pauses[number]; question != "" && d.attended {
+			awaitEnter(ctx, question)
+		}
+		printTitle(fmt.Sprintf("%d. %s", number, s.Title))
+		if s.Why != "" {
+			fmt.Println(indent("   ", s.Why))
+		}
 	})
-	if err != nil {
+	if err != nil || !d.keep {
 		return err
 	}
-	fmt.Printf("\nDemo complete: all checks passed in %.0f s.\n", time.Since(start).Seconds())
-	if keep {
-		printNextSteps(bin, dir)
-	} else if attended {
-		awaitEnter(ctx)
-	}
-	return nil
+	w.Reporter = walkthrough.Log(func(...any) {})
+	return w.Install(ctx)
 }
 
-func startRadial(ctx context.Context, bin, dir, node string) error {
-	out := printer{}
-	out.title("Start Radial and a local Kubernetes cluster")
-	if node == "fake" {
-		out.line("Pods run on a simulated node: they are scheduled and become Ready, but run no containers. Everything else is real.")
-	}
-	return radial(ctx, bin, dir, "dev", "start", "--detach", "--node", node)
-}
-
-// awaitEnter leaves time to explore the dashboard.
-func awaitEnter(ctx context.Context) {
-	fmt.Print("The dashboard stays at the address above. Press Enter to stop Radial. ")
+func awaitEnter(ctx context.Context, question string) {
+	fmt.Printf("\n%s ", question)
 	ctx, pressed := context.WithCancel(ctx)
 	go func() {
 		_, _ = fmt.Scanln()
@@ -110,19 +134,16 @@ func awaitEnter(ctx context.Context) {
 	<-ctx.Done()
 }
 
-// cleanUp stops Radial, even after an interruption, and removes its state unless something failed.
-func cleanUp(ctx context.Context, bin, dir string, failure error) error {
+// cleanUp stops Radial, also after a failure or an interruption. It removes the state unless a failure needs its logs.
+func (d demo) cleanUp(ctx context.Context, failure error) error {
+	interrupted := ctx.Err() != nil
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Minute)
 	defer cancel()
-	if err := cmp.Or(failure, radial(ctx, bin, dir, "dev", "stop")); err != nil {
-		fmt.Fprintf(os.Stderr, "\nState and logs are in %s.\n", dir)
-		return err
+	if _, err := d.radial(ctx, "dev", "stop"); err != nil || failure != nil && !interrupted {
+		fmt.Fprintf(os.Stderr, "\nThe state and the logs are in %s.\n", d.dir)
+		return cmp.Or(failure, err)
 	}
-	if err := os.RemoveAll(dir); err != nil {
-		return err
-	}
-	fmt.Println("Removed the demo's temporary state. To leave Radial running and explore it, run: make demo KEEP=1")
-	return nil
+	return cmp.Or(failure, os.RemoveAll(d.dir))
 }
 
 // stateDir returns the demo's state directory: an emptied .radial/demo if keep is set, otherwise a temporary
@@ -141,51 +162,35 @@ func stateDir(root string, keep bool) (string, error) {
 	return dir, nil
 }
 
-// radial runs the radial CLI and streams its output.
-func radial(ctx context.Context, bin, dir string, args ...string) error {
-	fmt.Printf("\n  $ radial %s\n", strings.Join(args, " "))
-	cmd := exec.CommandContext(ctx, filepath.Join(bin, "radial"), append(args, "--dir", dir)...)
+// radial runs the command line and returns its output.
+func (d demo) radial(ctx context.Context, args ...string) (string, error) {
+	cmd := exec.CommandContext(ctx, filepath.Join(d.bin, "radial"), append(args, "--dir", d.dir)...)
+	cmd.Env = append(os.Environ(), "RADIAL_SERVER=", "RADIAL_CONTEXT=")
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
 	cmd.WaitDelay = time.Minute
-	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
-	if err := cmd.Run(); err != nil {
-		return fmt.Errorf("radial %s: %w", strings.Join(args, " "), err)
+	out, err := cmd.CombinedOutput()
+	if err != nil {
+		return "", fmt.Errorf("radial %s: %w\n%s", strings.Join(args, " "), err, out)
 	}
-	return nil
+	return string(out), nil
 }
 
-// printer writes the walkthrough's progress to standard output.
-type printer struct{}
-
-func (printer) title(s string) { fmt.Printf("\n%s\n%s\n", s, strings.Repeat("-", len([]rune(s)))) }
-
-func (printer) line(s string) { fmt.Println(s) }
-
-// Do implements walkthrough.Reporter.
-func (printer) Do(command string) { fmt.Printf("\n  $ %s\n", command) }
-
-// Output implements walkthrough.Reporter.
-func (printer) Output(text string) {
-	fmt.Println("    " + strings.ReplaceAll(strings.TrimRight(text, "\n"), "\n", "\n    "))
-}
-
-// Verified implements walkthrough.Reporter.
-func (printer) Verified(fact string) { fmt.Printf("  ✓ %s\n", fact) }
-
-func printNextSteps(bin, dir string) {
-	fmt.Printf(`
-Radial is still running. To explore it:
-
-  export PATH=%[1]s:$PATH RADIAL_DIR=%[2]s KUBECONFIG=%[2]s/kubeconfig
-  radial dashboard
-  radial app graph demo
-  radial why deployment/demo -n demo
-  radial resource list
-  devcluster kubectl -n demo get deployments,recipes,secrets
-  devcluster kubectl -n demo describe recipe db
-  devcluster kubectl -n demo get deployment demo -o jsonpath='{.spec.template.spec.containers[0].env}'
-  helm -n demo uninstall demo       # also deletes the resources that Radial created
-
-To stop Radial:  radial dev stop
-`, bin, dir)
+func (d demo) printNextSteps() {
+	printTitle("What to try next")
+	if !d.keep {
+		fmt.Print(`   make demo KEEP=1               the same, but Radial keeps running for you to explore
+   docs/start/adopt-a-chart.md    these steps by hand, and then your own chart
+   docs/start/first-recipe.md     offer your own database, as a template, a chart or a Terraform module
+`)
+		return
+	}
+	fmt.Printf(`   Radial keeps running, and the chart is installed again.
+   export PATH=%[1]q:"$PATH" RADIAL_DIR=%[2]q KUBECONFIG=%[3]q
+   radial dashboard                    # the application in a browser
+   radial catalog                      # what else you can request
+   radial why deployment/demo -n %[4]s
+   devcluster kubectl -n %[4]s get recipes,pods,pvc
+   radial dev stop                     # when you are done
+   Then follow docs/start/adopt-a-chart.md with a chart of your own.
+`, d.bin, d.dir, filepath.Join(d.dir, "kubeconfig"), namespace)
 }

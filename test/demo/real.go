@@ -17,7 +17,7 @@ const (
 
 // loadImages builds the demo's programs, loads them into the real node, and registers the legacy Redis
 // template with the stub, whose image has no shell for the start script of the current template.
-func loadImages(ctx context.Context, bin, dir string) error {
+func (d demo) loadImages(ctx context.Context) error {
 	build, err := os.MkdirTemp("", "radial-demo-images-")
 	if err != nil {
 		return err
@@ -28,18 +28,19 @@ func loadImages(ctx context.Context, bin, dir string) error {
 		if err := runQuietly(ctx, []string{"CGO_ENABLED=0"}, "go", "build", "-trimpath", "-o", program, image.source); err != nil {
 			return err
 		}
-		if err := runQuietly(ctx, nil, filepath.Join(bin, "devcluster"), "load", image.name, program); err != nil {
+		if err := runQuietly(ctx, nil, filepath.Join(d.bin, "devcluster"), "load", image.name, program); err != nil {
 			return err
 		}
 	}
-	return radial(ctx, bin, dir, "recipe", "register", "default", "--resource-type", "Radius.Data/redisCaches",
-		"--template-path", "file://"+filepath.Join(dir, "recipes", "redis.json"), "-p", "image="+redisImage)
+	_, err = d.radial(ctx, "recipe", "register", "default", "--resource-type", "Radius.Data/redisCaches",
+		"--template-path", "file://"+filepath.Join(d.dir, "recipes", "redis.json"), "-p", "image="+redisImage)
+	return err
 }
 
 // runQuietly prints a command line and runs it. The command's output is shown only if it fails.
 func runQuietly(ctx context.Context, env []string, program string, args ...string) error {
 	line := strings.Join(append([]string{filepath.Base(program)}, args...), " ")
-	fmt.Printf("\n  $ %s\n", line)
+	printer{}.Do(line)
 	cmd := exec.CommandContext(ctx, program, args...)
 	cmd.Env = append(os.Environ(), env...)
 	if out, err := cmd.CombinedOutput(); err != nil {

@@ -4,13 +4,16 @@ package e2e
 
 import (
 	"fmt"
+	"os"
 	"path/filepath"
+	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/radial-project/radial/test/e2e/walkthrough"
 )
 
-// TestWalkthrough runs the same steps as the demo and checks the result of each.
+// TestWalkthrough runs the steps of the tutorial and of the demo, and checks the result of each.
 func TestWalkthrough(t *testing.T) {
 	i := newInstallation(t)
 	charts, err := filepath.Abs("../../examples/demo")
@@ -42,9 +45,28 @@ func TestWalkthrough(t *testing.T) {
 			t.Fatalf("walkthrough failed: %v%s", err, i.logs())
 		}
 	})
+	t.Run("the demo prints what the README shows", func(t *testing.T) { i.testStory(t, charts) })
 	t.Run("one command deploys the Bicep example", i.testBicepExample)
 	t.Run("a Recipe with a type of the first Radius releases works", i.testOlderType)
 	t.Run("radial doctor finds only the faults that are added", i.testDoctor)
+}
+
+func (i installation) testStory(t *testing.T, charts string) {
+	var printed strings.Builder
+	w := &walkthrough.Walk{Bin: i.bin, Dir: i.dir, Charts: charts, Namespace: "shop", Reporter: walkthrough.Log(func(args ...any) {
+		fmt.Fprintln(&printed, args...)
+	})}
+	if err := w.Run(t.Context(), walkthrough.Story(), func(int, walkthrough.Step) {}); err != nil {
+		t.Fatalf("the demo failed: %v\n%s%s", err, &printed, i.logs())
+	}
+	readme, err := os.ReadFile("../../README.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	shown := regexp.MustCompile("(?s)\\$ radial why .*?\n```").Find(readme)
+	if shown == nil || !strings.Contains(printed.String(), strings.TrimSuffix(string(shown), "```")) {
+		t.Errorf("the README shows\n%s\nbut the demo printed\n%s", shown, &printed)
+	}
 }
 
 // testOlderType requests a Redis as Radius' first examples did, with a type of Applications.Link.

@@ -88,7 +88,7 @@ func TestModuleIsUsableFromABareRepository(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
 		w := &walkthrough.Walk{Bin: bin, Dir: state, Charts: charts, Namespace: "demo", Reporter: walkthrough.Log(t.Log)}
-		check(t, w.Run(ctx, func(number int, s walkthrough.Step) { t.Logf("step %d: %s", number, s.Title) }))
+		check(t, w.Run(ctx, walkthrough.Steps(), func(n int, s walkthrough.Step) { t.Logf("step %d: %s", n, s.Title) }))
 	})
 
 	t.Run("another module imports the public packages", func(t *testing.T) {

@@ -95,5 +95,5 @@ func TestArchiveRunsTheExampleAndTheWalkthroughOnAnEmptyMachine(t *testing.T) {
 	w := &walkthrough.Walk{
 		Bin: folder, Dir: state, Charts: filepath.Join(folder, "examples", "demo"), Namespace: "demo", Reporter: walkthrough.Log(t.Log),
 	}
-	check(t, w.Run(ctx, func(number int, s walkthrough.Step) { t.Logf("step %d: %s", number, s.Title) }))
+	check(t, w.Run(ctx, walkthrough.Steps(), func(n int, s walkthrough.Step) { t.Logf("step %d: %s", n, s.Title) }))
 }

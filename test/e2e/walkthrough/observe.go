@@ -34,6 +34,9 @@ var (
 	allKinds     = []schema.GroupVersionResource{recipes, deployments, statefulSets, replicaSets, pods, secrets, services}
 )
 
+// heldAnnotation marks a workload whose rollout is held.
+const heldAnnotation = "radapp.io/held"
+
 // apiVersion is the API version of the built-in types.
 const apiVersion = "2023-10-01-preview"
 
@@ -44,7 +47,7 @@ type observer struct {
 
 	mu      sync.Mutex
 	created map[string]creation // keyed by UID
-	held    bool                // The Deployment was seen paused with Radial's hold annotation.
+	held    bool                // The Deployment was seen with Radial's hold annotation.
 }
 
 // creation describes a ReplicaSet or a pod at the time it was created.
@@ -89,11 +92,10 @@ func (o *observer) record(obj any) {
 		return
 	}
 	if u.GetKind() == "Deployment" && u.GetName() == Release {
-		paused, _, _ := unstructured.NestedBool(u.Object, "spec", "paused")
-		_, marked := u.GetAnnotations()["radapp.io/held"]
+		_, marked := u.GetAnnotations()[heldAnnotation]
 		o.mu.Lock()
 		defer o.mu.Unlock()
-		o.held = o.held || paused && marked
+		o.held = o.held || marked
 		return
 	}
 	if u.GetKind() != "ReplicaSet" && u.GetKind() != "Pod" {
@@ -208,7 +210,7 @@ func (w *Walk) deployment(ctx context.Context) (*appsv1.Deployment, error) {
 	return w.kube.AppsV1().Deployments(w.Namespace).Get(ctx, Release, metav1.GetOptions{})
 }
 
-// waitForRollout waits until the Deployment is unpaused and all its pods are up to date and available. If
+// waitForRollout waits until the Deployment is not held and all its pods are up to date and available. If
 // extraCheck is not nil, it must also return "".
 func (w *Walk) waitForRollout(ctx context.Context, extraCheck func(*appsv1.Deployment) string) (*appsv1.Deployment, error) {
 	var d *appsv1.Deployment
@@ -218,7 +220,7 @@ func (w *Walk) waitForRollout(ctx context.Context, extraCheck func(*appsv1.Deplo
 		}
 		s := d.Status
 		switch {
-		case d.Spec.Paused:
+		case d.Spec.Paused || metav1.HasAnnotation(d.ObjectMeta, heldAnnotation):
 			return "the Deployment is held: " + d.Annotations["radapp.io/status"], nil
 		case s.ObservedGeneration < d.Generation:
 			return "the Deployment controller has not observed the latest generation", nil

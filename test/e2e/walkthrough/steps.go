@@ -250,8 +250,8 @@ func (w *Walk) checkSingleRollout(ctx context.Context, old []string) error {
 	return nil
 }
 
-// uninstall shows the graph, uninstalls the chart and verifies that only the manually created Secret remains.
-func uninstall(ctx context.Context, w *Walk) error {
+// showConnectedGraph shows the graph and verifies that it has the connection.
+func showConnectedGraph(ctx context.Context, w *Walk) error {
 	g, err := w.showGraph(ctx)
 	if err != nil {
 		return err
@@ -263,6 +263,14 @@ func uninstall(ctx context.Context, w *Walk) error {
 		return checkFailed("the graph has no connection from %s to %s: %+v", Release, Recipe, g.Resources)
 	}
 	w.reportCheck("the graph links the website to Redis, and both to their Kubernetes objects")
+	return nil
+}
+
+// uninstall shows the graph, uninstalls the chart and verifies that only the manually created Secret remains.
+func uninstall(ctx context.Context, w *Walk) error {
+	if err := showConnectedGraph(ctx, w); err != nil {
+		return err
+	}
 	if err := w.checkDashboard(ctx); err != nil {
 		return err
 	}
@@ -321,9 +329,16 @@ func (w *Walk) uninstallAndWait(ctx context.Context) error {
 	return nil
 }
 
-// freshInstall installs the Recipe and the connected Deployment together and verifies that there is only one
-// rollout.
 func freshInstall(ctx context.Context, w *Walk) error {
+	if err := installFinalChart(ctx, w); err != nil {
+		return err
+	}
+	return w.uninstallAndWait(ctx)
+}
+
+// installFinalChart installs the Recipe and the connected Deployment together and verifies that there is only one
+// rollout.
+func installFinalChart(ctx context.Context, w *Walk) error {
 	w.observer.reset()
 	start := time.Now()
 	if err := w.helm(ctx, "install", Release, w.chart("4-connection")); err != nil {
@@ -337,13 +352,7 @@ func freshInstall(ctx context.Context, w *Walk) error {
 	if err := w.checkConnection(ctx, d); err != nil {
 		return err
 	}
-	if err := w.checkSingleRollout(ctx, nil); err != nil {
-		return err
-	}
-	if w.Keep {
-		return nil
-	}
-	return w.uninstallAndWait(ctx)
+	return w.checkSingleRollout(ctx, nil)
 }
 
 // radialCommand runs radial and reports its output.

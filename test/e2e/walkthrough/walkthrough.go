@@ -1,5 +1,5 @@
-// Package walkthrough adopts a Helm chart step by step against Radial in developer mode. It is shared by the
-// demo and the end-to-end test. Each step runs the commands that a user would run (helm, kubectl, radial),
+// Package walkthrough adopts a Helm chart step by step against Radial in developer mode. [Steps] is the
+// tutorial, and [Story] the demo. Each step runs the commands that a user would run (helm, kubectl, radial),
 // waits for their effect, and verifies the resulting state.
 package walkthrough
 
@@ -47,8 +47,6 @@ type Walk struct {
 	RealPods bool
 	// Reporter receives the walkthrough's progress.
 	Reporter Reporter
-	// Keep leaves the release of the last step installed.
-	Keep bool
 
 	observer *observer
 	kube     kubernetes.Interface
@@ -95,7 +93,7 @@ type Step struct {
 	Do  func(ctx context.Context, w *Walk) error
 }
 
-// Steps returns the walkthrough in order. Every step relies on those before it.
+// Steps returns the tutorial in order. Every step relies on those before it.
 func Steps() []Step {
 	return []Step{
 		{"Install a Helm chart that does not use Radial",
@@ -138,12 +136,12 @@ func (w *Walk) Connect(ctx context.Context) error {
 
 func (w *Walk) kubeconfig() string { return filepath.Join(w.Dir, "kubeconfig") }
 
-// Run runs all steps in order and calls onStep before each.
-func (w *Walk) Run(ctx context.Context, onStep func(number int, s Step)) error {
+// Run runs steps in order and calls onStep before each.
+func (w *Walk) Run(ctx context.Context, steps []Step, onStep func(number int, s Step)) error {
 	if err := w.Connect(ctx); err != nil {
 		return err
 	}
-	for i, s := range Steps() {
+	for i, s := range steps {
 		onStep(i+1, s)
 		if err := s.Do(ctx, w); err != nil {
 			return fmt.Errorf("step %d (%s): %w", i+1, s.Title, err)
@@ -152,12 +150,15 @@ func (w *Walk) Run(ctx context.Context, onStep func(number int, s Step)) error {
 	return nil
 }
 
-// RunFreshInstall runs only the last step. The namespace must not contain any of the chart's objects.
+// RunFreshInstall runs only the last step of the tutorial. The namespace must not contain any of the chart's objects.
 func (w *Walk) RunFreshInstall(ctx context.Context) error { return freshInstall(ctx, w) }
+
+// Install installs the final chart and waits until it is ready, in a namespace without any of the chart's objects.
+func (w *Walk) Install(ctx context.Context) error { return installFinalChart(ctx, w) }
 
 // helm runs Helm and shows the command.
 func (w *Walk) helm(ctx context.Context, args ...string) error {
-	args = append(args, "--namespace", w.Namespace)
+	args = append(args, "-n", w.Namespace)
 	if w.Image != "" && args[0] != "uninstall" {
 		args = append(args, "--set", "container.image="+w.Image)
 	}
@@ -170,10 +171,10 @@ func (w *Walk) chart(version string) string { return filepath.Join(w.Charts, ver
 
 // kubectl runs the development cluster's kubectl in the walkthrough's namespace.
 func (w *Walk) kubectl(ctx context.Context, args ...string) (string, error) {
-	return w.command(ctx, "devcluster", append([]string{"kubectl"}, append(args, "--namespace", w.Namespace)...)...)
+	return w.command(ctx, "devcluster", append([]string{"kubectl"}, append(args, "-n", w.Namespace)...)...)
 }
 
-// command reports and runs a program from Bin and returns its standard output.
+// command reports and runs a program from Bin and returns its standard output, also if it fails.
 func (w *Walk) command(ctx context.Context, name string, args ...string) (string, error) {
 	display := append([]string{name}, args...)
 	if name == "devcluster" {
@@ -187,7 +188,7 @@ func (w *Walk) command(ctx context.Context, name string, args ...string) (string
 	var out, errs bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &errs
 	if err := cmd.Run(); err != nil {
-		return "", fmt.Errorf("%s: %w: %s", strings.Join(display, " "), err, strings.TrimSpace(errs.String()+out.String()))
+		return out.String(), fmt.Errorf("%s: %w: %s", strings.Join(display, " "), err, strings.TrimSpace(errs.String()+out.String()))
 	}
 	return out.String(), nil
 }

@@ -25,3 +25,7 @@ metadata:
   name: db
 spec:
   type: Radius.Data/redisCaches
+  {{- with .Values.redis.size }}
+  parameters:
+    size: {{ . }}
+  {{- end }}
