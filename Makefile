@@ -61,7 +61,7 @@ help: ## List all targets
 	@awk 'BEGIN {FS = ":.*## "} \
 	  /^##@ / {printf "\n%s\n", substr($$0, 5)} \
 	  /^[a-z][a-z-]*:.*## / {printf "  make %-17s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
-	@printf '\nVariables: VERSION KEEP NODE, and those of the tests in docs/development/tests.md\n'
+	@printf '\nVariables: VERSION KEEP NODE COMPILE MIRROR, and those of the tests in docs/development/tests.md\n'
 
 .PHONY: build
 build: programs $(BIN)/devcluster ## Build Radial's programs and the development cluster into bin/
@@ -81,6 +81,10 @@ core-programs:
 dashboard: web/node_modules/.package-lock.json ## Build the dashboard from web/ into the files that radial-server embeds (needs Node.js)
 	cd web && npm run --silent build
 
+.PHONY: pictures
+pictures: core-programs $(BIN)/devcluster $(BIN)/helm browser ## Take the screenshots in docs/images again, in Chromium
+	cd web && $(TEST_ENV) npx playwright test --config pictures
+
 web/node_modules/.package-lock.json: web/package-lock.json
 	@$(HAS_NODE)
 	cd web && npm ci --loglevel=error
@@ -94,6 +98,11 @@ DEVCLUSTER_SOURCES := $(wildcard devcluster/*.go devcluster/go.mod devcluster/go
 $(BIN)/devcluster: $(DEVCLUSTER_SOURCES)
 	@mkdir -p $(BIN)
 	devcluster/build.sh $@
+
+# This variant has no Kubernetes compiled in, and runs the programs that `make demo-programs` puts beside it.
+$(BIN)/prebuilt/devcluster: $(DEVCLUSTER_SOURCES)
+	cd devcluster && $(BUILD) -tags=$(TAGS),prebuilt -ldflags "-s -w" -o $@ .
+	@touch $@
 
 .PHONY: realnode
 realnode: $(BIN)/devcluster ## Build kubelet, kube-proxy and containerd for NODE=real into bin/realnode/
@@ -254,12 +263,12 @@ check-vet: ## Run go vet on the main module and devcluster
 	go vet -tags=$(SLOW_TAGS) ./...
 	cd devcluster && go vet -tags=$(SLOW_TAGS) ./...
 
-# Only go vet checks devcluster's main package. It imports the upstream components, so staticcheck would have to
-# analyze all of Kubernetes.
+# The tag prebuilt leaves out the files that import the upstream components, so that staticcheck need not analyze all of
+# Kubernetes. Only go vet checks those.
 .PHONY: check-lint
 check-lint: $(BIN)/staticcheck ## Run staticcheck on the main module and devcluster (exceptions: staticcheck.conf)
 	$(BIN)/staticcheck -tags=$(SLOW_TAGS) ./...
-	cd devcluster && $(BIN)/staticcheck -tags=$(SLOW_TAGS) ./internal/... ./e2e/... ./realnode/...
+	cd devcluster && $(BIN)/staticcheck -tags=$(SLOW_TAGS),prebuilt ./...
 
 .PHONY: check-architecture
 check-architecture: ## Check the layers, the links of the docs, and that the server has no bare go statement
@@ -271,7 +280,7 @@ check-modules: ## Check that go.mod and go.sum are tidy, and verify module check
 	go mod verify
 
 .PHONY: check-released
-check-released: programs released testrun ## Check that the public surface of both releases still exists
+check-released: programs released testrun ## Check that the public surface of every release still exists
 	$(TESTRUN) -tags=$(SLOW_TAGS) ./test/released ./cmd/radial-server -- $(GO_TEST_FLAGS) -run='^TestReleased.*StillExist$$'
 
 .PHONY: check-generated
@@ -286,7 +295,7 @@ check-dashboard: web/node_modules/.package-lock.json ## Check the dashboard's ty
 .PHONY: check-scripts
 check-scripts: ## Check the syntax of shell scripts, and of the targets that CI does not run
 	@git ls-files -co --exclude-standard -- '*.sh' .ci/run | while read -r f; do [ ! -f "$$f" ] || bash -n "$$f" || exit 1; done
-	@$(MAKE) --dry-run --old-file=slow-programs race fault soak fuzz conformance compat bench test-flux test-realnode release >/dev/null
+	@$(MAKE) --dry-run --old-file=slow-programs long-main long-devcluster long-dashboard long-real-node race fault soak fuzz conformance compat bench test-flux test-realnode release >/dev/null
 
 .PHONY: check-size
 check-size: ## Check that no Go file exceeds 800 lines (warns above 700)
@@ -297,19 +306,23 @@ include tools/release/release.mk
 
 ##@ Demo
 
-.PHONY: demo
-demo: demo-plan core-programs $(BIN)/devcluster $(BIN)/helm $(if $(filter real,$(NODE)),realnode)
-demo: ## Run the demo on a development cluster; KEEP=1 leaves it running, NODE=real runs real pods
-	RADIAL_BIN=$(BIN) KEEP=$(KEEP) NODE=$(NODE) go run ./test/demo
+# The kubelet of the real node must not be newer than the API server, so that demo runs the compiled programs in bin/.
+REAL_DEMO := $(filter real,$(NODE))
 
-.PHONY: demo-plan
-demo-plan:
-	@echo "make demo builds Radial, Kubernetes and Helm into bin/: up to 25 minutes the first time on two cores, with little output."
-	@echo "Then it starts its own cluster and adopts the Helm chart in examples/demo, step by step, while the dashboard shows it."
-	@echo "$(if $(filter real,$(NODE)),NODE=real needs root: it installs missing packages and \
-	  changes the network while it runs.,It installs nothing and does not use your kubeconfig.)"
-	@echo "$(if $(filter-out 0,$(KEEP)),The cluster keeps running in .radial/demo.,The cluster is removed at the end; \
-	  KEEP=1 leaves it running.)"
+.PHONY: demo
+demo: $(if $(REAL_DEMO),real-demo-notice core-programs $(BIN)/helm realnode,demo-programs)
+demo: ## Run the demo on a local cluster; KEEP=1 leaves it running, NODE=real runs real pods
+	@RADIAL_BIN=$(BIN)$(if $(REAL_DEMO),,/demo) KEEP=$(KEEP) NODE=$(NODE) go run ./test/demo
+
+# With more memory, the compiler spends less of its time on garbage collection.
+.PHONY: demo-programs
+demo-programs: ## Put Radial, Kubernetes, kubectl and Helm into bin/demo, ready-made where possible (COMPILE=1, MIRROR)
+	@echo "Preparing the programs in bin/demo. The first time, compiling Radial takes about five minutes on two cores."
+	@GOGC=400 GOMEMLIMIT=2GiB go run ./tools/demobin -bin=$(BIN) -mirror='$(MIRROR)' $(if $(filter-out 0,$(COMPILE)),-compile) $(CORE_PROGRAMS)
+
+.PHONY: real-demo-notice
+real-demo-notice:
+	@echo "NODE=real compiles Kubernetes and needs root: it installs missing packages and changes the network while it runs."
 
 .PHONY: clean
 clean: ## Remove build output

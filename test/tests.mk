@@ -44,12 +44,20 @@ test: test-programs ## Run the gate: also PostgreSQL, clusters, the walkthrough 
 test-all: ## Run make test and make test-slow
 	@$(MAKE) --no-print-directory -k -j1 test test-slow
 
-# The real node runs alone, because it changes the machine's network.
 .PHONY: test-slow
-test-slow: slow-programs ## Run the tests that make test leaves out; as root this changes the network while it runs
-	@$(start); $(call run-parts,1,slow-main); \
-	$(call run-parts,2,slow-older-kubernetes slow-dashboard slow-postgresql slow-devcluster); \
-	$(call run-parts,1,slow-real-node); \
+test-slow: ## Run the tests that make test leaves out: make test-ci and make test-long
+	@$(MAKE) --no-print-directory -k -j1 test-ci test-long
+
+.PHONY: test-ci
+test-ci: ci-programs ## Run the slow tests that CI runs, which guard data, tenants and released versions
+	@$(start); $(call run-parts,1,ci-main); $(call run-parts,2,ci-postgresql ci-dashboard); $(summary)
+
+# The real node runs alone, because it changes the machine's network.
+.PHONY: test-long
+test-long: slow-programs ## Run the other slow tests (test/long.txt); as root this changes the network while it runs
+	@$(start); $(call run-parts,1,long-main); \
+	$(call run-parts,2,long-older-kubernetes long-dashboard long-devcluster); \
+	$(call run-parts,1,long-real-node); \
 	[ -d $(BIN)/older-kubernetes ] || echo "NOT TESTED: Kubernetes $(OLDER_KUBERNETES), which needs micromamba and conda-forge." \
 	  "Its tests ran on the development cluster instead, with the webhook."; \
 	$(summary)
@@ -60,10 +68,12 @@ test-programs: ## Build and install what tests with the tag integration need
 	$(BUILD) -ldflags "-s -w" -o $(BIN)/example-extension ./examples/extension
 	@tools/install.sh bash-completion
 
-.PHONY: slow-programs
-slow-programs: test-programs programs tools databases released $(if $(filter 1,$(CONTAINERS)),realnode)
-slow-programs: ## Build and install what tests with the tag slow need
+.PHONY: ci-programs
+ci-programs: test-programs programs $(BIN)/prebuilt/devcluster $(BIN)/registry $(BIN)/versitygw older-kubernetes helm3 opentofu databases released
 	@tools/install.sh pgbouncer
+
+.PHONY: slow-programs
+slow-programs: ci-programs tools $(if $(filter 1,$(CONTAINERS)),realnode) ## Build and install what tests with the tag slow need
 
 .PHONY: browser
 browser:
@@ -99,21 +109,34 @@ gate-dashboard:
 gate-browser:
 	@$(call in-browser,npx playwright test --grep @gate)
 
-.PHONY: slow-main slow-older-kubernetes slow-postgresql slow-devcluster slow-dashboard slow-real-node
-slow-main:
-	@$(call part,main) -retry -tags=$(SLOW_TAGS) -only=slow $(LONGEST_SLOW) ./... -- $(GO_TEST_FLAGS) $(TESTFLAGS)
-slow-older-kubernetes:
+# slow-tests FLAGS runs either the slow tests of the main module that test/long.txt lists, or the others.
+slow-tests = $(call part,main) -retry -tags=$(SLOW_TAGS) -only=slow -long-list=test/long.txt $(1) $(LONGEST_SLOW) ./... \
+	-- $(GO_TEST_FLAGS) $(TESTFLAGS)
+
+# These browser tests check what the dashboard shows to whom.
+CI_BROWSER_TESTS := access.spec
+
+.PHONY: ci-main ci-postgresql ci-dashboard
+ci-main:
+	@$(call slow-tests)
+ci-postgresql:
+	@RADIAL_TEST_STORE=postgres $(call part,postgresql) -retry -tags=$(SLOW_TAGS) $(EITHER_STORE) -- $(GO_TEST_FLAGS) $(TESTFLAGS)
+ci-dashboard:
+	@$(call in-browser,npx playwright test --grep $(CI_BROWSER_TESTS) --grep-invert @gate --retries=1)
+
+.PHONY: long-main long-older-kubernetes long-devcluster long-dashboard long-real-node
+long-main:
+	@$(call slow-tests,-long)
+long-older-kubernetes:
 	@RADIAL_TEST_CLUSTER=older $(call part,older-kubernetes) -retry -tags=$(SLOW_TAGS) ./internal/kubernetes/adoption \
 	  -- $(GO_TEST_FLAGS) -run='$(OLDER_TESTS)' $(TESTFLAGS)
-slow-postgresql:
-	@RADIAL_TEST_STORE=postgres $(call part,postgresql) -retry -tags=$(SLOW_TAGS) $(EITHER_STORE) -- $(GO_TEST_FLAGS) $(TESTFLAGS)
 # The development cluster sets GOGC itself only if it is empty, and its tests cover that.
-slow-devcluster: TEST_GOGC :=
-slow-devcluster:
+long-devcluster: TEST_GOGC :=
+long-devcluster:
 	@cd devcluster && $(call part,devcluster) -retry -tags=$(SLOW_TAGS) ./e2e -- $(GO_TEST_FLAGS) $(TESTFLAGS)
-slow-dashboard:
-	@$(call in-browser,npx playwright test --grep-invert @gate --retries=1)
-slow-real-node:
+long-dashboard:
+	@$(call in-browser,npx playwright test --grep-invert '@gate|$(CI_BROWSER_TESTS)' --retries=1)
+long-real-node:
 	@if reason=$$(tools/can-run-containers.sh); then RADIAL_REAL_NODE=1 $(call part,real-node) -retry $(REAL_NODE_TESTS); \
 	else echo "NOT TESTED: the real node: $$reason."; fi
 

@@ -37,6 +37,8 @@ func main() {
 	flag.BoolVar(&o.sharedCluster, "shared-clusters", false, "start the clusters that packages share")
 	flag.StringVar(&o.tags, "tags", "", "the build tags")
 	flag.StringVar(&o.onlyTag, "only", "", "run only the tests in files that need this tag")
+	flag.StringVar(&o.longList, "long-list", "", "with -only, leave out the tests that this file lists")
+	flag.BoolVar(&o.long, "long", false, "run the tests of -long-list instead of the others")
 	flag.BoolVar(&o.retry, "retry", false, "run a failed test once more, alone, and name it as flaky if it then passes")
 	flag.Parse()
 	o.packages = flag.Args()

@@ -8,6 +8,8 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -16,13 +18,15 @@ import (
 // listedPackage is a package as go list describes it.
 type listedPackage struct {
 	ImportPath, Dir           string
+	Module                    struct{ Path string }
 	TestGoFiles, XTestGoFiles []string
 }
 
 func (p listedPackage) testFiles() []string { return slices.Concat(p.TestGoFiles, p.XTestGoFiles) }
 
 func (s suite) list(ctx context.Context) (packages []listedPackage, err error) {
-	out, err := s.command(ctx, "list", append([]string{"-e", "-json=ImportPath,Dir,TestGoFiles,XTestGoFiles"}, s.packages...)...).Output()
+	flags := []string{"-e", "-json=ImportPath,Dir,Module,TestGoFiles,XTestGoFiles"}
+	out, err := s.command(ctx, "list", append(flags, s.packages...)...).Output()
 	if err != nil {
 		return nil, fmt.Errorf("list the packages: %w", err)
 	}
@@ -36,41 +40,87 @@ func (s suite) list(ctx context.Context) (packages []listedPackage, err error) {
 	return packages, nil
 }
 
-// testsThatNeed returns the tests that exist only with a build tag, and their packages.
-func (s suite) testsThatNeed(ctx context.Context, tag string) (packages, tests []string, err error) {
+// test is a top-level test function. dir is its package's directory, relative to the module's root.
+type test struct{ importPath, dir, name string }
+
+// selectTests narrows the suite to the tests that need onlyTag, and then to those in or not in the list of long tests.
+func (s *suite) selectTests(ctx context.Context) error {
+	tests, err := s.testsThatNeed(ctx, s.onlyTag)
+	if err != nil {
+		return err
+	}
+	if s.longList != "" {
+		if tests, err = filterByList(tests, filepath.Join(s.dir, s.longList), s.long); err != nil {
+			return err
+		}
+	}
+	if len(tests) == 0 {
+		return fmt.Errorf("no test with the tag %s is selected", s.onlyTag)
+	}
+	var names []string
+	s.packages = nil
+	for _, t := range tests {
+		names, s.packages = append(names, t.name), append(s.packages, t.importPath)
+	}
+	s.packages = slices.Compact(s.packages)
+	s.flags = append([]string{"-run=^(" + strings.Join(names, "|") + ")$"}, s.flags...)
+	return nil
+}
+
+// filterByList returns the tests that are in a list, or those that are not. A line of the list is a package's directory,
+// optionally followed by one of its tests, and # begins a comment. A line that matches no test is an error.
+func filterByList(tests []test, list string, wantListed bool) ([]test, error) {
+	text, err := os.ReadFile(list)
+	if err != nil {
+		return nil, err
+	}
+	listed := map[test]bool{}
+	for line := range strings.Lines(string(text)) {
+		line, _, _ = strings.Cut(line, "#")
+		entry := strings.Join(strings.Fields(line), " ")
+		matched := entry == ""
+		for _, t := range tests {
+			if entry == t.dir || entry == t.dir+" "+t.name {
+				listed[t], matched = true, true
+			}
+		}
+		if !matched {
+			return nil, fmt.Errorf("%s lists %q, which is no slow test and no package with one", list, entry)
+		}
+	}
+	return slices.DeleteFunc(tests, func(t test) bool { return listed[t] != wantListed }), nil
+}
+
+// testsThatNeed returns the tests that exist only with a build tag, in the order of their packages.
+func (s suite) testsThatNeed(ctx context.Context, tag string) (tests []test, err error) {
 	with, err := s.list(ctx)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	s.tags = strings.Join(slices.DeleteFunc(strings.Split(s.tags, ","), func(t string) bool { return t == tag }), ",")
 	without, err := s.list(ctx)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	always := map[string][]string{}
 	for _, p := range without {
 		always[p.ImportPath] = p.testFiles()
 	}
 	for _, p := range with {
-		before := len(tests)
 		for _, file := range p.testFiles() {
 			if slices.Contains(always[p.ImportPath], file) {
 				continue
 			}
-			found, err := testsIn(filepath.Join(p.Dir, file))
+			names, err := testsIn(filepath.Join(p.Dir, file))
 			if err != nil {
-				return nil, nil, err
+				return nil, err
 			}
-			tests = append(tests, found...)
-		}
-		if len(tests) > before {
-			packages = append(packages, p.ImportPath)
+			for _, name := range names {
+				tests = append(tests, test{p.ImportPath, path.Join(".", strings.TrimPrefix(p.ImportPath, p.Module.Path)), name})
+			}
 		}
 	}
-	if len(tests) == 0 {
-		return nil, nil, fmt.Errorf("no test needs the tag %s", tag)
-	}
-	return packages, tests, nil
+	return tests, nil
 }
 
 // testsIn returns the names of the functions in a file that go test runs.

@@ -9,7 +9,6 @@ import (
 	"os/exec"
 	"regexp"
 	"slices"
-	"strings"
 	"syscall"
 )
 
@@ -19,6 +18,8 @@ type suite struct {
 	packages, flags []string
 	env             []string
 	tags, onlyTag   string
+	longList        string // the file that lists the long tests; empty means that length selects nothing
+	long            bool   // select the long tests instead of the others
 	retry           bool
 	out             io.Writer
 }
@@ -33,11 +34,9 @@ func (s *suite) command(ctx context.Context, verb string, args ...string) *exec.
 // prepare selects the tests and compiles them, so that no test competes with the compiler for its time.
 func (s *suite) prepare(ctx context.Context) error {
 	if s.onlyTag != "" {
-		packages, tests, err := s.testsThatNeed(ctx, s.onlyTag)
-		if err != nil {
+		if err := s.selectTests(ctx); err != nil {
 			return err
 		}
-		s.packages, s.flags = packages, append([]string{"-run=^(" + strings.Join(tests, "|") + ")$"}, s.flags...)
 	}
 	flags := []string{"-test", "-export"}
 	if slices.Contains(s.flags, "-race") {

@@ -31,6 +31,7 @@ package sample
 import "testing"
 
 func TestSlow(t *testing.T) { t.Skip("from the slow file") }
+func TestLong(t *testing.T) { t.Skip("from the list") }
 `
 
 func TestSummaryAndExitStatusFollowGoTest(t *testing.T) {
@@ -62,7 +63,13 @@ func TestSummaryAndExitStatusFollowGoTest(t *testing.T) {
 			suite: suite{flags: []string{"-run=Hangs|Passes", "-timeout=1s"}, retry: true}, fails: true, want: "time.Sleep", wantNot: "again",
 		},
 		"only the tests of one tag run": {
-			suite: suite{tags: "other,slow", onlyTag: "slow"}, want: "sample TestSlow\n\n0 passed, 0 failed, 1 skipped\n", wantNot: "CHECKOUT",
+			suite: suite{tags: "other,slow", onlyTag: "slow"}, want: "sample TestSlow\n\n0 passed, 0 failed, 2 skipped\n", wantNot: "CHECKOUT",
+		},
+		"the long tests are left out": {
+			suite: suite{tags: "slow", onlyTag: "slow", longList: "long.txt"}, want: "sample TestSlow\n", wantNot: "TestLong",
+		},
+		"the long tests run by themselves": {
+			suite: suite{tags: "slow", onlyTag: "slow", longList: "long.txt", long: true}, want: "sample TestLong\n", wantNot: "TestSlow",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -71,7 +78,9 @@ func TestSummaryAndExitStatusFollowGoTest(t *testing.T) {
 			o := options{suite: c.suite, results: t.TempDir(), part: "main"}
 			o.dir, o.packages, o.out = t.TempDir(), []string{"./..."}, &out
 			o.flags = append(o.flags, "-vet=off", "-count=1")
-			for file, text := range map[string]string{"go.mod": "module sample\ngo 1.26\n", "a_test.go": sample, "slow_test.go": slowSample} {
+			for file, text := range map[string]string{
+				"go.mod": "module sample\ngo 1.26\n", "a_test.go": sample, "slow_test.go": slowSample, "long.txt": "# Why\n. TestLong\n",
+			} {
 				if err := os.WriteFile(filepath.Join(o.dir, file), []byte(text), 0o600); err != nil {
 					t.Fatal(err)
 				}
@@ -85,6 +94,17 @@ func TestSummaryAndExitStatusFollowGoTest(t *testing.T) {
 				t.Errorf("want %q and not %q in the output:\n%s", c.want, c.wantNot, got)
 			}
 		})
+	}
+}
+
+func TestListOfLongTestsCannotGoStale(t *testing.T) {
+	list := filepath.Join(t.TempDir(), "long.txt")
+	if err := os.WriteFile(list, []byte("a\nb TestRenamed\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	_, err := filterByList([]test{{dir: "a", name: "TestA"}, {dir: "b", name: "TestB"}}, list, true)
+	if err == nil || !strings.Contains(err.Error(), `"b TestRenamed"`) {
+		t.Errorf("got %v, want an error that names the line", err)
 	}
 }
 
