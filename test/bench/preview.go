@@ -20,8 +20,8 @@ import (
 
 const cacheType = "Applications.Datastores/redisCaches"
 
-// preview provisions caches with the bundled recipe, 1,000 by default, and measures the preview of a new image. It
-// then rolls the image out and counts the objects that did not change as previewed.
+// preview provisions caches without volumes with the bundled recipe, 1,000 by default, and measures the preview of a new
+// image. It then rolls the image out and counts the objects that did not change as previewed.
 func (b *bench) preview() error {
 	cs, err := b.freshCluster()
 	if err != nil {
@@ -35,7 +35,9 @@ func (b *bench) preview() error {
 	environment := core.GroupID(setup.DefaultName).Resource(setup.EnvironmentType, setup.DefaultName)
 	err = parallel(count, 32, func(i int) error {
 		id := environment.Scope().Resource(cacheType, fmt.Sprintf("cache-%d", i))
-		put, err := api.Put(b.ctx, id, setup.CoreVersion, arm.Resource{Properties: map[string]any{"environment": environment.String()}})
+		put, err := api.Put(b.ctx, id, setup.CoreVersion, arm.Resource{Properties: map[string]any{
+			"environment": environment.String(), "recipe": map[string]any{"parameters": map[string]any{"storage": ""}},
+		}})
 		if err != nil {
 			return err
 		}
