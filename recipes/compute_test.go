@@ -10,10 +10,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	corev1 "k8s.io/api/core/v1"
-	storagev1 "k8s.io/api/storage/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/utils/ptr"
 	"sigs.k8s.io/yaml"
 
 	"github.com/radial-project/radial/internal/core"
@@ -104,15 +102,9 @@ func TestSecretHoldsExactlyTheDataOfItsResource(t *testing.T) {
 func TestPersistentVolumeGrowsButIsNeverReplaced(t *testing.T) {
 	t.Parallel()
 	inBothLanguages(t, "persistentvolumes", "Radius.Compute/persistentVolumes", func(f *fixture) {
-		_, err := f.client.StorageV1().StorageClasses().Create(f.Context(), &storagev1.StorageClass{
-			ObjectMeta: metav1.ObjectMeta{Name: "growing"}, Provisioner: "kubernetes.io/no-provisioner", AllowVolumeExpansion: ptr.To(true),
-			VolumeBindingMode: ptr.To(storagev1.VolumeBindingWaitForFirstConsumer),
-		}, metav1.CreateOptions{})
-		if !apierrors.IsAlreadyExists(err) {
-			f.must(err)
-		}
 		f.deploy(input{
-			Name: "Files", Parameters: f.parse(`storageClass: growing`), Properties: f.parse(`{sizeInGib: 2, allowedAccessModes: ReadWriteMany}`),
+			Name: "Files", Parameters: f.parse(`storageClass: ` + f.createClass("growing")),
+			Properties: f.parse(`{sizeInGib: 2, allowedAccessModes: ReadWriteMany}`),
 		})
 		f.wantFields("PersistentVolumeClaim", "files",
 			`spec: {storageClassName: growing, accessModes: [ReadWriteMany], resources: {requests: {storage: 2Gi}}}`)
@@ -125,6 +117,18 @@ func TestPersistentVolumeGrowsButIsNeverReplaced(t *testing.T) {
 		f.wantMessage(f.tryProperties(`{sizeInGib: 3}`), "files")
 		f.wantFields("PersistentVolumeClaim", "files", `{metadata: {uid: `+uid+`}, spec: {resources: {requests: {storage: 3Gi}}}}`)
 	})
+}
+
+// createClass creates a copy of the cluster's StorageClass that is not the default, and returns its name.
+func (f *fixture) createClass(name string) string {
+	classes := f.client.StorageV1().StorageClasses()
+	class, err := classes.Get(f.Context(), "devcluster", metav1.GetOptions{})
+	f.must(err)
+	class.ObjectMeta = metav1.ObjectMeta{Name: name}
+	if _, err := classes.Create(f.Context(), class, metav1.CreateOptions{}); !apierrors.IsAlreadyExists(err) {
+		f.must(err)
+	}
+	return name
 }
 
 // awaitBoundClaim waits until a claim in the namespace is bound, and returns its UID.

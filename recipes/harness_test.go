@@ -86,7 +86,6 @@ func newFixture(t *testing.T, language, dir, resourceType string) *fixture {
 		f.path = filepath.Join(f.path, recipes.TemplateFile)
 	}
 	f.engine = recipe.NewEngine(authority.Unconfined, recipe.Options{Drivers: map[string]recipe.Driver{language: f.driver()}})
-	f.bindClaims()
 	return f
 }
 

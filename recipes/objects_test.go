@@ -8,19 +8,14 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/dynamic"
-	"k8s.io/utils/ptr"
 
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 )
@@ -114,6 +109,7 @@ var (
 	assignedFields = []string{
 		"uid", "resourceVersion", "generation", "creationTimestamp", "managedFields", "status", "clusterIPs", "volumeName",
 		"pv.kubernetes.io/bind-completed", "pv.kubernetes.io/bound-by-controller", kubernetes.OwnerKey, "radapp.io/keep",
+		"volume.kubernetes.io/storage-provisioner", "volume.beta.kubernetes.io/storage-provisioner",
 	}
 	// explicitDefaults are values that the Terraform provider writes although they are Kubernetes' defaults.
 	explicitDefaults = map[string]any{
@@ -140,37 +136,4 @@ func prune(value any) (empty bool) {
 		}
 	}
 	return false
-}
-
-// bindClaims provisions a volume for each claim in the namespace, which the simulated node does not do.
-func (f *fixture) bindClaims() {
-	ctx := f.Context()
-	claims, err := f.client.CoreV1().PersistentVolumeClaims(f.namespace).Watch(ctx, metav1.ListOptions{ResourceVersion: "0"})
-	f.must(err)
-	var running sync.WaitGroup
-	f.Cleanup(running.Wait)
-	running.Go(func() {
-		for event := range claims.ResultChan() {
-			claim, ok := event.Object.(*corev1.PersistentVolumeClaim)
-			if !ok || event.Type != watch.Added {
-				continue
-			}
-			_, err := f.client.CoreV1().PersistentVolumes().Create(ctx, &corev1.PersistentVolume{
-				ObjectMeta: metav1.ObjectMeta{Name: string(claim.UID)},
-				Spec: corev1.PersistentVolumeSpec{
-					AccessModes: claim.Spec.AccessModes, Capacity: claim.Spec.Resources.Requests,
-					StorageClassName:       ptr.Deref(claim.Spec.StorageClassName, ""),
-					ClaimRef:               &corev1.ObjectReference{Namespace: claim.Namespace, Name: claim.Name, UID: claim.UID},
-					PersistentVolumeSource: corev1.PersistentVolumeSource{HostPath: &corev1.HostPathVolumeSource{Path: "/unused"}},
-				},
-			}, metav1.CreateOptions{})
-			if err == nil { // Without a change of the claim, binding it can take until the controller's next resync.
-				_, err = f.client.CoreV1().PersistentVolumeClaims(f.namespace).Patch(ctx, claim.Name, types.MergePatchType,
-					[]byte(`{"spec":{"volumeName":"`+claim.UID+`"}}`), metav1.PatchOptions{})
-			}
-			if err != nil && !apierrors.IsNotFound(err) && ctx.Err() == nil {
-				f.Error(err)
-			}
-		}
-	})
 }

@@ -36,7 +36,7 @@ func TestServersDeployWithReplicasVolumesAndBackups(t *testing.T) {
 			}
 			run(t, dir, c.resourceType, func(f *fixture) {
 				s := f.deployServer(dir, input{Properties: c.properties, Parameters: map[string]any{
-					"replicas": c.replicas, "storageClass": "fast", "backupSchedule": "0 3 29 2 *",
+					"replicas": c.replicas, "storageClass": f.createClass("fast"), "backupSchedule": "0 3 29 2 *",
 				}})
 				if got := f.podsBehind(s.Values["host"]); got != c.writable {
 					f.Errorf("the host leads to %d pods, want the %d that accept writes", got, c.writable)

@@ -50,7 +50,7 @@ func TestRealNodeRunsPodsAndRestoresHost(t *testing.T) {
 	container.Resources.Limits = corev1.ResourceList{corev1.ResourceMemory: resource.MustParse("64Mi")}
 	container.ReadinessProbe = &corev1.Probe{PeriodSeconds: 1, ProbeHandler: corev1.ProbeHandler{
 		HTTPGet: &corev1.HTTPGetAction{Path: "/healthz", Port: intstr.FromInt32(8080)}}}
-	d.Spec.Template.Spec.Volumes = createClaim(t, r.client())
+	d.Spec.Template.Spec.Volumes = volumesOf(storageOf(t, r).createClaim("data", nil))
 	container.VolumeMounts = []corev1.VolumeMount{{Name: "data", MountPath: "/data"}}
 	createDeployment(t, r.client(), d)
 	waitAvailable(t, r.client(), "inside", 2)

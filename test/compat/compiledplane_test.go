@@ -4,7 +4,6 @@ package compat
 
 import (
 	"context"
-	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -110,35 +109,8 @@ func startClusterPlane(t *testing.T, root string) *clusterPlane {
 	})}
 	crdtest.Dapr(t, &config)
 	crdtest.ExperimentalGatewayAPI(t, &config) // The contributed recipe for routes writes v1alpha2.
-	r.createStorage()
 	r.registerTypes(root)
 	return r
-}
-
-// createStorage creates a default StorageClass that binds on first use, as in typical development clusters, and
-// a few volumes for it.
-func (r *clusterPlane) createStorage() {
-	r.t.Helper()
-	class := &unstructured.Unstructured{Object: map[string]any{
-		"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "provisioner": "example.com/none", "volumeBindingMode": "WaitForFirstConsumer",
-		"metadata": map[string]any{"name": "standard", "annotations": map[string]any{"storageclass.kubernetes.io/is-default-class": "true"}}}}
-	_, err := r.objects.Resource(schema.GroupVersionResource{Group: "storage.k8s.io", Version: "v1", Resource: "storageclasses"}).
-		Create(r.t.Context(), class, metav1.CreateOptions{})
-	if err != nil && !apierrors.IsAlreadyExists(err) {
-		r.t.Fatal(err)
-	}
-	for i := range 20 {
-		volume := &unstructured.Unstructured{Object: map[string]any{
-			"apiVersion": "v1", "kind": "PersistentVolume", "metadata": map[string]any{"name": fmt.Sprintf("standard-%d", i)},
-			"spec": map[string]any{"storageClassName": "standard", "capacity": map[string]any{"storage": "20Gi"},
-				"accessModes": []any{"ReadWriteOnce"},
-				"hostPath":    map[string]any{"path": "/var/lib/standard"}}}}
-		_, err := r.objects.Resource(schema.GroupVersionResource{Version: "v1", Resource: "persistentvolumes"}).
-			Create(r.t.Context(), volume, metav1.CreateOptions{})
-		if err != nil && !apierrors.IsAlreadyExists(err) {
-			r.t.Fatal(err)
-		}
-	}
 }
 
 // registerTypes registers the type manifests that accompany the templates.

@@ -130,6 +130,14 @@ func TestDeveloperModeSurvivesCrashesAndRestarts(t *testing.T) {
 
 	i.mustRun(t, "recipe", "unregister", "default", "--resource-type", "Radius.Data/redisCaches")
 	i.mustRun(t, "group", "create", "kept")
+	databases := func() string {
+		return i.kubectl(t, "", "get", "-n", "interrupted", "pods,persistentvolumeclaims,persistentvolumes", "-o",
+			`jsonpath={range .items[*]}{.kind} {.status.phase} {.metadata.uid}{"\n"}{end}`)
+	}
+	stored := databases()
+	if strings.Count(stored, "PersistentVolumeClaim Bound") != 2 || strings.Count(stored, "Pod Running") != 2 {
+		t.Errorf("want a pod and a bound claim for each of the two databases:\n%s", stored)
+	}
 
 	t.Run("a restart preserves state and ports", func(t *testing.T) {
 		pids := []int{first.PID, i.childPID(t, "radial-server"), i.childPID(t, "radial-controller"), i.childPID(t, "devcluster")}
@@ -153,6 +161,9 @@ func TestDeveloperModeSurvivesCrashesAndRestarts(t *testing.T) {
 			t.Errorf("the recipes changed across the restart:\n%s", out)
 		}
 		i.awaitReady(t, "interrupted", "before")
+		if now := databases(); now != stored {
+			t.Errorf("the databases changed across the restart from\n%s\nto\n%s", stored, now)
+		}
 	})
 
 	t.Run("killing the supervisor stops its children and allows a restart", func(t *testing.T) {

@@ -17,6 +17,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/radial-project/radial/internal/testenv/pgtest"
+	"github.com/radial-project/radial/internal/testenv/proctest"
 	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
@@ -50,6 +51,18 @@ func (d developerMode) start() string {
 	return strings.TrimSpace(string(url))
 }
 
+// hideStorageClass prepares a cluster without a default StorageClass. The releases up to 6c02c775 had none on the
+// simulated node, but here they run the current devcluster.
+func (d developerMode) hideStorageClass() {
+	state, log := filepath.Join(d.dir, "cluster"), filepath.Join(d.t.TempDir(), "up.log")
+	cluster, err := proctest.Start(exec.Command(d.program("devcluster"), "up", "--state", state), log)
+	check(d.t, err)
+	defer cluster.Terminate()
+	kubeconfig, err := cluster.WaitFor(log, `(?m)^KUBECONFIG=(.+)\n`)
+	check(d.t, err)
+	d.kubectl("--kubeconfig", kubeconfig, "annotate", "storageclass/devcluster", "storageclass.kubernetes.io/is-default-class-")
+}
+
 // populate stores one example of each kind of user data.
 func (d developerMode) populate() {
 	d.kubectl("apply", "-f", "testdata/workload.yaml")
@@ -64,7 +77,7 @@ func (d developerMode) populate() {
 // objects describes the cluster's objects in a way that changes with every rollout
 // and with every replaced object or value.
 func (d developerMode) objects() string {
-	return d.kubectl("get", "-n", "team", "deployments,replicasets,secrets,configmaps", "-o",
+	return d.kubectl("get", "-n", "team", "deployments,statefulsets,replicasets,pods,pvc,secrets,configmaps", "-o",
 		`jsonpath={range .items[*]}{.kind} {.metadata.name} {.metadata.uid} {.spec.template} {.data}{"\n"}{end}`)
 }
 
@@ -72,7 +85,9 @@ func (d developerMode) objects() string {
 // with the current programs.
 func upgrade(t *testing.T, old, now version) {
 	d := developerMode{old, t, filepath.Join(t.TempDir(), "state")}
+	d.hideStorageClass()
 	url := d.start()
+	d.kubectl("delete", "storageclass/devcluster")
 	d.populate()
 	responses, objects := storedData(t, now, url), d.objects()
 	d.radial("dev", "stop")

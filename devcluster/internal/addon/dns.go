@@ -1,4 +1,4 @@
-// Package addon provides two add-ons for the real node: DNS for Services and a default StorageClass. Both run
+// Package addon provides two add-ons: a default StorageClass with its provisioner, and DNS for the real node. Both run
 // in the supervisor's process and need no image.
 package addon
 

@@ -2,6 +2,7 @@ package addon
 
 import (
 	"context"
+	"errors"
 	"os"
 	"path/filepath"
 	"sync"
@@ -9,49 +10,38 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	storagev1 "k8s.io/api/storage/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/fields"
-	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/client-go/informers"
 	"k8s.io/client-go/kubernetes"
-	"k8s.io/client-go/tools/cache"
+	"k8s.io/client-go/util/workqueue"
 	"k8s.io/utils/ptr"
+	"sigs.k8s.io/sig-storage-lib-external-provisioner/v13/controller"
 )
 
 const (
 	storageClass = "devcluster"
 	provisioner  = "devcluster.radapp.io/local"
 
-	defaultClassAnnotation  = "storageclass.kubernetes.io/is-default-class"
-	provisionedByAnnotation = "pv.kubernetes.io/provisioned-by"
-
-	// retryPeriod is the interval at which failed steps are retried.
-	retryPeriod = 10 * time.Second
+	defaultClassAnnotation     = "storageclass.kubernetes.io/is-default-class"
+	betaDefaultClassAnnotation = "storageclass.beta.kubernetes.io/is-default-class"
+	provisionedByAnnotation    = "pv.kubernetes.io/provisioned-by"
 )
 
-// Volumes provisions a directory for each claim of its StorageClass. The volumes are of type local, not hostPath,
-// so that the kubelet applies fsGroup as it does with a disk.
-type Volumes struct {
-	Client kubernetes.Interface
-	Dir    string // absolute path of the directory that holds the volumes
-	Node   string // name of the node that has the directory
-	Report func(format string, args ...any)
-}
-
-// CreateClass creates the StorageClass if it is missing. It becomes the default unless the cluster has one.
-func (v Volumes) CreateClass(ctx context.Context) error {
-	classes := v.Client.StorageV1().StorageClasses()
+// CreateStorageClass creates the StorageClass if it is missing. It becomes the default unless the cluster has one.
+func CreateStorageClass(ctx context.Context, client kubernetes.Interface) error {
+	classes := client.StorageV1().StorageClasses()
 	existing, err := classes.List(ctx, metav1.ListOptions{})
 	if err != nil {
 		return err
 	}
-	class := &storagev1.StorageClass{Provisioner: provisioner, ObjectMeta: metav1.ObjectMeta{
+	// The class binds immediately. With WaitForFirstConsumer the scheduler would add a second to the start of each pod.
+	class := &storagev1.StorageClass{Provisioner: provisioner, AllowVolumeExpansion: new(true), ObjectMeta: metav1.ObjectMeta{
 		Name: storageClass, Annotations: map[string]string{defaultClassAnnotation: "true"}}}
 	for _, c := range existing.Items {
 		if c.Name == storageClass {
 			return nil
 		}
-		if c.Annotations[defaultClassAnnotation] == "true" {
+		if c.Annotations[defaultClassAnnotation] == "true" || c.Annotations[betaDefaultClassAnnotation] == "true" {
 			class.Annotations = nil
 		}
 	}
@@ -59,74 +49,69 @@ func (v Volumes) CreateClass(ctx context.Context) error {
 	return err
 }
 
-// Run provisions and deletes volumes until ctx ends.
-func (v Volumes) Run(ctx context.Context) {
-	reconcile := func(object any) {
-		var err error
-		switch o := object.(type) {
-		case *corev1.PersistentVolumeClaim:
-			err = v.provision(ctx, o)
-		case *corev1.PersistentVolume:
-			err = v.reclaim(ctx, o)
-		}
-		if err != nil && ctx.Err() == nil && !apierrors.IsAlreadyExists(err) && !apierrors.IsNotFound(err) {
-			v.Report("volumes: %v; retrying in %s", err, retryPeriod)
-		}
-	}
-	var informers sync.WaitGroup
-	for resource, kind := range map[string]runtime.Object{
-		"persistentvolumeclaims": &corev1.PersistentVolumeClaim{}, "persistentvolumes": &corev1.PersistentVolume{},
-	} {
-		_, informer := cache.NewInformerWithOptions(cache.InformerOptions{
-			ListerWatcher: cache.NewListWatchFromClient(v.Client.CoreV1().RESTClient(), resource, "", fields.Everything()),
-			ObjectType:    kind, ResyncPeriod: retryPeriod,
-			Handler: cache.ResourceEventHandlerFuncs{AddFunc: reconcile, UpdateFunc: func(_, o any) { reconcile(o) }},
-		})
-		informers.Go(func() { informer.RunWithContext(ctx) })
-	}
-	informers.Wait()
+// ServeVolumes provisions, expands and deletes the volumes of every class that names this provisioner, until ctx ends.
+// Each volume is a directory in dir, which is an absolute path. The controller of Kubernetes' CSI provisioner decides
+// when to create and delete one. Failures are retried, and logged through klog.
+func ServeVolumes(ctx context.Context, client kubernetes.Interface, dir string) {
+	factory := informers.NewSharedInformerFactory(client, 0)
+	defer factory.Shutdown()
+	claims := factory.Core().V1().PersistentVolumeClaims()
+	provisioning := controller.NewProvisionController(ctx, client, provisioner, directories(dir),
+		controller.ClaimsInformer(claims.Informer()),
+		controller.LeaderElection(false), // The lock of the state directory allows only one supervisor.
+		controller.AddFinalizer(true),    // The directory is also removed if a volume is deleted before its claim.
+		controller.RateLimiter(backoff[string]()), controller.CreateProvisionedPVLimiter(backoff[string]()),
+		controller.FailedProvisionThreshold(0), controller.FailedDeleteThreshold(0),
+	)
+	var running sync.WaitGroup
+	defer running.Wait()
+	provisioning.ControllerWaitGroup(&running)
+	running.Go(func() { expandVolumes(ctx, client, claims) })
+	factory.Start(ctx.Done())
+	provisioning.Run(ctx)
 }
 
-// provision creates the volume of an unbound claim. The controller manager then binds the two.
-func (v Volumes) provision(ctx context.Context, claim *corev1.PersistentVolumeClaim) error {
-	if ptr.Deref(claim.Spec.StorageClassName, "") != storageClass || claim.Spec.VolumeName != "" ||
-		claim.DeletionTimestamp != nil || ptr.Deref(claim.Spec.VolumeMode, "") == corev1.PersistentVolumeBlock {
-		return nil
+// backoff starts with a short delay, because the usual failure is a cache that has not seen a new object yet.
+func backoff[T comparable]() workqueue.TypedRateLimiter[T] {
+	return workqueue.NewTypedItemExponentialFailureRateLimiter[T](10*time.Millisecond, 30*time.Second)
+}
+
+// directories is a [controller.Provisioner] of subdirectories of the path that it holds.
+type directories string
+
+// Provision creates the directory of a claim. The volume is of type local, not hostPath, so that the kubelet applies
+// fsGroup as it does with a disk.
+func (d directories) Provision(
+	_ context.Context, o controller.ProvisionOptions,
+) (*corev1.PersistentVolume, controller.ProvisioningState, error) {
+	claim, path := o.PVC.Spec, filepath.Join(string(d), o.PVName)
+	if claim.Selector != nil || claim.DataSourceRef != nil {
+		return nil, controller.ProvisioningFinished, errors.New("only empty volumes can be provisioned: remove the selector or the data source")
 	}
-	name := "pvc-" + string(claim.UID)
-	path := filepath.Join(v.Dir, name)
 	if err := os.MkdirAll(path, 0o700); err != nil {
-		return err
+		return nil, controller.ProvisioningFinished, err
 	}
 	// A container may run as any user. The parent directory keeps the machine's users out.
 	if err := os.Chmod(path, 0o777); err != nil {
-		return err
+		return nil, controller.ProvisioningFinished, err
 	}
-	onNode := corev1.NodeSelectorTerm{MatchExpressions: []corev1.NodeSelectorRequirement{
-		{Key: corev1.LabelHostname, Operator: corev1.NodeSelectorOpIn, Values: []string{v.Node}}}}
-	_, err := v.Client.CoreV1().PersistentVolumes().Create(ctx, &corev1.PersistentVolume{
-		ObjectMeta: metav1.ObjectMeta{Name: name, Annotations: map[string]string{provisionedByAnnotation: provisioner}},
+	// A local volume needs an affinity. All nodes are on this machine, so the volume stays usable after a change of --node.
+	anyNode := corev1.NodeSelectorTerm{MatchExpressions: []corev1.NodeSelectorRequirement{
+		{Key: corev1.LabelHostname, Operator: corev1.NodeSelectorOpExists}}}
+	return &corev1.PersistentVolume{
+		ObjectMeta: metav1.ObjectMeta{Name: o.PVName},
 		Spec: corev1.PersistentVolumeSpec{
-			StorageClassName: storageClass, AccessModes: claim.Spec.AccessModes,
-			Capacity:     corev1.ResourceList{corev1.ResourceStorage: *claim.Spec.Resources.Requests.Storage()},
-			ClaimRef:     &corev1.ObjectReference{Namespace: claim.Namespace, Name: claim.Name, UID: claim.UID},
-			NodeAffinity: &corev1.VolumeNodeAffinity{Required: &corev1.NodeSelector{NodeSelectorTerms: []corev1.NodeSelectorTerm{onNode}}},
+			AccessModes: claim.AccessModes, MountOptions: o.StorageClass.MountOptions,
+			Capacity:     corev1.ResourceList{corev1.ResourceStorage: *claim.Resources.Requests.Storage()},
+			NodeAffinity: &corev1.VolumeNodeAffinity{Required: &corev1.NodeSelector{NodeSelectorTerms: []corev1.NodeSelectorTerm{anyNode}}},
 
-			PersistentVolumeReclaimPolicy: corev1.PersistentVolumeReclaimDelete,
+			PersistentVolumeReclaimPolicy: ptr.Deref(o.StorageClass.ReclaimPolicy, corev1.PersistentVolumeReclaimDelete),
 			PersistentVolumeSource:        corev1.PersistentVolumeSource{Local: &corev1.LocalVolumeSource{Path: path}},
 		},
-	}, metav1.CreateOptions{})
-	return err
+	}, controller.ProvisioningFinished, nil
 }
 
-// reclaim deletes a volume whose claim is gone. The path comes from the name, so nothing outside Dir is removed.
-func (v Volumes) reclaim(ctx context.Context, volume *corev1.PersistentVolume) error {
-	if volume.Annotations[provisionedByAnnotation] != provisioner || volume.Status.Phase != corev1.VolumeReleased ||
-		volume.Spec.PersistentVolumeReclaimPolicy != corev1.PersistentVolumeReclaimDelete {
-		return nil
-	}
-	if err := os.RemoveAll(filepath.Join(v.Dir, volume.Name)); err != nil {
-		return err
-	}
-	return v.Client.CoreV1().PersistentVolumes().Delete(ctx, volume.Name, metav1.DeleteOptions{})
+// Delete removes the directory of a volume. The path comes from the volume's name, so nothing else can be removed.
+func (d directories) Delete(_ context.Context, volume *corev1.PersistentVolume) error {
+	return os.RemoveAll(filepath.Join(string(d), volume.Name))
 }

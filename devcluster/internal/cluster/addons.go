@@ -2,33 +2,49 @@ package cluster
 
 import (
 	"context"
+	"fmt"
 	"net"
+	"os"
 	"path/filepath"
 	"sync"
+
+	"k8s.io/klog/v2"
+	"k8s.io/klog/v2/textlogger"
 
 	"github.com/radial-project/radial/devcluster/internal/addon"
 	"github.com/radial-project/radial/devcluster/internal/realnode"
 )
 
-// startAddons starts DNS and the volume provisioner for a real node. Failures are reported but not fatal,
-// because many pods need neither.
-func (r *runner) startAddons(ctx context.Context) (stop func()) {
+// startAddons creates the default StorageClass and starts its provisioner, and starts DNS for a real node. Only a
+// failure of DNS is not fatal: many pods need no names, but clients decide once whether the cluster has volumes.
+func (r *runner) startAddons(ctx context.Context) (stop func(), err error) {
+	if r.opts.NoController { // No claim would be bound, and a real node needs the controller manager.
+		return func() {}, nil
+	}
+	if err := addon.CreateStorageClass(ctx, r.client); err != nil {
+		return nil, fmt.Errorf("create the default StorageClass: %w", err)
+	}
+	log, err := os.Create(filepath.Join(r.dir.Logs(), "volumes.log"))
+	if err != nil {
+		return nil, err
+	}
+	// The provisioner's library also writes to the global logger, which would fill the output of up.
+	klog.SetLogger(textlogger.NewLogger(textlogger.NewConfig(textlogger.Output(log))))
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
-	if conn, err := net.ListenPacket("udp4", net.JoinHostPort(realnode.Address, "53")); err != nil {
-		r.report("pods cannot resolve Service names: %v; free that port and start the cluster again", err)
-	} else {
-		running.Go(func() { addon.ServeDNS(ctx, conn, r.client) })
+	// The fake node shares the real node's directory, so that a cluster keeps its volumes when --node changes.
+	dir := filepath.Join(r.components.realNodeConfig().Data, "volumes")
+	running.Go(func() { addon.ServeVolumes(ctx, r.client, dir) })
+	if r.opts.Node == NodeReal {
+		if conn, err := net.ListenPacket("udp4", net.JoinHostPort(realnode.Address, "53")); err != nil {
+			r.report("pods cannot resolve Service names: %v; free that port and start the cluster again", err)
+		} else {
+			running.Go(func() { addon.ServeDNS(ctx, conn, r.client) })
+		}
 	}
-	volumes := addon.Volumes{
-		Client: r.client, Dir: filepath.Join(r.components.realNodeConfig().Data, "volumes"), Node: realnode.NodeName, Report: r.report,
-	}
-	if err := volumes.CreateClass(ctx); err != nil {
-		r.report("cannot create the default StorageClass: %v; the next start tries again", err)
-	}
-	running.Go(func() { volumes.Run(ctx) })
 	return func() {
 		cancel()
 		running.Wait()
-	}
+		log.Close()
+	}, nil
 }

@@ -122,6 +122,9 @@ func (c components) controllerManager() process.Spec {
 		"--leader-elect=false",
 		// The default of 20 requests per second slows every start by more than five seconds.
 		"--kube-api-qps=500", "--kube-api-burst=1000",
+		// A StatefulSet updates its new claim while the binder does. The binder retries that conflict only in its
+		// periodic sync, which by default would stall a database for up to 15 seconds.
+		"--pvclaimbinder-sync-period=1s",
 		"--secure-port=0", // No health endpoint is needed: the supervisor detects an exit.
 	}
 	return c.spec(controllerName, append(args, c.opts.ControllerArgs...)...)

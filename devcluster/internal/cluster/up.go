@@ -82,16 +82,17 @@ func (r *runner) run(ctx context.Context) (err error) {
 		r.sup.Shutdown()
 		r.report("stopped in %s", time.Since(stopping).Round(time.Millisecond))
 	}()
-	if err := r.start(starting); err != nil {
+	var stopAddons func()
+	if err = r.start(starting); err == nil {
+		stopAddons, err = r.startAddons(ctx)
+	}
+	if err != nil {
 		if ctx.Err() != nil { // The cluster was stopped during startup.
 			return nil
 		}
 		return cmp.Or(context.Cause(starting), err) // A component that cannot start cancels the other steps.
 	}
-	if r.opts.Node == NodeReal {
-		stop := r.startAddons(ctx)
-		defer stop()
-	}
+	defer stopAddons()
 	r.sup.Started()
 	r.report("ready after %s: %s", r.elapsed(), server)
 	// Write the file first, so that it exists when a caller sees the KUBECONFIG line.

@@ -21,6 +21,7 @@ import (
 //	identities/        one kubeconfig per component
 //	pki/               CAs, serving certificate, service account keys
 //	etcd/              data, and the files of [Dir.Defaults] and [Dir.Release]
+//	real-node/         the real node's data, and in volumes/ a directory per volume with either kind of node
 //	logs/              one file per component, and NAME.log.old from the previous run
 type Dir struct {
 	path string

@@ -35,8 +35,9 @@ func TestFindsEachFaultInAChartInstallation(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, clustertest.Start(t))
 	f.expect("CRDMissing[ControllerMissing HoldingMissing]")
-	f.execute("helm", "-n platform install custom ../../../charts/radial --create-namespace --set image.tag=latest", "")
-	f.expect("NoLeader", "ServerDown") // The cluster provisions no volumes.
+	f.execute("helm", "-n platform install custom ../../../charts/radial --create-namespace --set image.tag=latest "+
+		"--set store.sqlite.storageClass=missing", "")
+	f.expect("NoLeader", "ServerDown") // The store gets no volume.
 	f.kubectl(`-n platform patch deployment/radial-server -p ` +
 		`{"spec":{"template":{"spec":{"volumes":[{"name":"store","persistentVolumeClaim":null,"emptyDir":{}}]}}}}`)
 	stopController := f.startController("platform")

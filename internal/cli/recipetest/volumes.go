@@ -9,8 +9,9 @@ import (
 	"k8s.io/client-go/tools/cache"
 )
 
-// bindClaims gives each PersistentVolumeClaim in a namespace a volume without storage, until ctx ends. The simulated
-// node has no provisioner, so pods with claims would never be scheduled. The volumes are deleted with the namespace.
+// bindClaims gives each PersistentVolumeClaim in a namespace a volume without storage, until ctx ends. A recipe may name a
+// class that only its real clusters have, and its pods would never be scheduled. If the development cluster provisions a
+// volume too, Kubernetes binds one of them. The volumes are deleted with the namespace.
 func (c *Cluster) bindClaims(ctx context.Context, namespace *corev1.Namespace) {
 	api := c.client.CoreV1()
 	_, informer := cache.NewInformerWithOptions(cache.InformerOptions{

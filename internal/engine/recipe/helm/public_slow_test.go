@@ -34,7 +34,7 @@ var lifecycle = []string{
 	"podinfo", "redis", "postgresql", "mysql", "mongodb", "rabbitmq", "etcd", "memcached", "nginx", "valkey",
 }
 
-// lifecycleValues make those charts ready on a cluster without volumes and load balancers.
+// lifecycleValues make those charts ready without volumes and load balancers.
 const lifecycleValues = `{persistence: &off {enabled: false}, primary: &part {persistence: *off}, master: *part, replica: *part,
   service: {type: ClusterIP}}`
 
