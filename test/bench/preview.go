@@ -95,7 +95,9 @@ func mispredicted(resources []arm.ResourceForecast, before, after map[string]str
 // objectVersions returns, by ID, a value that changes when a recipe changes the object.
 func (b *bench) objectVersions(cs cluster) (map[string]string, error) {
 	versions, v1, apps := map[string]string{}, corev1.SchemeGroupVersion.WithResource, appsv1.SchemeGroupVersion.WithResource
-	for _, resource := range []schema.GroupVersionResource{v1("secrets"), v1("services"), apps("deployments"), apps("statefulsets")} {
+	for _, resource := range []schema.GroupVersionResource{
+		v1("secrets"), v1("configmaps"), v1("services"), apps("deployments"), apps("statefulsets"),
+	} {
 		list, err := cs.dynamic.Resource(resource).List(b.ctx, metav1.ListOptions{})
 		if err != nil {
 			return nil, err
