@@ -31,7 +31,8 @@ var (
 	secrets      = schema.GroupVersionResource{Version: "v1", Resource: "secrets"}
 	services     = schema.GroupVersionResource{Version: "v1", Resource: "services"}
 	statefulSets = schema.GroupVersionResource{Group: "apps", Version: "v1", Resource: "statefulsets"}
-	allKinds     = []schema.GroupVersionResource{recipes, deployments, statefulSets, replicaSets, pods, secrets, services}
+	claims       = schema.GroupVersionResource{Version: "v1", Resource: "persistentvolumeclaims"}
+	allKinds     = []schema.GroupVersionResource{recipes, deployments, statefulSets, replicaSets, pods, secrets, services, claims}
 )
 
 // heldAnnotation marks a workload whose rollout is held.

@@ -124,6 +124,13 @@ func correctSize(ctx context.Context, w *Walk) error {
 	if err != nil {
 		return err
 	}
+	bound, err := w.kube.CoreV1().PersistentVolumeClaims(w.Namespace).List(ctx, metav1.ListOptions{})
+	if err != nil {
+		return err
+	}
+	if !w.RealPods && (len(bound.Items) != 1 || bound.Items[0].Spec.VolumeName == "") { // The stub for real pods stores nothing.
+		return checkFailed("Redis has the claims %v, want one that is bound", bound.Items)
+	}
 	w.reportCheck("the site rolled out once, and its new pod started with %s from a Secret", Connection)
 	return nil
 }
@@ -132,6 +139,6 @@ func uninstallStory(ctx context.Context, w *Walk) error {
 	if err := w.briefly(ctx, func(ctx context.Context, w *Walk) error { return w.uninstallAndWait(ctx) }); err != nil {
 		return err
 	}
-	w.reportCheck("the site, its Redis and the Secrets that Radial wrote are gone")
+	w.reportCheck("the site, its Redis with its volume claim, and the Secrets that Radial wrote are gone")
 	return nil
 }
