@@ -33,6 +33,12 @@ func (m move) changesMembership() bool {
 	return !m.from.environment.Equal(m.to.environment) || !m.from.application.Equal(m.to.application)
 }
 
+// onlyJoins reports whether a move takes a resource out of neither an environment nor an application.
+func (m move) onlyJoins() bool {
+	return (m.from.environment.IsZero() || m.from.environment.Equal(m.to.environment)) &&
+		(m.from.application.IsZero() || m.from.application.Equal(m.to.application))
+}
+
 func (m move) changesLocation() bool { return m.from.location != m.to.location }
 
 // follows reports whether every change of a move leads to the position of leader.
@@ -57,6 +63,12 @@ func (p *Provider) storedParent(ctx context.Context, id core.ID) (*core.Resource
 // resource has a recipe.
 func (p *Provider) findMove(ctx context.Context, stored core.Resource, to position, runs bool, read parentReader) (move, error) {
 	m := move{positionOf(stored), to}
+	if m.changesMembership() && m.onlyJoins() { // Without objects, there is nothing to lose.
+		outputs, err := p.opts.Store.Outputs(ctx, stored.ID)
+		if err != nil || !slices.ContainsFunc(outputs, isManaged) {
+			return move{to, to}, err
+		}
+	}
 	if m.changesMembership() || !runs || !stored.Owner.IsZero() { // The outputs of an owned resource are in its owner's namespace.
 		return m, nil
 	}

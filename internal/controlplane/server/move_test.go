@@ -71,6 +71,19 @@ func TestWriteMovesAResourceOnlyOnRequest(t *testing.T) {
 	a.wantMoveRefused(a.send("PUT", db, withEnv(map[string]any{})))
 }
 
+func TestResourceWithoutObjectsJoinsAnApplicationWithoutAMove(t *testing.T) {
+	a := startWithTwoEnvironments(t)
+	a.want(a.putApplication("shop", envID, ""), 200)
+	a.want(a.putApplication("blog", otherEnvID, ""), 200)
+	member := map[string]any{"application": appsPath + "shop"}
+	a.succeed(a.send("PUT", inert("db"), withEnv(map[string]any{})))
+	a.wantMoveRefused(a.send("PUT", inert("db"), props(map[string]any{"application": appsPath + "blog"})), `environment "default2"`)
+	a.succeed(a.send("PUT", inert("db"), withEnv(member)))
+
+	a.succeed(a.send("PUT", provisioned("db"), withEnv(map[string]any{})))
+	a.wantMoveRefused(a.send("PUT", provisioned("db"), withEnv(member)), "no application")
+}
+
 func TestConcurrentWritesCannotTakeAResourceFromEachOther(t *testing.T) {
 	a := startWithTwoEnvironments(t)
 	const next = "2025-08-01-preview"
