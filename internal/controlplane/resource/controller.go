@@ -235,7 +235,7 @@ func (c *Controller) finishRun(
 	stale.record(job, &status, withoutKept(job.Outputs, result.Keep), result.Outputs)
 	status.LastRun = nil
 	if result.Fingerprint != "" {
-		status.LastRun = &LastRun{Fingerprint: result.Fingerprint, PropertyNames: slices.Sorted(maps.Keys(props))}
+		status.LastRun = &LastRun{Fingerprint: result.Fingerprint, PropertyNames: slices.Sorted(maps.Keys(props)), KnowsOrigins: true}
 	}
 	if err := c.storeResult(&r, tv, &status, result); err != nil {
 		return worker.Outcome{}, err
@@ -480,6 +480,9 @@ func (c *Controller) storeResult(r *core.Resource, tv *manifest.TypeVersion, sta
 		return err
 	}
 	status.ComputedValues, status.RecipeStatus, status.Recipe, status.Existing, status.Moving = values, "", nil, false, false
+	status.SealedValues = slices.DeleteFunc(slices.Sorted(slices.Values(result.Sealed)), func(name string) bool {
+		return r.Secrets[name] == nil || isSensitiveOutput(tv, name)
+	})
 	status.Grants, status.AzureResources, status.Identity = result.Grants, result.AzureResources, result.Identity
 	if !c.provider.kind(tv).Renders {
 		definition := result.Definition
@@ -488,6 +491,11 @@ func (c *Controller) storeResult(r *core.Resource, tv *manifest.TypeVersion, sta
 	raw, err := status.encode()
 	r.Status = raw
 	return err
+}
+
+// isSensitiveOutput reports whether the schema makes a secret of the result of that name.
+func isSensitiveOutput(tv *manifest.TypeVersion, name string) bool {
+	return tv.Schema != nil && tv.Schema.SensitiveOutput(name)
 }
 
 // sealResult replaces the secrets of r with those of a result, and returns the values that are not secret.
@@ -499,7 +507,7 @@ func (p *Provider) sealResult(r *core.Resource, tv *manifest.TypeVersion, result
 		delete(values, name) // A name returned as both a value and a secret is a secret.
 	}
 	for name, v := range values {
-		if secretNames[lower(name)] || tv.Schema != nil && tv.Schema.SensitiveOutput(name) {
+		if secretNames[lower(name)] || isSensitiveOutput(tv, name) {
 			if secrets == nil {
 				secrets = map[string]any{}
 			}

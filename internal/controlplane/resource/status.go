@@ -18,6 +18,8 @@ type Status struct {
 	// ComputedValues holds the values that the recipe returned. Values that the schema marks sensitive are
 	// stored as secrets instead.
 	ComputedValues map[string]any `json:"computedValues,omitempty"`
+	// SealedValues names the values of the recipe that are stored as secrets, although the schema does not mark them sensitive.
+	SealedValues []string `json:"sealedValues,omitempty"`
 	// Grants lists the roles that the recipe has stated for the workloads that connect to the resource.
 	Grants []arm.Grant `json:"grants,omitempty"`
 	// AzureResources is that of the last successful [recipe.Result]. The API does not return it.

@@ -87,6 +87,9 @@ func statusToWire(status Status, computed map[string]any, outputs []core.Output)
 	if len(computed) > 0 {
 		wire["computedValues"] = computed
 	}
+	if len(status.SealedValues) > 0 {
+		wire["sealedValues"] = status.SealedValues
+	}
 	if d := status.Recipe; d != nil {
 		recipe := map[string]any{"templateKind": d.Kind, "templatePath": d.Path}
 		if d.Version != "" {

@@ -3,7 +3,7 @@
 // Code that passes a secret on registers it with the run's context, and all output of the run goes through
 // [Values.Text] before it is stored or displayed. A template, API server or tool may quote any input in its own
 // encoding, so each value is matched in its common forms: plain, quoted, JSON, base64, percent-encoded and
-// truncated. The results of the run are checked with [Values.Reveals] before they are stored unsealed.
+// truncated. The results of the run are checked with [Values.RevealsField] before they are stored unsealed.
 package redact
 
 import (
@@ -50,6 +50,8 @@ type Values struct {
 	names strings.Builder
 	// secrets holds the values of [Values.Add], without those of [Values.Mask].
 	secrets index
+	// independent says for the fields of a known origin, by their [fieldKey], whether no secret went into them.
+	independent map[uint64]bool
 }
 
 type contextKey struct{}
@@ -88,8 +90,9 @@ func Text(ctx context.Context, text string) string {
 	return text
 }
 
-// Add registers every string and number in a JSON value.
+// Add registers every string and number in a JSON value, and makes its fields [Values.Dependent].
 func (s *Values) Add(v any) {
+	s.Dependent("", v)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.walk(v, s.secrets.add)

@@ -144,9 +144,7 @@ func (e *Engine) plan(ctx context.Context, q Request, azure template.Azure) (*te
 		Deployment: q.deploymentName(), Scope: q.Scope, At: q.At, Location: q.Location, Namespace: q.Base.Namespace,
 		Now: q.Started, URI: q.URI, Secret: q.Secret, CheckQuery: checkQuery, Azure: azure,
 		Redact: func(v any) { redact.Mask(ctx, v) }, Hold: budget.From(ctx).Charge,
-	}
-	if q.Kind != "" { // The context of a recipe carries secrets in a plain parameter.
-		o.IsSecret = func(text string) bool { return redact.From(ctx).Reveals(text) }
+		Run: redact.From(ctx), FindSecrets: q.Kind != "", // The context of a recipe carries secrets in a plain parameter.
 	}
 	if e.opts.Link != nil {
 		o.Link = func(l template.Link) ([]byte, error) { return e.opts.Link(ctx, l) }

@@ -82,3 +82,21 @@ func TestSecretsInARecipeContextAreTracked(t *testing.T) {
 		t.Errorf("got %+v, %v; want only output a secure and redacted", res, err)
 	}
 }
+
+func TestReadingASealedValueSaysSo(t *testing.T) {
+	const db = `"db":{"type":"Test.X/sync","apiVersion":"1","name":"db","properties":{"url":null,"status":{"sealedValues":["dsn","url"]}}}`
+	for _, name := range []string{"dsn", "url"} {
+		newRadiusFixture(t).wantError(withOutput(db, "reference('db')."+name), `the property "`+name+`" is stored as a secret`)
+	}
+	newRadiusFixture(t).wantError(withOutput(db, "reference('db').other"), `has no property "other"`)
+	newRadiusFixture(t).mustDeploy(withOutput(db, "coalesce(tryGet(reference('db'),'dsn'),'')"))
+}
+
+func TestOutputThatEqualsASecretByChanceIsNotSecure(t *testing.T) {
+	res := newFixture(t).mustDeploy(templateJSON(secretParameters + `"resources":{` +
+		cm("c", `{"copy":"[parameters('pw')]","name":"canary-password"}`, "") + `},"outputs":{
+		"a":{"type":"string","value":"[reference('c').data.copy]"},"b":{"type":"string","value":"[reference('c').data.name]"}}`))
+	if !res.Outputs[0].Secure || res.Outputs[1].Secure {
+		t.Errorf("got %+v, want only the copy secure", res.Outputs)
+	}
+}

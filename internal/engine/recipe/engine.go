@@ -197,7 +197,7 @@ func (e *Engine) prepare(ctx context.Context, env Environment, r Request) (Drive
 	}
 	c := buildContext(env, scope, r)
 	c.registerPublic(ctx)
-	return driver, Run{
+	run := Run{
 		Definition: def,
 		Context:    c,
 		Parameters: e.parameters(env, def, r),
@@ -211,7 +211,9 @@ func (e *Engine) prepare(ctx context.Context, env Environment, r Request) (Drive
 		State:      r.State,
 		Resources:  r.Resources, RunID: r.RunID, Seed: r.Seed, Started: r.Started,
 		Request: &r,
-	}, nil
+	}
+	run.noteIndependent(ctx)
+	return driver, run, nil
 }
 
 func (e *Engine) isRegistered(resourceType string) (ok bool) {

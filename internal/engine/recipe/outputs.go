@@ -19,6 +19,8 @@ type OutputValue struct {
 	Name   string
 	Value  any
 	Secure bool
+	// Derived means that the output is secure only because it is computed from a secret.
+	Derived bool
 	// Fields says for some parts of the value whether they are computed from a secret, by their path, such as values.url.
 	Fields map[string]bool
 }
@@ -43,6 +45,9 @@ func ResultFromOutputs(outputs []OutputValue, def Definition) (Result, error) {
 			res.Secrets[o.Name] = o.Value
 		} else {
 			res.Values[o.Name] = o.Value
+		}
+		if o.Derived {
+			res.Sealed = append(res.Sealed, o.Name)
 		}
 	}
 	return res, nil
@@ -155,6 +160,7 @@ func (m Mapping) missing(def Definition) error {
 // mapOutputs copies outputs to res according to the definition's mapping. A secure output always becomes a
 // secret, even if it is mapped to a value.
 func mapOutputs(res *Result, outputs []OutputValue, def Definition) error {
+	res.sources = map[string]string{}
 	names := make([]string, len(outputs))
 	for i, o := range outputs {
 		names[i] = o.Name
@@ -178,13 +184,25 @@ func mapOutputs(res *Result, outputs []OutputValue, def Definition) error {
 					def.Name, def.Path, m.From, err).WithTarget("outputs.grants")
 			}
 			res.Grants = append(res.Grants, g)
-		case m.Secret || secure || o.Secure && !known:
+		case m.Secret:
 			res.Secrets[m.Name] = value
+		case secure || o.Secure && !known:
+			res.Secrets[m.Name], res.Sealed = value, append(res.Sealed, m.Name)
 		default:
-			res.Values[m.Name] = value
+			res.Values[m.Name], res.sources[m.Name] = value, fieldName(name, path)
 		}
 	}
 	return nil
+}
+
+// fieldName returns the name of the field at a path in an output. The items of an array have the array's name.
+func fieldName(output, path string) string {
+	for step := range strings.SplitSeq(path, ".") {
+		if strings.Trim(step, "0123456789") != "" {
+			output = step
+		}
+	}
+	return output
 }
 
 // field returns the part of a value at a path. Every part of null is null, as for a resource that a module did not create.

@@ -171,6 +171,10 @@ type Deletion struct {
 type Result struct {
 	Values  map[string]any
 	Secrets map[string]any
+	// Sealed names the secrets that the recipe has returned as values.
+	Sealed []string
+	// sources holds for each mapped value the name that it has in the template.
+	sources map[string]string
 	// Outputs is the new inventory. After a successful run, the engine deletes the previous outputs that are
 	// not in it.
 	Outputs []core.Output
@@ -199,7 +203,8 @@ type Result struct {
 type Driver interface {
 	// Execute runs the recipe to completion, or returns [ErrWaiting] if it must be called again. Other errors
 	// have one of the recipe error codes and name the template and the failing resource. It registers the values of
-	// secure parameters with [redact.Add], after which the engine seals every value of the result that contains one.
+	// secure parameters under their names with [redact.Add], after which the engine seals every value of the result that
+	// contains one, unless the driver has found it to be [redact.Values.Independent].
 	Execute(ctx context.Context, run Run) (Result, error)
 	// Delete deletes outputs, dependents first, and drops each from the inventory. It does not need the
 	// template. It returns [ErrWaiting] if it must be called again.

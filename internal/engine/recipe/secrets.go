@@ -1,6 +1,7 @@
 package recipe
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -31,29 +32,65 @@ func (c Context) registerPublic(ctx context.Context) {
 	}
 }
 
+// noteIndependent records that the inputs of a run are not computed from secrets, except those that are registered as such, now or
+// by the driver, and the parameters that take one from the context.
+func (run Run) noteIndependent(ctx context.Context) {
+	known := redact.From(ctx)
+	known.Independent("", run.Context.toMap())
+	known.Independent("", run.Context.Resource.Properties)
+	for _, connection := range run.Context.Resource.Connections {
+		known.Independent("", connection.Properties)
+	}
+	if parameters, err := ExpandValid(run.Parameters, run.Context.WithoutSecrets(ctx), run.Supplied...); err == nil {
+		known.Independent("", parameters)
+	}
+}
+
+// WithoutSecrets returns the context with a mark in place of each secret. It omits the resource's parameters, of which only a
+// driver knows whether they are secure.
+func (c Context) WithoutSecrets(ctx context.Context) Context {
+	hide := func(properties map[string]any) map[string]any {
+		return redact.MapFields("", properties, func(name string, v any) any {
+			if redact.From(ctx).RevealsField(name, v) {
+				return redact.Mark
+			}
+			return v
+		}).(map[string]any)
+	}
+	c.Resource.Properties, c.Resource.Connections = hide(c.Resource.Properties), maps.Clone(c.Resource.Connections)
+	delete(c.Resource.Properties, "recipe")
+	for name, connection := range c.Resource.Connections {
+		connection.Properties = hide(connection.Properties)
+		c.Resource.Connections[name] = connection
+	}
+	return c
+}
+
 // sealRevealing turns the values that contain a secret of the run, or one that the recipe returns, into secrets. It is the last
-// defence for every driver: none can follow a secret through a cluster, a provider, an extension or a script.
+// defence for every driver: none can follow a secret through a cluster, a provider, an extension or a script. It leaves alone the
+// values that the driver has found to be [redact.Values.Independent].
 func (r *Result) sealRevealing(ctx context.Context, def Definition) error {
 	var returned redact.Values
+	known := redact.From(ctx)
 	for _, v := range r.Secrets {
 		// A secret object often repeats public values, and a secret user name often is the name of the database too.
-		if text, ok := v.(string); ok && !redact.IsWord(text) {
+		if text, ok := v.(string); ok && !redact.IsWord(text) && !known.IsSecret(text) {
 			returned.Add(text)
 		}
 	}
-	reveals := func(v any) bool { return redact.From(ctx).Reveals(v) || returned.Reveals(v) }
+	reveals := func(name string, v any) bool { return known.RevealsField(name, v) || returned.Reveals(v) }
 	for _, g := range r.Grants {
-		if reveals(g.Role) || reveals(g.Scope) {
+		if reveals("role", g.Role) || reveals("scope", g.Scope) {
 			return core.Errorf(core.CodeRecipeOutputs, "recipe %q (%s): a grant contains a secret: state only a role and the ID of a resource",
 				def.Name, def.Path)
 		}
 	}
 	for _, name := range slices.Concat(slices.Sorted(maps.Keys(r.Values)), slices.Sorted(maps.Keys(r.Secrets))) {
-		if reveals(map[string]any{name: nil}) {
+		if reveals("", map[string]any{name: nil}) {
 			return core.Errorf(core.CodeRecipeOutputs, "recipe %q (%s): the name of an output contains a secret: use a constant name",
 				def.Name, def.Path)
 		}
-		if v, public := r.Values[name]; public && reveals(v) {
+		if v, public := r.Values[name]; public && reveals(name, v) && reveals(cmp.Or(r.sources[name], name), v) {
 			r.seal(name)
 		}
 	}
@@ -69,6 +106,7 @@ func (r *Result) seal(name string) {
 		r.Secrets[name] = r.Values[name]
 	}
 	delete(r.Values, name)
+	r.Sealed = append(r.Sealed, name)
 	r.Warnings = append(r.Warnings, fmt.Sprintf("the value %q is computed from a secret or contains one, so it is stored as a secret: "+
 		"connections and listSecrets have it, and GET does not", name))
 }

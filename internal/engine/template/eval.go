@@ -235,6 +235,7 @@ func (e *evaluator) object(n *node, pointer string) (any, error) {
 		if _, isUnresolved := v.(unresolved); isUnresolved {
 			continue
 		}
+		e.noteOrigin(key, m, v, e.p.secretReads > reads)
 		o.Set(key, v)
 	}
 	return o, nil
@@ -420,6 +421,11 @@ func (e *evaluator) property(base any, name string, off int) (any, error) {
 	v, ok := o.Get(name)
 	if !ok && o.partial {
 		return nil, &runtimeError{"reference"}
+	}
+	if v == nil {
+		if err := checkNotSealed(o, name, off); err != nil {
+			return nil, err
+		}
 	}
 	if !ok {
 		var names []string

@@ -356,6 +356,7 @@ func (e *evaluator) importResponse(v any, err error) (any, error) {
 	if _, predicts := e.rt.(*predictor); predicts {
 		markPartial(v)
 	}
-	e.p.noteSecret(markKnownSecrets(v, e.p.secrets.Has))
+	e.noteOrigin("", nil, recipeStatus(v, "computedValues"), false) // The run of that recipe has found them to be public.
+	e.p.noteSecret(markKnownSecrets("", v, e.p.returnsSecret))
 	return v, err
 }

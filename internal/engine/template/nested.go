@@ -84,7 +84,7 @@ func (p *Plan) nested(r *Resource, rt Runtime) (*Plan, error) {
 // nestedOptions derives the options of a nested deployment from its parent's.
 func (p *Plan) nestedOptions(e *evaluator, r *Resource) Options {
 	o := p.options
-	o.Parameters, o.ExtensionConfigs, o.ExternalInputs, o.IsSecret = nil, nil, nil, nil
+	o.Parameters, o.ExtensionConfigs, o.ExternalInputs = nil, nil, nil
 	o.Deployment = r.Name
 	o.Scope, o.At = core.ID{}, r.At
 	if p.options.At != "" || !p.options.Scope.IsZero() { // A plan without a scope has nested plans without one.

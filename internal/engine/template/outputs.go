@@ -143,6 +143,7 @@ func (p *Plan) outputs(e *evaluator) (outs []Output, unknown []string, err error
 		}
 		declared := p.t.secureOutputs[n]
 		secure := declared || s.secret || p.secretReads > reads
+		e.noteOrigin(n.key, nil, v, secure)
 		if declared {
 			if err := e.registerComputedSecret(v); err != nil {
 				return nil, nil, err

@@ -48,9 +48,11 @@ type Options struct {
 	// Redact, if not nil, is called with the supplied or default value of every secure parameter before it is
 	// used, and with every value computed from a secret.
 	Redact func(v any)
-	// IsSecret, when not nil, recognizes secrets inside parameters that are not
-	// declared secure, such as the context of a recipe.
-	IsSecret func(text string) bool
+	// Run, if not nil, holds the secrets of the run. The plan records in it which fields are computed from one.
+	Run *redact.Values
+	// FindSecrets makes the plan search its parameters that are not declared secure, such as the context of a recipe, and the
+	// resources that it reads, for the secrets of Run.
+	FindSecrets bool
 	// Secret resolves a key vault reference. If it is nil, such references are rejected.
 	Secret func(SecretReference) (string, error)
 	// Link loads a linked template or parameters file. If it is nil, links are rejected.
@@ -313,8 +315,8 @@ func (p *Plan) readParameters(values map[string]any) error {
 				break // A null value selects the default.
 			}
 			cell.state, cell.value, cell.supplied = cellDone, v, true
-			if p.options.IsSecret != nil && !cell.secret {
-				cell.secret = markKnownSecrets(v, p.options.IsSecret)
+			if p.options.FindSecrets && p.t.depth == 0 && !cell.secret {
+				cell.secret = markKnownSecrets(q.name, v, p.options.Run.RevealsField)
 			}
 		case q.def.get("defaultValue") != nil:
 		case q.nullable:

@@ -2,7 +2,11 @@ package template
 
 import (
 	"encoding/json"
+	"fmt"
+	"slices"
 	"strings"
+
+	"github.com/radial-project/radial/internal/core"
 )
 
 // An expression is secret if a secret was read while it was evaluated. The plan counts such reads, so functions
@@ -53,24 +57,94 @@ func secretFields(v any) (paths []string) {
 // foldCase maps all spellings that orderedMap.Get treats as equal to one.
 func foldCase(key string) string { return strings.ToLower(strings.ToUpper(key)) }
 
-// markKnownSecrets marks the fields of a newly imported value that hold a known
-// secret. It reports whether v holds one outside of any object.
-func markKnownSecrets(v any, known func(string) bool) (secret bool) {
+// markKnownSecrets marks the fields of a newly imported value that hold a known secret. It reports whether v holds one outside of
+// any object.
+func markKnownSecrets(name string, v any, known func(name string, v any) bool) (secret bool) {
 	switch v := v.(type) {
-	case string:
-		return len(v) >= minSecretMatchLength && known(v)
 	case []any:
 		for _, item := range v {
-			secret = markKnownSecrets(item, known) || secret
+			secret = markKnownSecrets(name, item, known) || secret
 		}
 	case *orderedMap:
 		for key, field := range v.values {
-			if markKnownSecrets(field, known) {
+			if markKnownSecrets(key, field, known) {
 				v.markSecret(key)
+			}
+			if known("", map[string]any{key: nil}) {
+				v.markSecret("") // The object is secret for a function that reads its keys, and its fields are not.
+			}
+		}
+	default:
+		return known(name, v)
+	}
+	return secret
+}
+
+// returnsSecret reports whether a field of a resource that the template reads has a secret.
+func (p *Plan) returnsSecret(name string, v any) bool {
+	if text, _ := v.(string); len(text) >= minSecretMatchLength && p.secrets.Has(text) && !p.options.Run.IsIndependent(name, v) {
+		return true
+	}
+	return p.options.FindSecrets && p.options.Run.RevealsField(name, v)
+}
+
+// maxNotedFields limits the parts of one computed value whose origin is recorded.
+const maxNotedFields = 256
+
+// noteOrigin records whether a secret was read while the value v of a field was evaluated. The fields of an object that is written
+// as such have been recorded one by one. A function or a default does not know whether its value is secret, and neither does data.
+func (e *evaluator) noteOrigin(name string, n *node, v any, secret bool) {
+	if e.p.options.Run == nil || e.in != inTemplate && e.in != inVariable || n != nil && (n.kind == kindObject || n.data) {
+		return
+	}
+	left := maxNotedFields
+	var note func(name string, v any)
+	note = func(name string, v any) {
+		left--
+		switch v := v.(type) {
+		case []any:
+			for i := 0; i < len(v) && left > 0; i++ {
+				note(name, v[i])
+			}
+		case *orderedMap:
+			for i := 0; i < len(v.keys) && left > 0 && !secret; i++ {
+				if key := v.keys[i]; !v.isSecret(key) {
+					note(key, v.values[key])
+				}
+			}
+		default:
+			if secret {
+				e.p.options.Run.Dependent(name, v)
+			} else {
+				e.p.options.Run.Independent(name, v)
 			}
 		}
 	}
-	return secret
+	note(name, v)
+}
+
+// recipeStatus returns a field of the status of a resource with a recipe. v is the resource or its properties.
+func recipeStatus(v any, name string) any {
+	for _, key := range []string{"properties", "status", name} {
+		o, _ := v.(*orderedMap)
+		if o == nil {
+			return nil
+		}
+		if inner, found := o.Get(key); found || key != "properties" {
+			v = inner
+		}
+	}
+	return v
+}
+
+// checkNotSealed fails if a recipe has returned the named property of a resource as a value, and it is stored as a secret.
+func checkNotSealed(properties *orderedMap, name string, off int) error {
+	sealed, _ := recipeStatus(properties, "sealedValues").([]any)
+	if !slices.ContainsFunc(sealed, func(v any) bool { text, _ := v.(string); return strings.EqualFold(text, name) }) {
+		return nil
+	}
+	const reason = "is stored as a secret, because the recipe computes it from a secret or it contains one: read it with listSecrets()"
+	return &exprError{off, fmt.Sprintf("the property %q %s", core.Truncate(name, maxQuoted), reason), "the property " + reason}
 }
 
 // exposesArgument reports whether an argument can be displayed without being a

@@ -147,7 +147,7 @@ func (d *Driver) request(ctx context.Context, t *lang.Template, run recipe.Run) 
 	for _, p := range t.Parameters() {
 		for name, value := range params {
 			if p.Secure && strings.EqualFold(name, p.Name) && !strings.EqualFold(name, contextParameter) {
-				redact.Add(ctx, value)
+				redact.Add(ctx, map[string]any{name: value})
 			}
 		}
 	}
@@ -190,7 +190,7 @@ func deploymentError(deployed *deploy.Result, err error, def recipe.Definition) 
 func outputValues(deployed *deploy.Result) []recipe.OutputValue {
 	outputs := make([]recipe.OutputValue, len(deployed.Outputs))
 	for i, o := range deployed.Outputs {
-		outputs[i] = recipe.OutputValue{Name: o.Name, Value: o.Value, Secure: o.Secure, Fields: map[string]bool{}}
+		outputs[i] = recipe.OutputValue{Name: o.Name, Value: o.Value, Secure: o.Secure, Derived: o.Derived, Fields: map[string]bool{}}
 		for _, path := range o.SecretFields {
 			outputs[i].Fields[path] = true
 		}

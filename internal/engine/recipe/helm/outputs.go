@@ -178,7 +178,11 @@ func (r *release) result(ctx context.Context, live map[*object]extension.State) 
 		}
 		outputs, mapping[m.Name] = append(outputs, o), o.Name
 	}
-	return recipe.ResultFromOutputs(outputs, def)
+	result, err := recipe.ResultFromOutputs(outputs, def)
+	if err == nil {
+		r.noteIndependent(ctx, result, live)
+	}
+	return result, err
 }
 
 // evaluate sets the value of an output. A single reference or placeholder retains its type.

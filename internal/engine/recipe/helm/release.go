@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"slices"
 	"strings"
+	"sync"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
@@ -41,6 +42,8 @@ type release struct {
 	// fresh reports that the rendering has generated a value that no earlier run has stored.
 	fresh    bool
 	warnings []string
+	// control renders the chart with other secrets, at most once.
+	control func() *control
 }
 
 // render renders a chart for a run, and checks that the run may write its objects.
@@ -64,11 +67,13 @@ func (d *Driver) render(ctx context.Context, run recipe.Run, chart oci.Content) 
 		run.Started = d.o.Now()
 	}
 	r.state.begin(options.Name, chart.Digest, values, run.Started)
-	rendered, err := d.call(ctx, wire.Request{Chart: chart.Data, Values: values, Release: r.describe()}, r.lookups())
+	request := wire.Request{Chart: chart.Data, Values: values, Release: r.describe()}
+	rendered, err := d.call(ctx, request, r.lookups())
 	if err != nil {
 		return nil, err
 	}
-	redact.Add(ctx, rendered.Secrets)
+	r.control = sync.OnceValue(func() *control { return d.renderControl(ctx, request) })
+	registerMarked(ctx, values, rendered.Secrets)
 	if err = r.read(ctx, rendered); err == nil && rendered.Error != "" {
 		err = invalid("%s", rendered.Error)
 	}

@@ -127,9 +127,27 @@ func registerSecrets(ctx context.Context, name string, v any) {
 		}
 	case string:
 		if wire.NamesSecret(name) && !strings.HasSuffix(name, "ologyKey") { // A topology key names a label.
-			redact.Add(ctx, v)
+			redact.Add(ctx, map[string]any{name: v})
 		}
 	}
+}
+
+// registerMarked registers the values that a chart's schema describes as secrets. It does not say which fields have them.
+func registerMarked(ctx context.Context, values json.RawMessage, marked []any) {
+	if len(marked) == 0 {
+		return
+	}
+	var secrets redact.Values
+	var fields any
+	secrets.Add(marked)
+	redact.Add(ctx, marked)
+	_ = document.Unmarshal(values, &fields) // The rendering has read them.
+	redact.MapFields("", fields, func(name string, v any) any {
+		if secrets.IsSecret(fmt.Sprint(v)) {
+			redact.From(ctx).Dependent(name, v)
+		}
+		return nil
+	})
 }
 
 // selectorFields stand beside the field key in Kubernetes' tolerations, label selectors and references to the data of a Secret.

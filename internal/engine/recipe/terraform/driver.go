@@ -161,6 +161,7 @@ func (d *Driver) prepare(ctx context.Context, run recipe.Run) (*job, error) {
 		return nil, core.Errorf(core.CodeRecipeInvalid, "%s: %w", j.Recipe, err).WithTarget(core.AsError(err).Target)
 	}
 	j.findSecrets(ctx, values)
+	j.inputs = values
 	return j, nil
 }
 
@@ -194,6 +195,7 @@ func (d *Driver) Execute(ctx context.Context, run recipe.Run) (recipe.Result, er
 	if err != nil {
 		return recipe.Result{}, err
 	}
+	j.noteIndependent(ctx, result, state)
 	redactState(ctx, state)
 	isSecret := func(text string) bool { return redact.Text(ctx, text) != text }
 	result.Resources = append(result.Resources, state.CloudResources(isSecret)...)

@@ -110,6 +110,7 @@ func readResult(root object, m *module.Module, def recipe.Definition) (recipe.Re
 	for _, name := range slices.Sorted(maps.Keys(m.Outputs)) {
 		o := recipe.OutputValue{
 			Name: name, Value: root[name], Secure: m.Outputs[name] || derived[name] == true, Fields: map[string]bool{},
+			Derived: !m.Outputs[name] && derived[name] == true,
 		}
 		fields, _ := fieldsByOutput[name].(object)
 		for path, secret := range fields {

@@ -53,7 +53,10 @@ func (d *Driver) Preview(ctx context.Context, run recipe.Run) (recipe.Preview, e
 		return recipe.Preview{}, err
 	}
 	preview.Digest, preview.Drift = j.module.Digest, readDrift(raw, run.Scope.Cluster)
-	err = previewOutputs(&preview, raw, j.module, run.Definition)
+	if err = previewOutputs(&preview, raw, j.module, run.Definition); preview.Result != nil {
+		state, _ := tfstate.Parse(j.state.State()) // A resource that is not deployed yet has none.
+		j.noteIndependent(ctx, *preview.Result, state)
+	}
 	return preview, err
 }
 

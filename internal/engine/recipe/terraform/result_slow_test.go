@@ -70,3 +70,31 @@ func TestValueComputedFromASecretIsSealedWhereverItsMarkIs(t *testing.T) {
 		})
 	}
 }
+
+// The values in lower case do not depend on the password.
+const lookalikes = `
+variable "password" { sensitive = true }
+variable "database" {}
+resource "terraform_data" "echo" { input = nonsensitive("user app ${var.password}") }
+locals { name = "postgres" }
+output "result" {
+  sensitive = true
+  value = { values = {
+    host = "${local.name}.shop.svc", port = 5432, url = "postgres://db", database = var.database,
+    Direct = "x ${var.password}", Echo = terraform_data.echo.output, Unmarked = nonsensitive("pg://app:${var.password}@db")
+  } }
+}`
+
+func TestOnlyValuesComputedFromASecretAreSealed(t *testing.T) {
+	for _, secret := range []string{"postgres", "5432", "orders_db"} {
+		t.Run(secret, func(t *testing.T) {
+			f := newFixture(t, lookalikes)
+			f.run.Parameters = object{"password": secret, "database": secret}
+			known := redact.From(f.ctx)
+			known.Independent("", f.run.Parameters) // The engine does this before the run, and the search after it.
+			values := f.apply().Values
+			maps.DeleteFunc(values, known.RevealsField)
+			wantJSON(t, slices.Sorted(maps.Keys(values)), []string{"database", "host", "port", "url"})
+		})
+	}
+}

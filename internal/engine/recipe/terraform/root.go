@@ -151,31 +151,31 @@ func passedProviders(m *module.Module, providers providerBlocks) map[string]stri
 
 // literal returns a JSON value that evaluates to v. In a configuration every string and key is a template, in which
 // a user could otherwise call file().
-func literal(v any) any { return markedLiteral(v, nil) }
+func literal(v any) any { return markedLiteral("", v, nil) }
 
-// markedLiteral is like literal, and marks the strings and numbers that reveal one of the secrets as sensitive.
-func markedLiteral(v any, secrets *redact.Values) any {
+// markedLiteral is like literal, and marks the strings and numbers of a named field that reveal one of the secrets as sensitive.
+func markedLiteral(name string, v any, secrets *redact.Values) any {
 	switch v := v.(type) {
 	case string:
-		if secrets.Reveals(v) {
+		if secrets.RevealsField(name, v) {
 			return "${sensitive(" + quote(v) + ")}"
 		} else if strings.Contains(v, "${") || strings.Contains(v, "%{") {
 			return "${" + quote(v) + "}"
 		}
 	case json.Number:
-		if secrets.Reveals(v) {
+		if secrets.RevealsField(name, v) {
 			return "${sensitive(" + v.String() + ")}"
 		}
 	case []any:
 		items := make([]any, len(v))
 		for i, item := range v {
-			items[i] = markedLiteral(item, secrets)
+			items[i] = markedLiteral(name, item, secrets)
 		}
 		return items
 	case object:
 		fields := make(object, len(v))
 		for key, field := range v {
-			fields[literal(key).(string)] = markedLiteral(field, secrets)
+			fields[literal(key).(string)] = markedLiteral(key, field, secrets)
 		}
 		return fields
 	}

@@ -17,14 +17,14 @@ import (
 // markSecrets returns the arguments of the module block with the known secrets marked as sensitive, so that the program follows
 // them into the outputs. It also registers the values of sensitive variables, which the program marks itself.
 func (j *job) markSecrets(ctx context.Context, inputs object) object {
-	marked := markedLiteral(inputs, redact.From(ctx)).(object)
+	marked := markedLiteral("", inputs, redact.From(ctx)).(object)
 	for name, value := range inputs {
 		if j.module.Variables[name].Sensitive && !isContext(j.module, name) {
-			redact.Add(ctx, value)
+			redact.Add(ctx, object{name: value})
 		}
 	}
 	if j.module.TakesContext { // The context repeats the parameters of the resource.
-		marked[contextVariable] = markedLiteral(inputs[contextVariable], redact.From(ctx))
+		marked[contextVariable] = markedLiteral(contextVariable, inputs[contextVariable], redact.From(ctx))
 	}
 	if plain := literal(inputs).(object); !reflect.DeepEqual(plain, marked) {
 		j.unmarked = plain
@@ -58,7 +58,7 @@ func (w *workspace) withMarksIfPossible(use func(*workspace) error) error {
 	if err != nil {
 		return err
 	}
-	w.warnings = append(warnings, unmarkedWarning)
+	w.warnings, w.lostMarks = append(warnings, unmarkedWarning), true
 	return use(w)
 }
 

@@ -60,6 +60,10 @@ type job struct {
 	root   []byte
 	// unmarked is the root's module block without the marks of secrets. It is nil if there are none.
 	unmarked object
+	// lostMarks is true if the program has run with unmarked.
+	lostMarks bool
+	// inputs holds the values of the module's variables.
+	inputs object
 	// override is the content of overrideFile, if the module needs one.
 	override []byte
 	// defaults is the result of defaultProviders.
