@@ -1,6 +1,7 @@
 package main
 
 import (
+	"flag"
 	"os"
 	"path/filepath"
 	"slices"
@@ -15,6 +16,8 @@ import (
 
 // A released program cannot list its routes and configuration keys, so testdata/released has them for each
 // release. Package test/released checks the other promises of the releases.
+
+var record = flag.String("record", "", "write the routes and keys of this tree into the folder of the release `COMMIT`")
 
 func TestReleasedConfigurationKeysStillExist(t *testing.T) {
 	wantReleased(t, "keys.txt", newSettings(newCommand().Flags()).Keys())
@@ -45,9 +48,15 @@ func allRoutes(t *testing.T) []string {
 
 func wantReleased(t *testing.T, name string, present []string) {
 	t.Helper()
+	if *record != "" {
+		lines := strings.Join(slices.Sorted(slices.Values(present)), "\n") + "\n"
+		if err := os.WriteFile(filepath.Join("testdata/released", *record, name), []byte(lines), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
 	releases, err := os.ReadDir("testdata/released")
-	if err != nil || len(releases) < 2 {
-		t.Fatalf("found the releases %v, want at least two: %v", releases, err)
+	if err != nil || len(releases) < 3 {
+		t.Fatalf("found the releases %v, want at least three: %v", releases, err)
 	}
 	for _, release := range releases {
 		released, err := os.ReadFile(filepath.Join("testdata/released", release.Name(), name))

@@ -7,6 +7,7 @@ package released
 import (
 	"bytes"
 	"context"
+	"flag"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -19,17 +20,25 @@ import (
 	"github.com/radial-project/radial/internal/testenv/proctest"
 )
 
-// releasesDir has a folder for each commit that this tree must stay compatible with. `make released` builds them.
-const releasesDir = "../../cmd/radial-server/testdata/released"
+const (
+	root = "../.."
+	// releasesDir has a folder for each commit that this tree must stay compatible with. `make released` builds them.
+	releasesDir = root + "/cmd/radial-server/testdata/released"
+	// commandsFile lists the commands and flags of a release, so that most of its programs need not be built.
+	commandsFile = "commands.txt"
+)
+
+var record = flag.String("record", "", "write the commands and flags of this tree into the folder of the release `COMMIT`")
 
 func TestMain(m *testing.M) { pgtest.Main(m) }
 
-// version is a source tree and the directory of the programs built from it.
-type version struct{ source, bin string }
+// version is a release, or this tree if it has no commit. bin is the directory of its programs.
+type version struct{ commit, bin string }
 
-// forEachRelease runs a subtest that compares each release with this tree.
-func forEachRelease(t *testing.T, compare func(t *testing.T, old, now version)) {
-	now := version{source: filepath.Join("..", ".."), bin: filepath.Dir(proctest.Program(t, "radial"))}
+func thisTree(t *testing.T) version { return version{bin: filepath.Dir(proctest.Program(t, "radial"))} }
+
+// forEachRelease runs a subtest for the commit of each release.
+func forEachRelease(t *testing.T, test func(t *testing.T, commit string)) {
 	releases, err := os.ReadDir(releasesDir)
 	if err != nil || len(releases) == 0 {
 		t.Fatalf("found no release in %s: %v", releasesDir, err)
@@ -40,30 +49,45 @@ func forEachRelease(t *testing.T, compare func(t *testing.T, old, now version)) 
 			if exec.Command("git", "cat-file", "-e", commit).Run() != nil {
 				t.Skip("the history does not have this release: use a full clone, or run git fetch --unshallow")
 			}
-			bin := filepath.Dir(proctest.Program(t, filepath.Join("released", commit, "radial")))
-			compare(t, version{source: filepath.Join(bin, "source"), bin: bin}, now)
+			test(t, commit)
 		})
 	}
 }
 
-// TestReleasedInterfacesStillExist is also run by make check.
+// TestReleasedInterfacesStillExist is also run by make check. It needs none of the programs of a release.
 func TestReleasedInterfacesStillExist(t *testing.T) {
-	forEachRelease(t, func(t *testing.T, old, now version) {
-		t.Run("public Go packages are compatible", func(t *testing.T) { comparePackages(t, old, now) })
-		for name, list := range map[string]func(*testing.T, version) []string{
-			"commands and flags": commandsAndFlags, "CRD fields": crdFields, "chart values": chartValues,
-		} {
-			t.Run(name+" still exist", func(t *testing.T) { wantAll(t, list(t, old), list(t, now)) })
-		}
+	packages, commands := publicPackages(t, root), commandsAndFlags(t, thisTree(t))
+	if *record != "" {
+		check(t, os.WriteFile(filepath.Join(releasesDir, *record, commandsFile), []byte(strings.Join(commands, "\n")+"\n"), 0o644))
+	}
+	forEachRelease(t, func(t *testing.T, commit string) {
+		source := extract(t, commit)
+		t.Run("public Go packages are compatible", func(t *testing.T) { comparePackages(t, publicPackages(t, source), packages) })
+		t.Run("commands and flags still exist", func(t *testing.T) {
+			released, err := os.ReadFile(filepath.Join(releasesDir, commit, commandsFile))
+			check(t, err)
+			wantAll(t, strings.Split(strings.TrimSpace(string(released)), "\n"), commands)
+		})
+		t.Run("CRD fields still exist", func(t *testing.T) { wantAll(t, crdFields(t, source), crdFields(t, root)) })
+		t.Run("chart values still exist", func(t *testing.T) { wantAll(t, chartValues(t, source), chartValues(t, root)) })
 	})
 }
 
 func TestReleasedDataOpens(t *testing.T) {
-	forEachRelease(t, func(t *testing.T, old, now version) {
+	forEachRelease(t, func(t *testing.T, commit string) {
+		old := version{commit, filepath.Dir(proctest.Program(t, filepath.Join("released", commit, "radial")))}
 		check(t, os.RemoveAll(old.program("devcluster")))
 		check(t, os.Symlink(proctest.Program(t, "devcluster"), old.program("devcluster")))
-		upgrade(t, old, now)
+		upgrade(t, old, thisTree(t))
 	})
+}
+
+// extract returns a directory with the files of a commit.
+func extract(t *testing.T, commit string) string {
+	dir, archive := t.TempDir(), filepath.Join(t.TempDir(), "source.tar")
+	run(t, nil, "git", "-C", root, "archive", "-o", archive, commit)
+	run(t, nil, "tar", "-xf", archive, "-C", dir)
+	return dir
 }
 
 func (v version) program(name string) string { return filepath.Join(v.bin, name) }

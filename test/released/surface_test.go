@@ -17,25 +17,27 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-func comparePackages(t *testing.T, old, now version) {
-	load := func(v version) *apidiff.Module {
-		const module = "github.com/radial-project/radial"
-		config := &packages.Config{
-			Dir: v.source, Mode: packages.NeedName | packages.NeedTypes, BuildFlags: []string{"-trimpath"},
-			Env: environment("GOWORK=off", "CGO_ENABLED=0"), // Also under make race, so that the build cache is used.
-		}
-		loaded, err := packages.Load(config, module+"/api/...", module+"/provider/...", module+"/extensionsdk/...")
-		check(t, err)
-		if packages.PrintErrors(loaded) > 0 || len(loaded) < 8 {
-			t.Fatalf("the public packages of %s do not all load: %v", v.source, loaded)
-		}
-		m := &apidiff.Module{Path: module}
-		for _, p := range loaded {
-			m.Packages = append(m.Packages, p.Types)
-		}
-		return m
+// publicPackages loads the packages of a source tree that other programs may import.
+func publicPackages(t *testing.T, source string) *apidiff.Module {
+	const module = "github.com/radial-project/radial"
+	config := &packages.Config{
+		Dir: source, Mode: packages.NeedName | packages.NeedTypes, BuildFlags: []string{"-trimpath"},
+		Env: environment("GOWORK=off", "CGO_ENABLED=0"), // Also under make race, so that the build cache is used.
 	}
-	for _, change := range apidiff.ModuleChanges(load(old), load(now)).Changes {
+	loaded, err := packages.Load(config, module+"/api/...", module+"/provider/...", module+"/extensionsdk/...")
+	check(t, err)
+	if packages.PrintErrors(loaded) > 0 || len(loaded) < 8 {
+		t.Fatalf("the public packages of %s do not all load: %v", source, loaded)
+	}
+	m := &apidiff.Module{Path: module}
+	for _, p := range loaded {
+		m.Packages = append(m.Packages, p.Types)
+	}
+	return m
+}
+
+func comparePackages(t *testing.T, old, now *apidiff.Module) {
+	for _, change := range apidiff.ModuleChanges(old, now).Changes {
 		if !change.Compatible {
 			t.Errorf("a program written against the release may no longer compile: %s", change.Message)
 		}
@@ -77,7 +79,8 @@ func commandsAndFlags(t *testing.T, v version) (all []string) {
 	for _, p := range programs {
 		walk(filepath.Base(p))
 	}
-	return all
+	slices.Sort(all)
+	return slices.Compact(all)
 }
 
 // schema is the subset of JSON Schema that defines fields and their allowed values.
@@ -103,15 +106,22 @@ func (s schema) fields(path string) []string {
 	return all
 }
 
-func (v version) decode(t *testing.T, file string, into any) {
-	t.Helper()
-	raw, err := os.ReadFile(filepath.Join(v.source, file))
-	check(t, err)
-	check(t, yaml.Unmarshal(raw, into))
+// definitions returns the documents of a source tree's files of CRDs.
+func definitions(t *testing.T, source string) (documents []string) {
+	for _, pattern := range []string{"crd*.yaml", "ankka/crd/*.yaml"} {
+		files, err := filepath.Glob(filepath.Join(source, "installation", pattern))
+		check(t, err)
+		for _, file := range files {
+			raw, err := os.ReadFile(file)
+			check(t, err)
+			documents = append(documents, strings.Split(string(raw), "\n---\n")...)
+		}
+	}
+	return documents
 }
 
-func crdFields(t *testing.T, v version) (all []string) {
-	for _, file := range []string{"crd.yaml", "ankka/crd/ankkaproject.yaml", "ankka/crd/ankkaservice.yaml", "ankka/crd/cloudresource.yaml"} {
+func crdFields(t *testing.T, source string) (all []string) {
+	for _, document := range definitions(t, source) {
 		var crd struct {
 			Metadata struct{ Name string }
 			Spec     struct {
@@ -122,7 +132,7 @@ func crdFields(t *testing.T, v version) (all []string) {
 				}
 			}
 		}
-		v.decode(t, "installation/"+file, &crd)
+		check(t, yaml.Unmarshal([]byte(document), &crd))
 		for _, version := range crd.Spec.Versions {
 			if version.Served {
 				all = append(all, version.Schema.OpenAPIV3Schema.fields(crd.Metadata.Name+"/"+version.Name)...)
@@ -132,8 +142,10 @@ func crdFields(t *testing.T, v version) (all []string) {
 	return all
 }
 
-func chartValues(t *testing.T, v version) []string {
+func chartValues(t *testing.T, source string) []string {
 	var values schema
-	v.decode(t, "charts/radial/values.schema.json", &values)
+	raw, err := os.ReadFile(filepath.Join(source, "charts/radial/values.schema.json"))
+	check(t, err)
+	check(t, yaml.Unmarshal(raw, &values))
 	return values.fields("values")
 }

@@ -72,13 +72,17 @@ func (d developerMode) populate() {
 	d.radial("role", "assign", "user:ann", "Reader", "-g", "default")
 	d.radial("deploy", "testdata/template.json", "--name", "once", "-p", "name=deployed")
 	d.radial("stack", "apply", "settings", "-f", "testdata/template.json", "-p", "name=managed")
+	if d.sinceThird() {
+		d.populateThird()
+	}
 }
 
 // objects describes the cluster's objects in a way that changes with every rollout
 // and with every replaced object or value.
 func (d developerMode) objects() string {
-	return d.kubectl("get", "-n", "team", "deployments,statefulsets,replicasets,pods,pvc,secrets,configmaps", "-o",
-		`jsonpath={range .items[*]}{.kind} {.metadata.name} {.metadata.uid} {.spec.template} {.data}{"\n"}{end}`)
+	const format = `jsonpath={range .items[*]}{.kind} {.metadata.name} {.metadata.uid} {.spec.template} {.data}{"\n"}{end}`
+	return d.kubectl("get", "-n", "team", "deployments,statefulsets,replicasets,pods,pvc,secrets,configmaps", "-o", format) +
+		d.kubectl("get", "-n", "default", "secrets,services", "-o", format)
 }
 
 // upgrade uses the release to store data in a developer-mode directory, a backup and PostgreSQL, and opens each
@@ -89,19 +93,22 @@ func upgrade(t *testing.T, old, now version) {
 	url := d.start()
 	d.kubectl("delete", "storageclass/devcluster")
 	d.populate()
-	responses, objects := storedData(t, now, url), d.objects()
+	responses, objects := storedData(t, old, now, url), d.objects()
 	d.radial("dev", "stop")
 	backup := filepath.Join(t.TempDir(), "backup")
 	d.radial("server", "backup", "--store", "sqlite:"+filepath.Join(d.dir, "radial.db"), "--to", backup)
 
 	compare := func(t *testing.T, url string) {
-		got := storedData(t, now, url)
+		got := storedData(t, old, now, url)
 		// Developer mode adds recipes for further types, but must leave the registered ones alone.
 		maps.DeleteFunc(got, func(key, _ string) bool { return strings.HasPrefix(key, "recipe ") && responses[key] == "" })
 		if diff := cmp.Diff(responses, got); diff != "" {
 			t.Errorf("the responses differ (-release +now):\n%s", diff)
 		}
 		run(t, nil, now.program("radial"), "--server", url, "resource", "create", lockers, "first", "-e", "default", "--set", "code=changed")
+		if old.sinceThird() {
+			useThird(t, now, url)
+		}
 	}
 	restoreAndCompare := func(t *testing.T, by version, store string) {
 		run(t, nil, by.program("radial"), "server", "restore", "--from", backup, "--store", store)
@@ -117,6 +124,9 @@ func upgrade(t *testing.T, old, now version) {
 		if diff := cmp.Diff(objects, d.objects()); diff != "" {
 			t.Errorf("the upgrade changed objects of the cluster (-release +now):\n%s", diff)
 		}
+		if old.sinceThird() {
+			d.useThirdInCluster(url)
+		}
 		d.radial("stack", "delete", "settings", "--yes")
 		d.kubectl("delete", "-n", "team", "deployment/site", "recipe/cache")
 		left := d.kubectl("get", "-n", "team", "deployments,configmaps", "-o", "name")
@@ -126,35 +136,65 @@ func upgrade(t *testing.T, old, now version) {
 	})
 }
 
-// storedData returns the control plane's responses for the data that populate stored.
-func storedData(t *testing.T, client version, url string) map[string]string {
-	responses := map[string]string{}
-	for _, command := range []string{
-		"app graph team", "resource list " + lockers, "resource-type show " + lockers, "role list",
-		"resource show Microsoft.Resources/deployments once", "stack show settings",
-	} {
-		responses[command] = run(t, nil, client.program("radial"), append(strings.Fields(command), "--server", url, "-o", "json")...)
-	}
+// storedData returns the control plane's responses for the data that populate stored with a release.
+func storedData(t *testing.T, release, client version, url string) map[string]string {
+	responses := show(t, client, url, map[string]string{
+		"app graph team": "cache", "resource list " + lockers: "first", "resource-type show " + lockers: "shelves", "role list": "ann",
+		"resource show Microsoft.Resources/deployments once": "deployed", "stack show settings": "managed",
+	})
 	var recipes []map[string]any
 	check(t, json.Unmarshal([]byte(run(t, nil, client.program("radial"), "recipe", "list", "--server", url, "-o", "json")), &recipes))
 	for _, r := range recipes {
 		responses[fmt.Sprintf("recipe %s for %s", r["name"], r["resourceType"])] = fmt.Sprint(r)
 	}
-	for path, secret := range map[string]string{
+	maps.Copy(responses, listSecrets(t, url, map[string]string{
 		"default/providers/" + lockers + "/first":                          "sealed-by-the-release",
 		"default-team/providers/Applications.Datastores/redisCaches/cache": "password",
-	} {
-		resp, err := http.Post(url+"/planes/radius/local/resourceGroups/"+path+"/listSecrets?api-version=2023-10-01-preview",
-			"application/json", strings.NewReader("{}"))
-		check(t, err)
-		body, err := io.ReadAll(resp.Body)
-		check(t, err)
-		check(t, resp.Body.Close())
-		if responses[path] = string(body); !strings.Contains(responses[path], secret) {
-			t.Errorf("the secrets of %s are %s, want %s among them", path, body, secret)
+	}))
+	if release.sinceThird() {
+		maps.Copy(responses, storedThird(t, client, url))
+	}
+	return responses
+}
+
+// show returns the JSON that each command prints, which must contain the text that is given for it.
+func show(t *testing.T, client version, url string, commands map[string]string) map[string]string {
+	t.Helper()
+	responses := map[string]string{}
+	for command, want := range commands {
+		responses[command] = run(t, nil, client.program("radial"), append(strings.Fields(command), "--server", url, "-o", "json")...)
+		if !strings.Contains(responses[command], want) {
+			t.Errorf("radial %s prints %s, want %s in it", command, responses[command], want)
 		}
 	}
 	return responses
+}
+
+// listSecrets returns the secrets of each resource, which must contain the text that is given for it.
+func listSecrets(t *testing.T, url string, resources map[string]string) map[string]string {
+	t.Helper()
+	responses := map[string]string{}
+	for path, want := range resources {
+		if responses[path] = request(t, "POST", url, path+"/listSecrets"); !strings.Contains(responses[path], want) {
+			t.Errorf("the secrets of %s are %s, want %s among them", path, responses[path], want)
+		}
+	}
+	return responses
+}
+
+// request returns the body of the response for a path that starts with a resource group.
+func request(t *testing.T, method, url, path string) string {
+	t.Helper()
+	req, err := http.NewRequestWithContext(t.Context(), method,
+		url+"/planes/radius/local/resourceGroups/"+path+"?api-version=2023-10-01-preview", strings.NewReader("{}"))
+	check(t, err)
+	req.Header.Set("Content-Type", "application/json")
+	resp, err := http.DefaultClient.Do(req)
+	check(t, err)
+	defer resp.Body.Close()
+	body, err := io.ReadAll(resp.Body)
+	check(t, err)
+	return string(body)
 }
 
 // serve starts a control plane on a store and returns its URL.
