@@ -235,7 +235,7 @@ func (c *Controller) finishRun(
 	stale.record(job, &status, withoutKept(job.Outputs, result.Keep), result.Outputs)
 	status.LastRun = nil
 	if result.Fingerprint != "" {
-		status.LastRun = &LastRun{Fingerprint: result.Fingerprint, PropertyNames: slices.Sorted(maps.Keys(props)), KnowsOrigins: true}
+		status.LastRun = &LastRun{Fingerprint: result.Fingerprint, PropertyNames: slices.Sorted(maps.Keys(props))}
 	}
 	if err := c.storeResult(&r, tv, &status, result); err != nil {
 		return worker.Outcome{}, err

@@ -21,8 +21,6 @@ type LastRun struct {
 	Fingerprint string `json:"fingerprint"`
 	// PropertyNames lists the properties that were passed to the run.
 	PropertyNames []string `json:"given,omitempty"`
-	// KnowsOrigins is false for a run of an earlier release, which may have sealed a value that resembled a secret by chance.
-	KnowsOrigins bool `json:"knowsOrigins,omitempty"`
 }
 
 // prepareRun generates the seed and the hash key for a resource with a recipe. If rerun is set, the recipe runs
@@ -113,13 +111,8 @@ func (c *Controller) describeInputs(
 }
 
 // resultsIntact reports whether the stored results of a recipe can be reused: all its secrets can be opened,
-// no plaintext value has become sensitive, and no secret may be a value that an earlier release has sealed by mistake.
+// and no plaintext value has become sensitive.
 func (p *Provider) resultsIntact(r core.Resource, tv *manifest.TypeVersion, status Status) bool {
-	for name := range r.Secrets {
-		if !status.LastRun.KnowsOrigins && !isInternalSecret(name) && !isSensitiveOutput(tv, name) {
-			return false
-		}
-	}
 	_, sensitive := splitSensitive(status.ComputedValues, tv)
 	_, err := p.secrets(r, tv)
 	return err == nil && len(sensitive) == 0

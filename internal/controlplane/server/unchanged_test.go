@@ -1,7 +1,6 @@
 package server_test
 
 import (
-	"bytes"
 	"context"
 	"crypto/rand"
 	"fmt"
@@ -15,7 +14,6 @@ import (
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/recipe/arm"
-	"github.com/radial-project/radial/internal/store"
 )
 
 // randomRecipe serves a template whose results differ in every run.
@@ -86,29 +84,14 @@ func TestRecipeRunsAgainOnlyAfterAChange(t *testing.T) {
 	}
 }
 
-func TestValueThatAnEarlierReleaseSealedIsDecidedAgainAtTheNextWrite(t *testing.T) {
+func TestStatusNamesTheValuesThatWereSealed(t *testing.T) {
 	t.Parallel()
 	a := start(t, Options{Recipes: recipe.NewEngine(authority.Unconfined, recipe.Options{
 		Drivers:   map[string]recipe.Driver{"bicep": arm.New(arm.Options{Fetcher: &randomRecipe{}, Now: time.Now, NewGUID: rand.Text})},
 		Canonical: manifest.NewRegistry(manifest.Builtin()...).Canonical,
 	})})
-	put := func() any {
-		a.succeed(a.send("PUT", provisioned("x"), withEnv(map[string]any{"password": "first-one"})))
-		return a.send("GET", provisioned("x"), nil).prop("host")
-	}
-	first := put()
+	a.succeed(a.send("PUT", provisioned("x"), withEnv(map[string]any{"password": "first-one"})))
 	if got := a.send("GET", provisioned("x"), nil).prop("status", "sealedValues"); fmt.Sprint(got) != "[hint]" {
 		t.Errorf("the sealed values are %v, want hint", got)
-	}
-	r, _, err := a.Store.Get(t.Context(), provisionedID("x"))
-	if err == nil {
-		r.Status = bytes.Replace(r.Status, []byte(`"knowsOrigins"`), []byte(`"unknown"`), 1)
-		_, err = a.Store.Accept(t.Context(), store.Write{Resource: r, Expect: r.ETag, Now: time.Now()})
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	if second, third := put(), put(); second == first || third != second {
-		t.Errorf("three equal writes gave the hosts %v, %v and %v, want the recipe to run in the first two", first, second, third)
 	}
 }

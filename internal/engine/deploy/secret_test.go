@@ -85,9 +85,8 @@ func TestSecretsInARecipeContextAreTracked(t *testing.T) {
 
 func TestReadingASealedValueSaysSo(t *testing.T) {
 	const db = `"db":{"type":"Test.X/sync","apiVersion":"1","name":"db","properties":{"url":null,"status":{"sealedValues":["dsn","url"]}}}`
-	for _, name := range []string{"dsn", "url"} {
-		newRadiusFixture(t).wantError(withOutput(db, "reference('db')."+name), `the property "`+name+`" is stored as a secret`)
-	}
+	newRadiusFixture(t).wantError(withOutput(db, "reference('db').dsn"), `the property "dsn" is stored as a secret`)
+	newRadiusFixture(t).mustDeploy(withOutput(db, "coalesce(reference('db').url,'')")) // A declared property is null, as in the releases.
 	newRadiusFixture(t).wantError(withOutput(db, "reference('db').other"), `has no property "other"`)
 	newRadiusFixture(t).mustDeploy(withOutput(db, "coalesce(tryGet(reference('db'),'dsn'),'')"))
 }

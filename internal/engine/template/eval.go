@@ -422,12 +422,10 @@ func (e *evaluator) property(base any, name string, off int) (any, error) {
 	if !ok && o.partial {
 		return nil, &runtimeError{"reference"}
 	}
-	if v == nil {
+	if !ok {
 		if err := checkNotSealed(o, name, off); err != nil {
 			return nil, err
 		}
-	}
-	if !ok {
 		var names []string
 		for _, key := range o.keys[:min(o.Len(), maxNamesShown)] {
 			names = append(names, fmt.Sprintf("%.100s", key))
