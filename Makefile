@@ -280,7 +280,7 @@ check-modules: ## Check that go.mod and go.sum are tidy, and verify module check
 	go mod verify
 
 .PHONY: check-released
-check-released: programs released testrun ## Check that the public surface of every release still exists
+check-released: programs testrun ## Check that the public surface of every release still exists
 	$(TESTRUN) -tags=$(SLOW_TAGS) ./test/released ./cmd/radial-server -- $(GO_TEST_FLAGS) -run='^TestReleased.*StillExist$$'
 
 .PHONY: check-generated
