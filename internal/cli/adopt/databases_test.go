@@ -82,6 +82,60 @@ func TestDatabasesAreFoundInFiles(t *testing.T) {
 	checkDatabases(t, "a Secret", mounting(t, kindSecret, "mysql -hmysql s3cret\n[db]\nhost=postgres\nname=s3cret"), "mysql postgres")
 }
 
+func TestTwoDatabasesOfOneFileAreTwoRecipes(t *testing.T) {
+	const filler = "  k: v\n  l: v\n  m: v\n  n: v\n  o: v\n  p: v\n  q: v\n  r: v\n  s: v\n"
+	// Each text is repeated for the databases a and b. A text that ends with a vertical bar has both.
+	for name, text := range map[string]string{
+		"a key with a prefix":    "NAME:\n  connectAddr: ADDRESS\n  databaseName: NAME\n",
+		"a nested block between": "NAME:\n  connectAddr: ADDRESS\n  tls:\n    database: c\n  dbname: NAME\n",
+		"a list between":         "NAME:\n  db: NAME\n  options:\n  - x\n  host: ADDRESS\n",
+		"many keys between":      "NAME:\n  database: NAME\n" + filler + "\n# A comment.\n  host: ADDRESS\n",
+		"list items":             "- sqlHost: ADDRESS\n  tls:\n    enabled: true\n  database_name: NAME\n",
+		"a name in a section":    "[database.NAME]\nconnect_addr = 'ADDRESS'\nname = 'NAME'\n",
+		"paragraphs of INI":      "[NAME]\nserver = ADDRESS\n\ndatabase = NAME\n",
+		"properties":             "NAME.connectAddr=ADDRESS\nNAME.databaseName=NAME\n",
+		"distant properties":     "a.host=ADDRESS\nb.host=ADDRESS\n\na.database=a\nb.database=b|",
+		"a common database":      "x.host=ADDRESS\ny.host=ADDRESS\ndatabase=a\ny.database=b|",
+		"JSON on one line":       `"NAME": {"connectAddr": "ADDRESS", "tls": {"db": "c"}, "databaseName": "NAME"}, `,
+		"sections on one line":   `"db_NAME": {"host": "ADDRESS", "name": "NAME"}, `,
+		"flow mappings":          "NAME: {host: 'ADDRESS', database: NAME}\n",
+		"XML attributes":         `<store host="ADDRESS" database="NAME"/>` + "\n",
+		"commands":               "migrate --host ADDRESS --database NAME\n",
+	} {
+		for _, host := range []string{"postgres", "sql.example.test"} {
+			fill := func(name string) string {
+				return strings.NewReplacer("NAME", name, "ADDRESS", host+":5432").Replace(text)
+			}
+			file, _, _ := strings.Cut(fill("a")+fill("b"), "|")
+			checkDatabases(t, name, mounting(t, kindConfigMap, file), host+"/a "+host+"/b")
+		}
+	}
+}
+
+func TestDatabaseOfAnotherAddressIsNotTaken(t *testing.T) {
+	for text, want := range map[string]string{
+		"a:\n  host: postgres\nb:\n  database: b":                 "postgres",
+		"- host: postgres\n- host: mysql\n  database: b":          "mysql/b postgres",
+		"- database: b\n  host: mysql\n- host: postgres":          "mysql/b postgres",
+		"[a]\nhost = postgres\n[b]\ndatabase = b":                 "postgres",
+		"host: postgres\n---\n\ndatabase: b":                      "postgres",
+		"host: mysql\ndatabase: a\n\nhost: postgres":              "mysql/a postgres",
+		"host: mysql\ndatabase: a\nreportHost: postgres":          "mysql/a postgres",
+		"db.host=postgres\ncache.db=1\nredis.database=2":          "postgres",
+		"reportHost: postgres\ncacheHost: redis\ndb: 1":           "postgres redis",
+		`{"a": {"host": "postgres"}, "b": {"database": "other"}}`: "postgres",
+	} {
+		checkDatabases(t, text, mounting(t, kindConfigMap, text), want)
+	}
+}
+
+func TestDatabaseThatFitsNoAddressIsNoted(t *testing.T) {
+	ns := mounting(t, kindConfigMap, "host=postgres\ndatabase=a\nhost=postgres\ndatabase=b")
+	if notes := Propose(addServers(t, ns), Options{}).Notes; len(notes) != 1 || !strings.Contains(notes[0], "which database") {
+		t.Errorf("got the notes %q, want one about the database", notes)
+	}
+}
+
 func TestDatabasesAreFoundInArguments(t *testing.T) {
 	for command, want := range map[string]string{
 		"[psql, -h, postgres, -d, one]":                  "postgres/one",

@@ -1,7 +1,6 @@
 package adopt
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -13,7 +12,8 @@ import (
 const (
 	// maxNeighbors is the number of lines before and after an address in which its port and database are looked for.
 	maxNeighbors = 8
-	// maxSection is the number of lines before an address in which the start of its section is looked for.
+	// maxSection is the number of lines before an address in which the start of its section is looked for. It also
+	// limits the search for its siblings, in both directions.
 	maxSection = 100
 )
 
@@ -23,7 +23,8 @@ var (
 	// sectionHeader matches the start of a section of INI or TOML, and parentKey that of a block of YAML, JSON or XML.
 	sectionHeader = lazyregexp.New(`^\s*\[+(\w[^\[\]]*)\]+\s*(?:[#;].*)?$`)
 	parentKey     = lazyregexp.New(`^[\s"'<-]*([\w.-]+)`)
-	inlineSection = lazyregexp.New(`([\w.-]+)["']?\s*[:=]\s*\{([^{}]*)\}`)
+	// objectKey matches the key before an opening brace.
+	objectKey = lazyregexp.New(`([\w.-]+)["']?\s*[:=]\s*$`)
 )
 
 func indent(line string) int {
@@ -65,39 +66,106 @@ func block(lines []string, at int, loose bool) []string {
 	for last < min(at+maxNeighbors, len(lines)-1) && continues(last+1) {
 		last++
 	}
-	return slices.DeleteFunc(slices.Clone(lines[first:last+1]), func(line string) bool { return len(line) > maxValue || isComment(line) })
+	return slices.DeleteFunc(slices.Clone(lines[first:last+1]), isComment)
 }
 
-// details returns the ports, databases, drivers and hosts beside an address. It omits a key that has several values, because
-// they belong to several addresses.
-func details(lines []string, at int, address string) (all []setting) {
-	section := inDatabaseSection(lines, at)
-	around := block(lines, at, section)
-	if len(lines[at]) <= maxValue {
-		for _, m := range inlineSection().FindAllStringSubmatch(lines[at], -1) {
-			if isDatabaseSection(m[1]) && strings.Contains(m[2], address) {
-				section, around = true, []string{m[2]}
+// siblings returns the lines of the mapping, list item or section that a line is in, without those of nested blocks.
+func siblings(lines []string, at int) (all []string) {
+	depth := indent(lines[at])
+	for _, step := range []int{-1, 1} {
+		for i := at + max(step, 0); i >= max(at-maxSection, 0) && i < min(at+maxSection, len(lines)); i += step {
+			text := strings.TrimSpace(lines[i])
+			if text == "" || isComment(text) || indent(lines[i]) > depth || len(text) > maxValue {
+				continue
+			}
+			item := strings.HasPrefix(text, "- ")
+			if indent(lines[i]) < depth || text == "---" || strings.HasPrefix(text, "[") || item && step > 0 {
+				break
+			}
+			if all = append(all, text); item {
+				break
 			}
 		}
 	}
-	// A key such as database comes later than name, and so takes precedence.
-	for _, m := range pairInText().FindAllStringSubmatch(strings.Join(around, "\n"), -1) {
-		if section && strings.EqualFold(m[1], "name") || driverName().MatchString(m[1]) || hostName().MatchString(m[1]) {
-			all = append(all, setting{name: m[1], value: m[2]})
+	return all
+}
+
+// inlineObject returns the key and the text of the innermost braces around a column, without nested objects. The text is empty if
+// the line has none.
+func inlineObject(line string, column int) (key, text string) {
+	type object struct {
+		start int
+		text  []byte
+	}
+	var open []object
+	for i := max(column-maxValue, 0); i < min(column+maxValue, len(line)); i++ {
+		switch last := len(open) - 1; {
+		case line[i] == '{':
+			open = append(open, object{start: i})
+		case last < 0:
+		case line[i] != '}':
+			open[last].text = append(open[last].text, line[i])
+		case open[last].start > column || i < column || strings.HasSuffix(line[:open[last].start], "$"): // ${NAME} is no object.
+			open = open[:last]
+		default:
+			if m := objectKey().FindStringSubmatch(line[max(open[last].start-maxContext, 0):open[last].start]); m != nil {
+				key = m[1]
+			}
+			return key, string(open[last].text)
 		}
 	}
-	for _, line := range around {
+	return "", ""
+}
+
+// details returns the ports, databases, drivers and hosts beside the address that starts at a column. The nearest value of a key counts:
+// that in the same object or line, then that in the lines around it, and then that of a sibling.
+func details(lines []string, at, column int, address setting) []setting {
+	section := inDatabaseSection(lines, at)
+	if key, text := inlineObject(lines[at], column); text != "" {
+		return detailsIn([]string{text}, address.value, section || isDatabaseSection(key))
+	}
+	var all []setting
+	if addressName().MatchString(address.name) {
+		all = detailsIn(siblings(lines, at), address.value, false)
+		if slices.Contains(all, setting{name: address.name}) { // The key is repeated, so the siblings describe several servers.
+			all = nil
+		}
+		// A distant port or driver is too likely to be that of something else.
+		all = slices.DeleteFunc(all, func(s setting) bool { return !isDatabaseKey(s.name) && !hostName().MatchString(s.name) })
+	}
+	for _, around := range [][]string{block(lines, at, section), lines[at : at+1]} {
+		nearer := detailsIn(around, address.value, section)
+		all = append(slices.DeleteFunc(all, func(s setting) bool { return slices.ContainsFunc(nearer, s.sameName) }), nearer...)
+	}
+	return all
+}
+
+func (s setting) sameName(other setting) bool { return s.name == other.name }
+
+// detailsIn returns the details in some lines. A key that has several values gets none, because they belong to several addresses.
+func detailsIn(lines []string, address string, section bool) (all []setting) {
+	add := func(s setting) {
+		if i := slices.IndexFunc(all, s.sameName); i < 0 {
+			all = append(all, s)
+		} else if all[i].value != s.value {
+			all[i].value = ""
+		}
+	}
+	for _, line := range lines {
+		if len(line) > maxValue {
+			continue
+		}
+		for _, m := range pairInText().FindAllStringSubmatch(line, -1) {
+			if section && strings.EqualFold(m[1], "name") || driverName().MatchString(m[1]) || hostName().MatchString(m[1]) {
+				add(setting{name: m[1], value: m[2]})
+			}
+		}
 		for _, m := range detailInText().FindAllStringSubmatch(line, -1) {
 			// In db:5432, db is the host and not a key.
 			if (strings.TrimSpace(m[2]) != "" || strings.HasPrefix(m[1], "-")) && !strings.HasSuffix(address, m[0]) {
-				all = append(all, setting{name: m[1], value: m[3]})
+				add(setting{name: m[1], value: m[3]})
 			}
 		}
 	}
-	values, ambiguous := map[string]string{}, map[string]bool{}
-	for _, s := range all {
-		values[s.name] = cmp.Or(values[s.name], s.value)
-		ambiguous[s.name] = ambiguous[s.name] || s.value != values[s.name]
-	}
-	return slices.DeleteFunc(all, func(s setting) bool { return ambiguous[s.name] })
+	return all
 }

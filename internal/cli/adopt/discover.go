@@ -79,6 +79,10 @@ func (p *Plan) place(ns Namespace, d dependency) (needsRecipe bool) {
 	case name != "":
 		a.connect(Object{kindRecipe, name}, d.reason()+", which the Recipe created")
 	case d.technology != nil && (d.host != "" || s.secret()):
+		if _, named := d.related["database"]; named && s.embedded && d.technology.hasDatabases() && d.databaseName() == "" {
+			p.note("%s: %s names several databases, and it is not clear which database belongs to which address; "+
+				"give each its own Recipe", a.Object, s.place)
+		}
 		return true
 	case len(d.backends) > 0:
 		for _, w := range d.backends {

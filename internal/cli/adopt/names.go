@@ -94,7 +94,11 @@ func subject(prefix string) string {
 func (d *dependency) addRelated(prefix string, group []setting) {
 	for _, other := range group {
 		rest, ok := strings.CutPrefix(other.name, prefix)
-		if property := relatedProperties[toName(rest)]; ok && property != "" && (prefix != "" || d.setting.embedded) {
+		property := relatedProperties[toName(rest)]
+		if _, known := d.related[property]; known && d.setting.embedded && toName(rest) == "name" {
+			continue // A key such as database says more.
+		}
+		if ok && property != "" && (prefix != "" || d.setting.embedded) {
 			d.related[property] = other
 		}
 	}
@@ -124,6 +128,42 @@ func (d *dependency) addDatabaseDetails(group []setting) {
 		}
 		if _, known := d.related[property]; !known && !closer {
 			d.related[property] = other
+		}
+	}
+	if _, known := d.related["database"]; d.setting.embedded && !known {
+		d.addSharedDatabase(group)
+	}
+}
+
+// databasePrefix returns the prefix of a key in a text that names a database. In a section about a database, that includes name.
+func databasePrefix(key string) (prefix string, ok bool) {
+	if m := databaseDetail().FindStringSubmatch(key); m != nil {
+		return m[1], (m[2] == "" || strings.EqualFold(m[2], "name")) && technologyNamed(toName(key)) == nil
+	}
+	return "", strings.EqualFold(key, "name")
+}
+
+func isDatabaseKey(key string) bool {
+	_, ok := databasePrefix(key)
+	return ok
+}
+
+// addSharedDatabase completes an address in a text by a database whose prefix is shorter than its own, as databaseName completes
+// connectAddr. The longest prefix wins, unless another address has exactly that one. A number is the database of a cache.
+func (d *dependency) addSharedDatabase(group []setting) {
+	longest := -1
+	for _, other := range group {
+		prefix, ok := databasePrefix(other.name)
+		if !ok || other.name == d.setting.name || !strings.HasPrefix(d.setting.name, prefix) ||
+			other.value != "" && !databaseWord().MatchString(other.value) {
+			continue
+		}
+		taken := slices.ContainsFunc(group, func(s setting) bool {
+			m := hostName().FindStringSubmatch(s.name)
+			return m != nil && s.name != d.setting.name && d.stem(m[1]) == d.stem(prefix) && !strings.HasPrefix(s.value, "http")
+		})
+		if !taken && (len(prefix) > longest || len(prefix) == longest && !strings.EqualFold(other.name, "name")) {
+			d.related["database"], longest = other, len(prefix)
 		}
 	}
 }

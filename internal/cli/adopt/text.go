@@ -58,9 +58,9 @@ func (ns Namespace) mentions(s setting) (all []mention) {
 		if isComment(line) {
 			continue
 		}
-		add := func(key, value string) {
+		add := func(key, value string, column int) {
 			m := mention{setting: setting{name: key, value: value, place: s.place, embedded: true, confined: confined}}
-			m.beside = details(lines, i, value)
+			m.beside = details(lines, i, column, m.setting)
 			if host := hostName().FindStringSubmatch(key); host != nil && subject(host[1]) != "" {
 				hosts = append(hosts, m.setting)
 			}
@@ -68,11 +68,11 @@ func (ns Namespace) mentions(s setting) (all []mention) {
 		}
 		for _, at := range urlInText().FindAllStringIndex(line, -1) {
 			key, _ := keyOf(line[:at[0]], listKey)
-			add(key, strings.TrimRight(line[at[0]:at[1]], `,;)]}\`))
+			add(key, strings.TrimRight(line[at[0]:at[1]], `,;)]}\`), at[0])
 		}
 		for _, at := range hostInText().FindAllStringSubmatchIndex(line, -1) {
 			if key, value := ns.hostAt(line, at, listKey); value != "" {
-				add(key, value)
+				add(key, value, at[0])
 			}
 		}
 		if m := listStart().FindStringSubmatch(line[max(len(line)-maxContext, 0):]); m != nil {
