@@ -21,7 +21,7 @@ import (
 // Chart is the source of a Helm chart.
 type Chart struct {
 	Name string
-	// Files has the templates by their slash-separated path in the chart.
+	// Files has the templates and their helpers by their slash-separated path in the chart.
 	Files map[string]string
 	// Metadata has each Chart.yaml and requirements.yaml, also of unpacked dependencies, by the same kind of path.
 	Metadata map[string]string
@@ -59,6 +59,7 @@ func (c Chart) Edit(p *Plan) (changed map[string]string, problems []string) {
 	for _, path := range slices.Sorted(maps.Keys(c.Files)) {
 		all = append(all, splitManifests(path, c.Files[path])...)
 	}
+	defined := definitionsIn(c.Files)
 	matches, users := map[*Adoption][]*manifest{}, map[*manifest]int{}
 	for _, a := range p.Workloads {
 		matches[a] = c.match(all, a.Object)
@@ -71,13 +72,19 @@ func (c Chart) Edit(p *Plan) (changed map[string]string, problems []string) {
 	var edited []*Adoption
 	for _, a := range p.Workloads {
 		problem := "chart " + c.Name + " has no template for it; it may come from a packaged dependency or a helper"
+		drafts := map[*manifest][]string{} // Either all templates of a workload are edited, or none.
 		for _, m := range matches[a] {
-			if problem = m.annotate(a, len(matches[a]) > 1 || users[m] > 1); problem != "" {
+			draft := manifest{m.path, slices.Clone(m.lines), m.kind, m.name}
+			if problem = draft.annotate(a, len(matches[a]) > 1 || users[m] > 1, defined); problem != "" {
 				problem = m.path + " " + problem
 				break
 			}
+			drafts[m] = draft.lines
 		}
 		if problem == "" {
+			for m, lines := range drafts {
+				m.lines = lines
+			}
 			edited = append(edited, a)
 		} else if len(a.Missing) > 0 {
 			problems = append(problems, fmt.Sprintf("cannot annotate %s: %s. Run radial adopt without --chart, or add these annotations: %s",

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -17,10 +18,10 @@ import (
 )
 
 // render returns the annotations that Helm renders for each object.
-func render(t *testing.T, c Chart) map[string]map[string]string {
+func render(t *testing.T, c Chart, values string) map[string]map[string]string {
 	dir, files := t.TempDir(), fstest.MapFS{
 		"Chart.yaml":  {Data: []byte("{apiVersion: v2, name: shop, version: 1.0.0}")},
-		"values.yaml": {Data: []byte("{some: {own: a}, none: {}}")},
+		"values.yaml": {Data: []byte(values)},
 	}
 	for path, text := range c.Files {
 		files[path] = &fstest.MapFile{Data: []byte(text)}
@@ -47,18 +48,26 @@ func render(t *testing.T, c Chart) map[string]map[string]string {
 func TestEditedChartRendersOnlyTheAddedAnnotations(t *testing.T) {
 	c := Chart{Files: map[string]string{
 		"templates/all.yaml": templates, "templates/crlf.yaml": strings.ReplaceAll(template("crlf", ""), "\n", "\r\n"),
+		"templates/_helpers.tpl": helpers,
 	}}
-	p := planFor(t, "plain", "r-block", "empty", "with", "without", "inline", "loop-1", "loop-2", "r", "helper", "crlf")
-	want := render(t, c)
-	for _, a := range p.Workloads {
-		maps.Copy(want[a.Name], a.Annotations)
+	names := []string{"plain", "r-block", "empty", "with", "without", "inline", "loop-1", "loop-2", "r", "helper", "crlf"}
+	for _, name := range slices.Sorted(maps.Keys(safeMetadata)) {
+		c.Files["templates/"+name+".yaml"], names = template("safe-"+name, safeMetadata[name]), append(names, "safe-"+name)
 	}
+	p := planFor(t, names...)
 	changed, problems := c.Edit(p)
-	maps.Copy(c.Files, changed)
-	if got := render(t, c); len(problems) > 0 || !maps.EqualFunc(got, want, maps.Equal) {
-		t.Errorf("got %v with the problems %q, want %v", got, problems, want)
+	edited := Chart{Files: maps.Clone(c.Files)}
+	maps.Copy(edited.Files, changed)
+	for _, values := range []string{"{some: {own: a}, none: {}}", "{some: {}, none: {a: b, c: d}}", "{some: {}, none: {}}"} {
+		want := render(t, c, values)
+		for _, a := range p.Workloads {
+			maps.Copy(want[a.Name], a.Annotations)
+		}
+		if got := render(t, edited, values); len(problems) > 0 || !maps.EqualFunc(got, want, maps.Equal) {
+			t.Errorf("%s: got %v with the problems %q, want %v", values, got, problems, want)
+		}
 	}
-	if changed, problems = c.Edit(p); len(changed)+len(problems) > 0 {
-		t.Errorf("the second edit has the problems %q and changes:\n%s", problems, c.Diff(changed))
+	if changed, problems = edited.Edit(p); len(changed)+len(problems) > 0 {
+		t.Errorf("the second edit has the problems %q and changes:\n%s", problems, edited.Diff(changed))
 	}
 }

@@ -17,7 +17,6 @@ var (
 	// silentLine matches a line that renders nothing: the start of a condition, an assignment or a comment.
 	silentLine  = lazyregexp.New(`^\s*(\{\{-?\s*(if\b|with\b|\$\w+\s*:?=|/\*)[^}]*\}\}|#.*)?\s*$`)
 	keyLine     = lazyregexp.New(`^( *)["']?([\w./-]+)["']?:(?:\s+#.*|\s+(.*?)(?:\s+#[^}]*)?)??\s*$`)
-	indentCall  = lazyregexp.New(`indent (\d+)`)
 	quoteFilter = lazyregexp.New(`\s*\|\s*s?quote$|^s?quote\s+`)
 )
 
@@ -41,11 +40,16 @@ func splitManifests(path, text string) []*manifest {
 	}
 	for _, m := range all {
 		name, kind := m.metadata().name, m.find("kind")
-		if name >= 0 && kind >= 0 && strings.Contains(strings.Join(m.lines, ""), "template:") {
+		if name >= 0 && kind >= 0 && !isHelperFile(path) && strings.Contains(strings.Join(m.lines, ""), "template:") {
 			m.kind, m.name = m.value(kind), m.value(name)
 		}
 	}
 	return all
+}
+
+// isHelperFile reports whether Helm reads only the named templates of a file.
+func isHelperFile(path string) bool {
+	return strings.HasPrefix(path[strings.LastIndex(path, "/")+1:], "_")
 }
 
 // find returns the line of a top-level key, or -1.
@@ -73,13 +77,13 @@ func mayRender(text, want string) bool {
 
 // layout locates the parts of a manifest's metadata by line. A part that is missing has the line -1.
 type layout struct {
+	// start is the line of the key metadata, and next that of the top-level key after it.
+	start, next       int
 	name, annotations int
 	// condition is the start of the outermost block around the annotations, and end the line after their entries.
 	condition, end int
-	// indent and entryIndent are the columns of the metadata's keys and of the annotations' entries.
-	indent, entryIndent int
-	// generated means that an action may render the annotations key, or that it appears more than once.
-	generated bool
+	// indent is the column of the metadata's keys.
+	indent int
 }
 
 func (m *manifest) metadata() layout {
@@ -97,22 +101,15 @@ func (m *manifest) metadata() layout {
 		}
 		switch {
 		case column == 0:
+			l.start, l.next = start, i
 			return l
 		case column != l.indent:
 		case key[2] == "name" && depth == 0:
 			l.name = i
 		case key[2] == "annotations":
-			l.generated = l.generated || l.annotations >= 0
 			if l.annotations = i; depth > 0 {
 				l.condition = block
 			}
-		}
-		if call := indentCall().FindStringSubmatch(m.lines[i]); call != nil && column <= l.indent {
-			column, _ = strconv.Atoi(call[1])
-			l.generated = l.generated || column <= max(l.indent, 2) || column > 64
-		}
-		if l.annotations >= 0 && l.end < 0 && l.entryIndent == 0 && column > l.indent {
-			l.entryIndent = column
 		}
 		if depth == 0 {
 			block = i
@@ -136,25 +133,29 @@ func depthChange(line string) (n int) {
 
 // annotate adds the annotations that the manifest lacks. If the manifest may render other workloads too (shared),
 // they are conditional on the name. The problem, if there is one, completes a sentence about the file.
-func (m *manifest) annotate(a *Adoption, shared bool) (problem string) {
+func (m *manifest) annotate(a *Adoption, shared bool, defined definitions) (problem string) {
 	l := m.metadata()
-	if l.generated || shared && blockAction().MatchString(m.name) {
-		return "computes its metadata"
+	if shared && blockAction().MatchString(m.name) || slices.ContainsFunc(m.lines[l.next:], startsMetadata) {
+		return computedMetadata
 	}
-	if l.entryIndent == 0 {
-		l.entryIndent = 2 * l.indent
+	entryIndent, problem := m.checkMetadata(l, defined)
+	if problem != "" {
+		return problem
 	}
-	entries := m.missingEntries(l, a, shared)
+	entries, problem := m.missingEntries(l, a, shared)
 	if len(entries) == 0 {
-		return ""
+		return problem
 	}
 	newline := m.lines[l.name][len(strings.TrimRight(m.lines[l.name], "\r\n")):]
-	indent := strings.Repeat(" ", l.entryIndent)
+	indent := strings.Repeat(" ", entryIndent)
 	added := []string{strings.Repeat(" ", l.indent) + "annotations:" + newline}
 	for _, entry := range entries {
 		added = append(added, indent+entry+newline)
 	}
 	if l.annotations < 0 {
+		if trimsNext(m.lines[:l.name+1]) {
+			return trimmedSpace
+		}
 		m.lines = slices.Insert(m.lines, l.name+1, added...)
 		return ""
 	}
@@ -163,6 +164,9 @@ func (m *manifest) annotate(a *Adoption, shared bool) (problem string) {
 		start = l.condition
 		if slices.ContainsFunc(m.lines[start:l.annotations], func(line string) bool { return !silentLine().MatchString(line) }) {
 			return "has its annotations in a condition together with other fields"
+		}
+		if trimsNext(m.lines[:start]) || trimsNext(m.lines[:l.annotations]) {
+			return trimmedSpace
 		}
 		added = append(added, m.lines[start:l.annotations]...)
 	}
@@ -174,46 +178,46 @@ func (m *manifest) annotate(a *Adoption, shared bool) (problem string) {
 	case value != "{}":
 		return "has its annotations on one line"
 	}
-	if l.condition < 0 && mayRenderEmptyMap(m.lines[l.annotations:l.end]) {
-		return "renders its annotations with toYaml outside a with or if block"
-	}
 	m.lines = slices.Replace(m.lines, start, l.annotations+1, added...)
 	return ""
 }
 
-// mayRenderEmptyMap reports whether the lines may render "{}", which cannot follow other entries.
-func mayRenderEmptyMap(lines []string) bool {
-	depth := 0
-	for _, line := range lines {
-		if depth += depthChange(line); depth == 0 && strings.Contains(line, "toYaml") && !blockAction().MatchString(line) {
-			return true
-		}
-	}
-	return false
+const trimmedSpace = "removes the white space before its annotations with -}}"
+
+func startsMetadata(line string) bool { return strings.HasPrefix(line, "metadata:") }
+
+// trimsNext reports whether the lines end with an action that removes the line break and the indentation after it.
+func trimsNext(lines []string) bool {
+	return strings.HasSuffix(strings.TrimSpace(strings.Join(lines, "")), "-}}")
 }
 
 // missingEntries returns the lines, without indentation, that give a workload the rest of its annotations.
-func (m *manifest) missingEntries(l layout, a *Adoption, shared bool) (entries []string) {
+func (m *manifest) missingEntries(l layout, a *Adoption, shared bool) (entries []string, problem string) {
 	const end = "{{- end }}"
 	anyGuard := "{{- if eq " + asExpression(m.name) + " "
 	guard := fmt.Sprintf("%s%q }}", anyGuard, a.Name)
-	present, foreign := map[string]bool{}, false
+	// always has the keys of the entries, and says whether each is rendered for all values.
+	always, guarded, foreign, depth := map[string]bool{}, false, false, 0
 	for i := l.annotations + 1; i < l.end; i++ {
-		if line := strings.TrimSpace(m.lines[i]); strings.HasPrefix(line, anyGuard) || line == end {
-			foreign = line != guard && line != end
+		if line := strings.TrimSpace(m.lines[i]); strings.HasPrefix(line, anyGuard) || guarded && line == end {
+			guarded, foreign = line != end, line != guard && line != end
 		} else if key := keyLine().FindStringSubmatch(line); key != nil && !foreign {
-			present[key[2]] = true
+			always[key[2]] = always[key[2]] || depth == 0 && l.condition < 0
+		} else {
+			depth += depthChange(line)
 		}
 	}
 	for _, key := range slices.Sorted(maps.Keys(a.Annotations)) {
-		if !present[key] {
+		if unconditional, present := always[key]; !present {
 			entries = append(entries, key+": "+escapeActions(strconv.Quote(a.Annotations[key])))
+		} else if !unconditional && a.Missing[key] != "" {
+			return nil, "sets " + key + " only for some values"
 		}
 	}
 	if shared && len(entries) > 0 {
-		return slices.Concat([]string{guard}, entries, []string{end})
+		return slices.Concat([]string{guard}, entries, []string{end}), ""
 	}
-	return entries
+	return entries, ""
 }
 
 // asExpression converts text with actions into one expression that has the same result.

@@ -35,7 +35,7 @@ func readChartTemplates(dir string) (adopt.Chart, error) {
 		isTemplate := strings.HasPrefix(name, "templates/") || strings.HasPrefix(name, "charts/") && strings.Contains(name, "/templates/")
 		switch base, ext := path.Base(name), path.Ext(name); {
 		case err != nil || !entry.Type().IsRegular():
-		case isTemplate && (ext == ".yaml" || ext == ".yml"):
+		case isTemplate && (ext == ".yaml" || ext == ".yml" || ext == ".tpl" || strings.HasPrefix(base, "_")):
 			raw, err = fs.ReadFile(files, name)
 			chart.Files[name] = string(raw)
 		case base == "Chart.yaml" || base == "requirements.yaml":
