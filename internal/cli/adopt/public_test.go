@@ -69,34 +69,53 @@ func connectionsOf(p *Plan) (all []string) {
 	return slices.Compact(slices.Sorted(slices.Values(all)))
 }
 
+// labelsIn returns the connections in a file as "user>server", by application.
+func labelsIn(t *testing.T, file string) map[string][]string {
+	text, err := os.ReadFile(filepath.Join("testdata", file))
+	if err != nil {
+		t.Fatal(err)
+	}
+	all := map[string][]string{}
+	for name, users := range parse[map[string]map[string][]string](t, string(text)) {
+		all[name] = nil
+		for user, servers := range users {
+			for _, server := range servers {
+				all[name] = append(all[name], user+">"+server)
+			}
+		}
+	}
+	return all
+}
+
 func TestConnectionsOfPublicApplications(t *testing.T) {
 	dir := os.Getenv("ADOPT_MANIFESTS")
 	if dir == "" {
 		t.Skip("ADOPT_MANIFESTS does not name a directory with rendered manifests; see docs/development/comparisons.md")
 	}
-	labels, err := os.ReadFile("testdata/connections.yaml")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for name, users := range parse[map[string]map[string][]string](t, string(labels)) {
+	unused := labelsIn(t, "unused.yaml")
+	var measured, right, wrong int
+	for name, labels := range labelsIn(t, "connections.yaml") {
 		t.Run(name, func(t *testing.T) {
 			manifests, err := os.ReadFile(filepath.Join(dir, name+".yaml"))
 			if err != nil {
 				t.Skip(err)
 			}
-			got, labelled := connectionsOf(Propose(namespaceOf(t, manifests), Options{})), 0
-			wrong := slices.Clone(got)
-			for user, servers := range users {
-				for _, server := range servers {
-					if labelled++; !slices.Contains(got, user+">"+server) {
-						t.Errorf("the connection of %s to %s is missing", user, server)
-					}
-					wrong = slices.DeleteFunc(wrong, func(c string) bool { return c == user+">"+server })
+			measured++
+			got := connectionsOf(Propose(namespaceOf(t, manifests), Options{}))
+			for _, c := range labels {
+				if !slices.Contains(got, c) {
+					t.Errorf("the connection %s is missing", c)
 				}
 			}
-			if t.Logf("%d connections proposed, %d labelled", len(got), labelled); len(wrong) > 0 {
-				t.Errorf("these connections are not labelled: %q", wrong)
+			for _, c := range got {
+				if slices.Contains(labels, c) {
+					right++
+				} else if wrong++; !slices.Contains(unused[name], c) {
+					t.Errorf("the connection %s is not labelled", c)
+				}
 			}
+			t.Logf("%d connections proposed, %d labelled", len(got), len(labels))
 		})
 	}
+	t.Logf("%d applications: %d connections proposed, %d right, %d wrong", measured, right+wrong, right, wrong)
 }

@@ -1,5 +1,6 @@
 # The connections that the manifests of public applications contain, by application and workload. They are model-labelled.
 # docs/development/comparisons.md has the method and says how each application is rendered.
+# Those that the source code shows to be unused are in unused.yaml instead.
 
 # The rules were written with these applications in view.
 boutique:
@@ -66,7 +67,7 @@ anthos:
   balancereader: [ledger-db]
   contacts: [accounts-db]
   frontend: [ledgerwriter, balancereader, transactionhistory, contacts, userservice]
-  ledgerwriter: [balancereader, transactionhistory, contacts, userservice, ledger-db]
+  ledgerwriter: [balancereader, ledger-db]
   loadgenerator: [frontend]
   transactionhistory: [ledger-db]
   userservice: [accounts-db]
