@@ -68,9 +68,6 @@ rules:
   - apiGroups: [serving.knative.dev]
     resources: [services]
     verbs: [list, watch]
-  - apiGroups: [keda.sh]
-    resources: [scaledjobs]
-    verbs: [list, watch]
   # Required to recognise an installation of Radius.
   - apiGroups: [apiregistration.k8s.io]
     resources: [apiservices]

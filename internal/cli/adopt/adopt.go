@@ -80,6 +80,8 @@ func (w Workload) skipReason() string {
 		return fmt.Sprintf("its annotation %s is %q", radapp.AnnotationEnabled, enabled)
 	case w.Annotations[radapp.AnnotationOwner] != "":
 		return "Radial created it"
+	case workload.Scheduler(&w) != nil && owner.Kind == workload.ScaledJob.Kind:
+		return fmt.Sprintf("ScaledJob %s passes its own annotations on to it; annotate the ScaledJob by hand", owner.Name)
 	case w.adopted():
 	case owner != nil:
 		return fmt.Sprintf("%s %s controls it", owner.Kind, owner.Name)

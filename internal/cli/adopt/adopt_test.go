@@ -203,6 +203,8 @@ func TestMetadataChoosesTheApplicationOrSkipsTheWorkload(t *testing.T) {
 		`"annotations": {"radapp.io/enabled": "False"}`:                           "skipped because its annotation",
 		`"annotations": {"helm.sh/hook": "pre-install"}`:                          "it is a hook",
 		`"ownerReferences": [{"kind": "Thing", "name": "a", "controller": true}]`: "Thing a controls it",
+		`"annotations": {"radapp.io/enabled": "true"},
+			"ownerReferences": [{"apiVersion": "keda.sh/v1alpha1", "kind": "ScaledJob", "name": "a", "controller": true}]`: "ScaledJob a passes",
 		`"finished": true`:                 "it has finished",
 		`"name": "api", "kind": "CronJob"`: "CronJob api has the same name",
 	} {

@@ -26,6 +26,9 @@ func (e *examination) rolloutProblem(ctx context.Context, w *workload.Workload) 
 		return nil
 	}
 	f := &Finding{Reason: "WorkloadFailing", Object: diagnose.ObjectOf(w), Cause: p.Message, NextStep: p.NextStep}
+	if r.Finished && workload.Scheduler(w) != nil { // It is history, and further runs follow.
+		f.Severity = Warning
+	}
 	if !p.Broken && (p.Unscheduled.IsZero() || e.isRecent(p.Unscheduled)) {
 		f.Severity, f.Reason, f.recent = Warning, string(workload.ReasonPodsUnavailable), e.isRecent(diagnose.LastChange(w))
 	}

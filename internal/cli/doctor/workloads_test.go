@@ -72,6 +72,18 @@ func TestWorkInProgressIsNoProblemUntilItIsStuck(t *testing.T) {
 	})
 }
 
+func TestFailedJobInTheHistoryOfAScaledJobIsAWarning(t *testing.T) {
+	objects := workloadtest.Objects(t, `{apiVersion: batch/v1, kind: Job, metadata: {name: mail-1, annotations: {radapp.io/resource-id: /a},
+		ownerReferences: [{apiVersion: keda.sh/v1alpha1, kind: ScaledJob, name: mail, controller: true}]},
+		spec: {template: {metadata: {annotations: {radapp.io/connection-db: db}}}},
+		status: {conditions: [{type: Failed, status: 'True', reason: BackoffLimitExceeded}]}}`)
+	report := examine(t, workload.Of(objects[0]), nil, objects, time.Minute)
+	if len(report.Findings) != 2 || slices.ContainsFunc(report.Findings, func(f *Finding) bool { return f.Severity != Warning }) ||
+		!strings.Contains(report.Text(), "the ScaledJob's own metadata") {
+		t.Errorf("want warnings about the failure and about the annotation that belongs on the ScaledJob, and got:\n%s", report.Text())
+	}
+}
+
 // unlistable is a cluster in which the user may list nothing.
 type unlistable struct{ workloadtest.Cluster }
 

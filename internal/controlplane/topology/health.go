@@ -91,8 +91,11 @@ func findCauses(failed keySet, subjects map[string]*subject, users index) map[st
 }
 
 // affectsSummary reports whether a node with an overall health counts for its application and environment. The state
-// of an object that is only listed may never be known, which says nothing against them.
+// of an object that is only listed may never be known, which says nothing against them. Neither does the course of a single run.
 func affectsSummary(s *subject, h Health) bool {
+	if s.own.run && h.Value != arm.HealthDegraded {
+		return false
+	}
 	return h.Value != arm.HealthReady && (h.Value != arm.HealthUnknown || !s.own.listed)
 }
 
@@ -109,6 +112,8 @@ type health struct {
 	busy, listed bool
 	// dangling is true for a workload that is held for a Recipe that does not exist, which waiting does not mend.
 	dangling bool
+	// run is true for one of the many Jobs of a scheduler, unless something keeps it from being connected.
+	run bool
 }
 
 var (
@@ -126,12 +131,12 @@ func unknown(reason string) health     { return health{value: arm.HealthUnknown,
 func progressing(reason string) health { return health{value: arm.HealthProgressing, reason: reason} }
 func failed(reason string) health      { return health{value: arm.HealthFailed, reason: reason} }
 
-// worse returns the worse health, or b if both are equally bad, with the detail of either.
+// worse returns the worse health, or b if both are equally bad, with the detail of either. It is that of a run if either is.
 func worse(a, b health) health {
 	if !isWorse(a.value, b.value) {
 		a, b = b, a
 	}
-	a.detail = cmp.Or(a.detail, b.detail)
+	a.detail, a.run = cmp.Or(a.detail, b.detail), a.run || b.run
 	return a
 }
 

@@ -172,6 +172,8 @@ func (o *object) summarizeWorkload(id core.ID, w *workload.Workload) {
 		o.health = progressing(reason)
 		o.health.dangling = slices.ContainsFunc(a.Blockers, func(b workload.Blocker) bool { return b.Reason == radapp.ReasonRecipeNotFound })
 	}
+	o.health.run = w.Kind == workload.Job && workload.Scheduler(w) != nil &&
+		(a.Stage != workload.InAdoption || a.Reason == workload.ReasonNotReconciled || a.Reason == radapp.ReasonUpdating)
 	if w.Kind.Runs == workload.Continuously {
 		o.health.detail = fmt.Sprintf("%d/%d pods", w.Rollout.Available, w.Rollout.Wanted)
 	}

@@ -46,7 +46,7 @@ func declare(object core.ID, namespace, application, environment string) declara
 func pendingIn(nodes []*node, r rights, q Question) (pending []string) {
 	id, _ := core.ParseID(q.Subject.ID) // It is zero for a question by name.
 	for _, n := range nodes {
-		if n.declared == nil {
+		if n.declared == nil || n.full.subject.own.run {
 			continue
 		}
 		named := core.IsApplication(id.Type()) && *n.declared == declarationOf(id)
@@ -105,7 +105,7 @@ func (m *model) isBehind(ctx context.Context, s scope, application declaration) 
 	}
 	for i, item := range list.Items {
 		live := summarize(s, &list.Items[i])
-		if live.registration == nil || live.registration.declared != application {
+		if live.registration == nil || live.health.run || live.registration.declared != application {
 			continue
 		}
 		if known := m.watched(s, s.keyOf("", item.GetName())); known == nil || known.uid != live.uid || known.health != live.health {

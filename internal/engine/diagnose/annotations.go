@@ -24,7 +24,10 @@ func IgnoredAnnotations(w *workload.Workload) (all []Problem) {
 	if owner := metav1.GetControllerOf(w); owner != nil && owner.Kind == workload.CronJob.Name {
 		return nil // The mistake is reported once, for the CronJob.
 	}
-	template := w.Template()
+	template, annotated := w.Template(), w.Kind.Name
+	if scheduler := workload.Scheduler(w); scheduler != nil {
+		annotated = scheduler.Kind
+	}
 	for where, keys := range map[string]map[string]string{
 		"annotation": w.Annotations, "label": w.GetLabels(), "pod annotation": template.Annotations, "pod label": template.Labels,
 	} {
@@ -32,7 +35,7 @@ func IgnoredAnnotations(w *workload.Workload) (all []Problem) {
 			meant := intendedAnnotation(key)
 			if _, present := w.Annotations[meant]; meant != "" && !present {
 				all = append(all, Problem{"AnnotationIgnored", fmt.Sprintf("the %s %s has no effect", where, key),
-					fmt.Sprintf("set %s in the %s's own metadata.annotations", meant, w.Kind.Name)})
+					fmt.Sprintf("set %s in the %s's own metadata.annotations", meant, annotated)})
 			}
 		}
 	}
