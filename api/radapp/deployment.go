@@ -71,6 +71,11 @@ const (
 	//
 	//radial:annotation on objects in templates; by users
 	AnnotationReadyTimeout = "radapp.io/ready-timeout"
+	// AnnotationReadyCondition names the condition that must be true before the object is ready. "any" accepts any status, and "none"
+	// an object without one. The server sets it to "Ready" if the kind's definition declares that condition.
+	//
+	//radial:annotation on custom resources in templates; by users
+	AnnotationReadyCondition = "radapp.io/ready-condition"
 )
 
 // WorkloadFinalizer blocks the deletion of a workload until the control plane has accepted the deletion of its

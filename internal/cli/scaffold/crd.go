@@ -8,8 +8,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/core/lazyregexp"
+	"github.com/radial-project/radial/internal/core/readiness"
 )
 
 // maxCRDValues allows for files that have all definitions of a large project.
@@ -27,9 +29,8 @@ type CRD struct {
 }
 
 type crdVersion struct {
-	Name            string
+	readiness.Definition
 	Served, Storage bool
-	Schema          struct{ OpenAPIV3Schema map[string]any }
 }
 
 // ReadCRD returns the definition with a name from YAML or JSON. name may be empty if there is only one. Other objects are ignored.
@@ -67,6 +68,8 @@ func ReadCRD(raw []byte, name string) (crd CRD, err error) {
 type derivation struct {
 	Group, Version, Kind string
 	Namespaced           bool
+	// Condition is what the recipe requires of the object's status. It is empty if the kind has none.
+	Condition string
 	// Spec has the fields of the object's spec if HasSpec is set, and Root has its other fields.
 	HasSpec    bool
 	Spec, Root []field
@@ -88,6 +91,7 @@ func FromCRD(o Options, crd CRD, version string) (Scaffold, error) {
 		return Scaffold{}, err
 	}
 	d := &derivation{Group: crd.Spec.Group, Version: chosen.Name, Kind: crd.Spec.Names.Kind, Namespaced: crd.Spec.Scope != "Cluster"}
+	d.Condition = chosen.Suggest()
 	for _, name := range []string{d.Group, d.Version, d.Kind, crd.Spec.Names.Plural} {
 		if !kubernetesName().MatchString(name) {
 			return Scaffold{}, fmt.Errorf("the definition has the invalid group, version, kind or plural %q", name)
@@ -101,6 +105,14 @@ func FromCRD(o Options, crd CRD, version string) (Scaffold, error) {
 	description = cmp.Or(strings.Join(strings.Fields(description), " "), fmt.Sprintf("A %s of %s.", d.Kind, d.Group))
 	s, err := data{Options: o, Description: description, Schema: schema, CRD: d}.render("crd")
 	s.Notes = c.notes()
+	if d.Condition != "" && !chosen.DeclaresReady() {
+		awaited := "the condition " + d.Condition
+		if d.Condition == readiness.AnyStatus {
+			awaited = "any status"
+		}
+		s.Notes = append(s.Notes, fmt.Sprintf("The definition declares no condition Ready. The recipe waits for %s: "+
+			"check that against the operator, and correct the annotation %s.", awaited, radapp.AnnotationReadyCondition))
+	}
 	if len(others) > 0 {
 		s.Notes = append(s.Notes,
 			fmt.Sprintf("The type follows version %s. The definition also serves %s.", d.Version, strings.Join(others, ", ")))

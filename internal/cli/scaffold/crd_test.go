@@ -69,6 +69,25 @@ func TestADerivedTypeAcceptsWhatItsDefinitionAccepts(t *testing.T) {
 }
 
 // FuzzFromCRD checks that any schema gives files or an error, and that its text cannot add a resource to the recipe.
+func TestADerivedRecipeWaitsForTheOperator(t *testing.T) {
+	for status, want := range map[string]string{`"status": {"properties": {"conditions": {}}}`: "Ready", `"status": {}`: "any", "": ""} {
+		crd, err := ReadCRD(definition(`{"properties": {`+status+`}}`), "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		for terraform, annotation := range map[bool]string{false: "'radapp.io/ready-condition': '", true: `"radapp.io/ready-condition" = "`} {
+			s, err := FromCRD(Options{Type: "Acme.Test/things", Terraform: terraform}, crd, "")
+			if err != nil {
+				t.Fatal(err)
+			}
+			waits, noted := strings.Contains(string(s.Files[1].Content), annotation+want), strings.Contains(strings.Join(s.Notes, ""), "waits")
+			if waits != (want != "") || noted != waits {
+				t.Errorf("got the notes %q, want a wait for %q and a note about it in:\n%s", s.Notes, want, s.Files[1].Content)
+			}
+		}
+	}
+}
+
 func FuzzFromCRD(f *testing.F) {
 	f.Add(`{"properties": {"spec": {"properties": {"\nresource a": {}, "": {"type": "array"}, "recipe": 1}}}}`)
 	f.Add(`{"description": "a\nresource b", "properties": {"spec": 1}, "required": [{}]}`)

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+
+	"github.com/radial-project/radial/api/radapp"
 )
 
 // placeholders holds the text for each {{name}} of the templates. A text of whole lines starts with its line break, so that an
@@ -62,10 +64,16 @@ func (p placeholders) addDerived(c *derivation) {
       objects:
         - {kind: ` + c.Kind + `, count: 1}`
 	p["bicepName"] = "'${toLower(context.resource.name)}-${uniqueString(context.resource.id)}'"
-	p["hclMetadata"] = `{ name = "${lower(var.context.resource.name)}-${substr(sha1(lower(var.context.resource.id)), 0, 13)}" }`
+	p["hclName"] = `name = "${lower(var.context.resource.name)}-${substr(sha1(lower(var.context.resource.id)), 0, 13)}"`
 	if c.Namespaced {
 		p["bicepName"] = "toLower(context.resource.name)"
-		p["hclMetadata"] = "{ name = lower(var.context.resource.name), namespace = var.context.runtime.kubernetes.namespace }"
+		p["hclName"] = "name      = lower(var.context.resource.name)\n    namespace = var.context.runtime.kubernetes.namespace"
+	}
+	p["bicepCondition"], p["hclCondition"] = "", ""
+	if c.Condition != "" {
+		const comment = "The recipe waits until the operator reports this condition. \"any\" accepts any status, and \"none\" needs none."
+		p["bicepCondition"] = fmt.Sprintf("\n    // %s\n    annotations: { '%s': '%s' }", comment, radapp.AnnotationReadyCondition, c.Condition)
+		p["hclCondition"] = fmt.Sprintf("\n\n    # %s\n    annotations = { %q = %q }", comment, radapp.AnnotationReadyCondition, c.Condition)
 	}
 	p["bicepProperties"], p["hclSpecFields"], p["hclSpec"] = "", "", ""
 	if len(c.Root)+len(c.Spec) > 0 {

@@ -32,7 +32,7 @@ var (
 	plainAnnotations = []string{
 		"deployment.kubernetes.io/", "meta.helm.sh/", "pv.kubernetes.io/", "volume.kubernetes.io/", "kubectl.kubernetes.io/restartedAt",
 		defaultContainerAnnotation, radapp.AnnotationOwner, radapp.AnnotationEnabled, radapp.AnnotationApplication,
-		radapp.AnnotationEnvironment, radapp.AnnotationContainers,
+		radapp.AnnotationEnvironment, radapp.AnnotationContainers, radapp.AnnotationReadyCondition,
 	}
 )
 

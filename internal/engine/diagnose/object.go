@@ -15,6 +15,7 @@ import (
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/readiness"
 	"github.com/radial-project/radial/internal/core/workload"
 	"github.com/radial-project/radial/internal/platform/radius"
 )
@@ -175,13 +176,16 @@ func examineService(l link) *link {
 // examineConditions judges an object of any kind by its conditions. It quotes their reasons but not their messages,
 // because other controllers may put anything there.
 func examineConditions(l link) *link {
-	result, err := status.Compute(l.object.Unstructured)
-	if err != nil || result.Status == status.CurrentStatus {
+	message, step := "its controller has not reported it as ready", "read its status: "+objectOf(l.Cause).Kubectl("describe")
+	switch result, err := readiness.Of(l.object.Unstructured); {
+	case err != nil:
+		message = "its status cannot be interpreted"
+	case result.Status == status.CurrentStatus:
 		return l.isReady("it exists and reports no problem")
-	}
-	message := "its controller has not reported it as ready"
-	if len(result.Conditions) > 0 && result.Conditions[0].Reason != "" {
+	case result.Message == readiness.Unanswered:
+		message, step = "it is "+result.Message, "check that the operator of "+l.Kind+" runs, and "+step
+	case len(result.Conditions) > 0 && result.Conditions[0].Reason != "":
 		message = fmt.Sprintf("it is %s with the reason %s", strings.ToLower(string(result.Conditions[0].Type)), result.Conditions[0].Reason)
 	}
-	return l.fails("ObjectNotReady", message, "read its status: "+objectOf(l.Cause).Kubectl("describe"))
+	return l.fails("ObjectNotReady", message, step)
 }

@@ -18,3 +18,10 @@ func TestRefusedRecipeIsToBeCorrected(t *testing.T) {
 			workloadtest.Root{Reason: "ProvisioningFailed", Object: "Recipe shop/db", Says: "the size is wrong", Next: next})
 	}
 }
+
+func TestCustomResourceWithoutAnAnswerIsNotReady(t *testing.T) {
+	objects := workloadtest.Objects(t,
+		"{apiVersion: example.test/v1, kind: Database, metadata: {name: db, annotations: {radapp.io/ready-condition: Ready}}}")
+	wantRoot(t, sourcesOf(objects, plane{}), objectID("example.test", "Database", "db"),
+		workloadtest.Root{Reason: "ObjectNotReady", Object: "Database shop/db", Says: "its operator", Next: "operator of Database runs"})
+}

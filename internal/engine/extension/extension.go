@@ -36,7 +36,8 @@ type Resource struct {
 	HashKey []byte
 	// Record, if set, stores a reference durably. A target that cannot mark every resource calls it before it writes.
 	Record func(Ref) error
-	// NoWait makes the Apply of a Kubernetes object return before the object is ready. The caller then waits for it.
+	// NoWait makes the Apply of a Kubernetes object return before the object is ready. The caller then waits for it by its own
+	// rule, so neither Apply nor Preview requires the condition that the object's kind declares.
 	NoWait bool
 	// Hooks are called while Apply waits.
 	Hooks WaitHooks

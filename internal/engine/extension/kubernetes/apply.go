@@ -30,6 +30,10 @@ func (t *Target) Apply(ctx context.Context, r extension.Resource) (extension.Sta
 		if err != nil {
 			return extension.State{}, err
 		}
+		sent, err := t.requireDeclared(ctx, a, r)
+		if err != nil {
+			return extension.State{}, err
+		}
 		t.markPending(a.object)
 		state, err := t.write(ctx, a, r)
 		// The kind was cached, but its definition has been deleted since. The next lookup
@@ -40,7 +44,7 @@ func (t *Target) Apply(ctx context.Context, r extension.Resource) (extension.Sta
 		if err != nil {
 			t.cancelPending(a.object)
 		}
-		state.Sent = r.Properties
+		state.Sent = sent
 		return state, err
 	}
 }

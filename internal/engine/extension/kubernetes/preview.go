@@ -6,6 +6,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/readiness"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
@@ -23,15 +24,24 @@ func (t *Target) Preview(ctx context.Context, r extension.Resource) (extension.S
 		t.markPending(a.object)
 		t.countForPrefetch(ctx, a)
 	}
-	switch {
-	case r.Existing || partial || a.kind.resource == "": // A pending kind has no resource name yet.
+	if r.Existing || partial || a.kind.resource == "" { // A pending kind has no resource name yet.
 		return t.state(a, a.object, nil), nil
-	case r.PreviewOnly:
+	}
+	if !r.Force {
+		if _, err := t.requireDeclared(ctx, a, r); err != nil {
+			return extension.State{}, err
+		}
+	}
+	if r.PreviewOnly {
 		return t.previewAsApplied(ctx, a)
 	}
 	live, err := t.readForPreview(ctx, a)
 	if err != nil {
 		return extension.State{}, err
+	}
+	// A forced preview reconstructs an earlier run, which may not have required a condition.
+	if r.Force && live != nil && readiness.Required(a.object) == "" && readiness.Required(live) == readiness.Ready {
+		r.Properties = a.require(readiness.Ready, r.Properties)
 	}
 	s, err := t.previewApply(ctx, a, live, false)
 	if r.Force {

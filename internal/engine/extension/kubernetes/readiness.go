@@ -1,13 +1,13 @@
 package kubernetes
 
 import (
-	"errors"
 	"fmt"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/cli-utils/pkg/kstatus/status"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/readiness"
 	"github.com/radial-project/radial/internal/core/workload"
 )
 
@@ -38,17 +38,7 @@ func computeStatus(o *unstructured.Unstructured) (*status.Result, error) {
 			return &status.Result{Status: status.InProgressStatus, Message: waitingForAddress}, nil
 		}
 	}
-	return computeWithKstatus(o)
-}
-
-// computeWithKstatus turns the panic with which kstatus meets a field of an unexpected type into an error.
-func computeWithKstatus(o *unstructured.Unstructured) (result *status.Result, err error) {
-	defer func() {
-		if recover() != nil {
-			result, err = nil, errors.New("a field of its status has an unexpected type")
-		}
-	}()
-	return status.Compute(o)
+	return readiness.Of(o)
 }
 
 // rolloutStatus ignores the adoption of a workload, because a template must not depend on the controller.

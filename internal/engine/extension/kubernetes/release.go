@@ -114,6 +114,9 @@ func (t *Target) Await(ctx context.Context, applied extension.State, toEnd bool,
 
 // status returns the status for which the handle's object is awaited.
 func (a objectHandle) status(o *unstructured.Unstructured) (*status.Result, error) {
+	if a.condition != "" {
+		o = &unstructured.Unstructured{Object: withCondition(o.Object, a.condition)}
+	}
 	if !a.toEnd || a.gvk.GroupKind().String() != "Pod" {
 		return computeStatus(o)
 	}

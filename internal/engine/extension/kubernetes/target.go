@@ -46,6 +46,8 @@ type objectHandle struct {
 	hooks extension.WaitHooks
 	// toEnd makes a Pod count as ready only when it has ended.
 	toEnd bool
+	// condition is awaited although the object has no annotation for it.
+	condition string
 }
 
 func (a objectHandle) manager() string {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -15,6 +16,7 @@ import (
 	"sigs.k8s.io/cli-utils/pkg/kstatus/status"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/readiness"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/platform/objectwatch"
 )
@@ -64,7 +66,7 @@ func (t *Target) waitReady(
 		if err != nil {
 			return false, core.Errorf(extension.CodeNotReady, "%s in cluster %q: its status cannot be read: %w", a.description, t.c.name, err)
 		}
-		if res.Message != message && (res.Message == waitingForJob || res.Message == waitingForAddress) {
+		if res.Message != message && slices.Contains([]string{waitingForJob, waitingForAddress, readiness.Unanswered}, res.Message) {
 			a.hooks.Progress(a.description + ": " + res.Message)
 		}
 		o, message, failed = seen, res.Message, res.Status == status.FailedStatus

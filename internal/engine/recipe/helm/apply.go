@@ -204,10 +204,10 @@ type contentTarget struct {
 	*contents
 }
 
-// fill gives a resource its content, and returns its object.
+// fill gives a resource its content, and returns its object. Only a definition is awaited, without which its objects cannot be written.
 func (t contentTarget) fill(r *extension.Resource) *object {
 	o := t.objects[contentKey(r.Type, r.Properties)]
-	r.Properties = o.Unstructured.Object
+	r.Properties, r.NoWait = o.Unstructured.Object, !o.is(definitionKind)
 	return o
 }
 
@@ -231,10 +231,9 @@ func (t contentTarget) Preview(ctx context.Context, r extension.Resource) (exten
 	return t.note(o, s, err)
 }
 
-// Apply implements [extension.Target]. Only a definition is awaited, without which its objects cannot be written.
+// Apply implements [extension.Target].
 func (t contentTarget) Apply(ctx context.Context, r extension.Resource) (extension.State, error) {
 	o := t.fill(&r)
-	r.NoWait = !o.is(definitionKind)
 	s, err := t.Target.Apply(ctx, r)
 	return t.note(o, s, err)
 }

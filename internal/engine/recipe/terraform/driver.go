@@ -184,6 +184,9 @@ func (d *Driver) Execute(ctx context.Context, run recipe.Run) (recipe.Result, er
 		return err
 	})
 	inventory, err := j.state.Finish(ctx, err)
+	if err == nil {
+		err = d.awaitOperators(ctx, j, inventory)
+	}
 	if err != nil {
 		return recipe.Result{}, err
 	}
