@@ -68,6 +68,7 @@ spec:
                 parameters:
                   description: Values that take precedence over files. Each is read as the type that the template declares.
                   type: object
+                  nullable: true
                   additionalProperties: {type: string}
                 parametersFrom:
                   description: Secrets of this namespace with the values of secure parameters. They take precedence over all others.
@@ -198,6 +199,7 @@ spec:
             metadata: {type: object}
             spec:
               type: object
+              nullable: true
               properties:
                 id: {type: string, description: The id of the resource.}
             status:

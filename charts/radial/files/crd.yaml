@@ -1,5 +1,6 @@
 # Recipe is served as v1alpha3 (the storage version) and as v1, with the same schema. docs/reference/kinds/recipe.md explains it.
 # A test in this folder checks that the schema matches the Go types in api/radapp.
+# A server-side apply that removes the last entry of a list or an object leaves null, so those that may be empty are nullable.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -76,10 +77,12 @@ spec:
                     Fields that the type's schema declares become properties of the resource. All others become
                     parameters of the recipe.
                   type: object
+                  nullable: true
                   x-kubernetes-preserve-unknown-fields: true
                 allowedNamespaces:
                   description: Other namespaces that may connect to this Recipe. "*" allows all.
                   type: array
+                  nullable: true
                   maxItems: 256
                   x-kubernetes-list-type: set
                   items: {type: string, maxLength: 63}
@@ -92,6 +95,8 @@ spec:
                 values:
                   description: Public connection data of something that already exists. With values or valuesFrom, no recipe runs.
                   type: object
+                  # Null would run the recipe, unlike an empty object. An atomic object never turns into null.
+                  x-kubernetes-map-type: atomic
                   x-kubernetes-preserve-unknown-fields: true
                 valuesFrom:
                   description: Secret connection data of something that already exists. It takes precedence over values.
@@ -106,6 +111,7 @@ spec:
                     keys:
                       description: Maps the names of values to keys of the Secret. By default, all keys are used.
                       type: object
+                      nullable: true
                       maxProperties: 256
                       additionalProperties: {type: string, maxLength: 253}
               x-kubernetes-validations:

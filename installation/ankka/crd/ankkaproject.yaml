@@ -59,6 +59,7 @@ spec:
                 secrets:
                   description: The project's secrets, without their values.
                   type: array
+                  nullable: true
                   maxItems: 256
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [name]
@@ -75,6 +76,7 @@ spec:
                             message: names that end in -storage or -cloud-secret are reserved for the platform
                       entries:
                         type: array
+                        nullable: true
                         maxItems: 256
                         x-kubernetes-list-type: set
                         items: {type: string, minLength: 1, maxLength: 253}

@@ -94,6 +94,7 @@ spec:
                 parameters:
                   description: String parameters. Each kind has a fixed set of keys.
                   type: object
+                  nullable: true
                   maxProperties: 64
                   additionalProperties: {type: string, maxLength: 65536}
             status:

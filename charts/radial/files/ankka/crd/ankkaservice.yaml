@@ -75,6 +75,7 @@ spec:
                 env:
                   description: The container's environment variables, excluding those that the platform sets.
                   type: array
+                  nullable: true
                   maxItems: 512
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [name]
@@ -91,10 +92,12 @@ spec:
                       secretKey: {type: string, minLength: 1, maxLength: 253}
                 labels:
                   type: object
+                  nullable: true
                   maxProperties: 64
                   additionalProperties: {type: string, maxLength: 63}
                 annotations:
                   type: object
+                  nullable: true
                   maxProperties: 64
                   additionalProperties: {type: string, maxLength: 65536}
                 http: {type: boolean, description: Instances serve HTTP on port.}
@@ -104,6 +107,7 @@ spec:
                 exposeObjectStorage: {type: boolean, description: Allows browsers to access the bucket from objectStorageOrigins.}
                 objectStorageOrigins:
                   type: array
+                  nullable: true
                   maxItems: 64
                   x-kubernetes-list-type: set
                   items: {type: string, minLength: 1, maxLength: 512}
@@ -119,11 +123,13 @@ spec:
                   minimum: 1
                 resources:
                   type: object
+                  nullable: true
                   properties:
                     cpu: {type: string, maxLength: 32, pattern: '^[0-9]+(\.[0-9]+)?m?$'}
                     memory: {type: string, maxLength: 32, pattern: '^[0-9]+(\.[0-9]+)?([kMGT]|[KMGT]i)?$'}
                     autoscaling:
                       type: object
+                      nullable: true
                       x-kubernetes-validations:
                         - rule: "!has(self.maxInstances) || self.maxInstances >= (has(self.minInstances) ? self.minInstances : 1)"
                           message: maxInstances must be at least minInstances
