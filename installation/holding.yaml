@@ -1,3 +1,46 @@
+# Kubernetes starts no pod of a template without a revision, so this policy holds a marked template by refusing its revision.
+# It is also installed beside the webhook, which replaces the other policies of this file.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: held-revisions.radapp.io
+  labels:
+    app.kubernetes.io/part-of: radial
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
+    resourceRules:
+      - apiGroups: [apps]
+        apiVersions: [v1]
+        resources: [controllerrevisions]
+        operations: [CREATE]
+        scope: '*'
+  matchConditions:
+    # Other controllers store arbitrary data in their revisions.
+    - name: stores-a-pod-template
+      expression: >-
+        object.metadata.?ownerReferences.orValue([]).exists(o,
+          o.?apiVersion.orValue('') == 'apps/v1' && o.?kind.orValue('') in ['StatefulSet', 'DaemonSet'])
+    # Kubernetes copies a workload's annotations to its revisions, so opting out needs no controller.
+    - name: not-switched-off
+      expression: object.metadata.?annotations[?'radapp.io/enabled'].orValue('').lowerAscii() != 'false'
+  validations:
+    - expression: "!dyn(object).?data.?spec.?template.?metadata.?annotations[?'radapp.io/held-revision'].hasValue()"
+      message: Radial holds this rollout until its connection data is ready; radial why says what it waits for
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: held-revisions.radapp.io
+  labels:
+    app.kubernetes.io/part-of: radial
+spec:
+  policyName: held-revisions.radapp.io
+  validationActions: [Deny]
+---
 # This policy holds the rollouts of workloads with connections. It runs in the API server and needs no Radial
 # process. docs/concepts/holding.md explains it. internal/kubernetes/adoption/admission.go models it in Go, and a test runs
 # both over the same cases, so change them together.
@@ -61,6 +104,11 @@ spec:
       expression: "oldObject != null && has(oldObject.metadata.annotations) ? oldObject.metadata.annotations : {}"
     - name: kind
       expression: request.kind.kind
+    # The mark of the old pod template, for which held-revisions.radapp.io refuses revisions. Only the controller removes it.
+    - name: oldRevisionMark
+      expression: >-
+        oldObject == null || variables.kind in ['Job', 'CronJob'] ? '' :
+        string(oldObject.spec.template.?metadata.?annotations[?'radapp.io/held-revision'].orValue(''))
     # A StatefulSet is held by a partition above every ordinal.
     - name: partition
       expression: "variables.kind == 'StatefulSet' ? int(object.spec.updateStrategy.?rollingUpdate.?partition.orValue(0)) : 0"
@@ -96,8 +144,7 @@ spec:
     # The other strategies of a StatefulSet have no partition.
     - name: noPartition
       expression: variables.kind == 'StatefulSet' && object.spec.updateStrategy.type != 'RollingUpdate'
-    # An invalid update strategy is left for Kubernetes to reject. A strategy cannot stop the first pods, but a new workload
-    # is held all the same, so that it does not replace the orphaned pods that it adopts. A Job's queue owns its suspension.
+    # An invalid update strategy is left for Kubernetes to reject. A Job's queue owns its suspension.
     - name: cannotHold
       expression: >-
         variables.noPartition || variables.partition < 0 || variables.parallelism < 0 ||
@@ -164,6 +211,17 @@ spec:
         variables.paused ? (!variables.marked ? 'leave' : variables.oldMarked ? 'unmark' : 'hold') :
         variables.kind != 'Job' && variables.changed ? 'hold' :
         variables.marked ? 'unmark' : 'leave'
+    # No update strategy stops the first pods, and the strategy Recreate has no pause. Other updates must get their revision,
+    # because Kubernetes replaces no pod of a StatefulSet or DaemonSet without it.
+    - name: holdsRevision
+      expression: >-
+        variables.oldRevisionMark != '' ||
+        variables.kind in ['StatefulSet', 'DaemonSet'] && oldObject == null ||
+        variables.noPartition && !variables.paused && object.spec.template != oldObject.spec.template
+    # The generation makes the template differ from that of every existing revision.
+    - name: revisionMark
+      expression: >-
+        variables.oldRevisionMark != '' ? variables.oldRevisionMark : oldObject == null ? '1' : string(oldObject.metadata.generation + 1)
     # The mark records the user's partition or parallelism, which the release restores.
     - name: mark
       expression: >-
@@ -177,7 +235,7 @@ spec:
     - patchType: JSONPatch
       jsonPatch:
         expression: >-
-          variables.verdict == 'hold' ? [
+          (variables.verdict == 'hold' ? [
             has(object.metadata.annotations) ?
               JSONPatch{op: 'add', path: '/metadata/annotations/' + jsonpatch.escapeKey('radapp.io/held'), value: variables.mark} :
               JSONPatch{op: 'add', path: '/metadata/annotations', value: {'radapp.io/held': variables.mark}},
@@ -192,7 +250,14 @@ spec:
             [JSONPatch{op: 'remove', path: '/metadata/annotations/' + jsonpatch.escapeKey('radapp.io/held')}] +
             (variables.noPartition && variables.partition == 2147483647 ?
               [JSONPatch{op: 'remove', path: '/spec/updateStrategy/rollingUpdate'}] : []) :
-          []
+          []) +
+          (!variables.holdsRevision ? [] : [
+            !has(object.spec.template.metadata) ? JSONPatch{op: 'add', path: '/spec/template/metadata',
+              value: {'annotations': {'radapp.io/held-revision': variables.revisionMark}}} :
+            !has(object.spec.template.metadata.annotations) ? JSONPatch{op: 'add', path: '/spec/template/metadata/annotations',
+              value: {'radapp.io/held-revision': variables.revisionMark}} :
+            JSONPatch{op: 'add', path: '/spec/template/metadata/annotations/' + jsonpatch.escapeKey('radapp.io/held-revision'),
+              value: variables.revisionMark}])
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingAdmissionPolicyBinding

@@ -46,4 +46,6 @@ const (
 	EnvironmentAccountPrefix = "radial-env-"
 	// Holding is the admission policy or webhook configuration that holds rollouts.
 	Holding = "holding.radapp.io"
+	// HeldRevisions is the validating admission policy that refuses the revisions of a held pod template.
+	HeldRevisions = "held-revisions.radapp.io"
 )

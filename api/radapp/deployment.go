@@ -59,6 +59,11 @@ const (
 	//
 	//radial:annotation on workloads; by the admission policy, the webhook or the controller
 	AnnotationHeld = "radapp.io/held"
+	// AnnotationHeldRevision marks a pod template that must not run yet. The API server refuses to create a revision of it.
+	// The value is the generation at which the hold began.
+	//
+	//radial:annotation on pod templates; by the admission policy or the webhook
+	AnnotationHeldRevision = "radapp.io/held-revision"
 	// AnnotationOwner holds the id of the resource or stack that an object was created for. The label with this key holds
 	// a hash of the id.
 	//
@@ -93,6 +98,8 @@ const (
 	ReasonContainerFailed   = "ContainerFailed"
 	ReasonConnectionFailed  = "ConnectionFailed"
 	ReasonNoSuchContainer   = "NoSuchContainer"
+	// ReasonPodsNotConnected means that pods run without the data of a connection, and the update strategy leaves them.
+	ReasonPodsNotConnected = "PodsNotConnected"
 	// ReasonJobImmutable means that a Job was created without the reference to its connection Secret.
 	ReasonJobImmutable = "JobImmutable"
 	// ReasonWriteFailed means that the cluster rejected or reverted one of the controller's writes.

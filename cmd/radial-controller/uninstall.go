@@ -43,7 +43,7 @@ func cleanUp(ctx context.Context, cfg *rest.Config, c config, log *slog.Logger) 
 }
 
 // uninstall releases held workloads and makes every workload, Recipe and DeploymentTemplate deletable without a controller.
-// It changes no pod template, deletes nothing and needs only the controller's own permissions.
+// It restarts no other workload, deletes nothing and needs only the controller's own permissions.
 func uninstall(ctx context.Context, cfg *rest.Config, namespace string, log *slog.Logger) error {
 	c, err := kube.New(cfg, kube.Options{FieldOwner: adoption.FieldManager})
 	if err != nil {
@@ -100,7 +100,9 @@ func detachAll(ctx context.Context, c kube.Client, kind schema.GroupVersionKind,
 			return errors.Join(failures, fmt.Errorf("cannot list %ss: %w", kind.Kind, err))
 		}
 		for _, o := range page.Items {
-			if _, held := o.Annotations[radapp.AnnotationHeld]; held && kind.Group != radapp.GroupVersion.Group {
+			// The metadata does not show that the revision of a workload with its user's update strategy is held.
+			_, held := o.Annotations[radapp.AnnotationHeld]
+			if kind.Group != radapp.GroupVersion.Group && (held || workload.ParseIntent(o.Annotations).Adopted) {
 				failures = errors.Join(failures, release(ctx, c, kind.Kind, kube.ObjectKeyFromObject(&o), log))
 			}
 			if !controllerutil.ContainsFinalizer(&o, finalizer) {

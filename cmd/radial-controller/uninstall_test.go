@@ -55,6 +55,11 @@ func TestUninstallLeavesEverythingDeletable(t *testing.T) {
 	set := &appsv1.StatefulSet{ObjectMeta: *held.DeepCopy()}
 	set.Spec.Selector, set.Spec.Template = web.Spec.Selector, web.Spec.Template
 	set.Spec.UpdateStrategy.RollingUpdate = &appsv1.RollingUpdateStatefulSetStrategy{Partition: ptr.To[int32](math.MaxInt32)}
+	agent := &appsv1.DaemonSet{ObjectMeta: metav1.ObjectMeta{Namespace: ns, Name: "agent"}}
+	agent.Annotations, agent.Spec.UpdateStrategy.Type = map[string]string{radapp.AnnotationEnabled: "true"}, "OnDelete"
+	agent.Spec.Selector, agent.Spec.Template = web.Spec.Selector, *web.Spec.Template.DeepCopy()
+	agent.Spec.Template.Annotations = map[string]string{radapp.AnnotationHeldRevision: "1"}
+	must(t, install.admin.Create(t.Context(), agent))
 	withoutPods := &batchv1.Job{ObjectMeta: *held.DeepCopy(), Spec: batchv1.JobSpec{Parallelism: ptr.To[int32](0)}}
 	held.Annotations[radapp.AnnotationHeld] = "true"
 	job := &batchv1.Job{ObjectMeta: held, Spec: batchv1.JobSpec{Suspend: ptr.To(true), Template: *web.Spec.Template.DeepCopy()}}
@@ -89,6 +94,10 @@ func TestUninstallLeavesEverythingDeletable(t *testing.T) {
 	must(t, read(job))
 	if partition := *set.Spec.UpdateStrategy.RollingUpdate.Partition; partition != 2 || *job.Spec.Suspend || len(job.Finalizers) > 0 {
 		t.Errorf("partition %d, suspend %t, finalizers %v; want 2, false and none", partition, *job.Spec.Suspend, job.Finalizers)
+	}
+	if must(t, read(agent)); len(agent.Spec.Template.Annotations) > 0 || agent.Spec.UpdateStrategy.Type != "OnDelete" {
+		t.Errorf("the DaemonSet has %v and %s, want no held revision and its own strategy",
+			agent.Spec.Template.Annotations, agent.Spec.UpdateStrategy.Type)
 	}
 	if must(t, read(withoutPods)); *withoutPods.Spec.Parallelism != 2 {
 		t.Errorf("got the parallelism %d, want the user's 2", *withoutPods.Spec.Parallelism)

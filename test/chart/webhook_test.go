@@ -26,6 +26,9 @@ func TestChartRendersEitherPolicyOrWebhook(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v\n%s", flags, err, errOut)
 		}
+		if got := strings.Contains(out, "policyName: "+installation.HeldRevisions); got != (want != "neither") {
+			t.Errorf("%s: contains the policy that refuses revisions = %v, want it with both mechanisms", flags, got)
+		}
 		for text, mechanism := range map[string]string{
 			"kind: MutatingAdmissionPolicy": "policy", "kind: MutatingWebhookConfiguration": "webhook",
 			"--webhook-listen=:9443": "webhook", "path: /readyz/webhook": "webhook", "{port: webhook,": "webhook",

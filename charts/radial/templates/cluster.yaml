@@ -15,9 +15,14 @@
 {{- end }}
 {{- end }}
 {{- end }}
-{{- if eq (include "radial.holding" .) "policy" }}
+{{- with include "radial.holding" . }}
+{{- $holding := . }}
+{{- range include "radial.file" (dict "root" $ "file" "files/holding.yaml") | splitList "\n---\n" }}
+{{- if or (eq $holding "policy") (hasPrefix "Validating" (fromYaml .).kind) }}
 ---
-{{ include "radial.file" (dict "root" . "file" "files/holding.yaml") }}
+{{ . }}
+{{- end }}
+{{- end }}
 {{- end }}
 {{- if .Values.controller.enabled }}
 ---

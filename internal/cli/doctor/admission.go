@@ -22,6 +22,7 @@ const (
 	crdKind     = "CustomResourceDefinition"
 	policyKind  = "MutatingAdmissionPolicy"
 	webhookKind = "MutatingWebhookConfiguration"
+	refusalKind = "ValidatingAdmissionPolicy"
 )
 
 var webhookObject = Object{Kind: webhookKind, Name: installation.Holding}
@@ -34,6 +35,9 @@ func (e *examination) compareManifests(ctx context.Context, kinds ...string) (mi
 		return nil, 0, err
 	}
 	for _, want := range manifests {
+		if strings.HasPrefix(want.GetKind(), refusalKind) && want.GetName() != installation.HeldRevisions {
+			continue // The server's policies are optional.
+		}
 		object := Object{Kind: want.GetKind(), Name: want.GetName()}
 		resource, _ := meta.UnsafeGuessKindToResource(want.GroupVersionKind())
 		live, err := e.dynamic.Resource(resource).Get(ctx, want.GetName(), metav1.GetOptions{})
@@ -80,24 +84,24 @@ func (e *examination) checkHolding(ctx context.Context) error {
 	return nil
 }
 
-// holdingProblem examines the configuration. A webhook is enough on any cluster, because it survives an upgrade.
+// holdingProblem examines the configuration. A webhook replaces the mutating policies on any cluster, because it survives an upgrade.
 func (e *examination) holdingProblem(ctx context.Context) (*Finding, error) {
 	webhook, err := e.kube.AdmissionregistrationV1().MutatingWebhookConfigurations().Get(ctx, installation.Holding, metav1.GetOptions{})
 	if ignoreNotFound(err) != nil {
 		return nil, err
 	}
+	kinds := []string{refusalKind, refusalKind + "Binding", policyKind, policyKind + "Binding"}
 	if err == nil && len(webhook.Webhooks) > 0 {
-		_, _, err := e.compareManifests(ctx, webhookKind)
+		kinds = append(kinds[:2], webhookKind)
 		authorities, _ := cert.ParseCertsPEM(webhook.Webhooks[0].ClientConfig.CABundle)
 		if len(authorities) == 0 {
-			return e.certificateProblem("the controller has not published the webhook's CA certificate"), err
+			return e.certificateProblem("the controller has not published the webhook's CA certificate"), nil
 		}
 		if !slices.ContainsFunc(authorities, func(c *x509.Certificate) bool { return e.clock.Now().Before(c.NotAfter) }) {
-			return e.certificateProblem("the webhook's CA certificate has expired"), err
+			return e.certificateProblem("the webhook's CA certificate has expired"), nil
 		}
-		return nil, err
 	}
-	missing, found, err := e.compareManifests(ctx, policyKind, policyKind+"Binding")
+	missing, found, err := e.compareManifests(ctx, kinds...)
 	if len(missing) == 0 {
 		return nil, err
 	}

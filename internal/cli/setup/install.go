@@ -258,7 +258,8 @@ func awaitRolloutsHeld(ctx context.Context, dyn dynamic.Interface, namespace str
 	return err
 }
 
-// HoldsRollouts reports whether the API server pauses a new Deployment that has a connection. It sends a dry run.
+// HoldsRollouts reports whether the API server pauses a new Deployment that has a connection, and refuses a held revision.
+// It sends dry runs.
 func HoldsRollouts(ctx context.Context, dyn dynamic.Interface, namespace string) (bool, error) {
 	probe := &unstructured.Unstructured{Object: map[string]any{
 		"apiVersion": "apps/v1", "kind": "Deployment",
@@ -279,8 +280,27 @@ func HoldsRollouts(ctx context.Context, dyn dynamic.Interface, namespace string)
 	if err != nil {
 		return false, err
 	}
-	held, _, _ := unstructured.NestedBool(seen.Object, "spec", "paused")
-	return held, nil
+	if paused, _, _ := unstructured.NestedBool(seen.Object, "spec", "paused"); !paused {
+		return false, nil
+	}
+	return refusesRevisions(ctx, dyn, namespace)
+}
+
+// refusesRevisions reports whether the API server refuses a revision of a held pod template. It sends a dry run.
+func refusesRevisions(ctx context.Context, dyn dynamic.Interface, namespace string) (bool, error) {
+	template := map[string]any{"metadata": map[string]any{"annotations": map[string]any{radapp.AnnotationHeldRevision: "1"}}}
+	probe := &unstructured.Unstructured{Object: map[string]any{
+		"apiVersion": "apps/v1", "kind": "ControllerRevision", "revision": int64(1),
+		"data": map[string]any{"spec": map[string]any{"template": template}},
+	}}
+	probe.SetName("radial-holding-probe")
+	probe.SetOwnerReferences([]metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "StatefulSet", Name: "probe", UID: "probe"}})
+	client := dyn.Resource(schema.GroupVersionResource{Group: "apps", Version: "v1", Resource: "controllerrevisions"}).Namespace(namespace)
+	_, err := client.Create(ctx, probe, metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
+	if err != nil && strings.Contains(err.Error(), "ValidatingAdmissionPolicy '"+installation.HeldRevisions+"'") {
+		return true, nil
+	}
+	return false, err
 }
 
 // pollUntil calls check until it returns true or an error, or ctx is done. what and since complete the error

@@ -151,7 +151,8 @@ func (k *Kind) rollout(o fields, held bool) Rollout {
 		return r.is(Ready, ReasonReady, "it is scheduled")
 	case f.completed:
 		return r.is(Ready, ReasonCompleted, "it has completed")
-	case held && !r.Finished && (f.paused || f.exempt > 0): // Without a pause, the annotation is left over from an earlier hold.
+	// Without a pause or a held revision, the annotation is left over from an earlier hold.
+	case held && !r.Finished && (f.paused || f.exempt > 0 || k.revisionHeld(o)):
 		return r.is(Progressing, ReasonHeld, "its rollout is held")
 	case f.failure != nil && !f.stale:
 		r.Detail = f.failure.text("message")

@@ -49,7 +49,12 @@ func (k *Kind) describe(o *unstructured.Unstructured) *Workload {
 // Held reports whether Radial holds the rollout, or has yet to remove the annotation of an earlier hold.
 func (w *Workload) Held() bool {
 	_, held := w.Annotations[radapp.AnnotationHeld]
-	return held
+	return held || w.Kind.revisionHeld(w.Object)
+}
+
+// revisionHeld reports whether the API server refuses to create a revision of an object's pod template.
+func (k *Kind) revisionHeld(o fields) bool {
+	return k.Runs == Continuously && o.text("spec", "template", "metadata", "annotations", radapp.AnnotationHeldRevision) != ""
 }
 
 // Template decodes the pod template. It is empty if the object has none that the API server would accept.

@@ -60,6 +60,9 @@ func mutateWorkload(before, w *Snapshot) (ops []op) {
 			ops = append(ops, op{Op: "remove", Path: rollingUpdatePath.pointer()})
 		}
 	}
+	if holdsRevision(before, w) {
+		ops = append(ops, holdRevisionOp(before, w))
+	}
 	if w.kind == jobKind {
 		ops = append(ops, connectJob(before, w)...)
 	} else if before != nil {
@@ -122,9 +125,7 @@ const (
 // Admit implements the policy holding.radapp.io and returns its verdict on a write. old is nil for a create.
 func Admit(byController bool, old, object *Snapshot) Verdict {
 	switch {
-	case byController, object.DeletionTimestamp != nil, workload.OptedOut(object.Annotations), radapp.Rendered(object.Annotations):
-		return Leave
-	case !hasConnections(object.Annotations) && (old == nil || !hasConnections(old.Annotations)):
+	case byController, isExempt(old, object):
 		return Leave
 	case old != nil && old.zeroParallelism && !invalidStrategy(object):
 		return Hold // The user remains in charge of spec.suspend.
@@ -172,6 +173,12 @@ func Admit(byController bool, old, object *Snapshot) Verdict {
 		return Unmark
 	}
 	return Leave
+}
+
+// isExempt mirrors the match conditions of the policy holding.radapp.io that depend on the objects.
+func isExempt(old, object *Snapshot) bool {
+	return object.DeletionTimestamp != nil || workload.OptedOut(object.Annotations) || radapp.Rendered(object.Annotations) ||
+		!hasConnections(object.Annotations) && (old == nil || !hasConnections(old.Annotations))
 }
 
 // declaresPause reports whether a write is a server-side apply that sets the pause field for the first time. Only

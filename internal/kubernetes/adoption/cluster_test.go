@@ -23,12 +23,14 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/yaml"
 	"k8s.io/apimachinery/pkg/watch"
+	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/rest"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/installation"
+	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/proctest"
 	"github.com/radial-project/radial/internal/testenv/tier"
@@ -97,6 +99,11 @@ func cluster(t *testing.T) *testCluster {
 					t.Fatal(err)
 				}
 				return d.Spec.Paused
+			},
+			func(int) bool { // Probe held-revisions.radapp.io.
+				held, err := setup.HoldsRollouts(t.Context(), dynamic.NewForConfigOrDie(c.Config), ns)
+				must(t, err)
+				return held
 			},
 			func(int) bool { // Probe job-connections.radapp.io.
 				job := jobKind.parse(t, ns, "", plainPod)

@@ -29,7 +29,7 @@ type decision struct {
 func decide(w *Snapshot, in workload.Intent, inj injection, rep *report, unready time.Duration) decision {
 	d := decision{
 		outdated:   !inj.appliedTo(w.Name, w.template),
-		missedHold: w.pause == notPaused && in.Connected() && !injectedBefore(w.Name, in, w.template),
+		missedHold: w.pause == notPaused && !w.held() && in.Connected() && !injectedBefore(w.Name, in, w.template),
 	}
 	if !rep.ready() {
 		d.grace = max(unreadyGrace-unready, 0)

@@ -161,12 +161,6 @@ func (s *system) checkMigration(t *testing.T, app argoApplication, annotation, f
 	}
 }
 
-func (s *system) pods(t *testing.T, options ...kube.ListOption) []corev1.Pod {
-	var pods corev1.PodList
-	must(t, s.user.List(t.Context(), &pods, append(options, kube.InNamespace(s.ns))...))
-	return pods.Items
-}
-
 func (s *system) awaitRunningJob(t *testing.T) {
 	await(t, s.user, jobKind.newList(), kube.ObjectKey{Namespace: s.ns, Name: "job"}, "a running pod", func(j *batchv1.Job) bool {
 		return j.Status.Ready != nil && *j.Status.Ready > 0

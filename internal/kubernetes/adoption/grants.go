@@ -164,7 +164,7 @@ func (p *pass) retireGrants(ctx context.Context) (err error) {
 	if len(a.replaced) == 0 && !a.former {
 		return nil
 	}
-	if !w.finished && (!p.decision.inject || w.pause == pausedByHold || !w.rolledOut()) {
+	if !w.finished && (!p.decision.inject || w.held() || !w.rolledOut()) {
 		p.report.requeueWithin(serverBackoff.Max) // The end of the rollout requeues the workload sooner.
 		return nil
 	}

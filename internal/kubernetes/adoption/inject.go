@@ -20,10 +20,6 @@ var errAltered = errors.New("a mutating admission policy or webhook changes or r
 
 // missedHoldMessage explains why a workload was running without its connection data.
 func (k *workloadKind) missedHoldMessage() string {
-	if k.startsUnheld {
-		return "The first pods of a " + k.Kind + " cannot be held, so they may have started without their connection variables; " +
-			"delete any that fail and are not replaced."
-	}
 	return "This " + k.Kind + "'s rollout was not held (is the admission policy holding.radapp.io installed?), so " +
 		"pods may have started without their connection variables."
 }
@@ -64,7 +60,7 @@ func (p *pass) applyTemplate(ctx context.Context) error {
 	case len(p.injection.Overridden) > 0:
 		err = p.dropFieldOwnership(ctx) // While the controller co-owns an overridden entry, its user cannot remove it.
 	}
-	if err == nil && p.current.pause == pausedByHold { // Reordering alone must never restart pods.
+	if err == nil && p.current.held() { // Reordering alone must never restart pods.
 		if err = p.matchOrphans(ctx); err == nil {
 			err = p.jsonPatch(ctx, p.injection.reorder(p.current))
 		}
@@ -72,7 +68,7 @@ func (p *pass) applyTemplate(ctx context.Context) error {
 	if err != nil {
 		return p.reportFailure(ctx, "cannot set the connection variables", err)
 	}
-	if p.decision.outdated && (p.decision.missedHold || p.startedWithoutData()) {
+	if p.decision.outdated && p.decision.missedHold {
 		p.event(corev1.EventTypeWarning, reasonHeldLate, p.r.kind.missedHoldMessage()+" The variables have now been injected")
 	}
 	if names := p.injection.misordered(p.current); len(names) > 0 {
@@ -83,16 +79,10 @@ func (p *pass) applyTemplate(ctx context.Context) error {
 	return nil
 }
 
-// startedWithoutData reports whether this pass found a new workload whose hold has not stopped its first pods.
-func (p *pass) startedWithoutData() bool {
-	w := p.initial
-	return w.kind.startsUnheld && w.pause == pausedByHold && w.Generation == 1 && w.dataHash == "" && !p.session.inheritedSecret
-}
-
 // writeVariables gives the pod template exactly the variables of the injection.
 func (p *pass) writeVariables(ctx context.Context) error {
 	inj := p.injection
-	if p.current.pause == notPaused && !p.current.cannotHold && len(inj.misordered(p.current)) > 0 {
+	if w := p.current; w.pause == notPaused && !w.held() && !w.cannotHold && len(inj.misordered(w)) > 0 {
 		// Adding and ordering are two writes, and must be one rollout.
 		if err := p.hold(ctx); err != nil {
 			return err

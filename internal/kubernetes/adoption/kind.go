@@ -26,9 +26,6 @@ type workloadKind struct {
 	// template leads to the pod template, and pause to the field that holds a rollout when it is set to held.
 	template, pause fieldPath
 	held            any
-	// startsUnheld means that the pause stops only updates, so the first pods start at once. A new workload is held
-	// all the same, because it may adopt the pods of a deleted one.
-	startsUnheld bool
 	// userPause explains a pause that a user set.
 	userPause string
 }
@@ -46,11 +43,10 @@ var (
 		userPause: "a user paused the Deployment; run `kubectl rollout resume` to roll it out",
 	})
 	statefulSetKind = newKind(workload.StatefulSet, workloadKind{
-		object: &appsv1.StatefulSet{}, list: &appsv1.StatefulSetList{}, held: heldPartition, startsUnheld: true, userPause: onDeleteMessage,
+		object: &appsv1.StatefulSet{}, list: &appsv1.StatefulSetList{}, held: heldPartition, userPause: onDeleteMessage,
 	})
 	daemonSetKind = newKind(workload.DaemonSet, workloadKind{
-		object: &appsv1.DaemonSet{}, list: &appsv1.DaemonSetList{}, held: appsv1.OnDeleteDaemonSetStrategyType,
-		startsUnheld: true, userPause: onDeleteMessage,
+		object: &appsv1.DaemonSet{}, list: &appsv1.DaemonSetList{}, held: appsv1.OnDeleteDaemonSetStrategyType, userPause: onDeleteMessage,
 	})
 	jobKind = newKind(workload.Job, workloadKind{
 		object: &batchv1.Job{}, list: &batchv1.JobList{}, held: true,

@@ -204,9 +204,7 @@ func removeAllFields(w *Snapshot, status string) []op {
 	if w.ownsLabel() {
 		remove(w.kind.template.pointer("metadata", "labels", identity.AzureLabel))
 	}
-	if w.pause == pausedByHold {
-		ops = append(ops, resumeOp(w))
-	}
+	ops = append(ops, releaseOps(w)...)
 	for i, m := range slices.Backward(w.ManagedFields) {
 		if len(ops) > 0 && m.Manager == FieldManager && m.Subresource == "" {
 			remove(metadataPath.pointer("managedFields", i))

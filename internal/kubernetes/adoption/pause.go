@@ -60,6 +60,17 @@ func holdOps(old, w *Snapshot) []op {
 	return []op{{Op: "add", Path: markPointer, Value: mark}, pause}
 }
 
+// releaseOps returns the operations that end a hold, apart from removing the held annotation.
+func releaseOps(w *Snapshot) (ops []op) {
+	if w.pause == pausedByHold {
+		ops = append(ops, resumeOp(w))
+	}
+	if w.revisionMark() != "" {
+		ops = append(ops, op{Op: "remove", Path: w.revisionMarkPointer()})
+	}
+	return ops
+}
+
 // resumeOp returns the operation that gives the pause field of a held workload the value that its user wrote.
 func resumeOp(w *Snapshot) op {
 	if parallelism, saved := w.savedParallelism(); saved {
@@ -146,11 +157,15 @@ func Release(ctx context.Context, c client.Client, kind string, key client.Objec
 		return fmt.Errorf("%s is not a kind of workload", kind)
 	}
 	return retry.RetryOnConflict(conflictBackoff, func() error {
-		if err := p.read(ctx); err != nil || p.current.pause != pausedByHold {
+		if err := p.read(ctx); err != nil || !p.current.held() {
 			return err
 		}
-		err := p.patchPause(ctx, resumeOp(p.current), op{Op: "remove", Path: markPointer})
-		if err == nil && p.current.pause == pausedByHold {
+		ops := releaseOps(p.current)
+		if p.current.marked {
+			ops = append(ops, op{Op: "remove", Path: markPointer})
+		}
+		err := p.patchPause(ctx, ops...)
+		if err == nil && p.current.held() {
 			return ErrStillHeld
 		}
 		return err

@@ -128,7 +128,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 // plannedReads returns the requests that confirm a Ready workload, and none for a workload that is known to need work.
 func (p *pass) plannedReads(ctx context.Context) []arm.BatchRead {
 	w, trial := p.current, *p
-	if w.DeletionTimestamp != nil || !p.intent.Adopted || w.pause == pausedByHold || !w.reportedReady() ||
+	if w.DeletionTimestamp != nil || !p.intent.Adopted || w.held() || !w.reportedReady() ||
 		p.session.record.Operation != nil || p.containerID().IsZero() || trial.findRecipes(ctx) != nil {
 		return nil
 	}

@@ -166,11 +166,7 @@ func TestWorkloadCreatedAgainKeepsItsOrphanedPods(t *testing.T) {
 			s := start(t)
 			s.create(t, s.recipe("db"))
 			w := s.applyWorkload(t, k, "", `containers: [{name: web, image: a, env: [{name: A, value: a}]}]`, radapp.ReasonReady)
-			if s.awaitPods(t, w); k.startsUnheld {
-				wait.Until(t, "the event about the first pods", func() bool {
-					return strings.Contains(s.mustKubectl(t, "", "-n", s.ns, "get", "events"), reasonHeldLate)
-				})
-			}
+			s.awaitPods(t, w)
 			// The variable follows the injected ones, where a new workload would not have it.
 			s.mustKubectl(t, "", "-n", s.ns, "set", "env", w.Name+"/"+w.Name, "B=b")
 			before := s.awaitPods(t, s.awaitWorkload(t, w.object, radapp.ReasonReady))
@@ -181,9 +177,9 @@ func TestWorkloadCreatedAgainKeepsItsOrphanedPods(t *testing.T) {
 			s.stop() // Kubernetes acts on the new workload first.
 			pod := `containers: [{name: web, image: a, env: [{name: A, value: a}, {name: B, value: b}]}]`
 			s.applyYAML(t, s.ns, k.manifest("", pod))
-			await(t, s.user, k.newList(), kube.ObjectKeyFromObject(w.object), "adopted pods", func(o kube.Object) bool {
-				pods := k.row.FromTyped(o).Rollout.Counts
-				return pods.Available == 1 || k == statefulSetKind && pods.Existing == 1 // A new StatefulSet reports none while it is held.
+			wait.Until(t, "an adopted revision", func() (adopted bool) {
+				must(t, eachRevision(t.Context(), s.user, w, func(r podSource) { adopted = adopted || metav1.GetControllerOf(r) != nil }))
+				return adopted
 			})
 			s.startControllers(t)
 			w = s.awaitWorkload(t, w.object, radapp.ReasonReady)

@@ -17,7 +17,7 @@ import (
 // Deployment, one patch does both.
 func (p *pass) releaseAndReport(ctx context.Context) error {
 	w := p.current
-	release := p.decision.inject && w.pause == pausedByHold
+	release := p.decision.inject && w.held()
 	switch {
 	case release:
 		if w.kind != deploymentKind { // The release needs the managedFields and the latest resourceVersion.
@@ -25,10 +25,10 @@ func (p *pass) releaseAndReport(ctx context.Context) error {
 				return err
 			}
 		}
-		if p.current.pause != pausedByHold || w.kind != jobKind && !p.injection.appliedTo(p.key.Name, p.current.template) {
+		if !p.current.held() || w.kind != jobKind && !p.injection.appliedTo(p.key.Name, p.current.template) {
 			return errStale
 		}
-	case p.report.reason == radapp.ReasonServerUnavailable && w.pause != pausedByHold && w.reportedReady():
+	case p.report.reason == radapp.ReasonServerUnavailable && !w.held() && w.reportedReady():
 		// The injected data is still valid, and a server's restart is no reason to write to every workload.
 		return nil
 	case p.decision.grace > 0:
@@ -39,23 +39,26 @@ func (p *pass) releaseAndReport(ctx context.Context) error {
 		if err := p.resume(ctx, release); err != nil {
 			return p.reportFailure(ctx, "cannot release the "+w.kind.Kind, err)
 		}
+		if err := p.checkRemainingPods(ctx); err != nil {
+			return err
+		}
 		release = false
 	}
 	status, err := p.writeStatusAndRelease(ctx, release)
 	if err != nil {
 		return p.reportFailure(ctx, "cannot update the "+w.kind.Kind, err)
 	}
-	p.session.inheritedSecret = p.session.inheritedSecret && p.current.pause == pausedByHold
+	p.session.inheritedSecret = p.session.inheritedSecret && p.current.held()
 	p.sendEvents(status)
 	return nil
 }
 
-// resume restores the pause field if release is set. Otherwise it completes a release that was interrupted.
+// resume ends the hold if release is set. Otherwise it completes a release that was interrupted.
 func (p *pass) resume(ctx context.Context, release bool) error {
 	if release {
-		return p.patchPause(ctx, resumeOp(p.current))
+		return p.patchPause(ctx, releaseOps(p.current)...)
 	}
-	if !p.current.marked || p.current.pause != notPaused {
+	if !p.current.marked || p.current.pause != notPaused || p.current.held() {
 		return nil
 	}
 	if err := p.refresh(ctx); err != nil {
@@ -108,7 +111,7 @@ func (p *pass) writeStatusAndRelease(ctx context.Context, release bool) (workloa
 		annotations[radapp.AnnotationStatus] = text
 	}
 	metadata := map[string]any{"uid": w.UID, "annotations": annotations}
-	if release || w.marked && w.pause != pausedByHold {
+	if release || w.marked && !w.held() {
 		annotations[radapp.AnnotationHeld] = nil
 		metadata["resourceVersion"] = w.ResourceVersion // A newer hold must keep its annotation.
 	}

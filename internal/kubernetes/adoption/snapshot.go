@@ -85,13 +85,16 @@ func newSnapshot(o client.Object, paused bool) *Snapshot {
 	return w
 }
 
+// held reports whether Radial holds the rollout, by a pause or by having its revision refused.
+func (w *Snapshot) held() bool { return w.pause == pausedByHold || w.revisionMark() != "" }
+
 // isRelevant reports whether a workload has an annotation or the finalizer of Radial. The controller never writes
 // to other workloads, nor to those that the control plane renders.
 func isRelevant(o client.Object) bool {
 	kind, _, template := partsOf(o)
 	injected := kind != jobKind && template.Annotations[connection.HashAnnotation] != "" // A Job inherits the hash of its CronJob.
 	return !radapp.Rendered(o.GetAnnotations()) && (hasPrefix(o.GetAnnotations(), radapp.AnnotationPrefix) ||
-		injected || slices.Contains(o.GetFinalizers(), Finalizer))
+		injected || template.Annotations[radapp.AnnotationHeldRevision] != "" || slices.Contains(o.GetFinalizers(), Finalizer))
 }
 
 // hasPrefix reports whether the name of any annotation starts with prefix.

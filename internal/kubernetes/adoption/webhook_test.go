@@ -6,8 +6,8 @@ import (
 	"net"
 	"testing"
 
+	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/kubernetes"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/installation"
 	"github.com/radial-project/radial/internal/cli/setup"
@@ -30,8 +30,7 @@ func (w *testCluster) installWithWebhook(t *testing.T) {
 	})
 	go func() { panic(server.Serve(context.Background(), l)) }()
 	wait.For(t, "the webhook holds rollouts", func() error {
-		d := inNamespace("default", deployment(unpaused()...))
-		err := w.user.Create(t.Context(), d, client.DryRunAll)
-		return wait.Unless(d.Spec.Paused, "not paused (%v)", err)
+		held, err := setup.HoldsRollouts(t.Context(), dynamic.NewForConfigOrDie(w.Config), "default")
+		return wait.Unless(held, "not held (%v)", err)
 	})
 }

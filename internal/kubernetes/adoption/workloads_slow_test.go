@@ -70,7 +70,7 @@ func TestAdmissionMatchesMutateForEveryKind(t *testing.T) {
 	w := cluster(t)
 	ns, exempt := w.Namespace(t, "kinds"), w.adminNamed(t, controllerUser)
 	state := func(w *Snapshot) string {
-		return fmt.Sprintln(w.pause, w.marked, w.Annotations[radapp.AnnotationHeld], w.containers[0].jobSecret())
+		return fmt.Sprintln(w.pause, w.marked, w.Annotations[radapp.AnnotationHeld], w.revisionMark(), w.containers[0].jobSecret())
 	}
 	for k := range runningSpec {
 		for i, a := range admissionCases {
@@ -85,6 +85,7 @@ func TestAdmissionMatchesMutateForEveryKind(t *testing.T) {
 				old, stored := asKind(t, k, ns, name, before), asKind(t, k, ns, name, before)
 				must(t, exempt.Create(t.Context(), stored))
 				observe(old).containers[0].EnvFrom = observe(stored).containers[0].EnvFrom
+				old.SetGeneration(stored.GetGeneration())
 				want = state(mutated(t, old, object))
 				must(t, w.user.Update(t.Context(), object, kube.DryRunAll))
 			}

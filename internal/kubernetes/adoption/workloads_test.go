@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 )
@@ -31,6 +32,56 @@ func TestStatefulSetWithoutPartitionsIsNotHeld(t *testing.T) {
 	w := observe(statefulSetKind.parse(t, "shop", "updateStrategy: {type: Recreate},", plainPod))
 	if got := Admit(false, nil, w); got != Leave {
 		t.Errorf("got the verdict %s, want %s", got, Leave)
+	}
+}
+
+func TestRevisionIsHeldOnlyWhereAPauseIsNotEnough(t *testing.T) {
+	const onDelete, recreate = "updateStrategy: {type: OnDelete},", "updateStrategy: {type: Recreate},"
+	const newPod = `containers: [{name: web, image: "app:2"}]`
+	for name, c := range map[string]struct {
+		kind *workloadKind
+		spec string
+		// oldPod is empty for a create.
+		oldPod string
+		want   bool
+	}{
+		"a new StatefulSet":                   {statefulSetKind, "", "", true},
+		"a new StatefulSet with OnDelete":     {statefulSetKind, onDelete, "", true},
+		"a new DaemonSet with OnDelete":       {daemonSetKind, onDelete, "", true},
+		"a new Deployment":                    {deploymentKind, "", "", false},
+		"a new Job":                           {jobKind, "", "", false},
+		"a new image in a StatefulSet":        {statefulSetKind, "", plainPod, false},
+		"a new image in a DaemonSet":          {daemonSetKind, "", plainPod, false},
+		"a new image with OnDelete":           {statefulSetKind, onDelete, plainPod, false},
+		"a new image with Recreate":           {statefulSetKind, recreate, plainPod, true},
+		"an unchanged template with Recreate": {statefulSetKind, recreate, newPod, false},
+	} {
+		var old *Snapshot
+		if c.oldPod != "" {
+			old = observe(c.kind.parse(t, "shop", c.spec, c.oldPod))
+		}
+		if got := holdsRevision(old, observe(c.kind.parse(t, "shop", c.spec, newPod))); got != c.want {
+			t.Errorf("%s: holdsRevision = %t, want %t", name, got, c.want)
+		}
+	}
+}
+
+func TestPodLacksAConnectionOnlyWithoutAnyOfItsVariables(t *testing.T) {
+	connections := map[string]map[string]any{"db": {"host": "a", "port": 1}, "queue": {"url": "b"}, "empty": {}}
+	inj := injection{Variables: map[string][]string{"web": {"CONNECTION_DB_HOST", "CONNECTION_DB_PORT", "CONNECTION_QUEUE_URL"}}}
+	host, url := ref(oldSecret, "CONNECTION_DB_HOST"), ref(oldSecret, "CONNECTION_QUEUE_URL")
+	for name, c := range map[string]struct {
+		env  []corev1.EnvVar
+		want bool
+	}{
+		"no variables":            {nil, true},
+		"one of two connections":  {[]corev1.EnvVar{host}, true},
+		"only the user's own":     {[]corev1.EnvVar{host, {Name: url.Name, Value: "own"}}, true},
+		"earlier data of the two": {[]corev1.EnvVar{host, url}, false},
+	} {
+		if got := lacksConnection(&corev1.PodSpec{Containers: []corev1.Container{{Env: c.env}}}, connections, inj); got != c.want {
+			t.Errorf("%s: lacksConnection = %t, want %t", name, got, c.want)
+		}
 	}
 }
 

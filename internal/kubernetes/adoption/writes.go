@@ -29,11 +29,10 @@ func (p *pass) patchFinalizer(ctx context.Context) error {
 // requires the generation that was checked, which changes with the spec and the annotations, but not with the status.
 func (p *pass) releaseDeployment(ctx context.Context, annotations map[string]any) error {
 	w := p.current
-	ops := []op{
+	ops := append([]op{
 		{Op: "test", Path: metadataPath.pointer("uid"), Value: w.UID},
 		{Op: "test", Path: metadataPath.pointer("generation"), Value: w.Generation},
-		resumeOp(w),
-	}
+	}, releaseOps(w)...)
 	for name, value := range annotations {
 		if value != nil {
 			ops = append(ops, op{Op: "add", Path: metadataPath.pointer("annotations", name), Value: value})

@@ -1,0 +1,117 @@
+//go:build integration
+
+package adoption
+
+import (
+	"strings"
+	"testing"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	kube "sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/testenv/wait"
+)
+
+func (s *system) pods(t *testing.T, options ...kube.ListOption) []corev1.Pod {
+	var pods corev1.PodList
+	must(t, s.user.List(t.Context(), &pods, append(options, kube.InNamespace(s.ns))...))
+	return pods.Items
+}
+
+// strategy is an update strategy of a kind, and the reason with which a workload that has it is ready.
+type strategy struct {
+	kind               *workloadKind
+	name, spec, reason string
+}
+
+var strategies = []strategy{
+	{statefulSetKind, "set", "", radapp.ReasonReady},
+	{statefulSetKind, "set-partition", "updateStrategy: {rollingUpdate: {partition: 1}},", radapp.ReasonReady},
+	{statefulSetKind, "set-ondelete", "updateStrategy: {type: OnDelete},", radapp.ReasonPausedByUser},
+	{daemonSetKind, "daemon", "", radapp.ReasonReady},
+	{daemonSetKind, "daemon-ondelete", "updateStrategy: {type: OnDelete},", radapp.ReasonPausedByUser},
+}
+
+// manifest returns a connected workload that is named after the strategy.
+func (c strategy) manifest(pod string) string {
+	return strings.ReplaceAll(c.kind.manifest(c.spec, pod), strings.ToLower(c.kind.Kind), c.name)
+}
+
+func (c strategy) object(ns string) kube.Object {
+	o := c.kind.newObject()
+	o.SetNamespace(ns)
+	o.SetName(c.name)
+	return o
+}
+
+// awaitPod waits until the workload of a strategy has one pod, which runs.
+func (s *system) awaitPod(t *testing.T, c strategy) (pod corev1.Pod) {
+	t.Helper()
+	wait.Until(t, "the pod of "+c.name, func() bool {
+		pods := s.pods(t, kube.MatchingLabels{"app": c.name})
+		if len(pods) == 1 {
+			pod = pods[0]
+		}
+		return len(pods) == 1 && pod.DeletionTimestamp == nil && pod.Status.Phase == corev1.PodRunning
+	})
+	return pod
+}
+
+func TestFirstPodsWaitForTheirDataOnEveryStrategy(t *testing.T) {
+	t.Parallel()
+	s := start(t)
+	for _, c := range strategies {
+		s.applyYAML(t, s.ns, c.manifest(`containers: [{name: web, image: a, env: [{name: URL, value: "$(CONNECTION_REDIS_HOST)"}]}]`))
+	}
+	for _, c := range strategies {
+		s.awaitWorkload(t, c.object(s.ns), radapp.ReasonRecipeNotFound)
+	}
+	s.create(t, s.recipe("db"))
+	for _, c := range strategies {
+		s.awaitWorkload(t, c.object(s.ns), c.reason)
+		if env := s.awaitPod(t, c).Spec.Containers[0].Env; len(env) != len(wantEnv(""))+1 || env[len(env)-1].Name != "URL" {
+			t.Errorf("the pod of %s has the variables %s, want the injected ones before its own", c.name, marshal(env))
+		}
+	}
+	var revisions appsv1.ControllerRevisionList
+	if must(t, s.user.List(t.Context(), &revisions, kube.InNamespace(s.ns))); len(revisions.Items) != len(strategies) {
+		t.Errorf("%d workloads have %d revisions, want one each", len(strategies), len(revisions.Items))
+	}
+}
+
+func TestOptingOutStartsTheFirstPodsWithoutAController(t *testing.T) {
+	t.Parallel()
+	s := prepare(t)
+	for _, c := range strategies {
+		s.merge(t, s.applyYAML(t, s.ns, c.manifest(plainPod)), optOutPatch)
+	}
+	for _, c := range strategies {
+		s.awaitPod(t, c)
+	}
+}
+
+func TestWorkloadIsNotReadyWhileItsStrategyLeavesPodsWithoutData(t *testing.T) {
+	t.Parallel()
+	s := start(t)
+	s.create(t, s.recipe("db"))
+	leaving := []strategy{strategies[1], strategies[2], strategies[4]}
+	for _, c := range leaving {
+		s.applyYAML(t, s.ns, strings.Replace(c.manifest(plainPod), "radapp.io/connection-redis: db", "", 1))
+	}
+	for _, c := range leaving {
+		pod := s.awaitPod(t, c)
+		s.applyYAML(t, s.ns, c.manifest(plainPod))
+		w := s.awaitWorkload(t, c.object(s.ns), radapp.ReasonPodsNotConnected)
+		if message := parseStatus(w).ready().Message; !strings.HasSuffix(message, ": "+pod.Name) {
+			t.Errorf("the message %q does not name the pod %s", message, pod.Name)
+		}
+		if w.pause == pausedByUser {
+			must(t, s.user.Delete(t.Context(), &pod))
+		} else {
+			s.merge(t, w.object, `{"spec":{"updateStrategy":{"rollingUpdate":{"partition":0}}}}`)
+		}
+		s.awaitWorkload(t, w.object, c.reason)
+	}
+}
