@@ -15,20 +15,22 @@ spec:
     resourceRules:
       - apiGroups: [apps]
         apiVersions: [v1]
-        resources: [controllerrevisions]
+        resources: [replicasets, controllerrevisions]
         operations: [CREATE]
         scope: '*'
   matchConditions:
     # Other controllers store arbitrary data in their revisions.
     - name: stores-a-pod-template
       expression: >-
-        object.metadata.?ownerReferences.orValue([]).exists(o,
+        request.kind.kind == 'ReplicaSet' || object.metadata.?ownerReferences.orValue([]).exists(o,
           o.?apiVersion.orValue('') == 'apps/v1' && o.?kind.orValue('') in ['StatefulSet', 'DaemonSet'])
     # Kubernetes copies a workload's annotations to its revisions, so opting out needs no controller.
     - name: not-switched-off
       expression: object.metadata.?annotations[?'radapp.io/enabled'].orValue('').lowerAscii() != 'false'
   validations:
-    - expression: "!dyn(object).?data.?spec.?template.?metadata.?annotations[?'radapp.io/held-revision'].hasValue()"
+    - expression: >-
+        !(request.kind.kind == 'ReplicaSet' ? dyn(object).?spec : dyn(object).?data.?spec)
+        .?template.?metadata.?annotations[?'radapp.io/held-revision'].hasValue()
       message: Radial holds this rollout until its connection data is ready; radial why says what it waits for
 ---
 apiVersion: admissionregistration.k8s.io/v1
@@ -157,30 +159,11 @@ spec:
       expression: "'radapp.io/held' in variables.oldAnnotations"
     - name: settings
       expression: "['radapp.io/enabled', 'radapp.io/application', 'radapp.io/environment', 'radapp.io/containers']"
-    # For the new and the old template: what decides whether each container has its connection data.
-    - name: connections
-      expression: >-
-        [object, oldObject].map(o, (o.spec.template.spec.?initContainers.orValue([]) + o.spec.template.spec.containers).map(c,
-          [dyn(c.?name.orValue('')), dyn(has(c.image)), dyn(c.?env.orValue([]).filter(e,
-            e.?name.orValue('').startsWith('CONNECTION_') || e.?value.orValue('').contains('$(CONNECTION_')))]))
-    - name: hashes
-      expression: "[object, oldObject].map(o, o.spec.template.?metadata.?annotations[?'radapp.io/connections-hash'].orValue(''))"
-    # Helm does not wait for a Deployment that its write left paused. So a new template of a Ready Deployment in a release
-    # is not held if it has the same connection data as the old one, and the same ServiceAccount if that has a cloud identity.
-    - name: connectedHelmUpgrade
-      expression: >-
-        variables.kind == 'Deployment' && !variables.oldMarked &&
-        object.metadata.?annotations[?'meta.helm.sh/release-name'].orValue('') != '' &&
-        oldObject.metadata.?annotations[?'radapp.io/status'].orValue('').contains('"phrase":"Ready"') &&
-        has(object.spec.template.spec.containers) && object.spec.template.spec.containers != null &&
-        (!oldObject.metadata.annotations['radapp.io/status'].contains('"serviceAccount":') ||
-          object.spec.template.spec.?serviceAccountName.orValue('') == oldObject.spec.template.spec.?serviceAccountName.orValue('')) &&
-        variables.hashes[0] != '' && variables.hashes[0] == variables.hashes[1] && variables.connections[0] == variables.connections[1]
     - name: changed
       expression: >-
-        oldObject == null || (variables.kind == 'CronJob' ?
+        oldObject == null || variables.oldRevisionMark != '' || (variables.kind == 'CronJob' ?
         object.spec.jobTemplate.spec.template != oldObject.spec.jobTemplate.spec.template :
-        object.spec.template != oldObject.spec.template && !variables.connectedHelmUpgrade) ||
+        object.spec.template != oldObject.spec.template) ||
         variables.annotations.exists(k, (k.matches('^radapp[.]io/(connection|iam)-') || k in variables.settings) &&
         (!(k in variables.oldAnnotations) || variables.oldAnnotations[k] != variables.annotations[k])) ||
         variables.oldAnnotations.exists(k, (k.matches('^radapp[.]io/(connection|iam)-') || k in variables.settings) &&
@@ -211,11 +194,19 @@ spec:
         variables.paused ? (!variables.marked ? 'leave' : variables.oldMarked ? 'unmark' : 'hold') :
         variables.kind != 'Job' && variables.changed ? 'hold' :
         variables.marked ? 'unmark' : 'leave'
+    # Helm does not wait for a paused Deployment, so its revision is held instead. Without a pause, Kubernetes would stop the
+    # pods of the strategy Recreate, and would not scale an earlier revision up from zero.
+    - name: withoutPause
+      expression: >-
+        variables.kind == 'Deployment' && variables.verdict == 'hold' && !variables.paused &&
+        !(variables.oldPaused && variables.oldMarked) &&
+        object.metadata.?annotations[?'meta.helm.sh/release-name'].orValue('') != '' &&
+        object.spec.?strategy.?type.orValue('') != 'Recreate' && [object, oldObject].all(o, o == null || o.spec.?replicas.orValue(1) > 0)
     # No update strategy stops the first pods, and the strategy Recreate has no pause. Other updates must get their revision,
     # because Kubernetes replaces no pod of a StatefulSet or DaemonSet without it.
     - name: holdsRevision
       expression: >-
-        variables.oldRevisionMark != '' ||
+        variables.oldRevisionMark != '' || variables.withoutPause ||
         variables.kind in ['StatefulSet', 'DaemonSet'] && oldObject == null ||
         variables.noPartition && !variables.paused && object.spec.template != oldObject.spec.template
     # The generation makes the template differ from that of every existing revision.
@@ -238,14 +229,15 @@ spec:
           (variables.verdict == 'hold' ? [
             has(object.metadata.annotations) ?
               JSONPatch{op: 'add', path: '/metadata/annotations/' + jsonpatch.escapeKey('radapp.io/held'), value: variables.mark} :
-              JSONPatch{op: 'add', path: '/metadata/annotations', value: {'radapp.io/held': variables.mark}},
+              JSONPatch{op: 'add', path: '/metadata/annotations', value: {'radapp.io/held': variables.mark}}] +
+            (variables.withoutPause ? [] : [
             variables.byParallelism ? JSONPatch{op: 'add', path: '/spec/parallelism', value: 0} :
             variables.kind == 'Deployment' ? JSONPatch{op: 'add', path: '/spec/paused', value: true} :
             variables.kind == 'DaemonSet' ? JSONPatch{op: 'add', path: '/spec/updateStrategy/type', value: 'OnDelete'} :
             variables.kind != 'StatefulSet' ? JSONPatch{op: 'add', path: '/spec/suspend', value: true} :
             has(object.spec.updateStrategy.rollingUpdate) ?
               JSONPatch{op: 'add', path: '/spec/updateStrategy/rollingUpdate/partition', value: 2147483647} :
-              JSONPatch{op: 'add', path: '/spec/updateStrategy/rollingUpdate', value: {'partition': 2147483647}}] :
+              JSONPatch{op: 'add', path: '/spec/updateStrategy/rollingUpdate', value: {'partition': 2147483647}}]) :
           variables.verdict == 'unmark' ?
             [JSONPatch{op: 'remove', path: '/metadata/annotations/' + jsonpatch.escapeKey('radapp.io/held')}] +
             (variables.noPartition && variables.partition == 2147483647 ?
@@ -270,7 +262,9 @@ spec:
 ---
 # Argo CD, Flux, Helm and kubectl take a partition or OnDelete for a finished rollout, but they all wait until the status has
 # the workload's generation. So the status of a held StatefulSet or DaemonSet stays one generation behind. Argo CD takes a
-# Job that was once suspended for completed, so the status of a Job does not record a hold. Kubernetes corrects both at the release.
+# Job that was once suspended for completed, so the status of a Job does not record a hold. A Deployment whose revision is held
+# loses its condition Progressing, which would report a failure and count the hold against the progress deadline. Kubernetes
+# corrects all this at the release.
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingAdmissionPolicy
 metadata:
@@ -288,7 +282,7 @@ spec:
     resourceRules:
       - apiGroups: [apps]
         apiVersions: [v1]
-        resources: [statefulsets/status, daemonsets/status]
+        resources: [deployments/status, statefulsets/status, daemonsets/status]
         operations: [UPDATE]
         scope: '*'
       - apiGroups: [batch]
@@ -302,6 +296,9 @@ spec:
         has(oldObject.metadata.annotations) && 'radapp.io/held' in oldObject.metadata.annotations && (request.kind.kind == 'Job' ?
           oldObject.spec.?suspend.orValue(false) && oldObject.metadata.?labels[?'kueue.x-k8s.io/queue-name'].orValue('') == '' &&
           [oldObject, object].map(o, o.?status.?conditions.orValue([]).exists(c, c.type == 'Suspended')) == [false, true] :
+          request.kind.kind == 'Deployment' ?
+          !oldObject.spec.?paused.orValue(false) && oldObject.spec.template.?metadata.?annotations[?'radapp.io/held-revision'].hasValue() &&
+          object.?status.?conditions.orValue([]).exists(c, c.type == 'Progressing') :
           object.?status.?observedGeneration.orValue(0) >= oldObject.metadata.generation && (request.kind.kind == 'DaemonSet' ?
             oldObject.spec.updateStrategy.type == 'OnDelete' :
             oldObject.spec.updateStrategy.?rollingUpdate.?partition.orValue(0) == 2147483647))
@@ -310,8 +307,8 @@ spec:
     - patchType: JSONPatch
       jsonPatch:
         expression: >-
-          request.kind.kind == 'Job' ?
-            object.status.conditions.transformList(i, c, c.type == 'Suspended',
+          request.kind.kind in ['Job', 'Deployment'] ?
+            object.status.conditions.transformList(i, c, c.type == (request.kind.kind == 'Job' ? 'Suspended' : 'Progressing'),
               JSONPatch{op: 'remove', path: '/status/conditions/' + string(i)}) :
             [JSONPatch{op: 'add', path: '/status/observedGeneration', value: oldObject.metadata.generation - 1}] +
             (request.kind.kind == 'StatefulSet' && oldObject.metadata.generation == 1 ? [

@@ -54,7 +54,7 @@ const (
 	//
 	//radial:annotation on adopted workloads; by the controller
 	AnnotationStatus = "radapp.io/status"
-	// AnnotationHeld marks a workload that Radial, rather than a user, has paused. On a StatefulSet it can hold the
+	// AnnotationHeld marks a workload whose rollout Radial, rather than a user, has stopped. On a StatefulSet it can hold the
 	// partition to restore.
 	//
 	//radial:annotation on workloads; by the admission policy, the webhook or the controller

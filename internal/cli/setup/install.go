@@ -275,28 +275,22 @@ func HoldsRollouts(ctx context.Context, dyn dynamic.Interface, namespace string)
 			},
 		},
 	}}
-	client := dyn.Resource(schema.GroupVersionResource{Group: "apps", Version: "v1", Resource: "deployments"}).Namespace(namespace)
-	seen, err := client.Create(ctx, probe, metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
+	create := func(resource string) (*unstructured.Unstructured, error) {
+		client := dyn.Resource(schema.GroupVersionResource{Group: "apps", Version: "v1", Resource: resource}).Namespace(namespace)
+		return client.Create(ctx, probe, metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
+	}
+	seen, err := create("deployments")
 	if err != nil {
 		return false, err
 	}
 	if paused, _, _ := unstructured.NestedBool(seen.Object, "spec", "paused"); !paused {
 		return false, nil
 	}
-	return refusesRevisions(ctx, dyn, namespace)
-}
-
-// refusesRevisions reports whether the API server refuses a revision of a held pod template. It sends a dry run.
-func refusesRevisions(ctx context.Context, dyn dynamic.Interface, namespace string) (bool, error) {
-	template := map[string]any{"metadata": map[string]any{"annotations": map[string]any{radapp.AnnotationHeldRevision: "1"}}}
-	probe := &unstructured.Unstructured{Object: map[string]any{
-		"apiVersion": "apps/v1", "kind": "ControllerRevision", "revision": int64(1),
-		"data": map[string]any{"spec": map[string]any{"template": template}},
-	}}
-	probe.SetName("radial-holding-probe")
-	probe.SetOwnerReferences([]metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "StatefulSet", Name: "probe", UID: "probe"}})
-	client := dyn.Resource(schema.GroupVersionResource{Group: "apps", Version: "v1", Resource: "controllerrevisions"}).Namespace(namespace)
-	_, err := client.Create(ctx, probe, metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
+	probe.SetKind("ReplicaSet")
+	err = unstructured.SetNestedField(probe.Object, "1", "spec", "template", "metadata", "annotations", radapp.AnnotationHeldRevision)
+	if err == nil {
+		_, err = create("replicasets")
+	}
 	if err != nil && strings.Contains(err.Error(), "ValidatingAdmissionPolicy '"+installation.HeldRevisions+"'") {
 		return true, nil
 	}

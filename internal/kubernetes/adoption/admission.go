@@ -51,10 +51,12 @@ func Mutate(kind string, old, object []byte) (jsonPatch []byte, err error) {
 
 // mutateWorkload combines the policies that admit a write of the workload itself. before is nil for a create.
 func mutateWorkload(before, w *Snapshot) (ops []op) {
-	switch Admit(false, before, w) {
-	case Hold:
+	switch verdict := Admit(false, before, w); {
+	case holdsWithoutPause(before, w):
+		ops = []op{markOp(w, "true")}
+	case verdict == Hold:
 		ops = holdOps(before, w)
-	case Unmark:
+	case verdict == Unmark:
 		ops = []op{{Op: "remove", Path: markPointer}}
 		if w.cannotHold && hasHeldPartition(w.rollingUpdate) { // Kubernetes rejects a partition beside another strategy.
 			ops = append(ops, op{Op: "remove", Path: rollingUpdatePath.pointer()})
@@ -73,13 +75,18 @@ func mutateWorkload(before, w *Snapshot) (ops []op) {
 
 // mutateStatus implements the policy held-status.radapp.io, which keeps a held workload from looking finished.
 func mutateStatus(old, w *Snapshot) (ops []op) {
-	if old == nil || old.pause != pausedByHold {
+	if old == nil || !old.marked || !old.held() {
 		return nil
 	}
 	set := func(field string, value int64) {
 		ops = append(ops, op{Op: "add", Path: "/status/" + field, Value: value})
 	}
 	switch o := w.object.(type) {
+	case *appsv1.Deployment:
+		i := slices.IndexFunc(o.Status.Conditions, func(c appsv1.DeploymentCondition) bool { return c.Type == appsv1.DeploymentProgressing })
+		if i >= 0 && old.pause == notPaused {
+			ops = append(ops, op{Op: "remove", Path: fieldPath{"status"}.pointer("conditions", i)})
+		}
 	case *appsv1.DaemonSet:
 		if o.Status.ObservedGeneration >= old.Generation {
 			set("observedGeneration", old.Generation-1)
@@ -116,7 +123,7 @@ type Verdict string
 const (
 	// Leave admits the object unchanged.
 	Leave Verdict = "leave"
-	// Hold pauses the rollout and sets the held annotation.
+	// Hold pauses the rollout, or holds its revision, and sets the held annotation.
 	Hold Verdict = "hold"
 	// Unmark removes a held annotation that does not belong to a hold.
 	Unmark Verdict = "unmark"
@@ -195,9 +202,9 @@ func hasConnections(annotations map[string]string) bool {
 	return !workload.OptedOut(annotations) && hasPrefix(annotations, radapp.AnnotationConnection)
 }
 
-// needsHold reports whether a write changes the pod template or an annotation that the injection depends on.
+// needsHold reports whether a write continues a hold, or changes the pod template or an annotation that the injection depends on.
 func needsHold(old, object *Snapshot) bool {
-	if !reflect.DeepEqual(old.template, object.template) && !isConnectedHelmUpgrade(old, object) {
+	if old.revisionMark() != "" || !reflect.DeepEqual(old.template, object.template) {
 		return true
 	}
 	relevant := func(annotations map[string]string) map[string]string {
@@ -211,29 +218,6 @@ func needsHold(old, object *Snapshot) bool {
 		return c
 	}
 	return !maps.Equal(relevant(old.Annotations), relevant(object.Annotations))
-}
-
-// annotationHelmRelease is on every object that Helm installs, except for hooks.
-const annotationHelmRelease = "meta.helm.sh/release-name"
-
-// isConnectedHelmUpgrade reports whether a new template of a Ready Deployment in a Helm release has the same connection
-// data as the old one. It rolls out without a hold, because Helm does not wait for a Deployment that its write left paused.
-func isConnectedHelmUpgrade(old, w *Snapshot) bool {
-	if w.kind != deploymentKind || w.Annotations[annotationHelmRelease] == "" || old.marked ||
-		w.dataHash == "" || w.dataHash != old.dataHash || parseStatus(old).Phrase != radapp.PhraseReady {
-		return false
-	}
-	if parseStatus(old).ServiceAccount != "" && old.template.Spec.ServiceAccountName != w.template.Spec.ServiceAccountName {
-		return false // The cloud identity is that of the old ServiceAccount.
-	}
-	connected := func(c podContainer) []corev1.EnvVar {
-		return slices.DeleteFunc(append([]corev1.EnvVar{}, c.Env...), func(e corev1.EnvVar) bool {
-			return !strings.HasPrefix(e.Name, "CONNECTION_") && !strings.Contains(e.Value, "$(CONNECTION_")
-		})
-	}
-	return slices.EqualFunc(old.containers, w.containers, func(a, b podContainer) bool {
-		return a.Name == b.Name && (a.Image == "") == (b.Image == "") && reflect.DeepEqual(connected(a), connected(b))
-	})
 }
 
 // giveWay implements the policy giving-way.radapp.io. It removes injected fields that would make a user's write

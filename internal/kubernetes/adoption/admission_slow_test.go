@@ -25,6 +25,8 @@ func TestHoldingPolicyMatchesModel(t *testing.T) {
 			old, object := a.objects()
 			want := admit(a.byController, old, object)
 			paused, marked := stateAfter(want, object)
+			paused = paused && !a.withoutPause
+			wantRevisionHeld := a.withoutPause || old != nil && observe(old).revisionMark() != ""
 			written := object.Spec.Paused
 			name := "web-" + strconv.Itoa(i)
 			writer := w.user
@@ -55,6 +57,9 @@ func TestHoldingPolicyMatchesModel(t *testing.T) {
 			if object.Spec.Paused != paused || gotMarked != marked {
 				t.Errorf("got paused %v, marked %v; want verdict %s (paused %v, marked %v): %s",
 					object.Spec.Paused, gotMarked, want, paused, marked, a.reason)
+			}
+			if got := observe(object).revisionMark() != ""; got != wantRevisionHeld {
+				t.Errorf("the revision is held: %t, want %t: %s", got, wantRevisionHeld, a.reason)
 			}
 			for _, m := range object.ManagedFields {
 				// No manager may own the field, or a chart's next apply would conflict.

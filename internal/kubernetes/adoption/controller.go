@@ -306,7 +306,7 @@ func (r *Reconciler) workloadPredicate() predicate.Predicate {
 			(before.DeletionTimestamp == nil) != (now.DeletionTimestamp == nil) || finalizerNeedsRepair(before, now) ||
 			before.Annotations[radapp.AnnotationHeld] != now.Annotations[radapp.AnnotationHeld] ||
 			before.Annotations[radapp.AnnotationStatus] != now.Annotations[radapp.AnnotationStatus] && !r.wroteStatus(e.ObjectNew) ||
-			now.hasUnconnectedPods() || r.hasGrants(e.ObjectNew) && now.rolledOut() && !before.rolledOut()
+			now.hasUnconnectedPods() || now.needsPauseToScale() || r.hasGrants(e.ObjectNew) && now.rolledOut() && !before.rolledOut()
 	}
 	return filter
 }

@@ -80,7 +80,7 @@ func (s *system) wantHeld(t *testing.T, c commit) {
 	t.Helper()
 	for _, k := range kinds {
 		w := s.awaitWorkload(t, k.parse(t, s.ns, "", plainPod), radapp.ReasonRecipeNotFound)
-		if k != jobKind && w.pause != pausedByHold {
+		if k != jobKind && !w.held() {
 			t.Fatalf("the %s is %s without its Recipe, want held", k.Kind, w.pause)
 		}
 	}

@@ -79,7 +79,7 @@ func TestFlux(t *testing.T) {
 		"manages every kind": func(t *testing.T, s *system) {
 			s.checkLifecycle(t, &fluxRelease{Release: flux.HelmRelease(t, s.ns), system: s}, true)
 		},
-		"waits for holds, except of Deployments": func(t *testing.T, s *system) {
+		"waits for holds": func(t *testing.T, s *system) {
 			release := flux.HelmRelease(t, s.ns)
 			release.AddHealthChecks(t)
 			ready := release.Sync(t, commit{image: "app:1", recipe: "db"}.manifests(), true)
@@ -89,7 +89,7 @@ func TestFlux(t *testing.T) {
 			if strings.Contains(ready.Message, "would exceed context deadline") {
 				t.Skip("Flux reached its timeout in the middle of a read, so it did not name what it waited for")
 			}
-			if got := kindsIn(ready.Message); !slices.Equal(got, []string{"CronJob", "DaemonSet", "Job", "StatefulSet"}) {
+			if got := kindsIn(ready.Message); !slices.Equal(got, []string{"CronJob", "DaemonSet", "Deployment", "Job", "StatefulSet"}) {
 				t.Errorf("Flux waited for %v: %s", got, ready.Message)
 			}
 		},
@@ -182,16 +182,15 @@ func helmHook(events string) string {
 func TestGitOpsHelmWaitsForHoldsAndForBrokenUpgrades(t *testing.T) {
 	t.Parallel()
 	tests := map[string]func(*testing.T, *system){}
-	for name, program := range helmPrograms {
+	for name, waiter := range helmWaiters {
 		for _, k := range kinds {
-			tests[name+" "+k.Kind] = func(t *testing.T, s *system) { s.checkHelmWaits(t, program(t), k) }
+			tests[name+" "+k.Kind] = func(t *testing.T, s *system) { s.checkHelmWaits(t, waiter(t, s), k) }
 		}
 	}
 	group(t, "each", tests)
 }
 
-func (s *system) checkHelmWaits(t *testing.T, program string, k *workloadKind) {
-	helm := helmRelease{s, program, []string{"--wait", "--wait-for-jobs"}}
+func (s *system) checkHelmWaits(t *testing.T, helm helmRelease, k *workloadKind) {
 	wantFailure := func(when string, manifests ...string) {
 		t.Helper()
 		out, err := helm.try(t, append(helm.upgrade(t, manifests), "--timeout=3s")...)
@@ -200,7 +199,7 @@ func (s *system) checkHelmWaits(t *testing.T, program string, k *workloadKind) {
 		}
 	}
 	manifest := k.manifest("", plainPod)
-	if k == deploymentKind || k == cronJobKind { // Helm cannot wait for their holds, so docs/guides/gitops.md advises a hook.
+	if k == cronJobKind { // Helm cannot wait for its hold, so docs/guides/gitops.md advises a hook.
 		wantFailure("without the Recipe", manifest, helmHook("post-install"))
 	} else {
 		wantFailure("without the Recipe", manifest)

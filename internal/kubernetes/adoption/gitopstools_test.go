@@ -47,6 +47,18 @@ var helmPrograms = map[string]func(testing.TB) string{
 	"Helm 3": clustertest.Helm3, "Helm 4": func(tb testing.TB) string { return proctest.Program(tb, "helm") },
 }
 
+// helmWaiters returns a release for each way in which Helm waits.
+var helmWaiters = map[string]func(*testing.T, *system) helmRelease{
+	"Helm 3": helmWaiter("Helm 3", "--wait"), "Helm 4": helmWaiter("Helm 4", "--wait=watcher"),
+	"Helm 4 legacy": helmWaiter("Helm 4", "--wait=legacy"),
+}
+
+func helmWaiter(program, flag string) func(*testing.T, *system) helmRelease {
+	return func(t *testing.T, s *system) helmRelease {
+		return helmRelease{s, helmPrograms[program](t), []string{flag, "--wait-for-jobs"}}
+	}
+}
+
 func (h helmRelease) try(t *testing.T, args ...string) (string, error) {
 	cmd := exec.CommandContext(t.Context(), h.program, append(args, "-n", h.ns, "--kubeconfig", h.Kubeconfig)...)
 	cmd.Env = []string{"HOME=" + filepath.Join(h.Dir, "home"), proctest.FewerCollections}

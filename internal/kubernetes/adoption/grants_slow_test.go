@@ -226,3 +226,7 @@ func TestJobHasItsRoleUntilItFinishes(t *testing.T) {
 	s.awaitNothingInAzure(t)
 	wait.Until(t, "the ServiceAccount is free for the next Job", func() bool { return len(s.annotationsOf(t, "migrate")) == 0 })
 }
+
+func runAs(account string) change {
+	return func(d *appsv1.Deployment) { d.Spec.Template.Spec.ServiceAccountName = account }
+}

@@ -101,7 +101,7 @@ func observe(o client.Object) (w *Snapshot) {
 	switch o := o.(type) {
 	case *appsv1.Deployment:
 		w = newSnapshot(o, o.Spec.Paused)
-		w.revisionsComplete = o.Spec.Paused || o.Status.ObservedGeneration == o.Generation
+		w.revisionsComplete = o.Spec.Paused || w.held() || o.Status.ObservedGeneration == o.Generation
 	case *appsv1.StatefulSet:
 		rolling := o.Spec.UpdateStrategy.RollingUpdate
 		w = newSnapshot(o, hasHeldPartition(rolling))

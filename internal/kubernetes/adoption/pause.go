@@ -29,7 +29,7 @@ func hasHeldPartition(r *appsv1.RollingUpdateStatefulSetStrategy) bool {
 	return r != nil && ptr.Deref(r.Partition, 0) == heldPartition
 }
 
-// holdOps returns the operations that hold a workload. The held annotation records the user's
+// holdOps returns the operations that pause a workload. The held annotation records the user's
 // partition or parallelism. old is the version before the write, or nil.
 func holdOps(old, w *Snapshot) []op {
 	mark, pause := "true", op{Op: "add", Path: w.kind.pause.pointer(), Value: w.kind.held}
@@ -54,10 +54,15 @@ func holdOps(old, w *Snapshot) []op {
 	default:
 		mark = w.Annotations[radapp.AnnotationHeld]
 	}
+	return []op{markOp(w, mark), pause}
+}
+
+// markOp returns the operation that sets the held annotation.
+func markOp(w *Snapshot, mark string) op {
 	if len(w.Annotations) == 0 {
-		return []op{{Op: "add", Path: metadataPath.pointer("annotations"), Value: map[string]string{radapp.AnnotationHeld: mark}}, pause}
+		return op{Op: "add", Path: metadataPath.pointer("annotations"), Value: map[string]string{radapp.AnnotationHeld: mark}}
 	}
-	return []op{{Op: "add", Path: markPointer, Value: mark}, pause}
+	return op{Op: "add", Path: markPointer, Value: mark}
 }
 
 // releaseOps returns the operations that end a hold, apart from removing the held annotation.

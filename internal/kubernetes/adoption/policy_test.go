@@ -44,10 +44,6 @@ func image(tag string) change {
 	return func(d *appsv1.Deployment) { d.Spec.Template.Spec.Containers[0].Image = "app:" + tag }
 }
 
-func runAs(account string) change {
-	return func(d *appsv1.Deployment) { d.Spec.Template.Spec.ServiceAccountName = account }
-}
-
 func replicas(n int32) change { return func(d *appsv1.Deployment) { d.Spec.Replicas = &n } }
 
 func deployment(changes ...change) *appsv1.Deployment {
@@ -77,6 +73,8 @@ type admissionCase struct {
 	write        []change
 	byController bool
 	want         Verdict
+	// withoutPause means that only the revision is held.
+	withoutPause bool
 }
 
 func held(more ...change) []change {
@@ -91,23 +89,20 @@ func userPaused(more ...change) []change {
 }
 func unpaused(more ...change) []change { return append([]change{connect("redis", "db")}, more...) }
 
-func variable(name, value string) change {
-	return func(d *appsv1.Deployment) {
-		web := &d.Spec.Template.Spec.Containers[0]
-		web.Env = append(web.Env, corev1.EnvVar{Name: name, Value: value})
-	}
+func recreate(d *appsv1.Deployment) { d.Spec.Strategy.Type = appsv1.RecreateDeploymentStrategyType }
+
+func unmarkRevision(d *appsv1.Deployment) { d.Spec.Template.Annotations = nil }
+
+// inHelmRelease describes a connected Deployment of Helm.
+func inHelmRelease(more ...change) []change {
+	return append(unpaused(set(annotationHelmRelease, "app")), more...)
 }
 
-// inHelmRelease describes a Deployment of Helm that is connected and Ready.
-func inHelmRelease(more ...change) []change {
-	injected := func(d *appsv1.Deployment) {
-		env := containerEnv{}
-		env.add("web", "CONNECTION_REDIS_HOST", connection.SecretName("web", connection.EmptyHash))
-		d.Spec.Template.Spec.Containers[0].Env = env["web"]
-		d.Spec.Template.Annotations = map[string]string{connection.HashAnnotation: connection.EmptyHash}
-	}
-	ready := set(radapp.AnnotationStatus, workloadStatus{Phrase: radapp.PhraseReady}.encode())
-	return append(unpaused(set(annotationHelmRelease, "app"), ready, injected), more...)
+// heldRevision describes a Deployment of Helm during a hold.
+func heldRevision() []change {
+	return inHelmRelease(mark, func(d *appsv1.Deployment) {
+		d.Spec.Template.Annotations = map[string]string{radapp.AnnotationHeldRevision: "7"}
+	})
 }
 
 // admissionCases is the table in docs/concepts/holding.md. Tests run it against both Admit and the admission policy.
@@ -201,29 +196,28 @@ var admissionCases = []admissionCase{
 	{name: "rolled back to a template and a mark", old: unpaused(), write: []change{image("0"), mark}, want: Hold,
 		reason: "kubectl rollout undo brings annotations back"},
 
-	{name: "Helm changes the image", old: inHelmRelease(), write: []change{image("2"), variable("MODE", "fast")}, want: Leave,
-		reason: "Helm would not wait for a paused Deployment, and the data is the same"},
-	{name: "Helm changes the image while a Recipe is not ready", old: inHelmRelease(set(radapp.AnnotationStatus, `{"phrase":"Waiting"}`)),
-		write: []change{image("2")}, want: Hold, reason: "the data may be invalid"},
-	{name: "Helm changes a connection", old: inHelmRelease(), write: []change{image("2"), connect("redis", "cache")}, want: Hold,
+	{name: "Helm creates it", write: inHelmRelease(), want: Hold, withoutPause: true, reason: "Helm would not wait for a paused Deployment"},
+	{name: "Helm changes the image", old: inHelmRelease(), write: []change{image("2")}, want: Hold, withoutPause: true,
+		reason: "the release may change a Recipe next"},
+	{name: "Helm changes a connection", old: inHelmRelease(), write: []change{connect("redis", "cache")}, want: Hold, withoutPause: true,
 		reason: "the data changes"},
-	{name: "Helm changes a role", old: inHelmRelease(), write: []change{image("2"), set(radapp.AnnotationIAM+"redis", "Reader")}, want: Hold,
-		reason: "the new pods need the role"},
-	{name: "Helm changes the ServiceAccount", old: inHelmRelease(), write: []change{runAs("new")}, want: Leave,
-		reason: "the data is the same"},
-	{name: "Helm changes a ServiceAccount with an identity", write: []change{runAs("new")}, want: Hold,
-		old:    inHelmRelease(runAs("old"), set(radapp.AnnotationStatus, `{"serviceAccount":"old","phrase":"Ready"}`)),
-		reason: "the new one has no identity yet"},
-	{name: "Helm adds a container", old: inHelmRelease(), write: []change{func(d *appsv1.Deployment) {
-		d.Spec.Template.Spec.InitContainers = []corev1.Container{{Name: "init", Image: "app:1"}}
-	}}, want: Hold, reason: "it has no data yet"},
-	{name: "Helm refers to an injected variable", old: inHelmRelease(), write: []change{variable("URL", "$(CONNECTION_REDIS_HOST)")},
-		want: Hold, reason: "the order of the variables may have to change"},
-	{name: "Helm replaces the variables", old: inHelmRelease(), write: []change{func(d *appsv1.Deployment) {
-		d.Spec.Template.Spec.Containers[0].Env = nil
-	}}, want: Hold, reason: "the data is gone"},
-	{name: "Helm replaces the hash", old: inHelmRelease(), write: []change{func(d *appsv1.Deployment) { d.Spec.Template.Annotations = nil }},
-		want: Hold, reason: "the data is unknown"},
+	{name: "Helm scales it", old: inHelmRelease(), write: []change{replicas(3)}, want: Leave, reason: "scaling is unaffected"},
+	{name: "Helm changes the image with Recreate", old: inHelmRelease(recreate), write: []change{image("2")}, want: Hold,
+		reason: "without a pause, Kubernetes would stop the old pods"},
+	{name: "Helm changes the image without replicas", old: inHelmRelease(replicas(0)), write: []change{image("2"), replicas(2)}, want: Hold,
+		reason: "without a pause, Kubernetes would not scale the earlier revision"},
+	{name: "Helm pauses it", old: inHelmRelease(), write: []change{image("2"), pause}, want: Leave, reason: "the user's pause is respected"},
+	{name: "Helm resumes it", old: inHelmRelease(pause), write: []change{resume}, want: Hold, withoutPause: true,
+		reason: "changes made during the pause need their data"},
+	{name: "Helm writes a paused hold", old: inHelmRelease(pause, mark), write: []change{resume}, want: Hold, reason: "the hold continues"},
+	{name: "held revision, scaled", old: heldRevision(), write: []change{replicas(3)}, want: Hold, withoutPause: true,
+		reason: "the hold continues"},
+	{name: "held revision, replaced without marks", old: heldRevision(), write: []change{unmark, unmarkRevision}, want: Hold,
+		withoutPause: true, reason: "only the controller releases"},
+	{name: "held revision, changed to Recreate", old: heldRevision(), write: []change{recreate}, want: Hold,
+		reason: "without a pause, Kubernetes would stop the old pods"},
+	{name: "held revision, paused by its user", old: heldRevision(), write: []change{pause}, want: Unmark,
+		reason: "the release must not resume it"},
 
 	{name: "a user's pause, new image", old: userPaused(), write: []change{image("2")}, want: Leave, reason: "the user's pause is respected"},
 	{name: "a user's pause, connection added", old: userPaused(), write: []change{connect("queue", "mq")}, want: Leave,
@@ -278,6 +272,13 @@ func TestAdmitHoldsRolloutsThatNeedData(t *testing.T) {
 			old, object := a.objects()
 			if got := admit(a.byController, old, object); got != a.want {
 				t.Errorf("Admit = %s, want %s: %s", got, a.want, a.reason)
+			}
+			var before *Snapshot
+			if old != nil {
+				before = observe(old)
+			}
+			if got := holdsWithoutPause(before, observe(object)); got != a.withoutPause {
+				t.Errorf("holdsWithoutPause = %t, want %t: %s", got, a.withoutPause, a.reason)
 			}
 		})
 	}

@@ -70,6 +70,7 @@ var (
 		{"connections", (*pass).planInjection},
 		{"decision", (*pass).decide},
 		{"hold", (*pass).holdMissedRollout},
+		{"scaling", (*pass).keepScalable},
 		{"account", (*pass).bindAccount},
 		{"secret", (*pass).applySecret},
 		{"template", (*pass).applyTemplate},

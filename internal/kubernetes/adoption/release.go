@@ -95,6 +95,9 @@ func isSuperseded(err error) bool {
 // set. It returns the complete status even on error.
 func (p *pass) writeStatusAndRelease(ctx context.Context, release bool) (workloadStatus, error) {
 	w := p.current
+	if release {
+		w = w.withoutRevisionMark()
+	}
 	status := p.report.status(w, p.session.record, p.r.now())
 	text, complete := status.fit(w.Annotations)
 	if !complete {

@@ -1,8 +1,13 @@
 package adoption
 
 import (
+	"context"
 	"reflect"
 	"strconv"
+
+	appsv1 "k8s.io/api/apps/v1"
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core/workload"
@@ -24,7 +29,7 @@ func holdsRevision(old, w *Snapshot) bool {
 	switch {
 	case isExempt(old, w):
 		return false
-	case old != nil && old.revisionMark() != "":
+	case old != nil && old.revisionMark() != "", holdsWithoutPause(old, w):
 		return true
 	case old == nil: // No update strategy stops the first pods.
 		return w.kind == statefulSetKind || w.kind == daemonSetKind
@@ -32,6 +37,50 @@ func holdsRevision(old, w *Snapshot) bool {
 	// The strategy Recreate has no pause. Other updates must get their revision, because Kubernetes replaces no pod of a
 	// StatefulSet or DaemonSet without it.
 	return w.kind == statefulSetKind && w.cannotHold && w.pause == notPaused && !reflect.DeepEqual(old.template, w.template)
+}
+
+// annotationHelmRelease is on every object that Helm installs, except for hooks.
+const annotationHelmRelease = "meta.helm.sh/release-name"
+
+// holdsWithoutPause reports whether admission holds only the revision of a Deployment, because Helm does not wait for a
+// paused one. old is nil for a create.
+func holdsWithoutPause(old, w *Snapshot) bool {
+	d, ok := w.object.(*appsv1.Deployment)
+	if !ok || w.Annotations[annotationHelmRelease] == "" || w.pause != notPaused || w.scaledToZero() ||
+		d.Spec.Strategy.Type == appsv1.RecreateDeploymentStrategyType { // It stops the old pods before it asks for the revision.
+		return false
+	}
+	return (old == nil || old.pause != pausedByHold && !old.scaledToZero()) && Admit(false, old, w) == Hold
+}
+
+// scaledToZero reports whether a Deployment has no replicas. Unless it is paused, Kubernetes would scale only a new revision up again.
+func (w *Snapshot) scaledToZero() bool {
+	d, ok := w.object.(*appsv1.Deployment)
+	return ok && ptr.Deref(d.Spec.Replicas, 1) <= 0
+}
+
+// needsPauseToScale reports whether a Deployment whose revision is held has been scaled to zero, which admission does not see.
+func (w *Snapshot) needsPauseToScale() bool {
+	return w.held() && w.pause == notPaused && w.scaledToZero()
+}
+
+// keepScalable pauses a held Deployment that was scaled to zero, so that its earlier revision can be scaled up again.
+func (p *pass) keepScalable(ctx context.Context) error {
+	if p.decision.inject || !p.current.needsPauseToScale() {
+		return nil
+	}
+	return p.reportFailure(ctx, "cannot pause the rollout", p.hold(ctx))
+}
+
+// withoutRevisionMark returns the snapshot with the pod template that a release leaves.
+func (w *Snapshot) withoutRevisionMark() *Snapshot {
+	if w.revisionMark() == "" {
+		return w
+	}
+	o := w.object.DeepCopyObject().(client.Object)
+	_, _, template := partsOf(o)
+	delete(template.Annotations, radapp.AnnotationHeldRevision)
+	return observe(o)
 }
 
 // holdRevisionOp returns the operation that marks the pod template. The generation makes the template differ from that of

@@ -3,6 +3,7 @@
 package adoption
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -11,6 +12,7 @@ import (
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/core/workload"
 	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
@@ -89,6 +91,35 @@ func TestOptingOutStartsTheFirstPodsWithoutAController(t *testing.T) {
 	}
 	for _, c := range strategies {
 		s.awaitPod(t, c)
+	}
+}
+
+func TestDeploymentOfHelmIsHeldWithoutAPauseAndStillScales(t *testing.T) {
+	t.Parallel()
+	s := start(t)
+	count := s.countReplicaSets(t)
+	d := s.deployment(inHelmRelease()...)
+	s.create(t, s.recipe("db"), d)
+	d = s.awaitRolledOut(t, s.awaitReady(t, d))
+
+	d = s.awaitReason(t, s.update(t, d, image("2"), connect("cache", "missing")), radapp.ReasonRecipeNotFound)
+	d = s.awaitDeployment(t, d, "no condition Progressing", func(d *appsv1.Deployment) bool { return len(d.Status.Conditions) == 1 })
+	if rollout := workload.Deployment.FromTyped(d).Rollout; d.Spec.Paused || rollout.Reason != workload.ReasonHeld {
+		t.Fatalf("the rollout is %+v, want it held without a pause: %s", rollout, show(d))
+	}
+	scale := func(n int) {
+		t.Helper()
+		s.mustKubectl(t, "", "-n", s.ns, "scale", "deployment/web", fmt.Sprint("--replicas=", n))
+		wait.Until(t, fmt.Sprint(n, " pods"), func() bool { return len(s.pods(t)) == n })
+	}
+	scale(2)
+	scale(0)
+	s.awaitDeployment(t, d, "a pause", func(d *appsv1.Deployment) bool { return d.Spec.Paused })
+	scale(1)
+
+	d = s.awaitRolledOut(t, s.awaitReady(t, s.update(t, d, image("1"), unset(radapp.AnnotationConnection+"cache"))))
+	if n := count(); n != 1 || d.Spec.Template.Annotations[radapp.AnnotationHeldRevision] != "" {
+		t.Errorf("there were %d ReplicaSets, want one and no mark: %s", n, show(d))
 	}
 }
 

@@ -332,7 +332,7 @@ func statusIsCurrent(d *appsv1.Deployment) bool {
 func (s *system) awaitReady(t *testing.T, d *appsv1.Deployment) *appsv1.Deployment {
 	t.Helper()
 	return s.awaitDeployment(t, d, "Ready", func(d *appsv1.Deployment) bool {
-		return statusIsCurrent(d) && parseStatus(d).ready().Status == metav1.ConditionTrue && observe(d).pause != pausedByHold
+		return statusIsCurrent(d) && parseStatus(d).ready().Status == metav1.ConditionTrue && !observe(d).held()
 	})
 }
 

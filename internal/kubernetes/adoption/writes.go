@@ -25,7 +25,7 @@ func (p *pass) patchFinalizer(ctx context.Context) error {
 	return p.staleIfChanged(ctx, err)
 }
 
-// releaseDeployment resumes a held Deployment and sets the given annotations, of which nil ones are removed. It
+// releaseDeployment releases a held Deployment and sets the given annotations, of which nil ones are removed. It
 // requires the generation that was checked, which changes with the spec and the annotations, but not with the status.
 func (p *pass) releaseDeployment(ctx context.Context, annotations map[string]any) error {
 	w := p.current
@@ -41,7 +41,7 @@ func (p *pass) releaseDeployment(ctx context.Context, annotations map[string]any
 		}
 	}
 	err := p.writeSpec(func() error { return p.patch(ctx, types.JSONPatchType, ops) })
-	if err == nil && (p.current.pause != notPaused || p.current.supersedes(w)) { // Admission changed the result.
+	if err == nil && (p.current.held() || p.current.supersedes(w.withoutRevisionMark())) { // Admission changed the result.
 		p.report.requeueWithin(serverBackoff.Initial)
 	}
 	return p.staleIfChanged(ctx, err)

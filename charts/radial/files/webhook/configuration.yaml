@@ -20,7 +20,7 @@ webhooks:
     rules:
       - apiGroups: [apps]
         apiVersions: [v1]
-        resources: [deployments, statefulsets, daemonsets, statefulsets/status, daemonsets/status]
+        resources: [deployments, statefulsets, daemonsets, deployments/status, statefulsets/status, daemonsets/status]
         operations: [CREATE, UPDATE]
         scope: '*'
       - apiGroups: [batch]
@@ -54,6 +54,10 @@ webhooks:
           has(oldObject.metadata.annotations) && 'radapp.io/held' in oldObject.metadata.annotations && (request.kind.kind == 'Job' ?
             oldObject.spec.?suspend.orValue(false) &&
             [oldObject, object].map(o, o.?status.?conditions.orValue([]).exists(c, c.type == 'Suspended')) == [false, true] :
+            request.kind.kind == 'Deployment' ?
+            !oldObject.spec.?paused.orValue(false) &&
+            oldObject.spec.template.?metadata.?annotations[?'radapp.io/held-revision'].hasValue() &&
+            object.?status.?conditions.orValue([]).exists(c, c.type == 'Progressing') :
             object.?status.?observedGeneration.orValue(0) >= oldObject.metadata.generation && (request.kind.kind == 'DaemonSet' ?
               oldObject.spec.updateStrategy.type == 'OnDelete' :
               oldObject.spec.updateStrategy.?rollingUpdate.?partition.orValue(0) == 2147483647))
@@ -74,4 +78,5 @@ webhooks:
                 o.?fieldsV1[?'f:spec'][?f] == m.?fieldsV1[?'f:spec'][?f]))) ||
           'radapp.io/held' in object.metadata.annotations && !(request.kind.kind == 'StatefulSet' ?
             object.spec.updateStrategy.?rollingUpdate.?partition.orValue(0) > 0 :
+            request.kind.kind == 'Deployment' && object.spec.template.?metadata.?annotations[?'radapp.io/held-revision'].hasValue() ||
             has(object.spec.paused) || object.spec.?suspend.orValue(false) || object.spec.?updateStrategy.?type.orValue('') == 'OnDelete')
