@@ -117,6 +117,8 @@ type session struct {
 	cause        string
 	// hasGrants means that the container resource has or needs roles, so that the end of a rollout matters.
 	hasGrants bool
+	// hookResource is the container resource for which a hook Job has a tombstone.
+	hookResource core.ID
 	// attempts counts consecutive failed calls to the control plane.
 	attempts int
 	// lastStatus is the status annotation that the controller wrote last.
@@ -264,6 +266,7 @@ func (r *Reconciler) setupKind(ctx context.Context, mgr manager.Manager) error {
 		For(r.kind.newObject(), builder.WithPredicates(r.workloadPredicate())).
 		Watches(r.kind.newObject(), handler.EnqueueRequestsFromMapFunc(r.notifyRecipes)).
 		Watches(r.kind.newObject(), r.secretUrgency()).
+		Watches(r.kind.newObject(), r.hookDeletions()).
 		Watches(&radapp.Recipe{}, handler.EnqueueRequestsFromMapFunc(r.connectedTo), builder.WithPredicates(recipePredicate())).
 		WatchesRawSource(r.Waker.Source(r.kind.Kind)).
 		WatchesRawSource(r.secrets.Source(r.Reader)).

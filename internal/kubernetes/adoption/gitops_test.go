@@ -186,13 +186,14 @@ func TestGitOpsHookJobRunsConnectedInEveryRelease(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			helm := helmRelease{program: program(t), system: start(t)}
-			if name == "Helm 4" { // Its default may not wait until the earlier hook is gone; see docs/guides/gitops.md.
-				helm.flags = []string{"--wait=legacy"}
-			}
 			helm.create(t, helm.recipe("db"))
-			for range 2 {
+			jobs := map[types.UID]bool{}
+			for release := range 4 {
 				helm.sync(t, []string{hook})
 				job := helm.liveWorkload(t, hook)
+				if jobs[job.UID] = true; len(jobs) != release+1 {
+					t.Fatalf("release %d ran no hook of its own", release+1)
+				}
 				if helm.wantConnected(t, job); !job.finished {
 					t.Error("Helm did not wait for the hook")
 				}

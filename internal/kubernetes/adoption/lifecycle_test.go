@@ -93,7 +93,7 @@ func (s *system) tombstones(t *testing.T) []corev1.ConfigMap {
 	t.Helper()
 	var list corev1.ConfigMapList
 	must(t, s.user.List(t.Context(), &list, kube.InNamespace(installation.Namespace), kube.HasLabels{tombstoneLabel}))
-	return list.Items
+	return slices.DeleteFunc(list.Items, func(c corev1.ConfigMap) bool { return !strings.HasPrefix(c.Data[keyObject], s.ns+"/") })
 }
 
 // awaitDeferredDeletion waits until the container is deleted and no tombstone is left for the next test's controller.

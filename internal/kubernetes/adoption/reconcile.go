@@ -80,9 +80,9 @@ var (
 	}
 	jobSteps = []step{
 		{"recipes", (*pass).findRecipes},
-		{"finalizer", (*pass).addFinalizer},
 		{"data", (*pass).readConnections},
 		{"access", (*pass).planAccess},
+		{"finalizer", (*pass).guardJobDeletion},
 		{"container", (*pass).applyContainer},
 		{"template", (*pass).checkJobContainers},
 		{"grants", (*pass).awaitGrants},

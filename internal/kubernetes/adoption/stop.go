@@ -112,12 +112,16 @@ func (p *pass) failedStatus(reason, message string) workloadStatus {
 	return rep.status(p.current, pairing.Record{}, p.r.now())
 }
 
+func (p *pass) removeFinalizer(ctx context.Context) error {
+	return p.patch(ctx, types.StrategicMergePatchType, metadataPath.with(map[string]any{
+		"uid": p.current.UID, "$deleteFromPrimitiveList/finalizers": []string{Finalizer},
+	}))
+}
+
 // removeFields removes the finalizer. After an opt-out it also removes the variables, the hold and the status.
 func (p *pass) removeFields(ctx context.Context) error {
 	if p.stopReason == stopDeleted {
-		return p.patch(ctx, types.StrategicMergePatchType, metadataPath.with(map[string]any{
-			"uid": p.current.UID, "$deleteFromPrimitiveList/finalizers": []string{Finalizer},
-		}))
+		return p.removeFinalizer(ctx)
 	}
 	if err := p.refresh(ctx); err != nil {
 		return err

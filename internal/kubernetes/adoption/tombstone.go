@@ -13,6 +13,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/util/workqueue"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
@@ -32,7 +33,8 @@ import (
 // not accepted yet. It lets the deletion of a namespace or a `helm uninstall` finish while the server is down.
 // That of a deleted workload stays until the resource is gone, because a cloud may refuse to delete its identity and roles.
 const (
-	// tombstoneLabel marks the record of a deletion that the server has not accepted or finished yet.
+	// tombstoneLabel marks the record of a deletion that the server has not accepted or finished yet, or that awaits
+	// the deletion of a hook Job.
 	//
 	//radial:label on ConfigMaps in the controller's namespace; by the controller
 	tombstoneLabel = "radapp.io/tombstone"
@@ -45,6 +47,8 @@ const (
 	keyObject  = "object" // Its value is the workload's <namespace>/<name>.
 	// keyUntilGone is set if the workload was deleted. One that has only opted out may return, and keep its resource.
 	keyUntilGone = "untilGone"
+	// keyHook is set if the tombstone was written in advance for a hook Job, whose deletion it awaits.
+	keyHook = "hook"
 
 	// maxTombstonePause limits the pause before a failed deletion is repeated, which grows with the tombstone's age.
 	maxTombstonePause = 5 * time.Minute
@@ -72,27 +76,38 @@ func (p *pass) deletionMayFail(ctx context.Context, id core.ID) bool {
 func (p *pass) writeTombstones(ctx context.Context, ids []core.ID) error {
 	r, uid := cmp.Or(p.r.parent, p.r), string(p.current.UID)
 	for _, id := range ids {
-		sum := sha256.Sum256([]byte(id.Key() + "\x00" + uid))
 		tombstone := &corev1.ConfigMap{
 			ObjectMeta: metav1.ObjectMeta{
-				Namespace: r.Namespace, Name: "tombstone-" + hex.EncodeToString(sum[:8]), Labels: map[string]string{tombstoneLabel: "true"},
+				Namespace: r.Namespace, Name: tombstoneName(id, p.current.UID), Labels: map[string]string{tombstoneLabel: "true"},
 			},
 			Data: map[string]string{keyID: id.String(), keyVersion: containerVersion, keyOwner: uid, keyObject: p.key.String()},
 		}
-		if p.stopReason == stopDeleted {
+		if p.stopReason != stopOptedOut {
 			tombstone.Data[keyUntilGone] = "true"
+		}
+		if p.stopReason == "" {
+			tombstone.Data[keyHook] = "true"
 		}
 		if err := r.Client.Create(ctx, tombstone); err != nil && !apierrors.IsAlreadyExists(err) {
 			return err
 		}
-		r.mu.Lock()
-		q := r.tombstones
-		r.mu.Unlock()
-		if q != nil {
-			q.AddRateLimited(reconcile.Request{NamespacedName: client.ObjectKeyFromObject(tombstone)})
-		}
+		r.queueTombstone(tombstone.Name)
 	}
 	return nil
+}
+
+func tombstoneName(id core.ID, owner types.UID) string {
+	sum := sha256.Sum256([]byte(id.Key() + "\x00" + string(owner)))
+	return "tombstone-" + hex.EncodeToString(sum[:8])
+}
+
+func (r *Reconciler) queueTombstone(name string) {
+	r.mu.Lock()
+	q := r.tombstones
+	r.mu.Unlock()
+	if q != nil {
+		q.AddRateLimited(reconcile.Request{NamespacedName: client.ObjectKey{Namespace: r.Namespace, Name: name}})
+	}
 }
 
 // queueTombstones queues the tombstones that an earlier process left.
@@ -142,10 +157,17 @@ func (r *Reconciler) reconcileTombstone(ctx context.Context, req reconcile.Reque
 		r.Waker.Forget(o)
 		return reconcile.Result{}, client.IgnoreNotFound(err)
 	}
+	namespace, name, _ := strings.Cut(tombstone.Data[keyObject], "/")
+	if tombstone.Data[keyHook] != "" {
+		if exists, err := r.hookExists(ctx, client.ObjectKey{Namespace: namespace, Name: name}, tombstone.Data[keyOwner]); err != nil {
+			return reconcile.Result{}, err
+		} else if exists {
+			return reconcile.Result{RequeueAfter: hookRecheck}, nil
+		}
+	}
 	id, err := core.ParseID(tombstone.Data[keyID])
 	if err == nil && id.IsResource() {
 		r.Waker.Track(o, true, id)
-		namespace, _, _ := strings.Cut(tombstone.Data[keyObject], "/")
 		ctx := radial.WithNamespace(ctx, core.Namespace{Cluster: r.Cluster, Name: namespace})
 		running, err := r.repeatDeletion(ctx, id, tombstone.Data)
 		if running && tombstone.Data[keyUntilGone] != "" {
