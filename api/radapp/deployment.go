@@ -100,6 +100,8 @@ const (
 	ReasonNoSuchContainer   = "NoSuchContainer"
 	// ReasonPodsNotConnected means that pods run without the data of a connection, and the update strategy leaves them.
 	ReasonPodsNotConnected = "PodsNotConnected"
+	// ReasonHelmReleaseIncomplete means that Helm has written the workload, but not yet its change of a connected Recipe.
+	ReasonHelmReleaseIncomplete = "HelmReleaseIncomplete"
 	// ReasonJobImmutable means that a Job was created without the reference to its connection Secret.
 	ReasonJobImmutable = "JobImmutable"
 	// ReasonWriteFailed means that the cluster rejected or reverted one of the controller's writes.

@@ -156,7 +156,7 @@ func desiredContainer(
 		switch {
 		case !v.id.IsZero():
 			connections[v.Name] = map[string]any{"source": v.id.String()}
-		case v.found || v.reason == radapp.ReasonRecipeNotFound && exists:
+		case v.recipe != nil || v.reason == radapp.ReasonRecipeNotFound && exists:
 			return pairing.Desired{}, false
 		}
 	}

@@ -5,7 +5,8 @@
 // A reconcile takes a snapshot of the workload (snapshot.go), makes a decision without side effects (decide.go)
 // and carries it out in a list of named steps (reconcile.go). release.go releases a held rollout, and stop.go
 // stops managing a workload. kind.go has the pause rules of each kind, and job.go connects Jobs. grants.go waits for a
-// workload's cloud identity, and account.go binds its ServiceAccount.
+// workload's cloud identity, and account.go binds its ServiceAccount. revisionhold.go holds what a pause cannot, and
+// helmrelease.go waits for the Recipes of a Helm release.
 // docs/reference/kinds/deployment.md lists the fields that are written.
 package adoption
 
@@ -25,6 +26,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/events"
 	"k8s.io/client-go/util/workqueue"
+	"k8s.io/utils/lru"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -94,6 +96,8 @@ type Reconciler struct {
 	sessions   map[types.NamespacedName]*session
 	key        []byte
 	tombstones pairing.Queue
+	// In the parent, helmHistories has a *helmHistory for each helmReleaseID that was searched lately.
+	helmHistories *lru.Cache
 }
 
 // session is the in-memory state of a workload between reconciles. After a restart it is rebuilt from the

@@ -24,7 +24,8 @@ import (
 // recipeView is a connection with the state of its Recipe.
 type recipeView struct {
 	workload.Connection
-	found bool
+	// recipe is the cached Recipe, or nil if it is not found.
+	recipe *radapp.Recipe
 	// id identifies the Recipe's resource and is zero until the resource has been requested. reported is the id
 	// in the Recipe's status, which has the canonical type name; it is used only to requeue the workload.
 	id, reported core.ID
@@ -160,7 +161,7 @@ func (r *Reconciler) findRecipe(ctx context.Context, from string, c workload.Con
 		}
 		return v, nil
 	}
-	v.found, v.etag = true, recipeETag(recipe)
+	v.recipe, v.etag = recipe, recipeETag(recipe)
 	v.id, v.reported = r.resourceOf(recipe)
 	if recipe.Status.Pairing != nil {
 		v.version = recipe.Status.Pairing.APIVersion

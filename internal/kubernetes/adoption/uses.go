@@ -27,7 +27,7 @@ func (p *pass) findUses(ctx context.Context) error {
 		if !v.id.IsZero() {
 			p.uses[c.Name] = map[string]any{"source": v.id.String()}
 		}
-		if !v.found {
+		if v.recipe == nil {
 			v.cause = "Recipe " + c.Recipe + " does not exist or does not allow this namespace; create it, or correct " +
 				radapp.AnnotationUses + c.Name
 		}

@@ -1,0 +1,129 @@
+//go:build integration && slow
+
+package adoption
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/watch"
+	kube "sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/radial-project/radial/api/radapp"
+)
+
+// startedPod is what a pod had when it was created.
+type startedPod struct{ name, app, image, host string }
+
+// watchPods returns a function that lists every pod that has been created in the namespace. It reads a pod's data when the
+// pod appears, as a kubelet would.
+func (s *system) watchPods(t *testing.T) func() []startedPod {
+	w, err := s.user.Watch(t.Context(), &corev1.PodList{}, kube.InNamespace(s.ns))
+	must(t, err)
+	var mu sync.Mutex
+	var started []startedPod
+	seen := map[string]bool{}
+	record := func(pod *corev1.Pod) {
+		mu.Lock()
+		defer mu.Unlock()
+		if seen[string(pod.UID)] {
+			return
+		}
+		c := podContainer{Container: &pod.Spec.Containers[0]}
+		name := c.jobSecret()
+		if i := slices.IndexFunc(c.Env, func(e corev1.EnvVar) bool { return e.Name == hostVariable }); i >= 0 {
+			name = secretRef(c.Env[i]).Name
+		}
+		var secret corev1.Secret
+		_ = s.user.Get(t.Context(), kube.ObjectKey{Namespace: s.ns, Name: name}, &secret) // Without it, the host is empty.
+		seen[string(pod.UID)] = true
+		started = append(started, startedPod{pod.Name, pod.Labels["app"], c.Image, string(secret.Data[hostVariable])})
+	}
+	go func() {
+		for e := range w.ResultChan() {
+			if e.Type == watch.Added {
+				record(e.Object.(*corev1.Pod))
+			}
+		}
+	}()
+	t.Cleanup(w.Stop)
+	return func() []startedPod {
+		for _, pod := range s.pods(t) { // The watch may lag.
+			record(&pod)
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		return slices.Clone(started)
+	}
+}
+
+// existingRecipe returns the Recipe db for the host db<version>. more continues its spec.
+func existingRecipe(version int, more string) string {
+	return fmt.Sprintf("apiVersion: radapp.io/v1\nkind: Recipe\nmetadata: {name: db}\n"+
+		"spec: {type: Applications.Datastores/redisCaches, values: {host: db%d, port: 6379}%s}\n", version, more)
+}
+
+func podOfVersion(version int) string {
+	return fmt.Sprintf(`containers: [{name: web, image: "app:%d"}]`, version)
+}
+
+func TestGitOpsHelmReleaseIsOneRollout(t *testing.T) {
+	t.Parallel()
+	tests := map[string]func(*testing.T, *system){}
+	for name, waiter := range helmWaiters {
+		tests[name] = func(t *testing.T, s *system) { s.checkOneRollout(t, waiter(t, s), name == "Helm 3") }
+	}
+	group(t, "with", tests)
+}
+
+func (s *system) checkOneRollout(t *testing.T, helm helmRelease, helm3 bool) {
+	release := func(version int, more string) []string {
+		manifests := []string{existingRecipe(version, more)}
+		for _, k := range []*workloadKind{deploymentKind, statefulSetKind} {
+			manifests = append(manifests, k.manifest("", podOfVersion(version)))
+		}
+		for i := range 10 { // Helm writes these between the workloads and the Recipe, which gives a controller time to be wrong.
+			manifests = append(manifests, fmt.Sprintf("apiVersion: networking.k8s.io/v1\nkind: Ingress\nmetadata: {name: i%d}\n"+
+				"spec: {defaultBackend: {service: {name: web, port: {number: %d}}}}\n", i, version))
+		}
+		return manifests
+	}
+	started, known := s.watchPods(t), 0
+	want := func(when string, pods ...string) {
+		t.Helper()
+		var got []string
+		for _, pod := range started()[known:] {
+			got = append(got, pod.app+" "+pod.image+" "+pod.host)
+		}
+		if known += len(got); !slices.Equal(slices.Sorted(slices.Values(got)), pods) {
+			t.Fatalf("%s, the new pods are %q, want %q", when, got, pods)
+		}
+	}
+	helm.sync(t, release(1, ""))
+	want("after the install", "deployment app:1 db1", "statefulset app:1 db1")
+	helm.sync(t, release(2, ""))
+	want("after the upgrade", "deployment app:2 db2", "statefulset app:2 db2")
+	helm.rollback(t, nil)
+	want("after the rollback", "deployment app:1 db1", "statefulset app:1 db1")
+
+	// The API server refuses the Recipe, so the release fails after it has written the workloads.
+	if out, err := helm.try(t, helm.upgrade(t, release(3, ", deletionPolicy: Never"))...); err == nil {
+		t.Fatalf("Helm has accepted an invalid Recipe:\n%s", out)
+	}
+	s.startControllers(t)
+	s.awaitWorkload(t, deploymentKind.parse(t, s.ns, "", plainPod), radapp.ReasonHelmReleaseIncomplete)
+	helm.sync(t, release(1, ""))
+	want("after a refused Recipe")
+
+	rollBack := map[bool]string{true: "--atomic", false: "--rollback-on-failure"}[helm3]
+	out, err := helm.try(t, append(helm.upgrade(t, release(4, ", recipe: missing")), rollBack, "--timeout=10s")...)
+	if err == nil || !strings.Contains(out, "has been rolled back") {
+		t.Fatalf("got %v with a Recipe that fails, want a rollback:\n%s", err, out)
+	}
+	s.awaitWorkload(t, deploymentKind.parse(t, s.ns, "", plainPod), radapp.ReasonReady)
+	want("after a failed Recipe")
+}
