@@ -64,9 +64,9 @@ func TestReleasedInterfacesStillExist(t *testing.T) {
 		source := extract(t, commit)
 		t.Run("public Go packages are compatible", func(t *testing.T) { comparePackages(t, publicPackages(t, source), packages) })
 		t.Run("commands and flags still exist", func(t *testing.T) {
-			released, err := os.ReadFile(filepath.Join(releasesDir, commit, commandsFile))
+			recorded, err := os.ReadFile(filepath.Join(releasesDir, commit, commandsFile))
 			check(t, err)
-			wantAll(t, strings.Split(strings.TrimSpace(string(released)), "\n"), commands)
+			wantAll(t, strings.Split(strings.TrimSpace(string(recorded)), "\n"), commands)
 		})
 		t.Run("CRD fields still exist", func(t *testing.T) { wantAll(t, crdFields(t, source), crdFields(t, root)) })
 		t.Run("chart values still exist", func(t *testing.T) { wantAll(t, chartValues(t, source), chartValues(t, root)) })
@@ -74,12 +74,15 @@ func TestReleasedInterfacesStillExist(t *testing.T) {
 }
 
 func TestReleasedDataOpens(t *testing.T) {
-	forEachRelease(t, func(t *testing.T, commit string) {
-		old := version{commit, filepath.Dir(proctest.Program(t, filepath.Join("released", commit, "radial")))}
-		check(t, os.RemoveAll(old.program("devcluster")))
-		check(t, os.Symlink(proctest.Program(t, "devcluster"), old.program("devcluster")))
-		upgrade(t, old, thisTree(t))
-	})
+	forEachRelease(t, func(t *testing.T, commit string) { upgrade(t, released(t, commit), thisTree(t)) })
+}
+
+// released returns the programs of a release, which use the development cluster of this tree.
+func released(t *testing.T, commit string) version {
+	old := version{commit, filepath.Dir(proctest.Program(t, filepath.Join("released", commit, "radial")))}
+	check(t, os.RemoveAll(old.program("devcluster")))
+	check(t, os.Symlink(proctest.Program(t, "devcluster"), old.program("devcluster")))
+	return old
 }
 
 // extract returns a directory with the files of a commit.

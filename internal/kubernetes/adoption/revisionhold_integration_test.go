@@ -38,7 +38,7 @@ var strategies = []strategy{
 
 // manifest returns a connected workload that is named after the strategy.
 func (c strategy) manifest(pod string) string {
-	return strings.ReplaceAll(c.kind.manifest(c.spec, pod), strings.ToLower(c.kind.Kind), c.name)
+	return strings.ReplaceAll(c.kind.manifest(c.spec, pod), ": "+strings.ToLower(c.kind.Kind), ": "+c.name)
 }
 
 func (c strategy) object(ns string) kube.Object {

@@ -1,0 +1,90 @@
+//go:build integration && slow
+
+package released
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/radial-project/radial/internal/testenv/wait"
+)
+
+// heldWorkloads has the kind of each workload by its name. The Deployment helm looks like one of a Helm release.
+var heldWorkloads = map[string]string{"web": "Deployment", "helm": "Deployment", "store": "StatefulSet", "agent": "DaemonSet"}
+
+// applyVersion writes the workloads with an image and a connection to the Recipe of the same version.
+func (d developerMode) applyVersion(version int) {
+	var manifests []string
+	for name, kind := range heldWorkloads {
+		annotations := fmt.Sprint("radapp.io/connection-db: db", version)
+		if name == "helm" {
+			annotations += ", meta.helm.sh/release-name: app"
+		}
+		manifests = append(manifests, fmt.Sprintf(`{apiVersion: apps/v1, kind: %s, metadata: {name: %s, annotations: {%s}}, spec: {
+			selector: {matchLabels: {app: %[2]s}},
+			template: {metadata: {labels: {app: %[2]s}}, spec: {containers: [{name: main, image: "app:%[4]d"}]}}}}`,
+			kind, name, annotations, version))
+	}
+	d.applyInDefault(strings.Join(manifests, "\n---\n"))
+}
+
+// provideVersion creates the Recipe of a version, and waits for the workloads.
+func (d developerMode) provideVersion(version int) {
+	d.applyInDefault(fmt.Sprintf(`{apiVersion: radapp.io/v1alpha3, kind: Recipe, metadata: {name: db%d},
+		spec: {type: Applications.Core/extenders, values: {host: db%[1]d}}}`, version))
+	for name, kind := range heldWorkloads {
+		d.radial("wait", strings.ToLower(kind)+"/"+name, "-n", "default")
+	}
+}
+
+func (d developerMode) applyInDefault(manifest string) {
+	file := filepath.Join(d.t.TempDir(), "manifest.yaml")
+	check(d.t, os.WriteFile(file, []byte("---\n"+manifest), 0o600))
+	d.kubectl("apply", "-n", "default", "-f", file)
+}
+
+func TestUpgradeDuringAHoldRestartsNothingAndReleasesIt(t *testing.T) {
+	forEachRelease(t, func(t *testing.T, commit string) {
+		if !(version{commit: commit}).sinceThird() {
+			return // The test needs the holds of every kind.
+		}
+		old := released(t, commit)
+		d := developerMode{old, t, filepath.Join(t.TempDir(), "state")}
+		pods := func(fields string) string {
+			return d.kubectl("get", "-n", "default", "pods", "-o", `jsonpath={range .items[*]}`+fields+`{"\n"}{end}`)
+		}
+		awaitReason := func(reason string) {
+			wait.Until(t, "every workload reports "+reason, func() bool {
+				statuses := d.kubectl("get", "-n", "default", "deploy,sts,ds", "-o", `jsonpath={.items[*].metadata.annotations.radapp\.io/status}`)
+				return strings.Count(statuses, `"status":"False","lastTransitionTime"`) == len(heldWorkloads) &&
+					strings.Count(statuses, reason) >= len(heldWorkloads)
+			})
+		}
+		d.start()
+		d.applyVersion(1)
+		d.provideVersion(1)
+		d.applyVersion(2)
+		awaitReason("db2 not found")
+		wait.Until(t, "one pod of each workload", func() bool { return strings.Count(pods(""), "\n") == len(heldWorkloads) })
+		before := pods("{.metadata.name} {.metadata.uid}")
+		d.radial("dev", "stop")
+
+		d.version = thisTree(t)
+		d.start()
+		d.applyInDefault(`{apiVersion: radapp.io/v1, kind: Recipe, metadata: {name: db2}, spec: {type: No.Such/type}}`)
+		awaitReason("db2 is not Ready") // The new controller has seen every workload.
+		if diff := cmp.Diff(before, pods("{.metadata.name} {.metadata.uid}")); diff != "" {
+			t.Errorf("the upgrade changed the pods (-release +now):\n%s", diff)
+		}
+		d.provideVersion(2)
+		wait.For(t, "every workload runs the new image with data", func() error {
+			got := pods("{.spec.containers[0].image} {.spec.containers[0].env[0].name}")
+			return wait.Unless(got == strings.Repeat("app:2 CONNECTION_DB_HOST\n", len(heldWorkloads)), "the pods are %q", got)
+		})
+	})
+}
