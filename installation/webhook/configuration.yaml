@@ -58,7 +58,8 @@ webhooks:
             !oldObject.spec.?paused.orValue(false) &&
             oldObject.spec.template.?metadata.?annotations[?'radapp.io/held-revision'].hasValue() &&
             object.?status.?conditions.orValue([]).exists(c, c.type == 'Progressing') :
-            object.?status.?observedGeneration.orValue(0) >= oldObject.metadata.generation && (request.kind.kind == 'DaemonSet' ?
+            (object.?status.?observedGeneration.orValue(0) >= oldObject.metadata.generation ||
+              object.?status.?currentRevision.orValue('') != oldObject.?status.?currentRevision.orValue('')) && (request.kind.kind == 'DaemonSet' ?
               oldObject.spec.updateStrategy.type == 'OnDelete' :
               oldObject.spec.updateStrategy.?rollingUpdate.?partition.orValue(0) == 2147483647))
       # Scaling by a patch or an apply is skipped, as are changes to labels and other tools' annotations. The last two

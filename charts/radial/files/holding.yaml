@@ -299,21 +299,26 @@ spec:
           request.kind.kind == 'Deployment' ?
           !oldObject.spec.?paused.orValue(false) && oldObject.spec.template.?metadata.?annotations[?'radapp.io/held-revision'].hasValue() &&
           object.?status.?conditions.orValue([]).exists(c, c.type == 'Progressing') :
-          object.?status.?observedGeneration.orValue(0) >= oldObject.metadata.generation && (request.kind.kind == 'DaemonSet' ?
+          (object.?status.?observedGeneration.orValue(0) >= oldObject.metadata.generation ||
+            object.?status.?currentRevision.orValue('') != oldObject.?status.?currentRevision.orValue('')) && (request.kind.kind == 'DaemonSet' ?
             oldObject.spec.updateStrategy.type == 'OnDelete' :
             oldObject.spec.updateStrategy.?rollingUpdate.?partition.orValue(0) == 2147483647))
   mutations:
-    # The generation 0 is omitted, and then Flux and Helm 4 judge a StatefulSet only by its ready pods.
+    # The generation 0 is omitted, and then Flux and Helm 4 judge a StatefulSet only by its ready pods. Without replicas, its
+    # held revision would become the current one, from which Kubernetes creates the pods below the partition.
     - patchType: JSONPatch
       jsonPatch:
         expression: >-
           request.kind.kind in ['Job', 'Deployment'] ?
             object.status.conditions.transformList(i, c, c.type == (request.kind.kind == 'Job' ? 'Suspended' : 'Progressing'),
               JSONPatch{op: 'remove', path: '/status/conditions/' + string(i)}) :
-            [JSONPatch{op: 'add', path: '/status/observedGeneration', value: oldObject.metadata.generation - 1}] +
+            (object.status.?observedGeneration.orValue(0) < oldObject.metadata.generation ? [] :
+              [JSONPatch{op: 'add', path: '/status/observedGeneration', value: oldObject.metadata.generation - 1}]) +
             (request.kind.kind == 'StatefulSet' && oldObject.metadata.generation == 1 ? [
               JSONPatch{op: 'add', path: '/status/readyReplicas', value: 0},
-              JSONPatch{op: 'add', path: '/status/availableReplicas', value: 0}] : [])
+              JSONPatch{op: 'add', path: '/status/availableReplicas', value: 0}] : []) +
+            (oldObject.?status.?currentRevision.orValue('') == '' ? [] :
+              [JSONPatch{op: 'add', path: '/status/currentRevision', value: oldObject.status.currentRevision}])
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingAdmissionPolicyBinding

@@ -78,7 +78,7 @@ func mutateStatus(old, w *Snapshot) (ops []op) {
 	if old == nil || !old.marked || !old.held() {
 		return nil
 	}
-	set := func(field string, value int64) {
+	set := func(field string, value any) {
 		ops = append(ops, op{Op: "add", Path: "/status/" + field, Value: value})
 	}
 	switch o := w.object.(type) {
@@ -97,6 +97,11 @@ func mutateStatus(old, w *Snapshot) (ops []op) {
 				set("readyReplicas", 0)
 				set("availableReplicas", 0)
 			}
+		}
+		// Without replicas, the held revision would become the one from which Kubernetes creates the pods below the partition.
+		// Kubernetes also repeats such a write after the generation has changed.
+		if current := old.object.(*appsv1.StatefulSet).Status.CurrentRevision; current != "" && current != o.Status.CurrentRevision {
+			set("currentRevision", current)
 		}
 	case *batchv1.Job:
 		suspended := func(c batchv1.JobCondition) bool { return c.Type == batchv1.JobSuspended }

@@ -9,6 +9,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/radapp"
@@ -113,6 +114,10 @@ func TestDeploymentOfHelmIsHeldWithoutAPauseAndStillScales(t *testing.T) {
 		wait.Until(t, fmt.Sprint(n, " pods"), func() bool { return len(s.pods(t)) == n })
 	}
 	scale(2)
+	if out, err := s.kubectl(t, "", "-n", s.ns, "rollout", "status", "deployment/web", "--timeout=1s"); err == nil ||
+		!strings.Contains(out, "timed out") {
+		t.Errorf("got %v from kubectl rollout status, want it to wait: %s", err, out)
+	}
 	scale(0)
 	s.awaitDeployment(t, d, "a pause", func(d *appsv1.Deployment) bool { return d.Spec.Paused })
 	scale(1)
@@ -120,6 +125,32 @@ func TestDeploymentOfHelmIsHeldWithoutAPauseAndStillScales(t *testing.T) {
 	d = s.awaitRolledOut(t, s.awaitReady(t, s.update(t, d, image("1"), unset(radapp.AnnotationConnection+"cache"))))
 	if n := count(); n != 1 || d.Spec.Template.Annotations[radapp.AnnotationHeldRevision] != "" {
 		t.Errorf("there were %d ReplicaSets, want one and no mark: %s", n, show(d))
+	}
+}
+
+func TestStatefulSetWithoutReplicasScalesItsEarlierRevisionDuringAHold(t *testing.T) {
+	t.Parallel()
+	s, c := start(t), strategies[0]
+	s.create(t, s.recipe("db"))
+	s.applyYAML(t, s.ns, c.manifest(plainPod))
+	set := await(t, s.user, c.kind.newList(), kube.ObjectKeyFromObject(c.object(s.ns)), "a pod", func(o *appsv1.StatefulSet) bool {
+		return o.Status.AvailableReplicas == 1
+	})
+	s.merge(t, set, `{"metadata":{"annotations":{"radapp.io/connection-cache":"missing"}},
+		"spec":{"replicas":0,"template":{"spec":{"containers":[{"name":"web","image":"app:2"}]}}}}`)
+	first := set.Status.UpdateRevision
+	await(t, s.user, c.kind.newList(), kube.ObjectKeyFromObject(set), "a new revision without pods", func(o *appsv1.StatefulSet) bool {
+		return o.Status.UpdateRevision != first && o.Status.Replicas == 0
+	})
+	late := []byte(`{"status":{"observedGeneration":1,"currentRevision":"held"}}`)
+	repeated := set.DeepCopy()
+	must(t, s.user.Status().Patch(t.Context(), repeated, kube.RawPatch(types.MergePatchType, late), kube.DryRunAll))
+	if repeated.Status.CurrentRevision != first {
+		t.Errorf("a status of an earlier generation has changed the current revision to %q", repeated.Status.CurrentRevision)
+	}
+	s.merge(t, set, `{"spec":{"replicas":1}}`)
+	if web := s.awaitPod(t, c).Spec.Containers[0]; web.Image != "app:1" || len(web.Env) == 0 {
+		t.Errorf("the pod runs %s with the variables %s, want the earlier revision with its data", web.Image, marshal(web.Env))
 	}
 }
 
