@@ -52,6 +52,8 @@ var nextSteps = map[string]string{
 	radapp.ReasonContainerFailed:         readOperationLog,
 	radapp.ReasonRecipeNotReady:          "run radial doctor in the Recipe's namespace",
 	radapp.ReasonWriteFailed:             "change the quota, policy or webhook that rejects the controller's write",
+	radapp.ReasonPodsNotConnected:        "replace the pods that the message names, by deleting them or by lowering the partition",
+	radapp.ReasonHelmReleaseIncomplete:   "wait for Helm; if it has ended, upgrade or roll back the release",
 	radapp.ReasonJobImmutable:            "delete the Job and create it again",
 	radapp.ConditionUnresolvedConnection: "create or repair the Recipe, or " + correctAnnotation,
 	radapp.ReasonInvalidAnnotation:       correctAnnotation,
