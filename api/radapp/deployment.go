@@ -60,7 +60,7 @@ const (
 	//radial:annotation on workloads; by the admission policy, the webhook or the controller
 	AnnotationHeld = "radapp.io/held"
 	// AnnotationHeldRevision marks a pod template that must not run yet. The API server refuses to create a revision of it.
-	// The value is the generation at which the hold began.
+	// The value is the generation at which the hold began, followed by "-Recreate" if the release restores that strategy.
 	//
 	//radial:annotation on pod templates; by the admission policy or the webhook
 	AnnotationHeldRevision = "radapp.io/held-revision"

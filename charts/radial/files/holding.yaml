@@ -24,13 +24,17 @@ spec:
       expression: >-
         request.kind.kind == 'ReplicaSet' || object.metadata.?ownerReferences.orValue([]).exists(o,
           o.?apiVersion.orValue('') == 'apps/v1' && o.?kind.orValue('') in ['StatefulSet', 'DaemonSet'])
-    # Kubernetes copies a workload's annotations to its revisions, so opting out needs no controller.
-    - name: not-switched-off
-      expression: object.metadata.?annotations[?'radapp.io/enabled'].orValue('').lowerAscii() != 'false'
+  variables:
+    - name: mark
+      expression: >-
+        string((request.kind.kind == 'ReplicaSet' ? dyn(object).?spec : dyn(object).?data.?spec)
+        .?template.?metadata.?annotations[?'radapp.io/held-revision'].orValue(''))
   validations:
+    # Kubernetes copies a workload's annotations to its revisions, so opting out needs no controller. The strategy Recreate
+    # must be restored first, or old and new pods would run at once.
     - expression: >-
-        !(request.kind.kind == 'ReplicaSet' ? dyn(object).?spec : dyn(object).?data.?spec)
-        .?template.?metadata.?annotations[?'radapp.io/held-revision'].hasValue()
+        variables.mark == '' ||
+        object.metadata.?annotations[?'radapp.io/enabled'].orValue('').lowerAscii() == 'false' && !variables.mark.endsWith('-Recreate')
       message: Radial holds this rollout until its connection data is ready; radial why says what it waits for
 ---
 apiVersion: admissionregistration.k8s.io/v1
@@ -194,14 +198,22 @@ spec:
         variables.paused ? (!variables.marked ? 'leave' : variables.oldMarked ? 'unmark' : 'hold') :
         variables.kind != 'Job' && variables.changed ? 'hold' :
         variables.marked ? 'unmark' : 'leave'
-    # Helm does not wait for a paused Deployment, so its revision is held instead. Without a pause, Kubernetes would stop the
-    # pods of the strategy Recreate, and would not scale an earlier revision up from zero.
+    - name: recreates
+      expression: "[object, oldObject].map(o, o != null && o.spec.?strategy.?type.orValue('') == 'Recreate')"
+    # Helm does not wait for a paused Deployment, so its revision is held instead. Without a pause, Kubernetes would not scale
+    # an earlier revision up from zero. A change to Recreate is paused too, because a hold would not notice its rollback.
     - name: withoutPause
       expression: >-
         variables.kind == 'Deployment' && variables.verdict == 'hold' && !variables.paused &&
         !(variables.oldPaused && variables.oldMarked) &&
-        object.metadata.?annotations[?'meta.helm.sh/release-name'].orValue('') != '' &&
-        object.spec.?strategy.?type.orValue('') != 'Recreate' && [object, oldObject].all(o, o == null || o.spec.?replicas.orValue(1) > 0)
+        object.metadata.?annotations[?'meta.helm.sh/release-name'].orValue('') != '' && object.spec.?replicas.orValue(1) > 0 &&
+        (!variables.recreates[0] || oldObject == null || variables.recreates[1] || variables.oldRevisionMark.endsWith('-Recreate'))
+    # Recreate stops the old pods before it asks for the revision, so the hold replaces it, and records that in the template's mark.
+    - name: savesRecreate
+      expression: >-
+        variables.kind == 'Deployment' && (variables.withoutPause && variables.recreates[0] ||
+          variables.oldRevisionMark.endsWith('-Recreate') ||
+          object.spec.template.?metadata.?annotations[?'radapp.io/held-revision'].orValue('').endsWith('-Recreate'))
     # No update strategy stops the first pods, and the strategy Recreate has no pause. Other updates must get their revision,
     # because Kubernetes replaces no pod of a StatefulSet or DaemonSet without it.
     - name: holdsRevision
@@ -212,7 +224,8 @@ spec:
     # The generation makes the template differ from that of every existing revision.
     - name: revisionMark
       expression: >-
-        variables.oldRevisionMark != '' ? variables.oldRevisionMark : oldObject == null ? '1' : string(oldObject.metadata.generation + 1)
+        (variables.oldRevisionMark != '' ? variables.oldRevisionMark.replace('-Recreate', '') :
+          oldObject == null ? '1' : string(oldObject.metadata.generation + 1)) + (variables.savesRecreate ? '-Recreate' : '')
     # The mark records the user's partition or parallelism, which the release restores.
     - name: mark
       expression: >-
@@ -243,6 +256,8 @@ spec:
             (variables.noPartition && variables.partition == 2147483647 ?
               [JSONPatch{op: 'remove', path: '/spec/updateStrategy/rollingUpdate'}] : []) :
           []) +
+          (variables.holdsRevision && variables.savesRecreate && variables.recreates[0] ?
+            [JSONPatch{op: 'add', path: '/spec/strategy/type', value: 'RollingUpdate'}] : []) +
           (!variables.holdsRevision ? [] : [
             !has(object.spec.template.metadata) ? JSONPatch{op: 'add', path: '/spec/template/metadata',
               value: {'annotations': {'radapp.io/held-revision': variables.revisionMark}}} :

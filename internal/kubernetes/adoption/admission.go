@@ -63,7 +63,7 @@ func mutateWorkload(before, w *Snapshot) (ops []op) {
 		}
 	}
 	if holdsRevision(before, w) {
-		ops = append(ops, holdRevisionOp(before, w))
+		ops = append(ops, holdRevisionOps(before, w)...)
 	}
 	if w.kind == jobKind {
 		ops = append(ops, connectJob(before, w)...)

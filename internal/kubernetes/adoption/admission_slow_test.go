@@ -27,7 +27,7 @@ func TestHoldingPolicyMatchesModel(t *testing.T) {
 			paused, marked := stateAfter(want, object)
 			paused = paused && !a.withoutPause
 			wantRevisionHeld := a.withoutPause || old != nil && observe(old).revisionMark() != ""
-			written := object.Spec.Paused
+			written, recreates := object.Spec.Paused, observe(object).recreates()
 			name := "web-" + strconv.Itoa(i)
 			writer := w.user
 			if a.byController {
@@ -60,6 +60,10 @@ func TestHoldingPolicyMatchesModel(t *testing.T) {
 			}
 			if got := observe(object).revisionMark() != ""; got != wantRevisionHeld {
 				t.Errorf("the revision is held: %t, want %t: %s", got, wantRevisionHeld, a.reason)
+			}
+			if w := observe(object); a.withoutPause && (w.recreates() || w.savesRecreate() != recreates) {
+				t.Errorf("the strategy is %s with the mark %q, want a rolling update and Recreate recorded: %t",
+					object.Spec.Strategy.Type, w.revisionMark(), recreates)
 			}
 			for _, m := range object.ManagedFields {
 				// No manager may own the field, or a chart's next apply would conflict.

@@ -86,6 +86,8 @@ func (s *system) checkOneRollout(t *testing.T, helm helmRelease, helm3 bool) {
 		for _, k := range []*workloadKind{deploymentKind, statefulSetKind} {
 			manifests = append(manifests, k.manifest("", podOfVersion(version)))
 		}
+		manifests = append(manifests, strategy{kind: deploymentKind, name: "recreate", spec: "strategy: {type: Recreate},"}.
+			manifest(podOfVersion(version)))
 		for i := range 10 { // Helm writes these between the workloads and the Recipe, which gives a controller time to be wrong.
 			manifests = append(manifests, fmt.Sprintf("apiVersion: networking.k8s.io/v1\nkind: Ingress\nmetadata: {name: i%d}\n"+
 				"spec: {defaultBackend: {service: {name: web, port: {number: %d}}}}\n", i, version))
@@ -104,11 +106,11 @@ func (s *system) checkOneRollout(t *testing.T, helm helmRelease, helm3 bool) {
 		}
 	}
 	helm.sync(t, release(1, ""))
-	want("after the install", "deployment app:1 db1", "statefulset app:1 db1")
+	want("after the install", "deployment app:1 db1", "recreate app:1 db1", "statefulset app:1 db1")
 	helm.sync(t, release(2, ""))
-	want("after the upgrade", "deployment app:2 db2", "statefulset app:2 db2")
+	want("after the upgrade", "deployment app:2 db2", "recreate app:2 db2", "statefulset app:2 db2")
 	helm.rollback(t, nil)
-	want("after the rollback", "deployment app:1 db1", "statefulset app:1 db1")
+	want("after the rollback", "deployment app:1 db1", "recreate app:1 db1", "statefulset app:1 db1")
 
 	// The API server refuses the Recipe, so the release fails after it has written the workloads.
 	if out, err := helm.try(t, helm.upgrade(t, release(3, ", deletionPolicy: Never"))...); err == nil {
@@ -125,5 +127,8 @@ func (s *system) checkOneRollout(t *testing.T, helm helmRelease, helm3 bool) {
 		t.Fatalf("got %v with a Recipe that fails, want a rollback:\n%s", err, out)
 	}
 	s.awaitWorkload(t, deploymentKind.parse(t, s.ns, "", plainPod), radapp.ReasonReady)
+	if w := s.awaitWorkload(t, strategy{kind: deploymentKind, name: "recreate"}.object(s.ns), radapp.ReasonReady); !w.recreates() {
+		t.Errorf("the strategy Recreate is lost: %s", marshal(w.object))
+	}
 	want("after a failed Recipe")
 }

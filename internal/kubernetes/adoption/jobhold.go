@@ -64,6 +64,8 @@ func holdsByParallelism(old, w *Snapshot) bool {
 func (w *Snapshot) pauseField() fieldPath {
 	if _, saved := w.savedParallelism(); saved {
 		return parallelismPath
+	} else if w.savesRecreate() {
+		return strategyTypePath
 	}
 	return w.kind.pause
 }

@@ -77,6 +77,7 @@ func TestNoPodStartsWithoutItsDataWhileTheControllerIsKilled(t *testing.T) {
 		{deploymentKind, "rolling", "", radapp.ReasonReady},
 		{deploymentKind, "recreate", "strategy: {type: Recreate},", radapp.ReasonReady},
 		{deploymentKind, "helm", "", radapp.ReasonReady},
+		{deploymentKind, "helm-recreate", "strategy: {type: Recreate},", radapp.ReasonReady},
 	}, strategies...)
 	// apply writes version n, which has its own image, Recipe and Job.
 	apply := func(n int) (all []strategy) {
@@ -84,7 +85,7 @@ func TestNoPodStartsWithoutItsDataWhileTheControllerIsKilled(t *testing.T) {
 			strategy{jobKind, fmt.Sprint("job-", n), "", radapp.ReasonReady})
 		for _, c := range all {
 			annotations := fmt.Sprint("redis: db", n)
-			if c.name == "helm" {
+			if strings.HasPrefix(c.name, "helm") {
 				annotations += ", " + annotationHelmRelease + ": app"
 			}
 			s.applyYAML(t, s.ns, strings.NewReplacer("redis: db", annotations, "0 0 29 2 *", "* * * * *").Replace(c.manifest(podOfVersion(n))))

@@ -70,11 +70,11 @@ func releaseOps(w *Snapshot) (ops []op) {
 	if w.pause == pausedByHold {
 		ops = append(ops, resumeOp(w))
 	}
-	if w.revisionMark() != "" {
-		ops = append(ops, op{Op: "remove", Path: w.revisionMarkPointer()})
-	}
-	return ops
+	return append(ops, releaseRevisionOps(w)...)
 }
+
+// releasesInOnePatch reports whether a release changes no field that has a default; see [pass.patchPause].
+func (w *Snapshot) releasesInOnePatch() bool { return w.kind == deploymentKind && !w.savesRecreate() }
 
 // resumeOp returns the operation that gives the pause field of a held workload the value that its user wrote.
 func resumeOp(w *Snapshot) op {
@@ -94,12 +94,12 @@ func resumeOp(w *Snapshot) op {
 
 // patchPause sends operations that may change the pause field. The current snapshot must have its managedFields.
 //
-// Except in a Deployment the field has a default, so even removing it makes the controller its only manager, and a
+// Except for spec.paused the field has a default, so even removing it makes the controller its only manager, and a
 // server-side apply of another value would conflict. A second write therefore returns it to its previous managers.
 // That write also removes the held annotation of a released workload, so that a restart in between is noticed.
 func (p *pass) patchPause(ctx context.Context, ops ...op) error {
 	before := p.current
-	if err := p.jsonPatch(ctx, ops); err != nil || before.kind == deploymentKind {
+	if err := p.jsonPatch(ctx, ops); err != nil || before.releasesInOnePatch() {
 		return err
 	}
 	written, stale := p.current, false

@@ -13,14 +13,14 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 )
 
-// releaseAndReport releases a held rollout whose connection data is in place and writes the status. For a
-// Deployment, one patch does both.
+// releaseAndReport releases a held rollout whose connection data is in place and writes the status. For most
+// Deployments, one patch does both.
 func (p *pass) releaseAndReport(ctx context.Context) error {
 	w := p.current
 	release := p.decision.inject && w.held()
 	switch {
 	case release:
-		if w.kind != deploymentKind { // The release needs the managedFields and the latest resourceVersion.
+		if !w.releasesInOnePatch() { // The release needs the managedFields and the latest resourceVersion.
 			if err := p.refresh(ctx); err != nil {
 				return err
 			}
@@ -35,7 +35,7 @@ func (p *pass) releaseAndReport(ctx context.Context) error {
 		p.report.requeueWithin(p.decision.grace)
 		return nil
 	}
-	if w.kind != deploymentKind {
+	if !w.releasesInOnePatch() {
 		if err := p.resume(ctx, release); err != nil {
 			return p.reportFailure(ctx, "cannot release the "+w.kind.Kind, err)
 		}

@@ -1,9 +1,11 @@
 package adoption
 
 import (
+	"cmp"
 	"context"
 	"reflect"
 	"strconv"
+	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/utils/ptr"
@@ -45,12 +47,45 @@ const annotationHelmRelease = "meta.helm.sh/release-name"
 // holdsWithoutPause reports whether admission holds only the revision of a Deployment, because Helm does not wait for a
 // paused one. old is nil for a create.
 func holdsWithoutPause(old, w *Snapshot) bool {
-	d, ok := w.object.(*appsv1.Deployment)
-	if !ok || w.Annotations[annotationHelmRelease] == "" || w.pause != notPaused || w.scaledToZero() ||
-		d.Spec.Strategy.Type == appsv1.RecreateDeploymentStrategyType { // It stops the old pods before it asks for the revision.
+	if w.kind != deploymentKind || w.Annotations[annotationHelmRelease] == "" || w.pause != notPaused || w.scaledToZero() {
 		return false
 	}
-	return (old == nil || old.pause != pausedByHold && !old.scaledToZero()) && Admit(false, old, w) == Hold
+	// A change to Recreate is paused, because a hold would not notice its rollback.
+	if old != nil && (old.pause == pausedByHold || w.recreates() && !old.recreates() && !old.savesRecreate()) {
+		return false
+	}
+	return Admit(false, old, w) == Hold
+}
+
+// recreateSuffix ends the mark of a Deployment whose strategy Recreate the hold has replaced with the default. Kubernetes
+// would otherwise stop the old pods before it asks for the revision.
+const recreateSuffix = "-Recreate"
+
+var strategyTypePath = fieldPath{"spec", "strategy", "type"}
+
+func (w *Snapshot) recreates() bool {
+	d, ok := w.object.(*appsv1.Deployment)
+	return ok && d.Spec.Strategy.Type == appsv1.RecreateDeploymentStrategyType
+}
+
+func (w *Snapshot) savesRecreate() bool {
+	return w.kind == deploymentKind && strings.HasSuffix(w.revisionMark(), recreateSuffix)
+}
+
+// releaseRevisionOps returns the operations that remove the mark and restore the strategy. Other limits of a rolling update
+// than the default ones show that the user has changed the strategy during the hold.
+func releaseRevisionOps(w *Snapshot) []op {
+	if w.revisionMark() == "" {
+		return nil
+	}
+	ops := []op{{Op: "remove", Path: w.revisionMarkPointer()}}
+	if w.savesRecreate() {
+		limits := w.object.(*appsv1.Deployment).Spec.Strategy.RollingUpdate
+		if limits != nil && limits.MaxSurge.String() == "25%" && limits.MaxUnavailable.String() == "25%" {
+			ops = append(ops, op{Op: "add", Path: "/spec/strategy", Value: appsv1.DeploymentStrategy{Type: appsv1.RecreateDeploymentStrategyType}})
+		}
+	}
+	return ops
 }
 
 // scaledToZero reports whether a Deployment has no replicas. Unless it is paused, Kubernetes would scale only a new revision up again.
@@ -83,15 +118,22 @@ func (w *Snapshot) withoutRevisionMark() *Snapshot {
 	return observe(o)
 }
 
-// holdRevisionOp returns the operation that marks the pod template. The generation makes the template differ from that of
-// every existing revision, so that Kubernetes cannot return to one.
-func holdRevisionOp(old, w *Snapshot) op {
+// holdRevisionOps returns the operations that hold the revision. The generation in the mark makes the template differ from
+// that of every existing revision, so that Kubernetes cannot return to one.
+func holdRevisionOps(old, w *Snapshot) (ops []op) {
 	mark := "1"
 	if old != nil {
-		if mark = old.revisionMark(); mark == "" {
-			mark = strconv.FormatInt(old.Generation+1, 10)
+		mark = cmp.Or(strings.TrimSuffix(old.revisionMark(), recreateSuffix), strconv.FormatInt(old.Generation+1, 10))
+	}
+	if w.savesRecreate() || old != nil && old.savesRecreate() || w.recreates() && holdsWithoutPause(old, w) {
+		if mark += recreateSuffix; w.recreates() {
+			ops = []op{{Op: "add", Path: strategyTypePath.pointer(), Value: appsv1.RollingUpdateDeploymentStrategyType}}
 		}
 	}
+	return append(ops, revisionMarkOp(w, mark))
+}
+
+func revisionMarkOp(w *Snapshot, mark string) op {
 	annotations := map[string]string{radapp.AnnotationHeldRevision: mark}
 	switch {
 	case reflect.ValueOf(w.template.ObjectMeta).IsZero():

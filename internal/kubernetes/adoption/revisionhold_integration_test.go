@@ -87,9 +87,13 @@ func TestFirstPodsWaitForTheirDataOnEveryStrategy(t *testing.T) {
 func TestOptingOutStartsTheFirstPodsWithoutAController(t *testing.T) {
 	t.Parallel()
 	s := prepare(t)
+	d := s.deployment(inHelmRelease()...)
+	s.create(t, d)
+	s.merge(t, d, optOutPatch)
 	for _, c := range strategies {
 		s.merge(t, s.applyYAML(t, s.ns, c.manifest(plainPod)), optOutPatch)
 	}
+	s.awaitRolledOut(t, d)
 	for _, c := range strategies {
 		s.awaitPod(t, c)
 	}
@@ -126,6 +130,45 @@ func TestDeploymentOfHelmIsHeldWithoutAPauseAndStillScales(t *testing.T) {
 	if n := count(); n != 1 || d.Spec.Template.Annotations[radapp.AnnotationHeldRevision] != "" {
 		t.Errorf("there were %d ReplicaSets, want one and no mark: %s", n, show(d))
 	}
+}
+
+func TestRecreateOfHelmKeepsItsPodsAndItsStrategyThroughAHold(t *testing.T) {
+	t.Parallel()
+	s, c := start(t), strategy{deploymentKind, "web", "strategy: {type: Recreate},", radapp.ReasonReady}
+	s.create(t, s.recipe("db"))
+	apply := func(recipe, tag, reason string) *Snapshot {
+		t.Helper()
+		helm := strings.NewReplacer("redis: db", "redis: "+recipe+", "+annotationHelmRelease+": app", "app:1", "app:"+tag)
+		s.applyYAML(t, s.ns, helm.Replace(c.manifest(plainPod)))
+		return s.awaitWorkload(t, c.object(s.ns), reason)
+	}
+	wantRecreate := func(when string, w *Snapshot) {
+		t.Helper()
+		if !w.recreates() || w.held() || len(w.appliers(strategyTypePath.managed())) != 1 {
+			t.Fatalf("%s, want the strategy Recreate, managed by its user: %s", when, marshal(w.object))
+		}
+	}
+	wantRecreate("after the install", apply("db", "1", radapp.ReasonReady))
+	first := s.awaitPod(t, c)
+	for _, tag := range []string{"2", "3"} {
+		if w := apply("missing", tag, radapp.ReasonRecipeNotFound); w.pause != notPaused || s.awaitPod(t, c).UID != first.UID {
+			t.Fatalf("want the first pod and no pause during the hold: %s", marshal(w.object))
+		}
+	}
+	wantRecreate("after the upgrade", apply("db", "3", radapp.ReasonReady))
+
+	d := apply("missing", "4", radapp.ReasonRecipeNotFound).object.(*appsv1.Deployment)
+	s.stop()
+	s.merge(t, d, optOutPatch)
+	set := &appsv1.ReplicaSet{Spec: appsv1.ReplicaSetSpec{Selector: d.Spec.Selector, Template: d.Spec.Template}}
+	set.Namespace, set.Name, set.Annotations = s.ns, "web", d.Annotations
+	if err := s.user.Create(t.Context(), set, kube.DryRunAll); err == nil || !strings.Contains(err.Error(), "Radial holds this rollout") {
+		t.Errorf("got %v for the ReplicaSet of an opt-out, want it refused until the strategy is restored", err)
+	}
+	s.startControllers(t)
+	wantRecreate("after the opt-out", observe(s.awaitDeployment(t, d, "no finalizer", func(d *appsv1.Deployment) bool {
+		return len(d.Finalizers) == 0 && len(observe(d).appliers(strategyTypePath.managed())) > 0
+	})))
 }
 
 func TestStatefulSetWithoutReplicasScalesItsEarlierRevisionDuringAHold(t *testing.T) {
