@@ -93,6 +93,16 @@ func TestFlux(t *testing.T) {
 				t.Errorf("Flux waited for %v: %s", got, ready.Message)
 			}
 		},
+		"rolls out once": func(t *testing.T, s *system) {
+			release, started := flux.HelmRelease(t, s.ns), s.watchPods(t)
+			for version := 1; version <= 2; version++ {
+				ready := release.Sync(t, []string{deploymentKind.manifest("", podOfVersion(version)), existingRecipe(version, "")}, true)
+				pods := started()
+				if ready.Status != metav1.ConditionTrue || len(pods) != version || pods[version-1].host != fmt.Sprint("db", version) {
+					t.Fatalf("after release %d, Flux reports %+v and the pods are %v; want one more, with the new data", version, ready, pods)
+				}
+			}
+		},
 		"waits for a hook": func(t *testing.T, s *system) {
 			ready := flux.HelmRelease(t, s.ns).Sync(t, []string{deploymentKind.manifest("", plainPod), helmHook("post-install")}, true)
 			if ready.Status != metav1.ConditionFalse || !strings.Contains(ready.Message, "post-install") {
