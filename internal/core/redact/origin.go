@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"hash/maphash"
+	"maps"
 	"net/url"
 	"slices"
 	"strings"
@@ -127,6 +128,33 @@ func (s *Values) presentsPassword(name, text string) bool {
 		unescaped, _ := url.PathUnescape(password)
 		return s.secrets.has[strings.ToLower(password)] || s.secrets.has[strings.ToLower(unescaped)]
 	})
+}
+
+// WithReturned returns [Values.RevealsField] for the secrets of a run together with those that it returns. The origin of a field
+// says nothing about a secret that the run has made itself, so a strong one counts in every field. The password of a returned URL
+// is a secret of its own.
+func (s *Values) WithReturned(secrets []string) (reveals func(name string, v any) bool) {
+	var all, strong Values
+	if s != nil {
+		s.mu.Lock()
+		all.independent = maps.Clone(s.independent)
+		all.public.WriteString(s.public.String())
+		s.mu.Unlock()
+	}
+	isNew := func(secret string) bool { return !IsWord(secret) && !s.IsSecret(secret) }
+	for _, text := range secrets {
+		if !isNew(text) { // A secret user name often is the name of the database too.
+			continue
+		}
+		all.walk(text, func(part string) {
+			if all.secrets.add(part); isNew(part) {
+				strong.secrets.add(part)
+			}
+		})
+	}
+	return func(name string, v any) bool {
+		return s.RevealsField(name, v) || all.RevealsField(name, v) || strong.Reveals(v)
+	}
 }
 
 // IsSecret reports whether a text is one of the secrets of [Values.Add], in any case. A nil Values has none.

@@ -32,3 +32,24 @@ func TestRevealsFieldSearchesOnlyFieldsOfUnknownOrigin(t *testing.T) {
 		}
 	}
 }
+
+func TestReturnedSecretsHideOnlyWhatMayComeFromThem(t *testing.T) {
+	var run Values
+	run.Add("orders_db")
+	run.Independent("", map[string]any{"host": "postgres.shop.svc", "database": "orders_db", "note": "Zq8vLm2pXw9r", "dsn": "a:postgres@b"})
+	reveals := run.WithReturned([]string{"pg://app:postgres@db", "pg://app:orders_db@db", "pg://app:Zq8vLm2pXw9r@db"})
+	for _, c := range []struct {
+		reason, name, value string
+		want                bool
+	}{
+		{"A weak password may be a word of a host by chance.", "host", "postgres.shop.svc", false},
+		{"The run knows that the name does not come from its secret.", "database", "orders_db", false},
+		{"A strong password that the recipe has made is no coincidence.", "note", "Zq8vLm2pXw9r", true},
+		{"The value presents the weak password as one.", "dsn", "a:postgres@b", true},
+		{"The origin is unknown.", "other", "postgres", true},
+	} {
+		if got := reveals(c.name, c.value); got != c.want {
+			t.Errorf("%s Got %v for %s, want %v.", c.reason, got, c.name, c.want)
+		}
+	}
+}

@@ -70,15 +70,13 @@ func (c Context) WithoutSecrets(ctx context.Context) Context {
 // defence for every driver: none can follow a secret through a cluster, a provider, an extension or a script. It leaves alone the
 // values that the driver has found to be [redact.Values.Independent].
 func (r *Result) sealRevealing(ctx context.Context, def Definition) error {
-	var returned redact.Values
-	known := redact.From(ctx)
+	var returned []string
 	for _, v := range r.Secrets {
-		// A secret object often repeats public values, and a secret user name often is the name of the database too.
-		if text, ok := v.(string); ok && !redact.IsWord(text) && !known.IsSecret(text) {
-			returned.Add(text)
+		if text, ok := v.(string); ok { // A secret object often repeats public values.
+			returned = append(returned, text)
 		}
 	}
-	reveals := func(name string, v any) bool { return known.RevealsField(name, v) || returned.Reveals(v) }
+	reveals := redact.From(ctx).WithReturned(returned)
 	for _, g := range r.Grants {
 		if reveals("role", g.Role) || reveals("scope", g.Scope) {
 			return core.Errorf(core.CodeRecipeOutputs, "recipe %q (%s): a grant contains a secret: state only a role and the ID of a resource",

@@ -19,7 +19,8 @@ const lookalikes = `{"contentVersion":"1.0.0.0","languageVersion":"2.0",
   "svc":{"import":"k","type":"core/Service@v1","properties":{"metadata":{"name":"postgres"},"spec":{"ports":[{"port":5432}]}}},
   "map":{"import":"k","type":"core/ConfigMap@v1","properties":{"metadata":{"name":"settings"},
    "data":{"mode":"postgres","copy":"[SECRET]","line":"[concat('user app ', SECRET)]"}}}},
- "outputs":{"result":{"type":"object","value":{"secrets":{"password":"[SECRET]"},"values":{
+ "outputs":{"result":{"type":"object","value":{
+  "secrets":{"password":"[SECRET]","url":"[format('postgres://app:{0}@db/x', SECRET)]","admin":"postgres://root:postgres@db/x"},"values":{
   "host":"[format('postgres.{0}.svc', parameters('context').runtime.kubernetes.namespace)]",
   "service":"[concat(reference('svc').metadata.name, '.', reference('svc').metadata.namespace)]",
   "port":"[reference('svc').spec.ports[0].port]", "mode":"[reference('map').data.mode]", "scheme":"postgres://db",
