@@ -90,9 +90,9 @@ func (e *examination) holdingProblem(ctx context.Context) (*Finding, error) {
 	if ignoreNotFound(err) != nil {
 		return nil, err
 	}
-	kinds := []string{refusalKind, refusalKind + "Binding", policyKind, policyKind + "Binding"}
+	kinds := []string{policyKind, policyKind + "Binding"}
 	if err == nil && len(webhook.Webhooks) > 0 {
-		kinds = append(kinds[:2], webhookKind)
+		kinds = []string{webhookKind}
 		authorities, _ := cert.ParseCertsPEM(webhook.Webhooks[0].ClientConfig.CABundle)
 		if len(authorities) == 0 {
 			return e.certificateProblem("the controller has not published the webhook's CA certificate"), nil
@@ -102,6 +102,11 @@ func (e *examination) holdingProblem(ctx context.Context) (*Finding, error) {
 		}
 	}
 	missing, found, err := e.compareManifests(ctx, kinds...)
+	if found > 0 { // Both mechanisms need the policy that refuses revisions, which holds nothing by itself.
+		var refusals []string
+		refusals, _, err = e.compareManifests(ctx, refusalKind, refusalKind+"Binding")
+		missing = append(missing, refusals...)
+	}
 	if len(missing) == 0 {
 		return nil, err
 	}

@@ -204,6 +204,10 @@ func TestFindsEachFaultOfTheWebhookAndOfMembers(t *testing.T) {
 			Mutate: adoption.Mutate, Log: slog.New(slog.DiscardHandler)}).Serve(ctx, l)
 	})
 	f.contains(f.expect(), "No problems found.")
+	f.kubectl("delete validatingadmissionpolicybinding/" + installation.HeldRevisions)
+	f.contains(f.expect("HoldingMissing"), installation.HeldRevisions)
+	f.kubectl("create -f -", `{"apiVersion": "admissionregistration.k8s.io/v1", "kind": "ValidatingAdmissionPolicyBinding",
+		"metadata": {"name": "held-revisions.radapp.io"}, "spec": {"policyName": "held-revisions.radapp.io", "validationActions": ["Deny"]}}`)
 	stop()
 	serving.Wait()
 
