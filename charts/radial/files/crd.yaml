@@ -95,8 +95,7 @@ spec:
                 values:
                   description: Public connection data of something that already exists. With values or valuesFrom, no recipe runs.
                   type: object
-                  # Null would run the recipe, unlike an empty object. An atomic object never turns into null.
-                  x-kubernetes-map-type: atomic
+                  # This one is not nullable, because null would run the recipe, unlike an empty object.
                   x-kubernetes-preserve-unknown-fields: true
                 valuesFrom:
                   description: Secret connection data of something that already exists. It takes precedence over values.

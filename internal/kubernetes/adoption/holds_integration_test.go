@@ -156,19 +156,18 @@ func TestRecipeReturnsToAManifestWithEmptyFields(t *testing.T) {
 	t.Parallel()
 	w := cluster(t)
 	ns := w.Namespace(t, "empty")
-	apply := func(parameters, namespaces, values, keys string) radapp.RecipeSpec {
+	apply := func(parameters, namespaces, keys string) radapp.RecipeSpec {
 		o := w.applyYAML(t, ns, fmt.Sprintf(`{apiVersion: radapp.io/v1, kind: Recipe, metadata: {name: db}, spec: {type: A.B/c,
-			parameters: {%s}, allowedNamespaces: [%s], values: {%s}, valuesFrom: {secretName: db, keys: {%s}}}}`,
-			parameters, namespaces, values, keys))
+			parameters: {%s}, allowedNamespaces: [%s], valuesFrom: {secretName: db, keys: {%s}}}}`,
+			parameters, namespaces, keys))
 		var recipe radapp.Recipe
 		must(t, json.Unmarshal(marshal(o), &recipe))
 		return recipe.Spec
 	}
-	apply("", "", "", "")
-	apply("replicas: 2", "shop", "host: a", "password: p")
-	spec := apply("", "", "", "")
-	if got := string(marshal(spec)); strings.Contains(got, "replicas") || spec.Values == nil || string(spec.Values.Raw) != "{}" ||
-		len(spec.AllowedNamespaces)+len(spec.ValuesFrom.Keys) > 0 {
-		t.Errorf("the spec is %s, want it empty, with the values that keep a recipe from running", got)
+	apply("", "", "")
+	apply("replicas: 2", "shop", "password: p")
+	spec := apply("", "", "")
+	if got := string(marshal(spec)); strings.Contains(got, "replicas") || len(spec.AllowedNamespaces)+len(spec.ValuesFrom.Keys) > 0 {
+		t.Errorf("the spec is %s, want it empty", got)
 	}
 }
