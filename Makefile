@@ -317,7 +317,7 @@ demo: ## Run the demo on a local cluster; KEEP=1 leaves it running, NODE=real ru
 # With more memory, the compiler spends less of its time on garbage collection.
 .PHONY: demo-programs
 demo-programs: ## Put Radial, Kubernetes, kubectl and Helm into bin/demo, ready-made where possible (COMPILE=1, MIRROR)
-	@echo "Preparing the programs in bin/demo. The first time, compiling Radial takes about five minutes on two cores."
+	@[ -e $(BIN)/radial ] || echo "Preparing the programs in bin/demo. Compiling Radial takes about five minutes on two cores, once."
 	@GOGC=400 GOMEMLIMIT=2GiB go run ./tools/demobin -bin=$(BIN) -mirror='$(MIRROR)' $(if $(filter-out 0,$(COMPILE)),-compile) $(CORE_PROGRAMS)
 
 .PHONY: real-demo-notice

@@ -9,6 +9,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -20,6 +21,7 @@ import (
 
 	"golang.org/x/term"
 
+	"github.com/radial-project/radial/internal/platform/process"
 	"github.com/radial-project/radial/test/e2e/walkthrough"
 )
 
@@ -98,7 +100,7 @@ func (d demo) tell(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		fmt.Print(out)
+		fmt.Print("Dashboard: ", out)
 	}
 	w := &walkthrough.Walk{Bin: d.bin, Dir: d.dir, Charts: d.charts(), Namespace: namespace, Reporter: printer{}}
 	if d.node == "real" {
@@ -111,6 +113,9 @@ func (d demo) tell(ctx context.Context) error {
 	err := w.Run(ctx, walkthrough.Story(), func(number int, s walkthrough.Step) {
 		if question := pauses[number]; question != "" && d.attended {
 			awaitEnter(ctx, question)
+		}
+		if ctx.Err() != nil {
+			return
 		}
 		printTitle(fmt.Sprintf("%d. %s", number, s.Title))
 		if s.Why != "" {
@@ -153,8 +158,8 @@ func stateDir(root string, keep bool) (string, error) {
 		return os.MkdirTemp("", "radial-demo-")
 	}
 	dir := filepath.Join(root, ".radial", "demo")
-	if _, err := os.Stat(filepath.Join(dir, "status.json")); err == nil {
-		return "", fmt.Errorf("a previous demo is still running in %[1]s: run 'bin/radial dev stop --dir %[1]s' and remove the directory", dir)
+	if _, locked := errors.AsType[*process.LockedError](process.CheckLock(filepath.Join(dir, "lock"))); locked {
+		return "", fmt.Errorf("an earlier demo is still running: stop it with bin/radial dev stop --dir %s", dir)
 	}
 	if err := os.RemoveAll(dir); err != nil {
 		return "", err

@@ -15,6 +15,7 @@ import (
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/core/readiness"
 	"github.com/radial-project/radial/internal/core/workload"
 	"github.com/radial-project/radial/internal/platform/radius"
@@ -109,7 +110,7 @@ func (q *inquiry) examineRecipe(ctx context.Context, p path, l link) *link {
 	case failing && resource.failing() && resource.Reason != ReasonNotFound:
 		return l.because(ready.Reason, "its resource is not ready", resource)
 	case reason == radapp.ReasonProvisioningFailed && refusedAsInvalid(r):
-		return l.fails(reason, ready.Message, "correct the Recipe; radial resource-type show TYPE lists its valid parameters")
+		return l.fails(reason, ready.Message, "correct the Recipe; radial resource-type show "+typeOf(r)+" lists its valid parameters")
 	case failing:
 		return conditionProblem(l, *ready, r.Spec.Environment)
 	case resource.failing():
@@ -126,6 +127,16 @@ func refusedAsInvalid(r *radapp.Recipe) bool {
 	p := r.Status.Pairing
 	return p != nil && p.Failure != nil && core.Code(p.Failure.Code) == core.CodeInvalidContent
 }
+
+// typeOf returns the type of a Recipe's resource. It does not quote the spec, whose text need not be safe in a command.
+func typeOf(r *radapp.Recipe) string {
+	if id, err := core.ParseID(r.Status.Resource); err == nil && plainType().MatchString(id.Type()) {
+		return id.Type()
+	}
+	return "TYPE"
+}
+
+var plainType = lazyregexp.New(`^[\w./]+$`)
 
 // provisioningReasons are the reasons of a Ready condition that the state of the paired resource explains.
 var provisioningReasons = map[string]bool{

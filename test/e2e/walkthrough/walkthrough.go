@@ -142,7 +142,9 @@ func (w *Walk) Run(ctx context.Context, steps []Step, onStep func(number int, s 
 		return err
 	}
 	for i, s := range steps {
-		onStep(i+1, s)
+		if onStep(i+1, s); ctx.Err() != nil {
+			return ctx.Err()
+		}
 		if err := s.Do(ctx, w); err != nil {
 			return fmt.Errorf("step %d (%s): %w", i+1, s.Title, err)
 		}
