@@ -104,7 +104,7 @@ func TestFlux(t *testing.T) {
 			}
 		},
 		"waits for a hook": func(t *testing.T, s *system) {
-			ready := flux.HelmRelease(t, s.ns).Sync(t, []string{deploymentKind.manifest("", plainPod), helmHook("post-install")}, true)
+			ready := flux.HelmRelease(t, s.ns).Sync(t, []string{cronJobKind.manifest("", plainPod), helmHook("post-install")}, true)
 			if ready.Status != metav1.ConditionFalse || !strings.Contains(ready.Message, "post-install") {
 				t.Errorf("got %+v without the Recipe, want the failure of the hook", ready)
 			}
