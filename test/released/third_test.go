@@ -101,7 +101,9 @@ func useThird(t *testing.T, client version, url string) {
 // useThirdInCluster runs the chart again, repairs the drift and deletes both.
 func (d developerMode) useThirdInCluster(url string) {
 	before := d.objects()
-	d.radial(strings.Fields(createJournal)...)
+	// The upgrade notes name this request, which runs the recipe although nothing has changed.
+	request(d.t, "PATCH", url, "default/providers/"+extenders+"/journal")
+	d.radial("wait", "resource//planes/radius/local/resourceGroups/default/providers/"+extenders+"/journal")
 	show(d.t, d.version, url, map[string]string{"resource show " + extenders + " journal -g default": `"host": "journal-postgres"`})
 	if after := d.objects(); after != before || !strings.Contains(after, "Secret journal") {
 		d.t.Errorf("the chart's second run changed its objects from\n%s\nto\n%s", before, after)
