@@ -34,14 +34,14 @@ func (c Context) registerPublic(ctx context.Context) {
 
 // noteIndependent records that the inputs of a run are not computed from secrets, except those that are registered as such, now or
 // by the driver, and the parameters that take one from the context.
-func (run Run) noteIndependent(ctx context.Context) {
+func (r Run) noteIndependent(ctx context.Context) {
 	known := redact.From(ctx)
-	known.Independent("", run.Context.toMap())
-	known.Independent("", run.Context.Resource.Properties)
-	for _, connection := range run.Context.Resource.Connections {
+	known.Independent("", r.Context.toMap())
+	known.Independent("", r.Context.Resource.Properties)
+	for _, connection := range r.Context.Resource.Connections {
 		known.Independent("", connection.Properties)
 	}
-	if parameters, err := ExpandValid(run.Parameters, run.Context.WithoutSecrets(ctx), run.Supplied...); err == nil {
+	if parameters, err := ExpandValid(r.Parameters, r.Context.WithoutSecrets(ctx), r.Supplied...); err == nil {
 		known.Independent("", parameters)
 	}
 }
