@@ -21,7 +21,7 @@ const (
 // maxHelperCalls limits the helpers that are followed for one manifest, because they may call each other without end.
 const maxHelperCalls = 200
 
-// placeholder stands for the result of an action within a line.
+// placeholder replaces the result of an action within a line.
 const placeholder = "\x00"
 
 var (
@@ -222,7 +222,7 @@ func (c *metadataCheck) render(f *frame, t token) {
 	}
 }
 
-// firstColumn returns the column of the first line of an action that stands at a column and indents its result by some more.
+// firstColumn returns the column where the result of an action begins, given the column of the action and the indentation it adds.
 func (t token) firstColumn(at, columns int) int {
 	switch {
 	case strings.HasSuffix(t.text, "trim"):

@@ -104,7 +104,7 @@ func (t *Target) AwaitOperator(ctx context.Context, ref extension.Ref, hooks ext
 		return ignoreAbsence(err)
 	}
 	a.object, a.hooks = live, hooks
-	if live.GetAnnotations()["meta.helm.sh/release-name"] == "" {
+	if live.GetAnnotations()[HelmReleaseKey] == "" {
 		if a.condition, err = t.declaredCondition(ctx, a); err != nil {
 			return err
 		}

@@ -16,7 +16,7 @@ import (
 const maxExplanations = 256
 
 // noteIndependent records the fields of a result that have the text of a secret only by chance. The program has not marked them,
-// but it loses a mark in nonsensitive() and in an attribute that a provider computes. So the text must also stand in a constant
+// but it loses a mark in nonsensitive() and in an attribute that a provider computes. So the text must also occur in a constant
 // of the module or in a public input, and must not be one that a provider has returned.
 func (j *job) noteIndependent(ctx context.Context, result recipe.Result, state tfstate.Content) {
 	known, fields := redact.From(ctx), []any{result.Values}
