@@ -18,10 +18,17 @@ spec:
         resources: [replicasets, controllerrevisions]
         operations: [CREATE]
         scope: '*'
+      - apiGroups: [apps]
+        apiVersions: [v1]
+        resources: [deployments]
+        operations: [UPDATE]
+        scope: '*'
   matchConditions:
     # Other controllers store arbitrary data in their revisions.
-    - name: stores-a-pod-template
+    - name: is-a-revision-or-an-undo
       expression: >-
+        request.kind.kind == 'Deployment' ?
+          [oldObject, object].map(o, o.metadata.?annotations[?'radapp.io/held'].orValue('') == 'undo') == [false, true] :
         request.kind.kind == 'ReplicaSet' || object.metadata.?ownerReferences.orValue([]).exists(o,
           o.?apiVersion.orValue('') == 'apps/v1' && o.?kind.orValue('') in ['StatefulSet', 'DaemonSet'])
   variables:
@@ -30,8 +37,12 @@ spec:
         string((request.kind.kind == 'ReplicaSet' ? dyn(object).?spec : dyn(object).?data.?spec)
         .?template.?metadata.?annotations[?'radapp.io/held-revision'].orValue(''))
   validations:
-    # Kubernetes copies a workload's annotations to its revisions, so opting out needs no controller. The strategy Recreate
-    # must be restored first, or old and new pods would run at once.
+    # A held template has no ReplicaSet, so kubectl takes the running revision for it and would replace that one's pods.
+    - expression: request.kind.kind != 'Deployment'
+      message: >-
+        Radial holds this rollout, so the running revision is not the one to undo; go back with helm rollback, or ask radial why
+    # Kubernetes copies a workload's annotations to its revisions, so opting out also works while the webhook is down. The
+    # strategy Recreate must be restored first, or old and new pods would run at once.
     - expression: >-
         variables.mark == '' ||
         object.metadata.?annotations[?'radapp.io/enabled'].orValue('').lowerAscii() == 'false' && !variables.mark.endsWith('-Recreate')
@@ -226,9 +237,17 @@ spec:
       expression: >-
         (variables.oldRevisionMark != '' ? variables.oldRevisionMark.replace('-Recreate', '') :
           oldObject == null ? '1' : string(oldObject.metadata.generation + 1)) + (variables.savesRecreate ? '-Recreate' : '')
+    # Only kubectl rollout undo updates a template under the manager kubectl. The mark tells held-revisions.radapp.io to refuse it.
+    - name: undoes
+      expression: >-
+        variables.withoutPause && variables.oldRevisionMark != '' &&
+        !object.spec.template.?metadata.?annotations[?'radapp.io/held-revision'].hasValue() &&
+        object.metadata.?managedFields.orValue([]).exists(m, m.?manager.orValue('') in ['kubectl', 'kubectl.exe'] &&
+          m.?operation.orValue('') == 'Update' && !(m in oldObject.metadata.?managedFields.orValue([])))
     # The mark records the user's partition or parallelism, which the release restores.
     - name: mark
       expression: >-
+        variables.undoes ? 'undo' :
         variables.byParallelism ? (variables.parallelism > 0 ? string(variables.parallelism) :
           string(variables.zeroParallelism[1] ? variables.oldAnnotations['radapp.io/held'] : variables.annotations['radapp.io/held'])) :
         variables.kind != 'StatefulSet' || !has(object.spec.updateStrategy.rollingUpdate) ? 'true' :
@@ -274,6 +293,59 @@ metadata:
     app.kubernetes.io/part-of: radial
 spec:
   policyName: holding.radapp.io
+---
+# An opt-out removes the mark of a held template, which its pods would otherwise carry until a second rollout. A Deployment
+# is paused instead, so that the controller removes the injected entries and releases it in one write.
+apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingAdmissionPolicy
+metadata:
+  name: opting-out.radapp.io
+  labels:
+    app.kubernetes.io/part-of: radial
+spec:
+  # An evaluation error must not prevent an opt-out.
+  failurePolicy: Ignore
+  reinvocationPolicy: Never
+  matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
+    resourceRules:
+      - apiGroups: [apps]
+        apiVersions: [v1]
+        resources: [deployments, statefulsets, daemonsets]
+        operations: [UPDATE]
+        scope: '*'
+  matchConditions:
+    - name: opts-out-of-a-held-revision
+      expression: >-
+        object.spec.template.?metadata.?annotations[?'radapp.io/held-revision'].hasValue() &&
+        [oldObject, object].map(o, o.metadata.?annotations[?'radapp.io/enabled'].orValue('').lowerAscii() == 'false') == [false, true]
+  variables:
+    # Other limits of a rolling update than the default ones show that the user has changed the strategy during the hold.
+    - name: restoresRecreate
+      expression: >-
+        object.spec.template.metadata.annotations['radapp.io/held-revision'].endsWith('-Recreate') &&
+        object.spec.?strategy.?rollingUpdate.?maxSurge.orValue('') == '25%' &&
+        object.spec.?strategy.?rollingUpdate.?maxUnavailable.orValue('') == '25%'
+  mutations:
+    - patchType: JSONPatch
+      jsonPatch:
+        expression: >-
+          [JSONPatch{op: 'remove', path: '/spec/template/metadata/annotations/' + jsonpatch.escapeKey('radapp.io/held-revision')}] +
+          (variables.restoresRecreate ? [JSONPatch{op: 'add', path: '/spec/strategy', value: {'type': 'Recreate'}}] : []) +
+          (request.kind.kind != 'Deployment' || object.spec.?paused.orValue(false) ? [] : [
+            JSONPatch{op: 'add', path: '/metadata/annotations/' + jsonpatch.escapeKey('radapp.io/held'), value: 'true'},
+            JSONPatch{op: 'add', path: '/spec/paused', value: true}])
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingAdmissionPolicyBinding
+metadata:
+  name: opting-out.radapp.io
+  labels:
+    app.kubernetes.io/part-of: radial
+spec:
+  policyName: opting-out.radapp.io
 ---
 # Argo CD, Flux, Helm and kubectl take a partition or OnDelete for a finished rollout, but they all wait until the status has
 # the workload's generation. So the status of a held StatefulSet or DaemonSet stays one generation behind. Argo CD takes a

@@ -90,7 +90,7 @@ LONGEST_SLOW := ./recipes ./test/chart ./internal/kubernetes/adoption ./test/e2e
 	./cmd/radial-server ./providers/s3 ./test/why ./test/fault
 
 # These adoption tests run a second time on OLDER_KUBERNETES.
-OLDER_TESTS ?= MatchesModel|MatchesMutate|EveryKindIsHeld|HoldReleases|RollsOutOnce|ServerSideApply|GitOps|QueueStays|EveryKindSurvives|RecoveryFrom|FirstPods|OfHelm|WithoutReplicas|OptingOut
+OLDER_TESTS ?= MatchesModel|MatchesMutate|EveryKindIsHeld|HoldReleases|RollsOutOnce|ServerSideApply|GitOps|QueueStays|EveryKindSurvives|RecoveryFrom|FirstPods|OfHelm|WithoutReplicas|OptingOut|UndoIs
 
 # These packages run a second time on PostgreSQL.
 EITHER_STORE := ./internal/controlplane/server ./internal/store/seal

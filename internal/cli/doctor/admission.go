@@ -59,7 +59,9 @@ func (e *examination) compareManifests(ctx context.Context, kinds ...string) (mi
 // matchesManifest ignores metadata, the webhook's address, and fields that the manifest leaves to their defaults.
 func matchesManifest(want, live *unstructured.Unstructured) bool {
 	if webhooks, ok := want.Object["webhooks"].([]any); ok {
-		delete(webhooks[0].(map[string]any), "clientConfig")
+		for _, webhook := range webhooks {
+			delete(webhook.(map[string]any), "clientConfig")
+		}
 		return equality.Semantic.DeepDerivative(webhooks, live.Object["webhooks"])
 	}
 	return equality.Semantic.DeepDerivative(want.Object["spec"], live.Object["spec"])

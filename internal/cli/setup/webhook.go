@@ -42,7 +42,9 @@ func (in installer) substituteWebhook(objects []*unstructured.Unstructured) ([]*
 
 // setWebhookURL makes the webhook configuration call a URL instead of the chart's Service.
 func setWebhookURL(configuration *unstructured.Unstructured, url string) {
-	configuration.Object["webhooks"].([]any)[0].(map[string]any)["clientConfig"] = map[string]any{"url": url}
+	for _, webhook := range configuration.Object["webhooks"].([]any) {
+		webhook.(map[string]any)["clientConfig"] = map[string]any{"url": url}
+	}
 }
 
 // removeWebhook deletes the webhook's objects if the policies among objects are in the cluster. This happens after a

@@ -93,9 +93,52 @@ func TestOptingOutStartsTheFirstPodsWithoutAController(t *testing.T) {
 	for _, c := range strategies {
 		s.merge(t, s.applyYAML(t, s.ns, c.manifest(plainPod)), optOutPatch)
 	}
+	s.mustKubectl(t, "", "-n", s.ns, "rollout", "resume", "deployment/web")
 	s.awaitRolledOut(t, d)
 	for _, c := range strategies {
-		s.awaitPod(t, c)
+		if mark, ok := s.awaitPod(t, c).Annotations[radapp.AnnotationHeldRevision]; ok {
+			t.Errorf("the pod of %s has the mark %q, whose removal would restart it", c.name, mark)
+		}
+	}
+}
+
+func TestOptingOutOfAHeldRevisionIsOneRollout(t *testing.T) {
+	t.Parallel()
+	s := start(t)
+	count := s.countReplicaSets(t)
+	d := s.deployment(inHelmRelease()...)
+	s.create(t, s.recipe("db"), d)
+	d = s.awaitRolledOut(t, s.awaitReady(t, d))
+	d = s.awaitReason(t, s.update(t, d, image("2"), connect("cache", "missing")), radapp.ReasonRecipeNotFound)
+
+	s.merge(t, d, optOutPatch)
+	d = s.awaitRolledOut(t, s.awaitDeployment(t, d, "no finalizer", func(d *appsv1.Deployment) bool { return len(d.Finalizers) == 0 }))
+	if n := count(); n != 2 || len(d.Spec.Template.Spec.Containers[0].Env) > 0 {
+		t.Errorf("there were %d ReplicaSets, want the first one and one without variables: %s", n, show(d))
+	}
+}
+
+func TestUndoIsRefusedWhileARevisionIsHeld(t *testing.T) {
+	t.Parallel()
+	s := start(t)
+	d := s.deployment(inHelmRelease()...)
+	s.create(t, s.recipe("db"), d)
+	d = s.awaitRolledOut(t, s.awaitReady(t, d))
+	d = s.awaitRolledOut(t, s.awaitReady(t, s.update(t, d, image("2"))))
+	undo := []string{"-n", s.ns, "rollout", "undo", "deployment/web"}
+	s.mustKubectl(t, "", undo...)
+	d = s.awaitRolledOut(t, s.awaitReady(t, d))
+	running := d.DeepCopy()
+
+	d = s.awaitReason(t, s.update(t, d, image("3"), connect("cache", "missing")), radapp.ReasonRecipeNotFound)
+	if out, err := s.kubectl(t, "", undo...); err == nil || !strings.Contains(out, "go back with helm rollback") {
+		t.Fatalf("got %v from kubectl rollout undo, want a refusal that names the way back: %s", err, out)
+	}
+	running.APIVersion, running.Kind = deploymentKind.ToAPIVersionAndKind()
+	running.ResourceVersion, running.ManagedFields = "", nil
+	s.mustKubectl(t, string(marshal(running)), "replace", "-f", "-")
+	if d = s.awaitRolledOut(t, s.awaitReady(t, d)); d.Spec.Template.Spec.Containers[0].Image != "app:1" {
+		t.Errorf("want the saved copy restored: %s", show(d))
 	}
 }
 
@@ -159,12 +202,15 @@ func TestRecreateOfHelmKeepsItsPodsAndItsStrategyThroughAHold(t *testing.T) {
 
 	d := apply("missing", "4", radapp.ReasonRecipeNotFound).object.(*appsv1.Deployment)
 	s.stop()
-	s.merge(t, d, optOutPatch)
+	// This is the revision of an opt-out that admission did not see.
 	set := &appsv1.ReplicaSet{Spec: appsv1.ReplicaSetSpec{Selector: d.Spec.Selector, Template: d.Spec.Template}}
-	set.Namespace, set.Name, set.Annotations = s.ns, "web", d.Annotations
+	set.Namespace, set.Name, set.Annotations = s.ns, "web", map[string]string{radapp.AnnotationEnabled: "false"}
 	if err := s.user.Create(t.Context(), set, kube.DryRunAll); err == nil || !strings.Contains(err.Error(), "Radial holds this rollout") {
 		t.Errorf("got %v for the ReplicaSet of an opt-out, want it refused until the strategy is restored", err)
 	}
+	set.Spec.Template.Annotations = map[string]string{radapp.AnnotationHeldRevision: "7"}
+	must(t, s.user.Create(t.Context(), set, kube.DryRunAll))
+	s.applyYAML(t, s.ns, strings.Replace(c.manifest(plainPod), "redis: db", "redis: missing, radapp.io/enabled: 'false'", 1))
 	s.startControllers(t)
 	wantRecreate("after the opt-out", observe(s.awaitDeployment(t, d, "no finalizer", func(d *appsv1.Deployment) bool {
 		return len(d.Finalizers) == 0 && len(observe(d).appliers(strategyTypePath.managed())) > 0

@@ -79,11 +79,10 @@ func (s *Server) syncCertificates(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("cannot read the webhook configuration, which the chart or radial init installs: %w", err)
 	}
-	if n := len(configuration.Webhooks); n != 1 {
-		return fmt.Errorf("the configuration %s has %d webhooks instead of one; reinstall it", configuration.Name, n)
+	if len(configuration.Webhooks) == 0 {
+		return fmt.Errorf("the configuration %s has no webhook; reinstall it", configuration.Name)
 	}
-	target := &configuration.Webhooks[0].ClientConfig
-	host, err := hostOf(target)
+	host, err := hostOf(&configuration.Webhooks[0].ClientConfig) // All of them call this server.
 	if err != nil {
 		return err
 	}
@@ -95,10 +94,15 @@ func (s *Server) syncCertificates(ctx context.Context) error {
 		return err
 	}
 	s.certificates.Store(certificates)
-	if bytes.Equal(target.CABundle, certificates.Bundle()) {
+	published := true
+	for i := range configuration.Webhooks {
+		target := &configuration.Webhooks[i].ClientConfig
+		published = published && bytes.Equal(target.CABundle, certificates.Bundle())
+		target.CABundle = certificates.Bundle()
+	}
+	if published {
 		return nil
 	}
-	target.CABundle = certificates.Bundle()
 	_, err = configurations.Update(ctx, configuration, metav1.UpdateOptions{FieldManager: installation.ControllerAccount})
 	return err
 }

@@ -81,3 +81,23 @@ webhooks:
             object.spec.updateStrategy.?rollingUpdate.?partition.orValue(0) > 0 :
             request.kind.kind == 'Deployment' && object.spec.template.?metadata.?annotations[?'radapp.io/held-revision'].hasValue() ||
             has(object.spec.paused) || object.spec.?suspend.orValue(false) || object.spec.?updateStrategy.?type.orValue('') == 'OnDelete')
+  # An opt-out must succeed without the controller, so this call, unlike the other one, may fail.
+  - name: opting-out.radapp.io
+    admissionReviewVersions: [v1]
+    sideEffects: None
+    timeoutSeconds: 2
+    failurePolicy: Ignore
+    reinvocationPolicy: Never
+    clientConfig:
+      service: {namespace: radial-system, name: radial-controller-webhook, port: 443}
+    rules:
+      - apiGroups: [apps]
+        apiVersions: [v1]
+        resources: [deployments, statefulsets, daemonsets]
+        operations: [UPDATE]
+        scope: '*'
+    matchConditions:
+      - name: opts-out-of-a-held-revision
+        expression: >-
+          object.spec.template.?metadata.?annotations[?'radapp.io/held-revision'].hasValue() &&
+          [oldObject, object].map(o, o.metadata.?annotations[?'radapp.io/enabled'].orValue('').lowerAscii() == 'false') == [false, true]
