@@ -15,6 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/yaml"
 
+	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/core/lazyregexp"
 )
 
@@ -45,7 +46,7 @@ func ReleaseSources(record string) map[Object]string {
 	sources := map[Object]string{}
 	for text := range strings.SplitSeq(release.Manifest, "\n---") {
 		var o metav1.PartialObjectMetadata
-		if m := sourceComment().FindStringSubmatch(text); m != nil && yaml.Unmarshal([]byte(text), &o) == nil {
+		if m := sourceComment().FindStringSubmatch(text); m != nil && new(document.KubernetesYAML).Unmarshal([]byte(text), &o) == nil {
 			sources[Object{o.Kind, o.Name}] = m[1]
 		}
 	}
@@ -146,7 +147,7 @@ func (c Chart) fileOf(source string) string {
 		Dependencies []struct{ Name, Alias string }
 	}
 	read := func(path string) (f chartFile) {
-		_ = yaml.Unmarshal([]byte(c.Metadata[path]), &f) // An invalid file names nothing.
+		_ = new(document.KubernetesYAML).Unmarshal([]byte(c.Metadata[path]), &f) // An invalid file names nothing.
 		return f
 	}
 	rest, ok := strings.CutPrefix(source, c.Name+"/")

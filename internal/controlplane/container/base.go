@@ -13,7 +13,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/strategicpatch"
 	yamlutil "k8s.io/apimachinery/pkg/util/yaml"
-	"sigs.k8s.io/yaml"
 
 	"github.com/radial-project/radial/internal/core/document"
 )
@@ -48,6 +47,7 @@ func (b *builder) readBase() error {
 	}
 	docs := yamlutil.NewYAMLReader(bufio.NewReader(strings.NewReader(text)))
 	seen := map[string]bool{}
+	var yaml document.KubernetesYAML
 	for {
 		doc, err := docs.Read()
 		if errors.Is(err, io.EOF) {
@@ -60,7 +60,9 @@ func (b *builder) readBase() error {
 			metav1.TypeMeta `json:",inline"`
 			Metadata        metav1.ObjectMeta `json:"metadata"`
 		}
-		if err := yaml.Unmarshal(doc, &head); err != nil {
+		if err := yaml.Unmarshal(doc, &head); errors.As(err, new(*document.LimitError)) {
+			return invalidProperty(pathBase, "%v", err)
+		} else if err != nil {
 			return invalidProperty(pathBase, "contains a document that is not a Kubernetes manifest")
 		}
 		if head.Kind == "" && len(bytes.TrimSpace(doc)) == 0 || head.TypeMeta == (metav1.TypeMeta{}) && head.Metadata.Name == "" {
@@ -163,7 +165,7 @@ func (b *builder) patchPod(spec *corev1.PodSpec) error {
 			"check that list items merged by name have a name and that values have the right types")
 	}
 	var out corev1.PodSpec
-	if err := yaml.UnmarshalStrict(after, &out); err != nil {
+	if err := new(document.KubernetesYAML).UnmarshalStrict(after, &out); err != nil {
 		return invalidProperty(pathPod,
 			"the patched pod spec has unknown or invalid fields: check their names and types against the Kubernetes API")
 	}

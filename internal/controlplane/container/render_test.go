@@ -166,6 +166,8 @@ func TestRenderErrorNamesPropertyAndFix(t *testing.T) {
 		{"adoption annotation", `extensions: [{kind: kubernetesMetadata, annotations: {radapp.io/enabled: 'true'}}]`, "extensions", "remove it"},
 		{"reserved label", `extensions: [{kind: kubernetesMetadata, labels: {radapp.io/resource: other}}]`, "extensions", "remove it"},
 		{"base with invalid YAML", `runtimes: {kubernetes: {base: '{'}}`, "runtimes.kubernetes.base", "not a Kubernetes manifest"},
+		{"base whose aliases add too much", `runtimes: {kubernetes: {base: "{a: &a ` + strings.Repeat("x", 100_000) + ", b: [" +
+			strings.Repeat("*a,", 100) + `]}"}}`, "runtimes.kubernetes.base", "its aliases add more than"},
 		{"base with an unsupported kind",
 			`runtimes: {kubernetes: {base: "apiVersion: rbac.authorization.k8s.io/v1\nkind: ClusterRoleBinding\nmetadata: {name: web}"}}`,
 			"runtimes.kubernetes.base", "ClusterRoleBinding"},

@@ -76,7 +76,7 @@ func parseYAML(text []byte, single bool) ([]*yaml.Node, error) {
 		case errors.Is(err, io.EOF):
 			return roots, nil
 		case err != nil:
-			return nil, &Error{Reason: "it is not YAML or JSON: " + explainSyntax(text, strings.TrimPrefix(err.Error(), "yaml: "))}
+			return nil, syntaxError(text, err)
 		case len(n.Content) == 0 || n.Content[0].ShortTag() == "!!null":
 		case single && len(roots) > 0:
 			return nil, nodeError(&n, "it holds more than one document; put each in its own file")
@@ -84,6 +84,18 @@ func parseYAML(text []byte, single bool) ([]*yaml.Node, error) {
 			roots = append(roots, n.Content[0])
 		}
 	}
+}
+
+// misplacedNoBreakSpace matches a no-break space in the indentation, after a dash, or after the colon of a key.
+var misplacedNoBreakSpace = lazyregexp.New(`(?m)^[ \t-]*(?:[^\s:#]+:)?\x{a0}`)
+
+// syntaxError explains an error of the YAML parser.
+func syntaxError(text []byte, err error) error {
+	reason := "it is not YAML or JSON: " + explainSyntax(text, strings.TrimPrefix(err.Error(), "yaml: "))
+	if at := misplacedNoBreakSpace().FindIndex(text); at != nil { // The parser takes it for a letter, and fails on a later line.
+		reason += fmt.Sprintf("; line %d has a no-break space (U+00A0), which YAML does not take for a space", errorAt(text, at[0], "").Line)
+	}
+	return &Error{Reason: reason}
 }
 
 // syntaxAdvice maps messages of the YAML parser to their usual causes.
@@ -162,6 +174,9 @@ func (c *converter) mapping(n *yaml.Node, shape reflect.Type, depth int) (any, *
 		key, value := cmp.Or(n.Content[i].Alias, n.Content[i]), n.Content[i+1]
 		if key.Kind != yaml.ScalarNode {
 			return nil, nodeError(key, "a key must be a plain name")
+		}
+		if key.Style == 0 && strings.HasPrefix(key.Value, "\u00a0") { // The key would move to an outer level, with another name.
+			return nil, nodeError(key, "it is indented with a no-break space (U+00A0); indent with ordinary spaces")
 		}
 		if key.Tag == "!!merge" {
 			if err := c.merge(object, value, shape, depth); err != nil {

@@ -12,10 +12,10 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/yaml"
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/document"
 )
 
 // Helm writes a release's workloads before its Recipes. A rollout therefore waits until the Recipes have the changes of the
@@ -149,13 +149,14 @@ func (h *helmHistory) unwrittenRecipe(ctx context.Context, v *helmRevision, reci
 // recipes returns the specs of the Recipes in a revision. One that the API server would refuse equals no stored spec.
 func (r helmRecord) recipes() map[client.ObjectKey]specFields {
 	specs := map[client.ObjectKey]specFields{}
-	for document := range strings.SplitSeq(r.Manifest, "\n---") {
+	var yaml document.KubernetesYAML
+	for text := range strings.SplitSeq(r.Manifest, "\n---") {
 		var o struct {
 			metav1.TypeMeta
 			Metadata struct{ Namespace, Name string }
 			Spec     json.RawMessage
 		}
-		if !strings.Contains(document, "Recipe") || yaml.Unmarshal([]byte(document), &o) != nil ||
+		if !strings.Contains(text, "Recipe") || yaml.Unmarshal([]byte(text), &o) != nil ||
 			o.Kind != "Recipe" || o.GroupVersionKind().Group != radapp.GroupVersion.Group {
 			continue
 		}

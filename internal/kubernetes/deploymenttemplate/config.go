@@ -12,9 +12,9 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/validation"
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/yaml"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/kubernetes/flux"
 )
 
@@ -42,12 +42,13 @@ func readConfig(files fs.FS) ([]entry, error) {
 	if len(text) > maxConfigBytes {
 		return nil, fmt.Errorf("it is larger than %d KiB", maxConfigBytes>>10)
 	}
+	var yaml document.KubernetesYAML
 	var root map[string]json.RawMessage
 	if err := yaml.UnmarshalStrict(text, &root); err != nil {
 		return nil, err
 	}
 	list, ok := root["config"]
-	if !ok {
+	if !ok || string(list) == "null" { // A file that was cut off must not count as a removal.
 		return nil, errors.New(`it has no list "config"; to delete all templates, write "config: []"`)
 	}
 	var entries []entry

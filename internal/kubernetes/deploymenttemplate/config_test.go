@@ -18,7 +18,7 @@ var configs = map[string]string{
 	"config: [{name: shop.bicep}]": "[{shop.bicep  shop shop}]",
 	"other: 1\nconfig: [{name: ./shop.bicep, params: shop.bicepparam, namespace: a, resourceGroup: b}]": "[{shop.bicep shop.bicepparam a b}]",
 	"config: [{name: apps/My_App.bicep, namespace: a}]":                                                 "[{apps/My_App.bicep  a My_App}]",
-	"config:":                       "[]",
+	"config:":                       `it has no list "config"`,
 	"config: []":                    "[]",
 	"":                              `it has no list "config"`,
 	"configs: [{name: shop.bicep}]": `it has no list "config"`,
@@ -45,6 +45,13 @@ func TestOnlyAnEntirelyValidConfigurationHasEntries(t *testing.T) {
 		if !strings.Contains(got, want) || err != nil && entries != nil {
 			t.Errorf("%q gives %s, want %s", text, got, want)
 		}
+	}
+}
+
+func TestAliasesCannotFillTheController(t *testing.T) {
+	_, err := configured("text: &a " + strings.Repeat("x", 100_000) + "\nconfig: [" + strings.Repeat("*a,", 100) + "]")
+	if err == nil || !strings.Contains(err.Error(), "its aliases add more than") {
+		t.Errorf("got %v, want the limit of aliases", err)
 	}
 }
 

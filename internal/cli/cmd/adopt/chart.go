@@ -12,10 +12,9 @@ import (
 	"slices"
 	"strings"
 
-	"sigs.k8s.io/yaml"
-
 	"github.com/radial-project/radial/internal/cli/adopt"
 	"github.com/radial-project/radial/internal/cli/exit"
+	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/platform/atomicfile"
 )
 
@@ -25,7 +24,7 @@ func readChartTemplates(dir string) (adopt.Chart, error) {
 	var metadata struct{ Name string }
 	raw, err := fs.ReadFile(files, "Chart.yaml")
 	if err == nil {
-		err = yaml.Unmarshal(raw, &metadata)
+		err = new(document.KubernetesYAML).Unmarshal(raw, &metadata)
 	}
 	if err != nil {
 		return adopt.Chart{}, exit.Usagef("--chart %s is not the directory of a Helm chart: %w", dir, err)

@@ -13,12 +13,13 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
+	utiljson "k8s.io/apimachinery/pkg/util/json"
 	"k8s.io/apimachinery/pkg/util/rand"
-	"k8s.io/apimachinery/pkg/util/yaml"
 	"k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/rest"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
@@ -74,7 +75,7 @@ func (c *proxyCall) desired() (*unstructured.Unstructured, error) {
 			return nil, err
 		}
 		c.contentType = runtime.ContentTypeJSON
-	} else if err := yaml.Unmarshal(c.body, &o.Object); err != nil {
+	} else if err := decodeBody(c.body, o); err != nil {
 		return nil, err
 	}
 	if o.SetGroupVersionKind(c.handle.gvk); o.Object["metadata"] == nil {
@@ -222,5 +223,14 @@ func asMergePatch(body []byte, live *unstructured.Unstructured) (*unstructured.U
 		return nil, err
 	}
 	patch := &unstructured.Unstructured{Object: map[string]any{}}
-	return patch, yaml.Unmarshal(merge, &patch.Object)
+	return patch, decodeBody(merge, patch)
+}
+
+// decodeBody reads JSON or YAML as the API server does, with whole numbers as integers.
+func decodeBody(body []byte, into *unstructured.Unstructured) error {
+	raw, err := new(document.KubernetesYAML).ToJSON(body)
+	if err != nil {
+		return err
+	}
+	return utiljson.Unmarshal(raw, &into.Object)
 }

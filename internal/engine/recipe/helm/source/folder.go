@@ -14,7 +14,7 @@ import (
 	"path"
 	"strings"
 
-	"sigs.k8s.io/yaml"
+	"github.com/radial-project/radial/internal/core/document"
 )
 
 const (
@@ -65,7 +65,7 @@ func Pack(folder fs.FS) ([]byte, error) {
 	var metadata struct {
 		Name string `json:"name"`
 	}
-	if yaml.Unmarshal(text, &metadata) != nil || !fs.ValidPath(metadata.Name) || strings.Contains(metadata.Name, "/") {
+	if new(document.KubernetesYAML).Unmarshal(text, &metadata) != nil || !fs.ValidPath(metadata.Name) || strings.Contains(metadata.Name, "/") {
 		metadata.Name = "chart" // Helm reports the error.
 	}
 	ignore, _ := fs.ReadFile(folder, ".helmignore") // Most charts have none.
@@ -154,7 +154,7 @@ func Metadata(archive []byte) (json.RawMessage, error) {
 			if err != nil {
 				return nil, err
 			}
-			return yaml.YAMLToJSON(text)
+			return new(document.KubernetesYAML).ToJSON(text)
 		}
 	}
 }
