@@ -3,9 +3,15 @@
 // probes and metrics. See docs/operate/chart.md.
 package main
 
-import "os"
+import (
+	"os"
+
+	"github.com/radial-project/radial/internal/controlplane/biceptypes"
+	"github.com/radial-project/radial/internal/engine/bicep/isolated"
+)
 
 func main() {
+	isolated.Serve(biceptypes.WithSchemas)
 	c, err := parse(os.Args[1:], os.LookupEnv)
 	c.Main(err, c.run)
 }

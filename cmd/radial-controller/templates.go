@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"log/slog"
 	"strings"
@@ -10,8 +11,6 @@ import (
 
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/controlplane/biceptypes"
-	"github.com/radial-project/radial/internal/controlplane/manifest"
-	"github.com/radial-project/radial/internal/engine/bicep/typeindex"
 	"github.com/radial-project/radial/internal/kubernetes/deploymenttemplate"
 	"github.com/radial-project/radial/internal/kubernetes/pairing"
 	"github.com/radial-project/radial/internal/platform/httpclient"
@@ -34,13 +33,8 @@ func (c config) addTemplates(mgr manager.Manager, server *client.Client, waker *
 	}
 	err = deploymenttemplate.Setup(mgr, deploymenttemplate.Options{
 		Cluster: c.cluster, Server: server, Waker: waker, Registries: registries, Log: log,
-		Extension: func(ctx context.Context, name string) (*typeindex.Extension, error) {
-			if name != "radius" {
-				return biceptypes.Builtin(name)
-			}
-			return biceptypes.Radius(func(namespace string) (manifest.Schemas, error) {
-				return biceptypes.FetchSchemas(ctx, server, namespace)
-			}), nil
+		Schemas: func(ctx context.Context, namespace string) (map[string]json.RawMessage, error) {
+			return biceptypes.FetchSchemas(ctx, server, namespace)
 		},
 	})
 	if err != nil {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/recipe/helm/render"
+	"github.com/radial-project/radial/internal/platform/memory"
 )
 
 func main() {
@@ -15,7 +16,7 @@ func main() {
 	case len(os.Args) == 2 && os.Args[1] == "--version":
 		fmt.Println("radial-helm", core.Version)
 	case len(os.Args) == 2 && os.Args[1] == "serve":
-		if err := render.Serve(os.Stdin, os.Stdout, limitMemory); err != nil {
+		if err := render.Serve(os.Stdin, os.Stdout, memory.Limit); err != nil {
 			fmt.Fprintln(os.Stderr, "radial-helm:", err)
 			os.Exit(1)
 		}

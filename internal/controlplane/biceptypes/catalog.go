@@ -4,6 +4,7 @@ package biceptypes
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -29,13 +30,20 @@ func Builtin(name string) (*typeindex.Extension, error) {
 	return nil, nil
 }
 
+// WithSchemas is like [Builtin], but "radius" has the types whose schemas a function like [Lookup] returns.
+func WithSchemas(name string, lookup func(namespace string) (map[string]json.RawMessage, error)) (*typeindex.Extension, error) {
+	if name != "radius" {
+		return Builtin(name)
+	}
+	return Radius(func(namespace string) (manifest.Schemas, error) { return lookup(namespace) }), nil
+}
+
 // WithRegistry returns a function like [Builtin] for which "radius" has the current types of a registry.
 func WithRegistry(registry *manifest.Registry) func(name string) (*typeindex.Extension, error) {
 	return func(name string) (*typeindex.Extension, error) {
-		if name != "radius" {
-			return Builtin(name)
-		}
-		return Radius(func(string) (manifest.Schemas, error) { return manifest.SchemasOf(registry.Manifests()...), nil }), nil
+		return WithSchemas(name, func(string) (map[string]json.RawMessage, error) {
+			return manifest.SchemasOf(registry.Manifests()...), nil
+		})
 	}
 }
 

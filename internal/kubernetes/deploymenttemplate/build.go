@@ -14,9 +14,8 @@ import (
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core/share"
-	"github.com/radial-project/radial/internal/engine/bicep"
-	"github.com/radial-project/radial/internal/engine/bicep/diag"
-	"github.com/radial-project/radial/internal/engine/bicep/typeindex"
+	"github.com/radial-project/radial/internal/core/task"
+	"github.com/radial-project/radial/internal/engine/bicep/isolated"
 	"github.com/radial-project/radial/internal/engine/bicep/workspace"
 	"github.com/radial-project/radial/internal/engine/template"
 )
@@ -27,20 +26,16 @@ const (
 	slotPatience = 5 * time.Second
 	// maxSourceBytes limits the Bicep that one build reads, whose syntax trees take many times that memory.
 	maxSourceBytes = 4 << 20
-	maxShownErrors = 10
 )
 
 // compiler runs builds within limits.
 type compiler struct {
-	registry  workspace.Registry
-	extension func(context.Context, string) (*typeindex.Extension, error)
-	// The compiler cannot be interrupted, so a build that has timed out holds its slot until it ends.
-	slots   *share.Pool
-	timeout time.Duration
+	bicep *isolated.Compiler
+	slots *share.Pool
 }
 
-func newCompiler(registry workspace.Registry, extension func(context.Context, string) (*typeindex.Extension, error)) *compiler {
-	return &compiler{registry: registry, extension: extension, slots: share.NewPool("builds of templates", workers), timeout: buildTimeout}
+func newCompiler(registry workspace.Registry, schemas isolated.Schemas) *compiler {
+	return &compiler{bicep: isolated.New(registry, schemas, buildTimeout), slots: share.NewPool("builds of templates", workers)}
 }
 
 // build completes a request with the template and the parameters of a spec.
@@ -52,7 +47,7 @@ type build struct {
 	// files is nil for a template in the spec.
 	files fs.FS
 
-	options workspace.Options
+	bicep *isolated.Compiler
 	// parameterFiles are in the order in which they override each other.
 	parameterFiles []parameterFile
 }
@@ -62,36 +57,15 @@ type parameterFile struct {
 	text []byte
 }
 
-// run runs a build for the tenant of the context. After an error, the build may still be in use.
-func (c *compiler) run(parent context.Context, b *build) error {
-	tenant := share.TenantOf(parent)
-	if err := c.slots.AcquireWithin(parent, tenant, slotPatience); err != nil {
+// run runs a build for the tenant of the context.
+func (c *compiler) run(ctx context.Context, b *build) error {
+	tenant := share.TenantOf(ctx)
+	if err := c.slots.AcquireWithin(ctx, tenant, slotPatience); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(parent, c.timeout)
-	defer cancel()
-	b.options = workspace.Options{
-		Options: bicep.Options{PartialParameters: true, SourceMap: true}, FS: &meteredFS{FS: b.files, seen: map[string]bool{}},
-		Registry: c.registry, Extension: func(name string) (*typeindex.Extension, error) { return c.extension(ctx, name) },
-	}
-	done := make(chan error, 1)
-	go func() {
-		err := errors.New("the build failed because of a defect of Radial")
-		defer func() { _ = recover(); c.slots.Release(tenant); done <- err }() // The value of a panic could hold a secret.
-		err = b.run(ctx)
-	}()
-	select {
-	case err := <-done:
-		if ctx.Err() == nil {
-			return err
-		}
-	case <-ctx.Done():
-	}
-	if parent.Err() != nil {
-		return parent.Err()
-	}
-	return stall(radapp.ReasonBuildFailed, "the build took more than %s: split the template, and check the registries of its modules",
-		c.timeout)
+	defer c.slots.Release(tenant)
+	b.bicep = c.bicep
+	return task.Catch(func() error { return b.run(ctx) }) // The value of a panic could hold a secret.
 }
 
 // meteredFS refuses further Bicep files once [maxSourceBytes] have been opened.
@@ -180,29 +154,34 @@ func (b *build) read(ctx context.Context, name string) (text, parameters []byte,
 		}
 		return text, nil, nil
 	}
-	result, err := workspace.Compile(ctx, name, b.options)
-	if err != nil {
+	result, err := b.bicep.Compile(ctx, &meteredFS{FS: b.files, seen: map[string]bool{}}, name)
+	switch {
+	case errors.Is(err, isolated.ErrTimeout):
+		return nil, nil, stall(radapp.ReasonBuildFailed,
+			"the build took more than %s: split the template, and check the registries of its modules", buildTimeout)
+	case errors.Is(err, isolated.ErrMemory):
+		return nil, nil, stall(radapp.ReasonBuildFailed, "the build needs more than %d MiB of memory: split the template",
+			isolated.MaxMemory>>20)
+	case err != nil:
 		return nil, nil, err
-	}
-	if failures := result.Findings.Errors(); len(failures) > 0 {
-		return nil, nil, compileFailure(failures)
+	case result.ErrorCount > 0:
+		return nil, nil, compileFailure(result)
+	case result.EmptyFile != "": // A file that was emptied by mistake must not count as a removal.
+		return nil, nil, stall(radapp.ReasonBuildFailed, "%s declares nothing, so nothing is changed or deleted: restore its content; "+
+			"to delete its resources, remove its module or its DeploymentTemplate", result.EmptyFile)
 	}
 	return result.Template, result.Parameters, nil
 }
 
 // compileFailure lists the first errors, each with its file and line.
-func compileFailure(failures workspace.Findings) *stop {
-	s := &stop{reason: radapp.ReasonBuildFailed}
-	var lines []string
-	for _, f := range failures[:min(len(failures), maxShownErrors)] {
-		if lines = append(lines, f.String()); f.Code == diag.RestoreFailed {
-			s.state = retrying
-		}
+func compileFailure(result *isolated.Result) *stop {
+	s := &stop{reason: radapp.ReasonBuildFailed, message: strings.Join(result.Errors, "\n")}
+	if result.RestoreFailed {
+		s.state = retrying
 	}
-	if len(failures) > maxShownErrors {
-		lines = append(lines, fmt.Sprintf("To see all %d errors, run radial bicep lint.", len(failures)))
+	if result.ErrorCount > len(result.Errors) {
+		s.message += fmt.Sprintf("\nTo see all %d errors, run radial bicep lint.", result.ErrorCount)
 	}
-	s.message = strings.Join(lines, "\n")
 	return s
 }
 

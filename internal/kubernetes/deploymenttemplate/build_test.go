@@ -7,10 +7,10 @@ import (
 	"strings"
 	"testing"
 	"testing/fstest"
-	"time"
 
 	"github.com/radial-project/radial/api/radapp"
-	"github.com/radial-project/radial/internal/engine/bicep/typeindex"
+	"github.com/radial-project/radial/internal/controlplane/biceptypes"
+	"github.com/radial-project/radial/internal/engine/bicep/isolated"
 	"github.com/radial-project/radial/internal/testenv/sharetest"
 )
 
@@ -24,7 +24,7 @@ func fsOf(all files) fstest.MapFS {
 	return fsys
 }
 
-func noExtension(context.Context, string) (*typeindex.Extension, error) { return nil, nil }
+func init() { isolated.Serve(biceptypes.WithSchemas) }
 
 func TestBuildsGatherParametersOrSayWhatIsWrong(t *testing.T) {
 	t.Setenv("CONTROLLER_TOKEN", "hunter2-of-the-controller")
@@ -38,6 +38,8 @@ func TestBuildsGatherParametersOrSayWhatIsWrong(t *testing.T) {
 		"app/main.bicep":  "module m '../broken.bicep' = {name: 'm'}",
 		"broken.bicep":    "param a int\n\noutput o int = b",
 		"escape.bicep":    "output o string = loadTextContent('../secret.txt')",
+		"empty.bicep":     "// Nothing is left.\n",
+		"long.bicep":      "output o array = [" + strings.Repeat("1,", 1_500_000) + "1]",
 		"large.bicep":     "//" + strings.Repeat("x", maxSourceBytes),
 	})
 	secret := func(keys map[string]string) []secretValues {
@@ -68,10 +70,12 @@ func TestBuildsGatherParametersOrSayWhatIsWrong(t *testing.T) {
 		"an absolute path":       {spec{ParametersPath: "/prod.json"}, nil, "leads outside the source"},
 		"a missing file":         {spec{Path: "mian.bicep"}, nil, `the file mian.bicep does not exist; did you mean "main.bicep"?`},
 		"a missing JSON file":    {spec{Path: "a.json"}, nil, "BuildFailed: cannot read a.json in the source: file does not exist"},
+		"an emptied file":        {spec{Path: "empty.bicep"}, nil, "BuildFailed: empty.bicep declares nothing"},
+		"too much memory":        {spec{Path: "long.bicep"}, nil, "BuildFailed: the build needs more than 192 MiB"},
 		"too much Bicep":         {spec{Path: "large.bicep"}, nil, "more than 4 MiB of Bicep"},
 	} {
 		b := &build{request: &request{}, spec: c.spec, path: pathOf(&radapp.DeploymentTemplate{Spec: c.spec}), secrets: c.secrets, files: source}
-		err := newCompiler(nil, noExtension).run(t.Context(), b)
+		err := newCompiler(nil, nil).run(t.Context(), b)
 		public, _ := json.Marshal(b.Parameters)
 		private, _ := json.Marshal(b.secret)
 		got := fmt.Sprintf("%s %s", public, private)
@@ -87,17 +91,6 @@ func TestBuildsGatherParametersOrSayWhatIsWrong(t *testing.T) {
 func TestTheHashOfARequestDoesNotDependOnSecretValues(t *testing.T) {
 	if a, b := (&request{secret: map[string]any{"p": "a"}}), (&request{secret: map[string]any{"p": "b"}}); a.hash() != b.hash() {
 		t.Error("the hashes differ, so readers of the status could guess the value")
-	}
-}
-
-func TestABuildThatDoesNotEndFails(t *testing.T) {
-	release := make(chan struct{})
-	defer close(release)
-	c := newCompiler(nil, func(context.Context, string) (*typeindex.Extension, error) { <-release; return nil, nil })
-	c.timeout = 50 * time.Millisecond
-	err := c.run(t.Context(), &build{request: &request{}, path: "main.bicep", files: fsOf(files{"main.bicep": "extension radius"})})
-	if err == nil || !strings.Contains(err.Error(), "BuildFailed: the build took more than") || c.slots.Held("") != 1 {
-		t.Errorf("got %v and %d slots in use, want a timeout, and the build to hold its slot", err, c.slots.Held(""))
 	}
 }
 

@@ -42,7 +42,7 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/bicep/typeindex"
+	"github.com/radial-project/radial/internal/engine/bicep/isolated"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/kubernetes/flux"
 	"github.com/radial-project/radial/internal/kubernetes/pairing"
@@ -58,15 +58,15 @@ const (
 	workers = 3
 )
 
-// Options configures the controllers. Server, Waker and Extension are required.
+// Options configures the controllers. Server, Waker and Schemas are required.
 type Options struct {
 	// Cluster is the name of the controller's cluster.
 	Cluster string
 	Server  *client.Client
 	// Waker requeues DeploymentTemplates when their stacks change.
 	Waker *pairing.Waker
-	// Extension returns the types of a built-in extension of Bicep, or nil for an unknown name.
-	Extension func(ctx context.Context, name string) (*typeindex.Extension, error)
+	// Schemas returns the resource types with which Bicep is compiled. The program must have called [isolated.Serve].
+	Schemas isolated.Schemas
 	// Registries restricts the addresses from which modules are downloaded. If it is nil, they must be public.
 	Registries *httpclient.Policy
 	// Log receives the controllers' logs. If it is nil, they are discarded.
@@ -104,7 +104,7 @@ func Setup(mgr manager.Manager, o Options) error {
 	r := &reconciler{
 		Options: o, cache: mgr.GetClient(), live: mgr.GetAPIReader(), dynamic: objects, events: mgr.GetEventRecorder(fieldManager),
 		artifacts: flux.NewDownloader(anyHost),
-		compiler:  newCompiler(oci.New(oci.Options{Addresses: cmp.Or(o.Registries, &httpclient.Policy{})}), o.Extension),
+		compiler:  newCompiler(oci.New(oci.Options{Addresses: cmp.Or(o.Registries, &httpclient.Policy{})}), o.Schemas),
 	}
 	return mgr.Add(manager.RunnableFunc(func(ctx context.Context) error { return r.run(ctx, mgr, newKindWatcher(names, kinds, o.Log)) }))
 }

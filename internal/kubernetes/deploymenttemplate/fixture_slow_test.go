@@ -4,6 +4,7 @@ package deploymenttemplate
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"io/fs"
 	"log/slog"
@@ -46,10 +47,8 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/biceptypes"
 	"github.com/radial-project/radial/internal/controlplane/confine"
-	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/controlplane/server"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/bicep/typeindex"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/scope"
@@ -178,13 +177,8 @@ func (s *system) start(t *testing.T) (stop func()) {
 	waker := pairing.NewWaker(s.api, log)
 	must(t, mgr.Add(waker))
 	must(t, Setup(mgr, Options{Server: s.api, Waker: waker, Log: log,
-		Extension: func(ctx context.Context, name string) (*typeindex.Extension, error) {
-			if name != "radius" {
-				return biceptypes.Builtin(name)
-			}
-			return biceptypes.Radius(func(namespace string) (manifest.Schemas, error) {
-				return biceptypes.FetchSchemas(ctx, s.api, namespace)
-			}), nil
+		Schemas: func(ctx context.Context, namespace string) (map[string]json.RawMessage, error) {
+			return biceptypes.FetchSchemas(ctx, s.api, namespace)
 		}}))
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)

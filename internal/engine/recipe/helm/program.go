@@ -14,6 +14,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/budget"
 	"github.com/radial-project/radial/internal/engine/recipe/helm/wire"
+	"github.com/radial-project/radial/internal/platform/memory"
 	"github.com/radial-project/radial/internal/platform/sandbox"
 )
 
@@ -102,7 +103,7 @@ func (d *Driver) explain(ctx context.Context, err error) error {
 		return context.Cause(ctx)
 	case errors.Is(err, sandbox.ErrOutputLimit):
 		return invalid("the chart renders more than %d MiB: divide it into several recipes", maxOutput>>20)
-	case exited && exit.Code == wire.ExitMemory:
+	case exited && exit.Code == memory.ExitLimit:
 		return invalid("the chart needs more than %d MiB of memory (--helm-memory): look for a loop that is too long", d.o.MemoryMiB)
 	case exited || err == nil: // What it has printed may contain secrets.
 		return invalid("%s ended without a result (%v): check that helm template can render the chart", Program, err)

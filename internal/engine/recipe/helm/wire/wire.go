@@ -10,9 +10,6 @@ import (
 // Version changes with the messages, so that programs of different releases do not misread each other.
 const Version = 1
 
-// ExitMemory is the exit status of a program that has exceeded [Request].Memory.
-const ExitMemory = 3
-
 // Message has one field set.
 type Message struct {
 	// Hello has the program's [Version], and is answered with a [Request].
