@@ -238,3 +238,18 @@ func TestChartIsEndedAtItsLimits(t *testing.T) {
 	_, err := f.execute()
 	f.wantError(err, core.CodeRecipeInvalid, "not rendered within 300ms")
 }
+
+func TestChartsErrorQuotesNoPartOfASecret(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t, nil)
+	for text, secret := range map[string]string{
+		`{{ tpl .Values.password . }}`:                  "db:\n  host: {{ .Values.no.host }}\n  pw: hunter2\n",
+		`{kind: Secret, data: {{ .Values.password }} }`: "*hunter2",
+	} {
+		f.chart(map[string]string{"templates/a.yaml": text, "values.yaml": "password: ''"})
+		f.set("password", secret)
+		if _, err := f.execute(); err == nil || strings.Contains(err.Error(), "hunter2") {
+			t.Errorf("got %v, want an error without the password", err)
+		}
+	}
+}

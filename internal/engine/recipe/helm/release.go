@@ -74,10 +74,11 @@ func (d *Driver) render(ctx context.Context, run recipe.Run, chart oci.Content) 
 	}
 	r.control = sync.OnceValue(func() *control { return d.renderControl(ctx, request) })
 	registerMarked(ctx, values, rendered.Secrets)
-	if err = r.read(ctx, rendered); err == nil && rendered.Error != "" {
-		err = invalid("%s", rendered.Error)
-	}
+	err = r.read(ctx, rendered)
 	r.noteGenerated(ctx, rendered.Generated)
+	if err == nil && rendered.Error != "" { // A secret is recognized only before its white space is changed.
+		err = invalid("%s", strings.Join(strings.Fields(redact.Text(ctx, rendered.Error)), " "))
+	}
 	r.mapped, r.warnings = withDeclaredOutputs(r.definition, rendered.Outputs), rendered.Warnings
 	return r, cmp.Or(err, checkOutputs(r.mapped.Outputs))
 }

@@ -62,7 +62,7 @@ func render(c *chart.Chart, given map[string]any, rel wire.Release, lookup Looku
 	markCalls(c)
 	files, err := engine.Engine{CustomTemplateFuncs: functions}.RenderWithContext(context.Background(), c, values)
 	if err != nil {
-		return fmt.Errorf("cannot render the chart: %s", column.ReplaceAllString(strings.Join(strings.Fields(err.Error()), " "), "$1"))
+		return fmt.Errorf("cannot render the chart: %s", column.ReplaceAllString(err.Error(), "$1"))
 	}
 	if c.Metadata.Deprecated {
 		r.Warnings = append(r.Warnings, "the chart is deprecated")

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"regexp"
 
 	"helm.sh/helm/v4/pkg/chart/v2/loader"
 	utiljson "k8s.io/apimachinery/pkg/util/json"
@@ -43,10 +44,16 @@ func Serve(in io.Reader, out io.Writer, limitMemory func(bytes int64)) error {
 	return messages.Encode(wire.Message{Response: &response})
 }
 
+// unknownAnchor matches the YAML parser's message for a value that starts with *. It quotes the rest of that value, which
+// redaction would not recognize.
+var unknownAnchor = regexp.MustCompile(`unknown anchor '[^']*' referenced`)
+
+const noAnchor = "an alias has no anchor; put values that start with * in quotes"
+
 // Answer carries out a request.
 func Answer(q wire.Request, lookup LookupFunc) (r wire.Response) {
 	if err := answer(q, lookup, &r); err != nil {
-		return wire.Response{Error: err.Error(), Generated: r.Generated, Secrets: r.Secrets}
+		return wire.Response{Error: unknownAnchor.ReplaceAllString(err.Error(), noAnchor), Generated: r.Generated, Secrets: r.Secrets}
 	}
 	return r
 }
