@@ -1,10 +1,10 @@
 package appgraph
 
 import (
-	"fmt"
 	"strings"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/controlplane/graph"
 )
 
@@ -33,17 +33,17 @@ func diffText(changes []Change) string {
 	counts := map[string]int{}
 	for _, change := range changes {
 		counts[change.Change]++
-		fmt.Fprintf(&b, "%s %s (%s)\n", signs[change.Change], change.Name, change.Type)
+		ui.Layoutf(&b, "%s %s (%s)\n", signs[change.Change], change.Name, change.Type)
 		for _, c := range change.Connections {
 			if c.Change != graph.Unchanged {
-				fmt.Fprintf(&b, "    %s %s -> %s\n", signs[c.Change], change.Name, graph.Describe(c.ID))
+				ui.Layoutf(&b, "    %s %s -> %s\n", signs[c.Change], change.Name, graph.Describe(c.ID))
 			}
 		}
 		for _, path := range change.Properties {
-			fmt.Fprintf(&b, "    ~ %s\n", path)
+			ui.Layoutf(&b, "    ~ %s\n", path)
 		}
 	}
-	fmt.Fprintf(&b, "\n%d added, %d modified, %d removed, %d unchanged.\n",
+	ui.Layoutf(&b, "\n%d added, %d modified, %d removed, %d unchanged.\n",
 		counts[graph.Added], counts[graph.Modified], counts[graph.Removed], counts[graph.Unchanged])
 	if counts[graph.Removed] > 0 {
 		b.WriteString("Removed resources are not in the file. A stack that manages them can delete them; radial deploy does not.\n")

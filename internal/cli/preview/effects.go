@@ -44,18 +44,18 @@ func (e *Effects) Write(b *strings.Builder, effects []arm.ResourceForecast) {
 		e.counts = map[string]int{}
 	}
 	for _, f := range effects {
-		fmt.Fprintf(b, "    %s:\n", heading(f))
+		ui.Layoutf(b, "    %s:\n", heading(f))
 		for _, o := range f.Objects {
 			action := strings.ToLower(o.Action)
 			e.counts[action]++
-			fmt.Fprintf(b, "      %s %s\n", cmp.Or(objectSigns[action], "?"), objectText(o, objectName(o)))
+			ui.Layoutf(b, "      %s %s\n", cmp.Or(objectSigns[action], "?"), objectText(o, objectName(o)))
 		}
 		if len(f.Outputs) > 0 {
-			fmt.Fprintf(b, "      ~ outputs change: %s\n", ui.OneLine(strings.Join(f.Outputs, ", ")))
+			ui.Layoutf(b, "      ~ outputs change: %s\n", ui.OneLine(strings.Join(f.Outputs, ", ")))
 		}
 		if action, text := remainder(f); text != "" {
 			e.counts[action]++
-			fmt.Fprintf(b, "      %s %s\n", objectSigns[action], text)
+			ui.Layoutf(b, "      %s %s\n", objectSigns[action], text)
 		}
 	}
 }

@@ -25,13 +25,13 @@ func WriteChanges(b *strings.Builder, changes []arm.WhatIfChange, group string) 
 		if c.ResourceID != "" || c.ResourceType != "" || c.SymbolicName != "" {
 			name = Name(c.ResourceID, group, c.ResourceType, c.ResourceDiff)
 		}
-		fmt.Fprintf(b, "%s %s  %s", changeSigns[c.ChangeType], kind, name)
+		ui.Layoutf(b, "%s %s  %s", changeSigns[c.ChangeType], kind, name)
 		if at := ScopeText(c.Scope); at != "" {
-			fmt.Fprintf(b, "  (in %s)", at)
+			ui.Layoutf(b, "  (in %s)", at)
 		}
 		b.WriteByte('\n')
 		if c.Reason != "" {
-			fmt.Fprintf(b, "    %s\n", ui.WithNames(c.Reason, group))
+			ui.Layoutf(b, "    %s\n", ui.OneLine(ui.WithNames(c.Reason, group)))
 		}
 		PropertiesText(b, c.Delta, "    ")
 		effects.Write(b, c.Effects)
@@ -77,13 +77,13 @@ func planText(p arm.Plan) string {
 		b.WriteString("\nKnown only during the run, and not bound by the plan:\n")
 	}
 	for _, text := range p.Unknown {
-		fmt.Fprintf(&b, "  %s\n", ui.OneLine(text))
+		ui.Layoutf(&b, "  %s\n", ui.OneLine(text))
 	}
 	switch {
 	case p.State == arm.PlanWaiting:
-		fmt.Fprintf(&b, "\nNothing was changed. A second person approves it with: radial plan approve %s", p.Name)
+		ui.Layoutf(&b, "\nNothing was changed. A second person approves it with: radial plan approve %s", p.Name)
 	case (p.State == arm.PlanReady || p.State == arm.PlanApproved) && p.Owner == nil && p.Kind != arm.PlanOfRefresh:
-		fmt.Fprintf(&b, "\nNothing was changed. Its author applies it with: radial plan apply %s", p.Name)
+		ui.Layoutf(&b, "\nNothing was changed. Its author applies it with: radial plan apply %s", p.Name)
 	}
 	return b.String()
 }

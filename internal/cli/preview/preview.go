@@ -69,14 +69,14 @@ func PropertiesText(b *strings.Builder, changes []arm.PropertyChange, indent str
 	for _, p := range changes {
 		switch {
 		case p.Kind == "Create":
-			fmt.Fprintf(b, "%s+ %s: %s\n", indent, p.Path, Compact(p.After))
+			ui.Layoutf(b, "%s+ %s: %s\n", indent, p.Path, Compact(p.After))
 		case p.Kind == "Delete":
-			fmt.Fprintf(b, "%s- %s: %s\n", indent, p.Path, Compact(p.Before))
+			ui.Layoutf(b, "%s- %s: %s\n", indent, p.Path, Compact(p.Before))
 		case p.Kind == "Array", len(p.Children) > 0:
-			fmt.Fprintf(b, "%s~ %s:\n", indent, p.Path)
+			ui.Layoutf(b, "%s~ %s:\n", indent, p.Path)
 			PropertiesText(b, p.Children, indent+"  ")
 		default:
-			fmt.Fprintf(b, "%s~ %s: %s -> %s\n", indent, p.Path, Compact(p.Before), Compact(p.After))
+			ui.Layoutf(b, "%s~ %s: %s -> %s\n", indent, p.Path, Compact(p.Before), Compact(p.After))
 		}
 	}
 }

@@ -67,14 +67,14 @@ func (l *Layout) Visible(row []string) []string { return row[:min(len(row), len(
 func (l *Layout) Format(rows [][]string) string {
 	for _, row := range rows {
 		for i, cell := range l.Visible(row) {
-			l.widths[i] = max(l.widths[i], utf8.RuneCountInString(Printable(cell)))
+			l.widths[i] = max(l.widths[i], utf8.RuneCountInString(Field(cell)))
 		}
 	}
 	var b strings.Builder
 	for _, row := range rows {
 		var line strings.Builder
 		for i, cell := range l.Visible(row) {
-			cell = Printable(cell)
+			cell = Field(cell)
 			padding := strings.Repeat(" ", l.widths[i]-utf8.RuneCountInString(cell)+2)
 			if l.colored && IsStateLabel(l.Columns[i]) {
 				cell = paintState(cell)

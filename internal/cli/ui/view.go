@@ -50,7 +50,7 @@ func (term *Terminal) Show(v View) error {
 	return err
 }
 
-// Render formats a view. JSON and YAML escape control characters themselves, and the other formats use [Printable].
+// Render formats a view. Every format is [Printable]; in JSON and YAML, the escapes stand for the exact text.
 func (term *Terminal) Render(v View) (string, error) {
 	var b strings.Builder
 	switch term.Output {
@@ -59,7 +59,7 @@ func (term *Terminal) Render(v View) (string, error) {
 		return b.String(), err
 	case "yaml":
 		text, err := document.MarshalYAML(v.Data)
-		return string(text), err
+		return Printable(string(text)), err
 	case "jsonpath":
 		text, err := evalJSONPath(term.Template, v.Data)
 		return Printable(text), err
@@ -68,7 +68,7 @@ func (term *Terminal) Render(v View) (string, error) {
 			v.Names = NamesOf(v.Data)
 		}
 		for _, name := range v.Names {
-			b.WriteString(strings.ReplaceAll(Printable(name), "\n", `\u000a`) + "\n")
+			b.WriteString(Field(name) + "\n")
 		}
 		return b.String(), nil
 	}
@@ -91,10 +91,15 @@ func (term *Terminal) ShowJSON(data any) error { return writeJSON(term.Out, data
 
 // writeJSON writes indented JSON without escaping HTML characters.
 func writeJSON(w io.Writer, data any) error {
-	e := json.NewEncoder(w)
+	var b strings.Builder
+	e := json.NewEncoder(&b)
 	e.SetEscapeHTML(false)
 	e.SetIndent("", "  ")
-	return e.Encode(data)
+	if err := e.Encode(data); err != nil {
+		return err
+	}
+	_, err := io.WriteString(w, Printable(b.String())) // The characters that are left are in strings, and JSON has the same escapes.
+	return err
 }
 
 // ShowResult prints a formatted message, or data if the output format is made from data.
@@ -108,6 +113,7 @@ func (term *Terminal) ShowNamed(name string, data any, format string, args ...an
 }
 
 // Fields turns alternating names and values into aligned "name: value" lines. Empty values are left out.
+// Further lines of a value are indented as its first, so that none looks like a field.
 func Fields(pairs ...string) string {
 	width := 0
 	for p := range slices.Chunk(pairs, 2) {
@@ -118,7 +124,8 @@ func Fields(pairs ...string) string {
 	var b strings.Builder
 	for p := range slices.Chunk(pairs, 2) {
 		if p[1] != "" {
-			fmt.Fprintf(&b, "%s:%s  %s\n", p[0], strings.Repeat(" ", width-len(p[0])), p[1])
+			fmt.Fprintf(&b, "%s:%s  %s\n", Field(p[0]), strings.Repeat(" ", width-len(p[0])),
+				strings.ReplaceAll(p[1], "\n", "\n"+strings.Repeat(" ", width+len(":  "))))
 		}
 	}
 	return b.String()

@@ -28,8 +28,10 @@ func MarshalYAML(v any) ([]byte, error) {
 }
 
 // needsQuotes matches strings that the encoder would not protect: the booleans,
-// merge key and base 60 numbers of YAML 1.1, and white space that a block loses.
-var needsQuotes = lazyregexp.New(`^(?i:y|n|yes|no|on|off|<<|=|[-+]?[0-9_]+(:[0-9]+)+(\.[0-9_]*)?)$|^\s|[\x{85}\x{2028}\x{2029}]`)
+// merge key and base 60 numbers of YAML 1.1, white space that a block loses,
+// and the characters that reorder text, which only double quotes let a caller escape.
+var needsQuotes = lazyregexp.New(`^(?i:y|n|yes|no|on|off|<<|=|[-+]?[0-9_]+(:[0-9]+)+(\.[0-9_]*)?)$|^\s|` +
+	`[\x{85}\x{2028}-\x{202e}\x{2066}-\x{2069}]`)
 
 func toNode(v any) *yaml.Node {
 	n := &yaml.Node{Kind: yaml.ScalarNode}

@@ -3,7 +3,6 @@ package env
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -199,7 +198,7 @@ func sameValue(a, b any) bool { return preview.JSONText(a) == preview.JSONText(b
 func (c comparison) text() string {
 	var b strings.Builder
 	for _, s := range []side{c.A, c.B} {
-		fmt.Fprintf(&b, "%s: namespace %s in cluster %s, default group %s\n",
+		ui.Layoutf(&b, "%s: namespace %s in cluster %s, default group %s\n",
 			s.Name, cmp.Or(s.Namespace, "(none)"), s.Cluster, cmp.Or(s.DefaultGroup, "(none)"))
 	}
 	width := max(len(c.A.Name), len(c.B.Name))
@@ -208,7 +207,7 @@ func (c comparison) text() string {
 		if v != nil {
 			text = preview.ValueText(v)
 		}
-		fmt.Fprintf(&b, "  %-*s  %s\n", width+1, name+":", text)
+		ui.Layoutf(&b, "  %-*s  %s\n", width+1, name+":", text)
 	}
 	for _, d := range c.Differences {
 		b.WriteString("\n" + d.Setting + "\n")
@@ -217,7 +216,7 @@ func (c comparison) text() string {
 	}
 	b.WriteString("\n")
 	for _, name := range c.NotCompared {
-		fmt.Fprintf(&b, "Not compared, because it is sealed: %s\n", name)
+		ui.Layoutf(&b, "Not compared, because it is sealed: %s\n", name)
 	}
 	if len(c.Differences) == 0 {
 		return b.String() + "No differences."

@@ -210,7 +210,7 @@ func showLogs(ctx context.Context, cp *cmdutil.ControlPlane, op arm.Operation, f
 func logText(messages []arm.OperationMessage) string {
 	var b strings.Builder
 	for _, m := range messages {
-		fmt.Fprintf(&b, "%s  %s\n", m.Time.Local().Format(time.TimeOnly), ui.WithoutExtensionIDs(m.Text))
+		ui.Layoutf(&b, "%s  %s\n", m.Time.Local().Format(time.TimeOnly), ui.OneLine(ui.WithoutExtensionIDs(m.Text)))
 	}
 	return b.String()
 }

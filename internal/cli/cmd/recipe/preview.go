@@ -314,22 +314,22 @@ func (f changePreview) String() string {
 	if strings.EqualFold(f.recipe.in.ParsedID.Type(), resolve.PackType) {
 		where = "every environment with the recipe pack"
 	}
-	fmt.Fprintf(&b, "Recipe %q for %s in %s %q\n\n", f.recipe.Name, f.recipe.ResourceType, where, f.recipe.in.Name)
+	ui.Layoutf(&b, "Recipe %q for %s in %s %q\n\n", f.recipe.Name, f.recipe.ResourceType, where, f.recipe.in.Name)
 	if len(f.resources) == 0 {
 		return b.String() + "No resource uses this recipe, so the template was not checked."
 	}
 	for _, r := range f.resources {
-		fmt.Fprintf(&b, "%s: %s\n", groupAndName(r.ID), effectText(r))
+		ui.Layoutf(&b, "%s: %s\n", groupAndName(r.ID), effectText(r))
 		if r.Reason != "" {
-			fmt.Fprintf(&b, "  %s\n", ui.OneLine(r.Reason))
+			ui.Layoutf(&b, "  %s\n", ui.OneLine(r.Reason))
 		}
 		for _, o := range r.Objects {
 			if o.Action != arm.EffectNone {
-				fmt.Fprintf(&b, "  %s\n", preview.ObjectText(o))
+				ui.Layoutf(&b, "  %s\n", preview.ObjectText(o))
 			}
 		}
 		if len(r.Outputs) > 0 {
-			fmt.Fprintf(&b, "  outputs change: %s\n", strings.Join(r.Outputs, ", "))
+			ui.Layoutf(&b, "  outputs change: %s\n", strings.Join(r.Outputs, ", "))
 		}
 		new(preview.Effects).Write(&b, r.Dependents)
 	}

@@ -31,22 +31,22 @@ func appliedText(w arm.Stack) string {
 	p, group := w.Properties, ui.GroupFromID(w.ID)
 	sum := func(what string, list []arm.StackResource) {
 		for _, r := range list {
-			fmt.Fprintf(&b, "%s %s%s\n", what, ui.Describe(r.ID, group), scopeSuffix(r, group))
+			ui.Layoutf(&b, "%s %s%s\n", what, ui.Describe(r.ID, group), scopeSuffix(r, group))
 			if r.Note != "" {
-				fmt.Fprintf(&b, "    %s\n", ui.WithNames(r.Note, group))
+				ui.Layoutf(&b, "    %s\n", ui.OneLine(ui.WithNames(r.Note, group)))
 			}
 			if r.Unverified {
 				b.WriteString("    matched by name only: its identity could not be verified\n")
 			}
 			if r.Error != nil {
-				fmt.Fprintf(&b, "    %s\n", ui.WithNames(r.Error.Message, group))
+				ui.Layoutf(&b, "    %s\n", ui.OneLine(ui.WithNames(r.Error.Message, group)))
 			}
 		}
 	}
 	sum("- deleted ", p.Deleted)
 	sum("> detached", p.Detached)
 	sum("! failed  ", p.Failed)
-	fmt.Fprintf(&b, "Stack %s %s: %s managed, %d deleted, %d detached, %d failed.", w.Name, statePhrase(p.ProvisioningState),
+	ui.Layoutf(&b, "Stack %s %s: %s managed, %d deleted, %d detached, %d failed.", w.Name, statePhrase(p.ProvisioningState),
 		ui.Pluralize(len(p.Resources), "resource"), len(p.Deleted), len(p.Detached), len(p.Failed))
 	for _, name := range slices.Sorted(maps.Keys(p.Outputs)) {
 		o := p.Outputs[name]
@@ -54,7 +54,7 @@ func appliedText(w arm.Stack) string {
 		if o.Value != nil || o.IsNull {
 			value = preview.Compact(o.Value)
 		}
-		fmt.Fprintf(&b, "\n%s = %s", name, value)
+		fmt.Fprintf(&b, "\n%s = %s", ui.Field(name), value)
 	}
 	return b.String()
 }
@@ -122,10 +122,10 @@ func deletionSummary(w arm.Stack, action stack.Action) string {
 			b.WriteString("To be deleted:\n")
 		}
 		if i == limit {
-			fmt.Fprintf(&b, "  and %d more (radial stack show %s)\n", len(list)-limit, w.Name)
+			ui.Layoutf(&b, "  and %d more (radial stack show %s)\n", len(list)-limit, w.Name)
 			break
 		}
-		fmt.Fprintf(&b, "  %s%s\n", ui.Describe(r.ID, group), scopeSuffix(r, group))
+		ui.Layoutf(&b, "  %s%s\n", ui.Describe(r.ID, group), scopeSuffix(r, group))
 	}
 	// After an unfinished update, the record may be incomplete.
 	if state := stack.State(w.Properties.ProvisioningState); state != stack.StateSucceeded && state != stack.StateFailed {
@@ -159,16 +159,16 @@ func stackChangesText(changes []arm.StackChange, group string) string {
 			kind = "unknown"
 		}
 		counts[kind]++
-		fmt.Fprintf(&b, "%s %s  %s%s\n", cmp.Or(stackSigns[kind], "?"), kind, preview.Name(c.ID, group, c.Type, c.ResourceDiff),
+		ui.Layoutf(&b, "%s %s  %s%s\n", cmp.Or(stackSigns[kind], "?"), kind, preview.Name(c.ID, group, c.Type, c.ResourceDiff),
 			scopeSuffix(c.StackResource, group))
 		if c.ChangeType == stack.ChangeNone && c.Management != "" {
-			fmt.Fprintf(&b, "    ~ it becomes %s\n", c.Management)
+			ui.Layoutf(&b, "    ~ it becomes %s\n", c.Management)
 		}
 		if c.ChangeType == stack.ChangeNone && c.Deny != "" {
-			fmt.Fprintf(&b, "    ~ its deny status becomes %s\n", c.Deny)
+			ui.Layoutf(&b, "    ~ its deny status becomes %s\n", c.Deny)
 		}
 		if c.Reason != "" {
-			fmt.Fprintf(&b, "    %s\n", ui.WithNames(c.Reason, group))
+			ui.Layoutf(&b, "    %s\n", ui.OneLine(ui.WithNames(c.Reason, group)))
 		}
 		preview.PropertiesText(&b, c.Delta, "    ")
 		effects.Write(&b, c.Effects)
