@@ -1,4 +1,4 @@
-# Organizations, projects and services for installations that host services; see docs/guides/services.md.
+# Organizations, projects and services for installations that host services; see docs/services/run-a-service.md.
 # An organization is scoped to the plane. A project and its services are in resource group ankka-<project>.
 namespace: Radial.Services
 types:
