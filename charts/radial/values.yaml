@@ -37,7 +37,7 @@ holding:
   # and Ignore lets it start without its variables (docs/concepts/holding.md).
   failurePolicy: Fail
 
-# Let the server read the logs of pods in this cluster, for the dashboard (docs/operate/access.md). radial logs does not need it.
+# Let the server read the logs of pods in this cluster, for the dashboard (docs/reference/roles.md). radial logs does not need it.
 podLogs:
   enabled: true
 
@@ -64,7 +64,7 @@ server:
     # the server's own CA for a generated certificate, and the system roots otherwise.
     caConfigMap: ""
   # Serve the API through the Kubernetes aggregation layer, for clients that need it. While an aggregated API is
-  # unavailable, no namespace can be deleted (docs/operate/access.md).
+  # unavailable, no namespace can be deleted (docs/reference/authentication.md).
   aggregation:
     enabled: false
   resources:
@@ -83,7 +83,7 @@ server:
   # OIDC issuers whose tokens the server accepts, in the format of --oidc-file (docs/operate/access.md).
   oidcIssuers: []
   # Private destinations that users' recipes, kubeconfigs, linked templates and Bicep modules may refer to, such as an
-  # in-cluster registry: HOST[:PORT], *.DOMAIN, IP[:PORT] or CIDR (docs/operate/access.md).
+  # in-cluster registry: HOST[:PORT], *.DOMAIN, IP[:PORT] or CIDR (docs/operate/private-addresses.md).
   allowPrivateAddresses: []
   # Access to clusters in Azure. scopes lists the Azure IDs under which clusters may be used; an empty list disables the
   # feature. workloadIdentity labels the pods for the Azure Workload Identity webhook. Set the identity in
