@@ -189,7 +189,7 @@ store:
 
 # The key that encrypts the keysets used to seal secrets. If it is lost, no stored secret can be recovered.
 keys:
-  # Secret with the key. Generate the key with `radial server key new` and back it up. If empty, the server generates a
+  # Secret with the key. Generate the key with `radial keyset new-key` and back it up. If empty, the server generates a
   # key on the database's volume, which is allowed only with SQLite.
   existingSecret: ""
   key: key
