@@ -84,7 +84,8 @@ func (f *Factory) Connect() (*ControlPlane, error) {
 		return nil, exit.Usagef("%q is not the URL of a control plane, such as http://127.0.0.1:8080 (--server, RADIAL_SERVER)", url)
 	}
 	api := client.New(url, client.Options{Transport: transport, UserAgent: "radial-cli/" + core.Version, AwaitApproval: f.awaitApproval})
-	f.Connection = &ControlPlane{API: api, Term: f.Term, Names: resolve.New(api, f.Getenv)}
+	notify := func(message string) { f.Term.PrintLine(ui.Printable(message)) }
+	f.Connection = &ControlPlane{API: api, Term: f.Term, Names: resolve.New(api, f.Getenv, notify)}
 	return f.Connection, nil
 }
 

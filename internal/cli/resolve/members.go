@@ -14,7 +14,11 @@ import (
 )
 
 // Filter tells namesakes apart. Environment and Application are names or ids, and an empty field allows all.
-type Filter struct{ Group, Environment, Application string }
+type Filter struct {
+	Group, Environment, Application string
+	// ReadOnly means that the command changes nothing, so that a name may be found outside the current environment.
+	ReadOnly bool
+}
 
 // ApplicationName returns NAME if an argument has the form app/NAME.
 func ApplicationName(arg string) (name string, ok bool) {
@@ -42,7 +46,8 @@ func (res *Resolver) FindApplication(ctx context.Context, f Filter, name string)
 	if f.Group != AnyGroup {
 		list += " -g " + f.Group
 	}
-	return res.pickIn(ctx, all, Filter{Environment: f.Environment}, Application.Noun, name, list)
+	f.Application = ""
+	return res.pickIn(ctx, all, f, Application.Noun, name, list)
 }
 
 // FindOfType returns the id of a resource. It may not exist, if the filter has nothing but a group.
@@ -51,7 +56,7 @@ func (res *Resolver) FindOfType(ctx context.Context, f Filter, resourceType, nam
 	if err != nil {
 		return core.ID{}, err
 	}
-	if f.Group != AnyGroup && f == (Filter{Group: f.Group}) {
+	if f.Group != AnyGroup && f.Environment == "" && f.Application == "" {
 		return core.GroupID(f.Group).Resource(t.Name, name), nil
 	}
 	all, err := res.candidates(ctx, f.Group, name, t)
@@ -82,7 +87,7 @@ func (res *Resolver) FindMember(ctx context.Context, f Filter, name string) (Res
 }
 
 func (res *Resolver) get(ctx context.Context, text string) (arm.Resource, error) {
-	id, t, err := res.Target(ctx, AnyGroup, []string{text})
+	id, t, err := res.Target(ctx, Filter{}, []string{text})
 	if err != nil {
 		return arm.Resource{}, err
 	}
@@ -104,8 +109,8 @@ func refersTo(id, nameOrID string) bool {
 
 // pickIn is like [Resolver.pick] for the resources that pass a filter. Its errors say where the namesakes are.
 func (res *Resolver) pickIn(ctx context.Context, all []arm.Resource, f Filter, noun, name, listCommand string) (Resource, error) {
-	var found []arm.Resource
-	var chosen, others []string
+	var found []placed
+	var others []string
 	for _, r := range all {
 		if !hasNameOrID(r, name) {
 			continue
@@ -115,17 +120,23 @@ func (res *Resolver) pickIn(ctx context.Context, all []arm.Resource, f Filter, n
 			parent, _ := res.get(ctx, application) // The environment stays unknown to a user who may not read the application.
 			environment = core.StringAt(parent.Properties, "environment")
 		}
-		line := "\n  " + r.ID + " (environment " + cmp.Or(ui.NameFromID(environment), "unknown") + ")"
 		if refersTo(environment, f.Environment) && refersTo(application, f.Application) {
-			found, chosen = append(found, r), append(chosen, line)
+			found = append(found, placed{r, environment})
 		} else {
 			others = append(others, f.placeOf(environment, application))
 		}
 	}
+	found, err := res.narrow(f, found, noun, name)
 	switch {
+	case err != nil:
+		return Resource{}, err
 	case len(found) == 1:
-		return res.pick(ctx, found, noun, name, listCommand, hasNameOrID)
+		return res.pick(ctx, []arm.Resource{found[0].Resource}, noun, name, listCommand, hasNameOrID)
 	case len(found) > 1:
+		var chosen []string
+		for _, r := range found {
+			chosen = append(chosen, "\n  "+r.ID+" (environment "+cmp.Or(ui.NameFromID(r.environment), "unknown")+")")
+		}
 		return Resource{}, exit.Usagef("more than one %s is named %q: specify --environment or --group, or use one of these ids:%s",
 			noun, name, strings.Join(chosen, ""))
 	case len(others) > 0:

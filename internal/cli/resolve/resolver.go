@@ -24,12 +24,15 @@ import (
 type Resolver struct {
 	API    *client.Client
 	getenv func(string) string
+	notify func(message string)
 	known  []Type // cached by types
+	// announced is the environment of the last call of Announce.
+	announced string
 }
 
-// New returns a resolver that finds the current environment through getenv.
-func New(api *client.Client, getenv func(string) string) *Resolver {
-	return &Resolver{API: api, getenv: getenv}
+// New returns a resolver that finds the current environment through getenv, and says through notify when that has decided.
+func New(api *client.Client, getenv func(string) string, notify func(message string)) *Resolver {
+	return &Resolver{API: api, getenv: getenv, notify: notify}
 }
 
 // Kind is a kind of resource that has a type in both Applications.Core and Radius.Core.
@@ -201,8 +204,11 @@ func (res *Resolver) FindKind(ctx context.Context, kind Kind, group, name string
 }
 
 // Target resolves the arguments TYPE NAME, or a single id, to a resource id and its type.
-func (res *Resolver) Target(ctx context.Context, group string, args []string) (core.ID, Type, error) {
+func (res *Resolver) Target(ctx context.Context, f Filter, args []string) (core.ID, Type, error) {
 	if len(args) == 1 {
+		if f.Environment != "" {
+			return core.ID{}, Type{}, exit.Usagef("--environment cannot be used with an id")
+		}
 		id, err := ParseResourceID(args[0])
 		if err != nil {
 			return id, Type{}, err
@@ -214,16 +220,8 @@ func (res *Resolver) Target(ctx context.Context, group string, args []string) (c
 	if err != nil {
 		return core.ID{}, Type{}, err
 	}
-	if group != "" {
-		return core.GroupID(group).Resource(t.Name, args[1]), t, nil
-	}
-	// Without a group, the name must be unique across all groups.
-	all, err := res.candidates(ctx, AnyGroup, args[1], t)
-	if err != nil {
-		return core.ID{}, t, err
-	}
-	r, err := res.pick(ctx, all, t.Name, args[1], "radial resource list "+t.Name, hasName)
-	return r.ParsedID, t, err
+	id, err := res.FindOfType(ctx, f, t.Name, args[1])
+	return id, t, err
 }
 
 // ParseResourceID parses an argument that must be the id of a resource.

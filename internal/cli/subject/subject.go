@@ -30,7 +30,7 @@ const Help = `  app/NAME         an application; --environment selects among tho
                    an object in the cluster of --kubeconfig and --kube-context
   service/NAME     a service of the project in --project
   TYPE/NAME, ID    a resource
-  NAME             the only application or resource with that name`
+  NAME             the application or resource with that name, in the current environment if that has one`
 
 // Selector holds the flags that select a subject.
 type Selector struct {
@@ -44,12 +44,12 @@ type Selector struct {
 
 // AddFlags adds the flags and completes the first argument. projectShorthand is the letter of --project, if it has one.
 func (o *Selector) AddFlags(f *cmdutil.Factory, c *cobra.Command, projectShorthand string) {
-	o.Cluster.Development = true
+	o.Cluster.Development, o.ReadOnly = true, true
 	c.ValidArgsFunction = f.CompleteArgs(wait.CompleteTargets(&o.Cluster, "pod", "service"))
 	o.Cluster.Add(f, c)
 	o.Cluster.AddNamespace(f, c, "namespace of a workload or Recipe (default: the kubeconfig context's namespace)")
 	f.GroupFlag(c, &o.Group, "resource group of an application or a resource (default: search all groups)")
-	f.EnvironmentFlag(c, &o.Environment, "environment of an application or a resource (default: search all environments)")
+	f.EnvironmentFlag(c, &o.Environment, "environment of an application or a resource (default: the current one, or else all)")
 	f.ApplicationFlag(c, &o.Application, "application of a resource (default: search all applications)")
 	c.Flags().StringVarP(&o.project, "project", projectShorthand, "", "`project` of a service (default: $RADIAL_PROJECT)")
 	f.CompleteFlag(c, "project", projects.Complete)

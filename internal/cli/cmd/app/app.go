@@ -30,7 +30,7 @@ func NewCommand(f *cmdutil.Factory) *cobra.Command {
 	return c
 }
 
-const environmentUsage = "environment of the application (default: search all environments)"
+const environmentUsage = "environment of the application (default: the current one, or else all)"
 
 func applicationList(f *cmdutil.Factory, group *string) *cobra.Command {
 	var environment string
@@ -90,7 +90,7 @@ func applicationShow(f *cmdutil.Factory, group *string) *cobra.Command {
 		Use: "show NAME", Short: "Show the properties of an application; radial show has its health", Args: cobra.ExactArgs(1),
 		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteKindInGroup(resolve.Application)),
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
-			r, err := cp.Names.FindApplication(ctx, resolve.Filter{Group: *group, Environment: environment}, args[0])
+			r, err := cp.Names.FindApplication(ctx, resolve.Filter{Group: *group, Environment: environment, ReadOnly: true}, args[0])
 			if err != nil {
 				return err
 			}

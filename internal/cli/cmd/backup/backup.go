@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/radial-project/radial/internal/cli/cmdutil"
+	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/ui"
 )
 
@@ -52,11 +53,12 @@ backupKeep. With --bucket or --claim it goes to another place, from which nothin
 		}),
 	}
 	o.addFlags(c)
+	o.addEnvironmentFlag(c)
 	return c
 }
 
 func backupList(f *cmdutil.Factory) *cobra.Command {
-	o := &options{factory: f}
+	o := &options{factory: f, filter: resolve.Filter{ReadOnly: true}}
 	c := &cobra.Command{
 		Use: "list [TYPE NAME | ID]", Aliases: []string{"ls"}, Short: "List complete backups", Args: cobra.MaximumNArgs(2),
 		Annotations:       cmdutil.Formats("wide", "name"),
@@ -88,6 +90,7 @@ command lists all backups there and needs no control plane.`,
 		},
 	}
 	o.addFlags(c)
+	o.addEnvironmentFlag(c)
 	o.addNamespaceFlag(c)
 	return c
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/input"
+	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/core"
 )
@@ -62,7 +63,7 @@ For a resource that was deleted, name the place of its backups with --bucket or 
 	flags.StringVar(&o.newName, "new", "", "name of the new resource (default: NAME-restored, or NAME if that was deleted)")
 	flags.StringArrayVar(&o.set, "set", nil, "property of the new resource as path=value; the value may be JSON (may be repeated)")
 	flags.StringArrayVarP(&o.parameters, "parameter", "p", nil, "recipe parameter of the new resource as name=value (may be repeated)")
-	f.EnvironmentFlag(c, &o.environment, "environment of the new resource (default: that of the old one, or the current one)")
+	f.EnvironmentFlag(c, &o.environment, "environment of the new resource, and of the old one if it has it (default: that of the old one, or the current one)")
 	cmdutil.ConfirmFlag(c, &o.yes)
 	return c
 }
@@ -93,7 +94,7 @@ func (o *restoreOptions) run(ctx context.Context, cp *cmdutil.ControlPlane, args
 	if err := o.connect(); err != nil {
 		return err
 	}
-	from, err := o.findSource(ctx, args)
+	from, err := o.findOrigin(ctx, cp, args)
 	if err != nil {
 		return err
 	}
@@ -106,7 +107,9 @@ func (o *restoreOptions) run(ctx context.Context, cp *cmdutil.ControlPlane, args
 		return err
 	}
 	b, err := backups.Select(all, o.backup)
-	if err != nil {
+	if len(all) == 0 && len(from.namesakes) > 0 {
+		return fmt.Errorf("%w; to copy the data of another environment, name its resource by id: %s", err, from.namesakes[0].ID)
+	} else if err != nil {
 		return err
 	}
 	created := target == nil
@@ -128,6 +131,19 @@ func (o *restoreOptions) run(ctx context.Context, cp *cmdutil.ControlPlane, args
 	return cp.Term.ShowResult(restoreResult{Resource: target.ID, Created: created, Backup: b}, "Backup %s restored into %s.", b.Name, what)
 }
 
+// findOrigin is like findSource, but --environment also selects the source. Only if that environment has none, and no flag names
+// the place of a deleted one's backups, does the command copy the resource of another environment.
+func (o *restoreOptions) findOrigin(ctx context.Context, cp *cmdutil.ControlPlane, args []string) (source, error) {
+	if o.environment == "" || o.filter.Group != "" || len(args) == 1 {
+		return o.findSource(ctx, args)
+	}
+	o.filter.Environment = o.environment
+	if _, _, err := getResource(ctx, cp, o.filter, args); core.IsCode(err, core.CodeNotFound) && !o.location.IsSet() {
+		o.filter = resolve.Filter{ReadOnly: true}
+	}
+	return o.findSource(ctx, args)
+}
+
 // existingTarget returns the resource of --in-place or --into, or nil without these flags.
 func (o *restoreOptions) existingTarget(ctx context.Context, cp *cmdutil.ControlPlane, from source) (*arm.Resource, error) {
 	switch {
@@ -142,7 +158,7 @@ func (o *restoreOptions) existingTarget(ctx context.Context, cp *cmdutil.Control
 	if strings.HasPrefix(o.into, "/") {
 		args = args[1:]
 	}
-	r, _, err := getResource(ctx, cp, o.group, args)
+	r, _, err := getResource(ctx, cp, o.filter, args)
 	return r, err
 }
 
@@ -155,9 +171,14 @@ func (o *restoreOptions) restore(ctx context.Context, from source, b backups.Bac
 		return core.Errorf(core.CodeConflict, "%s is in namespace %s and cannot mount the %s of namespace %s: back up to a bucket instead",
 			target.Name, server.Namespace(), from.location, from.namespace)
 	}
+	location := from.location
 	question := fmt.Sprintf("Overwrite the data of %s in group %s with backup %s?", target.Name, ui.GroupFromID(target.ID), b.Name)
+	if server.Namespace() != from.namespace {
+		location.Image = o.location.Image // The source's tenant must not choose what runs with the target's Secret.
+		question = fmt.Sprintf("Read the %s with the Secret %s of namespace %s. %s", location, location.Secret, server.Namespace(), question)
+	}
 	if err := o.factory.Term.Confirm(o.yes || created, question); err != nil {
 		return err
 	}
-	return o.cluster.Restore(ctx, server, server.Location(from.location), b)
+	return o.cluster.Restore(ctx, server, server.Location(location), b)
 }

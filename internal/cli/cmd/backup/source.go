@@ -22,7 +22,7 @@ import (
 type options struct {
 	factory    *cmdutil.Factory
 	kubernetes cmdutil.KubernetesFlags
-	group      string
+	filter     resolve.Filter
 	location   backups.Location
 	cluster    *backups.Cluster // set by connect
 }
@@ -30,12 +30,16 @@ type options struct {
 func (o *options) addFlags(c *cobra.Command) {
 	o.kubernetes.Development = true
 	o.kubernetes.Add(o.factory, c)
-	o.factory.GroupFlag(c, &o.group, "resource group (default: search all groups)")
+	o.factory.GroupFlag(c, &o.filter.Group, "resource group (default: search all groups)")
 	flags := c.Flags()
 	flags.StringVar(&o.location.Bucket, "bucket", "", "URL of an S3 bucket with the backups, as https://HOST/BUCKET[/PREFIX]")
 	flags.StringVar(&o.location.Secret, "bucket-secret", "", "Secret with the keys accountName, accountKey and region of the bucket")
 	flags.StringVar(&o.location.Image, "backup-image", "", "container image with rclone (default: the recipe's, or "+backups.DefaultImage+")")
 	flags.StringVar(&o.location.Claim, "claim", "", "PersistentVolumeClaim with the backups")
+}
+
+func (o *options) addEnvironmentFlag(c *cobra.Command) {
+	o.factory.EnvironmentFlag(c, &o.filter.Environment, "environment of the resource (default: the current one, or else all)")
 }
 
 func (o *options) addNamespaceFlag(c *cobra.Command) {
@@ -58,6 +62,8 @@ func (o *options) check(c *cobra.Command, args []string) error {
 		return exit.Usagef("--bucket and --bucket-secret must be used together")
 	case l.Bucket != "" && l.Claim != "":
 		return exit.Usagef("--bucket and --claim cannot be used together")
+	case len(args) == 0 && o.filter.Environment != "":
+		return exit.Usagef("--environment selects a resource: name one as TYPE NAME")
 	case len(args) == 0 && !l.IsSet():
 		return exit.Usagef("name a resource as TYPE NAME, or the place of the backups with --bucket or --claim")
 	}
@@ -84,11 +90,13 @@ type source struct {
 
 	namespace string
 	location  backups.Location
+	// namesakes are the resources that have the name of the deleted one in other environments. Their backups are not its own.
+	namesakes []arm.Resource
 }
 
 // getResource returns the resource that the arguments name. The type is set even if the resource does not exist.
-func getResource(ctx context.Context, cp *cmdutil.ControlPlane, group string, args []string) (*arm.Resource, resolve.Type, error) {
-	id, t, err := cp.Names.Target(ctx, group, args)
+func getResource(ctx context.Context, cp *cmdutil.ControlPlane, f resolve.Filter, args []string) (*arm.Resource, resolve.Type, error) {
+	id, t, err := cp.Names.Target(ctx, f, args)
 	if err != nil {
 		return nil, t, err
 	}
@@ -98,7 +106,7 @@ func getResource(ctx context.Context, cp *cmdutil.ControlPlane, group string, ar
 
 // existingSource returns the resource that the arguments name, which must exist.
 func (o *options) existingSource(ctx context.Context, cp *cmdutil.ControlPlane, args []string) (source, error) {
-	r, t, err := getResource(ctx, cp, o.group, args)
+	r, t, err := getResource(ctx, cp, o.filter, args)
 	if err != nil {
 		return source{}, err
 	}
@@ -125,7 +133,7 @@ func (o *options) findSource(ctx context.Context, args []string) (s source, err 
 		if err != nil {
 			return s, err
 		}
-		r, t, err := getResource(ctx, cp, o.group, args)
+		r, t, err := getResource(ctx, cp, o.filter, args)
 		switch {
 		case err == nil:
 			return o.sourceOf(ctx, r, t)
@@ -135,8 +143,13 @@ func (o *options) findSource(ctx context.Context, args []string) (s source, err 
 			return s, fmt.Errorf("%w; if it was deleted, name the place of its backups with --bucket or --claim", err)
 		}
 		s.name, s.resourceType = args[len(args)-1], t
+		if o.filter.Environment != "" {
+			if s.namesakes, err = cp.API.Named(ctx, resolve.Plane.Resource(t.Name, "").String(), t.Version(), s.name); err != nil {
+				return s, err
+			}
+		}
 	}
-	s.group, s.location = o.group, o.location
+	s.group, s.location = o.filter.Group, o.location
 	if len(args) == 1 {
 		s.name, s.group = ui.NameFromID(args[0]), ui.GroupFromID(args[0])
 	}
@@ -155,7 +168,8 @@ func (o *options) list(ctx context.Context, s source, server string) ([]backups.
 	}
 	return slices.DeleteFunc(all, func(b backups.Backup) bool {
 		id, _ := core.ParseID(b.Resource) // A backup without a manifest matches no name.
-		return s.group != "" && !strings.EqualFold(id.Group(), s.group) ||
+		ofNamesake := slices.ContainsFunc(s.namesakes, func(r arm.Resource) bool { return strings.EqualFold(r.ID, b.Resource) })
+		return ofNamesake || s.group != "" && !strings.EqualFold(id.Group(), s.group) ||
 			s.name != "" && (!strings.EqualFold(id.Name(), s.name) || !strings.EqualFold(id.Type(), s.resourceType.Name))
 	}), err
 }

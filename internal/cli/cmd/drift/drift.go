@@ -30,8 +30,8 @@ type options struct {
 
 func (o *options) addFlags(f *cmdutil.Factory, c *cobra.Command) {
 	c.Annotations, c.ValidArgsFunction = cmdutil.Formats("name"), f.CompleteArgs(completeNames)
-	f.GroupFlag(c, &o.Group, "resource group (default: all groups; for a stack, \"default\")")
-	f.EnvironmentFlag(c, &o.Environment, "environment (default: all environments)")
+	f.GroupFlag(c, &o.Group, "resource group (default: all groups)")
+	f.EnvironmentFlag(c, &o.Environment, "environment (default: for a name the current one, and otherwise all)")
 	f.ApplicationFlag(c, &o.Application, "application (default: all applications)")
 }
 
@@ -49,7 +49,7 @@ func completeNames(ctx context.Context, r cmdutil.CompletionRequest) ([]string, 
 
 // NewCommand returns radial drift.
 func NewCommand(f *cmdutil.Factory) *cobra.Command {
-	var o options
+	o := options{Filter: resolve.Filter{ReadOnly: true}}
 	c := &cobra.Command{
 		Use: "drift [" + subjectUsage + "]", Args: cobra.MaximumNArgs(1),
 		Short: "Show the objects that were changed or deleted behind Radial's back",
@@ -175,7 +175,7 @@ func (o *options) scope(ctx context.Context, cp *cmdutil.ControlPlane, args []st
 	case len(args) > 0:
 		return o.find(ctx, cp, args[0])
 	case o.Application != "":
-		found, err = cp.FindApplication(ctx, o.Application, o.Environment, o.Group)
+		found, err = cp.Names.FindApplication(ctx, o.Filter, o.Application)
 	case o.Environment != "":
 		found, err = cp.FindEnvironment(ctx, o.Environment, o.Group)
 	case o.Group != "":
@@ -195,10 +195,11 @@ func (o *options) find(ctx context.Context, cp *cmdutil.ControlPlane, arg string
 	case name == "" || i == 0:
 		return core.ID{}, exit.Usagef("%.200q is not NAME, TYPE/NAME, stack/NAME or a resource id", arg)
 	case isApplication:
-		found, err := cp.FindApplication(ctx, application, o.Environment, o.Group)
+		found, err := cp.Names.FindApplication(ctx, o.Filter, application)
 		return found.ParsedID, err
 	case strings.EqualFold(kind, "stack"):
-		return resolve.GroupOrDefault(o.Group).Resource(stack.Type, name), nil
+		group, err := cp.FindStackGroup(ctx, o.Filter, name)
+		return resolve.GroupOrDefault(group).Resource(stack.Type, name), err
 	case kind == "", strings.EqualFold(kind, "recipe"):
 		found, err := cp.Names.FindMember(ctx, o.Filter, name)
 		return found.ParsedID, err

@@ -141,8 +141,10 @@ func environmentSwitch(f *cmdutil.Factory, group *string) *cobra.Command {
 	c := &cobra.Command{
 		Use: "switch NAME | --unset", Short: "Set the current environment", Args: cobra.MaximumNArgs(1),
 		ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteKindInGroup(resolve.Environment)),
-		Long: `Set the current environment for this control plane. The deploy, recipe, env show and resource create
-commands use it, and its default group, when you do not specify one.
+		Long: `Set the current environment for this control plane. Without --environment or --group, commands create
+things there and in its default group, and look up names there. A command that changes nothing
+also finds a name that only another environment has. Lists still show all environments.
+
 It is stored in the contexts file (RADIAL_CONTEXTS or
 ~/.radial/contexts.yaml).`,
 		RunE: func(c *cobra.Command, args []string) error {

@@ -20,7 +20,7 @@ import (
 
 // NewCommand returns radial graph.
 func NewCommand(f *cmdutil.Factory) *cobra.Command {
-	var filter resolve.Filter
+	filter := resolve.Filter{ReadOnly: true}
 	c := withGraphFormats(&cobra.Command{
 		Use: "graph [app/NAME | NAME]", Args: cobra.MaximumNArgs(1),
 		Short:             "Show the resources and connections of an application, an environment, or all that you may read",
@@ -95,7 +95,7 @@ func NewApplicationCommand(f *cmdutil.Factory, group *string) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			filter := resolve.Filter{Group: *group, Environment: c.Flag("environment").Value.String()}
+			filter := resolve.Filter{Group: *group, Environment: c.Flag("environment").Value.String(), ReadOnly: true}
 			r, err := cp.Names.FindApplication(c.Context(), filter, args[0])
 			if err != nil {
 				return err

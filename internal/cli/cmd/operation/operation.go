@@ -93,7 +93,7 @@ func operationsView(all ...arm.Operation) ui.View {
 // resolveOperationTarget resolves TYPE NAME or an id to a resource id. With a group or an id it does not look
 // the resource up, so it also works for deleted resources.
 func resolveOperationTarget(ctx context.Context, res *resolve.Resolver, group string, args []string) (core.ID, error) {
-	id, t, err := res.Target(ctx, group, args)
+	id, t, err := res.Target(ctx, resolve.Filter{Group: group, ReadOnly: true}, args)
 	if core.IsCode(err, core.CodeNotFound) && len(args) == 2 && t.Name != "" {
 		return id, fmt.Errorf("%w; for a deleted resource, specify --group or use its id", err)
 	}

@@ -14,7 +14,6 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
-	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/input"
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/ui"
@@ -134,37 +133,21 @@ func typesInUse(ctx context.Context, res *resolve.Resolver, group string) ([]str
 }
 
 // selection has the flags that tell resources of one name apart.
-type selection resolve.Filter
+type selection struct{ resolve.Filter }
 
 func (s *selection) addFlags(f *cmdutil.Factory, c *cobra.Command) {
 	f.GroupFlag(c, &s.Group, "resource group (default: search all groups)")
-	f.EnvironmentFlag(c, &s.Environment, "environment of the resource (default: search all environments)")
-}
-
-// find resolves the arguments TYPE NAME, or a single id.
-func (s *selection) find(ctx context.Context, res *resolve.Resolver, args []string) (core.ID, resolve.Type, error) {
-	if len(args) == 1 && s.Environment != "" {
-		return core.ID{}, resolve.Type{}, exit.Usagef("--environment cannot be used with an id")
-	}
-	if len(args) == 1 {
-		return res.Target(ctx, s.Group, args)
-	}
-	t, err := res.FindType(ctx, args[0])
-	if err != nil {
-		return core.ID{}, t, err
-	}
-	id, err := res.FindOfType(ctx, resolve.Filter(*s), t.Name, args[1])
-	return id, t, err
+	f.EnvironmentFlag(c, &s.Environment, "environment of the resource (default: the current one, or else all)")
 }
 
 func resourceShow(f *cmdutil.Factory) *cobra.Command {
-	var in selection
+	in := selection{resolve.Filter{ReadOnly: true}}
 	c := &cobra.Command{
 		Use: "show TYPE NAME | ID", Aliases: []string{"get"}, Short: "Show a resource", Args: cobra.RangeArgs(1, 2),
 		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteTypesOrIDs, cmdutil.CompleteResources),
 		PreRunE: resolve.CheckTarget,
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
-			id, t, err := in.find(ctx, cp.Names, args)
+			id, t, err := cp.Names.Target(ctx, in.Filter, args)
 			if err != nil {
 				return err
 			}
@@ -272,7 +255,7 @@ func resourceDelete(f *cmdutil.Factory) *cobra.Command {
 		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteTypesOrIDs, cmdutil.CompleteResources),
 		PreRunE: resolve.CheckTarget,
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
-			id, t, err := in.find(ctx, cp.Names, args)
+			id, t, err := cp.Names.Target(ctx, in.Filter, args)
 			if err != nil {
 				return err
 			}
@@ -298,7 +281,7 @@ Kubernetes are no longer managed. A state that can be read is never reset.`,
 		Args:    cobra.RangeArgs(1, 2),
 		PreRunE: resolve.CheckTarget,
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
-			id, t, err := in.find(ctx, cp.Names, args)
+			id, t, err := cp.Names.Target(ctx, in.Filter, args)
 			if err != nil {
 				return err
 			}

@@ -155,7 +155,7 @@ func (l localStacks) list(ctx context.Context) ([]arm.Stack, error) {
 			all = append(all, r.Wire())
 		}
 	}
-	sortStacks(all)
+	cmdutil.SortStacks(all)
 	return all, err
 }
 

@@ -2,95 +2,44 @@ package stack
 
 import (
 	"context"
-	"slices"
-	"strings"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
-	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/resolve"
-	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/stack"
 )
 
-// stacksOf lists the stacks whose parameter "environment" is the one that --environment names, and those that lack it. The
-// latter may still have been applied with --environment, for their resources in Azure.
-func stacksOf(ctx context.Context, f *cmdutil.Factory, o stackOptions) (own, unplaced []arm.Stack, _ error) {
-	if o.local.local {
-		return nil, nil, exit.Usagef("--environment cannot be used with --local")
-	}
-	cp, err := f.Connect()
-	if err != nil {
-		return nil, nil, err
-	}
-	env, err := cp.FindEnvironment(ctx, o.environment, o.group)
-	if err != nil {
-		return nil, nil, err
-	}
-	all, err := remoteStacks{cp: cp, group: o.group}.list(ctx)
-	for _, w := range all {
-		switch placed := stack.PlacementOf(w.Properties.Parameters)["environment"]; {
-		case strings.EqualFold(placed, env.ID):
-			own = append(own, w)
-		case placed == "":
-			unplaced = append(unplaced, w)
-		}
-	}
-	return own, unplaced, err
-}
-
 // listStacks lists the stacks that the flags select.
 func listStacks(ctx context.Context, f *cmdutil.Factory, o stackOptions) ([]arm.Stack, error) {
-	if o.environment != "" {
-		own, _, err := stacksOf(ctx, f, o)
-		return own, err
-	}
 	backend, err := openStacks(f, o)
 	if err != nil {
 		return nil, err
 	}
+	if remote, ok := backend.(remoteStacks); ok && o.environment != "" {
+		own, _, err := remote.cp.StacksOf(ctx, o.filter())
+		return own, err
+	}
 	return backend.list(ctx)
 }
 
-// missingStack reports that an existing environment has no stack of a name.
-type missingStack struct{ error }
-
-func (e missingStack) Unwrap() error { return e.error }
+func (o stackOptions) filter() resolve.Filter {
+	return resolve.Filter{Group: o.group, Environment: o.environment, ReadOnly: o.readOnly}
+}
 
 // otherGroups reports that a stack is missing from the selected group, but that other groups have one of its name.
 type otherGroups struct{ error }
 
 func (e otherGroups) Unwrap() error { return e.error }
 
-// openExisting returns the backend that has an existing stack. With --environment, that is the stack of the environment,
-// in whichever group.
+// openExisting returns the backend that has the stack which a name means, if that exists.
 func openExisting(ctx context.Context, f *cmdutil.Factory, name string, o stackOptions) (stackBackend, error) {
-	if o.environment == "" {
-		return openStacks(f, o)
+	backend, err := openStacks(f, o)
+	if remote, ok := backend.(remoteStacks); ok && err == nil {
+		remote.group, err = remote.cp.FindStackGroup(ctx, o.filter(), name)
+		return remote, err
 	}
-	all, unplaced, err := stacksOf(ctx, f, o)
-	if err != nil {
-		return nil, err
-	}
-	var names, groups []string
-	for _, w := range all {
-		if names = append(names, w.Name); strings.EqualFold(w.Name, name) {
-			groups = append(groups, ui.GroupFromID(w.ID))
-		}
-	}
-	switch len(groups) {
-	case 0:
-		if slices.ContainsFunc(unplaced, func(w arm.Stack) bool { return strings.EqualFold(w.Name, name) }) {
-			return nil, exit.Usagef("stack %q has no parameter environment, so --environment cannot select it: "+
-				"use --group instead (see radial stack list)", name)
-		}
-		return nil, missingStack{resolve.NotFound("stack", name, names, "radial stack list -e "+o.environment)}
-	case 1:
-		o.group = groups[0]
-		return openStacks(f, o)
-	}
-	return nil, exit.Usagef("environment %q has a stack %q in the groups %s: specify --group", o.environment, name, strings.Join(groups, ", "))
+	return backend, err
 }
 
 // placement decides in which group an apply or a preview finds its stack.
@@ -117,20 +66,24 @@ func (p *placement) open() (stackBackend, error) {
 	return p.backend, nil
 }
 
-// use selects the default group of an environment, if it has one and the group is still open.
+// use selects the group if it is still open: the default group of an environment, or else that of the stack which the name means.
 func (p *placement) use(ctx context.Context, environment string) error {
 	if p.settled || p.o.group != "" || p.o.local.local {
 		return nil
 	}
 	cp, err := p.f.Connect()
-	if err == nil {
+	switch {
+	case err != nil:
+	case environment == "":
+		p.o.group, err = cp.FindStackGroup(ctx, p.o.filter(), p.name)
+	default:
 		p.o.group, err = cp.GroupFor(ctx, "", environment)
 	}
 	return err
 }
 
 // kept returns the environment and the application of the stack's last run. environment is the one that the command has
-// been given, or "". Without one, a stack in the group "default" is preferred to that of the current environment.
+// been given, or "".
 func (p *placement) kept(ctx context.Context, environment string) (map[string]string, error) {
 	if err := p.use(ctx, environment); err != nil {
 		return nil, err

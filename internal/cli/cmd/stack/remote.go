@@ -128,10 +128,7 @@ func (p remoteStacks) withSuggestions(ctx context.Context, name string, err erro
 }
 
 func (p remoteStacks) list(ctx context.Context) ([]arm.Stack, error) {
-	all, err := client.Collect[arm.Stack](ctx, p.cp.API, resolve.GroupScope(p.group).Resource(stack.Type, "").String(),
-		client.APIVersionStacks)
-	sortStacks(all)
-	return all, err
+	return p.cp.Stacks(ctx, p.group)
 }
 
 func (p remoteStacks) remove(ctx context.Context, name string, in stackInput, steps *ui.StepPrinter) (bool, error) {

@@ -31,6 +31,7 @@ type stackOptions struct {
 	file        string
 	group       string
 	environment string // selects existing stacks
+	readOnly    bool
 	deploy      templatefile.ParameterOptions
 	unmanage    string
 	deny        string
@@ -101,8 +102,8 @@ func (o *stackOptions) addBackendFlags(f *cmdutil.Factory, c *cobra.Command) {
 // addSelectionFlags adds the flags of a command that acts on existing stacks.
 func (o *stackOptions) addSelectionFlags(f *cmdutil.Factory, c *cobra.Command) {
 	o.addBackendFlags(f, c)
-	c.Flag("group").Usage = "resource group (default: \"default\", or with --environment any group)"
-	f.EnvironmentFlag(c, &o.environment, "select stacks by their environment")
+	c.Flag("group").Usage = "resource group (default: that of the environment's stack, or \"default\")"
+	f.EnvironmentFlag(c, &o.environment, "environment of the stack (default: the current one)")
 }
 
 func (o *stackOptions) addInputFlags(f *cmdutil.Factory, c *cobra.Command) {
@@ -220,6 +221,9 @@ func (o *stackOptions) acceptID(c *cobra.Command) {
 
 // openStacks returns the backend that the flags select.
 func openStacks(f *cmdutil.Factory, o stackOptions) (stackBackend, error) {
+	if o.local.local && o.environment != "" {
+		return nil, exit.Usagef("--environment cannot be used with --local")
+	}
 	if o.local.local {
 		return o.local.open(f, o.group)
 	}
@@ -330,7 +334,7 @@ func withCredentialsHint(err error) error {
 }
 
 func stackShow(f *cmdutil.Factory) *cobra.Command {
-	var o stackOptions
+	o := stackOptions{readOnly: true}
 	c := &cobra.Command{
 		Use: "show NAME", Aliases: []string{"get"}, Short: "Show a stack and its resources", Args: cobra.ExactArgs(1),
 		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(completeStacks),
@@ -373,6 +377,7 @@ func stackList(f *cmdutil.Factory) *cobra.Command {
 	}
 	o.addSelectionFlags(f, c)
 	c.Flag("group").Usage = "resource group (default: all groups)"
+	c.Flag("environment").Usage = "list only the stacks of this environment"
 	watch.AddFlag(f, c, "/deploymentstacks", "local")
 	return c
 }
@@ -401,7 +406,7 @@ different one, neither they nor the stack are deleted.`,
 // findForDeletion returns a stack with its backend. If the stack does not exist, it says so and returns no backend.
 func findForDeletion(ctx context.Context, f *cmdutil.Factory, name string, o stackOptions) (_ stackBackend, w arm.Stack, err error) {
 	backend, err := openExisting(ctx, f, name, o)
-	if errors.As(err, new(missingStack)) {
+	if errors.As(err, new(cmdutil.MissingStack)) {
 		return nil, w, f.Term.ShowResult(cmdutil.DeleteResult{}, "Stack %s does not exist in environment %s; nothing to delete.",
 			name, ui.NameFromID(o.environment))
 	}
@@ -502,7 +507,7 @@ func stackPreview(f *cmdutil.Factory) *cobra.Command {
 }
 
 func stackExport(f *cmdutil.Factory) *cobra.Command {
-	var o stackOptions
+	o := stackOptions{readOnly: true}
 	c := &cobra.Command{
 		Use: "export NAME", Short: "Show the template that a stack was applied with", Args: cobra.ExactArgs(1),
 		ValidArgsFunction: f.CompleteArgs(completeStacks),
@@ -523,8 +528,4 @@ func stackExport(f *cmdutil.Factory) *cobra.Command {
 	}
 	o.addSelectionFlags(f, c)
 	return c
-}
-
-func sortStacks(all []arm.Stack) {
-	slices.SortFunc(all, func(a, b arm.Stack) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID)) })
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/preview"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/core"
@@ -135,13 +136,17 @@ func deletionSummary(w arm.Stack, action stack.Action) string {
 }
 
 func deletionQuestion(w arm.Stack) string {
+	what := "Delete stack " + w.Name
+	if environment := cmdutil.EnvironmentOf(w); environment != "" {
+		what += " of environment " + ui.NameFromID(environment)
+	}
 	switch n := len(w.Properties.Resources); {
 	case n > 0:
-		return fmt.Sprintf("Delete stack %s with %s?", w.Name, ui.Pluralize(n, "resource"))
+		return what + " with " + ui.Pluralize(n, "resource") + "?"
 	case w.Properties.ProvisioningState == string(stack.StateSucceeded):
-		return fmt.Sprintf("Delete stack %s, which manages nothing?", w.Name)
+		return what + ", which manages nothing?"
 	}
-	return fmt.Sprintf("Delete stack %s?", w.Name)
+	return what + "?"
 }
 
 var stackSigns = map[string]string{

@@ -42,7 +42,7 @@ type options struct {
 
 // NewCommand returns radial wait.
 func NewCommand(f *cmdutil.Factory) *cobra.Command {
-	var o options
+	o := options{filter: resolve.Filter{ReadOnly: true}}
 	c := &cobra.Command{
 		Use: "wait app/NAME | deployment/NAME | recipe/NAME | resource/ID | operation/ID ...", Args: cobra.MinimumNArgs(1),
 		Short:             "Wait for applications, workloads, Recipes, resources or operations",
@@ -196,14 +196,10 @@ func waitResource(ctx context.Context, f *cmdutil.Factory, filter resolve.Filter
 	if err != nil {
 		return waitResult{}, err
 	}
-	if len(args) > 1 {
-		id, err := cp.Names.FindOfType(ctx, filter, args[0], args[1])
-		if err != nil {
-			return waitResult{}, err
-		}
-		args = []string{id.String()}
+	if len(args) == 1 {
+		filter = resolve.Filter{} // The flags are for the other arguments.
 	}
-	id, t, err := cp.Names.Target(ctx, resolve.AnyGroup, args)
+	id, t, err := cp.Names.Target(ctx, filter, args)
 	if err != nil {
 		return waitResult{}, err
 	}
