@@ -2,6 +2,7 @@ package diagnose
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -29,7 +30,8 @@ func IgnoredAnnotations(w *workload.Workload) (all []Problem) {
 		annotated = scheduler.Kind
 	}
 	for where, keys := range map[string]map[string]string{
-		"annotation": w.Annotations, "label": w.GetLabels(), "pod annotation": template.Annotations, "pod label": template.Labels,
+		"annotation": w.Annotations, "label": ownLabels(w.GetLabels()),
+		"pod annotation": template.Annotations, "pod label": ownLabels(template.Labels),
 	} {
 		for key := range keys {
 			meant := intendedAnnotation(key)
@@ -41,6 +43,16 @@ func IgnoredAnnotations(w *workload.Workload) (all []Problem) {
 	}
 	slices.SortFunc(all, func(a, b Problem) int { return strings.Compare(a.Message, b.Message) })
 	return all
+}
+
+// ownLabels leaves out the labels with which the recipes of Radial and of Radius say whose resource an object belongs to.
+func ownLabels(labels map[string]string) map[string]string {
+	if _, ofRecipe := labels[radapp.AnnotationPrefix+"resource"]; ofRecipe {
+		labels = maps.Clone(labels)
+		delete(labels, radapp.AnnotationApplication)
+		delete(labels, radapp.AnnotationEnvironment)
+	}
+	return labels
 }
 
 // intendedAnnotation returns the annotation of Radial that a key equals except for a typo in the prefix, or "".
