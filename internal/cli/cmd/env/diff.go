@@ -40,13 +40,13 @@ shown, and two sealed parameters cannot be compared.`,
 				return err
 			}
 			d := compare(a, b)
-			if err := f.Term.Show(ui.View{Data: d, Text: d.text()}); err != nil || !exitCode || len(d.Differences) == 0 {
+			if err := f.Term.Show(ui.View{Data: d, Text: d.text()}); err != nil || !exitCode || len(d.Differences)+len(d.NotCompared) == 0 {
 				return err
 			}
 			return exit.ErrChanges
 		}),
 	}
-	c.Flags().BoolVar(&exitCode, "exit-code", false, "exit with code 5 if the environments differ, and with 0 if they do not")
+	c.Flags().BoolVar(&exitCode, "exit-code", false, "exit with code 5 if the environments differ or a value cannot be compared, and otherwise with 0")
 	return c
 }
 
@@ -218,7 +218,10 @@ func (c comparison) text() string {
 	for _, name := range c.NotCompared {
 		ui.Layoutf(&b, "Not compared, because it is sealed: %s\n", name)
 	}
-	if len(c.Differences) == 0 {
+	switch {
+	case len(c.Differences) == 0 && len(c.NotCompared) > 0:
+		return b.String() + "The other settings do not differ."
+	case len(c.Differences) == 0:
 		return b.String() + "No differences."
 	}
 	return b.String() + ui.Pluralize(len(c.Differences), "difference") + "."
