@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/core/budget"
 )
 
 const (
@@ -72,6 +73,9 @@ func (w *watchBody) fetch(ctx context.Context) (arm.CallAnswer, error) {
 		}
 	}
 	w.ended = json.Unmarshal(lines[bytes.LastIndexByte(lines, '\n')+1:], &last) != nil || last.Object.Metadata.ResourceVersion == ""
+	var events budget.Scanner // An event that went on in the next answer could grow without a limit.
+	events.Scan(lines)
+	w.ended = w.ended || events.Unfinished() > 0
 	w.query.Set("resourceVersion", last.Object.Metadata.ResourceVersion)
 	return answer, nil
 }

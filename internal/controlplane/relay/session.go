@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	// maxUnread limits the events that the clients of one session have not read yet. Beyond it, the slowest loses its watch.
+	// maxUnread limits the events that the clients of one session have not decoded yet. Beyond it, the slowest loses its watch.
 	maxUnread = 2 * arm.MaxCallBytes
 	// maxOpenBytes limits the requests of one round. Its last one may exceed the size.
 	maxOpenBytes = 256 << 10
@@ -59,7 +59,7 @@ type session struct {
 
 	mu      sync.Mutex
 	streams map[int64]*stream
-	// closed holds the ids of the watches that the agent has yet to close, and unread counts the bytes in all streams.
+	// closed holds the ids of the watches that the agent has yet to close, and unread is the sum of all backlogs.
 	closed         []int64
 	unread         int
 	lastID, rounds int64
@@ -232,6 +232,6 @@ func (s *session) endRound(round multiplex.Round, report multiplex.Report, err e
 		}
 	}
 	for s.unread > s.maxUnread {
-		slices.MaxFunc(slices.Collect(maps.Values(s.streams)), func(a, b *stream) int { return a.unread.Len() - b.unread.Len() }).discard()
+		slices.MaxFunc(slices.Collect(maps.Values(s.streams)), func(a, b *stream) int { return a.backlog() - b.backlog() }).discard()
 	}
 }

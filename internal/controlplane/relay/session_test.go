@@ -213,6 +213,32 @@ func TestSlowClientLosesOnlyItsOwnWatch(t *testing.T) {
 	f.wantEvent(pods, large)
 }
 
+func TestEventWithoutAnEndCountsAlthoughItIsRead(t *testing.T) {
+	const limit, parts = 600 << 10, 40
+	f := startShared(t)
+	f.Watches.sessionOf("east").maxUnread = limit
+	part, events := `"`+strings.Repeat("x", 100<<10)+`",`+"\n", make(chan string, 1)
+	f.startAgent(serveEvents(events))
+	pods := f.openWatch("pods")
+	events <- `{"object":[` + "\n"
+	for range parts {
+		if _, err := pods.ReadString('\n'); err != nil {
+			return
+		}
+		events <- part
+	}
+	t.Errorf("the client holds %d bytes of one event, want its watch ended at %d", parts*len(part), limit)
+}
+
+func TestWatchWithCallsOfItsOwnEndsInsideAnEvent(t *testing.T) {
+	f := startShared(t)
+	f.answerWith(func(arm.Call) arm.CallAnswer { return arm.CallAnswer{Status: 200, Body: []byte("[\n" + event(2))} })
+	pods := f.openWatch("pods")
+	f.wantEvent(pods, "[\n")
+	f.wantEvent(pods, event(2))
+	f.wantEvent(pods, "")
+}
+
 func TestWatchHasCallsOfItsOwnWithoutASession(t *testing.T) {
 	for name, answer := range map[string]arm.CallAnswer{
 		"an earlier agent":       {Status: 200, ContentType: "application/json", Body: []byte(`{"major":"1"}`)},

@@ -8,6 +8,7 @@ import (
 	"net/http"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/core/budget"
 	"github.com/radial-project/radial/internal/core/multiplex"
 )
 
@@ -24,7 +25,10 @@ type stream struct {
 	answer   arm.CallAnswer
 	err      error
 	unread   bytes.Buffer
-	ended    bool
+	// events has scanned what the client has read. partial counts the bytes of that which it holds until their event is complete.
+	events  budget.Scanner
+	partial int
+	ended   bool
 	// changed signals that there is more to read, or that the stream has ended.
 	changed chan struct{}
 }
@@ -93,10 +97,13 @@ func (w *stream) end(err error) {
 	w.signal()
 }
 
+// backlog returns the bytes of the events that the client has not decoded yet.
+func (w *stream) backlog() int { return w.unread.Len() + w.partial }
+
 // discard ends the stream at once.
 func (w *stream) discard() {
-	w.session.unread -= w.unread.Len()
-	w.unread = bytes.Buffer{}
+	w.session.unread -= w.backlog()
+	w.unread, w.partial = bytes.Buffer{}, 0
 	w.end(context.Canceled)
 }
 
@@ -124,8 +131,13 @@ func (w *stream) Read(p []byte) (int, error) {
 func (w *stream) readUnread(p []byte) (int, error) {
 	w.session.mu.Lock()
 	defer w.session.mu.Unlock()
-	n, _ := w.unread.Read(p) // Its only error says that it is empty.
-	if w.session.unread -= n; w.unread.Len() > 0 {
+	before := w.backlog()
+	n, _ := w.unread.Read(p)                                       // Its only error says that it is empty.
+	if w.partial += n; n > 0 && w.answer.Status == http.StatusOK { // The client reads any other response as a whole.
+		w.events.Scan(p[:n])
+		w.partial = w.events.Unfinished()
+	}
+	if w.session.unread += w.backlog() - before; w.unread.Len() > 0 {
 		return n, nil
 	}
 	if w.unread = (bytes.Buffer{}); w.ended && n == 0 { // An idle stream keeps no memory.

@@ -32,14 +32,19 @@ func OfJSON(text []byte) int {
 type Scanner struct {
 	inString, escaped, emptyObject bool
 	depth, current, largest        int
+	unfinished                     int
 }
 
 // Structure returns the largest estimate of one value so far.
 func (s *Scanner) Structure() int { return max(s.current, s.largest) }
 
+// Unfinished returns the length of the text after the last complete object or array, which a decoder still holds.
+func (s *Scanner) Unfinished() int { return s.unfinished }
+
 // Scan continues with the next bytes of the stream, and returns their estimate.
 func (s *Scanner) Scan(text []byte) (bytes int) {
-	for _, c := range text {
+	s.unfinished += len(text)
+	for i, c := range text {
 		if s.inString {
 			s.inString, s.escaped = s.escaped || c != '"', !s.escaped && c == '\\'
 			continue
@@ -60,7 +65,7 @@ func (s *Scanner) Scan(text []byte) (bytes int) {
 			}
 		case '}', ']':
 			if s.emptyObject, s.depth = false, s.depth-1; s.depth == 0 {
-				s.current, s.largest = 0, s.Structure()
+				s.current, s.largest, s.unfinished = 0, s.Structure(), len(text)-i-1
 			}
 		}
 		bytes, s.current = bytes+n, s.current+n
