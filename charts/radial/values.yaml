@@ -145,7 +145,7 @@ terraform:
   program: tofu
   # Maximum number of concurrent runs per pod. They use the memory of the server's container.
   concurrency: 2
-  # Size limit of the volume for downloaded providers and working directories.
+  # Size limit of the volume for downloaded providers and working directories. Providers are cached in half of it.
   cacheSize: 10Gi
   mirror:
     # Existing PersistentVolumeClaim with a filesystem mirror of providers, as `tofu providers mirror` writes it.

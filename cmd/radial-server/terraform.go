@@ -5,6 +5,7 @@ import (
 	"os"
 
 	"github.com/spf13/pflag"
+	"k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/oci"
@@ -14,8 +15,9 @@ import (
 
 // terraformOptions configures the driver for Terraform recipes.
 type terraformOptions struct {
-	enabled bool
-	driver  terraform.Options
+	enabled   bool
+	driver    terraform.Options
+	cacheSize string
 }
 
 func (t *terraformOptions) addFlags(f *pflag.FlagSet) {
@@ -26,6 +28,8 @@ func (t *terraformOptions) addFlags(f *pflag.FlagSet) {
 	f.StringVar(&t.driver.Mirror, "terraform-mirror", "", "`directory` to install providers from instead of their registries")
 	f.StringVar(&t.driver.Dir, "terraform-dir", "",
 		"`directory` for the plugin cache and the files of running recipes (default: in the temporary directory)")
+	f.StringVar(&t.cacheSize, "terraform-cache-size", resource.NewQuantity(terraform.DefaultCacheSize, resource.BinarySI).String(),
+		"`size` that --terraform-dir has; beyond half of it, the least recently used plugin caches are removed")
 	f.BoolVar(&t.driver.Metadata, "terraform-metadata", false,
 		"let providers without other credentials use the cloud identity of the server's pod or node, for every environment")
 	f.IntVar(&t.driver.Concurrency, "terraform-concurrency", terraform.DefaultConcurrency, "maximum number of concurrent Terraform runs")
@@ -34,6 +38,10 @@ func (t *terraformOptions) addFlags(f *pflag.FlagSet) {
 func (t *terraformOptions) check() error {
 	if t.driver.Concurrency < 1 {
 		return fmt.Errorf("--terraform-concurrency is %d: it must be at least 1", t.driver.Concurrency)
+	}
+	size, err := resource.ParseQuantity(t.cacheSize)
+	if t.driver.CacheSize = size.Value(); err != nil || t.driver.CacheSize < 0 {
+		return fmt.Errorf("--terraform-cache-size is %q: it must be a size such as 10Gi", t.cacheSize)
 	}
 	if _, err := os.ReadDir(t.driver.Mirror); err != nil && t.driver.Mirror != "" {
 		return fmt.Errorf("--terraform-mirror cannot be read: %w", err)

@@ -29,6 +29,7 @@ capabilities: {drop: [ALL], add: [CHOWN, DAC_OVERRIDE, FOWNER, KILL, SETGID, SET
 {{- with .terraform }}
 - --terraform
 - --terraform-dir=/var/cache/radial/terraform
+- --terraform-cache-size={{ .cacheSize }}
 - {{ printf "--terraform-program=%s" .program | quote }}
 - --terraform-concurrency={{ int .concurrency }}
 {{- if .mirror.existingClaim }}

@@ -72,21 +72,29 @@ func OpenCache(parent, name string) (*Cache, error) {
 // earlierScratch matches the working directories of earlier releases, whose runs do not lock their caches.
 var earlierScratch = lazyregexp.New(`^` + scratchPrefix + `[0-9]{1,10}$`)
 
-// RemoveUnusedCaches removes the caches in parent with matching names that no process has open, or has opened within lifetime.
+// CacheLimits says which caches to keep.
+type CacheLimits struct {
+	// Lifetime is how long a cache is kept after it was last opened.
+	Lifetime time.Duration
+	// Bytes limits the files of all caches together. The least recently used ones go first.
+	Bytes int64
+}
+
+// RemoveUnusedCaches removes the caches in parent with matching names that exceed the limits, unless a process has them open.
 // After a failure, the next call tries again.
-func RemoveUnusedCaches(parent string, names *regexp.Regexp, lifetime time.Duration) {
+func RemoveUnusedCaches(parent string, names *regexp.Regexp, limits CacheLimits) {
 	root, err := openParent(parent)
 	if err != nil {
 		return
 	}
 	defer root.Close()
-	for name, lock := range retireCaches(root, names, lifetime) {
+	for name, lock := range retireCaches(root, names, limits) {
 		_, _ = removeAll(root, name), lock.Close()
 	}
 }
 
 // retireCaches renames the unused caches to scratch directories, so that none is ever found half removed. It returns their locks.
-func retireCaches(root *os.Root, names *regexp.Regexp, lifetime time.Duration) map[string]*os.File {
+func retireCaches(root *os.Root, names *regexp.Regexp, limits CacheLimits) map[string]*os.File {
 	parent, err := lockDir(root, ".", 0)
 	if err != nil {
 		return nil
@@ -97,24 +105,50 @@ func retireCaches(root *os.Root, names *regexp.Regexp, lifetime time.Duration) m
 		return nil
 	}
 	retired := map[string]*os.File{}
-	for _, name := range entries {
-		if !names.MatchString(name) {
+	caches, total := measureCaches(root, slices.DeleteFunc(entries, func(name string) bool { return !names.MatchString(name) }))
+	for _, c := range caches {
+		if time.Since(c.used) < limits.Lifetime && total <= limits.Bytes || !openUp(root, c.name) {
 			continue
 		}
-		if info, err := root.Lstat(name); err != nil || time.Since(info.ModTime()) < lifetime || !openUp(root, name) {
-			continue
-		}
-		lock, err := lockDir(root, name, syscall.LOCK_NB)
+		lock, err := lockDir(root, c.name, syscall.LOCK_NB)
 		if err != nil {
 			continue
 		}
-		if to := scratchPrefix + rand.Text(); root.Rename(name, to) == nil {
-			retired[to] = lock
+		if to := scratchPrefix + rand.Text(); root.Rename(c.name, to) == nil {
+			retired[to], total = lock, total-c.bytes
 		} else {
 			_ = lock.Close()
 		}
 	}
 	return retired
+}
+
+type cacheUsage struct {
+	name  string
+	used  time.Time
+	bytes int64
+}
+
+// measureCaches returns the caches from the least recently used on, and the sum of their sizes.
+func measureCaches(root *os.Root, names []string) (all []cacheUsage, total int64) {
+	for _, name := range names {
+		info, err := root.Lstat(name)
+		if err != nil {
+			continue
+		}
+		c := cacheUsage{name: name, used: info.ModTime()}
+		_ = fs.WalkDir(root.FS(), name, func(_ string, entry fs.DirEntry, err error) error { // What cannot be read counts as empty.
+			if err == nil && entry.Type().IsRegular() {
+				if info, err := entry.Info(); err == nil {
+					c.bytes += info.Size()
+				}
+			}
+			return nil
+		})
+		all, total = append(all, c), total+c.bytes
+	}
+	slices.SortFunc(all, func(a, b cacheUsage) int { return a.used.Compare(b.used) })
+	return all, total
 }
 
 func repairMode(root *os.Root, name string, info fs.FileInfo) error {

@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"testing"
 	"testing/fstest"
+	"time"
 )
 
 // hostileDir returns a directory in which a command has left every kind of entry, and a file of the server that they lead to.
@@ -165,11 +166,35 @@ func TestCachesAreKeptWhileAnEarlierReleaseRuns(t *testing.T) {
 	parent := t.TempDir()
 	cache, run := filepath.Join(parent, "cache"), filepath.Join(parent, "run-1234567890")
 	must(t, errors.Join(os.Mkdir(cache, 0), os.Mkdir(run, 0o700)))
-	RemoveUnusedCaches(parent, regexp.MustCompile("^cache$"), 0)
+	RemoveUnusedCaches(parent, regexp.MustCompile("^cache$"), CacheLimits{})
 	_, err := os.Stat(cache)
 	must(t, errors.Join(err, os.Remove(run)))
-	RemoveUnusedCaches(parent, regexp.MustCompile("^cache$"), 0)
+	RemoveUnusedCaches(parent, regexp.MustCompile("^cache$"), CacheLimits{})
 	if left, _ := os.ReadDir(parent); len(left) > 0 {
 		t.Errorf("got %v, want an empty directory", left)
+	}
+}
+
+func TestLeastRecentlyUsedCachesGoUntilTheOthersFit(t *testing.T) {
+	parent, files := t.TempDir(), fstest.MapFS{"a/program": {Data: make([]byte, 1000)}}
+	for i, name := range []string{"open", "older", "old", "new"} {
+		c, err := OpenCache(parent, name)
+		must(t, err)
+		must(t, c.Add("entry", files, []string{"a/program"}))
+		must(t, os.Chtimes(c.Path("."), time.Time{}, time.Now().Add(time.Duration(i-10)*time.Minute)))
+		if name == "open" {
+			defer c.Close()
+		} else {
+			c.Close()
+		}
+	}
+	for _, c := range []struct {
+		bytes int64
+		want  string
+	}{{4000, "[new old older open]"}, {3999, "[new old open]"}, {0, "[open]"}} {
+		RemoveUnusedCaches(parent, regexp.MustCompile("^[a-z]+$"), CacheLimits{Lifetime: time.Hour, Bytes: c.bytes})
+		if left, _ := fs.Glob(os.DirFS(parent), "*"); fmt.Sprint(left) != c.want {
+			t.Errorf("%d bytes leave %v, want %s", c.bytes, left, c.want)
+		}
 	}
 }

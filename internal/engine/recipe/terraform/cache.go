@@ -37,6 +37,9 @@ const (
 	cacheLifetime = 7 * 24 * time.Hour
 )
 
+// DefaultCacheSize is the default of [Options].CacheSize.
+const DefaultCacheSize = 10 << 30
+
 // cachedProvider is an entry of an environment's cache.
 type cachedProvider struct {
 	// dir matches providerPattern, and hash is the checksum of the files as a lock file has it.

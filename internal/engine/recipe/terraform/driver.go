@@ -47,6 +47,8 @@ type Options struct {
 	Program string
 	// Dir holds the working directories and the plugin cache. The default is in the system's temporary directory.
 	Dir string
+	// CacheSize is the space of Dir in bytes. The default is [DefaultCacheSize].
+	CacheSize int64
 	// Mirror is a filesystem mirror of providers. If it is set, other sources are used only if an environment names them.
 	Mirror string
 	// Concurrency limits the runs at one time. Plans take at most half of them, or two.

@@ -1,6 +1,7 @@
 package terraform
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/subtle"
@@ -124,7 +125,10 @@ func (d *Driver) inWorkspace(ctx context.Context, j *job, use func(*workspace) e
 	}
 	w.dir = dir
 	defer w.close()
-	sandbox.RemoveUnusedCaches(d.o.Dir, cacheNames(), cacheLifetime)
+	// The other half is for the working directories, in which a provider lies twice while it is added to a cache.
+	sandbox.RemoveUnusedCaches(d.o.Dir, cacheNames(), sandbox.CacheLimits{
+		Lifetime: cacheLifetime, Bytes: cmp.Or(d.o.CacheSize, DefaultCacheSize) / 2,
+	})
 	stop, err := w.serve(ctx)
 	if err != nil {
 		return err
