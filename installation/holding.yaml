@@ -25,26 +25,40 @@ spec:
         scope: '*'
   matchConditions:
     # Other controllers store arbitrary data in their revisions.
-    - name: is-a-revision-or-an-undo
+    - name: is-a-revision-or-a-held-deployment
       expression: >-
         request.kind.kind == 'Deployment' ?
-          [oldObject, object].map(o, o.metadata.?annotations[?'radapp.io/held'].orValue('') == 'undo') == [false, true] :
+          dyn(oldObject).spec.template.?metadata.?annotations[?'radapp.io/held-revision'].hasValue() :
         request.kind.kind == 'ReplicaSet' || object.metadata.?ownerReferences.orValue([]).exists(o,
           o.?apiVersion.orValue('') == 'apps/v1' && o.?kind.orValue('') in ['StatefulSet', 'DaemonSet'])
   variables:
     - name: mark
       expression: >-
-        string((request.kind.kind == 'ReplicaSet' ? dyn(object).?spec : dyn(object).?data.?spec)
+        string((request.kind.kind == 'ControllerRevision' ? dyn(object).?data.?spec : dyn(object).?spec)
         .?template.?metadata.?annotations[?'radapp.io/held-revision'].orValue(''))
+    # The times of the last updates by the field manager kubectl, which only kubectl rollout undo uses, before and after the write.
+    - name: undos
+      expression: >-
+        [oldObject, object].map(o, o.metadata.?managedFields.orValue([]).filter(m, m.?manager.orValue('') in ['kubectl', 'kubectl.exe'] &&
+          m.?operation.orValue('') == 'Update' && !has(m.subresource)).map(m, string(m.?time.orValue(''))))
+    - name: recreates
+      expression: >-
+        [oldObject, object].map(o, dyn(o).spec.?strategy.?type.orValue('') == 'Recreate' && !dyn(o).spec.?paused.orValue(false))
   validations:
     # A held template has no ReplicaSet, so kubectl takes the running revision for it and would replace that one's pods.
-    - expression: request.kind.kind != 'Deployment'
+    - expression: >-
+        request.kind.kind != 'Deployment' || variables.undos[1].all(t, variables.undos[0].exists(earlier, earlier >= t))
       message: >-
         Radial holds this rollout, so the running revision is not the one to undo; go back with helm rollback, or ask radial why
+    # Only a write that the webhook has missed gets here. Kubernetes would stop the old pods, and could not start the new ones.
+    - expression: "request.kind.kind != 'Deployment' || variables.mark == '' || variables.recreates != [false, true]"
+      message: >-
+        Radial holds this rollout, and the strategy Recreate would stop its pods; try again when radial-controller is back, or also
+        remove the annotation radapp.io/held-revision from the pod template
     # Kubernetes copies a workload's annotations to its revisions, so opting out also works while the webhook is down. The
     # strategy Recreate must be restored first, or old and new pods would run at once.
     - expression: >-
-        variables.mark == '' ||
+        request.kind.kind == 'Deployment' || variables.mark == '' ||
         object.metadata.?annotations[?'radapp.io/enabled'].orValue('').lowerAscii() == 'false' && !variables.mark.endsWith('-Recreate')
       message: Radial holds this rollout until its connection data is ready; radial why says what it waits for
 ---
@@ -237,17 +251,9 @@ spec:
       expression: >-
         (variables.oldRevisionMark != '' ? variables.oldRevisionMark.replace('-Recreate', '') :
           oldObject == null ? '1' : string(oldObject.metadata.generation + 1)) + (variables.savesRecreate ? '-Recreate' : '')
-    # Only kubectl rollout undo updates a template under the manager kubectl. The mark tells held-revisions.radapp.io to refuse it.
-    - name: undoes
-      expression: >-
-        variables.withoutPause && variables.oldRevisionMark != '' &&
-        !object.spec.template.?metadata.?annotations[?'radapp.io/held-revision'].hasValue() &&
-        object.metadata.?managedFields.orValue([]).exists(m, m.?manager.orValue('') in ['kubectl', 'kubectl.exe'] &&
-          m.?operation.orValue('') == 'Update' && !(m in oldObject.metadata.?managedFields.orValue([])))
     # The mark records the user's partition or parallelism, which the release restores.
     - name: mark
       expression: >-
-        variables.undoes ? 'undo' :
         variables.byParallelism ? (variables.parallelism > 0 ? string(variables.parallelism) :
           string(variables.zeroParallelism[1] ? variables.oldAnnotations['radapp.io/held'] : variables.annotations['radapp.io/held'])) :
         variables.kind != 'StatefulSet' || !has(object.spec.updateStrategy.rollingUpdate) ? 'true' :
@@ -294,8 +300,8 @@ metadata:
 spec:
   policyName: holding.radapp.io
 ---
-# An opt-out removes the mark of a held template, which its pods would otherwise carry until a second rollout. A Deployment
-# is paused instead, so that the controller removes the injected entries and releases it in one write.
+# An opt-out ends the hold of a revision at once. It removes the injected entries with the template's mark, so that no second
+# rollout follows when the controller cleans up.
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingAdmissionPolicy
 metadata:
@@ -328,15 +334,30 @@ spec:
         object.spec.template.metadata.annotations['radapp.io/held-revision'].endsWith('-Recreate') &&
         object.spec.?strategy.?rollingUpdate.?maxSurge.orValue('') == '25%' &&
         object.spec.?strategy.?rollingUpdate.?maxUnavailable.orValue('') == '25%'
+    - name: pod
+      expression: object.spec.template.spec
+    # Injected entries are recognized as in giving-way.radapp.io, which keeps those to which the user has added a value or a source.
+    - name: secretPattern
+      expression: >-
+        '^' + (object.metadata.name.size() > 200 ? object.metadata.name.substring(0, 200) : object.metadata.name)
+        .replace('.', '[.]') + '-connections-[0-9a-f]{32}$'
+    - name: entries
+      expression: >-
+        ['containers', 'initContainers'].filter(l, l in variables.pod && variables.pod[l] != null).map(l,
+          variables.pod[l].transformList(i, c, has(c.image) && has(c.env), c.env.transformList(j, e,
+            e.?valueFrom.?secretKeyRef.?key.orValue('') == e.name && !has(e.value) && size(e.valueFrom) == 1 &&
+            e.?valueFrom.?secretKeyRef.?name.orValue('').matches(variables.secretPattern),
+            '/spec/template/spec/' + l + '/' + string(i) + '/env/' + string(j))).flatten()).flatten()
   mutations:
     - patchType: JSONPatch
       jsonPatch:
         expression: >-
-          [JSONPatch{op: 'remove', path: '/spec/template/metadata/annotations/' + jsonpatch.escapeKey('radapp.io/held-revision')}] +
+          variables.entries.reverse().map(p, JSONPatch{op: 'remove', path: string(p)}) +
+          ['radapp.io/held-revision', 'radapp.io/connections-hash'].filter(a, a in object.spec.template.metadata.annotations).map(a,
+            JSONPatch{op: 'remove', path: '/spec/template/metadata/annotations/' + jsonpatch.escapeKey(a)}) +
           (variables.restoresRecreate ? [JSONPatch{op: 'add', path: '/spec/strategy', value: {'type': 'Recreate'}}] : []) +
-          (request.kind.kind != 'Deployment' || object.spec.?paused.orValue(false) ? [] : [
-            JSONPatch{op: 'add', path: '/metadata/annotations/' + jsonpatch.escapeKey('radapp.io/held'), value: 'true'},
-            JSONPatch{op: 'add', path: '/spec/paused', value: true}])
+          (request.kind.kind == 'Deployment' && !object.spec.?paused.orValue(false) && 'radapp.io/held' in object.metadata.annotations ?
+            [JSONPatch{op: 'remove', path: '/metadata/annotations/' + jsonpatch.escapeKey('radapp.io/held')}] : [])
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingAdmissionPolicyBinding

@@ -51,11 +51,10 @@ func Mutate(kind string, old, object []byte) (jsonPatch []byte, err error) {
 
 // mutateWorkload combines the policies that admit a write of the workload itself. before is nil for a create.
 func mutateWorkload(before, w *Snapshot) (ops []op) {
+	if optsOutOfHeldRevision(before, w) {
+		return optOutOps(w)
+	}
 	switch verdict := Admit(false, before, w); {
-	case optsOutOfHeldRevision(before, w):
-		ops = optOutOps(w)
-	case holdsWithoutPause(before, w) && undoes(before, w):
-		ops = []op{markOp(w, undoMark)}
 	case holdsWithoutPause(before, w):
 		ops = []op{markOp(w, "true")}
 	case verdict == Hold:

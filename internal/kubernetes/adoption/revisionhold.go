@@ -4,16 +4,16 @@ import (
 	"cmp"
 	"context"
 	"reflect"
-	"slices"
 	"strconv"
 	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/core/connection"
 	"github.com/radial-project/radial/internal/core/workload"
 )
 
@@ -59,32 +59,23 @@ func holdsWithoutPause(old, w *Snapshot) bool {
 	return Admit(false, old, w) == Hold
 }
 
-// undoMark is the value of the held annotation for which the policy held-revisions.radapp.io refuses the write itself.
-const undoMark = "undo"
-
-// undoes reports whether a write is kubectl rollout undo of a held template. That template has no ReplicaSet, so kubectl
-// takes the running revision for it, and would go back to the one before. Its other commands use other field managers.
-func undoes(old, w *Snapshot) bool {
-	if old == nil || old.revisionMark() == "" || w.revisionMark() != "" {
-		return false
-	}
-	return slices.ContainsFunc(w.ManagedFields, func(m metav1.ManagedFieldsEntry) bool {
-		return strings.TrimSuffix(m.Manager, ".exe") == "kubectl" && m.Operation == metav1.ManagedFieldsOperationUpdate &&
-			!slices.ContainsFunc(old.ManagedFields, func(earlier metav1.ManagedFieldsEntry) bool { return reflect.DeepEqual(m, earlier) })
-	})
-}
-
 // optsOutOfHeldRevision mirrors the match condition of the policy opting-out.radapp.io.
 func optsOutOfHeldRevision(old, w *Snapshot) bool {
 	return old != nil && w.revisionMark() != "" && workload.OptedOut(w.Annotations) && !workload.OptedOut(old.Annotations)
 }
 
-// optOutOps implements the policy opting-out.radapp.io. It removes the template's mark, which the pods would carry until a second
-// rollout. A Deployment is paused instead, so that the controller removes the injected entries and releases it in one write.
+// optOutOps implements the policy opting-out.radapp.io. It removes the injected entries with the template's mark, so that no
+// second rollout follows when the controller cleans up.
 func optOutOps(w *Snapshot) []op {
-	ops := releaseRevisionOps(w)
-	if w.kind == deploymentKind && w.pause == notPaused {
-		ops = append(ops, holdOps(nil, w)...)
+	ops := removeEnv(w, func(_ string, e corev1.EnvVar) bool { // An entry to which the user has added a value or a source stays.
+		return isInjected(w.Name, e) && e.Value == "" && *e.ValueFrom == corev1.EnvVarSource{SecretKeyRef: e.ValueFrom.SecretKeyRef}
+	})
+	if w.dataHash != "" {
+		ops = append(ops, op{Op: "remove", Path: w.kind.template.pointer("metadata", "annotations", connection.HashAnnotation)})
+	}
+	ops = append(ops, releaseRevisionOps(w)...)
+	if w.kind == deploymentKind && w.marked && w.pause == notPaused {
+		ops = append(ops, op{Op: "remove", Path: markPointer})
 	}
 	return ops
 }

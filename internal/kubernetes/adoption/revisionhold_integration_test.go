@@ -93,7 +93,6 @@ func TestOptingOutStartsTheFirstPodsWithoutAController(t *testing.T) {
 	for _, c := range strategies {
 		s.merge(t, s.applyYAML(t, s.ns, c.manifest(plainPod)), optOutPatch)
 	}
-	s.mustKubectl(t, "", "-n", s.ns, "rollout", "resume", "deployment/web")
 	s.awaitRolledOut(t, d)
 	for _, c := range strategies {
 		if mark, ok := s.awaitPod(t, c).Annotations[radapp.AnnotationHeldRevision]; ok {
@@ -110,8 +109,13 @@ func TestOptingOutOfAHeldRevisionIsOneRollout(t *testing.T) {
 	s.create(t, s.recipe("db"), d)
 	d = s.awaitRolledOut(t, s.awaitReady(t, d))
 	d = s.awaitReason(t, s.update(t, d, image("2"), connect("cache", "missing")), radapp.ReasonRecipeNotFound)
+	secret := observe(d).secrets[0]
 
-	s.merge(t, d, optOutPatch)
+	// Helm does not wait for a Deployment that is paused in the answer to its write.
+	if must(t, s.user.Patch(t.Context(), d, kube.RawPatch(types.MergePatchType, []byte(optOutPatch)))); d.Spec.Paused || observe(d).marked {
+		t.Errorf("want neither a pause nor a mark after the opt-out: %s", show(d))
+	}
+	wait.Until(t, "the Secret belongs to the old ReplicaSet", func() bool { return s.secret(t, secret).OwnerReferences[0].Kind == "ReplicaSet" })
 	d = s.awaitRolledOut(t, s.awaitDeployment(t, d, "no finalizer", func(d *appsv1.Deployment) bool { return len(d.Finalizers) == 0 }))
 	if n := count(); n != 2 || len(d.Spec.Template.Spec.Containers[0].Env) > 0 {
 		t.Errorf("there were %d ReplicaSets, want the first one and one without variables: %s", n, show(d))
@@ -121,18 +125,18 @@ func TestOptingOutOfAHeldRevisionIsOneRollout(t *testing.T) {
 func TestUndoIsRefusedWhileARevisionIsHeld(t *testing.T) {
 	t.Parallel()
 	s := start(t)
-	d := s.deployment(inHelmRelease()...)
+	d := s.deployment(inHelmRelease(image("0"), set(radapp.AnnotationEnabled, "false"))...)
 	s.create(t, s.recipe("db"), d)
-	d = s.awaitRolledOut(t, s.awaitReady(t, d))
-	d = s.awaitRolledOut(t, s.awaitReady(t, s.update(t, d, image("2"))))
-	undo := []string{"-n", s.ns, "rollout", "undo", "deployment/web"}
-	s.mustKubectl(t, "", undo...)
-	d = s.awaitRolledOut(t, s.awaitReady(t, d))
-	running := d.DeepCopy()
+	d = s.awaitRolledOut(t, d)
+	d = s.awaitRolledOut(t, s.awaitReady(t, s.update(t, d, image("2"), unset(radapp.AnnotationEnabled))))
+	d = s.awaitRolledOut(t, s.awaitReady(t, s.update(t, d, image("1"))))
+	running, undo := d.DeepCopy(), []string{"-n", s.ns, "rollout", "undo", "deployment/web"}
 
 	d = s.awaitReason(t, s.update(t, d, image("3"), connect("cache", "missing")), radapp.ReasonRecipeNotFound)
-	if out, err := s.kubectl(t, "", undo...); err == nil || !strings.Contains(out, "go back with helm rollback") {
-		t.Fatalf("got %v from kubectl rollout undo, want a refusal that names the way back: %s", err, out)
+	for _, revision := range []string{"--to-revision=0", "--to-revision=1"} { // The first revision had opted out.
+		if out, err := s.kubectl(t, "", append(undo, revision)...); err == nil || !strings.Contains(out, "go back with helm rollback") {
+			t.Fatalf("got %v from kubectl rollout undo %s, want a refusal that names the way back: %s", err, revision, out)
+		}
 	}
 	running.APIVersion, running.Kind = deploymentKind.ToAPIVersionAndKind()
 	running.ResourceVersion, running.ManagedFields = "", nil
@@ -140,6 +144,12 @@ func TestUndoIsRefusedWhileARevisionIsHeld(t *testing.T) {
 	if d = s.awaitRolledOut(t, s.awaitReady(t, d)); d.Spec.Template.Spec.Containers[0].Image != "app:1" {
 		t.Errorf("want the saved copy restored: %s", show(d))
 	}
+
+	// An earlier undo does not make later writes look like one.
+	s.mustKubectl(t, "", undo...)
+	d = s.awaitRolledOut(t, s.awaitReady(t, d))
+	d = s.awaitReason(t, s.update(t, d, connect("cache", "missing")), radapp.ReasonRecipeNotFound)
+	s.update(t, d, image("4"))
 }
 
 func TestDeploymentOfHelmIsHeldWithoutAPauseAndStillScales(t *testing.T) {
@@ -207,6 +217,11 @@ func TestRecreateOfHelmKeepsItsPodsAndItsStrategyThroughAHold(t *testing.T) {
 	set.Namespace, set.Name, set.Annotations = s.ns, "web", map[string]string{radapp.AnnotationEnabled: "false"}
 	if err := s.user.Create(t.Context(), set, kube.DryRunAll); err == nil || !strings.Contains(err.Error(), "Radial holds this rollout") {
 		t.Errorf("got %v for the ReplicaSet of an opt-out, want it refused until the strategy is restored", err)
+	}
+	missed := d.DeepCopy() // Admission changes no write of the controller, as if the webhook were down.
+	missed.ResourceVersion, missed.Spec.Strategy = "", appsv1.DeploymentStrategy{Type: appsv1.RecreateDeploymentStrategyType}
+	if err := s.adminNamed(t, controllerUser).Update(t.Context(), missed); err == nil || !strings.Contains(err.Error(), "would stop its pods") {
+		t.Errorf("got %v for Recreate beside the mark, want it refused", err)
 	}
 	set.Spec.Template.Annotations = map[string]string{radapp.AnnotationHeldRevision: "7"}
 	must(t, s.user.Create(t.Context(), set, kube.DryRunAll))

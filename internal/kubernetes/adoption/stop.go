@@ -157,7 +157,9 @@ func (p *pass) removeSecrets(ctx context.Context) error {
 	if p.stopReason == stopDeleted {
 		return nil
 	}
-	if len(p.initial.secrets) > 0 || len(p.session.unusedSecrets) > 0 {
+	// Admission may have removed the injected entries already, and then only the revisions lead to the Secrets.
+	hadRevisions := p.r.kind.row.Runs == workload.Continuously && slices.Contains(p.initial.Finalizers, Finalizer)
+	if hadRevisions || len(p.initial.secrets) > 0 || len(p.session.unusedSecrets) > 0 {
 		if done, err := p.retireSecrets(ctx); !done {
 			p.report.requeueWithin(revisionRetryDelay)
 			return err
