@@ -146,7 +146,7 @@ func (in *inspection) inspectExternal(ctx context.Context, it item, applied base
 	properties, complete := in.record.Restore(ctx, applied, live.Properties)
 	r := it.resource(in.owner.ID, maps.Clone(properties))
 	if r.HashKey = in.access.HashKey; extension.IsAzure(it.handle.Scope) {
-		r.Properties["id"] = it.publicID()
+		r.ID = it.ID
 	}
 	differences, gone, err := deploy.CompareApplied(ctx, target, it.handle.Scope, r)
 	if err != nil {

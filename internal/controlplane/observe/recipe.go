@@ -240,3 +240,6 @@ func (t *target) ConfigID(ctx context.Context) (string, error) {
 	done(err)
 	return id, err
 }
+
+// Relations implements [extension.Target].
+func (t *target) Relations(ref extension.Ref) extension.Relations { return t.t.Relations(ref) }

@@ -8,7 +8,6 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
-	"github.com/radial-project/radial/internal/engine/template"
 )
 
 // Applied is a resource as a deployment has written it, so that it can be previewed again without the template.
@@ -30,42 +29,56 @@ func ReadHandle(o core.Output) (Handle, error) { return readHandle(o) }
 // InControlPlane reports whether the handle describes a control plane resource.
 func (h Handle) InControlPlane() bool { return h.inControlPlane() }
 
-// reportApplied passes a deployed resource to [Request].Applied. It evaluates one that an earlier attempt has deployed again.
-func (n *node) reportApplied(ctx context.Context) {
-	report := n.f.r.req.Applied
+// noteWritten keeps what the run needs of a successful write.
+func (it *item) noteWritten(s extension.State, body map[string]any) {
+	it.written = extension.State{Unchanged: s.Unchanged, Note: s.Note}
+	if it.r.req.Applied == nil {
+		return
+	}
+	if it.written.Sent, it.written.Properties = s.Sent, s.Properties; s.Sent == nil {
+		it.written.Sent = body
+	}
+	it.r.mu.Lock()
+	defer it.r.mu.Unlock()
+	it.entry.handle.Mark = s.Mark
+}
+
+// reportApplied passes a deployed resource to [Request].Applied.
+func (it *item) reportApplied(ctx context.Context) {
+	report, s := it.r.req.Applied, it.written
 	if report == nil {
 		return
 	}
-	a := Applied{ID: n.entry.out.ID, NeedsCredentials: n.dest != nil && len(n.dest.secrets) > 0}
-	if options, err := n.f.plan.Options(n.res); err == nil && !options.OnlyIfNotExists && !a.NeedsCredentials {
-		if a.Properties, a.Live, err = n.written(ctx); err != nil {
-			a.Properties = nil // The deployment has succeeded nonetheless.
-		}
+	it.written.Sent, it.written.Properties = nil, nil
+	a := Applied{ID: it.entry.out.ID, NeedsCredentials: len(it.dest.secrets) > 0}
+	var err error
+	if !a.NeedsCredentials {
+		a.Properties, err = it.producer.tracked(ctx, s.Sent)
 	}
-	n.sent, n.answered = nil, nil
+	if err == nil && a.Properties != nil && strings.EqualFold(it.declared.Type, "core/Secret") {
+		if s.Properties == nil { // An earlier attempt has written it.
+			registerSecretData(ctx, it.declared.Type, a.Properties)
+			s, err = it.dest.target.Get(ctx, it.reference())
+		}
+		a.Live = s.Properties
+	}
+	if err != nil {
+		a.Properties = nil // The deployment has succeeded nonetheless.
+	}
 	report(a)
 }
 
-// written returns the values of [Applied].Properties and [Applied].Live.
-func (n *node) written(ctx context.Context) (props, live map[string]any, err error) {
-	switch props, live = n.sent, n.answered; {
+// tracked implements [producer]. It evaluates a resource that an earlier attempt has deployed again.
+func (n *node) tracked(ctx context.Context, sent map[string]any) (map[string]any, error) {
+	switch options, err := n.f.plan.Options(n.res); {
+	case err != nil || options.OnlyIfNotExists:
+		return nil, err
 	case n.entry.handle.inControlPlane():
-		props, err = n.knownContent()
-		return props, nil, err
-	case props != nil:
-	case n.inAzure():
-		props, err = evaluate(ctx, n.f, func(rt template.Runtime) (map[string]any, error) { return n.f.plan.Body(n.res, rt) })
-	default:
-		props, err = n.takeProperties(ctx)
-		registerSecretData(ctx, n.res.Type, props)
+		return n.knownContent()
+	case sent != nil:
+		return sent, nil
 	}
-	if !strings.EqualFold(n.res.Type, "core/Secret") {
-		return props, nil, err
-	}
-	if live == nil && err == nil {
-		live, err = n.getLive(ctx)
-	}
-	return props, live, err
+	return n.body(ctx)
 }
 
 // knownContent returns the properties and tags of a control plane resource that need no other resource.

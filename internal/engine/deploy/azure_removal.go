@@ -8,40 +8,11 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
 // Azure deletes a group or a parent with all that it contains, so its deletions need facts that span resources.
-
-// withContainers returns the recorded IDs of a resource of Azure and of all that contains it.
-func withContainers(armID string) (ids []core.ID) {
-	for ; armID != ""; armID = extension.AzureParent(armID) {
-		if id, err := extension.AzureID(armID); err == nil {
-			ids = append(ids, id)
-		}
-	}
-	return ids
-}
-
-// usedInAzure returns the resources of Azure that the template declares, reads or names as a scope, with all that contains them.
-func (r *run) usedInAzure() nameSet {
-	used := nameSet{}
-	r.root.walk(func(n *node) {
-		armID := ""
-		if n.inAzure() {
-			armID = n.res.ResourceID
-		} else if n.dest != nil {
-			s, _ := n.dest.snapshot()
-			armID = s.ID
-		}
-		for _, id := range withContainers(armID) {
-			used[id.Key()] = true
-		}
-	})
-	return used
-}
 
 // OrderInAzure completes the dependencies of resources that are deleted together, which are the indexes of those to delete
 // later. ids holds their public IDs. Whatever a template has declared, a resource of Azure goes before what contains it, and a
@@ -105,7 +76,7 @@ func (s *survivors) noteObject(cluster string, ref extension.Ref, v deletion.Ver
 // parent's examination finds it otherwise.
 func (s *survivors) note(ref extension.Ref, v deletion.Verdict) {
 	armID, ok := extension.ARMID(ref.ID)
-	if ok && mayBeMade(ref) && (v.Action == deletion.Leave || v.Reason == string(deletion.Superseded)) {
+	if ok && ref.MayBeMade() && (v.Action == deletion.Leave || v.Reason == string(deletion.Superseded)) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.ids = append(s.ids, armID)
@@ -130,15 +101,18 @@ func (s *survivors) within(ref extension.Ref, names []string) []string {
 	return slices.Compact(names)
 }
 
-// mayBeMade reports whether a run has begun to create the resource of Azure that a reference describes.
-func mayBeMade(ref extension.Ref) bool { return ref.UID != "" || !ref.Requested.IsZero() }
-
 // MayExistInAzure reports whether the handle describes a resource of Azure that its owner may have created.
-func (h Handle) MayExistInAzure() bool { return extension.IsAzure(h.Scope) && mayBeMade(h.Ref) }
+func (h Handle) MayExistInAzure() bool { return extension.IsAzure(h.Scope) && h.Ref.MayBeMade() }
 
 // locateInAzure sets the target of a resource of Azure. An owner can give one up even without an identity there.
 func (c *candidate) locateInAzure(ctx context.Context, r *run, s extension.Scope) error {
-	p, err := r.azureDestination(ctx, s)
+	p := &destination{scope: s}
+	var err error
+	if extension.IsAzure(s) {
+		err = r.targets.resolve(ctx, p)
+	} else {
+		p, err = r.azureDestination(ctx)
+	}
 	if c.unreachable = err != nil && c.keep != ""; c.unreachable {
 		return context.Cause(ctx)
 	}

@@ -25,22 +25,22 @@ func (c *candidate) checkPlanned(ctx context.Context, uid string) error {
 
 // checkPlanned asks the operation's binding about the write of a Kubernetes object that a deployment or a stack declares. The
 // objects of recipes are checked before their recipe runs.
-func (n *node) checkPlanned(ctx context.Context, res extension.Resource) error {
+func (it *item) checkPlanned(ctx context.Context, res extension.Resource) error {
 	b := binding.From(ctx)
-	if b == nil || n.f.r.req.Kind != "" || !strings.EqualFold(n.id.Provider, providerKubernetes) {
+	if b == nil || it.r.req.Kind != "" || !strings.EqualFold(it.provider, providerKubernetes) {
 		return nil
 	}
-	c := Change{Affected: n.describePlanned()}
+	c := Change{Affected: it.describePlanned()}
 	return b.CheckWrite(c.Key(), func() (binding.Object, error) {
 		res.PreviewOnly, res.UID = true, ""
-		s, err := n.dest.target.Preview(ctx, res)
+		s, err := it.dest.target.Preview(ctx, res)
 		o := binding.Object{Name: c.ID, UID: s.Ref.UID, Missing: s.Ref.UID == ""}
 		if err != nil || o.Missing || s.Properties == nil {
 			return o, err
 		}
 		before := s.Before
 		if before == nil {
-			live, err := n.dest.target.Get(ctx, n.reference())
+			live, err := it.dest.target.Get(ctx, it.reference())
 			if o.Missing = core.IsCode(err, core.CodeNotFound); o.Missing {
 				return o, nil
 			} else if err != nil {

@@ -154,7 +154,7 @@ func (c *candidate) detach(ctx context.Context, keep deletion.Keep) error {
 // uidOf returns the entry for a resource in [extension.Inquiry].With.
 func (r *run) uidOf(ref extension.Ref, controlPlane bool) string {
 	if _, inAzure := extension.ARMID(ref.ID); inAzure {
-		if !mayBeMade(ref) {
+		if !ref.MayBeMade() {
 			return ""
 		}
 		return ref.ID.Key()

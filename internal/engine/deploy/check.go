@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/template"
 )
 
@@ -25,17 +25,18 @@ func (n *node) check(ctx context.Context) error {
 		}
 		fields = []string{"properties"}
 	}
-	if n.inAzure() && n.res.Patch {
-		return n.res.Errorf("%s: PATCH is only supported for control plane resources: declare the whole resource", n.res.Symbol)
-	}
 	ignored, err := n.res.CheckBodyFields(fields)
-	if n.inAzure() { // Only Azure knows the fields of its types.
-		ignored, err = slices.DeleteFunc(ignored, func(field string) bool { return !strings.HasPrefix(field, "@") }), nil
-	}
-	if err != nil || len(ignored) > 0 {
-		if err := cmp.Or(n.checkType(ctx), err); err != nil { // The field may be valid for an Azure type.
-			return err
+	switch {
+	case extension.IsARMID(n.publicID) && !n.res.Deployment: // Only Azure knows the fields of its types.
+		if n.res.Patch {
+			return n.res.Errorf("%s: PATCH is only supported for control plane resources: declare the whole resource", n.res.Symbol)
 		}
+		ignored, err = slices.DeleteFunc(ignored, func(field string) bool { return !strings.HasPrefix(field, "@") }), nil
+	case (err != nil || len(ignored) > 0) && n.res.Extension == nil && n.writesResource(): // The field may be valid for an Azure type.
+		err = cmp.Or(extension.ControlPlane{API: n.r.api}.CheckType(ctx, n.res.ID, n.res.APIVersion), err)
+	}
+	if err != nil {
+		return err
 	}
 	for _, field := range ignored {
 		n.warnIgnored(field)
@@ -68,19 +69,6 @@ func (n *node) checkImportedFields(body map[string]any, unknown []string) error 
 		default:
 			return n.res.Errorf("this resource has no field %q (allowed: name, %s)", name, strings.Join(controlPlaneFields, ", "))
 		}
-	}
-	return nil
-}
-
-// checkType rejects a type or API version that the control plane does not serve. It is used for resources whose
-// bodies cannot be previewed.
-func (n *node) checkType(ctx context.Context) error {
-	if n.res.Extension != nil || n.inAzure() || !n.writesResource() {
-		return nil
-	}
-	_, err := n.getLive(ctx)
-	if core.IsCode(err, core.CodeInvalidResourceType) || core.IsCode(err, core.CodeInvalidAPIVersion) {
-		return err
 	}
 	return nil
 }

@@ -254,6 +254,8 @@ func (t *fakeTarget) Detach(ctx context.Context, ref extension.Ref) error {
 
 func (t *fakeTarget) ConfigID(context.Context) (string, error) { return t.configID, nil }
 
+func (*fakeTarget) Relations(extension.Ref) extension.Relations { return extension.Relations{} }
+
 // fakeControlPlane implements ResourceAPI on a fakeBackend.
 type fakeControlPlane struct{ *fakeBackend }
 

@@ -2,10 +2,12 @@ package deploy
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"slices"
 	"strings"
 
+	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
@@ -104,11 +106,9 @@ func mustJSON(v any) json.RawMessage {
 
 // planEntry builds the journal entry of a resource that is about to be deployed. It carries over the UID of a
 // previous entry, and also its progress if the same run wrote it.
-func (r *run) planEntry(id core.ID, localID string, h Handle, needs []core.ID) *journalEntry {
+func (r *run) planEntry(id core.ID, localID string, h Handle) *journalEntry {
 	h.Kind, h.Run = r.req.Kind, r.req.Run
-	w := &journalEntry{
-		out: core.Output{ID: id, LocalID: localID, State: core.OutputPlanned, Managed: !r.req.Owner.IsZero(), DependsOn: needs}, handle: h,
-	}
+	w := &journalEntry{out: core.Output{ID: id, LocalID: localID, State: core.OutputPlanned, Managed: !r.req.Owner.IsZero()}, handle: h}
 	before, ok := r.previous[id.Key()]
 	if !ok && !h.isControlPlane() {
 		// If the target only assigns the ID on creation, the planned ID differs from the recorded one.
@@ -149,15 +149,20 @@ func (r *run) planEntry(id core.ID, localID string, h Handle, needs []core.ID) *
 	return w
 }
 
-// recordPlanned stores the entries of nodes that are about to be deployed, in one commit. It omits those that are stored
-// already, except for the first of the run, by which a later attempt knows that it resumes.
-func (r *run) recordPlanned(nodes []*node) error {
+// recordPlanned plans bound items that are about to be deployed, and stores their entries in one commit. It omits those that are
+// stored already, except for the first of the run, by which a later attempt knows that it resumes.
+func (r *run) recordPlanned(items []*item) error {
+	for _, it := range items {
+		if err := it.plan(); err != nil {
+			return err
+		}
+	}
 	var outs []core.Output
 	r.mu.Lock()
-	for _, n := range nodes {
+	for _, it := range items {
 		// The dependencies are complete only when all entries exist.
-		if n.entry.out.DependsOn = outputIDs(n.dependencies()); !r.planRecorded || !n.entry.isStored() {
-			outs, r.planRecorded = append(outs, n.entry.output()), true
+		if it.entry.out.DependsOn = outputIDs(it.dependencies()); !r.planRecorded || !it.entry.isStored() {
+			outs, r.planRecorded = append(outs, it.entry.output()), true
 		}
 	}
 	r.mu.Unlock()
@@ -200,4 +205,117 @@ func (r *run) findPrevious(key string) (core.Output, bool) {
 // count as completed there.
 func (w *journalEntry) completedIn(r *run) bool {
 	return r.req.Run != "" && w.handle.Done && (len(r.req.Seed) > 0 || w.handle.isControlPlane())
+}
+
+// plan builds the item's journal entry and claims its ID.
+func (it *item) plan() error {
+	r := it.r
+	h, id := Handle{Ref: it.ref}, it.ref.ID
+	if h.Scope, _ = it.dest.snapshot(); it.provider != "" {
+		h.ID = it.id.String()
+	}
+	if id.IsZero() { // The target only assigns the ID on creation.
+		id = extension.ResourceID(h.Scope.Extension, toResultScope(h.Scope).Key(), it.declared.Type,
+			mustJSON(map[string]string{"id": h.ID, "at": it.name()}))
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	it.entry = r.planEntry(id, it.name(), h)
+	if it.declared.Patch && it.entry.out.State != core.OutputCreated {
+		it.entry.out.Managed = false // A patch changes a resource that somebody else has made.
+	}
+	if it.provider == "" {
+		r.byID[strings.ToLower(it.publicID)] = it
+	}
+	return r.claim(it.entry.out.ID, it)
+}
+
+// planLate records a resource as planned just before its creation, if its ID was not known in advance.
+func (it *item) planLate(ctx context.Context) error {
+	if it.entry != nil {
+		return nil
+	}
+	if err := it.producer.bind(ctx); err != nil {
+		return err
+	}
+	return it.r.recordPlanned([]*item{it})
+}
+
+func outputIDs(items []*item) []core.ID {
+	var ids []core.ID
+	for _, it := range items {
+		if it.entry != nil {
+			ids = append(ids, it.entry.out.ID)
+		}
+	}
+	return ids
+}
+
+// stored returns the item's journal entry for a caller that writes it.
+func (it *item) stored() core.Output {
+	it.r.mu.Lock()
+	defer it.r.mu.Unlock()
+	return it.entry.output()
+}
+
+// record queues the item's journal entry for writing.
+func (it *item) record() { it.r.rec.put(it.stored()) }
+
+// commitRef is the value of [extension.Resource].Record.
+func (it *item) commitRef(ref extension.Ref) error {
+	it.noteRef(extension.State{Ref: ref}, ref.UID != "")
+	return it.r.rec.commit([]core.Output{it.stored()})
+}
+
+func (it *item) setOperation(operation string) {
+	it.r.mu.Lock()
+	defer it.r.mu.Unlock()
+	it.entry.handle.Operation = operation
+}
+
+// noteRef puts what the target knows of the resource into the item's journal entry.
+func (it *item) noteRef(s extension.State, exists bool) {
+	r := it.r
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	h, out := &it.entry.handle, &it.entry.out
+	h.Scope, _ = it.dest.snapshot()
+	h.Ref = s.Ref
+	h.Ref.ConfigID = cmp.Or(h.Ref.ConfigID, it.dest.configID)
+	if h.Ref.Owner.IsZero() {
+		h.Ref.Owner = r.req.Owner
+	}
+	requested := !h.Ref.Requested.IsZero()
+	switch {
+	case s.Found:
+		out.Managed = false
+	case exists || requested:
+		out.Managed = out.Managed || !it.declared.Patch && !r.req.Owner.IsZero()
+	}
+	if it.created = exists; exists {
+		out.State = core.OutputCreated
+	} else if requested {
+		out.State = core.OutputPlanned
+	}
+}
+
+// markFound notes that a resource with onlyIfNotExists exists. It is the owner's only if the journal has recorded its
+// creation or it has the owner's mark.
+func (it *item) markFound(s extension.State) {
+	r := it.r
+	r.warn("%s already exists and was left unchanged", it.title())
+	mark := cmp.Or(core.StringAt(s.Properties, "metadata", "annotations", radapp.AnnotationOwner),
+		core.StringAt(s.Properties, "tags", radapp.AnnotationOwner))
+	r.mu.Lock()
+	out, recorded := &it.entry.out, it.entry.handle.Ref
+	s.Ref.Created = recorded.Created
+	// A resource that is declared by its ID may have no UID.
+	identified := recorded.UID != "" || it.provider == "" && (out.Managed || r.req.Owner.IsZero())
+	made := out.State == core.OutputCreated && recorded.UID == s.Ref.UID && identified || !recorded.Requested.IsZero() ||
+		!r.req.Owner.IsZero() && strings.EqualFold(mark, r.req.Owner.String())
+	out.Managed = out.Managed && made
+	r.mu.Unlock()
+	if made {
+		it.noteRef(s, true)
+	}
 }

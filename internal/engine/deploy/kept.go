@@ -101,11 +101,8 @@ func kindName(resourceType string) string {
 // existingNames returns the names of an existing resource.
 func (n *node) existingNames(ctx context.Context) ([]string, error) {
 	r := n.f.r
-	if n.inAzure() {
-		return []string{strings.ToLower(n.res.ResourceID)}, nil
-	}
 	if n.res.Extension == nil {
-		return r.namesOf(extension.Ref{ID: n.res.ID}), nil
+		return append(r.namesOf(extension.Ref{ID: n.res.ID}), strings.ToLower(n.publicID)), nil
 	}
 	if r.previewOnly && !n.bound {
 		return nil, nil // The preview has bound those whose names it knows.
@@ -152,15 +149,18 @@ func (r *run) kept() map[string]deletion.Keep {
 	if len(stale) == 0 {
 		return nil
 	}
-	declared := nameSet{}
+	declared, used := nameSet{}, nameSet{}
 	r.root.walk(func(n *node) {
+		for _, id := range n.lineage() {
+			used[id.Key()] = true
+		}
 		if n.entry != nil {
 			declared.add(r.namesOf(n.entry.handle.Ref))
 		} else if r.previewOnly && n.writesResource() {
 			declared.add(slices.Concat(r.namesOf(n.ref), r.namesOf(extension.Ref{ID: n.predicted.resource})))
 		}
 	})
-	kept, used := map[string]deletion.Keep{}, r.usedInAzure()
+	kept := map[string]deletion.Keep{}
 	for i, a := range JournalAffected(stale) {
 		h, _ := readHandle(stale[i]) // An unreadable entry has no names.
 		switch names := append(r.namesOf(h.Ref), a.Key()); {
@@ -173,4 +173,16 @@ func (r *run) kept() map[string]deletion.Keep {
 		}
 	}
 	return kept
+}
+
+// lineage returns the resource of Azure that the node declares, reads or names as its scope, with all that contains it.
+func (n *node) lineage() []core.ID {
+	switch {
+	case n.res.Deployment && !n.res.Existing: // The engine runs it, wherever its scope is.
+		return nil
+	case n.res.Extension != nil && n.dest != nil:
+		scope, _ := n.dest.snapshot()
+		return extension.AzureLineage(scope.ID)
+	}
+	return extension.AzureLineage(n.publicID)
 }

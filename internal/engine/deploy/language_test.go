@@ -143,6 +143,8 @@ func (o *lateIDTarget) Delete(_ context.Context, ref extension.Ref) error {
 
 func (o *lateIDTarget) ConfigID(context.Context) (string, error) { return "", nil }
 
+func (*lateIDTarget) Relations(extension.Ref) extension.Relations { return extension.Relations{} }
+
 type resolverFunc func(s extension.Scope, secrets extension.Secrets) (extension.Target, error)
 
 func (r resolverFunc) Resolve(

@@ -3,34 +3,27 @@ package deploy
 import (
 	"cmp"
 	"context"
-	"encoding/base64"
 	"fmt"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
-	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/core/step"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/template"
 )
 
-// node tracks the deployment of one resource of a plan.
+// node is one resource of a plan. It is the [producer] of its item, which only a resource that the template writes ever applies.
 type node struct {
+	item
 	f     *frame
 	res   *template.Resource
 	index int
 	needs []int // indexes of its dependencies in f.nodes
 
 	bindMu, readMu sync.Mutex
-	// bound reports whether dest, id and ref, which identify an extension resource, have been determined.
-	bound bool
-	dest  *destination
-	id    template.ExtensionID
-	ref   extension.Ref
 	// namedWithoutState reports that target() returned null while the ID was computed.
 	namedWithoutState bool
 	// preview and previewMeta are the result of the target's dry run, or nil if there was none. unsupported is
@@ -41,12 +34,6 @@ type node struct {
 	// desired holds the properties of a Kubernetes object that are all known in advance, until it is applied or
 	// [Engine.Preview] previews it. before is the live object that such a preview has read, if any.
 	desired, before map[string]any
-	// sent and answered are the request and the result of the write, until [Request].Applied has got them.
-	sent, answered map[string]any
-	// entry is the resource's journal entry. It is nil for resources that are only read.
-	entry *journalEntry
-	// unchanged reports that the target found the resource up to date.
-	unchanged bool
 	// child is the frame of a nested deployment.
 	child *frame
 	// predicted is set by [Engine.Preview].
@@ -56,203 +43,68 @@ type node struct {
 	done     bool
 	state    map[string]any
 	notFound error
-	created  bool // by this or an earlier attempt
+}
 
-	err    error
-	notRun bool
-	// warning is properties.status.warning of a control plane resource that this attempt has written.
-	warning string
-	// accepted is the time at which the control plane accepted the write, possibly for an earlier attempt.
-	accepted time.Time
+func (f *frame) newNode(res *template.Resource, index int) *node {
+	n := &node{f: f, res: res, index: index}
+	n.item = item{
+		r: f.r, producer: n, path: f.path, symbol: res.Symbol, publicID: res.ResourceID,
+		declared: extension.Resource{Type: res.Type, APIVersion: res.APIVersion, Patch: res.Patch, Existing: res.Existing},
+	}
+	if x := res.Extension; x != nil {
+		n.provider, n.version = x.Provider, x.Version
+	}
+	return n
 }
 
 // writesResource reports whether the node is neither an existing resource nor a nested deployment.
 func (n *node) writesResource() bool { return !n.res.Existing && !n.res.Deployment }
 
-// name returns the node's symbol, prefixed with the path of its nested deployment.
-func (n *node) name() string {
-	if n.f.path == "" {
-		return n.res.Symbol
-	}
-	return n.f.path + "/" + n.res.Symbol
-}
-
-// title returns the name and type for use in messages.
-func (n *node) title() string {
-	return fmt.Sprintf("%s (%s)", withoutAzureType(n.name(), n.res.Type, n.res.ResourceID), n.res.Type)
-}
-
-func (n *node) event(operation, state, text string) Event {
-	e := Event{Deployment: n.f.path, Symbol: n.res.Symbol, Type: n.res.Type, Operation: operation, State: state, Text: text}
-	switch {
-	case n.res.Extension == nil:
-		e.ID = n.res.ResourceID
-	case n.bound:
-		e.ID = n.id.String()
-	}
-	return e
-}
-
-// update returns the event with which a running creation reports again.
-func (n *node) update(reason step.Reason, text string) Event {
-	e := n.event("Create", "Running", text)
-	e.Reason = reason
-	return e
-}
+func (n *node) errorf(format string, args ...any) error { return n.res.Errorf(format, args...) }
 
 // execute deploys the node and reports its progress.
 func (n *node) execute(ctx context.Context) (err error) {
-	r := n.f.r
-	if n.res.Existing {
-		return nil // Existing resources are read on demand.
-	}
-	start := r.e.opts.Now()
-	text := "creating " + n.title()
-	work := n.deployResource
-	if n.res.Deployment {
-		text, work = "deploying "+n.title(), n.deployNested
-	}
-	if n.res.Deployment && r.req.Begin != nil && !n.res.ID.IsZero() {
-		err = r.req.Begin(ctx, n.res.ID)
-	}
-	if err == nil {
-		if n.entry == nil || !n.entry.completedIn(r) { // Otherwise an earlier attempt has created it.
-			r.emit(n.event("Create", "Running", text))
-		}
-		err = work(ctx)
-	}
-	if err == errWaiting {
-		return err
-	}
-	if err != errChildFailed {
-		err = redact.From(ctx).Error(err) // A target's error may quote its input.
-	}
-	end := n.event("Create", "Succeeded", "")
-	if !n.accepted.IsZero() && n.accepted.Before(start) {
-		start = n.accepted
-	}
-	end.Duration = r.e.opts.Now().Sub(start)
 	switch {
-	case err != nil && ctx.Err() != nil:
-		end.State = "Canceled"
-	case err != nil:
-		end.State = "Failed"
-		end.Error = core.AsError(err)
-		if err == errChildFailed {
-			end.Error = core.Errorf(CodeFailed, "a resource of %s failed", n.name())
-		}
+	case n.res.Existing:
+		return nil // Existing resources are read on demand.
+	case n.res.Deployment:
+		start := n.r.e.opts.Now()
+		err = n.reportEnd(ctx, start, n.deployNested(ctx))
+	default:
+		err = n.apply(ctx)
 	}
-	r.emit(end)
-	if err == nil {
-		r.mu.Lock()
-		n.done = true
-		r.mu.Unlock()
-	}
+	n.r.mu.Lock()
+	defer n.r.mu.Unlock()
+	n.done = err == nil
 	return err
 }
 
-// deployResource creates or updates a control plane or extension resource.
-func (n *node) deployResource(ctx context.Context) error {
-	r := n.f.r
-	if err := r.acquireSlot(ctx); err != nil {
-		return err
-	}
-	releaseSlot := sync.OnceFunc(r.releaseSlot)
-	defer releaseSlot()
-	if n.res.Extension != nil {
-		if err := n.bind(ctx); err != nil {
-			return err
-		}
-	}
-	if n.entry == nil {
-		if err := n.planLate(); err != nil {
-			return err
-		}
-	}
-	r.mu.Lock()
-	n.entry.out.DependsOn = outputIDs(n.dependencies())
-	before := n.entry.handle
-	completed := n.entry.completedIn(r)
-	n.created = n.created || completed && n.entry.out.State == core.OutputCreated
-	r.mu.Unlock()
-	if before.Error != nil && before.Run == r.req.Run && r.req.Run != "" {
-		return before.Error // An earlier attempt failed; report its error without retrying.
-	}
-	if completed {
-		n.warn(before.Warning)
-		n.reportApplied(ctx)
-		return nil
-	}
+// deploy writes the resource with its options onlyIfNotExists, retryOn and waitUntil.
+func (n *node) deploy(ctx context.Context) error {
 	options, err := n.f.plan.Options(n.res)
 	if err != nil {
 		return err
 	}
-	err = n.writeWithRetries(ctx, options, releaseSlot)
-	if err == nil && options.WaitUntil && !r.e.simulated {
-		n.record()
-		err = n.waitUntil(ctx, options)
-	}
-	if err != errWaiting && ctx.Err() == nil {
-		n.settle(ctx, err)
-	}
-	if err != nil || !n.unchanged || !n.entry.isStored() {
-		n.record()
-	}
-	if err == nil {
-		n.reportApplied(ctx)
-	}
-	return err
-}
-
-// settle stores the final outcome of the node's write in its journal entry.
-func (n *node) settle(ctx context.Context, err error) {
-	n.warn(n.warning)
-	n.f.r.mu.Lock()
-	defer n.f.r.mu.Unlock()
-	n.entry.handle.Done, n.entry.handle.Error, n.entry.handle.Warning = err == nil, nil, n.warning
-	if err != nil {
-		n.entry.handle.Error = core.AsError(redact.From(ctx).Error(err))
-	}
-}
-
-// warn adds the warning of the node's resource, if it has one, to those of the run.
-func (n *node) warn(warning string) {
-	if warning != "" {
-		n.f.r.warn("%s: %s", n.title(), warning)
-	}
-}
-
-// writeWithRetries writes the resource and retries according to its retryOn option.
-func (n *node) writeWithRetries(ctx context.Context, options template.ResourceOptions, releaseSlot func()) (err error) {
-	r := n.f.r
-	for attempt := 0; ; attempt++ {
-		switch {
-		case n.inAzure():
-			err = n.applyAzure(ctx, options)
-		case n.res.Extension == nil:
-			err = n.put(ctx, options, releaseSlot)
-		default:
-			err = n.apply(ctx, options, releaseSlot)
+	state, err := n.write(ctx, options.OnlyIfNotExists)
+	for attempt := 0; attempt < options.RetryCount && err != nil && err != errWaiting && ctx.Err() == nil; attempt++ {
+		if !hasAnyCode(err, options.RetryOn) {
+			break
 		}
-		if err == nil || ctx.Err() != nil || err == errWaiting || attempt >= options.RetryCount || !hasAnyCode(err, options.RetryOn) {
+		n.r.emit(n.update(step.Retrying, fmt.Sprintf("retrying %s: %s", n.title(), core.CodeOf(err))))
+		n.setOperation("")
+		if err := n.r.e.opts.Sleep(ctx, retryBackoff.Delay(attempt)); err != nil {
 			return err
 		}
-		r.emit(n.update(step.Retrying, fmt.Sprintf("retrying %s: %s", n.title(), core.CodeOf(err))))
-		r.mu.Lock()
-		n.entry.handle.Operation = ""
-		r.mu.Unlock()
-		if err := r.e.opts.Sleep(ctx, retryBackoff.Delay(attempt)); err != nil {
-			return err
-		}
+		state, err = n.write(ctx, options.OnlyIfNotExists)
 	}
-}
-
-// record queues the node's journal entry for writing.
-func (n *node) record() {
-	n.f.r.mu.Lock()
-	out := n.entry.output()
-	n.f.r.mu.Unlock()
-	n.f.r.rec.put(out)
+	if state != nil {
+		n.cacheState(fullReference(n.publicID, state.Properties, n.res.APIVersion), false)
+	}
+	if err != nil || !options.WaitUntil || n.r.e.simulated {
+		return err
+	}
+	n.record()
+	return n.waitUntil(ctx, options)
 }
 
 // hasAnyCode reports whether err or any of its details has one of the codes.
@@ -265,73 +117,18 @@ func containsFold(list []string, text string) bool {
 	return slices.ContainsFunc(list, func(s string) bool { return strings.EqualFold(s, text) })
 }
 
-// planLate records a resource as planned just before its creation, because its ID was not known in advance.
-func (n *node) planLate() error {
-	if err := n.plan(); err != nil {
-		return err
-	}
-	return n.f.r.recordPlanned([]*node{n})
-}
-
-// plan builds the node's journal entry and claims its ID.
-func (n *node) plan() error {
-	r := n.f.r
-	h := Handle{Ref: n.ref}
-	id := n.ref.ID
-	if n.inAzure() {
-		h.Scope = n.dest.scope
-	} else if n.res.Extension == nil {
-		if id = n.res.ID; id.IsZero() {
-			return n.unsupportedPlaneError()
-		}
-		h.Ref = extension.Ref{ID: id, Type: n.res.Type, APIVersion: n.res.APIVersion, Owner: r.req.Owner}
-	} else {
-		h.Scope, _ = n.dest.snapshot()
-		h.ID = n.id.String()
-		if id.IsZero() { // The target only assigns the ID on creation.
-			id = extension.ResourceID(h.Scope.Extension, toResultScope(h.Scope).Key(), n.res.Type,
-				mustJSON(map[string]string{"id": h.ID, "at": n.name()}))
-		}
-	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	n.entry = r.planEntry(id, n.name(), h, outputIDs(n.dependencies()))
-	if n.res.Patch && n.entry.out.State != core.OutputCreated {
-		n.entry.out.Managed = false // A patch changes a resource that somebody else has made.
-	}
-	if n.res.Extension == nil {
-		r.byID[strings.ToLower(n.res.ResourceID)] = n
-	}
-	return r.claim(n.entry.out.ID, n)
-}
-
-// unsupportedPlaneError returns the error for a resource that is not in a Radial plane.
-func (n *node) unsupportedPlaneError() error {
-	at := n.res.ResourceID
-	if at == "" {
-		at = n.res.At + " " + n.res.Type
-	}
-	return n.res.Errorf("%s (%s): this control plane does not manage such resources: "+
-		"deploy to a resource group in a Radial plane, or use an import", n.res.Symbol, strings.TrimSpace(at))
-}
-
-func outputIDs(nodes []*node) []core.ID {
-	var ids []core.ID
-	for _, n := range nodes {
-		if n.entry != nil {
-			ids = append(ids, n.entry.out.ID)
-		}
-	}
-	return ids
-}
-
-// bind determines the target and ID of an extension resource, unless that was already done before the
-// deployment started.
+// bind determines the target and ID of the resource, unless that was already done before the deployment started.
 func (n *node) bind(ctx context.Context) error {
 	n.bindMu.Lock()
 	defer n.bindMu.Unlock()
 	if n.bound {
 		return nil
+	}
+	if n.res.Extension == nil {
+		if err := n.checkDestination(); err != nil {
+			return err
+		}
+		return n.bindID(ctx)
 	}
 	dest, err := n.f.destinationOf(ctx, n.res.Extension)
 	if err != nil {
@@ -379,10 +176,9 @@ func (n *node) bindTo(
 	if (!preview || r.previewOnly) && len(unknown) == 0 && strings.EqualFold(p.scope.Extension, providerKubernetes) {
 		unknown = []string{"/"} // This skips the dry run; only the name is needed.
 	}
-	s, err := p.target.Preview(ctx, extension.Resource{
-		Type: n.res.Type, APIVersion: n.res.APIVersion, Properties: props, Unevaluated: unknown, Owner: r.req.Owner, Existing: n.res.Existing,
-		PreviewOnly: r.previewOnly,
-	})
+	res := n.resource(props)
+	res.Unevaluated = unknown
+	s, err := p.target.Preview(ctx, res)
 	p.dropSecretConfig(s.Secret)
 	switch {
 	case core.IsCode(err, extension.CodePreviewNotSupported):
@@ -397,11 +193,7 @@ func (n *node) bindTo(
 	case len(unknown) == 0:
 		n.preview, n.previewMeta = s.Properties, s.Metadata
 	}
-	n.dest, n.id, n.ref, n.bound = p, id, s.Ref, true
-	n.ref.ConfigID = cmp.Or(n.ref.ConfigID, p.configID)
-	if len(n.ref.Identifiers) == 0 {
-		n.ref.Identifiers = identifiersOf(id)
-	}
+	n.bindRef(p, id, s.Ref)
 	return nil
 }
 
@@ -438,133 +230,21 @@ func wrapImportError(ctx context.Context, x *template.Extension, err error) erro
 	return core.Errorf(e.Code, "import %q: %w", x.Alias, err).WithTarget(x.Alias).WithDetails(e.Details...)
 }
 
-// apply creates or updates an extension resource.
-func (n *node) apply(ctx context.Context, o template.ResourceOptions, releaseSlot func()) error {
-	r := n.f.r
-	if o.OnlyIfNotExists {
-		s, err := n.dest.target.Get(ctx, n.reference())
-		if err == nil {
-			n.markFound(s)
-			return nil
-		}
-		if !core.IsCode(err, core.CodeNotFound) {
-			return err
-		}
-	}
-	props, err := n.takeProperties(ctx)
-	if err != nil {
-		return err
-	}
-	registerSecretData(ctx, n.res.Type, props)
-	res := extension.Resource{Type: n.res.Type, APIVersion: n.res.APIVersion, Properties: props, Owner: r.req.Owner, UID: n.reference().UID}
-	if c, ok := n.dest.target.(extension.ControlPlane); ok {
-		return n.putImported(ctx, c, res, releaseSlot)
-	}
-	if err := n.checkPlanned(ctx, res); err != nil {
-		return err
-	}
-	res.Hooks = n.waitHooks(ctx)
-	s, err := n.dest.target.Apply(ctx, res)
-	n.dest.dropSecretConfig(s.Secret)
-	if err == nil || s.Ref.UID != "" {
-		n.markCreated(s.Ref)
-	}
-	if err != nil {
-		return err
-	}
-	if n.unchanged = s.Unchanged; r.req.Applied != nil {
-		if s.Sent != nil {
-			props = s.Sent
-		}
-		r.mu.Lock()
-		n.sent, n.answered, n.entry.handle.Mark = props, s.Properties, s.Mark
-		r.mu.Unlock()
-	}
-	n.cacheState(s.Properties, false)
-	return nil
-}
-
-// takeProperties returns the properties to apply, and evaluates them unless they were known in advance.
-func (n *node) takeProperties(ctx context.Context) (map[string]any, error) {
+// body returns the properties to apply, and evaluates them unless they were known in advance.
+func (n *node) body(ctx context.Context) (map[string]any, error) {
 	if props := n.desired; props != nil {
 		n.desired = nil
 		return props, nil
 	}
 	return evaluate(ctx, n.f, func(rt template.Runtime) (map[string]any, error) {
+		if n.res.Extension == nil {
+			return n.f.plan.Body(n.res, rt)
+		}
 		if err := n.checkSameID(rt); err != nil {
 			return nil, err
 		}
 		return n.f.plan.Properties(n.res, rt)
 	})
-}
-
-// waitHooks let a waiting target free the node's slot and report its reasons as events.
-func (n *node) waitHooks(ctx context.Context) extension.WaitHooks {
-	r := n.f.r
-	return extension.WaitHooks{
-		OnIdle: func() func() error {
-			r.releaseSlot()
-			// The slot is reacquired even if ctx is done, because the caller releases it.
-			return func() error { return r.acquireSlot(context.WithoutCancel(ctx)) }
-		},
-		OnProgress: func(text string) { r.emit(n.update(step.NotReady, "not ready: "+redact.Text(ctx, text))) },
-	}
-}
-
-// markFound notes that a resource with onlyIfNotExists exists. It is the owner's only if the journal has recorded its
-// creation or it has the owner's mark.
-func (n *node) markFound(s extension.State) {
-	r := n.f.r
-	n.cacheState(s.Properties, false)
-	r.warn("%s already exists and was left unchanged", n.title())
-	mark := cmp.Or(core.StringAt(s.Properties, "metadata", "annotations", radapp.AnnotationOwner),
-		core.StringAt(s.Properties, "tags", radapp.AnnotationOwner))
-	r.mu.Lock()
-	uid := n.entry.handle.Ref.UID
-	s.Ref.Created = n.entry.handle.Ref.Created
-	made := n.entry.out.State == core.OutputCreated && uid == s.Ref.UID && (uid != "" || n.res.Extension == nil) ||
-		!r.req.Owner.IsZero() && strings.EqualFold(mark, r.req.Owner.String())
-	n.entry.out.Managed = n.entry.out.Managed && made
-	r.mu.Unlock()
-	if made {
-		n.markCreated(s.Ref)
-	}
-}
-
-// markCreated stores the reference of the created object in the node's journal entry.
-func (n *node) markCreated(ref extension.Ref) {
-	r := n.f.r
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	n.created = true
-	if n.dest != nil {
-		ref.ConfigID = cmp.Or(ref.ConfigID, n.dest.configID)
-		n.entry.handle.Scope, _ = n.dest.snapshot()
-	}
-	if ref.Owner.IsZero() {
-		ref.Owner = r.req.Owner
-	}
-	n.entry.handle.Ref = ref
-	n.entry.out.State = core.OutputCreated
-	n.entry.out.Managed = n.entry.out.Managed || !n.res.Patch && !r.req.Owner.IsZero()
-}
-
-// registerSecretData registers the values of a Kubernetes Secret for redaction. The template may have generated
-// them, in which case nothing else marks them as secret.
-func registerSecretData(ctx context.Context, kind string, props map[string]any) {
-	if !strings.EqualFold(kind, "core/Secret") {
-		return
-	}
-	redact.Mask(ctx, props["stringData"])
-	data, _ := props["data"].(map[string]any)
-	for _, v := range data {
-		redact.Mask(ctx, v)
-		if text, ok := v.(string); ok {
-			if plain, err := base64.StdEncoding.DecodeString(text); err == nil {
-				redact.Mask(ctx, string(plain))
-			}
-		}
-	}
 }
 
 // maxWait is the default timeout of waitUntil.

@@ -145,8 +145,8 @@ func dependentsOf(outputs []core.Output) [][]int {
 	ids, dependencies := make([]string, len(outputs)), make([][]int, len(outputs))
 	for i, o := range outputs {
 		ids[i] = extension.PublicID(o.ID)
-		h, _ := readHandle(o)                                                        // Its deletion reports an unreadable handle.
-		for _, dep := range slices.Concat(o.DependsOn, withContainers(h.Scope.ID)) { // An object goes before its cluster in Azure.
+		h, _ := readHandle(o)                                                                // Its deletion reports an unreadable handle.
+		for _, dep := range slices.Concat(o.DependsOn, extension.AzureLineage(h.Scope.ID)) { // An object goes before its cluster in Azure.
 			if j, ok := index[dep.Key()]; ok && j != i {
 				dependencies[i] = append(dependencies[i], j)
 			}

@@ -1,6 +1,7 @@
 package deploy
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -28,15 +29,11 @@ func (f *frame) prepare(ctx context.Context) error {
 	if slices.ContainsFunc(f.nodes, func(n *node) bool { return n.err != nil }) {
 		return errChildFailed
 	}
-	var planned []*node
+	var planned []*item
 	for _, n := range f.nodes {
-		if !n.writesResource() || n.res.Extension != nil && !n.bound {
-			continue
+		if n.writesResource() && n.bound {
+			planned = append(planned, &n.item)
 		}
-		if err := n.plan(); err != nil {
-			return err
-		}
-		planned = append(planned, n)
 	}
 	return f.r.recordPlanned(planned)
 }
@@ -45,8 +42,8 @@ func (f *frame) prepare(ctx context.Context) error {
 // not serve is retried after the others, one of which may define the type. If it still fails, the error is
 // ignored as long as a dependency could install the type.
 func (f *frame) bindAll(ctx context.Context) error {
-	if slices.ContainsFunc(f.nodes, func(n *node) bool { return n.err == nil && n.inAzure() && n.writesResource() }) {
-		if _, err := f.r.azureDestination(ctx, extension.Scope{}); err != nil { // All resources of Azure would report it.
+	if slices.ContainsFunc(f.nodes, func(n *node) bool { return n.err == nil && n.writesResource() && extension.IsARMID(n.publicID) }) {
+		if _, err := f.r.azureDestination(ctx); err != nil { // All resources of Azure would report it.
 			return err
 		}
 	}
@@ -86,15 +83,30 @@ func (f *frame) bindAll(ctx context.Context) error {
 
 // checkSupported rejects a resource that this engine has no means to deploy.
 func (n *node) checkSupported() error {
-	switch {
-	case n.res.Extension != nil || n.res.Deployment || n.res.Existing:
+	if n.res.Extension != nil || !n.writesResource() {
 		return nil
-	case n.inAzure() || n.checkAzureScope() != nil:
-		return n.checkAzureScope()
-	case n.f.r.api == nil:
-		return n.res.Errorf("%v", noControlPlaneError(n.title()))
+	}
+	return n.checkDestination()
+}
+
+// checkDestination rejects a resource without an import whose ID leads to no target of the run.
+func (n *node) checkDestination() error {
+	a, hasARMID := n.r.req.Azure, extension.IsARMID(n.publicID)
+	ofAzure := hasARMID || template.Azure{Registered: a.Registered}.Has(n.res.Type)
+	switch {
+	case ofAzure && a.Environment.IsZero():
+		return n.errorf("%s is a resource of Azure, which is deployed with the subscription and the identity of an environment: "+
+			"deploy the template through a Radial server with --environment", n.title())
+	case hasARMID:
+		return nil
+	case ofAzure && !n.res.Uncertain:
+		return n.errorf("%s is a resource of Azure, but environment %q names no subscription: set its providers.azure, "+
+			"as with `radial env update %[2]s --azure-subscription-id ID --azure-resource-group NAME`", n.title(), a.Environment.Name())
+	case n.r.api == nil:
+		return n.errorf("%v", noControlPlaneError(n.title()))
 	case n.res.ID.IsZero():
-		return n.unsupportedPlaneError()
+		return n.errorf("%s (%s): this control plane does not manage such resources: deploy to a resource group in a Radial plane, "+
+			"or use an import", n.res.Symbol, strings.TrimSpace(cmp.Or(n.publicID, n.res.At+" "+n.res.Type)))
 	}
 	return nil
 }
@@ -200,28 +212,8 @@ func (n *node) bindEarly(ctx context.Context) error {
 	switch {
 	case n.res.Existing, n.res.Deployment:
 		return nil
-	case n.inAzure():
-		return n.bindAzure(ctx)
 	case n.res.Extension == nil:
-		if n.f.r.resumed {
-			// Evaluating the body registers the secrets that an earlier attempt computed
-			// for it. An error is reported when the resource is written.
-			_, _, _ = n.f.plan.KnownBody(n.res)
-		}
-		if !n.f.r.needsPreflight() {
-			return nil
-		}
-		body, unknown, err := n.f.plan.KnownBody(n.res)
-		if err != nil {
-			return err
-		}
-		if len(unknown) > 0 || n.res.Patch {
-			return n.checkType(ctx)
-		}
-		if n.preview, err = n.f.r.api.Preview(ctx, n.res.ID, n.res.APIVersion, body); n.isStaleRefusal(err) {
-			return nil
-		}
-		return err
+		return n.bindEarlyByID(ctx)
 	}
 	x := n.res.Extension
 	p := n.f.destinations[x].dest
@@ -247,6 +239,36 @@ func (n *node) bindEarly(ctx context.Context) error {
 		}
 	}
 	return n.bindTo(ctx, p, id, props, unknown, n.f.r.needsPreflight())
+}
+
+// bindEarlyByID is [node.bindEarly] for a resource without an import.
+func (n *node) bindEarlyByID(ctx context.Context) error {
+	r := n.r
+	if err := n.bind(ctx); err != nil {
+		return err
+	}
+	res := n.resource(nil)
+	res.Unevaluated = []string{"/"}
+	// Evaluating the body also registers the secrets that an earlier attempt has computed. Its write reports an error.
+	if group := strings.EqualFold(n.res.Type, extension.AzureGroupType); group || r.resumed || r.req.Preflight {
+		body, unknown, err := n.f.plan.KnownBody(n.res)
+		if err != nil && !r.resumed {
+			return err
+		}
+		if group {
+			r.mu.Lock()
+			r.azureGroups[strings.ToLower(n.publicID)] = body
+			r.mu.Unlock()
+		}
+		if r.needsPreflight() {
+			res.Properties, res.Unevaluated, res.Preflight = body, unknown, true
+		}
+	}
+	s, err := n.dest.target.Preview(ctx, res)
+	if n.preview = s.Properties; n.isStaleRefusal(err) {
+		return nil
+	}
+	return err
 }
 
 // needsPreflight reports whether dry runs precede the deployment. A resumed run has already passed them.

@@ -151,9 +151,7 @@ func (w *previewRun) dryRun(ctx context.Context, f *frame) error {
 			if err := w.dryRunNested(ctx, n); err != nil {
 				return err
 			}
-		case n.res.Extension == nil && !n.inAzure():
-			n.err = w.claim(n.res.ID, n)
-		case n.bound, n.inAzure():
+		case n.bound:
 			n.err = w.claim(n.ref.ID, n)
 		}
 	}
@@ -163,7 +161,7 @@ func (w *previewRun) dryRun(ctx context.Context, f *frame) error {
 func (w *previewRun) claim(id core.ID, n *node) error {
 	w.r.mu.Lock()
 	defer w.r.mu.Unlock()
-	return w.r.claim(id, n)
+	return w.r.claim(id, &n.item)
 }
 
 // resolveTargets resolves the targets of the imports whose configuration is known.

@@ -27,10 +27,10 @@ func (w *previewRun) answer(ctx context.Context, f *frame, q template.Query) (va
 	case !following, function == "target", n != nil && state == nil:
 		return nil, false
 	case w.r.azureIDOf(q) != "" && (n == nil || function != "reference" && n.inAzure()):
-		value, err := w.r.queryAzure(ctx, w.r.azureIDOf(q), q) // If it fails, the deployment may create the resource first.
+		value, err := w.r.query(ctx, nil, q) // If it fails, the deployment may create the resource first.
 		return value, err == nil
 	case n == nil:
-		return w.queryDraft(ctx, function, q)
+		return w.queryDraft(ctx, q)
 	case function == "reference":
 		value = state()
 		if x := n.res.Extension; x == nil && !q.Full {
@@ -44,7 +44,7 @@ func (w *previewRun) answer(ctx context.Context, f *frame, q template.Query) (va
 		return value, value != nil && function == strings.ToLower(secureOutputs)
 	}
 	q.ID = n.predicted.resource.String()
-	return w.queryDraft(ctx, function, q)
+	return w.queryDraft(ctx, q)
 }
 
 // secureOutputs is the function that reads all outputs of a nested deployment, and the field of its state that holds them.
@@ -52,7 +52,7 @@ const secureOutputs = "listOutputsWithSecureValues"
 
 // queryDraft reads a control plane resource or its secrets. A failure makes the value unknown, because the deployment may
 // create the resource first.
-func (w *previewRun) queryDraft(ctx context.Context, function string, q template.Query) (any, bool) {
+func (w *previewRun) queryDraft(ctx context.Context, q template.Query) (any, bool) {
 	id, err := core.ParseID(q.ID)
 	if err != nil {
 		return nil, false
@@ -61,7 +61,7 @@ func (w *previewRun) queryDraft(ctx context.Context, function string, q template
 		w.r.noteRead(id)
 		return nil, false
 	}
-	value, err := w.r.queryControlPlane(ctx, w.r.req.Draft, function, q)
+	value, err := w.r.query(ctx, w.r.req.Draft, q)
 	return value, err == nil
 }
 

@@ -202,7 +202,13 @@ func (m *removal) settle(ctx context.Context, created map[string]string, announc
 	if name := created[m.out.Key()]; name != "" {
 		return deletion.Verdict{}, m.d.Errorf("%s is also deployed by %s: a resource can be deployed or deleted, not both", m.d.Text(), name)
 	}
-	return c.settle(ctx, announce, nil)
+	return c.settle(ctx, announce, func(ctx context.Context, ref extension.Ref) error {
+		err := c.target.Delete(ctx, ref)
+		if p, ok := errors.AsType[extension.Pending](err); ok {
+			_, err = c.target.(extension.Awaiter).Await(ctx, ref, p, true)
+		}
+		return err
+	})
 }
 
 // conclude notes the verdict that was carried out. A resource that is still in use is a failure, because the template

@@ -160,16 +160,16 @@ func (a Affected) scopeKey() string {
 	return a.Scope.Key()
 }
 
-// affected describes a deployed node, including its identity and dependencies.
-func (n *node) affected() Affected {
-	a := n.describeRecorded()
-	h := n.entry.handle
+// affected describes a deployed item, including its identity and dependencies.
+func (it *item) affected() Affected {
+	a := it.describeRecorded()
+	h := it.entry.handle
 	a.Identifiers = h.Ref.Identifiers
-	if n.res.Extension != nil {
+	if it.provider != "" {
 		a.Identity = &Identity{ConfigID: h.Ref.ConfigID, UID: h.Ref.UID}
 		a.Scope = toResultScope(h.Scope)
 	}
-	for _, m := range n.dependencies() {
+	for _, m := range it.dependencies() {
 		if m.created {
 			a.DependsOn = append(a.DependsOn, m.describeRecorded().Key())
 		}
@@ -181,47 +181,33 @@ func (n *node) affected() Affected {
 
 // describeRecorded is like describePlanned but uses the graph ID from the journal entry, which some extensions
 // only assign on creation.
-func (n *node) describeRecorded() Affected {
-	a := n.describePlanned()
-	if n.entry == nil {
+func (it *item) describeRecorded() Affected {
+	a := it.describePlanned()
+	if it.entry == nil {
 		return a
 	}
-	if a.Output = n.entry.handle.Ref.ID.String(); a.Output == "" {
-		a.Output = n.entry.out.ID.String()
+	if a.Output = it.entry.handle.Ref.ID.String(); a.Output == "" {
+		a.Output = it.entry.out.ID.String()
 	}
 	return a
 }
 
 // describePlanned describes the resource using only information from planning and binding.
-func (n *node) describePlanned() Affected {
-	a := Affected{ID: n.res.ResourceID, Type: n.res.Type, APIVersion: n.res.APIVersion, Symbol: n.name()}
-	if x := n.res.Extension; x != nil {
-		a.ID, a.Extension, a.Version = n.id.String(), x.Provider, x.Version
-		if n.dest != nil {
-			scope, config := n.dest.snapshot()
+func (it *item) describePlanned() Affected {
+	a := Affected{ID: it.publicID, Type: it.declared.Type, APIVersion: it.declared.APIVersion, Symbol: it.name()}
+	if it.provider != "" {
+		a.ID, a.Extension, a.Version = it.id.String(), it.provider, it.version
+		if it.dest != nil {
+			scope, config := it.dest.snapshot()
 			a.Scope = toResultScope(scope)
 			if len(config) > 0 {
 				a.Config = config
 			}
 		}
-		a.Output = n.ref.ID.String()
-		a.Identifiers = n.ref.Identifiers
+		a.Output = it.ref.ID.String()
+		a.Identifiers = it.ref.Identifiers
 	}
 	return a
-}
-
-// dependencies returns templateDependencies plus the resource that the node's scope refers to, if this run
-// created it, so that the contents of a scope are deleted before the scope. The caller must hold run.mu unless
-// the run has finished.
-func (n *node) dependencies() []*node {
-	list := n.templateDependencies()
-	if n.dest == nil || n.dest.scope.ID == "" {
-		return list
-	}
-	if owner := n.f.r.byID[strings.ToLower(n.dest.scope.ID)]; owner != nil && owner != n && owner.created && !slices.Contains(list, owner) {
-		list = append(list, owner)
-	}
-	return list
 }
 
 // identifiersOf extracts the identifying properties from an extension ID.

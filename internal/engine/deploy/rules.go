@@ -84,7 +84,7 @@ func (f *frame) checkRules(ctx context.Context) error {
 func (f *frame) identifyAll(ctx context.Context) map[*template.Resource]identified {
 	known := map[*template.Resource]identified{}
 	for _, n := range f.nodes {
-		if f.r.api == nil || n.res.Uncertain || n.res.Deployment || n.inAzure() {
+		if f.r.api == nil || n.res.Uncertain || n.res.Deployment {
 			continue
 		}
 		if id, _, _ := n.controlPlaneRequest(); !id.IsZero() {
@@ -101,6 +101,9 @@ func (f *frame) identifyAll(ctx context.Context) map[*template.Resource]identifi
 // any other resource.
 func (n *node) controlPlaneRequest() (id core.ID, body map[string]any, complete bool) {
 	if n.res.Extension == nil {
+		if n.res.ID.IsZero() {
+			return id, nil, false
+		}
 		body, unknown, err := n.f.plan.KnownBody(n.res)
 		return n.res.ID, body, err == nil && len(unknown) == 0
 	}

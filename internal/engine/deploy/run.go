@@ -52,7 +52,7 @@ type run struct {
 	// existing holds the resources that the template reads, and detached those that its deletedResources have left.
 	existing, detached nameSet
 	// byID indexes the resources of the control plane and of Azure by lower-case ID.
-	byID map[string]*node
+	byID map[string]*item
 	// azureGroups holds the known bodies of the resource groups that the run declares, by lower-case ID.
 	azureGroups map[string]map[string]any
 	// previousByKey indexes the extension resources of [Request].Previous by [Affected.Key]. It is built when a
@@ -96,7 +96,7 @@ func (e *Engine) newRun(q Request) *run {
 	parallel := cmp.Or(q.Parallel, e.opts.Parallel)
 	r := &run{e: e, req: q, api: cmp.Or(q.Resources, e.opts.Resources), targets: newTargets(e.opts.Resolver, q.Cache),
 		previous: map[string]core.Output{}, existing: nameSet{}, detached: nameSet{}, azureGroups: map[string]map[string]any{},
-		slots: make(chan struct{}, parallel), claimed: map[string]string{}, names: map[string]string{}, byID: map[string]*node{}}
+		slots: make(chan struct{}, parallel), claimed: map[string]string{}, names: map[string]string{}, byID: map[string]*item{}}
 	for _, o := range q.Previous {
 		r.previous[o.ID.Key()] = o
 		if !r.resumed && q.Run != "" && bytes.Contains(o.Handle, []byte(q.Run)) {
@@ -121,7 +121,7 @@ func (r *run) newFrame(parent *node, p *template.Plan) (*frame, error) {
 		r.warn("%s", text)
 	}
 	for i, res := range p.Resources {
-		n := &node{f: f, res: res, index: i}
+		n := f.newNode(res, i)
 		f.nodes = append(f.nodes, n)
 		f.byResource[res] = n
 	}
@@ -176,16 +176,15 @@ func (r *run) warn(format string, args ...any) {
 	}
 }
 
-// claim reserves id for n and fails if another resource of the run has the same ID. Concurrent callers must
-// hold r.mu.
-func (r *run) claim(id core.ID, n *node) error {
+// claim reserves id for an item and fails if another resource of the run has the same ID. Concurrent callers must hold r.mu.
+func (r *run) claim(id core.ID, it *item) error {
 	if id.IsZero() { // The ID is only assigned on creation.
 		return nil
 	}
-	if other := r.claimed[id.Key()]; other != "" && other != n.name() {
-		return n.res.Errorf("%s and %s are the same object, %s: rename one of them", other, n.name(), id)
+	if other := r.claimed[id.Key()]; other != "" && other != it.name() {
+		return it.producer.errorf("%s and %s are the same object, %s: rename one of them", other, it.name(), id)
 	}
-	r.claimed[id.Key()] = n.name()
+	r.claimed[id.Key()] = it.name()
 	return nil
 }
 
@@ -269,11 +268,11 @@ func assertionError(all []template.Assertion) error {
 	return nil
 }
 
-// templateDependencies returns the resources that must be deleted after the node. It follows dependencies
+// declaredDependencies returns the resources that must be deleted after the node. It follows dependencies
 // through existing resources and through the nested deployments planned so far. A resource without dependencies
 // inherits those of its nested deployment.
-func (n *node) templateDependencies() []*node {
-	var found []*node
+func (n *node) declaredDependencies() []*item {
+	var found []*item
 	seen := map[*node]bool{}
 	var add, needs func(m *node)
 	add = func(m *node) {
@@ -283,7 +282,7 @@ func (n *node) templateDependencies() []*node {
 		seen[m] = true
 		switch before := len(found); {
 		case m.writesResource():
-			found = append(found, m)
+			found = append(found, &m.item)
 		case m.child != nil:
 			for _, last := range m.child.finalNodes() {
 				add(last)

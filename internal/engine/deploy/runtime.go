@@ -1,6 +1,7 @@
 package deploy
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -206,7 +207,7 @@ func (rt *runtime) cachedQuery(lower string, q template.Query) (any, error) {
 			}
 			q.ID = n.reference().ID.String()
 		}
-		v, err := rt.f.r.query(ctx, lower, q)
+		v, err := rt.f.r.query(ctx, rt.f.r.api, q)
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
@@ -219,41 +220,37 @@ func (rt *runtime) cachedQuery(lower string, q template.Query) (any, error) {
 	})
 }
 
-// query answers a query about a resource of Azure or of the control plane.
-func (r *run) query(ctx context.Context, function string, q template.Query) (any, error) {
-	if id := r.azureIDOf(q); id != "" {
-		return r.queryAzure(ctx, id, q)
-	}
-	return r.queryControlPlane(ctx, r.api, function, q)
-}
-
-// queryControlPlane reads a control plane resource or invokes one of its actions.
-func (r *run) queryControlPlane(ctx context.Context, api ResourceAPI, function string, q template.Query) (any, error) {
-	id, err := core.ParseID(q.ID)
-	if err != nil || !id.IsResource() {
-		return nil, core.Errorf(core.CodeInvalidTemplate, "%s(): %q is not the ID of a resource in this control plane", q.Function, q.ID)
-	}
-	if api == nil {
-		return nil, noControlPlaneError(q.Function + "() of " + q.ID)
-	}
-	r.noteRead(id)
-	if function == "reference" {
-		full, err := api.Get(ctx, id, q.APIVersion)
-		if err != nil || q.Full {
-			return full, err
+// query reads a resource of Azure or of the control plane by its ID, or invokes one of its actions.
+func (r *run) query(ctx context.Context, api ResourceAPI, q template.Query) (any, error) {
+	publicID := r.azureIDOf(q)
+	read := extension.AzureLineage(publicID)
+	if publicID == "" {
+		id, err := core.ParseID(q.ID)
+		if err != nil || !id.IsResource() {
+			return nil, core.Errorf(core.CodeInvalidTemplate, "%s(): %q is not the ID of a resource in this control plane", q.Function, q.ID)
 		}
-		props, _ := full["properties"].(map[string]any)
-		return props, nil
+		publicID, read = q.ID, []core.ID{id}
+	} else if q.Resource != nil {
+		q.APIVersion = cmp.Or(q.APIVersion, q.Resource.APIVersion)
 	}
-	args := map[string]any(nil)
-	if len(q.Args) > 0 {
-		args, _ = q.Args[0].(map[string]any)
+	for _, id := range read {
+		r.noteRead(id)
 	}
-	v, err := api.Invoke(ctx, id, q.APIVersion, q.Function, args)
-	if err == nil {
-		redact.Add(ctx, v) // List actions return secrets.
+	p, id, err := r.locate(ctx, api, publicID)
+	if err != nil {
+		return nil, err
 	}
-	return v, err
+	ref := extension.Ref{ID: id, APIVersion: q.APIVersion}
+	if !strings.EqualFold(q.Function, "reference") {
+		args, _ := itemAt(q.Args, 0).(map[string]any)
+		return extension.Invoke(ctx, p.target, ref, q.Function, args)
+	}
+	s, err := p.target.Get(ctx, ref)
+	if err != nil || q.Full {
+		return fullReference(publicID, s.Properties, q.APIVersion), err
+	}
+	properties, _ := s.Properties["properties"].(map[string]any)
+	return properties, nil
 }
 
 func noControlPlaneError(what string) error {
@@ -316,39 +313,14 @@ func (n *node) getLiveWithRetries(ctx context.Context) (map[string]any, error) {
 
 // getLive reads the current state of the resource.
 func (n *node) getLive(ctx context.Context) (map[string]any, error) {
-	if n.inAzure() {
-		live, err := n.f.r.readAzure(ctx, n.res.ResourceID, n.res.APIVersion)
-		if err != nil {
-			return nil, err
-		}
-		return fullReference(live, n.res.APIVersion), nil
-	}
-	if n.res.Extension == nil {
-		if err := n.checkAzureScope(); err != nil {
-			return nil, err
-		}
-		if n.f.r.api == nil {
-			return nil, noControlPlaneError(n.name())
-		}
-		if n.res.ID.IsZero() {
-			return nil, n.unsupportedPlaneError()
-		}
-		return n.f.r.api.Get(ctx, n.res.ID, n.res.APIVersion)
-	}
 	if err := n.bind(ctx); err != nil {
 		return nil, err
 	}
 	s, err := n.dest.target.Get(ctx, n.reference())
-	return s.Properties, err
-}
-
-func (n *node) reference() extension.Ref {
-	if n.entry != nil {
-		n.f.r.mu.Lock()
-		defer n.f.r.mu.Unlock()
-		return n.entry.handle.Ref
+	if err != nil {
+		return nil, err
 	}
-	return n.ref
+	return fullReference(n.publicID, s.Properties, n.res.APIVersion), nil
 }
 
 // cacheState caches a live state for reference() if it fits within the run's limit. force ignores the limit,

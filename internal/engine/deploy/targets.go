@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/json"
+	"errors"
 	"strings"
 	"sync"
 
@@ -194,6 +195,52 @@ func checkKubeConfig(q *Request, x *template.Extension, s *template.Scope) error
 			"through it, so that it is never stored", x.Alias)
 	}
 	return nil
+}
+
+// locate returns the destination and the recorded ID of a resource that is named by its public ID, without an import. api is the
+// control plane, and may be nil.
+func (r *run) locate(ctx context.Context, api ResourceAPI, publicID string) (*destination, core.ID, error) {
+	id, err := extension.ParsePublicID(publicID)
+	switch {
+	case err != nil:
+		return nil, id, err
+	case extension.IsARMID(publicID):
+		p, err := r.azureDestination(ctx)
+		return p, id, err
+	case api == nil:
+		return nil, id, noControlPlaneError(publicID)
+	}
+	return &destination{target: extension.ControlPlane{API: api}}, id, nil
+}
+
+// azureDestination resolves Azure with the identity of the run's environment.
+func (r *run) azureDestination(ctx context.Context) (*destination, error) {
+	if r.req.Azure.Environment.IsZero() || r.targets.resolver == nil {
+		return nil, core.Errorf(core.CodeInvalidTemplate, "this run reaches Azure with the identity of an environment, but has none: "+
+			"deploy it through a Radial server with --environment")
+	}
+	p := &destination{scope: extension.AzureScope(r.req.Azure.Environment)}
+	p.scope.Config = r.req.Azure.Config
+	return p, r.targets.resolve(ctx, p)
+}
+
+// await returns the outcome of an operation of the destination's target. If that has not finished, it leaves to wait whether
+// and how to block.
+func (p *destination) await(
+	ctx context.Context, ref extension.Ref, pending extension.Pending, wait func(block func() error) error,
+) (extension.State, error) {
+	t, ok := p.target.(extension.Awaiter)
+	if !ok {
+		return extension.State{}, core.Errorf(core.CodeInternal, "the target of %s has no operations, but %v", ref.ID, pending)
+	}
+	s, err := t.Await(ctx, ref, pending, false)
+	if errors.Is(err, pending) {
+		err = wait(func() (err error) {
+			s, err = t.Await(ctx, ref, pending, true)
+			return err
+		})
+	}
+	return s, err
 }
 
 // targets resolves each scope once per run, so that its credentials are requested only once.

@@ -83,10 +83,8 @@ func (f *frame) dryRun(ctx context.Context) error {
 				}
 				n.err = err
 			}
-		case n.res.Extension == nil && !n.inAzure():
-			n.err = f.r.claim(n.res.ID, n)
-		case n.bound, n.inAzure():
-			n.err = f.r.claim(n.ref.ID, n)
+		case n.bound:
+			n.err = f.r.claim(n.ref.ID, &n.item)
 		}
 	}
 	return f.checkRules(ctx)

@@ -10,7 +10,7 @@ import (
 )
 
 // Azure is the extension of the target for Azure Resource Manager (ARM). Templates do not import it: they declare its
-// resources with their own types. A [Resource] has the ARM ID in Properties["id"], beside the body of its PUT request.
+// resources with their own types. A [Resource] has the [AzureID] as its ID, and the body of its PUT request as its properties.
 const Azure = "Azure"
 
 // InfoAzureResource is the type of the additional information whose id names the Azure resource that an error is about.
@@ -97,6 +97,17 @@ func AzureParent(armID string) string {
 		parts = parts[:len(parts)-2]
 	}
 	return strings.Join(parts, "/")
+}
+
+// AzureLineage returns the recorded IDs of the resource with an ARM ID and of all that contains it, innermost first. It returns
+// nil for any other text.
+func AzureLineage(armID string) (ids []core.ID) {
+	for ; IsARMID(armID); armID = AzureParent(armID) {
+		if id, err := AzureID(armID); err == nil {
+			ids = append(ids, id)
+		}
+	}
+	return ids
 }
 
 // AzureContains reports whether the resource with one ARM ID is deleted together with that of another.

@@ -5,22 +5,25 @@ import (
 	"encoding/json"
 	"maps"
 	"strings"
+	"time"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/lazyregexp"
+	"github.com/radial-project/radial/internal/core/redact"
 )
 
-// ControlPlane is the [Target] of the import Radius. It creates control plane resources in Group from
-// declarations of the form {"import": "Radius", "type": …, "properties": {"name", "properties", "tags"}}.
-//
-// Writes start operations, and Apply blocks until they finish. Callers that can wait without occupying a worker
-// use Address and API instead.
+// ControlPlane is the [Target] for the resources of the control plane. With a Group it serves the import Radius, whose declarations
+// have the form {"import": "Radius", "type": …, "properties": {"name", "properties", "tags"}}, and a resource's ID also serves as
+// its UID. Without one it serves the resources that are declared by their ID.
 type ControlPlane struct {
 	API   ResourceAPI
 	Group core.ID
 }
 
-var _ Target = ControlPlane{}
+var (
+	_ Target  = ControlPlane{}
+	_ Awaiter = ControlPlane{}
+)
 
 // controlPlaneImport matches Radius and the names that its tools generate for the types of one namespace, such
 // as radiusmycompanydata for MyCompany.Data.
@@ -72,12 +75,18 @@ func (t ControlPlane) id(kind, name string) (core.ID, error) {
 }
 
 func (t ControlPlane) ref(r Resource, id core.ID) Ref {
-	identifiers, _ := json.Marshal(map[string]string{"name": id.Name()}) // Strings always marshal.
-	return Ref{ID: id, Type: r.Type, APIVersion: r.APIVersion, Identifiers: identifiers, Owner: r.Owner}
+	ref := Ref{ID: id, Type: r.Type, APIVersion: r.APIVersion, Owner: r.Owner}
+	if r.ID.IsZero() {
+		ref.Identifiers, _ = json.Marshal(map[string]string{"name": id.Name()}) // Strings always marshal.
+	}
+	return ref
 }
 
 // Address returns the ID of a resource and the body of its PUT request.
 func (t ControlPlane) Address(r Resource) (core.ID, map[string]any, error) {
+	if !r.ID.IsZero() {
+		return r.ID, r.Properties, nil
+	}
 	name, _ := r.Properties["name"].(string)
 	id, err := t.id(r.Type, name)
 	body := maps.Clone(r.Properties)
@@ -85,18 +94,21 @@ func (t ControlPlane) Address(r Resource) (core.ID, map[string]any, error) {
 	return id, body, err
 }
 
-// CreatedRef returns the reference to a resource that exists. In the control plane, the ID also serves as the
-// UID.
-func (t ControlPlane) CreatedRef(r Resource, id core.ID) Ref {
-	ref := t.ref(r, id)
-	ref.UID = id.Key()
+// existing completes the reference to a resource that exists.
+func (t ControlPlane) existing(ref Ref, id core.ID) Ref {
+	if ref.ID = id; !t.Group.IsZero() {
+		ref.UID = id.Key()
+	}
 	return ref
 }
 
 // Preview implements [Target].
 func (t ControlPlane) Preview(ctx context.Context, r Resource) (State, error) {
 	id, body, err := t.Address(r)
-	if err != nil || len(r.Unevaluated) > 0 {
+	if err != nil || len(r.Unevaluated) > 0 || r.Patch {
+		if r.Preflight && !r.ID.IsZero() {
+			err = t.CheckType(ctx, id, r.APIVersion)
+		}
 		return State{Ref: t.ref(r, id)}, err
 	}
 	preview, err := t.API.Preview(ctx, id, r.APIVersion, body)
@@ -105,33 +117,73 @@ func (t ControlPlane) Preview(ctx context.Context, r Resource) (State, error) {
 	}}}, err
 }
 
+// CheckType rejects a type or an API version that the control plane does not serve, for a resource whose body cannot be previewed.
+func (t ControlPlane) CheckType(ctx context.Context, id core.ID, version string) error {
+	_, err := t.API.Get(ctx, id, version)
+	if core.IsCode(err, core.CodeInvalidResourceType) || core.IsCode(err, core.CodeInvalidAPIVersion) {
+		return err
+	}
+	return nil
+}
+
 // Apply implements [Target].
 func (t ControlPlane) Apply(ctx context.Context, r Resource) (State, error) {
 	id, body, err := t.Address(r)
 	if err != nil {
 		return State{}, err
 	}
-	_, operation, err := t.API.Put(ctx, id, r.APIVersion, body, false)
+	written, operation, err := t.API.Put(ctx, id, r.APIVersion, body, r.Patch)
 	if err != nil {
 		return State{}, err
 	}
-	s := State{Ref: t.CreatedRef(r, id)}
-	if err := t.await(ctx, operation); err != nil {
-		return s, err
+	ref := t.existing(t.ref(r, id), id)
+	ref.Created, _ = time.Parse(time.RFC3339Nano, core.StringAt(written, "systemData", "createdAt")) // The zero time means unknown.
+	if operation != "" {
+		return State{Ref: ref}, Pending{Operation: operation}
 	}
-	s.Properties, err = t.API.Get(ctx, id, r.APIVersion)
-	return s, err
+	return State{Ref: ref, Properties: written, Note: warningOf(written)}, nil
 }
 
-func (t ControlPlane) await(ctx context.Context, operation string) error {
-	if operation == "" {
-		return nil
+func warningOf(resource map[string]any) string {
+	return core.StringAt(resource, "properties", "status", "warning")
+}
+
+// Await implements [Awaiter].
+func (t ControlPlane) Await(ctx context.Context, ref Ref, p Pending, block bool) (State, error) {
+	read := t.API.Operation
+	if block {
+		read = t.API.Await
 	}
-	op, err := t.API.Await(ctx, operation)
-	if err != nil {
-		return err
+	op, err := read(ctx, p.Operation)
+	s := State{Accepted: op.Created}
+	switch {
+	case core.IsCode(err, core.CodeNotFound) && p.Deletion:
+		return s, nil // The operation was deleted with the resource.
+	case core.IsCode(err, core.CodeNotFound):
+		return s, t.checkProvisioned(ctx, ref)
+	case err != nil:
+		return s, err
+	case !op.State.Terminal():
+		return s, p
+	case p.Deletion:
+		return s, op.Failure("its deletion")
 	}
-	return op.Failure("its operation")
+	if err := op.Failure("its operation"); err != nil {
+		return s, err
+	}
+	written, _ := t.API.Get(ctx, op.ResourceID, op.APIVersion) // The write has succeeded even if its caller may not read the result.
+	s.Note = warningOf(written)
+	return s, nil
+}
+
+// checkProvisioned derives the outcome of a write whose operation has expired from the live resource.
+func (t ControlPlane) checkProvisioned(ctx context.Context, ref Ref) error {
+	live, err := t.Get(ctx, ref)
+	if state := core.StringAt(live.Properties, "properties", "provisioningState"); state != "" && core.State(state) != core.StateSucceeded {
+		return core.Errorf(core.CodeConflict,
+			"the resource is in state %s, and the operation that this deployment started no longer exists: deploy again", state)
+	}
+	return err
 }
 
 // find returns the ID of a reference, or derives it from the name in its identifiers.
@@ -155,25 +207,45 @@ func (t ControlPlane) Get(ctx context.Context, ref Ref) (State, error) {
 		return State{}, err
 	}
 	resource, err := t.API.Get(ctx, id, ref.APIVersion)
-	s := State{Ref: ref, Properties: resource}
-	s.Ref.ID, s.Ref.UID = id, id.Key()
-	return s, err
+	return State{Ref: t.existing(ref, id), Properties: resource}, err
 }
 
-// Delete implements [Target].
+// Delete implements [Target]. A type that is unknown cannot have stored resources, and an API version that is unknown does not
+// prevent the deletion.
 func (t ControlPlane) Delete(ctx context.Context, ref Ref) error {
 	id, err := t.find(ref)
 	if err != nil {
 		return err
 	}
 	operation, err := t.API.Delete(ctx, id, ref.APIVersion)
-	if core.IsCode(err, core.CodeNotFound) {
+	if core.IsCode(err, core.CodeInvalidAPIVersion) && ref.APIVersion != "" {
+		operation, err = t.API.Delete(ctx, id, "")
+	}
+	switch {
+	case core.IsCode(err, core.CodeNotFound), core.IsCode(err, core.CodeInvalidResourceType):
 		return nil
+	case err == nil && operation != "":
+		return Pending{Operation: operation, Deletion: true}
 	}
+	return err
+}
+
+// Invoke implements [Invoker].
+func (t ControlPlane) Invoke(ctx context.Context, ref Ref, action string, args map[string]any) (any, error) {
+	result, err := t.API.Invoke(ctx, ref.ID, ref.APIVersion, action, args)
+	if err == nil {
+		redact.Add(ctx, result)
+	}
+	return result, err
+}
+
+// Relations implements [Target].
+func (t ControlPlane) Relations(ref Ref) Relations {
+	id, err := t.find(ref)
 	if err != nil {
-		return err
+		return Relations{}
 	}
-	return t.await(ctx, operation)
+	return Relations{Key: t.API.Canonical(id).Key()}
 }
 
 // Examine implements [Examiner].

@@ -12,8 +12,8 @@ import (
 // Inquiry describes a deletion that is being considered.
 type Inquiry struct {
 	Cause deletion.Cause
-	// With holds the UIDs of the resources that the same request deletes. They do not count as users or as content. The
-	// UID of a control plane resource is the key of its canonical ID, and that of an Azure resource the key of its ID.
+	// With holds the resources that the same request deletes, by their [Relations].Key or else by their UID. They do not count as
+	// users or as content.
 	With map[string]bool
 }
 

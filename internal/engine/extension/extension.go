@@ -1,5 +1,5 @@
-// Package extension defines [Target], the interface through which templates manage resources outside the
-// control plane. A scope resolves to a Target, which may hold short-lived credentials that are never stored.
+// Package extension defines [Target], the interface through which the deployment engine manages resources in clusters, in Azure,
+// in the control plane and in extensions. A scope resolves to a Target, which may hold short-lived credentials that are never stored.
 package extension
 
 import (
@@ -13,13 +13,18 @@ import (
 	"github.com/radial-project/radial/internal/engine/cloudauth"
 )
 
-// Resource is the desired state of a resource, as declared by a template.
+// Resource is the desired state of a resource.
 type Resource struct {
+	// ID is set for a resource that is declared by its ID, as those of Azure and of the control plane are. Any other has its
+	// name among its properties.
+	ID core.ID
 	// Type and APIVersion use the extension's spelling, such as "apps/Deployment" or "core/Secret", and "v1".
 	Type       string
 	APIVersion string
 	// Properties is the resource's body. For Kubernetes, it is the whole object without apiVersion and kind.
 	Properties map[string]any
+	// Patch merges Properties into the live resource. Only the control plane supports it.
+	Patch bool
 	// Unevaluated lists the JSON pointers of properties that are not known yet and are absent from Properties.
 	// It is set only for Preview, which then identifies the resource without validating it.
 	Unevaluated []string
@@ -28,6 +33,8 @@ type Resource struct {
 	Owner core.ID
 	// Existing marks a resource that is only read, never created. Preview only identifies it.
 	Existing bool
+	// Preflight marks a preview that only asks whether Apply would be refused. A target that validates nothing sends no request.
+	Preflight bool
 	// UID is the UID that an earlier run recorded, if any. It saves the target a request to check ownership.
 	UID string
 	// Recorded is the whole reference that an earlier run recorded, for targets that keep evidence in it.
@@ -88,6 +95,9 @@ func (r Ref) Equal(other Ref) bool {
 		r.Created.Equal(other.Created) && r.Requested.Equal(other.Requested) && r.Applied == other.Applied
 }
 
+// MayBeMade reports whether a run has created the resource or has begun to, for a target that calls [Resource].Record.
+func (r Ref) MayBeMade() bool { return r.UID != "" || !r.Requested.IsZero() }
+
 // State is the state of a resource as reported by its target.
 type State struct {
 	Ref Ref
@@ -105,6 +115,8 @@ type State struct {
 	Found bool
 	// Note tells the user what the properties do not show: a warning of Apply, or why Preview predicts a write.
 	Note string
+	// Accepted is when the operation began that [Awaiter.Await] has looked at.
+	Accepted time.Time
 	// Metadata classifies the properties of a preview. It may be nil.
 	Metadata *PreviewMetadata
 	// Secret lists the JSON pointers of entries in [Scope].Config that the target treats as secret although the
@@ -133,7 +145,8 @@ type Target interface {
 	Preview(ctx context.Context, r Resource) (State, error)
 	// Apply creates or updates a resource and waits until it is ready. It is idempotent. If another manager
 	// owns a field, the error names the field and the manager. Apply does not take over a resource that has
-	// another owner or none, and returns core.CodeConflict with the owner's name instead.
+	// another owner or none, and returns core.CodeConflict with the owner's name instead. The error may be [Pending]. Even with an
+	// error, a reference with an ID says whether the resource exists or may exist, and must be recorded.
 	Apply(ctx context.Context, r Resource) (State, error)
 	// Get returns the live resource, or a NotFound error.
 	Get(ctx context.Context, ref Ref) (State, error)
@@ -146,6 +159,36 @@ type Target interface {
 	// UID of the kube-system namespace. It is empty if reading it is forbidden, in which case Delete cannot
 	// verify the target.
 	ConfigID(ctx context.Context) (string, error)
+	// Relations says how a resource relates to the others of the target. It sends no request, and returns the zero value for a
+	// resource of another kind of target.
+	Relations(ref Ref) Relations
+}
+
+// Relations is what a target knows about the place of a resource among the others.
+type Relations struct {
+	// Containers lists the resources whose deletion deletes this one too, innermost first. Name is what the [Finding] of a
+	// container calls this resource.
+	Containers []core.ID
+	Name       string
+	// Lock reports that the resource prevents the deletion of its innermost container, and of everything in that.
+	Lock bool
+	// Key is the resource's entry in [Inquiry].With, if that is not its UID.
+	Key string
+}
+
+// Pending is the error of a write or a deletion that has started an operation. Its target is an [Awaiter].
+type Pending struct {
+	Operation string
+	Deletion  bool
+}
+
+func (p Pending) Error() string { return "operation " + p.Operation + " has not finished" }
+
+// Awaiter is implemented by targets whose operations outlive the call that starts them, so that a run needs no worker meanwhile.
+type Awaiter interface {
+	// Await returns the outcome of an operation, which an earlier process may have started. Unless block is set, it returns p if
+	// the operation has not finished. The state has only Note and Accepted.
+	Await(ctx context.Context, ref Ref, p Pending, block bool) (State, error)
 }
 
 // These error codes describe targets and scopes, in addition to core.CodeTarget.

@@ -139,5 +139,8 @@ func (t *target) ConfigID(ctx context.Context) (string, error) {
 	return withRenewal(ctx, t, func(ctx context.Context, k *kubernetes.Target) (string, error) { return k.ConfigID(ctx) })
 }
 
+// Relations implements extension.Target.
+func (*target) Relations(extension.Ref) extension.Relations { return extension.Relations{} }
+
 // DefaultNamespace implements extension.DefaultNamespace.
 func (t *target) DefaultNamespace() string { return t.namespace }

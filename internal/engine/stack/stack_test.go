@@ -162,6 +162,8 @@ func (t target) Detach(_ context.Context, ref extension.Ref) error {
 
 func (t target) ConfigID(context.Context) (string, error) { return t.fingerprint, nil }
 
+func (target) Relations(extension.Ref) extension.Relations { return extension.Relations{} }
+
 // session is an in-memory [stack.Session].
 type session struct {
 	record  stack.Record

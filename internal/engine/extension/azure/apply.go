@@ -29,16 +29,11 @@ type write struct {
 	state extension.State
 }
 
-func (t *Target) newWrite(r extension.Resource) (*write, error) {
-	armID, _ := r.Properties["id"].(string)
-	id, err := extension.AzureID(armID)
-	if err != nil {
-		return nil, err
-	}
-	w := &write{Target: t, r: r, body: withoutMark(withoutNulls(r.Properties).(map[string]any))}
+func (t *Target) newWrite(r extension.Resource) (w *write, err error) {
+	w = &write{Target: t, r: r, body: withoutMark(withoutNulls(r.Properties).(map[string]any))}
 	delete(w.body, "id")
 	w.state.Ref = extension.Ref{
-		ID: id, Type: r.Type, APIVersion: r.APIVersion, Owner: r.Owner,
+		ID: r.ID, Type: r.Type, APIVersion: r.APIVersion, Owner: r.Owner,
 		UID: cmp.Or(r.Recorded.UID, r.UID), Requested: r.Recorded.Requested, Applied: r.Recorded.Applied,
 	}
 	w.address, err = addressOf(w.state.Ref)
@@ -52,7 +47,7 @@ func (t *Target) Preview(ctx context.Context, r extension.Resource) (extension.S
 	if err != nil {
 		return extension.State{}, err
 	}
-	if r.Existing || slices.Contains(r.Unevaluated, "/") {
+	if r.Existing || r.Preflight || slices.Contains(r.Unevaluated, "/") {
 		t.expect(w.address)
 		return w.state, nil
 	}
@@ -88,8 +83,7 @@ func (t *Target) Preview(ctx context.Context, r extension.Resource) (extension.S
 	return s, nil
 }
 
-// Apply implements [extension.Target]. Even with an error, the reference in the result says whether the resource exists or may
-// exist, and must be recorded.
+// Apply implements [extension.Target].
 func (t *Target) Apply(ctx context.Context, r extension.Resource) (extension.State, error) {
 	w, err := t.newWrite(r)
 	if err != nil {

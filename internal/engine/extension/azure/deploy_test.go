@@ -245,8 +245,10 @@ func TestTokenGoesToNoOtherHost(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	body := map[string]any{"id": accountID, "location": armtest.Location, "kind": "StorageV2", "sku": map[string]any{"name": "Standard_LRS"}}
-	s, err := target.Apply(t.Context(), extension.Resource{Type: accountType, APIVersion: "2023-05-01", Properties: body, Owner: w.record.ID})
+	body := map[string]any{"location": armtest.Location, "kind": "StorageV2", "sku": map[string]any{"name": "Standard_LRS"}}
+	id, _ := extension.AzureID(accountID)
+	s, err := target.Apply(t.Context(),
+		extension.Resource{ID: id, Type: accountType, APIVersion: "2023-05-01", Properties: body, Owner: w.record.ID})
 	w.wantError(err, "another host")
 	w.want("the resource is recorded", s.Ref.UID != "" || !s.Ref.Requested.IsZero(), true)
 	w.want("requests to the other host", requests.Load(), 0)

@@ -148,3 +148,18 @@ func (t *Target) Invoke(ctx context.Context, ref extension.Ref, action string, a
 
 // ConfigID implements [extension.Target]. It is empty, because an ARM ID is unique across all tenants.
 func (*Target) ConfigID(context.Context) (string, error) { return "", nil }
+
+// Relations implements [extension.Target]. Azure deletes a resource with its parent, with the resource that it extends, and with
+// its group.
+func (*Target) Relations(ref extension.Ref) (r extension.Relations) {
+	id, ok := extension.ARMID(ref.ID)
+	if !ok {
+		return r
+	}
+	r.Containers, r.Name = extension.AzureLineage(extension.AzureParent(id)), extension.DescribeAzure(id)
+	r.Lock = address{id: id}.kind() == "microsoft.authorization/locks"
+	if ref.MayBeMade() {
+		r.Key = ref.ID.Key()
+	}
+	return r
+}

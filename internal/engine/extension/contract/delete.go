@@ -98,3 +98,6 @@ func (t *Target) waitDeleted(ctx context.Context, r sdk.Resource, ref extension.
 	}
 	return nil
 }
+
+// Relations implements extension.Target. The contract knows none.
+func (*Target) Relations(extension.Ref) extension.Relations { return extension.Relations{} }

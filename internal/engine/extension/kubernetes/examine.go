@@ -107,3 +107,6 @@ func (t *Target) listedForDeletion(ctx context.Context, a objectHandle) *unstruc
 	delete(g.objects, a.object.GetName())
 	return live
 }
+
+// Relations implements [extension.Target]. It names no containers, because [Target.Examine] finds the content of a namespace.
+func (*Target) Relations(extension.Ref) extension.Relations { return extension.Relations{} }

@@ -108,6 +108,9 @@ func (t offlineTarget) Delete(_ context.Context, ref extension.Ref) error {
 // ConfigID implements [extension.Target].
 func (offlineTarget) ConfigID(context.Context) (string, error) { return "", nil }
 
+// Relations implements [extension.Target].
+func (offlineTarget) Relations(extension.Ref) extension.Relations { return extension.Relations{} }
+
 // Capabilities implements [ReleaseTarget].
 func (offlineTarget) Capabilities(context.Context) (Capabilities, error) { return Capabilities{}, nil }
 

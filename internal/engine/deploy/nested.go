@@ -1,0 +1,62 @@
+package deploy
+
+import (
+	"context"
+	"errors"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/template"
+)
+
+// deployNested runs a nested deployment.
+func (n *node) deployNested(ctx context.Context) error {
+	r := n.f.r
+	if r.req.Begin != nil && !n.res.ID.IsZero() {
+		if err := r.req.Begin(ctx, n.res.ID); err != nil {
+			return err
+		}
+	}
+	r.emit(n.event("Create", "Running", "deploying "+n.title()))
+	started := r.e.opts.Now()
+	if err := r.acquireSlot(ctx); err != nil {
+		return err
+	}
+	child, err := n.planNested(ctx)
+	r.releaseSlot()
+	if err != nil {
+		return err
+	}
+	n.child = child
+	err = child.prepare(ctx)
+	if err == nil {
+		err = child.run(ctx)
+	}
+	if err == errWaiting || ctx.Err() != nil {
+		return err
+	}
+	var o *outputsError
+	if errors.As(err, &o) {
+		err = o.error // For the parent, this is an ordinary resource failure.
+	}
+	done := Nested{ID: n.res.ID, Path: child.path, State: core.StateSucceeded, Outputs: child.outputs, Started: started, Ended: r.e.opts.Now()}
+	if err != nil {
+		done.State, done.Outputs = core.StateFailed, nil
+		done.Error = core.AsError(err)
+		if errors.Is(err, errChildFailed) {
+			done.Error = core.AsError(child.failure())
+		}
+	}
+	r.mu.Lock()
+	r.nested = append(r.nested, done)
+	r.mu.Unlock()
+	return err
+}
+
+func (n *node) planNested(ctx context.Context) (*frame, error) {
+	r := n.f.r
+	p, err := evaluate(ctx, n.f, func(rt template.Runtime) (*template.Plan, error) { return n.f.plan.Nested(n.res, rt) })
+	if err != nil {
+		return nil, err
+	}
+	return r.newFrame(n, p)
+}
