@@ -10,6 +10,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/grant"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/identity"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
@@ -102,7 +103,7 @@ func (d *Renderer) Preview(ctx context.Context, run recipe.Run) (recipe.Preview,
 }
 
 // PreviewDelete implements [recipe.DeletionPreviewer].
-func (d *Renderer) PreviewDelete(ctx context.Context, req recipe.Deletion) ([]recipe.Change, error) {
+func (d *Renderer) PreviewDelete(ctx context.Context, req recipe.Deletion) ([]change.Change, error) {
 	return armrecipe.PreviewDelete(ctx, d.deletionEngine(req), req)
 }
 

@@ -3,12 +3,11 @@ package deployment
 import (
 	"context"
 	"slices"
-	"strings"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/whatif"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/deploy"
+	"github.com/radial-project/radial/internal/engine/change"
 )
 
 // draftAPI implements [deploy.Draft] with the permissions of a caller.
@@ -30,16 +29,11 @@ func (d draftAPI) Put(ctx context.Context, id core.ID, version string, body map[
 	return d.claimingAPI.ResourceAPI.Put(ctx, id, version, body, patch)
 }
 
-// addEffects adds what follows from a change, and reports whether anything does. Its reason then mentions deletions, for
-// clients that do not show effects.
-func addEffects(diff *arm.ResourceDiff, c deploy.Change, effects whatif.Effects) bool {
-	if c.Resource.IsZero() {
-		return false
-	}
-	diff.Effects = effects(c.Resource)
+// addEffects adds what follows from a change. Its reason then mentions deletions, for clients that do not show effects.
+func addEffects(diff *arm.ResourceDiff, c change.Change, effects whatif.Effects) {
+	diff.Effects = effects.Of(c)
 	loses := func(f arm.ResourceForecast) bool { return f.DataLoss }
-	if diff.Reason == "" && !strings.EqualFold(c.Kind, "Delete") && slices.ContainsFunc(diff.Effects, loses) {
+	if diff.Reason == "" && c.Action != change.Delete && slices.ContainsFunc(diff.Effects, loses) {
 		diff.Reason = "objects are deleted or replaced as a result"
 	}
-	return len(diff.Effects) > 0
 }

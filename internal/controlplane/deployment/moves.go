@@ -10,7 +10,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/redact"
-	"github.com/radial-project/radial/internal/engine/deploy"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/stack"
 	"github.com/radial-project/radial/internal/engine/template"
@@ -116,18 +116,17 @@ func membershipOf(body map[string]any) map[string]any {
 	return membership
 }
 
-// markMove makes a predicted change say that its resource moves, which its properties need not show. unchanged and
-// modified are the kinds of changes, which differ between deployments and stacks.
-func (a *request) markMove(c *deploy.Change, unchanged, modified string) {
-	text := a.moves[strings.ToLower(c.ID)]
-	if id, err := core.ParseID(c.Output); text == "" && err == nil {
-		text = a.moves[id.Key()]
+// markMoves makes the predicted changes say which resources move, which their properties need not show.
+func (a *request) markMoves(changes []change.Change) {
+	for i := range changes {
+		c := &changes[i]
+		text := cmp.Or(a.moves[strings.ToLower(c.Affected.ID)], a.moves[strings.ToLower(c.Affected.Output)])
+		if text == "" {
+			continue
+		}
+		if c.Action == change.None || c.Action == change.Update {
+			c.Action, c.Certainty = change.Move, change.Definite
+		}
+		c.Detail = strings.TrimSuffix(text+"; "+c.Detail, "; ")
 	}
-	if text == "" {
-		return
-	}
-	if c.Kind == unchanged || c.Kind == "Deploy" {
-		c.Kind = modified
-	}
-	c.Reason = strings.TrimSuffix(text+"; "+c.Reason, "; ")
 }

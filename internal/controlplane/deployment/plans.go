@@ -17,6 +17,7 @@ import (
 	"github.com/radial-project/radial/internal/core/binding"
 	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/stack"
@@ -103,9 +104,8 @@ func (s *Service) propose(a *request, source plan.Source, response *any) plan.Pr
 	p.Preview = func(ctx context.Context, start plan.Start) (v plan.Preview, err error) {
 		previewed := *a
 		previewed.startAt(start)
-		previewed.observe = func(ctx context.Context, changes []stack.Change, prediction *whatif.Prediction) {
-			v.Whole = prediction.Whole(ctx)
-			v.Changes = planChanges(ctx, changes, v.Effects)
+		previewed.observe = func(ctx context.Context, changes []change.Change, prediction *whatif.Prediction) {
+			v.Changes, v.Whole = changes, prediction.Whole(ctx)
 		}
 		if *response, err = s.evaluate(ctx, &previewed, preview); err != nil {
 			return v, err
@@ -207,56 +207,6 @@ func (s *Service) withEnvironments(ctx context.Context, ids []core.ID) (all []co
 	return all, nil
 }
 
-func asStackChanges(changes []deploy.Change) []stack.Change {
-	list := make([]stack.Change, len(changes))
-	for i, c := range changes {
-		list[i].Change = c
-	}
-	return list
-}
-
-// planKinds maps the kinds of a stack's changes to those of a plan, which are those of a deployment.
-var planKinds = map[string]string{
-	stack.ChangeCreate: "Create", stack.ChangeModify: "Modify", stack.ChangeNone: "NoChange", stack.ChangeDelete: "Delete",
-	stack.ChangeDetach: plan.ChangeDetach, stack.ChangeOther: "Unsupported",
-}
-
-// planChanges converts the changes of a preview. effects may be nil.
-func planChanges(ctx context.Context, changes []stack.Change, effects whatif.Effects) (list []plan.Change) {
-	for _, c := range changes {
-		if c.Existing {
-			continue
-		}
-		out := plan.Change{Resource: c.Resource, Partial: len(c.Unknown) > 0 || c.Kind == "Deploy"}
-		if c.ID != "" {
-			out.Key = c.Key()
-		}
-		if id, err := core.ParseID(c.ID); err == nil && c.Resource.IsZero() && isControlPlaneID(id) {
-			out.Resource = id
-		}
-		out.DeploymentResource = wireResource(c.Affected, false)
-		out.ResourceID, out.ChangeType, out.Identity = out.ID, cmp.Or(planKinds[c.Kind], c.Kind), c.Identity
-		out.ResourceDiff = arm.ResourceDiff{SymbolicName: c.Symbol, After: c.After, Delta: c.Properties, Reason: c.Reason}
-		if c.ID == "" {
-			out.ResourceType = c.Type
-		}
-		if len(c.Unknown) > 0 && out.Reason == "" {
-			out.Reason = redact.Text(ctx, "only known during deployment: "+strings.Join(c.Unknown, ", "))
-		}
-		switch {
-		case out.ChangeType != "NoChange":
-		case c.Management == "managed":
-			out.ChangeType, out.Reason = "Modify", "the stack begins to manage it"
-		case c.Deny != "":
-			out.ChangeType, out.Reason = "Modify", "its deny status becomes "+c.Deny
-		case effects != nil && !c.Resource.IsZero() && len(effects(c.Resource)) > 0:
-			out.ChangeType = "Deploy"
-		}
-		list = append(list, out)
-	}
-	return list
-}
-
 // admitRemoval is [Service.admit] for the deletion of a stack, which f describes.
 func (s *Service) admitRemoval(
 	ctx context.Context, r *armhttp.Request, stored core.Resource, f stackSpec, credentials map[string]extension.Secrets,
@@ -290,7 +240,7 @@ func (s *Service) admitRemoval(
 }
 
 // PreviewStackDeletion adds to a prediction the deletion of a stack by a cascade, and returns the changes of its resources.
-func (s *Service) PreviewStackDeletion(ctx context.Context, p *whatif.Prediction, stored core.Resource) ([]plan.Change, error) {
+func (s *Service) PreviewStackDeletion(ctx context.Context, p *whatif.Prediction, stored core.Resource) ([]change.Change, error) {
 	f, _, err := readStack(stored)
 	if err != nil {
 		return nil, err
@@ -303,7 +253,7 @@ func (s *Service) PreviewStackDeletion(ctx context.Context, p *whatif.Prediction
 
 func (s *Service) previewRemoval(
 	ctx context.Context, p *whatif.Prediction, stored core.Resource, f stackSpec, credentials map[string]extension.Secrets,
-) ([]plan.Change, error) {
+) ([]change.Change, error) {
 	_, record, err := readStack(stored)
 	if err != nil {
 		return nil, err
@@ -316,14 +266,13 @@ func (s *Service) previewRemoval(
 		redact.Add(ctx, map[string]any(secrets))
 	}
 	actor := Actor{Caller: caller(ctx), Stack: stored.ID, Group: stored.ID.Scope()}
-	changes, err := stack.New(stack.Options{Engine: s.engine(actor), Now: s.o.Now}).PreviewRemoval(ctx, record, journal, stack.Removal{
+	return stack.New(stack.Options{Engine: s.engine(actor), Now: s.o.Now}).PreviewRemoval(ctx, record, journal, stack.Removal{
 		Unmanage: cmp.Or(f.Removal.Unmanage, stack.Delete),
 		Request: deploy.Request{
 			Scope: f.scope(stored.ID), Location: "global", Base: s.base(f.Caller), Started: s.o.Now().UTC(), Azure: s.azure(f.spec, inputs{}),
 			Secrets: credentials, Parallel: s.o.Parallel, Draft: s.draftIn(p, actor),
 		},
 	})
-	return planChanges(ctx, changes, nil), err
 }
 
 // checkedLink returns [Options].Link with the check that a plan makes of each linked template, or nil if there are no links.

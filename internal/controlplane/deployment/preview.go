@@ -12,6 +12,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/plan"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/stack"
 	"github.com/radial-project/radial/internal/store"
@@ -94,26 +95,24 @@ func (s *Service) preview(ctx context.Context, a *request, actor Actor, req depl
 	if err != nil {
 		return nil, err
 	}
-	changes = slices.DeleteFunc(changes, func(c deploy.Change) bool { return c.Existing && c.ID == "" })
+	changes = slices.DeleteFunc(changes, func(c change.Change) bool { return c.Reason == change.Existing && c.Affected.ID == "" })
+	if a.markMoves(changes); a.observe != nil {
+		a.observe(ctx, changes, draft.Prediction)
+	}
 	list := make([]arm.WhatIfChange, len(changes))
 	for i, c := range changes {
-		a.markMove(&c, "NoChange", "Modify")
-		resource := wireResource(c.Affected, a.spec.fromRadiusClient())
-		list[i] = arm.WhatIfChange{ResourceID: resource.ID, ChangeType: c.Kind, DeploymentResource: resource, Identity: c.Identity}
-		list[i].SymbolicName, list[i].Reason = c.Symbol, c.Reason
-		if c.ID == "" {
-			list[i].ResourceType, list[i].APIVersion = c.Type, c.APIVersion
+		resource, diff := wireResource(c.Affected, a.spec.fromRadiusClient()), c.Diff()
+		if c.Affected.ID == "" {
+			resource.ResourceType, resource.APIVersion = c.Affected.Type, c.Affected.APIVersion
 		}
-		if !idsOnly {
-			list[i].Before, list[i].After, list[i].Delta = c.Before, c.After, c.Properties
+		if idsOnly {
+			diff.Before, diff.After, diff.Delta = nil, nil, nil
 		}
-		if addEffects(&list[i].ResourceDiff, c, effects) && c.Kind == "NoChange" {
-			list[i].ChangeType = "Deploy"
+		addEffects(&diff, c, effects)
+		list[i] = arm.WhatIfChange{
+			ResourceID: resource.ID, ChangeType: effects.Including(c).ChangeType(), DeploymentResource: resource, ResourceDiff: diff,
+			Identity: c.Affected.Identity,
 		}
-		changes[i] = c
-	}
-	if a.observe != nil {
-		a.observe(ctx, asStackChanges(changes), draft.Prediction)
 	}
 	return arm.WhatIfResult{
 		Status:     string(core.StateSucceeded),
@@ -193,9 +192,7 @@ func (s *Service) previewStack(ctx context.Context, a *request, actor Actor, req
 	if err != nil {
 		return nil, validationError(ctx, err)
 	}
-	for i := range changes {
-		a.markMove(&changes[i].Change, stack.ChangeNone, stack.ChangeModify)
-	}
+	a.markMoves(changes)
 	effects, err := draft.Finish(ctx)
 	if err != nil {
 		return nil, err
@@ -205,7 +202,7 @@ func (s *Service) previewStack(ctx context.Context, a *request, actor Actor, req
 	}
 	list := stack.WireChanges(changes)
 	for i, c := range changes {
-		if addEffects(&list[i].ResourceDiff, c.Change, effects) && c.Kind == stack.ChangeNone {
+		if addEffects(&list[i].ResourceDiff, c, effects); effects.Including(c).Reason == change.Effects {
 			list[i].ChangeType = stack.ChangeModify
 		}
 	}

@@ -22,8 +22,8 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/budget"
 	"github.com/radial-project/radial/internal/core/document"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/deploy"
-	"github.com/radial-project/radial/internal/engine/stack"
 	"github.com/radial-project/radial/internal/engine/template"
 )
 
@@ -83,7 +83,7 @@ type request struct {
 	environment string
 	writes      []resource.PlannedWrite
 	// observe, if set, receives the changes of a preview. admission is that of a PUT.
-	observe   func(ctx context.Context, changes []stack.Change, p *whatif.Prediction)
+	observe   func(ctx context.Context, changes []change.Change, p *whatif.Prediction)
 	admission plan.Admission
 	// azure caches [Service.azureOptions], and azureUnread reports that planning could not read a scope in Azure.
 	azure       *template.Azure

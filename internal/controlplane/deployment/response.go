@@ -88,16 +88,8 @@ func summarizePlan(
 // wireResource converts a resource to its API form. If graph is true, cluster objects get the ids that graphs
 // and statuses use, because Radius clients parse every id as a plane resource id.
 func wireResource(a deploy.Affected, graph bool) arm.DeploymentResource {
-	out := arm.DeploymentResource{ID: a.ID, Unverified: a.Unverified, Note: a.Note, Error: a.Error.Wire()}
-	if a.Scope == nil {
-		return out
-	}
-	out.Scope, out.ResourceType, out.APIVersion, out.Identifiers = (*arm.Scope)(a.Scope), a.Type, a.APIVersion, a.Identifiers
-	out.Extension = &arm.ResourceExtension{Name: a.Extension, Version: a.Version}
-	if a.Identity != nil {
-		out.Extension.ConfigID = a.Identity.ConfigID
-	}
-	if graph && a.Output != "" {
+	out := a.Wire()
+	if graph && a.Scope != nil && a.Output != "" {
 		out.ID, out.ExtensionID = a.Output, a.ID
 	}
 	return out

@@ -11,6 +11,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/drift/baseline"
 	"github.com/radial-project/radial/internal/controlplane/drift/policy"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/recipe"
@@ -51,7 +52,7 @@ func (in *inspection) inspectModule(ctx context.Context) error {
 // stillDeleted returns the resources that are known as deleted, and that a plan creates without calling them drift.
 func stillDeleted(p recipe.Preview, known map[string]baseline.Deletion) (deleted []recipe.Drifted) {
 	for _, c := range p.Changes {
-		if was, ok := known[c.Address]; ok && c.Action == recipe.ActionCreate &&
+		if was, ok := known[c.Address]; ok && c.Action == change.Create &&
 			!slices.ContainsFunc(p.Drift, func(d recipe.Drifted) bool { return d.Address == c.Address }) {
 			deleted = append(deleted, recipe.Drifted{ID: c.ID, Address: c.Address, Type: was.Type, Deleted: true})
 		}
@@ -79,9 +80,9 @@ func (o *owner) indexOfObject(id core.ID) int {
 func obstacleIn(p recipe.Preview) string {
 	for _, c := range p.Changes {
 		restores := slices.ContainsFunc(p.Drift, func(d recipe.Drifted) bool {
-			return d.Address == c.Address && (d.Deleted && c.Action == recipe.ActionCreate || !d.Deleted && c.Action == recipe.ActionUpdate)
+			return d.Address == c.Address && (d.Deleted && c.Action == change.Create || !d.Deleted && c.Action == change.Update)
 		})
-		if c.Action != recipe.ActionNone && !restores {
+		if c.Action != change.None && !restores {
 			return fmt.Sprintf("the module's plan also has the action %s for %s: preview it, and run the recipe again", c.Action, c.Address)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/drift/baseline"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/share"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/testenv/sharetest"
 )
@@ -54,14 +55,14 @@ func TestAutomaticRepairStartsOnlyWhereItMay(t *testing.T) {
 }
 
 func TestModuleIsRepairedOnlyIfItsPlanChangesNothingButWhatHasDrifted(t *testing.T) {
-	for action, repairs := range map[recipe.Action]bool{
-		recipe.ActionNone: true, recipe.ActionUpdate: false, recipe.ActionCreate: false, recipe.ActionReplace: false, recipe.ActionDelete: false,
-		recipe.ActionUnknown: false,
+	for action, repairs := range map[change.Action]bool{
+		change.None: true, change.Update: false, change.Create: false, change.Replace: false, change.Delete: false,
+		change.Unknown: false,
 	} {
 		why := obstacleIn(recipe.Preview{
 			Drift: []recipe.Drifted{{Address: "gone", Deleted: true}, {Address: "edited"}},
-			Changes: []recipe.Change{
-				{Address: "gone", Action: recipe.ActionCreate}, {Address: "edited", Action: recipe.ActionUpdate}, {Address: "other", Action: action},
+			Changes: []change.Change{
+				{Address: "gone", Action: change.Create}, {Address: "edited", Action: change.Update}, {Address: "other", Action: action},
 			},
 		})
 		if (why == "") != repairs {
@@ -74,10 +75,10 @@ func TestOnlyKnownDeletionsAreDriftOnceTheStateLacksThem(t *testing.T) {
 	id := core.KubernetesID("local", "shop", "apps", "Deployment", "web")
 	got := stillDeleted(recipe.Preview{
 		Drift: []recipe.Drifted{{Address: "bucket.in_state", Deleted: true}},
-		Changes: []recipe.Change{
-			{Address: "bucket.in_state", Action: recipe.ActionCreate}, {Address: "bucket.new", Action: recipe.ActionCreate},
-			{Address: "bucket.back", Action: recipe.ActionNone}, {Address: "bucket.lost", Action: recipe.ActionCreate},
-			{Address: "kubernetes_deployment.web", ID: id, Action: recipe.ActionCreate},
+		Changes: []change.Change{
+			{Address: "bucket.in_state", Action: change.Create}, {Address: "bucket.new", Action: change.Create},
+			{Address: "bucket.back", Action: change.None}, {Address: "bucket.lost", Action: change.Create},
+			{Address: "kubernetes_deployment.web", ID: id, Action: change.Create},
 		},
 	}, map[string]baseline.Deletion{
 		"bucket.in_state": {Type: "bucket"}, "bucket.back": {Type: "bucket"}, "bucket.lost": {Type: "bucket"},

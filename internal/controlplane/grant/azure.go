@@ -12,10 +12,10 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/identity"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/cloudauth"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/azure"
-	"github.com/radial-project/radial/internal/engine/recipe"
 )
 
 const (
@@ -72,7 +72,7 @@ func (j *job) inAzure(ctx context.Context) error {
 		return core.Errorf(core.CodeTarget, "Azure returned the managed identity %s without its client and principal IDs: try again", name)
 	}
 	for _, r := range j.plan.roles {
-		j.out.Changes = append(j.out.Changes, recipe.Change{Address: symbolRole, Action: recipe.ActionCreate, Reason: identity.Describe(r.Grant)})
+		j.out.Changes = append(j.out.Changes, change.Change{Address: symbolRole, Action: change.Create, Detail: identity.Describe(r.Grant)})
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
@@ -27,7 +28,7 @@ type Outcome struct {
 	Identity *arm.WorkloadIdentity
 	// Outputs are the container's entries for the identity and the roles. A preview has Changes instead.
 	Outputs []core.Output
-	Changes []recipe.Change
+	Changes []change.Change
 }
 
 // Workload returns the UID of the workload's Deployment, which a cloud provider's requests must name as their owner.

@@ -14,8 +14,8 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/identity"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
-	"github.com/radial-project/radial/internal/engine/recipe"
 )
 
 const (
@@ -97,11 +97,11 @@ func (j *job) requestID(s v1alpha1.Subject, suffix string) core.ID {
 // predictRequests adds the changes of requests, whose owner may not exist yet.
 func (j *job) predictRequests(ids ...core.ID) {
 	for _, id := range ids {
-		change := recipe.Change{ID: id, Action: recipe.ActionCreate}
+		c := change.Change{ID: id, Action: change.Create}
 		if slices.ContainsFunc(j.run.Previous, func(o core.Output) bool { return o.ID.Equal(id) }) {
-			change.Action = recipe.ActionNone
+			c.Action = change.None
 		}
-		j.out.Changes = append(j.out.Changes, change)
+		j.out.Changes = append(j.out.Changes, c)
 	}
 }
 

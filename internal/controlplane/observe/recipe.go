@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/platform/telemetry"
@@ -97,7 +98,7 @@ func (d *driver) Preview(ctx context.Context, run recipe.Run) (recipe.Preview, e
 }
 
 // PreviewDelete implements [recipe.DeletionPreviewer].
-func (d *driver) PreviewDelete(ctx context.Context, q recipe.Deletion) ([]recipe.Change, error) {
+func (d *driver) PreviewDelete(ctx context.Context, q recipe.Deletion) ([]change.Change, error) {
 	if previewer, ok := d.d.(recipe.DeletionPreviewer); ok {
 		return previewer.PreviewDelete(ctx, q)
 	}

@@ -102,7 +102,7 @@ func (s *Service) show(ctx context.Context, r *record) (out arm.Plan, err error)
 	for i, c := range changes {
 		switch {
 		case !c.Resource.IsZero() && !visible(c.Resource):
-			c = Change{WhatIfChange: arm.WhatIfChange{ChangeType: c.ChangeType}}
+			c = entry{WhatIfChange: arm.WhatIfChange{ChangeType: c.ChangeType}}
 		case c.Resource.IsZero() && !withValues:
 			c.After, c.Delta = nil, nil
 		}

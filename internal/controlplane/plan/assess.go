@@ -11,15 +11,13 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/engine/change"
 )
 
 // deletes reports whether an object is deleted or replaced.
-func deletes(o arm.ObjectForecast) bool {
-	return o.Action == string(recipe.ActionDelete) || o.Action == string(recipe.ActionReplace)
-}
+func deletes(o arm.ObjectForecast) bool { return change.Action(o.Action).Destroys() }
 
-func isUnknown(o arm.ObjectForecast) bool { return o.Action == string(recipe.ActionUnknown) }
+func isUnknown(o arm.ObjectForecast) bool { return o.Action == string(change.Unknown) }
 
 // isIncomplete reports whether a run may change objects that its forecast does not list.
 func isIncomplete(f arm.ResourceForecast) bool {
@@ -63,12 +61,12 @@ func (r row) changes() bool {
 // harm names the first destructive change of a plan, or returns "". What cannot be predicted counts.
 func (c *content) harm(mayName func(core.ID) bool) string {
 	var found []difference
-	for _, change := range c.Changes {
-		switch change.ChangeType {
-		case changeDelete:
-			found = append(found, difference{change.Resource, "deletes " + change.name()})
-		case changeUnsupported:
-			found = append(found, difference{change.Resource, "may delete or replace " + change.name()})
+	for _, e := range c.Changes {
+		switch e.action() {
+		case change.Delete:
+			found = append(found, difference{e.Resource, "deletes " + e.name()})
+		case change.Unknown:
+			found = append(found, difference{e.Resource, "may delete or replace " + e.name()})
 		}
 	}
 	for _, key := range slices.Sorted(maps.Keys(c.Rows)) {
@@ -92,7 +90,7 @@ func (c *content) changesAnything() bool {
 			return true
 		}
 	}
-	return slices.ContainsFunc(c.Changes, func(c Change) bool { return c.ChangeType != changeNone && c.ChangeType != changeIgnore })
+	return slices.ContainsFunc(c.Changes, func(c entry) bool { return c.action() != change.None && c.action() != change.Ignore })
 }
 
 // protects reports whether the plan makes an environment demand approval.
@@ -102,7 +100,7 @@ func (c *content) protects() bool {
 
 // isIncomplete reports whether the run may write resources that the plan does not list.
 func (c *content) isIncomplete() bool {
-	return slices.ContainsFunc(c.Changes, func(c Change) bool { return c.ChangeType == changeUnsupported }) ||
+	return slices.ContainsFunc(c.Changes, func(c entry) bool { return c.action() == change.Unknown }) ||
 		slices.ContainsFunc(slices.Collect(maps.Values(c.Forecasts)), isIncomplete)
 }
 
@@ -133,9 +131,9 @@ func (r *record) explain(ctx context.Context) {
 
 // count summarizes the changes of resources, and the objects that their recipes delete or replace.
 func (c *content) count() string {
-	counts := map[string]int{}
-	for _, change := range c.Changes {
-		counts[change.ChangeType]++
+	counts := map[change.Action]int{}
+	for _, e := range c.Changes {
+		counts[e.action()]++
 	}
 	objects := 0
 	for key, f := range c.Forecasts {
@@ -150,8 +148,8 @@ func (c *content) count() string {
 		n    int
 		text string
 	}{
-		{counts[changeCreate], "to create"}, {counts[changeModify] + counts[changeDeploy], "to change"}, {counts[changeDelete], "to delete"},
-		{counts[ChangeDetach], "to detach"}, {counts[changeUnsupported], "unknown"}, {objects, "to delete or replace in recipes"},
+		{counts[change.Create], "to create"}, {counts[change.Update], "to change"}, {counts[change.Delete], "to delete"},
+		{counts[change.Retain], "to detach"}, {counts[change.Unknown], "unknown"}, {objects, "to delete or replace in recipes"},
 	} {
 		if part.n > 0 {
 			parts = append(parts, fmt.Sprint(part.n, " ", part.text))
@@ -161,12 +159,12 @@ func (c *content) count() string {
 }
 
 // unknownIn describes the values of changes that are known only during the run.
-func unknownIn(changes []Change) (all []string) {
-	for _, change := range changes {
-		if change.Reason != "" && (change.Partial || change.ChangeType == changeUnsupported) {
-			all = append(all, change.name()+": "+change.Reason)
+func unknownIn(changes []entry) (all []string) {
+	for _, e := range changes {
+		if e.Reason != "" && (e.Partial || e.action() == change.Unknown) {
+			all = append(all, e.name()+": "+e.Reason)
 		}
-		for _, f := range change.Effects {
+		for _, f := range e.Effects {
 			id, err := core.ParseID(f.ID)
 			if err != nil {
 				continue

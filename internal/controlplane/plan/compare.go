@@ -11,7 +11,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/redact"
-	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/engine/change"
 )
 
 // maxDifferences limits the differences that an error names.
@@ -100,11 +100,11 @@ func (r row) compareDigest(then, now string) []difference {
 	return []difference{differs(r.ID, "the recipe of %s now has the digest %s, not %s", nameOf(r.ID), now, then)}
 }
 
-func compareChanges(then, now []Change) (found []difference) {
-	byKey := func(changes []Change) map[string]Change {
-		m := map[string]Change{}
+func compareChanges(then, now []entry) (found []difference) {
+	byKey := func(changes []entry) map[string]entry {
+		m := map[string]entry{}
 		for _, c := range changes {
-			if c.ChangeType != changeIgnore {
+			if c.action() != change.Ignore {
 				m[cmp.Or(c.Key, "?"+c.SymbolicName+c.ResourceID)] = c
 			}
 		}
@@ -115,7 +115,7 @@ func compareChanges(then, now []Change) (found []difference) {
 		a, listed := planned[key]
 		b := current[key]
 		if !listed {
-			a = Change{WhatIfChange: arm.WhatIfChange{ResourceID: b.ResourceID, ChangeType: changeIgnore}, Resource: b.Resource}
+			a.ResourceID, a.Resource = b.ResourceID, b.Resource
 		}
 		if text := a.differenceTo(b); text != "" {
 			found = append(found, differs(a.Resource, "%s %s", a.name(), text))
@@ -125,31 +125,32 @@ func compareChanges(then, now []Change) (found []difference) {
 }
 
 // differenceTo says how the present change of a resource differs from the planned one, or returns "".
-func (c Change) differenceTo(now Change) string {
-	paths := slices.Concat(unplanned(c.Delta, now.Delta), unplanned(now.Delta, c.Delta))
+func (e entry) differenceTo(now entry) string {
+	paths := slices.Concat(unplanned(e.Delta, now.Delta), unplanned(now.Delta, e.Delta))
 	slices.Sort(paths)
 	switch {
-	case c.ChangeType == changeCreate && now.ChangeType != changeCreate && now.ChangeType != "" && now.ChangeType != changeUnsupported:
+	case e.action() == change.Create && now.action() != change.Create && now.action() != change.Ignore && now.action() != change.Unknown:
 		return "has been created"
-	case c.ChangeType != changeCreate && c.ChangeType != changeIgnore && now.ChangeType == changeCreate:
+	case e.action() != change.Create && e.action() != change.Ignore && now.action() == change.Create:
 		return "has been deleted"
-	case c.uid() != "" && now.uid() != "" && c.uid() != now.uid():
+	case e.uid() != "" && now.uid() != "" && e.uid() != now.uid():
 		return "has been replaced by another object of its name"
 	case len(paths) > 0:
 		return "has changed in " + strings.Join(slices.Compact(paths), ", ")
-	case c.ChangeType != now.ChangeType:
-		return fmt.Sprintf("now has the change %s, not %s", cmp.Or(now.ChangeType, changeIgnore), c.ChangeType)
-	case c.Resource.IsZero() && encoded(c.After) != encoded(now.After):
+	case e.ChangeType != now.ChangeType:
+		ignored := change.Change{Action: change.Ignore}.ChangeType()
+		return fmt.Sprintf("now has the change %s, not %s", cmp.Or(now.ChangeType, ignored), cmp.Or(e.ChangeType, ignored))
+	case e.Resource.IsZero() && encoded(e.After) != encoded(now.After):
 		return "would be created with other values"
 	}
 	return ""
 }
 
-func (c Change) uid() string {
-	if c.Identity == nil {
+func (e entry) uid() string {
+	if e.Identity == nil {
 		return ""
 	}
-	return c.Identity.UID
+	return e.Identity.UID
 }
 
 func encoded(v any) string {
@@ -203,7 +204,7 @@ func (r row) compareObjects(then, now arm.ResourceForecast) (found []difference)
 // taskType returns the type of a new Job or Pod, and "" for any other change.
 func taskType(o arm.ObjectForecast) string {
 	id, _ := core.ParseID(o.ID) // An object without an id has no type.
-	if kind := strings.ToLower(id.Type()); o.Action == string(recipe.ActionCreate) && (kind == "batch/job" || kind == "core/pod") {
+	if kind := strings.ToLower(id.Type()); o.Action == string(change.Create) && (kind == "batch/job" || kind == "core/pod") {
 		return kind
 	}
 	return ""
@@ -240,7 +241,7 @@ func (r row) objectDiffers(then, now arm.ObjectForecast) difference {
 		if len(o.Paths) > 0 {
 			return fmt.Sprintf("%s (%s)", o.Action, strings.Join(o.Paths, ", "))
 		}
-		return cmp.Or(o.Action, changeNone)
+		return cmp.Or(o.Action, string(change.None))
 	}
 	return differs(r.ID, "%s of %s now has the change %s, not %s", cmp.Or(objectName(now), objectName(then)), nameOf(r.ID),
 		describe(now), describe(then))

@@ -22,37 +22,14 @@ import (
 	"github.com/radial-project/radial/internal/core/binding"
 	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/template"
 	"github.com/radial-project/radial/internal/store"
 )
 
-// The change types of a plan are those of a deployment's preview, and Detach.
-const (
-	changeCreate      = "Create"
-	changeModify      = "Modify"
-	changeDelete      = "Delete"
-	changeNone        = "NoChange"
-	changeIgnore      = "Ignore"
-	changeDeploy      = "Deploy"
-	changeUnsupported = "Unsupported"
-	// ChangeDetach is for a resource that leaves its stack without being deleted.
-	ChangeDetach = "Detach"
-)
-
-// Change is a change of a preview, with what identifies it during the run.
-type Change struct {
-	arm.WhatIfChange
-	// Key is that of [binding.Object]. It is empty if the resource's id is not known.
-	Key string `json:"key,omitempty"`
-	// Resource is set for a resource of the control plane.
-	Resource core.ID `json:"resource,omitzero"`
-	// Partial means that some of its values are known only during the run.
-	Partial bool `json:"partial,omitempty"`
-}
-
 // Preview is what a request would do.
 type Preview struct {
-	Changes []Change
+	Changes []change.Change
 	whatif.Whole
 	// Environments lists those that the request is for, besides the environments of its rows.
 	Environments []core.ID
@@ -83,7 +60,7 @@ type content struct {
 	// and settings that the plan does not write, by id.
 	Links   map[string][]string `json:"links,omitempty"`
 	Inputs  map[string]hashes   `json:"inputs,omitempty"`
-	Changes []Change            `json:"changes"`
+	Changes []entry             `json:"changes"`
 	// Rows and Forecasts are keyed by [core.ID.Key].
 	Rows      map[string]row                  `json:"rows,omitempty"`
 	Forecasts map[string]arm.ResourceForecast `json:"forecasts,omitempty"`
@@ -189,17 +166,14 @@ func (s *Service) preview(ctx context.Context, p Proposal, key []byte, at time.T
 	for _, f := range v.Forecasts {
 		c.Forecasts[keyOf(f.ID)] = f
 	}
-	for i := range v.Changes {
-		change := &v.Changes[i]
-		if change.Before = nil; change.ChangeType != changeCreate { // The rest of a live object is not the plan's concern.
-			change.After = nil
-		}
-		if !change.Resource.IsZero() && v.Effects != nil {
-			change.Effects = v.Effects(change.Resource)
+	var entries []entry
+	for _, found := range v.Changes {
+		if found.Reason != change.Existing {
+			entries = append(entries, entryOf(ctx, found, v.Effects))
 		}
 	}
 	// The changes get the form that they have when they are read from the store, in which they are compared.
-	raw, err := json.Marshal(v.Changes)
+	raw, err := json.Marshal(entries)
 	if err == nil {
 		err = document.Unmarshal(raw, &c.Changes)
 	}
@@ -224,11 +198,11 @@ func (s *Service) addRows(ctx context.Context, c *content, v Preview) error {
 		inexact[r.Resource.ID.Key()] = r.Unknown || r.Estimated
 	}
 	// A recipe may generate other values in each run, and a template may pass them on.
-	generated := len(v.Changes) > 1 && slices.ContainsFunc(v.Forecasts, func(f arm.ResourceForecast) bool { return len(f.Outputs) > 0 })
+	generated := len(c.Changes) > 1 && slices.ContainsFunc(v.Forecasts, func(f arm.ResourceForecast) bool { return len(f.Outputs) > 0 })
 	partial := map[string]bool{}
-	for _, change := range v.Changes {
-		if !change.Resource.IsZero() {
-			partial[change.Resource.Key()] = change.Partial || change.ChangeType == changeUnsupported
+	for _, e := range c.Changes {
+		if !e.Resource.IsZero() {
+			partial[e.Resource.Key()] = e.Partial || e.action() == change.Unknown
 		}
 	}
 	inputs := slices.Clone(v.Environments)
@@ -321,11 +295,11 @@ func objectName(o arm.ObjectForecast) string {
 }
 
 // name names the resource of a change.
-func (c Change) name() string {
-	if !c.Resource.IsZero() {
-		return nameOf(c.Resource)
+func (e entry) name() string {
+	if !e.Resource.IsZero() {
+		return nameOf(e.Resource)
 	}
-	return cmp.Or(readable(c.ResourceID), c.SymbolicName, c.ResourceType)
+	return cmp.Or(readable(e.ResourceID), e.SymbolicName, e.ResourceType)
 }
 
 // readable abbreviates the id of a Kubernetes object of a template. It returns any other text as it is.

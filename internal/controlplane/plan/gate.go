@@ -12,6 +12,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/whatif"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/binding"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/rules"
@@ -147,25 +148,21 @@ func (s *Service) PreviewPending(ctx context.Context, p *whatif.Prediction, chan
 	v.Whole = p.Whole(ctx)
 	v.Rows = slices.DeleteFunc(v.Rows, func(r resource.DraftRow) bool { return slices.ContainsFunc(parents, r.Resource.ID.Equal) })
 	for _, c := range changes {
-		change, err := s.changeOf(ctx, c)
+		found, err := s.changeOf(ctx, c)
 		if err != nil {
 			return v, err
 		}
-		if change.ChangeType == changeNone && len(v.Effects(change.Resource)) > 0 {
-			change.ChangeType = changeDeploy
-		}
-		v.Changes = append(v.Changes, change)
+		v.Changes = append(v.Changes, found)
 	}
 	return v, nil
 }
 
 // changeOf describes the change of one resource as a preview does.
-func (s *Service) changeOf(ctx context.Context, c resource.Pending) (Change, error) {
+func (s *Service) changeOf(ctx context.Context, c resource.Pending) (change.Change, error) {
 	next := c.Row().Resource
-	change := Change{Key: next.ID.Key(), Resource: next.ID}
-	change.ResourceID, change.ID, change.ChangeType = next.ID.String(), next.ID.String(), changeDelete
+	out := change.Change{ID: next.ID, Affected: change.Affected{ID: next.ID.String()}, Action: change.Delete}
 	if c.Delete != nil {
-		return change, nil
+		return out, nil
 	}
 	if next.Tags[radapp.TagRetained] != "" && c.Stored.Tags[radapp.TagRetained] == "" {
 		next.Tags = maps.Clone(next.Tags)
@@ -177,21 +174,21 @@ func (s *Service) changeOf(ctx context.Context, c resource.Pending) (Change, err
 		before, err = s.o.Provider.Shown(c.Stored)
 	}
 	if err != nil {
-		return change, err
+		return out, err
 	}
 	hashing := &content{}
 	fields := hashing.hash(s.o.Provider.Fields(ctx, c.Stored)).differing(hashing.hash(s.o.Provider.Fields(ctx, next)))
-	switch change.ChangeType, change.Delta = changeModify, deploy.CompareResources(before, after); {
+	switch out.Action, out.Delta = change.Update, deploy.CompareResources(before, after); {
 	case before == nil:
-		change.ChangeType = changeCreate
+		out.Action = change.Create
 	case len(fields) == 0:
-		change.ChangeType, change.Delta = changeNone, nil
+		out.Action, out.Delta = change.None, nil
 	default:
-		if hidden := notShown(fields, change.Delta); len(hidden) > 0 {
-			change.Reason = "a value that is not shown changes in " + strings.Join(hidden, ", ")
+		if hidden := notShown(fields, out.Delta); len(hidden) > 0 {
+			out.Reason, out.Detail = change.HiddenValue, "a value that is not shown changes in "+strings.Join(hidden, ", ")
 		}
 	}
-	return change, nil
+	return out, nil
 }
 
 // notShown returns the changed fields of which a delta shows nothing, such as secrets.

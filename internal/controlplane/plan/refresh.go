@@ -9,6 +9,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/controlplane/whatif"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/store"
 )
 
@@ -40,7 +41,7 @@ func (s *Service) admitRefresh(ctx context.Context, c resource.Pending, concerne
 		if !expected {
 			continue
 		}
-		now, err := s.forecast(ctx, c.Row())
+		now, err := s.forecast(ctx, c.Row(), false)
 		if err != nil {
 			return a, false, err
 		}
@@ -185,9 +186,10 @@ func (s *Service) Decided(ctx context.Context, c store.Change) (target store.Cha
 
 // PreviewRollout returns the preview of a rollout from the change of its catalog and the forecasts of the recipe's resources.
 func (s *Service) PreviewRollout(
-	ctx context.Context, catalog Change, ref arm.RecipeRef, forecasts []arm.ResourceForecast,
+	ctx context.Context, catalog change.Change, ref arm.RecipeRef, forecasts []arm.ResourceForecast,
 ) (v Preview, _ error) {
-	v.Recipe, v.Environments = ref, []core.ID{catalog.Resource}
+	v.Recipe, v.Environments = ref, []core.ID{catalog.ID}
+	var effects []arm.ResourceForecast
 	for seen := map[string]bool{}; len(forecasts) > 0; forecasts = forecasts[1:] {
 		f := forecasts[0]
 		id, err := core.ParseID(f.ID)
@@ -204,9 +206,9 @@ func (s *Service) PreviewRollout(
 		f = whatif.Changed(ctx, f)
 		v.Rows, v.Forecasts = append(v.Rows, resource.DraftRow{Resource: stored}), append(v.Forecasts, f)
 		if changesObjects(f) {
-			catalog.Effects = append(catalog.Effects, f)
+			effects = append(effects, f)
 		}
 	}
-	v.Changes = []Change{catalog}
+	v.Changes, v.Effects = []change.Change{catalog}, func(core.ID) []arm.ResourceForecast { return effects }
 	return v, nil
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/binding"
-	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/engine/change"
 )
 
 // run is the [binding.Binding] of an operation. The zero value allows what needs no approval, and deletes nothing.
@@ -25,7 +25,7 @@ type run struct {
 	row      row
 	forecast arm.ResourceForecast
 	// objects holds the plan's changes of objects outside the control plane, by key.
-	objects map[string]Change
+	objects map[string]entry
 	// replaced lists the outputs that an earlier operation has replaced, and whose deletion it has postponed.
 	replaced []string
 }
@@ -73,7 +73,7 @@ func (r *run) CheckDeletion(o binding.Object) error {
 		}
 	}
 	switch {
-	case planned.ChangeType != changeDelete && planned.ChangeType != changeUnsupported:
+	case planned.action() != change.Delete && planned.action() != change.Unknown:
 		return r.refuse(differs(core.ID{}, "it does not list the deletion of %s", readable(o.Name)))
 	case planned.uid() != "" && o.UID != "" && planned.uid() != o.UID:
 		return r.refuse(differs(core.ID{}, "%s has been replaced by another object of its name", readable(o.Name)))
@@ -85,7 +85,7 @@ func (r *run) CheckDeletion(o binding.Object) error {
 // operation may have written it.
 func (r *run) CheckWrite(key string, observe func() (binding.Object, error)) error {
 	planned, listed := r.objects[key]
-	if !listed || planned.ChangeType == changeUnsupported {
+	if !listed || planned.action() == change.Unknown {
 		return nil
 	}
 	o, err := observe()
@@ -96,7 +96,7 @@ func (r *run) CheckWrite(key string, observe func() (binding.Object, error)) err
 	}
 	var moved string
 	switch paths := unplanned(planned.Delta, o.Delta); {
-	case planned.ChangeType == changeCreate:
+	case planned.action() == change.Create:
 		if !o.Missing && len(o.Delta) > 0 {
 			moved = "has been created"
 		}
@@ -169,8 +169,8 @@ func (s *Service) checkNested(ctx context.Context, r *run, c resource.Pending, c
 // mayDelete reports whether the plan lists the deletion of a resource as possible, or as that of a recipe's output.
 func (r *run) mayDelete(now row) bool {
 	return now.Deleted && (r.CheckDeletion(binding.Object{Key: now.ID.Key()}) == nil ||
-		slices.ContainsFunc(r.plan.content.Changes, func(c Change) bool {
-			return c.ChangeType == changeUnsupported && (c.Key == now.ID.Key() || c.Resource.Equal(now.ID))
+		slices.ContainsFunc(r.plan.content.Changes, func(c entry) bool {
+			return c.action() == change.Unknown && (c.Key == now.ID.Key() || c.Resource.Equal(now.ID))
 		}))
 }
 
@@ -219,7 +219,7 @@ func (s *Service) bind(ctx context.Context, job *worker.Job) (context.Context, [
 			return ctx, nil, err
 		}
 		key := stored.ID.Key()
-		r.row.Estimated, r.forecast, r.objects = r.plan.content.Rows[key].Estimated, r.plan.content.Forecasts[key], map[string]Change{}
+		r.row.Estimated, r.forecast, r.objects = r.plan.content.Rows[key].Estimated, r.plan.content.Forecasts[key], map[string]entry{}
 		r.row.Deleted = r.plan.content.Rows[key].Deleted && job.Operation.Verb == core.VerbDelete
 		for _, c := range r.plan.content.Changes {
 			if c.Resource.IsZero() && c.Key != "" {
@@ -252,13 +252,9 @@ func (s *Service) applied(ctx context.Context, name string) (*record, error) {
 func (s *Service) checkRun(ctx context.Context, r *run, job *worker.Job, concerned []policy) error {
 	verb, resumed := job.Operation.Verb, job.Resumed()
 	pending := resource.DraftRow{Resource: job.Resource, Uses: usesOf(s.o, job.Resource), Pending: verb, Deleted: verb == core.VerbDelete}
-	now, err := s.forecast(ctx, pending)
+	now, err := s.forecast(ctx, pending, resumed)
 	if err != nil {
 		return err
-	}
-	if resumed {
-		// Only the driver knows whether this operation has left these objects. It asks before it deletes those of another.
-		now.Objects = slices.DeleteFunc(now.Objects, func(o arm.ObjectForecast) bool { return o.Reason == string(deletion.Interrupted) })
 	}
 	harm := r.row.harmOf(now) // The row has no earlier state, so only certain deletions count. Each is checked again.
 	err = r.checkApproved(concerned, changesObjects(now) && !resumed, harm, "changes objects of "+nameOf(r.row.ID))
@@ -272,13 +268,13 @@ func (s *Service) checkRun(ctx context.Context, r *run, job *worker.Job, concern
 }
 
 // forecast predicts one pending operation.
-func (s *Service) forecast(ctx context.Context, pending resource.DraftRow) (arm.ResourceForecast, error) {
+func (s *Service) forecast(ctx context.Context, pending resource.DraftRow, resumed bool) (arm.ResourceForecast, error) {
 	ctx, _ = redact.With(ctx)
 	answer := s.o.WhatIf.Answer
 	if s.o.WhatIf.Ask != nil {
 		answer = s.o.WhatIf.Ask
 	}
-	a, err := answer(ctx, whatif.Question{ID: pending.Resource.ID, Rows: []resource.DraftRow{pending}})
+	a, err := answer(ctx, whatif.Question{ID: pending.Resource.ID, Rows: []resource.DraftRow{pending}, Resumed: resumed})
 	switch {
 	case ctx.Err() != nil, core.IsCode(err, core.CodeUnavailable):
 		return arm.ResourceForecast{}, cmp.Or(err, ctx.Err())

@@ -14,6 +14,7 @@ import (
 	"github.com/radial-project/radial/internal/core/budget"
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/core/task"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/store"
@@ -114,23 +115,23 @@ func Forecast(ctx context.Context, preview resource.RefreshPreview) arm.Resource
 		return out
 	}
 	out := arm.ResourceForecast{Effect: arm.EffectNone, Digest: preview.Digest, Outputs: redactAll(preview.Outputs)}
-	has := map[recipe.Action]bool{}
+	has := map[change.Action]bool{}
 	for _, c := range preview.Changes {
 		has[c.Action] = true
 		o := arm.ObjectForecast{
-			Address: redact.Text(ctx, c.Address), Action: string(c.Action), Paths: redactAll(c.Paths), Reason: redact.Text(ctx, c.Reason),
+			Address: redact.Text(ctx, c.Address), Action: string(c.Action), Paths: redactAll(c.Paths), Reason: redact.Text(ctx, c.Detail),
 		}
 		if !c.ID.IsZero() {
 			o.ID = c.ID.String() // IDs are public in a resource's status, even though secret URLs contain their names.
 		}
 		out.Objects = append(out.Objects, o)
 	}
-	switch out.DataLoss = has[recipe.ActionReplace] || has[recipe.ActionDelete]; {
-	case out.DataLoss, has[recipe.ActionRetain]:
+	switch out.DataLoss = has[change.Replace] || has[change.Delete]; {
+	case out.DataLoss, has[change.Retain]:
 		out.Effect = arm.EffectReplace
-	case has[recipe.ActionUnknown]:
+	case has[change.Unknown]:
 		out.Effect = arm.EffectUnknown
-	case has[recipe.ActionCreate], has[recipe.ActionUpdate], len(preview.Outputs) > 0:
+	case has[change.Create], has[change.Update], len(preview.Outputs) > 0:
 		out.Effect = arm.EffectUpdate
 	}
 	return out
@@ -141,7 +142,7 @@ func failCollisions(resources []arm.ResourceForecast) {
 	created := map[string]bool{}
 	for i, r := range resources {
 		for _, o := range r.Objects {
-			if o.ID == "" || o.Action != string(recipe.ActionCreate) {
+			if o.ID == "" || o.Action != string(change.Create) {
 				continue
 			}
 			if created[o.ID] {

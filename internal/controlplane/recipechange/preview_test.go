@@ -9,13 +9,13 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core/redact"
-	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/engine/change"
 )
 
 func TestEffectOnAResourceIsThatOfItsMostSevereChange(t *testing.T) {
-	with := func(actions ...recipe.Action) (p resource.RefreshPreview) {
+	with := func(actions ...change.Action) (p resource.RefreshPreview) {
 		for _, action := range actions {
-			p.Changes = append(p.Changes, recipe.Change{Action: action})
+			p.Changes = append(p.Changes, change.Change{Action: action})
 		}
 		return p
 	}
@@ -26,14 +26,14 @@ func TestEffectOnAResourceIsThatOfItsMostSevereChange(t *testing.T) {
 	}{
 		"not refreshed":        {resource.RefreshPreview{Skipped: "it is retained"}, arm.EffectSkip, false},
 		"same inputs":          {resource.RefreshPreview{Unchanged: true}, arm.EffectNone, false},
-		"same objects":         {with(recipe.ActionNone), arm.EffectNone, false},
+		"same objects":         {with(change.None), arm.EffectNone, false},
 		"only outputs":         {resource.RefreshPreview{Outputs: []string{"host"}}, arm.EffectUpdate, false},
-		"new object":           {with(recipe.ActionNone, recipe.ActionCreate), arm.EffectUpdate, false},
-		"changed object":       {with(recipe.ActionUpdate), arm.EffectUpdate, false},
-		"unknown over changed": {with(recipe.ActionUpdate, recipe.ActionUnknown), arm.EffectUnknown, false},
-		"retained object":      {with(recipe.ActionUnknown, recipe.ActionRetain), arm.EffectReplace, false},
-		"replaced object":      {with(recipe.ActionReplace, recipe.ActionUnknown), arm.EffectReplace, true},
-		"deleted object":       {with(recipe.ActionCreate, recipe.ActionDelete), arm.EffectReplace, true},
+		"new object":           {with(change.None, change.Create), arm.EffectUpdate, false},
+		"changed object":       {with(change.Update), arm.EffectUpdate, false},
+		"unknown over changed": {with(change.Update, change.Unknown), arm.EffectUnknown, false},
+		"retained object":      {with(change.Unknown, change.Retain), arm.EffectReplace, false},
+		"replaced object":      {with(change.Replace, change.Unknown), arm.EffectReplace, true},
+		"deleted object":       {with(change.Create, change.Delete), arm.EffectReplace, true},
 	} {
 		if got := Forecast(t.Context(), c.preview); got.Effect != c.effect || got.DataLoss != c.dataLoss {
 			t.Errorf("%s: effect %s with data loss %t, want %s and %t", name, got.Effect, got.DataLoss, c.effect, c.dataLoss)
@@ -46,7 +46,7 @@ func TestSummaryContainsNoSecret(t *testing.T) {
 	ctx, _ := redact.With(t.Context())
 	redact.Add(ctx, secret)
 	got := Forecast(ctx, resource.RefreshPreview{
-		Changes: []recipe.Change{{Address: "user[" + secret + "]", Paths: []string{"data." + secret}, Reason: "it names " + secret}},
+		Changes: []change.Change{{Address: "user[" + secret + "]", Paths: []string{"data." + secret}, Detail: "it names " + secret}},
 		Outputs: []string{secret},
 	})
 	if text := fmt.Sprint(got); strings.Contains(text, secret) || !strings.Contains(text, "it names") {
@@ -55,12 +55,12 @@ func TestSummaryContainsNoSecret(t *testing.T) {
 }
 
 func TestSecondResourceThatCreatesAnObjectFails(t *testing.T) {
-	object := func(id string, action recipe.Action) arm.ResourceForecast {
+	object := func(id string, action change.Action) arm.ResourceForecast {
 		return arm.ResourceForecast{Effect: arm.EffectUpdate, Objects: []arm.ObjectForecast{{ID: id, Action: string(action)}}}
 	}
 	resources := []arm.ResourceForecast{
-		object("shared", recipe.ActionCreate), object("own", recipe.ActionCreate), object("shared", recipe.ActionUpdate),
-		object("", recipe.ActionCreate), object("", recipe.ActionCreate), object("shared", recipe.ActionCreate),
+		object("shared", change.Create), object("own", change.Create), object("shared", change.Update),
+		object("", change.Create), object("", change.Create), object("shared", change.Create),
 	}
 	failCollisions(resources)
 	if i := slices.IndexFunc(resources, func(r arm.ResourceForecast) bool { return r.Effect == arm.EffectFail }); i != len(resources)-1 {

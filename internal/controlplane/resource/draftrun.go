@@ -12,6 +12,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/store"
@@ -70,7 +71,7 @@ func (d *Draft) run(ctx context.Context, id core.ID, depth int) ([]Outcome, erro
 	if err != nil {
 		out.Row.Unknown, out.Changes = true, nil
 		if !errors.Is(err, errNoPreviews) {
-			out.Changes = []recipe.Change{{Action: recipe.ActionUnknown, Reason: err.Error()}}
+			out.Changes = []change.Change{change.Unpredictable(change.NoPreview, err.Error())}
 		}
 	}
 	out.Row.Pending, out.Row.Resource.State = "", core.StateSucceeded
@@ -140,16 +141,16 @@ func (v *draftRun) qualifyRendering(ctx context.Context, doubt string) {
 	unnamed := doubt != "" || stored.Secrets[hashKeySecret] == nil ||
 		slices.ContainsFunc(v.out.Row.Uses, func(id core.ID) bool { used, _ := v.Row(id); return used.Estimated })
 	for i := range v.out.Changes {
-		switch change := &v.out.Changes[i]; {
-		case !strings.EqualFold(change.ID.Type(), "core/Secret"):
-		case change.Action == recipe.ActionCreate && unnamed:
-			change.ID, change.Reason = core.ID{}, "a Secret whose name may depend on generated values"
-		case change.Action == recipe.ActionDelete && doubt != "":
-			change.Action = recipe.ActionUnknown
+		switch c := &v.out.Changes[i]; {
+		case !strings.EqualFold(c.ID.Type(), "core/Secret"):
+		case c.Action == change.Create && unnamed:
+			c.ID, c.Reason, c.Detail = core.ID{}, change.UnknownValue, "a Secret whose name may depend on generated values"
+		case c.Action == change.Delete && doubt != "":
+			c.Set(change.Unknown, change.UnknownValue, c.Detail)
 		}
 	}
 	if doubt != "" {
-		v.out.Changes = append(v.out.Changes, recipe.Change{Action: recipe.ActionUnknown, Reason: doubt})
+		v.out.Changes = append(v.out.Changes, change.Unpredictable(change.UnknownValue, doubt))
 	}
 }
 
@@ -191,7 +192,7 @@ func (v *draftRun) predictRecipe(ctx context.Context, engine previewer, r *candi
 		return err
 	}
 	v.out.RefreshPreview = c.summarize(r, preview)
-	row.Estimated = slices.ContainsFunc(preview.Changes, func(c recipe.Change) bool { return c.Action == recipe.ActionCreate })
+	row.Estimated = slices.ContainsFunc(preview.Changes, func(c change.Change) bool { return c.Action == change.Create })
 	if row.Unknown = preview.Result == nil; row.Unknown {
 		return nil
 	}
@@ -226,7 +227,7 @@ func (v *draftRun) predictDeletion(ctx context.Context, engine previewer, stale 
 	if err != nil {
 		return fmt.Errorf("the deletion of its objects cannot be previewed: %w", err)
 	}
-	v.out.Changes = slices.DeleteFunc(changes, func(c recipe.Change) bool {
+	v.out.Changes = slices.DeleteFunc(changes, func(c change.Change) bool {
 		return stale.reason != "" && slices.Contains(status.RetainedOutputs, c.ID.String())
 	})
 	return v.clearResults()
@@ -251,31 +252,32 @@ func (v *draftRun) readOnly(req recipe.Request) recipe.Request {
 }
 
 // isChild reports whether a recipe's change is to a control plane resource.
-func isChild(c recipe.Change) bool { return strings.EqualFold(c.ID.Plane.Type, "radius") }
+func isChild(c change.Change) bool { return !c.Resource().IsZero() }
 
 // runChildren applies the writes and deletions of control plane resources by the recipe of owner to the draft, and predicts
 // their operations. It corrects the changes that the draft refuses.
 func (d *Draft) runChildren(
-	ctx context.Context, owner core.Resource, children *childWrites, changes []recipe.Change, depth int,
+	ctx context.Context, owner core.Resource, children *childWrites, changes []change.Change, depth int,
 ) (all []Outcome, err error) {
 	api, _, _, err := d.controller.recipeAPI(&worker.Job{Leased: store.Leased{Resource: owner}})
 	if api == nil || err != nil {
 		return nil, err
 	}
-	for i, change := range changes {
-		if !isChild(change) {
+	for i, c := range changes {
+		if !isChild(c) {
 			continue
 		}
-		if change.Action == recipe.ActionDelete {
-			_, err = api.Delete(ctx, change.ID, "")
-		} else if w, written := children.writes.Load(change.ID.Key()); written {
-			_, _, err = api.Put(ctx, change.ID, w.(childWrite).apiVersion, w.(childWrite).body, false)
+		if c.Action == change.Delete {
+			_, err = api.Delete(ctx, c.ID, "")
+		} else if w, written := children.writes.Load(c.ID.Key()); written {
+			_, _, err = api.Put(ctx, c.ID, w.(childWrite).apiVersion, w.(childWrite).body, false)
 		}
 		if err != nil {
-			changes[i].Action, changes[i].Reason, err = recipe.ActionUnknown, err.Error(), nil
+			changes[i].Set(change.Unknown, change.Refused, err.Error())
+			err = nil
 			continue
 		}
-		outcomes, err := d.run(ctx, d.Provider().canonicalID(change.ID), depth+1)
+		outcomes, err := d.run(ctx, d.Provider().canonicalID(c.ID), depth+1)
 		if err != nil {
 			return nil, err
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/store"
@@ -22,7 +23,7 @@ import (
 // previewer is implemented by [recipe.Engine].
 type previewer interface {
 	Preview(ctx context.Context, r recipe.Request) (recipe.Preview, error)
-	PreviewDelete(ctx context.Context, r recipe.Request) ([]recipe.Change, error)
+	PreviewDelete(ctx context.Context, r recipe.Request) ([]change.Change, error)
 }
 
 // RefreshPreview is the predicted effect of a proposal on one resource.
@@ -33,7 +34,7 @@ type RefreshPreview struct {
 	Unchanged bool
 	// Digest and Changes are those of the recipe's preview.
 	Digest  string
-	Changes []recipe.Change
+	Changes []change.Change
 	// Outputs names the values and secrets that would change.
 	Outputs []string
 	// Rows, if the outputs may change, holds the resource after the refresh and its catalog after the proposal, for a [Draft].
@@ -77,7 +78,7 @@ func (c *Controller) PreviewRefresh(
 		return out, err
 	}
 	out = c.summarize(r, preview)
-	changes := func(c recipe.Change) bool { return c.Action != recipe.ActionNone }
+	changes := func(c change.Change) bool { return c.Action != change.None }
 	if len(out.Outputs) > 0 || preview.Result == nil && slices.ContainsFunc(out.Changes, changes) {
 		if out.Rows, err = v.rowsAfter(ctx, r, preview.Result); err != nil {
 			return out, err
@@ -105,17 +106,17 @@ func (v *previewRun) rowsAfter(ctx context.Context, r *candidate, result *recipe
 
 // withChildren adds the changes inside the control plane resources that the recipe of r writes or deletes.
 func (c *Controller) withChildren(
-	ctx context.Context, r core.Resource, children *childWrites, changes []recipe.Change,
-) ([]recipe.Change, error) {
+	ctx context.Context, r core.Resource, children *childWrites, changes []change.Change,
+) ([]change.Change, error) {
 	if !slices.ContainsFunc(changes, isChild) {
 		return changes, nil
 	}
 	outcomes, err := c.NewDraft(nil).runChildren(ctx, r, children, changes, 0)
 	for _, o := range outcomes {
-		for _, change := range o.Changes {
-			if change.Action != recipe.ActionNone {
-				change.Address = strings.TrimSuffix(o.Row.Resource.ID.Name()+"/"+change.Address, "/")
-				changes = append(changes, change)
+		for _, inner := range o.Changes {
+			if inner.Action != change.None {
+				inner.Address = strings.TrimSuffix(o.Row.Resource.ID.Name()+"/"+inner.Address, "/")
+				changes = append(changes, inner)
 			}
 		}
 	}
@@ -125,9 +126,9 @@ func (c *Controller) withChildren(
 // summarize compares the preview of a run with what the resource has.
 func (c *Controller) summarize(r *candidate, preview recipe.Preview) RefreshPreview {
 	// Earlier runs have already given up the stale outputs.
-	preview.Changes = slices.DeleteFunc(preview.Changes, func(c recipe.Change) bool {
-		return c.Action == recipe.ActionRetain && slices.Contains(r.status.RetainedOutputs, c.ID.String()) ||
-			c.Action == recipe.ActionDelete && slices.Contains(r.status.ReplacedOutputs, c.ID.String())
+	preview.Changes = slices.DeleteFunc(preview.Changes, func(c change.Change) bool {
+		return c.Action == change.Retain && slices.Contains(r.status.RetainedOutputs, c.ID.String()) ||
+			c.Action == change.Delete && slices.Contains(r.status.ReplacedOutputs, c.ID.String())
 	})
 	return RefreshPreview{Digest: preview.Digest, Changes: preview.Changes, Outputs: c.changedOutputs(r, preview.Result)}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/recipechange"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/store"
 )
 
@@ -98,7 +99,7 @@ func (s *cascader) doomed(ctx context.Context, t deleteTarget) (doomed []core.Re
 func (s *cascader) preview(ctx context.Context, doomed []core.Resource, concerned []core.ID) (v plan.Preview, err error) {
 	prediction := s.whatIf.Start()
 	var pending []resource.Pending
-	var ofStacks []plan.Change
+	var ofStacks []change.Change
 	for _, r := range doomed {
 		d := &store.Delete{ID: r.ID}
 		if deployment.IsStack(r.ID) {
@@ -116,7 +117,8 @@ func (s *cascader) preview(ctx context.Context, doomed []core.Resource, concerne
 		return v, err
 	}
 	for _, c := range ofStacks {
-		if !slices.ContainsFunc(doomed, func(r core.Resource) bool { return r.ID.Equal(c.Resource) }) {
+		same := func(r core.Resource) bool { return r.ID.Equal(c.ID) || r.ID.Key() == c.Affected.Key() }
+		if !slices.ContainsFunc(doomed, same) {
 			v.Changes = append(v.Changes, c)
 		}
 	}
@@ -229,15 +231,15 @@ func (s recipeChangeAPI) previewRollout(ctx context.Context, proposal resource.P
 		}
 	}
 	ref, id := proposal.Change.RecipeRef, proposal.Catalog.String()
-	change, at := plan.Change{Key: proposal.Catalog.Key(), Resource: proposal.Catalog}, "recipes."+ref.ResourceType+"."+ref.Name
-	change.ResourceID, change.ID, change.ChangeType = id, id, "Modify"
+	c := change.Change{ID: proposal.Catalog, Affected: change.Affected{ID: id}, Action: change.Update}
+	at := "recipes." + ref.ResourceType + "." + ref.Name
 	if proposal.Empty {
-		change.Reason = "the resources return to the registered recipe " + at
+		c.Detail = "the resources return to the registered recipe " + at
 	} else if proposal.From != proposal.To {
-		change.Delta = []wire.PropertyChange{{Path: at, Kind: "Modify", Before: proposal.From, After: proposal.To}}
+		c.Delta = []wire.PropertyChange{{Path: at, Kind: "Modify", Before: proposal.From, After: proposal.To}}
 	}
 	for _, name := range slices.Sorted(maps.Keys(proposal.Change.Parameters)) {
-		change.Delta = append(change.Delta, wire.PropertyChange{Path: at + ".parameters." + name, Kind: "Modify", After: proposal.Shown(name)})
+		c.Delta = append(c.Delta, wire.PropertyChange{Path: at + ".parameters." + name, Kind: "Modify", After: proposal.Shown(name)})
 	}
-	return s.plans.PreviewRollout(ctx, change, ref, forecasts)
+	return s.plans.PreviewRollout(ctx, c, ref, forecasts)
 }

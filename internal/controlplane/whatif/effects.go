@@ -11,11 +11,27 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/redact"
-	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/engine/change"
 )
 
 // Effects returns what follows from the write or deletion of a resource, in the form of [arm.ResourceDiff].Effects.
 type Effects func(cause core.ID) []arm.ResourceForecast
+
+// Of returns what follows from a change.
+func (e Effects) Of(c change.Change) []arm.ResourceForecast {
+	if id := c.Resource(); e != nil && !id.IsZero() {
+		return e(id)
+	}
+	return nil
+}
+
+// Including returns a change that counts as a potential update if only its effects change something.
+func (e Effects) Including(c change.Change) change.Change {
+	if c.Action == change.None && len(e.Of(c)) > 0 {
+		c.Action, c.Certainty, c.Reason = change.Update, change.Potential, change.Effects
+	}
+	return c
+}
 
 // Finish ends a what-if after the template's last write and deletion. The effects are limited to what the caller in ctx may
 // read, and redacted with the secrets of ctx.
@@ -53,7 +69,7 @@ func (p *Prediction) effects(ctx context.Context, visible func(core.ID) bool) Ef
 func (s *Service) Follow(ctx context.Context, catalog, id core.ID, rows []resource.DraftRow) ([]arm.ResourceForecast, error) {
 	p := s.Start()
 	p.draft.Merge(rows)
-	p.changed[id.Key()] = change{id, catalog}
+	p.changed[id.Key()] = caused{id, catalog}
 	effects, err := p.Finish(ctx)
 	if err != nil {
 		return nil, err
@@ -74,7 +90,7 @@ func withoutUnchanged(ctx context.Context, f arm.ResourceForecast) arm.ResourceF
 		switch {
 		case o.ID == "" && o.Address == "":
 			f.Reason = cmp.Or(f.Reason, o.Reason)
-		case o.Action != string(recipe.ActionNone):
+		case o.Action != string(change.None):
 			f.Objects = append(f.Objects, o)
 		}
 	}

@@ -33,14 +33,14 @@ type Prediction struct {
 	// entries holds the newest forecast of each resource, by the key of its ID.
 	entries map[string]entry
 	// changed holds the resources whose dependents have yet to be checked, by the key of their ID.
-	changed map[string]change
+	changed map[string]caused
 }
 
-// change is a resource that changes because of cause, which the template writes or deletes. They may be the same.
-type change struct{ id, cause core.ID }
+// caused is a resource that changes because of cause, which the template writes or deletes. They may be the same.
+type caused struct{ id, cause core.ID }
 
 type entry struct {
-	change
+	caused
 	forecast arm.ResourceForecast
 }
 
@@ -48,7 +48,7 @@ type entry struct {
 func (s *Service) Start() *Prediction {
 	return &Prediction{
 		s: s, draft: s.Resources.NewDraft(nil), deadline: time.Now().Add(s.limits().Time),
-		slots: semaphore.NewWeighted(parallelism), entries: map[string]entry{}, changed: map[string]change{},
+		slots: semaphore.NewWeighted(parallelism), entries: map[string]entry{}, changed: map[string]caused{},
 	}
 }
 
@@ -73,7 +73,7 @@ func (p *Prediction) Complete(ctx context.Context, id core.ID) error {
 		return p.ask(ctx, Question{ID: id}, id)
 	}
 	if drafted {
-		p.record(ctx, change{id, id}, arm.ResourceForecast{Effect: arm.EffectNone})
+		p.record(ctx, caused{id, id}, arm.ResourceForecast{Effect: arm.EffectNone})
 	}
 	return nil
 }
@@ -89,7 +89,7 @@ func (p *Prediction) Invalidate(ctx context.Context, id core.ID) error {
 	if hasOutputs {
 		forecast = unknown(id, "what happens to its objects depends on values that are only known during deployment")
 	}
-	p.record(ctx, change{id, id}, forecast)
+	p.record(ctx, caused{id, id}, forecast)
 	return nil
 }
 
@@ -108,7 +108,7 @@ func (p *Prediction) ask(ctx context.Context, q Question, cause core.ID) (err er
 		if a, reason = p.send(ctx, q); reason == "" {
 			for _, r := range a.Results {
 				p.draft.Merge([]resource.DraftRow{r.Row})
-				p.record(ctx, change{r.Row.Resource.ID, cause}, r.Forecast)
+				p.record(ctx, caused{r.Row.Resource.ID, cause}, r.Forecast)
 			}
 			return nil
 		}
@@ -116,7 +116,7 @@ func (p *Prediction) ask(ctx context.Context, q Question, cause core.ID) (err er
 	if _, err := p.draft.Invalidate(ctx, q.ID); err != nil {
 		return err
 	}
-	p.record(ctx, change{q.ID, cause}, unknown(q.ID, reason))
+	p.record(ctx, caused{q.ID, cause}, unknown(q.ID, reason))
 	return nil
 }
 
@@ -159,7 +159,7 @@ func (p *Prediction) send(ctx context.Context, q Question) (Answer, string) {
 }
 
 // record stores a forecast. That of a resource which the template writes stays with that write, whatever refreshes it later.
-func (p *Prediction) record(ctx context.Context, c change, f arm.ResourceForecast) {
+func (p *Prediction) record(ctx context.Context, c caused, f arm.ResourceForecast) {
 	changes := len(f.Outputs) > 0 || p.draft.Differs(ctx, c.id)
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -167,7 +167,7 @@ func (p *Prediction) record(ctx context.Context, c change, f arm.ResourceForecas
 		p.changed[c.id.Key()] = c
 	}
 	if before, ok := p.entries[c.id.Key()]; ok && before.cause.Equal(c.id) {
-		c = before.change
+		c = before.caused
 	}
 	p.entries[c.id.Key()] = entry{c, f}
 }
@@ -176,8 +176,8 @@ func (p *Prediction) record(ctx context.Context, c change, f arm.ResourceForecas
 func (p *Prediction) followRefreshes(ctx context.Context) error {
 	for len(p.changed) > 0 {
 		changed := p.changed
-		p.changed = map[string]change{}
-		affected := map[string]change{}
+		p.changed = map[string]caused{}
+		affected := map[string]caused{}
 		for _, key := range slices.Sorted(maps.Keys(changed)) {
 			if err := p.addDependents(ctx, changed[key], affected); err != nil {
 				return err
@@ -198,7 +198,7 @@ func (p *Prediction) followRefreshes(ctx context.Context) error {
 }
 
 // addDependents adds the resources with recipes that a change may refresh. A recipe pack affects the members of its environments.
-func (p *Prediction) addDependents(ctx context.Context, c change, affected map[string]change) error {
+func (p *Prediction) addDependents(ctx context.Context, c caused, affected map[string]caused) error {
 	dependents, err := p.draft.Dependents(ctx, c.id)
 	if err != nil {
 		return err
@@ -209,9 +209,9 @@ func (p *Prediction) addDependents(ctx context.Context, c change, affected map[s
 		switch {
 		case found || row.Unknown:
 		case p.s.Types.Provisioned(id.Type()):
-			affected[id.Key()] = change{id, c.cause}
+			affected[id.Key()] = caused{id, c.cause}
 		case refresh.AffectsEnvironments(c.id.Type()) && core.IsEnvironment(id.Type()):
-			if err := p.addDependents(ctx, change{id, c.cause}, affected); err != nil {
+			if err := p.addDependents(ctx, caused{id, c.cause}, affected); err != nil {
 				return err
 			}
 		}
@@ -221,7 +221,7 @@ func (p *Prediction) addDependents(ctx context.Context, c change, affected map[s
 
 // mayPreview reports whether the caller may have the recipe of a refreshed resource previewed, which runs it with that
 // resource's secrets. Writers of the resource may, and so may those who govern its recipes, as for `radial recipe what-if`.
-func (p *Prediction) mayPreview(ctx context.Context, c change) bool {
+func (p *Prediction) mayPreview(ctx context.Context, c caused) bool {
 	caller := auth.From(ctx)
 	if p.s.Auth == nil || auth.Governs(c.cause.Type()) {
 		return true

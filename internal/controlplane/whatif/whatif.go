@@ -6,6 +6,7 @@ package whatif
 import (
 	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"github.com/radial-project/radial/api/arm"
@@ -18,6 +19,7 @@ import (
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/core/share"
 	"github.com/radial-project/radial/internal/core/task"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/store"
 )
 
@@ -56,6 +58,9 @@ type Question struct {
 	// previewed.
 	Refresh   bool `json:"refresh,omitempty"`
 	CheckOnly bool `json:"checkOnly,omitempty"`
+	// Resumed says that the operation has begun. The answer then omits the objects that an interrupted run has left, because only the
+	// driver knows whether that was this operation. It asks before it deletes those of another.
+	Resumed bool `json:"resumed,omitempty"`
 }
 
 // Answer has a result for the operation, if there is one, and for each operation that it starts.
@@ -103,6 +108,7 @@ func (s *Service) answer(ctx context.Context, q Question) (a Answer, err error) 
 	}
 	outcomes, err := draft.Run(ctx, q.ID)
 	for _, o := range outcomes {
+		o.Changes = slices.DeleteFunc(o.Changes, func(c change.Change) bool { return q.Resumed && c.Reason == change.Interrupted })
 		f := recipechange.Forecast(ctx, o.RefreshPreview)
 		if f.ID = o.Row.Resource.ID.String(); o.Row.Deleted {
 			f.Effect = arm.EffectDelete

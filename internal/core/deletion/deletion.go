@@ -98,7 +98,15 @@ const (
 // Verdict is the decision about a candidate. Its reason is worded to follow "because".
 type Verdict struct {
 	Action Action
+	// Reason is for users. Decisions read the other fields.
 	Reason string
+	// Cause is set for a deletion, Keep for an object that is kept on purpose, and Gone for one that is forgotten.
+	Cause Cause
+	Keep  Keep
+	Gone  Absence
+	// Effect says what a deletion does to other objects, and Spent reports that it loses nothing. Only a target knows them.
+	Effect string
+	Spent  bool
 }
 
 // Decide applies the rule: Radial deletes only what a user removed or named, what nobody keeps on purpose, and what nothing
@@ -107,19 +115,19 @@ type Verdict struct {
 func Decide(c Candidate) Verdict {
 	switch {
 	case c.Gone != "":
-		return Verdict{Forget, string(c.Gone)}
+		return Verdict{Action: Forget, Reason: string(c.Gone), Gone: c.Gone}
 	case c.Keep != "":
-		return Verdict{Leave, string(c.Keep)}
+		return Verdict{Action: Leave, Reason: string(c.Keep), Keep: c.Keep}
 	case c.Cause == "":
-		return Verdict{Leave, "nobody asked for its deletion"}
+		return Verdict{Action: Leave, Reason: "nobody asked for its deletion"}
 	case !c.Made && c.Cause != Named && c.Cause != Cascaded:
-		return Verdict{Leave, string(Foreign)}
+		return Verdict{Action: Leave, Reason: string(Foreign), Keep: Foreign}
 	case len(c.Holds) > 0:
-		return Verdict{Leave, "deleting it would also delete " + enumerate(c.Holds)}
+		return Verdict{Action: Leave, Reason: "deleting it would also delete " + enumerate(c.Holds)}
 	case len(c.UsedBy) > 0:
-		return Verdict{Postpone, describeUsers(c.UsedBy)}
+		return Verdict{Action: Postpone, Reason: describeUsers(c.UsedBy)}
 	}
-	return Verdict{Delete, string(c.Cause)}
+	return Verdict{Action: Delete, Reason: string(c.Cause), Cause: c.Cause}
 }
 
 func describeUsers(users []string) string {

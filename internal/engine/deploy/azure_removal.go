@@ -60,7 +60,7 @@ type survivors struct {
 
 // noteObject adds an object if a verdict leaves it in a cluster of Azure, whose deletion would destroy it after all.
 func (s *survivors) noteObject(cluster string, ref extension.Ref, v deletion.Verdict) {
-	if cluster == "" || v.Action != deletion.Leave || v.Reason == string(deletion.Collected) {
+	if cluster == "" || v.Action != deletion.Leave || v.Keep == deletion.Collected {
 		return
 	}
 	s.mu.Lock()
@@ -76,7 +76,7 @@ func (s *survivors) noteObject(cluster string, ref extension.Ref, v deletion.Ver
 // parent's examination finds it otherwise.
 func (s *survivors) note(ref extension.Ref, v deletion.Verdict) {
 	armID, ok := extension.ARMID(ref.ID)
-	if ok && ref.MayBeMade() && (v.Action == deletion.Leave || v.Reason == string(deletion.Superseded)) {
+	if ok && ref.MayBeMade() && (v.Action == deletion.Leave || v.Gone == deletion.Superseded) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.ids = append(s.ids, armID)

@@ -8,6 +8,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/binding"
 	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
@@ -30,11 +31,11 @@ func (it *item) checkPlanned(ctx context.Context, res extension.Resource) error 
 	if b == nil || it.r.req.Kind != "" || !strings.EqualFold(it.provider, providerKubernetes) {
 		return nil
 	}
-	c := Change{Affected: it.describePlanned()}
-	return b.CheckWrite(c.Key(), func() (binding.Object, error) {
+	c := &change.Change{Affected: it.describePlanned()}
+	return b.CheckWrite(c.Affected.Key(), func() (binding.Object, error) {
 		res.PreviewOnly, res.UID = true, ""
 		s, err := it.dest.target.Preview(ctx, res)
-		o := binding.Object{Name: c.ID, UID: s.Ref.UID, Missing: s.Ref.UID == ""}
+		o := binding.Object{Name: c.Affected.ID, UID: s.Ref.UID, Missing: s.Ref.UID == ""}
 		if err != nil || o.Missing || s.Properties == nil {
 			return o, err
 		}
@@ -48,9 +49,9 @@ func (it *item) checkPlanned(ctx context.Context, res extension.Resource) error 
 			}
 			before, o.UID = live.Properties, cmp.Or(live.Ref.UID, o.UID)
 		}
-		c.compare(predictableFields(before, s.Metadata), predictableFields(s.Properties, s.Metadata))
-		c.redactSecrets(ctx)
-		o.Delta = c.Properties
+		compare(c, predictableFields(before, s.Metadata), predictableFields(s.Properties, s.Metadata))
+		redactChange(ctx, c)
+		o.Delta = c.Delta
 		return o, nil
 	})
 }

@@ -9,27 +9,15 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/template"
-)
-
-// Kinds of a [Change].
-const (
-	changeCreate = "Create"
-	changeDelete = "Delete"
-	changeModify = "Modify"
-	changeNone   = "NoChange"
-	// changeIgnore marks a resource that is only read or is left untouched.
-	changeIgnore = "Ignore"
-	// changeDeploy marks a resource that will be written with values that are only known during deployment.
-	changeDeploy      = "Deploy"
-	changeUnsupported = "Unsupported"
 )
 
 // Preview predicts the changes of a deployment from the live state of its targets and the control plane. It only
 // reads and performs dry runs. A resource in a scope that does not exist yet is reported as a Create. Problems
 // that Deploy would detect before creating anything are returned as errors, as in Validate. A missing
-// namespace, which it would only detect later, is reported as the Reason of a Create.
+// namespace, which it would only detect later, is reported as the reason of a Create.
 //
 // Expressions read the predicted state of other resources: all of it for a resource that stays as it is, and otherwise the
 // values that are certain. A change has no ID if that is not among them.
@@ -39,7 +27,7 @@ const (
 //
 // The data of Kubernetes Secrets and values derived from secure parameters are redacted: the result only shows
 // that they change.
-func (e *Engine) Preview(ctx context.Context, q Request) ([]Change, error) {
+func (e *Engine) Preview(ctx context.Context, q Request) ([]change.Change, error) {
 	ctx = withRedaction(ctx)
 	q.Preflight = true
 	r, err := e.start(ctx, q)
@@ -59,29 +47,29 @@ func (e *Engine) Preview(ctx context.Context, q Request) ([]Change, error) {
 		q.Previewed(&Result{Secrets: r.targets.used, Kept: r.kept()})
 	}
 	changes = append(changes, leftovers(changes, q.Previous)...)
-	slices.SortStableFunc(changes, func(a, b Change) int {
-		return cmp.Or(compareIDs(a.Affected, b.Affected), cmp.Compare(a.Symbol, b.Symbol))
+	slices.SortStableFunc(changes, func(a, b change.Change) int {
+		return cmp.Or(compareIDs(a.Affected, b.Affected), cmp.Compare(a.Affected.Symbol, b.Affected.Symbol))
 	})
 	for i := range changes {
-		changes[i].redactSecrets(ctx)
+		redactChange(ctx, &changes[i])
 	}
 	return changes, nil
 }
 
 // leftovers returns a change for each resource of an earlier deployment that is certainly no longer in the template.
-func leftovers(changes []Change, previous []core.Output) (left []Change) {
+func leftovers(changes []change.Change, previous []core.Output) (left []change.Change) {
 	planned := map[string]bool{}
-	var unidentified []Change
+	var unidentified []change.Change
 	for _, c := range changes {
-		if planned[c.Key()] = true; c.unidentified {
+		if planned[c.Affected.Key()] = true; c.Unidentified {
 			unidentified = append(unidentified, c)
 		}
 	}
 	for _, a := range JournalAffected(previous) {
-		if a.ID != "" && !planned[a.Key()] && !slices.ContainsFunc(unidentified, func(c Change) bool { return c.MayBe(a) }) {
-			left = append(left, Change{
-				Affected: a, Kind: changeIgnore,
-				Reason: "created by an earlier deployment with this name; it is no longer in the template and will not be deleted",
+		if a.ID != "" && !planned[a.Key()] && !slices.ContainsFunc(unidentified, func(c change.Change) bool { return c.MayBe(a) }) {
+			left = append(left, change.Change{
+				Affected: a, Action: change.Ignore, Reason: change.Leftover,
+				Detail: "created by an earlier deployment with this name; it is no longer in the template and will not be deleted",
 			})
 		}
 	}
@@ -228,16 +216,16 @@ func (w *previewRun) previewObject(ctx context.Context, n *node, props map[strin
 }
 
 // changes returns the changes of all nodes, and predicts those of the deletedResources entries.
-func (w *previewRun) changes(ctx context.Context) ([]Change, error) {
+func (w *previewRun) changes(ctx context.Context) ([]change.Change, error) {
 	missing, err := w.r.missingNamespaces(ctx)
 	if err != nil {
 		return nil, err
 	}
-	changes := []Change{}
+	changes := []change.Change{}
 	w.r.root.walk(func(n *node) {
 		if c := n.predicted.change; c != nil {
-			if c.Kind == changeCreate {
-				c.Reason = cmp.Or(missing[n], c.Reason)
+			if c.Action == change.Create && missing[n] != "" {
+				c.Reason, c.Detail = change.Refused, missing[n]
 			}
 			changes = append(changes, *c)
 		}
@@ -248,21 +236,21 @@ func (w *previewRun) changes(ctx context.Context) ([]Change, error) {
 
 // change predicts the change to one resource. It returns nil for a nested deployment whose resources are
 // reported individually.
-func (w *previewRun) change(ctx context.Context, n *node) (c *Change, err error) {
-	c = &Change{Affected: n.describePlanned()}
+func (w *previewRun) change(ctx context.Context, n *node) (c *change.Change, err error) {
+	c = &change.Change{Affected: n.describePlanned()}
 	switch {
 	case n.res.Extension != nil && n.id.Provider == "":
-		c.ID, c.unidentified = "", true
+		c.Affected.ID, c.Unidentified = "", true
 	case n.res.Extension == nil:
-		c.unidentified = c.ID == "" || n.res.Uncertain || n.res.Deployment && !n.res.Existing
+		c.Unidentified = c.Affected.ID == "" || n.res.Uncertain || n.res.Deployment && !n.res.Existing
 	default: // Other extensions identify their resources themselves.
-		c.unidentified = n.dest == nil || !n.isKubernetes() && !n.res.Existing && n.ref.ID.IsZero()
+		c.Unidentified = n.dest == nil || !n.isKubernetes() && !n.res.Existing && n.ref.ID.IsZero()
 	}
 	switch {
 	case n.res.Existing:
-		c.Kind, c.Reason, c.Existing = changeIgnore, "it is declared as existing and is only read", true
+		c.Set(change.Ignore, change.Existing, "it is declared as existing and is only read")
 	case n.predicted.unknown != "":
-		c.Kind, c.Reason = changeUnsupported, n.predicted.unknown
+		c.Set(change.Unknown, change.UnknownValue, n.predicted.unknown)
 	case n.res.Deployment:
 		return nil, nil
 	case n.inAzure():
@@ -273,17 +261,20 @@ func (w *previewRun) change(ctx context.Context, n *node) (c *Change, err error)
 	default:
 		err = w.compareExtension(ctx, n, c)
 	}
-	if c.Reason = cmp.Or(c.Reason, n.predicted.refusal); c.Kind != changeIgnore {
-		c.Resource = n.predicted.resource
+	if c.Detail == "" && n.predicted.refusal != "" {
+		c.Reason, c.Detail = change.Refused, n.predicted.refusal
 	}
-	if draft := w.r.req.Draft; draft != nil && c.Kind == changeNone && !c.Resource.IsZero() && draft.ChangesSecrets(ctx, c.Resource) {
-		c.Kind, c.Reason = changeModify, "a secret value changes"
+	if c.Action != change.Ignore {
+		c.ID = n.predicted.resource
+	}
+	if draft := w.r.req.Draft; draft != nil && c.Action == change.None && !c.ID.IsZero() && draft.ChangesSecrets(ctx, c.ID) {
+		c.Set(change.Update, change.HiddenValue, "a secret value changes")
 	}
 	return c, err
 }
 
 // compareControlPlane fills in the change to a control plane resource.
-func (w *previewRun) compareControlPlane(ctx context.Context, n *node, c *Change) error {
+func (w *previewRun) compareControlPlane(ctx context.Context, n *node, c *change.Change) error {
 	live, err := w.r.api.Get(ctx, n.res.ID, n.res.APIVersion)
 	missing := core.IsCode(err, core.CodeNotFound)
 	if err != nil && !missing {
@@ -299,26 +290,26 @@ func (w *previewRun) compareControlPlane(ctx context.Context, n *node, c *Change
 	}
 	switch c.Unknown = unknown; {
 	case missing && n.res.Patch:
-		c.Kind, c.Reason = changeUnsupported, "cannot PATCH a resource that does not exist"
+		c.Set(change.Unknown, change.Refused, "cannot PATCH a resource that does not exist")
 	case missing:
-		c.Kind, c.After = changeCreate, writableFields(body)
+		c.Action, c.After = change.Create, writableFields(body)
 		if n.preview != nil {
 			c.After = writableFields(n.preview)
 		}
 	case options.OnlyIfNotExists:
-		c.leaveUnchanged()
+		leaveUnchanged(c)
 	case n.preview != nil:
-		c.compare(writableFields(live), writableFields(n.preview))
+		compare(c, writableFields(live), writableFields(n.preview))
 	default:
-		c.comparePartial(writableFields(live), writableFields(body), unknown)
+		comparePartial(c, writableFields(live), writableFields(body), unknown)
 	}
 	return nil
 }
 
 // compareExtension fills in the change to an extension resource.
-func (w *previewRun) compareExtension(ctx context.Context, n *node, c *Change) error {
-	if c.Reason = n.whyNotComparable(); c.Reason != "" {
-		c.Kind = changeUnsupported
+func (w *previewRun) compareExtension(ctx context.Context, n *node, c *change.Change) error {
+	if reason, detail := n.whyNotComparable(); detail != "" {
+		c.Set(change.Unknown, reason, detail)
 		return nil
 	}
 	props, unknown, err := n.knownWithoutPreview()
@@ -329,7 +320,7 @@ func (w *previewRun) compareExtension(ctx context.Context, n *node, c *Change) e
 	c.Unknown = unknown
 	if !n.bound {
 		if dest.target == nil { // The scope does not exist yet.
-			c.Kind, c.After = changeCreate, props
+			c.Action, c.After = change.Create, props
 			return nil
 		}
 		ref = extension.Ref{Type: n.res.Type, APIVersion: n.res.APIVersion, Identifiers: identifiersOf(n.id)}
@@ -340,7 +331,7 @@ func (w *previewRun) compareExtension(ctx context.Context, n *node, c *Change) e
 	}
 	// Only Kubernetes previews reveal whether the resource already exists.
 	if n.preview != nil && n.ref.UID == "" && strings.EqualFold(n.id.Provider, providerKubernetes) {
-		c.Kind, c.After = changeCreate, omitServerFields(n.preview)
+		c.Action, c.After = change.Create, omitServerFields(n.preview)
 		return nil
 	}
 	s := extension.State{Ref: ref, Properties: n.before}
@@ -350,36 +341,36 @@ func (w *previewRun) compareExtension(ctx context.Context, n *node, c *Change) e
 	}
 	switch {
 	case core.IsCode(err, core.CodeNotFound), core.IsCode(err, core.CodeInvalidTemplate): // Its kind may not be installed yet.
-		c.Kind, c.After = changeCreate, props
+		c.Action, c.After = change.Create, props
 		if n.preview != nil {
 			c.After = omitPaths(omitServerFields(n.preview), "/systemData", "/properties/provisioningState")
 		}
 	case err != nil:
 		return wrapNodeError(n, err)
 	case options.OnlyIfNotExists:
-		c.leaveUnchanged()
+		leaveUnchanged(c)
 	case n.preview != nil:
-		c.compare(n.comparableFields(s.Properties), n.comparableFields(n.preview))
+		compare(c, n.comparableFields(s.Properties), n.comparableFields(n.preview))
 	default:
-		c.comparePartial(omitServerFields(s.Properties), omitServerFields(props), unknown)
+		comparePartial(c, omitServerFields(s.Properties), omitServerFields(props), unknown)
 	}
-	if c.Identity == nil && s.Ref.UID != "" {
-		c.Identity = &Identity{ConfigID: dest.configID, UID: s.Ref.UID}
+	if c.Affected.Identity == nil && s.Ref.UID != "" {
+		c.Affected.Identity = &Identity{ConfigID: dest.configID, UID: s.Ref.UID}
 	}
 	return nil
 }
 
 // whyNotComparable says why an extension resource cannot be compared with its live state, or returns "".
-func (n *node) whyNotComparable() string {
+func (n *node) whyNotComparable() (change.Reason, string) {
 	switch {
 	case n.dest == nil:
-		return "its target is only known during deployment"
+		return change.UnknownValue, "its target is only known during deployment"
 	case n.id.Provider == "":
-		return "its ID is only known during deployment"
+		return change.UnknownValue, "its ID is only known during deployment"
 	case n.unsupported != nil:
-		return n.unsupported.Error()
+		return change.NoPreview, n.unsupported.Error()
 	}
-	return ""
+	return 0, ""
 }
 
 // comparableFields returns the part of an extension resource that a write determines.
@@ -392,8 +383,8 @@ func (n *node) comparableFields(object map[string]any) map[string]any {
 	return fields
 }
 
-func (c *Change) leaveUnchanged() {
-	c.Kind, c.Reason, c.OnlyIfNotExists = changeIgnore, "it already exists and onlyIfNotExists is set", true
+func leaveUnchanged(c *change.Change) {
+	c.Set(change.Ignore, change.AlreadyExists, "it already exists and onlyIfNotExists is set")
 }
 
 // knownWithoutPreview evaluates the known properties of an extension resource, unless it has a preview.
@@ -418,27 +409,27 @@ func wrapNodeError(n *node, err error) error {
 	return core.Errorf(e.Code, "resource %s: %w", n.title(), err).WithTarget(n.name()).WithDetails(e.Details...)
 }
 
-// compare sets the kind and the property changes from the current and the predicted state.
-func (c *Change) compare(before, after map[string]any) {
+// compare sets the action and the property changes from the current and the predicted state.
+func compare(c *change.Change, before, after map[string]any) {
 	c.Before, c.After = before, after
-	if c.Properties = diffObjects("", before, after); len(c.Properties) > 0 {
-		c.Kind = changeModify
+	if c.Delta = diffObjects("", before, after); len(c.Delta) > 0 {
+		c.Action = change.Update
 		return
 	}
-	c.Kind = changeNone
+	c.Action = change.None
 }
 
 // comparePartial is like compare for a partly known resource. It predicts the state by merging the known values
 // into the live state.
-func (c *Change) comparePartial(live, known map[string]any, unknown []string) {
+func comparePartial(c *change.Change, live, known map[string]any, unknown []string) {
 	after, _ := deepMerge(live, known).(map[string]any)
-	c.compare(live, after)
+	compare(c, live, after)
 	if len(unknown) == 0 {
 		return
 	}
-	c.Reason = "only known during deployment: " + strings.Join(unknown, ", ")
-	if c.Kind == changeNone {
-		c.Kind = changeDeploy
+	c.Reason, c.Detail = change.UnknownValue, "only known during deployment: "+strings.Join(unknown, ", ")
+	if c.Action == change.None {
+		c.Action, c.Certainty = change.Update, change.Potential
 	}
 }
 

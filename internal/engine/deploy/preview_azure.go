@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
@@ -42,30 +43,31 @@ func (w *previewRun) previewAzure(ctx context.Context, n *node) error {
 }
 
 // compareAzure fills in the change to a resource of Azure.
-func (n *node) compareAzure(c *Change) {
+func (n *node) compareAzure(c *change.Change) {
 	c.Found = n.predicted.found
 	switch {
 	case n.preview == nil:
-		c.leaveUnchanged()
+		leaveUnchanged(c)
 		return
 	case n.before == nil:
-		c.Kind, c.After = changeCreate, n.preview
+		c.Action, c.After = change.Create, n.preview
 		return
 	}
-	if c.compare(omitPaths(n.before, "/systemData"), omitPaths(n.preview, "/systemData")); !n.written.Unchanged {
-		c.Kind = changeModify
+	if compare(c, omitPaths(n.before, "/systemData"), omitPaths(n.preview, "/systemData")); !n.written.Unchanged {
+		c.Action = change.Update
 	}
 	if unknown := n.predicted.unevaluated; len(unknown) > 0 {
 		// What Azure does not show may well be unchanged, so only a changed value is certain.
-		if c.Reason = "only known during deployment: " + strings.Join(unknown, ", "); !changesShownValue(c.Properties) {
-			c.Kind = changeDeploy
+		c.Reason, c.Detail = change.UnknownValue, "only known during deployment: "+strings.Join(unknown, ", ")
+		if !changesShownValue(c.Delta) {
+			c.Action, c.Certainty = change.Update, change.Potential
 		}
 	}
 }
 
 func changesShownValue(changes []PropertyChange) bool {
 	for _, c := range changes {
-		if c.Kind != changeCreate {
+		if c.Kind != propertyCreated {
 			return true
 		}
 	}
@@ -76,15 +78,15 @@ func changesShownValue(changes []PropertyChange) bool {
 func (w *previewRun) azureState(ctx context.Context, n *node) func() any {
 	return sync.OnceValue(func() any {
 		w.r.mu.Lock()
-		writer := cmp.Or(w.written[n.predicted.change.Key()], n)
+		writer := cmp.Or(w.written[n.predicted.change.Affected.Key()], n)
 		w.r.mu.Unlock()
-		switch kind := writer.predicted.change.Kind; {
+		switch kind := writer.predicted.change.Action; {
 		case writer.res.Existing:
 			if live, err := n.getLive(ctx); err == nil { // Otherwise the deployment may create it first.
 				return live
 			}
 			return nil
-		case kind == changeNone || kind == changeIgnore:
+		case kind == change.None || kind == change.Ignore:
 			return fullReference(n.publicID, writer.before, n.res.APIVersion)
 		}
 		state := statedFields(writer.predicted.stated)

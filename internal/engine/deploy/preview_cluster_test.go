@@ -21,6 +21,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/scope"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
@@ -157,17 +158,17 @@ func (f *previewFixture) requestFor(resources map[string]string, more string) Re
 	return q
 }
 
-func (f *previewFixture) preview(q Request) ([]Change, error) {
+func (f *previewFixture) preview(q Request) ([]change.Change, error) {
 	return New(EngineOptions{Resolver: f.resolver}).Preview(f.Context(), q)
 }
 
 // agreedPreview returns the result of a preview, and fails the test if it differs from the result of full dry runs.
-func (f *previewFixture) agreedPreview(q Request) ([]Change, error) {
+func (f *previewFixture) agreedPreview(q Request) ([]change.Change, error) {
 	f.Helper()
 	want, wantErr := New(EngineOptions{Resolver: alwaysDryRun{f.resolver}}).Preview(f.Context(), q)
 	f.requests.take()
 	got, err := f.preview(q)
-	if diff := cmp.Diff(want, got, cmp.AllowUnexported(Change{})); diff != "" {
+	if diff := cmp.Diff(want, got); diff != "" {
 		f.Errorf("the changes differ from those of full dry runs (-dry runs +got):\n%s", diff)
 	}
 	if err != nil && wantErr != nil {
@@ -257,10 +258,10 @@ func configMapsInModules(count, changed int) map[string]string {
 	return resources
 }
 
-func countKinds(changes []Change) map[string]int {
+func countKinds(changes []change.Change) map[string]int {
 	kinds := map[string]int{}
 	for _, c := range changes {
-		kinds[c.Kind]++
+		kinds[c.ChangeType()]++
 	}
 	return kinds
 }
@@ -283,10 +284,10 @@ func TestPreviewListsOnceAndDryRunsOnlyDifferences(t *testing.T) {
 				f.Errorf("got changes %v from requests %v, want %v from %v", kinds, requests, wantKinds, want)
 			}
 		}
-		expect(0, map[string]int{changeCreate: many}, many)
+		expect(0, map[string]int{"Create": many}, many)
 		f.mustDeploy(f.requestFor(configMapsInModules(many, 0), ""))
-		expect(0, map[string]int{changeNone: many}, 0)
-		expect(3, map[string]int{changeModify: 3, changeNone: many - 3}, 3)
+		expect(0, map[string]int{"NoChange": many}, 0)
+		expect(3, map[string]int{"Modify": 3, "NoChange": many - 3}, 3)
 	})
 }
 
@@ -300,8 +301,8 @@ func TestPreviewDoesNotReportWhatOthersChangedMeanwhile(t *testing.T) {
 		}
 		changes, err := f.preview(f.requestFor(configMapsInModules(10, 1), ""))
 		f.check(err)
-		want := []PropertyChange{{Path: "data.changed", Kind: changeModify, Before: "false", After: "true"}}
-		if diff := cmp.Diff(want, changes[0].Properties); diff != "" {
+		want := []PropertyChange{{Path: "data.changed", Kind: "Modify", Before: "false", After: "true"}}
+		if diff := cmp.Diff(want, changes[0].Delta); diff != "" {
 			f.Errorf("want only the template's change (-want +got):\n%s", diff)
 		}
 	})
@@ -327,7 +328,7 @@ func TestPreviewOfObjectsWhoseNamespaceAndKindTheTemplateCreates(t *testing.T) {
 		}, ""))
 		f.check(err)
 		kinds, requests := countKinds(changes), f.requests.take()
-		if kinds[changeCreate] != 22 || !maps.Equal(requests, map[string]int{"list": 1, "dry run": 10}) {
+		if kinds["Create"] != 22 || !maps.Equal(requests, map[string]int{"list": 1, "dry run": 10}) {
 			f.Errorf("got changes %v from requests %v, want 22 creations from one list and the dry runs of the ConfigMaps", kinds, requests)
 		}
 	})

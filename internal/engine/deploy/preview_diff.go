@@ -10,31 +10,39 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/engine/change"
 )
 
 // lastApplied is the annotation in which kubectl stores the last applied object. For a Secret, it contains the
 // secret values.
 const lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
 
-// redactSecrets redacts all secrets in the change.
-func (c *Change) redactSecrets(ctx context.Context) {
+// These are the kinds of a [PropertyChange].
+const (
+	propertyCreated  = "Create"
+	propertyDeleted  = "Delete"
+	propertyModified = "Modify"
+)
+
+// redactChange redacts all secrets in the change.
+func redactChange(ctx context.Context, c *change.Change) {
 	secret := func(path string) bool {
-		return strings.EqualFold(strings.TrimSuffix(c.Type, "@"+c.APIVersion), "core/Secret") &&
+		return strings.EqualFold(strings.TrimSuffix(c.Affected.Type, "@"+c.Affected.APIVersion), "core/Secret") &&
 			(strings.HasPrefix(path, "data.") || strings.HasPrefix(path, "stringData.") || path == "metadata.annotations."+lastApplied)
 	}
 	c.Before, c.After = redactObjects(ctx, "", c.Before, c.After, secret)
-	for i := range c.Properties {
-		redactChange(ctx, &c.Properties[i], "", secret)
+	for i := range c.Delta {
+		redactProperty(ctx, &c.Delta[i], "", secret)
 	}
-	c.Reason = redact.Text(ctx, c.Reason)
+	c.Detail = redact.Text(ctx, c.Detail)
 }
 
-func redactChange(ctx context.Context, p *PropertyChange, at string, secret func(string) bool) {
+func redactProperty(ctx context.Context, p *PropertyChange, at string, secret func(string) bool) {
 	path := joinPath(at, p.Path)
 	before, after := redactValues(ctx, path, p.Before, p.After, secret)
 	p.Path, p.Before, p.After = redactPath(ctx, p.Path), before, after
 	for i := range p.Children {
-		redactChange(ctx, &p.Children[i], path, secret)
+		redactProperty(ctx, &p.Children[i], path, secret)
 	}
 }
 
@@ -197,11 +205,11 @@ func diffValues(path string, before, after any) []PropertyChange {
 	case isEmpty(before) && isEmpty(after), equalValues(before, after):
 		return nil
 	case before == nil:
-		return []PropertyChange{{Path: path, Kind: changeCreate, After: after}}
+		return []PropertyChange{{Path: path, Kind: propertyCreated, After: after}}
 	case after == nil:
-		return []PropertyChange{{Path: path, Kind: changeDelete, Before: before}}
+		return []PropertyChange{{Path: path, Kind: propertyDeleted, Before: before}}
 	}
-	return []PropertyChange{{Path: path, Kind: changeModify, Before: before, After: after}}
+	return []PropertyChange{{Path: path, Kind: propertyModified, Before: before, After: after}}
 }
 
 // diffArrays compares two arrays. Elements are matched by name if all have a unique one, and otherwise by
@@ -217,7 +225,7 @@ func diffArrays(before, after []any) []PropertyChange {
 			case len(out) > 0 && out[len(out)-1].Path == index:
 				out[len(out)-1].Children = append(out[len(out)-1].Children, c)
 			default:
-				out = append(out, PropertyChange{Path: index, Kind: changeModify, Children: []PropertyChange{c}})
+				out = append(out, PropertyChange{Path: index, Kind: propertyModified, Children: []PropertyChange{c}})
 			}
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/template"
 )
@@ -40,7 +41,7 @@ type prediction struct {
 	unevaluated []string
 	// found is [Change.Found].
 	found  bool
-	change *Change
+	change *change.Change
 	// state returns what reference() would, or nil if that is not known. It is guarded by run.mu, and set last.
 	state func() any
 }
@@ -82,9 +83,9 @@ func (w *previewRun) predict(ctx context.Context, n *node) (err error) {
 	w.r.mu.Lock()
 	defer w.r.mu.Unlock()
 	if p.state = state; p.change != nil && n.writesResource() {
-		w.written[p.change.Key()] = n
+		w.written[p.change.Affected.Key()] = n
 	}
-	w.inexact = w.inexact || p.change != nil && p.change.Kind == changeUnsupported
+	w.inexact = w.inexact || p.change != nil && p.change.Action == change.Unknown
 	return err
 }
 
@@ -264,7 +265,7 @@ func (w *previewRun) forgetMovedScopes() {
 	changed := map[string][]PropertyChange{}
 	w.r.root.walk(func(n *node) {
 		if p := n.predicted; p.change != nil && !p.resource.IsZero() && n.writesResource() {
-			changed[p.resource.Key()] = p.change.Properties
+			changed[p.resource.Key()] = p.change.Delta
 		}
 	})
 	w.r.root.walk(func(n *node) {
@@ -278,10 +279,10 @@ func (w *previewRun) forgetMovedScopes() {
 		if !slices.ContainsFunc(changed[strings.ToLower(n.dest.scope.ID)], moves) {
 			return
 		}
-		named := Affected{Type: c.Type, APIVersion: c.APIVersion, Symbol: c.Symbol}
-		*c = Change{Affected: named, Kind: c.Kind, Existing: c.Existing, unidentified: true}
+		named := Affected{Type: c.Affected.Type, APIVersion: c.Affected.APIVersion, Symbol: c.Affected.Symbol}
+		*c = change.Change{Affected: named, Action: c.Action, Reason: c.Reason, Unidentified: true}
 		if !n.res.Existing {
-			c.Kind, c.Reason = changeUnsupported, "the deployment changes the cluster or the namespace of its scope"
+			c.Set(change.Unknown, change.UnknownValue, "the deployment changes the cluster or the namespace of its scope")
 		}
 	})
 }

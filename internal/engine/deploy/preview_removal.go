@@ -8,6 +8,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
@@ -23,12 +24,12 @@ var contentWarnings = map[string]string{
 
 // predictRemovals returns the changes for the deletedResources entries of all deployments. It takes dependents first, and
 // tries a refused deletion again after others have succeeded, as a stack does.
-func (w *previewRun) predictRemovals(ctx context.Context) ([]Change, error) {
+func (w *previewRun) predictRemovals(ctx context.Context) ([]change.Change, error) {
 	if err := w.prepareRemovals(ctx); err != nil {
 		return nil, err
 	}
 	list := w.r.removals(ctx)
-	changes, done, needs := make([]Change, len(list)), make([]bool, len(list)), dependentsOfEntries(list)
+	changes, done, needs := make([]change.Change, len(list)), make([]bool, len(list)), dependentsOfEntries(list)
 	for left, before := len(list), -1; left > 0 && left != before; {
 		errs, notRun := runGraph(ctx, needs, w.r.parallel(), func(ctx context.Context, i int) (err error) {
 			if !done[i] {
@@ -79,39 +80,38 @@ func (w *previewRun) prepareRemovals(ctx context.Context) error {
 }
 
 // predictRemoval returns the change for one entry, with [errStays] if its deletion would fail.
-func (w *previewRun) predictRemoval(ctx context.Context, m *removal) (Change, error) {
+func (w *previewRun) predictRemoval(ctx context.Context, m *removal) (change.Change, error) {
 	c, err := m.predict(ctx)
-	if err == nil && c.Kind == changeDelete && !m.inAzure() {
+	if err == nil && c.Action == change.Delete && !m.inAzure() {
 		err = w.deleteFromDraft(ctx, m, c)
 	}
 	switch {
 	case core.IsCode(err, core.CodeDeletionRefused), core.IsCode(err, core.CodeConflict):
 		return m.refusal(err.Error()), errStays
 	case err != nil:
-		return Change{}, err
-	case c.Verdict.Action == deletion.Postpone:
-		return m.refusal(c.Verdict.Reason), errStays
-	case c.Verdict.Action == deletion.Leave:
+		return change.Change{}, err
+	case c.Reason == change.InUse:
+		return m.refusal(c.Detail), errStays
+	case c.Reason == change.Kept:
 		w.r.mu.Lock()
 		w.r.detached.add(m.names)
 		w.r.mu.Unlock()
 	}
-	if c.Removal = true; c.Kind == changeDelete && m.inquiry.Cause == deletion.Named {
-		c.Reason = cmp.Or(c.Reason, contentWarnings[strings.ToLower(m.d.Type)])
+	if c.Removal = true; c.Action == change.Delete && m.inquiry.Cause == deletion.Named {
+		c.Detail = cmp.Or(c.Detail, contentWarnings[strings.ToLower(m.d.Type)])
 	}
 	return *c, nil
 }
 
 // refusal returns the change for an entry whose deletion would fail, and fail the deployment.
-func (m *removal) refusal(reason string) Change {
-	return Change{
-		Affected: m.out, Kind: changeUnsupported, Reason: "its deletion would fail: " + reason, Removal: true,
-		Verdict: deletion.Verdict{Action: deletion.Postpone, Reason: reason},
+func (m *removal) refusal(reason string) change.Change {
+	return change.Change{
+		Affected: m.out, Action: change.Fail, Reason: change.InUse, Detail: "its deletion would fail: " + reason, Removal: true,
 	}
 }
 
 // deleteFromDraft deletes a control plane resource from the draft, which predicts what happens to its outputs.
-func (w *previewRun) deleteFromDraft(ctx context.Context, m *removal, c *Change) error {
+func (w *previewRun) deleteFromDraft(ctx context.Context, m *removal, c *change.Change) error {
 	draft, id := w.r.req.Draft, m.d.Resource
 	if x := m.d.Extension; x != nil {
 		plane, ok := m.f.destinations[x].dest.target.(extension.ControlPlane)
@@ -123,7 +123,7 @@ func (w *previewRun) deleteFromDraft(ctx context.Context, m *removal, c *Change)
 			return err
 		}
 	}
-	if c.Resource = id; draft == nil {
+	if c.ID = id; draft == nil {
 		return nil
 	}
 	if _, err := w.r.startDelete(ctx, id, m.d.APIVersion); err != nil {

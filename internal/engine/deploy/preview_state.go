@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/template"
 )
@@ -155,7 +156,7 @@ func (w *previewRun) resourceState(ctx context.Context, n *node) any {
 // existingState returns the state of an existing extension resource: as this run writes it, or else as it is.
 func (w *previewRun) existingState(ctx context.Context, n *node) any {
 	w.r.mu.Lock()
-	writer := w.written[n.predicted.change.Key()]
+	writer := w.written[n.predicted.change.Affected.Key()]
 	w.r.mu.Unlock()
 	if writer != nil {
 		return markSecretData(ctx, n, writer.objectState())
@@ -174,14 +175,14 @@ func (w *previewRun) existingState(ctx context.Context, n *node) any {
 func (n *node) objectState() any {
 	c := n.predicted.change
 	switch {
-	case (c.Kind == changeNone || c.Kind == changeIgnore) && n.before != nil:
+	case (c.Action == change.None || c.Action == change.Ignore) && n.before != nil:
 		return n.before
 	case !n.isKubernetes():
 		return statedFields(n.predicted.stated)
 	}
 	// The dry run of a creation has generated values, such as an IP address, that the object will not get.
 	state := statedFields(n.predicted.stated)
-	if c.Kind == changeModify && n.preview != nil {
+	if c.Action == change.Update && c.Certainty == change.Definite && n.preview != nil {
 		state = omitServerFields(n.preview)
 	}
 	metadata := template.Incomplete{}
@@ -189,8 +190,8 @@ func (n *node) objectState() any {
 	if metadata["name"] = n.id.Get(template.KeyName); n.id.Get(template.KeyNamespace) != "" {
 		metadata["namespace"] = n.id.Get(template.KeyNamespace)
 	}
-	if c.Identity != nil && c.Kind != changeCreate {
-		metadata["uid"] = c.Identity.UID
+	if c.Affected.Identity != nil && c.Action != change.Create {
+		metadata["uid"] = c.Affected.Identity.UID
 	}
 	state["metadata"] = metadata
 	delete(state, "stringData") // The cluster does not return it.

@@ -16,7 +16,7 @@ func (s *fixture) previewKinds(text string) string {
 	}
 	var found []string
 	for _, c := range changes {
-		found = append(found, c.Symbol+" "+c.Kind+map[bool]string{true: "?"}[c.ID == ""])
+		found = append(found, c.Affected.Symbol+" "+c.ChangeType()+map[bool]string{true: "?"}[c.Affected.ID == ""])
 	}
 	slices.Sort(found)
 	return strings.Join(found, ", ")

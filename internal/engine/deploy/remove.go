@@ -12,6 +12,7 @@ import (
 	"github.com/radial-project/radial/internal/core/binding"
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/template"
 )
@@ -224,7 +225,7 @@ func (m *removal) conclude(v deletion.Verdict) error {
 		if m.out.Left = true; !m.d.Detach && m.inquiry.Cause == deletion.Named {
 			m.f.r.warn("%s was not deleted because %s", m.d.Text(), v.Reason)
 		}
-	case v.Reason == string(deletion.Missing):
+	case v.Gone == deletion.Missing:
 		m.out.Note = string(m.inquiry.Cause) // An earlier attempt of this run may have deleted it.
 	case v.Action == deletion.Forget:
 		m.out.Note = "already gone: " + v.Reason
@@ -379,11 +380,13 @@ func (m *removal) ref() extension.Ref {
 }
 
 // predict returns the change for a deletedResources entry.
-func (m *removal) predict(ctx context.Context) (*Change, error) {
+func (m *removal) predict(ctx context.Context) (*change.Change, error) {
 	if x := m.d.Extension; x != nil {
 		p := m.f.destinations[x].dest
 		if p == nil {
-			return &Change{Affected: m.out, Kind: changeUnsupported, Reason: "its target is only known during deployment"}, nil
+			unknown := change.Unpredictable(change.UnknownValue, "its target is only known during deployment")
+			unknown.Affected = m.out
+			return &unknown, nil
 		}
 		m.resolve = func() (*destination, error) { return p, nil }
 	}
@@ -395,30 +398,32 @@ func (m *removal) predict(ctx context.Context) (*Change, error) {
 	if err != nil {
 		return nil, core.Errorf(core.CodeOf(err), "%s would not be deleted: %w", m.d.Text(), err).WithTarget(m.d.Text())
 	}
-	change := &Change{Affected: m.out, Kind: changeIgnore, Reason: "it will not be deleted because " + v.Reason, Verdict: v}
-	switch {
-	case v.Action == deletion.Delete:
-		change.Kind, change.Reason = changeDelete, extension.EffectOf(v)
-		return change, m.readBefore(ctx, c, change)
-	case v.Action == deletion.Forget && v.Reason != string(deletion.Superseded):
-		change.Kind, change.Reason = changeNone, "already gone: "+v.Reason
+	out := change.OfVerdict(v)
+	switch out.Affected = m.out; {
+	case out.Action == change.Delete:
+		return &out, m.readBefore(ctx, c, &out)
+	case out.Reason == change.InUse:
+	case out.Reason == change.Gone:
+		out.Detail = "already gone: " + out.Detail
+	default:
+		out.Action, out.Detail = change.Ignore, "it will not be deleted because "+out.Detail
 	}
-	return change, nil
+	return &out, nil
 }
 
 // readBefore adds the live state of a resource to its predicted deletion.
-func (m *removal) readBefore(ctx context.Context, c *candidate, change *Change) error {
+func (m *removal) readBefore(ctx context.Context, c *candidate, out *change.Change) error {
 	s, err := c.target.Get(ctx, c.ref)
 	switch {
 	case core.IsCode(err, core.CodeNotFound):
 	case err != nil:
 		return err
 	case m.inAzure():
-		change.Before = omitPaths(s.Properties, "/systemData")
+		out.Before = omitPaths(s.Properties, "/systemData")
 	case m.d.Extension == nil:
-		change.Before = writableFields(s.Properties)
+		out.Before = writableFields(s.Properties)
 	default:
-		change.Identity, change.Before = &Identity{ConfigID: c.configID, UID: s.Ref.UID}, omitServerFields(s.Properties)
+		out.Affected.Identity, out.Before = &Identity{ConfigID: c.configID, UID: s.Ref.UID}, omitServerFields(s.Properties)
 	}
 	return nil
 }

@@ -150,10 +150,10 @@ func compareIDs(a, b Affected) int {
 	if a.ID != b.ID {
 		return strings.Compare(a.ID, b.ID)
 	}
-	return strings.Compare(a.scopeKey(), b.scopeKey())
+	return strings.Compare(scopeKey(a), scopeKey(b))
 }
 
-func (a Affected) scopeKey() string {
+func scopeKey(a Affected) string {
 	if a.Scope == nil {
 		return ""
 	}

@@ -2,14 +2,13 @@ package deploy
 
 import (
 	"context"
-	"encoding/json"
-	"strings"
 	"time"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/core/step"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/template"
 )
@@ -120,80 +119,12 @@ type Event struct {
 	Error *core.Error `json:"error,omitempty"`
 }
 
-// Affected is a resource that a deployment created or deleted, in the form that deployments and stacks report
-// and store. It contains no secrets.
-type Affected struct {
-	// Scope is the scope of an extension resource. It is nil for those of the control plane and of Azure.
-	Scope *Scope `json:"scope,omitempty"`
-	// ID is the resource ID or, for an extension resource, its [template.ExtensionID].
-	ID string `json:"id"`
-	// Extension and Version come from the resource's import.
-	Extension string `json:"extension,omitempty"`
-	Version   string `json:"version,omitempty"`
-	// Config is the import's configuration without its scope and secrets.
-	Config      map[string]any  `json:"config,omitempty"`
-	Type        string          `json:"type,omitempty"`
-	APIVersion  string          `json:"apiVersion,omitempty"`
-	Identifiers json.RawMessage `json:"identifiers,omitempty"`
-	// Identity guards against deleting another resource of the same name. It is nil if unknown.
-	Identity *Identity `json:"identity,omitempty"`
-	// Output is the resource's ID in the graph (/planes/kubernetes/…).
-	Output string `json:"output,omitempty"`
-	Symbol string `json:"symbol,omitempty"`
-	// DependsOn holds the [Affected.Key] of each dependency. Dependents are deleted first.
-	DependsOn []string `json:"dependsOn,omitempty"`
-	// Unverified marks a deletion that was not checked against an identity. Note says why the resource was deleted
-	// or left.
-	Unverified bool        `json:"unverified,omitempty"`
-	Note       string      `json:"note,omitempty"`
-	Error      *core.Error `json:"error,omitempty"`
-	// Left marks a resource that was not deleted, and is no longer its owner's. Skipped marks an Error that only follows from
-	// that of a dependent. Neither is stored.
-	Left    bool `json:"-"`
-	Skipped bool `json:"-"`
-}
-
-// Key uniquely identifies the resource: two values with the same key describe the same resource.
-func (a Affected) Key() string {
-	if a.Scope == nil {
-		return strings.ToLower(a.ID)
-	}
-	if id, ok := a.ExternalKey(); ok {
-		return id
-	}
-	id, ok := template.ExtensionKey(a.ID)
-	if !ok {
-		id = a.ID
-	}
-	return a.Scope.Key() + id
-}
-
-// ExternalKey returns the lower-case graph ID of a resource managed by an out-of-process extension; ok is false
-// for other resources. Only the extension knows what identifies such a resource, so its template ID may contain
-// just the symbol. That is unsuitable as a key, because modules can share a symbol and symbols can be renamed.
-func (a Affected) ExternalKey() (key string, ok bool) {
-	key = strings.ToLower(a.Output)
-	return key, strings.HasPrefix(key, "/planes/"+extension.Plane+"/")
-}
-
-// Scope is a resource's scope as stored and reported. Type is AzureResourceManager, Radial, UserOwned or
-// Cluster. Cluster means that the import has no scope: the resource is deployed to [Request].Base, and ID is
-// the name of that cluster.
-type Scope arm.Scope
-
-// Key returns the type and ID in lower case. A UserOwned scope uses its fingerprint as the ID.
-func (s Scope) Key() string {
-	id := s.ID
-	if s.Fingerprint != "" {
-		id = s.Fingerprint
-	}
-	return strings.ToLower(s.Type + ":" + id)
-}
-
-// Identity is the cluster's fingerprint and the object's UID, as in the identity field of a deletedResources
-// entry. Such an entry can also give the owner ID with which the object was marked, for objects whose UID was
-// never recorded.
-type Identity = arm.ResourceIdentity
+// Affected, Scope and Identity describe the resources in the results of deployments and of previews.
+type (
+	Affected = change.Affected
+	Scope    = change.Scope
+	Identity = change.Identity
+)
 
 // Result is the outcome of a deployment, whether it succeeded or failed.
 type Result struct {
@@ -243,40 +174,6 @@ type Validation struct {
 	// Credentials names the parameters whose value is the kubeConfig of a UserOwned scope. These must not be
 	// stored, even sealed.
 	Credentials []string
-}
-
-// Change is the predicted effect of a deployment on one resource.
-type Change struct {
-	Affected
-	// Kind is Create, Delete, Modify, NoChange, Ignore, Deploy or Unsupported.
-	Kind string `json:"changeType"`
-	// Properties lists the changed properties if Kind is Modify.
-	Properties []PropertyChange `json:"delta,omitempty"`
-	Before     map[string]any   `json:"before,omitempty"`
-	After      map[string]any   `json:"after,omitempty"`
-	// Reason explains Kind. For a Create, it explains why the creation would fail.
-	Reason string `json:"unsupportedReason,omitempty"`
-	// Verdict is the decision about an entry of deletedResources, if it can be known.
-	Verdict deletion.Verdict `json:"-"`
-	// Existing and OnlyIfNotExists are set if Kind is Ignore because the resource is declared so.
-	Existing        bool `json:"-"`
-	OnlyIfNotExists bool `json:"-"`
-	// Found is set if the resource is used without becoming its owner's, such as a setting of a resource in Azure.
-	Found bool `json:"-"`
-	// Removal is set for the change of a deletedResources entry.
-	Removal bool `json:"-"`
-	// Resource is the ID of the control plane resource that the change writes or deletes, if any.
-	Resource core.ID `json:"-"`
-	// Unknown lists the JSON pointers of the values that are known only during deployment.
-	Unknown []string `json:"-"`
-
-	// unidentified reports that the resource's ID or scope is known only during deployment.
-	unidentified bool
-}
-
-// MayBe reports whether the change is to a resource or a nested deployment that may turn out to be or to contain a.
-func (c Change) MayBe(a Affected) bool {
-	return c.unidentified && (strings.EqualFold(c.Type, a.Type) || strings.EqualFold(c.Type, "Microsoft.Resources/deployments"))
 }
 
 // PropertyChange is a change to one property. Its Kind is Create, Delete, Modify, Array or NoEffect.

@@ -3,7 +3,6 @@ package extension
 import (
 	"context"
 	"errors"
-	"strings"
 	"time"
 
 	"github.com/radial-project/radial/internal/core/deletion"
@@ -29,21 +28,20 @@ type Finding struct {
 	Unread bool
 	// Effect says what the deletion does to other objects, such as the claims of a StatefulSet.
 	Effect string
+	// Spent reports that deleting the resource loses nothing, as for a Job that has finished.
+	Spent bool
 }
 
 // Decide asks the rule, and adds the effect to the reason for a deletion. The caller sets the cause first.
 func (f Finding) Decide() deletion.Verdict {
 	v := deletion.Decide(f.Candidate)
-	if v.Action == deletion.Delete && f.Effect != "" {
+	if v.Action != deletion.Delete {
+		return v
+	}
+	if v.Effect, v.Spent = f.Effect, f.Spent; f.Effect != "" {
 		v.Reason += "; " + f.Effect
 	}
 	return v
-}
-
-// EffectOf returns the effect that [Finding.Decide] added to a verdict to delete, or "". Previews show it without the cause.
-func EffectOf(v deletion.Verdict) string {
-	_, effect, _ := strings.Cut(v.Reason, "; ")
-	return effect
 }
 
 // Examiner is implemented by targets that can tell whether a resource may be deleted.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
@@ -22,7 +23,7 @@ type Previewer interface {
 // DeletionPreviewer is a [Driver] that can predict a deletion.
 type DeletionPreviewer interface {
 	// PreviewDelete returns a change for each output that Delete would find, and changes nothing. It may return [ErrNoPreview].
-	PreviewDelete(ctx context.Context, d Deletion) ([]Change, error)
+	PreviewDelete(ctx context.Context, d Deletion) ([]change.Change, error)
 }
 
 // Batch returns what the previews of one change share, or nil.
@@ -39,8 +40,8 @@ var ErrNoPreview = errors.New("this kind of recipe cannot be previewed")
 // Preview is the predicted effect of a run.
 type Preview struct {
 	// Changes has an entry for every object of the run, including those that do not change. The engine adds the
-	// fate of each managed output of [Run].Previous that is neither here nor in Internal.
-	Changes []Change
+	// change of each managed output of [Run].Previous that is neither here nor in Internal.
+	Changes []change.Change
 	// Internal lists the outputs that the run keeps and that are not shown to users, such as a driver's state.
 	Internal []core.ID
 	// Keep is as in [Result].
@@ -52,36 +53,6 @@ type Preview struct {
 	// Drift is set by a driver that keeps a state of its own.
 	Drift []Drifted
 }
-
-// Change is the predicted effect of a run on one object. It contains no values, and therefore no secrets.
-type Change struct {
-	// ID is the object's ID in the inventory. It is zero if the object has no entry or its name is not known yet.
-	ID core.ID
-	// Address is the object's name in the recipe: a symbolic name or a Terraform address.
-	Address string
-	Action  Action
-	// Paths names the properties that change, or those that force a replacement.
-	Paths []string
-	// Reason explains the action, if it needs an explanation.
-	Reason string
-}
-
-// Action is what a run does to an object.
-type Action string
-
-// The actions of a [Change].
-const (
-	ActionNone   Action = "NoChange"
-	ActionCreate Action = "Create"
-	ActionUpdate Action = "Update"
-	// ActionReplace deletes the object and creates it again.
-	ActionReplace Action = "Replace"
-	ActionDelete  Action = "Delete"
-	// ActionRetain keeps an object that the recipe no longer produces. The reason says why.
-	ActionRetain Action = "Retain"
-	// ActionUnknown marks an object whose change is known only during the run.
-	ActionUnknown Action = "Unknown"
-)
 
 // Preview predicts what [Engine.Execute] would do, including the deletion of previous outputs. Like it, Preview returns
 // [ErrUnchanged] if the recipe would not run.
@@ -133,16 +104,16 @@ func (e *Engine) Preview(ctx context.Context, r Request) (Preview, error) {
 }
 
 // PreviewDelete predicts what [Engine.Delete] would do. With [Request].Retention, it reports the outputs as retained.
-func (e *Engine) PreviewDelete(ctx context.Context, r Request) ([]Change, error) {
+func (e *Engine) PreviewDelete(ctx context.Context, r Request) ([]change.Change, error) {
 	return e.previewDelete(ctx, r.Previous, r)
 }
 
-func (e *Engine) previewDelete(ctx context.Context, outputs []core.Output, r Request) ([]Change, error) {
-	var changes []Change
+func (e *Engine) previewDelete(ctx context.Context, outputs []core.Output, r Request) ([]change.Change, error) {
+	var changes []change.Change
 	groups, _, err := groupByKind(slices.DeleteFunc(slices.Clone(outputs), func(o core.Output) bool {
 		retained := o.Managed && r.Retention != "" && r.Keep[o.ID.Key()] == ""
 		if retained {
-			changes = append(changes, Change{ID: o.ID, Address: o.LocalID, Action: ActionRetain, Reason: r.Retention})
+			changes = append(changes, change.Change{ID: o.ID, Address: o.LocalID, Action: change.Retain, Reason: change.Kept, Detail: r.Retention})
 		}
 		return retained
 	}), r.Recorded)
@@ -156,13 +127,13 @@ func (e *Engine) previewDelete(ctx context.Context, outputs []core.Output, r Req
 		}
 		d := e.deletion(groups[kind], r)
 		d.Cause, d.Keep, d.Record = cmp.Or(r.Cause, deletion.OwnerDeleted), r.Keep, nil
-		more, err := []Change(nil), ErrNoPreview
+		more, err := []change.Change(nil), ErrNoPreview
 		if previewer, ok := driver.(DeletionPreviewer); ok {
 			more, err = previewer.PreviewDelete(ctx, d)
 		}
 		if errors.Is(err, ErrNoPreview) {
 			for _, o := range d.Outputs {
-				more = append(more, Change{ID: o.ID, Address: o.LocalID, Action: ActionDelete})
+				more = append(more, change.Change{ID: o.ID, Address: o.LocalID, Action: change.Delete})
 			}
 		} else if err != nil {
 			return nil, err

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/deploy"
 )
 
@@ -11,7 +12,7 @@ import (
 // implements it.
 type Engine interface {
 	Deploy(ctx context.Context, q deploy.Request) (*deploy.Result, error)
-	Preview(ctx context.Context, q deploy.Request) ([]deploy.Change, error)
+	Preview(ctx context.Context, q deploy.Request) ([]change.Change, error)
 }
 
 // Records stores the records of stacks.

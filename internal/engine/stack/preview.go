@@ -9,41 +9,14 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
-// These are the values of Change.Certainty.
-const (
-	Definite  = "definite"
-	Potential = "potential"
-)
-
-// Change is the predicted change to one resource of a stack.
-type Change struct {
-	deploy.Change
-	// Certainty is Potential if the change cannot be predicted, and Definite otherwise. The kind of a potential change is
-	// [ChangeOther].
-	Certainty string `json:"changeCertainty"`
-	// Management is the new management status, "managed" or "unmanaged", or "" if it is unchanged.
-	Management string `json:"managementStatusChange,omitempty"`
-	// Deny is the new setDenyStatus, or "" if it is unchanged.
-	Deny string `json:"denyStatusChange,omitempty"`
-}
-
-// These are the change kinds of stacks, which differ from those of deployments.
-const (
-	ChangeCreate = "create"
-	ChangeModify = "modify"
-	ChangeNone   = "noChange"
-	ChangeDelete = "delete"
-	ChangeDetach = "detach"
-	ChangeOther  = "unsupported"
-)
-
 // Preview predicts an update without applying it. It returns the deployment's changes and the managed resources
 // that would be deleted or detached.
-func (m *Manager) Preview(ctx context.Context, record Record, journal []core.Output, u Update) ([]Change, error) {
+func (m *Manager) Preview(ctx context.Context, record Record, journal []core.Output, u Update) ([]change.Change, error) {
 	if err := u.Deny.Check(); err != nil {
 		return nil, err
 	}
@@ -60,12 +33,12 @@ func (m *Manager) Preview(ctx context.Context, record Record, journal []core.Out
 	out, obsolete := r.declaredChanges(found, u.Deny)
 	leaving, err := r.previewUnmanage(ctx, obsolete, found, keptBy(result, journal, found))
 	out = append(out, leaving...)
-	slices.SortStableFunc(out, func(a, b Change) int { return compare(a.Affected, b.Affected) })
+	slices.SortStableFunc(out, func(a, b change.Change) int { return compare(a.Affected, b.Affected) })
 	return out, err
 }
 
 // PreviewRemoval predicts what [Manager.Remove] does to the managed resources.
-func (m *Manager) PreviewRemoval(ctx context.Context, record Record, journal []core.Output, u Removal) ([]Change, error) {
+func (m *Manager) PreviewRemoval(ctx context.Context, record Record, journal []core.Output, u Removal) ([]change.Change, error) {
 	r := m.newPreview(record, journal, u.Request, u.Unmanage)
 	return r.previewUnmanage(ctx, r.next.Resources, nil, func(Managed) deletion.Keep { return "" })
 }
@@ -82,7 +55,7 @@ func (m *Manager) newPreview(record Record, journal []core.Output, q deploy.Requ
 }
 
 // declaredChanges converts the changes of the deployment, and returns the managed resources that none of them covers.
-func (r *run) declaredChanges(found []deploy.Change, settings DenySettings) (out []Change, obsolete []Managed) {
+func (r *run) declaredChanges(found []change.Change, settings DenySettings) (out []change.Change, obsolete []Managed) {
 	managed := r.next.Resources
 	have, declared := setOf(managed, fromManaged), resourceSet{}
 	deny := string(settings.Mode)
@@ -91,38 +64,37 @@ func (r *run) declaredChanges(found []deploy.Change, settings DenySettings) (out
 	}
 	for _, c := range found {
 		i, wasManaged := have.find(c.Affected)
-		change := Change{Change: c, Certainty: Definite}
-		switch change.Kind = kindOf(c.Kind); {
-		case c.Removal && c.Kind != "Ignore" && change.Kind != ChangeNone: // The template itself deletes the resource.
+		switch {
+		case c.Removal && c.Action != change.Ignore && c.Action != change.None: // The template itself deletes the resource.
 			if declared.add(c.Affected, 0); wasManaged {
-				change.Management = "unmanaged"
+				c.Management = change.Unmanaged
 			}
-			out = append(out, change)
+			out = append(out, c)
 			continue
-		case c.OnlyIfNotExists && wasManaged:
-			change.Kind = ChangeNone
-		case c.Kind == "Ignore" || c.Removal: // The template does not deploy this resource.
+		case c.Reason == change.AlreadyExists && wasManaged:
+			c.Action = change.None
+		case c.Action == change.Ignore || c.Removal: // The template does not deploy this resource.
 			continue
-		case change.Kind == ChangeOther:
-			change.Certainty = Potential
+		case c.Action == change.Update: // A stack reports every write as definite.
+			c.Certainty = change.Definite
 		}
-		if declared.add(c.Affected, 0); !wasManaged && c.ID != "" && !c.Found {
-			change.Management = "managed"
+		if declared.add(c.Affected, 0); !wasManaged && c.Affected.ID != "" && !c.Found {
+			c.Management = change.Managed
 		}
-		if status := denyStatusOf(c.Affected, deny); change.Management != "" && settings.denies() ||
+		if status := denyStatusOf(c.Affected, deny); c.Management == change.Managed && settings.denies() ||
 			wasManaged && managed[i].DenyStatus != "" && managed[i].DenyStatus != status {
-			change.Deny = status
+			c.Deny = status
 		}
-		out = append(out, change)
+		out = append(out, c)
 	}
 	return out, declared.missing(managed)
 }
 
 // keptBy returns a function that says how a deployment keeps a resource that it does not write. The changes stand in for the
 // journal, which a stack without a control plane has only during an update.
-func keptBy(result *deploy.Result, journal []core.Output, found []deploy.Change) func(Managed) deletion.Keep {
+func keptBy(result *deploy.Result, journal []core.Output, found []change.Change) func(Managed) deletion.Keep {
 	recorded := setOf(deploy.JournalAffected(journal), fromAffected)
-	existing := setOf(slices.DeleteFunc(slices.Clone(found), func(c deploy.Change) bool { return !c.Existing }), fromChange)
+	existing := setOf(slices.DeleteFunc(slices.Clone(found), func(c change.Change) bool { return c.Reason != change.Existing }), fromChange)
 	return func(m Managed) deletion.Keep {
 		if _, ok := existing.find(m.Affected); ok {
 			return deletion.Existing
@@ -136,18 +108,18 @@ func keptBy(result *deploy.Result, journal []core.Output, found []deploy.Change)
 
 // previewUnmanage predicts what happens to the managed resources that the template is not known to deploy.
 func (r *run) previewUnmanage(
-	ctx context.Context, obsolete []Managed, found []deploy.Change, kept func(Managed) deletion.Keep,
-) (out []Change, err error) {
+	ctx context.Context, obsolete []Managed, found []change.Change, kept func(Managed) deletion.Keep,
+) (out []change.Change, err error) {
 	var deleted []Managed
 	for _, m := range obsolete {
-		switch keep, i := kept(m), slices.IndexFunc(found, func(c deploy.Change) bool { return c.MayBe(m.Affected) }); {
+		switch keep, i := kept(m), slices.IndexFunc(found, func(c change.Change) bool { return c.MayBe(m.Affected) }); {
 		case i >= 0 && keep != deletion.Existing:
-			out = append(out, unknown(m, "whether the template still has it depends on "+found[i].Symbol))
+			out = append(out, unknown(m, change.UnknownValue, "whether the template still has it depends on "+found[i].Affected.Symbol))
 		case keep == deletion.Declared: // It has a change under its new ID.
 		case keep != "":
-			out = append(out, unmanaged(m, ChangeDetach, "it will not be deleted because "+string(keep)))
+			out = append(out, unmanaged(m, change.Retain, change.Kept, "it will not be deleted because "+string(keep)))
 		case r.action == Detach:
-			out = append(out, unmanaged(m, ChangeDetach, ""))
+			out = append(out, unmanaged(m, change.Retain, change.Kept, ""))
 		default:
 			deleted = append(deleted, m)
 		}
@@ -159,11 +131,11 @@ func (r *run) previewUnmanage(
 }
 
 // previewDeletions previews the template with which an update deletes resources.
-func (r *run) previewDeletions(ctx context.Context, obsolete []Managed) (out []Change) {
+func (r *run) previewDeletions(ctx context.Context, obsolete []Managed) (out []change.Change) {
 	if len(obsolete) == 0 {
 		return nil
 	}
-	var found []deploy.Change
+	var found []change.Change
 	var q deploy.Request
 	text, err := Reconstruct(r.next.ID, obsolete, Delete)
 	if err == nil {
@@ -187,7 +159,8 @@ func (r *run) previewDeletions(ctx context.Context, obsolete []Managed) (out []C
 		if ok {
 			out = append(out, changeOfDeletion(m, found[i]))
 		} else {
-			out = append(out, unknown(m, fmt.Sprintf("it is no longer in the template, but its deletion cannot be previewed: %v", err)))
+			detail := fmt.Sprintf("it is no longer in the template, but its deletion cannot be previewed: %v", err)
+			out = append(out, unknown(m, change.NoPreview, detail))
 		}
 	}
 	return out
@@ -202,53 +175,37 @@ func groupByScope(list []Managed) map[string][]Managed {
 }
 
 // changeOfDeletion converts the engine's prediction for an obsolete resource.
-func changeOfDeletion(m Managed, c deploy.Change) Change {
-	change := unmanaged(m, ChangeDelete, c.Reason)
-	switch change.Resource = c.Resource; c.Verdict.Action {
-	case deletion.Delete:
-	case deletion.Leave:
-		change.Kind = ChangeDetach
-	case deletion.Forget:
-		change.Kind = ChangeNone
-	case deletion.Postpone:
-		change.Kind, change.Management = ChangeOther, ""
-	default:
-		return unknown(m, c.Reason)
+func changeOfDeletion(m Managed, found change.Change) change.Change {
+	c := unmanaged(m, found.Action, found.Reason, found.Detail)
+	switch c.ID, c.Spent = found.ID, found.Spent; {
+	case c.Reason == change.Kept:
+		c.Action = change.Retain
+	case c.Reason == change.Superseded:
+		c.Action = change.None
+	case c.Action == change.Fail, c.Action == change.Unknown:
+		c.Management = 0
 	}
-	return change
-}
-
-func unmanaged(m Managed, kind, reason string) Change {
-	m.Error = nil
-	return Change{Change: deploy.Change{Affected: m.Affected, Kind: kind, Reason: reason}, Certainty: Definite, Management: "unmanaged"}
-}
-
-func unknown(m Managed, reason string) Change {
-	c := unmanaged(m, ChangeOther, reason)
-	c.Certainty, c.Management = Potential, ""
 	return c
 }
 
-func fromChange(c deploy.Change) deploy.Affected { return c.Affected }
+func unmanaged(m Managed, action change.Action, reason change.Reason, detail string) change.Change {
+	m.Error = nil
+	c := change.Change{Affected: m.Affected, Management: change.Unmanaged}
+	c.Set(action, reason, detail)
+	return c
+}
+
+func unknown(m Managed, reason change.Reason, detail string) change.Change {
+	c := unmanaged(m, change.Unknown, reason, detail)
+	c.Management = 0
+	return c
+}
+
+func fromChange(c change.Change) deploy.Affected { return c.Affected }
 
 func denyStatusOf(a deploy.Affected, mode string) string {
 	if mode != string(DenyNone) && (a.Scope == nil || !strings.EqualFold(a.Extension, kubernetes)) {
 		return "notSupported"
 	}
 	return mode
-}
-
-func kindOf(deployment string) string {
-	switch deployment {
-	case "Create":
-		return ChangeCreate
-	case "Modify", "Deploy":
-		return ChangeModify
-	case "NoChange":
-		return ChangeNone
-	case "Delete":
-		return ChangeDelete
-	default:
-		return ChangeOther
-	}
 }

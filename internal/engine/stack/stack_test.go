@@ -598,8 +598,9 @@ func TestPreviewPredictsChangesWithoutWriting(t *testing.T) {
 			t.Fatal(err)
 		}
 		var out []string
-		for _, c := range changes {
-			out = append(out, strings.TrimSpace(c.ID[strings.LastIndexByte(c.ID, '/')+1:]+" "+c.Kind+" "+c.Certainty+" "+c.Management+" "+c.Deny))
+		for _, c := range stack.WireChanges(changes) {
+			name := c.ID[strings.LastIndexByte(c.ID, '/')+1:]
+			out = append(out, strings.TrimSpace(name+" "+c.ChangeType+" "+c.Certainty+" "+c.Management+" "+c.Deny))
 		}
 		return strings.Join(out, "; ")
 	}

@@ -1,9 +1,11 @@
 package stack
 
 import (
+	"cmp"
 	"encoding/json"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/deploy"
 )
 
@@ -62,13 +64,37 @@ func WireResources(list []deploy.Affected) []arm.StackResource {
 	return out
 }
 
+// These are the change types and the certainties in the what-if of a stack.
+const (
+	ChangeCreate = "create"
+	ChangeModify = "modify"
+	ChangeNone   = "noChange"
+	ChangeDelete = "delete"
+	ChangeDetach = "detach"
+	ChangeOther  = "unsupported"
+
+	Definite  = "definite"
+	Potential = "potential"
+)
+
+var (
+	changeTypes = map[change.Action]string{
+		change.Create: ChangeCreate, change.Update: ChangeModify, change.Move: ChangeModify, change.None: ChangeNone,
+		change.Delete: ChangeDelete, change.Retain: ChangeDetach,
+	}
+	managementChanges = map[change.Management]string{change.Managed: "managed", change.Unmanaged: "unmanaged"}
+)
+
 // WireChanges converts the changes of a preview to their API form.
-func WireChanges(changes []Change) []arm.StackChange {
+func WireChanges(changes []change.Change) []arm.StackChange {
 	list := make([]arm.StackChange, len(changes))
 	for i, c := range changes {
 		list[i] = arm.StackChange{
-			StackResource: wireResource(c.Affected), ChangeType: c.Kind, Certainty: c.Certainty, Management: c.Management, Deny: c.Deny,
-			ResourceDiff: arm.ResourceDiff{SymbolicName: c.Symbol, Before: c.Before, After: c.After, Delta: c.Properties, Reason: c.Reason},
+			StackResource: wireResource(c.Affected), ChangeType: cmp.Or(changeTypes[c.Action], ChangeOther), Certainty: Definite,
+			Management: managementChanges[c.Management], Deny: c.Deny, ResourceDiff: c.Diff(),
+		}
+		if c.Certainty == change.Potential {
+			list[i].ChangeType, list[i].Certainty = ChangeOther, Potential
 		}
 	}
 	return list

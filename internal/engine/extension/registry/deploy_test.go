@@ -210,7 +210,7 @@ func TestPreviewPredictsChanges(t *testing.T) {
 				}
 				var found []string
 				for _, c := range changes {
-					found = append(found, c.Symbol+" "+c.Kind)
+					found = append(found, c.Affected.Symbol+" "+c.ChangeType())
 				}
 				slices.Sort(found)
 				return strings.Join(found, ", ")

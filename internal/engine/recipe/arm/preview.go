@@ -11,6 +11,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
@@ -49,8 +50,9 @@ func (d *Driver) Preview(ctx context.Context, run recipe.Run) (recipe.Preview, e
 	}
 	outputs := outputValues(deployed)
 	if at := imageOutput(run, outputs); at >= 0 {
-		preview.Changes = append(preview.Changes,
-			recipe.Change{Address: outputs[at].Name, Action: recipe.ActionUnknown, Reason: "only the run builds the image"})
+		image := change.Unpredictable(change.NoPreview, "only the run builds the image")
+		image.Address = outputs[at].Name
+		preview.Changes = append(preview.Changes, image)
 		return preview, nil
 	}
 	result, err := recipe.ResultFromOutputs(outputs, def)
@@ -59,21 +61,18 @@ func (d *Driver) Preview(ctx context.Context, run recipe.Run) (recipe.Preview, e
 }
 
 // PreviewDelete implements [recipe.DeletionPreviewer].
-func (d *Driver) PreviewDelete(ctx context.Context, q recipe.Deletion) ([]recipe.Change, error) {
+func (d *Driver) PreviewDelete(ctx context.Context, q recipe.Deletion) ([]change.Change, error) {
 	return PreviewDelete(ctx, d.deletionEngine(q), q)
 }
 
 // PreviewDelete predicts the deletion of outputs that the deployment engine has recorded.
-func PreviewDelete(ctx context.Context, engine *deploy.Engine, q recipe.Deletion) (changes []recipe.Change, err error) {
+func PreviewDelete(ctx context.Context, engine *deploy.Engine, q recipe.Deletion) (changes []change.Change, err error) {
 	fates, err := engine.PreviewDelete(ctx, deploy.DeleteRequest{Outputs: q.Outputs, Cause: q.Cause, Keep: q.Keep, Resources: q.Resources})
 	for i, fate := range fates {
-		c := recipe.Change{ID: q.Outputs[i].ID, Address: q.Outputs[i].LocalID, Action: recipe.ActionRetain, Reason: fate.Reason}
-		switch {
-		case fate.Err != nil:
-			c.Action, c.Reason = recipe.ActionUnknown, fate.Err.Error()
-		case fate.Action == deletion.Delete:
-			c.Action, c.Reason = recipe.ActionDelete, extension.EffectOf(fate.Verdict)
-		case fate.Action == deletion.Forget, q.Keep[c.ID.Key()] == deletion.Declared:
+		c := change.OfVerdict(fate.Verdict)
+		if c.ID, c.Address = q.Outputs[i].ID, q.Outputs[i].LocalID; fate.Err != nil {
+			c.Set(change.Unknown, change.Refused, fate.Err.Error())
+		} else if c.Action == change.None || fate.Keep == deletion.Declared {
 			continue
 		}
 		changes = append(changes, c)
@@ -88,7 +87,7 @@ func Simulate(ctx context.Context, run recipe.Run, o deploy.EngineOptions, q dep
 	deployed, err := simulation.Deploy(ctx, o, q)
 	switch {
 	case err == nil:
-		return recipe.Preview{Changes: changes(deployed.Journal, simulation.Writes(), recipe.ActionNone), Keep: deployed.Kept}, deployed, nil
+		return recipe.Preview{Changes: changes(deployed.Journal, simulation.Writes(), change.None), Keep: deployed.Kept}, deployed, nil
 	case deployed == nil || !simulation.Inconclusive():
 		return recipe.Preview{}, deployed, err
 	}
@@ -96,34 +95,34 @@ func Simulate(ctx context.Context, run recipe.Run, o deploy.EngineOptions, q dep
 	if !deploy.IsOutputsError(err) { // The part that was not simulated may still produce the previous outputs.
 		outputs = slices.Concat(outputs, run.Previous)
 	}
-	rest := recipe.Change{Action: recipe.ActionUnknown, Reason: "only the run can evaluate the whole template: " + err.Error()}
-	return recipe.Preview{Changes: append(changes(outputs, simulation.Writes(), recipe.ActionUnknown), rest), Keep: deployed.Kept}, nil, nil
+	rest := change.Unpredictable(change.UnknownValue, "only the run can evaluate the whole template: "+err.Error())
+	return recipe.Preview{Changes: append(changes(outputs, simulation.Writes(), change.Unknown), rest), Keep: deployed.Kept}, nil, nil
 }
 
 // changes returns a change for each output and each deletion. Outputs that were not written get the action unwritten.
-func changes(outputs []core.Output, writes map[string]deploy.Write, unwritten recipe.Action) (all []recipe.Change) {
+func changes(outputs []core.Output, writes map[string]deploy.Write, unwritten change.Action) (all []change.Change) {
 	seen := map[string]bool{}
 	for _, o := range outputs {
 		if !o.Managed || seen[o.ID.Key()] {
 			continue
 		}
 		seen[o.ID.Key()] = true
-		c := recipe.Change{ID: o.ID, Address: o.LocalID, Action: recipe.ActionNone}
+		c := change.Change{ID: o.ID, Address: o.LocalID, Action: change.None}
 		switch w, written := writes[o.ID.Key()]; {
 		case !written:
-			c.Action = unwritten
+			c.Set(unwritten, 0, "")
 		case w.Unknown:
-			c.Action, c.Reason = recipe.ActionUnknown, "some values cannot be compared before the run"
+			c.Set(change.Unknown, change.NoPreview, "some values cannot be compared before the run")
 		case w.Before == nil:
-			c.Action = recipe.ActionCreate
+			c.Action = change.Create
 		case len(w.Paths) > 0:
-			c.Action, c.Paths, c.Reason = recipe.ActionUpdate, w.Paths, restartWarning(w)
+			c.Action, c.Paths, c.Detail = change.Update, w.Paths, restartWarning(w)
 		}
 		all = append(all, c)
 	}
 	for _, key := range slices.Sorted(maps.Keys(writes)) {
 		if w := writes[key]; w.Before != nil && w.After == nil {
-			all = append(all, recipe.Change{ID: w.ID, Action: recipe.ActionDelete})
+			all = append(all, change.Change{ID: w.ID, Action: change.Delete})
 		}
 	}
 	return all

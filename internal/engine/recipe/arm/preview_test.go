@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/recipe/arm"
@@ -24,7 +25,7 @@ func TestPreviewReportsImageAsUnknownWithoutBuildingIt(t *testing.T) {
 		Definition: recipe.Definition{Kind: "template", Path: "file://" + file}, Progress: func(string) {},
 		Owner: core.GroupID("shop").Resource("Radius.Compute/containerImages", "web"),
 	})
-	if err != nil || preview.Result != nil || len(preview.Changes) != 1 || preview.Changes[0].Action != recipe.ActionUnknown {
+	if err != nil || preview.Result != nil || len(preview.Changes) != 1 || preview.Changes[0].Action != change.Unknown {
 		t.Errorf("preview = %+v, %v; want one unknown change and no result", preview, err)
 	}
 }

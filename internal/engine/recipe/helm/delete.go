@@ -9,6 +9,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
@@ -188,7 +189,7 @@ func (d *Driver) whyNoHooks(ctx context.Context, q recipe.Deletion, s *state, sc
 }
 
 // PreviewDelete implements [recipe.DeletionPreviewer].
-func (d *Driver) PreviewDelete(ctx context.Context, q recipe.Deletion) ([]recipe.Change, error) {
+func (d *Driver) PreviewDelete(ctx context.Context, q recipe.Deletion) ([]change.Change, error) {
 	changes, err := arm.PreviewDelete(ctx, d.deletionEngine(q), q)
 	if err != nil || skipsHooks(q) {
 		return changes, err
@@ -202,8 +203,9 @@ func (d *Driver) PreviewDelete(ctx context.Context, q recipe.Deletion) ([]recipe
 		for _, m := range s.DeleteHooks {
 			h, err := (&reader{namespace: scope.Namespace}).decode(ctx, m)
 			if err == nil && endsRelease(q, s) {
-				changes = append(changes,
-					recipe.Change{Address: hookPrefix + symbolOf(h), Action: recipe.ActionCreate, Reason: "it runs as a hook of the deletion"})
+				changes = append(changes, change.Change{
+					Address: hookPrefix + symbolOf(h), Action: change.Create, Reason: change.Hook, Detail: "it runs as a hook of the deletion",
+				})
 			}
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/binding"
 	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/oci"
@@ -175,10 +176,10 @@ func (r *release) preview(ctx context.Context) (preview recipe.Preview, err erro
 		predicted = c.applied
 	}
 	for _, o := range r.crds {
-		preview.Changes = append(preview.Changes, recipe.Change{Address: o.symbol, Action: recipe.ActionCreate, Reason: "it is in crds/"})
+		preview.Changes = append(preview.Changes, change.Change{Address: o.symbol, Action: change.Create, Detail: "it is in crds/"})
 	}
 	for _, o := range unchecked {
-		preview.Changes = append(preview.Changes, recipe.Change{ID: o.ref.ID, Address: o.symbol, Action: recipe.ActionCreate})
+		preview.Changes = append(preview.Changes, change.Change{ID: o.ref.ID, Address: o.symbol, Action: change.Create})
 	}
 	r.previewHooks(&preview, before, after)
 	preview.Digest = r.definition.Digest
@@ -196,12 +197,12 @@ func (r *release) previewHooks(preview *recipe.Preview, events ...string) {
 	}
 	for _, h := range lastOfEach(hooksOf(r.hooks, events...)) {
 		event := events[slices.IndexFunc(events, func(e string) bool { return slices.Contains(h.Events, e) })]
-		c := recipe.Change{ID: h.ref.ID, Address: h.symbol, Action: recipe.ActionCreate, Reason: "it runs as a " + event + " hook"}
+		c := change.Change{ID: h.ref.ID, Address: h.symbol, Action: change.Create, Reason: change.Hook, Detail: "it runs as a " + event + " hook"}
 		switch exists := slices.ContainsFunc(preview.Internal, h.ref.ID.Equal); {
 		case exists && h.holdsData() && (r.deletedOn(h, beforeCreation) || r.deletedOn(h, afterSuccess)):
-			c.Action = recipe.ActionReplace
+			c.Action = change.Replace
 		case exists:
-			c.Action = recipe.ActionUpdate
+			c.Action = change.Update
 		}
 		preview.Changes = append(preview.Changes, c)
 	}

@@ -24,6 +24,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/authority"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/recipe"
@@ -212,7 +213,7 @@ func (f *fixture) changes() (all []string) {
 		f.Fatalf("the preview failed or wrote to the store: %v", err)
 	}
 	for _, c := range preview.Changes {
-		if c.Action != recipe.ActionNone {
+		if c.Action != change.None {
 			all = append(all, strings.TrimSpace(fmt.Sprintf("%s %s %s", c.Action, c.Address, strings.Join(c.Paths, ","))))
 		}
 	}

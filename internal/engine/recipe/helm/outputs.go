@@ -13,6 +13,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/core/lazyregexp"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
@@ -106,7 +107,7 @@ func (r *release) checkReferences() error { return r.references(func(part, *obje
 
 // isPredictable reports whether a preview has the final value of every field that an output reads. The cluster allocates addresses and
 // node ports anew when the object is really created, and writes a status later.
-func (r *release) isPredictable(changes []recipe.Change) bool {
+func (r *release) isPredictable(changes []change.Change) bool {
 	predictable := true
 	_ = r.references(func(p part, o *object) { // The preview has checked them.
 		if len(o.Events) > 0 { // The field of a hook is read from the cluster, where a new revision may replace it.
@@ -114,8 +115,8 @@ func (r *release) isPredictable(changes []recipe.Change) bool {
 			return
 		}
 		_, rendered := field(o.content(o.Unstructured.Object), p.field)
-		predictable = predictable && (rendered || slices.ContainsFunc(changes, func(c recipe.Change) bool {
-			settled := c.Action == recipe.ActionNone || c.Action == recipe.ActionUpdate && !strings.HasPrefix(p.field, "status")
+		predictable = predictable && (rendered || slices.ContainsFunc(changes, func(c change.Change) bool {
+			settled := c.Action == change.None || c.Action == change.Update && !strings.HasPrefix(p.field, "status")
 			return settled && c.ID.Equal(o.ref.ID)
 		}))
 	})

@@ -16,6 +16,7 @@ import (
 	"testing"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/testenv/tofutest"
@@ -83,7 +84,7 @@ func TestPlanUsesItsOwnStateAndTheProvidersThatItNeeds(t *testing.T) {
 		wantJSON(f.T, len(f.preview()), 1)
 		f.run.State, f.inventory = state, inventory
 		for range 2 {
-			wantJSON(f.T, f.preview()["random_pet.old"].Action, recipe.ActionDelete)
+			wantJSON(f.T, f.preview()["random_pet.old"].Action, change.Delete)
 		}
 		f.wantInits(2)
 	})
@@ -118,7 +119,7 @@ module "called" { source = "./${var.name}" }`)
 	}
 	for _, name := range []string{"a", "b"} {
 		f.run.Parameters = object{"name": name}
-		wantJSON(t, f.preview()["module.called.terraform_data."+name].Action, recipe.ActionCreate)
+		wantJSON(t, f.preview()["module.called.terraform_data."+name].Action, change.Create)
 	}
 	f.wantInits(2)
 }

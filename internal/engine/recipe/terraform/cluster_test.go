@@ -15,9 +15,9 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
-	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/scope"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/tofutest"
@@ -98,8 +98,8 @@ func TestKubernetesObjectsChangeAsPreviewed(t *testing.T) {
 		got[c.ID.Name()] = []any{c.Action, recorded}
 	}
 	wantJSON(t, got, map[string][]any{
-		"a": {recipe.ActionNone, true}, "b": {recipe.ActionUpdate, true}, "c": {recipe.ActionReplace, true},
-		"d": {recipe.ActionDelete, true}, "f": {recipe.ActionCreate, false}, "manifest": {recipe.ActionUpdate, true},
+		"a": {change.None, true}, "b": {change.Update, true}, "c": {change.Replace, true},
+		"d": {change.Delete, true}, "f": {change.Create, false}, "manifest": {change.Update, true},
 	})
 	wantJSON(t, owned(), []string{"a", "b", "c", "d", "manifestc"})
 	wantJSON(t, len(f.apply().Outputs), 6) // The state is an output too.

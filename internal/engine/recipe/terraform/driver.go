@@ -19,6 +19,7 @@ import (
 	"github.com/radial-project/radial/internal/core/budget"
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/core/share"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/imagebuild"
 	"github.com/radial-project/radial/internal/engine/oci"
@@ -242,9 +243,9 @@ func (w *workspace) apply(ctx context.Context, retention string) (err error) {
 }
 
 // checkDeletions asks the operation's binding about each object that a plan deletes or replaces.
-func checkDeletions(b binding.Binding, changes []recipe.Change) error {
+func checkDeletions(b binding.Binding, changes []change.Change) error {
 	for _, c := range changes {
-		if c.Action != recipe.ActionDelete && c.Action != recipe.ActionReplace {
+		if !c.Action.Destroys() {
 			continue
 		}
 		if err := b.CheckDeletion(binding.Object{Key: c.ID.Key(), Address: c.Address, Name: c.Address}); err != nil {

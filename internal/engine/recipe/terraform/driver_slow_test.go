@@ -15,7 +15,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/redact"
-	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/testenv/tofutest"
 )
 
@@ -137,7 +137,7 @@ resource "terraform_data" "slow" {
 	if _, err := d.Execute(ctx, run); !errors.Is(err, context.Canceled) {
 		t.Fatalf("got %v, want a cancellation", err)
 	}
-	wantJSON(t, f.preview()["terraform_data.first"].Action, recipe.ActionNone)
+	wantJSON(t, f.preview()["terraform_data.first"].Action, change.None)
 }
 
 func TestProviderSeesNothingOfTheServer(t *testing.T) {

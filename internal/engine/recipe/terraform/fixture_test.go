@@ -15,6 +15,7 @@ import (
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/authority/authoritytest"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/recipe/terraform/tfstate"
@@ -125,13 +126,13 @@ func (f *fixture) apply() recipe.Result {
 	return result
 }
 
-func (f *fixture) preview() map[string]recipe.Change {
+func (f *fixture) preview() map[string]change.Change {
 	f.Helper()
 	d, run := f.next()
 	run.Record = nil
 	preview, err := d.Preview(f.ctx, run)
 	check(f.T, err)
-	changes := map[string]recipe.Change{}
+	changes := map[string]change.Change{}
 	for _, c := range preview.Changes {
 		changes[c.Address] = c
 	}

@@ -14,7 +14,7 @@ import (
 	"testing"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/recipe/terraform/module"
 	"github.com/radial-project/radial/internal/testenv/tofutest"
 )
@@ -52,7 +52,7 @@ func TestProviderThatOnlyAChildOrTheStateNamesIsConfigured(t *testing.T) {
 	_, err := f.execute()
 	wantError(t, err, core.CodeRecipeInvalid, `configure "kubernetes" in the environment again`)
 	f.configure(configured)
-	wantJSON(t, f.preview()["module.child.kubernetes_config_map_v1.a"].Action, recipe.ActionDelete)
+	wantJSON(t, f.preview()["module.child.kubernetes_config_map_v1.a"].Action, change.Delete)
 	f.apply()
 	wantJSON(t, exists.Load(), false)
 }
@@ -94,7 +94,7 @@ func TestPreviewKnowsTheOutputsOrCallsThemUnknown(t *testing.T) {
 	}
 	wantJSON(t, []any{preview.Result.Values, preview.Result.Secrets}, []any{object{"host": "a"}, object{"key": "b"}})
 	f.write("main.tf", `output "result" { value = { values = { host = "a", time = timestamp() } } }`)
-	wantJSON(t, f.preview()["outputs"].Action, recipe.ActionUnknown)
+	wantJSON(t, f.preview()["outputs"].Action, change.Unknown)
 }
 
 func TestDeadEndsNameTheWayOut(t *testing.T) {

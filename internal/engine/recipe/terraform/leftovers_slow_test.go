@@ -12,9 +12,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	clientset "k8s.io/client-go/kubernetes"
 
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
-	"github.com/radial-project/radial/internal/engine/recipe"
 )
 
 // configMapsIn returns the names of the ConfigMaps of a namespace, with a star after those that have an owner.
@@ -28,7 +28,7 @@ func (f *fixture) configMapsIn(client *clientset.Clientset, namespace string) (n
 }
 
 // fates returns the action for each object and address, without the workspace.
-func fates(changes []recipe.Change) (all []string) {
+func fates(changes []change.Change) (all []string) {
 	for _, c := range changes {
 		if name := c.ID.Name(); c.ID.IsZero() {
 			all = append(all, fmt.Sprint(c.Address, " ", c.Action))

@@ -9,6 +9,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/document"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/recipe/terraform/module"
 	"github.com/radial-project/radial/internal/engine/recipe/terraform/tfstate"
@@ -179,8 +180,10 @@ func previewOutputs(preview *recipe.Preview, raw []byte, m *module.Module, def r
 		preview.Result = &result
 		return nil
 	}
-	preview.Changes = append(preview.Changes,
-		recipe.Change{Address: "outputs", Action: recipe.ActionUnknown, Paths: unknown, Reason: "only the run computes them"})
+	preview.Changes = append(preview.Changes, change.Change{
+		Address: "outputs", Paths: unknown,
+		Action: change.Unknown, Certainty: change.Potential, Reason: change.UnknownValue, Detail: "only the run computes them",
+	})
 	return nil
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/core/lazyregexp"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/recipe/terraform/tfstate"
 )
@@ -61,7 +62,7 @@ func (d *Driver) Preview(ctx context.Context, run recipe.Run) (recipe.Preview, e
 }
 
 // PreviewDelete implements [recipe.DeletionPreviewer].
-func (d *Driver) PreviewDelete(ctx context.Context, q recipe.Deletion) ([]recipe.Change, error) {
+func (d *Driver) PreviewDelete(ctx context.Context, q recipe.Deletion) ([]change.Change, error) {
 	changes, err := d.o.State.PreviewDelete(ctx, q)
 	for i := range changes {
 		changes[i].Address = strings.TrimPrefix(changes[i].Address, modulePrefix)
@@ -126,9 +127,9 @@ type resourceChange struct {
 	}
 }
 
-var actions = map[string]recipe.Action{
-	"no-op": recipe.ActionNone, "create": recipe.ActionCreate, "update": recipe.ActionUpdate, "delete": recipe.ActionDelete,
-	"delete,create": recipe.ActionReplace, "create,delete": recipe.ActionReplace, "forget": recipe.ActionRetain,
+var actions = map[string]change.Action{
+	"no-op": change.None, "create": change.Create, "update": change.Update, "delete": change.Delete,
+	"delete,create": change.Replace, "create,delete": change.Replace, "forget": change.Retain,
 }
 
 // disposable matches the resource types that hold no data and can only be changed by replacement.
@@ -143,22 +144,22 @@ func readPlan(raw []byte, cluster, retention string) (tfstate.Plan, error) {
 	if json.Unmarshal(raw, &plan) != nil {
 		return tfstate.Plan{}, core.Errorf(core.CodeRecipeDeployment, "the program printed a plan in an unknown format")
 	}
-	p := tfstate.Plan{Uninstalls: map[tfstate.HelmRelease]recipe.Action{}}
+	p := tfstate.Plan{Uninstalls: map[tfstate.HelmRelease]change.Action{}}
 	for _, r := range plan.Changes {
 		if r.Mode != "managed" {
 			continue
 		}
 		c := r.change(cluster)
-		deletes := c.Action == recipe.ActionDelete || c.Action == recipe.ActionReplace
+		deletes := c.Action.Destroys()
 		switch {
 		case deletes && r.Change.Importing != nil:
 			return tfstate.Plan{}, core.Errorf(core.CodeRecipeDeployment, "the recipe would import %s and then destroy it, because it "+
 				"differs in %s: make the module or its parameters match the existing resource", c.Address, strings.Join(c.Paths, ", ")).
 				WithTarget(c.Address)
 		case retention == "" || !deletes || disposable().MatchString(r.Type):
-		case c.Action == recipe.ActionDelete && !c.ID.IsZero(): // The proxy does not pass on the deletion.
-			c.Action, c.Reason = recipe.ActionRetain, retention
-		case c.Action == recipe.ActionDelete || r.Reason != replacedAsTainted:
+		case c.Action == change.Delete && !c.ID.IsZero(): // The proxy does not pass on the deletion.
+			c.Set(change.Retain, change.Kept, retention)
+		case c.Action == change.Delete || r.Reason != replacedAsTainted:
 			return tfstate.Plan{}, core.Errorf(core.CodeRecipeDeployment, "the recipe would %s %s, but %s: keep it in the module, "+
 				"or change the deletion policy", strings.ToLower(string(c.Action)), c.Address, retention).WithTarget(c.Address)
 		}
@@ -166,7 +167,7 @@ func readPlan(raw []byte, cluster, retention string) (tfstate.Plan, error) {
 			release := tfstate.HelmRelease{Namespace: fmt.Sprint(r.Change.Before["namespace"]), Name: fmt.Sprint(r.Change.Before["name"])}
 			p.Uninstalls[release] = c.Action
 		}
-		writes := c.Action != recipe.ActionNone && r.Change.After != nil
+		writes := c.Action != change.None && r.Change.After != nil
 		p.CreatesUnnamed = p.CreatesUnnamed || writes && c.ID.IsZero() && clusterResource().MatchString(r.Type)
 		p.Changes = append(p.Changes, c)
 	}
@@ -178,29 +179,28 @@ const replacedAsTainted = "replace_because_tainted"
 // clusterResource matches the resource types that create Kubernetes objects.
 var clusterResource = lazyregexp.New(`^(kubernetes|kubectl|helm)_`)
 
-func (r resourceChange) change(cluster string) recipe.Change {
+func (r resourceChange) change(cluster string) change.Change {
 	action, known := actions[strings.Join(r.Change.Actions, ",")]
-	if !known {
-		action = recipe.ActionUnknown
-	}
-	c := recipe.Change{ID: r.id(cluster), Address: strings.TrimPrefix(r.Address, modulePrefix), Action: action, Paths: r.paths(action)}
+	c := change.Change{ID: r.id(cluster), Address: strings.TrimPrefix(r.Address, modulePrefix), Action: action, Paths: r.paths(action)}
 	switch {
+	case !known:
+		c.Set(change.Unknown, change.NoPreview, "")
 	case r.Change.Importing != nil:
-		if c.Reason = "it exists and is imported"; action == recipe.ActionNone {
-			c.Action = recipe.ActionUpdate
+		if c.Reason, c.Detail = change.Imported, "it exists and is imported"; action == change.None {
+			c.Action = change.Update
 		}
 	case r.Reason == replacedAsTainted:
-		c.Reason = "its creation failed in an earlier run"
-	case action == recipe.ActionRetain:
-		c.Reason = string(deletion.Released)
-	case action == recipe.ActionUpdate && r.Type == tfstate.HelmReleaseType:
-		c.Action, c.Reason = recipe.ActionUnknown, "only the upgrade shows which objects of the release Helm changes or deletes"
+		c.Detail = "its creation failed in an earlier run"
+	case action == change.Retain:
+		c.Reason, c.Detail = change.Released, string(deletion.Released)
+	case action == change.Update && r.Type == tfstate.HelmReleaseType:
+		c.Set(change.Unknown, change.NoPreview, "only the upgrade shows which objects of the release Helm changes or deletes")
 	}
 	return c
 }
 
 // paths names the attributes that force a replacement, or the top-level attributes that an update changes.
-func (r resourceChange) paths(action recipe.Action) (paths []string) {
+func (r resourceChange) paths(action change.Action) (paths []string) {
 	for _, steps := range r.Change.ReplacePaths {
 		path := ""
 		for _, step := range steps {
@@ -214,7 +214,7 @@ func (r resourceChange) paths(action recipe.Action) (paths []string) {
 		paths = append(paths, strings.TrimPrefix(path, "."))
 	}
 	for _, name := range slices.Sorted(maps.Keys(r.Change.Before)) {
-		if action == recipe.ActionUpdate && !reflect.DeepEqual(r.Change.Before[name], r.Change.After[name]) {
+		if action == change.Update && !reflect.DeepEqual(r.Change.Before[name], r.Change.After[name]) {
 			paths = append(paths, name)
 		}
 	}

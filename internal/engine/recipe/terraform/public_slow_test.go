@@ -16,6 +16,7 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/testenv/tofutest"
 	"github.com/radial-project/radial/internal/testenv/wait"
@@ -82,7 +83,7 @@ func TestPublicModuleForS3(t *testing.T) {
 	f.run.Parameters["versioning"] = object{"enabled": true}
 	changes := f.preview()
 	wantJSON(t, []any{changes["aws_s3_bucket.this[0]"].Action, changes["aws_s3_bucket_versioning.this[0]"].Action},
-		[]any{recipe.ActionNone, recipe.ActionCreate})
+		[]any{change.None, change.Create})
 	f.apply()
 	f.destroy()
 	wantJSON(t, strings.Contains(ask("s3", ""), "thing"), false)

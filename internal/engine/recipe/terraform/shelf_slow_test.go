@@ -12,8 +12,8 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
-	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/testenv/tofutest"
 )
 
@@ -62,7 +62,7 @@ resource "terraform_data" "login" { for_each = var.key == "" ? {} : { main = tru
 output "host" { value = "h" }`, func(f *fixture) {
 		redact.Add(f.ctx, "a-known-secret")
 		f.run.Parameters = object{"key": "a-known-secret"}
-		wantJSON(f.T, f.preview()[`terraform_data.login["main"]`].Action, recipe.ActionCreate)
+		wantJSON(f.T, f.preview()[`terraform_data.login["main"]`].Action, change.Create)
 		result := f.apply()
 		wantJSON(f.T, []any{result.Values, result.Warnings, result.StateLoss}, []any{object{"host": "h"}, []string{unmarkedWarning}, ""})
 		f.destroy()

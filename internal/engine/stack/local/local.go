@@ -17,6 +17,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
@@ -214,7 +215,7 @@ func (l *Stacks) Remove(ctx context.Context, id core.ID, in Input) (stack.Record
 }
 
 // Preview returns the changes that an update would make.
-func (l *Stacks) Preview(ctx context.Context, id core.ID, in Input) (changes []stack.Change, err error) {
+func (l *Stacks) Preview(ctx context.Context, id core.ID, in Input) (changes []change.Change, err error) {
 	ctx, secrets := redact.With(ctx)
 	q := l.request(id, in)
 	record, err := l.records.Read(ctx, id)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/recipe"
@@ -16,9 +17,9 @@ import (
 
 // Plan is what the program intends to do in a run.
 type Plan struct {
-	Changes []recipe.Change
+	Changes []change.Change
 	// Uninstalls holds the action, Delete or Replace, for each release that Helm uninstalls.
-	Uninstalls map[HelmRelease]recipe.Action
+	Uninstalls map[HelmRelease]change.Action
 	// CreatesUnnamed means that the run may create Kubernetes objects that Changes does not identify.
 	CreatesUnnamed bool
 }
@@ -31,8 +32,8 @@ func (s *Session) Preview(ctx context.Context, p Plan) (recipe.Preview, error) {
 	preview := recipe.Preview{Changes: slices.Clone(p.Changes), Internal: []core.ID{s.ID()}}
 	for _, key := range slices.Sorted(maps.Keys(s.objects)) {
 		o := s.objects[key]
-		i := slices.IndexFunc(p.Changes, func(c recipe.Change) bool { return c.ID.Equal(o.Ref.ID) })
-		c, err := recipe.Change{}, error(nil)
+		i := slices.IndexFunc(p.Changes, func(c change.Change) bool { return c.ID.Equal(o.Ref.ID) })
+		c, err := change.Change{}, error(nil)
 		switch {
 		case i >= 0:
 			err = s.correct(ctx, o, &preview.Changes[i])
@@ -43,8 +44,8 @@ func (s *Session) Preview(ctx context.Context, p Plan) (recipe.Preview, error) {
 			continue // The engine lists it as retained.
 		default:
 			c, err = s.manager.previewLeftover(ctx, o.handle, false)
-			if c.Action == recipe.ActionDelete && p.CreatesUnnamed && o.Scope.Cluster == s.run.Scope.Cluster {
-				c.Action, c.Reason = recipe.ActionUnknown, "it is deleted unless the run creates an object of this name"
+			if c.Action == change.Delete && p.CreatesUnnamed && o.Scope.Cluster == s.run.Scope.Cluster {
+				c.Set(change.Unknown, change.UnknownValue, "it is deleted unless the run creates an object of this name")
 			}
 		}
 		if err != nil {
@@ -58,8 +59,8 @@ func (s *Session) Preview(ctx context.Context, p Plan) (recipe.Preview, error) {
 }
 
 // correct adjusts a planned change for the deletions that the proxy withholds, and for the rollback of a first run.
-func (s *Session) correct(ctx context.Context, o *object, c *recipe.Change) error {
-	deletes := c.Action == recipe.ActionDelete || c.Action == recipe.ActionReplace
+func (s *Session) correct(ctx context.Context, o *object, c *change.Change) error {
+	deletes := c.Action.Destroys()
 	if !deletes && !s.rollsBack(o) {
 		return nil
 	}
@@ -71,30 +72,32 @@ func (s *Session) correct(ctx context.Context, o *object, c *recipe.Change) erro
 		return s.withhold(ctx, live, kubernetes.Withholds(live.annotations), c)
 	}
 	if verdict := live.decide(false); verdict.Action == deletion.Delete {
-		c.Action, c.Reason = recipe.ActionReplace, verdict.Reason
+		c.Set(change.Replace, change.OfVerdict(verdict).Reason, verdict.Reason)
 	}
 	return nil
 }
 
 // withhold changes a deletion into a retention if the rule does not allow it.
-func (s *Session) withhold(ctx context.Context, o liveObject, keep deletion.Keep, c *recipe.Change) error {
+func (s *Session) withhold(ctx context.Context, o liveObject, keep deletion.Keep, c *change.Change) error {
 	verdict, err := s.judgeDeletion(ctx, o.Ref.ID, keep)
 	if err == nil && verdict.Action != deletion.Delete {
-		c.Action, c.Reason = recipe.ActionRetain, verdict.Reason
-	} else if effect := extension.EffectOf(verdict); effect != "" {
-		c.Reason = strings.TrimPrefix(c.Reason+"; "+effect, "; ")
+		c.Set(change.Retain, change.Kept, verdict.Reason)
+	} else if c.Detail == "" {
+		c.Detail = verdict.Effect
+	} else if verdict.Effect != "" {
+		c.Detail += "; " + verdict.Effect
 	}
 	return err
 }
 
 // previewUninstall returns what happens to an object when Helm uninstalls releases. The action is empty if nothing does.
-func (s *Session) previewUninstall(ctx context.Context, o *object, uninstalls map[HelmRelease]recipe.Action) (recipe.Change, error) {
+func (s *Session) previewUninstall(ctx context.Context, o *object, uninstalls map[HelmRelease]change.Action) (change.Change, error) {
 	live, err := s.manager.inspect(ctx, o.handle)
 	action := uninstalls[live.release()]
 	if err != nil || !live.exists || action == "" || live.isHook() {
-		return recipe.Change{}, err
+		return change.Change{}, err
 	}
-	c := recipe.Change{ID: o.Ref.ID, Action: action, Reason: "its Helm release is uninstalled"}
+	c := change.Change{ID: o.Ref.ID, Action: action, Reason: change.Consequence, Detail: "its Helm release is uninstalled"}
 	err = s.withhold(ctx, live, deletion.KeptBy(live.annotations), &c)
 	return c, err
 }
@@ -111,26 +114,24 @@ func (o liveObject) release() HelmRelease {
 }
 
 // previewLeftover returns what settleLeftovers does to an object. The action is empty if the object is gone.
-func (m *Manager) previewLeftover(ctx context.Context, h handle, destroyed bool) (recipe.Change, error) {
+func (m *Manager) previewLeftover(ctx context.Context, h handle, destroyed bool) (change.Change, error) {
 	live, err := m.inspect(ctx, h)
 	if err != nil || !live.exists {
-		return recipe.Change{}, err
+		return change.Change{}, err
 	}
 	verdict := live.decide(destroyed)
 	if facts := live.candidate(destroyed); verdict.Action == deletion.Delete && h.hasClaims() {
 		if verdict, err = m.judgeContent(ctx, h, facts, extension.Inquiry{Cause: facts.Cause}); err != nil {
-			return recipe.Change{}, err
+			return change.Change{}, err
 		}
 	}
-	c := recipe.Change{ID: h.Ref.ID, Action: recipe.ActionRetain, Reason: verdict.Reason}
-	if verdict.Action == deletion.Delete {
-		c.Action = recipe.ActionDelete
-	}
+	c := change.OfVerdict(verdict)
+	c.ID, c.Detail = h.Ref.ID, verdict.Reason
 	return c, nil
 }
 
 // PreviewDelete predicts [Manager.Delete] from the states, without running the program. It omits the objects that are gone.
-func (m *Manager) PreviewDelete(ctx context.Context, d recipe.Deletion) (changes []recipe.Change, err error) {
+func (m *Manager) PreviewDelete(ctx context.Context, d recipe.Deletion) (changes []change.Change, err error) {
 	run := recipe.Run{Owner: d.Owner, Previous: d.Outputs, State: d.State, Request: d.Request}
 	if d.Request != nil { // The states also have the objects that another recipe takes over.
 		run.Previous = d.Request.Previous
@@ -149,10 +150,10 @@ func (m *Manager) PreviewDelete(ctx context.Context, d recipe.Deletion) (changes
 			return nil, err
 		}
 		sessions[s.name] = s
-		changes = append(append(changes, recipe.Change{ID: o.ID, Action: recipe.ActionDelete}), s.previewOthers()...)
+		changes = append(append(changes, change.Change{ID: o.ID, Action: change.Delete}), s.previewOthers()...)
 	}
 	for _, key := range slices.Sorted(maps.Keys(objects)) {
-		var c recipe.Change
+		var c change.Change
 		if h := objects[key]; sessions[h.Workspace] == nil || sessions[h.Workspace].objects[key] == nil {
 			c, err = m.previewLeftover(ctx, h, !alive[h.Workspace])
 		} else {
@@ -169,27 +170,27 @@ func (m *Manager) PreviewDelete(ctx context.Context, d recipe.Deletion) (changes
 }
 
 // previewOthers lists the deletion of the resources in the state that are not objects of the inventory.
-func (s *Session) previewOthers() (changes []recipe.Change) {
+func (s *Session) previewOthers() (changes []change.Change) {
 	objects := slices.Collect(maps.Values(s.objects))
 	for _, i := range s.instances() {
 		if !slices.ContainsFunc(objects, func(o *object) bool { return i.is(o.Ref) }) {
-			changes = append(changes, recipe.Change{Address: i.address, Action: recipe.ActionDelete})
+			changes = append(changes, change.Change{Address: i.address, Action: change.Delete})
 		}
 	}
 	return changes
 }
 
 // previewDestroy returns what the destruction of the workspace does to one of its objects.
-func (s *Session) previewDestroy(ctx context.Context, o *object) (recipe.Change, error) {
-	c := recipe.Change{ID: o.Ref.ID, Action: recipe.ActionDelete}
+func (s *Session) previewDestroy(ctx context.Context, o *object) (change.Change, error) {
+	c := change.Change{ID: o.Ref.ID, Action: change.Delete}
 	if o.visible && o.Named {
 		err := s.correct(ctx, o, &c)
 		return c, err
 	}
-	uninstalls, scripts := map[HelmRelease]recipe.Action{}, false
+	uninstalls, scripts := map[HelmRelease]change.Action{}, false
 	for _, i := range s.instances() {
 		if i.resourceType == HelmReleaseType {
-			uninstalls[i.release] = recipe.ActionDelete
+			uninstalls[i.release] = change.Delete
 		}
 		scripts = scripts || i.resourceType == "terraform_data" || i.resourceType == "null_resource"
 	}
@@ -201,8 +202,8 @@ func (s *Session) previewDestroy(ctx context.Context, o *object) (recipe.Change,
 	h := o.handle
 	h.Tracked, h.Dropped = o.visible, !o.visible && (o.Tracked || o.Dropped) // This is what the destroy records.
 	c, err := s.manager.previewLeftover(ctx, h, true)
-	if scripts && !o.Released && c.Reason == string(deletion.Released) {
-		c.Action, c.Reason = recipe.ActionUnknown, "it stays unless a provisioner of the module deletes it"
+	if scripts && !o.Released && c.Reason == change.Released {
+		c.Set(change.Unknown, change.NoPreview, "it stays unless a provisioner of the module deletes it")
 	}
 	return c, err
 }
