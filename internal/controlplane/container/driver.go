@@ -3,7 +3,6 @@ package container
 import (
 	"context"
 	"encoding/json"
-	"strconv"
 	"strings"
 
 	"github.com/radial-project/radial/api/arm"
@@ -15,7 +14,6 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	armrecipe "github.com/radial-project/radial/internal/engine/recipe/arm"
-	lang "github.com/radial-project/radial/internal/engine/template"
 )
 
 // RendererOptions configures a [Renderer].
@@ -76,7 +74,8 @@ func (d *Renderer) Execute(ctx context.Context, run recipe.Run) (recipe.Result, 
 	}
 	res.Outputs, res.Keep, res.Resources = append(deployed.Journal, granted.Outputs...), deployed.Kept, rendered.References
 	res.Warnings = append(rendered.Warnings, deployed.Warnings...)
-	if reason := identityRefusal(deployed.Outputs); reason != "" {
+	// The operator may have refused the identity before the Deployment became ready. The run does not wait for its report.
+	if reason := identity.ParseReport(annotationsOf(deployed.States[symbolDeployment].Properties)).Failure(); reason != "" {
 		res.Warnings = append(res.Warnings, "the identity was refused: "+reason)
 	}
 	return res, nil
@@ -125,16 +124,7 @@ func deploymentOf(
 		Namespace: run.Scope.Namespace, ConnectionData: req.ConnectionValues, Stores: req.Uses, HashKey: req.HashKey,
 		Identity: id, Paused: paused,
 	})
-	if err != nil {
-		return rendered, q, err
-	}
-	t, parameters, err := rendered.template()
-	if err != nil {
-		return rendered, q, err
-	}
-	q = armrecipe.Deployment(run, "container-"+run.Owner.Name(), t)
-	q.Parameters = parameters
-	return rendered, q, nil
+	return rendered, armrecipe.Deployment(run, rendered.items()), err
 }
 
 // Delete implements [recipe.Driver].
@@ -160,54 +150,15 @@ func (d *Renderer) Parameters(context.Context, recipe.Definition) (map[string]js
 	return nil, nil
 }
 
-// Names used in the generated template.
-const (
-	parameterObjects = "objects"
-	parameterSecrets = "secrets"
-	outputIdentity   = "identity"
-	importAlias      = "kubernetes"
-)
-
-// template converts the rendering to a template and parameters for the engine. The template only declares the
-// objects. Their content is passed as a parameter so that it is never evaluated as an expression, and Secret
-// data as a secure parameter.
-func (r rendering) template() (*lang.Template, map[string]any, error) {
-	objects, secrets, resources := map[string]any{}, map[string]any{}, map[string]any{}
-	outputs := map[string]any{}
+// items returns the objects of the rendering for the engine.
+func (r rendering) items() (items []deploy.Item) {
 	for _, o := range r.Objects {
-		properties := map[string]any{}
-		for key := range o.Body {
-			parameter, values := parameterObjects, objects
-			if o.Secret && (key == "data" || key == "stringData") {
-				parameter, values = parameterSecrets, secrets
-			}
-			// A symbol can hold a name that the user chose, so it stays out of the expression.
-			slot := "v" + strconv.Itoa(len(values))
-			values[slot] = o.Body[key]
-			properties[key] = "[parameters('" + parameter + "')." + slot + "]"
-		}
-		resource := map[string]any{"import": importAlias, "type": o.Type, "properties": properties}
-		if len(o.DependsOn) > 0 {
-			resource["dependsOn"] = o.DependsOn
-		}
-		resources[o.Symbol] = resource
-		if o.Symbol == symbolDeployment && hasIdentityRequest(o.Body) {
-			outputs[outputIdentity] = map[string]any{"type": "object", "value": "[reference('" + o.Symbol + "').metadata.annotations]"}
-		}
+		item := deploy.Item{Name: o.Symbol, Body: o.Body, DependsOn: o.DependsOn}
+		item.Read = o.Symbol == symbolDeployment && hasIdentityRequest(o.Body)
+		item.Type, item.APIVersion, _ = strings.Cut(o.Type, "@")
+		items = append(items, item)
 	}
-	text, err := json.Marshal(map[string]any{
-		"contentVersion": "1.0.0.0", "languageVersion": "2.0",
-		"imports": map[string]any{importAlias: map[string]any{"provider": "Kubernetes", "version": "1.0.0"}},
-		"parameters": map[string]any{
-			parameterObjects: map[string]any{"type": "object"}, parameterSecrets: map[string]any{"type": "secureObject"},
-		},
-		"resources": resources, "outputs": outputs,
-	})
-	if err != nil {
-		return nil, nil, err
-	}
-	t, err := lang.Parse(text)
-	return t, map[string]any{parameterObjects: objects, parameterSecrets: secrets}, err
+	return items
 }
 
 // hasIdentityRequest reports whether a Deployment's annotations request an identity.
@@ -218,25 +169,10 @@ func hasIdentityRequest(deployment map[string]any) bool {
 
 func annotationsOf(object map[string]any) map[string]string {
 	meta, _ := object["metadata"].(map[string]any)
-	return stringMap(meta["annotations"])
-}
-
-func stringMap(v any) map[string]string {
-	m, _ := v.(map[string]any)
-	out := make(map[string]string, len(m))
-	for k, v := range m {
-		out[k], _ = v.(string)
+	entries, _ := meta["annotations"].(map[string]any)
+	annotations := make(map[string]string, len(entries))
+	for k, v := range entries {
+		annotations[k], _ = v.(string)
 	}
-	return out
-}
-
-// identityRefusal returns the operator's reason for refusing the identity, if it reported one before the
-// Deployment became ready. The run does not wait for the report.
-func identityRefusal(outputs []lang.Output) string {
-	for _, o := range outputs {
-		if o.Name == outputIdentity {
-			return identity.ParseReport(stringMap(o.Value)).Failure()
-		}
-	}
-	return ""
+	return annotations
 }

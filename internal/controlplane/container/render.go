@@ -52,9 +52,8 @@ type renderedObject struct {
 	Symbol string
 	// Type is the object's type in the Kubernetes extension, such as apps/Deployment@v1.
 	Type string
-	// Body is the object without apiVersion and kind. Secret is true if it contains secrets.
-	Body   map[string]any
-	Secret bool
+	// Body is the object without apiVersion and kind.
+	Body map[string]any
 	// DependsOn lists the symbols of the objects that must be applied first.
 	DependsOn []string
 }
@@ -114,7 +113,7 @@ func render(in renderInput) (rendering, error) {
 			return rendering{}, err
 		}
 	}
-	if err := b.add(symbolDeployment, "apps/Deployment@v1", d, false, b.dependsOn...); err != nil {
+	if err := b.add(symbolDeployment, "apps/Deployment@v1", d, b.dependsOn...); err != nil {
 		return rendering{}, err
 	}
 	for _, r := range b.props.Resources {
@@ -270,7 +269,7 @@ func (b *builder) addServiceAccount() error {
 		sa.Annotations = merge(sa.Annotations, id.Annotations)
 	}
 	b.dependsOn = append(b.dependsOn, symbolAccount)
-	return b.add(symbolAccount, "core/ServiceAccount@v1", sa, false)
+	return b.add(symbolAccount, "core/ServiceAccount@v1", sa)
 }
 
 // addService adds a Service if the container has ports or its base defines one.
@@ -287,7 +286,7 @@ func (b *builder) addService() error {
 	if err := addServicePorts(&s.Spec, b.props.Container.Ports); err != nil {
 		return err
 	}
-	return b.add(symbolService, "core/Service@v1", s, false)
+	return b.add(symbolService, "core/Service@v1", s)
 }
 
 // addConfigObjects adds the ConfigMaps and Secrets of the base.
@@ -296,7 +295,7 @@ func (b *builder) addConfigObjects() error {
 		o.metadata.SetNamespace(b.in.Namespace)
 		symbol := o.kind + "-" + o.metadata.GetName()
 		b.dependsOn = append(b.dependsOn, symbol)
-		if err := b.add(symbol, "core/"+o.kind+"@v1", o.object, o.kind == symbolSecret); err != nil {
+		if err := b.add(symbol, "core/"+o.kind+"@v1", o.object); err != nil {
 			return err
 		}
 	}
@@ -315,11 +314,11 @@ func (b *builder) addSecret() error {
 		s.Data[k] = []byte(v)
 	}
 	b.dependsOn = append(b.dependsOn, symbolSecret)
-	return b.add(symbolSecret, "core/Secret@v1", s, true)
+	return b.add(symbolSecret, "core/Secret@v1", s)
 }
 
 // add appends an object to the rendering.
-func (b *builder) add(symbol, kind string, o any, secret bool, dependsOn ...string) error {
+func (b *builder) add(symbol, kind string, o any, dependsOn ...string) error {
 	body, err := runtime.DefaultUnstructuredConverter.ToUnstructured(o)
 	if err != nil {
 		return core.Errorf(core.CodeInternal, "cannot encode the %s of container %s: %w", symbol, b.in.ID, err)
@@ -330,7 +329,7 @@ func (b *builder) add(symbol, kind string, o any, secret bool, dependsOn ...stri
 	meta, _ := body["metadata"].(map[string]any)
 	meta["namespace"] = b.in.Namespace
 	b.out.Objects = append(b.out.Objects, renderedObject{
-		Symbol: symbol, Type: kind, Body: dropNulls(body).(map[string]any), Secret: secret, DependsOn: slices.Clone(dependsOn),
+		Symbol: symbol, Type: kind, Body: dropNulls(body).(map[string]any), DependsOn: slices.Clone(dependsOn),
 	})
 	return nil
 }

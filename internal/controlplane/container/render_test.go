@@ -6,6 +6,7 @@ import (
 	"flag"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -14,6 +15,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/connection"
+	"github.com/radial-project/radial/internal/engine/deploy"
 )
 
 var update = flag.Bool("update", false, "update the golden files in testdata")
@@ -260,15 +262,12 @@ func TestConnectionDataIsStoredInHashedSecret(t *testing.T) {
 	if err != nil || strings.Contains(string(raw), "hunter2") || !strings.Contains(string(raw), `"`+connection.HashAnnotation+`":"`+hash+`"`) {
 		t.Errorf("Deployment = %s, want the hash annotation and no password", raw)
 	}
-	t.Run("the non-secure parameter contains no secrets", func(t *testing.T) {
+	t.Run("only the Secret contains secrets", func(t *testing.T) {
 		t.Parallel()
-		_, parameters, err := rendered.template()
-		if err != nil {
-			t.Fatal(err)
-		}
-		raw, err := json.Marshal(parameters[parameterObjects])
-		if err != nil || strings.Contains(string(raw), "hunter2") || strings.Contains(string(raw), "aHVudGVyMg") {
-			t.Errorf("the password leaked in the non-secure parameter %s (error: %v)", raw, err)
+		others := slices.DeleteFunc(rendered.items(), func(item deploy.Item) bool { return item.Type == "core/Secret" })
+		raw, err := json.Marshal(others)
+		if err != nil || len(others) == 0 || strings.Contains(string(raw), "hunter2") || strings.Contains(string(raw), "aHVudGVyMg") {
+			t.Errorf("the password leaked into the other objects %s (error: %v)", raw, err)
 		}
 	})
 	t.Run("the hash depends on the key", func(t *testing.T) {

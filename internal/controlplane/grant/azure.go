@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/google/uuid"
@@ -14,6 +15,7 @@ import (
 	"github.com/radial-project/radial/internal/core/identity"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/cloudauth"
+	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/azure"
 )
@@ -21,6 +23,7 @@ import (
 const (
 	typeIdentity    = "Microsoft.ManagedIdentity/userAssignedIdentities"
 	versionIdentity = "2023-01-31"
+	credentials     = "/federatedIdentityCredentials"
 	typeAssignment  = "Microsoft.Authorization/roleAssignments"
 	versionRoles    = "2022-04-01"
 	// audience is the one for which Azure Workload Identity has the pods' tokens issued.
@@ -30,8 +33,9 @@ const (
 	symbolCredential = "FederatedCredential"
 )
 
-// inAzure creates a managed identity with its federated credential, and then its role assignments, whose names depend on it.
-func (j *job) inAzure(ctx context.Context) error {
+// fromAzure creates a managed identity with its federated credential, and then its role assignments, whose names depend on it.
+func (j *job) fromAzure(ctx context.Context) error {
+	j.cache = &extension.RunCache{}
 	environment := j.run.Request.Environment.ID
 	account, err := cloudauth.AzureOf(ctx, j.run.Definition.Authority.Clouds(), environment)
 	switch {
@@ -48,16 +52,10 @@ func (j *job) inAzure(ctx context.Context) error {
 		return err
 	}
 	id, name := j.out.Identity, j.identityName()
-	id.ID = fmt.Sprintf("/subscriptions/%s/resourceGroups/%s/providers/%s/%s", account.Subscription, account.ResourceGroup, typeIdentity, name)
+	group := fmt.Sprintf("/subscriptions/%s/resourceGroups/%s", account.Subscription, account.ResourceGroup)
+	id.ID = fmt.Sprintf("%s/providers/%s/%s", group, typeIdentity, name)
 	id.Output = id.ID
-	state, err := j.deploy(ctx, "identity", object{
-		symbolIdentity: object{"type": typeIdentity, "apiVersion": versionIdentity, "name": name, "location": "[resourceGroup().location]"},
-		symbolCredential: object{
-			"type": typeIdentity + "/federatedIdentityCredentials", "apiVersion": versionIdentity, "name": name + "/kubernetes",
-			"dependsOn":  []string{symbolIdentity},
-			"properties": object{"issuer": j.plan.issuer, "subject": j.subject(), "audiences": []string{audience}},
-		},
-	}, symbolIdentity)
+	state, err := j.createIdentity(ctx, group, id.ID)
 	if err != nil {
 		return err
 	}
@@ -75,6 +73,24 @@ func (j *job) inAzure(ctx context.Context) error {
 		j.out.Changes = append(j.out.Changes, change.Change{Address: symbolRole, Action: change.Create, Detail: identity.Describe(r.Grant)})
 	}
 	return nil
+}
+
+// createIdentity applies a managed identity in the location of its resource group, and returns its properties.
+func (j *job) createIdentity(ctx context.Context, group, id string) (object, error) {
+	described, err := deploy.New(deploy.EngineOptions{Resolver: j.resolver()}).DescribeAzure(ctx, j.deployment(nil), group)
+	if err != nil {
+		return nil, err
+	}
+	state, err := j.apply(ctx, deploy.Item{
+		Name: symbolIdentity, ID: id, Type: typeIdentity, APIVersion: versionIdentity, Read: true,
+		Body: object{"location": described["location"]},
+	}, deploy.Item{
+		Name: symbolCredential, ID: id + credentials + "/kubernetes", Type: typeIdentity + credentials, APIVersion: versionIdentity,
+		Body:      object{"properties": object{"issuer": j.plan.issuer, "subject": j.subject(), "audiences": []any{audience}}},
+		DependsOn: []string{symbolIdentity},
+	})
+	properties, _ := state["properties"].(object)
+	return properties, err
 }
 
 // subject returns the subject of the tokens of the workload's ServiceAccount.
@@ -117,27 +133,29 @@ func (j *job) findRoles(ctx context.Context, account cloudauth.Azure) (definitio
 
 // assignRoles creates one assignment for each role and scope, however many connections ask for it.
 func (j *job) assignRoles(ctx context.Context, definitions []string) error {
-	id, resources, declared := j.out.Identity, object{}, map[string]bool{}
+	id := j.out.Identity
+	var items []deploy.Item
 	for i, r := range j.plan.roles {
 		name := uuid.NewSHA1(uuid.NameSpaceURL, []byte(strings.ToLower(id.PrincipalID+"\n"+r.Scope+"\n"+path.Base(definitions[i])))).String()
 		output, err := extension.AzureID(r.Scope + assignments + name)
 		if err != nil {
 			return err
 		}
-		if id.Grants = append(id.Grants, r.granted(output)); declared[name] {
+		id.Grants = append(id.Grants, r.granted(output))
+		if slices.ContainsFunc(items, func(other deploy.Item) bool { return path.Base(other.ID) == name }) {
 			continue
 		}
-		declared[name] = true
-		resources[r.symbol(name)] = object{
-			"type": typeAssignment, "apiVersion": versionRoles, "name": name, "scope": r.Scope,
-			// With the type of the principal, Azure does not wait until it knows a new one.
-			"properties": object{"roleDefinitionId": definitions[i], "principalId": id.PrincipalID, "principalType": "ServicePrincipal"},
-		}
+		// With the type of the principal, Azure does not wait until it knows a new one.
+		properties := object{"roleDefinitionId": definitions[i], "principalId": id.PrincipalID, "principalType": "ServicePrincipal"}
+		items = append(items, deploy.Item{
+			Name: r.symbol(name), ID: r.Scope + assignments + name, Type: typeAssignment, APIVersion: versionRoles,
+			Body: object{"properties": properties},
+		})
 	}
-	if len(resources) == 0 {
+	if len(items) == 0 {
 		return nil
 	}
-	if _, err := j.deploy(ctx, "roles", resources, ""); err != nil {
+	if _, err := j.apply(ctx, items...); err != nil {
 		return err
 	}
 	for _, o := range j.out.Outputs {

@@ -2,7 +2,6 @@ package grant
 
 import (
 	"context"
-	"encoding/json"
 	"slices"
 
 	"github.com/radial-project/radial/api/arm"
@@ -12,7 +11,6 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	armrecipe "github.com/radial-project/radial/internal/engine/recipe/arm"
-	"github.com/radial-project/radial/internal/engine/template"
 )
 
 // Granter creates the identity and the roles of a plan. It is safe for concurrent use.
@@ -51,7 +49,9 @@ type job struct {
 	plan     Plan
 	workload Workload
 	preview  bool
-	out      Outcome
+	// cache, if set, lets the steps share one sign-in.
+	cache *extension.RunCache
+	out   Outcome
 }
 
 func (j *job) do(ctx context.Context) (_ Outcome, err error) {
@@ -59,7 +59,7 @@ func (j *job) do(ctx context.Context) (_ Outcome, err error) {
 		return Outcome{}, nil
 	}
 	if j.out.Identity = j.plan.newIdentity(j.run); j.plan.Kind == arm.GrantAzure {
-		err = j.inAzure(ctx)
+		err = j.fromAzure(ctx)
 	} else {
 		err = j.fromProvider(ctx)
 	}
@@ -76,48 +76,30 @@ var passedOn = []core.Code{arm.CodeGrantRefused, core.CodeFenced, core.CodeUnava
 
 type object = map[string]any
 
-// outputName is the output in which a template returns the one resource that its caller reads.
-const outputName = "created"
-
-// deploy deploys or previews the resources of a template, by their symbols, and returns the state of the one named read.
-// The state is nil if a preview does not know it.
-func (j *job) deploy(ctx context.Context, step string, resources object, read string) (state object, _ error) {
-	content := object{"contentVersion": "1.0.0.0", "languageVersion": "2.0", "resources": resources}
-	if j.plan.Kind == arm.GrantProvider {
-		content["imports"] = object{importAlias: object{"provider": "Kubernetes", "version": "1.0.0"}}
+// apply applies or previews items, and returns the state of the first if it has Read. The state is nil if a preview does not know it.
+func (j *job) apply(ctx context.Context, items ...deploy.Item) (state object, err error) {
+	o, q := deploy.EngineOptions{Resolver: j.resolver()}, j.deployment(items)
+	var deployed *deploy.Result
+	if j.preview {
+		var preview recipe.Preview
+		run := j.run
+		run.Previous = nil // The other outputs do not concern these items.
+		preview, deployed, err = armrecipe.Simulate(ctx, run, o, q)
+		j.out.Changes = append(j.out.Changes, preview.Changes...)
+	} else {
+		deployed, err = deploy.New(o).Deploy(ctx, q)
 	}
-	if read != "" {
-		content["outputs"] = object{outputName: object{"type": "object", "value": "[reference('" + read + "')]"}}
-	}
-	text, err := json.Marshal(content)
-	if err != nil {
-		return nil, err
-	}
-	t, err := template.Parse(text)
-	if err != nil {
-		return nil, err
-	}
-	deployed, err := j.execute(ctx, armrecipe.Deployment(j.run, step+"-"+j.run.Owner.Name(), t))
 	if err != nil || deployed == nil {
 		return nil, err
 	}
 	j.out.Outputs = append(j.out.Outputs, deployed.Journal...)
-	for _, o := range deployed.Outputs {
-		state, _ = o.Value.(object)
-	}
-	return state, nil
+	return deployed.States[items[0].Name].Properties, nil
 }
 
-func (j *job) execute(ctx context.Context, q deploy.Request) (*deploy.Result, error) {
-	o := deploy.EngineOptions{Resolver: j.resolver()}
-	if !j.preview {
-		return deploy.New(o).Deploy(ctx, q)
-	}
-	run := j.run
-	run.Previous = nil // The template declares every resource, so the others are not its concern.
-	preview, deployed, err := armrecipe.Simulate(ctx, run, o, q)
-	j.out.Changes = append(j.out.Changes, preview.Changes...)
-	return deployed, err
+func (j *job) deployment(items []deploy.Item) deploy.Request {
+	q := armrecipe.Deployment(j.run, items)
+	q.Cache = j.cache
+	return q
 }
 
 func (j *job) resolver() extension.Resolver { return armrecipe.RunResolver(j.Resolver, j.run) }

@@ -13,15 +13,14 @@ import (
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/core/identity"
 	"github.com/radial-project/radial/internal/engine/change"
+	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
-const (
-	importAlias = "kubernetes"
-	typeRequest = v1alpha1.Group + "/" + v1alpha1.CloudResourceKind
-)
+const typeRequest = v1alpha1.Group + "/" + v1alpha1.CloudResourceKind
 
 // fromProvider asks the installation's cloud provider for an identity, and then for its access to secrets. The engine waits
 // until each request is Ready.
@@ -116,19 +115,16 @@ func (j *job) request(ctx context.Context, s v1alpha1.Subject, uid, kind string,
 	} else if existing != nil {
 		return answerOf(existing, uid, parameters)
 	}
-	literal := object{}
-	for key, value := range parameters { // The provider chose the identity's name, which must not be read as an expression.
-		if literal[key] = value; strings.HasPrefix(value, "[") {
-			literal[key] = "[" + value
-		}
-	}
-	symbol := "Request-" + kind
-	state, err := j.deploy(ctx, kind, object{symbol: object{"import": importAlias, "type": typeRequest + "@v1alpha1", "properties": object{
+	body, err := document.ToObject(object{
 		"metadata": object{"name": name, "namespace": j.run.Scope.Namespace, "ownerReferences": []object{{
 			"apiVersion": "apps/v1", "kind": "Deployment", "name": s.Service, "uid": uid, "controller": true,
 		}}},
-		"spec": object{"provider": j.Provider, "kind": kind, "subject": s, "parameters": literal},
-	}}}, symbol)
+		"spec": object{"provider": j.Provider, "kind": kind, "subject": s, "parameters": parameters},
+	})
+	if err != nil {
+		return nil, err
+	}
+	state, err := j.apply(ctx, deploy.Item{Name: "Request-" + kind, Type: typeRequest, APIVersion: "v1alpha1", Body: body, Read: true})
 	var written v1alpha1.CloudResource
 	if err == nil {
 		err = runtime.DefaultUnstructuredConverter.FromUnstructured(object{"status": state["status"]}, &written)

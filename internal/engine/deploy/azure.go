@@ -35,6 +35,11 @@ func (e *Engine) AzureOptions(ctx context.Context, q Request) template.Azure {
 	return e.newRun(q).azureOptions(ctx)
 }
 
+// DescribeAzure reads the resource group or the subscription with an ARM ID, with the identity of a request.
+func (e *Engine) DescribeAzure(ctx context.Context, q Request, id string) (map[string]any, error) {
+	return e.newRun(q).describeAzureScope(ctx, id)
+}
+
 func (r *run) azureOptions(ctx context.Context) template.Azure {
 	o := template.Azure{Scope: r.req.Azure.Scope, Registered: r.req.Azure.Registered}
 	if !r.req.Azure.Environment.IsZero() {

@@ -74,8 +74,10 @@ func (e *Engine) Deploy(ctx context.Context, q Request) (*Result, error) {
 	runCtx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	r.rec = startRecorder(ctx, q.Record, cancel)
-	if err = r.root.prepare(runCtx); err == nil {
+	if r.root != nil {
 		err = r.root.run(runCtx)
+	} else {
+		err = r.applyItems(runCtx)
 	}
 	if err == nil || e.simulated && IsOutputsError(err) { // The real run may be able to evaluate the outputs.
 		err = cmp.Or(r.findExisting(runCtx), err)
@@ -93,9 +95,12 @@ func (e *Engine) Deploy(ctx context.Context, q Request) (*Result, error) {
 	return res, cmp.Or(recordErr, err)
 }
 
-// start plans a request's template and returns a run of it.
+// start returns the run of a request, and plans its template if it has one.
 func (e *Engine) start(ctx context.Context, q Request) (*run, error) {
 	r := e.newRun(q)
+	if len(q.Items) > 0 {
+		return r, nil
+	}
 	p, err := e.plan(ctx, q, r.azureOptions(ctx))
 	if err != nil {
 		return nil, err

@@ -29,6 +29,8 @@ type producer interface {
 	deploy(ctx context.Context) error
 	// errorf returns an error that says where the item is declared.
 	errorf(format string, args ...any) error
+	// subject returns the words that precede the item's error in that of its deployment.
+	subject() string
 	// tracked returns the value of [Applied].Properties, given the properties that this attempt has sent, if any.
 	tracked(ctx context.Context, sent map[string]any) (map[string]any, error)
 }
@@ -39,6 +41,8 @@ type item struct {
 	producer producer
 	// symbol names the item within the nested deployment at path, which is empty for the root.
 	path, symbol string
+	// needs holds the indexes of the item's dependencies among the items of its deployment.
+	needs []int
 	// declared has the type, the API version and the options of every request to the target.
 	declared extension.Resource
 	// provider and version are those of the item's import. An item without one has a publicID instead.

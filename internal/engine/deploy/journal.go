@@ -176,11 +176,11 @@ func (r *run) recordPlanned(items []*item) error {
 // waits or fails, because its next attempt and its stack need to know how far it got.
 func (r *run) recordProgress() {
 	var outs []core.Output
-	r.root.walk(func(n *node) {
-		if n.entry != nil && n.entry.stored != nil {
-			outs = append(outs, n.entry.output())
+	for _, it := range r.items() {
+		if it.entry != nil && it.entry.stored != nil {
+			outs = append(outs, it.entry.output())
 		}
-	})
+	}
 	if len(outs) > 0 {
 		r.rec.put(outs...)
 	}

@@ -150,13 +150,16 @@ func (r *run) kept() map[string]deletion.Keep {
 		return nil
 	}
 	declared, used := nameSet{}, nameSet{}
+	for _, it := range r.items() {
+		if it.entry != nil {
+			declared.add(r.namesOf(it.entry.handle.Ref))
+		}
+	}
 	r.root.walk(func(n *node) {
 		for _, id := range n.lineage() {
 			used[id.Key()] = true
 		}
-		if n.entry != nil {
-			declared.add(r.namesOf(n.entry.handle.Ref))
-		} else if r.previewOnly && n.writesResource() {
+		if r.previewOnly && n.writesResource() {
 			declared.add(slices.Concat(r.namesOf(n.ref), r.namesOf(extension.Ref{ID: n.predicted.resource})))
 		}
 	})

@@ -27,10 +27,7 @@ func (n *node) deployNested(ctx context.Context) error {
 		return err
 	}
 	n.child = child
-	err = child.prepare(ctx)
-	if err == nil {
-		err = child.run(ctx)
-	}
+	err = child.run(ctx)
 	if err == errWaiting || ctx.Err() != nil {
 		return err
 	}

@@ -21,7 +21,6 @@ type node struct {
 	f     *frame
 	res   *template.Resource
 	index int
-	needs []int // indexes of its dependencies in f.nodes
 
 	bindMu, readMu sync.Mutex
 	// namedWithoutState reports that target() returned null while the ID was computed.

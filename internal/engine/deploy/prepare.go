@@ -3,11 +3,9 @@ package deploy
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"strings"
 
-	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/template"
 )
@@ -26,21 +24,10 @@ func (f *frame) prepare(ctx context.Context) error {
 	if err := f.bindAll(ctx); err != nil {
 		return err
 	}
-	if slices.ContainsFunc(f.nodes, func(n *node) bool { return n.err != nil }) {
-		return errChildFailed
-	}
-	var planned []*item
-	for _, n := range f.nodes {
-		if n.writesResource() && n.bound {
-			planned = append(planned, &n.item)
-		}
-	}
-	return f.r.recordPlanned(planned)
+	return f.r.planBound(f.items)
 }
 
-// bindAll checks the nodes and binds those whose IDs are known in advance. A node whose type the target does
-// not serve is retried after the others, one of which may define the type. If it still fails, the error is
-// ignored as long as a dependency could install the type.
+// bindAll checks the nodes and binds those whose IDs are known in advance.
 func (f *frame) bindAll(ctx context.Context) error {
 	if slices.ContainsFunc(f.nodes, func(n *node) bool { return n.err == nil && n.writesResource() && extension.IsARMID(n.publicID) }) {
 		if _, err := f.r.azureDestination(ctx); err != nil { // All resources of Azure would report it.
@@ -52,33 +39,8 @@ func (f *frame) bindAll(ctx context.Context) error {
 			n.err = n.check(ctx)
 		}
 	}
-	bindWhere := func(selected func(n *node) bool) error {
-		return f.r.forEach(ctx, len(f.nodes), func(i int) error {
-			n := f.nodes[i]
-			if !selected(n) || n.res.Uncertain {
-				return nil
-			}
-			if err := f.r.acquireSlot(ctx); err != nil {
-				return err
-			}
-			defer f.r.releaseSlot()
-			n.err = n.bindEarly(ctx)
-			return nil
-		})
-	}
-	if err := bindWhere(func(n *node) bool { return n.err == nil }); err != nil {
-		return err
-	}
-	if err := bindWhere(func(n *node) bool { return errors.Is(n.err, extension.ErrNotServed) }); err != nil {
-		return err
-	}
-	for _, n := range f.nodes {
-		if errors.Is(n.err, extension.ErrNotServed) && !n.dependsOnlyOnExisting() {
-			n.err = nil
-		}
-		n.err = redact.From(ctx).Error(n.err)
-	}
-	return nil
+	return f.r.bindEach(ctx, f.items, func(i int) error { return f.nodes[i].bindEarly(ctx) },
+		func(i int) bool { return !f.nodes[i].dependsOnlyOnExisting() })
 }
 
 // checkSupported rejects a resource that this engine has no means to deploy.
@@ -210,7 +172,7 @@ func (f *frame) hasPath(from, to *node) bool {
 // bindEarly binds and previews the node as far as possible before the deployment starts.
 func (n *node) bindEarly(ctx context.Context) error {
 	switch {
-	case n.res.Existing, n.res.Deployment:
+	case n.res.Existing, n.res.Deployment, n.res.Uncertain:
 		return nil
 	case n.res.Extension == nil:
 		return n.bindEarlyByID(ctx)

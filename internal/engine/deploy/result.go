@@ -72,24 +72,20 @@ func (f *failures) summary(code core.Code, total int, what, message string) erro
 	return core.Errorf(code, "%w", &summaryError{message, errors.Join(f.causes...)}).WithDetails(f.details...)
 }
 
-// failure returns an error that reports each failed resource once, or nil if none failed. Resources of nested
-// deployments are named by their path.
-func (f *frame) failure() error {
+// failure returns the result of [failureOf] for a deployment and those nested in it.
+func (f *frame) failure() error { return failureOf(f.allItems()) }
+
+// failureOf returns an error that reports each failed item once, or nil if none failed.
+func failureOf(items []*item) error {
 	var failed failures
 	var skipped []string
-	total := 0
-	f.walk(func(n *node) {
-		total++
-		switch {
-		case n.notRun:
-			skipped = append(skipped, n.name())
-		case n.err == nil, errors.Is(n.err, errChildFailed), errors.Is(n.err, errWaiting):
-		case n.res.Deployment:
-			failed.add(n.name(), n.source()+"deployment "+n.title()+": ", n.err)
-		default:
-			failed.add(n.name(), n.source()+"resource "+n.title()+": ", n.err)
+	for _, it := range items {
+		if it.notRun {
+			skipped = append(skipped, it.name())
+		} else if it.err != nil && !errors.Is(it.err, errChildFailed) && !errors.Is(it.err, errWaiting) {
+			failed.add(it.name(), it.producer.subject()+": ", it.err)
 		}
-	})
+	}
 	if len(failed.details) == 0 {
 		return nil
 	}
@@ -97,32 +93,37 @@ func (f *frame) failure() error {
 	if len(skipped) > 0 {
 		message += "; skipped as a result: " + strings.Join(skipped, ", ")
 	}
-	return failed.summary(CodeFailed, total, "resources failed", message)
+	return failed.summary(CodeFailed, len(items), "resources failed", message)
 }
 
-// source returns the prefix that says where a failed resource is declared, unless its error has a position in that file.
-func (n *node) source() string {
+// subject implements [producer]. It says where the resource is declared, unless its error has a position in that file.
+func (n *node) subject() string {
+	subject := "resource " + n.title()
+	if n.res.Deployment {
+		subject = "deployment " + n.title()
+	}
 	at := n.res.Source()
 	if file, _, _ := strings.Cut(at, ":"); at == "" || strings.Contains(n.err.Error(), file+":") {
-		return ""
+		return subject
 	}
-	return at + ": "
+	return at + ": " + subject
 }
 
 // result builds the run's result and final error.
 func (r *run) result(ctx context.Context, err error) (*Result, error) {
-	res := &Result{Outputs: r.root.outputs, Warnings: r.warnings, Deployments: r.nested, Deleted: r.deleted, Left: r.left}
+	res := &Result{States: r.states(), Warnings: r.warnings, Deployments: r.nested, Deleted: r.deleted, Left: r.left}
 	res.Secrets, res.Kept = r.targets.used, r.kept()
 	slices.Sort(res.Warnings)
 	slices.SortFunc(res.Deployments, func(a, b Nested) int { return cmp.Compare(a.Path, b.Path) })
-	r.root.walk(func(n *node) {
-		if n.entry != nil {
-			res.Journal = append(res.Journal, n.entry.current())
+	items := r.items()
+	for _, it := range items {
+		if it.entry != nil {
+			res.Journal = append(res.Journal, it.entry.current())
 		}
-		if n.created && (n.entry.out.Managed || r.req.Owner.IsZero()) {
-			res.Resources = append(res.Resources, n.affected())
+		if it.created && (it.entry.out.Managed || r.req.Owner.IsZero()) {
+			res.Resources = append(res.Resources, it.affected())
 		}
-	})
+	}
 	sortAffected(res.Resources)
 	switch {
 	case err == nil:
@@ -131,14 +132,14 @@ func (r *run) result(ctx context.Context, err error) (*Result, error) {
 	case errors.Is(err, errWaiting):
 		res.Waiting, err = true, nil
 	case errors.Is(err, errChildFailed):
-		err = r.root.failure()
+		err = failureOf(items)
 	case IsOutputsError(err):
 		err = &outputsError{redact.From(ctx).Error(err)}
 	default:
 		err = redact.From(ctx).Error(err)
 	}
-	if err != nil {
-		res.Outputs = nil
+	if err == nil && r.root != nil {
+		res.Outputs = r.root.outputs
 	}
 	return res, err
 }

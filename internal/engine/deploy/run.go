@@ -33,7 +33,9 @@ type run struct {
 	rec      *recorder
 	// slots is a semaphore that limits the resources in flight across all deployments of the run.
 	slots chan struct{}
+	// root is the frame of the template. A run without one has given items or removals instead.
 	root  *frame
+	given []*givenItem
 	// survivors has its own lock.
 	survivors survivors
 	// descriptions counts the calls of [run.describeSubscription] that were not cached.
@@ -78,6 +80,7 @@ type frame struct {
 	plan   *template.Plan
 
 	nodes        []*node
+	items        []*item // of the nodes
 	byResource   map[*template.Resource]*node
 	destinations map[*template.Extension]*lazyDestination
 	outputs      []template.Output
@@ -122,7 +125,7 @@ func (r *run) newFrame(parent *node, p *template.Plan) (*frame, error) {
 	}
 	for i, res := range p.Resources {
 		n := f.newNode(res, i)
-		f.nodes = append(f.nodes, n)
+		f.nodes, f.items = append(f.nodes, n), append(f.items, &n.item)
 		f.byResource[res] = n
 	}
 	for _, n := range f.nodes {
@@ -188,32 +191,14 @@ func (r *run) claim(id core.ID, it *item) error {
 	return nil
 }
 
-// run deploys the resources of a prepared frame and then evaluates its outputs.
+// run deploys the resources of a frame and then evaluates its outputs.
 func (f *frame) run(ctx context.Context) error {
-	needs := make([][]int, len(f.nodes))
-	for i, n := range f.nodes {
-		needs[i] = n.needs
+	err := f.prepare(ctx)
+	if err == nil {
+		err = f.r.applyEach(ctx, f.items, func(ctx context.Context, i int) error { return f.nodes[i].execute(ctx) })
 	}
-	errs, notRun := runGraph(ctx, needs, len(f.nodes), func(ctx context.Context, i int) error {
-		n := f.nodes[i]
-		err := n.execute(ctx)
-		n.err = err
+	if err != nil {
 		return err
-	})
-	for _, i := range notRun {
-		f.nodes[i].notRun = true
-	}
-	if ctx.Err() != nil {
-		return context.Cause(ctx)
-	}
-	switch {
-	case errors.Is(errors.Join(errs...), errWaiting):
-		return errWaiting // Failures are in the journal, and the final attempt reports them.
-	case cmp.Or(errs...) != nil:
-		for _, i := range notRun {
-			f.r.emit(f.nodes[i].event("Create", "NotRun", "skipped because a dependency failed"))
-		}
-		return errChildFailed
 	}
 	return f.finish(ctx)
 }
@@ -336,8 +321,26 @@ func (f *frame) walk(do func(n *node)) {
 	}
 }
 
+// allItems returns the items of f and of the deployments nested in it, in the order of [frame.walk].
+func (f *frame) allItems() (items []*item) {
+	f.walk(func(n *node) { items = append(items, &n.item) })
+	return items
+}
+
+// items returns all items of the run.
+func (r *run) items() []*item {
+	items := r.root.allItems()
+	for _, g := range r.given {
+		items = append(items, &g.item)
+	}
+	return items
+}
+
 // frames returns f and all deployments nested in it, parents first.
 func (f *frame) frames() []*frame {
+	if f == nil {
+		return nil
+	}
 	all := []*frame{f}
 	for _, n := range f.nodes {
 		if n.child != nil {

@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
+	"slices"
 	"strings"
 	"sync"
 
@@ -57,6 +58,29 @@ func readDestination(q *Request, x *template.Extension, config map[string]any) (
 	if err != nil {
 		return nil, err
 	}
+	return newDestination(q, x, scope, config)
+}
+
+// recordedDestination resolves the destination of a resource as a result has described it.
+func (r *run) recordedDestination(ctx context.Context, a Affected) (*destination, error) {
+	var scope *template.Scope
+	if s := a.Scope; s != nil && slices.Contains([]string{template.ScopeAzure, template.ScopeRadial, template.ScopeUserOwned}, s.Type) {
+		scope = &template.Scope{Type: s.Type, ID: s.ID, Fingerprint: s.Fingerprint}
+		for name, v := range a.Config {
+			if strings.EqualFold(name, "credentialType") {
+				scope.CredentialType, _ = v.(string)
+			}
+		}
+	}
+	p, err := newDestination(&r.req, &template.Extension{Alias: a.Extension, Provider: a.Extension, Version: a.Version}, scope, a.Config)
+	if err != nil {
+		return nil, err
+	}
+	return p, r.targets.resolve(ctx, p)
+}
+
+// newDestination builds the destination of an import. Its scope is nil if it has none.
+func newDestination(q *Request, x *template.Extension, scope *template.Scope, config map[string]any) (_ *destination, err error) {
 	kube := strings.EqualFold(x.Provider, providerKubernetes)
 	p := &destination{config: map[string]any{}, secrets: extension.Secrets{}}
 	if kube && scope == nil {

@@ -28,6 +28,8 @@ type Request struct {
 	URI string
 	// Parsed is used instead of Template if the caller has already parsed it.
 	Parsed *template.Template
+	// Items, if there are any, are applied instead of a template.
+	Items []Item
 	// Parameters, ExtensionConfigs and ExternalInputs are as in [template.Options].
 	Parameters       map[string]any
 	ExtensionConfigs map[string]map[string]any
@@ -132,6 +134,8 @@ type Result struct {
 	Waiting bool
 	// Outputs are the template's outputs in declaration order.
 	Outputs []template.Output
+	// States holds the state of each [Item] with Read, by its name. It may contain secrets.
+	States map[string]extension.State `json:"-"`
 	// Resources lists the deployed resources, including those of nested deployments, sorted by ID. After a
 	// failure it lists those deployed so far. With an owner, it omits those that were only found or patched.
 	Resources []Affected

@@ -46,6 +46,9 @@ type Resource struct {
 	// NoWait makes the Apply of a Kubernetes object return before the object is ready. The caller then waits for it by its own
 	// rule, so neither Apply nor Preview requires the condition that the object's kind declares.
 	NoWait bool
+	// Tolerant makes the Preview of a Kubernetes object only identify a pod whose ServiceAccount does not exist yet, or a binding
+	// whose role does not. The cluster refuses their dry runs, so their writes decide.
+	Tolerant bool
 	// Hooks are called while Apply waits.
 	Hooks WaitHooks
 	// Batch, if set, is shared by the previews of many owners, so that a target can combine their requests.
@@ -109,7 +112,7 @@ type State struct {
 	Unchanged bool
 	// Mark, which only Apply sets, changes when another client changes a field that Apply wrote. It may be empty.
 	Mark string
-	// Sent holds the properties that a Kubernetes target was given to apply, which a wrapper may have completed.
+	// Sent holds the properties that a Kubernetes target has applied, if it has completed them.
 	Sent map[string]any
 	// Found reports that the resource is not the owner's to delete, because it existed before the owner first wrote it.
 	Found bool

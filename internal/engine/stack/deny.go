@@ -159,38 +159,48 @@ const (
 // policyName returns the name of a stack's main policy, which is the same in every cluster.
 func policyName(id core.ID) string { return "radial-stack-" + OwnerLabelValue(id) }
 
-// policyTemplate generates the template of a stack's admission policies. The template reads Radial's user name
-// from each cluster, because the credentials may change between runs.
-func policyTemplate(id core.ID, d DenySettings, clusters []cluster) ([]byte, error) {
+// deployPolicies applies the admission policies of clusters. It first reads Radial's user name from each, because the credentials
+// may change between runs. The result may be nil with an error.
+func (r *run) deployPolicies(ctx context.Context, d DenySettings, clusters []cluster) (*deploy.Result, error) {
 	allowed, err := d.allowedCEL()
 	if err != nil {
 		return nil, err
 	}
-	doc := newTemplate()
-	samples := make([]Managed, len(clusters))
-	for i, c := range clusters {
-		samples[i] = c.sample
+	q := r.request()
+	q.Run, q.Previous, q.Record = "", nil, nil
+	for i := range clusters {
+		q.Items = append(q.Items, deploy.Item{
+			Name: fmt.Sprint("me", i+1), Type: typeReview, APIVersion: "v1", Beside: &clusters[i].sample.Affected, Existing: true, Read: true,
+			Body: map[string]any{"metadata": map[string]any{"name": "radial"}},
+		})
 	}
-	aliases := doc.addImports(samples)
+	reviewed, err := r.o.PolicyEngine.Deploy(ctx, q)
+	if err != nil {
+		return nil, err
+	}
+	reviews := q.Items
+	q.Items = nil
 	for i, c := range clusters {
-		alias, n := aliases[importKey(c.sample.Affected)], fmt.Sprint(i+1)
-		doc.Resources["me"+n] = templateResource{
-			Import: alias, Existing: true, Type: typeReview + "@v1", Body: map[string]any{"metadata": metadata{"radial"}},
+		self := core.StringAt(reviewed.States[reviews[i].Name].Properties, "status", "userInfo", "username")
+		if self == "" {
+			return nil, core.Errorf(core.CodeTarget, "a cluster does not tell Radial's user name, which its policies must exempt")
 		}
-		for suffix, p := range c.policies(id, d, d.exemptions("me"+n), allowed) {
-			doc.addPolicy(alias, n+suffix, p)
+		for suffix, p := range c.policies(r.next.ID, d, d.exemptions(self), allowed) {
+			items, err := p.items(reviews[i].Beside, fmt.Sprint(i+1)+suffix)
+			if err != nil {
+				return nil, err
+			}
+			q.Items = append(q.Items, items...)
 		}
 	}
-	return encode(doc)
+	return r.o.PolicyEngine.Deploy(ctx, q)
 }
 
 // exemptions returns the conditions that exclude the users whom no policy restricts.
-// self is the symbol of the resource that reads Radial's own user name.
+// self is Radial's own user name.
 func (d DenySettings) exemptions(self string) []condition {
 	conditions := []condition{
-		// The template's string() of an array is JSON, and thus a CEL list.
-		{"not-radial", "[concat('!(request.userInfo.username in ', string(createArray(reference('" + self +
-			"').status.userInfo.username)), ')')]"},
+		{"not-radial", "!(request.userInfo.username in " + quote([]string{self}) + ")"},
 		{"not-the-cluster", "!(" + isSystemUser + ")"},
 		{"not-the-controller", "!(" + isController + ")"},
 	}
@@ -201,7 +211,7 @@ func (d DenySettings) exemptions(self string) []condition {
 	return conditions
 }
 
-// policies returns the policies of one cluster by the suffix of their symbols in the template.
+// policies returns the policies of one cluster by the suffix of their items' names.
 func (c cluster) policies(id core.ID, d DenySettings, exemptions []condition, allowed string) map[string]policy {
 	denial := func(suffix, message string, m match, conditions ...condition) policy {
 		return policy{metadata{policyName(id) + suffix}, policySpec{
@@ -351,16 +361,7 @@ func (r *run) applyPolicies(ctx context.Context, d DenySettings, clusters []clus
 		return nil, nil
 	}
 	r.phase(Phase{State: StateDeny, Text: "applying the deny settings"})
-	text, err := policyTemplate(r.next.ID, d, mergeByScope(clusters))
-	if err != nil {
-		return nil, err
-	}
-	q, err := r.request(r.next.ID.Name()+"-deny", text)
-	if err != nil {
-		return nil, err
-	}
-	q.Run, q.Previous, q.Record = "", nil, nil
-	res, err := r.o.PolicyEngine.Deploy(ctx, q)
+	res, err := r.deployPolicies(ctx, d, mergeByScope(clusters))
 	if interrupted(ctx, err) {
 		return nil, err
 	}

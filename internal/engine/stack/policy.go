@@ -1,7 +1,12 @@
 package stack
 
-// These types are the subset of ValidatingAdmissionPolicy that deny settings need, in template form. They are
-// declared here so that this package does not import a Kubernetes client.
+import (
+	"github.com/radial-project/radial/internal/core/document"
+	"github.com/radial-project/radial/internal/engine/deploy"
+)
+
+// These types are the subset of ValidatingAdmissionPolicy that deny settings need. They are declared here
+// so that this package does not import a Kubernetes client.
 type policy struct {
 	Metadata metadata   `json:"metadata"`
 	Spec     policySpec `json:"spec"`
@@ -45,21 +50,14 @@ type validation struct {
 	Message    string `json:"message"`
 }
 
-// templateResource is a resource in a generated template.
-type templateResource struct {
-	Import    string   `json:"import"`
-	Existing  bool     `json:"existing,omitempty"`
-	Type      string   `json:"type"`
-	DependsOn []string `json:"dependsOn,omitempty"`
-	Body      any      `json:"properties"`
-}
-
-// addPolicy adds a policy and its binding.
-func (d *generatedTemplate) addPolicy(alias, n string, p policy) {
-	d.Resources["policy"+n] = templateResource{Import: alias, Type: typePolicy + "@v1", Body: p}
-	d.Resources["binding"+n] = templateResource{Import: alias, Type: typeBinding + "@v1", DependsOn: []string{"policy" + n},
+// items returns the policy and its binding for the cluster of a resource. Their names end in suffix.
+func (p policy) items(beside *deploy.Affected, suffix string) ([]deploy.Item, error) {
+	body, err := document.ToObject(p)
+	return []deploy.Item{{Name: "policy" + suffix, Type: typePolicy, APIVersion: "v1", Beside: beside, Body: body}, {
+		Name: "binding" + suffix, Type: typeBinding, APIVersion: "v1", Beside: beside, DependsOn: []string{"policy" + suffix},
 		Body: map[string]any{
-			"metadata": p.Metadata,
-			"spec":     map[string]any{"policyName": p.Metadata.Name, "validationActions": []string{"Deny"}},
-		}}
+			"metadata": map[string]any{"name": p.Metadata.Name},
+			"spec":     map[string]any{"policyName": p.Metadata.Name, "validationActions": []any{"Deny"}},
+		},
+	}}, err
 }

@@ -139,7 +139,7 @@ func (r *run) previewDeletions(ctx context.Context, obsolete []Managed) (out []c
 	var q deploy.Request
 	text, err := Reconstruct(r.next.ID, obsolete, Delete)
 	if err == nil {
-		q, err = r.request(r.next.ID.Name()+"-delete", text)
+		q, err = r.generated(r.next.ID.Name()+"-delete", text)
 	}
 	if q.Cause = deletion.Removed; err == nil {
 		found, err = r.o.Engine.Preview(ctx, q)

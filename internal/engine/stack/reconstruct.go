@@ -17,12 +17,12 @@ const templateSchema = "https://schema.management.azure.com/schemas/2019-04-01/d
 
 // generatedTemplate is a template that this package generates.
 type generatedTemplate struct {
-	Schema          string                      `json:"$schema"`
-	ContentVersion  string                      `json:"contentVersion"`
-	LanguageVersion string                      `json:"languageVersion"`
-	Imports         map[string]importConfig     `json:"imports,omitempty"`
-	Resources       map[string]templateResource `json:"resources"`
-	Deleted         []deletedResource           `json:"deletedResources,omitempty"`
+	Schema          string                  `json:"$schema"`
+	ContentVersion  string                  `json:"contentVersion"`
+	LanguageVersion string                  `json:"languageVersion"`
+	Imports         map[string]importConfig `json:"imports,omitempty"`
+	Resources       map[string]any          `json:"resources"`
+	Deleted         []deletedResource       `json:"deletedResources,omitempty"`
 }
 
 type importConfig struct {
@@ -106,7 +106,7 @@ func identityOf(owner core.ID, m Managed) *identity {
 
 func newTemplate() generatedTemplate {
 	return generatedTemplate{
-		Schema: templateSchema, ContentVersion: "1.0.0.0", LanguageVersion: "2.0", Resources: map[string]templateResource{},
+		Schema: templateSchema, ContentVersion: "1.0.0.0", LanguageVersion: "2.0", Resources: map[string]any{},
 	}
 }
 

@@ -95,7 +95,7 @@ func (r *run) unmanageBatch(
 	if err != nil {
 		return nil, nil, false, err
 	}
-	q, err := r.request(fmt.Sprintf("%s-%s-%d", r.next.ID.Name(), action, n), text)
+	q, err := r.generated(fmt.Sprintf("%s-%s-%d", r.next.ID.Name(), action, n), text)
 	if err != nil {
 		return nil, nil, false, err
 	}

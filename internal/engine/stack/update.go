@@ -115,11 +115,17 @@ func (m *Manager) newRun(s Session, q deploy.Request, phase func(Phase)) *run {
 	return r
 }
 
-// request returns a request that deploys a generated template with the settings of this run.
-func (r *run) request(name string, text []byte) (q deploy.Request, err error) {
-	q = r.base
+// request returns a request with the settings of this run, and without its template.
+func (r *run) request() deploy.Request {
+	q := r.base
+	q.Template, q.Parsed, q.ID, q.Applied = nil, nil, core.ID{}, nil
+	return q
+}
+
+// generated returns a request that deploys a generated template with the settings of this run.
+func (r *run) generated(name string, text []byte) (q deploy.Request, err error) {
+	q = r.request()
 	q.Name, q.Template, q.Parameters, q.ExtensionConfigs, q.ExternalInputs = name, text, nil, nil, nil
-	q.ID, q.Applied = core.ID{}, nil
 	q.Parsed, err = ParseGenerated(text)
 	return q, err
 }

@@ -295,9 +295,9 @@ func kubernetesType(typ string) string {
 	return typ
 }
 
-// newExtensionID builds the ID of a resource from its import's configuration and its body. namespace is the
+// NewExtensionID builds the ID of a resource from its import's configuration and its body. namespace is the
 // default if neither sets one. It returns an error if a Kubernetes object lacks a name or a required namespace.
-func newExtensionID(provider, typ string, config, body map[string]any, namespace string) (ExtensionID, error) {
+func NewExtensionID(provider, typ string, config, body map[string]any, namespace string) (ExtensionID, error) {
 	if !strings.EqualFold(provider, "Kubernetes") {
 		return genericID(provider, typ, config, body), nil
 	}
@@ -439,7 +439,7 @@ func (p *Plan) computeExtensionID(r *Resource, config, props map[string]any, nam
 			namespace = ns
 		}
 	}
-	id, err := newExtensionID(r.Extension.Provider, r.Type, config, props, namespace)
+	id, err := NewExtensionID(r.Extension.Provider, r.Type, config, props, namespace)
 	if err != nil {
 		return id, r.Errorf("%s: %v", r.Symbol, err)
 	}

@@ -110,8 +110,11 @@ type Extension struct {
 	deps []*Resource
 }
 
-// Errorf returns an error located at the import.
+// Errorf returns an error located at the import, if a template declares it.
 func (x *Extension) Errorf(format string, args ...any) *core.Error {
+	if x.d == nil {
+		return core.Errorf(core.CodeInvalidTemplate, format, args...)
+	}
 	return x.d.n.errorAt(x.d.n.col, format, args...)
 }
 

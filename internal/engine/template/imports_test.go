@@ -102,7 +102,7 @@ func TestExtensionIDsRoundTripAndAreUnique(t *testing.T) {
 		if rnd.IntN(2) == 0 { // Set the same namespace in the body instead.
 			body["metadata"].(map[string]any)["namespace"], config["namespace"] = ns, "other"
 		}
-		id, err := newExtensionID(provider, typ, config, body, "")
+		id, err := NewExtensionID(provider, typ, config, body, "")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -128,7 +128,7 @@ func TestNamespaceComesFromBodyThenImport(t *testing.T) {
 		"neither":        {"core/Secret", "", "", ""},
 		"cluster-scoped": {"core/Namespace", "c", "", "/planes/Kubernetes/type/core%2FNamespace/properties.metadata.name/x"},
 	} {
-		id, err := newExtensionID("Kubernetes", c.typ, map[string]any{"namespace": c.config},
+		id, err := NewExtensionID("Kubernetes", c.typ, map[string]any{"namespace": c.config},
 			map[string]any{"metadata": map[string]any{"name": "x", "namespace": c.body}}, "")
 		if c.want == "" {
 			if err == nil || !strings.Contains(err.Error(), "metadata.namespace") || !strings.Contains(err.Error(), "config.namespace") {

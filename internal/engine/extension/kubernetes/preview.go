@@ -13,6 +13,26 @@ import (
 // Preview implements [extension.Target]. It performs a server-side dry run if all properties are known, and
 // otherwise only identifies the object.
 func (t *Target) Preview(ctx context.Context, r extension.Resource) (extension.State, error) {
+	s, err := t.preview(ctx, r)
+	if r.Tolerant && mayLackDependency(r.Type, err) {
+		r.Unevaluated = []string{"/"}
+		return t.preview(ctx, r)
+	}
+	return s, err
+}
+
+// mayLackDependency reports whether a dry run may have been refused only because an object that it names does not exist yet.
+func mayLackDependency(resourceType string, err error) bool {
+	switch resourceType {
+	case "core/Pod":
+		return core.IsCode(err, core.CodeNotFound) || core.IsCode(err, core.CodeForbidden)
+	case "rbac.authorization.k8s.io/RoleBinding", "rbac.authorization.k8s.io/ClusterRoleBinding":
+		return core.IsCode(err, core.CodeNotFound)
+	}
+	return false
+}
+
+func (t *Target) preview(ctx context.Context, r extension.Resource) (extension.State, error) {
 	t = &Target{t.c, t.namespace, t.guard, t.cache, r.Batch}
 	a, err := t.handleForResource(ctx, r, false)
 	if err != nil {

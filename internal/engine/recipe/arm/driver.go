@@ -154,19 +154,20 @@ func (d *Driver) request(ctx context.Context, t *lang.Template, run recipe.Run) 
 	if run.Started.IsZero() {
 		run.Started = d.o.Now()
 	}
-	q := Deployment(run, "recipe-"+run.Owner.Name(), t) // The name is the same in every run, so that names derived from it are stable.
+	q := Deployment(run, nil)
+	q.Name, q.Parsed = "recipe-"+run.Owner.Name(), t // The name is the same in every run, so that names derived from it are stable.
 	q.Parameters, q.Resources, q.Park = params, run.Resources, run.Resources != nil
 	return q, nil
 }
 
-// Deployment returns the deployment of a template whose resources become the outputs of a run.
-func Deployment(run recipe.Run, name string, t *lang.Template) deploy.Request {
+// Deployment returns the deployment of items that become the outputs of a run.
+func Deployment(run recipe.Run, items []deploy.Item) deploy.Request {
 	var applied func(deploy.Applied)
 	if run.Request != nil {
 		applied = run.Request.Applied
 	}
 	return deploy.Request{
-		Applied: applied, Name: name, Parsed: t, Scope: run.Owner.Scope(), Base: run.Scope, Azure: azureOf(run),
+		Applied: applied, Items: items, Scope: run.Owner.Scope(), Base: run.Scope, Azure: azureOf(run),
 		Owner: run.Owner, Kind: run.Definition.Kind, Preflight: true, Started: run.Started, Run: run.RunID, Seed: run.Seed,
 		Previous: run.Previous, Record: deploy.Record(run.Record), Progress: func(e deploy.Event) {
 			if e.Text != "" {

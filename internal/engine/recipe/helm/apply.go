@@ -2,7 +2,6 @@ package helm
 
 import (
 	"context"
-	"encoding/json"
 	"maps"
 	"slices"
 	"strings"
@@ -16,7 +15,6 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/recipe/arm"
-	lang "github.com/radial-project/radial/internal/engine/template"
 )
 
 const (
@@ -78,35 +76,19 @@ func (in *installer) outputs() []core.Output {
 	return slices.SortedFunc(maps.Values(in.inventory), func(a, b core.Output) int { return strings.Compare(a.ID.Key(), b.ID.Key()) })
 }
 
-// deployment returns what the engine needs to write objects. The template has only their names and their order. Their content is
-// added on the way to the target, so that it is never evaluated, and the limits of templates do not apply to it.
-func (in *installer) deployment(objects []*object) (*contents, deploy.Request, error) {
-	c := &contents{Resolver: in.resolver, objects: map[string]*object{}, applied: map[*object]extension.State{}}
-	literal := func(text string) string { return "[concat('" + strings.ReplaceAll(text, "'", "''") + "')]" }
-	resources, needs := map[string]any{}, dependencies(objects)
-	for _, o := range objects {
-		metadata := map[string]any{"name": literal(o.GetName())}
-		if o.GetNamespace() != "" {
-			metadata["namespace"] = literal(o.GetNamespace())
+// deployment returns the request that writes objects. Only a definition is awaited, without which its objects cannot be written.
+func (in *installer) deployment(objects []*object) deploy.Request {
+	items, needs := make([]deploy.Item, len(objects)), dependencies(objects)
+	for i, o := range objects {
+		items[i] = deploy.Item{
+			Name: o.symbol, Type: o.ref.Type, APIVersion: o.ref.APIVersion, Body: o.Unstructured.Object, DependsOn: needs[o],
+			NoWait: !o.is(definitionKind), Tolerant: true, Read: true,
 		}
-		resources[o.symbol] = map[string]any{
-			"import": "kubernetes", "type": o.ref.Type + "@" + o.ref.APIVersion, "properties": map[string]any{"metadata": metadata},
-			"dependsOn": append([]string{}, needs[o]...),
-		}
-		c.objects[contentKey(o.ref.Type, o.Unstructured.Object)] = o
 	}
-	text, err := json.Marshal(map[string]any{
-		"contentVersion": "1.0.0.0", "languageVersion": "2.0", "resources": resources,
-		"imports": map[string]any{"kubernetes": map[string]any{"provider": "Kubernetes", "version": "1.0.0"}},
-	})
-	if err != nil {
-		return nil, deploy.Request{}, err
-	}
-	t, err := lang.Parse(text)
-	q := arm.Deployment(in.run, "chart", t)
+	q := arm.Deployment(in.run, items)
 	// Every attempt applies all objects, because it needs their state.
 	q.Previous, q.Record, q.Run, q.Kind = in.outputs(), in.record, "", Kind
-	return c, q, err
+	return q
 }
 
 // dependencies returns the symbols that each object depends on: those of the stage before its own.
@@ -130,20 +112,15 @@ func dependencies(objects []*object) map[*object][]string {
 }
 
 // apply writes objects without waiting for them, as Helm does: one may need another of a later stage to become ready.
-func (in *installer) apply(ctx context.Context, objects []*object) (*deploy.Result, map[*object]extension.State, error) {
+func (in *installer) apply(ctx context.Context, objects []*object) (*deploy.Result, error) {
 	if len(objects) == 0 {
-		return &deploy.Result{}, nil, nil
+		return &deploy.Result{}, nil
 	}
-	c, q, err := in.deployment(objects)
-	if err != nil {
-		return nil, nil, err
-	}
-	deployed, err := deploy.New(deploy.EngineOptions{Resolver: c}).Deploy(ctx, q)
-	return deployed, c.applied, err
+	return deploy.New(deploy.EngineOptions{Resolver: in.resolver}).Deploy(ctx, in.deployment(objects))
 }
 
 // await waits for applied objects, and replaces each state with the final one. The first failure ends the wait.
-func (in *installer) await(ctx context.Context, objects []*object, applied map[*object]extension.State, toEnd bool) error {
+func (in *installer) await(ctx context.Context, objects []*object, applied map[string]extension.State, toEnd bool) error {
 	var mu sync.Mutex
 	hooks := extension.WaitHooks{OnProgress: func(text string) {
 		mu.Lock()
@@ -154,7 +131,7 @@ func (in *installer) await(ctx context.Context, objects []*object, applied map[*
 	err := core.Wait(ctx, func(ctx context.Context) error {
 		waits, ctx := task.WithLimit(ctx, maxWatches)
 		for i, o := range objects {
-			states[i] = applied[o]
+			states[i] = applied[o.symbol]
 			waits.Go(func() (err error) {
 				states[i].Properties, err = in.cluster.Await(ctx, states[i], toEnd, hooks)
 				return notReady(o, err)
@@ -163,7 +140,7 @@ func (in *installer) await(ctx context.Context, objects []*object, applied map[*
 		return waits.Wait()
 	})
 	for i, o := range objects {
-		applied[o] = states[i]
+		applied[o.symbol] = states[i]
 	}
 	return err
 }
@@ -175,65 +152,4 @@ func notReady(o *object, err error) error {
 	}
 	detail := core.Errorf(extension.CodeNotReady, "resource %s (%s): %w", o.symbol, o.ref.Type, err).WithTarget(o.symbol)
 	return core.Errorf(deploy.CodeFailed, "%s", detail.Message).WithDetails(*detail)
-}
-
-// contents is a resolver whose targets add the content of each object to its name.
-type contents struct {
-	extension.Resolver
-	objects map[string]*object
-
-	mu      sync.Mutex
-	applied map[*object]extension.State
-}
-
-func contentKey(resourceType string, body map[string]any) string {
-	resourceType, _, _ = strings.Cut(resourceType, "@")
-	return resourceType + " " + core.StringAt(body, "metadata", "namespace") + " " + core.StringAt(body, "metadata", "name")
-}
-
-// Resolve implements [extension.Resolver].
-func (c *contents) Resolve(
-	ctx context.Context, cache *extension.RunCache, s extension.Scope, secrets extension.Secrets,
-) (extension.Target, error) {
-	t, err := c.Resolver.Resolve(ctx, cache, s, secrets)
-	return contentTarget{t, c}, err
-}
-
-type contentTarget struct {
-	extension.Target
-	*contents
-}
-
-// fill gives a resource its content, and returns its object. Only a definition is awaited, without which its objects cannot be written.
-func (t contentTarget) fill(r *extension.Resource) *object {
-	o := t.objects[contentKey(r.Type, r.Properties)]
-	r.Properties, r.NoWait = o.Unstructured.Object, !o.is(definitionKind)
-	return o
-}
-
-func (t contentTarget) note(o *object, s extension.State, err error) (extension.State, error) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.applied[o] = s
-	return s, err
-}
-
-// Preview implements [extension.Target]. A cluster refuses the dry run of a pod whose ServiceAccount does not exist yet, and that of a
-// binding whose role does not. Such an object is only identified, and its write decides.
-func (t contentTarget) Preview(ctx context.Context, r extension.Resource) (extension.State, error) {
-	o := t.fill(&r)
-	s, err := t.Target.Preview(ctx, r)
-	if err != nil && o.is("Pod", "RoleBinding.rbac.authorization.k8s.io", "ClusterRoleBinding.rbac.authorization.k8s.io") &&
-		(core.IsCode(err, core.CodeNotFound) || core.IsCode(err, core.CodeForbidden) && o.is("Pod")) {
-		r.Unevaluated = []string{"/"}
-		s, err = t.Target.Preview(ctx, r)
-	}
-	return t.note(o, s, err)
-}
-
-// Apply implements [extension.Target].
-func (t contentTarget) Apply(ctx context.Context, r extension.Resource) (extension.State, error) {
-	o := t.fill(&r)
-	s, err := t.Target.Apply(ctx, r)
-	return t.note(o, s, err)
 }

@@ -67,9 +67,9 @@ func (r *release) install(ctx context.Context) (recipe.Result, error) {
 	if err := r.prepareDeletion(ctx); err != nil {
 		return recipe.Result{}, err
 	}
-	deployed, live, err := r.apply(ctx, r.objects)
+	deployed, err := r.apply(ctx, r.objects)
 	if err == nil && r.options.Wait {
-		err = r.await(ctx, r.objects, live, false)
+		err = r.await(ctx, r.objects, deployed.States, false)
 	}
 	if err == nil {
 		err = r.runHooks(ctx, r.hooks, after)
@@ -81,7 +81,7 @@ func (r *release) install(ctx context.Context) (recipe.Result, error) {
 	if err := r.state.save(ctx); err != nil {
 		return recipe.Result{}, err
 	}
-	res, err := r.result(ctx, live)
+	res, err := r.result(ctx, deployed.States)
 	res.Outputs, res.Keep = slices.Concat(deployed.Journal, r.remainingHooks(r.hooks, r.objects)), deployed.Kept
 	res.Definition, res.Warnings = r.definition, slices.Concat(r.warnings, deployed.Warnings, res.Warnings)
 	return res, err
@@ -164,16 +164,14 @@ func (r *release) preview(ctx context.Context) (preview recipe.Preview, err erro
 			checked = append(checked, o)
 		}
 	}
-	predicted := map[*object]extension.State{}
+	var predicted map[string]extension.State
 	if len(checked) > 0 {
-		c, q, err := r.deployment(checked)
-		if err != nil {
+		var deployed *deploy.Result
+		if preview, deployed, err = arm.Simulate(ctx, r.run, deploy.EngineOptions{Resolver: r.resolver}, r.deployment(checked)); err != nil {
 			return preview, err
+		} else if deployed != nil {
+			predicted = deployed.States
 		}
-		if preview, _, err = arm.Simulate(ctx, r.run, deploy.EngineOptions{Resolver: c}, q); err != nil {
-			return preview, err
-		}
-		predicted = c.applied
 	}
 	for _, o := range r.crds {
 		preview.Changes = append(preview.Changes, change.Change{Address: o.symbol, Action: change.Create, Detail: "it is in crds/"})

@@ -109,11 +109,11 @@ func (in *installer) runHook(ctx context.Context, h *object, event string) error
 	}
 	return in.state.once(ctx, step, func() error {
 		in.run.Progress("running the " + event + " hook " + h.String())
-		_, applied, err := in.apply(ctx, []*object{h})
+		applied, err := in.apply(ctx, []*object{h})
 		if err != nil || !h.runsToEnd() {
 			return err
 		}
-		if err := in.await(ctx, []*object{h}, applied, true); err != nil {
+		if err := in.await(ctx, []*object{h}, applied.States, true); err != nil {
 			return err
 		}
 		if ttl, _, _ := unstructured.NestedFieldNoCopy(h.Unstructured.Object, "spec", "ttlSecondsAfterFinished"); ttl != nil {

@@ -71,7 +71,7 @@ func (c *control) has(o *object, path string, v any) bool {
 }
 
 // noteIndependent records the outputs of a result that have the text of a secret only by chance.
-func (r *release) noteIndependent(ctx context.Context, result recipe.Result, live map[*object]extension.State) {
+func (r *release) noteIndependent(ctx context.Context, result recipe.Result, live map[string]extension.State) {
 	known := redact.From(ctx)
 	for _, m := range r.mapped.Mappings() {
 		v, public := result.Values[m.Name]

@@ -160,7 +160,7 @@ func (o *object) content(state map[string]any) map[string]any {
 }
 
 // result evaluates the outputs. live has the state of the objects, and that of a hook is read from the cluster.
-func (r *release) result(ctx context.Context, live map[*object]extension.State) (recipe.Result, error) {
+func (r *release) result(ctx context.Context, live map[string]extension.State) (recipe.Result, error) {
 	def, secrets, grants := r.mapped, map[string]any{}, map[string]any{}
 	def.Outputs = map[string]any{"secrets": secrets, "grants": grants}
 	var outputs []recipe.OutputValue
@@ -187,7 +187,7 @@ func (r *release) result(ctx context.Context, live map[*object]extension.State) 
 }
 
 // evaluate sets the value of an output. A single reference or placeholder retains its type.
-func (r *release) evaluate(ctx context.Context, text string, live map[*object]extension.State, into *recipe.OutputValue) error {
+func (r *release) evaluate(ctx context.Context, text string, live map[string]extension.State, into *recipe.OutputValue) error {
 	parts, _ := parseOutput(text) // The rendering has checked it.
 	joined := ""
 	for _, p := range parts {
@@ -211,7 +211,7 @@ func (r *release) evaluate(ctx context.Context, text string, live map[*object]ex
 	return nil
 }
 
-func (r *release) valueOf(ctx context.Context, p part, live map[*object]extension.State) (v any, secret bool, _ error) {
+func (r *release) valueOf(ctx context.Context, p part, live map[string]extension.State) (v any, secret bool, _ error) {
 	if p.kind == "" {
 		expanded, err := recipe.ExpandParameters(map[string]any{"outputs": p.text}, r.run.Context)
 		return expanded["outputs"], false, err
@@ -220,7 +220,7 @@ func (r *release) valueOf(ctx context.Context, p part, live map[*object]extensio
 	if err != nil {
 		return nil, false, err
 	}
-	state := live[o].Properties
+	state := live[o.symbol].Properties
 	if state == nil {
 		if state, err = r.cluster.Lookup(ctx, o.GetAPIVersion(), o.GetKind(), o.GetNamespace(), o.GetName()); err != nil {
 			return nil, false, err

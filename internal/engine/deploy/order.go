@@ -1,0 +1,81 @@
+package deploy
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/engine/extension"
+)
+
+// This file takes the items of one deployment through their steps together: bind, plan and apply.
+
+// bindEach calls bind for the items that have no error yet, and stores its result in each. An item whose type the target does
+// not serve is retried after the others, one of which may define the type. If it still fails, the error is ignored as long as
+// followsWrites reports that a dependency could install the type.
+func (r *run) bindEach(ctx context.Context, items []*item, bind func(i int) error, followsWrites func(i int) bool) error {
+	notServed := func(err error) bool { return errors.Is(err, extension.ErrNotServed) }
+	for _, selected := range []func(error) bool{func(err error) bool { return err == nil }, notServed} {
+		err := r.forEach(ctx, len(items), func(i int) error {
+			if !selected(items[i].err) {
+				return nil
+			}
+			if err := r.acquireSlot(ctx); err != nil {
+				return err
+			}
+			defer r.releaseSlot()
+			items[i].err = bind(i)
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	for i, it := range items {
+		if notServed(it.err) && followsWrites(i) {
+			it.err = nil
+		}
+		it.err = redact.From(ctx).Error(it.err)
+	}
+	return nil
+}
+
+// planBound records the items that are bound as planned, in one commit. It records nothing if any item has an error.
+func (r *run) planBound(items []*item) error {
+	if slices.ContainsFunc(items, func(it *item) bool { return it.err != nil }) {
+		return errChildFailed
+	}
+	return r.recordPlanned(slices.DeleteFunc(slices.Clone(items), func(it *item) bool { return !it.bound || it.declared.Existing }))
+}
+
+// applyEach calls apply for each item after its dependencies, and stores its result in each.
+func (r *run) applyEach(ctx context.Context, items []*item, apply func(ctx context.Context, i int) error) error {
+	needs := make([][]int, len(items))
+	for i, it := range items {
+		needs[i] = it.needs
+	}
+	errs, notRun := runGraph(ctx, needs, len(items), apply)
+	for i, err := range errs {
+		items[i].err = err
+	}
+	for _, i := range notRun {
+		items[i].notRun = true
+	}
+	switch {
+	case ctx.Err() != nil:
+		return context.Cause(ctx)
+	case errors.Is(errors.Join(errs...), errWaiting):
+		return errWaiting // Failures are in the journal, and the final attempt reports them.
+	case cmp.Or(errs...) != nil:
+		for _, i := range notRun {
+			r.emit(items[i].event("Create", "NotRun", "skipped because a dependency failed"))
+		}
+		return errChildFailed
+	case len(notRun) > 0:
+		return core.Errorf(core.CodeInternal, "the resources have a dependency cycle involving %s", items[notRun[0]].name())
+	}
+	return nil
+}
