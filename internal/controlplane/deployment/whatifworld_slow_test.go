@@ -62,6 +62,8 @@ var worldRecipes = map[string]string{
 	"reader": recipeHead + `resource data 'core/ConfigMap@v1' existing = { metadata: { name: '${name}-${suffix}' } }`,
 	"linked": recipeHead + `var host = context.resource.?connections.c.properties.?host ?? 'none'
 resource data 'core/ConfigMap@v1' = { metadata: { name: '${name}-to-${host}' } }`,
+	"shards":    recipeHead + "param value int\n" + fmt.Sprintf(shards, "value"),
+	"migration": recipeHead + "param value int\n" + fmt.Sprintf(migration, "value"),
 	"nested": "extension radius\n" + recipeHead + `resource child 'Applications.Core/extenders@2023-10-01-preview' = {
   name: '${name}-child${suffix}'
   properties: { environment: context.environment.id, recipe: { name: 'leaf', parameters: { note: note, keep: keep } } }

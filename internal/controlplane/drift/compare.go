@@ -12,6 +12,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/drift/baseline"
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -63,23 +64,12 @@ func (in *inspection) inspectObject(ctx context.Context, it item, applied baseli
 		f.Unrepairable = secretUnknown
 	case in.owner.failed && c.Superseded:
 		f.Unrepairable = isSuperseded
-	case core.StringAt(live.Content(), "spec", "persistentVolumeClaimRetentionPolicy", "whenScaled") == "Delete" ||
-		core.StringAt(properties, "spec", "persistentVolumeClaimRetentionPolicy", "whenScaled") == "Delete":
-		if slices.ContainsFunc(differences, scalesDown) {
-			f.Unrepairable = deletesStorage
-			break
-		}
-		fallthrough
+	case c.DeletesData():
+		f.Unrepairable = deletesStorage
 	default:
 		f.repair = in.objectRepair(it, c)
 	}
 	return f, nil
-}
-
-func scalesDown(d extension.Difference) bool {
-	expected, _ := d.Expected.(int64)
-	actual, _ := d.Actual.(int64)
-	return d.Path == "/spec/replicas" && expected < actual
 }
 
 // deletedObject returns the finding for an object that is gone or about to go. That is expected of one that runs to completion.
@@ -88,7 +78,7 @@ func (in *inspection) deletedObject(ctx context.Context, it item, applied baseli
 		return nil, nil
 	}
 	f := &finding{DriftedObject: it.describe(arm.DriftDeleted)}
-	f.HoldsData = kubernetes.HoldsData(it.kind, applied.Properties)
+	f.HoldsData = dataloss.Of(it.kind.String(), applied.Properties).MayHoldData()
 	switch {
 	case live.Exists() && !live.IsOwn():
 		f.Unrepairable = isAnotherOne

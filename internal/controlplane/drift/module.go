@@ -11,6 +11,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/drift/baseline"
 	"github.com/radial-project/radial/internal/controlplane/drift/policy"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
@@ -96,7 +97,7 @@ func (in *inspection) moduleFinding(ctx context.Context, d recipe.Drifted) (f *f
 	var live kubernetes.Live
 	if i := in.owner.indexOfObject(d.ID); i >= 0 {
 		it := in.owner.items[i]
-		object, target, holdsData = it.describe(arm.DriftModified), it.target(), kubernetes.HoldsData(it.kind, nil)
+		object, target, holdsData = it.describe(arm.DriftModified), it.target(), dataloss.Of(it.kind.String(), nil).MayHoldData()
 		// The plan has read the object with the authority of the run. This only adds who has changed it.
 		cluster, err := kubernetes.ResolveIn(ctx, extension.WithGuard(in.o.Resolver, recipe.InventoryGuard), &in.cache, it.handle.Scope)
 		if err == nil {
@@ -106,7 +107,7 @@ func (in *inspection) moduleFinding(ctx context.Context, d recipe.Drifted) (f *f
 			return nil, false, err
 		}
 	} else if it := formerItem(d.ID); it.isObject() && in.deleted[d.Address].Object { // An unfinished repair has dropped its entry.
-		object, target, holdsData = it.describe(arm.DriftModified), it.target(), kubernetes.HoldsData(it.kind, nil)
+		object, target, holdsData = it.describe(arm.DriftModified), it.target(), dataloss.Of(it.kind.String(), nil).MayHoldData()
 	}
 	if d.Deleted {
 		if object.Change, object.HoldsData = arm.DriftDeleted, holdsData; in.owner.policy.Ignores(target, "") {

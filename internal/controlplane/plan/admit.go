@@ -185,7 +185,7 @@ func (s *Service) Admit(ctx context.Context, p Proposal) (Admission, error) {
 	}
 	a, reason := Admission{operation: operationID(noPlan)}, "its author has sent a request that needs no approval"
 	// An operation without a plan deletes nothing, and the steps of a rollout find their plan by its name.
-	if r.State == arm.PlanWaiting || r.Destructive || r.content.protects() || p.Kind == arm.PlanOfRollout {
+	if r.State == arm.PlanWaiting || r.Destructive || r.content.deletesAnything() || r.content.protects() || p.Kind == arm.PlanOfRollout {
 		if err := s.create(ctx, r, p.Source.request()); err != nil {
 			return Admission{}, err
 		}
@@ -318,6 +318,9 @@ func (s *Service) moved(ctx context.Context, p Proposal, r *record) (found []dif
 		return nil, err
 	}
 	found, assessed := r.content.compare(now), &record{content: now}
+	if r.Destructive { // It stays so if a Job that it deletes has finished since.
+		now.Harm = cmp.Or(now.Harm, "was destructive")
+	}
 	assessed.assess(policies)
 	if !slices.Equal(assessed.Environments, r.Environments) {
 		found = append(found, differs(core.ID{}, "other environments now demand its approval"))

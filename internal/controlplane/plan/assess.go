@@ -36,6 +36,7 @@ func (r row) harmOf(f arm.ResourceForecast) string {
 	for _, o := range f.Objects {
 		switch {
 		case r.isConnectionSecret(o.ID):
+		case deletes(o) && !f.DataLoss && taskKind(o) != "": // It has finished.
 		case deletes(o):
 			return fmt.Sprintf("%ss %s of %s", strings.ToLower(o.Action), objectName(o), nameOf(r.ID))
 		case isUnknown(o) && r.Before != nil:
@@ -62,10 +63,10 @@ func (r row) changes() bool {
 func (c *content) harm(mayName func(core.ID) bool) string {
 	var found []difference
 	for _, e := range c.Changes {
-		switch e.action() {
-		case change.Delete:
+		switch action := e.action(); {
+		case action == change.Delete && !e.Spent:
 			found = append(found, difference{e.Resource, "deletes " + e.name()})
-		case change.Unknown:
+		case action == change.Unknown:
 			found = append(found, difference{e.Resource, "may delete or replace " + e.name()})
 		}
 	}
@@ -91,6 +92,16 @@ func (c *content) changesAnything() bool {
 		}
 	}
 	return slices.ContainsFunc(c.Changes, func(c entry) bool { return c.action() != change.None && c.action() != change.Ignore })
+}
+
+// deletesAnything reports whether the plan lists a deletion, even one that does no harm.
+func (c *content) deletesAnything() bool {
+	for key, f := range c.Forecasts {
+		if slices.ContainsFunc(f.Objects, func(o arm.ObjectForecast) bool { return deletes(o) && !c.Rows[key].isConnectionSecret(o.ID) }) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(c.Changes, func(e entry) bool { return e.action() == change.Delete })
 }
 
 // protects reports whether the plan makes an environment demand approval.

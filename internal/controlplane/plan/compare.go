@@ -201,10 +201,10 @@ func (r row) compareObjects(then, now arm.ResourceForecast) (found []difference)
 	return found
 }
 
-// taskType returns the type of a new Job or Pod, and "" for any other change.
-func taskType(o arm.ObjectForecast) string {
+// taskKind returns the type of a Job or a Pod, and "" for any other object.
+func taskKind(o arm.ObjectForecast) string {
 	id, _ := core.ParseID(o.ID) // An object without an id has no type.
-	if kind := strings.ToLower(id.Type()); o.Action == string(change.Create) && (kind == "batch/job" || kind == "core/pod") {
+	if kind := strings.ToLower(id.Type()); kind == "batch/job" || kind == "core/pod" {
 		return kind
 	}
 	return ""
@@ -214,14 +214,15 @@ func taskType(o arm.ObjectForecast) string {
 // those names to make them run again, so only their number can be bound.
 func withPlannedTasks(planned, now arm.ResourceForecast) arm.ResourceForecast {
 	lacks := func(f arm.ResourceForecast, o arm.ObjectForecast) bool {
-		return taskType(o) != "" && !slices.ContainsFunc(f.Objects, func(other arm.ObjectForecast) bool { return other.ID == o.ID })
+		return o.Action == string(change.Create) && taskKind(o) != "" &&
+			!slices.ContainsFunc(f.Objects, func(other arm.ObjectForecast) bool { return other.ID == o.ID })
 	}
 	renamed := slices.Clone(now.Objects)
 	for _, p := range planned.Objects {
 		if !lacks(now, p) {
 			continue
 		}
-		if i := slices.IndexFunc(renamed, func(o arm.ObjectForecast) bool { return taskType(o) == taskType(p) && lacks(planned, o) }); i >= 0 {
+		if i := slices.IndexFunc(renamed, func(o arm.ObjectForecast) bool { return taskKind(o) == taskKind(p) && lacks(planned, o) }); i >= 0 {
 			renamed[i] = p
 		}
 	}

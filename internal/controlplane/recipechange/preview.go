@@ -116,22 +116,27 @@ func Forecast(ctx context.Context, preview resource.RefreshPreview) arm.Resource
 	}
 	out := arm.ResourceForecast{Effect: arm.EffectNone, Digest: preview.Digest, Outputs: redactAll(preview.Outputs)}
 	has := map[change.Action]bool{}
+	var spent []arm.ObjectForecast // They come last, so that the first deletion in the list is one that loses something.
 	for _, c := range preview.Changes {
-		has[c.Action] = true
+		has[c.Action], out.DataLoss = true, out.DataLoss || c.LosesData()
 		o := arm.ObjectForecast{
 			Address: redact.Text(ctx, c.Address), Action: string(c.Action), Paths: redactAll(c.Paths), Reason: redact.Text(ctx, c.Detail),
 		}
 		if !c.ID.IsZero() {
 			o.ID = c.ID.String() // IDs are public in a resource's status, even though secret URLs contain their names.
 		}
-		out.Objects = append(out.Objects, o)
+		if c.Spent {
+			spent = append(spent, o)
+		} else {
+			out.Objects = append(out.Objects, o)
+		}
 	}
-	switch out.DataLoss = has[change.Replace] || has[change.Delete]; {
+	switch out.Objects = append(out.Objects, spent...); {
 	case out.DataLoss, has[change.Retain]:
 		out.Effect = arm.EffectReplace
 	case has[change.Unknown]:
 		out.Effect = arm.EffectUnknown
-	case has[change.Create], has[change.Update], len(preview.Outputs) > 0:
+	case has[change.Create], has[change.Update], len(spent) > 0, len(preview.Outputs) > 0:
 		out.Effect = arm.EffectUpdate
 	}
 	return out

@@ -19,6 +19,7 @@ func TestEffectOnAResourceIsThatOfItsMostSevereChange(t *testing.T) {
 		}
 		return p
 	}
+	spent := resource.RefreshPreview{Changes: []change.Change{{Action: change.Delete, Spent: true}}}
 	for name, c := range map[string]struct {
 		preview  resource.RefreshPreview
 		effect   string
@@ -33,6 +34,7 @@ func TestEffectOnAResourceIsThatOfItsMostSevereChange(t *testing.T) {
 		"unknown over changed": {with(change.Update, change.Unknown), arm.EffectUnknown, false},
 		"retained object":      {with(change.Unknown, change.Retain), arm.EffectReplace, false},
 		"replaced object":      {with(change.Replace, change.Unknown), arm.EffectReplace, true},
+		"finished Job":         {spent, arm.EffectUpdate, false},
 		"deleted object":       {with(change.Create, change.Delete), arm.EffectReplace, true},
 	} {
 		if got := Forecast(t.Context(), c.preview); got.Effect != c.effect || got.DataLoss != c.dataLoss {

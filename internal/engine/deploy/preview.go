@@ -227,11 +227,18 @@ func (w *previewRun) changes(ctx context.Context) ([]change.Change, error) {
 			if c.Action == change.Create && missing[n] != "" {
 				c.Reason, c.Detail = change.Refused, missing[n]
 			}
-			changes = append(changes, *c)
+			changes = append(changes, c.WithConsequences(n.ref.ID, n.before, ifNil(n.preview, n.predicted.stated))...)
 		}
 	})
 	removals, err := w.predictRemovals(ctx)
 	return append(changes, removals...), err
+}
+
+func ifNil(object, other map[string]any) map[string]any {
+	if object == nil {
+		return other
+	}
+	return object
 }
 
 // change predicts the change to one resource. It returns nil for a nested deployment whose resources are

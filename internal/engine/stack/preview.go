@@ -65,6 +65,9 @@ func (r *run) declaredChanges(found []change.Change, settings DenySettings) (out
 	for _, c := range found {
 		i, wasManaged := have.find(c.Affected)
 		switch {
+		case c.Reason == change.Consequence: // The stack does not manage it, or has another change for it.
+			out = append(out, c)
+			continue
 		case c.Removal && c.Action != change.Ignore && c.Action != change.None: // The template itself deletes the resource.
 			if declared.add(c.Affected, 0); wasManaged {
 				c.Management = change.Unmanaged

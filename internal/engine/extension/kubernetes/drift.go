@@ -16,7 +16,7 @@ import (
 	"sigs.k8s.io/structured-merge-diff/v6/value"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/workload"
+	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
@@ -158,6 +158,15 @@ func (l Live) Compare(ctx context.Context, r extension.Resource, ignored func(ex
 	return c, nil
 }
 
+// DeletesData reports whether a repair would make Kubernetes delete an object, such as a claim of a StatefulSet that it scales down.
+func (c *Comparison) DeletesData() bool {
+	repaired := c.object.DeepCopy().Object
+	for _, d := range c.Differences {
+		_ = unstructured.SetNestedField(repaired, d.Expected, strings.Split(d.Path, "/")[1:]...) // No item of a list matters.
+	}
+	return len(dataloss.Consequences(c.ref.ID, c.object.Object, repaired, nil)) > 0
+}
+
 // preview returns the object after a repair, and the fields to compare. If the cluster would refuse the repair, as it refuses to
 // shrink a claim, it returns the desired object and the fields of the other managers.
 func (c *Comparison) preview(ctx context.Context) (*unstructured.Unstructured, *fieldpath.Set, error) {
@@ -281,26 +290,4 @@ func Settled(properties, live map[string]any) (map[string]any, error) {
 	o.SetGroupVersionKind(schema.GroupVersionKind{Version: "v1", Kind: "Secret"})
 	err := prepareSecret(o, &unstructured.Unstructured{Object: live})
 	return o.Object, err
-}
-
-// statelessKinds are the kinds whose objects are completely described by what was applied. "*" matches every kind of a group.
-var statelessKinds = []string{
-	"ConfigMap", "Service", "ServiceAccount", "LimitRange", "ResourceQuota",
-	"Component.dapr.io", "*.autoscaling", "*.policy", "*.rbac.authorization.k8s.io", "*.networking.k8s.io", "*.gateway.networking.k8s.io",
-	"*.admissionregistration.k8s.io", "*.monitoring.coreos.com",
-}
-
-// HoldsData reports whether a deleted object may have held data that applying it again does not restore. Its properties are nil
-// if they are unknown.
-func HoldsData(gk schema.GroupKind, properties map[string]any) bool {
-	switch o := (&unstructured.Unstructured{Object: properties}); gk.String() {
-	case "StatefulSet.apps":
-		return properties == nil || len(objectsAt(properties, "spec", "volumeClaimTemplates")) > 0
-	case "Secret": // The values of an empty one come from another program.
-		return properties["data"] == nil || retainsValues(o)
-	}
-	if slices.ContainsFunc(workload.Kinds, func(k *workload.Kind) bool { return k.GroupVersionKind().GroupKind() == gk }) {
-		return gk.Kind == workload.Job.Name // It would run again.
-	}
-	return !slices.Contains(statelessKinds, gk.String()) && !slices.Contains(statelessKinds, "*."+gk.Group)
 }

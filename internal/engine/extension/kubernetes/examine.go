@@ -5,6 +5,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
@@ -42,6 +43,7 @@ func (t *Target) Examine(ctx context.Context, ref extension.Ref, q extension.Inq
 		return f, nil
 	}
 	f.UID, f.Version = string(live.GetUID()), live.GetResourceVersion()
+	f.Spent = dataloss.Of(a.gvk.GroupKind().String(), live.Object) == dataloss.Spent
 	if ref.UID == "" && f.Keep == "" {
 		if err := t.authorizeChange(ctx, a, live); err != nil {
 			return f, err

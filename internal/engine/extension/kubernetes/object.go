@@ -17,6 +17,7 @@ import (
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
@@ -24,12 +25,6 @@ import (
 // because an ID is too long for a label. To list an owner's objects, run kubectl get all -l
 // radapp.io/resource-id=<hash>.
 const OwnerKey = radapp.AnnotationOwner
-
-// keepKey lists the data keys that retain their live values, separated by commas. The template's value is used only if
-// the key does not exist yet, so a password generated with newGuid() is stable across runs.
-//
-//radial:annotation on Secrets in templates; by users
-const keepKey = "radapp.io/keep"
 
 // formerOwnerKey holds the id of the resource whose recipe left the object in place of deleting it. The same resource may
 // take the object over again.
@@ -48,7 +43,9 @@ func ownerHash(id core.ID) string {
 const readyTimeoutKey = radapp.AnnotationReadyTimeout
 
 // retainsValues reports whether a Secret retains live values and must therefore be read before it is written.
-func retainsValues(o *unstructured.Unstructured) bool { return o.GetAnnotations()[keepKey] != "" }
+func retainsValues(o *unstructured.Unstructured) bool {
+	return o.GetAnnotations()[dataloss.KeepKey] != ""
+}
 
 // isGuest reports whether a deployment without an owner is modifying an object that Radial did not create.
 func isGuest(live *unstructured.Unstructured, owner core.ID) bool {
@@ -93,7 +90,7 @@ func isSecret(o *unstructured.Unstructured) bool {
 }
 
 // prepareSecret converts a Secret's stringData to data, as the server would, so that Radial manages the same
-// fields in every run. Keys listed in [keepKey] get their values from live.
+// fields in every run. Keys listed in [dataloss.KeepKey] get their values from live.
 func prepareSecret(o, live *unstructured.Unstructured) error {
 	if !isSecret(o) {
 		return nil
@@ -108,7 +105,7 @@ func prepareSecret(o, live *unstructured.Unstructured) error {
 			return errors.New("data must be an object")
 		}
 	}
-	names, ok := o.GetAnnotations()[keepKey]
+	names, ok := o.GetAnnotations()[dataloss.KeepKey]
 	if !ok || live == nil {
 		return nil
 	}

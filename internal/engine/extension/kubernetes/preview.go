@@ -2,6 +2,7 @@ package kubernetes
 
 import (
 	"context"
+	"maps"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
@@ -168,9 +169,24 @@ func (t *Target) previewApply(
 func (t *Target) state(a objectHandle, preview, live *unstructured.Unstructured) extension.State {
 	var before map[string]any
 	if live == nil {
-		preview.SetUID("") // The server generates a UID even for a dry run.
+		dropGeneratedUID(preview)
 	} else {
 		before = content(live)
 	}
 	return extension.State{Ref: t.c.ref(preview, a.owner), Properties: content(preview), Before: before}
+}
+
+// dropGeneratedUID removes the UID that the server generates even for a dry run, and the labels in which a Job repeats it. Two
+// previews of one creation would otherwise differ.
+func dropGeneratedUID(preview *unstructured.Unstructured) {
+	uid := string(preview.GetUID())
+	if uid == "" {
+		return
+	}
+	preview.SetUID("")
+	for _, pointer := range []string{"/metadata/labels", "/spec/selector/matchLabels", "/spec/template/metadata/labels"} {
+		value, _, _ := core.LookupPointer(preview.Object, pointer)
+		labels, _ := value.(map[string]any)
+		maps.DeleteFunc(labels, func(_ string, label any) bool { return label == uid })
+	}
 }

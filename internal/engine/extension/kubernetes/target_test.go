@@ -19,6 +19,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
@@ -304,7 +305,7 @@ func TestKeepAnnotationRetainsSecretValues(t *testing.T) {
 	b := newFixture(t, Options{})
 	secret := func(password, other string) extension.Resource {
 		return extension.Resource{Type: "core/Secret", APIVersion: "v1", Owner: ownerA, Properties: map[string]any{
-			"metadata":   map[string]any{"name": "s", "annotations": map[string]any{keepKey: "password"}},
+			"metadata":   map[string]any{"name": "s", "annotations": map[string]any{dataloss.KeepKey: "password"}},
 			"stringData": map[string]any{"password": password, "other": other},
 		}}
 	}

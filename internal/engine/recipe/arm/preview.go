@@ -108,7 +108,8 @@ func changes(outputs []core.Output, writes map[string]deploy.Write, unwritten ch
 		}
 		seen[o.ID.Key()] = true
 		c := change.Change{ID: o.ID, Address: o.LocalID, Action: change.None}
-		switch w, written := writes[o.ID.Key()]; {
+		w, written := writes[o.ID.Key()]
+		switch {
 		case !written:
 			c.Set(unwritten, 0, "")
 		case w.Unknown:
@@ -118,7 +119,7 @@ func changes(outputs []core.Output, writes map[string]deploy.Write, unwritten ch
 		case len(w.Paths) > 0:
 			c.Action, c.Paths, c.Detail = change.Update, w.Paths, restartWarning(w)
 		}
-		all = append(all, c)
+		all = append(all, c.WithConsequences(o.ID, w.Before, w.After)...)
 	}
 	for _, key := range slices.Sorted(maps.Keys(writes)) {
 		if w := writes[key]; w.Before != nil && w.After == nil {

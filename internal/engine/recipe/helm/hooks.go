@@ -10,6 +10,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/binding"
+	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -70,7 +71,7 @@ func (in *installer) deletedOn(h *object, policy string) bool {
 }
 
 func (o *object) holdsData() bool {
-	return o.is("PersistentVolumeClaim", "PersistentVolume", "StatefulSet.apps", "Namespace")
+	return dataloss.Of(o.GroupVersionKind().GroupKind().String(), o.Unstructured.Object) == dataloss.Storage
 }
 
 // runHooks runs the hooks of an event one after the other, and then deletes those whose policy says so.

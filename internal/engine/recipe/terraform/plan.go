@@ -169,7 +169,7 @@ func readPlan(raw []byte, cluster, retention string) (tfstate.Plan, error) {
 		}
 		writes := c.Action != change.None && r.Change.After != nil
 		p.CreatesUnnamed = p.CreatesUnnamed || writes && c.ID.IsZero() && clusterResource().MatchString(r.Type)
-		p.Changes = append(p.Changes, c)
+		p.Changes = append(p.Changes, c.WithConsequences(c.ID, asManifest(r.Change.Before), asManifest(r.Change.After))...)
 	}
 	return p, nil
 }
@@ -219,6 +219,27 @@ func (r resourceChange) paths(action change.Action) (paths []string) {
 		}
 	}
 	return paths
+}
+
+// asManifest returns the attributes of a resource as a Kubernetes object, as far as [change.Change.WithConsequences] reads them.
+// The kubernetes provider has whole manifests, and typed resources whose blocks are lists and whose names are in snake case.
+func asManifest(attributes object) object {
+	if manifest, ok := attributes["manifest"].(object); ok {
+		return manifest
+	}
+	at := func(v any, pointer string) any {
+		value, _, _ := core.LookupPointer(v, pointer)
+		return value
+	}
+	blocks, _ := at(attributes, "/spec/0/volume_claim_template").([]any)
+	var templates []any
+	for _, block := range blocks {
+		templates = append(templates, object{"metadata": at(block, "/metadata/0")})
+	}
+	policy := object{"whenScaled": at(attributes, "/spec/0/persistent_volume_claim_retention_policy/0/when_scaled")}
+	return object{"spec": object{
+		"replicas": at(attributes, "/spec/0/replicas"), "volumeClaimTemplates": templates, "persistentVolumeClaimRetentionPolicy": policy,
+	}}
 }
 
 // typedResource matches a resource type of the kubernetes provider, and captures its kind in snake case.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/binding"
+	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -26,6 +27,8 @@ type liveObject struct {
 	// exists is false if the object is gone, or is already being deleted.
 	exists      bool
 	annotations map[string]string
+	// spent is as in [extension.Finding].
+	spent bool
 }
 
 // inspect reads an object of the inventory.
@@ -43,7 +46,7 @@ func (m *Manager) inspect(ctx context.Context, h handle) (liveObject, error) {
 		return o, core.Errorf(core.CodeRecipeDeletion, "cannot tell whether to delete %s: %w", h.Ref.ID, err).WithTarget(h.Ref.ID.String())
 	}
 	live := unstructured.Unstructured{Object: state.Properties}
-	o.annotations = live.GetAnnotations()
+	o.annotations, o.spent = live.GetAnnotations(), dataloss.Of(live.GroupVersionKind().GroupKind().String(), live.Object) == dataloss.Spent
 	// Another object may have the name of one that was replaced, or that was planned and never created.
 	o.exists = live.GetDeletionTimestamp() == nil && (h.Ref.UID == state.Ref.UID || h.Ref.UID == "" && o.isMarked())
 	return o, nil

@@ -79,6 +79,7 @@ func (s *Session) correct(ctx context.Context, o *object, c *change.Change) erro
 
 // withhold changes a deletion into a retention if the rule does not allow it.
 func (s *Session) withhold(ctx context.Context, o liveObject, keep deletion.Keep, c *change.Change) error {
+	c.Spent = o.spent
 	verdict, err := s.judgeDeletion(ctx, o.Ref.ID, keep)
 	if err == nil && verdict.Action != deletion.Delete {
 		c.Set(change.Retain, change.Kept, verdict.Reason)
@@ -126,7 +127,7 @@ func (m *Manager) previewLeftover(ctx context.Context, h handle, destroyed bool)
 		}
 	}
 	c := change.OfVerdict(verdict)
-	c.ID, c.Detail = h.Ref.ID, verdict.Reason
+	c.ID, c.Detail, c.Spent = h.Ref.ID, verdict.Reason, live.spent
 	return c, nil
 }
 

@@ -1,0 +1,109 @@
+package dataloss
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/radial-project/radial/internal/core"
+)
+
+// Consequence is an object that Kubernetes deletes because of an update.
+type Consequence struct {
+	// ID is that of the updated object if the update deletes the object itself.
+	ID core.ID
+	// Why is worded to follow "because".
+	Why string
+	// Potential means that the deletion depends on a value that the update leaves open.
+	Potential bool
+}
+
+// maxConsequences limits the objects that are listed for one update, whose replicas may be any number.
+const maxConsequences = 1000
+
+// Consequences returns what Kubernetes deletes when a live object gets new values. after is the result of a dry run, or else what is
+// known of the new object. unknown lists the JSON pointers of the values that are not known yet.
+func Consequences(id core.ID, before, after map[string]any, unknown []string) []Consequence {
+	if !strings.EqualFold(id.Plane.Type, "kubernetes") || before == nil {
+		return nil
+	}
+	u := update{before, after, unknown}
+	switch strings.ToLower(id.Type()) {
+	case "apps/statefulset":
+		return u.claimsScaledAway(id)
+	case "core/persistentvolume":
+		const policy = "/spec/persistentVolumeReclaimPolicy"
+		if text(before, "/status/phase") == "Released" && text(before, policy) != "Delete" && u.mayBecome(policy, "Delete") {
+			return []Consequence{{id, "it has no claim and gets the reclaim policy Delete", text(after, policy) == ""}}
+		}
+	}
+	return nil
+}
+
+type update struct {
+	before, after map[string]any
+	unknown       []string
+}
+
+// isUnknown reports whether the value at a pointer, or a part of it, is not known.
+func (u update) isUnknown(pointer string) bool {
+	return slices.ContainsFunc(u.unknown, func(p string) bool {
+		p = strings.TrimSuffix(p, "/") + "/"
+		return strings.HasPrefix(pointer+"/", p) || strings.HasPrefix(p, pointer+"/")
+	})
+}
+
+// mayBecome reports whether a field may have a value after the update. One that the update omits may belong to another manager.
+func (u update) mayBecome(pointer, value string) bool {
+	stated := text(u.after, pointer)
+	return stated == value || u.isUnknown(pointer) || stated == "" && text(u.before, pointer) == value
+}
+
+// claimsScaledAway returns the claims of the pods that a StatefulSet no longer has after the update, if its policy deletes them.
+func (u update) claimsScaledAway(set core.ID) (all []Consequence) {
+	const policy, replicas, start = "/spec/persistentVolumeClaimRetentionPolicy/whenScaled", "/spec/replicas", "/spec/ordinals/start"
+	templates := claimTemplates(u.before)
+	if len(templates) == 0 || !u.mayBecome(policy, "Delete") {
+		return nil
+	}
+	first, count := number(u.before, start, 0), number(u.before, replicas, 1)
+	if text(u.before, policy) != "Delete" { // The new policy also applies to the pods that are still being scaled away.
+		count = max(count, number(u.before, "/status/replicas", 0))
+	}
+	keptFrom, kept := number(u.after, start, 0), number(u.after, replicas, 1)
+	open := u.isUnknown(replicas) || u.isUnknown(start)
+	if open {
+		kept = 0
+	}
+	potential := open || text(u.after, policy) == "" || text(u.after, replicas) == ""
+	for ordinal := first; ordinal < first+count && len(all) < maxConsequences; ordinal++ {
+		if keptFrom <= ordinal && ordinal < keptFrom+kept {
+			ordinal = keptFrom + kept - 1
+			continue
+		}
+		for _, template := range templates {
+			name := fmt.Sprintf("%s-%s-%d", core.StringAt(template, "metadata", "name"), set.Name(), ordinal)
+			claim := core.KubernetesID(set.Plane.Name, "", "", "PersistentVolumeClaim", name)
+			claim.Scopes = set.Scopes
+			all = append(all, Consequence{claim, "StatefulSet " + set.Name() + " is scaled down with whenScaled: Delete", potential})
+		}
+	}
+	return all
+}
+
+// text returns the scalar at a pointer, or "" if there is none.
+func text(object map[string]any, pointer string) string {
+	if value, _, _ := core.LookupPointer(object, pointer); value != nil {
+		return fmt.Sprint(value)
+	}
+	return ""
+}
+
+func number(object map[string]any, pointer string, absent int64) int64 {
+	n, err := strconv.ParseFloat(text(object, pointer), 64)
+	if err != nil {
+		return absent
+	}
+	return int64(n)
+}

@@ -1,0 +1,96 @@
+package dataloss
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/radial-project/radial/internal/core"
+)
+
+func decode(t *testing.T, text string) (object map[string]any) {
+	t.Helper()
+	if err := json.Unmarshal([]byte(text), &object); err != nil {
+		t.Fatal(err)
+	}
+	return object
+}
+
+func TestContentFollowsFromTheKindAndTheState(t *testing.T) {
+	condition := func(kind, status string) string {
+		return fmt.Sprintf(`{"status":{"conditions":[{"type":%q,"status":%q}]}}`, kind, status)
+	}
+	for name, c := range map[string]struct {
+		kind, object string
+		want         Content
+	}{
+		"a claim":                       {"PersistentVolumeClaim", `null`, Storage},
+		"a namespace":                   {"Namespace", `{}`, Storage},
+		"a StatefulSet with claims":     {"StatefulSet.apps", `{"spec":{"volumeClaimTemplates":[{}]}}`, Storage},
+		"a StatefulSet that is unknown": {"StatefulSet.apps", `null`, Storage},
+		"a StatefulSet without claims":  {"StatefulSet.apps", `{"spec":{}}`, Declared},
+		"a Deployment":                  {"Deployment.apps", `null`, Declared},
+		"any kind of a stateless group": {"Role.rbac.authorization.k8s.io", `null`, Declared},
+		"a Secret with values":          {"Secret", `{"data":{"a":"Yg=="}}`, Declared},
+		"a Secret that others fill":     {"Secret", `{}`, Opaque},
+		"a Secret that keeps values":    {"Secret", `{"metadata":{"annotations":{"radapp.io/keep":"a"}},"data":{"a":"Yg=="}}`, Opaque},
+		"a custom resource":             {"Cluster.postgresql.cnpg.io", condition("Complete", "True"), Opaque},
+		"a Job that has succeeded":      {"Job.batch", condition("Complete", "True"), Spent},
+		"a Job that has failed":         {"Job.batch", condition("Failed", "True"), Spent},
+		"a Job that is suspended":       {"Job.batch", condition("Suspended", "True"), Opaque},
+		"a Job that is not complete":    {"Job.batch", condition("Complete", "False"), Opaque},
+		"a Job that is unknown":         {"Job.batch", `null`, Opaque},
+		"a Pod that has ended":          {"Pod", `{"status":{"phase":"Succeeded"}}`, Spent},
+		"a Pod that runs":               {"Pod", `{"status":{"phase":"Running"}}`, Opaque},
+	} {
+		if got := Of(c.kind, decode(t, c.object)); got != c.want {
+			t.Errorf("%s: got %d, want %d", name, got, c.want)
+		}
+	}
+}
+
+func TestConsequencesNameWhatKubernetesDeletes(t *testing.T) {
+	set := func(policy, more string) string {
+		return `{"spec":{"volumeClaimTemplates":[{"metadata":{"name":"data"}}],
+			"persistentVolumeClaimRetentionPolicy":{"whenScaled":"` + policy + `"}` + more + `}}`
+	}
+	deletes := func(replicas int) string { return set("Delete", fmt.Sprint(`,"replicas":`, replicas)) }
+	retains := func(replicas int) string { return set("Retain", fmt.Sprint(`,"replicas":`, replicas)) }
+	volume := func(policy, phase string) string {
+		return `{"spec":{"persistentVolumeReclaimPolicy":"` + policy + `"},"status":{"phase":"` + phase + `"}}`
+	}
+	db, pv := core.KubernetesID("local", "ns", "apps", "StatefulSet", "db"), core.KubernetesID("local", "", "", "PersistentVolume", "pv")
+	for name, c := range map[string]struct {
+		id                           core.ID
+		before, after, unknown, want string
+	}{
+		"fewer replicas":            {db, deletes(3), deletes(1), "", "data-db-1 data-db-2"},
+		"no replicas":               {db, deletes(1), deletes(0), "", "data-db-0"},
+		"as many replicas":          {db, deletes(2), deletes(2), "", ""},
+		"more replicas":             {db, deletes(2), deletes(2000000000), "", ""},
+		"one of very many":          {db, deletes(2000000000), deletes(1999999999), "", "data-db-1999999999"},
+		"the policy retains":        {db, retains(2), retains(1), "", ""},
+		"the new policy retains":    {db, deletes(2), retains(1), "", ""},
+		"the new policy deletes":    {db, retains(2), deletes(1), "", "data-db-1"},
+		"pods that are still there": {db, `{"status":{"replicas":2},` + retains(1)[1:], deletes(1), "", "data-db-1"},
+		"a later first ordinal":     {db, deletes(2), set("Delete", `,"replicas":2,"ordinals":{"start":1}`), "", "data-db-0"},
+		"an earlier first ordinal":  {db, set("Delete", `,"replicas":2,"ordinals":{"start":1}`), deletes(2), "", "data-db-2"},
+		"unknown replicas":          {db, deletes(2), set("Delete", ""), "/spec/replicas", "data-db-0? data-db-1?"},
+		"omitted replicas":          {db, deletes(2), set("Delete", ""), "/metadata/labels", "data-db-1?"},
+		"an unknown policy":         {db, retains(2), `{"spec":{"replicas":1}}`, "/spec/persistentVolumeClaimRetentionPolicy", "data-db-1?"},
+		"another unknown value":     {db, deletes(2), deletes(2), "/spec/template", ""},
+		"a new StatefulSet":         {db, `null`, deletes(0), "", ""},
+		"a released volume":         {pv, volume("Retain", "Released"), volume("Delete", ""), "", "pv"},
+		"a volume that has a claim": {pv, volume("Retain", "Bound"), volume("Delete", ""), "", ""},
+		"a volume that is retained": {pv, volume("Retain", "Released"), volume("Retain", ""), "", ""},
+	} {
+		var got []string
+		for _, deleted := range Consequences(c.id, decode(t, c.before), decode(t, c.after), strings.Fields(c.unknown)) {
+			got = append(got, deleted.ID.Name()+map[bool]string{true: "?"}[deleted.Potential])
+		}
+		if strings.Join(got, " ") != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
