@@ -22,3 +22,18 @@ func TestFailureIsNilOnlyAfterSuccess(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyKnownKindsSkipApprovalOrYield(t *testing.T) {
+	for kind, want := range map[OperationKind]struct{ approval, yields, shows bool }{
+		KindWrite: {true, false, true}, KindDelete: {true, false, true},
+		KindRefresh: {true, true, true}, KindRetry: {true, true, true},
+		KindRevoke: {false, true, true}, KindRevokeOnly: {false, true, true},
+		KindRepair: {false, true, false},
+		"":         {true, false, true}, "Later": {true, false, true},
+	} {
+		if kind.NeedsApproval() != want.approval || kind.Yields() != want.yields || kind.ShowsAsState() != want.shows {
+			t.Errorf("kind %q needs approval: %t, yields: %t, shows: %t; want %+v", kind, kind.NeedsApproval(), kind.Yields(),
+				kind.ShowsAsState(), want)
+		}
+	}
+}

@@ -67,17 +67,27 @@ func (s *Service) Reach(r core.Resource, record *baseline.Record) (access baseli
 	return access, err
 }
 
-// getAfterRepair reads a row for a write. It first waits a while for a repair of it.
+// getAfterRepair reads a row for a write. It first gives an operation that yields its time to finish.
 func (s *Service) getAfterRepair(ctx context.Context, id core.ID) (core.Resource, *core.Operation, error) {
-	waiting, cancel := context.WithTimeout(ctx, baseline.RepairWait)
-	defer cancel()
-	for ended := ""; ; {
-		r, live, err := s.o.Store.Get(ctx, id)
-		if live == nil || live.ID == ended || !baseline.StateOf(r).Repairs(live.ID) || s.o.Feed.WaitOperation(waiting, live.ID) != nil {
-			return r, live, err
-		}
-		ended = live.ID
+	r, live, err := s.o.Store.Get(ctx, id)
+	if live == nil || !live.Kind.Yields() {
+		return r, live, err
 	}
+	waiting, cancel := context.WithTimeout(ctx, live.Kind.Grace())
+	defer cancel()
+	for ended := ""; live != nil && live.Kind.Yields() && live.ID != ended && s.o.Feed.WaitOperation(waiting, live.ID) == nil; {
+		ended = live.ID
+		r, live, err = s.o.Store.Get(ctx, id)
+	}
+	return r, live, err
+}
+
+// asShown returns a row in the state that responses show. live is its operation, or nil.
+func asShown(r core.Resource, live *core.Operation) core.Resource {
+	if live != nil && !live.Kind.ShowsAsState() {
+		r.State = core.StateSucceeded
+	}
+	return r
 }
 
 // SaveDrift stores the drift of an idle stack, unless that has changed since it was read. It also queues the operation that the
@@ -91,9 +101,9 @@ func (s *Service) SaveDrift(ctx context.Context, r core.Resource, state baseline
 	if repair {
 		w.Resource.State = core.StateAccepted
 		w.Operation = &core.Operation{
-			ID: state.Report.Repair.Operation, ResourceID: r.ID, Verb: core.VerbPut, APIVersion: r.APIVersion, State: core.StateAccepted,
-			Tenant: cmp.Or(r.Tenant, tenant.Of(ctx, r.Owner.ClusterNamespace())), Group: r.ID.Scope().Key(), Created: now,
-			Deadline: now.Add(s.o.Deadline),
+			ID: state.Report.Repair.Operation, ResourceID: r.ID, Verb: core.VerbPut, Kind: core.KindRepair, APIVersion: r.APIVersion,
+			State: core.StateAccepted, Tenant: cmp.Or(r.Tenant, tenant.Of(ctx, r.Owner.ClusterNamespace())), Group: r.ID.Scope().Key(),
+			Created: now, Deadline: now.Add(s.o.Deadline),
 		}
 	}
 	// No storage quota refuses a write that the server makes by itself.

@@ -111,11 +111,11 @@ func (h handler) withID(serve idHandler) armhttp.Handler {
 
 func (h handler) withRow(serve rowHandler) idHandler {
 	return func(w http.ResponseWriter, r *armhttp.Request, id core.ID) error {
-		stored, _, err := h.load(r.Context(), id)
+		stored, live, err := h.load(r.Context(), id)
 		if err != nil {
 			return err
 		}
-		return serve(w, r, stored)
+		return serve(w, r, asShown(stored, live))
 	}
 }
 
@@ -188,6 +188,11 @@ func (h handler) list(w http.ResponseWriter, r *armhttp.Request) error {
 		return store.VisitPage(r.Context(), h.o.Store, q, func(stored core.Resource, _ []core.Output) error {
 			if !visible(stored.ID) || state != "" && !strings.EqualFold(deploymentState(stored.State), state) {
 				return nil
+			}
+			if !stored.State.Terminal() && IsStack(stored.ID) { // A page has no operations.
+				if now, live, err := h.o.Store.Get(r.Context(), stored.ID); err == nil {
+					stored = asShown(now, live)
+				}
 			}
 			out, err := h.response(r.Context(), stored)
 			if err != nil {

@@ -309,12 +309,12 @@ func (s *Service) startStackDeletion(
 	if err != nil {
 		return err
 	}
-	op := s.newOperation(r, core.VerbDelete, stored.ID, stored.Owner)
+	op := s.newOperation(r, core.VerbDelete, core.KindDelete, stored.ID, stored.Owner)
 	if admission.Bind(op); f.Removal.Withheld {
 		f.Removal.CacheKey = op.ID
 		s.cacheInputs(op.ID, inputs{Credentials: credentials})
 	}
-	if err := admission.Commit(ctx, true, func() error { return s.acceptStackDeletion(ctx, stored, f, op) }); err != nil {
+	if err := admission.Commit(ctx, op, func() error { return s.acceptStackDeletion(ctx, stored, f, op) }); err != nil {
 		s.evictInputs(op.ID)
 		return err
 	}

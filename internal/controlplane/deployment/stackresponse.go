@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/controlplane/drift/baseline"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/stack"
@@ -33,9 +32,6 @@ func (s *Service) stackResponse(ctx context.Context, r core.Resource) (arm.Stack
 	f, record, err := readStack(r)
 	if err != nil {
 		return arm.Stack{}, err
-	}
-	if baseline.StateOf(r).Repairing(r) { // The response describes the last update.
-		r.State = core.StateSucceeded
 	}
 	out := record.Wire()
 	out.ID, out.Name, out.Location, out.Tags = r.ID.String(), r.ID.Name(), r.Location, r.Tags

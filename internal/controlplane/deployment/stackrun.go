@@ -84,7 +84,7 @@ func (s *Service) runStack(ctx context.Context, job *worker.Job) (worker.Outcome
 	if err != nil {
 		return worker.Outcome{}, err
 	}
-	if job.Operation.Verb == core.VerbDelete {
+	if job.Operation.Kind == core.KindDelete {
 		return s.removeStack(ctx, job, f, session)
 	}
 	ctx, req, err := s.loadRequest(ctx, job, f.spec, "stack")

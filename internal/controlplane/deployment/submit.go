@@ -80,7 +80,7 @@ func (s *Service) accept(ctx context.Context, a *request, w store.Write) (r core
 	if a.spec.Withheld {
 		s.cacheInputs(w.Operation.ID, a.in)
 	}
-	err = a.admission.Commit(ctx, true, func() (err error) {
+	err = a.admission.Commit(ctx, w.Operation, func() (err error) {
 		r, err = s.o.Sealer.Accept(ctx, s.o.Store, w)
 		return err
 	})
@@ -90,10 +90,10 @@ func (s *Service) accept(ctx context.Context, a *request, w store.Write) (r core
 	return r, err
 }
 
-func (s *Service) newOperation(r *armhttp.Request, verb core.Verb, id core.ID, owner core.Owner) *core.Operation {
+func (s *Service) newOperation(r *armhttp.Request, verb core.Verb, kind core.OperationKind, id core.ID, owner core.Owner) *core.Operation {
 	now := s.o.Now()
 	return &core.Operation{
-		ID: s.o.NewID(), ResourceID: id, Verb: verb, APIVersion: r.APIVersion, State: core.StateAccepted,
+		ID: s.o.NewID(), ResourceID: id, Verb: verb, Kind: kind, APIVersion: r.APIVersion, State: core.StateAccepted,
 		Tenant: tenant.Of(r.Context(), owner.ClusterNamespace()), Group: id.Scope().Key(), Created: now, Deadline: now.Add(s.o.Deadline),
 	}
 }
@@ -112,7 +112,7 @@ func (s *Service) checkLocalWorkers(id core.ID, withheld bool) error {
 
 // buildWrite builds the row and the operation for an accepted deployment or stack.
 func (s *Service) buildWrite(req *armhttp.Request, a *request, stored core.Resource) (store.Write, error) {
-	op := s.newOperation(req, core.VerbPut, a.id, a.owner)
+	op := s.newOperation(req, core.VerbPut, core.KindWrite, a.id, a.owner)
 	a.admission.Bind(op)
 	now, by := op.Created, req.SystemData()
 	f := a.spec

@@ -92,18 +92,11 @@ func opponent(f finding) string {
 	return fmt.Sprintf("%s keeps changing %s: stop that, or ignore the field", cmp.Or(field.Manager, "an unknown client"), field.Path)
 }
 
-// Repairing returns a controller that runs repairs, and passes all other operations to next. It must enclose the controllers of plans,
-// which would judge a repair by a preview of the current recipe.
-func (s *Service) Repairing(next worker.Controller) worker.Controller {
-	return worker.ControllerFunc(func(ctx context.Context, job *worker.Job) (worker.Outcome, error) {
-		if job.Operation.Verb != core.VerbPut || !strings.Contains(string(job.Resource.Status), job.Operation.ID) ||
-			!baseline.StateOf(job.Resource).Repairs(job.Operation.ID) {
-			return next.Run(ctx, job)
-		}
-		ctx, secrets := redact.With(ctx)
-		outcome, err := s.repair(ctx, job)
-		return outcome, secrets.Error(err)
-	})
+// Repair is the controller of the operations of [core.KindRepair].
+func (s *Service) Repair(ctx context.Context, job *worker.Job) (worker.Outcome, error) {
+	ctx, secrets := redact.With(ctx)
+	outcome, err := s.repair(ctx, job)
+	return outcome, secrets.Error(err)
 }
 
 // repair compares again and restores what it may. What it cannot restore stays in the report and does not fail the owner, whose

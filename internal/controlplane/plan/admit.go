@@ -12,6 +12,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/store"
 )
 
 // Proposal is a request that may need a plan.
@@ -32,8 +33,8 @@ type Proposal struct {
 type Admission struct {
 	s    *Service
 	plan *record
-	// operation is the ID that binds the request's operation.
-	operation string
+	// binds is the plan that the request's operation gets. It may be noPlan, or a plan that an earlier request has used up.
+	binds string
 }
 
 // Plan returns the name of the request's plan, or "".
@@ -52,16 +53,16 @@ func (a Admission) Start() (Start, bool) {
 	return a.plan.content.start(), true
 }
 
-// Bind gives the request's operation the ID that binds it.
+// Bind gives the request's operation its plan, and with that another ID. op may be nil.
 func (a Admission) Bind(op *core.Operation) {
-	if op != nil && a.operation != "" {
-		op.ID = a.operation
+	if op != nil && a.binds != "" {
+		op.ID, op.Plan = store.PlannedOperationID(a.binds), a.binds
 	}
 }
 
-// Commit uses up the plan and then calls accept. Of two concurrent calls
-// for a plan, one fails. A plan stays used if the process ends in between, or if it is unknown whether accept has committed.
-func (a Admission) Commit(ctx context.Context, startsOperation bool, accept func() error) error {
+// Commit uses up the plan and then calls accept, which starts op unless that is nil. Of two concurrent calls for a plan, one fails.
+// A plan stays used if the process ends in between, or if it is unknown whether accept has committed.
+func (a Admission) Commit(ctx context.Context, op *core.Operation, accept func() error) error {
 	r := a.plan
 	if r == nil {
 		return accept()
@@ -73,8 +74,8 @@ func (a Admission) Commit(ctx context.Context, startsOperation bool, accept func
 			return err
 		}
 		now := a.s.o.Now().UTC()
-		if r.State, r.AppliedAt = arm.PlanApplied, &now; startsOperation {
-			r.Operation = a.operation
+		if r.State, r.AppliedAt = arm.PlanApplied, &now; op != nil {
+			r.Operation = op.ID
 		}
 		return nil
 	})
@@ -124,7 +125,7 @@ func (s *Service) admission(ctx context.Context, r *record) (Admission, error) {
 	if err := r.checkUsable(); err != nil {
 		return Admission{}, err
 	}
-	return Admission{s, r, operationID(r.Name)}, nil
+	return Admission{s, r, r.Name}, nil
 }
 
 // Save previews a request and stores its plan. It changes nothing else.
@@ -183,7 +184,7 @@ func (s *Service) Admit(ctx context.Context, p Proposal) (Admission, error) {
 	if err != nil {
 		return Admission{}, err
 	}
-	a, reason := Admission{operation: operationID(noPlan)}, "its author has sent a request that needs no approval"
+	a, reason := Admission{binds: noPlan}, "its author has sent a request that needs no approval"
 	// An operation without a plan deletes nothing, and the steps of a rollout find their plan by its name.
 	if r.State == arm.PlanWaiting || r.Destructive || r.content.deletesAnything() || r.content.protects() || p.Kind == arm.PlanOfRollout {
 		if err := s.create(ctx, r, p.Source.request()); err != nil {

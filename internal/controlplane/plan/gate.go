@@ -21,20 +21,23 @@ import (
 // Gate implements [resource.Gate]. A change by an operation must be within that operation's plan, or need no approval. Any other
 // change that an environment with approval concerns is a request with a plan of its own.
 func (s *Service) Gate(ctx context.Context, c resource.Pending, commit func() error) error {
+	next := c.Row().Resource
+	if !c.Kind.NeedsApproval() || isRefusedAnyway(c) {
+		return commit()
+	}
 	policies, err := s.Policies(ctx)
 	if err != nil {
 		return err
 	}
-	next := c.Row().Resource
 	if core.IsEnvironment(next.ID.Type()) {
 		defer s.policies.note(next.ID)
 	}
 	concerned := policies.of(next.ID, next.Environment, c.Stored.Environment)
 	bound, _ := binding.From(ctx).(*run)
 	switch {
-	case bound == nil && len(concerned) == 0 && sourceOf(ctx).Plan() == "" && !(c.IsRefresh() && policies.plansExist):
+	case bound == nil && len(concerned) == 0 && sourceOf(ctx).Plan() == "" && !(isRefresh(c.Kind) && policies.plansExist):
 		return commit()
-	case bound == nil && (c.Delete != nil || c.IsRefresh()) && s.isExempt(next, c.Delete != nil), isRefusedAnyway(c):
+	case bound == nil && s.isAdoptionEnd(c.Kind, next):
 		return commit()
 	case bound != nil || c.Nested:
 		if bound == nil {
@@ -43,26 +46,27 @@ func (s *Service) Gate(ctx context.Context, c resource.Pending, commit func() er
 		if err := s.checkNested(ctx, bound, c, concerned); err != nil {
 			return err
 		}
-		Admission{operation: operationID(bound.name())}.Bind(c.Operation())
+		Admission{binds: bound.name()}.Bind(c.Operation())
 		return commit()
 	}
 	a, err := s.admitOne(ctx, c, concerned)
 	if err != nil {
 		return err
 	}
-	if planOf(a.operation) != noPlan { // The resource's environment binds an operation without a plan anyway.
+	if a.binds != noPlan { // The resource's environment binds an operation without a plan anyway.
 		a.Bind(c.Operation())
 	}
-	return a.Commit(ctx, c.Operation() != nil, commit)
+	return a.Commit(ctx, c.Operation(), commit)
 }
 
-// isExempt reports whether a change never waits: the withdrawal of roles, and the end of a workload's adoption, which deletes
-// nothing of the workload.
-func (s *Service) isExempt(r core.Resource, deleted bool) bool {
-	if deleted {
-		return !r.Owner.IsZero() && r.Owner.Kind != "Recipe" && s.o.Provider.Renders(r.ID)
-	}
-	return resource.Revoking(r)
+// isRefresh reports whether the server asks for a change by itself, as a consequence of earlier requests.
+func isRefresh(kind core.OperationKind) bool {
+	return kind == core.KindRefresh || kind == core.KindRetry
+}
+
+// isAdoptionEnd reports whether a change ends the adoption of a workload. That never waits, because it deletes nothing of the workload.
+func (s *Service) isAdoptionEnd(kind core.OperationKind, r core.Resource) bool {
+	return kind == core.KindDelete && !r.Owner.IsZero() && r.Owner.Kind != "Recipe" && s.o.Provider.Renders(r.ID)
 }
 
 // isRefusedAnyway reports whether the store refuses a change because the resource has another owner. It needs no plan.
@@ -87,7 +91,7 @@ func (s *Service) admitOne(ctx context.Context, c resource.Pending, concerned []
 	switch {
 	case c.Delete != nil:
 		p.Kind = arm.PlanOfDeletion
-	case c.IsRefresh():
+	case isRefresh(c.Kind):
 		if a, covered, err := s.admitRefresh(ctx, c, concerned); covered || err != nil || len(concerned) == 0 {
 			return a, err
 		}
@@ -110,7 +114,7 @@ func (s *Service) admitOne(ctx context.Context, c resource.Pending, concerned []
 
 // checkAcceptable returns the conflict with which the store would refuse a request, so that nobody approves it in vain.
 func (s *Service) checkAcceptable(ctx context.Context, c resource.Pending) error {
-	if !c.IsRefresh() && !c.Stored.State.Terminal() && !resource.Refreshing(c.Stored) {
+	if c.Live != nil && !c.Live.Kind.Yields() {
 		return core.Errorf(core.CodeConflict, "The target resource is in progress state: %s.", c.Stored.State).WithTarget(c.Stored.ID.String())
 	}
 	if c.Delete == nil || !c.Delete.RequireUnused {

@@ -16,13 +16,10 @@ package plan
 
 import (
 	"context"
-	"encoding/hex"
 	"log/slog"
 	"strings"
 	"sync/atomic"
 	"time"
-
-	"github.com/google/uuid"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/auth"
@@ -93,22 +90,4 @@ func authorOf(ctx context.Context, kind string) string {
 		return server
 	}
 	return anonymous
-}
-
-// operationID returns the ID for a new operation of a plan: a UUID of version 8 that ends with the plan's name. The store
-// thereby binds an operation in the transaction that accepts it, and a worker needs no read to see that one has no plan.
-func operationID(plan string) string {
-	id := uuid.Must(uuid.NewV7())
-	id[6] = id[6]&0x0f | 0x80
-	_, _ = hex.Decode(id[len(id)-nameBytes:], []byte(plan)) // Names are hexadecimal.
-	return id.String()
-}
-
-// planOf returns the name of an operation's plan, or "".
-func planOf(operation string) string {
-	const length, versionAt = 36, 14
-	if len(operation) != length || operation[versionAt] != '8' {
-		return ""
-	}
-	return operation[length-2*nameBytes:]
 }

@@ -51,7 +51,7 @@ func (s *Service) admitRefresh(ctx context.Context, c resource.Pending, concerne
 		case len(found) > 0 && step:
 			return a, false, bound.refuse(found...)
 		case len(found) == 0 && bound.checkApproved(concerned, changesObjects(now), bound.row.harmOf(now), "") == nil:
-			return Admission{operation: operationID(r.Name)}, true, nil
+			return Admission{binds: r.Name}, true, nil
 		}
 	}
 	return a, false, nil
@@ -60,20 +60,23 @@ func (s *Service) admitRefresh(ctx context.Context, c resource.Pending, concerne
 // hasCaused reports whether a refresh follows from nothing but the changes of a plan, or repeats one of the plan that has failed.
 // history holds the operations of the resource, newest first.
 func (s *Service) hasCaused(ctx context.Context, r *record, c resource.Pending, history []core.Operation) (bool, error) {
-	if len(c.Causes) == 0 {
-		return len(history) > 0 && planOf(history[0].ID) == r.Name && history[0].State != core.StateSucceeded, nil
+	if c.Kind == core.KindRetry {
+		return len(history) > 0 && history[0].Plan == r.Name && history[0].State != core.StateSucceeded, nil
+	}
+	if len(c.Operation().Causes) == 0 {
+		return false, nil
 	}
 	writes := func(id core.ID) bool {
 		row, listed := r.content.Rows[id.Key()]
 		return listed && (row.After == nil || row.changes()) || r.Kind == arm.PlanOfRollout && id.Equal(r.target())
 	}
-	for _, cause := range c.Causes {
+	for _, cause := range c.Operation().Causes {
 		last, err := s.o.Store.Operations(ctx, store.OperationQuery{Resource: cause, Limit: 1})
 		if err != nil {
 			return false, err
 		}
 		if len(last.Operations) > 0 {
-			if planOf(last.Operations[0].ID) != r.Name {
+			if last.Operations[0].Plan != r.Name {
 				return false, nil
 			}
 			continue
@@ -98,7 +101,7 @@ func (s *Service) settingsOf(ctx context.Context, cause core.ID, refreshed core.
 
 // writersOf returns the names of those who have last written the causes of a refresh. Of the settings, the newest write counts.
 func (s *Service) writersOf(ctx context.Context, c resource.Pending) (names []string, _ error) {
-	for _, cause := range c.Causes {
+	for _, cause := range c.Operation().Causes {
 		ids, err := s.settingsOf(ctx, cause, c.Stored)
 		if err != nil {
 			return nil, err
@@ -144,7 +147,7 @@ func (s *Service) expects(ctx context.Context, r *record, id core.ID, succeeded 
 				return false, false, err
 			}
 			step = rollout.Plan == r.Name && (rollout.Applies() || rollout.State == arm.RolloutUndoing) && id.Key() <= rollout.Through &&
-				!slices.ContainsFunc(succeeded, func(op core.Operation) bool { return planOf(op.ID) == r.Name })
+				!slices.ContainsFunc(succeeded, func(op core.Operation) bool { return op.Plan == r.Name })
 			return step, step, nil
 		}
 	}

@@ -205,9 +205,9 @@ func (s *Service) bind(ctx context.Context, job *worker.Job) (context.Context, [
 	if err != nil {
 		return ctx, nil, err
 	}
-	stored, name := job.Resource, planOf(job.Operation.ID)
+	stored, name, kind := job.Resource, job.Operation.Plan, job.Operation.Kind
 	concerned := policies.of(stored.Environment)
-	if name == "" && len(concerned) == 0 || s.isExempt(stored, job.Operation.Verb == core.VerbDelete) {
+	if name == "" && len(concerned) == 0 || !kind.NeedsApproval() || s.isAdoptionEnd(kind, stored) {
 		return ctx, nil, nil
 	}
 	r := &run{row: row{ID: stored.ID, Rendered: s.o.Provider.Renders(stored.ID)}}
@@ -220,7 +220,7 @@ func (s *Service) bind(ctx context.Context, job *worker.Job) (context.Context, [
 		}
 		key := stored.ID.Key()
 		r.row.Estimated, r.forecast, r.objects = r.plan.content.Rows[key].Estimated, r.plan.content.Forecasts[key], map[string]entry{}
-		r.row.Deleted = r.plan.content.Rows[key].Deleted && job.Operation.Verb == core.VerbDelete
+		r.row.Deleted = r.plan.content.Rows[key].Deleted && kind == core.KindDelete
 		for _, c := range r.plan.content.Changes {
 			if c.Resource.IsZero() && c.Key != "" {
 				r.objects[c.Key] = c
@@ -250,8 +250,10 @@ func (s *Service) applied(ctx context.Context, name string) (*record, error) {
 
 // checkRun previews the operation of a resource, and refuses one that exceeds its plan or needs an approval that it lacks.
 func (s *Service) checkRun(ctx context.Context, r *run, job *worker.Job, concerned []policy) error {
-	verb, resumed := job.Operation.Verb, job.Resumed()
-	pending := resource.DraftRow{Resource: job.Resource, Uses: usesOf(s.o, job.Resource), Pending: verb, Deleted: verb == core.VerbDelete}
+	op, resumed := job.Operation, job.Resumed()
+	pending := resource.DraftRow{
+		Resource: job.Resource, Uses: usesOf(s.o, job.Resource), Pending: op.Verb, Kind: op.Kind, Deleted: op.Kind == core.KindDelete,
+	}
 	now, err := s.forecast(ctx, pending, resumed)
 	if err != nil {
 		return err

@@ -103,9 +103,8 @@ func (s *Service) Register(r *worker.Registry) {
 		TypeProject:      {s.needsCluster(s.putProject), s.needsCluster(s.removeProject)},
 		typeService:      {s.needsCluster(s.putService), s.needsCluster(s.removeService)},
 	} {
-		r.Register(t, core.VerbPut, c.put)
-		r.Register(t, core.VerbPatch, c.put)
-		r.Register(t, core.VerbDelete, c.remove)
+		r.Register(t, c.put, core.KindWrite)
+		r.Register(t, c.remove, core.KindDelete)
 	}
 }
 

@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"maps"
-	"slices"
 	"strings"
 
 	"github.com/radial-project/radial/api/arm"
@@ -213,7 +212,7 @@ func (a *API) Preview(ctx context.Context, id core.ID, apiVersion string, body m
 	if err != nil {
 		return nil, err
 	}
-	r, err := a.provider.toWireWithOutputs(w.Resource, tv, nil, storedWarning)
+	r, err := a.provider.toWireWithOutputs(w.Resource, nil, tv, nil, storedWarning)
 	if err != nil {
 		return nil, err
 	}
@@ -293,7 +292,7 @@ func (a *API) Put(ctx context.Context, id core.ID, apiVersion string, body map[s
 		resp, err = a.provider.Put(ctx, req, put)
 	}
 	if core.IsCode(err, core.CodeConflict) {
-		if operation, found := a.findChildOperation(ctx, id, core.VerbPut, core.VerbPatch); found {
+		if operation, found := a.findChildOperation(ctx, id, core.KindWrite); found {
 			return nil, operation, nil
 		}
 	}
@@ -326,12 +325,12 @@ func patchOf(put arm.Put, body map[string]any) map[string]any {
 
 // findChildOperation finds an operation on the resource that an earlier attempt of this operation started but
 // did not record.
-func (a *API) findChildOperation(ctx context.Context, id core.ID, verbs ...core.Verb) (operation string, ok bool) {
+func (a *API) findChildOperation(ctx context.Context, id core.ID, kind core.OperationKind) (operation string, ok bool) {
 	_, live, err := a.provider.opts.Store.Get(ctx, a.provider.canonicalID(id))
 	if err != nil || live == nil || a.opts.Operation == "" || live.Parent != a.opts.Operation {
 		return "", false
 	}
-	return live.ID, slices.Contains(verbs, live.Verb)
+	return live.ID, live.Kind == kind
 }
 
 // owns reports whether the API's owner may write or delete a resource, which is always true if the resource
@@ -376,7 +375,7 @@ func (a *API) Delete(ctx context.Context, id core.ID, apiVersion string) (string
 		ID: id, APIVersion: apiVersion, SystemData: a.opts.SystemData, Parent: a.opts.Operation, byRecipe: !a.opts.Owner.IsZero(),
 	}, "")
 	if core.IsCode(err, core.CodeConflict) {
-		if operation, found := a.findChildOperation(ctx, id, core.VerbDelete); found {
+		if operation, found := a.findChildOperation(ctx, id, core.KindDelete); found {
 			return operation, nil
 		}
 	}

@@ -19,10 +19,10 @@ func needToDecode(ctx context.Context, r core.Resource) error {
 }
 
 // readToDecode reads a resource that the caller is going to decode.
-func (p *Provider) readToDecode(ctx context.Context, id core.ID) (core.Resource, error) {
-	r, _, err := p.opts.Store.Get(ctx, id)
+func (p *Provider) readToDecode(ctx context.Context, id core.ID) (core.Resource, *core.Operation, error) {
+	r, live, err := p.opts.Store.Get(ctx, id)
 	if err == nil {
 		err = needToDecode(ctx, r)
 	}
-	return r, err
+	return r, live, err
 }

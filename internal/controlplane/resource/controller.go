@@ -62,7 +62,7 @@ func (c *Controller) Run(ctx context.Context, job *worker.Job) (worker.Outcome, 
 func (c *Controller) run(ctx context.Context, job *worker.Job) (worker.Outcome, error) {
 	// A resource must remain deletable after its type has been unregistered.
 	tv, err := c.provider.opts.Types.Lookup(job.Resource.ID.Type(), job.Resource.APIVersion)
-	if job.Operation.Verb == core.VerbDelete {
+	if job.Operation.Kind == core.KindDelete {
 		return c.runDelete(ctx, job, tv)
 	}
 	if err != nil {
@@ -389,7 +389,7 @@ type connectedResource struct {
 
 // loadConnected reads the resource id as it is visible to from, which connects to it.
 func (c *Controller) loadConnected(ctx context.Context, from core.Resource, id core.ID) (connectedResource, error) {
-	r, _, err := c.provider.opts.Store.Get(ctx, id)
+	r, live, err := c.provider.opts.Store.Get(ctx, id)
 	if err != nil {
 		return connectedResource{}, err
 	}
@@ -418,7 +418,7 @@ func (c *Controller) loadConnected(ctx context.Context, from core.Resource, id c
 		maps.Copy(props, secrets)
 		out.secretNames = secretNamesOf(props, secrets, tv)
 		hasRecipe := tv != nil && !c.provider.kind(tv).Renders && runsRecipe(tv, props) && !hasOptionalRecipe(tv.Type, props)
-		out.provisioned = !hasRecipe || r.State == core.StateSucceeded || Refreshing(r)
+		out.provisioned = !hasRecipe || r.State == core.StateSucceeded || live != nil && live.Kind.Yields()
 	} else {
 		if props, err = decode(r.Properties); err != nil {
 			return out, err

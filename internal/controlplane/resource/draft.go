@@ -25,8 +25,9 @@ type DraftRow struct {
 	Resource core.Resource
 	// Uses lists the targets of its edges.
 	Uses []core.ID
-	// Pending is the verb of the operation that has not been predicted yet.
+	// Pending is the verb of the operation that has not been predicted yet, and Kind is its kind.
 	Pending core.Verb
+	Kind    core.OperationKind
 	// Deleted rows remain readable, because the deletions of their members may be predicted later.
 	Deleted bool
 	// Unknown means that its properties or the results of its recipe are not known. Estimated means that the results come
@@ -179,13 +180,16 @@ func (s *draftStore) all() []DraftRow {
 	return slices.Collect(maps.Values(s.rows))
 }
 
-// Get implements [store.Reader]. No resource of a draft has a live operation.
+// Get implements [store.Reader]. Of the live operations, it returns only those that yield, because no write waits for the others.
 func (s *draftStore) Get(ctx context.Context, id core.ID) (core.Resource, *core.Operation, error) {
 	if row, ok := s.row(id); ok && row.Resource.State != "" {
 		return row.Resource, nil, nil
 	}
-	r, _, err := s.Store.Get(ctx, id)
-	return r, nil, err
+	r, live, err := s.Store.Get(ctx, id)
+	if live != nil && !live.Kind.Yields() {
+		live = nil
+	}
+	return r, live, err
 }
 
 // Outputs implements [store.Reader]. A new resource has none.
@@ -225,7 +229,7 @@ func (s *draftStore) Accept(ctx context.Context, w store.Write) (core.Resource, 
 		return core.Resource{}, err
 	}
 	if w.Operation != nil {
-		row.Pending = w.Operation.Verb
+		row.Pending, row.Kind = w.Operation.Verb, w.Operation.Kind
 	}
 	s.mu.Lock()
 	s.writes++
@@ -252,7 +256,7 @@ func (s *draftStore) AcceptDelete(ctx context.Context, d store.Delete) (core.Res
 	}
 	row := DraftRow{Resource: r, Deleted: true}
 	if d.Operation != nil {
-		row.Pending = core.VerbDelete
+		row.Pending, row.Kind = core.VerbDelete, core.KindDelete
 	}
 	s.put(row)
 	return r, nil

@@ -39,7 +39,7 @@ func (d *Draft) Refresh(ctx context.Context, id core.ID) (bool, error) {
 		return false, nil // A resource that cannot be opened is not refreshed.
 	}
 	if !r.State.Terminal() || d.doubtAbout(ctx, row) != "" {
-		row.Pending, row.Unknown = core.VerbPut, true
+		row.Pending, row.Kind, row.Unknown = core.VerbPut, core.KindRefresh, true
 		d.rows.put(row)
 		return true, nil
 	}
@@ -62,7 +62,8 @@ func (d *Draft) run(ctx context.Context, id core.ID, depth int) ([]Outcome, erro
 		return nil, nil
 	}
 	v := &draftRun{Draft: d, out: Outcome{Row: row}}
-	v.job.Leased = store.Leased{Resource: row.Resource, Operation: core.Operation{Created: d.Provider().opts.Now()}}
+	v.job.Resource, v.job.Operation = row.Resource, core.Operation{Verb: row.Pending, Kind: row.Kind, Created: d.Provider().opts.Now()}
+	store.AddReleasedKind(&v.job.Operation, row.Resource) // A replica of an earlier release may have sent the row.
 	err := v.predict(ctx, depth)
 	if core.IsCode(err, core.CodeUnavailable) || ctx.Err() != nil {
 		return nil, cmp.Or(err, ctx.Err())
@@ -76,7 +77,7 @@ func (d *Draft) run(ctx context.Context, id core.ID, depth int) ([]Outcome, erro
 	}
 	out.Row.Pending, out.Row.Resource.State = "", core.StateSucceeded
 	d.rows.put(out.Row)
-	children, err := d.runChildren(ctx, row.Resource, &v.children, out.Changes, depth)
+	children, err := d.runChildren(ctx, &v.job, &v.children, out.Changes, depth)
 	return append([]Outcome{*out}, children...), err
 }
 
@@ -254,12 +255,12 @@ func (v *draftRun) readOnly(req recipe.Request) recipe.Request {
 // isChild reports whether a recipe's change is to a control plane resource.
 func isChild(c change.Change) bool { return !c.Resource().IsZero() }
 
-// runChildren applies the writes and deletions of control plane resources by the recipe of owner to the draft, and predicts
+// runChildren applies the writes and deletions of control plane resources by the recipe of a job to the draft, and predicts
 // their operations. It corrects the changes that the draft refuses.
 func (d *Draft) runChildren(
-	ctx context.Context, owner core.Resource, children *childWrites, changes []change.Change, depth int,
+	ctx context.Context, job *worker.Job, children *childWrites, changes []change.Change, depth int,
 ) (all []Outcome, err error) {
-	api, _, _, err := d.controller.recipeAPI(&worker.Job{Leased: store.Leased{Resource: owner}})
+	api, _, _, err := d.controller.recipeAPI(job)
 	if api == nil || err != nil {
 		return nil, err
 	}

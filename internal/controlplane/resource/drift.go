@@ -98,11 +98,6 @@ func (c *Controller) PreviewLastRun(
 	return preview, a.Record(), err
 }
 
-// isRepair reports whether the change starts a repair. That restores what has been admitted and applied before, so it has no plan.
-func (c Pending) isRepair() bool {
-	return c.IsRefresh() && c.Operation() != nil && baseline.StateOf(c.Write.Resource).Repairs(c.Operation().ID)
-}
-
 // repetition is the [binding.Binding] of a repair that runs a recipe. It allows only the template of the last run, and no deletion.
 type repetition struct{ digest string }
 
@@ -146,13 +141,6 @@ func (c *Controller) RepeatLastRun(ctx context.Context, job *worker.Job) (core.R
 	return *outcome.Resource, nil
 }
 
-// awaitRepair reports whether an operation is a repair and has ended soon. Canceling it would make the next write run the recipe.
-func (p *Provider) awaitRepair(ctx context.Context, r core.Resource, operation string) bool {
-	ctx, cancel := context.WithTimeout(ctx, baseline.RepairWait)
-	defer cancel()
-	return baseline.StateOf(r).Repairs(operation) && p.awaitWithChildren(ctx, operation) == nil
-}
-
 // SaveDrift stores the drift of an idle resource, unless that has changed since it was read. It also queues the operation that the
 // state names as its repair, if repair is set. Like a refresh, that operation gives way to the requests of clients.
 func (c *Controller) SaveDrift(ctx context.Context, stored core.Resource, state baseline.State, repair bool) error {
@@ -166,7 +154,7 @@ func (c *Controller) SaveDrift(ctx context.Context, stored core.Resource, state 
 	}
 	now := p.opts.Now()
 	payer := cmp.Or(r.Tenant, tenant.Of(ctx, r.Owner.ClusterNamespace()))
-	op := p.newOperation(r.ID, core.VerbPut, Request{APIVersion: r.APIVersion}, payer, now)
+	op := p.newOperation(r.ID, core.VerbPut, core.KindRepair, Request{APIVersion: r.APIVersion}, payer, now)
 	op.ID, r.State, r.status.Refresh = state.Report.Repair.Operation, core.StateAccepted, &Refresh{ETag: r.ETag, Started: now}
 	return p.commitStatus(ctx, r, op)
 }

@@ -53,7 +53,7 @@ func (a *API) Examine(ctx context.Context, id core.ID, q extension.Inquiry) (f e
 	return f, err
 }
 
-func isBeingDeleted(live *core.Operation) bool { return live != nil && live.Verb == core.VerbDelete }
+func isBeingDeleted(live *core.Operation) bool { return live != nil && live.Kind == core.KindDelete }
 
 // otherOwner returns how a resource is kept if it is not the API's to delete. A recipe has only what carries its tag.
 func (a *API) otherOwner(r core.Resource, cause deletion.Cause) deletion.Keep {

@@ -15,15 +15,15 @@ type Gate func(ctx context.Context, c Pending, commit func() error) error
 
 // Pending is a change that has passed all other checks. It has either a Write or a Delete.
 type Pending struct {
-	// Stored is zero for a new resource.
+	// Kind is that of its operation. A change that needs no operation has the kind that one would have.
+	Kind core.OperationKind
+	// Stored is zero for a new resource. Live is the operation in progress on it, or nil.
 	Stored core.Resource
+	Live   *core.Operation
 	Write  *store.Write
 	Delete *store.Delete
 	// Nested means that a running operation makes the change.
 	Nested bool
-	// Causes lists the dependencies whose changes a refresh follows. The environment stands for the settings of the recipe. A retry
-	// and a repair have none.
-	Causes []core.ID
 }
 
 // Operation returns the operation that the change starts, or nil.
@@ -34,9 +34,6 @@ func (c Pending) Operation() *core.Operation {
 	return c.Delete.Operation
 }
 
-// IsRefresh reports whether the change runs a recipe again without changing what was requested.
-func (c Pending) IsRefresh() bool { return c.Write != nil && c.Write.StatusOnly }
-
 // Row returns the change as a row of a [Draft].
 func (c Pending) Row() DraftRow {
 	row := DraftRow{Resource: c.Stored, Deleted: true}
@@ -44,7 +41,7 @@ func (c Pending) Row() DraftRow {
 		row = DraftRow{Resource: c.Write.Resource, Uses: targetsOf(c.Write.Edges)}
 	}
 	if op := c.Operation(); op != nil {
-		row.Pending = op.Verb
+		row.Pending, row.Kind = op.Verb, op.Kind
 	}
 	return row
 }
@@ -55,17 +52,20 @@ func (p *Provider) commit(ctx context.Context, c Pending) (r core.Resource, err 
 		switch {
 		case c.Delete != nil:
 			r, err = p.opts.Store.AcceptDelete(ctx, *c.Delete)
-		case c.IsRefresh():
+		case c.Write.StatusOnly:
 			r, err = p.opts.Store.Accept(withoutQuota(ctx), *c.Write)
 		default:
 			r, err = p.opts.Sealer.Accept(ctx, p.opts.Store, *c.Write)
 		}
 		return err
 	}
-	if p.opts.Gate == nil || c.IsRefresh() && c.Operation() == nil || c.isRepair() {
+	if p.opts.Gate == nil {
 		err = commit()
 	} else {
 		err = p.opts.Gate(ctx, c, commit)
+	}
+	if core.IsCode(err, core.CodeConflict) && p.interrupt(ctx, c) {
+		return r, core.Errorf(store.CodeChanged, "a refresh changed %s", c.Stored.ID)
 	}
 	return r, err
 }
@@ -95,7 +95,7 @@ func (p *Provider) Fields(ctx context.Context, r core.Resource) map[string]any {
 
 // Shown returns a stored or a pending resource as the API shows it, without its outputs.
 func (p *Provider) Shown(r core.Resource) (map[string]any, error) {
-	wire, err := p.toWireWithOutputs(r, p.storedVersion(r, nil), nil, storedWarning)
+	wire, err := p.toWireWithOutputs(r, nil, p.storedVersion(r, nil), nil, storedWarning)
 	if err != nil {
 		return nil, err
 	}
@@ -104,9 +104,3 @@ func (p *Provider) Shown(r core.Resource) (map[string]any, error) {
 
 // Renders reports whether Radial creates the objects of a resource itself, as for a container.
 func (p *Provider) Renders(id core.ID) bool { return p.renders(id) }
-
-// Revoking reports whether the newest operation of r is a refresh that withdraws roles.
-func Revoking(r core.Resource) bool {
-	last := lastRefresh(r)
-	return last != nil && last.Revokes
-}

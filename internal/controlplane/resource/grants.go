@@ -156,7 +156,7 @@ func (c *Controller) withdrawn(
 // else in a run, so that neither a failure nor a rollout that never ends can preserve a role.
 func (c *Controller) revoke(ctx context.Context, job *worker.Job, tv *manifest.TypeVersion, props map[string]any) error {
 	roles, refusal, err := c.withdrawn(ctx, job.Resource, tv, props, job.Outputs)
-	if last := lastRefresh(job.Resource); refusal == nil && last != nil && last.AfterFailure { // It must not undo a deletion, for example.
+	if refusal == nil && job.Operation.Kind == core.KindRevokeOnly { // It must not undo a deletion, for example.
 		refusal = core.Errorf(core.CodeConflict, "the withdrawn roles of %s are deleted. Its last write or deletion had failed before: "+
 			"repeat that request", job.Resource.ID)
 	}
@@ -226,7 +226,11 @@ func (c *Controller) refreshRoles(ctx context.Context, stored core.Resource, rec
 	if r.edges, err = p.edges(r.ID, r.tv, r.props); err != nil {
 		return true, err
 	}
-	return true, p.queueRefresh(ctx, r, next)
+	kind := core.KindRevoke
+	if next.AfterFailure {
+		kind = core.KindRevokeOnly
+	}
+	return true, p.queueRefresh(ctx, r, kind, next, []core.ID{r.Environment})
 }
 
 // retireGrants deletes those identities and roles of a workload without grants that its controller has confirmed as unused.

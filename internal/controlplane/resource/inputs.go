@@ -107,7 +107,7 @@ func (c *Controller) recordInputs(ctx context.Context, job *worker.Job, kind Kin
 			return err
 		}
 	}
-	if lastRefresh(job.Resource) == nil || status.Inputs == nil {
+	if job.Operation.Kind == core.KindWrite || status.Inputs == nil {
 		if last := status.Inputs; err != nil && last != nil { // The outputs stay where they are, and the checks of moves need to know where.
 			inputs = &Inputs{Location: last.Location, Azure: last.Azure}
 		}
@@ -121,7 +121,7 @@ func (c *Controller) recordInputs(ctx context.Context, job *worker.Job, kind Kin
 		return err
 	}
 	changed := !maps.Equal(inputs.Hashes, status.Inputs.Hashes)
-	if changed && status.Drift != nil && status.Drift.Repairs(job.Operation.ID) {
+	if changed && job.Operation.Kind == core.KindRepair {
 		return recipe.ErrOutdated
 	}
 	if changed && job.Resumed() {

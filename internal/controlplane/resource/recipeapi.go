@@ -75,7 +75,7 @@ func (c *Controller) recipeAPI(job *worker.Job) (extension.ResourceAPI, string, 
 	}
 	api := c.provider.API(APIOptions{
 		Operation: job.Operation.ID, Owner: owner.ID, WatchOperation: c.provider.opts.WatchOperation,
-		Move: status.Moving && lastRefresh(owner) == nil, leader: &leader,
+		Move: status.Moving && job.Operation.Kind == core.KindWrite, leader: &leader,
 		SystemData: core.SystemData{
 			CreatedBy: owner.ID.String(), CreatedByType: "Application", LastModifiedBy: owner.ID.String(), LastModifiedByType: "Application",
 		},

@@ -15,7 +15,8 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// Refresh describes an operation that the server started because the [Inputs] of a resource changed.
+// Refresh is what an idle resource remembers of the operations that the server has started since the last request of a client. The
+// history of operations cannot serve for that, because it is pruned.
 type Refresh struct {
 	// ETag is the resource's entity tag before the refresh. Any later write or deletion outdates the record.
 	ETag string `json:"etag"`
@@ -39,7 +40,7 @@ const (
 
 var refreshBackoff = core.Backoff{Initial: 2 * time.Second, Max: 15 * time.Minute}
 
-// lastRefresh returns the refresh that is the newest operation of r, or nil if that was requested by a client.
+// lastRefresh returns the record of an idle resource, or nil if a client has written or deleted the resource since.
 func lastRefresh(r core.Resource) *Refresh {
 	status, err := ReadStatus(r)
 	if err != nil || status.Refresh == nil || !store.SameWrite(status.Refresh.ETag, r.ETag) {
@@ -56,9 +57,6 @@ func requestFailed(r core.Resource) bool {
 	return r.State != core.StateSucceeded
 }
 
-// Refreshing reports whether a refresh of r is in progress. Writes and deletions interrupt it.
-func Refreshing(r core.Resource) bool { return !r.State.Terminal() && lastRefresh(r) != nil }
-
 // Recheck says when [Controller.Refresh] must be called again, other than after a change of the resource itself.
 type Recheck struct {
 	// Dependencies are the resources whose changes may require a refresh.
@@ -74,8 +72,6 @@ type candidate struct {
 	props  map[string]any
 	status Status
 	edges  []core.Edge
-	// causes is as in [Pending].
-	causes []core.ID
 }
 
 // Refresh starts an operation that provisions a resource again if its inputs have changed. If several processes call
@@ -179,16 +175,15 @@ func (c *Controller) refresh(ctx context.Context, r *candidate) (retryAfter time
 		if next.Depth, err = p.nextDepth(ctx, recorded, inputs, dependencies); err != nil {
 			return 0, err
 		}
-		r.causes = changedInputs(recorded, inputs, dependencies, r.Environment)
+		return 0, p.startRefresh(ctx, r, core.KindRefresh, next, changedInputs(recorded, inputs, dependencies, r.Environment))
 	case r.State == core.StateFailed && r.Owner.IsZero() && last.Retries < maxRefreshRetries: // Owners retry by themselves.
 		if wait := refreshBackoff.Delay(last.Retries) - next.Started.Sub(last.Started); wait > 0 {
 			return wait, nil
 		}
 		next.Depth, next.Retries = last.Depth, last.Retries+1
-	default:
-		return 0, nil
+		return 0, p.startRefresh(ctx, r, core.KindRetry, next, nil)
 	}
-	return 0, p.startRefresh(ctx, r, next)
+	return 0, nil
 }
 
 // changedInputs returns the dependencies whose hashes differ, and the environment for any other hash that does.
@@ -283,15 +278,15 @@ func (p *Provider) depthOf(ctx context.Context, r core.Resource) (int, error) {
 
 // startRefresh queues the operation if the environment still admits r. The authorship and the system data are not
 // changed, so the run has the permissions of the last write.
-func (p *Provider) startRefresh(ctx context.Context, r *candidate, refresh *Refresh) error {
+func (p *Provider) startRefresh(ctx context.Context, r *candidate, kind core.OperationKind, refresh *Refresh, causes []core.ID) error {
 	if err := p.admit(ctx, &Subject{ID: r.ID, Type: r.tv, Properties: r.props, Owner: r.Owner}, nil); err != nil {
 		return err
 	}
-	return p.queueRefresh(ctx, r, refresh)
+	return p.queueRefresh(ctx, r, kind, refresh, causes)
 }
 
 // queueRefresh stores the refresh and its operation.
-func (p *Provider) queueRefresh(ctx context.Context, r *candidate, refresh *Refresh) error {
+func (p *Provider) queueRefresh(ctx context.Context, r *candidate, kind core.OperationKind, refresh *Refresh, causes []core.ID) error {
 	if err := p.prepareRun(&r.Resource, false); err != nil {
 		return err
 	}
@@ -303,7 +298,9 @@ func (p *Provider) queueRefresh(ctx context.Context, r *candidate, refresh *Refr
 	}
 	r.State, r.status.Refresh = core.StateAccepted, refresh
 	payer := cmp.Or(r.Tenant, tenant.Of(ctx, r.Owner.ClusterNamespace()))
-	return p.commitStatus(ctx, r, p.newOperation(r.ID, core.VerbPut, Request{APIVersion: r.APIVersion}, payer, refresh.Started))
+	op := p.newOperation(r.ID, core.VerbPut, kind, Request{APIVersion: r.APIVersion}, payer, refresh.Started)
+	op.Causes = causes
+	return p.commitStatus(ctx, r, op)
 }
 
 // commitStatus stores the status of r, with an operation if op is not nil. No storage quota refuses the write.
@@ -312,9 +309,12 @@ func (p *Provider) commitStatus(ctx context.Context, r *candidate, op *core.Oper
 		return err
 	}
 	p.opts.Sealer.Stamp(&r.Resource)
-	_, err = p.commit(ctx, Pending{Stored: r.Resource, Causes: r.causes, Write: &store.Write{
-		Resource: r.Resource, Operation: op, Edges: r.edges, Expect: r.ETag, StatusOnly: true, Now: p.opts.Now(),
-	}})
+	w := store.Write{Resource: r.Resource, Operation: op, Edges: r.edges, Expect: r.ETag, StatusOnly: true, Now: p.opts.Now()}
+	if op == nil {
+		_, err = p.opts.Store.Accept(withoutQuota(ctx), w)
+	} else {
+		_, err = p.commit(ctx, Pending{Kind: op.Kind, Stored: r.Resource, Write: &w})
+	}
 	return err
 }
 
@@ -323,21 +323,29 @@ func withoutQuota(ctx context.Context) context.Context {
 	return tenant.WithOperation(ctx, core.Operation{Tenant: tenant.Anonymous})
 }
 
-// interruptRefresh cancels the refresh that a write or a deletion conflicted with, and reports whether the request
-// can be repeated. Clients cannot foresee a refresh, so it must not make their requests fail.
-func (p *Provider) interruptRefresh(ctx context.Context, id core.ID, ownerUID string) bool {
-	r, live, err := p.opts.Store.Get(ctx, id)
-	if err != nil || lastRefresh(r) == nil || ownerUID != "" && ownerUID != r.Owner.UID {
+// interrupt ends the operation that a change has conflicted with if that yields, and reports whether the change can be repeated.
+// Only the resource's owner may interrupt it.
+func (p *Provider) interrupt(ctx context.Context, c Pending) bool {
+	var ownerUID string
+	if c.Delete != nil {
+		ownerUID = c.Delete.OwnerUID
+	} else {
+		ownerUID = c.Write.Resource.Owner.UID
+	}
+	if c.Live == nil || !c.Live.Kind.Yields() || ownerUID != "" && ownerUID != c.Stored.Owner.UID {
 		return false
 	}
-	if live == nil || p.awaitRepair(ctx, r, live.ID) {
+	await := func(d time.Duration) bool {
+		ctx, cancel := context.WithTimeout(ctx, d)
+		defer cancel()
+		return d > 0 && p.awaitWithChildren(ctx, c.Live.ID) == nil
+	}
+	if await(c.Live.Kind.Grace()) {
 		return true
 	}
-	ctx, cancel := context.WithTimeout(ctx, interruptTimeout)
-	defer cancel()
-	reason := core.Errorf(core.CodeCanceled, "the refresh was replaced by a newer request for %s", id)
-	_, err = p.opts.Store.Cancel(ctx, store.Cancel{Operation: live.ID, Error: reason, Now: p.opts.Now()})
-	return (err == nil || core.IsCode(err, core.CodeConflict)) && p.awaitWithChildren(ctx, live.ID) == nil
+	reason := core.Errorf(core.CodeCanceled, "the refresh was replaced by a newer request for %s", c.Stored.ID)
+	_, err := p.opts.Store.Cancel(ctx, store.Cancel{Operation: c.Live.ID, Error: reason, Now: p.opts.Now()})
+	return (err == nil || core.IsCode(err, core.CodeConflict)) && await(interruptTimeout)
 }
 
 // awaitWithChildren waits until an operation and its descendants have finished.

@@ -111,7 +111,7 @@ func (c *Controller) withChildren(
 	if !slices.ContainsFunc(changes, isChild) {
 		return changes, nil
 	}
-	outcomes, err := c.NewDraft(nil).runChildren(ctx, r, children, changes, 0)
+	outcomes, err := c.NewDraft(nil).runChildren(ctx, &worker.Job{Leased: store.Leased{Resource: r}}, children, changes, 0)
 	for _, o := range outcomes {
 		for _, inner := range o.Changes {
 			if inner.Action != change.None {

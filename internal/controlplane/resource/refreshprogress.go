@@ -125,5 +125,5 @@ func (c *Controller) RetryFailed(ctx context.Context, id core.ID) error {
 	if r == nil || err != nil {
 		return err
 	}
-	return p.startRefresh(ctx, r, &Refresh{ETag: r.ETag, Depth: 1, Started: p.opts.Now()})
+	return p.startRefresh(ctx, r, core.KindRetry, &Refresh{ETag: r.ETag, Depth: 1, Started: p.opts.Now()}, nil)
 }

@@ -18,6 +18,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
+	"github.com/radial-project/radial/internal/controlplane/drift/baseline"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
@@ -210,11 +211,11 @@ func (p *Provider) Get(ctx context.Context, req Request) (Response, error) {
 	if err != nil {
 		return Response{}, err
 	}
-	r, err := p.readToDecode(ctx, id)
+	r, live, err := p.readToDecode(ctx, id)
 	if err != nil {
 		return Response{}, err
 	}
-	out, err := p.toWire(ctx, r, tv)
+	out, err := p.toWire(ctx, r, live, tv)
 	return Response{Resource: out, ETag: r.ETag}, err
 }
 
@@ -244,7 +245,8 @@ func (p *Provider) List(ctx context.Context, req ListRequest, visit func(*arm.Re
 		if err := needToDecode(ctx, r); err != nil {
 			return err
 		}
-		wire, err := p.toWireWithOutputs(r, p.storedVersion(r, tv), outputs, storedWarning)
+		r, live := p.withOperation(ctx, r)
+		wire, err := p.toWireWithOutputs(r, live, p.storedVersion(r, tv), outputs, storedWarning)
 		if err != nil {
 			return err
 		}
@@ -254,6 +256,17 @@ func (p *Provider) List(ctx context.Context, req ListRequest, visit func(*arm.Re
 		_, _, err = p.opts.Store.Get(ctx, id.Scope())
 	}
 	return next, err
+}
+
+// withOperation reads an entry of a page again with its live operation, if the response may depend on that. Only the drift of a
+// resource does.
+func (p *Provider) withOperation(ctx context.Context, r core.Resource) (core.Resource, *core.Operation) {
+	if !r.State.Terminal() && baseline.StateOf(r).Report.Repair != nil {
+		if now, live, err := p.opts.Store.Get(ctx, r.ID); err == nil {
+			return now, live
+		}
+	}
+	return r, nil
 }
 
 // decode decodes a JSON object without losing numeric precision. Empty input and null yield an empty object.

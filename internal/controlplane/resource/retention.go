@@ -184,7 +184,8 @@ func (p *Provider) admitDeletion(ctx context.Context, r core.Resource, req Reque
 
 // markRetained tags a resource in place of deleting it. The owner remains recorded, so that only the same namespace
 // can read the resource or take it over.
-func (p *Provider) markRetained(ctx context.Context, r core.Resource, tv *manifest.TypeVersion, req Request) (core.Resource, error) {
+func (p *Provider) markRetained(ctx context.Context, c Pending, tv *manifest.TypeVersion) (core.Resource, error) {
+	r := c.Stored
 	if r.Tags[radapp.TagRetained] != "" {
 		return r, nil
 	}
@@ -201,5 +202,6 @@ func (p *Provider) markRetained(ctx context.Context, r core.Resource, tv *manife
 	delete(tags, core.TagAllowedNamespaces) // The owner could no longer withdraw its consent.
 	tags[radapp.TagRetained] = w.Now.UTC().Format(time.RFC3339)
 	w.Resource.Tags = tags
-	return p.commit(ctx, Pending{Stored: r, Write: &w, Nested: req.Parent != ""})
+	c.Kind, c.Write, c.Delete = core.KindWrite, &w, nil
+	return p.commit(ctx, c)
 }

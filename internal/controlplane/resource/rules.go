@@ -78,7 +78,7 @@ func (p *Provider) readConstraints(ctx context.Context, environment core.Resourc
 	// No recipe runs in an environment whose packs are missing or in conflict, and the run reports that.
 	settings, _ := recipe.ReadEnvironment(ctx, environment, func(ctx context.Context, id core.ID) (core.Resource, error) {
 		key = "" // A pack may change without its environment.
-		pack, err := p.readToDecode(ctx, id)
+		pack, _, err := p.readToDecode(ctx, id)
 		if err != nil && !core.IsCode(err, core.CodeNotFound) {
 			failure = err
 		}

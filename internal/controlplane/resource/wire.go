@@ -14,23 +14,23 @@ import (
 )
 
 // toWire returns a resource as it appears in a GET response: the user's properties with sensitive values set to
-// null, the computed values that the schema declares, and provisioningState, recipe and status.
-func (p *Provider) toWire(ctx context.Context, r core.Resource, tv *manifest.TypeVersion) (arm.Resource, error) {
+// null, the computed values that the schema declares, and provisioningState, recipe and status. live is its operation, or nil.
+func (p *Provider) toWire(ctx context.Context, r core.Resource, live *core.Operation, tv *manifest.TypeVersion) (arm.Resource, error) {
 	tv = p.storedVersion(r, tv)
 	if tv != nil && tv.Synchronous() {
-		return p.toWireWithOutputs(r, tv, nil, p.warningsIn(ctx)) // Synchronous types have no operations, and so no outputs.
+		return p.toWireWithOutputs(r, live, tv, nil, p.warningsIn(ctx)) // Synchronous types have no operations, and so no outputs.
 	}
 	outputs, err := p.opts.Store.Outputs(ctx, r.ID)
 	if err != nil {
 		return arm.Resource{}, err
 	}
-	return p.toWireWithOutputs(r, tv, outputs, p.warningsIn(ctx))
+	return p.toWireWithOutputs(r, live, tv, outputs, p.warningsIn(ctx))
 }
 
 // toWireWithOutputs is like toWire for a caller that already has the outputs and the type version that r was
 // written with.
 func (p *Provider) toWireWithOutputs(
-	r core.Resource, tv *manifest.TypeVersion, outputs []core.Output, warning warningFunc,
+	r core.Resource, live *core.Operation, tv *manifest.TypeVersion, outputs []core.Output, warning warningFunc,
 ) (arm.Resource, error) {
 	props, err := decode(r.Properties)
 	if err != nil {
@@ -61,7 +61,7 @@ func (p *Provider) toWireWithOutputs(
 	showIdentity(r, props, status)
 	wire := statusToWire(status, computed, outputs)
 	if status.Drift != nil {
-		if shown := status.Drift.Shown(r); shown != nil {
+		if shown := status.Drift.Shown(r, live); shown != nil {
 			wire["drift"] = shown
 		}
 	}
@@ -223,7 +223,7 @@ func (p *Provider) Secrets(ctx context.Context, req Request) (map[string]any, er
 	if err != nil {
 		return nil, err
 	}
-	r, err := p.readToDecode(ctx, id)
+	r, _, err := p.readToDecode(ctx, id)
 	if err != nil {
 		return nil, err
 	}

@@ -125,7 +125,7 @@ func (p *Provider) write(ctx context.Context, req Request, verb core.Verb, build
 func (p *Provider) writeOnce(
 	ctx context.Context, id core.ID, tv *manifest.TypeVersion, req Request, verb core.Verb, buildBody bodyFunc,
 ) (Response, error) {
-	stored, _, err := p.opts.Store.Get(ctx, id)
+	stored, live, err := p.opts.Store.Get(ctx, id)
 	exists := err == nil
 	if err != nil && !core.IsCode(err, core.CodeNotFound) {
 		return Response{}, err
@@ -146,10 +146,7 @@ func (p *Provider) writeOnce(
 	if err != nil {
 		return Response{}, err
 	}
-	r, err := p.commit(ctx, Pending{Stored: stored, Write: &w, Nested: req.Parent != ""})
-	if core.IsCode(err, core.CodeConflict) && p.interruptRefresh(ctx, id, w.Resource.Owner.UID) {
-		return Response{}, core.Errorf(store.CodeChanged, "a refresh changed %s", id)
-	}
+	r, err := p.commit(ctx, Pending{Kind: core.KindWrite, Stored: stored, Live: live, Write: &w, Nested: req.Parent != ""})
 	if core.IsCode(err, store.CodeChanged) && !exists && w.Operation != nil {
 		if err := req.Preconditions.Check(id, "created concurrently"); err != nil {
 			return Response{}, err
@@ -164,9 +161,9 @@ func (p *Provider) writeOnce(
 		a.Operation = w.Operation.ID
 	}
 	if exists {
-		a.Resource, err = p.toWire(ctx, r, tv)
+		a.Resource, err = p.toWire(ctx, r, w.Operation, tv)
 	} else {
-		a.Resource, err = p.toWireWithOutputs(r, tv, nil, p.warningsIn(ctx)) // A new resource has no outputs.
+		a.Resource, err = p.toWireWithOutputs(r, w.Operation, tv, nil, p.warningsIn(ctx)) // A new resource has no outputs.
 	}
 	return a, err
 }
@@ -201,7 +198,7 @@ func (p *Provider) planWrite(
 		w.Resource.Secrets = stored.Secrets // No recipe runs, so drop the random seed that was prepared for it.
 		p.opts.Sealer.Stamp(&w.Resource)
 	} else if !tv.Synchronous() {
-		w.Operation = p.newOperation(id, verb, req, tenant.Of(ctx, w.Resource.Owner.ClusterNamespace()), w.Now)
+		w.Operation = p.newOperation(id, verb, core.KindWrite, req, tenant.Of(ctx, w.Resource.Owner.ClusterNamespace()), w.Now)
 		w.Resource.State = core.StateAccepted
 	}
 	return w, nil
@@ -220,9 +217,11 @@ func checkOwnerPresent(stored core.Resource, owner *arm.Owner) error {
 	return err
 }
 
-func (p *Provider) newOperation(id core.ID, verb core.Verb, req Request, tenantName string, now time.Time) *core.Operation {
+func (p *Provider) newOperation(
+	id core.ID, verb core.Verb, kind core.OperationKind, req Request, tenantName string, now time.Time,
+) *core.Operation {
 	return &core.Operation{
-		ID: p.opts.NewID(), ResourceID: id, Verb: verb, APIVersion: req.APIVersion, State: core.StateAccepted,
+		ID: p.opts.NewID(), ResourceID: id, Verb: verb, Kind: kind, APIVersion: req.APIVersion, State: core.StateAccepted,
 		Group: id.Scope().Key(), Parent: req.Parent, Tenant: tenantName, Created: now, Deadline: now.Add(p.opts.Deadline),
 	}
 }
@@ -364,7 +363,7 @@ func (p *Provider) deleteOnce(ctx context.Context, req Request, ownerUID string)
 	if err != nil {
 		return Response{}, err
 	}
-	r, _, err := p.opts.Store.Get(ctx, id)
+	r, live, err := p.opts.Store.Get(ctx, id)
 	if core.IsCode(err, core.CodeNotFound) {
 		return Response{Missing: true}, nil
 	}
@@ -383,18 +382,16 @@ func (p *Provider) deleteOnce(ctx context.Context, req Request, ownerUID string)
 		ID: id, State: core.StateDeleting, Expect: r.ETag, RequireUnused: p.kind(tv).RefusesDeleteInUse, OwnerUID: ownerUID, Now: p.opts.Now(),
 	}
 	if !tv.Synchronous() && !retain {
-		d.Operation = p.newOperation(id, core.VerbDelete, req, tenant.Of(ctx, r.Owner.ClusterNamespace()), d.Now)
+		d.Operation = p.newOperation(id, core.VerbDelete, core.KindDelete, req, tenant.Of(ctx, r.Owner.ClusterNamespace()), d.Now)
 	}
-	if retain {
-		r, err = p.markRetained(ctx, r, p.storedVersion(r, tv), req)
+	if c := (Pending{Kind: core.KindDelete, Stored: r, Live: live, Delete: &d, Nested: req.Parent != ""}); retain {
+		r, err = p.markRetained(ctx, c, p.storedVersion(r, tv))
 	} else {
-		r, err = p.commit(ctx, Pending{Stored: r, Delete: &d, Nested: req.Parent != ""})
+		r, err = p.commit(ctx, c)
 	}
 	switch {
 	case core.IsCode(err, core.CodeNotFound):
 		return Response{Missing: true}, nil
-	case core.IsCode(err, core.CodeConflict) && p.interruptRefresh(ctx, id, ownerUID):
-		return Response{}, core.Errorf(store.CodeChanged, "a refresh changed %s", id)
 	case err != nil:
 		return Response{}, err
 	}

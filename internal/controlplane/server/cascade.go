@@ -85,11 +85,12 @@ func (s *cascader) start(w http.ResponseWriter, r *armhttp.Request, t deleteTarg
 	id := localPlane.Resource(typeCascade, hex.EncodeToString(sum[:8]))
 	now := s.now()
 	op := &core.Operation{
-		ID: uuid.NewString(), ResourceID: id, Verb: core.VerbDelete, APIVersion: systemAPIVersion, State: core.StateAccepted,
-		Tenant: tenant.Of(r.Context(), core.Namespace{}), Group: localPlane.Key(), Created: now, Deadline: now.Add(s.deadline),
+		ID: uuid.NewString(), ResourceID: id, Verb: core.VerbDelete, Kind: core.KindDelete, APIVersion: systemAPIVersion,
+		State: core.StateAccepted, Tenant: tenant.Of(r.Context(), core.Namespace{}), Group: localPlane.Key(), Created: now,
+		Deadline: now.Add(s.deadline),
 	}
 	admission.Bind(op)
-	err = admission.Commit(withoutCancel(r), true, func() error {
+	err = admission.Commit(withoutCancel(r), op, func() error {
 		_, err := s.store.Accept(r.Context(), store.Write{
 			Resource:  core.Resource{ID: id, APIVersion: systemAPIVersion, Location: "global", Properties: raw, State: core.StateAccepted},
 			Operation: op, Expect: "*", ForDeletion: true, Now: now,
@@ -252,7 +253,7 @@ func (s *cascader) deleteDependents(ctx context.Context, job *worker.Job, depend
 		if err != nil {
 			return started, err
 		}
-		if live != nil && !resource.Refreshing(r) {
+		if live != nil && !live.Kind.Yields() {
 			if live.Parent == job.Operation.ID {
 				started = true
 				continue

@@ -65,7 +65,7 @@ func (s *resourceAPI) hasDeletingDependents(ctx context.Context, id core.ID, dep
 	dependents, err := s.store.Dependents(ctx, store.DependentsQuery{Of: id, Limit: maxListedDependents})
 	return err == nil && slices.ContainsFunc(dependents.IDs, func(dependent core.ID) bool {
 		_, live, err := s.store.Get(ctx, dependent)
-		return core.IsCode(err, core.CodeNotFound) || live != nil && live.Verb == core.VerbDelete ||
+		return core.IsCode(err, core.CodeNotFound) || live != nil && live.Kind == core.KindDelete ||
 			depth > 1 && s.provider.RefusesDeleteInUse(dependent.Type()) && s.hasDeletingDependents(ctx, dependent, depth-1)
 	})
 }

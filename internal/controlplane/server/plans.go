@@ -109,9 +109,9 @@ func (s *cascader) preview(ctx context.Context, doomed []core.Resource, concerne
 			}
 			ofStacks = append(ofStacks, changes...)
 		} else if tv, err := s.types.Lookup(r.ID.Type(), r.APIVersion); err != nil || !tv.Synchronous() {
-			d.Operation = &core.Operation{Verb: core.VerbDelete}
+			d.Operation = &core.Operation{Verb: core.VerbDelete, Kind: core.KindDelete}
 		}
-		pending = append(pending, resource.Pending{Stored: r, Delete: d})
+		pending = append(pending, resource.Pending{Kind: core.KindDelete, Stored: r, Delete: d})
 	}
 	if v, err = s.plans.PreviewPending(ctx, prediction, pending...); err != nil {
 		return v, err
@@ -195,7 +195,7 @@ func (s recipeChangeAPI) changeRollout(
 		}
 	}
 	var rollout wire.Rollout
-	err = admission.Commit(withoutCancel(r), false, func() (err error) {
+	err = admission.Commit(withoutCancel(r), nil, func() (err error) {
 		rollout, err = change(s.changes.WithPlan(admission.Plan()))
 		return err
 	})

@@ -290,12 +290,14 @@ func (s *Server) createServices() (err error) {
 // newWorkers returns the worker pool, with a controller for each kind of operation.
 func (s *Server) newWorkers(cascades *cascader) *worker.Pool {
 	o := s.o
-	controllers := worker.NewRegistry(s.drift.Repairing(s.plans.BindRecipes(resource.NewController(s.provider, o.Recipes, o.Log))))
-	controllers.Register(typeCascade, core.VerbDelete, s.plans.Bind(cascades))
+	controllers := &worker.Registry{}
+	controllers.Register(worker.AnyType, s.plans.BindRecipes(resource.NewController(s.provider, o.Recipes, o.Log)),
+		core.KindWrite, core.KindDelete, core.KindRefresh, core.KindRetry, core.KindRevoke, core.KindRevokeOnly)
+	controllers.Register(worker.AnyType, worker.ControllerFunc(s.drift.Repair), core.KindRepair)
+	controllers.Register(typeCascade, s.plans.Bind(cascades), core.KindDelete)
+	controllers.Register(deployment.Type, s.plans.Bind(s.deployments), core.KindWrite)
+	controllers.Register(stack.Type, s.plans.Bind(s.deployments), core.KindWrite, core.KindDelete)
 	s.projects.Register(controllers)
-	controllers.Register(deployment.Type, core.VerbPut, s.plans.Bind(s.deployments))
-	controllers.Register(stack.Type, core.VerbPut, s.drift.Repairing(s.plans.Bind(s.deployments)))
-	controllers.Register(stack.Type, core.VerbDelete, s.plans.Bind(s.deployments))
 	return worker.New(worker.Options{
 		Queue: o.Store, Reader: o.Store, Controllers: controllers, Work: o.Feed.Work(), Worker: uuid.NewString(), Operation: o.Store.Operation,
 		Canceled:    func(id string) (<-chan struct{}, func()) { return o.Feed.Watch(store.ChangeCancel, id) },

@@ -229,7 +229,7 @@ func (p *Pool) runController(ctx context.Context, job *Job) (outcome Outcome, er
 		err = core.Errorf(core.CodeInternal, "the controller of %s panicked, which is a bug in Radial; "+
 			"see operation %s in the server's log for the stack trace", job.Operation.ResourceID.Type(), job.Operation.ID)
 	}()
-	return p.opts.Controllers.Find(store.TypeOf(job.Operation.ResourceID), job.Operation.Verb).Run(ctx, job)
+	return p.opts.Controllers.Run(ctx, job)
 }
 
 // finish commits the result. While the store is unavailable, it retries until the lease is lost or the pool

@@ -31,7 +31,7 @@ const (
 // Options configures a Pool. Queue, Controllers and Work are required.
 type Options struct {
 	Queue       store.Queue
-	Controllers *Registry
+	Controllers Controller
 	// Reader reloads a job that an outage of the store interrupted. Without it such
 	// a job fails.
 	Reader store.Reader

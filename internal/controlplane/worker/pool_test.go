@@ -114,7 +114,7 @@ func (f *fixture) startPool(o worker.Options, fallback worker.Controller) (stop 
 		o.Queue = f.s
 	}
 	if o.Controllers == nil {
-		o.Controllers = worker.NewRegistry(fallback)
+		o.Controllers = fallback
 	}
 	if o.Worker == "" {
 		o.Worker = "w"
@@ -129,27 +129,32 @@ func (f *fixture) startPool(o worker.Options, fallback worker.Controller) (stop 
 	return stop
 }
 
-func TestRegistryFindsControllerByTypeAndVerb(t *testing.T) {
+func TestRegistryFindsControllerByKindAndType(t *testing.T) {
 	t.Parallel()
 	named := func(name string) worker.Controller {
 		return worker.ControllerFunc(func(context.Context, *worker.Job) (worker.Outcome, error) {
 			return worker.Outcome{}, core.Errorf(core.CodeInternal, "%s", name)
 		})
 	}
-	r := worker.NewRegistry(named("default"))
-	r.Register("Test.Things/special", core.VerbPut, named("special put"))
+	var r worker.Registry
+	r.Register(worker.AnyType, named("default"), core.KindWrite, core.KindDelete)
+	r.Register("Test.Things/special", named("special write"), core.KindWrite)
+	r.Register(worker.AnyType, named("repair"), core.KindRepair)
 	for _, c := range []struct {
 		resourceType string
-		verb         core.Verb
+		kind         core.OperationKind
 		want         string
 	}{
-		{"test.things/SPECIAL", core.VerbPut, "special put"},
-		{"Test.Things/special", core.VerbDelete, "default"},
-		{"Test.Things/other", core.VerbPut, "default"},
+		{"test.things/SPECIAL", core.KindWrite, "special write"},
+		{"Test.Things/special", core.KindDelete, "default"},
+		{"Test.Things/special", core.KindRepair, "repair"},
+		{"Test.Things/other", core.KindWrite, "default"},
+		{"Test.Things/other", "Later", `cannot run an operation of the kind "Later"`},
 	} {
-		_, err := r.Find(c.resourceType, c.verb).Run(t.Context(), nil)
-		if err == nil || err.Error() != c.want {
-			t.Errorf("the controller of %s %s is %v, want %s", c.verb, c.resourceType, err, c.want)
+		job := &worker.Job{}
+		job.Operation = core.Operation{ResourceID: core.GroupID("g").Resource(c.resourceType, "one"), Verb: core.VerbPut, Kind: c.kind}
+		if _, err := r.Run(t.Context(), job); err == nil || !strings.Contains(err.Error(), c.want) {
+			t.Errorf("the controller of %s %s is %v, want %s", c.kind, c.resourceType, err, c.want)
 		}
 	}
 }

@@ -1,5 +1,5 @@
 // Package worker runs asynchronous operations. It leases them from the store when a commit signals work, passes
-// each to the controller for its type and verb, and commits the final state of the operation and its resource
+// each to the controller for its kind and type, and commits the final state of the operation and its resource
 // atomically.
 //
 // # Guarantees
@@ -30,6 +30,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/store"
 )
 
 // Outcome is the result of a controller that returned without an error.
@@ -60,30 +61,35 @@ type ControllerFunc func(ctx context.Context, job *Job) (Outcome, error)
 // Run calls f.
 func (f ControllerFunc) Run(ctx context.Context, job *Job) (Outcome, error) { return f(ctx, job) }
 
-// Registry maps operations to controllers. It must not be modified after the workers start.
-type Registry struct {
-	controllers map[string]Controller
-	fallback    Controller
+// Registry maps operations to controllers. The zero value has none. It must not be modified after the workers start.
+type Registry struct{ controllers map[registryKey]Controller }
+
+type registryKey struct {
+	resourceType string
+	kind         core.OperationKind
 }
 
-// NewRegistry returns a Registry that uses fallback for operations without a registered controller.
-func NewRegistry(fallback Controller) *Registry {
-	return &Registry{controllers: map[string]Controller{}, fallback: fallback}
-}
+// AnyType stands for the resource types that have no controller of their own for a kind.
+const AnyType = "*"
 
-// Register makes c the controller of a type and verb.
-func (r *Registry) Register(resourceType string, verb core.Verb, c Controller) {
-	r.controllers[registryKey(resourceType, verb)] = c
-}
-
-// Find returns the controller of a type and verb.
-func (r *Registry) Find(resourceType string, verb core.Verb) Controller {
-	if c, ok := r.controllers[registryKey(resourceType, verb)]; ok {
-		return c
+// Register makes c the controller of some kinds of operations on a resource type.
+func (r *Registry) Register(resourceType string, c Controller, kinds ...core.OperationKind) {
+	if r.controllers == nil {
+		r.controllers = map[registryKey]Controller{}
 	}
-	return r.fallback
+	for _, kind := range kinds {
+		r.controllers[registryKey{strings.ToLower(resourceType), kind}] = c
+	}
 }
 
-func registryKey(resourceType string, verb core.Verb) string {
-	return strings.ToLower(resourceType) + "|" + string(verb)
+// Run passes a job to its controller. An operation of a kind that has none fails, so that it never runs as something else.
+func (r *Registry) Run(ctx context.Context, job *Job) (Outcome, error) {
+	op := job.Operation
+	for _, resourceType := range []string{strings.ToLower(store.TypeOf(op.ResourceID)), AnyType} {
+		if c, ok := r.controllers[registryKey{resourceType, op.Kind}]; ok {
+			return c.Run(ctx, job)
+		}
+	}
+	return Outcome{}, core.Errorf(core.CodeInternal, "this release (%s) cannot run an operation of the kind %q: "+
+		"upgrade all replicas, and repeat the request", core.Version, op.Kind)
 }

@@ -32,7 +32,7 @@ import (
 // misread. testdata contains a file of every version.
 const (
 	format  = "radial-backup"
-	version = 1
+	version = 2
 )
 
 // maxLine limits the size of one record in bytes. It is far above the request size limit.

@@ -187,7 +187,7 @@ func TestRestoreRejectsDamagedFilesAndNonEmptyStores(t *testing.T) {
 	lines := strings.SplitAfter(text, "\n")
 	wantRejected("not gzip", []byte("hello"), "not a Radial backup")
 	wantRejected("another format", zip(`{"format":"other"}`+"\n"), "invalid header")
-	wantRejected("a newer format", zip(strings.Replace(text, `"version":1`, `"version":2`, 1)), "newer release")
+	wantRejected("a newer format", zip(strings.Replace(text, `"version":2`, `"version":3`, 1)), "newer release")
 	wantRejected("missing trailer", zip(strings.Join(lines[:len(lines)-2], "")), "it ends after record")
 	wantRejected("a record missing", zip(lines[0]+strings.Join(lines[2:], "")), "checksum")
 	wantRejected("records swapped", zip(strings.Join([]string{lines[0], lines[1], lines[3], lines[2]}, "")+strings.Join(lines[4:], "")), "")
@@ -219,7 +219,7 @@ func TestRestoreRejectsDamagedFilesAndNonEmptyStores(t *testing.T) {
 }
 
 func TestRestoreReadsEveryFormatVersion(t *testing.T) {
-	const name = "testdata/v1.backup"
+	const name = "testdata/v2.backup"
 	if *update {
 		s := backends["SQLite"](t)
 		populate(t, s, len(storetest.CrashSteps())/2)

@@ -4,8 +4,6 @@ import (
 	"context"
 	"embed"
 	"errors"
-	"fmt"
-	"io/fs"
 	"log/slog"
 	"time"
 
@@ -14,9 +12,10 @@ import (
 	"github.com/pressly/goose/v3"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/store/rows"
 )
 
-//go:embed migrations/*.sql
+//go:embed migrations/*.sql additions/*.sql
 var migrations embed.FS
 
 // migrationLock is the advisory lock that serializes migrations. It spells "radial".
@@ -72,18 +71,14 @@ func (s *Store) tryMigrate(ctx context.Context, config *pgx.ConnConfig) (err err
 		return core.Errorf(core.CodeUnavailable,
 			"%s contains tables of another program: nothing was changed; choose another database for the store", s.location)
 	}
-	dir, err := fs.Sub(migrations, "migrations")
-	if err != nil {
-		return fmt.Errorf("embedded migrations: %w", err)
-	}
 	db := stdlib.OpenDB(*config)
 	defer func() { err = errors.Join(err, db.Close()) }()
-	provider, err := goose.NewProvider(goose.DialectPostgres, db, dir, goose.WithDisableGlobalRegistry(true))
+	schema, err := rows.NewSchema(goose.DialectPostgres, db, migrations)
 	if err != nil {
-		return fmt.Errorf("embedded migrations: %w", err)
+		return err
 	}
 	if initialized {
-		current, latest, err := provider.GetVersions(ctx)
+		current, latest, err := schema.Versions(ctx)
 		if err != nil {
 			return s.translateError("read", err)
 		}
@@ -93,11 +88,8 @@ func (s *Store) tryMigrate(ctx context.Context, config *pgx.ConnConfig) (err err
 					"start that release, or restore the backup from before the upgrade. Nothing was changed",
 				s.location, current, core.Version, latest)
 		}
-		if current == latest {
-			return nil
-		}
 	}
-	if _, err := provider.Up(ctx); err != nil {
+	if err := schema.Upgrade(ctx); err != nil {
 		return s.translateError("migrated", err)
 	}
 	return nil

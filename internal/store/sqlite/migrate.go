@@ -5,14 +5,14 @@ import (
 	"database/sql"
 	"embed"
 	"fmt"
-	"io/fs"
 
 	"github.com/pressly/goose/v3"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/store/rows"
 )
 
-//go:embed migrations/*.sql
+//go:embed migrations/*.sql additions/*.sql
 var migrations embed.FS
 
 // migrate upgrades the schema to this release's version. It does not modify a file that belongs to another
@@ -27,16 +27,12 @@ func (s *Store) migrate(ctx context.Context, db *sql.DB) error {
 		return core.Errorf(core.CodeUnavailable,
 			"%s is a SQLite file of another program: nothing was changed; choose another file for the store", s.path)
 	}
-	dir, err := fs.Sub(migrations, "migrations")
+	schema, err := rows.NewSchema(goose.DialectSQLite3, db, migrations)
 	if err != nil {
-		return fmt.Errorf("embedded migrations: %w", err)
-	}
-	provider, err := goose.NewProvider(goose.DialectSQLite3, db, dir, goose.WithDisableGlobalRegistry(true))
-	if err != nil {
-		return fmt.Errorf("embedded migrations: %w", err)
+		return err
 	}
 	if id == applicationID {
-		current, latest, err := provider.GetVersions(ctx)
+		current, latest, err := schema.Versions(ctx)
 		if err != nil {
 			return s.translateError("read", err)
 		}
@@ -46,16 +42,13 @@ func (s *Store) migrate(ctx context.Context, db *sql.DB) error {
 					"start that release, or restore the backup from before the upgrade. Nothing was changed",
 				s.path, current, core.Version, latest)
 		}
-		if current == latest {
-			return nil
+	} else {
+		// Set the application id first, so that after a crash the next start recognizes the file and resumes the migration.
+		if _, err := db.ExecContext(ctx, fmt.Sprintf("PRAGMA application_id = %d", applicationID)); err != nil {
+			return s.translateError("migrated", err)
 		}
 	}
-	// Set the application id first, so that after a crash the next start recognizes the file and resumes the
-	// migration.
-	if _, err := db.ExecContext(ctx, fmt.Sprintf("PRAGMA application_id = %d", applicationID)); err != nil {
-		return s.translateError("migrated", err)
-	}
-	if _, err := provider.Up(ctx); err != nil {
+	if err := schema.Upgrade(ctx); err != nil {
 		return s.translateError("migrated", err)
 	}
 	return nil

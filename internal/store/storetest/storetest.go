@@ -63,6 +63,7 @@ func Run(t *testing.T, open Opener) {
 		{"Owner", ownerCases},
 		{"Parents", parentCases},
 		{"Queue", queueCases},
+		{"Kinds", kindCases},
 		{"FirstLease", firstLeaseCases},
 		{"ProgramLeases", programLeaseCases},
 		{"Park", parkCases},
@@ -165,12 +166,12 @@ func (f *fixture) write(id core.ID, change ...func(*store.Write)) core.Resource 
 // operation returns a new operation on a resource.
 func (f *fixture) operation(id core.ID, verb core.Verb) *core.Operation {
 	f.ops++
-	s := core.StateAccepted
+	s, kind := core.StateAccepted, core.KindWrite
 	if verb == core.VerbDelete {
-		s = core.StateDeleting
+		s, kind = core.StateDeleting, core.KindDelete
 	}
 	return &core.Operation{
-		ID: fmt.Sprintf("op-%03d", f.ops), ResourceID: id, Verb: verb, APIVersion: "2023-10-01-preview", State: s,
+		ID: fmt.Sprintf("op-%03d", f.ops), ResourceID: id, Verb: verb, Kind: kind, APIVersion: "2023-10-01-preview", State: s,
 		Tenant: "user:test", Group: id.Group(), Trace: fmt.Sprintf("00-%032x-%016x-01", f.ops, f.ops),
 		Created: f.now.Add(time.Duration(f.ops) * time.Microsecond), Deadline: f.now.Add(24 * time.Hour),
 	}

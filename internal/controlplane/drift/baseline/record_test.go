@@ -17,14 +17,16 @@ func TestOnlyARunningRepairCountsAsOne(t *testing.T) {
 	for name, c := range map[string]struct {
 		state core.State
 		etag  string
+		live  *core.Operation
 		want  bool
 	}{
-		"a repair":                        {core.StateAccepted, "write.2", true},
-		"a canceled repair":               {core.StateCanceled, "write.3", false},
-		"a write after a canceled repair": {core.StateUpdating, "other", false},
-		"a deletion after one":            {core.StateDeleting, "write.4", false},
+		"a repair":                          {core.StateAccepted, "write.2", &core.Operation{Kind: core.KindRepair}, true},
+		"a canceled repair":                 {core.StateCanceled, "write.3", nil, false},
+		"a refresh after a canceled repair": {core.StateUpdating, "write.4", &core.Operation{Kind: core.KindRefresh}, false},
+		"a write after one":                 {core.StateUpdating, "other", &core.Operation{Kind: core.KindWrite}, false},
+		"a deletion after one":              {core.StateDeleting, "write.4", &core.Operation{Kind: core.KindDelete}, false},
 	} {
-		if got := s.Repairing(core.Resource{State: c.state, ETag: c.etag}); got != c.want {
+		if got := s.Shown(core.Resource{State: c.state, ETag: c.etag}, c.live)["repairing"] == true; got != c.want {
 			t.Errorf("%s: got %v, want %v", name, got, c.want)
 		}
 	}

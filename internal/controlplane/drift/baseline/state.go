@@ -9,9 +9,6 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// RepairWait is how long a request waits for a running repair of its resource or stack, which its client could not foresee.
-const RepairWait = 10 * time.Second
-
 // State is the field "drift" in the stored status of a resource or a stack. Each successful run replaces it.
 type State struct {
 	// Recorded is the operation that stored the [Record]. It is empty if there is none, as after the run of an earlier release.
@@ -69,21 +66,10 @@ func (s State) In(r core.Resource) (_ core.Resource, err error) {
 	return r, err
 }
 
-// Repairs reports whether an operation is the repair of this state.
-func (s State) Repairs(operation string) bool {
-	return s.Report.Repair != nil && s.Report.Repair.Operation == operation
-}
-
-// Repairing reports whether the operation in progress on r, which has this state, is a repair. Its last request has then succeeded.
-func (s State) Repairing(r core.Resource) bool {
-	return (r.State == core.StateAccepted || r.State == core.StateUpdating) && store.SameWrite(s.ETag, r.ETag) &&
-		s.Report.Repair != nil && s.Report.Repair.State == arm.RepairRunning
-}
-
-// Shown returns the value of properties.status.drift of r, which has this state, or nil.
-func (s State) Shown(r core.Resource) map[string]any {
+// Shown returns the value of properties.status.drift of r, which has this state, or nil. live is its operation, or nil.
+func (s State) Shown(r core.Resource, live *core.Operation) map[string]any {
 	shown := map[string]any{}
-	if s.Repairing(r) {
+	if live != nil && !live.Kind.ShowsAsState() { // Controllers then go by the result of the last request.
 		shown["repairing"] = true
 	}
 	if s.Report.Summary != "" {
