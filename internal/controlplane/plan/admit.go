@@ -128,11 +128,14 @@ func (s *Service) admission(ctx context.Context, r *record) (Admission, error) {
 	return Admission{s, r, r.Name}, nil
 }
 
-// Save previews a request and stores its plan. It changes nothing else.
+// Save previews a request and stores its plan. It changes nothing else, and stores no plan of an unfinished preview.
 func (s *Service) Save(ctx context.Context, p Proposal) (arm.Plan, error) {
 	r, err := s.draft(ctx, p)
 	if err != nil {
 		return arm.Plan{}, err
+	}
+	if err := r.content.unfinished; err != nil {
+		return arm.Plan{}, core.Errorf(core.CodeUnavailable, "no plan was saved, because %w: try again", err)
 	}
 	r.Saved = true
 	err = s.create(ctx, r, p.Source.request())
@@ -300,7 +303,8 @@ func (s *Service) verify(ctx context.Context, p Proposal, r *record) error {
 	return stale
 }
 
-// moved lists what has changed since a plan was made. That includes the objects with which its template now conflicts.
+// moved lists what has changed since a plan was made. That includes the objects with which its template now conflicts. It
+// fails with ServiceUnavailable if an unfinished preview cannot tell.
 func (s *Service) moved(ctx context.Context, p Proposal, r *record) (found []difference, _ error) {
 	now, err := s.preview(ctx, p, r.content.Key, r.content.Time)
 	if err != nil {
@@ -325,6 +329,12 @@ func (s *Service) moved(ctx context.Context, p Proposal, r *record) (found []dif
 	assessed.assess(policies)
 	if !slices.Equal(assessed.Environments, r.Environments) {
 		found = append(found, differs(core.ID{}, "other environments now demand its approval"))
+	}
+	if len(found) > 0 && now.unfinished != nil {
+		if found = r.content.compareCauses(now); len(found) == 0 {
+			return nil, core.Errorf(core.CodeUnavailable, "cannot check plan %s, because %w. Nothing was changed, and the plan is kept: "+
+				"try again", r.Name, now.unfinished)
+		}
 	}
 	return found, nil
 }

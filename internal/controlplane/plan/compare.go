@@ -48,23 +48,7 @@ func staleError(name string, found []difference, visible func(core.ID) bool, con
 
 // compare lists how a new preview of the same request differs from a plan, with the causes before their effects.
 func (c *content) compare(now *content) (found []difference) {
-	for _, subject := range unionOfKeys(c.Links, now.Links) {
-		if !slices.Equal(c.Links[subject], now.Links[subject]) {
-			found = append(found, differs(core.ID{}, "%s has changed", subject))
-		}
-	}
-	for _, text := range unionOfKeys(c.Inputs, now.Inputs) {
-		id, _ := core.ParseID(text) // The server wrote it.
-		found = append(found, compareFields(id, c.Inputs[text], now.Inputs[text])...)
-	}
-	for _, key := range unionOfKeys(c.Rows, now.Rows) {
-		before, listed := c.Rows[key]
-		after, stillListed := now.Rows[key]
-		if listed && stillListed {
-			found = append(found, compareFields(before.ID, before.Before, after.Before)...)
-			found = append(found, before.compareDigest(c.Forecasts[key].Digest, now.Forecasts[key].Digest)...)
-		}
-	}
+	found = c.compareCauses(now)
 	found = append(found, compareChanges(c.Changes, now.Changes)...)
 	for _, key := range unionOfKeys(c.Rows, now.Rows) {
 		r, listed := c.Rows[key]
@@ -74,6 +58,30 @@ func (c *content) compare(now *content) (found []difference) {
 			found = append(found, differs(r.ID, "%s would get another value of %s", nameOf(r.ID), strings.Join(names, ", ")))
 		}
 		found = append(found, r.compareObjects(c.Forecasts[key], now.Forecasts[key])...)
+	}
+	return found
+}
+
+// compareCauses lists the changes of what a preview reads. An unfinished preview may not have read all of that.
+func (c *content) compareCauses(now *content) (found []difference) {
+	for _, subject := range unionOfKeys(c.Links, now.Links) {
+		if read := now.Links[subject]; !slices.Equal(c.Links[subject], read) && (read != nil || now.unfinished == nil) {
+			found = append(found, differs(core.ID{}, "%s has changed", subject))
+		}
+	}
+	for _, text := range unionOfKeys(c.Inputs, now.Inputs) {
+		id, _ := core.ParseID(text) // The server wrote it.
+		if read := now.Inputs[text]; read != nil && c.Inputs[text] != nil || now.unfinished == nil {
+			found = append(found, compareFields(id, c.Inputs[text], read)...)
+		}
+	}
+	for _, key := range unionOfKeys(c.Rows, now.Rows) {
+		before, listed := c.Rows[key]
+		after, stillListed := now.Rows[key]
+		if listed && stillListed {
+			found = append(found, compareFields(before.ID, before.Before, after.Before)...)
+			found = append(found, before.compareDigest(c.Forecasts[key].Digest, now.Forecasts[key].Digest)...)
+		}
 	}
 	return found
 }

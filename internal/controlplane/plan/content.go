@@ -71,6 +71,8 @@ type content struct {
 
 	// concerned lists the ids whose policies apply.
 	concerned []core.ID
+	// unfinished says why the preview knows less than another might, or is nil.
+	unfinished error
 }
 
 // row is what happens to a resource of the control plane.
@@ -161,7 +163,7 @@ func (s *Service) preview(ctx context.Context, p Proposal, key []byte, at time.T
 	if err = cmp.Or(outage(), err); err != nil {
 		return nil, secrets.Error(err)
 	}
-	c.Request, c.Recipe, c.concerned = c.hash(p.Parts), v.Recipe, v.Environments
+	c.Request, c.Recipe, c.concerned, c.unfinished = c.hash(p.Parts), v.Recipe, v.Environments, secrets.Error(v.Unfinished)
 	c.Harm, c.Writers, c.Forecasts = v.Harm, p.Writers, map[string]arm.ResourceForecast{}
 	for _, f := range v.Forecasts {
 		c.Forecasts[keyOf(f.ID)] = f

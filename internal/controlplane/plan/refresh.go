@@ -41,7 +41,7 @@ func (s *Service) admitRefresh(ctx context.Context, c resource.Pending, concerne
 		if !expected {
 			continue
 		}
-		now, err := s.forecast(ctx, c.Row(), false)
+		now, err := s.forecastRefresh(ctx, c, r.content.Forecasts[id.Key()])
 		if err != nil {
 			return a, false, err
 		}
@@ -55,6 +55,21 @@ func (s *Service) admitRefresh(ctx context.Context, c resource.Pending, concerne
 		}
 	}
 	return a, false, nil
+}
+
+// forecastRefresh predicts a refresh within the time of a request. If that runs out, the refresh must be tried again, unless its plan
+// knows no more.
+func (s *Service) forecastRefresh(ctx context.Context, c resource.Pending, planned arm.ResourceForecast) (arm.ResourceForecast, error) {
+	limited, cancel := context.WithTimeout(ctx, s.o.WhatIf.TimeLimit())
+	defer cancel()
+	now, err := s.forecast(limited, c.Row(), false)
+	switch {
+	case err == nil || limited.Err() == nil || ctx.Err() != nil:
+		return now, err
+	case isIncomplete(planned):
+		return planned, nil
+	}
+	return now, s.o.WhatIf.OutOfTime()
 }
 
 // hasCaused reports whether a refresh follows from nothing but the changes of a plan, or repeats one of the plan that has failed.

@@ -269,14 +269,10 @@ func (s *Service) checkRun(ctx context.Context, r *run, job *worker.Job, concern
 	return r.refuse(r.row.exceeding(r.forecast, now, inexact)...)
 }
 
-// forecast predicts one pending operation.
+// forecast predicts one pending operation. It has no time limit of its own, because a worker has used up the plan by then.
 func (s *Service) forecast(ctx context.Context, pending resource.DraftRow, resumed bool) (arm.ResourceForecast, error) {
 	ctx, _ = redact.With(ctx)
-	answer := s.o.WhatIf.Answer
-	if s.o.WhatIf.Ask != nil {
-		answer = s.o.WhatIf.Ask
-	}
-	a, err := answer(ctx, whatif.Question{ID: pending.Resource.ID, Rows: []resource.DraftRow{pending}, Resumed: resumed})
+	a, err := s.o.WhatIf.Predict(ctx, whatif.Question{ID: pending.Resource.ID, Rows: []resource.DraftRow{pending}, Resumed: resumed})
 	switch {
 	case ctx.Err() != nil, core.IsCode(err, core.CodeUnavailable):
 		return arm.ResourceForecast{}, cmp.Or(err, ctx.Err())

@@ -30,6 +30,8 @@ type Prediction struct {
 	// asked counts the questions, and stopped says why there are no more.
 	asked   int
 	stopped string
+	// unfinished is the value of [Whole].Unfinished.
+	unfinished error
 	// entries holds the newest forecast of each resource, by the key of its ID.
 	entries map[string]entry
 	// changed holds the resources whose dependents have yet to be checked, by the key of their ID.
@@ -137,11 +139,7 @@ func (p *Prediction) spend(ctx context.Context) string {
 func (p *Prediction) send(ctx context.Context, q Question) (Answer, string) {
 	ctx, cancel := context.WithDeadline(ctx, p.deadline)
 	defer cancel()
-	answer := p.s.Answer
-	if p.s.Ask != nil {
-		answer = p.s.Ask
-	}
-	a, err := answer(ctx, q)
+	a, err := p.s.Predict(ctx, q)
 	for i := 0; err == nil && i < len(a.Results); i++ { // The draft retains the rows.
 		err = budget.From(ctx).Charge(len(a.Results[i].Row.Resource.Properties) + len(a.Results[i].Row.Resource.Status))
 	}
@@ -153,7 +151,9 @@ func (p *Prediction) send(ctx context.Context, q Question) (Answer, string) {
 	reason := "its recipe cannot be previewed: " + err.Error()
 	if ctx.Err() != nil {
 		reason = fmt.Sprintf("a what-if previews recipes for at most %s", p.s.limits().Time)
-		p.stopped = reason
+		p.stopped, p.unfinished = reason, p.s.OutOfTime()
+	} else if core.IsCode(err, core.CodeUnavailable) {
+		p.unfinished = err
 	}
 	return a, reason
 }

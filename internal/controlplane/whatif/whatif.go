@@ -74,10 +74,24 @@ type Result struct {
 	Forecast arm.ResourceForecast `json:"forecast"`
 }
 
+// Predict returns the answer to a question, from a worker if this process has none.
+func (s *Service) Predict(ctx context.Context, q Question) (Answer, error) {
+	if s.Ask != nil {
+		return s.Ask(ctx, q)
+	}
+	return s.Answer(ctx, q)
+}
+
+// TimeLimit returns how long a request may spend on predictions.
+func (s *Service) TimeLimit() time.Duration { return s.limits().Time }
+
+// OutOfTime returns the error of a preview that has reached the [Service.TimeLimit]. A client may repeat its request.
+func (s *Service) OutOfTime() error {
+	return core.Errorf(core.CodeUnavailable, "the recipes were not previewed within %s", s.TimeLimit())
+}
+
 // Answer predicts one operation. It stores nothing.
 func (s *Service) Answer(ctx context.Context, q Question) (a Answer, err error) {
-	ctx, cancel := context.WithTimeout(ctx, s.limits().Time)
-	defer cancel()
 	leave, err := s.Previews.Enter(ctx, nil)
 	if err != nil {
 		return a, err

@@ -17,11 +17,13 @@ type Whole struct {
 	Rows []resource.DraftRow
 	// Forecasts has an entry for each of them whose operation was predicted, with the objects that change.
 	Forecasts []arm.ResourceForecast
+	// Unfinished is set if an operation is unknown only because time ran out or no worker answered. Another attempt may know more.
+	Unfinished error
 }
 
 // Whole returns the result of a prediction after [Prediction.Finish], redacted with the secrets of ctx.
 func (p *Prediction) Whole(ctx context.Context) Whole {
-	w := Whole{Effects: p.effects(ctx, func(core.ID) bool { return true }), Rows: p.draft.Rows()}
+	w := Whole{Effects: p.effects(ctx, func(core.ID) bool { return true }), Rows: p.draft.Rows(), Unfinished: p.unfinished}
 	for _, key := range slices.Sorted(maps.Keys(p.entries)) {
 		f := withoutUnchanged(ctx, p.entries[key].forecast)
 		f.ID = p.entries[key].id.String()

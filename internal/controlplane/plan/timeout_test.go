@@ -1,0 +1,103 @@
+package plan_test
+
+import (
+	"context"
+	"encoding/json"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/controlplane/server"
+	"github.com/radial-project/radial/internal/controlplane/whatif"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/authority"
+	"github.com/radial-project/radial/internal/engine/change"
+	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/testenv/servertest"
+)
+
+// previewTime is the time limit of previews. Only one that hangs reaches it.
+const previewTime = 3 * time.Second
+
+// stallingDriver creates one object. While it is stalled, each preview with a time limit reaches that.
+type stallingDriver struct {
+	recipe.Driver
+	stalled atomic.Bool
+	runs    atomic.Int64
+}
+
+func (d *stallingDriver) Execute(_ context.Context, run recipe.Run) (recipe.Result, error) {
+	d.runs.Add(1)
+	return recipe.Result{Definition: run.Definition}, nil
+}
+
+func (d *stallingDriver) Preview(ctx context.Context, _ recipe.Run) (recipe.Preview, error) {
+	if deadline, ok := ctx.Deadline(); d.stalled.Load() && ok && time.Until(deadline) <= previewTime {
+		<-ctx.Done()
+		return recipe.Preview{}, ctx.Err()
+	}
+	return recipe.Preview{Changes: []change.Change{{Address: "bucket", Action: change.Create}}, Result: &recipe.Result{}}, nil
+}
+
+func (*stallingDriver) Parameters(context.Context, recipe.Definition) (map[string]json.RawMessage, error) {
+	return nil, nil
+}
+
+const (
+	guarded = `{"properties":{"compute":{"kind":"kubernetes","namespace":"prod"},"approval":"All",
+"recipes":{"Applications.Core/extenders":{"default":{"templateKind":"bicep","templatePath":"registry.invalid/db:1"}}}}}`
+	withRecipe = `{"properties":{"environment":"` + prod + `"}}`
+)
+
+func startStalling(t *testing.T) (*plane, *stallingDriver) {
+	t.Parallel()
+	p, driver := &plane{T: t}, &stallingDriver{}
+	p.Plane = servertest.StartWith(t, func(o *server.Options) {
+		o.Recipes = recipe.NewEngine(authority.Unconfined, recipe.Options{Drivers: map[string]recipe.Driver{"bicep": driver}})
+		o.Deployments.WhatIf = whatif.Limits{Resources: 10, Time: previewTime}
+	})
+	p.succeed("PUT", prod, guarded)
+	return p, driver
+}
+
+func TestPreviewThatRunsOutOfTimeKeepsThePlan(t *testing.T) {
+	p, driver := startStalling(t)
+	plan := p.wait("PUT", extenders+"db", withRecipe)
+	p.succeed("POST", at(plan, "/approve"), "")
+	driver.stalled.Store(true)
+	p.fail(core.CodeUnavailable, "the plan is kept", "POST", at(plan, "/apply"), "")
+	p.wantState(plan, arm.PlanApproved)
+	driver.stalled.Store(false)
+	if p.succeed("POST", at(plan, "/apply"), ""); driver.runs.Load() != 1 {
+		t.Errorf("the recipe ran %d times, want once", driver.runs.Load())
+	}
+}
+
+func TestChangedInputEndsAPlanAlthoughItsPreviewRunsOutOfTime(t *testing.T) {
+	p, driver := startStalling(t)
+	plan := p.wait("PUT", extenders+"db", withRecipe)
+	p.succeed("POST", at(plan, "/approve"), "")
+	edited := strings.Replace(guarded, "db:1", "db:2", 1)
+	p.succeed("POST", at(p.wait("PUT", prod, edited), "/approve"), "")
+	p.succeed("PUT", prod, edited)
+	driver.stalled.Store(true)
+	p.fail(core.CodePlanStale, "has changed in properties.recipes", "POST", at(plan, "/apply"), "")
+}
+
+func TestNoPlanIsSavedOfAPreviewThatRunsOutOfTime(t *testing.T) {
+	p, driver := startStalling(t)
+	driver.stalled.Store(true)
+	body := strings.Replace(template(prod, "small", "db"), `"resourceProvisioning":"manual",`, "", 1)
+	p.fail(core.CodeUnavailable, "no plan was saved", "POST", stacks+"s/whatIf?savePlan=true", body)
+}
+
+func TestRecipeWhosePreviewIsAlwaysTooSlowCanBeApproved(t *testing.T) {
+	p, driver := startStalling(t)
+	driver.stalled.Store(true)
+	p.succeed("POST", at(p.wait("PUT", extenders+"db", withRecipe), "/approve"), "")
+	if p.succeed("PUT", extenders+"db", withRecipe); driver.runs.Load() != 1 {
+		t.Errorf("the recipe ran %d times, want once", driver.runs.Load())
+	}
+}
