@@ -109,15 +109,7 @@ func clientsIn(t *testing.T, file string, source any) (imported map[string]strin
 	if err != nil {
 		t.Fatal(err)
 	}
-	imported = map[string]string{}
-	for _, i := range f.Imports {
-		full := strings.Trim(i.Path.Value, `"`)
-		local := path.Base(full)
-		if i.Name != nil && i.Name.Name != "_" {
-			local = i.Name.Name
-		}
-		imported[local] = full
-	}
+	imported = importsByName(f)
 	pointedTo := map[ast.Expr]bool{}
 	for node := range ast.Preorder(f) {
 		switch n := node.(type) {
@@ -133,4 +125,18 @@ func clientsIn(t *testing.T, file string, source any) (imported map[string]strin
 		}
 	}
 	return imported, built
+}
+
+// importsByName returns a file's imports by their local names.
+func importsByName(f *ast.File) map[string]string {
+	imported := map[string]string{}
+	for _, i := range f.Imports {
+		full := strings.Trim(i.Path.Value, `"`)
+		local := path.Base(full)
+		if i.Name != nil && i.Name.Name != "_" {
+			local = i.Name.Name
+		}
+		imported[local] = full
+	}
+	return imported
 }

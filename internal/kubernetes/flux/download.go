@@ -105,13 +105,15 @@ func (d *Downloader) download(ctx context.Context, s *Source) (*Files, error) {
 		return nil, fmt.Errorf("its server responds with %s", httpclient.Status(resp.StatusCode))
 	}
 	verifier := want.Verifier()
-	body := io.TeeReader(&cappedReader{resp.Body, d.limits.download, exceeded}, verifier)
-	files, err := unpack(body, d.limits)
+	body := io.TeeReader(http.MaxBytesReader(nil, resp.Body, d.limits.download), verifier)
+	files, err := readFiles(body, d.limits)
 	if err == nil {
 		_, err = io.Copy(io.Discard, body)
 	}
 	if limit, ok := errors.AsType[*LimitError](err); ok {
 		return nil, limit
+	} else if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
+		return nil, exceeded
 	} else if err != nil { // The errors of decoders may quote what an arbitrary server has sent.
 		return nil, errors.New("the download was interrupted, or is not a valid .tar.gz")
 	}

@@ -152,7 +152,7 @@ func FuzzUnpack(f *testing.F) {
 	f.Add(tarOf(member{name: "a/b", content: "c"}, member{name: "a", target: "/"}, member{name: "../a", content: "c"}))
 	f.Fuzz(func(t *testing.T, raw []byte) {
 		fuzztest.LimitAllocations(t, len(raw), func() {
-			files, err := unpack(bytes.NewReader(compress(raw)), testLimits)
+			files, err := readFiles(bytes.NewReader(compress(raw)), testLimits)
 			if err != nil {
 				return
 			}

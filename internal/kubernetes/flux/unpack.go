@@ -1,14 +1,13 @@
 package flux
 
 import (
-	"archive/tar"
-	"compress/gzip"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
-	"path"
 	"testing/fstest"
+
+	"github.com/radial-project/radial/internal/platform/unpack"
 )
 
 // limits bound what one artifact may cost.
@@ -51,67 +50,39 @@ func (f *Files) Open(name string) (fs.File, error) {
 
 var errNotRegular = errors.New("it is a link or a special file, and only regular files are read from a source")
 
-// unpack reads a .tar.gz. It leaves out entries whose names lead outside the archive.
-func unpack(archive io.Reader, l limits) (*Files, error) {
-	decompressed, err := gzip.NewReader(archive)
-	if err != nil {
-		return nil, err
-	}
-	r := tar.NewReader(&cappedReader{decompressed, l.unpacked, tooLarge("it unpacks to", l.unpacked)})
+// readFiles reads a .tar.gz. It leaves out entries whose names lead outside the archive.
+func readFiles(archive io.Reader, l limits) (*Files, error) {
 	f := &Files{regular: fstest.MapFS{}, skipped: map[string]error{}}
-	for n := 0; ; n++ {
-		h, err := r.Next()
-		switch {
-		case errors.Is(err, io.EOF):
-			return f, nil
-		case err != nil && !errors.Is(err, tar.ErrInsecurePath):
-			return nil, err
-		case n == l.entries:
-			return nil, &LimitError{fmt.Sprintf("it has more than %d entries", l.entries)}
+	for e, err := range unpack.TarGz(archive, unpack.Limits{Total: l.unpacked, File: l.file, Entries: l.entries}) {
+		if err == nil && fs.ValidPath(e.Path) {
+			err = f.add(e, l)
 		}
-		if err := f.add(h, r, l); err != nil {
+		if _, exceeded := errors.AsType[*unpack.LimitError](err); exceeded {
+			return nil, &LimitError{err.Error()}
+		} else if err != nil {
 			return nil, err
 		}
 	}
+	return f, nil
 }
 
-func (f *Files) add(h *tar.Header, content io.Reader, l limits) error {
-	name := path.Clean(h.Name)
-	if h.Typeflag == tar.TypeDir || name == "." || !fs.ValidPath(name) {
-		return nil
-	}
-	delete(f.skipped, name) // A later entry replaces an earlier one.
-	switch f.size += int64(len(name)); {
-	case h.Typeflag != tar.TypeReg:
-		f.skipped[name] = errNotRegular
-	case h.Size > l.file:
-		f.skipped[name] = fmt.Errorf("it is larger than %d MiB", l.file>>20)
+func (f *Files) add(e *unpack.Entry, l limits) error {
+	delete(f.skipped, e.Path) // A later entry replaces an earlier one.
+	switch f.size += int64(len(e.Path)); {
+	case e.Type != unpack.File:
+		f.skipped[e.Path] = errNotRegular
+	case e.Size > l.file:
+		f.skipped[e.Path] = fmt.Errorf("it is larger than %d MiB", l.file>>20)
 	default:
-		f.size += h.Size
+		f.size += e.Size
 	}
 	if f.size > l.held {
 		return tooLarge("its files have", l.held)
 	}
-	if f.skipped[name] != nil {
+	if f.skipped[e.Path] != nil {
 		return nil
 	}
-	data := make([]byte, h.Size)
-	_, err := io.ReadFull(content, data)
-	f.regular[name] = &fstest.MapFile{Data: data, Mode: 0o444}
+	data, err := e.ReadAll()
+	f.regular[e.Path] = &fstest.MapFile{Data: data, Mode: 0o444}
 	return err
-}
-
-// cappedReader fails with err when more than left bytes have been read.
-type cappedReader struct {
-	r    io.Reader
-	left int64
-	err  error
-}
-
-func (c *cappedReader) Read(p []byte) (int, error) {
-	n, err := c.r.Read(p)
-	if c.left -= int64(n); c.left < 0 {
-		return 0, c.err
-	}
-	return n, err
 }

@@ -6,12 +6,13 @@ import (
 	"compress/gzip"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"maps"
 	"path"
 	"slices"
 	"strings"
+
+	"github.com/radial-project/radial/internal/platform/unpack"
 )
 
 const (
@@ -25,9 +26,9 @@ const (
 
 // OpenArchive reads the result of [Archive] or of [Package].
 func OpenArchive(tgz []byte) (*Extension, error) {
-	files, err := unpack(tgz)
-	if inner, ok := files[archiveName]; ok {
-		files, err = unpack(inner)
+	files, err := readFiles(tgz)
+	if inner, ok := files[archiveName]; ok && err == nil {
+		files, err = readFiles(inner)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("cannot read the archive of types: %w", err)
@@ -90,31 +91,22 @@ func Pack(files map[string][]byte) ([]byte, error) {
 	return out.Bytes(), err
 }
 
-// unpack returns the JSON files of an archive. It stops at an inner archive of types, which it returns too.
-func unpack(tgz []byte) (map[string][]byte, error) {
-	content, err := gzip.NewReader(bytes.NewReader(tgz))
-	if err != nil {
-		return nil, err
-	}
-	r, files, left := tar.NewReader(io.LimitReader(content, maxScanned)), map[string][]byte{}, int64(maxUnpacked)
-	for files[archiveName] == nil {
-		header, err := r.Next()
-		if err == io.EOF {
-			break
-		} else if err != nil {
+// readFiles returns the JSON files of an archive. It stops at an inner archive of types, which it returns too.
+func readFiles(tgz []byte) (map[string][]byte, error) {
+	files, left := map[string][]byte{}, int64(maxUnpacked)
+	for e, err := range unpack.TarGz(bytes.NewReader(tgz), unpack.UpTo(maxScanned)) {
+		if err != nil {
 			return nil, err
 		}
-		name := path.Clean(header.Name)
-		if header.Typeflag != tar.TypeReg || name != archiveName && !strings.HasSuffix(name, ".json") {
+		if e.Type != unpack.File || e.Path != archiveName && !strings.HasSuffix(e.Path, ".json") {
 			continue
 		}
-		if left -= int64(len(name)); header.Size > left {
+		if left -= int64(len(e.Path)); e.Size > left {
 			return nil, fmt.Errorf("it unpacks to more than %d MiB", maxUnpacked>>20)
 		}
-		left -= header.Size
-		files[name] = make([]byte, header.Size)
-		if _, err := io.ReadFull(r, files[name]); err != nil {
-			return nil, err
+		left -= e.Size
+		if files[e.Path], err = e.ReadAll(); err != nil || e.Path == archiveName {
+			return files, err
 		}
 	}
 	return files, nil

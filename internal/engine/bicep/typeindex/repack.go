@@ -1,22 +1,18 @@
 package typeindex
 
 import (
-	"archive/tar"
 	"archive/zip"
 	"bytes"
 	"compress/flate"
-	"compress/gzip"
 	"fmt"
 	"io"
-	"path"
 	"strings"
+
+	"github.com/radial-project/radial/internal/platform/unpack"
 )
 
-// These limits bound a repacked archive. Azure's types have thousands of files and hundreds of megabytes.
-const (
-	maxRepackedFiles = 100_000
-	maxRepackedBytes = 2 << 30
-)
+// repackLimits allow 2 GiB of files with their headers. Azure's types have thousands of files and hundreds of megabytes.
+var repackLimits = unpack.Limits{Total: 2<<30 + 256<<20, File: 2 << 30, Entries: 100_000}
 
 // Repack writes the JSON files of what [OpenArchive] reads as a zip archive, of which [Open] reads only the files that
 // it needs. It holds no unpacked file in memory, so it also takes an archive that is too large for OpenArchive.
@@ -35,37 +31,25 @@ func Repack(w io.Writer, tgz []byte) error {
 
 // repack copies JSON files up to an inner archive of types, which it follows if outer is set.
 func repack(out *zip.Writer, tgz io.Reader, outer bool) error {
-	content, err := gzip.NewReader(tgz)
-	if err != nil {
-		return err
-	}
-	r, left := tar.NewReader(content), int64(maxRepackedBytes)
-	for range maxRepackedFiles {
-		header, err := r.Next()
-		if err == io.EOF {
-			return nil
-		} else if err != nil {
+	for e, err := range unpack.TarGz(tgz, repackLimits) {
+		switch {
+		case err != nil:
 			return err
-		}
-		name := path.Clean(header.Name)
-		switch left -= header.Size; {
-		case left < 0:
-			return fmt.Errorf("it unpacks to more than %d MiB", maxRepackedBytes>>20)
-		case header.Typeflag != tar.TypeReg:
-		case name == archiveName && outer:
-			return repack(out, r, false)
-		case !strings.HasSuffix(name, ".json"):
-		case header.Size > maxUnpacked:
-			return fmt.Errorf("%s is larger than %d MiB", name, maxUnpacked>>20)
+		case e.Type != unpack.File:
+		case e.Path == archiveName && outer:
+			return repack(out, e, false)
+		case !strings.HasSuffix(e.Path, ".json"):
+		case e.Size > maxUnpacked:
+			return fmt.Errorf("%s is larger than %d MiB", e.Path, maxUnpacked>>20)
 		default:
-			file, err := out.Create(name)
+			file, err := out.Create(e.Path)
 			if err == nil {
-				_, err = io.Copy(file, r)
+				_, err = io.Copy(file, e)
 			}
 			if err != nil {
 				return err
 			}
 		}
 	}
-	return fmt.Errorf("it has more than %d files", maxRepackedFiles)
+	return nil
 }

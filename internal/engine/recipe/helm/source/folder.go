@@ -15,6 +15,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core/document"
+	"github.com/radial-project/radial/internal/platform/unpack"
 )
 
 const (
@@ -137,24 +138,19 @@ func (p *packer) addFile(name string) error {
 
 // Metadata returns the Chart.yaml of an archive as JSON.
 func Metadata(archive []byte) (json.RawMessage, error) {
-	unpacked, err := gzip.NewReader(bytes.NewReader(archive))
-	if err != nil {
-		return nil, errors.New("it is not a gzipped archive")
-	}
-	for files := tar.NewReader(io.LimitReader(unpacked, 2*maxFolderBytes)); ; {
-		header, err := files.Next()
+	limits := unpack.UpTo(2 * maxFolderBytes)
+	limits.File = maxMetadata
+	for e, err := range unpack.TarGz(bytes.NewReader(archive), limits) {
 		if err != nil {
-			return nil, fmt.Errorf("it has no %s", metadataFile)
+			return nil, err
 		}
-		if _, name, _ := strings.Cut(header.Name, "/"); name == metadataFile {
-			if header.Size > maxMetadata {
-				return nil, fmt.Errorf("its %s has more than %d bytes", metadataFile, maxMetadata)
-			}
-			text, err := readArchive(files)
+		if _, name, _ := strings.Cut(e.RawName, "/"); name == metadataFile { // Helm drops the first name, even if it is a dot.
+			text, err := e.ReadAll()
 			if err != nil {
 				return nil, err
 			}
 			return new(document.KubernetesYAML).ToJSON(text)
 		}
 	}
+	return nil, fmt.Errorf("it has no %s", metadataFile)
 }

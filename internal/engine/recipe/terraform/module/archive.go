@@ -1,8 +1,6 @@
 package module
 
 import (
-	"bytes"
-	"compress/bzip2"
 	"context"
 	"errors"
 	"fmt"
@@ -34,7 +32,7 @@ func (f *Fetcher) downloadArchive(ctx context.Context, s source, r Request) (_ *
 	}
 	if err == nil {
 		var t *tree
-		if t, err = unpack(data); err == nil {
+		if t, err = readArchive(data); err == nil {
 			return t, next, nil
 		}
 	} else if !errors.Is(err, errNotFound) {
@@ -74,22 +72,4 @@ func forwarded(from *url.URL, location, dir string) (source, error) {
 	}
 	s.dir = path.Join(s.dir, dir)
 	return s, nil
-}
-
-// unpack is like readArchive, and also reads tar files that are not compressed or are compressed with bzip2.
-func unpack(data []byte) (_ *tree, err error) {
-	const magicOffset = 257
-	t := newTree()
-	switch {
-	case bytes.HasPrefix(data, []byte("BZh")):
-		err = t.readTar(bzip2.NewReader(bytes.NewReader(data)))
-	case bytes.HasPrefix(data[min(len(data), magicOffset):], []byte("ustar")) && !bytes.HasPrefix(data, []byte("PK\x03")) && data[0] != 0x1f:
-		err = t.readTar(bytes.NewReader(data))
-	default:
-		return readArchive(data)
-	}
-	if err != nil {
-		return nil, err
-	}
-	return t, t.resolveLinks(true)
 }

@@ -1,18 +1,14 @@
 package module
 
 import (
-	"archive/tar"
-	"archive/zip"
-	"bytes"
-	"compress/gzip"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"path"
 	"strings"
 
 	"github.com/radial-project/radial/internal/core/lazyregexp"
+	"github.com/radial-project/radial/internal/platform/unpack"
 )
 
 // stateFile matches the names of local states, their backups and their lock.
@@ -79,94 +75,40 @@ func (t *tree) addEntry(root fs.FS, name string, d fs.DirEntry) error {
 	return t.add(name, info.Mode(), f)
 }
 
-// readArchive reads a zip or tar.gz archive.
+// archiveLimits leave room for headers and directories. The tree has the stricter limits on files.
+var archiveLimits = unpack.Limits{Total: 2 * maxBytes, File: 2 * maxBytes, Entries: 100 * maxFiles}
+
+// readArchive reads a zip or tar archive.
 func readArchive(data []byte) (*tree, error) {
 	t := newTree()
-	compressed, err := gzip.NewReader(bytes.NewReader(data))
-	if err == nil {
-		err = t.readTar(compressed)
-	} else {
-		err = t.readZip(data)
-	}
-	if err != nil {
-		return nil, err
+	for e, err := range unpack.Any(data, archiveLimits) {
+		if err == nil {
+			err = t.addArchived(e)
+		}
+		if _, exceeded := errors.AsType[*unpack.LimitError](err); exceeded {
+			return nil, fmt.Errorf("%w: publish the module by itself", err)
+		} else if err != nil {
+			return nil, err
+		}
 	}
 	return t, t.resolveLinks(true)
 }
 
-func (t *tree) readZip(data []byte) error {
-	z, err := zip.NewReader(bytes.NewReader(data), int64(len(data)))
-	if err != nil {
-		return errors.New("it is neither a zip nor a tar.gz archive")
-	}
-	for _, f := range z.File {
-		if err := t.addZipped(f); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (t *tree) addZipped(f *zip.File) error {
-	mode := f.Mode()
-	if mode.IsDir() {
-		return nil
-	}
-	if !mode.IsRegular() && mode.Type() != fs.ModeSymlink {
-		return t.omit(f.Name, specialFile)
-	}
-	r, err := f.Open()
-	if err != nil {
-		return err
-	}
-	defer r.Close()
-	if mode.IsRegular() {
-		return t.add(f.Name, mode, r)
-	}
-	target, err := io.ReadAll(io.LimitReader(r, maxPathBytes+1))
-	if err != nil {
-		return err
-	}
-	return t.link(f.Name, string(target))
-}
-
-func (t *tree) readTar(decompressed io.Reader) error {
-	limited := &io.LimitedReader{R: decompressed, N: 2 * maxBytes}
-	r := tar.NewReader(limited)
-	for {
-		header, err := r.Next()
-		switch {
-		case limited.N == 0: // The limit looks like the end of the archive if it falls between two entries.
-			return errTooLarge
-		case err == io.EOF:
-			if _, err := io.Copy(io.Discard, limited); errors.Is(err, gzip.ErrChecksum) {
-				return errors.New("the archive is damaged: its checksum is wrong")
-			}
-			return nil
-		case err == nil:
-			err = t.addTarred(header, r)
-		}
-		if err != nil {
-			return err
-		}
-	}
-}
-
-func (t *tree) addTarred(header *tar.Header, content io.Reader) error {
-	switch header.Typeflag {
-	case tar.TypeDir, tar.TypeXGlobalHeader:
-		return nil
-	case tar.TypeReg, tar.TypeGNUSparse, tar.TypeCont:
-		return t.add(header.Name, header.FileInfo().Mode(), content)
-	case tar.TypeSymlink:
-		return t.link(header.Name, header.Linkname)
-	case tar.TypeLink: // A hard link names an earlier entry.
-		original := path.Clean(header.Linkname)
+func (t *tree) addArchived(e *unpack.Entry) error {
+	switch e.Type {
+	case unpack.Outside:
+		return outsideError(e.RawName)
+	case unpack.File:
+		return t.add(e.Path, e.Mode, e)
+	case unpack.Symlink:
+		return t.link(e.Path, e.Target)
+	case unpack.HardLink:
+		original := path.Clean(e.Target)
 		if f, isFile := t.files[original]; isFile {
-			f.recent = f.recent || original != path.Clean(header.Name) // tar links a file that it packs twice to itself.
-			return t.put(header.Name, f)
+			f.recent = f.recent || original != e.Path // tar links a file that it packs twice to itself.
+			return t.put(e.Path, f)
 		}
-		return t.link(header.Name, t.links[original])
+		return t.link(e.Path, t.links[original])
 	}
-	return t.omit(header.Name, specialFile)
+	return t.omit(e.Path, specialFile)
 }

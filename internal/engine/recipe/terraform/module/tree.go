@@ -27,6 +27,10 @@ const (
 
 var errTooLarge = fmt.Errorf("it has more than %d files or %d MiB: publish the module by itself", maxFiles, maxBytes>>20)
 
+func outsideError(name string) error {
+	return fmt.Errorf("its file %.200q is outside the package", name)
+}
+
 // The reasons for which an entry of a package is omitted are worded to follow its name.
 const (
 	outsideLink  = "is a link that leads outside the package: replace it with a copy"
@@ -63,7 +67,7 @@ func newTree() *tree {
 // claim checks the name of a new entry. As when an archive is unpacked, the entry replaces an earlier one of that name.
 func (t *tree) claim(name string) (string, error) {
 	if name = path.Clean(name); !fs.ValidPath(name) || name == "." || len(name) > maxPathBytes {
-		return "", fmt.Errorf("its file %.200q is outside the package", name)
+		return "", outsideError(name)
 	}
 	if _, isFile := t.files[name]; isFile || t.links[name] != "" {
 		t.notes = append(t.notes, fmt.Sprintf("the package has %q more than once, and the last one is used", name))

@@ -11,6 +11,7 @@ import (
 	"io/fs"
 
 	"github.com/radial-project/radial/internal/platform/sandbox"
+	"github.com/radial-project/radial/internal/platform/unpack"
 )
 
 const (
@@ -21,6 +22,10 @@ const (
 )
 
 var errTooLargeToPack = fmt.Errorf("its files are larger than %d MiB", maxPacked>>20)
+
+// storedLimits allow whatever a release has packed, because a deletion depends on it. The header of a link can take 6 KiB, and
+// earlier releases did not limit the number of entries.
+var storedLimits = unpack.Limits{Total: 8 << 30, File: maxPacked, Entries: 8 << 20}
 
 // Pack archives the files below the given paths in dir, for [Session.SetConfiguration]. It skips missing paths and git
 // metadata, and never reads outside dir.
@@ -82,48 +87,32 @@ func (p *packer) add(name string, entry fs.DirEntry, err error) error {
 	return err
 }
 
-// Unpack writes the files that [Pack] archived to dir.
+// Unpack writes the files that [Pack] archived to dir. No link leads a write out of dir.
 func Unpack(dir *sandbox.Dir, packed []byte) error {
-	zipped, err := gzip.NewReader(bytes.NewReader(packed))
-	if err != nil {
-		return err
-	}
-	archive := tar.NewReader(zipped)
-	for {
-		header, err := archive.Next()
-		if errors.Is(err, io.EOF) {
-			return nil
-		}
-		if err == nil {
-			err = unpackFile(dir, header, archive)
+	for e, err := range unpack.TarGz(bytes.NewReader(packed), storedLimits) {
+		switch {
+		case err != nil:
+		case e.Type == unpack.File:
+			err = dir.Create(e.Path, e, e.Mode)
+		case e.Type == unpack.Symlink:
+			err = dir.Symlink(e.Target, e.Path)
+		default:
+			err = fmt.Errorf("%.200q is neither a file nor a link inside it", e.RawName)
 		}
 		if err != nil {
 			return fmt.Errorf("cannot restore the stored module: %w", err)
 		}
 	}
+	return nil
 }
 
 // PackedFile returns one of the files that [Pack] archived, or nil if it cannot be read.
 func PackedFile(packed []byte, name string) []byte {
-	zipped, err := gzip.NewReader(bytes.NewReader(packed))
-	if err != nil {
-		return nil
-	}
-	for archive := tar.NewReader(zipped); ; {
-		header, err := archive.Next()
-		if err != nil {
-			return nil
-		}
-		if header.Name == name {
-			data, _ := io.ReadAll(archive)
+	for e, err := range unpack.TarGz(bytes.NewReader(packed), storedLimits) {
+		if err == nil && e.Path == name {
+			data, _ := e.ReadAll()
 			return data
 		}
 	}
-}
-
-func unpackFile(dir *sandbox.Dir, header *tar.Header, content io.Reader) error {
-	if header.Typeflag == tar.TypeSymlink {
-		return dir.Symlink(header.Linkname, header.Name)
-	}
-	return dir.Create(header.Name, content, header.FileInfo().Mode())
+	return nil
 }

@@ -1,6 +1,9 @@
 package tfstate
 
 import (
+	"archive/tar"
+	"bytes"
+	"compress/gzip"
 	"context"
 	"errors"
 	"fmt"
@@ -234,5 +237,30 @@ func TestPackPreservesModesAndDoesNotFollowLinks(t *testing.T) {
 	}
 	if _, err := Pack(from, "m/link"); err == nil {
 		t.Error("a directory outside the run was packed")
+	}
+}
+
+func TestUnpackWritesNothingOutsideItsDirectory(t *testing.T) {
+	f, parent := newFixture(t), t.TempDir()
+	for name, headers := range map[string][]tar.Header{
+		"a name that leads up":    {{Name: "../file"}},
+		"an absolute name":        {{Name: parent + "/file"}},
+		"a file below a link":     {{Name: "link", Typeflag: tar.TypeSymlink, Linkname: parent}, {Name: "link/file"}},
+		"a hard link to the host": {{Name: "file", Typeflag: tar.TypeLink, Linkname: "../file"}},
+	} {
+		var packed bytes.Buffer
+		zipped := gzip.NewWriter(&packed)
+		archive := tar.NewWriter(zipped)
+		for _, h := range headers {
+			f.check(archive.WriteHeader(&h))
+		}
+		f.check(errors.Join(archive.Close(), zipped.Close()))
+		dir, err := sandbox.NewDir(parent)
+		f.check(err)
+		err = Unpack(dir, packed.Bytes())
+		if _, statErr := os.Lstat(parent + "/file"); err == nil || statErr == nil {
+			t.Errorf("%s: got %v, and %v for the file outside; want a refusal and no file", name, err, statErr)
+		}
+		dir.Close()
 	}
 }

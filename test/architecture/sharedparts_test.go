@@ -1,0 +1,81 @@
+package architecture
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"path"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// sharedPart is a job that only one package of the product may do.
+type sharedPart struct {
+	owner string
+	// calls matches the selectors that do the job: "archive/tar.NewReader" for that of a package, and ".Name" for any other.
+	calls *regexp.Regexp
+	// exceptions has the reason for each other file that may use them.
+	exceptions map[string]string
+}
+
+var archiveReader = sharedPart{
+	owner:      "internal/platform/unpack",
+	calls:      regexp.MustCompile(`^archive/(tar|zip)\.(NewReader|OpenReader|Reader)$`),
+	exceptions: map[string]string{"internal/engine/bicep/workspace/archives.go": "opens single files of a cache that it wrote itself"},
+}
+
+func TestOnePackageUnpacksArchives(t *testing.T) { archiveReader.check(t) }
+
+func TestUsesOfSharedPartsAreFoundInEverySpelling(t *testing.T) {
+	for code, want := range map[string]int{
+		"var r = tape.NewReader(nil)": 1, "var r = zip.OpenReader": 1, "var r *tape.Reader": 1, "var w = tape.NewWriter(nil)": 0,
+	} {
+		source := `package x; import (tape "archive/tar"; "archive/zip"); ` + code
+		if found := archiveReader.usesIn(t, "x.go", source); len(found) != want {
+			t.Errorf("%s: found %q, want %d", code, found, want)
+		}
+	}
+}
+
+func (p sharedPart) check(t *testing.T) {
+	users := map[string]bool{}
+	for _, file := range goFiles(t) {
+		if strings.HasSuffix(file, "_test.go") || within(file, "devcluster", "examples", "internal/testenv", "test", "tools") {
+			continue
+		}
+		for _, name := range p.usesIn(t, file, readFile(t, file)) {
+			if users[file], users[path.Dir(file)] = true, true; path.Dir(file) != p.owner && p.exceptions[file] == "" {
+				t.Errorf("%s uses %s: use %s", file, name, p.owner)
+			}
+		}
+	}
+	if !users[p.owner] {
+		t.Errorf("found no use in %s, so this test would not find one elsewhere", p.owner)
+	}
+	for file, reason := range p.exceptions {
+		if !users[file] {
+			t.Errorf("%s, which %s, no longer needs its exception: remove it", file, reason)
+		}
+	}
+}
+
+func (p sharedPart) usesIn(t *testing.T, file, source string) (found []string) {
+	f, err := parser.ParseFile(token.NewFileSet(), file, source, parser.SkipObjectResolution)
+	if err != nil {
+		t.Fatal(err)
+	}
+	imported := importsByName(f)
+	for node := range ast.Preorder(f) {
+		if selector, ok := node.(*ast.SelectorExpr); ok {
+			name := "." + selector.Sel.Name
+			if pkg, ok := selector.X.(*ast.Ident); ok {
+				name = imported[pkg.Name] + name
+			}
+			if p.calls.MatchString(name) {
+				found = append(found, name)
+			}
+		}
+	}
+	return found
+}
