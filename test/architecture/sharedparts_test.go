@@ -27,12 +27,25 @@ var archiveReader = sharedPart{
 
 func TestOnePackageUnpacksArchives(t *testing.T) { archiveReader.check(t) }
 
+// watchLoop finds code that reads the events of a watch. The informers of client-go need none.
+var watchLoop = sharedPart{
+	owner: "internal/platform/listwatch",
+	calls: regexp.MustCompile(`^(\.ResultChan|k8s.io/client-go/tools/watch\.(Until|UntilWithoutRetry|NewRetryWatcher\w*))$`),
+	exceptions: map[string]string{
+		"internal/engine/extension/kubernetes/answer.go": "filters the events of one watch",
+		"provider/conformance/history.go":                "records every event for the tests of a provider",
+	},
+}
+
+func TestOneLoopListsAndWatches(t *testing.T) { watchLoop.check(t) }
+
 func TestUsesOfSharedPartsAreFoundInEverySpelling(t *testing.T) {
+	const header = `package x; import (tape "archive/tar"; "archive/zip"; tools "k8s.io/client-go/tools/watch"); var v = `
 	for code, want := range map[string]int{
-		"var r = tape.NewReader(nil)": 1, "var r = zip.OpenReader": 1, "var r *tape.Reader": 1, "var w = tape.NewWriter(nil)": 0,
+		"tape.NewReader(nil)": 1, "zip.OpenReader": 1, "new(tape.Reader)": 1, "tape.NewWriter(nil)": 0,
+		"<-w.ResultChan()": 1, "open().ResultChan": 1, "tools.UntilWithoutRetry": 1, "tools.UntilWithSync": 0,
 	} {
-		source := `package x; import (tape "archive/tar"; "archive/zip"); ` + code
-		if found := archiveReader.usesIn(t, "x.go", source); len(found) != want {
+		if found := append(archiveReader.usesIn(t, "x.go", header+code), watchLoop.usesIn(t, "x.go", header+code)...); len(found) != want {
 			t.Errorf("%s: found %q, want %d", code, found, want)
 		}
 	}

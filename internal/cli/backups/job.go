@@ -15,10 +15,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/watch"
 
 	"github.com/radial-project/radial/internal/cli/ui"
-	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/platform/objectwatch"
+	"github.com/radial-project/radial/internal/platform/listwatch"
 )
 
 const (
@@ -106,7 +106,7 @@ func (c *Cluster) await(ctx context.Context, job *batchv1.Job) (result *batchv1.
 	known.SetUID(job.UID)
 	known.SetResourceVersion(job.ResourceVersion)
 	jobs := c.dynamic.Resource(batchv1.SchemeGroupVersion.WithResource("jobs")).Namespace(job.Namespace)
-	err = objectwatch.Until(ctx, jobs, job.Name, known, func(u *unstructured.Unstructured) bool {
+	err = listwatch.Until(ctx, jobs, job.Name, known, func(u *unstructured.Unstructured) bool {
 		if u == nil || u.GetUID() != job.UID {
 			return true
 		}
@@ -133,27 +133,27 @@ func (c *Cluster) watchStart(ctx context.Context, job *batchv1.Job) error {
 			"and kubectl describe -n %[1]s pod -l job-name=%[2]s", job.Namespace, job.Name))
 	})
 	defer slow.Stop()
-	for attempt := 0; ; attempt++ {
-		if w, err := c.typed.CoreV1().Pods(job.Namespace).Watch(ctx, podsOf(job)); err == nil {
-			for event := range w.ResultChan() {
-				pod, ok := event.Object.(*corev1.Pod)
-				if !ok {
-					continue
-				}
-				for _, status := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
-					if waiting := status.State.Waiting; waiting == nil {
-						slow.Stop()
-					} else if slices.Contains(hopeless, waiting.Reason) {
-						w.Stop()
-						return fmt.Errorf("%w: %s", errCannotStart, cmp.Or(waiting.Message, waiting.Reason))
-					}
+	return listwatch.Loop[*corev1.Pod]{
+		Watch: func(ctx context.Context, _ metav1.ListOptions) (watch.Interface, error) {
+			return c.typed.CoreV1().Pods(job.Namespace).Watch(ctx, podsOf(job))
+		},
+		Changed: func(_ context.Context, pod *corev1.Pod, _ bool) error {
+			for _, status := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
+				if waiting := status.State.Waiting; waiting == nil {
+					slow.Stop()
+				} else if slices.Contains(hopeless, waiting.Reason) {
+					return fmt.Errorf("%w: %s", errCannotStart, cmp.Or(waiting.Message, waiting.Reason))
 				}
 			}
-		}
-		if err := core.Sleep(ctx, core.Backoff{Initial: 100 * time.Millisecond, Max: 5 * time.Second}.Delay(attempt)); err != nil {
-			return err
-		}
-	}
+			return nil
+		},
+		Failed: func(f listwatch.Failure) error {
+			if errors.Is(f.Err, errCannotStart) {
+				return f.Err
+			}
+			return nil
+		},
+	}.Run(ctx)
 }
 
 // readLogs prints the notes of a finished Job's scripts. It returns the log of the last container if the Job is complete,

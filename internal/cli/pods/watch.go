@@ -16,6 +16,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/ownership"
+	"github.com/radial-project/radial/internal/platform/listwatch"
 )
 
 var retryBackoff = core.Backoff{Initial: 100 * time.Millisecond, Max: 5 * time.Second}
@@ -51,7 +52,7 @@ type podSet struct {
 // list returns the pods of a selection.
 func (c *Cluster) list(ctx context.Context, s Selection) (*podSet, error) {
 	set := &podSet{Selection: s, cluster: c, pods: map[string]*corev1.Pod{}}
-	list, err := set.client().List(ctx, metav1.ListOptions{LabelSelector: s.Labels, FieldSelector: s.Fields})
+	list, err := c.podsIn(s.Namespace).List(ctx, metav1.ListOptions{LabelSelector: s.Labels, FieldSelector: s.Fields})
 	if err != nil {
 		return nil, Explain(err, "list", "pods", s.Namespace)
 	}
@@ -64,8 +65,8 @@ func (c *Cluster) list(ctx context.Context, s Selection) (*podSet, error) {
 	return set, nil
 }
 
-func (s *podSet) client() dynamic.ResourceInterface {
-	return s.cluster.Dynamic.Resource(corev1.SchemeGroupVersion.WithResource("pods")).Namespace(s.Namespace)
+func (c *Cluster) podsIn(namespace string) dynamic.ResourceInterface {
+	return c.Dynamic.Resource(corev1.SchemeGroupVersion.WithResource("pods")).Namespace(namespace)
 }
 
 func (s *podSet) put(ctx context.Context, live *unstructured.Unstructured) error {
@@ -89,47 +90,37 @@ func (s *podSet) sorted() []*corev1.Pod {
 // watch calls changed with the pods of a selection, and again after each change. It survives outages, and returns when
 // the context is done or a right is missing.
 func (c *Cluster) watch(ctx context.Context, s Selection, changed func([]*corev1.Pod)) error {
-	for failures := 0; ; {
-		set, err := c.list(ctx, s)
-		if err == nil {
+	var set *podSet
+	return listwatch.Loop[*unstructured.Unstructured]{
+		List: func(ctx context.Context) (_ string, err error) {
+			if set, err = c.list(ctx, s); err != nil {
+				return "", err
+			}
 			changed(set.sorted())
-			err = set.follow(ctx, changed)
-		}
-		switch {
-		case ctx.Err() != nil || core.IsCode(err, core.CodeForbidden):
-			return cmp.Or(ctx.Err(), err)
-		case err == nil:
-			failures = 0
-		case failures == 0:
-			c.Notify("Warning: " + err.Error() + ". Reconnecting.")
-			fallthrough
-		default:
-			failures++
-		}
-		_ = core.Sleep(ctx, retryBackoff.Delay(failures)) // The next request checks the context.
-	}
-}
-
-// follow applies the changes of one watch until it ends.
-func (s *podSet) follow(ctx context.Context, changed func([]*corev1.Pod)) error {
-	w, err := s.client().Watch(ctx, metav1.ListOptions{LabelSelector: s.Labels, FieldSelector: s.Fields, ResourceVersion: s.version})
-	if err != nil {
-		return Explain(err, "watch", "pods", s.Namespace)
-	}
-	defer w.Stop()
-	for event := range w.ResultChan() {
-		live, ok := event.Object.(*unstructured.Unstructured)
-		switch {
-		case !ok || event.Type == watch.Error:
-			return nil // The version has expired or the connection broke, and the next list recovers or says why it cannot.
-		case event.Type == watch.Deleted:
-			delete(s.pods, live.GetName())
-		default:
-			if err := s.put(ctx, live); err != nil {
+			return set.version, nil
+		},
+		Watch: func(ctx context.Context, options metav1.ListOptions) (watch.Interface, error) {
+			options.LabelSelector, options.FieldSelector = s.Labels, s.Fields
+			w, err := c.podsIn(s.Namespace).Watch(ctx, options)
+			return w, Explain(err, "watch", "pods", s.Namespace)
+		},
+		Changed: func(ctx context.Context, live *unstructured.Unstructured, deleted bool) error {
+			if deleted {
+				delete(set.pods, live.GetName())
+			} else if err := set.put(ctx, live); err != nil {
 				return err
 			}
-		}
-		changed(s.sorted())
-	}
-	return nil
+			changed(set.sorted())
+			return nil
+		},
+		Failed: func(f listwatch.Failure) error {
+			if core.IsCode(f.Err, core.CodeForbidden) {
+				return f.Err
+			}
+			if !f.Repeated {
+				c.Notify("Warning: " + f.Err.Error() + ". Reconnecting.")
+			}
+			return nil
+		},
+	}.Run(ctx)
 }

@@ -3,19 +3,22 @@ package drift
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
+	kubewatch "k8s.io/apimachinery/pkg/watch"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/share"
-	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
+	"github.com/radial-project/radial/internal/platform/listwatch"
 )
 
 const (
@@ -26,16 +29,18 @@ const (
 	maxSightings = 200_000
 	// maxFailedLists is the number of failures in a row after which the objects of a watch are checked on the schedule.
 	maxFailedLists = 5
-	// trialWatch is how long a watch lasts that only tests a permission. Opening one in a registered cluster can take seconds.
-	trialWatch = 15 * time.Second
 )
 
 var (
-	watchBackoff = core.Backoff{Initial: 200 * time.Millisecond, Max: 30 * time.Second}
 	// refusedBackoff is for a cluster that works but does not allow a watch, which rarely changes.
 	refusedBackoff = core.Backoff{Initial: time.Minute, Max: time.Hour}
+	watchBackoff   = map[listwatch.Reason]core.Backoff{
+		listwatch.Outage: outageBackoff, listwatch.Unsupported: refusedBackoff, listwatch.Forbidden: refusedBackoff,
+		listwatch.OverLimit: refusedBackoff,
+	}
 
-	errNoShare = errors.New("the server has reached its limit of watches")
+	errNoShare = fmt.Errorf("%w: the server has too many watches", listwatch.ErrOverLimit)
+	errTooMany = fmt.Errorf("%w: the kind has too many objects", listwatch.ErrOverLimit)
 )
 
 // source is what one watch covers. Its namespace is empty unless the kind cannot be watched in the whole cluster.
@@ -58,8 +63,6 @@ const (
 type watch struct {
 	source source
 	state  watchState
-	// failures counts the failures since the last list.
-	failures int
 	// divided is true for a whole cluster's watch that was refused. Its namespaces are watched instead.
 	divided   bool
 	sightings map[types.NamespacedName]kubernetes.Sighting
@@ -103,7 +106,7 @@ func (t *tracker) follow(ctx context.Context, owner *tracked, it item) *object {
 		w = &watch{source: s, users: map[types.NamespacedName][]*object{}}
 		t.watches[s] = w
 		ctx, w.stop = context.WithCancel(ctx)
-		t.running.Go(func() { t.runWatch(ctx, w) })
+		t.running.Go(func() { (&watcher{t: t, watch: w}).run(ctx) })
 	}
 	o := &object{owner: owner, watch: w, key: it.ID.Key(), id: it.publicID(), name: it.name, uid: it.handle.Ref.UID, mark: it.handle.Mark}
 	w.users[o.name] = append(w.users[o.name], o)
@@ -122,50 +125,108 @@ func (t *tracker) unfollow(o *object) {
 	}
 }
 
-func (t *tracker) runWatch(ctx context.Context, w *watch) {
-	for failures := 0; ; failures++ {
-		began := time.Now()
-		err := task.Catch(func() error { return t.listAndWatch(ctx, w) })
-		if time.Since(began) > watchBackoff.Max {
-			failures = 0
-		}
-		backoff := watchBackoff
-		switch refused := apierrors.IsForbidden(err) || apierrors.IsMethodNotSupported(err) || errors.Is(err, kubernetes.ErrTooMany); {
-		case ctx.Err() != nil:
-			return
-		case errors.Is(err, extension.ErrNotServed), apierrors.IsNotFound(err):
-			t.replace(w, nil, synced)
-		case refused && t.divide(w):
-			if apierrors.IsForbidden(err) {
-				t.reunite(ctx, w, refusedBackoff, t.mayWatch)
+// watcher lists and watches the objects of a watch.
+type watcher struct {
+	t     *tracker
+	watch *watch
+	// objects is the client of the current attempt, and failures counts the outages since the last list.
+	objects  *kubernetes.OwnedObjects
+	failures int
+}
+
+func (w *watcher) run(ctx context.Context) {
+	_ = listwatch.Loop[*unstructured.Unstructured]{ // It ends with ctx, or when other watches replace this one.
+		List: w.list, Failed: w.fail, Backoff: watchBackoff,
+		Watch: func(ctx context.Context, options metav1.ListOptions) (kubewatch.Interface, error) {
+			if err := w.connect(ctx); err != nil {
+				return nil, err
 			}
-			return
-		case refused, errors.Is(err, errNoShare):
-			backoff = refusedBackoff
-			t.degrade(w, whyRefused(err))
-		case err != nil && t.countFailure(w) >= maxFailedLists: // The scheduled check reports that it has failed too.
-			t.degrade(w, "the cluster cannot be reached")
-		case err != nil: // The next list finds what has changed meanwhile.
-			t.o.Log.Debug("cannot watch for drift; will retry", "cluster", w.source.cluster, "kind", w.source.kind.String(), "error", err.Error())
-		}
-		if core.Sleep(ctx, backoff.Delay(failures)) != nil {
-			return
-		}
-	}
+			return w.objects.Watch(ctx, options)
+		},
+		Changed: func(_ context.Context, u *unstructured.Unstructured, deleted bool) error {
+			if w.t.sight(w.watch, kubernetes.SightingOf(u), deleted) > maxSightings {
+				return errTooMany
+			}
+			return nil
+		},
+	}.Run(share.WithTenant(ctx, payerOf(w.watch.source)))
 }
 
-func whyRefused(err error) string {
-	if apierrors.IsForbidden(err) {
-		return "the server's account lacks the permissions list and watch"
+// connect creates a client unless the attempt has one, so that resuming a watch costs no discovery.
+func (w *watcher) connect(ctx context.Context) error {
+	if w.objects != nil {
+		return nil
 	}
-	return err.Error()
+	s := w.watch.source
+	observer := extension.WithGuard(w.t.o.Resolver, extension.Unrestricted) // No report quotes what a watch has seen.
+	target, err := kubernetes.Resolve(ctx, observer, extension.Scope{Extension: "Kubernetes", Cluster: s.cluster})
+	if err != nil {
+		return err
+	}
+	objects, err := target.OwnedObjects(ctx, s.kind, s.namespace)
+	if errors.Is(err, extension.ErrNotServed) {
+		return listwatch.ErrNotServed
+	} else if err == nil {
+		w.objects = &objects
+	}
+	return err
 }
 
-func (t *tracker) countFailure(w *watch) int {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	w.failures++
-	return w.failures
+// list takes a share of the watches until ctx is done, and lists the objects.
+func (w *watcher) list(ctx context.Context) (string, error) {
+	w.objects = nil
+	if err := w.connect(ctx); err != nil {
+		return "", err
+	}
+	polled, err := w.objects.Polled(ctx)
+	if err != nil {
+		return "", err
+	}
+	pool, payer := w.t.watchPool(polled), payerOf(w.watch.source)
+	if !pool.TryAcquire(payer) {
+		return "", errNoShare
+	}
+	context.AfterFunc(ctx, func() { pool.Release(payer) })
+	all, version, err := w.objects.List(ctx)
+	if err != nil {
+		return "", err
+	}
+	return version, w.listed(all)
+}
+
+func (w *watcher) listed(all []kubernetes.Sighting) error {
+	switch {
+	case len(all) > maxSightings:
+		return errTooMany
+	case w.t.reunite(w.watch):
+		return listwatch.ErrDone
+	}
+	w.failures = 0
+	w.t.replace(w.watch, all, synced)
+	return nil
+}
+
+func (w *watcher) fail(f listwatch.Failure) error {
+	w.objects = nil
+	switch t, s := w.t, w.watch.source; {
+	case t.isDivided(w.watch):
+	case f.Reason == listwatch.NotServed:
+		t.replace(w.watch, nil, synced)
+	case f.FallsBack() && !errors.Is(f.Err, errNoShare) && t.divide(w.watch):
+		if f.Reason != listwatch.Forbidden { // Only a permission can be probed without another long list.
+			return f.Err
+		}
+	case f.Reason == listwatch.Forbidden:
+		t.degrade(w.watch, "the server's account lacks the permissions list and watch")
+	case f.Reason != listwatch.Outage:
+		t.degrade(w.watch, f.Err.Error())
+	default:
+		if w.failures++; w.failures >= maxFailedLists { // The scheduled check reports that it has failed too.
+			t.degrade(w.watch, "the cluster cannot be reached")
+		}
+		t.o.Log.Debug("cannot watch for drift; will retry", "cluster", s.cluster, "kind", s.kind.String(), "error", f.Err.Error())
+	}
+	return nil
 }
 
 // degrade has the objects of a watch checked on the schedule, and logs that once for a kind of a cluster.
@@ -178,55 +239,6 @@ func (t *tracker) degrade(w *watch, reason string) {
 		t.o.Log.Info("cannot watch a kind for drift; checking it on the schedule", "cluster", s.cluster, "kind", s.kind.String(),
 			"reason", reason)
 	}
-}
-
-// listAndWatch returns nil if the watch has ended in a way that only requires another list.
-func (t *tracker) listAndWatch(ctx context.Context, w *watch) error {
-	s := w.source
-	payer := payerOf(s)
-	ctx = share.WithTenant(ctx, payer)
-	objects, err := t.objectsOf(ctx, s)
-	if err != nil {
-		return err
-	}
-	polled, err := objects.Polled(ctx)
-	if err != nil {
-		return err
-	}
-	pool := t.watchPool(polled)
-	if !pool.TryAcquire(payer) {
-		return errNoShare
-	}
-	defer pool.Release(payer)
-	all, version, err := objects.List(ctx)
-	if err != nil {
-		return err
-	}
-	if len(all) > maxSightings {
-		return kubernetes.ErrTooMany
-	}
-	t.replace(w, all, synced)
-	for watching, cancel := context.WithCancel(ctx); ; {
-		opened := time.Now()
-		version, err = objects.Watch(watching, version, func(s kubernetes.Sighting, deleted bool) {
-			if t.sight(w, s, deleted) > maxSightings {
-				cancel()
-			}
-		})
-		if err != nil || version == "" || watching.Err() != nil || time.Since(opened) < time.Second {
-			cancel()
-			return err
-		}
-	}
-}
-
-func (t *tracker) objectsOf(ctx context.Context, s source) (kubernetes.OwnedObjects, error) {
-	observer := extension.WithGuard(t.o.Resolver, extension.Unrestricted) // No report quotes what a watch has seen.
-	target, err := kubernetes.Resolve(ctx, observer, extension.Scope{Extension: "Kubernetes", Cluster: s.cluster})
-	if err != nil {
-		return kubernetes.OwnedObjects{}, err
-	}
-	return target.OwnedObjects(ctx, s.kind, s.namespace)
 }
 
 // payerOf returns the tenant whose share a watch uses.
@@ -259,18 +271,19 @@ func (t *tracker) divide(w *watch) bool {
 	return true
 }
 
-// reunite waits until a divided watch is allowed, and then has the objects of its namespaces followed by a new one.
-func (t *tracker) reunite(ctx context.Context, w *watch, backoff core.Backoff, allowed func(context.Context, source) error) {
-	for attempt := 0; ; attempt++ {
-		if core.Sleep(ctx, backoff.Delay(attempt)) != nil {
-			return
-		}
-		if task.Catch(func() error { return allowed(ctx, w.source) }) == nil {
-			break
-		}
-	}
+func (t *tracker) isDivided(w *watch) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	return w.divided
+}
+
+// reunite has the objects in the namespaces of a divided watch followed by a new one, and reports whether it was divided.
+func (t *tracker) reunite(w *watch) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if !w.divided {
+		return false
+	}
 	w.stop()
 	delete(t.watches, w.source)
 	for s, part := range t.watches {
@@ -283,23 +296,7 @@ func (t *tracker) reunite(ctx context.Context, w *watch, backoff core.Backoff, a
 			}
 		}
 	}
-}
-
-// mayWatch returns nil if the objects of a source can be listed and watched.
-func (t *tracker) mayWatch(ctx context.Context, s source) error {
-	ctx = share.WithTenant(ctx, payerOf(s))
-	objects, err := t.objectsOf(ctx, s)
-	if err != nil {
-		return err
-	}
-	_, version, err := objects.List(ctx)
-	if err != nil {
-		return err
-	}
-	ctx, cancel := context.WithTimeout(ctx, trialWatch)
-	defer cancel()
-	_, err = objects.Watch(ctx, version, func(kubernetes.Sighting, bool) {})
-	return err
+	return true
 }
 
 // replace stores the result of a list, and queues the owners for which that is news.
@@ -310,9 +307,6 @@ func (t *tracker) replace(w *watch, all []kubernetes.Sighting, state watchState)
 	w.state, w.sightings = state, make(map[types.NamespacedName]kubernetes.Sighting, len(all))
 	for _, s := range all {
 		w.sightings[s.Name] = s
-	}
-	if state == synced {
-		w.failures = 0
 	}
 	for _, users := range w.users {
 		for _, o := range users {

@@ -5,11 +5,17 @@ import (
 	"errors"
 	"testing"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
+	kubewatch "k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/util/workqueue"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
+	"github.com/radial-project/radial/internal/platform/listwatch"
 	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
@@ -43,13 +49,23 @@ func TestDividedWatchIsReplacedOnceItIsAllowed(t *testing.T) {
 	part := &watch{source: source{cluster: "east", namespace: "shop"}, users: map[types.NamespacedName][]*object{{}: {{owner: owner}}}}
 	tr := &tracker{queue: workqueue.NewTypedDelayingQueue[string](), watches: map[source]*watch{whole.source: whole, part.source: part}}
 	t.Cleanup(tr.queue.ShutDown)
-	refusals := 2
-	tr.reunite(t.Context(), whole, core.Backoff{}, func(context.Context, source) error {
-		if refusals--; refusals >= 0 {
-			return errors.New("forbidden")
-		}
-		return nil
-	})
+	refusals, forbidden := 2, apierrors.NewForbidden(schema.GroupResource{}, "", errors.New("no role"))
+	w := &watcher{t: tr, watch: whole}
+	err := listwatch.Loop[*unstructured.Unstructured]{
+		List: func(context.Context) (string, error) {
+			if refusals--; refusals >= 0 {
+				return "", forbidden
+			}
+			return "1", w.listed(nil)
+		},
+		Watch: func(context.Context, metav1.ListOptions) (kubewatch.Interface, error) {
+			return kubewatch.NewEmptyWatch(), nil
+		},
+		Failed: w.fail, Backoff: map[listwatch.Reason]core.Backoff{listwatch.Forbidden: {}},
+	}.Run(wait.Context(t))
+	if err != nil {
+		t.Fatal(err)
+	}
 	if refusals >= 0 || tr.watches[whole.source] != nil {
 		t.Errorf("got the watches %v with %d refusals to come, want the divided one gone after the last", tr.watches, refusals)
 	}

@@ -20,7 +20,7 @@ import (
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/platform/objectwatch"
+	"github.com/radial-project/radial/internal/platform/listwatch"
 )
 
 // cluster is the control plane's client for the cluster that runs services. It never reads Secrets: the
@@ -114,7 +114,7 @@ func (c *cluster) remove(ctx context.Context, r schema.GroupVersionResource, nam
 	if err != nil {
 		return err
 	}
-	return objectwatch.Until(ctx, client, name, existing, func(seen *unstructured.Unstructured) bool {
+	return listwatch.Until(ctx, client, name, existing, func(seen *unstructured.Unstructured) bool {
 		return seen == nil || seen.GetDeletionTimestamp() == nil // The latter is a new object with the same name.
 	})
 }

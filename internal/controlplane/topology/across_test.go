@@ -136,7 +136,10 @@ func TestChangesOvertakeTheListOfANewNamespace(t *testing.T) {
 	defer events.Stop()
 	w := &watcher{model: m, watch: m.watches[configMaps], scope: configMaps, cluster: m.watches[configMaps].cluster}
 	w.client.all = list
-	go func() { _, _ = w.consume(t.Context(), events, "1") }()
+	loop := w.loop(t.Context())
+	loop.List = func(context.Context) (string, error) { return "1", nil }
+	loop.Watch = func(context.Context, metav1.ListOptions) (kubewatch.Interface, error) { return events, nil }
+	go func() { _ = loop.Run(t.Context()) }()
 	configMap := func(namespace, name, version string) *unstructured.Unstructured {
 		metadata := map[string]any{"namespace": namespace, "name": name, "resourceVersion": version}
 		return &unstructured.Unstructured{Object: map[string]any{"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata}}

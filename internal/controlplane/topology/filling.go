@@ -5,6 +5,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core/budget"
 	"github.com/radial-project/radial/internal/core/task"
+	"github.com/radial-project/radial/internal/platform/listwatch"
 )
 
 // maxOvertaken limits the objects that may change during a filling. More changes require a list of all namespaces.
@@ -26,8 +27,24 @@ type placed struct {
 	object *object
 }
 
-// startFilling begins to list the new parts, if there are any. It reports false if a list of all takes fewer requests.
-func (w *watcher) startFilling(ctx context.Context) bool {
+// fill ends the filling once its list is done, and then starts the next.
+func (w *watcher) fill(ctx context.Context) error {
+	if w.filling != nil {
+		select {
+		case err := <-w.filling.done:
+			if err != nil {
+				return err
+			}
+			w.endFilling(ctx)
+		default:
+			return nil
+		}
+	}
+	return w.startFilling(ctx)
+}
+
+// startFilling begins to list the new parts, if there are any. It asks for a list of all if that takes fewer requests.
+func (w *watcher) startFilling(ctx context.Context) error {
 	parts := w.parts(func(part *watch) bool { return !part.filled })
 	l, client := newListing(w.watch, parts), w.client.all
 	switch {
@@ -35,7 +52,7 @@ func (w *watcher) startFilling(ctx context.Context) bool {
 	case w.scope.isEvents():
 		w.update(ctx, func() { w.model.fillParts(l) })
 	case len(parts) > max(w.pages, minParts):
-		return false
+		return listwatch.ErrRelist
 	default:
 		f := &filling{listing: l, done: make(chan error, 1), overtaken: map[string]placed{}}
 		w.filling = f
@@ -48,9 +65,12 @@ func (w *watcher) startFilling(ctx context.Context) bool {
 				}
 				return nil
 			})
-		}, func(err error) { f.done <- err })
+		}, func(err error) {
+			f.done <- err
+			w.watch.signalParts()
+		})
 	}
-	return true
+	return nil
 }
 
 // partIn returns the part of a namespace that is being filled, or nil. The filling may be nil.

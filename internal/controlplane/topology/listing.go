@@ -15,9 +15,6 @@ import (
 	"github.com/radial-project/radial/internal/platform/httpclient"
 )
 
-// errEndlessList is the error of a list that has more pages than are read.
-var errEndlessList = errors.New("the list has too many pages")
-
 // listing is the result of a list for a watch.
 type listing struct {
 	watch *watch
@@ -81,7 +78,7 @@ func (l *listing) read(funds *budget.Budget, client dynamic.ResourceInterface) e
 			return err
 		}
 	}
-	return errEndlessList
+	return kubernetes.ErrTooManyPages
 }
 
 func readPage(ctx context.Context, client dynamic.ResourceInterface, options metav1.ListOptions) (*unstructured.UnstructuredList, error) {

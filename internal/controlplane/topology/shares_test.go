@@ -15,6 +15,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/budget"
 	"github.com/radial-project/radial/internal/core/share"
+	"github.com/radial-project/radial/internal/platform/listwatch"
 )
 
 // offlineModel returns a model whose watches never connect, and the function that publishes its changes.
@@ -121,7 +122,7 @@ func TestWatchedObjectsAreLimitedByNamespaceAndListsByPages(t *testing.T) {
 		t.Error("the objects of an ended watch still count")
 	}
 	endless := pages{next: func() (string, string, bool) { return "a", "a", true }}
-	if err := newListing(w, nil).read(budget.Start(t.Context(), nil), endless); !errors.Is(err, errEndlessList) {
+	if err := newListing(w, nil).read(budget.Start(t.Context(), nil), endless); !errors.Is(err, listwatch.ErrOverLimit) {
 		t.Errorf("an endless list: got %v, want a refusal", err)
 	}
 }

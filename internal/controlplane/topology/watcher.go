@@ -8,7 +8,6 @@ import (
 	"maps"
 	"time"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -17,23 +16,15 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/budget"
-	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
+	"github.com/radial-project/radial/internal/platform/listwatch"
 )
 
 const (
 	requestTimeout = 15 * time.Second
 	// watchSeconds limits one request of a watch, because an API server checks permissions only when a request begins.
 	watchSeconds int64 = 300
-	// endlessListPause is the time until a list with too many pages is tried again.
-	endlessListPause = 5 * time.Minute
-)
-
-var (
-	watchBackoff = core.Backoff{Initial: 100 * time.Millisecond, Max: 5 * time.Second}
-	// slowBackoff is for a cluster that works but does not allow or serve a kind, which rarely changes.
-	slowBackoff = core.Backoff{Initial: 500 * time.Millisecond, Max: 30 * time.Second}
 )
 
 // watcher lists and watches the objects of one scope, and reports them to the model.
@@ -42,49 +33,48 @@ type watcher struct {
 	watch   *watch
 	scope   scope
 	cluster *clusterState
-	// client is that of the last attempt, and refused is true if the cluster has forbidden that.
-	client  kindClient
-	refused bool
-	// failures counts the attempts since the watch last worked, and pages those of its last list.
-	failures, pages int
+	// client is that of the last list, and pages counts the pages of that list.
+	client kindClient
+	pages  int
 	// filling is nil unless new parts are being listed.
 	filling *filling
 }
 
 func (w *watcher) run(ctx context.Context) {
-	for ; ; w.failures++ {
-		err := task.Catch(func() error { return w.listAndWatch(ctx) })
-		if ctx.Err() != nil {
-			return
-		}
-		w.refused = apierrors.IsForbidden(err) && w.client.all != nil
-		delay := watchBackoff.Delay(w.failures)
-		var newParts <-chan struct{}
-		switch m := w.model; {
-		case err == nil:
-		case errors.Is(err, extension.ErrNotServed), apierrors.IsNotFound(err), apierrors.IsMethodNotSupported(err):
-			delay, newParts = slowBackoff.Delay(w.failures), w.watch.newParts
-			w.update(ctx, func() { m.replace(newListing(w.watch, m.partsOf(w.watch))) })
-		case apierrors.IsForbidden(err):
-			// All watchers try again at the same moments, so that they share the calls to a registered cluster.
-			period := slowBackoff.Delay(w.failures)
-			delay = time.Until(time.Now().Truncate(period).Add(period))
-			w.update(ctx, func() { m.refuse(w.watch, forbidden) })
-		case errors.Is(err, errEndlessList):
-			delay = endlessListPause
-			w.update(ctx, func() { m.refuse(w.watch, overLimit) })
-		default:
-			w.update(ctx, func() { m.markUnreachable(w.watch) })
-			if !w.cluster.logged.Swap(true) {
-				m.o.Log.Warn("cannot watch a cluster for the topology; will retry", "cluster", w.scope.cluster, "kind", w.scope.kind,
-					"error", err.Error())
+	_ = w.loop(ctx).Run(ctx) // It ends only with ctx.
+}
+
+func (w *watcher) loop(ctx context.Context) listwatch.Loop[*unstructured.Unstructured] {
+	return listwatch.Loop[*unstructured.Unstructured]{
+		List: w.listAll, Watch: w.open, Wake: w.watch.newParts, Woken: w.fill,
+		Changed: func(ctx context.Context, u *unstructured.Unstructured, deleted bool) error {
+			if w.report(ctx, u, deleted); w.filling != nil && len(w.filling.overtaken) > maxOvertaken {
+				return listwatch.ErrRelist
 			}
+			return nil
+		},
+		Failed: func(f listwatch.Failure) error {
+			w.fail(ctx, f)
+			return nil
+		},
+	}
+}
+
+func (w *watcher) fail(ctx context.Context, f listwatch.Failure) {
+	switch m := w.model; {
+	case f.Reason == listwatch.NotServed, f.Reason == listwatch.Unsupported:
+		w.update(ctx, func() { m.replace(newListing(w.watch, m.partsOf(w.watch))) })
+	case f.FallsBack():
+		state := forbidden
+		if f.Reason == listwatch.OverLimit {
+			state = overLimit
 		}
-		select {
-		case <-time.After(delay):
-		case <-newParts:
-		case <-ctx.Done():
-			return
+		w.update(ctx, func() { m.refuse(w.watch, state) })
+	default:
+		w.update(ctx, func() { m.markUnreachable(w.watch) })
+		if !w.cluster.logged.Swap(true) {
+			m.o.Log.Warn("cannot watch a cluster for the topology; will retry", "cluster", w.scope.cluster, "kind", w.scope.kind,
+				"error", f.Err.Error())
 		}
 	}
 }
@@ -98,39 +88,9 @@ func (w *watcher) update(ctx context.Context, change func()) {
 	})
 }
 
-// listAndWatch returns nil if the watch has ended in a way that only requires another list.
-func (w *watcher) listAndWatch(ctx context.Context) error {
-	if w.refused {
-		if err := w.tryWatch(ctx); apierrors.IsForbidden(err) {
-			return err
-		}
-	}
-	version, err := w.listAll(ctx)
-	for err == nil && version != "" {
-		opened := time.Now()
-		if version, err = w.watchFrom(ctx, version); time.Since(opened) < time.Second {
-			break
-		} else if err == nil {
-			w.failures = 0
-		}
-	}
-	return err
-}
-
-// tryWatch opens and closes a watch. Unlike a list, that needs no call of its own in a registered cluster, and it does not
-// make the objects appear for a moment if they may only be listed.
-func (w *watcher) tryWatch(ctx context.Context) error {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	events, err := w.client.Watch(ctx, metav1.ListOptions{FieldSelector: "metadata.name=radial-permission-check"})
-	if err == nil {
-		events.Stop()
-	}
-	return err
-}
-
 // listAll replaces all objects, and returns the version to watch from.
 func (w *watcher) listAll(ctx context.Context) (version string, err error) {
+	w.filling = nil
 	err = w.withSlot(ctx, func(funds *budget.Budget) (err error) {
 		limited, cancel := context.WithTimeout(ctx, requestTimeout)
 		defer cancel()
@@ -176,55 +136,12 @@ func (w *watcher) parts(wanted func(*watch) bool) map[string]*watch {
 	return parts
 }
 
-// watchFrom reports events until one request ends. It returns the version to resume from, or "" if a list is needed.
-func (w *watcher) watchFrom(ctx context.Context, version string) (string, error) {
-	events, err := w.client.Watch(ctx,
-		metav1.ListOptions{ResourceVersion: version, AllowWatchBookmarks: true, TimeoutSeconds: new(watchSeconds)})
-	if apierrors.IsResourceExpired(err) || apierrors.IsGone(err) {
-		return "", nil
-	} else if err != nil {
-		return "", err
+func (w *watcher) open(ctx context.Context, options metav1.ListOptions) (kubewatch.Interface, error) {
+	if w.client.all == nil {
+		return nil, errors.New("the last list has not reached the kind") // Only a probe can get here, and a list follows it.
 	}
-	defer events.Stop()
-	return w.consume(ctx, events, version)
-}
-
-// consume is the part of [watcher.watchFrom] that reads the events, and fills the new parts meanwhile.
-func (w *watcher) consume(ctx context.Context, events kubewatch.Interface, version string) (string, error) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	w.filling = nil
-	w.watch.signalParts() // Parts may have appeared during the list, or the previous request may have ended during a filling.
-	for w.filling == nil || len(w.filling.overtaken) <= maxOvertaken {
-		newParts, listed := w.watch.newParts, (<-chan error)(nil)
-		if w.filling != nil {
-			newParts, listed = nil, w.filling.done
-		}
-		select {
-		case <-newParts:
-			if !w.startFilling(ctx) {
-				w.failures = 0 // The request has worked, however short it was.
-				return "", nil
-			}
-		case err := <-listed:
-			if err != nil {
-				return "", err
-			}
-			w.endFilling(ctx)
-		case event, open := <-events.ResultChan():
-			if !open {
-				return version, nil
-			}
-			u, ok := event.Object.(*unstructured.Unstructured)
-			if !ok || event.Type == kubewatch.Error {
-				return "", nil
-			}
-			if version = u.GetResourceVersion(); event.Type != kubewatch.Bookmark {
-				w.report(ctx, u, event.Type == kubewatch.Deleted)
-			}
-		}
-	}
-	return "", nil
+	options.TimeoutSeconds = new(watchSeconds)
+	return w.client.Watch(ctx, options)
 }
 
 // report passes the change of an object on to the watch that holds it.
@@ -288,15 +205,17 @@ func connect(ctx context.Context, resolver extension.Resolver, s scope) (none ki
 	}
 	client, namespaced, err := target.ClientForKind(ctx, schema.GroupKind{Group: s.group, Kind: s.kind})
 	switch {
+	case errors.Is(err, extension.ErrNotServed):
+		return none, listwatch.ErrNotServed
 	case err != nil:
 		return none, err
 	case !namespaced && s.across:
-		return none, fmt.Errorf("a %s has no namespace: %w", s.kind, extension.ErrNotServed)
+		return none, fmt.Errorf("a %s has no namespace: %w", s.kind, listwatch.ErrNotServed)
 	case !namespaced:
 		return kindClient{client, client}, nil
 	case s.namespace == "" && !s.across:
 		// No object has an id without its namespace, and such an id must not start a watch across the cluster.
-		return none, fmt.Errorf("a %s needs a namespace: %w", s.kind, extension.ErrNotServed)
+		return none, fmt.Errorf("a %s needs a namespace: %w", s.kind, listwatch.ErrNotServed)
 	}
 	return kindClient{client.Namespace(s.namespace), client}, nil
 }

@@ -1,6 +1,7 @@
 package deploymenttemplate
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -10,13 +11,13 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/discovery"
 	"k8s.io/client-go/metadata"
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/kubernetes/flux"
+	"github.com/radial-project/radial/internal/platform/listwatch"
 )
 
 var (
@@ -27,13 +28,6 @@ var (
 	// kindBackoff starts when a CRD has changed, because the API server serves its kind a moment later. Its maximum is also
 	// the time after which a missing permission is tried again.
 	kindBackoff = core.Backoff{Initial: 100 * time.Millisecond, Max: 5 * time.Minute}
-)
-
-const (
-	// lastAttempt is an attempt whose delay is the maximum of kindBackoff.
-	lastAttempt = 20
-	// outageDelay is the longest delay after the API server has failed.
-	outageDelay = 5 * time.Second
 )
 
 // kindWatcher watches kinds that the cluster may not serve yet. An informer would stop the manager if its kind stayed absent.
@@ -70,15 +64,16 @@ func (w *kindWatcher) watchDefinitions(ctx context.Context) {
 // awaitOwnKinds returns when the controller can list Radial's kinds of templates, or when ctx is done.
 func (w *kindWatcher) awaitOwnKinds(ctx context.Context) {
 	for _, resource := range ownKinds {
-		logged := false
-		w.retry(ctx, resource, func() error {
+		loop, logged := w.loopOf(resource), false
+		loop.List = func(ctx context.Context) (string, error) {
 			err := w.checkOwnKind(ctx, resource)
 			if isAbsent(err) && !logged {
 				logged = true
 				w.log.Info("not deploying DeploymentTemplates until their CRDs and permissions are installed", "reason", err.Error())
 			}
-			return err
-		})
+			return "", cmp.Or(err, listwatch.ErrDone)
+		}
+		_ = loop.Run(ctx) // It fails only with ctx.
 	}
 }
 
@@ -98,47 +93,33 @@ func (w *kindWatcher) checkOwnKind(ctx context.Context, resource schema.GroupVer
 
 func isAbsent(err error) bool { return apierrors.IsNotFound(err) || apierrors.IsForbidden(err) }
 
-// retry calls try until it succeeds or ctx is done. While the kind is absent, it waits for a change of its CRD.
-func (w *kindWatcher) retry(ctx context.Context, resource schema.GroupVersionResource, try func() error) {
-	for attempt := lastAttempt; ctx.Err() == nil; attempt++ {
-		err := try()
-		if err == nil {
-			return
-		}
-		delay := kindBackoff.Delay(min(attempt, lastAttempt))
-		if !isAbsent(err) {
-			delay = min(delay, outageDelay)
-		}
-		select {
-		case <-w.changed[resource.GroupResource().String()]:
-			attempt = -1
-		case <-time.After(delay):
-		case <-ctx.Done():
-		}
+// loopOf returns a loop that waits for a change of the CRD while a kind is absent.
+func (w *kindWatcher) loopOf(resource schema.GroupVersionResource) listwatch.Loop[*metav1.PartialObjectMetadata] {
+	return listwatch.Loop[*metav1.PartialObjectMetadata]{
+		Watch:   w.client.Resource(resource).Watch,
+		Backoff: map[listwatch.Reason]core.Backoff{listwatch.NotServed: kindBackoff, listwatch.Forbidden: kindBackoff},
+		Wake:    w.changed[resource.GroupResource().String()],
 	}
 }
 
-// follow reports each object of a kind, and then each change, until ctx is done. When a watch ends, it reports an empty name,
-// because it may miss deletions before the next one starts.
+// follow reports each object of a kind, and then each change, until ctx is done. It does not list, which the controller may not.
+// Between two watches it reports an empty name, because it may miss deletions then.
 func (w *kindWatcher) follow(ctx context.Context, resource schema.GroupVersionResource, report func(namespace, name string)) {
-	for {
-		var stream watch.Interface
-		w.retry(ctx, resource, func() (err error) {
-			stream, err = w.client.Resource(resource).Watch(ctx, metav1.ListOptions{})
-			return err
-		})
-		if ctx.Err() != nil {
-			return // This also ends a watch that has just started.
+	loop, watched := w.loopOf(resource), false
+	loop.List = func(context.Context) (string, error) {
+		if watched {
+			report("", "")
 		}
-		for e := range stream.ResultChan() {
-			if o, ok := e.Object.(*metav1.PartialObjectMetadata); ok {
-				report(o.Namespace, o.Name)
-			}
-		}
-		stream.Stop()
-		if core.Sleep(ctx, time.Second) != nil {
-			return
-		}
-		report("", "")
+		watched = false
+		return "", nil
 	}
+	loop.Woken = func(context.Context) error {
+		watched = true
+		return nil
+	}
+	loop.Changed = func(_ context.Context, o *metav1.PartialObjectMetadata, _ bool) error {
+		report(o.Namespace, o.Name)
+		return nil
+	}
+	_ = loop.Run(ctx) // It ends only with ctx.
 }

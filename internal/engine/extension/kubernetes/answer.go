@@ -2,6 +2,7 @@ package kubernetes
 
 import (
 	"context"
+	"fmt"
 	"sync"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/task"
+	"github.com/radial-project/radial/internal/platform/listwatch"
 )
 
 // A cluster may be a tenant's own, so its answers are limited in count as well as in size.
@@ -24,6 +26,9 @@ const (
 	// maxVersions limits the versions of a group in which a kind is looked for.
 	maxVersions = 32
 )
+
+// ErrTooManyPages is the error of a list that has more than [MaxPages] pages.
+var ErrTooManyPages = fmt.Errorf("%w: the list has too many pages", listwatch.ErrOverLimit)
 
 // checkKind refuses an object of another kind than was requested. The error does not quote the answer.
 func checkKind(o *unstructured.Unstructured, want schema.GroupKind) error {

@@ -266,7 +266,7 @@ func (c *Comparison) Repair(ctx context.Context) (extension.State, error) {
 	result, _, err := c.t.apply(ctx, a, o)
 	for attempt := 1; c.Exists() && apierrors.IsConflict(err) && attempt < 2*maxAttempts; attempt++ { // A rollout keeps changing the status.
 		live, readErr := c.t.getLive(ctx, a)
-		if readErr != nil || live == nil || sightingOf(live).Stamp != sightingOf(c.object).Stamp {
+		if readErr != nil || live == nil || SightingOf(live).Stamp != SightingOf(c.object).Stamp {
 			break
 		}
 		o.SetResourceVersion(live.GetResourceVersion())

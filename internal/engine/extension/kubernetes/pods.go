@@ -7,17 +7,16 @@ import (
 	"slices"
 	"time"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/watch"
-	watchtools "k8s.io/client-go/tools/watch"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/core/workload"
+	"github.com/radial-project/radial/internal/platform/listwatch"
 )
 
 const (
@@ -47,24 +46,31 @@ func (t *Target) watchPods(ctx context.Context, o *unstructured.Unstructured, re
 		return func() string { return "" }
 	}
 	p := podProblems{owner: o, byPod: map[string]string{}, reported: map[string]bool{}}
+	pods := t.c.clientOf(podResource.GroupVersion().WithKind("Pod"), podResource.Resource).Namespace(o.GetNamespace())
+	loop := listwatch.Loop[*unstructured.Unstructured]{
+		Watch: func(ctx context.Context, _ metav1.ListOptions) (watch.Interface, error) {
+			w, err := pods.Watch(ctx, options)
+			if err == nil {
+				clear(p.byPod) // A new watch begins with all existing pods.
+			}
+			return w, err
+		},
+		Changed: func(_ context.Context, pod *unstructured.Unstructured, deleted bool) error {
+			p.observe(pod, deleted, report)
+			return nil
+		},
+		Failed: func(f listwatch.Failure) error {
+			if f.Reason == listwatch.Forbidden {
+				return f.Err
+			}
+			return nil
+		},
+	}
 	ctx, cancel := context.WithCancel(ctx)
 	var wg task.Group
 	wg.Go(func() {
-		backoff := core.Backoff{Initial: podWatchDelay, Max: 10 * time.Second}
-		for attempt := 0; core.Pause(ctx, backoff.Delay(attempt)) == nil; attempt++ {
-			w, err := t.c.clientOf(podResource.GroupVersion().WithKind("Pod"), podResource.Resource).Namespace(o.GetNamespace()).Watch(ctx, options)
-			if apierrors.IsForbidden(err) {
-				return
-			}
-			if err != nil {
-				continue
-			}
-			clear(p.byPod) // A new watch begins with all existing pods.
-			// The condition is never met, so this returns when the watch breaks or ctx is done.
-			_, _ = watchtools.UntilWithoutRetry(ctx, w, func(event watch.Event) (bool, error) {
-				p.observe(event, report)
-				return false, nil
-			})
+		if core.Sleep(ctx, podWatchDelay) == nil {
+			_ = loop.Run(ctx) // The wait goes on without the problems of pods.
 		}
 	})
 	return func() string {
@@ -77,14 +83,13 @@ func (t *Target) watchPods(ctx context.Context, o *unstructured.Unstructured, re
 	}
 }
 
-func (p *podProblems) observe(event watch.Event, report func(string)) {
-	pod, ok := event.Object.(*unstructured.Unstructured)
-	if !ok || !workload.Owns(p.owner, pod) {
+func (p *podProblems) observe(pod *unstructured.Unstructured, deleted bool, report func(string)) {
+	if !workload.Owns(p.owner, pod) {
 		return
 	}
 	delete(p.byPod, pod.GetName())
 	problem := workload.ProblemOf(pod)
-	if problem == nil || event.Type == watch.Deleted || len(p.byPod) >= maxPodProblems {
+	if problem == nil || deleted || len(p.byPod) >= maxPodProblems {
 		return
 	}
 	reason, message := problem.String(), problem.Detail

@@ -2,14 +2,13 @@ package kubernetes
 
 import (
 	"context"
-	"encoding/json"
-	"errors"
 	"slices"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/rest"
 
 	"github.com/radial-project/radial/internal/core"
@@ -28,7 +27,8 @@ type Sighting struct {
 	Touched bool
 }
 
-func sightingOf(o *unstructured.Unstructured) Sighting {
+// SightingOf reads the metadata of an object.
+func SightingOf(o *unstructured.Unstructured) Sighting {
 	managers := managersOf(o)
 	s := Sighting{
 		Name: types.NamespacedName{Namespace: o.GetNamespace(), Name: o.GetName()}, UID: string(o.GetUID()), Mark: markOf(o),
@@ -87,9 +87,6 @@ func (o OwnedObjects) request() *rest.Request {
 		Resource(o.in.resource).Param("labelSelector", OwnerKey)
 }
 
-// ErrTooMany is returned for a list that has more than [MaxPages] pages.
-var ErrTooMany = errors.New("the list has too many pages")
-
 // List returns the objects, and the version from which to watch them.
 func (o OwnedObjects) List(ctx context.Context) (all []Sighting, version string, err error) {
 	next := ""
@@ -105,40 +102,18 @@ func (o OwnedObjects) List(ctx context.Context) (all []Sighting, version string,
 		}
 		all = slices.Grow(all, len(page.Items))
 		for i := range page.Items {
-			all = append(all, sightingOf(&page.Items[i]))
+			all = append(all, SightingOf(&page.Items[i]))
 		}
 		if next = page.GetContinue(); next == "" {
 			return all, page.GetResourceVersion(), nil
 		}
 	}
-	return nil, "", ErrTooMany
+	return nil, "", ErrTooManyPages
 }
 
-// Watch reports the changes after a version until the watch ends. It returns the version from which to resume, or "" if the
-// objects must be listed again. An object that loses the mark of its owner counts as deleted.
-func (o OwnedObjects) Watch(ctx context.Context, version string, report func(s Sighting, deleted bool)) (string, error) {
-	body, err := o.request().SetHeader("Accept", "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json").
-		Param("watch", "true").Param("resourceVersion", version).Param("allowWatchBookmarks", "true").Stream(ctx)
-	if apierrors.IsResourceExpired(err) || apierrors.IsGone(err) {
-		return "", nil
-	} else if err != nil {
-		return "", err
-	}
-	defer body.Close()
-	for events := json.NewDecoder(body); ; {
-		var event struct {
-			Type   string
-			Object json.RawMessage
-		}
-		if events.Decode(&event) != nil {
-			return version, nil
-		}
-		var object unstructured.Unstructured
-		if event.Type == "ERROR" || object.UnmarshalJSON(event.Object) != nil {
-			return "", nil
-		}
-		if version = object.GetResourceVersion(); event.Type != "BOOKMARK" {
-			report(sightingOf(&object), event.Type == "DELETED")
-		}
-	}
+// Watch opens a watch of the metadata. An object that loses the mark of its owner counts as deleted.
+func (o OwnedObjects) Watch(ctx context.Context, options metav1.ListOptions) (watch.Interface, error) {
+	options.Watch = true
+	return o.request().SetHeader("Accept", "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json").
+		SpecificallyVersionedParams(&options, metav1.ParameterCodec, metav1.SchemeGroupVersion).Watch(ctx)
 }

@@ -18,7 +18,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/readiness"
 	"github.com/radial-project/radial/internal/engine/extension"
-	"github.com/radial-project/radial/internal/platform/objectwatch"
+	"github.com/radial-project/radial/internal/platform/listwatch"
 )
 
 // errReadyTimeout is the context cause when a wait for readiness times out.
@@ -163,7 +163,7 @@ func deletionBlockers(o *unstructured.Unstructured) string {
 func (t *Target) watchUntil(
 	ctx context.Context, a objectHandle, o *unstructured.Unstructured, condition func(*unstructured.Unstructured) (bool, error),
 ) (failure error) {
-	err := objectwatch.Until(ctx, a.client, a.object.GetName(), o, func(seen *unstructured.Unstructured) (done bool) {
+	err := listwatch.Until(ctx, a.client, a.object.GetName(), o, func(seen *unstructured.Unstructured) (done bool) {
 		done, failure = condition(seen)
 		return done || failure != nil
 	})

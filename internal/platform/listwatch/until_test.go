@@ -1,4 +1,4 @@
-package objectwatch
+package listwatch
 
 import (
 	"cmp"
