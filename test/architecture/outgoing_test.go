@@ -133,6 +133,9 @@ func importsByName(f *ast.File) map[string]string {
 	for _, i := range f.Imports {
 		full := strings.Trim(i.Path.Value, `"`)
 		local := path.Base(full)
+		if strings.Contains(full, "yaml") { // Its import paths end in a version.
+			local = "yaml"
+		}
 		if i.Name != nil && i.Name.Name != "_" {
 			local = i.Name.Name
 		}

@@ -39,6 +39,21 @@ var watchLoop = sharedPart{
 
 func TestOneLoopListsAndWatches(t *testing.T) { watchLoop.check(t) }
 
+// yamlReader finds code that decodes YAML with a library, none of which limits the bytes that aliases add.
+var yamlReader = sharedPart{
+	owner: "internal/core/document",
+	calls: regexp.MustCompile(`^[\w./-]*yaml[\w./-]*\.(Unmarshal\w*|YAMLToJSON\w*|ToJSON|New\w*Decoder)$`),
+	exceptions: map[string]string{
+		"internal/cli/setup/install.go":                "reads the manifests that are part of the program",
+		"internal/engine/bicep/builtins/data.go":       "expands aliases itself, within the limits of a template",
+		"internal/engine/recipe/helm/render/chart.go":  "runs in the bounded process",
+		"internal/engine/recipe/helm/render/render.go": "runs in the bounded process",
+		"internal/engine/recipe/helm/render/select.go": "runs in the bounded process",
+	},
+}
+
+func TestOnePackageReadsYAML(t *testing.T) { yamlReader.check(t) }
+
 func TestUsesOfSharedPartsAreFoundInEverySpelling(t *testing.T) {
 	const header = `package x; import (tape "archive/tar"; "archive/zip"; tools "k8s.io/client-go/tools/watch"); var v = `
 	for code, want := range map[string]int{
