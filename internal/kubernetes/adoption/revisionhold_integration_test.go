@@ -115,7 +115,9 @@ func TestOptingOutOfAHeldRevisionIsOneRollout(t *testing.T) {
 	if must(t, s.user.Patch(t.Context(), d, kube.RawPatch(types.MergePatchType, []byte(optOutPatch)))); d.Spec.Paused || observe(d).marked {
 		t.Errorf("want neither a pause nor a mark after the opt-out: %s", show(d))
 	}
-	wait.Until(t, "the Secret belongs to the old ReplicaSet", func() bool { return s.secret(t, secret).OwnerReferences[0].Kind == "ReplicaSet" })
+	wait.Until(t, "the Secret belongs to the old ReplicaSet", func() bool {
+		return s.secret(t, secret).OwnerReferences[0].Kind == "ReplicaSet"
+	})
 	d = s.awaitRolledOut(t, s.awaitDeployment(t, d, "no finalizer", func(d *appsv1.Deployment) bool { return len(d.Finalizers) == 0 }))
 	if n := count(); n != 2 || len(d.Spec.Template.Spec.Containers[0].Env) > 0 {
 		t.Errorf("there were %d ReplicaSets, want the first one and one without variables: %s", n, show(d))
@@ -220,7 +222,8 @@ func TestRecreateOfHelmKeepsItsPodsAndItsStrategyThroughAHold(t *testing.T) {
 	}
 	missed := d.DeepCopy() // Admission changes no write of the controller, as if the webhook were down.
 	missed.ResourceVersion, missed.Spec.Strategy = "", appsv1.DeploymentStrategy{Type: appsv1.RecreateDeploymentStrategyType}
-	if err := s.adminNamed(t, controllerUser).Update(t.Context(), missed); err == nil || !strings.Contains(err.Error(), "would stop its pods") {
+	if err := s.adminNamed(t, controllerUser).Update(t.Context(), missed); err == nil ||
+		!strings.Contains(err.Error(), "would stop its pods") {
 		t.Errorf("got %v for Recreate beside the mark, want it refused", err)
 	}
 	set.Spec.Template.Annotations = map[string]string{radapp.AnnotationHeldRevision: "7"}

@@ -63,7 +63,8 @@ For a resource that was deleted, name the place of its backups with --bucket or 
 	flags.StringVar(&o.newName, "new", "", "name of the new resource (default: NAME-restored, or NAME if that was deleted)")
 	flags.StringArrayVar(&o.set, "set", nil, "property of the new resource as path=value; the value may be JSON (may be repeated)")
 	flags.StringArrayVarP(&o.parameters, "parameter", "p", nil, "recipe parameter of the new resource as name=value (may be repeated)")
-	f.EnvironmentFlag(c, &o.environment, "environment of the new resource, and of the old one if it has it (default: that of the old one, or the current one)")
+	f.EnvironmentFlag(c, &o.environment,
+		"environment of the new resource, and of the old one if it has it (default: that of the old one, or the current one)")
 	cmdutil.ConfirmFlag(c, &o.yes)
 	return c
 }

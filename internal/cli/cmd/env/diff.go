@@ -46,7 +46,8 @@ shown, and two sealed parameters cannot be compared.`,
 			return exit.ErrChanges
 		}),
 	}
-	c.Flags().BoolVar(&exitCode, "exit-code", false, "exit with code 5 if the environments differ or a value cannot be compared, and otherwise with 0")
+	c.Flags().BoolVar(&exitCode, "exit-code", false,
+		"exit with code 5 if the environments differ or a value cannot be compared, and otherwise with 0")
 	return c
 }
 
