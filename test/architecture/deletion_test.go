@@ -21,6 +21,7 @@ var deleters = map[string][]string{
 		"internal/controlplane/resource/grants.go",
 		"internal/controlplane/server/delete.go",
 		"internal/controlplane/server/operations.go",
+		"internal/engine/deploy/preview_removal.go",
 		"internal/engine/recipe/arm/driver.go",
 		"internal/engine/recipe/engine.go",
 		"internal/engine/recipe/helm/delete.go",
@@ -69,5 +70,15 @@ func TestWhatDeletesAsksTheRule(t *testing.T) {
 	}
 	for file, reason := range excused {
 		t.Errorf("%s, which %s, no longer deletes: remove it from deleters", file, reason)
+	}
+}
+
+// Which deletions need no approval is decided in internal/engine/deploy/approval.go, from the stored inventory.
+func TestNoDriverReplacesTheBindingOfItsOperation(t *testing.T) {
+	for _, file := range goFiles(t) {
+		if within(file, "internal/engine", "internal/controlplane/container", "internal/controlplane/grant") &&
+			!strings.HasSuffix(file, "_test.go") && strings.Contains(readFile(t, file), "binding.With(") {
+			t.Errorf("%s replaces the binding, and with it the approvals of its operation: let the deployment engine decide", file)
+		}
 	}
 }

@@ -2,13 +2,11 @@ package deploy
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"maps"
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/template"
 )
@@ -71,7 +69,7 @@ func (r *run) describeSubscription(ctx context.Context, q template.Query) (any, 
 // environmentFor returns the environment with whose identity a cluster in Azure is reached, or "". A stack removes its objects
 // with the identity that created them, even after it has moved to another environment.
 func (q *Request) environmentFor(cluster string) string {
-	for i := 0; i < len(q.Previous) && cmp.Or(q.Cause, deletion.Named) != deletion.Named; i++ {
+	for i := 0; i < len(q.Previous) && len(q.Remove) > 0; i++ {
 		if !bytes.Contains(q.Previous[i].Handle, []byte(`"environment"`)) { // This spares decoding a journal without one.
 			continue
 		}

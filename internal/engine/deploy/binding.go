@@ -7,22 +7,9 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/binding"
-	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
-
-// checkPlanned asks the operation's binding about the deletion of the candidate, which has the given UID. The control plane
-// checks the deletions of its own resources, and no plan stands in the way of withdrawing a role.
-func (c *candidate) checkPlanned(ctx context.Context, uid string) error {
-	b := binding.From(ctx)
-	if _, own := c.target.(extension.ControlPlane); b == nil || own || c.inquiry.Cause == deletion.Withdrawn {
-		return nil
-	}
-	o := c.planned
-	o.UID = uid
-	return b.CheckDeletion(o)
-}
 
 // checkPlanned asks the operation's binding about the write of a Kubernetes object that a deployment or a stack declares. The
 // objects of recipes are checked before their recipe runs.

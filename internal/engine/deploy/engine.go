@@ -98,7 +98,7 @@ func (e *Engine) Deploy(ctx context.Context, q Request) (*Result, error) {
 // start returns the run of a request, and plans its template if it has one.
 func (e *Engine) start(ctx context.Context, q Request) (*run, error) {
 	r := e.newRun(q)
-	if len(q.Items) > 0 {
+	if len(q.Items) > 0 || len(q.Remove) > 0 {
 		return r, nil
 	}
 	p, err := e.plan(ctx, q, r.azureOptions(ctx))

@@ -5,6 +5,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/redact"
@@ -91,6 +92,7 @@ func (r *run) newGivenItem(given Item) *givenItem {
 	g.item = item{r: r, producer: g, symbol: given.Name, publicID: given.ID, declared: extension.Resource{
 		Type: given.Type, APIVersion: given.APIVersion, NoWait: given.NoWait, Tolerant: given.Tolerant, Existing: given.Existing,
 	}}
+	g.hook = strings.HasPrefix(given.Name, HookPrefix)
 	return g
 }
 

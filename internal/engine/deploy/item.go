@@ -45,6 +45,8 @@ type item struct {
 	needs []int
 	// declared has the type, the API version and the options of every request to the target.
 	declared extension.Resource
+	// hook reports that the item is a hook of a chart.
+	hook bool
 	// provider and version are those of the item's import. An item without one has a publicID instead.
 	provider, version, publicID string
 

@@ -36,7 +36,14 @@ type Handle struct {
 	ReadBy string `json:"readBy,omitempty"`
 	// Mark is the [extension.State].Mark of the last write, for a run with [Request].Applied.
 	Mark string `json:"mark,omitempty"`
+	// WasOrdinary marks a hook whose object existed before it became one. It has the protection of an ordinary object until it is deleted.
+	WasOrdinary bool `json:"wasOrdinary,omitempty"`
+	// CreatedBy identifies the run that created the resource, if that run may delete it to start again.
+	CreatedBy string `json:"createdBy,omitempty"`
 }
+
+// MayExistInAzure reports whether the handle describes a resource of Azure that its owner may have created.
+func (h Handle) MayExistInAzure() bool { return extension.IsAzure(h.Scope) && h.Ref.MayBeMade() }
 
 // key returns the resource's [Affected.Key].
 func (h Handle) key() string {
@@ -78,7 +85,7 @@ func (w *journalEntry) isStored() bool {
 	return a.out.LocalID == b.out.LocalID && a.out.Managed == b.out.Managed &&
 		slices.EqualFunc(a.out.DependsOn, b.out.DependsOn, core.ID.Equal) &&
 		a.handle.Kind == b.handle.Kind && a.handle.Scope == b.handle.Scope && a.handle.ID == b.handle.ID && a.handle.Ref.Equal(b.handle.Ref) &&
-		a.handle.Mark == b.handle.Mark
+		a.handle.Mark == b.handle.Mark && a.handle.WasOrdinary == b.handle.WasOrdinary
 }
 
 // output returns the entry in its stored form, for a caller that writes it.
@@ -223,6 +230,12 @@ func (it *item) plan() error {
 	it.entry = r.planEntry(id, it.name(), h)
 	if it.declared.Patch && it.entry.out.State != core.OutputCreated {
 		it.entry.out.Managed = false // A patch changes a resource that somebody else has made.
+	}
+	if before, ok := r.previous[it.entry.out.ID.Key()]; ok && it.hook {
+		old, err := readHandle(before)
+		it.entry.handle.WasOrdinary = err != nil || !wasAlwaysHook(before, old, r.req.Kind)
+	} else if it.hook {
+		it.entry.handle.WasOrdinary = it.ref.UID != "" // It takes over an object that its owner has given up before.
 	}
 	if it.provider == "" {
 		r.byID[strings.ToLower(it.publicID)] = it

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 
 	"github.com/radial-project/radial/internal/core"
@@ -13,7 +12,6 @@ import (
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/extension"
-	"github.com/radial-project/radial/internal/engine/template"
 )
 
 // DeleteRequest describes inventory entries to delete.
@@ -25,6 +23,8 @@ type DeleteRequest struct {
 	Cause deletion.Cause
 	// Keep holds what the caller knows to keep an output, by the key of its ID; see [Result].Kept.
 	Keep map[string]deletion.Keep
+	// During is the attempt whose work includes the deletion, if there is one. The cause [deletion.HookPolicy] requires it.
+	During *Attempt
 	// Log, if set, receives a line for each output that says what happens to it, and why. It is never called concurrently.
 	Log func(line string)
 	// Resources is as in [Request].
@@ -36,26 +36,38 @@ type DeleteRequest struct {
 	Parallel int
 }
 
-// errPostponed stops the deletion of the dependencies of an output that is still in use.
-var errPostponed = errors.New("the output is still in use")
-
-// outputRemoval is the state of one call of [Engine.Delete] or [Engine.PreviewDelete].
-type outputRemoval struct {
-	*run
-	q       DeleteRequest
-	inquiry extension.Inquiry
-	logMu   sync.Mutex
-}
-
-func (e *Engine) newOutputRemoval(q DeleteRequest) *outputRemoval {
-	r := e.newRun(Request{Park: q.Park, Parallel: q.Parallel, Resources: q.Resources, Secrets: q.Secrets})
-	m := &outputRemoval{run: r, q: q, inquiry: extension.Inquiry{Cause: q.Cause, With: map[string]bool{}}}
-	for _, o := range q.Outputs {
-		if h, err := readHandle(o); err == nil && q.Keep[o.ID.Key()] == "" {
-			m.inquiry.With[r.uidOf(h.Ref, h.inControlPlane())] = true
-		}
+// deleterOf returns the deleter of a request's outputs.
+func (e *Engine) deleterOf(ctx context.Context, q DeleteRequest) (*deleter, error) {
+	if q.Cause == deletion.HookPolicy && q.During == nil {
+		return nil, core.Errorf(core.CodeInternal, "a hook cannot be deleted without the stored inventory of its run")
 	}
-	return m
+	r := e.newRun(Request{Park: q.Park, Parallel: q.Parallel, Resources: q.Resources, Secrets: q.Secrets})
+	index, list := map[string]int{}, make([]*removal, len(q.Outputs))
+	for i, o := range q.Outputs {
+		index[o.ID.Key()] = i
+	}
+	err := r.forEach(ctx, len(list), func(i int) error {
+		o := q.Outputs[i]
+		h, err := readHandle(o)
+		m := &removal{ref: h.Ref, name: extension.PublicID(o.ID), keep: q.Keep[o.ID.Key()], stored: h, scopeID: h.Scope.ID, err: err}
+		list[i], m.planned = m, binding.Object{Key: o.ID.Key(), Name: m.name}
+		for _, id := range o.DependsOn {
+			if j, ok := index[id.Key()]; ok {
+				m.dependencies = append(m.dependencies, j)
+			}
+		}
+		// Nothing happens to a resource that is still declared, so its former scope does not matter.
+		if m.withoutTarget = m.keep == deletion.Declared; err == nil && !m.withoutTarget {
+			m.locate(r.storedDestination(ctx, h))
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	d := r.newDeleter(q.Cause, list)
+	d.during = q.During
+	return d, nil
 }
 
 // Delete deletes the outputs that the rule for deletions allows, dependents first. An output that is left loses its
@@ -67,21 +79,35 @@ func (e *Engine) Delete(ctx context.Context, q DeleteRequest) (waiting bool, err
 	ctx = withRedaction(ctx)
 	runCtx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	m := e.newOutputRemoval(q)
-	m.rec = startRecorder(ctx, q.Record, cancel)
-	errs, notRun := runGraph(runCtx, dependentsOf(q.Outputs), m.parallel(), func(ctx context.Context, i int) error {
-		return m.settle(ctx, q.Outputs[i])
+	d, err := e.deleterOf(runCtx, q)
+	if err != nil {
+		return false, err
+	}
+	var logMu sync.Mutex
+	log := func(m *removal, v deletion.Verdict) {
+		if q.Log != nil {
+			logMu.Lock()
+			defer logMu.Unlock()
+			q.Log(v.Describe(m.name))
+		}
+	}
+	d.r.rec = startRecorder(ctx, q.Record, cancel)
+	d.each(runCtx, func(ctx context.Context, i int) error {
+		err := d.settle(ctx, d.list[i], func(v deletion.Verdict) { log(d.list[i], v) })
+		if err == nil {
+			d.r.rec.drop(q.Outputs[i].ID)
+		}
+		return err
 	})
-	if err := m.rec.close(); err != nil {
+	if err := d.r.rec.close(); err != nil {
 		return false, err
 	}
 	var failed failures
-	for i, err := range errs {
-		switch {
-		case errors.Is(err, errWaiting):
+	for _, m := range d.list {
+		if errors.Is(m.err, errWaiting) {
 			waiting = true
-		case err != nil && err != errPostponed:
-			failed.add(extension.PublicID(q.Outputs[i].ID), "", err)
+		} else if m.err != nil && m.err != errPostponed {
+			failed.add(m.name, "", m.err)
 		}
 	}
 	switch {
@@ -90,15 +116,14 @@ func (e *Engine) Delete(ctx context.Context, q DeleteRequest) (waiting bool, err
 	case len(failed.details) > 0:
 		message := fmt.Sprintf("output %s was not deleted: %s", failed.details[0].Target, failed.details[0].Message)
 		return false, failed.summary(CodeDeleteFailed, len(q.Outputs), "outputs were not deleted", message)
-	case len(notRun) == 0:
-		return false, nil
-	case ctx.Err() != nil:
-		return false, context.Cause(ctx)
-	case !slices.Contains(errs, errPostponed):
-		return false, core.Errorf(core.CodeInternal, "the recorded outputs have a dependency cycle involving %s", q.Outputs[notRun[0]].ID)
 	}
-	for _, i := range notRun {
-		m.log(q.Outputs[i], neededByPostponed(q.Cause))
+	for _, m := range d.list {
+		if ctx.Err() != nil && (m.skipped || errors.Is(m.err, errWaiting)) {
+			return false, context.Cause(ctx)
+		}
+		if m.skipped {
+			log(m, neededByPostponed(q.Cause))
+		}
 	}
 	return false, nil
 }
@@ -113,117 +138,22 @@ type Fate struct {
 // PreviewDelete returns the fate of each output of a request, in their order. It only reads, and ignores Record and Log.
 func (e *Engine) PreviewDelete(ctx context.Context, q DeleteRequest) ([]Fate, error) {
 	ctx = withRedaction(ctx)
-	m := e.newOutputRemoval(q)
-	fates := make([]Fate, len(q.Outputs))
-	_, notRun := runGraph(ctx, dependentsOf(q.Outputs), m.parallel(), func(ctx context.Context, i int) error {
-		c, err := m.candidate(ctx, q.Outputs[i])
-		if err == nil {
-			fates[i].Verdict, err = c.predict(ctx)
-		}
-		if fates[i].Err = redact.From(ctx).Error(err); fates[i].Action == deletion.Postpone {
+	d, err := e.deleterOf(ctx, q)
+	if err != nil {
+		return nil, err
+	}
+	fates := slices.Repeat([]Fate{{Verdict: neededByPostponed(q.Cause)}}, len(q.Outputs))
+	d.each(ctx, func(ctx context.Context, i int) error {
+		v, err := d.predict(ctx, d.list[i])
+		if fates[i] = (Fate{v, redact.From(ctx).Error(err)}); v.Action == deletion.Postpone {
 			return errPostponed
 		}
 		return nil
 	})
-	for _, i := range notRun {
-		fates[i].Verdict = neededByPostponed(q.Cause)
-	}
 	return fates, context.Cause(ctx)
 }
 
 // neededByPostponed returns the verdict about a dependency of a resource that is still in use.
 func neededByPostponed(cause deletion.Cause) deletion.Verdict {
 	return deletion.Decide(deletion.Candidate{Cause: cause, Made: true, UsedBy: []string{"a resource that cannot be deleted yet"}})
-}
-
-// dependentsOf returns the indexes of the dependents of each output.
-func dependentsOf(outputs []core.Output) [][]int {
-	index := map[string]int{}
-	for i, o := range outputs {
-		index[o.ID.Key()] = i
-	}
-	ids, dependencies := make([]string, len(outputs)), make([][]int, len(outputs))
-	for i, o := range outputs {
-		ids[i] = extension.PublicID(o.ID)
-		h, _ := readHandle(o)                                                                // Its deletion reports an unreadable handle.
-		for _, dep := range slices.Concat(o.DependsOn, extension.AzureLineage(h.Scope.ID)) { // An object goes before its cluster in Azure.
-			if j, ok := index[dep.Key()]; ok && j != i {
-				dependencies[i] = append(dependencies[i], j)
-			}
-		}
-	}
-	OrderInAzure(ids, dependencies)
-	dependents := make([][]int, len(outputs))
-	for i, list := range dependencies {
-		for _, j := range list {
-			dependents[j] = append(dependents[j], i)
-		}
-	}
-	return dependents
-}
-
-// candidate returns an output as a candidate, with its target resolved.
-func (m *outputRemoval) candidate(ctx context.Context, o core.Output) (*candidate, error) {
-	h, err := readHandle(o)
-	if err != nil {
-		return nil, err
-	}
-	c := &candidate{ref: h.Ref, inquiry: m.inquiry, keep: m.q.Keep[o.ID.Key()], survivors: &m.survivors}
-	c.planned = binding.Object{Key: o.ID.Key(), Name: extension.PublicID(o.ID)}
-	if c.keep == deletion.Declared {
-		return c, nil
-	}
-	if h.inControlPlane() {
-		if m.api == nil {
-			return nil, noControlPlaneError(o.ID.String())
-		}
-		c.target = extension.ControlPlane{API: m.api}
-		return c, nil
-	}
-	if extension.IsAzure(h.Scope) {
-		return c, c.locateInAzure(ctx, m.run, h.Scope)
-	}
-	p := &destination{scope: h.Scope}
-	switch {
-	case h.Scope.Type == template.ScopeUserOwned:
-		p.secrets, _ = suppliedCredentials(m.req.Secrets, h.Scope.Fingerprint) // The resolver reports missing credentials.
-	case !strings.EqualFold(h.Scope.Extension, providerKubernetes):
-		p.secrets = m.req.secretsFor(h.Scope.Extension)
-	}
-	return c, c.locate(p, m.targets.resolve(ctx, p))
-}
-
-// settle deletes or leaves one output.
-func (m *outputRemoval) settle(ctx context.Context, o core.Output) error {
-	c, err := m.candidate(ctx, o)
-	if err != nil {
-		return err
-	}
-	var remove func(context.Context, extension.Ref) error
-	if _, ok := c.target.(extension.ControlPlane); ok {
-		remove = func(ctx context.Context, ref extension.Ref) error {
-			operation, err := m.startDelete(ctx, ref.ID, ref.APIVersion)
-			if err != nil || operation == "" {
-				return err
-			}
-			return m.awaitDelete(ctx, operation)
-		}
-	}
-	v, err := c.settle(ctx, func(v deletion.Verdict) { m.log(o, v) }, remove)
-	switch {
-	case err != nil:
-		return err
-	case v.Action == deletion.Postpone:
-		return errPostponed
-	}
-	m.rec.drop(o.ID)
-	return nil
-}
-
-func (m *outputRemoval) log(o core.Output, v deletion.Verdict) {
-	if m.q.Log != nil {
-		m.logMu.Lock()
-		defer m.logMu.Unlock()
-		m.q.Log(v.Describe(extension.PublicID(o.ID)))
-	}
 }

@@ -90,6 +90,9 @@ type previewRun struct {
 // predictAll makes both passes, and returns the error with which the deployment would fail.
 func (w *previewRun) predictAll(ctx context.Context) error {
 	root := w.r.root
+	if root == nil {
+		return nil
+	}
 	if err := w.dryRun(ctx, root); err != nil {
 		return err
 	}

@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/template"
 )
 
 // errStays stops the predicted deletion of the dependencies of a resource that would not be deleted.
@@ -22,18 +22,21 @@ var contentWarnings = map[string]string{
 	"apiextensions.k8s.io/customresourcedefinition": "every object of its kind is deleted with it",
 }
 
-// predictRemovals returns the changes for the deletedResources entries of all deployments. It takes dependents first, and
-// tries a refused deletion again after others have succeeded, as a stack does.
+// errUnknownTarget is the error of an entry whose import has a configuration that is only known during deployment.
+var errUnknownTarget = errors.New("its target is only known during deployment")
+
+// predictRemovals returns the changes for the run's removals. It takes dependents first, and tries a refused deletion again after
+// others have succeeded, as a stack does.
 func (w *previewRun) predictRemovals(ctx context.Context) ([]change.Change, error) {
-	if err := w.prepareRemovals(ctx); err != nil {
+	list, d, err := w.prepareRemovals(ctx)
+	if err != nil {
 		return nil, err
 	}
-	list := w.r.removals(ctx)
-	changes, done, needs := make([]change.Change, len(list)), make([]bool, len(list)), dependentsOfEntries(list)
+	changes, done := make([]change.Change, len(list)), make([]bool, len(list))
 	for left, before := len(list), -1; left > 0 && left != before; {
-		errs, notRun := runGraph(ctx, needs, w.r.parallel(), func(ctx context.Context, i int) (err error) {
+		errs, notRun := runGraph(ctx, d.dependents, w.r.parallel(), func(ctx context.Context, i int) (err error) {
 			if !done[i] {
-				changes[i], err = w.predictRemoval(ctx, list[i])
+				changes[i], err = w.predictRemoval(ctx, d, list[i])
 			}
 			done[i] = err == nil
 			return err
@@ -53,81 +56,99 @@ func (w *previewRun) predictRemovals(ctx context.Context) ([]change.Change, erro
 	return changes, context.Cause(ctx)
 }
 
-// prepareRemovals resolves the targets of the entries, and makes the deletions see the control plane as the draft has it.
-func (w *previewRun) prepareRemovals(ctx context.Context) error {
+// prepareRemovals returns the run's removals and their deleter, which sees the control plane as the draft has it.
+func (w *previewRun) prepareRemovals(ctx context.Context) ([]*reportedRemoval, *deleter, error) {
 	draft := w.r.req.Draft
-	for _, f := range w.r.root.frames() {
-		for _, d := range f.plan.Deleted {
-			if d.Extension == nil {
-				continue
-			}
-			dest, err := w.destinationOf(ctx, f, d.Extension)
-			if err != nil {
-				return err
-			}
-			if dest == nil || draft == nil {
-				continue
-			}
-			if plane, ok := dest.target.(extension.ControlPlane); ok {
-				dest.target = extension.ControlPlane{API: draft, Group: plane.Group}
-			}
-		}
-	}
 	if draft != nil {
 		w.r.api = draft
 	}
-	return w.r.findExisting(ctx)
+	if err := w.r.findExisting(ctx); err != nil {
+		return nil, nil, err
+	}
+	list, cause, err := w.r.removals(ctx, func(ctx context.Context, f *frame, x *template.Extension) (*destination, error) {
+		dest, err := w.destinationOf(ctx, f, x)
+		if dest == nil && err == nil {
+			err = errUnknownTarget
+		}
+		return dest, err
+	})
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, m := range list {
+		if plane, ok := m.controlPlane(); ok && draft != nil {
+			m.dest.target = extension.ControlPlane{API: draft, Group: plane.Group}
+		}
+	}
+	return list, w.r.deleterOf(cause, list), nil
 }
 
-// predictRemoval returns the change for one entry, with [errStays] if its deletion would fail.
-func (w *previewRun) predictRemoval(ctx context.Context, m *removal) (change.Change, error) {
-	c, err := m.predict(ctx)
-	if err == nil && c.Action == change.Delete && !m.inAzure() {
-		err = w.deleteFromDraft(ctx, m, c)
+// predictRemoval returns the change for one removal, with [errStays] if its deletion would fail.
+func (w *previewRun) predictRemoval(ctx context.Context, d *deleter, m *reportedRemoval) (change.Change, error) {
+	v, err := d.predict(ctx, &m.removal)
+	c := change.OfVerdict(v)
+	switch c.Affected = m.out; {
+	case err == errUnknownTarget:
+		c, err = change.Unpredictable(change.UnknownValue, err.Error()), nil
+		c.Affected = m.out
+	case err != nil:
+		err = core.Errorf(core.CodeOf(err), "%s would not be deleted: %w", m.out.ID, err).WithTarget(m.out.ID)
+	case c.Action == change.Delete:
+		err = w.predictDeletion(ctx, m, &c)
+	case c.Reason == change.InUse:
+		return m.refusal(c.Detail), errStays
+	case c.Reason == change.Gone:
+		c.Detail = "already gone: " + c.Detail
+	default:
+		c.Action, c.Detail = change.Ignore, "it will not be deleted because "+c.Detail
 	}
 	switch {
 	case core.IsCode(err, core.CodeDeletionRefused), core.IsCode(err, core.CodeConflict):
 		return m.refusal(err.Error()), errStays
 	case err != nil:
 		return change.Change{}, err
-	case c.Reason == change.InUse:
-		return m.refusal(c.Detail), errStays
 	case c.Reason == change.Kept:
 		w.r.mu.Lock()
 		w.r.detached.add(m.names)
 		w.r.mu.Unlock()
 	}
-	if c.Removal = true; c.Action == change.Delete && m.inquiry.Cause == deletion.Named {
-		c.Detail = cmp.Or(c.Detail, contentWarnings[strings.ToLower(m.d.Type)])
+	if c.Removal = true; c.Action == change.Delete && m.entry != nil {
+		c.Detail = cmp.Or(c.Detail, contentWarnings[strings.ToLower(m.ref.Type)])
 	}
-	return *c, nil
+	return c, nil
 }
 
 // refusal returns the change for an entry whose deletion would fail, and fail the deployment.
-func (m *removal) refusal(reason string) change.Change {
+func (m *reportedRemoval) refusal(reason string) change.Change {
 	return change.Change{
 		Affected: m.out, Action: change.Fail, Reason: change.InUse, Detail: "its deletion would fail: " + reason, Removal: true,
 	}
 }
 
-// deleteFromDraft deletes a control plane resource from the draft, which predicts what happens to its outputs.
-func (w *previewRun) deleteFromDraft(ctx context.Context, m *removal, c *change.Change) error {
-	draft, id := w.r.req.Draft, m.d.Resource
-	if x := m.d.Extension; x != nil {
-		plane, ok := m.f.destinations[x].dest.target.(extension.ControlPlane)
-		if !ok {
-			return nil
-		}
-		live, err := plane.Get(ctx, m.ref())
-		if id = live.Ref.ID; id.IsZero() {
-			return err
-		}
+// predictDeletion adds the live state of a resource to its change. It deletes a control plane resource from the draft, which
+// predicts what happens to its outputs.
+func (w *previewRun) predictDeletion(ctx context.Context, m *reportedRemoval, c *change.Change) error {
+	live, err := m.dest.target.Get(ctx, m.ref)
+	plane, inControlPlane := m.controlPlane()
+	switch {
+	case core.IsCode(err, core.CodeNotFound):
+	case err != nil:
+		return err
+	case m.out.Extension != "":
+		c.Affected.Identity, c.Before = &Identity{ConfigID: m.dest.configID, UID: live.Ref.UID}, omitServerFields(live.Properties)
+	case inControlPlane:
+		c.Before = writableFields(live.Properties)
+	default:
+		c.Before = omitPaths(live.Properties, "/systemData")
 	}
-	if c.ID = id; draft == nil {
+	if !inControlPlane {
 		return nil
 	}
-	if _, err := w.r.startDelete(ctx, id, m.d.APIVersion); err != nil {
+	if c.ID = live.Ref.ID; w.r.req.Draft == nil {
+		return nil
+	}
+	if err := plane.Delete(ctx, m.ref); err != nil && !errors.As(err, &extension.Pending{}) {
 		return err
 	}
-	return draft.Complete(ctx, id)
+	return w.r.req.Draft.Complete(ctx, c.ID)
 }

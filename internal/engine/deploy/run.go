@@ -36,8 +36,6 @@ type run struct {
 	// root is the frame of the template. A run without one has given items or removals instead.
 	root  *frame
 	given []*givenItem
-	// survivors has its own lock.
-	survivors survivors
 	// descriptions counts the calls of [run.describeSubscription] that were not cached.
 	descriptions atomic.Int32
 

@@ -79,6 +79,42 @@ func (r *run) recordedDestination(ctx context.Context, a Affected) (*destination
 	return p, r.targets.resolve(ctx, p)
 }
 
+// storedDestination resolves the destination of an inventory entry. The entries of one scope share the outcome, so that a cluster
+// that does not respond times out only once.
+func (r *run) storedDestination(ctx context.Context, h Handle) (*destination, error) {
+	if h.inControlPlane() {
+		p, _, err := r.locate(ctx, r.api, h.Ref.ID.String())
+		return p, err
+	}
+	return r.resolveOnce(ctx, h.Scope, func(ctx context.Context) (*destination, error) {
+		p := &destination{scope: h.Scope}
+		switch {
+		case h.Scope.Type == template.ScopeUserOwned:
+			p.secrets, _ = suppliedCredentials(r.req.Secrets, h.Scope.Fingerprint) // The resolver reports missing credentials.
+		case !strings.EqualFold(h.Scope.Extension, providerKubernetes):
+			p.secrets = r.req.secretsFor(h.Scope.Extension)
+		}
+		return p, r.targets.resolve(ctx, p)
+	})
+}
+
+// resolveOnce returns the outcome of the first call of resolve for a comparable key, even if that has failed.
+func (r *run) resolveOnce(ctx context.Context, key any, resolve func(context.Context) (*destination, error)) (*destination, error) {
+	type outcome struct {
+		p   *destination
+		err error
+	}
+	var o outcome
+	err := core.Wait(ctx, func(ctx context.Context) (err error) { // Every resource waits here while the target is disconnected.
+		o, err = extension.Once(ctx, &r.targets.local, key, func() (o outcome, _ error) {
+			o.p, o.err = resolve(ctx)
+			return o, nil
+		})
+		return err
+	})
+	return o.p, cmp.Or(err, o.err)
+}
+
 // newDestination builds the destination of an import. Its scope is nil if it has none.
 func newDestination(q *Request, x *template.Extension, scope *template.Scope, config map[string]any) (_ *destination, err error) {
 	kube := strings.EqualFold(x.Provider, providerKubernetes)

@@ -30,6 +30,10 @@ type Request struct {
 	Parsed *template.Template
 	// Items, if there are any, are applied instead of a template.
 	Items []Item
+	// Remove, if it has any resources, deletes or detaches them instead of deploying a template. Cause is why. Without one, they
+	// are all left.
+	Remove []Removal
+	Cause  deletion.Cause
 	// Parameters, ExtensionConfigs and ExternalInputs are as in [template.Options].
 	Parameters       map[string]any
 	ExtensionConfigs map[string]map[string]any
@@ -47,10 +51,6 @@ type Request struct {
 	// Owner is the ID of the stack or recipe resource with which created resources are marked. It is zero for a
 	// plain deployment, which does not own its resources.
 	Owner core.ID
-	// Cause is why the entries of deletedResources are deleted, and Keep why those that say so are detached. They default to
-	// [deletion.Named] and [deletion.Detached], and are set for the templates that a stack generates.
-	Cause deletion.Cause
-	Keep  deletion.Keep
 	// Kind is the kind of recipe being deployed, and is stored in every [Handle]. It is empty if the template
 	// is not a recipe.
 	Kind string
@@ -139,7 +139,7 @@ type Result struct {
 	// Resources lists the deployed resources, including those of nested deployments, sorted by ID. After a
 	// failure it lists those deployed so far. With an owner, it omits those that were only found or patched.
 	Resources []Affected
-	// Deleted and Left hold the outcome of each deletedResources entry. Failed entries are in Deleted, and have Error set.
+	// Deleted and Left hold the outcome of each deletedResources entry or [Removal]. Failed ones are in Deleted, and have Error set.
 	Deleted, Left []Affected
 	// Kept says why entries of [Request].Previous that are not in Journal must not be deleted, by the key of their ID.
 	Kept map[string]deletion.Keep

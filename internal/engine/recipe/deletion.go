@@ -10,6 +10,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/authority"
+	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
@@ -29,6 +30,15 @@ func (d Deletion) AuthorityOf(ctx context.Context, stored authority.Record) (aut
 		return authority.Authority{}, nil
 	}
 	return d.Reissue(ctx, stored)
+}
+
+// Attempt returns what the control plane has stored about the run, for the deletions that are a part of it.
+func (r Run) Attempt() *deploy.Attempt {
+	a := &deploy.Attempt{Kind: strings.ToLower(r.Definition.Kind), Run: r.RunID, Previous: r.Previous}
+	if r.Request != nil {
+		a.Retention = r.Request.Retention
+	}
+	return a
 }
 
 // InventoryGuard is the guard with which the server itself examines and deletes the objects in an inventory. They were authorized

@@ -67,8 +67,8 @@ func (r *run) abandon(failed []Managed) (abandoned []deploy.Affected, rest []Man
 	return abandoned, rest
 }
 
-// batchesOf divides resources among templates. A template cannot name two clusters by one scope, so each further cluster of a
-// scope gets its own.
+// batchesOf divides resources among requests. Dependencies name a scope and not its cluster, so each further cluster of a scope
+// gets its own request.
 func batchesOf(pending []Managed) [][]Managed {
 	batches := [][]Managed{nil}
 	clusters := map[string][]string{}

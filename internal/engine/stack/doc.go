@@ -13,9 +13,8 @@
 //   - Deploy the template. If that fails, nothing is deleted, and the created resources become managed.
 //   - Find the obsolete resources, which are managed but were not deployed again. Resources are compared by id
 //     and scope, so renaming an import or moving a resource to another nested deployment has no effect.
-//   - Generate a template that lists the obsolete resources as deletedResources ([Reconstruct]), and deploy it
-//     in passes until all are deleted or there is no more progress.
-//   - Apply the deny settings, also with a generated template.
+//   - Have the engine remove the obsolete resources, in passes until all are deleted or there is no more progress.
+//   - Apply the admission policies of the deny settings.
 //   - Write the record. Resources that could not be deleted remain managed, with their errors, and the next
 //     update retries them.
 //

@@ -44,12 +44,12 @@ func (m *Manager) PreviewRemoval(ctx context.Context, record Record, journal []c
 }
 
 func (m *Manager) newPreview(record Record, journal []core.Output, q deploy.Request, action Action) *run {
-	r := &run{Manager: m, base: q, next: record, action: action}
+	r := &run{Manager: m, base: q, next: record, action: action, cause: deletion.Removed}
 	r.base.Owner, r.next.Resources = record.ID, knownResources(record, journal)
 	// The deletion of a resource in Azure takes its identity and the evidence of its creation from the journal.
 	r.base.Previous = slices.DeleteFunc(slices.Clone(journal), func(o core.Output) bool {
-		_, inAzure := extension.ARMID(o.ID)
-		return !inAzure
+		_, hasARMID := extension.ARMID(o.ID)
+		return !hasARMID
 	})
 	return r
 }
@@ -133,20 +133,12 @@ func (r *run) previewUnmanage(
 	return out, context.Cause(ctx)
 }
 
-// previewDeletions previews the template with which an update deletes resources.
+// previewDeletions previews the request with which an update deletes resources.
 func (r *run) previewDeletions(ctx context.Context, obsolete []Managed) (out []change.Change) {
 	if len(obsolete) == 0 {
 		return nil
 	}
-	var found []change.Change
-	var q deploy.Request
-	text, err := Reconstruct(r.next.ID, obsolete, Delete)
-	if err == nil {
-		q, err = r.generated(r.next.ID.Name()+"-delete", text)
-	}
-	if q.Cause = deletion.Removed; err == nil {
-		found, err = r.o.Engine.Preview(ctx, q)
-	}
+	found, err := r.o.Engine.Preview(ctx, r.removalOf(obsolete, Delete))
 	if byScope := groupByScope(obsolete); err != nil && len(byScope) > 1 { // An unreachable scope makes only its own resources unknown.
 		for _, scope := range slices.Sorted(maps.Keys(byScope)) {
 			out = append(out, r.previewDeletions(ctx, byScope[scope])...)
@@ -155,11 +147,7 @@ func (r *run) previewDeletions(ctx context.Context, obsolete []Managed) (out []c
 	}
 	results := setOf(found, fromChange)
 	for _, m := range obsolete {
-		i, ok := results.find(m.Affected)
-		if !ok {
-			i, ok = results.find(deploy.Affected{ID: m.ID})
-		}
-		if ok {
+		if i, ok := results.find(m.Affected); ok {
 			out = append(out, changeOfDeletion(m, found[i]))
 		} else {
 			detail := fmt.Sprintf("it is no longer in the template, but its deletion cannot be previewed: %v", err)

@@ -87,20 +87,12 @@ func countResources(n int) string {
 	return fmt.Sprintf("%d resources", n)
 }
 
-// unmanageBatch gives the engine one template that deletes or detaches resources.
+// unmanageBatch has the engine delete or detach resources in one request.
 func (r *run) unmanageBatch(
 	ctx context.Context, engine Engine, pending []Managed, action Action, n int,
 ) (done []deploy.Affected, remaining []Managed, waiting bool, err error) {
-	text, err := Reconstruct(r.next.ID, pending, action)
-	if err != nil {
-		return nil, nil, false, err
-	}
-	q, err := r.generated(fmt.Sprintf("%s-%s-%d", r.next.ID.Name(), action, n), text)
-	if err != nil {
-		return nil, nil, false, err
-	}
-	q.Run, q.Cause, q.Keep = r.passRun(action, n), r.cause, r.keep
-	q.Previous, q.Record = r.session.Journal(), r.session.SaveOutputs
+	q := r.removalOf(pending, action)
+	q.Run, q.Previous, q.Record = r.passRun(action, n), r.session.Journal(), r.session.SaveOutputs
 	res, err := engine.Deploy(ctx, q)
 	if interrupted(ctx, err) {
 		return nil, nil, false, err
@@ -115,9 +107,6 @@ func (r *run) unmanageBatch(
 	results := setOf(outcomes, fromAffected)
 	for _, m := range pending {
 		i, ok := results.find(m.Affected)
-		if !ok && m.Scope != nil { // The result has no scope if the engine could not evaluate it.
-			i, ok = results.find(deploy.Affected{ID: m.ID})
-		}
 		m.Skipped = ok && outcomes[i].Skipped
 		switch {
 		case ok && outcomes[i].Error == nil:

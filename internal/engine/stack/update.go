@@ -122,14 +122,6 @@ func (r *run) request() deploy.Request {
 	return q
 }
 
-// generated returns a request that deploys a generated template with the settings of this run.
-func (r *run) generated(name string, text []byte) (q deploy.Request, err error) {
-	q = r.request()
-	q.Name, q.Template, q.Parameters, q.ExtensionConfigs, q.ExternalInputs = name, text, nil, nil, nil
-	q.Parsed, err = ParseGenerated(text)
-	return q, err
-}
-
 // knownResources returns all resources that a stack may have created, from its record and the engine's journal.
 // If both have a resource, the journal's identity wins, because a recreated object has a new uid. A repair removes the
 // uid from the entry before it recreates the object, which is then known by the mark of its owner.

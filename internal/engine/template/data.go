@@ -1,20 +1,5 @@
 package template
 
-// ParseGenerated is like [Parse] for a generated template. The named top-level sections are treated as data:
-// they contain no expressions or loops, so values in them need no escaping.
-func ParseGenerated(text []byte, dataSections ...string) (*Template, error) {
-	return parseDocument(text, DefaultLimits(), dataSections)
-}
-
-// markData marks a node and all that it contains as data.
-func (n *node) markData() {
-	n.data = true
-	for _, m := range n.children() {
-		m.dataKey = true
-		m.markData()
-	}
-}
-
 // children returns the items of an array or the fields of an object. n may be nil.
 func (n *node) children() []*node {
 	if n == nil {

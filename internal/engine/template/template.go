@@ -112,18 +112,9 @@ func Parse(text []byte) (*Template, error) { return parseWithLimits(text, Defaul
 
 // parseWithLimits is like [Parse] with custom limits.
 func parseWithLimits(text []byte, limits Limits) (*Template, error) {
-	return parseDocument(text, limits, nil)
-}
-
-func parseDocument(text []byte, limits Limits, dataSections []string) (*Template, error) {
 	root, err := parseFile(text, limits)
 	if err != nil {
 		return nil, err
-	}
-	for _, name := range dataSections {
-		if section := root.get(name); section != nil {
-			section.markData()
-		}
 	}
 	return load(root, limits, 0)
 }

@@ -134,7 +134,8 @@ func withAdvice(err error) error {
 // they were rendered.
 func (d *Driver) deleteHooks(ctx context.Context, q recipe.Deletion, s *state) (in *installer, hooks []*object, err error) {
 	run := recipe.Run{
-		Owner: q.Owner, Scope: handleOf(q.Outputs[0]).Scope, Previous: q.Outputs, Record: q.Record, Progress: q.Progress, Request: q.Request,
+		Definition: recipe.Definition{Kind: Kind},
+		Owner:      q.Owner, Scope: handleOf(q.Outputs[0]).Scope, Previous: q.Outputs, Record: q.Record, Progress: q.Progress, Request: q.Request,
 	}
 	reason, err := d.whyNoHooks(ctx, q, s, run.Scope)
 	if reason != "" {
@@ -204,7 +205,7 @@ func (d *Driver) PreviewDelete(ctx context.Context, q recipe.Deletion) ([]change
 			h, err := (&reader{namespace: scope.Namespace}).decode(ctx, m)
 			if err == nil && endsRelease(q, s) {
 				changes = append(changes, change.Change{
-					Address: hookPrefix + symbolOf(h), Action: change.Create, Reason: change.Hook, Detail: "it runs as a hook of the deletion",
+					Address: deploy.HookPrefix + symbolOf(h), Action: change.Create, Reason: change.Hook, Detail: "it runs as a hook of the deletion",
 				})
 			}
 		}

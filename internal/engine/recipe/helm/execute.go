@@ -193,13 +193,17 @@ func (r *release) previewHooks(preview *recipe.Preview, events ...string) {
 	for _, o := range r.remainingHooks(r.hooks, r.objects) {
 		preview.Internal = append(preview.Internal, o.ID)
 	}
+	attempt := r.run.Attempt()
 	for _, h := range lastOfEach(hooksOf(r.hooks, events...)) {
 		event := events[slices.IndexFunc(events, func(e string) bool { return slices.Contains(h.Events, e) })]
 		c := change.Change{ID: h.ref.ID, Address: h.symbol, Action: change.Create, Reason: change.Hook, Detail: "it runs as a " + event + " hook"}
-		switch exists := slices.ContainsFunc(preview.Internal, h.ref.ID.Equal); {
-		case exists && h.holdsData() && (r.deletedOn(h, beforeCreation) || r.deletedOn(h, afterSuccess)):
+		atRisk := attempt.Protects(h.ref) && (!attempt.Retains(h.ref) || h.runsToEnd())
+		switch {
+		case atRisk && h.deletedOn(afterSuccess) && (event != events[0] || !hasObject(r.objects, h.ref.ID)):
+			c.Action, c.Detail = change.Delete, c.Detail+", and is then deleted"
+		case atRisk && (h.deletedOn(beforeCreation) || h.deletedOn(afterSuccess)):
 			c.Action = change.Replace
-		case exists:
+		case slices.ContainsFunc(r.run.Previous, func(o core.Output) bool { return o.ID.Equal(h.ref.ID) }):
 			c.Action = change.Update
 		}
 		preview.Changes = append(preview.Changes, c)

@@ -9,16 +9,11 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/binding"
-	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe/helm/wire"
 )
-
-// hookPrefix starts the symbol of a hook, by which the inventory tells it from the objects of the release.
-const hookPrefix = "hook_"
 
 // These are the events that have no counterpart for an installation or an upgrade, and Helm's deletion policies.
 const (
@@ -32,7 +27,7 @@ const (
 
 // readHooks returns the hooks of manifests.
 func (r *reader) readHooks(ctx context.Context, manifests []wire.Manifest) ([]*object, error) {
-	hooks, err := r.read(ctx, manifests, hookPrefix)
+	hooks, err := r.read(ctx, manifests, deploy.HookPrefix)
 	for _, h := range hooks {
 		if h.runsToEnd() { // Helm ignores this on a hook. A Job that was kept could never run again.
 			unstructured.RemoveNestedField(h.Unstructured.Object, "metadata", "annotations", "helm.sh/resource-policy")
@@ -50,7 +45,7 @@ func hooksOf(hooks []*object, events ...string) []*object {
 
 // isHook reports whether an output is a hook of a chart.
 func isHook(o core.Output) bool {
-	return o.Managed && strings.HasPrefix(o.LocalID, hookPrefix) && handleOf(o).Kind == Kind
+	return o.Managed && strings.HasPrefix(o.LocalID, deploy.HookPrefix) && handleOf(o).Kind == Kind
 }
 
 func handleOf(o core.Output) (h deploy.Handle) {
@@ -58,20 +53,11 @@ func handleOf(o core.Output) (h deploy.Handle) {
 	return h
 }
 
-// deletedOn reports whether a hook is deleted on an occasion. A Job or a Pod that remains from an earlier revision always is, because
-// its success would be taken for that of this one.
-func (in *installer) deletedOn(h *object, policy string) bool {
-	switch {
-	case h.is(definitionKind):
-		return false
-	case h.holdsData() && in.run.Request != nil && in.run.Request.Retention != "":
-		return false
-	}
-	return slices.Contains(h.DeletePolicies, policy) || policy == beforeCreation && (len(h.DeletePolicies) == 0 || h.runsToEnd())
-}
-
-func (o *object) holdsData() bool {
-	return dataloss.Of(o.GroupVersionKind().GroupKind().String(), o.Unstructured.Object) == dataloss.Storage
+// deletedOn reports whether a hook is to be deleted on an occasion. A Job or a Pod that remains from an earlier revision always is,
+// because its success would be taken for that of this one.
+func (o *object) deletedOn(policy string) bool {
+	return !o.is(definitionKind) &&
+		(slices.Contains(o.DeletePolicies, policy) || policy == beforeCreation && (len(o.DeletePolicies) == 0 || o.runsToEnd()))
 }
 
 // runHooks runs the hooks of an event one after the other, and then deletes those whose policy says so.
@@ -87,7 +73,7 @@ func (in *installer) runHooks(ctx context.Context, all []*object, event string) 
 		}
 		// The failure of the hook is the cause to report. A hook that cannot be deleted stays in the inventory.
 		_ = in.state.forget(ctx, event)
-		if in.deletedOn(h, afterFailure) {
+		if h.deletedOn(afterFailure) {
 			_ = in.deleteHook(ctx, h)
 		}
 		_ = in.deleteSucceeded(ctx, hooks[:i])
@@ -103,7 +89,7 @@ func (in *installer) runHooks(ctx context.Context, all []*object, event string) 
 // runHook creates a hook, and waits until it has ended if it is a Job or a Pod. After an interruption it waits for the same one.
 func (in *installer) runHook(ctx context.Context, h *object, event string) error {
 	step := event + " " + h.symbol
-	if in.deletedOn(h, beforeCreation) {
+	if h.deletedOn(beforeCreation) {
 		if err := in.state.once(ctx, step+" replaced", func() error { return in.deleteHook(ctx, h) }); err != nil {
 			return err
 		}
@@ -126,7 +112,7 @@ func (in *installer) runHook(ctx context.Context, h *object, event string) error
 
 func (in *installer) deleteSucceeded(ctx context.Context, hooks []*object) error {
 	for _, h := range slices.Backward(hooks) {
-		if in.deletedOn(h, afterSuccess) {
+		if h.deletedOn(afterSuccess) {
 			if err := in.deleteHook(ctx, h); err != nil {
 				return err
 			}
@@ -136,22 +122,25 @@ func (in *installer) deleteSucceeded(ctx context.Context, hooks []*object) error
 }
 
 // deleteHook deletes the object of a hook if it has the mark of the resource. Helm would delete any object of that name.
+// The engine decides whether that needs approval, and whether a deletion policy prevents it.
 func (in *installer) deleteHook(ctx context.Context, h *object) error {
 	scope := in.run.Scope
 	scope.Extension = "Kubernetes"
-	handle, err := json.Marshal(deploy.Handle{Kind: Kind, Scope: scope, Ref: h.ref})
+	in.mu.Lock()
+	entry, recorded := in.inventory[h.ref.ID.Key()]
+	in.mu.Unlock()
+	stored := handleOf(entry)
+	stored.Kind, stored.Scope, stored.Ref = Kind, scope, h.ref
+	handle, err := json.Marshal(stored)
 	if err != nil {
 		return err
 	}
 	q := deploy.DeleteRequest{
 		Outputs: []core.Output{{ID: h.ref.ID, Managed: true, Handle: handle}}, Record: in.record, Cause: deletion.HookPolicy,
+		During: in.run.Attempt(),
 	}
-	if slices.ContainsFunc(in.outputs(), func(o core.Output) bool { return o.ID.Equal(h.ref.ID) }) {
+	if recorded {
 		q.Log = in.run.Progress
-	}
-	// This deletion is part of running the hook, which a plan lists. Only data from before the run must be listed as replaced.
-	if !h.holdsData() || !slices.ContainsFunc(in.run.Previous, func(o core.Output) bool { return o.ID.Equal(h.ref.ID) }) {
-		ctx = binding.With(ctx, nil)
 	}
 	_, err = deploy.New(deploy.EngineOptions{Resolver: in.resolver}).Delete(ctx, q)
 	return err
@@ -160,14 +149,15 @@ func (in *installer) deleteHook(ctx context.Context, h *object) error {
 // remainingHooks returns the hooks in the inventory that stay there. As in Helm, one that the chart no longer renders stays too, since
 // many charts render a Secret only until it exists. A Job or a Pod does not, and neither does a hook in a former namespace.
 func (in *installer) remainingHooks(hooks, objects []*object) []core.Output {
-	has := func(list []*object, id core.ID) bool {
-		return slices.ContainsFunc(list, func(o *object) bool { return o.ref.ID.Equal(id) })
-	}
 	return slices.DeleteFunc(in.outputs(), func(o core.Output) bool {
 		h := handleOf(o)
 		ended := h.Ref.Type == "batch/Job" || h.Ref.Type == "core/Pod"
-		return !isHook(o) || has(objects, o.ID) || !has(hooks, o.ID) && (ended || !sameLocation(h.Scope, in.run.Scope))
+		return !isHook(o) || hasObject(objects, o.ID) || !hasObject(hooks, o.ID) && (ended || !sameLocation(h.Scope, in.run.Scope))
 	})
+}
+
+func hasObject(list []*object, id core.ID) bool {
+	return slices.ContainsFunc(list, func(o *object) bool { return o.ref.ID.Equal(id) })
 }
 
 func sameLocation(a, b extension.Scope) bool {

@@ -31,8 +31,6 @@ type handle struct {
 	Workspace string `json:"workspace"`
 	// Token is set in the entry of the workspace itself; see [recipe.TagResetState].
 	Token string `json:"token,omitempty"`
-	// CreatedBy is the ID of the run that created a provisional object.
-	CreatedBy string `json:"createdBy,omitempty"`
 	tracking
 	// keep is the way in which the request of a deletion keeps the object, if it does.
 	keep deletion.Keep

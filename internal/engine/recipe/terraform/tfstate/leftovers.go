@@ -12,7 +12,6 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/binding"
 	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/deploy"
@@ -98,7 +97,7 @@ func (o liveObject) decide(destroyed bool) deletion.Verdict {
 // and they may depend on generated values that are lost, as a database depends on its initial password. The objects that
 // must stay remain in the inventory, for the run to take over.
 func (s *Session) rollBackFirstRun(ctx context.Context) error {
-	var earlier, own []liveObject
+	var objects []liveObject
 	for _, key := range slices.Sorted(maps.Keys(s.objects)) {
 		if !s.rollsBack(s.objects[key]) {
 			continue
@@ -111,19 +110,10 @@ func (s *Session) rollBackFirstRun(ctx context.Context) error {
 			s.run.Progress(verdict.Describe(o.Ref.ID.String()))
 			continue
 		}
-		if o.CreatedBy != "" && o.CreatedBy == s.run.RunID {
-			own = append(own, o)
-		} else {
-			earlier = append(earlier, o)
-		}
+		objects = append(objects, o)
 		delete(s.objects, key)
 	}
-	alive := map[string]bool{s.name: true}
-	if err := s.manager.settle(ctx, earlier, alive, s.run); err != nil {
-		return err
-	}
-	// A plan cannot list what its own run has created, and starting again is part of that creation.
-	return s.manager.settle(binding.With(ctx, nil), own, alive, s.run)
+	return s.manager.settle(ctx, objects, map[string]bool{s.name: true}, s.run)
 }
 
 func (s *Session) rollsBack(o *object) bool { return o.Provisional && s.isEmpty() && !s.retain }
@@ -157,8 +147,9 @@ func (m *Manager) settle(ctx context.Context, leftovers []liveObject, alive map[
 	err := m.deleteObjects(ctx, deploy.DeleteRequest{Outputs: gone, Record: run.Record, Cause: deletion.Untracked})
 	for _, cause := range slices.Sorted(maps.Keys(byCause)) {
 		if err == nil {
-			q := deploy.DeleteRequest{Outputs: byCause[cause], Record: run.Record, Cause: cause, Keep: keep, Log: run.Progress}
-			err = m.deleteObjects(ctx, q)
+			err = m.deleteObjects(ctx, deploy.DeleteRequest{
+				Outputs: byCause[cause], Record: run.Record, Cause: cause, Keep: keep, During: run.Attempt(), Log: run.Progress,
+			})
 		}
 	}
 	return err

@@ -1,0 +1,305 @@
+package deploy
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/binding"
+	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/engine/extension"
+)
+
+// This file is the one executor of deletions. The entries of an inventory (outputs.go), and a template's deletedResources and a
+// stack's obsolete resources (remove.go), all become removals. No other code of the engine deletes or detaches a resource.
+
+// removal is a resource that a run is asked to delete.
+type removal struct {
+	ref extension.Ref
+	// name is for the lines that say what happens to the resource, and planned is the resource as a plan names it.
+	name    string
+	planned binding.Object
+	// keep is what the caller knows to keep the resource.
+	keep deletion.Keep
+	// dependencies holds the indexes of the removals that come after this one.
+	dependencies []int
+	// stored is the handle of the inventory entry, if the removal is one.
+	stored Handle
+	// scopeID is the resource that its scope refers to, if any.
+	scopeID string
+	// dest is nil if the scope no longer exists, or if the resource is given up without its target.
+	dest          *destination
+	withoutTarget bool
+	relations     extension.Relations
+
+	// verdict is the last decision. err is set beforehand if no decision is possible, and skipped if a dependent has stayed.
+	verdict deletion.Verdict
+	err     error
+	skipped bool
+}
+
+// locate notes the outcome of resolving the resource's scope. A scope that is gone is not an error.
+func (m *removal) locate(p *destination, err error) {
+	switch _, hasARMID := extension.ARMID(m.ref.ID); {
+	case err != nil && m.keep != "" && hasARMID: // An owner can give it up even without an identity in Azure.
+		m.withoutTarget = true
+	case err != nil && !core.IsCode(err, extension.CodeScopeGone):
+		m.err = err
+	case err == nil && p.target != nil:
+		m.dest = p
+	}
+}
+
+// controlPlane returns the resource's target if that is the control plane.
+func (m *removal) controlPlane() (plane extension.ControlPlane, ok bool) {
+	if m.dest != nil {
+		plane, ok = m.dest.target.(extension.ControlPlane)
+	}
+	return plane, ok
+}
+
+// errPostponed stops the deletion of the dependencies of a resource that stays with its owner for now.
+var errPostponed = errors.New("the deletion was postponed")
+
+// deleter deletes the removals of one request, or predicts that.
+type deleter struct {
+	r       *run
+	list    []*removal
+	inquiry extension.Inquiry
+	// dependents holds for each removal the indexes of those that come before it.
+	dependents [][]int
+	// during is [DeleteRequest].During.
+	during *Attempt
+
+	mu sync.Mutex
+	// survivors holds the names of the resources that were left, by the key of each resource that contains them.
+	survivors map[string][]string
+}
+
+// newDeleter returns the deleter of removals that have been located.
+func (r *run) newDeleter(cause deletion.Cause, list []*removal) *deleter {
+	d := &deleter{r: r, list: list, inquiry: extension.Inquiry{Cause: cause, With: map[string]bool{}}, survivors: map[string][]string{}}
+	d.relate()
+	d.dependents = deletionOrder(list, cause)
+	return d
+}
+
+// relate asks the targets how the removals relate to each other. One that has no target may still be inside another that has.
+func (d *deleter) relate() {
+	others := map[*destination]bool{}
+	for _, m := range d.list {
+		if m.dest != nil {
+			others[m.dest], m.relations = true, m.dest.target.Relations(m.ref)
+		}
+		if key := cmp.Or(m.relations.Key, m.ref.UID); key != "" && m.keep == "" {
+			d.inquiry.With[key] = true
+		}
+	}
+	for _, m := range d.list {
+		for other := range others {
+			if m.dest != nil || len(m.relations.Containers) > 0 {
+				break
+			}
+			m.relations = other.target.Relations(m.ref)
+		}
+	}
+}
+
+// each calls do for every removal, dependents first, and stores its error. It skips the dependencies of one that has an error.
+func (d *deleter) each(ctx context.Context, do func(ctx context.Context, i int) error) {
+	errs, notRun := runGraph(ctx, d.dependents, d.r.parallel(), do)
+	for i, m := range d.list {
+		m.err, m.skipped = errs[i], false
+	}
+	for _, i := range notRun {
+		d.list[i].skipped = true
+	}
+}
+
+// judge gathers the facts and asks the rule. It changes nothing.
+func (d *deleter) judge(ctx context.Context, m *removal) (v deletion.Verdict, f extension.Finding, err error) {
+	switch {
+	case m.err != nil:
+		return v, f, m.err
+	case m.withoutTarget:
+	case m.dest == nil:
+		f.Gone = deletion.ScopeGone
+	case m.dest.configID != "" && m.ref.ConfigID != "" && m.dest.configID != m.ref.ConfigID:
+		return v, f, core.Errorf(extension.CodeWrongTarget, "its scope resolves to a different target (%s) than it was created in (%s), "+
+			"so nothing was deleted; point the scope at the original target", m.dest.configID, m.ref.ConfigID)
+	case m.keep == "":
+		if f, err = extension.Examine(ctx, m.dest.target, m.ref, d.inquiry); core.IsCode(err, extension.CodeScopeGone) {
+			f.Gone = deletion.ScopeGone
+		} else if err != nil {
+			return v, f, err
+		}
+	}
+	if !m.ref.Created.IsZero() && !f.Created.IsZero() && !f.Created.Equal(m.ref.Created) {
+		f.Gone = deletion.Superseded
+	}
+	f.Cause, f.Keep = d.inquiry.Cause, cmp.Or(m.keep, f.Keep)
+	if f.Cause != deletion.Named { // Whoever names a container for deletion means its content too.
+		f.Holds = d.withSurvivors(m, f.Holds)
+	}
+	v = f.Decide()
+	if v.Action == deletion.Delete && v.Cause == deletion.HookPolicy && !v.Spent && d.retains(m) {
+		v = deletion.Verdict{Action: deletion.Postpone, Reason: d.during.Retention}
+	}
+	d.noteSurvivor(m, v)
+	return v, f, nil
+}
+
+// noteSurvivor notes a resource that stays, because deleting what contains it would destroy it after all. One that was only
+// planned does not count for its parent: it may be a part of that, and the parent's examination finds it otherwise.
+func (d *deleter) noteSurvivor(m *removal, v deletion.Verdict) {
+	add := func(containers []core.ID, name string) {
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		for _, id := range containers {
+			d.survivors[id.Key()] = append(d.survivors[id.Key()], name)
+		}
+	}
+	if m.ref.MayBeMade() && (v.Action == deletion.Leave || v.Gone == deletion.Superseded) {
+		add(m.relations.Containers, m.relations.Name)
+	}
+	if v.Action == deletion.Leave && v.Keep != deletion.Collected {
+		add(extension.AzureLineage(m.scopeID), fmt.Sprintf("%s %q", kindName(m.ref.Type), cmp.Or(m.ref.ID.Name(), m.name)))
+	}
+}
+
+// withSurvivors adds the names of the survivors that a resource contains to a list.
+func (d *deleter) withSurvivors(m *removal, names []string) []string {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if survivors := d.survivors[m.ref.ID.Key()]; len(survivors) > 0 {
+		return slices.Compact(slices.Sorted(slices.Values(slices.Concat(names, survivors))))
+	}
+	return names
+}
+
+// predict returns the verdict that [deleter.settle] would reach.
+func (d *deleter) predict(ctx context.Context, m *removal) (deletion.Verdict, error) {
+	v, f, err := d.judge(ctx, m)
+	if err != nil || v.Action != deletion.Delete || !f.Unread {
+		return v, err
+	}
+	switch live, err := m.dest.target.Get(ctx, m.ref); {
+	case core.IsCode(err, core.CodeNotFound), core.IsCode(err, core.CodeInvalidTemplate): // Its type may be gone too.
+		f.Gone = deletion.Missing
+	case err != nil:
+		return v, err
+	case m.ref.UID != "" && live.Ref.UID != m.ref.UID:
+		f.Gone = deletion.Superseded
+	}
+	return f.Decide(), nil
+}
+
+// maxExaminations limits how often a resource is examined that changes before each deletion. The last deletion does not
+// require the examined version, so that a status that never rests cannot prevent it.
+const maxExaminations = 5
+
+// settle reaches a verdict and carries it out. It passes each new verdict to announce before it acts, and returns errPostponed
+// for a resource that stays with its owner.
+func (d *deleter) settle(ctx context.Context, m *removal, announce func(deletion.Verdict)) error {
+	decide := func(v deletion.Verdict) {
+		if v != m.verdict {
+			m.verdict = v
+			announce(v)
+		}
+	}
+	if operation := d.startedOperation(m); operation != "" { // An earlier attempt has reached the verdict.
+		decide(deletion.Decide(deletion.Candidate{Cause: d.inquiry.Cause, Made: true}))
+		return d.await(ctx, m, extension.Pending{Operation: operation, Deletion: true})
+	}
+	for attempt := 1; ; attempt++ {
+		v, f, err := d.judge(ctx, m)
+		ref := m.ref
+		if ref.UID = cmp.Or(ref.UID, f.UID); attempt < maxExaminations {
+			ref.Version = f.Version
+		}
+		if err == nil && v.Action == deletion.Delete {
+			err = d.checkApproved(ctx, m, ref.UID)
+		}
+		if err != nil {
+			return err
+		}
+		switch decide(v); v.Action {
+		case deletion.Delete:
+			err = d.delete(ctx, m, ref)
+		case deletion.Leave:
+			err = m.detach(ctx, v.Keep)
+		case deletion.Postpone:
+			err = errPostponed
+		}
+		switch {
+		case core.IsCode(err, extension.CodeScopeGone):
+			m.verdict = deletion.Decide(deletion.Candidate{Gone: deletion.ScopeGone})
+			return nil
+		case errors.Is(err, extension.ErrIntegral):
+			decide(deletion.Decide(deletion.Candidate{Keep: deletion.Integral}))
+			return nil
+		case !errors.Is(err, extension.ErrChanged):
+			return err
+		}
+	}
+}
+
+// detach removes the owner's mark from a resource that is left, unless the owner still has a part in it.
+func (m *removal) detach(ctx context.Context, keep deletion.Keep) error {
+	if m.dest == nil || keep == deletion.Collected {
+		return nil
+	}
+	if t, marks := m.dest.target.(extension.Detacher); marks {
+		return t.Detach(ctx, m.ref)
+	}
+	return nil
+}
+
+// delete deletes the resource, and waits for the operation if that starts one.
+func (d *deleter) delete(ctx context.Context, m *removal, ref extension.Ref) error {
+	err := m.dest.target.Delete(ctx, ref)
+	p, pending := errors.AsType[extension.Pending](err)
+	if !pending {
+		return err
+	}
+	if r := d.r; r.req.Run != "" && !ref.ID.IsZero() {
+		out := r.previous[ref.ID.Key()]
+		h, err := readHandle(out)
+		if err != nil { // The journal has no entry yet.
+			out, h = core.Output{ID: ref.ID, State: core.OutputCreated, Managed: !r.req.Owner.IsZero()}, Handle{Ref: m.ref}
+		}
+		h.Run, h.Operation, h.Done, h.Error = r.req.Run, p.Operation, false, nil
+		out.Handle = mustJSON(h)
+		r.rec.put(out)
+	}
+	return d.await(ctx, m, p)
+}
+
+// startedOperation returns the deletion that an earlier attempt of this run started, or "". That operation is awaited instead of
+// restarted, even if it failed.
+func (d *deleter) startedOperation(m *removal) string {
+	before, ok := d.r.previous[m.ref.ID.Key()]
+	if !ok || d.r.req.Run == "" || m.err != nil || m.dest == nil || m.keep != "" {
+		return ""
+	}
+	if h, err := readHandle(before); err == nil && h.Run == d.r.req.Run {
+		return h.Operation
+	}
+	return ""
+}
+
+// await waits for the operation of a deletion. With [Request].Park it returns errWaiting instead, if the resource has an ID by
+// which the next attempt finds it.
+func (d *deleter) await(ctx context.Context, m *removal, p extension.Pending) error {
+	_, err := m.dest.await(ctx, m.ref, p, func(block func() error) error {
+		if d.r.req.Park && !m.ref.ID.IsZero() {
+			return errWaiting
+		}
+		return block()
+	})
+	return err
+}

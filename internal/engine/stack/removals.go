@@ -1,0 +1,73 @@
+package stack
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/engine/deploy"
+	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/template"
+)
+
+// removalOf returns the request that deletes or detaches resources, from their records alone.
+func (r *run) removalOf(obsolete []Managed, action Action) deploy.Request {
+	obsolete = slices.Clone(obsolete)
+	sortManaged(obsolete)
+	q := r.request()
+	q.Cause = r.cause
+	for i, dependencies := range dependenciesOf(obsolete) {
+		m := deploy.Removal{Affected: obsolete[i].Affected, Dependencies: dependencies}
+		if action == Detach || q.Azure.KeepGroups && strings.EqualFold(m.Type, extension.AzureGroupType) {
+			m.Keep = cmp.Or(r.keep, deletion.Detached)
+		}
+		q.Remove = append(q.Remove, m)
+	}
+	return q
+}
+
+// dependenciesOf returns the indexes of each resource's dependencies, which must be deleted after it: its
+// recorded dependencies, the owner of its scope, and its namespace.
+func dependenciesOf(list []Managed) [][]int {
+	byKey, byID := map[string]int{}, map[string][]int{}
+	owners, namespaces := map[string]int{}, map[string]int{}
+	for i, m := range list {
+		byKey[m.Key()] = i
+		byID[strings.ToLower(m.ID)] = append(byID[strings.ToLower(m.ID)], i)
+		if m.Scope == nil {
+			owners[strings.ToLower(m.ID)] = i
+		} else if id, err := template.ParseExtensionID(m.ID); err == nil && strings.EqualFold(id.Get(template.KeyType), "core/Namespace") {
+			namespaces[scopeKey(m.Affected)+"|"+id.Get(template.KeyName)] = i
+		}
+	}
+	deps := make([][]int, len(list))
+	add := func(i, j int) {
+		if i != j && !slices.Contains(deps[i], j) {
+			deps[i] = append(deps[i], j)
+		}
+	}
+	for i, m := range list {
+		for _, on := range m.DependsOn {
+			if j, ok := byKey[on]; ok {
+				add(i, j)
+				continue
+			}
+			for _, j := range byID[strings.ToLower(on)] {
+				add(i, j)
+			}
+		}
+		if m.Scope == nil {
+			continue
+		}
+		if j, ok := owners[strings.ToLower(m.Scope.ID)]; ok {
+			add(i, j)
+		}
+		if id, err := template.ParseExtensionID(m.ID); err == nil {
+			if j, ok := namespaces[scopeKey(m.Affected)+"|"+id.Get(template.KeyNamespace)]; ok && id.Get(template.KeyNamespace) != "" {
+				add(i, j)
+			}
+		}
+	}
+	return deps
+}
