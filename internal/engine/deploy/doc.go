@@ -1,11 +1,11 @@
-// Package deploy is the deployment engine. It runs the templates of stacks, recipes and plain deployments,
-// including their nested deployments.
+// Package deploy is the deployment engine. It applies and deletes the resources of stacks, recipes and plain deployments.
 //
-// A run is a dependency graph (run.go, node.go) in which resources are created in parallel as soon as their
-// dependencies are ready. Extension resources are sent to targets (targets.go), and control plane resources to
-// the control plane's API (resource.go). Live state that expressions read is fetched outside the plan's lock
-// (runtime.go). The journal (journal.go, recorder.go) is a run's only persistent state; a later attempt of the
-// same run resumes from it.
+// The applier writes items (item.go) to their targets (targets.go), in parallel as soon as their dependencies are ready (order.go).
+// The journal (journal.go, recorder.go) is a run's only persistent state; a later attempt of the same run resumes from it. One
+// deleter (deleter.go) carries out every deletion.
+//
+// Items have two producers. A template (run.go, node.go, nested.go) evaluates its resources on demand, and fetches the live state
+// that expressions read outside the plan's lock (runtime.go). A caller that already has objects passes them as they are (given.go).
 //
 // # Guarantees
 //
