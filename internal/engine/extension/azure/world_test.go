@@ -202,10 +202,10 @@ func (w *world) preview(source string) string {
 		w.t.Fatalf("the preview has the error %v, the writes %v and the changes %s", err, w.Writes(), text)
 	}
 	var lines []string
-	for _, c := range changes {
+	for i, c := range stack.WireChanges(changes) {
 		_, name := extension.AzureName(c.ID)
-		line := c.Kind + " " + name
-		for _, p := range c.Properties {
+		line := c.ChangeType + " " + name
+		for _, p := range changes[i].Delta {
 			line += " " + p.Path
 		}
 		lines = append(lines, line)
