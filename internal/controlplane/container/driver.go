@@ -95,7 +95,7 @@ func (d *Renderer) Preview(ctx context.Context, run recipe.Run) (recipe.Preview,
 	if err != nil {
 		return recipe.Preview{}, err
 	}
-	preview, _, err := armrecipe.Simulate(ctx, run, d.engineOptions(run), request)
+	preview, _, err := armrecipe.Simulate(ctx, run, deploy.New(d.engineOptions(run)), request)
 	preview.Changes = append(preview.Changes, granted.Changes...)
 	preview.Result = &recipe.Result{Resources: rendered.References, Identity: granted.Identity}
 	return preview, err

@@ -3,6 +3,7 @@ package deployment
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/whatif"
@@ -14,19 +15,34 @@ import (
 type draftAPI struct {
 	*claimingAPI
 	*whatif.Prediction
+	// moves holds a sentence about each resource that the request moves, by its key.
+	moves map[string]string
 }
 
-func (s *Service) newDraft(actor Actor) draftAPI {
-	return s.draftIn(s.o.WhatIf.Start(), actor)
+func (s *Service) newDraft(a *request, actor Actor) draftAPI {
+	d := s.draftIn(s.o.WhatIf.Start(), actor)
+	d.moves = a.moves
+	return d
 }
 
 func (s *Service) draftIn(prediction *whatif.Prediction, actor Actor) draftAPI {
-	return draftAPI{s.resourcesIn(prediction.Provider(), actor), prediction}
+	return draftAPI{claimingAPI: s.resourcesIn(prediction.Provider(), actor), Prediction: prediction}
 }
 
 // Put implements [deploy.ResourceAPI]. It requires no claim, because a stack makes none for a preview.
 func (d draftAPI) Put(ctx context.Context, id core.ID, version string, body map[string]any, patch bool) (map[string]any, string, error) {
 	return d.claimingAPI.ResourceAPI.Put(ctx, id, version, body, patch)
+}
+
+// Explain implements [deploy.Draft].
+func (d draftAPI) Explain(ctx context.Context, c change.Change) change.Change {
+	if c.Action == change.None && d.ChangesSecrets(ctx, c.ID) {
+		c.Set(change.Update, change.HiddenValue, "a secret value changes")
+	}
+	if text := d.moves[d.Canonical(c.ID).Key()]; text != "" && (c.Action == change.None || c.Action == change.Update) {
+		c.Set(change.Move, c.Reason, strings.TrimSuffix(text+"; "+c.Detail, "; "))
+	}
+	return c
 }
 
 // addEffects adds what follows from a change. Its reason then mentions deletions, for clients that do not show effects.

@@ -4,13 +4,11 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/redact"
-	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/stack"
 	"github.com/radial-project/radial/internal/engine/template"
@@ -114,19 +112,4 @@ func membershipOf(body map[string]any) map[string]any {
 		}
 	}
 	return membership
-}
-
-// markMoves makes the predicted changes say which resources move, which their properties need not show.
-func (a *request) markMoves(changes []change.Change) {
-	for i := range changes {
-		c := &changes[i]
-		text := cmp.Or(a.moves[strings.ToLower(c.Affected.ID)], a.moves[strings.ToLower(c.Affected.Output)])
-		if text == "" {
-			continue
-		}
-		if c.Action == change.None || c.Action == change.Update {
-			c.Action, c.Certainty = change.Move, change.Definite
-		}
-		c.Detail = strings.TrimSuffix(text+"; "+c.Detail, "; ")
-	}
 }

@@ -85,9 +85,9 @@ func (s *Service) preview(ctx context.Context, a *request, actor Actor, req depl
 	if req.Previous, err = s.o.Store.Outputs(ctx, a.id); err != nil && !core.IsCode(err, core.CodeNotFound) {
 		return nil, err
 	}
-	draft := s.newDraft(actor)
+	draft := s.newDraft(a, actor)
 	req.Draft = draft
-	changes, err := s.engine(actor).Preview(ctx, req)
+	result, err := s.engine(actor).Preview(ctx, req)
 	if err != nil {
 		return nil, validationError(ctx, err)
 	}
@@ -95,8 +95,8 @@ func (s *Service) preview(ctx context.Context, a *request, actor Actor, req depl
 	if err != nil {
 		return nil, err
 	}
-	changes = slices.DeleteFunc(changes, func(c change.Change) bool { return c.Reason == change.Existing && c.Affected.ID == "" })
-	if a.markMoves(changes); a.observe != nil {
+	changes := slices.DeleteFunc(result.Changes, func(c change.Change) bool { return c.Reason == change.Existing && c.Affected.ID == "" })
+	if a.observe != nil {
 		a.observe(ctx, changes, draft.Prediction)
 	}
 	list := make([]arm.WhatIfChange, len(changes))
@@ -185,14 +185,13 @@ func (s *Service) previewStack(ctx context.Context, a *request, actor Actor, req
 	case !core.IsCode(err, core.CodeNotFound):
 		return nil, err
 	}
-	draft := s.newDraft(actor)
+	draft := s.newDraft(a, actor)
 	req.Draft = draft
 	changes, err := stack.New(stack.Options{Engine: s.engine(actor), Now: s.o.Now}).Preview(ctx, record, journal,
 		stack.Update{Request: req, Unmanage: a.stack.Unmanage, Deny: a.stack.Deny})
 	if err != nil {
 		return nil, validationError(ctx, err)
 	}
-	a.markMoves(changes)
 	effects, err := draft.Finish(ctx)
 	if err != nil {
 		return nil, err

@@ -78,16 +78,16 @@ type object = map[string]any
 
 // apply applies or previews items, and returns the state of the first if it has Read. The state is nil if a preview does not know it.
 func (j *job) apply(ctx context.Context, items ...deploy.Item) (state object, err error) {
-	o, q := deploy.EngineOptions{Resolver: j.resolver()}, j.deployment(items)
+	engine, q := deploy.New(deploy.EngineOptions{Resolver: j.resolver()}), j.deployment(items)
 	var deployed *deploy.Result
 	if j.preview {
 		var preview recipe.Preview
 		run := j.run
 		run.Previous = nil // The other outputs do not concern these items.
-		preview, deployed, err = armrecipe.Simulate(ctx, run, o, q)
+		preview, deployed, err = armrecipe.Simulate(ctx, run, engine, q)
 		j.out.Changes = append(j.out.Changes, preview.Changes...)
 	} else {
-		deployed, err = deploy.New(o).Deploy(ctx, q)
+		deployed, err = engine.Deploy(ctx, q)
 	}
 	if err != nil || deployed == nil {
 		return nil, err

@@ -36,7 +36,7 @@ func (it *item) checkPlanned(ctx context.Context, res extension.Resource) error 
 			}
 			before, o.UID = live.Properties, cmp.Or(live.Ref.UID, o.UID)
 		}
-		compare(c, predictableFields(before, s.Metadata), predictableFields(s.Properties, s.Metadata))
+		c.Delta = diffObjects("", predictableFields(before, s.Metadata), predictableFields(s.Properties, s.Metadata))
 		redactChange(ctx, c)
 		o.Delta = c.Delta
 		return o, nil

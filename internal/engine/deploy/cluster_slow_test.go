@@ -71,15 +71,15 @@ func TestPreviewsAndTheLogNameTheClaimsOfAStatefulSet(t *testing.T) {
 		return err == nil && len(c.OwnerReferences) > 0
 	})
 	const want = "the claim data-db-0 and its data are deleted with it"
-	changes, err := r.e.Preview(t.Context(), r.request(templateJSON(fmt.Sprintf(
+	predicted, err := r.e.Preview(t.Context(), r.request(templateJSON(fmt.Sprintf(
 		`"resources":{},"deletedResources":[{"import":"k","id":%q}]`, res.Resources[0].ID))))
-	if err != nil || len(changes) != 1 || changes[0].Detail != want {
-		t.Errorf("Preview: got %d changes and %v, want one with the reason %q", len(changes), err, want)
+	if err != nil || len(predicted.Changes) != 1 || predicted.Changes[0].Detail != want {
+		t.Errorf("Preview: got %+v and %v, want one change with the reason %q", predicted, err, want)
 	}
 	var log string
 	q := DeleteRequest{Cause: deletion.OwnerDeleted, Outputs: r.j.previous(), Log: func(line string) { log += line }}
-	if fates, err := r.e.PreviewDelete(t.Context(), q); err != nil || fates[0].Effect != want {
-		t.Errorf("PreviewDelete: got %+v and %v, want the effect %q", fates, err, want)
+	if changes, err := r.e.PreviewDelete(t.Context(), q); err != nil || changes[0].Detail != want {
+		t.Errorf("PreviewDelete: got %+v and %v, want the effect %q", changes, err, want)
 	}
 	if _, err := r.e.Delete(t.Context(), q); err != nil || !strings.Contains(log, "its owner was deleted; "+want) {
 		t.Errorf("Delete: got the log %q and %v, want %q", log, err, want)

@@ -46,8 +46,6 @@ type Engine struct {
 	maxStateBytes, maxResources int
 	// bodyFields are the fields allowed in the body of a control plane resource.
 	bodyFields []string
-	// simulated is set for a [Simulation], whose resources never become ready.
-	simulated bool
 }
 
 // New returns an Engine.
@@ -59,7 +57,7 @@ func New(o EngineOptions) *Engine {
 	if o.Sleep == nil {
 		o.Sleep = core.Pause
 	}
-	return &Engine{o, maxCachedStateBytes, maxRunResources, controlPlaneFields, false}
+	return &Engine{o, maxCachedStateBytes, maxRunResources, controlPlaneFields}
 }
 
 // Deploy runs a deployment to completion or, with [Request].Park, until only control plane operations are
@@ -71,15 +69,20 @@ func (e *Engine) Deploy(ctx context.Context, q Request) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
+	return r.execute(ctx)
+}
+
+// execute applies the resources of a run, and then carries out its removals.
+func (r *run) execute(ctx context.Context) (_ *Result, err error) {
 	runCtx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	r.rec = startRecorder(ctx, q.Record, cancel)
+	r.rec = startRecorder(ctx, r.req.Record, cancel)
 	if r.root != nil {
 		err = r.root.run(runCtx)
 	} else {
 		err = r.applyItems(runCtx)
 	}
-	if err == nil || e.simulated && IsOutputsError(err) { // The real run may be able to evaluate the outputs.
+	if err == nil || r.req.Estimate && IsOutputsError(err) { // The real run may be able to evaluate the outputs.
 		err = cmp.Or(r.findExisting(runCtx), err)
 	}
 	if err == nil {

@@ -61,6 +61,8 @@ type item struct {
 	created bool
 	// written is the result of the write, and has the request in Sent. Both are dropped once [Request].Applied has got them.
 	written extension.State
+	// predicted is set by [Engine.Preview].
+	predicted prediction
 
 	err    error
 	notRun bool
@@ -127,7 +129,8 @@ func (it *item) reference() extension.Ref {
 // resource returns the request to the target for a body.
 func (it *item) resource(body map[string]any) extension.Resource {
 	res := it.declared
-	res.Properties, res.Owner, res.HashKey, res.PreviewOnly = body, it.r.req.Owner, it.r.req.Azure.HashKey, it.r.previewOnly
+	res.Properties, res.Owner, res.HashKey, res.PreviewOnly = body, it.r.req.Owner, it.r.req.Azure.HashKey, it.r.partial
+	res.Batch, res.Force = it.r.req.Batch, it.r.req.Estimate && it.r.req.Applied != nil
 	return res
 }
 
@@ -224,6 +227,9 @@ func (it *item) warn(warning string) {
 // write applies the resource and waits until it is ready. If an earlier attempt has started an operation, it only waits for that.
 // The state is nil if the target has returned none.
 func (it *item) write(ctx context.Context, onlyIfNotExists bool) (*extension.State, error) {
+	if it.r.simulation != nil {
+		return it.simulate(ctx, onlyIfNotExists)
+	}
 	if operation := it.entry.handle.Operation; operation != "" {
 		return nil, it.awaitWrite(ctx, extension.Pending{Operation: operation})
 	}

@@ -164,6 +164,9 @@ func (r *run) recordPlanned(items []*item) error {
 			return err
 		}
 	}
+	if r.partial { // Nobody reads its journal.
+		return nil
+	}
 	var outs []core.Output
 	r.mu.Lock()
 	for _, it := range items {
@@ -272,7 +275,11 @@ func (it *item) stored() core.Output {
 }
 
 // record queues the item's journal entry for writing.
-func (it *item) record() { it.r.rec.put(it.stored()) }
+func (it *item) record() {
+	if !it.r.partial {
+		it.r.rec.put(it.stored())
+	}
+}
 
 // commitRef is the value of [extension.Resource].Record.
 func (it *item) commitRef(ref extension.Ref) error {

@@ -82,7 +82,7 @@ func (r *run) findExisting(ctx context.Context) error {
 	})
 	return r.forEach(ctx, len(nodes), func(i int) error {
 		names, err := nodes[i].existingNames(ctx)
-		if err != nil && !r.previewOnly && kinds[kindName(nodes[i].res.Type)] {
+		if err != nil && !r.partial && kinds[kindName(nodes[i].res.Type)] {
 			return wrapNodeError(nodes[i], core.Errorf(core.CodeOf(err), "cannot tell whether it is among the resources to delete: %w", err))
 		}
 		r.mu.Lock()
@@ -104,7 +104,7 @@ func (n *node) existingNames(ctx context.Context) ([]string, error) {
 	if n.res.Extension == nil {
 		return append(r.namesOf(extension.Ref{ID: n.res.ID}), strings.ToLower(n.publicID)), nil
 	}
-	if r.previewOnly && !n.bound {
+	if r.partial && !n.bound {
 		return nil, nil // The preview has bound those whose names it knows.
 	}
 	err := n.bind(ctx)
@@ -159,9 +159,6 @@ func (r *run) kept() map[string]deletion.Keep {
 		for _, id := range n.lineage() {
 			used[id.Key()] = true
 		}
-		if r.previewOnly && n.writesResource() {
-			declared.add(slices.Concat(r.namesOf(n.ref), r.namesOf(extension.Ref{ID: n.predicted.resource})))
-		}
 	})
 	kept := map[string]deletion.Keep{}
 	for i, a := range JournalAffected(stale) {
@@ -188,4 +185,9 @@ func (n *node) lineage() []core.ID {
 		return extension.AzureLineage(scope.ID)
 	}
 	return extension.AzureLineage(n.publicID)
+}
+
+func wrapNodeError(n *node, err error) error {
+	e := core.AsError(err)
+	return core.Errorf(e.Code, "resource %s: %w", n.title(), err).WithTarget(n.name()).WithDetails(e.Details...)
 }

@@ -27,11 +27,11 @@ func (r *run) missingNamespaces(ctx context.Context) (map[*node]string, error) {
 		case n.res.Deployment && !n.res.Existing:
 			unknown = unknown || n.child == nil
 		case n.res.Existing || n.res.Extension == nil || !strings.EqualFold(n.res.Extension.Provider, providerKubernetes):
-		case strings.EqualFold(n.res.Type, namespaceType) && (!n.bound || n.res.Uncertain):
+		case strings.EqualFold(n.res.Type, namespaceType) && (n.ref.ID.IsZero() || n.res.Uncertain):
 			unknown = true
 		case strings.EqualFold(n.res.Type, namespaceType):
 			exists[n.ref.ID.Key()] = true
-		case n.bound && n.dest.target != nil:
+		case !n.ref.ID.IsZero():
 			objects = append(objects, n)
 		}
 	})

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/template"
 )
 
@@ -21,12 +22,15 @@ func (n *node) deployNested(ctx context.Context) error {
 	if err := r.acquireSlot(ctx); err != nil {
 		return err
 	}
-	child, err := n.planNested(ctx)
+	var err error
+	if n.child == nil { // A preview may have prepared it.
+		n.child, err = n.planNested(ctx)
+	}
 	r.releaseSlot()
 	if err != nil {
 		return err
 	}
-	n.child = child
+	child := n.child
 	err = child.run(ctx)
 	if err == errWaiting || ctx.Err() != nil {
 		return err
@@ -52,6 +56,9 @@ func (n *node) deployNested(ctx context.Context) error {
 func (n *node) planNested(ctx context.Context) (*frame, error) {
 	r := n.f.r
 	p, err := evaluate(ctx, n.f, func(rt template.Runtime) (*template.Plan, error) { return n.f.plan.Nested(n.res, rt) })
+	if r.partial && template.NeedsRuntime(err) {
+		return nil, n.giveUp(change.UnknownValue, "the resources of the nested deployment are only known during deployment")
+	}
 	if err != nil {
 		return nil, err
 	}

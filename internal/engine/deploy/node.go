@@ -25,18 +25,13 @@ type node struct {
 	bindMu, readMu sync.Mutex
 	// namedWithoutState reports that target() returned null while the ID was computed.
 	namedWithoutState bool
-	// preview and previewMeta are the result of the target's dry run, or nil if there was none. unsupported is
-	// the error of a target that cannot preview.
-	preview     map[string]any
-	previewMeta *extension.PreviewMetadata
+	// previewed reports that the target has accepted a dry run. unsupported is the error of a target that cannot preview.
+	previewed   bool
 	unsupported error
-	// desired holds the properties of a Kubernetes object that are all known in advance, until it is applied or
-	// [Engine.Preview] previews it. before is the live object that such a preview has read, if any.
-	desired, before map[string]any
+	// desired holds the properties of a Kubernetes object that are all known in advance, until it is applied.
+	desired map[string]any
 	// child is the frame of a nested deployment.
 	child *frame
-	// predicted is set by [Engine.Preview].
-	predicted prediction
 
 	// The following fields are guarded by run.mu.
 	done     bool
@@ -99,7 +94,7 @@ func (n *node) deploy(ctx context.Context) error {
 	if state != nil {
 		n.cacheState(fullReference(n.publicID, state.Properties, n.res.APIVersion), false)
 	}
-	if err != nil || !options.WaitUntil || n.r.e.simulated {
+	if err != nil || !options.WaitUntil || n.r.simulation != nil {
 		return err
 	}
 	n.record()
@@ -128,6 +123,9 @@ func (n *node) bind(ctx context.Context) error {
 			return err
 		}
 		return n.bindID(ctx)
+	}
+	if n.r.partial {
+		return n.bindPartly(ctx)
 	}
 	dest, err := n.f.destinationOf(ctx, n.res.Extension)
 	if err != nil {
@@ -172,7 +170,7 @@ func (n *node) bindTo(
 		}
 	}
 	r := n.f.r
-	if (!preview || r.previewOnly) && len(unknown) == 0 && strings.EqualFold(p.scope.Extension, providerKubernetes) {
+	if (!preview || r.partial) && len(unknown) == 0 && strings.EqualFold(p.scope.Extension, providerKubernetes) {
 		unknown = []string{"/"} // This skips the dry run; only the name is needed.
 	}
 	res := n.resource(props)
@@ -190,19 +188,19 @@ func (n *node) bindTo(
 	case err != nil:
 		return err
 	case len(unknown) == 0:
-		n.preview, n.previewMeta = s.Properties, s.Metadata
+		n.previewed = s.Properties != nil
 	}
 	n.bindRef(p, id, s.Ref)
 	return nil
 }
 
 // destinationOf returns the destination of an import. It resolves the target if that was not possible in
-// advance, for example because this run creates the scope.
+// advance, for example because this run creates the scope. In a preview, the destination then has no target.
 func (f *frame) destinationOf(ctx context.Context, x *template.Extension) (*destination, error) {
 	lazy := f.destinations[x]
 	lazy.mu.Lock()
 	defer lazy.mu.Unlock()
-	if lazy.dest != nil && lazy.dest.target != nil {
+	if lazy.dest != nil && (lazy.dest.target != nil || f.r.partial) {
 		return lazy.dest, nil
 	}
 	config, err := evaluate(ctx, f, func(rt template.Runtime) (map[string]any, error) { return f.plan.Configuration(x, rt) })
@@ -213,7 +211,7 @@ func (f *frame) destinationOf(ctx context.Context, x *template.Extension) (*dest
 	if err != nil {
 		return nil, err
 	}
-	if err := f.r.targets.resolve(ctx, p); err != nil {
+	if err := f.r.targets.resolve(ctx, p); err != nil && !(f.r.partial && p.mayResolveLater(err)) {
 		return nil, wrapImportError(ctx, x, err)
 	}
 	lazy.dest = p
@@ -234,6 +232,9 @@ func (n *node) body(ctx context.Context) (map[string]any, error) {
 	if props := n.desired; props != nil {
 		n.desired = nil
 		return props, nil
+	}
+	if n.r.partial {
+		return n.knownBody()
 	}
 	return evaluate(ctx, n.f, func(rt template.Runtime) (map[string]any, error) {
 		if n.res.Extension == nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/radial-project/radial/internal/core/binding"
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
@@ -128,29 +129,30 @@ func (e *Engine) Delete(ctx context.Context, q DeleteRequest) (waiting bool, err
 	return false, nil
 }
 
-// Fate is what [Engine.Delete] would do with one output.
-type Fate struct {
-	deletion.Verdict
-	// Err is why the verdict cannot be known, or the error with which the deletion would fail.
-	Err error
-}
-
-// PreviewDelete returns the fate of each output of a request, in their order. It only reads, and ignores Record and Log.
-func (e *Engine) PreviewDelete(ctx context.Context, q DeleteRequest) ([]Fate, error) {
+// PreviewDelete returns the change of each output that [Engine.Delete] would find, in their order. An output whose verdict cannot
+// be reached is unknown. It only reads, and ignores Record and Log.
+func (e *Engine) PreviewDelete(ctx context.Context, q DeleteRequest) ([]change.Change, error) {
 	ctx = withRedaction(ctx)
 	d, err := e.deleterOf(ctx, q)
 	if err != nil {
 		return nil, err
 	}
-	fates := slices.Repeat([]Fate{{Verdict: neededByPostponed(q.Cause)}}, len(q.Outputs))
+	changes := slices.Repeat([]change.Change{change.OfVerdict(neededByPostponed(q.Cause))}, len(q.Outputs))
 	d.each(ctx, func(ctx context.Context, i int) error {
 		v, err := d.predict(ctx, d.list[i])
-		if fates[i] = (Fate{v, redact.From(ctx).Error(err)}); v.Action == deletion.Postpone {
+		if changes[i] = change.OfVerdict(v); err != nil {
+			changes[i] = change.Unpredictable(change.Refused, redact.From(ctx).Error(err).Error())
+		} else if v.Action == deletion.Postpone {
 			return errPostponed
 		}
 		return nil
 	})
-	return fates, context.Cause(ctx)
+	for i, o := range q.Outputs {
+		changes[i].ID, changes[i].Address = o.ID, o.LocalID
+	}
+	return slices.DeleteFunc(changes, func(c change.Change) bool {
+		return c.Action == change.None || q.Keep[c.ID.Key()] == deletion.Declared
+	}), context.Cause(ctx)
 }
 
 // neededByPostponed returns the verdict about a dependency of a resource that is still in use.

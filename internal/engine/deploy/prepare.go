@@ -13,15 +13,23 @@ import (
 // prepare resolves the known targets, determines every resource ID that is known in advance, and records those
 // resources as planned in one commit. It creates nothing.
 func (f *frame) prepare(ctx context.Context) error {
+	if f.prepared {
+		return nil
+	}
+	f.prepared = true
 	for _, n := range f.nodes {
-		if err := n.checkSupported(); err != nil {
+		if err := n.checkSupported(); err != nil && !f.r.partial {
 			return err
 		}
+	}
+	bindAll := f.bindAll
+	if f.r.partial {
+		bindAll = f.bindAllPartly
 	}
 	if err := f.resolveTargets(ctx); err != nil {
 		return err
 	}
-	if err := f.bindAll(ctx); err != nil {
+	if err := bindAll(ctx); err != nil {
 		return err
 	}
 	return f.r.planBound(f.items)
@@ -86,13 +94,16 @@ func (f *frame) resolveTargets(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	known = slices.DeleteFunc(known, func(x *template.Extension) bool { return f.dependOnScopeOwner(f.destinations[x].dest.scope, users[x]) })
+	known = slices.DeleteFunc(known, func(x *template.Extension) bool {
+		return f.dependOnScopeOwner(f.destinations[x].dest.scope, users[x]) && !f.r.partial // A preview has only the scope as it is.
+	})
 	return f.r.forEach(ctx, len(known), func(i int) error {
 		x := known[i]
 		p := f.destinations[x].dest
 		err := f.r.targets.resolve(ctx, p)
 		// A missing target is resolved again later if a dependency may create it.
-		if err == nil || p.mayResolveLater(err) && (f.followsWrites() || !slices.ContainsFunc(users[x], (*node).dependsOnlyOnExisting)) {
+		if err == nil || f.r.partial && isScopeMissing(err) ||
+			p.mayResolveLater(err) && (f.followsWrites() || !slices.ContainsFunc(users[x], (*node).dependsOnlyOnExisting)) {
 			return nil
 		}
 		return wrapImportError(ctx, x, err)
@@ -227,7 +238,7 @@ func (n *node) bindEarlyByID(ctx context.Context) error {
 		}
 	}
 	s, err := n.dest.target.Preview(ctx, res)
-	if n.preview = s.Properties; n.isStaleRefusal(err) {
+	if n.previewed = s.Properties != nil; n.isStaleRefusal(err) {
 		return nil
 	}
 	return err

@@ -159,13 +159,21 @@ func (f *previewFixture) requestFor(resources map[string]string, more string) Re
 }
 
 func (f *previewFixture) preview(q Request) ([]change.Change, error) {
-	return New(EngineOptions{Resolver: f.resolver}).Preview(f.Context(), q)
+	return f.previewWith(f.resolver, q)
+}
+
+func (f *previewFixture) previewWith(resolver extension.Resolver, q Request) ([]change.Change, error) {
+	predicted, err := New(EngineOptions{Resolver: resolver}).Preview(f.Context(), q)
+	if err != nil {
+		return nil, err
+	}
+	return predicted.Changes, nil
 }
 
 // agreedPreview returns the result of a preview, and fails the test if it differs from the result of full dry runs.
 func (f *previewFixture) agreedPreview(q Request) ([]change.Change, error) {
 	f.Helper()
-	want, wantErr := New(EngineOptions{Resolver: alwaysDryRun{f.resolver}}).Preview(f.Context(), q)
+	want, wantErr := f.previewWith(alwaysDryRun{f.resolver}, q)
 	f.requests.take()
 	got, err := f.preview(q)
 	if diff := cmp.Diff(want, got); diff != "" {

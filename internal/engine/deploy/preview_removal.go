@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/template"
@@ -22,21 +23,20 @@ var contentWarnings = map[string]string{
 	"apiextensions.k8s.io/customresourcedefinition": "every object of its kind is deleted with it",
 }
 
-// errUnknownTarget is the error of an entry whose import has a configuration that is only known during deployment.
-var errUnknownTarget = errors.New("its target is only known during deployment")
-
-// predictRemovals returns the changes for the run's removals. It takes dependents first, and tries a refused deletion again after
-// others have succeeded, as a stack does.
-func (w *previewRun) predictRemovals(ctx context.Context) ([]change.Change, error) {
-	list, d, err := w.prepareRemovals(ctx)
-	if err != nil {
-		return nil, err
+// predictRemovals is the part of [run.remove] that a preview replaces. It takes dependents first, and tries a refused deletion
+// again after others have succeeded, as a stack does. The deletions see the control plane as the draft has it.
+func (r *run) predictRemovals(ctx context.Context, cause deletion.Cause, list []*reportedRemoval) error {
+	for _, m := range list {
+		if plane, ok := m.controlPlane(); ok && r.req.Draft != nil {
+			m.dest.target = extension.ControlPlane{API: r.req.Draft, Group: plane.Group}
+		}
 	}
+	d := r.deleterOf(cause, list)
 	changes, done := make([]change.Change, len(list)), make([]bool, len(list))
 	for left, before := len(list), -1; left > 0 && left != before; {
-		errs, notRun := runGraph(ctx, d.dependents, w.r.parallel(), func(ctx context.Context, i int) (err error) {
+		errs, notRun := runGraph(ctx, d.dependents, r.parallel(), func(ctx context.Context, i int) (err error) {
 			if !done[i] {
-				changes[i], err = w.predictRemoval(ctx, d, list[i])
+				changes[i], err = r.predictRemoval(ctx, d, list[i])
 			}
 			done[i] = err == nil
 			return err
@@ -46,55 +46,31 @@ func (w *previewRun) predictRemovals(ctx context.Context) ([]change.Change, erro
 			if err == errStays {
 				left++
 			} else if err != nil {
-				return nil, err
+				return err
 			}
 		}
 		for _, i := range notRun {
 			changes[i] = list[i].refusal("a resource that depends on it would not be deleted")
 		}
 	}
-	return changes, context.Cause(ctx)
-}
-
-// prepareRemovals returns the run's removals and their deleter, which sees the control plane as the draft has it.
-func (w *previewRun) prepareRemovals(ctx context.Context) ([]*reportedRemoval, *deleter, error) {
-	draft := w.r.req.Draft
-	if draft != nil {
-		w.r.api = draft
-	}
-	if err := w.r.findExisting(ctx); err != nil {
-		return nil, nil, err
-	}
-	list, cause, err := w.r.removals(ctx, func(ctx context.Context, f *frame, x *template.Extension) (*destination, error) {
-		dest, err := w.destinationOf(ctx, f, x)
-		if dest == nil && err == nil {
-			err = errUnknownTarget
-		}
-		return dest, err
-	})
-	if err != nil {
-		return nil, nil, err
-	}
-	for _, m := range list {
-		if plane, ok := m.controlPlane(); ok && draft != nil {
-			m.dest.target = extension.ControlPlane{API: draft, Group: plane.Group}
-		}
-	}
-	return list, w.r.deleterOf(cause, list), nil
+	r.simulation.removals = changes
+	return context.Cause(ctx)
 }
 
 // predictRemoval returns the change for one removal, with [errStays] if its deletion would fail.
-func (w *previewRun) predictRemoval(ctx context.Context, d *deleter, m *reportedRemoval) (change.Change, error) {
+func (r *run) predictRemoval(ctx context.Context, d *deleter, m *reportedRemoval) (change.Change, error) {
 	v, err := d.predict(ctx, &m.removal)
 	c := change.OfVerdict(v)
 	switch c.Affected = m.out; {
-	case err == errUnknownTarget:
-		c, err = change.Unpredictable(change.UnknownValue, err.Error()), nil
+	case template.NeedsRuntime(err):
+		c, err = change.Unpredictable(change.UnknownValue, unknownTarget), nil
 		c.Affected = m.out
 	case err != nil:
 		err = core.Errorf(core.CodeOf(err), "%s would not be deleted: %w", m.out.ID, err).WithTarget(m.out.ID)
 	case c.Action == change.Delete:
-		err = w.predictDeletion(ctx, m, &c)
+		err = r.predictDeletion(ctx, m, &c)
+	case c.Reason == change.InUse && !r.partial:
+		err = stillInUse(c.Detail)
 	case c.Reason == change.InUse:
 		return m.refusal(c.Detail), errStays
 	case c.Reason == change.Gone:
@@ -103,14 +79,14 @@ func (w *previewRun) predictRemoval(ctx context.Context, d *deleter, m *reported
 		c.Action, c.Detail = change.Ignore, "it will not be deleted because "+c.Detail
 	}
 	switch {
-	case core.IsCode(err, core.CodeDeletionRefused), core.IsCode(err, core.CodeConflict):
+	case r.partial && (core.IsCode(err, core.CodeDeletionRefused) || core.IsCode(err, core.CodeConflict)):
 		return m.refusal(err.Error()), errStays
 	case err != nil:
 		return change.Change{}, err
 	case c.Reason == change.Kept:
-		w.r.mu.Lock()
-		w.r.detached.add(m.names)
-		w.r.mu.Unlock()
+		r.mu.Lock()
+		r.detached.add(m.names)
+		r.mu.Unlock()
 	}
 	if c.Removal = true; c.Action == change.Delete && m.entry != nil {
 		c.Detail = cmp.Or(c.Detail, contentWarnings[strings.ToLower(m.ref.Type)])
@@ -127,13 +103,14 @@ func (m *reportedRemoval) refusal(reason string) change.Change {
 
 // predictDeletion adds the live state of a resource to its change. It deletes a control plane resource from the draft, which
 // predicts what happens to its outputs.
-func (w *previewRun) predictDeletion(ctx context.Context, m *reportedRemoval, c *change.Change) error {
+func (r *run) predictDeletion(ctx context.Context, m *reportedRemoval, c *change.Change) error {
 	live, err := m.dest.target.Get(ctx, m.ref)
 	plane, inControlPlane := m.controlPlane()
 	switch {
 	case core.IsCode(err, core.CodeNotFound):
 	case err != nil:
 		return err
+	case !r.partial:
 	case m.out.Extension != "":
 		c.Affected.Identity, c.Before = &Identity{ConfigID: m.dest.configID, UID: live.Ref.UID}, omitServerFields(live.Properties)
 	case inControlPlane:
@@ -141,14 +118,11 @@ func (w *previewRun) predictDeletion(ctx context.Context, m *reportedRemoval, c 
 	default:
 		c.Before = omitPaths(live.Properties, "/systemData")
 	}
-	if !inControlPlane {
-		return nil
-	}
-	if c.ID = live.Ref.ID; w.r.req.Draft == nil {
+	if c.ID = live.Ref.ID; !inControlPlane || r.req.Draft == nil {
 		return nil
 	}
 	if err := plane.Delete(ctx, m.ref); err != nil && !errors.As(err, &extension.Pending{}) {
 		return err
 	}
-	return w.r.req.Draft.Complete(ctx, c.ID)
+	return r.req.Draft.Complete(ctx, c.ID)
 }

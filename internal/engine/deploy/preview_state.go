@@ -14,24 +14,23 @@ import (
 )
 
 // answer returns what a query of an expression would return during the deployment; see [template.Plan.Assume].
-func (w *previewRun) answer(ctx context.Context, f *frame, q template.Query) (value any, known bool) {
-	n := f.byResource[q.Resource]
+func (f *frame) answer(ctx context.Context, q template.Query) (value any, known bool) {
+	r, n := f.r, f.byResource[q.Resource]
 	var state func() any
-	w.r.mu.Lock()
-	following := w.following[f]
 	if n != nil {
+		r.mu.Lock()
 		state = n.predicted.state
+		r.mu.Unlock()
 	}
-	w.r.mu.Unlock()
 	function := strings.ToLower(q.Function)
 	switch {
-	case !following, function == "target", n != nil && state == nil:
+	case function == "target", n != nil && state == nil:
 		return nil, false
-	case w.r.azureIDOf(q) != "" && (n == nil || function != "reference" && n.inAzure()):
-		value, err := w.r.query(ctx, nil, q) // If it fails, the deployment may create the resource first.
+	case r.azureIDOf(q) != "" && (n == nil || function != "reference" && extension.IsARMID(n.publicID) && n.child == nil):
+		value, err := r.query(ctx, nil, q) // If it fails, the deployment may create the resource first.
 		return value, err == nil
 	case n == nil:
-		return w.queryDraft(ctx, q)
+		return r.queryDraft(ctx, q)
 	case function == "reference":
 		value = state()
 		if x := n.res.Extension; x == nil && !q.Full {
@@ -44,8 +43,8 @@ func (w *previewRun) answer(ctx context.Context, f *frame, q template.Query) (va
 		value = fieldsOf(state())[secureOutputs]
 		return value, value != nil && function == strings.ToLower(secureOutputs)
 	}
-	q.ID = n.predicted.resource.String()
-	return w.queryDraft(ctx, q)
+	q.ID = n.ref.ID.String()
+	return r.queryDraft(ctx, q)
 }
 
 // secureOutputs is the function that reads all outputs of a nested deployment, and the field of its state that holds them.
@@ -53,16 +52,16 @@ const secureOutputs = "listOutputsWithSecureValues"
 
 // queryDraft reads a control plane resource or its secrets. A failure makes the value unknown, because the deployment may
 // create the resource first.
-func (w *previewRun) queryDraft(ctx context.Context, q template.Query) (any, bool) {
+func (r *run) queryDraft(ctx context.Context, q template.Query) (any, bool) {
 	id, err := core.ParseID(q.ID)
 	if err != nil {
 		return nil, false
 	}
-	if draft := w.r.req.Draft; draft == nil || !draft.Known(id) {
-		w.r.noteRead(id)
+	if draft := r.req.Draft; draft == nil || !draft.Known(id) {
+		r.noteRead(id)
 		return nil, false
 	}
-	value, err := w.r.query(ctx, w.r.req.Draft, q)
+	value, err := r.query(ctx, r.req.Draft, q)
 	return value, err == nil
 }
 
@@ -75,31 +74,51 @@ func fieldsOf(v any) map[string]any {
 	return fields
 }
 
-// stateOf returns the function for [prediction].state. It reads resources on demand and does not use the plan.
-func (w *previewRun) stateOf(ctx context.Context, n *node) (func() any, error) {
-	p := &n.predicted
+// predictState returns the function for [prediction].state. That reads resources on demand and does not use the plan.
+func (n *node) predictState(ctx context.Context) (func() any, error) {
 	switch {
-	case p.unknown != "":
-		return nil, nil
 	case n.child != nil:
 		return n.predictOutputs()
-	case n.inAzure():
-		return w.azureState(ctx, n), nil
-	case !p.resource.IsZero():
-		return sync.OnceValue(func() any { return w.resourceState(ctx, n) }), nil
-	case n.res.Extension == nil || n.id.Provider == "":
-		return nil, nil
+	case n.res.Deployment && !n.res.Existing:
+	case n.bound && extension.IsARMID(n.publicID):
+		return sync.OnceValue(func() any { return n.azureState(ctx) }), nil
+	case n.inControlPlane() && !n.ref.ID.IsZero():
+		return sync.OnceValue(func() any { return n.resourceState(ctx) }), nil
+	case n.id.Provider == "":
 	case n.res.Existing:
-		return sync.OnceValue(func() any { return w.existingState(ctx, n) }), nil
+		return sync.OnceValue(func() any { return n.existingState(ctx) }), nil
+	default:
+		return sync.OnceValue(func() any { return markSecretData(ctx, n, n.objectState()) }), nil
 	}
-	return sync.OnceValue(func() any { return markSecretData(ctx, n, n.objectState()) }), nil
+	return nil, nil
 }
 
-// predictOutputs returns the state of a nested deployment. An output that cannot be evaluated fails the node.
-func (n *node) predictOutputs() (func() any, error) {
-	if n.err = n.child.checkOutputs(); n.err != nil {
-		return nil, nil
+// writer returns the node that writes this node's resource in the run, or nil.
+func (n *node) writer() *node {
+	n.r.mu.Lock()
+	defer n.r.mu.Unlock()
+	return n.r.simulation.written[n.predicted.change.Affected.Key()]
+}
+
+// azureState returns the state of a resource of Azure.
+func (n *node) azureState(ctx context.Context) any {
+	writer := n.writer()
+	if writer == nil {
+		if live, err := n.getLive(ctx); err == nil { // Otherwise the deployment may create it first.
+			return live
+		}
+		return nil
 	}
+	if p := &writer.predicted; p.change.Action == change.None || p.change.Action == change.Ignore {
+		return fullReference(n.publicID, p.before, n.res.APIVersion)
+	}
+	state := statedFields(writer.predicted.stated)
+	state["id"], state["name"], state["type"] = n.res.ResourceID, writer.ref.ID.Name(), n.res.Type
+	return state
+}
+
+// predictOutputs returns the state of a nested deployment.
+func (n *node) predictOutputs() (func() any, error) {
 	outputs, unknown, err := n.child.plan.KnownOutputs()
 	public, _ := template.OutputsValue(outputs)
 	all := map[string]any{}
@@ -118,15 +137,15 @@ func (n *node) predictOutputs() (func() any, error) {
 
 // resourceState returns the state of a control plane resource. If the results of its recipe are not known, that is its
 // identity and the properties that the template states.
-func (w *previewRun) resourceState(ctx context.Context, n *node) any {
-	p, api, known := &n.predicted, w.r.api, !n.writesResource()
-	if draft := w.r.req.Draft; draft != nil {
-		api, known = draft, draft.Known(p.resource)
+func (n *node) resourceState(ctx context.Context) any {
+	p, id, api, known := &n.predicted, n.ref.ID, n.r.api, !n.writesResource()
+	if draft := n.r.req.Draft; draft != nil {
+		api, known = draft, draft.Known(id)
 	}
 	if api == nil {
 		return nil
 	}
-	full, err := api.Get(ctx, p.resource, n.res.APIVersion)
+	full, err := api.Get(ctx, id, n.res.APIVersion)
 	switch {
 	case err == nil && known && n.res.Extension != nil:
 		return extension.Flat(full)
@@ -137,14 +156,14 @@ func (w *previewRun) resourceState(ctx context.Context, n *node) any {
 	}
 	properties, state := template.Incomplete{}, template.Incomplete{}
 	for name := range fieldsOf(p.stated["properties"]) {
-		if value, ok := fieldsOf(n.preview["properties"])[name]; ok {
+		if value, ok := fieldsOf(p.after["properties"])[name]; ok {
 			properties[name] = value
 		}
 	}
 	if n.res.Extension != nil {
 		maps.Copy(state, properties)
 	}
-	state["properties"], state["id"], state["name"], state["type"] = properties, p.resource.String(), p.resource.Name(), p.resource.Type()
+	state["properties"], state["id"], state["name"], state["type"] = properties, id.String(), id.Name(), id.Type()
 	for _, name := range []string{"id", "name", "type"} { // The stored spelling wins.
 		if value, ok := full[name]; ok {
 			state[name] = value
@@ -154,11 +173,8 @@ func (w *previewRun) resourceState(ctx context.Context, n *node) any {
 }
 
 // existingState returns the state of an existing extension resource: as this run writes it, or else as it is.
-func (w *previewRun) existingState(ctx context.Context, n *node) any {
-	w.r.mu.Lock()
-	writer := w.written[n.predicted.change.Affected.Key()]
-	w.r.mu.Unlock()
-	if writer != nil {
+func (n *node) existingState(ctx context.Context) any {
+	if writer := n.writer(); writer != nil {
 		return markSecretData(ctx, n, writer.objectState())
 	}
 	if !n.bound {
@@ -175,15 +191,15 @@ func (w *previewRun) existingState(ctx context.Context, n *node) any {
 func (n *node) objectState() any {
 	c := n.predicted.change
 	switch {
-	case (c.Action == change.None || c.Action == change.Ignore) && n.before != nil:
-		return n.before
+	case (c.Action == change.None || c.Action == change.Ignore) && n.predicted.before != nil:
+		return n.predicted.before
 	case !n.isKubernetes():
 		return statedFields(n.predicted.stated)
 	}
 	// The dry run of a creation has generated values, such as an IP address, that the object will not get.
 	state := statedFields(n.predicted.stated)
-	if c.Action == change.Update && c.Certainty == change.Definite && n.preview != nil {
-		state = omitServerFields(n.preview)
+	if c.Action == change.Update && c.Certainty == change.Definite && n.predicted.after != nil {
+		state = omitServerFields(n.predicted.after)
 	}
 	metadata := template.Incomplete{}
 	maps.Copy(metadata, fieldsOf(state["metadata"]))

@@ -10,12 +10,12 @@ import (
 // previewKinds returns the symbol and the kind of each change, with a question mark if it has no ID.
 func (s *fixture) previewKinds(text string) string {
 	s.Helper()
-	changes, err := s.e.Preview(s.Context(), s.request(text))
+	predicted, err := s.e.Preview(s.Context(), s.request(text))
 	if err != nil {
 		s.Fatal(err)
 	}
 	var found []string
-	for _, c := range changes {
+	for _, c := range predicted.Changes {
 		found = append(found, c.Affected.Symbol+" "+c.ChangeType()+map[bool]string{true: "?"}[c.Affected.ID == ""])
 	}
 	slices.Sort(found)
@@ -57,9 +57,9 @@ func TestPreviewRedactsWhatItReadsFromAnExistingSecret(t *testing.T) {
 	s := newFixture(t)
 	const secret = `"s":{"import":"k","type":"core/Secret@v1",%s"properties":{"metadata":{"name":"s"}%s}}`
 	s.mustDeploy(templateJSON(`"resources":{` + fmt.Sprintf(secret, "", `,"data":{"p":"Y2FuYXJ5LXBhc3N3b3Jk"}`) + `}`))
-	changes, err := s.e.Preview(t.Context(), s.request(templateJSON(`"resources":{`+fmt.Sprintf(secret, `"existing":true,`, "")+","+
+	predicted, err := s.e.Preview(t.Context(), s.request(templateJSON(`"resources":{`+fmt.Sprintf(secret, `"existing":true,`, "")+","+
 		cm("c", `{"whole":"[reference('s').data]","part":"[toUpper(take(base64ToString(reference('s').data.p), 6))]"}`, "")+`}`)))
-	got := strings.ToLower(string(mustJSON(changes)))
+	got := strings.ToLower(string(mustJSON(predicted.Changes)))
 	if err != nil || !strings.Contains(got, `"part":"[secret]"`) || strings.Contains(got, "canary") || strings.Contains(got, "y2fu") {
 		t.Errorf("got %s, %v; want both values known and redacted", got, err)
 	}

@@ -61,11 +61,8 @@ func newRemoval(a Affected, owner core.ID) *reportedRemoval {
 	return m
 }
 
-// importResolver returns the destination of an import.
-type importResolver func(ctx context.Context, f *frame, x *template.Extension) (*destination, error)
-
 // removals returns the located removals of [Request].Remove, or else those of the deletedResources of all deployments in the run.
-func (r *run) removals(ctx context.Context, resolve importResolver) (list []*reportedRemoval, cause deletion.Cause, _ error) {
+func (r *run) removals(ctx context.Context) (list []*reportedRemoval, cause deletion.Cause, _ error) {
 	if len(r.req.Remove) > 0 {
 		list = make([]*reportedRemoval, len(r.req.Remove))
 		return list, r.req.Cause, r.forEach(ctx, len(list), func(i int) error {
@@ -82,7 +79,7 @@ func (r *run) removals(ctx context.Context, resolve importResolver) (list []*rep
 	}
 	list = make([]*reportedRemoval, len(entries))
 	return list, deletion.Named, r.forEach(ctx, len(list), func(i int) error {
-		list[i] = frames[entries[i]].namedRemoval(ctx, entries[i], resolve)
+		list[i] = frames[entries[i]].namedRemoval(ctx, entries[i])
 		for _, dependency := range entries[i].DependsOn {
 			list[i].dependencies = append(list[i].dependencies, index[dependency])
 		}
@@ -113,7 +110,7 @@ func (r *run) recordedRemoval(ctx context.Context, given Removal) *reportedRemov
 }
 
 // namedRemoval returns the removal of an entry of the deployment's deletedResources.
-func (f *frame) namedRemoval(ctx context.Context, entry *template.Deletion, resolve importResolver) *reportedRemoval {
+func (f *frame) namedRemoval(ctx context.Context, entry *template.Deletion) *reportedRemoval {
 	r, x := f.r, entry.Extension
 	m := newRemoval(f.describeEntry(entry))
 	if m.entry, m.path = entry, f.path; entry.Detach {
@@ -126,7 +123,7 @@ func (f *frame) namedRemoval(ctx context.Context, entry *template.Deletion, reso
 		m.ref.APIVersion = cmp.Or(m.ref.APIVersion, stored.Ref.APIVersion)
 		p, _, err = r.locate(ctx, r.api, m.out.ID)
 	} else {
-		p, err = r.resolveOnce(ctx, x, func(ctx context.Context) (*destination, error) { return resolve(ctx, f, x) })
+		p, err = r.resolveOnce(ctx, x, func(ctx context.Context) (*destination, error) { return f.destinationOf(ctx, x) })
 		if err == nil {
 			m.describeIn(p)
 		}
@@ -198,11 +195,12 @@ func (r *run) deleterOf(cause deletion.Cause, list []*reportedRemoval) *deleter 
 
 // remove deletes or detaches the run's removals, dependents first. It is called after all resources have been deployed.
 func (r *run) remove(ctx context.Context) error {
-	list, cause, err := r.removals(ctx, func(ctx context.Context, f *frame, x *template.Extension) (*destination, error) {
-		return f.destinationOf(ctx, x)
-	})
+	list, cause, err := r.removals(ctx)
 	if err != nil || len(list) == 0 {
 		return err
+	}
+	if r.simulation != nil {
+		return r.predictRemovals(ctx, cause, list)
 	}
 	created := map[string]string{}
 	for _, it := range r.items() {
@@ -240,7 +238,7 @@ func (m *reportedRemoval) run(ctx context.Context, d *deleter) error {
 	case errors.Is(err, errWaiting):
 		return err
 	case err == errPostponed: // The deployment has no later occasion to delete it.
-		err = core.Errorf(core.CodeConflict, "%s: remove that use first, or detach the resource", m.verdict.Reason)
+		err = stillInUse(m.verdict.Reason)
 	case err == nil:
 		m.conclude(d)
 	}
@@ -254,6 +252,10 @@ func (m *reportedRemoval) run(ctx context.Context, d *deleter) error {
 	}
 	r.emit(e)
 	return err
+}
+
+func stillInUse(reason string) error {
+	return core.Errorf(core.CodeConflict, "%s: remove that use first, or detach the resource", reason)
 }
 
 // conclude notes the verdict that was carried out.

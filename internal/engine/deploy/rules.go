@@ -66,7 +66,7 @@ func (f *frame) checkRules(ctx context.Context) error {
 	return f.r.forEach(ctx, len(f.nodes), func(i int) error {
 		n := f.nodes[i]
 		r, ok := known[n.res]
-		if !ok || n.err != nil || n.preview != nil || n.res.Existing || n.res.Patch {
+		if !ok || n.err != nil || n.previewed || n.res.Existing || n.res.Patch {
 			return nil
 		}
 		_, body, complete := n.controlPlaneRequest()

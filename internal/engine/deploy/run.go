@@ -62,8 +62,9 @@ type run struct {
 	resumed bool
 	// planRecorded reports that this attempt has recorded a planned resource.
 	planRecorded bool
-	// previewOnly reports that the run only predicts changes.
-	previewOnly bool
+	// simulation is set for a preview. partial reports that it treats what only a real write returns as unknown.
+	simulation *simulation
+	partial    bool
 
 	progressMu sync.Mutex
 }
@@ -82,6 +83,7 @@ type frame struct {
 	byResource   map[*template.Resource]*node
 	destinations map[*template.Extension]*lazyDestination
 	outputs      []template.Output
+	prepared     bool
 }
 
 // lazyDestination holds the destination of an import once it is known.
@@ -192,8 +194,12 @@ func (r *run) claim(id core.ID, it *item) error {
 // run deploys the resources of a frame and then evaluates its outputs.
 func (f *frame) run(ctx context.Context) error {
 	err := f.prepare(ctx)
+	execute := (*node).execute
+	if err == nil && f.r.partial {
+		execute, err = (*node).executePartly, f.preflight(ctx)
+	}
 	if err == nil {
-		err = f.r.applyEach(ctx, f.items, func(ctx context.Context, i int) error { return f.nodes[i].execute(ctx) })
+		err = f.r.applyEach(ctx, f.items, func(ctx context.Context, i int) error { return execute(f.nodes[i], ctx) })
 	}
 	if err != nil {
 		return err
@@ -203,6 +209,9 @@ func (f *frame) run(ctx context.Context) error {
 
 // finish evaluates the outputs and assertions after all resources have been deployed.
 func (f *frame) finish(ctx context.Context) error {
+	if f.r.partial {
+		return f.checkOutputs()
+	}
 	if err := f.r.acquireSlot(ctx); err != nil {
 		return err
 	}

@@ -33,6 +33,9 @@ var _ template.Querier = (*runtime)(nil)
 
 // evaluate calls do until nothing more has to be fetched for it. do must be repeatable.
 func evaluate[T any](ctx context.Context, f *frame, do func(template.Runtime) (T, error)) (T, error) {
+	if f.r.partial {
+		return do(nil) // The plan reads predicted values; see [frame.answer].
+	}
 	rt := &runtime{f: f, results: map[string]any{}}
 	for {
 		rt.pendingFetch = nil

@@ -57,12 +57,12 @@ func TestPreviewRedactsValuesComputedFromSecrets(t *testing.T) {
 	text := templateJSON(secretParameters + `"resources":{` + cm("c", `{"a":"[toUpper(parameters('pw'))]","b":"[take(parameters('pw'),3)]",
 		"[take(parameters('pw'),6)]":"x","plain":"visible","late":"[reference('/a','1').x]"}`, "") + `}`)
 	for _, kind := range []string{"Create", "Modify"} {
-		changes, err := s.e.Preview(t.Context(), s.request(text))
+		predicted, err := s.e.Preview(t.Context(), s.request(text))
 		if err != nil {
 			t.Fatal(err)
 		}
-		got := strings.ToLower(string(mustJSON(changes)))
-		if changes[0].ChangeType() != kind || strings.Contains(got, "can") || !strings.Contains(got, "visible") {
+		got := strings.ToLower(string(mustJSON(predicted.Changes)))
+		if predicted.Changes[0].ChangeType() != kind || strings.Contains(got, "can") || !strings.Contains(got, "visible") {
 			t.Errorf("want a %s that shows only the plain value, got %s", kind, got)
 		}
 		s.mustDeploy(templateJSON(`"resources":{` + cm("c", `{"a":{"was":"an object"}}`, "") + `}`))

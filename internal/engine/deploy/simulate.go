@@ -1,77 +1,264 @@
 package deploy
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
 	"strings"
-	"sync"
-	"time"
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
-// A Simulation runs a deployment with a preview in place of every write. Unlike [Engine.Preview], it evaluates the
-// expressions that read other resources, and the outputs. The zero value is ready for one deployment.
-type Simulation struct {
-	// Batch is passed to the targets; see [extension.Resource].
-	Batch *extension.RunCache
-
-	mu sync.Mutex
-	// writes holds the predicted writes by the key of their ID.
-	writes map[string]Write
-	// rejected is set when a preview fails. incomplete is set when a real write could return more than its preview.
-	rejected, incomplete bool
-	// force is set if the caller wants what would be applied, even over the changes of other clients.
-	force bool
+// prediction is what a preview has found out about an item.
+type prediction struct {
+	// stated holds the known part of the item's body, and unknown the JSON pointers of the rest.
+	stated  map[string]any
+	unknown []string
+	// preflight is the result of the dry run that has preceded the run, if there was one.
+	preflight *extension.State
+	// refusal says why the item's target does not accept it yet.
+	refusal string
+	// before is the live resource, and after the result of the dry run. Each is nil if there is none.
+	before, after map[string]any
+	// change is nil for a nested deployment whose resources have their own.
+	change *change.Change
+	// state returns what reference() would, or nil if that is not known. It is guarded by run.mu, and set last.
+	state func() any
 }
 
-// Write is a write that a [Simulation] has predicted.
-type Write struct {
-	ID core.ID
-	// Before is nil for a creation and After is nil for a deletion. Both contain secrets.
-	Before, After map[string]any
-	// Paths names the properties that an update changes.
-	Paths []string
-	// Unknown means that the target cannot preview the write.
-	Unknown bool
-}
-
-// Deploy simulates a deployment. Control plane resources of the import Radius belong to q.Scope.
-func (s *Simulation) Deploy(ctx context.Context, o EngineOptions, q Request) (*Result, error) {
-	s.writes, s.force = map[string]Write{}, q.Applied != nil
-	o.Resolver, o.Resources = simulatedResolver{o.Resolver, s}, nil
-	o.Sleep = func(context.Context, time.Duration) error { return nil }
-	if q.Resources != nil {
-		q.Resources = simulatedAPI{q.Resources, s}
-		o.Resolver = extension.WithControlPlane(o.Resolver, extension.ControlPlane{API: q.Resources, Group: q.Scope})
+// simulate is [item.write] for a preview: it finds the item's change by a dry run. It returns a state only for an estimate.
+func (it *item) simulate(ctx context.Context, onlyIfNotExists bool) (state *extension.State, err error) {
+	p := &it.predicted
+	if onlyIfNotExists {
+		if state, err = it.readLive(ctx, it.reference()); err != nil {
+			return nil, it.reject(err)
+		}
 	}
-	q.Record, q.Preflight, q.Park, q.Run = nil, false, false, ""
-	e := New(o)
-	e.simulated = true
-	return e.Deploy(ctx, q)
+	var c change.Change
+	if state != nil {
+		it.markFound(*state)
+		p.before = state.Properties
+		c.Set(change.Ignore, change.AlreadyExists, "it already exists and onlyIfNotExists is set")
+	} else if c, state, err = it.simulateWrite(ctx); err != nil {
+		return nil, err
+	}
+	c.Address, c.Affected = it.name(), it.describePlanned()
+	if uid := state.Ref.UID; it.provider != "" && uid != "" && p.before != nil {
+		c.Affected.Identity = &Identity{ConfigID: it.dest.configID, UID: uid}
+	}
+	if p.change = &c; it.r.partial {
+		return nil, nil
+	}
+	return state, nil
 }
 
-// Writes returns the predicted writes by the key of their ID, once Deploy has returned.
-func (s *Simulation) Writes() map[string]Write { return s.writes }
-
-// Inconclusive reports whether an error of Deploy may be due to a value that only a real write returns, such as the
-// status of a new object.
-func (s *Simulation) Inconclusive() bool { return s.incomplete && !s.rejected }
-
-func (s *Simulation) record(w Write, incomplete bool) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.writes[w.ID.Key()], s.incomplete = w, s.incomplete || incomplete
+// simulateWrite returns the change that writing the item makes, and the state that the write would return.
+func (it *item) simulateWrite(ctx context.Context) (c change.Change, _ *extension.State, err error) {
+	p := &it.predicted
+	if p.stated, err = it.producer.body(ctx); err != nil {
+		return c, nil, err
+	}
+	registerSecretData(ctx, it.declared.Type, p.stated)
+	res := it.resource(p.stated)
+	res.Recorded, res.Unevaluated = it.reference(), p.unknown
+	s, err := it.dryRun(ctx, res)
+	switch unsupported := core.IsCode(err, extension.CodePreviewNotSupported); {
+	case unsupported && it.r.partial:
+		return change.Unpredictable(change.NoPreview, err.Error()), &s, nil
+	case unsupported, err == nil && s.Ref.ID.IsZero() && !it.r.partial:
+		it.r.noteInexact()
+		return c, nil, core.Errorf(extension.CodePreviewNotSupported, "its extension cannot preview it")
+	case err != nil:
+		return c, nil, it.reject(err)
+	}
+	p.before, p.after = s.Before, s.Properties
+	if c = it.compare(s); !it.r.partial {
+		return it.estimate(ctx, c, s)
+	}
+	if c.ID = it.ref.ID; c.Detail == "" && cmp.Or(s.Note, p.refusal) != "" {
+		c.Reason, c.Detail = change.Refused, cmp.Or(s.Note, p.refusal)
+	}
+	if draft := it.r.req.Draft; draft != nil && it.inControlPlane() {
+		c = draft.Explain(ctx, c)
+	}
+	return c, &s, nil
 }
 
-func (s *Simulation) reject(err error) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.rejected = true
+// reject notes that a preview fails where the real run would.
+func (it *item) reject(err error) error {
+	it.r.mu.Lock()
+	defer it.r.mu.Unlock()
+	it.r.simulation.refused = true
 	return err
+}
+
+func (it *item) isKubernetes() bool { return strings.EqualFold(it.provider, providerKubernetes) }
+
+func (it *item) inControlPlane() bool {
+	if !it.bound {
+		return false
+	}
+	_, ok := it.dest.target.(extension.ControlPlane)
+	return ok
+}
+
+// dryRun returns the live resource in Before, and in Properties what the write would make of it. The latter is nil if the target
+// cannot say that yet.
+func (it *item) dryRun(ctx context.Context, res extension.Resource) (s extension.State, err error) {
+	s.Ref = it.ref
+	switch {
+	case extension.IsARMID(it.publicID): // Azure's target reads the resource itself, and accepts unknown values.
+		return it.dest.target.Preview(ctx, res)
+	case it.predicted.preflight != nil:
+		s = *it.predicted.preflight
+	case it.inControlPlane() && it.r.req.Draft != nil:
+		s.Properties, err = it.writeDraft(ctx, res)
+	case len(res.Unevaluated) == 0:
+		previewed, refusal := it.dest.target.Preview(ctx, res)
+		if err = it.excuse(refusal); refusal == nil {
+			s = previewed
+			it.bindRef(it.dest, it.id, s.Ref)
+		}
+	}
+	if err != nil || s.Before != nil || it.isKubernetes() && s.Properties != nil && s.Ref.UID == "" {
+		return s, err // The dry run of a cluster shows whether the object exists.
+	}
+	live, err := it.readLive(ctx, it.ref)
+	if live != nil {
+		s.Before, s.Ref.UID = live.Properties, live.Ref.UID
+	}
+	return s, err
+}
+
+// readLive returns the state of the item's resource, or nil if it does not exist.
+func (it *item) readLive(ctx context.Context, ref extension.Ref) (*extension.State, error) {
+	switch s, err := it.dest.target.Get(ctx, ref); {
+	case err == nil:
+		return &s, nil
+	case core.IsCode(err, core.CodeNotFound), core.IsCode(err, core.CodeInvalidTemplate): // Its kind may not be installed yet.
+		return nil, nil
+	default:
+		return nil, err
+	}
+}
+
+// writeDraft writes a control plane resource to the draft. It returns nil if the write is not known well enough for that.
+func (it *item) writeDraft(ctx context.Context, res extension.Resource) (map[string]any, error) {
+	draft := it.r.req.Draft
+	id, body, err := it.dest.target.(extension.ControlPlane).Address(res)
+	if err != nil {
+		return nil, err
+	}
+	if it.ref.ID = id; len(res.Unevaluated) == 0 {
+		after, _, err := draft.Put(ctx, id, res.APIVersion, body, res.Patch)
+		if err == nil {
+			return after, draft.Complete(ctx, id)
+		}
+		it.r.mu.Lock()
+		inexact := it.r.simulation.inexact
+		it.r.mu.Unlock()
+		n, _ := it.producer.(*node) // Only templates declare resources of the control plane.
+		switch {
+		case core.IsCode(err, core.CodeNotFound): // The deployment may create what is missing.
+		case !inexact || n.breaksRule(err):
+			return nil, err
+		default:
+			it.predicted.refusal = "the control plane does not accept it yet: " + err.Error()
+		}
+	}
+	it.r.noteInexact()
+	return nil, draft.Invalidate(ctx, id)
+}
+
+// compare returns the change that the result of a dry run describes. Without a result, it merges the known values into the live ones.
+func (it *item) compare(s extension.State) change.Change {
+	p, azure := &it.predicted, extension.IsARMID(it.publicID)
+	c := change.Change{Unknown: p.unknown, Found: s.Found}
+	shown := omitServerFields
+	if it.provider == "" {
+		shown = writableFields
+	}
+	switch {
+	case s.Before == nil && it.declared.Patch:
+		c.Set(change.Unknown, change.Refused, "cannot PATCH a resource that does not exist")
+		return c
+	case s.Before == nil:
+		switch c.Action, c.After = change.Create, s.Properties; {
+		case s.Properties == nil && it.provider != "":
+			c.After = p.stated
+		case s.Properties == nil:
+			c.After = shown(p.stated)
+		case !azure:
+			c.After = omitPaths(shown(s.Properties), "/systemData", "/properties/provisioningState")
+		}
+		return c
+	case s.Properties != nil:
+		c.Before, c.After = it.comparableFields(s.Before, s.Metadata), it.comparableFields(s.Properties, s.Metadata)
+	default:
+		c.Before = shown(s.Before)
+		c.After, _ = deepMerge(c.Before, shown(p.stated)).(map[string]any)
+	}
+	c.Action, c.Delta = change.None, diffObjects("", c.Before, c.After)
+	if len(c.Delta) > 0 || azure && !s.Unchanged {
+		c.Action = change.Update
+	}
+	if len(p.unknown) > 0 {
+		c.Reason, c.Detail = change.UnknownValue, "only known during deployment: "+strings.Join(p.unknown, ", ")
+		// A value that Azure does not show looks new, and may well be unchanged.
+		if !slices.ContainsFunc(c.Delta, func(d PropertyChange) bool { return !azure || d.Kind != propertyCreated }) {
+			c.Action, c.Certainty = change.Update, change.Potential
+		}
+	}
+	return c
+}
+
+// comparableFields returns the part of the item's resource that a write determines.
+func (it *item) comparableFields(object map[string]any, metadata *extension.PreviewMetadata) map[string]any {
+	switch {
+	case extension.IsARMID(it.publicID):
+		return omitPaths(object, "/systemData")
+	case !it.inControlPlane():
+		return predictableFields(object, metadata)
+	case !it.r.partial: // Only the real write adds the mark of the recipe's resource.
+		return writableFields(omitPaths(object, "/tags/"+core.EscapePointer(radapp.AnnotationOwner)))
+	case it.provider == "":
+		return writableFields(object)
+	}
+	fields := omitPaths(object, "/systemData")
+	fields["properties"] = writableFields(object)["properties"]
+	return fields
+}
+
+// estimate takes a dry run for the real write. It returns the change without its values, and the state that expressions read.
+func (it *item) estimate(ctx context.Context, found change.Change, s extension.State) (change.Change, *extension.State, error) {
+	p := &it.predicted
+	registerSecretData(ctx, it.declared.Type, s.Before)
+	c := change.Change{Action: found.Action, Paths: changedPaths(ctx, "", found.Delta)}
+	hasStatus := !containsFold([]string{"core/ConfigMap", "core/Secret"}, it.declared.Type)
+	if c.Action == change.Create && hasStatus || c.Action == change.Update && !it.isKubernetes() || it.declared.Patch {
+		it.r.noteInexact()
+	}
+	if len(c.Paths) == 0 && s.Before != nil && !it.inControlPlane() || it.declared.Patch {
+		s.Properties = s.Before // It has a status.
+	}
+	switch {
+	case c.Action == change.Unknown:
+		return c, nil, it.reject(core.Errorf(core.CodeNotFound, "%s", found.Detail))
+	case it.declared.Patch, c.Action == change.None && it.inControlPlane() && hidesValue(p.stated, p.after):
+		c = change.Unpredictable(change.NoPreview, "some values cannot be compared before the run")
+	case c.Action == change.Update && len(c.Paths) == 0: // Azure does not show the change.
+		c.Paths = []string{"properties"}
+	case c.Action == change.Update:
+		c.Detail = restartWarning(s.Before, c.Paths)
+	}
+	it.noteRef(s, true)
+	it.noteWritten(s, p.stated)
+	c.ID = it.entry.out.ID
+	return c, &s, nil
 }
 
 // changedPaths flattens changes to the paths of their leaves.
@@ -86,130 +273,6 @@ func changedPaths(ctx context.Context, at string, changes []PropertyChange) (pat
 	return paths
 }
 
-type simulatedResolver struct {
-	resolver extension.Resolver
-	s        *Simulation
-}
-
-// Resolve implements [extension.Resolver].
-func (r simulatedResolver) Resolve(
-	ctx context.Context, cache *extension.RunCache, scope extension.Scope, secrets extension.Secrets,
-) (extension.Target, error) {
-	t, err := r.resolver.Resolve(ctx, cache, scope, secrets)
-	if err != nil {
-		return nil, err
-	}
-	return simulatedTarget{t, r.s, strings.EqualFold(scope.Extension, providerKubernetes), extension.IsAzure(scope)}, nil
-}
-
-// simulatedTarget passes on reads and previews, and records writes.
-type simulatedTarget struct {
-	extension.Target
-	s                 *Simulation
-	kubernetes, azure bool
-}
-
-// DefaultNamespace implements [extension.DefaultNamespace].
-func (t simulatedTarget) DefaultNamespace() string {
-	if d, ok := t.Target.(extension.DefaultNamespace); ok {
-		return d.DefaultNamespace()
-	}
-	return ""
-}
-
-// Preview implements [extension.Target].
-func (t simulatedTarget) Preview(ctx context.Context, r extension.Resource) (extension.State, error) {
-	r.Batch, r.Force = t.s.Batch, t.s.force
-	return t.Target.Preview(ctx, r)
-}
-
-// Apply implements [extension.Target].
-func (t simulatedTarget) Apply(ctx context.Context, r extension.Resource) (extension.State, error) {
-	state, err := t.Preview(ctx, r)
-	if core.IsCode(err, extension.CodePreviewNotSupported) || err == nil && state.Ref.ID.IsZero() {
-		t.s.record(Write{Unknown: true}, true)
-		return state, core.Errorf(extension.CodePreviewNotSupported, "its extension cannot preview it")
-	}
-	if err == nil && !t.kubernetes && !t.azure {
-		var live extension.State
-		if live, err = t.Get(ctx, state.Ref); core.IsCode(err, core.CodeNotFound) {
-			live, err = extension.State{}, nil
-		}
-		state.Before = live.Properties
-	}
-	if err != nil {
-		return extension.State{}, t.s.reject(err)
-	}
-	w := Write{ID: state.Ref.ID, Before: state.Before, After: state.Properties}
-	registerSecretData(ctx, r.Type, w.Before)
-	if w.Before != nil {
-		before, after := predictableFields(w.Before, state.Metadata), predictableFields(w.After, state.Metadata)
-		if w.Paths = changedPaths(ctx, "", diffObjects("", before, after)); len(w.Paths) == 0 {
-			state.Properties = w.Before
-		}
-		if t.azure && !state.Unchanged && len(w.Paths) == 0 { // Azure does not show the change.
-			w.Paths = []string{"properties"}
-		}
-	}
-	hasStatus := !slices.Contains([]string{"core/configmap", "core/secret"}, strings.ToLower(r.Type))
-	t.s.record(w, hasStatus && w.Before == nil || !t.kubernetes && len(w.Paths) > 0)
-	return state, nil
-}
-
-// Examine implements [extension.Examiner].
-func (t simulatedTarget) Examine(ctx context.Context, ref extension.Ref, q extension.Inquiry) (extension.Finding, error) {
-	return extension.Examine(ctx, t.Target, ref, q)
-}
-
-// Invoke implements [extension.Invoker].
-func (t simulatedTarget) Invoke(ctx context.Context, ref extension.Ref, action string, args map[string]any) (any, error) {
-	return extension.Invoke(ctx, t.Target, ref, action, args)
-}
-
-// Delete implements [extension.Target].
-func (t simulatedTarget) Delete(ctx context.Context, ref extension.Ref) error {
-	live, err := t.Get(ctx, ref)
-	if core.IsCode(err, core.CodeNotFound) {
-		return nil
-	}
-	if err == nil && (ref.UID == "" || ref.UID == live.Ref.UID) {
-		t.s.record(Write{ID: live.Ref.ID, Before: live.Properties}, false)
-	}
-	return err
-}
-
-// simulatedAPI is the counterpart of [simulatedTarget] for control plane resources.
-type simulatedAPI struct {
-	ResourceAPI
-	s *Simulation
-}
-
-// Put implements [ResourceAPI].
-func (a simulatedAPI) Put(
-	ctx context.Context, id core.ID, version string, body map[string]any, patch bool,
-) (map[string]any, string, error) {
-	live, err := a.Get(ctx, id, version)
-	if err != nil && (patch || !core.IsCode(err, core.CodeNotFound)) {
-		return nil, "", a.s.reject(err)
-	}
-	if patch {
-		a.s.record(Write{ID: id, Unknown: true}, true)
-		return live, "", nil
-	}
-	w := Write{ID: id, Before: live}
-	if w.After, err = a.Preview(ctx, id, version, body); err != nil {
-		return nil, "", a.s.reject(err)
-	}
-	if live != nil {
-		before := writableFields(omitPaths(live, "/tags/"+strings.ReplaceAll(radapp.AnnotationOwner, "/", "~1")))
-		w.Paths = changedPaths(ctx, "", diffObjects("", before, writableFields(w.After)))
-		// The API hides sensitive values, so they cannot be compared.
-		w.Unknown = len(w.Paths) == 0 && hidesValue(body, w.After)
-	}
-	a.s.record(w, live == nil || len(w.Paths) > 0)
-	return w.After, "", nil
-}
-
 // hidesValue reports whether shown has a null where sent has a value.
 func hidesValue(sent, shown any) bool {
 	from, _ := sent.(map[string]any)
@@ -218,17 +281,16 @@ func hidesValue(sent, shown any) bool {
 		slices.ContainsFunc(slices.Collect(maps.Keys(to)), func(name string) bool { return hidesValue(from[name], to[name]) })
 }
 
-// Delete implements [ResourceAPI].
-func (a simulatedAPI) Delete(ctx context.Context, id core.ID, version string) (string, error) {
-	live, err := a.Get(ctx, id, version)
-	if core.IsCode(err, core.CodeNotFound) {
-		return "", nil
+// restartWarning describes what an update of the given paths does to the pods of a workload.
+func restartWarning(before map[string]any, paths []string) string {
+	field, _, _ := core.LookupPointer(before, "/spec/template/spec")
+	pod := fieldsOf(field)
+	if pod["containers"] == nil || !slices.ContainsFunc(paths, func(p string) bool { return strings.HasPrefix(p, "spec.template.") }) {
+		return ""
 	}
-	if err == nil {
-		a.s.record(Write{ID: id, Before: live}, false)
+	volumes, _ := pod["volumes"].([]any)
+	if slices.ContainsFunc(volumes, func(v any) bool { return fieldsOf(v)["emptyDir"] != nil }) {
+		return "its pods restart and lose the contents of their emptyDir volumes"
 	}
-	return "", err
+	return "its pods restart"
 }
-
-// Detach implements [ResourceAPI].
-func (simulatedAPI) Detach(context.Context, core.ID) error { return nil }

@@ -58,8 +58,12 @@ type Request struct {
 	Resources ResourceAPI
 	// Draft, if set, receives the writes and deletions of control plane resources that [Engine.Preview] predicts.
 	Draft Draft
-	// Previewed, if set, receives from [Engine.Preview] the fields Secrets and Kept of the deployment's result.
-	Previewed func(*Result)
+	// Estimate makes [Engine.Preview] take each dry run for the result of the real write, as the previews of recipes do. Expressions
+	// then read all of it, and the outputs are evaluated. The changes have paths in place of values. With Applied, the dry runs
+	// override the changes of other clients.
+	Estimate bool
+	// Batch is passed to the targets by [Engine.Preview]; see [extension.Resource].
+	Batch *extension.RunCache
 	// Preflight dry-runs every fully known resource before the first one is created, so that an invalid resource
 	// does not leave a partial deployment. It costs one call per resource.
 	Preflight bool
@@ -147,6 +151,10 @@ type Result struct {
 	// entries of [Request].Previous with [Engine.Delete]. A deployment without an owner drops those entries
 	// when it succeeds.
 	Journal []core.Output
+	// Changes is set by [Engine.Preview]. Inconclusive reports that the error of an estimate may be due to a value that only a real
+	// write returns, such as the status of a new object.
+	Changes      []change.Change
+	Inconclusive bool
 	// Deployments lists the nested deployments, sorted by path.
 	Deployments []Nested
 	Warnings    []string

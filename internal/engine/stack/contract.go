@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/deploy"
 )
 
@@ -12,7 +11,7 @@ import (
 // implements it.
 type Engine interface {
 	Deploy(ctx context.Context, q deploy.Request) (*deploy.Result, error)
-	Preview(ctx context.Context, q deploy.Request) ([]change.Change, error)
+	Preview(ctx context.Context, q deploy.Request) (*deploy.Result, error)
 }
 
 // Records stores the records of stacks.

@@ -23,12 +23,11 @@ func (m *Manager) Preview(ctx context.Context, record Record, journal []core.Out
 	r := m.newPreview(record, journal, u.Request, u.Unmanage)
 	q := r.base
 	q.Previous = journal
-	result := &deploy.Result{}
-	q.Previewed = func(predicted *deploy.Result) { result = predicted }
-	found, err := m.o.Engine.Preview(ctx, q)
+	result, err := m.o.Engine.Preview(ctx, q)
 	if err != nil {
 		return nil, err
 	}
+	found := result.Changes
 	r.addCredentials(result)
 	out, obsolete := r.declaredChanges(found, u.Deny)
 	leaving, err := r.previewUnmanage(ctx, obsolete, found, keptBy(result, journal, found))
@@ -138,7 +137,11 @@ func (r *run) previewDeletions(ctx context.Context, obsolete []Managed) (out []c
 	if len(obsolete) == 0 {
 		return nil
 	}
-	found, err := r.o.Engine.Preview(ctx, r.removalOf(obsolete, Delete))
+	var found []change.Change
+	result, err := r.o.Engine.Preview(ctx, r.removalOf(obsolete, Delete))
+	if err == nil {
+		found = result.Changes
+	}
 	if byScope := groupByScope(obsolete); err != nil && len(byScope) > 1 { // An unreachable scope makes only its own resources unknown.
 		for _, scope := range slices.Sorted(maps.Keys(byScope)) {
 			out = append(out, r.previewDeletions(ctx, byScope[scope])...)

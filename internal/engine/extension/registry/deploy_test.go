@@ -204,12 +204,12 @@ func TestPreviewPredictsChanges(t *testing.T) {
 			}
 			kinds := func(text string) string {
 				t.Helper()
-				changes, err := engine.Preview(t.Context(), request(text))
+				predicted, err := engine.Preview(t.Context(), request(text))
 				if err != nil {
 					t.Fatal(err)
 				}
 				var found []string
-				for _, c := range changes {
+				for _, c := range predicted.Changes {
 					found = append(found, c.Affected.Symbol+" "+c.ChangeType())
 				}
 				slices.Sort(found)

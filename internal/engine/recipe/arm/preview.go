@@ -3,14 +3,9 @@ package arm
 import (
 	"cmp"
 	"context"
-	"maps"
 	"slices"
-	"strings"
-
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -40,8 +35,7 @@ func (d *Driver) Preview(ctx context.Context, run recipe.Run) (recipe.Preview, e
 	if err != nil {
 		return recipe.Preview{}, err
 	}
-	options := deploy.EngineOptions{Resolver: RunResolver(d.o.Resolver, run), Parallel: d.o.Parallel, NewGUID: d.o.NewGUID}
-	preview, deployed, err := Simulate(ctx, run, options, request)
+	preview, deployed, err := Simulate(ctx, run, d.engine(run.Resources, run.Owner.Scope(), RunResolver(d.o.Resolver, run)), request)
 	if err != nil {
 		return recipe.Preview{}, deploymentError(deployed, err, def)
 	}
@@ -66,29 +60,19 @@ func (d *Driver) PreviewDelete(ctx context.Context, q recipe.Deletion) ([]change
 }
 
 // PreviewDelete predicts the deletion of outputs that the deployment engine has recorded.
-func PreviewDelete(ctx context.Context, engine *deploy.Engine, q recipe.Deletion) (changes []change.Change, err error) {
-	fates, err := engine.PreviewDelete(ctx, deploy.DeleteRequest{Outputs: q.Outputs, Cause: q.Cause, Keep: q.Keep, Resources: q.Resources})
-	for i, fate := range fates {
-		c := change.OfVerdict(fate.Verdict)
-		if c.ID, c.Address = q.Outputs[i].ID, q.Outputs[i].LocalID; fate.Err != nil {
-			c.Set(change.Unknown, change.Refused, fate.Err.Error())
-		} else if c.Action == change.None || fate.Keep == deletion.Declared {
-			continue
-		}
-		changes = append(changes, c)
-	}
-	return changes, err
+func PreviewDelete(ctx context.Context, engine *deploy.Engine, q recipe.Deletion) ([]change.Change, error) {
+	return engine.PreviewDelete(ctx, deploy.DeleteRequest{Outputs: q.Outputs, Cause: q.Cause, Keep: q.Keep, Resources: q.Resources})
 }
 
 // Simulate predicts the changes of the deployment with which a driver executes a run. Without an error, the result is nil if
 // only the run can evaluate the whole template.
-func Simulate(ctx context.Context, run recipe.Run, o deploy.EngineOptions, q deploy.Request) (recipe.Preview, *deploy.Result, error) {
-	simulation := &deploy.Simulation{Batch: run.Batch()}
-	deployed, err := simulation.Deploy(ctx, o, q)
+func Simulate(ctx context.Context, run recipe.Run, engine *deploy.Engine, q deploy.Request) (recipe.Preview, *deploy.Result, error) {
+	q.Estimate, q.Batch = true, run.Batch()
+	deployed, err := engine.Preview(ctx, q)
 	switch {
 	case err == nil:
-		return recipe.Preview{Changes: changes(deployed.Journal, simulation.Writes(), change.None), Keep: deployed.Kept}, deployed, nil
-	case deployed == nil || !simulation.Inconclusive():
+		return recipe.Preview{Changes: changesOf(deployed.Journal, deployed.Changes, change.None), Keep: deployed.Kept}, deployed, nil
+	case deployed == nil || !deployed.Inconclusive:
 		return recipe.Preview{}, deployed, err
 	}
 	outputs := deployed.Journal
@@ -96,51 +80,31 @@ func Simulate(ctx context.Context, run recipe.Run, o deploy.EngineOptions, q dep
 		outputs = slices.Concat(outputs, run.Previous)
 	}
 	rest := change.Unpredictable(change.UnknownValue, "only the run can evaluate the whole template: "+err.Error())
-	return recipe.Preview{Changes: append(changes(outputs, simulation.Writes(), change.Unknown), rest), Keep: deployed.Kept}, nil, nil
+	return recipe.Preview{Changes: append(changesOf(outputs, deployed.Changes, change.Unknown), rest), Keep: deployed.Kept}, nil, nil
 }
 
-// changes returns a change for each output and each deletion. Outputs that were not written get the action unwritten.
-func changes(outputs []core.Output, writes map[string]deploy.Write, unwritten change.Action) (all []change.Change) {
-	seen := map[string]bool{}
-	for _, o := range outputs {
-		if !o.Managed || seen[o.ID.Key()] {
-			continue
-		}
-		seen[o.ID.Key()] = true
-		c := change.Change{ID: o.ID, Address: o.LocalID, Action: change.None}
-		w, written := writes[o.ID.Key()]
+// changesOf returns a change for each managed output, and then the deletions of other objects. An output for which the engine has
+// found none gets the action unwritten.
+func changesOf(outputs []core.Output, found []change.Change, unwritten change.Action) (all []change.Change) {
+	written, seen := map[string]change.Change{}, map[string]bool{}
+	var others []change.Change
+	for _, c := range found {
 		switch {
-		case !written:
+		case c.Action == change.Ignore, c.Removal && c.Action != change.Delete:
+		case c.Address == "":
+			others = append(others, c)
+		default:
+			written[c.ID.Key()] = c
+		}
+	}
+	for _, o := range outputs {
+		c, ok := written[o.ID.Key()]
+		if !ok {
 			c.Set(unwritten, 0, "")
-		case w.Unknown:
-			c.Set(change.Unknown, change.NoPreview, "some values cannot be compared before the run")
-		case w.Before == nil:
-			c.Action = change.Create
-		case len(w.Paths) > 0:
-			c.Action, c.Paths, c.Detail = change.Update, w.Paths, restartWarning(w)
 		}
-		all = append(all, c.WithConsequences(o.ID, w.Before, w.After)...)
-	}
-	for _, key := range slices.Sorted(maps.Keys(writes)) {
-		if w := writes[key]; w.Before != nil && w.After == nil {
-			all = append(all, change.Change{ID: w.ID, Action: change.Delete})
+		if c.ID, c.Address = o.ID, o.LocalID; o.Managed && !seen[o.ID.Key()] {
+			all, seen[o.ID.Key()] = append(all, c), true
 		}
 	}
-	return all
-}
-
-// restartWarning describes what an update does to the pods of a workload.
-func restartWarning(w deploy.Write) string {
-	field, _, _ := unstructured.NestedFieldNoCopy(w.Before, "spec", "template", "spec")
-	pod, _ := field.(map[string]any)
-	if pod["containers"] == nil || !slices.ContainsFunc(w.Paths, func(p string) bool { return strings.HasPrefix(p, "spec.template.") }) {
-		return ""
-	}
-	volumes, _ := pod["volumes"].([]any)
-	for _, v := range volumes {
-		if volume, _ := v.(map[string]any); volume["emptyDir"] != nil {
-			return "its pods restart and lose the contents of their emptyDir volumes"
-		}
-	}
-	return "its pods restart"
+	return append(all, others...)
 }

@@ -167,7 +167,8 @@ func (r *release) preview(ctx context.Context) (preview recipe.Preview, err erro
 	var predicted map[string]extension.State
 	if len(checked) > 0 {
 		var deployed *deploy.Result
-		if preview, deployed, err = arm.Simulate(ctx, r.run, deploy.EngineOptions{Resolver: r.resolver}, r.deployment(checked)); err != nil {
+		engine := deploy.New(deploy.EngineOptions{Resolver: r.resolver})
+		if preview, deployed, err = arm.Simulate(ctx, r.run, engine, r.deployment(checked)); err != nil {
 			return preview, err
 		} else if deployed != nil {
 			predicted = deployed.States
