@@ -295,11 +295,10 @@ func (d *deleter) startedOperation(m *removal) string {
 // await waits for the operation of a deletion. With [Request].Park it returns errWaiting instead, if the resource has an ID by
 // which the next attempt finds it.
 func (d *deleter) await(ctx context.Context, m *removal, p extension.Pending) error {
-	_, err := m.dest.await(ctx, m.ref, p, func(block func() error) error {
-		if d.r.req.Park && !m.ref.ID.IsZero() {
-			return errWaiting
-		}
-		return block()
-	})
+	var wait func(block func() error) error
+	if d.r.req.Park && !m.ref.ID.IsZero() {
+		wait = func(func() error) error { return errWaiting }
+	}
+	_, err := m.dest.await(ctx, m.ref, p, wait)
 	return err
 }

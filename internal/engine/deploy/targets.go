@@ -285,7 +285,7 @@ func (r *run) azureDestination(ctx context.Context) (*destination, error) {
 }
 
 // await returns the outcome of an operation of the destination's target. If that has not finished, it leaves to wait whether
-// and how to block.
+// and how to block. Without wait, it blocks.
 func (p *destination) await(
 	ctx context.Context, ref extension.Ref, pending extension.Pending, wait func(block func() error) error,
 ) (extension.State, error) {
@@ -293,8 +293,8 @@ func (p *destination) await(
 	if !ok {
 		return extension.State{}, core.Errorf(core.CodeInternal, "the target of %s has no operations, but %v", ref.ID, pending)
 	}
-	s, err := t.Await(ctx, ref, pending, false)
-	if errors.Is(err, pending) {
+	s, err := t.Await(ctx, ref, pending, wait == nil)
+	if wait != nil && errors.Is(err, pending) {
 		err = wait(func() (err error) {
 			s, err = t.Await(ctx, ref, pending, true)
 			return err
