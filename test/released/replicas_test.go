@@ -137,9 +137,9 @@ func (p sharedPlane) exec(statements string) {
 	check(p.t, err)
 }
 
-func (p sharedPlane) kubectl(args ...string) {
+func (p sharedPlane) kubectl(args ...string) string {
 	args = append([]string{"kubectl", "--kubeconfig", p.kubeconfig, "-n", "default"}, args...)
-	run(p.t, []string{"HOME=" + p.dir}, proctest.Program(p.t, "devcluster"), args...)
+	return run(p.t, []string{"HOME=" + p.dir}, proctest.Program(p.t, "devcluster"), args...)
 }
 
 // writeRecipe writes a recipe whose host consists of its edition and its parameter.
