@@ -41,7 +41,7 @@ func newRecipeEngine(
 	})
 	o := recipe.Options{
 		Drivers: map[string]recipe.Driver{"bicep": observe.Driver("bicep", driver, m), "template": observe.Driver("template", driver, m)},
-		Rendered: container.Drivers(observe.Driver(recipe.KindRendered,
+		BuiltIn: container.Drivers(observe.Driver(recipe.KindBuiltIn,
 			container.NewRenderer(container.RendererOptions{Resolver: resolver, Cluster: c.cluster, Provider: c.cloudProvider}), m)),
 		Canonical: types.Canonical,
 		Cluster:   c.cluster,

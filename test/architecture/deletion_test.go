@@ -13,12 +13,12 @@ var deletingCall = regexp.MustCompile(`\.(Delete|DeleteAllOf|DeleteCollection)\(
 var deleters = map[string][]string{
 	"passes the deletion on to code that asks": {
 		"internal/controlplane/container/driver.go",
+		"internal/controlplane/draft/run.go",
 		"internal/controlplane/project/routes.go",
+		"internal/controlplane/provision/controller.go",
+		"internal/controlplane/provision/grants.go",
 		"internal/controlplane/resource/api.go",
-		"internal/controlplane/resource/controller.go",
-		"internal/controlplane/resource/draftrun.go",
 		"internal/controlplane/resource/examine.go",
-		"internal/controlplane/resource/grants.go",
 		"internal/controlplane/server/delete.go",
 		"internal/controlplane/server/operations.go",
 		"internal/engine/deploy/preview_removal.go",

@@ -100,8 +100,8 @@ func startClusterPlane(t *testing.T, root string) *clusterPlane {
 			return res, err
 		}
 		o.Recipes = recipe.NewEngine(authority.Unconfined, recipe.Options{
-			Drivers:  map[string]recipe.Driver{"bicep": driver, "template": driver, terraform.Kind: modules},
-			Rendered: container.Drivers(container.NewRenderer(container.RendererOptions{Resolver: resolver})), Canonical: o.Types.Canonical,
+			Drivers: map[string]recipe.Driver{"bicep": driver, "template": driver, terraform.Kind: modules},
+			BuiltIn: container.Drivers(container.NewRenderer(container.RendererOptions{Resolver: resolver})), Canonical: o.Types.Canonical,
 			Clouds: clouds, Load: load, Config: &recipeconfig.Reader{Load: load, Open: o.Sealer.Open, Resolver: resolver},
 		})
 		o.Deployments = server.DeploymentOptions{Resolver: resolver, Base: extension.Scope{Cluster: core.LocalCluster}}

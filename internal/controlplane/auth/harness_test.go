@@ -26,7 +26,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/auth/aggregation"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
-	"github.com/radial-project/radial/internal/controlplane/resource"
+	"github.com/radial-project/radial/internal/controlplane/provision"
 	"github.com/radial-project/radial/internal/controlplane/server"
 	"github.com/radial-project/radial/internal/platform/serving"
 	"github.com/radial-project/radial/internal/store/changefeed"
@@ -91,14 +91,16 @@ func startCluster(t *testing.T) (*clustertest.Cluster, kubernetes.Interface) {
 }
 
 // start starts a control plane. The given principals are root in addition to those that the cluster authorizes.
-func start(t *testing.T, cluster kubernetes.Interface, o auth.AuthenticatorOptions, roots ...auth.Principal) *testServer {
+func start(t *testing.T, cluster kubernetes.Interface, o auth.AuthenticatorOptions,
+	roots ...auth.Principal) *testServer {
 	t.Helper()
 	return startWithNames(t, []string{"127.0.0.1", "localhost"}, cluster, o, roots...)
 }
 
 // startWithNames is like start, with the given names in the serving certificate.
 func startWithNames(
-	t *testing.T, names []string, cluster kubernetes.Interface, o auth.AuthenticatorOptions, roots ...auth.Principal,
+	t *testing.T, names []string, cluster kubernetes.Interface, o auth.AuthenticatorOptions,
+	roots ...auth.Principal,
 ) *testServer {
 	t.Helper()
 	return startWithRecipes(t, nil, names, cluster, o, roots...)
@@ -106,7 +108,8 @@ func startWithNames(
 
 // startWithRecipes is like startWithNames, and also runs recipes unless they are nil.
 func startWithRecipes(
-	t *testing.T, recipes resource.Recipes, names []string, cluster kubernetes.Interface, o auth.AuthenticatorOptions, roots ...auth.Principal,
+	t *testing.T, recipes provision.Recipes, names []string, cluster kubernetes.Interface, o auth.AuthenticatorOptions,
+	roots ...auth.Principal,
 ) *testServer {
 	t.Helper()
 	ctx := t.Context()

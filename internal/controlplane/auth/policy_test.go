@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/controlplane/auth"
-	"github.com/radial-project/radial/internal/controlplane/resource"
+	"github.com/radial-project/radial/internal/controlplane/provision"
 	"github.com/radial-project/radial/internal/store"
 )
 
@@ -19,7 +19,7 @@ func startWithIssuer(t *testing.T) (*testServer, func(name string) *caller) {
 	return startWithIssuerAndRecipes(t, nil)
 }
 
-func startWithIssuerAndRecipes(t *testing.T, recipes resource.Recipes) (*testServer, func(name string) *caller) {
+func startWithIssuerAndRecipes(t *testing.T, recipes provision.Recipes) (*testServer, func(name string) *caller) {
 	t.Helper()
 	i := newIssuer(t, "")
 	f := startWithRecipes(t, recipes, []string{"127.0.0.1", "localhost"}, nil, auth.AuthenticatorOptions{

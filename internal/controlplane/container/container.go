@@ -38,6 +38,9 @@ const typeSecretStore = "Applications.Core/secretStores"
 // modeManual is the resourceProvisioning of a container that Radial does not render.
 const modeManual = "manual"
 
+// needs is what the [Renderer] declares.
+var needs = resource.Driver{BuiltIn: true, ConnectionData: true, Grants: true, Stateless: true}
+
 // Rules validates containers before they are stored.
 type Rules struct {
 	store store.Reader
@@ -51,7 +54,7 @@ func New(s store.Reader, cluster string) *Rules { return &Rules{s, cluster} }
 
 // Kinds returns the behavior of the container type, keyed by lowercase type name.
 func (r *Rules) Kinds() map[string]resource.Kind {
-	return map[string]resource.Kind{strings.ToLower(Type): {Check: r.check, Edges: SecretStoreEdges, Renders: true}}
+	return map[string]resource.Kind{strings.ToLower(Type): {Check: r.check, Edges: SecretStoreEdges, Driver: needs}}
 }
 
 // isManual reports whether a container represents a workload that is managed elsewhere.

@@ -45,7 +45,7 @@ func (d *Renderer) deletionEngine(req recipe.Deletion) *deploy.Engine {
 	return deploy.New(deploy.EngineOptions{Resolver: armrecipe.DeletionResolver(d.opts.Resolver, req), Parallel: d.opts.Parallel})
 }
 
-// Drivers returns the value for [recipe.Options].Rendered that registers d for containers.
+// Drivers returns the value for [recipe.Options].BuiltIn that registers d for containers.
 func Drivers(d recipe.Driver) map[string]recipe.Driver {
 	return map[string]recipe.Driver{strings.ToLower(Type): d}
 }

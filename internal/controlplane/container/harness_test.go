@@ -89,7 +89,7 @@ func newFixtureOn(t *testing.T, base *rest.Config, ns string, changes ...func(*r
 		})
 		options := recipe.Options{
 			Drivers:   map[string]recipe.Driver{"template": driver},
-			Rendered:  container.Drivers(container.NewRenderer(container.RendererOptions{Resolver: s.resolver})),
+			BuiltIn:   container.Drivers(container.NewRenderer(container.RendererOptions{Resolver: s.resolver})),
 			Canonical: o.Types.Canonical,
 		}
 		for _, change := range changes {

@@ -70,8 +70,8 @@ func newTenants(t *testing.T) *tenants {
 			Drivers: map[string]recipe.Driver{
 				"template": arm.New(arm.Options{Fetcher: fixedRecipes{}, Resolver: clusters, Now: time.Now}),
 			},
-			Rendered: container.Drivers(container.NewRenderer(container.RendererOptions{Resolver: clusters})),
-			Load:     load,
+			BuiltIn: container.Drivers(container.NewRenderer(container.RendererOptions{Resolver: clusters})),
+			Load:    load,
 		})
 	})
 	return w

@@ -47,9 +47,6 @@ import (
 // Type is the resource type of deployments.
 const Type = "Microsoft.Resources/deployments"
 
-// defaultDeadline is how long a deployment may run unless Options.Deadline is set.
-const defaultDeadline = 24 * time.Hour
-
 // Options configures a Service. Store, Feed, Sealer, Provider, WhatIf and Plans are required.
 type Options struct {
 	Store    store.Store
@@ -72,9 +69,7 @@ type Options struct {
 	// WhatIf predicts what follows from the changes of a preview.
 	WhatIf *whatif.Service
 	// Plans admits the requests that have a plan or need one.
-	Plans *plan.Service
-	// Deadline limits the duration of one deployment. The default is 24 hours.
-	Deadline time.Duration
+	Plans    *plan.Service
 	Parallel int
 	// Workless indicates that workers run in other processes. Requests with a kubeConfig are then rejected,
 	// because it could not reach a worker.
@@ -105,9 +100,6 @@ const inputGracePeriod = time.Minute
 
 // New returns a Service with defaults applied to o.
 func New(o Options) *Service {
-	if o.Deadline == 0 {
-		o.Deadline = defaultDeadline
-	}
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
 	}

@@ -1,12 +1,11 @@
 package deployment
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 
+	"github.com/radial-project/radial/internal/controlplane/admission"
 	"github.com/radial-project/radial/internal/controlplane/drift/baseline"
-	"github.com/radial-project/radial/internal/controlplane/tenant"
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/stack"
@@ -67,17 +66,11 @@ func (s *Service) Reach(r core.Resource, record *baseline.Record) (access baseli
 	return access, err
 }
 
-// getAfterRepair reads a row for a write. It first gives an operation that yields its time to finish.
+// getAfterRepair reads a row for a deletion that has been admitted. It first ends an operation that yields.
 func (s *Service) getAfterRepair(ctx context.Context, id core.ID) (core.Resource, *core.Operation, error) {
 	r, live, err := s.o.Store.Get(ctx, id)
-	if live == nil || !live.Kind.Yields() {
-		return r, live, err
-	}
-	waiting, cancel := context.WithTimeout(ctx, live.Kind.Grace())
-	defer cancel()
-	for ended := ""; live != nil && live.Kind.Yields() && live.ID != ended && s.o.Feed.WaitOperation(waiting, live.ID) == nil; {
-		ended = live.ID
-		r, live, err = s.o.Store.Get(ctx, id)
+	if s.o.Provider.Admitter.Interrupt(ctx, live) {
+		return s.o.Store.Get(ctx, id)
 	}
 	return r, live, err
 }
@@ -93,20 +86,14 @@ func asShown(r core.Resource, live *core.Operation) core.Resource {
 // SaveDrift stores the drift of an idle stack, unless that has changed since it was read. It also queues the operation that the
 // state names as its repair, if repair is set.
 func (s *Service) SaveDrift(ctx context.Context, r core.Resource, state baseline.State, repair bool) (err error) {
-	now := s.o.Now()
-	w := store.Write{Expect: r.ETag, StatusOnly: true, Now: now}
+	admitter, w := s.o.Provider.Admitter, store.Write{Expect: r.ETag, StatusOnly: true, Now: s.o.Now()}
 	if w.Resource, err = state.In(r); err != nil {
 		return err
 	}
 	if repair {
-		w.Resource.State = core.StateAccepted
-		w.Operation = &core.Operation{
-			ID: state.Report.Repair.Operation, ResourceID: r.ID, Verb: core.VerbPut, Kind: core.KindRepair, APIVersion: r.APIVersion,
-			State: core.StateAccepted, Tenant: cmp.Or(r.Tenant, tenant.Of(ctx, r.Owner.ClusterNamespace())), Group: r.ID.Scope().Key(),
-			Created: now, Deadline: now.Add(s.o.Deadline),
-		}
+		w.Resource.State, w.Operation = core.StateAccepted, admitter.OwnOperation(ctx, r, core.KindRepair)
+		w.Operation.ID = state.Report.Repair.Operation
 	}
-	// No storage quota refuses a write that the server makes by itself.
-	_, err = s.o.Sealer.Accept(tenant.WithOperation(ctx, core.Operation{Tenant: tenant.Anonymous}), s.o.Store, w)
+	_, err = admitter.Commit(ctx, admission.Pending{Stored: r, Write: &w}, nil)
 	return err
 }

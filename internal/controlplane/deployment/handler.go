@@ -32,10 +32,9 @@ type handler struct {
 	noun, versions string
 	checkID        func(core.ID) error
 	readBody       func(ctx context.Context, w http.ResponseWriter, id core.ID, raw []byte) (*request, error)
-	// checkWrite rejects a write because of a running operation or a failed precondition. Both arguments may be
-	// nil.
-	checkWrite func(id core.ID, live *core.Operation, precondition error) error
-	response   func(context.Context, core.Resource) (any, error)
+	// busy returns the error for a write during an operation.
+	busy     func(id core.ID, operation string) error
+	response func(context.Context, core.Resource) (any, error)
 	// filtersByState enables the $filter parameter of lists.
 	filtersByState bool
 }

@@ -20,7 +20,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/confine"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
-	"github.com/radial-project/radial/internal/controlplane/resource"
+	"github.com/radial-project/radial/internal/controlplane/provision"
 	"github.com/radial-project/radial/internal/controlplane/server"
 	"github.com/radial-project/radial/internal/controlplane/whatif"
 	"github.com/radial-project/radial/internal/core"
@@ -60,7 +60,7 @@ type plane struct {
 	// unanswered counts the writes in flight. An operation starts before its request is answered, and a kill must not cut that.
 	unanswered atomic.Int32
 	// engine, if set, replaces the fake recipes.
-	engine resource.Recipes
+	engine provision.Recipes
 	stop   func()
 	// resolver finds the targets of extensions.
 	resolver extension.Resolver
@@ -81,7 +81,7 @@ type plane struct {
 	// approve, if set, is called when a request waits for approval. The request is then sent again.
 	approve func()
 	// wrap, if set, wraps the real recipes of a world.
-	wrap func(*recipe.Engine) resource.Recipes
+	wrap func(*recipe.Engine) provision.Recipes
 }
 
 // fakeRecipes creates nothing and returns fixed values, unless a test sets execute.
@@ -176,7 +176,7 @@ func (p *plane) start() {
 	if p.confine != nil {
 		p.confine.Store, p.confine.May = db, authorizer.May
 	}
-	var recipes resource.Recipes = p.recipes
+	var recipes provision.Recipes = p.recipes
 	if p.engine != nil {
 		recipes = p.engine
 	}

@@ -16,7 +16,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	wire "github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/controlplane/resource"
+	"github.com/radial-project/radial/internal/controlplane/provision"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/testenv/wait"
@@ -50,7 +50,7 @@ func newPlanned(t *testing.T) *planned {
 	t.Parallel()
 	w := &planned{pause: make(chan func(context.Context), 1)}
 	w.world = newWorld(t, func(p *plane) {
-		p.wrap = func(e *recipe.Engine) resource.Recipes { return pausingEngine{e, w.pause} }
+		p.wrap = func(e *recipe.Engine) provision.Recipes { return pausingEngine{e, w.pause} }
 	}).withRecipes()
 	configMap := func(name, value string) string {
 		return fmt.Sprintf("resource %s 'core/ConfigMap@v1' = { metadata: { name: '%[1]s' }, data: { v: '%s' }, dependsOn: [first] }\n",

@@ -44,20 +44,13 @@ func (s *Service) Routes(add func(pattern string, methods auth.Methods)) {
 
 func (s *Service) deploymentHandler() handler {
 	return handler{
-		Service: s, resourceType: Type, noun: "deployment", checkID: checkName, checkWrite: checkDeploymentWrite, filtersByState: true,
+		Service: s, resourceType: Type, noun: "deployment", checkID: checkName, busy: activeError, filtersByState: true,
 		versions: "those of Azure Resource Manager from '2016-02-01' on, such as '2025-04-01'",
 		readBody: func(ctx context.Context, w http.ResponseWriter, id core.ID, raw []byte) (*request, error) {
 			return s.readRequest(ctx, w, id, raw, deploymentFields)
 		},
 		response: func(ctx context.Context, r core.Resource) (any, error) { return s.deploymentResponse(ctx, r) },
 	}
-}
-
-func checkDeploymentWrite(id core.ID, live *core.Operation, precondition error) error {
-	if precondition == nil && live != nil {
-		return activeError(id, live.ID)
-	}
-	return precondition
 }
 
 // rejectOutsideGroup rejects requests for deployments outside a resource group.
@@ -98,8 +91,11 @@ func (s *Service) delete(w http.ResponseWriter, r *armhttp.Request, id core.ID) 
 	if err != nil {
 		return err
 	}
-	if err := checkDeploymentWrite(id, live, r.Preconditions().Check(id, stored.ETag)); err != nil {
+	if err := r.Preconditions().Check(id, stored.ETag); err != nil {
 		return err
+	}
+	if live != nil {
+		return activeError(id, live.ID)
 	}
 	if err := s.Forget(context.WithoutCancel(r.Context()), id); err != nil {
 		return err

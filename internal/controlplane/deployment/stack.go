@@ -220,7 +220,7 @@ func (s *Service) readStackRequest(ctx context.Context, w http.ResponseWriter, i
 // match wins.
 func (s *Service) StackRoutes(add func(pattern string, methods auth.Methods)) {
 	h := handler{
-		Service: s, resourceType: stack.Type, noun: "deployment stack", checkID: checkStack, checkWrite: checkStackWrite,
+		Service: s, resourceType: stack.Type, noun: "deployment stack", checkID: checkStack, busy: stackBusyError,
 		versions: "those of Azure Resource Manager, such as '2025-07-01'",
 		readBody: s.readStackRequest,
 		response: func(ctx context.Context, r core.Resource) (any, error) { return s.stackResponse(ctx, r) },
@@ -232,13 +232,10 @@ func (s *Service) StackRoutes(add func(pattern string, methods auth.Methods)) {
 	})
 }
 
-func checkStackWrite(id core.ID, live *core.Operation, precondition error) error {
-	if live != nil {
-		return core.Errorf(core.CodeConflict,
-			"deployment stack %s is being changed (operation %s): wait for the operation to finish, or cancel it",
-			id, live.ID).WithTarget(id.String())
-	}
-	return precondition
+func stackBusyError(id core.ID, operation string) error {
+	return core.Errorf(core.CodeConflict,
+		"deployment stack %s is being changed (operation %s): wait for the operation to finish, or cancel it",
+		id, operation).WithTarget(id.String())
 }
 
 // stackDeploymentID returns the id of the deployment that runs a stack update. Its name is the stack's name and
@@ -267,7 +264,7 @@ func (s *Service) deleteStack(w http.ResponseWriter, r *armhttp.Request, id core
 		return err
 	}
 	ctx := context.WithoutCancel(r.Context())
-	stored, live, err := s.getAfterRepair(ctx, id)
+	stored, live, err := s.o.Store.Get(ctx, id)
 	switch {
 	case core.IsCode(err, core.CodeNotFound):
 		if err := s.o.Plans.WithdrawOwned(ctx, id, r.Header.Get(arm.HeaderOwnerUID)); err != nil {
@@ -281,7 +278,10 @@ func (s *Service) deleteStack(w http.ResponseWriter, r *armhttp.Request, id core
 	if err := admitDeletionByOwner(r, stored); err != nil {
 		return err
 	}
-	if err := checkStackWrite(id, live, r.Preconditions().Check(id, stored.ETag)); err != nil {
+	if live != nil && !live.Kind.Yields() {
+		return stackBusyError(id, live.ID)
+	}
+	if err := r.Preconditions().Check(id, stored.ETag); err != nil {
 		return err
 	}
 	f, _, err := readStack(stored)
@@ -309,7 +309,7 @@ func (s *Service) startStackDeletion(
 	if err != nil {
 		return err
 	}
-	op := s.newOperation(r, core.VerbDelete, core.KindDelete, stored.ID, stored.Owner)
+	op := s.o.Provider.Admitter.NewOperation(ctx, stored, core.VerbDelete, core.KindDelete, r.APIVersion)
 	if admission.Bind(op); f.Removal.Withheld {
 		f.Removal.CacheKey = op.ID
 		s.cacheInputs(op.ID, inputs{Credentials: credentials})

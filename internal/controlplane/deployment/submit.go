@@ -6,9 +6,9 @@ import (
 	"encoding/json"
 	"net/http"
 
+	"github.com/radial-project/radial/internal/controlplane/admission"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/plan"
-	"github.com/radial-project/radial/internal/controlplane/tenant"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/store"
@@ -39,63 +39,78 @@ func (h handler) submit(w http.ResponseWriter, r *armhttp.Request, id core.ID) e
 	a.spec.Move, a.owner = r.Move(), owner
 	conflicts := 0
 	return store.Retry(ctx, h.noun, id, func() error {
-		status := http.StatusOK
-		stored, live, err := h.getAfterRepair(ctx, id)
-		if core.IsCode(err, core.CodeNotFound) {
-			status = http.StatusCreated
-		} else if err != nil {
-			return err
-		}
-		if err := cmp.Or(checkStoredOwner(stored, owner), h.ensureGroup(ctx, a)); err != nil {
-			return err
-		}
-		if err := h.checkWrite(id, live, r.Preconditions().Check(id, stored.ETag)); err != nil {
-			return err
-		}
-		if err := h.checkMoves(ctx, a, stored); err != nil {
-			return err
-		}
-		if err := h.admit(ctx, a, stored, plan.Source{HTTP: r, Body: raw}); err != nil {
-			return err
-		}
-		write, err := h.buildWrite(r, a, stored)
-		if err != nil {
-			return err
-		}
-		accepted, err := h.accept(ctx, a, write)
-		if core.IsCode(err, core.CodeConflict) && conflicts < maxConflicts {
-			conflicts++
-			return core.Errorf(store.CodeChanged, "%w", err)
+		s := &submission{h: h, request: a, source: plan.Source{HTTP: r, Body: raw}, Attempt: admission.Attempt{
+			ID: id, Verb: core.VerbPut, APIVersion: r.APIVersion, Preconditions: r.Preconditions(), By: r.SystemData(),
+		}}
+		err := submissionSteps.Run(ctx, h.o.Provider.Admitter, s, admission.Read, admission.Commit)
+		if err != nil && s.Step == admission.Commit {
+			h.evictInputs(s.Write.Operation.ID)
+			if core.IsCode(err, core.CodeConflict) && conflicts < maxConflicts {
+				conflicts++
+				return core.Errorf(store.CodeChanged, "%w", err)
+			}
 		}
 		if err != nil {
 			return err
 		}
-		armhttp.SetAsync(w, r, accepted.ID, write.Operation.ID)
-		return h.respond(w, r, status, accepted)
+		armhttp.SetAsync(w, r, s.Result.ID, s.Write.Operation.ID)
+		if s.Stored.ID.IsZero() {
+			return h.respond(w, r, http.StatusCreated, s.Result)
+		}
+		return h.respond(w, r, http.StatusOK, s.Result)
 	})
 }
 
-// accept commits a write. Inputs that must not be stored are put in memory first, before a worker can lease the operation.
-func (s *Service) accept(ctx context.Context, a *request, w store.Write) (r core.Resource, err error) {
-	if a.spec.Withheld {
-		s.cacheInputs(w.Operation.ID, a.in)
-	}
-	err = a.admission.Commit(ctx, w.Operation, func() (err error) {
-		r, err = s.o.Sealer.Accept(ctx, s.o.Store, w)
-		return err
-	})
-	if err != nil {
-		s.evictInputs(w.Operation.ID)
-	}
-	return r, err
+// submission is one attempt to write a deployment or a stack.
+type submission struct {
+	admission.Attempt
+	h       handler
+	request *request
+	source  plan.Source
 }
 
-func (s *Service) newOperation(r *armhttp.Request, verb core.Verb, kind core.OperationKind, id core.ID, owner core.Owner) *core.Operation {
-	now := s.o.Now()
-	return &core.Operation{
-		ID: s.o.NewID(), ResourceID: id, Verb: verb, Kind: kind, APIVersion: r.APIVersion, State: core.StateAccepted,
-		Tenant: tenant.Of(r.Context(), owner.ClusterNamespace()), Group: id.Scope().Key(), Created: now, Deadline: now.Add(s.o.Deadline),
+// submissionSteps are the steps of deployments and stacks. Package admission describes them and fixes their order.
+var submissionSteps = admission.Steps[*submission]{
+	admission.Owner:    (*submission).checkOwner,
+	admission.Idle:     (*submission).checkIdle,
+	admission.Group:    (*submission).ensureGroup,
+	admission.Move:     (*submission).checkMoves,
+	admission.Approval: (*submission).askForPlan,
+	admission.Inputs:   (*submission).sealInputs,
+}
+
+func (s *submission) checkOwner(context.Context) error {
+	s.Write.Resource.Owner, s.Write.Replaces = s.request.owner, s.Stored.Owner.UID
+	return checkStoredOwner(s.Stored, s.request.owner)
+}
+
+func (s *submission) checkIdle(context.Context) error {
+	if s.Live == nil || s.Live.Kind.Yields() {
+		return nil
 	}
+	return s.h.busy(s.ID, s.Live.ID)
+}
+
+func (s *submission) ensureGroup(ctx context.Context) error { return s.h.ensureGroup(ctx, s.request) }
+
+func (s *submission) checkMoves(ctx context.Context) error {
+	return s.h.checkMoves(ctx, s.request, s.Stored)
+}
+
+func (s *submission) askForPlan(ctx context.Context) error {
+	err := s.h.admit(ctx, s.request, s.Stored, s.source)
+	s.request.admission.Bind(s.Write.Operation)
+	s.Clearance = s.request.admission
+	return err
+}
+
+// sealInputs puts the inputs that must not be stored into memory, before a worker can lease the operation.
+func (s *submission) sealInputs(ctx context.Context) error {
+	err := s.h.completeRow(ctx, s.request, s.Stored, &s.Write.Resource, s.Write.Operation.ID)
+	if err == nil && s.request.spec.Withheld {
+		s.h.cacheInputs(s.Write.Operation.ID, s.request.in)
+	}
+	return err
 }
 
 // checkLocalWorkers rejects a request with credentials if this process has no workers, because credentials
@@ -110,23 +125,11 @@ func (s *Service) checkLocalWorkers(id core.ID, withheld bool) error {
 		WithTarget(id.String())
 }
 
-// buildWrite builds the row and the operation for an accepted deployment or stack.
-func (s *Service) buildWrite(req *armhttp.Request, a *request, stored core.Resource) (store.Write, error) {
-	op := s.newOperation(req, core.VerbPut, core.KindWrite, a.id, a.owner)
-	a.admission.Bind(op)
-	now, by := op.Created, req.SystemData()
+// completeRow adds a request to the row r that replaces stored, for an operation.
+func (s *Service) completeRow(ctx context.Context, a *request, stored core.Resource, r *core.Resource, operation string) error {
 	f := a.spec
-	f.Correlation, f.Operation, f.Run, f.Started, f.Caller = s.o.NewID(), op.ID, op.ID, a.started, caller(req.Context())
-	r := core.Resource{
-		ID: a.id, APIVersion: storedVersion, Location: cmp.Or(a.location, "global"), Tags: a.tags, State: core.StateAccepted,
-		SystemData: stored.SystemData, Owner: a.owner,
-	}
-	if r.SystemData.CreatedAt.IsZero() {
-		r.SystemData = core.SystemData{CreatedBy: by.CreatedBy, CreatedByType: by.CreatedByType, CreatedAt: now.UTC()}
-	}
-	r.SystemData.LastModifiedBy, r.SystemData.LastModifiedByType, r.SystemData.LastModifiedAt = by.LastModifiedBy,
-		by.LastModifiedByType, now.UTC()
-
+	f.Correlation, f.Operation, f.Run, f.Started, f.Caller = s.o.NewID(), operation, operation, a.started, caller(ctx)
+	r.APIVersion, r.Location, r.Tags = storedVersion, cmp.Or(a.location, "global"), a.tags
 	var before resumeState
 	// A plan has its own generated values, and lists what remains of a failed run.
 	if found, err := s.openSecret(stored, secretResume, &before); found && err == nil && a.admission.Plan() == "" {
@@ -141,19 +144,19 @@ func (s *Service) buildWrite(req *armhttp.Request, a *request, stored core.Resou
 	}
 	var err error
 	if r.Properties, err = json.Marshal(properties); err != nil {
-		return store.Write{}, err
+		return err
 	}
-	if err := s.sealTemplate(&r, a.text); err != nil {
-		return store.Write{}, err
+	if err := s.sealTemplate(r, a.text); err != nil {
+		return err
 	}
-	if err := s.sealSecret(&r, store.InputsSecret, a.storableInputs()); err != nil {
-		return store.Write{}, err
+	if err := s.sealSecret(r, store.InputsSecret, a.storableInputs()); err != nil {
+		return err
 	}
 	if !f.Azure.Environment.IsZero() {
-		if err := s.sealSecret(&r, secretHashKey, a.in.HashKey); err != nil {
-			return store.Write{}, err
+		if err := s.sealSecret(r, secretHashKey, a.in.HashKey); err != nil {
+			return err
 		}
 	}
-	s.o.Sealer.Stamp(&r)
-	return store.Write{Resource: r, Operation: op, Expect: stored.ETag, Replaces: stored.Owner.UID, Now: now}, nil
+	s.o.Sealer.Stamp(r)
+	return nil
 }

@@ -20,10 +20,16 @@ import (
 	"k8s.io/client-go/dynamic"
 
 	wire "github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/controlplane/admission"
 	"github.com/radial-project/radial/internal/controlplane/application"
 	"github.com/radial-project/radial/internal/controlplane/biceptypes"
+	"github.com/radial-project/radial/internal/controlplane/constraint"
 	"github.com/radial-project/radial/internal/controlplane/container"
+	"github.com/radial-project/radial/internal/controlplane/draft"
+	"github.com/radial-project/radial/internal/controlplane/evaluator"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
+	"github.com/radial-project/radial/internal/controlplane/provision"
+	registrations "github.com/radial-project/radial/internal/controlplane/registration"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/authority"
@@ -99,7 +105,7 @@ type world struct {
 	namespaces [2]string
 	objects    dynamic.Interface
 	// observer finds the refreshes that are due.
-	observer *resource.Controller
+	observer *provision.Controller
 	// moved holds the digests of the recipes whose tags have moved.
 	moved *sync.Map
 }
@@ -117,8 +123,8 @@ func newWorld(t *testing.T, change ...func(*plane)) *world {
 		}
 		p.resolver.(*scope.Resolver).Type(scope.TypeRadial, scope.ClusterFinder{Load: load})
 		o := recipe.Options{
-			Drivers:  map[string]recipe.Driver{"template": arm.New(arm.Options{Fetcher: recipes, Resolver: p.resolver, Now: time.Now})},
-			Rendered: container.Drivers(container.NewRenderer(container.RendererOptions{Resolver: p.resolver})), Load: load,
+			Drivers: map[string]recipe.Driver{"template": arm.New(arm.Options{Fetcher: recipes, Resolver: p.resolver, Now: time.Now})},
+			BuiltIn: container.Drivers(container.NewRenderer(container.RendererOptions{Resolver: p.resolver})), Load: load,
 		}
 		policy := authority.Unconfined
 		if p.confine != nil {
@@ -141,9 +147,11 @@ func newWorld(t *testing.T, change ...func(*plane)) *world {
 	newProvider = func(s store.Store) *resource.Provider {
 		return resource.New(resource.Options{
 			Store: s, Types: types, Sealer: sealer, Members: application.New(s, types), Kinds: container.New(s, "").Kinds(), ForDraft: newProvider,
+			NewRules:           func(p *resource.Provider) resource.Rules { return constraint.New(p, evaluator.New()) },
+			CheckRegistrations: registrations.CheckWrite, Gate: admission.Open,
 		})
 	}
-	w.observer = resource.NewController(newProvider(p.db), p.engine, nil)
+	w.observer = provision.NewController(newProvider(p.db), p.engine, nil)
 	return w
 }
 
@@ -178,7 +186,7 @@ func (w *world) settle() {
 		}
 		before := w.resources()
 		for _, r := range before {
-			due, err := w.observer.NewDraft(nil).Refresh(w.Context(), r.ID)
+			due, err := draft.New(w.observer, nil).Refresh(w.Context(), r.ID)
 			if err != nil || due || !r.State.Terminal() {
 				return fmt.Errorf("%s is %s; a refresh is due: %t, %v", r.ID, r.State, due, err)
 			}

@@ -26,7 +26,8 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/drift/baseline"
 	"github.com/radial-project/radial/internal/controlplane/drift/policy"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
-	"github.com/radial-project/radial/internal/controlplane/resource"
+	"github.com/radial-project/radial/internal/controlplane/provision"
+	"github.com/radial-project/radial/internal/controlplane/refresh"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/core/share"
@@ -51,7 +52,7 @@ type Options struct {
 	Feed      *changefeed.Broker
 	Sealer    *seal.Sealer
 	Types     *manifest.Registry
-	Resources *resource.Controller
+	Resources *provision.Controller
 	Stacks    *deployment.Service
 	// Resolver is the server's own. Without it, nothing is checked.
 	Resolver extension.Resolver
@@ -216,7 +217,7 @@ func (s *Service) save(ctx context.Context, o *owner, next baseline.State, repai
 	if !store.SameWrite(next.ETag, o.ETag) {
 		next.ETag = o.ETag
 	}
-	save := s.o.Resources.SaveDrift
+	save := refresh.New(s.o.Resources).SaveDrift
 	if deployment.IsStack(o.ID) {
 		save = s.o.Stacks.SaveDrift
 	}

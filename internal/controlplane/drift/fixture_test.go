@@ -124,7 +124,7 @@ func (f *fixture) configure(o *server.Options) {
 	})
 	o.Recipes = recipe.NewEngine(authority.Unconfined, recipe.Options{
 		Drivers: map[string]recipe.Driver{"template": driver}, Canonical: o.Types.Canonical, Clouds: f.clouds,
-		Rendered: container.Drivers(container.NewRenderer(container.RendererOptions{Resolver: f.resolver})),
+		BuiltIn: container.Drivers(container.NewRenderer(container.RendererOptions{Resolver: f.resolver})),
 	})
 	o.Deployments = server.DeploymentOptions{Resolver: f.resolver, Base: extension.Scope{Cluster: core.LocalCluster}}
 }

@@ -35,6 +35,8 @@ type Admission struct {
 	plan *record
 	// binds is the plan that the request's operation gets. It may be noPlan, or a plan that an earlier request has used up.
 	binds string
+	// environment is the environment that the request changes, if it changes one.
+	environment core.ID
 }
 
 // Plan returns the name of the request's plan, or "".
@@ -63,6 +65,9 @@ func (a Admission) Bind(op *core.Operation) {
 // Commit uses up the plan and then calls accept, which starts op unless that is nil. Of two concurrent calls for a plan, one fails.
 // A plan stays used if the process ends in between, or if it is unknown whether accept has committed.
 func (a Admission) Commit(ctx context.Context, op *core.Operation, accept func() error) error {
+	if !a.environment.IsZero() {
+		defer a.s.policies.note(a.environment)
+	}
 	r := a.plan
 	if r == nil {
 		return accept()
@@ -125,7 +130,7 @@ func (s *Service) admission(ctx context.Context, r *record) (Admission, error) {
 	if err := r.checkUsable(); err != nil {
 		return Admission{}, err
 	}
-	return Admission{s, r, r.Name}, nil
+	return Admission{s: s, plan: r, binds: r.Name}, nil
 }
 
 // Save previews a request and stores its plan. It changes nothing else, and stores no plan of an unfinished preview.

@@ -24,11 +24,11 @@ func isIncomplete(f arm.ResourceForecast) bool {
 	return f.Reason != "" && f.Effect != arm.EffectNone && f.Effect != arm.EffectSkip
 }
 
-// isConnectionSecret reports whether an id is that of a Secret that Radial renders. Its name is a hash of the connection data,
+// isConnectionSecret reports whether an id is that of the Secret of a stateless driver. Its name is a hash of the connection data,
 // so replacing it loses nothing, and its next name cannot always be known.
 func (r row) isConnectionSecret(object string) bool {
 	id, err := core.ParseID(object)
-	return r.Rendered && err == nil && strings.EqualFold(id.Type(), "core/Secret")
+	return r.Stateless && err == nil && strings.EqualFold(id.Type(), "core/Secret")
 }
 
 // harmOf says what a forecast destroys or may destroy, or returns "".
@@ -43,7 +43,7 @@ func (r row) harmOf(f arm.ResourceForecast) string {
 			return fmt.Sprintf("may delete or replace %s of %s", objectName(o), nameOf(r.ID))
 		}
 	}
-	if isIncomplete(f) && r.Before != nil && !r.Rendered {
+	if isIncomplete(f) && r.Before != nil && !r.Stateless {
 		return "may delete or replace objects of " + nameOf(r.ID)
 	}
 	return ""

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/controlplane/draft"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/controlplane/whatif"
 	"github.com/radial-project/radial/internal/core"
@@ -88,8 +89,8 @@ type row struct {
 	Harm string `json:"harm,omitempty"`
 	// Protects means that the row is an environment that begins to demand approval, or may do so.
 	Protects bool `json:"protects,omitempty"`
-	// Rendered means that Radial creates its objects without a recipe.
-	Rendered bool `json:"rendered,omitempty"`
+	// Stateless is what its driver has declared. The name in JSON is that of saved plans.
+	Stateless bool `json:"rendered,omitempty"`
 }
 
 func (c *content) sum(purpose string, data []byte) []byte {
@@ -236,9 +237,9 @@ func (s *Service) addRows(ctx context.Context, c *content, v Preview) error {
 }
 
 // rowOf describes the change of one resource.
-func (s *Service) rowOf(ctx context.Context, c *content, stored core.Resource, drafted resource.DraftRow) row {
+func (s *Service) rowOf(ctx context.Context, c *content, stored core.Resource, drafted draft.Row) row {
 	next := drafted.Resource
-	r := row{ID: next.ID, Deleted: drafted.Deleted, Rendered: s.o.Provider.Renders(next.ID)}
+	r := row{ID: next.ID, Deleted: drafted.Deleted, Stateless: s.o.Provider.DriverOf(next.ID).Stateless}
 	if !stored.ID.IsZero() {
 		r.Before = c.hash(s.o.Provider.Fields(ctx, stored))
 	}

@@ -8,6 +8,8 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/controlplane/admission"
+	"github.com/radial-project/radial/internal/controlplane/draft"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/controlplane/whatif"
 	"github.com/radial-project/radial/internal/core"
@@ -18,45 +20,41 @@ import (
 	"github.com/radial-project/radial/internal/store/rules"
 )
 
-// Gate implements [resource.Gate]. A change by an operation must be within that operation's plan, or need no approval. Any other
+// Gate implements [admission.Gate]. A change by an operation must be within that operation's plan, or need no approval. Any other
 // change that an environment with approval concerns is a request with a plan of its own.
-func (s *Service) Gate(ctx context.Context, c resource.Pending, commit func() error) error {
-	next := c.Row().Resource
+func (s *Service) Gate(ctx context.Context, c admission.Pending) (admission.Clearance, error) {
+	a, err := s.clear(ctx, c)
+	a.Bind(c.Operation())
+	if id := c.Resource().ID; core.IsEnvironment(id.Type()) {
+		a.s, a.environment = s, id
+	}
+	return a, err
+}
+
+func (s *Service) clear(ctx context.Context, c admission.Pending) (free Admission, _ error) {
 	if !c.Kind.NeedsApproval() || isRefusedAnyway(c) {
-		return commit()
+		return free, nil
 	}
 	policies, err := s.Policies(ctx)
 	if err != nil {
-		return err
+		return free, err
 	}
-	if core.IsEnvironment(next.ID.Type()) {
-		defer s.policies.note(next.ID)
-	}
+	next := c.Resource()
 	concerned := policies.of(next.ID, next.Environment, c.Stored.Environment)
 	bound, _ := binding.From(ctx).(*run)
 	switch {
-	case bound == nil && len(concerned) == 0 && sourceOf(ctx).Plan() == "" && !(isRefresh(c.Kind) && policies.plansExist):
-		return commit()
-	case bound == nil && s.isAdoptionEnd(c.Kind, next):
-		return commit()
-	case bound != nil || c.Nested:
-		if bound == nil {
-			bound = &run{}
-		}
-		if err := s.checkNested(ctx, bound, c, concerned); err != nil {
-			return err
-		}
-		Admission{binds: bound.name()}.Bind(c.Operation())
-		return commit()
+	case bound != nil:
+		return Admission{binds: bound.name()}, s.checkNested(ctx, bound, c, concerned)
+	case len(concerned) == 0 && sourceOf(ctx).Plan() == "" && !(isRefresh(c.Kind) && policies.plansExist), s.isAdoptionEnd(c.Kind, next):
+		return free, nil
+	case c.Nested:
+		return Admission{binds: noPlan}, s.checkNested(ctx, &run{}, c, concerned)
 	}
 	a, err := s.admitOne(ctx, c, concerned)
-	if err != nil {
-		return err
+	if a.binds == noPlan { // The resource's environment binds an operation without a plan anyway.
+		a.binds = ""
 	}
-	if a.binds != noPlan { // The resource's environment binds an operation without a plan anyway.
-		a.Bind(c.Operation())
-	}
-	return a.Commit(ctx, c.Operation(), commit)
+	return a, err
 }
 
 // isRefresh reports whether the server asks for a change by itself, as a consequence of earlier requests.
@@ -66,11 +64,11 @@ func isRefresh(kind core.OperationKind) bool {
 
 // isAdoptionEnd reports whether a change ends the adoption of a workload. That never waits, because it deletes nothing of the workload.
 func (s *Service) isAdoptionEnd(kind core.OperationKind, r core.Resource) bool {
-	return kind == core.KindDelete && !r.Owner.IsZero() && r.Owner.Kind != "Recipe" && s.o.Provider.Renders(r.ID)
+	return kind == core.KindDelete && !r.Owner.IsZero() && r.Owner.Kind != "Recipe" && s.o.Provider.DriverOf(r.ID).Stateless
 }
 
 // isRefusedAnyway reports whether the store refuses a change because the resource has another owner. It needs no plan.
-func isRefusedAnyway(c resource.Pending) bool {
+func isRefusedAnyway(c admission.Pending) bool {
 	stored := c.Stored.Owner.UID
 	if c.Delete != nil {
 		return c.Delete.OwnerUID != "" && c.Delete.OwnerUID != stored
@@ -80,8 +78,8 @@ func isRefusedAnyway(c resource.Pending) bool {
 }
 
 // admitOne decides about a request for one resource, or about a refresh.
-func (s *Service) admitOne(ctx context.Context, c resource.Pending, concerned []policy) (Admission, error) {
-	next := c.Row().Resource
+func (s *Service) admitOne(ctx context.Context, c admission.Pending, concerned []policy) (Admission, error) {
+	next := c.Resource()
 	p := Proposal{
 		Kind: arm.PlanOfWrite, Target: next.ID, Owner: next.Owner, Source: sourceOf(ctx), Parts: map[string]any{"the owner": next.Owner},
 		Preview: func(ctx context.Context, _ Start) (Preview, error) {
@@ -113,7 +111,7 @@ func (s *Service) admitOne(ctx context.Context, c resource.Pending, concerned []
 }
 
 // checkAcceptable returns the conflict with which the store would refuse a request, so that nobody approves it in vain.
-func (s *Service) checkAcceptable(ctx context.Context, c resource.Pending) error {
+func (s *Service) checkAcceptable(ctx context.Context, c admission.Pending) error {
 	if c.Live != nil && !c.Live.Kind.Yields() {
 		return core.Errorf(core.CodeConflict, "The target resource is in progress state: %s.", c.Stored.State).WithTarget(c.Stored.ID.String())
 	}
@@ -128,21 +126,21 @@ func (s *Service) checkAcceptable(ctx context.Context, c resource.Pending) error
 }
 
 // PreviewPending adds writes and deletions of resources to a prediction, and finishes it.
-func (s *Service) PreviewPending(ctx context.Context, p *whatif.Prediction, changes ...resource.Pending) (v Preview, err error) {
+func (s *Service) PreviewPending(ctx context.Context, p *whatif.Prediction, changes ...admission.Pending) (v Preview, err error) {
 	var parents []core.ID
 	for _, c := range changes {
-		if p.Add(c.Row()); c.Write == nil {
+		if p.Add(draft.RowOf(c)); c.Write == nil {
 			continue
 		}
 		for _, parent := range c.Write.Parents {
 			if _, _, err := s.o.Store.Get(ctx, parent.ID); core.IsCode(err, core.CodeNotFound) {
 				parent.State, parents = core.StateSucceeded, append(parents, parent.ID)
-				p.Add(resource.DraftRow{Resource: parent})
+				p.Add(draft.Row{Resource: parent})
 			}
 		}
 	}
 	for _, c := range changes {
-		if err := p.Complete(ctx, c.Row().Resource.ID); err != nil {
+		if err := p.Complete(ctx, c.Resource().ID); err != nil {
 			return v, err
 		}
 	}
@@ -150,7 +148,7 @@ func (s *Service) PreviewPending(ctx context.Context, p *whatif.Prediction, chan
 		return v, err
 	}
 	v.Whole = p.Whole(ctx)
-	v.Rows = slices.DeleteFunc(v.Rows, func(r resource.DraftRow) bool { return slices.ContainsFunc(parents, r.Resource.ID.Equal) })
+	v.Rows = slices.DeleteFunc(v.Rows, func(r draft.Row) bool { return slices.ContainsFunc(parents, r.Resource.ID.Equal) })
 	for _, c := range changes {
 		found, err := s.changeOf(ctx, c)
 		if err != nil {
@@ -162,8 +160,8 @@ func (s *Service) PreviewPending(ctx context.Context, p *whatif.Prediction, chan
 }
 
 // changeOf describes the change of one resource as a preview does.
-func (s *Service) changeOf(ctx context.Context, c resource.Pending) (change.Change, error) {
-	next := c.Row().Resource
+func (s *Service) changeOf(ctx context.Context, c admission.Pending) (change.Change, error) {
+	next := c.Resource()
 	out := change.Change{ID: next.ID, Affected: change.Affected{ID: next.ID.String()}, Action: change.Delete}
 	if c.Delete != nil {
 		return out, nil

@@ -6,7 +6,9 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/controlplane/resource"
+	"github.com/radial-project/radial/internal/controlplane/admission"
+	"github.com/radial-project/radial/internal/controlplane/draft"
+	"github.com/radial-project/radial/internal/controlplane/registration"
 	"github.com/radial-project/radial/internal/controlplane/whatif"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/change"
@@ -17,7 +19,7 @@ import (
 // after the plan's request. Each is covered by the plan once, and only if the plan has caused it and it does no more than the plan says.
 
 // admitRefresh looks for an applied plan that covers a refresh. It refuses a step of a rollout that exceeds the rollout's plan.
-func (s *Service) admitRefresh(ctx context.Context, c resource.Pending, concerned []policy) (a Admission, covered bool, _ error) {
+func (s *Service) admitRefresh(ctx context.Context, c admission.Pending, concerned []policy) (a Admission, covered bool, _ error) {
 	id := c.Stored.ID
 	plans, err := s.find(ctx, indexApplied, id)
 	plans = slices.DeleteFunc(plans, func(r *record) bool { return r.State != arm.PlanApplied })
@@ -59,10 +61,10 @@ func (s *Service) admitRefresh(ctx context.Context, c resource.Pending, concerne
 
 // forecastRefresh predicts a refresh within the time of a request. If that runs out, the refresh must be tried again, unless its plan
 // knows no more.
-func (s *Service) forecastRefresh(ctx context.Context, c resource.Pending, planned arm.ResourceForecast) (arm.ResourceForecast, error) {
+func (s *Service) forecastRefresh(ctx context.Context, c admission.Pending, planned arm.ResourceForecast) (arm.ResourceForecast, error) {
 	limited, cancel := context.WithTimeout(ctx, s.o.WhatIf.TimeLimit())
 	defer cancel()
-	now, err := s.forecast(limited, c.Row(), false)
+	now, err := s.forecast(limited, draft.RowOf(c), false)
 	switch {
 	case err == nil || limited.Err() == nil || ctx.Err() != nil:
 		return now, err
@@ -74,7 +76,7 @@ func (s *Service) forecastRefresh(ctx context.Context, c resource.Pending, plann
 
 // hasCaused reports whether a refresh follows from nothing but the changes of a plan, or repeats one of the plan that has failed.
 // history holds the operations of the resource, newest first.
-func (s *Service) hasCaused(ctx context.Context, r *record, c resource.Pending, history []core.Operation) (bool, error) {
+func (s *Service) hasCaused(ctx context.Context, r *record, c admission.Pending, history []core.Operation) (bool, error) {
 	if c.Kind == core.KindRetry {
 		return len(history) > 0 && history[0].Plan == r.Name && history[0].State != core.StateSucceeded, nil
 	}
@@ -115,7 +117,7 @@ func (s *Service) settingsOf(ctx context.Context, cause core.ID, refreshed core.
 }
 
 // writersOf returns the names of those who have last written the causes of a refresh. Of the settings, the newest write counts.
-func (s *Service) writersOf(ctx context.Context, c resource.Pending) (names []string, _ error) {
+func (s *Service) writersOf(ctx context.Context, c admission.Pending) (names []string, _ error) {
 	for _, cause := range c.Operation().Causes {
 		ids, err := s.settingsOf(ctx, cause, c.Stored)
 		if err != nil {
@@ -155,7 +157,7 @@ func (s *Service) expects(ctx context.Context, r *record, id core.ID, succeeded 
 			return false, false, nil
 		}
 		if strings.EqualFold(id.Type(), r.content.Recipe.ResourceType) {
-			rollout, err := s.o.Provider.Catalogs().LoadRollout(ctx, r.target(), r.content.Recipe)
+			rollout, err := registration.New(s.o.Provider).LoadRollout(ctx, r.target(), r.content.Recipe)
 			if core.IsCode(err, core.CodeNotFound) {
 				return false, false, nil
 			} else if err != nil {
@@ -222,7 +224,7 @@ func (s *Service) PreviewRollout(
 			return v, err
 		}
 		f = whatif.Changed(ctx, f)
-		v.Rows, v.Forecasts = append(v.Rows, resource.DraftRow{Resource: stored}), append(v.Forecasts, f)
+		v.Rows, v.Forecasts = append(v.Rows, draft.Row{Resource: stored}), append(v.Forecasts, f)
 		if changesObjects(f) {
 			effects = append(effects, f)
 		}

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/controlplane/admission"
+	"github.com/radial-project/radial/internal/controlplane/draft"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/controlplane/whatif"
 	"github.com/radial-project/radial/internal/controlplane/worker"
@@ -141,12 +143,12 @@ func (r *run) checkApproved(policies []policy, changes bool, harm, what string) 
 }
 
 // checkNested decides about a write or a deletion by a running operation.
-func (s *Service) checkNested(ctx context.Context, r *run, c resource.Pending, concerned []policy) error {
+func (s *Service) checkNested(ctx context.Context, r *run, c admission.Pending, concerned []policy) error {
 	planned := &content{}
 	if r.plan != nil {
 		planned = r.plan.content
 	}
-	now := s.rowOf(ctx, planned, c.Stored, c.Row())
+	now := s.rowOf(ctx, planned, c.Stored, draft.RowOf(c))
 	if err := r.checkApproved(concerned, now.changes(), now.Harm, "changes "+nameOf(now.ID)); err != nil || r.plan == nil {
 		return err
 	}
@@ -210,7 +212,7 @@ func (s *Service) bind(ctx context.Context, job *worker.Job) (context.Context, [
 	if name == "" && len(concerned) == 0 || !kind.NeedsApproval() || s.isAdoptionEnd(kind, stored) {
 		return ctx, nil, nil
 	}
-	r := &run{row: row{ID: stored.ID, Rendered: s.o.Provider.Renders(stored.ID)}}
+	r := &run{row: row{ID: stored.ID, Stateless: s.o.Provider.DriverOf(stored.ID).Stateless}}
 	if status, err := resource.ReadStatus(stored); err == nil {
 		r.replaced = status.ReplacedOutputs
 	}
@@ -251,7 +253,7 @@ func (s *Service) applied(ctx context.Context, name string) (*record, error) {
 // checkRun previews the operation of a resource, and refuses one that exceeds its plan or needs an approval that it lacks.
 func (s *Service) checkRun(ctx context.Context, r *run, job *worker.Job, concerned []policy) error {
 	op, resumed := job.Operation, job.Resumed()
-	pending := resource.DraftRow{
+	pending := draft.Row{
 		Resource: job.Resource, Uses: usesOf(s.o, job.Resource), Pending: op.Verb, Kind: op.Kind, Deleted: op.Kind == core.KindDelete,
 	}
 	now, err := s.forecast(ctx, pending, resumed)
@@ -270,9 +272,9 @@ func (s *Service) checkRun(ctx context.Context, r *run, job *worker.Job, concern
 }
 
 // forecast predicts one pending operation. It has no time limit of its own, because a worker has used up the plan by then.
-func (s *Service) forecast(ctx context.Context, pending resource.DraftRow, resumed bool) (arm.ResourceForecast, error) {
+func (s *Service) forecast(ctx context.Context, pending draft.Row, resumed bool) (arm.ResourceForecast, error) {
 	ctx, _ = redact.With(ctx)
-	a, err := s.o.WhatIf.Predict(ctx, whatif.Question{ID: pending.Resource.ID, Rows: []resource.DraftRow{pending}, Resumed: resumed})
+	a, err := s.o.WhatIf.Predict(ctx, whatif.Question{ID: pending.Resource.ID, Rows: []draft.Row{pending}, Resumed: resumed})
 	switch {
 	case ctx.Err() != nil, core.IsCode(err, core.CodeUnavailable):
 		return arm.ResourceForecast{}, cmp.Or(err, ctx.Err())

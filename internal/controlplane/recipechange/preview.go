@@ -9,7 +9,8 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/controlplane/resource"
+	"github.com/radial-project/radial/internal/controlplane/draft"
+	"github.com/radial-project/radial/internal/controlplane/registration"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/budget"
 	"github.com/radial-project/radial/internal/core/redact"
@@ -30,7 +31,7 @@ const (
 )
 
 // Preview predicts the effect of a proposal on the resources that use the recipe, starting at offset. It writes nothing.
-func (s *Service) Preview(ctx context.Context, proposal resource.Proposal, offset int) (page arm.RecipeForecast, err error) {
+func (s *Service) Preview(ctx context.Context, proposal registration.Proposal, offset int) (page arm.RecipeForecast, err error) {
 	users, err := s.Catalogs.UsersOf(ctx, proposal.Catalog, proposal.Change.RecipeRef)
 	if err != nil {
 		return page, err
@@ -59,7 +60,7 @@ func (s *Service) Preview(ctx context.Context, proposal resource.Proposal, offse
 
 // previewResource predicts the effect on one resource. A predicted failure is not an error.
 func (s *Service) previewResource(
-	parent context.Context, id core.ID, proposal resource.Proposal, batch *extension.RunCache,
+	parent context.Context, id core.ID, proposal registration.Proposal, batch *extension.RunCache,
 ) (out arm.ResourceForecast, err error) {
 	part := budget.Part(parent, budget.Limits{})
 	defer part.End()
@@ -90,18 +91,18 @@ func (s *Service) previewResource(
 }
 
 func (s *Service) previewRefresh(
-	ctx context.Context, id core.ID, proposal resource.Proposal, batch *extension.RunCache,
-) (resource.RefreshPreview, error) {
+	ctx context.Context, id core.ID, proposal registration.Proposal, batch *extension.RunCache,
+) (draft.RefreshPreview, error) {
 	leave, err := s.Previews.Enter(ctx, nil)
 	if err != nil {
-		return resource.RefreshPreview{}, err
+		return draft.RefreshPreview{}, err
 	}
 	defer leave()
-	return s.Resources.PreviewRefresh(ctx, id, proposal, batch)
+	return draft.PreviewRefresh(ctx, s.Controller, id, proposal, batch)
 }
 
 // Forecast converts a preview, and redacts it with the secrets of ctx. The effect on the resource is that of its most severe change.
-func Forecast(ctx context.Context, preview resource.RefreshPreview) arm.ResourceForecast {
+func Forecast(ctx context.Context, preview draft.RefreshPreview) arm.ResourceForecast {
 	switch {
 	case preview.Skipped != "":
 		return arm.ResourceForecast{Effect: arm.EffectSkip, Reason: preview.Skipped}

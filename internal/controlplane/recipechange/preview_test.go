@@ -7,28 +7,28 @@ import (
 	"testing"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/controlplane/resource"
+	"github.com/radial-project/radial/internal/controlplane/draft"
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/change"
 )
 
 func TestEffectOnAResourceIsThatOfItsMostSevereChange(t *testing.T) {
-	with := func(actions ...change.Action) (p resource.RefreshPreview) {
+	with := func(actions ...change.Action) (p draft.RefreshPreview) {
 		for _, action := range actions {
 			p.Changes = append(p.Changes, change.Change{Action: action})
 		}
 		return p
 	}
-	spent := resource.RefreshPreview{Changes: []change.Change{{Action: change.Delete, Spent: true}}}
+	spent := draft.RefreshPreview{Changes: []change.Change{{Action: change.Delete, Spent: true}}}
 	for name, c := range map[string]struct {
-		preview  resource.RefreshPreview
+		preview  draft.RefreshPreview
 		effect   string
 		dataLoss bool
 	}{
-		"not refreshed":        {resource.RefreshPreview{Skipped: "it is retained"}, arm.EffectSkip, false},
-		"same inputs":          {resource.RefreshPreview{Unchanged: true}, arm.EffectNone, false},
+		"not refreshed":        {draft.RefreshPreview{Skipped: "it is retained"}, arm.EffectSkip, false},
+		"same inputs":          {draft.RefreshPreview{Unchanged: true}, arm.EffectNone, false},
 		"same objects":         {with(change.None), arm.EffectNone, false},
-		"only outputs":         {resource.RefreshPreview{Outputs: []string{"host"}}, arm.EffectUpdate, false},
+		"only outputs":         {draft.RefreshPreview{Outputs: []string{"host"}}, arm.EffectUpdate, false},
 		"new object":           {with(change.None, change.Create), arm.EffectUpdate, false},
 		"changed object":       {with(change.Update), arm.EffectUpdate, false},
 		"unknown over changed": {with(change.Update, change.Unknown), arm.EffectUnknown, false},
@@ -47,7 +47,7 @@ func TestSummaryContainsNoSecret(t *testing.T) {
 	const secret = "correct-horse-battery"
 	ctx, _ := redact.With(t.Context())
 	redact.Add(ctx, secret)
-	got := Forecast(ctx, resource.RefreshPreview{
+	got := Forecast(ctx, draft.RefreshPreview{
 		Changes: []change.Change{{Address: "user[" + secret + "]", Paths: []string{"data." + secret}, Detail: "it names " + secret}},
 		Outputs: []string{secret},
 	})

@@ -2,8 +2,8 @@
 // stages, for `radial recipe rollout`. The catalog of a recipe is the environment or the recipe pack in which it is
 // registered.
 //
-// The package decides for all the resources that use a recipe: their order, the stages, and when to stop. Package
-// resource does the work for one resource, and stores the rollouts.
+// The package decides for all the resources that use a recipe: their order, the stages, and when to stop. Packages
+// draft and refresh do the work for one resource, and package registration stores the rollouts.
 package recipechange
 
 import (
@@ -12,29 +12,29 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/controlplane/draft"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
-	"github.com/radial-project/radial/internal/controlplane/resource"
+	"github.com/radial-project/radial/internal/controlplane/provision"
+	"github.com/radial-project/radial/internal/controlplane/refresh"
+	"github.com/radial-project/radial/internal/controlplane/registration"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/share"
-	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/changefeed"
 )
 
-// Catalogs stores recipes and their rollouts. It is implemented by [resource.Catalogs], which documents the methods.
+// Catalogs stores recipes and their rollouts. It is implemented by [registration.Catalogs], which documents the methods.
 type Catalogs interface {
-	Propose(ctx context.Context, catalog core.ID, change arm.RecipeChange) (resource.Proposal, error)
+	Propose(ctx context.Context, catalog core.ID, change arm.RecipeChange) (registration.Proposal, error)
 	UsersOf(ctx context.Context, catalog core.ID, ref arm.RecipeRef) ([]core.ID, error)
-	LoadRollout(ctx context.Context, catalog core.ID, ref arm.RecipeRef) (*resource.LoadedRollout, error)
-	SaveRollout(ctx context.Context, r *resource.LoadedRollout) error
-	CompleteRollout(ctx context.Context, r *resource.LoadedRollout) (refusal string, err error)
+	LoadRollout(ctx context.Context, catalog core.ID, ref arm.RecipeRef) (*registration.LoadedRollout, error)
+	SaveRollout(ctx context.Context, r *registration.LoadedRollout) error
+	CompleteRollout(ctx context.Context, r *registration.LoadedRollout) (refusal string, err error)
 }
 
-// Resources previews and starts the refresh of one resource. It is implemented by [resource.Controller], which
-// documents the methods.
+// Resources starts the refresh of one resource. It is implemented by [refresh.Service], which documents the methods.
 type Resources interface {
-	PreviewRefresh(ctx context.Context, id core.ID, p resource.Proposal, batch *extension.RunCache) (resource.RefreshPreview, error)
-	CatchUp(ctx context.Context, id core.ID, recipeName string) (resource.Progress, error)
+	CatchUp(ctx context.Context, id core.ID, recipeName string) (refresh.Progress, error)
 	RetryFailed(ctx context.Context, id core.ID) error
 }
 
@@ -42,8 +42,10 @@ type Resources interface {
 type Service struct {
 	Catalogs  Catalogs
 	Resources Resources
+	// Controller previews their recipes.
+	Controller *provision.Controller
 	// Follow previews the refreshes that changed outputs cause. Package whatif implements it.
-	Follow func(ctx context.Context, catalog, id core.ID, rows []resource.DraftRow) ([]arm.ResourceForecast, error)
+	Follow func(ctx context.Context, catalog, id core.ID, rows []draft.Row) ([]arm.ResourceForecast, error)
 	Store  store.Reader
 	Feed   *changefeed.Broker
 	Types  *manifest.Registry

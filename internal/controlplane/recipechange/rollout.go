@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/controlplane/resource"
+	"github.com/radial-project/radial/internal/controlplane/registration"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
 )
@@ -33,7 +33,7 @@ func (s *Service) StartRollout(ctx context.Context, catalog core.ID, q arm.Rollo
 	if err != nil {
 		return arm.Rollout{}, err
 	}
-	return s.editRollout(ctx, catalog, q.RecipeRef, func(r *resource.LoadedRollout) error {
+	return s.editRollout(ctx, catalog, q.RecipeRef, func(r *registration.LoadedRollout) error {
 		if err := requireFinished(r); err != nil {
 			return err
 		}
@@ -45,7 +45,7 @@ func (s *Service) StartRollout(ctx context.Context, catalog core.ID, q arm.Rollo
 			return errEmpty()
 		}
 		progress := arm.Rollout{RecipeRef: r.RecipeRef, State: arm.RolloutRunning, Revision: r.Revision, From: proposal.From, To: proposal.To}
-		*r.Rollout, r.Starts = resource.Rollout{Rollout: progress, Stages: stages, Pause: q.Pause, Author: author, Plan: s.plan}, &proposal
+		*r.Rollout, r.Starts = registration.Rollout{Rollout: progress, Stages: stages, Pause: q.Pause, Author: author, Plan: s.plan}, &proposal
 		return nil
 	})
 }
@@ -56,7 +56,7 @@ func errEmpty() error {
 }
 
 // CheckStart returns the error with which [Service.StartRollout] would fail now, so that no plan is made in vain.
-func (s *Service) CheckStart(ctx context.Context, proposal resource.Proposal, q arm.RolloutStart) error {
+func (s *Service) CheckStart(ctx context.Context, proposal registration.Proposal, q arm.RolloutStart) error {
 	if _, err := stagesOf(q); err != nil {
 		return err
 	}
@@ -96,7 +96,7 @@ func (s *Service) PauseRollout(ctx context.Context, catalog core.ID, q arm.Rollo
 	return s.editRollout(ctx, catalog, q.RecipeRef, pause)
 }
 
-func pause(r *resource.LoadedRollout) error {
+func pause(r *registration.LoadedRollout) error {
 	if r.State == arm.RolloutRunning {
 		r.State = arm.RolloutPaused
 	}
@@ -105,7 +105,7 @@ func pause(r *resource.LoadedRollout) error {
 
 // ResumeRollout continues a rollout, and retries or skips the resources that stopped it.
 func (s *Service) ResumeRollout(ctx context.Context, catalog core.ID, q arm.RolloutRequest) (arm.Rollout, error) {
-	return s.editRollout(ctx, catalog, q.RecipeRef, func(r *resource.LoadedRollout) error {
+	return s.editRollout(ctx, catalog, q.RecipeRef, func(r *registration.LoadedRollout) error {
 		retry, err := resume(r, q.SkipFailed)
 		for _, id := range retry {
 			if err := s.Resources.RetryFailed(ctx, id); err != nil {
@@ -117,7 +117,7 @@ func (s *Service) ResumeRollout(ctx context.Context, catalog core.ID, q arm.Roll
 }
 
 // resume makes a rollout run again, and returns the failed resources that must be retried.
-func resume(r *resource.LoadedRollout, skipFailed bool) (retry []core.ID, err error) {
+func resume(r *registration.LoadedRollout, skipFailed bool) (retry []core.ID, err error) {
 	if err := requireUnfinished(r); err != nil {
 		return nil, err
 	}
@@ -136,13 +136,13 @@ func resume(r *resource.LoadedRollout, skipFailed bool) (retry []core.ID, err er
 
 // UndoRollout returns the resources that a rollout has reached to the registered recipe.
 func (s *Service) UndoRollout(ctx context.Context, catalog core.ID, q arm.RolloutRequest) (arm.Rollout, error) {
-	return s.editRollout(ctx, catalog, q.RecipeRef, func(r *resource.LoadedRollout) error {
+	return s.editRollout(ctx, catalog, q.RecipeRef, func(r *registration.LoadedRollout) error {
 		r.Plan = s.plan
 		return undo(r)
 	})
 }
 
-func undo(r *resource.LoadedRollout) error {
+func undo(r *registration.LoadedRollout) error {
 	if err := requireUnfinished(r); err != nil {
 		return err
 	}
@@ -152,7 +152,7 @@ func undo(r *resource.LoadedRollout) error {
 
 // editRollout changes a rollout and stores it. It calls edit again if the catalog changes concurrently.
 func (s *Service) editRollout(
-	ctx context.Context, catalog core.ID, ref arm.RecipeRef, edit func(*resource.LoadedRollout) error,
+	ctx context.Context, catalog core.ID, ref arm.RecipeRef, edit func(*registration.LoadedRollout) error,
 ) (out arm.Rollout, err error) {
 	err = store.Retry(ctx, "", catalog, func() error {
 		r, err := s.Catalogs.LoadRollout(ctx, catalog, ref)
@@ -170,7 +170,7 @@ func (s *Service) editRollout(
 }
 
 // requireFinished returns an error unless another rollout can be started.
-func requireFinished(r *resource.LoadedRollout) error {
+func requireFinished(r *registration.LoadedRollout) error {
 	if r.Applies() && !r.Superseded {
 		return core.Errorf(core.CodeConflict, "the rollout to %s is %s: finish it with radial recipe rollout resume, "+
 			"or end it with radial recipe rollout undo", r.To, r.State)
@@ -179,7 +179,7 @@ func requireFinished(r *resource.LoadedRollout) error {
 }
 
 // requireUnfinished returns an error unless the rollout can be paused, resumed or undone.
-func requireUnfinished(r *resource.LoadedRollout) error {
+func requireUnfinished(r *registration.LoadedRollout) error {
 	switch {
 	case r.State == "":
 		return core.Errorf(core.CodeNotFound, "recipe %.80q for %.200q in %s has no rollout: start one with radial recipe rollout",

@@ -8,7 +8,8 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/controlplane/resource"
+	"github.com/radial-project/radial/internal/controlplane/refresh"
+	"github.com/radial-project/radial/internal/controlplane/registration"
 	"github.com/radial-project/radial/internal/core"
 )
 
@@ -24,13 +25,13 @@ func caches(names string) (ids []core.ID) {
 	return ids
 }
 
-func inState(state string) *resource.LoadedRollout {
-	return &resource.LoadedRollout{Rollout: &resource.Rollout{Rollout: arm.Rollout{State: state}}}
+func inState(state string) *registration.LoadedRollout {
+	return &registration.LoadedRollout{Rollout: &registration.Rollout{Rollout: arm.Rollout{State: state}}}
 }
 
 func TestEachActionIsAllowedOnlyInItsStates(t *testing.T) {
-	actions := []func(*resource.LoadedRollout) error{
-		requireFinished, pause, func(r *resource.LoadedRollout) error { _, err := resume(r, false); return err }, undo,
+	actions := []func(*registration.LoadedRollout) error{
+		requireFinished, pause, func(r *registration.LoadedRollout) error { _, err := resume(r, false); return err }, undo,
 	}
 	const conflict, notFound = string(core.CodeConflict), string(core.CodeNotFound)
 	// Each row has the state or the error code after starting another rollout, pausing, resuming and undoing.
@@ -84,7 +85,7 @@ func TestResumeRetriesOrSkipsTheFailedResources(t *testing.T) {
 			if err != nil || !cmp.Equal(retry, caches(c.retry)) {
 				t.Errorf("resume = %v, %v; want to retry %q", retry, err, c.retry)
 			}
-			want := resource.Rollout{Rollout: arm.Rollout{State: arm.RolloutRunning, Skipped: c.skipped}, Current: caches(c.current)}
+			want := registration.Rollout{Rollout: arm.Rollout{State: arm.RolloutRunning, Skipped: c.skipped}, Current: caches(c.current)}
 			if diff := cmp.Diff(want, *r.Rollout); diff != "" {
 				t.Errorf("(-want +got):\n%s", diff)
 			}
@@ -109,10 +110,10 @@ func TestStagesHaveADefaultAndLimits(t *testing.T) {
 
 func TestStageEndsWhenAllResourcesAreDoneOrOneFails(t *testing.T) {
 	const (
-		pending, updated = resource.ProgressPending, resource.ProgressUpdated
-		failed, skipped  = resource.ProgressFailed, resource.ProgressSkipped
+		pending, updated = refresh.ProgressPending, refresh.ProgressUpdated
+		failed, skipped  = refresh.ProgressFailed, refresh.ProgressSkipped
 	)
-	type states = []resource.ProgressState
+	type states = []refresh.ProgressState
 	for name, c := range map[string]struct {
 		progress states
 		ended    bool
@@ -126,10 +127,10 @@ func TestStageEndsWhenAllResourcesAreDoneOrOneFails(t *testing.T) {
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := &resource.Rollout{Rollout: arm.Rollout{State: arm.RolloutRunning, Updated: 1, Skipped: 1}, Current: caches("ab")}
+			r := &registration.Rollout{Rollout: arm.Rollout{State: arm.RolloutRunning, Updated: 1, Skipped: 1}, Current: caches("ab")}
 			var stage stageResult
 			for i, state := range c.progress {
-				stage.add(r.Current[i], resource.Progress{State: state, Message: "broken"})
+				stage.add(r.Current[i], refresh.Progress{State: state, Message: "broken"})
 			}
 			if ended := endStage(r, stage); ended != c.ended {
 				t.Errorf("endStage = %t, want %t", ended, c.ended)
@@ -155,7 +156,7 @@ func TestStagesReachEveryUserOnceAndInOrder(t *testing.T) {
 		"pauses only between":   {stages: []int{1, 2}, pause: true, users: "abc", want: []string{"a", "", "bc"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := &resource.Rollout{Rollout: arm.Rollout{State: arm.RolloutRunning}, Stages: c.stages, Pause: c.pause}
+			r := &registration.Rollout{Rollout: arm.Rollout{State: arm.RolloutRunning}, Stages: c.stages, Pause: c.pause}
 			var got []string
 			for len(got) <= len(c.want) && nextStage(r, caches(c.users)) {
 				names := ""

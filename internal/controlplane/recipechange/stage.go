@@ -6,7 +6,8 @@ import (
 	"slices"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/controlplane/resource"
+	"github.com/radial-project/radial/internal/controlplane/refresh"
+	"github.com/radial-project/radial/internal/controlplane/registration"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/store"
@@ -21,8 +22,8 @@ func (s *Service) advanceCatalog(ctx context.Context, catalog core.ID) (active b
 	if err != nil && !core.IsCode(err, core.CodeNotFound) {
 		return false, err
 	}
-	status, err := resource.ReadStatus(stored)
-	for _, rollout := range status.Rollouts {
+	rollouts, err := registration.RolloutsOf(stored)
+	for _, rollout := range rollouts {
 		active = active || rollout.State == arm.RolloutRunning || rollout.State == arm.RolloutUndoing
 		if rollout.Applies() || rollout.State == arm.RolloutUndoing {
 			err = cmp.Or(err, store.Retry(ctx, "", catalog, func() error { return s.advance(ctx, catalog, rollout.RecipeRef) }))
@@ -75,20 +76,20 @@ type stageResult struct {
 	failures []arm.RolloutFailure
 }
 
-func (s *stageResult) add(id core.ID, progress resource.Progress) {
+func (s *stageResult) add(id core.ID, progress refresh.Progress) {
 	switch progress.State {
-	case resource.ProgressPending:
+	case refresh.ProgressPending:
 		s.pending = true
-	case resource.ProgressUpdated:
+	case refresh.ProgressUpdated:
 		s.updated++
-	case resource.ProgressFailed:
+	case refresh.ProgressFailed:
 		s.failures = append(s.failures, arm.RolloutFailure{ID: id.String(), Message: progress.Message})
 	}
 }
 
 // endStage records the result of the current stage, and reports whether the stage has ended. A failure stops the
 // rollout without waiting for the other resources.
-func endStage(r *resource.Rollout, stage stageResult) (ended bool) {
+func endStage(r *registration.Rollout, stage stageResult) (ended bool) {
 	switch {
 	case len(stage.failures) > 0:
 		r.State, r.Failures = arm.RolloutStopped, stage.failures
@@ -102,7 +103,7 @@ func endStage(r *resource.Rollout, stage stageResult) (ended bool) {
 
 // nextStage follows a finished stage with the next one or with a pause. It returns false if the rollout has reached
 // all users of the recipe, which must be ordered by key.
-func nextStage(r *resource.Rollout, users []core.ID) (more bool) {
+func nextStage(r *registration.Rollout, users []core.ID) (more bool) {
 	users = slices.DeleteFunc(slices.Clone(users), func(id core.ID) bool { return id.Key() <= r.Through })
 	pause := r.Pause && len(r.Current) > 0
 	r.Current, r.Total = nil, r.Updated+r.Skipped+len(users)
@@ -119,7 +120,7 @@ func nextStage(r *resource.Rollout, users []core.ID) (more bool) {
 }
 
 // complete registers the change of a rollout. It stops the rollout if the catalog no longer accepts the change.
-func (s *Service) complete(ctx context.Context, r *resource.LoadedRollout) error {
+func (s *Service) complete(ctx context.Context, r *registration.LoadedRollout) error {
 	refusal, err := s.Catalogs.CompleteRollout(ctx, r)
 	if refusal == "" {
 		return err
@@ -129,7 +130,7 @@ func (s *Service) complete(ctx context.Context, r *resource.LoadedRollout) error
 }
 
 // finishUndo ends a rollout once the resources that it had reached have run the registered recipe.
-func (s *Service) finishUndo(ctx context.Context, r *resource.LoadedRollout) error {
+func (s *Service) finishUndo(ctx context.Context, r *registration.LoadedRollout) error {
 	users, err := s.Catalogs.UsersOf(ctx, r.Catalog, r.RecipeRef)
 	if err != nil {
 		return err
@@ -140,7 +141,7 @@ func (s *Service) finishUndo(ctx context.Context, r *resource.LoadedRollout) err
 			continue
 		}
 		progress, err := s.Resources.CatchUp(ctx, id, r.Name)
-		if err != nil || progress.State == resource.ProgressPending {
+		if err != nil || progress.State == refresh.ProgressPending {
 			return err
 		}
 		result.add(id, progress)

@@ -1,219 +1,313 @@
-// Package refresh follows the change feed and finds the resources whose inputs may have changed. For each of them,
-// [resource.Controller.Refresh] decides from the stored state whether to provision it again.
+// Package refresh starts the operations that no client has asked for. [Service] decides from the stored state whether a resource must
+// be provisioned again, and [Run] follows the change feed to find the resources to ask about.
 //
-// The package stores nothing. It checks all provisioned resources when it starts and whenever the feed has lost
-// changes, so any number of processes can run it.
+// Run checks all provisioned resources when it starts and whenever the feed has lost changes, so any number of processes can run it.
 package refresh
 
 import (
-	"cmp"
 	"context"
-	"log/slog"
+	"encoding/json"
+	"maps"
 	"strings"
-	"sync"
 	"time"
 
-	"k8s.io/client-go/util/workqueue"
-
-	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/controlplane/application"
-	"github.com/radial-project/radial/internal/controlplane/manifest"
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/controlplane/drift/baseline"
+	"github.com/radial-project/radial/internal/controlplane/provision"
+	"github.com/radial-project/radial/internal/controlplane/registration"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/task"
-	"github.com/radial-project/radial/internal/engine/recipeconfig"
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/store"
-	"github.com/radial-project/radial/internal/store/changefeed"
 )
 
-// outageDelay is the pause after a task found the store unavailable.
-const outageDelay = time.Second
-
-// Refresher provisions a resource again if its inputs have changed. It is implemented by [resource.Controller].
-type Refresher interface {
-	Refresh(ctx context.Context, id core.ID) (resource.Recheck, error)
+// Service starts refreshes, retries, revocations and repairs. It is safe for concurrent use, also by several processes.
+type Service struct {
+	provider   *resource.Provider
+	controller *provision.Controller
 }
 
-// Finder is the part of [store.Reader] that finds the resources which a change may affect.
-type Finder interface {
-	Dependents(ctx context.Context, q store.DependentsQuery) (store.Dependents, error)
+// New returns the service for the resources of a controller.
+func New(c *provision.Controller) *Service { return &Service{c.Provider(), c} }
+
+// record is what an idle resource remembers, in [resource.Status].Refresh, of the operations that the server has started since the
+// last request of a client. The history of operations cannot serve for that, because it is pruned.
+type record struct {
+	// ETag is the resource's entity tag before the refresh. Any later write or deletion outdates the record.
+	ETag string `json:"etag"`
+	// Depth is the length of the chain of refreshes that ends with this one.
+	Depth   int       `json:"depth"`
+	Retries int       `json:"retries,omitempty"`
+	Started time.Time `json:"started"`
+	// Revokes means that the refresh was started to delete roles that the environment no longer allows.
+	Revokes bool `json:"revokes,omitempty"`
+	// AfterFailure means that the last request of a client had failed. Refreshes then do nothing but revoke roles.
+	AfterFailure bool `json:"afterFailure,omitempty"`
 }
 
-// Plans is the part of the service of plans that a refresh needs while it waits for approval.
-type Plans interface {
-	// Decided returns the change of a resource that the decision about one of its plans stands for.
-	Decided(context.Context, store.Change) (store.Change, bool)
-	// Abandon ends the plan of a refresh that is no longer due.
-	Abandon(ctx context.Context, plan core.ID) error
+const (
+	// maxRefreshDepth ends a chain of refreshes, which is endless if recipes in a cycle always return new values.
+	maxRefreshDepth   = 10
+	maxRefreshRetries = 10
+)
+
+var refreshBackoff = core.Backoff{Initial: 2 * time.Second, Max: 15 * time.Minute}
+
+// lastRefresh returns the record of an idle resource, or nil if a client has written or deleted the resource since.
+func lastRefresh(r core.Resource) (last *record) {
+	status, err := resource.ReadStatus(r)
+	if err != nil || status.Refresh == nil || json.Unmarshal(status.Refresh, &last) != nil || last == nil ||
+		!store.SameWrite(last.ETag, r.ETag) {
+		return nil
+	}
+	return last
 }
 
-// Options configures [Run]. All fields but Plans are required.
-type Options struct {
-	Store     Finder
-	Feed      *changefeed.Broker
-	Types     *manifest.Registry
-	Resources Refresher
-	Log       *slog.Logger
-	Plans     Plans
+// AwaitsWrite reports whether an idle resource is not refreshed, because the last request for it has failed.
+func AwaitsWrite(r core.Resource) bool {
+	return r.State != core.StateSucceeded && lastRefresh(r) == nil
 }
 
-// request is an item of the queue, and has exactly one field set. It holds IDs as text, because items must be comparable.
-type request struct {
-	// resource is checked.
-	resource string
-	// dependentsOf and ofType queue a check of the dependents of a resource, and of all resources of a type.
-	dependentsOf, ofType string
+// requestFailed reports whether the last write or deletion by a client has failed, for a resource that is idle.
+func requestFailed(r core.Resource) bool {
+	if last := lastRefresh(r); last != nil {
+		return last.AfterFailure
+	}
+	return r.State != core.StateSucceeded
 }
 
-type watcher struct {
-	Options
-	queue workqueue.TypedDelayingInterface[request]
-	// mu is held for the whole of a request, so that changes are observed only between requests. A dependency that changes
-	// during a check is therefore in used by the time its change is observed.
-	mu sync.Mutex
-	// used contains the keys of the resources that provisioned resources depend on. Changes of other resources
-	// cause no search for dependents.
-	used map[string]bool
-	// waiting holds the plan that holds back the refresh of a resource, by the key of the resource.
-	waiting map[string]core.ID
+// Recheck says when [Service.Refresh] must be called again, other than after a change of the resource itself.
+type Recheck struct {
+	// Dependencies are the resources whose changes may require a refresh.
+	Dependencies []core.ID
+	// After is the delay before a failed refresh may be retried, or zero.
+	After time.Duration
 }
 
-// Run refreshes resources until ctx is done.
-func Run(ctx context.Context, o Options) {
-	w := &watcher{Options: o, queue: workqueue.NewTypedDelayingQueue[request](), used: map[string]bool{}, waiting: map[string]core.ID{}}
-	var worker task.Group
-	defer worker.Wait()
-	defer w.queue.ShutDown()
-	worker.Supervise(ctx, func(ctx context.Context) {
-		for w.runNext(ctx) {
+// Refresh starts an operation that provisions a resource again if its inputs have changed. If several processes call
+// it, one starts the operation. The Recheck is valid even with an error, which says why a refresh is not possible.
+func (s *Service) Refresh(ctx context.Context, id core.ID) (recheck Recheck, err error) {
+	if !s.controller.ComparesInputs() {
+		return recheck, nil
+	}
+	ctx, secrets := redact.With(ctx)
+	err = store.Retry(ctx, "", id, func() error {
+		stored, err := s.loadIdle(ctx, id)
+		if stored == nil || err != nil {
+			return err
 		}
+		if revoking, err := s.refreshRoles(ctx, *stored, &recheck); revoking || err != nil {
+			return err
+		}
+		r, err := s.candidateOf(ctx, *stored)
+		if r == nil || err != nil {
+			return err
+		}
+		recheck.Dependencies = []core.ID{r.Environment, r.Application}
+		for _, e := range r.Edges {
+			recheck.Dependencies = append(recheck.Dependencies, e.To)
+		}
+		recheck.After, err = s.refresh(ctx, r)
+		return err
 	})
-	changes := o.Feed.Subscribe(0) // The first batch is a reset.
-	for ctx.Err() == nil {
-		batch, _ := changes.Next(ctx) // The batch is empty if ctx is done.
-		w.observe(batch)
-		w.observeDecisions(ctx, batch)
-	}
+	return recheck, secrets.Error(err)
 }
 
-// observe queues the requests for a batch of changes.
-func (w *watcher) observe(batch changefeed.Batch) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if batch.Reset {
-		for _, name := range w.Types.Types() {
-			if w.Types.Provisioned(name) {
-				w.queue.Add(request{ofType: name})
-			}
-		}
+// LoadCandidate returns nil unless the resource is idle, has a recipe, and its last write succeeded.
+func (s *Service) LoadCandidate(ctx context.Context, id core.ID) (*resource.Opened, error) {
+	stored, err := s.loadIdle(ctx, id)
+	if stored == nil || err != nil {
+		return nil, err
 	}
-	for _, c := range batch.Changes {
-		if c.Kind != store.ChangeState || !c.State.Terminal() || !c.ID.IsResource() {
-			continue
-		}
-		resourceType := c.ID.Type()
-		if !c.Deleted && w.Types.Provisioned(resourceType) {
-			w.queue.Add(request{resource: c.ID.String()}) // Its inputs may have changed during the operation.
-		}
-		if w.used[c.ID.Key()] || AffectsEnvironments(resourceType) {
-			w.queue.Add(request{dependentsOf: c.ID.String()})
-		}
-	}
+	return s.candidateOf(ctx, *stored)
 }
 
-// observeDecisions queues the resources whose refresh may have been waiting for approval.
-func (w *watcher) observeDecisions(ctx context.Context, batch changefeed.Batch) {
-	if w.Plans == nil {
-		return
+// loadIdle returns nil if the resource is missing or has a live operation.
+func (s *Service) loadIdle(ctx context.Context, id core.ID) (*core.Resource, error) {
+	stored, live, err := s.provider.Store.Get(ctx, id)
+	if core.IsCode(err, core.CodeNotFound) || live != nil {
+		return nil, nil
 	}
-	for _, c := range batch.Changes {
-		if target, ok := w.Plans.Decided(ctx, c); ok && w.Types.Provisioned(target.ID.Type()) {
-			w.queue.Add(request{resource: target.ID.String()})
+	return &stored, err
+}
+
+// candidateOf is [Service.LoadCandidate] for an idle resource that has been read.
+func (s *Service) candidateOf(ctx context.Context, stored core.Resource) (*resource.Opened, error) {
+	if stored.State != core.StateSucceeded && requestFailed(stored) {
+		return nil, nil
+	}
+	if stored.Tags[radapp.TagRetained] != "" { // A retained resource stays as its owner left it.
+		return nil, nil
+	}
+	return s.provider.Open(ctx, stored)
+}
+
+// refresh compares the inputs of r with the recorded ones and acts on the result.
+func (s *Service) refresh(ctx context.Context, r *resource.Opened) (retryAfter time.Duration, err error) {
+	recorded := r.Decoded.Inputs
+	inputs, dependencies, err := s.currentInputs(ctx, r)
+	if err == nil {
+		err = s.controller.CheckAzureScope(ctx, r.ID, r.Decoded, inputs)
+	}
+	if err != nil {
+		return 0, err
+	}
+	r.Decoded.Inputs = inputs
+	if recorded == nil {
+		return 0, s.recordFirstInputs(ctx, r)
+	}
+	if err := provision.CheckLocation(recorded, inputs); err != nil || !s.Settled(dependencies) {
+		return 0, err
+	}
+	next := &record{ETag: r.ETag, Started: s.provider.Now()}
+	switch last := lastRefresh(r.Resource); {
+	case !maps.Equal(recorded.Hashes, inputs.Hashes):
+		if next.Depth, err = s.nextDepth(ctx, recorded, inputs, dependencies); err != nil {
+			return 0, err
+		}
+		return 0, s.startRefresh(ctx, r, core.KindRefresh, next, changedInputs(recorded, inputs, dependencies, r.Environment))
+	case r.State == core.StateFailed && r.Owner.IsZero() && last != nil && last.Retries < maxRefreshRetries: // Owners retry by themselves.
+		if wait := refreshBackoff.Delay(last.Retries) - next.Started.Sub(last.Started); wait > 0 {
+			return wait, nil
+		}
+		next.Depth, next.Retries = last.Depth, last.Retries+1
+		return 0, s.startRefresh(ctx, r, core.KindRetry, next, nil)
+	}
+	return 0, nil
+}
+
+// changedInputs returns the dependencies whose hashes differ, and the environment for any other hash that does.
+func changedInputs(recorded, current *resource.Inputs, dependencies map[string]core.Resource, environment core.ID) (ids []core.ID) {
+	for key, hash := range current.Hashes {
+		if dependency, ok := dependencies[key]; ok && hash != recorded.Hashes[key] {
+			ids = append(ids, dependency.ID)
+		} else if hash != recorded.Hashes[key] {
+			ids = append(ids, environment)
 		}
 	}
+	return ids
 }
 
-// AffectsEnvironments reports whether resources of a type are inputs of the recipes of the environments that use them.
-func AffectsEnvironments(resourceType string) bool {
-	return application.IsRecipePack(resourceType) || strings.EqualFold(resourceType, recipeconfig.TypeTerraformSettings)
+// currentInputs returns the inputs and the dependencies that a run of r would have now.
+func (s *Service) currentInputs(ctx context.Context, r *resource.Opened) (*resource.Inputs, map[string]core.Resource, error) {
+	inputs, req, err := s.controller.InputsWith(ctx, r, registration.New(s.provider).OpenFor(r.ID))
+	return inputs, provision.DependenciesOf(req), err
 }
 
-// runNext runs the oldest request, and queues it again if the store is unavailable. It returns false when ctx is done.
-func (w *watcher) runNext(ctx context.Context) bool {
-	t, shutdown := w.queue.Get()
-	if shutdown || ctx.Err() != nil {
-		return false
-	}
-	defer w.queue.Done(t)
-	switch err := task.Catch(func() error { return w.run(ctx, t) }); {
-	case err == nil, ctx.Err() != nil:
-	case core.IsCode(err, core.CodeUnavailable), t.resource == "":
-		w.queue.Add(t)
-		_ = core.Sleep(ctx, outageDelay) // The other requests would fail too.
-	default:
-		w.Log.Info("resource cannot be refreshed", "resource", t.resource, "reason", err.Error())
+// Settled reports whether the data of all dependencies is final. That of a stateless one is final once it is written.
+func (s *Service) Settled(dependencies map[string]core.Resource) bool {
+	for _, r := range dependencies {
+		if r.State != core.StateSucceeded && !s.provider.DriverOf(r.ID).Stateless {
+			return false
+		}
 	}
 	return true
 }
 
-func (w *watcher) run(ctx context.Context, t request) error {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if t.ofType != "" {
-		return w.expand(ctx, store.DependentsQuery{Type: t.ofType})
+// nextDepth returns the depth of a refresh, which continues the shortest chain among its changed inputs.
+func (s *Service) nextDepth(ctx context.Context, recorded, current *resource.Inputs, dependencies map[string]core.Resource) (int, error) {
+	shortest := maxRefreshDepth
+	for key, hash := range current.Hashes {
+		if hash == recorded.Hashes[key] {
+			continue
+		}
+		depth, err := s.depthOf(ctx, dependencies[key]) // The settings have no resource, and depth 0.
+		if err != nil {
+			return 0, err
+		}
+		shortest = min(shortest, depth)
 	}
-	id, err := core.ParseID(cmp.Or(t.resource, t.dependentsOf))
-	switch {
-	case err != nil:
+	if shortest == maxRefreshDepth {
+		return 0, core.Errorf(core.CodeRecipeInvalid, "one change has caused %d refreshes in a row: "+
+			"check for recipes that connect to each other and return new values in every run", shortest)
+	}
+	return shortest + 1, nil
+}
+
+// depthOf returns the depth of the refresh that last changed r, directly or through the recipes that wrote r. It
+// returns 0 if a client caused the change.
+func (s *Service) depthOf(ctx context.Context, r core.Resource) (int, error) {
+	for range resource.MaxRecipeDepth + 1 {
+		if last := lastRefresh(r); last != nil && !s.provider.DriverOf(r.ID).Stateless {
+			return last.Depth, nil
+		}
+		writer, err := core.ParseID(r.SystemData.LastModifiedBy)
+		if err != nil {
+			break
+		}
+		if r, _, err = s.provider.Store.Get(ctx, writer); err != nil && !core.IsCode(err, core.CodeNotFound) {
+			return 0, err
+		}
+	}
+	return 0, nil
+}
+
+// startRefresh queues the operation if the environment still admits r. The authorship and the system data are not
+// changed, so the run has the permissions of the last write.
+func (s *Service) startRefresh(ctx context.Context, r *resource.Opened, kind core.OperationKind, refresh *record, causes []core.ID) error {
+	if err := s.provider.Place(ctx, &resource.Subject{ID: r.ID, Type: r.Type, Properties: r.Plaintext, Owner: r.Owner}, nil); err != nil {
 		return err
-	case t.resource != "":
-		return w.check(ctx, id)
 	}
-	return w.expand(ctx, store.DependentsQuery{Of: id})
+	return s.queueRefresh(ctx, r, kind, refresh, causes)
 }
 
-func (w *watcher) check(ctx context.Context, id core.ID) error {
-	recheck, err := w.Resources.Refresh(ctx, id)
-	for _, dependency := range recheck.Dependencies {
-		w.used[dependency.Key()] = true
+// queueRefresh stores the refresh and its operation.
+func (s *Service) queueRefresh(ctx context.Context, r *resource.Opened, kind core.OperationKind, refresh *record, causes []core.ID) error {
+	if err := s.provider.PrepareRun(&r.Resource, false); err != nil {
+		return err
 	}
-	if recheck.After > 0 {
-		w.queue.AddAfter(request{resource: id.String()}, recheck.After)
+	if r.State != core.StateSucceeded {
+		r.Decoded.LastRun = nil
 	}
-	return w.followPlan(ctx, id, err)
+	if r.Decoded.Drift != nil {
+		r.Decoded.Drift.ETag = "" // More than a report changes the resource now.
+	}
+	op := s.provider.Admitter.OwnOperation(ctx, r.Resource, kind)
+	op.Causes = causes
+	return s.queue(ctx, r, op, refresh)
 }
 
-// followPlan remembers the plan that has refused a refresh until it expires, and abandons it when the refresh is no longer due.
-func (w *watcher) followPlan(ctx context.Context, id core.ID, refusal error) error {
-	if refusal == nil {
-		plan, waited := w.waiting[id.Key()]
-		if delete(w.waiting, id.Key()); waited {
-			return w.Plans.Abandon(ctx, plan)
-		}
-		return nil
+// queue stores an operation and its record. A replica of 6c02c775 takes an operation without that record for a client's write.
+func (s *Service) queue(ctx context.Context, r *resource.Opened, op *core.Operation, next *record) (err error) {
+	if r.Decoded.Refresh, err = json.Marshal(next); err != nil {
+		return err
 	}
-	for _, info := range core.AsError(refusal).Info {
-		if p, ok := info.Info.(arm.Plan); ok {
-			w.waiting[id.Key()], _ = core.ParseID(p.ID) // The server wrote it.
-			w.queue.AddAfter(request{resource: id.String()}, max(time.Until(p.ExpiresAt), time.Minute))
-		}
-	}
-	return refusal
+	r.State = core.StateAccepted
+	return s.provider.SaveStatus(ctx, r, op)
 }
 
-// expand queues a check of the resources that a query selects. A recipe pack affects the members of its environments.
-func (w *watcher) expand(ctx context.Context, query store.DependentsQuery) error {
-	dependents, err := w.Store.Dependents(ctx, query)
+// recordFirstInputs stores the inputs of a resource that an earlier release provisioned, so that only later changes
+// refresh it. Its namespace may have changed since then, so the outputs decide the location.
+func (s *Service) recordFirstInputs(ctx context.Context, r *resource.Opened) error {
+	outputs, err := s.provider.Store.Outputs(ctx, r.ID)
 	if err != nil {
 		return err
 	}
-	delete(w.used, query.Of.Key()) // The checks add it again if it is still in use.
-	for _, id := range dependents.IDs {
-		if w.Types.Provisioned(id.Type()) {
-			w.queue.Add(request{resource: id.String()})
-		} else if AffectsEnvironments(query.Of.Type()) && core.IsEnvironment(id.Type()) {
-			w.queue.Add(request{dependentsOf: id.String()})
+	inputs := r.Decoded.Inputs
+	if configured := inputs.Location; configured != "" && r.Owner.IsZero() {
+		for _, o := range outputs {
+			if !o.Managed || !strings.EqualFold(o.ID.Plane.Type, "kubernetes") || len(o.ID.Scopes) == 0 {
+				continue
+			}
+			if inputs.Location = o.ID.Plane.Name + "/" + o.ID.Scopes[0].Name; inputs.Location == configured {
+				break
+			}
 		}
 	}
-	return nil
+	return s.provider.SaveStatus(ctx, r, nil)
+}
+
+// SaveDrift stores the drift of an idle resource, unless that has changed since it was read. It also queues the operation that the
+// state names as its repair, if repair is set. Like a refresh, that operation gives way to the requests of clients.
+func (s *Service) SaveDrift(ctx context.Context, stored core.Resource, state baseline.State, repair bool) error {
+	r, err := s.provider.Open(ctx, stored)
+	if r == nil || err != nil {
+		return err
+	}
+	if r.Decoded.Drift = &state; !repair {
+		return s.provider.SaveStatus(ctx, r, nil)
+	}
+	op := s.provider.Admitter.OwnOperation(ctx, stored, core.KindRepair)
+	op.ID = state.Report.Repair.Operation
+	return s.queue(ctx, r, op, &record{ETag: r.ETag, Started: op.Created})
 }

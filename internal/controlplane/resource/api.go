@@ -13,6 +13,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/document"
+	"github.com/radial-project/radial/internal/core/jsonvalue"
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
@@ -49,9 +50,8 @@ type APIOptions struct {
 	// Intercept handles types that another package implements, and returns done == false for all other types. The
 	// action is empty for a read.
 	Intercept func(ctx context.Context, id core.ID, apiVersion, action string, args map[string]any) (resp any, done bool, err error)
-
-	// leader is the position of Owner.
-	leader *position
+	// Leader is Owner as it is stored. The written resources may follow it into another environment or application.
+	Leader *core.Resource
 }
 
 // OwnerTag is the tag that holds the ID of the resource for which the tagged resource was created.
@@ -71,9 +71,13 @@ func (p *Provider) API(o APIOptions) *API { return &API{p, o} }
 
 // request returns the request for a write of a resource.
 func (a *API) request(ctx context.Context, id core.ID, apiVersion string) Request {
+	var leader *position
+	if a.opts.Leader != nil {
+		leader = new(positionOf(*a.opts.Leader))
+	}
 	return Request{
 		ID: id, APIVersion: apiVersion, SystemData: a.opts.SystemData, Parent: a.opts.Operation, Authorship: a.opts.Authorship,
-		Move: a.opts.Move, leader: a.opts.leader, Visible: func(id core.ID) bool { return a.opts.Allow(ctx, AccessRead, id, nil) == nil },
+		Move: a.opts.Move, leader: leader, Visible: func(id core.ID) bool { return a.opts.Allow(ctx, AccessRead, id, nil) == nil },
 	}
 }
 
@@ -82,7 +86,7 @@ func (a *API) versionOrDefault(id core.ID, v string) (string, error) {
 	if v != "" {
 		return v, nil
 	}
-	tv, err := a.provider.opts.Types.Default(id.Type())
+	tv, err := a.provider.Types.Default(id.Type())
 	if err != nil {
 		return "", err
 	}
@@ -91,12 +95,12 @@ func (a *API) versionOrDefault(id core.ID, v string) (string, error) {
 
 // Get implements [extension.ResourceAPI].
 func (a *API) Get(ctx context.Context, id core.ID, apiVersion string) (map[string]any, error) {
-	id = a.provider.canonicalID(id)
+	id = a.provider.CanonicalID(id)
 	if err := a.opts.Allow(ctx, AccessRead, id, nil); err != nil {
 		return nil, err
 	}
 	if id.IsScope() {
-		r, _, err := a.provider.opts.Store.Get(ctx, id)
+		r, _, err := a.provider.Store.Get(ctx, id)
 		if err != nil {
 			return nil, err
 		}
@@ -124,7 +128,7 @@ func (a *API) Get(ctx context.Context, id core.ID, apiVersion string) (map[strin
 // resourceToObject converts a wire resource to a generic JSON object.
 func resourceToObject(r arm.Resource) (map[string]any, error) {
 	object, err := document.ToObject(r)
-	return normalizeNumbers(object).(map[string]any), err
+	return jsonvalue.Normalize(object).(map[string]any), err
 }
 
 // decodePut decodes body as an HTTP PUT does. It drops the fields reserved for controllers, because an
@@ -199,15 +203,15 @@ func (a *API) Preview(ctx context.Context, id core.ID, apiVersion string, body m
 	if err := a.opts.Allow(ctx, AccessWrite, id, put.Properties); err != nil {
 		return nil, err
 	}
-	stored, _, err := a.provider.opts.Store.Get(ctx, id)
+	stored, _, err := a.provider.Store.Get(ctx, id)
 	if err != nil && !core.IsCode(err, core.CodeNotFound) {
 		return nil, err
 	}
-	w, err := a.provider.prepare(ctx, id, tv, Request{ID: id, APIVersion: apiVersion}, stored, put)
+	w, err := a.provider.Prepare(ctx, id, tv, Request{ID: id, APIVersion: apiVersion}, stored, put)
 	if core.IsCode(err, core.CodeNotFound) {
 		w.Resource, err = a.previewWithoutParents(ctx, id, tv, stored, put)
 	} else if err == nil {
-		err = a.checkPreview(ctx, stored, w.Resource, runsRecipe(tv, put.Properties))
+		err = a.checkPreview(ctx, stored, w.Resource, RunsRecipe(tv, put.Properties))
 	}
 	if err != nil {
 		return nil, err
@@ -223,7 +227,7 @@ func (a *API) Preview(ctx context.Context, id core.ID, apiVersion string, body m
 // depend on its other writes, and are left to [API.CheckMoves].
 func (a *API) checkPreview(ctx context.Context, stored, next core.Resource, runs bool) error {
 	if a.opts.Owner.IsZero() {
-		return a.provider.Catalogs().checkWrite(ctx, stored, next)
+		return a.provider.CheckRegistrations(ctx, a.provider, stored, next)
 	}
 	if lower(stored.Tags[OwnerTag]) != a.opts.Owner.Key() {
 		return nil
@@ -236,15 +240,15 @@ func (a *API) checkPreview(ctx context.Context, stored, next core.Resource, runs
 func (a *API) previewWithoutParents(
 	ctx context.Context, id core.ID, tv *manifest.TypeVersion, stored core.Resource, put arm.Put,
 ) (core.Resource, error) {
-	props := clone(put.Properties)
+	props := jsonvalue.Clone(put.Properties)
 	if err := a.provider.validate(tv, props, stored); err != nil {
 		return core.Resource{}, err
 	}
-	subject, judged := Subject{ID: id, Type: tv, Properties: props}, admission{tv: tv, stored: stored, environmentUnknown: true}
+	subject, judged := Subject{ID: id, Type: tv, Properties: props}, Judged{Type: tv, Stored: stored, EnvironmentUnknown: true}
 	if named, err := core.ParseID(core.StringAt(props, "environment")); err == nil {
-		environment, _, err := a.provider.opts.Store.Get(ctx, a.provider.canonicalID(named))
+		environment, _, err := a.provider.Store.Get(ctx, a.provider.CanonicalID(named))
 		if err == nil {
-			subject.Placement.Environment, judged.environment, judged.environmentUnknown = environment.ID, environment, false
+			subject.Placement.Environment, judged.Environment, judged.EnvironmentUnknown = environment.ID, environment, false
 		} else if !core.IsCode(err, core.CodeNotFound) {
 			return core.Resource{}, err
 		}
@@ -253,8 +257,9 @@ func (a *API) previewWithoutParents(
 	if err != nil {
 		return core.Resource{}, err
 	}
-	judged.next = core.Resource{ID: id, APIVersion: tv.APIVersion, Location: cmp.Or(put.Location, "global"), Tags: put.Tags, Properties: raw}
-	return judged.next, a.provider.checkRules(ctx, judged, nil)
+	judged.Next = core.Resource{ID: id, APIVersion: tv.APIVersion, Location: cmp.Or(put.Location, "global"), Tags: put.Tags, Properties: raw}
+	_, err = a.provider.rules.Check(ctx, judged)
+	return judged.Next, err
 }
 
 // Put implements [extension.ResourceAPI].
@@ -271,7 +276,7 @@ func (a *API) Put(ctx context.Context, id core.ID, apiVersion string, body map[s
 	if _, tv, err := a.provider.resolve(id, apiVersion); err == nil && !patch {
 		put.Properties = withoutNulls(tv, put.Properties)
 	}
-	if err := a.opts.Allow(ctx, AccessWrite, a.provider.canonicalID(id), put.Properties); err != nil {
+	if err := a.opts.Allow(ctx, AccessWrite, a.provider.CanonicalID(id), put.Properties); err != nil {
 		return nil, "", err
 	}
 	if !a.opts.Owner.IsZero() {
@@ -326,7 +331,7 @@ func patchOf(put arm.Put, body map[string]any) map[string]any {
 // findChildOperation finds an operation on the resource that an earlier attempt of this operation started but
 // did not record.
 func (a *API) findChildOperation(ctx context.Context, id core.ID, kind core.OperationKind) (operation string, ok bool) {
-	_, live, err := a.provider.opts.Store.Get(ctx, a.provider.canonicalID(id))
+	_, live, err := a.provider.Store.Get(ctx, a.provider.CanonicalID(id))
 	if err != nil || live == nil || a.opts.Operation == "" || live.Parent != a.opts.Operation {
 		return "", false
 	}
@@ -336,7 +341,7 @@ func (a *API) findChildOperation(ctx context.Context, id core.ID, kind core.Oper
 // owns reports whether the API's owner may write or delete a resource, which is always true if the resource
 // does not exist. If required is set, it returns an error for a resource that belongs to someone else.
 func (a *API) owns(ctx context.Context, id core.ID, required bool) (bool, error) {
-	r, _, err := a.provider.opts.Store.Get(ctx, a.provider.canonicalID(id))
+	r, _, err := a.provider.Store.Get(ctx, a.provider.CanonicalID(id))
 	if core.IsCode(err, core.CodeNotFound) {
 		return true, nil
 	}
@@ -363,7 +368,7 @@ func (a *API) Delete(ctx context.Context, id core.ID, apiVersion string) (string
 	if err != nil {
 		return "", err
 	}
-	if err := a.opts.Allow(ctx, AccessDelete, a.provider.canonicalID(id), nil); err != nil {
+	if err := a.opts.Allow(ctx, AccessDelete, a.provider.CanonicalID(id), nil); err != nil {
 		return "", err
 	}
 	if !a.opts.Owner.IsZero() {
@@ -384,7 +389,7 @@ func (a *API) Delete(ctx context.Context, id core.ID, apiVersion string) (string
 
 // Operation implements [extension.ResourceAPI].
 func (a *API) Operation(ctx context.Context, operation string) (core.Operation, error) {
-	return a.provider.opts.Store.Operation(ctx, operation)
+	return a.provider.Store.Operation(ctx, operation)
 }
 
 // Await implements [extension.ResourceAPI].
@@ -392,7 +397,7 @@ func (a *API) Await(ctx context.Context, operation string) (core.Operation, erro
 	for {
 		// Subscribe before reading so that a completion in between is not missed.
 		ended, stop := a.opts.WatchOperation(operation)
-		op, err := a.provider.opts.Store.Operation(ctx, operation)
+		op, err := a.provider.Store.Operation(ctx, operation)
 		if err != nil || op.State.Terminal() {
 			stop()
 			return op, err
@@ -414,7 +419,7 @@ func (a *API) Await(ctx context.Context, operation string) (core.Operation, erro
 
 // Invoke implements [extension.ResourceAPI].
 func (a *API) Invoke(ctx context.Context, id core.ID, apiVersion, action string, args map[string]any) (any, error) {
-	id = a.provider.canonicalID(id)
+	id = a.provider.CanonicalID(id)
 	if err := a.opts.Allow(ctx, AccessSecrets, id, nil); err != nil {
 		return nil, err
 	}
@@ -436,13 +441,17 @@ func (a *API) Invoke(ctx context.Context, id core.ID, apiVersion, action string,
 	if err != nil {
 		return nil, err
 	}
-	secrets, _ = normalizeNumbers(secrets).(map[string]any)
+	secrets, _ = jsonvalue.Normalize(secrets).(map[string]any)
 	redact.Add(ctx, secrets)
 	return secrets, nil
 }
 
 // Serves reports whether a resource type is built in or registered.
 func (p *Provider) Serves(resourceType string) bool {
-	_, ok := p.opts.Types.Canonical(resourceType)
+	_, ok := p.Types.Canonical(resourceType)
 	return ok
 }
+
+// MaxRecipeDepth limits the nesting of recipes that create resources with recipes. Deeper nesting is treated as
+// infinite recursion.
+const MaxRecipeDepth = 8

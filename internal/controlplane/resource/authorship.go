@@ -51,28 +51,16 @@ type Change struct {
 // AuthorshipFunc returns the authorship that a resource has after a change.
 type AuthorshipFunc func(ctx context.Context, c Change) (Authorship, error)
 
-// checkAuthor asks early whether a caller may write an environment, because sealing it fetches templates with its logins.
-func (p *Provider) checkAuthor(ctx context.Context, req Request, stored core.Resource, s Subject) error {
-	if !core.IsEnvironment(s.ID.Type()) {
-		return nil
-	}
-	properties, err := encode(s.Properties)
-	if err != nil {
-		return err
-	}
-	return p.recordAuthorship(ctx, req, stored, &core.Resource{ID: s.ID, Properties: properties, Owner: s.Owner}, false)
-}
-
 // recordAuthorship computes the authorship that results from a write and stores it in the status of next.
-func (p *Provider) recordAuthorship(ctx context.Context, req Request, stored core.Resource, next *core.Resource, runsRecipe bool) error {
+func (p *Provider) recordAuthorship(ctx context.Context, req Request, stored core.Resource, next *core.Resource, RunsRecipe bool) error {
 	record := req.Authorship
 	if record == nil {
-		record = p.opts.Authorship
+		record = p.Authorship
 	}
 	if record == nil {
 		return nil
 	}
-	authorship, err := record(ctx, Change{Stored: stored, Next: *next, RunsRecipe: runsRecipe})
+	authorship, err := record(ctx, Change{Stored: stored, Next: *next, RunsRecipe: RunsRecipe})
 	if err != nil {
 		return err
 	}
@@ -81,6 +69,6 @@ func (p *Provider) recordAuthorship(ctx context.Context, req Request, stored cor
 		return err
 	}
 	status.Authorship = authorship
-	next.Status, err = status.encode()
+	next.Status, err = status.Encode()
 	return err
 }

@@ -10,19 +10,19 @@ import (
 // DecodedBytes estimates the memory of a resource whose properties and status are decoded.
 func DecodedBytes(r core.Resource) int { return budget.OfJSON(r.Properties) + budget.OfJSON(r.Status) }
 
-// needToDecode asks the budget of ctx for the memory with which a stored resource is decoded.
-func needToDecode(ctx context.Context, r core.Resource) error {
+// NeedToDecode asks the budget of ctx for the memory with which a stored resource is decoded.
+func NeedToDecode(ctx context.Context, r core.Resource) error {
 	if n := DecodedBytes(r); n > budget.SmallAnswer {
 		return budget.From(ctx).Need(n)
 	}
 	return nil
 }
 
-// readToDecode reads a resource that the caller is going to decode.
-func (p *Provider) readToDecode(ctx context.Context, id core.ID) (core.Resource, *core.Operation, error) {
-	r, live, err := p.opts.Store.Get(ctx, id)
+// ReadToDecode reads a resource that the caller is going to decode.
+func (p *Provider) ReadToDecode(ctx context.Context, id core.ID) (core.Resource, *core.Operation, error) {
+	r, live, err := p.Store.Get(ctx, id)
 	if err == nil {
-		err = needToDecode(ctx, r)
+		err = NeedToDecode(ctx, r)
 	}
 	return r, live, err
 }

@@ -15,7 +15,7 @@ import (
 //
 // The error contains schema paths but never values.
 func (p *Provider) CheckCompatible(r core.Resource, current, next *manifest.TypeVersion) error {
-	props, err := p.plaintext(r, current)
+	props, err := p.Plaintext(r, current)
 	if err != nil {
 		return err
 	}

@@ -15,15 +15,15 @@ import (
 )
 
 // Canonical implements [extension.ResourceAPI].
-func (a *API) Canonical(id core.ID) core.ID { return a.provider.canonicalID(id) }
+func (a *API) Canonical(id core.ID) core.ID { return a.provider.CanonicalID(id) }
 
 // Examine implements [extension.ResourceAPI].
 func (a *API) Examine(ctx context.Context, id core.ID, q extension.Inquiry) (f extension.Finding, err error) {
-	id = a.provider.canonicalID(id)
+	id = a.provider.CanonicalID(id)
 	if err := a.opts.Allow(ctx, AccessRead, id, nil); err != nil {
 		return f, err
 	}
-	r, live, err := a.provider.opts.Store.Get(ctx, id)
+	r, live, err := a.provider.Store.Get(ctx, id)
 	if core.IsCode(err, core.CodeNotFound) {
 		f.Gone, err = deletion.Missing, nil
 	}
@@ -75,7 +75,7 @@ const maxNamedUsers = 3
 // users names the resources that would outlive the resource id, and depend on it or on one that its recipe created. with is
 // as in [extension.Inquiry].
 func (a *API) users(ctx context.Context, id core.ID, with map[string]bool) (users []string, err error) {
-	dependents, err := a.dependents(ctx, id, maxRecipeDepth)
+	dependents, err := a.dependents(ctx, id, MaxRecipeDepth)
 	if err != nil {
 		return nil, err
 	}
@@ -100,7 +100,7 @@ func (a *API) users(ctx context.Context, id core.ID, with map[string]bool) (user
 
 // dependents returns the dependents of a resource, and of the resources that are deleted with it, to the given depth.
 func (a *API) dependents(ctx context.Context, id core.ID, depth int) ([]core.ID, error) {
-	direct, err := a.provider.opts.Store.Dependents(ctx, store.DependentsQuery{Of: id})
+	direct, err := a.provider.Store.Dependents(ctx, store.DependentsQuery{Of: id})
 	if err == nil && reference.IsMounted(id.Type()) {
 		var mounting []core.ID
 		mounting, err = a.mounting(ctx, id)
@@ -109,12 +109,12 @@ func (a *API) dependents(ctx context.Context, id core.ID, depth int) ([]core.ID,
 	if err != nil || depth == 0 {
 		return direct.IDs, err
 	}
-	outputs, err := a.provider.opts.Store.Outputs(ctx, id)
+	outputs, err := a.provider.Store.Outputs(ctx, id)
 	all := direct.IDs
 	for _, o := range outputs {
 		if err == nil && o.Managed && o.ID.Scope().Equal(id.Scope()) { // A recipe writes only in its resource's group.
 			var more []core.ID
-			more, err = a.dependents(ctx, a.provider.canonicalID(o.ID), depth-1)
+			more, err = a.dependents(ctx, a.provider.CanonicalID(o.ID), depth-1)
 			all = append(all, more...)
 		}
 	}
@@ -123,13 +123,13 @@ func (a *API) dependents(ctx context.Context, id core.ID, depth int) ([]core.ID,
 
 // mounting returns the resources of its environment that use a volume or a secret without a connection.
 func (a *API) mounting(ctx context.Context, id core.ID) (users []core.ID, err error) {
-	target, _, err := a.provider.opts.Store.Get(ctx, id)
+	target, _, err := a.provider.Store.Get(ctx, id)
 	if core.IsCode(err, core.CodeNotFound) || err == nil && target.Environment.IsZero() {
 		return nil, nil
 	}
 	for q := (store.Query{Environment: target.Environment}); err == nil; {
 		var page store.Page
-		page, err = a.provider.opts.Store.List(ctx, q)
+		page, err = a.provider.Store.List(ctx, q)
 		for _, r := range page.Resources {
 			var props map[string]any
 			if !r.ID.Equal(id) && json.Unmarshal(r.Properties, &props) == nil && reference.Mounts(props, id) {
@@ -145,11 +145,11 @@ func (a *API) mounting(ctx context.Context, id core.ID) (users []core.ID, err er
 
 // outlives reports whether a resource remains when those in with are deleted, along with what their recipes created.
 func (a *API) outlives(ctx context.Context, id core.ID, with map[string]bool) (bool, error) {
-	for depth := range maxRecipeDepth + 1 {
+	for depth := range MaxRecipeDepth + 1 {
 		if with[id.Key()] {
 			return false, nil
 		}
-		r, live, err := a.provider.opts.Store.Get(ctx, id)
+		r, live, err := a.provider.Store.Get(ctx, id)
 		if core.IsCode(err, core.CodeNotFound) {
 			return depth > 0, nil
 		}
@@ -175,7 +175,7 @@ func (a *API) Detach(ctx context.Context, id core.ID) error {
 	}
 	version, err := a.versionOrDefault(id, "")
 	if err == nil {
-		err = a.opts.Allow(ctx, AccessDelete, a.provider.canonicalID(id), nil)
+		err = a.opts.Allow(ctx, AccessDelete, a.provider.CanonicalID(id), nil)
 	}
 	if err == nil {
 		_, err = a.provider.Delete(ctx, Request{ID: id, APIVersion: version, SystemData: a.opts.SystemData, Retain: true}, "")

@@ -22,7 +22,7 @@ func (p *Provider) storeExisting(r *core.Resource, tv *manifest.TypeVersion, ver
 		return err
 	}
 	if status.Existing = body.Existing != nil; status.Existing {
-		if !manual || tv.Synchronous() || p.kind(tv).Renders {
+		if !manual || tv.Synchronous() || p.KindOf(tv).Driver.BuiltIn {
 			return core.Errorf(core.CodeInvalidContent,
 				"existing requires a type that recipes can provision, and properties.resourceProvisioning %q", provisioningManual).
 				WithTarget("existing")
@@ -31,17 +31,17 @@ func (p *Provider) storeExisting(r *core.Resource, tv *manifest.TypeVersion, ver
 			return err
 		}
 		status.LastRun, status.SealedValues = nil, nil
-		status.ComputedValues, err = p.sealResult(r, tv, recipe.Result{Values: body.Existing.Values, Secrets: body.Existing.Secrets})
+		status.ComputedValues, err = p.SealResult(r, tv, recipe.Result{Values: body.Existing.Values, Secrets: body.Existing.Secrets})
 		if err != nil {
 			return err
 		}
 	}
-	r.Status, err = status.encode()
+	r.Status, err = status.Encode()
 	return err
 }
 
-// isExisting reports whether the connection data of a resource came from a request.
-func isExisting(r core.Resource) bool {
+// IsExisting reports whether the connection data of a resource came from a request.
+func IsExisting(r core.Resource) bool {
 	status, err := ReadStatus(r)
 	return err == nil && status.Existing
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
+	"github.com/radial-project/radial/internal/core/jsonvalue"
 	"github.com/radial-project/radial/internal/core/schema"
 	"github.com/radial-project/radial/internal/testenv/fuzztest"
 )
@@ -53,13 +54,13 @@ func FuzzPatch(f *testing.F) {
 			if armhttp.Decode(stored, &target) != nil || target == nil || armhttp.Decode(patch, &change) != nil || change == nil {
 				return
 			}
-			want := referenceMergePatch(clone(target), clone(change))
-			got := mergePatch(clone(target), clone(change))
+			want := referenceMergePatch(jsonvalue.Clone(target), jsonvalue.Clone(change))
+			got := jsonvalue.MergePatch(jsonvalue.Clone(target), jsonvalue.Clone(change))
 			if diff := cmp.Diff(want, got); diff != "" {
-				t.Fatalf("mergePatch(%s, %s) mismatch (-want +got):\n%s", stored, patch, diff)
+				t.Fatalf("jsonvalue.MergePatch(%s, %s) mismatch (-want +got):\n%s", stored, patch, diff)
 			}
-			if again := mergePatch(clone(got), clone(change)); !cmp.Equal(got, again) {
-				t.Fatalf("mergePatch(%s, %s) is not idempotent", stored, patch)
+			if again := jsonvalue.MergePatch(jsonvalue.Clone(got), jsonvalue.Clone(change)); !cmp.Equal(got, again) {
+				t.Fatalf("jsonvalue.MergePatch(%s, %s) is not idempotent", stored, patch)
 			}
 			props := got.(map[string]any)
 			dropServerProperties(props)

@@ -1,14 +1,12 @@
 package resource
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
 
@@ -52,7 +50,7 @@ type parentReader func(ctx context.Context, id core.ID) (*core.Resource, error)
 
 // storedParent is the [parentReader] of the store.
 func (p *Provider) storedParent(ctx context.Context, id core.ID) (*core.Resource, error) {
-	r, _, err := p.opts.Store.Get(ctx, id)
+	r, _, err := p.Store.Get(ctx, id)
 	if core.IsCode(err, core.CodeNotFound) {
 		return nil, nil
 	}
@@ -64,8 +62,8 @@ func (p *Provider) storedParent(ctx context.Context, id core.ID) (*core.Resource
 func (p *Provider) findMove(ctx context.Context, stored core.Resource, to position, runs bool, read parentReader) (move, error) {
 	m := move{positionOf(stored), to}
 	if m.changesMembership() && m.onlyJoins() { // Without objects, there is nothing to lose.
-		outputs, err := p.opts.Store.Outputs(ctx, stored.ID)
-		if err != nil || !slices.ContainsFunc(outputs, isManaged) {
+		outputs, err := p.Store.Outputs(ctx, stored.ID)
+		if err != nil || !slices.ContainsFunc(outputs, IsManaged) {
 			return move{to, to}, err
 		}
 	}
@@ -80,7 +78,7 @@ func (p *Provider) findMove(ctx context.Context, stored core.Resource, to positi
 	if err != nil || location == "" || location == status.Inputs.Location {
 		return m, err
 	}
-	outputs, err := p.opts.Store.Outputs(ctx, stored.ID)
+	outputs, err := p.Store.Outputs(ctx, stored.ID)
 	if slices.ContainsFunc(outputs, func(o core.Output) bool { return o.Managed && o.State == core.OutputCreated }) {
 		m.from.location, m.to.location = status.Inputs.Location, location
 	}
@@ -101,7 +99,7 @@ func (p *Provider) locate(ctx context.Context, at position, read parentReader) (
 		}
 	}
 	if env, err := recipe.ReadEnvironment(ctx, *environment, recipe.NoPacks); err == nil && !env.Simulated {
-		if scope, err := env.Scope(core.Owner{}, application, "", p.opts.Cluster); err == nil {
+		if scope, err := env.Scope(core.Owner{}, application, "", p.Cluster); err == nil {
 			return recipe.Location(scope), nil
 		}
 	}
@@ -132,7 +130,7 @@ func (p *Provider) checkMove(ctx context.Context, req Request, stored core.Resou
 	status, err := ReadStatus(*next)
 	if moving := runs && (req.Move || m.changesLocation() || req.Retry && status.Moving); err == nil && moving != status.Moving {
 		status.Moving = moving
-		next.Status, err = status.encode()
+		next.Status, err = status.Encode()
 	}
 	return err
 }
@@ -144,28 +142,8 @@ func releaseAzureScope(r *core.Resource) error {
 		return err
 	}
 	status.Inputs.Azure = ""
-	r.Status, err = status.encode()
+	r.Status, err = status.Encode()
 	return err
-}
-
-// checkAzureScope refuses a run in another Azure scope than the last one, if the recipe has created anything in Azure. Runs check
-// this, and not writes, because the controller of a Recipe must still be able to change the deletion policy.
-func (p *Provider) checkAzureScope(ctx context.Context, id core.ID, status Status, next *Inputs) error {
-	last := status.Inputs
-	if last == nil || last.Azure == "" || strings.EqualFold(last.Azure, next.Azure) {
-		return nil
-	}
-	outputs, err := p.opts.Store.Outputs(ctx, id)
-	if err != nil || len(status.AzureResources) == 0 && !slices.ContainsFunc(outputs, func(o core.Output) bool {
-		_, inAzure := extension.ARMID(o.ID)
-		return inAzure && o.Managed && o.State == core.OutputCreated
-	}) {
-		return err
-	}
-	return core.Errorf(core.CodeMoveRefused, "the recipe has created resources in Azure for %s, and its environment now names %s, so a run "+
-		"can delete them and their data. To keep them, restore the environment's providers.azure. To move them, use --move "+
-		"(in the API, ?move=true), or send the resource a PATCH with the body {}", last.Azure, cmp.Or(next.Azure, "no scope there")).
-		WithTarget(id.String())
 }
 
 // allows reports whether a request may make a move.
@@ -183,7 +161,7 @@ func (req Request) allows(m move) bool {
 // resource that was retained.
 func checkOwnerMove(req Request, stored, next core.Resource) error {
 	m := move{positionOf(stored), positionOf(next)}
-	if req.Move || !m.changesMembership() || !isRetained(stored) || stored.Owner.IsZero() || stored.Owner.UID == next.Owner.UID {
+	if req.Move || !m.changesMembership() || !IsRetained(stored) || stored.Owner.IsZero() || stored.Owner.UID == next.Owner.UID {
 		return nil
 	}
 	return core.Errorf(core.CodeMoveRefused, "%s is retained, and this request would move it %s: "+

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/jsonvalue"
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
 
@@ -117,8 +118,8 @@ func isTagPointer(pointer string) bool { return strings.HasPrefix(lower(pointer)
 
 // add adds a write to the plan. It returns nil for an invalid write, which the deployment reports itself.
 func (plan movePlan) add(ctx context.Context, w PlannedWrite) (*plannedResource, error) {
-	w.ID = plan.provider.canonicalID(w.ID)
-	stored, _, err := plan.provider.opts.Store.Get(ctx, w.ID)
+	w.ID = plan.provider.CanonicalID(w.ID)
+	stored, _, err := plan.provider.Store.Get(ctx, w.ID)
 	if err != nil && !core.IsCode(err, core.CodeNotFound) {
 		return nil, err
 	}
@@ -128,11 +129,11 @@ func (plan movePlan) add(ctx context.Context, w PlannedWrite) (*plannedResource,
 	}
 	r := &plannedResource{PlannedWrite: w, stored: stored, tags: put.Tags, properties: put.Properties}
 	if w.Patch {
-		before, err := decode(stored.Properties)
+		before, err := jsonvalue.Decode(stored.Properties)
 		if err != nil {
 			return nil, err
 		}
-		r.properties, _ = mergePatch(before, put.Properties).(map[string]any)
+		r.properties, _ = jsonvalue.MergePatch(before, put.Properties).(map[string]any)
 	}
 	plan.resources[w.ID.Key()] = r
 	return r, nil
@@ -146,7 +147,7 @@ func (plan movePlan) reference(r *plannedResource, name string) (id core.ID, kno
 	}
 	text, _ := v.(string)
 	id, err := core.ParseID(text)
-	return plan.provider.canonicalID(id), err == nil
+	return plan.provider.CanonicalID(id), err == nil
 }
 
 // positionAfter predicts what [Membership] will decide once the application of r has been written.
@@ -187,6 +188,6 @@ func (plan movePlan) parent(ctx context.Context, id core.ID) (*core.Resource, er
 	if core.IsEnvironment(id.Type()) && !r.knows("compute", "providers", "simulated") || !r.knows("extensions") {
 		return nil, nil
 	}
-	raw, err := encode(r.properties)
+	raw, err := jsonvalue.Encode(r.properties)
 	return &core.Resource{ID: r.ID, Properties: raw}, err
 }

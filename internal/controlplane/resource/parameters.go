@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/jsonvalue"
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/core/schema"
 	"github.com/radial-project/radial/internal/core/task"
@@ -23,25 +24,25 @@ type Templates interface {
 	PublicParameters(ctx context.Context, environment core.Resource, set recipe.ParameterSet) (map[string]bool, error)
 }
 
-// A write waits at most templateTimeout in total for its templates, and reads at most maxTemplateReads at a
+// A write waits at most TemplateTimeout in total for its templates, and reads at most maxTemplateReads at a
 // time.
 const (
-	templateTimeout  = 3 * time.Second
+	TemplateTimeout  = 3 * time.Second
 	maxTemplateReads = 4
 )
 
-// parameterPath is the path that a sealed parameter is bound to. It has the
+// ParameterPath is the path that a sealed parameter is bound to. It has the
 // form of a schema's path, so that a key rotation finds it.
-func parameterPath(set recipe.ParameterSet, name string) string {
+func ParameterPath(set recipe.ParameterSet, name string) string {
 	return schema.JoinPath(schema.Path(set.Path...), name)
 }
 
-// parameterValues returns the values of all recipe parameters by their path.
-func parameterValues(id core.ID, props map[string]any) map[string]any {
+// ParameterValues returns the values of all recipe parameters by their path.
+func ParameterValues(id core.ID, props map[string]any) map[string]any {
 	values := map[string]any{}
 	for _, set := range recipe.ParameterSets(id.Type(), props) {
 		for name, v := range set.Values {
-			values[parameterPath(set, name)] = v
+			values[ParameterPath(set, name)] = v
 		}
 	}
 	return values
@@ -55,22 +56,22 @@ func (p *Provider) sealParameters(ctx context.Context, s Subject, stored core.Re
 	if len(sets) == 0 {
 		return nil
 	}
-	storedProps, err := decode(stored.Properties)
+	storedProps, err := jsonvalue.Decode(stored.Properties)
 	if err != nil {
 		return err
 	}
-	before := parameterValues(s.ID, storedProps)
+	before := ParameterValues(s.ID, storedProps)
 	public, err := p.publicParameters(ctx, s, sets)
 	if err != nil {
 		return err
 	}
 	for i, set := range sets {
 		for name, v := range set.Values {
-			path := parameterPath(set, name)
+			path := ParameterPath(set, name)
 			_, sealedBySchema := v.(json.RawMessage)
 			switch {
 			case v == nil && seal.IsSealed(before[path]):
-				if v, err = p.opts.Sealer.Open(s.ID, path, before[path]); err != nil {
+				if v, err = p.Sealer.Open(s.ID, path, before[path]); err != nil {
 					return errUnreadable(s.ID, path)
 				}
 			case v == nil, sealedBySchema:
@@ -79,7 +80,7 @@ func (p *Provider) sealParameters(ctx context.Context, s Subject, stored core.Re
 			case public[i][lower(name)], public[i] == nil && reflect.DeepEqual(v, before[path]):
 				continue
 			}
-			if set.Values[name], err = p.opts.Sealer.Seal(s.ID, path, v); err != nil {
+			if set.Values[name], err = p.Sealer.Seal(s.ID, path, v); err != nil {
 				return err
 			}
 		}
@@ -92,21 +93,21 @@ func (p *Provider) sealParameters(ctx context.Context, s Subject, stored core.Re
 // reports the problem.
 func (p *Provider) publicParameters(ctx context.Context, s Subject, sets []recipe.ParameterSet) ([]map[string]bool, error) {
 	public := make([]map[string]bool, len(sets))
-	if p.opts.Templates == nil {
+	if p.Templates == nil {
 		return public, nil
 	}
 	environment, err := p.recipeEnvironment(ctx, s)
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, templateTimeout)
+	ctx, cancel := context.WithTimeout(ctx, TemplateTimeout)
 	defer cancel()
 	var readers task.Group
 	for first := range min(len(sets), maxTemplateReads) {
 		readers.Go(func() {
 			for i := first; i < len(sets) && ctx.Err() == nil; i += maxTemplateReads {
 				_ = task.Catch(func() (err error) { // All parameters of an unreadable template count as secure.
-					public[i], err = p.opts.Templates.PublicParameters(ctx, environment, sets[i])
+					public[i], err = p.Templates.PublicParameters(ctx, environment, sets[i])
 					return err
 				})
 			}
@@ -120,71 +121,71 @@ func (p *Provider) publicParameters(ctx context.Context, s Subject, sets []recip
 // there is none. For an environment, this is the written resource itself.
 func (p *Provider) recipeEnvironment(ctx context.Context, s Subject) (core.Resource, error) {
 	if core.IsEnvironment(s.ID.Type()) {
-		raw, err := encode(s.Properties)
+		raw, err := jsonvalue.Encode(s.Properties)
 		return core.Resource{ID: s.ID, Properties: raw}, err
 	}
 	if s.Placement.Environment.IsZero() {
 		return core.Resource{}, nil
 	}
-	r, _, err := p.opts.Store.Get(ctx, s.Placement.Environment)
+	r, _, err := p.Store.Get(ctx, s.Placement.Environment)
 	if core.IsCode(err, core.CodeNotFound) {
 		return core.Resource{}, nil
 	}
 	return r, err
 }
 
-// openParameters opens the sealed recipe parameters in props, registers them for redaction in ctx, and returns
+// OpenParameters opens the sealed recipe parameters in props, registers them for redaction in ctx, and returns
 // copies of them keyed by path.
-func openParameters(ctx context.Context, id core.ID, props map[string]any, open opener) (map[string]any, error) {
+func OpenParameters(ctx context.Context, id core.ID, props map[string]any, open opener) (map[string]any, error) {
 	opened := map[string]any{}
 	for _, set := range recipe.ParameterSets(id.Type(), props) {
 		for name, sealed := range set.Values {
 			if !seal.IsSealed(sealed) {
 				continue
 			}
-			path := parameterPath(set, name)
+			path := ParameterPath(set, name)
 			v, err := open(id, path, sealed)
 			if err != nil {
 				return nil, err
 			}
 			redact.Mask(ctx, v) // It may be sealed only because its template was unavailable. The driver registers secure ones.
-			set.Values[name], opened[path] = v, clone(v)
+			set.Values[name], opened[path] = v, jsonvalue.Clone(v)
 		}
 	}
 	return opened, nil
 }
 
-// withOpenParameters returns an environment or a recipe pack with its recipe
+// WithOpenParameters returns an environment or a recipe pack with its recipe
 // parameters opened. The result must not be stored.
-func (p *Provider) withOpenParameters(ctx context.Context, r core.Resource) (core.Resource, error) {
+func (p *Provider) WithOpenParameters(ctx context.Context, r core.Resource) (core.Resource, error) {
 	if !bytes.Contains(r.Properties, []byte(seal.Envelope)) {
 		return r, nil
 	}
-	props, err := decode(r.Properties)
+	props, err := jsonvalue.Decode(r.Properties)
 	if err != nil {
 		return r, err
 	}
-	opened, err := openParameters(ctx, r.ID, props, p.opts.Sealer.Open)
+	opened, err := OpenParameters(ctx, r.ID, props, p.Sealer.Open)
 	if err != nil {
 		return r, err
 	}
 	for _, set := range recipe.ParameterSets(r.ID.Type(), props) {
 		for name := range set.Values {
-			if _, sealed := opened[parameterPath(set, name)]; sealed && recipe.IsPack(r.ID.Type()) {
+			if _, sealed := opened[ParameterPath(set, name)]; sealed && recipe.IsPack(r.ID.Type()) {
 				set.MarkSealed()
 			}
 		}
 	}
-	r.Properties, err = encode(props)
+	r.Properties, err = jsonvalue.Encode(props)
 	return r, err
 }
 
-// clearUnchangedParameters sets the opened parameters that a patch did not change to null. They then stay
+// ClearUnchangedParameters sets the opened parameters that a patch did not change to null. They then stay
 // sealed even if the patch selects another template.
-func clearUnchangedParameters(id core.ID, props, opened map[string]any) {
+func ClearUnchangedParameters(id core.ID, props, opened map[string]any) {
 	for _, set := range recipe.ParameterSets(id.Type(), props) {
 		for name, v := range set.Values {
-			if reflect.DeepEqual(v, opened[parameterPath(set, name)]) {
+			if reflect.DeepEqual(v, opened[ParameterPath(set, name)]) {
 				set.Values[name] = nil
 			}
 		}

@@ -6,10 +6,12 @@ import (
 	"encoding/json"
 	"strings"
 
+	"github.com/radial-project/radial/internal/controlplane/grant"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/core/identity"
+	"github.com/radial-project/radial/internal/core/jsonvalue"
 	"github.com/radial-project/radial/internal/core/reference"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/store/seal"
@@ -19,10 +21,9 @@ import (
 const (
 	propProvisioningState = "provisioningState"
 	propStatus            = "status"
-	propRecipe            = "recipe"
+	PropRecipe            = "recipe"
 	propRecipeStatus      = "recipeStatus"
 	propProvisioning      = "resourceProvisioning"
-	propConnections       = "connections"
 )
 
 // Values of resourceProvisioning.
@@ -38,7 +39,7 @@ func lower(s string) string { return strings.ToLower(s) }
 func dropServerProperties(props map[string]any) {
 	delete(props, propProvisioningState)
 	delete(props, propStatus)
-	if recipe, ok := props[propRecipe].(map[string]any); ok {
+	if recipe, ok := props[PropRecipe].(map[string]any); ok {
 		delete(recipe, propRecipeStatus)
 	}
 }
@@ -56,22 +57,22 @@ func checkProvisioning(props map[string]any) error {
 		WithTarget("properties.resourceProvisioning")
 }
 
-// runsRecipe reports whether a resource is provisioned by a recipe or a renderer. An adopted workload is if it needs an identity.
-func runsRecipe(tv *manifest.TypeVersion, props map[string]any) bool {
+// RunsRecipe reports whether a resource is provisioned by a recipe or a built-in driver. An adopted workload is if it needs an identity.
+func RunsRecipe(tv *manifest.TypeVersion, props map[string]any) bool {
 	_, builtin := recipe.ForManual(tv.Type, props)
-	return !tv.Inert() && (props[propProvisioning] != provisioningManual || builtin || identity.AccountOf(tv.Type, props) != "")
+	return !tv.Inert() && (!IsManual(props) || builtin || identity.AccountOf(tv.Type, props) != "")
 }
 
-// selectedRecipe returns the name of the registered recipe that a resource asks for.
-func selectedRecipe(props map[string]any) string {
-	name, _ := stringField(props[propRecipe], "name")
+// SelectedRecipe returns the name of the registered recipe that a resource asks for.
+func SelectedRecipe(props map[string]any) string {
+	name := core.StringAt(props[PropRecipe], "name")
 	return cmp.Or(name, recipe.DefaultName)
 }
 
-// edges returns the declared dependencies of a resource and those that its kind adds.
-func (p *Provider) edges(id core.ID, tv *manifest.TypeVersion, props map[string]any) ([]core.Edge, error) {
-	edges, err := reference.Edges(id, props, p.canonicalID)
-	if kindEdges := p.kind(tv).Edges; err == nil && kindEdges != nil {
+// Edges returns the declared dependencies of a resource and those that its kind adds.
+func (p *Provider) Edges(id core.ID, tv *manifest.TypeVersion, props map[string]any) ([]core.Edge, error) {
+	edges, err := reference.Edges(id, props, p.CanonicalID)
+	if kindEdges := p.KindOf(tv).Edges; err == nil && kindEdges != nil {
 		edges = append(edges, kindEdges(id, props)...)
 	}
 	return edges, err
@@ -84,29 +85,22 @@ func (p *Provider) Outline(r core.Resource) (edges []core.Edge, usesRecipe bool)
 		return nil, false
 	}
 	// The write has validated the properties, so the errors below can be ignored.
-	tv, err := p.opts.Types.Lookup(r.ID.Type(), r.APIVersion)
+	tv, err := p.Types.Lookup(r.ID.Type(), r.APIVersion)
 	if err != nil { // Another process has just registered the type.
-		edges, _ = reference.Edges(r.ID, props, p.canonicalID)
+		edges, _ = reference.Edges(r.ID, props, p.CanonicalID)
 		return edges, false
 	}
-	edges, _ = p.edges(r.ID, tv, props)
-	return edges, runsRecipe(tv, props) && !p.kind(tv).Renders
+	edges, _ = p.Edges(r.ID, tv, props)
+	return edges, RunsRecipe(tv, props) && !p.KindOf(tv).Driver.BuiltIn
 }
 
-// stringField returns the named field of the JSON object v and reports whether it is a string.
-func stringField(v any, name string) (string, bool) {
-	object, _ := v.(map[string]any)
-	s, ok := object[name].(string)
-	return s, ok
-}
-
-// canonicalID replaces a type alias in id with the canonical type name. IDs outside Radius planes are returned
+// CanonicalID replaces a type alias in id with the canonical type name. IDs outside Radius planes are returned
 // unchanged.
-func (p *Provider) canonicalID(id core.ID) core.ID {
+func (p *Provider) CanonicalID(id core.ID) core.ID {
 	if !strings.EqualFold(id.Plane.Type, "radius") {
 		return id
 	}
-	if t, ok := p.opts.Types.Canonical(id.Type()); ok {
+	if t, ok := p.Types.Canonical(id.Type()); ok {
 		return id.WithType(t)
 	}
 	return id
@@ -119,11 +113,11 @@ func (p *Provider) validate(tv *manifest.TypeVersion, props map[string]any, stor
 	if tv.Schema == nil {
 		return nil
 	}
-	storedProps, err := p.readableProperties(stored, tv)
+	storedProps, err := p.ReadableProperties(stored, tv)
 	if err != nil {
 		return err
 	}
-	if err := dropShownIdentity(props, storedProps, stored); err != nil {
+	if err := grant.DropShownIdentity(props, storedProps, stored); err != nil {
 		return err
 	}
 	tv.Schema.DropReadOnly(props, storedProps)
@@ -143,7 +137,7 @@ func (p *Provider) seal(ctx context.Context, s Subject, stored core.Resource) (j
 			if v == nil {
 				return nil, nil
 			}
-			return p.opts.Sealer.Seal(id, path, v)
+			return p.Sealer.Seal(id, path, v)
 		})
 		if err != nil {
 			return nil, err
@@ -152,17 +146,17 @@ func (p *Provider) seal(ctx context.Context, s Subject, stored core.Resource) (j
 	if err := p.sealParameters(ctx, s, stored); err != nil {
 		return nil, err
 	}
-	return encode(props)
+	return jsonvalue.Encode(props)
 }
 
-// plaintext decodes the stored properties of a resource and opens its sensitive values. Recipe parameters stay
+// Plaintext decodes the stored properties of a resource and opens its sensitive values. Recipe parameters stay
 // sealed. Only recipes and listSecrets may receive the result unredacted.
-func (p *Provider) plaintext(r core.Resource, tv *manifest.TypeVersion) (map[string]any, error) {
-	return openProperties(r, tv, p.opts.Sealer.Open)
+func (p *Provider) Plaintext(r core.Resource, tv *manifest.TypeVersion) (map[string]any, error) {
+	return openProperties(r, tv, p.Sealer.Open)
 }
 
 func openProperties(r core.Resource, tv *manifest.TypeVersion, open opener) (map[string]any, error) {
-	props, err := decode(r.Properties)
+	props, err := jsonvalue.Decode(r.Properties)
 	if err != nil || tv == nil || tv.Schema == nil {
 		return props, err
 	}
@@ -175,17 +169,17 @@ func openProperties(r core.Resource, tv *manifest.TypeVersion, open opener) (map
 	return props, err
 }
 
-// redactProperties replaces every sensitive or sealed value with null. This includes recipe parameters and
+// RedactProperties replaces every sensitive or sealed value with null. This includes recipe parameters and
 // values that an earlier schema marked sensitive.
-func redactProperties(props map[string]any, tv *manifest.TypeVersion) {
+func RedactProperties(props map[string]any, tv *manifest.TypeVersion) {
 	if tv != nil && tv.Schema != nil {
 		tv.Schema.Redact(props)
 	}
-	redactSealed(props)
+	RedactSealed(props)
 }
 
-// redactSealed replaces sealed values with null, including those that only an earlier schema marked sensitive.
-func redactSealed(props map[string]any) {
+// RedactSealed replaces sealed values with null, including those that only an earlier schema marked sensitive.
+func RedactSealed(props map[string]any) {
 	for name, v := range props {
 		props[name] = withoutSealed(v)
 	}
@@ -197,7 +191,7 @@ func withoutSealed(v any) any {
 	}
 	switch v := v.(type) {
 	case map[string]any:
-		redactSealed(v)
+		RedactSealed(v)
 	case []any:
 		for i, e := range v {
 			v[i] = withoutSealed(e)
@@ -206,4 +200,5 @@ func withoutSealed(v any) any {
 	return v
 }
 
-func encode(v any) (json.RawMessage, error) { return json.Marshal(v) }
+// IsManual reports whether properties ask for no provisioning.
+func IsManual(props map[string]any) bool { return props[propProvisioning] == provisioningManual }

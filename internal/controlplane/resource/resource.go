@@ -1,9 +1,8 @@
 // Package resource implements the generic provider for all resource types. A resource's behavior comes from its
 // type's manifest (schema and capabilities), never from the type's name.
 //
-// [Provider] serves the API. A write applies defaults, validates the plaintext, seals sensitive values, and
-// then stores the resource, its edges, its implicit parents and its operation in one transaction. [Controller]
-// is the workers' default controller. It stores inert resources unchanged and runs recipes for all others.
+// [Provider] serves the API. A write passes the steps of package admission, which end with one transaction for the resource, its
+// edges, its implicit parents and its operation. Package provision runs that operation.
 //
 // Behavior that a manifest cannot express is injected through [Membership] (applications and environments) and
 // [Kind] (per-type checks).
@@ -11,19 +10,15 @@ package resource
 
 import (
 	"context"
-	"encoding/json"
 	"time"
 
-	"github.com/google/uuid"
-
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/controlplane/admission"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/drift/baseline"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
-	"github.com/radial-project/radial/internal/core/document"
-	"github.com/radial-project/radial/internal/core/rule"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/seal"
 )
@@ -74,16 +69,47 @@ type Kind struct {
 	RefusesDeleteInUse bool
 	// Edges returns the dependencies of a resource other than its connections.
 	Edges func(id core.ID, props map[string]any) []core.Edge
-	// Renders is true if Radial provisions non-manual resources of this type itself instead of running a user's
-	// recipe. The run receives the connection data, the targets of Edges, and a per-resource hash key.
-	Renders bool
+	// Driver is what the type's own driver has declared, if it has one.
+	Driver Driver
 	// Warning says what is not created for a resource of a built-in inert type. It is empty if Radial itself acts on them.
 	Warning string
 	// WithoutGrants is set for a type of workload that gets no cloud roles. It says what to use instead.
 	WithoutGrants string
 }
 
-// Options configures a [Provider]. Store, Types, Sealer and Members are required.
+// Driver declares what a driver needs and how its objects behave. The zero value describes the drivers of registered recipes.
+type Driver struct {
+	// BuiltIn means that the driver runs without a registered recipe. Its resources have no recipe status, no locks and no
+	// rollouts, and it runs at every write.
+	BuiltIn bool
+	// ConnectionData asks for the values of the connections, the targets of [Kind].Edges and a hash key. The driver puts the
+	// values into a Secret that is named by their hash.
+	ConnectionData bool
+	// Grants asks for the cloud roles that the connections state, which the driver assigns.
+	Grants bool
+	// Stateless means that its objects hold no data and that it returns no values. The objects can therefore move, and no deletion
+	// policy retains them.
+	Stateless bool
+}
+
+// Judged is a write as rules and locks see it.
+type Judged struct {
+	Type *manifest.TypeVersion
+	// Stored is zero for a new resource, and Next is sealed. Environment is the stored environment of Next.
+	Stored, Next, Environment core.Resource
+	// EnvironmentUnknown means that the environment does not exist yet, or is not to be considered.
+	EnvironmentUnknown bool
+}
+
+// Rules applies rules and locks. Package constraint implements it.
+type Rules interface {
+	// Check refuses a write that breaks a rule or sets a locked parameter. It returns the violations that are tolerated.
+	Check(ctx context.Context, j Judged) (warnings []string, _ error)
+	// Warning says which inactive rules a stored resource breaks, or returns "".
+	Warning(ctx context.Context, r core.Resource, tv *manifest.TypeVersion) string
+}
+
+// Options configures a [Provider]. Store, Types, Sealer, Members and the three checks are required.
 type Options struct {
 	Store   store.Store
 	Types   *manifest.Registry
@@ -91,8 +117,10 @@ type Options struct {
 	Members Membership
 	// Templates reports which recipe parameters are public. If it is nil, all parameters are sealed.
 	Templates Templates
-	// Rules evaluates the rules on requests. If it is nil, neither rules nor locks apply.
-	Rules rule.Evaluator
+	// NewRules, CheckRegistrations and Gate are the checks that the packages constraint, registration and plan add to a write.
+	NewRules           func(*Provider) Rules
+	CheckRegistrations func(ctx context.Context, p *Provider, stored, next core.Resource) error
+	Gate               admission.Gate
 	// Authorship records the writers of a resource. If it is nil, nothing is recorded.
 	Authorship AuthorshipFunc
 	// Cluster is as in [recipe.Options].
@@ -108,18 +136,19 @@ type Options struct {
 	// AuthorizeRecipe authorizes access to control plane resources by the recipe of owner. For a write, it also
 	// receives the properties. If it is nil, recipes have no access.
 	AuthorizeRecipe func(ctx context.Context, owner core.Resource, a Access, id core.ID, properties map[string]any) error
-	// ForDraft returns a provider like this one that uses no other store than its argument. A [Draft] requires it.
+	// ForDraft returns a provider like this one that uses no other store than its argument. Package draft requires it.
 	ForDraft func(store.Store) *Provider
-	// Gate is asked before each change is committed. If it is nil, all are allowed.
-	Gate  Gate
-	Now   func() time.Time
-	NewID func() string
+	Now      func() time.Time
 }
 
-// Provider serves reads and writes of resources. It is safe for concurrent use.
+// Provider serves reads and writes of resources. It is safe for concurrent use, and its fields must not be changed.
 type Provider struct {
-	opts        Options
-	constraints constraintCache
+	Options
+	// Admitter also serves the deployments and stacks of the provider's store.
+	Admitter *admission.Admitter
+
+	steps admission.Steps[*write]
+	rules Rules
 }
 
 // New returns a provider.
@@ -133,11 +162,14 @@ func New(o Options) *Provider {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
-	if o.NewID == nil {
-		// Ids in time order are neighbors in the store's index, so a commit writes fewer pages.
-		o.NewID = func() string { return uuid.Must(uuid.NewV7()).String() }
+	p := &Provider{Options: o, steps: writeSteps()}
+	await := func(ctx context.Context, operation string) error {
+		_, err := p.API(APIOptions{WatchOperation: o.WatchOperation}).Await(ctx, operation)
+		return err
 	}
-	return &Provider{opts: o}
+	p.Admitter = &admission.Admitter{Store: o.Store, Sealer: o.Sealer, Await: await, Deadline: o.Deadline, Now: o.Now}
+	p.rules = o.NewRules(p)
+	return p
 }
 
 // Response is the result of a request for one resource.
@@ -177,8 +209,6 @@ type Request struct {
 	// Visible reports whether an error may name another resource to the caller. If it is nil, none is named.
 	Visible func(core.ID) bool
 
-	// warnings, if not nil, receives [Response].Warnings.
-	warnings *[]string
 	// leader is set for a write by a recipe. It is the position of the recipe's resource, which the written one may follow.
 	leader *position
 	// relocates marks an empty PATCH, which asks for the outputs to follow a changed namespace or Azure scope.
@@ -192,7 +222,7 @@ type Request struct {
 // resolve looks up the type of id and returns id with the canonical type name, so that an alias addresses the
 // same resource.
 func (p *Provider) resolve(id core.ID, apiVersion string) (core.ID, *manifest.TypeVersion, error) {
-	tv, err := p.opts.Types.Lookup(id.Type(), apiVersion)
+	tv, err := p.Types.Lookup(id.Type(), apiVersion)
 	if err != nil {
 		return id, nil, err
 	}
@@ -201,8 +231,8 @@ func (p *Provider) resolve(id core.ID, apiVersion string) (core.ID, *manifest.Ty
 
 // RefusesDeleteInUse reports whether resources of a type can be deleted only when they are unused.
 func (p *Provider) RefusesDeleteInUse(resourceType string) bool {
-	t, ok := p.opts.Types.Canonical(resourceType)
-	return ok && p.opts.Kinds[lower(t)].RefusesDeleteInUse
+	t, ok := p.Types.Canonical(resourceType)
+	return ok && p.Kinds[lower(t)].RefusesDeleteInUse
 }
 
 // Get returns one resource.
@@ -211,7 +241,7 @@ func (p *Provider) Get(ctx context.Context, req Request) (Response, error) {
 	if err != nil {
 		return Response{}, err
 	}
-	r, live, err := p.readToDecode(ctx, id)
+	r, live, err := p.ReadToDecode(ctx, id)
 	if err != nil {
 		return Response{}, err
 	}
@@ -238,22 +268,22 @@ func (p *Provider) List(ctx context.Context, req ListRequest, visit func(*arm.Re
 	}
 	q := store.Query{Scope: id.Scope(), Type: tv.Type, Name: req.Name, Limit: req.Page.Limit, After: req.Page.After, Fields: store.ShownFields}
 	empty := true
-	next, err = store.VisitPage(ctx, p.opts.Store, q, func(r core.Resource, outputs []core.Output) error {
+	next, err = store.VisitPage(ctx, p.Store, q, func(r core.Resource, outputs []core.Output) error {
 		if empty = false; !req.Visible(r.ID) {
 			return nil
 		}
-		if err := needToDecode(ctx, r); err != nil {
+		if err := NeedToDecode(ctx, r); err != nil {
 			return err
 		}
 		r, live := p.withOperation(ctx, r)
-		wire, err := p.toWireWithOutputs(r, live, p.storedVersion(r, tv), outputs, storedWarning)
+		wire, err := p.toWireWithOutputs(r, live, p.StoredVersion(r, tv), outputs, storedWarning)
 		if err != nil {
 			return err
 		}
 		return visit(&wire)
 	})
 	if err == nil && empty { // A scope that contains a resource exists.
-		_, _, err = p.opts.Store.Get(ctx, id.Scope())
+		_, _, err = p.Store.Get(ctx, id.Scope())
 	}
 	return next, err
 }
@@ -262,21 +292,9 @@ func (p *Provider) List(ctx context.Context, req ListRequest, visit func(*arm.Re
 // resource does.
 func (p *Provider) withOperation(ctx context.Context, r core.Resource) (core.Resource, *core.Operation) {
 	if !r.State.Terminal() && baseline.StateOf(r).Report.Repair != nil {
-		if now, live, err := p.opts.Store.Get(ctx, r.ID); err == nil {
+		if now, live, err := p.Store.Get(ctx, r.ID); err == nil {
 			return now, live
 		}
 	}
 	return r, nil
-}
-
-// decode decodes a JSON object without losing numeric precision. Empty input and null yield an empty object.
-func decode(raw json.RawMessage) (map[string]any, error) {
-	if len(raw) == 0 {
-		return map[string]any{}, nil
-	}
-	object, err := document.UnmarshalObject(raw)
-	if err == nil && object == nil {
-		object = map[string]any{}
-	}
-	return object, err
 }

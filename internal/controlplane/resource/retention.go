@@ -10,20 +10,22 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/controlplane/admission"
 	"github.com/radial-project/radial/internal/controlplane/drift/policy"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/core/jsonvalue"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/store"
 )
 
-// retention explains why a resource and its outputs must not be deleted. The zero value allows the deletion.
-type retention struct {
-	// reason is a clause for messages.
-	reason string
-	// recipe names the registered recipe whose policy is Retain, if there is one.
-	recipe string
+// Retention explains why a resource and its outputs must not be deleted. The zero value allows the deletion.
+type Retention struct {
+	// Reason is a clause for messages.
+	Reason string
+	// Recipe names the registered recipe whose policy is Retain, if there is one.
+	Recipe string
 }
 
 // isProtected reports whether even a forced deletion is refused. Protection ends when a resource is retained,
@@ -32,78 +34,78 @@ func isProtected(r core.Resource) bool {
 	return strings.EqualFold(r.Tags[radapp.AnnotationProtect], "true") && r.Tags[radapp.TagRetained] == ""
 }
 
-// isRetained reports whether a resource has outlived its owner.
-func isRetained(r core.Resource) bool { return r.Tags[radapp.TagRetained] != "" }
+// IsRetained reports whether a resource has outlived its owner.
+func IsRetained(r core.Resource) bool { return r.Tags[radapp.TagRetained] != "" }
 
-// retentionOf combines the deletion policies of a resource, its registered recipe and its environment.
-func (p *Provider) retentionOf(ctx context.Context, r core.Resource) (retention, error) {
+// RetentionOf combines the deletion policies of a resource, its registered recipe and its environment.
+func (p *Provider) RetentionOf(ctx context.Context, r core.Resource) (Retention, error) {
 	keep, err := p.inheritedRetention(ctx, r)
 	switch {
 	case isProtected(r):
-		keep.reason = "it is protected by " + radapp.AnnotationProtect
+		keep.Reason = "it is protected by " + radapp.AnnotationProtect
 	case r.Tags[radapp.TagRetained] != "":
-		keep.reason = "it was retained when its owner stopped requesting it"
+		keep.Reason = "it was retained when its owner stopped requesting it"
 	case strings.EqualFold(r.Tags[radapp.TagDeletionPolicy], radapp.DeletionPolicyRetain):
-		keep.reason = "its deletion policy is Retain"
+		keep.Reason = "its deletion policy is Retain"
 	}
 	return keep, err
 }
 
 // inheritedRetention applies the policies of the registered recipe and the environment. They cover only resources
 // for which a recipe may have created something.
-func (p *Provider) inheritedRetention(ctx context.Context, r core.Resource) (retention, error) {
-	tv := p.storedVersion(r, nil)
-	if r.Environment.IsZero() || tv != nil && (tv.Synchronous() || p.kind(tv).Renders) {
-		return retention{}, nil
+func (p *Provider) inheritedRetention(ctx context.Context, r core.Resource) (Retention, error) {
+	tv := p.StoredVersion(r, nil)
+	if r.Environment.IsZero() || tv != nil && (tv.Synchronous() || p.KindOf(tv).Driver.Stateless) {
+		return Retention{}, nil
 	}
 	status, err := ReadStatus(r)
 	if err != nil {
-		return retention{}, err
+		return Retention{}, err
 	}
 	if status.Recipe == nil {
 		if r.State == core.StateSucceeded {
-			return retention{}, nil
+			return Retention{}, nil
 		}
 		// A canceled first run records its outputs but not its recipe.
-		if outputs, err := p.opts.Store.Outputs(ctx, r.ID); err != nil || !slices.ContainsFunc(outputs, isManaged) {
-			return retention{}, err
+		if outputs, err := p.Store.Outputs(ctx, r.ID); err != nil || !slices.ContainsFunc(outputs, IsManaged) {
+			return Retention{}, err
 		}
-		props, err := decode(r.Properties)
+		props, err := jsonvalue.Decode(r.Properties)
 		if err != nil {
-			return retention{}, err
+			return Retention{}, err
 		}
-		name, _ := stringField(props[propRecipe], "name")
+		name := core.StringAt(props[PropRecipe], "name")
 		status.Recipe = &recipe.Definition{Name: cmp.Or(name, recipe.DefaultName)}
 	}
 	env, err := p.readPolicies(ctx, r.Environment)
 	if err != nil {
-		return retention{}, err
+		return Retention{}, err
 	}
 	for _, ran := range []recipe.Definition{{Name: status.RetainedBy, DeletionPolicy: radapp.DeletionPolicyRetain}, *status.Recipe} {
 		if ran.Name == "" {
 			continue
 		}
-		if registered, err := env.Lookup(r.ID.Type(), ran.Name, p.opts.Types.Canonical); err == nil {
+		if registered, err := env.Lookup(r.ID.Type(), ran.Name, p.Types.Canonical); err == nil {
 			ran = registered // The recorded policy applies only to a recipe that is no longer registered.
 		}
 		if ran.DeletionPolicy == radapp.DeletionPolicyRetain {
-			return retention{fmt.Sprintf("the deletion policy of recipe %q is Retain", ran.Name), ran.Name}, nil
+			return Retention{fmt.Sprintf("the deletion policy of recipe %q is Retain", ran.Name), ran.Name}, nil
 		}
 	}
 	if env.DeletionPolicy == radapp.DeletionPolicyRetain {
-		return retention{reason: fmt.Sprintf("the deletion policy of environment %q is Retain", env.Name)}, nil
+		return Retention{Reason: fmt.Sprintf("the deletion policy of environment %q is Retain", env.Name)}, nil
 	}
 	if status.Existing { // The values may refer to these very objects.
-		return retention{reason: "it still has the objects that a recipe created before it was given existing values"}, nil
+		return Retention{Reason: "it still has the objects that a recipe created before it was given existing values"}, nil
 	}
-	return retention{}, nil
+	return Retention{}, nil
 }
 
 // readPolicies reads an environment for its deletion policies. Only a failure of the store is an error, because
 // resources must remain deletable when their environment or its recipe packs are missing or inconsistent.
 func (p *Provider) readPolicies(ctx context.Context, id core.ID) (env recipe.Environment, failure error) {
 	load := func(ctx context.Context, id core.ID) (core.Resource, error) {
-		r, _, err := p.opts.Store.Get(ctx, id)
+		r, _, err := p.Store.Get(ctx, id)
 		if err != nil && !core.IsCode(err, core.CodeNotFound) {
 			failure = err
 		}
@@ -130,19 +132,19 @@ func (p *Provider) checkRetention(ctx context.Context, stored, next core.Resourc
 		return nil
 	}
 	before, err := p.inheritedRetention(ctx, stored)
-	if err != nil || before.reason == "" {
+	if err != nil || before.Reason == "" {
 		return err
 	}
-	if after, err := p.retentionOf(ctx, next); err != nil || after.reason != "" {
+	if after, err := p.RetentionOf(ctx, next); err != nil || after.Reason != "" {
 		return err
 	}
 	return core.Errorf(core.CodeDeletionRefused, "cannot move %s to an environment that would not retain it, because %s: "+
-		"set its own deletion policy to Retain (the tag %s)", stored.ID, before.reason, radapp.TagDeletionPolicy).WithTarget(stored.ID.String())
+		"set its own deletion policy to Retain (the tag %s)", stored.ID, before.Reason, radapp.TagDeletionPolicy).WithTarget(stored.ID.String())
 }
 
 // CheckDeletable returns a DeletionRefused error if the resource exists and is protected or has the policy Retain.
 func (p *Provider) CheckDeletable(ctx context.Context, id core.ID) error {
-	r, _, err := p.opts.Store.Get(ctx, id)
+	r, _, err := p.Store.Get(ctx, id)
 	if err == nil {
 		_, err = p.admitDeletion(ctx, r, Request{}, "")
 	}
@@ -159,13 +161,13 @@ func (p *Provider) admitDeletion(ctx context.Context, r core.Resource, req Reque
 	if ownerUID != "" && ownerUID != r.Owner.UID {
 		return deletion.Decide(c), nil // The store rejects the request as a name conflict.
 	}
-	keep, err := p.retentionOf(ctx, r)
+	keep, err := p.RetentionOf(ctx, r)
 	if err != nil {
 		return v, err
 	}
 	byOwner := ownerUID != "" || req.byRecipe || req.Retain
 	if byOwner || !req.Force || isProtected(r) {
-		c.Keep = deletion.Keep(keep.reason)
+		c.Keep = deletion.Keep(keep.Reason)
 	}
 	if req.Retain {
 		c.Keep = cmp.Or(c.Keep, deletion.Retained)
@@ -184,17 +186,17 @@ func (p *Provider) admitDeletion(ctx context.Context, r core.Resource, req Reque
 
 // markRetained tags a resource in place of deleting it. The owner remains recorded, so that only the same namespace
 // can read the resource or take it over.
-func (p *Provider) markRetained(ctx context.Context, c Pending, tv *manifest.TypeVersion) (core.Resource, error) {
+func (p *Provider) markRetained(ctx context.Context, c admission.Pending, tv *manifest.TypeVersion) (core.Resource, error) {
 	r := c.Stored
 	if r.Tags[radapp.TagRetained] != "" {
 		return r, nil
 	}
-	props, err := p.readableProperties(r, tv)
+	props, err := p.ReadableProperties(r, tv)
 	if err != nil {
 		return r, err
 	}
-	w := store.Write{Resource: r, Expect: r.ETag, ForDeletion: true, Now: p.opts.Now()}
-	if w.Edges, err = p.edges(r.ID, tv, props); err != nil {
+	w := store.Write{Resource: r, Expect: r.ETag, ForDeletion: true, Now: p.Now()}
+	if w.Edges, err = p.Edges(r.ID, tv, props); err != nil {
 		return r, err
 	}
 	tags := map[string]string{}
@@ -205,3 +207,6 @@ func (p *Provider) markRetained(ctx context.Context, c Pending, tv *manifest.Typ
 	c.Kind, c.Write, c.Delete = core.KindWrite, &w, nil
 	return p.commit(ctx, c)
 }
+
+// IsManaged reports whether an output is deleted with its resource.
+func IsManaged(o core.Output) bool { return o.Managed }

@@ -2,9 +2,10 @@ package resource
 
 import (
 	"encoding/json"
+	"slices"
 
-	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/drift/baseline"
+	"github.com/radial-project/radial/internal/controlplane/grant"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/engine/recipe"
@@ -20,12 +21,7 @@ type Status struct {
 	ComputedValues map[string]any `json:"computedValues,omitempty"`
 	// SealedValues names the values of the recipe that are stored as secrets, although the schema does not mark them sensitive.
 	SealedValues []string `json:"sealedValues,omitempty"`
-	// Grants lists the roles that the recipe has stated for the workloads that connect to the resource.
-	Grants []arm.Grant `json:"grants,omitempty"`
-	// AzureResources is that of the last successful [recipe.Result]. The API does not return it.
-	AzureResources []string `json:"azureResources,omitempty"`
-	// Identity is the cloud identity of a container, with the roles that it has now. It is nil if there is none.
-	Identity *arm.WorkloadIdentity `json:"identity,omitempty"`
+	grant.Record
 	// RecipeStatus is the result of the last run: success, setupError or executionError.
 	RecipeStatus string `json:"recipeStatus,omitempty"`
 	// Recipe is the definition that ran, including its digest. DELETE uses it.
@@ -36,25 +32,18 @@ type Status struct {
 	LastRun *LastRun `json:"lastRun,omitempty"`
 	// Inputs identifies the data that the newest run took from other resources. It is nil if that is unknown.
 	Inputs *Inputs `json:"inputs,omitempty"`
-	// Refresh describes the newest refresh, if there was one.
-	Refresh *Refresh `json:"refresh,omitempty"`
+	// Refresh belongs to package refresh. The run of a client's write removes it.
+	Refresh json.RawMessage `json:"refresh,omitempty"`
 	// Drift is nil until a run has recorded what it applied, or a check has found something.
 	Drift *baseline.State `json:"drift,omitempty"`
 	// Existing means that the computed values and secrets came from a request instead of a recipe.
 	Existing bool `json:"existing,omitempty"`
 	// Moving means that the last write asked for a move, which includes the resources inside its recipe.
 	Moving bool `json:"moving,omitempty"`
-	// Rollouts holds the newest rollout of each recipe of an environment or a recipe pack.
-	Rollouts []*Rollout `json:"rollouts,omitempty"`
+	// Rollouts belongs to package registration.
+	Rollouts json.RawMessage `json:"rollouts,omitempty"`
 	Stale
 }
-
-// The values of [Status].RecipeStatus.
-const (
-	recipeSuccess        = "success"
-	recipeSetupError     = "setupError"
-	recipeExecutionError = "executionError"
-)
 
 // ReadStatus reads the status of a resource.
 func ReadStatus(r core.Resource) (Status, error) {
@@ -68,9 +57,9 @@ func ReadStatus(r core.Resource) (Status, error) {
 	return s, nil
 }
 
-// encode returns the status as JSON, or nil if it is empty. It omits the recipe's parameters, because they may
+// Encode returns the status as JSON, or nil if it is empty. It omits the recipe's parameters, because they may
 // be secret and a deletion does not need them.
-func (s Status) encode() (json.RawMessage, error) {
+func (s Status) Encode() (json.RawMessage, error) {
 	if s.Recipe != nil {
 		definition := *s.Recipe
 		definition.Parameters = nil
@@ -81,4 +70,49 @@ func (s Status) encode() (json.RawMessage, error) {
 		return nil, err
 	}
 	return raw, nil
+}
+
+// LastRun identifies the inputs of a recipe's last successful run, so that a write
+// that changes none of them does not run it again.
+type LastRun struct {
+	Fingerprint string `json:"fingerprint"`
+	// PropertyNames lists the properties that were passed to the run.
+	PropertyNames []string `json:"given,omitempty"`
+}
+
+// Inputs identifies the data that a run takes from other resources.
+type Inputs struct {
+	// Location is the cluster and namespace of a recipe's outputs. It is empty for a stateless driver, whose objects
+	// can move.
+	Location string `json:"location,omitempty"`
+	// Azure is the environment's scope in Azure. A write that asks for a move clears it.
+	Azure string `json:"azure,omitempty"`
+	// Hashes has one entry for the settings and one for each dependency. They are keyed hashes, because the data
+	// contains secrets.
+	Hashes map[string]string `json:"hashes"`
+}
+
+// Stale is the part of a [Status] that lists the stale outputs that are still in the inventory.
+type Stale struct {
+	// ReplacedOutputs wait for the confirmation of a controller, and UnusedOutputs are those of them that have it.
+	ReplacedOutputs []string `json:"replacedOutputs,omitempty"`
+	UnusedOutputs   []string `json:"unusedOutputs,omitempty"`
+	// RetainedOutputs are preserved by a deletion policy.
+	RetainedOutputs []string `json:"retainedOutputs,omitempty"`
+	// RetainedBy names the registered recipe with that policy, which still applies after a change of recipe.
+	RetainedBy string `json:"retainedBy,omitempty"`
+}
+
+// confirmUnused records which replaced outputs the next run may delete.
+func confirmUnused(r *core.Resource, ids []string) error {
+	if len(ids) == 0 {
+		return nil
+	}
+	status, err := ReadStatus(*r)
+	if err != nil {
+		return err
+	}
+	status.UnusedOutputs = slices.DeleteFunc(slices.Clone(status.ReplacedOutputs), func(id string) bool { return !slices.Contains(ids, id) })
+	r.Status, err = status.Encode()
+	return err
 }

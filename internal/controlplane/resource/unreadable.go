@@ -1,14 +1,11 @@
 package resource
 
 import (
-	"context"
 	"maps"
 	"slices"
 
-	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/store"
 )
 
 // A sealed value that can no longer be opened must not block a write that replaces it, a change of tags, or the
@@ -22,16 +19,16 @@ type unreadable string
 
 // openOrMark is an opener that returns an [unreadable] instead of an error.
 func (p *Provider) openOrMark(id core.ID, path string, sealed any) (any, error) {
-	if v, err := p.opts.Sealer.Open(id, path, sealed); err == nil {
+	if v, err := p.Sealer.Open(id, path, sealed); err == nil {
 		return v, nil
 	}
 	return unreadable(path), nil
 }
 
-// readableProperties is like [Provider.plaintext], but substitutes null for values that cannot be opened.
-func (p *Provider) readableProperties(r core.Resource, tv *manifest.TypeVersion) (map[string]any, error) {
+// ReadableProperties is like [Provider.Plaintext], but substitutes null for values that cannot be opened.
+func (p *Provider) ReadableProperties(r core.Resource, tv *manifest.TypeVersion) (map[string]any, error) {
 	return openProperties(r, tv, func(id core.ID, path string, sealed any) (any, error) {
-		v, _ := p.opts.Sealer.Open(id, path, sealed)
+		v, _ := p.Sealer.Open(id, path, sealed)
 		return v, nil
 	})
 }
@@ -63,20 +60,4 @@ func changesOnlyTags(patch map[string]any) bool {
 	_, tags := patch["tags"]
 	props, _ := patch["properties"].(map[string]any)
 	return tags && len(props) == 0
-}
-
-// retag returns a write that changes the tags and keeps the stored properties byte
-// for byte. It has no operation, because a recipe cannot run without all its values.
-func (p *Provider) retag(
-	ctx context.Context, tv *manifest.TypeVersion, req Request, stored core.Resource, body arm.Put,
-) (store.Write, error) {
-	edges, err := p.edges(stored.ID, tv, body.Properties)
-	if err != nil {
-		return store.Write{}, err
-	}
-	r, now := stored, p.opts.Now()
-	r.Tags, r.SystemData = body.Tags, mergeSystemData(req.SystemData, stored.SystemData)
-	r.SystemData.LastModifiedAt = now.UTC()
-	err = p.recordAuthorship(ctx, req, stored, &r, runsRecipe(tv, body.Properties))
-	return store.Write{Resource: r, Edges: edges, Expect: stored.ETag, Now: now}, err
 }

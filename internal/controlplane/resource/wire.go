@@ -7,8 +7,10 @@ import (
 	"maps"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/jsonvalue"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/store/seal"
 )
@@ -16,11 +18,11 @@ import (
 // toWire returns a resource as it appears in a GET response: the user's properties with sensitive values set to
 // null, the computed values that the schema declares, and provisioningState, recipe and status. live is its operation, or nil.
 func (p *Provider) toWire(ctx context.Context, r core.Resource, live *core.Operation, tv *manifest.TypeVersion) (arm.Resource, error) {
-	tv = p.storedVersion(r, tv)
+	tv = p.StoredVersion(r, tv)
 	if tv != nil && tv.Synchronous() {
 		return p.toWireWithOutputs(r, live, tv, nil, p.warningsIn(ctx)) // Synchronous types have no operations, and so no outputs.
 	}
-	outputs, err := p.opts.Store.Outputs(ctx, r.ID)
+	outputs, err := p.Store.Outputs(ctx, r.ID)
 	if err != nil {
 		return arm.Resource{}, err
 	}
@@ -32,7 +34,7 @@ func (p *Provider) toWire(ctx context.Context, r core.Resource, live *core.Opera
 func (p *Provider) toWireWithOutputs(
 	r core.Resource, live *core.Operation, tv *manifest.TypeVersion, outputs []core.Output, warning warningFunc,
 ) (arm.Resource, error) {
-	props, err := decode(r.Properties)
+	props, err := jsonvalue.Decode(r.Properties)
 	if err != nil {
 		return arm.Resource{}, err
 	}
@@ -40,9 +42,9 @@ func (p *Provider) toWireWithOutputs(
 	if err != nil {
 		return arm.Resource{}, err
 	}
-	redactProperties(props, tv)
-	manual := props[propProvisioning] == provisioningManual
-	computed, sensitive := splitSensitive(status.ComputedValues, tv)
+	RedactProperties(props, tv)
+	manual := IsManual(props)
+	computed, sensitive := SplitSensitive(status.ComputedValues, tv)
 	mergeComputed(props, computed, tv)
 	for name := range sensitive {
 		if tv.Schema.Sensitive(name) {
@@ -55,10 +57,10 @@ func (p *Provider) toWireWithOutputs(
 		}
 	}
 	if status.RecipeStatus != "" && !manual {
-		props[propRecipe] = recipeToWire(props[propRecipe], status)
+		props[PropRecipe] = recipeToWire(props[PropRecipe], status)
 	}
 	status.Warning = warning(r, tv, props, status)
-	showIdentity(r, props, status)
+	status.ShowIdentity(r, props)
 	wire := statusToWire(status, computed, outputs)
 	if status.Drift != nil {
 		if shown := status.Drift.Shown(r, live); shown != nil {
@@ -128,21 +130,21 @@ func asJSON(v any) (out any) {
 	return out
 }
 
-// storedVersion returns the type version that r was written with, or tv if that version is no longer
+// StoredVersion returns the type version that r was written with, or tv if that version is no longer
 // registered.
-func (p *Provider) storedVersion(r core.Resource, tv *manifest.TypeVersion) *manifest.TypeVersion {
+func (p *Provider) StoredVersion(r core.Resource, tv *manifest.TypeVersion) *manifest.TypeVersion {
 	if tv != nil && tv.APIVersion == r.APIVersion {
 		return tv
 	}
-	if own, err := p.opts.Types.Lookup(r.ID.Type(), r.APIVersion); err == nil {
+	if own, err := p.Types.Lookup(r.ID.Type(), r.APIVersion); err == nil {
 		return own
 	}
 	return tv
 }
 
-// splitSensitive separates the public computed values from those that the schema marked sensitive after the
+// SplitSensitive separates the public computed values from those that the schema marked sensitive after the
 // recipe returned them.
-func splitSensitive(computed map[string]any, tv *manifest.TypeVersion) (public, secret map[string]any) {
+func SplitSensitive(computed map[string]any, tv *manifest.TypeVersion) (public, secret map[string]any) {
 	if tv == nil || tv.Schema == nil {
 		return computed, nil
 	}
@@ -223,17 +225,18 @@ func (p *Provider) Secrets(ctx context.Context, req Request) (map[string]any, er
 	if err != nil {
 		return nil, err
 	}
-	r, _, err := p.readToDecode(ctx, id)
+	r, _, err := p.ReadToDecode(ctx, id)
 	if err != nil {
 		return nil, err
 	}
-	return p.secrets(r, p.storedVersion(r, tv))
+	return p.SecretsOf(r, p.StoredVersion(r, tv))
 }
 
-func (p *Provider) secrets(r core.Resource, tv *manifest.TypeVersion) (map[string]any, error) {
+// SecretsOf is [Provider.Secrets] for a resource that has been read.
+func (p *Provider) SecretsOf(r core.Resource, tv *manifest.TypeVersion) (map[string]any, error) {
 	out := map[string]any{}
 	if tv != nil && tv.Schema != nil {
-		props, err := p.plaintext(r, tv)
+		props, err := p.Plaintext(r, tv)
 		if err != nil {
 			return nil, err
 		}
@@ -243,13 +246,13 @@ func (p *Provider) secrets(r core.Resource, tv *manifest.TypeVersion) (map[strin
 	if err != nil {
 		return nil, err
 	}
-	_, sensitive := splitSensitive(status.ComputedValues, tv)
+	_, sensitive := SplitSensitive(status.ComputedValues, tv)
 	maps.Copy(out, sensitive)
 	for name, sealed := range r.Secrets {
-		if isInternalSecret(name) {
+		if IsInternalSecret(name) {
 			continue
 		}
-		v, err := p.openSecret(r.ID, name, sealed)
+		v, err := p.OpenSecret(r.ID, name, sealed)
 		if err != nil {
 			return nil, err
 		}
@@ -258,10 +261,42 @@ func (p *Provider) secrets(r core.Resource, tv *manifest.TypeVersion) (map[strin
 	return out, nil
 }
 
-func (p *Provider) openSecret(id core.ID, name string, sealed json.RawMessage) (any, error) {
+func (p *Provider) OpenSecret(id core.ID, name string, sealed json.RawMessage) (any, error) {
 	var v any
 	if err := json.Unmarshal(sealed, &v); err != nil {
 		return nil, core.Errorf(core.CodeInternal, "cannot read a stored secret of %s", id)
 	}
-	return p.opts.Sealer.Open(id, seal.SecretPath(name), v)
+	return p.Sealer.Open(id, seal.SecretPath(name), v)
+}
+
+// Fields returns what was requested for a resource, by the names of its properties, tags and other fields. The values are in
+// plaintext, because equal values differ when they are sealed. They must never be stored or shown.
+func (p *Provider) Fields(ctx context.Context, r core.Resource) map[string]any {
+	fields := map[string]any{"location": r.Location, "application": r.Application.Key(), "environment": r.Environment.Key()}
+	opened, _ := p.WithOpenParameters(ctx, r) // An unreadable value is compared as it is stored.
+	tv := p.StoredVersion(r, nil)
+	props, _ := p.ReadableProperties(opened, tv)
+	for name, v := range props {
+		fields["properties."+name] = jsonvalue.Normalize(v)
+	}
+	for name, v := range r.Tags {
+		if fields["tags."+name] = v; name == radapp.TagRetained {
+			fields["tags."+name] = true // Its value is the time of the request.
+		}
+	}
+	if status, _ := ReadStatus(r); status.Existing {
+		values, _ := p.SecretsOf(r, tv)
+		fields["existing"] = []any{status.ComputedValues, values}
+	}
+	maps.DeleteFunc(fields, func(_ string, v any) bool { return v == nil })
+	return fields
+}
+
+// Shown returns a stored or a pending resource as the API shows it, without its outputs.
+func (p *Provider) Shown(r core.Resource) (map[string]any, error) {
+	wire, err := p.toWireWithOutputs(r, nil, p.StoredVersion(r, nil), nil, storedWarning)
+	if err != nil {
+		return nil, err
+	}
+	return resourceToObject(wire)
 }

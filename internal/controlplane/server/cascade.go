@@ -7,14 +7,10 @@ import (
 	"encoding/json"
 	"net/http"
 	"strings"
-	"time"
-
-	"github.com/google/uuid"
 
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/deployment"
 	"github.com/radial-project/radial/internal/controlplane/resource"
-	"github.com/radial-project/radial/internal/controlplane/tenant"
 	"github.com/radial-project/radial/internal/controlplane/whatif"
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
@@ -68,7 +64,6 @@ type cascader struct {
 	catalog     *catalog
 	deployments *deployment.Service
 	whatIf      *whatif.Service
-	deadline    time.Duration
 }
 
 // start accepts a cascading deletion and returns 202 with the headers to poll it.
@@ -83,17 +78,12 @@ func (s *cascader) start(w http.ResponseWriter, r *armhttp.Request, t deleteTarg
 	}
 	sum := sha256.Sum256([]byte(strings.ToLower(t.String())))
 	id := localPlane.Resource(typeCascade, hex.EncodeToString(sum[:8]))
-	now := s.now()
-	op := &core.Operation{
-		ID: uuid.NewString(), ResourceID: id, Verb: core.VerbDelete, Kind: core.KindDelete, APIVersion: systemAPIVersion,
-		State: core.StateAccepted, Tenant: tenant.Of(r.Context(), core.Namespace{}), Group: localPlane.Key(), Created: now,
-		Deadline: now.Add(s.deadline),
-	}
+	op := s.provider.Admitter.NewOperation(r.Context(), core.Resource{ID: id}, core.VerbDelete, core.KindDelete, systemAPIVersion)
 	admission.Bind(op)
 	err = admission.Commit(withoutCancel(r), op, func() error {
 		_, err := s.store.Accept(r.Context(), store.Write{
 			Resource:  core.Resource{ID: id, APIVersion: systemAPIVersion, Location: "global", Properties: raw, State: core.StateAccepted},
-			Operation: op, Expect: "*", ForDeletion: true, Now: now,
+			Operation: op, Expect: "*", ForDeletion: true, Now: op.Created,
 		})
 		return err
 	})

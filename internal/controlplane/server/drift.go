@@ -14,7 +14,6 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/drift"
 	"github.com/radial-project/radial/internal/controlplane/quota"
 	"github.com/radial-project/radial/internal/controlplane/relay"
-	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/budget"
 	"github.com/radial-project/radial/internal/engine/diagnose"
@@ -30,7 +29,7 @@ const (
 func (s *Server) newDrift() *drift.Service {
 	o := s.o
 	return drift.New(drift.Options{
-		Store: o.Store, Feed: o.Feed, Sealer: o.Sealer, Types: o.Types, Resources: resource.NewController(s.provider, o.Recipes, o.Log),
+		Store: o.Store, Feed: o.Feed, Sealer: o.Sealer, Types: o.Types, Resources: s.resources,
 		Stacks: s.deployments, Resolver: o.Deployments.Resolver, Log: o.Log, Metrics: o.Metrics, Now: o.Now,
 	})
 }

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/radial-project/radial/internal/controlplane/resource"
+	"github.com/radial-project/radial/internal/controlplane/provision"
 	"github.com/radial-project/radial/internal/controlplane/server"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/changefeed"
@@ -29,7 +29,7 @@ type Options struct {
 	// a stopped one resumes its state.
 	Dir string
 	// Recipes runs recipes. It is required if the test runs one.
-	Recipes resource.Recipes
+	Recipes provision.Recipes
 	// NoWorkers leaves operations waiting.
 	NoWorkers bool
 	// Workers limits the number of concurrent operations.

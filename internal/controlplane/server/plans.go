@@ -7,12 +7,13 @@ import (
 	"slices"
 
 	wire "github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/controlplane/admission"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/deployment"
 	"github.com/radial-project/radial/internal/controlplane/plan"
 	"github.com/radial-project/radial/internal/controlplane/recipechange"
-	"github.com/radial-project/radial/internal/controlplane/resource"
+	"github.com/radial-project/radial/internal/controlplane/registration"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/store"
@@ -98,7 +99,7 @@ func (s *cascader) doomed(ctx context.Context, t deleteTarget) (doomed []core.Re
 // preview predicts the deletion of resources.
 func (s *cascader) preview(ctx context.Context, doomed []core.Resource, concerned []core.ID) (v plan.Preview, err error) {
 	prediction := s.whatIf.Start()
-	var pending []resource.Pending
+	var pending []admission.Pending
 	var ofStacks []change.Change
 	for _, r := range doomed {
 		d := &store.Delete{ID: r.ID}
@@ -111,7 +112,7 @@ func (s *cascader) preview(ctx context.Context, doomed []core.Resource, concerne
 		} else if tv, err := s.types.Lookup(r.ID.Type(), r.APIVersion); err != nil || !tv.Synchronous() {
 			d.Operation = &core.Operation{Verb: core.VerbDelete, Kind: core.KindDelete}
 		}
-		pending = append(pending, resource.Pending{Kind: core.KindDelete, Stored: r, Delete: d})
+		pending = append(pending, admission.Pending{Kind: core.KindDelete, Stored: r, Delete: d})
 	}
 	if v, err = s.plans.PreviewPending(ctx, prediction, pending...); err != nil {
 		return v, err
@@ -184,19 +185,19 @@ func (s recipeChangeAPI) changeRollout(
 	if err != nil {
 		return err
 	}
-	var admission plan.Admission
+	var admitted plan.Admission
 	if r.Query("plan") != "" || policies.Concern(catalog) {
 		p, err := propose()
 		if err == nil {
-			admission, err = s.plans.Admit(withoutCancel(r), p)
+			admitted, err = s.plans.Admit(withoutCancel(r), p)
 		}
 		if err != nil {
 			return err
 		}
 	}
 	var rollout wire.Rollout
-	err = admission.Commit(withoutCancel(r), nil, func() (err error) {
-		rollout, err = change(s.changes.WithPlan(admission.Plan()))
+	err = admitted.Commit(withoutCancel(r), nil, func() (err error) {
+		rollout, err = change(s.changes.WithPlan(admitted.Plan()))
 		return err
 	})
 	if err != nil {
@@ -206,7 +207,7 @@ func (s recipeChangeAPI) changeRollout(
 }
 
 // propose describes a rollout for its plan.
-func (s recipeChangeAPI) propose(r *armhttp.Request, proposal resource.Proposal, body any) plan.Proposal {
+func (s recipeChangeAPI) propose(r *armhttp.Request, proposal registration.Proposal, body any) plan.Proposal {
 	return plan.Proposal{
 		Kind: wire.PlanOfRollout, Target: proposal.Catalog, Source: plan.Source{HTTP: r, Body: body},
 		Parts:   map[string]any{"the change of the recipe": proposal.Change, "the stages": body},
@@ -215,7 +216,7 @@ func (s recipeChangeAPI) propose(r *armhttp.Request, proposal resource.Proposal,
 }
 
 // previewRollout returns all pages of a recipe's preview as one change of its catalog. It shows no values of parameters.
-func (s recipeChangeAPI) previewRollout(ctx context.Context, proposal resource.Proposal) (v plan.Preview, _ error) {
+func (s recipeChangeAPI) previewRollout(ctx context.Context, proposal registration.Proposal) (v plan.Preview, _ error) {
 	previewPage := s.previewPage
 	if s.o.NoWorkers {
 		previewPage = s.previewQueue().Ask

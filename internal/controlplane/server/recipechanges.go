@@ -16,8 +16,9 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/plan"
 	"github.com/radial-project/radial/internal/controlplane/quota"
 	"github.com/radial-project/radial/internal/controlplane/recipechange"
+	"github.com/radial-project/radial/internal/controlplane/refresh"
+	"github.com/radial-project/radial/internal/controlplane/registration"
 	"github.com/radial-project/radial/internal/controlplane/relay"
-	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/store"
@@ -31,7 +32,7 @@ type recipeChangeAPI struct {
 
 func (s *Server) recipeChanges() recipeChangeAPI {
 	return recipeChangeAPI{s, &recipechange.Service{
-		Catalogs: s.provider.Catalogs(), Resources: resource.NewController(s.provider, s.o.Recipes, s.o.Log),
+		Catalogs: registration.New(s.provider), Resources: refresh.New(s.resources), Controller: s.resources,
 		Follow: s.whatIf().Follow, Store: s.o.Store, Feed: s.o.Feed, Types: s.o.Types, Log: s.o.Log, Now: s.o.Now, Previews: s.previews,
 	}}
 }
@@ -104,7 +105,7 @@ func (s recipeChangeAPI) check(w http.ResponseWriter, r *armhttp.Request) error 
 	if err != nil {
 		return err
 	}
-	checks, err := s.provider.Catalogs().Check(r.Context(), catalog, q.Recipes)
+	checks, err := registration.New(s.provider).Check(r.Context(), catalog, q.Recipes)
 	if err != nil {
 		return err
 	}
@@ -113,8 +114,8 @@ func (s recipeChangeAPI) check(w http.ResponseWriter, r *armhttp.Request) error 
 
 // previewRequest asks for one page of a preview.
 type previewRequest struct {
-	Proposal resource.Proposal `json:"proposal"`
-	Offset   int               `json:"offset"`
+	Proposal registration.Proposal `json:"proposal"`
+	Offset   int                   `json:"offset"`
 }
 
 func (s recipeChangeAPI) previewPage(ctx context.Context, q previewRequest) (wire.RecipeForecast, error) {

@@ -10,6 +10,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/project"
+	"github.com/radial-project/radial/internal/controlplane/provision"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/controlplane/topology"
 	"github.com/radial-project/radial/internal/core"
@@ -23,7 +24,7 @@ import (
 type resourceAPI struct {
 	deps
 	cascader *cascader
-	recipes  resource.Recipes
+	recipes  provision.Recipes
 	topology *topology.Hub
 	// installationGraph lets one request at a time read the whole store, which a caller with any role can ask for.
 	installationGraph *share.Pool

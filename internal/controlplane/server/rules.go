@@ -5,8 +5,8 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/constraint"
 	"github.com/radial-project/radial/internal/controlplane/quota"
-	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
 )
 
@@ -25,7 +25,7 @@ func (s *Server) getRuleReport(w http.ResponseWriter, r *armhttp.Request) error 
 		allowed, err := s.o.Auth.May(ctx, caller.Identity, auth.Access{Verb: auth.Secrets, ID: id})
 		return err == nil && allowed
 	}
-	report, err := s.provider.RuleReport(ctx, resource.Reader{Properties: auth.Viewer(ctx), Secrets: mayReadSecrets})
+	report, err := constraint.New(s.provider, s.rules).Report(ctx, constraint.Reader{Properties: auth.Viewer(ctx), Secrets: mayReadSecrets})
 	if err != nil {
 		return err
 	}

@@ -12,10 +12,12 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/radial-project/radial/internal/controlplane/admission"
 	"github.com/radial-project/radial/internal/controlplane/application"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/confine"
+	"github.com/radial-project/radial/internal/controlplane/constraint"
 	"github.com/radial-project/radial/internal/controlplane/container"
 	"github.com/radial-project/radial/internal/controlplane/credential"
 	"github.com/radial-project/radial/internal/controlplane/deployment"
@@ -24,8 +26,10 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/controlplane/plan"
 	"github.com/radial-project/radial/internal/controlplane/project"
+	"github.com/radial-project/radial/internal/controlplane/provision"
 	"github.com/radial-project/radial/internal/controlplane/quota"
 	"github.com/radial-project/radial/internal/controlplane/refresh"
+	"github.com/radial-project/radial/internal/controlplane/registration"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/controlplane/topology"
 	"github.com/radial-project/radial/internal/controlplane/whatif"
@@ -57,7 +61,7 @@ type Options struct {
 	Feed   *changefeed.Broker
 	Sealer *seal.Sealer
 	// Recipes runs recipes. It is called by the workers only.
-	Recipes resource.Recipes
+	Recipes provision.Recipes
 	// Types is the type registry, to which the server adds the stored manifests. It defaults to the built-in
 	// types.
 	Types *manifest.Registry
@@ -133,6 +137,8 @@ type Server struct {
 	// store is the store of the options, with writes that pass their operations to free workers.
 	store    *worker.Handover
 	provider *resource.Provider
+	// resources runs the operations of the provider's resources.
+	resources *provision.Controller
 	// rules is shared by the provider and its drafts, so that each rule is compiled once.
 	rules *evaluator.Evaluator
 	// deployments serves Microsoft.Resources/deployments.
@@ -188,7 +194,7 @@ func New(ctx context.Context, o Options) (*Server, error) {
 	}
 	d := deps{store: s.store, feed: o.Feed, types: o.Types, provider: s.provider, plans: s.plans, log: o.Log, now: o.Now, stopping: s.stopping}
 	types := &catalog{deps: d, rules: s.rules, loaded: map[string]loadedManifest{}, changes: o.Feed.Subscribe(0)}
-	cascades := &cascader{d, types, s.deployments, s.whatIf(), cmp.Or(o.Deadline, resource.DefaultDeadline)}
+	cascades := &cascader{d, types, s.deployments, s.whatIf()}
 	scopes := &scopeAPI{d, cascades, s.deployments}
 	if _, err := types.loadTypes(ctx); err != nil {
 		return nil, err
@@ -230,8 +236,8 @@ func New(ctx context.Context, o Options) (*Server, error) {
 	return s, nil
 }
 
-// newProvider returns the provider of the resources in a store, which is the server's own or a draft of it. A draft has no gate.
-func (s *Server) newProvider(resources store.Store, gate resource.Gate) *resource.Provider {
+// newProvider returns the provider of the resources in a store, which is the server's own or a draft of it.
+func (s *Server) newProvider(resources store.Store, gate admission.Gate) *resource.Provider {
 	o := s.o
 	rules := application.New(resources, o.Types)
 	kinds := rules.Kinds()
@@ -250,17 +256,19 @@ func (s *Server) newProvider(resources store.Store, gate resource.Gate) *resourc
 		Store: resources, Types: o.Types, Sealer: o.Sealer, Members: rules, Kinds: kinds, Now: o.Now, Deadline: o.Deadline,
 		RecipeDeadline: o.RecipeDeadline,
 		WatchOperation: o.Feed.Operation, AuthorizeRecipe: (&recipePolicy{resources, o.Types}).authorize, Templates: templates,
-		Authorship: authorship, Cluster: o.Deployments.Base.Cluster, Gate: gate, Rules: s.rules,
-		ForDraft: func(draft store.Store) *resource.Provider { return s.newProvider(draft, nil) },
+		Authorship: authorship, Cluster: o.Deployments.Base.Cluster, Gate: gate, CheckRegistrations: registration.CheckWrite,
+		NewRules: func(p *resource.Provider) resource.Rules { return constraint.New(p, s.rules) },
+		ForDraft: func(draft store.Store) *resource.Provider { return s.newProvider(draft, admission.Open) },
 	})
 }
 
 // createServices creates the services of resources, projects and deployments.
 func (s *Server) createServices() (err error) {
 	o := s.o
-	s.provider = s.newProvider(s.store, func(ctx context.Context, c resource.Pending, commit func() error) error {
-		return s.plans.Gate(ctx, c, commit)
+	s.provider = s.newProvider(s.store, func(ctx context.Context, c admission.Pending) (admission.Clearance, error) {
+		return s.plans.Gate(ctx, c)
 	})
+	s.resources = provision.NewController(s.provider, o.Recipes, o.Log)
 	s.plans = plan.New(plan.Options{
 		Store: o.Store, Feed: o.Feed, Sealer: o.Sealer, Provider: s.provider, WhatIf: s.whatIf(), Stopping: s.stopping, Log: o.Log, Now: o.Now,
 	})
@@ -276,7 +284,7 @@ func (s *Server) createServices() (err error) {
 	}
 	s.deployments = deployment.New(deployment.Options{
 		Store: s.store, Feed: o.Feed, Sealer: o.Sealer, Provider: s.provider, Resolver: o.Deployments.Resolver, Base: o.Deployments.Base,
-		Link: o.Deployments.Link, Authorize: authorize, Deadline: o.Deadline, Log: o.Log, Now: o.Now,
+		Link: o.Deployments.Link, Authorize: authorize, Log: o.Log, Now: o.Now,
 		Workless: o.NoWorkers, Confine: o.Deployments.Confine, Clouds: o.Deployments.Clouds, WhatIf: s.whatIf(), Plans: s.plans,
 	})
 	s.drift = s.newDrift()
@@ -291,7 +299,7 @@ func (s *Server) createServices() (err error) {
 func (s *Server) newWorkers(cascades *cascader) *worker.Pool {
 	o := s.o
 	controllers := &worker.Registry{}
-	controllers.Register(worker.AnyType, s.plans.BindRecipes(resource.NewController(s.provider, o.Recipes, o.Log)),
+	controllers.Register(worker.AnyType, s.plans.BindRecipes(s.resources),
 		core.KindWrite, core.KindDelete, core.KindRefresh, core.KindRetry, core.KindRevoke, core.KindRevokeOnly)
 	controllers.Register(worker.AnyType, worker.ControllerFunc(s.drift.Repair), core.KindRepair)
 	controllers.Register(typeCascade, s.plans.Bind(cascades), core.KindDelete)
@@ -321,9 +329,9 @@ func (s *Server) Work(ctx context.Context) {
 	background.Supervise(ctx, func(ctx context.Context) { s.relay().Sweep(ctx, s.o.Log) })
 	background.Supervise(ctx, s.projects.SyncStatus)
 	background.Supervise(ctx, s.plans.Sweep)
-	recipes, resources := s.recipeChanges(), resource.NewController(s.provider, s.o.Recipes, s.o.Log)
+	recipes := s.recipeChanges()
 	refreshes := refresh.Options{
-		Store: s.o.Store, Feed: s.o.Feed, Types: s.o.Types, Resources: resources, Log: s.o.Log, Plans: s.plans,
+		Store: s.o.Store, Feed: s.o.Feed, Types: s.o.Types, Resources: refresh.New(s.resources), Log: s.o.Log, Plans: s.plans,
 	}
 	background.Supervise(ctx, func(ctx context.Context) { refresh.Run(ctx, refreshes) })
 	background.Supervise(ctx, recipes.changes.Run)

@@ -4,14 +4,13 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/controlplane/relay"
-	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/controlplane/whatif"
 )
 
 // whatIf returns the service that predicts what follows from deployments and stacks.
 func (s *Server) whatIf() *whatif.Service {
 	service := &whatif.Service{
-		Resources: resource.NewController(s.provider, s.o.Recipes, s.o.Log), Types: s.o.Types, Auth: s.o.Auth, Limits: s.o.Deployments.WhatIf,
+		Resources: s.resources, Types: s.o.Types, Auth: s.o.Auth, Limits: s.o.Deployments.WhatIf,
 		Previews: s.previews,
 	}
 	if s.o.NoWorkers {

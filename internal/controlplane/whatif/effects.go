@@ -8,7 +8,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/auth"
-	"github.com/radial-project/radial/internal/controlplane/resource"
+	"github.com/radial-project/radial/internal/controlplane/draft"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/change"
@@ -65,8 +65,8 @@ func (p *Prediction) effects(ctx context.Context, visible func(core.ID) bool) Ef
 }
 
 // Follow returns the effects on the resources that are refreshed because a proposed recipe changes the outputs of one. rows
-// are those of [resource.RefreshPreview]. The caller must govern the catalog.
-func (s *Service) Follow(ctx context.Context, catalog, id core.ID, rows []resource.DraftRow) ([]arm.ResourceForecast, error) {
+// are those of [draft.RefreshPreview]. The caller must govern the catalog.
+func (s *Service) Follow(ctx context.Context, catalog, id core.ID, rows []draft.Row) ([]arm.ResourceForecast, error) {
 	p := s.Start()
 	p.draft.Merge(rows)
 	p.changed[id.Key()] = caused{id, catalog}

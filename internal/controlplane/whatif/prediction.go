@@ -12,6 +12,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/draft"
 	"github.com/radial-project/radial/internal/controlplane/refresh"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
@@ -22,7 +23,7 @@ import (
 // Prediction is the state of one what-if. It is safe for concurrent use.
 type Prediction struct {
 	s        *Service
-	draft    *resource.Draft
+	draft    *draft.Draft
 	deadline time.Time
 	slots    *semaphore.Weighted
 
@@ -49,7 +50,7 @@ type entry struct {
 // Start begins a what-if.
 func (s *Service) Start() *Prediction {
 	return &Prediction{
-		s: s, draft: s.Resources.NewDraft(nil), deadline: time.Now().Add(s.limits().Time),
+		s: s, draft: draft.New(s.Resources, nil), deadline: time.Now().Add(s.limits().Time),
 		slots: semaphore.NewWeighted(parallelism), entries: map[string]entry{}, changed: map[string]caused{},
 	}
 }
@@ -109,7 +110,7 @@ func (p *Prediction) ask(ctx context.Context, q Question, cause core.ID) (err er
 		var a Answer
 		if a, reason = p.send(ctx, q); reason == "" {
 			for _, r := range a.Results {
-				p.draft.Merge([]resource.DraftRow{r.Row})
+				p.draft.Merge([]draft.Row{r.Row})
 				p.record(ctx, caused{r.Row.Resource.ID, cause}, r.Forecast)
 			}
 			return nil

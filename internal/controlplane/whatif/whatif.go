@@ -1,5 +1,5 @@
 // Package whatif predicts what follows from the writes and deletions of a deployment or a stack: what the recipes of its
-// resources do, and which other resources are refreshed. Package resource predicts each operation. This package decides
+// resources do, and which other resources are refreshed. Package draft predicts each operation. This package decides
 // which operations to predict, how long that may take, and what the caller may learn.
 package whatif
 
@@ -11,9 +11,10 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/draft"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
+	"github.com/radial-project/radial/internal/controlplane/provision"
 	"github.com/radial-project/radial/internal/controlplane/recipechange"
-	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/budget"
 	"github.com/radial-project/radial/internal/core/redact"
@@ -25,7 +26,7 @@ import (
 
 // Service starts predictions. It is safe for concurrent use.
 type Service struct {
-	Resources *resource.Controller
+	Resources *provision.Controller
 	Types     *manifest.Registry
 	// Auth decides what a caller may have previewed. It is nil in developer mode.
 	Auth *auth.Authorizer
@@ -53,7 +54,7 @@ const parallelism = 8
 type Question struct {
 	ID core.ID `json:"id"`
 	// Rows is the part of the draft that the operation reads.
-	Rows []resource.DraftRow `json:"rows"`
+	Rows []draft.Row `json:"rows"`
 	// Refresh asks for the refresh that the draft causes, instead of a pending operation. With CheckOnly, its recipe is not
 	// previewed.
 	Refresh   bool `json:"refresh,omitempty"`
@@ -70,7 +71,7 @@ type Answer struct {
 
 // Result is a resource as an operation leaves it, and what happens to its objects.
 type Result struct {
-	Row      resource.DraftRow    `json:"row"`
+	Row      draft.Row            `json:"row"`
 	Forecast arm.ResourceForecast `json:"forecast"`
 }
 
@@ -109,18 +110,18 @@ func (s *Service) Answer(ctx context.Context, q Question) (a Answer, err error) 
 }
 
 func (s *Service) answer(ctx context.Context, q Question) (a Answer, err error) {
-	draft := s.Resources.NewDraft(q.Rows)
+	d := draft.New(s.Resources, q.Rows)
 	if q.Refresh {
-		if starts, err := draft.Refresh(ctx, q.ID); err != nil || !starts {
+		if starts, err := d.Refresh(ctx, q.ID); err != nil || !starts {
 			return a, err
 		}
 	}
 	if q.CheckOnly {
-		_, err := draft.Invalidate(ctx, q.ID)
-		row, _ := draft.Row(q.ID)
+		_, err := d.Invalidate(ctx, q.ID)
+		row, _ := d.Row(q.ID)
 		return Answer{[]Result{{row, unknown(q.ID, "its recipe would run again, and only those who may write it can preview that")}}}, err
 	}
-	outcomes, err := draft.Run(ctx, q.ID)
+	outcomes, err := d.Run(ctx, q.ID)
 	for _, o := range outcomes {
 		o.Changes = slices.DeleteFunc(o.Changes, func(c change.Change) bool { return q.Resumed && c.Reason == change.Interrupted })
 		f := recipechange.Forecast(ctx, o.RefreshPreview)

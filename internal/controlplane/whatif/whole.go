@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/controlplane/resource"
+	"github.com/radial-project/radial/internal/controlplane/draft"
 	"github.com/radial-project/radial/internal/core"
 )
 
@@ -14,7 +14,7 @@ import (
 type Whole struct {
 	Effects Effects
 	// Rows are the resources that are written, deleted or refreshed.
-	Rows []resource.DraftRow
+	Rows []draft.Row
 	// Forecasts has an entry for each of them whose operation was predicted, with the objects that change.
 	Forecasts []arm.ResourceForecast
 	// Unfinished is set if an operation is unknown only because time ran out or no worker answered. Another attempt may know more.
@@ -33,7 +33,7 @@ func (p *Prediction) Whole(ctx context.Context) Whole {
 }
 
 // Add puts rows into the draft as if its provider had written them.
-func (p *Prediction) Add(rows ...resource.DraftRow) { p.draft.Merge(rows) }
+func (p *Prediction) Add(rows ...draft.Row) { p.draft.Merge(rows) }
 
 // Changed returns a forecast with only the objects that change, redacted with the secrets of ctx.
 func Changed(ctx context.Context, f arm.ResourceForecast) arm.ResourceForecast {

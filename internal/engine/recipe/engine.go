@@ -24,9 +24,8 @@ import (
 type Options struct {
 	// Drivers maps each lower-case template kind to its driver.
 	Drivers map[string]Driver
-	// Rendered maps each lower-case resource type that Radial renders itself to its driver. These types need no
-	// registered recipe.
-	Rendered map[string]Driver
+	// BuiltIn maps each lower-case resource type that needs no registered recipe to its driver.
+	BuiltIn map[string]Driver
 	// Load reads a recipe pack.
 	Load func(context.Context, core.ID) (core.Resource, error)
 	// Config reads the settings and credentials of environments. If it is nil, they have none.
@@ -50,9 +49,9 @@ func NewEngine(policy authority.Policy, o Options) *Engine {
 	return &Engine{o, authority.Issuer{Policy: policy, Settings: o.Config, Clouds: o.Clouds}}
 }
 
-// Drivers returns the kinds of recipes that the engine runs, and then the types that it renders.
+// Drivers returns the kinds of recipes that the engine runs, and then the types with a built-in driver.
 func (e *Engine) Drivers() []string {
-	return slices.Concat(slices.Sorted(maps.Keys(e.o.Drivers)), slices.Sorted(maps.Keys(e.o.Rendered)))
+	return slices.Concat(slices.Sorted(maps.Keys(e.o.Drivers)), slices.Sorted(maps.Keys(e.o.BuiltIn)))
 }
 
 // Request holds the inputs for running the recipe of one resource.
@@ -74,12 +73,12 @@ type Request struct {
 	SecretProperties map[string][]string
 	// ConnectionValues holds the values that each connection provides to a workload ([connection.Values]);
 	// connections that may not provide any are omitted. Uses holds the other referenced resources by
-	// [core.ID.Key], with their secrets opened where permitted. Both are only set for types that Radial renders
-	// itself. HashKey is a secret that is constant for the lifetime of the resource.
+	// [core.ID.Key], with their secrets opened where permitted. Both are set only for a driver that asks for
+	// connection data. HashKey is a secret that is constant for the lifetime of the resource.
 	ConnectionValues map[string]map[string]any
 	Uses             map[string]core.Resource
 	HashKey          []byte
-	// GrantSources describes the connections of a rendered resource that may need roles, by name. If there are any,
+	// GrantSources describes the connections of a workload that may need roles, by name. If there are any,
 	// AzureResources returns what the resources of the environment have created in Azure, by the keys of their IDs.
 	GrantSources   map[string]GrantSource
 	AzureResources func() (map[string][]string, error)
@@ -250,20 +249,20 @@ func (e *Engine) Parameters(
 	return def, params, err
 }
 
-// KindRendered is the recipe kind of the types that Radial renders itself. Its driver is looked up by resource
-// type in [Options].Rendered, so a recipe registered with this kind has no driver.
-const KindRendered = "rendered"
+// KindBuiltIn is the recipe kind of the built-in drivers, as outputs store it. Such a driver is looked up by resource
+// type in [Options].BuiltIn, so a recipe registered with this kind has no driver.
+const KindBuiltIn = "rendered"
 
-// renderer returns the driver of a type that Radial renders itself, or nil for other types.
-func (e *Engine) renderer(resourceType string) Driver {
-	return e.o.Rendered[strings.ToLower(resourceType)]
+// builtIn returns the built-in driver of a type, or nil.
+func (e *Engine) builtIn(resourceType string) Driver {
+	return e.o.BuiltIn[strings.ToLower(resourceType)]
 }
 
 // definition returns the recipe that a resource has chosen, or the built-in definition if it has no choice.
 func (e *Engine) definition(env Environment, r Request) (Definition, error) {
 	resourceType := r.Resource.ID.Type()
-	if e.renderer(resourceType) != nil {
-		return Definition{Name: DefaultName, Kind: KindRendered}, nil
+	if e.builtIn(resourceType) != nil {
+		return Definition{Name: DefaultName, Kind: KindBuiltIn}, nil
 	}
 	if def, ok := ForManual(resourceType, r.Properties); ok {
 		return def, nil
@@ -272,8 +271,8 @@ func (e *Engine) definition(env Environment, r Request) (Definition, error) {
 }
 
 func (e *Engine) driver(kind, resourceType string) (Driver, *core.Error) {
-	if strings.EqualFold(kind, KindRendered) {
-		if d := e.renderer(resourceType); d != nil {
+	if strings.EqualFold(kind, KindBuiltIn) {
+		if d := e.builtIn(resourceType); d != nil {
 			return d, nil
 		}
 	}
@@ -388,7 +387,7 @@ func mergeParameters(layers ...map[string]any) map[string]any {
 // scope returns the cluster and namespace for the recipe's outputs.
 func (e *Engine) scope(env Environment, r Request) (extension.Scope, error) {
 	namespace := ""
-	if e.renderer(r.Resource.ID.Type()) != nil {
+	if e.builtIn(r.Resource.ID.Type()) != nil {
 		namespace = NamespaceOf(r.Properties)
 	}
 	return env.Scope(r.Resource.Owner, r.Application, namespace, e.o.Cluster)

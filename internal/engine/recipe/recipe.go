@@ -186,7 +186,7 @@ type Result struct {
 	// not among the outputs.
 	Grants         []arm.Grant
 	AzureResources []string
-	// Identity is the cloud identity of a rendered resource. It is also set if the run fails after the identity has its roles.
+	// Identity is the cloud identity of a workload. It is also set if the run fails after the identity has its roles.
 	Identity *arm.WorkloadIdentity
 	// Definition is the definition that ran, with Digest set.
 	Definition Definition

@@ -37,7 +37,7 @@ func (e *Engine) Settings(ctx context.Context, r Request) (Settings, error) {
 		return Settings{}, err
 	}
 	location := Location(scope)
-	if e.renderer(r.Resource.ID.Type()) != nil {
+	if e.builtIn(r.Resource.ID.Type()) != nil {
 		return Settings{location, []any{location, extensionsOf(&r.Environment), extensionsOf(r.Application)}}, nil
 	}
 	values := []any{def.Kind, def.Path, def.Version, def.PlainHTTP, def.Outputs, e.parameters(env, def, r), env.Namespace}

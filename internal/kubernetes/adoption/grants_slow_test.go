@@ -53,8 +53,8 @@ func prepareGrants(t *testing.T, roles ...string) *grantSystem {
 			Drivers: map[string]recipe.Driver{"template": armrecipe.New(armrecipe.Options{
 				Fetcher: oci.New(oci.Options{AllowFiles: true}), Resolver: resolver, Now: time.Now, NewGUID: uuid.NewString,
 			})},
-			Rendered: renderer.Drivers(renderer.NewRenderer(renderer.RendererOptions{Resolver: resolver})),
-			Clouds:   azure.Clouds, Canonical: o.Types.Canonical,
+			BuiltIn: renderer.Drivers(renderer.NewRenderer(renderer.RendererOptions{Resolver: resolver})),
+			Clouds:  azure.Clouds, Canonical: o.Types.Canonical,
 			Load: func(ctx context.Context, id core.ID) (core.Resource, error) {
 				r, _, err := store.Get(ctx, id)
 				return r, err

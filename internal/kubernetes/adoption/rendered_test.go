@@ -39,7 +39,7 @@ func (s *system) resolver() *scope.Resolver {
 // cloud.
 func (s *system) enableRendering() {
 	engine := recipe.NewEngine(authority.Unconfined, recipe.Options{
-		Rendered: renderer.Drivers(renderer.NewRenderer(renderer.RendererOptions{Resolver: s.resolver()})),
+		BuiltIn: renderer.Drivers(renderer.NewRenderer(renderer.RendererOptions{Resolver: s.resolver()})),
 	})
 	s.server.Recipes.OnExecute(func(ctx context.Context, r recipe.Request) (recipe.Result, error) {
 		if r.Resource.ID.Type() == renderer.Type {

@@ -49,7 +49,7 @@ func (s *fixture) startControlPlane() *controlPlane {
 		o.Types = manifest.NewRegistry(manifest.Builtin()...)
 		o.Recipes = recipe.NewEngine(authority.Unconfined, recipe.Options{
 			Canonical: o.Types.Canonical,
-			Rendered:  renderer.Drivers(renderer.NewRenderer(renderer.RendererOptions{Resolver: resolver, Provider: s.settings.Provider})),
+			BuiltIn:   renderer.Drivers(renderer.NewRenderer(renderer.RendererOptions{Resolver: resolver, Provider: s.settings.Provider})),
 		})
 	})
 	r := &controlPlane{

@@ -17,7 +17,7 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/container"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
-	"github.com/radial-project/radial/internal/controlplane/resource"
+	"github.com/radial-project/radial/internal/controlplane/provision"
 	"github.com/radial-project/radial/internal/controlplane/server"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/authority"
@@ -95,7 +95,7 @@ func Start(ctx context.Context, c Config, wrap func(store.Store) store.Store) (_
 	}
 	p := &Plane{Store: opened}
 	types := manifest.NewRegistry(manifest.Builtin()...)
-	var recipes resource.Recipes
+	var recipes provision.Recipes
 	if c.Kubeconfig == "" {
 		p.Gate = NewGate(c.GateTime)
 		recipes = p.Gate
@@ -152,7 +152,7 @@ func newRecipeEngine(c Config, st store.Reader, types *manifest.Registry) (*reci
 	})
 	return recipe.NewEngine(authority.Unconfined, recipe.Options{
 		Drivers:   map[string]recipe.Driver{"template": driver},
-		Rendered:  container.Drivers(container.NewRenderer(container.RendererOptions{Resolver: resolver})),
+		BuiltIn:   container.Drivers(container.NewRenderer(container.RendererOptions{Resolver: resolver})),
 		Canonical: types.Canonical, Cluster: core.LocalCluster,
 		Load: func(ctx context.Context, id core.ID) (core.Resource, error) {
 			r, _, err := st.Get(ctx, id)
@@ -175,7 +175,7 @@ func NewGate(d time.Duration) *Gate { return &Gate{open: make(chan struct{}), ti
 // Open unblocks all waiting and future recipes.
 func (g *Gate) Open() { g.once.Do(func() { close(g.open) }) }
 
-// Execute implements [resource.Recipes].
+// Execute implements [provision.Recipes].
 func (g *Gate) Execute(ctx context.Context, _ recipe.Request) (recipe.Result, error) {
 	if err := g.pass(ctx); err != nil {
 		return recipe.Result{}, err
@@ -183,7 +183,7 @@ func (g *Gate) Execute(ctx context.Context, _ recipe.Request) (recipe.Result, er
 	return recipe.Result{Values: map[string]any{"host": "made.example"}}, nil
 }
 
-// Delete implements [resource.Recipes].
+// Delete implements [provision.Recipes].
 func (g *Gate) Delete(ctx context.Context, _ recipe.Request) error { return g.pass(ctx) }
 
 func (g *Gate) pass(ctx context.Context) error {

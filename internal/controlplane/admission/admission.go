@@ -1,0 +1,172 @@
+// Package admission takes a write from its request to its commit. Resources, deployments and stacks pass the same ordered list of
+// steps. This package implements those that are the same for all, and each sort of subject supplies the others that apply to it.
+package admission
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/radial-project/radial/internal/controlplane/armhttp"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/store"
+)
+
+// Step names one step of the admission of a write.
+type Step int
+
+// These are the steps in their order. A step may rely on all earlier ones. Only Group, Approval and Commit store anything.
+const (
+	// Read reads the stored row and its live operation.
+	Read Step = iota
+	// Precondition checks If-Match and If-None-Match.
+	Precondition
+	// Body derives the requested state, which for a PATCH depends on the stored one.
+	Body
+	// Owner refuses a write to the resource or the stack of another Kubernetes object.
+	Owner
+	// Idle refuses a write during an operation that does not yield, before costly checks. The store checks that again.
+	Idle
+	// Group creates the missing group of a stack that has an owner.
+	Group
+	// SystemData begins the new row, with its authors and the time.
+	SystemData
+	// Retag changes only the tags of a resource whose sealed values cannot be opened, and skips to Approval.
+	Retag
+	// Name checks the name of a new resource, and a changed location.
+	Name
+	// Schema applies defaults, validates the properties and finds the references in them.
+	Schema
+	// Placement finds the application and the environment, and runs the checks of the type.
+	Placement
+	// Author checks that the caller may write an environment. It precedes Seal, which fetches templates with the environment's logins.
+	Author
+	// Seal encrypts the sensitive values and completes the row.
+	Seal
+	// Rules applies rules and locks. It follows Seal, which decides what is secret.
+	Rules
+	// Seed gives a recipe's run its random values, and decides whether the recipe may be skipped.
+	Seed
+	// Authorship records with whose rights recipes will run.
+	Authorship
+	// Retention refuses a misspelled policy, and a write that loses the policy Retain.
+	Retention
+	// Move refuses a write that would move resources without asking for that.
+	Move
+	// Registrations refuses a parameter that the template of a recipe in use does not accept.
+	Registrations
+	// Existing stores the connection data of something that Radial has not created.
+	Existing
+	// Prune records which replaced outputs a controller has confirmed as unused.
+	Prune
+	// Policy skips to Approval if an owner changes nothing but policies, which needs no operation.
+	Policy
+	// Operation creates the operation, unless the type has none.
+	Operation
+	// Approval binds the operation to a plan, or holds the write back until one is approved. It follows all checks, so that nobody
+	// approves a request in vain.
+	Approval
+	// Inputs seals the template and the parameters into the row. It follows Approval, because a plan fixes their generated values.
+	Inputs
+	// Commit uses up the plan, and stores the row and its operation in one transaction.
+	Commit
+
+	stepCount
+)
+
+// Attempt is the state of one pass through the steps. A write makes another one if its row changes concurrently.
+type Attempt struct {
+	// The caller sets these fields. Parent is the operation that waits for this one, if any, and By names the caller.
+	ID                 core.ID
+	Verb               core.Verb
+	APIVersion, Parent string
+	Preconditions      armhttp.Preconditions
+	By                 core.SystemData
+	// Synchronous means that the write needs no operation.
+	Synchronous bool
+
+	// Stored is zero for a new row, and Live is nil for an idle one.
+	Stored core.Resource
+	Live   *core.Operation
+	// Write is what the steps have prepared so far, and Clearance is what the step Approval has granted, or nil.
+	Write     store.Write
+	Clearance Clearance
+	// Result is the row that was committed.
+	Result core.Resource
+	// Step is the step that is running, or that has failed.
+	Step Step
+
+	next Step
+}
+
+// SkipTo leaves out the steps between the running one and a later one.
+func (a *Attempt) SkipTo(s Step) { a.next = max(a.next, s) }
+
+// Pending returns the change that the attempt has prepared.
+func (a *Attempt) Pending() Pending {
+	return Pending{Kind: core.KindWrite, Stored: a.Stored, Live: a.Live, Write: &a.Write, Nested: a.Parent != ""}
+}
+
+func (a *Attempt) attempt() *Attempt { return a }
+
+// Subject is the state of a write of one sort. It embeds [Attempt].
+type Subject interface{ attempt() *Attempt }
+
+// Steps holds the steps that a sort of subject supplies. The others do not apply to it, unless the [Admitter] implements them.
+type Steps[S Subject] [stepCount]func(S, context.Context) error
+
+// general holds the steps that are the same for all subjects. No subject can replace them.
+var general = [stepCount]func(*Admitter, context.Context, *Attempt) error{
+	Read:         (*Admitter).read,
+	Precondition: (*Admitter).checkPrecondition,
+	SystemData:   (*Admitter).setSystemData,
+	Operation:    (*Admitter).addOperation,
+	Commit:       (*Admitter).commit,
+}
+
+// Run passes a subject through the steps from first to last, and stops at the first error.
+func (steps *Steps[S]) Run(ctx context.Context, m *Admitter, s S, first, last Step) (err error) {
+	a := s.attempt()
+	for a.next = first; a.next <= last && err == nil; {
+		a.Step, a.next = a.next, a.next+1
+		if run := general[a.Step]; run != nil {
+			err = run(m, ctx, a)
+		} else if run := steps[a.Step]; run != nil {
+			err = run(s, ctx)
+		}
+	}
+	return err
+}
+
+func (m *Admitter) read(ctx context.Context, a *Attempt) (err error) {
+	if a.Stored, a.Live, err = m.Store.Get(ctx, a.ID); core.IsCode(err, core.CodeNotFound) {
+		return nil
+	}
+	return err
+}
+
+func (*Admitter) checkPrecondition(_ context.Context, a *Attempt) error {
+	return a.Preconditions.Check(a.ID, a.Stored.ETag)
+}
+
+func (m *Admitter) setSystemData(_ context.Context, a *Attempt) error {
+	now, data := m.Now(), a.Stored.SystemData
+	if data.CreatedAt.IsZero() {
+		data = core.SystemData{CreatedBy: a.By.CreatedBy, CreatedByType: a.By.CreatedByType, CreatedAt: cmp.Or(a.By.CreatedAt, now.UTC())}
+	}
+	data.LastModifiedBy, data.LastModifiedByType, data.LastModifiedAt = a.By.LastModifiedBy, a.By.LastModifiedByType, now.UTC()
+	a.Write.Resource.ID, a.Write.Resource.SystemData, a.Write.Expect, a.Write.Now = a.ID, data, a.Stored.ETag, now
+	return nil
+}
+
+func (m *Admitter) addOperation(ctx context.Context, a *Attempt) error {
+	if !a.Synchronous {
+		op := m.NewOperation(ctx, a.Write.Resource, a.Verb, core.KindWrite, a.APIVersion)
+		op.Parent, a.Write.Operation, a.Write.Resource.State = a.Parent, op, core.StateAccepted
+	}
+	return nil
+}
+
+func (m *Admitter) commit(ctx context.Context, a *Attempt) (err error) {
+	a.Result, err = m.Commit(ctx, a.Pending(), a.Clearance)
+	return err
+}

@@ -1,0 +1,160 @@
+package admission
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/google/uuid"
+
+	"github.com/radial-project/radial/internal/controlplane/tenant"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/store/seal"
+)
+
+// interruptTimeout is how long a request waits for a canceled operation to stop.
+const interruptTimeout = 20 * time.Second
+
+// Gate decides whether a change may be committed, and may give its operation a plan. Every write, deletion and refresh of a
+// resource passes it. Package plan implements it.
+type Gate func(ctx context.Context, c Pending) (Clearance, error)
+
+// Open is the [Gate] of a store whose writes are only predicted.
+func Open(context.Context, Pending) (Clearance, error) { return nil, nil }
+
+// Clearance allows one change to be committed.
+type Clearance interface {
+	// Commit calls accept at most once. That starts op, unless op is nil.
+	Commit(ctx context.Context, op *core.Operation, accept func() error) error
+}
+
+// Pending is a change that has passed all other checks. It has either a Write or a Delete.
+type Pending struct {
+	// Kind is that of its operation. A change that needs no operation has the kind that one would have.
+	Kind core.OperationKind
+	// Stored is zero for a new resource. Live is the operation in progress on it, or nil.
+	Stored core.Resource
+	Live   *core.Operation
+	Write  *store.Write
+	Delete *store.Delete
+	// Nested means that a running operation makes the change.
+	Nested bool
+}
+
+// Operation returns the operation that the change starts, or nil.
+func (c Pending) Operation() *core.Operation {
+	if c.Write != nil {
+		return c.Write.Operation
+	}
+	return c.Delete.Operation
+}
+
+// Resource returns the resource as it is written, or the one that is deleted.
+func (c Pending) Resource() core.Resource {
+	if c.Write != nil {
+		return c.Write.Resource
+	}
+	return c.Stored
+}
+
+// byOwner reports whether a change names no other owner than the stored one.
+func (c Pending) byOwner() bool {
+	uid := c.Resource().Owner.UID
+	if c.Delete != nil {
+		uid = c.Delete.OwnerUID
+	}
+	return uid == "" || uid == c.Stored.Owner.UID
+}
+
+// Admitter creates operations and commits changes. All fields are required.
+type Admitter struct {
+	Store  store.Store
+	Sealer *seal.Sealer
+	// Await waits until an operation has finished.
+	Await func(ctx context.Context, operation string) error
+	// Deadline is how long an operation may take.
+	Deadline time.Duration
+	Now      func() time.Time
+}
+
+// NewOperation returns an operation on r, which the tenant of the request in ctx pays for.
+func (m *Admitter) NewOperation(
+	ctx context.Context, r core.Resource, verb core.Verb, kind core.OperationKind, apiVersion string,
+) *core.Operation {
+	now := m.Now()
+	return &core.Operation{
+		ID:         uuid.Must(uuid.NewV7()).String(), // Ids in time order are neighbors in the store's index, so a commit writes fewer pages.
+		ResourceID: r.ID, Verb: verb, Kind: kind, APIVersion: apiVersion, State: core.StateAccepted, Group: r.ID.Scope().Key(),
+		Tenant: tenant.Of(ctx, r.Owner.ClusterNamespace()), Created: now, Deadline: now.Add(m.Deadline),
+	}
+}
+
+// OwnOperation returns an operation that the server starts by itself. The tenant of the stored resource pays for it.
+func (m *Admitter) OwnOperation(ctx context.Context, r core.Resource, kind core.OperationKind) *core.Operation {
+	op := m.NewOperation(ctx, r, core.VerbPut, kind, r.APIVersion)
+	op.Tenant = cmp.Or(r.Tenant, op.Tenant)
+	return op
+}
+
+// WithoutQuota returns the context for a write that the server makes by itself, which no storage quota refuses.
+func WithoutQuota(ctx context.Context) context.Context {
+	return tenant.WithOperation(ctx, core.Operation{Tenant: tenant.Anonymous})
+}
+
+// Commit stores a change under a clearance, which may be nil. If an operation that yields is in the way, Commit ends that and
+// fails with [store.CodeChanged], so that the caller makes another attempt.
+func (m *Admitter) Commit(ctx context.Context, c Pending, clearance Clearance) (r core.Resource, err error) {
+	accept := func() (err error) {
+		switch {
+		case c.Delete != nil:
+			r, err = m.Store.AcceptDelete(ctx, *c.Delete)
+		case c.Write.StatusOnly:
+			r, err = m.Sealer.Accept(WithoutQuota(ctx), m.Store, *c.Write)
+		default:
+			r, err = m.Sealer.Accept(ctx, m.Store, *c.Write)
+		}
+		return err
+	}
+	if clearance == nil {
+		err = accept()
+	} else {
+		err = clearance.Commit(ctx, c.Operation(), accept)
+	}
+	if core.IsCode(err, core.CodeConflict) && c.byOwner() && m.Interrupt(ctx, c.Live) {
+		return r, core.Errorf(store.CodeChanged, "a refresh changed %s", c.Stored.ID)
+	}
+	return r, err
+}
+
+// Interrupt ends an operation that yields to a client's request, and reports whether it has ended. live may be nil.
+func (m *Admitter) Interrupt(ctx context.Context, live *core.Operation) bool {
+	if live == nil || !live.Kind.Yields() {
+		return false
+	}
+	endsWithin := func(d time.Duration) bool {
+		ctx, cancel := context.WithTimeout(ctx, d)
+		defer cancel()
+		return d > 0 && m.awaitWithChildren(ctx, live.ID) == nil
+	}
+	if endsWithin(live.Kind.Grace()) {
+		return true
+	}
+	reason := core.Errorf(core.CodeCanceled, "the refresh was replaced by a newer request for %s", live.ResourceID)
+	_, err := m.Store.Cancel(ctx, store.Cancel{Operation: live.ID, Error: reason, Now: m.Now()})
+	return (err == nil || core.IsCode(err, core.CodeConflict)) && endsWithin(interruptTimeout)
+}
+
+// awaitWithChildren waits until an operation and its descendants have finished.
+func (m *Admitter) awaitWithChildren(ctx context.Context, operation string) error {
+	if err := m.Await(ctx, operation); err != nil {
+		return err
+	}
+	children, err := m.Store.Operations(ctx, store.OperationQuery{Parent: operation, Live: true})
+	for _, child := range children.Operations {
+		if err := m.awaitWithChildren(ctx, child.ID); err != nil {
+			return err
+		}
+	}
+	return err
+}

@@ -1,0 +1,129 @@
+package grant
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/identity"
+	"github.com/radial-project/radial/internal/core/jsonvalue"
+	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/store"
+)
+
+// This file gives a run the facts about the resources that its workload connects to.
+
+// IAMKind returns the kind in a connection's iam, or "" if it has none.
+func IAMKind(connection any) string {
+	return core.StringAt(connection, "iam", "kind")
+}
+
+// AddSource adds a connection to the request if it asks for roles or its source states some. r is zero if the source is
+// not a control plane resource, and shared reports whether it shares its secrets with the workload.
+func AddSource(
+	ctx context.Context, from store.Reader, req *recipe.Request, name string, connection any, r core.Resource, shared bool,
+) error {
+	status, err := recordOf(r)
+	kind := IAMKind(connection)
+	if err != nil || kind == identity.None || kind == "" && (len(status.Grants) == 0 || !shared) {
+		return err
+	}
+	var source recipe.GrantSource
+	if !r.ID.IsZero() {
+		source = recipe.GrantSource{
+			Stated: status.Grants, Shared: shared, SameEnvironment: r.Environment.Equal(req.Resource.Environment),
+			Since: r.SystemData.CreatedAt.UTC(), Listed: listedInAzure(r),
+		}
+		if source.Created, err = createdInAzure(ctx, from, r.ID, status); err != nil {
+			return err
+		}
+	}
+	if req.GrantSources == nil {
+		req.GrantSources = map[string]recipe.GrantSource{}
+		environment := req.Resource.Environment
+		req.AzureResources = sync.OnceValues(func() (map[string][]string, error) { return azureResourcesOf(ctx, from, environment) })
+	}
+	req.GrantSources[name] = source
+	return nil
+}
+
+// Ungranted returns the warning for a container that a recipe runs, if it connects to resources that state roles. Such a container
+// has no identity that could get them. advice says what to use instead, and is empty for any other type.
+func Ungranted(advice string, req recipe.Request) string {
+	if advice == "" {
+		return ""
+	}
+	for _, name := range slices.Sorted(maps.Keys(req.Connections)) {
+		if status, err := recordOf(req.Connections[name]); err == nil && len(status.Grants) > 0 {
+			return fmt.Sprintf("connection %s needs the cloud role %q, which this type of container does not get: %s",
+				name, status.Grants[0].Role, advice)
+		}
+	}
+	return ""
+}
+
+// listedInAzure returns the Azure resources in properties.resources.
+func listedInAzure(r core.Resource) (ids []string) {
+	props, _ := jsonvalue.Decode(r.Properties) // The caller has decoded them before.
+	list, _ := props["resources"].([]any)
+	for _, entry := range list {
+		ids = append(ids, core.StringAt(entry, "id"))
+	}
+	return recipe.Outermost(ids)
+}
+
+// createdInAzure returns the Azure resources that the runs of a resource have created, not those that they found.
+func createdInAzure(ctx context.Context, from store.Reader, id core.ID, status Record) ([]string, error) {
+	outputs, err := from.Outputs(ctx, id)
+	ids := slices.Clone(status.AzureResources)
+	for _, o := range outputs {
+		if armID, ok := extension.ARMID(o.ID); ok && o.Managed && o.State == core.OutputCreated {
+			ids = append(ids, armID)
+		}
+	}
+	return recipe.Outermost(ids), err
+}
+
+// azureResourcesOf implements [recipe.Request].AzureResources.
+func azureResourcesOf(ctx context.Context, from store.Reader, environment core.ID) (map[string][]string, error) {
+	graph, err := from.Graph(ctx, environment)
+	if err != nil {
+		return nil, err
+	}
+	all := map[string][]string{}
+	for _, node := range graph.Nodes {
+		if !slices.ContainsFunc(node.Outputs, func(id string) bool {
+			return strings.HasPrefix(id, "/planes/azure/") || strings.HasPrefix(id, "/planes/terraform/")
+		}) {
+			continue
+		}
+		id, err := core.ParseID(node.ID)
+		if err != nil {
+			return nil, err
+		}
+		r, _, err := from.Get(ctx, id)
+		if core.IsCode(err, core.CodeNotFound) {
+			continue
+		} else if err != nil {
+			return nil, err
+		}
+		status, _ := recordOf(r) // The inventory counts even if the status cannot be read.
+		if all[id.Key()], err = createdInAzure(ctx, from, id, status); err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
+}
+
+// Inputs returns what the grants of a workload depend on, or nil if it asks for none.
+func Inputs(req recipe.Request) any {
+	if !Asked(req) {
+		return nil
+	}
+	return []any{PolicyOf(req.Environment), req.GrantSources}
+}

@@ -1,0 +1,188 @@
+package provision
+
+import (
+	"context"
+	"encoding/json"
+	"maps"
+	"slices"
+
+	"github.com/radial-project/radial/internal/controlplane/grant"
+	"github.com/radial-project/radial/internal/controlplane/manifest"
+	"github.com/radial-project/radial/internal/controlplane/resource"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/connection"
+	"github.com/radial-project/radial/internal/core/jsonvalue"
+	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/core/reference"
+	"github.com/radial-project/radial/internal/engine/recipe"
+)
+
+// addDependencies adds the connected and referenced resources to a request.
+func (c *Controller) addDependencies(ctx context.Context, kind resource.Kind, props map[string]any, req *recipe.Request) error {
+	driver := kind.Driver
+	if driver.ConnectionData {
+		if err := c.addUses(ctx, kind, props, req); err != nil {
+			return err
+		}
+	}
+	connections, _ := props["connections"].(map[string]any)
+	for name, v := range connections {
+		if driver.Grants && resource.IsManual(props) && grant.IAMKind(v) == "" {
+			continue // The controller of an adopted workload reads the data, and marks the connections that need roles.
+		}
+		source := core.StringAt(v, "source")
+		id, err := reference.ParseSource(source)
+		var r connectedResource
+		if err == nil && !id.IsZero() {
+			if r, err = c.loadConnected(ctx, req.Resource, c.provider.CanonicalID(id)); err != nil {
+				return core.Errorf(core.CodeOf(err), "connection %s: %w", name, err).WithTarget(reference.ConnectionPath(name))
+			}
+		}
+		if driver.Grants {
+			if err := grant.AddSource(ctx, c.provider.Store, req, name, v, r.Resource, r.sharesSecrets); err != nil {
+				return err
+			}
+		}
+		if r.ID.IsZero() {
+			continue // The source is a URL or in Azure, and the recipe reads it from the properties.
+		}
+		if req.Connections == nil {
+			req.Connections = map[string]core.Resource{}
+		}
+		req.Connections[name] = r.Resource
+		r.addSecretNames(req, name)
+		if !driver.ConnectionData || !r.sharesSecrets {
+			continue
+		}
+		if !r.provisioned {
+			return core.Errorf(core.CodeConflict, "connection %s: %s is %s, so its connection data is not available: "+
+				"retry when it is Succeeded", name, id, r.State).WithTarget(reference.ConnectionPath(name))
+		}
+		if req.ConnectionValues == nil {
+			req.ConnectionValues = map[string]map[string]any{}
+		}
+		req.ConnectionValues[name] = r.data
+	}
+	return nil
+}
+
+// addUses adds the hash key and the referenced resources to a request.
+func (c *Controller) addUses(ctx context.Context, kind resource.Kind, props map[string]any, req *recipe.Request) error {
+	var err error
+	if req.HashKey, err = c.provider.OpenRandom(req.Resource, resource.HashKeySecret); err != nil {
+		return err
+	}
+	if kind.Edges == nil {
+		return nil
+	}
+	for _, e := range kind.Edges(req.Resource.ID, props) {
+		used, err := c.loadConnected(ctx, req.Resource, c.provider.CanonicalID(e.To))
+		if err != nil {
+			return core.Errorf(core.CodeOf(err), "%s is used by %s: %w", e.To, req.Resource.ID, err)
+		}
+		if req.Uses == nil {
+			req.Uses = map[string]core.Resource{}
+		}
+		used.Properties = used.ownProperties
+		req.Uses[e.To.Key()] = used.Resource
+	}
+	return nil
+}
+
+// connectedResource is the source of a connection.
+type connectedResource struct {
+	// Resource has its computed values merged into its properties. Secrets are included only if sharesSecrets
+	// is set, so a reference alone never exposes them.
+	core.Resource
+	// sharesSecrets is the result of [canReadSecrets] for the two ends of the connection.
+	sharesSecrets bool
+	// data is the connection data for a workload. It is nil unless sharesSecrets is set.
+	data map[string]any
+	// provisioned is true if the resource has no recipe or its recipe has succeeded.
+	provisioned bool
+	// ownProperties holds the properties without computed values. They are redacted unless sharesSecrets is
+	// set.
+	ownProperties json.RawMessage
+	// secretNames are the sorted names of the properties of Resource that hold secrets.
+	secretNames []string
+}
+
+// loadConnected reads the resource id as it is visible to from, which connects to it.
+func (c *Controller) loadConnected(ctx context.Context, from core.Resource, id core.ID) (connectedResource, error) {
+	r, live, err := c.provider.Store.Get(ctx, id)
+	if err != nil {
+		return connectedResource{}, err
+	}
+	out := connectedResource{sharesSecrets: canReadSecrets(from, r)}
+	tv := c.provider.StoredVersion(r, nil)
+	status, err := resource.ReadStatus(r)
+	if err != nil {
+		return out, err
+	}
+	var props map[string]any
+	if out.sharesSecrets {
+		if props, err = c.provider.Plaintext(r, tv); err != nil {
+			return out, err
+		}
+		resource.RedactSealed(props)
+		if out.ownProperties, err = jsonvalue.Encode(props); err != nil {
+			return out, err
+		}
+		secrets, err := c.provider.SecretsOf(r, tv)
+		if err != nil {
+			return out, err
+		}
+		redact.Add(ctx, secrets)
+		out.data = connection.Values(props, status.ComputedValues, secrets)
+		maps.Copy(props, status.ComputedValues)
+		maps.Copy(props, secrets)
+		out.secretNames = secretNamesOf(props, secrets, tv)
+		hasRecipe := tv != nil && !c.provider.DriverOf(id).Stateless && resource.RunsRecipe(tv, props) &&
+			!resource.HasOptionalRecipe(tv.Type, props)
+		out.provisioned = !hasRecipe || r.State == core.StateSucceeded || live != nil && live.Kind.Yields()
+	} else {
+		if props, err = jsonvalue.Decode(r.Properties); err != nil {
+			return out, err
+		}
+		resource.RedactProperties(props, tv)
+		if out.ownProperties, err = jsonvalue.Encode(props); err != nil {
+			return out, err
+		}
+		public, _ := resource.SplitSensitive(status.ComputedValues, tv)
+		maps.Copy(props, public)
+	}
+	resource.RedactSealed(props)
+	r.Properties, err = jsonvalue.Encode(props)
+	r.Secrets = nil
+	out.Resource = r
+	return out, err
+}
+
+// canReadSecrets reports whether a may read the secrets of b, which requires a shared application or
+// environment. If objects in different namespaces own them, b must also allow the namespace of a.
+func canReadSecrets(a, b core.Resource) bool {
+	if !a.Owner.IsZero() && !b.Owner.IsZero() && !b.AllowsNamespace(a.Owner.ClusterNamespace()) {
+		return false
+	}
+	return !a.Application.IsZero() && a.Application.Equal(b.Application) ||
+		!a.Environment.IsZero() && a.Environment.Equal(b.Environment)
+}
+
+// secretNamesOf returns the sorted names of the properties that are among a resource's secrets or contain a sensitive value. It
+// leaves out those that are null, which a template could not find out without reading the others.
+func secretNamesOf(props, secrets map[string]any, tv *manifest.TypeVersion) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(props)), func(name string) bool {
+		return props[name] == nil || secrets[name] == nil && (tv == nil || tv.Schema == nil || !tv.Schema.Sensitive(name))
+	})
+}
+
+// addSecretNames tells a recipe which properties of a connection it must keep out of objects other than Secrets.
+func (r connectedResource) addSecretNames(req *recipe.Request, connection string) {
+	if len(r.secretNames) == 0 {
+		return
+	}
+	if req.SecretProperties == nil {
+		req.SecretProperties = map[string][]string{}
+	}
+	req.SecretProperties[connection] = r.secretNames
+}

@@ -1,0 +1,290 @@
+// Package registration checks and changes the registrations of recipes, and stores their rollouts. The catalog of a recipe is the
+// environment or the recipe pack in which it is registered.
+package registration
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/controlplane/resource"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/jsonvalue"
+	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/store"
+)
+
+// Catalogs reads and changes the recipes that are registered in catalogs.
+type Catalogs struct{ provider *resource.Provider }
+
+// New returns the catalogs in a provider's store.
+func New(p *resource.Provider) Catalogs { return Catalogs{p} }
+
+// Proposal is a validated change of a registered recipe. It contains secrets.
+type Proposal struct {
+	Catalog core.ID          `json:"catalog"`
+	Change  arm.RecipeChange `json:"change"`
+	// Secrets holds the parameter values that the catalog would seal.
+	Secrets []any `json:"secrets,omitempty"`
+	// Authorship is what the catalog would record if the caller registered the change.
+	Authorship resource.Authorship `json:"authorship"`
+	// Empty means that the change equals the registration.
+	Empty bool `json:"empty,omitempty"`
+	// From and To describe the template before and after the change. Only [Catalogs.Propose] sets them.
+	From, To string `json:"-"`
+}
+
+// addsSecret reports whether the change sets a parameter that the catalog would seal.
+func (p Proposal) addsSecret() bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(p.Change.Parameters)), p.isSecret)
+}
+
+func (p Proposal) isSecret(v any) bool {
+	given, _ := jsonvalue.Encode(jsonvalue.Normalize(v))
+	isGiven := func(secret any) bool {
+		text, _ := jsonvalue.Encode(jsonvalue.Normalize(secret))
+		return bytes.Equal(text, given)
+	}
+	return v != nil && slices.ContainsFunc(p.Secrets, isGiven)
+}
+
+// Shown returns the new value of a parameter, or a mark if the catalog would seal it.
+func (p Proposal) Shown(parameter string) any {
+	if v := p.Change.Parameters[parameter]; !p.isSecret(v) {
+		return v
+	}
+	return redact.Mark
+}
+
+// entry is the registration of a recipe in the properties of its catalog.
+type entry struct {
+	fields map[string]any
+	// kind and path are the names of two fields, which differ between environments and packs.
+	kind, path string
+}
+
+// canonicalRecipe returns ref with its default name and canonical type.
+func (c Catalogs) canonicalRecipe(ref arm.RecipeRef) arm.RecipeRef {
+	if name, ok := c.provider.Types.Canonical(ref.ResourceType); ok {
+		ref.ResourceType = name
+	}
+	ref.Name = cmp.Or(ref.Name, recipe.DefaultName)
+	return ref
+}
+
+// findRegistration returns the entry of a recipe. Changing it changes props.
+func (c Catalogs) findRegistration(catalog core.ID, props map[string]any, ref arm.RecipeRef) (entry, error) {
+	recipes, _ := props["recipes"].(map[string]any)
+	for resourceType, v := range recipes {
+		if c.canonicalRecipe(arm.RecipeRef{ResourceType: resourceType, Name: ref.Name}) != ref {
+			continue
+		}
+		fields, _ := v.(map[string]any)
+		if named, _ := fields[ref.Name].(map[string]any); named != nil && !recipe.IsPack(catalog.Type()) {
+			return entry{named, "templateKind", "templatePath"}, nil
+		}
+		if fields != nil && recipe.IsPack(catalog.Type()) && ref.Name == recipe.DefaultName {
+			return entry{fields, "kind", "source"}, nil
+		}
+	}
+	return entry{}, core.Errorf(core.CodeNotFound, "%s has no recipe %.80q for %.200q: register it first",
+		catalog, ref.Name, ref.ResourceType).WithTarget(catalog.String())
+}
+
+// template describes the registered template.
+func (r entry) template() string {
+	text := func(name string) string { s, _ := r.fields[name].(string); return s }
+	return strings.TrimSpace(cmp.Or(text(r.path), text("recipeLocation")) + " " + text("templateVersion"))
+}
+
+// apply changes the registration.
+func (r entry) apply(change arm.RecipeChange) {
+	if change.TemplateKind != "" {
+		r.fields[r.kind] = change.TemplateKind
+	}
+	if change.TemplatePath != "" {
+		r.fields[r.path] = change.TemplatePath
+	}
+	if v := change.TemplateVersion; v != nil && *v == "" {
+		delete(r.fields, "templateVersion")
+	} else if v != nil {
+		r.fields["templateVersion"] = *v
+	}
+	if change.PlainHTTP != nil {
+		r.fields["plainHttp"] = *change.PlainHTTP
+	}
+	for _, name := range slices.Sorted(maps.Keys(change.Parameters)) {
+		parameters, _ := r.fields["parameters"].(map[string]any)
+		maps.DeleteFunc(parameters, func(old string, _ any) bool { return strings.EqualFold(old, name) })
+		if v := jsonvalue.Clone(change.Parameters[name]); v != nil && parameters == nil {
+			r.fields["parameters"] = map[string]any{name: v}
+		} else if v != nil {
+			parameters[name] = v
+		}
+	}
+}
+
+// Propose validates a change as if the caller wrote it to the catalog. It stores nothing.
+func (c Catalogs) Propose(ctx context.Context, catalog core.ID, change arm.RecipeChange) (Proposal, error) {
+	if recipe.IsPack(catalog.Type()) && change.TemplateVersion != nil {
+		return Proposal{}, core.Errorf(core.CodeInvalidContent, "a recipe pack has no template version: put the version in the template path").
+			WithTarget("templateVersion")
+	}
+	stored, _, err := c.provider.Store.Get(ctx, catalog)
+	if err != nil {
+		return Proposal{}, err
+	}
+	change.RecipeRef = c.canonicalRecipe(change.RecipeRef)
+	w, empty, err := c.prepareRegistration(ctx, stored, change, resource.Request{})
+	if err != nil {
+		return Proposal{}, err
+	}
+	props, err := jsonvalue.Decode(w.Resource.Properties)
+	if err != nil {
+		return Proposal{}, err
+	}
+	secrets, err := resource.OpenParameters(ctx, stored.ID, props, c.provider.Sealer.Open)
+	if err != nil {
+		return Proposal{}, err
+	}
+	status, err := resource.ReadStatus(w.Resource)
+	if err != nil {
+		return Proposal{}, err
+	}
+	proposal := Proposal{
+		Catalog: stored.ID, Change: change, Secrets: slices.Collect(maps.Values(secrets)), Authorship: status.Authorship, Empty: empty,
+	}
+	entry, err := c.storedRegistration(stored, change.RecipeRef)
+	if err != nil {
+		return Proposal{}, err
+	}
+	proposal.From = entry.template()
+	entry.apply(change)
+	proposal.To = entry.template()
+	return proposal, nil
+}
+
+// storedRegistration returns a copy of the entry of a recipe, with its parameters still sealed.
+func (c Catalogs) storedRegistration(catalog core.Resource, ref arm.RecipeRef) (entry, error) {
+	props, _ := jsonvalue.Decode(catalog.Properties) // Unreadable properties have no registration.
+	return c.findRegistration(catalog.ID, props, ref)
+}
+
+// prepareRegistration returns the write that registers a change, and whether the registration stays the same.
+func (c Catalogs) prepareRegistration(
+	ctx context.Context, catalog core.Resource, change arm.RecipeChange, req resource.Request,
+) (w store.Write, empty bool, err error) {
+	tv, err := c.provider.Types.Lookup(catalog.ID.Type(), catalog.APIVersion)
+	if err != nil {
+		return w, false, err
+	}
+	props, err := c.provider.Plaintext(catalog, tv)
+	if err != nil {
+		return w, false, err
+	}
+	opened, err := resource.OpenParameters(ctx, catalog.ID, props, c.provider.Sealer.Open)
+	if err != nil {
+		return w, false, err
+	}
+	entry, err := c.findRegistration(catalog.ID, props, change.RecipeRef)
+	if err != nil {
+		return w, false, err
+	}
+	before := jsonvalue.Clone(entry.fields)
+	entry.apply(change)
+	empty = reflect.DeepEqual(jsonvalue.Normalize(before), jsonvalue.Normalize(entry.fields))
+	resource.ClearUnchangedParameters(catalog.ID, props, opened)
+	body := arm.Resource{Location: catalog.Location, Tags: catalog.Tags, Properties: props, Owner: (*arm.Owner)(&catalog.Owner)}
+	w, err = c.provider.Prepare(ctx, catalog.ID, tv, req, catalog, arm.Put{Resource: body})
+	return w, empty, err
+}
+
+// WithProposal returns an opened catalog with a proposal applied.
+func (c Catalogs) WithProposal(ctx context.Context, catalog core.Resource, proposal Proposal) (core.Resource, error) {
+	redact.Mask(ctx, proposal.Secrets)
+	props, err := jsonvalue.Decode(catalog.Properties)
+	if err != nil {
+		return catalog, err
+	}
+	entry, err := c.findRegistration(catalog.ID, props, proposal.Change.RecipeRef)
+	if err != nil {
+		return catalog, err
+	}
+	entry.apply(proposal.Change)
+	if recipe.IsPack(catalog.ID.Type()) && proposal.addsSecret() {
+		entry.fields[recipe.SealedField] = true
+	}
+	catalog.Properties, err = jsonvalue.Encode(props)
+	return catalog, err
+}
+
+// UsersOf returns the resources that use a recipe, ordered by key.
+func (c Catalogs) UsersOf(ctx context.Context, catalog core.ID, ref arm.RecipeRef) (users []core.ID, err error) {
+	err = c.visitUsers(ctx, catalog, ref, func(r core.Resource) { users = append(users, r.ID) })
+	slices.SortFunc(users, func(a, b core.ID) int { return strings.Compare(a.Key(), b.Key()) })
+	return users, err
+}
+
+// visitUsers calls visit for each resource that uses a recipe.
+func (c Catalogs) visitUsers(ctx context.Context, catalog core.ID, ref arm.RecipeRef, visit func(core.Resource)) error {
+	environments := []core.ID{catalog}
+	if recipe.IsPack(catalog.Type()) {
+		var err error
+		if environments, err = c.environmentsOf(ctx, catalog, ref); err != nil {
+			return err
+		}
+	}
+	for _, environment := range environments {
+		for query := (store.Query{Environment: environment, Type: ref.ResourceType, Limit: 500}); ; {
+			page, err := c.provider.Store.List(ctx, query)
+			if err != nil {
+				return err
+			}
+			for _, r := range page.Resources {
+				if c.UsesRecipe(r, ref.Name) {
+					visit(r)
+				}
+			}
+			if query.After = page.Next; page.Next == "" {
+				break
+			}
+		}
+	}
+	return nil
+}
+
+// environmentsOf returns the environments that get a recipe from a pack, because they do not register it themselves.
+func (c Catalogs) environmentsOf(ctx context.Context, pack core.ID, ref arm.RecipeRef) (environments []core.ID, err error) {
+	dependents, err := c.provider.Store.Dependents(ctx, store.DependentsQuery{Of: pack})
+	if err != nil {
+		return nil, err
+	}
+	for _, id := range dependents.IDs {
+		if !core.IsEnvironment(id.Type()) {
+			continue
+		}
+		environment, _, err := c.provider.Store.Get(ctx, id)
+		if err != nil && !core.IsCode(err, core.CodeNotFound) {
+			return nil, err
+		}
+		if _, missing := c.storedRegistration(environment, ref); err == nil && missing != nil {
+			environments = append(environments, id)
+		}
+	}
+	return environments, nil
+}
+
+// UsesRecipe reports whether r is provisioned by the recipe of its type that has the given name.
+func (c Catalogs) UsesRecipe(r core.Resource, name string) bool {
+	props, err := jsonvalue.Decode(r.Properties)
+	status, _ := resource.ReadStatus(r) // A run reports a status that cannot be read.
+	tv := c.provider.StoredVersion(r, nil)
+	return err == nil && tv != nil && resource.RunsRecipe(tv, props) && !c.provider.DriverOf(r.ID).BuiltIn &&
+		!resource.IsManual(props) && !resource.SkippedRecipe(r, props, status) && resource.SelectedRecipe(props) == name
+}

@@ -1,0 +1,60 @@
+package resource
+
+import (
+	"context"
+
+	"github.com/radial-project/radial/internal/controlplane/admission"
+	"github.com/radial-project/radial/internal/controlplane/manifest"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/store"
+)
+
+// Opened is a stored resource with its parts decoded.
+type Opened struct {
+	core.Resource
+	Type *manifest.TypeVersion
+	// Plaintext holds its properties, and must never be logged or stored.
+	Plaintext map[string]any
+	// Decoded is its status.
+	Decoded Status
+	Edges   []core.Edge
+}
+
+// Open opens the properties of a resource. It returns nil if the resource has no recipe, or has skipped it.
+func (p *Provider) Open(ctx context.Context, stored core.Resource) (_ *Opened, err error) {
+	r := &Opened{Resource: stored}
+	if r.Type, err = p.Types.Lookup(r.ID.Type(), r.APIVersion); err != nil {
+		return nil, err
+	}
+	if r.Plaintext, err = p.Plaintext(stored, r.Type); err != nil || !RunsRecipe(r.Type, r.Plaintext) {
+		return nil, err
+	}
+	if _, err := OpenParameters(ctx, r.ID, r.Plaintext, p.Sealer.Open); err != nil {
+		return nil, err
+	}
+	p.RegisterSecrets(ctx, stored, r.Type)
+	if r.Decoded, err = ReadStatus(stored); err != nil || r.Decoded.Existing || SkippedRecipe(stored, r.Plaintext, r.Decoded) {
+		return nil, err
+	}
+	r.Edges, err = p.Edges(r.ID, r.Type, r.Plaintext)
+	return r, err
+}
+
+// SaveStatus stores the decoded status of r unless the resource has changed, with an operation if op is not nil. It is no write by a
+// client: it passes no admission but the gate, and no storage quota refuses it.
+func (p *Provider) SaveStatus(ctx context.Context, r *Opened, op *core.Operation) (err error) {
+	if r.Status, err = r.Decoded.Encode(); err != nil {
+		return err
+	}
+	p.Sealer.Stamp(&r.Resource)
+	c := admission.Pending{Stored: r.Resource, Write: &store.Write{
+		Resource: r.Resource, Operation: op, Edges: r.Edges, Expect: r.ETag, StatusOnly: true, Now: p.Now(),
+	}}
+	if op == nil {
+		_, err = p.Admitter.Commit(ctx, c, nil)
+	} else {
+		c.Kind = op.Kind
+		_, err = p.commit(ctx, c)
+	}
+	return err
+}
