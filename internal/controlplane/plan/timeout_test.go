@@ -30,15 +30,16 @@ type stallingDriver struct {
 
 func (d *stallingDriver) Execute(_ context.Context, run recipe.Run) (recipe.Result, error) {
 	d.runs.Add(1)
-	return recipe.Result{Definition: run.Definition}, nil
+	return recipe.Result{Definition: run.Definition, Values: map[string]any{"path": run.Definition.Path}}, nil
 }
 
-func (d *stallingDriver) Preview(ctx context.Context, _ recipe.Run) (recipe.Preview, error) {
+func (d *stallingDriver) Preview(ctx context.Context, run recipe.Run) (recipe.Preview, error) {
 	if deadline, ok := ctx.Deadline(); d.stalled.Load() && ok && time.Until(deadline) <= previewTime {
 		<-ctx.Done()
 		return recipe.Preview{}, ctx.Err()
 	}
-	return recipe.Preview{Changes: []change.Change{{Address: "bucket", Action: change.Create}}, Result: &recipe.Result{}}, nil
+	result := &recipe.Result{Values: map[string]any{"path": run.Definition.Path}}
+	return recipe.Preview{Changes: []change.Change{{Address: "bucket", Action: change.Create}}, Result: result}, nil
 }
 
 func (*stallingDriver) Parameters(context.Context, recipe.Definition) (map[string]json.RawMessage, error) {
@@ -47,7 +48,8 @@ func (*stallingDriver) Parameters(context.Context, recipe.Definition) (map[strin
 
 const (
 	guarded = `{"properties":{"compute":{"kind":"kubernetes","namespace":"prod"},"approval":"All",
-"recipes":{"Applications.Core/extenders":{"default":{"templateKind":"bicep","templatePath":"registry.invalid/db:1"}}}}}`
+"recipes":{"Applications.Core/extenders":{"default":{"templateKind":"bicep","templatePath":"registry.invalid/db:1"},
+"web":{"templateKind":"bicep","templatePath":"registry.invalid/web:1"}}}}}`
 	withRecipe = `{"properties":{"environment":"` + prod + `"}}`
 )
 
@@ -100,4 +102,18 @@ func TestRecipeWhosePreviewIsAlwaysTooSlowCanBeApproved(t *testing.T) {
 	if p.succeed("PUT", extenders+"db", withRecipe); driver.runs.Load() != 1 {
 		t.Errorf("the recipe ran %d times, want once", driver.runs.Load())
 	}
+}
+
+func TestRolloutKeepsItsPlanIfADependentIsNotPreviewedInTime(t *testing.T) {
+	p, driver := startStalling(t)
+	const web = `{"properties":{"environment":"` + prod + `","recipe":{"name":"web"},"connections":{"db":{"source":"` + extenders + `db"}}}}`
+	for _, r := range [][2]string{{"db", withRecipe}, {"web", web}} {
+		p.succeed("POST", at(p.wait("PUT", extenders+r[0], r[1]), "/approve"), "")
+		p.succeed("PUT", extenders+r[0], r[1])
+	}
+	plan := p.wait("POST", prod+"/startRollout", `{"resourceType":"Applications.Core/extenders","templatePath":"registry.invalid/db:2"}`)
+	p.succeed("POST", at(plan, "/approve"), "")
+	driver.stalled.Store(true)
+	p.fail(core.CodeUnavailable, "the plan is kept", "POST", at(plan, "/apply"), "")
+	p.wantState(plan, arm.PlanApproved)
 }

@@ -30,8 +30,15 @@ const (
 	previewTimeout = 5 * time.Minute
 )
 
+// Page is one page of a preview.
+type Page struct {
+	arm.RecipeForecast
+	// Unfinished means that an effect is unknown only because its preview ran out of time.
+	Unfinished bool `json:"unfinished,omitempty"`
+}
+
 // Preview predicts the effect of a proposal on the resources that use the recipe, starting at offset. It writes nothing.
-func (s *Service) Preview(ctx context.Context, proposal registration.Proposal, offset int) (page arm.RecipeForecast, err error) {
+func (s *Service) Preview(ctx context.Context, proposal registration.Proposal, offset int) (page Page, err error) {
 	users, err := s.Catalogs.UsersOf(ctx, proposal.Catalog, proposal.Change.RecipeRef)
 	if err != nil {
 		return page, err
@@ -39,12 +46,13 @@ func (s *Service) Preview(ctx context.Context, proposal registration.Proposal, o
 	users = users[min(offset, len(users)):]
 	var batch extension.RunCache
 	results := make([]arm.ResourceForecast, min(len(users), pageSize))
+	unfinished := make([]bool, len(results))
 	group, ctx := task.WithLimit(ctx, previewParallelism)
 	count := 0
 	for end := s.Now().Add(pageTime); count < len(results) && (count == 0 || s.Now().Before(end)); count++ {
 		i := count
 		group.Go(func() (err error) {
-			results[i], err = s.previewResource(ctx, users[i], proposal, &batch)
+			results[i], unfinished[i], err = s.previewResource(ctx, users[i], proposal, &batch)
 			return err
 		})
 	}
@@ -55,13 +63,14 @@ func (s *Service) Preview(ctx context.Context, proposal registration.Proposal, o
 		page.NextOffset = offset + count
 	}
 	failCollisions(page.Resources)
+	page.Unfinished = slices.Contains(unfinished, true)
 	return page, nil
 }
 
 // previewResource predicts the effect on one resource. A predicted failure is not an error.
 func (s *Service) previewResource(
 	parent context.Context, id core.ID, proposal registration.Proposal, batch *extension.RunCache,
-) (out arm.ResourceForecast, err error) {
+) (out arm.ResourceForecast, unfinished bool, err error) {
 	part := budget.Part(parent, budget.Limits{})
 	defer part.End()
 	ctx, cancel := context.WithTimeout(part, previewTimeout)
@@ -70,7 +79,7 @@ func (s *Service) previewResource(
 	ctx, outage := store.WatchOutages(ctx)
 	preview, err := s.previewRefresh(ctx, id, proposal, batch)
 	if out = Forecast(ctx, preview); err == nil && len(preview.Rows) > 0 {
-		out.Dependents, err = s.Follow(ctx, proposal.Catalog, id, preview.Rows)
+		out.Dependents, unfinished, err = s.Follow(ctx, proposal.Catalog, id, preview.Rows)
 	}
 	switch err = cmp.Or(outage(), err); {
 	case err == nil:
@@ -78,8 +87,9 @@ func (s *Service) previewResource(
 			out.Effect, out.DataLoss = arm.EffectReplace, true
 		}
 	case parent.Err() != nil, core.IsCode(err, core.CodeUnavailable):
-		return out, secrets.Error(err)
+		return out, false, secrets.Error(err)
 	case ctx.Err() != nil:
+		unfinished = true
 		out = arm.ResourceForecast{Effect: arm.EffectUnknown, Reason: fmt.Sprintf("the preview did not finish within %s", previewTimeout)}
 	case errors.Is(err, recipe.ErrNoPreview), part.Refusal() != nil:
 		out = arm.ResourceForecast{Effect: arm.EffectUnknown, Reason: err.Error()}
@@ -87,7 +97,7 @@ func (s *Service) previewResource(
 		out = arm.ResourceForecast{Effect: arm.EffectFail, Reason: err.Error()}
 	}
 	out.ID, out.Reason = id.String(), secrets.Text(out.Reason)
-	return out, nil
+	return out, unfinished, nil
 }
 
 func (s *Service) previewRefresh(

@@ -45,7 +45,7 @@ type Service struct {
 	// Controller previews their recipes.
 	Controller *provision.Controller
 	// Follow previews the refreshes that changed outputs cause. Package whatif implements it.
-	Follow func(ctx context.Context, catalog, id core.ID, rows []draft.Row) ([]arm.ResourceForecast, error)
+	Follow func(ctx context.Context, catalog, id core.ID, rows []draft.Row) (_ []arm.ResourceForecast, unfinished bool, _ error)
 	Store  store.Reader
 	Feed   *changefeed.Broker
 	Types  *manifest.Registry

@@ -261,6 +261,7 @@ func (p *Provider) SecretsOf(r core.Resource, tv *manifest.TypeVersion) (map[str
 	return out, nil
 }
 
+// OpenSecret opens one of the secrets of a resource.
 func (p *Provider) OpenSecret(id core.ID, name string, sealed json.RawMessage) (any, error) {
 	var v any
 	if err := json.Unmarshal(sealed, &v); err != nil {

@@ -222,10 +222,14 @@ func (s recipeChangeAPI) previewRollout(ctx context.Context, proposal registrati
 		previewPage = s.previewQueue().Ask
 	}
 	var forecasts []wire.ResourceForecast
+	var unfinished error
 	for q := (previewRequest{Proposal: proposal}); ; {
 		page, err := previewPage(ctx, q)
 		if err != nil {
 			return v, err
+		}
+		if page.Unfinished {
+			unfinished = core.Errorf(core.CodeUnavailable, "a recipe was not previewed in time")
 		}
 		if forecasts, q.Offset = append(forecasts, page.Resources...), page.NextOffset; q.Offset == 0 {
 			break
@@ -242,5 +246,7 @@ func (s recipeChangeAPI) previewRollout(ctx context.Context, proposal registrati
 	for _, name := range slices.Sorted(maps.Keys(proposal.Change.Parameters)) {
 		c.Delta = append(c.Delta, wire.PropertyChange{Path: at + ".parameters." + name, Kind: "Modify", After: proposal.Shown(name)})
 	}
-	return s.plans.PreviewRollout(ctx, c, ref, forecasts)
+	v, err := s.plans.PreviewRollout(ctx, c, ref, forecasts)
+	v.Unfinished = unfinished
+	return v, err
 }

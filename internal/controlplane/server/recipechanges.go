@@ -118,13 +118,13 @@ type previewRequest struct {
 	Offset   int                   `json:"offset"`
 }
 
-func (s recipeChangeAPI) previewPage(ctx context.Context, q previewRequest) (wire.RecipeForecast, error) {
+func (s recipeChangeAPI) previewPage(ctx context.Context, q previewRequest) (recipechange.Page, error) {
 	return s.changes.Preview(ctx, q.Proposal, q.Offset)
 }
 
 // previewQueue carries previews to the workers. Its name is stored, and processes of two releases share it during an upgrade.
-func (s recipeChangeAPI) previewQueue() relay.WorkerQueue[previewRequest, wire.RecipeForecast] {
-	return relay.WorkerQueue[previewRequest, wire.RecipeForecast]{
+func (s recipeChangeAPI) previewQueue() relay.WorkerQueue[previewRequest, recipechange.Page] {
+	return relay.WorkerQueue[previewRequest, recipechange.Page]{
 		Relay: s.relay(), Name: "_forecasts", Timeout: 11 * time.Minute, Memory: s.memory,
 	}
 }
@@ -159,7 +159,7 @@ func (s recipeChangeAPI) preview(w http.ResponseWriter, r *armhttp.Request) erro
 		return err
 	}
 	hideForecasts(page.Resources, auth.Viewer(ctx))
-	return armhttp.WriteJSON(w, http.StatusOK, page)
+	return armhttp.WriteJSON(w, http.StatusOK, page.RecipeForecast)
 }
 
 // hideForecasts leaves only the effect of the resources that are not visible.
