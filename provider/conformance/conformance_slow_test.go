@@ -169,13 +169,12 @@ func TestGracePeriodIgnoresClockSkew(t *testing.T) {
 				o.Now = func() time.Time { return time.Now().Add(time.Duration(skew.Load())) }
 			})
 			r.onRestart = func() { skew.Store(int64(off)) }
-			for _, s := range credentialScenarios() {
-				if s.Name != "a provider that restarts still ends the credential before" {
-					continue
-				}
-				if r := w.runScenario(t.Context(), s); r.Verdict != Passed {
-					t.Errorf("%s: %q", r.Verdict, r.Failures)
-				}
+			restart := Scenario{Name: t.Name(), run: checkRestart, Kinds: storageKinds, NeedsScript: true}
+			if result := w.runScenario(t.Context(), restart); result.Verdict != Passed {
+				t.Errorf("%s: %q", result.Verdict, result.Failures)
+			}
+			if skew.Load() == 0 {
+				t.Error("the scenario has not restarted the provider, so its clock was never off")
 			}
 		})
 	}
