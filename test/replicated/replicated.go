@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"net"
 	"os"
 	"os/exec"
@@ -38,6 +39,8 @@ type Options struct {
 	LogLevel string
 	// Env and Flags are added to each server's.
 	Env, Flags []string
+	// Programs and Manifests are directories with those of another version. If they are empty, this tree's are used.
+	Programs, Manifests string
 }
 
 // Installation is a running installation with a cluster and a database of its own.
@@ -72,7 +75,11 @@ func Start(t *testing.T, o Options) *Installation {
 	i := &Installation{options: o, Cluster: clustertest.Dedicated(t, 1)[0], Database: pgtest.Start(t)}
 	i.Admin, i.Address = kubernetes.NewForConfigOrDie(i.Cluster.Config), pgtest.NewAddress(t, i.Database)
 	clustertest.WriteKubeconfig(t, i.File("kubeconfig"), i.Cluster.Config)
-	_, installErr := setup.Install(t.Context(), i.Cluster.Config, installation.Files)
+	manifests := fs.FS(installation.Files)
+	if o.Manifests != "" {
+		manifests = os.DirFS(o.Manifests)
+	}
+	_, installErr := setup.Install(t.Context(), i.Cluster.Config, manifests)
 	store, storeErr := i.Database.CreateDatabase("radial")
 	listener, listenErr := net.Listen("tcp", "127.0.0.1:0")
 	if err := errors.Join(installErr, storeErr, listenErr, os.Mkdir(i.File("logs"), 0o700)); err != nil {
@@ -97,6 +104,15 @@ func Start(t *testing.T, o Options) *Installation {
 
 // File returns the path of a file in the installation's directory.
 func (i *Installation) File(name string) string { return filepath.Join(i.options.Dir, name) }
+
+// Executable returns the path of one of Radial's programs, in the version that the installation runs.
+func (i *Installation) Executable(t *testing.T, name string) string {
+	t.Helper()
+	if i.options.Programs != "" {
+		return filepath.Join(i.options.Programs, name)
+	}
+	return proctest.Program(t, name)
+}
 
 // CAFile returns the path of the certificate that clients of the servers must trust.
 func (i *Installation) CAFile() string { return i.File("tls/ca.crt") }
@@ -123,7 +139,7 @@ func (i *Installation) start(t *testing.T, role string, env []string, args ...st
 	i.started++
 	name, metrics := fmt.Sprint(role, "-", i.started), fmt.Sprint("127.0.0.1:", port)
 	ready := i.File(name + ".ready")
-	cmd := exec.Command(proctest.Program(t, "radial-"+role),
+	cmd := exec.Command(i.Executable(t, "radial-"+role),
 		append(args, "--ready-file", ready, "--metrics-listen", metrics, "--log-level", i.options.LogLevel)...)
 	cmd.Env = append([]string{"HOME=" + i.options.Dir}, env...)
 	p, err := proctest.Start(cmd, i.File("logs/"+name+".log"))

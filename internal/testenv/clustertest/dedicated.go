@@ -10,7 +10,9 @@ import (
 // Kubernetes release as [Older].
 func Dedicated(tb testing.TB, n int) []*Cluster {
 	tb.Helper()
-	tier.RequireSlow(tb, "several clusters")
+	if tier.RequireIntegration(tb, "a cluster"); n > 1 {
+		tier.RequireSlow(tb, "several clusters")
+	}
 	clusters, remove, err := startAll(n, func(i int) (*Cluster, error) {
 		switch i { // Copies of a template have the same UIDs, so only one cluster may use each.
 		case 0:

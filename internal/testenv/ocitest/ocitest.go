@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"github.com/radial-project/radial/internal/testenv/proctest"
-	"github.com/radial-project/radial/internal/testenv/tier"
 )
 
 // Start runs a registry on a free loopback port, with its data in dir and extra appended to its configuration.
@@ -36,7 +35,6 @@ func Start(program, dir, extra string) (address string, stop func(), err error) 
 // Registry runs a registry until the test ends and returns its address.
 func Registry(t testing.TB, extra string) string {
 	t.Helper()
-	tier.RequireSlow(t, "a registry")
 	address, stop, err := Start(proctest.Program(t, "registry"), t.TempDir(), extra)
 	if err != nil {
 		t.Fatal(err)
