@@ -10,6 +10,7 @@ TEST_ENV     := RADIAL_BIN=$(BIN)
 TEST_TIMEOUT ?= $(if $(filter race fault,$@),90m,25m)
 FUZZTIME     ?= 30s
 SOAKTIME     ?= 20m
+PROMISESTIME ?= 10m
 
 # Many tests wait for servers, so more packages run at once than there are cores. `make check` runs go vet.
 # The linker, the tests and the programs that they start are short-lived, so they trade memory for speed.
@@ -63,13 +64,13 @@ test-long: slow-programs ## Run the other slow tests (test/long.txt); as root th
 	$(summary)
 
 .PHONY: test-programs
-test-programs: core-programs $(BIN)/devcluster $(BIN)/helm testrun postgresql browser
+test-programs: core-programs $(BIN)/devcluster $(BIN)/helm $(BIN)/registry testrun postgresql browser
 test-programs: ## Build and install what tests with the tag integration need
 	$(BUILD) -ldflags "-s -w" -o $(BIN)/example-extension ./examples/extension
 	@tools/install.sh bash-completion
 
 .PHONY: ci-programs
-ci-programs: test-programs programs $(BIN)/prebuilt/devcluster $(BIN)/registry $(BIN)/versitygw older-kubernetes helm3 opentofu databases released
+ci-programs: test-programs programs $(BIN)/prebuilt/devcluster $(BIN)/versitygw older-kubernetes helm3 opentofu databases released
 	@tools/install.sh pgbouncer
 
 .PHONY: slow-programs
@@ -85,9 +86,10 @@ released:
 	@for commit in $(RELEASES); do tools/build-release.sh $$commit $(BIN)/released/$$commit || exit 1; done
 
 # go test starts packages in the order of its arguments. The longest start first, so that none runs alone at the end.
-LONGEST_GATE := ./internal/cli ./internal/kubernetes/adoption ./internal/controlplane/deployment ./provider/conformance ./test/e2e
+LONGEST_GATE := ./internal/cli ./internal/kubernetes/adoption ./internal/controlplane/deployment ./provider/conformance ./test/e2e \
+	./test/promises
 LONGEST_SLOW := ./recipes ./test/chart ./internal/kubernetes/adoption ./test/e2e ./test/released ./test/release ./test/install \
-	./cmd/radial-server ./providers/s3 ./test/why ./test/fault
+	./test/promises ./cmd/radial-server ./providers/s3 ./test/why ./test/fault
 
 # These adoption tests run a second time on OLDER_KUBERNETES.
 OLDER_TESTS ?= MatchesModel|MatchesMutate|EveryKindIsHeld|HoldReleases|RollsOutOnce|ServerSideApply|GitOps|QueueStays|EveryKindSurvives|RecoveryFrom|FirstPods|OfHelm|WithoutReplicas|OptingOut|UndoIs
@@ -186,9 +188,23 @@ fault: slow-programs ## Run the crash and race tests at every fault injection po
 	RADIAL_FAULT=all $(TESTRUN) -tags=$(SLOW_TAGS) $(FAULT_PACKAGES) -- $(GO_TEST_FLAGS) -count=1 $(TESTFLAGS)
 	RADIAL_FAULT=all RADIAL_TEST_STORE=postgres $(TESTRUN) -tags=$(SLOW_TAGS) $(EITHER_STORE) -- $(GO_TEST_FLAGS) -count=1 $(TESTFLAGS)
 
+# PROGRAMS_DIR is a directory with the programs of another version. If it is named after a commit, the manifests are that commit's too.
+PROMISES_ENV = RADIAL_PROMISES=$(PROMISESTIME) RADIAL_PROGRAMS=$(abspath $(PROGRAMS_DIR)) RADIAL_HISTORY=$(abspath $(HISTORY)) \
+	RADIAL_WITHOUT='$(WITHOUT)' $(if $(SEED),RADIAL_SEED=$(SEED))
+
+.PHONY: promises
+promises: $(if $(PROGRAMS_DIR),,core-programs) $(BIN)/devcluster $(BIN)/registry postgresql
+promises: opentofu ## Check the promises with generated histories for PROMISESTIME (10m); also SEED, WITHOUT, HISTORY and PROGRAMS_DIR
+	rm -rf $(BIN)/promises && mkdir $(BIN)/promises
+	@if [ -n "$(PROGRAMS_DIR)" ] && git cat-file -e "$(notdir $(abspath $(PROGRAMS_DIR)))^{commit}" 2>/dev/null; then \
+	  git archive $(notdir $(abspath $(PROGRAMS_DIR))) ':(glob)installation/*.yaml' | tar -x -C $(BIN)/promises; \
+	  export RADIAL_MANIFESTS=$(BIN)/promises/installation; fi; \
+	$(TEST_ENV) $(PROMISES_ENV) go test -tags=$(SLOW_TAGS) -vet=off -v -count=1 -timeout=0 -artifacts -outputdir=$(BIN)/promises \
+	  -run='^TestGeneratedHistoriesKeepThePromises$$' ./test/promises
+
 .PHONY: soak
 soak: core-programs $(BIN)/devcluster $(BIN)/registry postgresql
-soak: opentofu ## Run mixed work on three replicas with faults for SOAKTIME (20m); its logs stay in bin/soak
+soak: opentofu ## Run generated histories on three replicas with faults for SOAKTIME (20m); its logs stay in bin/soak
 	rm -rf $(BIN)/soak && mkdir $(BIN)/soak
 	$(TEST_ENV) RADIAL_SOAK=$(SOAKTIME) go test -tags=$(SLOW_TAGS) -vet=off -v -count=1 -timeout=0 -artifacts -outputdir=$(BIN)/soak ./test/soak
 

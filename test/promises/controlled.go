@@ -1,0 +1,269 @@
+package promises
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/radial-project/radial/internal/testenv/gitopstest"
+	"github.com/radial-project/radial/test/promises/oracle"
+)
+
+const requestedAt = "reconcile.fluxcd.io/requestedAt"
+
+// watched is an object for which the controller reports.
+type watched struct {
+	Metadata struct {
+		Generation        int
+		DeletionTimestamp string
+		Annotations       map[string]string
+	}
+	Spec   struct{ Paused bool }
+	Status struct {
+		ObservedGeneration                                   int
+		Conditions                                           []condition
+		Stack, LastAttemptedRevision, LastHandledReconcileAt string
+	}
+}
+
+type condition struct{ Type, Status, Reason, Message string }
+
+// answer returns what the conditions say about the current spec. It has no state while the controller has not finished.
+func (r *run) answer(s *site, w *watched) outcome {
+	i := slices.IndexFunc(w.Status.Conditions, func(c condition) bool { return c.Type == "Ready" })
+	if i < 0 || w.Status.ObservedGeneration != w.Metadata.Generation {
+		return outcome{message: "the controller has not seen it"}
+	}
+	ready := w.Status.Conditions[i]
+	out := outcome{message: ready.Reason + ": " + ready.Message}
+	switch ready.Reason {
+	case "Provisioning", "Deleting", "ServerUnavailable", "SourceNotFound", "SourceNotReady":
+	case "Ready":
+		if w.Metadata.DeletionTimestamp == "" {
+			out.state = succeeded
+		}
+	case "WaitingForApproval":
+		if r.awaitsApproval(s, toJSON(w.Status.Conditions)) {
+			out.state = waiting
+		}
+	case "PlanRejected":
+		if r.rejecting {
+			out.state = failed
+		}
+	default:
+		out.state = failed
+	}
+	return out
+}
+
+// await polls until there is an answer.
+func (r *run) await(what string, poll func() outcome) (out outcome) {
+	r.eventually(what, func() string {
+		if out = poll(); out.state == "" {
+			return "it says " + out.message
+		}
+		return ""
+	})
+	r.note("%s: %s", out.state, out.message)
+	return out
+}
+
+func (u use) recipeManifest(retries int) map[string]any {
+	parameters := u.thingProperties()
+	maps.Copy(parameters, u.recipeParameters())
+	parameters["attempt"] = retries // A new value makes the controller retry at once.
+	spec := map[string]any{"type": typeThing, "environment": u.site.environment, "recipe": u.driver.name, "parameters": parameters}
+	if u.has("retain") {
+		spec["deletionPolicy"] = "Retain"
+	}
+	return map[string]any{"apiVersion": "radapp.io/v1alpha3", "kind": "Recipe", "metadata": map[string]any{"name": u.name}, "spec": spec}
+}
+
+func (it item) collection() string {
+	if it.driver.manifest != nil {
+		return "deployments"
+	}
+	return "recipes"
+}
+
+// sendManifests applies Recipes and workloads and deletes the former ones without waiting in between, as the release of a chart does.
+func (r *run) sendManifests(o *owner) outcome {
+	var manifests []any
+	for _, it := range o.design.items {
+		if u := (use{it, o.design, o.site}); it.driver.manifest != nil {
+			manifests = append(manifests, it.driver.manifest(u))
+		} else {
+			manifests = append(manifests, u.recipeManifest(o.retries))
+		}
+	}
+	r.apply(o.site, manifests...)
+	for _, it := range o.dropped() {
+		r.kubectl(o.site, "delete", it.collection(), it.name, "--wait=false", "--ignore-not-found")
+	}
+	return r.await("the Recipes and workloads", func() outcome {
+		worst := outcome{state: succeeded}
+		for _, it := range slices.Concat(o.design.items, o.dropped()) {
+			w, declared := r.watch(o.site, it.collection(), it.name), o.design.index(it.name) >= 0
+			var out outcome
+			switch {
+			case w == nil && declared: // It was applied while it was being deleted.
+				r.apply(o.site, manifests...)
+			case w == nil, it.driver.manifest != nil && worst.state != succeeded:
+				continue
+			case it.driver.manifest != nil:
+				out = r.workloadAnswer(o.site, w)
+			default:
+				out = r.answer(o.site, w)
+			}
+			if out.state == "" {
+				return out
+			}
+			if out.state == failed || worst.state == succeeded {
+				worst = out
+			}
+		}
+		return worst
+	})
+}
+
+// workloadAnswer reads the conditions of an adopted workload from its annotation.
+func (r *run) workloadAnswer(s *site, w *watched) outcome {
+	w.Status.Conditions, w.Status.ObservedGeneration = nil, w.Metadata.Generation
+	_ = json.Unmarshal([]byte(w.Metadata.Annotations["radapp.io/status"]), &w.Status) // Without it, there is no answer.
+	out := r.answer(s, w)
+	if out.state == failed || out.state == succeeded && w.Spec.Paused { // The annotation does not say which spec it describes.
+		out.state = ""
+	}
+	return out
+}
+
+// templateName returns the name of the owner's DeploymentTemplate. One that a configuration lists has the name of its file.
+func (o *owner) templateName() string { return o.name + when(o.way.name == "config", ".bicep") }
+
+func (r *run) templateStack(o *owner) []string {
+	return []string{r.watch(o.site, "deploymenttemplates", o.templateName()).Status.Stack}
+}
+
+func (r *run) sendInline(o *owner) outcome {
+	if len(o.design.items) == 0 {
+		return r.deleteTemplate(o)
+	}
+	file, _ := r.templateFlags(o)
+	return r.applyTemplate(o, map[string]any{"template": r.must(r.radial(o.site.user, "bicep", "build", file, "--stdout"))})
+}
+
+func (r *run) sendGit(o *owner) outcome {
+	if len(o.design.items) == 0 {
+		return r.deleteTemplate(o)
+	}
+	files := o.template()
+	if o.truncated {
+		files[o.name+".bicep"] = ""
+	}
+	r.commit(o, files)
+	return r.applyTemplate(o, map[string]any{"sourceRef": map[string]any{"kind": "GitRepository", "name": o.name}, "path": o.name + ".bicep"})
+}
+
+// sendConfig lists the template in radius-gitops-config.yaml, from which the controller creates the DeploymentTemplate.
+func (r *run) sendConfig(o *owner) outcome {
+	files, s := o.template(), o.site
+	files[o.name+".bicepparam"] = fmt.Sprintf("using '%s.bicep'\nparam token = '%s'\n", o.name, s.token()) +
+		when(!o.design.implicit, "param environment = '"+s.environment+"'\n")
+	config := fmt.Sprintf("config:\n  - {name: %s.bicep, params: %[1]s.bicepparam, namespace: %s, resourceGroup: %[2]s}\n", o.name, s.name)
+	switch {
+	case o.truncated:
+		config = "config:\n"
+	case len(o.design.items) == 0:
+		config = "config: []\n"
+	}
+	files["radius-gitops-config.yaml"] = config
+	if o.retries > 0 {
+		files["retries"] = strconv.Itoa(o.retries)
+	}
+	r.setPolicy(o)
+	r.commit(o, files)
+	return r.awaitTemplate(o, "")
+}
+
+func (o *owner) deletionPolicy() string {
+	if o.design.detach {
+		return "Retain"
+	}
+	return "Delete"
+}
+
+// setPolicy sets the deletion policy of the owner's DeploymentTemplate, if that exists.
+func (r *run) setPolicy(o *owner) {
+	if r.watch(o.site, "deploymenttemplates", o.templateName()) != nil && (o.design.detach || o.detaches) {
+		o.detaches = o.design.detach
+		r.kubectl(o.site, "patch", "deploymenttemplate", o.templateName(), "--type=merge",
+			"-p", toJSON(map[string]any{"spec": map[string]any{"deletionPolicy": o.deletionPolicy()}}))
+	}
+}
+
+func (r *run) deleteTemplate(o *owner) outcome {
+	r.setPolicy(o)
+	r.kubectl(o.site, "delete", "deploymenttemplate", o.name, "--wait=false", "--ignore-not-found")
+	return r.awaitTemplate(o, "")
+}
+
+func (r *run) applyTemplate(o *owner, spec map[string]any) outcome {
+	spec["parametersFrom"], spec["deletionPolicy"] = []any{map[string]any{"secretName": "input"}}, o.deletionPolicy()
+	if !o.design.implicit {
+		spec["parameters"] = map[string]any{"environment": o.site.environment}
+	}
+	request := strconv.Itoa(o.requests)
+	o.detaches = o.design.detach
+	r.apply(o.site, map[string]any{
+		"apiVersion": "radapp.io/v1alpha3", "kind": "DeploymentTemplate", "spec": spec,
+		"metadata": map[string]any{"name": o.name, "annotations": map[string]any{requestedAt: request}},
+	})
+	return r.awaitTemplate(o, request)
+}
+
+// awaitTemplate waits until the DeploymentTemplate has answered the last commit and the request, if any, or is gone if it should be.
+func (r *run) awaitTemplate(o *owner, request string) outcome {
+	deleting := len(o.design.items) == 0
+	return r.await("the DeploymentTemplate", func() outcome {
+		w := r.watch(o.site, "deploymenttemplates", o.templateName())
+		switch {
+		case w == nil && (deleting || o.truncated):
+			return outcome{state: succeeded}
+		case w == nil:
+			return outcome{message: "that it does not exist"}
+		}
+		out := r.answer(o.site, w)
+		switch {
+		case w.Metadata.DeletionTimestamp != "" && (deleting || o.truncated || out.state == waiting):
+		case o.truncated && strings.HasPrefix(out.message, "InvalidConfig"):
+		case deleting && out.state != waiting, w.Metadata.DeletionTimestamp != "",
+			o.way.fromGit && w.Status.LastAttemptedRevision != o.revision, request != "" && w.Status.LastHandledReconcileAt != request:
+			out.state = ""
+		}
+		return out
+	})
+}
+
+// commit publishes a revision of the owner's GitRepository, as Flux's source-controller does.
+func (r *run) commit(o *owner, files map[string]string) {
+	archive, err := gitopstest.Archive(files)
+	r.check(err)
+	sum := fmt.Sprintf("%x", sha256.Sum256(archive))
+	if revision := "main@sha1:" + sum[:40]; revision != o.revision {
+		o.revision = revision
+		r.writeFiles(o.site.name+"/"+o.name+"/", files)
+		r.record("git -C %s/%s commit --all && git -C %[1]s/%[2]s push # Flux then does this:", o.site.name, o.name)
+		r.check(os.WriteFile(filepath.Join(r.artifacts, sum), archive, 0o600))
+		r.apply(o.site, map[string]any{
+			"apiVersion": "source.toolkit.fluxcd.io/v1", "kind": "GitRepository",
+			"metadata": map[string]any{"name": o.name, "labels": map[string]any{oracle.UserLabel: "true"}},
+			"status":   map[string]any{"artifact": map[string]any{"url": r.artifactURL + "/" + sum, "revision": revision, "digest": "sha256:" + sum}},
+		})
+	}
+}

@@ -1,0 +1,248 @@
+// Package oracle decides whether Radial has kept the promises of docs/concepts/promises.md. It reads the cluster and the cloud
+// itself and imports only the standard library, so that it shares no decision with the product.
+package oracle
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+)
+
+// UserLabel marks the objects that a history creates by itself, such as the Secret of a parameter. Snapshots leave them out.
+const UserLabel = "promises.test/user"
+
+// Object is a Kubernetes object or a cloud resource.
+type Object struct {
+	// UID differs from that of every earlier object of the same name.
+	UID string
+	// Fields has the values that templates set, such as the keys of a Secret or the image of a Deployment.
+	Fields map[string]string
+	// Content changes with every write that a workload could notice.
+	Content string
+	// Kept is set if an annotation or a tag, also that of a parent, asks Radial to leave the object.
+	Kept bool
+	// Derived is set for a claim that Kubernetes creates for a StatefulSet.
+	Derived bool
+	// Busy is set while Kubernetes deletes the object or rolls it out.
+	Busy bool
+}
+
+// Snapshot is the state of one environment's namespace and cloud resource group.
+type Snapshot struct {
+	// Objects has keys of the form KIND/NAME. Those of cloud resources are Azure/NAME, followed by the path of a child.
+	Objects map[string]Object
+	// Public is what somebody who may not read Secrets can see: all other objects, the statuses and the events.
+	Public string
+}
+
+// Keys returns the sorted keys of the objects.
+func (s Snapshot) Keys() []string { return slices.Sorted(maps.Keys(s.Objects)) }
+
+// Busy returns the keys of the objects that Kubernetes still works on.
+func (s Snapshot) Busy() []string {
+	return slices.DeleteFunc(s.Keys(), func(key string) bool { return !s.Objects[key].Busy })
+}
+
+// Cloud is a stand-in for Azure.
+type Cloud interface {
+	// Resources returns the ids of all resources.
+	Resources(types ...string) []string
+	// Resource returns a resource, or nil.
+	Resource(id string) map[string]any
+	// Deletions counts how often a resource or one of its parents was deleted.
+	Deletions(id string) int
+}
+
+// Reader takes snapshots.
+type Reader struct {
+	// Client is authorized to read everything from the API server at Cluster.
+	Client  *http.Client
+	Cluster string
+	Cloud   Cloud
+}
+
+// collections has the paths of the kinds that drivers create. Secrets come first, because Deployments refer to them.
+var collections = []struct{ kind, path string }{
+	{"Secret", "api/v1/%s/secrets"}, {"ConfigMap", "api/v1/%s/configmaps"}, {"Service", "api/v1/%s/services"},
+	{"ServiceAccount", "api/v1/%s/serviceaccounts"}, {"Deployment", "apis/apps/v1/%s/deployments"},
+	{"StatefulSet", "apis/apps/v1/%s/statefulsets"}, {"PersistentVolumeClaim", "api/v1/%s/persistentvolumeclaims"},
+	{"Job", "apis/batch/v1/%s/jobs"},
+}
+
+// reports has the paths of the kinds in which Radial reports to users.
+var reports = []string{"api/v1/%s/events", "apis/radapp.io/v1alpha3/%s/recipes", "apis/radapp.io/v1alpha3/%s/deploymenttemplates"}
+
+type manifest struct {
+	Metadata struct {
+		Name, UID, DeletionTimestamp string
+		Generation                   int
+		Labels, Annotations          map[string]string
+		OwnerReferences              []struct{ Kind, Name string }
+	}
+	Data         map[string]json.RawMessage
+	Spec, Status json.RawMessage
+	Message      string
+}
+
+// Read returns the state of the namespace and the cloud resource group that have the given name.
+func (r Reader) Read(ctx context.Context, name string) (Snapshot, error) {
+	s, public := Snapshot{Objects: map[string]Object{}}, new(strings.Builder)
+	for _, c := range collections {
+		items, err := r.list(ctx, c.path, name)
+		if err != nil {
+			return s, err
+		}
+		for _, m := range items {
+			if m.Metadata.Labels[UserLabel] != "" || m.Metadata.Name == "default" || m.Metadata.Name == "kube-root-ca.crt" {
+				continue
+			}
+			o := s.describe(c.kind, m)
+			s.Objects[c.kind+"/"+m.Metadata.Name] = o
+			if fmt.Fprintln(public, m.Metadata); c.kind != "Secret" {
+				fmt.Fprintln(public, o.Content)
+			}
+		}
+	}
+	for _, path := range reports {
+		items, err := r.list(ctx, path, name)
+		if err != nil {
+			return s, err
+		}
+		for _, m := range items {
+			fmt.Fprintln(public, m.Metadata.Name, m.Message, string(m.Status))
+		}
+	}
+	r.readCloud(s, name)
+	s.Public = public.String()
+	return s, nil
+}
+
+func (r Reader) list(ctx context.Context, path, namespace string) ([]manifest, error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, r.Cluster+"/"+fmt.Sprintf(path, "namespaces/"+namespace), nil)
+	if err != nil {
+		return nil, err
+	}
+	response, err := r.Client.Do(request)
+	if err != nil {
+		return nil, err
+	}
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
+	if err != nil || response.StatusCode != http.StatusOK {
+		return nil, fmt.Errorf("cannot list %s: %s: %s (error %v)", request.URL.Path, response.Status, body, err)
+	}
+	var list struct{ Items []manifest }
+	err = json.Unmarshal(body, &list)
+	return list.Items, err
+}
+
+// describe interprets an object. The snapshot has the kinds that it may refer to.
+func (s Snapshot) describe(kind string, m manifest) Object {
+	o := Object{
+		UID: m.Metadata.UID, Fields: map[string]string{}, Busy: m.Metadata.DeletionTimestamp != "",
+		Kept: m.Metadata.Annotations["helm.sh/resource-policy"] == "keep",
+	}
+	for key, raw := range m.Data {
+		var text string
+		var decoded []byte
+		if kind == "Secret" && json.Unmarshal(raw, &decoded) == nil {
+			text = string(decoded)
+		} else {
+			_ = json.Unmarshal(raw, &text) // The values of a ConfigMap are strings.
+		}
+		o.Fields[key] = text
+	}
+	o.Content = fmt.Sprint(o.Fields, string(m.Spec))
+	switch kind {
+	case "Service":
+		var spec struct{ ClusterIP string }
+		_ = json.Unmarshal(m.Spec, &spec) // The API server has validated it.
+		o.Fields["address"] = spec.ClusterIP
+	case "Deployment", "StatefulSet":
+		s.describeWorkload(&o, m)
+	case "PersistentVolumeClaim":
+		o.Content = "" // Kubernetes fills in the spec when it binds the claim.
+		for _, owner := range m.Metadata.OwnerReferences {
+			_, exists := s.Objects[owner.Kind+"/"+owner.Name]
+			o.Derived = o.Derived || owner.Kind == "StatefulSet"
+			o.Busy = o.Busy || !exists && owner.Kind != "Namespace" // The garbage collector is about to delete it.
+		}
+	}
+	return o
+}
+
+type container struct {
+	Image string
+	Env   []struct {
+		Name, Value string
+		ValueFrom   struct{ SecretKeyRef struct{ Name, Key string } }
+	}
+	EnvFrom []struct {
+		Prefix    string
+		SecretRef struct{ Name string }
+	}
+}
+
+func (s Snapshot) describeWorkload(o *Object, m manifest) {
+	var spec struct {
+		Replicas int
+		Paused   bool
+		Template struct {
+			Spec struct{ Containers []container }
+		}
+	}
+	var status struct{ ObservedGeneration, Replicas, UpdatedReplicas, AvailableReplicas int }
+	_, _ = json.Unmarshal(m.Spec, &spec), json.Unmarshal(m.Status, &status) // The API server has validated both.
+	rolledOut := status.ObservedGeneration == m.Metadata.Generation && status.Replicas == spec.Replicas &&
+		status.UpdatedReplicas == spec.Replicas && status.AvailableReplicas == spec.Replicas
+	o.Busy = o.Busy || !rolledOut && !spec.Paused
+	c := spec.Template.Spec.Containers[0]
+	o.Fields["image"], o.Fields["replicas"], o.Fields["paused"] = c.Image, fmt.Sprint(spec.Replicas), fmt.Sprint(spec.Paused)
+	for _, source := range c.EnvFrom {
+		for key, value := range s.Objects["Secret/"+source.SecretRef.Name].Fields {
+			o.Fields["$"+source.Prefix+key] = value
+		}
+	}
+	for _, variable := range c.Env {
+		o.Fields["$"+variable.Name] = variable.Value
+		if from := variable.ValueFrom.SecretKeyRef; from.Name != "" {
+			o.Fields["$"+variable.Name] = s.Objects["Secret/"+from.Name].Fields[from.Key]
+		}
+	}
+}
+
+// readCloud adds the resources of a group. Parents sort before their children.
+func (r Reader) readCloud(s Snapshot, group string) {
+	for _, id := range r.Cloud.Resources() {
+		if !strings.Contains(id, "/resourceGroups/"+group+"/") || strings.HasSuffix(id, "/default") {
+			continue // A resource named default is a setting of its parent.
+		}
+		body := r.Cloud.Resource(id)
+		if body == nil {
+			continue
+		}
+		tags, _ := body["tags"].(map[string]any)
+		key := CloudKey(id)
+		top, _, _ := strings.Cut(strings.TrimPrefix(key, "Azure/"), "/")
+		o := Object{
+			UID: fmt.Sprint(r.Cloud.Deletions(id)), Fields: map[string]string{}, Content: fmt.Sprint(tags["version"], body["properties"]),
+			Kept: tags["radapp.io-deletion-policy"] == "Retain" || s.Objects["Azure/"+top].Kept,
+		}
+		for name, value := range tags {
+			o.Fields[name] = fmt.Sprint(value)
+		}
+		s.Objects[key] = o
+	}
+}
+
+// CloudKey returns the key of a cloud resource in a snapshot.
+func CloudKey(id string) string {
+	_, path, _ := strings.Cut(id, "/providers/")
+	segments := strings.SplitN(path, "/", 3)
+	return "Azure/" + segments[len(segments)-1]
+}

@@ -1,0 +1,106 @@
+//go:build integration && slow
+
+package promises
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+)
+
+// firstSeed returns RADIAL_SEED, or else the given seed.
+func firstSeed(otherwise uint64) uint64 {
+	if seed, err := strconv.ParseUint(os.Getenv("RADIAL_SEED"), 10, 64); err == nil {
+		return seed
+	}
+	return otherwise
+}
+
+// This is `make promises`. It runs the histories in the file RADIAL_HISTORY, which empty lines separate, or else generated ones.
+func TestGeneratedHistoriesKeepThePromises(t *testing.T) {
+	if os.Getenv("RADIAL_PROMISES") == "" {
+		t.Skip("it runs for as long as it is told: run `make promises`")
+	}
+	duration, err := time.ParseDuration(os.Getenv("RADIAL_PROMISES"))
+	if err != nil {
+		t.Fatalf("invalid PROMISESTIME: %v", err)
+	}
+	patience, _ := time.ParseDuration(os.Getenv("RADIAL_PATIENCE")) // Without it, the default applies.
+	s, shorten := Start(t, Options{Terraform: true, Patience: patience}), os.Getenv("RADIAL_SHORTEN") != "0"
+	defer s.LogCounts(t)
+	if file := os.Getenv("RADIAL_HISTORY"); file != "" {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		histories := strings.Split(strings.TrimSpace(string(text)), "\n\n")
+		inLanes(func(i int) bool { return i < len(histories) }, func(i int) {
+			if h, err := Parse(histories[i]); err != nil {
+				t.Error(err)
+			} else {
+				s.Check(t, fmt.Sprint("history ", i+1), h, shorten)
+			}
+		})
+		return
+	}
+	first, end := firstSeed(uint64(time.Now().Unix())*1000), time.Now().Add(duration)
+	t.Logf("the first seed is %d", first)
+	profile := Profile{Steps: 10, Without: strings.Fields(os.Getenv("RADIAL_WITHOUT"))}
+	inLanes(func(i int) bool { return i == 0 || time.Now().Before(end) }, func(i int) {
+		seed := first + uint64(i)
+		s.Check(t, fmt.Sprint("SEED=", seed), Generate(seed, profile), shorten)
+	})
+}
+
+// An entry whose failure no longer happens would hide the return of its fault.
+func TestKnownFailuresStillHappen(t *testing.T) {
+	s, known := Start(t, Options{Terraform: true}), KnownFailures(t)
+	inLanes(func(i int) bool { return i < len(known) }, func(i int) {
+		k := known[i]
+		h, _ := Parse(k.History) // Another test checks that.
+		var result Result
+		for range max(k.Tries, 1) {
+			result = s.runSteps(h)
+			if _, unexplained := explain(known, result); len(unexplained) > 0 || result.Err != nil {
+				t.Errorf("the history of %s fails in another way: %s", k.Name, result)
+				return
+			}
+			if slices.ContainsFunc(result.Failures, func(failure string) bool { return k.explains(failure, result.Steps) }) {
+				return
+			}
+		}
+		t.Errorf("%s no longer happens: remove it from known.yaml. Its history now has the failures %q", k.Name, result.Failures)
+	})
+}
+
+// previews has the steps that have a preview, in the ways that have one, without those that are known to fail.
+var previews = Profile{Steps: 14, Without: []string{
+	"api", "recipe", "inline", "git", "config", "adopted", "terraform", "kill", "cascade", "move", "register-secret", "why", "mode",
+	"hand", "check", "check-stack", "repair", "repair-stack", "hook", "small",
+}}
+
+// Edits of templates and registrations are previewed and then made, for every second seed as an approved plan.
+// RADIAL_SEED selects one seed, and RADIAL_FAULT=all tries many.
+func TestPreviewsAgreeWithOutcomes(t *testing.T) {
+	s, count := Start(t, Options{}), 4
+	if os.Getenv("RADIAL_SEED") != "" {
+		count = 1
+	} else if os.Getenv("RADIAL_FAULT") == "all" {
+		count = 30
+	}
+	inLanes(func(i int) bool { return i < count }, func(i int) {
+		seed, profile := firstSeed(1)+uint64(i), previews
+		if seed%2 == 0 {
+			profile.First = History{{Verb: "approval", Site: "a", Arg: "All"}}
+		}
+		s.Check(t, fmt.Sprint("RADIAL_SEED=", seed), Generate(seed, profile), true)
+	})
+	s.LogCounts(t)
+	if counts := s.Counts(); counts["previews that are complete"] <= 3*counts["previews that are partly unknown"] {
+		t.Error("too much is unknown")
+	}
+}

@@ -1,0 +1,213 @@
+package promises
+
+import (
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/radial-project/radial/internal/engine/scope/armtest"
+	"github.com/radial-project/radial/test/promises/oracle"
+)
+
+type object = map[string]any
+
+// create makes a site, unless it exists. Root has environments in the group default, as the manual advises. Each tenant has one
+// named prod in a group of her own.
+func (r *run) create(s *site) {
+	if s.exists {
+		return
+	}
+	group, name := "default", s.name
+	if s.user = Root; r.tenants {
+		group, name, s.user = s.name, "prod", map[bool]string{true: Red, false: Blue}[s == r.sites["a"]]
+	}
+	s.exists, s.environment = true, groupID(group)+"/providers/Applications.Core/environments/"+name
+	r.apply(s, object{"apiVersion": "v1", "kind": "Namespace", "metadata": object{"name": s.name}}, object{
+		"apiVersion": "v1", "kind": "Secret", "stringData": object{"token": s.token()},
+		"metadata": object{"name": "input", "labels": object{oracle.UserLabel: "true"}},
+	})
+	r.azure.AddGroup(armtest.GroupID(s.name))
+	r.mustWrite(http.MethodPut, groupID(s.name), object{})
+	r.mustWrite(http.MethodPut, s.environment, object{"properties": object{
+		"compute": object{"kind": "kubernetes", "namespace": s.name}, "allowedNamespaces": []string{s.name}, "defaultGroup": s.name,
+		"recipes": r.recipes, "providers": object{"azure": object{"scope": armtest.GroupID(s.name)}},
+	}})
+	assign := func(id, kind, principal, role, scope string) {
+		r.mustWrite(http.MethodPut, id, object{"properties": object{
+			"principal": object{"kind": kind, "name": principal}, "role": role, "scope": scope,
+		}})
+	}
+	assign(s.id(typeRole, "templates"), "namespace", s.name, "Contributor", groupID(s.name))
+	if r.tenants {
+		assign(s.id(typeRole, "tenant"), "serviceAccount", "default/"+s.user, "Owner", groupID(s.name))
+	} else {
+		assign(s.environmentRole(), "namespace", s.name, "Contributor", s.environment)
+	}
+	member := object{"properties": object{"environment": s.environment}}
+	r.mustWrite(http.MethodPut, s.id("Applications.Core/applications", "shop"), member)
+	r.mustWrite(http.MethodPut, s.id("Radius.Core/applications", "store")+"?api-version="+coreAPIVersion, member)
+	s.seen = r.look(s)
+}
+
+const typeRole = "System.Authorization/roleAssignments"
+
+// environmentRole returns the id of the role that the namespace has at an environment in the group default.
+func (s *site) environmentRole() string {
+	return groupID("default") + "/providers/" + typeRole + "/" + s.name
+}
+
+// allowAzure gives a site's environment the identity in Azure, unless it has it.
+func (r *run) allowAzure(s *site) {
+	if !s.inAzure {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.must(r.radial(Root, "credential", "grant", "azure", "-e", s.environment, "--allow-templates"))
+		s.inAzure = true
+	}
+}
+
+// configure writes a site's settings, and approves that if the earlier ones demand it.
+func (r *run) configure(s *site) {
+	r.approving = true
+	r.mustWrite(http.MethodPatch, s.environment, object{"properties": object{
+		"approval": s.approval, "deletionPolicy": map[bool]string{false: "Delete", true: "Retain"}[s.retain], "drift": object{"mode": s.drift},
+	}})
+	if s.drift == "repair" {
+		r.awaitRepairs(s)
+	} else {
+		r.judge(s, nil)
+	}
+}
+
+// register previews another parameter of a recipe, and registers it or rolls it out. The recipe then runs again for its resources.
+func (r *run) register(p place) {
+	s, d, note := p.site, driverNamed(p.Arg), fmt.Sprint("note=n", len(r.result.Steps))
+	recipe := []string{d.name, "-e", s.environment, "--resource-type", typeThing, "-p", note}
+	preview, refusal := r.whatIf(s, append([]string{"recipe", "what-if"}, recipe...))
+	if preview == nil {
+		r.end(oracle.Violation{Promise: oracle.WayOn, Text: "the preview of a recipe's parameter fails: " + refusal})
+	}
+	if p.Verb == "register" {
+		r.registerWith(s, d, recipe)
+	} else {
+		r.approving = true
+		r.must(r.radial(s.user, slices.Concat([]string{"recipe", "rollout", "--force"}, recipe)...))
+	}
+	r.poll(func() string {
+		return when(len(preview.CheckOutcome(s.seen, r.snapshot(s))) > 0, "a resource has not been refreshed")
+	})
+	r.report(preview.CheckOutcome(r.judge(s, preview), s.seen)...)
+}
+
+// registerSecret adds a secret to a chart's map of settings, and looks at the environment as its user.
+func (r *run) registerSecret(p place) {
+	d := driverNamed("helm")
+	r.registerWith(p.site, d, []string{d.name, "-e", p.site.environment, "--resource-type", typeThing, "-p", "settings.MASTER_KEY=hush-key"})
+	r.radial(p.site.user, "env", "show", p.site.environment, "-o", "json")
+	r.judge(p.site, nil)
+}
+
+func (r *run) registerWith(s *site, d *driver, arguments []string) {
+	registered := r.recipes[typeThing].(object)[d.name].(object)
+	r.approving = true
+	r.must(r.radial(s.user, slices.Concat([]string{"recipe", "register"}, arguments, d.parameters, []string{
+		"--plain-http", "--template-kind", fmt.Sprint(registered["templateKind"]), "--template-path", fmt.Sprint(registered["templatePath"]),
+	})...))
+}
+
+// cascade deletes an environment or its group with all that depends on it. It must do that, or refuse before it deletes anything.
+func (r *run) cascade(p place) {
+	s, designs := p.site, map[*owner]design{}
+	r.approving, r.once = true, true
+	answer := r.radial(Root, p.Arg, "delete", map[string]string{"env": s.environment, "group": s.name}[p.Arg], "--cascade", "--yes")
+	r.once = false
+	for _, o := range s.sortedOwners() {
+		designs[o], o.design = o.design, design{}
+	}
+	lost := oracle.Losses(r.judge(s, nil), s.seen)
+	if answer.code != 0 && len(lost) > 0 {
+		r.end(oracle.Violation{Promise: oracle.WayOn, Text: "the cascade has deleted data and then failed: " + answer.outcome().message})
+	}
+	for _, o := range s.sortedOwners() {
+		var stack struct {
+			Properties struct{ ProvisioningState string }
+		}
+		if answer.code == 0 && o.way.name == "stack" && o.state == succeeded &&
+			r.read(s.id("Microsoft.Resources/deploymentStacks", o.name)+"?api-version=2024-03-01", &stack) &&
+			strings.EqualFold(stack.Properties.ProvisioningState, "succeeded") && len(s.facts(designs[o]).Differences(s.seen, "")) > 0 {
+			r.end(oracle.Violation{Promise: oracle.Truth, Text: "a stack has lost its objects in the cascade, but still says succeeded"})
+		}
+	}
+	r.abandon(s)
+}
+
+// finish deletes the owners of both sites in their own ways, then the rest, and checks that nothing remains.
+func (r *run) finish(place) {
+	for _, s := range []*site{r.sites["a"], r.sites["b"]} {
+		if !s.exists {
+			continue
+		}
+		r.place.site = s
+		r.approveAll(s)
+		for _, o := range s.sortedOwners() {
+			if len(o.sent) > 0 {
+				r.place.owner, r.approving, o.design.items = o, true, nil
+				r.release(o)
+			}
+		}
+		r.place.owner = nil
+		r.remove(s)
+	}
+}
+
+// remove deletes a site that has no owners any more.
+func (r *run) remove(s *site) {
+	s.approval, s.retain, s.drift = "None", false, "report"
+	r.configure(s)
+	resources := func() []struct{ ID string } {
+		return about[struct{ ID string }](r, s, "/planes/radius/local/resources")
+	}
+	for _, stored := range resources() {
+		if name := stored.ID[strings.LastIndex(stored.ID, "/")+1:]; s.remains[name] != "" {
+			r.mustDelete("resource", "delete", stored.ID, "--force", "--yes")
+		}
+	}
+	if !r.tenants {
+		r.mustWrite(http.MethodDelete, s.environmentRole(), nil)
+	}
+	r.mustDelete("env", "delete", s.environment, "--cascade", "--yes")
+	r.mustDelete("group", "delete", s.name, "--cascade", "--yes")
+	if left := resources(); len(left) > 0 {
+		r.end(oracle.Violation{Promise: oracle.Cleanliness, Subject: left[0].ID, Text: "remains after everything was deleted"})
+	}
+	// The objects of resources went with them. Only those that templates have declared themselves may remain.
+	maps.DeleteFunc(s.remains, func(name string, _ oracle.Exception) bool { return s.used[name].declare == nil })
+	var leftovers []oracle.Violation
+	r.poll(func() string { // Kubernetes collects what deleted objects have owned.
+		s.seen = r.look(s)
+		leftovers = oracle.Leftovers(s.seen, s.seen.Keys(), s.remains, "everything was deleted")
+		return when(len(leftovers) > 0, "objects remain")
+	})
+	r.report(leftovers...)
+	r.discard(s)
+}
+
+func (r *run) mustDelete(command ...string) {
+	if out := r.radial(Root, command...).deletion(); out.state != succeeded {
+		r.end(oracle.Violation{Promise: oracle.WayOn, Text: "radial " + command[0] + " delete fails at the end: " + out.message})
+	}
+}
+
+// abandon stops the work of a site, without any check.
+func (r *run) abandon(s *site) {
+	defer r.discard(s)
+	r.approving, r.rejecting = true, false
+	r.write(Root, http.MethodPatch, s.environment, object{"properties": object{"approval": "None", "drift": object{"mode": "off"}}})
+}
+
+func (r *run) discard(s *site) {
+	s.exists = false
+	r.kubectl(s, "delete", "namespace", s.name, "--wait=false")
+}

@@ -1,0 +1,248 @@
+package promises
+
+import (
+	"cmp"
+	"context"
+	"embed"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"k8s.io/client-go/rest"
+
+	"github.com/radial-project/radial/internal/engine/scope/armtest"
+	"github.com/radial-project/radial/internal/testenv/crdtest"
+	"github.com/radial-project/radial/internal/testenv/ocitest"
+	"github.com/radial-project/radial/internal/testenv/proctest"
+	"github.com/radial-project/radial/internal/testenv/tofutest"
+	"github.com/radial-project/radial/internal/testenv/wait"
+	"github.com/radial-project/radial/test/promises/oracle"
+	"github.com/radial-project/radial/test/replicated"
+)
+
+//go:embed recipes
+var recipeFiles embed.FS
+
+// Lease is the servers' lease on operations. It is short, so that the work of a killed server is soon resumed.
+const Lease = 3 * time.Second
+
+// These are the users. Root is the cluster's administrator, and the others are ServiceAccounts.
+const (
+	Root     = "root"
+	Red      = "red"
+	Blue     = "blue"
+	approver = "approver"
+)
+
+// Options configure a suite.
+type Options struct {
+	// Replicas is the number of servers, by default one. Env and Flags are added to each.
+	Replicas   int
+	Env, Flags []string
+	// Terraform turns on that driver, which needs the slow tier.
+	Terraform bool
+	// Patience ends a wait that hangs. The default is [wait.Timeout].
+	Patience time.Duration
+}
+
+// Suite is an installation that runs histories, several at once. Each has namespaces, groups and environments of its own.
+// RADIAL_PROGRAMS and RADIAL_MANIFESTS name directories with the programs and the manifests of another version.
+type Suite struct {
+	*replicated.Installation
+	t       *testing.T
+	options Options
+	// Transports send requests as each user. Each request has a new connection, so it reaches the next replica.
+	Transports map[string]http.RoundTripper
+
+	reader                    oracle.Reader
+	azure                     *cloud
+	registry                  string
+	artifacts, artifactURL    string
+	radialProgram, devcluster string
+	// recipes is the property of that name of every environment.
+	recipes map[string]any
+	runs    atomic.Int64
+	// shortened has the failures whose histories were shortened, and exposed the sites in which a history has found a secret.
+	shortened, exposed sync.Map
+	// steps is held exclusively by a step that kills a program, so that the histories beside it do not depend on its timing.
+	steps sync.RWMutex
+	// mu guards counts, and the credential that all environments share.
+	mu     sync.Mutex
+	counts map[string]int
+}
+
+// cloud is the stand-in for Azure.
+type cloud struct {
+	*armtest.Server
+	mu      sync.Mutex
+	deleted []string
+}
+
+// Deletions implements [oracle.Cloud].
+func (c *cloud) Deletions(id string) (n int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, deleted := range c.deleted {
+		if strings.HasPrefix(strings.ToLower(id)+"/", deleted+"/") {
+			n++
+		}
+	}
+	return n
+}
+
+func (c *cloud) recordDeletion(call armtest.Call) {
+	if call.Method == http.MethodDelete && call.Status < http.StatusMultipleChoices {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.deleted = append(c.deleted, strings.ToLower(call.Path))
+	}
+}
+
+// Start runs an installation until the test ends, and then checks its logs and its store for secrets.
+func Start(t *testing.T, o Options) *Suite {
+	t.Helper()
+	o.Patience = cmp.Or(o.Patience, wait.Timeout)
+	s := &Suite{
+		t: t, options: o, Transports: map[string]http.RoundTripper{}, counts: map[string]int{},
+		azure: &cloud{Server: armtest.Start(t)}, registry: ocitest.Registry(t, ""), artifacts: t.TempDir(),
+	}
+	s.azure.After(s.azure.recordDeletion)
+	flags := append([]string{"--lease", Lease.String(), "--allow-private-addresses", s.registry, "--azure-endpoint", s.azure.URL}, o.Flags...)
+	if o.Terraform {
+		flags = append(flags, tofutest.ServerFlags(t)...)
+	}
+	s.Installation = replicated.Start(t, replicated.Options{
+		Dir: t.ArtifactDir(), Replicas: max(o.Replicas, 1), LogLevel: "info", Flags: flags,
+		Env:      append([]string{"SSL_CERT_FILE=" + s.azure.CAFile(t), "AZURE_AUTHORITY_HOST=" + s.azure.URL + "/"}, o.Env...),
+		Programs: os.Getenv("RADIAL_PROGRAMS"), Manifests: os.Getenv("RADIAL_MANIFESTS"),
+	})
+	s.radialProgram, s.devcluster = s.Executable(t, "radial"), proctest.Program(t, "devcluster")
+	crdtest.Schemaless(t, s.Cluster.Config, "source.toolkit.fluxcd.io", "v1", "GitRepository")
+	files := httptest.NewServer(http.FileServer(http.Dir(s.artifacts)))
+	t.Cleanup(files.Close)
+	client, err := rest.HTTPClientFor(s.Cluster.Config)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.artifactURL, s.reader = files.URL, oracle.Reader{Client: client, Cluster: s.Cluster.Config.Host, Cloud: s.azure}
+
+	r := s.newRun()
+	if result := r.guard(r.prepare); result.Failed() {
+		t.Fatalf("cannot prepare the installation: %s", result)
+	}
+	t.Cleanup(func() { s.CheckRecords(t) })
+	return s
+}
+
+// prepare signs the users in, and publishes the type and the recipes.
+func (r *run) prepare() {
+	r.check(os.CopyFS(r.File("sources"), recipeFiles))
+	r.signIn(Root, r.Cluster.Config, "--kubeconfig-user")
+	r.must(r.radial(Root, "group", "create", "default"))
+	for _, user := range []string{Red, Blue, approver} {
+		r.kubectl(&site{name: "default"}, "create", "serviceaccount", user)
+		token := r.Token(r.t, "default", user, "radial")
+		r.check(os.WriteFile(r.File(user+".token"), []byte(token), 0o600))
+		r.signIn(user, &rest.Config{BearerToken: token}, "--token-file", r.File(user+".token"))
+	}
+	r.must(r.radial(Root, "role", "assign", "serviceAccount:default/"+approver, "Approver"))
+	r.must(r.radial(Root, "resource-type", "create", "-f", r.File("sources/recipes/types.yaml")))
+	r.must(r.radial(Root, "env", "create", "base", "--bundled-recipes", "--recipe-registry", r.registry+"/bundled", "--plain-http"))
+	for _, d := range drivers {
+		if d.recipe != "" && (d.name != "terraform" || r.options.Terraform) {
+			r.must(r.radial(Root, slices.Concat([]string{
+				"recipe", "register", d.name, "-e", "base", "--resource-type", typeThing, "--plain-http",
+				"--template-path", r.File("sources/recipes/" + d.recipe), "--publish", r.registry + "/" + d.name + ":1.0.0",
+			}, d.parameters)...))
+		}
+	}
+	var base struct {
+		Properties struct{ Recipes map[string]any }
+	}
+	r.read(groupID("default")+"/providers/Applications.Core/environments/base", &base)
+	r.recipes = base.Properties.Recipes
+	maps.DeleteFunc(r.recipes, func(name string, _ any) bool { return name != typeThing && name != typeCompute })
+	r.must(r.radial(Root, "credential", "register", "azure", "sp", "--tenant-id", armtest.Tenant, "--client-id", armtest.Application,
+		"--client-secret", armtest.Password))
+}
+
+func (r *run) signIn(user string, credentials *rest.Config, flags ...string) {
+	config := rest.AnonymousClientConfig(credentials)
+	config.BearerToken = credentials.BearerToken
+	config.TLSClientConfig = rest.TLSClientConfig{
+		CAFile: r.CAFile(), CertData: credentials.CertData, KeyData: credentials.KeyData,
+		CertFile: credentials.CertFile, KeyFile: credentials.KeyFile,
+	}
+	tls, err := rest.TLSConfigFor(config)
+	r.check(err)
+	r.Transports[user], err = rest.HTTPWrappersForConfig(config, &http.Transport{TLSClientConfig: tls, DisableKeepAlives: true})
+	r.check(err)
+	r.must(r.radial("", append([]string{"login", r.URL, "--name", user, "--ca-file", r.CAFile()}, flags...)...))
+}
+
+// CheckRecords fails the test if the store or a log has a secret, or a log has a panic.
+func (s *Suite) CheckRecords(t *testing.T) {
+	t.Helper()
+	records, logsErr := s.Logs()
+	dump, dumpErr := s.Dump(context.WithoutCancel(t.Context()))
+	if err := errors.Join(logsErr, dumpErr); err != nil {
+		t.Fatal(err)
+	}
+	records["the store"] = dump
+	for name, text := range records {
+		for line := range strings.Lines(text) {
+			if len(oracle.CheckSecrecy(name, line)) > 0 && !s.reported(line) || name != "the store" && strings.Contains(line, "panic") {
+				t.Errorf("there is a secret or a panic in %s: %.2000s", name, line)
+			}
+		}
+	}
+}
+
+// reported tells whether a record is about a site in which a history has found a secret already.
+func (s *Suite) reported(record string) bool {
+	for site := range s.exposed.Range {
+		if strings.Contains(record, site.(string)) {
+			return true
+		}
+	}
+	return false
+}
+
+// BetweenSteps calls a function while no history is within a step.
+func (s *Suite) BetweenSteps(f func()) {
+	s.steps.Lock()
+	defer s.steps.Unlock()
+	f()
+}
+
+func (s *Suite) count(format string, args ...any) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.counts[fmt.Sprintf(format, args...)]++
+}
+
+// Counts returns how often each verb, way in and driver was used, and how many plans of each kind were approved.
+func (s *Suite) Counts() map[string]int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return maps.Clone(s.counts)
+}
+
+// LogCounts logs what the histories have covered.
+func (s *Suite) LogCounts(t *testing.T) {
+	t.Helper()
+	counts, text := s.Counts(), ""
+	for _, name := range slices.Sorted(maps.Keys(counts)) {
+		text += fmt.Sprintf("\n%5d %s", counts[name], name)
+	}
+	t.Log("the histories had:" + text)
+}
