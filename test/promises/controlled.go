@@ -74,15 +74,15 @@ func (r *run) await(what string, poll func() outcome) (out outcome) {
 	return out
 }
 
-func (u use) recipeManifest(retries int) map[string]any {
+func (u use) recipeManifest(retries int) object {
 	parameters := u.thingProperties()
 	maps.Copy(parameters, u.recipeParameters())
 	parameters["attempt"] = retries // A new value makes the controller retry at once.
-	spec := map[string]any{"type": typeThing, "environment": u.site.environment, "recipe": u.driver.name, "parameters": parameters}
+	spec := object{"type": typeThing, "environment": u.site.environment, "recipe": u.driver.name, "parameters": parameters}
 	if u.has("retain") {
 		spec["deletionPolicy"] = "Retain"
 	}
-	return map[string]any{"apiVersion": "radapp.io/v1alpha3", "kind": "Recipe", "metadata": map[string]any{"name": u.name}, "spec": spec}
+	return object{"apiVersion": "radapp.io/v1alpha3", "kind": "Recipe", "metadata": object{"name": u.name}, "spec": spec}
 }
 
 func (it item) collection() string {
@@ -155,7 +155,7 @@ func (r *run) sendInline(o *owner) outcome {
 		return r.deleteTemplate(o)
 	}
 	file, _ := r.templateFlags(o)
-	return r.applyTemplate(o, map[string]any{"template": r.must(r.radial(o.site.user, "bicep", "build", file, "--stdout"))})
+	return r.applyTemplate(o, object{"template": r.must(r.radial(o.site.user, "bicep", "build", file, "--stdout"))})
 }
 
 func (r *run) sendGit(o *owner) outcome {
@@ -167,7 +167,7 @@ func (r *run) sendGit(o *owner) outcome {
 		files[o.name+".bicep"] = ""
 	}
 	r.commit(o, files)
-	return r.applyTemplate(o, map[string]any{"sourceRef": map[string]any{"kind": "GitRepository", "name": o.name}, "path": o.name + ".bicep"})
+	return r.applyTemplate(o, object{"sourceRef": object{"kind": "GitRepository", "name": o.name}, "path": o.name + ".bicep"})
 }
 
 // sendConfig lists the template in radius-gitops-config.yaml, from which the controller creates the DeploymentTemplate.
@@ -203,7 +203,7 @@ func (r *run) setPolicy(o *owner) {
 	if r.watch(o.site, "deploymenttemplates", o.templateName()) != nil && (o.design.detach || o.detaches) {
 		o.detaches = o.design.detach
 		r.kubectl(o.site, "patch", "deploymenttemplate", o.templateName(), "--type=merge",
-			"-p", toJSON(map[string]any{"spec": map[string]any{"deletionPolicy": o.deletionPolicy()}}))
+			"-p", toJSON(object{"spec": object{"deletionPolicy": o.deletionPolicy()}}))
 	}
 }
 
@@ -213,16 +213,16 @@ func (r *run) deleteTemplate(o *owner) outcome {
 	return r.awaitTemplate(o, "")
 }
 
-func (r *run) applyTemplate(o *owner, spec map[string]any) outcome {
-	spec["parametersFrom"], spec["deletionPolicy"] = []any{map[string]any{"secretName": "input"}}, o.deletionPolicy()
+func (r *run) applyTemplate(o *owner, spec object) outcome {
+	spec["parametersFrom"], spec["deletionPolicy"] = []any{object{"secretName": "input"}}, o.deletionPolicy()
 	if !o.design.implicit {
-		spec["parameters"] = map[string]any{"environment": o.site.environment}
+		spec["parameters"] = object{"environment": o.site.environment}
 	}
 	request := strconv.Itoa(o.requests)
 	o.detaches = o.design.detach
-	r.apply(o.site, map[string]any{
+	r.apply(o.site, object{
 		"apiVersion": "radapp.io/v1alpha3", "kind": "DeploymentTemplate", "spec": spec,
-		"metadata": map[string]any{"name": o.name, "annotations": map[string]any{requestedAt: request}},
+		"metadata": object{"name": o.name, "annotations": object{requestedAt: request}},
 	})
 	return r.awaitTemplate(o, request)
 }
@@ -260,10 +260,10 @@ func (r *run) commit(o *owner, files map[string]string) {
 		r.writeFiles(o.site.name+"/"+o.name+"/", files)
 		r.record("git -C %s/%s commit --all && git -C %[1]s/%[2]s push # Flux then does this:", o.site.name, o.name)
 		r.check(os.WriteFile(filepath.Join(r.artifacts, sum), archive, 0o600))
-		r.apply(o.site, map[string]any{
+		r.apply(o.site, object{
 			"apiVersion": "source.toolkit.fluxcd.io/v1", "kind": "GitRepository",
-			"metadata": map[string]any{"name": o.name, "labels": map[string]any{oracle.UserLabel: "true"}},
-			"status":   map[string]any{"artifact": map[string]any{"url": r.artifactURL + "/" + sum, "revision": revision, "digest": "sha256:" + sum}},
+			"metadata": object{"name": o.name, "labels": object{oracle.UserLabel: "true"}},
+			"status":   object{"artifact": object{"url": r.artifactURL + "/" + sum, "revision": revision, "digest": "sha256:" + sum}},
 		})
 	}
 }

@@ -84,7 +84,7 @@ func (r *run) setVersion(s *site, kind, name, version string) {
 	case "Azure":
 		r.record("az resource tag --is-incremental --ids %s --tags version=%s", s.accountID(name), version)
 		body := r.azure.Resource(s.accountID(name))
-		body["tags"].(map[string]any)["version"] = version
+		body["tags"].(object)["version"] = version
 		r.azure.Put(s.accountID(name), body)
 	}
 }

@@ -43,7 +43,7 @@ type driver struct {
 	// resource returns an item as a resource of the control plane, declare as other resources in Bicep, and manifest as an object.
 	resource func(u use) resource
 	declare  func(u use) string
-	manifest func(u use) map[string]any
+	manifest func(u use) object
 	// facts returns the objects that must exist once an item has succeeded.
 	facts func(u use) oracle.Facts
 }
@@ -58,7 +58,7 @@ type use struct {
 // resource is a resource of the control plane.
 type resource struct {
 	resourceType, apiVersion string
-	properties               map[string]any
+	properties               object
 }
 
 var drivers = []*driver{
@@ -127,15 +127,15 @@ func (u use) versionText() string { return strconv.Itoa(u.version) }
 func (u use) image() string { return "example.test/web:" + u.versionText() }
 
 // recipeParameters returns the parameters that the item sets beside those of the registration.
-func (u use) recipeParameters() map[string]any {
+func (u use) recipeParameters() object {
 	if u.has("tier") {
-		return map[string]any{"storage": map[string]any{"tier": "fast"}}
+		return object{"storage": object{"tier": "fast"}}
 	}
-	return map[string]any{}
+	return object{}
 }
 
-func (u use) thingProperties() map[string]any {
-	return map[string]any{"version": u.versionText(), "options": append([]string{}, u.options...), "token": u.site.token()}
+func (u use) thingProperties() object {
+	return object{"version": u.versionText(), "options": append([]string{}, u.options...), "token": u.site.token()}
 }
 
 func thing(u use) resource {
@@ -144,7 +144,7 @@ func thing(u use) resource {
 	if u.has("manual") {
 		properties["resourceProvisioning"] = "manual"
 	} else {
-		properties["recipe"] = map[string]any{"name": u.driver.name, "parameters": u.recipeParameters()}
+		properties["recipe"] = object{"name": u.driver.name, "parameters": u.recipeParameters()}
 	}
 	return resource{typeThing, apiVersion, properties}
 }
@@ -166,38 +166,38 @@ func thingFacts(u use, name string) oracle.Facts {
 	return f
 }
 
-func (u use) connections() map[string]any {
+func (u use) connections() object {
 	if source, ok := u.design.source(u.item); ok {
-		return map[string]any{"db": map[string]any{"source": u.site.id(typeThing, source.name)}}
+		return object{"db": object{"source": u.site.id(typeThing, source.name)}}
 	}
-	return map[string]any{}
+	return object{}
 }
 
 func container(u use) resource {
-	return resource{typeContainer, apiVersion, map[string]any{
+	return resource{typeContainer, apiVersion, object{
 		"application": u.site.id("Applications.Core/applications", "shop"), "connections": u.connections(),
-		"container": map[string]any{"image": u.image(), "ports": map[string]any{"http": map[string]any{"containerPort": 8080}}},
+		"container": object{"image": u.image(), "ports": object{"http": object{"containerPort": 8080}}},
 	}}
 }
 
 func compute(u use) resource {
-	return resource{typeCompute, coreAPIVersion, map[string]any{
+	return resource{typeCompute, coreAPIVersion, object{
 		"application": u.site.id("Radius.Core/applications", "store"), "environment": u.site.environment, "connections": u.connections(),
-		"containers": map[string]any{"main": map[string]any{"image": u.image()}},
+		"containers": object{"main": object{"image": u.image()}},
 	}}
 }
 
-func adopted(u use) map[string]any {
-	annotations := map[string]any{"radapp.io/enabled": "true", "radapp.io/environment": u.site.environment}
+func adopted(u use) object {
+	annotations := object{"radapp.io/enabled": "true", "radapp.io/environment": u.site.environment}
 	if source, ok := u.design.source(u.item); ok {
 		annotations["radapp.io/connection-db"] = source.name
 	}
-	labels := map[string]any{"app": u.name}
-	return map[string]any{
-		"apiVersion": "apps/v1", "kind": "Deployment", "metadata": map[string]any{"name": u.name, "annotations": annotations},
-		"spec": map[string]any{"selector": map[string]any{"matchLabels": labels}, "template": map[string]any{
-			"metadata": map[string]any{"labels": labels},
-			"spec":     map[string]any{"containers": []any{map[string]any{"name": "main", "image": u.image()}}},
+	labels := object{"app": u.name}
+	return object{
+		"apiVersion": "apps/v1", "kind": "Deployment", "metadata": object{"name": u.name, "annotations": annotations},
+		"spec": object{"selector": object{"matchLabels": labels}, "template": object{
+			"metadata": object{"labels": labels},
+			"spec":     object{"containers": []any{object{"name": "main", "image": u.image()}}},
 		}},
 	}
 }

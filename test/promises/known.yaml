@@ -6,7 +6,7 @@
 #   description  says what goes wrong.
 #   failure      is a regular expression for a whole line of the failure: "VERB by WAY: PROMISE: TEXT", with <driver> for an item.
 #   after        has regular expressions, each of which must match a whole step of the history.
-#   history      is a generated history, shortened, that ends at the failure.
+#   history      is a short history that ends at the failure.
 #   tries        is how often that is run, if the failure depends on a race.
 #
 # Keep failure and after so narrow that they cannot hide another fault.
@@ -21,6 +21,59 @@
   history: |
     add a/stack/owl bicep
     move a/stack/owl git2
+
+- name: truncated-file-deletes-all
+  finding: control 2
+  description: A commit that empties the template's file, or cuts the configuration off after "config:", deletes everything.
+  failure: 'truncate by (git|config): Data: \S+ was deleted although it is still declared'
+  after: ['truncate .*']
+  history: |
+    add a/config/owl bicep
+    truncate a/config
+
+- name: restored-entry-is-still-deleted
+  finding: control 3
+  description: >-
+    When an entry returns to radius-gitops-config.yaml while its deletion waits for approval, the plan goes on waiting.
+    Approving it deletes what Git declares.
+  failure: 'approve by config: Data: \S+ was (deleted|replaced) although it is still declared'
+  after: ['approval \w (All|Destructive)', '(truncate|delete|remove) \w/config.*']
+  history: |
+    add a/config/yak bicep
+    approval a All
+    truncate a/config
+    approve a
+
+- name: default-environment-skips-approval
+  finding: control 4
+  description: A template without resources of Radial, whose parameter environment has a default value, needs no approval.
+  failure: '[\w-]+ by (inline|git|config): Data: (PersistentVolumeClaim/data-<objects>-db-\d|Azure/\S+) was deleted without approval'
+  after: ['implicit .*', 'approval \w (All|Destructive)']
+  history: |
+    add a/git/owl objects
+    implicit a/git
+    approval a Destructive
+    toggle a/git/owl stateless
+
+- name: default-environment-skips-repair
+  finding: control 4
+  description: The objects of a template whose parameter environment has a default value do not get the environment's mode repair.
+  failure: '[\w -]+: Truth: <(objects|azure)> is not in its environment''s mode repair'
+  after: ['implicit .*', 'mode \w repair']
+  history: |
+    add a/git/owl objects
+    implicit a/git
+    mode a repair
+    hand a/git/owl patch
+
+- name: scale-down-deletes-claim
+  finding: control 5
+  description: Fewer replicas of a StatefulSet delete a claim, which the preview does not list and no approval holds.
+  failure: '[\w-]+ by \w+: Data: PersistentVolumeClaim/data-<objects>-db-1 was deleted (although the preview did not list that|without approval)'
+  after: ['toggle \S+ small']
+  history: |
+    add a/stack/owl objects
+    toggle a/stack/owl small
 
 - name: repair-of-module-deletes-added-key
   finding: control 6
@@ -42,6 +95,26 @@
     hand a/deploy/emu extend
     check a/deploy/emu
 
+- name: replaced-field-is-no-drift
+  finding: control 7
+  description: A variable that came from a Secret, and that kubectl set env has replaced with a text, is no drift.
+  failure: '[\w -]+: Truth: Deployment/<objects> has another \$TOKEN than declared, but (the check finds no drift|the repair has succeeded|no drift is left to repair)'
+  after: ['hand \S+ set-env']
+  history: |
+    add a/inline/yak objects
+    hand a/inline/yak set-env
+    check a/inline/yak
+
+- name: replaced-field-blocks-release
+  finding: control 7
+  description: After kubectl set env has replaced a variable that came from a Secret, every release fails.
+  failure: '[\w -]+: A way on: the request fails, and no step that it names helps: .*may not be specified when `value` is not empty.*'
+  after: ['hand \S+ set-env']
+  history: |
+    add a/stack/yak objects
+    hand a/stack/yak set-env
+    edit a/stack/yak
+
 - name: undone-hotfix-blocks-release
   finding: control 8
   description: After kubectl set image and kubectl rollout undo, every release with another image fails, also after a repair.
@@ -51,6 +124,16 @@
     add a/deploy/owl compute
     hand a/deploy/owl undo
     edit a/deploy/owl
+
+- name: changed-secret-blocks-release
+  finding: control 8
+  description: After a change by hand of a Secret's key that comes from a secure parameter, every release fails, also after a repair.
+  failure: '[\w -]+: A way on: the request fails, and no step that it names helps: .*Secret SITE/<objects>-login: .*conflict with "kubectl-patch".*'
+  after: ['hand \S+ password']
+  history: |
+    add a/stack/owl objects
+    hand a/stack/owl password
+    edit a/stack/owl
 
 - name: stack-omits-drift-of-its-resources
   finding: control 9, daily 7
@@ -71,6 +154,16 @@
     add a/stack/owl objects
     repair-stack a/stack
 
+- name: repair-leaves-old-address
+  finding: control 10
+  description: A repair makes a Service again, and the resource goes on handing out the old address.
+  failure: '[\w -]+: Truth: Resource/<(bicep|helm|terraform|nested)> hands out another address than its Service has, but .*'
+  after: ['hand \S+ erase-service']
+  history: |
+    add a/api/owl bicep
+    hand a/api/owl erase-service
+    repair a/api/owl
+
 - name: why-calls-healthy-container-broken
   finding: daily 3
   description: radial why calls a healthy Radius.Compute/containers not ready, because of a label that the bundled recipe has written.
@@ -83,13 +176,22 @@
 - name: cascade-races-stack
   finding: daily 5
   description: The cascading deletion of a group deletes a stack and its resources at once, and fails halfway on its own operation.
-  failure: 'cascade: A way on: the cascade has deleted data and then failed: The target resource is in progress state: Deleting\.'
+  failure: 'cascade: A way on: the cascade has deleted data and then failed: .*The target resource is in progress state: Deleting\..*'
   after: ['cascade \w group', 'add \w/(stack|inline|git|config)/.*']
   tries: 8
   history: |
     add a/inline/owl terraform
     add a/inline/yak bicep
     cascade a group
+
+- name: cascade-leaves-stack
+  finding: daily 5
+  description: The cascading deletion of an environment deletes the resources of a stack, which goes on saying that it has succeeded.
+  failure: 'cascade: Truth: a stack has lost its objects in the cascade, but still says succeeded'
+  after: ['cascade \w env']
+  history: |
+    add a/stack/owl bicep
+    cascade a env
 
 - name: release-leaves-hotfix
   finding: daily 7
@@ -104,6 +206,24 @@
     hand a/deploy/owl patch
     edit a/deploy/yak
 
+- name: nested-value-deletes-volume
+  finding: authors 1
+  description: A resource that sets one key of a chart's nested value drops the registered keys beside it, and so loses its volume.
+  failure: '[\w-]+ by \w+: Data: PersistentVolumeClaim/<helm>-data was deleted although it is still declared'
+  after: ['toggle \S+ tier']
+  history: |
+    add a/api/yak helm
+    toggle a/api/yak tier
+
+- name: nested-value-drops-volume
+  finding: authors 1
+  description: The same where a preview lists the deletion, or the resource is new. The request succeeds without the volume.
+  failure: '[\w-]+ by \w+: Truth: PersistentVolumeClaim/<helm>-data is missing, but the request has succeeded'
+  after: ['toggle \S+ tier']
+  history: |
+    add a/stack/yak helm
+    toggle a/stack/yak tier
+
 - name: added-secret-is-not-sealed
   finding: authors 4
   description: A secret that a registration adds to a chart's map of settings is stored and shown in plain text.
@@ -112,6 +232,15 @@
   history: |
     add a/recipe/owl helm
     register-secret a
+
+- name: password-moves-to-other-secret
+  finding: authors 5
+  description: A value that turns on another Secret earlier in a chart's file changes the generated password of the first.
+  failure: '[\w-]+ by \w+: Data: Secret/<helm>-login was replaced (although the preview did not list that|although it is still declared|without approval|under Retain)'
+  after: ['toggle \S+ extra']
+  history: |
+    add b/stack/owl helm
+    toggle b/stack/owl extra
 
 - name: retained-account-loses-container
   finding: clouds 1
@@ -122,3 +251,27 @@
     add a/config/owl azure
     toggle a/config/owl keep
     remove a/config/owl
+
+- name: hook-deletes-password
+  finding: guards 2
+  description: A value that makes a chart's Secret a hook deletes it without a preview, without approval and despite Retain.
+  failure: '[\w-]+ by \w+: Data: Secret/<helm>-login was deleted (without approval|under Retain|although the preview did not list that)'
+  after: ['toggle \S+ hook']
+  history: |
+    add a/api/owl helm
+    approval a Destructive
+    toggle a/api/owl hook
+
+- name: plan-misses-output-of-nested-recipe
+  finding: the suite
+  description: >-
+    A recipe returns a value of a resource that it writes, and a container connects to it. The preview takes that value for
+    unchanged, so the approved plan stops halfway as stale.
+  failure: 'approve by \w+: Truth: an approved plan was refused as stale although nothing else has changed'
+  after: ['add \S+ nested', 'add \S+ (compute|container)', 'approval \w (All|Destructive)']
+  history: |
+    add a/git/owl nested
+    add a/git/yak compute
+    approval a All
+    edit a/git/owl
+    approve a

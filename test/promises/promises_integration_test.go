@@ -3,7 +3,7 @@
 package promises
 
 import (
-	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -26,19 +26,20 @@ func inLanes(more func(i int) bool, f func(i int)) {
 	running.Wait()
 }
 
-// The sample leaves out Terraform, which the gate does not install, and the steps whose outcome depends on a race.
-var (
-	sample      = Profile{Steps: 5, Without: []string{"terraform", "kill", "cascade", "mode", "broken", "move"}}
-	sampleSeeds = []uint64{1, 2, 3, 4}
-)
-
+// The sample has one short history for each way in. It leaves out Terraform, which the gate does not install, and the steps
+// whose course depends on a race. In the history of a stack, every change needs approval.
 func TestSampleOfHistoriesKeepsThePromises(t *testing.T) {
 	s := Start(t, Options{})
-	inLanes(func(i int) bool { return i < len(sampleSeeds) }, func(i int) {
-		s.Check(t, fmt.Sprint("the sample's seed ", sampleSeeds[i]), Generate(sampleSeeds[i], sample), false)
+	inLanes(func(i int) bool { return i < len(ways) }, func(i int) {
+		others := slices.Delete(wayNames(), i, i+1)
+		profile := Profile{Steps: 3, Without: append(others, "terraform", "kill", "cascade", "mode", "broken", "move")}
+		if ways[i].name == "stack" {
+			profile.First = History{{Verb: "approval", Site: "a", Arg: "All"}}
+		}
+		s.Check(t, "the history of the way "+ways[i].name, Generate(uint64(i), profile), false)
 	})
 	s.LogCounts(t)
-	if s.Counts()["approvals of a plan of the kind Stack"] == 0 {
-		t.Error("no history has approved the plan of a stack: choose other seeds")
+	if s.Counts()["requests by stack that were approved"] == 0 {
+		t.Error("no stack was applied after an approval")
 	}
 }

@@ -60,27 +60,27 @@ func TestGeneratedHistoriesKeepThePromises(t *testing.T) {
 func TestKnownFailuresStillHappen(t *testing.T) {
 	s, known := Start(t, Options{Terraform: true}), KnownFailures(t)
 	inLanes(func(i int) bool { return i < len(known) }, func(i int) {
-		k := known[i]
-		h, _ := Parse(k.History) // Another test checks that.
-		var result Result
-		for range max(k.Tries, 1) {
-			result = s.runSteps(h)
-			if _, unexplained := explain(known, result); len(unexplained) > 0 || result.Err != nil {
-				t.Errorf("the history of %s fails in another way: %s", k.Name, result)
-				return
+		t.Run(known[i].Name, func(t *testing.T) {
+			k, h := known[i], parse(t, known[i].History)
+			var result Result
+			for range max(k.Tries, 1) {
+				result = s.runSteps(h)
+				if _, unexplained := explain(known, result); len(unexplained) > 0 || result.Err != nil {
+					t.Fatalf("its history fails in another way: %s", result)
+				}
+				if slices.ContainsFunc(result.Failures, func(failure string) bool { return k.explains(failure, result.Steps) }) {
+					return
+				}
 			}
-			if slices.ContainsFunc(result.Failures, func(failure string) bool { return k.explains(failure, result.Steps) }) {
-				return
-			}
-		}
-		t.Errorf("%s no longer happens: remove it from known.yaml. Its history now has the failures %q", k.Name, result.Failures)
+			t.Errorf("it no longer happens: remove it from known.yaml. Its history now has the failures %q", result.Failures)
+		})
 	})
 }
 
 // previews has the steps that have a preview, in the ways that have one, without those that are known to fail.
 var previews = Profile{Steps: 14, Without: []string{
 	"api", "recipe", "inline", "git", "config", "adopted", "terraform", "kill", "cascade", "move", "register-secret", "why", "mode",
-	"hand", "check", "check-stack", "repair", "repair-stack", "hook", "small",
+	"hand", "check", "check-stack", "repair", "repair-stack", "hook", "small", "extra", "tier",
 }}
 
 // Edits of templates and registrations are previewed and then made, for every second seed as an approved plan.

@@ -84,7 +84,9 @@ func (r *run) attempt(o *owner) outcome {
 	if preview != nil && calm {
 		r.report(preview.CheckOutcome(before, s.seen)...)
 	}
-	r.checkSuccess(o, before)
+	if r.checkSuccess(o, before); r.approved && len(o.design.items) > 0 {
+		r.count("requests by %s that were approved", o.way.name)
+	}
 	return out
 }
 

@@ -43,7 +43,7 @@ type Result struct {
 func (r Result) Failed() bool { return len(r.Failures) > 0 || r.Err != nil }
 
 // transcriptHead explains a transcript.
-const transcriptHead = `# The users are contexts of radial login. The recipes are those in test/promises/recipes, published as suite.go does.
+const transcriptHead = `# The users are contexts of radial login. The recipes are those of test/promises/recipes.
 # api USER METHOD PATH [BODY] stands for a request to the server as that user.
 `
 

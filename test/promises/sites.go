@@ -11,8 +11,6 @@ import (
 	"github.com/radial-project/radial/test/promises/oracle"
 )
 
-type object = map[string]any
-
 // create makes a site, unless it exists. Root has environments in the group default, as the manual advises. Each tenant has one
 // named prod in a group of her own.
 func (r *run) create(s *site) {

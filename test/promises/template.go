@@ -8,6 +8,9 @@ import (
 	"strings"
 )
 
+// object is an object in JSON.
+type object = map[string]any
+
 // templateOptions are the switches of items in templates: "module" declares an item in a module, "existing" only reads its
 // resource, and "once" writes it only if it does not exist.
 var templateOptions = []string{"module", "existing", "once"}
@@ -51,16 +54,16 @@ func (u use) declaration(more string) string {
 		when(u.has("once"), "@onlyIfNotExists()\n"), head, u.name, bicep(u.tags()), properties, more)
 }
 
-func (u use) tags() map[string]any {
+func (u use) tags() object {
 	if u.has("retain") {
-		return map[string]any{"radapp.io/deletion-policy": "Retain"}
+		return object{"radapp.io/deletion-policy": "Retain"}
 	}
-	return map[string]any{}
+	return object{}
 }
 
 // bicep returns the literal of a value whose strings need no escapes.
 func bicep(value any) string {
-	fields, ok := value.(map[string]any)
+	fields, ok := value.(object)
 	if !ok {
 		return strings.ReplaceAll(toJSON(value), `"`, "'")
 	}

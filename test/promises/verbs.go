@@ -124,9 +124,9 @@ func healthy(p place) bool {
 	return p.owner.state == succeeded && len(p.owner.design.items) > 0 && !p.owner.design.any("broken")
 }
 
-// touched reports whether a person has changed an object of the step's item, or else of its owner.
+// touched reports whether a person has changed an object of the step's owner.
 func touched(p place) bool {
-	return slices.ContainsFunc(p.owner.design.items, func(it item) bool { return p.site.touched[it.name] && (p.Item == "" || p.Item == it.name) })
+	return slices.ContainsFunc(p.owner.design.items, func(it item) bool { return p.site.touched[it.name] })
 }
 
 func demandsApproval(p place) bool { return p.site.approval != "None" }
@@ -270,9 +270,10 @@ func planHandwork(p place) bool {
 }
 
 func planDrift(p place) bool {
-	return healthy(p) && p.site.restless() == "" && (p.item.driver == nil && p.owner.way.stacked || p.item.driver != nil && p.owner.tracked(p.item))
+	return healthy(p) && p.site.restless() == "" &&
+		(p.item.driver == nil && p.owner.way.stacked || p.item.driver != nil && p.owner.tracked(p.item))
 }
 
 func planWhy(p place) bool {
-	return healthy(p) && !touched(place{site: p.site, owner: p.owner}) && p.item.driver.resource != nil && p.item.described()
+	return healthy(p) && !touched(p) && p.item.driver.resource != nil && p.item.described()
 }

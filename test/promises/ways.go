@@ -104,7 +104,7 @@ func (r *run) sendResources(o *owner) outcome {
 	for _, it := range o.design.items {
 		u := use{it, o.design, o.site}
 		declared := it.driver.resource(u)
-		body := map[string]any{"tags": u.tags(), "properties": declared.properties}
+		body := object{"tags": u.tags(), "properties": declared.properties}
 		if out := r.write(o.site.user, http.MethodPut, o.resourceID(it)+"?api-version="+declared.apiVersion, body); out.state != succeeded {
 			return out
 		}

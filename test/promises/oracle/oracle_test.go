@@ -62,6 +62,7 @@ func TestOracleKnowsThePromisesAndExceptionsOfThePageAndNoOthers(t *testing.T) {
 
 func TestDataMayBeLostOnlyAsPromised(t *testing.T) {
 	volume, listed := snapshot(map[string]Object{claim: {UID: "1"}}), &Preview{Actions: map[string]Action{claim: Deleted}}
+	another, retained := snapshot(map[string]Object{claim: {UID: "2"}}), Excuses{"db": Retained}
 	for name, c := range map[string]struct {
 		change Change
 		want   string
@@ -69,14 +70,14 @@ func TestDataMayBeLostOnlyAsPromised(t *testing.T) {
 		"a listed deletion":    {change: Change{Before: volume, Preview: listed}},
 		"an unlisted deletion": {Change{Before: volume, Preview: &Preview{}}, claim + " was deleted although the preview did not list that"},
 		"a replacement that is listed as a modification": {
-			Change{Before: volume, After: snapshot(map[string]Object{claim: {UID: "2"}}), Preview: &Preview{Actions: map[string]Action{claim: Modified}}},
+			Change{Before: volume, After: another, Preview: &Preview{Actions: map[string]Action{claim: Modified}}},
 			claim + " was replaced although the preview did not list that",
 		},
-		"an unpredictable deletion":   {change: Change{Before: volume, Preview: &Preview{Unknown: Excuses{"db": Unpredictable}}}},
-		"a removal without a preview": {change: Change{Before: volume}},
-		"a loss without a preview":    {Change{Before: volume, Declared: Facts{claim: nil}}, claim + " was deleted although it is still declared"},
-		"a deletion under Retain":     {Change{Before: volume, Preview: listed, Retained: Excuses{"db": Retained}}, claim + " was deleted under Retain"},
-		"a deletion before approval":  {Change{Before: volume, Preview: listed, Unapproved: true}, claim + " was deleted without approval"},
+		"an unpredictable deletion":  {change: Change{Before: volume, Preview: &Preview{Unknown: Excuses{"db": Unpredictable}}}},
+		"a removal":                  {change: Change{Before: volume}},
+		"a loss":                     {Change{Before: volume, Declared: Facts{claim: nil}}, claim + " was deleted although it is still declared"},
+		"a deletion under Retain":    {Change{Before: volume, Preview: listed, Retained: retained}, claim + " was deleted under Retain"},
+		"a deletion before approval": {Change{Before: volume, Preview: listed, Unapproved: true}, claim + " was deleted without approval"},
 		"the child of a kept parent": {
 			Change{Before: snapshot(map[string]Object{"Azure/files/child": {Kept: true}})},
 			"Azure/files/child was deleted although it is marked to be kept",
@@ -127,7 +128,8 @@ func TestOnlyExcusedObjectsMayRemain(t *testing.T) {
 func TestRepairMustLeaveTheKeysOfOthers(t *testing.T) {
 	added := snapshot(map[string]Object{"ConfigMap/db": {Fields: map[string]string{AddedField: "x"}}})
 	want(t, CheckRepair(added, added))
-	want(t, CheckRepair(added, snapshot(map[string]Object{"ConfigMap/db": {}})), "Data: ConfigMap/db has lost a key of somebody else in a repair")
+	want(t, CheckRepair(added, snapshot(map[string]Object{"ConfigMap/db": {}})),
+		"Data: ConfigMap/db has lost a key of somebody else in a repair")
 }
 
 func TestSecretsAreFoundAlsoInBase64(t *testing.T) {
