@@ -117,7 +117,7 @@ func (r *run) sendManifests(o *owner) outcome {
 			case w == nil, it.driver.manifest != nil && worst.state != succeeded:
 				continue
 			case it.driver.manifest != nil:
-				out = r.workloadAnswer(o.site, w)
+				out = r.workloadAnswer(o.site, it, w)
 			default:
 				out = r.answer(o.site, w)
 			}
@@ -132,12 +132,19 @@ func (r *run) sendManifests(o *owner) outcome {
 	})
 }
 
-// workloadAnswer reads the conditions of an adopted workload from its annotation.
-func (r *run) workloadAnswer(s *site, w *watched) outcome {
+// workloadAnswer reads the conditions of an adopted workload from its annotation. That does not say which spec it describes,
+// so Ready counts only once the rollout is released and the workload's resource has the item's image.
+func (r *run) workloadAnswer(s *site, it item, w *watched) outcome {
 	w.Status.Conditions, w.Status.ObservedGeneration = nil, w.Metadata.Generation
 	_ = json.Unmarshal([]byte(w.Metadata.Annotations["radapp.io/status"]), &w.Status) // Without it, there is no answer.
 	out := r.answer(s, w)
-	if out.state == failed || out.state == succeeded && w.Spec.Paused { // The annotation does not say which spec it describes.
+	var stored struct {
+		Properties struct{ Container struct{ Image string } }
+	}
+	if out.state == succeeded {
+		r.read(s.derivedGroup()+"/providers/"+typeContainer+"/"+it.name, &stored)
+	}
+	if out.state == failed || out.state == succeeded && (w.Spec.Paused || stored.Properties.Container.Image != use{item: it}.image()) {
 		out.state = ""
 	}
 	return out

@@ -59,11 +59,13 @@ func (s *site) environmentRole() string {
 // allowAzure gives a site's environment the identity in Azure, unless it has it.
 func (r *run) allowAzure(s *site) {
 	if !s.inAzure {
-		r.mu.Lock()
-		defer r.mu.Unlock()
-		r.must(r.radial(Root, "credential", "grant", "azure", "-e", s.environment, "--allow-templates"))
+		r.must(r.credential(s, "grant", "--allow-templates"))
 		s.inAzure = true
 	}
+}
+
+func (r *run) credential(s *site, verb string, flags ...string) printed {
+	return r.radial(Root, append([]string{"credential", verb, "azure", "-e", s.environment}, flags...)...)
 }
 
 // configure writes a site's settings, and approves that if the earlier ones demand it.
@@ -174,6 +176,9 @@ func (r *run) remove(s *site) {
 	}
 	if !r.tenants {
 		r.mustWrite(http.MethodDelete, s.environmentRole(), nil)
+	}
+	if s.inAzure { // The deletion of an environment ends its grant, but leaves the record of it in the store.
+		r.must(r.credential(s, "revoke"))
 	}
 	r.mustDelete("env", "delete", s.environment, "--cascade", "--yes")
 	r.mustDelete("group", "delete", s.name, "--cascade", "--yes")

@@ -75,7 +75,7 @@ type Suite struct {
 	shortened, exposed sync.Map
 	// steps is held exclusively by a step that kills a program, so that the histories beside it do not depend on its timing.
 	steps sync.RWMutex
-	// mu guards counts, and the credential that all environments share.
+	// mu guards counts.
 	mu     sync.Mutex
 	counts map[string]int
 }
