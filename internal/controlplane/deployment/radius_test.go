@@ -118,3 +118,14 @@ func TestRadiusImportInRecipeCreatesChildResources(t *testing.T) {
 	p.await(p.must(202, "DELETE", extender+ucp, "").header.Get("Azure-AsyncOperation"))
 	p.must(404, "GET", db+ucp, "")
 }
+
+func TestPreviewIdentifiesANewResourceOfTheRadiusImport(t *testing.T) {
+	t.Parallel()
+	changes, answer := newPlane(t).preview("new", body(`{`+radiusHead+`,"resources":{
+	 "app":{"import":"radius","type":"Applications.Core/applications@2023-10-01-preview",
+	 	"properties":{"name":"shop","properties":{"environment":"`+group+`/providers/Applications.Core/environments/default"}}}}}`))
+	want := strings.ToLower(group + "/providers/Applications.Core/applications/shop")
+	if c := changes["properties.name/shop"]; c["changeType"] != "Create" || at(c, "identity", "uid") != want {
+		t.Errorf("got %s, want a creation with the UID %s", answer.raw, want)
+	}
+}

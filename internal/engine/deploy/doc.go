@@ -7,6 +7,8 @@
 // Items have two producers. A template (run.go, node.go, nested.go) evaluates its resources on demand, and fetches the live state
 // that expressions read outside the plan's lock (runtime.go). A caller that already has objects passes them as they are (given.go).
 //
+// A preview (preview.go) is the same run with a dry run in place of each write and each deletion.
+//
 // # Guarantees
 //
 //   - Every resource is recorded as planned before it is created: in one commit if its ID is known in advance,

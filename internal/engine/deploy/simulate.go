@@ -47,8 +47,12 @@ func (it *item) simulate(ctx context.Context, onlyIfNotExists bool) (state *exte
 		return nil, err
 	}
 	c.Address, c.Affected = it.name(), it.describePlanned()
-	if uid := state.Ref.UID; it.provider != "" && uid != "" && p.before != nil {
-		c.Affected.Identity = &Identity{ConfigID: it.dest.configID, UID: uid}
+	switch {
+	case it.provider == "":
+	case it.inControlPlane(): // Its ID identifies it, even before it exists.
+		c.Affected.Identity = &Identity{ConfigID: it.dest.configID, UID: it.ref.ID.Key()}
+	case p.before != nil && state.Ref.UID != "":
+		c.Affected.Identity = &Identity{ConfigID: it.dest.configID, UID: state.Ref.UID}
 	}
 	if p.change = &c; it.r.partial {
 		return nil, nil
