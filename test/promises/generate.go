@@ -11,7 +11,7 @@ type Profile struct {
 	Steps int
 	// Without names the verbs, ways in, drivers and arguments that histories leave out.
 	Without []string
-	// First has the steps with which every history begins, such as settings.
+	// First has the steps with which every history begins, such as settings. Without does not apply to them.
 	First History
 }
 
@@ -61,11 +61,12 @@ func (g *generator) combine() bool {
 	return !slices.ContainsFunc(g.drivers, func(name string) bool { return !first.carries(driverNamed(name)) })
 }
 
-// try appends a step if it applies.
+// try appends a step if it applies and the profile allows it.
 func (g *generator) try(s Step) bool {
 	v := verbNamed(s.Verb)
 	p, exists := g.model.locate(v, s)
-	if !exists || slices.Contains(g.profile.Without, s.Verb) || slices.Contains(g.profile.Without, s.Arg) || !v.plan(p) {
+	excluded := slices.Contains(g.profile.Without, s.Verb) || slices.Contains(g.profile.Without, s.Arg)
+	if !exists || excluded && !slices.Contains(g.profile.First, s) || !v.plan(p) {
 		return false
 	}
 	g.history = append(g.history, s)

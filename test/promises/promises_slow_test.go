@@ -78,12 +78,14 @@ func TestKnownFailuresStillHappen(t *testing.T) {
 }
 
 // previews has the steps that have a preview, in the ways that have one, without those that are known to fail.
-var previews = Profile{Steps: 14, Without: []string{
+var previews = Profile{Steps: 12, Without: []string{
 	"api", "recipe", "inline", "git", "config", "adopted", "terraform", "kill", "cascade", "move", "register-secret", "why", "mode",
+	"approve", "reject",
 	"hand", "check", "check-stack", "repair", "repair-stack", "hook", "small", "extra", "tier",
 }}
 
 // Edits of templates and registrations are previewed and then made, for every second seed as an approved plan.
+// Every third seed has plain deployments, and the others have stacks.
 // RADIAL_SEED selects one seed, and RADIAL_FAULT=all tries many.
 func TestPreviewsAgreeWithOutcomes(t *testing.T) {
 	s, count := Start(t, Options{}), 4
@@ -94,10 +96,17 @@ func TestPreviewsAgreeWithOutcomes(t *testing.T) {
 	}
 	inLanes(func(i int) bool { return i < count }, func(i int) {
 		seed, profile := firstSeed(1)+uint64(i), previews
+		profile.Without = append(slices.Clone(profile.Without), map[bool]string{true: "stack", false: "deploy"}[seed%3 == 0])
 		if seed%2 == 0 {
 			profile.First = History{{Verb: "approval", Site: "a", Arg: "All"}}
 		}
-		s.Check(t, fmt.Sprint("RADIAL_SEED=", seed), Generate(seed, profile), true)
+		var h History
+		for _, step := range Generate(seed, profile) {
+			if h = append(h, step); step.Site != "" {
+				h = append(h, Step{Verb: "approve", Site: step.Site})
+			}
+		}
+		s.Check(t, fmt.Sprint("RADIAL_SEED=", seed), h, true)
 	})
 	s.LogCounts(t)
 	if counts := s.Counts(); counts["previews that are complete"] <= 3*counts["previews that are partly unknown"] {

@@ -274,7 +274,11 @@ func (r *run) checkSeparation(s *site) {
 		r.report(oracle.Unchanged(oracle.Separation, other.seen, r.look(other), "work in another environment")...)
 	}
 	for _, path := range []string{"/planes/radius/local/resources", operationsPath, systemPath + "/plans", systemPath + "/drift"} {
-		if _, text := r.request(stranger, http.MethodGet, path, nil); strings.Contains(text, s.name) {
+		status, text := r.request(stranger, http.MethodGet, path, nil)
+		if status != http.StatusOK {
+			r.check(fmt.Errorf("another tenant cannot list %s: %s", path, text))
+		}
+		if strings.Contains(text, s.name) {
 			r.end(oracle.Violation{Promise: oracle.Separation, Text: "another tenant learns of the environment from " + path})
 		}
 	}

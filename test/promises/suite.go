@@ -154,6 +154,10 @@ func (r *run) prepare() {
 		r.check(os.WriteFile(r.File(user+".token"), []byte(token), 0o600))
 		r.signIn(user, &rest.Config{BearerToken: token}, "--token-file", r.File(user+".token"))
 	}
+	for _, tenant := range []string{Red, Blue} { // Without any role, a tenant could not even list.
+		r.must(r.radial(Root, "group", "create", tenant))
+		r.must(r.radial(Root, "role", "assign", "serviceAccount:default/"+tenant, "Owner", "-g", tenant))
+	}
 	r.must(r.radial(Root, "role", "assign", "serviceAccount:default/"+approver, "Approver"))
 	r.must(r.radial(Root, "resource-type", "create", "-f", r.File("sources/recipes/types.yaml")))
 	r.must(r.radial(Root, "env", "create", "base", "--bundled-recipes", "--recipe-registry", r.registry+"/bundled", "--plain-http"))
