@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/testenv/wait"
+	"github.com/radial-project/radial/test/promises"
 	"github.com/radial-project/radial/test/replicated"
 )
 
@@ -104,7 +105,7 @@ func (s *system) freezeReplica(t *testing.T, random *rand.Rand) {
 	s.spareSuspects(t)
 	p := s.victim(t)
 	must(t, syscall.Kill(p.PID(), syscall.SIGSTOP))
-	time.Sleep(lease + around(random, 2*lease))
+	time.Sleep(promises.Lease + around(random, 2*promises.Lease))
 	must(t, syscall.Kill(p.PID(), syscall.SIGCONT))
 }
 
@@ -119,6 +120,6 @@ func (s *system) restartDatabase(t *testing.T, random *rand.Rand) {
 	} else {
 		s.Database.Stop(t)
 	}
-	time.Sleep(around(random, lease))
+	time.Sleep(around(random, promises.Lease))
 	s.Database.Restart(t)
 }

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/testenv/wait"
+	"github.com/radial-project/radial/test/promises"
 	"github.com/radial-project/radial/test/replicated"
 )
 
@@ -69,7 +70,7 @@ func scrape(ctx context.Context, p *replicated.Program) (map[string]float64, err
 // As text it outgrows the responses that Radial's client accepts.
 func (s *system) saveProfile(t *testing.T, file, name, debug string) []byte {
 	query := url.Values{"gc": {"1"}, "debug": {debug}}
-	client := http.Client{Transport: s.root.transport, Timeout: patience}
+	client := http.Client{Transport: s.Transports[promises.Root], Timeout: patience}
 	response, err := client.Get(s.survivor.URL + "/debug/pprof/" + name + "?" + query.Encode())
 	must(t, err)
 	defer response.Body.Close()

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"maps"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -18,7 +19,6 @@ import (
 	"github.com/jackc/pgx/v5"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	kube "sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/internal/testenv/wait"
 	"github.com/radial-project/radial/test/replicated"
@@ -45,17 +45,15 @@ func (s *system) checkOperationsEnded(t *testing.T) {
 	}
 }
 
-func (s *system) checkStore(t *testing.T) { s.radial(t, "server check --store %s", s.Store) }
+func (s *system) checkStore(t *testing.T) {
+	check := exec.CommandContext(t.Context(), s.Executable(t, "radial"), "server", "check", "--store", s.Store)
+	if out, err := check.CombinedOutput(); err != nil {
+		t.Errorf("radial server check: %v\n%s", err, out)
+	}
+}
 
 // inventory lists what work could leave behind.
 func (s *system) inventory(t *testing.T) facts {
-	// Kubernetes fills a new namespace by itself.
-	for _, n := range s.tenants {
-		for kind, name := range map[string]string{"ServiceAccount": "default", "ConfigMap": "kube-root-ca.crt"} {
-			o := object("v1", kind, n.name, name)
-			wait.For(t, kind+" "+name, func() error { return s.kube.Get(t.Context(), kube.ObjectKeyFromObject(o), o) })
-		}
-	}
 	f, err := s.remains()
 	must(t, err)
 	return f
@@ -102,7 +100,9 @@ func (s *system) listObjects(f facts) error {
 			list.SetGroupVersionKind(schema.FromAPIVersionAndKind(group.GroupVersion, resource.Kind+"List"))
 			failures = errors.Join(failures, s.kube.List(s.t.Context(), &list))
 			for _, o := range list.Items {
-				f[fmt.Sprint(resource.Kind, " ", o.Namespace, "/", o.Name)] = fmt.Sprint("an object with the finalizers ", o.Finalizers)
+				if o.Namespace == "" || o.Name != "default" && o.Name != "kube-root-ca.crt" { // Kubernetes fills a new namespace by itself.
+					f[fmt.Sprint(resource.Kind, " ", o.Namespace, "/", o.Name)] = fmt.Sprint("an object with the finalizers ", o.Finalizers)
+				}
 			}
 		}
 	}
@@ -140,51 +140,18 @@ func (s *system) listProcesses(f facts) error {
 	return err
 }
 
-func (s *system) checkNoSecretIsShown(t *testing.T) {
-	dump, err := s.Dump(t.Context())
-	must(t, err)
-	events, err := s.Admin.CoreV1().Events("").List(t.Context(), metav1.ListOptions{})
-	must(t, err)
-	for name, text := range map[string]string{"the store": dump, "the events": events.String()} {
-		if i := strings.Index(text, secretPrefix); i >= 0 {
-			t.Errorf("there is a secret in %s: %q", name, text[max(i-200, 0):min(i+50, len(text))])
-		}
-	}
-}
-
-func (s *system) checkLogs(t *testing.T) {
-	s.checkProgramsRun(t)
-	logs, err := s.Logs()
-	must(t, err)
-	forbidden := regexp.MustCompile(`.*(` + secretPrefix + `|panic).*`)
-	for name, text := range logs {
-		if line := forbidden.FindString(text); line != "" {
-			t.Errorf("there is a secret or a panic in %s: %s", name, line)
-		}
-	}
-}
-
 // report logs what the run has covered.
-func (s *system) report(t *testing.T, lanes []*lane) {
-	counts := maps.Clone(s.faults)
-	for _, l := range lanes {
-		for name, n := range l.counts {
-			counts[name] += n
-		}
+func (s *system) report(t *testing.T) {
+	s.LogCounts(t)
+	for _, name := range slices.Sorted(maps.Keys(s.faults)) {
+		t.Logf("%5d %s", s.faults[name], name)
 	}
-	for _, name := range slices.Sorted(maps.Keys(counts)) {
-		t.Logf("%5d %s", counts[name], name)
-	}
-	lines, err := s.query(`SELECT format('%5s operations of %s: %s were resumed, and %s have failed', count(*), kind,
-		count(*) FILTER (WHERE attempts > 1), count(*) FILTER (WHERE state = 'Failed'))
-		FROM (SELECT substring(resource_id FROM '[/-](?:red|blue)([a-z]+)\d') AS kind, * FROM operations) o
-		WHERE kind IS NOT NULL GROUP BY kind ORDER BY kind`)
+	totals, err := s.query(`SELECT format('%5s operations, of which %s were resumed', count(*), count(*) FILTER (WHERE attempts > 1))
+		FROM operations`)
 	must(t, err)
+	t.Log(totals[0])
 	failed, err := s.query(`SELECT concat_ws(' ', verb, resource_id, error) FROM operations WHERE state = 'Failed' ORDER BY seq`)
 	must(t, err)
-	for _, line := range lines {
-		t.Log(line)
-	}
 	for _, line := range failed {
 		t.Errorf("an operation has failed: %s", line)
 	}

@@ -1,6 +1,7 @@
 //go:build integration && slow
 
-// Package soak runs mixed work on three replicas while it injects faults. docs/development/tests.md says what `make soak` checks.
+// Package soak runs the histories of package promises on three replicas while it injects faults.
+// docs/development/tests.md says what `make soak` checks.
 package soak
 
 import (
@@ -13,23 +14,19 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/test/promises"
 )
 
-const (
-	// lease is short, so that a freeze outlasts it and the program of a killed worker is resumed after 24 seconds.
-	lease = 3 * time.Second
-	// patience only ends a wait that hangs. It covers several faults in a row, with the delays between a controller's retries.
-	patience = 4 * time.Minute
-)
+// patience only ends a wait that hangs. It covers several faults in a row, with the delays between a controller's retries.
+const patience = 4 * time.Minute
 
 func TestMixedWorkSurvivesFaults(t *testing.T) {
 	duration, seed := settings(t)
 	s := startSystem(t)
-	lanes := newLanes(s, seed)
-	lasting := s.startStreams(t, s.survivor.URL, s.root)
+	lasting := s.startStreams(t, s.survivor.URL, promises.Root)
 	empty := s.inventory(t)
 
-	inParallel(lanes, (*lane).warmUp)
+	s.warmUp(t)
 	s.checkNoOrphans(t, empty)
 	warm := s.warmLevels(t)
 	if t.Failed() {
@@ -37,30 +34,30 @@ func TestMixedWorkSurvivesFaults(t *testing.T) {
 	}
 
 	t.Logf("the faults begin, and last %s", duration)
-	moving := s.startStreams(t, s.URL, s.root, s.tenants[0].user, s.tenants[1].user)
-	work, stopWork := context.WithCancel(t.Context())
+	moving := s.startStreams(t, s.URL, promises.Root, promises.Red, promises.Blue)
+	ctx, stopWork := context.WithCancel(t.Context())
 	var working sync.WaitGroup
 	t.Cleanup(working.Wait) // A fault may end the test.
-	working.Go(func() { inParallel(lanes, func(l *lane) { l.run(work) }) })
+	working.Go(func() { s.runHistories(ctx, t, seed) })
 	s.injectFaults(t, rand.New(rand.NewPCG(seed, 0)), duration)
+
+	t.Log("checking the streams and the store while the last histories still have resources")
 	stopWork()
+	s.BetweenSteps(func() {
+		s.checkOperationsEnded(t)
+		s.checkStreams(t, lasting, moving)
+		s.checkStore(t)
+		s.CheckRecords(t)
+	})
 	working.Wait()
 
-	t.Log("checking that every acknowledged write is there")
-	s.checkOperationsEnded(t)
-	inParallel(lanes, (*lane).checkAll)
-	s.checkStreams(t, lasting, moving)
-	s.checkStore(t)
-	s.checkNoSecretIsShown(t)
-
-	t.Log("deleting everything")
-	inParallel(lanes, (*lane).deleteAll)
+	t.Log("checking what remains")
 	s.checkOperationsEnded(t)
 	s.checkNoOrphans(t, empty)
 	s.checkStreams(t, lasting, moving)
 	s.checkStore(t)
-	s.checkLogs(t)
-	s.report(t, lanes)
+	s.checkProgramsRun(t)
+	s.report(t)
 	moving.stop()
 	s.checkLevels(t, warm)
 }
@@ -81,14 +78,6 @@ func settings(t *testing.T) (time.Duration, uint64) {
 	}
 	t.Logf("RADIAL_SEED=%d", seed)
 	return duration, seed
-}
-
-func inParallel(lanes []*lane, f func(*lane)) {
-	var all sync.WaitGroup
-	for _, l := range lanes {
-		all.Go(func() { f(l) })
-	}
-	all.Wait()
 }
 
 // eventually returns nil as soon as check does, and otherwise its last error. Unlike package wait, it works in any goroutine, and

@@ -36,12 +36,13 @@ type view struct {
 }
 
 // startStreams follows the topology and the changes at an address for each user, and reconnects as a dashboard does.
-func (s *system) startStreams(t *testing.T, url string, users ...user) streams {
+func (s *system) startStreams(t *testing.T, url string, users ...string) streams {
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup
 	all := streams{stop: func() { cancel(); running.Wait() }}
 	t.Cleanup(all.stop)
-	for _, u := range users {
+	for _, name := range users {
+		u := user{name: name, transport: s.Transports[name]}
 		topology := &view{name: "the topology of " + u.name + " at " + url, user: u.at(url), read: user.readTopology, facts: facts{}}
 		changes := &view{name: "the changes of " + u.name + " at " + url, user: u.at(url), read: user.readStates, facts: facts{}}
 		all.views = append(all.views, topology, changes)
@@ -103,7 +104,7 @@ func (u user) readTopology(ctx context.Context) (facts, error) {
 }
 
 // followedTypes are those whose states a view of the change stream has.
-var followedTypes = []string{typeThing, typeContainer}
+var followedTypes = []string{"Promises.Tests/things", "Applications.Core/containers"}
 
 // foldChange reads the states again only when the stream asks for it.
 func (v *view) foldChange(ctx context.Context, c arm.Change) {
