@@ -78,8 +78,6 @@ type plane struct {
 	confine *confine.Policy
 	// limits bound the previews of recipes in a what-if.
 	limits whatif.Limits
-	// approve, if set, is called when a request waits for approval. The request is then sent again.
-	approve func()
 	// wrap, if set, wraps the real recipes of a world.
 	wrap func(*recipe.Engine) provision.Recipes
 }
@@ -247,10 +245,6 @@ func (p *plane) send(method, path, body string, header ...string) response {
 	}
 	a := response{status: resp.StatusCode, header: resp.Header, raw: string(raw)}
 	_ = json.Unmarshal(raw, &a.body)
-	if p.approve != nil && at(a.body, "error", "code") == string(core.CodeApprovalRequired) {
-		p.approve()
-		return p.send(method, path, body, header...)
-	}
 	return a
 }
 

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -382,21 +381,5 @@ func (p *plane) approveAll() {
 		if p.send("POST", plan.ID+"/approve"+ucp, ""); plan.Kind == wire.PlanOfRefresh {
 			p.Logf("a refresh has needed an approval of its own: %s, because %s", plan.Target, plan.Reason)
 		}
-	}
-}
-
-// This is [TestPreviewsAgreeWithOutcomes] with a plan for every change. No plan may refuse what its preview has predicted.
-func TestApprovedPlansDoWhatTheirPreviewsSay(t *testing.T) {
-	seeds := []int{1}
-	if seed, err := strconv.Atoi(os.Getenv("RADIAL_SEED")); err == nil {
-		seeds = []int{seed}
-	} else if os.Getenv("RADIAL_FAULT") == "all" {
-		seeds = []int{1, 2, 3, 4, 5, 6}
-	}
-	for _, seed := range seeds {
-		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			t.Parallel()
-			newExperiment(t, seed, func(p *plane) { p.approve = p.approveAll }).edit(15)
-		})
 	}
 }

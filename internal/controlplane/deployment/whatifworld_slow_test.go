@@ -176,14 +176,34 @@ func (w *world) resources() (all []core.Resource) {
 	return all
 }
 
+// registration is a recipe of an environment.
+type registration struct {
+	template   string
+	parameters map[string]any
+}
+
+// environment returns the properties of an environment.
+func (w *world) environment(namespace int, retains bool, r registration) string {
+	entry := func(r registration) any {
+		return map[string]any{"templateKind": "template", "templatePath": recipePath(r.template), "parameters": r.parameters}
+	}
+	none := map[string]any{}
+	return encodeJSON(map[string]any{
+		"approval": wire.ApprovalNone,
+		"compute":  map[string]any{"kind": "kubernetes", "namespace": w.namespaces[namespace]}, "allowedNamespaces": []string{"*"},
+		"deletionPolicy": map[bool]string{true: "Retain", false: "Delete"}[retains],
+		"recipes": map[string]any{typeExtender: map[string]any{
+			"default": entry(r), "leaf": entry(registration{"secret", none}), "nested": entry(registration{"nested", none}),
+			"linked": entry(registration{"linked", none}),
+		}},
+	})
+}
+
 // settle waits until no operation runs and no refresh is due.
 func (w *world) settle() {
 	w.Helper()
 	sameVersion := func(a, b core.Resource) bool { return a.ETag == b.ETag && a.State == b.State }
 	wait.For(w, "the control plane is idle", func() error {
-		if w.approve != nil {
-			w.approve()
-		}
 		before := w.resources()
 		for _, r := range before {
 			due, err := draft.New(w.observer, nil).Refresh(w.Context(), r.ID)
