@@ -22,26 +22,18 @@
     add a/stack/owl bicep
     move a/stack/owl git2
 
-- name: truncated-file-deletes-all
-  finding: control 2
-  description: A commit that empties the template's file, or cuts the configuration off after "config:", deletes everything.
-  failure: 'truncate by (git|config): Data: \S+ was deleted although it is still declared'
-  after: ['truncate .*']
-  history: |
-    add a/config/owl bicep
-    truncate a/config
-
 - name: restored-entry-is-still-deleted
   finding: control 3
   description: >-
     When an entry returns to radius-gitops-config.yaml while its deletion waits for approval, the plan goes on waiting.
     Approving it deletes what Git declares.
   failure: 'approve by config: Data: \S+ was (deleted|replaced) although it is still declared'
-  after: ['approval \w (All|Destructive)', '(truncate|delete|remove) \w/config.*']
+  after: ['approval \w (All|Destructive)', '(delete|remove) \w/config.*']
   history: |
     add a/config/yak bicep
     approval a All
-    truncate a/config
+    delete a/config
+    revert a/config
     approve a
 
 - name: default-environment-skips-approval
@@ -65,15 +57,6 @@
     implicit a/git
     mode a repair
     hand a/git/owl patch
-
-- name: scale-down-deletes-claim
-  finding: control 5
-  description: Fewer replicas of a StatefulSet delete a claim, which the preview does not list and no approval holds.
-  failure: '[\w-]+ by \w+: Data: PersistentVolumeClaim/data-<objects>-db-1 was deleted (although the preview did not list that|without approval)'
-  after: ['toggle \S+ small']
-  history: |
-    add a/stack/owl objects
-    toggle a/stack/owl small
 
 - name: repair-of-module-deletes-added-key
   finding: control 6
@@ -145,15 +128,6 @@
     hand a/inline/owl erase
     check-stack a/inline
 
-- name: drift-ignores-environment-flag
-  finding: control 9, daily 8
-  description: radial drift check and repair ignore -e for a stack, and look in the group default.
-  failure: '(check|repair)-stack by stack: Truth: the (check for drift|repair) fails: The resource /planes/radius/local/resourceGroups/default/providers/Microsoft.Resources/deploymentStacks/stack2? was not found\.'
-  after: ['(check|repair)-stack .*']
-  history: |
-    add a/stack/owl objects
-    repair-stack a/stack
-
 - name: repair-leaves-old-address
   finding: control 10
   description: A repair makes a Service again, and the resource goes on handing out the old address.
@@ -164,19 +138,12 @@
     hand a/api/owl erase-service
     repair a/api/owl
 
-- name: why-calls-healthy-container-broken
-  finding: daily 3
-  description: radial why calls a healthy Radius.Compute/containers not ready, because of a label that the bundled recipe has written.
-  failure: 'why by \w+: Truth: <compute> is ready, but radial why says otherwise: Deployment SITE/<compute>: the label radapp.io/application has no effect \(AnnotationIgnored\)'
-  after: ['add \S+ compute']
-  history: |
-    add a/git/yak compute
-    why a/git/yak
-
 - name: cascade-races-stack
   finding: daily 5
-  description: The cascading deletion of a group deletes a stack and its resources at once, and fails halfway on its own operation.
-  failure: 'cascade: A way on: the cascade has deleted data and then failed: .*The target resource is in progress state: Deleting\..*'
+  description: >-
+    The cascading deletion of a group deletes a stack and its resources at once, and fails halfway: on its own operation, or on
+    the update with which a DeploymentTemplate makes its stack again.
+  failure: 'cascade: A way on: the cascade has deleted data and then failed: .*(The target resource is in progress state: Deleting\.|/deploymentStacks/\S+ is in progress \(Updating\)).*'
   after: ['cascade \w group', 'add \w/(stack|inline|git|config)/.*']
   tries: 8
   history: |
@@ -251,16 +218,6 @@
     add a/config/owl azure
     toggle a/config/owl keep
     remove a/config/owl
-
-- name: hook-deletes-password
-  finding: guards 2
-  description: A value that makes a chart's Secret a hook deletes it without a preview, without approval and despite Retain.
-  failure: '[\w-]+ by \w+: Data: Secret/<helm>-login was deleted (without approval|under Retain|although the preview did not list that)'
-  after: ['toggle \S+ hook']
-  history: |
-    add a/api/owl helm
-    approval a Destructive
-    toggle a/api/owl hook
 
 - name: plan-misses-output-of-nested-recipe
   finding: the suite
