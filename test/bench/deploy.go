@@ -58,8 +58,8 @@ func (s *deployStep) beside(name string, baseline *deployStep, baselineName stri
 
 // deploy measures a template of 800 ConfigMaps: its deployment and an unchanged redeployment, by the engine alone and
 // through the server, and its preview. The baseline of a deployment is a plain client that applies the objects with the
-// same concurrency. The baseline of a preview is the deployment that creates them. A preview of new objects needs a
-// dry run for each, so the plain client's dry runs are its floor. The three sides alternate and use separate namespaces.
+// same concurrency. The baseline of a preview is the deployment that creates them, and for new objects, each of which needs a
+// dry run, the plain client's dry runs. The three sides alternate and use separate namespaces.
 func (b *bench) deploy() error {
 	cs, err := b.cluster()
 	if err != nil {
@@ -90,13 +90,12 @@ func (b *bench) deploy() error {
 	}
 	const direct, repeated, deployment = "direct server-side applies", "repeated direct server-side applies", "their deployment"
 	b.add(created.beside(fmt.Sprintf("deploy a template of %d ConfigMaps", deployCount), applied, direct).ratioAtMost(1.5))
-	b.add(served.beside("deploy it through the server", applied, direct))
+	b.add(served.beside("deploy it through the server", applied, direct).ratioAtMost(1.2))
 	b.add(kept.beside("redeploy the unchanged template", reapplied, repeated).ratioAtMost(0.1))
 	b.add(servedAgain.beside("redeploy it through the server", reapplied, repeated).ratioAtMost(0.1))
 	b.add(same.beside(fmt.Sprintf("preview of %d unchanged ConfigMaps", deployCount), served, deployment).ratioAtMost(0.3))
 	b.add(some.beside(fmt.Sprintf("preview with %d of them changed", deployChanged), served, deployment).ratioAtMost(0.3))
-	b.add(allNew.beside("preview before any of them exists", served, deployment).ratioAtMost(0.3))
-	b.add(dryRuns.beside("its floor: direct dry runs of them", served, deployment))
+	b.add(allNew.beside("preview before any of them exists", dryRuns, "direct dry runs").ratioAtMost(1.05))
 	b.add(result{Name: "API server's CPU time for that preview, median", Value: quantile(allNew.cpu, 0.5), Unit: "ms",
 		Baseline: quantile(dryRuns.cpu, 0.5), BaselineName: "direct dry runs"})
 	b.add(result{Name: "API requests of the unchanged redeployment", Value: servedAgain.requests})

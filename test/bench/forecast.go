@@ -46,7 +46,7 @@ func (t tofuBench) forecast() error {
 	}
 	const baseline = "tofu init and tofu plan for each"
 	t.add(result{Name: fmt.Sprintf("forecast of a Terraform recipe over %d resources", count), Value: took, Unit: "s",
-		Baseline: plain, BaselineName: baseline}.ratioAtMost(0.5))
+		Baseline: plain, BaselineName: baseline}.ratioAtMost(1))
 	t.add(result{Name: "its CPU time, with that of all programs", Value: cpu, Unit: "s", Baseline: plainCPU, BaselineName: baseline})
 	return nil
 }

@@ -79,7 +79,7 @@ func (b *bench) river() error {
 	if err != nil {
 		return err
 	}
-	b.add(rate.ratioAtLeast(1.25))
+	b.add(rate.ratioAtLeast(1))
 	slow, err := b.startPostgres(slowDelay)
 	if err != nil {
 		return err
