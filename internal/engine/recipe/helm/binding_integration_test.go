@@ -151,3 +151,27 @@ func TestHookThatTakesOverAKeptObjectDoesNotDeleteItWithoutApproval(t *testing.T
 	f.wantError(err, core.CodeRecipeDeployment, "does not list the deletion of")
 	f.wantObjects("after the refusal", "ConfigMap other", "Secret db")
 }
+
+// hookBlindPlan lists the deletion of everything but the Pod of a delete hook, which does not exist when the plan is made.
+type hookBlindPlan struct{ strictPlan }
+
+func (p hookBlindPlan) CheckDeletion(o binding.Object) error {
+	if strings.Contains(o.Name, "bye") {
+		return p.strictPlan.CheckDeletion(o)
+	}
+	return nil
+}
+
+func TestApprovedDeletionRemovesItsOwnHook(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t, map[string]string{"templates/all.yaml": `
+{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}
+---
+{apiVersion: v1, kind: Pod, metadata: {name: bye, annotations: {helm.sh/hook: pre-delete, fakenode/fate: succeed}},
+  spec: {restartPolicy: Never, containers: [{name: c, image: c}]}}`})
+	f.deploy()
+	ctx, engine, r := f.request()
+	if err := engine.Delete(binding.With(ctx, hookBlindPlan{}), r); err != nil || len(f.inventory) > 0 {
+		t.Errorf("got %v and the inventory %v, want everything deleted", err, f.inventory)
+	}
+}

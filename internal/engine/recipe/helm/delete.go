@@ -114,7 +114,24 @@ func (d *Driver) uninstall(ctx context.Context, q recipe.Deletion) error {
 			return err
 		}
 	}
+	if err := in.deleteFinished(ctx, hooks); err != nil {
+		return err
+	}
 	return remove(slices.DeleteFunc(in.outputs(), func(o core.Output) bool { return !isHook(o) }), in.record)
+}
+
+// deleteFinished deletes the Jobs and Pods that delete hooks have left, as a part of running them. No plan can list their deletion,
+// because they did not exist when it was made.
+func (in *installer) deleteFinished(ctx context.Context, hooks []*object) error {
+	left := in.outputs()
+	for _, h := range hooks {
+		if h.runsToEnd() && slices.ContainsFunc(left, func(o core.Output) bool { return o.ID.Equal(h.ref.ID) }) {
+			if err := in.deleteHook(ctx, h); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 func skipsHooks(q recipe.Deletion) bool {
