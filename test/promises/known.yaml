@@ -219,6 +219,17 @@
     toggle a/config/owl keep
     remove a/config/owl
 
+- name: output-of-deleted-hook-fails-the-run
+  finding: the suite
+  description: >-
+    A value makes the Secret of an output a hook that is deleted after it has run. The run deletes it, as its preview says, and only
+    then fails on that output. The error names no step.
+  failure: '[\w -]+: A way on: the request fails, and no step that it names helps: .*the output "password": Secret <helm>-login has no field data\.generated.*'
+  after: ['toggle \S+ hook']
+  history: |
+    add a/stack/yak helm
+    toggle a/stack/yak hook
+
 - name: plan-misses-output-of-nested-recipe
   finding: the suite
   description: >-

@@ -81,7 +81,7 @@ func TestKnownFailuresStillHappen(t *testing.T) {
 var previews = Profile{Steps: 12, Without: []string{
 	"api", "recipe", "inline", "git", "config", "adopted", "terraform", "kill", "cascade", "move", "register-secret", "why", "mode",
 	"approve", "reject",
-	"hand", "check", "check-stack", "repair", "repair-stack", "extra", "tier",
+	"hand", "check", "check-stack", "repair", "repair-stack", "hook", "extra", "tier",
 }}
 
 // Edits of templates and registrations are previewed and then made, for every second seed as an approved plan.
