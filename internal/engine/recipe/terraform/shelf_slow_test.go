@@ -92,7 +92,7 @@ output "all" { value = concat([random_string.one.result], [for s in random_strin
 		_, err := f.execute()
 		wantError(f.T, err, core.CodeRecipeDeployment, `would import random_string.many["a"] and then destroy it, because it differs in length`)
 		f.run.Parameters = object{"existing": object{"a": "xyz"}}
-		wantJSON(f.T, f.preview()["random_string.one"].Reason, "it exists and is imported")
+		wantJSON(f.T, f.preview()["random_string.one"].Detail, "it exists and is imported")
 		wantJSON(f.T, f.apply().Values, object{"all": []string{"abc", "xyz"}})
 		f.destroy()
 	})
