@@ -255,7 +255,7 @@ func testTwoRepositories(n *tenant) {
 	other.publish(theirs)
 	n.await("b.bicep", radapp.ReasonReady, other.ns+"/app")
 	other.awaitEvent("a.bicep exists and does not belong to")
-	other.publish(files{configName: "config:"})
+	other.publish(files{configName: "config: []"})
 	other.awaitGone("b.bicep")
 	n.awaitGone("b.bicep")
 	if n.wantMaps("a=1"); !n.await("a.bicep", radapp.ReasonReady, "").DeletionTimestamp.IsZero() {
