@@ -34,7 +34,8 @@ var (
 	// planName finds the plan in a message that says that a change waits for approval.
 	planName = regexp.MustCompile(`approval of plan ([0-9a-f]+)`)
 	// temporary matches the answers that only ask to try again: an outage, and another operation that is still running.
-	temporary = regexp.MustCompile(`(?i)unavailable|cannot reach|in progress|is being changed|DeploymentActive|connection (reset|refused)|\bEOF\b`)
+	temporary = regexp.MustCompile(
+		`(?i)unavailable|cannot reach|in progress|is being changed|DeploymentActive|connection (reset|refused)|\bEOF\b`)
 	plainWord = regexp.MustCompile(`^[\w./:=@,-]+$`)
 )
 
