@@ -95,6 +95,7 @@ func (b *build) run(ctx context.Context) error {
 	name, reason := "spec.template", radapp.ReasonInvalidSpec
 	if b.files != nil {
 		name, reason = b.path, radapp.ReasonBuildFailed
+		b.files = &meteredFS{FS: b.files, seen: map[string]bool{}} // The template and its parameters share the limit.
 		if err := b.readFiles(ctx); err != nil {
 			return err
 		}
@@ -154,7 +155,7 @@ func (b *build) read(ctx context.Context, name string) (text, parameters []byte,
 		}
 		return text, nil, nil
 	}
-	result, err := b.bicep.Compile(ctx, &meteredFS{FS: b.files, seen: map[string]bool{}}, name)
+	result, err := b.bicep.Compile(ctx, b.files, name)
 	switch {
 	case errors.Is(err, isolated.ErrTimeout):
 		return nil, nil, stall(radapp.ReasonBuildFailed,

@@ -40,6 +40,8 @@ func TestBuildsGatherParametersOrSayWhatIsWrong(t *testing.T) {
 		"escape.bicep":    "output o string = loadTextContent('../secret.txt')",
 		"empty.bicep":     "// Nothing is left.\n",
 		"long.bicep":      "output o array = [" + strings.Repeat("1,", 1_500_000) + "1]",
+		"half.bicep":      "param n int = 0 //" + strings.Repeat("x", maxSourceBytes/2),
+		"half.bicepparam": "using none //" + strings.Repeat("x", maxSourceBytes/2),
 		"large.bicep":     "//" + strings.Repeat("x", maxSourceBytes),
 	})
 	secret := func(keys map[string]string) []secretValues {
@@ -72,6 +74,7 @@ func TestBuildsGatherParametersOrSayWhatIsWrong(t *testing.T) {
 		"a missing JSON file":    {spec{Path: "a.json"}, nil, "BuildFailed: cannot read a.json in the source: file does not exist"},
 		"an emptied file":        {spec{Path: "empty.bicep"}, nil, "BuildFailed: empty.bicep declares nothing"},
 		"too much memory":        {spec{Path: "long.bicep"}, nil, "BuildFailed: the build needs more than 192 MiB"},
+		"too much together":      {spec{Path: "half.bicep", ParametersPath: "half.bicepparam"}, nil, "more than 4 MiB of Bicep"},
 		"too much Bicep":         {spec{Path: "large.bicep"}, nil, "more than 4 MiB of Bicep"},
 	} {
 		b := &build{request: &request{}, spec: c.spec, path: pathOf(&radapp.DeploymentTemplate{Spec: c.spec}), secrets: c.secrets, files: source}
