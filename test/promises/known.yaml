@@ -36,28 +36,6 @@
     revert a/config
     approve a
 
-- name: default-environment-skips-approval
-  finding: control 4
-  description: A template without resources of Radial, whose parameter environment has a default value, needs no approval.
-  failure: '[\w-]+ by (inline|git|config): Data: (PersistentVolumeClaim/data-<objects>-db-\d|Azure/\S+) was deleted without approval'
-  after: ['implicit .*', 'approval \w (All|Destructive)']
-  history: |
-    add a/git/owl objects
-    implicit a/git
-    approval a Destructive
-    toggle a/git/owl stateless
-
-- name: default-environment-skips-repair
-  finding: control 4
-  description: The objects of a template whose parameter environment has a default value do not get the environment's mode repair.
-  failure: '[\w -]+: Truth: <(objects|azure)> is not in its environment''s mode repair'
-  after: ['implicit .*', 'mode \w repair']
-  history: |
-    add a/git/owl objects
-    implicit a/git
-    mode a repair
-    hand a/git/owl patch
-
 - name: repair-of-module-deletes-added-key
   finding: control 6
   description: The repair of a Terraform module removes a key that somebody else has added to its ConfigMap.

@@ -85,7 +85,7 @@ func (s *Service) chooseAzure(ctx context.Context, a *request, named string) err
 		return badContent("properties.environment", "is %.300q: it must be the id of an environment", named)
 	}
 	if chosen.Environment.IsZero() {
-		chosen.Environment = environmentID(stack.PlacementOf(a.spec.Parameters)["environment"])
+		chosen.Environment = environmentID(stack.PlacementOf(a.spec.Parameters)[environmentParameter])
 	}
 	if chosen.Environment.IsZero() && chosen.Scope != "" {
 		if chosen.Environment, err = s.environmentWithScope(ctx, a); err != nil {
@@ -110,13 +110,6 @@ func mayUseAzure(text []byte) bool {
 	lower := bytes.ToLower(text)
 	signs := []string{"subscription", "azureresourcemanager", "managedclusterid", "templatelink"}
 	return slices.ContainsFunc(signs, func(sign string) bool { return bytes.Contains(lower, []byte(sign)) }) || template.MentionsAzure(text)
-}
-
-func environmentID(text string) core.ID {
-	if id, err := core.ParseID(text); err == nil && id.IsResource() && core.IsEnvironment(id.Type()) {
-		return id
-	}
-	return core.ID{}
 }
 
 func (s *Service) mayRead(ctx context.Context, a *request, id core.ID) error {

@@ -135,6 +135,8 @@ type spec struct {
 	Scope string `json:"scope,omitempty"`
 	// Azure is the scope and the environment for resources of Azure.
 	Azure azureSpec `json:"azure,omitzero"`
+	// Environments are those that the template belongs to. It is nil in the rows of released versions.
+	Environments *environments `json:"environments,omitempty"`
 	// Caller is the identity that sent the request. It is nil in developer mode.
 	Caller *auth.Identity `json:"caller,omitempty"`
 	// Move indicates that the request asked to move resources.

@@ -8,7 +8,6 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/drift/baseline"
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/stack"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/seal"
 )
@@ -35,18 +34,6 @@ func (s *Service) recordApplied(
 		*out.Resource, err = state.In(*out.Resource)
 	}
 	return out, err
-}
-
-// EnvironmentOf returns the environment of a resource, or the one that a stack was deployed to. It is zero if there is none.
-func EnvironmentOf(r core.Resource) core.ID {
-	if !IsStack(r.ID) {
-		return r.Environment
-	}
-	f, _ := readSpec(r) // An unreadable stack has none.
-	if !f.Azure.Environment.IsZero() {
-		return f.Azure.Environment
-	}
-	return environmentID(stack.PlacementOf(f.Parameters)["environment"])
 }
 
 // Reach returns the access of a check to the resources of a stack. It has the present rights of the caller in the record or, if

@@ -28,11 +28,20 @@ func (a *request) actor(ctx context.Context) Actor {
 	return actor
 }
 
-// checkMoves rejects a request that is known to move resources without asking for it, and otherwise records its moves.
-// stored is the row that the request replaces, or zero. PUT, validate and whatIf all call it.
-func (s *Service) checkMoves(ctx context.Context, a *request, stored core.Resource) (err error) {
+// locate finds out what a request writes, and in which environments. stored is the row that it replaces, or zero. PUT, validate and
+// whatIf all call it.
+func (s *Service) locate(ctx context.Context, a *request, stored core.Resource) error {
 	ctx, _ = redact.With(ctx)
 	ctx = redactInputs(ctx, a.template, a.in)
+	a.writes, a.moduleEnvironments = s.predictWrites(ctx, a, a.actor(ctx).Scope)
+	if err := s.checkMoves(ctx, a, stored); err != nil {
+		return err
+	}
+	return s.place(ctx, a)
+}
+
+// checkMoves rejects a request that is known to move resources without asking for it, and otherwise records its moves.
+func (s *Service) checkMoves(ctx context.Context, a *request, stored core.Resource) (err error) {
 	actor := a.actor(ctx)
 	if a.stack != nil && !stored.ID.IsZero() && !a.spec.Move {
 		f, record, err := readStack(stored)
@@ -44,7 +53,6 @@ func (s *Service) checkMoves(ctx context.Context, a *request, stored core.Resour
 			return err
 		}
 	}
-	a.writes = s.predictWrites(ctx, a, actor.Scope)
 	if a.moves, err = s.resourceAPI(s.o.Provider, actor).CheckMoves(ctx, a.writes); err != nil {
 		return redactError(ctx, core.AsError(err))
 	}
@@ -61,11 +69,11 @@ func mayWriteResources(plan *template.Plan) bool {
 	})
 }
 
-// predictWrites returns the writes of control plane resources that are known before the deployment. The Radius import
-// creates its resources in group. An error only ends the list, because the deployment reports it.
-func (s *Service) predictWrites(ctx context.Context, a *request, group core.ID) (writes []resource.PlannedWrite) {
+// predictWrites returns the writes of control plane resources that are known before the deployment, and the environments that
+// modules name. The Radius import creates its resources in group. An error only ends the lists, because the deployment reports it.
+func (s *Service) predictWrites(ctx context.Context, a *request, group core.ID) (writes []resource.PlannedWrite, named []core.ID) {
 	if !a.writesResources {
-		return nil
+		return nil, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, predictionTimeout)
 	defer cancel()
@@ -76,9 +84,12 @@ func (s *Service) predictWrites(ctx context.Context, a *request, group core.ID) 
 	}
 	plan, err := a.template.Plan(o)
 	if err != nil {
-		return nil
+		return nil, nil
 	}
 	_ = plan.Predict(func(p template.Prediction) map[string]any {
+		if text, _ := environmentIn(p.Plan); p.Plan != plan && !p.Resource.Existing {
+			named = append(named, environmentID(text))
+		}
 		r := p.Resource
 		w, state := resource.PlannedWrite{ID: r.ID, Body: p.Body, Unknown: p.Unknown, Patch: r.Patch}, map[string]any(nil)
 		if p.Body == nil || r.Deployment || r.Extension != nil && !extension.ImportsControlPlane(r.Extension.Provider) {
@@ -99,7 +110,7 @@ func (s *Service) predictWrites(ctx context.Context, a *request, group core.ID) 
 		}
 		return extension.Flat(map[string]any{"id": w.ID.String(), "name": w.ID.Name(), "type": r.Type, "properties": state})
 	})
-	return writes
+	return writes, named
 }
 
 // membershipOf returns the properties of a body that name its environment and its application. Unlike other

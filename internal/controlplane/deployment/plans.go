@@ -114,15 +114,39 @@ func (s *Service) propose(a *request, source plan.Source, response *any) plan.Pr
 		if err == nil || core.IsCode(err, core.CodeNotFound) {
 			v.Environments, err = s.concernedBy(ctx, a, stored)
 		}
-		// The objects of a stack are protected only as long as the stack is in the environment.
-		next := cmp.Or(a.spec.Azure.Environment.Key(), placementOf(a.spec).Key())
-		if from := EnvironmentOf(stored); !from.IsZero() && from.Key() != next {
-			v.Harm = fmt.Sprintf("moves stack %s out of environment %s", a.id.Name(), from.Name())
+		if err == nil && IsStack(stored.ID) {
+			v.Harm, err = s.departure(ctx, a, stored, v.Changes)
 		}
 		v.Environments = slices.DeleteFunc(v.Environments, func(id core.ID) bool { return !core.IsEnvironment(id.Type()) })
 		return v, err
 	}
 	return p
+}
+
+// departure says which environment a request takes a stack out of, or returns "". The objects of a stack are protected only as long as
+// the stack is in the environment.
+func (s *Service) departure(ctx context.Context, a *request, stored core.Resource, changes []change.Change) (string, error) {
+	before, err := s.storedEnvironments(ctx, stored)
+	if err != nil {
+		return "", err
+	}
+	var staying []core.ID // Only the run may know their environments.
+	for _, c := range changes {
+		if c.Action == change.None || c.Action == change.Update || c.Action == change.Unknown {
+			staying = append(staying, c.Resource())
+		}
+	}
+	after, err := s.environmentsOfStored(ctx, staying)
+	if err != nil {
+		return "", err
+	}
+	after = append(after, a.spec.Environments.all()...)
+	for _, from := range before {
+		if !slices.ContainsFunc(after, from.Equal) {
+			return fmt.Sprintf("moves stack %s out of environment %s", a.id.Name(), from.Name()), nil
+		}
+	}
+	return "", nil
 }
 
 // parts returns what identifies a request. Credentials are no part of it, because their tokens may be renewed.
@@ -154,12 +178,12 @@ func (a *request) parts() map[string]any {
 // concernedBy returns the resources that a request is known to write or delete, and the environments of those and of the
 // request. stored is the row that it replaces, or zero.
 func (s *Service) concernedBy(ctx context.Context, a *request, stored core.Resource) ([]core.ID, error) {
-	ids := []core.ID{environmentID(a.environment), a.spec.Azure.Environment, placementOf(a.spec)}
+	var written []core.ID
 	for _, w := range a.writes {
-		application, _ := core.ParseID(core.StringAt(w.Body, "properties", "application")) // The write reports an invalid id.
-		ids = append(ids, w.ID, application, environmentID(core.StringAt(w.Body, "properties", "environment")))
+		written = append(written, w.ID)
 	}
-	ids, err := s.withEnvironments(ctx, ids)
+	present, err := s.environmentsOfStored(ctx, written)
+	ids := slices.Concat(a.spec.Environments.all(), written, present)
 	if err != nil || a.stack == nil || stored.ID.IsZero() {
 		return ids, err
 	}
@@ -167,13 +191,9 @@ func (s *Service) concernedBy(ctx context.Context, a *request, stored core.Resou
 	return append(ids, managed...), err
 }
 
-func placementOf(f spec) core.ID {
-	return environmentID(stack.PlacementOf(f.Parameters)["environment"])
-}
-
-// ConcernedByStack returns the environment of a stored stack, its resources in the control plane, and their environments.
+// ConcernedByStack returns the environments of a stored stack, and its resources in the control plane.
 func (s *Service) ConcernedByStack(ctx context.Context, stored core.Resource) ([]core.ID, error) {
-	f, _, err := readStack(stored)
+	recorded, err := s.storedEnvironments(ctx, stored)
 	if err != nil {
 		return nil, err
 	}
@@ -181,30 +201,8 @@ func (s *Service) ConcernedByStack(ctx context.Context, stored core.Resource) ([
 	if err != nil {
 		return nil, err
 	}
-	ids := []core.ID{f.Azure.Environment, placementOf(f.spec)}
-	for _, o := range journal {
-		if isControlPlaneID(o.ID) {
-			ids = append(ids, o.ID)
-		}
-	}
-	return s.withEnvironments(ctx, ids)
-}
-
-// withEnvironments adds the environments of the stored resources among ids.
-func (s *Service) withEnvironments(ctx context.Context, ids []core.ID) (all []core.ID, _ error) {
-	seen := map[string]bool{}
-	for _, id := range ids {
-		if !id.IsResource() || seen[id.Key()] {
-			continue
-		}
-		seen[id.Key()] = true
-		r, _, err := s.o.Store.Get(ctx, id)
-		if err != nil && !core.IsCode(err, core.CodeNotFound) {
-			return nil, err
-		}
-		all = append(all, id, r.Environment)
-	}
-	return all, nil
+	resources, present, err := s.managedBy(ctx, journal)
+	return slices.Concat(recorded, resources, present), err
 }
 
 // admitRemoval is [Service.admit] for the deletion of a stack, which f describes.

@@ -56,7 +56,7 @@ func (h handler) dryRun(evaluate evaluator) idHandler {
 		a.spec.Started, a.spec.Correlation, a.spec.Move = a.started, h.o.NewID(), r.Move()
 		stored, _, err := h.o.Store.Get(ctx, id)
 		if err == nil || core.IsCode(err, core.CodeNotFound) {
-			err = h.checkMoves(ctx, a, stored)
+			err = h.locate(ctx, a, stored)
 		}
 		if err != nil {
 			return err

@@ -82,6 +82,9 @@ type request struct {
 	// environment is properties.environment, and writes lists the writes of resources that are known before the deployment.
 	environment string
 	writes      []resource.PlannedWrite
+	// environmentValue is the text of the parameter "environment", and moduleEnvironments has the ids in those of the modules.
+	environmentValue   string
+	moduleEnvironments []core.ID
 	// observe, if set, receives the changes of a preview. admission is that of a PUT.
 	observe   func(ctx context.Context, changes []change.Change, p *whatif.Prediction)
 	admission plan.Admission
@@ -507,7 +510,8 @@ func (s *Service) plan(ctx context.Context, a *request) error {
 			"a subscription needs an environment with providers.azure", level).WithTarget("$schema")
 	}
 	plan, err := a.template.Plan(s.planOptions(ctx, a))
-	if err != nil && a.azureUnread {
+	var known bool
+	if a.environmentValue, known = environmentIn(plan); err != nil && a.azureUnread && known {
 		return ctx.Err() // The run reports it, with Azure's reason.
 	}
 	if err != nil {

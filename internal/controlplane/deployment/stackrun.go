@@ -111,6 +111,11 @@ func (s *Service) runStack(ctx context.Context, job *worker.Job) (worker.Outcome
 	if err != nil {
 		return s.handleStackInterruption(ctx, job, f, session, err)
 	}
+	if f.Environments != nil && !outcome.Waiting {
+		if _, f.Environments.OfResources, err = s.managedBy(ctx, session.Journal()); err != nil {
+			return worker.Outcome{}, err
+		}
+	}
 	out, err := s.finishStack(ctx, job, f, outcome)
 	if err != nil {
 		return out, err

@@ -74,7 +74,7 @@ var submissionSteps = admission.Steps[*submission]{
 	admission.Owner:    (*submission).checkOwner,
 	admission.Idle:     (*submission).checkIdle,
 	admission.Group:    (*submission).ensureGroup,
-	admission.Move:     (*submission).checkMoves,
+	admission.Move:     (*submission).locate,
 	admission.Approval: (*submission).askForPlan,
 	admission.Inputs:   (*submission).sealInputs,
 }
@@ -93,9 +93,7 @@ func (s *submission) checkIdle(context.Context) error {
 
 func (s *submission) ensureGroup(ctx context.Context) error { return s.h.ensureGroup(ctx, s.request) }
 
-func (s *submission) checkMoves(ctx context.Context) error {
-	return s.h.checkMoves(ctx, s.request, s.Stored)
-}
+func (s *submission) locate(ctx context.Context) error { return s.h.locate(ctx, s.request, s.Stored) }
 
 func (s *submission) askForPlan(ctx context.Context) error {
 	err := s.h.admit(ctx, s.request, s.Stored, s.source)

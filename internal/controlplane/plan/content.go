@@ -227,7 +227,11 @@ func (s *Service) addRows(ctx context.Context, c *content, v Preview) error {
 				r.Harm = "may weaken the approval of environment " + next.ID.Name()
 			}
 		}
-		c.Rows[key], c.concerned = r, append(c.concerned, next.ID, stored.Environment, next.Environment)
+		environments, err := s.EnvironmentsOf(ctx, stored, next)
+		if err != nil {
+			return err
+		}
+		c.Rows[key], c.concerned = r, append(append(c.concerned, next.ID), environments...)
 		inputs = append(inputs, next.Environment, next.Application)
 		if core.IsEnvironment(next.ID.Type()) {
 			inputs = append(inputs, drafted.Uses...)

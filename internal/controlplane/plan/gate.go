@@ -40,7 +40,10 @@ func (s *Service) clear(ctx context.Context, c admission.Pending) (free Admissio
 		return free, err
 	}
 	next := c.Resource()
-	concerned := policies.of(next.ID, next.Environment, c.Stored.Environment)
+	concerned, err := s.policiesOf(ctx, policies, next, c.Stored)
+	if err != nil {
+		return free, err
+	}
 	bound, _ := binding.From(ctx).(*run)
 	switch {
 	case bound != nil:

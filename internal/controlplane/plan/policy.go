@@ -81,6 +81,45 @@ func (p Policies) of(ids ...core.ID) (found []policy) {
 	return found
 }
 
+// EnvironmentsOf returns the environments that a change of the resources concerns: their own, and then those of their applications.
+func (s *Service) EnvironmentsOf(ctx context.Context, resources ...core.Resource) (found []core.ID, _ error) {
+	seen := map[string]bool{}
+	isNew := func(id core.ID) bool {
+		defer func() { seen[id.Key()] = true }()
+		return !id.IsZero() && !seen[id.Key()]
+	}
+	for _, r := range resources {
+		if isNew(r.Environment) {
+			found = append(found, r.Environment)
+		}
+	}
+	for _, r := range resources {
+		if !isNew(r.Application) {
+			continue
+		}
+		app, _, err := s.o.Store.Get(ctx, r.Application)
+		if err != nil && !core.IsCode(err, core.CodeNotFound) {
+			return nil, err
+		}
+		if isNew(app.Environment) {
+			found = append(found, app.Environment)
+		}
+	}
+	return found, nil
+}
+
+// policiesOf returns the policies that concern a change of the resources, of which some may be zero.
+func (s *Service) policiesOf(ctx context.Context, policies Policies, resources ...core.Resource) ([]policy, error) {
+	if !policies.Any() {
+		return nil, nil
+	}
+	ids, err := s.EnvironmentsOf(ctx, resources...)
+	for _, r := range resources {
+		ids = append(ids, r.ID)
+	}
+	return policies.of(ids...), err
+}
+
 // policyCache follows the change feed as the role assignments do, so that a write reads nothing to learn that it needs no plan.
 type policyCache struct {
 	o Options

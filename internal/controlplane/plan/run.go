@@ -208,7 +208,10 @@ func (s *Service) bind(ctx context.Context, job *worker.Job) (context.Context, [
 		return ctx, nil, err
 	}
 	stored, name, kind := job.Resource, job.Operation.Plan, job.Operation.Kind
-	concerned := policies.of(stored.Environment)
+	concerned, err := s.policiesOf(ctx, policies, stored)
+	if err != nil {
+		return ctx, nil, err
+	}
 	if name == "" && len(concerned) == 0 || !kind.NeedsApproval() || s.isAdoptionEnd(kind, stored) {
 		return ctx, nil, nil
 	}

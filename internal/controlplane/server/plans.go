@@ -91,9 +91,10 @@ func (s *cascader) doomed(ctx context.Context, t deleteTarget) (doomed []core.Re
 		} else if err != nil {
 			return nil, nil, err
 		}
-		doomed, concerned = append(doomed, r), append(append(concerned, r.ID, r.Environment), managed...)
+		doomed, concerned = append(doomed, r), append(append(concerned, r.ID), managed...)
 	}
-	return doomed, concerned, nil
+	environments, err := s.plans.EnvironmentsOf(ctx, doomed...)
+	return doomed, append(concerned, environments...), err
 }
 
 // preview predicts the deletion of resources.

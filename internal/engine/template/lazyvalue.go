@@ -2,6 +2,19 @@ package template
 
 import "strings"
 
+// Parameter returns the given or the default value of a parameter, or nil if the template has no such parameter. known is false if
+// the value is not known, also in a plan that has failed before it was evaluated.
+func (p *Plan) Parameter(name string) (value any, known bool) {
+	declared := p.t.paramIndex[strings.ToLower(name)]
+	if declared == nil {
+		return nil, true
+	}
+	if cell := p.params[declared]; cell != nil && cell.state == cellDone {
+		return Export(cell.value), true
+	}
+	return nil, false
+}
+
 // parameter returns the value of a parameter. Its default is evaluated on first use.
 func (e *evaluator) parameter(name string) (any, error) {
 	p := e.p.t.paramIndex[strings.ToLower(name)]

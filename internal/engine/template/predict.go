@@ -8,6 +8,8 @@ import (
 // Prediction is what a template alone says about one resource.
 type Prediction struct {
 	Resource *Resource
+	// Plan is that of the template or the module that declares the resource.
+	Plan *Plan
 	// Body is the known part of the resource as its extension or the control plane would receive it. It is nil if the
 	// resource is uncertain, or is a nested deployment whose template is not known.
 	Body map[string]any
@@ -61,7 +63,7 @@ func (d *predictor) evaluateAll(resources []*Resource) (err error) {
 }
 
 func (d *predictor) evaluate(r *Resource) (state map[string]any, err error) {
-	result := Prediction{Resource: r, At: string(d.plan.scope)}
+	result := Prediction{Resource: r, Plan: d.plan, At: string(d.plan.scope)}
 	e := &evaluator{p: d.plan, loops: r.loops, rt: d, unknown: &result.Unknown}
 	switch {
 	case r.Uncertain:
