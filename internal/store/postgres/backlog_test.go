@@ -36,8 +36,18 @@ func runOperation(ctx context.Context, s *postgres.Store, name string, removes b
 }
 
 // A connection keeps its plans, and statistics are usually gathered while no operation is live.
+// VACUUM also marks the pages that every transaction can see, which changes the cost of some plans.
 func TestOperationReadsNoRowsOfOtherLiveOperations(t *testing.T) {
 	t.Parallel()
+	for _, gather := range []string{`ANALYZE`, `VACUUM ANALYZE`} {
+		t.Run(gather, func(t *testing.T) {
+			t.Parallel()
+			checkReadsBesideLiveOperations(t, gather)
+		})
+	}
+}
+
+func checkReadsBesideLiveOperations(t *testing.T, gather string) {
 	const history, backlog = 40, 100
 	ctx, dsn := t.Context(), pgtest.Database(t)
 	must := func(err error) {
@@ -54,7 +64,7 @@ func TestOperationReadsNoRowsOfOtherLiveOperations(t *testing.T) {
 	for i := range history {
 		must(runOperation(ctx, s, fmt.Sprint("old", i), false))
 	}
-	for _, q := range []string{`ALTER TABLE operations SET (autovacuum_enabled = false)`, `VACUUM ANALYZE`} {
+	for _, q := range []string{`ALTER TABLE operations SET (autovacuum_enabled = false)`, gather} {
 		_, err = conn.Exec(ctx, q)
 		must(err)
 	}

@@ -51,7 +51,7 @@ func (s *Shared) ResourceSizes(ctx context.Context, after string, limit int) ([]
 // OperationSizes implements [store.Usage].
 func (s *Shared) OperationSizes(ctx context.Context, before int64, limit int) ([]store.OperationSize, error) {
 	seq := "o." + s.sql.Seq
-	q := `SELECT ` + seq + `, o.id, o.tenant, o.ended, EXISTS (SELECT 1 FROM operations p WHERE p.id = o.parent AND p.ended = 0), ` +
+	q := `SELECT ` + seq + `, o.id, o.tenant, o.ended, EXISTS (SELECT 1 FROM operations p WHERE p.id = o.parent AND p.` + IsLive + `), ` +
 		bytesOf(store.RowOverhead, `o.resource_id o.resource_key o.resource_key o.grp o.error`) +
 		detailBytes(`m.text`, `messages m WHERE m.operation = o.id`) +
 		` FROM operations o WHERE ` + seq + ` < $1 ORDER BY ` + seq + ` DESC LIMIT $2`
