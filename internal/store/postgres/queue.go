@@ -48,10 +48,11 @@ func (s *Store) Progress(ctx context.Context, op string, fence int64, state core
 }
 
 // putOutputs updates existing outputs in their position and appends new ones. It does not claim an output that
-// another resource has claimed.
+// another resource has claimed. Only a new output makes it read the whole inventory, for the last position.
 const putOutputs = `INSERT INTO outputs (resource_key, key, ordinal, id, local_id, state, managed, depends_on, handle, claimed)
-	SELECT $1, j.k, (SELECT coalesce(max(ordinal), 0) FROM outputs WHERE resource_key = $1) + j.n, j.i, j.l, j.s, j.m, j.d, j.h,
-		j.c AND NOT EXISTS (SELECT 1 FROM outputs x WHERE x.key = j.k AND x.claimed AND x.resource_key <> $1)
+	SELECT $1, j.k, coalesce((SELECT ordinal FROM outputs x WHERE x.resource_key = $1 AND x.key = j.k),
+			(SELECT coalesce(max(ordinal), 0) FROM outputs WHERE resource_key = $1) + j.n),
+		j.i, j.l, j.s, j.m, j.d, j.h, j.c AND NOT EXISTS (SELECT 1 FROM outputs x WHERE x.key = j.k AND x.claimed AND x.resource_key <> $1)
 	FROM ROWS FROM (json_to_recordset($2::json) AS (k text, i text, l text, s text, m boolean, d text, h text, c boolean))
 		WITH ORDINALITY AS j (k, i, l, s, m, d, h, c, n)
 	ON CONFLICT (resource_key, key) DO UPDATE SET id = excluded.id, local_id = excluded.local_id, state = excluded.state,

@@ -53,9 +53,10 @@ func (s *Store) Progress(ctx context.Context, op string, fence int64, state core
 const setState = `UPDATE resources SET state = ?, etag = ` + statusETagPrefix + `?`
 
 // putOutputs updates existing outputs in their position and appends new ones. It does not claim an output that
-// another resource has claimed.
+// another resource has claimed. Only a new output makes it read the whole inventory, for the last position.
 const putOutputs = `INSERT INTO outputs (resource_key, key, ordinal, id, local_id, state, managed, depends_on, handle, claimed)
-	SELECT ?1, value ->> 'k', (SELECT coalesce(max(ordinal), 0) FROM outputs WHERE resource_key = ?1) + 1 + j.key,
+	SELECT ?1, value ->> 'k', coalesce((SELECT ordinal FROM outputs x WHERE x.resource_key = ?1 AND x.key = value ->> 'k'),
+			(SELECT coalesce(max(ordinal), 0) FROM outputs WHERE resource_key = ?1) + 1 + j.key),
 		value ->> 'i', value ->> 'l', value ->> 's', value ->> 'm', value ->> 'd', value ->> 'h',
 		value ->> 'c' AND NOT EXISTS (SELECT 1 FROM outputs x WHERE x.key = value ->> 'k' AND x.claimed = 1 AND x.resource_key <> ?1)
 	FROM json_each(?2) j WHERE true
