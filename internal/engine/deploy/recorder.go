@@ -16,8 +16,14 @@ type Record func(ctx context.Context, put []core.Output, drop []core.ID) error
 // recorded.
 const flushTimeout = 5 * time.Second
 
-// recorder writes journal changes in batches. Changes that arrive during a commit are collected for the next
-// one.
+// A run that has made promptCommits commits collects the changes that nobody waits for during batchDelay, so that a large run does
+// not pay a commit for every object. As on a slow disk, the attempt after a kill repeats the writes that were not recorded.
+const (
+	promptCommits = 32
+	batchDelay    = 25 * time.Millisecond
+)
+
+// recorder writes journal changes in batches.
 type recorder struct {
 	in   chan journalChange
 	done chan struct{}
@@ -37,22 +43,10 @@ func startRecorder(ctx context.Context, record Record, failed func(error)) *reco
 	r := &recorder{in: make(chan journalChange, 64), done: make(chan struct{})}
 	task.Essential(func() {
 		defer close(r.done)
+		commits := 0
 		for c := range r.in {
-			var all journalChange
-			var acks []chan error
-			for more := true; more; {
-				all.put = append(all.put, c.put...)
-				all.drop = append(all.drop, c.drop...)
-				if c.ack != nil {
-					acks = append(acks, c.ack)
-				}
-				select {
-				case next, ok := <-r.in:
-					c, more = next, ok
-				default:
-					more = false
-				}
-			}
+			commits++
+			all, acks := r.collect(c, commits > promptCommits)
 			redact.Names(ctx, all.put)
 			if r.err == nil && record != nil {
 				if r.err = task.Catch(func() error { return writeBatch(ctx, record, all) }); r.err != nil {
@@ -65,6 +59,28 @@ func startRecorder(ctx context.Context, record Record, failed func(error)) *reco
 		}
 	})
 	return r
+}
+
+// collect returns c with the changes that have arrived after it, and the channels of those who wait for them. With linger, it also
+// waits for more until somebody waits for it.
+func (r *recorder) collect(c journalChange, linger bool) (all journalChange, acks []chan error) {
+	due := time.NewTimer(batchDelay)
+	defer due.Stop()
+	for more := true; more; {
+		all.put, all.drop = append(all.put, c.put...), append(all.drop, c.drop...)
+		if c.ack != nil {
+			acks = append(acks, c.ack)
+		}
+		if len(r.in) == 0 && (!linger || len(acks) > 0) {
+			break
+		}
+		select {
+		case c, more = <-r.in:
+		case <-due.C:
+			more = false
+		}
+	}
+	return all, acks
 }
 
 // writeBatch records c even if ctx is done. This is safe because the store rejects writes from a run that has
