@@ -5,6 +5,7 @@ package promises
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -73,6 +74,26 @@ func TestKnownFailuresStillHappen(t *testing.T) {
 				}
 			}
 			t.Errorf("it no longer happens: remove it from known.yaml. Its history now has the failures %q", result.Failures)
+		})
+	})
+}
+
+// Each file in the folder histories has once broken a promise.
+func TestMendedHistoriesKeepThePromises(t *testing.T) {
+	files, err := filepath.Glob("histories/*.txt")
+	if err != nil || len(files) == 0 {
+		t.Fatalf("found %d histories: %v", len(files), err)
+	}
+	s := Start(t, Options{Terraform: true})
+	inLanes(func(i int) bool { return i < len(files) }, func(i int) {
+		t.Run(strings.TrimSuffix(filepath.Base(files[i]), ".txt"), func(t *testing.T) {
+			text, err := os.ReadFile(files[i])
+			if err != nil {
+				t.Fatal(err)
+			}
+			if result := s.runSteps(parse(t, string(text))); len(result.Failures) > 0 || result.Err != nil {
+				t.Error(result)
+			}
 		})
 	})
 }
