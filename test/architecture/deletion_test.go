@@ -13,7 +13,7 @@ var deletingCall = regexp.MustCompile(`\.(Delete|DeleteAllOf|DeleteCollection)\(
 var deleters = map[string][]string{
 	"passes the deletion on to code that asks": {
 		"internal/controlplane/container/driver.go",
-		"internal/controlplane/draft/run.go",
+		"internal/controlplane/draft/children.go",
 		"internal/controlplane/project/routes.go",
 		"internal/controlplane/provision/controller.go",
 		"internal/controlplane/provision/grants.go",

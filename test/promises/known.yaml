@@ -1,5 +1,5 @@
 # These are the promises (docs/concepts/promises.md) that Radial breaks today. A generated history ends at one of them without failing.
-# Remove an entry when you mend its fault: TestKnownFailuresStillHappen fails until you do.
+# Remove an entry when you mend its fault, and move its history to the folder histories: TestKnownFailuresStillHappen fails until you do.
 #
 #   name         identifies the entry.
 #   finding      says where the fault was first seen: in a trial by that name, or by the suite.
@@ -207,17 +207,3 @@
   history: |
     add a/stack/yak helm
     toggle a/stack/yak hook
-
-- name: plan-misses-output-of-nested-recipe
-  finding: the suite
-  description: >-
-    A recipe returns a value of a resource that it writes, and a container connects to it. The preview takes that value for
-    unchanged, so the approved plan stops halfway as stale.
-  failure: 'approve by \w+: Truth: an approved plan was refused as stale although nothing else has changed'
-  after: ['add \S+ nested', 'add \S+ (compute|container)', 'approval \w (All|Destructive)']
-  history: |
-    add a/git/owl nested
-    add a/git/yak compute
-    approval a All
-    edit a/git/owl
-    approve a

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/radial-project/radial/internal/controlplane/provision"
 	"github.com/radial-project/radial/internal/controlplane/refresh"
@@ -17,7 +16,6 @@ import (
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/core/jsonvalue"
 	"github.com/radial-project/radial/internal/engine/change"
-	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/store"
 )
@@ -66,6 +64,21 @@ func (d *Draft) run(ctx context.Context, id core.ID, depth int) ([]Outcome, erro
 	if row.Pending == "" {
 		return nil, nil
 	}
+	v, err := d.predictRow(ctx, row, depth)
+	if err != nil {
+		return nil, err
+	}
+	d.rows.put(v.out.Row)
+	children, err := d.runChildren(ctx, &v.job, &v.children, v.out.Changes, depth)
+	if err == nil && !row.Deleted && !v.out.Row.Unknown {
+		err = v.followChildren(ctx, row, children, depth)
+		d.rows.put(v.out.Row)
+	}
+	return append([]Outcome{v.out}, children...), err
+}
+
+// predictRow predicts the pending operation of a row, without those of its children. It changes nothing in the draft.
+func (d *Draft) predictRow(ctx context.Context, row Row, depth int) (*draftRun, error) {
 	v := &draftRun{Draft: d, out: Outcome{Row: row}}
 	v.job.Resource, v.job.Operation = row.Resource, core.Operation{Verb: row.Pending, Kind: row.Kind, Created: d.Provider().Now()}
 	store.AddReleasedKind(&v.job.Operation, row.Resource) // A replica of an earlier release may have sent the row.
@@ -81,9 +94,7 @@ func (d *Draft) run(ctx context.Context, id core.ID, depth int) ([]Outcome, erro
 		}
 	}
 	out.Row.Pending, out.Row.Resource.State = "", core.StateSucceeded
-	d.rows.put(out.Row)
-	children, err := d.runChildren(ctx, &v.job, &v.children, out.Changes, depth)
-	return append([]Outcome{*out}, children...), err
+	return v, nil
 }
 
 // errNoPreviews is the error for [provision.Recipes] other than a [recipe.Engine], whose outputs nothing can predict.
@@ -255,64 +266,4 @@ func (v *draftRun) clearResults() error {
 func (v *draftRun) readOnly(req recipe.Request) recipe.Request {
 	req.Record, req.Progress, req.State = nil, nil, v.controller.StateOf(req.Resource.ID, nil)
 	return v.children.record(req)
-}
-
-// isChild reports whether a recipe's change is to a control plane resource.
-func isChild(c change.Change) bool { return !c.Resource().IsZero() }
-
-// runChildren applies the writes and deletions of control plane resources by the recipe of a job to the draft, and predicts
-// their operations. It corrects the changes that the draft refuses.
-func (d *Draft) runChildren(
-	ctx context.Context, job *worker.Job, children *childWrites, changes []change.Change, depth int,
-) (all []Outcome, err error) {
-	api, _, _, err := d.controller.RecipeAPI(job)
-	if api == nil || err != nil {
-		return nil, err
-	}
-	for i, c := range changes {
-		if !isChild(c) {
-			continue
-		}
-		if c.Action == change.Delete {
-			_, err = api.Delete(ctx, c.ID, "")
-		} else if w, written := children.writes.Load(c.ID.Key()); written {
-			_, _, err = api.Put(ctx, c.ID, w.(childWrite).apiVersion, w.(childWrite).body, false)
-		}
-		if err != nil {
-			changes[i].Set(change.Unknown, change.Refused, err.Error())
-			err = nil
-			continue
-		}
-		outcomes, err := d.run(ctx, d.Provider().CanonicalID(c.ID), depth+1)
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, outcomes...)
-	}
-	return all, nil
-}
-
-// childWrites remembers the control plane resources that the preview of a recipe would write.
-type childWrites struct {
-	extension.ResourceAPI
-	writes sync.Map // of childWrite, by the key of the ID
-}
-
-type childWrite struct {
-	apiVersion string
-	body       map[string]any
-}
-
-// record returns a request whose previews of control plane resources c remembers.
-func (c *childWrites) record(req recipe.Request) recipe.Request {
-	if c.ResourceAPI = req.Resources; req.Resources != nil {
-		req.Resources = c
-	}
-	return req
-}
-
-// Preview implements [extension.ResourceAPI].
-func (c *childWrites) Preview(ctx context.Context, id core.ID, apiVersion string, body map[string]any) (map[string]any, error) {
-	c.writes.Store(id.Key(), childWrite{apiVersion, body})
-	return c.ResourceAPI.Preview(ctx, id, apiVersion, body)
 }
