@@ -261,3 +261,21 @@ func propertiesOf(r core.Resource) (properties map[string]any) {
 	_ = json.Unmarshal(r.Properties, &properties) // Unreadable properties have no links that a run could follow.
 	return properties
 }
+
+// AuthorsGovern reports whether all authors of an environment may also change something that it refers to.
+func (p *Policy) AuthorsGovern(ctx context.Context, environment core.Resource, target core.ID) (bool, error) {
+	authors, err := authorsOf(environment)
+	if err != nil {
+		return false, nil
+	}
+	for _, author := range authors {
+		identity, err := identityOf(author)
+		if err != nil {
+			return false, nil
+		}
+		if governs, err := p.May(ctx, identity, auth.Access{Verb: auth.Govern, ID: target}); err != nil || !governs {
+			return false, err
+		}
+	}
+	return true, nil
+}

@@ -76,7 +76,9 @@ func (c *Checker) readConstraints(ctx context.Context, environment core.Resource
 	if failure != nil {
 		return recipe.Environment{}, failure
 	}
-	environment = core.Resource{ID: environment.ID, Properties: environment.Properties} // The cache retains no more than its key.
+	if len(recipe.HeldPacks(environment)) == 0 { // The cache retains no more than its key.
+		environment = core.Resource{ID: environment.ID, Properties: environment.Properties}
+	}
 	key := constraintKey(environment)
 	if settings, ok := c.constraints.get(key); ok {
 		return settings, nil

@@ -16,6 +16,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/provision"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/store"
 )
 
@@ -121,10 +122,11 @@ func (d *Draft) InputsOf(ctx context.Context, id core.ID) ([]Row, error) {
 	}), err
 }
 
-// Differs reports whether the draft has changed the properties of a stored resource, or may have.
+// Differs reports whether the draft has changed the properties of a stored resource or the packs that it holds, or may have.
 func (d *Draft) Differs(ctx context.Context, id core.ID) bool {
 	row, _ := d.Row(id)
-	return d.differsIn(ctx, row, func(_ core.Resource, props map[string]any) any { return props }) || row.Unknown && !row.Deleted
+	content := func(r core.Resource, props map[string]any) any { return []any{props, len(recipe.HeldPacks(r))} }
+	return d.differsIn(ctx, row, content) || row.Unknown && !row.Deleted
 }
 
 // ChangesSecrets reports whether the draft has changed values of a stored resource that the API hides.

@@ -68,7 +68,7 @@ func whyNotApprove(ctx context.Context, r *record) (string, error) {
 	}
 	visible := auth.Viewer(ctx)
 	for _, row := range r.content.Rows {
-		if !visible(row.ID) {
+		if !row.Foreign && !visible(row.ID) {
 			return fmt.Sprintf("plan %s changes resources that %s may not read: ask an owner for the role Reader in their groups",
 				r.Name, caller.Principal()), nil
 		}

@@ -89,6 +89,9 @@ type row struct {
 	Harm string `json:"harm,omitempty"`
 	// Protects means that the row is an environment that begins to demand approval, or may do so.
 	Protects bool `json:"protects,omitempty"`
+	// Foreign means that the row only follows from the request, in an environment that the request does not concern. Its refresh
+	// waits for the approval of that environment by itself.
+	Foreign bool `json:"foreign,omitempty"`
 	// Stateless is what its driver has declared. The name in JSON is that of saved plans.
 	Stateless bool `json:"rendered,omitempty"`
 }
@@ -208,6 +211,10 @@ func (s *Service) addRows(ctx context.Context, c *content, v Preview) error {
 			partial[e.Resource.Key()] = e.Partial || e.action() == change.Unknown
 		}
 	}
+	foreign, err := s.addConcerned(ctx, c, v.Rows)
+	if err != nil {
+		return err
+	}
 	inputs := slices.Clone(v.Environments)
 	for _, drafted := range v.Rows {
 		next, key := drafted.Resource, drafted.Resource.ID.Key()
@@ -227,17 +234,67 @@ func (s *Service) addRows(ctx context.Context, c *content, v Preview) error {
 				r.Harm = "may weaken the approval of environment " + next.ID.Name()
 			}
 		}
-		environments, err := s.EnvironmentsOf(ctx, stored, next)
-		if err != nil {
-			return err
+		r.Foreign = foreign[key]
+		if c.Rows[key] = r; !r.Foreign {
+			inputs = append(inputs, next.Environment, next.Application)
 		}
-		c.Rows[key], c.concerned = r, append(append(c.concerned, next.ID), environments...)
-		inputs = append(inputs, next.Environment, next.Application)
 		if core.IsEnvironment(next.ID.Type()) {
 			inputs = append(inputs, drafted.Uses...)
 		}
 	}
 	return s.addInputs(ctx, c, inputs)
+}
+
+// addConcerned records whose policies apply to the rows that a request writes, and returns the keys of the [row].Foreign ones.
+func (s *Service) addConcerned(ctx context.Context, c *content, rows []draft.Row) (foreign map[string]bool, _ error) {
+	follows := followers(rows, c.Changes)
+	for _, drafted := range rows {
+		next := drafted.Resource
+		if follows[next.ID.Key()] {
+			continue
+		}
+		stored, _, err := s.o.Store.Get(ctx, next.ID)
+		if err != nil && !core.IsCode(err, core.CodeNotFound) {
+			return nil, err
+		}
+		environments, err := s.EnvironmentsOf(ctx, stored, next)
+		if err != nil {
+			return nil, err
+		}
+		c.concerned = append(append(c.concerned, next.ID), environments...)
+	}
+	policies, err := s.Policies(ctx)
+	concerned := map[string]bool{}
+	for _, id := range c.concerned {
+		concerned[id.Key()] = true
+	}
+	for _, p := range policies.of(c.concerned...) {
+		concerned[p.environment.Key()] = true
+	}
+	for _, drafted := range rows {
+		if r := drafted.Resource; concerned[r.Environment.Key()] {
+			delete(follows, r.ID.Key())
+		}
+	}
+	return follows, err
+}
+
+// followers returns the keys of the rows that the request does not write: refreshes, and what their recipes write.
+func followers(rows []draft.Row, changes []entry) map[string]bool {
+	named, follows := map[string]bool{}, map[string]bool{}
+	for _, e := range changes {
+		named[e.Resource.Key()] = true
+	}
+	for grown := true; grown; {
+		grown = false
+		for _, row := range rows {
+			key, writer := row.Resource.ID.Key(), keyOf(row.Resource.SystemData.LastModifiedBy)
+			if !named[key] && !follows[key] && (isRefresh(row.Kind) || follows[writer]) {
+				follows[key], grown = true, true
+			}
+		}
+	}
+	return follows
 }
 
 // rowOf describes the change of one resource.

@@ -16,6 +16,7 @@ import (
 	"github.com/radial-project/radial/internal/core/binding"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/deploy"
+	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/rules"
 )
@@ -27,6 +28,8 @@ func (s *Service) Gate(ctx context.Context, c admission.Pending) (admission.Clea
 	a.Bind(c.Operation())
 	if id := c.Resource().ID; core.IsEnvironment(id.Type()) {
 		a.s, a.environment = s, id
+	} else if recipe.IsPack(id.Type()) && c.Write != nil && !c.Stored.ID.IsZero() {
+		return packChange{s, a, c}, err
 	}
 	return a, err
 }

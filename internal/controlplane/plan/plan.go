@@ -11,6 +11,8 @@
 //   - A request is previewed again before its plan is used, and is refused if anything differs. Its operation then checks each
 //     resource, each object of a template and each deletion once more.
 //   - A plan is used once, by its author, for its request. An approval belongs to one plan.
+//   - A reference gives no power over its target. An environment that uses a shared recipe pack, or connects to a resource of another,
+//     holds back their changes only for itself.
 //   - What a plan shows contains no secrets. Everything else is sealed, and compared by keyed hashes.
 package plan
 
@@ -51,7 +53,7 @@ const (
 
 var localPlane = core.ID{Plane: core.Segment{Type: "radius", Name: "local"}}
 
-// Options configures a [Service]. All fields are required.
+// Options configures a [Service]. All fields but AuthorsGovern are required.
 type Options struct {
 	Store  store.Store
 	Feed   *changefeed.Broker
@@ -59,6 +61,8 @@ type Options struct {
 	// Provider must have [Service.Gate] as its gate.
 	Provider *resource.Provider
 	WhatIf   *whatif.Service
+	// AuthorsGovern reports whether the authors of an environment may change something that it refers to. It is nil without roles.
+	AuthorsGovern func(ctx context.Context, environment core.Resource, target core.ID) (bool, error)
 	// Stopping is closed to end long polls.
 	Stopping <-chan struct{}
 	Log      *slog.Logger

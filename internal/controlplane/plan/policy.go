@@ -10,6 +10,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/application"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/changefeed"
 )
@@ -44,8 +45,9 @@ func levelOf(r core.Resource) level {
 type policy struct {
 	environment core.ID
 	level       level
-	// uses lists its recipe packs and settings, whose changes are changes of the environment.
-	uses []core.ID
+	// uses lists what it refers to, such as recipe packs and settings. governs has those of them that are in its group and that its
+	// authors may change, except the packs that it holds.
+	uses, governs []core.ID
 }
 
 // demands reports whether a change needs approval.
@@ -54,6 +56,8 @@ func (p policy) demands(changes, destroys bool) bool { return destroys || change
 // Policies is an immutable view of the environments that demand approval.
 type Policies struct {
 	byKey map[string]policy
+	// packUsers counts the environments that use a recipe pack, by its key.
+	packUsers map[string]int
 	// plansExist is false if no plan has been stored.
 	plansExist bool
 }
@@ -61,7 +65,7 @@ type Policies struct {
 // Any reports whether any environment demands approval.
 func (p Policies) Any() bool { return len(p.byKey) > 0 }
 
-// Concern reports whether one of the ids is an environment that demands approval, or a recipe pack or the settings of one.
+// Concern reports whether one of the ids is an environment that demands approval, or something that such an environment owns.
 func (p Policies) Concern(ids ...core.ID) bool { return len(p.of(ids...)) > 0 }
 
 // of returns the policies that [Policies.Concern] finds, in a fixed order.
@@ -74,7 +78,22 @@ func (p Policies) of(ids ...core.ID) (found []policy) {
 		named[id.Key()] = true
 	}
 	for _, key := range slices.Sorted(maps.Keys(p.byKey)) {
-		if e := p.byKey[key]; named[key] || slices.ContainsFunc(e.uses, func(id core.ID) bool { return named[id.Key()] }) {
+		if e := p.byKey[key]; named[key] || slices.ContainsFunc(e.governs, func(id core.ID) bool { return named[id.Key()] && p.owns(e, id) }) {
+			found = append(found, e)
+		}
+	}
+	return found
+}
+
+// owns reports whether a change of something that an environment uses is a change of that environment. Anything else is shared.
+func (p Policies) owns(e policy, used core.ID) bool {
+	return slices.ContainsFunc(e.governs, used.Equal) && p.packUsers[used.Key()] <= 1
+}
+
+// sharing returns the policies of the environments that use a pack and do not own it.
+func (p Policies) sharing(pack core.ID) (found []policy) {
+	for _, key := range slices.Sorted(maps.Keys(p.byKey)) {
+		if e := p.byKey[key]; slices.ContainsFunc(e.uses, pack.Equal) && !p.owns(e, pack) {
 			found = append(found, e)
 		}
 	}
@@ -127,6 +146,8 @@ type policyCache struct {
 	mu      sync.Mutex
 	feed    *changefeed.Subscription
 	current Policies
+	// packs holds the recipe packs of every environment that has some, by its key.
+	packs map[string][]core.ID
 	// stale means that everything must be read again, and changed holds the environments that must.
 	stale   bool
 	changed []core.ID
@@ -160,11 +181,11 @@ func (c *policyCache) get(ctx context.Context) (Policies, error) {
 		if err != nil && !core.IsCode(err, core.CodeNotFound) {
 			return Policies{}, err
 		}
-		next := map[string]policy{}
-		maps.Copy(next, c.current.byKey)
-		delete(next, c.changed[0].Key())
-		c.add(next, r)
-		c.current.byKey = next
+		next := Policies{maps.Clone(c.current.byKey), maps.Clone(c.current.packUsers), c.current.plansExist}
+		if err := c.set(ctx, next, c.changed[0], r); err != nil {
+			return Policies{}, err
+		}
+		c.current = next
 	}
 	return c.current, nil
 }
@@ -184,7 +205,8 @@ func (c *policyCache) noteLocked(id core.ID) {
 }
 
 func (c *policyCache) readAll(ctx context.Context) error {
-	found := map[string]policy{}
+	found := Policies{byKey: map[string]policy{}, packUsers: map[string]int{}}
+	c.packs = map[string][]core.ID{}
 	for _, name := range []string{application.TypeEnvironment, application.TypeEnvironmentNext} {
 		for q := (store.Query{Type: name, Limit: 500}); ; {
 			page, err := c.o.Store.List(ctx, q)
@@ -192,7 +214,9 @@ func (c *policyCache) readAll(ctx context.Context) error {
 				return err
 			}
 			for _, r := range page.Resources {
-				c.add(found, r)
+				if err := c.set(ctx, found, r.ID, r); err != nil {
+					return err
+				}
 			}
 			if q.After = page.Next; q.After == "" {
 				break
@@ -201,15 +225,42 @@ func (c *policyCache) readAll(ctx context.Context) error {
 	}
 	plans, err := c.o.Store.List(ctx, store.Query{Type: Type, Limit: 1, Fields: store.OnlyID})
 	if err == nil {
-		c.current, c.stale, c.changed = Policies{found, len(plans.Resources) > 0}, false, nil
+		found.plansExist = len(plans.Resources) > 0
+		c.current, c.stale, c.changed = found, false, nil
 	}
 	return err
 }
 
-func (c *policyCache) add(to map[string]policy, environment core.Resource) {
-	if l := levelOf(environment); l != none {
-		to[environment.ID.Key()] = policy{environment.ID, l, usesOf(c.o, environment)}
+// set records the environment with an id, which is zero if it was deleted. It changes nothing if it fails.
+func (c *policyCache) set(ctx context.Context, in Policies, id core.ID, environment core.Resource) (err error) {
+	key, p := id.Key(), policy{environment: environment.ID, level: levelOf(environment), uses: usesOf(c.o, environment)}
+	for _, used := range p.uses {
+		governs := p.level != none && used.Scope().Equal(id.Scope()) && !recipe.HoldsPack(environment, used)
+		if governs && c.o.AuthorsGovern != nil {
+			if governs, err = c.o.AuthorsGovern(ctx, environment, used); err != nil {
+				return err
+			}
+		}
+		if governs {
+			p.governs = append(p.governs, used)
+		}
 	}
+	if delete(in.byKey, key); p.level != none {
+		in.byKey[key] = p
+	}
+	for _, pack := range c.packs[key] {
+		if in.packUsers[pack.Key()]--; in.packUsers[pack.Key()] == 0 {
+			delete(in.packUsers, pack.Key())
+		}
+	}
+	delete(c.packs, key)
+	for _, used := range p.uses {
+		if recipe.IsPack(used.Type()) && !slices.ContainsFunc(c.packs[key], used.Equal) {
+			c.packs[key] = append(c.packs[key], used)
+			in.packUsers[used.Key()]++
+		}
+	}
+	return nil
 }
 
 // usesOf returns the targets of a resource's edges.

@@ -85,7 +85,7 @@ func (s *Service) hasCaused(ctx context.Context, r *record, c admission.Pending,
 	}
 	writes := func(id core.ID) bool {
 		row, listed := r.content.Rows[id.Key()]
-		return listed && (row.After == nil || row.changes()) || r.Kind == arm.PlanOfRollout && id.Equal(r.target())
+		return listed && (row.After == nil || row.changes()) || r.changesRecipesOf(id)
 	}
 	for _, cause := range c.Operation().Causes {
 		last, err := s.o.Store.Operations(ctx, store.OperationQuery{Resource: cause, Limit: 1})
@@ -105,6 +105,11 @@ func (s *Service) hasCaused(ctx context.Context, r *record, c admission.Pending,
 		}
 	}
 	return true, nil
+}
+
+// changesRecipesOf reports whether the plan changes the recipes of a catalog without writing its properties.
+func (r *record) changesRecipesOf(catalog core.ID) bool {
+	return catalog.Equal(r.target()) && (r.Kind == arm.PlanOfRollout || r.Kind == arm.PlanOfRefresh)
 }
 
 // settingsOf returns the resources that a cause of a refresh stands for.
@@ -224,7 +229,7 @@ func (s *Service) PreviewRollout(
 			return v, err
 		}
 		f = whatif.Changed(ctx, f)
-		v.Rows, v.Forecasts = append(v.Rows, draft.Row{Resource: stored}), append(v.Forecasts, f)
+		v.Rows, v.Forecasts = append(v.Rows, draft.Row{Resource: stored, Kind: core.KindRefresh}), append(v.Forecasts, f)
 		if changesObjects(f) {
 			effects = append(effects, f)
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/registration"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/store"
 )
 
@@ -47,7 +48,7 @@ func (s *Service) advance(ctx context.Context, catalog core.ID, ref arm.RecipeRe
 	}
 	var stage stageResult
 	for _, id := range r.Current {
-		progress, err := s.Resources.CatchUp(ctx, id, r.Name)
+		progress, err := s.catchUp(ctx, r, id)
 		if err != nil {
 			return err
 		}
@@ -67,6 +68,16 @@ func (s *Service) advance(ctx context.Context, catalog core.ID, ref arm.RecipeRe
 		return s.Catalogs.SaveRollout(ctx, r)
 	}
 	return s.complete(ctx, r)
+}
+
+// catchUp returns the progress of a resource. The approval of one environment does not hold up the rollout of a pack for the others,
+// so a resource that lacks it is skipped, and follows when its own plan is approved.
+func (s *Service) catchUp(ctx context.Context, r *registration.LoadedRollout, id core.ID) (refresh.Progress, error) {
+	progress, err := s.Resources.CatchUp(ctx, id, r.Name)
+	if progress.Unapproved && recipe.IsPack(r.Catalog.Type()) {
+		return refresh.Progress{State: refresh.ProgressSkipped}, err
+	}
+	return progress, err
 }
 
 // stageResult sums up the resources of a stage. Those that it does not mention are skipped.
@@ -140,7 +151,7 @@ func (s *Service) finishUndo(ctx context.Context, r *registration.LoadedRollout)
 		if id.Key() > r.Through {
 			continue
 		}
-		progress, err := s.Resources.CatchUp(ctx, id, r.Name)
+		progress, err := s.catchUp(ctx, r, id)
 		if err != nil || progress.State == refresh.ProgressPending {
 			return err
 		}

@@ -20,6 +20,8 @@ type Progress struct {
 	State ProgressState
 	// Message describes the failure of a resource in the state [ProgressFailed].
 	Message string
+	// Unapproved means that the refresh waits for an approval in the resource's environment, or was rejected there.
+	Unapproved bool
 }
 
 // ProgressState is the state of a [Progress].
@@ -51,9 +53,9 @@ func (s *Service) CatchUp(ctx context.Context, id core.ID, recipeName string) (P
 	case ctx.Err() != nil, core.IsCode(err, core.CodeUnavailable), core.IsCode(err, store.CodeChanged):
 		return Progress{}, cmp.Or(err, ctx.Err())
 	case core.IsCode(err, core.CodeApprovalRequired):
-		return Progress{State: ProgressPending}, nil
+		return Progress{State: ProgressPending, Unapproved: true}, nil
 	case errors.Is(err, ErrBrokenByChange), core.IsCode(err, core.CodePlanStale), core.IsCode(err, core.CodePlanRejected):
-		return Progress{ProgressFailed, redact.Text(ctx, err.Error())}, nil
+		return Progress{ProgressFailed, redact.Text(ctx, err.Error()), core.IsCode(err, core.CodePlanRejected)}, nil
 	case err != nil: // Any other error means that the resource cannot be refreshed.
 		return Progress{State: ProgressSkipped}, nil
 	}
@@ -75,7 +77,7 @@ func (s *Service) catchUpIdle(ctx context.Context, stored core.Resource) (Progre
 	case ran && r.State == core.StateSucceeded:
 		return Progress{State: ProgressUpdated}, nil
 	case ran:
-		return Progress{ProgressFailed, s.lastFailure(ctx, stored)}, nil
+		return Progress{State: ProgressFailed, Message: s.lastFailure(ctx, stored)}, nil
 	case AwaitsWrite(stored): // Only its next write runs the recipe.
 		return skipped, nil
 	case !s.Settled(dependencies):

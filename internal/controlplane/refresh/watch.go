@@ -39,6 +39,8 @@ type Plans interface {
 	Decided(context.Context, store.Change) (store.Change, bool)
 	// Abandon ends the plan of a refresh that is no longer due.
 	Abandon(ctx context.Context, plan core.ID) error
+	// ReleasePacks lets an environment use the newest versions of the recipe packs that it holds, or fails with the plan for that.
+	ReleasePacks(ctx context.Context, environment core.ID) error
 }
 
 // Options configures [Run]. All fields but Plans are required.
@@ -90,13 +92,18 @@ func Run(ctx context.Context, o Options) {
 	}
 }
 
+// follows reports whether the resources of a type follow the changes of others, as an environment follows those of its packs.
+func (w *watcher) follows(resourceType string) bool {
+	return w.Types.Provisioned(resourceType) || w.Plans != nil && core.IsEnvironment(resourceType)
+}
+
 // observe queues the requests for a batch of changes.
 func (w *watcher) observe(batch changefeed.Batch) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if batch.Reset {
 		for _, name := range w.Types.Types() {
-			if w.Types.Provisioned(name) {
+			if w.follows(name) {
 				w.queue.Add(request{ofType: name})
 			}
 		}
@@ -106,7 +113,7 @@ func (w *watcher) observe(batch changefeed.Batch) {
 			continue
 		}
 		resourceType := c.ID.Type()
-		if !c.Deleted && w.Types.Provisioned(resourceType) {
+		if !c.Deleted && w.follows(resourceType) {
 			w.queue.Add(request{resource: c.ID.String()}) // Its inputs may have changed during the operation.
 		}
 		if w.used[c.ID.Key()] || AffectsEnvironments(resourceType) {
@@ -121,7 +128,7 @@ func (w *watcher) observeDecisions(ctx context.Context, batch changefeed.Batch) 
 		return
 	}
 	for _, c := range batch.Changes {
-		if target, ok := w.Plans.Decided(ctx, c); ok && w.Types.Provisioned(target.ID.Type()) {
+		if target, ok := w.Plans.Decided(ctx, c); ok && w.follows(target.ID.Type()) {
 			w.queue.Add(request{resource: target.ID.String()})
 		}
 	}
@@ -167,6 +174,9 @@ func (w *watcher) run(ctx context.Context, t request) error {
 }
 
 func (w *watcher) check(ctx context.Context, id core.ID) error {
+	if core.IsEnvironment(id.Type()) {
+		return w.followPlan(ctx, id, w.Plans.ReleasePacks(ctx, id))
+	}
 	recheck, err := w.Resources.Refresh(ctx, id)
 	for _, dependency := range recheck.Dependencies {
 		w.used[dependency.Key()] = true
@@ -203,9 +213,10 @@ func (w *watcher) expand(ctx context.Context, query store.DependentsQuery) error
 	}
 	delete(w.used, query.Of.Key()) // The checks add it again if it is still in use.
 	for _, id := range dependents.IDs {
-		if w.Types.Provisioned(id.Type()) {
+		if w.follows(id.Type()) {
 			w.queue.Add(request{resource: id.String()})
-		} else if AffectsEnvironments(query.Of.Type()) && core.IsEnvironment(id.Type()) {
+		}
+		if AffectsEnvironments(query.Of.Type()) && core.IsEnvironment(id.Type()) {
 			w.queue.Add(request{dependentsOf: id.String()})
 		}
 	}

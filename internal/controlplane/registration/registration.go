@@ -259,7 +259,7 @@ func (c Catalogs) visitUsers(ctx context.Context, catalog core.ID, ref arm.Recip
 	return nil
 }
 
-// environmentsOf returns the environments that get a recipe from a pack, because they do not register it themselves.
+// environmentsOf returns the environments that get a recipe from a pack, because they neither register it nor hold another version.
 func (c Catalogs) environmentsOf(ctx context.Context, pack core.ID, ref arm.RecipeRef) (environments []core.ID, err error) {
 	dependents, err := c.provider.Store.Dependents(ctx, store.DependentsQuery{Of: pack})
 	if err != nil {
@@ -273,7 +273,7 @@ func (c Catalogs) environmentsOf(ctx context.Context, pack core.ID, ref arm.Reci
 		if err != nil && !core.IsCode(err, core.CodeNotFound) {
 			return nil, err
 		}
-		if _, missing := c.storedRegistration(environment, ref); err == nil && missing != nil {
+		if _, missing := c.storedRegistration(environment, ref); err == nil && missing != nil && !recipe.HoldsPack(environment, pack) {
 			environments = append(environments, id)
 		}
 	}

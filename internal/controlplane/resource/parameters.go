@@ -158,8 +158,9 @@ func OpenParameters(ctx context.Context, id core.ID, props map[string]any, open 
 // WithOpenParameters returns an environment or a recipe pack with its recipe
 // parameters opened. The result must not be stored.
 func (p *Provider) WithOpenParameters(ctx context.Context, r core.Resource) (core.Resource, error) {
-	if !bytes.Contains(r.Properties, []byte(seal.Envelope)) {
-		return r, nil
+	r, err := p.withOpenPacks(ctx, r)
+	if err != nil || !bytes.Contains(r.Properties, []byte(seal.Envelope)) {
+		return r, err
 	}
 	props, err := jsonvalue.Decode(r.Properties)
 	if err != nil {

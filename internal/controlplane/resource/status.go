@@ -42,6 +42,8 @@ type Status struct {
 	Moving bool `json:"moving,omitempty"`
 	// Rollouts belongs to package registration.
 	Rollouts json.RawMessage `json:"rollouts,omitempty"`
+	// HeldPacks is set in an environment that has not approved the newest version of a shared recipe pack.
+	HeldPacks []recipe.HeldPack `json:"heldPacks,omitempty"`
 	Stale
 }
 

@@ -67,6 +67,9 @@ func (p *Provider) toWireWithOutputs(
 			wire["drift"] = shown
 		}
 	}
+	if len(status.HeldPacks) > 0 {
+		wire["heldPacks"] = heldPackIDs(status)
+	}
 	if len(wire) > 0 {
 		props[propStatus] = wire
 	}

@@ -19,6 +19,17 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
+func (s *Server) newPlans() *plan.Service {
+	o := plan.Options{
+		Store: s.o.Store, Feed: s.o.Feed, Sealer: s.o.Sealer, Provider: s.provider, WhatIf: s.whatIf(), Stopping: s.stopping, Log: s.o.Log,
+		Now: s.o.Now,
+	}
+	if policy := s.o.Deployments.Confine; policy != nil {
+		o.AuthorsGovern = policy.AuthorsGovern
+	}
+	return plan.New(o)
+}
+
 // forChange is [withoutCancel] for a write or a deletion, whose plan stores the request.
 func forChange(r *armhttp.Request, body any) context.Context {
 	return plan.WithSource(withoutCancel(r), plan.Source{HTTP: r, Body: body})
@@ -195,6 +206,9 @@ func (s recipeChangeAPI) changeRollout(
 		if err != nil {
 			return err
 		}
+	}
+	if err := s.plans.HoldForRollout(withoutCancel(r), catalog); err != nil {
+		return err
 	}
 	var rollout wire.Rollout
 	err = admitted.Commit(withoutCancel(r), nil, func() (err error) {

@@ -68,7 +68,7 @@ type packRecipe struct {
 	Constraints
 }
 
-// ReadEnvironment decodes an environment. load reads its recipe packs, and may be nil if it has none.
+// ReadEnvironment decodes an environment. load reads its recipe packs, and may be nil if it has none. A [HeldPack] replaces what it reads.
 func ReadEnvironment(
 	ctx context.Context, r core.Resource, load func(context.Context, core.ID) (core.Resource, error),
 ) (Environment, error) {
@@ -150,11 +150,15 @@ func (e *Environment) readPacks(
 ) (conflict error) {
 	type origin struct{ pack, typ string }
 	from := map[string]origin{} // by lower-case type
+	held := HeldPacks(e.resource)
 	for _, ref := range packs {
 		id := PackID(e.ID, ref)
 		pack, err := load(ctx, id)
 		if err != nil {
 			return core.Errorf(core.CodeRecipeNotFound, "environment %q refers to the recipe pack %s: %w", e.Name, id, err).WithTarget(id.String())
+		}
+		if i := slices.IndexFunc(held, func(h HeldPack) bool { return h.ID.Equal(id) }); i >= 0 && len(pack.Properties) > 0 {
+			pack = held[i].In(pack)
 		}
 		var body struct {
 			Recipes map[string]packRecipe `json:"recipes"`
