@@ -73,6 +73,8 @@ type ObjectForecast struct {
 	Action string   `json:"action"`
 	Paths  []string `json:"paths,omitempty"`
 	Reason string   `json:"reason,omitempty"`
+	// UID identifies an object that is deleted or replaced, if that is known. A plan does not cover a later object of that name.
+	UID string `json:"uid,omitempty"`
 }
 
 // RolloutStart is the body of the action startRollout.

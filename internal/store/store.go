@@ -197,6 +197,8 @@ type Writer interface {
 	// Setting an owner on a resource that was created through the API without one is also a NameConflict, with
 	// a zero owner as Info. A write without an owner passes the check and preserves the stored owner.
 	//
+	// A new record must have a [RecordOwner].
+	//
 	// Writing an implicitly created group or application makes it explicit, so that it is no longer deleted
 	// with its last member. Listing it in w.Parents does not.
 	Accept(ctx context.Context, w Write) (core.Resource, error)

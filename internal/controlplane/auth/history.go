@@ -9,9 +9,9 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// Operations and changes outlive their resource, and another tenant can get the same id later. The id alone therefore never
-// decides who reads them. A controller is judged by the owner that is stored with them, and a role that was assigned in a
-// group does not reach back to an earlier group of that name.
+// Operations, changes and records outlive their resource, and another tenant can get the same id later. The id alone
+// therefore never decides who reads them. A controller is judged by the owner that is stored with them, and a role that was assigned in
+// a group does not reach back to an earlier group of that name.
 
 // OperationViewer returns a function that reports whether the request's caller may read an operation.
 func OperationViewer(ctx context.Context) func(core.Operation) bool {
@@ -30,6 +30,14 @@ func OperationViewer(ctx context.Context) func(core.Operation) bool {
 		}
 		d, err := c.authorizer.decideOperation(ctx, grants, c.Identity, Read, op)
 		return err == nil && d.Allowed
+	}
+}
+
+// RecordViewer returns a function that reports whether the request's caller may read a record with an owner.
+func RecordViewer(ctx context.Context) func(store.RecordOwner) bool {
+	reads, recalls := Viewer(ctx), OperationViewer(ctx)
+	return func(o store.RecordOwner) bool {
+		return reads(o.Resource) && recalls(core.Operation{ResourceID: o.Resource, Owner: o.Namespace, Ended: o.Time})
 	}
 }
 

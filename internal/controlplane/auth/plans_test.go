@@ -7,12 +7,14 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/audit"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
@@ -206,4 +208,45 @@ func TestRefreshAsksAgainAfterItsPlanIsDeletedAndWithdrawsItWhenNoLongerDue(t *t
 	r.awaitPlan()
 	r.setSource("a")
 	wait.For(t, "the plan is withdrawn", func() error { return wait.Unless(len(r.waiting()) == 0, "it still waits") })
+}
+
+func TestNextTenantOfAGroupsNameSeesNoPlanOfTheEarlierOne(t *testing.T) {
+	t.Parallel()
+	f, as := startWithIssuer(t)
+	root, next := as("root"), as("next")
+	root.want(200, "PUT", shop, `{}`)
+	root.want(200, "PUT", bank, `{}`)
+	save := func(group string) string {
+		var saved arm.WhatIfResult
+		path := group + "/providers/Microsoft.Resources/deployments/d/whatIf?savePlan=true&api-version=2025-04-01"
+		_ = json.Unmarshal([]byte(root.want(200, "POST", path, `{"properties":{"providerConfig":{"radius":{"value":{"scope":"`+shop+`"}}},
+"template":{"contentVersion":"1.0.0.0","languageVersion":"2.0",
+"resources":{"x":{"type":"Applications.Core/extenders","apiVersion":"2023-10-01-preview","name":"billing",
+"properties":{"resourceProvisioning":"manual"}}}}}}`).raw), &saved)
+		return saved.Properties.Plan.ID
+	}
+	own, released, ofBank := save(shop), save(shop), save(bank)
+	row, _, err := f.store.Get(t.Context(), core.MustParseID(released))
+	if row.Status = nil; err == nil { // Released versions stored no owner.
+		_, err = f.store.Accept(t.Context(), store.Write{Resource: row, Expect: "*", Now: time.Now()})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	shows := func(c *caller, plan string) bool { return strings.Contains(c.want(200, "GET", plan, "").raw, "billing") }
+	if !shows(root, released) {
+		t.Error("the plan of a released version does not open")
+	}
+	root.want(200, "DELETE", shop, "")
+	root.want(200, "PUT", shop, `{}`)
+	root.assignRole(shop, "next", "user:u-next", "Owner")
+	root.assignRole(bank, "next", "user:u-next", "Reader")
+	for _, plan := range []string{own, released} {
+		next.want(404, "GET", plan, "")
+		next.want(404, "DELETE", plan, "")
+	}
+	if shows(next, ofBank) || !shows(next, save(shop)) {
+		t.Error("want the next tenant to see the resources of her own group in plans, and not those of the earlier one")
+	}
+	root.want(409, "POST", own+"/apply", "", "created again")
 }

@@ -8,7 +8,7 @@ import (
 
 // Viewer returns a function that reports whether the request's caller may read an id, for filtering lists and
 // graphs. Without authentication everything is visible. An id for which no decision can be made is hidden.
-// Operations and changes need [OperationViewer] and [Watcher] instead.
+// Operations, changes and records need [OperationViewer], [Watcher] and [RecordViewer] instead.
 func Viewer(ctx context.Context) func(core.ID) bool { return May(ctx, Read) }
 
 // May is [Viewer] for any verb.

@@ -172,7 +172,8 @@ func (a API) Grant(w http.ResponseWriter, r *armhttp.Request) error {
 			Cloud: a.cloud, Environment: environment.ID, Account: accountOf(environment), Credential: stored.Name, CredentialUID: stored.UID,
 			AllowTemplates: request.AllowTemplates,
 		}
-		if _, err := a.s.save(ctx, core.Resource{ID: grantID(a.cloud, id)}, earlier.row, next); err != nil {
+		row := core.Resource{ID: grantID(a.cloud, id), Status: store.RecordOwner{Resource: environment.ID, Time: a.s.o.Now()}.Status()}
+		if _, err := a.s.save(ctx, row, earlier.row, next); err != nil {
 			return err
 		}
 		a.s.removeUnusedAccount(ctx, earlier)

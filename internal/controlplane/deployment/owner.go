@@ -81,11 +81,17 @@ func notOwnedError(id core.ID) error {
 		id).WithTarget(id.String())
 }
 
-// admitDeletionByOwner makes a deletion that names the stack's owner go on as the owner's namespace.
+// admitDeletionByOwner makes a deletion that names the stack's owner go on as the owner's namespace. Every Reader knows the
+// owner's UID, so the caller needs the same right as for writing the stack with that owner.
 func admitDeletionByOwner(r *armhttp.Request, stored core.Resource) error {
 	switch r.Header.Get(arm.HeaderOwnerUID) {
 	case "":
 	case stored.Owner.UID:
+		if c := auth.From(r.Context()); c != nil {
+			if err := c.CheckStackOwner(r.Context(), stored.ID, (*arm.Owner)(&stored.Owner)); err != nil {
+				return err
+			}
+		}
 		actFor(r, stored.Owner.ClusterNamespace())
 	default:
 		return notOwnedError(stored.ID)

@@ -188,6 +188,12 @@ func (s *Service) removeStack(ctx context.Context, job *worker.Job, f stackSpec,
 	if f.Removal != nil {
 		deletion = *f.Removal
 	}
+	if parent := job.Operation.Parent; parent != "" {
+		var err error
+		if deletion.Caller, err = s.requesterOf(ctx, parent); err != nil {
+			return worker.Outcome{}, err
+		}
+	}
 	var in inputs
 	if deletion.Withheld {
 		var ok bool

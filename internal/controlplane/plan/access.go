@@ -8,12 +8,25 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/store"
 )
 
 // visibleTo returns a function that reports whether the caller may read a plan: its author and the readers of its target may.
 func visibleTo(ctx context.Context) func(*record) bool {
-	author, visible := authorOf(ctx, ""), auth.Viewer(ctx)
-	return func(r *record) bool { return !r.Deleted && (r.Author == author || visible(r.target())) }
+	author, visible := authorOf(ctx, ""), auth.RecordViewer(ctx)
+	return func(r *record) bool { return !r.Deleted && (r.Author == author || visible(r.owner())) }
+}
+
+// viewer returns a function that reports whether the caller may read what a plan says about a resource. Its group may have had another
+// tenant when the plan was made.
+func (r *record) viewer(ctx context.Context) func(core.ID) bool {
+	if r.Author == authorOf(ctx, "") {
+		return auth.Viewer(ctx)
+	}
+	visible, owner := auth.RecordViewer(ctx), r.owner()
+	return func(id core.ID) bool {
+		return visible(store.RecordOwner{Resource: id, Time: owner.Time, Namespace: owner.Namespace})
+	}
 }
 
 // mayName reports whether the summary of a plan, which all readers of its target see, may name a resource. id is zero for an object
@@ -66,7 +79,7 @@ func whyNotApprove(ctx context.Context, r *record) (string, error) {
 	if reason, err := lacksRole(ctx, r); reason != "" || err != nil {
 		return reason, err
 	}
-	visible := auth.Viewer(ctx)
+	visible := r.viewer(ctx)
 	for _, row := range r.content.Rows {
 		if !row.Foreign && !visible(row.ID) {
 			return fmt.Sprintf("plan %s changes resources that %s may not read: ask an owner for the role Reader in their groups",
@@ -98,7 +111,7 @@ func (s *Service) show(ctx context.Context, r *record) (out arm.Plan, err error)
 			return out, err
 		}
 	}
-	changes, visible := slices.Clone(r.content.Changes), auth.Viewer(ctx)
+	changes, visible := slices.Clone(r.content.Changes), r.viewer(ctx)
 	for i, c := range changes {
 		switch {
 		case !c.Resource.IsZero() && !visible(c.Resource):

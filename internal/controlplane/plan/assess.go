@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/change"
 )
@@ -134,7 +133,7 @@ func (r *record) assess(policies Policies) {
 
 // explain gives a waiting plan the reason that the caller may see, which can name more than the stored one.
 func (r *record) explain(ctx context.Context) {
-	visible := auth.Viewer(ctx)
+	visible := r.viewer(ctx)
 	if harm := r.content.harm(func(id core.ID) bool { return r.mayName(id) || visible(id) }); harm != "" && r.State == arm.PlanWaiting {
 		r.Reason = "it " + harm
 	}

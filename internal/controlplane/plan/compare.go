@@ -64,6 +64,7 @@ func (c *content) compare(now *content) (found []difference) {
 
 // compareCauses lists the changes of what a preview reads. An unfinished preview may not have read all of that.
 func (c *content) compareCauses(now *content) (found []difference) {
+	found = c.compareIdentities(now)
 	for _, subject := range unionOfKeys(c.Links, now.Links) {
 		if read := now.Links[subject]; !slices.Equal(c.Links[subject], read) && (read != nil || now.unfinished == nil) {
 			found = append(found, differs(core.ID{}, "%s has changed", subject))
@@ -71,7 +72,11 @@ func (c *content) compareCauses(now *content) (found []difference) {
 	}
 	for _, text := range unionOfKeys(c.Inputs, now.Inputs) {
 		id, _ := core.ParseID(text) // The server wrote it.
-		if read := now.Inputs[text]; read != nil && c.Inputs[text] != nil || now.unfinished == nil {
+		read := now.Inputs[text]
+		if read == nil && c.Created == nil { // Released versions also listed the environments of foreign rows.
+			continue
+		}
+		if read != nil && c.Inputs[text] != nil || now.unfinished == nil {
 			found = append(found, compareFields(id, c.Inputs[text], read)...)
 		}
 	}
@@ -200,6 +205,8 @@ func (r row) compareObjects(then, now arm.ResourceForecast) (found []difference)
 	for _, key := range unionOfKeys(planned, current) {
 		if a, b := planned[key], current[key]; a.Action != b.Action || !slices.Equal(a.Paths, b.Paths) {
 			found = append(found, r.objectDiffers(a, b))
+		} else if a.UID != "" && b.UID != "" && a.UID != b.UID {
+			found = append(found, differs(r.ID, "%s of %s has been replaced by another object of its name", objectName(a), nameOf(r.ID)))
 		}
 	}
 	if len(found) > 0 && isIncomplete(then) && !isIncomplete(now) {

@@ -66,6 +66,8 @@ type content struct {
 	Rows      map[string]row                  `json:"rows,omitempty"`
 	Forecasts map[string]arm.ResourceForecast `json:"forecasts,omitempty"`
 	Recipe    arm.RecipeRef                   `json:"recipe,omitzero"`
+	// Created holds the times of creation of what the plan is for, in microseconds by key. It is nil in the plans of released versions.
+	Created map[string]int64 `json:"created"`
 	// Harm is that of the [Preview], and Writers those of the [Proposal].
 	Harm    string   `json:"harm,omitempty"`
 	Writers []string `json:"writers,omitempty"`
@@ -185,6 +187,9 @@ func (s *Service) preview(ctx context.Context, p Proposal, key []byte, at time.T
 	}
 	if err == nil {
 		err = s.addRows(ctx, c, v)
+	}
+	if err == nil {
+		err = s.addIdentities(ctx, c, p)
 	}
 	return c, secrets.Error(cmp.Or(outage(), err))
 }

@@ -409,3 +409,34 @@ func TestPlanSaysThatASecretChangesBesideOtherValues(t *testing.T) {
 		t.Errorf("got %+v, want the reason %q", changes, want)
 	}
 }
+
+func TestApprovalDoesNotPassToALaterResourceOfTheName(t *testing.T) {
+	for name, c := range map[string]struct{ id, method, path, body string }{
+		"the deletion of a resource": {extenders + "db", "DELETE", extenders + "db", ""},
+		"the change of a resource":   {extenders + "db", "PUT", extenders + "db", extender(prod, "large")},
+		"a resource of a stack":      {extenders + "b", "PUT", stacks + "s", template(prod, "small", "a")},
+		"a stack":                    {stacks + "s", "DELETE", stacks + "s?unmanageAction.Resources=detach", ""},
+		"a member of a cascade":      {extenders + "db", "DELETE", prod + "?cascade=true", ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := start(t, arm.ApprovalAll)
+			plan := p.wait(c.method, c.path, c.body)
+			p.succeed("POST", at(plan, "/approve"), "")
+			p.recreate(c.id)
+			p.fail(core.CodePlanStale, "has been deleted, and created again", "POST", at(plan, "/apply"), "")
+		})
+	}
+}
+
+// recreate replaces a row with an equal one, as the approved requests of somebody else would.
+func (p *plane) recreate(id string) {
+	row := p.row(id)
+	row.SystemData.CreatedAt = time.Now()
+	_, err := p.store.AcceptDelete(p.Context(), store.Delete{ID: row.ID, Expect: "*", Now: time.Now()})
+	if err == nil {
+		_, err = p.store.Accept(p.Context(), store.Write{Resource: row, Now: time.Now()})
+	}
+	if err != nil {
+		p.Fatal(err)
+	}
+}

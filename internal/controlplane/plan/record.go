@@ -53,6 +53,18 @@ func (r *record) target() core.ID {
 	return id
 }
 
+// owner returns whose the plan is. That of a plan from a released version follows from its summary.
+func (r *record) owner() store.RecordOwner {
+	if owner, ok := store.OwnerOfRecord(r.row); ok {
+		return owner
+	}
+	owner := store.RecordOwner{Resource: r.target(), Time: r.CreatedAt}
+	if r.Owner != nil {
+		owner.Namespace = core.Owner(*r.Owner).ClusterNamespace()
+	}
+	return owner
+}
+
 // isOpen reports whether the plan still decides about its request.
 func (r *record) isOpen() bool {
 	return r.State == arm.PlanReady || r.State == arm.PlanWaiting || r.State == arm.PlanApproved || r.State == arm.PlanRejected
@@ -159,11 +171,9 @@ func (s *Service) create(ctx context.Context, r *record, request *Request) error
 			return err
 		}
 	}
-	var owner core.Namespace
-	if r.Owner != nil {
-		owner = core.Owner(*r.Owner).ClusterNamespace()
-	}
-	return s.write(tenant.WithOperation(ctx, core.Operation{Tenant: tenant.Of(ctx, owner)}), r)
+	owner := r.owner()
+	r.row.Status = owner.Status()
+	return s.write(tenant.WithOperation(ctx, core.Operation{Tenant: tenant.Of(ctx, owner.Namespace)}), r)
 }
 
 // write stores a plan, or fails with [store.CodeChanged] if its row has changed since it was read.

@@ -40,7 +40,7 @@ func (s *Service) admitRefresh(ctx context.Context, c admission.Pending, concern
 		if err != nil {
 			return a, false, err
 		}
-		if !expected {
+		if !expected || r.content.isSuccessor(c.Stored) {
 			continue
 		}
 		now, err := s.forecastRefresh(ctx, c, r.content.Forecasts[id.Key()])
@@ -202,11 +202,7 @@ func (s *Service) Decided(ctx context.Context, c store.Change) (target store.Cha
 	if err != nil || r.State != arm.PlanApproved && r.State != arm.PlanRejected && !r.Deleted {
 		return target, false // A client that misses a change retries after some minutes.
 	}
-	target = store.Change{Seq: c.Seq, ID: r.target()}
-	if r.Owner != nil {
-		target.Owner = core.Owner(*r.Owner).ClusterNamespace()
-	}
-	return target, true
+	return store.Change{Seq: c.Seq, ID: r.target(), Owner: r.owner().Namespace}, true
 }
 
 // PreviewRollout returns the preview of a rollout from the change of its catalog and the forecasts of the recipe's resources.

@@ -160,6 +160,8 @@ func (s *Service) checkNested(ctx context.Context, r *run, c admission.Pending, 
 		return r.refuse(differs(now.ID, "it does not list the change of %s", nameOf(now.ID)))
 	case !listed || !now.changes():
 		return nil
+	case planned.isSuccessor(c.Stored):
+		return r.refuse(replaced(now.ID))
 	case !maps.Equal(then.Before, now.Before) && !(now.Deleted && then.Before == nil):
 		return r.refuse(compareFields(now.ID, then.Before, now.Before)...)
 	case then.After != nil && len(names) > 0:

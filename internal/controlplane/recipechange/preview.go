@@ -136,6 +136,9 @@ func Forecast(ctx context.Context, preview draft.RefreshPreview) arm.ResourceFor
 		if !c.ID.IsZero() {
 			o.ID = c.ID.String() // IDs are public in a resource's status, even though secret URLs contain their names.
 		}
+		if identity := c.Affected.Identity; identity != nil && c.Action.Destroys() && !c.Spent {
+			o.UID = identity.UID
+		}
 		if c.Spent {
 			spent = append(spent, o)
 		} else {

@@ -55,6 +55,14 @@ func (t deleteTarget) String() string {
 	return "resource provider " + t.Namespace
 }
 
+// subject returns the id of the scope, the resource or the resource provider.
+func (t deleteTarget) subject() core.ID {
+	if id, err := core.ParseID(t.ID); err == nil {
+		return id
+	}
+	return store.ProviderID(t.Namespace)
+}
+
 // wantsCascade reports whether a request has cascade=true.
 func wantsCascade(r *armhttp.Request) bool { return strings.EqualFold(r.Query("cascade"), "true") }
 
@@ -68,7 +76,10 @@ type cascader struct {
 
 // start accepts a cascading deletion and returns 202 with the headers to poll it.
 func (s *cascader) start(w http.ResponseWriter, r *armhttp.Request, t deleteTarget) error {
-	raw, err := json.Marshal(t)
+	raw, err := json.Marshal(struct {
+		deleteTarget
+		deployment.Requester
+	}{t, deployment.RequesterOf(r.Context())})
 	if err != nil {
 		return err
 	}
@@ -80,11 +91,12 @@ func (s *cascader) start(w http.ResponseWriter, r *armhttp.Request, t deleteTarg
 	id := localPlane.Resource(typeCascade, hex.EncodeToString(sum[:8]))
 	op := s.provider.Admitter.NewOperation(r.Context(), core.Resource{ID: id}, core.VerbDelete, core.KindDelete, systemAPIVersion)
 	admission.Bind(op)
+	row := core.Resource{
+		ID: id, APIVersion: systemAPIVersion, Location: "global", Properties: raw, State: core.StateAccepted,
+		Status: store.RecordOwner{Resource: t.subject(), Time: op.Created}.Status(),
+	}
 	err = admission.Commit(withoutCancel(r), op, func() error {
-		_, err := s.store.Accept(r.Context(), store.Write{
-			Resource:  core.Resource{ID: id, APIVersion: systemAPIVersion, Location: "global", Properties: raw, State: core.StateAccepted},
-			Operation: op, Expect: "*", ForDeletion: true, Now: op.Created,
-		})
+		_, err := s.store.Accept(r.Context(), store.Write{Resource: row, Operation: op, Expect: "*", ForDeletion: true, Now: op.Created})
 		return err
 	})
 	if core.IsCode(err, core.CodeConflict) {

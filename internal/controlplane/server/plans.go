@@ -70,12 +70,8 @@ func (s *cascader) admit(r *armhttp.Request, t deleteTarget) (none plan.Admissio
 			return none, err
 		}
 	}
-	target, err := core.ParseID(t.ID)
-	if err != nil {
-		target = store.ProviderID(t.Namespace)
-	}
 	return s.plans.Admit(ctx, plan.Proposal{
-		Kind: wire.PlanOfDeletion, Target: target, Source: source, Parts: map[string]any{"what is deleted": t},
+		Kind: wire.PlanOfDeletion, Target: t.subject(), Source: source, Parts: map[string]any{"what is deleted": t},
 		Preview: func(ctx context.Context, _ plan.Start) (plan.Preview, error) {
 			return s.preview(ctx, doomed, concerned)
 		},

@@ -120,6 +120,11 @@ func (c RowState) PrepareWrite(w store.Write) (core.Resource, []core.Resource, e
 	if c.Exists && !r.Owner.IsZero() && !sameOwner(c.Owner, r.Owner) && (w.Replaces == "" || w.Replaces != c.Owner.UID) {
 		return r, nil, c.ownerConflict(c.ID)
 	}
+	if !c.Exists && store.IsRecord(r.ID) {
+		if _, owned := store.OwnerOfRecord(r); !owned {
+			return r, nil, core.Errorf(core.CodeInternal, "%s is a record, and cannot be stored without an owner", r.ID)
+		}
+	}
 	if r.Keyset, err = KeysetVersion(r, c.OldestKeyset, c.KeysetEnabled); err != nil {
 		return r, nil, err
 	}

@@ -2,6 +2,7 @@ package storetest
 
 import (
 	"slices"
+	"time"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
@@ -15,6 +16,20 @@ func deployment(namespace, uid string) core.Owner {
 func ownedBy(o core.Owner) func(*store.Write) { return func(w *store.Write) { w.Resource.Owner = o } }
 
 var ownerCases = map[string]func(*fixture){
+	"a record of any type needs an owner, and keeps it in a backup": func(f *fixture) {
+		f.start([]string{"g"})
+		id := planeID.Resource("System.Resources/notes", "n")
+		_, err := f.Accept(f.ctx, f.newPut(id))
+		f.wantMessage(f.wantCode(err, core.CodeInternal, "a record without an owner"), "without an owner")
+		owner := store.RecordOwner{Resource: ext("g", "web"), Time: time.Unix(1, 0).UTC(), Namespace: core.Namespace{Cluster: "c", Name: "n"}}
+		f.write(id, func(w *store.Write) { w.Resource.Status = owner.Status() })
+		restored := f.open(f.T)
+		f.wantCode(restored.Import(f.ctx, iterate(f.export(f.Store))), "", "import")
+		f.Store = restored
+		row, _ := f.get(id)
+		got, _ := store.OwnerOfRecord(row)
+		f.wantEqual(string(owner.Status()), string(got.Status()), "the owner")
+	},
 	"an object cannot write or delete another object's resource": func(f *fixture) {
 		f.start([]string{"g"})
 		first, second := deployment("one", "uid-1"), deployment("two", "uid-2")
