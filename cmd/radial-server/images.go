@@ -20,12 +20,17 @@ import (
 const targetKubeconfigVariable = "RADIUS_TARGET_KUBECONFIG"
 
 // imageOptions configures the builds of container images.
-type imageOptions struct{ host, contexts string }
+type imageOptions struct {
+	host, contexts string
+	sharedCache    bool
+}
 
 func (o *imageOptions) addFlags(f *pflag.FlagSet) {
 	f.StringVar(&o.host, "buildkit-host", "", "`address` of the BuildKit daemon that builds images, unix://PATH or tcp://HOST:PORT "+
 		"(default $BUILDKIT_HOST); without one, build scripts run only in developer mode")
 	f.StringVar(&o.contexts, "build-contexts", imagebuild.DefaultContexts, "`directory` with the local sources of image builds")
+	f.BoolVar(&o.sharedCache, "share-build-cache", false, "let all environments build at once with one cache, from which each can get "+
+		"the private images of the others; otherwise BuildKit is emptied between them")
 }
 
 func (o *imageOptions) validate() error {
@@ -48,6 +53,7 @@ func newImageBuilder(c options, resolver extension.Resolver) *imagebuild.Builder
 		return nil
 	}
 	b := &imagebuild.Builder{Sandbox: c.sandbox(), Host: host, Contexts: c.images.contexts, Resolver: resolver, Cluster: c.cluster}
+	b.SharedCache = c.images.sharedCache || c.developerMode && c.images.host == "" // The variable names the developer's own BuildKit.
 	if path := os.Getenv(targetKubeconfigVariable); path != "" {
 		target := scope.NewSharedResolver()
 		target.Member(c.cluster, scope.File(c.cluster, path, kubernetes.Options{}, configureClient))

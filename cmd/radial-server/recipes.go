@@ -32,12 +32,13 @@ func newRecipeEngine(
 	c options, resources store.Reader, types *manifest.Registry, fetcher *oci.Fetcher, resolver extension.Resolver,
 	policy *confine.Policy, clouds cloudauth.Broker, sealer *seal.Sealer, m *telemetry.Metrics,
 ) *recipe.Engine {
+	images := newImageBuilder(c, resolver)
 	driver := arm.New(arm.Options{
 		Fetcher:  fetcher,
 		Resolver: resolver,
 		Now:      time.Now,
 		NewGUID:  uuid.NewString,
-		Images:   newImageBuilder(c, resolver),
+		Images:   images,
 	})
 	o := recipe.Options{
 		Drivers: map[string]recipe.Driver{"bicep": observe.Driver("bicep", driver, m), "template": observe.Driver("template", driver, m)},
@@ -51,7 +52,7 @@ func newRecipeEngine(
 			return r, err
 		},
 	}
-	o.Drivers[terraform.Kind] = observe.Driver(terraform.Kind, newTerraformDriver(c, fetcher, resolver), m)
+	o.Drivers[terraform.Kind] = observe.Driver(terraform.Kind, newTerraformDriver(c, fetcher, resolver, images), m)
 	o.Drivers[recipe.KindHelm] = observe.Driver(recipe.KindHelm, newHelmDriver(c, fetcher, resolver), m)
 	o.Config = &recipeconfig.Reader{Load: o.Load, Open: sealer.Open, Resolver: resolver}
 	if c.developerMode {

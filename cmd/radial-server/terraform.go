@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/imagebuild"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe/terraform"
 	"github.com/radial-project/radial/internal/engine/recipe/terraform/tfstate"
@@ -49,13 +50,13 @@ func (t *terraformOptions) check() error {
 	return nil
 }
 
-func newTerraformDriver(c options, fetcher *oci.Fetcher, resolver extension.Resolver) *terraform.Driver {
+func newTerraformDriver(c options, fetcher *oci.Fetcher, resolver extension.Resolver, images *imagebuild.Builder) *terraform.Driver {
 	o := c.terraform.driver
 	if !c.terraform.enabled && !c.developerMode {
 		o.Disabled = "Terraform recipes are disabled on this server: an operator can enable them with --terraform " +
 			"(the chart's terraform.enabled)"
 	}
-	o.Sandbox, o.Resolver, o.Images = c.sandbox(), resolver, newImageBuilder(c, resolver)
+	o.Sandbox, o.Resolver, o.Images = c.sandbox(), resolver, images
 	o.AllowFiles, o.Addresses, o.OCI = c.developerMode, templateAddresses(c), fetcher
 	o.State = tfstate.New(tfstate.Options{Resolver: resolver, Addresses: &c.addresses.policy})
 	return terraform.New(o)

@@ -3,7 +3,9 @@
 package images
 
 import (
+	"bytes"
 	"fmt"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -88,4 +90,54 @@ func TestBuildKitFetchesTheTokensOfRegistriesItself(t *testing.T) {
 	if all := strings.Join(clients, " "); len(clients) == 0 || strings.Count(all, "buildkit/") != len(clients) {
 		t.Errorf("tokens were requested by %q, want only the daemon", clients)
 	}
+}
+
+func TestBuildGetsNoPrivateImageOfAnotherTenantFromTheCache(t *testing.T) {
+	for name, flags := range map[string][]string{"by default": nil, "unless the cache is shared": {"--share-build-cache"}} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			htpasswd := writeFile(t, t.TempDir(), "htpasswd", "builder:"+passwordHash)
+			private := ocitest.Registry(t, fmt.Sprintf("auth: {htpasswd: {realm: r, path: %s}}\n", htpasswd))
+			s, contexts := startBuilder(t, clustertest.Start(t), flags...)
+			shop := s.register(t, imageType, "", bundledRecipe(t, "bicep", object{"registry": private, "registrySecretName": "login"}))
+			team := s.register(t, imageType, "", bundledRecipe(t, "bicep", object{"registry": ocitest.Registry(t, "")}))
+			build := func(source string) object {
+				return object{"build": object{"source": source, "platforms": []string{"linux/amd64"}}}
+			}
+			writeFile(t, contexts, "app/hello", "private")
+			base := shop.push(build("app"))
+			writeFile(t, contexts, "digest/Dockerfile", "FROM "+base+"\nCOPY Dockerfile /")
+			writeFile(t, contexts, "layers/Dockerfile", "FROM "+strings.Replace(base, private, withoutLayers(t, private), 1)+"\nCOPY Dockerfile /")
+			for _, source := range []string{"digest", "layers"} {
+				shop.push(build("digest"))
+				if shop.push(build("digest")); !strings.Contains(shop.log(), "CACHED") {
+					t.Errorf("a tenant's second build has no cache: %s", shop.log())
+				}
+				if _, err := team.put(build(source)); (err == nil) != (flags != nil) {
+					t.Errorf("the other tenant's build from the %s got %v", source, err)
+				}
+			}
+			team.push(build("app"))
+		})
+	}
+}
+
+// withoutLayers returns the address of a registry that has the manifests and configurations of a private one, but none of its layers.
+func withoutLayers(t *testing.T, private string) string {
+	front := httptest.NewServer(&httputil.ReverseProxy{
+		Rewrite: func(r *httputil.ProxyRequest) {
+			r.SetURL(&url.URL{Scheme: "http", Host: private})
+			r.Out.SetBasicAuth("builder", password)
+		},
+		ModifyResponse: func(r *http.Response) error {
+			body, err := io.ReadAll(r.Body)
+			if len(body) > 0 && body[0] != '{' {
+				r.StatusCode, r.Header, body = http.StatusNotFound, http.Header{}, nil
+			}
+			r.Body = io.NopCloser(bytes.NewReader(body))
+			return err
+		},
+	})
+	t.Cleanup(front.Close)
+	return front.Listener.Addr().String()
 }

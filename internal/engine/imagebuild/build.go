@@ -39,7 +39,7 @@ const (
 
 var referencePattern = lazyregexp.New(`^[\w\[][\w\]./:@-]*$`)
 
-// Builder builds images. A nil Builder refuses every build.
+// Builder builds images. A nil Builder refuses every build. All users of one BuildKit must share one Builder.
 type Builder struct {
 	Sandbox sandbox.Sandbox
 	// Host is the address of BuildKit. If it is empty, buildctl uses its default.
@@ -51,9 +51,15 @@ type Builder struct {
 	// Target, if set, replaces Resolver for runs in Cluster, the server's own, whose environment names no cluster.
 	Target  extension.Resolver
 	Cluster string
+	// SharedCache lets all tenants build at the same time with one cache, from which each can get the images of the others.
+	SharedCache bool
 
 	init   sync.Once
 	builds *share.Pool
+	turns  turns
+	// clearing guards cached, which is the tenant whose images BuildKit has, or "" if that is not known.
+	clearing sync.Mutex
+	cached   Tenant
 }
 
 // enter waits for the turn of a build.
@@ -85,7 +91,7 @@ func (b *Builder) Build(ctx context.Context, run recipe.Run, script string, fiel
 	if err != nil {
 		return "", err
 	}
-	dir, err := sandbox.NewDir(filepath.Join(os.TempDir(), fmt.Sprint("radial-builds-", os.Geteuid())))
+	dir, err := newDir()
 	if err != nil {
 		return "", err
 	}
@@ -98,6 +104,10 @@ func (b *Builder) Build(ctx context.Context, run recipe.Run, script string, fiel
 		return "", err
 	}
 	return readReference(dir)
+}
+
+func newDir() (*sandbox.Dir, error) {
+	return sandbox.NewDir(filepath.Join(os.TempDir(), fmt.Sprint("radial-builds-", os.Geteuid())))
 }
 
 // prepare writes the files of a build to dir and returns its command. dockerConfig may be nil.
@@ -114,7 +124,8 @@ func prepare(dir *sandbox.Dir, script string, args []string, dockerConfig []byte
 }
 
 func (b *Builder) execute(ctx context.Context, run recipe.Run, command sandbox.Command) error {
-	revoke, err := b.Grant(&command)
+	b.GrantFiles(&command)
+	revoke, err := b.GrantBuildKit(ctx, &command, TenantOf(run.Definition.Authority, run.Scope), run.Progress)
 	if err != nil {
 		return err
 	}

@@ -48,3 +48,35 @@ func TestGreedyTenantLeavesImageBuilds(t *testing.T) {
 	enter(t.Context())
 	sharetest.Greedy(t, b.builds, enter)
 }
+
+func TestBuildKitServesOneTenantAtATimeInTheOrderOfArrival(t *testing.T) {
+	var queue turns
+	// enter returns once the build runs or waits. The channel gets its function to leave when it runs.
+	enter := func(ctx context.Context, tenant Tenant) chan func() {
+		running, queued := make(chan func(), 1), make(chan struct{}, 2)
+		go func() {
+			leave, _ := queue.enter(ctx, tenant, func() { queued <- struct{}{} })
+			running <- leave
+			queued <- struct{}{}
+		}()
+		<-queued
+		return running
+	}
+	canceled, cancel := context.WithCancel(t.Context())
+	first, second := enter(t.Context(), "a"), enter(t.Context(), "a")
+	gone, other, late := enter(canceled, "c"), enter(t.Context(), "b"), enter(t.Context(), "a")
+	if cancel(); <-gone != nil {
+		t.Fatal("a canceled build got its turn")
+	}
+	(<-first)()
+	if queue.queue[1].begun || queue.queue[2].begun {
+		t.Fatal("a build has begun beside that of another tenant, or ahead of it")
+	}
+	(<-second)()
+	leave := <-other
+	if queue.queue[1].begun {
+		t.Fatal("a build has begun beside that of another tenant")
+	}
+	leave()
+	(<-late)()
+}

@@ -111,11 +111,13 @@ func (w *workspace) exec(ctx context.Context, stdout io.Writer, args ...string) 
 		c.Read = append(c.Read, w.cache.Path("."))
 	}
 	if images := w.driver.o.Images; images != nil && recipe.BuildsImage(w.owner.Type()) {
-		revoke, err := images.Grant(&c)
-		if err != nil {
-			return "", err
+		if images.GrantFiles(&c); args[0] == "apply" { // A preview or a check for drift must not take BuildKit from another tenant.
+			revoke, err := images.GrantBuildKit(ctx, &c, w.buildTenant, func(message string) { w.log(ctx, message) })
+			if err != nil {
+				return "", err
+			}
+			defer revoke()
 		}
-		defer revoke()
 	}
 	err := w.driver.o.Sandbox.Run(ctx, c)
 	return stderr.String(), err

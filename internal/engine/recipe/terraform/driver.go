@@ -146,6 +146,7 @@ func (d *Driver) prepare(ctx context.Context, run recipe.Run) (*job, error) {
 		configuration: configuration{Recipe: fmt.Sprintf("recipe %q (%s)", run.Definition.Name, run.Definition.Path), Settings: settings},
 	}
 	j.Environment, j.defaults = strings.ToLower(run.Context.Environment.ID), defaultProviders(run.Context)
+	j.buildTenant = imagebuild.TenantOf(run.Definition.Authority, run.Scope)
 	j.SettingsVersion = run.Definition.Authority.Settings().TerraformVersion(ctx)
 	outputs, err := rootOutputs(m, run.Definition)
 	if err != nil {

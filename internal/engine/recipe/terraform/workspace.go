@@ -24,6 +24,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/cloudauth"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
+	"github.com/radial-project/radial/internal/engine/imagebuild"
 	"github.com/radial-project/radial/internal/engine/recipe/terraform/module"
 	"github.com/radial-project/radial/internal/engine/recipe/terraform/tfstate"
 	"github.com/radial-project/radial/internal/engine/recipeconfig"
@@ -75,6 +76,8 @@ type job struct {
 	progress func(string)
 	state    *tfstate.Session
 	readOnly bool
+	// buildTenant is set for an apply.
+	buildTenant imagebuild.Tenant
 	// batch is shared by the plans of one change. It may be nil.
 	batch *extension.RunCache
 }
