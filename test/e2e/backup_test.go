@@ -166,6 +166,7 @@ func TestBackupCommands(t *testing.T) {
 	t.Run("a resource is backed up, deleted and restored", b.testLifecycle)
 	t.Run("a Recipe is restored into a new Recipe", b.testRecipe)
 	t.Run("the settings of other types can be copied", b.testOtherTypes)
+	t.Run("another environment gets no Secret or bucket of the source", b.testOtherEnvironment)
 	t.Run("a Job that does not finish is a failure", b.testFailures)
 	t.Run("what is missing is named", b.testRefusals)
 }
@@ -223,6 +224,19 @@ spec:
 	b.mustPrint(t, "restore Applications.Datastores/mongoDatabases carts --set database=new", "Created the Recipe team/carts-restored")
 	b.mustHaveRestored(t, "team db/"+backupName+" new")
 	b.kubectl(t, "", "get", "-n", "team", "secret/carts", "secret/carts-restored")
+}
+
+func (b backupTest) testOtherEnvironment(t *testing.T) {
+	b.mustRun(t, "env", "create", "production", "--from", "default")
+	b.mustRun(t, "resource", "create", "mySqlDatabases", "trial", "-e", "default", "--set", "username=ann", "--set", "password=first",
+		"--set", "recipe.parameters.backupBucket=https://other.example.test/b", "--set", "recipe.parameters.backupSecret=admin")
+	b.node.holds("/any")
+	b.mustFail(t, b.args("restore mySqlDatabases trial -e production"), "not copied", "backupSecret", "has no keys for the host", "remains")
+	if shown := b.mustRun(t, "resource", "show", "mySqlDatabases", "trial-restored", "-o", "json"); strings.Contains(shown, "other.example") {
+		t.Errorf("the new resource has the source's bucket: %s", shown)
+	}
+	b.mustHaveRestored(t)
+	b.mustPrint(t, "restore mySqlDatabases trial --into trial-restored --yes"+bucketFlags, "restored into trial-restored")
 }
 
 func (b backupTest) testOtherTypes(t *testing.T) {

@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/recipes"
 )
 
@@ -62,6 +63,33 @@ func (s Server) Location(chosen Location) Location {
 	}
 	l.Image = cmp.Or(l.Image, data["image"])
 	return l
+}
+
+// ForeignLocation returns how the server reads the backups that another namespace has at from. The Job runs with the Secrets of the
+// server's namespace, so it takes only the bucket from there, and only if the server's own keys are meant for that host. chosen holds
+// what the user has named.
+func (s Server) ForeignLocation(from, chosen Location) (Location, error) {
+	if from.Bucket == "" {
+		return Location{}, core.Errorf(core.CodeConflict, "%s is in namespace %s and cannot mount the %s of another namespace: "+
+			"back up to a bucket instead", s.Resource.Name(), s.Namespace(), from)
+	}
+	own := s.Location(chosen)
+	if origin := originOf(from.Bucket); own.Bucket != from.Bucket && (origin == "" || origin != originOf(own.Bucket)) {
+		return Location{}, core.Errorf(core.CodeConflict, "%s in namespace %s has no keys for the host of the bucket %q, and the settings of "+
+			"another namespace do not choose its Secret: name both with --bucket and --bucket-secret", s.Resource.Name(), s.Namespace(), from)
+	}
+	return Location{Bucket: from.Bucket, Secret: own.Secret, Image: own.Image}, nil
+}
+
+// bucketPattern matches the URLs that every reader splits in the same way. Its group is the scheme with the host.
+var bucketPattern = lazyregexp.New(`^(https?://[\w.:\[\]-]+)/[^\s@?#\\]+$`)
+
+// originOf returns the scheme and the host of a bucket, or "" if its URL is unusual.
+func originOf(bucket string) string {
+	if m := bucketPattern().FindStringSubmatch(bucket); m != nil {
+		return strings.ToLower(m[1])
+	}
+	return ""
 }
 
 // BackupPod returns the pod that writes a backup. It deletes older backups only from the recipe's own location.

@@ -168,14 +168,12 @@ func (o *restoreOptions) restore(ctx context.Context, from source, b backups.Bac
 	if err != nil {
 		return err
 	}
-	if from.location.Bucket == "" && server.Namespace() != from.namespace {
-		return core.Errorf(core.CodeConflict, "%s is in namespace %s and cannot mount the %s of namespace %s: back up to a bucket instead",
-			target.Name, server.Namespace(), from.location, from.namespace)
-	}
 	location := from.location
 	question := fmt.Sprintf("Overwrite the data of %s in group %s with backup %s?", target.Name, ui.GroupFromID(target.ID), b.Name)
 	if server.Namespace() != from.namespace {
-		location.Image = o.location.Image // The source's tenant must not choose what runs with the target's Secret.
+		if location, err = server.ForeignLocation(location, o.location); err != nil {
+			return err
+		}
 		question = fmt.Sprintf("Read the %s with the Secret %s of namespace %s. %s", location, location.Secret, server.Namespace(), question)
 	}
 	if err := o.factory.Term.Confirm(o.yes || created, question); err != nil {

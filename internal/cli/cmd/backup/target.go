@@ -22,6 +22,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/lazyregexp"
 )
 
 // createTarget creates the resource that receives a backup, and waits until it is provisioned. It never changes one that exists.
@@ -93,6 +94,7 @@ func (o *restoreOptions) newResource(ctx context.Context, cp *cmdutil.ControlPla
 		if id := environment.ParsedID.String(); !strings.EqualFold(id, core.StringAt(body.Properties, "environment")) {
 			body.Properties["environment"] = id
 			delete(body.Properties, "application") // It belongs to the old environment.
+			o.dropPrivileged(body.Properties)
 		}
 	}
 	recipe := setup.Object(body.Properties, "recipe")
@@ -115,6 +117,28 @@ func (o *restoreOptions) newResource(ctx context.Context, cp *cmdutil.ControlPla
 		body.Properties["password"] = rand.Text()
 	}
 	return body, err
+}
+
+// privilegedName matches the settings that choose what runs, or which Secrets, volumes, accounts and addresses it uses.
+var privilegedName = lazyregexp.New(`(?i)image|secret|claim|bucket|account|schedule`)
+
+// dropPrivileged removes such settings from a copy for another environment, whose rights the source's tenant does not have.
+func (o *restoreOptions) dropPrivileged(properties map[string]any) {
+	recipe, _ := properties["recipe"].(map[string]any)
+	parameters, _ := recipe["parameters"].(map[string]any)
+	var dropped []string
+	for _, settings := range []map[string]any{properties, parameters} {
+		for _, name := range slices.Sorted(maps.Keys(settings)) {
+			if privilegedName().MatchString(name) {
+				dropped = append(dropped, name)
+				delete(settings, name)
+			}
+		}
+	}
+	if len(dropped) > 0 {
+		o.factory.Term.PrintLine(fmt.Sprintf("Warning: these settings are not copied to another environment: %q. "+
+			"Give them with --parameter or --set if they are needed.", dropped))
+	}
 }
 
 // echoedProperties are the properties that a recipe both reads and returns as values.
