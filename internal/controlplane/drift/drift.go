@@ -8,6 +8,7 @@
 //
 //   - A check writes only if its result is new, and any number of processes may check.
 //   - A repair applies nothing that the last run did not apply, deletes nothing, and is started by one process.
+//   - A request gets no check, repair or value of an object that its caller could not reach. See [Rights].
 //   - A report never contains a secret.
 package drift
 
@@ -22,6 +23,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/controlplane/confine"
 	"github.com/radial-project/radial/internal/controlplane/deployment"
 	"github.com/radial-project/radial/internal/controlplane/drift/baseline"
 	"github.com/radial-project/radial/internal/controlplane/drift/policy"
@@ -46,7 +48,7 @@ const (
 	CheckTimeout = 10 * time.Minute
 )
 
-// Options configures a [Service]. Only Resolver and Metrics may be nil.
+// Options configures a [Service]. Only Resolver, Confine and Metrics may be nil.
 type Options struct {
 	Store     store.Store
 	Feed      *changefeed.Broker
@@ -56,9 +58,11 @@ type Options struct {
 	Stacks    *deployment.Service
 	// Resolver is the server's own. Without it, nothing is checked.
 	Resolver extension.Resolver
-	Log      *slog.Logger
-	Metrics  *telemetry.Metrics
-	Now      func() time.Time
+	// Confine says what callers may reach in clusters. If it is nil, only the callers of developer mode reach anything.
+	Confine *confine.Policy
+	Log     *slog.Logger
+	Metrics *telemetry.Metrics
+	Now     func() time.Time
 }
 
 // Service checks, repairs and lists drift. It is safe for concurrent use.

@@ -30,7 +30,7 @@ func (s *Server) newDrift() *drift.Service {
 	o := s.o
 	return drift.New(drift.Options{
 		Store: o.Store, Feed: o.Feed, Sealer: o.Sealer, Types: o.Types, Resources: s.resources,
-		Stacks: s.deployments, Resolver: o.Deployments.Resolver, Log: o.Log, Metrics: o.Metrics, Now: o.Now,
+		Stacks: s.deployments, Resolver: o.Deployments.Resolver, Confine: o.Deployments.Confine, Log: o.Log, Metrics: o.Metrics, Now: o.Now,
 	})
 }
 
@@ -47,14 +47,14 @@ func (s *Server) driftRoutes(add addRoute) {
 }
 
 // driftShower returns the function that limits a report to what the request's caller may see. The values of fields need the
-// right to inspect objects.
-func driftShower(ctx context.Context) func(core.ID, wire.DriftReport) (wire.DriftReport, bool) {
-	reads, inspects := auth.Viewer(ctx), auth.May(ctx, auth.Inspect)
+// right to inspect their objects.
+func (s *Server) driftShower(ctx context.Context) func(core.ID, wire.DriftReport) (wire.DriftReport, bool) {
+	reads, inspects, rights := auth.Viewer(ctx), auth.May(ctx, auth.Inspect), s.drift.RightsOf(ctx)
 	return func(id core.ID, r wire.DriftReport) (wire.DriftReport, bool) {
 		if !reads(id) {
 			return wire.DriftReport{}, false
 		}
-		if !inspects(id) {
+		if !inspects(id) || !rights.MayReadValues(ctx, id, r) {
 			r = drift.WithoutValues(r)
 		}
 		return r, true
@@ -74,7 +74,7 @@ func (s *Server) driftSubject(r *armhttp.Request) (core.ID, error) {
 
 // listDrift serves [wire.DriftPath].
 func (s *Server) listDrift(w http.ResponseWriter, r *armhttp.Request) (err error) {
-	q := drift.Question{Show: driftShower(r.Context()), After: r.Query("after"), Wait: r.Wait(), Stopping: s.stopping}
+	q := drift.Question{Show: s.driftShower(r.Context()), After: r.Query("after"), Wait: r.Wait(), Stopping: s.stopping}
 	if r.Query("id") != "" {
 		if q.Subject, err = s.driftSubject(r); err != nil {
 			return err
@@ -96,7 +96,7 @@ func (s *Server) explainDrift(ctx context.Context, id core.ID, e *wire.Explanati
 	if !core.IsApplication(id.Type()) && !core.IsEnvironment(id.Type()) {
 		return nil
 	}
-	list, err := s.drift.List(ctx, drift.Question{Subject: id, Show: driftShower(ctx), Stopping: s.stopping})
+	list, err := s.drift.List(ctx, drift.Question{Subject: id, Show: s.driftShower(ctx), Stopping: s.stopping})
 	diagnose.AddDrift(e, list.Value)
 	return err
 }
@@ -118,7 +118,7 @@ func (s *Server) checkDrift(w http.ResponseWriter, r *armhttp.Request) (err erro
 	if s.o.NoWorkers {
 		check = s.driftQueue().Ask
 	}
-	report, err := check(ctx, q)
+	report, err := s.drift.RightsOf(ctx).Narrow(check)(ctx, q)
 	if err == nil && q.Repair {
 		waiting, cancel := context.WithTimeout(ctx, repairWait)
 		defer cancel()
@@ -127,7 +127,7 @@ func (s *Server) checkDrift(w http.ResponseWriter, r *armhttp.Request) (err erro
 	if err != nil {
 		return err
 	}
-	report, _ = driftShower(ctx)(q.ID, report)
+	report, _ = s.driftShower(ctx)(q.ID, report)
 	w.Header().Set("Cache-Control", "no-store")
 	return armhttp.WriteJSON(w, http.StatusOK, report)
 }

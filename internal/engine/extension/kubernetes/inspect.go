@@ -48,6 +48,16 @@ func (t *Target) CheckRead(ctx context.Context, g extension.Guard, gk schema.Gro
 	})
 }
 
+// CheckWrite is [Target.CheckRead] for applying an object. Its content may be nil.
+func (t *Target) CheckWrite(
+	ctx context.Context, g extension.Guard, gk schema.GroupKind, namespace, name string, content map[string]any,
+) error {
+	return extension.Check(ctx, g, extension.Access{
+		Cluster: t.c.name, Group: gk.Group, Kind: gk.Kind, Namespace: namespace, Name: name, Write: true, Object: content,
+		Lookup: t.lookupMetadata,
+	})
+}
+
 func (t *Target) inspector(ctx context.Context, gk schema.GroupKind, namespace string) (dynamic.ResourceInterface, error) {
 	client, namespaced, err := t.ClientForKind(ctx, gk)
 	if err != nil {
