@@ -37,6 +37,8 @@ type StackProperties struct {
 	Validated  []StackResource     `json:"validatedResources,omitempty"`
 	Extensions []ResourceExtension `json:"deploymentExtensions,omitempty"`
 	Error      *Error              `json:"error,omitempty"`
+	// Environments lists the ids of the environments that the stack belongs to. One that it names is the first.
+	Environments []string `json:"environments,omitempty"`
 	// Operation is the name of the [Operation] that updates or deletes the stack.
 	Operation string `json:"operation,omitempty"`
 }

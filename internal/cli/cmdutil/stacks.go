@@ -36,8 +36,7 @@ func EnvironmentOf(w arm.Stack) string {
 	return text
 }
 
-// StacksOf lists the stacks of the filter's environment, and those that name none. The latter may still have been applied
-// with --environment, for their resources in Azure.
+// StacksOf lists the stacks of the filter's environment, and the others that were not given one.
 func (cp *ControlPlane) StacksOf(ctx context.Context, f resolve.Filter) (own, unplaced []arm.Stack, _ error) {
 	env, err := cp.FindEnvironment(ctx, f.Environment, f.Group)
 	if err != nil {
@@ -46,7 +45,8 @@ func (cp *ControlPlane) StacksOf(ctx context.Context, f resolve.Filter) (own, un
 	all, err := cp.Stacks(ctx, f.Group)
 	for _, w := range all {
 		switch placed := EnvironmentOf(w); {
-		case strings.EqualFold(placed, env.ID):
+		case strings.EqualFold(placed, env.ID),
+			placed == "" && slices.ContainsFunc(w.Properties.Environments, func(id string) bool { return strings.EqualFold(id, env.ID) }):
 			own = append(own, w)
 		case placed == "":
 			unplaced = append(unplaced, w)
@@ -75,7 +75,7 @@ func (cp *ControlPlane) FindStackGroup(ctx context.Context, f resolve.Filter, na
 		return onlyGroup(found, f.Environment)
 	}
 	if len(stacksNamed(unplaced, name)) > 0 {
-		return "", exit.Usagef("stack %q has no parameter environment, so --environment cannot select it: "+
+		return "", exit.Usagef("stack %q has no parameter environment and no resource there, so --environment cannot select it: "+
 			"use --group instead (see radial stack list)", name)
 	}
 	var names []string

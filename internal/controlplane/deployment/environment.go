@@ -24,6 +24,10 @@ func EnvironmentsOf(r core.Resource) []core.ID {
 		return distinct(r.Environment)
 	}
 	f, _ := readSpec(r) // An unreadable stack has none.
+	return f.environments()
+}
+
+func (f spec) environments() []core.ID {
 	if f.Environments == nil {
 		return distinct(f.Azure.Environment, environmentID(stack.PlacementOf(f.Parameters)[environmentParameter]))
 	}

@@ -47,7 +47,7 @@ var (
 	stackDeletionFields = fields("credentials")
 	stackFields         = fields("credentials owner", envelopeFields, fieldSet{
 		"properties": fields(`description deploymentScope bypassStackOutOfSyncError
-			deploymentId resources detachedResources failedResources deploymentExtensions`, commonFields, fieldSet{
+			deploymentId resources detachedResources failedResources deploymentExtensions environments`, commonFields, fieldSet{
 			"actionOnUnmanage": fields("resources resourceGroups managementGroups resourcesWithoutDeleteSupport"),
 			"denySettings":     fields("mode excludedPrincipals excludedActions applyToChildScopes"),
 		}),

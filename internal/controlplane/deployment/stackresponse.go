@@ -46,6 +46,9 @@ func (s *Service) stackResponse(ctx context.Context, r core.Resource) (arm.Stack
 	}
 	p := &out.Properties
 	s.setStackSettings(p, r.ID, f)
+	for _, id := range f.environments() {
+		p.Environments = append(p.Environments, id.String())
+	}
 	p.ProvisioningState, p.DeploymentID, p.Operation = string(stackState(r)), f.Deployment, f.Operation
 	if !r.State.Terminal() && r.State != "" {
 		p.Duration, p.Outputs, p.Error = deploy.ISODuration(s.o.Now().Sub(f.Started)), nil, nil

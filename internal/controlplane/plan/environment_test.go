@@ -89,6 +89,9 @@ func TestStackBelongsToTheEnvironmentsOfItsResources(t *testing.T) {
 		if got := deployment.EnvironmentOf(p.row(stacks + name)); !got.Equal(core.MustParseID(prod)) {
 			t.Errorf("stack %s is in %q, want prod", name, got)
 		}
+		if shown := p.succeed("GET", stacks+name, "").raw; !strings.Contains(shown, `"environments":["`+prod+`"]`) {
+			t.Errorf("stack %s does not list prod: %s", name, shown)
+		}
 	}
 }
 

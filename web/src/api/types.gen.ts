@@ -199,6 +199,7 @@ export interface ObjectForecast {
   action: string;
   paths?: string[];
   reason?: string;
+  uid?: string;
 }
 
 export interface ObjectList {
@@ -527,6 +528,7 @@ export interface StackProperties {
   validatedResources?: StackResource[];
   deploymentExtensions?: ResourceExtension[];
   error?: Error;
+  environments?: string[];
   operation?: string;
 }
 
