@@ -19,6 +19,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/authority"
+	"github.com/radial-project/radial/internal/engine/execution"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
@@ -131,6 +132,7 @@ func (f *fixture) request(in input) recipe.Request {
 	f.must(err)
 	group := core.GroupID("g")
 	return recipe.Request{
+		Execution:   execution.Local,
 		Resource:    core.Resource{ID: group.Resource(f.resourceType, cmp.Or(in.Name, "db"))},
 		Environment: core.Resource{ID: group.Resource("Applications.Core/environments", "dev"), Properties: env},
 		Application: &core.Resource{ID: group.Resource("Applications.Core/applications", "shop"), Properties: []byte("{}")},

@@ -10,7 +10,7 @@ import (
 func TestTerraformIsDisabledUntilAnOperatorEnablesIt(t *testing.T) {
 	for enabled, want := range map[bool]string{false: "--terraform", true: "only in developer mode"} {
 		driver := newTerraformDriver(options{terraform: terraformOptions{enabled: enabled}}, nil, nil, nil)
-		_, err := driver.Digest(t.Context(), recipe.Definition{Path: "file://" + t.TempDir()})
+		_, _, err := driver.Fetch(t.Context(), recipe.Run{Definition: recipe.Definition{Path: "file://" + t.TempDir()}})
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}

@@ -1,6 +1,7 @@
 package architecture
 
 import (
+	"path"
 	"regexp"
 	"strings"
 	"testing"
@@ -12,7 +13,7 @@ var deletingCall = regexp.MustCompile(`\.(Delete|DeleteAllOf|DeleteCollection)\(
 // deleters lists the files that delete without asking the rule themselves, by the reason why they need not.
 var deleters = map[string][]string{
 	"passes the deletion on to code that asks": {
-		"internal/controlplane/container/driver.go",
+		"internal/controlplane/container/grants.go",
 		"internal/controlplane/draft/children.go",
 		"internal/controlplane/project/routes.go",
 		"internal/controlplane/provision/controller.go",
@@ -22,9 +23,8 @@ var deleters = map[string][]string{
 		"internal/controlplane/server/delete.go",
 		"internal/controlplane/server/operations.go",
 		"internal/engine/deploy/preview_removal.go",
-		"internal/engine/recipe/arm/driver.go",
+		"internal/engine/recipe/deletion.go",
 		"internal/engine/recipe/engine.go",
-		"internal/engine/recipe/helm/delete.go",
 		"internal/engine/recipe/helm/hooks.go",
 		"internal/engine/recipe/terraform/driver.go",
 	},
@@ -73,12 +73,16 @@ func TestWhatDeletesAsksTheRule(t *testing.T) {
 	}
 }
 
-// Which deletions need no approval is decided in internal/engine/deploy/approval.go, from the stored inventory.
-func TestNoDriverReplacesTheBindingOfItsOperation(t *testing.T) {
+// ownRun matches code that describes a run itself, or gives it the rights of a caller.
+var ownRun = regexp.MustCompile(`execution\.(New|Local)\b|authority\.(Own|ForCaller)\b`)
+
+// A driver that described its own run would replace the binding, and with it the approvals of its operation.
+func TestNoDriverDescribesItsOwnRun(t *testing.T) {
 	for _, file := range goFiles(t) {
-		if within(file, "internal/engine", "internal/controlplane/container", "internal/controlplane/grant") &&
-			!strings.HasSuffix(file, "_test.go") && strings.Contains(readFile(t, file), "binding.With(") {
-			t.Errorf("%s replaces the binding, and with it the approvals of its operation: let the deployment engine decide", file)
+		isDriver := within(file, "internal/engine/recipe") && path.Dir(file) != "internal/engine/recipe" ||
+			within(file, "internal/engine/deploy", "internal/engine/imagebuild", "internal/controlplane/container", "internal/controlplane/grant")
+		if isDriver && !strings.HasSuffix(file, "_test.go") && ownRun.MatchString(readFile(t, file)) {
+			t.Errorf("%s describes a run: pass on the execution.Context that the recipe engine has supplied", file)
 		}
 	}
 }

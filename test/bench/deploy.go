@@ -18,6 +18,7 @@ import (
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/deploy"
+	"github.com/radial-project/radial/internal/engine/execution"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/scope"
 )
@@ -153,11 +154,12 @@ func (b *bench) apiServerCPU(cs cluster) (float64, error) {
 
 // deployInProcess returns a function that deploys the template with an engine whose journal stays in memory.
 func (b *bench) deployInProcess(cs cluster) func(ns string) error {
-	engine := deploy.New(deploy.EngineOptions{Parallel: deployConcurrency, Resolver: scope.NewResolver(map[string]scope.Connect{
+	resolver := scope.NewResolver(map[string]scope.Connect{
 		core.LocalCluster: func(context.Context) (*kubernetes.Cluster, error) {
 			return kubernetes.New(core.LocalCluster, cs.config, kubernetes.Options{})
 		},
-	})})
+	})
+	engine := deploy.New(execution.Local, deploy.EngineOptions{Parallel: deployConcurrency, Resolver: resolver})
 	journals, runs := map[string][]core.Output{}, 0
 	return func(ns string) error {
 		runs++

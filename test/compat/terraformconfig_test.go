@@ -104,7 +104,7 @@ func recordedInputs(name string, recorded rootModule) (module map[string]any, ru
 	properties, _ := json.Marshal(map[string]any{"recipeConfig": map[string]any{"terraform": map[string]any{"providers": configured}}})
 	environment := core.Resource{ID: core.GroupID("g").Resource("Applications.Core/environments", "e"), Properties: properties}
 	issuer := authority.Issuer{Policy: authority.Unconfined, Settings: &recipeconfig.Reader{}}
-	run.Definition.Authority = issuer.ForReading(environment, extension.Scope{})
+	run.Definition.Settings = issuer.ForReading(environment, extension.Scope{}).Settings()
 	variables["optional"] = map[string]any{"default": 1}
 	module = map[string]any{"variable": variables, "terraform": map[string]any{"required_providers": required}}
 	if recorded.Output != nil {
@@ -123,9 +123,14 @@ func generateRootModule(t *testing.T, name string, recorded rootModule) (generat
 	_ = os.WriteFile(filepath.Join(dir, "main.tf.json"), source, 0o644)
 	_ = os.WriteFile(filepath.Join(dir, "print"), []byte("#!/bin/sh\ncat main.tf.json\n"), 0o755)
 	run.Definition.Path, run.State, run.Request = "file://"+dir, recipe.NewMemoryState(), &recipe.Request{}
-	raw, err := terraform.New(terraform.Options{
+	driver := terraform.New(terraform.Options{
 		Program: filepath.Join(dir, "print"), Dir: t.TempDir(), AllowFiles: true, State: tfstate.New(tfstate.Options{}),
-	}).Plan(t.Context(), run)
+	})
+	var err error
+	if run.Content, _, err = driver.Fetch(t.Context(), run); err != nil {
+		t.Fatal(err)
+	}
+	raw, err := driver.Plan(t.Context(), run)
 	if err == nil {
 		err = json.Unmarshal(raw.JSON, &generated)
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/authority"
+	"github.com/radial-project/radial/internal/engine/execution"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/recipe"
@@ -140,7 +141,8 @@ func (in *instance) request() recipe.Request {
 	in.runs++
 	application := newResource("Radius.Core/applications", cmp.Or(c.Application, "app"), nil)
 	r := recipe.Request{
-		Resource: newResource(in.file.Type, cmp.Or(c.Name, "example"), c.Properties), Properties: c.Properties, Application: &application,
+		Execution: execution.Local,
+		Resource:  newResource(in.file.Type, cmp.Or(c.Name, "example"), c.Properties), Properties: c.Properties, Application: &application,
 		Environment: newResource("Radius.Core/environments", cmp.Or(c.Environment, "test"), map[string]any{
 			"recipePacks": []string{"test"}, "providers": map[string]any{"kubernetes": map[string]any{"namespace": in.namespace}},
 			"recipeConfig": map[string]any{"env": in.Env, "terraform": map[string]any{"providers": in.file.Providers}},
@@ -179,7 +181,7 @@ func (in *instance) deploy(ctx context.Context, source string, parameters map[st
 func (in *instance) execute(ctx context.Context, source string, parameters map[string]any) (outcome, error) {
 	result, err := in.engine(source, parameters).Execute(ctx, in.request())
 	if err != nil {
-		return outcome{}, redact.From(ctx).Error(err)
+		return outcome{}, err
 	}
 	if d, ok := in.driver.(*moduleDriver); ok && in.planOnly() {
 		return readPlan(d.plan.JSON, d.plan.Result, redact.From(ctx))

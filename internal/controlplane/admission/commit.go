@@ -67,9 +67,17 @@ func (c Pending) byOwner() bool {
 	return uid == "" || uid == c.Stored.Owner.UID
 }
 
+// Store is the part of [store.Store] that an [Admitter] uses.
+type Store interface {
+	store.Reader
+	store.Writer
+	Operations(ctx context.Context, q store.OperationQuery) (store.OperationPage, error)
+	Cancel(ctx context.Context, c store.Cancel) (core.Operation, error)
+}
+
 // Admitter creates operations and commits changes. All fields are required.
 type Admitter struct {
-	Store  store.Store
+	Store  Store
 	Sealer *seal.Sealer
 	// Await waits until an operation has finished.
 	Await func(ctx context.Context, operation string) error

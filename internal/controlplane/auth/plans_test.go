@@ -113,7 +113,7 @@ func TestControllerLearnsThatItsPlanWasDeleted(t *testing.T) {
 
 // hostDriver remembers the host of the connection with which its recipe has run last. It cannot preview.
 type hostDriver struct {
-	recipe.Driver
+	recipe.Unsupported
 	host atomic.Value
 }
 
@@ -122,9 +122,11 @@ func (d *hostDriver) Execute(_ context.Context, run recipe.Run) (recipe.Result, 
 	return recipe.Result{Definition: run.Definition}, nil
 }
 
-func (*hostDriver) Parameters(context.Context, recipe.Definition) (map[string]json.RawMessage, error) {
-	return nil, nil
+func (*hostDriver) Fetch(_ context.Context, run recipe.Run) (any, string, error) {
+	return nil, run.Definition.Path, nil
 }
+
+func (*hostDriver) Delete(context.Context, recipe.Deletion) error { return nil }
 
 // refreshing has a resource that an approved deployment has created, and whose source is in an environment without approval.
 type refreshing struct {

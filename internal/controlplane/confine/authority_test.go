@@ -13,6 +13,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/authority"
+	"github.com/radial-project/radial/internal/engine/execution"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/recipeconfig"
@@ -35,7 +36,7 @@ var (
 // the Terraform driver does. Ann and Bob are Owners of the group team.
 type world struct {
 	store.Reader
-	recipe.Driver
+	recipe.Unsupported
 	t      *testing.T
 	policy *Policy
 	engine *recipe.Engine
@@ -90,7 +91,7 @@ func (w *world) Get(_ context.Context, id core.ID) (core.Resource, *core.Operati
 }
 
 func (w *world) Execute(ctx context.Context, run recipe.Run) (_ recipe.Result, err error) {
-	a := run.Definition.Authority
+	a := run.Execution.Authority
 	if err := a.Inherit(ctx, w.record); err != nil {
 		return recipe.Result{}, err
 	}
@@ -166,7 +167,7 @@ func (w *world) place(who string, environment core.ID) {
 
 func (w *world) request() recipe.Request {
 	r := w.rows[thing.Key()]
-	return recipe.Request{Resource: r, Environment: w.rows[r.Environment.Key()]}
+	return recipe.Request{Execution: execution.Local, Resource: r, Environment: w.rows[r.Environment.Key()]}
 }
 
 func (w *world) apply() error {

@@ -2,7 +2,6 @@ package container
 
 import (
 	"context"
-	"encoding/json"
 	"strings"
 
 	"github.com/radial-project/radial/api/arm"
@@ -29,20 +28,18 @@ type RendererOptions struct {
 
 // Renderer is the recipe driver for containers. It uses the deployment engine to create, update and delete
 // their objects.
-type Renderer struct{ opts RendererOptions }
+type Renderer struct {
+	recipe.Unsupported
+	opts RendererOptions
+}
 
 var _ recipe.Driver = (*Renderer)(nil)
 
 // NewRenderer returns a Renderer.
-func NewRenderer(o RendererOptions) *Renderer { return &Renderer{o} }
+func NewRenderer(o RendererOptions) *Renderer { return &Renderer{opts: o} }
 
-// engineOptions returns the options of an engine with the authority of a run.
-func (d *Renderer) engineOptions(run recipe.Run) deploy.EngineOptions {
-	return deploy.EngineOptions{Resolver: armrecipe.RunResolver(d.opts.Resolver, run), Parallel: d.opts.Parallel}
-}
-
-func (d *Renderer) deletionEngine(req recipe.Deletion) *deploy.Engine {
-	return deploy.New(deploy.EngineOptions{Resolver: armrecipe.DeletionResolver(d.opts.Resolver, req), Parallel: d.opts.Parallel})
+func (d *Renderer) engine(run recipe.Run) *deploy.Engine {
+	return deploy.New(run.Execution, deploy.EngineOptions{Resolver: d.opts.Resolver, Parallel: d.opts.Parallel})
 }
 
 // Drivers returns the value for [recipe.Options].BuiltIn that registers d for containers.
@@ -56,7 +53,7 @@ func (d *Renderer) Execute(ctx context.Context, run recipe.Run) (recipe.Result, 
 		return d.executeAdopted(ctx, run)
 	}
 	granted, err := d.grant(ctx, run)
-	res := recipe.Result{Definition: run.Definition, Identity: granted.Identity}
+	res := recipe.Result{Identity: granted.Identity}
 	if err != nil {
 		return res, err
 	}
@@ -64,7 +61,7 @@ func (d *Renderer) Execute(ctx context.Context, run recipe.Run) (recipe.Result, 
 	if err != nil {
 		return res, err
 	}
-	deployed, err := deploy.New(d.engineOptions(run)).Deploy(ctx, request)
+	deployed, err := d.engine(run).Deploy(ctx, request)
 	if err != nil {
 		e := core.AsError(err)
 		if !core.IsCode(err, deploy.CodeFailed) && !core.IsCode(err, core.CodeInvalidTemplate) {
@@ -81,7 +78,7 @@ func (d *Renderer) Execute(ctx context.Context, run recipe.Run) (recipe.Result, 
 	return res, nil
 }
 
-// Preview implements [recipe.Previewer].
+// Preview implements [recipe.Driver].
 func (d *Renderer) Preview(ctx context.Context, run recipe.Run) (recipe.Preview, error) {
 	plan, err := d.plan(ctx, run)
 	if err != nil {
@@ -95,15 +92,15 @@ func (d *Renderer) Preview(ctx context.Context, run recipe.Run) (recipe.Preview,
 	if err != nil {
 		return recipe.Preview{}, err
 	}
-	preview, _, err := armrecipe.Simulate(ctx, run, deploy.New(d.engineOptions(run)), request)
+	preview, _, err := armrecipe.Simulate(ctx, run, d.engine(run), request)
 	preview.Changes = append(preview.Changes, granted.Changes...)
 	preview.Result = &recipe.Result{Resources: rendered.References, Identity: granted.Identity}
 	return preview, err
 }
 
-// PreviewDelete implements [recipe.DeletionPreviewer].
+// PreviewDelete implements [recipe.Driver].
 func (d *Renderer) PreviewDelete(ctx context.Context, req recipe.Deletion) ([]change.Change, error) {
-	return armrecipe.PreviewDelete(ctx, d.deletionEngine(req), req)
+	return req.Preview(ctx, d.opts.Resolver)
 }
 
 // deploymentOf renders a container, and returns the deployment of its objects. id and paused are as in [renderInput].
@@ -129,25 +126,12 @@ func deploymentOf(
 
 // Delete implements [recipe.Driver].
 func (d *Renderer) Delete(ctx context.Context, req recipe.Deletion) error {
-	return deleteInOrder(ctx, d.deletionEngine(req), req)
-}
-
-func deleteInOrder(ctx context.Context, engine *deploy.Engine, req recipe.Deletion) error {
-	for _, outputs := range grant.DeletionOrder(req.Outputs) {
-		if len(outputs) == 0 {
-			continue
-		}
-		q := deploy.DeleteRequest{Outputs: outputs, Record: req.Record, Cause: req.Cause, Keep: req.Keep, Log: req.Progress}
-		if _, err := engine.Delete(ctx, q); err != nil {
+	for _, req.Outputs = range grant.DeletionOrder(req.Outputs) {
+		if err := req.Apply(ctx, d.opts.Resolver); err != nil {
 			return err
 		}
 	}
 	return nil
-}
-
-// Parameters implements [recipe.Driver]. A rendered container has no parameters.
-func (d *Renderer) Parameters(context.Context, recipe.Definition) (map[string]json.RawMessage, error) {
-	return nil, nil
 }
 
 // items returns the objects of the rendering for the engine.

@@ -34,8 +34,8 @@ func (d *Renderer) plan(ctx context.Context, run recipe.Run) (grant.Plan, error)
 func (d *Renderer) grant(ctx context.Context, run recipe.Run) (grant.Outcome, error) {
 	plan, err := d.plan(ctx, run)
 	if roles := plan.Refused(run.Previous); len(roles) > 0 {
-		q := recipe.Deletion{Outputs: roles, Record: run.Record, Cause: deletion.Withdrawn, Progress: run.Progress}
-		if failure := deleteInOrder(ctx, deploy.New(d.engineOptions(run)), q); failure != nil {
+		q := deploy.DeleteRequest{Outputs: roles, Record: run.Record, Cause: deletion.Withdrawn, Log: run.Progress}
+		if _, failure := d.engine(run).Delete(ctx, q); failure != nil {
 			return grant.Outcome{}, core.Errorf(core.CodeOf(err), "%w. The role that it had remains: %v", err, failure)
 		}
 	}
@@ -52,8 +52,7 @@ func (d *Renderer) grant(ctx context.Context, run recipe.Run) (grant.Outcome, er
 
 // deploymentUID returns the UID of the container's Deployment. If there is none, it creates one that starts no pods.
 func (d *Renderer) deploymentUID(ctx context.Context, run recipe.Run) (string, error) {
-	options := d.engineOptions(run)
-	target, err := options.Resolver.Resolve(ctx, nil, run.Scope, nil)
+	target, err := run.Execution.Authority.Resolver(d.opts.Resolver).Resolve(ctx, nil, run.Scope, nil)
 	if err != nil {
 		return "", err
 	}
@@ -72,7 +71,7 @@ func (d *Renderer) deploymentUID(ctx context.Context, run recipe.Run) (string, e
 		return "", err
 	}
 	request.Run = "" // The run applies the same objects again, and a later attempt must not skip them.
-	if _, err := deploy.New(options).Deploy(ctx, request); err != nil {
+	if _, err := d.engine(run).Deploy(ctx, request); err != nil {
 		return "", err
 	}
 	live, err = target.Get(ctx, ref)
@@ -81,7 +80,6 @@ func (d *Renderer) deploymentUID(ctx context.Context, run recipe.Run) (string, e
 
 // executeAdopted runs the container of an adopted workload, which has nothing but grants. Its controller binds the workload.
 func (d *Renderer) executeAdopted(ctx context.Context, run recipe.Run) (res recipe.Result, err error) {
-	res.Definition = run.Definition
 	listed, err := reference.Resources(run.Request.Properties)
 	if err != nil {
 		return res, err

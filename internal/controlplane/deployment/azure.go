@@ -152,7 +152,7 @@ func (s *Service) azure(f spec, in inputs) deploy.Azure {
 // azureOptions returns the Azure scope for planning a request before it runs. It reads Azure at most once for each scope.
 func (s *Service) azureOptions(ctx context.Context, a *request) template.Azure {
 	if a.azure == nil {
-		o := s.engine(a.actor(ctx)).AzureOptions(ctx, deploy.Request{Azure: s.azure(a.spec, a.in)})
+		o := s.engine(ctx, a.actor(ctx)).AzureOptions(ctx, deploy.Request{Azure: s.azure(a.spec, a.in)})
 		if describe := o.Describe; describe != nil {
 			o.Describe = func(id string) (map[string]any, error) {
 				live, err := describe(id)

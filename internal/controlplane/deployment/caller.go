@@ -7,7 +7,11 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/binding"
 	"github.com/radial-project/radial/internal/core/document"
+	"github.com/radial-project/radial/internal/engine/authority"
+	"github.com/radial-project/radial/internal/engine/deploy"
+	"github.com/radial-project/radial/internal/engine/execution"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/template"
 )
@@ -16,6 +20,8 @@ import (
 type Actor struct {
 	// Caller is nil in developer mode.
 	Caller *auth.Identity
+	// Binding is what the plan of the run allows.
+	Binding binding.Binding
 	// Operation is the parent operation of all writes. It is empty in a dry run.
 	Operation string
 	// Group is the resource group of the deployment or stack.
@@ -27,6 +33,8 @@ type Actor struct {
 	SystemData core.SystemData
 	// Move allows writes to move resources.
 	Move bool
+	// denySettings lifts the confinement in clusters, for the admission policies that the server writes itself.
+	denySettings bool
 }
 
 // Resources returns an API for control-plane resources that enforces the caller's permissions.
@@ -71,88 +79,74 @@ func (s *Service) authorship(actor Actor) resource.AuthorshipFunc {
 	}
 }
 
-// Resolver returns a resolver that enforces the caller's permissions. Using credentials that the server has or
-// obtains requires permission to govern the caller's group, as registering a recipe does, or the resource that
-// the scope names. In a cluster, the caller is also confined to the granted namespaces. Callers who supply
-// their own credentials (UserOwned) need no such permission.
+// engine returns a deployment engine that acts with the caller's permissions.
+func (s *Service) engine(ctx context.Context, actor Actor) *deploy.Engine {
+	return deploy.New(execution.New(ctx, s.authority(actor), actor.Binding), deploy.EngineOptions{
+		Resolver: s.targets(actor), Resources: s.Resources(actor), Link: s.o.Link, Parallel: s.o.Parallel, Now: s.o.Now,
+	})
+}
+
+// Resolver returns a resolver that enforces the caller's permissions.
 func (s *Service) Resolver(actor Actor) extension.Resolver {
-	return authorizingResolver{s: s, actor: actor}
+	return s.authority(actor).Resolver(s.targets(actor))
 }
 
-// policyResolver is [Service.Resolver] without confinement. It is only for the
-// admission policies of deny settings, whose templates the server writes itself.
-func (s *Service) policyResolver(actor Actor) extension.Resolver {
-	return authorizingResolver{s: s, actor: actor, unconfined: true}
+// targets adds the control plane to the server's resolver.
+func (s *Service) targets(actor Actor) extension.Resolver {
+	at := actor.Scope
+	if at.IsZero() {
+		at = actor.Group
+	}
+	return extension.WithControlPlane(s.o.Resolver, extension.ControlPlane{API: s.Resources(actor), Group: at})
 }
 
-type authorizingResolver struct {
-	s          *Service
-	actor      Actor
-	unconfined bool
-}
-
-// Resolve implements [extension.Resolver].
-func (g authorizingResolver) Resolve(
-	ctx context.Context, cache *extension.RunCache, scope extension.Scope, secrets extension.Secrets,
-) (extension.Target, error) {
-	if extension.IsControlPlane(scope) {
-		at := g.actor.Scope
-		if at.IsZero() {
-			at = g.actor.Group
+// authority returns the caller's rights. Using credentials that the server has or obtains requires permission to govern the caller's
+// group, as registering a recipe does, or the resource that the scope names. In a cluster, the caller is also confined to the
+// granted namespaces. Callers who supply their own credentials (UserOwned) need no such permission.
+func (s *Service) authority(actor Actor) authority.Authority {
+	return authority.ForCaller(func(ctx context.Context, scope extension.Scope) (extension.Scope, error) {
+		at := actor.Group
+		switch {
+		case actor.isOwnCluster(scope) && !actor.denySettings:
+			guard, err := s.namespaceGuard(ctx, actor)
+			return scope.WithGuard(guard), err
+		case strings.EqualFold(scope.Type, template.ScopeUserOwned):
+			return scope.WithGuard(extension.Unrestricted), nil
+		case s.o.Clouds != nil:
+			scope = scope.WithClouds(s.o.Clouds(actor.Caller))
 		}
-		return extension.ControlPlane{API: g.s.Resources(g.actor), Group: at}, nil
-	}
-	if g.s.o.Resolver == nil {
-		return nil, core.Errorf(core.CodeTarget, "cannot deploy %s resources: this server has no extensions", scope.Extension)
-	}
-	if g.actor.isOwnCluster(scope) && !g.unconfined {
-		guard, err := g.s.namespaceGuard(ctx, g.actor)
-		if err != nil {
-			return nil, err
+		switch {
+		case extension.IsAzure(scope): // The source of the identity checks the caller's right to it.
+			return scope, nil
+		case strings.EqualFold(scope.Type, template.ScopeRadial):
+			id, err := core.ParseID(scope.ID)
+			if err != nil {
+				return scope, err
+			}
+			at = id
 		}
-		return extension.WithGuard(g.s.o.Resolver, guard).Resolve(ctx, cache, scope, secrets)
-	}
-	at, resolver := g.actor.Group, g.s.o.Resolver
-	if g.s.o.Clouds != nil {
-		resolver = extension.WithClouds(resolver, g.s.o.Clouds(g.actor.Caller))
-	}
+		if err := s.allow(ctx, actor, auth.Act{Verb: auth.Govern, ID: at, Operation: actor.Operation}); err != nil {
+			return scope, core.Errorf(core.CodeOf(err), "deploying %s resources would use the server's own credentials: %w", scope.Extension, err).
+				WithTarget(at.String())
+		}
+		guard, err := s.guard(ctx, actor, at)
+		return scope.WithGuard(guard), err
+	})
+}
+
+// guard returns the guard of a caller who governs at.
+func (s *Service) guard(ctx context.Context, actor Actor, at core.ID) (extension.Guard, error) {
 	switch {
-	case extension.IsAzure(scope): // The source of the identity checks the caller's right to it.
-		return resolver.Resolve(ctx, cache, scope, secrets)
-	case strings.EqualFold(scope.Type, template.ScopeUserOwned):
-		return extension.WithGuard(g.s.o.Resolver, extension.Unrestricted).Resolve(ctx, cache, scope, secrets)
-	case strings.EqualFold(scope.Type, template.ScopeRadial):
-		id, err := core.ParseID(scope.ID)
-		if err != nil {
-			return nil, err
-		}
-		at = id
-	}
-	if err := g.s.allow(ctx, g.actor, auth.Act{Verb: auth.Govern, ID: at, Operation: g.actor.Operation}); err != nil {
-		return nil, core.Errorf(core.CodeOf(err), "deploying %s resources would use the server's own credentials: %w", scope.Extension, err).
-			WithTarget(at.String())
-	}
-	guard, err := g.guard(ctx, at)
-	if err != nil {
-		return nil, err
-	}
-	return extension.WithGuard(resolver, guard).Resolve(ctx, cache, scope, secrets)
-}
-
-// guard returns the guard of a caller who governs at. In developer mode, every caller is root.
-func (g authorizingResolver) guard(ctx context.Context, at core.ID) (extension.Guard, error) {
-	switch o := g.s.o; {
-	case g.unconfined, o.Authorize == nil:
+	case actor.denySettings, s.o.DeveloperMode:
 		return extension.Unrestricted, nil
-	case o.Confine == nil:
+	case s.o.Confine == nil:
 		return nil, nil
-	default:
-		return o.Confine.ForCaller(ctx, *g.actor.Caller, at)
 	}
+	return s.o.Confine.ForCaller(ctx, *actor.Caller, at)
 }
 
 func (s *Service) allow(ctx context.Context, actor Actor, act auth.Act) error {
-	if s.o.Authorize == nil {
+	if s.o.DeveloperMode {
 		return nil
 	}
 	if actor.Caller == nil {

@@ -42,6 +42,8 @@ type tenants struct {
 	// platform one in which Radial is installed.
 	accounts, foreign, platform string
 	serial                      int
+	// careless runs the recipes of the kind bicep.
+	careless carelessDriver
 }
 
 func newTenants(t *testing.T) *tenants {
@@ -66,9 +68,11 @@ func newTenants(t *testing.T) *tenants {
 		clusters.Member("east", scope.Member{Connect: func(context.Context) (*kubernetes.Cluster, error) {
 			return kubernetes.New("east", cluster.Config, kubernetes.Options{})
 		}})
+		w.careless.clusters = clusters
 		p.engine = recipe.NewEngine(p.confine, recipe.Options{
 			Drivers: map[string]recipe.Driver{
 				"template": arm.New(arm.Options{Fetcher: fixedRecipes{}, Resolver: clusters, Now: time.Now}),
+				"bicep":    &w.careless,
 			},
 			BuiltIn: container.Drivers(container.NewRenderer(container.RendererOptions{Resolver: clusters})),
 			Load:    load,
@@ -210,7 +214,7 @@ func checkCalls(t *testing.T, role string, target extension.Target, gvk schema.G
 	ref := extension.Ref{
 		Type: kind, APIVersion: gvk.Version, Identifiers: fmt.Appendf(nil, `{"metadata":{"name":"kube-none","namespace":%q}}`, namespace),
 	}
-	calls := map[string]error{"delete": target.Delete(ctx, ref), "release": target.(extension.Detacher).Detach(ctx, ref)}
+	calls := map[string]error{"delete": target.Delete(ctx, ref), "release": target.Detach(ctx, ref)}
 	_, calls["get"] = target.Get(ctx, ref)
 	_, calls["preview"] = target.Preview(ctx, r)
 	if !allowed {

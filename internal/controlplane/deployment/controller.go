@@ -9,6 +9,7 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/budget"
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -19,7 +20,7 @@ import (
 // Run implements [worker.Controller] for deployments and stacks. It runs an operation until it finishes or has
 // to wait for other operations of the control plane.
 func (s *Service) Run(ctx context.Context, job *worker.Job) (worker.Outcome, error) {
-	ctx, secrets := redact.With(ctx)
+	ctx, secrets := redact.With(budget.ForRun(ctx))
 	run := s.runDeployment
 	if IsStack(job.Resource.ID) {
 		run = s.runStack
@@ -49,13 +50,13 @@ func (s *Service) runDeployment(ctx context.Context, job *worker.Job) (worker.Ou
 	}
 	actor := Actor{
 		Caller: f.Caller, Operation: job.Operation.ID, Group: r.ID.Scope(), Scope: f.scope(r.ID), SystemData: byLastModifier(r.SystemData),
-		Move: f.Move,
+		Move: f.Move, Binding: job.Binding,
 	}
 	inventory := worker.NewInventory(job)
 	req.Previous, req.Record = job.Outputs, inventory.Record
 	req.Begin = s.nestedStartCheck(actor)
 	req.Progress = s.progress(ctx, job, r, f)
-	result, err := s.engine(actor).Deploy(ctx, req)
+	result, err := s.engine(ctx, actor).Deploy(ctx, req)
 	if ctx.Err() != nil && !worker.Canceled(ctx) || core.IsCode(err, core.CodeFenced) {
 		return worker.Outcome{}, cmp.Or(err, context.Cause(ctx))
 	}
@@ -101,13 +102,6 @@ func markRunning(ctx context.Context, job *worker.Job) error {
 		return nil
 	}
 	return job.Progress(ctx, core.StateUpdating)
-}
-
-// engine returns a deployment engine that acts with the caller's permissions.
-func (s *Service) engine(actor Actor) *deploy.Engine {
-	return deploy.New(deploy.EngineOptions{
-		Resolver: s.Resolver(actor), Resources: s.Resources(actor), Link: s.checkedLink(), Parallel: s.o.Parallel, Now: s.o.Now,
-	})
 }
 
 // progress returns a callback that logs events and records the nested deployments of root.

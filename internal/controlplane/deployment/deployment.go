@@ -59,9 +59,10 @@ type Options struct {
 	Base extension.Scope
 	// Link fetches linked templates and parameter files. If it is nil, links are rejected.
 	Link func(ctx context.Context, l template.Link) ([]byte, error)
-	// Authorize checks the caller's permissions. It is nil in developer mode, which has no authentication.
-	Authorize func(ctx context.Context, who auth.Identity, act auth.Act) error
-	// Confine limits what callers do in clusters. With Authorize and without Confine, they may do nothing there.
+	// DeveloperMode gives every caller root's rights. Without it, Authorize is required, which checks the caller's permissions.
+	DeveloperMode bool
+	Authorize     func(ctx context.Context, who auth.Identity, act auth.Act) error
+	// Confine limits what callers do in clusters. Without it, they may do nothing there.
 	Confine *confine.Policy
 	// Clouds returns the cloud identities that a caller may use in a deployment or a stack. The caller is nil in developer
 	// mode. If Clouds is nil, there are none.

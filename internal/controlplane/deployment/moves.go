@@ -8,6 +8,7 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/binding"
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/stack"
@@ -19,7 +20,7 @@ const predictionTimeout = 10 * time.Second
 
 // actor returns the actor for the checks and dry runs of a request.
 func (a *request) actor(ctx context.Context) Actor {
-	actor := Actor{Caller: caller(ctx), Group: a.id.Scope(), Scope: a.id.Scope(), Move: a.spec.Move}
+	actor := Actor{Caller: caller(ctx), Group: a.id.Scope(), Scope: a.id.Scope(), Move: a.spec.Move, Binding: cmp.Or(a.links, binding.None)}
 	if a.stack != nil {
 		actor.Stack = a.id
 	} else {

@@ -139,7 +139,7 @@ func (actor Actor) isOwnCluster(scope extension.Scope) bool {
 // namespaceGuard returns the guard of a namespace in its own cluster. Developer mode has no roles, and confines it all the same.
 func (s *Service) namespaceGuard(ctx context.Context, actor Actor) (extension.Guard, error) {
 	n, _ := actor.Caller.Namespace()
-	if s.o.Authorize == nil {
+	if s.o.DeveloperMode {
 		policy := &confine.Policy{Store: s.o.Store, Cluster: s.o.Base.Cluster, May: ownsOnly(actor.Group)}
 		return policy.ForNamespace(ctx, n, actor.Group)
 	}

@@ -3,7 +3,6 @@ package deployment
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
 	"fmt"
 	"slices"
 	"strings"
@@ -21,7 +20,6 @@ import (
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/stack"
-	"github.com/radial-project/radial/internal/engine/template"
 )
 
 // admit lets a PUT pass if it needs no plan or has one, and then gives it the plan's seed and time. A template that turns out to
@@ -104,6 +102,7 @@ func (s *Service) propose(a *request, source plan.Source, response *any) plan.Pr
 	p.Preview = func(ctx context.Context, start plan.Start) (v plan.Preview, err error) {
 		previewed := *a
 		previewed.startAt(start)
+		previewed.links = start.Links
 		previewed.observe = func(ctx context.Context, changes []change.Change, prediction *whatif.Prediction) {
 			v.Changes, v.Whole = changes, prediction.Whole(ctx)
 		}
@@ -263,34 +262,12 @@ func (s *Service) previewRemoval(
 	for _, secrets := range credentials {
 		redact.Add(ctx, map[string]any(secrets))
 	}
-	actor := Actor{Caller: caller(ctx), Stack: stored.ID, Group: stored.ID.Scope()}
-	return stack.New(stack.Options{Engine: s.engine(actor), Now: s.o.Now}).PreviewRemoval(ctx, record, journal, stack.Removal{
+	actor := Actor{Caller: caller(ctx), Stack: stored.ID, Group: stored.ID.Scope(), Binding: binding.None}
+	return stack.New(stack.Options{Engine: s.engine(ctx, actor), Now: s.o.Now}).PreviewRemoval(ctx, record, journal, stack.Removal{
 		Unmanage: cmp.Or(f.Removal.Unmanage, stack.Delete),
 		Request: deploy.Request{
 			Scope: f.scope(stored.ID), Location: "global", Base: s.base(f.Caller), Started: s.o.Now().UTC(), Azure: s.azure(f.spec, inputs{}),
 			Secrets: credentials, Parallel: s.o.Parallel, Draft: s.draftIn(p, actor),
 		},
 	})
-}
-
-// checkedLink returns [Options].Link with the check that a plan makes of each linked template, or nil if there are no links.
-func (s *Service) checkedLink() func(context.Context, template.Link) ([]byte, error) {
-	if s.o.Link == nil {
-		return nil
-	}
-	return func(ctx context.Context, l template.Link) ([]byte, error) {
-		text, err := s.o.Link(ctx, l)
-		if err == nil && binding.From(ctx) != nil {
-			subject := binding.Link(redact.Text(ctx, template.RedactURI(l.URI)))
-			err = binding.CheckContent(ctx, subject, fmt.Sprintf("%x", sha256.Sum256(text)))
-		}
-		return text, err
-	}
-}
-
-// unboundEngine deploys the admission policies of deny settings. They follow from the request, and no plan lists them.
-type unboundEngine struct{ *deploy.Engine }
-
-func (e unboundEngine) Deploy(ctx context.Context, q deploy.Request) (*deploy.Result, error) {
-	return e.Engine.Deploy(binding.With(ctx, nil), q)
 }

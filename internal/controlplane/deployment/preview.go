@@ -87,7 +87,7 @@ func (s *Service) preview(ctx context.Context, a *request, actor Actor, req depl
 	}
 	draft := s.newDraft(a, actor)
 	req.Draft = draft
-	result, err := s.engine(actor).Preview(ctx, req)
+	result, err := s.engine(ctx, actor).Preview(ctx, req)
 	if err != nil {
 		return nil, validationError(ctx, err)
 	}
@@ -139,7 +139,7 @@ func validationError(ctx context.Context, err error) error {
 }
 
 func (s *Service) validate(ctx context.Context, a *request, actor Actor, req deploy.Request) (any, error) {
-	found, err := s.engine(actor).Validate(ctx, req)
+	found, err := s.engine(ctx, actor).Validate(ctx, req)
 	if err != nil {
 		return nil, validationError(ctx, err)
 	}
@@ -160,7 +160,7 @@ func (s *Service) validate(ctx context.Context, a *request, actor Actor, req dep
 }
 
 func (s *Service) validateStack(ctx context.Context, a *request, actor Actor, req deploy.Request) (any, error) {
-	found, err := s.engine(actor).Validate(ctx, req)
+	found, err := s.engine(ctx, actor).Validate(ctx, req)
 	if err != nil {
 		return nil, validationError(ctx, err)
 	}
@@ -187,7 +187,7 @@ func (s *Service) previewStack(ctx context.Context, a *request, actor Actor, req
 	}
 	draft := s.newDraft(a, actor)
 	req.Draft = draft
-	changes, err := stack.New(stack.Options{Engine: s.engine(actor), Now: s.o.Now}).Preview(ctx, record, journal,
+	changes, err := stack.New(stack.Options{Engine: s.engine(ctx, actor), Now: s.o.Now}).Preview(ctx, record, journal,
 		stack.Update{Request: req, Unmanage: a.stack.Unmanage, Deny: a.stack.Deny})
 	if err != nil {
 		return nil, validationError(ctx, err)

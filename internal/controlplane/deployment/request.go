@@ -20,6 +20,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/controlplane/whatif"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/binding"
 	"github.com/radial-project/radial/internal/core/budget"
 	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/engine/change"
@@ -86,7 +87,9 @@ type request struct {
 	environmentValue   string
 	moduleEnvironments []core.ID
 	// observe, if set, receives the changes of a preview. admission is that of a PUT.
-	observe   func(ctx context.Context, changes []change.Change, p *whatif.Prediction)
+	observe func(ctx context.Context, changes []change.Change, p *whatif.Prediction)
+	// links is set in the preview for a plan; see [plan.Start].
+	links     binding.Binding
 	admission plan.Admission
 	// azure caches [Service.azureOptions], and azureUnread reports that planning could not read a scope in Azure.
 	azure       *template.Azure

@@ -10,6 +10,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/drift/baseline"
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/binding"
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -101,11 +102,11 @@ func (s *Service) runStack(ctx context.Context, job *worker.Job) (worker.Outcome
 	req.Progress = s.progress(ctx, job, root, f.spec)
 	actor := Actor{
 		Caller: f.Caller, Stack: job.Resource.ID, Operation: job.Operation.ID, Group: job.Resource.ID.Scope(),
-		SystemData: byLastModifier(job.Resource.SystemData), Move: f.Move,
+		SystemData: byLastModifier(job.Resource.SystemData), Move: f.Move, Binding: job.Binding,
 	}
 	var applied baseline.Collector
 	req.Begin, req.Applied = s.nestedStartCheck(actor), applied.Add
-	outcome, err := s.stackManager(actor, f, root).Update(ctx, session, stack.Update{
+	outcome, err := s.stackManager(ctx, actor, f, root).Update(ctx, session, stack.Update{
 		Request: req, Unmanage: f.Unmanage, Deny: f.Deny, Description: f.Description, Phase: s.phaseLogger(ctx, job),
 	})
 	if err != nil {
@@ -124,17 +125,18 @@ func (s *Service) runStack(ctx context.Context, job *worker.Job) (worker.Outcome
 }
 
 // stackManager returns a stack manager that acts as the caller for one operation.
-func (s *Service) stackManager(actor Actor, f stackSpec, root core.Resource) *stack.Manager {
-	policies := deploy.New(deploy.EngineOptions{
-		Resolver: s.policyResolver(actor), Resources: s.Resources(actor), Parallel: s.o.Parallel, Now: s.o.Now,
-	})
+func (s *Service) stackManager(ctx context.Context, actor Actor, f stackSpec, root core.Resource) *stack.Manager {
+	policies := actor
+	policies.denySettings, policies.Binding = true, binding.None // They follow from the request, and no plan lists them.
 	onResult := func(ctx context.Context, result *deploy.Result, err error) {
 		s.recordRootResult(ctx, root, f, result, err)
 		if result != nil && !result.Waiting {
 			s.recordNestedResults(ctx, root, f.spec, result)
 		}
 	}
-	return stack.New(stack.Options{Now: s.o.Now, PolicyEngine: unboundEngine{policies}, Engine: recordingEngine{s.engine(actor), onResult}})
+	return stack.New(stack.Options{
+		Now: s.o.Now, PolicyEngine: s.engine(ctx, policies), Engine: recordingEngine{s.engine(ctx, actor), onResult},
+	})
 }
 
 func (s *Service) phaseLogger(ctx context.Context, job *worker.Job) func(stack.Phase) {
@@ -208,9 +210,9 @@ func (s *Service) removeStack(ctx context.Context, job *worker.Job, f stackSpec,
 	}
 	actor := Actor{
 		Caller: deletion.Caller, Stack: job.Resource.ID, Operation: job.Operation.ID, Group: job.Resource.ID.Scope(),
-		SystemData: byLastModifier(job.Resource.SystemData),
+		SystemData: byLastModifier(job.Resource.SystemData), Binding: job.Binding,
 	}
-	outcome, err := s.stackManager(actor, f, core.Resource{}).Remove(ctx, session, stack.Removal{
+	outcome, err := s.stackManager(ctx, actor, f, core.Resource{}).Remove(ctx, session, stack.Removal{
 		Unmanage: cmp.Or(deletion.Unmanage, stack.Delete), Phase: s.phaseLogger(ctx, job),
 		Request: deploy.Request{
 			Scope: f.scope(job.Resource.ID), Location: "global", Base: s.base(f.Caller), Run: job.Operation.ID,

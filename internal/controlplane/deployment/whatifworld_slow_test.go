@@ -143,8 +143,8 @@ func newWorld(t *testing.T, change ...func(*plane)) *world {
 	sealer, err := seal.Open(t.Context(), p.db, key)
 	w.check(err)
 	types := manifest.NewRegistry(manifest.Builtin()...)
-	var newProvider func(store.Store) *resource.Provider
-	newProvider = func(s store.Store) *resource.Provider {
+	var newProvider func(resource.Store) *resource.Provider
+	newProvider = func(s resource.Store) *resource.Provider {
 		return resource.New(resource.Options{
 			Store: s, Types: types, Sealer: sealer, Members: application.New(s, types), Kinds: container.New(s, "").Kinds(), ForDraft: newProvider,
 			NewRules:           func(p *resource.Provider) resource.Rules { return constraint.New(p, evaluator.New()) },

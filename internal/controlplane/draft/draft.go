@@ -44,7 +44,7 @@ type Row struct {
 
 // New returns a draft of a controller's store that already has the given rows.
 func New(c *provision.Controller, rows []Row) *Draft {
-	s := &draftStore{Store: c.Provider().Store, rows: map[string]Row{}}
+	s := &draftStore{reader: c.Provider().Store, rows: map[string]Row{}}
 	d := &Draft{s, c.ForDraft(s)}
 	d.Merge(rows)
 	return d
@@ -61,6 +61,9 @@ func RowOf(c admission.Pending) Row {
 	}
 	return row
 }
+
+// ReadOnly returns a controller like c whose writes do not reach its store.
+func ReadOnly(c *provision.Controller) *provision.Controller { return New(c, nil).controller }
 
 // Provider returns the provider that writes to the draft.
 func (d *Draft) Provider() *resource.Provider { return d.controller.Provider() }
@@ -146,7 +149,7 @@ func (d *Draft) differsIn(ctx context.Context, row Row, part func(core.Resource,
 	if row.Resource.ID.IsZero() || row.Deleted {
 		return false
 	}
-	stored, _, err := d.rows.Store.Get(ctx, row.Resource.ID)
+	stored, _, err := d.rows.reader.Get(ctx, row.Resource.ID)
 	if err != nil {
 		return !core.IsCode(err, core.CodeNotFound)
 	}
@@ -172,9 +175,16 @@ func targetsOf(edges []core.Edge) (ids []core.ID) {
 	return ids
 }
 
-// draftStore replaces the methods with which a [resource.Provider] writes, and the reads that must see those writes.
+// reader is all that a draft can do with the real store.
+type reader interface {
+	store.Reader
+	Operations(ctx context.Context, q store.OperationQuery) (store.OperationPage, error)
+	Attachment(ctx context.Context, resource core.ID, name string) (store.Attachment, error)
+}
+
+// draftStore is the [resource.Store] of a draft. It holds its writes in memory, and replaces the reads that must see them.
 type draftStore struct {
-	store.Store
+	reader
 
 	mu     sync.Mutex
 	rows   map[string]Row
@@ -205,7 +215,7 @@ func (s *draftStore) Get(ctx context.Context, id core.ID) (core.Resource, *core.
 	if row, ok := s.row(id); ok && row.Resource.State != "" {
 		return row.Resource, nil, nil
 	}
-	r, live, err := s.Store.Get(ctx, id)
+	r, live, err := s.reader.Get(ctx, id)
 	if live != nil && !live.Kind.Yields() {
 		live = nil
 	}
@@ -214,7 +224,7 @@ func (s *draftStore) Get(ctx context.Context, id core.ID) (core.Resource, *core.
 
 // Outputs implements [store.Reader]. A new resource has none.
 func (s *draftStore) Outputs(ctx context.Context, id core.ID) ([]core.Output, error) {
-	outputs, err := s.Store.Outputs(ctx, id)
+	outputs, err := s.reader.Outputs(ctx, id)
 	if core.IsCode(err, core.CodeNotFound) {
 		return nil, nil
 	}
@@ -224,9 +234,9 @@ func (s *draftStore) Outputs(ctx context.Context, id core.ID) ([]core.Output, er
 // Dependents implements [store.Reader].
 func (s *draftStore) Dependents(ctx context.Context, q store.DependentsQuery) (store.Dependents, error) {
 	if !q.Of.IsResource() {
-		return s.Store.Dependents(ctx, q)
+		return s.reader.Dependents(ctx, q)
 	}
-	stored, err := s.Store.Dependents(ctx, store.DependentsQuery{Of: q.Of})
+	stored, err := s.reader.Dependents(ctx, store.DependentsQuery{Of: q.Of})
 	ids := slices.DeleteFunc(stored.IDs, func(id core.ID) bool { _, drafted := s.row(id); return drafted })
 	for _, row := range s.all() {
 		r := row.Resource
@@ -262,6 +272,11 @@ func (s *draftStore) Accept(ctx context.Context, w store.Write) (core.Resource, 
 // Cancel implements [store.Queue]. A predicted change interrupts no real operation.
 func (s *draftStore) Cancel(context.Context, store.Cancel) (core.Operation, error) {
 	return core.Operation{}, errors.ErrUnsupported
+}
+
+// SaveAttachments implements [store.Attachments]. A predicted run stores no state.
+func (s *draftStore) SaveAttachments(context.Context, string, int64, []store.Attachment, []string) error {
+	return errors.ErrUnsupported
 }
 
 // AcceptDelete implements [store.Writer].

@@ -192,7 +192,7 @@ func (v *previewRun) openCatalog(ctx context.Context, r core.Resource) (core.Res
 
 // completeRequest adds what a preview needs besides the inputs.
 func (v *previewRun) completeRequest(ctx context.Context, r *resource.Opened, req *recipe.Request) error {
-	if err := v.CompletePreview(ctx, r, req); err != nil {
+	if err := ReadOnly(v.Controller).CompletePreview(ctx, r, req); err != nil {
 		return err
 	}
 	proposed, err := v.openCatalog(ctx, req.Environment)

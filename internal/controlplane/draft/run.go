@@ -13,6 +13,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/binding"
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/core/jsonvalue"
 	"github.com/radial-project/radial/internal/engine/change"
@@ -79,7 +80,7 @@ func (d *Draft) run(ctx context.Context, id core.ID, depth int) ([]Outcome, erro
 
 // predictRow predicts the pending operation of a row, without those of its children. It changes nothing in the draft.
 func (d *Draft) predictRow(ctx context.Context, row Row, depth int) (*draftRun, error) {
-	v := &draftRun{Draft: d, out: Outcome{Row: row}}
+	v := &draftRun{Draft: d, job: worker.Job{Binding: binding.None}, out: Outcome{Row: row}}
 	v.job.Resource, v.job.Operation = row.Resource, core.Operation{Verb: row.Pending, Kind: row.Kind, Created: d.Provider().Now()}
 	store.AddReleasedKind(&v.job.Operation, row.Resource) // A replica of an earlier release may have sent the row.
 	err := v.predict(ctx, depth)
@@ -154,7 +155,7 @@ func (v *draftRun) predict(ctx context.Context, depth int) (err error) {
 // qualifyConnectionSecret corrects the changes of a driver that gets connection data. Its objects are known, except for the Secret
 // with that data, whose name is a keyed hash of it.
 func (v *draftRun) qualifyConnectionSecret(ctx context.Context, doubt string) {
-	stored, _, _ := v.rows.Store.Get(ctx, v.job.Resource.ID) // A new resource gets another key when it is written.
+	stored, _, _ := v.rows.reader.Get(ctx, v.job.Resource.ID) // A new resource gets another key when it is written.
 	unnamed := doubt != "" || stored.Secrets[resource.HashKeySecret] == nil ||
 		slices.ContainsFunc(v.out.Row.Uses, func(id core.ID) bool { used, _ := v.Row(id); return used.Estimated })
 	for i := range v.out.Changes {
@@ -205,7 +206,7 @@ func (v *draftRun) predictRecipe(ctx context.Context, engine previewer, r *resou
 		row.Resource.Status, err = status.Encode()
 		return err
 	}
-	if err != nil {
+	if v.out.Digest = preview.Digest; err != nil {
 		return err
 	}
 	v.out.RefreshPreview = summarize(c.Provider(), r, preview)

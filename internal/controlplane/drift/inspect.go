@@ -10,6 +10,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/deployment"
+	"github.com/radial-project/radial/internal/controlplane/draft"
 	"github.com/radial-project/radial/internal/controlplane/drift/baseline"
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
@@ -124,7 +125,7 @@ func (in *inspection) derive(ctx context.Context) {
 	var records [2]*baseline.Record
 	for i := range records {
 		var applied baseline.Collector
-		_, authority, err := in.o.Resources.PreviewLastRun(ctx, in.owner.Resource, applied.Add)
+		_, authority, err := draft.ReadOnly(in.o.Resources).PreviewLastRun(ctx, in.owner.Resource, applied.Add)
 		if err != nil {
 			if !errors.Is(err, recipe.ErrOutdated) && !errors.Is(err, recipe.ErrNoPreview) {
 				in.failures = append(in.failures, describeFailure(ctx, "changed fields", err))

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/controlplane/draft"
 	"github.com/radial-project/radial/internal/controlplane/drift/baseline"
 	"github.com/radial-project/radial/internal/controlplane/drift/policy"
 	"github.com/radial-project/radial/internal/core"
@@ -21,7 +22,7 @@ import (
 // inspectModule compares the resources of a Terraform module with its state, through the preview of the recipe.
 func (in *inspection) inspectModule(ctx context.Context) error {
 	in.module = true
-	preview, _, err := in.o.Resources.PreviewLastRun(ctx, in.owner.Resource, nil)
+	preview, _, err := draft.ReadOnly(in.o.Resources).PreviewLastRun(ctx, in.owner.Resource, nil)
 	if errors.Is(err, recipe.ErrOutdated) {
 		return fmt.Errorf("%w, so a plan would not show drift: write the resource to apply them", err)
 	} else if err != nil {

@@ -37,7 +37,7 @@ const (
 func (j *job) fromAzure(ctx context.Context) error {
 	j.cache = &extension.RunCache{}
 	environment := j.run.Request.Environment.ID
-	account, err := cloudauth.AzureOf(ctx, j.run.Definition.Authority.Clouds(), environment)
+	account, err := cloudauth.AzureOf(ctx, j.run.Execution.Authority.Clouds(), environment)
 	switch {
 	case core.IsCode(err, core.CodeForbidden):
 		return refused("%w", err)
@@ -77,7 +77,7 @@ func (j *job) fromAzure(ctx context.Context) error {
 
 // createIdentity applies a managed identity in the location of its resource group, and returns its properties.
 func (j *job) createIdentity(ctx context.Context, group, id string) (object, error) {
-	described, err := deploy.New(deploy.EngineOptions{Resolver: j.resolver()}).DescribeAzure(ctx, j.deployment(nil), group)
+	described, err := j.engine().DescribeAzure(ctx, j.deployment(nil), group)
 	if err != nil {
 		return nil, err
 	}

@@ -78,7 +78,7 @@ type object = map[string]any
 
 // apply applies or previews items, and returns the state of the first if it has Read. The state is nil if a preview does not know it.
 func (j *job) apply(ctx context.Context, items ...deploy.Item) (state object, err error) {
-	engine, q := deploy.New(deploy.EngineOptions{Resolver: j.resolver()}), j.deployment(items)
+	engine, q := j.engine(), j.deployment(items)
 	var deployed *deploy.Result
 	if j.preview {
 		var preview recipe.Preview
@@ -102,4 +102,6 @@ func (j *job) deployment(items []deploy.Item) deploy.Request {
 	return q
 }
 
-func (j *job) resolver() extension.Resolver { return armrecipe.RunResolver(j.Resolver, j.run) }
+func (j *job) engine() *deploy.Engine {
+	return deploy.New(j.run.Execution, deploy.EngineOptions{Resolver: j.Resolver})
+}

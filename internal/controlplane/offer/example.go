@@ -17,7 +17,6 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/connection"
 	"github.com/radial-project/radial/internal/core/document"
-	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/core/schema/outline"
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
@@ -199,10 +198,9 @@ func (s Source) describe(ctx context.Context, e *example) recipe.Description {
 	}
 	ctx, cancel := context.WithTimeout(ctx, describeTimeout)
 	defer cancel()
-	ctx, secrets := redact.With(ctx)
 	d, err := s.Recipes.Describe(ctx, e.environment, e.version.Type, e.recipe)
 	if err != nil {
-		e.note("The recipe cannot be read, so a request would fail now: %v", secrets.Error(err))
+		e.note("The recipe cannot be read, so a request would fail now: %v", err)
 		return unknown
 	}
 	return d

@@ -45,6 +45,8 @@ type Preview struct {
 type Start struct {
 	Seed []byte
 	Time time.Time
+	// Links is the binding of a preview, which records its linked templates for the plan.
+	Links binding.Binding
 }
 
 // hashes holds keyed hashes by the names of what was hashed.
@@ -110,7 +112,7 @@ func (c *content) name(text string) string {
 	return hex.EncodeToString(c.sum("name", []byte(text))[:nameBytes])
 }
 
-func (c *content) start() Start { return Start{c.sum("seed", nil), c.Time} }
+func (c *content) start() Start { return Start{Seed: c.sum("seed", nil), Time: c.Time} }
 
 func (c *content) hash(values map[string]any) hashes {
 	out := make(hashes, len(values))
@@ -163,9 +165,11 @@ func (r *linkRecorder) CheckContent(subject, digest string) error {
 func (s *Service) preview(ctx context.Context, p Proposal, key []byte, at time.Time) (*content, error) {
 	links := &linkRecorder{links: map[string][]string{}}
 	c := &content{Key: key, Time: at, Links: links.links, Inputs: map[string]hashes{}, Rows: map[string]row{}}
-	ctx, secrets := redact.With(binding.With(ctx, links))
+	ctx, secrets := redact.With(ctx)
 	ctx, outage := store.WatchOutages(ctx)
-	v, err := p.Preview(ctx, c.start())
+	start := c.start()
+	start.Links = links
+	v, err := p.Preview(ctx, start)
 	if err = cmp.Or(outage(), err); err != nil {
 		return nil, secrets.Error(err)
 	}

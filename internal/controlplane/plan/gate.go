@@ -13,7 +13,6 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/controlplane/whatif"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/binding"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/recipe"
@@ -47,7 +46,7 @@ func (s *Service) clear(ctx context.Context, c admission.Pending) (free Admissio
 	if err != nil {
 		return free, err
 	}
-	bound, _ := binding.From(ctx).(*run)
+	bound, _ := ctx.Value(boundKey{}).(*run)
 	switch {
 	case bound != nil:
 		return Admission{binds: bound.name()}, s.checkNested(ctx, bound, c, concerned)

@@ -193,7 +193,7 @@ func (s *Service) Bind(next worker.Controller) worker.Controller {
 func (s *Service) BindRecipes(next worker.Controller) worker.Controller {
 	return worker.ControllerFunc(func(ctx context.Context, job *worker.Job) (worker.Outcome, error) {
 		bound, concerned, err := s.bind(ctx, job)
-		if r, ok := binding.From(bound).(*run); ok && err == nil {
+		if r, ok := job.Binding.(*run); ok && err == nil {
 			err = s.checkRun(ctx, r, job, concerned)
 		}
 		if err != nil {
@@ -203,7 +203,11 @@ func (s *Service) BindRecipes(next worker.Controller) worker.Controller {
 	})
 }
 
-// bind returns the context for a job, and the policies that concern its resource.
+// boundKey is the key of the [run] in the context of an operation, by which [Service.Gate] knows the plan of its writes. Without
+// one, the gate refuses every nested write that needs approval.
+type boundKey struct{}
+
+// bind sets the binding of a job. It returns the context for the job, and the policies that concern its resource.
 func (s *Service) bind(ctx context.Context, job *worker.Job) (context.Context, []policy, error) {
 	policies, err := s.Policies(ctx)
 	if err != nil {
@@ -215,6 +219,7 @@ func (s *Service) bind(ctx context.Context, job *worker.Job) (context.Context, [
 		return ctx, nil, err
 	}
 	if name == "" && len(concerned) == 0 || !kind.NeedsApproval() || s.isAdoptionEnd(kind, stored) {
+		job.Binding = binding.None
 		return ctx, nil, nil
 	}
 	r := &run{row: row{ID: stored.ID, Stateless: s.o.Provider.DriverOf(stored.ID).Stateless}}
@@ -234,7 +239,8 @@ func (s *Service) bind(ctx context.Context, job *worker.Job) (context.Context, [
 			}
 		}
 	}
-	return binding.With(ctx, r), concerned, nil
+	job.Binding = r
+	return context.WithValue(ctx, boundKey{}, r), concerned, nil
 }
 
 // applied returns an applied plan with its content. Nobody may change it.

@@ -2,7 +2,6 @@ package plan_test
 
 import (
 	"context"
-	"encoding/json"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -23,7 +22,7 @@ const previewTime = 3 * time.Second
 
 // stallingDriver creates one object. While it is stalled, each preview with a time limit reaches that.
 type stallingDriver struct {
-	recipe.Driver
+	recipe.Unsupported
 	stalled atomic.Bool
 	runs    atomic.Int64
 }
@@ -42,9 +41,11 @@ func (d *stallingDriver) Preview(ctx context.Context, run recipe.Run) (recipe.Pr
 	return recipe.Preview{Changes: []change.Change{{Address: "bucket", Action: change.Create}}, Result: result}, nil
 }
 
-func (*stallingDriver) Parameters(context.Context, recipe.Definition) (map[string]json.RawMessage, error) {
-	return nil, nil
+func (*stallingDriver) Fetch(_ context.Context, run recipe.Run) (any, string, error) {
+	return nil, run.Definition.Path, nil
 }
+
+func (*stallingDriver) Delete(context.Context, recipe.Deletion) error { return nil }
 
 const (
 	guarded = `{"properties":{"compute":{"kind":"kubernetes","namespace":"prod"},"approval":"All",

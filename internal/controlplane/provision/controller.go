@@ -17,12 +17,12 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/budget"
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/core/reference"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
-	"github.com/radial-project/radial/internal/store"
 )
 
 // Recipes runs recipes. It is implemented by [recipe.Engine].
@@ -51,14 +51,14 @@ func (c *Controller) Provider() *resource.Provider { return c.provider }
 func (c *Controller) Recipes() Recipes { return c.recipes }
 
 // ForDraft returns a controller like c that uses no other store than the given one.
-func (c *Controller) ForDraft(s store.Store) *Controller {
+func (c *Controller) ForDraft(s resource.Store) *Controller {
 	return NewController(c.provider.ForDraft(s), c.recipes, c.log)
 }
 
 // Run implements [worker.Controller]. It redacts every secret used during the run from failure messages,
 // regardless of their origin.
 func (c *Controller) Run(ctx context.Context, job *worker.Job) (worker.Outcome, error) {
-	ctx, secrets := redact.With(ctx)
+	ctx, secrets := redact.With(budget.ForRun(ctx))
 	for _, o := range job.Outputs {
 		if o.State == core.OutputCreated { // The resource's status lists it.
 			secrets.Public(o.ID.String())
@@ -223,7 +223,7 @@ func (c *Controller) finishRun(
 	ctx context.Context, job *worker.Job, tv *manifest.TypeVersion, props map[string]any, req recipe.Request, inventory *worker.Inventory,
 	status resource.Status, stale StalePolicy, result recipe.Result,
 ) (worker.Outcome, error) {
-	c.logWarnings(ctx, job, result)
+	c.logWarnings(job, result)
 	status.Warning = cmp.Or(result.StateLoss, grant.Ungranted(c.provider.KindOf(tv).WithoutGrants, req))
 	if err := c.updateInventory(ctx, inventory, result); err != nil {
 		return worker.Outcome{}, err
@@ -240,10 +240,10 @@ func (c *Controller) finishRun(
 	return worker.Outcome{Resource: &r}, nil
 }
 
-func (c *Controller) logWarnings(ctx context.Context, job *worker.Job, result recipe.Result) {
+func (c *Controller) logWarnings(job *worker.Job, result recipe.Result) {
 	for _, warning := range result.Warnings {
-		c.log.Warn("provisioning reported a warning", "resource", job.Resource.ID.String(), "warning", redact.Text(ctx, warning))
-		job.Log("warning: " + redact.Text(ctx, warning))
+		c.log.Warn("provisioning reported a warning", "resource", job.Resource.ID.String(), "warning", warning)
+		job.Log("warning: " + warning)
 	}
 	if result.StateLoss != "" {
 		c.log.Warn("the state of a recipe may be incomplete", "resource", job.Resource.ID.String(), "warning", result.StateLoss)

@@ -29,7 +29,7 @@ func (c *Controller) recordApplied(
 	ctx context.Context, job *worker.Job, req recipe.Request, applied *baseline.Collector, result recipe.Result, status *resource.Status,
 ) (err error) {
 	record := applied.Record(ctx, false)
-	record.Authority = result.Definition.Authority.Record()
+	record.Authority = result.Authority.Record()
 	status.Drift, err = record.Save(ctx, req.State, job.Operation.ID, c.provider.Now(), baseline.StateOf(job.Resource))
 	return err
 }
@@ -52,7 +52,7 @@ func (c *Controller) Reach(
 	if err != nil {
 		return access, err
 	}
-	access.Resolver = extension.WithClouds(extension.WithGuard(resolver, a.Guard()), a.Clouds())
+	access.Resolver = a.Resolver(resolver)
 	access.HashKey, _ = c.provider.OpenRandom(r, resource.HashKeySecret) // Without it, a target compares only what it can read.
 	access.Resources, _, _, err = c.RecipeAPI(&worker.Job{Leased: store.Leased{Resource: r}})
 	return access, err
@@ -115,7 +115,8 @@ func (c *Controller) RepeatLastRun(ctx context.Context, job *worker.Job) (core.R
 	if err := c.provider.PrepareRun(&job.Resource, true); err != nil {
 		return stored, err
 	}
-	outcome, err := c.Run(binding.With(ctx, repetition{status.Recipe.Digest}), job)
+	job.Binding = repetition{status.Recipe.Digest}
+	outcome, err := c.Run(ctx, job)
 	switch {
 	case err != nil:
 		return stored, err

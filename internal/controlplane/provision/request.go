@@ -8,8 +8,10 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/binding"
 	"github.com/radial-project/radial/internal/core/jsonvalue"
-	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/engine/authority"
+	"github.com/radial-project/radial/internal/engine/execution"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/store"
 )
@@ -41,9 +43,10 @@ func (c *Controller) BaseRequest(
 	ctx context.Context, job *worker.Job, props map[string]any, status resource.Status, deleting bool,
 ) (recipe.Request, error) {
 	req := recipe.Request{
-		Resource: job.Resource, Properties: jsonvalue.Normalize(props).(map[string]any), Previous: job.Outputs,
+		Execution: execution.New(ctx, authority.None, job.Binding),
+		Resource:  job.Resource, Properties: jsonvalue.Normalize(props).(map[string]any), Previous: job.Outputs,
 		Recorded: status.Recipe, Record: job.SaveOutputs, State: c.StateOf(job.Resource.ID, &job.Operation),
-		Progress: func(message string) { job.Log(redact.Text(ctx, message)) }, Permit: job.Permit,
+		Progress: job.Log, Permit: job.Permit,
 	}
 	var err error
 	if req.Resources, req.RunID, req.Seed, err = c.RecipeAPI(job); err != nil {
@@ -120,6 +123,7 @@ func (c *Controller) CompletePreview(ctx context.Context, r *resource.Opened, re
 	if err != nil {
 		return err
 	}
+	req.Execution = execution.New(ctx, authority.None, binding.None)
 	req.Recorded, req.Retention, req.State = r.Decoded.Recipe, keep.Reason, c.StateOf(r.ID, nil)
 	req.Resources, _, _, err = c.RecipeAPI(&worker.Job{Leased: store.Leased{Resource: r.Resource}})
 	return err

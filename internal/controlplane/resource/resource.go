@@ -111,7 +111,7 @@ type Rules interface {
 
 // Options configures a [Provider]. Store, Types, Sealer, Members and the three checks are required.
 type Options struct {
-	Store   store.Store
+	Store   Store
 	Types   *manifest.Registry
 	Sealer  *seal.Sealer
 	Members Membership
@@ -137,8 +137,14 @@ type Options struct {
 	// receives the properties. If it is nil, recipes have no access.
 	AuthorizeRecipe func(ctx context.Context, owner core.Resource, a Access, id core.ID, properties map[string]any) error
 	// ForDraft returns a provider like this one that uses no other store than its argument. Package draft requires it.
-	ForDraft func(store.Store) *Provider
+	ForDraft func(Store) *Provider
 	Now      func() time.Time
+}
+
+// Store is the part of [store.Store] that a [Provider] uses. The store of a draft implements each write itself.
+type Store interface {
+	admission.Store
+	seal.AttachmentStore
 }
 
 // Provider serves reads and writes of resources. It is safe for concurrent use, and its fields must not be changed.

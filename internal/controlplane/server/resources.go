@@ -14,7 +14,6 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/controlplane/topology"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/core/share"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/recipeconfig"
@@ -234,14 +233,14 @@ func (s *resourceAPI) pinRecipe(w http.ResponseWriter, r *armhttp.Request, id co
 	if err != nil {
 		return err
 	}
-	ctx, secrets := redact.With(r.Context())
+	ctx := r.Context()
 	path, err := engine.Pin(ctx, environment, def)
 	switch code := core.CodeOf(err); code {
 	case core.CodeRecipeDownload, core.CodeRecipeInvalid, recipeconfig.CodeSettings, recipeconfig.CodeSecret:
 		err = core.Errorf(core.CodeBadRequest, "cannot pin the recipe (%s): %w", code, err)
 	}
 	if err != nil {
-		return secrets.Error(err)
+		return err
 	}
 	return armhttp.WriteJSON(w, http.StatusOK, map[string]any{"templatePath": path})
 }
@@ -251,6 +250,7 @@ type recipeDescriber interface {
 	Parameters(
 		ctx context.Context, environment core.Resource, resourceType, name string,
 	) (recipe.Definition, map[string]json.RawMessage, error)
+	Digest(ctx context.Context, d recipe.Definition) (string, error)
 }
 
 // getRecipeMetadata serves the getMetadata action of an environment. It fetches a recipe's template and returns
@@ -270,10 +270,10 @@ func (s *resourceAPI) getRecipeMetadata(w http.ResponseWriter, r *armhttp.Reques
 	if err != nil {
 		return err
 	}
-	ctx, secrets := redact.With(r.Context())
+	ctx := r.Context()
 	def, parameters, err := engine.Parameters(ctx, environment, resourceType, name)
 	if err != nil {
-		return secrets.Error(err)
+		return err
 	}
 	if parameters == nil {
 		parameters = map[string]json.RawMessage{}
@@ -282,9 +282,9 @@ func (s *resourceAPI) getRecipeMetadata(w http.ResponseWriter, r *armhttp.Reques
 		"name": def.Name, "resourceType": resourceType, "templateKind": def.Kind, "templatePath": def.Path,
 		"templateVersion": def.Version, "plainHttp": def.PlainHTTP, "parameters": parameters,
 	}
-	if digester, ok := engine.(recipe.Digester); ok && body["digest"] == true {
-		if metadata["digest"], err = digester.Digest(ctx, def); err != nil {
-			return secrets.Error(err)
+	if body["digest"] == true {
+		if metadata["digest"], err = engine.Digest(ctx, def); err != nil {
+			return err
 		}
 	}
 	return armhttp.WriteJSON(w, http.StatusOK, metadata)

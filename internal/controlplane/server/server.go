@@ -237,7 +237,7 @@ func New(ctx context.Context, o Options) (*Server, error) {
 }
 
 // newProvider returns the provider of the resources in a store, which is the server's own or a draft of it.
-func (s *Server) newProvider(resources store.Store, gate admission.Gate) *resource.Provider {
+func (s *Server) newProvider(resources resource.Store, gate admission.Gate) *resource.Provider {
 	o := s.o
 	rules := application.New(resources, o.Types)
 	kinds := rules.Kinds()
@@ -258,7 +258,7 @@ func (s *Server) newProvider(resources store.Store, gate admission.Gate) *resour
 		WatchOperation: o.Feed.Operation, AuthorizeRecipe: (&recipePolicy{resources, o.Types}).authorize, Templates: templates,
 		Authorship: authorship, Cluster: o.Deployments.Base.Cluster, Gate: gate, CheckRegistrations: registration.CheckWrite,
 		NewRules: func(p *resource.Provider) resource.Rules { return constraint.New(p, s.rules) },
-		ForDraft: func(draft store.Store) *resource.Provider { return s.newProvider(draft, admission.Open) },
+		ForDraft: func(draft resource.Store) *resource.Provider { return s.newProvider(draft, admission.Open) },
 	})
 }
 
@@ -276,13 +276,9 @@ func (s *Server) createServices() (err error) {
 	if err != nil {
 		return err
 	}
-	var authorize func(context.Context, auth.Identity, auth.Act) error
-	if o.Auth != nil {
-		authorize = o.Auth.Allow
-	}
 	s.deployments = deployment.New(deployment.Options{
 		Store: s.store, Feed: o.Feed, Sealer: o.Sealer, Provider: s.provider, Resolver: o.Deployments.Resolver, Base: o.Deployments.Base,
-		Link: o.Deployments.Link, Authorize: authorize, Log: o.Log, Now: o.Now,
+		Link: o.Deployments.Link, DeveloperMode: o.Auth == nil, Authorize: o.Auth.Allow, Log: o.Log, Now: o.Now,
 		Workless: o.NoWorkers, Confine: o.Deployments.Confine, Clouds: o.Deployments.Clouds, WhatIf: s.whatIf(), Plans: s.plans,
 	})
 	s.drift = s.newDrift()

@@ -234,6 +234,7 @@ func props(v map[string]any) map[string]any { return map[string]any{"properties"
 
 // driver is a scriptable recipe driver that records its calls.
 type driver struct {
+	recipe.Unsupported
 	execute func(context.Context, recipe.Run) (recipe.Result, error)
 	remove  func(context.Context, []core.Output) error
 

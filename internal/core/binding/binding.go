@@ -1,12 +1,7 @@
-// Package binding lets the code that changes objects ask whether the plan of its operation has the change. The binding travels
-// in the context, because it must reach every driver and every nested run of the operation.
+// Package binding lets the code that changes objects ask whether the plan of its operation has the change.
 package binding
 
-import (
-	"context"
-
-	"github.com/radial-project/radial/api/arm"
-)
+import "github.com/radial-project/radial/api/arm"
 
 // Binding is what an operation may do. Each method returns an error that names what differs from the plan.
 type Binding interface {
@@ -38,21 +33,11 @@ const Recipe = "the recipe"
 // Link returns the subject for a linked template or parameter file. uri must have no credentials.
 func Link(uri string) string { return "the linked template " + uri }
 
-type key struct{}
+// None is the binding of a run that no plan limits, and of a preview. It allows everything.
+var None Binding = none{}
 
-// With returns a context whose changes are checked by b. A nil b removes the binding.
-func With(ctx context.Context, b Binding) context.Context { return context.WithValue(ctx, key{}, b) }
+type none struct{}
 
-// From returns the binding of a context, or nil.
-func From(ctx context.Context) Binding {
-	b, _ := ctx.Value(key{}).(Binding)
-	return b
-}
-
-// CheckContent calls [Binding.CheckContent] if the context has a binding.
-func CheckContent(ctx context.Context, subject, digest string) error {
-	if b := From(ctx); b != nil {
-		return b.CheckContent(subject, digest)
-	}
-	return nil
-}
+func (none) CheckDeletion(Object) error                      { return nil }
+func (none) CheckWrite(string, func() (Object, error)) error { return nil }
+func (none) CheckContent(string, string) error               { return nil }

@@ -34,6 +34,8 @@ type Budget struct {
 	limits       Limits
 	items, bytes atomic.Int64
 	ended        atomic.Bool
+	// run is true for a budget of [ForRun].
+	run bool
 	// refusal is the last error of a charge.
 	refusal atomic.Pointer[error]
 	// The remaining fields are used only in the budget of the whole request.
@@ -58,6 +60,32 @@ func Start(ctx context.Context, memory *Memory) *Budget {
 func Part(ctx context.Context, limits Limits) *Budget {
 	return &Budget{Context: ctx, parent: From(ctx), limits: limits}
 }
+
+// ForRun returns the budget of a run of a recipe or a template. It is a part of the budget of ctx, if that has one. Otherwise it
+// takes no slots, because an operation that held one while it waited for its children could deadlock.
+func ForRun(ctx context.Context) *Budget {
+	return &Budget{Context: ctx, parent: From(ctx), limits: Limits{Bytes: Request.Bytes}, run: true}
+}
+
+// ForAnswers returns the budget of ctx that pays for the answers of other servers, or nil. An operation does not pay for them,
+// because it may read for hours and retains few.
+func ForAnswers(ctx context.Context) *Budget {
+	if b := From(ctx); b != nil && !b.root().run {
+		return b
+	}
+	return nil
+}
+
+// root returns the budget of the whole request or operation.
+func (b *Budget) root() *Budget {
+	for b != nil && b.parent != nil {
+		b = b.parent
+	}
+	return b
+}
+
+// Into returns a context that carries b.
+func Into(ctx context.Context, b *Budget) context.Context { return context.WithValue(ctx, key{}, b) }
 
 // From returns the budget of ctx, or nil.
 func From(ctx context.Context) *Budget {
@@ -121,6 +149,9 @@ func (b *Budget) TryNeed(bytes int) error { return b.need(int64(bytes), false) }
 // Refusal returns the last error of a charge, or nil. It explains a failure better than the error of
 // the code that met it.
 func (b *Budget) Refusal() error {
+	if b == nil {
+		return nil
+	}
 	if err := b.refusal.Load(); err != nil {
 		return *err
 	}

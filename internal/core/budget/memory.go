@@ -87,10 +87,7 @@ func (t *turn) leave() {
 // Enter is like [share.Pool.Enter] for a pool that is too small to be divided. The request of ctx steps out of it whenever it
 // waits for memory, because a tenant can make its own requests wait.
 func Enter(ctx context.Context, pool *share.Pool) (leave func(), err error) {
-	b := From(ctx)
-	for b != nil && b.parent != nil {
-		b = b.parent
-	}
+	b := From(ctx).root()
 	if b == nil {
 		return pool.Enter(ctx, nil)
 	}

@@ -62,6 +62,11 @@ func With(ctx context.Context) (context.Context, *Values) {
 	return context.WithValue(ctx, contextKey{}, v), v
 }
 
+// Into returns a context that carries v.
+func Into(ctx context.Context, v *Values) context.Context {
+	return context.WithValue(ctx, contextKey{}, v)
+}
+
 // Add calls [Values.Add] on the values in ctx. It does nothing if ctx has none.
 func Add(ctx context.Context, v any) {
 	if values, ok := ctx.Value(contextKey{}).(*Values); ok {

@@ -1,6 +1,5 @@
-// Package authority defines what one run of a recipe may use: the settings, logins, state backend and cloud identities of one
-// environment, and its rights in clusters. Only an [Issuer] creates an [Authority], and drivers have no other way
-// to any of these.
+// Package authority defines what one run may use: the settings, logins, state backend and cloud identities of one environment, and
+// its rights in clusters. Only an [Issuer] creates the [Authority] of a recipe, and drivers have no other way to any of these.
 // docs/development/decisions/0036-authority.md gives the reasons.
 package authority
 
@@ -26,6 +25,8 @@ type Authority struct {
 	config *recipeconfig.Config
 	// disowned is true for stored code that its environment no longer vouches for. Such code gets no current secrets.
 	disowned bool
+	// admit, if set, gives each scope its guard and its identities, in place of guard and clouds.
+	admit Admit
 }
 
 // Guard returns the guard for the objects of clusters.

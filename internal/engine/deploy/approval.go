@@ -1,12 +1,10 @@
 package deploy
 
 import (
-	"context"
 	"slices"
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/binding"
 	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -76,12 +74,11 @@ func (d *deleter) needsApproval(m *removal) bool {
 }
 
 // checkApproved asks the operation's binding about the deletion of a resource, which has the given UID.
-func (d *deleter) checkApproved(ctx context.Context, m *removal, uid string) error {
-	b := binding.From(ctx)
-	if b == nil || !d.needsApproval(m) {
+func (d *deleter) checkApproved(m *removal, uid string) error {
+	if !d.needsApproval(m) {
 		return nil
 	}
 	o := m.planned
 	o.UID = uid
-	return b.CheckDeletion(o)
+	return d.r.e.execution.Binding().CheckDeletion(o)
 }

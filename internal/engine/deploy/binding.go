@@ -14,8 +14,8 @@ import (
 // checkPlanned asks the operation's binding about the write of a Kubernetes object that a deployment or a stack declares. The
 // objects of recipes are checked before their recipe runs.
 func (it *item) checkPlanned(ctx context.Context, res extension.Resource) error {
-	b := binding.From(ctx)
-	if b == nil || it.r.req.Kind != "" || !strings.EqualFold(it.provider, providerKubernetes) {
+	b := it.r.e.execution.Binding()
+	if b == binding.None || it.r.req.Kind != "" || !strings.EqualFold(it.provider, providerKubernetes) {
 		return nil
 	}
 	c := &change.Change{Affected: it.describePlanned()}

@@ -17,6 +17,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/engine/execution"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/scope"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
@@ -37,7 +38,7 @@ func newClusterFixture(t *testing.T) *clusterFixture {
 		t.Fatal(err)
 	}
 	return &clusterFixture{T: t, client: client, namespace: c.Namespace(t, "engine"), j: &journal{w: newFakeBackend()},
-		e: New(EngineOptions{Resolver: scope.NewResolver(map[string]scope.Connect{"local": connectTo(c, "local")})})}
+		e: New(execution.Local, EngineOptions{Resolver: scope.NewResolver(map[string]scope.Connect{"local": connectTo(c, "local")})})}
 }
 
 func (r *clusterFixture) configMap(name string) *corev1.ConfigMap {

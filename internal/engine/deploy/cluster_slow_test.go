@@ -13,6 +13,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/engine/execution"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/scope"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
@@ -37,7 +38,7 @@ func TestDeleteRejectsDifferentCluster(t *testing.T) {
 		metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	moved := New(EngineOptions{Resolver: scope.NewResolver(map[string]scope.Connect{"local": connectTo(second, "local")})})
+	moved := New(execution.Local, EngineOptions{Resolver: scope.NewResolver(map[string]scope.Connect{"local": connectTo(second, "local")})})
 	q := r.request(templateJSON(fmt.Sprintf(`"resources":{},"deletedResources":[{"import":"k","id":%q,"identity":%s}]`,
 		res.Resources[0].ID, mustJSON(res.Resources[0].Identity))))
 	got, err := moved.Deploy(t.Context(), q)

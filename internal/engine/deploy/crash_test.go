@@ -16,6 +16,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/execution"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
@@ -99,10 +100,11 @@ func TestDeployResumesAfterCrashOnRealCluster(t *testing.T) {
 				m := &crasher{at: at, late: late}
 				j := &journal{w: newFakeBackend()}
 				resolver := r.e.opts.Resolver
-				e := New(EngineOptions{Resolver: resolverFunc(func(s extension.Scope, secrets extension.Secrets) (extension.Target, error) {
+				crashing := resolverFunc(func(s extension.Scope, secrets extension.Secrets) (extension.Target, error) {
 					target, err := resolver.Resolve(t.Context(), nil, s, secrets)
 					return &crashingTarget{target, m}, err
-				})})
+				})
+				e := New(execution.Local, EngineOptions{Resolver: crashing})
 				q := Request{Template: []byte(strings.Replace(text, "%s",
 					fmt.Sprintf(`{"import":"k","id":"/planes/Kubernetes/import.namespace/%s/type/core%%2FConfigMap/properties.metadata.name/old"}`, ns),
 					1)),

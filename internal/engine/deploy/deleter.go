@@ -132,7 +132,7 @@ func (d *deleter) judge(ctx context.Context, m *removal) (v deletion.Verdict, f 
 		return v, f, core.Errorf(extension.CodeWrongTarget, "its scope resolves to a different target (%s) than it was created in (%s), "+
 			"so nothing was deleted; point the scope at the original target", m.dest.configID, m.ref.ConfigID)
 	case m.keep == "":
-		if f, err = extension.Examine(ctx, m.dest.target, m.ref, d.inquiry); core.IsCode(err, extension.CodeScopeGone) {
+		if f, err = m.dest.target.Examine(ctx, m.ref, d.inquiry); core.IsCode(err, extension.CodeScopeGone) {
 			f.Gone = deletion.ScopeGone
 		} else if err != nil {
 			return v, f, err
@@ -222,7 +222,7 @@ func (d *deleter) settle(ctx context.Context, m *removal, announce func(deletion
 			ref.Version = f.Version
 		}
 		if err == nil && v.Action == deletion.Delete {
-			err = d.checkApproved(ctx, m, ref.UID)
+			err = d.checkApproved(m, ref.UID)
 		}
 		if err != nil {
 			return err
@@ -253,10 +253,7 @@ func (m *removal) detach(ctx context.Context, keep deletion.Keep) error {
 	if m.dest == nil || keep == deletion.Collected {
 		return nil
 	}
-	if t, marks := m.dest.target.(extension.Detacher); marks {
-		return t.Detach(ctx, m.ref)
-	}
-	return nil
+	return m.dest.target.Detach(ctx, m.ref)
 }
 
 // delete deletes the resource, and waits for the operation if that starts one.

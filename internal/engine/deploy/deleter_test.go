@@ -8,6 +8,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/binding"
 	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/engine/authority/authoritytest"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
@@ -110,7 +111,8 @@ func TestOnlyTheStoredInventoryExemptsADeletion(t *testing.T) {
 					q.During.Previous = q.Outputs
 				}
 			}
-			_, err := s.e.Delete(binding.With(t.Context(), planWithoutDeletions{}), q)
+			s.e.execution = authoritytest.Bound(t, planWithoutDeletions{})
+			_, err := s.e.Delete(t.Context(), q)
 			got := retained
 			if err != nil {
 				got = err.Error()

@@ -15,6 +15,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/engine/execution"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
@@ -38,12 +39,12 @@ func newLoggingFixture(t *testing.T) *loggingFixture {
 
 func (b *loggingFixture) run(text string) (*Result, error) {
 	b.Helper()
-	return New(EngineOptions{Resolver: b}).Deploy(b.Context(), b.request(text))
+	return New(execution.Local, EngineOptions{Resolver: b}).Deploy(b.Context(), b.request(text))
 }
 
 // delete deletes everything in the inventory.
 func (b *loggingFixture) delete() error {
-	waiting, err := New(EngineOptions{Resolver: b}).Delete(b.Context(), DeleteRequest{
+	waiting, err := New(execution.Local, EngineOptions{Resolver: b}).Delete(b.Context(), DeleteRequest{
 		Cause: deletion.OwnerDeleted, Outputs: slices.Clone(b.inventory), Record: b.record,
 	})
 	if waiting {

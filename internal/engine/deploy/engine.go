@@ -13,15 +13,17 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/binding"
 	"github.com/radial-project/radial/internal/core/budget"
 	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/engine/execution"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/template"
 )
 
 // EngineOptions configures an Engine.
 type EngineOptions struct {
-	// Resolver resolves the targets of extension resources.
+	// Resolver resolves the targets of extension resources. The engine limits them to the authority of its run.
 	Resolver extension.Resolver
 	// Resources is the default for [Request].Resources. If both are nil, control plane resources are rejected.
 	Resources ResourceAPI
@@ -39,17 +41,19 @@ type EngineOptions struct {
 	Sleep func(ctx context.Context, d time.Duration) error
 }
 
-// Engine runs deployments. It is stateless and safe for concurrent use.
+// Engine runs the deployments of one run. It is stateless and safe for concurrent use.
 type Engine struct {
-	opts EngineOptions
+	execution execution.Context
+	opts      EngineOptions
 	// maxStateBytes limits the live state that one run caches, and maxResources the number of its resources.
 	maxStateBytes, maxResources int
 	// bodyFields are the fields allowed in the body of a control plane resource.
 	bodyFields []string
 }
 
-// New returns an Engine.
-func New(o EngineOptions) *Engine {
+// New returns an Engine that works for the run that x describes.
+func New(x execution.Context, o EngineOptions) *Engine {
+	o.Resolver = x.Authority.Resolver(o.Resolver)
 	o.Parallel = cmp.Or(o.Parallel, defaultParallel)
 	if o.Now == nil {
 		o.Now = time.Now
@@ -57,14 +61,17 @@ func New(o EngineOptions) *Engine {
 	if o.Sleep == nil {
 		o.Sleep = core.Pause
 	}
-	return &Engine{o, maxCachedStateBytes, maxRunResources, controlPlaneFields}
+	return &Engine{x, o, maxCachedStateBytes, maxRunResources, controlPlaneFields}
 }
 
 // Deploy runs a deployment to completion or, with [Request].Park, until only control plane operations are
 // pending. Once the template has been planned, the Result is non-nil even on error and lists the resources
 // deployed so far.
 func (e *Engine) Deploy(ctx context.Context, q Request) (*Result, error) {
-	ctx = withRedaction(ctx)
+	ctx, err := e.execution.Enter(ctx)
+	if err != nil {
+		return nil, err
+	}
 	r, err := e.start(ctx, q)
 	if err != nil {
 		return nil, err
@@ -112,14 +119,6 @@ func (e *Engine) start(ctx context.Context, q Request) (*run, error) {
 	return r, err
 }
 
-// withRedaction returns a context that collects the secrets to redact.
-func withRedaction(ctx context.Context) context.Context {
-	if redact.From(ctx) == nil {
-		ctx, _ = redact.With(ctx)
-	}
-	return ctx
-}
-
 // dropStaleEntries removes the journal entries of resources that are no longer in the template. If the
 // deployment has an owner, the entries remain so that the owner can delete those resources.
 func (r *run) dropStaleEntries() {
@@ -138,11 +137,6 @@ func (e *Engine) plan(ctx context.Context, q Request, azure template.Azure) (*te
 	t := q.Parsed
 	if t == nil {
 		var err error
-		if b := budget.From(ctx); b != nil && q.Kind != "" { // Other templates were charged as the body of their request.
-			if err := b.Charge(min(budget.OfJSON(q.Template), budget.MaxStructure)); err != nil {
-				return nil, err
-			}
-		}
 		if t, err = template.Parse(q.Template); err != nil {
 			return nil, err
 		}
@@ -155,7 +149,7 @@ func (e *Engine) plan(ctx context.Context, q Request, azure template.Azure) (*te
 		Run: redact.From(ctx), FindSecrets: q.Kind != "", // The context of a recipe carries secrets in a plain parameter.
 	}
 	if e.opts.Link != nil {
-		o.Link = func(l template.Link) ([]byte, error) { return e.opts.Link(ctx, l) }
+		o.Link = func(l template.Link) ([]byte, error) { return e.loadLink(ctx, l) }
 	}
 	seed := q.Seed
 	if len(seed) == 0 && e.opts.NewGUID != nil {
@@ -169,6 +163,16 @@ func (e *Engine) plan(ctx context.Context, q Request, azure template.Azure) (*te
 	o.NewGUID = guidGenerator(seed, "")
 	o.ConfigureNested = nestedGUIDs(seed, "")
 	return t.Plan(o)
+}
+
+// loadLink loads a linked template or parameter file, and checks it against the plan of the run.
+func (e *Engine) loadLink(ctx context.Context, l template.Link) ([]byte, error) {
+	text, err := e.opts.Link(ctx, l)
+	if err != nil {
+		return nil, err
+	}
+	subject := binding.Link(redact.Text(ctx, template.RedactURI(l.URI)))
+	return text, e.execution.Binding().CheckContent(subject, fmt.Sprintf("%x", sha256.Sum256(text)))
 }
 
 // deploymentName returns the value of deployment().name. A request without an ID is named after a resource or a

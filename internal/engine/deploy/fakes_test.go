@@ -15,6 +15,7 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/engine/execution"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
@@ -120,11 +121,12 @@ func (w *fakeBackend) Resolve(
 	if !ok {
 		return nil, core.Errorf(extension.CodeScopeGone, "%s does not exist", at).WithTarget(at)
 	}
-	return &fakeTarget{w, mark, s.Namespace}, nil
+	return &fakeTarget{w: w, configID: mark, namespace: s.Namespace}, nil
 }
 
 // fakeTarget is one cluster of a fakeBackend.
 type fakeTarget struct {
+	extension.Unsupported
 	w         *fakeBackend
 	configID  string
 	namespace string
@@ -254,7 +256,9 @@ func (t *fakeTarget) Detach(ctx context.Context, ref extension.Ref) error {
 
 func (t *fakeTarget) ConfigID(context.Context) (string, error) { return t.configID, nil }
 
-func (*fakeTarget) Relations(extension.Ref) extension.Relations { return extension.Relations{} }
+func (*fakeTarget) Examine(_ context.Context, ref extension.Ref, _ extension.Inquiry) (extension.Finding, error) {
+	return extension.Unexamined(ref), nil
+}
 
 // fakeControlPlane implements ResourceAPI on a fakeBackend.
 type fakeControlPlane struct{ *fakeBackend }
@@ -416,7 +420,7 @@ type fixture struct {
 func newFixture(t *testing.T) *fixture {
 	s := &fixture{T: t, backend: newFakeBackend()}
 	s.j = &journal{w: s.backend}
-	s.e = New(EngineOptions{Resolver: s.backend, Sleep: func(_ context.Context, d time.Duration) error {
+	s.e = New(execution.Local, EngineOptions{Resolver: s.backend, Sleep: func(_ context.Context, d time.Duration) error {
 		s.delays = append(s.delays, d)
 		return nil
 	}})

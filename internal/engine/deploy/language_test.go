@@ -116,7 +116,10 @@ func TestDeploySupportsAllTemplateForms(t *testing.T) {
 
 // lateIDTarget differs from the Kubernetes target: it assigns IDs on creation, does not support previews, and
 // declares parts of its configuration secret.
-type lateIDTarget struct{ created map[string]bool }
+type lateIDTarget struct {
+	extension.Unsupported
+	created map[string]bool
+}
 
 func (o *lateIDTarget) Preview(context.Context, extension.Resource) (extension.State, error) {
 	return extension.State{}, core.Errorf(extension.CodePreviewNotSupported, "previews are not supported")
@@ -143,7 +146,9 @@ func (o *lateIDTarget) Delete(_ context.Context, ref extension.Ref) error {
 
 func (o *lateIDTarget) ConfigID(context.Context) (string, error) { return "", nil }
 
-func (*lateIDTarget) Relations(extension.Ref) extension.Relations { return extension.Relations{} }
+func (*lateIDTarget) Examine(_ context.Context, ref extension.Ref, _ extension.Inquiry) (extension.Finding, error) {
+	return extension.Unexamined(ref), nil
+}
 
 type resolverFunc func(s extension.Scope, secrets extension.Secrets) (extension.Target, error)
 
@@ -157,7 +162,7 @@ func (r resolverFunc) Resolve(
 // deleted by the reference that its target returned.
 func TestResourcesWithTargetAssignedIDsAreTracked(t *testing.T) {
 	s := newFixture(t)
-	target := &lateIDTarget{map[string]bool{}}
+	target := &lateIDTarget{created: map[string]bool{}}
 	var given []extension.Secrets
 	s.e.opts.Resolver = resolverFunc(func(sc extension.Scope, secrets extension.Secrets) (extension.Target, error) {
 		given = append(given, secrets)

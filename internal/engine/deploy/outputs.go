@@ -77,7 +77,10 @@ func (e *Engine) deleterOf(ctx context.Context, q DeleteRequest) (*deleter, erro
 // the others are still deleted. If waiting is true, control plane operations are pending and Delete must be called again
 // when they have finished.
 func (e *Engine) Delete(ctx context.Context, q DeleteRequest) (waiting bool, err error) {
-	ctx = withRedaction(ctx)
+	ctx, err = e.execution.Enter(ctx)
+	if err != nil {
+		return false, err
+	}
 	runCtx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	d, err := e.deleterOf(runCtx, q)
@@ -132,7 +135,10 @@ func (e *Engine) Delete(ctx context.Context, q DeleteRequest) (waiting bool, err
 // PreviewDelete returns the change of each output that [Engine.Delete] would find, in their order. An output whose verdict cannot
 // be reached is unknown. It only reads, and ignores Record and Log.
 func (e *Engine) PreviewDelete(ctx context.Context, q DeleteRequest) ([]change.Change, error) {
-	ctx = withRedaction(ctx)
+	ctx, err := e.execution.Enter(ctx)
+	if err != nil {
+		return nil, err
+	}
 	d, err := e.deleterOf(ctx, q)
 	if err != nil {
 		return nil, err

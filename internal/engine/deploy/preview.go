@@ -47,7 +47,10 @@ type simulation struct {
 //
 // See [Request].Estimate for the previews of recipes.
 func (e *Engine) Preview(ctx context.Context, q Request) (*Result, error) {
-	ctx = withRedaction(ctx)
+	ctx, err := e.execution.Enter(ctx)
+	if err != nil {
+		return nil, err
+	}
 	q.Preflight, q.Park, q.Run, q.Record, q.Begin, q.Progress = !q.Estimate, false, "", nil, nil, nil
 	dry := *e
 	dry.opts.Sleep = func(context.Context, time.Duration) error { return nil }

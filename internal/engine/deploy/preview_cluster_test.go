@@ -22,6 +22,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/change"
+	"github.com/radial-project/radial/internal/engine/execution"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/scope"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
@@ -163,7 +164,7 @@ func (f *previewFixture) preview(q Request) ([]change.Change, error) {
 }
 
 func (f *previewFixture) previewWith(resolver extension.Resolver, q Request) ([]change.Change, error) {
-	predicted, err := New(EngineOptions{Resolver: resolver}).Preview(f.Context(), q)
+	predicted, err := New(execution.Local, EngineOptions{Resolver: resolver}).Preview(f.Context(), q)
 	if err != nil {
 		return nil, err
 	}

@@ -246,7 +246,7 @@ func (r *run) query(ctx context.Context, api ResourceAPI, q template.Query) (any
 	ref := extension.Ref{ID: id, APIVersion: q.APIVersion}
 	if !strings.EqualFold(q.Function, "reference") {
 		args, _ := itemAt(q.Args, 0).(map[string]any)
-		return extension.Invoke(ctx, p.target, ref, q.Function, args)
+		return p.target.Invoke(ctx, ref, q.Function, args)
 	}
 	s, err := p.target.Get(ctx, ref)
 	if err != nil || q.Full {

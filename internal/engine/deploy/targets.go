@@ -275,7 +275,7 @@ func (r *run) locate(ctx context.Context, api ResourceAPI, publicID string) (*de
 
 // azureDestination resolves Azure with the identity of the run's environment.
 func (r *run) azureDestination(ctx context.Context) (*destination, error) {
-	if r.req.Azure.Environment.IsZero() || r.targets.resolver == nil {
+	if r.req.Azure.Environment.IsZero() {
 		return nil, core.Errorf(core.CodeInvalidTemplate, "this run reaches Azure with the identity of an environment, but has none: "+
 			"deploy it through a Radial server with --environment")
 	}
@@ -289,14 +289,10 @@ func (r *run) azureDestination(ctx context.Context) (*destination, error) {
 func (p *destination) await(
 	ctx context.Context, ref extension.Ref, pending extension.Pending, wait func(block func() error) error,
 ) (extension.State, error) {
-	t, ok := p.target.(extension.Awaiter)
-	if !ok {
-		return extension.State{}, core.Errorf(core.CodeInternal, "the target of %s has no operations, but %v", ref.ID, pending)
-	}
-	s, err := t.Await(ctx, ref, pending, wait == nil)
+	s, err := p.target.AwaitOperation(ctx, ref, pending, wait == nil)
 	if wait != nil && errors.Is(err, pending) {
 		err = wait(func() (err error) {
-			s, err = t.Await(ctx, ref, pending, true)
+			s, err = p.target.AwaitOperation(ctx, ref, pending, true)
 			return err
 		})
 	}
@@ -358,10 +354,7 @@ func (t *targets) resolve(ctx context.Context, p *destination) error {
 		return core.Errorf(extension.CodeWrongTarget, "the supplied kubeConfig points to another cluster (fingerprint %s) "+
 			"than the scope (%s): supply the kubeConfig of the scope's cluster; neither cluster was changed", configID, want)
 	}
-	p.target, p.configID = target, configID
-	if d, ok := p.target.(extension.DefaultNamespace); ok && p.namespace == "" {
-		p.namespace = d.DefaultNamespace()
-	}
+	p.target, p.configID, p.namespace = target, configID, cmp.Or(p.namespace, target.DefaultNamespace())
 	if p.scope.Type == template.ScopeUserOwned {
 		t.mu.Lock()
 		t.used[configID] = p.secrets

@@ -52,7 +52,10 @@ func (e *Engine) Validate(ctx context.Context, q Request) (*Validation, error) {
 // stored in the nodes: id, dest and ref if known, preview if the target accepted the resource, and err if it
 // did not.
 func (e *Engine) dryRun(ctx context.Context, q Request) (*run, error) {
-	ctx = withRedaction(ctx)
+	ctx, err := e.execution.Enter(ctx)
+	if err != nil {
+		return nil, err
+	}
 	q.Preflight, q.Previous = true, nil
 	r, err := e.start(ctx, q)
 	if err != nil {

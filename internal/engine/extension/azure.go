@@ -72,20 +72,6 @@ func ParsePublicID(text string) (core.ID, error) {
 	return core.ParseID(text)
 }
 
-// Invoker is implemented by targets whose resources have actions, such as listKeys.
-type Invoker interface {
-	// Invoke returns the result of an action, and registers it as a secret. The arguments may be nil.
-	Invoke(ctx context.Context, ref Ref, action string, args map[string]any) (any, error)
-}
-
-// Invoke invokes an action of a resource of any target.
-func Invoke(ctx context.Context, t Target, ref Ref, action string, args map[string]any) (any, error) {
-	if i, ok := t.(Invoker); ok {
-		return i.Invoke(ctx, ref, action, args)
-	}
-	return nil, core.Errorf(core.CodeInvalidTemplate, "resources of type %s do not support %s()", ref.Type, action)
-}
-
 // AzureParent returns the ARM ID of what contains a resource: its parent, the resource that it extends, its group or its
 // subscription. It returns "" if there is none.
 func AzureParent(armID string) string {
@@ -151,5 +137,5 @@ const FunctionArguments = "functionArguments"
 // DescribeSubscription evaluates a template function that describes Azure, such as pickZones, in the subscription of a reference.
 // The result is no secret.
 func DescribeSubscription(ctx context.Context, t Target, subscription Ref, function string, args []any) (any, error) {
-	return Invoke(ctx, t, subscription, function, map[string]any{FunctionArguments: append([]any{}, args...)})
+	return t.Invoke(ctx, subscription, function, map[string]any{FunctionArguments: append([]any{}, args...)})
 }

@@ -8,24 +8,13 @@ import (
 	"github.com/radial-project/radial/internal/engine/cloudauth"
 )
 
-// WithClouds returns a resolver whose targets sign in to clouds with the identities of a source. Those are the targets of
+// WithClouds returns the scope with the identities of a source, if its target may sign in to a cloud. Those are the targets of
 // the extension Azure, and Kubernetes targets, whose cluster may be in a cloud. A nil source refuses every identity.
-func WithClouds(r Resolver, source cloudauth.Source) Resolver { return withClouds{r, source} }
-
-type withClouds struct {
-	resolver Resolver
-	source   cloudauth.Source
-}
-
-// Resolve implements [Resolver].
-func (w withClouds) Resolve(ctx context.Context, cache *RunCache, s Scope, secrets Secrets) (Target, error) {
-	if s.Extension == "" || strings.EqualFold(s.Extension, "Kubernetes") || strings.EqualFold(s.Extension, "Azure") {
-		s.Clouds = w.source
+func (s Scope) WithClouds(source cloudauth.Source) Scope {
+	if s.isCluster() || strings.EqualFold(s.Extension, Azure) {
+		s.Clouds = source
 	}
-	if w.resolver == nil {
-		return nil, core.Errorf(core.CodeTarget, "cannot use the extension %s: this run has no clusters or extensions", s.Extension)
-	}
-	return w.resolver.Resolve(ctx, cache, s, secrets)
+	return s
 }
 
 // AzureIdentity returns the identity in Azure of the scope's environment, if the run may use it.

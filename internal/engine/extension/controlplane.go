@@ -20,10 +20,7 @@ type ControlPlane struct {
 	Group core.ID
 }
 
-var (
-	_ Target  = ControlPlane{}
-	_ Awaiter = ControlPlane{}
-)
+var _ Target = ControlPlane{}
 
 // controlPlaneImport matches Radius and the names that its tools generate for the types of one namespace, such
 // as radiusmycompanydata for MyCompany.Data.
@@ -60,6 +57,9 @@ type withControlPlane struct {
 func (w withControlPlane) Resolve(ctx context.Context, cache *RunCache, s Scope, secrets Secrets) (Target, error) {
 	if IsControlPlane(s) {
 		return w.c, nil
+	}
+	if w.Resolver == nil {
+		return nil, NoResolverError(s)
 	}
 	return w.Resolver.Resolve(ctx, cache, s, secrets)
 }
@@ -148,8 +148,8 @@ func warningOf(resource map[string]any) string {
 	return core.StringAt(resource, "properties", "status", "warning")
 }
 
-// Await implements [Awaiter].
-func (t ControlPlane) Await(ctx context.Context, ref Ref, p Pending, block bool) (State, error) {
+// AwaitOperation implements [Target].
+func (t ControlPlane) AwaitOperation(ctx context.Context, ref Ref, p Pending, block bool) (State, error) {
 	read := t.API.Operation
 	if block {
 		read = t.API.Await
@@ -230,7 +230,7 @@ func (t ControlPlane) Delete(ctx context.Context, ref Ref) error {
 	return err
 }
 
-// Invoke implements [Invoker].
+// Invoke implements [Target].
 func (t ControlPlane) Invoke(ctx context.Context, ref Ref, action string, args map[string]any) (any, error) {
 	result, err := t.API.Invoke(ctx, ref.ID, ref.APIVersion, action, args)
 	if err == nil {
@@ -248,7 +248,7 @@ func (t ControlPlane) Relations(ref Ref) Relations {
 	return Relations{Key: t.API.Canonical(id).Key()}
 }
 
-// Examine implements [Examiner].
+// Examine implements [Target].
 func (t ControlPlane) Examine(ctx context.Context, ref Ref, q Inquiry) (Finding, error) {
 	id, err := t.find(ref)
 	if err != nil {
@@ -257,7 +257,7 @@ func (t ControlPlane) Examine(ctx context.Context, ref Ref, q Inquiry) (Finding,
 	return t.API.Examine(ctx, id, q)
 }
 
-// Detach implements [Detacher].
+// Detach implements [Target].
 func (t ControlPlane) Detach(ctx context.Context, ref Ref) error {
 	id, err := t.find(ref)
 	if err != nil {
@@ -268,3 +268,6 @@ func (t ControlPlane) Detach(ctx context.Context, ref Ref) error {
 
 // ConfigID implements [Target]. It returns the key of the resource group.
 func (t ControlPlane) ConfigID(context.Context) (string, error) { return t.Group.Key(), nil }
+
+// DefaultNamespace implements [Target].
+func (ControlPlane) DefaultNamespace() string { return "" }

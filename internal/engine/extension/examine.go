@@ -1,7 +1,6 @@
 package extension
 
 import (
-	"context"
 	"errors"
 	"time"
 
@@ -44,19 +43,10 @@ func (f Finding) Decide() deletion.Verdict {
 	return v
 }
 
-// Examiner is implemented by targets that can tell whether a resource may be deleted.
-type Examiner interface {
-	// Examine gathers the facts about a live resource, and changes nothing.
-	Examine(ctx context.Context, ref Ref, q Inquiry) (Finding, error)
-}
-
-// Examine returns the facts about a resource of any target. For a target that is no [Examiner], the reference itself is
-// the evidence that Radial made the resource, and [Target.Delete] verifies it.
-func Examine(ctx context.Context, t Target, ref Ref, q Inquiry) (Finding, error) {
-	if e, ok := t.(Examiner); ok {
-		return e.Examine(ctx, ref, q)
-	}
-	return Finding{Candidate: deletion.Candidate{Made: true}, UID: ref.UID, Unread: true}, nil
+// Unexamined returns the finding of a target that cannot read the facts about a resource. The reference itself is then the evidence
+// that Radial made the resource, and [Target.Delete] must verify it.
+func Unexamined(ref Ref) Finding {
+	return Finding{Candidate: deletion.Candidate{Made: true}, UID: ref.UID, Unread: true}
 }
 
 // ErrIntegral is returned by [Target.Delete] for a resource that can only be deleted with its parent.

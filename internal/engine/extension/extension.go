@@ -118,7 +118,7 @@ type State struct {
 	Found bool
 	// Note tells the user what the properties do not show: a warning of Apply, or why Preview predicts a write.
 	Note string
-	// Accepted is when the operation began that [Awaiter.Await] has looked at.
+	// Accepted is when the operation began that [Target.AwaitOperation] has looked at.
 	Accepted time.Time
 	// Metadata classifies the properties of a preview. It may be nil.
 	Metadata *PreviewMetadata
@@ -155,7 +155,7 @@ type Target interface {
 	Get(ctx context.Context, ref Ref) (State, error)
 	// Delete deletes a resource and waits until it and its dependents are gone. A resource that is missing or
 	// has a different UID counts as deleted. If the reference's ConfigID differs from the target's, Delete
-	// returns CodeWrongTarget and deletes nothing. Only the deployment engine calls it, after [Examine] and the rule for
+	// returns CodeWrongTarget and deletes nothing. Only the deployment engine calls it, after Examine and the rule for
 	// deletions have allowed it.
 	Delete(ctx context.Context, ref Ref) error
 	// ConfigID identifies the target independently of its address and credentials. For Kubernetes, it is the
@@ -165,7 +165,44 @@ type Target interface {
 	// Relations says how a resource relates to the others of the target. It sends no request, and returns the zero value for a
 	// resource of another kind of target.
 	Relations(ref Ref) Relations
+	// Examine gathers the facts that decide whether a resource may be deleted, and changes nothing. A target that cannot read
+	// them returns [Unexamined].
+	Examine(ctx context.Context, ref Ref, q Inquiry) (Finding, error)
+	// Detach removes the owner from a resource without deleting it, so that another owner may take it over. It does nothing if
+	// the resource is missing, has a different UID or has another owner.
+	Detach(ctx context.Context, ref Ref) error
+	// Invoke returns the result of an action, such as listKeys, and registers it as a secret. The arguments may be nil.
+	Invoke(ctx context.Context, ref Ref, action string, args map[string]any) (any, error)
+	// AwaitOperation returns the outcome of an operation, which an earlier process may have started. Unless block is set, it
+	// returns p if the operation has not finished. The state has only Note and Accepted.
+	AwaitOperation(ctx context.Context, ref Ref, p Pending, block bool) (State, error)
+	// DefaultNamespace returns the namespace of objects that have none, or "". A Radial scope uses its environment's namespace
+	// unless the import sets one.
+	DefaultNamespace() string
 }
+
+// Unsupported has the answers of a [Target] without relations, owners' marks, actions, operations or namespaces. A target embeds
+// it and overrides those that it has. There is no such answer for Examine, because that allows deletions.
+type Unsupported struct{}
+
+// Relations implements [Target].
+func (Unsupported) Relations(Ref) Relations { return Relations{} }
+
+// Detach implements [Target].
+func (Unsupported) Detach(context.Context, Ref) error { return nil }
+
+// Invoke implements [Target].
+func (Unsupported) Invoke(_ context.Context, ref Ref, action string, _ map[string]any) (any, error) {
+	return nil, core.Errorf(core.CodeInvalidTemplate, "resources of type %s do not support %s()", ref.Type, action)
+}
+
+// AwaitOperation implements [Target].
+func (Unsupported) AwaitOperation(_ context.Context, ref Ref, p Pending, _ bool) (State, error) {
+	return State{}, core.Errorf(core.CodeInternal, "the target of %s has no operations, but %v", ref.ID, p)
+}
+
+// DefaultNamespace implements [Target].
+func (Unsupported) DefaultNamespace() string { return "" }
 
 // Relations is what a target knows about the place of a resource among the others.
 type Relations struct {
@@ -179,20 +216,13 @@ type Relations struct {
 	Key string
 }
 
-// Pending is the error of a write or a deletion that has started an operation. Its target is an [Awaiter].
+// Pending is the error of a write or a deletion that has started an operation. See [Target.AwaitOperation].
 type Pending struct {
 	Operation string
 	Deletion  bool
 }
 
 func (p Pending) Error() string { return "operation " + p.Operation + " has not finished" }
-
-// Awaiter is implemented by targets whose operations outlive the call that starts them, so that a run needs no worker meanwhile.
-type Awaiter interface {
-	// Await returns the outcome of an operation, which an earlier process may have started. Unless block is set, it returns p if
-	// the operation has not finished. The state has only Note and Accepted.
-	Await(ctx context.Context, ref Ref, p Pending, block bool) (State, error)
-}
 
 // These error codes describe targets and scopes, in addition to core.CodeTarget.
 const (
@@ -230,17 +260,6 @@ const InfoImmutable = "immutableField"
 // They arrive with a request and are never stored, logged or returned.
 type Secrets map[string]any
 
-// Detacher is implemented by targets that record owners. Detach removes the owner from a resource without
-// deleting it, so that another owner may take it over. It does nothing if the resource is missing, has a
-// different UID or has another owner.
-type Detacher interface {
-	Detach(ctx context.Context, ref Ref) error
-}
-
-// DefaultNamespace is implemented by targets that have a default namespace. A Radial scope uses its
-// environment's namespace unless the import sets one.
-type DefaultNamespace interface{ DefaultNamespace() string }
-
 // Resolver turns a reference to a scope into a Target.
 type Resolver interface {
 	// Resolve returns the target of a scope. If the scope is unknown, unreachable or forbidden, the error has
@@ -273,11 +292,11 @@ type Scope struct {
 	// Config is the remaining configuration without secrets, as a JSON object with sorted keys. It may be
 	// empty.
 	Config string `json:"config,omitempty"`
-	// Guard restricts the target's access. It is set by [WithGuard] and never stored.
+	// Guard restricts the target's access. It is set by [Scope.WithGuard] and never stored.
 	Guard Guard `json:"-"`
 	// Environment is the ID of the environment whose cloud identity the target uses, if it needs one. With it, a later
 	// deletion needs no stored credential, and is authorized again.
 	Environment string `json:"environment,omitempty"`
-	// Clouds has the cloud identities that the run may use. It is set by [WithClouds] and never stored.
+	// Clouds has the cloud identities that the run may use. It is set by [Scope.WithClouds] and never stored.
 	Clouds cloudauth.Source `json:"-"`
 }

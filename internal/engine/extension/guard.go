@@ -58,8 +58,25 @@ var noGuard = Refuse(core.Errorf(core.CodeForbidden, "the run has no authority i
 // Check checks an access with g. A nil guard refuses it.
 func Check(ctx context.Context, g Guard, a Access) error { return cmp.Or(g, noGuard).Check(ctx, a) }
 
-// WithGuard returns a resolver whose Kubernetes targets check every access with g. A nil guard allows nothing.
-func WithGuard(r Resolver, g Guard) Resolver { return withGuard{r, cmp.Or(g, noGuard)} }
+func (s Scope) isCluster() bool {
+	return s.Extension == "" || strings.EqualFold(s.Extension, "Kubernetes")
+}
+
+// WithGuard returns the scope with a guard, if it is that of a cluster. A nil guard allows nothing.
+func (s Scope) WithGuard(g Guard) Scope {
+	if s.isCluster() {
+		s.Guard = cmp.Or(g, noGuard)
+	}
+	return s
+}
+
+// NoResolverError returns the error for a scope in a run that has no resolver.
+func NoResolverError(s Scope) error {
+	return core.Errorf(core.CodeTarget, "cannot use the extension %s: this run has no clusters or extensions", s.Extension)
+}
+
+// WithGuard returns a resolver whose Kubernetes targets check every access with g, in place of any guard that a scope has.
+func WithGuard(r Resolver, g Guard) Resolver { return withGuard{r, g} }
 
 type withGuard struct {
 	resolver Resolver
@@ -68,11 +85,8 @@ type withGuard struct {
 
 // Resolve implements [Resolver].
 func (w withGuard) Resolve(ctx context.Context, cache *RunCache, s Scope, secrets Secrets) (Target, error) {
-	if s.Extension == "" || strings.EqualFold(s.Extension, "Kubernetes") {
-		s.Guard = w.guard
-	}
 	if w.resolver == nil {
-		return nil, core.Errorf(core.CodeTarget, "cannot use the extension %s: this run has no clusters or extensions", s.Extension)
+		return nil, NoResolverError(s)
 	}
-	return w.resolver.Resolve(ctx, cache, s, secrets)
+	return w.resolver.Resolve(ctx, cache, s.WithGuard(w.guard), secrets)
 }

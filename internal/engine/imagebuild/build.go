@@ -125,7 +125,7 @@ func prepare(dir *sandbox.Dir, script string, args []string, dockerConfig []byte
 
 func (b *Builder) execute(ctx context.Context, run recipe.Run, command sandbox.Command) error {
 	b.GrantFiles(&command)
-	revoke, err := b.GrantBuildKit(ctx, &command, TenantOf(run.Definition.Authority, run.Scope), run.Progress)
+	revoke, err := b.GrantBuildKit(ctx, &command, TenantOf(run.Execution.Authority, run.Scope), run.Progress)
 	if err != nil {
 		return err
 	}
@@ -133,8 +133,7 @@ func (b *Builder) execute(ctx context.Context, run recipe.Run, command sandbox.C
 	if command.Permit, err = run.Request.ObtainPermit(ctx); err != nil {
 		return err
 	}
-	report := func(line string) { run.Progress(redact.Text(ctx, line)) }
-	stdout, stderr, tail := &lineLog{report: report}, &lineLog{report: report}, sandbox.NewTail(errorTailSize)
+	stdout, stderr, tail := &lineLog{report: run.Progress}, &lineLog{report: run.Progress}, sandbox.NewTail(errorTailSize)
 	command.Stdout, command.Stderr = stdout, io.MultiWriter(stderr, tail)
 	run.Progress("building the image")
 	err = b.Sandbox.Run(ctx, command)

@@ -7,6 +7,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/recipeconfig"
 )
 
 // location returns an environment's own cluster and namespace.
@@ -14,11 +15,11 @@ func (e *Engine) location(env Environment) extension.Scope {
 	return extension.Scope{Extension: "Kubernetes", Cluster: cmp.Or(env.Cluster, e.o.Cluster, core.LocalCluster), Namespace: env.Namespace}
 }
 
-// forReading returns the authority to fetch templates with the logins of an environment.
-func (e *Engine) forReading(environment core.Resource) authority.Authority {
+// forReading returns the settings with which templates are fetched for an environment.
+func (e *Engine) forReading(environment core.Resource) *recipeconfig.Config {
 	// Only the location is needed. Without it, a Secret that lacks a namespace is reported when it is read.
 	env, _ := ReadEnvironment(context.Background(), environment, NoPacks)
-	return e.issuer.ForReading(environment, e.location(env))
+	return e.issuer.ForReading(environment, e.location(env)).Settings()
 }
 
 // subject describes the run of a definition that an environment registers.

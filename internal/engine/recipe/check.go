@@ -12,12 +12,6 @@ import (
 	"github.com/radial-project/radial/internal/core/rule"
 )
 
-// ValueChecker is implemented by drivers that can check the values of a definition's parameters without running it.
-type ValueChecker interface {
-	// CheckValues returns a RecipeValidationFailed error for a value that the template refuses in every run.
-	CheckValues(ctx context.Context, d Definition) error
-}
-
 // Registered returns the readable recipes of an environment or a recipe pack, as in [Environment].Recipes. They include
 // the parameters that an environment sets for the recipes of its packs, which load reads.
 func Registered(
@@ -59,8 +53,8 @@ func (e *Engine) Check(ctx context.Context, environment core.Resource, resourceT
 	if unsupported != nil {
 		return Finding{Unread: unsupported}, nil
 	}
-	d.Authority = e.forReading(environment)
-	declared, err := driver.Parameters(ctx, d)
+	d.Settings = e.forReading(environment)
+	declared, err := reading(ctx, d, driver.Parameters)
 	if err != nil {
 		return Finding{Unread: err}, nil
 	}
@@ -70,12 +64,11 @@ func (e *Engine) Check(ctx context.Context, environment core.Resource, resourceT
 			return Finding{}, undeclaredError(name, names)
 		}
 	}
-	if checker, ok := driver.(ValueChecker); ok {
-		if err := checker.CheckValues(ctx, d); core.IsCode(err, core.CodeRecipeInvalid) {
-			return Finding{}, err
-		} else if err != nil {
-			return Finding{Unread: err}, nil
-		}
+	_, err = reading(ctx, d, func(ctx context.Context, d Definition) (any, error) { return nil, driver.CheckValues(ctx, d) })
+	if core.IsCode(err, core.CodeRecipeInvalid) {
+		return Finding{}, err
+	} else if err != nil {
+		return Finding{Unread: err}, nil
 	}
 	idle := slices.DeleteFunc(slices.Clone(d.Constraints.LockedParameters), func(lock string) bool {
 		return lock == "*" || IsRegistryParameter(resourceType, lock) ||

@@ -11,15 +11,19 @@ import (
 
 // Reference returns the recipe's location in an OCI registry, with the environment's logins and keys.
 func (d Definition) Reference() oci.Reference {
-	return oci.Reference{Path: d.Path, Version: d.Version, PlainHTTP: d.PlainHTTP, Settings: d.Authority.Settings()}
+	return oci.Reference{Path: d.Path, Version: d.Version, PlainHTTP: d.PlainHTTP, Settings: d.Settings}
 }
 
 // Digest returns the current digest of a recipe that [Engine.Parameters] returned, or "" if its driver has none.
 func (e *Engine) Digest(ctx context.Context, d Definition) (string, error) {
-	if digester, ok := e.o.Drivers[strings.ToLower(d.Kind)].(Digester); ok {
-		return digester.Digest(ctx, d)
+	driver, unsupported := e.driver(d.Kind, "")
+	if unsupported != nil {
+		return "", unsupported
 	}
-	return "", nil
+	return reading(ctx, d, func(ctx context.Context, d Definition) (string, error) {
+		_, digest, err := driver.Fetch(ctx, Run{Definition: d})
+		return digest, err
+	})
 }
 
 // Pin fetches a recipe with the logins and keys of an environment, and returns a path that refers to its current
@@ -34,7 +38,7 @@ func (e *Engine) Pin(ctx context.Context, environment core.Resource, d Definitio
 	if _, ok := recipes.Builtin(d.Path); ok {
 		return "", core.Errorf(core.CodeBadRequest, "a built-in template changes with the server and cannot be pinned: publish a copy of it")
 	}
-	d.Authority = e.forReading(environment)
+	d.Settings = e.forReading(environment)
 	digest, err := e.Digest(ctx, d)
 	switch {
 	case err != nil:
@@ -52,7 +56,7 @@ func (d Definition) driverSettings(ctx context.Context) (any, error) {
 	if !strings.EqualFold(d.Kind, "terraform") {
 		return nil, nil
 	}
-	return d.Authority.Settings().TerraformInputs(ctx)
+	return d.Settings.TerraformInputs(ctx)
 }
 
 // settingsFingerprint is like driverSettings, but unreadable settings count as changed, so that the run reports them.

@@ -3,6 +3,7 @@ package recipe
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"slices"
 	"strings"
 
@@ -10,14 +11,19 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/authority"
+	"github.com/radial-project/radial/internal/engine/change"
+	"github.com/radial-project/radial/internal/engine/cloudauth"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
 // deletion returns the request to a driver to delete some of a resource's outputs.
 func (e *Engine) deletion(outputs []core.Output, r Request) Deletion {
+	x := r.Execution
+	x.Authority = authority.None
 	return Deletion{
-		Outputs: outputs, Record: r.Record, Resources: r.Resources, Owner: r.Resource.ID, Progress: r.progress, State: r.State, Request: &r,
+		Execution: x,
+		Outputs:   outputs, Record: r.Record, Resources: r.Resources, Owner: r.Resource.ID, Progress: r.Progress, State: r.State, Request: &r,
 		Reissue: func(ctx context.Context, stored authority.Record) (authority.Authority, error) {
 			return e.reissue(ctx, r, stored)
 		},
@@ -30,6 +36,53 @@ func (d Deletion) AuthorityOf(ctx context.Context, stored authority.Record) (aut
 		return authority.Authority{}, nil
 	}
 	return d.Reissue(ctx, stored)
+}
+
+// Apply deletes the outputs that the deployment engine has recorded, and returns [ErrWaiting] if it must be called again.
+func (d Deletion) Apply(ctx context.Context, r extension.Resolver) error {
+	waiting, err := d.engine(r).Delete(ctx, d.request())
+	if err == nil && waiting {
+		return ErrWaiting
+	}
+	return err
+}
+
+// Preview predicts what [Deletion.Apply] would do.
+func (d Deletion) Preview(ctx context.Context, r extension.Resolver) ([]change.Change, error) {
+	return d.engine(r).PreviewDelete(ctx, d.request())
+}
+
+func (d Deletion) request() deploy.DeleteRequest {
+	return deploy.DeleteRequest{
+		Outputs: d.Outputs, Record: d.Record, Cause: d.Cause, Keep: d.Keep, Log: d.Progress, Resources: d.Resources, Park: d.Resources != nil,
+	}
+}
+
+// engine returns an engine that reaches every recorded output. No driver gets it, because it could reach any other object too.
+func (d Deletion) engine(r extension.Resolver) *deploy.Engine {
+	x := d.Execution
+	x.Authority = authority.ForCaller(d.admit)
+	return deploy.New(x, deploy.EngineOptions{Resolver: r})
+}
+
+// admit implements [authority.Admit] for the scopes of recorded outputs. One in a cloud gets the identity of the environment that
+// created it, if that environment may still use it.
+func (d Deletion) admit(ctx context.Context, s extension.Scope) (extension.Scope, error) {
+	s = s.WithGuard(InventoryGuard)
+	environment, err := core.ParseID(s.Environment)
+	if err != nil {
+		return s, nil
+	}
+	record := authority.Record{Environment: environment, Assumed: true}
+	if stored := (authority.Record{}); extension.IsAzure(s) && json.Unmarshal([]byte(s.Config), &stored) == nil {
+		record = stored
+	}
+	a, err := d.AuthorityOf(ctx, record)
+	if err == nil && a.Clouds() == nil && extension.IsAzure(s) {
+		_, err = cloudauth.AzureOf(ctx, nil, environment)
+		err = core.Errorf(core.CodeForbidden, "it was created with the identity of environment %s, which must still exist: %w", environment, err)
+	}
+	return s.WithClouds(a.Clouds()), err
 }
 
 // Attempt returns what the control plane has stored about the run, for the deletions that are a part of it.
@@ -46,7 +99,7 @@ func (r Run) Attempt() *deploy.Attempt {
 var InventoryGuard = extension.Unrestricted
 
 // Guard returns the guard of the run's authority.
-func (r Run) Guard() extension.Guard { return r.Definition.Authority.Guard() }
+func (r Run) Guard() extension.Guard { return r.Execution.Authority.Guard() }
 
 // GuardWithOutputs returns the run's guard, extended for drivers that read and delete their previous outputs during a run.
 func (r Run) GuardWithOutputs() extension.Guard {

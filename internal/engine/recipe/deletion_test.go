@@ -21,7 +21,7 @@ func TestOutputsStayDeletableAfterTheirNamespaceIsRevoked(t *testing.T) {
 		{ID: core.KubernetesID("local", "n", "", "Secret", "created"), Managed: true},
 		{ID: core.KubernetesID("local", "n", "", "Secret", "listed")},
 	}}
-	run.Definition.Authority = authoritytest.For(t, nil, core.Resource{}, extension.Scope{}, revokedGrant{})
+	run.Execution.Authority = authoritytest.For(t, nil, core.Resource{}, extension.Scope{}, revokedGrant{})
 	ownedBy := func(owner string) map[string]any {
 		return map[string]any{"metadata": map[string]any{"annotations": map[string]any{radapp.AnnotationOwner: owner}}}
 	}

@@ -45,11 +45,6 @@ func NamesOf(names ...string) ResultNames {
 	return n
 }
 
-// ResultNamer is implemented by drivers that can read the names of a recipe's results from its source.
-type ResultNamer interface {
-	ResultNames(ctx context.Context, d Definition) (ResultNames, error)
-}
-
 // Description is what someone who requests a resource needs to know about its recipe. It has no parameter's value.
 type Description struct {
 	// Required holds the declarations of the parameters that each resource must set.
@@ -66,15 +61,15 @@ func (e *Engine) Describe(ctx context.Context, environment core.Resource, resour
 	env, _ := ReadEnvironment(ctx, environment, NoPacks) // Parameters has reported any error.
 	given := slices.Collect(maps.Keys(mergeParameters(def.Parameters, env.parametersFor(def, resourceType, e.o.Canonical))))
 	maps.DeleteFunc(declared, func(name string, d json.RawMessage) bool { return containsFold(given, name) || !isRequired(d) })
-	d := Description{Required: declared, Results: ResultNames{Incomplete: true}}
+	d := Description{Required: declared}
 	driver, _ := e.driver(def.Kind, resourceType)
 	if len(def.Outputs) > 0 {
 		d.Results = NamesOf()
 		for _, m := range def.Mappings() {
 			d.Results.Always[m.Name] = true
 		}
-	} else if namer, ok := driver.(ResultNamer); ok {
-		d.Results, err = namer.ResultNames(ctx, def)
+	} else {
+		d.Results, err = reading(ctx, def, driver.ResultNames)
 	}
 	return d, err
 }

@@ -1,6 +1,7 @@
 package recipe
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
@@ -24,29 +25,23 @@ var ErrOutdated = errors.New("its recipe or its inputs have changed since it las
 
 // PreviewRecorded predicts a repetition of the last successful run, and returns its authority. It returns [ErrOutdated] without
 // evaluating the template if that is no longer the recorded one. The caller compares the other inputs.
-func (e *Engine) PreviewRecorded(ctx context.Context, r Request) (Preview, authority.Authority, error) {
-	env, err := e.environment(ctx, r)
-	if err != nil {
-		return Preview{}, authority.Authority{}, err
-	}
+func (e *Engine) PreviewRecorded(ctx context.Context, r Request) (preview Preview, a authority.Authority, err error) {
 	r.Record = nil
-	driver, run, err := e.prepare(ctx, env, r)
-	if err != nil {
-		return Preview{}, authority.Authority{}, err
-	}
-	previewer, ok := driver.(Previewer)
-	if !ok {
-		return Preview{}, authority.Authority{}, ErrNoPreview
-	}
-	if digester, ok := driver.(Digester); ok && r.Recorded != nil {
-		if digest, err := digester.Digest(ctx, run.Definition); err != nil {
-			return Preview{}, authority.Authority{}, err
-		} else if digest != r.Recorded.Digest {
-			return Preview{}, authority.Authority{}, ErrOutdated
+	preview, err = guarded(ctx, r, func(ctx context.Context, r Request) (Preview, error) {
+		env, err := e.environment(ctx, r)
+		if err != nil || env.Simulated {
+			return Preview{}, cmp.Or(err, ErrNoPreview)
 		}
-	}
-	preview, err := previewer.Preview(ctx, run)
-	return preview, run.Definition.Authority, err
+		driver, run, err := e.prepareToPreview(ctx, env, r)
+		if err == nil && r.Recorded != nil && run.Definition.Digest != r.Recorded.Digest {
+			err = ErrOutdated
+		}
+		if a = run.Execution.Authority; err != nil {
+			return Preview{}, err
+		}
+		return previewWith(ctx, driver, run)
+	})
+	return preview, a, err
 }
 
 // AuthorityOf returns what an earlier run for a resource was allowed and is still allowed.

@@ -16,6 +16,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/cloudauth"
 	"github.com/radial-project/radial/internal/engine/deploy"
+	"github.com/radial-project/radial/internal/engine/execution"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipeconfig"
 )
@@ -56,6 +57,8 @@ func (e *Engine) Drivers() []string {
 
 // Request holds the inputs for running the recipe of one resource.
 type Request struct {
+	// Execution is required for a run, a deletion and their previews. The engine gives it the authority of the recipe.
+	Execution execution.Context
 	// Resource is the stored resource, and Properties are its properties in plain text.
 	Resource   core.Resource
 	Properties map[string]any
@@ -127,30 +130,37 @@ func (r *Request) ObtainPermit(ctx context.Context) (core.Permit, error) {
 	return r.Permit(ctx)
 }
 
-func (r *Request) progress(message string) {
-	if r.Progress != nil {
-		r.Progress(message)
-	}
-}
-
 // Execute runs the recipe. On success, it deletes the previous outputs that the recipe no longer returns,
 // dependents first. On failure, all outputs remain in the inventory, and the result still contains the
 // definition if one was found.
 func (e *Engine) Execute(ctx context.Context, r Request) (Result, error) {
+	return guarded(ctx, r, e.execute)
+}
+
+func (e *Engine) execute(ctx context.Context, r Request) (Result, error) {
 	env, err := e.environment(ctx, r)
 	if err != nil {
 		return Result{}, err
 	}
 	driver, run, err := e.prepare(ctx, env, r)
-	def, scope := run.Definition, run.Scope
+	def := run.Definition
 	partial := Result{Definition: def}
 	if err != nil || env.Simulated {
 		return partial, err
 	}
 	env.DriverSettings = def.settingsFingerprint(ctx)
-	fingerprint := r.fingerprint(r.Inputs, env, scope)
-	if r.unchanged(ctx, r.fingerprint(r.Compared, env, scope), driver, def) {
+	fingerprint := r.fingerprint(r.Inputs, env, run.Scope)
+	if def.Path != "" {
+		r.Progress("fetching " + def.Path)
+	}
+	if run.Content, run.Definition.Digest, err = driver.Fetch(ctx, run); err != nil {
+		return partial, err
+	}
+	if r.unchanged(env, run) {
 		return partial, ErrUnchanged
+	}
+	if err := run.checkPlanned(); err != nil {
+		return partial, err
 	}
 	res, err := driver.Execute(ctx, run)
 	if res.Definition.Path != "" {
@@ -160,14 +170,15 @@ func (e *Engine) Execute(ctx context.Context, r Request) (Result, error) {
 	if err != nil {
 		return partial, err
 	}
-	if err := res.sealRevealing(ctx, def); err != nil {
+	if err := res.accept(ctx, def); err != nil {
 		return partial, err
 	}
 	res.keepListed(r.Previous)
 	if err := e.prune(ctx, r, res); err != nil {
 		return partial, err
 	}
-	res.Fingerprint = fingerprint
+	res.Definition, res.Authority, res.Fingerprint = partial.Definition, run.Execution.Authority, fingerprint
+	res.Definition.Digest = run.Definition.Digest
 	return res, nil
 }
 
@@ -191,12 +202,15 @@ func (e *Engine) prepare(ctx context.Context, env Environment, r Request) (Drive
 	if err != nil {
 		return nil, partial, err
 	}
-	if def.Authority, err = e.issuer.ForRun(ctx, e.subject(r, env, def)); err != nil {
+	x := r.Execution
+	if x.Authority, err = e.issuer.ForRun(ctx, e.subject(r, env, def)); err != nil {
 		return nil, partial, err
 	}
+	def.Settings = x.Authority.Settings()
 	c := buildContext(env, scope, r)
 	c.registerPublic(ctx)
 	run := Run{
+		Execution:  x,
 		Definition: def,
 		Context:    c,
 		Parameters: e.parameters(env, def, r),
@@ -206,7 +220,7 @@ func (e *Engine) prepare(ctx context.Context, env Environment, r Request) (Drive
 		Registered: e.isRegistered,
 		Previous:   r.Previous,
 		Record:     r.Record,
-		Progress:   r.progress,
+		Progress:   r.Progress,
 		State:      r.State,
 		Resources:  r.Resources, RunID: r.RunID, Seed: r.Seed, Started: r.Started,
 		Request: &r,
@@ -225,7 +239,10 @@ func (e *Engine) isRegistered(resourceType string) (ok bool) {
 // Delete deletes all resources that the recipe created, dependents first. It needs neither the environment nor
 // the template, because each output records its driver.
 func (e *Engine) Delete(ctx context.Context, r Request) error {
-	return e.delete(ctx, r.Previous, r, cmp.Or(r.Cause, deletion.OwnerDeleted), r.Keep)
+	_, err := guarded(ctx, r, func(ctx context.Context, r Request) (any, error) {
+		return nil, e.delete(ctx, r.Previous, r, cmp.Or(r.Cause, deletion.OwnerDeleted), r.Keep)
+	})
+	return err
 }
 
 // Parameters returns the parameters that a registered recipe declares.
@@ -244,8 +261,8 @@ func (e *Engine) Parameters(
 	if driverErr != nil {
 		return def, nil, driverErr.WithTarget(env.ID.String())
 	}
-	def.Authority = e.forReading(environment)
-	params, err := driver.Parameters(ctx, def)
+	def.Settings = e.forReading(environment)
+	params, err := reading(ctx, def, driver.Parameters)
 	return def, params, err
 }
 

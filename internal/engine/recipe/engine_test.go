@@ -10,11 +10,13 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/authority"
+	"github.com/radial-project/radial/internal/engine/execution"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
 // fakeDriver records its calls and returns a preset result.
 type fakeDriver struct {
+	Unsupported
 	run     Run
 	result  Result
 	err     error
@@ -60,6 +62,7 @@ func canonical(t string) (string, bool) {
 
 func request() Request {
 	return Request{
+		Execution:  execution.Local,
 		Resource:   core.Resource{ID: redis},
 		Properties: map[string]any{"size": "S"},
 		Environment: environment(`{"compute":{"kind":"kubernetes","namespace":"env-ns"},

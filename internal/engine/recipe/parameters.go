@@ -115,13 +115,13 @@ func (e *Engine) declarations(ctx context.Context, environment core.Resource, se
 	}
 	def := Definition{
 		Kind: text("templateKind", "kind", "recipeKind"), Path: text("templatePath", "source", "recipeLocation"),
-		Version: text("templateVersion"), PlainHTTP: set.registration["plainHttp"] == true, Authority: e.forReading(environment),
+		Version: text("templateVersion"), PlainHTTP: set.registration["plainHttp"] == true, Settings: e.forReading(environment),
 	}
 	driver, err := e.driver(def.Kind, "")
 	if err != nil {
 		return nil, err
 	}
-	return driver.Parameters(ctx, def)
+	return reading(ctx, def, driver.Parameters)
 }
 
 // environment reads the environment of a request and its recipe packs, with

@@ -13,25 +13,28 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
-// Previewer is a [Driver] that can predict a run.
-type Previewer interface {
-	// Preview predicts what Execute would do, and changes nothing: [Run].Record is nil. It returns the error
-	// with which the run would fail, if that can be known in advance. It is called concurrently for many resources.
-	Preview(ctx context.Context, run Run) (Preview, error)
-}
-
-// DeletionPreviewer is a [Driver] that can predict a deletion.
-type DeletionPreviewer interface {
-	// PreviewDelete returns a change for each output that Delete would find, and changes nothing. It may return [ErrNoPreview].
-	PreviewDelete(ctx context.Context, d Deletion) ([]change.Change, error)
-}
-
 // Batch returns what the previews of one change share, or nil.
 func (r Run) Batch() *extension.RunCache {
 	if r.Request == nil {
 		return nil
 	}
 	return r.Request.Batch
+}
+
+// FetchOnce calls fetch, unless another preview of the run's batch has. A batch also shares a failure, to spare the registry.
+func (r Run) FetchOnce(ctx context.Context, fetch func() (content any, digest string, err error)) (any, string, error) {
+	type outcome struct {
+		content any
+		digest  string
+		err     error
+	}
+	def := r.Definition
+	key := [...]string{r.Context.Environment.ID, def.Kind, def.Path, def.Version} // The credentials depend on the environment.
+	o, err := extension.Once(ctx, r.Batch(), key, func() (o outcome, _ error) {
+		o.content, o.digest, o.err = fetch()
+		return o, nil
+	})
+	return o.content, o.digest, cmp.Or(err, o.err)
 }
 
 // ErrNoPreview is returned for a recipe whose driver cannot predict a run.
@@ -46,7 +49,7 @@ type Preview struct {
 	Internal []core.ID
 	// Keep is as in [Result].
 	Keep map[string]deletion.Keep
-	// Digest is the digest that the run would record.
+	// Digest is the digest that the run would record. The engine sets it, also if the driver fails, so that a plan covers no other.
 	Digest string
 	// Result holds the values and secrets that the run would return. It is nil if they are not known.
 	Result *Result
@@ -57,6 +60,36 @@ type Preview struct {
 // Preview predicts what [Engine.Execute] would do, including the deletion of previous outputs. Like it, Preview returns
 // [ErrUnchanged] if the recipe would not run.
 func (e *Engine) Preview(ctx context.Context, r Request) (Preview, error) {
+	r.Record = nil
+	return guarded(ctx, r, e.preview)
+}
+
+// prepareToPreview returns the driver and the run of a request, with its recipe fetched.
+func (e *Engine) prepareToPreview(ctx context.Context, env Environment, r Request) (Driver, Run, error) {
+	driver, run, err := e.prepare(ctx, env, r)
+	if err == nil {
+		run.Content, run.Definition.Digest, err = driver.Fetch(ctx, run)
+	}
+	return driver, run, err
+}
+
+// previewWith returns what a driver predicts for a run, after the checks of the engine.
+func previewWith(ctx context.Context, driver Driver, run Run) (Preview, error) {
+	preview, err := driver.Preview(ctx, run)
+	if err == nil {
+		err = acceptChanges(ctx, preview.Changes)
+	}
+	if err == nil && preview.Result != nil {
+		err = preview.Result.accept(ctx, run.Definition)
+	}
+	if err != nil {
+		preview = Preview{}
+	}
+	preview.Digest = run.Definition.Digest
+	return preview, err
+}
+
+func (e *Engine) preview(ctx context.Context, r Request) (Preview, error) {
 	env, err := e.environment(ctx, r)
 	if err != nil {
 		return Preview{}, err
@@ -64,25 +97,17 @@ func (e *Engine) Preview(ctx context.Context, r Request) (Preview, error) {
 	if env.Simulated {
 		return Preview{Result: &Result{}}, nil
 	}
-	r.Record = nil
-	driver, run, err := e.prepare(ctx, env, r)
+	driver, run, err := e.prepareToPreview(ctx, env, r)
 	if err != nil {
 		return Preview{}, err
 	}
 	env.DriverSettings = run.Definition.settingsFingerprint(ctx)
-	if r.unchanged(ctx, r.fingerprint(r.Compared, env, run.Scope), driver, run.Definition) {
+	if r.unchanged(env, run) {
 		return Preview{}, ErrUnchanged
 	}
-	previewer, ok := driver.(Previewer)
-	if !ok {
-		return Preview{}, ErrNoPreview
-	}
-	preview, err := previewer.Preview(ctx, run)
-	if err == nil && preview.Result != nil {
-		err = preview.Result.sealRevealing(ctx, run.Definition)
-	}
+	preview, err := previewWith(ctx, driver, run)
 	if err != nil {
-		return Preview{}, err
+		return preview, err
 	}
 	covered := map[string]bool{}
 	for _, id := range preview.Internal {
@@ -105,7 +130,9 @@ func (e *Engine) Preview(ctx context.Context, r Request) (Preview, error) {
 
 // PreviewDelete predicts what [Engine.Delete] would do. With [Request].Retention, it reports the outputs as retained.
 func (e *Engine) PreviewDelete(ctx context.Context, r Request) ([]change.Change, error) {
-	return e.previewDelete(ctx, r.Previous, r)
+	return guarded(ctx, r, func(ctx context.Context, r Request) ([]change.Change, error) {
+		return e.previewDelete(ctx, r.Previous, r)
+	})
 }
 
 func (e *Engine) previewDelete(ctx context.Context, outputs []core.Output, r Request) ([]change.Change, error) {
@@ -127,10 +154,7 @@ func (e *Engine) previewDelete(ctx context.Context, outputs []core.Output, r Req
 		}
 		d := e.deletion(groups[kind], r)
 		d.Cause, d.Keep, d.Record = cmp.Or(r.Cause, deletion.OwnerDeleted), r.Keep, nil
-		more, err := []change.Change(nil), ErrNoPreview
-		if previewer, ok := driver.(DeletionPreviewer); ok {
-			more, err = previewer.PreviewDelete(ctx, d)
-		}
+		more, err := driver.PreviewDelete(ctx, d)
 		if errors.Is(err, ErrNoPreview) {
 			for _, o := range d.Outputs {
 				more = append(more, change.Change{ID: o.ID, Address: o.LocalID, Action: change.Delete})
@@ -140,5 +164,5 @@ func (e *Engine) previewDelete(ctx context.Context, outputs []core.Output, r Req
 		}
 		changes = append(changes, more...)
 	}
-	return changes, nil
+	return changes, acceptChanges(ctx, changes)
 }

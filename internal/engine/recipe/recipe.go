@@ -5,7 +5,6 @@ package recipe
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"time"
 
@@ -13,7 +12,9 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/authority"
+	"github.com/radial-project/radial/internal/engine/execution"
 	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/recipeconfig"
 )
 
 // KindHelm is the kind of Helm charts.
@@ -39,10 +40,10 @@ type Definition struct {
 	DeletionPolicy string `json:"deletionPolicy,omitempty"`
 	// Constraints apply when a resource is written, so a run neither uses nor records them.
 	Constraints Constraints `json:"-"`
-	// Digest is the content's digest, recorded when a run first read it.
+	// Digest is the digest of the content that a run has fetched.
 	Digest string `json:"digest,omitempty"`
-	// Authority is all that the recipe may use. The engine sets it before it calls a driver.
-	Authority authority.Authority `json:"-"`
+	// Settings holds the logins and settings with which the recipe is fetched. The engine sets it from an authority. It may be nil.
+	Settings *recipeconfig.Config `json:"-"`
 
 	// pack is the recipe pack that registers the recipe, if one does, and sealed is true if that gives it a sealed parameter.
 	pack   *core.Resource
@@ -112,8 +113,12 @@ type ContextOwner struct {
 
 // Run is one execution of a recipe.
 type Run struct {
+	// Execution is what the run may do. A driver passes it to the deployment engine.
+	Execution  execution.Context
 	Definition Definition
-	Context    Context
+	// Content is what [Driver.Fetch] has returned.
+	Content any
+	Context Context
 	// Parameters are merged from the definition, the environment and the resource, in increasing precedence.
 	Parameters map[string]any
 	// Supplied names the parameters that the developer set. They are used literally: only registered parameters
@@ -131,7 +136,7 @@ type Run struct {
 	Record func(ctx context.Context, put []core.Output, drop []core.ID) error
 	// State holds what the driver stored in earlier runs for this resource.
 	State StateStore
-	// Progress reports a human-readable message, which must not contain secrets.
+	// Progress reports a human-readable message.
 	Progress func(message string)
 	// Resources gives the recipe access to control plane resources; if nil, they are rejected. RunID
 	// identifies the run and is the same for all its attempts. Seed is the run's secret from which generated
@@ -159,7 +164,9 @@ type Deletion struct {
 	Keep  map[string]deletion.Keep
 	// Reissue returns the authority for code that a driver has stored with a record. Drivers call it through [Deletion.AuthorityOf].
 	Reissue func(context.Context, authority.Record) (authority.Authority, error)
-	// The remaining fields are as in [Run]. The environment in Request need not be the one that created the outputs.
+	// The remaining fields are as in [Run]. Execution has no authority, and the environment in Request need not be the one that created
+	// the outputs.
+	Execution execution.Context
 	Owner     core.ID
 	Progress  func(message string)
 	State     StateStore
@@ -188,28 +195,14 @@ type Result struct {
 	AzureResources []string
 	// Identity is the cloud identity of a workload. It is also set if the run fails after the identity has its roles.
 	Identity *arm.WorkloadIdentity
-	// Definition is the definition that ran, with Digest set.
+	// Definition is the definition that ran. A driver sets it only if it has added to it.
 	Definition Definition
-	// Fingerprint identifies the inputs of the run. The engine sets it.
+	// Authority is that of the run, and Fingerprint identifies its inputs. The engine sets both.
+	Authority   authority.Authority
 	Fingerprint string
 	// Warnings are shown to the user.
 	Warnings []string
 	// StateLoss, if not empty, warns that an earlier run may have created resources that no state lists. The driver has
 	// logged it, and the resource's status shows it.
 	StateLoss string
-}
-
-// Driver runs recipes of one kind.
-type Driver interface {
-	// Execute runs the recipe to completion, or returns [ErrWaiting] if it must be called again. Other errors
-	// have one of the recipe error codes and name the template and the failing resource. It registers the values of
-	// secure parameters under their names with [redact.Add], after which the engine seals every value of the result that
-	// contains one, unless the driver has found it to be [redact.Values.Independent].
-	Execute(ctx context.Context, run Run) (Result, error)
-	// Delete deletes outputs, dependents first, and drops each from the inventory. It does not need the
-	// template. It returns [ErrWaiting] if it must be called again.
-	Delete(ctx context.Context, d Deletion) error
-	// Parameters returns a template's parameter declarations by name. The declaration of a parameter that may
-	// hold a secret has "secure": true and contains no values.
-	Parameters(ctx context.Context, d Definition) (map[string]json.RawMessage, error)
 }

@@ -41,7 +41,7 @@ func (e *Engine) Settings(ctx context.Context, r Request) (Settings, error) {
 		return Settings{location, []any{location, extensionsOf(&r.Environment), extensionsOf(r.Application)}}, nil
 	}
 	values := []any{def.Kind, def.Path, def.Version, def.PlainHTTP, def.Outputs, e.parameters(env, def, r), env.Namespace}
-	def.Authority = e.issuer.ForReading(env.resource, e.location(env))
+	def.Settings = e.issuer.ForReading(env.resource, e.location(env)).Settings()
 	driverSettings, err := def.driverSettings(ctx)
 	if driverSettings != nil {
 		values = append(values, driverSettings)

@@ -57,18 +57,14 @@ func (c *connection) renew(ctx context.Context, refused *kubernetes.Cluster) (*k
 
 // target is a Kubernetes target that renews rejected credentials.
 type target struct {
+	extension.Unsupported
 	conn      *connection
 	namespace string
 	guard     extension.Guard
 	cache     *extension.RunCache
 }
 
-var (
-	_ extension.Target           = (*target)(nil)
-	_ extension.Examiner         = (*target)(nil)
-	_ extension.Detacher         = (*target)(nil)
-	_ extension.DefaultNamespace = (*target)(nil)
-)
+var _ extension.Target = (*target)(nil)
 
 // withRenewal runs call, and retries it once with new credentials if the current ones are rejected.
 func withRenewal[T any](
@@ -115,7 +111,7 @@ func (t *target) Get(ctx context.Context, ref extension.Ref) (extension.State, e
 	return withRenewal(ctx, t, func(ctx context.Context, k *kubernetes.Target) (extension.State, error) { return k.Get(ctx, ref) })
 }
 
-// Examine implements extension.Examiner.
+// Examine implements extension.Target.
 func (t *target) Examine(ctx context.Context, ref extension.Ref, q extension.Inquiry) (extension.Finding, error) {
 	return withRenewal(ctx, t, func(ctx context.Context, k *kubernetes.Target) (extension.Finding, error) {
 		return k.Examine(ctx, ref, q)
@@ -128,7 +124,7 @@ func (t *target) Delete(ctx context.Context, ref extension.Ref) error {
 	return err
 }
 
-// Detach implements extension.Detacher.
+// Detach implements extension.Target.
 func (t *target) Detach(ctx context.Context, ref extension.Ref) error {
 	_, err := withRenewal(ctx, t, func(ctx context.Context, k *kubernetes.Target) (any, error) { return nil, k.Detach(ctx, ref) })
 	return err
@@ -139,8 +135,5 @@ func (t *target) ConfigID(ctx context.Context) (string, error) {
 	return withRenewal(ctx, t, func(ctx context.Context, k *kubernetes.Target) (string, error) { return k.ConfigID(ctx) })
 }
 
-// Relations implements extension.Target.
-func (*target) Relations(extension.Ref) extension.Relations { return extension.Relations{} }
-
-// DefaultNamespace implements extension.DefaultNamespace.
+// DefaultNamespace implements extension.Target.
 func (t *target) DefaultNamespace() string { return t.namespace }

@@ -114,7 +114,7 @@ func (r *Resolver) Resolve(
 	if err != nil {
 		return nil, err
 	}
-	return &target{conn, cmp.Or(s.Namespace, location.Namespace), cmp.Or(s.Guard, r.guard), cache}, nil
+	return &target{conn: conn, namespace: cmp.Or(s.Namespace, location.Namespace), guard: cmp.Or(s.Guard, r.guard), cache: cache}, nil
 }
 
 func (r *Resolver) find(ctx context.Context, s extension.Scope, secrets extension.Secrets) (Location, error) {

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/radial-project/radial/internal/engine/deploy"
+	"github.com/radial-project/radial/internal/engine/execution"
 	"github.com/radial-project/radial/internal/engine/stack"
 )
 
@@ -17,7 +18,7 @@ func BenchmarkUpdate(b *testing.B) {
 	many, few := templateOf(names...), templateOf(names[:350]...)
 	w := newFakeClusters()
 	s := &session{record: stack.Record{ID: stackID}}
-	m := stack.New(stack.Options{Engine: deploy.New(deploy.EngineOptions{Resolver: w})})
+	m := stack.New(stack.Options{Engine: deploy.New(execution.Local, deploy.EngineOptions{Resolver: w})})
 	bench := &fixture{w: w, s: s, m: m}
 	for b.Loop() {
 		for _, text := range []string{many, few} {

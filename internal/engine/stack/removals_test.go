@@ -11,6 +11,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/deploy"
+	"github.com/radial-project/radial/internal/engine/execution"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/stack"
 )
@@ -33,7 +34,7 @@ func TestRecordAloneSufficesToRemoveStack(t *testing.T) {
 	}
 	fresh := newFixture(t)
 	fresh.w, fresh.s = b.w, &session{record: copied}
-	fresh.m = stack.New(stack.Options{Engine: deploy.New(deploy.EngineOptions{Resolver: b.w})})
+	fresh.m = stack.New(stack.Options{Engine: deploy.New(execution.Local, deploy.EngineOptions{Resolver: b.w})})
 	out, err := fresh.m.Remove(t.Context(), fresh.s, stack.Removal{Request: fresh.request(""), Unmanage: stack.Delete})
 	if err != nil || !out.Removed || fresh.objects() != "" || fresh.calls("delete") != "b a" {
 		t.Errorf("Remove = %+v, %v with objects %q, want b and then a deleted", out, err, fresh.objects())
@@ -120,7 +121,8 @@ func TestRecordedValuesAreNeverEvaluated(t *testing.T) {
 		t.Fatal(err)
 	}
 	b, spy := newFixture(t), &spyingResolver{}
-	b.s.record.Resources, b.m = []stack.Managed{m}, stack.New(stack.Options{Engine: deploy.New(deploy.EngineOptions{Resolver: spy})})
+	b.s.record.Resources = []stack.Managed{m}
+	b.m = stack.New(stack.Options{Engine: deploy.New(execution.Local, deploy.EngineOptions{Resolver: spy})})
 	if out := b.remove(stack.Delete); !out.Removed {
 		t.Fatal(out.Failure)
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/deploy"
+	"github.com/radial-project/radial/internal/engine/execution"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/stack"
 )
@@ -48,17 +49,18 @@ func (w *fakeClusters) Resolve(
 		if config == "" {
 			return nil, core.Errorf(extension.CodeCredentialsNeeded, "the scope %s needs its kubeConfig", s.Fingerprint)
 		}
-		return target{w, strings.TrimPrefix(config, "config-of-")}, nil
+		return target{w: w, fingerprint: strings.TrimPrefix(config, "config-of-")}, nil
 	}
 	fingerprint, ok := w.clusters[s.ID]
 	if !ok {
 		return nil, core.Errorf(extension.CodeScopeGone, "%s does not exist", s.ID)
 	}
-	return target{w, fingerprint}, nil
+	return target{w: w, fingerprint: fingerprint}, nil
 }
 
 // target is one cluster.
 type target struct {
+	extension.Unsupported
 	w           *fakeClusters
 	fingerprint string
 }
@@ -162,7 +164,9 @@ func (t target) Detach(_ context.Context, ref extension.Ref) error {
 
 func (t target) ConfigID(context.Context) (string, error) { return t.fingerprint, nil }
 
-func (target) Relations(extension.Ref) extension.Relations { return extension.Relations{} }
+func (target) Examine(_ context.Context, ref extension.Ref, _ extension.Inquiry) (extension.Finding, error) {
+	return extension.Unexamined(ref), nil
+}
 
 // session is an in-memory [stack.Session].
 type session struct {
@@ -218,7 +222,7 @@ type fixture struct {
 func newFixture(t *testing.T) *fixture {
 	b := &fixture{T: t, w: newFakeClusters(), s: &session{record: stack.Record{ID: stackID}}}
 	b.m = stack.New(stack.Options{
-		Engine: deploy.New(deploy.EngineOptions{Resolver: b.w}),
+		Engine: deploy.New(execution.Local, deploy.EngineOptions{Resolver: b.w}),
 		Sleep: func(_ context.Context, d time.Duration) error {
 			b.delays = append(b.delays, d)
 			return nil

@@ -24,13 +24,13 @@ import (
 
 // databaseDriver creates the output db-N in its Nth run, and reports deletions.
 type databaseDriver struct {
-	recipe.Driver
+	recipe.Unsupported
 	runs    atomic.Int32
 	deleted chan string
 }
 
-func (d *databaseDriver) Digest(context.Context, recipe.Definition) (string, error) {
-	return "same", nil
+func (d *databaseDriver) Fetch(context.Context, recipe.Run) (any, string, error) {
+	return nil, "same", nil
 }
 
 func (d *databaseDriver) Execute(ctx context.Context, run recipe.Run) (recipe.Result, error) {
@@ -39,7 +39,6 @@ func (d *databaseDriver) Execute(ctx context.Context, run recipe.Run) (recipe.Re
 		ID:    core.KubernetesID("local", "default", "apps", "StatefulSet", name),
 		State: core.OutputCreated, Managed: true, Handle: json.RawMessage(`{"kind":"template"}`),
 	}}
-	run.Definition.Digest = "same"
 	return recipe.Result{Definition: run.Definition, Outputs: outputs, Values: map[string]any{"host": name}}, run.Record(ctx, outputs, nil)
 }
 

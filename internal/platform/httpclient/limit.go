@@ -49,7 +49,7 @@ func (b limitedBody) Read(p []byte) (int, error) {
 // BoundJSON returns the body of a JSON response so that it fails before it has delivered more objects and arrays than may
 // be decoded. It charges the budget of ctx for a large response.
 func BoundJSON(ctx context.Context, body io.ReadCloser) io.ReadCloser {
-	return &jsonBody{ReadCloser: body, budget: budget.From(ctx), uncharged: -budget.SmallAnswer}
+	return &jsonBody{ReadCloser: body, budget: budget.ForAnswers(ctx), uncharged: -budget.SmallAnswer}
 }
 
 type jsonBody struct {

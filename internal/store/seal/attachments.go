@@ -13,10 +13,16 @@ import (
 // attachmentPath returns the path to which an attachment is bound.
 func attachmentPath(name string) string { return "\x00attachments." + name }
 
+// AttachmentStore is the part of [store.Attachments] that [Attachments] uses.
+type AttachmentStore interface {
+	Attachment(ctx context.Context, resource core.ID, name string) (store.Attachment, error)
+	SaveAttachments(ctx context.Context, op string, fence int64, put []store.Attachment, drop []string) error
+}
+
 // Attachments reads and writes the attachments of one resource in plain text.
 type Attachments struct {
 	Sealer   *Sealer
-	Store    store.Attachments
+	Store    AttachmentStore
 	Resource core.ID
 	// Operation and Fence identify the lease that permits writing.
 	Operation string

@@ -16,6 +16,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/authority"
+	"github.com/radial-project/radial/internal/engine/execution"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/oci"
@@ -89,7 +90,8 @@ func (r *Recipe) Try(properties, parameters map[string]any) (recipe.Result, erro
 		Fetcher: oci.New(oci.Options{AllowFiles: true}), Resolver: statusResolver{r}, Now: time.Now, NewGUID: uuid.NewString,
 	})}})
 	result, err := engine.Execute(r.t.Context(), recipe.Request{
-		Resource: core.Resource{ID: r.id}, Properties: properties,
+		Execution: execution.Local,
+		Resource:  core.Resource{ID: r.id}, Properties: properties,
 		Environment: core.Resource{ID: r.id.Scope().Resource("Applications.Core/environments", "dev"), Properties: environment},
 		Previous:    slices.Collect(maps.Values(r.inventory)), Record: r.record, State: recipe.NewMemoryState(),
 	})

@@ -6,8 +6,11 @@ import (
 	"testing"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/binding"
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/cloudauth"
+	"github.com/radial-project/radial/internal/engine/execution"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipeconfig"
 )
@@ -50,4 +53,17 @@ func (p guarded) ForRecipe(context.Context, authority.Subject) (authority.Rights
 
 func (p guarded) ForSecret(context.Context, core.Resource, core.Resource) (extension.Guard, error) {
 	return p.guard, nil
+}
+
+// InClouds returns a run with its user's own credentials in clusters, and the cloud identities of a source.
+func InClouds(source cloudauth.Source) execution.Context {
+	x := execution.Local
+	x.Authority = authority.ForCaller(func(_ context.Context, s extension.Scope) (extension.Scope, error) { return s.WithClouds(source), nil })
+	return x
+}
+
+// Bound returns a run with its user's own credentials, within a plan.
+func Bound(tb testing.TB, b binding.Binding) execution.Context {
+	ctx, _ := redact.With(tb.Context())
+	return execution.New(ctx, authority.Own, b)
 }

@@ -22,7 +22,7 @@ const (
 	versionUnseen = "unseen"
 )
 
-// Examine implements [extension.Examiner].
+// Examine implements [extension.Target].
 func (t *Target) Examine(ctx context.Context, ref extension.Ref, q extension.Inquiry) (f extension.Finding, err error) {
 	a, err := addressOf(ref)
 	if err != nil {
@@ -151,7 +151,7 @@ func (t *Target) remove(ctx context.Context, a address) error {
 	}
 }
 
-// Detach implements [extension.Detacher]. If Azure refuses to change the mark, it stays, because an owner must be able to give
+// Detach implements [extension.Target]. If Azure refuses to change the mark, it stays, because an owner must be able to give
 // up a resource that is locked or out of its reach.
 func (t *Target) Detach(ctx context.Context, ref extension.Ref) error {
 	a, err := addressOf(ref)

@@ -5,10 +5,10 @@ import (
 
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/cloud"
 
+	"github.com/radial-project/radial/internal/engine/authority/authoritytest"
 	"github.com/radial-project/radial/internal/engine/cloudauth"
 	"github.com/radial-project/radial/internal/engine/cloudauth/cloudauthtest"
 	"github.com/radial-project/radial/internal/engine/deploy"
-	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/scope"
 	"github.com/radial-project/radial/internal/engine/scope/armtest"
 )
@@ -50,7 +50,7 @@ func TestEnvironmentDescribesSovereignCloud(t *testing.T) {
 	government := w.Cloud() // The credential needs no sign-in, so this host is never asked.
 	government.ActiveDirectoryAuthorityHost = cloud.AzureGovernment.ActiveDirectoryAuthorityHost
 	source := cloudauthtest.Fixed(cloudauth.Azure{Credential: w.Credential(), Cloud: government, Transport: w.Client()})
-	w.engine = deploy.New(deploy.EngineOptions{Resolver: extension.WithClouds(scope.NewResolver(nil), source)})
+	w.engine = deploy.New(authoritytest.InClouds(source), deploy.EngineOptions{Resolver: scope.NewResolver(nil)})
 	w.apply(account + "output o string = environment().suffixes.storage")
 	w.want("the suffix", w.output("o"), "core.usgovcloudapi.net")
 }

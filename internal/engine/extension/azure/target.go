@@ -16,6 +16,7 @@ import (
 
 // Target manages Azure resources with the identity of one environment, for one run. It is safe for concurrent use.
 type Target struct {
+	extension.Unsupported
 	*client
 
 	mu sync.Mutex
@@ -23,12 +24,7 @@ type Target struct {
 	collections map[string]*collection
 }
 
-var (
-	_ extension.Target   = (*Target)(nil)
-	_ extension.Examiner = (*Target)(nil)
-	_ extension.Detacher = (*Target)(nil)
-	_ extension.Invoker  = (*Target)(nil)
-)
+var _ extension.Target = (*Target)(nil)
 
 // New returns a target that signs in with an identity. It sends no request.
 func New(identity cloudauth.Azure) (*Target, error) {
@@ -123,7 +119,7 @@ func (t *Target) Get(ctx context.Context, ref extension.Ref) (extension.State, e
 	return extension.State{Ref: ref, Properties: withoutMark(live)}, err
 }
 
-// Invoke implements [extension.Invoker].
+// Invoke implements [extension.Target].
 func (t *Target) Invoke(ctx context.Context, ref extension.Ref, action string, args map[string]any) (any, error) {
 	a, err := addressOf(ref)
 	if err != nil {

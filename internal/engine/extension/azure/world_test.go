@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/authority/authoritytest"
 	"github.com/radial-project/radial/internal/engine/bicep"
 	"github.com/radial-project/radial/internal/engine/cloudauth"
 	"github.com/radial-project/radial/internal/engine/cloudauth/cloudauthtest"
@@ -91,7 +92,7 @@ func newWorld(t *testing.T) *world {
 	w.clouds = cloudauthtest.Fixed(cloudauth.Azure{
 		Credential: w.Credential(), Cloud: w.Cloud(), Transport: w.Client(), TenantID: armtest.Tenant, ClientID: armtest.Application,
 	})
-	w.engine = deploy.New(deploy.EngineOptions{Resolver: extension.WithClouds(scope.NewResolver(nil), w.clouds)})
+	w.engine = deploy.New(authoritytest.InClouds(w.clouds), deploy.EngineOptions{Resolver: scope.NewResolver(nil)})
 	return w
 }
 

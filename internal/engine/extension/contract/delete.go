@@ -99,5 +99,7 @@ func (t *Target) waitDeleted(ctx context.Context, r sdk.Resource, ref extension.
 	return nil
 }
 
-// Relations implements extension.Target. The contract knows none.
-func (*Target) Relations(extension.Ref) extension.Relations { return extension.Relations{} }
+// Examine implements [extension.Target]. The contract of extensions has no such call.
+func (*Target) Examine(_ context.Context, ref extension.Ref, _ extension.Inquiry) (extension.Finding, error) {
+	return extension.Unexamined(ref), nil
+}

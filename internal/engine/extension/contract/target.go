@@ -48,6 +48,7 @@ type Options struct {
 
 // Target is an extension with a configuration.
 type Target struct {
+	extension.Unsupported
 	transport Transport
 	o         Options
 	config    map[string]any // It includes the secrets, and is nil if empty.

@@ -16,8 +16,6 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
-var _ extension.Detacher = (*Target)(nil)
-
 // Delete implements [extension.Target]. With a UID, it sends a single request, except for a StatefulSet. Otherwise it
 // reads the object first to check its owner.
 func (t *Target) Delete(ctx context.Context, ref extension.Ref) error {
@@ -86,7 +84,7 @@ func (t *Target) protectClaims(ctx context.Context, a objectHandle, uid types.UI
 	return t.c.anchorClaims(ctx, live)
 }
 
-// Detach implements [extension.Detacher].
+// Detach implements [extension.Target].
 func (t *Target) Detach(ctx context.Context, ref extension.Ref) error {
 	a, err := t.handleForRef(ctx, ref, extension.Access{Write: true})
 	if isNotServed(err) {

@@ -10,9 +10,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
-var _ extension.Examiner = (*Target)(nil)
-
-// Examine implements [extension.Examiner]. It reads the object, or takes it from a list if the run examines many of its
+// Examine implements [extension.Target]. It reads the object, or takes it from a list if the run examines many of its
 // kind. An outdated copy does no harm, because its version is a precondition of the deletion.
 func (t *Target) Examine(ctx context.Context, ref extension.Ref, q extension.Inquiry) (f extension.Finding, err error) {
 	a, err := t.handleForRef(ctx, ref, extension.Access{Write: true})
@@ -109,6 +107,3 @@ func (t *Target) listedForDeletion(ctx context.Context, a objectHandle) *unstruc
 	delete(g.objects, a.object.GetName())
 	return live
 }
-
-// Relations implements [extension.Target]. It names no containers, because [Target.Examine] finds the content of a namespace.
-func (*Target) Relations(extension.Ref) extension.Relations { return extension.Relations{} }

@@ -32,7 +32,7 @@ func (m *Offline) Resolve(_ context.Context, _ *extension.RunCache, s extension.
 	if !strings.EqualFold(s.Extension, "Kubernetes") {
 		return nil, core.Errorf(core.CodeTarget, "the extension %q is not available in recipe tests", s.Extension)
 	}
-	return offlineTarget{m, (&Cluster{name: core.LocalCluster}).Target(s.Namespace)}, nil
+	return offlineTarget{Offline: m, target: (&Cluster{name: core.LocalCluster}).Target(s.Namespace)}, nil
 }
 
 // Object returns a copy of the object with an ID, or nil if there is none.
@@ -54,6 +54,7 @@ func (m *Offline) stored(id string) *unstructured.Unstructured {
 }
 
 type offlineTarget struct {
+	extension.Unsupported
 	*Offline
 	target *Target
 }
@@ -108,8 +109,10 @@ func (t offlineTarget) Delete(_ context.Context, ref extension.Ref) error {
 // ConfigID implements [extension.Target].
 func (offlineTarget) ConfigID(context.Context) (string, error) { return "", nil }
 
-// Relations implements [extension.Target].
-func (offlineTarget) Relations(extension.Ref) extension.Relations { return extension.Relations{} }
+// Examine implements [extension.Target].
+func (offlineTarget) Examine(_ context.Context, ref extension.Ref, _ extension.Inquiry) (extension.Finding, error) {
+	return extension.Unexamined(ref), nil
+}
 
 // Capabilities implements [ReleaseTarget].
 func (offlineTarget) Capabilities(context.Context) (Capabilities, error) { return Capabilities{}, nil }

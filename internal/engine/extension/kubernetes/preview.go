@@ -34,7 +34,7 @@ func mayLackDependency(resourceType string, err error) bool {
 }
 
 func (t *Target) preview(ctx context.Context, r extension.Resource) (extension.State, error) {
-	t = &Target{t.c, t.namespace, t.guard, t.cache, r.Batch}
+	t = &Target{c: t.c, namespace: t.namespace, guard: t.guard, cache: t.cache, batch: r.Batch}
 	a, err := t.handleForResource(ctx, r, false)
 	if err != nil {
 		return extension.State{}, err

@@ -19,6 +19,7 @@ import (
 
 // Target is a cluster with a default namespace.
 type Target struct {
+	extension.Unsupported
 	c         *Cluster
 	namespace string
 	guard     extension.Guard
@@ -27,7 +28,7 @@ type Target struct {
 	batch *extension.RunCache
 }
 
-// DefaultNamespace implements [extension.DefaultNamespace].
+// DefaultNamespace implements [extension.Target].
 func (t *Target) DefaultNamespace() string { return t.namespace }
 
 // objectHandle combines an object with the client and discovery data needed to access it.

@@ -15,6 +15,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/deploy"
+	"github.com/radial-project/radial/internal/engine/execution"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
@@ -88,7 +89,7 @@ func TestEngineManagesFilesWithoutLeakingPassphrase(t *testing.T) {
 			log := &output{}
 			var p sleepRecorder
 			x := newRegistry(t, Options{Log: logger(log), Sleep: p.sleep}, transport(t, base))
-			engine := deploy.New(deploy.EngineOptions{Resolver: x})
+			engine := deploy.New(execution.Local, deploy.EngineOptions{Resolver: x})
 			j := &journal{}
 			request := deploy.Request{
 				Name: "site", Template: []byte(filesTemplate), Run: "run-1", Record: j.record,
@@ -181,7 +182,8 @@ func TestEngineManagesFilesWithoutLeakingPassphrase(t *testing.T) {
 
 func TestUnknownExtensionErrorListsAvailableOnes(t *testing.T) {
 	x := newRegistry(t, Options{}, Registration{Name: "Other", URL: "https://other.example.com"})
-	_, err := deploy.New(deploy.EngineOptions{Resolver: x}).Deploy(t.Context(), deploy.Request{Name: "site", Template: []byte(filesTemplate),
+	engine := deploy.New(execution.Local, deploy.EngineOptions{Resolver: x})
+	_, err := engine.Deploy(t.Context(), deploy.Request{Name: "site", Template: []byte(filesTemplate),
 		Parameters: map[string]any{"passphrase": "x", "directory": "site"}})
 	if err == nil || !strings.Contains(err.Error(), `import "files"`) || !strings.Contains(err.Error(), "available: Kubernetes, Other") {
 		t.Errorf("got %v, want an error that names the import and the available extensions", err)
@@ -198,7 +200,7 @@ func TestPreviewPredictsChanges(t *testing.T) {
 			t.Parallel()
 			base := t.TempDir()
 			markDirectory(t, filepath.Join(base, "site"), "")
-			engine := deploy.New(deploy.EngineOptions{Resolver: newRegistry(t, Options{}, transport(t, base))})
+			engine := deploy.New(execution.Local, deploy.EngineOptions{Resolver: newRegistry(t, Options{}, transport(t, base))})
 			request := func(text string) deploy.Request {
 				return deploy.Request{Name: "site", Template: []byte(one), Parameters: map[string]any{"text": text}}
 			}

@@ -11,7 +11,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
 
-// CheckValues implements [recipe.ValueChecker]. It skips values with context expressions, which differ by resource.
+// CheckValues implements [recipe.Driver]. It skips values with context expressions, which differ by resource.
 func (d *Driver) CheckValues(ctx context.Context, def recipe.Definition) error {
 	if len(def.Parameters) == 0 {
 		return nil

@@ -22,6 +22,7 @@ import (
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/authority"
+	"github.com/radial-project/radial/internal/engine/execution"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
@@ -108,6 +109,7 @@ func TestRecipeWaitsForCloudResource(t *testing.T) {
 	var inventory []core.Output
 	request := func() recipe.Request {
 		return recipe.Request{
+			Execution: execution.Local,
 			Resource: core.Resource{ID: core.GroupID("g").Resource("Test.X/things", "pictures"),
 				Owner: core.Owner{Cluster: "local", Namespace: ns, Kind: "Recipe", Name: "pictures", UID: string(owner.GetUID())}},
 			Environment: core.Resource{ID: core.GroupID("g").Resource("Applications.Core/environments", "dev"), Properties: env},

@@ -13,7 +13,6 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/binding"
 	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/deploy"
@@ -55,13 +54,18 @@ var _ recipe.Driver = (*Driver)(nil)
 // New returns a Driver.
 func New(o Options) *Driver { return &Driver{o} }
 
-// engine returns a deployment engine that creates control plane resources in group, the resource group of the
-// recipe's resource.
-func (d *Driver) engine(resources extension.ResourceAPI, group core.ID, resolver extension.Resolver) *deploy.Engine {
-	if resources != nil {
-		resolver = extension.WithControlPlane(resolver, extension.ControlPlane{API: resources, Group: group})
+// engine returns the deployment engine of a run. It creates control plane resources in the resource group of the recipe's resource.
+func (d *Driver) engine(run recipe.Run) *deploy.Engine {
+	resolver := d.o.Resolver
+	if run.Resources != nil {
+		resolver = extension.WithControlPlane(resolver, extension.ControlPlane{API: run.Resources, Group: run.Owner.Scope()})
 	}
-	return deploy.New(deploy.EngineOptions{Resolver: resolver, Parallel: d.o.Parallel, NewGUID: d.o.NewGUID})
+	return deploy.New(run.Execution, deploy.EngineOptions{Resolver: resolver, Parallel: d.o.Parallel, NewGUID: d.o.NewGUID})
+}
+
+// Fetch implements [recipe.Driver]. The content is the parsed template.
+func (d *Driver) Fetch(ctx context.Context, run recipe.Run) (any, string, error) {
+	return run.FetchOnce(ctx, func() (any, string, error) { return d.load(ctx, run.Definition) })
 }
 
 func (d *Driver) load(ctx context.Context, def recipe.Definition) (*lang.Template, string, error) {
@@ -96,32 +100,22 @@ func wrapRecipeError(err error, code core.Code, def recipe.Definition) error {
 // Execute implements recipe.Driver.
 func (d *Driver) Execute(ctx context.Context, run recipe.Run) (recipe.Result, error) {
 	def := run.Definition
-	run.Progress("fetching " + def.Path)
-	t, digest, err := d.load(ctx, def)
-	if err == nil {
-		err = binding.CheckContent(ctx, binding.Recipe, digest)
-	}
+	request, err := d.request(ctx, run)
 	if err != nil {
 		return recipe.Result{}, err
 	}
-	request, err := d.request(ctx, t, run)
-	if err != nil {
-		return recipe.Result{}, err
-	}
-	deployed, err := d.engine(run.Resources, run.Owner.Scope(), RunResolver(d.o.Resolver, run)).Deploy(ctx, request)
+	deployed, err := d.engine(run).Deploy(ctx, request)
 	if err != nil {
 		return recipe.Result{}, deploymentError(deployed, err, def)
 	}
 	if deployed.Waiting {
-		return recipe.Result{Definition: def}, recipe.ErrWaiting
+		return recipe.Result{}, recipe.ErrWaiting
 	}
 	res, err := d.result(ctx, request.Parsed, run, outputValues(deployed))
 	if err != nil {
 		return recipe.Result{}, locateOutput(request.Parsed, err)
 	}
 	res.Outputs, res.Keep, res.Warnings = deployed.Journal, deployed.Kept, deployed.Warnings
-	res.Definition = def
-	res.Definition.Digest = digest
 	return res, nil
 }
 
@@ -138,8 +132,8 @@ func locateOutput(t *lang.Template, err error) error {
 }
 
 // request returns the deployment that runs a recipe.
-func (d *Driver) request(ctx context.Context, t *lang.Template, run recipe.Run) (deploy.Request, error) {
-	def := run.Definition
+func (d *Driver) request(ctx context.Context, run recipe.Run) (deploy.Request, error) {
+	def, t := run.Definition, run.Content.(*lang.Template)
 	params, err := parameters(t, run)
 	if err != nil {
 		return deploy.Request{}, wrapRecipeError(err, core.CodeRecipeInvalid, def)
@@ -225,12 +219,7 @@ func parameters(t *lang.Template, run recipe.Run) (map[string]any, error) {
 
 // Delete implements recipe.Driver. Each output records its own scope.
 func (d *Driver) Delete(ctx context.Context, q recipe.Deletion) error {
-	waiting, err := d.deletionEngine(q).Delete(ctx, deploy.DeleteRequest{
-		Outputs: q.Outputs, Record: q.Record, Cause: q.Cause, Keep: q.Keep, Log: q.Progress, Resources: q.Resources, Park: q.Resources != nil,
-	})
-	if err == nil && waiting {
-		return recipe.ErrWaiting
-	}
+	err := q.Apply(ctx, d.o.Resolver)
 	if core.IsCode(err, deploy.CodeDeleteFailed) {
 		e := core.AsError(err)
 		return core.Errorf(core.CodeRecipeDeletion, "%w", err).WithDetails(e.Details...)
@@ -273,10 +262,4 @@ func declaration(p lang.Parameter) (json.RawMessage, error) {
 	}
 	fields["secure"] = true
 	return json.Marshal(fields)
-}
-
-// Digest implements [recipe.Digester].
-func (d *Driver) Digest(ctx context.Context, def recipe.Definition) (string, error) {
-	_, digest, err := d.load(ctx, def)
-	return digest, err
 }

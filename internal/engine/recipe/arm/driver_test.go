@@ -20,6 +20,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/authority"
+	"github.com/radial-project/radial/internal/engine/execution"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
@@ -91,6 +92,7 @@ func (b *fixture) request(resourceType string, properties map[string]any) recipe
 		b.Fatal(err)
 	}
 	return recipe.Request{
+		Execution:   execution.Local,
 		Resource:    core.Resource{ID: core.GroupID("g").Resource(resourceType, "Db")},
 		Properties:  properties,
 		Environment: core.Resource{ID: core.GroupID("g").Resource("Applications.Core/environments", "dev"), Properties: env},

@@ -1,45 +1,27 @@
 package arm
 
 import (
-	"cmp"
 	"context"
 	"slices"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/deploy"
-	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
-	lang "github.com/radial-project/radial/internal/engine/template"
 )
 
-// loaded is the outcome of fetching a template. A batch also shares a failure, to spare the registry.
-type loaded struct {
-	template *lang.Template
-	digest   string
-	err      error
-}
-
-// Preview implements [recipe.Previewer].
+// Preview implements [recipe.Driver].
 func (d *Driver) Preview(ctx context.Context, run recipe.Run) (recipe.Preview, error) {
 	def := run.Definition
-	key := [...]string{run.Context.Environment.ID, def.Path, def.Version} // The credentials depend on the environment.
-	source, err := extension.Once(ctx, run.Batch(), key, func() (l loaded, _ error) {
-		l.template, l.digest, l.err = d.load(ctx, def)
-		return l, nil
-	})
-	if err != nil || source.err != nil {
-		return recipe.Preview{}, cmp.Or(err, source.err)
-	}
-	request, err := d.request(ctx, source.template, run)
+	request, err := d.request(ctx, run)
 	if err != nil {
 		return recipe.Preview{}, err
 	}
-	preview, deployed, err := Simulate(ctx, run, d.engine(run.Resources, run.Owner.Scope(), RunResolver(d.o.Resolver, run)), request)
+	preview, deployed, err := Simulate(ctx, run, d.engine(run), request)
 	if err != nil {
 		return recipe.Preview{}, deploymentError(deployed, err, def)
 	}
-	if preview.Digest = source.digest; deployed == nil {
+	if deployed == nil {
 		return preview, nil
 	}
 	outputs := outputValues(deployed)
@@ -54,14 +36,9 @@ func (d *Driver) Preview(ctx context.Context, run recipe.Run) (recipe.Preview, e
 	return preview, err
 }
 
-// PreviewDelete implements [recipe.DeletionPreviewer].
+// PreviewDelete implements [recipe.Driver].
 func (d *Driver) PreviewDelete(ctx context.Context, q recipe.Deletion) ([]change.Change, error) {
-	return PreviewDelete(ctx, d.deletionEngine(q), q)
-}
-
-// PreviewDelete predicts the deletion of outputs that the deployment engine has recorded.
-func PreviewDelete(ctx context.Context, engine *deploy.Engine, q recipe.Deletion) ([]change.Change, error) {
-	return engine.PreviewDelete(ctx, deploy.DeleteRequest{Outputs: q.Outputs, Cause: q.Cause, Keep: q.Keep, Resources: q.Resources})
+	return q.Preview(ctx, d.o.Resolver)
 }
 
 // Simulate predicts the changes of the deployment with which a driver executes a run. Without an error, the result is nil if

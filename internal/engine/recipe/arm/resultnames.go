@@ -12,7 +12,7 @@ import (
 // maxNameSteps limits the work of reading names, because variables can refer to each other many times or in a circle.
 const maxNameSteps = 1 << 20
 
-// ResultNames implements [recipe.ResultNamer]. It follows objects, variables, union and if.
+// ResultNames implements [recipe.Driver]. It follows objects, variables, union and if.
 func (d *Driver) ResultNames(ctx context.Context, def recipe.Definition) (recipe.ResultNames, error) {
 	content, err := d.fetch(ctx, def)
 	if err != nil {

@@ -8,7 +8,6 @@ import (
 	"sync"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -26,11 +25,11 @@ const (
 
 // installer writes the objects of one release through the deployment engine, in as many deployments as its hooks need.
 type installer struct {
-	// run has the authority and the scope of the writes, and resolver is limited to that authority.
-	run      recipe.Run
-	resolver extension.Resolver
-	cluster  kubernetes.ReleaseTarget
-	state    *state
+	// run has the authority and the scope of the writes, and engine is limited to that authority.
+	run     recipe.Run
+	engine  *deploy.Engine
+	cluster kubernetes.ReleaseTarget
+	state   *state
 
 	mu sync.Mutex
 	// inventory is the current form of the run's previous outputs.
@@ -48,8 +47,8 @@ func newInventory(run recipe.Run) *installer {
 
 func (d *Driver) newInstaller(ctx context.Context, run recipe.Run) (in *installer, err error) {
 	in = newInventory(run)
-	in.resolver = arm.RunResolver(d.o.Resolver, run)
-	in.cluster, err = kubernetes.ResolveForRelease(ctx, in.resolver, run.Scope)
+	in.engine = deploy.New(run.Execution, deploy.EngineOptions{Resolver: d.o.Resolver})
+	in.cluster, err = kubernetes.ResolveForRelease(ctx, run.Execution.Authority.Resolver(d.o.Resolver), run.Scope)
 	return in, err
 }
 
@@ -116,7 +115,7 @@ func (in *installer) apply(ctx context.Context, objects []*object) (*deploy.Resu
 	if len(objects) == 0 {
 		return &deploy.Result{}, nil
 	}
-	return deploy.New(deploy.EngineOptions{Resolver: in.resolver}).Deploy(ctx, in.deployment(objects))
+	return in.engine.Deploy(ctx, in.deployment(objects))
 }
 
 // await waits for applied objects, and replaces each state with the final one. The first failure ends the wait.
@@ -125,7 +124,7 @@ func (in *installer) await(ctx context.Context, objects []*object, applied map[s
 	hooks := extension.WaitHooks{OnProgress: func(text string) {
 		mu.Lock()
 		defer mu.Unlock()
-		in.run.Progress("not ready: " + redact.Text(ctx, text))
+		in.run.Progress("not ready: " + text)
 	}}
 	states := make([]extension.State, len(objects))
 	err := core.Wait(ctx, func(ctx context.Context) error {

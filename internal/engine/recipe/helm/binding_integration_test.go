@@ -11,7 +11,9 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/binding"
+	"github.com/radial-project/radial/internal/engine/authority/authoritytest"
 	"github.com/radial-project/radial/internal/engine/change"
+	"github.com/radial-project/radial/internal/engine/recipe"
 )
 
 // strictPlan lists no deletion, and the chart with a digest if it has one.
@@ -47,7 +49,7 @@ spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Mi}}}
 	execute := func(p strictPlan) error {
 		f.run++
 		ctx, engine, r := f.request()
-		_, err := engine.Execute(binding.With(ctx, p), r)
+		_, err := engine.Execute(ctx, within(t, p, r))
 		return err
 	}
 	f.wantError(execute(strictPlan{digest: "sha256:other"}), core.CodePlanStale, "the chart has changed")
@@ -104,7 +106,7 @@ func TestObjectThatBecomesAHookKeepsItsProtection(t *testing.T) {
 				f.run++
 				ctx, engine, r := f.request()
 				r.Retention = retention
-				_, err := engine.Execute(binding.With(ctx, b), r)
+				_, err := engine.Execute(ctx, within(t, b, r))
 				return err
 			}
 			first, last := uid(), len(c.policies)-1
@@ -147,7 +149,7 @@ func TestHookThatTakesOverAKeptObjectDoesNotDeleteItWithoutApproval(t *testing.T
   annotations: {helm.sh/hook: pre-upgrade, helm.sh/hook-delete-policy: hook-succeeded}}}`))
 	f.run++
 	ctx, engine, r := f.request()
-	_, err := engine.Execute(binding.With(ctx, strictPlan{}), r)
+	_, err := engine.Execute(ctx, within(t, strictPlan{}, r))
 	f.wantError(err, core.CodeRecipeDeployment, "does not list the deletion of")
 	f.wantObjects("after the refusal", "ConfigMap other", "Secret db")
 }
@@ -171,7 +173,13 @@ func TestApprovedDeletionRemovesItsOwnHook(t *testing.T) {
   spec: {restartPolicy: Never, containers: [{name: c, image: c}]}}`})
 	f.deploy()
 	ctx, engine, r := f.request()
-	if err := engine.Delete(binding.With(ctx, hookBlindPlan{}), r); err != nil || len(f.inventory) > 0 {
+	if err := engine.Delete(ctx, within(t, hookBlindPlan{}, r)); err != nil || len(f.inventory) > 0 {
 		t.Errorf("got %v and the inventory %v, want everything deleted", err, f.inventory)
 	}
+}
+
+// within returns a request whose run is within a plan.
+func within(t *testing.T, b binding.Binding, r recipe.Request) recipe.Request {
+	r.Execution = authoritytest.Bound(t, b)
+	return r
 }

@@ -8,13 +8,11 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
-	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/recipe"
-	"github.com/radial-project/radial/internal/engine/recipe/arm"
 )
 
 // TagSkipDeleteHooks deletes a resource without the pre-delete and post-delete hooks of its chart if it is "true".
@@ -24,10 +22,6 @@ const TagSkipDeleteHooks = "radapp.io/skip-delete-hooks"
 
 // deletionRun is the value of [state].Run during a deletion. A repeated deletion must not repeat the hooks that needed the objects.
 const deletionRun = "delete"
-
-func (d *Driver) deletionEngine(q recipe.Deletion) *deploy.Engine {
-	return deploy.New(deploy.EngineOptions{Resolver: arm.DeletionResolver(d.o.Resolver, q)})
-}
 
 // byLocation divides outputs by the cluster and namespace of their release.
 func byLocation(outputs []core.Output) (groups [][]core.Output) {
@@ -44,17 +38,13 @@ func byLocation(outputs []core.Output) (groups [][]core.Output) {
 
 // Delete implements [recipe.Driver].
 func (d *Driver) Delete(ctx context.Context, q recipe.Deletion) error {
-	ctx = withRedaction(ctx)
-	if q.Progress == nil {
-		q.Progress = func(string) {}
-	}
 	for _, q.Outputs = range byLocation(q.Outputs) {
 		err := d.uninstall(ctx, q)
 		if core.IsCode(err, deploy.CodeDeleteFailed) || core.IsCode(err, deploy.CodeFailed) {
 			err = core.Errorf(core.CodeRecipeDeletion, "%w", err).WithDetails(core.AsError(err).Details...)
 		}
 		if err != nil {
-			return redact.From(ctx).Error(err)
+			return err
 		}
 	}
 	return nil
@@ -73,9 +63,9 @@ func endsRelease(q recipe.Deletion, s *state) bool {
 // uninstall deletes the outputs of one release, with its hooks if the release ends.
 func (d *Driver) uninstall(ctx context.Context, q recipe.Deletion) error {
 	remove := func(outputs []core.Output, record deploy.Record) error {
-		_, err := d.deletionEngine(q).Delete(ctx,
-			deploy.DeleteRequest{Outputs: outputs, Record: record, Cause: q.Cause, Keep: q.Keep, Log: q.Progress})
-		return err
+		part := q
+		part.Outputs, part.Record = outputs, record
+		return part.Apply(ctx, d.o.Resolver)
 	}
 	s, err := loadState(ctx, q.State, handleOf(q.Outputs[0]).Scope)
 	switch {
@@ -151,8 +141,8 @@ func withAdvice(err error) error {
 // they were rendered.
 func (d *Driver) deleteHooks(ctx context.Context, q recipe.Deletion, s *state) (in *installer, hooks []*object, err error) {
 	run := recipe.Run{
-		Definition: recipe.Definition{Kind: Kind},
-		Owner:      q.Owner, Scope: handleOf(q.Outputs[0]).Scope, Previous: q.Outputs, Record: q.Record, Progress: q.Progress, Request: q.Request,
+		Execution: q.Execution, Definition: recipe.Definition{Kind: Kind},
+		Owner: q.Owner, Scope: handleOf(q.Outputs[0]).Scope, Previous: q.Outputs, Record: q.Record, Progress: q.Progress, Request: q.Request,
 	}
 	reason, err := d.whyNoHooks(ctx, q, s, run.Scope)
 	if reason != "" {
@@ -161,7 +151,7 @@ func (d *Driver) deleteHooks(ctx context.Context, q recipe.Deletion, s *state) (
 	if err != nil || reason != "" || len(s.DeleteHooks) == 0 {
 		return newInventory(run), nil, err
 	}
-	if run.Definition.Authority, err = q.AuthorityOf(ctx, s.Authority); err != nil {
+	if run.Execution.Authority, err = q.AuthorityOf(ctx, s.Authority); err != nil {
 		return nil, nil, err
 	}
 	if in, err = d.newInstaller(ctx, run); err != nil {
@@ -185,7 +175,7 @@ func (d *Driver) whyNoHooks(ctx context.Context, q recipe.Deletion, s *state, sc
 	if skipsHooks(q) {
 		return "the resource has the tag " + TagSkipDeleteHooks, nil
 	}
-	cluster, err := kubernetes.ResolveForRelease(ctx, arm.DeletionResolver(d.o.Resolver, q), scope)
+	cluster, err := kubernetes.ResolveForRelease(ctx, extension.WithGuard(d.o.Resolver, recipe.InventoryGuard), scope)
 	if core.IsCode(err, extension.CodeScopeGone) {
 		return string(deletion.ScopeGone), nil
 	} else if err != nil {
@@ -206,9 +196,9 @@ func (d *Driver) whyNoHooks(ctx context.Context, q recipe.Deletion, s *state, sc
 	return "", nil
 }
 
-// PreviewDelete implements [recipe.DeletionPreviewer].
+// PreviewDelete implements [recipe.Driver].
 func (d *Driver) PreviewDelete(ctx context.Context, q recipe.Deletion) ([]change.Change, error) {
-	changes, err := arm.PreviewDelete(ctx, d.deletionEngine(q), q)
+	changes, err := q.Preview(ctx, d.o.Resolver)
 	if err != nil || skipsHooks(q) {
 		return changes, err
 	}

@@ -16,7 +16,6 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/core/share"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -68,14 +67,6 @@ type Driver struct {
 	answers map[[sha256.Size]byte]wire.Response
 }
 
-var (
-	_ recipe.Previewer         = (*Driver)(nil)
-	_ recipe.DeletionPreviewer = (*Driver)(nil)
-	_ recipe.Digester          = (*Driver)(nil)
-	_ recipe.ValueChecker      = (*Driver)(nil)
-	_ recipe.ResultNamer       = (*Driver)(nil)
-)
-
 // New returns a Driver. It does not check that the program exists.
 func New(o Options) *Driver {
 	o.Timeout, o.MemoryMiB = cmp.Or(o.Timeout, DefaultTimeout), cmp.Or(o.MemoryMiB, DefaultMemoryMiB)
@@ -102,7 +93,7 @@ func invalid(format string, args ...any) error {
 }
 
 // recipeError adds the recipe's name and path to an error of its chart. Others, such as a lost lease, pass through.
-func recipeError(ctx context.Context, err error, def recipe.Definition) error {
+func recipeError(err error, def recipe.Definition) error {
 	if err == nil {
 		return nil
 	}
@@ -115,10 +106,9 @@ func recipeError(ctx context.Context, err error, def recipe.Definition) error {
 		code = core.CodeRecipeInvalid
 	case core.CodeRecipeInvalid, core.CodeRecipeOutputs, core.CodeForbidden:
 	default:
-		return redact.From(ctx).Error(err)
+		return err
 	}
-	return redact.From(ctx).Error(
-		core.Errorf(code, "recipe %q (%s): %w", def.Name, def.Path, err).WithTarget(e.Target).WithDetails(e.Details...))
+	return core.Errorf(code, "recipe %q (%s): %w", def.Name, def.Path, err).WithTarget(e.Target).WithDetails(e.Details...)
 }
 
 // maxAnswers limits [Driver].answers, and maxAnswerParameters the size of each.
@@ -164,13 +154,15 @@ func (d *Driver) describe(ctx context.Context, def recipe.Definition, values jso
 	if err == nil && r.Error != "" {
 		err = invalid("%s", r.Error)
 	}
-	return r, recipeError(ctx, err, def)
+	return r, recipeError(err, def)
 }
 
-// Digest implements [recipe.Digester].
-func (d *Driver) Digest(ctx context.Context, def recipe.Definition) (string, error) {
-	chart, err := d.charts.Fetch(ctx, def.Reference())
-	return chart.Digest, err
+// Fetch implements [recipe.Driver]. The content is an [oci.Content].
+func (d *Driver) Fetch(ctx context.Context, run recipe.Run) (any, string, error) {
+	return run.FetchOnce(ctx, func() (any, string, error) {
+		chart, err := d.charts.Fetch(ctx, run.Definition.Reference())
+		return chart, chart.Digest, err
+	})
 }
 
 // Parameters implements [recipe.Driver]. They are the chart's top-level values. A chart that takes its values as a whole
@@ -195,7 +187,7 @@ func (d *Driver) Parameters(ctx context.Context, def recipe.Definition) (map[str
 	return declared, nil
 }
 
-// CheckValues implements [recipe.ValueChecker]. It skips the parameters with placeholders, which differ by resource.
+// CheckValues implements [recipe.Driver]. It skips the parameters with placeholders, which differ by resource.
 func (d *Driver) CheckValues(ctx context.Context, def recipe.Definition) error {
 	if err := checkOutputs(def.Outputs); err != nil {
 		return invalid("%w", err)
@@ -215,7 +207,7 @@ func (d *Driver) CheckValues(ctx context.Context, def recipe.Definition) error {
 	return err
 }
 
-// ResultNames implements [recipe.ResultNamer] for a definition without outputs of its own.
+// ResultNames implements [recipe.Driver] for a definition without outputs of its own.
 func (d *Driver) ResultNames(ctx context.Context, def recipe.Definition) (recipe.ResultNames, error) {
 	r, err := d.describe(ctx, def, nil)
 	names := recipe.NamesOf()

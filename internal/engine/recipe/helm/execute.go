@@ -1,48 +1,27 @@
 package helm
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/binding"
-	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
-	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/recipe/arm"
 	"github.com/radial-project/radial/internal/engine/recipe/helm/wire"
 )
 
-// withRedaction returns a context that collects secrets, also for a caller that has none.
-func withRedaction(ctx context.Context) context.Context {
-	if redact.From(ctx) == nil {
-		ctx, _ = redact.With(ctx)
-	}
-	return ctx
-}
-
 // Execute implements [recipe.Driver].
 func (d *Driver) Execute(ctx context.Context, run recipe.Run) (recipe.Result, error) {
-	ctx = withRedaction(ctx)
-	run.Progress("fetching " + run.Definition.Path)
-	chart, err := d.charts.Fetch(ctx, run.Definition.Reference())
-	if err == nil {
-		err = binding.CheckContent(ctx, binding.Recipe, chart.Digest)
-	}
+	r, err := d.render(ctx, run)
 	if err != nil {
-		return recipe.Result{}, err
-	}
-	r, err := d.render(ctx, run, chart)
-	if err != nil {
-		return recipe.Result{}, recipeError(ctx, err, run.Definition)
+		return recipe.Result{}, recipeError(err, run.Definition)
 	}
 	res, err := r.install(ctx)
-	return res, recipeError(ctx, err, run.Definition)
+	return res, recipeError(err, run.Definition)
 }
 
 // install writes the release, in the order of helm upgrade --install --wait.
@@ -104,7 +83,7 @@ func (r *release) installCRDs(ctx context.Context) error {
 // prepareDeletion stores what the deletion of the release needs.
 func (r *release) prepareDeletion(ctx context.Context) (err error) {
 	s := r.state
-	s.Objects, s.DeleteHooks, s.Authority = nil, nil, r.run.Definition.Authority.Record()
+	s.Objects, s.DeleteHooks, s.Authority = nil, nil, r.run.Execution.Authority.Record()
 	s.Authority.Links, s.Authority.Clouds = nil, nil // A hook is rendered already, and gets no further secrets.
 	for _, o := range r.objects {
 		s.Objects = append(s.Objects, o.ref.ID.Key())
@@ -118,30 +97,15 @@ func (r *release) prepareDeletion(ctx context.Context) (err error) {
 	return s.save(ctx)
 }
 
-// fetched is the outcome of fetching a chart. A batch also shares a failure, to spare the registry.
-type fetched struct {
-	chart oci.Content
-	err   error
-}
-
-// Preview implements [recipe.Previewer].
+// Preview implements [recipe.Driver].
 func (d *Driver) Preview(ctx context.Context, run recipe.Run) (recipe.Preview, error) {
-	ctx = withRedaction(ctx)
 	def := run.Definition
-	key := [...]string{run.Context.Environment.ID, def.Path, def.Version} // The credentials depend on the environment.
-	source, err := extension.Once(ctx, run.Batch(), key, func() (f fetched, _ error) {
-		f.chart, f.err = d.charts.Fetch(ctx, def.Reference())
-		return f, nil
-	})
-	if err != nil || source.err != nil {
-		return recipe.Preview{}, cmp.Or(err, source.err)
-	}
-	r, err := d.render(ctx, run, source.chart)
+	r, err := d.render(ctx, run)
 	if err != nil {
-		return recipe.Preview{}, recipeError(ctx, err, def)
+		return recipe.Preview{}, recipeError(err, def)
 	}
 	preview, err := r.preview(ctx)
-	return preview, recipeError(ctx, err, def)
+	return preview, recipeError(err, def)
 }
 
 func (r *release) preview(ctx context.Context) (preview recipe.Preview, err error) {
@@ -167,8 +131,7 @@ func (r *release) preview(ctx context.Context) (preview recipe.Preview, err erro
 	var predicted map[string]extension.State
 	if len(checked) > 0 {
 		var deployed *deploy.Result
-		engine := deploy.New(deploy.EngineOptions{Resolver: r.resolver})
-		if preview, deployed, err = arm.Simulate(ctx, r.run, engine, r.deployment(checked)); err != nil {
+		if preview, deployed, err = arm.Simulate(ctx, r.run, r.engine, r.deployment(checked)); err != nil {
 			return preview, err
 		} else if deployed != nil {
 			predicted = deployed.States
@@ -181,7 +144,6 @@ func (r *release) preview(ctx context.Context) (preview recipe.Preview, err erro
 		preview.Changes = append(preview.Changes, change.Change{ID: o.ref.ID, Address: o.symbol, Action: change.Create})
 	}
 	r.previewHooks(&preview, before, after)
-	preview.Digest = r.definition.Digest
 	// An output may read a value that the run generates anew, or a field that only the cluster or a hook sets.
 	if result, err := r.result(ctx, predicted); err == nil && !r.fresh && r.isPredictable(preview.Changes) {
 		preview.Result = &result

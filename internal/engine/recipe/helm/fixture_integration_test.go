@@ -25,6 +25,7 @@ import (
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/change"
+	"github.com/radial-project/radial/internal/engine/execution"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/recipe"
@@ -164,7 +165,8 @@ func (f *fixture) request() (context.Context, *recipe.Engine, recipe.Request) {
 	drivers := map[string]recipe.Driver{Kind: New(f.options)}
 	engine := recipe.NewEngine(f.policy, recipe.Options{Drivers: drivers, Config: &recipeconfig.Reader{}})
 	return ctx, engine, recipe.Request{
-		Resource: core.Resource{ID: group.Resource(resourceType, f.namespace), Tags: f.tags}, Properties: f.properties, Environment: environment,
+		Execution: execution.Local,
+		Resource:  core.Resource{ID: group.Resource(resourceType, f.namespace), Tags: f.tags}, Properties: f.properties, Environment: environment,
 		Previous: slices.Collect(maps.Values(f.inventory)), Record: f.record, State: f, RunID: fmt.Sprint("run-", f.run),
 		Progress: func(line string) {
 			f.mu.Lock()

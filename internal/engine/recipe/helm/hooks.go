@@ -142,7 +142,7 @@ func (in *installer) deleteHook(ctx context.Context, h *object) error {
 	if recorded {
 		q.Log = in.run.Progress
 	}
-	_, err = deploy.New(deploy.EngineOptions{Resolver: in.resolver}).Delete(ctx, q)
+	_, err = in.engine.Delete(ctx, q)
 	return err
 }
 

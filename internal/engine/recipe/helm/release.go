@@ -47,13 +47,13 @@ type release struct {
 }
 
 // render renders a chart for a run, and checks that the run may write its objects.
-func (d *Driver) render(ctx context.Context, run recipe.Run, chart oci.Content) (*release, error) {
+func (d *Driver) render(ctx context.Context, run recipe.Run) (*release, error) {
+	chart := run.Content.(oci.Content)
 	values, options, err := valuesOf(ctx, run, chart.Data)
 	if err != nil {
 		return nil, err
 	}
 	r := &release{options: options, definition: run.Definition}
-	r.definition.Digest = chart.Digest
 	if r.installer, err = d.newInstaller(ctx, run); err != nil {
 		return nil, err
 	}

@@ -44,7 +44,7 @@ func keyOf(inputs ...any) (batchKey, error) {
 // fetchShared is [Driver.fetch] for a run that may be part of a batch.
 func (d *Driver) fetchShared(ctx context.Context, run recipe.Run, settings recipeconfig.Terraform) (*module.Module, error) {
 	def := run.Definition
-	key, err := keyOf(run.Context.Environment.ID, def.Authority.Record().Created, settings, def.Path, def.Version, def.PlainHTTP)
+	key, err := keyOf(run.Context.Environment.ID, run.Execution.Authority.Record().Created, settings, def.Path, def.Version, def.PlainHTTP)
 	if run.Batch() == nil || err != nil {
 		return d.fetch(ctx, def, settings)
 	}

@@ -87,7 +87,7 @@ func TestProviderOfANetworkMirrorIsCachedAndModulesCannotChangeIt(t *testing.T) 
 	source := tofutest.Module(t, `
 module "called" { source = "`+m.URL+`/called.zip" }
 data "external" "write" { program = ["sh", "-c", "cd .terraform/providers/*/*/*/*/*/ && ! touch new && echo {}"] }`)
-	settings, err := f.run.Definition.Authority.Settings().Terraform(f.ctx)
+	settings, err := f.run.Execution.Authority.Settings().Terraform(f.ctx)
 	check(t, err)
 	if block, _ := providerInstallation("", settings.Installation); strings.Contains(block, "direct") {
 		t.Fatalf("a mirror must replace the public registry:\n%s", block)

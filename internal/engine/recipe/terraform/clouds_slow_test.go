@@ -62,7 +62,7 @@ func cloudModule(t *testing.T, settings, script string, providers ...string) *fi
 	environment := core.Resource{
 		ID: core.GroupID("team").Resource("Applications.Core/environments", "test"), Properties: []byte(`{"recipeConfig":` + settings + `}`),
 	}
-	f.run.Definition.Authority = authoritytest.WithClouds(t, granted, &recipeconfig.Reader{}, environment, f.run.Scope, f.guard)
+	f.run.Execution.Authority = authoritytest.WithClouds(t, granted, &recipeconfig.Reader{}, environment, f.run.Scope, f.guard)
 	return f
 }
 
@@ -77,7 +77,7 @@ timeout 60 sh -c "while grep -qx $first $file; do sleep 0.05; done"
 grep -q assertion- "$file"
 test -z "$AWS_SECRET_ACCESS_KEY"`, "azapi", "google")
 	f.apply()
-	if got := fmt.Sprint(f.run.Definition.Authority.Record().Clouds); !strings.Contains(got, "pool") || strings.Contains(got, "aws") {
+	if got := fmt.Sprint(f.run.Execution.Authority.Record().Clouds); !strings.Contains(got, "pool") || strings.Contains(got, "aws") {
 		t.Errorf("the record has %s, want the credentials of Azure and Google Cloud", got)
 	}
 }

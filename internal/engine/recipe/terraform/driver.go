@@ -72,6 +72,7 @@ type Options struct {
 
 // Driver runs Terraform modules.
 type Driver struct {
+	recipe.Unsupported
 	o           Options
 	program     module.Program
 	modules     *module.Fetcher
@@ -113,12 +114,12 @@ func (d *Driver) settings(ctx context.Context, def recipe.Definition) (recipecon
 	if d.o.Disabled != "" {
 		return recipeconfig.Terraform{}, core.Errorf(core.CodeRecipeInvalid, "%s", d.o.Disabled)
 	}
-	return def.Authority.Settings().Terraform(ctx)
+	return def.Settings.Terraform(ctx)
 }
 
 func (d *Driver) fetch(ctx context.Context, def recipe.Definition, settings recipeconfig.Terraform) (*module.Module, error) {
 	return d.modules.Fetch(ctx, module.Request{
-		Address: def.Path, Version: def.Version, PlainHTTP: def.PlainHTTP, Settings: settings, Access: def.Authority.Settings(),
+		Address: def.Path, Version: def.Version, PlainHTTP: def.PlainHTTP, Settings: settings, Access: def.Settings,
 	})
 }
 
@@ -137,17 +138,14 @@ func (d *Driver) prepare(ctx context.Context, run recipe.Run) (*job, error) {
 	if err != nil {
 		return nil, err
 	}
-	m, err := d.fetchShared(ctx, run, settings)
-	if err != nil {
-		return nil, err
-	}
+	m := run.Content.(*module.Module)
 	j := &job{
 		module: m, owner: run.Owner, scope: run.Scope, guard: run.GuardWithOutputs(), progress: run.Progress,
 		configuration: configuration{Recipe: fmt.Sprintf("recipe %q (%s)", run.Definition.Name, run.Definition.Path), Settings: settings},
 	}
 	j.Environment, j.defaults = strings.ToLower(run.Context.Environment.ID), defaultProviders(run.Context)
-	j.buildTenant = imagebuild.TenantOf(run.Definition.Authority, run.Scope)
-	j.SettingsVersion = run.Definition.Authority.Settings().TerraformVersion(ctx)
+	j.buildTenant = imagebuild.TenantOf(run.Execution.Authority, run.Scope)
+	j.SettingsVersion = run.Definition.Settings.TerraformVersion(ctx)
 	outputs, err := rootOutputs(m, run.Definition)
 	if err != nil {
 		return nil, err
@@ -172,9 +170,6 @@ func (d *Driver) prepare(ctx context.Context, run recipe.Run) (*job, error) {
 // Execute implements [recipe.Driver].
 func (d *Driver) Execute(ctx context.Context, run recipe.Run) (recipe.Result, error) {
 	j, err := d.prepare(ctx, run)
-	if err == nil {
-		err = binding.CheckContent(ctx, binding.Recipe, j.module.Digest)
-	}
 	if err != nil {
 		return recipe.Result{}, err
 	}
@@ -183,7 +178,7 @@ func (d *Driver) Execute(ctx context.Context, run recipe.Run) (recipe.Result, er
 	}
 	var warnings []string
 	err = d.inWorkspace(ctx, j, func(w *workspace) error {
-		err := w.apply(ctx, retention(run))
+		err := w.apply(ctx, retention(run), run.Execution.Binding())
 		warnings = w.warnings
 		return err
 	})
@@ -208,23 +203,21 @@ func (d *Driver) Execute(ctx context.Context, run recipe.Run) (recipe.Result, er
 	result.Resources = append(result.Resources, state.CloudResources(isSecret)...)
 	result.AzureResources = recipe.Outermost(state.AzureResources())
 	result.Outputs, result.Warnings = inventory, slices.Concat(result.Warnings, j.module.Warnings, warnings)
-	result.Definition, result.StateLoss = run.Definition, j.state.Loss()
-	result.Definition.Digest = j.module.Digest
+	result.StateLoss = j.state.Loss()
 	return result, nil
 }
 
 // apply stores the configuration for a later destroy, and applies it. If the resource's data is retained, the operation is
 // bound or the module imports resources, it first checks the plan, and then applies exactly that plan.
-func (w *workspace) apply(ctx context.Context, retention string) (err error) {
+func (w *workspace) apply(ctx context.Context, retention string, bound binding.Binding) (err error) {
 	args := []string{"apply", "-auto-approve"}
-	bound := binding.From(ctx)
-	if (retention != "" || bound != nil) && len(w.state.State()) > 0 || len(w.module.Imports) > 0 {
+	if (retention != "" || bound != binding.None) && len(w.state.State()) > 0 || len(w.module.Imports) > 0 {
 		plan, err := w.plan(ctx)
 		if err != nil {
 			return err
 		}
 		read, err := readPlan(plan, w.scope.Cluster, retention)
-		if err == nil && bound != nil {
+		if err == nil {
 			err = checkDeletions(bound, read.Changes)
 		}
 		if err != nil {
@@ -296,11 +289,15 @@ func (d *Driver) Parameters(ctx context.Context, def recipe.Definition) (map[str
 	return declared, nil
 }
 
-// Digest implements [recipe.Digester].
-func (d *Driver) Digest(ctx context.Context, def recipe.Definition) (string, error) {
-	m, err := d.load(ctx, def)
+// Fetch implements [recipe.Driver]. The content is a [module.Module].
+func (d *Driver) Fetch(ctx context.Context, run recipe.Run) (any, string, error) {
+	settings, err := d.settings(ctx, run.Definition)
 	if err != nil {
-		return "", err
+		return nil, "", err
 	}
-	return m.Digest, nil
+	m, err := d.fetchShared(ctx, run, settings)
+	if err != nil {
+		return nil, "", err
+	}
+	return m, m.Digest, nil
 }

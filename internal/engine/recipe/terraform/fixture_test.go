@@ -16,6 +16,7 @@ import (
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/authority/authoritytest"
 	"github.com/radial-project/radial/internal/engine/change"
+	"github.com/radial-project/radial/internal/engine/execution"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/recipe/terraform/tfstate"
@@ -46,6 +47,7 @@ func newFixture(t *testing.T, source string) *fixture {
 	t.Parallel()
 	f.ctx, _ = redact.With(t.Context())
 	f.run = recipe.Run{
+		Execution:  execution.Local,
 		Definition: recipe.Definition{Name: "default", Kind: Kind, Path: tofutest.Module(t, source)},
 		Owner:      core.GroupID("team").Resource("Test.Resources/things", "thing"),
 		Context:    recipe.Context{Resource: recipe.ContextResource{Name: "thing"}},
@@ -97,7 +99,7 @@ func (f *fixture) configure(config object) {
 // authorize gives the next runs the settings of an environment.
 func (f *fixture) authorize(environment core.Resource) {
 	f.environment = environment
-	f.run.Definition.Authority = authoritytest.For(f.T, &recipeconfig.Reader{Resolver: f.options.Resolver}, environment, f.run.Scope, f.guard)
+	f.run.Execution.Authority = authoritytest.For(f.T, &recipeconfig.Reader{Resolver: f.options.Resolver}, environment, f.run.Scope, f.guard)
 }
 
 // confine sets the guard of the next runs.
@@ -107,11 +109,29 @@ func (f *fixture) confine(guard extension.Guard) {
 }
 
 // next returns a new driver, as on another worker, and the run with the current inventory.
-func (f *fixture) next() (*Driver, recipe.Run) {
+func (f *fixture) next() (fetching, recipe.Run) {
 	f.options.State = tfstate.New(tfstate.Options{Resolver: f.options.Resolver})
 	f.run.Previous = slices.Collect(maps.Values(f.inventory))
 	f.run.Request.Previous = f.run.Previous
-	return New(f.options), f.run
+	f.run.Definition.Settings = f.run.Execution.Authority.Settings()
+	return fetching{New(f.options)}, f.run
+}
+
+// fetching fetches the module of each run first, as the engine does.
+type fetching struct{ *Driver }
+
+func (d fetching) Execute(ctx context.Context, run recipe.Run) (_ recipe.Result, err error) {
+	if run.Content, _, err = d.Fetch(ctx, run); err != nil {
+		return recipe.Result{}, err
+	}
+	return d.Driver.Execute(ctx, run)
+}
+
+func (d fetching) Preview(ctx context.Context, run recipe.Run) (_ recipe.Preview, err error) {
+	if run.Content, _, err = d.Fetch(ctx, run); err != nil {
+		return recipe.Preview{}, err
+	}
+	return d.Driver.Preview(ctx, run)
 }
 
 func (f *fixture) execute() (recipe.Result, error) {
@@ -140,11 +160,11 @@ func (f *fixture) preview() map[string]change.Change {
 }
 
 // deletion returns a new driver and the request to delete all outputs.
-func (f *fixture) deletion() (*Driver, recipe.Deletion) {
+func (f *fixture) deletion() (fetching, recipe.Deletion) {
 	d, run := f.next()
 	return d, recipe.Deletion{
 		Outputs: run.Previous, Record: run.Record, Owner: run.Owner, Progress: run.Progress, State: run.State, Request: run.Request,
-		Reissue: authoritytest.Reissue(run.Definition.Authority), Cause: deletion.OwnerDeleted,
+		Execution: execution.Local, Reissue: authoritytest.Reissue(run.Execution.Authority), Cause: deletion.OwnerDeleted,
 	}
 }
 

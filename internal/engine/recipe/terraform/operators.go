@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 )
@@ -25,7 +24,7 @@ func (d *Driver) awaitOperators(ctx context.Context, j *job, inventory []core.Ou
 	}
 	hooks := extension.WaitHooks{OnProgress: func(text string) {
 		if j.progress != nil {
-			j.progress("not ready: " + redact.Text(ctx, text))
+			j.progress("not ready: " + text)
 		}
 	}}
 	return core.Wait(ctx, func(ctx context.Context) error {

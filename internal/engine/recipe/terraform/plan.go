@@ -39,7 +39,7 @@ func (d *Driver) Plan(ctx context.Context, run recipe.Run) (Plan, error) {
 	return Plan{JSON: plan, Result: result}, nil
 }
 
-// Preview implements [recipe.Previewer].
+// Preview implements [recipe.Driver].
 func (d *Driver) Preview(ctx context.Context, run recipe.Run) (recipe.Preview, error) {
 	j, raw, err := d.plan(ctx, run)
 	if err != nil {
@@ -53,7 +53,7 @@ func (d *Driver) Preview(ctx context.Context, run recipe.Run) (recipe.Preview, e
 	if err != nil {
 		return recipe.Preview{}, err
 	}
-	preview.Digest, preview.Drift = j.module.Digest, readDrift(raw, run.Scope.Cluster)
+	preview.Drift = readDrift(raw, run.Scope.Cluster)
 	if err = previewOutputs(&preview, raw, j.module, run.Definition); preview.Result != nil {
 		state, _ := tfstate.Parse(j.state.State()) // A resource that is not deployed yet has none.
 		j.noteIndependent(ctx, *preview.Result, state)
@@ -61,7 +61,7 @@ func (d *Driver) Preview(ctx context.Context, run recipe.Run) (recipe.Preview, e
 	return preview, err
 }
 
-// PreviewDelete implements [recipe.DeletionPreviewer].
+// PreviewDelete implements [recipe.Driver].
 func (d *Driver) PreviewDelete(ctx context.Context, q recipe.Deletion) ([]change.Change, error) {
 	changes, err := d.o.State.PreviewDelete(ctx, q)
 	for i := range changes {

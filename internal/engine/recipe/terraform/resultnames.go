@@ -8,7 +8,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
 
-// ResultNames implements [recipe.ResultNamer].
+// ResultNames implements [recipe.Driver].
 func (d *Driver) ResultNames(ctx context.Context, def recipe.Definition) (recipe.ResultNames, error) {
 	m, err := d.load(ctx, def)
 	if err != nil {

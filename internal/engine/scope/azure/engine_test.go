@@ -13,6 +13,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/deploy"
+	"github.com/radial-project/radial/internal/engine/execution"
 	"github.com/radial-project/radial/internal/engine/scope/armtest"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
@@ -57,7 +58,7 @@ func TestClusterIDPassesThroughModules(t *testing.T) {
 	}
 	run := func(text string, owner core.ID) (*deploy.Result, error) {
 		t.Helper()
-		res, err := deploy.New(deploy.EngineOptions{Resolver: b.newResolver()}).Deploy(t.Context(), deploy.Request{
+		res, err := deploy.New(execution.Local, deploy.EngineOptions{Resolver: b.newResolver()}).Deploy(t.Context(), deploy.Request{
 			Name: "d", Template: []byte(text), Run: "run", Scope: core.MustParseID("/planes/radius/local/resourceGroups/g"), Owner: owner,
 			Record: func(_ context.Context, put []core.Output, _ []core.ID) error {
 				capture(put)

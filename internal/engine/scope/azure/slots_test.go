@@ -11,6 +11,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/deploy"
+	"github.com/radial-project/radial/internal/engine/execution"
 	"github.com/radial-project/radial/internal/engine/scope/armtest"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
@@ -29,7 +30,7 @@ func TestWaitingForNamespaceDoesNotDeadlock(t *testing.T) {
 				i, i, b.namespace))
 	}
 	slices.Reverse(resources[:10])
-	res, err := deploy.New(deploy.EngineOptions{Resolver: b.newResolver(), Parallel: 1}).Deploy(t.Context(), deploy.Request{
+	res, err := deploy.New(execution.Local, deploy.EngineOptions{Resolver: b.newResolver(), Parallel: 1}).Deploy(t.Context(), deploy.Request{
 		Name: "d", Run: "run", Owner: owner, Started: time.Unix(1, 0), Scope: core.MustParseID("/planes/radius/local/resourceGroups/g"),
 		Template: fmt.Appendf(nil,
 			`{"languageVersion":"2.0","contentVersion":"1.0.0.0",

@@ -19,6 +19,7 @@ import (
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/deploy"
+	"github.com/radial-project/radial/internal/engine/execution"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/extension/registry"
@@ -64,7 +65,7 @@ func New(o Options) *Stacks {
 	}
 	return &Stacks{
 		records: o.Records,
-		manager: stack.New(stack.Options{Engine: deploy.New(deploy.EngineOptions{Resolver: o.Resolver, Link: o.Link})}),
+		manager: stack.New(stack.Options{Engine: deploy.New(execution.Local, deploy.EngineOptions{Resolver: o.Resolver, Link: o.Link})}),
 		base:    extension.Scope{Extension: scope.Kubernetes, Cluster: core.LocalCluster, Namespace: o.Namespace},
 	}
 }

@@ -13,7 +13,7 @@ import (
 )
 
 // Authority returns the authority of the run. In a deletion, it is that of the stored configuration.
-func (s *Session) Authority() authority.Authority { return s.run.Definition.Authority }
+func (s *Session) Authority() authority.Authority { return s.run.Execution.Authority }
 
 // Guard returns the guard for the program.
 func (s *Session) Guard() extension.Guard { return s.run.GuardWithOutputs() }
@@ -47,7 +47,7 @@ func (s *Session) reissue(ctx context.Context, d recipe.Deletion) (err error) {
 			stored.Environment = d.Request.Environment.ID
 		}
 	}
-	s.run.Definition.Authority, err = d.AuthorityOf(ctx, *stored)
+	s.run.Execution.Authority, err = d.AuthorityOf(ctx, *stored)
 	return err
 }
 

@@ -40,7 +40,7 @@ func TestBackendWithoutASecretUsesTheEnvironmentsIdentityWhileItIsGranted(t *tes
 				ID:         core.GroupID("g").Resource("Applications.Core/environments", "e"),
 				Properties: []byte(`{"recipeConfig":{"terraform":{` + settings + `}}}`),
 			}
-			f.run.Definition.Authority = authoritytest.WithClouds(
+			f.run.Execution.Authority = authoritytest.WithClouds(
 				t, granted, &recipeconfig.Reader{}, environment, extension.Scope{}, extension.Unrestricted)
 		}
 		granted, backend := cloudauthtest.Programs{cloud: {Tokens: tokens}}, fmt.Sprintf(`"backend":{%s,"endpoint":%q}`, fields, server.URL)

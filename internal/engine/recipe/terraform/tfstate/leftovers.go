@@ -15,6 +15,7 @@ import (
 	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/deploy"
+	"github.com/radial-project/radial/internal/engine/execution"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/recipe"
@@ -144,10 +145,10 @@ func (m *Manager) settle(ctx context.Context, leftovers []liveObject, alive map[
 		}
 	}
 	// This waits for the objects that the program has deleted, and whose deletion the log therefore has.
-	err := m.deleteObjects(ctx, deploy.DeleteRequest{Outputs: gone, Record: run.Record, Cause: deletion.Untracked})
+	err := m.deleteObjects(ctx, run.Execution, deploy.DeleteRequest{Outputs: gone, Record: run.Record, Cause: deletion.Untracked})
 	for _, cause := range slices.Sorted(maps.Keys(byCause)) {
 		if err == nil {
-			err = m.deleteObjects(ctx, deploy.DeleteRequest{
+			err = m.deleteObjects(ctx, run.Execution, deploy.DeleteRequest{
 				Outputs: byCause[cause], Record: run.Record, Cause: cause, Keep: keep, During: run.Attempt(), Log: run.Progress,
 			})
 		}
@@ -155,11 +156,11 @@ func (m *Manager) settle(ctx context.Context, leftovers []liveObject, alive map[
 	return err
 }
 
-func (m *Manager) deleteObjects(ctx context.Context, q deploy.DeleteRequest) error {
+func (m *Manager) deleteObjects(ctx context.Context, x execution.Context, q deploy.DeleteRequest) error {
 	if len(q.Outputs) == 0 {
 		return nil
 	}
-	_, err := deploy.New(deploy.EngineOptions{Resolver: m.inventory}).Delete(ctx, q)
+	_, err := deploy.New(x, deploy.EngineOptions{Resolver: m.inventory}).Delete(ctx, q)
 	if core.IsCode(err, deploy.CodeDeleteFailed) {
 		return core.Errorf(core.CodeRecipeDeletion, "%w", err).WithDetails(core.AsError(err).Details...)
 	}

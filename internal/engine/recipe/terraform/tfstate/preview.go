@@ -133,7 +133,7 @@ func (m *Manager) previewLeftover(ctx context.Context, h handle, destroyed bool)
 
 // PreviewDelete predicts [Manager.Delete] from the states, without running the program. It omits the objects that are gone.
 func (m *Manager) PreviewDelete(ctx context.Context, d recipe.Deletion) (changes []change.Change, err error) {
-	run := recipe.Run{Owner: d.Owner, Previous: d.Outputs, State: d.State, Request: d.Request}
+	run := recipe.Run{Execution: d.Execution, Owner: d.Owner, Previous: d.Outputs, State: d.State, Request: d.Request}
 	if d.Request != nil { // The states also have the objects that another recipe takes over.
 		run.Previous = d.Request.Previous
 	}

@@ -42,18 +42,18 @@ func (f *fixture) configureWithGuard(backend string, secret credentials, guard e
 		return r, err
 	}}
 	environment := core.Resource{Properties: fmt.Appendf(nil, `{"terraformSettings":%q}`, providers+recipeconfig.TypeTerraformSettings+"/s")}
-	f.run.Definition.Authority = authoritytest.For(f.T, reader, environment, extension.Scope{Cluster: core.LocalCluster}, guard)
+	f.run.Execution.Authority = authoritytest.For(f.T, reader, environment, extension.Scope{Cluster: core.LocalCluster}, guard)
 }
 
 // forgetSettings gives the next runs root's authority in an environment without settings.
 func (f *fixture) forgetSettings() {
-	f.run.Definition.Authority = authoritytest.For(f.T, nil, core.Resource{}, extension.Scope{}, extension.Unrestricted)
+	f.run.Execution.Authority = authoritytest.For(f.T, nil, core.Resource{}, extension.Scope{}, extension.Unrestricted)
 }
 
 // outsider returns the state in the configured backend, as another program sees it.
 func (f *fixture) outsider() (remote, string) {
 	f.Helper()
-	b, err := f.run.Definition.Authority.Backend(f.Context())
+	b, err := f.run.Execution.Authority.Backend(f.Context())
 	f.check(err)
 	r, state, err := f.manager.readRemote(f.Context(), b, workspaceName(f.run))
 	f.check(err)
@@ -69,10 +69,10 @@ func (fencedState) Write(context.Context, map[string][]byte) error {
 
 // exerciseBackend checks the behaviour that all backends share. lock takes or releases the backend's own lock.
 func (f *fixture) exerciseBackend(lock func(bool)) {
-	config := f.run.Definition.Authority
+	config := f.run.Execution.Authority
 	f.forgetSettings()
 	f.apply(1)
-	f.run.Definition.Authority = config
+	f.run.Execution.Authority = config
 	f.wantSerial(1)
 	s := f.apply(2)
 	if local, _ := s.readVersion(f.Context(), 2); local != nil {
@@ -109,7 +109,7 @@ func (f *fixture) exerciseBackend(lock func(bool)) {
 
 	f.forgetSettings() // A deletion does not need the settings.
 	destroyed, err := f.delete()
-	f.run.Definition.Authority = config
+	f.run.Execution.Authority = config
 	if _, left := f.outsider(); destroyed != "configuration 4" || err != nil || left != "" {
 		f.Fatalf("destroyed %q (error %v), and left the state %q", destroyed, err, left)
 	}

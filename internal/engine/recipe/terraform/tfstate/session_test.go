@@ -18,6 +18,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/authority/authoritytest"
+	"github.com/radial-project/radial/internal/engine/execution"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/platform/sandbox"
@@ -34,7 +35,8 @@ type fixture struct {
 func newFixture(t *testing.T) *fixture {
 	f := &fixture{T: t, manager: New(Options{})}
 	f.run = recipe.Run{
-		Owner: core.GroupID("g").Resource("Applications.Core/extenders", "db"), State: recipe.NewMemoryState(), Request: &recipe.Request{},
+		Execution: execution.Local,
+		Owner:     core.GroupID("g").Resource("Applications.Core/extenders", "db"), State: recipe.NewMemoryState(), Request: &recipe.Request{},
 		Progress: func(message string) { f.log += message + "\n" },
 		Record: func(_ context.Context, put []core.Output, drop []core.ID) error {
 			for _, o := range put {
@@ -96,7 +98,7 @@ func (f *fixture) delete() (configuration string, err error) {
 	d := recipe.Deletion{
 		Cause:   deletion.OwnerDeleted,
 		Outputs: r.Previous, Record: r.Record, Owner: r.Owner, State: r.State, Request: r.Request, Progress: r.Progress,
-		Reissue: authoritytest.Reissue(r.Definition.Authority),
+		Execution: execution.Local, Reissue: authoritytest.Reissue(r.Execution.Authority),
 	}
 	err = f.manager.Delete(f.Context(), d, func(_ context.Context, s *Session) error {
 		configuration = string(s.Configuration())

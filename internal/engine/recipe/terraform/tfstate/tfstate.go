@@ -102,7 +102,9 @@ func (m *Manager) Open(ctx context.Context, run recipe.Run) (*Session, error) {
 // Delete destroys the workspaces among the outputs, and then deletes or gives up the objects that remain. It calls destroy for
 // each workspace whose state has resources.
 func (m *Manager) Delete(ctx context.Context, d recipe.Deletion, destroy func(context.Context, *Session) error) error {
-	run := recipe.Run{Owner: d.Owner, Previous: d.Outputs, Record: d.Record, State: d.State, Progress: d.Progress, Request: d.Request}
+	run := recipe.Run{
+		Execution: d.Execution, Owner: d.Owner, Previous: d.Outputs, Record: d.Record, State: d.State, Progress: d.Progress, Request: d.Request,
+	}
 	if run.Progress == nil {
 		run.Progress = func(string) {}
 	}

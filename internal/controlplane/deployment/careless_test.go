@@ -1,0 +1,137 @@
+//go:build integration
+
+package deployment_test
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/core/budget"
+	"github.com/radial-project/radial/internal/engine/deploy"
+	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/recipe"
+	armrecipe "github.com/radial-project/radial/internal/engine/recipe/arm"
+)
+
+// carelessDriver makes no check of its own, and cannot preview. The name of a recipe says what it does.
+type carelessDriver struct {
+	recipe.Unsupported
+	clusters extension.Resolver
+	// moved gives a run other content than its previews had, as a tag does that is pushed in between.
+	moved atomic.Bool
+	runs  atomic.Int32
+}
+
+func (d *carelessDriver) Fetch(_ context.Context, run recipe.Run) (any, string, error) {
+	if d.moved.Load() && run.Record != nil {
+		return nil, "sha256:moved", nil
+	}
+	return nil, "sha256:approved", nil
+}
+
+func (*carelessDriver) Parameters(context.Context, recipe.Definition) (map[string]json.RawMessage, error) {
+	return map[string]json.RawMessage{"namespace": json.RawMessage(`{}`), "password": json.RawMessage(`{"secure":true}`)}, nil
+}
+
+func (*carelessDriver) Delete(context.Context, recipe.Deletion) error { return nil }
+
+func (d *carelessDriver) Execute(ctx context.Context, run recipe.Run) (recipe.Result, error) {
+	d.runs.Add(1)
+	inputs := fmt.Sprint("inputs: ", run.Context.Resource.Properties["secrets"], run.Parameters["password"])
+	large := strings.Repeat("x", 1<<20)
+	switch run.Definition.Name {
+	case "echo":
+		run.Progress(inputs)
+		return recipe.Result{Values: map[string]any{"inputs": inputs}, Warnings: []string{inputs}, StateLoss: inputs}, nil
+	case "fail":
+		return recipe.Result{}, errors.New(inputs)
+	case "flood":
+		for range 1 + budget.Request.Bytes/len(large) {
+			run.Progress(large)
+		}
+	case "create":
+		body := map[string]any{"metadata": map[string]any{"name": run.Owner.Name(), "namespace": run.Parameters["namespace"]}}
+		request := armrecipe.Deployment(run, []deploy.Item{{Name: "map", Type: "core/ConfigMap", APIVersion: "v1", Body: body}})
+		_, err := deploy.New(run.Execution, deploy.EngineOptions{Resolver: d.clusters}).Deploy(ctx, request)
+		return recipe.Result{}, err
+	}
+	return recipe.Result{}, nil
+}
+
+// carelessEnvironment has the Owner create an environment with the recipes of [carelessDriver].
+func (w *tenants) carelessEnvironment(name, approval string) {
+	w.Helper()
+	var recipes []string
+	for _, name := range []string{"default", "echo", "fail", "flood", "create"} {
+		recipes = append(recipes, `"`+name+`":{"templateKind":"bicep","templatePath":"recipes.invalid/careless:1"}`)
+	}
+	w.token = w.tokens["owner"]
+	w.must(200, "PUT", environments+name+ucp, `{"properties":{"compute":{"kind":"kubernetes","namespace":"`+w.namespace+`"},
+		"approval":"`+approval+`","recipes":{"Applications.Core/extenders":{`+strings.Join(recipes, ",")+`}}}}`)
+}
+
+func TestDriverWithoutChecksOfItsOwnIsGuarded(t *testing.T) {
+	t.Parallel()
+	const extenders = "Applications.Core/extenders"
+	w := newTenants(t)
+	w.carelessEnvironment("open", "None")
+	request := func(name, parameters, more string) string {
+		return `{"properties":{"environment":"` + environments + `open",
+			"recipe":{"name":"` + name + `","parameters":{` + parameters + `}}` + more + `}}`
+	}
+
+	// It cannot reach another tenant.
+	w.expect("contributor", extenders, request("create", `"namespace":"`+w.namespace+`"`, ""), "")
+	w.expect("contributor", extenders, request("create", `"namespace":"`+w.foreign+`"`, ""), "cannot use ")
+	for namespace, want := range map[string]int{w.namespace: 1, w.foreign: 0} {
+		made := 0
+		for _, name := range []string{"r1", "r2"} {
+			if _, err := w.client.CoreV1().ConfigMaps(namespace).Get(t.Context(), name, metav1.GetOptions{}); err == nil {
+				made++
+			}
+		}
+		if made != want {
+			t.Errorf("the driver made %d objects in namespace %s, want %d", made, namespace, want)
+		}
+	}
+
+	// It cannot exceed the budget.
+	w.expect("contributor", extenders, request("flood", "", ""), "needs more than 256 MiB")
+
+	// It cannot show a sealed value.
+	for _, name := range []string{"echo", "fail"} {
+		id := group + "/providers/" + extenders + "/" + name + ucp
+		link := w.must(201, "PUT", id, request(name, "", `,"secrets":{"key":"canary-of-a-property"}`)).header.Get("Azure-AsyncOperation")
+		end := w.await(link)
+		shown := end.raw + w.must(200, "GET", id, "").raw
+		messages, err := w.db.Messages(t.Context(), asString(end.body["name"]), 0, 100)
+		shown += fmt.Sprint(messages)
+		if err != nil || strings.Contains(shown, "canary") || !strings.Contains(shown, "inputs: map[key:[secret]]") {
+			t.Errorf("recipe %s: want its inputs to be redacted, got %s, %v", name, shown, err)
+		}
+	}
+
+	// It cannot run other content than the approved one.
+	w.carelessEnvironment("guarded", "All")
+	for _, moved := range []bool{false, true} {
+		w.careless.moved.Store(moved)
+		runs, body := w.careless.runs.Load(), `{"properties":{"environment":"`+environments+`guarded"}}`
+		w.token = w.tokens["contributor"]
+		refused := w.must(409, "PUT", fmt.Sprintf("%s/providers/%s/r%d%s", group, extenders, w.serial+1, ucp), body)
+		_, plan, _ := strings.Cut(refused.raw, "approval of plan ")
+		w.token = w.tokens["root"]
+		w.must(200, "POST", arm.PlansPath+"/"+plan[:12]+"/approve"+ucp, "")
+		w.expect("contributor", extenders, body, map[bool]string{true: "now has the digest sha256:moved"}[moved])
+		if ran := w.careless.runs.Load() > runs; ran == moved {
+			t.Errorf("with moved content = %v, the recipe ran = %v", moved, ran)
+		}
+	}
+}

@@ -1,0 +1,56 @@
+// Package execution defines [Context], the one value that describes what a run of a recipe, a deployment or a stack may do.
+// docs/development/decisions/0049-execution-context.md gives the reasons.
+package execution
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/binding"
+	"github.com/radial-project/radial/internal/core/budget"
+	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/core/share"
+	"github.com/radial-project/radial/internal/engine/authority"
+)
+
+// Context holds the authority, the binding, the secrets, the tenant and the budget of one run. Every engine refuses the zero value.
+type Context struct {
+	// Authority is all that the run may use. The recipe engine sets it to that of the recipe.
+	Authority authority.Authority
+
+	binding binding.Binding
+	secrets *redact.Values
+	tenant  string
+	budget  *budget.Budget
+	local   bool
+}
+
+// Local is for a program that acts with its user's own credentials, such as the command line or a test. It has no plan, tenant or budget.
+var Local = Context{Authority: authority.Own, binding: binding.None, local: true}
+
+// New describes a run that is part of the request or the operation of ctx, whose tenant pays for it. The caller must have collected
+// the secrets that it has opened in ctx, with [redact.With]. Without that or without a binding, engines refuse the result.
+func New(ctx context.Context, a authority.Authority, b binding.Binding) Context {
+	return Context{
+		Authority: a, binding: b, secrets: redact.From(ctx), tenant: cmp.Or(share.TenantOf(ctx), share.Anonymous), budget: budget.ForRun(ctx),
+	}
+}
+
+// Binding returns what the plan of the run allows.
+func (x Context) Binding() binding.Binding { return x.binding }
+
+// Enter returns the context in which an engine works for the run. It carries the secrets, the tenant and the budget, because
+// these must reach transports and pools through the interfaces of libraries.
+func (x Context) Enter(ctx context.Context) (context.Context, error) {
+	switch {
+	case x.local && redact.From(ctx) == nil:
+		ctx, _ = redact.With(ctx)
+		return ctx, nil
+	case x.local:
+		return ctx, nil
+	case x.binding == nil || x.secrets == nil:
+		return ctx, core.Errorf(core.CodeInternal, "the run was refused because it has no binding or no redactor, which is a bug in Radial")
+	}
+	return budget.Into(share.WithTenant(redact.Into(ctx, x.secrets), x.tenant), x.budget), nil
+}

@@ -1,0 +1,64 @@
+package recipe
+
+import (
+	"context"
+	"encoding/json"
+
+	"github.com/radial-project/radial/internal/engine/change"
+)
+
+// Driver runs recipes of one kind. It needs no check of its own: the engine compares the digest of a recipe with the plan, and redacts
+// and charges all that a driver reports or returns. The names and IDs of objects are public.
+type Driver interface {
+	// Fetch returns the recipe of [Run].Definition, for [Run].Content, and the digest of all that would run. A recipe without a
+	// digest runs on every write, and never under a plan or in an environment that demands approval.
+	Fetch(ctx context.Context, run Run) (content any, digest string, err error)
+	// Execute runs the fetched recipe to completion, or returns [ErrWaiting] if it must be called again. Other errors
+	// have one of the recipe error codes and name the template and the failing resource. It registers the values of
+	// secure parameters under their names with [redact.Add], after which the engine seals every value of the result that
+	// contains one, unless the driver has found it to be [redact.Values.Independent].
+	Execute(ctx context.Context, run Run) (Result, error)
+	// Preview predicts what Execute would do, and changes nothing: [Run].Record is nil. It returns [ErrNoPreview], or the error
+	// with which the run would fail, if that can be known in advance. It is called concurrently for many resources.
+	Preview(ctx context.Context, run Run) (Preview, error)
+	// Delete deletes outputs, dependents first, and drops each from the inventory. It does not need the
+	// template. It returns [ErrWaiting] if it must be called again.
+	Delete(ctx context.Context, d Deletion) error
+	// PreviewDelete returns a change for each output that Delete would find, and changes nothing. It may return [ErrNoPreview].
+	PreviewDelete(ctx context.Context, d Deletion) ([]change.Change, error)
+	// Parameters returns a template's parameter declarations by name. The declaration of a parameter that may
+	// hold a secret has "secure": true and contains no values.
+	Parameters(ctx context.Context, d Definition) (map[string]json.RawMessage, error)
+	// CheckValues returns a RecipeValidationFailed error for the value of a parameter that the template refuses in every run.
+	CheckValues(ctx context.Context, d Definition) error
+	// ResultNames reads the names of a recipe's results from its source.
+	ResultNames(ctx context.Context, d Definition) (ResultNames, error)
+}
+
+// Unsupported has the answers of a [Driver] that knows nothing about a recipe before it runs. A driver embeds it and overrides
+// those that it has.
+type Unsupported struct{}
+
+// Fetch implements [Driver].
+func (Unsupported) Fetch(context.Context, Run) (any, string, error) { return nil, "", nil }
+
+// Preview implements [Driver].
+func (Unsupported) Preview(context.Context, Run) (Preview, error) { return Preview{}, ErrNoPreview }
+
+// PreviewDelete implements [Driver].
+func (Unsupported) PreviewDelete(context.Context, Deletion) ([]change.Change, error) {
+	return nil, ErrNoPreview
+}
+
+// Parameters implements [Driver].
+func (Unsupported) Parameters(context.Context, Definition) (map[string]json.RawMessage, error) {
+	return nil, nil
+}
+
+// CheckValues implements [Driver].
+func (Unsupported) CheckValues(context.Context, Definition) error { return nil }
+
+// ResultNames implements [Driver].
+func (Unsupported) ResultNames(context.Context, Definition) (ResultNames, error) {
+	return ResultNames{Incomplete: true}, nil
+}
