@@ -20,12 +20,14 @@ import (
 	"github.com/radial-project/radial/internal/engine/recipe/helm/wire"
 )
 
-// generator makes the random functions of a chart return what they returned in earlier runs. A call is identified by its
-// file, by the key or variable that receives the result, by the items of its loops, by its arguments, and by its position among the
-// calls that agree in these. So neither a new password in the chart nor a new user in its values moves any of the others.
+// generator makes the random functions of a chart return what they returned in earlier runs. The key of a call is made of its
+// file, the key or variable that receives the result, the items of its loops, its arguments, and its position among the
+// calls that agree in these. Stored values depend on the keys, so these must never change.
 type generator struct {
 	release wire.Release
 	used    map[string]wire.Generated
+	// texts holds the texts of each used value, and those that the chart has made of them.
+	texts map[string][]string
 	// files is the stack of the templates that are being executed.
 	files []*templateFile
 	// key identifies the call in progress.
@@ -35,13 +37,26 @@ type generator struct {
 }
 
 type templateFile struct {
-	name, receiver string
-	items          []string
-	calls          map[string]int
+	name, receiver, site string
+	items                []string
+	calls                map[string]int
 }
 
 func newGenerator(r wire.Release) *generator {
-	return &generator{release: r, used: map[string]wire.Generated{}, files: []*templateFile{{calls: map[string]int{}}}}
+	return &generator{
+		release: r, used: map[string]wire.Generated{}, texts: map[string][]string{}, files: []*templateFile{{calls: map[string]int{}}},
+	}
+}
+
+// textKinds has the [wire.Generated].Kind of the functions whose result remains good if their argument changes.
+var textKinds = map[string]string{
+	"randAlphaNum": "word", "randAlpha": "word", "uuidv4": "word", "randNumeric": "digits", "randAscii": "ascii", "randBytes": "bytes",
+}
+
+// transformations are the functions through which a generated text is followed to its place.
+var transformations = []string{
+	"b64enc", "b64dec", "b32enc", "sha1sum", "sha256sum", "sha512sum", "lower", "upper", "title", "swapcase", "trunc", "substr", "nospace",
+	"replace", "regexReplaceAll", "regexReplaceAllLiteral", "regexFind", "trimAll", "trimSuffix", "derivePassword",
 }
 
 const (
@@ -77,6 +92,9 @@ func (g *generator) functions() template.FuncMap {
 	for name, f := range random {
 		all[name] = g.remember(name, reflect.ValueOf(f))
 	}
+	for _, name := range transformations {
+		all[name] = g.follow(name, reflect.ValueOf(library[name]))
+	}
 	return all
 }
 
@@ -90,9 +108,9 @@ func (g *generator) leave() string {
 	return ""
 }
 
-func (g *generator) receiver(name string, items ...string) string {
+func (g *generator) receiver(name, site string, items ...string) string {
 	file := g.files[len(g.files)-1]
-	file.receiver, file.items, g.next = name, items, nil
+	file.receiver, file.site, file.items, g.next = name, site, items, nil
 	return ""
 }
 
@@ -149,26 +167,71 @@ func (g *generator) remember(name string, f reflect.Value) any {
 			known, ok = g.release.Generated[g.key]
 		}
 		if value := reflect.New(f.Type().Out(0)); ok && json.Unmarshal(known.Value, value.Interface()) == nil {
-			g.used[g.key] = known
+			g.use(name, args, known)
 			return []reflect.Value{value.Elem(), reflect.Zero(reflect.TypeFor[error]())}[:f.Type().NumOut()]
 		}
 		results := f.Call(args)
 		if len(results) == 1 || results[1].IsNil() {
 			raw, _ := json.Marshal(results[0].Interface()) // It is a text, a number or a certificate.
-			g.used[g.key] = wire.Generated{Value: raw, Renew: g.renewal(name, args)}
+			g.use(name, args, wire.Generated{Value: raw, Renew: g.renewal(name, args)})
 		}
 		return results
 	}).Interface()
 }
 
-func (g *generator) identify(function string, args []reflect.Value) string {
-	file := g.files[len(g.files)-1]
-	parts := []any{file.name, file.receiver, slices.Concat(file.items, g.next), function}
-	g.next = nil
+// use notes the result of the call in progress.
+func (g *generator) use(function string, args []reflect.Value, result wire.Generated) {
+	if _, noted := g.used[g.key]; noted {
+		return // Another file includes that of the call.
+	}
+	if result.Kind, result.Site = textKinds[function], g.files[len(g.files)-1].site; result.Kind == "" {
+		result.Kind = fmt.Sprintf("%.12x", sha256.Sum256(describeCall(args, function)))
+	}
+	texts := result.Texts()
+	for _, arg := range args { // A password also ends up where its hash does, and an authority where its certificates do.
+		g.derive(fmt.Sprint(arg.Interface()), texts...)
+	}
+	g.used[g.key], g.texts[g.key] = result, texts
+}
+
+// derive notes that the chart has made some texts of another.
+func (g *generator) derive(from string, made ...string) {
+	for key := range g.texts {
+		in := func(text string) bool {
+			return slices.ContainsFunc(g.texts[key], func(generated string) bool { return wire.Index(text, generated) >= 0 })
+		}
+		if in(from) {
+			g.texts[key] = append(g.texts[key], slices.DeleteFunc(slices.Clone(made), in)...)
+		}
+	}
+}
+
+// follow wraps a function that makes a text of others. The checksum of a file is no place of the values in that file.
+func (g *generator) follow(name string, f reflect.Value) any {
+	return reflect.MakeFunc(f.Type(), func(args []reflect.Value) []reflect.Value {
+		results := f.Call(args)
+		for _, arg := range args {
+			if arg.Kind() == reflect.String && (name == "b64enc" || !strings.Contains(arg.String(), "\n")) {
+				g.derive(arg.String(), results[0].String())
+			}
+		}
+		return results
+	}).Interface()
+}
+
+// describeCall returns the parts of a call and then its arguments as JSON.
+func describeCall(args []reflect.Value, parts ...any) []byte {
 	for _, arg := range args {
 		parts = append(parts, arg.Interface())
 	}
 	raw, _ := json.Marshal(parts) // The function itself refuses an argument that is not JSON.
+	return raw
+}
+
+func (g *generator) identify(function string, args []reflect.Value) string {
+	file := g.files[len(g.files)-1]
+	raw := describeCall(args, file.name, file.receiver, slices.Concat(file.items, g.next), function)
+	g.next = nil
 	file.calls[string(raw)]++
 	sum := sha256.Sum256(fmt.Append(raw, file.calls[string(raw)]))
 	return base64.RawURLEncoding.EncodeToString(sum[:15])

@@ -2,6 +2,7 @@ package render
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"fmt"
 	"path"
 	"regexp"
@@ -77,8 +78,9 @@ func marked(name, text string) string {
 	return fmt.Sprintf("{{%s %q}}%s{{%s}}", enterFunction, name, insert(text, append(marks, marksOfFile(tree, text)...)), leaveFunction)
 }
 
-// marksOfFile names the receiver and the current items of the loops for each action that may generate a value.
+// marksOfFile names the receiver, the site and the current items of the loops for each action that may generate a value.
 func marksOfFile(t *parse.Tree, text string) (marks []mark) {
+	version := sha256.Sum256([]byte(text))
 	walk(t.Root, loops{}, func(node parse.Node, in loops) {
 		if !mayGenerate.MatchString(calls(node)) {
 			return
@@ -89,7 +91,7 @@ func marksOfFile(t *parse.Tree, text string) (marks []mark) {
 		} else if key := lineKey.FindStringSubmatch(text[strings.LastIndexByte(text[:start], '\n')+1 : start]); key != nil {
 			receiver = key[1]
 		}
-		marks = append(marks, mark{start, fmt.Sprintf("%s %q%s", receiverFunction, receiver, in)})
+		marks = append(marks, mark{start, fmt.Sprintf(`%s %q "%x:%d"%s`, receiverFunction, receiver, version[:6], start, in)})
 	})
 	return marks
 }

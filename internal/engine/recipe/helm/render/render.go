@@ -17,6 +17,8 @@ import (
 	"helm.sh/helm/v4/pkg/engine"
 	release "helm.sh/helm/v4/pkg/release/v1"
 	releaseutil "helm.sh/helm/v4/pkg/release/v1/util"
+	"k8s.io/apimachinery/pkg/runtime"
+	utiljson "k8s.io/apimachinery/pkg/util/json"
 	"sigs.k8s.io/yaml"
 
 	"github.com/radial-project/radial/internal/engine/recipe/helm/wire"
@@ -43,9 +45,8 @@ func render(c *chart.Chart, given map[string]any, rel wire.Release, lookup Looku
 	if want := c.Metadata.KubeVersion; want != "" && !chartutil.IsCompatibleRange(want, caps.KubeVersion.String()) {
 		return fmt.Errorf("the chart requires Kubernetes %s, and the cluster has %s", want, caps.KubeVersion.Version)
 	}
-	values, err := util.ToRenderValuesWithSchemaValidation(c, given, common.ReleaseOptions{
-		Name: rel.Name, Namespace: rel.Namespace, Revision: rel.Revision, IsInstall: rel.Install, IsUpgrade: !rel.Install,
-	}, caps, true)
+	t := &templates{chart: c, given: given, release: rel, capabilities: caps, lookup: lookup, found: map[wire.Lookup]map[string]any{}}
+	values, err := t.values()
 	if err != nil {
 		return err
 	}
@@ -53,22 +54,87 @@ func render(c *chart.Chart, given map[string]any, rel wire.Release, lookup Looku
 	if err := checkSchemas(c, final); err != nil {
 		return err
 	}
-	g := newGenerator(rel)
-	r.Generated = g.used
-	functions := g.functions()
-	functions["lookup"] = func(apiVersion, kind, namespace, name string) (map[string]any, error) {
-		return lookup(wire.Lookup{APIVersion: apiVersion, Kind: kind, Namespace: namespace, Name: name})
-	}
 	markCalls(c)
-	files, err := engine.Engine{CustomTemplateFuncs: functions}.RenderWithContext(context.Background(), c, values)
-	if err != nil {
-		return fmt.Errorf("cannot render the chart: %s", column.ReplaceAllString(err.Error(), "$1"))
-	}
+	result, err := renderInPlace(rel, t.execute)
+	r.Objects, r.Hooks, r.Generated, r.FullName = result.objects, result.hooks, result.used, fullName(c, rel.Name, final)
 	if c.Metadata.Deprecated {
 		r.Warnings = append(r.Warnings, "the chart is deprecated")
 	}
+	return err
+}
+
+// fullName follows the helper that helm create writes, and that most charts have.
+func fullName(c *chart.Chart, release string, values common.Values) string {
+	full, _ := values["fullnameOverride"].(string)
+	name, _ := values["nameOverride"].(string)
+	if name = cmp.Or(name, c.Name()); !strings.Contains(release, name) {
+		release += "-" + name
+	}
+	full = cmp.Or(full, release)
+	return strings.TrimSuffix(full[:min(len(full), 63)], "-")
+}
+
+// templates is a chart that can be executed several times.
+type templates struct {
+	chart        *chart.Chart
+	given        map[string]any
+	release      wire.Release
+	capabilities *common.Capabilities
+	lookup       LookupFunc
+	// found holds the answers to the lookups of single objects, so that all executions see the same.
+	found map[wire.Lookup]map[string]any
+}
+
+// values returns a new copy each time, because templates can change their values.
+func (t *templates) values() (common.Values, error) {
+	rel := t.release
+	return util.ToRenderValuesWithSchemaValidation(t.chart, t.given, common.ReleaseOptions{
+		Name: rel.Name, Namespace: rel.Namespace, Revision: rel.Revision, IsInstall: rel.Install, IsUpgrade: !rel.Install,
+	}, t.capabilities, true)
+}
+
+func (t *templates) lookUp(apiVersion, kind, namespace, name string) (_ map[string]any, err error) {
+	l := wire.Lookup{APIVersion: apiVersion, Kind: kind, Namespace: namespace, Name: name}
+	if name == "" {
+		return t.lookup(l)
+	}
+	if t.found[l] == nil {
+		t.found[l], err = t.lookup(l)
+	}
+	return runtime.DeepCopyJSON(t.found[l]), err
+}
+
+// execute is an [executeFunc].
+func (t *templates) execute(known map[string]wire.Generated, seed []byte) (r rendering, _ error) {
+	values, err := t.values()
+	if err != nil {
+		return r, err
+	}
+	rel := t.release
+	rel.Generated, rel.Seed = known, seed
+	g := newGenerator(rel)
+	functions := g.functions()
+	r.used, functions["lookup"] = g.used, t.lookUp
+	files, err := engine.Engine{CustomTemplateFuncs: functions}.RenderWithContext(context.Background(), t.chart, values)
+	if err != nil {
+		return r, fmt.Errorf("cannot render the chart: %s", column.ReplaceAllString(err.Error(), "$1"))
+	}
 	maps.DeleteFunc(files, func(name, _ string) bool { return strings.HasSuffix(name, "NOTES.txt") })
-	return sortObjects(files, r)
+	if err := sortObjects(files, &r); err != nil || len(r.used) == 0 {
+		return r, err
+	}
+	for _, m := range slices.Concat(r.objects, r.hooks) {
+		var o map[string]any
+		_ = utiljson.Unmarshal(m.Object, &o) // The driver reports an item of a list that is no object.
+		r.present = append(r.present, o)
+	}
+	places := wire.Locate(r.present, rel.Namespace, g.texts)
+	for key, call := range r.used {
+		call.Places = places[key]
+		r.used[key] = call
+	}
+	r.present = slices.AppendSeq(r.present, maps.Values(t.found))
+	return r, nil
 }
 
 // byPosition orders the keys of [releaseutil.SplitManifests], which end in a number.
@@ -90,13 +156,13 @@ func capabilities(k *wire.Kubernetes, crds []wire.Manifest) *common.Capabilities
 }
 
 // sortObjects divides the rendered files into objects and hooks.
-func sortObjects(files map[string]string, r *wire.Response) error {
+func sortObjects(files map[string]string, r *rendering) error {
 	hooks, manifests, err := releaseutil.SortManifests(files, nil, releaseutil.InstallOrder)
 	if err != nil {
 		return fmt.Errorf("the chart renders invalid YAML: %w", err)
 	}
 	for _, m := range manifests { // Helm adds a line break to each, which a block of text at its end may retain.
-		if r.Objects, err = appendObjects(r.Objects, wire.Manifest{Source: m.Name}, m.Content+"\n"); err != nil {
+		if r.objects, err = appendObjects(r.objects, wire.Manifest{Source: m.Name}, m.Content+"\n"); err != nil {
 			return err
 		}
 	}
@@ -116,7 +182,7 @@ func sortObjects(files map[string]string, r *wire.Response) error {
 		if len(m.Events) == 0 {
 			continue
 		}
-		if r.Hooks, err = appendObjects(r.Hooks, m, h.Manifest); err != nil {
+		if r.hooks, err = appendObjects(r.hooks, m, h.Manifest); err != nil {
 			return err
 		}
 	}

@@ -70,6 +70,11 @@ type Generated struct {
 	Value json.RawMessage `json:"value"`
 	// Renew, unless it is zero, is the time after which a new revision gets a new value.
 	Renew time.Time `json:"renew,omitzero"`
+	// Kind is equal for calls that can use each other's results. Site has the form FILE:OFFSET, with a hash of the file's text.
+	Kind string `json:"kind,omitempty"`
+	Site string `json:"site,omitempty"`
+	// Places says where the value has ended up. See [Locate].
+	Places []string `json:"places,omitempty"`
 }
 
 // Response is the result of a [Request].
@@ -85,6 +90,8 @@ type Response struct {
 	Open bool `json:",omitempty"`
 	// Outputs is the mapping of outputs that the chart itself declares.
 	Outputs json.RawMessage `json:",omitempty"`
+	// FullName is the name that the helper of helm create would give the chart's objects.
+	FullName string `json:",omitempty"`
 	// Objects are in the order of their installation, and Hooks in the order in which they run.
 	CRDs, Objects, Hooks []Manifest `json:",omitempty"`
 	// Generated holds the results of the random functions that the chart has called.
