@@ -178,15 +178,6 @@
     add a/recipe/owl helm
     register-secret a
 
-- name: password-moves-to-other-secret
-  finding: authors 5
-  description: A value that turns on another Secret earlier in a chart's file changes the generated password of the first.
-  failure: '[\w-]+ by \w+: Data: Secret/<helm>-login was replaced (although the preview did not list that|although it is still declared|without approval|under Retain)'
-  after: ['toggle \S+ extra']
-  history: |
-    add b/stack/owl helm
-    toggle b/stack/owl extra
-
 - name: retained-account-loses-container
   finding: clouds 1
   description: A storage account with the tag Retain is kept, but its container is deleted.
@@ -196,14 +187,3 @@
     add a/config/owl azure
     toggle a/config/owl keep
     remove a/config/owl
-
-- name: output-of-deleted-hook-fails-the-run
-  finding: the suite
-  description: >-
-    A value makes the Secret of an output a hook that is deleted after it has run. The run deletes it, as its preview says, and only
-    then fails on that output. The error names no step.
-  failure: '[\w -]+: A way on: the request fails, and no step that it names helps: .*the output "password": Secret <helm>-login has no field data\.generated.*'
-  after: ['toggle \S+ hook']
-  history: |
-    add a/stack/yak helm
-    toggle a/stack/yak hook

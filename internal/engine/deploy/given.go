@@ -60,6 +60,25 @@ func (r *run) applyItems(ctx context.Context) error {
 	return r.applyEach(ctx, items, func(ctx context.Context, i int) error { return r.given[i].execute(ctx) })
 }
 
+// CheckItems validates [Request].Items with dry runs, and changes nothing. It reports those that are refused as Deploy would, except for
+// the errors that tolerate accepts.
+func (e *Engine) CheckItems(ctx context.Context, q Request, tolerate func(name string, err error) bool) error {
+	ctx, err := e.execution.Enter(ctx)
+	if err != nil {
+		return err
+	}
+	r := e.newRun(q)
+	if err := r.readItems(ctx); err != nil {
+		return err
+	}
+	items := r.items()
+	err = r.bindEach(ctx, items, func(i int) error { return r.given[i].identify(ctx, true) }, func(int) bool { return false })
+	if err != nil {
+		return err
+	}
+	return failureOf(slices.DeleteFunc(items, func(it *item) bool { return it.err != nil && tolerate(it.symbol, it.err) }))
+}
+
 // readItems fills r.given in the order of the names, and resolves the destinations.
 func (r *run) readItems(ctx context.Context) error {
 	byName := map[string]Item{}

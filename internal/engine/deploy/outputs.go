@@ -1,6 +1,7 @@
 package deploy
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -130,6 +131,30 @@ func (e *Engine) Delete(ctx context.Context, q DeleteRequest) (waiting bool, err
 		}
 	}
 	return false, nil
+}
+
+// CheckDelete returns the error that [Engine.Delete] would return for a deletion that the plan of its operation lacks. It only reads.
+func (e *Engine) CheckDelete(ctx context.Context, q DeleteRequest) error {
+	ctx, err := e.execution.Enter(ctx)
+	if err != nil || e.execution.Binding() == binding.None {
+		return err
+	}
+	d, err := e.deleterOf(ctx, q)
+	if err != nil {
+		return err
+	}
+	for _, m := range d.list {
+		v, f, err := d.judge(ctx, m)
+		if err != nil || v.Action != deletion.Delete { // The deletion itself reports what cannot be examined.
+			continue
+		}
+		if err := d.checkApproved(m, cmp.Or(m.ref.UID, f.UID)); err != nil {
+			var failed failures
+			failed.add(m.name, "", err)
+			return failed.summary(CodeDeleteFailed, 1, "", fmt.Sprintf("output %s cannot be deleted: %s", m.name, failed.details[0].Message))
+		}
+	}
+	return nil
 }
 
 // PreviewDelete returns the change of each output that [Engine.Delete] would find, in their order. An output whose verdict cannot

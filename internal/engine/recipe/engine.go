@@ -178,7 +178,9 @@ func (e *Engine) execute(ctx context.Context, r Request) (Result, error) {
 		return partial, err
 	}
 	res.Definition, res.Authority, res.Fingerprint = partial.Definition, run.Execution.Authority, fingerprint
-	res.Definition.Digest = run.Definition.Digest
+	if res.Definition.Digest = run.Definition.Digest; len(res.Sources) > 0 {
+		res.Fingerprint = "" // The same inputs may give other results.
+	}
 	return res, nil
 }
 

@@ -174,6 +174,15 @@ type Deletion struct {
 	Resources extension.ResourceAPI
 }
 
+// Source is a Secret or a ConfigMap, in the resource version that a run has read.
+type Source struct {
+	Scope     extension.Scope `json:"scope"`
+	Kind      string          `json:"kind"`
+	Namespace string          `json:"namespace"`
+	Name      string          `json:"name"`
+	Version   string          `json:"version"`
+}
+
 // Result is the outcome of a run.
 type Result struct {
 	Values  map[string]any
@@ -200,6 +209,8 @@ type Result struct {
 	// Authority is that of the run, and Fingerprint identifies its inputs. The engine sets both.
 	Authority   authority.Authority
 	Fingerprint string
+	// Sources are the objects from which the run has read results that others write. The recipe runs again when one changes.
+	Sources []Source
 	// Warnings are shown to the user.
 	Warnings []string
 	// StateLoss, if not empty, warns that an earlier run may have created resources that no state lists. The driver has

@@ -82,6 +82,9 @@ const maxStatusBytes = 64 << 10
 // admissionRefusal matches the messages with status 403 that no permission would prevent.
 var admissionRefusal = lazyregexp.New(`(exceeded|failed) quota: |violates PodSecurity|denied (the )?request`)
 
+// lacksPermission matches the message with which the cluster's authorization refuses a request.
+var lacksPermission = lazyregexp.New(` cannot \w+ resource `)
+
 // beforeSending matches the errors that client-go returns before it sends a
 // request, which therefore quote no response.
 var beforeSending = lazyregexp.New(`^(getting credentials: |invalid (resource name|namespace) |name is required|` +

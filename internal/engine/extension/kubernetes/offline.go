@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/google/uuid"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -145,8 +146,20 @@ func (t offlineTarget) Lookup(_ context.Context, apiVersion, kind, namespace, na
 }
 
 // Await implements [ReleaseTarget].
-func (offlineTarget) Await(_ context.Context, applied extension.State, _ bool, _ extension.WaitHooks) (map[string]any, error) {
+func (offlineTarget) Await(_ context.Context, applied extension.State, _ Wait) (map[string]any, error) {
 	return applied.Properties, nil
+}
+
+// CheckCreation implements [ReleaseTarget].
+func (offlineTarget) CheckCreation(context.Context, extension.Resource) error { return nil }
+
+// AwaitIdle implements [ReleaseTarget].
+func (offlineTarget) AwaitIdle(context.Context, extension.Ref, Wait) error { return nil }
+
+// Poll implements [ReleaseTarget]. Nothing would change while it waited.
+func (offlineTarget) Poll(_ context.Context, _ time.Duration, done func() bool) error {
+	done()
+	return nil
 }
 
 // Ready reports whether an object is ready by the rules of [Target.Apply], and otherwise why it is not.

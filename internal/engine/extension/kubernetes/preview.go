@@ -26,7 +26,7 @@ func (t *Target) Preview(ctx context.Context, r extension.Resource) (extension.S
 func mayLackDependency(resourceType string, err error) bool {
 	switch resourceType {
 	case "core/Pod":
-		return core.IsCode(err, core.CodeNotFound) || core.IsCode(err, core.CodeForbidden)
+		return core.IsCode(err, core.CodeNotFound) || core.IsCode(err, core.CodeForbidden) && !lacksPermission().MatchString(err.Error())
 	case "rbac.authorization.k8s.io/RoleBinding", "rbac.authorization.k8s.io/ClusterRoleBinding":
 		return core.IsCode(err, core.CodeNotFound)
 	}

@@ -47,6 +47,8 @@ type objectHandle struct {
 	hooks extension.WaitHooks
 	// toEnd makes a Pod count as ready only when it has ended.
 	toEnd bool
+	// inRelease makes an object count as ready as soon as it does for Helm.
+	inRelease bool
 	// condition is awaited although the object has no annotation for it.
 	condition string
 }

@@ -2,10 +2,14 @@ package helm
 
 import (
 	"context"
+	"encoding/json"
 	"maps"
 	"slices"
 	"strings"
 	"sync"
+	"time"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/task"
@@ -30,6 +34,8 @@ type installer struct {
 	engine  *deploy.Engine
 	cluster kubernetes.ReleaseTarget
 	state   *state
+	// timeout is that of the [releaseOptions].
+	timeout time.Duration
 
 	mu sync.Mutex
 	// inventory is the current form of the run's previous outputs.
@@ -67,6 +73,38 @@ func (in *installer) record(ctx context.Context, put []core.Output, drop []core.
 		delete(in.inventory, id.Key())
 	}
 	return nil
+}
+
+// entry returns the entry of an object in the inventory.
+func (in *installer) entry(o *object) (_ core.Output, recorded bool) {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	entry, recorded := in.inventory[o.ref.ID.Key()]
+	return entry, recorded
+}
+
+// lookup returns an object as the cluster has it, or nil.
+func (in *installer) lookup(ctx context.Context, o *object) (map[string]any, error) {
+	live, err := in.cluster.Lookup(ctx, o.GetAPIVersion(), o.GetKind(), o.GetNamespace(), o.GetName())
+	registerObject(ctx, live)
+	return live, err
+}
+
+// recorded returns the objects in the inventory that the release has in its present location. They have nothing but their names.
+func (in *installer) recorded() (all []*object) {
+	for _, entry := range in.outputs() {
+		h := handleOf(entry)
+		if !entry.Managed || h.Kind != Kind || !sameLocation(h.Scope, in.run.Scope) {
+			continue
+		}
+		o := &object{Unstructured: &unstructured.Unstructured{}, ref: h.Ref, symbol: entry.LocalID}
+		_ = json.Unmarshal(h.Ref.Identifiers, &o.Unstructured.Object) // The cluster's target has written them.
+		group, kind, _ := strings.Cut(h.Ref.Type, "/")
+		o.SetAPIVersion(strings.TrimPrefix(group+"/"+h.Ref.APIVersion, "core/"))
+		o.SetKind(kind)
+		all = append(all, o)
+	}
+	return all
 }
 
 func (in *installer) outputs() []core.Output {
@@ -118,21 +156,30 @@ func (in *installer) apply(ctx context.Context, objects []*object) (*deploy.Resu
 	return in.engine.Deploy(ctx, in.deployment(objects))
 }
 
-// await waits for applied objects, and replaces each state with the final one. The first failure ends the wait.
-func (in *installer) await(ctx context.Context, objects []*object, applied map[string]extension.State, toEnd bool) error {
+// wait returns the options for waits that may run at the same time.
+func (in *installer) wait() kubernetes.Wait {
 	var mu sync.Mutex
-	hooks := extension.WaitHooks{OnProgress: func(text string) {
+	return kubernetes.Wait{Timeout: in.timeout, Hooks: extension.WaitHooks{OnProgress: func(text string) {
 		mu.Lock()
 		defer mu.Unlock()
 		in.run.Progress("not ready: " + text)
-	}}
+	}}}
+}
+
+// await waits for applied objects, and replaces each state with the final one. The first failure ends the wait.
+func (in *installer) await(ctx context.Context, objects []*object, applied map[string]extension.State, toEnd bool) error {
+	w := in.wait()
+	w.ToEnd = toEnd
 	states := make([]extension.State, len(objects))
 	err := core.Wait(ctx, func(ctx context.Context) error {
 		waits, ctx := task.WithLimit(ctx, maxWatches)
 		for i, o := range objects {
 			states[i] = applied[o.symbol]
+			if paused, _, _ := unstructured.NestedBool(o.Unstructured.Object, "spec", "paused"); paused && o.is("Deployment.apps") {
+				continue // Helm does not wait for it either.
+			}
 			waits.Go(func() (err error) {
-				states[i].Properties, err = in.cluster.Await(ctx, states[i], toEnd, hooks)
+				states[i].Properties, err = in.cluster.Await(ctx, states[i], w)
 				return notReady(o, err)
 			})
 		}

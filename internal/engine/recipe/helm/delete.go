@@ -60,6 +60,13 @@ func endsRelease(q recipe.Deletion, s *state) bool {
 	})
 }
 
+// wasInstalled reports whether the release has, or had when its deletion began, an object for which its delete hooks were rendered.
+func wasInstalled(q recipe.Deletion, s *state) bool {
+	return s.Run == deletionRun || slices.ContainsFunc(q.Outputs, func(o core.Output) bool {
+		return o.State == core.OutputCreated && slices.Contains(s.Objects, o.ID.Key())
+	})
+}
+
 // uninstall deletes the outputs of one release, with its hooks if the release ends.
 func (d *Driver) uninstall(ctx context.Context, q recipe.Deletion) error {
 	remove := func(outputs []core.Output, record deploy.Record) error {
@@ -157,7 +164,7 @@ func (d *Driver) deleteHooks(ctx context.Context, q recipe.Deletion, s *state) (
 	if in, err = d.newInstaller(ctx, run); err != nil {
 		return nil, nil, err
 	}
-	in.state = s
+	in.state, in.timeout = s, s.Timeout
 	s.resume(deletionRun)
 	manifests := reader{cluster: in.cluster, namespace: run.Scope.Namespace, owner: q.Owner}
 	if manifests.served, err = in.cluster.Capabilities(ctx); err != nil {
@@ -174,6 +181,9 @@ func (d *Driver) whyNoHooks(ctx context.Context, q recipe.Deletion, s *state, sc
 	}
 	if skipsHooks(q) {
 		return "the resource has the tag " + TagSkipDeleteHooks, nil
+	}
+	if !wasInstalled(q, s) {
+		return "none of its objects was created", nil
 	}
 	cluster, err := kubernetes.ResolveForRelease(ctx, extension.WithGuard(d.o.Resolver, recipe.InventoryGuard), scope)
 	if core.IsCode(err, extension.CodeScopeGone) {
@@ -210,7 +220,7 @@ func (d *Driver) PreviewDelete(ctx context.Context, q recipe.Deletion) ([]change
 		}
 		for _, m := range s.DeleteHooks {
 			h, err := (&reader{namespace: scope.Namespace}).decode(ctx, m)
-			if err == nil && endsRelease(q, s) {
+			if err == nil && endsRelease(q, s) && wasInstalled(q, s) {
 				changes = append(changes, change.Change{
 					Address: deploy.HookPrefix + symbolOf(h), Action: change.Create, Reason: change.Hook, Detail: "it runs as a hook of the deletion",
 				})

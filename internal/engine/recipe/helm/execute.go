@@ -1,6 +1,7 @@
 package helm
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -26,18 +27,8 @@ func (d *Driver) Execute(ctx context.Context, run recipe.Run) (recipe.Result, er
 
 // install writes the release, in the order of helm upgrade --install --wait.
 func (r *release) install(ctx context.Context) (recipe.Result, error) {
-	if err := r.checkReferences(); err != nil {
-		return recipe.Result{}, err
-	}
 	before, after := r.events()
-	if !r.state.Complete || r.state.Run == deletionRun {
-		r.state.resume(r.run.RunID)
-	}
-	// A generated value is stored before any object has it, so that no interruption loses it.
-	if err := r.state.save(ctx); err != nil {
-		return recipe.Result{}, err
-	}
-	if err := r.installCRDs(ctx); err != nil {
+	if err := r.prepare(ctx); err != nil {
 		return recipe.Result{}, err
 	}
 	if err := r.runHooks(ctx, r.hooks, before); err != nil {
@@ -60,10 +51,37 @@ func (r *release) install(ctx context.Context) (recipe.Result, error) {
 	if err := r.state.save(ctx); err != nil {
 		return recipe.Result{}, err
 	}
-	res, err := r.result(ctx, deployed.States)
-	res.Outputs, res.Keep = slices.Concat(deployed.Journal, r.remainingHooks(r.hooks, r.objects)), deployed.Kept
+	res, err := r.awaitResult(ctx, deployed.States)
+	res.Outputs, res.Keep = slices.Concat(deployed.Journal, r.remaining()), deployed.Kept
 	res.Definition, res.Warnings = r.definition, slices.Concat(r.warnings, deployed.Warnings, res.Warnings)
 	return res, err
+}
+
+// prepare does what precedes the first hook. A release that its checks refuse changes nothing, not even its stored revision.
+func (r *release) prepare(ctx context.Context) error {
+	if err := r.checkReferences(ctx); err != nil {
+		return err
+	}
+	if !r.state.Complete {
+		if err := r.check(ctx); err != nil {
+			return err
+		}
+	}
+	if !r.state.Complete || r.state.Run == deletionRun {
+		r.state.resume(r.run.RunID)
+		if err := r.awaitEarlierHooks(ctx, r.hooks); err != nil {
+			return err
+		}
+	}
+	// A generated value is stored before any object has it, so that no interruption loses it.
+	if err := r.state.save(ctx); err != nil || len(r.crds) == 0 {
+		return err
+	}
+	if err := r.installCRDs(ctx); err != nil {
+		return err
+	}
+	r.crds = nil
+	return r.check(ctx) // Only now can the cluster check the objects of these kinds.
 }
 
 // installCRDs creates the missing objects of crds/. Other releases share them, so they have no owner and are not recorded.
@@ -85,7 +103,8 @@ func (r *release) prepareDeletion(ctx context.Context) (err error) {
 	s := r.state
 	s.Objects, s.DeleteHooks, s.Authority = nil, nil, r.run.Execution.Authority.Record()
 	s.Authority.Links, s.Authority.Clouds = nil, nil // A hook is rendered already, and gets no further secrets.
-	for _, o := range r.objects {
+	s.Timeout = r.timeout
+	for _, o := range slices.Concat(r.objects, r.renderedOnce(false)) {
 		s.Objects = append(s.Objects, o.ref.ID.Key())
 	}
 	for _, h := range hooksOf(r.hooks, preDelete, postDelete) {
@@ -109,7 +128,7 @@ func (d *Driver) Preview(ctx context.Context, run recipe.Run) (recipe.Preview, e
 }
 
 func (r *release) preview(ctx context.Context) (preview recipe.Preview, err error) {
-	if err := r.checkReferences(); err != nil {
+	if err := cmp.Or(r.checkReferences(ctx), r.checkHooks(ctx)); err != nil {
 		return preview, err
 	}
 	before, after := r.events()
@@ -143,7 +162,7 @@ func (r *release) preview(ctx context.Context) (preview recipe.Preview, err erro
 	for _, o := range unchecked {
 		preview.Changes = append(preview.Changes, change.Change{ID: o.ref.ID, Address: o.symbol, Action: change.Create})
 	}
-	r.previewHooks(&preview, before, after)
+	r.previewHooks(ctx, &preview, before, after)
 	// An output may read a value that the run generates anew, or a field that only the cluster or a hook sets.
 	if result, err := r.result(ctx, predicted); err == nil && !r.fresh && r.isPredictable(preview.Changes) {
 		preview.Result = &result
@@ -152,8 +171,8 @@ func (r *release) preview(ctx context.Context) (preview recipe.Preview, err erro
 }
 
 // previewHooks adds a change for each hook that would run, and keeps the others.
-func (r *release) previewHooks(preview *recipe.Preview, events ...string) {
-	for _, o := range r.remainingHooks(r.hooks, r.objects) {
+func (r *release) previewHooks(ctx context.Context, preview *recipe.Preview, events ...string) {
+	for _, o := range r.remaining() {
 		preview.Internal = append(preview.Internal, o.ID)
 	}
 	attempt := r.run.Attempt()
@@ -169,6 +188,25 @@ func (r *release) previewHooks(preview *recipe.Preview, events ...string) {
 		case slices.ContainsFunc(r.run.Previous, func(o core.Output) bool { return o.ID.Equal(h.ref.ID) }):
 			c.Action = change.Update
 		}
+		if c.Action == change.Update || c.Action == change.Replace {
+			c.Paths = r.changedData(ctx, h)
+		}
 		preview.Changes = append(preview.Changes, c)
 	}
+}
+
+// changedData returns the paths of the data that a hook changes or removes in a live Secret.
+func (r *release) changedData(ctx context.Context, h *object) (paths []string) {
+	if !h.is("Secret") {
+		return nil
+	}
+	live, _ := r.lookup(ctx, h) // The check of the hooks has read it.
+	next := secretData(h.Unstructured.Object)
+	for key, v := range secretData(live) {
+		if next[key] != v {
+			paths = append(paths, "data."+key)
+		}
+	}
+	slices.Sort(paths)
+	return paths
 }

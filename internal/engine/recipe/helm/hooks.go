@@ -9,9 +9,11 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/recipe/helm/wire"
 )
 
@@ -71,6 +73,10 @@ func (in *installer) runHooks(ctx context.Context, all []*object, event string) 
 		if !core.IsCode(err, deploy.CodeFailed) || ctx.Err() != nil {
 			return err
 		}
+		if live, readErr := in.lookup(ctx, h); h.runsToEnd() && (readErr != nil || in.isCreated(h, live) && !hasEnded(h, live)) {
+			return core.Errorf(deploy.CodeFailed, "the %s hook in %s has not ended: %w; it keeps running, and the next run waits for it "+
+				"again (the parameter %s.timeout sets how long)", event, h.Source, err, releaseParameter).WithDetails(core.AsError(err).Details...)
+		}
 		// The failure of the hook is the cause to report. A hook that cannot be deleted stays in the inventory.
 		_ = in.state.forget(ctx, event)
 		if h.deletedOn(afterFailure) {
@@ -86,21 +92,70 @@ func (in *installer) runHooks(ctx context.Context, all []*object, event string) 
 	return in.state.once(ctx, event, func() error { return in.deleteSucceeded(ctx, hooks) })
 }
 
+// isCreated reports whether a live object, which may be nil, is the one that the release has created and is not being deleted.
+func (in *installer) isCreated(h *object, live map[string]any) bool {
+	entry, _ := in.entry(h)
+	return live != nil && core.StringAt(live, "metadata", "uid") == handleOf(entry).Ref.UID &&
+		core.StringAt(live, "metadata", "deletionTimestamp") == ""
+}
+
+func hasEnded(h *object, live map[string]any) bool {
+	return dataloss.Of(h.GroupVersionKind().GroupKind().String(), live) == dataloss.Spent
+}
+
+// awaitEarlierHooks waits for the Jobs and Pods that earlier runs have left running, before anything replaces or deletes them, or runs
+// beside them. The one from which this run goes on is awaited in its turn.
+func (in *installer) awaitEarlierHooks(ctx context.Context, rendered []*object) error {
+	_, resumed, _ := strings.Cut(in.state.started(), " ")
+	for _, h := range in.recorded() {
+		if !h.isHook() || !h.runsToEnd() || h.symbol == resumed && hasObject(rendered, h.ref.ID) {
+			continue
+		}
+		if err := in.cluster.AwaitIdle(ctx, h.ref, in.wait()); err != nil {
+			return notReady(h, err)
+		}
+	}
+	return nil
+}
+
+// resumeHook returns the Job or the Pod that an earlier attempt has started for a step, or nil if one must be created. A new operation
+// does not repeat the failure of another.
+func (in *installer) resumeHook(ctx context.Context, h *object, step string) (map[string]any, error) {
+	if !h.runsToEnd() || in.state.started() != step {
+		return nil, nil
+	}
+	live, err := in.lookup(ctx, h)
+	if err != nil || !in.isCreated(h, live) {
+		return nil, err
+	}
+	if succeeded, _ := kubernetes.Ready(&unstructured.Unstructured{Object: live}); in.state.retry && hasEnded(h, live) && !succeeded {
+		delete(in.state.Done, step+replaced)
+		return nil, nil
+	}
+	return live, nil
+}
+
 // runHook creates a hook, and waits until it has ended if it is a Job or a Pod. After an interruption it waits for the same one.
 func (in *installer) runHook(ctx context.Context, h *object, event string) error {
 	step := event + " " + h.symbol
-	if h.deletedOn(beforeCreation) {
-		if err := in.state.once(ctx, step+" replaced", func() error { return in.deleteHook(ctx, h) }); err != nil {
-			return err
-		}
+	live, err := in.resumeHook(ctx, h, step)
+	if err == nil && h.deletedOn(beforeCreation) {
+		err = in.state.once(ctx, step+replaced, func() error { return in.deleteHook(ctx, h) })
+	}
+	if err != nil {
+		return err
 	}
 	return in.state.once(ctx, step, func() error {
 		in.run.Progress("running the " + event + " hook " + h.String())
-		applied, err := in.apply(ctx, []*object{h})
-		if err != nil || !h.runsToEnd() {
-			return err
+		states := map[string]extension.State{h.symbol: {Ref: h.ref, Properties: live}}
+		if live == nil {
+			applied, err := in.apply(ctx, []*object{h})
+			if err != nil || !h.runsToEnd() {
+				return err
+			}
+			states = applied.States
 		}
-		if err := in.await(ctx, []*object{h}, applied.States, true); err != nil {
+		if err := in.await(ctx, []*object{h}, states, true); err != nil {
 			return err
 		}
 		if ttl, _, _ := unstructured.NestedFieldNoCopy(h.Unstructured.Object, "spec", "ttlSecondsAfterFinished"); ttl != nil {
@@ -124,26 +179,25 @@ func (in *installer) deleteSucceeded(ctx context.Context, hooks []*object) error
 // deleteHook deletes the object of a hook if it has the mark of the resource. Helm would delete any object of that name.
 // The engine decides whether that needs approval, and whether a deletion policy prevents it.
 func (in *installer) deleteHook(ctx context.Context, h *object) error {
-	scope := in.run.Scope
-	scope.Extension = "Kubernetes"
-	in.mu.Lock()
-	entry, recorded := in.inventory[h.ref.ID.Key()]
-	in.mu.Unlock()
-	stored := handleOf(entry)
-	stored.Kind, stored.Scope, stored.Ref = Kind, scope, h.ref
-	handle, err := json.Marshal(stored)
-	if err != nil {
-		return err
-	}
-	q := deploy.DeleteRequest{
-		Outputs: []core.Output{{ID: h.ref.ID, Managed: true, Handle: handle}}, Record: in.record, Cause: deletion.HookPolicy,
-		During: in.run.Attempt(),
-	}
-	if recorded {
+	q := in.hookDeletion(h)
+	if _, recorded := in.entry(h); recorded {
 		q.Log = in.run.Progress
 	}
-	_, err = in.engine.Delete(ctx, q)
+	_, err := in.engine.Delete(ctx, q)
 	return err
+}
+
+func (in *installer) hookDeletion(hooks ...*object) deploy.DeleteRequest {
+	q := deploy.DeleteRequest{Record: in.record, Cause: deletion.HookPolicy, During: in.run.Attempt()}
+	for _, h := range hooks {
+		entry, _ := in.entry(h)
+		stored := handleOf(entry)
+		stored.Kind, stored.Scope, stored.Ref = Kind, in.run.Scope, h.ref
+		stored.Scope.Extension = "Kubernetes"
+		handle, _ := json.Marshal(stored) // It consists of texts and of JSON that has been read.
+		q.Outputs = append(q.Outputs, core.Output{ID: h.ref.ID, Managed: true, Handle: handle})
+	}
+	return q
 }
 
 // remainingHooks returns the hooks in the inventory that stay there. As in Helm, one that the chart no longer renders stays too, since

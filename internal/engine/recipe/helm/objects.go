@@ -15,6 +15,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/core/workload"
+	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/recipe/helm/wire"
@@ -36,10 +37,21 @@ func (o *object) is(kinds ...string) bool {
 	return slices.Contains(kinds, o.GroupVersionKind().GroupKind().String())
 }
 
+func (o *object) isHook() bool { return strings.HasPrefix(o.symbol, deploy.HookPrefix) }
+
+// sameName reports whether two objects of one cluster are the same.
+func (o *object) sameName(other *object) bool {
+	return o.GetName() == other.GetName() && o.GetNamespace() == other.GetNamespace() &&
+		o.GroupVersionKind().GroupKind() == other.GroupVersionKind().GroupKind()
+}
+
 // runsToEnd reports whether the object is a piece of work, which does not run again while it exists.
 func (o *object) runsToEnd() bool { return o.is("Job.batch", "Pod") }
 
 const definitionKind = "CustomResourceDefinition.apiextensions.k8s.io"
+
+// customStage is the stage of the kinds that Helm does not know.
+const customStage = 5
 
 // stage returns the object's place in the order of an installation, which is Helm's wherever that matters. The objects of one stage are
 // written in parallel, and the stages are deleted in reverse.
@@ -60,7 +72,7 @@ func (o *object) stage() int {
 	case "APIService", "MutatingWebhookConfiguration", "ValidatingWebhookConfiguration":
 		return 4
 	}
-	return 5
+	return customStage
 }
 
 // reader turns the manifests of one release into objects.

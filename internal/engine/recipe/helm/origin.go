@@ -13,7 +13,6 @@ import (
 
 	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/core/redact"
-	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/recipe/helm/wire"
 )
@@ -71,7 +70,7 @@ func (c *control) has(o *object, path string, v any) bool {
 }
 
 // noteIndependent records the outputs of a result that have the text of a secret only by chance.
-func (r *release) noteIndependent(ctx context.Context, result recipe.Result, live map[string]extension.State) {
+func (r *reading) noteIndependent(ctx context.Context, result recipe.Result) {
 	known := redact.From(ctx)
 	for _, m := range r.mapped.Mappings() {
 		v, public := result.Values[m.Name]
@@ -81,7 +80,7 @@ func (r *release) noteIndependent(ctx context.Context, result recipe.Result, liv
 		parts, _ := parseOutput(m.From) // The rendering has checked it.
 		explained := false
 		for _, p := range parts {
-			piece, _, _ := r.valueOf(ctx, p, live) // The result has read it.
+			piece, _, _ := r.valueOf(ctx, p) // The result has read it.
 			if !known.Reveals(piece) {
 				continue
 			}
@@ -98,9 +97,9 @@ func (r *release) noteIndependent(ctx context.Context, result recipe.Result, liv
 // isIndependent reports whether a part of an output has the same value with other secrets.
 func (r *release) isIndependent(ctx context.Context, p part, v any) bool {
 	if p.kind == "" {
-		expanded, err := recipe.ExpandParameters(map[string]any{"outputs": p.text}, r.run.Context.WithoutSecrets(ctx))
+		expanded, err := recipe.ExpandParameters(map[string]any{"outputs": r.withRelease(p.text)}, r.run.Context.WithoutSecrets(ctx))
 		return err == nil && reflect.DeepEqual(expanded["outputs"], v)
 	}
-	o, err := r.find(p)
-	return err == nil && r.control().has(o, p.field, v)
+	o, _, _ := r.find(p) // The result has found it.
+	return o != nil && r.control().has(o, p.field, v)
 }

@@ -3,63 +3,19 @@ package helm
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
-	"path"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/document"
-	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
-
-// A chart has no outputs, so each entry of a definition's mapping is a text with references to the release's objects. A reference
-// has the form {{KIND[/NAME]:FIELD}}, and needs no braces if it is the whole text.
-
-const referencePattern = `([A-Z]\w*)(?:/([^\s{}]+))?:([^\s:{}]+)`
-
-// lowerCaseKind matches a reference whose kind is spelled as for kubectl.
-const lowerCaseKind = `[a-z]\w*(/[^\s{}:]+)?:(metadata|spec|data|stringData|status)\.`
-
-var (
-	bracedReference = lazyregexp.New(`\{\{\s*` + referencePattern + `\s*\}\}`)
-	wholeReference  = lazyregexp.New(`^` + referencePattern + `$`)
-	// These match what is meant to be a reference, and is none.
-	misspeltBraced = lazyregexp.New(`\{\{\s*([A-Z]|` + lowerCaseKind + `)`)
-	misspeltWhole  = lazyregexp.New(`^[A-Z][a-z]\w*([/:]|\.(metadata|spec|data|status)\b)|^` + lowerCaseKind)
-)
-
-// part is a piece of an entry: a reference if it has a kind, and otherwise a text that may have placeholders of the context.
-type part struct{ text, kind, name, field string }
-
-func parseOutput(text string) (parts []part, _ error) {
-	if m := wholeReference().FindStringSubmatch(text); m != nil {
-		return []part{{text, m[1], m[2], m[3]}}, nil
-	}
-	for text != "" {
-		at := bracedReference().FindStringIndex(text)
-		if at == nil {
-			at = []int{len(text), len(text)}
-		}
-		plain, whole := text[:at[0]], len(parts) == 0 && at[0] == len(text)
-		if misspeltBraced().MatchString(plain) || whole && misspeltWhole().MatchString(plain) {
-			return nil, fmt.Errorf("%.80q is no reference to an object: write KIND/NAME:FIELD, as in Service/*-primary:spec.ports.0.port", plain)
-		}
-		if plain != "" {
-			parts = append(parts, part{text: plain})
-		}
-		if m := bracedReference().FindStringSubmatch(text[at[0]:at[1]]); m != nil {
-			parts = append(parts, part{m[0], m[1], m[2], m[3]})
-		}
-		text = text[at[1]:]
-	}
-	return parts, nil
-}
 
 func outputError(name string, err error) error {
 	return core.Errorf(core.CodeRecipeOutputs, "the output %q: %w", name, err).WithTarget("outputs." + name)
@@ -84,69 +40,67 @@ func checkOutputs(outputs map[string]any) error {
 	return nil
 }
 
-// references calls visit for each reference of the release's outputs, with the one object that it selects.
-func (r *release) references(visit func(part, *object)) error {
+// references calls visit for each reference of the release's outputs, with the results of [release.find].
+func (r *release) references(visit func(p part, own *object, others []*object) error) error {
 	for _, m := range r.mapped.Mappings() {
 		parts, _ := parseOutput(m.From) // The rendering has checked it.
 		for _, p := range parts {
 			if p.kind == "" {
 				continue
 			}
-			o, err := r.find(p)
+			own, others, err := r.find(p)
+			if err == nil {
+				err = visit(p, own, others)
+			}
 			if err != nil {
 				return outputError(m.Name, err)
 			}
-			visit(p, o)
 		}
 	}
 	return nil
 }
 
-// checkReferences fails before anything is written if an output names an object that the release does not have.
-func (r *release) checkReferences() error { return r.references(func(part, *object) {}) }
+// checkReferences fails before anything is written if an output can never be read.
+func (r *release) checkReferences(ctx context.Context) error {
+	return r.references(func(p part, own *object, others []*object) error {
+		for _, o := range others {
+			if _, err := r.lookup(ctx, o); err != nil {
+				return err
+			}
+		}
+		if own != nil && r.isTransient(own) && !own.renders(p.field) && r.run.Attempt().Retention == "" {
+			return fmt.Errorf("%s is a hook that is deleted after it has run, and the chart renders no field %s for it: "+
+				"remove %s from its deletion policy, or read another object", own, p.field, afterSuccess)
+		}
+		return nil
+	})
+}
+
+// isTransient reports whether an object of the release is gone when the outputs are read.
+func (r *release) isTransient(o *object) bool { return o.isHook() && o.deletedOn(afterSuccess) }
+
+// renders reports whether the chart itself gives the object a field.
+func (o *object) renders(path string) bool {
+	_, found := field(o.content(o.Unstructured.Object), path)
+	return found
+}
 
 // isPredictable reports whether a preview has the final value of every field that an output reads. The cluster allocates addresses and
 // node ports anew when the object is really created, and writes a status later.
 func (r *release) isPredictable(changes []change.Change) bool {
 	predictable := true
-	_ = r.references(func(p part, o *object) { // The preview has checked them.
-		if len(o.Events) > 0 { // The field of a hook is read from the cluster, where a new revision may replace it.
+	_ = r.references(func(p part, o *object, _ []*object) error { // The preview has checked them.
+		if !slices.Contains(r.objects, o) { // The field is read from the cluster, where a new revision may change it.
 			predictable = predictable && r.state.Complete
-			return
+			return nil
 		}
-		_, rendered := field(o.content(o.Unstructured.Object), p.field)
-		predictable = predictable && (rendered || slices.ContainsFunc(changes, func(c change.Change) bool {
+		predictable = predictable && (o.renders(p.field) || slices.ContainsFunc(changes, func(c change.Change) bool {
 			settled := c.Action == change.None || c.Action == change.Update && !strings.HasPrefix(p.field, "status")
 			return settled && c.ID.Equal(o.ref.ID)
 		}))
+		return nil
 	})
 	return predictable
-}
-
-// find returns the object that a reference selects. Its name may have wildcards, and may be left out if the kind has one object.
-func (r *release) find(p part) (*object, error) {
-	var names []string
-	for _, candidates := range [][]*object{r.objects, lastOfEach(slices.Clone(r.hooks))} {
-		var found []*object
-		for _, o := range candidates {
-			if o.GetKind() != p.kind {
-				continue
-			}
-			names = append(names, o.GetName())
-			if matches, _ := path.Match(p.name, o.GetName()); matches || p.name == "" {
-				found = append(found, o)
-			}
-		}
-		if len(found) == 1 {
-			return found[0], nil
-		} else if len(found) > 1 {
-			return nil, fmt.Errorf("%s selects several objects: name one of %s, with * for any text", p.text, strings.Join(names, ", "))
-		}
-	}
-	if len(names) == 0 {
-		return nil, fmt.Errorf("the chart renders no %s for %s", p.kind, p.text)
-	}
-	return nil, fmt.Errorf("%s selects none of %s", p.text, strings.Join(names, ", "))
 }
 
 // content returns the fields of one of the object's states as outputs read them: a Secret's data is decoded.
@@ -159,8 +113,55 @@ func (o *object) content(state map[string]any) map[string]any {
 	return state
 }
 
-// result evaluates the outputs. live has the state of the objects, and that of a hook is read from the cluster.
-func (r *release) result(ctx context.Context, live map[string]extension.State) (recipe.Result, error) {
+// missingError says that an output reads what does not exist. If expected is set, somebody else may yet write it.
+type missingError struct {
+	error
+	expected bool
+}
+
+// awaitResult evaluates the outputs, and waits for the objects and the fields that others write.
+func (r *release) awaitResult(ctx context.Context, applied map[string]extension.State) (res recipe.Result, err error) {
+	res, err = r.result(ctx, applied)
+	if _, missing := errors.AsType[missingError](err); !missing {
+		return res, err
+	}
+	reported, waiting := "", false
+	stopped := r.cluster.Poll(ctx, r.timeout, func() bool {
+		res, err = r.result(ctx, nil) // A hook may have written the field since its object was applied.
+		missing, _ := errors.AsType[missingError](err)
+		if waiting = missing.expected; waiting && err.Error() != reported {
+			reported = err.Error()
+			r.run.Progress("waiting for " + reported)
+		}
+		return !waiting
+	})
+	if stopped != nil {
+		return res, stopped
+	} else if waiting {
+		err = core.Errorf(core.CodeRecipeOutputs, "%w: create it, correct the reference, or wait longer with the parameter %s.timeout", err,
+			releaseParameter).WithTarget(core.AsError(err).Target)
+	}
+	return res, err
+}
+
+// reading is one evaluation of the outputs. It reads each object once, so that a user and a password are of one version.
+type reading struct {
+	*release
+	// states holds the objects by kind, namespace and name.
+	states  map[[3]string]map[string]any
+	sources []recipe.Source
+}
+
+func keyOf(o *object) [3]string { return [3]string{o.GetKind(), o.GetNamespace(), o.GetName()} }
+
+// result evaluates the outputs. It reads the objects that are not among the applied ones from the cluster.
+func (r *release) result(ctx context.Context, applied map[string]extension.State) (recipe.Result, error) {
+	read := &reading{release: r, states: map[[3]string]map[string]any{}}
+	for _, o := range r.objects {
+		if state := applied[o.symbol].Properties; state != nil {
+			read.states[keyOf(o)] = state
+		}
+	}
 	def, secrets, grants := r.mapped, map[string]any{}, map[string]any{}
 	def.Outputs = map[string]any{"secrets": secrets, "grants": grants}
 	var outputs []recipe.OutputValue
@@ -173,7 +174,7 @@ func (r *release) result(ctx context.Context, live map[string]extension.State) (
 		}
 		o := recipe.OutputValue{Name: strconv.Itoa(i), Value: written[m.Name]}
 		if text, ok := o.Value.(string); ok {
-			if err := r.evaluate(ctx, text, live, &o); err != nil {
+			if err := read.evaluate(ctx, text, &o); err != nil {
 				return recipe.Result{}, outputError(m.Name, err)
 			}
 		}
@@ -181,17 +182,18 @@ func (r *release) result(ctx context.Context, live map[string]extension.State) (
 	}
 	result, err := recipe.ResultFromOutputs(outputs, def)
 	if err == nil {
-		r.noteIndependent(ctx, result, live)
+		read.noteIndependent(ctx, result)
 	}
+	result.Sources = read.sources
 	return result, err
 }
 
 // evaluate sets the value of an output. A single reference or placeholder retains its type.
-func (r *release) evaluate(ctx context.Context, text string, live map[string]extension.State, into *recipe.OutputValue) error {
+func (r *reading) evaluate(ctx context.Context, text string, into *recipe.OutputValue) error {
 	parts, _ := parseOutput(text) // The rendering has checked it.
 	joined := ""
 	for _, p := range parts {
-		v, secret, err := r.valueOf(ctx, p, live)
+		v, secret, err := r.valueOf(ctx, p)
 		if err != nil {
 			return err
 		}
@@ -211,52 +213,64 @@ func (r *release) evaluate(ctx context.Context, text string, live map[string]ext
 	return nil
 }
 
-func (r *release) valueOf(ctx context.Context, p part, live map[string]extension.State) (v any, secret bool, _ error) {
+func (r *reading) valueOf(ctx context.Context, p part) (v any, secret bool, _ error) {
 	if p.kind == "" {
-		expanded, err := recipe.ExpandParameters(map[string]any{"outputs": p.text}, r.run.Context)
+		expanded, err := recipe.ExpandParameters(map[string]any{"outputs": r.withRelease(p.text)}, r.run.Context)
 		return expanded["outputs"], false, err
 	}
-	o, err := r.find(p)
+	own, candidates, err := r.find(p)
 	if err != nil {
 		return nil, false, err
+	} else if own != nil {
+		candidates = []*object{own}
 	}
-	state := live[o.symbol].Properties
-	if state == nil {
-		if state, err = r.cluster.Lookup(ctx, o.GetAPIVersion(), o.GetKind(), o.GetNamespace(), o.GetName()); err != nil {
+	var found, lacking []string
+	for _, o := range candidates {
+		state, err := r.stateOf(ctx, o)
+		if err != nil {
 			return nil, false, err
 		}
+		switch value, ok := field(o.content(state), p.field); {
+		case state == nil:
+			lacking = append(lacking, o.String()+" does not exist")
+		case !ok:
+			lacking = append(lacking, o.String()+" has no field "+p.field)
+		default:
+			v, found = value, append(found, o.GetName())
+			r.noteSource(o, p.field, state)
+		}
 	}
-	registerObject(ctx, state)
-	v, found := field(o.content(state), p.field)
-	if !found {
-		return nil, false, fmt.Errorf("%s has no field %s", o, p.field)
+	if len(found) > 1 {
+		return nil, false, errSeveral(p, found)
+	} else if len(found) == 0 {
+		// A Secret that a chart renders empty is there for another program to fill.
+		expected := own == nil || strings.HasPrefix(p.field, "status.") || own.is("Secret") && own.Source != "" &&
+			len(secretData(own.Unstructured.Object)) == 0
+		return nil, false, missingError{errors.New(strings.Join(lacking, ", and ")), expected}
 	}
-	return v, o.is("Secret") && p.field != "metadata.name" && p.field != "metadata.namespace", nil
+	return v, candidates[0].is("Secret") && p.field != "metadata.name" && p.field != "metadata.namespace", nil
 }
 
-// field returns the part of a value at a path of keys and indexes. A key may contain dots, as tls.crt does.
-func field(v any, path string) (_ any, found bool) {
-	for end := range len(path) + 1 {
-		if end < len(path) && path[end] != '.' {
-			continue
+// stateOf returns an object as the cluster has it, or nil. A hook that is deleted after it has run is as the chart renders it.
+func (r *reading) stateOf(ctx context.Context, o *object) (_ map[string]any, err error) {
+	state, known := r.states[keyOf(o)]
+	if !known {
+		if state, err = r.lookup(ctx, o); state == nil && r.isTransient(o) {
+			state = o.Unstructured.Object
 		}
-		var inner any
-		switch v := v.(type) {
-		case map[string]any:
-			inner = v[path[:end]]
-		case []any:
-			if i, err := strconv.Atoi(path[:end]); err == nil && i >= 0 && i < len(v) {
-				inner = v[i]
-			}
-		}
-		if end == len(path) {
-			return inner, inner != nil
-		}
-		if inner != nil {
-			if value, found := field(inner, path[end+1:]); found {
-				return value, true
-			}
-		}
+		r.states[keyOf(o)] = state
 	}
-	return nil, false
+	registerObject(ctx, state)
+	return state, err
+}
+
+// noteSource notes a Secret or a ConfigMap whose data an output reads and the chart does not render.
+func (r *reading) noteSource(o *object, path string, state map[string]any) {
+	source := recipe.Source{
+		Scope: r.run.Scope, Kind: o.GetKind(), Namespace: o.GetNamespace(), Name: o.GetName(),
+		Version: core.StringAt(state, "metadata", "resourceVersion"),
+	}
+	if o.is("Secret", "ConfigMap") && !strings.HasPrefix(path, "metadata.") && !o.renders(path) && !slices.Contains(r.sources, source) {
+		r.sources = append(r.sources, source)
+	}
 }

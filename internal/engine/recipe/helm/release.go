@@ -1,10 +1,14 @@
 package helm
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/rand"
+	"crypto/sha256"
+	"encoding/base64"
 	"encoding/json"
+	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -39,6 +43,13 @@ type release struct {
 	definition, mapped recipe.Definition
 	// crds holds the objects of crds/ that the cluster lacks.
 	crds, objects, hooks []*object
+	// once holds the objects that the chart renders only for an installation, or only while they are missing.
+	once []*object
+	// values are the given ones, and fullName is as in [wire.Response].
+	values   json.RawMessage
+	fullName string
+	// lookedUp holds the lookups of the rendering that have found something.
+	lookedUp []wire.Lookup
 	// fresh reports that the rendering has generated a value that no earlier run has stored.
 	fresh    bool
 	warnings []string
@@ -53,10 +64,11 @@ func (d *Driver) render(ctx context.Context, run recipe.Run) (*release, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &release{options: options, definition: run.Definition}
+	r := &release{options: options, values: values, definition: run.Definition}
 	if r.installer, err = d.newInstaller(ctx, run); err != nil {
 		return nil, err
 	}
+	r.timeout = options.timeout
 	if err := r.loadState(ctx); err != nil {
 		return nil, err
 	}
@@ -79,7 +91,10 @@ func (d *Driver) render(ctx context.Context, run recipe.Run) (*release, error) {
 	if err == nil && rendered.Error != "" { // A secret is recognized only before its white space is changed.
 		err = invalid("%s", strings.Join(strings.Fields(redact.Text(ctx, rendered.Error)), " "))
 	}
-	r.mapped, r.warnings = withDeclaredOutputs(r.definition, rendered.Outputs), rendered.Warnings
+	if err == nil {
+		err = d.findRenderedOnce(ctx, r, request)
+	}
+	r.mapped, r.warnings, r.fullName = withDeclaredOutputs(r.definition, rendered.Outputs), rendered.Warnings, rendered.FullName
 	return r, cmp.Or(err, checkOutputs(r.mapped.Outputs))
 }
 
@@ -91,8 +106,43 @@ func (r *release) loadState(ctx context.Context) (err error) {
 	secret := &unstructured.Unstructured{Object: map[string]any{"apiVersion": "v1", "kind": "Secret"}}
 	secret.SetNamespace(r.run.Scope.Namespace)
 	secret.SetName(r.options.Name)
-	_, err = r.cluster.Identify(ctx, secret, r.run.Owner)
-	return err
+	if _, err = r.cluster.Identify(ctx, secret, r.run.Owner); err != nil || r.state.Placed {
+		return err
+	}
+	return r.locateStored(ctx)
+}
+
+// locateStored finds the generated values of 6c02c775 in the release's Secrets, also if a chart has shortened, hashed or encoded them.
+func (r *release) locateStored(ctx context.Context) error {
+	var secrets []map[string]any
+	for _, o := range r.recorded() {
+		if !o.is("Secret") {
+			continue
+		}
+		live, err := r.lookup(ctx, o)
+		if err != nil && !core.IsCode(err, core.CodeForbidden) {
+			return err
+		}
+		secrets = append(secrets, live)
+	}
+	texts := map[string][]string{}
+	for key, g := range r.state.Generated {
+		for _, text := range g.Texts() {
+			texts[key] = append(texts[key], text)
+			encoded, hashed := base64.StdEncoding.EncodeToString([]byte(text)), fmt.Sprintf("%x", sha256.Sum256([]byte(text)))
+			for _, form := range []string{text, strings.ToLower(text), strings.ToUpper(text), encoded, hashed} {
+				if !bytes.Contains(g.Value, []byte("-----")) && !strings.Contains(text, "$2a$") { // Keys and hashes begin alike.
+					texts[key] = append(texts[key], form[:min(len(form), minSecret)])
+				}
+			}
+		}
+	}
+	for key, places := range wire.Locate(secrets, r.run.Scope.Namespace, texts) {
+		g := r.state.Generated[key]
+		g.Places = places
+		r.state.Generated[key] = g
+	}
+	return nil
 }
 
 func (r *release) describe() *wire.Release {
@@ -126,7 +176,9 @@ func (r *release) lookups() lookupFunc {
 		if err != nil {
 			return nil, core.Errorf(core.CodeOf(err), "the chart's lookup failed: %w", err)
 		}
-		registerObject(ctx, object)
+		if registerObject(ctx, object); object != nil {
+			r.lookedUp = append(r.lookedUp, l)
+		}
 		if l.Kind == "Secret" && l.Name != "" && len(secrets) < maxHeldSecrets { // Charts look a Secret up for each of its keys.
 			secrets[l] = object
 		}
@@ -157,7 +209,7 @@ func (r *release) read(ctx context.Context, rendered wire.Response) (err error) 
 		return ok && d.ServedBy(served)
 	}), "")
 	for _, o := range lastOfEach(crds) {
-		live, err := r.cluster.Lookup(ctx, o.GetAPIVersion(), o.GetKind(), o.GetNamespace(), o.GetName())
+		live, err := r.lookup(ctx, o)
 		if err != nil {
 			return core.Errorf(core.CodeOf(err), "%s: %w", o.Source, err)
 		}

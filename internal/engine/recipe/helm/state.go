@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -30,6 +31,8 @@ type state struct {
 	Upgrade   bool                      `json:"upgrade,omitempty"`
 	Complete  bool                      `json:"complete,omitempty"`
 	Generated map[string]wire.Generated `json:"generated,omitempty"`
+	// Placed is false if 6c02c775 has stored the values, without their places.
+	Placed bool `json:"placed,omitempty"`
 	// Done holds the steps of hooks that the operation Run has finished, so that its next attempt does not repeat them.
 	Run  string          `json:"run,omitempty"`
 	Done map[string]bool `json:"done,omitempty"`
@@ -40,11 +43,14 @@ type state struct {
 	DeleteHooks []wire.Manifest  `json:"deleteHooks,omitempty"`
 	ConfigID    string           `json:"configId,omitempty"`
 	Authority   authority.Record `json:"authority"`
+	Timeout     time.Duration    `json:"timeout,omitempty"`
 
 	store recipe.StateStore
 	key   string
 	// stored is the content of the store.
 	stored string
+	// retry reports that Done stems from another operation.
+	retry bool
 }
 
 // loadState reads the state of the release in a namespace. No other namespace gets its secrets.
@@ -90,11 +96,27 @@ func (s *state) begin(name, digest string, values []byte, now time.Time) {
 	maps.DeleteFunc(s.Generated, func(_ string, g wire.Generated) bool { return !g.Renew.IsZero() && !g.Renew.After(now) })
 }
 
-// resume forgets the steps of other operations. As in Helm, an operation that is repeated after a failure runs all hooks again.
+// resume forgets the steps of other operations. As in Helm, an operation that is repeated after a failure runs all hooks again. It
+// goes on from a hook that has not been seen to end, however, which could otherwise never outlast the time limit.
 func (s *state) resume(run string) {
-	if run == "" || run != s.Run || s.Done == nil {
-		s.Run, s.Done = run, map[string]bool{}
+	s.retry = run == "" || run != s.Run
+	if s.Done == nil || s.retry && (run == deletionRun || s.Run == deletionRun || s.started() == "") {
+		s.Done = map[string]bool{}
 	}
+	s.Run = run
+}
+
+// replaced ends the name of the step that precedes the creation of a hook.
+const replaced = " replaced"
+
+// started returns the step of the hook that may have been created and has not been seen to end, or "".
+func (s *state) started() string {
+	for done := range s.Done {
+		if step, ok := strings.CutSuffix(done, replaced); ok && !s.Done[step] {
+			return step
+		}
+	}
+	return ""
 }
 
 // once runs a step unless an earlier attempt has finished it.
@@ -115,21 +137,39 @@ func (s *state) forget(ctx context.Context, prefix string) error {
 	return s.save(ctx)
 }
 
-// remember adds the values that a rendering has used, and reports whether one of them is new.
+// remember adds the values that a rendering has used, and reports whether one of them is new. A value that is not in use at present
+// retains its places, in case its Secret comes back.
 func (s *state) remember(used map[string]wire.Generated) (fresh bool) {
-	for key := range used {
-		if _, known := s.Generated[key]; !known {
-			fresh = true
+	former, next := map[string]wire.Generated{}, map[string]wire.Generated{}
+	for _, g := range s.Generated {
+		former[string(g.Value)] = g
+	}
+	inUse, occupied := map[string]bool{}, map[string]bool{}
+	for key, g := range used {
+		was, known := former[string(g.Value)]
+		for _, p := range g.Places {
+			occupied[p] = true
+		}
+		if fresh = fresh || !known; len(g.Places) == 0 {
+			g.Places = was.Places
+		}
+		next[key], inUse[string(g.Value)] = g, true
+	}
+	for key, g := range s.Generated {
+		g.Places = slices.DeleteFunc(slices.Clone(g.Places), func(p string) bool { return occupied[p] })
+		_, displaced := used[key]
+		if displaced {
+			key = fmt.Sprintf("%.15x", sha256.Sum256(g.Value))
+		}
+		if !inUse[string(g.Value)] && len(next) < maxGenerated && (!displaced || len(g.Places) > 0) {
+			next[key] = g
 		}
 	}
-	if s.Generated == nil || len(s.Generated)+len(used) > maxGenerated {
-		s.Generated = map[string]wire.Generated{}
-	}
-	maps.Copy(s.Generated, used)
+	s.Generated, s.Placed = next, true
 	return fresh
 }
 
 // uninstalled makes the next run an installation. The generated values stay, because data that was kept may need them.
 func (s *state) uninstalled() {
-	*s = state{Generated: s.Generated, store: s.store, key: s.key, stored: s.stored}
+	*s = state{Generated: s.Generated, Placed: s.Placed, store: s.store, key: s.key, stored: s.stored}
 }

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/document"
@@ -27,6 +28,9 @@ type releaseOptions struct {
 	Name string `json:"name"`
 	// Wait is false if the run is not to wait until the objects are ready.
 	Wait bool `json:"wait"`
+	// Timeout limits the wait for each hook, for each object and for the outputs. timeout is its value, or zero.
+	Timeout string `json:"timeout"`
+	timeout time.Duration
 }
 
 var (
@@ -46,11 +50,14 @@ func takeOptions(parameters map[string]any) (releaseOptions, error) {
 	delete(parameters, releaseParameter)
 	raw, _ := json.Marshal(given) // It was decoded from JSON.
 	if given != nil && document.DecodeKnownJSON(raw, &o) != nil {
-		return o, invalid("the parameter %s must be an object with the text name, the boolean wait, or both", releaseParameter)
+		return o, invalid("the parameter %s must be an object with any of the texts name and timeout, and the boolean wait", releaseParameter)
 	}
 	if o.Name != "" && (len(o.Name) > maxReleaseName || !releaseName().MatchString(o.Name)) {
 		return o, invalid("the parameter %s.name must have at most %d lower-case letters, digits, dashes and dots",
 			releaseParameter, maxReleaseName)
+	}
+	if o.timeout, _ = time.ParseDuration(o.Timeout); o.Timeout != "" && o.timeout <= 0 {
+		return o, invalid("the parameter %s.timeout must be a positive duration, such as 90s or 30m", releaseParameter)
 	}
 	return o, nil
 }
