@@ -67,6 +67,8 @@ type tracked struct {
 	// due is the time of the next scheduled check, and retry that of the next try after a failure. Each may be zero.
 	due, retry time.Time
 	failures   int
+	// sourcesDue is when the sources of the owner's results are read next.
+	sourcesDue time.Time
 	// stop ends the running check. It is nil if there is none.
 	stop context.CancelFunc
 }
@@ -194,6 +196,7 @@ func (t *tracker) examine(ctx context.Context, id core.ID) error {
 		return nil
 	}
 	tr := t.track(ctx, o)
+	t.followSources(ctx, tr, o)
 	if tr.stop != nil || o.State != core.StateSucceeded || o.policy.Mode == arm.DriftModeOff {
 		return nil
 	}

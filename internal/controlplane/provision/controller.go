@@ -230,7 +230,7 @@ func (c *Controller) finishRun(
 	}
 	r := job.Resource
 	stale.record(job, &status, withoutKept(job.Outputs, result.Keep), result.Outputs)
-	status.LastRun = nil
+	status.LastRun, status.Sources = nil, result.Sources
 	if result.Fingerprint != "" {
 		status.LastRun = &resource.LastRun{Fingerprint: result.Fingerprint, PropertyNames: slices.Sorted(maps.Keys(props))}
 	}

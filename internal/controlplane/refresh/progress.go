@@ -88,7 +88,7 @@ func (s *Service) catchUpIdle(ctx context.Context, stored core.Resource) (Progre
 		}
 		return skipped, nil
 	}
-	_, err = s.refresh(ctx, r)
+	_, err = s.refresh(ctx, r, false)
 	return pending, err
 }
 

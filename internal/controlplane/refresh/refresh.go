@@ -18,6 +18,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/store"
 )
 
@@ -107,10 +108,22 @@ func (s *Service) Refresh(ctx context.Context, id core.ID) (recheck Recheck, err
 		for _, e := range r.Edges {
 			recheck.Dependencies = append(recheck.Dependencies, e.To)
 		}
-		recheck.After, err = s.refresh(ctx, r)
+		recheck.After, err = s.refresh(ctx, r, false)
 		return err
 	})
 	return recheck, secrets.Error(err)
+}
+
+// RenewResults starts a refresh because the sources of a resource's results now have the given versions, unless the resource has changed
+// since it was read.
+func (s *Service) RenewResults(ctx context.Context, stored core.Resource, sources []recipe.Source) error {
+	ctx, secrets := redact.With(ctx)
+	r, err := s.candidateOf(ctx, stored)
+	if r != nil && err == nil {
+		r.Decoded.Sources = sources
+		_, err = s.refresh(ctx, r, true)
+	}
+	return secrets.Error(err)
 }
 
 // LoadCandidate returns nil unless the resource is idle, has a recipe, and its last write succeeded.
@@ -142,8 +155,8 @@ func (s *Service) candidateOf(ctx context.Context, stored core.Resource) (*resou
 	return s.provider.Open(ctx, stored)
 }
 
-// refresh compares the inputs of r with the recorded ones and acts on the result.
-func (s *Service) refresh(ctx context.Context, r *resource.Opened) (retryAfter time.Duration, err error) {
+// refresh compares the inputs of r with the recorded ones and acts on the result. With outdated, equal inputs are refreshed too.
+func (s *Service) refresh(ctx context.Context, r *resource.Opened, outdated bool) (retryAfter time.Duration, err error) {
 	recorded := r.Decoded.Inputs
 	inputs, dependencies, err := s.currentInputs(ctx, r)
 	if err == nil {
@@ -166,6 +179,9 @@ func (s *Service) refresh(ctx context.Context, r *resource.Opened) (retryAfter t
 			return 0, err
 		}
 		return 0, s.startRefresh(ctx, r, core.KindRefresh, next, changedInputs(recorded, inputs, dependencies, r.Environment))
+	case outdated:
+		next.Depth = 1
+		return 0, s.startRefresh(ctx, r, core.KindRefresh, next, nil)
 	case r.State == core.StateFailed && r.Owner.IsZero() && last != nil && last.Retries < maxRefreshRetries: // Owners retry by themselves.
 		if wait := refreshBackoff.Delay(last.Retries) - next.Started.Sub(last.Started); wait > 0 {
 			return wait, nil

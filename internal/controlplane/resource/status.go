@@ -30,6 +30,8 @@ type Status struct {
 	Warning string `json:"warning,omitempty"`
 	// LastRun is nil when the next write must run the recipe.
 	LastRun *LastRun `json:"lastRun,omitempty"`
+	// Sources are the [recipe.Result].Sources of the last successful run, in the versions that no longer call for another.
+	Sources []recipe.Source `json:"sources,omitempty"`
 	// Inputs identifies the data that the newest run took from other resources. It is nil if that is unknown.
 	Inputs *Inputs `json:"inputs,omitempty"`
 	// Refresh belongs to package refresh. The run of a client's write removes it.
