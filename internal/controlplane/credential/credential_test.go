@@ -23,6 +23,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/scope/armtest"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/testenv/servertest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 const (
@@ -167,6 +168,20 @@ func TestCredentialServesOnlyTheEnvironmentsThatItIsGrantedTo(t *testing.T) {
 	f.want(204, "DELETE", aws, "")
 	f.register(aws, role)
 	f.wantRefused(successor)
+}
+
+func TestGrantIsRemovedWithItsEnvironment(t *testing.T) {
+	f := start(t)
+	f.register(aws, role)
+	deleted, other := f.environment("one"), f.environment("two")
+	f.grant(aws, deleted, false)
+	f.grant(aws, other, false)
+	f.want(200, "DELETE", deleted.ID.String(), "")
+	wait.For(t, "one grant to remain", func() error {
+		grants, err := f.store.Dependents(t.Context(), store.DependentsQuery{Type: "System.Resources/credentialGrants"})
+		return wait.Unless(err == nil && grants.Count == 1, "there are %d (error %v)", grants.Count, err)
+	})
+	f.identity(other)
 }
 
 func TestKeysAreSealedAndNeverReturned(t *testing.T) {

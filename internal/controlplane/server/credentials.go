@@ -12,10 +12,7 @@ import (
 // credentialRoutes registers the routes of cloud credentials. A credential gives access beyond any group, so all of them are
 // for the Owners of the plane.
 func (s *Server) credentialRoutes(add addRoute) {
-	service, owners := s.o.Credentials, auth.PlaneAdministration
-	if service == nil {
-		service = credential.New(credential.Options{Store: s.o.Store, Sealer: s.o.Sealer, Now: s.o.Now, Log: s.o.Log})
-	}
+	service, owners := s.credentials(), auth.PlaneAdministration
 	for _, cloud := range wire.Clouds() {
 		api, path := service.API(cloud), strings.TrimPrefix(wire.CredentialsPath(cloud), "/")
 		add(path, methods{"GET": systemEndpoint(owners, api.List).As(quota.Lists)})
@@ -27,4 +24,12 @@ func (s *Server) credentialRoutes(add addRoute) {
 	}
 	add(strings.TrimPrefix(wire.CloudIdentityPath, "/"),
 		methods{"GET": systemEndpoint(auth.AtQuery("environment", auth.Read), service.EnvironmentIdentity)})
+}
+
+// credentials returns the configured service, or one that issues no tokens.
+func (s *Server) credentials() *credential.Service {
+	if s.o.Credentials != nil {
+		return s.o.Credentials
+	}
+	return credential.New(credential.Options{Store: s.o.Store, Sealer: s.o.Sealer, Now: s.o.Now, Log: s.o.Log})
 }

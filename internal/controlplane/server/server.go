@@ -323,6 +323,7 @@ func (s *Server) Work(ctx context.Context) {
 	background.Supervise(ctx, func(ctx context.Context) { s.relay().Sweep(ctx, s.o.Log) })
 	background.Supervise(ctx, s.projects.SyncStatus)
 	background.Supervise(ctx, s.plans.Sweep)
+	background.Supervise(ctx, func(ctx context.Context) { s.credentials().Sweep(ctx, s.o.Feed) })
 	recipes := s.recipeChanges()
 	refreshes := refresh.Options{
 		Store: s.o.Store, Feed: s.o.Feed, Types: s.o.Types, Resources: refresh.New(s.resources), Log: s.o.Log, Plans: s.plans,
