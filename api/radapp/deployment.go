@@ -45,6 +45,11 @@ const (
 	//
 	//radial:annotation on workloads; by users
 	AnnotationEnvironment = "radapp.io/environment"
+	// AnnotationFixedEnvironment holds the name or id of the only environment that the namespace's Recipes and workloads may
+	// join. A Recipe that has its resource can then change neither its environment nor its application.
+	//
+	//radial:annotation on namespaces; by users
+	AnnotationFixedEnvironment = "radapp.io/fixed-environment"
 	// AnnotationContainers lists the containers and init containers that receive connection data, separated by commas. The
 	// default is all of them.
 	//

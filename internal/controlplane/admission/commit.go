@@ -40,6 +40,8 @@ type Pending struct {
 	Delete *store.Delete
 	// Nested means that a running operation makes the change.
 	Nested bool
+	// Supersedes means that the change ends Live, whatever its kind.
+	Supersedes bool
 }
 
 // Operation returns the operation that the change starts, or nil.
@@ -129,7 +131,7 @@ func (m *Admitter) Commit(ctx context.Context, c Pending, clearance Clearance) (
 	} else {
 		err = clearance.Commit(ctx, c.Operation(), accept)
 	}
-	if core.IsCode(err, core.CodeConflict) && c.byOwner() && m.Interrupt(ctx, c.Live) {
+	if core.IsCode(err, core.CodeConflict) && c.byOwner() && (m.Interrupt(ctx, c.Live) || c.Supersedes && m.end(ctx, c.Live)) {
 		return r, core.Errorf(store.CodeChanged, "a refresh changed %s", c.Stored.ID)
 	}
 	return r, err
@@ -137,9 +139,11 @@ func (m *Admitter) Commit(ctx context.Context, c Pending, clearance Clearance) (
 
 // Interrupt ends an operation that yields to a client's request, and reports whether it has ended. live may be nil.
 func (m *Admitter) Interrupt(ctx context.Context, live *core.Operation) bool {
-	if live == nil || !live.Kind.Yields() {
-		return false
-	}
+	return live != nil && live.Kind.Yields() && m.end(ctx, live)
+}
+
+// end cancels an operation for a newer request, and reports whether it has ended.
+func (m *Admitter) end(ctx context.Context, live *core.Operation) bool {
 	endsWithin := func(d time.Duration) bool {
 		ctx, cancel := context.WithTimeout(ctx, d)
 		defer cancel()
@@ -148,7 +152,7 @@ func (m *Admitter) Interrupt(ctx context.Context, live *core.Operation) bool {
 	if endsWithin(live.Kind.Grace()) {
 		return true
 	}
-	reason := core.Errorf(core.CodeCanceled, "the refresh was replaced by a newer request for %s", live.ResourceID)
+	reason := core.Errorf(core.CodeCanceled, "the operation was replaced by a newer request for %s", live.ResourceID)
 	_, err := m.Store.Cancel(ctx, store.Cancel{Operation: live.ID, Error: reason, Now: m.Now()})
 	return (err == nil || core.IsCode(err, core.CodeConflict)) && endsWithin(interruptTimeout)
 }

@@ -3,6 +3,8 @@ package resource
 import (
 	"context"
 	"maps"
+	"slices"
+	"strings"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/admission"
@@ -169,8 +171,8 @@ func checkOwnerPresent(stored core.Resource, owner *arm.Owner) error {
 		return nil // If both have an owner, the store compares them.
 	}
 	o := stored.Owner
-	err := core.Errorf(core.CodeNameConflict, "%s belongs to %s %s/%s of cluster %s, which manages it: change that object, or delete it first",
-		stored.ID, o.Kind, o.Namespace, o.Name, o.Cluster).WithTarget(stored.ID.String())
+	err := core.Errorf(core.CodeNameConflict, "%s belongs to %s %s/%s of cluster %s, which manages it: "+
+		"change that object, or use another name", stored.ID, o.Kind, o.Namespace, o.Name, o.Cluster).WithTarget(stored.ID.String())
 	err.Info = []core.ErrorInfo{{Type: "owner", Info: o}}
 	return err
 }
@@ -262,6 +264,7 @@ func (p *Provider) deleteOnce(ctx context.Context, req Request, ownerUID string)
 	if c := (admission.Pending{Kind: core.KindDelete, Stored: r, Live: live, Delete: &d, Nested: req.Parent != ""}); retain {
 		r, err = p.markRetained(ctx, c, p.StoredVersion(r, tv))
 	} else {
+		c.Supersedes = ownerUID != "" && p.onlyAppliesObjects(ctx, id, live)
 		r, err = p.commit(ctx, c)
 	}
 	switch {
@@ -275,6 +278,18 @@ func (p *Provider) deleteOnce(ctx context.Context, req Request, ownerUID string)
 		a.Operation = d.Operation.ID
 	}
 	return a, nil
+}
+
+// onlyAppliesObjects reports whether an operation, which may be nil, is a write whose outputs are all Kubernetes objects that it
+// records before it creates them. Ending it leaks nothing, and it may be waiting for an object that never becomes ready.
+func (p *Provider) onlyAppliesObjects(ctx context.Context, id core.ID, live *core.Operation) bool {
+	if live == nil || live.Kind != core.KindWrite {
+		return false
+	}
+	outputs, err := p.Store.Outputs(ctx, id)
+	return err == nil && len(outputs) > 0 && !slices.ContainsFunc(outputs, func(o core.Output) bool {
+		return !strings.EqualFold(o.ID.Plane.Type, "kubernetes")
+	})
 }
 
 // onlyResetsState reports whether a patch does nothing but set [recipe.TagResetState].

@@ -38,7 +38,7 @@ var nextSteps = map[string]string{
 	radapp.ReasonTypeNotFound:            "set spec.type to one of radial resource-type list, or register it with radial resource-type create",
 	radapp.ReasonEnvironmentNotFound:     "create the environment with radial env create --from, or use one of radial env list",
 	radapp.ReasonEnvironmentAmbiguous:    "name the environment by its full id",
-	radapp.ReasonEnvironmentRefused:      "ask an administrator of Radial to grant the access that the message names",
+	radapp.ReasonEnvironmentRefused:      "correct the environment, or ask an administrator to grant the access that the message names",
 	radapp.ReasonRecipeNotFound:          "register the recipe with radial recipe register, or set spec.recipe to one of radial recipe list",
 	radapp.ReasonNameConflict:            "rename one of the two objects, or move it to another application",
 	radapp.ReasonSecretConflict:          "give the Recipe a spec.secretName that nothing else writes",

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/radial-project/radial/api/arm"
@@ -73,6 +74,9 @@ func (p *pass) applyContainer(ctx context.Context) error {
 func (p *pass) pair(ctx context.Context) (pairing.Outcome, error) {
 	s := p.session
 	parents, err := pairing.FindParents(ctx, p.r.API, p.reference())
+	if err == nil && !strings.EqualFold(s.record.Resource, p.containerID().String()) { // A workload holds no data, so it may move.
+		err = pairing.CheckFixedEnvironment(ctx, p.r.Reader, p.key.Namespace, parents, "")
+	}
 	if err != nil {
 		return pairing.Outcome{}, err
 	}

@@ -315,7 +315,7 @@ func (r *Runner) replaceableUID(ctx context.Context, o arm.Owner) (string, error
 func conflict(desired Desired, first arm.Owner) Outcome {
 	err := core.Errorf(core.CodeNameConflict,
 		"%s %s/%s in cluster %s already owns resource %s; rename this object, or use another application or environment. "+
-			"This object takes over when the owner is deleted",
+			"This object takes over when the owner is deleted, with the data only if the owner's deletion policy is Retain",
 		first.Kind, first.Namespace, first.Name, first.Cluster, desired.ID)
 	return Outcome{State: Failed, Err: err, Conflict: &first}
 }

@@ -184,6 +184,8 @@ type Runner struct {
 	API API
 	// Retain makes Remove and Clean retain resources, whatever their stored deletion policy is.
 	Retain bool
+	// Interrupt makes Remove ask for the deletion while the object's PUT is running. The server ends that run if it safely can.
+	Interrupt bool
 	// OwnerGone reports whether an owner is confirmed to be deleted. If it is nil or returns an error, the
 	// owner's resource is not taken over.
 	OwnerGone func(ctx context.Context, o arm.Owner) (bool, error)

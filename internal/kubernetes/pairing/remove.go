@@ -32,7 +32,8 @@ func (r *Runner) Prune(ctx context.Context, desired Desired, outputs []string, r
 // If the outcome is InProgress and the record has a DELETE operation, the control plane has accepted the
 // deletion and runs it even if the object disappears.
 func (r *Runner) Remove(ctx context.Context, id core.ID, apiVersion, ownerUID string, rec *Record) (Outcome, error) {
-	if running, err := r.poll(ctx, rec, ""); running || err != nil {
+	running, err := r.poll(ctx, rec, "")
+	if err != nil || running && (!r.Interrupt || rec.Operation.OperationKind != PUT || len(rec.Previous) > 0) {
 		return Outcome{State: InProgress}, err
 	}
 	if rec.APIVersion == "" {

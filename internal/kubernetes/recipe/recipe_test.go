@@ -513,6 +513,59 @@ func TestOldResourceIsDeletedAfterNewOneIsReady(t *testing.T) {
 	}
 }
 
+func TestNamespaceWithAFixedEnvironmentLetsNoRecipeMove(t *testing.T) {
+	fx := setupCluster(t)
+	fix := func(environment string) {
+		patch := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:%q}}}`, radapp.AnnotationFixedEnvironment, environment)
+		namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: fx.ns}}
+		if err := fx.admin.Patch(t.Context(), namespace, kube.RawPatch("application/merge-patch+json", patch)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	wantRefused := func(name, text string) {
+		t.Helper()
+		fx.await(name, "refused with "+text, func(r *radapp.Recipe) bool {
+			ready := condition(r, radapp.ConditionReady)
+			return ready != nil && ready.Reason == radapp.ReasonEnvironmentRefused && strings.Contains(ready.Message, text)
+		})
+	}
+	fix("default")
+	fx.start()
+	fx.createRecipe("db", radapp.RecipeSpec{})
+	id := fx.awaitReady("db").Status.Resource
+	fx.edit("db", func(r *radapp.Recipe) { r.Spec.Application = "other" })
+	wantRefused("db", "cannot move")
+	fx.edit("db", func(r *radapp.Recipe) { r.Spec.Application = "" })
+	fix("staging")
+	fx.createRecipe("new", radapp.RecipeSpec{})
+	wantRefused("new", `fixed to environment "staging"`)
+	if got := fx.awaitReady("db").Status.Resource; got != id || fx.plane.Recipes.Deletes(id) > 0 {
+		t.Errorf("the resource is %s, want %s as it was", got, id)
+	}
+}
+
+func TestDeletionEndsARunThatWaitsForAnObject(t *testing.T) {
+	fx := setupCluster(t)
+	waiting := make(chan struct{})
+	fx.plane.Recipes.OnExecute(func(ctx context.Context, r recipe.Request) (recipe.Result, error) {
+		claim := core.Output{ID: core.KubernetesID("local", fx.ns, "", "PersistentVolumeClaim", "data"), State: core.OutputPlanned, Managed: true}
+		if err := r.Record(ctx, []core.Output{claim}, nil); err != nil {
+			return recipe.Result{}, err
+		}
+		close(waiting)
+		<-ctx.Done()
+		return recipe.Result{}, context.Cause(ctx)
+	})
+	fx.start()
+	fx.createRecipe("db", radapp.RecipeSpec{})
+	<-waiting
+	fx.delete("db")
+	fx.awaitGone("db")
+	if left := fx.resources(); len(left) != 0 {
+		t.Errorf("left behind: %v", left)
+	}
+}
+
 func TestRecipeAcceptsTypeAlias(t *testing.T) {
 	fx := setupCluster(t)
 	fx.start()

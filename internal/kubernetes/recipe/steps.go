@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -160,6 +161,9 @@ func (p *pass) patchFinalizers(ctx context.Context, finalizers []string) error {
 // resolveParents resolves the environment, the application and the group.
 func (p *pass) resolveParents(ctx context.Context) error {
 	parents, err := pairing.FindParents(ctx, p.r.Server, reference(p.recipe, p.r.Cluster))
+	if err == nil {
+		err = p.checkFixedEnvironment(ctx, parents)
+	}
 	switch core.CodeOf(err) {
 	case "":
 	case core.CodeNotFound:
@@ -177,6 +181,18 @@ func (p *pass) resolveParents(ctx context.Context) error {
 	s := &p.recipe.Status
 	s.Environment, s.Application, s.Scope = parents.Environment.String(), parents.Application.String(), parents.Group.String()
 	return nil
+}
+
+// checkFixedEnvironment asks the namespace about parents that the status does not have yet.
+func (p *pass) checkFixedEnvironment(ctx context.Context, parents pairing.Parents) error {
+	s, from := p.recipe.Status, p.record.Resource
+	if strings.EqualFold(s.Environment, parents.Environment.String()) && strings.EqualFold(s.Application, parents.Application.String()) {
+		return nil
+	}
+	if s.Environment == "" { // A status that has lost its parents does not show a move.
+		from = ""
+	}
+	return pairing.CheckFixedEnvironment(ctx, p.r.live, p.recipe.Namespace, parents, from)
 }
 
 // computeDesiredState builds the resource that the Recipe requests.
@@ -284,6 +300,7 @@ func (p *pass) provisioningError(err *core.Error, out pairing.Outcome) error {
 func (p *pass) remover() *pairing.Runner {
 	runner := p.r.runner
 	runner.Retain = p.recipe.Spec.DeletionPolicy == radapp.DeletionPolicyRetain || isProtected(p.recipe)
+	runner.Interrupt = !runner.Retain
 	return &runner
 }
 
