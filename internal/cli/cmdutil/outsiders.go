@@ -6,20 +6,43 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/core"
 )
 
-// maxOutsiders limits the warnings of [ControlPlane.warnOfOutsiders].
+// maxOutsiders limits the warnings of [ControlPlane.warnOfConnections].
 const maxOutsiders = 10
 
-// warnOfOutsiders names the resources that a cascade leaves behind although they use one that it deletes.
+// warnOfOutsiders names the resources that a deletion leaves behind although they use one that it deletes.
 func (cp *ControlPlane) warnOfOutsiders(ctx context.Context, what string, members []arm.Resource) error {
+	return cp.warnOfConnections(ctx, what, members, func(user, used string) string {
+		return fmt.Sprintf("%s is not part of %s, and uses its %s", ui.Describe(user, ""), what, ui.NameAndType(used))
+	})
+}
+
+// WarnOfUsers names the object that still asks for a resource that is about to be deleted, and the resources that connect to it.
+func (cp *ControlPlane) WarnOfUsers(ctx context.Context, id core.ID, version, what string) error {
+	r, _, err := cp.API.Get(ctx, id, version)
+	if err != nil {
+		return ctx.Err() // The deletion reports it.
+	}
+	if o := r.Owner; o != nil && r.Tags[radapp.TagRetained] == "" {
+		cp.Term.PrintLine(ui.Printable(fmt.Sprintf("Warning: %s %s/%s asks for %s, and will create it again, empty.",
+			o.Kind, o.Namespace, o.Name, what)))
+	}
+	return cp.warnOfConnections(ctx, what, []arm.Resource{*r}, func(user, _ string) string { return ui.Describe(user, "") + " uses " + what })
+}
+
+// warnOfConnections describes the connections that lead from other resources to one of members.
+func (cp *ControlPlane) warnOfConnections(
+	ctx context.Context, what string, members []arm.Resource, describe func(user, used string) string,
+) error {
 	g, err := cp.API.Graph(ctx, resolve.Plane, setup.CoreVersion, false)
 	if err != nil && ctx.Err() == nil {
-		cp.Term.PrintLine(ui.Printable(fmt.Sprintf("Warning: cannot tell whether resources outside %s use it: %v", what, err)))
+		cp.Term.PrintLine(ui.Printable(fmt.Sprintf("Warning: cannot tell whether other resources use %s: %v", what, err)))
 		return nil
 	}
 	deleted := map[string]bool{}
@@ -33,8 +56,7 @@ func (cp *ControlPlane) warnOfOutsiders(ctx context.Context, what string, member
 				continue
 			}
 			if count++; count <= maxOutsiders {
-				cp.Term.PrintLine(ui.Printable(fmt.Sprintf("Warning: %s is not part of %s, and uses its %s.",
-					ui.Describe(r.ID, ""), what, ui.NameAndType(c.ID))))
+				cp.Term.PrintLine(ui.Printable("Warning: " + describe(r.ID, c.ID) + "."))
 			}
 		}
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/input"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/document"
+	"github.com/radial-project/radial/internal/engine/bicep/syntax"
 	"github.com/radial-project/radial/internal/engine/bicep/workspace"
 	"github.com/radial-project/radial/internal/engine/template"
 )
@@ -63,6 +64,22 @@ type Inputs struct {
 	environment string
 	// mentionsAzure reports that --environment is set for a template that names a resource type of Azure.
 	mentionsAzure bool
+	// compiledFrom lists what the compilation of a Bicep template has read.
+	compiledFrom []string
+}
+
+// CheckNotEmptied rejects a template with a Bicep file that declares nothing, which a stack would take for a removal.
+func (g *Inputs) CheckNotEmptied() error {
+	for _, name := range g.compiledFrom {
+		if !workspace.IsSource(name) || workspace.IsParameters(name) {
+			continue
+		}
+		if text, err := os.ReadFile(name); err == nil && len(syntax.Parse(name, text).Decls) == 0 {
+			return fmt.Errorf("%s declares nothing, so nothing is changed or deleted: restore its content; "+
+				"to delete its resources, remove its module or run radial stack delete", name)
+		}
+	}
+	return nil
 }
 
 // NewInputs returns inputs without values.
@@ -124,6 +141,7 @@ func templateText(ctx context.Context, f *cmdutil.Factory, file string, g *Input
 		case compiled.Parameters != nil:
 			err = g.addFile(file, compiled.Parameters)
 		}
+		g.compiledFrom = compiled.Inputs
 		return compiled.Template, err
 	}
 	text, err := input.Limited(file, f.Term.In)

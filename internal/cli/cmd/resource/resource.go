@@ -259,7 +259,11 @@ func resourceDelete(f *cmdutil.Factory) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return cp.Remove(ctx, id, t.Version(), fmt.Sprintf("%s %q", t.Name, id.Name()), yes, force)
+			what := fmt.Sprintf("%s %q", t.Name, id.Name())
+			if err := cp.WarnOfUsers(ctx, id, t.Version(), what); err != nil {
+				return err
+			}
+			return cp.Remove(ctx, id, t.Version(), what, yes, force)
 		}),
 	}
 	in.addFlags(f, c)

@@ -199,8 +199,10 @@ func readStack(ctx context.Context, f *cmdutil.Factory, o stackOptions) (in stac
 		return in, exit.Usagef("--drift and --drift-ignore need a control plane, which notices the changes: omit them or --local")
 	}
 	o.deploy.Local, o.deploy.Unresolved = o.local.local, o.local.local
-	in.text, in.inputs, err = templatefile.Read(ctx, f, o.file, o.deploy)
-	return in, err
+	if in.text, in.inputs, err = templatefile.Read(ctx, f, o.file, o.deploy); err != nil {
+		return in, err
+	}
+	return in, in.inputs.CheckNotEmptied()
 }
 
 // acceptID lets the first argument of a command be the id of a stack, as -o name prints it.

@@ -276,7 +276,7 @@ func lastFailure(ctx context.Context, cp *cmdutil.ControlPlane, id core.ID, st c
 	}
 	ended := slices.IndexFunc(all, func(op arm.Operation) bool { return core.State(op.Status) == st })
 	if ended < 0 {
-		return core.Errorf(core.CodeInternal, "%s is %s, and the operation that recorded the cause has expired: update or delete the resource",
+		return core.Errorf(core.CodeInternal, "%s is %s, and the operation that recorded the cause has expired: send its request again",
 			ui.NameAndType(id.String()), st)
 	}
 	return fmt.Errorf("%s is %s: %w", ui.NameAndType(id.String()), st, cmdutil.OperationError(all[ended]))
