@@ -65,7 +65,7 @@ func (w controllerWrite) actsFor(o core.Owner) bool {
 // ownerConflict returns the error for a resource that has another owner. It does not reveal that owner.
 func (w controllerWrite) ownerConflict() error {
 	err := core.Errorf(core.CodeNameConflict,
-		"%s is not owned by an object in this namespace: rename the object, or have that resource deleted", w.id).WithTarget(w.id.String())
+		"%s is not owned by an object in this namespace: rename the object", w.id).WithTarget(w.id.String())
 	if w.stored.Owner.IsZero() {
 		err.Info = []core.ErrorInfo{{Type: "owner", Info: core.Owner{}}}
 	}

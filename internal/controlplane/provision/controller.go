@@ -346,7 +346,7 @@ func runWithDeadline[T any](ctx context.Context, d time.Duration, code core.Code
 	result, err := run(runCtx)
 	if err != nil && ctx.Err() == nil && runCtx.Err() != nil {
 		err = core.Errorf(code, "the recipe did not finish within %s (workerServer.recipeDeadline). "+
-			"The resources created so far are recorded: repeat the request to continue, or delete the resource", d)
+			"The resources created so far are recorded: repeat the request to continue", d)
 	}
 	return result, err
 }

@@ -165,7 +165,7 @@ func checkOwnerMove(req Request, stored, next core.Resource) error {
 		return nil
 	}
 	return core.Errorf(core.CodeMoveRefused, "%s is retained, and this request would move it %s: "+
-		"to reuse it, request the same environment and application; otherwise use another name, or delete it first",
+		"to reuse it, request the same environment and application; otherwise use another name",
 		stored.ID, m.describe(req.Visible)).WithTarget(stored.ID.String())
 }
 

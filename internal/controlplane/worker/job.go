@@ -167,7 +167,7 @@ func setResult(e *store.Ending, op *core.Operation, outcome Outcome, err, cause 
 }
 
 // resumeHint tells the user how to proceed after an interrupted operation.
-const resumeHint = "Its progress is recorded: repeat the request to continue, or delete the resource"
+const resumeHint = "Its progress is recorded: repeat the request to continue"
 
 func canceledError() *core.Error {
 	return core.Errorf(core.CodeCanceled, "the operation was canceled on request. "+resumeHint)

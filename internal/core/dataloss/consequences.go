@@ -41,6 +41,17 @@ func Consequences(id core.ID, before, after map[string]any, unknown []string) []
 	return nil
 }
 
+// Refuse returns the error for an update that is certain to delete objects of a retained resource, or nil. retention says why it is.
+func Refuse(consequences []Consequence, retention string) error {
+	i := slices.IndexFunc(consequences, func(c Consequence) bool { return !c.Potential })
+	if i < 0 || retention == "" {
+		return nil
+	}
+	c := consequences[i]
+	return core.Errorf(core.CodeDeletionRefused, "Kubernetes would delete %s and its data because %s, but %s: take the change back, "+
+		"or change the deletion policy", c.ID.Name(), c.Why, retention).WithTarget(c.ID.String())
+}
+
 type update struct {
 	before, after map[string]any
 	unknown       []string

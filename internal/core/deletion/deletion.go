@@ -48,6 +48,11 @@ const (
 // OwnedBy returns the way in which an object is kept that has passed to another owner.
 func OwnedBy(owner string) Keep { return Keep("it now belongs to " + owner) }
 
+// AwaitedBy returns the way in which an object is kept that its owner hands over to a stack.
+func AwaitedBy(stack string) Keep {
+	return Keep("stack " + stack + " declares it, and takes it over with its next update")
+}
+
 // Absence says why an object is known not to exist. The zero value means that it may exist.
 type Absence string
 

@@ -116,6 +116,8 @@ type Change struct {
 	// Unknown lists the JSON pointers of the values that are known only during the run.
 	Unknown []string
 
+	// Owner is the ID in the owner's mark of the live object. Only a preview that identifies resources reads it.
+	Owner string
 	// Spent reports that deleting the object loses nothing, as for a Job that has finished.
 	Spent bool
 	// Removal reports that the template names the object in deletedResources.

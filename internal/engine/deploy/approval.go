@@ -1,6 +1,7 @@
 package deploy
 
 import (
+	"context"
 	"slices"
 	"strings"
 
@@ -81,4 +82,16 @@ func (d *deleter) checkApproved(m *removal, uid string) error {
 	o := m.planned
 	o.UID = uid
 	return d.r.e.execution.Binding().CheckDeletion(o)
+}
+
+// checkRetention refuses a write because of which Kubernetes would delete data that the owner's deletion policy retains.
+func (it *item) checkRetention(ctx context.Context, body map[string]any) error {
+	if it.r.req.Retention == "" || !it.isKubernetes() || !holdsData(it.ref) {
+		return nil
+	}
+	live, err := it.readLive(ctx, it.reference())
+	if live == nil {
+		return err
+	}
+	return dataloss.Refuse(dataloss.Consequences(it.ref.ID, live.Properties, body, nil), it.r.req.Retention)
 }

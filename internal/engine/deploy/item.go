@@ -254,6 +254,9 @@ func (it *item) write(ctx context.Context, onlyIfNotExists bool) (*extension.Sta
 	if err := it.checkPlanned(ctx, res); err != nil {
 		return nil, err
 	}
+	if err := it.checkRetention(ctx, body); err != nil {
+		return nil, err
+	}
 	res.Hooks, res.Record = it.waitHooks(ctx), it.commitRef
 	s, err := it.dest.target.Apply(ctx, res)
 	it.dest.dropSecretConfig(s.Secret)

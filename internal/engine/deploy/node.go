@@ -170,7 +170,9 @@ func (n *node) bindTo(
 		}
 	}
 	r := n.f.r
-	if (!preview || r.partial) && len(unknown) == 0 && strings.EqualFold(p.scope.Extension, providerKubernetes) {
+	onlyNamed := (!preview || r.partial) && strings.EqualFold(p.scope.Extension, providerKubernetes) ||
+		r.req.IdentifyOnly && extension.IsControlPlane(p.scope)
+	if onlyNamed && len(unknown) == 0 {
 		unknown = []string{"/"} // This skips the dry run; only the name is needed.
 	}
 	res := n.resource(props)

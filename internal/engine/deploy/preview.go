@@ -51,7 +51,7 @@ func (e *Engine) Preview(ctx context.Context, q Request) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	q.Preflight, q.Park, q.Run, q.Record, q.Begin, q.Progress = !q.Estimate, false, "", nil, nil, nil
+	q.Preflight, q.Park, q.Run, q.Record, q.Begin, q.Progress = !q.Estimate && !q.IdentifyOnly, false, "", nil, nil, nil
 	dry := *e
 	dry.opts.Sleep = func(context.Context, time.Duration) error { return nil }
 	r, err := dry.start(ctx, q)

@@ -70,7 +70,7 @@ func (f *frame) bindAllPartly(ctx context.Context) error {
 func (f *frame) preflight(ctx context.Context) error {
 	var objects []*node
 	f.walk(func(n *node) {
-		if n.desired != nil && n.bound && n.predicted.preflight == nil {
+		if n.desired != nil && n.bound && n.predicted.preflight == nil && !f.r.req.IdentifyOnly {
 			objects = append(objects, n)
 		}
 	})

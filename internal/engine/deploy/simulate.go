@@ -70,6 +70,9 @@ func (it *item) simulateWrite(ctx context.Context) (c change.Change, _ *extensio
 	res := it.resource(p.stated)
 	res.Recorded, res.Unevaluated = it.reference(), p.unknown
 	s, err := it.dryRun(ctx, res)
+	if err == nil {
+		err = it.checkRetention(ctx, p.stated)
+	}
 	switch unsupported := core.IsCode(err, extension.CodePreviewNotSupported); {
 	case unsupported && it.r.partial:
 		return change.Unpredictable(change.NoPreview, err.Error()), &s, nil
@@ -115,6 +118,7 @@ func (it *item) inControlPlane() bool {
 func (it *item) dryRun(ctx context.Context, res extension.Resource) (s extension.State, err error) {
 	s.Ref = it.ref
 	switch {
+	case it.r.req.IdentifyOnly:
 	case extension.IsARMID(it.publicID): // Azure's target reads the resource itself, and accepts unknown values.
 		return it.dest.target.Preview(ctx, res)
 	case it.predicted.preflight != nil:
@@ -133,7 +137,7 @@ func (it *item) dryRun(ctx context.Context, res extension.Resource) (s extension
 	}
 	live, err := it.readLive(ctx, it.ref)
 	if live != nil {
-		s.Before, s.Ref.UID = live.Properties, live.Ref.UID
+		s.Before, s.Ref.UID, s.Owner = live.Properties, live.Ref.UID, live.Owner
 	}
 	return s, err
 }
@@ -181,7 +185,7 @@ func (it *item) writeDraft(ctx context.Context, res extension.Resource) (map[str
 // compare returns the change that the result of a dry run describes. Without a result, it merges the known values into the live ones.
 func (it *item) compare(s extension.State) change.Change {
 	p, azure := &it.predicted, extension.IsARMID(it.publicID)
-	c := change.Change{Unknown: p.unknown, Found: s.Found}
+	c := change.Change{Unknown: p.unknown, Found: s.Found || it.r.req.IdentifyOnly && it.declared.Patch, Owner: s.Owner}
 	shown := omitServerFields
 	if it.provider == "" {
 		shown = writableFields

@@ -54,6 +54,8 @@ type Request struct {
 	// Kind is the kind of recipe being deployed, and is stored in every [Handle]. It is empty if the template
 	// is not a recipe.
 	Kind string
+	// Retention explains why the owner's objects must not be deleted. An update for which Kubernetes would delete one then fails.
+	Retention string
 	// Resources writes control plane resources on behalf of this run. It defaults to [EngineOptions].Resources.
 	Resources ResourceAPI
 	// Draft, if set, receives the writes and deletions of control plane resources that [Engine.Preview] predicts.
@@ -62,6 +64,9 @@ type Request struct {
 	// then read all of it, and the outputs are evaluated. The changes have paths in place of values. With Applied, the dry runs
 	// override the changes of other clients.
 	Estimate bool
+	// IdentifyOnly makes [Engine.Preview] find out which resources the template declares, and who has them now. It reads each
+	// resource in place of a dry run, so it succeeds although they have other owners.
+	IdentifyOnly bool
 	// Batch is passed to the targets by [Engine.Preview]; see [extension.Resource].
 	Batch *extension.RunCache
 	// Preflight dry-runs every fully known resource before the first one is created, so that an invalid resource

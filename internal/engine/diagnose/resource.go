@@ -182,7 +182,7 @@ func (q *inquiry) explainState(ctx context.Context, l link, r *arm.Resource, ope
 	state := core.StringAt(r.Properties, "provisioningState")
 	message := "its state is " + state
 	if len(operations) == 0 {
-		return l.fails(state, message+", and its operation is not available", "update or delete the resource")
+		return l.fails(state, message+", and its operation is not available", "send the request for the resource again")
 	}
 	op := operations[0]
 	outdated := op.Verb != string(core.VerbDelete) && op.Attempts > 0 && q.environmentChanged(ctx, r, op)

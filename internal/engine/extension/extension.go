@@ -7,6 +7,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"strings"
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
@@ -108,6 +109,8 @@ type State struct {
 	Properties map[string]any
 	// Before is the current object, if a preview has read it.
 	Before map[string]any
+	// Owner is the ID in the owner's mark of the Kubernetes object that Get has read, if it has one.
+	Owner string
 	// Unchanged reports that Apply found the resource up to date and wrote nothing.
 	Unchanged bool
 	// Mark, which only Apply sets, changes when another client changes a field that Apply wrote. It may be empty.
@@ -259,6 +262,15 @@ const InfoImmutable = "immutableField"
 // Secrets holds the secret entries of a configuration by name, such as the kubeConfig of a UserOwned scope.
 // They arrive with a request and are never stored, logged or returned.
 type Secrets map[string]any
+
+// AdviceForOwned says what to do about a resource that is declared although it has another owner. No step of it loses data.
+func AdviceForOwned(owner string) string {
+	const advice = "use another name, or declare it as existing to read it"
+	if id, err := core.ParseID(owner); err != nil || !strings.EqualFold(id.Type(), "Microsoft.Resources/deploymentStacks") {
+		return advice
+	}
+	return advice + "; a stack leaves it in place with --action-on-unmanage detach, and a DeploymentTemplate with deletionPolicy: Retain"
+}
 
 // Resolver turns a reference to a scope into a Target.
 type Resolver interface {

@@ -66,11 +66,11 @@ func (c RowState) CheckDelete(d store.Delete) error {
 
 // ownerConflict returns the error for a resource that has a different owner or none.
 func (c RowState) ownerConflict(id core.ID) error {
-	e := core.Errorf(core.CodeNameConflict, "%s belongs to %s %s/%s of cluster %s: rename the new object, or delete the existing one",
+	e := core.Errorf(core.CodeNameConflict, "%s belongs to %s %s/%s of cluster %s: rename the new object",
 		id, c.Owner.Kind, c.Owner.Namespace, c.Owner.Name, c.Owner.Cluster)
 	if c.Owner.IsZero() {
 		e = core.Errorf(core.CodeNameConflict,
-			"%s was created through the API and is not owned by a cluster object: rename the object, or delete that resource", id)
+			"%s was created through the API and is not owned by a cluster object: rename the object", id)
 	}
 	e = e.WithTarget(id.String())
 	e.Info = []core.ErrorInfo{{Type: "owner", Info: c.Owner}}

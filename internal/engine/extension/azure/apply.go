@@ -128,8 +128,8 @@ func (w *write) claim(ctx context.Context, live map[string]any) error {
 	o := w.originOf(live, s.Ref)
 	switch {
 	case o == ownedByOther:
-		return core.Errorf(core.CodeConflict, "%s belongs to %.300s: use another name, or remove it from its owner first; if that owner "+
-			"is gone, set the tag %s to %s", w.address, mark, OwnerTag, cmp.Or(markFor(w.r.Owner), markNone)).WithTarget(w.id)
+		return core.Errorf(core.CodeConflict, "%s belongs to %.300s: %s; if that owner is gone, set the tag %s to %s", w.address, mark,
+			extension.AdviceForOwned(mark), OwnerTag, cmp.Or(markFor(w.r.Owner), markNone)).WithTarget(w.id)
 	case w.r.Owner.IsZero():
 		s.Ref.UID = ""
 		return nil
@@ -154,7 +154,7 @@ func (w *write) claim(ctx context.Context, live map[string]any) error {
 		s.Note = "it exists already, so Radial uses it but will not delete it"
 	default:
 		return core.Errorf(core.CodeConflict, "%s exists with other values, and nothing shows that it was created for this stack or recipe, "+
-			"so it is not taken over: declare it as existing, use another name, or delete it", w.address).WithTarget(w.id)
+			"so it is not taken over: declare it as existing, or use another name", w.address).WithTarget(w.id)
 	}
 	return nil
 }

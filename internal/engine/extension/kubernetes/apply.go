@@ -145,7 +145,7 @@ func (t *Target) undoMerge(ctx context.Context, a objectHandle, result *unstruct
 		return nil, t.c.apiError(ctx, err, "undo the change to", a.description)
 	}
 	return nil, core.Errorf(core.CodeConflict, "%s in cluster %q was created by another client at the same time and is not "+
-		"taken over: rename or delete it", a.description, t.c.name)
+		"taken over: %s", a.description, t.c.name, extension.AdviceForOwned(""))
 }
 
 // updateIfChanged checks the ownership of the live object and updates it. It returns live itself if that is up to

@@ -241,7 +241,7 @@ func TestOnlyStacksTakeOverUnownedRadialObjects(t *testing.T) {
 	}
 	for _, call := range []func(context.Context, extension.Resource) (extension.State, error){b.target.Preview, b.target.Apply} {
 		_, err := call(t.Context(), withOwner(stack, configMap("hand", map[string]any{"a": "1"})))
-		wantError(t, err, core.CodeConflict, "hand", "was not created by Radial", "rename or delete")
+		wantError(t, err, core.CodeConflict, "hand", "was not created by Radial", "use another name")
 		// Only the owner may modify an owned object.
 		_, err = call(t.Context(), withoutOwner(configMap("plain", map[string]any{"a": "3"})))
 		wantError(t, err, core.CodeConflict, stack.String())

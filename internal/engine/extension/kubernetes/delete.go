@@ -101,7 +101,7 @@ func (t *Target) Detach(ctx context.Context, ref extension.Ref) error {
 		return err
 	}
 	annotations := map[string]any{OwnerKey: nil}
-	if !isStack(ref.Owner) { // A stack needs no such record to take the object over again.
+	if !isStack(ref.Owner) || appliedOnlyMetadata(live) { // Otherwise the applied fields let a stack take the object over.
 		annotations[formerOwnerKey] = ref.Owner.String()
 	}
 	patch, err := json.Marshal(map[string]any{

@@ -26,10 +26,10 @@ import (
 // radapp.io/resource-id=<hash>.
 const OwnerKey = radapp.AnnotationOwner
 
-// formerOwnerKey holds the id of the resource whose recipe left the object in place of deleting it. The same resource may
-// take the object over again.
+// formerOwnerKey holds the id of the resource or the stack that left the object in place of deleting it. The same resource may
+// take the object over again, and any stack that of a stack.
 //
-//radial:annotation on objects of recipes and containers; by the server
+//radial:annotation on objects of recipes, containers and stacks; by the server
 const formerOwnerKey = "radapp.io/former-owner"
 
 // ownerHash returns the value of the owner label for an ID.
@@ -56,6 +56,15 @@ func isGuest(live *unstructured.Unstructured, owner core.ID) bool {
 // instead.
 func createdByRadial(o *unstructured.Unstructured) bool { return len(appliesOf(o, fieldManager)) > 0 }
 
+// appliedOnlyMetadata reports whether Radial has applied nothing else, as is usual for a ServiceAccount. Without the owner's mark,
+// such an object may no longer show that Radial has created it.
+func appliedOnlyMetadata(o *unstructured.Unstructured) bool {
+	return !slices.ContainsFunc(appliesOf(o, fieldManager), func(entry map[string]any) bool {
+		fields, _ := entry["fieldsV1"].(map[string]any)
+		return len(fields) > 1
+	})
+}
+
 // appliesOf returns the entries of an object's managed fields that record server-side applies by a manager. Unlike
 // GetManagedFields, it neither copies nor converts them.
 func appliesOf(o *unstructured.Unstructured, manager string) []map[string]any {
@@ -73,7 +82,8 @@ func isOwner(o *unstructured.Unstructured, id core.ID) bool {
 
 // mayTakeOver reports whether id may become the owner of an object that has none.
 func mayTakeOver(o *unstructured.Unstructured, id core.ID) bool {
-	return isStack(id) && createdByRadial(o) || strings.EqualFold(o.GetAnnotations()[formerOwnerKey], id.String())
+	former, err := core.ParseID(o.GetAnnotations()[formerOwnerKey])
+	return isStack(id) && (createdByRadial(o) || isStack(former)) || err == nil && former.Equal(id)
 }
 
 // setOwner sets the owner annotation and label.

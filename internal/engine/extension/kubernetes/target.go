@@ -183,13 +183,11 @@ func (t *Target) checkOwnership(ctx context.Context, a objectHandle, live *unstr
 	case isOwner(live, owner), other == "" && (owner.IsZero() || mayTakeOver(live, owner)):
 		return nil
 	case other != "":
-		return core.Errorf(core.CodeConflict, "%s in cluster %q belongs to %s: rename one of the two, "+
-			"or remove it from its current owner first", a.description, t.c.name, other).
-			WithTarget(t.c.ref(live, core.ID{}).ID.String())
+		return core.Errorf(core.CodeConflict, "%s in cluster %q belongs to %s: %s", a.description, t.c.name, other,
+			extension.AdviceForOwned(other)).WithTarget(t.c.ref(live, core.ID{}).ID.String())
 	}
-	return core.Errorf(core.CodeConflict,
-		"%s in cluster %q exists and was not created by Radial, so it is not taken over: rename or delete it", a.description, t.c.name).
-		WithTarget(t.c.ref(live, core.ID{}).ID.String())
+	return core.Errorf(core.CodeConflict, "%s in cluster %q exists and was not created by Radial, so it is not taken over: %s",
+		a.description, t.c.name, extension.AdviceForOwned("")).WithTarget(t.c.ref(live, core.ID{}).ID.String())
 }
 
 // Get implements extension.Target.
@@ -212,7 +210,7 @@ func (t *Target) Get(ctx context.Context, ref extension.Ref) (extension.State, e
 	if err := t.authorize(ctx, a, extension.Access{Object: live.Object, Foreign: !createdByRadial(live)}); err != nil {
 		return extension.State{}, err
 	}
-	return extension.State{Ref: t.c.ref(live, ref.Owner), Properties: content(live)}, nil
+	return extension.State{Ref: t.c.ref(live, ref.Owner), Owner: ownerOf(live), Properties: content(live)}, nil
 }
 
 // handleForRef resolves a reference and checks the access with the guard. Kind and group are case-insensitive.

@@ -161,7 +161,7 @@ func Deployment(run recipe.Run, items []deploy.Item) deploy.Request {
 		applied = run.Request.Applied
 	}
 	return deploy.Request{
-		Applied: applied, Items: items, Scope: run.Owner.Scope(), Base: run.Scope, Azure: azureOf(run),
+		Applied: applied, Retention: run.Attempt().Retention, Items: items, Scope: run.Owner.Scope(), Base: run.Scope, Azure: azureOf(run),
 		Owner: run.Owner, Kind: run.Definition.Kind, Preflight: true, Started: run.Started, Run: run.RunID, Seed: run.Seed,
 		Previous: run.Previous, Record: deploy.Record(run.Record), Progress: func(e deploy.Event) {
 			if e.Text != "" {

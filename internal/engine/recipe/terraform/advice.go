@@ -25,7 +25,7 @@ var deadEnds = []deadEnd{
 		problem: lazyregexp.New(`(Provider configuration not present.*has been removed)\..*`),
 		advice: "Only the configuration that created these resources can destroy them. If it is an alias of the environment, " +
 			"configure it again. If it is a provider block of the earlier module, register that module again; then register " +
-			"the new one under another recipe name and select it in the resource, or delete the resource",
+			"the new one under another recipe name and select it in the resource",
 	},
 	{
 		problem: preventDestroy, code: core.CodeRecipeDeletion,

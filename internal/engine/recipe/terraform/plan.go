@@ -14,6 +14,7 @@ import (
 	"k8s.io/client-go/kubernetes/scheme"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/engine/change"
@@ -169,7 +170,11 @@ func readPlan(raw []byte, cluster, retention string) (tfstate.Plan, error) {
 		}
 		writes := c.Action != change.None && r.Change.After != nil
 		p.CreatesUnnamed = p.CreatesUnnamed || writes && c.ID.IsZero() && clusterResource().MatchString(r.Type)
-		p.Changes = append(p.Changes, c.WithConsequences(c.ID, asManifest(r.Change.Before), asManifest(r.Change.After))...)
+		before, after := asManifest(r.Change.Before), asManifest(r.Change.After)
+		if err := dataloss.Refuse(dataloss.Consequences(c.ID, before, after, nil), retention); err != nil && c.Action == change.Update {
+			return tfstate.Plan{}, err
+		}
+		p.Changes = append(p.Changes, c.WithConsequences(c.ID, before, after)...)
 	}
 	return p, nil
 }
