@@ -43,6 +43,28 @@ type StackProperties struct {
 	Operation string `json:"operation,omitempty"`
 }
 
+// ActionDeclare is the action that takes the body of a stack's PUT, deploys nothing, and returns a [StackDeclaration]. The stack
+// then waits for the resources that the template declares and that other stacks manage.
+const ActionDeclare = "declare"
+
+// StackDeclaration says how a template relates to what stacks manage.
+type StackDeclaration struct {
+	// Awaited lists the declared resources that other stacks manage.
+	Awaited []AwaitedResource `json:"awaitedResources"`
+	// Removes reports that the stack manages resources that the template may no longer declare.
+	Removes bool `json:"removesResources"`
+}
+
+// AwaitedResource is a resource that its stack hands over to a successor instead of deleting it.
+type AwaitedResource struct {
+	ID string `json:"id"`
+	// Stack is the id of the stack that manages it.
+	Stack string `json:"stack"`
+}
+
+// InfoAwaited is the type of the additional information by which the error of a stack lists each [AwaitedResource].
+const InfoAwaited = "awaitedResources"
+
 // UnmanageAction is "delete" or "detach".
 type UnmanageAction string
 

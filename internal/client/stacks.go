@@ -38,6 +38,12 @@ func unmanageQuery(action string) url.Values {
 	return query
 }
 
+// DeclareStack takes the body of a stack's PUT, and makes the stack wait for the resources of other stacks that it declares.
+func (c *Client) DeclareStack(ctx context.Context, id core.ID, body any) (d arm.StackDeclaration, err error) {
+	err = c.Action(ctx, id, arm.ActionDeclare, APIVersionStacks, body, &d)
+	return d, err
+}
+
 // Stack returns a stack, or a NotFound error.
 func (c *Client) Stack(ctx context.Context, id core.ID) (*arm.Stack, error) {
 	return fetch[*arm.Stack](ctx, c, "a stack", http.MethodGet, id.String(), APIVersionStacks, nil)

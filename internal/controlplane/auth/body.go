@@ -27,7 +27,8 @@ func (h *Authorizer) checkBody(w http.ResponseWriter, r *armhttp.Request, identi
 	if d.Clusters != nil {
 		switch required.Verb {
 		case Write, Delete:
-			if r.Method == http.MethodPut && !required.body && strings.EqualFold(required.ID.Type(), typeStack) {
+			sendsStack := r.Method == http.MethodPut || r.Method == http.MethodPost && strings.EqualFold(r.Vars["action"], wire.ActionDeclare)
+			if sendsStack && !required.body && strings.EqualFold(required.ID.Type(), typeStack) {
 				return nil // The handler reads the larger body, and calls [Caller.CheckStackOwner].
 			}
 			return h.checkController(ctx, r, identity, required.ID, put, d)

@@ -105,6 +105,7 @@ func routeCases(operation string) []routeCase {
 	add("PUT DELETE", shopWriters, shop, deployment)
 	add("DELETE", shopWriters, stack)
 	add("PUT", shopWriters+" controller", stack) // The handler reads the body, and refuses a controller's stack that has no owner.
+	add("POST", shopWriters+" controller", stack+"/declare")
 	add("PUT PATCH DELETE", shopWriters, resource, alias)
 	add("PUT PATCH DELETE", shopOwners, shop+env+"e", shop+roles+"x", shop+"/providers/Radius.Core/recipePacks/p")
 	add("DELETE", planeWriters, shop+"?cascade=true", shop+apps+"a?Cascade=TRUE")

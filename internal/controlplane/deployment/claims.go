@@ -106,8 +106,7 @@ func (c *claimingAPI) checkOwner(ctx context.Context, id core.ID) error {
 		}
 	}
 	if owner != "" {
-		return core.Errorf(core.CodeConflict, "%s belongs to %s: use another name, or remove the resource from its owner first", id, owner).
-			WithTarget(id.String())
+		return core.Errorf(core.CodeConflict, "%s belongs to %s: %s", id, owner, extension.AdviceForOwned(owner)).WithTarget(id.String())
 	}
 	return nil
 }

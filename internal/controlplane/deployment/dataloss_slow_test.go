@@ -83,6 +83,25 @@ func TestScalingDownListsItsClaimsAndWaitsForApproval(t *testing.T) {
 	})
 }
 
+func TestRetainRefusesTheScaleDownOfARecipe(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.must(200, "PUT", environments+"default"+ucp, `{"properties":`+w.environment(0, false, registration{"shards", map[string]any{}})+`}`)
+	w.must(200, "PATCH", environments+"default"+ucp, `{"properties":{"deletionPolicy":"Retain"}}`)
+	declare := func(value string) string {
+		return w.stackOf(extender("db", ", recipe: { parameters: { value: "+value+" } }"))
+	}
+	w.mustRun(declare("2"))
+	w.mustRun(declare("3"))
+	if got := w.apply("shop", declare("2"), "failed"); !strings.Contains(got.raw, "Kubernetes would delete data-shards-2") {
+		t.Errorf("stack = %s, want the scale-down refused", got.raw)
+	}
+	set, err := w.client.AppsV1().StatefulSets(w.namespace).Get(t.Context(), "shards", metav1.GetOptions{})
+	if w.check(err); *set.Spec.Replicas != 3 {
+		t.Errorf("the StatefulSet has %d replicas, want 3", *set.Spec.Replicas)
+	}
+}
+
 func TestOnlyAJobThatHasNotFinishedWaitsForApproval(t *testing.T) {
 	forStacksAndRecipes(t, "migration", migration, func(w *world, declare func(string) string) {
 		jobs := w.objects.Resource(schema.GroupVersionResource{Group: "batch", Version: "v1", Resource: "jobs"}).Namespace(w.namespace)

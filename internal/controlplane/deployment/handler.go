@@ -72,7 +72,7 @@ func (h handler) addRoutes(add func(string, auth.Methods), methods auth.Methods,
 	for _, a := range actions {
 		verbs[a.name] = a.verb
 	}
-	post := auth.Actions(verbs).To(h.withID(h.dispatch(actions))).As(quota.Evaluations.ForActions("validate", "whatIf"))
+	post := auth.Actions(verbs).To(h.withID(h.dispatch(actions))).As(quota.Evaluations.ForActions("validate", "whatIf", arm.ActionDeclare))
 	add(groupPattern+collection+"/{name}/{action}", auth.Methods{"POST": post})
 }
 

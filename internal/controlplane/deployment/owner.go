@@ -77,8 +77,7 @@ func checkStoredOwner(stored core.Resource, owner core.Owner) error {
 }
 
 func notOwnedError(id core.ID) error {
-	return core.Errorf(core.CodeNameConflict, "%s exists and does not belong to this object: rename the object, or have that stack deleted",
-		id).WithTarget(id.String())
+	return core.Errorf(core.CodeNameConflict, "%s exists and does not belong to this object: rename the object", id).WithTarget(id.String())
 }
 
 // admitDeletionByOwner makes a deletion that names the stack's owner go on as the owner's namespace. Every Reader knows the

@@ -263,7 +263,7 @@ func (s *Service) previewRemoval(
 		redact.Add(ctx, map[string]any(secrets))
 	}
 	actor := Actor{Caller: caller(ctx), Stack: stored.ID, Group: stored.ID.Scope(), Binding: binding.None}
-	return stack.New(stack.Options{Engine: s.engine(ctx, actor), Now: s.o.Now}).PreviewRemoval(ctx, record, journal, stack.Removal{
+	return s.stackPreviewer(ctx, actor).PreviewRemoval(ctx, record, journal, stack.Removal{
 		Unmanage: cmp.Or(f.Removal.Unmanage, stack.Delete),
 		Request: deploy.Request{
 			Scope: f.scope(stored.ID), Location: "global", Base: s.base(f.Caller), Started: s.o.Now().UTC(), Azure: s.azure(f.spec, inputs{}),

@@ -170,25 +170,20 @@ func (s *Service) validateStack(ctx context.Context, a *request, actor Actor, re
 	return out, nil
 }
 
+// stackPreviewer returns a stack manager for previews.
+func (s *Service) stackPreviewer(ctx context.Context, actor Actor) *stack.Manager {
+	return stack.New(stack.Options{Engine: s.engine(ctx, actor), Now: s.o.Now, Handover: handover{s: s, actor: actor}})
+}
+
 func (s *Service) previewStack(ctx context.Context, a *request, actor Actor, req deploy.Request) (any, error) {
-	record := stack.Record{ID: a.id}
-	var journal []core.Output
-	stored, _, err := s.o.Store.Get(ctx, a.id)
-	switch {
-	case err == nil:
-		if _, record, err = readStack(stored); err != nil {
-			return nil, err
-		}
-		if journal, err = s.o.Store.Outputs(ctx, a.id); err != nil {
-			return nil, err
-		}
-	case !core.IsCode(err, core.CodeNotFound):
+	_, record, journal, err := s.loadStack(ctx, a.id)
+	if err != nil {
 		return nil, err
 	}
 	draft := s.newDraft(a, actor)
 	req.Draft = draft
-	changes, err := stack.New(stack.Options{Engine: s.engine(ctx, actor), Now: s.o.Now}).Preview(ctx, record, journal,
-		stack.Update{Request: req, Unmanage: a.stack.Unmanage, Deny: a.stack.Deny})
+	update := stack.Update{Request: req, Unmanage: a.stack.Unmanage, Deny: a.stack.Deny}
+	changes, err := s.stackPreviewer(ctx, actor).Preview(ctx, record, journal, update)
 	if err != nil {
 		return nil, validationError(ctx, err)
 	}

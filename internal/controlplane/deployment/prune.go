@@ -2,6 +2,7 @@ package deployment
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -22,7 +23,8 @@ func (s *Service) RunPruner(ctx context.Context, interval time.Duration) {
 		interval = 10 * time.Minute
 	}
 	for core.Sleep(ctx, interval) == nil {
-		if _, err := s.Prune(ctx, DefaultHistoryLimit); err != nil && ctx.Err() == nil {
+		_, err := s.Prune(ctx, DefaultHistoryLimit)
+		if err = errors.Join(err, s.pruneSuccessors(ctx)); err != nil && ctx.Err() == nil {
 			s.o.Log.Warn("cannot prune the deployment history; will retry", "error", err.Error())
 		}
 	}
@@ -38,19 +40,13 @@ func (s *Service) Prune(ctx context.Context, keep int) (int, error) {
 		last     time.Time
 	}
 	groups := map[string][]entry{}
-	for q := (store.Query{Type: Type, Limit: prunePageSize}); ; {
-		page, err := s.o.Store.List(ctx, q)
-		if err != nil {
-			return 0, err
-		}
-		for _, r := range page.Resources {
-			key := r.ID.Scope().Key()
-			groups[key] = append(groups[key], entry{r.ID, r.ETag, r.State.Terminal(), r.SystemData.LastModifiedAt})
-		}
-		if page.Next == "" {
-			break
-		}
-		q.After = page.Next
+	err := s.eachRow(ctx, Type, func(r core.Resource) error {
+		key := r.ID.Scope().Key()
+		groups[key] = append(groups[key], entry{r.ID, r.ETag, r.State.Terminal(), r.SystemData.LastModifiedAt})
+		return nil
+	})
+	if err != nil {
+		return 0, err
 	}
 	deleted := 0
 	for _, all := range groups {
@@ -79,4 +75,17 @@ func (s *Service) Prune(ctx context.Context, keep int) (int, error) {
 		}
 	}
 	return deleted, nil
+}
+
+// eachRow visits the rows of a type in all groups.
+func (s *Service) eachRow(ctx context.Context, resourceType string, visit func(core.Resource) error) error {
+	for q := (store.Query{Type: resourceType, Limit: prunePageSize}); ; {
+		page, err := s.o.Store.List(ctx, q)
+		for i := 0; i < len(page.Resources) && err == nil; i++ {
+			err = visit(page.Resources[i])
+		}
+		if q.After = page.Next; err != nil || q.After == "" {
+			return err
+		}
+	}
 }

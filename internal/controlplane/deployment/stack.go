@@ -64,6 +64,21 @@ func readStack(r core.Resource) (stackSpec, stack.Record, error) {
 	return f, record, nil
 }
 
+// loadStack reads a stack with its journal. One that does not exist has an empty record.
+func (s *Service) loadStack(ctx context.Context, id core.ID) (f stackSpec, record stack.Record, journal []core.Output, _ error) {
+	stored, _, err := s.o.Store.Get(ctx, id)
+	if core.IsCode(err, core.CodeNotFound) {
+		return f, stack.Record{ID: id}, nil, nil
+	}
+	if err == nil {
+		f, record, err = readStack(stored)
+	}
+	if err == nil {
+		journal, err = s.o.Store.Outputs(ctx, id)
+	}
+	return f, record, journal, err
+}
+
 // stackBody has the fields that a stack request adds to [requestBody].
 type stackBody struct {
 	Properties *struct {
@@ -228,6 +243,7 @@ func (s *Service) StackRoutes(add func(pattern string, methods auth.Methods)) {
 	h.addRoutes(add, auth.Methods{"DELETE": h.endpoint(auth.Delete, s.deleteStack)}, []action{
 		{"validate", auth.Write, h.dryRun(s.validateStack)},
 		{"whatIf", auth.Write, h.dryRun(s.previewStack)},
+		{arm.ActionDeclare, auth.Write, h.declare},
 		{"exportTemplate", auth.Read, h.withRow(h.exportTemplate)},
 	})
 }
@@ -267,7 +283,8 @@ func (s *Service) deleteStack(w http.ResponseWriter, r *armhttp.Request, id core
 	stored, live, err := s.o.Store.Get(ctx, id)
 	switch {
 	case core.IsCode(err, core.CodeNotFound):
-		if err := s.o.Plans.WithdrawOwned(ctx, id, r.Header.Get(arm.HeaderOwnerUID)); err != nil {
+		uid := r.Header.Get(arm.HeaderOwnerUID)
+		if err := cmp.Or(s.o.Plans.WithdrawOwned(ctx, id, uid), s.StopWaiting(ctx, id, uid)); err != nil {
 			return err
 		}
 		w.WriteHeader(http.StatusNoContent)

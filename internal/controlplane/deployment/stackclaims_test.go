@@ -9,7 +9,7 @@ import (
 	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
-// The losing stack gets an error that names the winner. It does not delete the resource, and can claim it after
+// The losing stack gets an error that names the winner. It does not delete the resource, and gets it when
 // the winner is deleted.
 func TestOnlyOneConcurrentStackClaimsResource(t *testing.T) {
 	t.Parallel()
@@ -63,7 +63,7 @@ func TestOnlyOneConcurrentStackClaimsResource(t *testing.T) {
 			if end := p.remove(winner, "", ""); end.body["status"] != "Succeeded" {
 				t.Errorf("deletion of %s = %s, want Succeeded", winner, end.raw)
 			}
-			p.must(404, "GET", shared+ucp, "")
+			p.must(200, "GET", shared+ucp, "") // It was handed over.
 			p.apply(loser, template(loser), "succeeded")
 			p.must(200, "GET", shared+ucp, "")
 			p.remove(loser, "", "")

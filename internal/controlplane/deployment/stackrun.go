@@ -106,7 +106,7 @@ func (s *Service) runStack(ctx context.Context, job *worker.Job) (worker.Outcome
 	}
 	var applied baseline.Collector
 	req.Begin, req.Applied = s.nestedStartCheck(actor), applied.Add
-	outcome, err := s.stackManager(ctx, actor, f, root).Update(ctx, session, stack.Update{
+	outcome, err := s.stackManager(ctx, job, actor, f, root).Update(ctx, session, stack.Update{
 		Request: req, Unmanage: f.Unmanage, Deny: f.Deny, Description: f.Description, Phase: s.phaseLogger(ctx, job),
 	})
 	if err != nil {
@@ -125,7 +125,7 @@ func (s *Service) runStack(ctx context.Context, job *worker.Job) (worker.Outcome
 }
 
 // stackManager returns a stack manager that acts as the caller for one operation.
-func (s *Service) stackManager(ctx context.Context, actor Actor, f stackSpec, root core.Resource) *stack.Manager {
+func (s *Service) stackManager(ctx context.Context, job *worker.Job, actor Actor, f stackSpec, root core.Resource) *stack.Manager {
 	policies := actor
 	policies.denySettings, policies.Binding = true, binding.None // They follow from the request, and no plan lists them.
 	onResult := func(ctx context.Context, result *deploy.Result, err error) {
@@ -136,6 +136,7 @@ func (s *Service) stackManager(ctx context.Context, actor Actor, f stackSpec, ro
 	}
 	return stack.New(stack.Options{
 		Now: s.o.Now, PolicyEngine: s.engine(ctx, policies), Engine: recordingEngine{s.engine(ctx, actor), onResult},
+		Handover: handover{s: s, actor: actor, ownerUID: job.Resource.Owner.UID, azure: f.Azure.Environment},
 	})
 }
 
@@ -212,7 +213,7 @@ func (s *Service) removeStack(ctx context.Context, job *worker.Job, f stackSpec,
 		Caller: deletion.Caller, Stack: job.Resource.ID, Operation: job.Operation.ID, Group: job.Resource.ID.Scope(),
 		SystemData: byLastModifier(job.Resource.SystemData), Binding: job.Binding,
 	}
-	outcome, err := s.stackManager(ctx, actor, f, core.Resource{}).Remove(ctx, session, stack.Removal{
+	outcome, err := s.stackManager(ctx, job, actor, f, core.Resource{}).Remove(ctx, session, stack.Removal{
 		Unmanage: cmp.Or(deletion.Unmanage, stack.Delete), Phase: s.phaseLogger(ctx, job),
 		Request: deploy.Request{
 			Scope: f.scope(job.Resource.ID), Location: "global", Base: s.base(f.Caller), Run: job.Operation.ID,

@@ -97,6 +97,9 @@ func (s *submission) locate(ctx context.Context) error { return s.h.locate(ctx, 
 
 func (s *submission) askForPlan(ctx context.Context) error {
 	err := s.h.admit(ctx, s.request, s.Stored, s.source)
+	if err != nil && s.request.stack != nil {
+		return s.h.declareRefused(ctx, s.request, err)
+	}
 	s.request.admission.Bind(s.Write.Operation)
 	s.Clearance = s.request.admission
 	return err

@@ -19,9 +19,9 @@ import (
 )
 
 // A DELETE with cascade=true deletes the target's dependents and then the target. It runs as an operation on a
-// separate row that only records the target. The operation starts a child operation for each dependent, parks
-// until they finish, and repeats until no dependents remain. The target is then deleted normally, in a
-// transaction that verifies that it has no new dependents.
+// separate row that only records the target. The operation starts a child operation for each dependent of a stage
+// (cascadeset.go), parks until they finish, and repeats until no dependents remain. The target is then deleted
+// normally, in a transaction that verifies that it has no new dependents.
 
 // typeCascade is the type of the rows that cascading deletions run on.
 const typeCascade = "System.Resources/deletions"
@@ -123,18 +123,22 @@ func (s *cascader) Run(ctx context.Context, job *worker.Job) (worker.Outcome, er
 		}
 		return worker.Outcome{Removed: true, Failure: core.AsError(err)}, nil
 	}
-	if err := s.checkChildren(ctx, job.Operation.ID); err != nil {
+	if running, err := s.checkChildren(ctx, job.Operation.ID); running {
+		return worker.Outcome{Park: true}, nil
+	} else if err != nil {
 		return fail(err)
 	}
+	inventory := worker.NewInventory(job)
 	for range maxRounds {
-		dependents, err := s.dependents(ctx, t)
+		set, err := s.survey(ctx, t, inventory.Outputs())
 		if err == nil {
-			err = s.checkDeletable(ctx, t, dependents)
+			err = recordStacks(ctx, inventory, set)
 		}
 		if err != nil {
 			return fail(err)
 		}
-		if len(dependents) == 0 {
+		rows := s.nextStage(set)
+		if len(rows) == 0 {
 			err := s.deleteUnused(ctx, t)
 			if core.IsCode(err, core.CodeConflict) {
 				job.Log("found new dependents of " + t.String() + "; retrying")
@@ -149,7 +153,7 @@ func (s *cascader) Run(ctx context.Context, job *worker.Job) (worker.Outcome, er
 		if job.Operation.Fence > 2*maxWaits {
 			break
 		}
-		started, err := s.deleteDependents(ctx, job, dependents)
+		started, err := s.deleteDependents(ctx, job, rows)
 		if err != nil {
 			return fail(err)
 		}
@@ -161,31 +165,20 @@ func (s *cascader) Run(ctx context.Context, job *worker.Job) (worker.Outcome, er
 		"%s was not deleted: its dependents are recreated as fast as they are deleted. Stop the client that creates them and retry", t))
 }
 
-// checkDeletable fails if the target or a dependent is protected or has the deletion policy Retain. It runs before
-// any deletion, so that such a cascade does not stop halfway.
-func (s *cascader) checkDeletable(ctx context.Context, t deleteTarget, ids []core.ID) error {
-	if id, err := core.ParseID(t.ID); err == nil {
-		ids = append([]core.ID{id}, ids...)
-	}
-	for _, id := range ids {
-		if err := s.provider.CheckDeletable(ctx, id); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// checkChildren returns an error that lists the child deletions that failed or were canceled, if any.
-func (s *cascader) checkChildren(ctx context.Context, parent string) error {
+// checkChildren reports whether a child deletion is still running, as after a crash. Its error lists those that failed or were canceled.
+func (s *cascader) checkChildren(ctx context.Context, parent string) (running bool, _ error) {
 	var failed store.Dependents
 	var details []core.Error
 	q := store.OperationQuery{Parent: parent, Limit: scanPageSize}
 	for {
 		page, err := s.store.Operations(ctx, q)
 		if err != nil {
-			return err
+			return false, err
 		}
 		for _, op := range page.Operations {
+			if !op.State.Terminal() {
+				return true, nil
+			}
 			if op.State != core.StateFailed && op.State != core.StateCanceled {
 				continue
 			}
@@ -202,9 +195,9 @@ func (s *cascader) checkChildren(ctx context.Context, parent string) error {
 		q.After = page.Next
 	}
 	if failed.Count == 0 {
-		return nil
+		return false, nil
 	}
-	return core.Errorf(core.CodeConflict, "these resources could not be deleted, so their dependencies were retained: %s",
+	return false, core.Errorf(core.CodeConflict, "these resources could not be deleted, so their dependencies were retained: %s",
 		formatDependents(failed)).WithDetails(details...)
 }
 
@@ -242,28 +235,19 @@ func (s *cascader) dependents(ctx context.Context, t deleteTarget) ([]core.ID, e
 	return out, nil
 }
 
-// deleteDependents starts deleting the dependents that need an operation and reports whether there were any.
-// Only if there were none does it delete the others (applications, environments and recipe packs), which cannot
-// be deleted while they are in use.
-func (s *cascader) deleteDependents(ctx context.Context, job *worker.Job, dependents []core.ID) (started bool, err error) {
+// deleteDependents starts deleting the rows that need an operation, and reports whether there were any. Only if there were none
+// does it delete the others.
+func (s *cascader) deleteDependents(ctx context.Context, job *worker.Job, rows []core.Resource) (started bool, err error) {
 	var synchronous []core.Resource
-	for _, id := range dependents {
-		r, live, err := s.store.Get(ctx, id)
-		if core.IsCode(err, core.CodeNotFound) {
-			continue
-		}
-		if err != nil {
-			return started, err
-		}
-		if live != nil && !live.Kind.Yields() {
-			if live.Parent == job.Operation.ID {
-				started = true
-				continue
+	for _, r := range rows { // A stack must not hand a resource over to another that is deleted with it.
+		if deployment.IsStack(r.ID) {
+			if err := s.deployments.StopWaiting(ctx, r.ID, ""); err != nil {
+				return false, err
 			}
-			return started, core.Errorf(core.CodeConflict, "%s is in progress (%s) and cannot be deleted now: "+
-				"retry when operation %s has finished", id, r.State, live.ID).WithTarget(id.String())
 		}
-		if tv, err := s.types.Lookup(id.Type(), r.APIVersion); err == nil && tv.Synchronous() {
+	}
+	for _, r := range rows {
+		if s.isSynchronous(r) {
 			synchronous = append(synchronous, r)
 			continue
 		}

@@ -285,6 +285,27 @@ func TestFailedCascadeRetainsTargetAndReportsCause(t *testing.T) {
 	a.want(a.send("GET", version(envID, ucp), nil), 404)
 }
 
+func TestCascadeRefusesBeforeItDeletesWhatCouldNotFinish(t *testing.T) {
+	t.Parallel()
+	a := start(t, Options{Recipes: engine(&driver{})})
+	a.succeed(a.want(a.send("PUT", provisioned("free"), withEnv(map[string]any{})), 201))
+	wantRefusal := func(target, text string) {
+		t.Helper()
+		if end := a.await(a.want(a.send("DELETE", version(target+"?cascade=true", ucp), nil), 202)); !strings.Contains(end.raw, text) {
+			t.Errorf("the cascade of %s ended with %s, want %q", target, end.raw, text)
+		}
+		a.want(a.send("GET", provisioned("free"), nil), 200)
+	}
+	const other = "/planes/radius/local/resourceGroups/other"
+	a.want(a.send("PUT", version(other, ucp), `{}`), 200)
+	a.want(a.send("PUT", version(other+"/providers/Applications.Core/applications/a", ucp), withEnv(map[string]any{})), 200)
+	wantRefusal(group, "resources outside it use")
+
+	a.succeed(a.want(a.send("PUT", provisioned("db"), `{"properties":{"environment":"`+envID+`"},
+		"owner":{"cluster":"local","namespace":"shop","kind":"Recipe","name":"db","uid":"1"}}`), 201))
+	wantRefusal(envID, "still ask for their resources: Recipe shop/db")
+}
+
 func TestCascadeFailsWhenDependentsKeepReappearing(t *testing.T) {
 	t.Parallel()
 	var a *api

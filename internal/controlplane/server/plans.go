@@ -61,47 +61,35 @@ func (s *cascader) admit(r *armhttp.Request, t deleteTarget) (none plan.Admissio
 	if err != nil || source.Plan() == "" && !policies.Any() {
 		return none, err
 	}
-	doomed, concerned, err := s.doomed(ctx, t)
-	if err != nil || source.Plan() == "" && !policies.Concern(concerned...) {
+	set, err := s.survey(ctx, t, nil)
+	if err != nil {
 		return none, err
 	}
-	for _, resource := range doomed {
-		if err := s.provider.CheckDeletable(ctx, resource.ID); err != nil {
-			return none, err
-		}
+	concerned, err := s.concernedBy(ctx, set.rows)
+	if err != nil || source.Plan() == "" && !policies.Concern(concerned...) {
+		return none, err
 	}
 	return s.plans.Admit(ctx, plan.Proposal{
 		Kind: wire.PlanOfDeletion, Target: t.subject(), Source: source, Parts: map[string]any{"what is deleted": t},
 		Preview: func(ctx context.Context, _ plan.Start) (plan.Preview, error) {
-			return s.preview(ctx, doomed, concerned)
+			return s.preview(ctx, set.rows, concerned)
 		},
 	})
 }
 
-// doomed returns the resources that a cascade deletes, and the ids that decide whether it needs approval.
-func (s *cascader) doomed(ctx context.Context, t deleteTarget) (doomed []core.Resource, concerned []core.ID, _ error) {
-	ids, err := s.dependents(ctx, t)
-	if err != nil {
-		return nil, nil, err
-	}
-	if id, err := core.ParseID(t.ID); err == nil && id.IsResource() {
-		ids = append(ids, id)
-	}
-	for _, id := range ids {
-		r, _, err := s.store.Get(ctx, id)
-		var managed []core.ID
-		if err == nil && deployment.IsStack(id) {
-			managed, err = s.deployments.ConcernedByStack(ctx, r)
+// concernedBy returns the ids that decide whether the deletion of rows needs approval.
+func (s *cascader) concernedBy(ctx context.Context, rows []core.Resource) (concerned []core.ID, _ error) {
+	for _, r := range rows {
+		if concerned = append(concerned, r.ID); deployment.IsStack(r.ID) {
+			managed, err := s.deployments.ConcernedByStack(ctx, r)
+			if err != nil {
+				return nil, err
+			}
+			concerned = append(concerned, managed...)
 		}
-		if core.IsCode(err, core.CodeNotFound) {
-			continue
-		} else if err != nil {
-			return nil, nil, err
-		}
-		doomed, concerned = append(doomed, r), append(append(concerned, r.ID), managed...)
 	}
-	environments, err := s.plans.EnvironmentsOf(ctx, doomed...)
-	return doomed, append(concerned, environments...), err
+	environments, err := s.plans.EnvironmentsOf(ctx, rows...)
+	return append(concerned, environments...), err
 }
 
 // preview predicts the deletion of resources.
@@ -117,7 +105,7 @@ func (s *cascader) preview(ctx context.Context, doomed []core.Resource, concerne
 				return v, err
 			}
 			ofStacks = append(ofStacks, changes...)
-		} else if tv, err := s.types.Lookup(r.ID.Type(), r.APIVersion); err != nil || !tv.Synchronous() {
+		} else if !s.isSynchronous(r) {
 			d.Operation = &core.Operation{Verb: core.VerbDelete, Kind: core.KindDelete}
 		}
 		pending = append(pending, admission.Pending{Kind: core.KindDelete, Stored: r, Delete: d})

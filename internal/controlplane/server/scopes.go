@@ -95,7 +95,7 @@ func (s *scopeAPI) listGroups(w http.ResponseWriter, r *armhttp.Request) error {
 }
 
 // listRows writes one page of the rows that the caller may see. A query without a type leaves out scopes, cascades,
-// clusters, credentials and plans.
+// clusters, credentials, plans and the successors of stacks.
 func listRows[T any](w http.ResponseWriter, r *armhttp.Request, rows store.Reader, q store.Query, convert func(core.Resource) T) error {
 	page, err := r.Page()
 	if err != nil {
@@ -107,7 +107,7 @@ func listRows[T any](w http.ResponseWriter, r *armhttp.Request, rows store.Reade
 		return store.VisitPage(r.Context(), rows, q, func(res core.Resource, _ []core.Output) error {
 			typ := res.ID.Type()
 			if q.Type == "" && (res.ID.IsScope() || strings.EqualFold(typ, typeCascade) || typ == auth.TypeCluster || credential.IsRow(typ)) ||
-				plan.IsPlan(res.ID) {
+				plan.IsPlan(res.ID) || typ == deployment.TypeSuccessor {
 				return nil
 			}
 			if q.Type != store.TypePlane && !visible(res.ID) { // Any role is enough to see the planes.

@@ -112,6 +112,11 @@ func keptBy(result *deploy.Result, journal []core.Output, found []change.Change)
 func (r *run) previewUnmanage(
 	ctx context.Context, obsolete []Managed, found []change.Change, kept func(Managed) deletion.Keep,
 ) (out []change.Change, err error) {
+	if len(obsolete) > 0 {
+		if err := r.readSuccessors(ctx); err != nil {
+			return nil, err
+		}
+	}
 	var deleted []Managed
 	for _, m := range obsolete {
 		switch keep, i := kept(m), slices.IndexFunc(found, func(c change.Change) bool { return c.MayBe(m.Affected) }); {

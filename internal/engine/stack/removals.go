@@ -18,9 +18,9 @@ func (r *run) removalOf(obsolete []Managed, action Action) deploy.Request {
 	q := r.request()
 	q.Cause = r.cause
 	for i, dependencies := range dependenciesOf(obsolete) {
-		m := deploy.Removal{Affected: obsolete[i].Affected, Dependencies: dependencies}
+		m := deploy.Removal{Affected: obsolete[i].Affected, Dependencies: dependencies, Keep: r.awaitedBy(obsolete[i])}
 		if action == Detach || q.Azure.KeepGroups && strings.EqualFold(m.Type, extension.AzureGroupType) {
-			m.Keep = cmp.Or(r.keep, deletion.Detached)
+			m.Keep = cmp.Or(r.keep, m.Keep, deletion.Detached)
 		}
 		q.Remove = append(q.Remove, m)
 	}

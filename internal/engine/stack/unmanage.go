@@ -234,6 +234,12 @@ func (m *Manager) Remove(ctx context.Context, s Session, u Removal) (Outcome, er
 	if err := r.save(ctx, StateDeleting); err != nil {
 		return Outcome{}, err
 	}
+	if _, err := m.o.Handover.Await(ctx, nil); err != nil {
+		return Outcome{}, err
+	}
+	if err := r.readSuccessors(ctx); err != nil {
+		return Outcome{}, err
+	}
 	if u.Unmanage == Detach {
 		if failure, err := r.deleteAllPolicies(ctx); err != nil || failure != nil {
 			return r.finishUnlessError(ctx, failure, err)

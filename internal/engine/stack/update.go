@@ -29,7 +29,9 @@ type Options struct {
 	// PolicyEngine applies and deletes the admission policies of deny settings, which a stack's own template
 	// may be forbidden to modify. It defaults to Engine.
 	PolicyEngine Engine
-	Now          func() time.Time
+	// Handover passes resources between stacks. If it is nil, none is passed on.
+	Handover Handover
+	Now      func() time.Time
 	// Sleep waits between passes. It returns early if ctx is done.
 	Sleep func(ctx context.Context, d time.Duration) error
 	// Passes is the number of passes without progress after which a deletion fails. The default is 5.
@@ -43,6 +45,9 @@ type Manager struct{ o Options }
 func New(o Options) *Manager {
 	if o.PolicyEngine == nil {
 		o.PolicyEngine = o.Engine
+	}
+	if o.Handover == nil {
+		o.Handover = alone{}
 	}
 	if o.Now == nil {
 		o.Now = time.Now
@@ -99,6 +104,9 @@ type run struct {
 	keep  deletion.Keep
 	// found holds the keys of the journal entries of resources in Azure that the stack writes without managing them.
 	found map[string]bool
+	// awaited finds the entry of successors for a resource.
+	successors []Successor
+	awaited    resourceSet
 }
 
 func (m *Manager) newRun(s Session, q deploy.Request, phase func(Phase)) *run {
@@ -200,7 +208,10 @@ func (m *Manager) Update(ctx context.Context, s Session, u Update) (Outcome, err
 			r.manage(res.Resources)
 		}
 		r.next.Resources = knownResources(r.next, createdEntries(s.Journal()))
-		return r.saveResult(ctx, core.AsError(err))
+		return r.failUpdate(ctx, core.AsError(err))
+	}
+	if _, err := m.o.Handover.Await(ctx, nil); err != nil {
+		return Outcome{}, err
 	}
 	return r.finishUpdate(ctx, u, res)
 }
@@ -231,6 +242,11 @@ func (r *run) finishUpdate(ctx context.Context, u Update, res *deploy.Result) (O
 	obsolete, existing := r.adopt(res)
 	if err := r.save(ctx, StateUnmanage); err != nil {
 		return Outcome{}, err
+	}
+	if len(obsolete) > 0 {
+		if err := r.readSuccessors(ctx); err != nil {
+			return Outcome{}, err
+		}
 	}
 	var failure *core.Error
 	for _, part := range []struct {
@@ -319,19 +335,29 @@ func (r *run) save(ctx context.Context, s State) error {
 // finish removes unmanaged resources from the journal and then writes the final record.
 func (r *run) finish(ctx context.Context, failure *core.Error) (Outcome, error) {
 	managed := setOf(r.next.Resources, fromManaged)
+	err := r.dropEntries(ctx, func(o core.Output, a deploy.Affected) bool {
+		_, ok := managed.find(a)
+		return !ok && !r.found[o.ID.Key()]
+	})
+	if err != nil {
+		return Outcome{}, err
+	}
+	return r.saveResult(ctx, failure)
+}
+
+// dropEntries removes the selected entries from the journal.
+func (r *run) dropEntries(ctx context.Context, selected func(core.Output, deploy.Affected) bool) error {
 	var drop []core.ID
 	journal := r.session.Journal()
 	for i, a := range deploy.JournalAffected(journal) {
-		if _, ok := managed.find(a); !ok && !r.found[journal[i].ID.Key()] {
+		if selected(journal[i], a) {
 			drop = append(drop, journal[i].ID)
 		}
 	}
-	if len(drop) > 0 {
-		if err := r.session.SaveOutputs(ctx, nil, drop); err != nil {
-			return Outcome{}, err
-		}
+	if len(drop) == 0 {
+		return nil
 	}
-	return r.saveResult(ctx, failure)
+	return r.session.SaveOutputs(ctx, nil, drop)
 }
 
 // saveResult writes the final record. The failure is nil if the run succeeded.
