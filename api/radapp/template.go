@@ -102,6 +102,8 @@ const (
 	ReasonParametersUnavailable = "ParametersUnavailable"
 	ReasonAccessDenied          = "AccessDenied"
 	ReasonDeletionRefused       = "DeletionRefused"
+	ReasonWaitingForOwner       = "WaitingForOwner"
+	ReasonWaitingForSuccessor   = "WaitingForSuccessor"
 )
 
 // Names on DeploymentTemplates and their sources. docs/guides/templates-from-git.md describes them.
@@ -125,6 +127,11 @@ const (
 	//
 	//radial:annotation on DeploymentTemplates; by the controller
 	AnnotationRepository = "radapp.io/repository"
+	// AnnotationUnlisted holds the digest of the artifact whose radius-gitops-config.yaml no longer lists the DeploymentTemplate.
+	// While its source has that artifact, the template deletes its stack and then itself.
+	//
+	//radial:annotation on DeploymentTemplates; by the controller
+	AnnotationUnlisted = "radapp.io/unlisted"
 	// TagTemplateHash identifies what a DeploymentTemplate last sent to its stack.
 	//
 	//radial:tag on stacks of DeploymentTemplates; by the controller

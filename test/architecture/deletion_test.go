@@ -36,6 +36,7 @@ var deleters = map[string][]string{
 		"internal/engine/extension/kubernetes/request.go",
 		"internal/engine/scope/connection.go",
 		"internal/kubernetes/adoption/tombstone.go",
+		"internal/kubernetes/deploymenttemplate/delete.go",
 		"internal/kubernetes/pairing/guard.go",
 	},
 	"deletes only Radial's own records and policies": {

@@ -29,6 +29,7 @@ type watched struct {
 		ObservedGeneration                                   int
 		Conditions                                           []condition
 		Stack, LastAttemptedRevision, LastHandledReconcileAt string
+		Phrase                                               string
 	}
 }
 
@@ -247,6 +248,7 @@ func (r *run) awaitTemplate(o *owner, request string) outcome {
 		}
 		out := r.answer(o.site, w)
 		switch {
+		case deleting && w.Status.Phrase == "Deleting" && w.Status.LastAttemptedRevision == o.revision: // It has lost its entry.
 		case w.Metadata.DeletionTimestamp != "" && (deleting || o.truncated || out.state == waiting):
 		case o.truncated && strings.HasPrefix(out.message, "InvalidConfig"):
 		case deleting && out.state != waiting, w.Metadata.DeletionTimestamp != "",

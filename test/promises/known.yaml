@@ -11,31 +11,6 @@
 #
 # Keep failure and after so narrow that they cannot hide another fault.
 
-- name: moved-item-is-lost
-  finding: control 1
-  description: >-
-    A resource that a second stack or template declares is refused with the advice to remove it from its owner first.
-    That deletes it, and the second owner makes it again, empty.
-  failure: 'move by (stack|inline|git|config): A way on: \S+ was lost by following the advice: .* remove (the resource|it) from its owner first.*'
-  after: ['move .*']
-  history: |
-    add a/stack/owl bicep
-    move a/stack/owl git2
-
-- name: restored-entry-is-still-deleted
-  finding: control 3
-  description: >-
-    When an entry returns to radius-gitops-config.yaml while its deletion waits for approval, the plan goes on waiting.
-    Approving it deletes what Git declares.
-  failure: 'approve by config: Data: \S+ was (deleted|replaced) although it is still declared'
-  after: ['approval \w (All|Destructive)', '(delete|remove) \w/config.*']
-  history: |
-    add a/config/yak bicep
-    approval a All
-    delete a/config
-    revert a/config
-    approve a
-
 - name: repair-of-module-deletes-added-key
   finding: control 6
   description: The repair of a Terraform module removes a key that somebody else has added to its ConfigMap.
@@ -115,28 +90,6 @@
     add a/api/owl bicep
     hand a/api/owl erase-service
     repair a/api/owl
-
-- name: cascade-races-stack
-  finding: daily 5
-  description: >-
-    The cascading deletion of a group deletes a stack and its resources at once, and fails halfway: on its own operation, or on
-    the update with which a DeploymentTemplate makes its stack again.
-  failure: 'cascade: A way on: the cascade has deleted data and then failed: .*(The target resource is in progress state: Deleting\.|/deploymentStacks/\S+ is in progress \(Updating\)).*'
-  after: ['cascade \w group', 'add \w/(stack|inline|git|config)/.*']
-  tries: 8
-  history: |
-    add a/inline/owl terraform
-    add a/inline/yak bicep
-    cascade a group
-
-- name: cascade-leaves-stack
-  finding: daily 5
-  description: The cascading deletion of an environment deletes the resources of a stack, which goes on saying that it has succeeded.
-  failure: 'cascade: Truth: a stack has lost its objects in the cascade, but still says succeeded'
-  after: ['cascade \w env']
-  history: |
-    add a/stack/owl bicep
-    cascade a env
 
 - name: release-leaves-hotfix
   finding: daily 7

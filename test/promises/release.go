@@ -269,19 +269,20 @@ func (r *run) truncate(p place) {
 	r.release(o)
 }
 
-// handover matches advice that names a way to keep a resource when it leaves its owner.
-var handover = regexp.MustCompile(`detach|Retain|existing`)
-
 // move hands an item to another owner: the person declares it there, and then removes it from the first owner.
-// If the new owner accepts it, or its error says how, the first owner leaves it in place.
+// Between stacks, nothing more is needed. Otherwise the person has the first owner leave it in place.
 func (r *run) move(p place) {
 	from, to, before := p.owner, p.site.owner(p.Arg), p.site.seen
 	rest := from.design
 	r.approving, from.design = true, from.applied
 	out := r.attempt(to)
 	from.design = rest
-	from.design.detach = rest.detach || out.state == succeeded || handover.MatchString(out.message)
-	r.release(from)
+	from.design.detach = rest.detach || !from.way.stacked || !to.way.stacked
+	remains := p.site.remains[p.Item]
+	p.site.remains[p.Item] = oracle.Detached
+	if r.release(from); !from.design.detach && p.item.driver.name != "azure" { // There, a successor only finds the children.
+		p.site.remains[p.Item] = remains
+	}
 	from.design.detach = rest.detach
 	delete(from.retained, p.Item)
 	to.retries++

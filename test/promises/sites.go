@@ -177,9 +177,6 @@ func (r *run) remove(s *site) {
 	if !r.tenants {
 		r.mustWrite(http.MethodDelete, s.environmentRole(), nil)
 	}
-	if s.inAzure { // The deletion of an environment ends its grant, but leaves the record of it in the store.
-		r.must(r.credential(s, "revoke"))
-	}
 	r.mustDelete("env", "delete", s.environment, "--cascade", "--yes")
 	r.mustDelete("group", "delete", s.name, "--cascade", "--yes")
 	if left := resources(); len(left) > 0 {

@@ -110,6 +110,14 @@ func (e entry) applyTo(t *radapp.DeploymentTemplate, repository flux.Ref) {
 	t.Spec.ProviderConfig, t.Spec.Repository = providerConfigFor(e.ResourceGroup), repository.Name
 }
 
+// newTemplate returns the DeploymentTemplate of an entry that has none yet.
+func (e entry) newTemplate(repository flux.Ref) *radapp.DeploymentTemplate {
+	t := new(radapp.DeploymentTemplate)
+	t.Namespace, t.Name, t.Annotations = e.key().Namespace, e.key().Name, map[string]string{radapp.AnnotationRepository: markOf(repository)}
+	e.applyTo(t, repository)
+	return t
+}
+
 // markOf returns the value of [radapp.AnnotationRepository] for a repository.
 func markOf(repository flux.Ref) string { return repository.Namespace + "/" + repository.Name }
 
@@ -122,20 +130,30 @@ func isListed(t *radapp.DeploymentTemplate) bool {
 // checkListed returns a stop unless a revision has an entry for exactly this DeploymentTemplate. A commit that changes a
 // file and its entry is therefore never applied by halves, and the claim gives no access to other files.
 func checkListed(files fs.FS, t *radapp.DeploymentTemplate) error {
-	entries, err := readConfig(files)
-	if err != nil {
-		return stall(radapp.ReasonInvalidConfig, "%s", describeConfigError(sourceOf(t), err))
-	}
-	for _, e := range entries {
-		listed := t.DeepCopy()
-		if e.applyTo(listed, sourceOf(t)); e.key() == kube.ObjectKeyFromObject(t) && specHash(listed) == specHash(t) {
-			return nil
-		}
+	entries, err := entriesOf(files, sourceOf(t))
+	if err != nil || slices.ContainsFunc(entries, func(e entry) bool { return e.describes(t) }) {
+		return err
 	}
 	return stall(radapp.ReasonInvalidConfig, "%s of %s does not list this template as its spec describes it: if that lasts, "+
-		"see the events of the repository, restore the entry, or delete this object", configName, sourceOf(t))
+		"see the events of the repository, or restore the entry", configName, sourceOf(t))
 }
 
-func describeConfigError(repository flux.Ref, err error) string {
-	return fmt.Sprintf("cannot use %s of %s, so nothing is changed or deleted: %v", configName, repository, err)
+// describes reports whether the entry is for exactly this DeploymentTemplate.
+func (e entry) describes(t *radapp.DeploymentTemplate) bool {
+	listed := t.DeepCopy()
+	e.applyTo(listed, sourceOf(t))
+	return e.key() == kube.ObjectKeyFromObject(t) && specHash(listed) == specHash(t)
+}
+
+// entriesOf is [readConfig] with a stop as its error.
+func entriesOf(files fs.FS, repository flux.Ref) ([]entry, error) {
+	entries, err := readConfig(files)
+	if err != nil {
+		return nil, configError(repository, err)
+	}
+	return entries, nil
+}
+
+func configError(repository flux.Ref, err error) *stop {
+	return stall(radapp.ReasonInvalidConfig, "cannot use %s of %s, so nothing is changed or deleted: %v", configName, repository, err)
 }

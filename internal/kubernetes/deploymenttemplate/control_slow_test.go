@@ -65,10 +65,15 @@ func (n *tenant) waitingPlans() []arm.Plan {
 // awaitPlan returns the name of the tenant's only waiting plan, once the conditions name it.
 func (n *tenant) awaitPlan() string {
 	n.t.Helper()
+	return n.awaitPlanOf("app")
+}
+
+func (n *tenant) awaitPlanOf(template string) string {
+	n.t.Helper()
 	var plans []arm.Plan
 	wait.For(n.t, "one waiting plan", func() error {
 		var t radapp.DeploymentTemplate
-		must(n.t, n.admin.Get(n.t.Context(), kube.ObjectKey{Namespace: n.ns, Name: "app"}, &t))
+		must(n.t, n.admin.Get(n.t.Context(), kube.ObjectKey{Namespace: n.ns, Name: template}, &t))
 		waits := meta.FindStatusCondition(t.Status.Conditions, radapp.ConditionWaitingForApproval)
 		plans = n.waitingPlans()
 		return wait.Unless(len(plans) == 1 && waits != nil && waits.ObservedGeneration == t.Generation &&

@@ -10,6 +10,7 @@
 //   - The stack names the DeploymentTemplate as its owner, so the server runs it with the rights of that namespace.
 //   - A compilation sees the files of one artifact. It has no file, variable or credential of the controller.
 //   - Nothing is deleted because a source, a file, a Secret or a configuration is missing or broken.
+//   - A resource that moves to another template in one commit is handed over, not deleted (handover.go).
 //   - Nothing is written to the cluster or the control plane when nothing changed.
 //   - The values of Secrets never appear in a status, an event, a log or a hash.
 package deploymenttemplate

@@ -59,7 +59,8 @@ func TestController(t *testing.T) {
 			"follows a configuration": testConfiguration, "keeps two repositories apart": testTwoRepositories,
 			"leaves the templates of Radius alone": testRadiusLeftover, "waits for approval": testApproval,
 			"withdraws its plans": testWithdrawal, "gets a plan for a hidden environment": testHiddenEnvironment,
-			"shows a broken rule": testRule, "reports drift": testDrift,
+			"shows a broken rule": testRule, "reports drift": testDrift, "takes a deletion back": testRestoredEntry,
+			"hands over in one commit": testMoveInOneCommit, "hands over to a new name": testRename,
 		} {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
@@ -179,7 +180,7 @@ func testProtection(n *tenant) {
 	}
 	n.publish(files{configName: "config: []"})
 	wait.Until(n.t, "the deletion", func() bool {
-		return !n.await("db.bicep", radapp.ReasonDeletionRefused, "protected").DeletionTimestamp.IsZero()
+		return n.await("db.bicep", radapp.ReasonDeletionRefused, "protected").Status.Phrase == radapp.TemplatePhraseDeleting
 	})
 	object := n.await("db.bicep", radapp.ReasonDeletionRefused, "Retain")
 	must(n.t, n.admin.Patch(n.t.Context(), object, kube.RawPatch(types.MergePatchType, []byte(`{"spec": {"deletionPolicy": "Retain"}}`))))

@@ -45,6 +45,11 @@ func (s secretValues) keysFor(declared declarations) map[string]string {
 func (p *pass) readSecrets(ctx context.Context) error {
 	versions := map[string]string{}
 	defer p.r.secrets.TrackAll(kube.ObjectKeyFromObject(p.template), versions)
+	return p.loadSecrets(ctx, versions)
+}
+
+// loadSecrets reads the Secrets, and notes their versions by name.
+func (p *pass) loadSecrets(ctx context.Context, versions map[string]string) error {
 	for _, from := range p.template.Spec.ParametersFrom {
 		var secret corev1.Secret
 		err := p.r.live.Get(ctx, kube.ObjectKey{Namespace: p.template.Namespace, Name: from.SecretName}, &secret)
@@ -186,6 +191,15 @@ func (p *pass) buildRequest(ctx context.Context) (err error) {
 	p.redactor.Add(q.secret)
 	p.request = q
 	return nil
+}
+
+// readEntries returns the entries in the configuration of the source, or a stop.
+func (p *pass) readEntries(ctx context.Context) ([]entry, error) {
+	files, err := p.r.download(ctx, p.source)
+	if err != nil {
+		return nil, err
+	}
+	return entriesOf(files, p.source.Ref)
 }
 
 // download returns the files of a source, or a stop.

@@ -10,7 +10,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
@@ -98,7 +97,7 @@ func (r *repositories) Reconcile(ctx context.Context, req reconcile.Request) (re
 	if !complete { // The entry that is refused may be the successor of one that is gone.
 		return reconcile.Result{RequeueAfter: accessRetry}, nil
 	}
-	return reconcile.Result{}, r.prune(ctx, ref, rev.entries)
+	return reconcile.Result{}, r.prune(ctx, ref, rev)
 }
 
 // read downloads a revision and reads its configuration. Most repositories have none, and are none of Radial's business.
@@ -115,7 +114,7 @@ func (r *repositories) read(ctx context.Context, s *flux.Source, rev *revision) 
 	}
 	rev.entries, err = readConfig(files)
 	if rev.configured, rev.failures = err == nil, 0; err != nil && !errors.Is(err, fs.ErrNotExist) {
-		r.report(s, rev, stall(radapp.ReasonInvalidConfig, "%s", describeConfigError(s.Ref, err)))
+		r.report(s, rev, configError(s.Ref, err))
 	}
 }
 
@@ -156,19 +155,16 @@ func (r *repositories) ensure(ctx context.Context, repository flux.Ref, e entry)
 	err := r.live.Get(ctx, key, t)
 	switch {
 	case apierrors.IsNotFound(err):
-		t.Namespace, t.Name = key.Namespace, key.Name
-		metav1.SetMetaDataAnnotation(&t.ObjectMeta, radapp.AnnotationRepository, markOf(repository))
-		e.applyTo(t, repository)
-		err = r.cache.Create(ctx, t, kube.FieldOwner(fieldManager))
+		err = r.cache.Create(ctx, e.newTemplate(repository), kube.FieldOwner(fieldManager))
 	case err != nil:
 	case t.Annotations[radapp.AnnotationRepository] != markOf(repository):
 		return stall(radapp.ReasonNameConflict, "%s %s exists and does not belong to %s: rename %s, or choose another namespace",
 			Kind, key, repository, e.Name)
 	default:
 		before := t.DeepCopy()
-		if e.applyTo(t, repository); !equality.Semantic.DeepEqual(before.Spec, t.Spec) {
-			err = r.cache.Patch(ctx, t, kube.MergeFromWithOptions(before, kube.MergeFromWithOptimisticLock{}), kube.FieldOwner(fieldManager))
-		}
+		delete(t.Annotations, radapp.AnnotationUnlisted)
+		e.applyTo(t, repository)
+		err = r.update(ctx, before, t)
 	}
 	if apierrors.IsInvalid(err) || apierrors.IsForbidden(err) {
 		return stall(radapp.ReasonInvalidConfig, "cannot write the %s for %s: %v", Kind, e.Name, err)
@@ -176,12 +172,22 @@ func (r *repositories) ensure(ctx context.Context, repository flux.Ref, e entry)
 	return err
 }
 
+// update writes a DeploymentTemplate if it differs from the state in which it was read.
+func (r *repositories) update(ctx context.Context, before, t *radapp.DeploymentTemplate) error {
+	if equality.Semantic.DeepEqual(before, t) {
+		return nil
+	}
+	return r.cache.Patch(ctx, t, kube.MergeFromWithOptions(before, kube.MergeFromWithOptimisticLock{}), kube.FieldOwner(fieldManager))
+}
+
 // suspended is how a user keeps a DeploymentTemplate that is no longer listed.
 const suspended deletion.Keep = "it is suspended"
 
-// prune deletes the DeploymentTemplates of a repository whose files it no longer lists.
-func (r *repositories) prune(ctx context.Context, repository flux.Ref, entries []entry) error {
+// prune marks the DeploymentTemplates of a repository whose files it no longer lists. Each deletes itself after its stack, because
+// the deletion of an object could not be taken back while that waits for approval.
+func (r *repositories) prune(ctx context.Context, repository flux.Ref, rev *revision) error {
 	var list radapp.DeploymentTemplateList
+	entries := rev.entries
 	if err := r.cache.List(ctx, &list, kube.UnsafeDisableDeepCopy); err != nil {
 		return err
 	}
@@ -207,7 +213,9 @@ func (r *repositories) prune(ctx context.Context, repository flux.Ref, entries [
 		if verdict.Action != deletion.Delete {
 			continue
 		}
-		if err := r.cache.Delete(ctx, &t, kube.Preconditions{UID: &t.UID, ResourceVersion: &t.ResourceVersion}); kube.IgnoreNotFound(err) != nil {
+		marked := t.DeepCopy()
+		marked.Annotations[radapp.AnnotationUnlisted] = rev.digest
+		if err := r.update(ctx, &t, marked); kube.IgnoreNotFound(err) != nil {
 			return err
 		}
 	}

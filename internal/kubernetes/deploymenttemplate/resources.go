@@ -14,7 +14,7 @@ import (
 // showResources gives each resource of a finished stack one DeploymentResource. They are only written here and never acted
 // on, so they need no finalizer, and Kubernetes deletes them with their owner.
 func (p *pass) showResources(ctx context.Context) error {
-	if p.stack == nil || p.template.Status.Operation != nil || isRunning(p.stack) || !p.template.DeletionTimestamp.IsZero() {
+	if p.stack == nil || p.template.Status.Operation != nil || isRunning(p.stack) || p.isLeaving() {
 		return nil
 	}
 	var list radapp.DeploymentResourceList

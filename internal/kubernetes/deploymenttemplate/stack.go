@@ -154,6 +154,8 @@ func failureOf(s *arm.Stack) *stop {
 		f.message = rootMessage(*e)
 		if hasCode(*e, core.CodeForbidden) {
 			f.reason = radapp.ReasonAccessDenied
+		} else if awaitsOwner(e) {
+			f.reason = radapp.ReasonWaitingForOwner
 		}
 	}
 	for _, r := range s.Properties.Failed {
@@ -202,6 +204,9 @@ func refusalOf(err error) error {
 		s.reason = radapp.ReasonNameConflict
 	case core.CodeInvalidTemplate, core.CodeInvalidContent, core.CodeTooLarge:
 		s.reason, s.state = radapp.ReasonInvalidSpec, stalled
+	}
+	if awaitsOwner(e.Wire()) {
+		s.reason = radapp.ReasonWaitingForOwner
 	}
 	return s
 }

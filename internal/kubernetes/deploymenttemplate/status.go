@@ -41,6 +41,8 @@ type stop struct {
 	state           state
 	// after, unless it is zero, is the delay after which to reconcile even if nothing changes.
 	after time.Duration
+	// retryOn is the id of a stack whose change may end the failure.
+	retryOn string
 }
 
 func (s *stop) Error() string { return s.reason + ": " + s.message }
@@ -81,7 +83,7 @@ func (p *pass) refused(err error) error {
 }
 
 func (p *pass) recordFailure(inputs string, s *stop) {
-	f := &radapp.Failure{Hash: inputs, Code: s.reason, Message: p.clean(s.message), Count: 1}
+	f := &radapp.Failure{Hash: inputs, Code: s.reason, Message: p.clean(s.message), Count: 1, RetryOn: s.retryOn}
 	if last := p.template.Status.Failure; last != nil && last.Hash == inputs {
 		f.Count = last.Count + 1
 	}
@@ -89,8 +91,10 @@ func (p *pass) recordFailure(inputs string, s *stop) {
 	switch {
 	case s.state == stalled: // It is tried again all the same, because a type may have been registered or a module published.
 		delay, f.RetryOn = failureBackoff.Max, radapp.ConditionStalled
-	case s.reason == radapp.ReasonAccessDenied && p.stack == nil:
+	case s.reason == radapp.ReasonAccessDenied && p.stack == nil, s.reason == radapp.ReasonWaitingForSuccessor:
 		delay = min(delay, accessRetry)
+	case s.reason == radapp.ReasonWaitingForOwner:
+		delay = min(delay, ownerRetry)
 	}
 	f.RetryAt = p.now(delay + time.Second)
 	p.template.Status.Failure = f
@@ -178,7 +182,7 @@ func (p *pass) setConditions(s *stop) {
 	p.setCondition(radapp.ConditionStalled, s.state == stalled || s.reason == radapp.ReasonPlanRejected, s.reason, message)
 	p.setCondition(radapp.ConditionWaitingForApproval, s.reason == radapp.ReasonWaitingForApproval, s.reason, message)
 	switch {
-	case !p.template.DeletionTimestamp.IsZero():
+	case p.isLeaving():
 		status.Phrase = radapp.TemplatePhraseDeleting
 	case s.state == ready:
 		status.Phrase = radapp.TemplatePhraseReady

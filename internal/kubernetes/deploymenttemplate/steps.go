@@ -39,18 +39,19 @@ type pass struct {
 	// stack is nil if it does not exist, or if the namespace may not read it.
 	stack *arm.Stack
 	// request is nil until it is needed.
-	request   *request
-	finalized bool
+	request *request
+	// unlisted reports that the template is deleted because its configuration no longer lists it.
+	unlisted bool
 }
 
 type step func(*pass, context.Context) error
 
 var (
 	applySteps = []step{
-		(*pass).refuseRadius, (*pass).checkSuspended, (*pass).locateStack, (*pass).readSecrets, (*pass).readSource,
-		(*pass).hashInputs, (*pass).observeStack, (*pass).applyStack,
+		(*pass).refuseRadius, (*pass).checkSuspended, (*pass).deleteIfUnlisted, (*pass).locateStack, (*pass).readSecrets,
+		(*pass).readSource, (*pass).hashInputs, (*pass).observeStack, (*pass).applyStack,
 	}
-	deleteSteps = []step{(*pass).deleteStack, (*pass).removeFinalizer}
+	deleteSteps = []step{(*pass).keepIfListed, (*pass).deleteStack, (*pass).removeFinalizer}
 )
 
 // Reconcile advances one DeploymentTemplate as far as it can without waiting for an operation.
@@ -76,7 +77,7 @@ func (r *reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 			break
 		}
 	}
-	if p.finalized {
+	if err == errFinalized {
 		return reconcile.Result{}, nil
 	}
 	if err == nil || errors.As(err, new(*stop)) {
@@ -131,7 +132,7 @@ func (p *pass) locateStack(ctx context.Context) (err error) {
 		return err
 	} else if stack != nil && p.owns(stack) {
 		return stall(radapp.ReasonInvalidSpec, "its resources are in the group %s, and cannot move to %s: restore the group, "+
-			"or delete this DeploymentTemplate and create another", earlier.Group(), p.id.Group())
+			"and deploy a second template for the new one", earlier.Group(), p.id.Group())
 	}
 	p.track(p.id)
 	return nil
@@ -139,6 +140,10 @@ func (p *pass) locateStack(ctx context.Context) (err error) {
 
 // track must precede the read of a stack, so that no change is missed.
 func (p *pass) track(ids ...core.ID) {
+	if f := p.template.Status.Failure; f != nil && f.Code == radapp.ReasonWaitingForOwner {
+		owner, _ := core.ParseID(f.RetryOn) // A zero ID is ignored.
+		ids = append(ids, owner)
+	}
 	p.r.Waker.Track(pairing.Object{Kind: Kind, Namespace: p.template.Namespace, Name: p.template.Name}, true, ids...)
 }
 
@@ -192,7 +197,7 @@ func (p *pass) applyStack(ctx context.Context) error {
 	if status.InputHash == p.inputs && p.isApplied() {
 		return nil
 	}
-	if s := p.pendingFailure(); s != nil {
+	if s := p.pendingFailure(); s != nil && !p.isWaitingForOwner() {
 		return s
 	}
 	if f := status.Failure; status.InputHash != p.inputs && (f == nil || f.Hash != p.inputs) {
@@ -211,8 +216,10 @@ func (p *pass) applyStack(ctx context.Context) error {
 	if p.isApplied() {
 		return nil // The revision has changed only other files.
 	}
-	if err := p.recordStack(ctx); err != nil {
-		return err
+	for _, prepare := range []step{(*pass).awaitOwner, (*pass).declarePeers, (*pass).recordStack} {
+		if err := prepare(p, ctx); err != nil {
+			return err
+		}
 	}
 	written, err := p.r.Server.Put(ctx, p.id, client.APIVersionStacks, p.request.body(hash, p.owner(), p.describe()))
 	if core.IsCode(err, core.CodeApprovalRequired) {
@@ -283,10 +290,10 @@ func (p *pass) started(kind string, written *client.WriteResult) error {
 // progress returns the stop for an operation in flight, whose end the change stream reports.
 func (p *pass) progress() *stop {
 	s := &stop{reason: radapp.ReasonProvisioning, message: "deploying " + p.describe(), state: progressing}
-	if !p.template.DeletionTimestamp.IsZero() {
+	if p.isLeaving() {
 		s.reason, s.message = radapp.ReasonDeleting, "deleting stack "+p.id.String()
 	}
-	if f := p.template.Status.Failure; f != nil && f.Hash == p.inputs {
+	if f := p.template.Status.Failure; f != nil && f.Hash == p.inputs && f.Code != radapp.ReasonWaitingForSuccessor {
 		s.reason, s.message, s.state = f.Code, f.Message, retrying
 	}
 	return s
@@ -308,41 +315,4 @@ func (p *pass) owner() *arm.Owner {
 // now returns the time after a delay in whole seconds, as the API server stores it.
 func (p *pass) now(delay time.Duration) metav1.Time {
 	return metav1.NewTime(p.r.Now().Add(delay).UTC().Truncate(time.Second))
-}
-
-// deleteStack returns nil when the template has no stack left. The server decides about each resource.
-func (p *pass) deleteStack(ctx context.Context) (err error) {
-	if p.id, err = core.ParseID(p.stored.Stack); err != nil {
-		p.id, err = stackID(p.r.Cluster, p.template) // The status may have been lost.
-	}
-	if err != nil || isOfRadius(&p.stored) {
-		return nil
-	}
-	p.track(p.id)
-	p.inputs = "delete-" + hashOf(p.template.Spec, p.template.Annotations[radapp.AnnotationRequestedAt])
-	if err := p.observeStack(ctx); err != nil {
-		return err
-	}
-	if s := p.pendingFailure(); s != nil && p.stack != nil {
-		return s
-	}
-	action := actionOf(p.template)
-	if p.template.Spec.Suspend {
-		action = detach
-	}
-	written, err := p.r.Server.RemoveOwnedStack(ctx, p.id, action, string(p.template.UID))
-	switch {
-	case core.IsCode(err, core.CodeNameConflict), core.IsCode(err, core.CodeNotFound), err == nil && written.Missing:
-		return nil
-	case err != nil:
-		return p.refused(err)
-	}
-	p.log.Info("deleting the stack because its owner was deleted", "stack", p.id.String(), "resources", action)
-	return p.started(pairing.DELETE, written)
-}
-
-func (p *pass) removeFinalizer(ctx context.Context) error {
-	err := kube.IgnoreNotFound(p.patchFinalizer(ctx, controllerutil.RemoveFinalizer))
-	p.finalized = err == nil
-	return err
 }

@@ -5,6 +5,9 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"iter"
+	"maps"
+	"slices"
 	"testing/fstest"
 
 	"github.com/radial-project/radial/internal/platform/unpack"
@@ -46,6 +49,17 @@ func (f *Files) Open(name string) (fs.File, error) {
 		return nil, &fs.PathError{Op: "open", Path: name, Err: err}
 	}
 	return f.regular.Open(name)
+}
+
+// All yields the name and the content of each regular file, in the order of their names. The content must not be changed.
+func (f *Files) All() iter.Seq2[string, []byte] {
+	return func(yield func(string, []byte) bool) {
+		for _, name := range slices.Sorted(maps.Keys(f.regular)) {
+			if !yield(name, f.regular[name].Data) {
+				return
+			}
+		}
+	}
 }
 
 var errNotRegular = errors.New("it is a link or a special file, and only regular files are read from a source")
