@@ -3,17 +3,18 @@ package arm
 import "time"
 
 // DriftPath is the path of a [DriftList]. GET lists the resources and stacks that have drifted or could not be checked, as far
-// as the caller may read them. The query parameter id limits it to a resource, a stack, or the members of an application, an
-// environment or a resource group. With the header Prefer: wait=SECONDS, the response is delayed while the list has the revision
-// in the query parameter after.
+// as the caller may read them. The query parameter id limits it to a resource, a stack, an application, an environment or a
+// resource group, with its members. The query parameter unchecked=true adds those that are not checked on purpose or for the moment,
+// such as in the mode off. With the header Prefer: wait=SECONDS, the response is delayed while the list has the revision in the
+// query parameter after.
 const DriftPath = "/planes/radius/local/providers/System.Resources/drift"
 
-// DriftCheckPath compares the resource or stack in the query parameter id now. POST needs the right to write it, and
-// returns its [DriftReport].
+// DriftCheckPath compares the subject in the query parameter id now, with its members. POST needs the right to write it, and
+// returns one [DriftReport] for all.
 const DriftCheckPath = DriftPath + "/check"
 
-// DriftRepairPath repairs the resource or stack in the query parameter id. POST needs the right to write it, and returns its
-// [DriftReport] when the repair has ended or the server has waited for a minute. The query parameter recreate=true also
+// DriftRepairPath repairs the subject in the query parameter id, with its members. POST needs the right to write it, and returns one
+// [DriftReport] when the repairs have ended or the server has waited for a minute. The query parameter recreate=true also
 // recreates deleted objects that held data.
 const DriftRepairPath = DriftPath + "/repair"
 
@@ -51,6 +52,8 @@ type DriftedObject struct {
 	Kind      string `json:"kind"`
 	Namespace string `json:"namespace,omitempty"`
 	Name      string `json:"name"`
+	// Member is the id of the resource or the stack that has the object, if the report is that of another subject.
+	Member string `json:"member,omitempty"`
 	// Change is Modified or Deleted. Nothing records who deleted an object.
 	Change string `json:"change"`
 	// Fields are the changed fields of a modified object, and Omitted is the number of further ones.

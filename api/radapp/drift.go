@@ -13,6 +13,12 @@ const AnnotationDrift = "radapp.io/drift"
 //radial:tag on resources and stacks; by users, or the controller for a Recipe or a DeploymentTemplate
 const AnnotationDriftIgnore = "radapp.io/drift-ignore"
 
+// AnnotationForceConflicts is true to let every run take the fields that another client has changed, as --force-conflicts does for one.
+//
+//radial:annotation on Recipes and DeploymentTemplates; by users
+//radial:tag on resources and stacks; by users, or the controller for a Recipe or a DeploymentTemplate
+const AnnotationForceConflicts = "radapp.io/force-conflicts"
+
 // ConditionDrifted is present while an object of a Recipe or a template differs from what was last applied. It does not affect Ready.
 const (
 	ConditionDrifted    = "Drifted"

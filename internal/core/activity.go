@@ -51,3 +51,21 @@ func Begin(ctx context.Context) (end func()) {
 func Pause(ctx context.Context, d time.Duration) error {
 	return Wait(ctx, func(ctx context.Context) error { return Sleep(ctx, d) })
 }
+
+type readinessKey struct{}
+
+// WithReadiness returns a context in which [AwaitReadiness] reports to count. That receives 1 when a wait begins, and -1 when it ends.
+func WithReadiness(ctx context.Context, count func(delta int)) context.Context {
+	return context.WithValue(ctx, readinessKey{}, count)
+}
+
+// AwaitReadiness tells the operation of ctx that it waits for a written object to become ready, until the caller calls end. Nothing is
+// lost if such a wait is canceled, so a newer request may supersede an operation that has nothing else to do.
+func AwaitReadiness(ctx context.Context) (end func()) {
+	count, ok := ctx.Value(readinessKey{}).(func(int))
+	if !ok {
+		return func() {}
+	}
+	count(1)
+	return func() { count(-1) }
+}
