@@ -71,6 +71,87 @@ func TestTerraformDriftInARegisteredClusterIsReportedAndRepaired(t *testing.T) {
 	}
 }
 
+func TestModuleLeavesWhatOthersHaveAddedScaledOrMayChange(t *testing.T) {
+	cluster, flags := clustertest.Start(t), tofutest.ServerFlags(t)
+	t.Parallel()
+	kube, namespace := clientset.NewForConfigOrDie(cluster.Config), cluster.Namespace(t, "drift")
+	module := tofutest.Module(t, driftingModule+`
+variable "size" {}
+locals { namespace = var.context.runtime.kubernetes.namespace }
+resource "kubernetes_deployment_v1" "typed" {
+  metadata {
+    name      = "typed"
+    namespace = local.namespace
+  }
+  spec {
+    replicas = 1
+    selector { match_labels = { a = "b" } }
+    template {
+      metadata { labels = { a = "b" } }
+      spec {
+        container {
+          name        = "web"
+          image       = "web:1"
+          working_dir = "/${var.size}"
+        }
+      }
+    }
+  }
+}
+resource "kubernetes_manifest" "m" {
+  manifest = { apiVersion = "v1", kind = "ConfigMap", metadata = { name = "m", namespace = local.namespace }, data = { size = var.size } }
+}`)
+	p := launch(t, t.TempDir(), append(flags, "--kubeconfig", cluster.Kubeconfig)...)
+	environment, id := group+"/providers/Applications.Core/environments/e", group+"/providers/Applications.Core/extenders/db"
+	p.must(200, "PUT", group+ucp, `{}`)
+	p.must(200, "PUT", environment+ucp, fmt.Sprintf(`{"properties":{"compute":{"kind":"kubernetes","namespace":%q},
+		"drift":{"ignore":[{"paths":["/spec/template/spec/containers/*/image"]}]},
+		"recipes":{"Applications.Core/extenders":{"default":{"templateKind":"terraform","templatePath":%q}}}}}`, namespace, module))
+	release := func(status int, size string) {
+		body := fmt.Sprintf(`{"properties":{"environment":%q,"recipe":{"name":"default","parameters":{"size":%q}}}}`, environment, size)
+		p.must(status, "PUT", id+ucp, body)
+		p.until("the module is applied", func() bool { return strings.Contains(p.must(200, "GET", id+ucp, "").raw, `"Succeeded"`) })
+	}
+	ctx, deployments, configMaps := t.Context(), kube.AppsV1().Deployments(namespace), kube.CoreV1().ConfigMaps(namespace)
+	state := func() string {
+		d, err1 := deployments.Get(ctx, "typed", metav1.GetOptions{})
+		a, err2 := configMaps.Get(ctx, "a", metav1.GetOptions{})
+		m, err3 := configMaps.Get(ctx, "m", metav1.GetOptions{})
+		if err := errors.Join(err1, err2, err3); err != nil {
+			t.Fatal(err)
+		}
+		c := d.Spec.Template.Spec.Containers[0]
+		return fmt.Sprintln(*d.Spec.Replicas, c.Image, c.WorkingDir, len(c.Env), a.Data, m.Data)
+	}
+	editManifest := func(size string) error {
+		patch := []byte(`{"data":{"size":"` + size + `"}}`)
+		_, err := configMaps.Patch(ctx, "m", types.MergePatchType, patch, metav1.PatchOptions{FieldManager: "kubectl"})
+		return err
+	}
+	release(201, "s")
+	editConfigMap(t, kube, namespace, `{"data":{"key":"two","added":"stays"}}`)
+	_, err1 := deployments.Patch(ctx, "typed", types.StrategicMergePatchType, []byte(`{"spec":{"template":{"spec":{"containers":[
+		{"name":"web","image":"web:2","workingDir":"/hot","env":[{"name":"ADDED","value":"stays"}]}]}}}}`), metav1.PatchOptions{})
+	_, err2 := deployments.Patch(ctx, "typed", types.MergePatchType, []byte(`{"spec":{"replicas":2}}`), metav1.PatchOptions{}, "scale")
+	if err := errors.Join(err1, err2, editManifest("hot")); err != nil {
+		t.Fatal(err)
+	}
+	report := p.must(200, "POST", arm.DriftRepairPath+"?id="+id, "").raw
+	const want = "2 web:2 /s 1 map[added:stays key:one] map[size:s]\n"
+	if got := state(); got != want || !strings.Contains(report, arm.RepairRepaired) {
+		t.Fatalf("got %s and the report %s, want %s", got, report, want)
+	}
+	if got := p.must(200, "POST", arm.DriftCheckPath+"?id="+id, "").raw; strings.Contains(got, "summary") {
+		t.Errorf("got %s after the repair, want no drift", got)
+	}
+	if err := errors.Join(editManifest("hot"), editManifest("s")); err != nil {
+		t.Fatal(err)
+	}
+	if release(200, "l"); !strings.HasPrefix(state(), "2 web:2 /l") || !strings.Contains(state(), "size:l") {
+		t.Errorf("got %s, want the release past the replicas, the ignored image and the undone change", state())
+	}
+}
+
 func TestTerraformRepairThatDidNotFinishIsCompleted(t *testing.T) {
 	cluster, flags := clustertest.Start(t), tofutest.ServerFlags(t)
 	t.Parallel()

@@ -13,9 +13,17 @@ import (
 // driftTimeout covers a check that runs a Terraform plan, and the wait for its repair.
 const driftTimeout = 12 * time.Minute
 
-// Drift returns the reports of a resource, a stack, an application, an environment or a group, or all if id is zero.
-func (c *Client) Drift(ctx context.Context, id core.ID) (list arm.DriftList, err error) {
-	query := url.Values{}
+// Drift returns the reports of a resource, a stack, an application, an environment or a group with its members, or all if id is zero.
+func (c *Client) Drift(ctx context.Context, id core.ID) (arm.DriftList, error) {
+	return c.listDrift(ctx, id, url.Values{})
+}
+
+// DriftAndUnchecked is like [Client.Drift], and adds what is not checked on purpose or for the moment.
+func (c *Client) DriftAndUnchecked(ctx context.Context, id core.ID) (arm.DriftList, error) {
+	return c.listDrift(ctx, id, url.Values{"unchecked": {"true"}})
+}
+
+func (c *Client) listDrift(ctx context.Context, id core.ID, query url.Values) (list arm.DriftList, err error) {
 	if !id.IsZero() {
 		query.Set("id", id.String())
 	}
@@ -23,13 +31,13 @@ func (c *Client) Drift(ctx context.Context, id core.ID) (list arm.DriftList, err
 	return list, err
 }
 
-// CheckDrift compares the objects of a resource or a stack now.
+// CheckDrift compares the objects of a subject and of its members now.
 func (c *Client) CheckDrift(ctx context.Context, id core.ID) (arm.DriftReport, error) {
 	return c.postDrift(ctx, arm.DriftCheckPath, url.Values{"id": {id.String()}})
 }
 
-// RepairDrift repairs the objects of a resource or a stack. With recreate, that includes deleted objects that held data. The repair
-// may still be running when it returns.
+// RepairDrift repairs the objects of a subject and of its members. With recreate, that includes deleted objects that held data. A
+// repair may still be running when it returns.
 func (c *Client) RepairDrift(ctx context.Context, id core.ID, recreate bool) (arm.DriftReport, error) {
 	query := url.Values{"id": {id.String()}}
 	if recreate {

@@ -88,6 +88,16 @@ func (c *Client) Cancel(ctx context.Context, id string) error {
 	return err
 }
 
+// Supersede ends a write that only waits for readiness, and returns when it has ended. It is no error that the write has other work,
+// or that the server is of an earlier release and ends none.
+func (c *Client) Supersede(ctx context.Context, id string) error {
+	_, err := c.call(ctx, http.MethodPost, operationPath(id)+"/supersede", versionQuery(apiVersionUCP), nil, json.RawMessage("{}"))
+	if core.IsCode(err, core.CodeUnavailable) || core.IsCode(err, core.CodeUnauthorized) {
+		return err
+	}
+	return ctx.Err()
+}
+
 // Retry reruns an unsuccessful operation with its stored inputs, including sensitive values, and returns the
 // new operation. It returns Conflict if the operation succeeded, is still running or was superseded.
 func (c *Client) Retry(ctx context.Context, id string) (op arm.Operation, err error) {

@@ -33,6 +33,8 @@ type Precondition struct {
 	Rerun bool
 	// Move allows the write to move stored resources to another environment, application or namespace.
 	Move bool
+	// ForceConflicts lets the write take the fields of Kubernetes objects that other clients have changed.
+	ForceConflicts bool
 	// Plan names the saved plan whose changes the write must make.
 	Plan string
 }
@@ -44,7 +46,7 @@ func writeQuery(apiVersion string, all []Precondition) url.Values {
 		if p.Plan != "" {
 			query.Set("plan", p.Plan)
 		}
-		for name, set := range map[string]bool{"force": p.Force, "rerun": p.Rerun, "move": p.Move} {
+		for name, set := range map[string]bool{"force": p.Force, "rerun": p.Rerun, "move": p.Move, "forceConflicts": p.ForceConflicts} {
 			if set {
 				query.Set(name, "true")
 			}

@@ -160,7 +160,7 @@ func (r *run) awaitRepair(o *owner, it item) (report driftReport) {
 		r.snapshot(o.site)
 		report = driftReport{}
 		status, text := r.request(Root, http.MethodPost, systemPath+"/drift/check?id="+r.driftID(o, it), nil)
-		if r.note("%s", text); status != http.StatusOK || json.Unmarshal([]byte(text), &report) != nil {
+		if r.note("%s", text); status != http.StatusOK || json.Unmarshal([]byte(text), &report) != nil || temporary.MatchString(text) {
 			return "the check says " + text
 		}
 		if report.Mode != "repair" {
@@ -244,8 +244,15 @@ func (r *run) repairDrift(p place) {
 	r.forgetRestored(p.site)
 }
 
-// repairOwner repairs all that an owner has applied, as the manual advises after a conflict.
-func (r *run) repairOwner(o *owner) bool {
+// repairFirst repairs all that an owner has applied after every second conflict, which is the manual's other way on. It also checks
+// that the conflict is real.
+func (r *run) repairFirst(o *owner) bool {
+	if len(o.site.facts(o.applied).Differences(o.site.seen, "")) == 0 {
+		r.end(oracle.Violation{Promise: oracle.WayOn, Text: "the request has a conflict, although everything is as it was applied"})
+	}
+	if o.requests%2 == 1 {
+		return false
+	}
 	for _, it := range o.applied.items {
 		if o.tracked(it) {
 			r.radial(o.operator(), "drift", "repair", r.driftID(o, it))
@@ -255,17 +262,31 @@ func (r *run) repairOwner(o *owner) bool {
 	return true
 }
 
-// undoByHand sets back the versions that a person has changed.
-func (r *run) undoByHand(o *owner) (undone bool) {
-	for _, it := range o.applied.items {
-		kind, name, ok := handworks[0].target(o, it)
-		if fields := o.site.seen.Objects[kind+"/"+name].Fields; ok && strings.HasSuffix(fields["version"]+fields["image"], "hotfix") {
-			r.setVersion(o.site, kind, name, use{item: it}.versionText())
-			undone = true
-		}
+// forceConflicts lets an owner's requests take the fields of others, until its release has ended.
+func (r *run) forceConflicts(o *owner) bool {
+	r.setForce(o, true)
+	return true
+}
+
+// setForce turns the flag on or off. The objects of a controller keep their annotation, whose removal would be another request.
+func (r *run) setForce(o *owner, force bool) {
+	switch o.forces = force; {
+	case !force || !o.way.controlled:
+	case o.way.manifests:
+		r.kubectl(o.site, "annotate", "recipes", "--all", "--overwrite", "radapp.io/force-conflicts=true")
+	default:
+		r.kubectl(o.site, "annotate", "deploymenttemplate", o.templateName(), "--overwrite", "radapp.io/force-conflicts=true")
 	}
-	o.site.seen = r.snapshot(o.site)
-	return undone
+}
+
+// isOnlyScaled reports whether a person has changed the replicas of an item, and it is otherwise as declared.
+func (s *site) isOnlyScaled(d design, it item) bool {
+	facts := s.facts(d, it.name)
+	differs := len(facts.Differences(s.seen, "")) > 0
+	for _, fields := range facts {
+		delete(fields, "replicas")
+	}
+	return s.touched[it.name] && differs && len(facts.Differences(s.seen, "")) == 0
 }
 
 // why asks for the health of a resource whose objects are as declared.

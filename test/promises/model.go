@@ -112,6 +112,8 @@ type owner struct {
 	revision          string
 	// truncated makes the next commit lose the content of its main file. Detaches is set while its template has the policy Retain.
 	truncated, detaches bool
+	// forces makes the next request take the fields that others have changed.
+	forces bool
 }
 
 // change gives the owner another design, and reports that the step applies.

@@ -18,6 +18,9 @@ func (r *run) release(o *owner) {
 	if out.state == succeeded && len(o.design.items) > 0 {
 		r.repeat(o)
 	}
+	if o.forces && out.state != waiting {
+		r.setForce(o, false)
+	}
 }
 
 // remedies are the steps that errors and the manual name. Each is taken at most once for a request.
@@ -27,8 +30,8 @@ var remedies = []struct {
 }{
 	{regexp.MustCompile(`DeletionRefused|Retain|retained`), (*run).detach},
 	{regexp.MustCompile(`make a new plan`), (*run).replan},
-	{regexp.MustCompile(`(?i)conflict|another manager|drift repair`), (*run).repairOwner},
-	{regexp.MustCompile(`undo the other manager's change`), (*run).undoByHand},
+	{regexp.MustCompile(`--force-conflicts`), (*run).repairFirst},
+	{regexp.MustCompile(`--force-conflicts`), (*run).forceConflicts},
 }
 
 // recover follows the advice of errors until the request no longer fails.
@@ -175,6 +178,9 @@ func (r *run) checkSuccess(o *owner, before oracle.Snapshot) {
 	declared := s.facts(o.design)
 	for _, it := range o.design.items {
 		r.count("successful requests with the driver %s", it.driver.name)
+		if excuses[it.name] == "" && s.isOnlyScaled(o.design, it) {
+			excuses[it.name] = oracle.Scaled
+		}
 		if excuses[it.name] == "" {
 			r.checkUndrifted(o, []item{it}, "the request has succeeded"+when(s.touched[it.name], " after a change by hand"))
 		}

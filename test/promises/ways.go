@@ -105,7 +105,8 @@ func (r *run) sendResources(o *owner) outcome {
 		u := use{it, o.design, o.site}
 		declared := it.driver.resource(u)
 		body := object{"tags": u.tags(), "properties": declared.properties}
-		if out := r.write(o.site.user, http.MethodPut, o.resourceID(it)+"?api-version="+declared.apiVersion, body); out.state != succeeded {
+		query := "?api-version=" + declared.apiVersion + when(o.forces, "&forceConflicts=true")
+		if out := r.write(o.site.user, http.MethodPut, o.resourceID(it)+query, body); out.state != succeeded {
 			return out
 		}
 	}
@@ -139,7 +140,11 @@ func (r *run) siteFlags(s *site) []string {
 func (r *run) templateFlags(o *owner) (string, []string) {
 	folder := o.site.name + "/" + o.name + "/"
 	r.writeFiles(folder, o.template())
-	return folder + o.name + ".bicep", append(r.siteFlags(o.site), "-p", "token="+o.site.token())
+	flags := append(r.siteFlags(o.site), "-p", "token="+o.site.token())
+	if o.forces {
+		flags = append(flags, "--force-conflicts")
+	}
+	return folder + o.name + ".bicep", flags
 }
 
 func (r *run) deployCommand(o *owner) []string {

@@ -26,6 +26,11 @@ func MoveFlag(c *cobra.Command, move *bool) {
 		"let existing resources move to another environment, application or namespace, which can delete their data")
 }
 
+// ForceConflictsFlag adds --force-conflicts.
+func ForceConflictsFlag(c *cobra.Command, force *bool) {
+	c.Flags().BoolVar(force, "force-conflicts", false, "overwrite the fields of Kubernetes objects that others have changed")
+}
+
 // DeletionPolicyFlag adds --deletion-policy.
 func (f *Factory) DeletionPolicyFlag(c *cobra.Command, policy *string) {
 	c.Flags().StringVar(policy, "deletion-policy", "", "Retain to preserve provisioned resources when they are removed or replaced, or Delete")

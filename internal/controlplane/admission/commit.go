@@ -142,19 +142,22 @@ func (m *Admitter) Interrupt(ctx context.Context, live *core.Operation) bool {
 	return live != nil && live.Kind.Yields() && m.end(ctx, live)
 }
 
-// end cancels an operation for a newer request, and reports whether it has ended.
+// end cancels an operation for a newer request after its grace period, and reports whether it has ended.
 func (m *Admitter) end(ctx context.Context, live *core.Operation) bool {
-	endsWithin := func(d time.Duration) bool {
-		ctx, cancel := context.WithTimeout(ctx, d)
-		defer cancel()
-		return d > 0 && m.awaitWithChildren(ctx, live.ID) == nil
-	}
-	if endsWithin(live.Kind.Grace()) {
-		return true
-	}
-	reason := core.Errorf(core.CodeCanceled, "the operation was replaced by a newer request for %s", live.ResourceID)
-	_, err := m.Store.Cancel(ctx, store.Cancel{Operation: live.ID, Error: reason, Now: m.Now()})
-	return (err == nil || core.IsCode(err, core.CodeConflict)) && endsWithin(interruptTimeout)
+	return m.endsWithin(ctx, live.ID, live.Kind.Grace()) ||
+		m.Cancel(ctx, live.ID, core.Errorf(core.CodeCanceled, "the operation was replaced by a newer request for %s", live.ResourceID))
+}
+
+// Cancel cancels an operation for a request that takes its place, and reports whether it has ended with its descendants.
+func (m *Admitter) Cancel(ctx context.Context, operation string, reason *core.Error) bool {
+	_, err := m.Store.Cancel(ctx, store.Cancel{Operation: operation, Error: reason, Now: m.Now()})
+	return (err == nil || core.IsCode(err, core.CodeConflict)) && m.endsWithin(ctx, operation, interruptTimeout)
+}
+
+func (m *Admitter) endsWithin(ctx context.Context, operation string, d time.Duration) bool {
+	ctx, cancel := context.WithTimeout(ctx, d)
+	defer cancel()
+	return d > 0 && m.awaitWithChildren(ctx, operation) == nil
 }
 
 // awaitWithChildren waits until an operation and its descendants have finished.

@@ -103,6 +103,9 @@ func (r *Request) Query(name string) string {
 	return r.query.Get(strings.ToLower(name))
 }
 
+// ForceConflicts reports whether a write asks to take the fields of Kubernetes objects that other clients have changed.
+func (r *Request) ForceConflicts() bool { return strings.EqualFold(r.Query("forceConflicts"), "true") }
+
 // Move reports whether a write asks to move stored resources to another environment, application or namespace.
 func (r *Request) Move() bool { return strings.EqualFold(r.Query("move"), "true") }
 

@@ -95,7 +95,7 @@ func routeCases(operation string) []routeCase {
 	add("GET", withAnyRole, system+"/clusters/c/namespaces")
 
 	add("GET", shopReaders, statuses+"/"+operation, statuses+"/"+operation+"/messages", system+"/locations/global/operationResults/"+operation)
-	add("POST", shopWriters, statuses+"/"+operation+"/cancel", statuses+"/"+operation+"/retry")
+	add("POST", shopWriters, statuses+"/"+operation+"/cancel", statuses+"/"+operation+"/retry", statuses+"/"+operation+"/supersede")
 
 	resource, deployment, stack := shop+extenders+"db", shop+deployments+"/d", shop+stacks+"/s"
 	alias := shop + "/providers/Applications.Link/redisCaches/c"

@@ -72,13 +72,13 @@ func (s *Service) chooseAzure(ctx context.Context, a *request, named string) err
 	if err != nil && !core.IsCode(err, core.CodeNotFound) {
 		return err
 	}
+	if found, err := s.openSecret(stored, secretHashKey, &a.in.HashKey); !found || err != nil {
+		a.in.HashKey = []byte(rand.Text())
+	}
 	before, _ := readSpec(stored) // A new row has none.
 	if named == "" && before.Azure.Environment.IsZero() && !mayUseAzure(a.text) {
 		a.spec.Azure = azureSpec{}
 		return nil
-	}
-	if found, err := s.openSecret(stored, secretHashKey, &a.in.HashKey); !found || err != nil {
-		a.in.HashKey = []byte(rand.Text())
 	}
 	chosen := &a.spec.Azure
 	if chosen.Environment = environmentID(named); named != "" && chosen.Environment.IsZero() {

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/drift/policy"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/binding"
@@ -33,6 +34,8 @@ type Actor struct {
 	SystemData core.SystemData
 	// Move allows writes to move resources.
 	Move bool
+	// Drift is what writes add to the policies of resources.
+	Drift policy.Write
 	// denySettings lifts the confinement in clusters, for the admission policies that the server writes itself.
 	denySettings bool
 }
@@ -54,7 +57,7 @@ func (s *Service) resourceAPI(provider *resource.Provider, actor Actor) *resourc
 	c := &claimingAPI{s: s, stack: actor.Stack}
 	return provider.API(resource.APIOptions{
 		Operation: actor.Operation, SystemData: actor.SystemData, WatchOperation: s.o.Feed.Operation, Intercept: s.readDeployment,
-		Authorship: s.authorship(actor), Move: actor.Move,
+		Authorship: s.authorship(actor), Move: actor.Move, Drift: actor.Drift,
 		Allow: func(ctx context.Context, a resource.Access, id core.ID, properties map[string]any) error {
 			if (IsDeployment(id) || IsStack(id)) && (a == resource.AccessWrite || a == resource.AccessDelete) {
 				return core.Errorf(core.CodeBadRequest, "%s is a deployment or a stack and cannot be written or deleted as an ordinary "+

@@ -50,7 +50,7 @@ func (s *Service) runDeployment(ctx context.Context, job *worker.Job) (worker.Ou
 	}
 	actor := Actor{
 		Caller: f.Caller, Operation: job.Operation.ID, Group: r.ID.Scope(), Scope: f.scope(r.ID), SystemData: byLastModifier(r.SystemData),
-		Move: f.Move, Binding: job.Binding,
+		Drift: f.forMembers(r.Tags), Move: f.Move, Binding: job.Binding,
 	}
 	inventory := worker.NewInventory(job)
 	req.Previous, req.Record = job.Outputs, inventory.Record
@@ -94,7 +94,8 @@ func (s *Service) loadRequest(ctx context.Context, job *worker.Job, f spec, noun
 	}
 	req := s.engineRequest(job.Resource.ID, text, in, f)
 	req.Park = true
-	return ctx, req, nil
+	req.Conflicts, err = s.conflictsOf(ctx, f, job.Resource.Tags, job.Resource)
+	return ctx, req, err
 }
 
 func markRunning(ctx context.Context, job *worker.Job) error {

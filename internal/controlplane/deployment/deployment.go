@@ -142,6 +142,8 @@ type spec struct {
 	Caller *auth.Identity `json:"caller,omitempty"`
 	// Move indicates that the request asked to move resources.
 	Move bool `json:"move,omitempty"`
+	// ForceConflicts indicates that the request asked to take the fields that other clients have changed.
+	ForceConflicts bool `json:"forceConflicts,omitempty"`
 	// Withheld indicates that the secure values of the request exist only in memory.
 	Withheld bool `json:"withheld,omitempty"`
 	// Root and Path are set for a nested deployment. They are the id of the top-level deployment and the path
@@ -178,7 +180,7 @@ type inputs struct {
 	URI              string                    `json:"uri,omitempty"`
 	// Seed determines the results of newGuid().
 	Seed []byte `json:"seed"`
-	// HashKey is the row's key for the hashes of what it has written to Azure.
+	// HashKey is the row's key for the hashes of what it has written.
 	HashKey []byte `json:"hashKey,omitempty"`
 	// Fingerprint identifies the request, ignoring its kubeConfigs.
 	Fingerprint string `json:"mark,omitempty"`

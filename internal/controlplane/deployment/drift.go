@@ -6,22 +6,37 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/admission"
 	"github.com/radial-project/radial/internal/controlplane/drift/baseline"
+	"github.com/radial-project/radial/internal/controlplane/drift/policy"
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/seal"
 )
 
-// recordApplied stores what the update of a stack has applied, and adds that to its outcome. A failed update leaves the earlier record.
+// forMembers returns what a request with the given tags adds to the policies of the resources that it writes.
+func (f spec) forMembers(tags map[string]string) policy.Write {
+	return policy.Write{Force: f.ForceConflicts}.ForMembers(tags)
+}
+
+// conflictsOf returns what a request with the given tags does about the fields that others have changed. stored is its row, or zero.
+func (s *Service) conflictsOf(ctx context.Context, f spec, tags map[string]string, stored core.Resource) (extension.Conflicts, error) {
+	var environment core.Resource
+	if all := f.environments(); len(all) > 0 {
+		var err error
+		if environment, _, err = s.o.Store.Get(ctx, all[0]); err != nil && !core.IsCode(err, core.CodeNotFound) {
+			return extension.Conflicts{}, err
+		}
+	}
+	return policy.Of(environment.Properties, tags).With(policy.Write{Force: f.ForceConflicts}).Conflicts(baseline.StateOf(stored).Scaled), nil
+}
+
+// recordApplied stores what the successful update of a stack has applied, and adds that to its outcome.
 func (s *Service) recordApplied(
 	ctx context.Context, job *worker.Job, actor Actor, applied *baseline.Collector, out worker.Outcome,
 ) (_ worker.Outcome, err error) {
-	before := baseline.StateOf(job.Resource)
 	if out.Resource == nil || out.Failure != nil {
-		if out.Resource != nil && before.Recorded != "" {
-			*out.Resource, err = before.In(*out.Resource)
-		}
-		return out, err
+		return out, nil
 	}
 	record := applied.Record(ctx, true)
 	if record.Caller, err = json.Marshal(actor.Caller); err != nil {
@@ -29,7 +44,7 @@ func (s *Service) recordApplied(
 	}
 	op := job.Operation
 	to := seal.Attachments{Sealer: s.o.Sealer, Store: s.o.Store, Resource: job.Resource.ID, Operation: op.ID, Fence: op.Fence}
-	state, err := record.Save(ctx, to, op.ID, s.o.Now(), before)
+	state, err := record.Save(ctx, to, op.ID, s.o.Now(), baseline.StateOf(job.Resource))
 	if state != nil && err == nil {
 		*out.Resource, err = state.In(*out.Resource)
 	}

@@ -42,6 +42,9 @@ func (d draftAPI) Explain(ctx context.Context, c change.Change) change.Change {
 	if text := d.moves[d.Canonical(c.ID).Key()]; text != "" && (c.Action == change.None || c.Action == change.Update) {
 		c.Set(change.Move, c.Reason, strings.TrimSuffix(text+"; "+c.Detail, "; "))
 	}
+	if c.Action == change.None && c.Detail == "" {
+		c.Detail = d.DriftLeft(c.ID)
+	}
 	return c
 }
 

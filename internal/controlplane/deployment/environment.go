@@ -27,6 +27,7 @@ func EnvironmentsOf(r core.Resource) []core.ID {
 	return f.environments()
 }
 
+// environments returns those that a request belongs to.
 func (f spec) environments() []core.ID {
 	if f.Environments == nil {
 		return distinct(f.Azure.Environment, environmentID(stack.PlacementOf(f.Parameters)[environmentParameter]))

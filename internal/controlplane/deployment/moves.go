@@ -20,7 +20,10 @@ const predictionTimeout = 10 * time.Second
 
 // actor returns the actor for the checks and dry runs of a request.
 func (a *request) actor(ctx context.Context) Actor {
-	actor := Actor{Caller: caller(ctx), Group: a.id.Scope(), Scope: a.id.Scope(), Move: a.spec.Move, Binding: cmp.Or(a.links, binding.None)}
+	actor := Actor{
+		Caller: caller(ctx), Group: a.id.Scope(), Scope: a.id.Scope(), Move: a.spec.Move, Binding: cmp.Or(a.links, binding.None),
+		Drift: a.spec.forMembers(a.tags),
+	}
 	if a.stack != nil {
 		actor.Stack = a.id
 	} else {

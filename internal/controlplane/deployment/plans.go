@@ -162,6 +162,9 @@ func (a *request) parts() map[string]any {
 		name: text, "the external inputs": a.in.ExternalInputs, "the environment": a.environment, "--move": a.spec.Move,
 		"the scopes": []string{a.spec.Scope, a.spec.Azure.Scope}, "the location and tags": []any{a.location, a.tags},
 	}
+	if a.spec.ForceConflicts { // The plans of earlier releases lack this part.
+		parts["--force-conflicts"] = true
+	}
 	for name, v := range a.in.Parameters {
 		parts["the parameter "+strings.ToLower(name)] = maskKubeConfigs(v)
 	}

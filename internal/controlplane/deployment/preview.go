@@ -30,6 +30,13 @@ func (s *Service) evaluate(ctx context.Context, a *request, evaluate evaluator) 
 	if a.stack != nil {
 		a.stack.spec, req.Owner = a.spec, a.id
 	}
+	stored, _, err := s.o.Store.Get(ctx, a.id)
+	if err == nil || core.IsCode(err, core.CodeNotFound) {
+		req.Conflicts, err = s.conflictsOf(ctx, a.spec, a.tags, stored)
+	}
+	if err != nil {
+		return nil, err
+	}
 	ctx, outage := store.WatchOutages(ctx)
 	out, err := evaluate(redactInputs(ctx, a.template, a.in), a, a.actor(ctx), req)
 	return out, cmp.Or(outage(), err)
@@ -53,7 +60,7 @@ func (h handler) dryRun(evaluate evaluator) idHandler {
 		if _, _, err := h.o.Store.Get(ctx, id.Scope()); err != nil {
 			return err
 		}
-		a.spec.Started, a.spec.Correlation, a.spec.Move = a.started, h.o.NewID(), r.Move()
+		a.spec.Started, a.spec.Correlation, a.spec.Move, a.spec.ForceConflicts = a.started, h.o.NewID(), r.Move(), r.ForceConflicts()
 		stored, _, err := h.o.Store.Get(ctx, id)
 		if err == nil || core.IsCode(err, core.CodeNotFound) {
 			err = h.locate(ctx, a, stored)

@@ -102,7 +102,7 @@ func (s *Service) runStack(ctx context.Context, job *worker.Job) (worker.Outcome
 	req.Progress = s.progress(ctx, job, root, f.spec)
 	actor := Actor{
 		Caller: f.Caller, Stack: job.Resource.ID, Operation: job.Operation.ID, Group: job.Resource.ID.Scope(),
-		SystemData: byLastModifier(job.Resource.SystemData), Move: f.Move, Binding: job.Binding,
+		SystemData: byLastModifier(job.Resource.SystemData), Drift: f.forMembers(job.Resource.Tags), Move: f.Move, Binding: job.Binding,
 	}
 	var applied baseline.Collector
 	req.Begin, req.Applied = s.nestedStartCheck(actor), applied.Add
@@ -261,6 +261,9 @@ func (s *Service) finishStack(ctx context.Context, job *worker.Job, f stackSpec,
 	var err error
 	if r.Properties, err = json.Marshal(f); err == nil {
 		r.Status, err = json.Marshal(record)
+	}
+	if before := baseline.StateOf(job.Resource); err == nil && record.Error != nil && before.Recorded != "" {
+		r, err = before.In(r) // A failed update leaves the record of what was applied before.
 	}
 	if err != nil {
 		return worker.Outcome{}, err

@@ -36,7 +36,7 @@ func (h handler) submit(w http.ResponseWriter, r *armhttp.Request, id core.ID) e
 	if err := h.checkLocalWorkers(id, a.spec.Withheld); err != nil {
 		return err
 	}
-	a.spec.Move, a.owner = r.Move(), owner
+	a.spec.Move, a.spec.ForceConflicts, a.owner = r.Move(), r.ForceConflicts(), owner
 	conflicts := 0
 	return store.Retry(ctx, h.noun, id, func() error {
 		s := &submission{h: h, request: a, source: plan.Source{HTTP: r, Body: raw}, Attempt: admission.Attempt{
@@ -153,10 +153,8 @@ func (s *Service) completeRow(ctx context.Context, a *request, stored core.Resou
 	if err := s.sealSecret(r, store.InputsSecret, a.storableInputs()); err != nil {
 		return err
 	}
-	if !f.Azure.Environment.IsZero() {
-		if err := s.sealSecret(r, secretHashKey, a.in.HashKey); err != nil {
-			return err
-		}
+	if err := s.sealSecret(r, secretHashKey, a.in.HashKey); err != nil {
+		return err
 	}
 	s.o.Sealer.Stamp(r)
 	return nil

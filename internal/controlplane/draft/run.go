@@ -201,7 +201,8 @@ func (v *draftRun) predictRecipe(ctx context.Context, engine previewer, r *resou
 		return err
 	}
 	req.Retention = stale.Reason
-	preview, err := engine.Preview(ctx, v.readOnly(req))
+	preview, err := provision.RunUnlessIntact(ctx, c, &v.job, v.readOnly(req), &status,
+		func(req recipe.Request) (recipe.Preview, error) { return engine.Preview(ctx, req) })
 	if v.out.Unchanged = errors.Is(err, recipe.ErrUnchanged); v.out.Unchanged {
 		row.Resource.Status, err = status.Encode()
 		return err

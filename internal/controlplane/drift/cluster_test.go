@@ -67,9 +67,11 @@ func TestRepairLeavesAutoscalersAndIgnoredFields(t *testing.T) {
 	f.await(db)
 	f.setEnvironment(`{}`)
 	f.await(db, `web`+firstContainer+`/image "web:1">"web:2" by updater`)
-	f.provision(deployment) // Another mode is no reason to run the recipe, which would fail on the updater's field.
 	f.setEnvironment(`{"mode":"off"}`)
 	f.await(db)
+	if list, err := f.api.DriftAndUnchecked(t.Context(), environment); err != nil || len(list.Value) != 1 || list.Value[0].Unchecked == nil {
+		t.Errorf("got %+v and %v, want to be told that nothing is checked", list, err)
+	}
 }
 
 func TestDataIsRecreatedOnlyOnRequestAndThenDeletedWithItsResource(t *testing.T) {
@@ -190,7 +192,7 @@ func TestStackReportsItsObjectsAndResourcesAndNeverStoresItsSecret(t *testing.T)
 func TestBadRequestsAreRefused(t *testing.T) {
 	f := start(t, `{}`)
 	for id, want := range map[string]core.Code{
-		db.String(): core.CodeNotFound, environment.String(): core.CodeBadRequest, "/planes/radius/local": core.CodeBadRequest,
+		db.String(): core.CodeNotFound, "/planes/radius/local": core.CodeBadRequest,
 	} {
 		if _, err := f.api.RepairDrift(t.Context(), core.MustParseID(id), false); !core.IsCode(err, want) {
 			t.Errorf("got %v for %s, want %s", err, id, want)

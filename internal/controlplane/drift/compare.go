@@ -23,11 +23,14 @@ import (
 const (
 	deployAgain    = "only its template can restore it: deploy it again"
 	secretUnknown  = "it needs a secure parameter, which is not stored: deploy the stack again"
+	secretChanged  = "it needs a secure parameter, which is not stored: deploy the stack again, after a repair or with --force-conflicts"
+	cannotCompare  = "it cannot be compared at present"
+	sharesAdded    = "a repair would also remove what others have added"
 	sharesIgnored  = "a repair would also undo the changes that are ignored"
 	isTerminating  = "its deletion has not finished"
 	isAnotherOne   = "another object has taken its name"
 	deletesStorage = "scaling it down would delete claims: scale it yourself"
-	isSuperseded   = "the failed run has changed it too: undo the other client's change yourself"
+	isSuperseded   = "the failed run has changed it too: deploy again with --force-conflicts"
 )
 
 // inspectObject compares a Kubernetes object.
@@ -43,11 +46,16 @@ func (in *inspection) inspectObject(ctx context.Context, it item, applied baseli
 	if !live.IsOwn() || live.Terminating() {
 		return in.deletedObject(ctx, it, applied, live)
 	}
+	if _, _, declared := core.LookupPointer(applied.Properties, "/spec/replicas"); declared {
+		if err := in.noteScaled(ctx, it, live); err != nil {
+			return nil, err
+		}
+	}
 	if applied.Properties == nil || live.Mark() == it.handle.Mark {
 		return nil, nil
 	}
 	properties, complete := in.record.Restore(ctx, applied, live.Content())
-	c, err := live.Compare(ctx, it.resource(in.owner.ID, properties), in.ignoring(it))
+	c, err := live.Compare(ctx, in.owner.resource(it, properties), in.ignoring(it))
 	if err != nil {
 		return nil, err
 	}
@@ -61,13 +69,13 @@ func (in *inspection) inspectObject(ctx context.Context, it item, applied baseli
 	case !live.IsMarked():
 		f.Unrepairable = string(deletion.Unmarked)
 	case !complete:
-		f.Unrepairable = secretUnknown
+		f.Unrepairable, f.release = secretChanged, c.Release
 	case in.owner.failed && c.Superseded:
 		f.Unrepairable = isSuperseded
 	case c.DeletesData():
 		f.Unrepairable = deletesStorage
 	default:
-		f.repair = in.objectRepair(it, c)
+		f.repair = in.objectRepair(it, applied, c)
 	}
 	return f, nil
 }
@@ -91,18 +99,18 @@ func (in *inspection) deletedObject(ctx context.Context, it item, applied baseli
 	default:
 		properties, _ := in.record.Restore(ctx, applied, nil)
 		f.repair = func(ctx context.Context, inventory *worker.Inventory) error { // The repair of a definition may have to come first.
-			c, err := live.Compare(ctx, it.resource(in.owner.ID, properties), in.ignoring(it))
+			c, err := live.Compare(ctx, in.owner.resource(it, properties), in.ignoring(it))
 			if err != nil {
 				return err
 			}
-			return in.objectRepair(it, c)(ctx, inventory)
+			return in.objectRepair(it, applied, c)(ctx, inventory)
 		}
 	}
 	return f, nil
 }
 
 // objectRepair returns the repair of a Kubernetes object. One that exists can be repaired without an inventory.
-func (in *inspection) objectRepair(it item, c *kubernetes.Comparison) func(context.Context, *worker.Inventory) error {
+func (in *inspection) objectRepair(it item, applied baseline.Object, c *kubernetes.Comparison) repairFunc {
 	return func(ctx context.Context, inventory *worker.Inventory) error {
 		if ref := it.handle.Ref; !c.Exists() {
 			ref.UID = "" // An entry without a UID stands for the object with the owner's mark, so an interruption leaks nothing.
@@ -110,12 +118,12 @@ func (in *inspection) objectRepair(it item, c *kubernetes.Comparison) func(conte
 				return err
 			}
 		}
-		s, err := c.Repair(ctx)
+		s, err := c.Repair(ctx, applied.Assigned)
 		if err != nil || inventory == nil {
 			return err
 		}
-		if s.Mark == "" {
-			s.Mark = it.handle.Mark
+		if !c.Exists() {
+			in.replaced.addObject(it, applied.Assigned, kubernetes.Assigned(s.Properties))
 		}
 		return inventory.Record(ctx, []core.Output{it.with(s.Ref, s.Mark)}, nil)
 	}
@@ -134,7 +142,7 @@ func (in *inspection) inspectExternal(ctx context.Context, it item, applied base
 		}
 	}
 	properties, complete := in.record.Restore(ctx, applied, live.Properties)
-	r := it.resource(in.owner.ID, maps.Clone(properties))
+	r := in.owner.resource(it, maps.Clone(properties))
 	if r.HashKey = in.access.HashKey; extension.IsAzure(it.handle.Scope) {
 		r.ID = it.ID
 	}
@@ -159,13 +167,16 @@ func (in *inspection) inspectExternal(ctx context.Context, it item, applied base
 	case ignores:
 		f.Unrepairable = sharesIgnored
 	default:
-		f.repair = externalRepair(it, target, r)
+		f.repair = in.externalRepair(it, target, r, gone)
 	}
 	return f, nil
 }
 
-func externalRepair(it item, target extension.Target, r extension.Resource) func(context.Context, *worker.Inventory) error {
+func (in *inspection) externalRepair(it item, target extension.Target, r extension.Resource, gone bool) repairFunc {
 	return func(ctx context.Context, inventory *worker.Inventory) error {
+		if gone {
+			in.replaced.addUnknown(it)
+		}
 		r.Record = func(ref extension.Ref) error {
 			return inventory.Record(context.WithoutCancel(ctx), []core.Output{it.with(ref, "")}, nil)
 		}

@@ -30,6 +30,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/controlplane/provision"
 	"github.com/radial-project/radial/internal/controlplane/refresh"
+	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/core/share"
@@ -46,6 +47,8 @@ const (
 	maxChecks, maxSlowChecks = 16, 4
 	// CheckTimeout limits one check.
 	CheckTimeout = 10 * time.Minute
+	// repairWait is how long a request waits for a repair.
+	repairWait = time.Minute
 )
 
 // Options configures a [Service]. Only Resolver, Confine and Metrics may be nil.
@@ -100,8 +103,8 @@ type owner struct {
 	state       baseline.State
 	policy      policy.Policy
 	items       []item
-	// failed is true during the repair of an owner whose last operation has failed.
-	failed bool
+	// failed is true during the repair of an owner whose last operation has failed, and forced if its last write took changed fields.
+	failed, forced bool
 }
 
 // load reads an owner. The operation is the one in progress, if any.
@@ -128,6 +131,10 @@ func (s *Service) ownerOf(ctx context.Context, r core.Resource, outputs []core.O
 		}
 	}
 	o.policy = policy.Of(environment.Properties, r.Tags)
+	if len(o.items) > 0 && !deployment.IsStack(r.ID) {
+		status, _ := resource.ReadStatus(r) // An unreadable status adds nothing.
+		o.policy, o.forced = o.policy.With(policy.Write{Ignore: status.Write.Ignore}), status.Write.Force
+	}
 	return o, nil
 }
 
@@ -140,11 +147,16 @@ type Request struct {
 }
 
 // Check compares all objects of a resource or a stack now, even if its mode is off, and returns the report. A repair that it
-// starts is still running.
+// starts is still running. [Service.CheckAll] includes the members.
 func (s *Service) Check(ctx context.Context, q Request) (report arm.DriftReport, err error) {
 	if !s.owns(q.ID) {
 		return report, core.Errorf(core.CodeBadRequest, "%s has no objects of its own: name a stack, or a resource that is provisioned", q.ID).
 			WithTarget("id")
+	}
+	if _, live, err := s.o.Store.Get(ctx, q.ID); err == nil && live != nil && live.Kind == core.KindRepair {
+		waiting, cancel := context.WithTimeout(ctx, repairWait)
+		defer cancel()
+		_ = s.o.Feed.WaitOperation(waiting, live.ID) // The report says so if it is still running.
 	}
 	leave, err := s.checks.Enter(ctx, nil)
 	if err != nil {
@@ -157,21 +169,35 @@ func (s *Service) Check(ctx context.Context, q Request) (report arm.DriftReport,
 		case err != nil:
 			return err
 		case live != nil:
-			return core.Errorf(core.CodeConflict, "%s is being changed (operation %s): try again when that has finished", q.ID, live.ID)
-		case o.State != core.StateSucceeded && o.state.Recorded == "":
-			return core.Errorf(core.CodeConflict, "%s is %s, so it is not known what its objects should be: deploy it again", q.ID, o.State)
-		case o.State != core.StateSucceeded && !q.Repair:
-			return core.Errorf(core.CodeConflict, "%s is %s, so it is not checked: deploy it again, and repair it first if it has failed "+
-				"on a field that another client has changed", q.ID, o.State)
-		case o.State != core.StateSucceeded:
+			report = q.unchecked(arm.DriftReport{ID: q.ID.String()}, isBusy, s.o.Now())
+		case o.State != core.StateSucceeded && q.Repair && o.state.Recorded != "":
 			report, err = s.repairFailed(ctx, o)
-			return err
+		case o.State != core.StateSucceeded:
+			report = reportOf(o.Resource, o.state)
+			report.Mode = o.policy.Mode
+			report = q.unchecked(report, hasFailed, s.o.Now())
+		default:
+			var result checked
+			result, err = s.check(ctx, o, nil, q)
+			report = result.report
 		}
-		result, err := s.check(ctx, o, nil, q)
-		report = result.report
 		return err
 	})
 	return report, err
+}
+
+// These say why an owner is not checked.
+const (
+	isBusy    = "it is being changed: check again when that has finished"
+	hasFailed = "its last operation has not succeeded, so it is not known what its objects should be: deploy it again"
+)
+
+// unchecked returns a report with the reason for which the request was not served.
+func (q Request) unchecked(r arm.DriftReport, reason string, now time.Time) arm.DriftReport {
+	if r.Unchecked, r.Repair = append(slices.Clone(r.Unchecked), reason), nil; q.Repair {
+		r.Repair = &arm.DriftRepair{State: arm.RepairIncomplete, Time: now.UTC()}
+	}
+	return r
 }
 
 // checked is the result of a check.
@@ -190,8 +216,11 @@ func (s *Service) check(ctx context.Context, o *owner, only map[string]bool, q R
 	if ctx.Err() != nil {
 		return c, ctx.Err()
 	}
-	now, next := s.o.Now().UTC(), o.state
-	next.Report, next.Deleted = found.report(o, now), found.deleted
+	if q.Repair {
+		found.release(limited)
+	}
+	now := s.o.Now().UTC()
+	next := found.nextState(now)
 	var repair bool
 	if q.Repair {
 		repair = next.Report.Summary != "" && startRequested(&next, found, q.Recreate, now)
@@ -204,7 +233,9 @@ func (s *Service) check(ctx context.Context, o *owner, only map[string]bool, q R
 	c.report, c.failed = reportOf(o.Resource, next), len(found.failures) > 0
 	c.report.Mode, c.report.Unchecked = o.policy.Mode, firstOf(slices.Concat(c.report.Unchecked, found.skipped))
 	if q.Repair && c.report.Summary == "" {
-		c.report.Repair = nil // It would describe an earlier request.
+		if c.report.Repair = nil; c.failed || next.Outdated != "" { // The stored one describes an earlier request.
+			c.report.Repair = &arm.DriftRepair{State: arm.RepairIncomplete, Time: now}
+		}
 	}
 	if o.policy.Mode == arm.DriftModeOff && !repair {
 		next.Report = o.state.Report
@@ -215,7 +246,7 @@ func (s *Service) check(ctx context.Context, o *owner, only map[string]bool, q R
 // save stores a state unless the owner has it already.
 func (s *Service) save(ctx context.Context, o *owner, next baseline.State, repair bool) error {
 	before, _ := json.Marshal(o.state.Report) // Wire types always encode.
-	if after, _ := json.Marshal(next.Report); string(before) == string(after) {
+	if after, _ := json.Marshal(next.Report); string(before) == string(after) && slices.Equal(o.state.Scaled, next.Scaled) {
 		return nil
 	}
 	if !store.SameWrite(next.ETag, o.ETag) {

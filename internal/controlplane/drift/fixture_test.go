@@ -64,6 +64,7 @@ var (
 
 	configMaps  = schema.GroupVersionResource{Version: "v1", Resource: "configmaps"}
 	secrets     = schema.GroupVersionResource{Version: "v1", Resource: "secrets"}
+	services    = schema.GroupVersionResource{Version: "v1", Resource: "services"}
 	claims      = schema.GroupVersionResource{Version: "v1", Resource: "persistentvolumeclaims"}
 	deployments = schema.GroupVersionResource{Group: "apps", Version: "v1", Resource: "deployments"}
 )
@@ -158,7 +159,12 @@ func (f *fixture) template(resources ...string) string {
 
 func (f *fixture) setRecipe(resources ...string) {
 	f.Helper()
-	f.must(os.WriteFile(f.file, []byte(f.template(resources...)), 0o600))
+	f.writeRecipe(f.template(resources...))
+}
+
+func (f *fixture) writeRecipe(text string) {
+	f.Helper()
+	f.must(os.WriteFile(f.file, []byte(text), 0o600))
 }
 
 func configMap(name, value string) string {

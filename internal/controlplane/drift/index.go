@@ -1,16 +1,21 @@
 package drift
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"hash/fnv"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/controlplane/deployment"
+	"github.com/radial-project/radial/internal/controlplane/drift/baseline"
+	"github.com/radial-project/radial/internal/controlplane/drift/policy"
+	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -21,31 +26,53 @@ import (
 // minListPause is the least time between two evaluations of one long poll.
 const minListPause = 50 * time.Millisecond
 
-// index holds the reports that say something. The first list reads all owners, and each later one only those that have changed.
+// index holds what is known about every owner. The first use reads all of them, and each later one only those that have changed.
 type index struct {
 	mu extension.Mutex
 	// changes is nil while all owners must be read.
 	changes *changefeed.Subscription
-	reports map[string]indexed
+	owners  map[string]indexed
 }
 
+// indexed is an owner in the index. It is small, because most owners have nothing to report.
 type indexed struct {
-	id     core.ID
-	report arm.DriftReport
+	id string
+	// within holds the keys of its group, its application and its environments, and parent that of the resource whose recipe wrote it.
+	within []string
+	parent string
+	// environment and mode decide its mode. The latter is the value of its tag.
+	environment, mode string
+	// report is nil unless it says something. unchecked says why the owner is not checked at present, or not wholly.
+	report    *arm.DriftReport
+	unchecked string
 }
 
 func (x *index) put(r core.Resource) {
-	if report := storedReport(r); saysSomething(report) {
-		x.reports[r.ID.Key()] = indexed{r.ID, report}
-	} else {
-		delete(x.reports, r.ID.Key())
+	state := baseline.StateOf(r)
+	report := storedReport(r, state)
+	e := indexed{
+		id: report.ID, within: []string{r.ID.Scope().Key(), r.Application.Key()}, parent: strings.ToLower(r.Tags[resource.OwnerTag]),
+		environment: report.Environment, mode: r.Tags[radapp.AnnotationDrift],
 	}
+	for _, environment := range deployment.EnvironmentsOf(r) {
+		e.within = append(e.within, environment.Key())
+	}
+	if saysSomething(report) {
+		e.report = new(report)
+	} else if r.State != "" && !r.State.Terminal() {
+		e.unchecked = isBusy
+	} else if state.Unreachable {
+		e.unchecked = "the credentials for some of its objects are not stored"
+	}
+	x.owners[r.ID.Key()] = e
 }
 
 // Question selects the content of an [arm.DriftList].
 type Question struct {
-	// Subject is an owner, its application, its environment or its group. It is zero for all owners.
+	// Subject is an owner, an application, an environment or a group. It is zero for all owners.
 	Subject core.ID
+	// Unchecked adds the owners that are not checked on purpose or for the moment.
+	Unchecked bool
 	// Show returns a report as the caller may see it, or false to leave it out.
 	Show func(core.ID, arm.DriftReport) (arm.DriftReport, bool)
 	// Wait is how long the answer is delayed while it has the revision After.
@@ -55,12 +82,6 @@ type Question struct {
 	Stopping <-chan struct{}
 }
 
-func (q Question) selects(e indexed) bool {
-	subject := q.Subject.String()
-	return q.Subject.IsZero() || e.id.Equal(q.Subject) || e.id.Scope().Equal(q.Subject) ||
-		strings.EqualFold(e.report.Application, subject) || strings.EqualFold(e.report.Environment, subject)
-}
-
 // List answers a question.
 func (s *Service) List(ctx context.Context, q Question) (arm.DriftList, error) {
 	waiting, cancel := context.WithTimeout(ctx, q.Wait)
@@ -68,19 +89,11 @@ func (s *Service) List(ctx context.Context, q Question) (arm.DriftList, error) {
 	task.CancelOn(waiting, q.Stopping, cancel)
 	for changes := s.o.Feed.SubscribeFromNow(); ; {
 		began := time.Now()
-		all, err := s.current(ctx)
+		reports, err := s.reports(ctx, q)
 		if err != nil {
 			return arm.DriftList{}, err
 		}
-		list := arm.DriftList{Value: []arm.DriftReport{}}
-		for _, e := range all {
-			if !q.selects(e) {
-				continue
-			}
-			if report, ok := q.Show(e.id, e.report); ok {
-				list.Value = append(list.Value, report)
-			}
-		}
+		list := arm.DriftList{Value: reports}
 		h := fnv.New64a()
 		_ = json.NewEncoder(h).Encode(list) // Wire types always encode.
 		if list.Revision = strconv.FormatUint(h.Sum64(), 36); list.Revision != q.After {
@@ -100,8 +113,51 @@ func expired() context.Context {
 	return ctx
 }
 
-// current brings the index up to date, and returns its entries ordered by id.
-func (s *Service) current(ctx context.Context) (all []indexed, err error) {
+// reports returns the present answer to a question.
+func (s *Service) reports(ctx context.Context, q Question) ([]arm.DriftReport, error) {
+	members, err := s.membersOf(ctx, q.Subject, func(e indexed) bool { return e.report != nil || q.Unchecked })
+	reports, environments := []arm.DriftReport{}, map[string]json.RawMessage{"": nil}
+	for _, e := range members {
+		if _, known := environments[e.environment]; !known {
+			id, _ := core.ParseID(e.environment) // The index has formatted it.
+			environment, _, err := s.o.Store.Get(ctx, id)
+			if err != nil && !core.IsCode(err, core.CodeNotFound) {
+				return nil, err
+			}
+			environments[e.environment] = environment.Properties
+		}
+		report, ok := e.reportIn(environments[e.environment])
+		if ok {
+			id, _ := core.ParseID(e.id)
+			if report, ok = q.Show(id, report); ok {
+				reports = append(reports, report)
+			}
+		}
+	}
+	return reports, err
+}
+
+// reportIn returns the report of an owner, given the properties of its environment. It reports false if that says nothing.
+func (e indexed) reportIn(environment json.RawMessage) (arm.DriftReport, bool) {
+	report := *cmp.Or(e.report, &arm.DriftReport{ID: e.id, Environment: e.environment})
+	if report.Mode == "" {
+		report.Mode = policy.Of(environment, map[string]string{radapp.AnnotationDrift: e.mode}).Mode
+	}
+	if e.report == nil && report.Mode == arm.DriftModeOff {
+		report.Unchecked = []string{"its mode is off: radial drift check compares it nonetheless"}
+	} else if e.unchecked != "" {
+		report.Unchecked = []string{e.unchecked}
+	}
+	return report, saysSomething(report)
+}
+
+// membersOf brings the index up to date, and returns the wanted owners that a subject stands for, ordered by id. Those are the subject,
+// what lies within it, the resources of a stack, and all that the recipes of any of them have written.
+func (s *Service) membersOf(ctx context.Context, subject core.ID, wanted func(indexed) bool) (all []indexed, err error) {
+	named, err := s.namedBy(ctx, subject)
+	if err != nil {
+		return nil, err
+	}
 	x := &s.index
 	if err := x.mu.Lock(ctx); err != nil {
 		return nil, err
@@ -111,10 +167,39 @@ func (s *Service) current(ctx context.Context) (all []indexed, err error) {
 		x.changes = nil
 		return nil, err
 	}
-	for _, key := range slices.Sorted(maps.Keys(x.reports)) {
-		all = append(all, x.reports[key])
+	subjectKey := subject.Key()
+	for key, e := range x.owners {
+		if !wanted(e) {
+			continue
+		}
+		found := subject.IsZero()
+		for depth := 0; !found && key != "" && depth <= resource.MaxRecipeDepth; depth++ {
+			found, key = named[key] || slices.Contains(x.owners[key].within, subjectKey), x.owners[key].parent
+		}
+		if found {
+			all = append(all, e)
+		}
 	}
+	slices.SortFunc(all, func(a, b indexed) int { return strings.Compare(strings.ToLower(a.id), strings.ToLower(b.id)) })
 	return all, nil
+}
+
+// namedBy returns the key of a subject and, for a stack, those of its resources.
+func (s *Service) namedBy(ctx context.Context, subject core.ID) (map[string]bool, error) {
+	named := map[string]bool{subject.Key(): true}
+	if !deployment.IsStack(subject) {
+		return named, nil
+	}
+	outputs, err := s.o.Store.Outputs(ctx, subject)
+	for _, o := range outputs {
+		if o.Managed {
+			named[s.canonical(o.ID).Key()] = true
+		}
+	}
+	if core.IsCode(err, core.CodeNotFound) { // It was deleted during a long poll.
+		err = nil
+	}
+	return named, err
 }
 
 func (s *Service) catchUp(ctx context.Context) error {
@@ -128,7 +213,7 @@ func (s *Service) catchUp(ctx context.Context) error {
 			x.changes = nil
 		}
 		for _, c := range batch.Changes {
-			if _, listed := x.reports[c.ID.Key()]; c.Kind == store.ChangeState && (listed || s.owns(c.ID)) {
+			if _, listed := x.owners[c.ID.Key()]; c.Kind == store.ChangeState && (listed || s.owns(c.ID)) {
 				changed[c.ID.Key()] = c.ID
 			}
 		}
@@ -139,7 +224,7 @@ func (s *Service) catchUp(ctx context.Context) error {
 	for key, id := range changed {
 		r, _, err := s.o.Store.Get(ctx, id)
 		if core.IsCode(err, core.CodeNotFound) {
-			delete(x.reports, key)
+			delete(x.owners, key)
 		} else if err != nil {
 			return err
 		} else {
@@ -151,7 +236,7 @@ func (s *Service) catchUp(ctx context.Context) error {
 
 func (s *Service) readAll(ctx context.Context) error {
 	x := &s.index
-	x.changes, x.reports = s.o.Feed.SubscribeFromNow(), map[string]indexed{}
+	x.changes, x.owners = s.o.Feed.SubscribeFromNow(), map[string]indexed{}
 	for _, name := range s.ownerTypes() {
 		for q := (store.Query{Type: name, Limit: 500}); ; {
 			page, err := s.o.Store.List(ctx, q)
@@ -169,14 +254,14 @@ func (s *Service) readAll(ctx context.Context) error {
 	return nil
 }
 
-// AwaitRepair returns the report of an owner when the repair in the given one has ended, or when ctx is done.
-func (s *Service) AwaitRepair(ctx context.Context, id core.ID, report arm.DriftReport) (arm.DriftReport, error) {
+// awaitRepair returns the report of an owner when the repair in the given one has ended, or when ctx is done.
+func (s *Service) awaitRepair(ctx context.Context, id core.ID, report arm.DriftReport) (arm.DriftReport, error) {
 	if report.Repair == nil || report.Repair.State != arm.RepairRunning {
 		return report, nil
 	}
 	_ = s.o.Feed.WaitOperation(ctx, report.Repair.Operation) // The report says whether it is still running.
 	r, _, err := s.o.Store.Get(context.WithoutCancel(ctx), id)
-	stored := storedReport(r)
+	stored := storedReport(r, baseline.StateOf(r))
 	stored.Mode = report.Mode
 	return stored, err
 }

@@ -7,6 +7,7 @@ import (
 	"reflect"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/deployment"
@@ -17,6 +18,7 @@ import (
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/store/seal"
 )
@@ -28,8 +30,12 @@ const parallelReads = 8
 type finding struct {
 	arm.DriftedObject
 	// repair restores the object. It is nil if the object is unrepairable, or belongs to a Terraform module.
-	repair func(context.Context, *worker.Inventory) error
+	repair repairFunc
+	// release, if set, lets the next run restore an unrepairable object without a conflict.
+	release func(context.Context) error
 }
+
+type repairFunc func(context.Context, *worker.Inventory) error
 
 // inspection is the state of one comparison of an owner.
 type inspection struct {
@@ -51,11 +57,15 @@ type inspection struct {
 	module, restored bool
 	// deleted is the next value of [baseline.State].Deleted. It stays as it was if the module cannot be compared.
 	deleted map[string]baseline.Deletion
+	// scaled is the next value of [baseline.State].Scaled.
+	scaled []string
+	// replaced is what the repair has recreated.
+	replaced replacements
 }
 
 // inspect compares the objects of an owner that only selects or that its report lists. With a nil selection it compares all.
 func (s *Service) inspect(ctx context.Context, o *owner, only map[string]bool) *inspection {
-	in := &inspection{Service: s, owner: o, deleted: o.state.Deleted}
+	in := &inspection{Service: s, owner: o, deleted: o.state.Deleted, scaled: slices.Clone(o.state.Scaled)}
 	last := o.state.Report
 	items := slices.DeleteFunc(slices.Clone(o.items), func(it item) bool {
 		return only != nil && !only[it.ID.Key()] && last.Omitted == 0 && len(last.Unchecked) == 0 && !lists(last, it)
@@ -88,7 +98,7 @@ func lists(report arm.DriftReport, it item) bool {
 
 // unconfirmed returns the finding for an object that had drifted and cannot be compared now.
 func unconfirmed(o arm.DriftedObject) finding {
-	o.Unrepairable = "it cannot be compared at present"
+	o.Unrepairable = cannotCompare
 	return finding{DriftedObject: o}
 }
 
@@ -125,7 +135,7 @@ func (in *inspection) derive(ctx context.Context) {
 	var records [2]*baseline.Record
 	for i := range records {
 		var applied baseline.Collector
-		_, authority, err := draft.ReadOnly(in.o.Resources).PreviewLastRun(ctx, in.owner.Resource, applied.Add)
+		_, authority, err := draft.ReadOnly(in.o.Resources).PreviewLastRun(ctx, in.owner.Resource, time.Time{}, applied.Add)
 		if err != nil {
 			if !errors.Is(err, recipe.ErrOutdated) && !errors.Is(err, recipe.ErrNoPreview) {
 				in.failures = append(in.failures, describeFailure(ctx, "changed fields", err))
@@ -180,6 +190,27 @@ func (in *inspection) note(list *[]string, text string) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	*list = append(*list, text)
+}
+
+// wasScaled reports whether an earlier check has seen that an autoscaler scales an object.
+func (in *inspection) wasScaled(it item) bool {
+	return slices.Contains(in.owner.state.Scaled, it.ID.Key())
+}
+
+// noteScaled remembers whether an autoscaler was the last to set the replicas of an object.
+func (in *inspection) noteScaled(ctx context.Context, it item, live kubernetes.Live) error {
+	scaled, err := live.IsScaled(ctx, in.wasScaled(it))
+	if err != nil {
+		return err
+	}
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	if i, found := slices.BinarySearch(in.scaled, it.ID.Key()); scaled && !found {
+		in.scaled = slices.Insert(in.scaled, i, it.ID.Key())
+	} else if found && !scaled {
+		in.scaled = slices.Delete(in.scaled, i, i+1)
+	}
+	return nil
 }
 
 func (in *inspection) skip(it item, why string) {

@@ -63,10 +63,8 @@ func formerItem(id core.ID) (it item) {
 	if id.IsZero() {
 		return it
 	}
-	it.ID, it.kind, it.name.Name = id, schema.GroupKind{Group: id.APIGroup(), Kind: id.Types[0].Type}, id.Name()
-	if len(id.Scopes) > 0 {
-		it.name.Namespace = id.Scopes[0].Name
-	}
+	t := policy.ObjectOf(id)
+	it.ID, it.kind, it.name = id, schema.GroupKind{Group: t.Group, Kind: t.Kind}, types.NamespacedName{Namespace: t.Namespace, Name: t.Name}
 	return it
 }
 
@@ -75,6 +73,22 @@ func (it item) isObject() bool { return it.name.Name != "" }
 // watchable reports whether the item is an object in one of the server's clusters.
 func (it item) watchable() bool {
 	return it.isObject() && (it.handle.Scope.Type == "" || strings.EqualFold(it.handle.Scope.Type, template.ScopeRadial))
+}
+
+// expectation is what the metadata of an intact object has.
+type expectation struct {
+	uid, mark string
+	// planned is as in [item]. To a module, a field that somebody has added may be a change of its zero.
+	planned bool
+}
+
+func (it item) expectation() expectation {
+	return expectation{it.handle.Ref.UID, it.handle.Mark, it.planned}
+}
+
+// isMet reports whether an object certainly is as it was applied. An earlier release may have stored no mark.
+func (e expectation) isMet(s kubernetes.Sighting) bool {
+	return s.UID == e.uid && (e.mark == "" || s.Mark == e.mark) && (e.mark != "" && !e.planned || !s.Touched)
 }
 
 func (it item) isChild() bool { return !it.planned && it.handle.InControlPlane() }
@@ -95,10 +109,13 @@ func (it item) describe(change string) arm.DriftedObject {
 	return arm.DriftedObject{ID: it.publicID(), Kind: t.Kind, Namespace: t.Namespace, Name: t.Name, Change: change}
 }
 
-// resource returns the request that applies the item with the given properties.
-func (it item) resource(owner core.ID, properties map[string]any) extension.Resource {
+// resource returns the request that applies an item with the given properties.
+func (o *owner) resource(it item, properties map[string]any) extension.Resource {
 	ref := it.handle.Ref
-	return extension.Resource{Type: ref.Type, APIVersion: ref.APIVersion, Properties: properties, Owner: owner, UID: ref.UID, Recorded: ref}
+	return extension.Resource{
+		Type: ref.Type, APIVersion: ref.APIVersion, Properties: properties, Owner: o.ID, UID: ref.UID, Recorded: ref,
+		Conflicts: o.policy.Conflicts(o.state.Scaled),
+	}
 }
 
 // with returns the inventory entry with another reference and mark. It keeps the fields that a driver has added to the handle.

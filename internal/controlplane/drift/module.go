@@ -1,11 +1,13 @@
 package drift
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/draft"
@@ -22,7 +24,7 @@ import (
 // inspectModule compares the resources of a Terraform module with its state, through the preview of the recipe.
 func (in *inspection) inspectModule(ctx context.Context) error {
 	in.module = true
-	preview, _, err := draft.ReadOnly(in.o.Resources).PreviewLastRun(ctx, in.owner.Resource, nil)
+	preview, _, err := draft.ReadOnly(in.o.Resources).PreviewLastRun(ctx, in.owner.Resource, time.Time{}, nil)
 	if errors.Is(err, recipe.ErrOutdated) {
 		return fmt.Errorf("%w, so a plan would not show drift: write the resource to apply them", err)
 	} else if err != nil {
@@ -30,21 +32,26 @@ func (in *inspection) inspectModule(ctx context.Context) error {
 	}
 	preview.Drift = append(preview.Drift, stillDeleted(preview, in.deleted)...)
 	in.deleted = in.deletionsIn(preview)
-	obstacle := obstacleIn(preview)
-	in.restored = obstacle == "" && len(preview.Drift) == 0
+	// expected holds the action that a repair may have for each address.
+	expected, obstacle := map[string]change.Action{}, ""
 	for _, d := range preview.Drift {
-		f, tolerated, err := in.moduleFinding(ctx, d)
+		m, err := in.compareResource(ctx, d)
 		if err != nil {
 			in.findings = nil
 			return err
 		}
-		if tolerated && obstacle == "" {
-			obstacle = sharesIgnored
+		if obstacle = cmp.Or(obstacle, m.obstacle); m.finding != nil {
+			in.findings = append(in.findings, *m.finding)
 		}
-		if f != nil {
-			in.findings = append(in.findings, *f)
+		followsOthers := d.Added || len(d.Pending) > 0 || len(in.deleted) > 0 // The last has values that a recreation makes unknown.
+		if d.Deleted {
+			expected[d.Address] = change.Create
+		} else if len(d.Differences) > 0 || followsOthers && !m.pending {
+			expected[d.Address] = change.Update
 		}
 	}
+	obstacle = cmp.Or(obstacleIn(preview.Changes, expected), obstacle)
+	in.restored = obstacle == "" && len(in.findings) == 0
 	for i := range in.findings {
 		in.findings[i].Unrepairable = obstacle
 	}
@@ -79,57 +86,114 @@ func (o *owner) indexOfObject(id core.ID) int {
 }
 
 // obstacleIn says why applying a plan would be more than a repair, or returns "".
-func obstacleIn(p recipe.Preview) string {
-	for _, c := range p.Changes {
-		restores := slices.ContainsFunc(p.Drift, func(d recipe.Drifted) bool {
-			return d.Address == c.Address && (d.Deleted && c.Action == change.Create || !d.Deleted && c.Action == change.Update)
-		})
-		if c.Action != change.None && !restores {
+func obstacleIn(changes []change.Change, expected map[string]change.Action) string {
+	for _, c := range changes {
+		if action, ok := expected[c.Address]; c.Action != change.None && (!ok || c.Action != action) {
 			return fmt.Sprintf("the module's plan also has the action %s for %s: preview it, and run the recipe again", c.Action, c.Address)
 		}
 	}
 	return ""
 }
 
-// moduleFinding returns the finding for a resource of a module, or nil. It also reports whether some of its changes are no drift.
-func (in *inspection) moduleFinding(ctx context.Context, d recipe.Drifted) (f *finding, tolerated bool, err error) {
+// moduleResource is the result of comparing one resource of a module.
+type moduleResource struct {
+	// finding is nil if the resource has not drifted.
+	finding *finding
+	// obstacle says why the plan must not be applied to the resource, and pending that it would set values that have not drifted.
+	obstacle string
+	pending  bool
+}
+
+// compareResource judges what a plan says about a resource of a module.
+func (in *inspection) compareResource(ctx context.Context, d recipe.Drifted) (m moduleResource, err error) {
 	object := arm.DriftedObject{ID: d.Address, Kind: d.Type, Name: strings.TrimPrefix(d.Address, d.Type+"."), Change: arm.DriftModified}
 	target, holdsData := policy.Target{Kind: object.Kind, Name: object.Name}, true
 	var live kubernetes.Live
-	if i := in.owner.indexOfObject(d.ID); i >= 0 {
-		it := in.owner.items[i]
-		object, target, holdsData = it.describe(arm.DriftModified), it.target(), dataloss.Of(it.kind.String(), nil).MayHoldData()
-		// The plan has read the object with the authority of the run. This only adds who has changed it.
-		cluster, err := kubernetes.ResolveIn(ctx, extension.WithGuard(in.o.Resolver, recipe.InventoryGuard), &in.cache, it.handle.Scope)
-		if err == nil {
-			live, err = cluster.ReadLive(ctx, it.handle.Ref)
+	it := formerItem(d.ID)
+	i := in.owner.indexOfObject(d.ID)
+	if i >= 0 {
+		it = in.owner.items[i]
+		if live, err = in.readAsServer(ctx, it); err != nil { // The plan has read it as the run. This only adds who has changed it.
+			return m, err
 		}
-		if err != nil {
-			return nil, false, err
-		}
-	} else if it := formerItem(d.ID); it.isObject() && in.deleted[d.Address].Object { // An unfinished repair has dropped its entry.
+	}
+	if i >= 0 || it.isObject() && in.deleted[d.Address].Object { // An unfinished repair may have dropped its entry.
 		object, target, holdsData = it.describe(arm.DriftModified), it.target(), dataloss.Of(it.kind.String(), nil).MayHoldData()
 	}
-	if d.Deleted {
-		if object.Change, object.HoldsData = arm.DriftDeleted, holdsData; in.owner.policy.Ignores(target, "") {
-			return nil, true, nil
-		}
-		return &finding{DriftedObject: object}, false, nil
+	switch {
+	case d.Deleted && in.owner.policy.Ignores(target, ""):
+		return moduleResource{obstacle: sharesIgnored}, nil
+	case d.Deleted:
+		object.Change, object.HoldsData = arm.DriftDeleted, holdsData
+		return moduleResource{finding: &finding{DriftedObject: object}}, nil
+	case live.IsOwn():
+		err = in.noteScaled(ctx, it, live)
+	case d.Added: // Only the proxy of a cluster can keep it.
+		m.obstacle = sharesAdded + " to " + d.Address
 	}
 	var drifted []extension.Difference
-	for _, difference := range d.Differences {
-		ignored := in.owner.policy.Ignores(target, difference.Path)
-		if live.IsOwn() {
+	for j, difference := range slices.Concat(d.Differences, d.Pending) {
+		var stays bool
+		if live.IsOwn() && err == nil {
 			live.Attribute(&difference)
-			if difference.Secret = difference.Secret || object.Kind == "Secret"; !ignored && strings.HasSuffix(difference.Path, "/replicas") {
-				if ignored, err = live.IsAutoscaled(ctx); err != nil {
-					return nil, false, err
+			difference.Secret = difference.Secret || object.Kind == "Secret"
+			stays, err = in.staysWithManager(ctx, it, live, difference)
+		}
+		switch {
+		case stays:
+		case in.owner.policy.Ignores(target, difference.Path):
+			m.obstacle = sharesIgnored
+		case j < len(d.Differences):
+			drifted = append(drifted, difference)
+		default:
+			m.pending = true
+		}
+	}
+	m.finding = modified(ctx, object, drifted)
+	return m, err
+}
+
+// readAsServer reads an object with the server's right to its inventory. No report may quote its content.
+func (in *inspection) readAsServer(ctx context.Context, it item) (kubernetes.Live, error) {
+	cluster, err := kubernetes.ResolveIn(ctx, extension.WithGuard(in.o.Resolver, recipe.InventoryGuard), &in.cache, it.handle.Scope)
+	if err != nil {
+		return kubernetes.Live{}, err
+	}
+	return cluster.ReadLive(ctx, it.handle.Ref)
+}
+
+// staysWithManager reports whether a difference in a module's Kubernetes object is no drift, and one that its runs leave alone.
+func (in *inspection) staysWithManager(ctx context.Context, it item, live kubernetes.Live, d extension.Difference) (bool, error) {
+	d.Path = objectPointer(live.Content(), d.Path)
+	if d.Actual != nil && in.owner.policy.Ignores(it.target(), d.Path) || live.IsRewritten(d) {
+		return true, nil
+	}
+	if d.Path != "/spec/replicas" {
+		return false, nil
+	}
+	return live.IsAutoscaled(ctx, in.wasScaled(it))
+}
+
+// objectPointer translates the path of an attribute into a pointer into the Kubernetes object, as far as that has it. A manifest is in
+// the attribute object. Typed resources have names in snake case, lists in the singular, and a list around each block.
+func objectPointer(v any, attribute string) (pointer string) {
+	if rest, ok := strings.CutPrefix(attribute, "/object/"); ok {
+		return "/" + rest
+	}
+	for _, step := range strings.Split(attribute, "/")[1:] {
+		fields, isObject := v.(map[string]any)
+		if _, _, found := core.LookupPointer(v, "/"+step); isObject && !found {
+			if step == "0" {
+				continue
+			}
+			for name := range fields {
+				if plain := strings.ReplaceAll(step, "_", ""); strings.EqualFold(name, plain) || strings.EqualFold(name, plain+"s") {
+					step = name
 				}
 			}
 		}
-		if !ignored {
-			drifted = append(drifted, difference)
-		}
+		v, _, _ = core.LookupPointer(v, "/"+step)
+		pointer += "/" + step
 	}
-	return modified(ctx, object, drifted), len(drifted) < len(d.Differences), nil
+	return pointer
 }

@@ -29,7 +29,7 @@ const (
 // obstacle says why a repair leaves an object alone, or returns "".
 func obstacle(f finding, recreate bool) string {
 	if f.Unrepairable == "" && f.HoldsData && !recreate {
-		return "it may have held data and would come back empty: restore a backup, or repair it with --recreate"
+		return "it may have held data and would come back empty: restore a backup, or run radial drift repair with --recreate"
 	}
 	return f.Unrepairable
 }
@@ -109,12 +109,18 @@ func (s *Service) repair(ctx context.Context, job *worker.Job) (worker.Outcome, 
 	inventory, stored := worker.NewInventory(job), job.Resource
 	var in *inspection
 	var failure error
+	replaced := replacements{mayExist: job.Resumed()}
 	for pass := 0; pass == 0 || pass < maxPasses && errors.Is(failure, extension.ErrChanged); pass++ {
 		o.items = itemsOf(job.Resource, inventory.Outputs())
 		in = s.inspect(ctx, o, map[string]bool{})
+		in.replaced = replaced
 		if failure = in.restore(ctx, job, inventory, &stored); ctx.Err() != nil || core.IsCode(failure, core.CodeFenced) {
 			return worker.Outcome{}, cmp.Or(context.Cause(ctx), failure)
 		}
+		replaced = in.replaced
+	}
+	if err := in.renew(ctx, &stored); err != nil {
+		return worker.Outcome{}, err
 	}
 	next := in.conclude(ctx, job.Operation.ID, failure)
 	if result := next.Report.Repair; result.State == arm.RepairIncomplete {
@@ -132,12 +138,13 @@ func (s *Service) repairFailed(ctx context.Context, o *owner) (arm.DriftReport, 
 	defer cancel()
 	o.failed, o.items = true, slices.DeleteFunc(o.items, func(it item) bool { return !it.isObject() || it.planned })
 	in := s.inspect(limited, o, nil)
+	in.release(limited)
 	todo, _ := in.repairable(false)
 	next := in.conclude(ctx, "", in.restoreObjects(limited, todo, nil))
 	if len(todo) == 0 && next.Report.Repair.State == arm.RepairRepaired {
 		next.Report.Repair = nil
 	}
-	report := reportOf(o.Resource, next)
+	report := storedReport(o.Resource, next)
 	if o.policy.Mode == arm.DriftModeOff {
 		return report, nil
 	}
@@ -147,17 +154,30 @@ func (s *Service) repairFailed(ctx context.Context, o *owner) (arm.DriftReport, 
 // conclude returns the state of the owner after a repair.
 func (in *inspection) conclude(ctx context.Context, operation string, failure error) baseline.State {
 	o := in.owner
-	next, now := o.state, in.o.Now().UTC()
-	next.Report, next.Deleted, next.Recreate, next.Failed = in.report(o, now), in.deleted, false, failure != nil
+	now := in.o.Now().UTC()
+	next := in.nextState(now)
+	next.Recreate, next.Failed = false, failure != nil
 	result := &arm.DriftRepair{State: arm.RepairRepaired, Operation: operation, Time: now}
-	if _, reason := in.repairable(o.state.Recreate); failure != nil || len(in.findings)+len(in.failures) > 0 {
+	if _, reason := in.repairable(o.state.Recreate); failure != nil || len(in.findings)+len(in.failures) > 0 || next.Outdated != "" {
 		if failure != nil {
 			reason = core.Truncate(redact.Text(ctx, failure.Error()), maxReason)
 		}
-		result.State, result.Reason = arm.RepairIncomplete, cmp.Or(reason, strings.Join(firstOf(in.failures), "; "))
+		result.State, result.Reason = arm.RepairIncomplete, cmp.Or(reason, strings.Join(firstOf(in.failures), "; "), next.Outdated)
 	}
 	next.Report.Repair, next.Report.Mode = result, o.policy.Mode
 	return next
+}
+
+// release prepares the next run for the objects that only a run can restore. It needs no lock, because it changes no value.
+func (in *inspection) release(ctx context.Context) {
+	for i, f := range in.findings {
+		if f.release == nil {
+			continue
+		}
+		if in.findings[i].Unrepairable = secretUnknown; f.release(ctx) != nil {
+			in.findings[i].Unrepairable = secretChanged
+		}
+	}
 }
 
 // restore repairs the findings that it may, and removes them. It returns the first error. The run of a module replaces stored.
@@ -171,7 +191,7 @@ func (in *inspection) restore(ctx context.Context, job *worker.Job, inventory *w
 		return in.restoreObjects(ctx, todo, inventory)
 	}
 	if *stored, failure = in.o.Resources.RepeatLastRun(ctx, job); failure == nil {
-		in.findings, in.deleted = nil, nil
+		in.findings, in.deleted, in.owner.state.ETag = nil, nil, "" // The run may have returned other values.
 	}
 	return failure
 }

@@ -59,14 +59,25 @@ func TestModuleIsRepairedOnlyIfItsPlanChangesNothingButWhatHasDrifted(t *testing
 		change.None: true, change.Update: false, change.Create: false, change.Replace: false, change.Delete: false,
 		change.Unknown: false,
 	} {
-		why := obstacleIn(recipe.Preview{
-			Drift: []recipe.Drifted{{Address: "gone", Deleted: true}, {Address: "edited"}},
-			Changes: []change.Change{
-				{Address: "gone", Action: change.Create}, {Address: "edited", Action: change.Update}, {Address: "other", Action: action},
-			},
-		})
+		why := obstacleIn([]change.Change{
+			{Address: "gone", Action: change.Create}, {Address: "edited", Action: change.Update}, {Address: "other", Action: action},
+		}, map[string]change.Action{"gone": change.Create, "edited": change.Update})
 		if (why == "") != repairs {
 			t.Errorf("got the obstacle %q for %s, want a repair: %v", why, action, repairs)
+		}
+	}
+}
+
+func TestAttributeOfAModuleIsFoundInItsObject(t *testing.T) {
+	object := map[string]any{"data": map[string]any{"a_b": "1"}, "spec": map[string]any{
+		"replicas": 1, "containers": []any{map[string]any{"imagePullPolicy": "Always"}},
+	}}
+	for attribute, want := range map[string]string{
+		"/data/a_b": "/data/a_b", "/spec/0/replicas": "/spec/replicas", "/object/spec/replicas": "/spec/replicas",
+		"/spec/0/container/0/image_pull_policy": "/spec/containers/0/imagePullPolicy",
+	} {
+		if got := objectPointer(object, attribute); got != want {
+			t.Errorf("got %s for %s, want %s", got, attribute, want)
 		}
 	}
 }

@@ -58,6 +58,16 @@ func firstOf(notes []string) []string {
 	return notes
 }
 
+// nextState returns the state of the owner with the findings.
+func (in *inspection) nextState(now time.Time) baseline.State {
+	next := in.owner.state
+	next.Report, next.Deleted, next.Scaled = in.report(in.owner, now), in.deleted, in.scaled
+	if in.owner.state.Report.Summary != "" && next.Report.Summary == "" {
+		next.Warning = ""
+	}
+	return next
+}
+
 // report returns the report to store for the findings.
 func (in *inspection) report(o *owner, now time.Time) arm.DriftReport {
 	last, listed := o.state.Report, min(len(in.findings), maxObjects)
@@ -108,7 +118,9 @@ func summarize(r arm.DriftReport) string {
 // reportOf returns the report of a resource or a stack as the API shows it.
 func reportOf(r core.Resource, state baseline.State) arm.DriftReport {
 	report := state.Report
-	report.ID = r.ID.String()
+	if report.ID = r.ID.String(); state.Outdated != "" {
+		report.Unchecked = append(slices.Clone(report.Unchecked), state.Outdated)
+	}
 	if !r.Application.IsZero() {
 		report.Application = r.Application.String()
 	}
@@ -119,8 +131,11 @@ func reportOf(r core.Resource, state baseline.State) arm.DriftReport {
 }
 
 // storedReport is [reportOf] for the state that a resource has.
-func storedReport(r core.Resource) arm.DriftReport {
-	report := reportOf(r, baseline.StateOf(r))
+func storedReport(r core.Resource, state baseline.State) arm.DriftReport {
+	report := reportOf(r, state)
+	if r.State.Terminal() && r.State != core.StateSucceeded {
+		report.Unchecked = append(report.Unchecked, hasFailed)
+	}
 	if repair := report.Repair; repair != nil && repair.State == arm.RepairRunning && r.State.Terminal() {
 		repair.State, repair.Reason = arm.RepairIncomplete, "its operation was canceled or has failed"
 	}

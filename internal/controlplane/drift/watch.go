@@ -76,9 +76,9 @@ type object struct {
 	owner *tracked
 	watch *watch
 	// key and id are the key and the public form of the item's ID.
-	key, id   string
-	name      types.NamespacedName
-	uid, mark string
+	key, id string
+	name    types.NamespacedName
+	expectation
 }
 
 // suspicion reports whether the object may differ from what was applied, and returns a stamp that changes when the object does.
@@ -89,10 +89,8 @@ func (o *object) suspicion() (stamp string, suspect bool) {
 		return "", false
 	case !exists:
 		return "without " + o.uid, true
-	case o.mark != "":
-		return s.Stamp, s.Mark != o.mark
 	}
-	return s.Stamp, s.Touched || s.UID != o.uid // Terraform or an earlier release has written it.
+	return s.Stamp, !o.isMet(s)
 }
 
 // follow makes a watch cover an item. The caller holds the mutex.
@@ -108,7 +106,7 @@ func (t *tracker) follow(ctx context.Context, owner *tracked, it item) *object {
 		ctx, w.stop = context.WithCancel(ctx)
 		t.running.Go(func() { (&watcher{t: t, watch: w}).run(ctx) })
 	}
-	o := &object{owner: owner, watch: w, key: it.ID.Key(), id: it.publicID(), name: it.name, uid: it.handle.Ref.UID, mark: it.handle.Mark}
+	o := &object{owner: owner, watch: w, key: it.ID.Key(), id: it.publicID(), name: it.name, expectation: it.expectation()}
 	w.users[o.name] = append(w.users[o.name], o)
 	return o
 }

@@ -32,7 +32,7 @@ func TestDeletionIsNoticedAfterACheckThatWasAheadOfTheWatch(t *testing.T) {
 		tr := &tracker{queue: workqueue.NewTypedDelayingQueue[string]()}
 		t.Cleanup(tr.queue.ShutDown)
 		w, owner := &watch{}, &tracked{checked: map[string]string{}}
-		owner.objects = []*object{{owner: owner, watch: w, key: "a", name: name, uid: "uid", mark: "mark"}}
+		owner.objects = []*object{{owner: owner, watch: w, key: "a", name: name, expectation: expectation{uid: "uid", mark: "mark"}}}
 		w.users = map[types.NamespacedName][]*object{name: owner.objects}
 		tr.replace(w, nil, synced)
 		if first, second := owner.takeSuspects(), owner.takeSuspects(); len(first) != 1 || len(second) != 0 {

@@ -108,6 +108,9 @@ func (s *Service) admitOne(ctx context.Context, c admission.Pending, concerned [
 		for name, v := range s.o.Provider.Fields(ctx, next) {
 			p.Parts[name] = v
 		}
+		if status, _ := resource.ReadStatus(next); status.Write.Force { // The write has just encoded it.
+			p.Parts["--force-conflicts"] = true
+		}
 	}
 	if err := s.checkAcceptable(ctx, c); err != nil {
 		return Admission{}, err

@@ -198,7 +198,7 @@ func (c *Controller) runRecipe(
 	var applied baseline.Collector
 	req.Record, req.Preserve, req.Retention, req.Applied = inventory.Record, stale.preserves, stale.Reason, applied.Add
 	result, err := runWithDeadline(ctx, c.provider.RecipeDeadline, core.CodeRecipeDeployment,
-		func(ctx context.Context) (recipe.Result, error) { return c.recipes.Execute(ctx, req) })
+		func(ctx context.Context) (recipe.Result, error) { return c.execute(ctx, job, req, &status) })
 	if errors.Is(err, recipe.ErrUnchanged) {
 		job.Log(err.Error())
 		return c.finishUnchanged(ctx, job, req, status, stale)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"maps"
+	"time"
 
 	"github.com/radial-project/radial/internal/controlplane/drift/baseline"
 	"github.com/radial-project/radial/internal/controlplane/registration"
@@ -59,9 +60,9 @@ func (c *Controller) Reach(
 }
 
 // PreviewLastRun predicts a repetition of the last run of r, and returns the authority that it has. It returns
-// [recipe.ErrOutdated] if a run would have other inputs or another template. applied may be nil.
+// [recipe.ErrOutdated] if a run would have other inputs or another template. started and applied are optional.
 func (c *Controller) PreviewLastRun(
-	ctx context.Context, stored core.Resource, applied func(deploy.Applied),
+	ctx context.Context, stored core.Resource, started time.Time, applied func(deploy.Applied),
 ) (preview recipe.Preview, _ authority.Record, _ error) {
 	engine, ok := c.recipes.(repeater)
 	r, err := c.provider.Open(ctx, stored)
@@ -79,7 +80,7 @@ func (c *Controller) PreviewLastRun(
 	if err := c.CompletePreview(ctx, r, &req); err != nil {
 		return preview, authority.Record{}, err
 	}
-	req.Applied = applied
+	req.Started, req.Applied, req.Conflicts.Force = started, applied, true
 	preview, a, err := engine.PreviewRecorded(ctx, req)
 	return preview, a.Record(), err
 }

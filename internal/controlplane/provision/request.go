@@ -25,6 +25,7 @@ func (c *Controller) BuildRequest(
 		return req, err
 	}
 	req.Started, req.OpenParameters = job.Operation.Created, registration.New(c.provider).OpenFor(job.Resource.ID)
+	req.Conflicts = conflictsOf(job.Operation.Kind, req, *status)
 	kind := c.provider.KindOf(tv)
 	if err := c.addDependencies(ctx, kind, props, &req); err != nil {
 		return req, err
@@ -125,6 +126,7 @@ func (c *Controller) CompletePreview(ctx context.Context, r *resource.Opened, re
 	}
 	req.Execution = execution.New(ctx, authority.None, binding.None)
 	req.Recorded, req.Retention, req.State = r.Decoded.Recipe, keep.Reason, c.StateOf(r.ID, nil)
+	req.Conflicts = conflictsOf(core.KindRefresh, *req, r.Decoded)
 	req.Resources, _, _, err = c.RecipeAPI(&worker.Job{Leased: store.Leased{Resource: r.Resource}})
 	return err
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
+	"github.com/radial-project/radial/internal/controlplane/drift/policy"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/document"
@@ -41,8 +42,9 @@ type APIOptions struct {
 	// Owner, if not zero, is the resource on whose behalf writes are made. Written resources carry its ID in
 	// [OwnerTag], and existing resources without that tag value are neither taken over nor deleted.
 	Owner core.ID
-	// Move is passed on in the [Request] of each write.
-	Move bool
+	// Move and Drift are passed on in the [Request] of each write.
+	Move  bool
+	Drift policy.Write
 	// Allow authorizes every access. For a write, it also receives the properties.
 	Allow func(ctx context.Context, a Access, id core.ID, properties map[string]any) error
 	// WatchOperation returns a channel that signals when an operation finishes.
@@ -77,7 +79,8 @@ func (a *API) request(ctx context.Context, id core.ID, apiVersion string) Reques
 	}
 	return Request{
 		ID: id, APIVersion: apiVersion, SystemData: a.opts.SystemData, Parent: a.opts.Operation, Authorship: a.opts.Authorship,
-		Move: a.opts.Move, leader: leader, Visible: func(id core.ID) bool { return a.opts.Allow(ctx, AccessRead, id, nil) == nil },
+		Move: a.opts.Move, Drift: a.opts.Drift, leader: leader,
+		Visible: func(id core.ID) bool { return a.opts.Allow(ctx, AccessRead, id, nil) == nil },
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/admission"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/drift/baseline"
+	"github.com/radial-project/radial/internal/controlplane/drift/policy"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
@@ -136,6 +137,8 @@ type Options struct {
 	// AuthorizeRecipe authorizes access to control plane resources by the recipe of owner. For a write, it also
 	// receives the properties. If it is nil, recipes have no access.
 	AuthorizeRecipe func(ctx context.Context, owner core.Resource, a Access, id core.ID, properties map[string]any) error
+	// JudgeDrift compares the outputs of a resource whose write would not run its recipe. If it is nil, they count as intact.
+	JudgeDrift func(ctx context.Context, r core.Resource, outputs []core.Output) (baseline.Verdict, error)
 	// ForDraft returns a provider like this one that uses no other store than its argument. Package draft requires it.
 	ForDraft func(Store) *Provider
 	Now      func() time.Time
@@ -210,6 +213,8 @@ type Request struct {
 	Rerun bool
 	// Move allows a write to change the resource's environment, its application or the namespace of its outputs.
 	Move bool
+	// Drift is what a write adds to the resource's policy for drift.
+	Drift policy.Write
 	// Retry marks an empty PATCH that repeats a failed write, and so asks for no more than that write did.
 	Retry bool
 	// Visible reports whether an error may name another resource to the caller. If it is nil, none is named.

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/radial-project/radial/internal/controlplane/drift/baseline"
+	"github.com/radial-project/radial/internal/controlplane/drift/policy"
 	"github.com/radial-project/radial/internal/controlplane/grant"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/document"
@@ -38,6 +39,8 @@ type Status struct {
 	Refresh json.RawMessage `json:"refresh,omitempty"`
 	// Drift is nil until a run has recorded what it applied, or a check has found something.
 	Drift *baseline.State `json:"drift,omitempty"`
+	// Write is what the last write has added to the policy for drift.
+	Write policy.Write `json:"write,omitzero"`
 	// Existing means that the computed values and secrets came from a request instead of a recipe.
 	Existing bool `json:"existing,omitempty"`
 	// Moving means that the last write asked for a move, which includes the resources inside its recipe.

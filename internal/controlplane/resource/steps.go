@@ -141,9 +141,23 @@ func (w *write) checkRules(ctx context.Context) (err error) {
 
 func (w *write) seed(context.Context) (err error) {
 	if w.runsRecipe() {
-		err = w.p.PrepareRun(&w.Write.Resource, w.req.Rerun || w.Stored.State != core.StateSucceeded)
+		err = cmp.Or(w.p.PrepareRun(&w.Write.Resource, w.req.Rerun || w.Stored.State != core.StateSucceeded), w.recordDriftPolicy())
 	}
 	w.p.Sealer.Stamp(&w.Write.Resource)
+	return err
+}
+
+// recordDriftPolicy stores what the request adds to the policy for drift. A patch keeps the ignored fields, and a retry everything.
+func (w *write) recordDriftPolicy() error {
+	status, err := ReadStatus(w.Write.Resource)
+	next := w.req.Drift
+	if w.Verb == core.VerbPatch {
+		next.Force, next.Ignore = next.Force || w.req.Retry && status.Write.Force, status.Write.Ignore
+	}
+	if err == nil && next != status.Write {
+		status.Write = next
+		w.Write.Resource.Status, err = status.Encode()
+	}
 	return err
 }
 
@@ -172,7 +186,8 @@ func (w *write) confirmUnused(context.Context) error {
 }
 
 func (w *write) skipRunForPolicies(ctx context.Context) error {
-	if w.body.Existing == nil && w.body.Prune == nil && !w.req.Rerun && w.p.onlyPolicyChanges(ctx, w.Stored, w.Write.Resource, w.tv) {
+	if w.body.Existing == nil && w.body.Prune == nil && !w.req.Rerun && !w.req.Drift.Force &&
+		w.p.onlyPolicyChanges(ctx, w.Stored, w.Write.Resource, w.tv) {
 		w.Write.Resource.Secrets = w.Stored.Secrets // No recipe runs, so drop the random seed that was prepared for it.
 		w.p.Sealer.Stamp(&w.Write.Resource)
 		w.SkipTo(admission.Approval)

@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
-	"time"
 
 	wire "github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
@@ -19,12 +18,8 @@ import (
 	"github.com/radial-project/radial/internal/engine/diagnose"
 )
 
-const (
-	// repairWait is how long a request waits for its repair.
-	repairWait = time.Minute
-	// driftedObjectBytes estimates the memory for encoding one object of a report.
-	driftedObjectBytes = 2 << 10
-)
+// driftedObjectBytes estimates the memory for encoding one object of a report.
+const driftedObjectBytes = 2 << 10
 
 func (s *Server) newDrift() *drift.Service {
 	o := s.o
@@ -75,14 +70,14 @@ func (s *Server) driftSubject(r *armhttp.Request) (core.ID, error) {
 // listDrift serves [wire.DriftPath].
 func (s *Server) listDrift(w http.ResponseWriter, r *armhttp.Request) (err error) {
 	q := drift.Question{Show: s.driftShower(r.Context()), After: r.Query("after"), Wait: r.Wait(), Stopping: s.stopping}
-	if r.Query("id") != "" {
+	if q.Unchecked = strings.EqualFold(r.Query("unchecked"), "true"); r.Query("id") != "" {
 		if q.Subject, err = s.driftSubject(r); err != nil {
 			return err
 		}
 	}
 	list, err := s.drift.List(r.Context(), q)
 	for _, report := range list.Value {
-		err = cmp.Or(err, budget.From(r.Context()).Charge(len(report.Objects)*driftedObjectBytes))
+		err = cmp.Or(err, budget.From(r.Context()).Charge((1+len(report.Objects))*driftedObjectBytes))
 	}
 	if err != nil {
 		return err
@@ -111,23 +106,18 @@ func (s *Server) checkDrift(w http.ResponseWriter, r *armhttp.Request) (err erro
 	if q.ID, err = s.driftSubject(r); err != nil {
 		return err
 	}
-	if !auth.May(ctx, auth.Write)(q.ID) { // The route also runs for a resource that did not exist when the request was admitted.
+	by := drift.Requester{Check: s.drift.Check, MayWrite: auth.May(ctx, auth.Write), Show: s.driftShower(ctx)}
+	if !by.MayWrite(q.ID) { // The route also runs for a resource that did not exist when the request was admitted.
 		return core.Errorf(core.CodeNotFound, "%s does not exist", q.ID)
 	}
-	check := s.drift.Check
 	if s.o.NoWorkers {
-		check = s.driftQueue().Ask
+		by.Check = s.driftQueue().Ask
 	}
-	report, err := s.drift.RightsOf(ctx).Narrow(check)(ctx, q)
-	if err == nil && q.Repair {
-		waiting, cancel := context.WithTimeout(ctx, repairWait)
-		defer cancel()
-		report, err = s.drift.AwaitRepair(waiting, q.ID, report)
-	}
+	by.Check = s.drift.RightsOf(ctx).Narrow(by.Check)
+	report, err := s.drift.CheckAll(ctx, q, by)
 	if err != nil {
 		return err
 	}
-	report, _ = s.driftShower(ctx)(q.ID, report)
 	w.Header().Set("Cache-Control", "no-store")
 	return armhttp.WriteJSON(w, http.StatusOK, report)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/deployment"
 	"github.com/radial-project/radial/internal/controlplane/resource"
+	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
 )
@@ -228,6 +229,29 @@ func (s *operationAPI) cancelOperation(w http.ResponseWriter, r *armhttp.Request
 	}
 	armhttp.SetAsync(w, r, op.ResourceID, op.ID)
 	return armhttp.WriteJSON(w, http.StatusAccepted, toWireOperation(op))
+}
+
+// supersedeOperation cancels a write that only waits for readiness, so that a newer one can follow at once. It returns 204 when the
+// operation and its descendants have ended, and 409 while they have other work.
+func (s *operationAPI) supersedeOperation(w http.ResponseWriter, r *armhttp.Request) error {
+	ctx := r.Context()
+	op, err := s.store.Operation(ctx, r.Vars["operation"])
+	if err != nil {
+		return err
+	}
+	if !op.State.Terminal() {
+		waits, err := worker.OnlyWaits(ctx, s.store, op)
+		if err != nil {
+			return err
+		}
+		reason := core.Errorf(core.CodeCanceled, "the operation only waited for readiness, and a newer request has superseded it")
+		if !waits || op.Kind != core.KindWrite || !s.provider.Admitter.Cancel(ctx, op.ID, reason) {
+			return core.Errorf(core.CodeConflict, "operation %s does more than to wait for readiness: try again, or cancel it", op.ID).
+				WithTarget(op.ID)
+		}
+	}
+	w.WriteHeader(http.StatusNoContent)
+	return nil
 }
 
 // retryOperation reruns a failed or canceled operation and returns 202 with the new one. A write is retried as

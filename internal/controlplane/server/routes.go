@@ -106,6 +106,7 @@ func (s *operationAPI) routes(add addRoute) {
 	add(statuses+"/{operation}", methods{"GET": auth.AtOperation(auth.Read).To(s.operationStatus).As(quota.LongPolls)})
 	add(statuses+"/{operation}/messages", methods{"GET": auth.AtOperation(auth.Read).To(s.operationMessages).As(quota.LongPolls)})
 	add(statuses+"/{operation}/cancel", methods{"POST": auth.AtOperation(auth.Write).To(s.cancelOperation)})
+	add(statuses+"/{operation}/supersede", methods{"POST": auth.AtOperation(auth.Write).To(s.supersedeOperation)})
 	add(statuses+"/{operation}/retry", methods{"POST": auth.AtOperation(auth.Write).To(s.retryOperation)})
 	add(planePattern+"/providers/{namespace}/locations/{location}/operationresults/{operation}",
 		methods{"GET": auth.AtOperation(auth.Read).To(s.operationResult).As(quota.LongPolls)})

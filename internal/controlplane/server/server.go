@@ -22,6 +22,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/credential"
 	"github.com/radial-project/radial/internal/controlplane/deployment"
 	"github.com/radial-project/radial/internal/controlplane/drift"
+	"github.com/radial-project/radial/internal/controlplane/drift/baseline"
 	"github.com/radial-project/radial/internal/controlplane/evaluator"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/controlplane/plan"
@@ -258,6 +259,9 @@ func (s *Server) newProvider(resources resource.Store, gate admission.Gate) *res
 		WatchOperation: o.Feed.Operation, AuthorizeRecipe: (&recipePolicy{resources, o.Types}).authorize, Templates: templates,
 		Authorship: authorship, Cluster: o.Deployments.Base.Cluster, Gate: gate, CheckRegistrations: registration.CheckWrite,
 		NewRules: func(p *resource.Provider) resource.Rules { return constraint.New(p, s.rules) },
+		JudgeDrift: func(ctx context.Context, r core.Resource, outputs []core.Output) (baseline.Verdict, error) {
+			return s.drift.Judge(ctx, r, outputs)
+		},
 		ForDraft: func(draft resource.Store) *resource.Provider { return s.newProvider(draft, admission.Open) },
 	})
 }

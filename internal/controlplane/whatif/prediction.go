@@ -69,6 +69,16 @@ func (p *Prediction) ChangesSecrets(ctx context.Context, id core.ID) bool {
 	return p.draft.ChangesSecrets(ctx, id)
 }
 
+// DriftLeft describes the drift that the template's write of a resource would leave as it is, or returns "".
+func (p *Prediction) DriftLeft(id core.ID) string {
+	row, _ := p.draft.Row(id)
+	status, err := resource.ReadStatus(row.Resource)
+	if err != nil || status.Drift == nil || row.Unknown {
+		return ""
+	}
+	return status.Drift.Warning
+}
+
 // Complete predicts the operation that the last write or deletion of a resource has started.
 func (p *Prediction) Complete(ctx context.Context, id core.ID) error {
 	row, drafted := p.draft.Row(id)

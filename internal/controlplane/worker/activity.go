@@ -28,7 +28,8 @@ type activity struct {
 	pool *Pool
 	op   *core.Operation
 	// stopped is closed when the operation must stop. It then cleans up without waiting for a worker.
-	stopped <-chan struct{}
+	stopped   <-chan struct{}
+	readiness readiness
 
 	mu     sync.Mutex
 	busy   int
@@ -48,14 +49,17 @@ func (p *Pool) admit(op *core.Operation) *activity {
 func (a *activity) start(ctx context.Context) (context.Context, error) {
 	a.stopped = ctx.Done()
 	a.Begin()
-	return core.WithActivity(ctx, a), context.Cause(ctx)
+	return core.WithReadiness(core.WithActivity(ctx, a), a.readiness.count), context.Cause(ctx)
 }
 
 // Begin implements [core.Activity].
 func (a *activity) Begin() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.busy++; a.closed {
+	if a.busy++; a.busy == 1 {
+		a.readiness.setIdle(false)
+	}
+	if a.closed {
 		return
 	}
 	if a.ticket == nil {
@@ -79,11 +83,12 @@ func (a *activity) Begin() {
 func (a *activity) End() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	switch a.busy--; {
-	case a.busy > 0:
-	case a.idle == nil:
+	if a.busy--; a.busy > 0 {
+		return
+	}
+	if a.readiness.setIdle(true); a.idle == nil {
 		a.idle = time.AfterFunc(yieldDelay, a.yield)
-	default:
+	} else {
 		a.idle.Reset(yieldDelay)
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 )
 
 // Applied is a resource as a deployment has written it, so that it can be previewed again without the template.
@@ -19,6 +20,9 @@ type Applied struct {
 	Properties map[string]any
 	// Live is the resulting object, if the resource is a Kubernetes Secret.
 	Live map[string]any
+	// Assigned is the result of [kubernetes.Assigned] for a Kubernetes object, and Warning says which declared values it lacks.
+	Assigned map[string]any
+	Warning  string
 	// NeedsCredentials reports that the resource can only be reached with credentials that are not stored.
 	NeedsCredentials bool
 }
@@ -55,17 +59,37 @@ func (it *item) reportApplied(ctx context.Context) {
 	if !a.NeedsCredentials {
 		a.Properties, err = it.producer.tracked(ctx, s.Sent)
 	}
-	if err == nil && a.Properties != nil && strings.EqualFold(it.declared.Type, "core/Secret") {
-		if s.Properties == nil { // An earlier attempt has written it.
-			registerSecretData(ctx, it.declared.Type, a.Properties)
-			s, err = it.dest.target.Get(ctx, it.reference())
-		}
+	isSecret := strings.EqualFold(it.declared.Type, "core/Secret")
+	if err == nil && a.Properties != nil && s.Properties == nil && (isSecret || strings.EqualFold(it.declared.Type, "core/Service")) {
+		registerSecretData(ctx, it.declared.Type, a.Properties)
+		s, err = it.dest.target.Get(ctx, it.reference()) // An earlier attempt has written it.
+	}
+	if it.isKubernetes() {
+		a.Assigned, a.Warning = kubernetes.Assigned(s.Properties), it.warning()
+	}
+	if isSecret && a.Properties != nil {
 		a.Live = s.Properties
 	}
 	if err != nil {
 		a.Properties = nil // The deployment has succeeded nonetheless.
 	}
 	report(a)
+}
+
+// warning returns the warning of the item's write in this run, with the item's name, or "".
+func (it *item) warning() string {
+	it.r.mu.Lock()
+	defer it.r.mu.Unlock()
+	if it.entry.handle.Warning == "" {
+		return ""
+	}
+	return it.title() + ": " + it.entry.handle.Warning
+}
+
+// lastApplied implements [extension.Conflicts].LastApplied. The dry runs before a deployment need it too, and have no journal entry.
+func (r *run) lastApplied(id core.ID) string {
+	h, _ := readHandle(r.previous[id.Key()]) // The journal need not have the object.
+	return h.Ref.Applied
 }
 
 // tracked implements [producer]. It evaluates a resource that an earlier attempt has deployed again.

@@ -130,7 +130,9 @@ func (it *item) reference() extension.Ref {
 func (it *item) resource(body map[string]any) extension.Resource {
 	res := it.declared
 	res.Properties, res.Owner, res.HashKey, res.PreviewOnly = body, it.r.req.Owner, it.r.req.Azure.HashKey, it.r.partial
-	res.Batch, res.Force = it.r.req.Batch, it.r.req.Estimate && it.r.req.Applied != nil
+	res.Batch, res.Reconstruct = it.r.req.Batch, it.r.req.Estimate && it.r.req.Applied != nil
+	res.Conflicts = it.r.req.Conflicts
+	res.Conflicts.LastApplied = it.r.lastApplied
 	return res
 }
 

@@ -67,6 +67,8 @@ type Request struct {
 	// IdentifyOnly makes [Engine.Preview] find out which resources the template declares, and who has them now. It reads each
 	// resource in place of a dry run, so it succeeds although they have other owners.
 	IdentifyOnly bool
+	// Conflicts says what happens to the fields of Kubernetes objects that other clients have changed.
+	Conflicts extension.Conflicts
 	// Batch is passed to the targets by [Engine.Preview]; see [extension.Resource].
 	Batch *extension.RunCache
 	// Preflight dry-runs every fully known resource before the first one is created, so that an invalid resource

@@ -145,7 +145,9 @@ func (t ControlPlane) Apply(ctx context.Context, r Resource) (State, error) {
 }
 
 func warningOf(resource map[string]any) string {
-	return core.StringAt(resource, "properties", "status", "warning")
+	status, _, _ := core.LookupPointer(resource, "/properties/status")
+	fields, _ := status.(map[string]any)
+	return strings.Trim(core.StringAt(fields, "warning")+"; "+core.StringAt(fields, "drift", "warning"), "; ")
 }
 
 // AwaitOperation implements [Target].

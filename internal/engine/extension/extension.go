@@ -58,8 +58,10 @@ type Resource struct {
 	// Unevaluated set, so that a target can read them together. The target may then omit the dry run of a resource that
 	// Apply would not write.
 	PreviewOnly bool
-	// Force makes the preview of a Kubernetes object ignore the fields that other managers own. Apply never forces.
-	Force bool
+	// Conflicts applies to the write of a Kubernetes object, and to its preview.
+	Conflicts Conflicts
+	// Reconstruct makes the preview of a Kubernetes object show what an earlier run has applied, whatever others have changed since.
+	Reconstruct bool
 }
 
 // Ref identifies a resource for Get and Delete. It is stored as the handle of an output and contains no
@@ -79,7 +81,7 @@ type Ref struct {
 	Created time.Time `json:"created,omitzero"`
 	// Requested is when a creation began whose outcome has not been recorded. It is zero otherwise.
 	Requested time.Time `json:"requested,omitzero"`
-	// Applied is a keyed hash of the last write and of its result, for a target that does not return all that it was sent.
+	// Applied holds keyed hashes of the last write. By them a target recognizes values that it does not return, or that others have set back.
 	Applied string `json:"applied,omitempty"`
 	// Version makes Delete fail with [ErrChanged] unless the resource is still as a [Finding] saw it. It is never stored.
 	Version string `json:"-"`
@@ -149,8 +151,8 @@ type Target interface {
 	// The returned Ref is deterministic; its ID is zero if the target cannot know the name yet. A target that
 	// cannot preview returns CodePreviewNotSupported, which does not fail a deployment.
 	Preview(ctx context.Context, r Resource) (State, error)
-	// Apply creates or updates a resource and waits until it is ready. It is idempotent. If another manager
-	// owns a field, the error names the field and the manager. Apply does not take over a resource that has
+	// Apply creates or updates a resource and waits until it is ready. It is idempotent. If it may not take
+	// a field of another manager, the error names both. Apply does not take over a resource that has
 	// another owner or none, and returns core.CodeConflict with the owner's name instead. The error may be [Pending]. Even with an
 	// error, a reference with an ID says whether the resource exists or may exist, and must be recorded.
 	Apply(ctx context.Context, r Resource) (State, error)

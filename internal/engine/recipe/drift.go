@@ -10,14 +10,17 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
-// Drifted is an object that differs from the state that its driver has stored, and that a run would change back.
+// Drifted is an object that a run would create again or update, according to the state that its driver has stored.
 type Drifted struct {
 	// ID and Address are as in [Change], and Type is the driver's name for the object's kind.
 	ID            core.ID
 	Address, Type string
 	Deleted       bool
-	// Differences may contain secrets.
-	Differences []extension.Difference
+	// Differences are the declared values that have changed since the state was stored, and Pending are the other ones that the run
+	// would set. Both may contain secrets.
+	Differences, Pending []extension.Difference
+	// Added reports that the run would remove something that is not declared.
+	Added bool
 }
 
 // ErrOutdated is returned if a run would not repeat the last one.

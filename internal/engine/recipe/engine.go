@@ -109,8 +109,9 @@ type Request struct {
 	Confined bool
 	// Permit, if set, is the source of [Request.ObtainPermit].
 	Permit func(context.Context) (core.Permit, error)
-	// Applied is as in [deploy.Request].
-	Applied func(deploy.Applied)
+	// Applied and Conflicts are as in [deploy.Request].
+	Applied   func(deploy.Applied)
+	Conflicts extension.Conflicts
 	// The remaining fields are as in [Run].
 	Record    func(ctx context.Context, put []core.Output, drop []core.ID) error
 	Progress  func(message string)

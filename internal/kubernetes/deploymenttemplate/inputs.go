@@ -156,7 +156,7 @@ func (p *pass) triggers() []any {
 // tagsOf returns the annotations that take effect as tags of the stack.
 func tagsOf(t *radapp.DeploymentTemplate) map[string]string {
 	tags := map[string]string{}
-	for _, key := range []string{radapp.AnnotationDrift, radapp.AnnotationDriftIgnore} {
+	for _, key := range []string{radapp.AnnotationDrift, radapp.AnnotationDriftIgnore, radapp.AnnotationForceConflicts} {
 		if value, ok := t.Annotations[key]; ok {
 			tags[key] = value
 		}

@@ -174,7 +174,7 @@ func (p *pass) observeStack(ctx context.Context) error {
 	}
 	p.redactSecretsOf(stack)
 	if p.stack, status.Stack = stack, p.id.String(); isRunning(stack) {
-		return p.progress()
+		return p.awaitRun(ctx)
 	}
 	status.Operation, status.OutputResources = nil, p.outputsOf(stack)
 	switch {

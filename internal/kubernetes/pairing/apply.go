@@ -5,6 +5,7 @@ import (
 	"context"
 	"maps"
 	"strings"
+	"time"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
@@ -129,8 +130,11 @@ func (r *Runner) Apply(ctx context.Context, desired Desired, rec *Record) (Outco
 	RecordIntent(desired, rec)
 	hash := desired.Hash()
 	running, err := r.poll(ctx, rec, desired.RetryOn)
-	if err != nil || running && rec.Operation.OperationKind == PUT {
+	if err != nil {
 		return Outcome{State: InProgress}, err
+	}
+	if running && rec.Operation.OperationKind == PUT {
+		return r.awaitPut(ctx, hash, rec.Operation)
 	}
 	live, etag, err := r.API.Get(ctx, desired.ID, desired.APIVersion)
 	// The server forbids reading a resource of another namespace. In that case the response to the PUT
@@ -165,6 +169,21 @@ func (r *Runner) Apply(ctx context.Context, desired Desired, rec *Record) (Outco
 		return Outcome{State: InProgress, Resource: live}, nil
 	}
 	return r.put(ctx, desired, hash, live, rec)
+}
+
+// awaitPut returns the outcome while the object's own PUT runs. It asks to supersede one for another state than that with the given hash.
+func (r *Runner) awaitPut(ctx context.Context, hash string, op *Operation) (Outcome, error) {
+	if r.Supersede == nil || op.Hash == hash {
+		return Outcome{State: InProgress}, nil
+	}
+	err := r.Supersede(ctx, client.OperationName(op.ResumeToken))
+	return Outcome{State: InProgress, RetryAfter: SupersedeAgain(r.now().Sub(op.Started))}, err
+}
+
+// SupersedeAgain returns when to ask again to supersede an operation of the given age. The change stream announces its end, but not that
+// it has begun to wait for readiness.
+func SupersedeAgain(age time.Duration) time.Duration {
+	return min(max(age/4, time.Second), 15*time.Second)
 }
 
 // ETagBeforeDrift returns the ETag that a [Record] has for a resource. A report of drift changes no value. It is no reason to hold a

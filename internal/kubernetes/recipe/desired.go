@@ -87,7 +87,7 @@ func tagsOf(recipe *radapp.Recipe) map[string]string {
 	if isProtected(recipe) {
 		tags[radapp.AnnotationProtect] = "true"
 	}
-	for _, key := range []string{radapp.AnnotationDrift, radapp.AnnotationDriftIgnore} {
+	for _, key := range []string{radapp.AnnotationDrift, radapp.AnnotationDriftIgnore, radapp.AnnotationForceConflicts} {
 		if value, ok := recipe.Annotations[key]; ok {
 			tags[key] = value
 		}

@@ -60,6 +60,7 @@ type Server interface {
 	pairing.API
 	pairing.ActionAPI
 	Type(ctx context.Context, resourceType string) (client.Type, error)
+	Supersede(ctx context.Context, operation string) error
 }
 
 // Options configures the controller.
@@ -99,7 +100,7 @@ func Setup(mgr manager.Manager, o Options) error {
 		events:  mgr.GetEventRecorder(fieldManager),
 	}
 	r.sources.Interval = sourceInterval
-	r.runner = pairing.Runner{API: o.Server, OwnerGone: OwnerGone(r.live, o.Cluster), Log: o.Log, Now: o.Now}
+	r.runner = pairing.Runner{API: o.Server, Supersede: o.Server.Supersede, OwnerGone: OwnerGone(r.live, o.Cluster), Log: o.Log, Now: o.Now}
 	return ctrl.NewControllerManagedBy(mgr).
 		Named("recipe").
 		For(&radapp.Recipe{}, builder.WithPredicates(predicate.Funcs{UpdateFunc: r.needsReconcile})).

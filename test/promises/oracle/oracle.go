@@ -32,6 +32,7 @@ const (
 	Transient       Exception = "Transient objects"
 	Retrying        Exception = "Retries"
 	ReadyButDrifted Exception = "Ready but drifted"
+	Scaled          Exception = "Scaled"
 	Kept            Exception = "Kept"
 	Retained        Exception = "Retained"
 	Detached        Exception = "Detached"

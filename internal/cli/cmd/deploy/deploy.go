@@ -78,6 +78,7 @@ func (o *deployOptions) addTargetFlags(f *cmdutil.Factory, c *cobra.Command) {
 	flags.StringVar(&o.name, "name", "", "name of the deployment (default: the file name without its extension)")
 	o.AddMembershipFlags(f, c)
 	cmdutil.MoveFlag(c, &o.write.Move)
+	cmdutil.ForceConflictsFlag(c, &o.write.ForceConflicts)
 }
 
 // NewValidateCommand returns radial validate.

@@ -39,6 +39,14 @@ func (o *options) addExitCode(c *cobra.Command) {
 	c.Flags().BoolVar(&o.exitCode, "exit-code", false, "exit with code 5 if something has drifted or could not be checked")
 }
 
+// subjectArgs requires a name, or a flag that selects members.
+func (o *options) subjectArgs(c *cobra.Command, args []string) error {
+	if len(args) == 0 && cmp.Or(o.Application, o.Environment, o.Group) != "" {
+		return nil
+	}
+	return cobra.ExactArgs(1)(c, args)
+}
+
 // completeNames offers what has drifted.
 func completeNames(ctx context.Context, r cmdutil.CompletionRequest) ([]string, error) {
 	return cmdutil.FromServer(r, func(cp *cmdutil.ControlPlane) ([]arm.DriftReport, error) {
@@ -64,7 +72,7 @@ not watch on a schedule. radial drift check compares now.`,
 			if err != nil {
 				return err
 			}
-			list, err := cp.API.Drift(ctx, id)
+			list, err := cp.API.DriftAndUnchecked(ctx, id)
 			if err != nil {
 				return err
 			}
@@ -81,16 +89,17 @@ not watch on a schedule. radial drift check compares now.`,
 func newCheck(f *cmdutil.Factory) *cobra.Command {
 	var o options
 	c := &cobra.Command{
-		Use: "check " + subjectUsage, Args: cobra.ExactArgs(1),
-		Short:   "Compare the objects of a resource or a stack now",
-		Long:    "Compare all objects of a resource or a stack with what Radial last applied. In the mode repair, drift is then repaired.",
-		Example: "  radial drift check db -a shop --exit-code",
+		Use: "check [" + subjectUsage + "]", Args: o.subjectArgs,
+		Short: "Compare the objects of a resource, a stack, an application or an environment now",
+		Long: `Compare all objects with what Radial last applied. A stack includes its resources. Without a name,
+-a, -e or -g selects all their members. In the mode repair, drift is then repaired.`,
+		Example: "  radial drift check db -a shop --exit-code\n  radial drift check -e production",
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
-			id, err := o.find(ctx, cp, args[0])
+			id, err := o.scope(ctx, cp, args)
 			if err != nil {
 				return err
 			}
-			stop := cp.Term.StartSpinner("checking " + args[0])
+			stop := cp.Term.StartSpinner("checking " + id.Name())
 			report, err := cp.API.CheckDrift(ctx, id)
 			if stop(); err != nil {
 				return err
@@ -107,20 +116,21 @@ func newRepair(f *cmdutil.Factory) *cobra.Command {
 	var o options
 	var recreate bool
 	c := &cobra.Command{
-		Use: "repair " + subjectUsage, Args: cobra.ExactArgs(1),
+		Use: "repair [" + subjectUsage + "]", Args: o.subjectArgs,
 		Short: "Restore what Radial last applied",
 		Long: `Set the drifted fields back, and recreate deleted objects. Nothing is deleted, and no newer recipe or
-setting is applied. The command fails if drift remains.
+setting is applied. A stack includes its resources. Without a name, -a, -e or -g selects all their
+members. The command fails if drift remains.
 
 A deleted object that may have held data, such as a claim or a database, comes back empty. It is
 recreated only with --recreate.`,
 		Example: "  radial drift repair web\n  radial drift repair Radius.Data/postgreSqlDatabases/db --recreate",
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
-			id, err := o.find(ctx, cp, args[0])
+			id, err := o.scope(ctx, cp, args)
 			if err != nil {
 				return err
 			}
-			stop := cp.Term.StartSpinner("repairing " + args[0])
+			stop := cp.Term.StartSpinner("repairing " + id.Name())
 			report, err := repair(ctx, cp, id, recreate)
 			if stop(); err != nil {
 				return err
@@ -212,6 +222,9 @@ func nameOf(text string) string {
 	id, err := core.ParseID(text)
 	if err != nil {
 		return text
+	}
+	if id.IsScope() {
+		return "group " + id.Group()
 	}
 	if strings.EqualFold(id.Type(), stack.Type) {
 		return "stack/" + id.Name()

@@ -7,11 +7,18 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/core"
 )
 
 // text describes a report for people.
 func text(r arm.DriftReport) string {
-	lines := []string{fmt.Sprintf("%s in group %s (mode %s)", nameOf(r.ID), ui.GroupFromID(r.ID), r.Mode)}
+	lines := []string{nameOf(r.ID)}
+	if id, err := core.ParseID(r.ID); err != nil || id.IsResource() {
+		lines[0] += " in group " + ui.GroupFromID(r.ID)
+	}
+	if r.Mode != "" {
+		lines[0] += " (mode " + r.Mode + ")"
+	}
 	if !r.Detected.IsZero() {
 		lines[0] += " has drifted since " + ui.FormatTime(r.Detected)
 	}
@@ -35,6 +42,9 @@ func text(r arm.DriftReport) string {
 
 func objectLines(o arm.DriftedObject) []string {
 	name := o.Kind + " " + strings.TrimPrefix(o.Namespace+"/"+o.Name, "/")
+	if o.Member != "" {
+		name += " of " + nameOf(o.Member)
+	}
 	lines := []string{"  ~ " + name}
 	if o.Change == arm.DriftDeleted {
 		lines[0] = "  - " + name + " was deleted; nothing records by whom"

@@ -214,6 +214,7 @@ properties alone or a whole resource. Values from --set override the file. Use -
 		"environment name or id (default without an application: the one set by radial env switch)")
 	f.ApplicationFlag(c, &application, "application name or id")
 	cmdutil.MoveFlag(c, &write.Move)
+	cmdutil.ForceConflictsFlag(c, &write.ForceConflicts)
 	return c
 }
 

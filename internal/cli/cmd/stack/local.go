@@ -124,7 +124,7 @@ func (l localStacks) watch(steps *ui.StepPrinter, in *local.Input) (stop func())
 func inputOf(in stackInput) local.Input {
 	return local.Input{
 		Template: in.text, Parameters: in.inputs.Parameters, ExtensionConfigs: in.inputs.Extensions, Unmanage: in.unmanage, Deny: in.deny,
-		Description: in.description, Credentials: in.credentials, Move: in.move,
+		Description: in.description, Credentials: in.credentials, Move: in.move, ForceConflicts: in.force,
 	}
 }
 

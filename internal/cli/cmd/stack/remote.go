@@ -77,7 +77,7 @@ func (p remoteStacks) apply(ctx context.Context, name string, in stackInput) (ar
 	if err != nil {
 		return arm.Stack{}, err
 	}
-	a, err := p.cp.API.Put(ctx, p.id(name), client.APIVersionStacks, body, client.Precondition{Move: in.move, Plan: in.plan})
+	a, err := p.cp.API.Put(ctx, p.id(name), client.APIVersionStacks, body, in.precondition())
 	if core.IsCode(err, core.CodeNotFound) {
 		return arm.Stack{}, fmt.Errorf("%w (run radial group create %s)", err, p.id(name).Group())
 	}
@@ -151,7 +151,7 @@ func (p remoteStacks) preview(ctx context.Context, name string, in stackInput) (
 	if err != nil {
 		return nil, err
 	}
-	return p.cp.API.PreviewStack(ctx, p.id(name), body, client.Precondition{Move: in.move})
+	return p.cp.API.PreviewStack(ctx, p.id(name), body, in.precondition())
 }
 
 // savePlan saves the preview of an update as a plan, and shows it.
@@ -161,7 +161,7 @@ func (p remoteStacks) savePlan(ctx context.Context, name string, in stackInput, 
 		return err
 	}
 	stop := p.cp.Term.StartSpinner("comparing")
-	plan, err := p.cp.API.SavePlan(ctx, p.id(name), body, client.Precondition{Move: in.move})
+	plan, err := p.cp.API.SavePlan(ctx, p.id(name), body, in.precondition())
 	if stop(); err != nil {
 		return err
 	}
@@ -184,4 +184,9 @@ func completeStacks(ctx context.Context, r cmdutil.CompletionRequest) ([]string,
 	return cmdutil.FromServer(r, func(cp *cmdutil.ControlPlane) ([]arm.Stack, error) {
 		return remoteStacks{cp: cp, group: cmp.Or(r.Flag("group"), setup.DefaultName)}.list(ctx)
 	}, func(s arm.Stack) string { return s.Name })
+}
+
+// precondition returns the options of the request.
+func (in stackInput) precondition() client.Precondition {
+	return client.Precondition{Move: in.move, ForceConflicts: in.force, Plan: in.plan}
 }

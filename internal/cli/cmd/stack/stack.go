@@ -43,7 +43,7 @@ type stackOptions struct {
 	credentials []string
 	yes         bool
 	exitCode    bool
-	move        bool
+	move, force bool
 	plan        string
 	savePlan    bool
 	local       localFlags
@@ -57,7 +57,7 @@ type stackInput struct {
 	deny        stack.DenySettings
 	description string
 	tags        map[string]string
-	move        bool
+	move, force bool
 	plan        string
 	// credentials are keyed by cluster fingerprint ("" for any cluster) or by extension name. They are never
 	// printed.
@@ -113,6 +113,7 @@ func (o *stackOptions) addInputFlags(f *cmdutil.Factory, c *cobra.Command) {
 	f.LockedFlag(c)
 	o.deploy.AddMembershipFlags(f, c)
 	cmdutil.MoveFlag(c, &o.move)
+	cmdutil.ForceConflictsFlag(c, &o.force)
 	o.unmanageFlag(f, c, "delete")
 	flags.StringVar(&o.deny, "deny-settings-mode", "none",
 		"protect managed Kubernetes objects from other clients: none, denyDelete or denyWriteAndDelete")
@@ -193,7 +194,7 @@ func readStack(ctx context.Context, f *cmdutil.Factory, o stackOptions) (in stac
 	if o.local.local && (o.savePlan || o.plan != "") {
 		return in, exit.Usagef("plans are kept by a control plane, so they cannot be used with --local")
 	}
-	in.description, in.move, in.plan = o.description, o.move, o.plan
+	in.description, in.move, in.force, in.plan = o.description, o.move, o.force, o.plan
 	in.tags = map[string]string{radapp.AnnotationDrift: o.drift, radapp.AnnotationDriftIgnore: strings.Join(o.driftIgnore, ",")}
 	if maps.DeleteFunc(in.tags, func(_, value string) bool { return value == "" }); len(in.tags) > 0 && o.local.local {
 		return in, exit.Usagef("--drift and --drift-ignore need a control plane, which notices the changes: omit them or --local")

@@ -41,11 +41,15 @@ type Record struct {
 	Objects map[string]Object `json:"objects"`
 	// Salt is the key of the hashes that take the place of a stack's secrets.
 	Salt string `json:"salt,omitempty"`
+
+	// warnings become [State].Warning.
+	warnings []string
 }
 
 // Object is one applied resource. Its first fields are those of [deploy.Applied].
 type Object struct {
 	Properties       map[string]any `json:"properties,omitempty"`
+	Assigned         map[string]any `json:"assigned,omitempty"`
 	NeedsCredentials bool           `json:"needsCredentials,omitempty"`
 	// Secrets are the texts in Properties that no report may show.
 	Secrets []string `json:"secrets,omitempty"`
@@ -82,7 +86,10 @@ func (c *Collector) Record(ctx context.Context, hashSecrets bool) *Record {
 		r.Salt = rand.Text()
 	}
 	for _, a := range c.applied {
-		o := Object{Properties: a.Properties, NeedsCredentials: a.NeedsCredentials}
+		o := Object{Properties: a.Properties, Assigned: a.Assigned, NeedsCredentials: a.NeedsCredentials}
+		if a.Warning != "" {
+			r.warnings = append(r.warnings, redact.Text(ctx, a.Warning))
+		}
 		var data map[string]any
 		if a.Live != nil && o.Properties != nil {
 			if settled, err := kubernetes.Settled(o.Properties, a.Live); err == nil { // Otherwise the apply has failed.
@@ -176,21 +183,35 @@ func (r *Record) Restore(ctx context.Context, o Object, live map[string]any) (pr
 	return properties, complete
 }
 
-// Save stores the record of an operation, and returns the state that the operation must store when it ends. That is nil if the run
-// has applied nothing. Until then, the stored state names another operation, so an interruption leaves no record that seems valid.
-func (r *Record) Save(ctx context.Context, to recipe.StateStore, operation string, now time.Time, before State) (*State, error) {
+// maxWarning limits [State].Warning, in bytes.
+const maxWarning = 1000
+
+// Save stores the record of an operation, and returns the state that the operation must store when it ends. That is nil if there is
+// nothing to remember. Until then, the stored state names another operation, so an interruption leaves no record that seems valid.
+func (r *Record) Save(ctx context.Context, to recipe.StateStore, operation string, now time.Time, before State) (s *State, err error) {
 	if len(r.Objects) == 0 {
-		if before.Recorded == "" {
-			return nil, nil
+		if before.Recorded != "" {
+			err = to.Write(ctx, map[string][]byte{attachment: nil})
 		}
-		return nil, to.Write(ctx, map[string][]byte{attachment: nil})
+		if len(before.Scaled) > 0 { // A Terraform module has objects without a record.
+			s = &State{Scaled: before.Scaled}
+		}
+		return s, err
 	}
 	r.Operation, r.Time = operation, now
 	raw, err := json.Marshal(r)
 	if err != nil {
 		return nil, core.Errorf(core.CodeInternal, "cannot encode what was applied")
 	}
-	return &State{Recorded: operation}, to.Write(ctx, map[string][]byte{attachment: raw})
+	slices.Sort(r.warnings)
+	s = &State{Recorded: operation, Warning: core.Truncate(strings.Join(r.warnings, "; "), maxWarning)}
+	for key, o := range r.Objects {
+		if s.Unreachable = s.Unreachable || o.NeedsCredentials; slices.Contains(before.Scaled, key) {
+			s.Scaled = append(s.Scaled, key)
+		}
+	}
+	slices.Sort(s.Scaled)
+	return s, to.Write(ctx, map[string][]byte{attachment: raw})
 }
 
 // Load returns the record that a state names, or nil if there is none.

@@ -24,8 +24,24 @@ type State struct {
 	// Deleted has the deleted resources of a Terraform module by their addresses. A repair that fails or is interrupted may remove
 	// them from the module's state and from the inventory, and Report lists only the first.
 	Deleted map[string]Deletion `json:"deleted,omitempty"`
+	// Scaled holds the sorted keys of the objects whose replicas an autoscaler was the last to set. It outlasts runs.
+	Scaled []string `json:"scaled,omitempty"`
+	// Warning says how the last write has left the objects different from their declaration.
+	Warning string `json:"warning,omitempty"`
+	// Outdated says what still refers to an object that a repair has replaced.
+	Outdated string `json:"outdated,omitempty"`
+	// Unreachable reports that the record has objects whose credentials are not stored.
+	Unreachable bool `json:"unreachable,omitempty"`
 	// ETag is the entity tag that the resource had before its reports and repairs changed it.
 	ETag string `json:"etag,omitempty"`
+}
+
+// Verdict says what a write does about the drift of a resource whose recipe and inputs are unchanged.
+type Verdict struct {
+	// Run makes the recipe run, which restores the objects or fails on a conflict.
+	Run bool
+	// Warning, for a recipe that does not run, says what differs or could not be compared.
+	Warning string
 }
 
 // Attempt is a repair of one object.
@@ -77,6 +93,9 @@ func (s State) Shown(r core.Resource, live *core.Operation) map[string]any {
 		if repair := s.Report.Repair; repair != nil && repair.State == arm.RepairStopped {
 			shown["repairStopped"] = repair.Reason
 		}
+	}
+	if s.Warning != "" {
+		shown["warning"] = s.Warning
 	}
 	if store.SameWrite(s.ETag, r.ETag) {
 		shown["previousETag"] = s.ETag

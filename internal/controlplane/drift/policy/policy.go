@@ -22,6 +22,8 @@ type Policy struct {
 	Mode     string
 	Interval time.Duration
 	Ignore   []Rule
+	// Force lets a run take the fields that others have changed.
+	Force bool
 }
 
 // Rule names fields whose changes are no drift.
@@ -58,9 +60,12 @@ func Of(environment json.RawMessage, tags map[string]string) Policy {
 	if d, err := time.ParseDuration(s.Interval); err == nil {
 		p.Interval = max(d, MinInterval)
 	}
-	rules, _ := parseRules(tags[radapp.AnnotationDriftIgnore])
-	p.Ignore = append(s.Ignore, rules...)
-	return p
+	p.Ignore = s.Ignore
+	return p.With(Write{Force: forces(tags), Ignore: tags[radapp.AnnotationDriftIgnore]})
+}
+
+func forces(tags map[string]string) bool {
+	return strings.EqualFold(tags[radapp.AnnotationForceConflicts], "true")
 }
 
 func modeOf(text string) string {
@@ -117,6 +122,10 @@ func covers(path, pointer string) bool {
 func CheckTags(tags map[string]string) error {
 	if mode, ok := tags[radapp.AnnotationDrift]; ok && modeOf(mode) == "" {
 		return core.Errorf(core.CodeInvalidContent, "%s is %.40q: it must be off, report or repair", radapp.AnnotationDrift, mode).
+			WithTarget("tags")
+	}
+	if text, ok := tags[radapp.AnnotationForceConflicts]; ok && !forces(tags) && !strings.EqualFold(text, "false") {
+		return core.Errorf(core.CodeInvalidContent, "%s is %.40q: it must be true or false", radapp.AnnotationForceConflicts, text).
 			WithTarget("tags")
 	}
 	if _, err := parseRules(tags[radapp.AnnotationDriftIgnore]); err != nil {

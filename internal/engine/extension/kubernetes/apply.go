@@ -58,29 +58,30 @@ func (t *Target) write(ctx context.Context, a objectHandle, r extension.Resource
 		timeout = 0
 	}
 	setOwner(a.object, r.Owner)
-	result, unchanged, err := t.put(ctx, a, r)
+	w, err := t.put(ctx, a, r)
 	if err != nil {
 		return extension.State{}, err
 	}
-	mark := markOf(result)
-	ready, err := t.waitReady(ctx, a, result, timeout)
+	a.guest = isGuest(w.object, a.owner)
+	s := extension.State{Ref: t.c.ref(w.object, r.Owner), Unchanged: w.unchanged, Mark: w.mark(), Note: w.note()}
+	s.Ref.Applied = a.fingerprintsOf(ctx, w)
+	ready, err := t.waitReady(ctx, a, w.object, timeout)
 	if err == nil {
 		err = t.waitServed(ctx, a, ready)
 	}
-	if err != nil {
-		// The object exists but is not ready. The caller still has to record its UID.
-		return extension.State{Ref: t.c.ref(result, r.Owner)}, err
+	if err != nil { // The object exists but is not ready. The caller still has to record its UID.
+		s.Ref.Applied = mergeFingerprints(s.Ref.Applied, t.lastApplied(a, w.object))
+		return extension.State{Ref: s.Ref}, err
 	}
-	return extension.State{Ref: t.c.ref(ready, r.Owner), Properties: content(ready), Unchanged: unchanged, Mark: mark}, nil
+	s.Properties = content(ready)
+	return s, nil
 }
 
-// errStale means that another client created, deleted or replaced the object between two requests.
+// errStale means that another client has created, changed or deleted the object since it was read, or that it must be read.
 var errStale = errors.New("the object was modified concurrently")
 
-// put creates the object, or updates it if the owner may do so. It reports whether the object was up to date.
-func (t *Target) put(
-	ctx context.Context, a objectHandle, r extension.Resource,
-) (result *unstructured.Unstructured, unchanged bool, err error) {
+// put creates the object, or updates it if the owner may do so.
+func (t *Target) put(ctx context.Context, a objectHandle, r extension.Resource) (w written, err error) {
 	uid := types.UID(r.UID)
 	live, _ := t.prefetched(ctx, a, uid == "")
 	if live != nil && live.GetUID() != uid {
@@ -89,26 +90,26 @@ func (t *Target) put(
 	for range maxAttempts {
 		switch {
 		case live != nil:
-			result, err = t.updateIfChanged(ctx, a, live)
+			w, err = t.updateIfChanged(ctx, a, live)
 		case uid == "":
-			result, err = t.create(ctx, a)
-		case !r.Owner.IsZero() && !retainsValues(a.object):
-			result, err = t.update(ctx, a, nil, uid) // Another owner's annotation would cause a field conflict.
+			w.object, err = t.create(ctx, a)
+		case !r.Owner.IsZero() && !retainsValues(a.object) && !t.leavesZero(a, a.object.Object):
+			w, err = t.updateUnread(ctx, a, uid)
 		default:
 			err = errStale // Read the live object first.
 		}
 		if errors.Is(err, errStale) {
 			if live, err = t.getLive(ctx, a); err == nil {
-				result, err = t.updateIfChanged(ctx, a, live)
+				w, err = t.updateIfChanged(ctx, a, live)
 			}
 		}
 		if !errors.Is(err, errStale) {
-			return result, err == nil && result == live, err
+			return w, err
 		}
 		uid, live = "", nil
 	}
-	return nil, false, core.Errorf(core.CodeConflict, "cannot apply %s in cluster %q: another client keeps creating and deleting it: "+
-		"find that client, then deploy again", a.description, t.c.name)
+	return written{}, core.Errorf(core.CodeConflict, "cannot apply %s in cluster %q: another client keeps changing it, or creating and "+
+		"deleting it: find that client, then deploy again", a.description, t.c.name)
 }
 
 // create creates the object. It returns errStale if the object already exists.
@@ -148,46 +149,72 @@ func (t *Target) undoMerge(ctx context.Context, a objectHandle, result *unstruct
 		"taken over: %s", a.description, t.c.name, extension.AdviceForOwned(""))
 }
 
-// updateIfChanged checks the ownership of the live object and updates it. It returns live itself if that is up to
-// date, and errStale if the object no longer exists.
-func (t *Target) updateIfChanged(ctx context.Context, a objectHandle, live *unstructured.Unstructured) (*unstructured.Unstructured, error) {
+// updateIfChanged checks the ownership of the live object, and updates it unless it is up to date. It returns errStale if the object no
+// longer exists.
+func (t *Target) updateIfChanged(ctx context.Context, a objectHandle, live *unstructured.Unstructured) (written, error) {
 	switch {
 	case live == nil:
-		return nil, errStale
+		return written{}, errStale
 	case live.GetDeletionTimestamp() != nil:
-		return nil, t.retryAfterDeletion(ctx, a, live.GetUID())
+		return written{}, t.retryAfterDeletion(ctx, a, live.GetUID())
 	}
 	if err := t.checkOwnership(ctx, a, live, a.owner); err != nil {
-		return nil, err
+		return written{}, err
 	}
 	a.guest = isGuest(live, a.owner)
 	if isNoop(a.object, live, a.manager()) {
-		return live, nil
+		return written{object: live, unchanged: true}, nil
 	}
-	return t.update(ctx, a, live, live.GetUID())
+	o, err := updateOf(a, live, live.GetUID())
+	if err != nil {
+		return written{}, err
+	}
+	w, err := t.newOverwrite(a, o, live).apply(ctx)
+	return w, t.checkUpdate(ctx, a, w.object, err)
 }
 
-// update updates the object with the given UID. The live object is nil if it was not read.
-func (t *Target) update(
-	ctx context.Context, a objectHandle, live *unstructured.Unstructured, uid types.UID,
-) (*unstructured.Unstructured, error) {
+// updateUnread updates an object that its owner has recorded. The annotation of another owner would cause a field conflict. It returns
+// errStale if another manager may be in the way.
+func (t *Target) updateUnread(ctx context.Context, a objectHandle, uid types.UID) (w written, _ error) {
+	o, err := updateOf(a, nil, uid)
+	if err != nil {
+		return w, err
+	}
+	if w.object, _, err = t.apply(ctx, a, o); apierrors.IsInvalid(err) {
+		return w, errStale
+	}
+	if err := t.checkUpdate(ctx, a, w.object, err); err != nil {
+		return w, err
+	}
+	rest := t.newOverwrite(a, o, w.object)
+	if rest.removed = rest.leftovers(ctx); len(rest.removed) == 0 {
+		return w, nil
+	}
+	w, err = rest.commit(ctx)
+	return w, t.checkUpdate(ctx, a, w.object, err)
+}
+
+// updateOf returns what is applied to the object with the given UID. The live object is nil if it was not read.
+func updateOf(a objectHandle, live *unstructured.Unstructured, uid types.UID) (*unstructured.Unstructured, error) {
 	o := a.object.DeepCopy()
 	if err := prepareSecret(o, live); err != nil {
 		return nil, core.Errorf(core.CodeInvalidTemplate, "%s: %w", a.description, err)
 	}
 	o.SetUID(uid) // Update only the instance whose ownership was checked.
-	result, _, err := t.apply(ctx, a, o)
+	return o, nil
+}
+
+// checkUpdate returns the error for the outcome of an update.
+func (t *Target) checkUpdate(ctx context.Context, a objectHandle, result *unstructured.Unstructured, err error) error {
 	switch {
-	case err != nil && isUIDMismatch(err):
-		return nil, errStale
-	case apierrors.IsConflict(err) && !isFieldConflict(err):
-		return nil, errStale
+	case errors.Is(err, errStale), isUIDMismatch(err), apierrors.IsConflict(err):
+		return errStale
 	case err != nil:
-		return nil, t.applyError(ctx, err, "apply", a)
+		return t.applyError(ctx, err, "apply", a)
 	case result.GetDeletionTimestamp() != nil:
-		return nil, t.retryAfterDeletion(ctx, a, uid)
+		return t.retryAfterDeletion(ctx, a, result.GetUID())
 	}
-	return result, nil
+	return nil
 }
 
 // retryAfterDeletion waits until a terminating object is gone and then returns errStale. Changes applied before

@@ -19,6 +19,12 @@ var errKindGone = errors.New("its kind is no longer served")
 
 // applyError explains why the cluster refused an apply.
 func (t *Target) applyError(ctx context.Context, err error, verb string, a objectHandle) error {
+	if own, ok := err.(*core.Error); ok { // It is no answer of the cluster.
+		return own
+	}
+	if errors.Is(err, errStale) {
+		return core.Errorf(core.CodeConflict, "cannot %s %s in cluster %q: %w: try again", verb, a.description, t.c.name, err)
+	}
 	if isNotFound(err) && missingNamespace(err) == "" && strings.Contains(a.gvk.Group, ".") {
 		return core.Errorf(core.CodeNotFound, "cannot %s %s in cluster %q: %w: install its definition", verb, a.description,
 			t.c.name, errKindGone)

@@ -3,17 +3,13 @@ package kubernetes
 import (
 	"context"
 	"slices"
-	"strconv"
 	"strings"
 
-	autoscalingv1 "k8s.io/api/autoscaling/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
-	"sigs.k8s.io/structured-merge-diff/v6/value"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/dataloss"
@@ -73,52 +69,46 @@ func (l Live) Attribute(d *extension.Difference) {
 	}
 }
 
-// IsAutoscaled reports whether an autoscaler decides the number of the object's replicas.
-func (l Live) IsAutoscaled(ctx context.Context) (bool, error) {
-	if slices.ContainsFunc(managersOf(l.object), manager.isAutoscaler) {
-		return true, nil
-	}
-	autoscalers := l.t.c.dynamic.Resource(autoscalingv1.SchemeGroupVersion.WithResource("horizontalpodautoscalers"))
-	list, err := autoscalers.Namespace(l.object.GetNamespace()).List(ctx, metav1.ListOptions{Limit: 1000})
-	if apierrors.IsForbidden(err) || isNotFound(err) {
-		return false, nil
-	} else if err != nil {
-		return false, l.t.c.apiError(ctx, err, "list", "HorizontalPodAutoscaler objects")
-	}
-	return slices.ContainsFunc(list.Items, func(a unstructured.Unstructured) bool {
-		return core.StringAt(a.Object, "spec", "scaleTargetRef", "kind") == l.object.GetKind() &&
-			core.StringAt(a.Object, "spec", "scaleTargetRef", "name") == l.object.GetName()
-	}), nil
+// IsRewritten reports whether a difference that another program has found is in a selector that a platform completes.
+func (l Live) IsRewritten(d extension.Difference) bool {
+	steps := strings.Split(d.Path, "/")
+	return rewritesSelector(l.object, manager{name: d.Manager}, strings.Join(steps[:min(len(steps), 4)], "/"), d.Expected, d.Actual)
 }
+
+// Sighting returns what the metadata of an object that exists says.
+func (l Live) Sighting() Sighting { return SightingOf(l.object) }
 
 // Comparison is the difference between a live object and the preview of applying it again.
 type Comparison struct {
 	Live
-	// Differences are the applied fields that another client has changed or removed.
+	// Differences are the applied fields that another client has changed, replaced or removed.
 	Differences []extension.Difference
 	// Superseded reports that Radial has since applied other values or further fields, which a repair would undo.
 	Superseded bool
 
-	handle objectHandle
-	// desired is what a repair applies. It lacks the fields that others may keep, and partial is true if there are any.
-	desired *unstructured.Unstructured
-	partial bool
+	// w is what a repair applies. It leaves out the fields that others may keep. If the object is missing, it has only the request.
+	w *overwrite
+	// changed holds the paths of the differences.
+	changed []fieldpath.Path
 }
 
-// Compare previews applying an object again, and returns the fields that this would take back from other clients. It leaves
-// out those of Radial's controllers, the replicas of an autoscaler, and those that ignored selects.
+// Compare previews applying an object again, and returns the fields that this would take back from other clients. It leaves out those
+// of Radial's controllers, of autoscalers and of platforms, and those that ignored selects.
 func (l Live) Compare(ctx context.Context, r extension.Resource, ignored func(extension.Difference) bool) (*Comparison, error) {
 	a, err := l.t.handleForResource(ctx, r, false)
 	if err != nil {
 		return nil, err
 	}
-	a.force = true
-	c := &Comparison{Live: l, handle: a, desired: a.object.DeepCopy()}
-	setOwner(c.desired, r.Owner)
-	if err := prepareSecret(c.desired, l.object); err != nil {
+	desired := a.object.DeepCopy()
+	setOwner(desired, r.Owner)
+	if err := prepareSecret(desired, l.object); err != nil {
 		return nil, core.Errorf(core.CodeInvalidTemplate, "%s: %w", a.description, err)
 	}
-	if !l.Exists() || isApplied(c.desired, l.object, fieldManager) {
+	c := &Comparison{Live: l, w: &overwrite{t: l.t, a: a, desired: desired}}
+	if !l.Exists() {
+		return c, nil
+	}
+	if c.w = l.t.newOverwrite(a, desired, l.object); isApplied(desired, l.object, fieldManager) {
 		return c, nil
 	}
 	preview, fields, err := c.preview(ctx)
@@ -126,36 +116,53 @@ func (l Live) Compare(ctx context.Context, r extension.Resource, ignored func(ex
 		return nil, err
 	}
 	c.Superseded = undoesApplied(preview, l.object)
-	managers, seen := managersOf(l.object), map[string]bool{}
-	owned := make([]*fieldpath.Set, len(managers))
-	for i, m := range managers {
+	if err := c.addDifferences(ctx, preview, fields, ignored); err != nil {
+		return nil, err
+	}
+	for _, r := range c.w.replacements {
+		d := extension.Difference{Manager: r.manager.name, Time: r.manager.time}
+		d.Actual, d.Path = locate(l.object.Object, r.path)
+		d.Secret = isSecret(l.object) || strings.Contains(d.Path, "/env/") // It may have replaced a reference to a Secret.
+		c.Differences = append(c.Differences, d)
+	}
+	slices.SortStableFunc(c.Differences, func(a, b extension.Difference) int { return strings.Compare(a.Path, b.Path) })
+	return c, nil
+}
+
+// addDifferences compares fields of a preview with the live object, and leaves out of the repair those that others may keep.
+func (c *Comparison) addDifferences(
+	ctx context.Context, preview *unstructured.Unstructured, fields *fieldpath.Set, ignored func(extension.Difference) bool,
+) (err error) {
+	owned, seen := make([]*fieldpath.Set, len(c.w.others)), map[string]bool{}
+	for i, m := range c.w.others {
 		owned[i] = m.fields()
 	}
-	for path := range fields.Difference(appliedFields(l.object)).All() {
-		d, at, differs := differenceAt(path, preview.Object, l.object.Object)
+	for _, path := range pathsOf(fields.Difference(fieldsOf(c.object, fieldManager))) {
+		d, at, differs := differenceAt(path, preview.Object, c.object.Object)
 		if !differs || seen[at.String()] {
 			continue
 		}
 		seen[at.String()] = true
 		var m manager
 		if i := slices.IndexFunc(owned, func(s *fieldpath.Set) bool { return s.Has(at) }); i >= 0 {
-			m = managers[i]
+			m = c.w.others[i]
+		} else if i := slices.IndexFunc(c.w.replacements, func(r replacement) bool { return r.isBeside(at) }); i >= 0 {
+			m = c.w.replacements[i].manager
 		}
-		d.Manager, d.Time, d.Secret = m.name, m.time, isSecret(l.object) && !strings.HasPrefix(d.Path, "/metadata/labels")
-		tolerated := m.isRadial() || ignored(d)
-		if !tolerated && d.Path == "/spec/replicas" {
-			if tolerated, err = l.IsAutoscaled(ctx); err != nil {
-				return nil, err
+		d.Manager, d.Time, d.Secret = m.name, m.time, isSecret(c.object) && !strings.HasPrefix(d.Path, "/metadata/labels")
+		tolerated := m.isRadial() || ignored(d) || rewritesSelector(c.object, m, d.Path, d.Expected, d.Actual)
+		if !tolerated && d.Path == replicasPointer {
+			if tolerated, err = c.IsAutoscaled(ctx, slices.Contains(c.w.a.conflicts.Scaled, c.w.id.Key())); err != nil {
+				return err
 			}
 		}
 		if tolerated {
-			c.desired.Object, c.partial = without(c.desired.Object, at).(map[string]any), true
+			c.w.leave(ctx, at)
 		} else {
-			c.Differences = append(c.Differences, d)
+			c.Differences, c.changed = append(c.Differences, d), append(c.changed, at)
 		}
 	}
-	slices.SortStableFunc(c.Differences, func(a, b extension.Difference) int { return strings.Compare(a.Path, b.Path) })
-	return c, nil
+	return nil
 }
 
 // DeletesData reports whether a repair would make Kubernetes delete an object, such as a claim of a StatefulSet that it scales down.
@@ -168,26 +175,30 @@ func (c *Comparison) DeletesData() bool {
 }
 
 // preview returns the object after a repair, and the fields to compare. If the cluster would refuse the repair, as it refuses to
-// shrink a claim, it returns the desired object and the fields of the other managers.
+// shrink a claim, it returns the desired object, with the fields of the other managers and those that the live object lacks.
 func (c *Comparison) preview(ctx context.Context) (*unstructured.Unstructured, *fieldpath.Set, error) {
-	preview, err := c.t.dryRun(ctx, c.handle, c.desired, c.object)
+	preview, err := c.w.previewForced(ctx)
 	if err == nil {
-		return preview, appliedFields(preview).Leaves(), nil
+		return preview, fieldsOf(preview, fieldManager).Leaves(), nil
 	}
 	if !apierrors.IsInvalid(err) && !apierrors.IsForbidden(err) && !apierrors.IsBadRequest(err) {
-		return nil, nil, c.t.applyError(ctx, err, "preview", c.handle)
+		return nil, nil, c.t.applyError(ctx, err, "preview", c.w.a)
 	}
-	fields := &fieldpath.Set{}
-	for _, m := range managersOf(c.object) {
-		fields = fields.Union(m.fields())
+	managed := managedFields(c.object)
+	fields := managed.Leaves()
+	_, changed := c.w.merged()
+	for _, path := range changed {
+		if !touches(managed, path) {
+			fields.Insert(path)
+		}
 	}
-	return c.desired.DeepCopy(), fields.Leaves(), nil
+	return c.w.desired.DeepCopy(), fields, nil
 }
 
 // undoesApplied reports whether a preview changes or removes a field that Radial manages in the live object.
 func undoesApplied(preview, live *unstructured.Unstructured) bool {
 	undoes := false
-	appliedFields(live).Leaves().Iterate(func(path fieldpath.Path) {
+	fieldsOf(live, fieldManager).Leaves().Iterate(func(path fieldpath.Path) {
 		_, _, differs := differenceAt(path, live.Object, preview.Object)
 		undoes = undoes || differs
 	})
@@ -213,75 +224,46 @@ func differenceAt(path fieldpath.Path, expected, actual any) (d extension.Differ
 		return d, nil, false // An empty object is applied only to make it exist, and says nothing about its content.
 	}
 	d.Expected, d.Actual = expected, actual
-	return d, at.Copy(), !equal(value.NewValueInterface(expected), actual)
-}
-
-// child returns the part of a value that a path element names, or nil, and its segment in a JSON pointer.
-func child(v any, e fieldpath.PathElement) (part any, segment string) {
-	if e.FieldName != nil {
-		fields, _ := v.(map[string]any)
-		return fields[*e.FieldName], core.EscapePointer(*e.FieldName)
-	}
-	items, _ := v.([]any)
-	if i := slices.IndexFunc(items, func(item any) bool { return selects(e, item) }); i >= 0 {
-		return items[i], strconv.Itoa(i)
-	}
-	return nil, ""
-}
-
-// without removes a field from a value, and returns the value.
-func without(v any, path fieldpath.Path) any {
-	part, segment := child(v, path[0])
-	if part == nil {
-		return v
-	}
-	if fields, ok := v.(map[string]any); ok {
-		if delete(fields, *path[0].FieldName); len(path) > 1 {
-			fields[*path[0].FieldName] = without(part, path[1:])
-		}
-		return fields
-	}
-	items := v.([]any)
-	i, _ := strconv.Atoi(segment)
-	if len(path) == 1 {
-		return slices.Delete(items, i, i+1)
-	}
-	items[i] = without(part, path[1:])
-	return items
+	return d, at.Copy(), !sameValue(expected, actual)
 }
 
 // Repair takes the differing fields back, or creates a missing object. It fails with [extension.ErrChanged] if more than the status of
-// the object has changed since it was read, and does not wait until it is ready.
-func (c *Comparison) Repair(ctx context.Context) (extension.State, error) {
-	a, o := c.handle, c.desired.DeepCopy()
-	if a.force = c.Exists(); a.force {
-		if err := c.t.checkOwnership(ctx, a, c.object, a.owner); err != nil {
-			return extension.State{}, err
-		}
-		o.SetUID(c.object.GetUID())
-		o.SetResourceVersion(c.object.GetResourceVersion())
-	} else {
-		o.SetResourceVersion(onlyIfAbsent)
+// the object has changed since it was read, and does not wait until it is ready. assigned is the result of [Assigned] for a missing
+// object, which gets those values again where the cluster allows that.
+func (c *Comparison) Repair(ctx context.Context, assigned map[string]any) (extension.State, error) {
+	var w written
+	var err error
+	if !c.Exists() {
+		w.object, err = c.t.recreate(ctx, c.w.a, c.w.desired, assigned)
+	} else if err = c.t.checkOwnership(ctx, c.w.a, c.object, c.w.a.owner); err == nil {
+		w, err = c.w.commit(ctx)
 	}
-	result, _, err := c.t.apply(ctx, a, o)
-	for attempt := 1; c.Exists() && apierrors.IsConflict(err) && attempt < 2*maxAttempts; attempt++ { // A rollout keeps changing the status.
-		live, readErr := c.t.getLive(ctx, a)
-		if readErr != nil || live == nil || SightingOf(live).Stamp != SightingOf(c.object).Stamp {
-			break
-		}
-		o.SetResourceVersion(live.GetResourceVersion())
-		result, _, err = c.t.apply(ctx, a, o)
+	if err != nil {
+		return extension.State{}, c.repairError(ctx, err)
 	}
-	if apierrors.IsConflict(err) {
-		return extension.State{}, extension.ErrChanged
-	} else if err != nil {
-		return extension.State{}, c.t.applyError(ctx, err, "repair", a)
-	}
-	s := extension.State{Ref: c.t.c.ref(result, a.owner)}
-	if !c.partial { // A mark would hide the tolerated changes when they are no longer ignored.
-		s.Mark = markOf(result)
-	}
+	s := extension.State{Ref: c.t.c.ref(w.object, c.w.a.owner), Mark: w.mark(), Properties: w.object.Object}
+	s.Ref.Applied = c.ref.Applied
 	return s, nil
+}
+
+// Release takes the differing fields from their managers without changing them, so that the next run can set them. It is for an object
+// whose values only that run knows.
+func (c *Comparison) Release(ctx context.Context) error {
+	err := c.t.checkOwnership(ctx, c.w.a, c.object, c.w.a.owner)
+	if err == nil {
+		_, err = c.w.reassign(ctx, c.w.removed, c.changed)
+	}
+	return c.repairError(ctx, err)
+}
+
+func (c *Comparison) repairError(ctx context.Context, err error) error {
+	switch {
+	case err == nil:
+		return nil
+	case apierrors.IsConflict(err):
+		return extension.ErrChanged
+	}
+	return c.t.applyError(ctx, err, "repair", c.w.a)
 }
 
 // Settled returns the properties of a Secret as they were applied: with all values in data, and with those that it kept.

@@ -54,7 +54,7 @@ func (c *Cluster) apiError(ctx context.Context, err error, verb, what string) er
 		return errorf(core.CodeForbidden, "forbids it: %s: grant that permission to Radial's identity in the cluster",
 			redactValues(status.Message))
 	case apierrors.IsConflict(err):
-		return errorf(core.CodeConflict, "refused it: %s", describeConflicts(status))
+		return errorf(core.CodeConflict, "refused it: %s", redactValues(status.Message))
 	case missingNamespace(err) != "":
 		name := missingNamespace(err)
 		return errorf(core.CodeNotFound,
@@ -129,33 +129,6 @@ func missingNamespace(err error) string {
 		}
 	}
 	return ""
-}
-
-// describeConflicts lists the conflicting fields and their managers.
-func describeConflicts(s metav1.Status) string {
-	if parts := fieldConflicts(s); len(parts) > 0 {
-		return strings.Join(parts, "; ") + ": remove the field from the template, or undo the other manager's change to it"
-	}
-	return redactValues(s.Message)
-}
-
-func fieldConflicts(s metav1.Status) []string {
-	if s.Details == nil {
-		return nil
-	}
-	var parts []string
-	for _, cause := range s.Details.Causes {
-		if cause.Type == metav1.CauseTypeFieldManagerConflict {
-			parts = append(parts, fmt.Sprintf("field %s: %s", cause.Field, cause.Message))
-		}
-	}
-	return parts
-}
-
-// isFieldConflict reports whether err is a conflict with another field manager.
-func isFieldConflict(err error) bool {
-	var resp apierrors.APIStatus
-	return apierrors.IsConflict(err) && errors.As(err, &resp) && len(fieldConflicts(resp.Status())) > 0
 }
 
 // isUIDMismatch reports whether err means that no object with the requested UID exists.

@@ -16,10 +16,16 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
+// proxyManager is the field manager of writes through a [Proxy].
+const proxyManager = "radial-terraform"
+
 // markOf returns the value of [extension.State].Mark. A client that changes or removes a field takes it out of the set that
 // Radial manages, so the mark can be computed from metadata alone.
 func markOf(o *unstructured.Unstructured) string {
-	return hashOf(o.GetUID(), o.GetDeletionTimestamp() != nil, appliesOf(o, fieldManager))
+	ofModule := slices.DeleteFunc(objectsAt(o.Object, "metadata", "managedFields"), func(entry map[string]any) bool {
+		return entry["manager"] != proxyManager
+	})
+	return hashOf(o.GetUID(), o.GetDeletionTimestamp() != nil, append(appliesOf(o, fieldManager), ofModule...))
 }
 
 func hashOf(values ...any) string {
@@ -57,9 +63,6 @@ func (m manager) fields() *fieldpath.Set {
 	return set
 }
 
-// isApplier reports whether the entry holds the fields that a template has set.
-func (m manager) isApplier() bool { return m.name == fieldManager && m.applies && m.subresource == "" }
-
 // isRadial reports whether the manager is one of Radial's programs.
 func (m manager) isRadial() bool {
 	return slices.Contains([]string{fieldManager, proxyManager, "radial-controller", "radial-operator"}, m.name)
@@ -70,18 +73,34 @@ func (m manager) isOutsider() bool {
 	return !m.isRadial() && m.subresource != "status" && m.name != "kube-controller-manager" && m.name != "kube-scheduler"
 }
 
+// isForeign reports whether the manager may have changed a declared field. Kubernetes' own autoscaler is no outsider.
+func (m manager) isForeign() bool { return m.isOutsider() || m.isAutoscaler() }
+
+func (m manager) isKubectl() bool { return strings.HasPrefix(m.name, "kubectl") }
+
+// isManual reports whether the manager has only changed its fields. A program that applies them keeps declaring them.
+func (m manager) isManual() bool { return !m.applies || m.isKubectl() }
+
 // isAutoscaler reports whether the manager is a program that scales the object. People scale with kubectl.
-func (m manager) isAutoscaler() bool {
-	return m.subresource == "scale" && !strings.HasPrefix(m.name, "kubectl")
+func (m manager) isAutoscaler() bool { return m.subresource == "scale" && !m.isKubectl() }
+
+// fieldsOf returns the fields of an object that a manager has set and nobody has changed since.
+func fieldsOf(o *unstructured.Unstructured, name string) *fieldpath.Set {
+	return unionOf(slices.DeleteFunc(managersOf(o), func(m manager) bool { return m.name != name || m.subresource != "" }))
 }
 
-// appliedFields returns the fields of an object that a template has set and nobody has changed since.
-func appliedFields(o *unstructured.Unstructured) *fieldpath.Set {
-	all := managersOf(o)
-	if i := slices.IndexFunc(all, manager.isApplier); i >= 0 {
-		return all[i].fields()
+// managedFields returns the fields of an object that have any manager.
+func managedFields(o *unstructured.Unstructured) *fieldpath.Set { return unionOf(managersOf(o)) }
+
+func unionOf(managers []manager) *fieldpath.Set {
+	if len(managers) == 1 {
+		return managers[0].fields()
 	}
-	return &fieldpath.Set{}
+	set := &fieldpath.Set{}
+	for _, m := range managers {
+		set = set.Union(m.fields())
+	}
+	return set
 }
 
 // laterOutsiders returns the outsiders that have changed an object since Radial last did.

@@ -4,10 +4,8 @@ import (
 	"maps"
 	"slices"
 
-	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
-	"sigs.k8s.io/structured-merge-diff/v6/value"
 
 	"github.com/radial-project/radial/internal/core"
 )
@@ -70,7 +68,7 @@ func fieldsMatch(fields map[string]any, desired, live any) bool {
 		parts--
 	}
 	if parts == 0 { // The whole value is one field.
-		return equal(value.NewValueInterface(desired), live)
+		return sameValue(desired, live)
 	}
 	switch desired := desired.(type) {
 	case map[string]any:
@@ -108,20 +106,3 @@ func itemsMatch(fields map[string]any, desired, live []any) bool {
 	}
 	return true
 }
-
-// selects reports whether a path element names an item of a list, by its keys or by its value.
-func selects(e fieldpath.PathElement, item any) bool {
-	if e.Key == nil {
-		return e.Value != nil && equal(*e.Value, item)
-	}
-	object, ok := item.(map[string]any)
-	return ok && !slices.ContainsFunc(*e.Key, func(key value.Field) bool {
-		v, given := object[key.Name]
-		if !given && key.Name == "protocol" { // Most templates leave this key of a port to its default.
-			v = string(corev1.ProtocolTCP)
-		}
-		return !equal(key.Value, v)
-	})
-}
-
-func equal(a value.Value, b any) bool { return value.Equals(a, value.NewValueInterface(b)) }

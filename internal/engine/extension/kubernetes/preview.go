@@ -2,6 +2,7 @@ package kubernetes
 
 import (
 	"context"
+	"errors"
 	"maps"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -39,7 +40,7 @@ func (t *Target) preview(ctx context.Context, r extension.Resource) (extension.S
 	if err != nil {
 		return extension.State{}, err
 	}
-	a.force = r.Force
+	a.force = r.Reconstruct
 	partial := len(r.Unevaluated) > 0
 	if !r.Existing && (partial || !r.PreviewOnly) { // A run that only previews has identified the object before.
 		t.markPending(a.object)
@@ -48,7 +49,7 @@ func (t *Target) preview(ctx context.Context, r extension.Resource) (extension.S
 	if r.Existing || partial || a.kind.resource == "" { // A pending kind has no resource name yet.
 		return t.state(a, a.object, nil), nil
 	}
-	if !r.Force {
+	if !r.Reconstruct {
 		if _, err := t.requireDeclared(ctx, a, r); err != nil {
 			return extension.State{}, err
 		}
@@ -60,12 +61,12 @@ func (t *Target) preview(ctx context.Context, r extension.Resource) (extension.S
 	if err != nil {
 		return extension.State{}, err
 	}
-	// A forced preview reconstructs an earlier run, which may not have required a condition.
-	if r.Force && live != nil && readiness.Required(a.object) == "" && readiness.Required(live) == readiness.Ready {
+	// An earlier run may not have required a condition.
+	if r.Reconstruct && live != nil && readiness.Required(a.object) == "" && readiness.Required(live) == readiness.Ready {
 		r.Properties = a.require(readiness.Ready, r.Properties)
 	}
 	s, err := t.previewApply(ctx, a, live, false)
-	if r.Force {
+	if r.Reconstruct {
 		s.Sent = r.Properties
 	}
 	return s, err
@@ -81,7 +82,7 @@ func (t *Target) previewAsApplied(ctx context.Context, a objectHandle) (extensio
 		}
 	}
 	if listed != nil {
-		if s, err := t.compare(ctx, a, listed, true); err != nil || !changedMeanwhile(s) {
+		if s, err := t.compare(ctx, a, listed, true); !errors.Is(err, errStale) && (err != nil || !changedMeanwhile(s)) {
 			return s, err
 		}
 	}
@@ -91,7 +92,7 @@ func (t *Target) previewAsApplied(ctx context.Context, a objectHandle) (extensio
 			return extension.State{}, err
 		}
 		s, err := t.compare(ctx, a, live, a.owner.IsZero()) // Without a list, Apply writes the object of an owner unread.
-		if err != nil || !changedMeanwhile(s) || attempt == maxAttempts {
+		if !errors.Is(err, errStale) && (err != nil || !changedMeanwhile(s)) || attempt == maxAttempts {
 			return s, err
 		}
 	}
@@ -152,7 +153,16 @@ func (t *Target) previewApply(
 	if skipNoop && live != nil && isNoop(o, live, a.manager()) {
 		return t.state(a, live, live), nil
 	}
-	preview, err := t.dryRun(ctx, a, o, live)
+	var preview *unstructured.Unstructured
+	var err error
+	switch {
+	case live == nil:
+		preview, err = t.dryRun(ctx, a, o, nil)
+	case a.force:
+		preview, err = t.newOverwrite(a, o, live).previewForced(ctx)
+	default:
+		preview, err = t.newOverwrite(a, o, live).preview(ctx)
+	}
 	// The namespace is missing, but the same template may create it. A batch has already seen the template's namespaces.
 	switch {
 	case isNotFound(err) && t.batch == nil:

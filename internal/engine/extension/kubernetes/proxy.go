@@ -33,6 +33,8 @@ import (
 type Inventory interface {
 	// Add records an object. It is called before the object is created, and again with its UID afterwards.
 	Add(ctx context.Context, ref extension.Ref) error
+	// Update notes the [extension.Ref].Applied and the [extension.State].Mark of a recorded object after a write.
+	Update(id core.ID, applied, mark string)
 	// Remove records that an object does not exist.
 	Remove(id core.ID)
 	// Objects returns the recorded objects, including the hidden ones.
@@ -53,6 +55,9 @@ type Proxy struct {
 	Target    func(context.Context) (*Target, error)
 	Owner     core.ID
 	Inventory Inventory
+	// Conflicts and HashKey are as in [extension.Resource].
+	Conflicts extension.Conflicts
+	HashKey   []byte
 	// ReadOnly refuses all writes except dry runs.
 	ReadOnly bool
 	// Memory is shared by the budgets of the program's requests and those of other programs. It may be nil.

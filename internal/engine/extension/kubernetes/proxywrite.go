@@ -3,6 +3,7 @@ package kubernetes
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"net/http"
 	"path"
 	"strconv"
@@ -54,7 +55,7 @@ func (c *proxyCall) write(ctx context.Context) (*unstructured.Unstructured, erro
 		}
 		call := *c
 		result, err := call.change(ctx, desired.DeepCopy(), live)
-		if !apierrors.IsConflict(err) || attempt == maxAttempts {
+		if !apierrors.IsConflict(err) && !errors.Is(err, errStale) || attempt == maxAttempts {
 			return result, err
 		}
 	}
@@ -118,7 +119,9 @@ func (c *proxyCall) create(ctx context.Context, desired *unstructured.Unstructur
 	if err != nil {
 		return nil, err
 	}
-	return created, c.record(ctx, created)
+	err = c.record(ctx, created)
+	c.noteWritten(ctx, written{object: created})
+	return created, err
 }
 
 func (c *proxyCall) record(ctx context.Context, o *unstructured.Unstructured) error {
@@ -152,19 +155,41 @@ func (c *proxyCall) change(ctx context.Context, desired, live *unstructured.Unst
 	case hidden && c.contentType == string(types.ApplyYAMLPatchType):
 		c.query.Set("force", "true") // The owner's earlier recipe may have been a template.
 	}
-	if err := c.prepareUpdate(ctx, desired, live); err != nil {
+	if err := c.prepareUpdate(desired, live); err != nil {
 		return nil, err
 	}
-	result, err := c.send(ctx, c.request())
-	if err == nil && hidden {
-		err = c.record(ctx, result)
+	update := c.update
+	if !hidden && c.isContested(live) {
+		update = c.updateContested
 	}
-	return result, err
+	w, err := update(ctx, live)
+	if err == nil && hidden {
+		err = c.record(ctx, w.object)
+	}
+	if err == nil {
+		c.noteWritten(ctx, w)
+	}
+	return w.object, err
 }
 
-// prepareUpdate sets a body that preserves the owner's marks, and checks its effect with the guard. Only the cluster
-// knows the effect of a patch, so the guard gets the result of a dry run, and the update is tied to the live version.
-func (c *proxyCall) prepareUpdate(ctx context.Context, desired, live *unstructured.Unstructured) error {
+// update sends the request after the guard has checked its effect. Only the cluster knows the effect of a patch, so the guard gets the
+// result of a dry run.
+func (c *proxyCall) update(ctx context.Context, _ *unstructured.Unstructured) (w written, err error) {
+	if c.target.guard != extension.Unrestricted {
+		effect, err := c.send(ctx, c.request().Param("dryRun", metav1.DryRunAll))
+		if err != nil {
+			return w, err
+		}
+		if err := c.target.authorize(ctx, c.handle, extension.Access{Write: true, Object: effect.Object}); err != nil {
+			return w, err
+		}
+	}
+	w.object, err = c.send(ctx, c.request())
+	return w, err
+}
+
+// prepareUpdate sets a body that preserves the owner's marks, and is tied to the live version.
+func (c *proxyCall) prepareUpdate(desired, live *unstructured.Unstructured) error {
 	if desired == nil {
 		var err error
 		if desired, err = asMergePatch(c.body, live); err != nil {
@@ -189,14 +214,7 @@ func (c *proxyCall) prepareUpdate(ctx context.Context, desired, live *unstructur
 		desired.SetResourceVersion(live.GetResourceVersion())
 	}
 	c.body, _ = json.Marshal(desired.Object)
-	if c.target.guard == extension.Unrestricted {
-		return nil
-	}
-	effect, err := c.send(ctx, c.request().Param("dryRun", metav1.DryRunAll))
-	if err != nil {
-		return err
-	}
-	return c.target.authorize(ctx, c.handle, extension.Access{Write: true, Object: effect.Object})
+	return nil
 }
 
 // asMergePatch returns the merge patch that has the effect of a JSON patch on an object.

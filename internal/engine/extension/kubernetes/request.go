@@ -34,7 +34,7 @@ func (c *Cluster) collection(r *rest.Request, a objectHandle) *rest.Request {
 }
 
 // apply sends a server-side apply, and reports whether it created the object. Unless the handle forces it, it
-// takes fields from no other manager than an earlier recipe of the same owner.
+// takes fields from no other manager.
 func (c *Cluster) apply(
 	ctx context.Context, a objectHandle, o *unstructured.Unstructured, dryRun bool,
 ) (result *unstructured.Unstructured, created bool, err error) {
@@ -51,9 +51,6 @@ func (c *Cluster) apply(
 	}
 	var status int
 	resp := r.Body(body).Do(ctx).StatusCode(&status)
-	if conflictsWithOwnModule(resp.Error(), o) {
-		resp = r.Param("force", "true").Do(ctx).StatusCode(&status)
-	}
 	raw, err := resp.Raw()
 	if err != nil {
 		return nil, false, cmp.Or(resp.Error(), err)

@@ -42,9 +42,14 @@ type objectHandle struct {
 	owner core.ID
 	// guest is true if Radial did not create the object.
 	guest bool
-	// force takes fields from other managers. Only previews and repairs set it.
+	// module is true if a program writes the object through a [Proxy].
+	module bool
+	// force takes fields from other managers. Only an [overwrite] writes with it.
 	force bool
-	hooks extension.WaitHooks
+	// conflicts and hashKey are as in [extension.Resource].
+	conflicts extension.Conflicts
+	hashKey   []byte
+	hooks     extension.WaitHooks
 	// toEnd makes a Pod count as ready only when it has ended.
 	toEnd bool
 	// inRelease makes an object count as ready as soon as it does for Helm.
@@ -54,7 +59,10 @@ type objectHandle struct {
 }
 
 func (a objectHandle) manager() string {
-	if a.guest {
+	switch {
+	case a.module:
+		return proxyManager
+	case a.guest:
 		return guestManager
 	}
 	return fieldManager
@@ -86,7 +94,7 @@ func (t *Target) handleForResource(ctx context.Context, r extension.Resource, wa
 		return objectHandle{}, err
 	}
 	a := t.newHandle(gvk, k, o)
-	a.owner, a.hooks = r.Owner, r.Hooks
+	a.owner, a.hooks, a.conflicts, a.hashKey = r.Owner, r.Hooks, r.Conflicts, r.HashKey
 	access := extension.Access{Write: !r.Existing}
 	if len(r.Unevaluated) == 0 { // An incomplete object is only named, never sent.
 		access.Object = o.Object

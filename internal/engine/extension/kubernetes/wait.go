@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -53,7 +54,9 @@ func (t *Target) waitReady(
 	defer cancel()
 	uid := o.GetUID()
 	message, failed := "", false
-	stopPods := t.watchPods(ctx, o, a.hooks.Progress)
+	report, endWait := reportWait(ctx, a)
+	defer endWait()
+	stopPods := t.watchPods(ctx, o, report)
 	hint := "see: kubectl describe " + a.gvk.Kind + " " + o.GetName()
 	if ns := o.GetNamespace(); ns != "" {
 		hint = fmt.Sprintf("see: kubectl -n %s describe %s %s", ns, a.gvk.Kind, o.GetName())
@@ -83,6 +86,24 @@ func (t *Target) waitReady(
 			a.description, t.c.name, timeout, message, hint)
 	}
 	return o, err
+}
+
+// reportWait tells the operation that it waits for readiness, and returns the function that reports the problems of pods. A Job or a
+// hook does work that a newer request must not interrupt, so its wait counts only from its first problem.
+func reportWait(ctx context.Context, a objectHandle) (report func(problem string), end func()) {
+	if !a.toEnd && a.gvk.GroupKind().String() != "Job.batch" {
+		return a.hooks.Progress, core.AwaitReadiness(ctx)
+	}
+	var once sync.Once
+	endWait := func() {}
+	report = func(problem string) {
+		once.Do(func() { endWait = core.AwaitReadiness(ctx) })
+		a.hooks.Progress(problem)
+	}
+	return report, func() {
+		once.Do(func() {})
+		endWait()
+	}
 }
 
 var storageClasses = schema.GroupVersionResource{Group: "storage.k8s.io", Version: "v1", Resource: "storageclasses"}

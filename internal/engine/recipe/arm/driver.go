@@ -4,6 +4,7 @@
 package arm
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"maps"
@@ -156,12 +157,10 @@ func (d *Driver) request(ctx context.Context, run recipe.Run) (deploy.Request, e
 
 // Deployment returns the deployment of items that become the outputs of a run.
 func Deployment(run recipe.Run, items []deploy.Item) deploy.Request {
-	var applied func(deploy.Applied)
-	if run.Request != nil {
-		applied = run.Request.Applied
-	}
+	request := cmp.Or(run.Request, &recipe.Request{})
 	return deploy.Request{
-		Applied: applied, Retention: run.Attempt().Retention, Items: items, Scope: run.Owner.Scope(), Base: run.Scope, Azure: azureOf(run),
+		Applied: request.Applied, Conflicts: request.Conflicts, Retention: run.Attempt().Retention,
+		Items: items, Scope: run.Owner.Scope(), Base: run.Scope, Azure: azureOf(run),
 		Owner: run.Owner, Kind: run.Definition.Kind, Preflight: true, Started: run.Started, Run: run.RunID, Seed: run.Seed,
 		Previous: run.Previous, Record: deploy.Record(run.Record), Progress: func(e deploy.Event) {
 			if e.Text != "" {

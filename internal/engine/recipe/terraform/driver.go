@@ -143,6 +143,9 @@ func (d *Driver) prepare(ctx context.Context, run recipe.Run) (*job, error) {
 		module: m, owner: run.Owner, scope: run.Scope, guard: run.GuardWithOutputs(), progress: run.Progress,
 		configuration: configuration{Recipe: fmt.Sprintf("recipe %q (%s)", run.Definition.Name, run.Definition.Path), Settings: settings},
 	}
+	if run.Request != nil {
+		j.conflicts, j.hashKey = run.Request.Conflicts, run.Request.HashKey
+	}
 	j.Environment, j.defaults = strings.ToLower(run.Context.Environment.ID), defaultProviders(run.Context)
 	j.buildTenant = imagebuild.TenantOf(run.Execution.Authority, run.Scope)
 	j.SettingsVersion = run.Definition.Settings.TerraformVersion(ctx)

@@ -78,6 +78,9 @@ type job struct {
 	readOnly bool
 	// buildTenant is set for an apply.
 	buildTenant imagebuild.Tenant
+	// conflicts and hashKey are those of the run's request.
+	conflicts extension.Conflicts
+	hashKey   []byte
 	// batch is shared by the plans of one change. It may be nil.
 	batch *extension.RunCache
 }
@@ -176,7 +179,7 @@ func (w *workspace) serve(ctx context.Context) (stop func(), err error) {
 	w.url = "http://" + w.connections.address + "/" + w.token
 	cache := &extension.RunCache{}
 	cluster := http.StripPrefix("/"+w.token, &kubernetes.Proxy{
-		Owner: w.owner, Inventory: w.state, ReadOnly: w.readOnly, Memory: w.driver.memory,
+		Owner: w.owner, Inventory: w.state, ReadOnly: w.readOnly, Memory: w.driver.memory, Conflicts: w.conflicts, HashKey: w.hashKey,
 		Target: func(context.Context) (*kubernetes.Target, error) {
 			return extension.Once(ctx, cache, w.scope.Cluster, func() (*kubernetes.Target, error) { return w.connect(ctx) })
 		},

@@ -86,6 +86,8 @@ type Input struct {
 	Description      string
 	// Move allows an update to change the stack's [stack.Placement].
 	Move bool
+	// ForceConflicts takes the fields that other clients have changed.
+	ForceConflicts bool
 	// Credentials are for clusters whose scopes the template does not name. They are keyed by fingerprint, or
 	// by "" for any cluster.
 	Credentials map[string]extension.Secrets
@@ -119,7 +121,7 @@ func (l *Stacks) request(id core.ID, in Input) deploy.Request {
 	rand.Read(seed)
 	return deploy.Request{
 		Name: id.Name(), Template: in.Template, Parameters: in.Parameters, ExtensionConfigs: in.ExtensionConfigs,
-		Scope: id.Scope(), Location: "global",
+		Scope: id.Scope(), Location: "global", Conflicts: extension.Conflicts{Force: in.ForceConflicts},
 		Base: l.base, Run: uuid.NewString(), Started: time.Now().UTC(), Seed: seed, Secrets: in.Credentials, Progress: in.Progress,
 	}
 }

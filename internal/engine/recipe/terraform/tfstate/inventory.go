@@ -52,8 +52,9 @@ type tracking struct {
 // object is a Kubernetes object of a workspace.
 type object struct {
 	handle
-	// recorded is what the inventory has.
+	// recorded is what the inventory has, and written means that it lacks the outcome of the last write.
 	recorded tracking
+	written  bool
 	// visible means that the program knows the object, and gone that the object does not exist.
 	visible, gone bool
 }
@@ -125,6 +126,15 @@ func (s *Session) Add(ctx context.Context, ref extension.Ref) error {
 	}
 	s.objects[ref.ID.Key()] = &object{handle: h, recorded: h.tracking, visible: true}
 	return nil
+}
+
+// Update implements [kubernetes.Inventory]. The inventory gets it when the run ends.
+func (s *Session) Update(id core.ID, applied, mark string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if o := s.objects[id.Key()]; o != nil {
+		o.Ref.Applied, o.Mark, o.written = applied, mark, true
+	}
 }
 
 // Remove implements [kubernetes.Inventory].
@@ -228,8 +238,8 @@ func (s *Session) recordObjects(ctx context.Context, succeeded bool) ([]core.Out
 			delete(s.objects, key)
 			continue
 		}
-		if s.track(o, inState, succeeded); o.tracking != o.recorded {
-			o.recorded = o.tracking
+		if s.track(o, inState, succeeded); o.tracking != o.recorded || o.written {
+			o.recorded, o.written = o.tracking, false
 			put = append(put, o.output())
 		}
 		if o.visible {

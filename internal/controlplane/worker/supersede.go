@@ -1,0 +1,88 @@
+package worker
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/store"
+)
+
+// An operation says in its log when it has nothing to do but to wait for readiness, and when that ends. So every process can tell
+// whether a newer request may supersede it.
+const (
+	onlyWaitsLine = "waiting only for objects to become ready"
+	continuesLine = "continuing"
+	// onlyWaitsDelay keeps the log free of the short waits of a healthy run.
+	onlyWaitsDelay = time.Second
+)
+
+// readiness follows whether an operation only waits for readiness. The zero value logs nothing.
+type readiness struct {
+	log func(string)
+
+	mu sync.Mutex
+	// waits counts the waits for readiness, and idle reports that no goroutine has work to do.
+	waits        int
+	idle, logged bool
+	timer        *time.Timer
+}
+
+func (r *readiness) count(delta int) { r.change(func() { r.waits += delta }) }
+
+func (r *readiness) setIdle(idle bool) { r.change(func() { r.idle = idle }) }
+
+func (r *readiness) onlyWaits() bool { return r.idle && r.waits > 0 }
+
+func (r *readiness) change(apply func()) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	before := r.onlyWaits()
+	if apply(); r.log == nil || before == r.onlyWaits() {
+		return
+	}
+	if !before {
+		r.timer = time.AfterFunc(onlyWaitsDelay, r.announce)
+		return
+	}
+	if r.timer.Stop(); r.logged {
+		r.logged = false
+		r.log(continuesLine)
+	}
+}
+
+func (r *readiness) announce() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.onlyWaits() && !r.logged {
+		r.logged = true
+		r.log(onlyWaitsLine)
+	}
+}
+
+// OnlyWaits reports whether a live operation and all its descendants have nothing to do but to wait for readiness. It is false for an
+// operation that no controller has asked for, unless that is parked.
+func OnlyWaits(ctx context.Context, s store.Store, op core.Operation) (bool, error) {
+	children, err := s.Operations(ctx, store.OperationQuery{Parent: op.ID, Live: true})
+	if err != nil {
+		return false, err
+	}
+	waits := op.Parked && len(children.Operations) > 0
+	for after := int64(0); !op.Parked; {
+		messages, err := s.Messages(ctx, op.ID, after, 1000)
+		if err != nil {
+			return false, err
+		}
+		if len(messages) == 0 {
+			break
+		}
+		for _, m := range messages {
+			waits, after = m.Text == onlyWaitsLine || waits && m.Text != continuesLine, m.Seq
+		}
+	}
+	for i := 0; waits && err == nil && i < len(children.Operations); i++ {
+		waits, err = OnlyWaits(ctx, s, children.Operations[i])
+	}
+	return waits, err
+}

@@ -1,0 +1,65 @@
+package kubernetes
+
+import (
+	"context"
+	"slices"
+
+	autoscalingv1 "k8s.io/api/autoscaling/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/radial-project/radial/internal/core"
+)
+
+// hasUnmanagedZero reports whether an object was scaled to zero through its subresource, for which Kubernetes records no manager.
+func hasUnmanagedZero(o *unstructured.Unstructured) bool {
+	replicas, _ := locate(o.Object, replicasPath)
+	return replicas == int64(0) && !managedFields(o).Has(replicasPath)
+}
+
+// isScaled reports whether the last manager of an object's replicas is an autoscaler. wasScaled is the answer at an earlier time.
+func isScaled(o *unstructured.Unstructured, wasScaled bool) bool {
+	return slices.ContainsFunc(managersOf(o), manager.isAutoscaler) || wasScaled && hasUnmanagedZero(o)
+}
+
+// isAutoscaled is like [isScaled], and is also true for the target of a HorizontalPodAutoscaler.
+func (t *Target) isAutoscaled(ctx context.Context, o *unstructured.Unstructured, wasScaled bool) (bool, error) {
+	if isScaled(o, wasScaled) {
+		return true, nil
+	}
+	autoscalers := t.c.dynamic.Resource(autoscalingv1.SchemeGroupVersion.WithResource("horizontalpodautoscalers"))
+	list, err := autoscalers.Namespace(o.GetNamespace()).List(ctx, metav1.ListOptions{Limit: 1000})
+	if apierrors.IsForbidden(err) || isNotFound(err) {
+		return false, nil
+	} else if err != nil {
+		return false, t.c.apiError(ctx, err, "list", "HorizontalPodAutoscaler objects")
+	}
+	return slices.ContainsFunc(list.Items, func(a unstructured.Unstructured) bool {
+		return core.StringAt(a.Object, "spec", "scaleTargetRef", "kind") == o.GetKind() &&
+			core.StringAt(a.Object, "spec", "scaleTargetRef", "name") == o.GetName()
+	}), nil
+}
+
+// IsScaled reports whether an autoscaler was the last to set the replicas of an object that exists. wasScaled is the last answer, and
+// decides about a zero. Only for a zero may it send a request.
+func (l Live) IsScaled(ctx context.Context, wasScaled bool) (bool, error) {
+	if hasUnmanagedZero(l.object) {
+		return l.IsAutoscaled(ctx, wasScaled)
+	}
+	return isScaled(l.object, wasScaled), nil
+}
+
+// IsAutoscaled reports whether an autoscaler decides the number of the object's replicas. wasScaled is as in [Live.IsScaled].
+func (l Live) IsAutoscaled(ctx context.Context, wasScaled bool) (bool, error) {
+	return l.t.isAutoscaled(ctx, l.object, wasScaled)
+}
+
+// leavesZero reports whether a write would leave an object scaled to zero, although it declares replicas.
+func (t *Target) leavesZero(a objectHandle, declared map[string]any) bool {
+	if replicas, _ := locate(declared, replicasPath); replicas == nil {
+		return false
+	}
+	id, c := t.c.ref(a.object, a.owner).ID, a.conflicts
+	return slices.Contains(c.Scaled, id.Key()) || c.Ignored != nil && c.Ignored(id, replicasPointer)
+}
