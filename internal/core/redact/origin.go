@@ -97,7 +97,7 @@ func (s *Values) RevealsField(name string, v any) bool {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return len(s.secrets.has) > 0 && s.revealsField(name, v)
+	return s.refusal != nil || len(s.secrets.has) > 0 && s.revealsField(name, v)
 }
 
 func (s *Values) revealsField(name string, v any) bool {
@@ -113,7 +113,7 @@ func (s *Values) revealsField(name string, v any) bool {
 		return false
 	}
 	text, _ := scalarText(v)
-	return s.presentsPassword(name, text) || !s.isIndependent(name, v) && s.reveals(v)
+	return s.presentsPassword(name, text) || !s.isIndependent(name, v) && s.reveals(v, true)
 }
 
 func (s *Values) presentsPassword(name, text string) bool {
@@ -146,15 +146,62 @@ func (s *Values) WithReturned(secrets []string) (reveals func(name string, v any
 		if !isNew(text) { // A secret user name often is the name of the database too.
 			continue
 		}
-		all.walk(text, func(part string) {
+		parts := []string{text, passwordOfURL(text)}
+		for line := range strings.Lines(text) {
+			if line = strings.TrimSpace(line); len(line) >= minFragmentLength && isSecretLine(line) {
+				parts = append(parts, line)
+			}
+		}
+		for _, part := range parts {
 			if all.secrets.add(part); isNew(part) {
 				strong.secrets.add(part)
 			}
-		})
+		}
 	}
 	return func(name string, v any) bool {
 		return s.RevealsField(name, v) || all.RevealsField(name, v) || strong.Reveals(v)
 	}
+}
+
+// Recorded masks a field that was stored as a secret, and remembers it for [Values.AddRecorded]. An environment has the secrets
+// of all its recipes, and the password "postgres" of one must not make secrets of the results of another. A nil Values records nothing.
+func (s *Values) Recorded(name string, v any) {
+	if s == nil {
+		return
+	}
+	s.Mask(v)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.recorded == nil {
+		s.recorded = map[uint64]bool{}
+	}
+	MapFields(name, v, func(name string, v any) any {
+		s.recorded[recordKey(name, v)] = true
+		return nil
+	})
+}
+
+// AddRecorded passes those fields of a run's inputs to [Values.Add] that are [Values.Recorded].
+func (s *Values) AddRecorded(inputs map[string]any) {
+	if s == nil {
+		return
+	}
+	var secrets []any
+	s.mu.Lock()
+	MapFields("", inputs, func(name string, v any) any {
+		if s.recorded[recordKey(name, v)] {
+			secrets = append(secrets, map[string]any{name: v})
+		}
+		return nil
+	})
+	s.mu.Unlock()
+	s.Add(secrets)
+}
+
+// recordKey is like [fieldKey] for a field of any size.
+func recordKey(name string, v any) uint64 {
+	text, _ := scalarText(v)
+	return maphash.Comparable(fieldSeed, [2]string{strings.ToLower(name), text})
 }
 
 // IsSecret reports whether a text is one of the secrets of [Values.Add], in any case. A nil Values has none.

@@ -7,17 +7,17 @@
 package redact
 
 import (
+	"cmp"
 	"context"
-	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/budget"
 	"github.com/radial-project/radial/internal/core/document"
 )
 
@@ -30,35 +30,39 @@ const (
 	minUnquotedLength = 4
 	// minFragmentLength is the length from which a prefix or suffix of a value is redacted.
 	minFragmentLength = 12
-	// minIndexedForms is the number of forms from which an index is faster than searching a text for each.
-	minIndexedForms = 128
+	// maxBytes limits the estimated memory of one [Values].
+	maxBytes = 128 << 20
 )
 
 // Values is the set of secrets of one run. The zero value is ready to use, and it is safe for concurrent use.
 type Values struct {
 	mu sync.Mutex
-	// forms lists all encodings of the values. If sorted is true, the longest come first.
-	forms  []string
-	sorted bool
-	known  map[string]bool
-	// byEnd holds the forms by their first and by their last minFragmentLength bytes, or all their bytes if they have
-	// fewer.
-	byEnd map[string][]string
+	// budget pays for the memory of the values, of which charged is the part that it has paid.
+	budget  *budget.Budget
+	charged int
+	// refusal says why further values could not be registered. Every text then counts as a secret.
+	refusal error
+	forms   forms
 	// public holds the texts of [Values.Public], one on each line.
 	public strings.Builder
-	// names holds the texts of [Names], one on each line.
+	// names holds the texts of [Values.Name], one on each line.
 	names strings.Builder
 	// secrets holds the values of [Values.Add], without those of [Values.Mask].
 	secrets index
 	// independent says for the fields of a known origin, by their [fieldKey], whether no secret went into them.
 	independent map[uint64]bool
+	// recorded holds the [recordKey] of each field of [Values.Recorded].
+	recorded map[uint64]bool
 }
+
+// New returns an empty set whose memory is charged to a budget, which may be nil.
+func New(b *budget.Budget) *Values { return &Values{budget: b} }
 
 type contextKey struct{}
 
-// With returns a context that carries a new, empty set of values to redact.
+// With returns a context that carries a new, empty set of values to redact, which the budget of ctx pays for.
 func With(ctx context.Context) (context.Context, *Values) {
-	v := new(Values)
+	v := New(budget.From(ctx))
 	return context.WithValue(ctx, contextKey{}, v), v
 }
 
@@ -95,20 +99,24 @@ func Text(ctx context.Context, text string) string {
 	return text
 }
 
-// Add registers every string and number in a JSON value, and makes its fields [Values.Dependent].
+// Add registers every string and number in a JSON value, and makes its fields [Values.Dependent]. It may wait for its budget.
 func (s *Values) Add(v any) {
 	s.Dependent("", v)
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.walk(v, s.secrets.add)
+	eachText(v, func(text string) { s.register(text, true) })
 }
 
 // Mask is like Add for a value of which only some parts may be secrets, such as the data of a Kubernetes Secret that also has a
-// host name. It is redacted from messages, but [Values.Reveals] ignores it.
-func (s *Values) Mask(v any) {
+// host name. It is redacted from messages, except where it is part of a public name, and [Values.Reveals] ignores it.
+func (s *Values) Mask(v any) { eachText(v, func(text string) { s.register(text, false) }) }
+
+// Err returns the reason why the set lacks values that were passed to it, or nil. A run must then fail. A nil Values has no error.
+func (s *Values) Err() error {
+	if s == nil {
+		return nil
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.walk(v, func(string) {})
+	return s.refusal
 }
 
 // Public registers a text that readers of the run can see anyway, such as the id of an object. A part of it is not taken for
@@ -120,17 +128,21 @@ func (s *Values) Public(text string) {
 	clear(s.secrets.isPublic)
 }
 
-// Names registers the ids of outputs, which readers of the run see in its inventory. As with [Values.Public], a part of one is
-// not taken for the start or the end of a secret, but [Values.Reveals] is not affected. It does nothing if ctx has no values.
-func Names(ctx context.Context, outputs []core.Output) {
-	s := From(ctx)
+// Name is like [Values.Public] for the name of something that messages are about, but [Values.Reveals] is not affected. A nil
+// Values records nothing.
+func (s *Values) Name(text string) {
 	if s == nil {
 		return
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.names.WriteString(text + "\n")
+}
+
+// Names passes the ids of outputs, which readers of the run see in its inventory, to [Values.Name] of the values in ctx.
+func Names(ctx context.Context, outputs []core.Output) {
 	for _, o := range outputs {
-		s.names.WriteString(o.ID.String() + "\n")
+		From(ctx).Name(o.ID.String())
 	}
 }
 
@@ -138,203 +150,123 @@ func Names(ctx context.Context, outputs []core.Output) {
 func (s *Values) Has(text string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.known[text]
+	return s.refusal != nil || s.forms.has(text)
 }
 
-// walk registers the forms of every string and number in v, and passes each secret to found.
-func (s *Values) walk(v any, found func(secret string)) {
+// eachText visits every string in v that is not blank, and every number that is long enough to be recognized.
+func eachText(v any, visit func(string)) {
 	switch v := v.(type) {
 	case string:
-		s.addString(v, found)
+		if strings.TrimSpace(v) != "" {
+			visit(v)
+		}
 	case json.Number, int, int32, int64, uint64, float64:
 		if text := fmt.Sprint(v); len(text) >= minUnquotedLength {
-			s.addForm(text)
-			found(text)
+			visit(text)
 		}
 	case []byte:
-		s.addString(string(v), found)
+		eachText(string(v), visit)
 	case json.RawMessage:
 		var decoded any
 		if document.Unmarshal(v, &decoded) == nil {
-			s.walk(decoded, found)
+			eachText(decoded, visit)
 		}
 	case map[string]any:
 		for _, e := range v {
-			s.walk(e, found)
+			eachText(e, visit)
 		}
 	case map[string]string:
 		for _, e := range v {
-			s.addString(e, found)
+			eachText(e, visit)
 		}
 	case []any:
 		for _, e := range v {
-			s.walk(e, found)
+			eachText(e, visit)
 		}
 	}
 }
 
-// addString registers a string and the parts of it that are secrets on their own: the lines of a key or
-// certificate, and the password in a URL.
-func (s *Values) addString(text string, found func(secret string)) {
-	if strings.TrimSpace(text) == "" {
-		return
+// register adds a text, and then has the budget pay for it. The lock is free meanwhile, because the budget may wait.
+func (s *Values) register(text string, secret bool) {
+	if err := s.budget.Charge(s.add(text, secret)); err != nil {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.refusal = cmp.Or(s.refusal, err)
 	}
-	s.addEncodings(text)
-	found(text)
-	if strings.Contains(text, "\n") {
-		for line := range strings.Lines(text) {
-			if line = strings.TrimSpace(line); len(line) >= minFragmentLength {
-				if s.addEncodings(line); !strings.Contains(line, " ") { // Public certificates have the same headers.
-					found(line)
-				}
+}
+
+// add registers a text and the parts of it that are secrets on their own: the lines of a key or certificate, and the password in a
+// URL. It returns the bytes that are to be charged.
+func (s *Values) add(text string, secret bool) (bytes int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.refusal != nil {
+		return 0
+	}
+	exact := s.forms.fitsExactly(text)
+	if s.forms.addValue(text, secret, exact); secret {
+		s.secrets.add(text)
+	}
+	for line := range strings.Lines(text) {
+		if line = strings.TrimSpace(line); len(line) >= minFragmentLength && len(line) < len(text) && s.size() <= maxBytes {
+			if s.forms.addLine(line, secret, exact); secret && isSecretLine(line) {
+				s.secrets.add(line)
 			}
 		}
 	}
+	if password := passwordOfURL(text); password != "" {
+		if s.forms.addValue(password, secret, s.forms.fitsExactly(password)); secret {
+			s.secrets.add(password)
+		}
+	}
+	if s.size() > maxBytes {
+		s.refusal = core.Errorf(core.CodeTooLarge, "the run needs more than %d MiB of memory to keep its secrets out of messages: "+
+			"give it fewer secrets, or ones with fewer lines", maxBytes>>20)
+	}
+	bytes, s.charged = s.size()-s.charged, s.size()
+	return bytes
+}
+
+func (s *Values) size() int { return s.forms.size() + s.secrets.bytes }
+
+// isSecretLine reports whether a line of a secret is one on its own. Public certificates have the same headers as keys.
+func isSecretLine(line string) bool { return !strings.Contains(line, " ") }
+
+// passwordOfURL returns the password in a text that is a URL, if it is long enough to be recognized.
+func passwordOfURL(text string) string {
 	if u, err := url.Parse(text); err == nil && u.User != nil {
-		if password, ok := u.User.Password(); ok && len(password) >= minUnquotedLength {
-			s.addEncodings(password)
-			found(password)
+		if password, _ := u.User.Password(); len(password) >= minUnquotedLength {
+			return password
 		}
 	}
+	return ""
 }
 
-func (s *Values) addEncodings(text string) {
-	s.addForm(text)
-	if len(text) < minUnquotedLength {
-		return
-	}
-	s.addForm(strings.Trim(strconv.Quote(text), `"`))
-	if raw, err := json.Marshal(text); err == nil {
-		s.addForm(strings.Trim(string(raw), `"`))
-	}
-	for _, encoding := range []*base64.Encoding{base64.StdEncoding, base64.RawStdEncoding, base64.URLEncoding, base64.RawURLEncoding} {
-		s.addForm(encoding.EncodeToString([]byte(text)))
-	}
-	s.addForm(url.QueryEscape(text))
-	s.addForm(url.PathEscape(text))
-}
-
-func (s *Values) addForm(text string) {
-	if text == "" || s.known[text] {
-		return
-	}
-	if s.known == nil {
-		s.known, s.byEnd = map[string]bool{}, map[string][]string{}
-	}
-	s.known[text] = true
-	s.forms, s.sorted = append(s.forms, text), false
-	n := min(len(text), minFragmentLength)
-	for _, end := range slices.Compact([]string{text[:n], text[len(text)-n:]}) {
-		s.byEnd[end] = append(s.byEnd[end], text)
-	}
-}
-
-// candidates returns at least the forms that occur in text, whole or truncated, with the longest first.
-func (s *Values) candidates(text string) []string {
-	if len(s.forms) < minIndexedForms {
-		if !s.sorted {
-			slices.SortFunc(s.forms, longestFirst)
-			s.sorted = true
-		}
-		return s.forms
-	}
-	var found []string
-	seen := map[string]bool{}
-	for i := range len(text) {
-		for n := 1; n <= minFragmentLength && i+n <= len(text); n++ {
-			end := text[i : i+n]
-			if forms := s.byEnd[end]; forms != nil && !seen[end] {
-				seen[end], found = true, append(found, forms...)
-			}
-		}
-	}
-	slices.SortFunc(found, longestFirst)
-	return slices.Compact(found)
-}
-
-func longestFirst(a, b string) int {
-	if len(a) != len(b) {
-		return len(b) - len(a)
-	}
-	return strings.Compare(a, b)
-}
-
-// Text returns text with every registered value replaced by [Mark].
+// Text returns text with every registered value replaced by [Mark]. After a [Values.Err], it returns that message instead.
 func (s *Values) Text(text string) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.replaceForms(text, s.candidates(text))
-}
-
-// replaceForms redacts the occurrences of forms, in their order.
-func (s *Values) replaceForms(text string, forms []string) string {
-	for _, f := range forms {
-		if len(f) < minUnquotedLength {
-			for _, quote := range []string{`"`, "'", "`"} {
-				text = strings.ReplaceAll(text, quote+f+quote, quote+Mark+quote)
-			}
-			continue
-		}
-		text = strings.ReplaceAll(text, f, Mark)
+	if s.refusal != nil && text != "" {
+		return s.refusal.Error()
 	}
-	// All fragments are found before any is replaced. Otherwise a form that matches briefly would hide the start of a longer match.
-	var fragments []span
-	for _, f := range forms {
-		if len(f) > minFragmentLength {
-			fragments = appendFragments(fragments, text, f)
-		}
-	}
-	fragments = slices.DeleteFunc(fragments, func(f span) bool {
-		part := text[f.start:f.end]
-		if strings.ContainsAny(part[len(part)-1:], ":./,") { // A sentence and an address may go on alike after a name.
-			part = part[:len(part)-1]
-		}
-		return strings.Contains(s.public.String(), part) || strings.Contains(s.names.String(), part)
-	})
-	if len(fragments) == 0 {
+	matches := s.forms.find(text)
+	if len(matches) == 0 {
 		return text
 	}
-	slices.SortFunc(fragments, func(a, b span) int { return a.start - b.start })
+	names := publicNames{texts: []string{s.public.String(), s.names.String()}}
+	slices.SortFunc(matches, func(a, b match) int { return cmp.Or(a.start-b.start, b.end-a.end) })
 	var out strings.Builder
 	done := 0
-	for _, f := range fragments {
-		if f.start >= done {
-			out.WriteString(text[done:f.start] + Mark)
+	for _, m := range matches {
+		if m.end <= done || names.explain(text, m) {
+			continue
 		}
-		done = max(done, f.end)
+		if m.start >= done {
+			out.WriteString(text[done:m.start] + Mark)
+		}
+		done = m.end
 	}
 	return out.String() + text[done:]
-}
-
-// span is a range of bytes in a text.
-type span struct{ start, end int }
-
-// appendFragments finds the occurrences of form that are truncated at either end.
-func appendFragments(found []span, text, form string) []span {
-	for from := 0; ; {
-		i := strings.Index(text[from:], form[:minFragmentLength])
-		if i < 0 {
-			break
-		}
-		start, n := from+i, minFragmentLength
-		for n < len(form) && start+n < len(text) && text[start+n] == form[n] {
-			n++
-		}
-		from = start + n
-		found = append(found, span{start, from})
-	}
-	for from := 0; ; {
-		i := strings.Index(text[from:], form[len(form)-minFragmentLength:])
-		if i < 0 {
-			return found
-		}
-		end, n := from+i+minFragmentLength, minFragmentLength
-		for n < len(form) && end-n > from && text[end-n-1] == form[len(form)-n-1] {
-			n++
-		}
-		from = end
-		found = append(found, span{end - n, end})
-	}
 }
 
 // Error returns a redacted copy of err, which has the same code but no wrapped cause. It returns err itself if

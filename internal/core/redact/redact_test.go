@@ -7,11 +7,12 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
-	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/budget"
 	"pgregory.net/rapid"
 )
 
@@ -86,7 +87,7 @@ func TestTextRedactsEveryEncoding(t *testing.T) {
 		var s Values
 		s.Add(map[string]any{"x": secret})
 		for _, text := range []string{
-			secret, strings.Trim(string(raw), `"`), url.PathEscape(secret), base64.URLEncoding.EncodeToString([]byte(secret)),
+			secret, string(raw[1 : len(raw)-1]), url.PathEscape(secret), base64.URLEncoding.EncodeToString([]byte(secret)),
 		} {
 			got := s.Text("before " + text + " after")
 			if rest := strings.ReplaceAll(got, Mark, ""); strings.Contains(rest, text) {
@@ -96,28 +97,101 @@ func TestTextRedactsEveryEncoding(t *testing.T) {
 	})
 }
 
-func TestManyValuesAreRedactedAsIfEachWereSearchedFor(t *testing.T) {
+func TestNoPartOfAValueRemainsThatStartsOrEndsIt(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var s Values
-		for i := range minIndexedForms {
-			s.Add(fmt.Sprint("filler-", i))
+		if rapid.Bool().Draw(t, "full") {
+			s.forms.storedBytes = maxExactBytes
 		}
-		values := rapid.SliceOfN(rapid.StringMatching(`[abé"/ ]{1,30}`), 1, 5).Draw(t, "values")
+		values := rapid.SliceOfN(rapid.StringMatching(`[ab/][abé"/ ]{11,30}[ab/]`), 1, 5).Draw(t, "values")
+		var parts []string
 		for _, v := range values {
 			s.Add(v)
+			n := rapid.IntRange(minFragmentLength, len(v)).Draw(t, "length")
+			parts = append(parts, rapid.SampledFrom([]string{v, v[:n], v[len(v)-n:], url.QueryEscape(v)}).Draw(t, "part"))
 		}
-		var text string
-		for _, v := range values {
-			from := rapid.IntRange(0, len(v)).Draw(t, "from")
-			text += rapid.SampledFrom([]string{v, v[from:], v[:from], "'" + v + "'", url.QueryEscape(v), "-"}).Draw(t, "part")
-		}
-		if got, want := s.Text(text), s.replaceForms(text, slices.SortedFunc(slices.Values(s.forms), longestFirst)); got != want {
-			t.Errorf("Text(%q) = %q, want %q", text, got, want)
-		}
-		if found := s.candidates("nothing hidden"); len(found) > len(values) {
-			t.Errorf("a text without secrets is searched for %q, want at most the short values", found)
+		text := strings.Join(parts, "-")
+		if got := s.Text(text); strings.Trim(strings.ReplaceAll(got, Mark, ""), "-") != "" {
+			t.Errorf("Text(%q) = %q, want only marks", text, got)
 		}
 	})
+}
+
+// manyLines returns a value with n lines that start and end differently.
+func manyLines(name string, n int) string {
+	var b strings.Builder
+	for i := range n {
+		fmt.Fprintf(&b, "%d%s<\"?~@>%d\n", i, name+"----", i)
+	}
+	return b.String()
+}
+
+func TestValueWithManyLinesIsRedactedWithLittleMemory(t *testing.T) {
+	var s Values
+	value := "the first line\n" + manyLines("a", 45000) + "the last line"
+	s.Mask(value)
+	s.Add("hunter2")
+	if size := s.size(); size > 10<<20 {
+		t.Errorf("the set takes %d MiB, want at most 10", size>>20)
+	}
+	line := strings.Split(value, "\n")[30001]
+	for _, form := range []string{value, line, strings.Trim(strconv.Quote(line), `"`), base64.StdEncoding.EncodeToString([]byte(value))} {
+		if got := s.Text("the value is: " + form + " and hunter2 is wrong"); strings.Contains(got, "30000") || strings.Contains(got, "hunter2") ||
+			len(got) > 100 || !strings.HasSuffix(got, " is wrong") {
+			t.Errorf("%.40q became %.200q, want marks in its place", form, got)
+		}
+	}
+	if !s.Has(value) || s.Err() != nil {
+		t.Errorf("Has() = %t with the error %v, want the value to be known", s.Has(value), s.Err())
+	}
+}
+
+func TestSetThatExceedsALimitHidesEverythingAndNamesTheLimit(t *testing.T) {
+	small := budget.Part(t.Context(), budget.Limits{Bytes: 1 << 20})
+	full := new(Values)
+	full.secrets.bytes = maxBytes
+	for limit, s := range map[string]*Values{"1 MiB": New(small), "128 MiB": full} {
+		s.Add(manyLines("a", 20000))
+		s.Add("hunter2")
+		if err := s.Err(); !core.IsCode(err, core.CodeTooLarge) || !strings.Contains(err.Error(), limit) {
+			t.Errorf("got the error %v, want the limit %s", err, limit)
+		}
+		if got := s.Text("bad hunter2"); !strings.Contains(got, limit) || strings.Contains(got, "hunter2") || !s.Reveals("hunter2") {
+			t.Errorf("a secret that came too late gave %q, want the limit %s in its place", got, limit)
+		}
+	}
+}
+
+func TestPublicNamesStayReadable(t *testing.T) {
+	var s Values
+	s.Mask([]any{"default", "elastic", "cache-server.shop.svc", "unrelated"})
+	s.Add([]any{"postgres", "s3cr3t-Horse-Battery"})
+	for _, name := range []string{"default", "/shop/StatefulSet/cache-server", "/shop/StatefulSet/elasticsearch-master",
+		"/shop/Service/postgres-primary", "/shop/Job/s3cr3t-Horse-Battery-1"} {
+		s.Name(name)
+	}
+	for text, want := range map[string]string{
+		`recipe "default": StatefulSet_cache-server`: `recipe "default": StatefulSet_cache-server`,
+		"pod shop/cache-server.shop.svc":             "pod shop/[secret]",
+		"pod elasticsearch-master-0, user elastic":   "pod elasticsearch-master-0, user [secret]",
+		"postgres-primary refuses postgres":          "postgres-primary refuses [secret]",
+		"postgres-other is unrelated":                "[secret]-other is [secret]",
+		"Job s3cr3t-Horse-Battery-1":                 "Job [secret]-1",
+	} {
+		if got := s.Text(text); got != want {
+			t.Errorf("%q became %q, want %q", text, got, want)
+		}
+	}
+}
+
+func TestRecordedSecretCountsOnlyInARunThatTakesIt(t *testing.T) {
+	var s Values
+	s.Recorded("password", "postgres")
+	s.Recorded("login", map[string]any{"pin": json.Number("731992")})
+	s.AddRecorded(map[string]any{"database": "postgres", "Login": map[string]any{"pin": int64(731992)}})
+	if s.Reveals("postgres") || !s.Reveals("731992") || s.Text("postgres") != Mark {
+		t.Error("want both secrets to be masked, and only the one that the run takes to be revealed by a value")
+	}
 }
 
 func TestPublicNameIsNotTakenForTheStartOfASecret(t *testing.T) {

@@ -31,6 +31,8 @@ type index struct {
 	isPublic map[string]bool
 	// has holds the secrets in lower case.
 	has map[string]bool
+	// bytes is the estimated memory of the index.
+	bytes int
 }
 
 func (x *index) add(secret string) {
@@ -42,6 +44,7 @@ func (x *index) add(secret string) {
 	}
 	start := secret[:min(len(secret), minUnquotedLength)]
 	x.has[secret], x.byStart[start] = true, append(x.byStart[start], secret)
+	x.bytes += entryBytes + len(secret)
 }
 
 // Reveals reports whether a JSON value has a secret that [Values.Add] registered in one of its strings, numbers or keys. It
@@ -53,29 +56,36 @@ func (s *Values) Reveals(v any) bool {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return len(s.secrets.has) > 0 && s.reveals(v)
+	return s.refusal != nil || len(s.secrets.has) > 0 && s.reveals(v, true)
 }
 
-func (s *Values) reveals(v any) bool {
+// RevealsStrong is like [Values.Reveals], but ignores the secrets that could be words.
+func (s *Values) RevealsStrong(v any) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.refusal != nil || len(s.secrets.has) > 0 && s.reveals(v, false)
+}
+
+func (s *Values) reveals(v any, words bool) bool {
 	switch v := v.(type) {
 	case nil, bool:
 		return false
 	case string:
-		return s.secrets.has[strings.ToLower(v)] && !s.isPublic(strings.ToLower(v)) || s.hides(v, maxDecodings, true)
+		return words && s.secrets.has[strings.ToLower(v)] && !s.isPublic(strings.ToLower(v)) || s.hides(v, maxDecodings, words)
 	case json.Number, int, int32, int64, uint64, float64:
-		return s.contains(fmt.Sprint(v), true)
+		return s.contains(fmt.Sprint(v), words)
 	case []any:
-		return slices.ContainsFunc(v, s.reveals)
+		return slices.ContainsFunc(v, func(item any) bool { return s.reveals(item, words) })
 	case map[string]any:
 		for key, field := range v {
-			if s.reveals(field) || s.hides(key, maxDecodings, false) { // A weak password may well be part of a field's name.
+			if s.reveals(field, words) || s.hides(key, maxDecodings, false) { // A weak password may well be part of a field's name.
 				return true
 			}
 		}
 		return false
 	}
 	raw, _ := json.Marshal(v)
-	return s.hides(string(raw), maxDecodings, true)
+	return s.hides(string(raw), maxDecodings, words)
 }
 
 // hides reports whether a text has a secret after at most the given number of decodings. Secrets that could be words
