@@ -38,6 +38,9 @@ type configObject struct {
 	object   any
 }
 
+// maxBaseValues limits the values of one manifest. Two bytes can stand for a container, which takes hundreds in every copy.
+const maxBaseValues = 50_000
+
 // readBase parses and validates the container's base manifests.
 func (b *builder) readBase() error {
 	b.base.deployment = &appsv1.Deployment{}
@@ -73,9 +76,9 @@ func (b *builder) readBase() error {
 			return err
 		}
 		// Decode strictly so that a misspelled field is not silently dropped.
-		if err := document.Decode(doc, o); err != nil {
-			return invalidProperty(pathBase, "the %s %s has unknown or invalid fields: check their names and types against the Kubernetes API",
-				head.Kind, head.Metadata.Name)
+		if err := document.DecodeAtMost(doc, o, maxBaseValues); err != nil {
+			return invalidProperty(pathBase, "the %s %s has unknown or invalid fields, or more than %d values: "+
+				"check their names and types against the Kubernetes API", head.Kind, head.Metadata.Name, maxBaseValues)
 		}
 		m := o.(metav1.ObjectMetaAccessor).GetObjectMeta()
 		if err := b.validateBaseObject(head.Kind, m, seen); err != nil {

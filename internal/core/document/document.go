@@ -78,8 +78,11 @@ func read(raw []byte, o Options, single bool) ([]any, error) {
 }
 
 // Decode reads a JSON or YAML file into the pointer v. It refuses unknown fields.
-func Decode(raw []byte, v any) error {
-	o := Options{Shape: reflect.TypeOf(v), KnownFields: true}
+func Decode(raw []byte, v any) error { return DecodeAtMost(raw, v, maxValues) }
+
+// DecodeAtMost is like [Decode] with another [Options.MaxValues], for a type whose empty values take much memory.
+func DecodeAtMost(raw []byte, v any, values int) error {
+	o := Options{Shape: reflect.TypeOf(v), KnownFields: true, MaxValues: values}
 	value, err := Read(raw, o)
 	if err != nil {
 		return err

@@ -17,31 +17,45 @@ const (
 	maxAliasedBytes  = 4 << 20
 )
 
+// maxParsedNodes limits the [possibleNodes] of the documents of a [KubernetesYAML].
+const maxParsedNodes = 1 << 20
+
 // KubernetesYAML reads YAML with the results of Kubernetes and Helm, for text that they read too. It refuses a text before it
-// expands its aliases if they add too much. The limits hold for the sum of all texts, so one value should read the documents of
+// parses it if it may have too many values, and before it expands its aliases if they add too much.
+// The limits hold for the sum of all texts, so one value should read the documents of
 // one input. The zero value is ready for use.
-type KubernetesYAML struct{ aliased extent }
+type KubernetesYAML struct {
+	aliased extent
+	nodes   int
+}
 
 // Unmarshal reads the first document of text into the pointer v, by its JSON tags.
 func (r *KubernetesYAML) Unmarshal(text []byte, v any) error {
-	return r.read(text, func() error { return kubernetes.Unmarshal(text, v) })
+	return r.Parse(text, func() error { return kubernetes.Unmarshal(text, v) })
 }
 
 // UnmarshalStrict is like Unmarshal, but refuses unknown fields and repeated keys.
 func (r *KubernetesYAML) UnmarshalStrict(text []byte, v any) error {
-	return r.read(text, func() error { return kubernetes.UnmarshalStrict(text, v) })
+	return r.Parse(text, func() error { return kubernetes.UnmarshalStrict(text, v) })
 }
 
 // ToJSON returns the first document of text as JSON.
 func (r *KubernetesYAML) ToJSON(text []byte) (raw []byte, _ error) {
-	err := r.read(text, func() (err error) {
+	err := r.Parse(text, func() (err error) {
 		raw, err = kubernetes.YAMLToJSON(text)
 		return err
 	})
 	return raw, err
 }
 
-func (r *KubernetesYAML) read(text []byte, decode func() error) error {
+// Parse calls decode, in which a library parses text, if that stays within the limits.
+func (r *KubernetesYAML) Parse(text []byte, decode func() error) error {
+	nodes := possibleNodes(text)
+	if r.nodes += nodes; r.nodes > maxParsedNodes {
+		return &LimitError{fmt.Errorf("it has more than %d commas, colons and other signs that can start a value; make it smaller",
+			maxParsedNodes/2)}
+	}
+	defer takeTurn(nodes)()
 	if bytes.IndexByte(text, '*') >= 0 && bytes.IndexByte(text, '&') >= 0 {
 		var root yaml.Node
 		if err := yaml.NewDecoder(bytes.NewReader(text)).Decode(&root); err != nil && !errors.Is(err, io.EOF) {
@@ -94,5 +108,5 @@ func (r *KubernetesYAML) measure(n *yaml.Node, anchors map[*yaml.Node]extent) (e
 	return total, nil
 }
 
-// LimitError reports that the aliases of a text add too much. It quotes nothing from the text.
+// LimitError reports that a text is too costly to read. It quotes nothing from the text.
 type LimitError struct{ error }

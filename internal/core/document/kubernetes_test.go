@@ -99,3 +99,17 @@ func FuzzKubernetesYAML(f *testing.F) {
 		}
 	})
 }
+
+func TestKubernetesYAMLRefusesTooManyValuesBeforeItParses(t *testing.T) {
+	for text, refused := range map[string]bool{
+		"[" + strings.Repeat("0,", 600_000) + "]":                         true,
+		strings.Repeat("- a:\n", 400_000):                                 true,
+		"dashboard: |\n  " + strings.Repeat(`{"x":1,"y":"a-b"},`, 58_000): false,
+	} {
+		parsed := false
+		err := new(KubernetesYAML).Parse([]byte(text), func() error { parsed = true; return nil })
+		if errors.As(err, new(*LimitError)) != refused || parsed == refused {
+			t.Errorf("%.20q: got %v, want it refused: %t", text, err, refused)
+		}
+	}
+}

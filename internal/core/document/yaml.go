@@ -49,6 +49,7 @@ func NodeValue(n *yaml.Node, o Options) (any, error) {
 }
 
 func readYAML(text []byte, o Options, single bool) ([]any, error) {
+	defer takeTurn(possibleNodes(text))()
 	roots, err := parseYAML(text, single)
 	if err != nil {
 		return nil, err

@@ -13,6 +13,8 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
+
+	"github.com/radial-project/radial/internal/core/document"
 )
 
 // maxKubeconfig is the size limit in bytes. Real kubeconfigs have a few KiB.
@@ -34,7 +36,10 @@ func ReadKubeconfig(text []byte, context string) (*rest.Config, error) {
 	if plain, err := base64.StdEncoding.DecodeString(strings.TrimSpace(string(text))); err == nil && len(plain) > 0 {
 		text = plain
 	}
-	k, err := clientcmd.Load(text)
+	k, err := LoadKubeconfig(text)
+	if errors.As(err, new(*document.LimitError)) {
+		return nil, fmt.Errorf("the kubeconfig cannot be read: %w", err)
+	}
 	if err != nil || k == nil {
 		return nil, errNotKubeconfig
 	}
@@ -65,6 +70,15 @@ func ReadKubeconfig(text []byte, context string) (*rest.Config, error) {
 		return nil, fmt.Errorf("kubeconfig context %q is incomplete", context)
 	}
 	return config, nil
+}
+
+// LoadKubeconfig parses a kubeconfig within the limits for a tenant's YAML. Its errors may quote the text.
+func LoadKubeconfig(text []byte) (k *clientcmdapi.Config, _ error) {
+	err := new(document.KubernetesYAML).Parse(text, func() (err error) {
+		k, err = clientcmd.Load(text)
+		return err
+	})
+	return k, err
 }
 
 func checkCluster(name string, c *clientcmdapi.Cluster) error {

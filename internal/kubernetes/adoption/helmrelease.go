@@ -27,6 +27,8 @@ const (
 	// maxHelmDelay limits how long a pending revision delays new data for a workload that it has not changed. A revision
 	// stays pending if Helm is killed.
 	maxHelmDelay = 10 * time.Minute
+	// maxRecipeText is the size of the largest document of a release that is parsed. A rollout does not wait for a larger Recipe.
+	maxRecipeText = 256 << 10
 )
 
 // awaitHelmRelease blocks a rollout while the workload's Helm release has yet to change one of its Recipes.
@@ -156,7 +158,7 @@ func (r helmRecord) recipes() map[client.ObjectKey]specFields {
 			Metadata struct{ Namespace, Name string }
 			Spec     json.RawMessage
 		}
-		if !strings.Contains(text, "Recipe") || yaml.Unmarshal([]byte(text), &o) != nil ||
+		if len(text) > maxRecipeText || !strings.Contains(text, "Recipe") || yaml.Unmarshal([]byte(text), &o) != nil ||
 			o.Kind != "Recipe" || o.GroupVersionKind().Group != radapp.GroupVersion.Group {
 			continue
 		}

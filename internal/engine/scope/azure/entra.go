@@ -11,6 +11,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/engine/scope"
 )
 
 // kubelogin is the exec plug-in in the kubeconfigs of clusters that use Entra ID. It requests a token for the
@@ -39,7 +40,7 @@ func serverID(u *clientcmdapi.AuthInfo) string {
 // replaceKubelogin replaces the kubelogin plug-in in a kubeconfig with a token of the identity, without
 // running the plug-in. Other kubeconfigs are returned unchanged.
 func replaceKubelogin(ctx context.Context, as identity, kubeconfig []byte, scopeID string) ([]byte, error) {
-	k, err := clientcmd.Load(kubeconfig)
+	k, err := scope.LoadKubeconfig(kubeconfig)
 	if err != nil || k.Contexts[k.CurrentContext] == nil {
 		return kubeconfig, nil // ReadKubeconfig reports the error later.
 	}
