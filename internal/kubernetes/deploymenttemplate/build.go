@@ -47,7 +47,7 @@ type build struct {
 	// files is nil for a template in the spec.
 	files fs.FS
 
-	bicep *isolated.Compiler
+	bicep *isolated.Build
 	// parameterFiles are in the order in which they override each other.
 	parameterFiles []parameterFile
 }
@@ -64,7 +64,7 @@ func (c *compiler) run(ctx context.Context, b *build) error {
 		return err
 	}
 	defer c.slots.Release(tenant)
-	b.bicep = c.bicep
+	b.bicep = c.bicep.NewBuild()
 	return task.Catch(func() error { return b.run(ctx) }) // The value of a panic could hold a secret.
 }
 

@@ -3,6 +3,7 @@
 package isolated
 
 import (
+	"cmp"
 	"context"
 	"encoding/gob"
 	"encoding/json"
@@ -44,7 +45,7 @@ type Compiler struct {
 	large chan struct{}
 }
 
-// New returns a Compiler whose processes may each run for timeout. The program must have called [Serve].
+// New returns a Compiler whose builds may each run for timeout. The program must have called [Serve].
 func New(registry workspace.Registry, schemas Schemas, timeout time.Duration) *Compiler {
 	return &Compiler{registry: registry, schemas: schemas, timeout: timeout, large: make(chan struct{}, 1)}
 }
@@ -62,24 +63,39 @@ type Result struct {
 	EmptyFile string
 }
 
+// Build is a series of compilations that share one limit of time. The wait for the memory of another build does not count.
+type Build struct {
+	compiler *Compiler
+	left     time.Duration
+}
+
+// NewBuild returns a build that has all its time.
+func (c *Compiler) NewBuild() *Build { return &Build{c, c.timeout} }
+
 // Compile compiles a .bicep or .bicepparam file, whose parameters may be incomplete. Faults of the files are in the result.
-func (c *Compiler) Compile(ctx context.Context, files fs.FS, path string) (*Result, error) {
-	result, err := c.run(ctx, files, job{Path: path, Memory: smallMemory})
+func (b *Build) Compile(ctx context.Context, files fs.FS, path string) (*Result, error) {
+	c := b.compiler
+	run := func(memory int64) (*Result, error) {
+		start := time.Now()
+		defer func() { b.left -= time.Since(start) }()
+		ctx, cancel := context.WithTimeoutCause(ctx, b.left, ErrTimeout)
+		defer cancel()
+		return c.run(ctx, files, job{Path: path, Memory: memory})
+	}
+	result, err := run(smallMemory)
 	if !errors.Is(err, ErrMemory) {
 		return result, err
 	}
 	select {
 	case c.large <- struct{}{}:
 		defer func() { <-c.large }()
-		return c.run(ctx, files, job{Path: path, Memory: MaxMemory})
+		return run(MaxMemory)
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
 }
 
 func (c *Compiler) run(ctx context.Context, files fs.FS, j job) (*Result, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, c.timeout, ErrTimeout)
-	defer cancel()
 	program, err := executable()
 	if err != nil {
 		return nil, err
@@ -93,7 +109,7 @@ func (c *Compiler) run(ctx context.Context, files fs.FS, j job) (*Result, error)
 		return nil, err
 	}
 	if err := cmd.Start(); err != nil {
-		return nil, fmt.Errorf("cannot start the compiler: %w", err)
+		return nil, cmp.Or(context.Cause(ctx), fmt.Errorf("cannot start the compiler: %w", err))
 	}
 	result := c.converse(ctx, files, j, gob.NewDecoder(questions), gob.NewEncoder(answers))
 	_ = answers.Close() // This ends a process that still runs.

@@ -68,7 +68,7 @@ func compile(t *testing.T, timeout time.Duration, source string) (*Result, error
 		"main.bicep": {Data: []byte(source)}, "lib/a.bicep": {Data: []byte("output o string = 'from the file'")},
 		"lib/empty.bicep": {Data: []byte("\ufeff// Nothing is left.\r\n")},
 	}
-	return New(registry{}, schemas, timeout).Compile(t.Context(), files, "main.bicep")
+	return New(registry{}, schemas, timeout).NewBuild().Compile(t.Context(), files, "main.bicep")
 }
 
 func TestProcessGetsFilesModulesAndSchemasFromItsParent(t *testing.T) {
@@ -105,5 +105,15 @@ func TestProcessEndsAtItsLimitsAndItsParentGoesOn(t *testing.T) {
 	}
 	if _, err := compile(t, time.Minute, "extension crash"); err == nil || strings.Contains(err.Error(), "hunter2") {
 		t.Errorf("got %v for a panic, want an error without its value", err)
+	}
+}
+
+func TestCompilationsOfOneBuildShareItsTime(t *testing.T) {
+	files := fstest.MapFS{"endless.bicep": {Data: []byte("extension endless")}, "empty.bicep": {}}
+	build := New(registry{}, nil, 200*time.Millisecond).NewBuild()
+	for _, name := range []string{"endless.bicep", "empty.bicep"} {
+		if _, err := build.Compile(t.Context(), files, name); !errors.Is(err, ErrTimeout) {
+			t.Errorf("got %v for %s, want the limit of time", err, name)
+		}
 	}
 }
