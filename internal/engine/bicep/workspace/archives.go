@@ -5,7 +5,6 @@ import (
 	"bytes"
 	"errors"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -13,7 +12,6 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/radial-project/radial/internal/engine/bicep/typeindex"
-	"github.com/radial-project/radial/internal/platform/atomicfile"
 )
 
 // These limits bound the memory that the cache of archives holds on to.
@@ -52,7 +50,7 @@ func OpenArchive(content []byte, cacheDir string) (*typeindex.Extension, error) 
 	if err := typeindex.Repack(&repacked, content); err != nil {
 		return nil, err
 	}
-	if os.MkdirAll(cacheDir, 0o700) != nil || atomicfile.Write(repackedPath(cacheDir, d), repacked.Bytes(), 0o600) != nil {
+	if writeCached(repackedPath(cacheDir, d), repacked.Bytes(), maxCacheBytes) != nil {
 		return typeindex.OpenArchive(content)
 	}
 	return openRepacked(cacheDir, d)
@@ -69,6 +67,7 @@ func openRepacked(cacheDir string, d digest.Digest) (*typeindex.Extension, error
 	}
 	path := repackedPath(cacheDir, d)
 	return openedArchives.get(path, func() (*typeindex.Extension, error) {
+		noteUse(path)
 		archive, err := zip.OpenReader(path) // The file stays open for as long as the types are reachable.
 		if err != nil {
 			return nil, err

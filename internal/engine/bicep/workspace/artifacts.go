@@ -17,7 +17,6 @@ import (
 	"github.com/radial-project/radial/internal/engine/bicep/diag"
 	"github.com/radial-project/radial/internal/engine/bicep/typeindex"
 	"github.com/radial-project/radial/internal/engine/oci"
-	"github.com/radial-project/radial/internal/platform/atomicfile"
 )
 
 // Registry downloads modules and extensions. It is implemented by [oci.Fetcher].
@@ -183,7 +182,9 @@ func (a *artifacts) readCache(d digest.Digest) ([]byte, bool) {
 	if content, ok := a.o.downloads[d]; ok {
 		return content, true
 	}
-	content, err := os.ReadFile(filepath.Join(a.o.CacheDir, d.Encoded()))
+	path := filepath.Join(a.o.CacheDir, d.Encoded())
+	noteUse(path)
+	content, err := os.ReadFile(path)
 	ok := err == nil && digest.FromBytes(content) == d
 	if ok && a.o.downloads != nil {
 		a.o.downloads[d] = content
@@ -195,11 +196,7 @@ func (a *artifacts) writeCache(d digest.Digest, content []byte) error {
 	if a.o.CacheDir == "" {
 		return nil
 	}
-	err := os.MkdirAll(a.o.CacheDir, 0o700)
-	if err == nil {
-		err = atomicfile.Write(filepath.Join(a.o.CacheDir, d.Encoded()), content, 0o600)
-	}
-	if err != nil {
+	if err := writeCached(filepath.Join(a.o.CacheDir, d.Encoded()), content, maxCacheBytes); err != nil {
 		return fmt.Errorf("cannot write the cache: %w; set RADIAL_BICEP_CACHE to a writable directory", err)
 	}
 	return nil

@@ -1,0 +1,51 @@
+package workspace
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/radial-project/radial/internal/core/lazyregexp"
+	"github.com/radial-project/radial/internal/platform/atomicfile"
+)
+
+// maxCacheBytes limits the downloads in [Options].CacheDir.
+const maxCacheBytes = 1 << 30
+
+// cachedName matches the files of the cache. Its directory is the user's choice, and may have others.
+var cachedName = lazyregexp.New(`^[0-9a-f]{64}(\.zip)?$`)
+
+// writeCached adds a file to a cache, and removes the least recently used others while the cache has more than limit bytes.
+func writeCached(path string, content []byte, limit int64) error {
+	dir := filepath.Dir(path)
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	if err := atomicfile.Write(path, content, 0o600); err != nil {
+		return err
+	}
+	entries, _ := os.ReadDir(dir) // The next download tries again.
+	var others []fs.FileInfo
+	for _, e := range entries {
+		if info, err := e.Info(); err == nil && cachedName().MatchString(e.Name()) && e.Name() != filepath.Base(path) {
+			others = append(others, info)
+		}
+	}
+	slices.SortFunc(others, func(a, b fs.FileInfo) int { return b.ModTime().Compare(a.ModTime()) })
+	size := int64(len(content))
+	for _, info := range others {
+		if size += info.Size(); size > limit {
+			_ = os.Remove(filepath.Join(dir, info.Name())) // Another process may have removed it.
+		}
+	}
+	return nil
+}
+
+// noteUse records the use of a cached file in its time, to the day. Watchers of the cache take a new time for a change.
+func noteUse(path string) {
+	if info, err := os.Stat(path); err == nil && time.Since(info.ModTime()) > 24*time.Hour {
+		_ = os.Chtimes(path, time.Time{}, time.Now()) // The cache may be read-only.
+	}
+}
