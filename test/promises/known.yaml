@@ -29,15 +29,6 @@
     add a/stack/yak helm
     toggle a/stack/yak tier
 
-- name: added-secret-is-not-sealed
-  finding: authors 4
-  description: A secret that a registration adds to a chart's map of settings is stored and shown in plain text.
-  failure: 'register-secret: Secrecy: a secret appears in the output of radial env show'
-  after: ['register-secret \w']
-  history: |
-    add a/recipe/owl helm
-    register-secret a
-
 - name: retained-account-loses-container
   finding: clouds 1
   description: A storage account with the tag Retain is kept, but its container is deleted.

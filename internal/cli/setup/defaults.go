@@ -45,6 +45,9 @@ type Template struct {
 	// LockedParameters are added to the current ones by registering again. Rules replace the current ones unless they are nil.
 	LockedParameters []string `json:"lockedParameters,omitempty"`
 	Rules            []any    `json:"rules,omitempty"`
+	// SecretParameters and PublicParameters are paths in Parameters. Registering again adds them to the current ones.
+	SecretParameters []string `json:"secretParameters,omitempty"`
+	PublicParameters []string `json:"publicParameters,omitempty"`
 	// Outputs maps the names of the type to the outputs of a pack's template, or to the fields of a chart's objects.
 	Outputs any `json:"outputs,omitempty"`
 }
@@ -59,12 +62,21 @@ func TemplateOf(entry map[string]any) Template {
 	t.DeletionPolicy, _ = entry["deletionPolicy"].(string)
 	t.PlainHTTP, _ = entry["plainHttp"].(bool)
 	t.Rules, _ = entry["rules"].([]any)
-	locked, _ := entry["lockedParameters"].([]any)
-	for _, name := range locked {
-		t.LockedParameters = append(t.LockedParameters, fmt.Sprint(name))
+	for field, list := range listsOf(&t) {
+		names, _ := entry[field].([]any)
+		for _, name := range names {
+			*list = append(*list, fmt.Sprint(name))
+		}
 	}
 	t.Outputs = entry["outputs"]
 	return t
+}
+
+// listsOf returns the lists of parameters by the names of their fields.
+func listsOf(t *Template) map[string]*[]string {
+	return map[string]*[]string{
+		"lockedParameters": &t.LockedParameters, "secretParameters": &t.SecretParameters, "publicParameters": &t.PublicParameters,
+	}
 }
 
 // entry converts the template to its form in an environment's properties.
@@ -85,12 +97,11 @@ func (t Template) entry() map[string]any {
 	if len(t.Rules) > 0 {
 		e["rules"] = t.Rules
 	}
-	var locked []any
-	for _, name := range t.LockedParameters {
-		locked = append(locked, name)
-	}
-	if locked != nil {
-		e["lockedParameters"] = locked
+	for field, list := range listsOf(&t) {
+		for _, name := range *list {
+			names, _ := e[field].([]any)
+			e[field] = append(names, name)
+		}
 	}
 	if t.Outputs != nil {
 		e["outputs"] = t.Outputs
@@ -211,7 +222,10 @@ func Register(env *arm.Resource, r Registration, replace bool) bool {
 	ofType := Object(all, KeyOf(all, r.ResourceType))
 	have, exists := ofType[r.Name].(map[string]any)
 	current := TemplateOf(have)
-	r.DeletionPolicy, r.LockedParameters = cmp.Or(r.DeletionPolicy, current.DeletionPolicy), r.locksAfter(current.LockedParameters)
+	r.DeletionPolicy = cmp.Or(r.DeletionPolicy, current.DeletionPolicy)
+	r.LockedParameters = namesAfter(current.LockedParameters, r.LockedParameters, r.Unlock)
+	r.SecretParameters, r.PublicParameters = namesAfter(current.SecretParameters, r.SecretParameters, r.PublicParameters),
+		namesAfter(current.PublicParameters, r.PublicParameters, r.SecretParameters)
 	if r.Rules == nil {
 		r.Rules = current.Rules
 	}
@@ -222,14 +236,14 @@ func Register(env *arm.Resource, r Registration, replace bool) bool {
 	return true
 }
 
-// locksAfter returns the locks that a recipe with the current ones has after the registration.
-func (r Registration) locksAfter(current []string) (locked []string) {
-	for _, name := range slices.Concat(current, r.LockedParameters) {
-		if !slices.ContainsFunc(slices.Concat(locked, r.Unlock), func(other string) bool { return strings.EqualFold(name, other) }) {
-			locked = append(locked, name)
+// namesAfter returns a list of parameters after a registration has added and removed some.
+func namesAfter(current, added, removed []string) (names []string) {
+	for _, name := range slices.Concat(current, added) {
+		if !slices.ContainsFunc(slices.Concat(names, removed), func(other string) bool { return strings.EqualFold(name, other) }) {
+			names = append(names, name)
 		}
 	}
-	return locked
+	return names
 }
 
 // Unregister removes a recipe from an environment's properties and reports whether it existed.

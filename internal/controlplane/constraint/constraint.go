@@ -15,6 +15,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/jsonvalue"
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/core/rule"
 	"github.com/radial-project/radial/internal/core/schema"
 	"github.com/radial-project/radial/internal/engine/recipe"
@@ -213,10 +214,12 @@ func alignParameters(stored, written map[string]any) {
 
 // plainValue returns a parameter in a form that does not depend on whether it is sealed.
 func plainValue(v any) any {
-	if secret, ok := v.(rule.Secret); ok {
-		v = secret.Value
-	}
-	return jsonvalue.Normalize(v)
+	return jsonvalue.Normalize(redact.MapFields("", v, func(_ string, part any) any {
+		if secret, ok := part.(rule.Secret); ok {
+			return secret.Value
+		}
+		return part
+	}))
 }
 
 // ruleState returns a resource in its stored form as rules see it.
@@ -226,18 +229,18 @@ func (c *Checker) ruleState(r core.Resource, tv *manifest.TypeVersion, withoutSe
 		return rule.State{}, err
 	}
 	tv.Schema.ApplyDefaults(props) // The schema may have gained defaults since the resource was stored.
-	open := func(path string, v any, private bool) rule.Secret {
+	_ = tv.Schema.WalkSensitive(props, func(path string, v any) (any, error) {
 		if !seal.IsSealed(v) { // It was written before the schema marked it sensitive.
-			return rule.Secret{Value: v, Private: private}
+			return rule.Secret{Value: v, Private: withoutSecrets}, nil
 		}
 		v, err := c.provider.Sealer.Open(r.ID, path, v)
-		return rule.Secret{Value: v, Private: private || err != nil}
-	}
-	_ = tv.Schema.WalkSensitive(props, func(path string, v any) (any, error) { return open(path, v, withoutSecrets), nil })
+		return rule.Secret{Value: v, Private: withoutSecrets || err != nil}, nil
+	})
 	for _, set := range recipe.ParameterSets(r.ID.Type(), props) {
 		for name, v := range set.Values {
 			if seal.IsSealed(v) {
-				set.Values[name] = open(resource.ParameterPath(set, name), v, true)
+				opened, _ := c.provider.OpenParameter(r.ID, resource.ParameterPath(set, name), v) // An unreadable one is hidden as a whole.
+				set.Values[name] = opened.Secrecy.Replace(opened.Value, func(part any) any { return rule.Secret{Value: part, Private: true} })
 			}
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/core/secrecy"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
@@ -215,7 +216,8 @@ func (in *inspection) inspectChild(ctx context.Context, it item, applied baselin
 	differences := slices.DeleteFunc(deploy.Differences("", properties, actual), func(d extension.Difference) bool {
 		// The API adds defaults and hides secrets, and ids do not depend on case.
 		_, _, listed := core.LookupPointer(actual, d.Path)
-		return d.Expected == nil || in.ignoring(it)(d) || listed && d.Actual == nil || baseline.IsSecret(ctx, d.Expected) ||
+		return d.Expected == nil || in.ignoring(it)(d) || listed && (d.Actual == nil || d.Actual == secrecy.Placeholder) ||
+			baseline.IsSecret(ctx, d.Expected) ||
 			strings.HasSuffix(d.Path, core.EscapePointer(radapp.AnnotationOwner)) ||
 			strings.HasPrefix(fmt.Sprint(d.Expected), "/") && strings.EqualFold(fmt.Sprint(d.Expected), fmt.Sprint(d.Actual))
 	})

@@ -84,7 +84,7 @@ func (c *Controller) run(ctx context.Context, job *worker.Job) (worker.Outcome, 
 	if err != nil {
 		return worker.Outcome{}, err
 	}
-	if _, err := resource.OpenParameters(ctx, job.Resource.ID, props, c.provider.Sealer.Open); err != nil {
+	if _, err := c.provider.OpenParameters(ctx, job.Resource.ID, props); err != nil {
 		return worker.Outcome{}, err
 	}
 	c.provider.RegisterSecrets(ctx, job.Resource, tv)

@@ -157,6 +157,8 @@ func (c Catalogs) checkRecipe(ctx context.Context, stored core.Resource, r propo
 		return unread + ": " + finding.Unread.Error(), nil
 	case len(finding.Missing) > 0 && r.AffectedResources > 0:
 		return "its template requires " + strings.Join(finding.Missing, ", ") + ", so resources that get no value for that fail", nil
+	case len(finding.IdleMarks) > 0:
+		return "its template has no parameter " + strings.Join(finding.IdleMarks, ", ") + ", so marking that as a secret has no effect", nil
 	case len(finding.IdleLocks) > 0:
 		return "its template has no parameter " + strings.Join(finding.IdleLocks, ", ") + ", so locking that has no effect", nil
 	}

@@ -149,7 +149,7 @@ func (c Catalogs) Propose(ctx context.Context, catalog core.ID, change arm.Recip
 	if err != nil {
 		return Proposal{}, err
 	}
-	secrets, err := resource.OpenParameters(ctx, stored.ID, props, c.provider.Sealer.Open)
+	secrets, err := c.provider.OpenParameters(ctx, stored.ID, props)
 	if err != nil {
 		return Proposal{}, err
 	}
@@ -157,9 +157,7 @@ func (c Catalogs) Propose(ctx context.Context, catalog core.ID, change arm.Recip
 	if err != nil {
 		return Proposal{}, err
 	}
-	proposal := Proposal{
-		Catalog: stored.ID, Change: change, Secrets: slices.Collect(maps.Values(secrets)), Authorship: status.Authorship, Empty: empty,
-	}
+	proposal := Proposal{Catalog: stored.ID, Change: change, Secrets: resource.ValuesOf(secrets), Authorship: status.Authorship, Empty: empty}
 	entry, err := c.storedRegistration(stored, change.RecipeRef)
 	if err != nil {
 		return Proposal{}, err
@@ -188,7 +186,7 @@ func (c Catalogs) prepareRegistration(
 	if err != nil {
 		return w, false, err
 	}
-	opened, err := resource.OpenParameters(ctx, catalog.ID, props, c.provider.Sealer.Open)
+	opened, err := c.provider.OpenParameters(ctx, catalog.ID, props)
 	if err != nil {
 		return w, false, err
 	}

@@ -41,7 +41,7 @@ func (p *Provider) HoldPack(ctx context.Context, environment, pack core.Resource
 	if err != nil {
 		return w, err
 	}
-	secrets, err := OpenParameters(ctx, pack.ID, jsonvalue.Clone(props), p.Sealer.Open)
+	secrets, err := p.OpenParameters(ctx, pack.ID, jsonvalue.Clone(props))
 	if err != nil {
 		return w, err
 	}
@@ -50,7 +50,7 @@ func (p *Provider) HoldPack(ctx context.Context, environment, pack core.Resource
 		return w, err
 	}
 	if len(secrets) > 0 {
-		if err := p.sealPack(ctx, &environment, pack, slices.Collect(maps.Values(secrets))); err != nil {
+		if err := p.sealPack(ctx, &environment, pack, ValuesOf(secrets)); err != nil {
 			return w, err
 		}
 	}

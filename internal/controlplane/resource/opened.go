@@ -29,7 +29,7 @@ func (p *Provider) Open(ctx context.Context, stored core.Resource) (_ *Opened, e
 	if r.Plaintext, err = p.Plaintext(stored, r.Type); err != nil || !RunsRecipe(r.Type, r.Plaintext) {
 		return nil, err
 	}
-	if _, err := OpenParameters(ctx, r.ID, r.Plaintext, p.Sealer.Open); err != nil {
+	if _, err := p.OpenParameters(ctx, r.ID, r.Plaintext); err != nil {
 		return nil, err
 	}
 	p.RegisterSecrets(ctx, stored, r.Type)

@@ -11,17 +11,40 @@ import (
 	"github.com/radial-project/radial/internal/core/jsonvalue"
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/core/schema"
+	"github.com/radial-project/radial/internal/core/secrecy"
 	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/store/seal"
 )
 
-// The recipe's template, not a schema, determines whether a recipe parameter is secret. A write therefore reads
-// the template and seals every value that is not known to be public.
+// The recipe's template, not a schema, determines whether a recipe parameter is secret. A write therefore reads the template, and
+// seals every parameter of which a part is not known to be public. The note of the sealed value says which parts those are.
 
-// Templates reports which parameters of a recipe are not secure. It is implemented by [recipe.Engine].
+// Templates says which recipe parameters are secrets. It is implemented by [recipe.Engine].
 type Templates interface {
-	PublicParameters(ctx context.Context, environment core.Resource, set recipe.ParameterSet) (map[string]bool, error)
+	Classify(ctx context.Context, environment core.Resource, set recipe.ParameterSet) (secrecy.Tree, error)
+}
+
+// Parameter is the value of a recipe parameter that is sealed.
+type Parameter struct {
+	Value   any
+	Secrecy secrecy.Tree
+}
+
+// ValuesOf returns the values of opened parameters.
+func ValuesOf(opened map[string]Parameter) (values []any) {
+	for _, parameter := range opened {
+		values = append(values, parameter.Value)
+	}
+	return values
+}
+
+// OpenParameter opens a sealed parameter. Earlier releases did not say which parts of one are secret, so all of it is hidden.
+func (p *Provider) OpenParameter(id core.ID, path string, sealed any) (opened Parameter, err error) {
+	if opened.Value, err = p.Sealer.OpenWithNote(id, path, sealed, &opened.Secrecy); err != nil || opened.Secrecy.IsPublic() {
+		opened.Secrecy = secrecy.Tree{Level: secrecy.Hidden}
+	}
+	return opened, err
 }
 
 // A write waits at most TemplateTimeout in total for its templates, and reads at most maxTemplateReads at a
@@ -48,9 +71,8 @@ func ParameterValues(id core.ID, props map[string]any) map[string]any {
 	return values
 }
 
-// sealParameters seals the recipe parameters of a write in place. A null retains the stored sealed value, so
-// that a client can send a GET response back. If a template cannot be read, only values that are already stored
-// unsealed remain unsealed.
+// sealParameters seals the recipe parameters of a write in place. A null retains the stored sealed value, and a placeholder the
+// stored field, so that a client can send a GET response back. If a template cannot be read, every new value is hidden.
 func (p *Provider) sealParameters(ctx context.Context, s Subject, stored core.Resource) error {
 	sets := recipe.ParameterSets(s.ID.Type(), s.Properties)
 	if len(sets) == 0 {
@@ -60,27 +82,30 @@ func (p *Provider) sealParameters(ctx context.Context, s Subject, stored core.Re
 	if err != nil {
 		return err
 	}
-	before := ParameterValues(s.ID, storedProps)
-	public, err := p.publicParameters(ctx, s, sets)
+	before, retained := ParameterValues(s.ID, storedProps), map[string]retention{}
+	for _, set := range sets {
+		for name, v := range set.Values {
+			path := ParameterPath(set, name)
+			if set.Values[name], retained[path], err = p.retain(s.ID, path, v, before[path]); err != nil {
+				return err
+			}
+		}
+	}
+	classified, err := p.classify(ctx, s, sets)
 	if err != nil {
 		return err
 	}
 	for i, set := range sets {
 		for name, v := range set.Values {
-			path := ParameterPath(set, name)
-			_, sealedBySchema := v.(json.RawMessage)
-			switch {
-			case v == nil && seal.IsSealed(before[path]):
-				if v, err = p.Sealer.Open(s.ID, path, before[path]); err != nil {
-					return errUnreadable(s.ID, path)
-				}
-			case v == nil, sealedBySchema:
-				continue
-			case seal.IsSealed(v): // A client's value that only looks sealed must not be opened later.
-			case public[i][lower(name)], public[i] == nil && reflect.DeepEqual(v, before[path]):
+			if _, sealedBySchema := v.(json.RawMessage); v == nil || sealedBySchema {
 				continue
 			}
-			if set.Values[name], err = p.Sealer.Seal(s.ID, path, v); err != nil {
+			path := ParameterPath(set, name)
+			t := classified[i].known.Parts[name].With(retained[path].secrecy)
+			if !classified[i].complete && !retained[path].unchanged || seal.IsSealed(v) { // What only looks sealed must not be opened later.
+				t.Level = max(t.Level, secrecy.Hidden)
+			}
+			if set.Values[name], err = p.sealParameter(s.ID, path, Parameter{v, t}); err != nil {
 				return err
 			}
 		}
@@ -88,13 +113,70 @@ func (p *Provider) sealParameters(ctx context.Context, s Subject, stored core.Re
 	return nil
 }
 
-// publicParameters returns the public parameters of each set, or nil for a set whose template cannot be read.
-// An unreadable template is not an error here: a recipe may be registered before it is published, and its run
-// reports the problem.
-func (p *Provider) publicParameters(ctx context.Context, s Subject, sets []recipe.ParameterSet) ([]map[string]bool, error) {
-	public := make([]map[string]bool, len(sets))
+// retention is what a write takes over from the stored value of a parameter.
+type retention struct {
+	// secrecy has the parts that the writer has not sent, and that therefore stay hidden.
+	secrecy secrecy.Tree
+	// unchanged means that the write has only what a GET shows.
+	unchanged bool
+}
+
+// retain completes a given value with the stored parts that it stands for.
+func (p *Provider) retain(id core.ID, path string, given, stored any) (any, retention, error) {
+	if !seal.IsSealed(stored) {
+		return given, retention{unchanged: reflect.DeepEqual(given, stored)}, nil
+	}
+	if given != nil && !secrecy.HasPlaceholder(given) {
+		return given, retention{}, nil
+	}
+	old, err := p.OpenParameter(id, path, stored)
+	switch {
+	case err != nil:
+		return nil, retention{}, errUnreadable(id, path)
+	case given == nil || reflect.DeepEqual(given, old.Secrecy.Show(old.Value)):
+		return old.Value, retention{old.Secrecy, true}, nil
+	}
+	return given, retention{secrecy: old.Secrecy.Restore(given, old.Value)}, nil
+}
+
+// sealParameter returns the value to store for a parameter.
+func (p *Provider) sealParameter(id core.ID, path string, given Parameter) (_ any, err error) {
+	if given.Secrecy.IsPublic() {
+		return given.Value, nil
+	}
+	given.Secrecy.Replace(given.Value, func(part any) any {
+		if secrecy.HasPlaceholder(part) || part == secrecy.Placeholder && isObject(given.Value) {
+			err = core.Errorf(core.CodeInvalidContent, "%s has the placeholder %q for a secret that %s does not have: send its value",
+				path, secrecy.Placeholder, id).WithTarget("properties." + path)
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	return p.Sealer.SealWithNote(id, path, given.Value, given.Secrecy)
+}
+
+func isObject(v any) bool {
+	_, ok := v.(map[string]any)
+	return ok
+}
+
+// classification has the known secrets of a set of parameters. complete is false if its template could not be read.
+type classification struct {
+	known    secrecy.Tree
+	complete bool
+}
+
+// classify classifies each set. An unreadable template is not an error here: a recipe may be registered before it is published, and
+// its run reports the problem.
+func (p *Provider) classify(ctx context.Context, s Subject, sets []recipe.ParameterSet) ([]classification, error) {
+	all := make([]classification, len(sets))
+	for i, set := range sets {
+		all[i].known, all[i].complete = set.Known()
+	}
 	if p.Templates == nil {
-		return public, nil
+		return all, nil
 	}
 	environment, err := p.recipeEnvironment(ctx, s)
 	if err != nil {
@@ -106,15 +188,21 @@ func (p *Provider) publicParameters(ctx context.Context, s Subject, sets []recip
 	for first := range min(len(sets), maxTemplateReads) {
 		readers.Go(func() {
 			for i := first; i < len(sets) && ctx.Err() == nil; i += maxTemplateReads {
-				_ = task.Catch(func() (err error) { // All parameters of an unreadable template count as secure.
-					public[i], err = p.Templates.PublicParameters(ctx, environment, sets[i])
+				if all[i].complete {
+					continue
+				}
+				_ = task.Catch(func() error {
+					t, err := p.Templates.Classify(ctx, environment, sets[i])
+					if err == nil {
+						all[i] = classification{t, true}
+					}
 					return err
 				})
 			}
 		})
 	}
 	readers.Wait()
-	return public, nil
+	return all, nil
 }
 
 // recipeEnvironment returns the environment in which the recipes of a write are looked up, or the zero value if
@@ -134,25 +222,46 @@ func (p *Provider) recipeEnvironment(ctx context.Context, s Subject) (core.Resou
 	return r, err
 }
 
-// OpenParameters opens the sealed recipe parameters in props, registers them for redaction in ctx, and returns
-// copies of them keyed by path.
-func OpenParameters(ctx context.Context, id core.ID, props map[string]any, open opener) (map[string]any, error) {
-	opened := map[string]any{}
+// OpenParameters opens the sealed recipe parameters in props, registers their secrets for redaction in ctx, and returns copies of
+// them keyed by path. If one cannot be opened, it puts an [unreadable] in its place and returns that error after the others.
+func (p *Provider) OpenParameters(ctx context.Context, id core.ID, props map[string]any) (_ map[string]Parameter, failure error) {
+	all := map[string]Parameter{}
 	for _, set := range recipe.ParameterSets(id.Type(), props) {
 		for name, sealed := range set.Values {
 			if !seal.IsSealed(sealed) {
 				continue
 			}
 			path := ParameterPath(set, name)
-			v, err := open(id, path, sealed)
+			opened, err := p.OpenParameter(id, path, sealed)
 			if err != nil {
-				return nil, err
+				opened.Value, failure = unreadable(path), err
 			}
-			redact.Mask(ctx, v) // It may be sealed only because its template was unavailable. The driver registers secure ones.
-			set.Values[name], opened[path] = v, jsonvalue.Clone(v)
+			opened.Secrecy.Visit(name, opened.Value, func(level secrecy.Level, name string, v any) {
+				if level == secrecy.Secret {
+					redact.From(ctx).Recorded(name, v)
+				} else {
+					redact.Mask(ctx, v)
+				}
+			})
+			set.Values[name], all[path] = jsonvalue.Clone(opened.Value), opened
 		}
 	}
-	return opened, nil
+	return all, failure
+}
+
+// showParameters replaces each sealed recipe parameter in props with its public parts.
+func (p *Provider) showParameters(r core.Resource, props map[string]any) {
+	if !bytes.Contains(r.Properties, []byte(seal.Envelope)) {
+		return
+	}
+	for _, set := range recipe.ParameterSets(r.ID.Type(), props) {
+		for name, sealed := range set.Values {
+			if seal.IsSealed(sealed) {
+				opened, _ := p.OpenParameter(r.ID, ParameterPath(set, name), sealed) // Nothing of an unreadable value is shown.
+				set.Values[name] = opened.Secrecy.Show(opened.Value)
+			}
+		}
+	}
 }
 
 // WithOpenParameters returns an environment or a recipe pack with its recipe
@@ -166,7 +275,7 @@ func (p *Provider) WithOpenParameters(ctx context.Context, r core.Resource) (cor
 	if err != nil {
 		return r, err
 	}
-	opened, err := OpenParameters(ctx, r.ID, props, p.Sealer.Open)
+	opened, err := p.OpenParameters(ctx, r.ID, props)
 	if err != nil {
 		return r, err
 	}
@@ -181,13 +290,15 @@ func (p *Provider) WithOpenParameters(ctx context.Context, r core.Resource) (cor
 	return r, err
 }
 
-// ClearUnchangedParameters sets the opened parameters that a patch did not change to null. They then stay
-// sealed even if the patch selects another template.
-func ClearUnchangedParameters(id core.ID, props, opened map[string]any) {
+// ClearUnchangedParameters sets the opened parameters that a patch did not change to null, and the unchanged secrets in the others to
+// placeholders. They then stay sealed even if the patch selects another template.
+func ClearUnchangedParameters(id core.ID, props map[string]any, opened map[string]Parameter) {
 	for _, set := range recipe.ParameterSets(id.Type(), props) {
 		for name, v := range set.Values {
-			if reflect.DeepEqual(v, opened[ParameterPath(set, name)]) {
+			if before := opened[ParameterPath(set, name)]; reflect.DeepEqual(v, before.Value) {
 				set.Values[name] = nil
+			} else {
+				before.Secrecy.Conceal(v, before.Value)
 			}
 		}
 	}

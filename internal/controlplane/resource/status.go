@@ -64,12 +64,12 @@ func ReadStatus(r core.Resource) (Status, error) {
 	return s, nil
 }
 
-// Encode returns the status as JSON, or nil if it is empty. It omits the recipe's parameters, because they may
+// Encode returns the status as JSON, or nil if it is empty. It omits the recipe's parameters and outputs, because they may
 // be secret and a deletion does not need them.
 func (s Status) Encode() (json.RawMessage, error) {
 	if s.Recipe != nil {
 		definition := *s.Recipe
-		definition.Parameters = nil
+		definition.Parameters, definition.Outputs = nil, nil
 		s.Recipe = &definition
 	}
 	raw, err := json.Marshal(s)

@@ -42,6 +42,7 @@ func (p *Provider) toWireWithOutputs(
 	if err != nil {
 		return arm.Resource{}, err
 	}
+	p.showParameters(r, props)
 	RedactProperties(props, tv)
 	manual := IsManual(props)
 	computed, sensitive := SplitSensitive(status.ComputedValues, tv)

@@ -49,10 +49,7 @@ func (p *Provider) Patch(ctx context.Context, req Request, patch map[string]any)
 		if err != nil {
 			return body, err
 		}
-		opened, err := OpenParameters(ctx, stored.ID, props, p.openOrMark)
-		if err != nil {
-			return body, err
-		}
+		opened, _ := p.OpenParameters(ctx, stored.ID, props) // The patch may replace a value that cannot be opened.
 		if change, ok := patch["properties"]; ok {
 			merged, ok := jsonvalue.MergePatch(props, jsonvalue.Clone(change)).(map[string]any)
 			if !ok {

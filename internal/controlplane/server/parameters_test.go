@@ -182,6 +182,60 @@ func TestRecipeParametersAreSealedUnlessKnownToBePublic(t *testing.T) {
 	p.wantEcho("needle-default needle-new L")
 }
 
+// settingsRecipe returns its plain parameter as the secret "echo", and the field pin of that as a value.
+const settingsRecipe = `{"languageVersion":"2.0","contentVersion":"1.0.0.0","parameters":{"settings":{"type":"object"}},"resources":{},
+ "outputs":{"echo":{"type":"securestring","value":"[join(map(items(parameters('settings')), lambda('i', lambdaVariables('i').value)), ' ')]"},
+	"copy":{"type":"string","value":"[parameters('settings').code]"}}}`
+
+func TestOnlyTheSecretPartsOfAParameterAreHidden(t *testing.T) {
+	t.Parallel()
+	p := startEcho(t)
+	p.publish(settingsRecipe)
+	const shown = `{"API_TOKEN":"[secret]","code":"[secret]","mode":"fast","sortKey":"id"}`
+	patch := func(registration string) response {
+		return p.call("PATCH", envID, `{"recipes":{"Applications.Core/extenders":{"default":`+registration+`}}}`)
+	}
+	p.wantParameters(p.register(`{"settings":{"API_TOKEN":"needle-1","code":"needle-2","mode":"fast","sortKey":"id"}},
+		"secretParameters":["settings.code"],"publicParameters":["settings.sortKey"]`), shown)
+	p.call("PUT", echoID, `{"environment":"`+envID+`"}`)
+	p.wantParameters(p.call("PUT", envID, mustJSON(p.call("GET", envID, "").prop())), shown)
+	p.rotate()
+	p.wantParameters(p.call("GET", envID, ""), shown)
+	p.wantEcho("needle-1 needle-2 fast id")
+	p.wantParameters(p.call("GET", echoID, ""), `"sealedValues":["copy"]`)
+
+	// Whoever changes the marks or the template does not learn a stored secret, and its run still treats it as one.
+	p.wantParameters(patch(`{"secretParameters":null,"publicParameters":["*"],"parameters":{"settings":{"mode":"slow"}}}`),
+		strings.Replace(shown, "fast", "slow", 1))
+	p.wantEcho("needle-1 needle-2 slow id")
+	p.wantParameters(p.call("GET", echoID, ""), `"sealedValues":["copy"]`)
+	p.publish("unreadable")
+	p.wantParameters(p.call("PUT", envID, mustJSON(p.call("GET", envID, "").prop())), `"mode":"slow"`)
+	p.publish(settingsRecipe)
+
+	// A resource has no secret for the placeholder to stand for.
+	patch(`{"publicParameters":null}`)
+	got := p.send("PUT", version(echoID, ucp), `{"properties":{"environment":"`+envID+`","recipe":{"parameters":{"settings":`+shown+`}}}}`)
+	if got.status != 400 || !strings.Contains(got.raw, "placeholder") {
+		t.Errorf("got %d %s, want the placeholder to be refused", got.status, got.raw)
+	}
+}
+
+func TestSecretThatIsWrittenInAChartsOutputsIsSealed(t *testing.T) {
+	t.Parallel()
+	p := startEcho(t)
+	const references = `"read":"Secret:data.password","url":"redis://:{{Secret:data.password}}@db"`
+	const shown = `{"constant":null,"login":null,` + references + `}`
+	p.wantParameters(p.call("PUT", envID, `{"compute":{"kind":"kubernetes","namespace":"n"},"recipes":{"Applications.Core/extenders":
+		{"default":{"templateKind":"helm","templatePath":"file:///chart","outputs":{"secrets":
+		{"constant":"needle","login":"redis://:needle@{{Service:metadata.name}}",`+references+`}}}}}}`), shown)
+	p.wantParameters(p.call("PUT", envID, mustJSON(p.call("GET", envID, "").prop())), shown)
+	stored, _, err := p.Store.Get(t.Context(), core.MustParseID(envID))
+	if err != nil || strings.Count(string(stored.Properties), "$sealed") != 2 || strings.Contains(string(stored.Properties), "needle") {
+		t.Errorf("the store has %s (%v), want both secrets sealed", stored.Properties, err)
+	}
+}
+
 func TestCaseVariantsOfSecretsAreNeverExposed(t *testing.T) {
 	t.Parallel()
 	p := startEcho(t)

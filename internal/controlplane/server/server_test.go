@@ -14,6 +14,7 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/secrecy"
 	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
@@ -271,6 +272,10 @@ func (d *driver) Delete(ctx context.Context, q recipe.Deletion) error {
 
 func (d *driver) Parameters(context.Context, recipe.Definition) (map[string]json.RawMessage, error) {
 	return map[string]json.RawMessage{"replicas": json.RawMessage(`{"type":"int"}`)}, nil
+}
+
+func (d *driver) Classify(ctx context.Context, def recipe.Definition) (secrecy.Tree, error) {
+	return recipe.ClassifyByDeclarations(ctx, d, def)
 }
 
 func (d *driver) last(t *testing.T) recipe.Run {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/rule"
+	"github.com/radial-project/radial/internal/core/secrecy"
 )
 
 // Registered returns the readable recipes of an environment or a recipe pack, as in [Environment].Recipes. They include
@@ -44,6 +45,8 @@ type Finding struct {
 	Missing []string
 	// IdleLocks names the locked parameters that the template does not have.
 	IdleLocks []string
+	// IdleMarks names the secret paths that start with no parameter of the template.
+	IdleMarks []string
 }
 
 // Check fetches a recipe with the logins and keys of an environment, which may be zero, and compares its parameters
@@ -74,8 +77,14 @@ func (e *Engine) Check(ctx context.Context, environment core.Resource, resourceT
 		return lock == "*" || IsRegistryParameter(resourceType, lock) ||
 			slices.ContainsFunc(names, func(name string) bool { return rule.Locks(lock, name) })
 	})
+	var idleMarks []string
+	for _, path := range d.Marks.Secret {
+		if !slices.ContainsFunc(names, func(name string) bool { return secrecy.Leads(path, name) }) {
+			idleMarks = append(idleMarks, path)
+		}
+	}
 	missing := slices.DeleteFunc(names, func(name string) bool { return containsFold(given, name) || !isRequired(declared[name]) })
-	return Finding{Missing: missing, IdleLocks: append([]string(nil), idle...)}, nil
+	return Finding{Missing: missing, IdleLocks: append([]string(nil), idle...), IdleMarks: idleMarks}, nil
 }
 
 func containsFold(names []string, name string) bool {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 
+	"github.com/radial-project/radial/internal/core/secrecy"
 	"github.com/radial-project/radial/internal/engine/change"
 )
 
@@ -29,6 +30,8 @@ type Driver interface {
 	// Parameters returns a template's parameter declarations by name. The declaration of a parameter that may
 	// hold a secret has "secure": true and contains no values.
 	Parameters(ctx context.Context, d Definition) (map[string]json.RawMessage, error)
+	// Classify says which parts of the definition's parameters are secrets. It guesses nothing about those that the definition marks.
+	Classify(ctx context.Context, d Definition) (secrecy.Tree, error)
 	// CheckValues returns a RecipeValidationFailed error for the value of a parameter that the template refuses in every run.
 	CheckValues(ctx context.Context, d Definition) error
 	// ResultNames reads the names of a recipe's results from its source.
@@ -53,6 +56,11 @@ func (Unsupported) PreviewDelete(context.Context, Deletion) ([]change.Change, er
 // Parameters implements [Driver].
 func (Unsupported) Parameters(context.Context, Definition) (map[string]json.RawMessage, error) {
 	return nil, nil
+}
+
+// Classify implements [Driver].
+func (Unsupported) Classify(_ context.Context, d Definition) (secrecy.Tree, error) {
+	return secrecy.OfFields(d.Parameters, func(string, any) secrecy.Tree { return secrecy.Tree{Level: secrecy.Hidden} }), nil
 }
 
 // CheckValues implements [Driver].

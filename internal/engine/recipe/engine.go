@@ -228,7 +228,7 @@ func (e *Engine) prepare(ctx context.Context, env Environment, r Request) (Drive
 		Resources:  r.Resources, RunID: r.RunID, Seed: r.Seed, Started: r.Started,
 		Request: &r,
 	}
-	run.noteIndependent(ctx)
+	run.registerInputs(ctx)
 	return driver, run, nil
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/document"
+	"github.com/radial-project/radial/internal/core/secrecy"
 )
 
 // Environment holds the recipe settings of an Applications.Core/environments or Radius.Core/environments
@@ -49,6 +50,7 @@ type environmentRecipe struct {
 	PlainHTTP      bool           `json:"plainHttp"`
 	DeletionPolicy string         `json:"deletionPolicy"`
 	Constraints
+	secrecy.Marks
 	// Outputs is read only for a chart, which has none of its own.
 	Outputs any `json:"outputs"`
 }
@@ -66,6 +68,7 @@ type packRecipe struct {
 	// Sealed is [SealedField].
 	Sealed bool `json:"$hasSecrets"`
 	Constraints
+	secrecy.Marks
 }
 
 // ReadEnvironment decodes an environment. load reads its recipe packs, and may be nil if it has none. A [HeldPack] replaces what it reads.
@@ -97,7 +100,7 @@ func ReadEnvironment(
 		}
 		for name, d := range byName {
 			def := Definition{Name: name, Kind: d.Kind, Path: d.Path, Version: d.Version,
-				Parameters: d.Parameters, PlainHTTP: d.PlainHTTP, DeletionPolicy: d.DeletionPolicy, Constraints: d.Constraints}
+				Parameters: d.Parameters, PlainHTTP: d.PlainHTTP, DeletionPolicy: d.DeletionPolicy, Constraints: d.Constraints, Marks: d.Marks}
 			if strings.EqualFold(d.Kind, KindHelm) {
 				def.Outputs, _ = d.Outputs.(map[string]any)
 			}
@@ -178,7 +181,7 @@ func (e *Environment) readPacks(
 			from[strings.ToLower(typ)] = origin{id.Name(), typ}
 			def := Definition{Name: DefaultName, Kind: cmp.Or(d.Kind, d.RecipeKind), Path: cmp.Or(d.Source, d.RecipeLocation),
 				Parameters: d.Parameters, PlainHTTP: d.PlainHTTP, DeletionPolicy: d.DeletionPolicy, Outputs: d.Outputs, Constraints: d.Constraints,
-				pack: &pack, sealed: d.Sealed}
+				Marks: d.Marks, pack: &pack, sealed: d.Sealed}
 			e.Recipes[typ] = map[string]Definition{DefaultName: def}
 		}
 	}

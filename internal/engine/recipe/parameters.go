@@ -25,6 +25,8 @@ type ParameterSet struct {
 	// values are part of a registration, which names its template itself.
 	resourceType, name string
 	registration       map[string]any
+	// outputs means that the values are no parameters, but the registration's mapping of secrets.
+	outputs bool
 }
 
 // SealedField is set to true in the registration of a recipe when a pack's sealed parameters for it are opened. It is never stored.
@@ -39,15 +41,23 @@ func (s ParameterSet) MarkSealed() {
 
 // ParameterSets finds all values for recipe parameters in the properties of a
 // resource: those for its own recipe, and those that environments and recipe
-// packs hold for the recipes of others.
+// packs hold for the recipes of others. The mapping of a chart's secrets counts
+// as such a set, because its entries can be constants.
 func ParameterSets(resourceType string, props map[string]any) []ParameterSet {
 	var sets []ParameterSet
 	find := func(pattern ...string) []ParameterSet { return matchSets(nil, props, pattern) }
+	var registrations []ParameterSet
 	switch strings.ToLower(resourceType) {
 	case "applications.core/environments":
-		sets = find("recipes", "*", "*", "parameters")
+		registrations = find("recipes", "*", "*")
 	case "radius.core/recipepacks":
-		sets = find("recipes", "*", "parameters")
+		registrations = find("recipes", "*")
+	}
+	for _, r := range registrations {
+		sets = append(sets, matchSets(r.Path, r.Values, []string{"parameters"})...)
+		for _, set := range matchSets(r.Path, r.Values, []string{"outputs", "secrets"}) {
+			sets = append(sets, ParameterSet{Path: set.Path, Values: set.Values, registration: r.Values, outputs: true})
+		}
 	}
 	if core.IsEnvironment(resourceType) {
 		for _, set := range find("recipeParameters", "*") {
@@ -83,31 +93,11 @@ func matchSets(path []string, parent map[string]any, pattern []string) (sets []P
 	return sets
 }
 
-// PublicParameters fetches the template that set applies to and returns the lower-case names of its non-secure
-// parameters. The recipe is looked up in environment.
-func (e *Engine) PublicParameters(ctx context.Context, environment core.Resource, set ParameterSet) (map[string]bool, error) {
-	declared, err := e.declarations(ctx, environment, set)
-	if err != nil {
-		return nil, err
-	}
-	public := map[string]bool{}
-	for name, raw := range declared {
-		var declaration struct{ Secure bool }
-		if json.Unmarshal(raw, &declaration) == nil && !declaration.Secure {
-			public[strings.ToLower(name)] = true
-		}
-	}
-	return public, nil
-}
-
-func (e *Engine) declarations(ctx context.Context, environment core.Resource, set ParameterSet) (map[string]json.RawMessage, error) {
-	if set.registration == nil {
-		_, declared, err := e.Parameters(ctx, environment, set.resourceType, set.name)
-		return declared, err
-	}
+// definition returns the recipe of the registration to which the values belong, without its parameters.
+func (s ParameterSet) definition() Definition {
 	text := func(names ...string) string {
 		for _, name := range names {
-			if s, _ := set.registration[name].(string); s != "" {
+			if s, _ := s.registration[name].(string); s != "" {
 				return s
 			}
 		}
@@ -115,13 +105,13 @@ func (e *Engine) declarations(ctx context.Context, environment core.Resource, se
 	}
 	def := Definition{
 		Kind: text("templateKind", "kind", "recipeKind"), Path: text("templatePath", "source", "recipeLocation"),
-		Version: text("templateVersion"), PlainHTTP: set.registration["plainHttp"] == true, Settings: e.forReading(environment),
+		Version: text("templateVersion"), PlainHTTP: s.registration["plainHttp"] == true,
 	}
-	driver, err := e.driver(def.Kind, "")
-	if err != nil {
-		return nil, err
-	}
-	return reading(ctx, def, driver.Parameters)
+	raw, _ := json.Marshal(map[string]any{ // They were decoded from JSON.
+		"secretParameters": s.registration["secretParameters"], "publicParameters": s.registration["publicParameters"],
+	})
+	_ = json.Unmarshal(raw, &def.Marks) // The schema has checked them.
+	return def
 }
 
 // environment reads the environment of a request and its recipe packs, with

@@ -11,6 +11,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/core/secrecy"
 	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/execution"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -40,6 +41,8 @@ type Definition struct {
 	DeletionPolicy string `json:"deletionPolicy,omitempty"`
 	// Constraints apply when a resource is written, so a run neither uses nor records them.
 	Constraints Constraints `json:"-"`
+	// Marks say which parameters are secrets. They are no input of a run, so it does not record them.
+	Marks secrecy.Marks `json:"-"`
 	// Digest is the digest of the content that a run has fetched.
 	Digest string `json:"digest,omitempty"`
 	// Settings holds the logins and settings with which the recipe is fetched. The engine sets it from an authority. It may be nil.

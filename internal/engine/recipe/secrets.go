@@ -32,10 +32,13 @@ func (c Context) registerPublic(ctx context.Context) {
 	}
 }
 
-// noteIndependent records that the inputs of a run are not computed from secrets, except those that are registered as such, now or
-// by the driver, and the parameters that take one from the context.
-func (r Run) noteIndependent(ctx context.Context) {
+// registerInputs registers the parameters that were stored as secrets or are marked as such. It records that the other inputs of a run
+// are not computed from secrets, except those that the driver registers, and the parameters that take one from the context.
+func (r Run) registerInputs(ctx context.Context) {
 	known := redact.From(ctx)
+	known.Name(r.Definition.Name)
+	known.AddRecorded(r.Parameters)
+	RegisterSecrets(ctx, r.Definition.Marks.Tree(r.Parameters), r.Parameters)
 	known.Independent("", r.Context.toMap())
 	known.Independent("", r.Context.Resource.Properties)
 	for _, connection := range r.Context.Resource.Connections {
@@ -70,6 +73,9 @@ func (c Context) WithoutSecrets(ctx context.Context) Context {
 // defence for every driver: none can follow a secret through a cluster, a provider, an extension or a script. It leaves alone the
 // values that the driver has found to be [redact.Values.Independent].
 func (r *Result) sealRevealing(ctx context.Context, def Definition) error {
+	if err := redact.From(ctx).Err(); err != nil {
+		return err
+	}
 	var returned []string
 	for _, v := range r.Secrets {
 		if text, ok := v.(string); ok { // A secret object often repeats public values.

@@ -144,9 +144,20 @@ func associatedData(id core.ID, path string) []byte {
 
 // Seal encrypts a JSON value for one path of one resource. path is the schema path from schema.WalkSensitive. A
 // value that already looks sealed is sealed too, so a client's value is never mistaken for a ciphertext.
-func (s *Sealer) Seal(id core.ID, path string, v any) (_ json.RawMessage, err error) {
+func (s *Sealer) Seal(id core.ID, path string, v any) (json.RawMessage, error) {
+	return s.SealWithNote(id, path, v, nil)
+}
+
+// SealWithNote is like [Sealer.Seal], and seals a note about the value with it unless that is nil. The note follows the value in
+// the plaintext. So a rotation retains it, and releases that know no notes open the value as any other.
+func (s *Sealer) SealWithNote(id core.ID, path string, v, note any) (_ json.RawMessage, err error) {
 	defer func() { s.observe("seal", err) }()
 	plain, err := json.Marshal(v)
+	if err == nil && note != nil {
+		var text []byte
+		text, err = json.Marshal(note)
+		plain = append(append(plain, '\n'), text...)
+	}
 	if err != nil {
 		return nil, core.Errorf(core.CodeInternal, "the value of %s of %s is not JSON", path, id)
 	}
@@ -166,7 +177,12 @@ func encrypt(key tink.AEAD, id core.ID, path string, plain []byte) (json.RawMess
 
 // Open decrypts a value that Seal encrypted for the same resource and path. sealed is either decoded or raw
 // JSON. Numbers are returned as json.Number to preserve their precision.
-func (s *Sealer) Open(id core.ID, path string, sealed any) (_ any, err error) {
+func (s *Sealer) Open(id core.ID, path string, sealed any) (any, error) {
+	return s.OpenWithNote(id, path, sealed, nil)
+}
+
+// OpenWithNote is like [Sealer.Open], and decodes the value's note into the pointer note if there are both.
+func (s *Sealer) OpenWithNote(id core.ID, path string, sealed, note any) (_ any, err error) {
 	defer func() { s.observe("open", err) }()
 	text, ok := envelopeContent(sealed)
 	if !ok {
@@ -194,7 +210,10 @@ func (s *Sealer) Open(id core.ID, path string, sealed any) (_ any, err error) {
 	dec := json.NewDecoder(bytes.NewReader(plain))
 	dec.UseNumber()
 	var v any
-	if err := dec.Decode(&v); err != nil {
+	if err = dec.Decode(&v); err == nil && note != nil && dec.More() {
+		err = dec.Decode(note)
+	}
+	if err != nil {
 		return nil, core.Errorf(core.CodeInternal, "the stored value of %s of %s is damaged; write the resource again", path, id)
 	}
 	return v, nil

@@ -22,6 +22,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/project"
 	"github.com/radial-project/radial/internal/controlplane/server"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/secrecy"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/changefeed"
@@ -377,11 +378,8 @@ func (r *Recipes) Delete(ctx context.Context, req recipe.Request) error {
 	return nil
 }
 
-// PublicParameters accepts every parameter and reports none as secure.
-func (r *Recipes) PublicParameters(_ context.Context, _ core.Resource, set recipe.ParameterSet) (map[string]bool, error) {
-	public := map[string]bool{}
-	for name := range set.Values {
-		public[strings.ToLower(name)] = true
-	}
-	return public, nil
+// Classify accepts every parameter and reports only the marked ones as secrets.
+func (r *Recipes) Classify(_ context.Context, _ core.Resource, set recipe.ParameterSet) (secrecy.Tree, error) {
+	marked, _ := set.Known()
+	return marked, nil
 }

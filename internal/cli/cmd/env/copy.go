@@ -13,6 +13,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/secrecy"
 )
 
 // copiedPaths lists the properties that a copy of an environment gets. "*" matches every name. All others are left out,
@@ -22,6 +23,7 @@ var copiedPaths = []string{
 	"recipes.*.*.templateKind", "recipes.*.*.templatePath", "recipes.*.*.templateVersion", "recipes.*.*.plainHttp",
 	"recipes.*.*.deletionPolicy", "recipes.*.*.outputs", "recipes.*.*.parameters.*", "recipeParameters.*.*",
 	"rules", "lockedParameters.*", "recipes.*.*.rules", "recipes.*.*.lockedParameters",
+	"recipes.*.*.secretParameters", "recipes.*.*.publicParameters",
 	"drift.mode", "drift.interval", "drift.ignore",
 	"recipeConfig.bicep.signatureKeys", "recipeConfig.terraform.terraformrc.providerInstallation",
 }
@@ -122,20 +124,51 @@ func (c *environmentCopy) copyObject(parent []string, object map[string]any) {
 		case matchesAny(ownPaths, path, false), isObject && len(nested) == 0 && !matchesAny(copiedPaths, path, false):
 		case len(path) == 3 && path[0] == "recipes" && hasLogin(core.StringAt(nested, "templatePath")):
 			c.omit(path, fmt.Sprintf("the recipe %s for %s, whose address has a login", path[2], path[1]), c.registerRemedy(path))
-		case matchesAny(copiedPaths, path, false) && isSecretAt(path, v):
-			c.omitParameter(path)
 		case matchesAny(copiedPaths, path, false):
-			into := c.properties
-			for _, name := range parent {
-				into = setup.Object(into, name)
-			}
-			into[name] = v
+			c.copySetting(path, v)
 		case isObject && (matchesAny(copiedPaths, path, true) || matchesAny(ownPaths, path, true) || matchesAny(describedPaths(), path, true)):
 			c.copyObject(path, nested)
 		default:
 			c.omitSetting(path)
 		}
 	}
+}
+
+// copySetting copies the parts of a setting that are no secrets.
+func (c *environmentCopy) copySetting(path []string, v any) {
+	public, sealed := withoutSealedFields(path, v)
+	if isSecretAt(path, public) {
+		c.omitParameter(path, len(path)-1)
+		return
+	}
+	for _, field := range sealed {
+		c.omitParameter(field, len(path)-1)
+	}
+	into := c.properties
+	for _, name := range path[:len(path)-1] {
+		into = setup.Object(into, name)
+	}
+	into[path[len(path)-1]] = public
+}
+
+// withoutSealedFields returns a setting without the fields that the server hides, and their paths.
+func withoutSealedFields(path []string, v any) (public any, sealed [][]string) {
+	object, ok := v.(map[string]any)
+	if !ok {
+		return v, nil
+	}
+	rest := map[string]any{}
+	for _, name := range slices.Sorted(maps.Keys(object)) {
+		at := append(slices.Clip(path), name)
+		if object[name] == secrecy.Placeholder || object[name] == nil && matchesAny([]string{"recipes.*.*.outputs.secrets.*"}, at, false) {
+			sealed = append(sealed, at)
+			continue
+		}
+		var inner [][]string
+		rest[name], inner = withoutSealedFields(at, object[name])
+		sealed = append(sealed, inner...)
+	}
+	return rest, sealed
 }
 
 // matchesAny reports whether a path matches one of the dotted patterns, or with asParent whether it leads to one.
@@ -168,6 +201,13 @@ func outputsHaveLogin(outputs any) bool {
 		written, _, _ := strings.Cut(text, "{{")
 		return hasUser(written)
 	})
+}
+
+// hasSealedOutput reports whether a mapping of outputs has a secret that is written out, which the server shows as null.
+func hasSealedOutput(outputs any) bool {
+	mapping, _ := outputs.(map[string]any)
+	secrets, _ := mapping["secrets"].(map[string]any)
+	return slices.ContainsFunc(slices.Collect(maps.Values(secrets)), func(entry any) bool { return entry == nil })
 }
 
 // isSecret reports whether a value is sealed, which the server shows as null, or leads to secrets. The id of a resource
@@ -211,7 +251,8 @@ func hasLogin(address string) bool {
 // addPack lets the copy use a pack, unless that would give it secrets.
 func (c *environmentCopy) addPack(pack resolve.Resource) {
 	if !slices.ContainsFunc(recipe.PackRecipes(pack), func(r recipe.Registered) bool {
-		return hasLogin(r.Path) || slices.ContainsFunc(slices.Collect(maps.Values(r.Parameters)), isSecret)
+		return hasLogin(r.Path) || hasSealedOutput(r.Outputs) || secrecy.HasPlaceholder(r.Parameters) ||
+			slices.ContainsFunc(slices.Collect(maps.Values(r.Parameters)), isSecret)
 	}) {
 		packs, _ := c.properties["recipePacks"].([]any)
 		c.properties["recipePacks"] = append(packs, pack.ID)
@@ -240,13 +281,17 @@ func (c *environmentCopy) omit(path []string, what, remedy string) {
 	})
 }
 
-func (c *environmentCopy) omitParameter(path []string) {
-	name := path[len(path)-1]
-	switch path[0] {
-	case "recipes":
+// omitParameter notes a secret that is left out. The name of its parameter has the index first in its path.
+func (c *environmentCopy) omitParameter(path []string, first int) {
+	name := strings.Join(path[first:], ".")
+	switch {
+	case path[0] == "recipes" && first < len(path)-1:
+		c.omit(path, fmt.Sprintf("the secret %s of the recipe %s for %s", name, path[2], path[1]),
+			c.registerRemedy(path)+", with all its parameters and results")
+	case path[0] == "recipes":
 		c.omit(path, fmt.Sprintf("the secret parameter %s of the recipe %s for %s", name, path[2], path[1]),
 			fmt.Sprintf("radial recipe rollout %s/%s -e %s -p %s=VALUE", path[1], path[2], c.id.Name(), name))
-	case "recipeParameters":
+	case path[0] == "recipeParameters":
 		c.omit(path, fmt.Sprintf("the secret parameter %s for %s", name, path[1]),
 			fmt.Sprintf("radial env update %s --recipe-parameter %s/%s=VALUE", c.id.Name(), path[1], name))
 	default:

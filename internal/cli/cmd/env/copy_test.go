@@ -13,7 +13,7 @@ import (
 func TestCopyTakesOnlyListedProperties(t *testing.T) {
 	const recipe = `"templateKind":"template","templatePath":"r.test/a@sha256:0"`
 	const constrained = `{"rules":[{"rule":"true"}],"lockedParameters":{"A.B/*":["a"]},
-		"recipes":{"A.B/c":{"n":{` + recipe + `,"rules":[{"rule":"true"}],"lockedParameters":["b"]}}}}`
+		"recipes":{"A.B/c":{"n":{` + recipe + `,"rules":[{"rule":"true"}],"lockedParameters":["b"],"secretParameters":["c"]}}}}`
 	const chart = `{"recipes":{"A.B/c":{"n":{"templateKind":"helm","templatePath":"https://h.test/c?version=^1",
 		"outputs":{"port":1,"secrets":{"url":"pg://u:{{Secret:data.p}}@host"}}}}}}`
 	withParameters := func(parameters string) string {
@@ -22,6 +22,10 @@ func TestCopyTakesOnlyListedProperties(t *testing.T) {
 	for name, c := range map[string]struct{ source, want, omitted string }{
 		"empty values":       {withParameters(`"a":"","b":{},"c":false`), withParameters(`"a":"","b":{},"c":false`), ""},
 		"a sealed parameter": {withParameters(`"a":1,"b":null`), withParameters(`"a":1`), "recipes.A.B/c.n.parameters.b"},
+		"a sealed field": {withParameters(`"a":{"b":{"c":"[secret]"},"d":null}`), withParameters(`"a":{"b":{},"d":null}`),
+			"recipes.A.B/c.n.parameters.a.b.c"},
+		"a sealed output": {`{"recipes":{"A.B/c":{"n":{"outputs":{"port":1,"secrets":{"key":null}}}}}}`,
+			`{"recipes":{"A.B/c":{"n":{"outputs":{"port":1,"secrets":{}}}}}}`, "recipes.A.B/c.n.outputs.secrets.key"},
 		"a link to secrets": {withParameters(`"a":1,"b":{"x":["/PLANES/radius/local/resourceGroups/g"]}`), withParameters(`"a":1`),
 			"recipes.A.B/c.n.parameters.b"},
 		"a URL with a login":      {`{"recipeParameters":{"A.B/c":{"url":"pg://u:p@host/db"}}}`, `{}`, "recipeParameters.A.B/c.url"},

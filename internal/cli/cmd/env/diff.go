@@ -126,6 +126,8 @@ func (s side) addRecipe(r recipe.Registered) {
 		details["plain HTTP"] = "yes"
 	}
 	details["locked parameters"] = strings.Join(slices.Sorted(slices.Values(r.LockedParameters)), ", ")
+	details["secret parameters"] = strings.Join(slices.Sorted(slices.Values(r.SecretParameters)), ", ")
+	details["public parameters"] = strings.Join(slices.Sorted(slices.Values(r.PublicParameters)), ", ")
 	if len(r.Rules) > 0 {
 		details["rules"] = preview.JSONText(r.Rules)
 	}
@@ -133,13 +135,20 @@ func (s side) addRecipe(r recipe.Registered) {
 		text, hidden := preview.JSONText(r.Outputs), outputsHaveLogin(r.Outputs)
 		s.add(setting{name: name + " outputs", value: text, hidden: hidden, recipe: strings.ToLower(name)})
 	}
+	if hasSealedOutput(r.Outputs) {
+		s.add(setting{name: name + " secret outputs", sealed: true, recipe: strings.ToLower(name)})
+	}
 	for detail, value := range details {
 		if value != "" {
 			s.add(setting{name: name + " " + detail, value: value, recipe: strings.ToLower(name)})
 		}
 	}
 	for parameter, v := range r.Parameters {
-		s.add(setting{name: name + " parameter " + parameter, value: v, sealed: v == nil, hidden: hasUser(v), recipe: strings.ToLower(name)})
+		public, sealed := withoutSealedFields([]string{parameter}, v)
+		s.add(setting{name: name + " parameter " + parameter, value: public, sealed: v == nil, hidden: hasUser(v), recipe: strings.ToLower(name)})
+		for _, field := range sealed {
+			s.add(setting{name: name + " parameter " + strings.Join(field, "."), sealed: true, recipe: strings.ToLower(name)})
+		}
 	}
 }
 

@@ -122,6 +122,9 @@ func recipeShow(f *cmdutil.Factory, o *recipeOptions) *cobra.Command {
 			outputs, _ := r.Outputs.(map[string]any)
 			for _, m := range (recipe.Definition{Outputs: outputs}).Mappings() {
 				if m.Secret {
+					if outputs["secrets"].(map[string]any)[m.Name] == nil {
+						m.From = preview.ValueText(nil)
+					}
 					m.Name = "secrets." + m.Name
 				} else if m.Grant {
 					m.Name = "grants." + m.Name

@@ -20,10 +20,11 @@ import (
 	"github.com/radial-project/radial/internal/core/rule"
 )
 
-// constraintFlags are the flags with which a registration gets rules and locks.
+// constraintFlags are the flags with which a registration gets rules, locks and marks.
 type constraintFlags struct {
-	lock, unlock []string
-	file         string
+	lock, unlock   []string
+	secret, public []string
+	file           string
 }
 
 func (o *constraintFlags) addTo(f *cmdutil.Factory, c *cobra.Command) {
@@ -31,8 +32,11 @@ func (o *constraintFlags) addTo(f *cmdutil.Factory, c *cobra.Command) {
 		"`names` of parameters that resources may not set, or * for all; earlier locks remain")
 	c.Flags().StringSliceVar(&o.unlock, "unlock-parameter", nil, "`names` of locked parameters that resources may set again")
 	c.Flags().StringVar(&o.file, "rules", "", "YAML or JSON `file` with a list of rules, which replaces the recipe's; - is standard input")
-	f.CompleteFlag(c, "lock-parameter", nil)
-	f.CompleteFlag(c, "unlock-parameter", nil)
+	c.Flags().StringSliceVar(&o.secret, "secret-parameter", nil, "`paths` in parameters to seal, such as auth.pin; earlier marks remain")
+	c.Flags().StringSliceVar(&o.public, "public-parameter", nil, "`paths` in parameters to show, although they look like secrets")
+	for _, flag := range []string{"lock-parameter", "unlock-parameter", "secret-parameter", "public-parameter"} {
+		f.CompleteFlag(c, flag, nil)
+	}
 }
 
 // apply puts the flags into a registration.
@@ -42,6 +46,12 @@ func (o *constraintFlags) apply(r *setup.Registration, in io.Reader) error {
 			return exit.Usagef("parameter %q is given to both --lock-parameter and --unlock-parameter", name)
 		}
 	}
+	for _, path := range o.secret {
+		if slices.ContainsFunc(o.public, func(other string) bool { return strings.EqualFold(path, other) }) {
+			return exit.Usagef("path %q is given to both --secret-parameter and --public-parameter", path)
+		}
+	}
+	r.SecretParameters, r.PublicParameters = o.secret, o.public
 	if r.LockedParameters, r.Unlock = o.lock, o.unlock; o.file == "" {
 		return nil
 	}
@@ -83,10 +93,16 @@ func remainingLocks(env *arm.Resource, r setup.Registration) (warnings []string)
 	return warnings
 }
 
-// constraintFields returns the labels and values with which recipe show prints the locks and rules of a registration.
+// constraintFields returns the labels and values with which recipe show prints the locks, marks and rules of a registration.
 func constraintFields(t setup.Template) (pairs []string) {
 	if len(t.LockedParameters) > 0 {
 		pairs = append(pairs, "Locked parameters", strings.Join(t.LockedParameters, ", "))
+	}
+	if len(t.SecretParameters) > 0 {
+		pairs = append(pairs, "Secret parameters", strings.Join(t.SecretParameters, ", "))
+	}
+	if len(t.PublicParameters) > 0 {
+		pairs = append(pairs, "Public parameters", strings.Join(t.PublicParameters, ", "))
 	}
 	for _, v := range t.Rules {
 		fields, _ := v.(map[string]any)

@@ -170,6 +170,16 @@ types:
                     description: The parameters that resources may not set.
                     maxItems: 64
                     items: {type: string, maxLength: 256, pattern: '^(\*|[^*. ][^*.]*(\..+)?)$'}
+                  secretParameters:
+                    type: array
+                    description: The paths in parameters whose values are secrets, such as auth.pin.
+                    maxItems: 64
+                    items: {type: string, maxLength: 256, pattern: '^[^. ]+(\.[^. ]+)*$'}
+                  publicParameters:
+                    type: array
+                    description: The paths in parameters whose values are no secrets, although they look like ones.
+                    maxItems: 64
+                    items: {type: string, maxLength: 256, pattern: '^[^. ]+(\.[^. ]+)*$'}
                   outputs: {type: object, description: The outputs of the module that become properties and secrets.}
                 required: [kind, source]
             referencedBy: {type: array, readOnly: true, items: {type: string}}

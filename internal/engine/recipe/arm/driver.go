@@ -16,6 +16,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/core/secrecy"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/imagebuild"
@@ -224,6 +225,11 @@ func (d *Driver) Delete(ctx context.Context, q recipe.Deletion) error {
 		return core.Errorf(core.CodeRecipeDeletion, "%w", err).WithDetails(e.Details...)
 	}
 	return err
+}
+
+// Classify implements [recipe.Driver].
+func (d *Driver) Classify(ctx context.Context, def recipe.Definition) (secrecy.Tree, error) {
+	return recipe.ClassifyByDeclarations(ctx, d, def)
 }
 
 // Parameters implements recipe.Driver. It omits the context parameter.

@@ -37,6 +37,9 @@ const (
 	DefaultConcurrency = 2
 )
 
+// maxDownloads is the size of [Driver].downloads. Each takes up to twice [source.MaxArchive].
+const maxDownloads = 8
+
 // Options configures a Driver. Resolver is required for runs.
 type Options struct {
 	Resolver extension.Resolver
@@ -61,6 +64,8 @@ type Driver struct {
 	o          Options
 	charts     *source.Fetcher
 	renderings *share.Pool
+	// downloads limits the archives that wait for a process which describes them.
+	downloads *share.Pool
 
 	mu sync.Mutex
 	// answers holds the latest responses that depend on nothing but their request, by its hash.
@@ -79,6 +84,7 @@ func New(o Options) *Driver {
 		o.OCI = oci.New(oci.Options{Addresses: o.Addresses})
 	}
 	d := &Driver{o: o, renderings: share.NewPool("renderings of charts", cmp.Or(o.Concurrency, DefaultConcurrency))}
+	d.downloads = share.NewPool("downloads of charts", maxDownloads)
 	d.charts = source.New(source.Options{
 		OCI: o.OCI, AllowFiles: o.AllowFiles, Addresses: o.Addresses,
 		Select: func(ctx context.Context, s wire.Selection) (wire.Response, error) {
@@ -120,7 +126,10 @@ const (
 // ask is like call for a request that renders nothing. It starts no process if it has lately answered the same request.
 func (d *Driver) ask(ctx context.Context, q wire.Request) (wire.Response, error) {
 	h := sha256.New()
-	_ = json.NewEncoder(h).Encode(q) // A request always marshals.
+	withoutChart := q
+	withoutChart.Chart = nil
+	_ = json.NewEncoder(h).Encode(withoutChart) // A request always marshals.
+	h.Write(q.Chart)
 	key := [sha256.Size]byte(h.Sum(nil))
 	d.mu.Lock()
 	r, ok := d.answers[key]
@@ -129,7 +138,7 @@ func (d *Driver) ask(ctx context.Context, q wire.Request) (wire.Response, error)
 		return r, nil
 	}
 	r, err := d.call(ctx, q, nil)
-	if err != nil || len(r.Parameters) > maxAnswerParameters || len(r.Outputs) > maxError {
+	if err != nil || len(r.Parameters) > maxAnswerParameters || len(r.Outputs)+len(q.Shape) > maxError {
 		return r, err
 	}
 	d.mu.Lock()
@@ -141,14 +150,20 @@ func (d *Driver) ask(ctx context.Context, q wire.Request) (wire.Response, error)
 	return r, nil
 }
 
-// describe fetches a chart, and returns its declarations. It also checks values, which may be nil.
-func (d *Driver) describe(ctx context.Context, def recipe.Definition, values json.RawMessage) (wire.Response, error) {
+// describe fetches a chart, and returns its declarations. It also checks or classifies the values of a request, which may have none.
+func (d *Driver) describe(ctx context.Context, def recipe.Definition, q wire.Request) (wire.Response, error) {
+	leave, err := d.downloads.Enter(ctx, nil)
+	if err != nil {
+		return wire.Response{}, err
+	}
+	defer leave()
 	chart, err := d.charts.Fetch(ctx, def.Reference())
 	if err != nil {
 		return wire.Response{}, err
 	}
-	r, err := d.ask(ctx, wire.Request{Chart: chart.Data, Values: values})
-	if r.Parameters = maps.Clone(r.Parameters); wantsContext(chart.Data) {
+	q.Chart = chart.Data
+	r, err := d.ask(ctx, q)
+	if r.Parameters = maps.Clone(r.Parameters); len(r.Parameters) > 0 && wantsContext(chart.Data) {
 		delete(r.Parameters, "context")
 	}
 	if err == nil && r.Error != "" {
@@ -168,7 +183,7 @@ func (d *Driver) Fetch(ctx context.Context, run recipe.Run) (any, string, error)
 // Parameters implements [recipe.Driver]. They are the chart's top-level values. A chart that takes its values as a whole
 // also accepts whichever the definition sets.
 func (d *Driver) Parameters(ctx context.Context, def recipe.Definition) (map[string]json.RawMessage, error) {
-	r, err := d.describe(ctx, def, nil)
+	r, err := d.describe(ctx, def, wire.Request{})
 	if err != nil {
 		return nil, err
 	}
@@ -202,14 +217,14 @@ func (d *Driver) CheckValues(ctx context.Context, def recipe.Definition) error {
 	}
 	values, err := json.Marshal(constant)
 	if err == nil {
-		_, err = d.describe(ctx, def, values)
+		_, err = d.describe(ctx, def, wire.Request{Values: values})
 	}
 	return err
 }
 
 // ResultNames implements [recipe.Driver] for a definition without outputs of its own.
 func (d *Driver) ResultNames(ctx context.Context, def recipe.Definition) (recipe.ResultNames, error) {
-	r, err := d.describe(ctx, def, nil)
+	r, err := d.describe(ctx, def, wire.Request{})
 	names := recipe.NamesOf()
 	for _, m := range withDeclaredOutputs(def, r.Outputs).Mappings() {
 		if !m.Grant {

@@ -21,6 +21,11 @@ func TestGreedyTenantLeavesRenderings(t *testing.T) {
 	sharetest.Greedy(t, d.renderings, func(ctx context.Context) { _, _ = d.call(ctx, wire.Request{}, nil) })
 }
 
+func TestGreedyTenantLeavesDownloadsOfCharts(t *testing.T) {
+	d := New(Options{})
+	sharetest.Greedy(t, d.downloads, func(ctx context.Context) { _, _ = d.Classify(ctx, recipe.Definition{Path: "file:///refused"}) })
+}
+
 func TestMissingProgramIsNamed(t *testing.T) {
 	t.Setenv("PATH", t.TempDir())
 	_, err := New(Options{}).call(t.Context(), wire.Request{}, nil)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/lazyregexp"
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/core/workload"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -157,6 +158,7 @@ func (r *reader) read(ctx context.Context, manifests []wire.Manifest, symbolPref
 		if o.ref, err = r.cluster.Identify(ctx, o.Unstructured, r.owner); err != nil {
 			return nil, core.Errorf(core.CodeOf(err), "%s: %w", m.Source, err)
 		}
+		redact.From(ctx).Name(o.ref.ID.String())
 		o.symbol = symbolPrefix + symbolOf(o)
 		key := strings.ToLower(o.symbol)
 		if symbols[key]++; symbols[key] > 1 {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/core/secrecy"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/recipe/helm/wire"
 )
@@ -52,7 +53,7 @@ func (d *Driver) renderControl(ctx context.Context, q wire.Request) *control {
 		}
 		if c.objects = append(c.objects, o); o.GetKind() == "Secret" {
 			for name, v := range secretData(o.Object) {
-				if text, _ := v.(string); wire.NamesSecret(name) && !redact.IsWord(text) {
+				if text, _ := v.(string); secrecy.NamesSecret(name) && !redact.IsWord(text) {
 					c.secrets.Add(text)
 				}
 			}

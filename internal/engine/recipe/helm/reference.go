@@ -21,14 +21,12 @@ import (
 // A chart has no outputs, so each entry of a definition's mapping is a text with references to the release's objects. A reference
 // has the form {{KIND[/NAME]:FIELD}}, and needs no braces if it is the whole text.
 
-const referencePattern = `([A-Z]\w*)(?:/((?:[^\s{}]|\{\{ *[\w.-]+ *\}\})+))?:([^\s:{}]+)`
-
 // lowerCaseKind matches a reference whose kind is spelled as for kubectl.
 const lowerCaseKind = `[a-z]\w*(/[^\s{}:]+)?:(metadata|spec|data|stringData|status)\.`
 
 var (
-	bracedReference = lazyregexp.New(`\{\{\s*` + referencePattern + `\s*\}\}`)
-	wholeReference  = lazyregexp.New(`^` + referencePattern + `$`)
+	bracedReference = lazyregexp.New(`\{\{\s*` + recipe.ReferencePattern + `\s*\}\}`)
+	wholeReference  = lazyregexp.New(`^` + recipe.ReferencePattern + `$`)
 	placeholder     = lazyregexp.New(`\{\{ *([\w.-]+) *\}\}`)
 	// These match what is meant to be a reference, and is none.
 	misspeltBraced = lazyregexp.New(`\{\{\s*([A-Z]|` + lowerCaseKind + `)`)

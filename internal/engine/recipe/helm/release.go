@@ -18,6 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/jsonvalue"
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/oci"
@@ -85,7 +86,10 @@ func (d *Driver) render(ctx context.Context, run recipe.Run) (*release, error) {
 		return nil, err
 	}
 	r.control = sync.OnceValue(func() *control { return d.renderControl(ctx, request) })
-	registerMarked(ctx, values, rendered.Secrets)
+	if !rendered.Secrets.IsPublic() {
+		given, _ := jsonvalue.Decode(values) // The rendering has read them.
+		recipe.RegisterSecrets(ctx, rendered.Secrets, given)
+	}
 	err = r.read(ctx, rendered)
 	r.noteGenerated(ctx, rendered.Generated)
 	if err == nil && rendered.Error != "" { // A secret is recognized only before its white space is changed.
@@ -95,7 +99,7 @@ func (d *Driver) render(ctx context.Context, run recipe.Run) (*release, error) {
 		err = d.findRenderedOnce(ctx, r, request)
 	}
 	r.mapped, r.warnings, r.fullName = withDeclaredOutputs(r.definition, rendered.Outputs), rendered.Warnings, rendered.FullName
-	return r, cmp.Or(err, checkOutputs(r.mapped.Outputs))
+	return r, cmp.Or(redact.From(ctx).Err(), err, checkOutputs(r.mapped.Outputs))
 }
 
 // loadState reads the state of the release. Its values are in the Secrets of its namespace, so only a run that may write those gets it.

@@ -7,7 +7,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
-	"slices"
+	"maps"
 	"strings"
 	"time"
 
@@ -15,6 +15,7 @@ import (
 	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/core/secrecy"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/recipe/helm/source"
 	"github.com/radial-project/radial/internal/engine/recipe/helm/wire"
@@ -84,7 +85,8 @@ func valuesOf(ctx context.Context, run recipe.Run, archive []byte) (json.RawMess
 	if known := redact.From(ctx); known != nil && !known.Reveals(options.Name) {
 		known.Public(options.Name)
 	}
-	registerSecrets(ctx, "", values)
+	// Placeholders have only now got their values, and earlier releases have stored values without saying which are secrets.
+	registerSecrets(ctx, values, run.Definition.Marks)
 	if wantsContext(archive) {
 		if _, set := values["context"]; set {
 			return nil, options, invalid("the parameter \"context\" is set by Radial: remove it from the recipe's parameters")
@@ -119,51 +121,21 @@ func dropAbsent(expanded, written map[string]any) {
 	}
 }
 
-// registerSecrets registers the texts whose names say that they are secrets.
-func registerSecrets(ctx context.Context, name string, v any) {
-	switch v := v.(type) {
-	case map[string]any:
-		for inner, e := range v {
-			if _, text := e.(string); !text || !strings.EqualFold(inner, "key") || !selectsByKey(name, v) {
-				registerSecrets(ctx, inner, e)
-			}
-		}
-	case []any:
-		for _, e := range v {
-			registerSecrets(ctx, name, e)
-		}
-	case string:
-		if wire.NamesSecret(name) && !strings.HasSuffix(name, "ologyKey") { // A topology key names a label.
-			redact.Add(ctx, map[string]any{name: v})
-		}
-	}
+// registerSecrets registers the texts whose names say that they are secrets, unless marks decide about them.
+func registerSecrets(ctx context.Context, values map[string]any, marks secrecy.Marks) {
+	recipe.RegisterSecrets(ctx, secrecy.Guess{Marks: marks, Named: secrecy.Secret}.Fields(values), values)
 }
 
-// registerMarked registers the values that a chart's schema describes as secrets. It does not say which fields have them.
-func registerMarked(ctx context.Context, values json.RawMessage, marked []any) {
-	if len(marked) == 0 {
-		return
+// Classify implements [recipe.Driver]. The chart gets only the names of the values, so that one answer serves for many writes.
+func (d *Driver) Classify(ctx context.Context, def recipe.Definition) (secrecy.Tree, error) {
+	values := maps.Clone(def.Parameters)
+	delete(values, releaseParameter)
+	shape, err := json.Marshal(redact.MapFields("", values, func(string, any) any { return "" }))
+	if err != nil {
+		return secrecy.Tree{}, err
 	}
-	var secrets redact.Values
-	var fields any
-	secrets.Add(marked)
-	redact.Add(ctx, marked)
-	_ = document.Unmarshal(values, &fields) // The rendering has read them.
-	redact.MapFields("", fields, func(name string, v any) any {
-		if secrets.IsSecret(fmt.Sprint(v)) {
-			redact.From(ctx).Dependent(name, v)
-		}
-		return nil
-	})
-}
-
-// selectorFields stand beside the field key in Kubernetes' tolerations, label selectors and references to the data of a Secret.
-var selectorFields = []string{"operator", "effect", "value", "values", "name", "secretName", "path"}
-
-// selectsByKey reports whether the field key of a named object is the name of a label or of a Secret's entry, rather than a secret.
-func selectsByKey(name string, object map[string]any) bool {
-	has := func(field string) bool { return object[field] != nil }
-	return name != "" && (wire.NamesReference(name) || slices.ContainsFunc(selectorFields, has))
+	r, err := d.describe(ctx, def, wire.Request{Shape: shape})
+	return secrecy.Guess{Declared: r.Secrets, Marks: def.Marks, Named: secrecy.Secret}.Fields(values), err
 }
 
 // secretData returns the decoded data of a Secret.
@@ -190,7 +162,7 @@ func registerObject(ctx context.Context, object map[string]any) {
 	case "Secret":
 		data := secretData(object)
 		redact.Mask(ctx, []any{data, object["data"]})
-		registerSecrets(ctx, "", data)
+		registerSecrets(ctx, data, secrecy.Marks{})
 	case "SecretList":
 		items, _ := object["items"].([]any)
 		for _, item := range items {

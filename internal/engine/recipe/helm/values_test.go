@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/core/secrecy"
 )
 
 func TestValuesAreSecretsByTheirNames(t *testing.T) {
@@ -27,7 +28,7 @@ func TestValuesAreSecretsByTheirNames(t *testing.T) {
 			t.Fatal(err)
 		}
 		ctx, secrets := redact.With(t.Context())
-		registerSecrets(ctx, "", decoded)
+		registerSecrets(ctx, decoded, secrecy.Marks{})
 		if got := secrets.Reveals("user:x1-y2-z3"); got != want {
 			t.Errorf("%s: the value is a secret: got %t, want %t", values, got, want)
 		}

@@ -18,6 +18,7 @@ import (
 	"github.com/radial-project/radial/internal/core/binding"
 	"github.com/radial-project/radial/internal/core/budget"
 	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/core/secrecy"
 	"github.com/radial-project/radial/internal/core/share"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -272,6 +273,11 @@ func (d *Driver) Delete(ctx context.Context, q recipe.Deletion) error {
 		}
 		return d.inWorkspace(ctx, j, func(w *workspace) error { return w.change(ctx, core.CodeRecipeDeletion, "destroy", "-auto-approve") })
 	})
+}
+
+// Classify implements [recipe.Driver].
+func (d *Driver) Classify(ctx context.Context, def recipe.Definition) (secrecy.Tree, error) {
+	return recipe.ClassifyByDeclarations(ctx, d, def)
 }
 
 // Parameters implements [recipe.Driver]. It omits the variable for the recipe's context.

@@ -11,6 +11,7 @@ import (
 	chart "helm.sh/helm/v4/pkg/chart/v2"
 	"sigs.k8s.io/yaml"
 
+	"github.com/radial-project/radial/internal/core/secrecy"
 	"github.com/radial-project/radial/internal/engine/recipe/helm/wire"
 )
 
@@ -144,9 +145,9 @@ func mayHoldSecret(name string, v any) bool {
 				return true
 			}
 		}
-		return len(v) == 0 || wire.MayHoldSecret(name)
+		return len(v) == 0 || secrecy.MayHoldSecret(name)
 	}
-	return wire.MayHoldSecret(name)
+	return secrecy.MayHoldSecret(name)
 }
 
 // marksSecret reports whether any part of a schema describes a secret.

@@ -29,10 +29,10 @@ var column = regexp.MustCompile(`(templates/\S+:\d+):\d+`)
 
 // render does what helm install does before it writes to the cluster.
 func render(c *chart.Chart, given map[string]any, rel wire.Release, lookup LookupFunc, r *wire.Response) (err error) {
+	r.Secrets = markedSecrets(c, given)
 	if err := chartutil.ProcessDependencies(c, given); err != nil {
 		return fmt.Errorf("cannot process the chart's dependencies: %w", err)
 	}
-	r.Secrets = markedSecrets(c, given)
 	for _, file := range c.CRDObjects() {
 		documents := releaseutil.SplitManifests(string(file.File.Data))
 		for _, key := range slices.SortedFunc(maps.Keys(documents), byPosition) {

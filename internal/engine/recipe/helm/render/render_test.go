@@ -1,6 +1,7 @@
 package render
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -14,6 +15,7 @@ import (
 	"text/template"
 	"time"
 
+	"github.com/radial-project/radial/internal/core/secrecy"
 	"github.com/radial-project/radial/internal/engine/recipe/helm/source"
 	"github.com/radial-project/radial/internal/engine/recipe/helm/wire"
 )
@@ -54,9 +56,52 @@ func TestValuesThatTheSchemaMarksAreReportedAsSecrets(t *testing.T) {
 	for _, template := range []string{"", `{{ fail .Values.pin }}`} {
 		files["templates/a.yaml"] = template
 		r := renderFiles(t, files, values, nil)
-		slices.SortFunc(r.Secrets, func(a, b any) int { return strings.Compare(fmt.Sprint(a), fmt.Sprint(b)) })
-		if got := fmt.Sprint(r.Secrets); got != "[a b c d]" || (r.Error == "") != (template == "") {
+		var marked []string
+		r.Secrets.Visit("", decoded(t, values), func(_ secrecy.Level, _ string, v any) { marked = append(marked, fmt.Sprint(v)) })
+		slices.Sort(marked)
+		if got := fmt.Sprint(marked); got != "[a b c d]" || (r.Error == "") != (template == "") {
 			t.Errorf("got %s and the error %q for %q, want the four marked values", got, r.Error, template)
+		}
+	}
+}
+
+func decoded(t *testing.T, text string) (v map[string]any) {
+	t.Helper()
+	if err := json.Unmarshal([]byte(text), &v); err != nil {
+		t.Fatal(err)
+	}
+	return v
+}
+
+func TestGivenValuesAreClassifiedWithTheChartsDeclarations(t *testing.T) {
+	archive := pack(t, map[string]string{
+		"values.yaml": `{environment: {MODE: dev}, resources: {}, tolerations: [], env: [], args: [], config: {}, motd: hi,
+			auth: {username: app, password: "", admin: changeme}, primary: {flavour: a, configuration: "", resources: {}}, pin: a}`,
+		"values.schema.json":    `{"$defs": {"s": {"writeOnly": true}}, "properties": {"motd": {"$ref": "#/$defs/s"}}}`,
+		"charts/db/Chart.yaml":  "apiVersion: v2\nname: db\nversion: 1.0.0\n",
+		"charts/db/values.yaml": "flavour: a",
+	})
+	for given, want := range map[string]string{
+		`{"environment":{"COLOUR":"red","MASTER_KEY":"x"}}`:                     `{"environment":{"COLOUR":"red","MASTER_KEY":"[secret]"}}`,
+		`{"environment":{"COLOUR":"red","URL":"postgres://app:x@db"}}`:          `{"environment":{"COLOUR":"red","URL":"[secret]"}}`,
+		`{"resources":{"limits":{"cpu":2,"memory":"4Gi"}}}`:                     "",
+		`{"tolerations":[{"effect":"NoSchedule","key":"gpu","value":"large"}]}`: "",
+		`{"env":[{"name":"LOG_LEVEL","value":"debug"}]}`:                        "",
+		`{"db":{"flavour":"b","resources":{"requests":{"cpu":"1"}}}}`:           "",
+		`{"env":[{"name":"DB_PASSWORD","value":"x"}]}`:                          "null",
+		`{"args":["--auth","x"]}`:                                               "null",
+		`{"resources":[{"kind":"Secret","stringData":{"a":"x"}}]}`:              "null",
+		`{"motd":"x"}`: "null",
+		`{"config":{"alice":"x","logLevel":"debug"}}`:           `{"config":{"alice":"[secret]","logLevel":"debug"}}`,
+		`{"config":{"port":1,"tokens":{"x":"alice"}}}`:          `{"config":{"port":1,"tokens":"[secret]"}}`,
+		`{"auth":{"admin":"x","password":"x","username":"me"}}`: `{"auth":{"admin":"[secret]","password":"[secret]","username":"me"}}`,
+		`{"primary":{"configuration":"x","flavour":"b"}}`:       `{"primary":{"configuration":"[secret]","flavour":"b"}}`,
+	} {
+		r := Answer(wire.Request{Chart: archive, Shape: []byte(given)}, nil)
+		values := decoded(t, given)
+		got, _ := json.Marshal(secrecy.Guess{Declared: r.Secrets, Named: secrecy.Secret}.Fields(values).Show(values))
+		if want = cmp.Or(want, given); string(got) != want || r.Error != "" {
+			t.Errorf("%s is shown as %s with the error %q, want %s", given, got, r.Error, want)
 		}
 	}
 }

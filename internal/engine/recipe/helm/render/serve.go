@@ -82,6 +82,11 @@ func answer(q wire.Request, lookup LookupFunc, r *wire.Response) error {
 		return render(c, values, *q.Release, lookup, r)
 	}
 	r.Parameters, r.Open = parameters(c)
+	if len(q.Shape) > 0 {
+		err := json.Unmarshal(q.Shape, &values)
+		r.Secrets, r.Parameters = declaredSecrets(c, values, r.Parameters), nil
+		return err
+	}
 	if len(values) == 0 {
 		return nil
 	}

@@ -5,10 +5,12 @@ package wire
 import (
 	"encoding/json"
 	"time"
+
+	"github.com/radial-project/radial/internal/core/secrecy"
 )
 
 // Version changes with the messages, so that programs of different releases do not misread each other.
-const Version = 1
+const Version = 2
 
 // Message has one field set.
 type Message struct {
@@ -33,6 +35,8 @@ type Request struct {
 	Chart   []byte          `json:",omitempty"`
 	Values  json.RawMessage `json:",omitempty"`
 	Release *Release        `json:",omitempty"`
+	// Shape takes the place of Values if they are only to be classified. It has their names, and an empty text for each value.
+	Shape json.RawMessage `json:",omitempty"`
 }
 
 // Selection asks for the highest version of a chart within a range.
@@ -96,9 +100,9 @@ type Response struct {
 	CRDs, Objects, Hooks []Manifest `json:",omitempty"`
 	// Generated holds the results of the random functions that the chart has called.
 	Generated map[string]Generated `json:",omitempty"`
-	// Secrets holds the given values that the chart's schema describes as secrets.
-	Secrets  []any    `json:",omitempty"`
-	Warnings []string `json:",omitempty"`
+	// Secrets is what the chart declares about the given values, as in [secrecy.Guess].
+	Secrets  secrecy.Tree `json:",omitzero"`
+	Warnings []string     `json:",omitempty"`
 }
 
 // Selected is a version of a chart. URL and Digest are those of its entry in an index.
