@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"k8s.io/client-go/rest"
+
+	"github.com/radial-project/radial/internal/core/share"
 )
 
 const (
@@ -43,7 +45,7 @@ func ForCluster(config *rest.Config, addresses *Policy) (*http.Client, error) {
 		return nil, err
 	}
 	return &http.Client{
-		Transport:     timeLimit{sizeLimit{transport, maxBytes}, cmp.Or(config.Timeout, clusterTimeout)},
+		Transport:     timeLimit{sizeLimit{transport, maxBytes}, cmp.Or(config.Timeout, clusterTimeout), addresses != nil},
 		CheckRedirect: RedirectRule(nil).check,
 	}, nil
 }
@@ -60,13 +62,23 @@ func Undecoded(ctx context.Context) context.Context {
 type timeLimit struct {
 	next    http.RoundTripper
 	timeout time.Duration
+	// ofUser means that a tenant has supplied the cluster's address, and can supply any number of them.
+	ofUser bool
+}
+
+// tenantOf returns the tenant that answers for a cluster's events, or "" if the cluster itself does.
+func (t timeLimit) tenantOf(r *http.Request) string {
+	if !t.ofUser {
+		return ""
+	}
+	return share.TenantOf(r.Context())
 }
 
 func (t timeLimit) RoundTrip(r *http.Request) (*http.Response, error) {
-	cancel, payer := func() {}, context.Background() // The events of a watch do not accumulate, so it has no budget.
-	if r.Method != http.MethodGet || r.URL.Query().Get("watch") != "true" {
+	cancel, isWatch := func() {}, r.Method == http.MethodGet && r.URL.Query().Get("watch") == "true"
+	if !isWatch {
 		ctx, stop := context.WithTimeout(r.Context(), t.timeout)
-		r, cancel, payer = r.WithContext(ctx), stop, ctx
+		r, cancel = r.WithContext(ctx), stop
 	}
 	response, err := t.next.RoundTrip(r)
 	if err != nil {
@@ -78,8 +90,12 @@ func (t timeLimit) RoundTrip(r *http.Request) (*http.Response, error) {
 			response.Header.Set("Retry-After", strconv.Itoa(min(max(seconds, 0), maxRetryAfter)))
 		}
 	}
-	if r.Context().Value(undecodedKey{}) == nil {
-		response.Body = BoundJSON(payer, response.Body)
+	switch {
+	case r.Context().Value(undecodedKey{}) != nil:
+	case isWatch: // It outlives the request that has opened it, so no budget pays for it.
+		response.Body = processEvents.limit(cmp.Or(t.tenantOf(r), r.URL.Host), response.Body)
+	default:
+		response.Body = BoundJSON(r.Context(), response.Body)
 	}
 	response.Body = cancelOnClose{response.Body, cancel}
 	return response, nil
