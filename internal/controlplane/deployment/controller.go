@@ -176,7 +176,7 @@ func (o *outcome) setOutputs(ctx context.Context, outputs []template.Output) map
 		v := storedOutput{Name: out.Name, Type: out.Type, IsNull: out.IsNull}
 		switch value := template.Export(out.Value); {
 		case findKubeConfig("value", value) != "":
-		case out.Secure || containsSecureInput(ctx, value):
+		case out.Secure || containsSecureInput(ctx, out.Name, value):
 			secure[out.Name] = map[string]any{"type": out.Type, "value": value}
 		default:
 			v.Value = value

@@ -256,13 +256,9 @@ func redactInputs(ctx context.Context, t *template.Template, in inputs) context.
 	return context.WithValue(ctx, secureKey{}, secure)
 }
 
-// containsSecureInput reports whether v contains a secure input of the run. A template may copy one to an
-// output that is not declared secure.
-func containsSecureInput(ctx context.Context, v any) bool {
+// containsSecureInput reports whether an output contains a secure input of the run, which may have returned from a resource. One that
+// could be a word, such as the password postgres, counts only if the output is not known to come from elsewhere.
+func containsSecureInput(ctx context.Context, name string, v any) bool {
 	secure, ok := ctx.Value(secureKey{}).(*redact.Values)
-	if !ok || v == nil {
-		return false
-	}
-	raw, err := json.Marshal(v)
-	return err != nil || secure.Text(string(raw)) != string(raw)
+	return ok && (secure.RevealsStrong(v) || secure.Reveals(v) && redact.From(ctx).RevealsField(name, v))
 }

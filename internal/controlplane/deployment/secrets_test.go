@@ -80,6 +80,29 @@ func TestCopiedSecureValuesAreRedacted(t *testing.T) {
 	wantNoSecrets(t, "the log", []byte(p.log.String()), secret)
 }
 
+func TestWeakPasswordWithholdsOnlyTheOutputsThatComeFromIt(t *testing.T) {
+	t.Parallel()
+	p := newPlane(t)
+	output := func(name, value string) string { return `"` + name + `":{"type":"string","value":"` + value + `"}` }
+	template := `{` + head + `,` + p.k8s() + `,"parameters":{"password":{"type":"securestring"}},"resources":{
+	 "c":{"import":"k8s","type":"core/ConfigMap@v1","properties":{"metadata":{"name":"redis"},
+	 	"data":{"a":"[parameters('password')]","b":"[concat('-a ', parameters('password'))]","host":"redis.shop.svc"}}}},
+	 "outputs":{` + strings.Join([]string{
+		output("constant", "redis"), output("name", "[reference('c').metadata.name]"), output("host", "[reference('c').data.host]"),
+		output("copy", "[parameters('password')]"), output("read", "[reference('c').data.a]"), output("part", "[reference('c').data.b]"),
+		output("url", "redis://:redis@db"),
+	}, ",") + `}}`
+	p.await(p.begin("weak", body(template, "password", `"redis"`)))
+	got := p.send("GET", deployments+"/weak"+version, "")
+	for name, want := range map[string]any{
+		"constant": "redis", "name": "redis", "host": "redis.shop.svc", "copy": nil, "read": nil, "part": nil, "url": nil,
+	} {
+		if value := at(got.body, "properties", "outputs", name, "value"); value != want {
+			t.Errorf("the output %s is %v, want %v: %s", name, value, want, got.raw)
+		}
+	}
+}
+
 // The last-applied annotation that kubectl writes contains the Secret's values.
 func TestPreviewRedactsLastAppliedAnnotation(t *testing.T) {
 	t.Parallel()

@@ -289,7 +289,7 @@ func redactRecord(ctx context.Context, r stack.Record) stack.Record {
 	r.Outputs = slices.Clone(r.Outputs)
 	for i, o := range r.Outputs {
 		v := template.Export(o.Value)
-		if o.Secure || findKubeConfig("value", v) != "" || containsSecureInput(ctx, v) {
+		if o.Secure || findKubeConfig("value", v) != "" || containsSecureInput(ctx, o.Name, v) {
 			v = nil
 		}
 		r.Outputs[i].Value = v

@@ -85,7 +85,7 @@ func (p *Plan) returnsSecret(name string, v any) bool {
 	if text, _ := v.(string); len(text) >= minSecretMatchLength && p.secrets.Has(text) && !p.options.Run.IsIndependent(name, v) {
 		return true
 	}
-	return p.options.FindSecrets && p.options.Run.RevealsField(name, v)
+	return (p.options.FindSecrets || v != nil && p.secrets.Has(toString(v))) && p.options.Run.RevealsField(name, v)
 }
 
 // maxNotedFields limits the parts of one computed value whose origin is recorded.
