@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 	"time"
@@ -12,8 +13,10 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/deployment"
 	"github.com/radial-project/radial/internal/controlplane/drift/baseline"
+	"github.com/radial-project/radial/internal/controlplane/inspect"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/core/secrecy"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
@@ -32,12 +35,21 @@ func modified(ctx context.Context, o arm.DriftedObject, differences []extension.
 	for _, d := range differences[:len(differences)-o.Omitted] {
 		f := arm.DriftedField{Path: core.Truncate(redact.Text(ctx, d.Path), maxValue), Manager: core.Truncate(d.Manager, maxValue), Time: d.Time}
 		// The value that has replaced a secret is a secret too.
-		if f.Secret = d.Secret || baseline.IsSecret(ctx, d.Expected) || baseline.IsSecret(ctx, d.Actual); !f.Secret {
+		if f.Secret = d.Secret || baseline.IsSecret(ctx, d.Expected) || baseline.IsSecret(ctx, d.Actual) || maySetSecret(d); !f.Secret {
 			f.Expected, f.Actual = jsonText(d.Expected), jsonText(d.Actual)
 		}
 		o.Fields = append(o.Fields, f)
 	}
 	return &finding{DriftedObject: o}
+}
+
+// maySetSecret reports whether a value that was set by hand, and that no run knows, may be a secret by its place, its name or its text.
+func maySetSecret(d extension.Difference) bool {
+	name := path.Base(d.Path)
+	if strings.EqualFold(name, "key") { // On its own, it is the name of a label or of an entry.
+		name = ""
+	}
+	return d.Actual != nil && (inspect.HasFreeText(d.Path, d.Actual) || !secrecy.Guess{Named: secrecy.Hidden}.Value(name, d.Actual).IsPublic())
 }
 
 func jsonText(v any) string {

@@ -1,6 +1,7 @@
 package inspect
 
 import (
+	"reflect"
 	"slices"
 	"strings"
 
@@ -8,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/core/jsonvalue"
 	"github.com/radial-project/radial/internal/core/workload"
 )
 
@@ -50,6 +52,16 @@ func withoutSecrets(o *unstructured.Unstructured) map[string]any {
 	}
 	return o.Object
 }
+
+// HasFreeText reports whether the value at a JSON pointer of an object is or has free text, such as the value of a variable.
+func HasFreeText(pointer string, value any) bool {
+	for _, name := range slices.Backward(strings.Split(pointer, "/")[1:]) {
+		value = map[string]any{pointerEscapes.Replace(name): value}
+	}
+	return !reflect.DeepEqual(value, hideFree("", jsonvalue.Clone(value)))
+}
+
+var pointerEscapes = strings.NewReplacer("~1", "/", "~0", "~")
 
 // hideFree hides the free text below a field with a name.
 func hideFree(name string, value any) any {
