@@ -42,7 +42,8 @@ func TestOneLoopListsAndWatches(t *testing.T) { watchLoop.check(t) }
 // yamlReader finds code that decodes YAML with a library, none of which limits the bytes that aliases add.
 var yamlReader = sharedPart{
 	owner: "internal/core/document",
-	calls: regexp.MustCompile(`^[\w./-]*yaml[\w./-]*\.(Unmarshal\w*|YAMLToJSON\w*|ToJSON|New\w*Decoder)$|/clientcmd\.(Load|\w+FromBytes|\w+FromKubeConfig)$`),
+	calls: regexp.MustCompile(`^[\w./-]*yaml[\w./-]*\.(Unmarshal\w*|YAMLToJSON\w*|ToJSON|New\w*Decoder)$|` +
+		`/clientcmd\.(Load|\w+FromBytes|\w+FromKubeConfig)$`),
 	exceptions: map[string]string{
 		"internal/engine/scope/kubeconfig.go":          "lets the reader check a text before client-go parses it",
 		"internal/engine/scope/armtest/cluster.go":     "reads the kubeconfig of a test's cluster",

@@ -184,7 +184,8 @@ func TestRecipeParametersAreSealedUnlessKnownToBePublic(t *testing.T) {
 
 // settingsRecipe returns its plain parameter as the secret "echo", and the field pin of that as a value.
 const settingsRecipe = `{"languageVersion":"2.0","contentVersion":"1.0.0.0","parameters":{"settings":{"type":"object"}},"resources":{},
- "outputs":{"echo":{"type":"securestring","value":"[join(map(items(parameters('settings')), lambda('i', lambdaVariables('i').value)), ' ')]"},
+ "outputs":{"echo":{"type":"securestring",
+	"value":"[join(map(items(parameters('settings')), lambda('i', lambdaVariables('i').value)), ' ')]"},
 	"copy":{"type":"string","value":"[parameters('settings').code]"}}}`
 
 func TestOnlyTheSecretPartsOfAParameterAreHidden(t *testing.T) {

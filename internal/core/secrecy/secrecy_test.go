@@ -24,12 +24,14 @@ func TestMarksHideTheirPaths(t *testing.T) {
 		marks Marks
 		want  string
 	}{
-		"none":               {Marks{}, value},
-		"a field":            {Marks{Secret: []string{"A.b"}}, `{"a":{"b":"[secret]","c":"y"},"d.e":"z","list":[{"n":"u","p":"v"}]}`},
-		"a name with a dot":  {Marks{Secret: []string{"d.e", "a.b.c", "l"}}, `{"a":{"b":"x","c":"y"},"d.e":"[secret]","list":[{"n":"u","p":"v"}]}`},
-		"a list as a whole":  {Marks{Secret: []string{"*.p"}}, `{"a":{"b":"x","c":"y"},"d.e":"z","list":"[secret]"}`},
-		"everything":         {Marks{Secret: []string{"*"}}, `null`},
-		"the longer decides": {Marks{Secret: []string{"*"}, Public: []string{"a.c"}}, `{"a":{"b":"[secret]","c":"y"},"d.e":"[secret]","list":"[secret]"}`},
+		"none":    {Marks{}, value},
+		"a field": {Marks{Secret: []string{"A.b"}}, `{"a":{"b":"[secret]","c":"y"},"d.e":"z","list":[{"n":"u","p":"v"}]}`},
+		"a name with a dot": {
+			Marks{Secret: []string{"d.e", "a.b.c", "l"}}, `{"a":{"b":"x","c":"y"},"d.e":"[secret]","list":[{"n":"u","p":"v"}]}`},
+		"a list as a whole": {Marks{Secret: []string{"*.p"}}, `{"a":{"b":"x","c":"y"},"d.e":"z","list":"[secret]"}`},
+		"everything":        {Marks{Secret: []string{"*"}}, `null`},
+		"the longer decides": {
+			Marks{Secret: []string{"*"}, Public: []string{"a.c"}}, `{"a":{"b":"[secret]","c":"y"},"d.e":"[secret]","list":"[secret]"}`},
 		"secret before public": {
 			Marks{Secret: []string{"a"}, Public: []string{"a"}}, `{"a":"[secret]","d.e":"z","list":[{"n":"u","p":"v"}]}`},
 	} {
