@@ -4,10 +4,14 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"maps"
 	"reflect"
+	"slices"
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/budget"
+	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/core/jsonvalue"
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/core/schema"
@@ -41,7 +45,7 @@ func ValuesOf(opened map[string]Parameter) (values []any) {
 
 // OpenParameter opens a sealed parameter. Earlier releases did not say which parts of one are secret, so all of it is hidden.
 func (p *Provider) OpenParameter(id core.ID, path string, sealed any) (opened Parameter, err error) {
-	if opened.Value, err = p.Sealer.OpenWithNote(id, path, sealed, &opened.Secrecy); err != nil || opened.Secrecy.IsPublic() {
+	if err = p.Sealer.OpenWithNote(id, path, sealed, &opened.Value, &opened.Secrecy); err != nil || opened.Secrecy.IsPublic() {
 		opened.Secrecy = secrecy.Tree{Level: secrecy.Hidden}
 	}
 	return opened, err
@@ -249,16 +253,28 @@ func (p *Provider) OpenParameters(ctx context.Context, id core.ID, props map[str
 	return all, failure
 }
 
-// showParameters replaces each sealed recipe parameter in props with its public parts.
+// maxShownBytes limits the decoded memory of the sealed parameters of one resource whose public parts are shown. The budget of a read
+// knows only the length of their ciphertexts.
+const maxShownBytes = 1 << 20
+
+// showParameters replaces each sealed recipe parameter in props with its public parts. One that it leaves is later shown as null.
 func (p *Provider) showParameters(r core.Resource, props map[string]any) {
 	if !bytes.Contains(r.Properties, []byte(seal.Envelope)) {
 		return
 	}
-	for _, set := range recipe.ParameterSets(r.ID.Type(), props) {
-		for name, sealed := range set.Values {
-			if seal.IsSealed(sealed) {
-				opened, _ := p.OpenParameter(r.ID, ParameterPath(set, name), sealed) // Nothing of an unreadable value is shown.
-				set.Values[name] = opened.Secrecy.Show(opened.Value)
+	sets, left := recipe.ParameterSets(r.ID.Type(), props), maxShownBytes
+	slices.SortFunc(sets, func(a, b recipe.ParameterSet) int { return slices.Compare(a.Path, b.Path) })
+	for _, set := range sets {
+		for _, name := range slices.Sorted(maps.Keys(set.Values)) {
+			var value, note json.RawMessage
+			sealed, opened := set.Values[name], Parameter{}
+			if !seal.IsSealed(sealed) || p.Sealer.OpenWithNote(r.ID, ParameterPath(set, name), sealed, &value, &note) != nil {
+				continue
+			}
+			cost := len(value) + len(note) + new(budget.Scanner).Scan(value) + new(budget.Scanner).Scan(note)
+			if cost <= left && json.Unmarshal(note, &opened.Secrecy) == nil && len(opened.Secrecy.Parts) > 0 &&
+				document.Unmarshal(value, &opened.Value) == nil {
+				set.Values[name], left = opened.Secrecy.Show(opened.Value), left-cost
 			}
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"unicode"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/budget"
@@ -208,10 +209,14 @@ func (s *Values) add(text string, secret bool) (bytes int) {
 		s.secrets.add(text)
 	}
 	for line := range strings.Lines(text) {
-		if line = strings.TrimSpace(line); len(line) >= minFragmentLength && len(line) < len(text) && s.size() <= maxBytes {
+		switch line = strings.TrimSpace(line); {
+		case len(line) == len(text) || s.size() > maxBytes:
+		case len(line) >= minFragmentLength:
 			if s.forms.addLine(line, secret, exact); secret && isSecretLine(line) {
 				s.secrets.add(line)
 			}
+		case exact && mayBeSetting(line): // A template that indents a file changes all of it but its lines.
+			s.forms.addLine(line, false, true)
 		}
 	}
 	if password := passwordOfURL(text); password != "" {
@@ -231,6 +236,13 @@ func (s *Values) size() int { return s.forms.size() + s.secrets.bytes }
 
 // isSecretLine reports whether a line of a secret is one on its own. Public certificates have the same headers as keys.
 func isSecretLine(line string) bool { return !strings.Contains(line, " ") }
+
+// mayBeSetting reports whether a short line can have a value of its own, and is not just a word or the start of a block.
+func mayBeSetting(line string) bool {
+	const minLength = 6
+	return len(line) >= minLength && !strings.ContainsAny(line[len(line)-1:], ":{[") &&
+		strings.ContainsFunc(line, func(r rune) bool { return !unicode.IsLetter(r) })
+}
 
 // passwordOfURL returns the password in a text that is a URL, if it is long enough to be recognized.
 func passwordOfURL(text string) string {

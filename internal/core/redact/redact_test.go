@@ -35,6 +35,7 @@ func TestTextRedactsRegisteredValues(t *testing.T) {
 		"truncated start":   {"abcdefghijklmnopqrstuvwxyz", "...klmnopqrstuvwxyz here", "...[secret] here"},
 		"a line of a key": {"-----BEGIN KEY-----\nMIIEvQIBADANBgkqhk\n-----END KEY-----\n", "bad line MIIEvQIBADANBgkqhk",
 			"bad line [secret]"},
+		"a short line":       {"db:\n  pw: hunt3r\n  enabled\n", "db:\n    pw: hunt3r\n    enabled", "db:\n    [secret]\n    enabled"},
 		"overlapping values": {[]any{"canary", "canary-long"}, "canary-long canary", "[secret] [secret]"},
 		"nothing":            {nil, "fine", "fine"},
 		"empty":              {"", "fine", "fine"},
@@ -136,8 +137,9 @@ func TestValueWithManyLinesIsRedactedWithLittleMemory(t *testing.T) {
 	}
 	line := strings.Split(value, "\n")[30001]
 	for _, form := range []string{value, line, strings.Trim(strconv.Quote(line), `"`), base64.StdEncoding.EncodeToString([]byte(value))} {
-		if got := s.Text("the value is: " + form + " and hunter2 is wrong"); strings.Contains(got, "30000") || strings.Contains(got, "hunter2") ||
-			len(got) > 100 || !strings.HasSuffix(got, " is wrong") {
+		got := s.Text("the value is: " + form + " and hunter2 is wrong")
+		if strings.Contains(got, "30000") || strings.Contains(got, "hunter2") || len(got) > 100 ||
+			form != value && !strings.HasSuffix(got, " is wrong") { // The whole value is hidden for the length of its quoted form.
 			t.Errorf("%.40q became %.200q, want marks in its place", form, got)
 		}
 	}

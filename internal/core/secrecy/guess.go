@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/lazyregexp"
 )
 
@@ -76,7 +77,26 @@ func (g Guess) Fields(values map[string]any) Tree {
 }
 
 // Value classifies a named value.
-func (g Guess) Value(name string, v any) Tree {
+func (g Guess) Value(name string, v any) Tree { return g.value(hintsOf(name), v) }
+
+// hints are what a name suggests about its value. They are found once for all items of a list.
+type hints struct {
+	secret, numericSecret, accessKey, reference bool
+	structure, resources, setting               bool
+}
+
+func hintsOf(name string) hints {
+	name = name[max(len(name)-128, 0):] // The end of a name says most about its value.
+	existing := strings.HasPrefix(name, "existing")
+	return hints{
+		secret: NamesSecret(name), numericSecret: numericSecret().MatchString(name), reference: namesReference(name),
+		accessKey: !existing && accessKey().MatchString(name), structure: structureName().MatchString(name),
+		resources: strings.HasSuffix(strings.ToLower(name), "resources"),
+		setting:   existing || settingWord().MatchString(lastWord().FindString(name)),
+	}
+}
+
+func (g Guess) value(name hints, v any) Tree {
 	if g.Declared.Level == Secret {
 		return Tree{Level: Secret}
 	}
@@ -91,29 +111,24 @@ func (g Guess) Value(name string, v any) Tree {
 	if g.Marks.Decides() {
 		return Tree{}
 	}
-	return Tree{Level: g.scalar(nameOf(name), v)}
+	return Tree{Level: g.scalar(name, v)}
 }
 
 // selectorFields stand beside the field key in Kubernetes' tolerations, label selectors and references to the data of a Secret.
 var selectorFields = []string{"operator", "effect", "value", "values", "name", "secretName", "path"}
 
-// nameOf returns the end of a name, which says most about its value. All items of a list are judged by one name, however long.
-func nameOf(name string) string { return name[max(len(name)-128, 0):] }
-
-func (g Guess) object(name string, object map[string]any) Tree {
-	name = nameOf(name)
-	g.structure = g.structure || structureName().MatchString(name)
-	guards := !g.structure && NamesSecret(name)
+func (g Guess) object(name hints, object map[string]any) Tree {
+	g.structure = g.structure || name.structure
+	guards := !g.structure && name.secret
 	g.guarded = g.guarded || guards
-	selects := namesReference(name) || slices.ContainsFunc(selectorFields, func(field string) bool { return object[field] != nil })
-	quantities := strings.HasSuffix(strings.ToLower(name), "resources")
+	selects := name.reference || slices.ContainsFunc(selectorFields, func(field string) bool { return object[field] != nil })
 	t := OfFields(object, func(field string, v any) Tree {
 		inner := g.Below(field)
 		_, isText := v.(string)
 		inner.selector = selects && isText && strings.EqualFold(field, "key")
-		inner.structure = g.structure || quantities && (field == "limits" || field == "requests")
-		if variable, ok := cmp.Or(textOrNil(object["name"]), textOrNil(object["key"])).(string); ok && field == "value" {
-			field = variable // As in the variables of a container.
+		inner.structure = g.structure || name.resources && (field == "limits" || field == "requests")
+		if field == "value" { // It has the name that stands beside it, as in the variables of a container.
+			field = cmp.Or(core.StringAt(object, "name"), core.StringAt(object, "key"), field)
 		}
 		return inner.Value(field, v)
 	})
@@ -123,37 +138,35 @@ func (g Guess) object(name string, object map[string]any) Tree {
 	return t
 }
 
-func textOrNil(v any) any {
-	if _, ok := v.(string); ok {
-		return v
-	}
-	return nil
-}
-
-func (g Guess) list(name string, list []any) Tree {
-	g.structure = g.structure || structureName().MatchString(nameOf(name))
-	return OfItems(list, func(index string, v any) Tree {
-		item := g
-		item.Declared = g.Declared.part(index)
-		return item.Value(name, v)
+// list gives a list the level of its hidden items instead of naming each, because it is hidden as a whole.
+func (g Guess) list(name hints, list []any) Tree {
+	g.structure = g.structure || name.structure
+	level := Public
+	t := OfItems(list, func(index string, v any) Tree {
+		inner := g
+		inner.Declared = g.Declared.part(index)
+		item := inner.value(name, v)
+		if item.Level == Hidden && len(item.Parts) == 0 {
+			level, item = Hidden, Tree{}
+		}
+		return item
 	})
+	t.Level = level
+	return t
 }
 
-func (g Guess) scalar(name string, v any) Level {
+func (g Guess) scalar(name hints, v any) Level {
 	text, isText := v.(string)
-	switch named := !g.structure && !g.selector && NamesSecret(name); {
+	switch named := name.secret && !g.structure && !g.selector; {
 	case isText && text == "":
 		return Public
 	case named && isText:
 		return g.Named
-	case named && numericSecret().MatchString(name), InText(text):
+	case named && name.numericSecret, InText(text):
 		return Hidden
 	case g.structure:
 		return Public
-	case g.guarded, accessKey().MatchString(name) && !strings.HasPrefix(name, "existing"):
-		return Hidden
-	case g.Declared.Level == Hidden && !settingWord().MatchString(lastWord().FindString(name)) && !settingValue().MatchString(text) &&
-		!strings.HasPrefix(name, "existing"):
+	case g.guarded, name.accessKey, g.Declared.Level == Hidden && !name.setting && !settingValue().MatchString(text):
 		return Hidden
 	}
 	return Public

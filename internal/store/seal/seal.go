@@ -177,46 +177,48 @@ func encrypt(key tink.AEAD, id core.ID, path string, plain []byte) (json.RawMess
 
 // Open decrypts a value that Seal encrypted for the same resource and path. sealed is either decoded or raw
 // JSON. Numbers are returned as json.Number to preserve their precision.
-func (s *Sealer) Open(id core.ID, path string, sealed any) (any, error) {
-	return s.OpenWithNote(id, path, sealed, nil)
+func (s *Sealer) Open(id core.ID, path string, sealed any) (v any, _ error) {
+	if err := s.OpenWithNote(id, path, sealed, &v, nil); err != nil {
+		return nil, err
+	}
+	return v, nil
 }
 
-// OpenWithNote is like [Sealer.Open], and decodes the value's note into the pointer note if there are both.
-func (s *Sealer) OpenWithNote(id core.ID, path string, sealed, note any) (_ any, err error) {
+// OpenWithNote is like [Sealer.Open], but decodes into the pointer value, and into the pointer note if it is given and the value has one.
+func (s *Sealer) OpenWithNote(id core.ID, path string, sealed, value, note any) (err error) {
 	defer func() { s.observe("open", err) }()
 	text, ok := envelopeContent(sealed)
 	if !ok {
-		return nil, core.Errorf(core.CodeInternal,
+		return core.Errorf(core.CodeInternal,
 			"%s of %s is stored unsealed: the store was modified manually or by another version; write the resource again", path, id)
 	}
 	cipher, err := base64.StdEncoding.DecodeString(text)
 	if err != nil {
-		return nil, core.Errorf(core.CodeInternal, "the stored value of %s of %s is damaged; write the resource again", path, id)
+		return core.Errorf(core.CodeInternal, "the stored value of %s of %s is damaged; write the resource again", path, id)
 	}
 	errDecrypt := core.Errorf(core.CodeInternal, "cannot decrypt %s of %s: it was sealed for another resource or property, "+
 		"or its key no longer exists; write the resource again", path, id)
 	kid, ok := keyID(cipher)
 	if !ok {
-		return nil, errDecrypt
+		return errDecrypt
 	}
 	key := s.findKey(kid)
 	if key == nil {
-		return nil, errDecrypt
+		return errDecrypt
 	}
 	plain, err := key.aead.Decrypt(cipher, associatedData(id, path))
 	if err != nil {
-		return nil, errDecrypt
+		return errDecrypt
 	}
 	dec := json.NewDecoder(bytes.NewReader(plain))
 	dec.UseNumber()
-	var v any
-	if err = dec.Decode(&v); err == nil && note != nil && dec.More() {
+	if err = dec.Decode(value); err == nil && note != nil && dec.More() {
 		err = dec.Decode(note)
 	}
 	if err != nil {
-		return nil, core.Errorf(core.CodeInternal, "the stored value of %s of %s is damaged; write the resource again", path, id)
+		return core.Errorf(core.CodeInternal, "the stored value of %s of %s is damaged; write the resource again", path, id)
 	}
-	return v, nil
+	return nil
 }
 
 // keyID returns the ID of the key that produced a ciphertext. Tink writes it after the prefix byte 1.

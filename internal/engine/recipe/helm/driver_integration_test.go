@@ -241,9 +241,12 @@ func TestChartIsEndedAtItsLimits(t *testing.T) {
 
 func TestChartsErrorQuotesNoPartOfASecret(t *testing.T) {
 	t.Parallel()
-	f := newFixture(t, nil)
+	f, words := newFixture(t, nil), strings.Repeat("a b c ", 20)
 	for text, secret := range map[string]string{
 		`{{ tpl .Values.password . }}`:                  "db:\n  host: {{ .Values.no.host }}\n  pw: hunter2\n",
+		`{{ tpl (toYaml .Values.password) . }}`:         "db:\n  host: {{ .Values.no.host }}\n  pw: >\n    hunter2\n",
+		`{{ tpl (toYaml .Values) . }}`:                  "{{ .Values.no.host }} " + words + "hunter2 " + words,
+		`{{ fail (nindent 2 .Values.password) }}`:       "db:\n  pw: hunter2\n",
 		`{kind: Secret, data: {{ .Values.password }} }`: "*hunter2",
 	} {
 		f.chart(map[string]string{"templates/a.yaml": text, "values.yaml": "password: ''"})

@@ -19,6 +19,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/jsonvalue"
+	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/oci"
@@ -92,14 +93,30 @@ func (d *Driver) render(ctx context.Context, run recipe.Run) (*release, error) {
 	}
 	err = r.read(ctx, rendered)
 	r.noteGenerated(ctx, rendered.Generated)
-	if err == nil && rendered.Error != "" { // A secret is recognized only before its white space is changed.
-		err = invalid("%s", strings.Join(strings.Fields(redact.Text(ctx, rendered.Error)), " "))
+	if err == nil && rendered.Error != "" {
+		err = invalid("%s", chartError(ctx, rendered.Error))
 	}
 	if err == nil {
 		err = d.findRenderedOnce(ctx, r, request)
 	}
 	r.mapped, r.warnings, r.fullName = withDeclaredOutputs(r.definition, rendered.Outputs), rendered.Warnings, rendered.FullName
 	return r, cmp.Or(redact.From(ctx).Err(), err, checkOutputs(r.mapped.Outputs))
+}
+
+// quotedTemplate matches the text that Helm quotes if the function tpl fails.
+var quotedTemplate = lazyregexp.New(`(execution for|parse template) "(?:[^"\\]|\\.)*"`)
+
+// chartError returns the error of a rendering as one line without secrets. A secret is recognized only before its white space is
+// changed. A text for tpl is left out if it has any part of one, because the chart may have indented or folded the rest.
+func chartError(ctx context.Context, message string) string {
+	message = quotedTemplate().ReplaceAllStringFunc(message, func(quote string) string {
+		if redact.Text(ctx, quote) == quote {
+			return quote
+		}
+		intro, _, _ := strings.Cut(quote, `"`)
+		return intro + redact.Mark
+	})
+	return strings.Join(strings.Fields(redact.Text(ctx, message)), " ")
 }
 
 // loadState reads the state of the release. Its values are in the Secrets of its namespace, so only a run that may write those gets it.
