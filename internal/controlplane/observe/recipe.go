@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/secrecy"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/platform/telemetry"
@@ -62,6 +63,14 @@ func (d *driver) Parameters(ctx context.Context, def recipe.Definition) (map[str
 	p, err := d.Driver.Parameters(ctx, def)
 	span.End(err)
 	return p, err
+}
+
+// Classify implements [recipe.Driver].
+func (d *driver) Classify(ctx context.Context, def recipe.Definition) (secrecy.Tree, error) {
+	ctx, span := telemetry.Start(ctx, "recipe parameters", telemetry.Kind(telemetry.RecipeKind(d.kind)))
+	t, err := d.Driver.Classify(ctx, def)
+	span.End(err)
+	return t, err
 }
 
 // Resolver wraps r so that the targets it returns have metrics and tracing.

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/budget"
 	"github.com/radial-project/radial/internal/core/share"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -176,7 +177,7 @@ func (d *Driver) describe(ctx context.Context, def recipe.Definition, q wire.Req
 func (d *Driver) Fetch(ctx context.Context, run recipe.Run) (any, string, error) {
 	return run.FetchOnce(ctx, func() (any, string, error) {
 		chart, err := d.charts.Fetch(ctx, run.Definition.Reference())
-		return chart, chart.Digest, err
+		return chart, chart.Digest, cmp.Or(err, budget.From(ctx).Charge(len(chart.Data)))
 	})
 }
 
