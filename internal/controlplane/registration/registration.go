@@ -16,6 +16,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/jsonvalue"
 	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/core/secrecy"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/store"
 )
@@ -135,6 +136,10 @@ func (c Catalogs) Propose(ctx context.Context, catalog core.ID, change arm.Recip
 	if recipe.IsPack(catalog.Type()) && change.TemplateVersion != nil {
 		return Proposal{}, core.Errorf(core.CodeInvalidContent, "a recipe pack has no template version: put the version in the template path").
 			WithTarget("templateVersion")
+	}
+	if secrecy.HasPlaceholder(change.Parameters) { // The stages of a rollout run with the values as they are given.
+		return Proposal{}, core.Errorf(core.CodeInvalidContent, "a parameter has the placeholder %q: give the value of its secret",
+			secrecy.Placeholder).WithTarget("parameters")
 	}
 	stored, _, err := c.provider.Store.Get(ctx, catalog)
 	if err != nil {

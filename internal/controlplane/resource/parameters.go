@@ -109,7 +109,10 @@ func (p *Provider) sealParameters(ctx context.Context, s Subject, stored core.Re
 			if !classified[i].complete && !retained[path].unchanged || seal.IsSealed(v) { // What only looks sealed must not be opened later.
 				t.Level = max(t.Level, secrecy.Hidden)
 			}
-			if set.Values[name], err = p.sealParameter(s.ID, path, Parameter{v, t}); err != nil {
+			if t.IsPublic() {
+				continue
+			}
+			if set.Values[name], err = p.Sealer.SealWithNote(s.ID, path, v, t); err != nil {
 				return err
 			}
 		}
@@ -126,44 +129,25 @@ type retention struct {
 }
 
 // retain completes a given value with the stored parts that it stands for.
-func (p *Provider) retain(id core.ID, path string, given, stored any) (any, retention, error) {
-	if !seal.IsSealed(stored) {
-		return given, retention{unchanged: reflect.DeepEqual(given, stored)}, nil
-	}
-	if given != nil && !secrecy.HasPlaceholder(given) {
-		return given, retention{}, nil
-	}
-	old, err := p.OpenParameter(id, path, stored)
+func (p *Provider) retain(id core.ID, path string, given, stored any) (_ any, r retention, _ error) {
 	switch {
-	case err != nil:
-		return nil, retention{}, errUnreadable(id, path)
-	case given == nil || reflect.DeepEqual(given, old.Secrecy.Show(old.Value)):
-		return old.Value, retention{old.Secrecy, true}, nil
-	}
-	return given, retention{secrecy: old.Secrecy.Restore(given, old.Value)}, nil
-}
-
-// sealParameter returns the value to store for a parameter.
-func (p *Provider) sealParameter(id core.ID, path string, given Parameter) (_ any, err error) {
-	if given.Secrecy.IsPublic() {
-		return given.Value, nil
-	}
-	given.Secrecy.Replace(given.Value, func(part any) any {
-		if secrecy.HasPlaceholder(part) || part == secrecy.Placeholder && isObject(given.Value) {
-			err = core.Errorf(core.CodeInvalidContent, "%s has the placeholder %q for a secret that %s does not have: send its value",
-				path, secrecy.Placeholder, id).WithTarget("properties." + path)
+	case !seal.IsSealed(stored):
+		r.unchanged = reflect.DeepEqual(given, stored)
+	case given == nil || secrecy.HasPlaceholder(given):
+		old, err := p.OpenParameter(id, path, stored)
+		if err != nil {
+			return nil, r, errUnreadable(id, path)
 		}
-		return nil
-	})
-	if err != nil {
-		return nil, err
+		if given == nil || reflect.DeepEqual(given, old.Secrecy.Show(old.Value)) {
+			return old.Value, retention{old.Secrecy, true}, nil
+		}
+		r.secrecy = old.Secrecy.Restore(given, old.Value)
 	}
-	return p.Sealer.SealWithNote(id, path, given.Value, given.Secrecy)
-}
-
-func isObject(v any) bool {
-	_, ok := v.(map[string]any)
-	return ok
+	if !r.unchanged && secrecy.HasPlaceholder(given) { // It was copied from another resource, or moved.
+		return nil, r, core.Errorf(core.CodeInvalidContent, "%s has the placeholder %q for a secret that %s does not have: send its value",
+			path, secrecy.Placeholder, id).WithTarget("properties." + path)
+	}
+	return given, r, nil
 }
 
 // classification has the known secrets of a set of parameters. complete is false if its template could not be read.

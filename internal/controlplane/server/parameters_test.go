@@ -215,7 +215,6 @@ func TestOnlyTheSecretPartsOfAParameterAreHidden(t *testing.T) {
 	p.publish(settingsRecipe)
 
 	// A resource has no secret for the placeholder to stand for.
-	patch(`{"publicParameters":null}`)
 	got := p.send("PUT", version(echoID, ucp), `{"properties":{"environment":"`+envID+`","recipe":{"parameters":{"settings":`+shown+`}}}}`)
 	if got.status != 400 || !strings.Contains(got.raw, "placeholder") {
 		t.Errorf("got %d %s, want the placeholder to be refused", got.status, got.raw)
