@@ -12,7 +12,7 @@ import (
 // to end it as soon as it only waits for readiness, so that a fix does not wait behind the revision that it mends.
 func (p *pass) awaitRun(ctx context.Context) error {
 	status := &p.template.Status
-	if !p.template.DeletionTimestamp.IsZero() || status.Operation != nil && status.Operation.Hash == p.inputs {
+	if p.isLeaving() || status.Operation != nil && status.Operation.Hash == p.inputs {
 		return p.progress()
 	}
 	if status.InputHash != p.inputs {
