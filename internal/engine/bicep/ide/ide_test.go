@@ -113,6 +113,14 @@ var completions = map[string]string{
 	"type t = ‸":                      "any … -resource",
 	"type t = {a: int}\ntype u = t.‸": "a",
 
+	"param context object\nvar a = context.‸":                                                "resource application environment runtime azure aws",
+	"param context object\nvar a = context.runtime.kubernetes.‸":                             "namespace environmentNamespace owner",
+	"param context object\nvar c = context.resource.?connections ?? {}\nvar a = c['db'].‸":   "id name type properties secrets",
+	"param context object\nvar a = '${context.resource.connections.db.secrets.password.‸}'":  "source key",
+	"param context {own: int}\nvar a = context.‸":                                            "own",
+	"param other object\nvar a = other.‸":                                                    "",
+	"param context object\nvar b = c\nvar c = b\nvar a = context.resource.properties.size.‸": "",
+
 	"param p int\nvar v = 1\noutput o int = 1\ntype t = int\nvar a = ‸": "p v … +toLower +resourceGroup +sys -a -o -t -utcNow",
 	"param p int\nvar v = 1\nparam q string = ‸":                        "p … +utcNow -v -q -reference",
 	"param p int\nvar v = 1\nfunc f(n int) int => ‸":                    "n v … -p",

@@ -168,6 +168,9 @@ func valueType(m *semantic.Model, n syntax.Node) types.Type {
 	if inType(n) {
 		return m.DeclaredType(n)
 	}
+	if part := contextPart(m, n, 0); part != nil && part != types.Any {
+		return part
+	}
 	t := m.TypeOf(n)
 	if s := m.SymbolOf(n); s != nil && t == types.Error {
 		return symbolType(s)
