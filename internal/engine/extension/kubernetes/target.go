@@ -136,6 +136,7 @@ func (t *Target) object(gvk schema.GroupVersionKind, k kind, properties map[stri
 	for _, field := range []string{"uid", "resourceVersion", "managedFields", "generation", "creationTimestamp"} {
 		unstructured.RemoveNestedField(o.Object, "metadata", field)
 	}
+	dropOverriddenVariables(o)
 	name := o.GetName()
 	if name == "" {
 		return nil, core.Errorf(core.CodeInvalidTemplate, "a %s needs metadata.name", gvk.Kind)
