@@ -3,6 +3,7 @@ package jsonvalue
 
 import (
 	"encoding/json"
+	"maps"
 	"strings"
 
 	"github.com/radial-project/radial/internal/core/document"
@@ -87,6 +88,21 @@ func MergePatch(target, patch any) any {
 		object[name] = MergePatch(object[name], v)
 	}
 	return object
+}
+
+// MergeDeeply returns the fields of two objects, as Helm merges two values files. Objects of one name are merged in turn, and any
+// other value of over replaces that of under, even if it is null. The arguments are not changed, and share their values with the result.
+func MergeDeeply(under, over map[string]any) map[string]any {
+	merged := make(map[string]any, len(under)+len(over))
+	maps.Copy(merged, under)
+	for name, v := range over {
+		lower, wasObject := merged[name].(map[string]any)
+		if upper, isObject := v.(map[string]any); wasObject && isObject {
+			v = MergeDeeply(lower, upper)
+		}
+		merged[name] = v
+	}
+	return merged
 }
 
 // OrEmpty returns an object, or an empty one for nil.
