@@ -1,5 +1,5 @@
 // Package doctor finds out what is wrong with Radial in a cluster. Its checks run in parallel, store nothing and read
-// no Secrets or logs. A check that the caller has no permission for is reported as skipped.
+// no Secret objects or logs. A check that the caller has no permission for is reported as skipped.
 package doctor
 
 import (
@@ -77,9 +77,10 @@ type examination struct {
 	serverVersion, controllerVersion, member string
 	serverUsable                             bool
 
-	checks sync.WaitGroup
-	mu     sync.Mutex // guards the lists in report
-	report Report
+	checks   sync.WaitGroup
+	mu       sync.Mutex // guards the lists in report, and literals
+	report   Report
+	literals []literals
 }
 
 // Run examines a cluster and its control plane. It fails only if ctx is done.
@@ -105,6 +106,7 @@ func Run(ctx context.Context, o Options) (Report, error) {
 	if e.serverUsable {
 		e.recordError("member clusters", e.checkMembers(ctx))
 		e.recordError("rules", e.checkRules(ctx))
+		e.checkPlainSecrets(ctx)
 	}
 	e.report.Findings = fold(e.report.Findings)
 	slices.SortFunc(e.report.Skipped, func(a, b Skipped) int { return cmp.Or(cmp.Compare(a.Cause, b.Cause), cmp.Compare(a.Check, b.Check)) })

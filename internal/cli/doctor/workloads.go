@@ -55,6 +55,7 @@ func (e *examination) checkWorkload(ctx context.Context, w *workload.Workload) {
 		return
 	}
 	e.addWarnings(w, a)
+	e.noteLiterals(w)
 	if a.Stage == workload.InAdoption {
 		f := e.adoptionProblem(w, a)
 		f.Cause = diagnose.HeldPrefix(w) + f.Cause
