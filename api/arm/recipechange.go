@@ -14,7 +14,9 @@ type RecipeChange struct {
 	TemplatePath    string  `json:"templatePath,omitempty"`
 	TemplateVersion *string `json:"templateVersion,omitempty"`
 	PlainHTTP       *bool   `json:"plainHttp,omitempty"`
-	// Parameters replace the registered parameters of the same names. A null removes one.
+	// ConnectionSecrets says whether the recipe gets the secret values of connections. Without it, another TemplatePath does not.
+	ConnectionSecrets *bool `json:"connectionSecrets,omitempty"`
+	// Parameters replace the registered parameters of the same names, or are merged into the values of a chart. A null removes one.
 	Parameters map[string]any `json:"parameters,omitempty"`
 }
 
@@ -151,4 +153,22 @@ type RecipeCheck struct {
 	AffectedResources int `json:"affectedResources"`
 	// Warning says why the recipe could not be checked, or why it may fail.
 	Warning string `json:"warning,omitempty"`
+}
+
+// ValuesReportPath serves the [ValuesReport].
+const ValuesReportPath = "/planes/radius/local/providers/System.Resources/valuesReport"
+
+// ValuesReport lists the readable resources whose charts get other values at their next write, because an earlier release has
+// replaced registered values instead of merging them.
+type ValuesReport struct {
+	Resources []UnmergedValues `json:"resources"`
+	// Truncated means that not all resources were examined.
+	Truncated bool `json:"truncated,omitempty"`
+}
+
+// UnmergedValues names the top-level values of one resource that would change.
+type UnmergedValues struct {
+	ID    string   `json:"id"`
+	Owner *Owner   `json:"owner,omitempty"`
+	Names []string `json:"names"`
 }

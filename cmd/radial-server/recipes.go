@@ -45,6 +45,7 @@ func newRecipeEngine(
 		BuiltIn: container.Drivers(observe.Driver(recipe.KindBuiltIn,
 			container.NewRenderer(container.RendererOptions{Resolver: resolver, Cluster: c.cluster, Provider: c.cloudProvider}), m)),
 		Canonical: types.Canonical,
+		Resolver:  resolver,
 		Cluster:   c.cluster,
 		Clouds:    clouds,
 		Load: func(ctx context.Context, id core.ID) (core.Resource, error) {

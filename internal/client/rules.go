@@ -15,3 +15,12 @@ func (c *Client) RuleReport(ctx context.Context) (report arm.RuleReport, err err
 	}
 	return report, err
 }
+
+// ValuesReport returns the resources whose charts get other values at their next write.
+func (c *Client) ValuesReport(ctx context.Context) (report arm.ValuesReport, err error) {
+	a, err := c.call(ctx, http.MethodGet, arm.ValuesReportPath, versionQuery(apiVersionUCP), nil, nil)
+	if err == nil {
+		err = a.decode("the report on values", &report)
+	}
+	return report, err
+}

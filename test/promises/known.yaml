@@ -11,24 +11,6 @@
 #
 # Keep failure and after so narrow that they cannot hide another fault.
 
-- name: nested-value-deletes-volume
-  finding: authors 1
-  description: A resource that sets one key of a chart's nested value drops the registered keys beside it, and so loses its volume.
-  failure: '[\w-]+ by \w+: Data: PersistentVolumeClaim/<helm>-data was deleted although it is still declared'
-  after: ['toggle \S+ tier']
-  history: |
-    add a/api/yak helm
-    toggle a/api/yak tier
-
-- name: nested-value-drops-volume
-  finding: authors 1
-  description: The same where a preview lists the deletion, or the resource is new. The request succeeds without the volume.
-  failure: '[\w-]+ by \w+: Truth: PersistentVolumeClaim/<helm>-data is missing, but the request has succeeded'
-  after: ['toggle \S+ tier']
-  history: |
-    add a/stack/yak helm
-    toggle a/stack/yak tier
-
 - name: retained-account-loses-container
   finding: clouds 1
   description: A storage account with the tag Retain is kept, but its container is deleted.

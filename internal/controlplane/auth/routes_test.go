@@ -73,9 +73,9 @@ func routeCases(operation string) []routeCase {
 	add("POST", shopWriters, system+"/drift/check?id="+shop+extenders+"db", system+"/drift/repair?id="+shop+extenders+"db")
 	add("GET", shopReaders, system+"/health?id="+shop+extenders+"db", system+"/objects?id="+shop+extenders+"db")
 	add("GET", shopWriters, system+"/objectyaml?resource="+shop+extenders+"db", system+"/podlog?resource="+shop+extenders+"db")
-	add("GET", withAnyRole, system+"/catalog")    // Its handler filters the environments.
-	add("GET", withAnyRole, system+"/ruleReport") // Its handler filters the resources.
-	add("GET", withAnyRole, system+"/plans")      // Each plan decides who may use it.
+	add("GET", withAnyRole, system+"/catalog")                            // Its handler filters the environments.
+	add("GET", withAnyRole, system+"/ruleReport", system+"/valuesReport") // Their handlers filter the resources.
+	add("GET", withAnyRole, system+"/plans")                              // Each plan decides who may use it.
 	add("GET DELETE", withAnyRole, system+"/plans/p")
 	add("POST", withAnyRole, system+"/plans/p/approve", system+"/plans/p/reject", system+"/plans/p/apply")
 	add("PUT PATCH", planeOwners, provider+"/manifest")

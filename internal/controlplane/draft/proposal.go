@@ -183,7 +183,11 @@ func (v *previewRun) openCatalog(ctx context.Context, r core.Resource) (core.Res
 	redact.Mask(ctx, v.proposal.Secrets)
 	return extension.Once(ctx, v.batch, r.ETag, func() (core.Resource, error) {
 		// Guards read the authorship to decide which credentials the proposed recipe may receive.
-		if r.Status, err = (resource.Status{Authorship: v.proposal.Authorship}).Encode(); err != nil {
+		stored, err := resource.ReadStatus(r)
+		if err == nil {
+			r.Status, err = resource.Status{Authorship: v.proposal.Authorship, Askers: stored.Askers}.Encode()
+		}
+		if err != nil {
 			return r, err
 		}
 		return registration.New(v.Provider()).WithProposal(ctx, r, v.proposal)

@@ -50,7 +50,7 @@ func (c *Controller) addDependencies(ctx context.Context, kind resource.Kind, pr
 			req.Connections = map[string]core.Resource{}
 		}
 		req.Connections[name] = r.Resource
-		r.addSecretNames(req, name)
+		r.addSecrets(req, name)
 		if !driver.ConnectionData || !r.sharesSecrets {
 			continue
 		}
@@ -105,6 +105,9 @@ type connectedResource struct {
 	ownProperties json.RawMessage
 	// secretNames are the sorted names of the properties of Resource that hold secrets.
 	secretNames []string
+	// publicProperties are the properties of Resource without those secrets, and references locate the secrets of its recipe.
+	publicProperties json.RawMessage
+	references       map[string]recipe.SecretReference
 }
 
 // loadConnected reads the resource id as it is visible to from, which connects to it.
@@ -113,49 +116,72 @@ func (c *Controller) loadConnected(ctx context.Context, from core.Resource, id c
 	if err != nil {
 		return connectedResource{}, err
 	}
-	out := connectedResource{sharesSecrets: canReadSecrets(from, r)}
+	out := connectedResource{Resource: r, sharesSecrets: canReadSecrets(from, r)}
 	tv := c.provider.StoredVersion(r, nil)
 	status, err := resource.ReadStatus(r)
 	if err != nil {
 		return out, err
 	}
-	var props map[string]any
+	public, err := jsonvalue.Decode(r.Properties)
+	if err != nil {
+		return out, err
+	}
+	resource.RedactProperties(public, tv)
+	if out.ownProperties, err = jsonvalue.Encode(public); err != nil {
+		return out, err
+	}
+	computed, _ := resource.SplitSensitive(status.ComputedValues, tv)
+	maps.Copy(public, computed)
+	status.ShowManagedSecret(public)
+	resource.RedactSealed(public)
+	props := public
 	if out.sharesSecrets {
-		if props, err = c.provider.Plaintext(r, tv); err != nil {
+		if props, err = c.openConnected(ctx, &out, status, tv, public); err != nil {
 			return out, err
 		}
-		resource.RedactSealed(props)
-		if out.ownProperties, err = jsonvalue.Encode(props); err != nil {
-			return out, err
-		}
-		secrets, err := c.provider.SecretsOf(r, tv)
-		if err != nil {
-			return out, err
-		}
-		redact.Add(ctx, secrets)
-		out.data = connection.Values(props, status.ComputedValues, secrets)
-		maps.Copy(props, status.ComputedValues)
-		maps.Copy(props, secrets)
-		out.secretNames = secretNamesOf(props, secrets, tv)
 		hasRecipe := tv != nil && !c.provider.DriverOf(id).Stateless && resource.RunsRecipe(tv, props) &&
 			!resource.HasOptionalRecipe(tv.Type, props)
 		out.provisioned = !hasRecipe || r.State == core.StateSucceeded || live != nil && live.Kind.Yields()
-	} else {
-		if props, err = jsonvalue.Decode(r.Properties); err != nil {
-			return out, err
-		}
-		resource.RedactProperties(props, tv)
-		if out.ownProperties, err = jsonvalue.Encode(props); err != nil {
-			return out, err
-		}
-		public, _ := resource.SplitSensitive(status.ComputedValues, tv)
-		maps.Copy(props, public)
+	}
+	out.Properties, err = jsonvalue.Encode(props)
+	out.Secrets = nil
+	return out, err
+}
+
+// openConnected returns the properties of a connected resource with its secrets, and sets the fields that depend on those.
+// public holds the properties without secrets.
+func (c *Controller) openConnected(
+	ctx context.Context, r *connectedResource, status resource.Status, tv *manifest.TypeVersion, public map[string]any,
+) (map[string]any, error) {
+	props, err := c.provider.Plaintext(r.Resource, tv)
+	if err != nil {
+		return nil, err
 	}
 	resource.RedactSealed(props)
-	r.Properties, err = jsonvalue.Encode(props)
-	r.Secrets = nil
-	out.Resource = r
-	return out, err
+	if r.ownProperties, err = jsonvalue.Encode(props); err != nil {
+		return nil, err
+	}
+	secrets, err := c.provider.SecretsOf(r.Resource, tv)
+	if err != nil {
+		return nil, err
+	}
+	redact.Add(ctx, secrets)
+	r.data = connection.Values(props, status.ComputedValues, secrets)
+	maps.Copy(props, status.ComputedValues)
+	maps.Copy(props, secrets)
+	status.ShowManagedSecret(props)
+	resource.RedactSealed(props)
+	r.secretNames = secretNamesOf(props, secrets, tv)
+	if name := status.SecretName(); name != "" {
+		r.references = recipe.ReferencesTo(r.ID, name, slices.DeleteFunc(slices.Collect(maps.Keys(r.Secrets)), func(key string) bool {
+			// A recipe that makes the Secret itself does not know which of its values Radial has sealed.
+			return resource.IsInternalSecret(key) || status.ManagedSecret == "" && slices.Contains(status.SealedValues, key)
+		}))
+	}
+	// A secret is left out instead of null, so that a recipe which reads it fails and is told why.
+	maps.DeleteFunc(public, func(name string, v any) bool { return v == nil && slices.Contains(r.secretNames, name) })
+	r.publicProperties, err = jsonvalue.Encode(public)
+	return props, err
 }
 
 // canReadSecrets reports whether a may read the secrets of b, which requires a shared application or
@@ -176,13 +202,15 @@ func secretNamesOf(props, secrets map[string]any, tv *manifest.TypeVersion) []st
 	})
 }
 
-// addSecretNames tells a recipe which properties of a connection it must keep out of objects other than Secrets.
-func (r connectedResource) addSecretNames(req *recipe.Request, connection string) {
+// addSecrets tells the engine which properties of a connection are secrets, and what a recipe gets in their place.
+func (r connectedResource) addSecrets(req *recipe.Request, connection string) {
 	if len(r.secretNames) == 0 {
 		return
 	}
 	if req.SecretProperties == nil {
-		req.SecretProperties = map[string][]string{}
+		req.SecretProperties, req.PublicProperties = map[string][]string{}, map[string]json.RawMessage{}
+		req.SecretReferences = map[string]map[string]recipe.SecretReference{}
 	}
-	req.SecretProperties[connection] = r.secretNames
+	req.SecretProperties[connection], req.PublicProperties[connection] = r.secretNames, r.publicProperties
+	req.SecretReferences[connection] = r.references
 }

@@ -224,14 +224,14 @@ func (c *Controller) finishRun(
 	status resource.Status, stale StalePolicy, result recipe.Result,
 ) (worker.Outcome, error) {
 	c.logWarnings(job, result)
-	status.Warning = cmp.Or(result.StateLoss, grant.Ungranted(c.provider.KindOf(tv).WithoutGrants, req))
+	status.Warning = cmp.Or(result.StateLoss, result.Unoffered, grant.Ungranted(c.provider.KindOf(tv).WithoutGrants, req))
 	if err := c.updateInventory(ctx, inventory, result); err != nil {
 		return worker.Outcome{}, err
 	}
 	r := job.Resource
 	stale.record(job, &status, withoutKept(job.Outputs, result.Keep), result.Outputs)
 	status.LastRun, status.Sources = nil, result.Sources
-	if result.Fingerprint != "" {
+	if result.Fingerprint != "" && result.Unoffered == "" {
 		status.LastRun = &resource.LastRun{Fingerprint: result.Fingerprint, PropertyNames: slices.Sorted(maps.Keys(props))}
 	}
 	if err := c.StoreResult(&r, tv, &status, result); err != nil {
@@ -286,6 +286,7 @@ func (c *Controller) StoreResult(r *core.Resource, tv *manifest.TypeVersion, sta
 	status.SealedValues = slices.DeleteFunc(slices.Sorted(slices.Values(result.Sealed)), func(name string) bool {
 		return r.Secrets[name] == nil || resource.IsSensitiveOutput(tv, name)
 	})
+	status.ManagedSecret = result.ManagedSecret
 	status.Grants, status.AzureResources, status.Identity = result.Grants, result.AzureResources, result.Identity
 	if !c.provider.DriverOf(r.ID).BuiltIn {
 		definition := result.Definition

@@ -51,6 +51,21 @@ func DependenciesOf(req recipe.Request) map[string]core.Resource {
 	return all
 }
 
+// inputsAfter returns the inputs of a run that no client has asked for, and sets [recipe.Request].Legacy. Such a run repeats that of
+// an earlier release as long as the settings are the same, so that an upgrade changes nothing.
+func (c *Controller) inputsAfter(
+	ctx context.Context, kind resource.Kind, req *recipe.Request, last *resource.Inputs,
+) (*resource.Inputs, error) {
+	if req.Legacy = last != nil && !last.Current; req.Legacy {
+		inputs, err := c.hashInputs(ctx, kind, *req)
+		if err != nil || inputs.Hashes[InputSettings] == last.Hashes[InputSettings] {
+			return inputs, err
+		}
+		req.Legacy = false
+	}
+	return c.hashInputs(ctx, kind, *req)
+}
+
 // hashInputs returns the inputs of a request.
 func (c *Controller) hashInputs(ctx context.Context, kind resource.Kind, req recipe.Request) (*resource.Inputs, error) {
 	reader, ok := c.recipes.(settingsReader)
@@ -68,7 +83,9 @@ func (c *Controller) hashInputs(ctx context.Context, kind resource.Kind, req rec
 	for key, r := range DependenciesOf(req) {
 		data[key] = r.Properties
 	}
-	inputs := &resource.Inputs{Location: settings.Location, Azure: recipe.AzureScope(req.Environment), Hashes: map[string]string{}}
+	inputs := &resource.Inputs{
+		Location: settings.Location, Azure: recipe.AzureScope(req.Environment), Hashes: map[string]string{}, Current: !req.Legacy,
+	}
 	if kind.Driver.Stateless {
 		inputs.Location, inputs.Azure = "", ""
 	}
@@ -106,7 +123,11 @@ func CheckLocation(last, next *resource.Inputs) error {
 func (c *Controller) recordInputs(
 	ctx context.Context, job *worker.Job, kind resource.Kind, req *recipe.Request, status *resource.Status,
 ) error {
-	inputs, err := c.hashInputs(ctx, kind, *req)
+	repeated := status.Inputs
+	if job.Operation.Kind == core.KindWrite {
+		repeated = nil
+	}
+	inputs, err := c.inputsAfter(ctx, kind, req, repeated)
 	if err == nil {
 		if err := c.CheckAzureScope(ctx, job.Resource.ID, *status, inputs); err != nil {
 			return err

@@ -27,6 +27,7 @@ func (c *Controller) BuildRequest(
 	req.Started, req.OpenParameters = job.Operation.Created, registration.New(c.provider).OpenFor(job.Resource.ID)
 	req.Conflicts = conflictsOf(job.Operation.Kind, req, *status)
 	kind := c.provider.KindOf(tv)
+	req.Schema = tv.Schema
 	if err := c.addDependencies(ctx, kind, props, &req); err != nil {
 		return req, err
 	}
@@ -96,7 +97,9 @@ func (c *Controller) InputsWith(
 			return nil, req, err
 		}
 	}
-	req = recipe.Request{Resource: r.Resource, Properties: jsonvalue.Normalize(r.Plaintext).(map[string]any), OpenParameters: open}
+	req = recipe.Request{
+		Resource: r.Resource, Properties: jsonvalue.Normalize(r.Plaintext).(map[string]any), Schema: r.Type.Schema, OpenParameters: open,
+	}
 	if req.HashKey, err = p.OpenRandom(r.Resource, resource.HashKeySecret); err != nil {
 		return nil, req, err
 	}
@@ -106,7 +109,7 @@ func (c *Controller) InputsWith(
 	if err := c.addDependencies(ctx, kind, r.Plaintext, &req); err != nil {
 		return nil, req, err
 	}
-	inputs, err := c.hashInputs(ctx, kind, req)
+	inputs, err := c.inputsAfter(ctx, kind, &req, r.Decoded.Inputs)
 	return inputs, req, err
 }
 

@@ -44,11 +44,14 @@ func (c *Controller) describeInputs(
 }
 
 // resultsIntact reports whether the stored results of a recipe can be reused: all its secrets can be opened,
-// and no plaintext value has become sensitive.
+// no plaintext value has become sensitive, and the secrets of an earlier release's run need no managed Secret.
 func (c *Controller) resultsIntact(r core.Resource, tv *manifest.TypeVersion, status resource.Status) bool {
 	_, sensitive := resource.SplitSensitive(status.ComputedValues, tv)
 	_, err := c.provider.SecretsOf(r, tv)
-	return err == nil && len(sensitive) == 0
+	legacy := status.Inputs != nil && !status.Inputs.Current
+	unoffered := legacy && tv.Schema != nil && tv.Schema.OffersSecrets() && status.SecretName() == "" &&
+		slices.ContainsFunc(slices.Collect(maps.Keys(r.Secrets)), func(name string) bool { return !resource.IsInternalSecret(name) })
+	return err == nil && len(sensitive) == 0 && !unoffered
 }
 
 // withoutResults returns props without the recipe's own results, which GET shows

@@ -28,6 +28,8 @@ type recipeChecker interface {
 type proposedRecipe struct {
 	arm.RecipeCheck
 	definition recipe.Definition
+	// losesSecrets means that resources with connections use the recipe, and that its new source does not get their secret values.
+	losesSecrets bool
 }
 
 // Check says what registering recipes in a catalog would do, and fails for a parameter that a template refuses. The
@@ -39,6 +41,9 @@ func (c Catalogs) Check(ctx context.Context, catalog core.ID, recipes map[string
 	}
 	next := core.Resource{ID: catalog}
 	if next.Properties, err = jsonvalue.Encode(map[string]any{"recipes": recipes}); err != nil {
+		return nil, err
+	}
+	if err := resource.RecordAskers(stored, &next); err != nil {
 		return nil, err
 	}
 	ctx, secrets := redact.With(ctx)
@@ -106,6 +111,8 @@ func (c Catalogs) compare(ctx context.Context, stored, next core.Resource) (all 
 					if !resource.IsRetained(user) {
 						r.AffectedResources++
 					}
+					r.losesSecrets = r.losesSecrets || old.ConnectionSecrets && !r.definition.ConnectionSecrets && old.Path != r.definition.Path &&
+						bytes.Contains(user.Properties, []byte(`"connections":`))
 				})
 			}
 			if err != nil {
@@ -134,7 +141,7 @@ func runsAlike(a, b recipe.Definition) bool {
 	a.DeletionPolicy, b.DeletionPolicy = "", ""
 	one, _ := jsonvalue.Encode(a)
 	other, _ := jsonvalue.Encode(b)
-	return bytes.Equal(one, other)
+	return bytes.Equal(one, other) && a.ConnectionSecrets == b.ConnectionSecrets
 }
 
 // checkRecipe compares a recipe with its template, and returns a warning or "". The template of a pack is fetched
@@ -157,6 +164,8 @@ func (c Catalogs) checkRecipe(ctx context.Context, stored core.Resource, r propo
 		return unread + ": " + finding.Unread.Error(), nil
 	case len(finding.Missing) > 0 && r.AffectedResources > 0:
 		return "its template requires " + strings.Join(finding.Missing, ", ") + ", so resources that get no value for that fail", nil
+	case r.losesSecrets:
+		return "its new source does not get the secret values of connections: if it needs them, register it with --connection-secrets", nil
 	case len(finding.IdleMarks) > 0:
 		return "its template has no parameter " + strings.Join(finding.IdleMarks, ", ") + ", so marking that as a secret has no effect", nil
 	case len(finding.IdleLocks) > 0:

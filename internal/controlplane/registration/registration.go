@@ -19,6 +19,7 @@ import (
 	"github.com/radial-project/radial/internal/core/secrecy"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/store/seal"
 )
 
 // Catalogs reads and changes the recipes that are registered in catalogs.
@@ -33,6 +34,11 @@ type Proposal struct {
 	Change  arm.RecipeChange `json:"change"`
 	// Secrets holds the parameter values that the catalog would seal.
 	Secrets []any `json:"secrets,omitempty"`
+	// Sealed names the changed parameters of which the catalog would seal a part.
+	Sealed []string `json:"sealed,omitempty"`
+	// Current is false if an earlier release has stored the proposal. It then replaces the values of a chart instead of merging
+	// them, and its new source gets the secret values of connections.
+	Current bool `json:"current,omitempty"`
 	// Authorship is what the catalog would record if the caller registered the change.
 	Authorship resource.Authorship `json:"authorship"`
 	// Empty means that the change equals the registration.
@@ -43,22 +49,23 @@ type Proposal struct {
 
 // addsSecret reports whether the change sets a parameter that the catalog would seal.
 func (p Proposal) addsSecret() bool {
-	return slices.ContainsFunc(slices.Collect(maps.Values(p.Change.Parameters)), p.isSecret)
+	return slices.ContainsFunc(slices.Collect(maps.Keys(p.Change.Parameters)), p.isSecret)
 }
 
-func (p Proposal) isSecret(v any) bool {
+func (p Proposal) isSecret(parameter string) bool {
+	v := p.Change.Parameters[parameter]
 	given, _ := jsonvalue.Encode(jsonvalue.Normalize(v))
 	isGiven := func(secret any) bool {
 		text, _ := jsonvalue.Encode(jsonvalue.Normalize(secret))
 		return bytes.Equal(text, given)
 	}
-	return v != nil && slices.ContainsFunc(p.Secrets, isGiven)
+	return v != nil && (slices.Contains(p.Sealed, parameter) || slices.ContainsFunc(p.Secrets, isGiven))
 }
 
 // Shown returns the new value of a parameter, or a mark if the catalog would seal it.
 func (p Proposal) Shown(parameter string) any {
-	if v := p.Change.Parameters[parameter]; !p.isSecret(v) {
-		return v
+	if !p.isSecret(parameter) {
+		return p.Change.Parameters[parameter]
 	}
 	return redact.Mark
 }
@@ -98,18 +105,29 @@ func (c Catalogs) findRegistration(catalog core.ID, props map[string]any, ref ar
 		catalog, ref.Name, ref.ResourceType).WithTarget(catalog.String())
 }
 
-// template describes the registered template.
-func (r entry) template() string {
-	text := func(name string) string { s, _ := r.fields[name].(string); return s }
-	return strings.TrimSpace(cmp.Or(text(r.path), text("recipeLocation")) + " " + text("templateVersion"))
+// text returns the first of the fields that is set.
+func (r entry) text(names ...string) string {
+	for _, name := range names {
+		if s, _ := r.fields[name].(string); s != "" {
+			return s
+		}
+	}
+	return ""
 }
 
-// apply changes the registration.
-func (r entry) apply(change arm.RecipeChange) {
+// template describes the registered template.
+func (r entry) template() string {
+	return strings.TrimSpace(r.text(r.path, "recipeLocation") + " " + r.text("templateVersion"))
+}
+
+// apply changes the registration, and reports whether it has another source then.
+func (r entry) apply(p Proposal) (moved bool) {
+	change := p.Change
 	if change.TemplateKind != "" {
 		r.fields[r.kind] = change.TemplateKind
 	}
 	if change.TemplatePath != "" {
+		moved = !recipe.SameSource(r.text(r.path, "recipeLocation"), change.TemplatePath)
 		r.fields[r.path] = change.TemplatePath
 	}
 	if v := change.TemplateVersion; v != nil && *v == "" {
@@ -120,14 +138,33 @@ func (r entry) apply(change arm.RecipeChange) {
 	if change.PlainHTTP != nil {
 		r.fields["plainHttp"] = *change.PlainHTTP
 	}
-	for _, name := range slices.Sorted(maps.Keys(change.Parameters)) {
-		parameters, _ := r.fields["parameters"].(map[string]any)
-		maps.DeleteFunc(parameters, func(old string, _ any) bool { return strings.EqualFold(old, name) })
-		if v := jsonvalue.Clone(change.Parameters[name]); v != nil && parameters == nil {
-			r.fields["parameters"] = map[string]any{name: v}
-		} else if v != nil {
-			parameters[name] = v
+	switch {
+	case change.ConnectionSecrets != nil:
+		r.fields[recipe.FieldConnectionSecrets] = *change.ConnectionSecrets
+	case moved && p.Current:
+		delete(r.fields, recipe.FieldConnectionSecrets)
+	case moved:
+		r.fields[recipe.FieldConnectionSecrets] = true
+	}
+	r.applyParameters(p)
+	return moved
+}
+
+func (r entry) applyParameters(p Proposal) {
+	kind := ""
+	if p.Current {
+		kind = r.text(r.kind, "recipeKind")
+	}
+	registered, had := r.fields["parameters"].(map[string]any)
+	changed := jsonvalue.Clone(p.Change.Parameters)
+	parameters := recipe.MergeParameters(kind, registered, changed)
+	for name, v := range changed {
+		if v == nil {
+			delete(parameters, name)
 		}
+	}
+	if had || len(parameters) > 0 {
+		r.fields["parameters"] = parameters
 	}
 }
 
@@ -146,7 +183,8 @@ func (c Catalogs) Propose(ctx context.Context, catalog core.ID, change arm.Recip
 		return Proposal{}, err
 	}
 	change.RecipeRef = c.canonicalRecipe(change.RecipeRef)
-	w, empty, err := c.prepareRegistration(ctx, stored, change, resource.Request{})
+	proposal := Proposal{Catalog: stored.ID, Change: change, Current: true}
+	w, empty, err := c.prepareRegistration(ctx, stored, proposal, resource.Request{})
 	if err != nil {
 		return Proposal{}, err
 	}
@@ -162,15 +200,23 @@ func (c Catalogs) Propose(ctx context.Context, catalog core.ID, change arm.Recip
 	if err != nil {
 		return Proposal{}, err
 	}
-	proposal := Proposal{Catalog: stored.ID, Change: change, Secrets: resource.ValuesOf(secrets), Authorship: status.Authorship, Empty: empty}
+	proposal.Authorship, proposal.Empty = status.Authorship, empty
+	proposal.Secrets, proposal.Sealed = resource.ValuesOf(secrets), c.sealedOf(w.Resource, change)
 	entry, err := c.storedRegistration(stored, change.RecipeRef)
 	if err != nil {
 		return Proposal{}, err
 	}
 	proposal.From = entry.template()
-	entry.apply(change)
+	entry.apply(proposal)
 	proposal.To = entry.template()
 	return proposal, nil
+}
+
+// sealedOf returns the value of [Proposal].Sealed for a catalog that has the change.
+func (c Catalogs) sealedOf(catalog core.Resource, change arm.RecipeChange) []string {
+	entry, _ := c.storedRegistration(catalog, change.RecipeRef) // The change has found it.
+	stored, _ := entry.fields["parameters"].(map[string]any)
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(change.Parameters)), func(name string) bool { return !seal.IsSealed(stored[name]) })
 }
 
 // storedRegistration returns a copy of the entry of a recipe, with its parameters still sealed.
@@ -181,7 +227,7 @@ func (c Catalogs) storedRegistration(catalog core.Resource, ref arm.RecipeRef) (
 
 // prepareRegistration returns the write that registers a change, and whether the registration stays the same.
 func (c Catalogs) prepareRegistration(
-	ctx context.Context, catalog core.Resource, change arm.RecipeChange, req resource.Request,
+	ctx context.Context, catalog core.Resource, proposal Proposal, req resource.Request,
 ) (w store.Write, empty bool, err error) {
 	tv, err := c.provider.Types.Lookup(catalog.ID.Type(), catalog.APIVersion)
 	if err != nil {
@@ -195,12 +241,12 @@ func (c Catalogs) prepareRegistration(
 	if err != nil {
 		return w, false, err
 	}
-	entry, err := c.findRegistration(catalog.ID, props, change.RecipeRef)
+	entry, err := c.findRegistration(catalog.ID, props, proposal.Change.RecipeRef)
 	if err != nil {
 		return w, false, err
 	}
 	before := jsonvalue.Clone(entry.fields)
-	entry.apply(change)
+	entry.apply(proposal)
 	empty = reflect.DeepEqual(jsonvalue.Normalize(before), jsonvalue.Normalize(entry.fields))
 	resource.ClearUnchangedParameters(catalog.ID, props, opened)
 	body := arm.Resource{Location: catalog.Location, Tags: catalog.Tags, Properties: props, Owner: (*arm.Owner)(&catalog.Owner)}
@@ -219,7 +265,9 @@ func (c Catalogs) WithProposal(ctx context.Context, catalog core.Resource, propo
 	if err != nil {
 		return catalog, err
 	}
-	entry.apply(proposal.Change)
+	if entry.apply(proposal) && entry.fields[recipe.FieldConnectionSecrets] == nil {
+		entry.fields[recipe.FieldConnectionSecrets] = false // The catalog's status may be that of an earlier release.
+	}
 	if recipe.IsPack(catalog.ID.Type()) && proposal.addsSecret() {
 		entry.fields[recipe.SealedField] = true
 	}

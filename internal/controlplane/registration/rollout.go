@@ -15,6 +15,7 @@ import (
 	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/core/jsonvalue"
 	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/seal"
 )
@@ -177,7 +178,7 @@ func (c Catalogs) CompleteRollout(ctx context.Context, r *LoadedRollout) (refusa
 	proposal, err := c.openProposal(r.row.Resource, r.Rollout)
 	if err == nil {
 		redact.Mask(ctx, proposal.Secrets)
-		w, _, err = c.prepareRegistration(ctx, r.row.Resource, proposal.Change, resource.Request{SystemData: r.Author})
+		w, _, err = c.prepareRegistration(ctx, r.row.Resource, proposal, resource.Request{SystemData: r.Author})
 	}
 	if ctx.Err() != nil || core.IsCode(err, core.CodeUnavailable) {
 		return "", cmp.Or(err, ctx.Err())
@@ -189,7 +190,7 @@ func (c Catalogs) CompleteRollout(ctx context.Context, r *LoadedRollout) (refusa
 	if err := r.nextRevision(); err != nil {
 		return "", err
 	}
-	w.Resource.Secrets = r.row.Secrets
+	w.Resource.Secrets, r.row.Decoded.Askers = r.row.Secrets, recipe.AskersAfter(r.row.Resource, w.Resource)
 	if w.Resource.Status, err = r.row.Decoded.Encode(); err != nil { // The start has recorded the authorship.
 		return "", err
 	}

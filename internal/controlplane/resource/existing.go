@@ -30,7 +30,7 @@ func (p *Provider) storeExisting(r *core.Resource, tv *manifest.TypeVersion, ver
 		if err := checkValueNames(body.Existing.Values, body.Existing.Secrets); err != nil {
 			return err
 		}
-		status.LastRun, status.SealedValues = nil, nil
+		status.LastRun, status.SealedValues, status.ManagedSecret = nil, nil, ""
 		status.ComputedValues, err = p.SealResult(r, tv, recipe.Result{Values: body.Existing.Values, Secrets: body.Existing.Secrets})
 		if err != nil {
 			return err

@@ -1,6 +1,7 @@
 package resource
 
 import (
+	"cmp"
 	"encoding/json"
 	"slices"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/grant"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/document"
+	"github.com/radial-project/radial/internal/core/jsonvalue"
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
 
@@ -22,6 +24,10 @@ type Status struct {
 	ComputedValues map[string]any `json:"computedValues,omitempty"`
 	// SealedValues names the values of the recipe that are stored as secrets, although the schema does not mark them sensitive.
 	SealedValues []string `json:"sealedValues,omitempty"`
+	// ManagedSecret names the Secret into which the engine has written the recipe's secrets.
+	ManagedSecret string `json:"managedSecret,omitempty"`
+	// Askers belongs to environments and recipe packs.
+	Askers recipe.Askers `json:"connectionSecrets,omitzero"`
 	grant.Record
 	// RecipeStatus is the result of the last run: success, setupError or executionError.
 	RecipeStatus string `json:"recipeStatus,omitempty"`
@@ -79,6 +85,35 @@ func (s Status) Encode() (json.RawMessage, error) {
 	return raw, nil
 }
 
+// SecretName returns the name of the Secret that has the secrets of the resource's recipe, or "".
+func (s Status) SecretName() string {
+	return cmp.Or(s.ManagedSecret, recipe.OwnSecretName(s.ComputedValues))
+}
+
+// ShowManagedSecret sets secrets.name in the properties of a resource that has a managed Secret.
+func (s Status) ShowManagedSecret(props map[string]any) {
+	if s.ManagedSecret != "" {
+		others, _ := props["secrets"].(map[string]any)
+		props["secrets"] = jsonvalue.MergeDeeply(others, map[string]any{"name": s.ManagedSecret})
+	}
+}
+
+func isCatalog(id core.ID) bool { return recipe.IsPack(id.Type()) || core.IsEnvironment(id.Type()) }
+
+// RecordAskers stores in the write of an environment or a recipe pack which of its recipes get the secret values of connections.
+func RecordAskers(stored core.Resource, next *core.Resource) error {
+	if !isCatalog(next.ID) {
+		return nil
+	}
+	status, err := ReadStatus(*next)
+	if err != nil {
+		return err
+	}
+	status.Askers = recipe.AskersAfter(stored, *next)
+	next.Status, err = status.Encode()
+	return err
+}
+
 // LastRun identifies the inputs of a recipe's last successful run, so that a write
 // that changes none of them does not run it again.
 type LastRun struct {
@@ -97,6 +132,8 @@ type Inputs struct {
 	// Hashes has one entry for the settings and one for each dependency. They are keyed hashes, because the data
 	// contains secrets.
 	Hashes map[string]string `json:"hashes"`
+	// Current is false if the run was one of an earlier release, or has repeated one.
+	Current bool `json:"current,omitempty"`
 }
 
 // Stale is the part of a [Status] that lists the stale outputs that are still in the inventory.

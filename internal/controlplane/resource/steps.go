@@ -128,8 +128,10 @@ func (w *write) seal(ctx context.Context) error {
 		Status: stored.Status, Secrets: stored.Secrets, State: core.StateSucceeded, Application: placement.Application,
 		Environment: placement.Environment, Owner: w.subject.Owner, Implicit: stored.Implicit, SystemData: w.Write.Resource.SystemData,
 	}
-	w.Write.Parents, w.Write.Replaces = placement.Parents, w.body.Replaces
-	return err
+	if w.Write.Parents, w.Write.Replaces = placement.Parents, w.body.Replaces; err != nil {
+		return err
+	}
+	return RecordAskers(stored, &w.Write.Resource)
 }
 
 func (w *write) checkRules(ctx context.Context) (err error) {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"maps"
+	"slices"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
@@ -12,6 +13,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/jsonvalue"
 	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/store/seal"
 )
 
@@ -62,6 +64,10 @@ func (p *Provider) toWireWithOutputs(
 	}
 	status.Warning = warning(r, tv, props, status)
 	status.ShowIdentity(r, props)
+	status.ShowManagedSecret(props)
+	if status.Askers == nil && isCatalog(r.ID) {
+		status.Askers = recipe.Asking(r)
+	}
 	wire := statusToWire(status, computed, outputs)
 	if status.Drift != nil {
 		if shown := status.Drift.Shown(r, live); shown != nil {
@@ -96,15 +102,24 @@ func statusToWire(status Status, computed map[string]any, outputs []core.Output)
 	if len(status.SealedValues) > 0 {
 		wire["sealedValues"] = status.SealedValues
 	}
+	if len(status.Askers) > 0 {
+		wire[recipe.FieldConnectionSecrets] = asJSON(slices.Sorted(maps.Keys(status.Askers)))
+	}
+	if status.ManagedSecret != "" {
+		wire["managedSecret"] = status.ManagedSecret
+	}
 	if d := status.Recipe; d != nil {
-		recipe := map[string]any{"templateKind": d.Kind, "templatePath": d.Path}
+		ran := map[string]any{"templateKind": d.Kind, "templatePath": d.Path}
 		if d.Version != "" {
-			recipe["templateVersion"] = d.Version
+			ran["templateVersion"] = d.Version
+		}
+		if d.ResolvedVersion != "" {
+			ran["resolvedVersion"] = d.ResolvedVersion
 		}
 		if d.Digest != "" {
-			recipe["digest"] = d.Digest
+			ran["digest"] = d.Digest
 		}
-		wire["recipe"] = recipe
+		wire["recipe"] = ran
 	}
 	if len(status.Grants) > 0 {
 		wire["grants"] = asJSON(status.Grants)

@@ -76,7 +76,8 @@ func (f *refreshFixture) patchEnvironment(properties string) {
 }
 
 func (f *refreshFixture) register(path string) {
-	f.patchEnvironment(`{"recipes":{"` + provisionedType + `":{"default":{"templateKind":"bicep","templatePath":"` + path + `"}}}}`)
+	f.patchEnvironment(`{"recipes":{"` + provisionedType + `":{"default":{"templateKind":"bicep","templatePath":"` + path + `",
+		"connectionSecrets":true}}}}`)
 }
 
 func (f *refreshFixture) rotate(password string) {

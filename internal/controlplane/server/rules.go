@@ -12,6 +12,7 @@ import (
 
 func (s *Server) ruleRoutes(add addRoute) {
 	add(systemPattern+"/ruleReport", methods{"GET": auth.AnyRole.To(s.getRuleReport).As(quota.Lists)})
+	add(systemPattern+"/valuesReport", methods{"GET": auth.AnyRole.To(s.getValuesReport).As(quota.Lists)})
 }
 
 // getRuleReport serves the resources that break a rule or a lock, as far as the caller may read them.
@@ -26,6 +27,15 @@ func (s *Server) getRuleReport(w http.ResponseWriter, r *armhttp.Request) error 
 		return err == nil && allowed
 	}
 	report, err := constraint.New(s.provider, s.rules).Report(ctx, constraint.Reader{Properties: auth.Viewer(ctx), Secrets: mayReadSecrets})
+	if err != nil {
+		return err
+	}
+	return armhttp.WriteJSON(w, http.StatusOK, report)
+}
+
+// getValuesReport serves the resources whose values change at their next write, as far as the caller may read them.
+func (s *Server) getValuesReport(w http.ResponseWriter, r *armhttp.Request) error {
+	report, err := s.resources.ValuesReport(r.Context(), auth.Viewer(r.Context()))
 	if err != nil {
 		return err
 	}

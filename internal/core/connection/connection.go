@@ -36,6 +36,9 @@ func Values(properties, computed, secrets map[string]any) map[string]any {
 			out[name] = v
 		}
 	}
+	if status, _ := properties["status"].(map[string]any); status["managedSecret"] != nil {
+		delete(out, "secrets") // It only names the Secret that has the same secrets.
+	}
 	for _, overrides := range []map[string]any{computed, secrets} {
 		for name, v := range overrides {
 			if v != nil {

@@ -172,6 +172,13 @@ func (s *Schema) ReadOnly(name string) bool {
 	return st != nil && st.readOnly
 }
 
+// OffersSecrets reports whether the property "secrets" describes the secrets of a recipe, as it does if it or a part of it is
+// read-only. In other types, it holds what users write.
+func (s *Schema) OffersSecrets() bool {
+	st := s.state.props[secretsProperty]
+	return st != nil && st.readOnlyBelow && st.items == nil
+}
+
 // Sensitive reports whether the named property, declared or additional, is sensitive or may contain a sensitive
 // value.
 func (s *Schema) Sensitive(name string) bool {

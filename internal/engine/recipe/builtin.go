@@ -13,7 +13,7 @@ func ForManual(resourceType string, properties map[string]any) (Definition, bool
 	if properties["resourceProvisioning"] != "manual" || componentType == "" || !IsDapr(resourceType) {
 		return Definition{}, false
 	}
-	return Definition{Name: "manual", Kind: "template", Path: recipes.DaprComponent}, true
+	return Definition{Name: "manual", Kind: "template", Path: recipes.DaprComponent, ConnectionSecrets: true}, true
 }
 
 // IsGateway reports whether a type is the one for which [recipes.Gateway] can be registered.
@@ -29,12 +29,4 @@ func IsDapr(resourceType string) bool {
 		return true
 	}
 	return false
-}
-
-// parameters returns the merged parameters of a run. The environment's and the resource's are meant for a registered recipe.
-func (e *Engine) parameters(env Environment, def Definition, r Request) map[string]any {
-	if _, manual := ForManual(r.Resource.ID.Type(), r.Properties); manual {
-		return nil
-	}
-	return mergeParameters(def.Parameters, env.parametersFor(def, r.Resource.ID.Type(), e.o.Canonical), r.selection().Parameters)
 }

@@ -27,7 +27,7 @@ func Registered(
 	env, _ := ReadEnvironment(ctx, catalog, load)
 	for resourceType, byName := range env.Recipes {
 		for name, d := range byName {
-			d.Parameters = mergeParameters(d.Parameters, env.parametersFor(d, resourceType, canonical))
+			d.Parameters = MergeParameters(d.Kind, d.Parameters, env.parametersFor(d, resourceType, canonical))
 			byName[name] = d
 			if used, _ := env.Lookup(resourceType, name, canonical); d.pack != nil && used.pack == nil {
 				delete(byName, name) // The environment has its own recipe, under another spelling of the type.

@@ -23,7 +23,7 @@ func TestContextNamesCloudScopesOfEnvironment(t *testing.T) {
 		`{"azure":{"scope":"/subscriptions"}}`: {},
 		`{}`:                                   {},
 	} {
-		got := buildContext(Environment{}, extension.Scope{}, Request{
+		got := buildContext(Environment{}, Definition{}, extension.Scope{}, Request{
 			Resource:    core.Resource{ID: core.GroupID("g").Resource("A.B/c", "db")},
 			Environment: core.Resource{Properties: []byte(`{"providers":` + providers + "}")},
 		})

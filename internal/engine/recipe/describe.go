@@ -59,7 +59,7 @@ func (e *Engine) Describe(ctx context.Context, environment core.Resource, resour
 		return Description{}, err
 	}
 	env, _ := ReadEnvironment(ctx, environment, NoPacks) // Parameters has reported any error.
-	given := slices.Collect(maps.Keys(mergeParameters(def.Parameters, env.parametersFor(def, resourceType, e.o.Canonical))))
+	given := slices.Collect(maps.Keys(replaceParameters(def.Parameters, env.parametersFor(def, resourceType, e.o.Canonical))))
 	maps.DeleteFunc(declared, func(name string, d json.RawMessage) bool { return containsFold(given, name) || !isRequired(d) })
 	d := Description{Required: declared}
 	driver, _ := e.driver(def.Kind, resourceType)

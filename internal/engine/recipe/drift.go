@@ -42,7 +42,7 @@ func (e *Engine) PreviewRecorded(ctx context.Context, r Request) (preview Previe
 		if a = run.Execution.Authority; err != nil {
 			return Preview{}, err
 		}
-		return previewWith(ctx, driver, run)
+		return e.previewWith(ctx, driver, run)
 	})
 	return preview, a, err
 }

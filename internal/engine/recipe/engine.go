@@ -11,7 +11,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
-	"github.com/radial-project/radial/internal/core/document"
+	"github.com/radial-project/radial/internal/core/schema"
 	"github.com/radial-project/radial/internal/core/workload"
 	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/cloudauth"
@@ -29,6 +29,8 @@ type Options struct {
 	BuiltIn map[string]Driver
 	// Load reads a recipe pack.
 	Load func(context.Context, core.ID) (core.Resource, error)
+	// Resolver reaches the clusters of managed Secrets. If it is nil, there are none.
+	Resolver extension.Resolver
 	// Config reads the settings and credentials of environments. If it is nil, they have none.
 	Config *recipeconfig.Reader
 	// Clouds gives runs the cloud identities of their environments. If it is nil, they have none.
@@ -62,6 +64,10 @@ type Request struct {
 	// Resource is the stored resource, and Properties are its properties in plain text.
 	Resource   core.Resource
 	Properties map[string]any
+	// Schema is that of the resource's type. It may be nil.
+	Schema *schema.Schema
+	// Legacy makes the run repeat one of 6c02c775, whose values were not merged and which had no managed Secret.
+	Legacy bool
 	// Environment and Application are those that the resource belongs to. Application may be nil.
 	Environment core.Resource
 	Application *core.Resource
@@ -72,8 +78,11 @@ type Request struct {
 	OpenParameters func(context.Context, core.Resource) (core.Resource, error)
 	// Connections holds the connected resources by connection name.
 	Connections map[string]core.Resource
-	// SecretProperties is as in [ContextResource].
+	// SecretProperties is as in [ContextResource]. For the connections that it has, PublicProperties holds the properties without
+	// secrets, and SecretReferences what [ContextConnection].Secrets has.
 	SecretProperties map[string][]string
+	PublicProperties map[string]json.RawMessage
+	SecretReferences map[string]map[string]SecretReference
 	// ConnectionValues holds the values that each connection provides to a workload ([connection.Values]);
 	// connections that may not provide any are omitted. Uses holds the other referenced resources by
 	// [core.ID.Key], with their secrets opened where permitted. Both are set only for a driver that asks for
@@ -150,7 +159,7 @@ func (e *Engine) execute(ctx context.Context, r Request) (Result, error) {
 		return partial, err
 	}
 	env.DriverSettings = def.settingsFingerprint(ctx)
-	fingerprint := r.fingerprint(r.Inputs, env, run.Scope)
+	fingerprint := r.fingerprint(r.Inputs, env, run)
 	if def.Path != "" {
 		r.Progress("fetching " + def.Path)
 	}
@@ -163,15 +172,21 @@ func (e *Engine) execute(ctx context.Context, r Request) (Result, error) {
 	if err := run.checkPlanned(); err != nil {
 		return partial, err
 	}
+	if note := run.withheldNote(); note != "" {
+		r.Progress(note)
+	}
 	res, err := driver.Execute(ctx, run)
 	if res.Definition.Path != "" {
 		partial.Definition = res.Definition
 	}
 	partial.Identity = res.Identity
 	if err != nil {
-		return partial, err
+		return partial, run.explain(err)
 	}
 	if err := res.accept(ctx, def); err != nil {
+		return partial, err
+	}
+	if err := e.managedSecretOf(run).apply(ctx, &res); err != nil {
 		return partial, err
 	}
 	res.keepListed(r.Previous)
@@ -179,7 +194,7 @@ func (e *Engine) execute(ctx context.Context, r Request) (Result, error) {
 		return partial, err
 	}
 	res.Definition, res.Authority, res.Fingerprint = partial.Definition, run.Execution.Authority, fingerprint
-	if res.Definition.Digest = run.Definition.Digest; len(res.Sources) > 0 {
+	if res.Definition.Digest, res.Definition.ResolvedVersion = run.Definition.Digest, res.Version; len(res.Sources) > 0 {
 		res.Fingerprint = "" // The same inputs may give other results.
 	}
 	return res, nil
@@ -210,13 +225,14 @@ func (e *Engine) prepare(ctx context.Context, env Environment, r Request) (Drive
 		return nil, partial, err
 	}
 	def.Settings = x.Authority.Settings()
-	c := buildContext(env, scope, r)
+	c, layers := buildContext(env, def, scope, r), e.layers(env, def, r)
 	c.registerPublic(ctx)
 	run := Run{
 		Execution:  x,
 		Definition: def,
 		Context:    c,
-		Parameters: e.parameters(env, def, r),
+		Parameters: replaceParameters(layers...),
+		Inherited:  r.inherited(def, layers),
 		Supplied:   slices.Collect(maps.Keys(selected.Parameters)),
 		Owner:      r.Resource.ID,
 		Scope:      scope,
@@ -229,6 +245,9 @@ func (e *Engine) prepare(ctx context.Context, env Environment, r Request) (Drive
 		Request: &r,
 	}
 	run.registerInputs(ctx)
+	if err := run.checkPlaceholders(); err != nil {
+		return nil, partial, err
+	}
 	return driver, run, nil
 }
 
@@ -282,7 +301,7 @@ func (e *Engine) builtIn(resourceType string) Driver {
 func (e *Engine) definition(env Environment, r Request) (Definition, error) {
 	resourceType := r.Resource.ID.Type()
 	if e.builtIn(resourceType) != nil {
-		return Definition{Name: DefaultName, Kind: KindBuiltIn}, nil
+		return Definition{Name: DefaultName, Kind: KindBuiltIn, ConnectionSecrets: true}, nil
 	}
 	if def, ok := ForManual(resourceType, r.Properties); ok {
 		return def, nil
@@ -387,23 +406,6 @@ func readSelection(properties map[string]any) selection {
 	return c
 }
 
-// mergeParameters merges layers shallowly, with later layers taking precedence. Names are case-insensitive, as
-// in templates.
-func mergeParameters(layers ...map[string]any) map[string]any {
-	merged := map[string]any{}
-	for _, layer := range layers {
-		for name := range layer {
-			for old := range merged {
-				if strings.EqualFold(old, name) && old != name {
-					delete(merged, old)
-				}
-			}
-		}
-		maps.Copy(merged, layer)
-	}
-	return merged
-}
-
 // scope returns the cluster and namespace for the recipe's outputs.
 func (e *Engine) scope(env Environment, r Request) (extension.Scope, error) {
 	namespace := ""
@@ -453,11 +455,10 @@ func NamespaceOf(properties map[string]any) string {
 }
 
 // buildContext builds the recipe's context parameter.
-func buildContext(env Environment, scope extension.Scope, r Request) Context {
+func buildContext(env Environment, def Definition, scope extension.Scope, r Request) Context {
 	c := Context{
 		Resource: ContextResource{
 			ID: r.Resource.ID.String(), Name: r.Resource.ID.Name(), Type: r.Resource.ID.Type(), Properties: r.Properties,
-			SecretProperties: r.SecretProperties,
 		},
 		Environment: ContextRef{ID: env.ID.String(), Name: env.Name},
 		Runtime: ContextRuntime{Kubernetes: &ContextKubernetes{
@@ -472,15 +473,6 @@ func buildContext(env Environment, scope extension.Scope, r Request) Context {
 	if r.Application != nil {
 		c.Application = ContextRef{ID: r.Application.ID.String(), Name: r.Application.ID.Name()}
 	}
-	for name, res := range r.Connections {
-		if c.Resource.Connections == nil {
-			c.Resource.Connections = map[string]ContextConnection{}
-		}
-		var props map[string]any
-		if len(res.Properties) > 0 {
-			_ = document.Unmarshal(res.Properties, &props) // Stored properties are always a JSON object.
-		}
-		c.Resource.Connections[name] = ContextConnection{ID: res.ID.String(), Name: res.ID.Name(), Type: res.ID.Type(), Properties: props}
-	}
+	c.Resource.connect(r, def)
 	return c
 }

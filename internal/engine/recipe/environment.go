@@ -43,12 +43,13 @@ type location struct{ Namespace, Cluster string }
 
 // environmentRecipe is the wire format of a recipe in an Applications.Core environment.
 type environmentRecipe struct {
-	Kind           string         `json:"templateKind"`
-	Path           string         `json:"templatePath"`
-	Version        string         `json:"templateVersion"`
-	Parameters     map[string]any `json:"parameters"`
-	PlainHTTP      bool           `json:"plainHttp"`
-	DeletionPolicy string         `json:"deletionPolicy"`
+	Kind              string         `json:"templateKind"`
+	Path              string         `json:"templatePath"`
+	Version           string         `json:"templateVersion"`
+	Parameters        map[string]any `json:"parameters"`
+	PlainHTTP         bool           `json:"plainHttp"`
+	DeletionPolicy    string         `json:"deletionPolicy"`
+	ConnectionSecrets *bool          `json:"connectionSecrets"`
 	Constraints
 	secrecy.Marks
 	// Outputs is read only for a chart, which has none of its own.
@@ -57,14 +58,15 @@ type environmentRecipe struct {
 
 // packRecipe is the wire format of a recipe in a recipe pack. Older packs use recipeKind and recipeLocation.
 type packRecipe struct {
-	Kind           string         `json:"kind"`
-	Source         string         `json:"source"`
-	RecipeKind     string         `json:"recipeKind"`
-	RecipeLocation string         `json:"recipeLocation"`
-	Parameters     map[string]any `json:"parameters"`
-	PlainHTTP      bool           `json:"plainHttp"`
-	DeletionPolicy string         `json:"deletionPolicy"`
-	Outputs        map[string]any `json:"outputs"`
+	Kind              string         `json:"kind"`
+	Source            string         `json:"source"`
+	RecipeKind        string         `json:"recipeKind"`
+	RecipeLocation    string         `json:"recipeLocation"`
+	Parameters        map[string]any `json:"parameters"`
+	PlainHTTP         bool           `json:"plainHttp"`
+	DeletionPolicy    string         `json:"deletionPolicy"`
+	ConnectionSecrets *bool          `json:"connectionSecrets"`
+	Outputs           map[string]any `json:"outputs"`
 	// Sealed is [SealedField].
 	Sealed bool `json:"$hasSecrets"`
 	Constraints
@@ -94,6 +96,7 @@ func ReadEnvironment(
 	e.Namespace, e.Cluster, e.Simulated = props.Compute.Namespace, props.Compute.Cluster, props.Simulated
 	e.DeletionPolicy, e.Parameters, e.constraints = props.DeletionPolicy, props.RecipeParameters, props.environmentConstraints
 	err := e.readPacks(ctx, props.RecipePacks, load) // Deletions use the result despite an error.
+	askers := askersOf(r)
 	for typ, byName := range props.Recipes {
 		if e.Recipes[typ] == nil {
 			e.Recipes[typ] = map[string]Definition{}
@@ -101,9 +104,10 @@ func ReadEnvironment(
 		for name, d := range byName {
 			def := Definition{Name: name, Kind: d.Kind, Path: d.Path, Version: d.Version,
 				Parameters: d.Parameters, PlainHTTP: d.PlainHTTP, DeletionPolicy: d.DeletionPolicy, Constraints: d.Constraints, Marks: d.Marks}
-			if strings.EqualFold(d.Kind, KindHelm) {
+			if IsChart(d.Kind) {
 				def.Outputs, _ = d.Outputs.(map[string]any)
 			}
+			askers.settle(&def, typ, d.ConnectionSecrets)
 			e.Recipes[typ][name] = def
 		}
 	}
@@ -169,6 +173,7 @@ func (e *Environment) readPacks(
 		if err := decode(pack, &body); err != nil {
 			return err
 		}
+		askers := askersOf(pack)
 		for typ, d := range body.Recipes {
 			if other, ok := from[strings.ToLower(typ)]; ok {
 				conflict = core.Errorf(core.CodeConflict, "environment %q has two recipes for %s, from the packs %s and %s: remove one of them",
@@ -182,6 +187,7 @@ func (e *Environment) readPacks(
 			def := Definition{Name: DefaultName, Kind: cmp.Or(d.Kind, d.RecipeKind), Path: cmp.Or(d.Source, d.RecipeLocation),
 				Parameters: d.Parameters, PlainHTTP: d.PlainHTTP, DeletionPolicy: d.DeletionPolicy, Outputs: d.Outputs, Constraints: d.Constraints,
 				Marks: d.Marks, pack: &pack, sealed: d.Sealed}
+			askers.settle(&def, typ, d.ConnectionSecrets)
 			e.Recipes[typ] = map[string]Definition{DefaultName: def}
 		}
 	}

@@ -69,7 +69,10 @@ func (c Context) toMap() map[string]any {
 	}
 	connections := map[string]any{}
 	for name, r := range c.Resource.Connections {
-		connections[name] = map[string]any{"id": r.ID, "name": r.Name, "type": r.Type, "properties": optionalProperties(r.Properties)}
+		connected := map[string]any{"id": r.ID, "name": r.Name, "type": r.Type, "properties": optionalProperties(r.Properties)}
+		if connections[name] = connected; len(r.Secrets) > 0 {
+			connected["secrets"] = asJSON(r.Secrets)
+		}
 	}
 	resource["connections"] = connections
 	runtime := map[string]any{}

@@ -74,13 +74,16 @@ func (e *Engine) prepareToPreview(ctx context.Context, env Environment, r Reques
 }
 
 // previewWith returns what a driver predicts for a run, after the checks of the engine.
-func previewWith(ctx context.Context, driver Driver, run Run) (Preview, error) {
+func (e *Engine) previewWith(ctx context.Context, driver Driver, run Run) (Preview, error) {
 	preview, err := driver.Preview(ctx, run)
+	if err = run.explain(err); err == nil && preview.Result != nil {
+		err = preview.Result.accept(ctx, run.Definition)
+	}
+	if err == nil {
+		err = e.managedSecretOf(run).predict(ctx, &preview)
+	}
 	if err == nil {
 		err = acceptChanges(ctx, preview.Changes)
-	}
-	if err == nil && preview.Result != nil {
-		err = preview.Result.accept(ctx, run.Definition)
 	}
 	if err != nil {
 		preview = Preview{}
@@ -105,7 +108,7 @@ func (e *Engine) preview(ctx context.Context, r Request) (Preview, error) {
 	if r.unchanged(env, run) {
 		return Preview{}, ErrUnchanged
 	}
-	preview, err := previewWith(ctx, driver, run)
+	preview, err := e.previewWith(ctx, driver, run)
 	if err != nil {
 		return preview, err
 	}

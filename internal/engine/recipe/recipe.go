@@ -41,6 +41,10 @@ type Definition struct {
 	DeletionPolicy string `json:"deletionPolicy,omitempty"`
 	// Constraints apply when a resource is written, so a run neither uses nor records them.
 	Constraints Constraints `json:"-"`
+	// ConnectionSecrets means that the recipe gets the secret values of connections among their properties.
+	ConnectionSecrets bool `json:"-"`
+	// ResolvedVersion is the version of the chart or of the registry's module that has run, which Version may give as a range.
+	ResolvedVersion string `json:"resolvedVersion,omitempty"`
 	// Marks say which parameters are secrets. They are no input of a run, so it does not record them.
 	Marks secrecy.Marks `json:"-"`
 	// Digest is the digest of the content that a run has fetched.
@@ -88,6 +92,8 @@ type ContextConnection struct {
 	Name       string         `json:"name"`
 	Type       string         `json:"type"`
 	Properties map[string]any `json:"properties,omitempty"`
+	// Secrets refers to the keys of the Secret that the resource's properties.secrets.name names.
+	Secrets map[string]SecretReference `json:"secrets,omitempty"`
 }
 
 // ContextRuntime describes where the application's containers run.
@@ -122,8 +128,10 @@ type Run struct {
 	// Content is what [Driver.Fetch] has returned.
 	Content any
 	Context Context
-	// Parameters are merged from the definition, the environment and the resource, in increasing precedence.
+	// Parameters has each parameter from the last of the definition, the environment and the resource that sets it.
 	Parameters map[string]any
+	// Inherited holds the registered values of a chart into which Parameters is merged, the lowest layer first.
+	Inherited []map[string]any
 	// Supplied names the parameters that the developer set. They are used literally: only registered parameters
 	// may refer to the context.
 	Supplied []string
@@ -207,6 +215,8 @@ type Result struct {
 	AzureResources []string
 	// Identity is the cloud identity of a workload. It is also set if the run fails after the identity has its roles.
 	Identity *arm.WorkloadIdentity
+	// Version is the value for [Definition].ResolvedVersion.
+	Version string
 	// Definition is the definition that ran. A driver sets it only if it has added to it.
 	Definition Definition
 	// Authority is that of the run, and Fingerprint identifies its inputs. The engine sets both.
@@ -214,6 +224,8 @@ type Result struct {
 	Fingerprint string
 	// Sources are the objects from which the run has read results that others write. The recipe runs again when one changes.
 	Sources []Source
+	// ManagedSecret names the Secret that has the secrets. Unoffered says why there is none although one is due. The engine sets both.
+	ManagedSecret, Unoffered string
 	// Warnings are shown to the user.
 	Warnings []string
 	// StateLoss, if not empty, warns that an earlier run may have created resources that no state lists. The driver has

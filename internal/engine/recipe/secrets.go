@@ -47,6 +47,11 @@ func (r Run) registerInputs(ctx context.Context) {
 	if parameters, err := ExpandValid(r.Parameters, r.Context.WithoutSecrets(ctx), r.Supplied...); err == nil {
 		known.Independent("", parameters)
 	}
+	for _, layer := range r.Inherited {
+		if parameters, err := ExpandValid(layer, r.Context.WithoutSecrets(ctx)); err == nil {
+			known.Independent("", parameters)
+		}
+	}
 }
 
 // WithoutSecrets returns the context with a mark in place of each secret. It omits the resource's parameters, of which only a

@@ -2,6 +2,8 @@ package recipe
 
 import (
 	"context"
+	"maps"
+	"slices"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -14,6 +16,8 @@ type Settings struct {
 	// Values changes whenever the settings do. It contains secrets. Hashes of its JSON encoding are stored, so a
 	// change of its layout would run every recipe again.
 	Values []any
+	// Merged names the top-level values of a chart to which several layers contribute.
+	Merged []string
 }
 
 // Location returns the cluster and namespace of a scope, as in [Settings].
@@ -38,15 +42,20 @@ func (e *Engine) Settings(ctx context.Context, r Request) (Settings, error) {
 	}
 	location := Location(scope)
 	if e.builtIn(r.Resource.ID.Type()) != nil {
-		return Settings{location, []any{location, extensionsOf(&r.Environment), extensionsOf(r.Application)}}, nil
+		return Settings{Location: location, Values: []any{location, extensionsOf(&r.Environment), extensionsOf(r.Application)}}, nil
 	}
-	values := []any{def.Kind, def.Path, def.Version, def.PlainHTTP, def.Outputs, e.parameters(env, def, r), env.Namespace}
+	layers := e.layers(env, def, r)
+	values := []any{def.Kind, def.Path, def.Version, def.PlainHTTP, def.Outputs, replaceParameters(layers...), env.Namespace}
 	def.Settings = e.issuer.ForReading(env.resource, e.location(env)).Settings()
 	driverSettings, err := def.driverSettings(ctx)
 	if driverSettings != nil {
 		values = append(values, driverSettings)
 	}
-	return Settings{location, values}, err
+	inherited, merged := r.inherited(def, layers), map[string]any{}
+	for _, layer := range inherited {
+		maps.Copy(merged, layer)
+	}
+	return Settings{location, append(values, r.laterInputs(def, inherited)...), slices.Sorted(maps.Keys(merged))}, err
 }
 
 // extensionsOf returns the extensions of an environment or an application, which may be nil.

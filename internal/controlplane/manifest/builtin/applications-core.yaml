@@ -84,6 +84,7 @@ types:
                     templatePath: {type: string, minLength: 1}
                     templateVersion: {type: string}
                     plainHttp: {type: boolean}
+                    connectionSecrets: {type: boolean, description: Whether the recipe gets the secret values of connections.}
                     deletionPolicy: {type: string, enum: [Delete, Retain]}
                     parameters: {type: object}
                     rules:

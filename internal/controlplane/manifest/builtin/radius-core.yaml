@@ -149,6 +149,7 @@ types:
                   kind: {type: string, enum: [bicep, template, terraform, helm]}
                   source: {type: string, minLength: 1}
                   plainHttp: {type: boolean}
+                  connectionSecrets: {type: boolean, description: Whether the recipe gets the secret values of connections.}
                   deletionPolicy: {type: string, enum: [Delete, Retain]}
                   parameters: {type: object}
                   rules:

@@ -51,15 +51,12 @@ func newFixture(t *testing.T) *fixture {
 	if err != nil {
 		t.Fatal(err)
 	}
-	driver := arm.New(arm.Options{
-		Fetcher: oci.New(oci.Options{AllowFiles: true}),
-		Resolver: scope.NewResolver(map[string]scope.Connect{"local": func(context.Context) (*kubernetes.Cluster, error) {
-			return kubernetes.New("local", c.Config, kubernetes.Options{})
-		}}),
-		Now: time.Now, NewGUID: uuid.NewString,
-	})
+	resolver := scope.NewResolver(map[string]scope.Connect{"local": func(context.Context) (*kubernetes.Cluster, error) {
+		return kubernetes.New("local", c.Config, kubernetes.Options{})
+	}})
+	driver := arm.New(arm.Options{Fetcher: oci.New(oci.Options{AllowFiles: true}), Resolver: resolver, Now: time.Now, NewGUID: uuid.NewString})
 	b := &fixture{T: t, namespace: c.Namespace(t, "recipe"), client: client, file: filepath.Join(t.TempDir(), "recipe.json")}
-	b.engine = recipe.NewEngine(authority.Unconfined, recipe.Options{Drivers: map[string]recipe.Driver{"template": driver},
+	b.engine = recipe.NewEngine(authority.Unconfined, recipe.Options{Drivers: map[string]recipe.Driver{"template": driver}, Resolver: resolver,
 		Load: func(_ context.Context, id core.ID) (core.Resource, error) {
 			return core.Resource{ID: id, Properties: json.RawMessage(b.pack)}, nil
 		}})

@@ -211,7 +211,7 @@ func (d *Driver) CheckValues(ctx context.Context, def recipe.Definition) error {
 	constant := maps.Clone(def.Parameters)
 	maps.DeleteFunc(constant, func(_ string, v any) bool {
 		text, _ := json.Marshal(v)
-		return v == nil || bytes.Contains(text, []byte("{{"))
+		return v == nil || v == recipe.Null || bytes.Contains(text, []byte("{{"))
 	})
 	if _, err := takeOptions(constant); err != nil || len(constant) == 0 {
 		return err

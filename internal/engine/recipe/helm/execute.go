@@ -10,6 +10,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/recipe/arm"
 	"github.com/radial-project/radial/internal/engine/recipe/helm/wire"
@@ -22,6 +23,7 @@ func (d *Driver) Execute(ctx context.Context, run recipe.Run) (recipe.Result, er
 		return recipe.Result{}, recipeError(err, run.Definition)
 	}
 	res, err := r.install(ctx)
+	res.Version = versionOf(run.Content.(oci.Content).Data)
 	return res, recipeError(err, run.Definition)
 }
 

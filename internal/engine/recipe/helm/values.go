@@ -8,11 +8,13 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/document"
+	"github.com/radial-project/radial/internal/core/jsonvalue"
 	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/core/secrecy"
@@ -72,11 +74,10 @@ func defaultName(owner core.ID) string {
 
 // valuesOf returns the values and the options of a run, and registers the secrets among them.
 func valuesOf(ctx context.Context, run recipe.Run, archive []byte) (json.RawMessage, releaseOptions, error) {
-	values, err := recipe.ExpandParameters(run.Parameters, run.Context, run.Supplied...)
+	values, err := mergedValues(run)
 	if err != nil {
 		return nil, releaseOptions{}, err
 	}
-	dropAbsent(values, run.Parameters)
 	options, err := takeOptions(values)
 	if err != nil {
 		return nil, options, err
@@ -97,10 +98,40 @@ func valuesOf(ctx context.Context, run recipe.Run, archive []byte) (json.RawMess
 	return raw, options, err
 }
 
+// mergedValues expands the placeholders in each layer of a run's values, and merges the layers.
+func mergedValues(run recipe.Run) (values map[string]any, _ error) {
+	for i, layer := range append(slices.Clone(run.Inherited), run.Parameters) {
+		var literal []string
+		if i == len(run.Inherited) {
+			literal = run.Supplied
+		}
+		expanded, err := recipe.ExpandParameters(layer, run.Context, literal...)
+		if err != nil {
+			return nil, err
+		}
+		dropAbsent(expanded, layer)
+		for name, v := range layer {
+			if v == recipe.Null {
+				expanded[name] = nil
+			}
+		}
+		values = jsonvalue.MergeDeeply(values, expanded)
+	}
+	return values, nil
+}
+
 // contextKey gives a chart the recipe's context as its value context if it is "true". Other charts may mean something else by that name.
 //
 //radial:annotation on charts, in Chart.yaml; by users
 const contextKey = "radapp.io/context"
+
+// versionOf returns the version in a chart's Chart.yaml.
+func versionOf(archive []byte) string {
+	var metadata struct{ Version json.RawMessage }
+	raw, _ := source.Metadata(archive) // The rendering reports an invalid chart.
+	_ = json.Unmarshal(raw, &metadata)
+	return core.Truncate(strings.Trim(string(metadata.Version), `"`), 128)
+}
 
 func wantsContext(archive []byte) bool {
 	var metadata struct{ Annotations map[string]any }

@@ -207,7 +207,7 @@ func (d *Driver) Execute(ctx context.Context, run recipe.Run) (recipe.Result, er
 	result.Resources = append(result.Resources, state.CloudResources(isSecret)...)
 	result.AzureResources = recipe.Outermost(state.AzureResources())
 	result.Outputs, result.Warnings = inventory, slices.Concat(result.Warnings, j.module.Warnings, warnings)
-	result.StateLoss = j.state.Loss()
+	result.StateLoss, result.Version = j.state.Loss(), j.module.Version
 	return result, nil
 }
 

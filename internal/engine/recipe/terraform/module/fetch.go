@@ -115,7 +115,7 @@ func (f *Fetcher) Fetch(ctx context.Context, r Request) (*Module, error) {
 	if m, err = f.o.Program.inspect(p.tree, p.dir); err != nil {
 		return nil, core.Errorf(core.CodeRecipeInvalid, "the module %s is invalid: %w", r.Address, err).WithTarget(r.Address)
 	}
-	if m.Digest = p.digest; s.cacheable() && !p.artifact {
+	if m.Digest, m.Version = p.digest, p.version; s.cacheable() && !p.artifact {
 		f.remember(key, m)
 	}
 	return m, nil
@@ -151,8 +151,8 @@ func (f *Fetcher) remember(key [sha256.Size]byte, m *Module) {
 
 // downloaded is a package with the directory of the module.
 type downloaded struct {
-	tree        *tree
-	dir, digest string
+	tree                 *tree
+	dir, digest, version string
 	// artifact is true for an OCI artifact. These have their own cache, which checks signatures.
 	artifact bool
 }
@@ -174,7 +174,7 @@ func (f *Fetcher) download(ctx context.Context, s source, r Request) (p download
 	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()
 	if s.kind == registry {
-		if s, err = f.locate(ctx, s, r); err != nil {
+		if s, p.version, err = f.locate(ctx, s, r); err != nil {
 			return p, err
 		}
 	}

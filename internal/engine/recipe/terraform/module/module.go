@@ -23,7 +23,9 @@ type Module struct {
 	// Dir is the module's directory in its package, whose other directories it may refer to.
 	Dir string
 	// Digest is the digest of the manifest for an OCI artifact, and of the package's files otherwise.
-	Digest    string
+	Digest string
+	// Version is the version that a module registry has selected. It is empty for other sources.
+	Version   string
 	Variables map[string]Variable
 	// Outputs reports for each output whether it is declared sensitive. It omits the ephemeral ones, which a root cannot store.
 	Outputs map[string]bool

@@ -13,8 +13,8 @@ import (
 	"github.com/radial-project/radial/internal/core/budget"
 )
 
-// locate asks a module registry where the newest matching version is stored.
-func (f *Fetcher) locate(ctx context.Context, s source, r Request) (source, error) {
+// locate asks a module registry where the newest matching version is stored, and also returns that version.
+func (f *Fetcher) locate(ctx context.Context, s source, r Request) (_ source, selected string, _ error) {
 	host := cmp.Or(s.url.Host, f.o.Registry)
 	u := &url.URL{Scheme: "https", Host: host, Path: "/.well-known/terraform.json"}
 	if r.PlainHTTP {
@@ -22,30 +22,30 @@ func (f *Fetcher) locate(ctx context.Context, s source, r Request) (source, erro
 	}
 	data, _, err := f.get(ctx, u, r, host)
 	if err != nil {
-		return s, err
+		return s, "", err
 	}
 	var services struct {
 		Modules string `json:"modules.v1"`
 	}
 	_ = json.Unmarshal(data, &services)
 	if u, err = u.Parse(services.Modules); err != nil || services.Modules == "" {
-		return s, fmt.Errorf("%s is not a module registry: for an OCI registry, start the address with oci://", host)
+		return s, "", fmt.Errorf("%s is not a module registry: for an OCI registry, start the address with oci://", host)
 	}
 	if data, _, err = f.get(ctx, u.JoinPath(s.url.Path, "versions"), r, host); err != nil {
-		return s, err
+		return s, "", err
 	}
-	selected, err := selectVersion(data, s.version)
-	if err != nil {
-		return s, err
+	if selected, err = selectVersion(data, s.version); err != nil {
+		return s, "", err
 	}
 	u = u.JoinPath(s.url.Path, selected, "download")
 	data, header, err := f.get(ctx, u, r, host)
 	if err != nil {
-		return s, err
+		return s, "", err
 	}
 	var body struct{ Location string }
 	_ = json.Unmarshal(data, &body)
-	return forwarded(u, cmp.Or(body.Location, header.Get("X-Terraform-Get")), s.dir)
+	s, err = forwarded(u, cmp.Or(body.Location, header.Get("X-Terraform-Get")), s.dir)
+	return s, selected, err
 }
 
 // selectVersion returns the newest version in a registry's list that meets a constraint.

@@ -1,0 +1,163 @@
+package recipe
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/document"
+)
+
+// Radius gives a recipe no secret among the properties of a connection, so its recipes copy them all into workloads. A recipe gets
+// the values of secrets only if its registration asks for them.
+
+// FieldConnectionSecrets is the field with which a registration asks for the secret values of connections.
+const FieldConnectionSecrets = "connectionSecrets"
+
+// SecretReference locates a secret of a connected resource. The last segment of Source is the name of a Secret.
+type SecretReference struct {
+	Source string `json:"source"`
+	Key    string `json:"key"`
+}
+
+// Askers holds the sources of the registrations that get secret values, by their lower-case type and their name. The status of an
+// environment or a recipe pack stores it as connectionSecrets. It is nil if an earlier release, in which all got them, has stored that.
+type Askers map[string]string
+
+// AskerKey returns the key of a registration in [Askers].
+func AskerKey(resourceType, name string) string { return strings.ToLower(resourceType) + "/" + name }
+
+// askersOf returns the record of an environment or a recipe pack.
+func askersOf(catalog core.Resource) Askers {
+	var status struct {
+		Askers Askers `json:"connectionSecrets"`
+	}
+	if len(catalog.Status) > 0 && json.Unmarshal(catalog.Status, &status) != nil {
+		return Askers{}
+	}
+	return status.Askers
+}
+
+// settle decides whether a registration gets secret values. stated is its [FieldConnectionSecrets], if it has that.
+func (a Askers) settle(d *Definition, resourceType string, stated *bool) {
+	source, recorded := a[AskerKey(resourceType, d.Name)]
+	if d.ConnectionSecrets = a == nil || recorded && SameSource(source, d.Path); stated != nil {
+		d.ConnectionSecrets = *stated
+	}
+}
+
+// SameSource reports whether a registration keeps its source when its template path changes, which it does if that is only pinned.
+func SameSource(before, after string) bool {
+	return after == before || strings.HasPrefix(after, before+"@sha256:")
+}
+
+// AskersAfter returns the record for the write of an environment or a recipe pack. A registration without [FieldConnectionSecrets]
+// keeps the setting of the stored one with the same source.
+func AskersAfter(stored, next core.Resource) Askers {
+	next.Status, _ = json.Marshal(map[string]Askers{FieldConnectionSecrets: Asking(stored)}) // Texts always marshal.
+	return Asking(next)
+}
+
+// Asking returns the registrations of an environment or a recipe pack that get secret values.
+func Asking(catalog core.Resource) Askers {
+	askers := Askers{}
+	for resourceType, byName := range Registered(context.Background(), catalog, nil, NoPacks) { // It reads nothing.
+		for name, d := range byName {
+			if d.ConnectionSecrets {
+				askers[AskerKey(resourceType, name)] = d.Path
+			}
+		}
+	}
+	return askers
+}
+
+// withheld returns the names of the properties that a recipe does not get, by connection.
+func (r *Request) withheld(def Definition) map[string][]string {
+	if def.ConnectionSecrets {
+		return nil
+	}
+	return r.SecretProperties
+}
+
+// connect adds the connections of a request to a recipe's context.
+func (c *ContextResource) connect(r Request, def Definition) {
+	if def.ConnectionSecrets {
+		c.SecretProperties = r.SecretProperties
+	}
+	for name, res := range r.Connections {
+		raw := res.Properties
+		if len(r.withheld(def)[name]) > 0 {
+			raw = r.PublicProperties[name]
+		}
+		connected := ContextConnection{ID: res.ID.String(), Name: res.ID.Name(), Type: res.ID.Type(), Secrets: r.SecretReferences[name]}
+		if len(raw) > 0 {
+			_ = document.Unmarshal(raw, &connected.Properties) // Stored properties are always a JSON object.
+		}
+		if c.Connections == nil {
+			c.Connections = map[string]ContextConnection{}
+		}
+		c.Connections[name] = connected
+	}
+}
+
+// withheldNote says which secret values a run does not get, and how it would. It is empty if there are none.
+func (r Run) withheldNote() string {
+	var lists []string
+	withheld := r.Request.withheld(r.Definition)
+	for _, name := range slices.Sorted(maps.Keys(withheld)) {
+		lists = append(lists, fmt.Sprintf("%s of connection %s", strings.Join(withheld[name], ", "), name))
+	}
+	if len(lists) == 0 {
+		return ""
+	}
+	return "the recipe does not get the secret values " + strings.Join(lists, "; ") + ": if it needs them, register it with " +
+		"--connection-secrets (in a recipe pack, " + FieldConnectionSecrets + ": true)"
+}
+
+// missesSecret reports whether a text has a withheld property, after the text that prefix returns for its connection.
+func (r Run) missesSecret(text string, prefix func(connection string) string) bool {
+	for connection, names := range r.Request.withheld(r.Definition) {
+		for _, name := range names {
+			if found, _ := regexp.MatchString(`(?i)\b`+regexp.QuoteMeta(prefix(connection)+name)+`\b`, text); found {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// checkPlaceholders refuses a placeholder for a withheld value, which would silently select the parameter's default.
+func (r Run) checkPlaceholders() error {
+	if len(r.Request.withheld(r.Definition)) == 0 {
+		return nil
+	}
+	registered := maps.Clone(r.Parameters)
+	maps.DeleteFunc(registered, func(name string, _ any) bool { return slices.Contains(r.Supplied, name) })
+	raw, _ := json.Marshal([]any{registered, r.Inherited, r.Definition.Outputs}) // They were decoded from JSON.
+	if !r.missesSecret(string(raw), func(connection string) string { return "context.resource.connections." + connection + ".properties." }) {
+		return nil
+	}
+	return core.Errorf(core.CodeRecipeInvalid, "recipe %q (%s) has a placeholder for a secret, but %s",
+		r.Definition.Name, r.Definition.Path, r.withheldNote())
+}
+
+// explain adds [Run.withheldNote] to the error of a driver that may have missed a withheld value. Templates do not name a
+// property that they miss in an object with secrets, and neither does a chart that needs a text and gets none.
+func (r Run) explain(err error) error {
+	if err == nil || len(r.Request.withheld(r.Definition)) == 0 {
+		return err
+	}
+	e := core.AsError(err)
+	ofRecipe := []core.Code{core.CodeRecipeInvalid, core.CodeRecipeDeployment, core.CodeRecipeOutputs}
+	missed := e.Code != core.CodeRecipeDeployment || strings.Contains(err.Error(), "no such property") ||
+		r.missesSecret(err.Error(), func(string) string { return "" })
+	if !slices.Contains(ofRecipe, e.Code) || !missed {
+		return err
+	}
+	return core.Errorf(e.Code, "%w; %s", err, r.withheldNote()).WithTarget(e.Target).WithDetails(e.Details...)
+}
