@@ -17,6 +17,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/crdtest"
 )
@@ -261,6 +262,16 @@ func TestContainersGetTheSecretsOfConnectionsThroughASecret(t *testing.T) {
 		}
 		if deploy("first-$-password") != first || deploy("other-password") == first {
 			f.Error("want a rollout only when the password changes")
+		}
+		in := f.last
+		own := recipe.ReferencesTo(in.Connections["db"].ID, "own", []string{"password"})
+		in.References = map[string]map[string]recipe.SecretReference{"db": own}
+		_, err := f.try(in)
+		f.must(err)
+		d, err := f.client.AppsV1().Deployments(f.namespace).Get(f.Context(), "shop", metav1.GetOptions{})
+		f.must(err)
+		if got := d.Spec.Template.String(); !strings.Contains(got, "Name:own,},Key:password") {
+			f.Errorf("want a reference to the database's Secret if the registration does not ask for values, got %s", got)
 		}
 	})
 }

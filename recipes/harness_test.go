@@ -53,6 +53,8 @@ type input struct {
 	ConnectionSecrets []any
 	// SecretProperties names the properties that have them, by connection.
 	SecretProperties map[string][]string
+	// References, if set, take the place of the connections' secret values.
+	References map[string]map[string]recipe.SecretReference
 }
 
 // fixture runs one recipe for one resource of the application "shop", in a namespace of its own.
@@ -127,6 +129,7 @@ func (f *fixture) request(in input) recipe.Request {
 		"compute": map[string]any{"kind": "kubernetes", "namespace": f.namespace},
 		"recipes": map[string]any{f.resourceType: map[string]any{"default": map[string]any{
 			"templateKind": f.language, "templatePath": "file://" + f.path, "parameters": in.Parameters,
+			"connectionSecrets": in.References == nil,
 		}}},
 	})
 	f.must(err)
@@ -136,7 +139,7 @@ func (f *fixture) request(in input) recipe.Request {
 		Resource:    core.Resource{ID: group.Resource(f.resourceType, cmp.Or(in.Name, "db"))},
 		Environment: core.Resource{ID: group.Resource("Applications.Core/environments", "dev"), Properties: env},
 		Application: &core.Resource{ID: group.Resource("Applications.Core/applications", "shop"), Properties: []byte("{}")},
-		Properties:  in.Properties, Connections: in.Connections, SecretProperties: in.SecretProperties,
+		Properties:  in.Properties, Connections: in.Connections, SecretProperties: in.SecretProperties, SecretReferences: in.References,
 		Previous: slices.Clone(f.inventory), Record: f.record, Recorded: f.recorded, State: f.state,
 	}
 }

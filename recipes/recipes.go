@@ -44,6 +44,8 @@ type Recipe struct {
 	Dir string
 	// Storage reports whether it claims a persistent volume unless its parameter "storage" is empty.
 	Storage bool
+	// ConnectionSecrets reports whether it asks for the secret values of connections, which it puts into a Secret.
+	ConnectionSecrets bool
 }
 
 //go:generate go run ../tools/recipegen
@@ -91,7 +93,7 @@ func Local() []Recipe {
 		{Type: "Radius.Data/redisCaches", Name: "default", Dir: "redis", Storage: true},
 		{Type: "Radius.Data/postgreSqlDatabases", Name: "default", Dir: "postgresql", Storage: true},
 		{Type: "Radius.Data/mongoDatabases", Name: "default", Dir: "mongodb", Storage: true},
-		{Type: "Radius.Compute/containers", Name: "default", Dir: "containers"},
+		{Type: "Radius.Compute/containers", Name: "default", Dir: "containers", ConnectionSecrets: true},
 		{Type: "Radius.Compute/routes", Name: "default", Dir: "routes"},
 		{Type: "Radius.Compute/persistentVolumes", Name: "default", Dir: "persistentvolumes"},
 		{Type: "Radius.Security/secrets", Name: "default", Dir: "secrets"},

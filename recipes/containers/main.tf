@@ -49,13 +49,19 @@ locals {
   ])
   secret_env = { for name, value in local.connection_env : name => value if contains(local.secret_variables, name) }
 
+  # A registration that has not asked for the values of secrets gets references to them.
+  referenced_env = merge([for name, target in try(var.context.resource.connections, {}) : {
+    for key, s in try(target.secrets, {}) : upper("CONNECTION_${name}_${key}") => { secretName = basename(s.source), key = s.key }
+  } if can(local.connections[upper("CONNECTION_${name}_")]) && !can(var.context.resource.secretProperties[name])]...)
+
   # Plain values come last, because $(NAME) can only refer to an earlier variable. The dollar signs of connections are
   # doubled so that Kubernetes does not expand them.
   env = { for key, c in local.properties.containers : key => concat(
     [for name, value in local.connection_env : try(
       { name = name, secret = { secretName = local.secret_name, key = local.secret_variables[index(local.secret_variables, name)] } },
       { name = name, value = replace(value, "$", "$$") },
-    ) if !can(c.env[name])],
+    ) if !can(c.env[name]) && !can(local.referenced_env[name])],
+    [for name, secret in local.referenced_env : { name = name, secret = secret } if !can(c.env[name])],
     [for name, e in try(c.env, {}) : { name = name, secret = e.valueFrom.secretKeyRef } if can(e.valueFrom.secretKeyRef)],
     [for name, e in try(c.env, {}) : { name = name, value = try(e.value, "") } if !can(e.valueFrom.secretKeyRef)],
   ) }

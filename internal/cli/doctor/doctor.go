@@ -106,6 +106,7 @@ func Run(ctx context.Context, o Options) (Report, error) {
 	if e.serverUsable {
 		e.recordError("member clusters", e.checkMembers(ctx))
 		e.recordError("rules", e.checkRules(ctx))
+		e.recordError("values of charts", e.checkValues(ctx))
 		e.checkPlainSecrets(ctx)
 	}
 	e.report.Findings = fold(e.report.Findings)

@@ -13,8 +13,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/radial-project/radial/internal/cli/input"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/core/document"
+	"github.com/radial-project/radial/internal/core/jsonvalue"
 	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/engine/recipe/helm"
 	charts "github.com/radial-project/radial/internal/engine/recipe/helm/source"
@@ -39,6 +41,7 @@ type testCase struct {
 	Name        string           `json:"name"`
 	Context     caseContext      `json:"context"`
 	Parameters  map[string]any   `json:"parameters"`
+	Values      []string         `json:"values"`
 	Existing    []map[string]any `json:"existing"`
 	ClusterOnly bool             `json:"clusterOnly"`
 	Snapshot    bool             `json:"snapshot"`
@@ -160,7 +163,7 @@ func Parse(path string, raw []byte) (*File, error) {
 			return nil, fmt.Errorf("cases[%d].name: each case needs a name of its own", i)
 		}
 		names[c.Name] = true
-		if err := cmp.Or(c.validate(), f.resolveUpgrade(c.Upgrade)); err != nil {
+		if err := cmp.Or(c.validate(), f.resolveUpgrade(c.Upgrade), f.readValues(&f.Cases[i])); err != nil {
 			return nil, fmt.Errorf("cases[%d].%w", i, err)
 		}
 	}
@@ -200,6 +203,45 @@ func (f *File) locate(source string) (string, error) {
 	}
 	path, err = filepath.Abs(path)
 	return (&url.URL{Scheme: "file", Path: filepath.ToSlash(path)}).String(), err
+}
+
+// readValues merges the parameters of a case into its values files, whose paths are relative to the test file.
+func (f *File) readValues(c *testCase) error {
+	if len(c.Values) == 0 {
+		return nil
+	}
+	if f.Kind != helm.Kind {
+		return errors.New("values: only a Helm chart has values files: use parameters")
+	}
+	paths := slices.Clone(c.Values)
+	for i, path := range paths {
+		if path = filepath.FromSlash(path); !filepath.IsAbs(path) {
+			paths[i] = filepath.Join(filepath.Dir(f.path), path)
+		}
+	}
+	values, err := input.ValuesFiles(paths, strings.NewReader(""))
+	if err != nil {
+		return fmt.Errorf("values: %w", err)
+	}
+	c.addValues(values)
+	return nil
+}
+
+// AddValues merges the values of each case into others, and reports whether the file tests a chart, which alone has values.
+func (f *File) AddValues(values map[string]any) bool {
+	for i := range f.Cases {
+		if f.Kind == helm.Kind && len(values) > 0 {
+			f.Cases[i].addValues(values)
+		}
+	}
+	return f.Kind == helm.Kind
+}
+
+func (c *testCase) addValues(values map[string]any) {
+	c.Parameters = jsonvalue.MergeDeeply(values, c.Parameters)
+	if u := c.Upgrade; u != nil && u.Parameters != nil {
+		u.Parameters = jsonvalue.MergeDeeply(values, u.Parameters)
+	}
 }
 
 func (f *File) resolveUpgrade(u *upgrade) (err error) {

@@ -12,6 +12,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/recipe"
 )
 
 // The name, type and API versions of the default group and environment, which every namespace may use.
@@ -42,6 +43,8 @@ type Template struct {
 	PlainHTTP  bool           `json:"plainHttp,omitempty"`
 	// DeletionPolicy is Delete or Retain. If it is empty, registering again preserves the current policy.
 	DeletionPolicy string `json:"deletionPolicy,omitempty"`
+	// ConnectionSecrets says whether the recipe gets the secret values of connections. If it is nil, the same source keeps its setting.
+	ConnectionSecrets *bool `json:"connectionSecrets,omitempty"`
 	// LockedParameters are added to the current ones by registering again. Rules replace the current ones unless they are nil.
 	LockedParameters []string `json:"lockedParameters,omitempty"`
 	Rules            []any    `json:"rules,omitempty"`
@@ -68,6 +71,9 @@ func TemplateOf(entry map[string]any) Template {
 			*list = append(*list, fmt.Sprint(name))
 		}
 	}
+	if asks, stated := entry[recipe.FieldConnectionSecrets].(bool); stated {
+		t.ConnectionSecrets = &asks
+	}
 	t.Outputs = entry["outputs"]
 	return t
 }
@@ -93,6 +99,9 @@ func (t Template) entry() map[string]any {
 	}
 	if t.PlainHTTP {
 		e["plainHttp"] = true
+	}
+	if t.ConnectionSecrets != nil {
+		e[recipe.FieldConnectionSecrets] = *t.ConnectionSecrets
 	}
 	if len(t.Rules) > 0 {
 		e["rules"] = t.Rules
@@ -226,6 +235,9 @@ func Register(env *arm.Resource, r Registration, replace bool) bool {
 	r.LockedParameters = namesAfter(current.LockedParameters, r.LockedParameters, r.Unlock)
 	r.SecretParameters, r.PublicParameters = namesAfter(current.SecretParameters, r.SecretParameters, r.PublicParameters),
 		namesAfter(current.PublicParameters, r.PublicParameters, r.SecretParameters)
+	if r.ConnectionSecrets == nil && recipe.SameSource(current.Path, r.Path) {
+		r.ConnectionSecrets = current.ConnectionSecrets
+	}
 	if r.Rules == nil {
 		r.Rules = current.Rules
 	}

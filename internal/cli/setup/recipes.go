@@ -52,7 +52,9 @@ func WriteRecipes(dir string) ([]Registration, error) {
 }
 
 func registration(r recipes.Recipe, t Template) Registration {
-	t.LockedParameters = r.LockedParameters()
+	if t.LockedParameters = r.LockedParameters(); r.ConnectionSecrets {
+		t.ConnectionSecrets = &r.ConnectionSecrets
+	}
 	return Registration{ResourceType: r.Type, Name: r.Name, Template: t, storage: r.Storage}
 }
 

@@ -33,7 +33,8 @@ func NewCommand(f *cmdutil.Factory) *cobra.Command {
 		Long: `Examine Radial's installation, its control plane, and the workloads and Recipes of a namespace.
 Each root cause is shown with the next step and with the problems that follow from it.
 
-The command changes nothing and reads no Secrets. It lists the checks that you have no permission
+The command changes nothing and reads no Secret of the cluster. To find secrets in plain text, it
+calls listSecrets for the connections of containers. It lists the checks that you have no permission
 for. In developer mode, it examines the development cluster unless you select another one.
 
 The exit code is 1 if an error is found, and 0 if there are at most warnings.`,

@@ -23,7 +23,7 @@ var copiedPaths = []string{
 	"recipes.*.*.templateKind", "recipes.*.*.templatePath", "recipes.*.*.templateVersion", "recipes.*.*.plainHttp",
 	"recipes.*.*.deletionPolicy", "recipes.*.*.outputs", "recipes.*.*.parameters.*", "recipeParameters.*.*",
 	"rules", "lockedParameters.*", "recipes.*.*.rules", "recipes.*.*.lockedParameters",
-	"recipes.*.*.secretParameters", "recipes.*.*.publicParameters",
+	"recipes.*.*.secretParameters", "recipes.*.*.publicParameters", "recipes.*.*.connectionSecrets",
 	"drift.mode", "drift.interval", "drift.ignore",
 	"recipeConfig.bicep.signatureKeys", "recipeConfig.terraform.terraformrc.providerInstallation",
 }
@@ -57,6 +57,11 @@ type environmentCopy struct {
 
 // copyEnvironment prepares a copy of source with the given id. It writes nothing.
 func copyEnvironment(ctx context.Context, res *resolve.Resolver, source resolve.Resource, id core.ID) (*environmentCopy, error) {
+	for _, r := range recipe.Registrations(source.Resource) {
+		if r.ConnectionSecrets != nil { // A new registration has it only if it states it.
+			setup.Object(setup.Object(setup.Object(source.Properties, "recipes"), r.ResourceType), r.Name)["connectionSecrets"] = true
+		}
+	}
 	c := copyProperties(source.Properties, id)
 	for _, packID := range recipe.PackIDs(source.Resource) {
 		pack, err := recipe.ReadPack(ctx, res, packID)

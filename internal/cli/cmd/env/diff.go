@@ -125,6 +125,9 @@ func (s side) addRecipe(r recipe.Registered) {
 	if r.PlainHTTP {
 		details["plain HTTP"] = "yes"
 	}
+	if r.ConnectionSecrets != nil {
+		details["connection secrets"] = "yes"
+	}
 	details["locked parameters"] = strings.Join(slices.Sorted(slices.Values(r.LockedParameters)), ", ")
 	details["secret parameters"] = strings.Join(slices.Sorted(slices.Values(r.SecretParameters)), ", ")
 	details["public parameters"] = strings.Join(slices.Sorted(slices.Values(r.PublicParameters)), ", ")

@@ -174,7 +174,9 @@ func (o *updateOptions) checkPacks(ctx context.Context, res *resolve.Resolver, e
 // setParameter applies a value of --recipe-parameter. packOf has the types that the environment's packs supply.
 func setParameter(ctx context.Context, res *resolve.Resolver, env *arm.Resource, flag string, packOf map[string]string) error {
 	path, text, hasValue := strings.Cut(flag, "=")
-	at := strings.LastIndexByte(path, '/')
+	beforeEscape, _, _ := strings.Cut(path, `\`) // A name such as example\.com/key has a slash of its own.
+	at := strings.LastIndexByte(beforeEscape, '/')
+	name := path[at+1:]
 	if !hasValue || at <= 0 || at == len(path)-1 {
 		return exit.Usagef("invalid value for --recipe-parameter: use TYPE/NAME=VALUE, such as Radius.Data/redisCaches/storage=10Gi")
 	}
@@ -191,13 +193,18 @@ func setParameter(ctx context.Context, res *resolve.Resolver, env *arm.Resource,
 	}
 	if value != nil && (packOf[strings.ToLower(t.Name)] == "" || slices.ContainsFunc(recipe.Registrations(env), isOwn)) {
 		return exit.Usagef("environment %q does not get its recipe for %s from a pack: set the parameter with "+
-			"radial recipe rollout %[2]s/default -e %[1]s -p %[3]s=VALUE", env.Name, t.Name, path[at+1:])
+			"radial recipe rollout %[2]s/default -e %[1]s -p %[3]s=VALUE", env.Name, t.Name, name)
 	}
 	all := setup.Object(env.Properties, "recipeParameters")
 	ofType := setup.Object(all, setup.KeyOf(all, t.Name))
-	delete(ofType, setup.KeyOf(ofType, path[at+1:]))
+	// A null for a whole parameter removes the environment's setting, also for a chart.
+	if isNested := strings.Contains(name, "."); (value != nil || isNested) &&
+		recipe.UsesChart(ctx, res, resolve.Resource{Resource: env}, t.Name, "") {
+		return input.AssignValues("recipe-parameter", ofType, []string{name + "=" + text})
+	}
+	delete(ofType, setup.KeyOf(ofType, name))
 	if value != nil {
-		ofType[path[at+1:]] = value
+		ofType[name] = value
 	}
 	return nil
 }

@@ -14,7 +14,6 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/exit"
-	"github.com/radial-project/radial/internal/cli/input"
 	"github.com/radial-project/radial/internal/cli/preview"
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/setup"
@@ -35,6 +34,8 @@ type selectedRecipe struct {
 	in resolve.Resource
 	// environment is the one in which the recipe was looked up. It is zero if a pack was named.
 	environment core.ID
+	// kind is the registered template kind.
+	kind string
 }
 
 func (s *recipeSelector) addFlags(f *cmdutil.Factory, c *cobra.Command) {
@@ -111,7 +112,7 @@ func (s *recipeSelector) candidates(ctx context.Context, res *resolve.Resolver) 
 		}
 	}
 	for _, r := range registered {
-		all = append(all, selectedRecipe{arm.RecipeRef{ResourceType: r.ResourceType, Name: r.Name}, r.catalog, env.ParsedID})
+		all = append(all, selectedRecipe{arm.RecipeRef{ResourceType: r.ResourceType, Name: r.Name}, r.catalog, env.ParsedID, r.Kind})
 	}
 	return all, nil
 }
@@ -143,7 +144,8 @@ func inUse(ctx context.Context, res *resolve.Resolver, all []selectedRecipe) (us
 type changeOptions struct {
 	recipeSelector
 	template   setup.Template
-	parameters []string
+	parameters parameterFlags
+	unset      []string
 	changed    func(flag string) bool
 }
 
@@ -155,7 +157,10 @@ func (o *changeOptions) addFlags(f *cmdutil.Factory, c *cobra.Command) {
 	f.CompleteFlag(c, "template-kind", cmdutil.OneOf("bicep", "helm", "template", "terraform"))
 	flags.StringVar(&o.template.Version, "template-version", "", "new version of the template")
 	flags.BoolVar(&o.template.PlainHTTP, "plain-http", false, "connect to the registry without TLS")
-	flags.StringArrayVarP(&o.parameters, "parameter", "p", nil, "parameter to set as name=value, or to remove as name=null (may be repeated)")
+	o.parameters.addTo(c, "parameter to set as name=value, or to remove as name=null (may be repeated)")
+	flags.StringSliceVar(&o.unset, "unset-parameter", nil, "`names` of registered parameters that return to the template's defaults")
+	f.CompleteFlag(c, "unset-parameter", nil)
+	ConnectionSecretsFlag(c, &o.template.ConnectionSecrets)
 	f.LockedFlag(c)
 	o.changed = flags.Changed
 }
@@ -184,14 +189,24 @@ func (o *changeOptions) read(
 			return f, err
 		}
 	}
-	f.change = arm.RecipeChange{RecipeRef: f.recipe.RecipeRef, TemplateKind: t.Kind, TemplatePath: t.Path, Parameters: t.Parameters}
+	f.change = arm.RecipeChange{RecipeRef: f.recipe.RecipeRef, TemplateKind: t.Kind, TemplatePath: t.Path}
+	f.change.ConnectionSecrets = t.ConnectionSecrets
 	if o.changed("template-version") {
 		f.change.TemplateVersion = &t.Version
 	}
 	if o.changed("plain-http") {
 		f.change.PlainHTTP = &t.PlainHTTP
 	}
-	return f, input.Assign("parameter", f.change.Parameters, o.parameters)
+	if f.change.Parameters, err = o.parameters.apply(cmp.Or(t.Kind, f.recipe.kind), t.Parameters, cli.Term.In); err != nil {
+		return f, err
+	}
+	for _, name := range o.unset {
+		if _, set := f.change.Parameters[name]; set {
+			return f, exit.Usagef("parameter %q is both set and given to --unset-parameter", name)
+		}
+		f.change.Parameters[name] = nil
+	}
+	return f, nil
 }
 
 // savePlan saves the rollout of the change as a plan, and shows it.

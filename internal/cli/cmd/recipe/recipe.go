@@ -199,8 +199,9 @@ With --template-kind terraform, the path is a module address: [HOST/]NAMESPACE/N
 oci://HOST/REPOSITORY:TAG.
 
 With --template-kind helm, the path is oci://HOST/REPOSITORY/CHART or https://HOST/REPOSITORY/CHART,
-and --template-version is a version or a range. The parameters are the chart's values. --result reads
-a value, or with secrets.NAME a secret, from a field of the chart's objects.`
+and --template-version is a version or a range. The parameters are the chart's values: -f and -p read
+them as Helm's --values and --set do. --result reads a value, or with secrets.NAME a secret, from a
+field of the chart's objects.`
 
 const registerExample = `  radial recipe register default --resource-type Radius.Data/redisCaches \
     --template-path redis.bicep --publish registry.example.com/recipes/redis:1.0 -e staging -e production
@@ -238,7 +239,8 @@ func recipeRegister(f *cmdutil.Factory, o *recipeOptions) *cobra.Command {
 	templateFlags(f, c, &r.template)
 	c.Flags().StringVar(&r.target, "publish", "", "push the local template to this `HOST/REPOSITORY:TAG`, and register it from there")
 	f.CompleteFlag(c, "publish", nil)
-	c.Flags().StringArrayVarP(&r.parameters, "parameter", "p", nil, "recipe parameter as name=value; the value may be JSON (may be repeated)")
+	r.parameters.addTo(c, "recipe parameter as name=value; the value may be JSON (may be repeated)")
+	ConnectionSecretsFlag(c, &r.template.ConnectionSecrets)
 	c.Flags().BoolVar(&r.pin, "pin", false, "add the current digest to the path, so that no other content can run")
 	r.constraints.addTo(f, c)
 	f.DeletionPolicyFlag(c, &r.template.DeletionPolicy)
@@ -253,7 +255,7 @@ type registerOptions struct {
 	*recipeOptions
 	typeName, target string
 	template         setup.Template
-	parameters       []string
+	parameters       parameterFlags
 	results          []string
 	pin              bool
 	constraints      constraintFlags
@@ -266,8 +268,8 @@ func (o *registerOptions) run(ctx context.Context, f *cmdutil.Factory, cp *cmdut
 		err = locateRecipe(ctx, f, &r.Template, o.target != "")
 	}
 	if err == nil {
-		err = cmp.Or(input.Assign("parameter", r.Parameters, o.parameters), assignResults(&r.Template, o.results),
-			o.constraints.apply(&r, f.Term.In))
+		r.Parameters, err = o.parameters.apply(r.Kind, r.Parameters, f.Term.In)
+		err = cmp.Or(err, assignResults(&r.Template, o.results), o.constraints.apply(&r, f.Term.In))
 	}
 	if err != nil {
 		return err

@@ -43,10 +43,22 @@ func Registrations(env *arm.Resource) []Registered {
 		for name, v := range byName {
 			entry, _ := v.(map[string]any)
 			all = append(all, Registered{Name: name, ResourceType: resourceType, Template: setup.TemplateOf(entry)})
+			all[len(all)-1].ConnectionSecrets = connectionSecrets(env, resourceType, name)
 		}
 	}
 	slices.SortFunc(all, byTypeAndName)
 	return all
+}
+
+// connectionSecrets returns true if a recipe of an environment or a pack gets the secret values of connections, and otherwise nil.
+// Only the status says so for a registration that has kept the setting without stating it.
+func connectionSecrets(catalog *arm.Resource, resourceType, name string) *bool {
+	status, _ := catalog.Properties["status"].(map[string]any)
+	keys, _ := status[recipe.FieldConnectionSecrets].([]any)
+	if asks := slices.Contains(keys, any(recipe.AskerKey(resourceType, name))); asks {
+		return &asks
+	}
+	return nil
 }
 
 func byTypeAndName(a, b Registered) int {
@@ -105,6 +117,7 @@ func PackRecipes(pack resolve.Resource) (all []Registered) {
 	for _, resourceType := range slices.Sorted(maps.Keys(recipes)) {
 		entry, _ := recipes[resourceType].(map[string]any)
 		t := setup.TemplateOf(entry)
+		t.ConnectionSecrets = connectionSecrets(pack.Resource, resourceType, recipe.DefaultName)
 		t.Kind = cmp.Or(core.StringAt(entry, "kind"), core.StringAt(entry, "recipeKind"))
 		t.Path = cmp.Or(core.StringAt(entry, "source"), core.StringAt(entry, "recipeLocation"))
 		all = append(all, Registered{
@@ -135,7 +148,7 @@ func InEffect(ctx context.Context, res *resolve.Resolver, env resolve.Resource) 
 		for _, r := range PackRecipes(pack) {
 			for resourceType, v := range overrides {
 				if values, _ := v.(map[string]any); sameType(resourceType, r.ResourceType) {
-					r.Parameters = withParameters(r.Parameters, values)
+					r.Parameters = recipe.MergeParameters(r.Kind, r.Parameters, values)
 				}
 			}
 			if !slices.ContainsFunc(own, func(o Registered) bool { return o.Name == r.Name && sameType(o.ResourceType, r.ResourceType) }) {
@@ -155,17 +168,6 @@ func sameType(a, b string) bool {
 		return ok && strings.HasPrefix(of, "applications.") && strings.HasSuffix(of, "/"+name)
 	}
 	return a == b || isAlias(a, b) || isAlias(b, a)
-}
-
-// withParameters returns the parameters with those of overrides, whose names match in any case.
-func withParameters(parameters, overrides map[string]any) map[string]any {
-	merged := map[string]any{}
-	maps.Copy(merged, parameters)
-	for name, v := range overrides {
-		maps.DeleteFunc(merged, func(old string, _ any) bool { return strings.EqualFold(old, name) })
-		merged[name] = v
-	}
-	return merged
 }
 
 // recipes returns the selected environment and its recipes. It warns of packs that it cannot read.

@@ -98,6 +98,9 @@ func constraintFields(t setup.Template) (pairs []string) {
 	if len(t.LockedParameters) > 0 {
 		pairs = append(pairs, "Locked parameters", strings.Join(t.LockedParameters, ", "))
 	}
+	if t.ConnectionSecrets != nil && *t.ConnectionSecrets {
+		pairs = append(pairs, "Connection secrets", "yes")
+	}
 	if len(t.SecretParameters) > 0 {
 		pairs = append(pairs, "Secret parameters", strings.Join(t.SecretParameters, ", "))
 	}

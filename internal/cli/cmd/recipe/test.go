@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"io"
 	"os"
 	"regexp"
 	"strings"
@@ -31,7 +32,7 @@ type recipeTestOptions struct {
 	run                     string
 	wait                    time.Duration
 	terraform               terraform.Options
-	passEnv                 []string
+	passEnv, values         []string
 }
 
 func recipeTest(f *cmdutil.Factory) *cobra.Command {
@@ -68,6 +69,7 @@ The exit code is 1 if a case fails, and 2 if a test file is invalid or no case i
 	c.Flags().StringVar(&o.terraform.Mirror, "terraform-mirror", "",
 		"`directory` to install providers from (default: $RADIAL_TERRAFORM_MIRROR or their registries)")
 	c.Flags().StringSliceVar(&o.passEnv, "pass-env", nil, "`names` of environment variables to pass to modules, such as cloud credentials")
+	valuesFlag(c, &o.values, "values `file` below the values of every case of a Helm chart (may be repeated)")
 	return c
 }
 
@@ -87,6 +89,9 @@ func (o recipeTestOptions) test(ctx context.Context, f *cmdutil.Factory, paths [
 	files, err := readRecipeTests(f, paths)
 	if err != nil {
 		return exit.Usagef("%w", err)
+	}
+	if err := o.addValues(files, f.Term.In); err != nil {
+		return err
 	}
 	options, err := o.runOptions(ctx, f)
 	if err != nil {
@@ -108,6 +113,19 @@ func (o recipeTestOptions) test(ctx context.Context, f *cmdutil.Factory, paths [
 		return fmt.Errorf("%s could not run (--strict)", ui.Pluralize(report.SkippedSteps, "step"))
 	}
 	return nil
+}
+
+// addValues adds the files of --values to the tests of charts.
+func (o recipeTestOptions) addValues(files []*recipetest.File, in io.Reader) error {
+	values, err := input.ValuesFiles(o.values, in)
+	used := len(o.values) == 0
+	for _, file := range files {
+		used = file.AddValues(values) || used
+	}
+	if err == nil && !used {
+		return exit.Usagef("--values is for Helm charts, and no test file is for one")
+	}
+	return err
 }
 
 // runOptions completes the flags from the environment, and connects to the cluster.

@@ -80,9 +80,9 @@ func packShow(f *cmdutil.Factory, group *string) *cobra.Command {
 }
 
 func packCreate(f *cmdutil.Factory, group *string) *cobra.Command {
-	var file, kind string
+	var file string
+	var common setup.Template
 	var recipes []string
-	var plain bool
 	c := &cobra.Command{
 		Use: "create NAME", Aliases: []string{"apply"}, Short: "Create or replace a recipe pack",
 		Args:        cobra.ExactArgs(1),
@@ -111,7 +111,7 @@ in the environment replaces that of the pack.`,
 				return err
 			}
 			all := setup.Object(body.Properties, "recipes")
-			if err := addPackRecipes(ctx, f, cp.Names, all, recipes, kind, plain); err != nil {
+			if err := addPackRecipes(ctx, f, cp.Names, all, recipes, common); err != nil {
 				return err
 			}
 			id := resolve.GroupOrDefault(*group).Resource(resolve.PackType, args[0])
@@ -130,16 +130,17 @@ in the environment replaces that of the pack.`,
 	}
 	c.Flags().StringVarP(&file, "file", "f", "", "file with the properties, or - for standard input")
 	c.Flags().StringArrayVar(&recipes, "recipe", nil, "recipe as TYPE=TEMPLATE (may be repeated)")
-	c.Flags().StringVar(&kind, "template-kind", "template", "kind of the templates in --recipe: template, bicep, terraform or helm")
+	c.Flags().StringVar(&common.Kind, "template-kind", "template", "kind of the templates in --recipe: template, bicep, terraform or helm")
 	f.CompleteFlag(c, "template-kind", cmdutil.OneOf("bicep", "helm", "template", "terraform"))
-	c.Flags().BoolVar(&plain, "plain-http", false, "connect to the registries in --recipe without TLS")
+	c.Flags().BoolVar(&common.PlainHTTP, "plain-http", false, "connect to the registries in --recipe without TLS")
+	recipe.ConnectionSecretsFlag(c, &common.ConnectionSecrets)
 	f.LockedFlag(c)
 	return c
 }
 
 // addPackRecipes adds the TYPE=TEMPLATE values of --recipe to the recipes of a pack.
 func addPackRecipes(
-	ctx context.Context, f *cmdutil.Factory, res *resolve.Resolver, all map[string]any, recipes []string, kind string, plain bool,
+	ctx context.Context, f *cmdutil.Factory, res *resolve.Resolver, all map[string]any, recipes []string, common setup.Template,
 ) error {
 	for _, one := range recipes {
 		typeName, template, ok := strings.Cut(one, "=")
@@ -150,19 +151,22 @@ func addPackRecipes(
 		if err != nil {
 			return err
 		}
-		t := setup.Template{Kind: kind, Path: template, Parameters: map[string]any{}}
+		t := setup.Template{Kind: common.Kind, Path: template, Parameters: map[string]any{}}
 		if err := recipe.ResolveBicepRecipe(ctx, f, &t); err != nil {
 			return err
 		}
-		if template, err = recipe.RegisteredPath(kind, t.Path); err != nil {
+		if template, err = recipe.RegisteredPath(common.Kind, t.Path); err != nil {
 			return err
 		}
-		entry := map[string]any{"kind": kind, "source": template}
+		entry := map[string]any{"kind": common.Kind, "source": template}
 		if len(t.Parameters) > 0 {
 			entry["parameters"] = t.Parameters
 		}
-		if plain {
+		if common.PlainHTTP {
 			entry["plainHttp"] = true
+		}
+		if common.ConnectionSecrets != nil {
+			entry["connectionSecrets"] = *common.ConnectionSecrets
 		}
 		all[known.Name] = entry
 	}

@@ -188,10 +188,13 @@ properties alone or a whole resource. Values from --set override the file. Use -
 			if err != nil {
 				return err
 			}
-			if err := input.Assign("set", body.Properties, set); err != nil {
+			if err := input.Assign("set", body.Properties, slices.DeleteFunc(slices.Clone(set), setsParameter)); err != nil {
 				return err
 			}
 			group, err := place(ctx, cp, body, environment, application, group)
+			if err == nil {
+				err = assignParameters(ctx, cp, t.Name, body.Properties, set)
+			}
 			if err != nil {
 				return err
 			}
