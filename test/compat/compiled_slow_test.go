@@ -189,7 +189,9 @@ func (r *clusterPlane) runScenario(root, name, environment string, steps []compi
 			outcome["refused ("+step.Why+")"]++
 			t.Logf("refused: %s: %s", step.File, step.Why)
 		default:
-			outcome["ran"]++
+			if outcome["ran"]++; r.deployed != nil {
+				r.deployed(group)
+			}
 			created := r.ownedObjects()
 			r.azure.ForgetCalls()
 			if state, failure := r.deploy(group, raw, parameters, azure); state != "Succeeded" {

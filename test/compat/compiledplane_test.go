@@ -54,6 +54,9 @@ type clusterPlane struct {
 	azure    *armtest.Server
 	registry string
 	modules  string // the URL of the module server
+	// packRecipes replace those of the default recipe pack, by type. deployed, if set, examines the group of each deployed template.
+	packRecipes map[string]any
+	deployed    func(group string)
 }
 
 // mirrorFetcher redirects all references to the test's registry.
@@ -102,7 +105,7 @@ func startClusterPlane(t *testing.T, root string) *clusterPlane {
 		o.Recipes = recipe.NewEngine(authority.Unconfined, recipe.Options{
 			Drivers: map[string]recipe.Driver{"bicep": driver, "template": driver, terraform.Kind: modules},
 			BuiltIn: container.Drivers(container.NewRenderer(container.RendererOptions{Resolver: resolver})), Canonical: o.Types.Canonical,
-			Clouds: clouds, Load: load, Config: &recipeconfig.Reader{Load: load, Open: o.Sealer.Open, Resolver: resolver},
+			Resolver: resolver, Clouds: clouds, Load: load, Config: &recipeconfig.Reader{Load: load, Open: o.Sealer.Open, Resolver: resolver},
 		})
 		o.Deployments = server.DeploymentOptions{Resolver: resolver, Base: extension.Scope{Cluster: core.LocalCluster}}
 		o.Deployments.Clouds = func(*auth.Identity) cloudauth.Source { return clouds }

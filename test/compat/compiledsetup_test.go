@@ -86,6 +86,7 @@ func (r *clusterPlane) createRecipePack(group string) string {
 		byType[typ] = map[string]any{"kind": "bicep", "source": radiusRegistry + "/test/testrecipes/test-bicep-recipes/" + file + ":latest"}
 	}
 	byType["Test.Resources/userTypeAlpha"].(map[string]any)["parameters"] = map[string]any{"port": 3000}
+	maps.Copy(byType, r.packRecipes)
 	pack := group + "/providers/Radius.Core/recipePacks/pack"
 	r.must("PUT", pack+"?api-version=2025-08-01-preview", map[string]any{"properties": map[string]any{"recipes": byType}})
 	return pack

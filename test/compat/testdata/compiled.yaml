@@ -79,25 +79,25 @@ recipes:
   resource-types-contrib/Data/postgreSqlDatabases/recipes/kubernetes/bicep/kubernetes-postgresql:
       {type: Radius.Data/postgreSqlDatabases, apiVersion: 2025-08-01-preview, objects: 3, properties: {username: u, password: p, size: S}}
   resource-types-contrib/Data/redisCaches/recipes/kubernetes/bicep/kubernetes-redis:
-      {type: Radius.Data/redisCaches, apiVersion: 2025-08-01-preview, objects: 2, properties: {size: S}}
+      {type: Radius.Data/redisCaches, apiVersion: 2025-08-01-preview, objects: 3, properties: {size: S}}
   resource-types-contrib/Messaging/rabbitMQ/recipes/kubernetes/bicep/kubernetes-rabbitmq:
-      {type: Radius.Messaging/rabbitMQ, apiVersion: 2025-08-01-preview, objects: 4, properties: {queue: jobs}}
+      {type: Radius.Messaging/rabbitMQ, apiVersion: 2025-08-01-preview, objects: 5, properties: {queue: jobs}}
   resource-types-contrib/Security/secrets/recipes/kubernetes/bicep/kubernetes-secrets:
       {type: Radius.Security/secrets, apiVersion: 2025-08-01-preview, objects: 1,
       properties: {data: {a: {value: b}, c: {value: Yg==, encoding: base64}}}}
 
 pack:
-  Radius.AI/models: {properties: {model: gpt-5-mini}, azure: 2, values: [endpoint], secrets: [apiKey]}
-  Radius.AI/search: {azure: 1, values: [endpoint], secrets: [apiKey]}
-  Radius.Data/mongoDatabases: {properties: {database: orders}, azure: 2, values: [endpoint], secrets: [connectionString]}
+  Radius.AI/models: {properties: {model: gpt-5-mini}, azure: 2, values: [endpoint], objects: 1, secrets: [apiKey]}
+  Radius.AI/search: {azure: 1, values: [endpoint], objects: 1, secrets: [apiKey]}
+  Radius.Data/mongoDatabases: {properties: {database: orders}, azure: 2, values: [endpoint], objects: 1, secrets: [connectionString]}
   Radius.Data/mySqlDatabases: {properties: {database: orders, username: shop, password: not-a-real-one, version: '8.0'}, azure: 4, values: [host]}
   Radius.Data/postgreSqlDatabases:
       {properties: {database: orders, username: shop, password: not-a-real-one, size: S}, azure: 3, values: [host]}
-  Radius.Data/redisCaches: {properties: {size: S}, azure: 2, values: [host, port], secrets: [url]}
+  Radius.Data/redisCaches: {properties: {size: S}, azure: 2, values: [host, port], objects: 1, secrets: [url]}
   Radius.Data/sqlServerDatabases: {properties: {database: orders, username: shop, password: not-a-real-one}, azure: 5, values: [host]}
-  Radius.Messaging/kafka: {properties: {topic: events}, azure: 4, values: [host], secrets: [connectionString]}
+  Radius.Messaging/kafka: {properties: {topic: events}, azure: 4, values: [host], objects: 1, secrets: [connectionString]}
   Radius.Storage/objectStorage:
-      {properties: {containerName: data}, azure: 3, values: [endpoint, accountName], secrets: [accountKey, connectionString]}
+      {properties: {containerName: data}, azure: 3, values: [endpoint, accountName], objects: 1, secrets: [accountKey, connectionString]}
 
 modules:
   radius/test/testrecipes/test-terraform-recipes/direct-kubernetes/modules:
@@ -130,7 +130,7 @@ modules:
       {type: Radius.Data/postgreSqlDatabases, apiVersion: 2025-08-01-preview, objects: 3, properties: {username: u, password: not-a-real-one},
       values: [host, port, database], secrets: [password, connectionString]}
   resource-types-contrib/Data/redisCaches/recipes/kubernetes/terraform:
-      {type: Radius.Data/redisCaches, apiVersion: 2025-08-01-preview, objects: 2, values: [host, port], secrets: [url]}
+      {type: Radius.Data/redisCaches, apiVersion: 2025-08-01-preview, objects: 3, values: [host, port], secrets: [url]}
   resource-types-contrib/Security/secrets/recipes/kubernetes/terraform:
       {type: Radius.Security/secrets, apiVersion: 2025-08-01-preview, objects: 1,
       properties: {data: {a: {value: b}, c: {value: Yg==, encoding: base64}}}}
@@ -228,8 +228,6 @@ scenarios:
     why: 'sets labels with the reserved prefix radapp.io/'}]
 - steps: [{file: T/datastoresrp/noncloud/resources/testdata/datastoresrp-resources-simulatedenv-recipe,
     fails: the object has no such property, why: 'reads a secret of a recipe that a simulated environment did not run'}]
-- steps: [{file: resource-types-contrib/Data/redisCaches/test/app, fails: no property "secrets",
-    why: 'expects recipe secrets in a Radius.Security/secrets resource'}]
 - steps: [{file: samples/eshop/eshop, fails: its condition is false, why: 'reads the name of a resource whose condition is false'}]
 - steps: [{file: T/messagingrp/noncloud/resources/testdata/msgrp-resources-rabbitmq, parameters: {password: guest}}]
 - steps: [{file: T/messagingrp/noncloud/resources/testdata/msgrp-resources-rabbitmq-recipe, parameters: {password: guest}}]
@@ -276,14 +274,11 @@ scenarios:
 - environment: Azure pack
   steps: [{file: resource-types-contrib/Data/sqlServerDatabases/test/app, parameters: {dbUsername: shop-admin, dbPassword: not-a-real-one}}]
 - environment: Azure pack
-  steps: [{file: resource-types-contrib/AI/models/test/app, fails: no property "secrets",
-    why: 'expects recipe secrets in a Radius.Security/secrets resource'}]
+  steps: [{file: resource-types-contrib/AI/models/test/app}]
 - environment: Azure pack
-  steps: [{file: resource-types-contrib/AI/search/test/app, fails: no property "secrets",
-    why: 'expects recipe secrets in a Radius.Security/secrets resource'}]
+  steps: [{file: resource-types-contrib/AI/search/test/app}]
 - environment: Azure pack
-  steps: [{file: resource-types-contrib/Messaging/kafka/test/app, fails: no property "secrets",
-    why: 'expects recipe secrets in a Radius.Security/secrets resource'}]
+  steps: [{file: resource-types-contrib/Messaging/kafka/test/app}]
 # These register recipes for a cloud without running them.
 - steps: [{file: samples/eshop/environments/aws, parameters: {awsAccountId: '123456789012', awsRegion: eu-west-1, eksClusterName: shop}}]
 - steps: [{file: samples/eshop/environments/azure, parameters: {azureResourceGroup: shop, azureSubscriptionId: s}}]
